@@ -145,6 +145,46 @@ $(MUTANT_DIR)/tests/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultl
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
 endif
 
+# The test build for the search (tests/search): the limits are knobs (lib/base/knob.h).
+SEARCH         = $(BUILD)/search
+SEARCH_TOOLS   = raft-node paxos-node kv
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client json kv node paxos raft store),$(SOURCES))
+SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
+# The usual library comes last, for what kv needs besides.
+SEARCH_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
+
+$(SEARCH)/%.o: %.c $(BUILD)/flags
+	@mkdir -p $(@D)
+	$(call Q,CC  )$(SEARCH_CC) $<
+
+$(SEARCH)/knobs.a: $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o) Makefile
+	$(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
+
+$(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+	@mkdir -p $(@D)
+	$(call Q,LINK)$(SEARCH_LINK)
+
+# SEARCH_MUTANT=NAME: the same with tests/search/mutants/NAME.patch applied, in $(SEARCH)/mutants/NAME/bin.
+ifdef SEARCH_MUTANT
+PLANTED         = $(SEARCH)/mutants/$(SEARCH_MUTANT)
+PLANTED_PATCH   = tests/search/mutants/$(SEARCH_MUTANT).patch
+PLANTED_SOURCES = $(shell sed -n 's|^+++ b/||p' $(PLANTED_PATCH))
+PLANTED_OBJECTS = $(patsubst %.c,$(PLANTED)/%.o,$(filter lib/%.c,$(PLANTED_SOURCES)))
+
+$(PLANTED)/patched: $(PLANTED_PATCH) $(PLANTED_SOURCES) $(SEARCH_TOOLS:%=cmd/%.c)
+	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(filter-out $<,$^) $(@D) && patch -s -F 1 -d $(@D) -p 1 <$< && touch $@
+
+$(PLANTED_OBJECTS) $(SEARCH_TOOLS:%=$(PLANTED)/cmd/%.o): $(PLANTED)/%.o: $(PLANTED)/patched $(BUILD)/flags
+	$(call Q,CC  )$(SEARCH_CC) $(PLANTED)/$*.c
+
+$(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+	@mkdir -p $(@D)
+	$(call Q,LINK)$(SEARCH_LINK)
+endif
+
+search-build: $(SEARCH_TOOLS:%=$(or $(PLANTED),$(SEARCH))/bin/%)
+.PHONY: search-build
+
 # Objects are made anew when the compiler or its flags change.
 FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
 $(BUILD)/flags: FORCE
