@@ -32,6 +32,7 @@ enum {
 	LAST_WORDS_MS = 200,
 };
 
+#define NOOP "{\"type\":\"noop\"}"
 #define PASSED_OVER "\"type\":\"error\",\"code\":14,\"text\":\"" MACHINE_PASSED_OVER "\""
 
 struct external {
@@ -241,8 +242,11 @@ static void enter(struct external *e, struct waiting *w, const struct command *c
 static struct waiting judge(struct external *e, uint64_t index, struct wire_text body, struct command *command)
 {
 	struct waiting w = { .kind = WAIT_COMMAND, .index = index };
-	const char *fault = external_texts_command(&e->texts, body, command);
+	const char *fault;
 
+	if (!machine_entry_is_object(body))
+		body = (struct wire_text){ NOOP, sizeof(NOOP) - 1 };
+	fault = external_texts_command(&e->texts, body, command);
 	if (!command->is_apply) {
 		refuse(&w, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 		w.said = checks_said(&e->checks, body);

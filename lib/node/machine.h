@@ -73,6 +73,12 @@ struct machine {
 	void (*close)(void *);
 };
 
+/* False for the runtime's own entries, such as ["version",3,ID,JUMP]: a --machine program treats them as no-ops. */
+static inline bool machine_entry_is_object(struct wire_text entry)
+{
+	return entry.len && entry.p[0] == '{';
+}
+
 /* For a machine. */
 void node_applied(struct node *, uint64_t index, struct wire_text answer);
 /* After answers came from outside of a turn, or a snapshot, or room for more commands: a turn is due now. */

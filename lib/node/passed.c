@@ -89,6 +89,8 @@ static void look_at(struct node *n, uint64_t index, struct wire_text text)
 	struct wire_value field[3];
 	uint64_t number;
 
+	if (!machine_entry_is_object(text))
+		return;
 	wire_body(n->verdict_names, text, field);
 	if (wire_is(&field[TYPE], "apply")) {
 		n->last_command = index;

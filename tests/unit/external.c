@@ -57,6 +57,20 @@ static void a_command_goes_out_as_it_came_and_the_answer_comes_back_as_it_is(voi
 	in_both(answers_as_they_come);
 }
 
+static void array_entry(struct rig *r, bool lockstep)
+{
+	rig_open(r, "cat", lockstep);
+	assert_string_equal(asked(r, 1, "[\"version\",3,12345,0]"), NOT_SUPPORTED);
+	assert_string_equal(asked(r, 2, COMMAND("1")), RESULT("{\"index\":2,\"command\":1}"));
+	rig_close(r);
+}
+
+static void an_array_entry_does_not_reach_the_program(void **state)
+{
+	(void)state;
+	in_both(array_entry);
+}
+
 static void any_value(struct rig *r, bool lockstep)
 {
 	static const char *const values[] = { "null", "true", "-1.5e3", "\"\"", "[]", "{}", "[[{\"a\":\"}}\"}]]" };
@@ -225,6 +239,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_is_an_apply_with_a_command),
 		cmocka_unit_test(a_command_goes_out_as_it_came_and_the_answer_comes_back_as_it_is),
+		cmocka_unit_test(an_array_entry_does_not_reach_the_program),
 		cmocka_unit_test(an_answer_is_any_json_value_with_white_space_around_it),
 		cmocka_unit_test(commands_are_handed_on_before_the_answers_come),
 		cmocka_unit_test(no_more_than_256_commands_and_a_mebibyte_wait),
