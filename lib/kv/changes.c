@@ -16,10 +16,12 @@
 #include <stdlib.h>
 
 enum {
-	PIECE_BYTES = 1 << 20, PIECES_MAX = KV_CHANGES_BYTES_MAX / PIECE_BYTES,
-	LONG_BYTES = 512,               /* a list from so many on is not copied: below, that is quicker than a chain */
+	PIECES_MAX = 64,                /* at least KV_CHANGES_BYTES_MAX / PIECE_BYTES, also with knobs */
 	AHEAD_BYTES = 256,
 };
+#define PIECE_BYTES KNOB(CHANGES_PIECE_BYTES, 1 << 20)
+/* a list from so many on is not copied: below, that is quicker than a chain */
+#define LONG_BYTES KNOB(CHANGES_LONG_BYTES, 512)
 
 struct item {
 	uint64_t index;

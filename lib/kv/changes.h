@@ -7,12 +7,13 @@
 #ifndef KV_CHANGES_H
 #define KV_CHANGES_H
 
+#include "lib/base/knob.h"
 #include "lib/json/wire.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { KV_CHANGES_BYTES_MAX = 64 << 20 };
+#define KV_CHANGES_BYTES_MAX KNOB(KV_CHANGES_BYTES_MAX, 64 << 20)
 
 struct kv;
 

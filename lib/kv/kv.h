@@ -24,6 +24,7 @@
 #define KV_KV_H
 
 #include "lib/base/buf.h"
+#include "lib/base/knob.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,28 +32,34 @@
 
 enum {
 	KV_SESSION_ID_BYTES_MAX = 64,
-	KV_SESSIONS_MAX = 65536,                /* more: the one longest unused goes */
-	KV_SESSION_ENTRIES = 1 << 22,           /* a session unused for so many entries goes */
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
-	KV_ANSWER_BYTES_MAX = 1 << 20,          /* of one that is kept; a repeat of a longer one gets error 13 */
-	KV_ANSWERS_BYTES_MAX = 64 << 20,        /* of all that are kept; beyond, the session longest unused goes */
-	/* What is told of sessions, for another group: of the last used ones so many or so much; a longer answer is not told. */
-	KV_SESSIONS_TOLD_MAX = 16384, KV_SESSIONS_TOLD_BYTES_MAX = 16 << 20, KV_SESSION_ANSWER_TOLD_MAX = 64 << 10,
-	KV_TXN_SESSIONS_BYTES_MAX = 16 << 20,   /* of answers that a txn brings */
-	KV_KEY_BYTES_MAX = 64 << 10,
-	KV_VALUE_BYTES_MAX = 12 << 20,          /* a list that is appended to, too: it has to fit into a line */
 	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
 	KV_LIST_LIMIT_MAX = 10000, KV_LIST_LIMIT = 1000,
-	KV_LIST_BYTES_MAX = 4 << 20,            /* of an answer: `more` is true where it was cut */
 	KV_TXN_OPS_MAX = 1000,
 	KV_NEEDS_MAX = KV_TXN_OPS_MAX,          /* keys in `needs` */
-	KV_TXN_BYTES_MAX = 4 << 20,             /* of an answer: a txn with a longer one is refused, error 14; in version 2 what it reads counts alone */
 	KV_WATCHES_MAX = 1000,
 	KV_LEASE_BYTES_MAX = 64,                /* of a name */
 	KV_LEASE_TTL_MS_MIN = 100, KV_LEASE_TTL_MS_MAX = 24 * 60 * 60 * 1000,
-	KV_LEASES_MAX = 65536,
-	KV_LEASE_KEYS_MAX = 10000,              /* that are bound to one lease */
 };
+#define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)  /* more: the one longest unused goes */
+#define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
+/* of one that is kept; a repeat of a longer one gets error 13 */
+#define KV_ANSWER_BYTES_MAX KNOB(KV_ANSWER_BYTES_MAX, 1 << 20)
+/* of all that are kept; beyond, the session longest unused goes */
+#define KV_ANSWERS_BYTES_MAX KNOB(KV_ANSWERS_BYTES_MAX, 64 << 20)
+/* What is told of sessions, for another group: of the last used ones so many or so much; a longer answer is not told. */
+#define KV_SESSIONS_TOLD_MAX KNOB(KV_SESSIONS_TOLD_MAX, 16384)
+#define KV_SESSIONS_TOLD_BYTES_MAX KNOB(KV_SESSIONS_TOLD_BYTES_MAX, 16 << 20)
+#define KV_SESSION_ANSWER_TOLD_MAX KNOB(KV_SESSION_ANSWER_TOLD_MAX, 64 << 10)
+#define KV_TXN_SESSIONS_BYTES_MAX KNOB(KV_TXN_SESSIONS_BYTES_MAX, 16 << 20)  /* of answers that a txn brings */
+#define KV_KEY_BYTES_MAX KNOB(KV_KEY_BYTES_MAX, 64 << 10)
+/* a list that is appended to, too: it has to fit into a line */
+#define KV_VALUE_BYTES_MAX KNOB(KV_VALUE_BYTES_MAX, 12 << 20)
+#define KV_LIST_BYTES_MAX KNOB(KV_LIST_BYTES_MAX, 4 << 20)  /* of an answer: `more` is true where it was cut */
+/* of an answer: a txn with a longer one is refused, error 14; in version 2 what it reads counts alone */
+#define KV_TXN_BYTES_MAX KNOB(KV_TXN_BYTES_MAX, 4 << 20)
+#define KV_LEASES_MAX KNOB(KV_LEASES_MAX, 65536)
+#define KV_LEASE_KEYS_MAX KNOB(KV_LEASE_KEYS_MAX, 10000)  /* that are bound to one lease */
 
 struct kv;
 

@@ -6,7 +6,8 @@
  */
 #include "lib/node/inside.h"
 
-enum { ENTRIES_A_TURN = 8192, ANSWER_KEEP_BYTES = 1 << 16, AHEAD = 8 };
+enum { ANSWER_KEEP_BYTES = 1 << 16, AHEAD = 8 };
+#define ENTRIES_A_TURN KNOB(ENTRIES_A_TURN, 8192)
 
 void node_applied(struct node *n, uint64_t index, struct wire_text inside)
 {

@@ -20,11 +20,11 @@
 #include <unistd.h>
 
 enum {
-	CHUNK_BYTES = 1 << 18,
 	FIRST_BYTES = 1 << 16,          /* more than the first record of a snapshot takes */
 	LAST_BYTES = 64,                /* and the last */
 	PATIENCE = 12,                  /* request timeouts, as for changes of members */
 };
+#define CHUNK_BYTES KNOB(BACKUP_CHUNK_BYTES, 1 << 18)
 static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
 
 enum { BACKUP, OFFSET, STALE };        /* of backup_names */

@@ -9,7 +9,8 @@
 
 #include <assert.h>
 
-enum { WINDOW_BYTES = 1 << 17, WINDOW_ENTRIES = 1024 };
+enum { WINDOW_ENTRIES = 1024 };
+#define WINDOW_BYTES KNOB(ENTRY_WINDOW_BYTES, 1 << 17)
 
 struct window {
 	struct node *n;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-	KEPT = NODE_REQUESTS_MAX,       /* that many commands can be in the log before the leader's word on the first of them */
+	KEPT = 1 << 16,       /* that many commands can be in the log before the leader's word on the first of them */
 	CHECK_BYTES = 3,
 	SHOWN_BYTES = 200,              /* of a command */
 	BASE64 = sodium_base64_VARIANT_ORIGINAL,

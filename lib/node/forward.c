@@ -23,7 +23,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { LINE_BYTES = 1 << 17, KEEP_BYTES = 1 << 16 };
+enum { KEEP_BYTES = 1 << 16 };
+#define LINE_BYTES KNOB(FORWARD_LINE_BYTES, 1 << 17)
 
 /* --- To the leader --- */
 

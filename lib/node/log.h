@@ -13,10 +13,12 @@
 #ifndef NODE_LOG_H
 #define NODE_LOG_H
 
+#include "lib/base/knob.h"
 #include "lib/json/wire.h"
 #include "lib/store/store.h"
 
-enum { LOG_MARK_ENTRIES = 64, LOG_BLOCK_BYTES = 1 << 16 };
+#define LOG_MARK_ENTRIES KNOB(LOG_MARK_ENTRIES, 64)
+#define LOG_BLOCK_BYTES KNOB(LOG_BLOCK_BYTES, 1 << 16)
 
 struct log_block;
 struct log_mark { uint64_t index; struct store_pos pos; };

@@ -11,24 +11,28 @@
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
 
+#include "lib/base/knob.h"
 #include "lib/node/protocol.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-	NODE_MEMBERS_MAX = 64,
-	NODE_REQUESTS_MAX = 1 << 16,            /* waiting at a node; one more is refused with error 11 */
-	NODE_REQUEST_BYTES_MAX = 256 << 20,     /* of those that wait for a leader or its answer */
-	NODE_OUTPUT_BYTES_MAX = 256 << 20,      /* not yet read by whoever reads stdout; what is more is dropped and counted */
-	NODE_WATCHES_MAX = 1000,
-	NODE_CHANGES_MAX = 1000,                /* join, leave and transfer that wait */
-	NODE_LINE_BYTES = 12 << 20,             /* of a client's line, the default */
-	NODE_LINE_LEAST_BYTES = 8 << 20,        /* of a line between nodes: a list's answer has to fit */
-	NODE_LINE_SLACK_BYTES = 1 << 20,        /* more than the longest: what an entry travels with */
-	NODE_CACHE_BYTES = 2 << 20,             /* of entries' texts kept in memory once applied and durable */
-};
+enum { NODE_MEMBERS_MAX = 64 };
+#define NODE_REQUESTS_MAX KNOB(NODE_REQUESTS_MAX, 1 << 16)  /* waiting at a node; one more is refused with error 11 */
+/* of those that wait for a leader or its answer */
+#define NODE_REQUEST_BYTES_MAX KNOB(NODE_REQUEST_BYTES_MAX, 256 << 20)
+/* not yet read by whoever reads stdout; what is more is dropped and counted */
+#define NODE_OUTPUT_BYTES_MAX KNOB(NODE_OUTPUT_BYTES_MAX, 256 << 20)
+#define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
+#define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
+#define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */
+/* of a line between nodes: a list's answer has to fit */
+#define NODE_LINE_LEAST_BYTES KNOB(NODE_LINE_LEAST_BYTES, 8 << 20)
+/* more than the longest: what an entry travels with */
+#define NODE_LINE_SLACK_BYTES KNOB(NODE_LINE_SLACK_BYTES, 1 << 20)
+/* of entries' texts kept in memory once applied and durable */
+#define NODE_CACHE_BYTES KNOB(NODE_CACHE_BYTES, 2 << 20)
 
 struct node_options {
 	const struct protocol *protocol;

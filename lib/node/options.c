@@ -18,7 +18,8 @@
 #define SECOND (1000 * MS)
 #define HOUR (3600 * SECOND)
 
-enum { LINE_BYTES_MIN = 1024, SEGMENT_BYTES_MIN = 64 << 10, SEGMENT_BYTES_MAX = 1 << 30 };
+enum { LINE_BYTES_MIN = 1024, SEGMENT_BYTES_MAX = 1 << 30 };
+#define SEGMENT_BYTES_MIN KNOB(SEGMENT_BYTES_MIN, 64 << 10)
 
 void node_options_init(struct node_options *o, const struct protocol *protocol)
 {

@@ -11,7 +11,8 @@
 
 #include <assert.h>
 
-enum { CHOSEN_EVERY_BYTES = 64 << 10, ENTRY_BYTES = 64 };       /* of accepted texts; what an entry takes besides */
+enum { ENTRY_BYTES = 64 };       /* of accepted texts; what an entry takes besides */
+#define CHOSEN_EVERY_BYTES KNOB(CHOSEN_EVERY_BYTES, 64 << 10)
 
 void paxos_driver_fill(struct paxos_driver *d)
 {

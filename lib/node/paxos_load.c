@@ -10,7 +10,9 @@
 
 #include <stdlib.h>
 
-enum { WINDOW_BYTES = 8 << 20, WINDOW_MESSAGES = 256, MESSAGE_BYTES = 256 << 10 };
+#define WINDOW_BYTES KNOB(WINDOW_BYTES, 8 << 20)
+#define WINDOW_MESSAGES KNOB(WINDOW_MESSAGES, 256)
+#define MESSAGE_BYTES KNOB(MESSAGE_BYTES, 256 << 10)
 
 _Static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) &&
 	       offsetof(struct member, voter) == offsetof(struct paxos_member, voter) &&

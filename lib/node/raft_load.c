@@ -11,8 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WINDOW_BYTES = 8 << 20, WINDOW_MESSAGES = 256, MESSAGE_BYTES = 256 << 10 };
 #define LEAST_INCARNATION (RAFT_INDEX_MAX / 2)  /* so all have 16 digits */
+#define WINDOW_BYTES KNOB(WINDOW_BYTES, 8 << 20)
+#define WINDOW_MESSAGES KNOB(WINDOW_MESSAGES, 256)
+#define MESSAGE_BYTES KNOB(MESSAGE_BYTES, 256 << 10)
 
 _Static_assert(sizeof(struct members) == sizeof(struct raft_config) &&
 	       offsetof(struct member, voter) == offsetof(struct raft_member, voter) &&

@@ -18,9 +18,11 @@
 #include <stdlib.h>
 
 enum {
-	SLICE_BYTES = 1 << 18, CHUNK_BYTES = 1 << 17, KEEP_BYTES = 1 << 16,
+	KEEP_BYTES = 1 << 16,
 	CHECKSUM_BYTES = 9,             /* of a record, with the space behind it */
 };
+#define SLICE_BYTES KNOB(SNAPSHOT_SLICE_BYTES, 1 << 18)
+#define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 
 struct taking {
 	struct node *node;

@@ -17,12 +17,10 @@
 
 #include <stdlib.h>
 
-enum {
-	WATCH_BYTES_MAX = 4096,
-	PIECE_BYTES = 1 << 20,          /* of output, after which others have their turn */
-	CHANGES_A_TURN = 10000,         /* that watches which are behind look at */
-	AHEAD_BYTES = 1 << 20,
-};
+enum { WATCH_BYTES_MAX = 4096 };
+#define PIECE_BYTES KNOB(WATCH_PIECE_BYTES, 1 << 20)  /* of output, after which others have their turn */
+#define CHANGES_A_TURN KNOB(CHANGES_A_TURN, 10000)  /* that watches which are behind look at */
+#define AHEAD_BYTES KNOB(WATCH_AHEAD_BYTES, 1 << 20)
 
 static const uint64_t MS = 1000000, FOR_MS_MAX = UINT64_C(24) * 3600 * 1000;
 

@@ -9,11 +9,13 @@
  * ballot has to get a nack from us.  A leader's word comes with its ballot, and any other tells, with what it knows, what
  * it has promised: that we promise, too, before we know the same.
  */
+#include "lib/base/knob.h"
 #include "lib/paxos/core.h"
 
 #include <assert.h>
 
-enum { FAR_BEHIND = 1000, WAIT_GROWTH_MAX = 16 };
+enum { WAIT_GROWTH_MAX = 16 };
+#define FAR_BEHIND KNOB(FAR_BEHIND, 1000)
 
 void paxos_promise_as(struct paxos *c, const struct paxos_ballot *ballot)
 {

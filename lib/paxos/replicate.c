@@ -5,6 +5,7 @@
  * flight, as far as the window lets it; what is lost on the way shows when a heartbeat asks for it.  What was chosen
  * before we led is not sent: who lacks it fetches it (learn.c).
  */
+#include "lib/base/knob.h"
 #include "lib/paxos/core.h"
 
 #include <assert.h>
@@ -13,8 +14,9 @@ enum {
 	LEAVING_HEARTBEATS_MAX = 20,    /* for which a removed node is told so, once that is chosen */
 	BURST_BYTES = 1 << 20,          /* sent to one in a step: who makes more at once is not heard for too long */
 	NS_PER_BYTE = 100,              /* on the way to a follower, at the worst */
-	LEARNER_GAP_MAX = 1024,         /* slots beyond what a learner has that it is sent: it is not waited for */
 };
+/* slots beyond what a learner has that it is sent: it is not waited for */
+#define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
 
 /* --- The window --- */
 

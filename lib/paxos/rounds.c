@@ -14,9 +14,10 @@
  *			PAXOS_VERSION_ROUNDS for each version of the configuration: more than are used between two changes.
  *			The rounds from there on are apart, so that the log's stay small
  */
+#include "lib/base/knob.h"
 #include "lib/paxos/core.h"
 
-enum { RESERVED_AT_ONCE = 1000 };       /* so that most prepares need not wait for the disk */
+#define RESERVED_AT_ONCE KNOB(RESERVED_AT_ONCE, 1000)  /* so that most prepares need not wait for the disk */
 
 static uint64_t greater(uint64_t a, uint64_t b)
 {

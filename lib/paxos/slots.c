@@ -1,15 +1,16 @@
 /* slots: see slots.h.  What is asked for most lies at the end, so look-ups try the last run and mark first. */
 #include "lib/paxos/slots.h"
+#include "lib/base/knob.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-	MARK_SLOTS = 64,
-	MARK_BYTES = 64 << 10,
 	SLOT_BYTES = 8,                 /* what a value takes on the wire besides its text */
 };
+#define MARK_SLOTS KNOB(MARK_SLOTS, 64)
+#define MARK_BYTES KNOB(MARK_BYTES, 64 << 10)
 
 static const struct paxos_ballot none;
 

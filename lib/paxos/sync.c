@@ -10,13 +10,14 @@
  * change before a quorum of phase 2 is done, so one of those is among them.  So the first proposer's quorum finds whatever
  * was chosen, though voters come and go one by one until none of those that chose it is left, and though one lost its disk.
  */
+#include "lib/base/knob.h"
 #include "lib/paxos/core.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SYNC_REGISTERS = 256 };  /* in a message */
+#define SYNC_REGISTERS KNOB(SYNC_REGISTERS, 256)  /* in a message */
 
 uint64_t paxos_epoch(const struct paxos *c)
 {

@@ -1,15 +1,16 @@
 /* log: see log.h.  What is asked for most lies at the end, so look-ups try the last run and mark first. */
 #include "lib/raft/log.h"
+#include "lib/base/knob.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-	MARK_ENTRIES = 64,
-	MARK_BYTES = 64 << 10,
 	ENTRY_BYTES = 32,               /* what an entry takes on the wire besides its text */
 };
+#define MARK_ENTRIES KNOB(MARK_ENTRIES, 64)
+#define MARK_BYTES KNOB(MARK_BYTES, 64 << 10)
 
 static void *grow(void *p, size_t *room, size_t size)
 {
