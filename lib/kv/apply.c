@@ -259,7 +259,7 @@ void kv_expect(struct kv *kv, uint64_t index, const char *body, size_t len, cons
 
 static void apply_read(struct kv *kv, uint64_t index, const struct request *q, const char *fault, struct buf *answer)
 {
-	if (q->second && !fault)
+	if (q->second && !fault && kv->version == 1)
 		kv->version = 2;
 	if (!is_good(q, fault, answer))
 		return;
@@ -275,15 +275,19 @@ void kv_apply(struct kv *kv, uint64_t index, const char *body, size_t len, struc
 	struct request q;
 	const char *fault;
 
-	assert(index > kv->applied);
-	kv->applied = index;
-	sessions_expire(&kv->sessions, index);
+	assert(index + kv->offset > kv->applied);
+	kv->applied = index + kv->offset;
+	sessions_expire(&kv->sessions, kv->applied);
+	if (*body == '[' && version_apply(kv, (struct wire_text){ body, len })) {
+		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
+		return;
+	}
 	if (e->index == index && e->body == body) {
-		apply_read(kv, index, &e->q, e->fault, answer);
+		apply_read(kv, kv->applied, &e->q, e->fault, answer);
 		return;
 	}
 	fault = read_body(kv, &q, body, len);
-	apply_read(kv, index, &q, fault, answer);
+	apply_read(kv, kv->applied, &q, fault, answer);
 	request_release(&q);
 }
 

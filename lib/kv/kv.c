@@ -137,5 +137,7 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		sum += session_fingerprint(&kv->sessions, s);
 	for (const struct lease *lease = kv->leases.oldest; lease; lease = lease->newer)
 		sum += lease_fingerprint(lease);
+	if (kv->version >= 3)
+		sum += fold(fold(kv->offset, kv->jumped, (struct wire_text){ 0 }), kv->sessions.forgotten, (struct wire_text){ 0 });
 	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });
 }

@@ -102,8 +102,17 @@ enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, con
 /*
  * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
  * answer to a command of version 2 than this one, so none may be in a log that it reads.
+ * 3: the entry ["version",3,ID,JUMP] was applied (version.c).
  */
 uint32_t kv_version(const struct kv *);
+
+/*
+ * Indexes in requests, replies, changes and snapshots are log indexes plus this offset.  kv_apply, kv_expect and
+ * kv_loaded take log indexes.
+ */
+uint64_t kv_offset(const struct kv *);
+/* The index, with the offset, of the last entry that raised the offset; 0: none did. */
+uint64_t kv_jumped(const struct kv *);
 
 /*
  * Applies the committed command at `index` (they come in order; an index may be left out) and appends the answer.
@@ -159,6 +168,8 @@ void kv_snapshot_abandon(struct kv *);
 /* Into an empty kv: one line of a snapshot; false if it is none. */
 __attribute__((warn_unused_result))
 bool kv_snapshot_load(struct kv *, const char *line, size_t len);
+/* All lines are loaded: they are the state after the entry at this log index. */
+void kv_loaded(struct kv *, uint64_t index);
 
 /* --- Figures --- */
 

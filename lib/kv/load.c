@@ -52,7 +52,9 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 	wire_body(names, (struct wire_text){ .p = line, .len = len }, field);
 	if (field[KEY].kind != WIRE_ABSENT)
 		good = load_record(kv, field, &index);
-	else if (field[LEASE].kind != WIRE_ABSENT || field[VERSION].kind != WIRE_ABSENT)
+	else if (field[VERSION].kind != WIRE_ABSENT)
+		good = version_load(kv, (struct wire_text){ .p = line, .len = len }, &index);
+	else if (field[LEASE].kind != WIRE_ABSENT)
 		good = lease_load(kv, &(struct lease_line){ field[VERSION], field[LEASE], field[TTL], field[INDEX], field[LAST],
 							    field[LOCK], field[TOKEN] }, &index);
 	else
@@ -60,4 +62,11 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 	if (good && index > kv->applied)
 		kv->applied = index;
 	return good;
+}
+
+void kv_loaded(struct kv *kv, uint64_t index)
+{
+	if (index + kv->offset > kv->applied)
+		kv->applied = index + kv->offset;
+	kv_changes_begin(kv, index + kv->offset + 1);
 }

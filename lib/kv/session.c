@@ -248,6 +248,15 @@ void sessions_expire(struct sessions *sessions, uint64_t index)
 		session_remove(sessions, sessions->oldest);
 }
 
+void sessions_jump(struct sessions *sessions, uint64_t from, uint64_t to)
+{
+	for (const struct session *s = sessions->oldest; s; s = s->newer)
+		before_change(sessions, s);
+	for (struct session *s = sessions->oldest; s; s = s->newer)
+		s->last += to - from;
+	sessions->forgotten = to;
+}
+
 /* --- Requests --- */
 
 /* The session, or a new one in place of NULL, is used at this index. */

@@ -47,6 +47,7 @@ struct sessions {
 	struct session *oldest, *newest;
 	uint64_t count;
 	uint64_t kept_bytes;                    /* of all texts */
+	uint64_t forgotten;                     /* no session that is gone was used after this index */
 	bool unsorted;                          /* loaded, and not yet put in order */
 	uint8_t seed[16];                       /* of the table's hash */
 	/*
@@ -73,6 +74,9 @@ int session_order(const struct session *, const struct session *);
 
 /* Those unused for too long before this index go. */
 void sessions_expire(struct sessions *, uint64_t index);
+
+/* The index jumps.  Each session keeps its age. */
+void sessions_jump(struct sessions *, uint64_t from, uint64_t to);
 
 enum session_verdict {
 	SESSION_APPLY,                          /* session_keep has to follow */

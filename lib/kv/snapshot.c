@@ -78,6 +78,7 @@ void kv_snapshot_begin(struct kv *kv)
 	assert(!snapshot->on);
 	sessions_sort(&kv->sessions);
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
+	version_write(kv, &snapshot->early);
 	leases_write(kv, &snapshot->early, &snapshot->last);
 }
 

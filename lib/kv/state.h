@@ -30,13 +30,22 @@ struct kv {
 	struct snapshot snapshot;
 	uint32_t version;               /* kv_version */
 	struct changes *changes;
-	uint64_t applied;               /* the index of the last command, 0 before the first */
+	uint64_t applied;               /* the index of the last command, with the offset; 0 before the first */
+	uint64_t offset, jumped;        /* kv_offset, kv_jumped */
 	struct expected expected[KV_AHEAD];     /* by index */
 };
 
 /* Stores the value; r is the key's record or NULL.  Returns the record as it is then.  What the key went with is over. */
 struct record *state_put(struct kv *, uint64_t index, const struct key *, struct record *r, struct value);
 void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
+
+/* Applies the entry ["version",3,ID,JUMP] at kv->applied.  False: the command is another one. */
+bool version_apply(struct kv *, struct wire_text command);
+/* The first line of a snapshot of version 3. */
+void version_write(const struct kv *, struct buf *lines);
+/* Loads a line that has the field `version`.  False: it is invalid, and nothing has changed. */
+__attribute__((warn_unused_result))
+bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
 
 /* The machine's answers, one function a type; `index` is that of the command. */
 void list_answer(const struct kv *, const struct request *, struct buf *answer);

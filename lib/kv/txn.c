@@ -53,6 +53,7 @@ struct txn {
 	size_t read;                    /* bytes of values in the answer */
 	uint32_t binds;
 	size_t answers;                 /* bytes that sessions bring */
+	uint64_t known;                 /* the greatest index that its client can have seen */
 	const char *session;            /* of the request; NULL: it has none */
 };
 
@@ -65,6 +66,7 @@ static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct 
 	while (places < 2 * ops)
 		places *= 2;
 	*txn = (struct txn){ .kv = kv, .mask = places - 1, .answer = answer, .start = answer->len };
+	txn->known = kv->applied;
 	txn->entry = must_malloc((ops + 1u) * sizeof(*txn->entry));
 	txn->place = must_calloc(places, sizeof(*txn->place));
 }
@@ -170,6 +172,11 @@ static uint64_t index_of(const struct txn *txn, const struct entry *e)
 	return e->changed ? txn->kv->applied : e->record->index;
 }
 
+static bool is_from_future(const struct txn *txn, const struct op *op)
+{
+	return op->kind == OP_UNCHANGED && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
+}
+
 static bool holds(const struct op *op, const struct entry *e, struct wire_text found)
 {
 	if (op->kind == OP_MISSING)
@@ -189,6 +196,8 @@ static void answer_failed(struct txn *txn, uint32_t at, const struct op *op, con
 	answer_shown(&text, op->json);
 	if (!found.p) {
 		buf_puts(&text, ": the key does not exist");
+	} else if (is_from_future(txn, op)) {
+		buf_puts(&text, ": the index is in the future");
 	} else if (op->kind == OP_UNCHANGED) {
 		buf_puts(&text, ": changed at ");
 		buf_u64(&text, index_of(txn, e));
@@ -220,7 +229,7 @@ static bool check(struct txn *txn, uint32_t at, const struct op *op, const struc
 		add_value(&whole, e);
 		found = (struct wire_text){ .p = whole.at, .len = whole.len };
 	}
-	good = holds(op, e, found);
+	good = holds(op, e, found) && !is_from_future(txn, op);
 	if (!good)
 		answer_failed(txn, at, op, e, found);
 	buf_release(&whole);
@@ -458,6 +467,7 @@ void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct bu
 	struct txn txn;
 
 	txn_init(&txn, kv, q->ops, answer);
+	txn.known = index - 1;
 	if (txn_run(&txn, q)) {
 		store_all(kv, index, &txn);
 		if (txn.answers)

@@ -1,7 +1,6 @@
 /* kv_machine: lib/kv behind machine.h. */
 #include "lib/kv/kv.h"
 #include "lib/base/err.h"
-#include "lib/kv/changes.h"
 #include "lib/node/machine.h"
 
 #include <stdlib.h>
@@ -96,7 +95,7 @@ static void loaded(void *m, uint64_t index)
 {
 	struct kv_state *s = m;
 
-	kv_changes_begin(s->kv, index + 1);
+	kv_loaded(s->kv, index);
 }
 
 static struct kv *store(void *m)

@@ -1,0 +1,99 @@
+/*
+ * Version 3 of the state, and the jump of the index after a restore.
+ *
+ * Every index in the state and in replies is a log index plus kv->offset.  The entry ["version",3,ID,JUMP] raises the
+ * offset so that its own index is JUMP, which is greater than any index of the former cluster.  Every key then counts
+ * as written by this entry, so no earlier index passes `unchanged`, and the holder of a lock has a new token.
+ *
+ * A snapshot of version 3 starts with this line, which older releases refuse:
+ *
+ *     {"version":3,"offset":1798231132000000,"jumped":1798231132000057,"forgotten":1798231132000057}
+ */
+#include "lib/kv/state.h"
+
+/* A greater JUMP is ignored: it would leave too few indexes below 2^53. */
+#define JUMP_MAX (WIRE_NUMBER_MAX - (UINT64_C(1) << 48))
+
+uint64_t kv_offset(const struct kv *kv)
+{
+	return kv->offset;
+}
+
+uint64_t kv_jumped(const struct kv *kv)
+{
+	return kv->jumped;
+}
+
+static void jump(struct kv *kv, uint64_t index)
+{
+	struct tree_walk walk;
+	struct record *r;
+
+	tree_seek(&walk, &kv->records.tree, (struct wire_text){ 0 }, false);
+	while ((r = tree_next(&walk))) {
+		if (kv->snapshot.on)
+			snapshot_before_record(kv, r);
+		r->index = index;
+	}
+	sessions_jump(&kv->sessions, kv->applied, index);
+	kv->offset += index - kv->applied;
+	kv->jumped = kv->applied = index;
+}
+
+bool version_apply(struct kv *kv, struct wire_text command)
+{
+	enum { NAME, VERSION, ID, JUMP, ELEMENTS };
+	struct wire_value element[ELEMENTS];
+	struct wire_walk walk;
+	uint64_t version, index;
+
+	if (!wire_walk_init(&walk, command))
+		return false;
+	for (int i = 0; i < ELEMENTS; i++)
+		if (!wire_walk_next(&walk, &element[i]))
+			return false;
+	if (!wire_is(&element[NAME], "version") || !wire_u64(&element[VERSION], &version) || version != 3)
+		return false;
+	kv->version = 3;
+	if (wire_u64(&element[JUMP], &index) && index > kv->applied && index <= JUMP_MAX)
+		jump(kv, index);
+	return true;
+}
+
+/* --- Snapshots --- */
+
+void version_write(const struct kv *kv, struct buf *lines)
+{
+	if (kv->version >= 3)
+		buf_printf(lines, "{\"version\":3,\"offset\":%ju,\"jumped\":%ju,\"forgotten\":%ju}\n",
+			   (uintmax_t)kv->offset, (uintmax_t)kv->jumped, (uintmax_t)kv->sessions.forgotten);
+}
+
+bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
+{
+	enum { VERSION, LAST, OFFSET, JUMPED, FORGOTTEN, FIELDS };
+	static const char *const all[] = { "version", "last", "offset", "jumped", "forgotten", NULL };
+	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	struct wire_value field[FIELDS];
+	uint64_t version, offset, jumped, forgotten;
+
+	if (!names)
+		names = wire_names_new(all);
+	wire_body(names, line, field);
+	if (!wire_u64(&field[VERSION], &version))
+		return false;
+	if (version == 2 && kv->version != 2 && wire_u64(&field[LAST], newest)) {
+		kv->version = kv->version == 1 ? 2 : kv->version;
+		kv->leases.since = *newest;
+		return true;
+	}
+	if (version != 3 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) || !wire_u64(&field[JUMPED], &jumped) ||
+	    !wire_u64(&field[FORGOTTEN], &forgotten) || offset > jumped || jumped > JUMP_MAX)
+		return false;
+	kv->version = 3;
+	kv->offset = offset;
+	kv->jumped = jumped;
+	kv->sessions.forgotten = forgotten;
+	*newest = jumped > forgotten ? jumped : forgotten;
+	return true;
+}
