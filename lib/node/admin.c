@@ -5,6 +5,10 @@
  * is not committed yet) waits its turn, and so does one that it took and that another leader's change kept from happening.
  * They are answered when the committed configuration, or the leader, is as asked: so a repeat of one that was done already is
  * answered at once.
+ *
+ * A leader may be deposed without knowing it, and a new one may not know the committed configuration yet.  So a reply
+ * needs proof that this node led after the request came: it committed a configuration that it proposed since, or a
+ * majority confirmed it as for a read.  A node that loses leadership passes its changes on to the next leader.
  */
 #include "lib/node/inside.h"
 #include "lib/node/metrics.h"
@@ -65,7 +69,7 @@ static void add_standing(struct node *n, json_t *s)
 	add(s, "first_index", is.first);
 	add(s, "last_index", is.last);
 	add(s, "last_term", is.last_term);
-	add(s, "snapshot_index", is.snapshot);
+	add(s, "snapshot_index", n->snapshot_index);
 	json_object_set_new(s, "voters", members_names(&is.members, true));
 	json_object_set_new(s, "learners", members_names(&is.members, false));
 	if (is.more)
@@ -179,8 +183,53 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 	buf_release(&b);
 }
 
-/* key: the kind; `asked`, the lowest bit above it: the protocol took it; `last`: and no join or leave since. */
-enum { ASKED = 16, LAST = 32 };
+/* The key of a change: its kind, these flags, and above them a batch of reads, or the index that a snapshot needs. */
+enum {
+	ASKED = 16,                     /* the protocol took it */
+	LAST = 32,                      /* and no join or leave since */
+	PROVEN = 64,                    /* this node led after the request came */
+	BEGUN = 128,                    /* it was ASKED once, so another leader cannot know that it did not happen */
+	NUMBER_SHIFT = 8,
+};
+
+static enum admin_kind kind_of(const struct waiting *w)
+{
+	return (enum admin_kind)(w->key & (ASKED - 1));
+}
+
+void admin_committed(struct node *n)
+{
+	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
+		if (w->key & ASKED && kind_of(w) != ADMIN_TRANSFER)
+			w->key |= PROVEN;
+}
+
+void admin_deposed(struct node *n)
+{
+	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
+		if (kind_of(w) == ADMIN_SNAPSHOT)
+			continue;
+		w->key &= (1 << NUMBER_SHIFT) - 1;
+		if (kind_of(w) != ADMIN_TRANSFER)
+			w->key &= ~(uint64_t)(ASKED | LAST);
+	}
+}
+
+/* At a leader: requests the proof if there is none yet. */
+static bool is_proven(struct node *n, struct waiting *w)
+{
+	uint64_t batch = w->key >> NUMBER_SHIFT;
+
+	if (w->key & PROVEN)
+		return true;
+	if (!batch || batch <= n->read_lost) {
+		batch = driver_event(n, &(struct event){ .kind = EVENT_READ })->number;
+		w->key = (w->key & ((1 << NUMBER_SHIFT) - 1)) | batch << NUMBER_SHIFT;
+	}
+	if (batch && batch <= n->read_confirmed && n->commit >= n->read_confirmed_index)
+		w->key |= PROVEN;
+	return w->key & PROVEN;
+}
 
 static void set_last(struct node *n, struct waiting *last)
 {
@@ -232,28 +281,31 @@ static void push_on(struct node *n, struct waiting *w)
 	static const enum event_kind event[] = {
 		[ADMIN_JOIN] = EVENT_JOIN, [ADMIN_LEAVE] = EVENT_LEAVE, [ADMIN_TRANSFER] = EVENT_TRANSFER,
 	};
-	enum admin_kind kind = (enum admin_kind)(w->key & (ASKED - 1));
+	enum admin_kind kind = kind_of(w);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	const struct outcome *out;
 
 	memcpy(name, waiting_body(w).p, w->body_len);
 	name[w->body_len] = '\0';
-	/* A node that does not lead may know an old configuration. */
-	if ((w->key & ASKED || driver_leads(n)) && is_so(n, kind, name)) {
-		waiting_answer(n, w, (struct wire_text){ done[kind], strlen(done[kind]) });
+	if (is_so(n, kind, name) && (n->leads || w->key & PROVEN || (w->key & ASKED && !*name))) {
+		if (!*name || is_proven(n, w))
+			waiting_answer(n, w, (struct wire_text){ done[kind], strlen(done[kind]) });
 		return;
 	}
 	if (kind == ADMIN_JOIN && driver_leads(n) && !may_join(n, w, name))
 		return;
-	/* Who leads looks after the one that joins. */
-	if (w->key & ASKED && (kind != ADMIN_JOIN || !driver_follows(n))) {
+	/* The target of a transfer confirms that it leads.  No other leader tries the transfer again. */
+	if (w->key & ASKED && (kind != ADMIN_TRANSFER || !is_so(n, kind, name))) {
 		if (kind == ADMIN_TRANSFER && driver_leads(n))
 			waiting_refuse(n, w, WIRE_ABORT, "the transfer did not end in time");
+		else if (kind == ADMIN_TRANSFER && driver_follows(n))
+			waiting_refuse(n, w, WIRE_TIMEOUT, "another node was elected during the transfer");
 		return;
 	}
-	if (!driver_leads(n) && *n->known_leader && strcmp(n->known_leader, n->id)) {
+	if (driver_follows(n)) {
 		struct origin o = waiting_origin(w);
 
+		o.sent |= (w->key & BEGUN) != 0;
 		if (o.forward)
 			forward_answer(n, &o, (struct wire_text){ 0 });
 		else
@@ -265,7 +317,7 @@ static void push_on(struct node *n, struct waiting *w)
 	if (out->why) {
 		waiting_refuse(n, w, WIRE_ABORT, out->why);
 	} else if (!out->elsewhere) {
-		w->key |= ASKED;
+		w->key |= ASKED | BEGUN;
 		if (kind != ADMIN_TRANSFER)
 			set_last(n, w);
 	}
@@ -278,10 +330,10 @@ void admin_turn(struct node *n)
 	for (w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
 		if (w->done)
 			continue;
-		if (w->key == ADMIN_SNAPSHOT) {
+		if (kind_of(w) == ADMIN_SNAPSHOT) {
 			if (n->no_snapshots)
 				waiting_refuse(n, w, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
-			else if (n->snapshot_index >= n->snapshot_wanted)
+			else if (node_snapshot_ready(n, w->key >> NUMBER_SHIFT))
 				waiting_answer(n, w, TEXT("\"type\":\"snapshot_ok\""));
 			continue;
 		}
@@ -302,7 +354,7 @@ void admin_expire(struct node *n)
 bool admin_joins(struct node *n, const char *name)
 {
 	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
-		if (!w->done && (w->key & (ASKED - 1)) == ADMIN_JOIN && text_is(waiting_body(w), name))
+		if (!w->done && kind_of(w) == ADMIN_JOIN && text_is(waiting_body(w), name))
 			return true;
 	return false;
 }
@@ -343,7 +395,7 @@ void admin_take(struct node *n, enum admin_kind kind, const struct origin *o, st
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many changes wait here");
 	} else if (kind == ADMIN_SNAPSHOT) {
 		node_snapshot_want(n);
-		queue_push(&n->changes, kind, o, (struct wire_text){ 0 });
+		queue_push(&n->changes, kind | n->applied << NUMBER_SHIFT, o, (struct wire_text){ 0 });
 		n->changed = true;
 	} else {
 		take_change(n, kind, o, body);

@@ -68,4 +68,6 @@ void apply_turn(struct node *n)
 	passed_turn(n);
 	read_applied(n);
 	log_evict(&n->log, NODE_CACHE_BYTES, n->applied < n->persisted ? n->applied : n->persisted);
+	/* Entries that wait long for a quorum or for the machine are read back from the disk. */
+	log_evict(&n->log, NODE_BACKLOG_BYTES, n->persisted);
 }

@@ -26,6 +26,7 @@ static void flush_done(void *arg)
 		node_die(n->flush_rc, "%s", n->flush_report.text);
 	store_flush_end(n->store);
 	n->flushing = false;
+	n->slow.took_ns = n->now_ns - n->slow.began_ns;
 	n->count.flushes++;
 	n->count.flush_ns += took;
 	if (took > n->count.flush_max_ns)
@@ -78,6 +79,7 @@ void disk_turn(struct node *n)
 	}
 	if (n->flushing || n->preparing)
 		return;
+	n->slow.began_ns = n->now_ns;
 	/* One by one: room is made in steps so small that a flush hardly waits. */
 	if (store_wants_spare(n->store) && (n->prepare_next || !store_pending(n->store))) {
 		n->preparing = true;

@@ -39,11 +39,16 @@ void node_stepped(struct node *n, const struct stepped *s)
 	if (s->reads_confirmed) {
 		n->read_confirmed = s->reads_confirmed;
 		n->read_confirmed_index = s->read_index;
+		n->changed |= n->changes.count > 0;
 	}
 	if (s->reads_lost)
 		n->read_lost = s->reads_lost;
 	if (s->leads && (!n->leads || s->epoch != n->epoch))
 		n->led_after = n->log.last;
+	if (n->leads && s->config_changed && s->epoch == n->epoch)
+		admin_committed(n);
+	if (n->leads && (!s->leads || s->epoch != n->epoch))
+		admin_deposed(n);
 	n->changed |= s->config_changed || s->transfer_failed || s->leads != n->leads;
 	n->leads = s->leads;
 	n->transferring &= s->leads && !s->transfer_failed;

@@ -9,10 +9,11 @@
  * number of a process once.  `process` is drawn at random when a node starts: what is said to an earlier one is not for it.
  *
  * Releases that do not know `process` tell a repeat by the number alone.  For them, and for nothing else, numbers start
- * from the clock: those of a later process are greater, unless the clock was set back.  In lockstep the lines' time does
- * for all, as it never goes back.
+ * from the clock: those of a later process are greater, unless the clock was set back.  In lockstep both come from
+ * the lines' time, which never goes back.
  *
- * An answer without a body sends the request back: the node led in that epoch, and did not take it.  A request whose
+ * An answer without a body sends the request back: the node led in that epoch, and did not take it; with
+ * "sent":true it began a change of members and lost leadership.  A request whose
  * answer may be lost with its leader goes to the next one only if that can do no harm: it has a session, or changes
  * nothing.  Any other waits for its deadline.
  */
@@ -38,6 +39,8 @@ static void put_process(struct buf *b, uint64_t process)
 
 static uint64_t next_number(struct node *n)
 {
+	if (!n->process)
+		n->process = n->now_ns % (WIRE_NUMBER_MAX - 1) + 1;
 	if (n->options->lockstep && n->forward_next <= n->now_ns / 1000)
 		n->forward_next = n->now_ns / 1000 + 1;
 	return n->forward_next++;
@@ -128,6 +131,8 @@ void forward_answer(struct node *n, const struct origin *o, struct wire_text ins
 		buf_puts(b, ",\"body\":{");
 		buf_add(b, inside.p, inside.len);
 		buf_putc(b, '}');
+	} else if (o->sent) {
+		buf_puts(b, ",\"sent\":true");
 	}
 	buf_putc(b, '}');
 	if (b->len > LINE_BYTES)
@@ -226,7 +231,7 @@ static void take_requests(struct node *n, const struct wire_line *line, struct w
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct seen *seen = seen_of(n, line->src, process);
-	struct wire_value item, field[2], type;
+	struct wire_value item, field[3], type;
 	struct wire_walk walk;
 	struct origin o = {
 		.src = line->src, .process = process, .deadline_ns = n->now_ns + n->options->request_timeout_ns,
@@ -252,25 +257,34 @@ static void take_requests(struct node *n, const struct wire_line *line, struct w
 	}
 }
 
-static void take_answer(struct node *n, uint64_t number, const struct wire_value *body)
+static void drop_done(struct node *n)
+{
+	while (n->forwarded.count && queue_front(&n->forwarded)->done)
+		queue_pop(&n->forwarded);
+}
+
+static void take_answer(struct node *n, uint64_t number, const struct wire_value *body, bool sent)
 {
 	bool back = body->kind != WIRE_OTHER || *body->json.p != '{';
-	struct wire_value index;
-	uint64_t read_index = 0;
+	struct wire_value field[2];
+	uint64_t index;
 	struct waiting *w;
 	struct origin o;
 
-	if (!back) {
-		wire_body(n->index_names, body->json, &index);
-		if (!wire_u64(&index, &read_index))
-			read_index = 0;
+	if (!back && n->read_batches) {
+		wire_body(n->index_names, body->json, field);
+		if (wire_is(&field[1], "read_index_ok") && wire_u64(&field[0], &index) && index) {
+			read_answered(n, number, index);
+			return;
+		}
 	}
-	if (read_answered(n, number, read_index))
+	if (read_refused(n, number))
 		return;
 	w = queue_find(&n->forwarded, number);
 	if (!w)
 		return;
 	o = waiting_origin(w);
+	o.sent |= sent;
 	w->done = true;
 	if (back) {
 		request_pause(n);
@@ -278,13 +292,12 @@ static void take_answer(struct node *n, uint64_t number, const struct wire_value
 	} else if (!version_refused(n, &o, waiting_body(w), body->json)) {
 		answer(n, &o, (struct wire_text){ body->json.p + 1, body->json.len - 2 });
 	}
-	while (n->forwarded.count && queue_front(&n->forwarded)->done)
-		queue_pop(&n->forwarded);
+	drop_done(n);
 }
 
 static void take_answers(struct node *n, struct wire_text list)
 {
-	struct wire_value item, field[2];
+	struct wire_value item, field[3];
 	struct wire_walk walk;
 	uint64_t number;
 
@@ -295,7 +308,7 @@ static void take_answers(struct node *n, struct wire_text list)
 			continue;
 		wire_body(n->item_names, item.json, field);
 		if (wire_u64(&field[0], &number))
-			take_answer(n, number, &field[1]);
+			take_answer(n, number, &field[1], wire_true(&field[2]));
 	}
 }
 
@@ -328,6 +341,9 @@ static bool may_go_twice(struct node *n, struct wire_text body)
 	struct wire_value field[2];
 
 	wire_body(n->session_names, body, field);
+	/* These ignore a session. */
+	if (wire_is(&field[1], "join") || wire_is(&field[1], "leave") || wire_is(&field[1], "transfer"))
+		return false;
 	return field[0].kind != WIRE_ABSENT || (n->machine->leases && wire_is(&field[1], "keep"));
 }
 
@@ -341,5 +357,6 @@ void forward_leader_changed(struct node *n)
 		w->done = o.sent = true;
 		queue_push(&n->unrouted, 0, &o, waiting_body(w));
 	}
+	drop_done(n);
 	n->unrouted_until_ns = 0;
 }

@@ -16,8 +16,8 @@ static const char *const type_names[] = { "type", NULL };
 static const char *const session_names[] = { "session", "type", NULL };
 static const char *const stale_names[] = { "stale", NULL };
 static const char *const forward_names[] = { "requests", "answers", "epoch", "process", NULL };
-static const char *const item_names[] = { "id", "body", NULL };
-static const char *const index_names[] = { "index", NULL };
+static const char *const item_names[] = { "id", "body", "sent", NULL };
+static const char *const index_names[] = { "index", "type", NULL };
 static const char *const admin_names[] = { "node", "to", NULL };
 static const char *const init_names[] = { "node_id", "node_ids", "restarted", NULL };
 static const char *const from_names[] = { "from", "for", NULL };
@@ -192,8 +192,15 @@ static void take_long_line(struct node *n, const struct wire_line *line)
 
 static void take_message(struct node *n, const struct wire_line *line, const char *text, size_t len)
 {
-	const struct outcome *o = driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
+	const struct outcome *o;
 
+	/* Any other message could append a record. */
+	if (slow_disk_overrun(n)) {
+		if (!forward_message(n, line))
+			n->count.dropped_lines++;
+		return;
+	}
+	o = driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
 	if (o->why)
 		bad_line(n, text, len, o->why, 0);
 	if (!o->unknown)
@@ -202,6 +209,11 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 		return;
 	if (text_is(line->type, "long_line")) {
 		take_long_line(n, line);
+		return;
+	}
+	if (text_is(line->type, "flushing")) {
+		if (node_knows(n, line, false, false))
+			slow_disk_wait(n);
 		return;
 	}
 	if (text_is(line->type, "peer_down")) {

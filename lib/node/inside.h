@@ -32,6 +32,7 @@ struct read_batch {
 	uint64_t index;                 /* CONFIRMED: to be applied first */
 	uint64_t after;                 /* so are the writes that its clients sent before */
 	uint64_t senders[WRITERS / 64]; /* a bit a slot of `last_write` */
+	uint64_t first;                 /* the number of its first forwarded read_index, or 0 */
 	uint64_t asked_ns;
 	size_t count;                   /* requests in `reads` that are of it */
 };
@@ -53,6 +54,21 @@ struct counters {
 
 /* While much is read; upto: the last entry of what was there at the start, once that is known. */
 struct heap { unsigned turns, steps; char *end; uint64_t upto; };
+
+struct slow_disk {
+	uint64_t began_ns;              /* of the flush or preparation in progress */
+	uint64_t took_ns;               /* the previous flush */
+	uint64_t vote_records;          /* the last vote is durable once this many records are */
+	uint64_t notice_ns, hand_over_ns;       /* when the next one is due */
+	uint64_t warned_of_ns;          /* began_ns of the hung flush that was logged */
+};
+
+struct snapshot_hold {
+	uint64_t until_ns, watch_ns;
+	uint64_t index, offset;         /* of the last chunk sent */
+	uint64_t goal, lacking;         /* the commit index then; entries up to it that followers lack */
+	uint64_t log_bytes;             /* when the hold started */
+};
 
 struct node {
 	const struct node_options *options;
@@ -76,7 +92,7 @@ struct node {
 	uint64_t deadline_ns;           /* of the next tick */
 	bool leads, transferring;
 	bool input_first;               /* before a tick: see loop.c */
-	uint64_t patient_until_ns;      /* somebody writes a long line: see output.c */
+	uint64_t patient_until_ns;      /* a peer writes a long line (output.c) or flushes a vote */
 	uint64_t led_after;             /* the last entry when it began to lead: what was committed before is up to there */
 
 	/* input.c */
@@ -110,7 +126,7 @@ struct node {
 	char forward_to[WIRE_NAME_BYTES_MAX + 1];       /* the leader they went to */
 	char answer_to[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t answer_process;        /* the one there that asked */
-	uint64_t process;               /* who we are to those that we forward to; 0 in lockstep */
+	uint64_t process;               /* who we are to those that we forward to */
 	uint64_t led_epoch;             /* the last in which this process led */
 	struct seen *seen;              /* of each process that forwards */
 	size_t seen_count;
@@ -172,6 +188,7 @@ struct node {
 	uint64_t flush_began_ns;
 	struct store_report flush_report, prepare_report;
 	int flush_rc, prepare_rc;
+	struct slow_disk slow;          /* slow_disk.c */
 
 	/* load.c */
 	struct loading *loading;        /* NULL: all is read */
@@ -185,6 +202,11 @@ struct node {
 	bool no_snapshots;              /* the machine gives none */
 	struct receiving *receiving;
 	struct buf chunk, received;     /* one that is sent, as it is on the disk; one that came */
+	bool uncompacted;               /* the protocol has not been told of the newest snapshot */
+
+	/* snapshot_send.c */
+	struct snapshot_hold hold;
+	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
 
 	/* backup.c */
 	struct queue backups_wanted;    /* key: the index that the state has to include */
@@ -270,6 +292,8 @@ void request_expire(struct node *);
 void request_finish(struct node *);
 uint64_t request_deadline(struct node *);
 size_t request_count(const struct node *);
+/* No more requests may wait, by their number or their bytes. */
+bool request_full(const struct node *);
 /* Refuses it where nothing will come to answer it: this node has left, or has not joined yet, and hears no leader. */
 bool request_is_lost_here(struct node *, const struct origin *);
 /* Of last_write. */
@@ -300,8 +324,10 @@ void read_take(struct node *, const struct origin *, struct wire_text body);
 /* "stale":true is answered at once from what is applied here. */
 bool read_stale(struct node *, const struct origin *, struct wire_text body);
 void read_turn(struct node *);
-/* Of a forwarded read_index: the answer, or (index 0) that it has to be asked again.  False: it is none of ours. */
-bool read_answered(struct node *, uint64_t number, uint64_t index);
+/* The reply to a forwarded read_index, with the index plus 1. */
+void read_answered(struct node *, uint64_t number, uint64_t index);
+/* Any other reply to that number: the index has to be requested again.  False: it is not a pending read_index. */
+bool read_refused(struct node *, uint64_t number);
 void read_applied(struct node *);
 void read_expire(struct node *);
 void read_release(struct node *);
@@ -356,6 +382,17 @@ void disk_turn(struct node *);
 bool disk_idle(const struct node *);
 void disk_close(struct node *);
 
+/* --- slow_disk.c --- */
+void slow_disk_turn(struct node *);
+uint64_t slow_disk_deadline(const struct node *);
+/* A vote is being flushed, here or at a peer: postpones the next election. */
+void slow_disk_wait(struct node *);
+/* So much waits for the disk that writes are held back; that the protocol's messages are dropped, too. */
+bool slow_disk_backlog(const struct node *);
+bool slow_disk_overrun(const struct node *);
+/* The disk is hung or overrun: this node must not start an election. */
+bool slow_disk_stuck(const struct node *);
+
 /* --- heap.c --- */
 /* Before a turn in which much is read. */
 void heap_grow(struct heap *);
@@ -385,6 +422,17 @@ void node_snapshot_release(struct node *);
 /* Ends a message with these bytes, as many characters as `most` bytes are, and whether there is more: `,"data":"..","done":true` */
 void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
 
+/* --- snapshot_send.c --- */
+void snapshot_send_turn(struct node *);
+void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
+/* A follower needs the snapshots and the log as they are. */
+bool snapshot_held(const struct node *);
+/* Starts to read the file back.  The check has to be stopped before another snapshot is loaded. */
+void snapshot_check(struct node *, uint64_t index);
+void snapshot_check_stop(struct node *);
+/* After node_snapshot_want: the newest snapshot includes the index, and is intact. */
+bool node_snapshot_ready(const struct node *, uint64_t index);
+
 /* --- backup.c --- */
 void backup_take(struct node *, const struct origin *, struct wire_text body);
 /* All that was committed before it is applied, or need not be. */
@@ -401,6 +449,9 @@ void admin_take(struct node *, enum admin_kind, const struct origin *, struct wi
 /* The configuration or the leader changed, a snapshot is done: who waited for it hears. */
 void admin_turn(struct node *);
 void admin_expire(struct node *);
+/* This leader has committed a configuration; it has stopped leading in its epoch. */
+void admin_committed(struct node *);
+void admin_deposed(struct node *);
 /* Does a join of that node wait here? */
 bool admin_joins(struct node *, const char *name);
 json_t *admin_status(struct node *);

@@ -274,6 +274,8 @@ static void watch_leader(struct node *n)
 /* Who follows does not miss the leader while a long line keeps back its words. */
 static uint64_t tick_deadline(const struct node *n)
 {
+	if (!n->leads && slow_disk_stuck(n))
+		return UINT64_MAX;
 	return n->leads || n->deadline_ns > n->patient_until_ns ? n->deadline_ns : n->patient_until_ns;
 }
 
@@ -287,6 +289,7 @@ void node_turn(struct node *n)
 	} else if (n->open) {
 		if (driver_leads(n))
 			n->led_epoch = n->epoch;
+		slow_disk_turn(n);
 		/* The protocol's own requests end with a tick, too. */
 		if ((tick_deadline(n) <= n->now_ns && !n->input_first) || queue_deadline(&n->own_requests) <= n->now_ns)
 			driver_event(n, &(struct event){ .kind = EVENT_TICK });
@@ -321,6 +324,7 @@ uint64_t node_deadline(struct node *n)
 	uint64_t due[] = {
 		n->open ? tick_deadline(n) : UINT64_MAX, request_deadline(n), n->changes_due_ns,
 		n->open ? n->metrics_due_ns : UINT64_MAX, lease_deadline(n), version_deadline(n),
+		slow_disk_deadline(n),
 	};
 
 	for (size_t i = 0; i < sizeof(due) / sizeof(*due); i++)

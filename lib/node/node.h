@@ -24,6 +24,8 @@ enum { NODE_MEMBERS_MAX = 64 };
 #define NODE_REQUEST_BYTES_MAX KNOB(NODE_REQUEST_BYTES_MAX, 256 << 20)
 /* not yet read by whoever reads stdout; what is more is dropped and counted */
 #define NODE_OUTPUT_BYTES_MAX KNOB(NODE_OUTPUT_BYTES_MAX, 256 << 20)
+/* Of records that wait for a flush, and of cached entries that are not applied yet: see slow_disk.c. */
+#define NODE_BACKLOG_BYTES KNOB(NODE_BACKLOG_BYTES, 32 << 20)
 #define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
 #define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */

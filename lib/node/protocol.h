@@ -162,6 +162,9 @@ struct store_pos node_record(struct node *, const struct store_part *, size_t pa
 /* One that is a number between two texts. */
 void node_record_number(struct node *, const char *begin, uint64_t number, const char *end);
 
+/* The record appended last is a vote, or a promise to a leader: elections wait while a slow disk flushes it. */
+void node_vote_recorded(struct node *);
+
 /* Records appended since the start, entries too; and how many of them are durable. */
 uint64_t node_records(const struct node *);
 uint64_t node_records_durable(const struct node *);

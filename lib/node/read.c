@@ -87,6 +87,7 @@ static void ask(struct node *n)
 			return;
 		b->state = here ? READ_ASKED : READ_FORWARDED;
 		b->token = token;
+		b->first = b->first || here ? b->first : token;
 		b->after = here ? writes_before(n, b) : 0;
 		b->asked_ns = n->now_ns;
 	}
@@ -100,7 +101,20 @@ void read_turn(struct node *n)
 		ask(n);
 }
 
-bool read_answered(struct node *n, uint64_t number, uint64_t index)
+/* Any request sent since a batch formed serves it: a retry must not void the reply that is in flight. */
+void read_answered(struct node *n, uint64_t number, uint64_t index)
+{
+	for (size_t i = 0; i < n->read_batches; i++) {
+		struct read_batch *b = &n->read_batch[i];
+
+		if (b->state == READ_CONFIRMED || !b->first || number < b->first || number >= n->forward_next)
+			continue;
+		b->state = READ_CONFIRMED;
+		b->index = index - 1;
+	}
+}
+
+bool read_refused(struct node *n, uint64_t number)
 {
 	bool ours = false;
 
@@ -110,10 +124,8 @@ bool read_answered(struct node *n, uint64_t number, uint64_t index)
 		if (b->state != READ_FORWARDED || b->token != number)
 			continue;
 		ours = true;
-		b->state = index ? READ_CONFIRMED : READ_ASK;
-		if (!index)
-			request_pause(n);       /* it does not lead any more, or not yet: to ask at once would go round and round */
-		b->index = index ? index - 1 : 0;
+		b->state = READ_ASK;
+		request_pause(n);       /* it does not lead any more, or not yet: to ask at once would go round and round */
 	}
 	return ours;
 }

@@ -16,13 +16,26 @@ enum { KEEP_BYTES = 1 << 18 };
 /* A leader that sends requests back knows of a change that we hear of soon. */
 static const uint64_t BOUNCE_NS = 10 * UINT64_C(1000000);
 static const char open_outcome[] = "no answer in time: it may have happened or may yet";
+#define LEADER_CHANGED "the leader changed: it may have happened or may yet"
 
 /* --- Answers --- */
+
+/* Is it error 10, 11, 12 or 14?  Codes from 20 on are results, which a session repeats. */
+static bool is_refusal(struct wire_text inside)
+{
+	static const char error[] = "\"type\":\"error\",\"code\":1";
+	size_t len = sizeof(error) - 1;
+
+	return inside.len > len && !memcmp(inside.p, error, len) && strchr("0124", inside.p[len]);
+}
 
 void answer(struct node *n, const struct origin *o, struct wire_text inside)
 {
 	struct buf *b;
 
+	/* Whoever refuses the second attempt knows nothing of the first. */
+	if (o->sent && is_refusal(inside))
+		inside = TEXT("\"type\":\"error\",\"code\":0,\"text\":\"" LEADER_CHANGED "\"");
 	if (o->forward) {
 		forward_answer(n, o, inside);
 		return;
@@ -64,6 +77,20 @@ size_t request_count(const struct node *n)
 {
 	return n->pending.count + n->unrouted.count + n->forwarded.count + n->reads.count + n->own_requests.count +
 	       n->lease.keeps.count + n->newer.waiting.count;
+}
+
+bool request_full(const struct node *n)
+{
+	size_t bytes = n->pending.bytes.len + n->unrouted.bytes.len + n->forwarded.bytes.len + n->reads.bytes.len +
+		       n->own_requests.bytes.len + n->lease.keeps.bytes.len + n->newer.waiting.bytes.len;
+
+	return request_count(n) >= NODE_REQUESTS_MAX || bytes > NODE_REQUEST_BYTES_MAX;
+}
+
+/* Writes wait while this leader's disk, or those of a majority, are far behind. */
+static bool takes_writes(const struct node *n)
+{
+	return driver_leads(n) && !slow_disk_backlog(n) && n->log.last < n->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
 }
 
 static void propose_with_the_turn(struct node *n, const struct origin *o, struct wire_text body,
@@ -149,10 +176,9 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 		return;
 	if (error)
 		answer_error(n, o, WIRE_MALFORMED, error);
-	else if (request_count(n) >= NODE_REQUESTS_MAX || n->unrouted.bytes.len + n->forwarded.bytes.len +
-		 n->reads.bytes.len > NODE_REQUEST_BYTES_MAX)
+	else if (request_full(n))
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
-	else if (class != MACHINE_READ && !driver_leads(n))
+	else if (class != MACHINE_READ && !(class == MACHINE_KEEP ? driver_leads(n) : takes_writes(n)))
 		send_on(n, o, body);
 	else if (class == MACHINE_WRITE)
 		propose_with_the_turn(n, o, body, &places);
@@ -218,7 +244,7 @@ static void take_unrouted(struct node *n)
 	struct queue *q = &n->retried;
 
 	if (!n->unrouted.count || n->now_ns < n->unrouted_until_ns ||
-	    (!driver_leads(n) && !driver_follows(n)))
+	    (!takes_writes(n) && !driver_follows(n)))
 		return;
 	assert(!q->count);
 	*q = n->unrouted;
@@ -278,10 +304,11 @@ void request_skipped(struct node *n, uint64_t upto)
 void request_truncated(struct node *n, uint64_t from)
 {
 	for (struct waiting *w = queue_front(&n->pending); w; w = queue_next(&n->pending, w)) {
-		if (w->key < from || w->done)
+		if (w->key < from)
 			continue;
 		/* Another node may have it too, be elected, and commit it: Raft 5.4.2, Figure 8. */
-		waiting_refuse(n, w, WIRE_TIMEOUT, "the leader changed: it may have happened or may yet");
+		if (!w->done)
+			waiting_refuse(n, w, WIRE_TIMEOUT, LEADER_CHANGED);
 		w->key = from;  /* keys do not fall: the next entries are at `from` and after */
 	}
 }

@@ -86,6 +86,24 @@ static void drop_old(struct node *n, uint64_t first)
 		node_die(rc, "%s", report.text);
 }
 
+/* Tells the protocol of the newest snapshot.  It stops sending one that the log no longer reaches back to. */
+static void compact(struct node *n)
+{
+	if (n->damaged && n->damaged < n->snapshot_index) {
+		if (n->snapshot_previous <= n->damaged)
+			n->snapshot_previous = n->damaged + 1;
+		n->damaged = 0;
+	}
+	n->uncompacted = false;
+	if (n->checking < n->snapshot_previous)
+		snapshot_check_stop(n);
+	driver_event(n, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
+		.index = n->snapshot_index, .bytes = n->snapshot_bytes,
+		.first = n->snapshot_previous + 1 > n->log.first ? n->snapshot_previous + 1 : n->log.first } });
+	drop_old(n, n->snapshot_previous + 1);
+	n->log_bytes_at_snapshot = store_log_bytes(n->store);
+}
+
 static void finish_work(void *arg)
 {
 	struct taking *t = arg;
@@ -106,13 +124,17 @@ static void finish_done(void *arg)
 		n->snapshot_index = t->index;
 		n->snapshot_bytes = t->bytes;
 		n->count.snapshots++;
-		driver_event(n, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
-			.index = t->index, .bytes = t->bytes,
-			.first = n->snapshot_previous + 1 > n->log.first ? n->snapshot_previous + 1 : n->log.first } });
-		drop_old(n, n->snapshot_previous + 1);
 		n->log_bytes_at_snapshot = store_log_bytes(n->store);
-		n->changed = true;
+		n->uncompacted = true;
+		if (!snapshot_held(n))
+			compact(n);
+	} else if (t->index == n->damaged) {
+		/* The protocol knows a snapshot by its index, and has its size. */
+		if (t->bytes != n->snapshot_bytes && t->index == n->snapshot_index)
+			node_die(STORE_ECORRUPT, "node '%s' has replaced a damaged snapshot and must be restarted", n->id);
+		n->damaged = 0;
 	}
+	n->changed = true;
 	forget(t);
 }
 
@@ -182,10 +204,14 @@ static bool is_due(const struct node *n)
 	uint64_t entries = n->applied - n->snapshot_index;
 	uint64_t bytes = store_log_bytes(n->store) - n->log_bytes_at_snapshot;
 
-	if (!entries || n->no_snapshots)
+	if (n->no_snapshots)
 		return false;
-	if (n->snapshot_wanted > n->snapshot_index)
+	if (n->damaged && n->damaged == n->snapshot_index)
 		return true;
+	if (entries && n->snapshot_wanted > n->snapshot_index)
+		return true;
+	if (!entries || snapshot_held(n))
+		return false;
 	if (o->snapshot_entries && entries >= o->snapshot_entries)
 		return true;
 	/* Not before the log has grown by as much as writing the state would cost. */
@@ -220,7 +246,10 @@ static void take(struct node *n)
 
 void node_snapshot_want(struct node *n)
 {
-	n->snapshot_wanted = n->applied;
+	if (n->applied > n->snapshot_wanted)
+		n->snapshot_wanted = n->applied;
+	if (n->applied == n->snapshot_index)
+		snapshot_check(n, n->snapshot_index);
 }
 
 static void abandon(struct node *n)
@@ -239,6 +268,7 @@ void node_snapshot_again(struct node *n)
 	int rc;
 
 	abandon(n);
+	snapshot_check_stop(n);
 	if (!n->snapshot_index) {
 		n->machine->reset(n->m);
 		n->given = n->applied = 0;
@@ -275,6 +305,7 @@ static void install_done(void *arg)
 	struct buf header = { 0 };
 
 	n->receiving = NULL;
+	snapshot_check_stop(n);
 	if (r->rc == STORE_ESYSTEM)
 		node_die(r->rc, "%s", r->report.text);
 	if (r->rc) {
@@ -292,6 +323,7 @@ static void install_done(void *arg)
 		if (r->rc)
 			node_die(r->rc, "%s", r->report.text);
 		n->snapshot_bytes = r->bytes;
+		n->uncompacted = false;
 		passed_loaded(n, r->index);
 		n->count.snapshots_installed++;
 		installed(n, r, &header);
@@ -366,7 +398,8 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 	/* One byte more than is sent, which says whether there is more. */
 	ssize_t len = store_snapshot_chunk(n->store, index, offset, buf_room(&n->chunk, CHUNK_BYTES + 1), CHUNK_BYTES + 1, &report);
 
-	if (len < 0)
+	snapshot_chunk_sent(n, index, offset);
+	if (len < 0 || index == n->damaged)
 		buf_puts(b, ",\"data\":\"\",\"done\":false");
 	else
 		node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES);
@@ -382,6 +415,11 @@ void node_snapshot_turn(struct node *n)
 		r->working = true;
 		loop_work(n, install_work, install_done, r);
 	}
+	snapshot_send_turn(n);
+	if (n->damaged && n->no_snapshots)
+		node_die(STORE_ECORRUPT, "node '%s' cannot replace its damaged snapshot: the machine gives none", n->id);
+	if ((n->uncompacted && !snapshot_held(n)) || (n->damaged && n->damaged < n->snapshot_index))
+		compact(n);
 	if (node_snapshot_due(n) && passed_settled(n))
 		take(n);
 	if (n->taking && n->taking->state == TAKE_WAIT && n->machine_ready)

@@ -1,0 +1,130 @@
+/*
+ * snapshot_send: a snapshot that leaves the node, for a follower or a backup, stays available and is intact.
+ *
+ * Holding: a follower needs the snapshot it receives and the log after it.  While it makes progress, no automatic
+ * snapshot is taken and the log is not compacted; else a transfer that is slower than two snapshots would never end.
+ *
+ * Checking: the file may have been damaged since it was written.  It is read back, a slice per turn, whenever a
+ * transfer starts or repeats a chunk, and before an existing snapshot satisfies a request.  The state in memory is
+ * intact, so snapshot.c replaces a damaged snapshot.
+ */
+#include "lib/base/err.h"
+#include "lib/node/inside.h"
+
+/* The log may grow by this much, and by four times the snapshot, for the sake of one follower. */
+#define SNAPSHOT_HOLD_BYTES KNOB(SNAPSHOT_HOLD_BYTES, 256 << 20)
+
+enum {
+	CHECK_SLICE_BYTES = 1 << 20,
+	HOLD_TIMEOUTS = 10,             /* election timeouts without progress */
+	LOAD_NS_PER_BYTE = 100,         /* at worst; a follower is silent while it loads */
+};
+
+/* --- Holding --- */
+
+bool snapshot_held(const struct node *n)
+{
+	const struct snapshot_hold *h = &n->hold;
+
+	return n->now_ns < h->until_ns &&
+	       store_log_bytes(n->store) <= h->log_bytes + SNAPSHOT_HOLD_BYTES + 4 * n->snapshot_bytes;
+}
+
+static void hold(struct node *n)
+{
+	n->hold.until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns + LOAD_NS_PER_BYTE * n->snapshot_bytes;
+}
+
+void snapshot_chunk_sent(struct node *n, uint64_t index, uint64_t offset)
+{
+	struct snapshot_hold *h = &n->hold;
+	bool same = index == h->index;
+
+	if (!offset || (same && offset == h->offset))
+		snapshot_check(n, index);
+	if (same && offset == h->offset)
+		return;
+	if (!snapshot_held(n))
+		h->log_bytes = store_log_bytes(n->store);
+	h->index = index;
+	h->offset = offset;
+	h->goal = n->commit;
+	h->lacking = UINT64_MAX;
+	hold(n);
+}
+
+/* After the last chunk, progress means that followers lack fewer of the entries that were committed by then. */
+static void watch_followers(struct node *n)
+{
+	struct snapshot_hold *h = &n->hold;
+	struct standing is = { 0 };
+	uint64_t lacking = 0;
+
+	n->protocol->standing(n->p, &is);
+	json_decref(is.own);
+	json_decref(is.more);
+	for (uint32_t i = 0; i < is.members.count; i++)
+		if (is.match[i] && is.match[i] <= h->goal)
+			lacking += h->goal + 1 - is.match[i];
+	if (lacking < h->lacking)
+		hold(n);
+	h->lacking = lacking;
+	h->watch_ns = n->now_ns + n->options->election_min_ns;
+}
+
+/* --- Checking --- */
+
+void snapshot_check(struct node *n, uint64_t index)
+{
+	if (n->checking >= index || n->damaged >= index)
+		return;
+	snapshot_check_stop(n);
+	n->checking = index;
+	n->again = true;
+}
+
+void snapshot_check_stop(struct node *n)
+{
+	if (n->checking)
+		store_snapshot_leave(n->store);
+	n->checking = 0;
+}
+
+static int count_line(void *ctx, const char *json, size_t len, const char **why)
+{
+	size_t *bytes = ctx;
+
+	(void)json, (void)why;
+	*bytes += len;
+	return *bytes >= CHECK_SLICE_BYTES;
+}
+
+static void check_slice(struct node *n)
+{
+	struct store_report report;
+	size_t bytes = 0;
+	int rc = store_snapshot_load(n->store, n->checking, count_line, &bytes, &report);
+
+	n->changed = true;
+	if (rc > 0)
+		return;
+	if (rc) {
+		warn("node '%s' is replacing a damaged snapshot: %s", n->id, report.text);
+		n->damaged = n->checking;
+	}
+	n->checking = 0;
+}
+
+bool node_snapshot_ready(const struct node *n, uint64_t index)
+{
+	return n->snapshot_index >= index &&
+	       (!n->snapshot_index || (n->checking != n->snapshot_index && n->damaged != n->snapshot_index));
+}
+
+void snapshot_send_turn(struct node *n)
+{
+	if (n->checking)
+		check_slice(n);
+	if (n->leads && n->now_ns >= n->hold.watch_ns && snapshot_held(n))
+		watch_followers(n);
+}
