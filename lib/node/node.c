@@ -3,6 +3,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
+#include "lib/node/repair.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -67,6 +68,7 @@ void node_open_store(struct node *n, const char *cluster)
 		options.dir = NULL;
 		warn("node '%s' keeps all in memory: what it promises ends with the process", n->id);
 	}
+	repair_set_directory(options.dir);
 	rc = store_open(&n->store, &options, &report);
 	if (rc)
 		node_die(rc, "%s", report.text);
