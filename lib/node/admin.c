@@ -204,7 +204,7 @@ void admin_committed(struct node *n)
 			w->key |= PROVEN;
 }
 
-void admin_deposed(struct node *n)
+void admin_deposed(struct node *n, bool by_next_election)
 {
 	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
 		if (kind_of(w) == ADMIN_SNAPSHOT)
@@ -212,6 +212,8 @@ void admin_deposed(struct node *n)
 		w->key &= (1 << NUMBER_SHIFT) - 1;
 		if (kind_of(w) != ADMIN_TRANSFER)
 			w->key &= ~(uint64_t)(ASKED | LAST);
+		else if (w->key & ASKED && by_next_election)
+			w->key |= PROVEN;
 	}
 }
 

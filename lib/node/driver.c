@@ -48,7 +48,7 @@ void node_stepped(struct node *n, const struct stepped *s)
 	if (n->leads && s->config_changed && s->epoch == n->epoch)
 		admin_committed(n);
 	if (n->leads && (!s->leads || s->epoch != n->epoch))
-		admin_deposed(n);
+		admin_deposed(n, s->epoch == n->epoch + 1 && !*s->leader);
 	n->changed |= s->config_changed || s->transfer_failed || s->leads != n->leads;
 	n->leads = s->leads;
 	n->transferring &= s->leads && !s->transfer_failed;

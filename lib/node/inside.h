@@ -451,7 +451,7 @@ void admin_turn(struct node *);
 void admin_expire(struct node *);
 /* This leader has committed a configuration; it has stopped leading in its epoch. */
 void admin_committed(struct node *);
-void admin_deposed(struct node *);
+void admin_deposed(struct node *, bool by_next_election);
 /* Does a join of that node wait here? */
 bool admin_joins(struct node *, const char *name);
 json_t *admin_status(struct node *);
