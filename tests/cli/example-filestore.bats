@@ -164,6 +164,19 @@ whole() {
 	assert_equal "$(copies)" "$before"
 }
 
+@test "gc and scrub leave other files in a host's folder alone, and gc deletes old parts of chunks" {
+	local host=$DIR/east1 hash
+	hash=$(printf 'a%.0s' {1..64})
+	local other=("$host"/{thesis.tex,"it's mine",-out=x,.new-thesis,"$hash.bak","mine/$hash","mine/.$hash.new-123456"})
+	mkdir "$host/mine"
+	touch -d yesterday "${other[@]}" "$host/$hash" "$host/.$hash.new-123456"
+	whole
+	filestore gc
+	rm "${other[@]}"
+	[ ! -e "$host/$hash" ]
+	[ ! -e "$host/.$hash.new-123456" ]
+}
+
 @test "where a host is full, the next one takes the chunk" {
 	local second host
 	unshare --mount true 2>/dev/null || skip "no namespaces"
