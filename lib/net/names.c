@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_ENTRIES = 64, AGE_BITS = 15, IDLE_AGES = 3, LOOKS_MAX = 1 << 12 };
+enum { FIRST_ENTRIES = 64, AGE_BITS = 15, IDLE_AGES = 3, LOOKS_MAX = 1 << 12, OWED_SLOTS = 1 << 16 };
 
 struct names_entry {
 	union {
@@ -47,6 +47,7 @@ void names_init(struct names *b, uint64_t seed)
 void names_release(struct names *b)
 {
 	free_table(b);
+	free(b->owed);
 	*b = (struct names){ .entry = NULL };
 }
 
@@ -166,12 +167,43 @@ static void lose(struct names *b, size_t i)
 	b->owned--;
 }
 
-void names_forget(struct names *b, const void *owner)
+static bool is_hex(const char *p, size_t len)
+{
+	while (len && *p && strchr("0123456789abcdef", *p))
+		p++, len--;
+	return !len;
+}
+
+bool names_is_unique(const char *name, size_t len)
+{
+	return (len > 16 && (name[len - 17] == '-' || name[len - 17] == '~') && is_hex(name + len - 16, 16)) ||
+	       (len > 10 && name[0] == 'c' && name[9] == '-' && is_hex(name + 1, 8));
+}
+
+void names_leave(struct names *b, const void *owner, uint64_t reach)
 {
 	assert(owner);
-	for (size_t i = 0; i <= b->mask; i++)
-		if (b->owner[i] == owner)
-			lose(b, i);
+	for (size_t i = 0; i <= b->mask; i++) {
+		if (b->owner[i] != owner)
+			continue;
+		lose(b, i);
+		if (reach <= names_owed(b, b->entry[i].name, b->entry[i].len) ||
+		    names_is_unique(b->entry[i].name, b->entry[i].len))
+			continue;
+		if (!b->owed)
+			b->owed = must_calloc(OWED_SLOTS, sizeof(*b->owed));
+		b->owed[b->hash[i] % OWED_SLOTS] = reach;
+	}
+}
+
+void names_forget(struct names *b, const void *owner)
+{
+	names_leave(b, owner, 0);
+}
+
+uint64_t names_owed(const struct names *b, const char *name, size_t len)
+{
+	return b->owed ? b->owed[hash(b, name, len) % OWED_SLOTS] : 0;
 }
 
 bool names_drop_idle(struct names *b, const void *owner)

@@ -23,6 +23,7 @@ struct names {
 	uint64_t given;                 /* names that have got one, ever */
 	size_t hand;                    /* of names_drop_idle: where it looks next */
 	uint64_t seed;                  /* so that nobody can choose names that fall on each other */
+	uint64_t *owed;                 /* by a name's hash: see names_owed; NULL: all are 0 */
 };
 
 /* Of a name, and of what was hashed before it. */
@@ -42,6 +43,13 @@ __attribute__((warn_unused_result))
 bool names_put(struct names *, const char *name, size_t len, void *owner);
 
 void names_forget(struct names *, const void *owner);
+
+/* As names_forget; replies to msg_ids below `reach` can still come for each of the names. */
+void names_leave(struct names *, const void *owner, uint64_t reach);
+/* At least the greatest `reach` with which the name was left.  Memory is bounded: names with equal hashes share it. */
+uint64_t names_owed(const struct names *, const char *name, size_t len);
+/* Is it a random name, as of kv, of kvload or of an alias?  Two connections with such a name are the same client. */
+bool names_is_unique(const char *name, size_t len);
 
 /*
  * An owner who has used up his share loses one name that nobody has asked for in the time of the last 65536 new ones.  False:

@@ -74,6 +74,8 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 	};
 	enum router_loss why = to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN;
 
+	if (to->tag)
+		line = router_unalias(to, line, &len);
 	if (to->up)
 		why = router_carry(to, from, line, len + 1, 1);
 	r->lost[why]++;
@@ -105,8 +107,7 @@ static void got_answer(struct router_end *client, struct router_end *by, const c
 
 /* --- Names --- */
 
-/* A client's name leads to where it was used last.  That of a node stays the node's. */
-static bool learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
+bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
 {
 	struct names *names = &from->router->names;
 	bool room;
@@ -118,6 +119,31 @@ static bool learn(struct router_end *from, struct wire_text src, const struct ro
 	if (!room && from->kind == ROUTER_CLIENT)
 		room = names_drop_idle(names, from);
 	return room && names_put(names, src.p, src.len, from);
+}
+
+/* Does the line of a client have a msg_id?  If so, the client's `reach` covers it from now on. */
+static bool asks(struct router_end *from, const char *line, size_t len, const char *dest_end)
+{
+	static const char member[11] = "\",\"msg_id\":";
+	const char *type = router_type_at(line, len, dest_end), *end = line + len;
+	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : NULL;
+	uint64_t id = 0;
+
+	if (!p || (size_t)(end - p) <= sizeof(member) || memcmp(p, member, sizeof(member)) != 0) {
+		if (!memmem(line, len, "\"msg_id\"", 8))
+			return false;
+		from->reach = UINT64_MAX;
+		return true;
+	}
+	if (p - type == 5 && !memcmp(type, "watch", 5))
+		from->reach = UINT64_MAX;
+	for (p += sizeof(member); *p >= '0' && *p <= '9' && id <= WIRE_NUMBER_MAX; p++)
+		id = 10 * id + (uint64_t)(*p - '0');
+	if (id >= from->reach)
+		from->reach = id + 1;
+	if (*p != ',' && *p != '}')
+		from->reach = UINT64_MAX;
+	return true;
 }
 
 /* --- A line --- */
@@ -151,6 +177,14 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 			router_warn(r, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p, (int)dest.len, dest.p, who_is(r, dest));
 		if (link)
 			traffic_undelivered(r->faults.traffic, r->now_ns, link, "nobody");
+		return;
+	}
+	if (to->tag)
+		to = router_recipient(to, dest, line, len);
+	if (!to) {
+		r->lost[LOSS_LEFT]++;
+		if (link)
+			traffic_undelivered(r->faults.traffic, r->now_ns, link, "down");
 		return;
 	}
 	if (router_put(r, link, to, from, line, len) != ROUTER_TAKEN)
@@ -289,6 +323,17 @@ static void no_message(struct router_end *from, const char *line, size_t len, co
 	buf_release(&why);
 }
 
+/* The names of the new line are slices of it, as router_for_any needs them. */
+static void send_aliased(struct router_end *from, const char *line, size_t len)
+{
+	struct wire_line parsed;
+
+	if (len > WIRE_LINE_BYTES_MAX || wire_parse(&parsed, line, len))
+		router_wrong(from, "it is longer than 16 MiB");
+	else
+		send(from, parsed.src, parsed.dest, line, len);
+}
+
 void router_line(struct router_end *from, const char *line, size_t len)
 {
 	struct wire_line parsed;
@@ -303,14 +348,18 @@ void router_line(struct router_end *from, const char *line, size_t len)
 		src = parsed.src;
 		dest = parsed.dest;
 	}
+	if (from->kind == ROUTER_CLIENT && router_whose(names_find(&from->router->names, src.p, src.len), src) == DOOR_CLIENT)
+		(void)asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
 	if (!src.len)
 		router_wrong(from, "src is empty");
 	else if (len > WIRE_LINE_BYTES_MAX)
 		router_wrong(from, "it is longer than 16 MiB");
 	else if (from->door && !router_lets_in(from, line, len, src, dest))
 		return;
-	else if (from->kind != ROUTER_NODE && !learn(from, src, names_find(&from->router->names, src.p, src.len)))
+	else if (from->kind != ROUTER_NODE && !router_claim(from, &line, &len, src))
 		router_wrong(from, "there are too many names");
+	else if (line == from->router->aliased.at)
+		send_aliased(from, line, len);
 	else
 		send(from, src, dest, line, len);
 }
@@ -421,30 +470,38 @@ static void put_to_group(struct router_end *from, const char *line, size_t len, 
 /* While no fault is in force: who gets the line, NULL where it is lost or has gone already.  False: it has to go by router_line. */
 static bool destination(struct router_end *from, const char *line, size_t len, struct last *last, struct router_end **to)
 {
+	const struct names *names = &from->router->names;
 	const struct router_end *owner = from;
 	struct wire_text src, dest;
 
 	if (!quick(line, len, &src, &dest) || !src.len || router_is(dest, "net"))
 		return false;
 	if (from->kind != ROUTER_NODE && !same(src, last->src)) {
-		owner = names_find(&from->router->names, src.p, src.len);
+		owner = names_find(names, src.p, src.len);
 		last->src = src;
 		last->src_is = router_whose(owner, src);
 		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == DOOR_CLIENT;
 	}
-	if (!may_say(from, line, len, dest, last) || !learn(from, src, owner))
+	/* The line may need an alias. */
+	if (last->of_client && (from->tag || (owner != from && (owner || names_owed(names, src.p, src.len)))))
+		return false;
+	if (!may_say(from, line, len, dest, last) || !router_learn(from, src, owner))
 		return false;
 	from->lines++;
 	if (!last->to || !same(dest, last->dest)) {
 		last->to = look_up(from, line, len, dest, last);
 		last->dest = dest;
 	}
+	if (last->to && last->to->tag) {
+		from->lines--;
+		return false;
+	}
 	if (last->to && last->to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, dest.p + dest.len, "\"in_reply_to\"")) {
 		last->to->answered++;
 		got_answer(last->to, from, line, len, dest.p + dest.len);
 	}
-	if (last->to && last->of_client && HAS_MEMBER(line, len, dest.p + dest.len, "\"msg_id\""))
-		from->asked++;
+	if (last->to && last->of_client)
+		from->asked += asks(from, line, len, dest.p + dest.len);
 	*to = last->group ? NULL : last->to;
 	if (last->group && last->to && !is_from_network(src))
 		put_to_group(from, line, len, dest, last);

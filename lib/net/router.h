@@ -67,6 +67,10 @@ struct router_end {
 	/* Of a client: */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
 	uint64_t asked, answered;       /* requests that reached a node, and answers that reached the client */
+	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
+	uint64_t tag;                   /* of its aliases; 0: none of its names was in conflict */
+	uint64_t rival;                 /* the tag of the last client that found one of its names taken */
+	struct buf long_names;          /* those of its aliased names that their aliases do not contain */
 };
 
 /* Nodes here that know of each other: a group (--group), or those that are in none. */
@@ -134,6 +138,8 @@ struct router {
 	struct wire_names *error_names; /* of the members of an error: code, text */
 	struct buf line;                /* being made */
 	struct buf for_any;             /* a line for a group, as its nodes get it */
+	uint64_t tags;                  /* given to clients */
+	struct buf aliased, unaliased;  /* a request with an alias as its src; a reply with the client's own name */
 };
 
 /* Before anything is started: what is not right with options, plan or trace ends the process. */
@@ -172,6 +178,20 @@ void router_too_long(struct router_end *from);
 void router_unended(struct router_end *from);
 /* The next message that has arrived by now. */
 void router_arrival(struct router *);
+
+/* The name, which is `owner`'s so far, leads to the end from now on, unless it is a node's.  False: too many names. */
+bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner);
+
+/* --- router_alias.c: two clients of one name --- */
+
+/* As router_learn.  If the name is in conflict, the line is replaced by `aliased`, valid until the next call. */
+bool router_claim(struct router_end *from, const char **line, size_t *len, struct wire_text src);
+/* Who gets a line for a name of `to`, which has a tag; NULL: it is meant for a former client of that name. */
+struct router_end *router_recipient(struct router_end *to, struct wire_text dest, const char *line, size_t len);
+/* The line as the client gets it; valid until the next call. */
+const char *router_unalias(const struct router_end *to, const char *line, size_t *len);
+/* The client has gone, and its names are free. */
+void router_leave(struct router_end *client);
 
 /* --- router_any.c: who takes what is for anyone --- */
 

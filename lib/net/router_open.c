@@ -298,5 +298,7 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	router_close_inside(r);
 	buf_release(&r->line);
 	buf_release(&r->for_any);
+	buf_release(&r->aliased);
+	buf_release(&r->unaliased);
 	return status;
 }

@@ -215,6 +215,106 @@ static void names_that_a_client_has_not_used_for_long_make_room(void **state)
 	assert_heard("client", "n1", name, "");
 }
 
+/* --- Two clients of one name --- */
+
+static const char read_1[] = "\"type\":\"read\",\"msg_id\":1", reply_1[] = "\"type\":\"read_ok\",\"in_reply_to\":1";
+
+/* Sends a request, and stores the src with which n1 gets it. */
+static void asks_as(struct router_end *from, const char *name, const char *body, char src[static WIRE_NAME_BYTES_MAX + 1])
+{
+	says(from, name, "n1", body);
+	buf_putc(&heard, '\0');
+	assert_int_equal(sscanf(heard.at, "node 'n1'<{\"src\":\"%64[^\"]", src), 1);
+	heard.len--;
+	assert_heard("node 'n1'", src, "n1", body);
+}
+
+static void two_clients_of_one_name_get_their_own_replies(void **state)
+{
+	static const char *const name[] = { "c1", "a name of 64 bytes, which leaves no room for a tag in its alias." };
+	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		asks_as(&client, name[i], read_1, first);
+		asks_as(&other, name[i], read_1, second);
+		assert_string_equal(first, name[i]);
+		says(&ends[0], "n1", first, reply_1);
+		assert_heard("client", "n1", name[i], reply_1);
+		says(&ends[0], "n1", second, reply_1);
+		assert_heard("other", "n1", name[i], reply_1);
+	}
+	router_leave(&other);
+}
+
+static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(void **state)
+{
+	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	asks_as(&client, "c1", read_1, first);
+	router_leave(&client);
+	says(&other, "c1", "n1", "\"type\":\"write\"");
+	heard.len = 0;
+	asks_as(&other, "c1", read_1, second);
+	says(&ends[0], "n1", first, reply_1);
+	assert_heard(NULL, NULL, NULL, NULL);
+	says(&ends[0], "n1", second, reply_1);
+	assert_heard("other", "n1", "c1", reply_1);
+	says(&ends[0], "n1", "c1", "\"type\":\"news\"");
+	assert_heard("other", "n1", "c1", "\"type\":\"news\"");
+}
+
+static void events_reach_only_the_client_that_started_the_watch(void **state)
+{
+	static const char event[] = "\"type\":\"event\",\"watch\":1";
+	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	asks_as(&client, "c1", "\"type\":\"watch\",\"msg_id\":1", first);
+	says(&ends[0], "n1", first, reply_1);
+	heard.len = 0;
+	asks_as(&other, "c1", read_1, second);
+	says(&ends[0], "n1", first, event);
+	assert_heard("client", "n1", "c1", event);
+	router_leave(&client);
+	asks_as(&other, "c1", read_1, second);
+	says(&ends[0], "n1", first, event);
+	assert_heard(NULL, NULL, NULL, NULL);
+}
+
+static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **state)
+{
+	char src[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	asks_as(&client, "c1", read_1, src);
+	says(&ends[0], "n1", src, reply_1);
+	heard.len = 0;
+	router_leave(&client);
+	asks_as(&other, "c1", read_1, src);
+	assert_string_equal(src, "c1");
+	asks_as(&other, "kv-0123456789abcdef", read_1, src);
+	asks_as(&client, "kv-0123456789abcdef", read_1, src);
+	says(&ends[0], "n1", "kv-0123456789abcdef", reply_1);
+	assert_heard("client", "n1", "kv-0123456789abcdef", reply_1);
+}
+
+static void a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects(void **state)
+{
+	char src[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	asks_as(&client, "n9", "\"type\":\"status\",\"msg_id\":1", src);
+	asks_as(&other, "n9", "\"type\":\"status\",\"msg_id\":1", src);
+	asks_as(&other, "n9", "\"type\":\"forward\",\"requests\":[{\"body\":{\"msg_id\":1}}]", src);
+	assert_string_equal(src, "n9");
+	says(&ends[0], "n1", "n9", "\"type\":\"forward_ok\"");
+	assert_heard("other", "n1", "n9", "\"type\":\"forward_ok\"");
+}
+
+#define WITH_ROUTER(test) cmocka_unit_test_setup_teardown(test, open_router, close_router)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -228,6 +328,11 @@ int main(void)
 		cmocka_unit_test_setup_teardown(names_that_a_client_has_not_used_for_long_make_room, open_router, close_router),
 		cmocka_unit_test_setup_teardown(a_partition_holds_from_the_line_after_the_one_that_asks_for_it, open_router,
 						close_router),
+		WITH_ROUTER(two_clients_of_one_name_get_their_own_replies),
+		WITH_ROUTER(a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name),
+		WITH_ROUTER(events_reach_only_the_client_that_started_the_watch),
+		WITH_ROUTER(a_name_without_a_conflict_or_a_random_name_gets_no_alias),
+		WITH_ROUTER(a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
