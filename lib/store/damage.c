@@ -40,32 +40,56 @@ int64_t damage_find_other(int fd, uint64_t from, uint64_t to)
 	return find(fd, from, to, false);
 }
 
-/* The first byte from `from` on that was not written, or where the file ends. */
-static int64_t find_blank(int fd, uint64_t from)
+/* The text from a place to the first newline, zero or end of the file. */
+struct fragment {
+	uint64_t len, depth;
+	bool in_string, escaped;
+	bool wrong;                     /* no record begins like this, or it is as long as a whole one */
+	int end;                        /* the byte that ends it; -1: the end of the file */
+};
+
+static void fragment_add(struct fragment *f, char c)
+{
+	uint64_t at = f->len++;
+
+	if (at <= RECORD_HEAD_BYTES) {
+		f->wrong |= !strchr(at < RECORD_CRC_BYTES ? "0123456789abcdef" : at == RECORD_CRC_BYTES ? " " : "{", c);
+		f->depth = 1;
+	} else if (f->in_string) {
+		f->wrong |= (unsigned char)c < ' ' || (unsigned char)c > 0xf4;
+		f->in_string = f->escaped || c != '"';
+		f->escaped = !f->escaped && c == '\\';
+	} else {
+		f->in_string = c == '"';
+		f->depth += c == '{' || c == '[';
+		f->depth -= c == '}' || c == ']';
+		f->wrong |= !f->depth || !strchr("{}[]:,\" \t\r0123456789+-.eEtrufalsn", c);
+	}
+}
+
+static int fragment_read(int fd, uint64_t at, struct fragment *f)
 {
 	char block[4 << 10];
 	ssize_t n;
 
-	while ((n = pread(fd, block, sizeof(block), (off_t)from)) > 0)
-		for (ssize_t i = 0; i < n; i++, from++)
-			if (block[i] == '\n' || !block[i])
-				return (int64_t)from;
-	return n < 0 ? -1 : (int64_t)from;
+	*f = (struct fragment){ .end = -1 };
+	while ((n = pread(fd, block, sizeof(block), (off_t)(at + f->len))) > 0)
+		for (ssize_t i = 0; i < n; i++) {
+			if (block[i] == '\n' || !block[i]) {
+				f->end = (unsigned char)block[i];
+				return 0;
+			}
+			fragment_add(f, block[i]);
+		}
+	return n < 0 ? -1 : 0;
 }
 
-static int is_hole(int fd, uint64_t at, uint64_t size)
+static int is_blank_to_sector_end(int fd, uint64_t at, uint64_t size)
 {
-	int64_t start = find_blank(fd, at), end, written;
+	uint64_t sector_end = (at / SECTOR_BYTES + 1) * SECTOR_BYTES, end = sector_end < size ? sector_end : size;
+	int64_t written = damage_find_written(fd, at, end);
 
-	if (start < 0)
-		return -1;
-	if (start != (int64_t)at && start % SECTOR_BYTES != 0)
-		return false;
-	end = (start / SECTOR_BYTES + 1) * SECTOR_BYTES;
-	if (end > (int64_t)size)
-		end = (int64_t)size;
-	written = damage_find_written(fd, (uint64_t)start, (uint64_t)end);
-	return written < 0 ? -1 : written == end;
+	return written < 0 ? -1 : written == (int64_t)end;
 }
 
 /* Is there a whole record from the place on, is there one that begins a flush? */
@@ -94,25 +118,30 @@ static int look_beyond(int fd, uint64_t at, struct line_reader *lines, bool *goo
 	return n < 0 ? -1 : 0;
 }
 
-int damage_judge(int fd, uint64_t at, uint64_t size, struct line_reader *lines)
+int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct line_reader *lines)
 {
 	int64_t written = damage_find_written(fd, at, size);
+	struct fragment f;
 	bool good, flush;
-	int hole;
+	int blank;
 
-	if (written < 0)
+	if (written < 0 || fragment_read(fd, at, &f))
 		return -1;
-	if (written == (int64_t)size)
+	if (written == (int64_t)size && (f.end == '\n' || may_end_bare))
 		return DAMAGE_NONE;
+	if (f.end != '\n')
+		return f.end ? DAMAGE_TRUNCATED : DAMAGE_ZEROED;
 	/* Not the newlines between: there may be megabytes of them. */
 	if (look_beyond(fd, (uint64_t)written, lines, &good, &flush))
 		return -1;
-	hole = is_hole(fd, at, size);
-	if (hole < 0)
+	blank = is_blank_to_sector_end(fd, at + f.len, size);
+	if (blank < 0)
 		return -1;
+	if (f.wrong || (f.len && !blank))
+		return DAMAGE_WRONG;
 	if (!good)
 		return DAMAGE_TORN_RECORD;
-	if (hole && !flush)
+	if (blank && !flush && (!f.len || (at + f.len) % SECTOR_BYTES == 0))
 		return DAMAGE_TORN_FLUSH;
-	return written > (int64_t)at ? DAMAGE_MISSING : DAMAGE_WRONG;
+	return f.len ? DAMAGE_WRONG : DAMAGE_MISSING;
 }

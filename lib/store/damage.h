@@ -1,14 +1,13 @@
 /*
  * damage: what there is in a segment where no record is, and whether a crash explains it.
  *
- * A crash can only have hit the last flush, which nobody was told of:
+ * A crash can only have hit the last flush, which was not acknowledged. That flush overwrote flushed newlines, so each
+ * sector (512 bytes) holds either its new text or those newlines. The place is therefore torn only if:
  *
- * - Nothing good follows the place: the flush stopped there.
- * - Good records follow, but none that begins a flush, and the place is a hole: from a boundary of sectors (of
- *   512 bytes) on, or from where a flush may have begun, to the next boundary it holds what it was filled with.
- *   The disk wrote the sectors of the last flush in an order of its own and did not get to this one.
+ * - it holds the start of a record, or nothing, and then newlines to the end of the sector; and
+ * - no later record begins a flush. Other records may follow, as the disk writes sectors in any order.
  *
- * A byte that a record was never written over is a newline, or zero where the file had just grown.
+ * Zeros and the end of the file are never part of a torn record. A crash leaves them only where a file was being filled.
  * All return -1 and errno where the file cannot be read.
  */
 #ifndef STORE_DAMAGE_H
@@ -25,9 +24,15 @@ int64_t damage_find_written(int fd, uint64_t from, uint64_t to);
 /* The same of what is no newline. */
 int64_t damage_find_other(int fd, uint64_t from, uint64_t to);
 
-enum damage { DAMAGE_NONE, DAMAGE_TORN_RECORD, DAMAGE_TORN_FLUSH, DAMAGE_MISSING, DAMAGE_WRONG };
+/* A crash explains those up to DAMAGE_TORN_FLUSH. */
+enum damage {
+	DAMAGE_NONE, DAMAGE_TORN_RECORD, DAMAGE_TORN_FLUSH, DAMAGE_MISSING, DAMAGE_WRONG, DAMAGE_ZEROED, DAMAGE_TRUNCATED,
+};
 
-/* Of the place `at` in a file of `size` bytes.  The reader is used for what follows. */
-int damage_judge(int fd, uint64_t at, uint64_t size, struct line_reader *);
+/*
+ * Of the place `at` in a file of `size` bytes.  The reader is used for what follows.
+ * may_end_bare: the filled part of the file may have ended exactly at that place.
+ */
+int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct line_reader *);
 
 #endif

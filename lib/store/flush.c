@@ -11,7 +11,8 @@
 static int write_piece(struct store *s, const struct piece *p, const char *bytes, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
-	uint64_t end = (uint64_t)p->offset + p->len, target = 2 * s->file.filled;
+	/* One newline more: a file that ends with a record, or inside one, was truncated. */
+	uint64_t end = (uint64_t)p->offset + p->len + 1, target = 2 * s->file.filled;
 	int rc;
 
 	assert(s->file.segment == p->segment);
@@ -57,6 +58,8 @@ int store_flush(struct store *s, struct store_report *report)
 			return STORE_ESYSTEM;
 		if (write_piece(s, p, bytes, report))
 			return STORE_ESYSTEM;
+		if (!p->offset && manifest_raise(s, (struct manifest){ .last = p->segment }, report))
+			return STORE_ESYSTEM;
 		bytes += p->len;
 	}
 	atomic_store(&s->wants_spare, wants_spare(s, p[-1].offset + p[-1].len));
@@ -66,7 +69,7 @@ int store_flush(struct store *s, struct store_report *report)
 
 bool store_wants_spare(const struct store *s)
 {
-	return atomic_load(&s->wants_spare);
+	return atomic_load(&s->wants_spare) || manifest_has_dropped(s);
 }
 
 int store_prepare(struct store *s, struct store_report *report)
@@ -75,6 +78,10 @@ int store_prepare(struct store *s, struct store_report *report)
 	uint64_t target;
 
 	assert(!s->failed);
+	if (manifest_has_dropped(s)) {
+		s->failed = manifest_remove_dropped(s, report) != 0;
+		return s->failed ? STORE_ESYSTEM : 0;
+	}
 	s->failed = true;
 	if (f->filled >= s->segment_bytes) {
 		f = &s->next;

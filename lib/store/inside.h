@@ -16,6 +16,7 @@
  *
  * Order of writing: a segment's file is made before the one before it says {"next"}, and that one is flushed before
  * anything is written here.  So only the last segment with records in it can be torn, and only in its last flush.
+ * Records overwrite flushed newlines, and at least one such newline always follows the last record.
  */
 #ifndef STORE_INSIDE_H
 #define STORE_INSIDE_H
@@ -84,6 +85,9 @@ struct snapshot_file {
 	uint64_t bytes, started;        /* written; of these on their way to the disk */
 };
 
+/* The oldest segment, the newest one with a flushed header, and the index of the newest snapshot. 0: unknown or none. */
+struct manifest { uint64_t first, last, snapshot; };
+
 struct store {
 	struct folder folder;
 	char *kind, *id_json, *cluster; /* id_json: a JSON string */
@@ -106,8 +110,7 @@ struct store {
 	struct line_reader lines;
 	struct replay *replay;          /* under way */
 	struct snapshot_load load;
-	uint64_t chunk_index;           /* of the snapshot that chunk_fd reads */
-	int chunk_fd;
+	uint64_t snapshot_at_open;      /* index of the newest snapshot that store_open found */
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
 
@@ -115,6 +118,11 @@ struct store {
 	struct file file, next;
 	bool failed;
 	atomic_bool wants_spare;
+
+	/* Shared by the threads. */
+	struct manifest manifest;
+	pthread_mutex_t manifest_lock;
+	_Atomic uint32_t first_file, first_kept;        /* the segments in between are dropped but not yet unlinked */
 };
 
 static inline struct segment *store_newest(const struct store *s)
@@ -151,6 +159,21 @@ bool own_header_read(struct own_header *, const char *json, size_t len);
 /* Whose is it?  0 if it is this store's, else STORE_EOTHER; name NULL: the folder. */
 __attribute__((warn_unused_result))
 int own_header_check(const struct store *, const struct own_header *, const char *name, struct store_report *);
+
+/* --- manifest.c --- */
+
+__attribute__((warn_unused_result))
+int manifest_read(struct store *, struct store_report *);
+/* Raises each field that is lower than the given one, and flushes the file. */
+__attribute__((warn_unused_result))
+int manifest_raise(struct store *, struct manifest, struct store_report *);
+__attribute__((warn_unused_result))
+int manifest_remove_dropped(struct store *, struct store_report *);
+
+static inline bool manifest_has_dropped(const struct store *s)
+{
+	return atomic_load(&s->first_file) < atomic_load(&s->first_kept);
+}
 
 /* --- replay.c --- */
 

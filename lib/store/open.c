@@ -30,19 +30,20 @@ static uint32_t segment_number(const char *name)
 	return strcmp(name, same) ? 0 : (uint32_t)number;
 }
 
-struct listing { struct store *s; bool snapshots; };
-
 static void take_name(void *ctx, const char *name)
 {
-	struct listing *l = ctx;
+	struct store *s = ctx;
 	uint32_t number = segment_number(name);
+	uint64_t snapshot = store_snapshot_index(name, ".snapshot");
 
-	if (number)
-		store_segment_add(l->s, number, 0);
-	if (store_snapshot_index(name, ".snapshot"))
-		l->snapshots = true;
+	if (number && (!s->first_file || number < s->first_file))
+		s->first_file = number;
+	if (number && number >= s->manifest.first)
+		store_segment_add(s, number, 0);
+	if (snapshot > s->snapshot_at_open)
+		s->snapshot_at_open = snapshot;
 	if (store_snapshot_index(name, ".snapshot.part") || store_snapshot_index(name, ".received.part"))
-		folder_remove(&l->s->folder, name);
+		folder_remove(&s->folder, name);
 }
 
 static int by_number(const void *a, const void *b)
@@ -87,10 +88,11 @@ static int read_owner(struct store *s, struct store_report *report)
 
 static int look_around(struct store *s, struct store_report *report)
 {
-	struct listing l = { .s = s };
-	int rc;
+	int rc = manifest_read(s, report);
 
-	if (folder_list(&s->folder, take_name, &l))
+	if (rc)
+		return rc;
+	if (folder_list(&s->folder, take_name, s))
 		return folder_fail(&s->folder, "read", NULL, report);
 	if (s->segments) {
 		qsort(s->segment, s->segments, sizeof(*s->segment), by_number);
@@ -98,11 +100,11 @@ static int look_around(struct store *s, struct store_report *report)
 		if (rc)
 			return rc;
 	}
-	if (l.snapshots && !s->segments) {
+	if (s->snapshot_at_open && !s->segments) {
 		folder_say(&s->folder, NULL, report, " has snapshots but no log");
 		return STORE_ECORRUPT;
 	}
-	if (l.snapshots)
+	if (s->snapshot_at_open || s->manifest.last)
 		s->fresh = false;
 	/* Whoever made it may have died before its name was on the disk. */
 	if (s->fresh && folder_flush_own_name(&s->folder))
@@ -142,7 +144,8 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	s->cluster = o->cluster && !o->cluster_if_new ? must_strdup(o->cluster) : NULL;
 	s->segment_bytes = o->segment_bytes ? o->segment_bytes : STORE_SEGMENT_BYTES;
 	s->fresh = true;
-	s->file.fd = s->next.fd = s->chunk_fd = s->received.fd = s->load.fd = -1;
+	s->file.fd = s->next.fd = s->received.fd = s->load.fd = -1;
+	pthread_mutex_init(&s->manifest_lock, NULL);
 	rc = look_around(s, report);
 	if (o->cluster && !s->cluster)
 		s->cluster = must_strdup(o->cluster);
@@ -175,8 +178,9 @@ void store_close(struct store *s)
 	line_release(&s->received_lines.reader);
 	store_snapshot_leave(s);
 	store_replay_end(s);
-	if (s->chunk_fd >= 0)
-		close(s->chunk_fd);
+	if (!s->failed && manifest_remove_dropped(s, &(struct store_report){ 0 }))
+		s->failed = true;       /* the next start keeps or removes the files */
+	pthread_mutex_destroy(&s->manifest_lock);
 	file_close(&s->file);
 	file_close(&s->next);
 	release_batch(&s->pending);

@@ -4,6 +4,7 @@
 #include "lib/store/inside.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
@@ -58,6 +59,8 @@ static int read_file(struct reading *r, uint32_t end)
 
 	store_segment_name(name, r->at.segment);
 	fd = folder_open(&r->s->folder, name, O_RDONLY);
+	if (fd < 0 && errno == ENOENT)
+		return damaged(r, "the file is missing");
 	if (fd < 0)
 		return folder_fail(&r->s->folder, "open", name, r->report);
 	begin_again(lines);
@@ -152,25 +155,18 @@ int store_read(struct store *s, struct store_pos pos, store_record_fn *record, v
 
 int store_drop_before(struct store *s, struct store_pos pos, struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
 	size_t gone = 0;
-	int rc = 0;
 
 	/*
 	 * What is left has a header on the disk, and the caller's state: before the first flush since the open that
 	 * may be in an older segment alone.
 	 */
-	while (s->segment[gone].number < pos.segment && s->segment[gone].number < s->flushed_segment) {
-		store_segment_name(name, s->segment[gone].number);
-		if (folder_remove(&s->folder, name)) {
-			rc = folder_fail(&s->folder, "remove", name, report);
-			break;
-		}
+	while (s->segment[gone].number < pos.segment && s->segment[gone].number < s->flushed_segment)
 		gone++;
-	}
 	s->segments -= gone;
 	memmove(s->segment, s->segment + gone, s->segments * sizeof(*s->segment));
-	return rc;
+	atomic_store(&s->first_kept, s->segment[0].number);
+	return s->folder.fd < 0 ? manifest_remove_dropped(s, report) : 0;
 }
 
 uint64_t store_log_bytes(const struct store *s)

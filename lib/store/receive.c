@@ -6,7 +6,6 @@
 #include "lib/store/inside.h"
 
 #include <inttypes.h>
-#include <unistd.h>
 
 static int begin(struct store *s, uint64_t index, struct store_report *report)
 {
@@ -55,11 +54,9 @@ int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, str
 	rc = snapshot_lines_end(lines, s, index, s->received.bytes, report);
 	if (!rc)
 		rc = snapshot_file_publish(s, &s->received, report);
+	if (!rc)
+		rc = manifest_raise(s, (struct manifest){ .snapshot = index }, report);
 	snapshot_file_abandon(s, &s->received);
 	line_release(&lines->reader);
-	if (s->chunk_fd >= 0 && s->chunk_index == index) {
-		close(s->chunk_fd);
-		s->chunk_fd = -1;
-	}
 	return rc;
 }

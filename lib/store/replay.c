@@ -163,6 +163,35 @@ static int any_written(struct replay *r, size_t i)
 	return written;
 }
 
+/* The segment has no header. Do the other files show that it had one? */
+static bool had_header(struct replay *r, size_t i)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+
+	if (r->at.segment <= r->s->manifest.last)
+		return true;
+	/* A segment is filled only after the header of the one before it is durable. */
+	store_segment_name(name, r->at.segment + 1);
+	return i + 1 < r->s->segments && !fstatat(r->s->folder.fd, name, &st, 0) && st.st_size > 0;
+}
+
+/*
+ * May the file end, or hold zeros, directly after its last record? A crash leaves that in a segment that was being filled
+ * for the first time. Releases without a manifest also filled a file exactly to the end of a flush: one that more than
+ * doubled the file, or that happened to end where the newlines did.
+ */
+static bool may_end_bare(const struct replay *r)
+{
+	uint32_t end = r->at.offset;
+
+	if (!r->begun)
+		return true;
+	if (r->at.segment <= r->s->manifest.last)
+		return false;
+	return end % STORE_FILL_FIRST_BYTES == 0 || (end >= STORE_SEGMENT_BYTES_MIN && r->flush.offset <= end / 2);
+}
+
 static int judge_end(struct replay *r, size_t i)
 {
 	static const char *const why[] = {
@@ -171,19 +200,25 @@ static int judge_end(struct replay *r, size_t i)
 		[DAMAGE_TORN_FLUSH] = "records are missing here, and there are some in a later segment",
 		[DAMAGE_MISSING] = "records are missing here",
 		[DAMAGE_WRONG] = "the checksum does not match",
+		[DAMAGE_ZEROED] = "the file is overwritten with zeros here",
+		[DAMAGE_TRUNCATED] = "the file is truncated here",
 	};
-	int damage = damage_judge(r->fd, r->at.offset, r->size, &r->s->lines), later;
+	int damage = damage_judge(r->fd, r->at.offset, r->size, may_end_bare(r), &r->s->lines), later;
 
 	if (damage < 0)
 		return folder_fail(&r->s->folder, "read", r->name, r->report);
 	later = any_written(r, i + 1);
 	if (later < 0)
 		return later;
-	if (later || damage == DAMAGE_MISSING || damage == DAMAGE_WRONG)
+	if (later || damage > DAMAGE_TORN_FLUSH)
 		return corrupt(r, why[damage]);
 	/* Segments go, and the first one grows, once a header is on the disk: the oldest has one, or is new. */
 	if (!r->begun && i == 0 && (r->at.segment > 1 || r->size > STORE_FILL_FIRST_BYTES))
 		return corrupt(r, "the header of the oldest segment is lost");
+	if (!r->begun && had_header(r, i))
+		return corrupt(r, "the segment has lost its records");
+	if (r->at.segment < r->s->manifest.last)
+		return corrupt(r, "the log ends here, but it had later segments");
 	if (damage == DAMAGE_TORN_RECORD)
 		say(r, r->torn, "a torn record is cut off, which nobody was told is stored");
 	if (damage == DAMAGE_TORN_FLUSH)
@@ -239,7 +274,13 @@ static int missing(struct replay *r, uint32_t number)
 static int check_numbers(struct replay *r)
 {
 	const struct segment *segment = r->s->segment;
+	const struct manifest *m = &r->s->manifest;
 
+	if (!r->s->segments && m->last)
+		return missing(r, (uint32_t)m->last);
+	/* A snapshot that the manifest lacks may be from an older release, which drops segments without recording it. */
+	if (r->s->segments && m->first && segment[0].number > m->first && r->s->snapshot_at_open <= m->snapshot)
+		return missing(r, segment[0].number - 1);
 	for (size_t i = 1; i < r->s->segments; i++)
 		if (segment[i].number != segment[i - 1].number + 1)
 			return missing(r, segment[i - 1].number + 1);
@@ -305,7 +346,19 @@ static int settle_segment(struct replay *r, struct file *f, const struct segment
 		return folder_fail(&s->folder, "write", r->name, r->report);
 	if (folder_flush(&s->folder, f->fd))
 		return folder_fail(&s->folder, "flush", r->name, r->report);
-	return 0;
+	return segment->end ? file_fill(s, f, (uint64_t)segment->end + 1, r->report) : 0;
+}
+
+/* The names are durable before the manifest lists them. The manifest's own name is durable before it is relied on. */
+static int record_files(struct store *s, struct manifest now, struct store_report *report)
+{
+	bool is_new = !s->manifest.first;
+
+	if (folder_flush_names(&s->folder))
+		return folder_fail(&s->folder, "flush", NULL, report);
+	if (manifest_raise(s, now, report))
+		return STORE_ESYSTEM;
+	return is_new && folder_flush_names(&s->folder) ? folder_fail(&s->folder, "flush", NULL, report) : 0;
 }
 
 static int settle(struct replay *r, size_t last)
@@ -313,6 +366,7 @@ static int settle(struct replay *r, size_t last)
 	struct store *s = r->s;
 	/* Where the segment that the log ends in is not begun, the last flush was in the one before. */
 	size_t i = last && !r->begun ? last - 1 : last;
+	struct manifest now = { .snapshot = s->snapshot_at_open };
 
 	if (!s->segments)
 		store_segment_add(s, 1, 0);
@@ -329,7 +383,11 @@ static int settle(struct replay *r, size_t last)
 	}
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
-	return folder_flush_names(&s->folder) ? folder_fail(&s->folder, "flush", NULL, r->report) : 0;
+	now.first = s->first_kept = s->segment[0].number;
+	now.last = s->segment[last].number - !s->begun;
+	if (!s->first_file)
+		s->first_file = s->first_kept;
+	return record_files(s, now, r->report);
 }
 
 void store_replay_end(struct store *s)

@@ -151,6 +151,8 @@ int store_writer_finish(struct store_writer *w, uint64_t *bytes, struct store_re
 	*bytes = w->file.bytes;
 	if (!rc)
 		rc = snapshot_file_publish(w->store, &w->file, report);
+	if (!rc)
+		rc = manifest_raise(w->store, (struct manifest){ .snapshot = w->file.index }, report);
 	store_writer_abandon(w);
 	return rc;
 }
@@ -290,23 +292,17 @@ ssize_t store_snapshot_chunk(struct store *s, uint64_t index, uint64_t offset, c
 			     struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
+	int rc = 0, fd = open_snapshot(s, index, report, &rc);
 	ssize_t n;
-	int rc = 0;
 
-	if (s->chunk_index != index && s->chunk_fd >= 0) {
-		close(s->chunk_fd);
-		s->chunk_fd = -1;
-	}
-	if (s->chunk_fd < 0)
-		s->chunk_fd = open_snapshot(s, index, report, &rc);
-	if (s->chunk_fd < 0)
+	if (fd < 0)
 		return rc;
-	s->chunk_index = index;
-	n = pread(s->chunk_fd, out, cap, (off_t)offset);
-	if (n >= 0)
-		return n;
+	n = pread(fd, out, cap, (off_t)offset);
 	snapshot_name(name, index, ".snapshot");
-	return folder_fail(&s->folder, "read", name, report);
+	if (n < 0)
+		n = folder_fail(&s->folder, "read", name, report);
+	close(fd);
+	return n;
 }
 
 /* --- All of them --- */
@@ -365,10 +361,6 @@ int store_snapshot_drop_before(struct store *s, uint64_t index, struct store_rep
 {
 	struct dropping d = { .store = s, .before = index, .report = report };
 
-	if (s->chunk_fd >= 0 && s->chunk_index < index) {
-		close(s->chunk_fd);
-		s->chunk_fd = -1;
-	}
 	if (folder_list(&s->folder, drop, &d))
 		return folder_fail(&s->folder, "read", NULL, report);
 	return d.rc;

@@ -107,6 +107,10 @@ __attribute__((warn_unused_result))
 int store_replay(struct store *, store_record_fn *record, void *ctx, struct store_report *torn,
 		 struct store_report *);
 
+/* After store_replay: STORE_ECORRUPT if a snapshot is missing that the log, which ends at last_index, cannot replace. */
+__attribute__((warn_unused_result))
+int store_check_complete(const struct store *, uint64_t last_index, struct store_report *);
+
 /* How much is read of what is paused, the log or a snapshot. */
 unsigned store_read_percent(const struct store *);
 
@@ -136,6 +140,7 @@ void store_flush_end(struct store *);
 /*
  * Is room for more to be made ahead of need?  Then store_prepare does a step of it, half a megabyte: as store_flush,
  * in any one thread, between two flushes, and again as long as it is wanted.  It fails as store_flush does.
+ * Unlinking the segments that store_drop_before dropped is such a step, too.
  */
 bool store_wants_spare(const struct store *);
 __attribute__((warn_unused_result))
@@ -149,7 +154,10 @@ int store_prepare(struct store *, struct store_report *);
 __attribute__((warn_unused_result))
 int store_read(struct store *, struct store_pos, store_record_fn *record, void *ctx, struct store_report *);
 
-/* Removes the segments all of whose records are before pos, but none before the first flush since the open. */
+/*
+ * Drops the segments all of whose records are before pos, but none before the first flush since the open.
+ * store_prepare or store_close unlinks their files.
+ */
 __attribute__((warn_unused_result))
 int store_drop_before(struct store *, struct store_pos, struct store_report *);
 

@@ -181,42 +181,48 @@ snapshot_is_after() {
 	record "$log" -1
 	cp -a d good
 	for cut in 1 7 8 9 10 $((bytes / 2)) $((bytes - 1)); do
-		for tail in newlines nothing zeros; do
-			echo "after $cut of $bytes bytes, then $tail"
-			rm -rf d
-			cp -a good d
-			: >err
-			case $tail in
-			newlines) head -c $((bytes - cut)) /dev/zero | tr '\0' '\n' | overwrite "$log" $((offset + cut)) ;;
-			zeros) head -c $((bytes - cut)) /dev/zero | overwrite "$log" $((offset + cut)) ;;
-			nothing) truncate -s $((offset + cut)) "$log" ;;
-			esac
-			start_node "${alone[@]}" --data d
-			assert_has 1 2
-			assert_equal "$(wc -l <err)" 1
-			assert_regex "$(cat err)" "^$NODE: .*$log"
-			write 4
-			crash
-			: >err
-			start_node "${alone[@]}" --data d
-			assert_has 1 2 4
-			assert_equal "$(cat err)" ""
-			crash
-		done
+		echo "after $cut of $bytes bytes"
+		rm -rf d
+		cp -a good d
+		: >err
+		head -c $((bytes - cut)) /dev/zero | tr '\0' '\n' | overwrite "$log" $((offset + cut))
+		start_node "${alone[@]}" --data d
+		assert_has 1 2
+		assert_equal "$(wc -l <err)" 1
+		assert_regex "$(cat err)" "^$NODE: .*$log"
+		write 4
+		crash
+		: >err
+		start_node "${alone[@]}" --data d
+		assert_has 1 2 4
+		assert_equal "$(cat err)" ""
+		crash
 	done
 }
 
-@test "a log that ends without its newlines is whole" {
-	start_node "${alone[@]}" --data d
+@test "a log that is truncated, zeroed at its end or missing is exit 3, with a repair command that works" {
+	start_node "${alone[@]}" --data "it's"
 	write 1 2 3
 	crash
-	newest_log d
-	record "$log" -1
-	truncate -s $((offset + bytes + 1)) "$log"
-	start_node "${alone[@]}" --data d
-	assert_has 1 2 3
-	write 4
-	assert_equal "$(cat err)" ""
+	mv "it's" good
+	for damage in truncated emptied zeroed missing; do
+		echo "$damage"
+		cp -a good "it's"
+		newest_log "it's"
+		record "$log" -1
+		case $damage in
+		truncated) truncate -s "$offset" "$log" ;;
+		emptied) : >"$log" ;;
+		zeroed) head -c 4096 /dev/zero | overwrite "$log" "$offset" ;;
+		missing) rm "$log" ;;
+		esac
+		run --separate-stderr timeout 300 "$NODE" "${alone[@]}" --data "it's" </dev/null
+		assert_failure 3
+		assert_regex "$stderr" "^$NODE: '$log'.*to repair the node from its peers"
+		eval "$(cut -d '`' -f 2 <<<"$stderr")"
+		[ ! -e "it's" ]
+	done
+	[ -e "it's.damaged.4/manifest" ]
 }
 
 @test "a damaged record with good ones after it is exit 3, names file, line and byte, and changes nothing" {
@@ -473,5 +479,5 @@ answered() {
 	printf X | dd of=d/00000001.log bs=1 seek=20 conv=notrunc status=none
 	run --separate-stderr timeout 300 "$NODE" --id n1 --data d </dev/null
 	assert_failure 3
-	assert_equal "$stderr" "$NODE: 'd/00000001.log', line 1, byte 0: the checksum does not match"
+	assert_equal "${stderr%%;*}" "$NODE: 'd/00000001.log', line 1, byte 0: the checksum does not match"
 }

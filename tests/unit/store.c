@@ -297,6 +297,8 @@ static void old_segments_go_but_never_one_that_the_log_needs(void **state)
 			assert_int_equal(flush(), 0);
 	}
 	assert_int_equal(store_drop_before(store, pos[200], &report), 0);
+	assert_true(store_wants_spare(store));
+	assert_int_equal(store_prepare(store, &report), 0);
 	assert_int_equal(access(segment_path(pos[200].segment - 1), F_OK), -1);
 	assert_int_equal(access(segment_path(pos[200].segment), F_OK), 0);
 	assert_int_equal(store_read(store, pos[200], see, &s, &report), 0);
@@ -325,6 +327,7 @@ static void old_segments_go_but_never_one_that_the_log_needs(void **state)
 	assert_int_equal(access(segment_path(pos[249].segment), F_OK), 0);
 	append_flushed(350, 351, 1);
 	assert_int_equal(store_drop_before(store, s.last, &report), 0);
+	assert_int_equal(store_prepare(store, &report), 0);
 	assert_int_equal(access(segment_path(pos[249].segment), F_OK), -1);
 }
 

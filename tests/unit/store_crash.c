@@ -209,7 +209,7 @@ static void what_a_start_reads_of_the_last_flush_it_writes_and_flushes_again(voi
 	fault_plan(NULL);
 	must_open();
 	fault_counts(&calls, &writes, &flushes);
-	assert_int_equal(writes, 1);
+	assert_int_equal(writes, 2);    /* the manifest, too */
 	assert_true(flushes >= 2);      /* the names, too */
 	last = seen.last.segment;
 	must_close();
@@ -219,11 +219,12 @@ static void what_a_start_reads_of_the_last_flush_it_writes_and_flushes_again(voi
 	memset(b.p, '\n', b.len);
 	put_bytes(segment_path(last), b.p, b.len);
 	free(b.p);
+	assert_int_equal(unlink(in_dir("manifest")), 0);
 	fault_plan(NULL);
 	must_open();
 	fault_counts(&calls, &writes, &flushes);
 	assert_int_equal(seen.last.segment, last - 1);
-	assert_int_equal(writes, 1);
+	assert_int_equal(writes, 2);
 	assert_true(flushes >= 3);
 }
 

@@ -56,13 +56,6 @@ static void a_last_record_torn_at_any_byte_is_cut_off(void **state)
 			goes_on(cut == s.end - 1 ? 10 : 9, false);
 		else
 			goes_on(9, is_torn);
-
-		memset(copy + cut, '\0', s.end - cut);
-		put_bytes(segment_path(1), copy, s.b.len);
-		goes_on(9, is_torn);
-
-		put_bytes(segment_path(1), s.b.p, cut);
-		goes_on(9, is_torn);
 	}
 	free(copy);
 	free(s.b.p);
@@ -74,7 +67,8 @@ static void a_torn_record_is_said_with_its_place(void **state)
 	char expected[256];
 
 	(void)state;
-	put_bytes(segment_path(1), s.b.p, s.last + 5);
+	memset(s.b.p + s.last + 5, '\n', s.end - s.last - 5);
+	put_bytes(segment_path(1), s.b.p, s.b.len);
 	must_open();
 	snprintf(expected, sizeof(expected), "'%s', line 20, byte %zu: a torn record is cut off, "
 		 "which nobody was told is stored", segment_path(1), s.last);
@@ -82,16 +76,19 @@ static void a_torn_record_is_said_with_its_place(void **state)
 	free(s.b.p);
 }
 
-static void a_damaged_last_record_is_taken_for_torn(void **state)
+static void a_changed_byte_in_the_last_record_is_corruption(void **state)
 {
 	struct sample s = make_sample();
 
 	(void)state;
-	for (size_t at = s.last; at < s.end - 1; at++) {
+	/* Without its last quote the record is the start of a longer one. */
+	for (size_t at = s.last; at < s.end; at++) {
 		s.b.p[at] ^= 1;
 		put_bytes(segment_path(1), s.b.p, s.b.len);
 		s.b.p[at] ^= 1;
-		goes_on(9, true);
+		assert_int_equal(try_open(), at == s.end - 3 ? 0 : STORE_ECORRUPT);
+		if (store)
+			must_close();
 	}
 	free(s.b.p);
 }
@@ -102,7 +99,7 @@ static void leftovers_after_the_end_are_wiped(void **state)
 	struct bytes b;
 
 	(void)state;
-	memcpy(s.b.p + s.end, "garbage\n\nmore of it", 19);
+	memcpy(s.b.p + s.end + 512, "the end of a record\"}", 21);
 	memset(s.b.p + s.end + 600, '\0', 512);
 	put_bytes(segment_path(1), s.b.p, s.b.len);
 	must_open();
@@ -300,7 +297,7 @@ static void a_hole_is_torn_in_the_last_flush_and_corruption_in_an_earlier_one(vo
 			size_t sector = (first / SECTOR + i) * SECTOR, from = sector < first ? first : sector;
 
 			if (set >> i & 1)
-				memset(copy + from, set & 8 ? '\n' : '\0', sector + SECTOR - from);
+				memset(copy + from, '\n', sector + SECTOR - from);
 		}
 		put_bytes(segment_path(1), copy, b.len);
 		must_open();
@@ -339,15 +336,12 @@ static void a_missing_segment_is_named(void **state)
 	char expected[256];
 
 	(void)state;
-	for (unsigned n = 2; n <= last; n++) {
+	for (unsigned n = 1; n <= last; n++) {
 		assert_int_equal(rename(segment_path(n), in_dir("aside")), 0);
 		snprintf(expected, sizeof(expected), "%s' is missing", segment_path(n));
 		corrupt_saying(expected);
 		assert_int_equal(rename(in_dir("aside"), segment_path(n)), 0);
 	}
-	/* The oldest may have been dropped: only the caller can tell, by what its first record says. */
-	assert_int_equal(unlink(segment_path(1)), 0);
-	assert_int_equal(replay_any(), 0);
 }
 
 static void a_segment_cut_short_emptied_swapped_or_foreign_is_corruption(void **state)
@@ -395,10 +389,11 @@ static void the_oldest_segment_without_its_header_is_corruption(void **state)
 	(void)state;
 	for (unsigned n = 1; n < last; n++)
 		unlink(segment_path(n));
+	unlink(in_dir("manifest"));
 	put_bytes(segment_path(last), "\n\n\n", 3);
 	corrupt_saying("the header of the oldest segment is lost");
 	put_bytes(segment_path(last), "garbage", 7);
-	corrupt_saying("the header of the oldest segment is lost");
+	corrupt_saying("the file is truncated here");
 
 	/* A first one that was never written to is small. */
 	static char zeros[1 << 17];
@@ -424,7 +419,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_last_record_torn_at_any_byte_is_cut_off),
 		TEST(a_torn_record_is_said_with_its_place),
-		TEST(a_damaged_last_record_is_taken_for_torn),
+		TEST(a_changed_byte_in_the_last_record_is_corruption),
 		TEST(leftovers_after_the_end_are_wiped),
 		TEST(a_byte_changed_anywhere_before_the_last_flush_is_corruption_and_nothing_is_touched),
 		TEST(corruption_is_said_with_file_line_and_byte),

@@ -1,0 +1,114 @@
+/*
+ * manifest: a small file that records which segments and which snapshot the directory must contain.
+ *
+ *     CRC {"first":3,"last":7,"snapshot":100}
+ *
+ * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
+ * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
+ * their files are durable. The record is overwritten in place within one sector, so a crash leaves the old or the new
+ * one. The file holds no data: if it is missing or damaged, the next start writes it again.
+ */
+#include "lib/store/inside.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char manifest_name[] = "manifest";
+enum { MANIFEST_BYTES = 128 };
+
+int manifest_read(struct store *s, struct store_report *report)
+{
+	char line[MANIFEST_BYTES];
+	int fd = folder_open(&s->folder, manifest_name, O_RDONLY), rc = 0;
+	ssize_t n = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
+	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
+	struct wire_walk w = { line + RECORD_HEAD_BYTES, end };
+	struct manifest m;
+
+	if (n < 0 && errno != ENOENT)
+		rc = folder_fail(&s->folder, "read", manifest_name, report);
+	if (fd >= 0)
+		close(fd);
+	if (end && record_whole(line, (size_t)(end - line)) &&
+	    WIRE_TAKE(&w, "{\"first\":") && wire_take_u64(&w, &m.first) && m.first < UINT32_MAX &&
+	    WIRE_TAKE(&w, ",\"last\":") && wire_take_u64(&w, &m.last) &&
+	    WIRE_TAKE(&w, ",\"snapshot\":") && wire_take_u64(&w, &m.snapshot))
+		s->manifest = m;
+	return rc;
+}
+
+static int write_manifest(struct store *s, struct store_report *report)
+{
+	const struct manifest *m = &s->manifest;
+	char json[MANIFEST_BYTES - RECORD_EXTRA_BYTES], line[MANIFEST_BYTES];
+	int len = snprintf(json, sizeof(json), "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 "}",
+			   m->first, m->last, m->snapshot);
+	int fd = folder_open(&s->folder, manifest_name, O_WRONLY | O_CREAT), rc = 0;
+
+	if (fd < 0)
+		return folder_fail(&s->folder, "open", manifest_name, report);
+	memset(line, '\n', sizeof(line));
+	store_snapshot_line(line, json, (size_t)len);
+	if (file_write(fd, line, sizeof(line), 0))
+		rc = folder_fail(&s->folder, "write", manifest_name, report);
+	else if (folder_flush(&s->folder, fd))
+		rc = folder_fail(&s->folder, "flush", manifest_name, report);
+	close(fd);
+	return rc;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+int manifest_raise(struct store *s, struct manifest to, struct store_report *report)
+{
+	struct manifest *m = &s->manifest;
+	int rc;
+
+	if (s->folder.fd < 0)
+		return 0;
+	pthread_mutex_lock(&s->manifest_lock);
+	*m = (struct manifest){ larger(m->first, to.first), larger(m->last, to.last), larger(m->snapshot, to.snapshot) };
+	rc = write_manifest(s, report);
+	pthread_mutex_unlock(&s->manifest_lock);
+	return rc;
+}
+
+/* A crash may keep any subset of the unlinks. The next start ignores the segments before `first`, with their gaps. */
+int manifest_remove_dropped(struct store *s, struct store_report *report)
+{
+	uint32_t first = atomic_load(&s->first_kept);
+	char name[FOLDER_NAME_BYTES_MAX];
+
+	if (!manifest_has_dropped(s))
+		return 0;
+	if (manifest_raise(s, (struct manifest){ .first = first }, report))
+		return STORE_ESYSTEM;
+	for (uint32_t number = atomic_load(&s->first_file); number < first; number++) {
+		store_segment_name(name, number);
+		if (folder_remove(&s->folder, name) && errno != ENOENT)
+			return folder_fail(&s->folder, "remove", name, report);
+	}
+	atomic_store(&s->first_file, first);
+	return 0;
+}
+
+int store_check_complete(const struct store *s, uint64_t last_index, struct store_report *report)
+{
+	if (s->manifest.snapshot > s->snapshot_at_open && s->manifest.snapshot > last_index) {
+		folder_say(&s->folder, NULL, report, ": the snapshot of index %" PRIu64 " is missing", s->manifest.snapshot);
+		return STORE_ECORRUPT;
+	}
+	/* Segments are dropped only after a snapshot. This rule needs no manifest. */
+	if (!s->snapshot_at_open && s->segment[0].number > 1) {
+		folder_say(&s->folder, NULL, report, ": the oldest segment or the snapshot that replaced it is missing");
+		return STORE_ECORRUPT;
+	}
+	return 0;
+}
