@@ -3,6 +3,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
+#include "lib/node/paxos_inside.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -97,13 +98,6 @@ static void forget_cold(struct node *n, uint64_t index)
 	n->cold_count = end - n->cold_first;
 }
 
-static bool same_text(struct node *n, uint64_t index, struct wire_text text)
-{
-	struct wire_text was = node_entry(n, index);
-
-	return was.len == text.len && !memcmp(was.p, text.p, text.len);
-}
-
 /* The record that is replaced is the entry's until the one that replaces it is durable. */
 static void hold_placed(struct node *n, uint64_t index)
 {
@@ -115,15 +109,14 @@ static void hold_placed(struct node *n, uint64_t index)
 	}
 }
 
+void node_proposal_replaced(struct node *n, uint64_t index)
+{
+	assert(index > n->applied);
+	request_replaced(n, index);
+}
+
 void node_place(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
 {
-	bool replaced = index <= n->log.last;
-
-	/* While the log is loaded nobody waits, and the log is not to be read. */
-	if (replaced && n->open && !same_text(n, index, command)) {
-		assert(index > n->applied);
-		request_replaced(n, index);
-	}
 	hold_placed(n, index);
 	log_place(&n->log, index, command, pos);
 	forget_cold(n, index);

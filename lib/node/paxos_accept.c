@@ -114,6 +114,9 @@ static void accept(struct paxos_driver *d, const struct paxos_in *in, const stru
 		struct wire_text text = text_of(d, in, a, (uint32_t)(slot - a->slot));
 
 		d->accepted_bytes += text.len + ENTRY_BYTES;
+		/* Equal texts prove nothing: another client may have sent the same request to another leader. */
+		if (slot <= d->last)
+			node_proposal_replaced(d->node, slot);
 		if (has_text(d, slot, text)) {
 			put_again(d, slot, slot, &a->ballot);
 			continue;

@@ -75,10 +75,13 @@ static const struct kind kinds[TYPES] = {
 		{ "asked", OPTIONAL, LOG, AT(round) }, { "fresh", FLAG, LOG, AT(fresh) }, { "unsure", FLAG, LOG, AT(unsure) },
 		{ "forgot", FLAG, LOG, AT(forgot) }, { "known", FLAG, LOG, AT(known) },
 		{ "incarnation", OPTIONAL, LOG, AT(incarnation) } } },
-	[PAXOS_SYNC] = { "sync", { { "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) } } },
+	[PAXOS_SYNC] = { "sync", {
+		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) },
+		{ "nonce", OPTIONAL, LOG, AT(round) } } },
 	[PAXOS_SYNC_OK] = { "sync_ok", {
 		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) }, { "more", FLAG, LOG, AT(more) },
 		{ "complete", FLAG, LOG, AT(complete) }, { "known", FLAG, LOG, AT(known) }, { "learner", FLAG, LOG, AT(learner) },
+		{ "digest", OPTIONAL, LOG, AT(digest) }, { "nonce", OPTIONAL, LOG, AT(round) },
 		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, { "registers", REGISTERS, LOG, 0 } } },
 };
 

@@ -130,6 +130,8 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 {
 	if (!d->begun)
 		begin(d);
+	if (in->kind == PAXOS_INSTALLED || in->kind == PAXOS_INSTALL_FAILED)
+		d->installing = false;
 	in->now_ns = node_now(d->node);
 	paxos_step(d->core, in, out);
 	persist(d, in, out);
@@ -165,12 +167,37 @@ static bool header_fits(const struct paxos_driver *d, const struct paxos_message
 /* It has accepted nothing, and what it promised did not count: it can go over to any cluster. */
 static bool is_blank(const struct paxos_driver *d)
 {
-	return !paxos_last_slot(d->core) && !d->gaps.count && !d->regs.count && !paxos_votes(d->core);
+	return !paxos_last_slot(d->core) && !d->gaps.count && !d->regs.count && !d->installing && !paxos_votes(d->core);
 }
 
 static bool is_from_leader(const struct paxos_message *m)
 {
 	return !m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN || m->type == PAXOS_INSTALL_SNAPSHOT);
+}
+
+/* Drops the values of an accept.  The leader finds out that they are missing, as if the message had been lost. */
+static void as_heartbeat(struct paxos_message *m)
+{
+	m->type = PAXOS_CHOSEN;
+	m->slot = m->count = 0;
+}
+
+/*
+ * A blank node cannot tell a late message of a former cluster from a message of the cluster that it will join.  So it
+ * stores nothing until a leader gives it the start of a log or a snapshot.  False: drop the message.
+ */
+static bool screen_while_blank(const struct paxos_driver *d, struct paxos_message *m)
+{
+	bool waits = d->joins && !*paxos_leader(d->core);
+
+	if ((d->joins && m->instance) || (waits && m->type == PAXOS_CHOSEN_VALUES))
+		return false;
+	if (d->joins && m->type == PAXOS_ACCEPT && m->count && m->slot > 1)
+		as_heartbeat(m);
+	/* The core would remember the sender's incarnation, and reject every other incarnation of that name. */
+	if (m->type == PAXOS_PREPARE || (m->type == PAXOS_ACCEPT && !m->count))
+		m->incarnation = 0;
+	return true;
 }
 
 static void take_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)
@@ -182,6 +209,8 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
 	if (o->unknown || o->why || !node_knows(d->node, line, is_blank(d), is_from_leader(&m)))
 		return;
+	if (is_blank(d) && !screen_while_blank(d, &m))
+		return;
 	if (m.type == PAXOS_SYNC_OK)
 		paxos_driver_gathered(d, &m);
 	if (m.type == PAXOS_HELLO || m.type == PAXOS_HELLO_OK)
@@ -190,6 +219,7 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 	paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &m }, &out);
 	if (!out.chunk)
 		return;
+	d->installing = m.done;
 	if (!(m.offset || header_fits(d, &m)) ||
 	    !node_snapshot_receive(d->node, m.last_included_index, m.offset, m.done))
 		paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_INSTALL_FAILED }, &out);

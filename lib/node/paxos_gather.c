@@ -54,7 +54,7 @@ static uint32_t place_of(const struct paxos_config *config, const char *name)
 static void ask(struct paxos_driver *d, uint32_t at)
 {
 	struct gather *g = &d->gather;
-	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after };
+	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after, .round = g->nonce };
 
 	snprintf(m.peer, sizeof(m.peer), "%s", paxos_config_chosen(d->core)->member[at].name);
 	paxos_driver_send(d, &m);
@@ -85,6 +85,7 @@ static void begin(struct paxos_driver *d)
 
 	regs_release(&g->found);
 	*g = (struct gather){ .running = true, .began = node_now(d->node) + 1, .epoch = config->epoch, .version = config->version };
+	g->nonce = node_directory_seed(d->node) % PAXOS_SLOT_MAX + 1;
 	regs_init(&g->found, node_seed(d->node));
 	keep_own(d, &g->found);
 	at = place_of(config, node_id(d->node));
@@ -100,16 +101,19 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 	const struct paxos_config *config = paxos_config_chosen(d->core);
 	uint32_t at = place_of(config, m->peer);
 	struct gather *g = &d->gather;
+	enum paxos_page page;
 
 	if (!g->running || at == config->count || g->version != config->version || m->epoch != g->epoch || !m->complete ||
-	    strcmp(m->after, g->from[at].after) != 0)
+	    (m->digest && m->round != g->nonce))
 		return;
 	if (config->member[at].incarnation ? config->member[at].incarnation != m->incarnation : m->learner)
 		return;
+	page = paxos_pages_take(&g->from[at], m);
+	if (page == PAXOS_PAGE_STRAY)
+		return;
 	for (uint32_t i = 0; i < m->count; i++)
 		keep(&g->found, m->registers[i].instance, &m->registers[i], d->in.text[i]);
-	if (m->more && m->count) {
-		snprintf(g->from[at].after, sizeof(g->from[at].after), "%s", m->registers[m->count - 1].instance);
+	if (page == PAXOS_PAGE_MORE) {
 		ask(d, at);
 		return;
 	}

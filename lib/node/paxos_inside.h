@@ -12,7 +12,7 @@
 #include "lib/kv/table.h"
 #include "lib/node/node.h"
 #include "lib/node/paxos_codec.h"
-#include "lib/paxos/paxos.h"
+#include "lib/paxos/pages.h"
 
 /* --- Slots beyond one that is missing, by slot --- */
 
@@ -74,7 +74,8 @@ struct gather {
 	uint64_t began;                 /* ns + 1; 0: never */
 	uint64_t again_ns, epoch, version;      /* version: of the configuration whose members are asked */
 	uint64_t told;                  /* a bit each that has told all */
-	struct { char after[PAXOS_INSTANCE_BYTES_MAX + 1]; } from[PAXOS_MEMBERS_MAX];
+	uint64_t nonce;                 /* replies repeat it: a reply to an earlier backup is stale */
+	struct paxos_pages from[PAXOS_MEMBERS_MAX];
 	struct regs found;
 };
 
@@ -106,6 +107,7 @@ struct paxos_driver {
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
 	uint64_t begun_ns;
 	bool told_waiting;
+	bool installing;                /* the last chunk of a snapshot has arrived */
 	/* Steps not durable yet, the oldest first. */
 	struct buf pending;
 	/* Records that took another's place are not durable yet: the others are still needed. */
@@ -121,7 +123,7 @@ struct paxos_driver {
 	/* The values of the last message that had some: the next acceptor mostly gets the same. */
 	struct buf values;
 	paxos_slot values_slot;
-	uint32_t values_count;
+	uint32_t values_count, values_fit;      /* requested; in `values` */
 };
 
 /* --- paxos_driver.c --- */
@@ -132,6 +134,10 @@ struct wire_text paxos_driver_text(struct paxos_driver *, paxos_slot);
 struct store_pos paxos_driver_record(struct paxos_driver *, struct buf *begin, struct wire_text text);
 /* The record at pos is needed until all appended so far is durable. */
 void paxos_driver_hold(struct paxos_driver *, struct store_pos pos);
+
+/* --- effects.c --- */
+/* The slot now holds another proposal.  A request that waits for the slot fails as indefinite. */
+void node_proposal_replaced(struct node *, uint64_t slot);
 
 /* --- paxos_accept.c --- */
 /* Slots whose gap was filled are entries. */

@@ -1,28 +1,69 @@
 /*
  * paxos_send: messages as lines: what the core says of one, and the texts that go with it.
+ *
+ * The core knows the sizes of slots only roughly, and those of registers not at all.  The limit is enforced here: a
+ * message has a single text, or texts of at most PAXOS_TEXT_BYTES_MAX together.  An accept with more is sent as several
+ * messages.  Any other message is shortened, and its receiver requests the rest.
  */
+#include "lib/base/knob.h"
 #include "lib/node/paxos_inside.h"
 
 #include <assert.h>
 
-static void add_values(struct paxos_driver *d, struct buf *b, paxos_slot first, uint32_t count)
+#define PAXOS_TEXT_BYTES_MAX KNOB(PAXOS_TEXT_BYTES_MAX, 1 << 20)
+
+static bool fits(uint32_t texts_before, size_t bytes)
+{
+	return texts_before == 0 || bytes <= PAXOS_TEXT_BYTES_MAX;
+}
+
+/* Puts the texts of up to `count` slots into d->values, and returns how many fit. */
+static uint32_t fit_values(struct paxos_driver *d, paxos_slot first, uint32_t count)
 {
 	struct buf *v = &d->values;
+	uint32_t i;
 
-	if (!count || d->values_count != count || d->values_slot != first) {
-		v->len = 0;
-		for (uint32_t i = 0; i < count; i++) {
-			struct wire_text text = paxos_driver_text(d, first + i);
+	if (count && d->values_count == count && d->values_slot == first)
+		return d->values_fit;
+	v->len = 0;
+	for (i = 0; i < count; i++) {
+		struct wire_text text = paxos_driver_text(d, first + i);
 
-			if (i)
-				buf_putc(v, ',');
-			buf_add(v, text.p, text.len);
-		}
-		d->values_slot = first;
-		d->values_count = count;
+		if (!fits(i, v->len + text.len))
+			break;
+		if (i)
+			buf_putc(v, ',');
+		buf_add(v, text.p, text.len);
 	}
+	d->values_slot = first;
+	d->values_count = count;
+	d->values_fit = i;
+	return i;
+}
+
+/* How many items of a promise or a sync_ok fit. */
+static uint32_t fit_items(struct paxos_driver *d, const struct paxos_message *m)
+{
+	size_t bytes = 0;
+
+	for (uint32_t i = 0; i < m->count; i++) {
+		if (m->type == PAXOS_PROMISE) {
+			bytes += paxos_driver_text(d, m->values[i].slot).len;
+		} else {
+			const struct reg *r = regs_find(&d->regs, m->registers[i].instance);
+
+			bytes += r ? r->len : 0;
+		}
+		if (!fits(i, bytes))
+			return i;
+	}
+	return m->count;
+}
+
+static void add_values(struct paxos_driver *d, struct buf *b)
+{
 	buf_puts(b, ",\"values\":[");
-	buf_add(b, v->at, v->len);
+	buf_add(b, d->values.at, d->values.len);
 	buf_putc(b, ']');
 }
 
@@ -73,7 +114,7 @@ static void add_registers(struct paxos_driver *d, struct buf *b, const struct pa
 	buf_putc(b, ']');
 }
 
-void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
+static void send_line(struct paxos_driver *d, const struct paxos_message *m)
 {
 	struct buf *b = node_send(d->node, m->peer, m->after_persist);
 
@@ -92,10 +133,10 @@ void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 		if (m->instance)
 			add_value(d, b, m);
 		else if (m->type == PAXOS_ACCEPT)
-			add_values(d, b, m->slot, m->count);
+			add_values(d, b);
 		break;
 	case PAXOS_CHOSEN_VALUES:
-		add_values(d, b, m->from, m->count);
+		add_values(d, b);
 		break;
 	case PAXOS_INSTALL_SNAPSHOT:
 		node_send_chunk(d->node, b, m->last_included_index, m->offset);
@@ -111,4 +152,25 @@ void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 		break;
 	}
 	node_send_end(d->node, b);
+}
+
+void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
+{
+	struct paxos_message part = *m;
+
+	if (m->type == PAXOS_ACCEPT && !m->instance) {
+		do {
+			part.count = fit_values(d, part.slot, (uint32_t)(m->slot + m->count - part.slot));
+			send_line(d, &part);
+			part.slot += part.count;
+		} while (part.slot < m->slot + m->count);
+		return;
+	}
+	if (m->type == PAXOS_CHOSEN_VALUES) {
+		part.count = fit_values(d, m->from, m->count);
+	} else if (m->type == PAXOS_PROMISE || m->type == PAXOS_SYNC_OK) {
+		part.count = fit_items(d, m);
+		part.more |= part.count < m->count;
+	}
+	send_line(d, &part);
 }

@@ -198,6 +198,16 @@ static void accept(struct paxos *c, const struct paxos_message *m)
 		return;
 	if (have >= slot)
 		slot = have + 1;
+	/* A ballot has one proposal per slot, so these slots keep their proposals. */
+	have = m->has_in.round ? paxos_slots_upto(&c->slots, slot, &m->has_in) : 0;
+	if (have > last)
+		have = last;
+	if (have >= slot) {
+		paxos_keep(c, slot, (uint32_t)(have - slot + 1), &m->ballot, PAXOS_ACCEPT_OWN, NULL, 0);
+		slot = have + 1;
+	}
+	if (slot > last)
+		return;
 	at = (uint32_t)(slot - m->slot);
 	paxos_keep(c, slot, m->count - at, &m->ballot, PAXOS_ACCEPT_INPUT, m->values, at);
 }

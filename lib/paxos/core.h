@@ -21,6 +21,7 @@
  *	register.c      registers: the acceptor                         "Paxos made simple" 2.2
  *	synod.c         registers: the proposer                         2.2; "CASPaxos" 2.2
  *	sync.c          registers, over changes of voters
+ *	pages.c         registers, page by page
  *	slots.c         ballots and bytes of slots
  *
  * Slots are chosen in order.  A slot that is learnt as chosen from another (chosen_values, a promise) is kept as an
@@ -34,7 +35,7 @@
 #ifndef PAXOS_CORE_H
 #define PAXOS_CORE_H
 
-#include "lib/paxos/paxos.h"
+#include "lib/paxos/pages.h"
 #include "lib/paxos/slots.h"
 
 enum {
@@ -235,6 +236,8 @@ struct paxos {
 	uint64_t before_told;           /* who of the epoch before gave us its registers, by position */
 	bool before_whole;              /* one of those had all of the epochs before that */
 	uint64_t sync_ns;
+	struct paxos_source { paxos_name name; struct paxos_pages pages; } *source;     /* room for PAXOS_PEERS_MAX */
+	size_t sources;
 };
 
 /* --- paxos.c --- */
@@ -461,6 +464,7 @@ struct paxos_acceptor {
 	char *instance;
 	struct paxos_ballot promised, accepted;
 	bool change, chosen;
+	uint64_t digest;                /* of the names in the table up to this one: see pages.h */
 	uint32_t attempts;              /* of ours, under way */
 	uint64_t runs;                  /* the request of the one that asks now, the others wait for it; 0: none */
 };

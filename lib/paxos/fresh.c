@@ -151,6 +151,9 @@ void paxos_take_word(struct paxos *c, struct paxos_peer *p, const struct paxos_m
 	}
 	if (another)
 		p->promised = false;
+	/* The earlier pieces of a promise came from the lost directory. */
+	if (another && c->state == PAXOS_RUNS && p->asked > c->chosen + 1)
+		p->asked = c->chosen + 1;
 	if (m->incarnation && !m->learner && is_first_counted(c, p->name) && !counted_find(c, p->name))
 		tell_counted(c, count_add(c, p->name, m->incarnation));
 }

@@ -137,7 +137,7 @@ struct paxos_register {
  *	promise         ballot, from, upto, values [pre, more] | instance, accepted; incarnation [learner]
  *	accept          ballot, slot, values, upto | instance, change, the text of the request; incarnation
  *	                values empty: asks whether from .. slot - 1 are accepted [has_in: they are proposed as what was
- *	                accepted in that ballot]
+ *	                accepted in that ballot]; values and has_in: all of them were found in that ballot
  *	accepted        ballot, slot, count, upto, epoch (whose registers it has) [round, learner, passive] | instance;
  *	                incarnation
  *	                count 0: only that it hears us; slot then, if not 0: the first that is missing
@@ -150,7 +150,7 @@ struct paxos_register {
  *	hello           incarnation [known: let me in anew]
  *	hello_ok        incarnation (its own), round: the asker's incarnation, known, fresh, unsure, forgot
  *	sync            epoch, after: the instance to go on behind; sync_ok  epoch, after, registers, more, complete, known,
- *	                incarnation, learner
+ *	                incarnation, learner, digest; round: a nonce in sync that sync_ok repeats
  */
 struct paxos_message {
 	enum paxos_message_type type;
@@ -191,6 +191,7 @@ struct paxos_message {
 	uint64_t offset;
 	uint32_t data_bytes;
 	bool done;
+	uint64_t digest;                        /* sync_ok: of the names of the sender's registers before this page */
 };
 
 /* The slot whose text goes with a message as its i-th; 0: no text does, or no more. */
@@ -246,7 +247,8 @@ enum paxos_refusal {
 };
 
 enum paxos_accept_kind {
-	PAXOS_ACCEPT_INPUT,             /* values at, at + 1, .. of in (of its message, or proposed) */
+	PAXOS_ACCEPT_INPUT,             /* values at, at + 1, .. of in (of its message, or proposed); never assume
+					   that they are the proposals that the slots had, even if the texts are equal */
 	PAXOS_ACCEPT_OWN,               /* the texts that these slots have already, in a new ballot */
 	PAXOS_ACCEPT_NOOP, PAXOS_ACCEPT_CONFIG,
 };

@@ -62,6 +62,7 @@ struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance
 	a->instance = malloc(length + 1);
 	assert(a->instance);
 	memcpy(a->instance, instance, length + 1);
+	a->digest = paxos_digest(c->acceptors > 1 ? a[-1].digest : PAXOS_DIGEST_EMPTY, instance);
 	*bucket = (uint32_t)c->acceptors;
 	return a;
 }
@@ -72,6 +73,7 @@ void paxos_registers_release(struct paxos *c)
 		free(c->acceptor[i].instance);
 	free(c->acceptor);
 	free(c->bucket);
+	free(c->source);
 }
 
 void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,
@@ -148,7 +150,7 @@ static void recv_prepare(struct paxos *c, const struct paxos_message *m, struct 
 	reply = reply_to(c, m, a, PAXOS_PROMISE);
 	/* What is chosen wins, also where we have it from others alone, or had accepted something else before. */
 	reply->accepted.accepted = a->chosen ? m->ballot : a->accepted;
-	reply->accepted.change = a->change;
+	reply->accepted.change = a->change && !a->chosen;
 }
 
 static void recv_accept(struct paxos *c, const struct paxos_message *m, struct paxos_acceptor *a)

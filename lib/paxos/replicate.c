@@ -121,6 +121,19 @@ static bool propose_again(struct paxos *c, struct paxos_peer *p)
 	return true;
 }
 
+/* A former leader may have clients that wait for these slots.  It can reply only if it recognizes its own proposals. */
+static void name_origin(const struct paxos *c, struct paxos_message *m)
+{
+	const struct paxos_ballot *in;
+	paxos_slot end;
+
+	if (m->slot > c->found)
+		return;
+	in = paxos_slots_run(&c->before, m->slot, &end);
+	if (end >= m->slot + m->count - 1 && paxos_name_is(in->node, m->peer))
+		m->has_in = *in;
+}
+
 static void pipeline(struct paxos *c, struct paxos_peer *p)
 {
 	paxos_slot until = limit(c, p);
@@ -139,7 +152,7 @@ static void pipeline(struct paxos *c, struct paxos_peer *p)
 		if (last - p->next >= UINT32_MAX)
 			last = p->next + UINT32_MAX - 1;
 		bytes = paxos_slots_bytes(&c->slots, p->next, last);
-		send_accept(c, p, p->next, (uint32_t)(last - p->next + 1));
+		name_origin(c, send_accept(c, p, p->next, (uint32_t)(last - p->next + 1)));
 		take_off(c, p, last, bytes);
 		sent += bytes;
 	}

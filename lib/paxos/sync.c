@@ -91,6 +91,7 @@ void paxos_epoch_begins(struct paxos *c, uint64_t before)
 	paxos_ask(c);
 	c->before_told = 0;
 	c->before_whole = false;
+	c->sources = 0;
 	c->sync_ns = c->now_ns + 1;
 	if (!paxos_is_synced(c))
 		judge(c);
@@ -98,12 +99,29 @@ void paxos_epoch_begins(struct paxos *c, uint64_t before)
 
 /* --- Fetching --- */
 
-static void ask(struct paxos *c, const char *peer, const char *after)
+/* NULL: the table is full.  The table never moves, since messages point into it. */
+static struct paxos_pages *pages_of(struct paxos *c, const char *peer)
 {
+	for (size_t i = 0; i < c->sources; i++)
+		if (paxos_name_is(c->source[i].name, peer))
+			return &c->source[i].pages;
+	if (c->sources == PAXOS_PEERS_MAX)
+		return NULL;
+	if (!c->source)
+		c->source = malloc(PAXOS_PEERS_MAX * sizeof(*c->source));
+	assert(c->source);
+	memset(&c->source[c->sources], 0, sizeof(*c->source));
+	paxos_name_set(c->source[c->sources].name, peer);
+	return &c->source[c->sources++].pages;
+}
+
+static void ask(struct paxos *c, const char *peer)
+{
+	const struct paxos_pages *pages = pages_of(c, peer);
 	struct paxos_message *m = paxos_send(c, peer, PAXOS_SYNC);
 
 	m->epoch = paxos_epoch(c);
-	m->after = after;
+	m->after = pages ? pages->after : "";
 }
 
 void paxos_sync_tick(struct paxos *c)
@@ -123,12 +141,12 @@ void paxos_sync_tick(struct paxos *c)
 		return;
 	for (uint32_t i = 0; i < c->peers; i++)
 		if (c->peer[i].member)
-			ask(c, c->peer[i].name, "");
+			ask(c, c->peer[i].name);
 	/* Who left with this change has its registers still. */
 	left = paxos_config_chosen(c)->changed.name;
 	p = paxos_peer_find(c, left);
 	if (left[0] && !paxos_name_is(left, c->id) && !(p && p->member))
-		ask(c, left, "");
+		ask(c, left);
 }
 
 static size_t position_behind(struct paxos *c, const char *after)
@@ -161,6 +179,8 @@ void paxos_recv_sync(struct paxos *c, const struct paxos_message *m)
 	reply = paxos_send(c, m->peer, PAXOS_SYNC_OK);
 	reply->epoch = m->epoch;
 	reply->after = at > 0 ? c->acceptor[at - 1].instance : "";
+	reply->digest = at > 0 ? c->acceptor[at - 1].digest : PAXOS_DIGEST_EMPTY;
+	reply->round = m->round;
 	reply->count = (uint32_t)c->tellings;
 	reply->more = end < c->acceptors;
 	reply->complete = complete;
@@ -205,16 +225,19 @@ void paxos_recv_sync_ok(struct paxos *c, const struct paxos_message *m)
 {
 	const struct paxos_member *member;
 	struct paxos_config before;
+	struct paxos_pages *pages;
+	enum paxos_page page;
 
 	if (m->epoch != paxos_epoch(c) || paxos_is_synced(c))
 		return;
+	pages = pages_of(c, m->peer);
+	page = pages ? paxos_pages_take(pages, m) : PAXOS_PAGE_STRAY;
+	if (page == PAXOS_PAGE_STRAY)
+		return;
 	for (uint32_t i = 0; i < m->count; i++)
 		take(c, &m->registers[i], i);
-	if (m->more && m->count) {
-		const struct paxos_acceptor *last = paxos_register_find(c, m->registers[m->count - 1].instance, true);
-
-		if (last)
-			ask(c, m->peer, last->instance);
+	if (page == PAXOS_PAGE_MORE) {
+		ask(c, m->peer);
 		return;
 	}
 	if (m->complete) {
