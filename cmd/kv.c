@@ -18,7 +18,7 @@
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
-	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF,
+	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID,
 };
 
 static const struct opt options[] = {
@@ -40,10 +40,11 @@ static const struct opt options[] = {
 	{ OPT_IF, "if", "CONDITION", "import: as long as this operation of txn holds", OPT_TEXT, NULL, NULL },
 	{ OPT_SESSIONS, "sessions", NULL, "list: the last requests of clients, for import --operations in another group", OPT_TEXT, NULL, NULL },
 	{ OPT_LEASE, "lease", "NAME", "put: the key goes when this lease ends", OPT_TEXT, NULL, NULL },
+	{ OPT_LEASE_ID, "lease-id", "ID", "put, keep, release: only if the lease has this id", OPT_TEXT, NULL, NULL },
 	{ OPT_TTL, "ttl", "T", "lock, elect, lease: how long it outlives a holder that is gone (10s)", OPT_TEXT, NULL, "Locks and leases" },
 	{ OPT_WAIT, "wait", "T", "lock, elect: wait for it no longer than that; 0s: not at all (for ever)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print values, and status, as JSON", OPT_TEXT, NULL, "Output" },
-	{ OPT_INDEX, "index", NULL, "get: print the index of the last change before the value", OPT_TEXT, NULL, NULL },
+	{ OPT_INDEX, "index", NULL, "get: print the index of the last change before the value; lease: print its id", OPT_TEXT, NULL, NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run it for each change", OPT_TEXT, NULL, NULL },
 	{ OPT_SINCE, "since", "INDEX", "wait-for: until the key has changed after this index of the log", OPT_TEXT, NULL, NULL },
 	{ OPT_WATCH, "watch", NULL, "status: again every second", OPT_TEXT, NULL, NULL },
@@ -59,7 +60,7 @@ static const struct verb {
 } verbs[] = {
 	{ { "get", "K ...", "print values", "json json-keys stale binary index", "cat read show fetch mget", "Keys" },
 	  command_get, 1, SIZE_MAX, NULL },
-	{ { "put", "K V", "give the key this value", "raw json-keys from binary lease", "set write store update mset", NULL },
+	{ { "put", "K V", "give the key this value", "raw json-keys from binary lease lease-id", "set write store update mset", NULL },
 	  command_put, 1, 2, NULL },
 	{ { "add", "K [N]", "add a whole number, 1 if none is given, and print the sum", "json-keys", "incr incrby increment decr", NULL },
 	  command_add, 1, 2, NULL },
@@ -82,9 +83,9 @@ static const struct verb {
 	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait", "campaign election", NULL },
 	  command_elect, 2, SIZE_MAX, NULL },
 	{ { "leader", "NAME", "print who holds the lock, or was elected", NULL, "holder", NULL }, command_leader, 1, 1, NULL },
-	{ { "lease", "NAME [-- COMMAND]", "begin a lease, which keys can end with", "ttl", "grant", NULL }, command_lease, 1, SIZE_MAX, NULL },
-	{ { "keep", "NAME", "give a lease its full time anew", NULL, "keep-alive keepalive renew", NULL }, command_keep, 1, 1, NULL },
-	{ { "release", "NAME", "end a lease", NULL, "revoke unlock", NULL }, command_release, 1, 1, NULL },
+	{ { "lease", "NAME [-- COMMAND]", "begin a lease, which keys can end with", "ttl index", "grant", NULL }, command_lease, 1, SIZE_MAX, NULL },
+	{ { "keep", "NAME", "give a lease its full time anew", "lease-id", "keep-alive keepalive renew", NULL }, command_keep, 1, 1, NULL },
+	{ { "release", "NAME", "end a lease", "lease-id", "revoke unlock", NULL }, command_release, 1, 1, NULL },
 
 	{ { "status", "", "show the state of each node", "json watch", "member members nodes info health endpoint cluster", "Nodes" },
 	  command_status, 0, 0, NULL },
@@ -239,6 +240,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_PREFIX: s->command.prefix = o->argument; break;
 	case OPT_ALL: s->command.all = true; break;
 	case OPT_LEASE: s->command.lease = o->argument; break;
+	case OPT_LEASE_ID: s->command.lease_id = o->argument; break;
 	case OPT_SINCE: s->command.since = o->argument; break;
 	case OPT_SESSIONS: s->command.sessions = true; break;
 	case OPT_OPERATIONS: s->command.operations = true; break;

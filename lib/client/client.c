@@ -7,11 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <time.h>
 
 #define MS_NS UINT64_C(1000000)
 
 /* Between tries: twice as long each time. */
 static const uint64_t PATIENCE_NS = 500 * MS_NS, PAUSE_NS = 10 * MS_NS, PAUSE_MAX_NS = 500 * MS_NS, NS_PER_BYTE = 4000;
+
+/* How long a node has to report its stamp; how long that is good for; when a session counts as idle. */
+static const uint64_t GREETING_NS = 250 * MS_NS, GREETED_NS = 10000 * MS_NS, IDLE_NS = 1000 * MS_NS;
 
 static uint64_t random64(void)
 {
@@ -31,7 +35,20 @@ void client_init(struct client *c, const char *to)
 {
 	*c = (struct client){ .to = to, .patience_ns = PATIENCE_NS };
 	snprintf(c->name, sizeof(c->name), "kv-%016jx", (uintmax_t)random64());
+	client_new_session(c);
+}
+
+void client_new_session(struct client *c)
+{
 	snprintf(c->session, sizeof(c->session), "%016jx", (uintmax_t)random64());
+	c->seq = c->stamped_ns = 0;
+	c->unsettled = false;
+	memset(c->stamps, 0, sizeof(c->stamps));
+}
+
+bool client_session_is_idle(const struct client *c)
+{
+	return c->stamped_ns && monotonic_ns() - c->stamped_ns > IDLE_NS;
 }
 
 void client_release(struct client *c)
@@ -53,15 +70,142 @@ void client_fields(const struct wire_line *line, const char *const *names, struc
 	wire_names_free(prepared);
 }
 
-/* --- Sending --- */
+static uint64_t number_in(const struct wire_line *line, const char *name)
+{
+	const char *const names[] = { name, NULL };
+	struct wire_value value;
+	uint64_t number;
 
-/* A node answers this at once, whatever state it is in. */
-int client_open(struct client *c, uint64_t deadline_ns)
+	client_fields(line, names, &value);
+	return wire_u64(&value, &number) ? number : 0;
+}
+
+bool client_is_forgotten(const struct wire_line *line)
+{
+	return client_is(line, "error") && number_in(line, "code") == WIRE_CRASH && number_in(line, "stamp");
+}
+
+/* --- Stamps: the clock, or more than the nodes' greatest stamp if the clock is behind that --- */
+
+static uint64_t clock_us(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+static void follow_stamp(struct client *c, const struct wire_line *line)
+{
+	uint64_t stamp = number_in(line, "stamp"), now = clock_us();
+
+	if (stamp >= now + c->ahead_us)
+		c->ahead_us = stamp + 1 - now;
+}
+
+/* The next message for us, greetings included. */
+static int hear(struct client *c, struct wire_line *message, uint64_t deadline_ns)
+{
+	char *line;
+	size_t len;
+	int rc;
+
+	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1)
+		if (!wire_parse(message, line, len) && message->dest.len == strlen(c->name) &&
+		    !memcmp(message->dest.p, c->name, message->dest.len))
+			return 1;
+	if (rc < 0)
+		c->why = c->link.why;
+	return rc;
+}
+
+static bool is_greeting(const struct wire_line *message)
+{
+	uint64_t id;
+
+	return wire_u64(&message->in_reply_to, &id) && !id;
+}
+
+/* A node answers this at once, whatever state it is in.  With a key, a ring passes it on to the group of that key. */
+static void write_greeting(struct client *c, struct wire_text key)
 {
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), c->to, strlen(c->to));
-	buf_puts(&c->line, "\"type\":\"status\",\"msg_id\":0");
+	if (key.len) {
+		buf_puts(&c->line, "\"type\":\"read\",\"msg_id\":0,\"stale\":true,\"stamp\":true,\"key\":");
+		c->line.len += json_line(key.p, key.len, buf_room(&c->line, key.len));
+	} else {
+		buf_puts(&c->line, "\"type\":\"status\",\"msg_id\":0");
+	}
 	wire_end(&c->line);
+}
+
+static int send_line(struct client *c, uint64_t deadline_ns)
+{
+	if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+		return 0;
+	c->why = c->link.why;
+	return -1;
+}
+
+/* The key that the members start with, or that of the first operation; or empty. */
+static struct wire_text first_key(const struct request *r)
+{
+	struct wire_walk walk = { .p = r->members.p + 6, .end = r->members.p + r->members.len };
+	struct wire_value value, key;
+
+	if (r->members.len <= 6 || (memcmp(r->members.p, "\"key\":", 6) && memcmp(r->members.p, "\"txn\":", 6)))
+		return (struct wire_text){ 0 };
+	if (r->members.p[1] == 'k')
+		return wire_walk_next(&walk, &key) ? key.json : (struct wire_text){ 0 };
+	if (wire_walk_init(&walk, (struct wire_text){ walk.p, r->members.len - 6 }) && wire_walk_next(&walk, &value) &&
+	    wire_walk_init(&walk, value.json) && wire_walk_next(&walk, &value) && wire_walk_next(&walk, &key))
+		return key.json;
+	return (struct wire_text){ 0 };
+}
+
+/* Asks for the greatest stamp.  Without a reply the clock has to do, which is as safe.  -1: the link is lost. */
+static int greet(struct client *c, const struct request *r, bool sent, uint64_t deadline_ns)
+{
+	uint64_t now = monotonic_ns(), until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
+	struct wire_text key = { 0 };
+	struct wire_line reply;
+	int rc;
+
+	do {
+		write_greeting(c, key);
+		if (!sent && send_line(c, deadline_ns))
+			return -1;
+		sent = false;
+		while ((rc = hear(c, &reply, until)) == 1 && !is_greeting(&reply))
+			;
+		if (rc != 1)
+			return rc;
+		follow_stamp(c, &reply);
+	} while (!key.len && number_in(&reply, "code") == WIRE_NOT_SUPPORTED && (key = first_key(r)).len);
+	c->greeted_ns = now;
+	return 0;
+}
+
+/* Gives the request c->seq its stamp when it is first sent.  `greeted`: a greeting is on its way. */
+static int stamp_request(struct client *c, const struct request *r, bool greeted, uint64_t deadline_ns)
+{
+	if (c->stamps[c->seq % CLIENT_STAMPS].seq == c->seq)
+		return 0;
+	if (!c->stamped_ns && (!c->greeted_ns || monotonic_ns() - c->greeted_ns > GREETED_NS) &&
+	    greet(c, r, greeted, deadline_ns))
+		return -1;
+	c->stamps[c->seq % CLIENT_STAMPS].seq = c->seq;
+	c->stamps[c->seq % CLIENT_STAMPS].stamp = clock_us() + c->ahead_us;
+	c->stamped_ns = monotonic_ns();
+	return 0;
+}
+
+/* --- Sending --- */
+
+int client_open(struct client *c, uint64_t deadline_ns)
+{
+	write_greeting(c, (struct wire_text){ 0 });
 	if (!link_open(&c->link, c->line.at, c->line.len, deadline_ns))
 		return 0;
 	c->why = c->link.why;
@@ -70,11 +214,16 @@ int client_open(struct client *c, uint64_t deadline_ns)
 
 static void write_request(struct client *c, const char *to, const struct request *r)
 {
+	uint64_t stamp = c->stamps[c->seq % CLIENT_STAMPS].stamp;
+
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
 	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)++c->msg_id);
 	if (r->once)
 		buf_printf(&c->line, ",\"session\":\"%s\",\"seq\":%ju", c->session, (uintmax_t)c->seq);
+	/* If a faulty client has used up the stamps, the store remains usable without them. */
+	if (r->once && stamp && stamp <= WIRE_NUMBER_MAX)
+		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)stamp);
 	if (r->members.len) {
 		buf_putc(&c->line, ',');
 		c->line.len += json_line(r->members.p, r->members.len, buf_room(&c->line, r->members.len));
@@ -84,36 +233,24 @@ static void write_request(struct client *c, const char *to, const struct request
 
 uint64_t client_post(struct client *c, const char *to, const struct request *r, uint64_t deadline_ns)
 {
-	if (client_open(c, deadline_ns))
+	bool greets = c->link.in < 0 && c->link.addresses > 1;
+
+	if (client_open(c, deadline_ns) || (r->once && stamp_request(c, r, greets, deadline_ns)))
 		return 0;
 	write_request(c, to, r);
-	if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
-		return c->msg_id;
-	c->why = c->link.why;
-	return 0;
+	return send_line(c, deadline_ns) ? 0 : c->msg_id;
 }
 
 /* --- Hearing --- */
 
-static bool is_greeting(const struct wire_line *message)
-{
-	uint64_t id;
-
-	return wire_u64(&message->in_reply_to, &id) && !id;
-}
-
 int client_hear(struct client *c, struct wire_line *message, uint64_t deadline_ns)
 {
-	char *line;
-	size_t len;
 	int rc;
 
-	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1)
-		if (!wire_parse(message, line, len) && message->dest.len == strlen(c->name) &&
-		    !memcmp(message->dest.p, c->name, message->dest.len) && !is_greeting(message))
-			return 1;
-	if (rc < 0)
-		c->why = c->link.why;
+	while ((rc = hear(c, message, deadline_ns)) == 1 && is_greeting(message))
+		follow_stamp(c, message);
+	if (rc == 1 && client_is_forgotten(message))
+		follow_stamp(c, message);
 	return rc;
 }
 
@@ -128,7 +265,7 @@ static bool is_open(struct client *c, const struct wire_line *answer)
 	struct wire_value field[2];
 	uint64_t code;
 
-	if (!client_is(answer, "error"))
+	if (!client_is(answer, "error") || client_is_forgotten(answer))
 		return false;
 	client_fields(answer, names, field);
 	if (!wire_u64(&field[0], &code) || !client_may_ask_again(code))
@@ -159,12 +296,30 @@ static enum outcome try(struct client *c, const struct request *r, uint64_t firs
 	return rc < 0 ? LOST : SILENT;
 }
 
+/* A request whose outcome is open may leave a gap in its session, behind which all others would be refused. */
+static void number_request(struct client *c, const struct request *r)
+{
+	if (!r->once)
+		return;
+	if (c->unsettled || client_session_is_idle(c))
+		client_new_session(c);
+	c->seq++;
+	c->unsettled = true;
+}
+
+static bool settle(struct client *c, const struct request *r, const struct wire_line *answer)
+{
+	if (r->once)
+		c->unsettled = client_is(answer, "error");
+	return true;
+}
+
 bool client_try(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
 {
-	c->seq += r->once;
+	number_request(c, r);
 	c->why = NULL;
 	c->refused = false;
-	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED;
+	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED && settle(c, r, answer);
 }
 
 bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
@@ -172,13 +327,13 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 	/* A long request is on its way for longer: sent again too soon, the answer to the first would meet nobody. */
 	uint64_t first_id = c->msg_id + 1, patience = c->patience_ns + r->members.len * NS_PER_BYTE, pause = PAUSE_NS, now;
 
-	c->seq += r->once;
+	number_request(c, r);
 	c->why = NULL;
 	while ((now = monotonic_ns()) < deadline_ns) {
 		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
 
 		if (outcome == ANSWERED)
-			return true;
+			return settle(c, r, answer);
 		if (outcome == LOST && !c->link.addresses)
 			return false;
 		/* Perhaps another address, or another connection, leads to one that is better off. */

@@ -29,6 +29,7 @@ struct command {
 	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations;
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
+	const char *lease_id;           /* or NULL */
 	uint64_t ttl_ns, wait_ns;       /* wait_ns UINT64_MAX: for ever */
 	char node[WIRE_NAME_BYTES_MAX + 1];     /* that has what is asked for in pieces */
 	const char *about;              /* the operand that messages name, or NULL */

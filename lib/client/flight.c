@@ -101,6 +101,10 @@ void flight_send(struct flight *f, const struct request *r)
 	struct pending *q = pending(f, f->next);
 
 	command_give_time(f->command, r->members.len);
+	if (r->once && flight_empty(f) && client_session_is_idle(&f->command->client)) {
+		client_new_session(&f->command->client);
+		f->seq = 0;
+	}
 	if (flight_empty(f))
 		f->progress_ns = f->heard_ns = monotonic_ns();
 	q->type = r->type;
@@ -139,7 +143,7 @@ static bool is_open(struct flight *f, const struct pending *q, uint64_t try, con
 	char text[COMMAND_TEXT_BYTES];
 	uint64_t code;
 
-	if (!client_is(answer, "error"))
+	if (!client_is(answer, "error") || client_is_forgotten(answer))
 		return false;
 	code = command_code(f->command, answer, text);
 	if (q->once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && try >= q->first_in_turn
@@ -179,13 +183,6 @@ static void take(struct flight *f, const struct wire_line *line)
 	q->answer.body = keep(&q->text, line->body);
 	f->progress_ns = f->heard_ns;
 	f->pause_ns = PAUSE_NS;
-}
-
-void flight_anew(struct flight *f)
-{
-	const struct pending *q = pending(f, f->first - 1);
-
-	flight_send(f, &(struct request){ .type = q->type, .members = { q->members.at, q->members.len }, .once = q->once });
 }
 
 const struct wire_line *flight_hear(struct flight *f)

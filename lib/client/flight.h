@@ -27,9 +27,6 @@ void flight_send(struct flight *, const struct request *);
 /* Waits for the answer to the oldest: valid until the next one is taken.  NULL: nothing answers for as long as -t says. */
 const struct wire_line *flight_hear(struct flight *);
 
-/* The request whose answer was heard last, as a new one behind all others. */
-void flight_anew(struct flight *);
-
 /* Then this says so, and ends with status 4. */
 __attribute__((noreturn))
 void flight_no_answer(const struct flight *);

@@ -19,7 +19,6 @@
 enum {
 	OPERATIONS_MOST = 1000,         /* of a txn, with the condition */
 	BYTES_MOST = 256 << 10,         /* of a txn, whose answer repeats it; a longer value is written by itself */
-	ANEW_MOST = 10,
 };
 
 static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
@@ -31,11 +30,10 @@ struct import {
 	struct buf members;             /* of the next request: a txn, not closed yet */
 	size_t operations;              /* in it, and the condition */
 	uint64_t line;                  /* read last */
-	bool writes;                    /* it has no other operations: to do it twice does no harm */
-	struct { uint64_t last; bool writes; } under_way[FLIGHT_MOST];  /* last: line */
+	uint64_t last[FLIGHT_MOST];     /* line of each request in flight */
 	uint64_t sent, heard;           /* requests */
 	uint64_t stored;                /* up to this line */
-	unsigned anew;                  /* how often the oldest request was sent anew */
+	bool refused;                   /* a request was */
 	uint64_t shown_ns;              /* 0: there is no terminal */
 };
 
@@ -55,46 +53,64 @@ static void show(struct import *im)
 	fprintf(stderr, "\r\033[K%ju lines stored", (uintmax_t)im->stored);
 }
 
-/* Of the oldest request; one that was refused is the end, when those behind it are done. */
-static void hear(struct import *im)
+/* Error 13 can report a success whose answer was too long to be kept. */
+static bool is_stored(const struct wire_line *answer)
+{
+	static const char *const names[] = { "done", NULL };
+	struct wire_value done;
+
+	if (client_is(answer, "txn_ok") || client_is(answer, "write_ok"))
+		return true;
+	client_fields(answer, names, &done);
+	return wire_true(&done);
+}
+
+/* Takes the answer to the oldest request.  *last is the last line of that request. */
+static const struct wire_line *next_answer(struct import *im, uint64_t *last)
 {
 	const struct wire_line *answer = flight_hear(im->flight);
-	uint64_t before = im->stored, last = im->under_way[im->heard % FLIGHT_MOST].last;
-	bool writes = im->under_way[im->heard++ % FLIGHT_MOST].writes;
-	char why[COMMAND_TEXT_BYTES];
-	uint64_t code;
 
-	if (!answer) {
-		end_show(im);
-		warn("%s: the lines up to %ju are stored, and perhaps more", im->name, (uintmax_t)before);
-		flight_no_answer(im->flight);
-	}
-	im->stored = last;
-	if (client_is(answer, "txn_ok") || client_is(answer, "write_ok")) {
-		im->anew = 0;
-		show(im);
-		return;
-	}
-	code = command_code(im->command, answer, why);
-	/*
-	 * The answer was lost, and is too long to be given again.  To write the same once more does no harm.  But if the session has ended,
-	 * each of them is refused.
-	 */
-	if (code == WIRE_CRASH && writes && im->anew++ < ANEW_MOST) {
-		im->stored = before;
-		im->under_way[im->sent % FLIGHT_MOST].last = last;
-		im->under_way[im->sent++ % FLIGHT_MOST].writes = true;
-		flight_anew(im->flight);
-		return;
-	}
-	while (!flight_empty(im->flight) && flight_hear(im->flight))
-		im->stored = im->under_way[im->heard++ % FLIGHT_MOST].last;
+	*last = im->last[im->heard++ % FLIGHT_MOST];
+	if (answer)
+		return answer;
 	end_show(im);
+	warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
+	     (uintmax_t)im->stored);
+	flight_no_answer(im->flight);
+}
+
+/* Of the oldest request; one that was refused is reported. */
+static void hear_one(struct import *im)
+{
+	char why[COMMAND_TEXT_BYTES];
+	uint64_t before = im->stored, last;
+	const struct wire_line *answer = next_answer(im, &last);
+
+	im->stored = last;
+	if (is_stored(answer))
+		return;
+	end_show(im);
+	if (command_code(im->command, answer, why) == WIRE_CRASH) {
+		warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
+		     (uintmax_t)before);
+		die(EXIT_SYSTEM, "cannot import: %s", why);
+	}
+	im->refused = true;
 	if (last == before + 1)
 		warn("%s:%ju: not stored: %s", im->name, (uintmax_t)last, why);
 	else
 		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last, why);
-	die(EXIT_NO, "%s: all others up to line %ju are stored", im->name, (uintmax_t)im->stored);
+}
+
+/* A request that was refused is the end, when those behind it are done. */
+static void hear(struct import *im)
+{
+	do
+		hear_one(im);
+	while (im->refused && !flight_empty(im->flight));
+	if (im->refused)
+		die(EXIT_NO, "%s: all others up to line %ju are stored", im->name, (uintmax_t)im->stored);
+	show(im);
 }
 
 /* --- Requests --- */
@@ -105,11 +121,9 @@ static void send(struct import *im, const char *type)
 
 	while (flight_full(im->flight))
 		hear(im);
-	im->under_way[im->sent % FLIGHT_MOST].last = im->line;
-	im->under_way[im->sent++ % FLIGHT_MOST].writes = im->writes;
+	im->last[im->sent++ % FLIGHT_MOST] = im->line;
 	flight_send(im->flight, &r);
 	im->members.len = im->operations = 0;
-	im->writes = true;
 }
 
 static void send_txn(struct import *im)
@@ -155,7 +169,6 @@ static void put(struct import *im, const struct operation *op)
 	}
 	if (im->operations++)
 		buf_putc(b, ',');
-	im->writes &= op->key.len > 0;
 	if (op->all.len) {
 		buf_add(b, op->all.p, op->all.len);
 		return;
@@ -266,7 +279,7 @@ enum exit_status command_import(struct command *c)
 {
 	const char *path = c->operands ? c->operand[0] : "-";
 	int fd = source_open(c, path, c->operations ? "operations" : "lines [KEY,VALUE]");
-	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path), .writes = true, .shown_ns = isatty(STDERR_FILENO) };
+	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path), .shown_ns = isatty(STDERR_FILENO) };
 	struct line_reader lines;
 	enum line_status status;
 	char *line;

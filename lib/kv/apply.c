@@ -196,7 +196,13 @@ static void apply_in_session(struct kv *kv, uint64_t index, const struct request
 	enum session_verdict verdict;
 	struct session *session;
 	size_t start = answer->len;
+	uint64_t stamp = session_stamp(&q->stamp);
 
+	/* A stale request may have been applied, so it must not get the definite error for a missing key. */
+	if (session_is_stale(&kv->sessions, q->session, q->seq, stamp)) {
+		session_refuse(&kv->sessions, SESSION_STALE, answer);
+		return;
+	}
 	if (q->needs.p && kv->version >= 2 && session_lacks(&kv->sessions, q->session, q->seq)) {
 		if (!has_needs(kv, q, answer))
 			return;
@@ -207,9 +213,12 @@ static void apply_in_session(struct kv *kv, uint64_t index, const struct request
 	if (verdict == SESSION_REPEAT) {
 		session_answer(&kv->sessions, session, q->seq, answer);
 	} else if (verdict != SESSION_APPLY) {
-		answer_error(answer, session_refusal[verdict].code, session_refusal[verdict].text);
+		session_refuse(&kv->sessions, verdict, answer);
 	} else {
+		session_set_stamp(&kv->sessions, session, stamp);
+		kv->sessions.busy = session;
 		apply_request(kv, index, q, answer);
+		kv->sessions.busy = NULL;
 		session_keep(&kv->sessions, session, q->seq, (struct wire_text){ answer->at + start, answer->len - start });
 	}
 }
@@ -296,7 +305,9 @@ void kv_read(const struct kv *kv, const char *body, size_t len, struct buf *answ
 	struct request q;
 	const char *fault = read_body(kv, &q, body, len);
 
-	if (is_good(&q, fault, answer) && has_needs(kv, &q, answer))
+	if (!fault && q.type == REQUEST_READ && wire_true(&q.stamp))
+		buf_printf(answer, "\"type\":\"read_ok\",\"stamp\":%ju", (uintmax_t)kv_stamp(kv));
+	else if (is_good(&q, fault, answer) && has_needs(kv, &q, answer))
 		read_request(kv, &q, answer);
 	request_release(&q);
 }

@@ -94,6 +94,11 @@ uint64_t kv_sessions(const struct kv *kv)
 	return kv->sessions.count;
 }
 
+uint64_t kv_stamp(const struct kv *kv)
+{
+	return kv->sessions.stamp;
+}
+
 /* The hash of the text that follows what `so_far` is the hash of. */
 static uint64_t fold(uint64_t so_far, uint64_t number, struct wire_text text)
 {
@@ -110,7 +115,7 @@ static uint64_t session_fingerprint(const struct sessions *sessions, const struc
 
 	for (uint64_t seq = session_first(s); seq <= s->seq; seq++)
 		hash = fold(hash, seq - session_first(s), session_text(sessions, s, seq));
-	return hash;
+	return s->stamp ? fold(hash, s->stamp, (struct wire_text){ 0 }) : hash;
 }
 
 static uint64_t lease_fingerprint(const struct lease *lease)
@@ -138,6 +143,8 @@ uint64_t kv_fingerprint(const struct kv *kv)
 	for (const struct lease *lease = kv->leases.oldest; lease; lease = lease->newer)
 		sum += lease_fingerprint(lease);
 	if (kv->version >= 3)
-		sum += fold(fold(kv->offset, kv->jumped, (struct wire_text){ 0 }), kv->sessions.forgotten, (struct wire_text){ 0 });
+		sum += fold(kv->offset, kv->jumped, (struct wire_text){ "offset", 6 });
+	if (kv->sessions.strict)
+		sum += fold(kv->sessions.forgotten, kv->sessions.stamp, (struct wire_text){ "stamp", 5 });
 	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });
 }

@@ -45,8 +45,9 @@ enum {
 #define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
 /* of one that is kept; a repeat of a longer one gets error 13 */
 #define KV_ANSWER_BYTES_MAX KNOB(KV_ANSWER_BYTES_MAX, 1 << 20)
-/* of all that are kept; beyond, the session longest unused goes */
+/* of all that are kept; beyond, answers are dropped, and before version 3 the session longest unused */
 #define KV_ANSWERS_BYTES_MAX KNOB(KV_ANSWERS_BYTES_MAX, 64 << 20)
+#define KV_ANSWER_SMALL_BYTES KNOB(KV_ANSWER_SMALL_BYTES, 1 << 10)  /* longer answers are dropped first */
 /* What is told of sessions, for another group: of the last used ones so many or so much; a longer answer is not told. */
 #define KV_SESSIONS_TOLD_MAX KNOB(KV_SESSIONS_TOLD_MAX, 16384)
 #define KV_SESSIONS_TOLD_BYTES_MAX KNOB(KV_SESSIONS_TOLD_BYTES_MAX, 16 << 20)
@@ -125,6 +126,9 @@ uint64_t kv_jumped(const struct kv *);
  * With a session and `needs`, which may be empty: other groups have the other requests of the session, so seq may be any; one that is kept
  * or too old is treated as above, and all others are applied.  Refused as a key is missing, it has not come.
  *
+ * With a session and `stamp`, from version 3 on: a request that may have been applied in a forgotten session is
+ * error 13 (session.h).
+ *
  * In a log of version 1 `needs` comes from a leader that does not know it, and says nothing.
  */
 void kv_apply(struct kv *, uint64_t index, const char *body, size_t len, struct buf *answer);
@@ -177,6 +181,7 @@ uint64_t kv_keys(const struct kv *);
 uint64_t kv_bytes(const struct kv *);           /* of keys and values */
 uint64_t kv_sessions(const struct kv *);
 uint64_t kv_leases(const struct kv *);
+uint64_t kv_stamp(const struct kv *);           /* the greatest stamp of an applied request */
 /* A hash of the whole state (keys, values, sessions) that does not depend on the seed: equal states, equal hashes. */
 uint64_t kv_fingerprint(const struct kv *);
 

@@ -5,7 +5,7 @@
 #include "lib/kv/state.h"
 #include "lib/json/scan.h"
 
-enum { KEY, VALUE, INDEX, SESSION, LAST, SEQ, ANSWERS, LEASE, TTL, LOCK, TOKEN, VERSION };        /* as in `all` */
+enum { KEY, VALUE, INDEX, SESSION, LAST, LEASE, TTL, LOCK, TOKEN, VERSION };        /* as in `all` */
 
 /* Is it an index or a number of requests, from 1 on? */
 static bool is_count(const struct wire_value *value, uint64_t *count)
@@ -37,7 +37,7 @@ static bool load_record(struct kv *kv, const struct wire_value *field, uint64_t 
 
 bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 {
-	static const char *const all[] = { "key", "value", "index", "session", "last", "seq", "answers", "lease", "ttl", "lock",
+	static const char *const all[] = { "key", "value", "index", "session", "last", "lease", "ttl", "lock",
 					   "token", "version", NULL };
 	static struct wire_names *names;        /* made once, by the one thread that has state machines */
 	struct wire_value field[WIRE_FIELDS_MAX];
@@ -55,10 +55,12 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 	else if (field[VERSION].kind != WIRE_ABSENT)
 		good = version_load(kv, (struct wire_text){ .p = line, .len = len }, &index);
 	else if (field[LEASE].kind != WIRE_ABSENT)
-		good = lease_load(kv, &(struct lease_line){ field[VERSION], field[LEASE], field[TTL], field[INDEX], field[LAST],
-							    field[LOCK], field[TOKEN] }, &index);
+		good = lease_load(kv, &(struct lease_line){
+			.lease = field[LEASE], .ttl = field[TTL], .index = field[INDEX], .last = field[LAST], .lock = field[LOCK],
+			.token = field[TOKEN] }, &index);
 	else
-		good = session_load(&kv->sessions, &field[SESSION], &index);
+		good = (field[SESSION].kind != WIRE_ABSENT || kv->version >= 3) &&
+		       session_load_line(&kv->sessions, (struct wire_text){ .p = line, .len = len }, &index);
 	if (good && index > kv->applied)
 		kv->applied = index;
 	return good;

@@ -1,5 +1,5 @@
 /*
- * A body is read with a set of ten names, the ones that most requests have; list and txn, which are
+ * A body is read with a set of eleven names, the ones that most requests have; list and txn, which are
  * rarer, with another.
  *
  * Invariant: what request_read lets pass can be applied; only the state can say no to it.
@@ -11,8 +11,8 @@
 
 #include <string.h>
 
-enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS };        /* as in `common` */
-enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE };       /* as in `rare` */
+enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in `common` */
+enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in `rare` */
 
 /* Made by the first request, of the one thread that has state machines. */
 static const struct wire_names *names_of(struct wire_names **names, const char *const *all)
@@ -25,7 +25,7 @@ static const struct wire_names *names_of(struct wire_names **names, const char *
 static const struct wire_names *common_names(void)
 {
 	static const char *const common[] = {
-		"type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index", "needs", NULL
+		"type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index", "needs", "stamp", NULL
 	};
 	static struct wire_names *names;
 
@@ -34,7 +34,8 @@ static const struct wire_names *common_names(void)
 
 static void read_rare(struct wire_text body, struct wire_value out[WIRE_FIELDS_MAX])
 {
-	static const char *const rare[] = { "prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since", NULL };
+	static const char *const rare[] = { "prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since",
+					    "lease_id", NULL };
 	static struct wire_names *names;
 
 	wire_body(names_of(&names, rare), body, out);
@@ -275,6 +276,14 @@ static const char *needs_fault(const struct request *q)
 	return NULL;
 }
 
+/* Likewise: in an entry of the log, a stamp that is invalid counts as none. */
+static const char *admission_fault(const struct request *q)
+{
+	if (q->seq && q->stamp.kind != WIRE_ABSENT && !session_stamp(&q->stamp))
+		return "'stamp' is not a whole number from 1 to 2^53";
+	return needs_fault(q);
+}
+
 static const char *take_rare(struct request *q, const struct wire_value *rare, const struct wire_value *field)
 {
 	if (q->type == REQUEST_LIST)
@@ -299,6 +308,7 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 	q->type = type_of(&field[TYPE]);
 	q->create = q->second = q->with_index = false;
 	q->needs = field[NEEDS].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[NEEDS].json;
+	q->stamp = field[STAMP];
 	if (*text.p != '{')
 		q->second = text.len == sizeof(KV_COMMAND_VERSION) - 1 && !memcmp(text.p, KV_COMMAND_VERSION, text.len);
 	fault = session_of(&field[SESSION], &field[SEQ], q->session, &q->seq);
@@ -318,6 +328,8 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 		return take_cas(q, field);
 	default:
 		read_rare(text, rare);
+		q->body = text;
+		q->lease_id = rare[LEASE_ID];
 		return take_rare(q, rare, field);
 	}
 }
@@ -366,7 +378,7 @@ enum kv_class kv_classify_line(const struct wire_line *line, struct kv_places *p
 	wire_line_body(common_names(), line, field);
 	*error = take(&q, line->body, field);
 	if (!*error)
-		*error = needs_fault(&q);
+		*error = admission_fault(&q);
 	if (!*error && q.type == REQUEST_WRITE && !q.seq && q.key.p == field[KEY].json.p)
 		*places = (struct kv_places){
 			.key = (uint32_t)(q.key.p - line->body.p), .key_len = (uint32_t)q.key.len,
@@ -386,7 +398,7 @@ enum kv_class kv_classify(const char *type, size_t type_len, const char *body, s
 		return class;
 	*error = request_read(&q, body, len);
 	if (!*error)
-		*error = needs_fault(&q);
+		*error = admission_fault(&q);
 	request_release(&q);
 	return class_of(&q, *error);
 }

@@ -4,19 +4,29 @@
  */
 #include "lib/kv/session.h"
 #include "lib/base/err.h"
+#include "lib/kv/answer.h"
 #include "lib/kv/records.h"
+#include "lib/kv/session_inside.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-enum { WORD_TEXT, WORD_TOO_LONG };
+enum { WORD_TEXT = SESSION_WORD_TEXT, WORD_TOO_LONG = SESSION_WORD_TOO_LONG };
 static const struct wire_text none = { "null", 4 };
 
 const struct session_refusal session_refusal[] = {
 	[SESSION_EXPIRED] = { WIRE_CRASH, "the session has expired, or never was" },
 	[SESSION_FORGOTTEN] = { WIRE_CRASH, "a repeat of a request whose answer is not kept any more" },
 	[SESSION_EARLY] = { WIRE_ABORT, "a request of the session before this one has not come yet" },
+	[SESSION_STALE] = { WIRE_CRASH, "the session may have been forgotten: the outcome is unknown" },
 };
+
+void session_refuse(const struct sessions *sessions, enum session_verdict verdict, struct buf *answer)
+{
+	answer_error(answer, session_refusal[verdict].code, session_refusal[verdict].text);
+	if (verdict == SESSION_STALE)
+		buf_printf(answer, ",\"stamp\":%ju", (uintmax_t)sessions->stamp);
+}
 
 const char *session_of(const struct wire_value *session, const struct wire_value *request_seq, char *id, uint64_t *seq)
 {
@@ -34,16 +44,23 @@ const char *session_of(const struct wire_value *session, const struct wire_value
 	return NULL;
 }
 
+uint64_t session_stamp(const struct wire_value *value)
+{
+	uint64_t stamp;
+
+	return value->kind == WIRE_NUMBER && wire_u64(value, &stamp) ? stamp : 0;
+}
+
 /* --- Kept answers --- */
 
-static uint64_t first_kept(uint64_t seq)
+uint64_t session_first_kept(uint64_t seq)
 {
 	return seq < KV_ANSWERS_KEPT ? 1 : seq - KV_ANSWERS_KEPT + 1;
 }
 
 uint64_t session_first(const struct session *s)
 {
-	return first_kept(s->seq);
+	return session_first_kept(s->seq);
 }
 
 struct wire_text session_text(const struct sessions *sessions, const struct session *s, uint64_t seq)
@@ -80,10 +97,22 @@ static bool equal(struct wire_text a, struct wire_text b)
 	return a.len == b.len && !memcmp(a.p, b.p, a.len);
 }
 
+/* Of a long answer to a txn, a session with stamps keeps at least that it was a success. */
+static struct wire_text shortened(const struct session *s, struct wire_text text)
+{
+	static const char ok[] = "\"type\":\"txn_ok\"", done[] = SESSION_TOO_LONG ",\"done\":true";
+
+	if (s->stamp && text.len > sizeof(done) && !memcmp(text.p, ok, sizeof(ok) - 1))
+		return (struct wire_text){ done, sizeof(done) - 1 };
+	return (struct wire_text){ .len = SIZE_MAX };
+}
+
 static void keep_text(struct sessions *sessions, struct session *s, size_t place, struct wire_text text)
 {
 	struct kept *kept;
 
+	if (text.len > KV_ANSWER_BYTES_MAX)
+		text = shortened(s, text);
 	if (text.len > KV_ANSWER_BYTES_MAX) {
 		s->word[place] = WORD_TOO_LONG;
 		return;
@@ -98,7 +127,7 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 }
 
 /* An answer as it is said or stored; false: it does not begin as they do. */
-static bool keep(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer, bool stored)
+bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer, bool stored)
 {
 	const struct session_words *words = sessions->words;
 	struct wire_text begin = stored ? words->stored : words->said;
@@ -205,14 +234,14 @@ static bool same_id(const void *session, const void *key)
 	return equal((struct wire_text){ .p = s->id, .len = s->id_len }, *(const struct wire_text *)key);
 }
 
-static struct session *session_find(const struct sessions *sessions, const char *name)
+struct session *session_find(const struct sessions *sessions, const char *name)
 {
 	struct wire_text id = { .p = name, .len = strlen(name) };
 
 	return table_find(&sessions->table, records_hash(sessions->seed, id.p, id.len), same_id, &id);
 }
 
-static struct session *session_new(struct sessions *sessions, const char *name, uint64_t last)
+struct session *session_new(struct sessions *sessions, const char *name, uint64_t last)
 {
 	size_t len = strlen(name);
 	struct session *s = must_calloc(1, sizeof(*s) + len + 1);
@@ -226,15 +255,16 @@ static struct session *session_new(struct sessions *sessions, const char *name, 
 	return s;
 }
 
-static void before_change(struct sessions *sessions, const struct session *s)
+static void before_change(struct sessions *sessions, struct session *s)
 {
 	if (sessions->before_change)
 		sessions->before_change(sessions->ctx, s);
 }
 
-static void session_remove(struct sessions *sessions, struct session *s)
+void session_remove(struct sessions *sessions, struct session *s)
 {
 	before_change(sessions, s);
+	session_raise(&sessions->forgotten, s->stamp);
 	table_remove(&sessions->table, records_hash(sessions->seed, s->id, s->id_len), s);
 	unlink_session(sessions, s);
 	sessions->count--;
@@ -250,21 +280,32 @@ void sessions_expire(struct sessions *sessions, uint64_t index)
 
 void sessions_jump(struct sessions *sessions, uint64_t from, uint64_t to)
 {
-	for (const struct session *s = sessions->oldest; s; s = s->newer)
+	for (struct session *s = sessions->oldest; s; s = s->newer)
 		before_change(sessions, s);
 	for (struct session *s = sessions->oldest; s; s = s->newer)
 		s->last += to - from;
-	sessions->forgotten = to;
 }
 
 /* --- Requests --- */
 
+/* Removes the session that is unused for longest.  False: there is none that may go. */
+static bool evict(struct sessions *sessions)
+{
+	struct session *s = sessions->oldest;
+
+	if (s && s == sessions->busy)
+		s = s->newer;
+	if (s)
+		session_remove(sessions, s);
+	return s;
+}
+
 /* The session, or a new one in place of NULL, is used at this index. */
-static struct session *use(struct sessions *sessions, uint64_t index, const char *id, struct session *s)
+struct session *session_use(struct sessions *sessions, uint64_t index, const char *id, struct session *s)
 {
 	if (!s) {
-		while (sessions->count >= KV_SESSIONS_MAX)
-			session_remove(sessions, sessions->oldest);
+		while (sessions->count >= KV_SESSIONS_MAX && evict(sessions))
+			;
 		return session_new(sessions, id, index);
 	}
 	before_change(sessions, s);
@@ -274,15 +315,40 @@ static struct session *use(struct sessions *sessions, uint64_t index, const char
 	return s;
 }
 
-/* What one command keeps is less than that, so no session goes that it has used. */
-static void drop_oldest(struct sessions *sessions)
+/* Drops answers longer than `bytes`, the oldest first.  It frees a quarter of the room, so this walk is rare. */
+static void drop_answers(struct sessions *sessions, size_t bytes)
 {
-	while (sessions->kept_bytes > KV_ANSWERS_BYTES_MAX)
-		session_remove(sessions, sessions->oldest);
+	uint64_t goal = KV_ANSWERS_BYTES_MAX - KV_ANSWERS_BYTES_MAX / 4;
+
+	for (struct session *s = sessions->oldest; s && sessions->kept_bytes > goal; s = s->newer)
+		for (uint64_t seq = session_first(s); s->kept && seq <= s->seq && sessions->kept_bytes > goal; seq++) {
+			size_t place = seq % KV_ANSWERS_KEPT;
+			struct wire_text rest;
+
+			if (!s->kept[place] || s->kept[place]->len <= bytes)
+				continue;
+			before_change(sessions, s);
+			rest = shortened(s, session_text(sessions, s, seq));
+			forget_answer(sessions, s, place);
+			if (rest.len <= bytes)
+				keep_text(sessions, s, place, rest);
+			else
+				s->word[place] = WORD_TOO_LONG;
+		}
+}
+
+void sessions_keep_limits(struct sessions *sessions)
+{
+	if (sessions->strict && sessions->kept_bytes > KV_ANSWERS_BYTES_MAX) {
+		drop_answers(sessions, KV_ANSWER_SMALL_BYTES);
+		drop_answers(sessions, 0);
+	}
+	while ((sessions->kept_bytes > KV_ANSWERS_BYTES_MAX || sessions->count > KV_SESSIONS_MAX) && evict(sessions))
+		;
 }
 
 /* From then on its last request is this one, and what it had of those in between is none. */
-static void go_on_to(struct sessions *sessions, struct session *s, uint64_t seq)
+void session_go_on_to(struct sessions *sessions, struct session *s, uint64_t seq)
 {
 	uint64_t left_out = s->seq + 1;
 
@@ -307,7 +373,7 @@ void session_leave_out(struct sessions *sessions, uint64_t index, const char *id
 	struct session *s = session_find(sessions, id);
 
 	if (seq > (s ? s->seq : 0) + 1)
-		go_on_to(sessions, use(sessions, index, id, s), seq - 1);
+		session_go_on_to(sessions, session_use(sessions, index, id, s), seq - 1);
 }
 
 enum session_verdict session_enter(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
@@ -318,7 +384,7 @@ enum session_verdict session_enter(struct sessions *sessions, uint64_t index, co
 
 	if (!s && seq != 1)
 		return SESSION_EXPIRED;
-	s = use(sessions, index, id, s);
+	s = session_use(sessions, index, id, s);
 	*entered = s;
 	if (seq > s->seq + 1)
 		return SESSION_EARLY;
@@ -335,143 +401,41 @@ enum session_verdict session_enter(struct sessions *sessions, uint64_t index, co
 	return SESSION_APPLY;
 }
 
+bool session_is_stale(const struct sessions *sessions, const char *id, uint64_t seq, uint64_t stamp)
+{
+	return stamp && stamp <= sessions->forgotten && session_lacks(sessions, id, seq);
+}
+
+void session_set_stamp(struct sessions *sessions, struct session *s, uint64_t stamp)
+{
+	if (!sessions->strict)
+		return;
+	session_raise(&s->stamp, stamp);
+	session_raise(&sessions->stamp, stamp);
+}
+
+enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
+					   uint64_t stamp, struct session **entered)
+{
+	enum session_verdict verdict;
+
+	if (session_is_stale(sessions, id, seq, stamp))
+		return SESSION_STALE;
+	verdict = session_enter(sessions, index, id, seq, entered);
+	if (verdict == SESSION_APPLY)
+		session_set_stamp(sessions, *entered, stamp);
+	return verdict;
+}
+
 void session_keep(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer)
 {
-	bool begins = keep(sessions, s, seq, answer, false);
+	bool begins = session_keep_answer(sessions, s, seq, answer, false);
 
 	assert(begins);
-	drop_oldest(sessions);
+	sessions_keep_limits(sessions);
 }
 
 bool sessions_have_room(const struct sessions *sessions, size_t under_way)
 {
 	return !under_way || sessions->kept_bytes + (under_way + 1) * KV_ANSWER_BYTES_MAX <= KV_ANSWERS_BYTES_MAX;
-}
-
-/* --- Snapshots, and sessions of other groups --- */
-
-static void put_answer(const struct sessions *sessions, const struct session *s, uint64_t seq, size_t most, struct buf *b)
-{
-	uint8_t word = s->word[seq % KV_ANSWERS_KEPT];
-	struct wire_text text = session_text(sessions, s, seq);
-
-	if (word == SESSION_NONE) {
-		buf_add(b, text.p, text.len);
-		return;
-	}
-	if (text.len > most)
-		word = WORD_TOO_LONG;
-	buf_putc(b, '{');
-	buf_add(b, sessions->words[word].stored.p, sessions->words[word].stored.len);
-	if (word == WORD_TEXT)
-		buf_add(b, text.p, text.len);
-	buf_putc(b, '}');
-}
-
-void session_put_answers(const struct sessions *sessions, const struct session *s, size_t most, struct buf *b)
-{
-	buf_putc(b, '[');
-	for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {
-		if (seq > session_first(s))
-			buf_putc(b, ',');
-		put_answer(sessions, s, seq, most, b);
-	}
-	buf_putc(b, ']');
-}
-
-void session_write(const struct sessions *sessions, const struct session *s, struct buf *lines)
-{
-	buf_puts(lines, "{\"session\":");
-	wire_put_string(lines, s->id, s->id_len);
-	buf_puts(lines, ",\"last\":");
-	buf_u64(lines, s->last);
-	buf_puts(lines, ",\"seq\":");
-	buf_u64(lines, s->seq);
-	buf_puts(lines, ",\"answers\":");
-	session_put_answers(sessions, s, SIZE_MAX, lines);
-	buf_puts(lines, "}\n");
-}
-
-/* Those up to seq, one for each that is kept, or null; what the session has stays. */
-static bool take_answers(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answers)
-{
-	uint64_t number = first_kept(seq);
-	struct wire_value answer;
-	struct wire_walk walk;
-
-	if (!wire_walk_init(&walk, answers))
-		return false;
-	for (; wire_walk_next(&walk, &answer); number++) {
-		struct wire_text inside = { .p = answer.json.p + 1, .len = answer.json.len - 2 };
-
-		if (number > seq)
-			return false;
-		if (wire_null(&answer) || number < session_first(s) || s->word[number % KV_ANSWERS_KEPT] != SESSION_NONE)
-			continue;
-		if (*answer.json.p != '{' || inside.len > KV_ANSWER_BYTES_MAX + sessions->words->stored.len ||
-		    !keep(sessions, s, number, inside, true))
-			return false;
-	}
-	return number == seq + 1;
-}
-
-/* It will be the body of an answer, in which `in_reply_to` is added. */
-static bool is_answer(const struct wire_value *answer)
-{
-	static const char *const all[] = { "type", "in_reply_to", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
-	struct wire_value field[2];
-
-	if (*answer->json.p != '{' || answer->json.len - 2 > KV_ANSWER_BYTES_MAX)
-		return false;
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, answer->json, field);
-	return field[0].kind == WIRE_STRING && field[1].kind == WIRE_ABSENT;
-}
-
-const char *session_answers_fault(uint64_t seq, struct wire_text answers)
-{
-	uint64_t number = first_kept(seq);
-	struct wire_value answer;
-	struct wire_walk walk;
-
-	if (!wire_walk_init(&walk, answers))
-		return "'session' in 'txn' has no array of answers";
-	for (; wire_walk_next(&walk, &answer); number++)
-		if (!wire_null(&answer) && !is_answer(&answer))
-			return "'session' in 'txn' has something that is neither an answer nor null";
-	return number == seq + 1 ? NULL : "'session' in 'txn' does not have the last 16 answers, or all if there are fewer";
-}
-
-void session_merge(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq, struct wire_text answers)
-{
-	struct session *s = use(sessions, index, id, session_find(sessions, id));
-	bool good;
-
-	if (seq > s->seq)
-		go_on_to(sessions, s, seq);
-	good = take_answers(sessions, s, seq, answers);
-	assert(good);
-	drop_oldest(sessions);
-}
-
-bool session_load(struct sessions *sessions, const struct wire_value field[4], uint64_t *last)
-{
-	enum { ID, LAST, SEQ, ANSWERS };
-	char id[KV_SESSION_ID_BYTES_MAX + 1];
-	struct session *s;
-	uint64_t seq;
-
-	if (!wire_string(&field[ID], id, KV_SESSION_ID_BYTES_MAX) || !*id || !wire_u64(&field[LAST], last) || !*last ||
-	    !wire_u64(&field[SEQ], &seq) || !seq || field[ANSWERS].kind == WIRE_ABSENT ||
-	    sessions->count == KV_SESSIONS_MAX || session_find(sessions, id))
-		return false;
-	sessions->unsorted |= sessions->newest && sessions->newest->last > *last;
-	s = session_new(sessions, id, *last);
-	go_on_to(sessions, s, seq);
-	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX)
-		return true;
-	session_remove(sessions, s);
-	return false;
 }

@@ -9,6 +9,10 @@
  *
  * All sessions are in the order of their last use (session_order).  The oldest go, by rules that depend on nothing but the commands: see
  * KV_SESSIONS_MAX, KV_SESSION_ENTRIES, KV_ANSWERS_BYTES_MAX.
+ *
+ * A request can have a stamp, a number that is the same in all its copies.  Invariant: if a stamped request was
+ * applied, either its session shows that, or its stamp is at most `forgotten`.  So a request with a greater stamp runs
+ * once, whatever numbers clients choose.  Stamps that follow the clock keep new requests above `forgotten`.
  */
 #ifndef KV_SESSION_H
 #define KV_SESSION_H
@@ -36,6 +40,8 @@ struct session {
 	struct session *older, *newer;
 	uint64_t last;                          /* index of the command that last used it */
 	uint64_t seq;                           /* of the last request that entered */
+	uint64_t stamp;                         /* no request that entered had a greater one */
+	uint64_t written;                       /* the number of the last snapshot that took it out of turn */
 	uint8_t word[KV_ANSWERS_KEPT];          /* of the answer to seq, at seq % KV_ANSWERS_KEPT: its number in `words`, or SESSION_NONE */
 	struct kept **kept;                     /* texts, by the same places; NULL while there are none */
 	uint32_t id_len;
@@ -47,7 +53,9 @@ struct sessions {
 	struct session *oldest, *newest;
 	uint64_t count;
 	uint64_t kept_bytes;                    /* of all texts */
-	uint64_t forgotten;                     /* no session that is gone was used after this index */
+	bool strict;                            /* version 3: stamps count, and no session goes because of its answers */
+	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
+	const struct session *busy;             /* its request is being applied, so it stays; or NULL */
 	bool unsorted;                          /* loaded, and not yet put in order */
 	uint8_t seed[16];                       /* of the table's hash */
 	/*
@@ -56,7 +64,7 @@ struct sessions {
 	 */
 	const struct session_words *words;
 	/* Hears of each session before it changes or goes; or NULL. */
-	void (*before_change)(void *ctx, const struct session *);
+	void (*before_change)(void *ctx, struct session *);
 	void *ctx;
 };
 
@@ -65,6 +73,9 @@ void sessions_release(struct sessions *);
 
 /* NULL, or why the two members of a request are malformed.  id has KV_SESSION_ID_BYTES_MAX + 1 bytes; *seq 0: no session. */
 const char *session_of(const struct wire_value *session, const struct wire_value *request_seq, char *id, uint64_t *seq);
+
+/* The field `stamp` of a request; 0 if it is absent or invalid. */
+uint64_t session_stamp(const struct wire_value *);
 
 /* In order after a load. */
 void sessions_sort(struct sessions *);
@@ -81,10 +92,15 @@ void sessions_jump(struct sessions *, uint64_t from, uint64_t to);
 enum session_verdict {
 	SESSION_APPLY,                          /* session_keep has to follow */
 	SESSION_REPEAT,                         /* session_answer has the answer, once all that entered before is answered */
-	SESSION_EXPIRED, SESSION_FORGOTTEN, SESSION_EARLY,      /* refused: see session_refusal */
+	SESSION_EXPIRED, SESSION_FORGOTTEN, SESSION_EARLY, SESSION_STALE,       /* refused: see session_refuse */
 };
 struct session_refusal { enum wire_code code; const char *text; };
 extern const struct session_refusal session_refusal[];
+/* Appends the error for a verdict that refuses. */
+void session_refuse(const struct sessions *, enum session_verdict, struct buf *answer);
+
+/* May the request have been applied in a session that is forgotten? */
+bool session_is_stale(const struct sessions *, const char *id, uint64_t seq, uint64_t stamp);
 
 /*
  * Has no request with this number come, as far as is known?  It is one that may leave numbers out; when it enters, session_leave_out has to be
@@ -95,6 +111,11 @@ void session_leave_out(struct sessions *, uint64_t index, const char *id, uint64
 
 /* A request of the session comes at this index. */
 enum session_verdict session_enter(struct sessions *, uint64_t index, const char *id, uint64_t seq, struct session **);
+/* After SESSION_APPLY. */
+void session_set_stamp(struct sessions *, struct session *, uint64_t stamp);
+/* session_is_stale, session_enter and session_set_stamp in one. */
+enum session_verdict session_enter_stamped(struct sessions *, uint64_t index, const char *id, uint64_t seq, uint64_t stamp,
+					   struct session **);
 void session_keep(struct sessions *, struct session *, uint64_t seq, struct wire_text answer);
 void session_answer(const struct sessions *, const struct session *, uint64_t seq, struct buf *answer);
 
@@ -115,11 +136,22 @@ struct wire_text session_text(const struct sessions *, const struct session *, u
 const char *session_answers_fault(uint64_t seq, struct wire_text answers);
 void session_merge(struct sessions *, uint64_t index, const char *id, uint64_t seq, struct wire_text answers);
 
-/* `[{...},null,...]`: the last answers; one that is longer than `most` is replaced, as if it was too long to be kept. */
+/*
+ * The operation that carries `stamp` and this `forgotten` to session_merge in another group.  It has the form of a
+ * session, so that older clients and nodes pass it on.
+ */
+void sessions_put_stamps(const struct sessions *, uint64_t forgotten, struct buf *);
+
+/* `[{...},null,...]`: the last answers.  Unless `most` is SIZE_MAX, one that is longer or too deep for a txn is replaced, as if it was too long to be kept. */
 void session_put_answers(const struct sessions *, const struct session *, size_t most, struct buf *);
 
 /* A line of a snapshot: `{"session":"c1","last":17,"seq":3,"answers":[{...},...]}`; none of its requests is under way. */
 void session_write(const struct sessions *, const struct session *, struct buf *lines);
+/* The line before those of the sessions, `{"forgotten":0,"stamp":0}`; nothing before version 3. */
+void sessions_write_head(const struct sessions *, struct buf *lines);
+/* Loads either kind of line.  False: it is invalid, and nothing has changed. */
+__attribute__((warn_unused_result))
+bool session_load_line(struct sessions *, struct wire_text line, uint64_t *last);
 /* Its four members; false: it cannot be, and nothing has changed. */
 __attribute__((warn_unused_result))
 bool session_load(struct sessions *, const struct wire_value field[4], uint64_t *last);

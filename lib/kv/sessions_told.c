@@ -13,11 +13,15 @@
  * - The copy may be as new as it likes, and be taken twice or half and then again: answers that are here stay.
  * - Where S comes back, so does what was done meanwhile.
  *
- * What is forgotten altogether can be done again: a session begins with any number here, as another group may have those before.  A client
+ * - Each page starts with the greatest stamp of the sessions that are forgotten or left out.  The new group refuses
+ *   requests up to that stamp unless it has their answers.
+ *
+ * A forgotten request without a stamp can be done again: a session begins with any number here, as another group may have those before.  A client
  * may send a request again that was done not long ago, so the sessions that were used last are told, and no others: where the other group
  * has no room for more, it forgets those for them that have been unused for longer.
  */
 #include "lib/base/err.h"
+#include "lib/kv/session_inside.h"
 #include "lib/kv/state.h"
 
 #include <stdlib.h>
@@ -29,18 +33,24 @@ static int name_order(const void *va, const void *vb)
 	return strcmp((*a)->id, (*b)->id);
 }
 
-/* Those used last whose names come after this one, by name; returns how many. */
-static size_t choose(const struct sessions *sessions, const char *after, const struct session **chosen)
+/* Those used last whose names come after this one, by name; returns how many.  *forgotten covers the older ones. */
+static size_t choose(const struct sessions *sessions, const char *after, const struct session **chosen, uint64_t *forgotten)
 {
+	const struct session *s = sessions->newest;
 	size_t seen = 0, bytes = 0, count = 0;
 
-	for (const struct session *s = sessions->newest; s && seen < KV_SESSIONS_TOLD_MAX && bytes < KV_SESSIONS_TOLD_BYTES_MAX; s = s->older) {
+	for (; s && seen < KV_SESSIONS_TOLD_MAX && bytes < KV_SESSIONS_TOLD_BYTES_MAX; s = s->older) {
 		seen++;
-		for (uint64_t seq = session_first(s); seq <= s->seq; seq++)
-			bytes += session_text(sessions, s, seq).len;
+		for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {
+			size_t len = session_text(sessions, s, seq).len;
+
+			bytes += sessions->strict && len > KV_SESSION_ANSWER_TOLD_MAX ? sizeof(SESSION_TOO_LONG) : len;
+		}
 		if (strcmp(s->id, after) > 0)
 			chosen[count++] = s;
 	}
+	for (*forgotten = sessions->forgotten; s; s = s->older)
+		session_raise(forgotten, s->stamp);
 	qsort(chosen, count, sizeof(*chosen), name_order);
 	return count;
 }
@@ -48,12 +58,15 @@ static size_t choose(const struct sessions *sessions, const char *after, const s
 void sessions_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	const struct session **chosen = must_malloc(KV_SESSIONS_TOLD_MAX * sizeof(*chosen));
-	size_t count = choose(&kv->sessions, q->session, chosen);
+	uint64_t forgotten;
+	size_t count = choose(&kv->sessions, q->session, chosen, &forgotten);
 	size_t start = answer->len, told = 0;
 
 	answer_constant(answer, "\"type\":\"sessions_ok\",\"items\":[");
-	for (; told < count && told < q->limit && answer->len - start < KV_LIST_BYTES_MAX; told++) {
-		if (told)
+	if (kv->sessions.stamp)
+		sessions_put_stamps(&kv->sessions, forgotten, answer);
+	for (; told < count && told < q->limit && (!told || answer->len - start < KV_LIST_BYTES_MAX); told++) {
+		if (told || kv->sessions.stamp)
 			buf_putc(answer, ',');
 		answer_constant(answer, "[\"session\",");
 		wire_put_string(answer, chosen[told]->id, chosen[told]->id_len);

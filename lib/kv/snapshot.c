@@ -1,7 +1,7 @@
 /*
  * A snapshot handed out (snapshot.h); load.c takes it in.  Its lines (faultline-log(5)):
  *
- *     {"session":"c1","last":17,"seq":3,"answers":[{"type":"write_ok"},...]}
+ *     {"session":"c1","last":17,"seq":3,"stamp":1798231132000000,"answers":[{"type":"write_ok"},...]}
  *     {"key":"x","value":[1,2],"index":18}
  *     {"key":"y","value":1,"index":19,"lease":"a"}
  *
@@ -51,21 +51,28 @@ void snapshot_before_record(struct kv *kv, const struct record *r)
 	put_record(kv, &snapshot->early, r);
 }
 
-/* The sessions after it in the order of last use, as far as they are part of the snapshot. */
-static struct session *next_session(const struct snapshot *snapshot, const struct session *s)
+/* The sessions after it in the order of last use, as far as they are part of the snapshot and not written yet. */
+static struct session *next_session(const struct kv *kv, struct session *s)
 {
-	return s && s->newer && s->newer->last <= snapshot->index ? s->newer : NULL;
+	do
+		s = s->newer;
+	while (s && s->last <= kv->snapshot.index && s->written == kv->snapshots);
+	return s && s->last <= kv->snapshot.index ? s : NULL;
 }
 
-void snapshot_before_session(void *ctx, const struct session *s)
+void snapshot_before_session(void *ctx, struct session *s)
 {
 	struct kv *kv = ctx;
 	struct snapshot *snapshot = &kv->snapshot;
 
 	if (!snapshot->session || s->last > snapshot->index || session_order(s, snapshot->session) < 0)
 		return;
+	/* A session that only loses an answer keeps its place in the order. */
+	if (s->written == kv->snapshots)
+		return;
+	s->written = kv->snapshots;
 	if (s == snapshot->session)
-		snapshot->session = next_session(snapshot, s);
+		snapshot->session = next_session(kv, s);
 	session_write(&kv->sessions, s, &snapshot->early);
 }
 
@@ -76,6 +83,7 @@ void kv_snapshot_begin(struct kv *kv)
 	struct snapshot *snapshot = &kv->snapshot;
 
 	assert(!snapshot->on);
+	kv->snapshots++;
 	sessions_sort(&kv->sessions);
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
 	version_write(kv, &snapshot->early);
@@ -118,7 +126,7 @@ static void give_sessions(struct kv *kv, size_t end, struct buf *lines)
 
 	while (snapshot->session && lines->len < end) {
 		session_write(&kv->sessions, snapshot->session, lines);
-		snapshot->session = next_session(snapshot, snapshot->session);
+		snapshot->session = next_session(kv, snapshot->session);
 	}
 }
 

@@ -25,6 +25,6 @@ void snapshot_release(struct snapshot *);
 
 /* Before a change of it, if a snapshot is on. */
 void snapshot_before_record(struct kv *, const struct record *);
-void snapshot_before_session(void *kv, const struct session *);
+void snapshot_before_session(void *kv, struct session *);
 
 #endif

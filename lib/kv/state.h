@@ -28,6 +28,7 @@ struct kv {
 	struct sessions sessions;
 	struct leases leases;
 	struct snapshot snapshot;
+	uint64_t snapshots;             /* how many have begun: the number of the last */
 	uint32_t version;               /* kv_version */
 	struct changes *changes;
 	uint64_t applied;               /* the index of the last command, with the offset; 0 before the first */

@@ -5,9 +5,9 @@
  * offset so that its own index is JUMP, which is greater than any index of the former cluster.  Every key then counts
  * as written by this entry, so no earlier index passes `unchanged`, and the holder of a lock has a new token.
  *
- * A snapshot of version 3 starts with this line, which older releases refuse:
+ * A snapshot of version 3 starts with this line and that of sessions_write_head, which older releases refuse:
  *
- *     {"version":3,"offset":1798231132000000,"jumped":1798231132000057,"forgotten":1798231132000057}
+ *     {"version":3,"offset":1798231132000000,"jumped":1798231132000057}
  */
 #include "lib/kv/state.h"
 
@@ -55,6 +55,7 @@ bool version_apply(struct kv *kv, struct wire_text command)
 	if (!wire_is(&element[NAME], "version") || !wire_u64(&element[VERSION], &version) || version != 3)
 		return false;
 	kv->version = 3;
+	kv->sessions.strict = true;
 	if (wire_u64(&element[JUMP], &index) && index > kv->applied && index <= JUMP_MAX)
 		jump(kv, index);
 	return true;
@@ -65,17 +66,18 @@ bool version_apply(struct kv *kv, struct wire_text command)
 void version_write(const struct kv *kv, struct buf *lines)
 {
 	if (kv->version >= 3)
-		buf_printf(lines, "{\"version\":3,\"offset\":%ju,\"jumped\":%ju,\"forgotten\":%ju}\n",
-			   (uintmax_t)kv->offset, (uintmax_t)kv->jumped, (uintmax_t)kv->sessions.forgotten);
+		buf_printf(lines, "{\"version\":3,\"offset\":%ju,\"jumped\":%ju}\n", (uintmax_t)kv->offset,
+			   (uintmax_t)kv->jumped);
+	sessions_write_head(&kv->sessions, lines);
 }
 
 bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 {
-	enum { VERSION, LAST, OFFSET, JUMPED, FORGOTTEN, FIELDS };
-	static const char *const all[] = { "version", "last", "offset", "jumped", "forgotten", NULL };
+	enum { VERSION, LAST, OFFSET, JUMPED, FIELDS };
+	static const char *const all[] = { "version", "last", "offset", "jumped", NULL };
 	static struct wire_names *names;        /* made once, by the one thread that has state machines */
 	struct wire_value field[FIELDS];
-	uint64_t version, offset, jumped, forgotten;
+	uint64_t version, offset, jumped;
 
 	if (!names)
 		names = wire_names_new(all);
@@ -88,12 +90,11 @@ bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 		return true;
 	}
 	if (version != 3 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) || !wire_u64(&field[JUMPED], &jumped) ||
-	    !wire_u64(&field[FORGOTTEN], &forgotten) || offset > jumped || jumped > JUMP_MAX)
+	    offset > jumped || jumped > JUMP_MAX)
 		return false;
 	kv->version = 3;
 	kv->offset = offset;
 	kv->jumped = jumped;
-	kv->sessions.forgotten = forgotten;
-	*newest = jumped > forgotten ? jumped : forgotten;
+	*newest = jumped;
 	return true;
 }

@@ -171,6 +171,7 @@ static void status(void *m, json_t *o)
 	json_object_set_new(o, "keys", json_integer((json_int_t)kv_keys(s->kv)));
 	json_object_set_new(o, "state_bytes", json_integer((json_int_t)kv_bytes(s->kv)));
 	json_object_set_new(o, "sessions", json_integer((json_int_t)kv_sessions(s->kv)));
+	json_object_set_new(o, "stamp", json_integer((json_int_t)kv_stamp(s->kv)));
 	json_object_set_new(o, "leases", json_integer((json_int_t)kv_leases(s->kv)));
 }
 

@@ -1,0 +1,221 @@
+/*
+ * Sessions as JSON: the lines of a snapshot, and the operations that carry sessions to another group.
+ */
+#include "lib/kv/answer.h"
+#include "lib/kv/session_inside.h"
+
+#include <assert.h>
+
+/* An answer travels inside the line, the body, the txn, the operation and the array of answers. */
+static bool is_too_deep(struct wire_text inside)
+{
+	enum { DEPTH_MAX = WIRE_DEPTH_MAX - 5 };
+	struct buf whole = { 0 };
+	bool deep;
+
+	if (inside.len / 2 < DEPTH_MAX)
+		return false;
+	buf_putc(&whole, '{');
+	answer_text(&whole, inside);
+	buf_putc(&whole, '}');
+	deep = wire_depth((struct wire_text){ whole.at, whole.len }) > DEPTH_MAX;
+	buf_release(&whole);
+	return deep;
+}
+
+static void put_answer(const struct sessions *sessions, const struct session *s, uint64_t seq, size_t most, struct buf *b)
+{
+	uint8_t word = s->word[seq % KV_ANSWERS_KEPT];
+	struct wire_text text = session_text(sessions, s, seq);
+
+	if (word == SESSION_NONE) {
+		buf_add(b, text.p, text.len);
+		return;
+	}
+	if (text.len > most || (most != SIZE_MAX && word == SESSION_WORD_TEXT && is_too_deep(text)))
+		word = SESSION_WORD_TOO_LONG;
+	buf_putc(b, '{');
+	buf_add(b, sessions->words[word].stored.p, sessions->words[word].stored.len);
+	if (word == SESSION_WORD_TEXT)
+		buf_add(b, text.p, text.len);
+	buf_putc(b, '}');
+}
+
+void session_put_answers(const struct sessions *sessions, const struct session *s, size_t most, struct buf *b)
+{
+	buf_putc(b, '[');
+	for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {
+		if (seq > session_first(s))
+			buf_putc(b, ',');
+		put_answer(sessions, s, seq, most, b);
+	}
+	buf_putc(b, ']');
+}
+
+void session_write(const struct sessions *sessions, const struct session *s, struct buf *lines)
+{
+	buf_puts(lines, "{\"session\":");
+	wire_put_string(lines, s->id, s->id_len);
+	buf_puts(lines, ",\"last\":");
+	buf_u64(lines, s->last);
+	buf_puts(lines, ",\"seq\":");
+	buf_u64(lines, s->seq);
+	if (s->stamp) {
+		buf_puts(lines, ",\"stamp\":");
+		buf_u64(lines, s->stamp);
+	}
+	buf_puts(lines, ",\"answers\":");
+	session_put_answers(sessions, s, SIZE_MAX, lines);
+	buf_puts(lines, "}\n");
+}
+
+/* Those up to seq, one for each that is kept, or null; what the session has stays. */
+static bool take_answers(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answers)
+{
+	uint64_t number = session_first_kept(seq);
+	struct wire_value answer;
+	struct wire_walk walk;
+
+	if (!wire_walk_init(&walk, answers))
+		return false;
+	for (; wire_walk_next(&walk, &answer); number++) {
+		struct wire_text inside = { .p = answer.json.p + 1, .len = answer.json.len - 2 };
+
+		if (number > seq)
+			return false;
+		if (wire_null(&answer) || number < session_first(s) || s->word[number % KV_ANSWERS_KEPT] != SESSION_NONE)
+			continue;
+		if (*answer.json.p != '{' || inside.len > KV_ANSWER_BYTES_MAX + sessions->words->stored.len ||
+		    !session_keep_answer(sessions, s, number, inside, true))
+			return false;
+	}
+	return number == seq + 1;
+}
+
+/* It will be the body of an answer, in which `in_reply_to` is added. */
+static bool is_answer(const struct wire_value *answer)
+{
+	static const char *const all[] = { "type", "in_reply_to", NULL };
+	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	struct wire_value field[2];
+
+	if (*answer->json.p != '{' || answer->json.len - 2 > KV_ANSWER_BYTES_MAX)
+		return false;
+	if (!names)
+		names = wire_names_new(all);
+	wire_body(names, answer->json, field);
+	return field[0].kind == WIRE_STRING && field[1].kind == WIRE_ABSENT;
+}
+
+const char *session_answers_fault(uint64_t seq, struct wire_text answers)
+{
+	uint64_t number = session_first_kept(seq);
+	struct wire_value answer;
+	struct wire_walk walk;
+
+	if (!wire_walk_init(&walk, answers))
+		return "'session' in 'txn' has no array of answers";
+	for (; wire_walk_next(&walk, &answer); number++)
+		if (!wire_null(&answer) && !is_answer(&answer))
+			return "'session' in 'txn' has something that is neither an answer nor null";
+	return number == seq + 1 ? NULL : "'session' in 'txn' does not have the last 16 answers, or all if there are fewer";
+}
+
+#define STAMPS "faultline:stamps"
+
+void sessions_put_stamps(const struct sessions *sessions, uint64_t forgotten, struct buf *b)
+{
+	buf_printf(b, "[\"session\",\"" STAMPS "\",1,[{\"type\":\"stamps\",\"forgotten\":%ju,\"stamp\":%ju}]]",
+		   (uintmax_t)forgotten, (uintmax_t)sessions->stamp);
+}
+
+enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, FIELDS };
+
+static const struct wire_names *line_names(void)
+{
+	static const char *const all[] = { "session", "last", "seq", "answers", "stamp", "forgotten", NULL };
+	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+
+	return names ? names : (names = wire_names_new(all));
+}
+
+static void take_stamps(struct sessions *sessions, const struct wire_value field[FIELDS])
+{
+	session_raise(&sessions->forgotten, session_stamp(&field[FORGOTTEN]));
+	session_raise(&sessions->stamp, session_stamp(&field[STAMP]));
+	session_raise(&sessions->stamp, sessions->forgotten);
+}
+
+static void merge_stamps(struct sessions *sessions, struct wire_text answers)
+{
+	struct wire_value field[FIELDS];
+	struct wire_walk walk;
+
+	if (wire_walk_init(&walk, answers) && wire_walk_body(&walk, line_names(), field))
+		take_stamps(sessions, field);
+}
+
+void session_merge(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq, struct wire_text answers)
+{
+	struct session *s;
+	bool good;
+
+	if (sessions->strict && !strcmp(id, STAMPS)) {
+		merge_stamps(sessions, answers);
+		return;
+	}
+	s = session_use(sessions, index, id, session_find(sessions, id));
+	s->stamp = sessions->stamp;     /* it covers the other group's, which came first */
+	if (seq > s->seq)
+		session_go_on_to(sessions, s, seq);
+	good = take_answers(sessions, s, seq, answers);
+	assert(good);
+	sessions_keep_limits(sessions);
+}
+
+bool session_load(struct sessions *sessions, const struct wire_value field[4], uint64_t *last)
+{
+	char id[KV_SESSION_ID_BYTES_MAX + 1];
+	struct session *s;
+	uint64_t seq;
+
+	if (!wire_string(&field[ID], id, KV_SESSION_ID_BYTES_MAX) || !*id || !wire_u64(&field[LAST], last) || !*last ||
+	    !wire_u64(&field[SEQ], &seq) || !seq || field[ANSWERS].kind == WIRE_ABSENT ||
+	    sessions->count == KV_SESSIONS_MAX || session_find(sessions, id))
+		return false;
+	sessions->unsorted |= sessions->newest && sessions->newest->last > *last;
+	s = session_new(sessions, id, *last);
+	session_go_on_to(sessions, s, seq);
+	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX)
+		return true;
+	session_remove(sessions, s);
+	return false;
+}
+
+void sessions_write_head(const struct sessions *sessions, struct buf *lines)
+{
+	if (sessions->strict)
+		buf_printf(lines, "{\"forgotten\":%ju,\"stamp\":%ju}\n", (uintmax_t)sessions->forgotten,
+			   (uintmax_t)sessions->stamp);
+}
+
+bool session_load_line(struct sessions *sessions, struct wire_text line, uint64_t *last)
+{
+	char id[KV_SESSION_ID_BYTES_MAX + 1];
+	struct wire_value field[FIELDS];
+
+	wire_body(line_names(), line, field);
+	if (field[ID].kind == WIRE_ABSENT) {
+		if (sessions->strict || field[FORGOTTEN].kind != WIRE_NUMBER || field[STAMP].kind != WIRE_NUMBER)
+			return false;
+		sessions->strict = true;
+		take_stamps(sessions, field);
+		*last = 0;
+		return true;
+	}
+	if (session_stamp(&field[STAMP]) > sessions->stamp || !wire_string(&field[ID], id, KV_SESSION_ID_BYTES_MAX) ||
+	    !session_load(sessions, field, last))
+		return false;
+	session_find(sessions, id)->stamp = session_stamp(&field[STAMP]);
+	return true;
+}
