@@ -73,6 +73,15 @@ struct machine {
 	void (*close)(void *);
 };
 
+/* What passed.c knows about the command that the program is stuck on. */
+struct machine_failure {
+	bool failed;            /* the program has crashed or printed garbage; otherwise it hangs and may still reply */
+	bool retry;             /* the next turn restarts the program */
+	uint64_t retried;       /* the last command that was given a second try */
+	uint64_t own, other;    /* the last commands of `stuck` entries of this node and of another node */
+	uint64_t since_ns, next_ns;     /* the first and the next attempt to hand over the leadership; 0: none */
+};
+
 /* False for the runtime's own entries, such as ["version",3,ID,JUMP]: a --machine program treats them as no-ops. */
 static inline bool machine_entry_is_object(struct wire_text entry)
 {
