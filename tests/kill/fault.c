@@ -15,6 +15,7 @@
  *     enospc:N        from the N-th write on the disk is full
  *     eio:N           the N-th fsync or fdatasync fails with EIO, later ones succeed
  *     late:ENDING     an fdatasync of a file whose name ends so takes a second more
+ *     hang:FILE       an fdatasync waits for as long as FILE exists
  *     count:FILE      FILE gets `CALLS WRITES FLUSHES`, kept up to date
  */
 #include <assert.h>
@@ -35,7 +36,8 @@
 #include <unistd.h>
 
 enum fault_kind {
-	FAULT_NONE, FAULT_KILL, FAULT_KILL_AFTER, FAULT_SHORT, FAULT_POWER, FAULT_ENOSPC, FAULT_EIO, FAULT_LATE, FAULT_COUNT
+	FAULT_NONE, FAULT_KILL, FAULT_KILL_AFTER, FAULT_SHORT, FAULT_POWER, FAULT_ENOSPC, FAULT_EIO, FAULT_LATE, FAULT_COUNT,
+	FAULT_HANG,
 };
 enum fault_call { CALL_NAME, CALL_MAKE, CALL_WRITE, CALL_FLUSH, CALL_KINDS };   /* MAKE: may need room, as WRITE */
 enum { SECTOR_BYTES = 512, SECTORS_MAX = 1 << 17, FILES_MAX = 64 };
@@ -69,7 +71,7 @@ void fault_plan(const char *plan)
 	static const struct { const char *name; enum fault_kind kind; } kinds[] = {
 		{ "kill:", FAULT_KILL }, { "kill-after:", FAULT_KILL_AFTER }, { "short:", FAULT_SHORT },
 		{ "power:", FAULT_POWER }, { "enospc:", FAULT_ENOSPC }, { "eio:", FAULT_EIO },
-		{ "late:", FAULT_LATE }, { "count:", FAULT_COUNT },
+		{ "late:", FAULT_LATE }, { "count:", FAULT_COUNT }, { "hang:", FAULT_HANG },
 	};
 
 	fault.kind = FAULT_NONE;
@@ -355,6 +357,8 @@ int fdatasync(int fd)
 {
 	if (fault.kind == FAULT_LATE && is_late(fd))
 		sleep(1);
+	while (fault.kind == FAULT_HANG && !access(fault.late, F_OK))
+		usleep(10000);
 	return counted_flush(fd, SYS_fdatasync);
 }
 

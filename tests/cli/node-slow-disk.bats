@@ -1,0 +1,74 @@
+#!/usr/bin/env bats
+# Disks that are slow or hung, in real time: in lockstep a flush takes none.
+
+# shellcheck disable=SC2154     # set by node.bash
+load node.bash
+
+setup() {
+	node_setup
+	find_fault
+	export FAULTLINE_SERVER=unix:net
+	preload=(env "ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" "LD_PRELOAD=$fault")
+}
+
+teardown() {
+	rm -f hung-*
+	[ -z "${network:-}" ] || { kill "$network" && wait "$network"; } || true
+	node_teardown
+}
+
+# cluster PLAN: three nodes with that plan of tests/kill/fault.c.
+cluster() {
+	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' 2>err </dev/null 3>&- &
+	network=$!
+}
+
+# start_one OPTION...: one node, whose disk hangs while the file hung-n1 exists.
+start_one() {
+	printf '#!/bin/sh\nexec %s FAULTLINE_FAULT=hang:hung-n1 %s "$@"\n' "${preload[*]}" "$NODE" >wrapped
+	chmod +x wrapped
+	NODE=./wrapped start_node --id n1 --data d "$@"
+	eventually status_is '.role'
+}
+
+@test "a leader is elected and commits when every flush takes a second" {
+	cluster late:.log
+	kv -t "${patience}s" put x 1
+}
+
+@test "a leader whose disk hangs transfers leadership" {
+	cluster 'hang:hung-{id}'
+	kv -t "${patience}s" wait leader
+	kv transfer n1
+	touch hung-n1
+	kv put x 1
+	follows() { kv --to n1 status | jq -e '.leader == "n2" or .leader == "n3"'; }
+	eventually follows
+	kv --to n1 put x 2
+}
+
+@test "a leader whose disk hangs stops appending, and continues with the disk" {
+	start_one --nodes n1 --request-timeout 1m
+	ask '{"type":"write","key":"x","value":0}'
+	touch hung-n1
+	value=$(printf '%01000000d' 0)
+	for i in {101..150}; do
+		tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"write\",\"msg_id\":$i,\"key\":\"x\",\"value\":\"$value\"}}"
+	done
+	status_is '.last_index < 45 and .waiting == 50'
+	rm hung-n1
+	hear_answer 150
+	assert_regex "$heard" write_ok
+}
+
+@test "a follower whose disk hangs stops accepting entries" {
+	[ "$NODE" = raft-node ] || skip "the leader is scripted in Raft's messages"
+	start_one --join
+	touch hung-n1
+	entry="{\"term\":1,\"command\":{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%04000000d' 0)\"}}"
+	for i in {0..24}; do
+		tell "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\"leader_id\":\"n2\",\
+\"prev_log_index\":$i,\"prev_log_term\":$((i > 0)),\"leader_commit\":0,\"entries\":[$entry]}}"
+	done
+	status_is '.last_index > 10 and .last_index < 20'
+}
