@@ -67,6 +67,7 @@ shorten() { truncate -s -5 "$1"; }
 @test "a leader replaces its damaged snapshot for a joiner" {
 	{
 		request 1000 '"type":"transfer","to":"n1"'
+		request 1300 '"type":"write","key":"y","value":1'
 		request 1400 '"type":"snapshot"'
 		request 1500 '"type":"write","key":"x","value":"precious"'
 		request 1600 '"type":"snapshot"'

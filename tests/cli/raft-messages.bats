@@ -450,6 +450,7 @@ teardown() {
 	cp -r d unflushed
 	# In the second the snapshot was flushed and what it includes of term 2 was not.
 	sed -i '/"index":2,"term":2/,$d' unflushed/00000001.log
+	echo >>unflushed/00000001.log
 	for data in d unflushed; do
 		play --nodes n1,n2,n3 --data $data --seed 1 <<-'END'
 			10 c1 {"type":"status","msg_id":1}

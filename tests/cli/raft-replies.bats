@@ -48,9 +48,10 @@ forward_ok() {
 	echo "$1 $2 {\"type\":\"forward_ok\",\"answers\":[{\"id\":$3,$4}]}"
 }
 
-# The code or type of each reply to c1.
+# The code or type of each reply to c1, before the input ended.
 assert_replies() {
-	assert_equal "$(jq -r 'select(.dest == "c1").body | .code // .type' scene.out | paste -sd ' ')" "$1"
+	assert_equal "$(jq -rs '.[:map(.body.type) | rindex("idle")] | map(select(.dest == "c1").body | .code // .type)
+		| join(" ")' scene.out)" "$1"
 }
 
 @test "forward: the next leader's refusal of a resent request is indefinite, its result is not" {
