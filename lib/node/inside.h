@@ -170,6 +170,7 @@ struct node {
 	uint64_t reign;                 /* the epoch in which this node decides */
 	uint64_t decides_after;         /* once it has looked at this entry */
 	uint64_t said;                  /* proposed in this epoch as answered */
+	struct machine_failure failure;
 
 	/* cluster.c */
 	uint64_t cluster;               /* the number of one that did not begin with nothing, or 0 */
