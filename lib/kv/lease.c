@@ -54,6 +54,15 @@ struct lease *lease_find(const struct kv *kv, struct wire_text name)
 	return table_find(&kv->leases.table, hash_of(kv, name), same_name, &name);
 }
 
+struct lease *lease_named(const struct kv *kv, const struct wire_value *name)
+{
+	char text[KV_LEASE_BYTES_MAX + 1];
+
+	if (!wire_string(name, text, KV_LEASE_BYTES_MAX))
+		return NULL;
+	return lease_find(kv, (struct wire_text){ .p = text, .len = strlen(text) });
+}
+
 struct lease *lease_new(struct kv *kv, struct wire_text name, uint64_t ttl_ms, uint64_t index)
 {
 	struct leases *leases = &kv->leases;
@@ -80,8 +89,61 @@ static void lease_free(struct kv *kv, struct lease *lease)
 	*(lease->older ? &lease->older->newer : &leases->oldest) = lease->newer;
 	*(lease->newer ? &lease->newer->older : &leases->newest) = lease->older;
 	leases->count--;
+	leases->idle -= lease->idle;
 	table_remove(&leases->table, hash_of(kv, lease_name(lease)), lease);
 	free(lease);
+}
+
+/* --- By id --- */
+
+const char *lease_id_fault(const struct wire_value *id)
+{
+	uint64_t number;
+
+	if (id->kind == WIRE_ABSENT || (wire_u64(id, &number) && number))
+		return NULL;
+	return "the id of a lease must be a positive integer";
+}
+
+bool lease_has_id(const struct lease *lease, const struct wire_value *id)
+{
+	uint64_t number;
+
+	return lease && (id->kind == WIRE_ABSENT || (wire_u64(id, &number) && number == lease->index));
+}
+
+/* Older nodes ignore the field, so it has no effect while they may apply the same log. */
+static bool names_id(const struct kv *kv, const struct request *q)
+{
+	return q->lease_id.kind != WIRE_ABSENT && kv->version >= 3;
+}
+
+/* Whether the request is for another lease than the one that has its name now.  If so, the error is in `answer`. */
+static bool is_for_another(const struct kv *kv, const struct request *q, const struct lease *lease, struct buf *answer)
+{
+	const char *fault = lease_id_fault(&q->lease_id);
+
+	if (!names_id(kv, q) || lease_has_id(lease, &q->lease_id))
+		return false;
+	if (fault)
+		answer_error(answer, WIRE_MALFORMED, fault);
+	else
+		answer_error(answer, q->type == REQUEST_TXN ? WIRE_ABORT : WIRE_NO_KEY, ANSWER_NO_LEASE);
+	return true;
+}
+
+bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answer)
+{
+	static const char *const all[] = { "lease", NULL };
+	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	struct wire_value name;
+
+	if (!names_id(kv, q))
+		return true;
+	if (!names)
+		names = wire_names_new(all);
+	wire_body(names, q->body, &name);
+	return !is_for_another(kv, q, lease_named(kv, &name), answer);
 }
 
 /* --- Keys that go with a lease --- */
@@ -252,6 +314,7 @@ static void lease_again(struct kv *kv, uint64_t index, struct lease *lease)
 	lease->last = index;
 	lease->due_ns = 0;
 	lease->over = false;
+	lease_set_idle(&kv->leases, lease, false);
 	kv->leases.soonest_ns = 0;
 }
 
@@ -262,6 +325,8 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 	struct lease *lease = lease_find(kv, name);
 	struct record *r = key.text.p ? records_find(&kv->records, &key) : NULL;
 
+	if (is_for_another(kv, q, lease, answer))
+		return;
 	if (lease && q->create) {
 		answer_error(answer, WIRE_ABORT, "there is a lease of this name");
 		return;
@@ -294,6 +359,8 @@ void release_apply(struct kv *kv, uint64_t index, const struct request *q, struc
 {
 	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });
 
+	if (is_for_another(kv, q, lease, answer))
+		return;
 	if (!lease) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
 		return;
@@ -308,7 +375,8 @@ void expire_apply(struct kv *kv, uint64_t index, const struct request *q, struct
 	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });
 
 	if (!*q->lease) {
-		kv->leases.since = index;
+		if (!leases_idle_apply(kv, q->body))
+			leases_take_over(kv, index);
 	} else if (!lease || lease->last != q->index || kv->leases.since != q->since) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
 		return;

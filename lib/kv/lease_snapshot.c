@@ -3,7 +3,7 @@
  *
  *     {"version":2,"last":SINCE}
  *     {"lease":"a","ttl":10000,"index":5,"last":5}
- *     {"lease":"b","ttl":10000,"index":7,"last":9}
+ *     {"lease":"b","ttl":10000,"index":7,"last":9,"idle":2500,"counted":400}
  *
  * The first line makes release 0.1.0 refuse the snapshot; a state that it can have has none of them.  A key that goes with a
  * lease names it in its own line.  Locks, which have no other line, come behind all keys, so that those are loaded in order:
@@ -31,6 +31,8 @@ static void put_lease(struct buf *lines, const struct lease *lease)
 	buf_u64(lines, lease->index);
 	answer_constant(lines, ",\"last\":");
 	buf_u64(lines, lease->last);
+	if (lease->idle)
+		buf_printf(lines, ",\"idle\":%u,\"counted\":%u", lease->idle_ms, lease->counted_ms);
 	answer_constant(lines, "}\n");
 }
 
@@ -61,17 +63,6 @@ void leases_write(const struct kv *kv, struct buf *lines, struct buf *last)
 
 /* --- Lines taken in --- */
 
-static bool load_version(struct kv *kv, const struct lease_line *line, uint64_t *last)
-{
-	uint64_t version;
-
-	if (kv->version != 1 || !wire_u64(&line->version, &version) || version != 2 || !wire_u64(&line->last, last))
-		return false;
-	kv->version = 2;
-	kv->leases.since = *last;
-	return true;
-}
-
 /* The first in a queue brings the key, the others find it. */
 static bool load_lock(struct kv *kv, const struct lease_line *line, struct lease *lease, uint64_t *token)
 {
@@ -100,14 +91,22 @@ static bool load_lock(struct kv *kv, const struct lease_line *line, struct lease
 
 static bool load_lease(struct kv *kv, const struct lease_line *line, struct wire_text name, uint64_t *last)
 {
-	uint64_t ttl, index;
+	uint64_t ttl, index, idle_ms = 0, counted_ms = 0;
+	bool idle = line->idle.kind != WIRE_ABSENT;
+	struct lease *lease;
 
+	if (idle && (kv->version < 3 || !wire_u64(&line->idle, &idle_ms) || !wire_u64(&line->counted, &counted_ms)))
+		return false;
 	if (!wire_u64(&line->ttl, &ttl) || !request_ttl_is_good(ttl) || !wire_u64(&line->index, &index) ||
-	    !wire_u64(&line->last, last) || *last < index)
+	    !wire_u64(&line->last, last) || *last < index || idle_ms > ttl || counted_ms > idle_ms)
 		return false;
 	if (index <= (kv->leases.newest ? kv->leases.newest->index : 0) || kv->leases.count == KV_LEASES_MAX || lease_find(kv, name))
 		return false;
-	lease_new(kv, name, ttl, index)->last = *last;
+	lease = lease_new(kv, name, ttl, index);
+	lease->last = *last;
+	lease_set_idle(&kv->leases, lease, idle);
+	lease->idle_ms = (uint32_t)idle_ms;
+	lease->counted_ms = (uint32_t)counted_ms;
 	return true;
 }
 
@@ -116,8 +115,6 @@ bool lease_load(struct kv *kv, const struct lease_line *line, uint64_t *newest)
 	char text[KV_LEASE_BYTES_MAX + 1];
 	struct wire_text name;
 
-	if (line->version.kind != WIRE_ABSENT)
-		return load_version(kv, line, newest);
 	if (kv->version == 1 || !wire_string(&line->lease, text, KV_LEASE_BYTES_MAX) || !*text)
 		return false;
 	name = (struct wire_text){ .p = text, .len = strlen(text) };

@@ -10,7 +10,7 @@
  * lease before S and its time:
  *
  * - A gave the lease its full time when it answered, after S.  A keep of a lease whose end A has proposed already is refused.
- * - A leader B after A gives each lease its full time when it begins.  It was elected after S: else the majority that voted for B
+ * - A leader B after A counts a lease's time from when it begins, and not from before.  It was elected after S: else the majority that voted for B
  *   would have had a node in common with the one that confirmed A after S, or that took the lease's entry from A, and that node would have
  *   refused A.  So a deposed leader answers nothing, and its keeps go to who leads.
  * - With --lease-reads A is confirmed by the word of a majority that it elects nobody yet.  That holds while clocks run alike,
@@ -19,9 +19,21 @@
  *   later leader, and be chosen long after.  So a leader that finds leases begins with an entry, `{"type":"expire"}`, behind which the
  *   state passes over the ends that leaders before it proposed.  It answers a keep when that one is applied.
  *
- * The clock goes on while the machine sleeps and is never set, so a lease lasts at most its time from its last keep, and what
- * it takes to elect a leader and its time again for each that is lost.
+ * If each leader counted the full time again, frequent changes of leader would keep a lease for ever.  So from version 3
+ * on, when no older node can lead, leaders add up their time in the log (lib/kv/lease_idle.h):
+ *
+ * - The takeover entry marks all leases idle.  While any is, the leader logs how long ago it applied that entry.  The next
+ *   leader deducts this time from the leases that are still idle.
+ * - A keep of an idle lease succeeds only after an entry has cleared the mark.  That is one entry per batch of keeps, and
+ *   only for the first keep of a lease after a takeover.  So if a lease is idle, its last keep was answered by a leader
+ *   that had not applied the takeover which marked it, and S precedes all the time that was counted.
+ * - No time counts twice.  A report counts only if it precedes the next takeover in the log.  It was then proposed before
+ *   that takeover could be applied anywhere, which is when the next leader starts to count.
+ *
+ * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does the time
+ * between a lease's last keep and the next takeover.
  */
+#include "lib/kv/lease_idle.h"
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
@@ -80,15 +92,47 @@ static void answer_keeps(struct node *n)
 		buf_clear(&l->keeps.bytes, KEEP_BYTES);
 }
 
+/* If the entry is refused or lost, the keeps fail with error 11. */
+static void propose_renewed(struct node *n, struct buf *names)
+{
+	struct buf b = { 0 };
+	struct wire_text command;
+
+	if (!names->len)
+		return;
+	buf_puts(&b, "{\"type\":\"expire\",\"renewed\":[");
+	buf_add(&b, names->at, names->len);
+	buf_puts(&b, "]}");
+	command = (struct wire_text){ b.at, b.len };
+	driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { &command, 1 } });
+	buf_release(&b);
+	buf_release(names);
+}
+
+/* Logs the renewal of the idle leases among those of the waiting keeps. */
+static void log_renewals(struct node *n)
+{
+	struct queue *keeps = &n->lease.keeps;
+	struct buf names = { 0 };
+
+	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w)) {
+		if (names.len + waiting_body(w).len > KEEP_BYTES)
+			propose_renewed(n, &names);
+		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &names);
+	}
+	propose_renewed(n, &names);
+}
+
 static void ask(struct node *n)
 {
 	struct lease_time *l = &n->lease;
 
 	if (l->token || !l->keeps.count || n->now_ns < l->ask_ns)
 		return;
+	log_renewals(n);
 	l->token = driver_event(n, &(struct event){ .kind = EVENT_READ })->number;
 	l->asked = l->token ? l->keeps.count : 0;
-	l->after = n->log.last;         /* the lease may have begun a moment ago */
+	l->after = n->log.last;         /* the lease may have begun, or been renewed, a moment ago */
 	l->ask_ns = n->now_ns + ASK_NS;
 }
 
@@ -164,7 +208,7 @@ void lease_turn(struct node *n)
 	}
 	if (n->transferring)
 		return;
-	/* A leader that was stopped, or was handing over, has missed keeps: all leases get their full time anew. */
+	/* A leader that was stopped, or was handing over, has missed keeps: it takes over again, and that time does not count. */
 	if (l->epoch == n->epoch && l->due_ns < n->now_ns && n->now_ns - l->due_ns > LATE_NS)
 		l->epoch = l->begun = 0;
 	if (l->epoch != n->epoch) {
@@ -172,6 +216,7 @@ void lease_turn(struct node *n)
 			return;
 		n->machine->leases->begin(n->m, n->now_ns);
 		l->epoch = n->epoch;
+		l->token = l->asked = 0;        /* the leases of waiting keeps may be idle now */
 	}
 	answer_keeps(n);
 	ask(n);

@@ -30,7 +30,8 @@ timeline() {
 	}' script >input
 	run --separate-stderr timeout 300 netfault --lockstep --scratch --seed 7 --delay 1ms "${options[@]}" -n 3 -- "$NODE" "${@:2}" <input
 	assert_success
-	run jq -R -r --slurpfile said <(printf '%s\n' "$output") '
+	printf '%s\n' "$output" >said
+	run jq -R -r --slurpfile said said '
 		select(contains(" -> ")) | split(" -> ") as [$request, $part] | input_line_number as $id
 		| [$said[] | .body | select(.in_reply_to == $id)] as $answer
 		| select($answer | length != 1 or (.[0] | contains($part | fromjson) | not)) | "\($request): \($answer)"' script
@@ -100,6 +101,52 @@ timeline() {
 		7700 n1 {"type":"read","key":"L"} -> {"value":"a"}
 		7900 n1 {"type":"read","key":"L"} -> {"value":"b"}
 	EOF
+}
+
+@test "frequent transfers: a lease that nobody renews expires, and a renewed one lasts its full time" {
+	{
+		cat <<-'EOF'
+			2000 n1 {"type":"lease","lease":"dead","ttl":3000,"lock":"D"} -> {"type":"lease_ok"}
+			2000 n1 {"type":"lease","lease":"live","ttl":3000,"lock":"L"} -> {"type":"lease_ok"}
+		EOF
+		for ((at = 2100; at < 12000; at += 450)); do
+			echo "$at n1 {\"type\":\"transfer\",\"to\":\"n$((at / 450 % 3 + 1))\"} -> {\"type\":\"transfer_ok\"}"
+		done
+		cat <<-'EOF'
+			4500 n2 {"type":"keep","lease":"live"} -> {"type":"keep_ok"}
+			4990 n3 {"type":"read","key":"D"} -> {"value":"dead"}
+			6000 n3 {"type":"read","key":"D"} -> {"code":20}
+			7490 n3 {"type":"read","key":"L"} -> {"value":"live"}
+			8900 n3 {"type":"read","key":"L"} -> {"code":20}
+		EOF
+	} | sort -n -s >events
+	timeline <events
+}
+
+@test "repeated restarts of all nodes: a lease that nobody renews expires" {
+	{
+		echo '2000 n1 {"type":"lease","lease":"a","ttl":4000,"lock":"L"} -> {"type":"lease_ok"}'
+		for at in 3000 6000 9000 12000; do
+			printf '%d net {"type":"crash","node":"%s","for":"100ms"}\n' $at n1 $at n2 $at n3
+			((at != 3000)) || echo '5900 n2 {"type":"read","key":"L"} -> {"value":"a"}'
+		done
+		echo '14500 n2 {"type":"read","key":"L"} -> {"code":20}'
+	} >events
+	timeline <events
+}
+
+@test "after a change of leader only the first renewal of a lease writes to the log" {
+	timeline <<-'EOF'
+		2000 n1 {"type":"lease","lease":"a","ttl":3000} -> {"type":"lease_ok"}
+		2100 n1 {"type":"transfer","to":"n2"} -> {"type":"transfer_ok"}
+		2500 n1 {"type":"keep","lease":"a"} -> {"type":"keep_ok"}
+		2600 n2 {"type":"status"}
+		3500 n1 {"type":"keep","lease":"a"} -> {"type":"keep_ok"}
+		5500 n3 {"type":"keep","leases":["a"]} -> {"type":"keep_ok"}
+		8000 n2 {"type":"status"}
+	EOF
+	run jq -sc 'map(.body | select(.type == "status_ok").last_index | numbers) | [length, .[1] - .[0]]' said
+	assert_output "[2,0]"
 }
 
 @test "leases are there after all nodes were started again, and at one that got a snapshot" {

@@ -1,4 +1,5 @@
 /* lib/kv: leases, the keys that go with them, and locks. */
+#include "lib/kv/lease_idle.h"
 #include "tests/unit/kv_rig.h"
 
 #define LEASE(name) "{\"type\":\"lease\",\"lease\":\"" name "\",\"ttl\":1000}"
@@ -226,6 +227,173 @@ static void what_was_asked_for_again_is_not_ended_by_what_was_decided_before(voi
 	machine_release(&m);
 }
 
+/* --- Ids --- */
+
+#define VERSION_3 "[\"version\",3,7,0]"
+#define WITH_ID(type, id, rest) "{\"type\":\"" type "\",\"lease\":\"a\",\"lease_id\":" id rest "}"
+#define BIND ",\"txn\":[[\"w\",\"x\",1],[\"bind\",\"x\",\"a\"]]"
+#define KEEP_MANY(ids) "{\"type\":\"keep\",\"leases\":[\"a\",\"a\"],\"lease_ids\":" ids "}"
+#define KEEP_OK "\"type\":\"keep_ok\""
+#define BAD_ID ERROR(12, "the id of a lease must be a positive integer")
+
+static void the_id_of_an_ended_lease_does_not_reach_its_successor(void **state)
+{
+	struct machine m;
+
+	(void)state;
+	machine_init(&m);
+	apply(&m, VERSION_3);
+	assert_string_equal(apply(&m, LOCK("a", "job")), LEASE_OK("2,\"token\":2"));
+	assert_string_equal(apply(&m, WITH_ID("release", "2", "")), RELEASE_OK);
+	assert_string_equal(apply(&m, WITH_ID("lease", "2", ",\"ttl\":1000")), NO_LEASE);
+	assert_string_equal(apply(&m, LOCK("a", "job")), LEASE_OK("5,\"token\":5"));
+	assert_string_equal(apply(&m, WITH_ID("release", "2", "")), NO_LEASE);
+	assert_string_equal(apply(&m, WITH_ID("lease", "2", ",\"ttl\":1000,\"lock\":\"job\"")), NO_LEASE);
+	assert_string_equal(apply(&m, WITH_ID("txn", "2", BIND)), ERROR(14, "there is no such lease"));
+	assert_string_equal(ask(&m, READ("x")), NO_KEY);
+	assert_string_equal(keep(&m, WITH_ID("keep", "2", ""), 1), NO_LEASE);
+	assert_string_equal(keep(&m, KEEP_MANY("[5,2]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
+
+	assert_string_equal(keep(&m, WITH_ID("keep", "5", ""), 1), KEEP_OK ",\"token\":5");
+	assert_string_equal(apply(&m, WITH_ID("lease", "5", ",\"ttl\":1000,\"lock\":\"job\"")), LEASE_OK("5,\"token\":5"));
+	assert_string_equal(apply(&m, WITH_ID("txn", "5", BIND)), TXN_OK("[\"w\",\"x\",1],[\"bind\",\"x\",\"a\"]"));
+	assert_string_equal(apply(&m, WITH_ID("release", "5", "")), RELEASE_OK);
+	machine_release(&m);
+}
+
+static void a_malformed_id_is_refused_and_entries_ignore_ids_before_version_3(void **state)
+{
+	static const char *const lists[] = { KEEP_MANY("[1]"), KEEP_MANY("[1,1,1]"), KEEP_MANY("1"), KEEP_MANY("{}") };
+	struct machine m;
+
+	(void)state;
+	machine_init(&m);
+	assert_string_equal(apply(&m, WITH_ID("lease", "\"x\"", ",\"ttl\":1000")), LEASE_OK("1"));
+	assert_string_equal(apply(&m, WITH_ID("txn", "9", BIND)), TXN_OK("[\"w\",\"x\",1],[\"bind\",\"x\",\"a\"]"));
+	assert_string_equal(apply(&m, WITH_ID("release", "9", "")), RELEASE_OK);
+	apply(&m, VERSION_3);
+	apply(&m, LEASE("a"));
+	assert_string_equal(apply(&m, WITH_ID("release", "0", "")), BAD_ID);
+	assert_string_equal(apply(&m, WITH_ID("txn", "null", BIND)), BAD_ID);
+	assert_string_equal(keep(&m, WITH_ID("keep", "-1", ""), 1), BAD_ID);
+	assert_string_equal(keep(&m, KEEP_MANY("[5,\"5\"]"), 1), BAD_ID);
+	for (size_t i = 0; i < COUNT(lists); i++)
+		assert_string_equal(keep(&m, lists[i], 1),
+				    ERROR(12, "'lease_ids' must be an array with one id for each of 'leases'"));
+	machine_release(&m);
+}
+
+/* --- Time across leaders --- */
+
+#define ELAPSED(since, ms) "{\"type\":\"expire\",\"since\":" since ",\"elapsed\":" ms "}"
+
+static void take_over(struct machine *m, uint64_t now_ms)
+{
+	apply(m, "{\"type\":\"expire\"}");
+	kv_leases_begin(m->kv, now_ms * MS);
+}
+
+/* Version 3, lease a, and a leader that took over at index 3 and has counted 600 ms. */
+static void init_idle(struct machine *m)
+{
+	uint64_t next = 0;
+
+	machine_init(m);
+	apply(m, VERSION_3);
+	apply(m, LEASE("a"));
+	take_over(m, 1000);
+	assert_string_equal(over(m, 1099, &next), "");
+	assert_int_equal(next, 1100);
+	assert_string_equal(over(m, 1600, &next), ELAPSED("3", "600"));
+	apply(m, ELAPSED("3", "600"));
+}
+
+/* A leader that takes over now ends lease a after exactly this time. */
+static void assert_left(struct machine *m, uint64_t ms)
+{
+	uint64_t next;
+
+	take_over(m, 50000);
+	assert_null(strstr(over(m, 50000 + ms - 1, &next), "\"lease\""));
+	assert_non_null(strstr(over(m, 50000 + ms, &next), "\"lease\":\"a\""));
+}
+
+static void reload(struct machine *m)
+{
+	struct kv *copy = kv_new(2);
+	struct buf lines = { 0 };
+
+	kv_snapshot_begin(m->kv);
+	while (kv_snapshot_next(m->kv, 4096, &lines))
+		;
+	for (const char *p = lines.at, *end; p < lines.at + lines.len; p = end + 1) {
+		end = memchr(p, '\n', (size_t)(lines.at + lines.len - p));
+		assert_true(kv_snapshot_load(copy, p, (size_t)(end - p)));
+	}
+	kv_loaded(copy, m->index);
+	assert_true(kv_fingerprint(copy) == kv_fingerprint(m->kv));
+	kv_free(m->kv);
+	m->kv = copy;
+	buf_release(&lines);
+}
+
+static void idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twice(void **state)
+{
+	struct machine m;
+
+	(void)state;
+	init_idle(&m);
+	reload(&m);
+	apply(&m, ELAPSED("3", "600"));
+	apply(&m, ELAPSED("3", "200"));
+	take_over(&m, 9000);
+	apply(&m, ELAPSED("3", "900"));
+	apply(&m, ELAPSED("7", "150"));
+	assert_left(&m, 250);
+	machine_release(&m);
+}
+
+static void the_keep_of_an_idle_lease_succeeds_only_after_its_entry(void **state)
+{
+	static const char *const keeps[] = { WITH_ID("keep", "1", ""), KEEP("a"), KEEP_MANY("[2,2]") };
+	static const size_t named[] = { 0, 3, 3 };
+	struct buf names = { 0 };
+	struct machine m;
+	uint64_t next;
+
+	(void)state;
+	init_idle(&m);
+	assert_string_equal(keep(&m, KEEP("a"), 1700), ERROR(11, "the renewal is not in the log yet"));
+	assert_string_equal(keep(&m, KEEP_MANY("[2,2]"), 1700), ERROR(11, "the renewal is not in the log yet"));
+	for (size_t i = 0; i < COUNT(keeps); i++) {
+		kv_keep_prepare(m.kv, (struct wire_text){ keeps[i], strlen(keeps[i]) }, &names);
+		assert_int_equal(names.len, named[i]);
+	}
+	assert_memory_equal(names.at, "\"a\"", 3);
+	apply(&m, "{\"type\":\"expire\",\"renewed\":[\"a\",\"gone\",7]}");
+	assert_string_equal(keep(&m, KEEP("a"), 1700), KEEP_OK);
+	assert_string_equal(over(&m, 2699, &next), "");
+	apply(&m, ELAPSED("3", "900"));
+	assert_left(&m, 1000);
+	buf_release(&names);
+	machine_release(&m);
+}
+
+static void a_repeated_lease_request_or_a_restore_resets_idle_time(void **state)
+{
+	static const char *const entries[] = { LEASE("a"), "[\"version\",3,8,1000000]" };
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(entries); i++) {
+		struct machine m;
+
+		init_idle(&m);
+		apply(&m, entries[i]);
+		assert_left(&m, 1000);
+		machine_release(&m);
+	}
+}
+
 /* --- Versions --- */
 
 static void the_state_knows_which_commands_it_has_seen(void **state)
@@ -262,6 +430,11 @@ int main(void)
 		cmocka_unit_test(leases_and_what_goes_with_them_have_their_limits),
 		cmocka_unit_test(a_lease_is_over_when_nobody_has_kept_it_for_its_time),
 		cmocka_unit_test(what_was_asked_for_again_is_not_ended_by_what_was_decided_before),
+		cmocka_unit_test(the_id_of_an_ended_lease_does_not_reach_its_successor),
+		cmocka_unit_test(a_malformed_id_is_refused_and_entries_ignore_ids_before_version_3),
+		cmocka_unit_test(idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twice),
+		cmocka_unit_test(the_keep_of_an_idle_lease_succeeds_only_after_its_entry),
+		cmocka_unit_test(a_repeated_lease_request_or_a_restore_resets_idle_time),
 		cmocka_unit_test(the_state_knows_which_commands_it_has_seen),
 	};
 
