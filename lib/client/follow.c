@@ -69,6 +69,14 @@ static bool is_answer_to(const struct wire_line *line, uint64_t id)
 	return wire_u64(&line->in_reply_to, &number) && number == id;
 }
 
+/* Whether an event or a reply belongs to our start of the watch.  Older nodes do not send the field. */
+static bool is_of_start(const struct follow *f, const struct wire_value *start)
+{
+	uint64_t index;
+
+	return !wire_u64(start, &index) || index == f->start;
+}
+
 /* --- Nodes of release 0.1.0 --- */
 
 static void check_alive(struct follow *f, const struct wire_line *status)
@@ -106,10 +114,10 @@ enum begun { BEGUN, REFUSED, UNHEARD };
 
 static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", NULL };
+	static const char *const names[] = { "index", "next", NULL };
 	struct client *client = &f->command->client;
 	char text[COMMAND_TEXT_BYTES];
-	struct wire_value index;
+	struct wire_value field[2];
 	uint64_t code, first;
 
 	code = command_code(f->command, answer, text);
@@ -120,8 +128,9 @@ static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 	}
 	if (code != WIRE_ABORT)
 		finish(command_expect(f->command, answer, "watch_ok"));
-	client_fields(answer, names, &index);
-	if (wire_u64(&index, &first) && (!f->forgotten || first < f->forgotten))
+	client_fields(answer, names, field);
+	f->future |= field[1].kind != WIRE_ABSENT;
+	if (wire_u64(&field[0], &first) && (!f->forgotten || first < f->forgotten))
 		f->forgotten = first;
 	return REFUSED;
 }
@@ -140,6 +149,7 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 		return REFUSED;
 	if (!f->old && !f->index)
 		f->index = index;
+	f->start = f->index;
 	memcpy(f->node, answer->src.p, answer->src.len);
 	f->node[answer->src.len] = '\0';
 	f->events = f->lines = f->bytes = 0;
@@ -159,7 +169,7 @@ static bool ask(struct follow *f, const char *to, uint64_t deadline_ns)
 	buf_add(&b, f->filter.p, f->filter.len);
 	buf_printf(&b, ",\"for\":%d", FOR_MS);
 	if (f->index)
-		buf_printf(&b, ",\"from\":%ju", (uintmax_t)f->index);
+		buf_printf(&b, ",\"from\":%ju", (uintmax_t)(f->id ? f->start : f->index));
 	if (f->id)
 		client->msg_id = f->id - 1;
 	id = client_post(client, to, &(struct request){ .type = "watch", .members = { b.at, b.len } }, deadline_ns);
@@ -221,7 +231,7 @@ static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 	for (size_t i = 0; i < 2; i++) {
 		bool more = list[i].kind && wire_walk_init(&walk, list[i].json);
 
-		while (more && all != BEGUN && wire_walk_next(&walk, &item)) {
+		while (more && all != BEGUN && !f->future && wire_walk_next(&walk, &item)) {
 			enum begun begun = !wire_string(&item, name, WIRE_NAME_BYTES_MAX) ? REFUSED :
 				begin_at(f, name, deadline_ns);
 
@@ -235,6 +245,9 @@ static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 __attribute__((noreturn))
 static void die_refused(const struct follow *f)
 {
+	if (f->future)
+		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index", f->command->name,
+		    (uintmax_t)f->index);
 	if (f->forgotten)
 		die(EXIT_SYSTEM, "cannot %s from index %ju on: the nodes remember changes from %ju on", f->command->name,
 		    (uintmax_t)f->index, (uintmax_t)f->forgotten);
@@ -269,9 +282,11 @@ bool follow_begin(struct follow *f, uint64_t deadline_ns)
 
 		if (begun == REFUSED && !refused_ns)
 			refused_ns = monotonic_ns();
-		if (begun == REFUSED && !f->command->to)
+		/* An older node would accept an index from the future. */
+		if (begun == REFUSED && !f->command->to && !f->future)
 			begun = begin_elsewhere(f, deadline_ns);
-		if (begun == REFUSED || (begun == UNHEARD && refused_ns && monotonic_ns() - refused_ns >= f->command->timeout_ns))
+		if (f->future || begun == REFUSED ||
+		    (begun == UNHEARD && refused_ns && monotonic_ns() - refused_ns >= f->command->timeout_ns))
 			die_refused(f);
 		if (begun == UNHEARD)
 			bear(f);
@@ -292,8 +307,8 @@ void follow_leave(struct follow *f)
 
 static bool take_event(struct follow *f, const struct wire_line *line, struct follow_event *event)
 {
-	static const char *const names[] = { "watch", "index", "key", "value", "before", "number", NULL };
-	struct wire_value field[6];
+	static const char *const names[] = { "watch", "index", "key", "value", "before", "number", "start", NULL };
+	struct wire_value field[7];
 	uint64_t id, number;
 
 	client_fields(line, names, field);
@@ -301,7 +316,8 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 		return false;
 	f->bytes += line->body.len;
 	f->events++;
-	if (!f->old && (!wire_u64(&field[5], &number) || number != f->events || event->index < f->index)) {
+	if (!f->old && (!wire_u64(&field[5], &number) || number != f->events || event->index < f->index ||
+			!is_of_start(f, &field[6]))) {
 		f->id = 0;      /* another watch goes on */
 		return false;
 	}
@@ -323,12 +339,13 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 /* The node still has the watch, and has sent all before this index. */
 static void take_answer(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", "events", NULL };
-	struct wire_value field[2];
+	static const char *const names[] = { "index", "events", "start", NULL };
+	struct wire_value field[3];
 	uint64_t index, events;
 
 	client_fields(answer, names, field);
-	if (!client_is(answer, "watch_ok") || !wire_u64(&field[0], &index) || !wire_u64(&field[1], &events) || events != f->events) {
+	if (!client_is(answer, "watch_ok") || !wire_u64(&field[0], &index) || !wire_u64(&field[1], &events) || events != f->events ||
+	    !is_of_start(f, &field[2])) {
 		f->id = 0;
 		return;
 	}

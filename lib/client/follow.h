@@ -3,7 +3,9 @@
  *
  * A watch lives in one process of one node.  It has to be asked for again all the while, which the node answers once a majority has
  * confirmed that it missed nothing.  Where no answer comes, or one is not what it should be, another watch goes on from the last event,
- * at any node.  Events have numbers, so that a line which was lost on the way is noticed.
+ * at any node.  Events have numbers, so that a line which was lost on the way is noticed.  The numbers count from the
+ * index at which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives the
+ * same events the same numbers.
  *
  * Nodes of release 0.1.0 cannot go on from anywhere: there the process ends when events may be missing, and says so.
  */
@@ -26,9 +28,11 @@ struct follow {
 	uint64_t index, told;           /* all before this index was told, and so many events of it; 0: from now on */
 	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
 	uint64_t forgotten;             /* the nodes go back to this index only; 0: none has said so */
+	bool future;                    /* a node has said that its cluster has not reached `index` */
 
 	/* The watch; id 0: none */
 	uint64_t id;                    /* the msg_id of its request */
+	uint64_t start;                 /* the index at which it started */
 	char node[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t events, skip;          /* that came; that are to come and were told */
 	uint64_t heard_ns, asked_ns;    /* the last answer to the request, or question for one; asked_ns 0: none is open */

@@ -49,10 +49,10 @@ static struct request question(const struct command *c, const struct wire_text k
 /* Is it so already?  Then what there is to say was said. */
 static bool is_so(struct command *c, const struct request *r, uint64_t deadline_ns)
 {
-	static const char *const names[] = { "code", "value", "found", NULL };
-	struct wire_value field[3];
+	static const char *const names[] = { "code", "value", "found", "index", NULL };
+	struct wire_value field[4];
 	struct wire_line answer;
-	uint64_t code = 0;
+	uint64_t code = 0, changed, since;
 	bool error;
 
 	if (!client_ask(&c->client, r, deadline_ns, &answer))
@@ -63,6 +63,8 @@ static bool is_so(struct command *c, const struct request *r, uint64_t deadline_
 		finish(data_expect(c, &answer, r->type));
 	if (error != (what_of(c) == HAS_CHANGED))
 		return false;
+	if (error && wire_u64(&field[3], &changed) && value_index(c->since, &since) && changed <= since)
+		die(EXIT_SYSTEM, "cannot wait for '%s': the cluster has not reached index %s", c->about, c->since);
 	print(c, &field[error ? 2 : 1]);
 	return true;
 }

@@ -9,6 +9,9 @@
  * AHEAD_BYTES are sent before: who reads slowly holds up nothing on the way.  Where there are too many watches the oldest
  * one ends, and its client is told.
  *
+ * The filter and the index at which a watch starts determine its events and their numbers.  So that index, `start`,
+ * tells a client whether the node has started the watch again elsewhere.  All indexes here include kv_offset.
+ *
  * Invariant: watches that are not behind have the same place.
  */
 #include "lib/base/err.h"
@@ -108,6 +111,18 @@ static struct watch *kept(struct node *n, const struct origin *o, const struct k
 	return NULL;
 }
 
+/* The index of the next entry to be applied. */
+static uint64_t upcoming(const struct node *n)
+{
+	return n->applied + kv_offset(n->machine->store(n->m)) + 1;
+}
+
+/* Such a position belongs to a former cluster, which may have had changes that this one has lost. */
+static bool is_before_jump(const struct node *n, uint64_t index)
+{
+	return index <= kv_jumped(n->machine->store(n->m));
+}
+
 /* Not all that it asks for is remembered. */
 static void refuse(struct node *n, const struct origin *o)
 {
@@ -116,9 +131,23 @@ static void refuse(struct node *n, const struct origin *o)
 
 	if (kv_changes_from(n->machine->store(n->m), &first, &place))
 		return;         /* never: there is no index 0 */
+	if (is_before_jump(n, first))
+		first = kv_jumped(n->machine->store(n->m)) + 1;
 	n->count.errors++;
 	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"this node remembers changes from index %ju on\",\"index\":%ju",
 		   WIRE_ABORT, (uintmax_t)first, (uintmax_t)first);
+	answer(n, o, (struct wire_text){ b.at, b.len });
+	buf_release(&b);
+}
+
+/* All that was committed before the request is applied here, so no node of this cluster has given out that index. */
+static void refuse_future(struct node *n, const struct origin *o)
+{
+	struct buf b = { 0 };
+
+	n->count.errors++;
+	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"the index is in the future\",\"next\":%ju",
+		   WIRE_ABORT, (uintmax_t)upcoming(n));
 	answer(n, o, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
@@ -153,7 +182,7 @@ static bool next_index(struct node *n, const struct watch *w, uint64_t *index)
 	uint64_t place = w->place;
 	enum kv_next next = kv_change_next(n->machine->store(n->m), &place, &change);
 
-	*index = next == KV_CHANGE ? change.index : n->applied + 1;
+	*index = next == KV_CHANGE ? change.index : upcoming(n);
 	if (*index < w->from)
 		*index = w->from;
 	return next != KV_FORGOTTEN;
@@ -170,7 +199,7 @@ static void answer_watch(struct node *n, const struct origin *o, struct watch *w
 	}
 	buf_printf(&b, "\"type\":\"watch_ok\",\"index\":%ju", (uintmax_t)index);
 	if (w->ends_ns != UINT64_MAX)
-		buf_printf(&b, ",\"events\":%ju", (uintmax_t)w->events);
+		buf_printf(&b, ",\"events\":%ju,\"start\":%ju", (uintmax_t)w->events, (uintmax_t)w->from);
 	answer(n, o, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
@@ -187,9 +216,13 @@ void watch_begin(struct node *n, const struct origin *o, struct wire_text body)
 	w = kept(n, o, &filter, for_ns);
 	if (w) {
 		kv_filter_release(&filter);
+	} else if (from > upcoming(n)) {
+		kv_filter_release(&filter);
+		refuse_future(n, o);
+		return;
 	} else {
-		from = from ? from : n->applied + 1;
-		if (!kv_changes_from(n->machine->store(n->m), &from, &place)) {
+		from = from ? from : upcoming(n);
+		if (is_before_jump(n, from) || !kv_changes_from(n->machine->store(n->m), &from, &place)) {
 			kv_filter_release(&filter);
 			refuse(n, o);
 			return;
@@ -264,6 +297,8 @@ static void put_event(struct buf *b, const struct watch *w, struct wire_text msg
 	if (w->ends_ns != UINT64_MAX) {
 		buf_puts(b, ",\"number\":");
 		buf_u64(b, w->events + 1);
+		buf_puts(b, ",\"start\":");
+		buf_u64(b, w->from);
 	}
 }
 
@@ -326,6 +361,9 @@ static bool tell_next(struct node *n)
 
 void watch_applied(struct node *n)
 {
+	/* No watch can start before a jump that is applied, so the oldest one speaks for all. */
+	if (n->watches && is_before_jump(n, n->watch[0].from))
+		watch_gap(n);
 	while (tell_next(n))
 		;
 }
