@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -32,20 +33,62 @@ void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 	snprintf(name, LEASE_NAME_BYTES_MAX + 1, "%s.%jd.%012jx", host, (intmax_t)getpid(), (uintmax_t)(random >> 16));
 }
 
-void lease_put_name(struct buf *b, const char *name)
+void lease_put_name(struct buf *b, const char *name, uint64_t id)
 {
 	buf_puts(b, "\"lease\":");
 	value_put(b, name, false);
+	if (id)
+		buf_printf(b, ",\"lease_id\":%ju", (uintmax_t)id);
 }
 
 void lease_put_begin(struct buf *b, const char *name, const char *lock, uint64_t ttl_ns)
 {
-	lease_put_name(b, name);
+	lease_put_name(b, name, 0);
 	buf_printf(b, ",\"ttl\":%ju", (uintmax_t)(ttl_ns / MS_NS));
 	if (lock) {
 		buf_puts(b, ",\"lock\":");
 		value_put(b, lock, false);
 	}
+}
+
+uint64_t lease_given_id(const struct command *c, const char *name)
+{
+	const char *ours = getenv("FAULTLINE_LEASE"), *text = c->lease_id;
+	uint64_t id = 0;
+
+	if (!text && ours && !strcmp(ours, name))
+		text = getenv("FAULTLINE_LEASE_ID");
+	if (!text || (!c->lease_id && !*text))
+		return 0;
+	if (!value_index(text, &id) || !id)
+		die_usage("%s '%s': must be an id, as 'lease --index' prints it",
+			  c->lease_id ? "--lease-id" : "FAULTLINE_LEASE_ID", text);
+	return id;
+}
+
+static bool binds_to(struct wire_text operations, const char *name)
+{
+	char lease[LEASE_NAME_BYTES_MAX + 1];
+	struct wire_value operation, word;
+	struct wire_walk all, one;
+
+	for (bool more = wire_walk_init(&all, operations); more && wire_walk_next(&all, &operation);)
+		if (wire_walk_init(&one, operation.json) && wire_walk_next(&one, &word) && wire_is(&word, "bind") &&
+		    wire_walk_next(&one, &word) && wire_walk_next(&one, &word) &&
+		    wire_string(&word, lease, LEASE_NAME_BYTES_MAX) && !strcmp(lease, name))
+			return true;
+	return false;
+}
+
+void lease_put_guard(struct buf *members, const struct command *c)
+{
+	const char *name = c->lease ? c->lease : getenv("FAULTLINE_LEASE");
+	size_t start = strlen("\"txn\":");
+
+	if (!name || !binds_to((struct wire_text){ members->at + start, members->len - start }, name))
+		return;
+	buf_putc(members, ',');
+	lease_put_name(members, name, lease_given_id(c, name));
 }
 
 /* --- Time --- */
@@ -89,8 +132,10 @@ void lease_begin(struct lease *l, struct client *client)
 	l->client = client;
 	l->state = LEASE_ASKED;
 	*l->text = '\0';
-	l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
+	l->doubtful = false;
+	l->id = l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
 	be_patient(l);
+	client_new_session(client);     /* keeps do not use the last one: the nodes may have forgotten it */
 	client->seq++;                  /* of this request, however often it is sent */
 }
 
@@ -132,7 +177,7 @@ static void ask(struct lease *l)
 	if (begins)
 		lease_put_begin(&b, l->name, l->lock, l->ttl_ns);
 	else
-		lease_put_name(&b, l->name);
+		lease_put_name(&b, l->name, l->id);
 	if (begins && !l->lock)
 		buf_puts(&b, ",\"new\":true");         /* people choose its name: two may take the same */
 	r.members = (struct wire_text){ b.at, b.len };
@@ -144,8 +189,10 @@ static void ask(struct lease *l)
 		pause_now(l);
 		return;
 	}
-	if (!l->first_id)
+	if (!l->first_id) {
 		l->first_id = id;
+		l->asked_held = l->state == LEASE_HELD;
+	}
 	l->last_id = id;
 	l->silent = true;
 	l->next_ns = now + l->patience_ns;
@@ -162,6 +209,39 @@ static void take_token(struct lease *l, const struct wire_value *token)
 	l->state = !l->lock || wire_u64(token, &l->token) ? LEASE_HELD : LEASE_WAITS;
 }
 
+/* After a restore the lease may hold its lock with another token, or wait for it again. */
+static bool has_lost_token(const struct lease *l, const struct wire_value *token)
+{
+	uint64_t now;
+
+	return l->lock && l->asked_held && (!wire_u64(token, &now) || now != l->token);
+}
+
+static void refuse(struct lease *l, uint64_t code, const char *text)
+{
+	l->state = LEASE_REFUSED;
+	l->code = code;
+	snprintf(l->text, sizeof(l->text), "%s", text);
+}
+
+static void take_error(struct lease *l, const struct command *c, const struct wire_line *line)
+{
+	l->code = command_code(c, line, l->text);
+	if (l->state == LEASE_ASKED && l->code == WIRE_CRASH) {
+		/* The session is forgotten.  A second try cannot begin a second lease, as it has the same name. */
+		client_new_session(l->client);
+		l->client->seq++;
+		l->first_id = 0;
+		l->doubtful = !l->lock;
+	}
+	if (client_may_ask_again(l->code))
+		pause_now(l);
+	else if (l->state == LEASE_ASKED && l->doubtful && l->code == WIRE_ABORT)
+		refuse(l, WIRE_CRASH, "the nodes have forgotten whether an earlier try created the lease");
+	else
+		l->state = LEASE_REFUSED;
+}
+
 static void take_answer(struct lease *l, const struct command *c, const struct wire_line *line)
 {
 	static const char *const names[] = { "index", "token", NULL };
@@ -169,17 +249,18 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 	bool began = l->state == LEASE_ASKED;
 
 	if (!client_is(line, began ? "lease_ok" : "keep_ok")) {
-		l->code = command_code(c, line, l->text);
-		if (client_may_ask_again(l->code)) {
-			pause_now(l);
-			return;
-		}
-		l->state = LEASE_REFUSED;
+		take_error(l, c, line);
 		return;
 	}
 	client_fields(line, names, field);
-	if (began && !wire_u64(&field[0], &l->from))
+	if (began && !wire_u64(&field[0], &l->id))
 		command_strange(c, line);
+	if (began)
+		l->from = l->id;
+	if (has_lost_token(l, &field[1])) {
+		refuse(l, WIRE_PRECONDITION, "its fencing token is no longer valid");
+		return;
+	}
 	take_token(l, &field[1]);
 	l->sure_ns = l->first_ns;
 	l->next_ns = l->sure_ns + interval(l);

@@ -17,7 +17,7 @@ enum lease_state {
 	LEASE_ASKED,            /* no answer yet */
 	LEASE_WAITS,            /* for its lock */
 	LEASE_HELD,
-	LEASE_REFUSED,          /* or over: code and text */
+	LEASE_REFUSED,          /* or over: code and text; WIRE_PRECONDITION: it exists, but its token is void */
 };
 
 struct lease {
@@ -26,6 +26,7 @@ struct lease {
 	char name[LEASE_NAME_BYTES_MAX + 1];
 	uint64_t ttl_ns;
 	enum lease_state state;
+	uint64_t id;                    /* 0: not known yet */
 	uint64_t token;                 /* of the lock that is held */
 	uint64_t code;
 	char text[COMMAND_TEXT_BYTES];
@@ -36,6 +37,8 @@ struct lease {
 	uint64_t first_id, last_id;     /* of its tries that went out */
 	uint64_t patience_ns, pause_ns;
 	bool silent;                    /* nothing has come since it was sent last */
+	bool asked_held;                /* it was held before the first try */
+	bool doubtful;                  /* a try in a forgotten session may have begun it */
 	uint64_t from, watch_id;        /* the change that gives it the lock has this index or a later one */
 };
 
@@ -52,7 +55,12 @@ bool lease_is_sure(const struct lease *);
 struct run_limit lease_limit(const struct lease *);
 
 /* The members of requests about it. */
-void lease_put_name(struct buf *, const char *name);
+void lease_put_name(struct buf *, const char *name, uint64_t id);       /* id 0: whichever lease has the name */
 void lease_put_begin(struct buf *, const char *name, const char *lock, uint64_t ttl_ns);
+
+/* The id of the lease that the user means by this name: from --lease-id or the environment.  0: unknown. */
+uint64_t lease_given_id(const struct command *, const char *name);
+/* `members` is `"txn":[...]`.  If it binds a key to a lease whose id is given, appends the fields that require that id. */
+void lease_put_guard(struct buf *members, const struct command *);
 
 #endif

@@ -4,6 +4,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/client/command.h"
+#include "lib/client/data.h"
 #include "lib/client/lease.h"
 #include "lib/client/run.h"
 #include "lib/client/value.h"
@@ -25,6 +26,14 @@ static enum exit_status refuse(const struct command *c, uint64_t code, const cha
 	return command_exit(code);
 }
 
+/* Prints the id of a new lease. */
+static void print_id(const struct command *c, const struct wire_line *answer)
+{
+	struct wire_value id = data_member(c, answer, "index");
+
+	printf("%.*s\n", (int)id.json.len, id.json.p);
+}
+
 static enum exit_status ask(struct command *c, const char *type, struct buf *members, bool once, const char *expected)
 {
 	const struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
@@ -34,8 +43,11 @@ static enum exit_status ask(struct command *c, const char *type, struct buf *mem
 
 	command_ask(c, &r, &answer);
 	buf_release(members);
-	if (client_is(&answer, expected))
+	if (client_is(&answer, expected)) {
+		if (c->index)
+			print_id(c, &answer);
 		return EXIT_DONE;
+	}
 	code = command_code(c, &answer, text);
 	return refuse(c, code, text);
 }
@@ -45,7 +57,7 @@ enum exit_status command_keep(struct command *c)
 	struct buf b = { 0 };
 
 	c->about = c->operand[0];
-	lease_put_name(&b, c->about);
+	lease_put_name(&b, c->about, lease_given_id(c, c->about));
 	return ask(c, "keep", &b, false, "keep_ok");
 }
 
@@ -54,7 +66,7 @@ enum exit_status command_release(struct command *c)
 	struct buf b = { 0 };
 
 	c->about = c->operand[0];
-	lease_put_name(&b, c->about);
+	lease_put_name(&b, c->about, lease_given_id(c, c->about));
 	return ask(c, "release", &b, true, "release_ok");
 }
 
@@ -116,7 +128,11 @@ static bool release(struct holding *h)
 	struct request r = { .type = "release", .once = true };
 	char ttl[DURATION_BYTES];
 
-	lease_put_name(&b, l->name);
+	/* Without an id, a name that a user has chosen may be that of another holder's lease. */
+	if (!l->id && !l->lock)
+		return true;
+	client_new_session(l->client);
+	lease_put_name(&b, l->name, l->id);
 	r.members = (struct wire_text){ b.at, b.len };
 	if (client_ask(l->client, &r, monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns), &answer)) {
 		l->code = client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
@@ -156,13 +172,27 @@ static void tell_no_answer(const struct holding *h)
 	warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "", why ? why : "");
 }
 
+/* Each lease of a lock has a name of its own. */
+static void begin(struct holding *h)
+{
+	struct lease *l = &h->lease;
+
+	if (l->state == LEASE_REFUSED && l->code == WIRE_PRECONDITION)
+		release(h);             /* the lease before: the next holder need not wait until it expires */
+	if (l->lock)
+		lease_make_name(l->name);
+	else
+		snprintf(l->name, sizeof l->name, "%s", h->c->about);
+	lease_begin(l, &h->c->client);
+}
+
 /* True: it is held.  False: the end, with *status. */
 static bool acquire(struct holding *h, enum exit_status *status)
 {
 	struct lease *l = &h->lease;
 	uint64_t give_up_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns, told_ns = 0;
 
-	lease_begin(l, &h->c->client);
+	begin(h);
 	for (;;) {
 		lease_go_on(l, h->c);
 		if (lease_is_sure(l))
@@ -174,12 +204,12 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			*status = run_end_alike(run_signal());
 			return false;
 		}
-		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY) {
+		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION) {
 			*status = refuse(h->c, l->code, l->text);
 			return false;
 		}
 		if (l->state == LEASE_REFUSED)
-			lease_begin(l, &h->c->client);  /* it ended while we were stopped, say: to the end of the queue */
+			begin(h);       /* it ended while we were stopped, say: to the end of the queue */
 		if (l->first_ns && l->first_ns != told_ns && run_now_ns() >= l->first_ns + h->c->timeout_ns) {
 			tell_no_answer(h);
 			told_ns = l->first_ns;
@@ -199,10 +229,12 @@ static bool acquire(struct holding *h, enum exit_status *status)
 
 static void set_environment(const struct holding *h)
 {
-	char token[32];
+	char token[32], id[32];
 
+	snprintf(id, sizeof id, "%ju", (uintmax_t)h->lease.id);
 	snprintf(token, sizeof token, "%ju", (uintmax_t)h->lease.token);
 	if ((h->lease.lock && setenv("FAULTLINE_TOKEN", token, true)) || setenv("FAULTLINE_LEASE", h->lease.name, true) ||
+	    setenv("FAULTLINE_LEASE_ID", id, true) ||
 	    (h->c->addresses && setenv("FAULTLINE_SERVER", h->c->servers, true)))
 		die(EXIT_SYSTEM, "cannot set the environment: %s", strerror(errno));
 }
@@ -244,7 +276,7 @@ static bool run(struct holding *h, char **argv, int *status)
 	if (!run.cut && release(h))
 		return true;
 	tell_loss(h);
-	if (run.cut && l->state == LEASE_HELD && !l->first_ns)
+	if (run.cut && (l->state == LEASE_HELD ? !l->first_ns : l->code == WIRE_PRECONDITION))
 		release(h);             /* the nodes may have it yet: the next need not wait for the end of its time */
 	return false;
 }
@@ -257,10 +289,6 @@ static enum exit_status hold(struct command *c, const char *lock, bool elect)
 
 	run_catch_signals();
 	do {
-		if (lock)
-			lease_make_name(h.lease.name);
-		else
-			snprintf(h.lease.name, sizeof h.lease.name, "%s", c->about);
 		if (!acquire(&h, &no))
 			return no;
 		if (run(&h, c->operand + 1, &status))
@@ -288,8 +316,11 @@ enum exit_status command_lease(struct command *c)
 	c->about = c->operand[0];
 	if (strlen(c->about) > LEASE_NAME_BYTES_MAX)
 		die_usage("lease '%s': a name has at most %d bytes", c->about, LEASE_NAME_BYTES_MAX);
+	if (c->operands > 1 && c->index)
+		die_usage("lease takes --index or a command, not both: the command has the id in FAULTLINE_LEASE_ID");
 	if (c->operands > 1)
 		return hold(c, NULL, false);
 	lease_put_begin(&b, c->about, NULL, c->ttl_ns);
+	buf_puts(&b, ",\"new\":true");
 	return ask(c, "lease", &b, true, "lease_ok");
 }
