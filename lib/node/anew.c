@@ -190,6 +190,7 @@ void node_begin_anew(struct node *n)
 		warn("node '%s' is the only member of its cluster: start it", n->id);
 		return;
 	}
+	identity_found(n, made);
 	keep_copy(dir, copy);
 	flush(n);
 	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  What others acknowledged after that "

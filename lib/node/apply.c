@@ -57,6 +57,8 @@ void apply_turn(struct node *n)
 
 		n->answer.len = 0;
 		n->given = index;
+		if (!identity_is_id(n->identity.id))
+			identity_apply(n, index);
 		look_ahead(n, index);
 		if (!passed_apply(n, index))
 			continue;

@@ -10,8 +10,10 @@
  * Invariants: a node takes nothing from one with another number.  A cluster that began with nothing has none, and a message
  * without one is of such a cluster.  The number is in the log before all that is acknowledged under it, and in each segment.
  *
- * A node that has no number and is blank, having neither an entry nor a vote, as a joiner or one that lost its directory, takes the
- * number of the first leader that sends it the log.
+ * A blank node has neither an entry nor a vote: it is a joiner, or it lost its directory.  It takes the number of whichever leader
+ * sends it the log, so a late message from a former cluster does it no harm.
+ *
+ * Two restores of one backup have the same number.  The cluster id (identity.c) tells those apart.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -19,6 +21,7 @@
 #include <sodium.h>
 
 #define BEGIN "{\"cluster\":"
+static const uint64_t REPORT_EVERY_NS = 60 * UINT64_C(1000000000);
 
 uint64_t cluster_draw(const struct node *n)
 {
@@ -34,32 +37,50 @@ uint64_t cluster_draw(const struct node *n)
 void cluster_set(struct node *n, uint64_t number)
 {
 	n->cluster = number;
-	cluster_record(n);
+	node_record_number(n, BEGIN, number, "}");
 }
 
 void node_new_cluster(struct node *n)
 {
 	cluster_set(n, cluster_draw(n));
+	identity_found(n, n->log.last);
 }
 
 void cluster_record(struct node *n)
 {
 	if (n->cluster)
 		node_record_number(n, BEGIN, n->cluster, "}");
+	identity_record(n);
 }
 
-uint64_t cluster_of_record(struct wire_text json)
+bool cluster_load(uint64_t *number, struct wire_text json)
 {
 	struct wire_walk w = { json.p, json.p + json.len };
-	uint64_t number;
 
-	return WIRE_TAKE(&w, BEGIN) && wire_take_u64(&w, &number) && WIRE_TAKE(&w, "}") && wire_walk_ended(&w) ? number : 0;
+	return WIRE_TAKE(&w, BEGIN) && wire_take_u64(&w, number) && WIRE_TAKE(&w, "}") && wire_walk_ended(&w);
 }
 
-/* Said once: what an operator has to do is the same for each of them. */
-static void tell(struct node *n, const struct wire_line *line)
+static bool report_is_due(struct node *n)
 {
-	if (n->strangers++)
+	n->strangers++;
+	if (n->now_ns < n->refusal_due_ns)
+		return false;
+	n->refusal_due_ns = n->now_ns + REPORT_EVERY_NS;
+	return true;
+}
+
+void node_refuse_sender(struct node *n, const struct wire_line *line)
+{
+	if (!report_is_due(n))
+		return;
+	warn("node '%s' ignores '%.*s', which belongs to another cluster%s: decide which cluster to keep, and restart the nodes of "
+	     "the other with empty directories and --join", n->id, (int)line->src.len, line->src.p,
+	     node_sender(n, line) == SENDER_LEGACY ? " or runs an older release" : "");
+}
+
+static void refuse_number(struct node *n, const struct wire_line *line)
+{
+	if (!report_is_due(n))
 		return;
 	warn("node '%s' takes nothing from '%.*s', which %s: start %s with an empty directory, and --restore or --join", n->id,
 	     (int)line->src.len, line->src.p, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
@@ -68,19 +89,15 @@ static void tell(struct node *n, const struct wire_line *line)
 
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	struct wire_value field;
+	struct wire_value field[2];
 	uint64_t number;
 
-	wire_line_body(n->cluster_names, line, &field);
-	if (field.kind == WIRE_ABSENT && !n->cluster)
-		return true;
-	if (!wire_u64(&field, &number))
+	wire_line_body(n->cluster_names, line, field);
+	if (!wire_u64(&field[0], &number))
 		number = 0;
-	if (number == n->cluster)
-		return true;
-	if (!blank || n->cluster)
-		tell(n, line);
-	else if (from_leader)
+	if (number != n->cluster && !blank)
+		refuse_number(n, line);
+	else if (number != n->cluster && from_leader)
 		cluster_set(n, number);
-	return n->cluster == number;
+	return number == n->cluster && identity_admits(n, line, blank, from_leader);
 }

@@ -3,13 +3,16 @@
 #define NODE_COMMAND_H
 
 #include "lib/json/value.h"
+#include "lib/json/wire.h"
 #include "lib/kv/kv.h"
-
-#include <string.h>
 
 static inline bool command_is_mark(struct wire_text json)
 {
-	return *json.p == '[' && json.len == sizeof(KV_COMMAND_VERSION) - 1 && !memcmp(json.p, KV_COMMAND_VERSION, json.len);
+	struct wire_walk w = { json.p, json.p + json.len };
+
+	if (*json.p != '[')
+		return false;
+	return WIRE_TAKE(&w, KV_COMMAND_VERSION) || WIRE_TAKE(&w, "[\"version\",3,");
 }
 
 static inline bool command_is_one(const struct wire_value *v)

@@ -24,7 +24,7 @@ static const char *const from_names[] = { "from", "for", NULL };
 static const char *const watch_names[] = { "watch", NULL };
 static const char *const verdict_names[] = { "type", "upto", "index", NULL };
 static const char *const backup_names[] = { "backup", "offset", "stale", NULL };
-static const char *const cluster_names[] = { "cluster", NULL };
+static const char *const cluster_names[] = { "cluster", "cluster_id", NULL };
 static const char *const version_names[] = { "understands", NULL };
 
 void input_open(struct node *n)

@@ -13,6 +13,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
+#include "lib/node/identity.h"
 #include "lib/node/lease.h"
 #include "lib/node/log.h"
 #include "lib/node/machine.h"
@@ -175,6 +176,8 @@ struct node {
 	/* cluster.c */
 	uint64_t cluster;               /* the number of one that did not begin with nothing, or 0 */
 	uint64_t strangers;             /* messages from nodes of another */
+	uint64_t refusal_due_ns;        /* when such a message is reported again */
+	struct identity identity;       /* identity.c */
 
 	/* disk.c */
 	uint64_t appended;              /* the highest index appended */
@@ -243,16 +246,22 @@ const struct outcome *driver_event(struct node *, const struct event *);
 /* Of the committed configuration: 0 is no member, 1 a learner, 2 a voter. */
 int driver_member(struct node *, const char *name);
 
+/* A new cluster takes no request until it has an id. */
+static inline bool driver_founding(const struct node *n)
+{
+	return n->identity.id == IDENTITY_FOUNDING;
+}
+
 /* Takes proposals. */
 static inline bool driver_leads(const struct node *n)
 {
-	return n->leads && !n->transferring;
+	return n->leads && !driver_founding(n) && !n->transferring;
 }
 
 /* Another node is known to lead. */
 static inline bool driver_follows(const struct node *n)
 {
-	return *n->leader && strcmp(n->leader, n->id);
+	return *n->leader && !driver_founding(n) && strcmp(n->leader, n->id);
 }
 
 /* --- input.c --- */
@@ -374,8 +383,8 @@ uint64_t cluster_draw(const struct node *);
 void cluster_set(struct node *, uint64_t number);
 /* Again, in a new segment. */
 void cluster_record(struct node *);
-/* Of a record that says it, or 0. */
-uint64_t cluster_of_record(struct wire_text json);
+/* Reads the number from its record.  Returns false for a record of another kind. */
+bool cluster_load(uint64_t *number, struct wire_text json);
 
 /* --- disk.c --- */
 void disk_turn(struct node *);

@@ -112,34 +112,52 @@ static bool knows_voters(const struct wire_value *voters, const struct members *
 	return false;
 }
 
-/* By the number that a cluster may have (cluster.c); those without one are told apart by who is in them. */
-static bool is_elsewhere(struct node *n, const struct wire_value *voters, const struct wire_value *cluster)
+enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, FIELDS };
+
+static uint64_t number_or_zero(const struct wire_value *field)
 {
-	struct members ours;
 	uint64_t number;
+
+	return wire_u64(field, &number) ? number : 0;
+}
+
+/* Clusters are told apart by their ids (identity.c), else by their numbers (cluster.c), else by their members. */
+static bool is_elsewhere(struct node *n, const struct wire_value *field)
+{
+	uint64_t number = number_or_zero(&field[CLUSTER]), id = number_or_zero(&field[CLUSTER_ID]);
+	struct members ours;
 	bool any, known;
 
 	n->protocol->members(n->p, &ours);
-	known = knows_voters(voters, &ours, &any);
-	if (!wire_u64(cluster, &number))
-		number = 0;
+	known = knows_voters(&field[VOTERS], &ours, &any);
+	if (!any && !number_or_zero(&field[LAST_INDEX]))
+		return false;           /* a blank node follows any leader */
+	if (id)
+		return id != n->identity.id;
 	if (number != n->cluster)
 		return number || any;
 	return !number && any && !known;
 }
 
+static uint64_t needed_version(const struct node *n)
+{
+	if (identity_is_id(n->identity.id))
+		return NODE_VERSION;
+	return n->machine->version && version_is_there(n) ? 2 : 0;
+}
+
 static void look_at(struct node *n, struct joiner *j, const struct wire_line *line)
 {
-	static const char *const names[] = { "voters", "cluster", "ballot", NULL };
+	static const char *const names[] = { "voters", "cluster", "ballot", "cluster_id", "last_index", NULL };
 	struct wire_names *prepared = wire_names_new(names);
-	struct wire_value field[3];
+	struct wire_value field[FIELDS];
 	bool paxos = !strcmp(n->protocol->name, "paxos");
 
 	wire_body(prepared, line->body, field);
 	wire_names_free(prepared);
-	if (paxos != (field[2].kind != WIRE_ABSENT))
+	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' is a %s-node, and the members are not", j->name, paxos ? "raft" : "paxos");
-	else if (is_elsewhere(n, &field[0], &field[1]))
+	else if (is_elsewhere(n, field))
 		snprintf(j->why, sizeof(j->why), "node '%s' belongs to another cluster: to join this one it needs an empty directory "
 			 "and --join", j->name);
 }
@@ -164,7 +182,7 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 	/* A learner may have read no further than to members of long ago. */
 	if (status && !j->is_there && !driver_member(n, name))
 		look_at(n, j, line);
-	if (status && !*j->why && version_is_there(n) && n->machine->version && !version_says(n, line))
+	if (status && !*j->why && version_says(n, line) < needed_version(n))
 		snprintf(j->why, sizeof(j->why), "node '%s' is of an older release, which does not understand what the log here has: "
 			 "upgrade it first", j->name);
 	j->is_there |= status && !*j->why;

@@ -48,12 +48,10 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 static int load_record(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	struct loading *l = ctx;
-	uint64_t cluster = cluster_of_record((struct wire_text){ json, len });
+	struct wire_text text = { json, len };
 
-	if (cluster) {
-		l->node->cluster = cluster;
+	if (cluster_load(&l->node->cluster, text) || identity_load(&l->node->identity, text))
 		return 0;
-	}
 	if (version_is_record((struct wire_text){ json, len })) {
 		l->node->newer.recorded = true;
 		return 0;
@@ -161,10 +159,13 @@ static bool read_slice(struct loading *l)
 	rc = l->snapshot && !read_snapshot(l) ? 1 : store_replay(n->store, load_record, l, &torn, &report);
 	if (rc > 0)
 		return false;
+	if (!rc)
+		rc = store_check_complete(n->store, n->log.last, &report);
 	if (rc)
 		node_die(rc, "%s", report.text);
 	if (*torn.text)
 		warn("%s", torn.text);
+	identity_loaded(n);
 	n->rotated = false;
 	n->heap.upto = n->log.last;
 	load_release(n);

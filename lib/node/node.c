@@ -299,6 +299,7 @@ void node_turn(struct node *n)
 		request_turn(n);
 		read_turn(n);
 		apply_turn(n);
+		identity_turn(n);
 		version_turn(n);
 		lease_turn(n);
 		if (n->changed || n->changes_due_ns <= n->now_ns) {

@@ -43,6 +43,7 @@ struct node_options {
 	char *const *members;           /* the first configuration; count 0 and no `join`: init says it */
 	size_t member_count;
 	bool join;                      /* knows no cluster: waits to be taken in */
+	bool wait_for_all;              /* an empty directory never votes without a reply from every initial member */
 	const char *data;               /* NULL: ./ID.PROTOCOL */
 	bool is_volatile;
 	const char *restore;            /* a backup that the directory begins with, or NULL */

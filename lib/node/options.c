@@ -138,6 +138,9 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 	case NODE_OPT_JOIN:
 		o->join = true;
 		return true;
+	case NODE_OPT_WAIT:
+		o->wait_for_all = true;
+		return true;
 	case NODE_OPT_ELECTION:
 		take_election(o, state);
 		return true;

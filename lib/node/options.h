@@ -11,7 +11,7 @@ enum node_option {
 	NODE_OPT_ID = 256, NODE_OPT_NODES, NODE_OPT_JOIN, NODE_OPT_DATA, NODE_OPT_VOLATILE, NODE_OPT_SEGMENT,
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
-	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW,
+	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -20,6 +20,7 @@ enum node_option {
 	{ NODE_OPT_ID, "id", "NAME", "this node's name; without it, init says it", OPT_TEXT, NULL, "Cluster" }, \
 	{ NODE_OPT_NODES, "nodes", "LIST", "the first members, as n1,n2,n3; without it, init says them", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_JOIN, "join", NULL, "not a first member: wait to be taken in", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_WAIT, "wait-for-all", NULL, "never start a new cluster without all initial members", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", "how long a leader may be silent (150ms-300ms)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_HEARTBEAT, "heartbeat", "T", "how often the leader says that it is there (a third of MIN)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_REQUEST, "request-timeout", "T", "how long a request waits before the client gets an error (4s)", OPT_TEXT, NULL, NULL }, \

@@ -100,6 +100,7 @@ struct buf *node_send(struct node *n, const char *dest, bool after_persist)
 
 static void put_cluster(const struct node *n, struct buf *b)
 {
+	identity_put(n, b);
 	if (!n->cluster)
 		return;
 	buf_puts(b, ",\"cluster\":");

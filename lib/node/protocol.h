@@ -109,6 +109,12 @@ struct protocol {
 	 */
 	uint64_t (*alone)(void *);
 
+	/*
+	 * NULL, or: the sender has a cluster id, and this node, which has none, has no evidence that the id is its own cluster's.  Returns
+	 * true if the node may adopt the id.  Otherwise the driver may send messages to find out.
+	 */
+	bool (*same_cluster)(void *, const struct wire_line *);
+
 	/* --- What is so --- */
 	/*
 	 * The members of a snapshot's first record: `"last_included_index":7,...`.  False: the configuration at that index is not
@@ -201,6 +207,11 @@ struct wire_text node_entry_at_hand(const struct node *, uint64_t index);
  * over to the cluster of a leader.
  */
 bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_leader);
+
+enum sender { SENDER_LEGACY, SENDER_FOUNDING, SENDER_HAS_ID };
+enum sender node_sender(const struct node *, const struct wire_line *);
+/* Reports that the sender belongs to another cluster. */
+void node_refuse_sender(struct node *, const struct wire_line *);
 
 /* A hello and its answer say which commands this node understands, and tell it of the sender. */
 void node_put_version(struct buf *);

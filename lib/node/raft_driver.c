@@ -23,6 +23,8 @@ _Static_assert((int)EVENT_PEER_DOWN == (int)RAFT_PEER_DOWN && (int)EVENT_PERSIST
 _Static_assert((int)IS_LEARNER == (int)RAFT_LEARNER && (int)IS_LEADER == (int)RAFT_LEADER, "and roles its roles");
 _Static_assert((int)REFUSED_MISSING == (int)RAFT_MISSING, "and refusals its refusals");
 
+static const uint64_t ASK_EVERY_NS = 20 * UINT64_C(1000000);
+
 /* --- Persist --- */
 
 static void put_text(struct raft_driver *d)
@@ -100,8 +102,10 @@ static void persist(struct raft_driver *d, const struct raft_in *in, const struc
 		put_votes(d);
 	if (out->met)
 		put_met(d, out->met);
-	if (out->hard_state)
+	if (out->hard_state) {
 		put_state(d);
+		node_vote_recorded(d->node);
+	}
 	/* After a snapshot was installed the whole log is another one: installed() says so. */
 	if (out->truncate_from && in->kind != RAFT_INSTALLED) {
 		node_truncate(d->node, out->truncate_from);
@@ -170,6 +174,8 @@ static void send_message(struct raft_driver *d, const struct raft_message *m)
 static void begin(struct raft_driver *d)
 {
 	d->begun = true;
+	d->begun_ns = node_now(d->node);
+	d->voted = d->is_volatile || (d->named ? raft_votes(d->core) : d->stored);
 	if (d->named || d->is_volatile)
 		return;
 	d->incarnation = raft_new_incarnation(d->node);
@@ -192,6 +198,31 @@ static void tell_of_votes(struct raft_driver *d)
 	d->forgot = forgot;
 }
 
+static const char *unheard(struct raft_driver *d)
+{
+	const char *name;
+
+	d->text.len = 0;
+	for (size_t i = 0; (name = raft_unheard(d->core, i)); i++)
+		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
+	buf_putc(&d->text, '\0');
+	return d->text.at;
+}
+
+static void tell_of_founding(struct raft_driver *d)
+{
+	if (d->voted || d->joins || d->forgot || !raft_unheard(d->core, 0)) {
+		d->voted |= d->forgot || raft_votes(d->core);
+	} else if (raft_votes(d->core)) {
+		d->voted = true;
+		warn("node '%s' has an empty directory and starts without a reply from %s: if this cluster has run before, "
+		     "its data may be lost (see --wait-for-all)", node_id(d->node), unheard(d));
+	} else if (!d->told_waiting && node_now(d->node) - d->begun_ns > 3 * RAFT_FOUNDING_WAIT_NS / 2) {
+		d->told_waiting = true;
+		warn("node '%s' has an empty directory and waits for a reply from %s", node_id(d->node), unheard(d));
+	}
+}
+
 static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out)
 {
 	if (!d->begun)
@@ -208,6 +239,7 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.deadline_ns = out->deadline_ns,
 	});
 	tell_of_votes(d);
+	tell_of_founding(d);
 	if (out->lost)
 		warn("node '%s' has lost what it had acknowledged: is its directory an old copy?  Give it an empty one", out->lost);
 }
@@ -245,6 +277,58 @@ static bool is_blank(const struct raft_driver *d)
 	return !raft_last_index(d->core) && (!raft_votes(d->core) || !raft_config_latest(d->core)->count);
 }
 
+static void ask_about_us(struct raft_driver *d, const char *peer)
+{
+	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
+
+	snprintf(hello.peer, sizeof(hello.peer), "%s", peer);
+	if (strcmp(peer, node_id(d->node)) != 0)
+		send_message(d, &hello);
+}
+
+/*
+ * A voter without an id may have missed the end of its own cluster's founding, or may be founding a second cluster.  In the second
+ * case the members of the first cluster know another directory of this name.
+ */
+static bool same_cluster(void *p, const struct wire_line *line)
+{
+	struct raft_driver *d = p;
+	const struct raft_message *m = d->message;
+	const struct raft_config *config = raft_config_latest(d->core);
+
+	if (!raft_votes(d->core) || !config->count || !d->incarnation)
+		return true;
+	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation) {
+		if (m->known)
+			node_refuse_sender(d->node, line);
+		return !m->known;
+	}
+	if (node_now(d->node) >= d->ask_again_ns) {
+		d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
+		for (uint32_t i = 0; i < config->count; i++)
+			ask_about_us(d, config->member[i].name);
+	}
+	return false;
+}
+
+static bool admits(struct raft_driver *d, const struct wire_line *line, struct raft_message *m)
+{
+	bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT, admitted;
+
+	if (!raft_votes(d->core)) {
+		enum sender sender = node_sender(d->node, line);
+
+		/* This node cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
+		if (sender == SENDER_FOUNDING && from_leader)
+			return false;
+		m->established = sender == SENDER_HAS_ID && m->type != RAFT_HELLO;
+	}
+	d->message = m;
+	admitted = node_knows(d->node, line, is_blank(d), from_leader);
+	d->message = NULL;
+	return admitted;
+}
+
 static void take_message(struct raft_driver *d, const struct wire_line *line, struct outcome *o)
 {
 	struct raft_message m;
@@ -252,8 +336,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	struct raft_out out;
 
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
-	if (o->unknown || o->why ||
-	    !node_knows(d->node, line, is_blank(d), m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT))
+	if (o->unknown || o->why || !admits(d, line, &m))
 		return;
 	if (m.type >= RAFT_HELLO)
 		node_heard_version(d->node, line);
@@ -420,6 +503,6 @@ const struct protocol raft_protocol = {
 	.name = "raft",
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
-	.alone = alone,
+	.alone = alone, .same_cluster = same_cluster,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

@@ -8,6 +8,8 @@
 #include "lib/node/raft_codec.h"
 #include "lib/raft/raft.h"
 
+#define RAFT_FOUNDING_WAIT_NS UINT64_C(2000000000)
+
 struct raft_driver {
 	struct node *node;
 	struct raft *core;
@@ -18,6 +20,11 @@ struct raft_driver {
 	bool begun;                     /* the first step was made */
 	bool forgot;                    /* as it was last told */
 	bool is_volatile;               /* it has no directory, and no incarnation */
+	bool joins;                     /* it was started with --join */
+	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
+	uint64_t begun_ns;
+	const struct raft_message *message;     /* being handled, or NULL */
+	uint64_t ask_again_ns;          /* see same_cluster */
 	uint64_t incarnation;
 	raft_index loaded_last;         /* while the log is loaded */
 	struct buf text;                /* of a record, or an entry of the core's making */

@@ -43,13 +43,14 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 		.id = node_id(node), .election_min_ns = o->election_min_ns, .election_max_ns = o->election_max_ns,
 		.heartbeat_ns = o->heartbeat_ns, .window_bytes = WINDOW_BYTES, .window_messages = WINDOW_MESSAGES,
 		.message_bytes = MESSAGE_BYTES, .pre_vote = true, .check_quorum = true, .lease_reads = o->lease_reads,
-		.seed = node_seed(node),
+		.seed = node_seed(node), .founding_wait_ns = RAFT_FOUNDING_WAIT_NS, .wait_for_all = o->wait_for_all,
 	};
 
 	(void)why;
 	memcpy(&options.initial, members, sizeof(*members));
 	d->node = node;
 	d->is_volatile = o->is_volatile;
+	d->joins = !members->count;
 	d->names = raft_names_new();
 	d->core = raft_new(&options, node_now(node));
 	return d;

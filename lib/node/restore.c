@@ -99,12 +99,11 @@ struct found { uint64_t cluster; bool others; };
 static int look(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	struct found *found = ctx;
-	uint64_t cluster = cluster_of_record((struct wire_text){ json, len });
+	struct wire_text text = { json, len };
+	struct identity identity;
 
 	(void)pos, (void)why;
-	if (cluster)
-		found->cluster = cluster;
-	else if (!is_register((struct wire_text){ json, len }))
+	if (!cluster_load(&found->cluster, text) && !identity_load(&identity, text) && !is_register(text))
 		found->others = true;
 	return 0;
 }
@@ -175,6 +174,7 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	if (rc)
 		node_die(rc, "%s", report.text);
 	cluster_set(n, head->number);
+	identity_found(n, head->index);
 	add_header(n, &lines, head->index);
 	open_file(f, n->options->restore);
 	while (next_record(f, &json)) {

@@ -12,6 +12,9 @@
  *   one that is started on such a directory, in every segment: it finds that this is no record of its protocol, and ends.
  *
  * Once the state has seen that entry, nothing of this is looked at any more.
+ *
+ * Version 3 does not wait for a command that needs it.  A new cluster starts with it, and the leader of an older cluster polls the
+ * members until all understand it.  Its entry, which implies version 2, carries the cluster id (identity.c).
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -20,11 +23,12 @@
 #include <stdlib.h>
 
 enum { PEERS_MAX = 2 * NODE_MEMBERS_MAX, WHY_BYTES = 2 * WIRE_NAME_BYTES_MAX + 100 };
+static const uint64_t POLL_NS = UINT64_C(1000000000);
 #define RECORD "{\"version\":2}"
 
 struct peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	bool understands;
+	uint64_t understands;           /* its version, or 0 */
 	uint64_t asked_ns, told_ns;     /* told_ns: its status, which did not say so */
 };
 
@@ -32,7 +36,7 @@ struct peer {
 
 void node_put_version(struct buf *b)
 {
-	buf_puts(b, ",\"understands\":2");
+	buf_printf(b, ",\"understands\":%d", NODE_VERSION);
 }
 
 static struct peer *peer_of(struct node *n, const char *name, size_t len)
@@ -52,13 +56,13 @@ static struct peer *peer_of(struct node *n, const char *name, size_t len)
 	return &v->peer[v->peers++];
 }
 
-bool version_says(struct node *n, const struct wire_line *line)
+uint64_t version_says(struct node *n, const struct wire_line *line)
 {
 	struct wire_value field;
 	uint64_t version;
 
 	wire_line_body(n->version_names, line, &field);
-	return wire_u64(&field, &version) && version >= 2;
+	return wire_u64(&field, &version) ? version : 0;
 }
 
 void node_heard_version(struct node *n, const struct wire_line *line)
@@ -67,6 +71,7 @@ void node_heard_version(struct node *n, const struct wire_line *line)
 
 	p->understands = version_says(n, line);
 	p->told_ns = n->now_ns;
+	n->newer.heard = true;
 }
 
 /* --- The mark --- */
@@ -111,36 +116,65 @@ static uint64_t patience(const struct node *n)
 
 static void ask(struct node *n, struct peer *p)
 {
-	struct buf *b;
+	struct buf *b = node_send(n, p->name, false);
 
-	if (p->asked_ns && n->now_ns - p->asked_ns < patience(n) / 8)
-		return;
-	b = node_send(n, p->name, false);
 	buf_puts(b, "\"type\":\"status\",\"msg_id\":1");
 	node_send_end(n, b);
 	p->asked_ns = n->now_ns;
 }
 
+static void newest_members(struct node *n, struct standing *is)
+{
+	*is = (struct standing){ 0 };
+	n->protocol->standing(n->p, is);
+	json_decref(is->own);
+	json_decref(is->more);
+}
+
 /* A member that is not known to understand them, at best one whose status says that it does not.  False: all do. */
 static bool who_lacks(struct node *n, struct peer *lacks)
 {
-	struct standing is = { 0 };
+	struct standing is;
 
-	n->protocol->standing(n->p, &is);
-	json_decref(is.own);
-	json_decref(is.more);
+	newest_members(n, &is);
 	*lacks = (struct peer){ 0 };
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
 		struct peer *p = strcmp(name, n->id) ? peer_of(n, name, strlen(name)) : NULL;
 
-		if (!p || p->understands)
+		if (!p || p->understands >= 2)
 			continue;
-		ask(n, p);
+		if (!p->asked_ns || n->now_ns - p->asked_ns >= patience(n) / 8)
+			ask(n, p);
 		if (!*lacks->name || p->told_ns > lacks->told_ns)
 			*lacks = *p;
 	}
 	return *lacks->name;
+}
+
+/* Only recent replies count: a member may have gone back to the older release. */
+bool version_all_upgraded(struct node *n)
+{
+	struct newer *v = &n->newer;
+	bool all = true, poll = v->poll_epoch == n->epoch && n->now_ns - v->polled_ns >= POLL_NS;
+	struct standing is;
+
+	if (v->poll_epoch == n->epoch && !poll && !v->heard)
+		return false;
+	if (v->poll_epoch != n->epoch || poll)
+		v->polled_ns = n->now_ns;
+	v->poll_epoch = n->epoch;
+	v->heard = false;
+	newest_members(n, &is);
+	for (uint32_t i = 0; i < is.members.count; i++) {
+		const char *name = is.members.member[i].name;
+		struct peer *p = strcmp(name, n->id) ? peer_of(n, name, strlen(name)) : NULL;
+
+		all &= !p || (p->understands >= NODE_VERSION && p->told_ns + POLL_NS >= v->polled_ns);
+		if (p && poll)
+			ask(n, p);
+	}
+	return all;
 }
 
 static void refuse(struct node *n, const struct origin *o, struct wire_text body, const char *name, bool told)

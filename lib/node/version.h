@@ -4,6 +4,8 @@
 
 #include "lib/node/queue.h"
 
+enum { NODE_VERSION = 3 };      /* the newest commands that this node understands */
+
 /* Commands that older nodes do not understand. */
 struct newer {
 	struct queue waiting;           /* for all members to be upgraded; key: since when */
@@ -11,6 +13,8 @@ struct newer {
 	size_t peers;
 	uint64_t epoch;                 /* in which the log was given its mark */
 	bool recorded;                  /* the mark, in this segment */
+	uint64_t poll_epoch, polled_ns; /* the last poll of the members' versions */
+	bool heard;                     /* a version has arrived since version_all_upgraded last ran */
 };
 
 /* Has the log one of these commands, or its mark? */
@@ -21,8 +25,10 @@ void version_hold(struct node *, const struct origin *, struct wire_text body);
 bool version_refused(struct node *, const struct origin *, struct wire_text request, struct wire_text answer);
 void version_turn(struct node *);
 uint64_t version_deadline(const struct node *);
-/* Does the sender say that it understands them? */
-bool version_says(struct node *, const struct wire_line *);
+/* Polls the members from time to time.  Returns true if all of them understand NODE_VERSION. */
+bool version_all_upgraded(struct node *);
+/* The version that the sender understands, or 0. */
+uint64_t version_says(struct node *, const struct wire_line *);
 /* Again, in a new segment. */
 void version_record(struct node *);
 bool version_is_record(struct wire_text json);

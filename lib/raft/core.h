@@ -121,6 +121,9 @@ struct raft {
 	uint64_t word;                  /* the incarnation that our answers name; 0: they need name none */
 	bool stranger;                  /* the latest has us for a voter, but our word does not count; or we know none: */
 	bool forgot;                    /* another directory of ours took part */
+	bool established;               /* an initial member has shown that the cluster is running */
+	uint64_t started_ns;
+	uint64_t wait_ends_ns;          /* for the initial members that have not replied; 0: the wait has not started */
 	uint64_t hello_ns;              /* when we say hello again */
 	struct raft_peer peer[RAFT_PEERS_MAX];
 	uint32_t peers;
@@ -304,6 +307,8 @@ void raft_fresh_config(struct raft *, const struct raft_member *self);
 void raft_fresh_committed(struct raft *);
 /* Does our directory vote, as far as others have told? */
 void raft_fresh_judge(struct raft *);
+/* The sender belongs to a running cluster. */
+void raft_fresh_established(struct raft *, const char *peer);
 void raft_fresh_tick(struct raft *);
 /* For our vote, as a stranger. */
 void raft_asked_in_vain(struct raft *, const char *peer);

@@ -22,9 +22,13 @@
  *
  * Those who let it in are a majority: of two voters neither can be let in by the other.
  *
- * What a majority cannot know: that a member took part that none of them ever heard of.  So where one of three begins with the
- * second, loses its directory before the third was ever there, and comes back while the second is away, it votes, and what the
- * two had acknowledged may be lost.  Who was let in itself has lost what it noted, but it knows that there is a cluster: it
+ * With founding_wait_ns a majority is not enough, because two empty directories would confirm each other.  The node votes when all
+ * initial members have replied.  If some stay silent for the whole wait, it asks to be let in where it has seen a running cluster.
+ * Otherwise it votes with the majority, unless wait_for_all is set.
+ *
+ * What a majority cannot know: that a member took part that none of them ever heard of.  So without the wait, where one of three
+ * begins with the second, loses its directory before the third was ever there, and comes back while the second is away, it votes, and
+ * what the two had acknowledged may be lost.  Who was let in itself has lost what it noted, but it knows that there is a cluster: it
  * says of each first member that it knows it.  The only first member has nobody to ask: if others have joined it since, it
  * has to come back as one that joins.
  */
@@ -146,6 +150,40 @@ static bool all_told(const struct raft *r)
 	return any;
 }
 
+void raft_fresh_established(struct raft *r, const char *peer)
+{
+	if (r->forgot || !r->options.founding_wait_ns || !r->options.initial.count)
+		return;
+	r->established = true;
+	/* The cluster has outgrown the initial members, so their replies prove nothing. */
+	if (!raft_config_find(&r->options.initial, peer))
+		found_out(r, false);
+}
+
+static void judge_with_wait(struct raft *r, bool all, bool majority)
+{
+	/* Where all initial members lost their directories, later members need a moment to make themselves heard. */
+	bool listens = r->options.wait_for_all && r->peers > 0 && !r->established;
+
+	if (all) {
+		if (!listens || r->now_ns - r->started_ns >= r->options.election_max_ns)
+			found_out(r, true);
+		return;
+	}
+	if (!r->wait_ends_ns && (majority || r->established))
+		r->wait_ends_ns = r->now_ns + r->options.founding_wait_ns;
+	if (r->wait_ends_ns && r->now_ns >= r->wait_ends_ns && (r->established || !r->options.wait_for_all))
+		found_out(r, !r->established);
+}
+
+const char *raft_unheard(const struct raft *r, size_t at)
+{
+	for (uint32_t i = 0; i < r->peers; i++)
+		if (r->peer[i].voter && !r->peer[i].told && at-- == 0)
+			return r->peer[i].name;
+	return NULL;
+}
+
 /*
  * The majority is one of the first members; of a joiner that was made a voter without its incarnation, of those now.  If the
  * others have left since, it is the only one.
@@ -163,7 +201,9 @@ void raft_fresh_judge(struct raft *r)
 		voters += all->member[i].voter;
 		told += all->member[i].voter && (raft_name_is(r->id, all->member[i].name) || (p && p->told));
 	}
-	if (told > voters / 2 || all_told(r))
+	if (r->options.founding_wait_ns && r->options.initial.count)
+		judge_with_wait(r, told == voters || all_told(r), told > voters / 2);
+	else if (told > voters / 2 || all_told(r))
 		found_out(r, true);
 }
 
@@ -193,6 +233,8 @@ void raft_fresh_tick(struct raft *r)
 		return;
 	r->hello_ns = UINT64_MAX;
 	raft_fresh_judge(r);
+	if (r->stranger && !r->forgot && r->options.wait_for_all && r->options.initial.count)
+		r->hello_ns = r->now_ns + r->options.heartbeat_ns;
 	for (uint32_t i = 0; i < r->peers; i++) {
 		if (!is_asked(r, &r->peer[i]))
 			continue;

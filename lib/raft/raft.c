@@ -131,6 +131,7 @@ void raft_load_truncate(struct raft *r, raft_index from)
 static void start(struct raft *r)
 {
 	r->started = true;
+	r->started_ns = r->now_ns;
 	if (r->log.last < r->snapshot.index || raft_log_term(&r->log, r->snapshot.index) != r->snapshot.term) {
 		raft_discard(r, &r->snapshot);
 		raft_config_truncate(r, r->snapshot.index + 1);
@@ -297,6 +298,8 @@ static void recv(struct raft *r, const struct raft_message *m)
 {
 	if (!sane(r, m) || is_foreign(r, m))
 		return;
+	if (m->established && r->stranger)
+		raft_fresh_established(r, m->peer);
 	switch (m->type) {
 	case RAFT_REQUEST_VOTE:
 		raft_recv_vote(r, m);

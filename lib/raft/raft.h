@@ -67,6 +67,8 @@ struct raft_options {
 	bool pre_vote, check_quorum;    /* both on unless a test turns them off */
 	bool lease_reads;               /* serve reads on the leader's lease: trusts clocks to run at one rate */
 	uint64_t seed;
+	uint64_t founding_wait_ns;      /* how long a majority of empty directories waits for the other initial members */
+	bool wait_for_all;              /* with founding_wait_ns: such a majority never starts without the others */
 };
 
 /* --- In --- */
@@ -121,6 +123,8 @@ struct raft_message {
 	bool known;                     /* hello_ok: another directory of that name took part */
 	/* out */
 	bool after_persist;
+	/* in */
+	bool established;               /* the shell knows that the sender's cluster may have committed commands */
 };
 
 enum raft_in_kind {
@@ -269,6 +273,8 @@ const struct raft_config *raft_config_at(const struct raft *, raft_index);
 bool raft_votes(const struct raft *);
 /* It does not vote, for another of this name took part: it waits to be let in anew. */
 bool raft_forgot(const struct raft *);
+/* The voters that have not confirmed this directory, one by one from 0 on; NULL: no more. */
+const char *raft_unheard(const struct raft *, size_t);
 /* Those whose directories it has met, one by one from 0 on; NULL: no more. */
 const struct raft_member *raft_met_at(const struct raft *, size_t);
 

@@ -1,0 +1,228 @@
+/*
+ * identity: the random id that keeps the nodes of different clusters apart.
+ *
+ * Two clusters can have the same node names, terms and indexes, for example after two restores of one backup.  Their logs would
+ * match, and their replicas would differ unnoticed.  So each cluster agrees on an id, through its log:
+ *
+ *     ["version",3,ID,JUMP]                    an entry; the first committed one counts
+ *     {"cluster_id":ID,"after":N}              a record in each segment
+ *     {"type":...,"cluster_id":ID}             a field in each message between nodes
+ *
+ * JUMP is 0, except in a cluster that inherits entries from a former one: see jump_target.
+ *
+ * A new cluster is FOUNDING, and takes no request until it has committed an odd id.  A LEGACY cluster keeps serving, leaves the
+ * field out, and commits an even id once all members are upgraded (version.c).
+ *
+ * Invariants: only a committed id appears in a message.  A node that has entries never changes its id.  A FOUNDING node holds no
+ * client's entry.  A LEGACY node that has entries never adopts an odd id, so a new cluster cannot overwrite it.
+ */
+#include "lib/base/err.h"
+#include "lib/node/inside.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#define ENTRY_BEGIN "[\"version\",3,"
+#define RECORD_BEGIN "{\"cluster_id\":"
+
+/* --- The record --- */
+
+void identity_record(struct node *n)
+{
+	char text[96];
+	int len = snprintf(text, sizeof(text), RECORD_BEGIN "%" PRIu64 ",\"after\":%" PRIu64 "}", n->identity.id,
+			   n->identity.after);
+
+	if (n->identity.recorded)
+		node_record(n, &(struct store_part){ text, (size_t)len }, 1);
+}
+
+/* A directory that was LEGACY from its start gets no record, so the older release can still open it. */
+static void set_id(struct node *n, uint64_t id)
+{
+	n->identity.id = id;
+	n->identity.recorded |= id != IDENTITY_LEGACY;
+	identity_record(n);
+	n->changed = true;
+}
+
+void identity_found(struct node *n, uint64_t after)
+{
+	n->identity.after = after;
+	set_id(n, IDENTITY_FOUNDING);
+}
+
+bool identity_load(struct identity *identity, struct wire_text json)
+{
+	struct wire_walk w = { json.p, json.p + json.len };
+	struct identity read = { .recorded = true };
+
+	if (!WIRE_TAKE(&w, RECORD_BEGIN) || !wire_take_u64(&w, &read.id) || !WIRE_TAKE(&w, ",\"after\":") ||
+	    !wire_take_u64(&w, &read.after) || !WIRE_TAKE(&w, "}"))
+		return false;
+	*identity = read;
+	return true;
+}
+
+void identity_loaded(struct node *n)
+{
+	if (!n->identity.recorded && !n->log.last)
+		n->identity.id = IDENTITY_FOUNDING;
+}
+
+/* --- The entry --- */
+
+/* Returns 0 for an entry of another kind. */
+static uint64_t id_of_entry(struct node *n, uint64_t index)
+{
+	struct wire_text text = node_entry(n, index);
+	struct wire_walk w = { text.p, text.p + text.len };
+	uint64_t id;
+
+	return index > n->identity.after && WIRE_TAKE(&w, ENTRY_BEGIN) && wire_take_u64(&w, &id) ? id : 0;
+}
+
+void identity_apply(struct node *n, uint64_t index)
+{
+	uint64_t id = id_of_entry(n, index);
+
+	if (identity_is_id(id))
+		set_id(n, id);
+}
+
+/*
+ * Clients hold indexes of the former cluster that the inherited state has never reached.  The indexes of the new cluster start at
+ * the time in microseconds, which is greater if the clock is right and no cluster averages a million entries per second.
+ */
+static uint64_t jump_target(const struct node *n)
+{
+	const uint64_t lockstep_base = UINT64_C(1) << 50, most = WIRE_NUMBER_MAX / 4 * 3;
+	uint64_t us = lockstep_base + n->now_ns / 1000;
+	struct timespec t;
+
+	if (!n->options->lockstep && !clock_gettime(CLOCK_REALTIME, &t))
+		us = (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	return us < most ? us : most;
+}
+
+void identity_turn(struct node *n)
+{
+	struct identity *i = &n->identity;
+	bool founding = i->id == IDENTITY_FOUNDING;
+	char text[96];
+	uint64_t id;
+	int len;
+
+	/* An earlier leader's proposal is applied first. */
+	if (identity_is_id(i->id) || !n->leads || i->epoch == n->epoch || n->given < n->led_after)
+		return;
+	if (!founding && !version_all_upgraded(n))
+		return;
+	/* All ids have 16 digits, so the sizes of messages do not depend on the draw. */
+	id = (WIRE_NUMBER_MAX / 4 + cluster_draw(n) % (WIRE_NUMBER_MAX / 4)) * 2 + founding;
+	len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id, i->after ? jump_target(n) : 0);
+	if (driver_event(n, &(struct event){
+		.kind = EVENT_PROPOSE, .commands = { &(struct wire_text){ text, (size_t)len }, 1 } })->number)
+		i->epoch = n->epoch;
+	n->again |= i->epoch == n->epoch;
+}
+
+/* --- Messages --- */
+
+void identity_put(const struct node *n, struct buf *b)
+{
+	if (n->identity.id == IDENTITY_LEGACY)
+		return;
+	buf_puts(b, ",\"cluster_id\":");
+	buf_u64(b, n->identity.id);
+}
+
+static uint64_t identity_of(const struct node *n, const struct wire_line *line)
+{
+	struct wire_value field[2];
+	uint64_t id;
+
+	wire_line_body(n->cluster_names, line, field);
+	return wire_u64(&field[1], &id) ? id : IDENTITY_LEGACY;
+}
+
+enum sender node_sender(const struct node *n, const struct wire_line *line)
+{
+	uint64_t id = identity_of(n, line);
+
+	return identity_is_id(id) ? SENDER_HAS_ID : id == IDENTITY_FOUNDING ? SENDER_FOUNDING : SENDER_LEGACY;
+}
+
+static bool is_empty(const struct node *n)
+{
+	return n->log.last <= n->identity.after;
+}
+
+/* The log of a FOUNDING node is a few entries long. */
+static bool log_has(struct node *n, uint64_t id)
+{
+	for (uint64_t index = n->log.last; index >= n->log.first && index > n->identity.after; index--)
+		if (id_of_entry(n, index) == id)
+			return true;
+	return false;
+}
+
+/* The sender has an id, and this node has no id or no entries. */
+static bool adopt(struct node *n, const struct wire_line *line, uint64_t id)
+{
+	bool has_history = n->identity.id == IDENTITY_LEGACY && !is_empty(n);
+
+	if (has_history && id % 2) {
+		node_refuse_sender(n, line);
+		return false;
+	}
+	if (!has_history && !log_has(n, id) && n->protocol->same_cluster && !n->protocol->same_cluster(n->p, line))
+		return false;
+	set_id(n, id);
+	return true;
+}
+
+/* Neither node has an id, and one of them is LEGACY.  A node without entries follows the other. */
+static bool align(struct node *n, uint64_t theirs, bool from_leader)
+{
+	if (!is_empty(n) || (theirs == IDENTITY_FOUNDING && !from_leader))
+		return false;
+	set_id(n, theirs);
+	return true;
+}
+
+bool identity_admits(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
+{
+	uint64_t ours = n->identity.id, theirs = identity_of(n, line);
+	bool greeting;
+
+	if (theirs == ours && ours != IDENTITY_FOUNDING)
+		return true;
+	/* These two messages tell a node without an id whether it has taken part before, so they pass. */
+	greeting = text_is(line->type, "hello") || text_is(line->type, "hello_ok");
+	if (theirs == ours) {
+		if (!greeting && !n->identity.recorded)
+			set_id(n, ours);        /* before the first entry, which would make the directory look LEGACY */
+		return true;
+	}
+	if (blank && from_leader) {
+		set_id(n, theirs);
+		return true;
+	}
+	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(n)))
+		return text_is(line->type, "hello") || adopt(n, line, theirs) || greeting;
+	if (!identity_is_id(ours))
+		return align(n, theirs, from_leader) || greeting;
+	/* A node without entries may have its id from a late message, and must not bring it into a new cluster. */
+	if (theirs == IDENTITY_FOUNDING && greeting && is_empty(n))
+		set_id(n, theirs);
+	/* A member that has not learned the id yet adopts it from the next message that it gets. */
+	if (theirs == IDENTITY_FOUNDING)
+		return greeting;
+	if (theirs == IDENTITY_LEGACY && ours % 2 == 0)
+		return greeting || text_is(line->type, "forward") || text_is(line->type, "forward_ok");
+	if (!is_empty(n))
+		node_refuse_sender(n, line);
+	return false;
+}
