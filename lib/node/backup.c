@@ -164,6 +164,7 @@ static ssize_t read_at(const struct backup *b, uint64_t offset, char *out, size_
 /* Who asks for another one gets one of a new snapshot. */
 static void refuse_unreadable(struct node *n, const struct origin *o)
 {
+	node_snapshot_want(n);
 	answer_error(n, o, WIRE_ABORT, "the snapshot cannot be read");
 }
 
@@ -244,7 +245,7 @@ void backup_turn(struct node *n)
 	struct backup *made;
 	struct waiting *w;
 
-	while ((w = queue_front(&n->backups_wanted)) && (n->no_snapshots || n->snapshot_index >= w->key)) {
+	while ((w = queue_front(&n->backups_wanted)) && (n->no_snapshots || node_snapshot_ready(n, w->key))) {
 		struct origin o = waiting_origin(w);
 
 		if (n->no_snapshots)

@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 #include "lib/node/paxos_inside.h"
+#include "lib/node/repair.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -31,6 +32,8 @@ void node_die(enum store_error error, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	if (status[-error] == EXIT_DATA)
+		repair_die(text);
 	die(status[-error], "%s", text);
 }
 

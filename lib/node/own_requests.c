@@ -22,7 +22,7 @@ bool own_request_take(struct node *n, const struct origin *o, struct wire_text t
 
 	if (o->forward || !is_own(n->protocol, type))
 		return false;
-	if (request_count(n) >= NODE_REQUESTS_MAX) {
+	if (request_full(n) || slow_disk_backlog(n)) {
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
 		return true;
 	}

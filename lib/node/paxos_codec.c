@@ -34,6 +34,7 @@ struct kind { const char *type; struct field field[WIRE_FIELDS_MAX + 1]; };
 #define THE_BALLOT { "ballot", BALLOT, BOTH, AT(ballot) }
 #define THE_INSTANCE { "instance", NAME, REGISTER, AT(instance) }
 #define THE_SENDER { "epoch", OPTIONAL, BOTH, AT(epoch) }, { "incarnation", OPTIONAL, BOTH, AT(incarnation) }
+#define THE_OPTIONS { "quorums", OPTIONAL, LOG, AT(quorums) }, { "abstains", FLAG, LOG, AT(abstains) }
 
 static const struct kind kinds[TYPES] = {
 	[PAXOS_PREPARE] = { "prepare", {
@@ -53,7 +54,8 @@ static const struct kind kinds[TYPES] = {
 	[PAXOS_ACCEPTED] = { "accepted", {
 		THE_BALLOT, THE_INSTANCE, { "slot", OPTIONAL, LOG, AT(slot) }, { "count", OPTIONAL, LOG, AT(count) },
 		{ "chosen", OPTIONAL, LOG, AT(upto) }, { "round", OPTIONAL, LOG, AT(round) },
-		{ "learner", FLAG, BOTH, AT(learner) }, { "passive", FLAG, LOG, AT(passive) }, THE_SENDER } },
+		{ "learner", FLAG, BOTH, AT(learner) }, { "passive", FLAG, LOG, AT(passive) }, THE_SENDER,
+		THE_OPTIONS } },
 	[PAXOS_NACK] = { "nack", {
 		THE_BALLOT, { "promised", ANY_BALLOT, BOTH, AT(promised) }, THE_INSTANCE, { "from", OPTIONAL, LOG, AT(from) },
 		{ "slot", OPTIONAL, LOG, AT(slot) }, { "chosen", OPTIONAL, LOG, AT(upto) }, { "pre", FLAG, LOG, AT(pre) }, THE_SENDER } },
@@ -74,7 +76,7 @@ static const struct kind kinds[TYPES] = {
 	[PAXOS_HELLO_OK] = { "hello_ok", {
 		{ "asked", OPTIONAL, LOG, AT(round) }, { "fresh", FLAG, LOG, AT(fresh) }, { "unsure", FLAG, LOG, AT(unsure) },
 		{ "forgot", FLAG, LOG, AT(forgot) }, { "known", FLAG, LOG, AT(known) },
-		{ "incarnation", OPTIONAL, LOG, AT(incarnation) } } },
+		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, THE_OPTIONS } },
 	[PAXOS_SYNC] = { "sync", {
 		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) },
 		{ "nonce", OPTIONAL, LOG, AT(round) } } },

@@ -56,4 +56,8 @@ void paxos_config_write(struct buf *, const struct paxos_config *);
 void paxos_config_lists(struct buf *, const struct paxos_config *);
 bool paxos_config_read(struct wire_text value, struct paxos_config *);
 
+/* `{}` for majorities, `{"quorum1":4,"quorum2":2}` or `{"grid":[["n1","n2"],...]}`; and back: false if it is none. */
+void paxos_quorums_write(struct buf *, const struct paxos_quorums *);
+bool paxos_quorums_read(struct wire_text, struct paxos_quorums *);
+
 #endif

@@ -42,6 +42,11 @@ struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
 
 static void persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
+	/* From now on other options at a start are only a request: see lib/paxos/adjust.c. */
+	if (!d->has_base && (d->votes || out->votes || (paxos_last_slot(d->core) && (d->joins || d->forgot)))) {
+		d->has_base = true;
+		paxos_record_incarnation(d);
+	}
 	if (out->promise)
 		paxos_record_promised(d);
 	if (out->reserve_round)
@@ -50,6 +55,9 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 		paxos_record_reserved(d, out->reserve_register_round);
 	for (size_t i = 0; i < out->counted_count; i++)
 		paxos_record_counted(d, &out->counted[i]);
+	/* An election waits for these records. */
+	if (out->promise || out->counted_count)
+		node_vote_recorded(d->node);
 	if (out->votes) {
 		d->votes = true;
 		paxos_record_votes(d);
@@ -85,6 +93,21 @@ static void tell_of_waiting(struct paxos_driver *d)
 	     node_id(d->node), (int)d->text.len, d->text.at);
 }
 
+static void tell_of_conflict(struct paxos_driver *d)
+{
+	const char *name = paxos_quorums_conflict(d->core), *id = node_id(d->node);
+
+	if (!name || node_now(d->node) - d->begun_ns < WAITING_NS)
+		return;
+	d->told_conflict = true;
+	if (strcmp(name, id) != 0) {
+		warn("node '%s' does not vote: its quorum options differ from those of '%s'", id, name);
+		d->told_waiting = true;
+	} else {
+		warn("node '%s' uses the cluster's quorums: its own options apply once all members have them", id);
+	}
+}
+
 /* Said once: an operator who lost a disk wants to know why the node only listens.  Who joins expects that. */
 static void tell_of_votes(struct paxos_driver *d)
 {
@@ -94,6 +117,8 @@ static void tell_of_votes(struct paxos_driver *d)
 		warn("node '%s' has taken part before and its directory is empty: it does not vote until the others take it in anew",
 		     node_id(d->node));
 	d->forgot = forgot;
+	if (!d->told_conflict)
+		tell_of_conflict(d);
 	if (!d->told_waiting && !d->votes)
 		tell_of_waiting(d);
 }
@@ -385,6 +410,18 @@ static json_t *ballot_or_null(struct paxos_ballot b)
 	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
 }
 
+/* Majorities are left out. */
+static void add_quorums(json_t *status, const struct paxos_quorums *q)
+{
+	struct buf text = { 0 };
+
+	if (!q->count1 && !q->count2 && !q->rows)
+		return;
+	paxos_quorums_write(&text, q);
+	json_object_set_new(status, "quorums", json_loadb(text.at, text.len, 0, NULL));
+	buf_release(&text);
+}
+
 static void standing(void *p, struct standing *s)
 {
 	const struct paxos_driver *d = p;
@@ -405,6 +442,7 @@ static void standing(void *p, struct standing *s)
 	s->own = json_pack("{s:o,s:o}", "ballot", ballot_or_null(paxos_ballot(core)),
 			   "promised", ballot_or_null(paxos_promised(core)));
 	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core), "registers", (json_int_t)d->regs.count);
+	add_quorums(s->more, paxos_quorums_now(core));
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		struct paxos_progress progress;
 

@@ -57,6 +57,7 @@ void reg_text(struct reg *, struct wire_text);
 
 struct proposal {
 	uint64_t number, deadline_ns;
+	size_t bytes;                   /* of the request */
 	bool change;
 	bool read;                      /* a change without from and to */
 	enum { WILL_BE_CHOSEN, WILL_BE_REFUSED } outcome;       /* once what is proposed now is chosen */
@@ -65,7 +66,7 @@ struct proposal {
 	const char *why;
 	char *instance, *from, *value, *found;  /* JSON texts but the first; from NULL: none; found: adopted */
 };
-struct proposals { struct proposal *at; size_t count, room; };
+struct proposals { struct proposal *at; size_t count, room, bytes; };
 
 /* --- Registers gathered for a backup --- */
 
@@ -106,7 +107,8 @@ struct paxos_driver {
 	bool votes, forgot, founding, joins;
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
 	uint64_t begun_ns;
-	bool told_waiting;
+	bool told_waiting, told_conflict;
+	bool has_base;                  /* the directory has recorded its quorums */
 	bool installing;                /* the last chunk of a snapshot has arrived */
 	/* Steps not durable yet, the oldest first. */
 	struct buf pending;

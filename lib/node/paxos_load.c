@@ -34,15 +34,6 @@ uint64_t paxos_new_incarnation(const struct node *node)
 	return (node_directory_seed(node) & (PAXOS_SLOT_MAX - 1)) + 1;
 }
 
-/* One count alone is met by the least other that it needs. */
-static void complete_quorums(struct paxos_quorums *q, uint32_t members)
-{
-	if (q->count1 && !q->count2 && q->count1 <= members)
-		q->count2 = members + 1 - q->count1;
-	else if (q->count2 && !q->count1 && q->count2 <= members)
-		q->count1 = members + 1 - q->count2;
-}
-
 void *paxos_driver_open(struct node *node, const struct node_options *o, const struct members *members, const char **why)
 {
 	static const char *const request_names[] = { "instance", "value", "from", "to", NULL };
@@ -57,7 +48,7 @@ void *paxos_driver_open(struct node *node, const struct node_options *o, const s
 	};
 
 	memcpy(&options.initial, members, sizeof(*members));
-	complete_quorums(&options.quorums, members->count);
+	options.quorums.least = !own->quorums.count1 != !own->quorums.count2;
 	*why = members->count ? paxos_quorums_wrong(&options.quorums, &options.initial) : NULL;
 	if (!*why && own->founding && !node_fresh(node))
 		*why = "--founding makes a new directory, and this one is not";
@@ -169,10 +160,11 @@ static const char missing[] = "slots before this record are missing";
 static const char *load_other(struct paxos_driver *d, const struct wire_value *field)
 {
 	char name[PAXOS_NAME_BYTES_MAX + 1];
+	struct paxos_quorums quorums;
 	struct paxos_ballot ballot;
 	uint64_t number = 0, upto;
 
-	enum { PROMISED, RESERVED, COUNTED, INCARNATION, VOTES, SYNCED, LAST, CHOSEN, FROM, UPTO, BALLOT };
+	enum { PROMISED, RESERVED, COUNTED, INCARNATION, VOTES, SYNCED, LAST, CHOSEN, FROM, UPTO, BALLOT, QUORUMS };
 	if (paxos_ballot_read(&field[PROMISED], &ballot)) {
 		paxos_load_promise(d->core, &ballot);
 	} else if (wire_u64(&field[RESERVED], &number)) {
@@ -183,6 +175,10 @@ static const char *load_other(struct paxos_driver *d, const struct wire_value *f
 		d->incarnation = number;
 		d->named = true;
 		paxos_load_incarnation(d->core, number);
+		if (field[QUORUMS].kind != WIRE_ABSENT && paxos_quorums_read(field[QUORUMS].json, &quorums)) {
+			d->has_base = true;
+			paxos_load_quorums(d->core, &quorums);
+		}
 	} else if (wire_true(&field[VOTES])) {
 		d->votes = true;
 		paxos_load_votes(d->core);
@@ -214,7 +210,7 @@ const char *paxos_driver_load_record(void *p, struct wire_text json, struct stor
 	};
 	static const char *const others[] = {
 		"promised", "reserved", "counted", "incarnation", "votes", "synced", "last", "chosen",
-		"from", "upto", "ballot", NULL,
+		"from", "upto", "ballot", "quorums", NULL,
 	};
 	struct wire_text value;
 	struct wire_value field[WIRE_FIELDS_MAX];

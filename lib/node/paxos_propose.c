@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 static const char open_outcome[] = "it may have happened, or may yet";
+static const char too_many[] = "too many requests on registers wait here";
 static const char is_synod[] = "the register was decided by propose: it does not change";
 static const char is_change[] = "the register is one that change is for: propose does not decide it";
 
@@ -51,6 +52,7 @@ static void drop(struct paxos_driver *d, uint64_t number)
 	struct proposal *p = paxos_driver_proposal(d, number);
 	size_t at = (size_t)(p - d->proposals.at);
 
+	d->proposals.bytes -= p->bytes;
 	release(p);
 	memmove(p, p + 1, (--d->proposals.count - at) * sizeof(*p));
 }
@@ -148,6 +150,7 @@ static struct proposal *add(struct paxos_driver *d, struct proposal p)
 
 	all->at = must_grow(all->at, &all->room, all->count, sizeof(*all->at));
 	all->at[all->count] = p;
+	all->bytes += p.bytes;
 	return &all->at[all->count++];
 }
 
@@ -155,12 +158,16 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 {
 	struct proposal p = {
 		.number = e->request.number, .deadline_ns = node_now(d->node) + d->request_timeout_ns,
-		.change = !memcmp(e->request.type.p, "change", 6),
+		.change = !memcmp(e->request.type.p, "change", 6), .bytes = e->request.body.len,
 	};
 	struct wire_value field[4];
 	struct paxos_out out;
 	const char *why;
 
+	if (d->proposals.bytes > NODE_REQUEST_BYTES_MAX) {
+		refuse(d, &p, WIRE_UNAVAILABLE, too_many);
+		return;
+	}
 	wire_body(d->request_names, e->request.body, field);
 	why = read_request(&p, field);
 	if (why) {
@@ -172,7 +179,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		.kind = PAXOS_REGISTER, .instance = p.instance, .change = p.change, .request = p.number }, &out);
 	if (out.refused) {
 		refuse(d, &p, WIRE_UNAVAILABLE, out.refused == PAXOS_NO_PROPOSER ? "this node proposes nothing" :
-		       "too many requests on registers wait here");
+		       too_many);
 		drop(d, p.number);
 	}
 }

@@ -8,6 +8,7 @@
  *     {"reserved":1000}                               ballots of ours up to this round may have been used
  *     {"counted":"n2","incarnation":5}                its votes are counted, as the one whose directory has this number
  *     {"incarnation":5}                               this directory's own number
+ *     {"incarnation":5,"quorums":{}}                  the same, and the quorum options with which it began to take part
  *     {"votes":true}                                  this directory votes
  *     {"last":7}                                      slots up to this one come before: one that is missing is damage
  *     {"synced":1}                                    registers were fetched from a quorum, for this epoch of the configuration
@@ -127,7 +128,15 @@ void paxos_record_synced(struct paxos_driver *d)
 
 void paxos_record_incarnation(struct paxos_driver *d)
 {
-	node_record_number(d->node, "{\"incarnation\":", d->incarnation, "}");
+	d->text.len = 0;
+	buf_puts(&d->text, "{\"incarnation\":");
+	buf_u64(&d->text, d->incarnation);
+	if (d->has_base) {
+		buf_puts(&d->text, ",\"quorums\":");
+		paxos_quorums_write(&d->text, paxos_quorums_base(d->core));
+	}
+	buf_putc(&d->text, '}');
+	put_text(d);
 }
 
 void paxos_record_state(struct paxos_driver *d)

@@ -8,6 +8,55 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+/* --- Quorums --- */
+
+void paxos_quorums_write(struct buf *b, const struct paxos_quorums *q)
+{
+	buf_puts(b, q->rows ? "{\"grid\":[" : "{");
+	for (uint32_t i = 0; i < q->rows * q->columns; i++) {
+		buf_puts(b, i == 0 ? "[" : i % q->columns ? "," : "],[");
+		wire_put_string(b, q->grid[i], strlen(q->grid[i]));
+	}
+	if (q->count1)
+		buf_printf(b, "\"quorum1\":%u%s", q->count1, q->count2 ? "," : "");
+	if (q->count2)
+		buf_printf(b, "\"quorum2\":%u", q->count2);
+	buf_puts(b, q->rows ? "]]}" : "}");
+}
+
+static bool read_quorums(const json_t *tree, struct paxos_quorums *q)
+{
+	const json_t *grid = json_object_get(tree, "grid");
+	uint64_t count1 = (uint64_t)json_integer_value(json_object_get(tree, "quorum1"));
+	uint64_t count2 = (uint64_t)json_integer_value(json_object_get(tree, "quorum2"));
+	size_t rows = json_array_size(grid), columns = json_array_size(json_array_get(grid, 0));
+
+	if (!json_is_object(tree) || count1 > PAXOS_MEMBERS_MAX || count2 > PAXOS_MEMBERS_MAX ||
+	    rows * columns > PAXOS_MEMBERS_MAX || (rows && (!columns || count1 || count2)))
+		return false;
+	*q = (struct paxos_quorums){
+		.count1 = (uint32_t)count1, .count2 = (uint32_t)count2, .least = !count1 != !count2,
+		.rows = (uint32_t)rows, .columns = (uint32_t)columns,
+	};
+	for (size_t i = 0; i < rows * columns; i++) {
+		const char *name = json_string_value(json_array_get(json_array_get(grid, i / columns), i % columns));
+
+		if (!name || strlen(name) > PAXOS_NAME_BYTES_MAX)
+			return false;
+		memcpy(q->grid[i], name, strlen(name) + 1);
+	}
+	return true;
+}
+
+bool paxos_quorums_read(struct wire_text text, struct paxos_quorums *q)
+{
+	json_t *tree = json_loadb(text.p, text.len, 0, NULL);
+	bool good = read_quorums(tree, q);
+
+	json_decref(tree);
+	return good;
+}
+
 /* --- Configurations --- */
 
 static void put_changed(struct buf *b, const struct paxos_member *m)
@@ -40,6 +89,12 @@ void paxos_config_lists(struct buf *b, const struct paxos_config *c)
 	}
 	members_write_incarnations(b, &all);
 	put_changed(b, &c->changed);
+	if (!c->stated)
+		return;
+	buf_puts(b, ",\"quorums\":");
+	paxos_quorums_write(b, &c->quorums);
+	buf_puts(b, ",\"quorums_before\":");
+	paxos_quorums_write(b, &c->quorums_before);
 }
 
 void paxos_config_write(struct buf *b, const struct paxos_config *c)
@@ -72,6 +127,9 @@ bool paxos_config_read(struct wire_text value, struct paxos_config *c)
 	*c = (struct paxos_config){ 0 };
 	memcpy(c, &all, sizeof(all));
 	good = good && read_changed(json_object_get(tree, "changed"), &c->changed);
+	c->stated = json_object_get(tree, "quorums") != NULL;
+	good = good && (!c->stated || (read_quorums(json_object_get(tree, "quorums"), &c->quorums) &&
+				       read_quorums(json_object_get(tree, "quorums_before"), &c->quorums_before)));
 	c->version = (uint64_t)json_integer_value(json_object_get(tree, "version"));
 	c->epoch = (uint64_t)json_integer_value(json_object_get(tree, "epoch"));
 	json_decref(tree);

@@ -108,6 +108,8 @@ void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
 	p->silent = false;
 	p->synced_epoch = m->epoch;
 	p->passive = m->passive;
+	p->requested = m->quorums;
+	paxos_note_role(c, p, m->abstains || (m->learner && !m->incarnation));
 	if (m->upto > p->chosen)
 		p->chosen = m->upto;
 	/* It needs not accept what it knows as chosen. */

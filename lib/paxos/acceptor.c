@@ -28,7 +28,7 @@ void paxos_send_nack(struct paxos *c, const struct paxos_message *m)
 
 static bool is_acceptor(const struct paxos *c)
 {
-	return c->options.roles & PAXOS_ACCEPTOR;
+	return paxos_accepts(c);
 }
 
 /* --- Phase 1 --- */
@@ -152,6 +152,8 @@ struct paxos_message *paxos_answer(struct paxos *c, const struct paxos_message *
 	reply->incarnation = is_acceptor(c) ? c->options.incarnation : 0;
 	reply->learner = !(count ? c->born : paxos_is_born(c)) || !is_acceptor(c);
 	reply->passive = !(c->options.roles & PAXOS_PROPOSER);
+	reply->abstains = c->stands_in;
+	reply->quorums = c->requested;
 	/* What it says of a slot is a vote; and a lease rests on a promise that no crash takes back. */
 	reply->after_persist = (count > 0 && paxos_is_pending(c)) || (c->options.lease_reads && c->promise_record > c->durable);
 	return reply;

@@ -136,6 +136,7 @@ static void use_all(struct paxos *c)
 		if (!c->peer[i].member)
 			leave(c, &c->peer[i], c->config[c->configs - 1].slot);
 	seat_all(c);
+	paxos_adjust_self(c);
 	/* There are others to ask now, whether they know us. */
 	if (!c->born && c->peers && c->hello_ns == 0)
 		c->hello_ns = c->now_ns + 1;

@@ -15,6 +15,7 @@
  *	quorum.c        quorums: majorities, counts, grids              "Flexible Paxos"
  *	config.c        configurations in the log; the table of peers
  *	member.c        join, promotion, leave, letting in anew
+ *	adjust.c        quorum options and roles, into the configuration
  *	fresh.c         whose votes count; disks that were lost         "Paxos made live" 5.1
  *	transfer.c      leadership transfer
  *	read.c          linearizable reads
@@ -65,6 +66,9 @@ struct paxos_peer {
 	uint64_t incarnation;
 	bool unborn;
 	bool passive;                   /* it never leads */
+	bool abstains;                  /* it does not have the acceptor role */
+	bool other_base;                /* its hello_ok had other quorums than ours */
+	uint64_t requested;             /* as in struct paxos */
 	bool unlike;                    /* it was not looked at since that changed */
 
 	/* A candidate's. */
@@ -162,6 +166,11 @@ struct paxos {
 	bool voter, learner;            /* we, in one that may be in force; in the latest */
 	struct paxos_peer peer[PAXOS_PEERS_MAX];
 	uint32_t peers;
+
+	/* See adjust.c. */
+	struct paxos_quorums base;
+	uint64_t requested;             /* digest of options.quorums; 0: the leader need not change anything */
+	bool stands_in;
 
 	enum paxos_state state;
 	struct paxos_ballot ballot;     /* ours, or the leader's */
@@ -382,6 +391,14 @@ void paxos_compacted(struct paxos *, const struct paxos_snapshot *, paxos_slot f
 
 enum paxos_phase { PAXOS_PHASE_1 = 1, PAXOS_PHASE_2 = 2 };
 
+static inline const struct paxos_quorums *paxos_quorums_of(const struct paxos *c, const struct paxos_config *config)
+{
+	return config->stated ? &config->quorums : &c->base;
+}
+uint32_t paxos_voters(const struct paxos_config *);
+uint32_t paxos_quorum_size(const struct paxos_quorums *, uint32_t voters, enum paxos_phase);
+/* Replaces `least` by the count that it means for so many voters. */
+void paxos_quorums_complete(struct paxos_quorums *, uint32_t voters);
 /* What a voter, ours if the peer is NULL, has reached. */
 typedef uint64_t paxos_reached(const struct paxos *, const struct paxos_peer *);
 /* The greatest value that a quorum reached, of those whose votes count there; 0 if there is none. */
@@ -413,6 +430,10 @@ static inline const struct paxos_config_entry *paxos_in_force(const struct paxos
 
 /* --- member.c --- */
 
+enum paxos_refusal paxos_may_change(const struct paxos *);
+enum paxos_refusal paxos_may_go_on(struct paxos *, const struct paxos_config *);
+/* Proposes it.  was: the member whose vote changes, as it was, or one without a name; NULL: no epoch begins. */
+enum paxos_refusal paxos_change(struct paxos *, struct paxos_config *, const struct paxos_member *was);
 void paxos_join(struct paxos *, const char *name);
 void paxos_leave(struct paxos *, const char *name);
 void paxos_catch_up(struct paxos *, struct paxos_peer *);
@@ -421,6 +442,26 @@ void paxos_tend(struct paxos *);
 void paxos_step_out(struct paxos *);
 /* What it has without a gap. */
 paxos_slot paxos_has(const struct paxos *, const struct paxos_peer *);
+
+/* --- adjust.c --- */
+
+static inline bool paxos_abstains(const struct paxos *c)
+{
+	return c->voter && !(c->options.roles & PAXOS_ACCEPTOR);
+}
+static inline bool paxos_accepts(const struct paxos *c)
+{
+	return (c->options.roles & PAXOS_ACCEPTOR) || c->stands_in;
+}
+uint64_t paxos_base_digest(const struct paxos *);
+/* A copy of the latest configuration, to be changed.  It states its quorums if that is needed. */
+void paxos_next_config(const struct paxos *, struct paxos_config *);
+/* Recomputes `requested` and `stands_in`. */
+void paxos_adjust_self(struct paxos *);
+void paxos_note_role(struct paxos *, struct paxos_peer *, bool abstains);
+void paxos_announce_role(struct paxos *);
+/* As a leader: proposes the next change that options or roles call for. */
+void paxos_adjust(struct paxos *);
 
 /* --- fresh.c --- */
 

@@ -136,6 +136,7 @@ bool paxos_may_campaign(const struct paxos *c)
 void paxos_election_tick(struct paxos *c)
 {
 	c->leader[0] = '\0';
+	paxos_announce_role(c);
 	if (!paxos_may_campaign(c)) {
 		paxos_start_timer(c);
 		/* It has not heard all of a new cluster yet. */

@@ -83,7 +83,7 @@ void paxos_count_load(struct paxos *c, const char *name, uint64_t incarnation)
 
 static bool is_acceptor(const struct paxos *c)
 {
-	return c->options.roles & PAXOS_ACCEPTOR;
+	return paxos_accepts(c);
 }
 
 /* Who only learns need not be let in; but the others want to know how far it is. */
@@ -333,6 +333,8 @@ static struct paxos_message *reply_hello(struct paxos *c, const char *peer, uint
 	reply->fresh = !c->born;
 	reply->forgot = !c->born && c->forgot;
 	reply->unsure = !c->born && !c->forgot && !is_sure(c);
+	reply->quorums = paxos_base_digest(c);
+	reply->abstains = !(c->options.roles & PAXOS_ACCEPTOR);
 	return reply;
 }
 
@@ -342,8 +344,16 @@ void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 	struct paxos_peer *p = paxos_peer_find(c, m->peer);
 	bool was_sure;
 
+	if (p)
+		paxos_note_role(c, p, m->abstains);
 	if (c->born || !p || m->round != c->options.incarnation)
 		return;
+	/* Initial members with different quorums must not begin a cluster. */
+	p->other_base = m->quorums && c->options.initial.count && m->quorums != paxos_base_digest(c);
+	if (p->other_base && !m->known) {
+		p->told = false;
+		return;
+	}
 	was_sure = is_sure(c);
 	p->told_unsure = m->fresh && m->unsure;
 	p->told_forgot = m->fresh && m->forgot;

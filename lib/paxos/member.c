@@ -14,7 +14,7 @@ static uint64_t synced_of(const struct paxos *c, const struct paxos_peer *p)
 	return (p ? p->synced_epoch : c->synced_epoch) == paxos_epoch(c);
 }
 
-static enum paxos_refusal may_change(const struct paxos *c)
+enum paxos_refusal paxos_may_change(const struct paxos *c)
 {
 	if (c->state != PAXOS_LEADS)
 		return PAXOS_NOT_LEADER;
@@ -28,16 +28,29 @@ static enum paxos_refusal may_change(const struct paxos *c)
 	return PAXOS_TAKEN;
 }
 
-/* was: whose vote it changes, as it was; NULL: nobody's. */
-static enum paxos_refusal change(struct paxos *c, struct paxos_config *config, const struct paxos_member *was)
+/*
+ * May these be the voters?  Members that lost their disks are learners for a while.  A subset of voters whose quorums
+ * intersect is safe too: the missing ones act like voters that never reply.
+ */
+static bool quorums_allow(const struct paxos *c, const struct paxos_config *config)
+{
+	struct paxos_config all = *config;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		all.member[i].voter = true;
+	return !paxos_quorums_wrong(paxos_quorums_of(c, config), config) ||
+	       !paxos_quorums_wrong(paxos_quorums_of(c, config), &all);
+}
+
+enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, const struct paxos_member *was)
 {
 	config->version++;
 	if (was) {
 		config->epoch++;
 		config->changed = *was;
+		config->quorums_before = *paxos_quorums_now(c);
+		paxos_quorums_complete(&config->quorums_before, paxos_voters(paxos_config_chosen(c)));
 	}
-	if (was && paxos_quorums_wrong(&c->options.quorums, config))
-		return PAXOS_QUORUMS;
 	if (!paxos_append(c, PAXOS_ACCEPT_CONFIG, config))
 		return PAXOS_LOG_FULL;
 	paxos_replicate_all(c);
@@ -48,9 +61,10 @@ static enum paxos_refusal change(struct paxos *c, struct paxos_config *config, c
 
 static enum paxos_refusal join(struct paxos *c, const char *name)
 {
-	struct paxos_config config = *paxos_config_latest(c);
+	struct paxos_config config;
 	struct paxos_member *m;
 
+	paxos_next_config(c, &config);
 	if (paxos_config_find(&config, name))
 		return PAXOS_ALREADY;
 	if (config.count == PAXOS_MEMBERS_MAX)
@@ -60,16 +74,16 @@ static enum paxos_refusal join(struct paxos *c, const char *name)
 	paxos_name_set(m->name, name);
 	/* What it could never become it need not begin. */
 	m->voter = true;
-	if (paxos_quorums_wrong(&c->options.quorums, &config))
+	if (!quorums_allow(c, &config))
 		return PAXOS_QUORUMS;
 	m->voter = false;
-	return change(c, &config, NULL);
+	return paxos_change(c, &config, NULL);
 }
 
 void paxos_join(struct paxos *c, const char *name)
 {
 	assert(name[0]);
-	c->out->refused = may_change(c);
+	c->out->refused = paxos_may_change(c);
 	if (c->out->refused == PAXOS_TAKEN)
 		c->out->refused = join(c, name);
 }
@@ -78,7 +92,7 @@ void paxos_join(struct paxos *c, const char *name)
  * Those who are left have to be a quorum as they are now: who is not heard may have lost its disk, and one of two cannot let the
  * other in.  And one of them has to lead.
  */
-static enum paxos_refusal may_go_on(struct paxos *c, const struct paxos_config *config)
+enum paxos_refusal paxos_may_go_on(struct paxos *c, const struct paxos_config *config)
 {
 	/* A new leader has not heard them all. */
 	bool early = c->now_ns - c->campaign_ns < c->options.election_min_ns, leads = false, unheard = false;
@@ -106,13 +120,15 @@ static enum paxos_refusal may_go_on(struct paxos *c, const struct paxos_config *
 
 static enum paxos_refusal leave(struct paxos *c, const char *name)
 {
-	struct paxos_config config = *paxos_config_latest(c);
-	const struct paxos_member *m = paxos_config_find(&config, name);
+	struct paxos_config config;
+	const struct paxos_member *m;
 	enum paxos_refusal refused;
 	struct paxos_member was;
 	uint32_t voters = 0;
 	size_t at;
 
+	paxos_next_config(c, &config);
+	m = paxos_config_find(&config, name);
 	if (!m)
 		return PAXOS_NO_SUCH_MEMBER;
 	for (uint32_t i = 0; i < config.count; i++)
@@ -123,13 +139,15 @@ static enum paxos_refusal leave(struct paxos *c, const char *name)
 	at = (size_t)(m - config.member);
 	config.count--;
 	memmove(&config.member[at], &config.member[at + 1], (config.count - at) * sizeof(*config.member));
-	refused = may_go_on(c, &config);
-	return refused ? refused : change(c, &config, was.voter ? &was : NULL);
+	refused = paxos_may_go_on(c, &config);
+	if (!refused && was.voter && paxos_quorums_wrong(paxos_quorums_of(c, &config), &config))
+		return PAXOS_QUORUMS;
+	return refused ? refused : paxos_change(c, &config, was.voter ? &was : NULL);
 }
 
 void paxos_leave(struct paxos *c, const char *name)
 {
-	c->out->refused = may_change(c);
+	c->out->refused = paxos_may_change(c);
 	if (c->out->refused == PAXOS_TAKEN)
 		c->out->refused = leave(c, name);
 }
@@ -158,9 +176,10 @@ void paxos_catch_up(struct paxos *c, struct paxos_peer *p)
 
 static bool set_member(struct paxos *c, const struct paxos_peer *p, bool voter, uint64_t incarnation)
 {
-	struct paxos_config config = *paxos_config_latest(c);
+	struct paxos_config config;
 	struct paxos_member was = { .voter = false };
 
+	paxos_next_config(c, &config);
 	for (uint32_t i = 0; i < config.count; i++) {
 		if (!paxos_name_is(p->name, config.member[i].name))
 			continue;
@@ -168,7 +187,9 @@ static bool set_member(struct paxos *c, const struct paxos_peer *p, bool voter, 
 		config.member[i].voter = voter;
 		config.member[i].incarnation = incarnation;
 	}
-	return change(c, &config, was.voter || voter ? &was : NULL) == PAXOS_TAKEN;
+	if (voter && !quorums_allow(c, &config))
+		return false;
+	return paxos_change(c, &config, was.voter || voter ? &was : NULL) == PAXOS_TAKEN;
 }
 
 /*
@@ -199,13 +220,13 @@ void paxos_tend(struct paxos *c)
 
 	for (uint32_t i = 0; i < c->peers; i++)
 		any |= may_need_change(&c->peer[i]);
-	if (!any || may_change(c) != PAXOS_TAKEN)
+	if (!any || paxos_may_change(c) != PAXOS_TAKEN)
 		return;
 	for (uint32_t i = 0; i < c->peers; i++) {
 		struct paxos_peer *p = &c->peer[i];
 		bool ready = p->learner && p->caught_up && !paxos_is_silent(c, p) && (p->incarnation || !p->unborn);
 
-		if (ready && set_member(c, p, true, p->incarnation))
+		if (ready && !p->abstains && set_member(c, p, true, p->incarnation))
 			return;
 		if (!may_need_change(p))
 			continue;

@@ -73,6 +73,7 @@ struct paxos *paxos_new(const struct paxos_options *options, uint64_t now_ns)
 		c->random = (c->random ^ (uint8_t)*p) * UINT64_C(0x100000001b3);
 	paxos_slots_init(&c->slots);
 	paxos_config_reset(c, 0, &options->initial);
+	paxos_load_quorums(c, &options->quorums);
 	return c;
 }
 
@@ -300,7 +301,7 @@ static uint64_t deadline(const struct paxos *c)
 		return sooner(at, paxos_transferring(c) ? sooner(c->transferring.until_ns, c->heartbeat_at_ns)
 							: c->heartbeat_at_ns);
 	/* Who may not campaign has only a leader to forget. */
-	return paxos_may_campaign(c) || c->leader[0] ? sooner(at, c->election_ns) : at;
+	return paxos_may_campaign(c) || c->leader[0] || paxos_abstains(c) ? sooner(at, c->election_ns) : at;
 }
 
 static void check(const struct paxos *c)

@@ -62,28 +62,36 @@ struct paxos_member {
 	uint64_t incarnation;           /* of its directory, whose word alone counts; 0: whichever was counted first */
 };
 
-struct paxos_config {
-	uint32_t count;                 /* 0: knows no cluster yet, a joiner */
-	struct paxos_member member[PAXOS_MEMBERS_MAX];
-	uint64_t version;               /* grows by one with each change */
-	uint64_t epoch;                 /* grows by one with each change of voters */
-	struct paxos_member changed;    /* whom the last of them changed, as it was before; name "": there was none */
-};
-
 /*
  * Which sets of acceptors are a quorum of each phase; all zero: majorities.  Counts: any so many.  A grid: rows of names;
- * phase 1 needs all of some row, phase 2 one of every row, so every two meet.  The same at every node.  A
- * change of voters for which they would be wrong is refused.
+ * phase 1 needs all of some row, phase 2 one of every row, so every two meet.  Give every node the same.  The
+ * cluster keeps its quorums until all members have the same other ones.  A join or leave for which they would be wrong
+ * is refused.
  */
 struct paxos_quorums {
 	uint32_t count1, count2;        /* 0: a majority */
 	uint32_t rows, columns;         /* rows 0: no grid */
 	char grid[PAXOS_MEMBERS_MAX][PAXOS_NAME_BYTES_MAX + 1]; /* row by row, `columns` names each; "": none there */
+	bool least;                     /* if one count is given, the other is the least that meets it, not a majority */
 };
+
+struct paxos_config {
+	uint32_t count;                 /* 0: knows no cluster yet, a joiner */
+	struct paxos_member member[PAXOS_MEMBERS_MAX];
+	uint64_t version;               /* grows by one with each change */
+	uint64_t epoch;                 /* grows by one with each change of voters or quorums */
+	struct paxos_member changed;    /* whom the last of them changed, as it was before; name "": there was none */
+	bool stated;                    /* it has its own quorums; else those of paxos_quorums_base apply */
+	struct paxos_quorums quorums, quorums_before;   /* if stated: of this epoch, and of the one before */
+};
+
 /* NULL, or why not every quorum of phase 1 meets every one of phase 2, one clause. */
 const char *paxos_quorums_wrong(const struct paxos_quorums *, const struct paxos_config *);
 
-/* Every node learns. Who is no acceptor never votes, though a configuration lists it; who is no proposer never leads. */
+/*
+ * Every node learns.  A node that is not a proposer never leads.  A node that is not an acceptor does not vote, unless the
+ * configuration lists it as a voter and the acceptors alone are not a quorum.
+ */
 enum paxos_roles { PAXOS_PROPOSER = 1, PAXOS_ACCEPTOR = 2, PAXOS_LEARNER = 4, PAXOS_ALL_ROLES = 7 };
 
 struct paxos_options {
@@ -192,6 +200,8 @@ struct paxos_message {
 	uint32_t data_bytes;
 	bool done;
 	uint64_t digest;                        /* sync_ok: of the names of the sender's registers before this page */
+	uint64_t quorums;                       /* a digest; hello_ok: of its base; accepted: of the options it requests */
+	bool abstains;                          /* hello_ok, accepted: it does not have the acceptor role */
 };
 
 /* The slot whose text goes with a message as its i-th; 0: no text does, or no more. */
@@ -361,6 +371,8 @@ void paxos_load_votes(struct paxos *);
 /* In place of options.incarnation, which the shell draws before it has read the directory. */
 void paxos_load_incarnation(struct paxos *, uint64_t);
 void paxos_load_counted(struct paxos *, const char *name, uint64_t incarnation);
+/* What paxos_quorums_base returned when this directory began to take part.  Without this call: options.quorums. */
+void paxos_load_quorums(struct paxos *, const struct paxos_quorums *);
 void paxos_load_synced(struct paxos *, uint64_t epoch);
 bool paxos_load_accepted(struct paxos *, paxos_slot, const struct paxos_value *);
 /* What these slots have so far was accepted in this ballot, too: after the records from before it. */
@@ -399,6 +411,12 @@ const struct paxos_config *paxos_config_latest(const struct paxos *);
 const struct paxos_config *paxos_config_chosen(const struct paxos *);
 /* The configuration in force behind a chosen slot, from the snapshot's on: what a snapshot there has to say. */
 const struct paxos_config *paxos_config_at(const struct paxos *, paxos_slot);
+
+/* The quorums of paxos_config_chosen, and those of any configuration that states none. */
+const struct paxos_quorums *paxos_quorums_now(const struct paxos *);
+const struct paxos_quorums *paxos_quorums_base(const struct paxos *);
+/* An initial member whose other quorums keep this node from voting; this node if its options are not in force; or NULL. */
+const char *paxos_quorums_conflict(const struct paxos *);
 
 /* Are these members of paxos_config_chosen, by place a bit each, a quorum of phase 1? */
 bool paxos_suffices(const struct paxos *, uint64_t members);

@@ -133,7 +133,7 @@ static void lead(struct paxos *c)
 		p->catchup_slot = c->slots.last;
 		p->answered = p->silent = p->caught_up = false;
 		p->unlike = true;
-		p->round = p->lease_ns = p->let_in = 0;
+		p->round = p->lease_ns = p->let_in = p->requested = 0;
 	}
 	propose_found(c);
 	paxos_own_durable(c);

@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
-static uint32_t voters_of(const struct paxos_config *config)
+uint32_t paxos_voters(const struct paxos_config *config)
 {
 	uint32_t n = 0;
 
@@ -21,8 +21,26 @@ static uint32_t voters_of(const struct paxos_config *config)
 static uint32_t size_of(const struct paxos_quorums *q, uint32_t voters, enum paxos_phase phase)
 {
 	uint32_t count = phase == PAXOS_PHASE_1 ? q->count1 : q->count2;
+	uint32_t other = phase == PAXOS_PHASE_1 ? q->count2 : q->count1;
+
+	if (q->least && other && !count)
+		count = other <= voters ? voters + 1 - other : 1;
 
 	return count ? count : voters / 2 + 1;
+}
+
+uint32_t paxos_quorum_size(const struct paxos_quorums *q, uint32_t voters, enum paxos_phase phase)
+{
+	return size_of(q, voters, phase);
+}
+
+void paxos_quorums_complete(struct paxos_quorums *q, uint32_t voters)
+{
+	if (q->least && (q->count1 || q->count2)) {
+		q->count1 = size_of(q, voters, PAXOS_PHASE_1);
+		q->count2 = size_of(q, voters, PAXOS_PHASE_2);
+	}
+	q->least = false;
 }
 
 /* --- What was given --- */
@@ -59,7 +77,7 @@ static const char *grid_wrong(const struct paxos_quorums *q, const struct paxos_
 
 const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
 {
-	uint32_t n = voters_of(config);
+	uint32_t n = paxos_voters(config);
 
 	if (q->rows) {
 		if (q->columns == 0 || q->rows > PAXOS_MEMBERS_MAX / q->columns)
@@ -126,10 +144,10 @@ static uint64_t of_count(const struct paxos_config *config, uint32_t size, const
 static uint64_t reached(const struct paxos *c, const struct paxos_config *config, enum paxos_phase phase,
 			const uint64_t *value)
 {
-	const struct paxos_quorums *q = &c->options.quorums;
+	const struct paxos_quorums *q = paxos_quorums_of(c, config);
 
 	return q->rows ? of_grid(q, config, phase, value)
-		       : of_count(config, size_of(q, voters_of(config), phase), value);
+		       : of_count(config, size_of(q, paxos_voters(config), phase), value);
 }
 
 uint64_t paxos_reach(const struct paxos *c, const struct paxos_config_entry *e, enum paxos_phase phase, paxos_reached *of)
@@ -169,5 +187,5 @@ bool paxos_is_quorum(const struct paxos *c, const struct paxos_config *config, e
 
 bool paxos_is_alone(const struct paxos *c)
 {
-	return c->configs - c->chosen_config == 1 && c->voter && voters_of(paxos_in_force(c)->config) == 1;
+	return c->configs - c->chosen_config == 1 && c->voter && paxos_voters(paxos_in_force(c)->config) == 1;
 }

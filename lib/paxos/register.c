@@ -183,7 +183,7 @@ static void recv_chosen(struct paxos *c, const struct paxos_message *m, struct p
 
 static bool may_vote(const struct paxos *c, const struct paxos_message *m)
 {
-	return (c->options.roles & PAXOS_ACCEPTOR) && m->epoch == paxos_epoch(c) && paxos_is_synced(c) &&
+	return paxos_accepts(c) && m->epoch == paxos_epoch(c) && paxos_is_synced(c) &&
 	       paxos_name_is(m->ballot.node, m->peer);
 }
 

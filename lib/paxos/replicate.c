@@ -244,5 +244,6 @@ void paxos_heartbeat(struct paxos *c)
 			heartbeat_to(c, &c->peer[i]);
 	}
 	paxos_tend(c);
+	paxos_adjust(c);
 	paxos_transfer_heartbeat(c);
 }

@@ -46,6 +46,7 @@ static void voters_before(const struct paxos *c, struct paxos_config *before)
 	uint32_t at = 0;
 
 	*before = *paxos_config_chosen(c);
+	before->quorums = before->quorums_before;
 	was = &before->changed;
 	if (!was->name[0])
 		return;
@@ -129,7 +130,7 @@ void paxos_sync_tick(struct paxos *c)
 	const struct paxos_peer *p;
 	const char *left;
 
-	if (paxos_is_synced(c) || !(c->options.roles & PAXOS_ACCEPTOR)) {
+	if (paxos_is_synced(c) || !paxos_accepts(c)) {
 		c->sync_ns = 0;
 		return;
 	}

@@ -116,9 +116,8 @@ static bool has(uint64_t nodes, const char *name)
 }
 
 /* A whole row for phase 1, one of every row for phase 2. */
-static bool is_grid_quorum(int phase, uint64_t nodes)
+static bool is_grid_quorum(const struct paxos_quorums *q, int phase, uint64_t nodes)
 {
-	const struct paxos_quorums *q = &known.quorums;
 	bool any_whole = false, each_some = true;
 
 	for (uint32_t row = 0; row < q->rows; row++) {
@@ -136,10 +135,11 @@ static bool is_grid_quorum(int phase, uint64_t nodes)
 
 static bool is_quorum(const struct paxos_config *config, int phase, uint64_t nodes)
 {
-	uint32_t count = phase == 1 ? known.quorums.count1 : known.quorums.count2, voters = 0, have = 0;
+	const struct paxos_quorums *q = config->stated ? &config->quorums : &known.quorums;
+	uint32_t count = phase == 1 ? q->count1 : q->count2, voters = 0, have = 0;
 
-	if (known.quorums.rows)
-		return config->count > 0 && is_grid_quorum(phase, nodes);
+	if (q->rows)
+		return config->count > 0 && is_grid_quorum(q, phase, nodes);
 	for (uint32_t i = 0; i < config->count; i++) {
 		voters += config->member[i].voter;
 		have += config->member[i].voter && has(nodes, config->member[i].name);
@@ -631,7 +631,7 @@ static bool may_lose_disk(int n, const struct paxos_config *config)
 	}
 	/* The only first member has nobody to ask. */
 	return votes && others_lead && voters >= 3 && known.change_max <= known.chosen_max && known.initial.count > 1 &&
-	       !known.quorums.rows && !known.quorums.count1 && is_whole();
+	       is_quorum(config, 1, ~(UINT64_C(1) << n)) && is_quorum(config, 2, ~(UINT64_C(1) << n)) && is_whole();
 }
 
 static void note_wipe(int n)

@@ -110,6 +110,8 @@ struct shell {
 	bool alive;
 	struct paxos *paxos;
 	struct paxos_options options;
+	bool has_base;                  /* its options have changed since the directory began, with `base` */
+	struct paxos_quorums base;
 	char name[8];
 	struct store memory, disk;
 	struct records pending;
@@ -432,6 +434,8 @@ static void shell_load(struct shell *s)
 	s->options.fresh = !d->votes;
 	s->options.incarnation = d->incarnation ? d->incarnation : (uint64_t)s->number;
 	s->paxos = paxos_new(&s->options, s->now_ns);
+	if (s->has_base)
+		paxos_load_quorums(s->paxos, &s->base);
 	s->record = 0;
 	memset(s->request, 0, sizeof(s->request));
 	if (d->snapshot.index) {
@@ -464,6 +468,7 @@ static void shell_wipe(struct shell *s, uint64_t incarnation)
 {
 	struct store *both[] = { &s->memory, &s->disk };
 
+	s->has_base = false;
 	for (int i = 0; i < 2; i++) {
 		struct item *item = both[i]->item;
 		size_t room = both[i]->room;

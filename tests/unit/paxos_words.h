@@ -6,6 +6,7 @@
  *	fresh                   the nodes have never been up: else they know that they vote
  *	load n1 SLOT/ROUND.NODE:LABEL ..        what it has accepted at the start
  *	set n1 p 5 | change n1 c FROM TO        asked of n1: decide a register, change one (-: it is not there)
+ *	quorums n1 4 2          its options from the next start on; 0 0: majorities
  *	wipe n1                 all is lost: it comes back with an empty directory
  *	inject                  ballot, promised, from, slot, upto, instance, value, values
  */
@@ -104,6 +105,19 @@ static void do_wipe(char **word)
 	shell_wipe(s, s->options.incarnation + 100);
 }
 
+/* NODE COUNT1 COUNT2 */
+static void do_quorums(char **word)
+{
+	struct shell *s = node(word[0]);
+
+	if (!s->has_base && (s->disk.votes || s->disk.count || s->disk.snapshot.index)) {
+		s->has_base = true;
+		s->base = s->options.quorums;
+	}
+	s->options.quorums.count1 = (uint32_t)atoi(word[1]);
+	s->options.quorums.count2 = (uint32_t)atoi(word[2]);
+}
+
 static void do_fresh(char **word)
 {
 	(void)word;
@@ -172,6 +186,7 @@ static const struct scenarios paxos_scenarios = {
 	.command = {
 		{ "fresh", do_fresh, true }, { "role", do_role, true }, { "load", do_load, true },
 		{ "set", do_set, false }, { "change", do_change, false }, { "wipe", do_wipe, false },
+		{ "quorums", do_quorums, false },
 	},
 };
 

@@ -58,8 +58,9 @@ static void watch_command(const struct command *command, char **word)
 }
 
 static void act_register(void);
+static void act_quorums(void);
 
-#define OWN_ACTS { act_register, 10, false },
+#define OWN_ACTS { act_register, 10, false }, { act_quorums, 1, false },
 #include "tests/walk/walk.h"
 #include "tests/walk/acts.h"
 
@@ -80,11 +81,28 @@ static void act_register(void)
 		say_line("change n%d c%d - %ld", n, r, next);
 }
 
+/* Whether this walk changes options. */
+static bool requests_quorums;
+
+/* One node, or every node that is up, restarts with other options. */
+static void act_quorums(void)
+{
+	int only = one_in(3) ? any_up() : 0, voters = 2 + (int)below(4), phase2 = (int)below((uint64_t)voters + 1);
+
+	for (int n = 1; n <= world.nodes && requests_quorums; n++) {
+		if ((only && n != only) || !world.shell[n].disk.votes || !say_line("crash n%d", n))
+			continue;
+		say_line("quorums n%d %d %d", n, phase2 ? voters + 1 - phase2 : 0, phase2);
+		say_line("restart n%d", n);
+	}
+}
+
 static void begin(void)
 {
 	int nodes = one_in(6) ? 2 + (int)below(4) : one_in(2) ? 3 : 5, phase2 = 1 + (int)below((uint64_t)nodes);
 	bool counted = one_in(8), fresh = one_in(8);
 
+	requests_quorums = one_in(6);
 	if (one_in(4))
 		perform("option lease_reads on");
 	if (one_in(3))
@@ -101,6 +119,10 @@ static void begin(void)
 	/* One, where the others are a quorum. */
 	if (!counted && nodes > 2 && one_in(8))
 		say_line("role n%d %s", nodes, one_in(2) ? "proposer" : "learner");
+	/* So many that the acceptors may be no quorum. */
+	else if (one_in(12))
+		for (int n = 2 + (int)below(3); n <= nodes; n++)
+			say_line("role n%d %s", n, one_in(2) ? "proposer" : "learner");
 	/* One or two that may lead. */
 	else if (one_in(12))
 		for (int n = 2 + (int)below(2); n <= nodes; n++)
@@ -154,7 +176,8 @@ static uint64_t epoch_of(const struct shell *s)
 /* Where it is no acceptor; or where quorums are given, and it would have to be in them. */
 static bool stays_learner(const struct shell *s)
 {
-	return !(s->options.roles & PAXOS_ACCEPTOR) || known.quorums.rows || known.quorums.count1;
+	return !(s->options.roles & PAXOS_ACCEPTOR) || known.quorums.rows || known.quorums.count1 ||
+	       paxos_quorums_now(s->paxos)->count1;
 }
 
 static bool is_heard(const struct shell *s)

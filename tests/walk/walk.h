@@ -107,7 +107,8 @@ static bool may(const struct command *c, char **word)
 	/* n0: nobody is there. */
 	if (s == world.shell || c->f == do_tick)
 		return s != world.shell;
-	if (!s->name[0] || s->alive == (c->f == do_restart || strcmp(c->name, "wipe") == 0))
+	if (!s->name[0] || s->alive == (c->f == do_restart || strcmp(c->name, "wipe") == 0 ||
+					  strcmp(c->name, "quorums") == 0))
 		return false;
 	if (c->f == do_spoil)
 		return s->loading.index > 0;
