@@ -43,8 +43,11 @@ void node_stepped(struct node *n, const struct stepped *s)
 	}
 	if (s->reads_lost)
 		n->read_lost = s->reads_lost;
-	if (s->leads && (!n->leads || s->epoch != n->epoch))
+	if (s->leads && (!n->leads || s->epoch != n->epoch)) {
 		n->led_after = n->log.last;
+		n->led_epoch = s->epoch;
+		n->seen_count = 0;      /* forwards of earlier epochs are ignored from now on */
+	}
 	if (n->leads && s->config_changed && s->epoch == n->epoch)
 		admin_committed(n);
 	if (n->leads && (!s->leads || s->epoch != n->epoch))

@@ -8,7 +8,7 @@
  * were meant for, and still no request is taken twice: a leader takes what was sent to it in its own epoch, and each
  * number of a process once.  `process` is drawn at random when a node starts: what is said to an earlier one is not for it.
  *
- * Releases that do not know `process` tell a repeat by the number alone.  For them, and for nothing else, numbers start
+ * Releases that do not know `process` tell a repeat by the number alone.  For them, and for evicted processes, numbers start
  * from the clock: those of a later process are greater, unless the clock was set back.  In lockstep both come from
  * the lines' time, which never goes back.
  *
@@ -154,6 +154,7 @@ struct seen {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t process;
 	uint64_t greatest;
+	uint64_t forgotten;             /* the greatest of its node's processes that were evicted */
 	uint64_t bits[WINDOW / 64];
 };
 
@@ -170,21 +171,30 @@ static size_t least_needed(const struct node *n)
 static struct seen *seen_of(struct node *n, struct wire_text src, uint64_t process)
 {
 	struct seen *s;
+	uint64_t forgotten = 0;
 
 	for (size_t i = 0; i < n->seen_count; i++)
 		if (n->seen[i].process == process && text_is(src, n->seen[i].name))
 			return &n->seen[i];
-	/* Members come and go, and start again: what one of long ago sends late is of an older epoch. */
+	/* Members come and go, and start again: a late line of an evicted process must not count as new. */
 	if (n->seen_count == 2 * NODE_MEMBERS_MAX) {
 		size_t gone = least_needed(n);
 
+		for (s = n->seen; s < n->seen + n->seen_count; s++)
+			if (!strcmp(s->name, n->seen[gone].name) && s->forgotten < n->seen[gone].greatest)
+				s->forgotten = n->seen[gone].greatest;
 		memmove(n->seen + gone, n->seen + gone + 1, (--n->seen_count - gone) * sizeof(*n->seen));
 	}
+	for (size_t i = 0; i < n->seen_count; i++)
+		if (text_is(src, n->seen[i].name) && n->seen[i].forgotten > forgotten)
+			forgotten = n->seen[i].forgotten;
 	n->seen = must_realloc(n->seen, (n->seen_count + 1) * sizeof(*n->seen));
 	s = &n->seen[n->seen_count++];
 	memset(s, 0, sizeof(*s));
 	memcpy(s->name, src.p, src.len);
 	s->process = process;
+	s->greatest = s->forgotten = forgotten;
+	memset(s->bits, 0xff, sizeof(s->bits));
 	return s;
 }
 
@@ -325,8 +335,6 @@ bool forward_message(struct node *n, const struct wire_line *line)
 	wire_body(n->forward_names, line->body, list);
 	if (!wire_u64(&list[3], &process))
 		process = 0;
-	if (driver_leads(n))
-		n->led_epoch = n->epoch;
 	if (request && list[0].kind == WIRE_OTHER && wire_u64(&list[2], &epoch) && epoch && epoch == n->led_epoch)
 		take_requests(n, line, list[0].json, process);
 	else if (!request && list[1].kind == WIRE_OTHER && (!process || process == n->process))

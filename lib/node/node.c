@@ -289,8 +289,6 @@ void node_turn(struct node *n)
 		if (load_some(n, false))
 			begin(n);
 	} else if (n->open) {
-		if (driver_leads(n))
-			n->led_epoch = n->epoch;
 		slow_disk_turn(n);
 		/* The protocol's own requests end with a tick, too. */
 		if ((tick_deadline(n) <= n->now_ns && !n->input_first) || queue_deadline(&n->own_requests) <= n->now_ns)

@@ -34,6 +34,10 @@ void read_take(struct node *n, const struct origin *o, struct wire_text body)
 
 	if (request_is_lost_here(n, o))
 		return;
+	if (request_full(n)) {
+		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
+		return;
+	}
 	queue_push(&n->reads, 0, o, body);
 	n->reads_new++;
 	n->reads_new_senders[slot / 64] |= UINT64_C(1) << slot % 64;

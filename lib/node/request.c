@@ -116,10 +116,12 @@ bool request_is_lost_here(struct node *n, const struct origin *o)
 	return true;
 }
 
-/* What the leader alone answers, at another node. */
+/* What the leader alone answers, at another node or at a leader that is overloaded. */
 static void send_on(struct node *n, const struct origin *o, struct wire_text body)
 {
-	if (o->forward)
+	if (driver_leads(n))
+		queue_push(&n->unrouted, 0, o, body);           /* until it takes writes again */
+	else if (o->forward)
 		forward_answer(n, o, (struct wire_text){ 0 });  /* back: it is not for us */
 	else if (driver_follows(n) && n->now_ns >= n->unrouted_until_ns)
 		forward_request(n, o, body);
@@ -361,7 +363,7 @@ static void expire_all(struct node *n, uint64_t now_ns)
 
 	n->now_ns = now_ns;
 	queue_expire(n, &n->pending, WIRE_TIMEOUT, open_outcome);
-	queue_expire(n, &n->unrouted, WIRE_UNAVAILABLE, "no leader is known");
+	queue_expire(n, &n->unrouted, WIRE_UNAVAILABLE, n->leads ? "the leader cannot take writes now" : "no leader is known");
 	queue_expire(n, &n->forwarded, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->own_requests, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->newer.waiting, WIRE_UNAVAILABLE, "not every node is known to be upgraded");

@@ -6,8 +6,8 @@
  * has just loaded that one, finds what it needs in the log.  It gets its name only once what was in the log when it began is
  * durable: a node that has the state of entries has promised at least what these say.
  *
- * Receiving: chunks go to a file; when the last came and nothing waits for the disk (what the log says to make
- * room for it is durable then), another thread checks and names it, and the machine loads it.
+ * Receiving: chunks go to a file; when the last came and the log up to then is durable (with what it says to make
+ * room for the snapshot), another thread checks and names it, and the machine loads it.
  */
 #include "lib/base/err.h"
 #include "lib/json/scan.h"
@@ -39,6 +39,7 @@ struct taking {
 struct receiving {
 	struct node *node;
 	uint64_t index, bytes;
+	uint64_t records;               /* of the log, when the last chunk came */
 	bool working;
 	struct store_report report;
 	int rc;
@@ -366,7 +367,7 @@ bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool
 		node_die(rc, "%s", report.text);
 	if (!rc && done && !n->receiving) {
 		n->receiving = must_calloc(1, sizeof(*n->receiving));
-		*n->receiving = (struct receiving){ .node = n, .index = index };
+		*n->receiving = (struct receiving){ .node = n, .index = index, .records = n->records };
 	}
 	return !rc;
 }
@@ -411,7 +412,7 @@ void node_snapshot_turn(struct node *n)
 {
 	struct receiving *r = n->receiving;
 
-	if (r && !r->working && disk_idle(n)) {
+	if (r && !r->working && n->records_durable >= r->records) {
 		r->working = true;
 		loop_work(n, install_work, install_done, r);
 	}

@@ -128,6 +128,8 @@ void raft_catch_up(struct raft *r, struct raft_peer *p)
 	if (p->voter || p->match < p->catchup_index)
 		return;
 	p->caught_up = r->now_ns - p->catchup_ns <= r->options.election_min_ns;
+	/* Where all disks are slow no round is that short under load.  To keep up with the majority is enough. */
+	p->caught_up |= p->match < r->log.last && p->match >= r->commit;
 	p->catchup_index = r->log.last;
 	p->catchup_ns = r->now_ns;
 }

@@ -162,3 +162,12 @@ assert_replies() {
 	run -1 grep request_vote scene.out
 	assert [ "$(jq -s 'last.body.wake' scene.out)" -le 1300000000 ]
 }
+
+@test "forward: a repeated line does not run again after its sender has restarted 200 times" {
+	forward() {
+		echo "1010 n2 {\"type\":\"forward\",\"epoch\":1,\"process\":$1,\"requests\":[{\"id\":$1,\"body\":{\"type\":\"delete\",\
+\"key\":\"x\"}}]}"
+	}
+	scene < <(leading && for i in {1..200} 1; do forward "$i"; done && echo '1011 c1 {"type":"status","msg_id":1}')
+	assert_equal "$(jq 'select(.dest == "c1").body.last_index' scene.out)" 201
+}
