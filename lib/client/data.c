@@ -4,6 +4,7 @@
 #include "lib/client/data.h"
 #include "lib/base/visible.h"
 #include "lib/client/bytes.h"
+#include "lib/client/lease.h"
 #include "lib/client/source.h"
 #include "lib/client/flight.h"
 #include "lib/client/value.h"
@@ -202,6 +203,8 @@ enum exit_status command_put(struct command *c)
 
 	if (c->operands != (c->from ? 1 : 2))
 		die_usage("put takes K V, or K --from FILE");
+	if (c->lease_id && !c->lease)
+		die_usage("put takes --lease-id only with --lease");
 	buf_puts(&b, c->lease ? "\"txn\":[[\"w\"," : "\"key\":");
 	data_put_key(&b, c, c->operand[0]);
 	buf_puts(&b, c->lease ? "," : ",\"value\":");
@@ -213,6 +216,7 @@ enum exit_status command_put(struct command *c)
 	buf_putc(&b, ',');
 	value_put(&b, c->lease, false);
 	buf_puts(&b, "]]");
+	lease_put_guard(&b, c);
 	return data_ask(c, "txn", true, &b, "txn_ok", &answer);
 }
 

@@ -3,6 +3,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/client/data.h"
+#include "lib/client/lease.h"
 #include "lib/client/source.h"
 #include "lib/client/value.h"
 
@@ -98,6 +99,7 @@ enum exit_status command_txn(struct command *c)
 	buf_add(&b, operations.at, operations.len);
 	buf_putc(&b, ']');
 	buf_release(&operations);
+	lease_put_guard(&b, c);
 	status = data_ask(c, "txn", true, &b, "txn_ok", &answer);
 	if (status)
 		return status;

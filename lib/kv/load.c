@@ -5,7 +5,7 @@
 #include "lib/kv/state.h"
 #include "lib/json/scan.h"
 
-enum { KEY, VALUE, INDEX, SESSION, LAST, LEASE, TTL, LOCK, TOKEN, VERSION };        /* as in `all` */
+enum { KEY, VALUE, INDEX, SESSION, LAST, LEASE, TTL, LOCK, TOKEN, VERSION, IDLE, COUNTED };        /* as in `all` */
 
 /* Is it an index or a number of requests, from 1 on? */
 static bool is_count(const struct wire_value *value, uint64_t *count)
@@ -38,7 +38,7 @@ static bool load_record(struct kv *kv, const struct wire_value *field, uint64_t 
 bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 {
 	static const char *const all[] = { "key", "value", "index", "session", "last", "lease", "ttl", "lock",
-					   "token", "version", NULL };
+					   "token", "version", "idle", "counted", NULL };
 	static struct wire_names *names;        /* made once, by the one thread that has state machines */
 	struct wire_value field[WIRE_FIELDS_MAX];
 	struct json_scan scan;
@@ -57,7 +57,7 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 	else if (field[LEASE].kind != WIRE_ABSENT)
 		good = lease_load(kv, &(struct lease_line){
 			.lease = field[LEASE], .ttl = field[TTL], .index = field[INDEX], .last = field[LAST], .lock = field[LOCK],
-			.token = field[TOKEN] }, &index);
+			.token = field[TOKEN], .idle = field[IDLE], .counted = field[COUNTED] }, &index);
 	else
 		good = (field[SESSION].kind != WIRE_ABSENT || kv->version >= 3) &&
 		       session_load_line(&kv->sessions, (struct wire_text){ .p = line, .len = len }, &index);

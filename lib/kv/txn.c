@@ -421,6 +421,8 @@ static bool txn_run(struct txn *txn, const struct request *q)
 	bool good = wire_walk_init(&walk, q->txn);
 
 	assert(good);
+	if (!lease_guard(txn->kv, q, txn->answer))
+		return false;
 	txn->second = q->second;
 	txn->session = q->seq ? q->session : NULL;
 	answer_constant(txn->answer, "\"type\":\"txn_ok\",\"txn\":[");
