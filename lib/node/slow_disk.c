@@ -29,9 +29,10 @@ static bool is_hung(const struct node *n)
 
 /* --- Memory --- */
 
+/* A hung leader holds writes back at any backlog: the successor must catch up, and its disk may be slow. */
 bool slow_disk_backlog(const struct node *n)
 {
-	return store_pending(n->store) >= NODE_BACKLOG_BYTES;
+	return store_pending(n->store) >= NODE_BACKLOG_BYTES || is_hung(n);
 }
 
 /* Twice the backlog, so that a leader that has stopped proposing can still hand over and learn of its successor. */
