@@ -48,6 +48,7 @@ static const struct help helps[] = {
 	{ "dropped_lines", "Lines that nobody read in time." },
 	{ "strangers", "Messages from nodes of another cluster." },
 	{ "understands", "Version of the commands that the node understands." },
+	{ "cluster_id", "Random id of the cluster." },
 	{ "cluster", "Number of a cluster that began from a backup or from one node." },
 	{ "bytes_in", "Bytes read." },
 	{ "bytes_out", "Bytes written." },

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2154     # what is loaded sets them
 load store.bash
 
-other=paxos-node status='voters=[]'
+other=paxos-node status='voters=[] understands=3'
 [ "$NODE" = raft-node ] || other=raft-node status+=' ballot=null'
 # One that says that it is there while the file `there` is, and never has anything of the log.
 mute="n8=exec python3 '$BATS_TEST_DIRNAME/../nodes/mute.py' n8 there $status"
@@ -59,7 +59,7 @@ assert_refused() {
 }
 
 @test "who belongs to another cluster, or speaks another protocol, is not taken in and keeps what it has" {
-	start 3 -- --members n1,n2,n3 -n "n7=exec '$bin/$other' --join" -n "${mute//n8/n6} cluster=7" \
+	start 3 -- --members n1,n2,n3 -n "n7=exec '$bin/$other' --join" -n "${mute//n8/n6} cluster=7 last_index=5" \
 		-n "n8=sed -u '/\"type\":\"init\"/d' | exec '$bin/$NODE' --id n8 --nodes n8 --data n8"
 	cluster_wait_leader n1 n2 n3
 	insist n8 '{"type":"write","key":"x","value":"of n8"}'

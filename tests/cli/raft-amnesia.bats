@@ -75,14 +75,6 @@ all_have_met() {
 	assert_has "$away" 1 2 3
 }
 
-@test "a node of release 0.1.0 can go on with the directory: it reads every record as one that it knows" {
-	start 3 "${quick[@]}"
-	write n1 0
-	eventually all_have_met
-	run -1 grep -hEv '^$|^[0-9a-f]{8} \{"(log|flush|next|index|term)":|,"truncate":0\}$' "$cluster_dir"/n?.raft/*.log
-	refute_output
-}
-
 @test "one after the other loses its directory, and nothing is lost" {
 	start 3 "${quick[@]}"
 	write n1 0

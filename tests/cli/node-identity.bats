@@ -1,0 +1,194 @@
+#!/usr/bin/env bats
+# Cluster identity: empty directories, cluster ids, and the indexes after a restore.  All runs use virtual time.
+
+load node.bash
+
+setup() {
+	node_setup
+	: >plan
+}
+
+# request MS NODE FIELDS
+request() {
+	printf '{"at":%d000000,"src":"c","dest":"%s","body":{"msg_id":%d,%s}}\n' "$1" "$2" "$1" "$3"
+}
+
+# isolate NODE SECONDS: from the start of the next run.
+isolate() {
+	echo '{"at":"0s","type":"isolate","node":"'"$1"'","for":"'"$2"'s"}' >>plan
+}
+
+# simulate SEED SECONDS [OPTION...] <REQUESTS: three initial members and those in $joiners; writes `replies` and `log`.
+simulate() {
+	local node="$NODE --data {id} ${*:3}" name more=()
+	for name in ${joiners:-}; do more+=(-n "$name=$node --join"); done
+	# shellcheck disable=SC2086     # a command line
+	netfault --lockstep --seed "$1" --until "$2s" --delay 1ms --plan plan -n 3 "${more[@]}" \
+		--members n1,n2,n3 -- $node >replies 2>log
+	: >plan
+}
+
+# reply MS FILTER
+reply() {
+	jq -c "select(.body.in_reply_to == $1).body | $2" replies
+}
+
+write_old() {
+	request 1500 n1 '"type":"write","key":"old","value":1' | simulate 1 2 "$@"
+	assert_equal "$(reply 1500 .type)" '"write_ok"'
+}
+
+make_backup() {
+	{
+		request 1000 n1 '"type":"write","key":"old","value":1'
+		request 1500 n1 '"type":"backup"'
+	} | simulate 1 2
+	jq -j 'select(.body.type == "backup_ok").body.data' replies >backup
+	rm -r n1 n2 n3
+}
+
+raft_only() {
+	[ "$NODE" = raft-node ] || skip "paxos-node always waits for all initial members"
+}
+
+@test "a new cluster has one id on all nodes, keeps it over a restart, and differs from the next cluster" {
+	for n in 1 2 3; do request 100$n n$n '"type":"status"'; done >requests
+	simulate 1 2 <requests
+	id=$(reply 1001 .cluster_id)
+	assert_regex "$id" '^[0-9]{16}$'
+	assert_equal "$(reply 1002 .cluster_id) $(reply 1003 .cluster_id)" "$id $id"
+	simulate 2 2 <requests
+	assert_equal "$(reply 1003 .cluster_id)" "$id"
+	rm -r n1 n2 n3
+	simulate 3 2 <requests
+	refute [ "$(reply 1001 .cluster_id)" = "$id" ]
+}
+
+@test "the first transaction of version 2 succeeds with a member down since a power failure" {
+	write_old
+	isolate n3 9
+	request 1500 n1 '"type":"txn","txn":[["add","n",1]]' | simulate 2 6
+	assert_equal "$(reply 1500 .type)" '"txn_ok"'
+}
+
+@test "two empty directories of three do not start a cluster when the survivor replies within the wait" {
+	write_old
+	rm -r n1 n2
+	isolate n3 1
+	request 3000 n1 '"type":"read","key":"old"' | simulate 2 8
+	assert_equal "$(reply 3000 .code)" 11
+}
+
+@test "with --wait-for-all two empty directories of three never start a cluster" {
+	write_old --wait-for-all
+	rm -r n1 n2
+	isolate n3 20
+	request 5000 n1 '"type":"read","key":"old"' | simulate 2 10 --wait-for-all
+	assert_equal "$(reply 5000 .code)" 11
+	grep -q "'n3'" log
+}
+
+@test "without --wait-for-all an empty majority starts after 2 s with a warning, and never merges with the survivor" {
+	raft_only
+	write_old
+	rm -r n1 n2
+	isolate n3 4
+	{
+		request 1800 n1 '"type":"status"'
+		request 3000 n1 '"type":"write","key":"new","value":2'
+		request 7000 n1 '"type":"list"'
+		request 7001 n3 '"type":"status"'
+	} | simulate 2 8
+	assert_equal "$(reply 1800 .role)" '"learner"'
+	assert_equal "$(reply 7000 .items)" '[["new",2]]'
+	assert_equal "$(reply 7001 .leader)" null
+	grep -q "starts without a reply from 'n3'" log
+	grep -q "'n3' ignores 'n[12]', which belongs to another cluster" log
+	grep -q '"key":"old"' n3/*.log
+	run ! grep -q '"key":"new"' n3/*.log
+}
+
+@test "a late initial member with an empty directory does not vote on the word of one running member" {
+	raft_only
+	isolate n3 9
+	request 3000 n1 '"type":"write","key":"old","value":1' | simulate 1 4
+	isolate n2 5
+	{
+		request 4500 n3 '"type":"status"'
+		request 7000 n3 '"type":"status"'
+	} | simulate 2 8
+	assert_equal "$(reply 4500 .role)" '"learner"'
+	refute [ "$(reply 7000 .role)" = '"learner"' ]
+}
+
+@test "five voters lose nothing when two of the three initial members lose their directories" {
+	joiners='n4 n5'
+	{
+		request 1000 n1 '"type":"join","node":"n4"'
+		request 1500 n1 '"type":"join","node":"n5"'
+		request 2500 n1 '"type":"write","key":"old","value":1'
+	} | simulate 1 3
+	rm -r n1 n2
+	isolate n3 1
+	{
+		request 100 n1 '"type":"read","key":"old"'
+		request 5000 n1 '"type":"status"'
+	} | simulate 2 6
+	assert_equal "$(reply 100 .value)" 1
+	assert_equal "$(reply 5000 '.voters | length')" 5
+}
+
+@test "with --wait-for-all seven voters lose nothing when all initial members lose their directories" {
+	raft_only
+	joiners='n4 n5 n6 n7'
+	{
+		for n in 4 5 6 7; do request $((n * 300)) n1 '"type":"join","node":"n'$n'"'; done
+		request 2900 n1 '"type":"write","key":"old","value":1'
+	} | simulate 1 3 --wait-for-all
+	rm -r n1 n2 n3
+	request 100 n1 '"type":"read","key":"old"' | simulate 2 5 --wait-for-all
+	assert_equal "$(reply 100 .value)" 1
+}
+
+@test "two restores of one backup get different ids and indexes, all above those of the backup" {
+	make_backup
+	{
+		request 1 n1 '"type":"read","key":"old","index":true'
+		request 1500 n1 '"type":"status"'
+	} >requests
+	simulate 2 2 --restore backup <requests
+	id=$(reply 1500 .cluster_id) index=$(reply 1 .index)
+	((index > 2 ** 50 && index < 2 ** 53 && $(reply 1500 .last_applied) >= index))
+	rm -r n1 n2 n3
+	simulate 3 2 --restore backup <requests
+	refute [ "$(reply 1500 .cluster_id)" = "$id" ]
+	refute [ "$(reply 1 .index)" = "$index" ]
+}
+
+@test "a node of an earlier restore of the same backup takes no entries from the next restore" {
+	make_backup
+	request 1500 n1 '"type":"write","key":"rehearsal","value":1' | simulate 2 2 --restore backup
+	mv n3 kept
+	rm -r n1 n2
+	request 1500 n1 '"type":"write","key":"real","value":1' | simulate 3 2 --restore backup
+	rm -r n3
+	mv kept n3
+	request 2000 n1 '"type":"write","key":"later","value":1' | simulate 4 4
+	assert_equal "$(reply 2000 .type)" '"write_ok"'
+	grep -q "belongs to another cluster" log
+	run ! grep -q '"key":"later"' n3/*.log
+}
+
+@test "--new-cluster-may-lose-writes gives a new id and makes the indexes jump" {
+	write_old
+	request 1000 n1 '"type":"status"' | simulate 2 2
+	id=$(reply 1000 .cluster_id)
+	"$NODE" --id n1 --data n1 --new-cluster-may-lose-writes 2>log
+	{
+		request 1 n1 '"type":"read","key":"old","index":true'
+		request 1000 n1 '"type":"status"'
+	} | simulate 3 2
+	(($(reply 1 .index) >= 2 ** 50))
+	assert_regex "$(reply 1000 .cluster_id)" '^[0-9]{16}$'
+	refute [ "$(reply 1000 .cluster_id)" = "$id" ]
+}
