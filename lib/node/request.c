@@ -363,7 +363,8 @@ static void expire_all(struct node *n, uint64_t now_ns)
 
 	n->now_ns = now_ns;
 	queue_expire(n, &n->pending, WIRE_TIMEOUT, open_outcome);
-	queue_expire(n, &n->unrouted, WIRE_UNAVAILABLE, n->leads ? "the leader cannot take writes now" : "no leader is known");
+	queue_expire(n, &n->unrouted, WIRE_UNAVAILABLE,
+		     n->leads ? "the leader cannot take writes now" : "no leader is known");
 	queue_expire(n, &n->forwarded, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->own_requests, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->newer.waiting, WIRE_UNAVAILABLE, "not every node is known to be upgraded");
