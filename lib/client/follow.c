@@ -77,6 +77,22 @@ static bool is_of_start(const struct follow *f, const struct wire_value *start)
 	return !wire_u64(start, &index) || index == f->start;
 }
 
+/* A position means nothing in another cluster, even if that one has reached it. */
+static void check_cluster(struct follow *f, const struct wire_line *answer)
+{
+	static const char *const names[] = { "cluster_id", NULL };
+	struct wire_value field;
+	uint64_t id;
+
+	client_fields(answer, names, &field);
+	if (!wire_u64(&field, &id))
+		return;
+	if (f->cluster_id && id != f->cluster_id)
+		die(EXIT_SYSTEM, "cannot %s any more: '%.*s' belongs to another cluster: events may be missing",
+		    f->command->name, (int)answer->src.len, answer->src.p);
+	f->cluster_id = id;
+}
+
 /* --- Nodes of release 0.1.0 --- */
 
 static void check_alive(struct follow *f, const struct wire_line *status)
@@ -143,6 +159,7 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 
 	if (!client_is(answer, "watch_ok"))
 		return take_refusal(f, answer);
+	check_cluster(f, answer);
 	client_fields(answer, names, &field);
 	f->old = !wire_u64(&field, &index);
 	if (f->old && f->index)
@@ -343,6 +360,7 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 	struct wire_value field[3];
 	uint64_t index, events;
 
+	check_cluster(f, answer);
 	client_fields(answer, names, field);
 	if (!client_is(answer, "watch_ok") || !wire_u64(&field[0], &index) || !wire_u64(&field[1], &events) || events != f->events ||
 	    !is_of_start(f, &field[2])) {

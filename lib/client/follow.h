@@ -28,6 +28,7 @@ struct follow {
 	uint64_t index, told;           /* all before this index was told, and so many events of it; 0: from now on */
 	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
 	uint64_t forgotten;             /* the nodes go back to this index only; 0: none has said so */
+	uint64_t cluster_id;            /* of the cluster that `index` belongs to; 0: not known */
 	bool future;                    /* a node has said that its cluster has not reached `index` */
 
 	/* The watch; id 0: none */

@@ -200,6 +200,8 @@ static void answer_watch(struct node *n, const struct origin *o, struct watch *w
 	buf_printf(&b, "\"type\":\"watch_ok\",\"index\":%ju", (uintmax_t)index);
 	if (w->ends_ns != UINT64_MAX)
 		buf_printf(&b, ",\"events\":%ju,\"start\":%ju", (uintmax_t)w->events, (uintmax_t)w->from);
+	if (w->ends_ns != UINT64_MAX && identity_is_id(n->identity.id))
+		buf_printf(&b, ",\"cluster_id\":%ju", (uintmax_t)n->identity.id);
 	answer(n, o, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }

@@ -110,6 +110,13 @@ requests_are() {
 	requests_are 'map(.from)' '[null,5,8]'
 }
 
+@test "kv watch: exits with status 4 if another cluster replies" {
+	fake '{"type":"watch_ok","index":5,"events":0,"cluster_id":3}' close \
+		'{"type":"watch_ok","index":5,"events":0,"cluster_id":7}'
+	run -4 kv watch
+	assert_output "kv: cannot watch any more: 'n1' belongs to another cluster: events may be missing"
+}
+
 @test "kv watch and wait-for: an index from the future is status 4" {
 	one_node
 	kv put x 1

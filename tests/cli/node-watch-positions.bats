@@ -55,20 +55,25 @@ in_cluster() {
 }
 
 @test "watch: after a restore, a position of the former cluster is refused" {
-	start_node "${alone[@]}" --data d
-	ask '{"type":"write","key":"k","value":1}'
-	ask '{"type":"watch"}'
-	old=$(jq .index <<<"$answer")
-	end_node
-	"$NODE" --id n1 --data d --new-cluster-may-lose-writes </dev/null
-	start_node --id n1 --data d
-	ask '{"type":"write","key":"k","value":2}'
-	ask "{\"type\":\"watch\",\"from\":$old}"
+	netfault -n 1 --listen unix:s -- "$NODE" --data old </dev/null >/dev/null 2>err 3>&- &
+	children+=($!)
+	kv -s unix:s -t 30s wait leader
+	kv -s unix:s put k 1
+	kv -s unix:s backup copy
+	old=$(kv -s unix:s get --index k | cut -f1)
+	kill $!
+	reap $!
+	start_node "${alone[@]}" --data new --restore copy
+	# The log of the new cluster grows beyond the old position, and the node remembers these changes.
+	for value in {1..9}; do
+		ask "{\"type\":\"write\",\"key\":\"k\",\"value\":$value}"
+	done
+	ask "{\"type\":\"watch\",\"from\":$((old + 5))}"
 	assert_error 14
 	first=$(jq .index <<<"$answer")
 	((first > 1000000))
 	ask "{\"type\":\"watch\",\"from\":$first}"
 	hear
 	run jq -c --argjson first "$first" '.body | [.value, .index >= $first]' <<<"$heard"
-	assert_output '[2,true]'
+	assert_output '[1,true]'
 }
