@@ -293,7 +293,8 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	command->patient = !command->timeout;
 	if (command->patient) {
 		command->timeout = verb->timeout ? verb->timeout : "5s";
-		command->timeout_ns = strtoull(command->timeout, NULL, 10) * SECOND_NS;
+		if (!duration_read(command->timeout, strlen(command->timeout), &command->timeout_ns))
+			abort();
 	}
 	parse_servers(s);
 	return verb;

@@ -148,20 +148,35 @@ static int send_line(struct client *c, uint64_t deadline_ns)
 	return -1;
 }
 
-/* The key that the members start with, or that of the first operation; or empty. */
-static struct wire_text first_key(const struct request *r)
+/* The key of the request, or that of its first operation; or empty.  It points into `body`. */
+static struct wire_text first_key(const struct request *r, struct buf *body)
 {
-	struct wire_walk walk = { .p = r->members.p + 6, .end = r->members.p + r->members.len };
-	struct wire_value value, key;
+	static const char *const names[] = { "key", "txn", NULL };
+	struct wire_value field[2], value;
+	struct wire_walk walk;
 
-	if (r->members.len <= 6 || (memcmp(r->members.p, "\"key\":", 6) && memcmp(r->members.p, "\"txn\":", 6)))
-		return (struct wire_text){ 0 };
-	if (r->members.p[1] == 'k')
-		return wire_walk_next(&walk, &key) ? key.json : (struct wire_text){ 0 };
-	if (wire_walk_init(&walk, (struct wire_text){ walk.p, r->members.len - 6 }) && wire_walk_next(&walk, &value) &&
-	    wire_walk_init(&walk, value.json) && wire_walk_next(&walk, &value) && wire_walk_next(&walk, &key))
-		return key.json;
+	buf_putc(body, '{');
+	buf_add(body, r->members.p, r->members.len);
+	buf_putc(body, '}');
+	client_fields(&(struct wire_line){ .body = { body->at, body->len } }, names, field);
+	if (field[0].kind)
+		return field[0].json;
+	if (field[1].kind && wire_walk_init(&walk, field[1].json) && wire_walk_next(&walk, &value) &&
+	    wire_walk_init(&walk, value.json) && wire_walk_next(&walk, &value) && wire_walk_next(&walk, &value))
+		return value.json;
 	return (struct wire_text){ 0 };
+}
+
+/* 1: the reply has come; 0: not in time; -1: the link is lost. */
+static int hear_greeting(struct client *c, struct wire_line *reply, uint64_t until_ns)
+{
+	int rc;
+
+	while ((rc = hear(c, reply, until_ns)) == 1 && !is_greeting(reply))
+		;
+	if (rc == 1)
+		follow_stamp(c, reply);
+	return rc;
 }
 
 /* Asks for the greatest stamp.  Without a reply the clock has to do, which is as safe.  -1: the link is lost. */
@@ -169,22 +184,22 @@ static int greet(struct client *c, const struct request *r, bool sent, uint64_t 
 {
 	uint64_t now = monotonic_ns(), until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
 	struct wire_text key = { 0 };
+	struct buf body = { 0 };
 	struct wire_line reply;
-	int rc;
+	int rc = sent ? 0 : send_line(c, deadline_ns);  /* client_open has written it */
 
-	do {
+	if (!rc)
+		rc = hear_greeting(c, &reply, until);
+	if (rc == 1 && number_in(&reply, "code") == WIRE_NOT_SUPPORTED)
+		key = first_key(r, &body);
+	if (key.len) {
 		write_greeting(c, key);
-		if (!sent && send_line(c, deadline_ns))
-			return -1;
-		sent = false;
-		while ((rc = hear(c, &reply, until)) == 1 && !is_greeting(&reply))
-			;
-		if (rc != 1)
-			return rc;
-		follow_stamp(c, &reply);
-	} while (!key.len && number_in(&reply, "code") == WIRE_NOT_SUPPORTED && (key = first_key(r)).len);
-	c->greeted_ns = now;
-	return 0;
+		rc = send_line(c, deadline_ns) ? -1 : hear_greeting(c, &reply, until);
+	}
+	buf_release(&body);
+	if (rc == 1)
+		c->greeted_ns = now;
+	return rc < 0 ? -1 : 0;
 }
 
 /* Gives the request c->seq its stamp when it is first sent.  `greeted`: a greeting is on its way. */
@@ -192,7 +207,8 @@ static int stamp_request(struct client *c, const struct request *r, bool greeted
 {
 	if (c->stamps[c->seq % CLIENT_STAMPS].seq == c->seq)
 		return 0;
-	if (!c->stamped_ns && (!c->greeted_ns || monotonic_ns() - c->greeted_ns > GREETED_NS) &&
+	/* On standard output the request is the first line, as scripts expect. */
+	if (c->link.addresses && !c->stamped_ns && (!c->greeted_ns || monotonic_ns() - c->greeted_ns > GREETED_NS) &&
 	    greet(c, r, greeted, deadline_ns))
 		return -1;
 	c->stamps[c->seq % CLIENT_STAMPS].seq = c->seq;

@@ -460,7 +460,19 @@ Try 'kv --help'.\$"
 	for i in {1..50}; do steps+=("$ended"); done
 	serve s '{"type":"txn_ok"}' "${steps[@]}"
 	run kv -t 2s import < <(echo '["a",1]' && until [ -s s.log ]; do sleep 0.02; done && echo '["b",2]')
-	assert_failure 1
-	assert_output 'kv: <stdin>:2: not stored: the session has expired, or never was
-kv: <stdin>: all others up to line 2 are stored'
+	assert_failure 4
+	assert_output 'kv: <stdin>: the lines up to 1 are stored, and perhaps more
+kv: cannot import: the session has expired, or never was'
+}
+
+@test "kv repeats the stamp in a retry, and exits 4 without more retries when the session is forgotten" {
+	local forgotten='{"type":"error","code":13,"text":"forgotten","stamp":5}'
+	for command in 'add n' 'delete n'; do
+		serve "s${#command}" close "$forgotten"
+		# shellcheck disable=SC2086 # words
+		run -4 kv -t 60s $command
+		assert_output --partial forgotten
+		assert_equal "$(requests "s${#command}" '[.session, .seq, .stamp + 0]' | uniq -c | awk '{ print $1 }')" 2
+		assert_equal "$(requests "s${#command}" '.stamp > 1e15' | uniq)" true
+	done
 }

@@ -61,3 +61,13 @@ setup() {
 	assert_regex "$(ask users)" '\["add","visits",1,1\]'
 	assert_equal "$(kv -s unix:users get visits)" 1
 }
+
+@test "kv whose clock is behind the forgotten stamps still writes, directly and through a ring" {
+	local group ahead='["session","faultline:stamps",1,[{"type":"stamps","forgotten":4000000000000000}]]'
+	for group in shop users; do
+		kv -s "unix:$group" -t 60s txn "$ahead" '["w",["slot",0],true]'
+	done
+	run -0 kv -s unix:front -t 60s add skewed
+	run -0 kv -s unix:front -t 60s put skewed 2
+	run -0 kv -s unix:shop -t 60s put direct 1
+}

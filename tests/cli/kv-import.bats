@@ -142,7 +142,7 @@ kv: keys: all others up to line 1999 are stored"
 		kv put "session/$i" "$i"
 	done
 	kv list --sessions >sessions
-	all=$(wc -l <sessions)
+	all=$(grep -vc faultline:stamps sessions)
 	kv -s unix:other import --operations sessions
 	kv -s unix:other list --sessions >there
 	kill "$pid"
