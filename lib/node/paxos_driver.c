@@ -209,13 +209,11 @@ static void as_heartbeat(struct paxos_message *m)
 
 /*
  * A blank node cannot tell a late message of a former cluster from a message of the cluster that it will join.  So it
- * stores nothing until a leader gives it the start of a log or a snapshot.  False: drop the message.
+ * stores nothing until it receives the start of a log or a snapshot.  False: drop the message.
  */
 static bool screen_while_blank(const struct paxos_driver *d, struct paxos_message *m)
 {
-	bool waits = d->joins && !*paxos_leader(d->core);
-
-	if ((d->joins && m->instance) || (waits && m->type == PAXOS_CHOSEN_VALUES))
+	if (d->joins && m->instance)
 		return false;
 	if (d->joins && m->type == PAXOS_ACCEPT && m->count && m->slot > 1)
 		as_heartbeat(m);

@@ -153,7 +153,7 @@ void paxos_note_role(struct paxos *c, struct paxos_peer *p, bool abstains)
 /* What voters know of each other's roles is not stored.  Without a leader, it may be what they lack. */
 void paxos_announce_role(struct paxos *c)
 {
-	for (uint32_t i = 0; i < c->peers && c->born && paxos_abstains(c); i++)
+	for (uint32_t i = 0; i < c->peers && (c->born || c->forgot) && paxos_abstains(c); i++)
 		if (c->peer[i].voter)
 			paxos_send(c, c->peer[i].name, PAXOS_HELLO_OK)->abstains = true;
 }
