@@ -33,10 +33,12 @@
  * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does the time
  * between a lease's last keep and the next takeover.
  */
+#include "lib/base/knob.h"
 #include "lib/kv/lease_idle.h"
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
+#define RENEWED_BYTES KNOB(LEASE_RENEWED_BYTES, 1 << 16)       /* of names in one entry, unless one keep has more */
 static const uint64_t MS = 1000000;
 #define ASK_NS (20 * MS)        /* between two questions: a keep can wait so long, and shares the messages with others */
 #define LATE_NS (250 * MS)
@@ -116,7 +118,7 @@ static void log_renewals(struct node *n)
 	struct buf names = { 0 };
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w)) {
-		if (names.len + waiting_body(w).len > KEEP_BYTES)
+		if (names.len + waiting_body(w).len > RENEWED_BYTES)
 			propose_renewed(n, &names);
 		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &names);
 	}

@@ -185,14 +185,14 @@ timeline() {
 	EOF
 }
 
-@test "after a restart a member that is silent is waited for, and named" {
+@test "after a restart with a member down, a new cluster takes its first add" {
 	timeline -- --request-timeout 1s <<-'EOF'
 		2000 net {"type":"crash","node":"n1"}
 		2000 net {"type":"crash","node":"n2"}
 		2000 net {"type":"crash","node":"n3"}
 		2500 net {"type":"restart","node":"n1"}
 		2500 net {"type":"restart","node":"n2"}
-		4000 n2 {"type":"txn","txn":[["r","x",null],["add","x",1]]} -> {"code":11,"text":"'add' needs every node upgraded, and 'n3' is not answering"}
+		4000 n2 {"type":"txn","txn":[["r","x",null],["add","x",1]]} -> {"type":"txn_ok"}
 		5000 net {"type":"restart","node":"n3"}
 		6000 n2 {"type":"txn","txn":[["r","x",null],["add","x",1]]} -> {"type":"txn_ok"}
 	EOF
