@@ -12,49 +12,25 @@
  * asked for no command is given, so that when the program's state comes, the sessions are those of the same index.
  */
 #include "lib/base/err.h"
-#include "lib/json/scan.h"
-#include "lib/kv/session.h"
-#include "lib/node/external_checks.h"
-#include "lib/node/external_program.h"
-#include "lib/node/external_queue.h"
-#include "lib/node/external_text.h"
-#include "lib/node/machine.h"
+#include "lib/base/knob.h"
+#include "lib/node/external_inside.h"
 
 #include <assert.h>
-#include <sodium.h>
 #include <stdlib.h>
 
 enum {
-	WAITING_BYTES_MAX = 1 << 20,    /* of commands without an answer; the last may go beyond */
 	ANSWER_BYTES_MAX = 4 << 20,
 	KEEP_BYTES = 1 << 16,
 	SHOWN_BYTES = 200,              /* of a bad answer */
 	LAST_WORDS_MS = 200,
 };
 
-#define NOOP "{\"type\":\"noop\"}"
-#define PASSED_OVER "\"type\":\"error\",\"code\":14,\"text\":\"" MACHINE_PASSED_OVER "\""
+/* Of commands without an answer: their number, and their bytes, which the last one may exceed. */
+#define MACHINE_WAITING_MAX KNOB(MACHINE_WAITING_MAX, WAITING_MAX)
+#define MACHINE_WAITING_BYTES_MAX KNOB(MACHINE_WAITING_BYTES_MAX, 1 << 20)
 
-struct external {
-	struct node *node;
-	struct program_options options;
-	char *command;
-	struct program *program;
-	bool asked;                     /* the program was given something: it is not as new */
-	bool hung;                      /* in lockstep: it is of no more use */
-	struct external_queue queue;
-	size_t command_bytes;           /* of the commands in it */
-	size_t in_sessions;             /* how many of them are of sessions */
-	size_t snapshots;               /* in it; all but the last were abandoned */
-	struct sessions sessions;
-	enum { SNAPSHOT_OFF, SNAPSHOT_ASKED, SNAPSHOT_NONE, SNAPSHOT_HERE } snapshot;
-	struct buf snapshot_lines;      /* HERE: not handed out yet */
-	struct buf restore;             /* the program's state, between reset and loaded */
-	struct buf inside;              /* the answer last made */
-	uint64_t given;                 /* commands, ever */
-	struct external_texts texts;
-	struct checks checks;
-};
+#define VERSION_3 "[\"version\",3,"
+#define NOOP "{\"type\":\"noop\"}"
 
 static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
 {
@@ -64,6 +40,8 @@ static enum machine_class classify(void *m, struct wire_text type, struct wire_t
 	if (type.len != 5 || memcmp(type.p, "apply", 5))
 		return MACHINE_UNKNOWN;
 	*error = external_texts_command(&e->texts, body, &command);
+	if (!*error && command.is_apply && command.seq && command.bad_stamp)
+		*error = "'stamp' is not a whole number from 1 to 2^53";
 	return MACHINE_WRITE;
 }
 
@@ -76,6 +54,8 @@ static void put_answer(struct external *e, const struct waiting *w, struct buf *
 		session_answer(&e->sessions, w->session, w->seq, b);
 	else if (w->kind == WAIT_REFUSAL)
 		external_texts_put_error(b, w->code, w->text);
+	else if (w->kind == WAIT_STALE)
+		session_refuse(&e->sessions, SESSION_STALE, b);
 	else
 		buf_puts(b, PASSED_OVER);
 	if (w->said)
@@ -87,58 +67,24 @@ static void put_answer(struct external *e, const struct waiting *w, struct buf *
 
 /* --- Answers of the program --- */
 
-__attribute__((noreturn))
-static void die_of_answer(struct external *e, const char *why, const char *line, size_t len)
+/* The value that the line is, if it can answer the first request in the queue. Otherwise the program fails. */
+static bool value_of(struct external *e, const char *line, size_t len, struct wire_text *value)
 {
-	program_die(e->program, "%s: %.*s%s", why, (int)(len < SHOWN_BYTES ? len : SHOWN_BYTES), line,
-		    len < SHOWN_BYTES ? "" : "...");
-}
+	const struct waiting *w = external_queue_first(&e->queue);
+	const char *fault = w->kind == WAIT_COMMAND && len > ANSWER_BYTES_MAX ?
+		"an answer of more than 4 MiB" : external_texts_answer(&e->texts, line, len, value);
 
-static struct wire_text value_of(struct external *e, const char *line, size_t len)
-{
-	struct wire_text value;
-	const char *fault = external_texts_answer(&e->texts, line, len, &value);
-
+	if (!fault && w->kind == WAIT_RESTORE && !external_texts_restored(&e->texts, *value))
+		fault = "it did not restore the snapshot, its answer is";
 	if (fault)
-		die_of_answer(e, fault, line, len);
-	return value;
-}
-
-static void take_restored(struct external *e, const char *line, size_t len)
-{
-	if (!external_texts_restored(&e->texts, value_of(e, line, len)))
-		die_of_answer(e, "it did not restore the snapshot, its answer is", line, len);
-}
-
-static void take_snapshot(struct external *e, const char *line, size_t len)
-{
-	struct wire_text state = external_texts_snapshot(&e->texts, value_of(e, line, len));
-
-	e->snapshots--;
-	if (e->snapshot != SNAPSHOT_ASKED || e->snapshots)
-		return;         /* it was abandoned */
-	if (!state.p) {
-		e->snapshot = SNAPSHOT_NONE;
-		return;
-	}
-	e->snapshot = SNAPSHOT_HERE;
-	buf_puts(&e->snapshot_lines, "{\"state\":");
-	buf_add(&e->snapshot_lines, state.p, state.len);
-	buf_puts(&e->snapshot_lines, "}\n");
-	sessions_sort(&e->sessions);
-	for (const struct session *s = e->sessions.oldest; s; s = s->newer)
-		session_write(&e->sessions, s, &e->snapshot_lines);
-	external_texts_forget(&e->texts);
+		program_fail(e->program, "%s: %.*s%s", fault, (int)(len < SHOWN_BYTES ? len : SHOWN_BYTES), line,
+			     len < SHOWN_BYTES ? "" : "...");
+	return !fault;
 }
 
 /* The inside of the answer is in e->inside. */
-static void take_result(struct external *e, const struct waiting *w, const char *line, size_t len)
+static void take_result(struct external *e, const struct waiting *w, struct wire_text value)
 {
-	struct wire_text value;
-
-	if (len > ANSWER_BYTES_MAX)
-		die_of_answer(e, "an answer of more than 4 MiB", line, len);
-	value = value_of(e, line, len);
 	e->command_bytes -= w->bytes;
 	checks_keep(&e->checks, w->index, value);
 	buf_clear(&e->inside, KEEP_BYTES);
@@ -158,21 +104,20 @@ static void tell(struct external *e, uint64_t index)
 static void answered(void *ctx, const char *line, size_t len)
 {
 	struct external *e = ctx;
-	struct waiting w = external_queue_pop(&e->queue);
+	struct wire_text value;
+	struct waiting w;
 
-	switch (w.kind) {
-	case WAIT_COMMAND:
-		take_result(e, &w, line, len);
+	if (!value_of(e, line, len, &value))
+		return;
+	w = external_queue_pop(&e->queue);
+	assert(external_queue_asks_program(&w));
+	e->works = true;
+	e->last_answered = w.index;
+	if (w.kind == WAIT_COMMAND) {
+		take_result(e, &w, value);
 		tell(e, w.index);
-		break;
-	case WAIT_SNAPSHOT:
-		take_snapshot(e, line, len);
-		break;
-	case WAIT_RESTORE:
-		take_restored(e, line, len);
-		break;
-	default:
-		assert(!"it was not asked");
+	} else if (w.kind == WAIT_SNAPSHOT) {
+		external_take_snapshot(e, value);
 	}
 	while (e->queue.count && !external_queue_asks_program(external_queue_first(&e->queue))) {
 		w = external_queue_pop(&e->queue);
@@ -189,17 +134,37 @@ static void all_answered(void *ctx)
 	node_machine_ready(e->node);
 }
 
+/* Has the program begun to read the commands that wait for an answer? */
+static bool has_read(const struct external *e)
+{
+	return program_unread(e->program) < e->command_bytes;
+}
+
 /* Of a command others may have the answer, or the log may pass it over. */
 static bool hangs(void *ctx)
 {
 	struct external *e = ctx;
 	const struct waiting *w = external_queue_first(&e->queue);
 
-	return w->kind == WAIT_COMMAND && node_hangs(e->node, w->index);
+	return w->kind == WAIT_COMMAND && (e->works || has_read(e)) && node_hangs(e->node, w->index);
+}
+
+/* The blame goes to the oldest command that the program has read and not answered, or else to the last one it answered. */
+static uint64_t failed(void *ctx)
+{
+	struct external *e = ctx;
+	const struct waiting *w = e->queue.count ? external_queue_first(&e->queue) : NULL;
+	uint64_t index = !w ? e->last_answered : w->kind != WAIT_COMMAND ? 0 : has_read(e) ? w->index : e->last_answered;
+	enum machine_verdict verdict = index ? node_failed(e->node, index) : MACHINE_FATAL;
+
+	e->hung = true;
+	/* A program that fails on every line would otherwise have every command passed over. */
+	e->probe = verdict == MACHINE_RETRIES && !e->works;
+	return verdict == MACHINE_FATAL ? 0 : index;
 }
 
 /* The line in program_out is whole. */
-static void ask(struct external *e, struct waiting w)
+void external_ask(struct external *e, struct waiting w)
 {
 	e->asked = true;
 	external_queue_push(&e->queue, w);
@@ -213,9 +178,13 @@ static void ask(struct external *e, struct waiting w)
 static bool ready(void *m)
 {
 	const struct external *e = m;
+	uint64_t count = e->queue.count;
 
-	return !e->hung && e->snapshot != SNAPSHOT_ASKED && e->queue.count < WAITING_MAX && e->command_bytes < WAITING_BYTES_MAX &&
-		sessions_have_room(&e->sessions, e->in_sessions);
+	/* The session of a waiting entry must be neither evicted nor expired. */
+	if (count && (count >= MACHINE_WAITING_MAX || count >= KV_SESSIONS_MAX || count >= KV_SESSION_ENTRIES))
+		return false;
+	return !e->hung && e->snapshot != SNAPSHOT_ASKED && count < WAITING_MAX &&
+		e->command_bytes < MACHINE_WAITING_BYTES_MAX && sessions_have_room(&e->sessions, e->in_sessions);
 }
 
 static void refuse(struct waiting *w, enum wire_code code, const char *text)
@@ -230,10 +199,12 @@ static void enter(struct external *e, struct waiting *w, const struct command *c
 	enum session_verdict verdict;
 
 	sessions_expire(&e->sessions, w->index);
-	verdict = session_enter(&e->sessions, w->index, command->session, command->seq, &w->session);
+	verdict = session_enter_stamped(&e->sessions, w->index, command->session, command->seq, command->stamp, &w->session);
 	w->seq = command->seq;
 	if (verdict == SESSION_REPEAT)
 		w->kind = WAIT_REPEAT;
+	else if (verdict == SESSION_STALE)
+		w->kind = WAIT_STALE;
 	else if (verdict != SESSION_APPLY)
 		refuse(w, session_refusal[verdict].code, session_refusal[verdict].text);
 }
@@ -244,6 +215,9 @@ static struct waiting judge(struct external *e, uint64_t index, struct wire_text
 	struct waiting w = { .kind = WAIT_COMMAND, .index = index };
 	const char *fault;
 
+	/* No answer that is still to come depends on this: see sessions_have_room. */
+	if (body.len > strlen(VERSION_3) && !memcmp(body.p, VERSION_3, strlen(VERSION_3)))
+		e->sessions.strict = true;
 	if (!machine_entry_is_object(body))
 		body = (struct wire_text){ NOOP, sizeof(NOOP) - 1 };
 	fault = external_texts_command(&e->texts, body, command);
@@ -301,137 +275,15 @@ static bool apply(void *m, uint64_t index, struct wire_text body, struct buf *an
 
 	if (w.kind != WAIT_COMMAND)
 		return answer_in_turn(e, w, answer);
+	if (e->probe)
+		external_ask_snapshot(e);
+	e->probe = false;
 	put_command(e, &w, command.value);
-	ask(e, w);
+	external_ask(e, w);
 	if (!e->options.blocking || e->hung)
 		return false;
 	buf_add(answer, e->inside.at, e->inside.len);
 	return true;
-}
-
-/* --- Snapshots --- */
-
-static void snapshot_begin(void *m)
-{
-	struct external *e = m;
-
-	assert(e->snapshot == SNAPSHOT_OFF);
-	e->snapshot = SNAPSHOT_ASKED;
-	/* One was asked for and abandoned, and no command came since: its answer is this one's. */
-	if (e->queue.count && external_queue_last(&e->queue)->kind == WAIT_SNAPSHOT)
-		return;
-	e->snapshots++;
-	buf_puts(program_out(e->program), "{\"snapshot\":true}\n");
-	ask(e, (struct waiting){ .kind = WAIT_SNAPSHOT });
-}
-
-/* Whole lines. */
-static void hand_out(struct buf *from, size_t bytes, struct buf *to)
-{
-	size_t at = bytes < from->len ? bytes : from->len - 1;
-	const char *newline = memchr(from->at + at, '\n', from->len - at);
-
-	assert(newline);
-	at = (size_t)(newline + 1 - from->at);
-	buf_add(to, from->at, at);
-	buf_drop(from, at);
-}
-
-static enum machine_more snapshot_next(void *m, size_t bytes, struct buf *lines)
-{
-	struct external *e = m;
-
-	assert(e->snapshot != SNAPSHOT_OFF);
-	if (e->snapshot == SNAPSHOT_ASKED)
-		return MACHINE_WAIT;
-	if (e->snapshot == SNAPSHOT_NONE) {
-		e->snapshot = SNAPSHOT_OFF;
-		return MACHINE_NONE;
-	}
-	hand_out(&e->snapshot_lines, bytes, lines);
-	if (e->snapshot_lines.len)
-		return MACHINE_MORE;
-	buf_release(&e->snapshot_lines);
-	e->snapshot = SNAPSHOT_OFF;
-	return MACHINE_END;
-}
-
-static void snapshot_abandon(void *m)
-{
-	struct external *e = m;
-
-	buf_release(&e->snapshot_lines);
-	e->snapshot = SNAPSHOT_OFF;
-}
-
-/* --- Loading --- */
-
-static void no_sessions(struct external *e)
-{
-	static const struct session_words words[] = {
-		SESSION_WORDS(APPLY_OK, "\"result\":"),
-		SESSION_WORDS(SESSION_TOO_LONG, ""),
-		SESSION_WORDS(PASSED_OVER, "\"passed_over\":true"),
-		{ { 0 }, { 0 } },
-	};
-	uint8_t seed[sizeof(e->sessions.seed)];
-
-	randombytes_buf(seed, sizeof(seed));
-	sessions_init(&e->sessions, words, seed);
-}
-
-static void reset(void *m)
-{
-	struct external *e = m;
-
-	if (e->asked) {
-		program_stop(e->program, false);
-		e->program = program_start(&e->options);
-	}
-	e->asked = e->hung = false;
-	external_queue_clear(&e->queue);
-	checks_forget(&e->checks);
-	e->command_bytes = e->in_sessions = e->snapshots = 0;
-	sessions_release(&e->sessions);
-	no_sessions(e);
-	buf_release(&e->restore);
-	snapshot_abandon(e);
-}
-
-static bool load(void *m, const char *line, size_t len)
-{
-	struct external *e = m;
-	struct wire_text text = { line, len }, state;
-	struct wire_value session[4];
-	struct json_scan scan;
-	uint64_t last;
-
-	if (json_scan(&scan, line, len, NULL, 0, NULL))
-		return false;
-	state = external_texts_state(&e->texts, text, session);
-	if (!state.p)
-		return session_load(&e->sessions, session, &last);
-	if (e->restore.len)
-		return false;
-	buf_add(&e->restore, state.p, state.len);
-	return true;
-}
-
-static void loaded(void *m, uint64_t index)
-{
-	struct external *e = m;
-	struct buf *out = program_out(e->program);
-
-	if (!e->restore.len)
-		program_die(e->program, "the snapshot holds no state for it: it is another machine's");
-	buf_puts(out, "{\"restore\":");
-	buf_add(out, e->restore.at, e->restore.len);
-	buf_puts(out, ",\"index\":");
-	buf_u64(out, index);
-	buf_puts(out, "}\n");
-	buf_release(&e->restore);
-	program_restores(e->program);
-	ask(e, (struct waiting){ .kind = WAIT_RESTORE });
 }
 
 /* --- Opening and closing --- */
@@ -443,6 +295,7 @@ static void status(void *m, json_t *to)
 	json_object_set_new(to, "machine_commands", json_integer((json_int_t)e->given));
 	json_object_set_new(to, "answers_differ", json_integer((json_int_t)e->checks.differ));
 	json_object_set_new(to, "sessions", json_integer((json_int_t)e->sessions.count));
+	json_object_set_new(to, "stamp", json_integer((json_int_t)e->sessions.stamp));
 }
 
 static void close_external(void *m)
@@ -469,13 +322,20 @@ void *external_machine_open(struct node *node, const char *command, uint64_t dea
 	e->command = must_strdup(command);
 	e->options = (struct program_options){
 		.command = e->command, .deadline_ns = deadline_ns, .last_words_ms = LAST_WORDS_MS, .blocking = lockstep,
-		.answered = answered, .hangs = hangs, .all_answered = all_answered, .ctx = e,
+		.answered = answered, .hangs = hangs, .failed = failed, .all_answered = all_answered, .ctx = e,
 	};
 	external_texts_init(&e->texts);
 	checks_init(&e->checks);
-	no_sessions(e);
+	external_init_sessions(e);
 	e->program = program_start(&e->options);
 	return e;
+}
+
+bool external_machine_has_version_3(const void *m)
+{
+	const struct external *e = m;
+
+	return e->sessions.strict;
 }
 
 static void put_checks(const void *m, uint64_t after, uint64_t upto, struct buf *entry)
@@ -488,7 +348,8 @@ static void put_checks(const void *m, uint64_t after, uint64_t upto, struct buf 
 /* No request of it is a read, and it has no keys that could be watched. */
 const struct machine external_machine = {
 	.classify = classify, .apply = apply, .pass_over = pass_over, .put_checks = put_checks, .ready = ready,
-	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
-	.reset = reset, .load = load, .loaded = loaded,
+	.snapshot_begin = external_snapshot_begin, .snapshot_next = external_snapshot_next,
+	.snapshot_abandon = external_snapshot_abandon,
+	.reset = external_reset, .load = external_load, .loaded = external_loaded,
 	.status = status, .close = close_external,
 };

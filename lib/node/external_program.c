@@ -14,6 +14,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -45,6 +46,7 @@ struct program {
 	unsigned start_quarters;        /* that were over before it took part */
 	size_t written;                 /* to it, ever */
 	bool restores;                  /* it was asked nothing else yet */
+	bool failed;                    /* it was killed, and waits for program_stop */
 	unsigned handles;               /* of the loop's, not closed yet */
 	uv_poll_t on_to, on_from, on_ended;
 	uv_timer_t timer;
@@ -64,13 +66,43 @@ void program_die(struct program *p, const char *fmt, ...)
 
 /* --- Its end --- */
 
-__attribute__((noreturn))
-static void die_of_end(struct program *p)
+void program_fail(struct program *p, const char *fmt, ...)
+{
+	uint64_t index = p->options.failed(p->options.ctx);
+	char why[1024];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(why, sizeof(why), fmt, args);
+	va_end(args);
+	if (!index)
+		program_die(p, "%s", why);
+	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->command, why, index);
+	kill(-p->shell.pid, SIGKILL);
+	p->failed = true;
+	if (p->options.blocking)
+		return;
+	uv_poll_stop(&p->on_to);
+	uv_poll_stop(&p->on_from);
+	uv_poll_stop(&p->on_ended);
+	uv_timer_stop(&p->timer);
+}
+
+static void fail_of_end(struct program *p)
 {
 	char why[128];
 
+	if (p->failed)
+		return;
 	shell_say_end(&p->shell, why, sizeof(why));
-	program_die(p, "%s", why);
+	program_fail(p, "%s", why);
+}
+
+size_t program_unread(const struct program *p)
+{
+	int unread;
+
+	return p->out.len + (ioctl(p->shell.to_far, FIONREAD, &unread) ? 0 : (size_t)unread);
 }
 
 /* It restores a snapshot, or all that it was ever given is in the pipe still. */
@@ -114,15 +146,17 @@ static void take_lines(struct program *p)
 	char *line;
 	size_t len;
 
-	while ((status = line_next(&p->in, &line, &len)) != LINE_NONE) {
-		if (status == LINE_TOO_LONG)
-			program_die(p, "a line of more than %d MiB", PROGRAM_LINE_BYTES_MAX >> 20);
-		if (!p->unanswered)
-			program_die(p, "a line that nobody asked for: %.*s", len < 256 ? (int)len : 256, line);
-		p->unanswered--;
-		p->quarters = 0;
-		p->restores = false;
-		p->options.answered(p->options.ctx, line, len);
+	while (!p->failed && (status = line_next(&p->in, &line, &len)) != LINE_NONE) {
+		if (status == LINE_TOO_LONG) {
+			program_fail(p, "a line of more than %d MiB", PROGRAM_LINE_BYTES_MAX >> 20);
+		} else if (!p->unanswered) {
+			program_fail(p, "a line that nobody asked for: %.*s", len < 256 ? (int)len : 256, line);
+		} else {
+			p->unanswered--;
+			p->quarters = 0;
+			p->restores = false;
+			p->options.answered(p->options.ctx, line, len);
+		}
 	}
 }
 
@@ -137,7 +171,7 @@ static bool read_some(struct program *p)
 		return false;
 	take_lines(p);
 	if (!n)
-		die_of_end(p);
+		fail_of_end(p);
 	return true;
 }
 
@@ -150,7 +184,7 @@ static void watch_deadline(struct program *p)
 {
 	uint64_t quarter_ms = p->quarter_ns / NS_PER_MS + 1;
 
-	if (p->unanswered && p->quarter_ns)
+	if (p->unanswered && p->quarter_ns && !p->failed)
 		uv_timer_start(&p->timer, on_quarter, quarter_ms, quarter_ms);
 	else
 		uv_timer_stop(&p->timer);
@@ -190,16 +224,16 @@ static void on_ended(uv_poll_t *handle, int status, int events)
 	struct program *p = handle->data;
 
 	(void)status, (void)events;
-	while (read_some(p))
+	while (!p->failed && read_some(p))
 		;
-	die_of_end(p);
+	fail_of_end(p);
 }
 
 static void on_quarter(uv_timer_t *timer)
 {
 	struct program *p = timer->data;
 
-	if (!take_answers(p))
+	if (!take_answers(p) && !p->failed)
 		quarter_passed(p);
 }
 
@@ -290,7 +324,7 @@ void program_restores(struct program *p)
 
 void program_asked(struct program *p)
 {
-	if (p->options.blocking)
+	if (p->options.blocking && !p->failed)
 		read_some(p);   /* what it said before this was asked is no answer */
 	if (!p->unanswered++ && !p->options.blocking)
 		watch_deadline(p);
@@ -311,7 +345,7 @@ static void wait_some(struct program *p)
 
 	if (poll(fds, 3, !p->quarter_ns || quarter_ms > INT_MAX ? -1 : (int)quarter_ms) > 0 &&
 	    fds[1].revents && !fds[0].revents)
-		die_of_end(p);
+		fail_of_end(p);
 }
 
 bool program_wait(struct program *p)
@@ -320,13 +354,13 @@ bool program_wait(struct program *p)
 
 	assert(p->options.blocking);
 	p->quarters = 0;
-	while (p->unanswered) {
+	while (p->unanswered && !p->failed) {
 		size_t before = p->unanswered;
 
 		write_some(p);
 		if (!read_some(p))
 			wait_some(p);
-		if (p->unanswered != before) {
+		if (p->unanswered != before || p->failed) {
 			since = uv_hrtime();
 		} else if (p->quarter_ns && uv_hrtime() - since >= p->quarter_ns) {
 			if (quarter_passed(p))
@@ -334,5 +368,5 @@ bool program_wait(struct program *p)
 			since = uv_hrtime();
 		}
 	}
-	return true;
+	return !p->failed;
 }

@@ -3,7 +3,7 @@
  * ended.  Of the lines it knows that each that is sent has one answer, in order, and no more.
  *
  * A program that ends, that answers nothing for too long and is not let, that says what nobody asked for or too much,
- * ends the node: node_die, exit 4, as the machine of a node is the node.
+ * ends the node (node_die, exit 4), unless its owner blames a command for it.
  *
  * The program never outlives the node: it is killed with it, however that ends, and so is all in its process group.
  */
@@ -25,8 +25,10 @@ struct program_options {
 	bool blocking;                  /* no event loop: answers come in program_wait alone */
 	/* An answer, without its newline: valid during the call.  Neither may stop the program. */
 	void (*answered)(void *ctx, const char *line, size_t len);
-	/* No answer in time.  True: that is seen to, and it may go on; false, and all else that it does wrong, ends the node. */
+	/* No answer in time.  True: that is seen to, and it may go on; false ends the node. */
 	bool (*hangs)(void *ctx);
+	/* It has exited or printed garbage. Returns the index of the command to blame; 0 ends the node. */
+	uint64_t (*failed)(void *ctx);
 	/* In the loop: after the last of those that came together. */
 	void (*all_answered)(void *ctx);
 	void *ctx;
@@ -46,9 +48,16 @@ void program_asked(struct program *);
 /* Before its first line is asked: that is a snapshot to start from, which may take as long as starting does. */
 void program_restores(struct program *);
 
-/* BLOCKING: returns true once every line has its answer, false if it hangs, and then is of no more use. */
+/* BLOCKING: returns true once every line has its answer, false if it hangs or fails, and then is of no more use. */
 __attribute__((warn_unused_result))
 bool program_wait(struct program *);
+
+/* Bytes that were asked and that it has not read. */
+size_t program_unread(const struct program *);
+
+/* Calls `failed`. Unless that ends the node, logs the reason and kills the program, which then reports nothing more. */
+__attribute__((format(printf, 2, 3)))
+void program_fail(struct program *, const char *fmt, ...);
 
 /* `machine 'COMMAND': WHY`, and the end of the node. */
 __attribute__((format(printf, 2, 3), noreturn))

@@ -39,5 +39,5 @@ const struct waiting *external_queue_last(const struct external_queue *q)
 
 bool external_queue_asks_program(const struct waiting *w)
 {
-	return w->kind != WAIT_REPEAT && w->kind != WAIT_REFUSAL && w->kind != WAIT_PASSED;
+	return w->kind == WAIT_COMMAND || w->kind == WAIT_SNAPSHOT || w->kind == WAIT_RESTORE;
 }

@@ -11,7 +11,7 @@
 enum { WAITING_MAX = 256 };             /* commands without an answer */
 
 struct waiting {
-	enum { WAIT_COMMAND, WAIT_REPEAT, WAIT_REFUSAL, WAIT_PASSED, WAIT_SNAPSHOT, WAIT_RESTORE } kind;
+	enum { WAIT_COMMAND, WAIT_REPEAT, WAIT_REFUSAL, WAIT_STALE, WAIT_PASSED, WAIT_SNAPSHOT, WAIT_RESTORE } kind;
 	uint64_t index;
 	size_t bytes;                   /* COMMAND: of its line */
 	struct session *session;        /* COMMAND, PASSED: or NULL; REPEAT */

@@ -7,17 +7,17 @@
 
 enum { KEEP_BYTES = 1 << 16 };
 
-enum { TYPE, COMMAND, SESSION, SEQ };
+enum { TYPE, COMMAND, SESSION, SEQ, STAMP };
 enum { RESULT };
 enum { SNAPSHOT, RESTORED };
-enum { STATE, SESSION_LINE };    /* and the three members behind it */
+enum { STATE };
 
 void external_texts_init(struct external_texts *t)
 {
-	static const char *const command_names[] = { "type", "command", "session", "seq", NULL };
+	static const char *const command_names[] = { "type", "command", "session", "seq", "stamp", NULL };
 	static const char *const answer_names[] = { "result", NULL };
 	static const char *const value_names[] = { "snapshot", "restored", NULL };
-	static const char *const line_names[] = { "state", "session", "last", "seq", "answers", NULL };
+	static const char *const line_names[] = { "state", NULL };
 
 	*t = (struct external_texts){
 		.command_names = wire_names_new(command_names),
@@ -46,6 +46,8 @@ const char *external_texts_command(const struct external_texts *t, struct wire_t
 	c->is_apply = wire_is(&field[TYPE], "apply");
 	if (!c->is_apply)
 		return NULL;
+	c->stamp = session_stamp(&field[STAMP]);
+	c->bad_stamp = !c->stamp && field[STAMP].kind != WIRE_ABSENT;
 	c->value = field[COMMAND].json;
 	if (field[COMMAND].kind == WIRE_ABSENT)
 		return "'command' is missing";
@@ -119,13 +121,12 @@ struct wire_text external_texts_snapshot(const struct external_texts *t, struct 
 	return none ? (struct wire_text){ .p = NULL } : state.json;
 }
 
-struct wire_text external_texts_state(const struct external_texts *t, struct wire_text line, struct wire_value session[4])
+struct wire_text external_texts_state(const struct external_texts *t, struct wire_text line)
 {
 	struct wire_value field[WIRE_FIELDS_MAX] = { { .kind = WIRE_ABSENT } };
 
 	if (*line.p == '{')
 		wire_body(t->line_names, line, field);
-	memcpy(session, &field[SESSION_LINE], 4 * sizeof(*session));
 	return field[STATE].json;
 }
 

@@ -22,6 +22,8 @@ struct command {
 	bool is_apply;                  /* else it is none of this machine's, and the rest says nothing */
 	struct wire_text value;
 	uint64_t seq;                   /* 0: no session */
+	uint64_t stamp;                 /* 0: absent or invalid */
+	bool bad_stamp;
 	char session[KV_SESSION_ID_BYTES_MAX + 1];
 };
 
@@ -39,8 +41,8 @@ bool external_texts_restored(const struct external_texts *, struct wire_text val
 /* STATE, if it is {"snapshot":STATE}; p NULL: the program gives no snapshots. */
 struct wire_text external_texts_snapshot(const struct external_texts *, struct wire_text value);
 
-/* STATE, if it is {"state":STATE}, a line of our snapshots; p NULL: it is a session's, if it is any. */
-struct wire_text external_texts_state(const struct external_texts *, struct wire_text line, struct wire_value session[4]);
+/* STATE, if it is {"state":STATE}, a line of our snapshots; p NULL: it is a line of the sessions, if any. */
+struct wire_text external_texts_state(const struct external_texts *, struct wire_text line);
 
 /* How an answer to a client begins that has what the program said; and the two kinds of them. */
 #define APPLY_OK "\"type\":\"apply_ok\",\"result\":"

@@ -79,7 +79,7 @@ struct machine_failure {
 	bool retry;             /* the next turn restarts the program */
 	uint64_t retried;       /* the last command that was given a second try */
 	uint64_t own, other;    /* the last commands of `stuck` entries of this node and of another node */
-	uint64_t since_ns, next_ns;     /* the first and the next attempt to hand over the leadership; 0: none */
+	uint64_t attempts, next_ns;     /* to transfer the leadership: how many were made, and when the next is due */
 };
 
 /* False for the runtime's own entries, such as ["version",3,ID,JUMP]: a --machine program treats them as no-ops. */
@@ -95,9 +95,19 @@ void node_machine_ready(struct node *);
 /* The program has not answered the command in time.  True: the node sees to it; false: others have its answer. */
 bool node_hangs(struct node *, uint64_t index);
 
+enum machine_verdict {
+	MACHINE_FATAL,          /* the command has a reply elsewhere, so the fault is this node's */
+	MACHINE_WAITS,          /* the node resets the machine when the log has decided on the command */
+	MACHINE_RETRIES,        /* the node resets the machine and tries the command again */
+};
+/* The program has crashed or printed garbage at this command. */
+enum machine_verdict node_failed(struct node *, uint64_t index);
+
 /* The two there are. */
 extern const struct machine kv_machine, external_machine;
 void *kv_machine_open(uint64_t seed);
+/* Has the state seen the entry of version 3? */
+bool external_machine_has_version_3(const void *);
 /*
  * The program is started by sh -c; deadline_ns: without an answer for so long it hangs (0: never).  In lockstep every call
  * waits for the program's answer, so that apply returns true unless it hangs; else the loop has to run.

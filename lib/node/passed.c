@@ -1,14 +1,14 @@
 /*
  * passed: a command that the program never answers is passed over, by all nodes alike (--machine).
  *
- * A program that hangs on a command hangs on it at every node, and at every start.  Two entries of the log, which only the
+ * A program that hangs or crashes on a command does so at every node, and at every start.  Two entries of the log, which only the
  * leader's runtime proposes, decide what becomes of commands:
  *
  *     {"type":"answered","upto":7}             the program answered all up to 7: they stay
  *     {"type":"passed_over","index":8}         it does not answer 8, which did not happen, anywhere
  *
  * Rules:
- * 1. The first that the log says of a command counts: what is `answered` is never passed over.  A program that hangs on such a
+ * 1. The first that the log says of a command counts: what is `answered` is never passed over.  A program that fails on such a
  *    command is slow or broken here alone, and ends its node.
  * 2. A client hears an answer once it is `answered`.  So of a command that is passed over, and of those after it, nobody was
  *    told anything, whoever led before and died: they can be taken back.
@@ -20,8 +20,10 @@
  * Nothing of it is kept but the log.  Entries are looked at when they are committed, ahead of their turn at the program: after a
  * restart the command is left out without being tried.
  *
- * A log of a release before this one has neither entry, and clients were told of its commands all the same.  So one that no
- * such entry precedes, and that nobody waits for here, is given several times as long before it is passed over.
+ * A log of release 0.1.0 has neither entry, and clients were told of its commands all the same.  So a command that neither
+ * such an entry nor that of version 3 precedes, and that nobody waits for here, needs more evidence.  It gets several times
+ * as long, or a second try after a crash.  Then the leader logs {"type":"stuck","index":8,"node":"n1"} and transfers its
+ * leadership.  The next leader has an answer, or passes the command over because it has failed on two nodes.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -32,6 +34,7 @@
 enum {
 	LOOKS_A_TURN = 8192,            /* entries */
 	OLD_PATIENCE = 4,               /* times --machine-timeout */
+	HAND_OVER_ATTEMPTS = 8,         /* then no other voter seems able to lead */
 	SILENT_ENTRIES_MAX = 4096,      /* without a decision: then the leader may be of a release that decides nothing */
 };
 
@@ -52,6 +55,7 @@ static void take_back(struct node *n)
 {
 	queue_release(&n->untold);
 	n->stuck = n->hangs = 0;
+	n->failure.failed = n->failure.retry = false;
 	node_snapshot_again(n);
 }
 
@@ -84,13 +88,35 @@ static void tell(struct node *n)
 	}
 }
 
+/* Without the closing brace. */
+static void put_stuck(const struct node *n, uint64_t index, struct buf *text)
+{
+	buf_printf(text, "{\"type\":\"stuck\",\"index\":%" PRIu64 ",\"node\":", index);
+	wire_put_string(text, n->id, n->id_len);
+}
+
+static void look_at_stuck(struct node *n, uint64_t index, struct wire_text text)
+{
+	struct buf own = { 0 };
+
+	put_stuck(n, index, &own);
+	if (text.len > own.len && !memcmp(text.p, own.at, own.len))
+		n->failure.own = index;
+	else
+		n->failure.other = index;
+	buf_release(&own);
+}
+
 static void look_at(struct node *n, uint64_t index, struct wire_text text)
 {
 	struct wire_value field[3];
 	uint64_t number;
 
-	if (!machine_entry_is_object(text))
+	if (!machine_entry_is_object(text)) {
+		if (!n->decided)
+			n->decided = index;
 		return;
+	}
 	wire_body(n->verdict_names, text, field);
 	if (wire_is(&field[TYPE], "apply")) {
 		n->last_command = index;
@@ -103,6 +129,8 @@ static void look_at(struct node *n, uint64_t index, struct wire_text text)
 	} else if (wire_is(&field[TYPE], "passed_over") && wire_u64(&field[INDEX], &number)) {
 		n->decided = index;
 		pass_over(n, number);
+	} else if (wire_is(&field[TYPE], "stuck") && wire_u64(&field[INDEX], &number)) {
+		look_at_stuck(n, number, text);
 	}
 }
 
@@ -127,8 +155,8 @@ void passed_look(struct node *n)
 		look_at(n, index, node_entry(n, index));
 		n->looked = index;
 	}
-	/* In lockstep nobody waits for a program that hangs: where others have its answer, it is asked once more. */
-	if (n->options->lockstep && n->stuck && n->stuck <= n->answered)
+	/* Nobody waits for a program that has failed, or hangs in lockstep: where others have its answer, it is asked once more. */
+	if (n->failure.retry || ((n->options->lockstep || n->failure.failed) && n->stuck && n->stuck <= n->answered))
 		take_back(n);
 	tell(n);
 	if (n->commit)
@@ -141,7 +169,9 @@ void passed_loaded(struct node *n, uint64_t index)
 	n->passed_count = 0;
 	n->stuck = 0;
 	n->looked = n->last_command = n->answered = index;      /* what comes after is looked at again, from there */
-	n->decided = n->undecided = 0;
+	n->decided = n->machine == &external_machine && external_machine_has_version_3(n->m) ? index : 0;
+	n->undecided = 0;
+	n->failure = (struct machine_failure){ 0 };
 }
 
 /* --- Answers --- */
@@ -155,11 +185,17 @@ void passed_applied(struct node *n, uint64_t index, struct wire_text inside)
 		queue_push(&n->untold, index, &(struct origin){ .src = TEXT("") }, inside);
 }
 
+/* May a client have a reply to this command although the log does not say so? */
+static bool may_be_told(struct node *n, uint64_t index)
+{
+	return index <= n->undecided && !request_waits(n, index);
+}
+
 bool node_hangs(struct node *n, uint64_t index)
 {
 	if (index <= n->answered)
 		return false;
-	if (n->loop && index <= n->undecided && !request_waits(n, index) && ++n->hangs < OLD_PATIENCE)
+	if (n->loop && may_be_told(n, index) && ++n->hangs < OLD_PATIENCE)
 		return true;
 	n->stuck = index;
 	if (n->loop)
@@ -167,6 +203,24 @@ bool node_hangs(struct node *n, uint64_t index)
 	else
 		n->given = index - 1;
 	return true;
+}
+
+enum machine_verdict node_failed(struct node *n, uint64_t index)
+{
+	struct machine_failure *f = &n->failure;
+
+	if (index <= n->answered)
+		return MACHINE_FATAL;
+	n->stuck = index;
+	n->given = n->applied;
+	f->failed = true;
+	f->retry = may_be_told(n, index) && f->retried != index;
+	if (f->retry)
+		f->retried = index;
+	n->again = true;
+	if (n->loop)
+		loop_again(n);
+	return f->retry ? MACHINE_RETRIES : MACHINE_WAITS;
 }
 
 /* --- Deciding --- */
@@ -201,13 +255,52 @@ static uint64_t say_passed_over(struct node *n, uint64_t index)
 	return propose(n, &text);
 }
 
+static bool has_other_voters(struct node *n)
+{
+	struct standing is = { 0 };
+
+	n->protocol->standing(n->p, &is);
+	json_decref(is.own);
+	json_decref(is.more);
+	for (uint32_t i = 0; i < is.members.count; i++)
+		if (is.members.member[i].voter && strcmp(is.members.member[i].name, n->id) != 0)
+			return true;
+	return false;
+}
+
+/* True: the leader does not pass the command over yet, as the program of another node may be able to answer it. */
+static bool seek_second_opinion(struct node *n)
+{
+	struct machine_failure *f = &n->failure;
+	struct buf text = { 0 };
+	uint64_t index;
+
+	if (!may_be_told(n, n->stuck) || f->other == n->stuck || !has_other_voters(n))
+		return false;
+	if (f->own != n->stuck) {
+		put_stuck(n, n->stuck, &text);
+		index = propose(n, &text);
+		if (index)
+			n->decides_after = index;
+		return true;
+	}
+	if (n->now_ns < f->next_ns)
+		return true;
+	if (f->attempts == HAND_OVER_ATTEMPTS)
+		return false;
+	f->attempts++;
+	f->next_ns = n->now_ns + 2 * n->options->election_max_ns;
+	driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" });
+	return true;
+}
+
 void passed_turn(struct node *n)
 {
 	uint64_t done = n->applied < n->last_command ? n->applied : n->last_command, index;
 
-	if (!n->options->machine)
+	if (!n->options->machine || n->failure.retry)
 		return;
-	if (n->stuck && n->applied >= n->stuck)
+	if (n->stuck && !n->failure.failed && n->applied >= n->stuck)
 		n->stuck = 0;           /* it was slow */
 	if ((!n->stuck && done <= n->answered) || !driver_leads(n))
 		return;
@@ -218,11 +311,12 @@ void passed_turn(struct node *n)
 		n->reign = n->epoch;
 		n->decides_after = index;
 		n->said = n->answered;
+		n->failure.attempts = 0;
 	}
 	if (n->looked < n->decides_after)
 		return;
 	if (n->stuck) {
-		index = say_passed_over(n, n->stuck);
+		index = seek_second_opinion(n) ? 0 : say_passed_over(n, n->stuck);
 		if (index)
 			n->decides_after = index;
 	} else if (done > n->said && say_answered(n, n->said, done)) {

@@ -47,6 +47,12 @@ bool node_hangs(struct node *n, uint64_t index)
 	return false;
 }
 
+enum machine_verdict node_failed(struct node *n, uint64_t index)
+{
+	(void)n, (void)index;
+	return MACHINE_FATAL;
+}
+
 /* Of the log, which only has one. */
 struct wire_text node_entry(struct node *n, uint64_t index)
 {
