@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/json/text.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,9 +14,7 @@
 
 /* Between tries: twice as long each time. */
 static const uint64_t PATIENCE_NS = 500 * MS_NS, PAUSE_NS = 10 * MS_NS, PAUSE_MAX_NS = 500 * MS_NS, NS_PER_BYTE = 4000;
-
-/* How long a node has to report its stamp; how long that is good for; when a session counts as idle. */
-static const uint64_t GREETING_NS = 250 * MS_NS, GREETED_NS = 10000 * MS_NS, IDLE_NS = 1000 * MS_NS;
+static const uint64_t GREETING_NS = 250 * MS_NS;
 
 static uint64_t random64(void)
 {
@@ -41,14 +40,7 @@ void client_init(struct client *c, const char *to)
 void client_new_session(struct client *c)
 {
 	snprintf(c->session, sizeof(c->session), "%016jx", (uintmax_t)random64());
-	c->seq = c->stamped_ns = 0;
-	c->unsettled = false;
-	memset(c->stamps, 0, sizeof(c->stamps));
-}
-
-bool client_session_is_idle(const struct client *c)
-{
-	return c->stamped_ns && monotonic_ns() - c->stamped_ns > IDLE_NS;
+	c->seq = c->stamp = 0;
 }
 
 void client_release(struct client *c)
@@ -85,8 +77,6 @@ bool client_is_forgotten(const struct wire_line *line)
 	return client_is(line, "error") && number_in(line, "code") == WIRE_CRASH && number_in(line, "stamp");
 }
 
-/* --- Stamps: the clock, or more than the nodes' greatest stamp if the clock is behind that --- */
-
 static uint64_t clock_us(void)
 {
 	struct timespec t;
@@ -95,29 +85,7 @@ static uint64_t clock_us(void)
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-static void follow_stamp(struct client *c, const struct wire_line *line)
-{
-	uint64_t stamp = number_in(line, "stamp"), now = clock_us();
-
-	if (stamp >= now + c->ahead_us)
-		c->ahead_us = stamp + 1 - now;
-}
-
-/* The next message for us, greetings included. */
-static int hear(struct client *c, struct wire_line *message, uint64_t deadline_ns)
-{
-	char *line;
-	size_t len;
-	int rc;
-
-	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1)
-		if (!wire_parse(message, line, len) && message->dest.len == strlen(c->name) &&
-		    !memcmp(message->dest.p, c->name, message->dest.len))
-			return 1;
-	if (rc < 0)
-		c->why = c->link.why;
-	return rc;
-}
+/* --- Hearing --- */
 
 static bool is_greeting(const struct wire_line *message)
 {
@@ -125,6 +93,38 @@ static bool is_greeting(const struct wire_line *message)
 
 	return wire_u64(&message->in_reply_to, &id) && !id;
 }
+
+/* The next reply to a greeting, or the next other message.  Every such reply sets our stamps ahead of the node's. */
+static int hear(struct client *c, struct wire_line *message, bool greeting, uint64_t deadline_ns)
+{
+	char *line;
+	size_t len;
+	int rc;
+
+	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1) {
+		if (wire_parse(message, line, len) || message->dest.len != strlen(c->name) ||
+		    memcmp(message->dest.p, c->name, message->dest.len) != 0)
+			continue;
+		if (is_greeting(message)) {
+			uint64_t stamp = number_in(message, "stamp"), now = clock_us();
+
+			if (stamp >= now + c->ahead_us)
+				c->ahead_us = stamp + 1 - now;
+		}
+		if (is_greeting(message) == greeting)
+			return 1;
+	}
+	if (rc < 0)
+		c->why = c->link.why;
+	return rc;
+}
+
+int client_hear(struct client *c, struct wire_line *message, uint64_t deadline_ns)
+{
+	return hear(c, message, false, deadline_ns);
+}
+
+/* --- Sending --- */
 
 /* A node answers this at once, whatever state it is in.  With a key, a ring passes it on to the group of that key. */
 static void write_greeting(struct client *c, struct wire_text key)
@@ -140,9 +140,10 @@ static void write_greeting(struct client *c, struct wire_text key)
 	wire_end(&c->line);
 }
 
-static int send_line(struct client *c, uint64_t deadline_ns)
+int client_open(struct client *c, uint64_t deadline_ns)
 {
-	if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+	write_greeting(c, (struct wire_text){ 0 });
+	if (!link_open(&c->link, c->line.at, c->line.len, deadline_ns))
 		return 0;
 	c->why = c->link.why;
 	return -1;
@@ -155,91 +156,47 @@ static struct wire_text first_key(const struct request *r, struct buf *body)
 	struct wire_value field[2], value;
 	struct wire_walk walk;
 
-	buf_putc(body, '{');
-	buf_add(body, r->members.p, r->members.len);
-	buf_putc(body, '}');
+	buf_printf(body, "{%.*s}", (int)r->members.len, r->members.p);
 	client_fields(&(struct wire_line){ .body = { body->at, body->len } }, names, field);
-	if (field[0].kind)
-		return field[0].json;
 	if (field[1].kind && wire_walk_init(&walk, field[1].json) && wire_walk_next(&walk, &value) &&
 	    wire_walk_init(&walk, value.json) && wire_walk_next(&walk, &value) && wire_walk_next(&walk, &value))
 		return value.json;
-	return (struct wire_text){ 0 };
+	return field[0].kind ? field[0].json : (struct wire_text){ 0 };
 }
 
-/* 1: the reply has come; 0: not in time; -1: the link is lost. */
-static int hear_greeting(struct client *c, struct wire_line *reply, uint64_t until_ns)
+static bool greet(struct client *c, struct wire_text key, struct wire_line *reply, uint64_t deadline_ns)
 {
-	int rc;
-
-	while ((rc = hear(c, reply, until_ns)) == 1 && !is_greeting(reply))
-		;
-	if (rc == 1)
-		follow_stamp(c, reply);
-	return rc;
+	write_greeting(c, key);
+	return !link_send(&c->link, c->line.at, c->line.len, deadline_ns) && hear(c, reply, true, deadline_ns) == 1;
 }
 
-/* Asks for the greatest stamp.  Without a reply the clock has to do, which is as safe.  -1: the link is lost. */
-static int greet(struct client *c, const struct request *r, bool sent, uint64_t deadline_ns)
+/* Asks a node for its greatest stamp.  Without a reply our clock has to do, which is as safe. */
+static void ask_stamp(struct client *c, const struct request *r, uint64_t deadline_ns)
 {
 	uint64_t now = monotonic_ns(), until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
 	struct wire_text key = { 0 };
 	struct buf body = { 0 };
 	struct wire_line reply;
-	int rc = sent ? 0 : send_line(c, deadline_ns);  /* client_open has written it */
 
-	if (!rc)
-		rc = hear_greeting(c, &reply, until);
-	if (rc == 1 && number_in(&reply, "code") == WIRE_NOT_SUPPORTED)
+	if (greet(c, key, &reply, until) && number_in(&reply, "code") == WIRE_NOT_SUPPORTED)
 		key = first_key(r, &body);
-	if (key.len) {
-		write_greeting(c, key);
-		rc = send_line(c, deadline_ns) ? -1 : hear_greeting(c, &reply, until);
-	}
+	if (key.len)
+		(void)greet(c, key, &reply, until);
 	buf_release(&body);
-	if (rc == 1)
-		c->greeted_ns = now;
-	return rc < 0 ? -1 : 0;
-}
-
-/* Gives the request c->seq its stamp when it is first sent.  `greeted`: a greeting is on its way. */
-static int stamp_request(struct client *c, const struct request *r, bool greeted, uint64_t deadline_ns)
-{
-	if (c->stamps[c->seq % CLIENT_STAMPS].seq == c->seq)
-		return 0;
-	/* On standard output the request is the first line, as scripts expect. */
-	if (c->link.addresses && !c->stamped_ns && (!c->greeted_ns || monotonic_ns() - c->greeted_ns > GREETED_NS) &&
-	    greet(c, r, greeted, deadline_ns))
-		return -1;
-	c->stamps[c->seq % CLIENT_STAMPS].seq = c->seq;
-	c->stamps[c->seq % CLIENT_STAMPS].stamp = clock_us() + c->ahead_us;
-	c->stamped_ns = monotonic_ns();
-	return 0;
-}
-
-/* --- Sending --- */
-
-int client_open(struct client *c, uint64_t deadline_ns)
-{
-	write_greeting(c, (struct wire_text){ 0 });
-	if (!link_open(&c->link, c->line.at, c->line.len, deadline_ns))
-		return 0;
-	c->why = c->link.why;
-	return -1;
 }
 
 static void write_request(struct client *c, const char *to, const struct request *r)
 {
-	uint64_t stamp = c->stamps[c->seq % CLIENT_STAMPS].stamp;
-
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
 	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)++c->msg_id);
+	if (r->once && !c->stamp)
+		c->stamp = clock_us() + c->ahead_us;
 	if (r->once)
 		buf_printf(&c->line, ",\"session\":\"%s\",\"seq\":%ju", c->session, (uintmax_t)c->seq);
 	/* If a faulty client has used up the stamps, the store remains usable without them. */
-	if (r->once && stamp && stamp <= WIRE_NUMBER_MAX)
-		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)stamp);
+	if (r->once && c->stamp <= WIRE_NUMBER_MAX)
+		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)c->stamp);
 	if (r->members.len) {
 		buf_putc(&c->line, ',');
 		c->line.len += json_line(r->members.p, r->members.len, buf_room(&c->line, r->members.len));
@@ -249,26 +206,20 @@ static void write_request(struct client *c, const char *to, const struct request
 
 uint64_t client_post(struct client *c, const char *to, const struct request *r, uint64_t deadline_ns)
 {
-	bool greets = c->link.in < 0 && c->link.addresses > 1;
-
-	if (client_open(c, deadline_ns) || (r->once && stamp_request(c, r, greets, deadline_ns)))
+	if (client_open(c, deadline_ns))
 		return 0;
-	write_request(c, to, r);
-	return send_line(c, deadline_ns) ? 0 : c->msg_id;
+	/* On standard output the request is the first line, as scripts expect. */
+	if (r->once && c->seq == 1 && !c->stamp && c->link.addresses)
+		ask_stamp(c, r, deadline_ns);
+	if (c->link.out >= 0)
+		write_request(c, to, r);
+	if (c->link.out >= 0 && !link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+		return c->msg_id;
+	c->why = c->link.why;
+	return 0;
 }
 
-/* --- Hearing --- */
-
-int client_hear(struct client *c, struct wire_line *message, uint64_t deadline_ns)
-{
-	int rc;
-
-	while ((rc = hear(c, message, deadline_ns)) == 1 && is_greeting(message))
-		follow_stamp(c, message);
-	if (rc == 1 && client_is_forgotten(message))
-		follow_stamp(c, message);
-	return rc;
-}
+/* --- Asking --- */
 
 bool client_may_ask_again(uint64_t code)
 {
@@ -312,30 +263,12 @@ static enum outcome try(struct client *c, const struct request *r, uint64_t firs
 	return rc < 0 ? LOST : SILENT;
 }
 
-/* A request whose outcome is open may leave a gap in its session, behind which all others would be refused. */
-static void number_request(struct client *c, const struct request *r)
-{
-	if (!r->once)
-		return;
-	if (c->unsettled || client_session_is_idle(c))
-		client_new_session(c);
-	c->seq++;
-	c->unsettled = true;
-}
-
-static bool settle(struct client *c, const struct request *r, const struct wire_line *answer)
-{
-	if (r->once)
-		c->unsettled = client_is(answer, "error");
-	return true;
-}
-
 bool client_try(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
 {
-	number_request(c, r);
+	assert(!r->once);
 	c->why = NULL;
 	c->refused = false;
-	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED && settle(c, r, answer);
+	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED;
 }
 
 bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
@@ -343,13 +276,15 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 	/* A long request is on its way for longer: sent again too soon, the answer to the first would meet nobody. */
 	uint64_t first_id = c->msg_id + 1, patience = c->patience_ns + r->members.len * NS_PER_BYTE, pause = PAUSE_NS, now;
 
-	number_request(c, r);
+	if (r->once)
+		client_new_session(c);
+	c->seq += r->once;
 	c->why = NULL;
 	while ((now = monotonic_ns()) < deadline_ns) {
 		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
 
 		if (outcome == ANSWERED)
-			return settle(c, r, answer);
+			return true;
 		if (outcome == LOST && !c->link.addresses)
 			return false;
 		/* Perhaps another address, or another connection, leads to one that is better off. */

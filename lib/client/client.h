@@ -1,12 +1,10 @@
 /*
  * client: requests that are sent until they are answered, and done once however often that is.
  *
- * A request that changes something carries this process's session and a number that grows by one, so the state machine
- * applies it once.  So a connection that is lost, an answer that does not come, and one that leaves
+ * A request that changes something carries a session, its number there, and a stamp (lib/kv/session.h), so the state
+ * machine applies it at most once.  So a connection that is lost, an answer that does not come, and one that leaves
  * the outcome open (timeout, temporarily unavailable, crash) are all treated alike: the request is sent
  * again, to the next address where there are several, until the deadline.
- *
- * Each such request also has a stamp (lib/kv/session.h), so that nodes which have forgotten the session refuse it.
  */
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H
@@ -18,19 +16,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { CLIENT_STAMPS = 16 };            /* more than the requests that are in flight at once */
-
 struct client {
 	struct link link;
 	const char *to;                 /* the dest of requests; the caller's, kept */
 	char name[24];                  /* the src, unlike any other's */
 	char session[24];
 	uint64_t seq, msg_id;           /* the last used */
-	struct { uint64_t seq, stamp; } stamps[CLIENT_STAMPS];  /* of the last requests, by seq */
+	uint64_t stamp;                 /* of the request `seq`; 0: client_post chooses it */
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
-	uint64_t greeted_ns;            /* when we asked for that stamp; 0: never */
-	uint64_t stamped_ns;            /* when the last request of the session was first sent */
-	bool unsettled;                 /* the last request may not have taken its place in the session */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
 	struct buf line;
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
@@ -47,8 +40,6 @@ void client_release(struct client *);
 
 /* The next request starts a fresh session.  Earlier requests must not be sent again after this. */
 void client_new_session(struct client *);
-/* Has the session been unused for so long that the nodes may have forgotten it? */
-bool client_session_is_idle(const struct client *);
 /* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
 bool client_is_forgotten(const struct wire_line *);
 
@@ -61,11 +52,12 @@ struct request {
 /*
  * Sends until there is a definite answer, in `answer` until the next call: its type, or an error with a code
  * that says yes or no; or client_is_forgotten.  False after the deadline, or once a link that was given is closed: why.
+ * Each change has a session of its own.
  */
 __attribute__((warn_unused_result))
 bool client_ask(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
 
-/* The same, once.  False: there may be more to gain by another try. */
+/* The same, once, for a request without a session.  False: there may be more to gain by another try. */
 __attribute__((warn_unused_result))
 bool client_try(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
 
@@ -74,8 +66,8 @@ __attribute__((warn_unused_result))
 int client_open(struct client *, uint64_t deadline_ns);
 
 /*
- * Sends and does not wait for the answer.  The msg_id, or 0 and why.  Before the first request of a session it may
- * ask a node for its greatest stamp; it waits for that at most 250 ms, and drops other messages meanwhile.
+ * Sends and does not wait for the answer.  The msg_id, or 0 and why.  Before the first request of a session it asks a
+ * node for its greatest stamp; it waits for that at most 250 ms, and drops other messages meanwhile.
  */
 __attribute__((warn_unused_result))
 uint64_t client_post(struct client *, const char *to, const struct request *, uint64_t deadline_ns);

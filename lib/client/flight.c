@@ -11,12 +11,14 @@ enum {
 };
 
 static const uint64_t PAUSE_NS = UINT64_C(10) * 1000000, PAUSE_MAX_NS = UINT64_C(500) * 1000000, NS_PER_BYTE = 4000;
+/* After such a pause the nodes may have forgotten the session, so a new one begins. */
+static const uint64_t IDLE_NS = UINT64_C(1000) * 1000000;
 
 struct pending {
 	const char *type;
 	bool once;
 	struct buf members;
-	uint64_t seq, try;
+	uint64_t seq, stamp, try;
 	uint64_t first_in_turn;         /* the first try that was sent when no request before it was open */
 	bool answered, again;           /* again: its answer left open what happened */
 	struct buf text;                /* of the answer, which leads into it */
@@ -90,10 +92,11 @@ static void post(struct flight *f, uint64_t number)
 		q->first_in_turn = q->try;
 	client->seq = q->seq;
 	client->msg_id = number * TRIES + q->try - 1;
-	if (client_post(client, client->to, &r, monotonic_ns() + f->command->timeout_ns))
-		return;
-	note(f, client->why);
-	f->lost = true;
+	client->stamp = q->stamp;
+	f->lost = !client_post(client, client->to, &r, monotonic_ns() + f->command->timeout_ns);
+	q->stamp = client->stamp;
+	if (f->lost)
+		note(f, client->why);
 }
 
 void flight_send(struct flight *f, const struct request *r)
@@ -101,7 +104,7 @@ void flight_send(struct flight *f, const struct request *r)
 	struct pending *q = pending(f, f->next);
 
 	command_give_time(f->command, r->members.len);
-	if (r->once && flight_empty(f) && client_session_is_idle(&f->command->client)) {
+	if (r->once && flight_empty(f) && monotonic_ns() - f->progress_ns > IDLE_NS) {
 		client_new_session(&f->command->client);
 		f->seq = 0;
 	}
@@ -110,7 +113,7 @@ void flight_send(struct flight *f, const struct request *r)
 	q->type = r->type;
 	q->once = r->once;
 	q->seq = f->seq += r->once;
-	q->try = q->first_in_turn = 0;
+	q->stamp = q->try = q->first_in_turn = 0;
 	q->answered = q->again = false;
 	q->members.len = 0;
 	buf_add(&q->members, r->members.p, r->members.len);

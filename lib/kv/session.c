@@ -11,7 +11,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { WORD_TEXT = SESSION_WORD_TEXT, WORD_TOO_LONG = SESSION_WORD_TOO_LONG };
 static const struct wire_text none = { "null", 4 };
 
 const struct session_refusal session_refusal[] = {

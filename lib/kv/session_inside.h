@@ -6,7 +6,7 @@
 
 #include "lib/kv/session.h"
 
-enum { SESSION_WORD_TEXT, SESSION_WORD_TOO_LONG };      /* places in `words` */
+enum { WORD_TEXT, WORD_TOO_LONG };      /* places in `words` */
 
 static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 {

@@ -7,38 +7,29 @@
 #include <assert.h>
 
 /* An answer travels inside the line, the body, the txn, the operation and the array of answers. */
-static bool is_too_deep(struct wire_text inside)
-{
-	enum { DEPTH_MAX = WIRE_DEPTH_MAX - 5 };
-	struct buf whole = { 0 };
-	bool deep;
-
-	if (inside.len / 2 < DEPTH_MAX)
-		return false;
-	buf_putc(&whole, '{');
-	answer_text(&whole, inside);
-	buf_putc(&whole, '}');
-	deep = wire_depth((struct wire_text){ whole.at, whole.len }) > DEPTH_MAX;
-	buf_release(&whole);
-	return deep;
-}
+enum { TOLD_DEPTH_MAX = WIRE_DEPTH_MAX - 5 };
 
 static void put_answer(const struct sessions *sessions, const struct session *s, uint64_t seq, size_t most, struct buf *b)
 {
 	uint8_t word = s->word[seq % KV_ANSWERS_KEPT];
 	struct wire_text text = session_text(sessions, s, seq);
+	size_t start = b->len;
 
 	if (word == SESSION_NONE) {
 		buf_add(b, text.p, text.len);
 		return;
 	}
-	if (text.len > most || (most != SIZE_MAX && word == SESSION_WORD_TEXT && is_too_deep(text)))
-		word = SESSION_WORD_TOO_LONG;
+	if (text.len > most)
+		word = WORD_TOO_LONG;
 	buf_putc(b, '{');
 	buf_add(b, sessions->words[word].stored.p, sessions->words[word].stored.len);
-	if (word == SESSION_WORD_TEXT)
+	if (word == WORD_TEXT)
 		buf_add(b, text.p, text.len);
 	buf_putc(b, '}');
+	if (most != SIZE_MAX && wire_depth((struct wire_text){ b->at + start, b->len - start }) > TOLD_DEPTH_MAX) {
+		b->len = start;
+		buf_puts(b, "{" SESSION_TOO_LONG "}");
+	}
 }
 
 void session_put_answers(const struct sessions *sessions, const struct session *s, size_t most, struct buf *b)
@@ -146,22 +137,16 @@ static void take_stamps(struct sessions *sessions, const struct wire_value field
 	session_raise(&sessions->stamp, sessions->forgotten);
 }
 
-static void merge_stamps(struct sessions *sessions, struct wire_text answers)
+void session_merge(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq, struct wire_text answers)
 {
 	struct wire_value field[FIELDS];
 	struct wire_walk walk;
-
-	if (wire_walk_init(&walk, answers) && wire_walk_body(&walk, line_names(), field))
-		take_stamps(sessions, field);
-}
-
-void session_merge(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq, struct wire_text answers)
-{
 	struct session *s;
 	bool good;
 
 	if (sessions->strict && !strcmp(id, STAMPS)) {
-		merge_stamps(sessions, answers);
+		if (wire_walk_init(&walk, answers) && wire_walk_body(&walk, line_names(), field))
+			take_stamps(sessions, field);
 		return;
 	}
 	s = session_use(sessions, index, id, session_find(sessions, id));
