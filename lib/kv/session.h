@@ -152,8 +152,5 @@ void sessions_write_head(const struct sessions *, struct buf *lines);
 /* Loads either kind of line.  False: it is invalid, and nothing has changed. */
 __attribute__((warn_unused_result))
 bool session_load_line(struct sessions *, struct wire_text line, uint64_t *last);
-/* Its four members; false: it cannot be, and nothing has changed. */
-__attribute__((warn_unused_result))
-bool session_load(struct sessions *, const struct wire_value field[4], uint64_t *last);
 
 #endif

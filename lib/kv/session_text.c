@@ -51,10 +51,8 @@ void session_write(const struct sessions *sessions, const struct session *s, str
 	buf_u64(lines, s->last);
 	buf_puts(lines, ",\"seq\":");
 	buf_u64(lines, s->seq);
-	if (s->stamp) {
-		buf_puts(lines, ",\"stamp\":");
-		buf_u64(lines, s->stamp);
-	}
+	if (s->stamp)
+		buf_printf(lines, ",\"stamp\":%ju", (uintmax_t)s->stamp);
 	buf_puts(lines, ",\"answers\":");
 	session_put_answers(sessions, s, SIZE_MAX, lines);
 	buf_puts(lines, "}\n");
@@ -158,7 +156,7 @@ void session_merge(struct sessions *sessions, uint64_t index, const char *id, ui
 	sessions_keep_limits(sessions);
 }
 
-bool session_load(struct sessions *sessions, const struct wire_value field[4], uint64_t *last)
+static bool load_session(struct sessions *sessions, const struct wire_value field[FIELDS], uint64_t *last)
 {
 	char id[KV_SESSION_ID_BYTES_MAX + 1];
 	struct session *s;
@@ -166,13 +164,16 @@ bool session_load(struct sessions *sessions, const struct wire_value field[4], u
 
 	if (!wire_string(&field[ID], id, KV_SESSION_ID_BYTES_MAX) || !*id || !wire_u64(&field[LAST], last) || !*last ||
 	    !wire_u64(&field[SEQ], &seq) || !seq || field[ANSWERS].kind == WIRE_ABSENT ||
-	    sessions->count == KV_SESSIONS_MAX || session_find(sessions, id))
+	    sessions->count == KV_SESSIONS_MAX || session_find(sessions, id) ||
+	    session_stamp(&field[STAMP]) > sessions->stamp)
 		return false;
 	sessions->unsorted |= sessions->newest && sessions->newest->last > *last;
 	s = session_new(sessions, id, *last);
 	session_go_on_to(sessions, s, seq);
-	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX)
+	if (take_answers(sessions, s, seq, field[ANSWERS].json) && sessions->kept_bytes <= KV_ANSWERS_BYTES_MAX) {
+		s->stamp = session_stamp(&field[STAMP]);
 		return true;
+	}
 	session_remove(sessions, s);
 	return false;
 }
@@ -186,21 +187,15 @@ void sessions_write_head(const struct sessions *sessions, struct buf *lines)
 
 bool session_load_line(struct sessions *sessions, struct wire_text line, uint64_t *last)
 {
-	char id[KV_SESSION_ID_BYTES_MAX + 1];
 	struct wire_value field[FIELDS];
 
 	wire_body(line_names(), line, field);
-	if (field[ID].kind == WIRE_ABSENT) {
-		if (sessions->strict || field[FORGOTTEN].kind != WIRE_NUMBER || field[STAMP].kind != WIRE_NUMBER)
-			return false;
-		sessions->strict = true;
-		take_stamps(sessions, field);
-		*last = 0;
-		return true;
-	}
-	if (session_stamp(&field[STAMP]) > sessions->stamp || !wire_string(&field[ID], id, KV_SESSION_ID_BYTES_MAX) ||
-	    !session_load(sessions, field, last))
+	if (field[ID].kind != WIRE_ABSENT)
+		return load_session(sessions, field, last);
+	if (sessions->strict || field[FORGOTTEN].kind != WIRE_NUMBER || field[STAMP].kind != WIRE_NUMBER)
 		return false;
-	session_find(sessions, id)->stamp = session_stamp(&field[STAMP]);
+	sessions->strict = true;
+	take_stamps(sessions, field);
+	*last = 0;
 	return true;
 }

@@ -42,21 +42,15 @@ static void jump(struct kv *kv, uint64_t index)
 
 bool version_apply(struct kv *kv, struct wire_text command)
 {
-	enum { NAME, VERSION, ID, JUMP, ELEMENTS };
-	struct wire_value element[ELEMENTS];
-	struct wire_walk walk;
-	uint64_t version, index;
+	struct wire_walk walk = { command.p, command.p + command.len };
+	struct wire_value id;
+	uint64_t index;
 
-	if (!wire_walk_init(&walk, command))
-		return false;
-	for (int i = 0; i < ELEMENTS; i++)
-		if (!wire_walk_next(&walk, &element[i]))
-			return false;
-	if (!wire_is(&element[NAME], "version") || !wire_u64(&element[VERSION], &version) || version != 3)
+	if (!WIRE_TAKE(&walk, "[\"version\",3,") || !wire_walk_next(&walk, &id))
 		return false;
 	kv->version = 3;
 	kv->sessions.strict = true;
-	if (wire_u64(&element[JUMP], &index) && index > kv->applied && index <= JUMP_MAX)
+	if (wire_take_u64(&walk, &index) && index > kv->applied && index <= JUMP_MAX)
 		jump(kv, index);
 	return true;
 }
