@@ -66,7 +66,7 @@ static void close_client(struct port *p)
 		tell_unanswered(n);
 	timer_free(p->drain);
 	p->drain = NULL;
-	router_leave(&p->end);
+	names_forget(&n->router.names, &p->end, router_owed(&p->end));
 	port_close(p);
 	port_touch(p);
 	n->client_count--;

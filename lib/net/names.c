@@ -40,7 +40,7 @@ static void free_table(struct names *b)
 
 void names_init(struct names *b, uint64_t seed)
 {
-	*b = (struct names){ .seed = seed };
+	*b = (struct names){ .seed = seed, .owed = must_calloc(OWED_SLOTS, sizeof(*b->owed)) };
 	open_table(b, FIRST_ENTRIES);
 }
 
@@ -169,8 +169,8 @@ static void lose(struct names *b, size_t i)
 
 static bool is_hex(const char *p, size_t len)
 {
-	while (len && *p && strchr("0123456789abcdef", *p))
-		p++, len--;
+	while (len && p[len - 1] && strchr("0123456789abcdef", p[len - 1]))
+		len--;
 	return !len;
 }
 
@@ -180,30 +180,21 @@ bool names_is_unique(const char *name, size_t len)
 	       (len > 10 && name[0] == 'c' && name[9] == '-' && is_hex(name + 1, 8));
 }
 
-void names_leave(struct names *b, const void *owner, uint64_t reach)
+void names_forget(struct names *b, const void *owner, uint64_t reach)
 {
 	assert(owner);
 	for (size_t i = 0; i <= b->mask; i++) {
 		if (b->owner[i] != owner)
 			continue;
 		lose(b, i);
-		if (reach <= names_owed(b, b->entry[i].name, b->entry[i].len) ||
-		    names_is_unique(b->entry[i].name, b->entry[i].len))
-			continue;
-		if (!b->owed)
-			b->owed = must_calloc(OWED_SLOTS, sizeof(*b->owed));
-		b->owed[b->hash[i] % OWED_SLOTS] = reach;
+		if (reach > b->owed[b->hash[i] % OWED_SLOTS] && !names_is_unique(b->entry[i].name, b->entry[i].len))
+			b->owed[b->hash[i] % OWED_SLOTS] = reach;
 	}
-}
-
-void names_forget(struct names *b, const void *owner)
-{
-	names_leave(b, owner, 0);
 }
 
 uint64_t names_owed(const struct names *b, const char *name, size_t len)
 {
-	return b->owed ? b->owed[hash(b, name, len) % OWED_SLOTS] : 0;
+	return b->owed[hash(b, name, len) % OWED_SLOTS];
 }
 
 bool names_drop_idle(struct names *b, const void *owner)

@@ -23,7 +23,7 @@ struct names {
 	uint64_t given;                 /* names that have got one, ever */
 	size_t hand;                    /* of names_drop_idle: where it looks next */
 	uint64_t seed;                  /* so that nobody can choose names that fall on each other */
-	uint64_t *owed;                 /* by a name's hash: see names_owed; NULL: all are 0 */
+	uint64_t *owed;                 /* by a name's hash: see names_owed */
 };
 
 /* Of a name, and of what was hashed before it. */
@@ -42,10 +42,8 @@ bool names_has_left(const struct names *, const char *name, size_t len);
 __attribute__((warn_unused_result))
 bool names_put(struct names *, const char *name, size_t len, void *owner);
 
-void names_forget(struct names *, const void *owner);
-
-/* As names_forget; replies to msg_ids below `reach` can still come for each of the names. */
-void names_leave(struct names *, const void *owner, uint64_t reach);
+/* Replies to msg_ids below `reach` can still come for each of the names. */
+void names_forget(struct names *, const void *owner, uint64_t reach);
 /* At least the greatest `reach` with which the name was left.  Memory is bounded: names with equal hashes share it. */
 uint64_t names_owed(const struct names *, const char *name, size_t len);
 /* Is it a random name, as of kv, of kvload or of an alias?  Two connections with such a name are the same client. */

@@ -119,7 +119,7 @@ static void keep_own_name(struct peer *p)
 	struct names *names = &p->port.net->router.names;
 	struct router_end *e = &p->port.end;
 
-	names_forget(names, e);
+	names_forget(names, e, 0);
 	if (!names_put(names, e->name, strlen(e->name), e))
 		assert(!"there was room for it");
 }
@@ -221,7 +221,7 @@ void peer_turn(struct peer *p)
 			peer_lost(p, p->port.broken);
 		return;
 	}
-	names_forget(&n->router.names, &p->port.end);
+	names_forget(&n->router.names, &p->port.end, 0);
 	port_close(&p->port);
 	for (struct port *c = n->clients; c; c = c->next) {
 		if (c->held_by != &p->port)

@@ -105,47 +105,6 @@ static void got_answer(struct router_end *client, struct router_end *by, const c
 		router_declined(client, by, line, len, dest_end);
 }
 
-/* --- Names --- */
-
-bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
-{
-	struct names *names = &from->router->names;
-	bool room;
-
-	if (owner == from || from->group || router_whose(owner, src) != DOOR_CLIENT)
-		return true;
-	room = owner || names->owned < door_share(from->door, NAMES_MAX);
-	/* The clients of a front come by one connection, which stays. */
-	if (!room && from->kind == ROUTER_CLIENT)
-		room = names_drop_idle(names, from);
-	return room && names_put(names, src.p, src.len, from);
-}
-
-/* Does the line of a client have a msg_id?  If so, the client's `reach` covers it from now on. */
-static bool asks(struct router_end *from, const char *line, size_t len, const char *dest_end)
-{
-	static const char member[11] = "\",\"msg_id\":";
-	const char *type = router_type_at(line, len, dest_end), *end = line + len;
-	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : NULL;
-	uint64_t id = 0;
-
-	if (!p || (size_t)(end - p) <= sizeof(member) || memcmp(p, member, sizeof(member)) != 0) {
-		if (!memmem(line, len, "\"msg_id\"", 8))
-			return false;
-		from->reach = UINT64_MAX;
-		return true;
-	}
-	if (p - type == 5 && !memcmp(type, "watch", 5))
-		from->reach = UINT64_MAX;
-	for (p += sizeof(member); *p >= '0' && *p <= '9' && id <= WIRE_NUMBER_MAX; p++)
-		id = 10 * id + (uint64_t)(*p - '0');
-	if (id >= from->reach)
-		from->reach = id + 1;
-	if (*p != ',' && *p != '}')
-		from->reach = UINT64_MAX;
-	return true;
-}
-
 /* --- A line --- */
 
 static struct traffic_link *link_of(struct router *r, struct wire_text src, struct wire_text dest)
@@ -181,12 +140,6 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	}
 	if (to->tag)
 		to = router_recipient(to, dest, line, len);
-	if (!to) {
-		r->lost[LOSS_LEFT]++;
-		if (link)
-			traffic_undelivered(r->faults.traffic, r->now_ns, link, "down");
-		return;
-	}
 	if (router_put(r, link, to, from, line, len) != ROUTER_TAKEN)
 		return;
 	if (to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, NULL, "\"in_reply_to\"")) {
@@ -263,6 +216,8 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	const struct wire_text came = { line, len };
 	struct router_end *to;
 
+	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
+		(void)router_asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
 	if (router_is(dest, "net") || (from->kind == ROUTER_NODE && !from->ready && router_is(dest, router_init_from(r)))) {
 		router_trace(r, src, dest, line, len);
 		router_obey(from, line, len);
@@ -323,19 +278,9 @@ static void no_message(struct router_end *from, const char *line, size_t len, co
 	buf_release(&why);
 }
 
-/* The names of the new line are slices of it, as router_for_any needs them. */
-static void send_aliased(struct router_end *from, const char *line, size_t len)
-{
-	struct wire_line parsed;
-
-	if (len > WIRE_LINE_BYTES_MAX || wire_parse(&parsed, line, len))
-		router_wrong(from, "it is longer than 16 MiB");
-	else
-		send(from, parsed.src, parsed.dest, line, len);
-}
-
 void router_line(struct router_end *from, const char *line, size_t len)
 {
+	const char *claimed = line;
 	struct wire_line parsed;
 	struct wire_text src, dest;
 
@@ -348,20 +293,18 @@ void router_line(struct router_end *from, const char *line, size_t len)
 		src = parsed.src;
 		dest = parsed.dest;
 	}
-	if (from->kind == ROUTER_CLIENT && router_whose(names_find(&from->router->names, src.p, src.len), src) == DOOR_CLIENT)
-		(void)asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
 	if (!src.len)
 		router_wrong(from, "src is empty");
 	else if (len > WIRE_LINE_BYTES_MAX)
 		router_wrong(from, "it is longer than 16 MiB");
 	else if (from->door && !router_lets_in(from, line, len, src, dest))
 		return;
-	else if (from->kind != ROUTER_NODE && !router_claim(from, &line, &len, src))
+	else if (from->kind != ROUTER_NODE && !router_claim(from, &claimed, len, src))
 		router_wrong(from, "there are too many names");
-	else if (line == from->router->aliased.at)
-		send_aliased(from, line, len);
-	else
+	else if (claimed == line)
 		send(from, src, dest, line, len);
+	else
+		router_line(from, claimed, from->router->aliased.len - 1);
 }
 
 /* --- A wire: any line is a message, from "in" to "out" where it names nobody --- */
@@ -482,10 +425,9 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 		last->src_is = router_whose(owner, src);
 		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == DOOR_CLIENT;
 	}
-	/* The line may need an alias. */
 	if (last->of_client && (from->tag || (owner != from && (owner || names_owed(names, src.p, src.len)))))
-		return false;
-	if (!may_say(from, line, len, dest, last) || !router_learn(from, src, owner))
+		return false;           /* it may need an alias */
+	if (!may_say(from, line, len, dest, last) || (owner != from && !router_learn(from, src, owner)))
 		return false;
 	from->lines++;
 	if (!last->to || !same(dest, last->dest)) {
@@ -501,7 +443,7 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 		got_answer(last->to, from, line, len, dest.p + dest.len);
 	}
 	if (last->to && last->of_client)
-		from->asked += asks(from, line, len, dest.p + dest.len);
+		from->asked += router_asks(from, line, len, dest.p + dest.len);
 	*to = last->group ? NULL : last->to;
 	if (last->group && last->to && !is_from_network(src))
 		put_to_group(from, line, len, dest, last);

@@ -70,7 +70,7 @@ struct router_end {
 	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
 	uint64_t tag;                   /* of its aliases; 0: none of its names was in conflict */
 	uint64_t rival;                 /* the tag of the last client that found one of its names taken */
-	struct buf long_names;          /* those of its aliased names that their aliases do not contain */
+	char long_name[WIRE_NAME_BYTES_MAX + 1];        /* the one name that its alias does not contain */
 };
 
 /* Nodes here that know of each other: a group (--group), or those that are in none. */
@@ -179,19 +179,21 @@ void router_unended(struct router_end *from);
 /* The next message that has arrived by now. */
 void router_arrival(struct router *);
 
+/* --- router_alias.c: names of clients --- */
+
 /* The name, which is `owner`'s so far, leads to the end from now on, unless it is a node's.  False: too many names. */
 bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner);
-
-/* --- router_alias.c: two clients of one name --- */
-
+/* Does the line of a client have a msg_id?  If so, the client's `reach` covers it from now on. */
+bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end);
 /* As router_learn.  If the name is in conflict, the line is replaced by `aliased`, valid until the next call. */
-bool router_claim(struct router_end *from, const char **line, size_t *len, struct wire_text src);
-/* Who gets a line for a name of `to`, which has a tag; NULL: it is meant for a former client of that name. */
+bool router_claim(struct router_end *from, const char **line, size_t len, struct wire_text src);
+/* Who gets a line for a name of `to`, which has a tag: an end that is down if it is for a former client. */
 struct router_end *router_recipient(struct router_end *to, struct wire_text dest, const char *line, size_t len);
 /* The line as the client gets it; valid until the next call. */
 const char *router_unalias(const struct router_end *to, const char *line, size_t *len);
-/* The client has gone, and its names are free. */
-void router_leave(struct router_end *client);
+/* The client's `reach` if a reply or an event can still come for it, else 0. */
+uint64_t router_owed(const struct router_end *client);
+void router_readdress(struct buf *line, struct wire_text src, struct wire_text dest, struct wire_text body);
 
 /* --- router_any.c: who takes what is for anyone --- */
 

@@ -1,69 +1,67 @@
 /*
- * router: see router.h.  Aliases, which keep two clients of one name apart.
+ * router: see router.h.  Names of clients, and aliases, which keep two clients of one name apart.
  *
- * A node addresses replies and watch events to the src of the request.  If such lines can still be due to one client when another
- * client uses the same name, the second client's requests get the src NAME~TAG, with a TAG of their own, and the replies get NAME
- * back.  Each netfault on the path does this by itself, so the clients may be on different hosts.  Without a conflict no byte changes.
- *
- * Invariant: the requests of at most one end are in flight under a name.
+ * A node addresses replies and watch events to the src of the request.  If such lines can still be due to one client
+ * when another uses the same name, the second client's requests get the src NAME~TAG, and its replies get NAME back.
+ * Each netfault on the path does this by itself, so the clients may be on different hosts.
  */
 #include "lib/net/router.h"
 
-enum {
-	TAG_BYTES = 17,                 /* '~' and 16 hexadecimal digits */
-	STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES,
-	LONG_NAMES_MAX = 64,            /* of one end: aliased names that are too long to be part of their alias */
-	KEEP_BYTES = 1 << 16,
-};
+/* A tag is '~' and 16 hexadecimal digits.  The alias of a name that leaves no room for it is the tag alone. */
+enum { TAG_BYTES = 17, STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES, KEEP_BYTES = 1 << 16 };
 
-struct router_name {
-	size_t len;
-	char at[WIRE_NAME_BYTES_MAX + 1];
-};
-
-static struct router_name alias_of(uint64_t tag, struct wire_text name)
+bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
 {
-	struct router_name alias;
-	int stem = name.len <= STEM_BYTES_MAX ? (int)name.len : 0;
+	struct names *names = &from->router->names;
+	bool room;
 
-	alias.len = (size_t)snprintf(alias.at, sizeof(alias.at), "%.*s~%016jx", stem, name.p,
-				     (uintmax_t)names_hash(tag, name.p, name.len));
-	return alias;
+	if (owner == from || from->group || router_whose(owner, src) != DOOR_CLIENT)
+		return true;
+	room = owner || names->owned < door_share(from->door, NAMES_MAX);
+	/* The clients of a front come by one connection, which stays. */
+	if (!room && from->kind == ROUTER_CLIENT)
+		room = names_drop_idle(names, from);
+	return room && names_put(names, src.p, src.len, from);
 }
 
-static bool has_alias(const struct router_end *e, struct wire_text name)
+bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end)
 {
-	struct router_name alias = alias_of(e->tag, name);
+	static const char member[11] = "\",\"msg_id\":";
+	const char *type = router_type_at(line, len, dest_end), *end = line + len;
+	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : NULL;
+	uint64_t id = 0;
 
-	return e->tag && names_find(&e->router->names, alias.at, alias.len) == e;
-}
-
-/* Can a reply or an event still come for this client? */
-static bool is_busy(const struct router_end *e)
-{
-	const struct router *r = e->router;
-
-	return e->reach == UINT64_MAX || e->asked != e->answered || r->held.len ||
-	       traffic_clients_under_way(r->faults.traffic);
-}
-
-/* Writes the line to `b` with `name` in place of `old`, which is its src or its dest. */
-static void rename_in(struct buf *b, const char *line, size_t len, struct wire_text old, struct wire_text name,
-		      const struct wire_line *parsed)
-{
-	bool is_src = old.p == parsed->src.p;
-	struct wire_text src = is_src ? name : parsed->src, dest = is_src ? parsed->dest : name;
-
-	buf_clear(b, KEEP_BYTES);
-	if (old.p > line && old.p < line + len) {
-		buf_add(b, line, (size_t)(old.p - line) - 1);
-		wire_put_string(b, name.p, name.len);
-		buf_add(b, old.p + old.len + 1, (size_t)(line + len - old.p) - old.len);
-		return;
+	if (!p || (size_t)(end - p) <= sizeof(member) || memcmp(p, member, sizeof(member)) != 0) {
+		if (!memmem(line, len, "\"msg_id\"", 8))
+			return false;
+		from->reach = UINT64_MAX;
+		return true;
 	}
-	wire_begin(b, src.p, src.len, dest.p, dest.len);        /* `old` had an escape */
-	buf_add(b, parsed->body.p + 1, parsed->body.len - 2);
-	wire_end(b);
+	for (p += sizeof(member); *p >= '0' && *p <= '9' && id <= WIRE_NUMBER_MAX; p++)
+		id = 10 * id + (uint64_t)(*p - '0');
+	if ((*p != ',' && *p != '}') || !memcmp(type, "watch\"", 6))
+		from->reach = UINT64_MAX;
+	else if (id >= from->reach)
+		from->reach = id + 1;
+	return true;
+}
+
+/* Valid until the next call. */
+static struct wire_text alias_of(uint64_t tag, struct wire_text name)
+{
+	static char alias[WIRE_NAME_BYTES_MAX + 1];
+
+	snprintf(alias, sizeof(alias), "%.*s~%016jx", name.len <= STEM_BYTES_MAX ? (int)name.len : 0, name.p,
+		 (uintmax_t)names_hash(tag, name.p, name.len));
+	return router_text(alias);
+}
+
+/* The client with this tag, if it has an alias for the name. */
+static struct router_end *aliased(const struct router *r, uint64_t tag, struct wire_text name)
+{
+	struct wire_text alias = tag ? alias_of(tag, name) : name;
+
+	return tag ? names_find(&r->names, alias.p, alias.len) : NULL;
 }
 
 static uint64_t tag_of(struct router_end *e)
@@ -71,105 +69,84 @@ static uint64_t tag_of(struct router_end *e)
 	struct router *r = e->router;
 
 	if (!e->tag)
-		e->tag = names_hash(++r->tags, "~", 1) ^ (r->options->lockstep ? 0 : names_hash(r->names.seed, "~", 1));
+		e->tag = names_hash(++r->tags + (r->options->lockstep ? 0 : r->names.seed), "~", 1);
 	return e->tag;
 }
 
-static bool add_alias(struct router_end *e, struct wire_text name)
+uint64_t router_owed(const struct router_end *e)
 {
-	struct router_name alias = alias_of(tag_of(e), name), kept = { .len = name.len };
+	bool in_flight = e->router->held.len || traffic_clients_under_way(e->router->faults.traffic);
 
-	if (name.len > STEM_BYTES_MAX) {
-		if (e->long_names.len == LONG_NAMES_MAX * sizeof(kept))
-			return false;
-		memcpy(kept.at, name.p, name.len);
-		buf_add(&e->long_names, (const char *)&kept, sizeof(kept));
-	}
-	return router_learn(e, (struct wire_text){ alias.at, alias.len }, NULL);
+	/* The counts of another netfault are sums over its clients, and can be equal by chance. */
+	return e->reach == UINT64_MAX || e->asked != e->answered || e->door == DOOR_PEERS || in_flight ? e->reach : 0;
 }
 
-bool router_claim(struct router_end *from, const char **line, size_t *len, struct wire_text src)
+void router_readdress(struct buf *b, struct wire_text src, struct wire_text dest, struct wire_text body)
+{
+	buf_clear(b, KEEP_BYTES);
+	wire_begin(b, src.p, src.len, dest.p, dest.len);
+	buf_add(b, body.p + 1, body.len - 2);
+	wire_end(b);
+}
+
+bool router_claim(struct router_end *from, const char **line, size_t len, struct wire_text src)
 {
 	struct router *r = from->router;
 	struct router_end *owner = names_find(&r->names, src.p, src.len);
-	struct router_name alias;
+	bool taken = owner && owner != from && router_owed(owner) && !aliased(r, owner->tag, src);
+	bool conflict = taken || aliased(r, from->tag, src) || (owner != from && names_owed(&r->names, src.p, src.len));
 	struct wire_line parsed;
-	bool taken, aliased, asks;
 
-	if (from->kind != ROUTER_CLIENT || (owner == from && !from->tag) || router_whose(owner, src) != DOOR_CLIENT)
+	/* A node that is not a peer here passes for a client, and keeps its name in what it says to other nodes. */
+	if (!conflict || from->kind != ROUTER_CLIENT || router_whose(owner, src) != DOOR_CLIENT ||
+	    names_is_unique(src.p, src.len) || wire_parse(&parsed, *line, len) || parsed.in_reply_to.kind ||
+	    (!parsed.msg_id.kind && door_type(parsed.type) == DOOR_BETWEEN))
 		return router_learn(from, src, owner);
-	taken = owner && owner != from && owner->kind == ROUTER_CLIENT && is_busy(owner) && !has_alias(owner, src);
-	aliased = has_alias(from, src);
-	if (!(aliased || taken || (owner != from && names_owed(&r->names, src.p, src.len))) ||
-	    names_is_unique(src.p, src.len) || wire_parse(&parsed, *line, *len))
-		return router_learn(from, src, owner);
-	asks = parsed.msg_id.kind != WIRE_ABSENT && parsed.in_reply_to.kind == WIRE_ABSENT;
-	/* A node that is not a peer here passes for a client, and has to keep its name. */
-	if (!asks && (parsed.in_reply_to.kind != WIRE_ABSENT || door_type(parsed.type) == DOOR_BETWEEN))
-		return router_learn(from, src, owner);
-	if ((!aliased && !add_alias(from, src)) || (!taken && !router_learn(from, src, owner)))
+	if (src.len > STEM_BYTES_MAX && !*from->long_name)
+		memcpy(from->long_name, src.p, src.len);
+	if ((src.len > STEM_BYTES_MAX && !router_is(src, from->long_name)) ||
+	    !router_learn(from, alias_of(tag_of(from), src), aliased(r, tag_of(from), src)))
 		return false;
+	if (parsed.msg_id.kind) {
+		router_readdress(&r->aliased, alias_of(from->tag, src), parsed.dest, parsed.body);
+		*line = r->aliased.at;
+		from->lines--;          /* router_line counts it again */
+	}
 	if (taken && tag_of(owner))
 		owner->rival = from->tag;
-	if (!asks)
-		return true;
-	alias = alias_of(from->tag, src);
-	rename_in(&r->aliased, *line, *len, parsed.src, (struct wire_text){ alias.at, alias.len }, &parsed);
-	*line = r->aliased.at;
-	*len = r->aliased.len - 1;
-	return true;
+	return taken || router_learn(from, src, owner);
 }
 
 struct router_end *router_recipient(struct router_end *to, struct wire_text dest, const char *line, size_t len)
 {
-	const struct names *names = &to->router->names;
-	struct router_name alias = alias_of(to->rival, dest);
-	struct router_end *rival = to->rival ? names_find(names, alias.at, alias.len) : NULL;
-	bool aliased = has_alias(to, dest);
+	static struct router_end former = { .kind = ROUTER_CLIENT };
+	struct router_end *heir = aliased(to->router, to->tag, dest), *rival = aliased(to->router, to->rival, dest);
 	struct wire_line parsed;
 	uint64_t id;
 
-	if (!(aliased || rival) || wire_parse(&parsed, line, len))
+	if (!(heir || rival) || wire_parse(&parsed, line, len))
 		return to;
-	if (parsed.in_reply_to.kind == WIRE_ABSENT)
-		return aliased && router_is(parsed.type, "event") ? NULL : to;
 	if (!wire_u64(&parsed.in_reply_to, &id))
-		id = 0;
-	if (aliased)
-		return id && id >= names_owed(names, dest.p, dest.len) ? to : NULL;
+		return heir && (parsed.in_reply_to.kind || router_is(parsed.type, "event")) ? &former : to;
+	if (heir)
+		return id < names_owed(&to->router->names, dest.p, dest.len) ? &former : to;
 	/* A node that has the client's name built in ignores the alias. */
-	return id >= to->reach ? rival : to;
-}
-
-static bool is_alias_of(const struct router_end *e, struct wire_text alias, struct wire_text name)
-{
-	return router_is(alias, alias_of(e->tag, name).at);
+	return id < to->reach ? to : rival;
 }
 
 const char *router_unalias(const struct router_end *to, const char *line, size_t *len)
 {
-	const struct router_name *kept = (const void *)to->long_names.at;
 	struct buf *b = &to->router->unaliased;
 	struct wire_line parsed;
 	struct wire_text name;
 
-	if (!memchr(line, '~', *len) && !memchr(line, '\\', *len))
-		return line;
 	if (wire_parse(&parsed, line, *len) || parsed.dest.len < TAG_BYTES)
 		return line;
 	name = (struct wire_text){ parsed.dest.p, parsed.dest.len - TAG_BYTES };
-	for (size_t i = 0; !name.len && i < to->long_names.len / sizeof(*kept); i++)
-		if (is_alias_of(to, parsed.dest, (struct wire_text){ kept[i].at, kept[i].len }))
-			name = (struct wire_text){ kept[i].at, kept[i].len };
-	if (!is_alias_of(to, parsed.dest, name))
+	name = name.len ? name : router_text(to->long_name);
+	if (!router_is(parsed.dest, alias_of(to->tag, name).p))
 		return line;
-	rename_in(b, line, *len, parsed.dest, name, &parsed);
+	router_readdress(b, parsed.src, name, parsed.body);
 	*len = b->len - 1;
 	return b->at;
-}
-
-void router_leave(struct router_end *client)
-{
-	names_leave(&client->router->names, client, is_busy(client) ? client->reach : 0);
-	buf_release(&client->long_names);
 }

@@ -88,9 +88,7 @@ const char *router_for_any(struct router *r, const char *line, size_t *len, stru
 		buf_putc(b, '*');
 		buf_add(b, rest, (size_t)(end + 1 - rest));
 	} else if (!wire_parse(&parsed, line, *len)) {  /* dest had an escape */
-		wire_begin(b, parsed.src.p, parsed.src.len, "*", 1);
-		buf_add(b, parsed.body.p + 1, parsed.body.len - 2);
-		wire_end(b);
+		router_readdress(b, parsed.src, router_text("*"), parsed.body);
 	}
 	*len = b->len - 1;
 	return b->at;

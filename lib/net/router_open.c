@@ -177,7 +177,7 @@ void router_remove_peer(struct router *r, struct router_end *e)
 	take_out(r->listed, r->nodes, e);
 	r->nodes--;
 	look_at_groups(r);
-	names_forget(&r->names, e);
+	names_forget(&r->names, e, 0);
 	names_drop(&r->names, e->name, strlen(e->name));
 	traffic_remove_node(r->faults.traffic, e->name);
 }

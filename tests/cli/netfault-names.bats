@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault: connections that use the same client name.  tests/unit/router.c has the cases within one router.
+# shellcheck disable=SC2154     # netfault.bash sets patience, pid and heard
 
 load netfault.bash
 

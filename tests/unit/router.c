@@ -244,7 +244,6 @@ static void two_clients_of_one_name_get_their_own_replies(void **state)
 		says(&ends[0], "n1", second, reply_1);
 		assert_heard("other", "n1", name[i], reply_1);
 	}
-	router_leave(&other);
 }
 
 static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(void **state)
@@ -253,7 +252,7 @@ static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(v
 
 	(void)state;
 	asks_as(&client, "c1", read_1, first);
-	router_leave(&client);
+	names_forget(&router.names, &client, router_owed(&client));
 	says(&other, "c1", "n1", "\"type\":\"write\"");
 	heard.len = 0;
 	asks_as(&other, "c1", read_1, second);
@@ -277,7 +276,7 @@ static void events_reach_only_the_client_that_started_the_watch(void **state)
 	asks_as(&other, "c1", read_1, second);
 	says(&ends[0], "n1", first, event);
 	assert_heard("client", "n1", "c1", event);
-	router_leave(&client);
+	names_forget(&router.names, &client, router_owed(&client));
 	asks_as(&other, "c1", read_1, second);
 	says(&ends[0], "n1", first, event);
 	assert_heard(NULL, NULL, NULL, NULL);
@@ -291,7 +290,7 @@ static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **stat
 	asks_as(&client, "c1", read_1, src);
 	says(&ends[0], "n1", src, reply_1);
 	heard.len = 0;
-	router_leave(&client);
+	names_forget(&router.names, &client, router_owed(&client));
 	asks_as(&other, "c1", read_1, src);
 	assert_string_equal(src, "c1");
 	asks_as(&other, "kv-0123456789abcdef", read_1, src);
