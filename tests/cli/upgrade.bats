@@ -6,24 +6,35 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
-# Its network and nodes are made once, of what git has of them: without sanitizers, and for every BUILD.
-setup_file() {
-	export since=47ae399 top older
-	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	older=$top/build/upgrade-from-$since
-	git -C "$top" cat-file -e "$since^{commit}" 2>/dev/null || return 0
-	mkdir -p "$older"
+# build COMMIT PROGRAMS FOLDERS: the programs of an older release are made once, of what git has of them: without sanitizers or
+# optimization, and for every BUILD.
+build() {
+	local into=$top/build/upgrade-from-$1
+	git -C "$top" cat-file -e "$1^{commit}" 2>/dev/null || return 0
+	mkdir -p "$into"
 	# shellcheck disable=SC2016     # for the other shell
-	flock "$older" env -u MAKEFLAGS --chdir="$older" bash -euo pipefail -c '
+	flock "$into" env -u MAKEFLAGS --chdir="$into" bash -euo pipefail -c '
 		[ ! -e bin ] || exit 0
-		git -C "$top" archive "$since" Makefile cmd \
-			lib/{base,fault,json,kv,lockstep,net,node,paxos,plan,preload,proto,raft,store,trace,traffic,wire} | tar -x
-		make -s -j "$(nproc)" BUILD=build CFLAGS=-O1 build/bin/{netfault,raft-node,paxos-node} >log 2>&1 || { tail log; exit 1; }
-		ln -s build/bin bin'
+		git -C "$top" archive "$0" Makefile cmd $(printf "lib/%s " $2) | tar -x
+		make -s -j "$(nproc)" BUILD=build CFLAGS=-O0 $(printf "build/bin/%s " $1) >log 2>&1 || { tail log; exit 1; }
+		ln -s build/bin bin' "$@"
+}
+
+setup_file() {
+	export top
+	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
+	build 47ae399 'netfault raft-node paxos-node' \
+		'base fault json kv lockstep net node paxos plan preload proto raft store trace traffic wire'
+	build 92190e2 'raft-node paxos-node' 'base json kv node paxos raft store'
+}
+
+# from COMMIT: that is the older release.
+from() {
+	older=$top/build/upgrade-from-$1
+	[ -e "$older/bin" ] || skip "the history here lacks $1: 'git fetch --unshallow' gets it"
 }
 
 setup() {
-	[ -e "$older/bin" ] || skip "the history here lacks $since: 'git fetch --unshallow' gets it"
 	today=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	PATH=$today:$PATH
 	cd "$BATS_TEST_TMPDIR" || return
@@ -32,6 +43,7 @@ setup() {
 
 teardown() {
 	local name
+	[ -z "${pids[witnesses]-}" ] || stop witnesses		# while its clients still have a cluster
 	for name in "${!pids[@]}"; do
 		stop "$name"
 	done
@@ -49,13 +61,13 @@ stop() {
 	unset "pids[$1]"
 }
 
-# host BIN NODE: the host's network and its node, which forgets its log soon.
+# host BIN NODE: the host's network and its node, which forgets its log soon.  Without a netfault in BIN it is today's.
 host() {
 	local peer peers=()
 	for peer in n1 n2 n3; do
 		[ "$peer" = "$2" ] || peers+=(--peer "$peer=unix:$peer")
 	done
-	spawn "$2" "$1/netfault" --listen "unix:$2" "${peers[@]}" \
+	spawn "$2" "$(PATH=$1:$PATH command -v netfault)" --listen "unix:$2" "${peers[@]}" \
 		-n "$2=exec '$1/$node' --data data-$2 --snapshot-every 40 --segment-size 64K --election-timeout 1s-2s"
 }
 
@@ -107,10 +119,9 @@ away() {
 	ask wait caught-up "$1"
 }
 
-# upgrade NODE: all of it.
-upgrade() {
-	local first second forgets=
-	node=$1 written=0
+# begin NODE: a cluster of the older release, under load.
+begin() {
+	node=$1 written=0 forgets=
 	for name in n1 n2 n3; do
 		host "$older/bin" "$name"
 	done
@@ -119,6 +130,30 @@ upgrade() {
 	works
 	spawn load kvload -s unix:clients --nodes n1,n2,n3 --sessions --resend 200ms --clients 16 --think 20ms --keys 40 --mix read=2,write=3,cas=2,delete=1 \
 		--time 10m --history history
+}
+
+# The load ends.  Its history is linearizable, and the replicas are equal.
+judge() {
+	stop load
+	run -0 lincheck history
+	[ "$(wc -l <history)" -gt 500 ]
+	ask wait caught-up
+	ask --to n1 list >state
+	for name in n2 n3; do
+		ask --to "$name" list | diff state -
+	done
+}
+
+# All nodes have one cluster id.
+has_id() {
+	ask status | jq -es 'length == 3 and all(.cluster_id > 0) and (map(.cluster_id) | unique | length == 1)' >/dev/null
+}
+
+# upgrade NODE: from 47ae399.
+upgrade() {
+	local first second
+	from 47ae399
+	begin "$1"
 	leader=n1 first=n2 second=n3
 	leads $leader
 	echo "# the older release leads, and sends its snapshot to today's"
@@ -137,23 +172,18 @@ upgrade() {
 	works
 	leader=$second
 	leads $leader
-	away n1 "$today"
-	works
-	echo "# a step back, as faultline-log(5) has it"
+	echo "# a step back, which is possible until the last node is upgraded"
 	[ "$node" = raft-node ] || forgets=$first
 	away $first "$older/bin"
 	works
-	stop load
-	run -0 lincheck history
-	[ "$(wc -l <history)" -gt 500 ]
-	ask wait caught-up
-	ask --to n1 list >state
-	for name in n2 n3; do
-		ask --to "$name" list | diff state -
-	done
-	echo "# upgraded, all count; the older release does not open a directory that has such entries"
 	stop $first
 	host "$today" $first
+	ask wait caught-up $first
+	away n1 "$today"
+	works
+	judge
+	echo "# upgraded, all count; the older release does not open a directory that has such entries"
+	eventually has_id
 	assert_equal "$(ask --to $first add counter 5)" 5
 	ask wait caught-up
 	stop $second
@@ -163,10 +193,54 @@ upgrade() {
 	assert_equal "$(ask --to $second add counter)" 6
 }
 
+# upgrade_with_locks NODE: from 92190e2, which has sessions, locks and watches.  Each release leads the other, and sends it a snapshot.
+upgrade_with_locks() {
+	from 92190e2
+	begin "$1"
+	FAULTLINE_SERVER=unix:$PWD/clients spawn witnesses "$BATS_TEST_DIRNAME/../witnesses" witnesses
+	ask lease --ttl 10m kept
+	ask put --lease kept bound 1
+	leader=n1
+	leads $leader
+	eventually test -s witnesses/held
+	away n2 "$today"
+	works
+	leader=n2
+	leads $leader
+	away n3 "$older/bin"
+	works
+	away n3 "$today"
+	run -0 ask status
+	refute_output --regexp '"cluster_id":[1-9]'
+	away n1 "$today"
+	works
+	eventually has_id
+	eventually more_holders_than "$(uniq witnesses/held | wc -l)"
+	touch witnesses/stop
+	wait "${pids[witnesses]}" || fail "$(cat witnesses.log)"
+	unset 'pids[witnesses]'
+	assert_equal "$(ask get bound)" 1
+	ask release kept
+	run -1 ask get bound
+	judge
+}
+
+more_holders_than() {
+	[ "$(uniq witnesses/held | wc -l)" -gt "$1" ]
+}
+
 @test "raft-node: every state between two releases is a working cluster, and so is a step back" {
 	upgrade raft-node
 }
 
 @test "paxos-node: every state between two releases is a working cluster, and so is a step back" {
 	upgrade paxos-node
+}
+
+@test "raft-node: a cluster upgrades from 92190e2 under writes, sessions, locks and watches, and gets an id" {
+	upgrade_with_locks raft-node
+}
+
+@test "paxos-node: a cluster upgrades from 92190e2 under writes, sessions, locks and watches, and gets an id" {
+	upgrade_with_locks paxos-node
 }
