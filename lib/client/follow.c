@@ -62,6 +62,14 @@ static int hear(struct follow *f, struct wire_line *line, uint64_t deadline_ns)
 	return rc;
 }
 
+bool follow_number(const struct wire_line *line, const char *name, uint64_t *number)
+{
+	struct wire_value value;
+
+	client_fields(line, (const char *const[]){ name, NULL }, &value);
+	return wire_u64(&value, number);
+}
+
 static bool is_answer_to(const struct wire_line *line, uint64_t id)
 {
 	uint64_t number;
@@ -69,45 +77,27 @@ static bool is_answer_to(const struct wire_line *line, uint64_t id)
 	return wire_u64(&line->in_reply_to, &number) && number == id;
 }
 
-/* Whether an event or a reply belongs to our start of the watch.  Older nodes do not send the field. */
-static bool is_of_start(const struct follow *f, const struct wire_value *start)
-{
-	uint64_t index;
-
-	return !wire_u64(start, &index) || index == f->start;
-}
-
 /* A position means nothing in another cluster, even if that one has reached it. */
 static void check_cluster(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "cluster_id", NULL };
-	struct wire_value field;
-	uint64_t id;
+	uint64_t ours = f->cluster_id;
 
-	client_fields(answer, names, &field);
-	if (!wire_u64(&field, &id))
-		return;
-	if (f->cluster_id && id != f->cluster_id)
+	if (follow_number(answer, "cluster_id", &f->cluster_id) && ours && f->cluster_id != ours)
 		die(EXIT_SYSTEM, "cannot %s any more: '%.*s' belongs to another cluster: events may be missing",
 		    f->command->name, (int)answer->src.len, answer->src.p);
-	f->cluster_id = id;
 }
 
 /* --- Nodes of release 0.1.0 --- */
 
 static void check_alive(struct follow *f, const struct wire_line *status)
 {
-	static const char *const outer[] = { "counters", NULL }, *const inner[] = { "lines", NULL };
-	struct wire_line counters;
+	static const char *const outer[] = { "counters", NULL };
 	struct wire_value field;
 	uint64_t lines;
 
 	client_fields(status, outer, &field);
-	if (field.kind != WIRE_OTHER || *field.json.p != '{')
-		return;
-	counters.body = field.json;
-	client_fields(&counters, inner, &field);
-	if (!wire_u64(&field, &lines))
+	if (field.kind != WIRE_OTHER || *field.json.p != '{' ||
+	    !follow_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
 		return;
 	if (lines < f->lines)
 		die(EXIT_SYSTEM, "cannot %s any more: '%s' was restarted: events may be missing", f->command->name, f->node);
@@ -130,10 +120,8 @@ enum begun { BEGUN, REFUSED, UNHEARD };
 
 static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", "next", NULL };
 	struct client *client = &f->command->client;
 	char text[COMMAND_TEXT_BYTES];
-	struct wire_value field[2];
 	uint64_t code, first;
 
 	code = command_code(f->command, answer, text);
@@ -144,24 +132,22 @@ static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 	}
 	if (code != WIRE_ABORT)
 		finish(command_expect(f->command, answer, "watch_ok"));
-	client_fields(answer, names, field);
-	f->future |= field[1].kind != WIRE_ABSENT;
-	if (wire_u64(&field[0], &first) && (!f->forgotten || first < f->forgotten))
+	if (follow_number(answer, "next", &first))
+		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index", f->command->name,
+		    (uintmax_t)f->index);
+	if (follow_number(answer, "index", &first) && (!f->forgotten || first < f->forgotten))
 		f->forgotten = first;
 	return REFUSED;
 }
 
 static enum begun take_beginning(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", NULL };
-	struct wire_value field;
 	uint64_t index;
 
 	if (!client_is(answer, "watch_ok"))
 		return take_refusal(f, answer);
 	check_cluster(f, answer);
-	client_fields(answer, names, &field);
-	f->old = !wire_u64(&field, &index);
+	f->old = !follow_number(answer, "index", &index);
 	if (f->old && f->index)
 		return REFUSED;
 	if (!f->old && !f->index)
@@ -248,7 +234,7 @@ static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 	for (size_t i = 0; i < 2; i++) {
 		bool more = list[i].kind && wire_walk_init(&walk, list[i].json);
 
-		while (more && all != BEGUN && !f->future && wire_walk_next(&walk, &item)) {
+		while (more && all != BEGUN && wire_walk_next(&walk, &item)) {
 			enum begun begun = !wire_string(&item, name, WIRE_NAME_BYTES_MAX) ? REFUSED :
 				begin_at(f, name, deadline_ns);
 
@@ -262,9 +248,6 @@ static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 __attribute__((noreturn))
 static void die_refused(const struct follow *f)
 {
-	if (f->future)
-		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index", f->command->name,
-		    (uintmax_t)f->index);
 	if (f->forgotten)
 		die(EXIT_SYSTEM, "cannot %s from index %ju on: the nodes remember changes from %ju on", f->command->name,
 		    (uintmax_t)f->index, (uintmax_t)f->forgotten);
@@ -299,11 +282,9 @@ bool follow_begin(struct follow *f, uint64_t deadline_ns)
 
 		if (begun == REFUSED && !refused_ns)
 			refused_ns = monotonic_ns();
-		/* An older node would accept an index from the future. */
-		if (begun == REFUSED && !f->command->to && !f->future)
+		if (begun == REFUSED && !f->command->to)
 			begun = begin_elsewhere(f, deadline_ns);
-		if (f->future || begun == REFUSED ||
-		    (begun == UNHEARD && refused_ns && monotonic_ns() - refused_ns >= f->command->timeout_ns))
+		if (begun == REFUSED || (begun == UNHEARD && refused_ns && monotonic_ns() - refused_ns >= f->command->timeout_ns))
 			die_refused(f);
 		if (begun == UNHEARD)
 			bear(f);
@@ -326,7 +307,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 {
 	static const char *const names[] = { "watch", "index", "key", "value", "before", "number", "start", NULL };
 	struct wire_value field[7];
-	uint64_t id, number;
+	uint64_t id, number, start;
 
 	client_fields(line, names, field);
 	if (!wire_u64(&field[0], &id) || id != f->id || !wire_u64(&field[1], &event->index) || !field[2].kind)
@@ -334,7 +315,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	f->bytes += line->body.len;
 	f->events++;
 	if (!f->old && (!wire_u64(&field[5], &number) || number != f->events || event->index < f->index ||
-			!is_of_start(f, &field[6]))) {
+			(wire_u64(&field[6], &start) && start != f->start))) {
 		f->id = 0;      /* another watch goes on */
 		return false;
 	}
@@ -356,14 +337,12 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 /* The node still has the watch, and has sent all before this index. */
 static void take_answer(struct follow *f, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", "events", "start", NULL };
-	struct wire_value field[3];
-	uint64_t index, events;
+	uint64_t index, events, start;
 
 	check_cluster(f, answer);
-	client_fields(answer, names, field);
-	if (!client_is(answer, "watch_ok") || !wire_u64(&field[0], &index) || !wire_u64(&field[1], &events) || events != f->events ||
-	    !is_of_start(f, &field[2])) {
+	if (!client_is(answer, "watch_ok") || !follow_number(answer, "index", &index) ||
+	    !follow_number(answer, "events", &events) || events != f->events ||
+	    (follow_number(answer, "start", &start) && start != f->start)) {
 		f->id = 0;
 		return;
 	}

@@ -4,8 +4,8 @@
  * A watch lives in one process of one node.  It has to be asked for again all the while, which the node answers once a majority has
  * confirmed that it missed nothing.  Where no answer comes, or one is not what it should be, another watch goes on from the last event,
  * at any node.  Events have numbers, so that a line which was lost on the way is noticed.  The numbers count from the
- * index at which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives the
- * same events the same numbers.
+ * index at which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives
+ * the same events the same numbers.
  *
  * Nodes of release 0.1.0 cannot go on from anywhere: there the process ends when events may be missing, and says so.
  */
@@ -29,7 +29,6 @@ struct follow {
 	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
 	uint64_t forgotten;             /* the nodes go back to this index only; 0: none has said so */
 	uint64_t cluster_id;            /* of the cluster that `index` belongs to; 0: not known */
-	bool future;                    /* a node has said that its cluster has not reached `index` */
 
 	/* The watch; id 0: none */
 	uint64_t id;                    /* the msg_id of its request */
@@ -53,6 +52,9 @@ bool follow_begin(struct follow *, uint64_t deadline_ns);
 /* The next event, valid until the next call; false after the deadline. */
 __attribute__((warn_unused_result))
 bool follow_next(struct follow *, struct follow_event *, uint64_t deadline_ns);
+
+/* Reads a field of the body that is a whole number. */
+bool follow_number(const struct wire_line *, const char *name, uint64_t *);
 
 /* The client is used for something else: what is heard meanwhile is told by the next follow_next. */
 void follow_leave(struct follow *);

@@ -58,9 +58,7 @@ uint64_t lease_given_id(const struct command *c, const char *name)
 
 	if (!text && ours && !strcmp(ours, name))
 		text = getenv("FAULTLINE_LEASE_ID");
-	if (!text || (!c->lease_id && !*text))
-		return 0;
-	if (!value_index(text, &id) || !id)
+	if (text && (!value_index(text, &id) || !id))
 		die_usage("%s '%s': must be an id, as 'lease --index' prints it",
 			  c->lease_id ? "--lease-id" : "FAULTLINE_LEASE_ID", text);
 	return id;
@@ -133,7 +131,7 @@ void lease_begin(struct lease *l, struct client *client)
 	l->state = LEASE_ASKED;
 	*l->text = '\0';
 	l->doubtful = false;
-	l->id = l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
+	l->id = l->from = l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
 	be_patient(l);
 	client_new_session(client);     /* keeps do not use the last one: the nodes may have forgotten it */
 	client->seq++;                  /* of this request, however often it is sent */
@@ -150,7 +148,8 @@ static void watch(struct lease *l)
 	value_put(&b, l->lock, false);
 	buf_puts(&b, ",\"value\":");
 	value_put(&b, l->name, false);
-	buf_printf(&b, ",\"from\":%ju,\"for\":%ju", (uintmax_t)l->from, (uintmax_t)(l->ttl_ns / MS_NS));
+	buf_printf(&b, ",\"from\":%ju,\"for\":%ju", (uintmax_t)(l->from ? l->from : l->id),
+		   (uintmax_t)(l->ttl_ns / MS_NS));
 	r.members = (struct wire_text){ b.at, b.len };
 	if (l->watch_id)
 		l->client->msg_id = l->watch_id - 1;
@@ -209,14 +208,6 @@ static void take_token(struct lease *l, const struct wire_value *token)
 	l->state = !l->lock || wire_u64(token, &l->token) ? LEASE_HELD : LEASE_WAITS;
 }
 
-/* After a restore the lease may hold its lock with another token, or wait for it again. */
-static bool has_lost_token(const struct lease *l, const struct wire_value *token)
-{
-	uint64_t now;
-
-	return l->lock && l->asked_held && (!wire_u64(token, &now) || now != l->token);
-}
-
 static void refuse(struct lease *l, uint64_t code, const char *text)
 {
 	l->state = LEASE_REFUSED;
@@ -247,6 +238,7 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 	static const char *const names[] = { "index", "token", NULL };
 	struct wire_value field[2];
 	bool began = l->state == LEASE_ASKED;
+	uint64_t token;
 
 	if (!client_is(line, began ? "lease_ok" : "keep_ok")) {
 		take_error(l, c, line);
@@ -255,13 +247,11 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 	client_fields(line, names, field);
 	if (began && !wire_u64(&field[0], &l->id))
 		command_strange(c, line);
-	if (began)
-		l->from = l->id;
-	if (has_lost_token(l, &field[1])) {
+	/* After a restore the lease may hold its lock with another token, or wait for it again. */
+	if (l->lock && l->asked_held && (!wire_u64(&field[1], &token) || token != l->token))
 		refuse(l, WIRE_PRECONDITION, "its fencing token is no longer valid");
-		return;
-	}
-	take_token(l, &field[1]);
+	else
+		take_token(l, &field[1]);
 	l->sure_ns = l->first_ns;
 	l->next_ns = l->sure_ns + interval(l);
 	l->first_ns = l->first_id = 0;

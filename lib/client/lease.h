@@ -39,7 +39,7 @@ struct lease {
 	bool silent;                    /* nothing has come since it was sent last */
 	bool asked_held;                /* it was held before the first try */
 	bool doubtful;                  /* a try in a forgotten session may have begun it */
-	uint64_t from, watch_id;        /* the change that gives it the lock has this index or a later one */
+	uint64_t from, watch_id;        /* the change that gives it the lock has this index (0: the id) or a later one */
 };
 
 /* A name unlike any other's that tells people who it is: HOST.PID.RANDOM. */
@@ -60,7 +60,7 @@ void lease_put_begin(struct buf *, const char *name, const char *lock, uint64_t 
 
 /* The id of the lease that the user means by this name: from --lease-id or the environment.  0: unknown. */
 uint64_t lease_given_id(const struct command *, const char *name);
-/* `members` is `"txn":[...]`.  If it binds a key to a lease whose id is given, appends the fields that require that id. */
+/* `members` is `"txn":[...]`.  If it binds a key to a lease whose id is given, appends the fields that require it. */
 void lease_put_guard(struct buf *members, const struct command *);
 
 #endif

@@ -4,7 +4,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/client/command.h"
-#include "lib/client/data.h"
+#include "lib/client/follow.h"
 #include "lib/client/lease.h"
 #include "lib/client/run.h"
 #include "lib/client/value.h"
@@ -26,26 +26,18 @@ static enum exit_status refuse(const struct command *c, uint64_t code, const cha
 	return command_exit(code);
 }
 
-/* Prints the id of a new lease. */
-static void print_id(const struct command *c, const struct wire_line *answer)
-{
-	struct wire_value id = data_member(c, answer, "index");
-
-	printf("%.*s\n", (int)id.json.len, id.json.p);
-}
-
 static enum exit_status ask(struct command *c, const char *type, struct buf *members, bool once, const char *expected)
 {
 	const struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
 	struct wire_line answer;
 	char text[COMMAND_TEXT_BYTES];
-	uint64_t code;
+	uint64_t code, id;
 
 	command_ask(c, &r, &answer);
 	buf_release(members);
 	if (client_is(&answer, expected)) {
-		if (c->index)
-			print_id(c, &answer);
+		if (c->index && follow_number(&answer, "index", &id))
+			printf("%ju\n", (uintmax_t)id);
 		return EXIT_DONE;
 	}
 	code = command_code(c, &answer, text);

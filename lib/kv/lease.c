@@ -96,15 +96,6 @@ static void lease_free(struct kv *kv, struct lease *lease)
 
 /* --- By id --- */
 
-const char *lease_id_fault(const struct wire_value *id)
-{
-	uint64_t number;
-
-	if (id->kind == WIRE_ABSENT || (wire_u64(id, &number) && number))
-		return NULL;
-	return "the id of a lease must be a positive integer";
-}
-
 bool lease_has_id(const struct lease *lease, const struct wire_value *id)
 {
 	uint64_t number;
@@ -118,20 +109,6 @@ static bool names_id(const struct kv *kv, const struct request *q)
 	return q->lease_id.kind != WIRE_ABSENT && kv->version >= 3;
 }
 
-/* Whether the request is for another lease than the one that has its name now.  If so, the error is in `answer`. */
-static bool is_for_another(const struct kv *kv, const struct request *q, const struct lease *lease, struct buf *answer)
-{
-	const char *fault = lease_id_fault(&q->lease_id);
-
-	if (!names_id(kv, q) || lease_has_id(lease, &q->lease_id))
-		return false;
-	if (fault)
-		answer_error(answer, WIRE_MALFORMED, fault);
-	else
-		answer_error(answer, q->type == REQUEST_TXN ? WIRE_ABORT : WIRE_NO_KEY, ANSWER_NO_LEASE);
-	return true;
-}
-
 bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	static const char *const all[] = { "lease", NULL };
@@ -143,7 +120,10 @@ bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answe
 	if (!names)
 		names = wire_names_new(all);
 	wire_body(names, q->body, &name);
-	return !is_for_another(kv, q, lease_named(kv, &name), answer);
+	if (lease_has_id(lease_named(kv, &name), &q->lease_id))
+		return true;
+	answer_error(answer, WIRE_ABORT, ANSWER_NO_LEASE);
+	return false;
 }
 
 /* --- Keys that go with a lease --- */
@@ -226,11 +206,10 @@ static struct record *put_holder(struct kv *kv, uint64_t index, const struct key
 static struct lock *lock_of(const struct kv *kv, const struct record *r)
 {
 	struct wire_value value = { .kind = WIRE_STRING, .json = record_value(r), .escaped = true };
-	char name[KV_LEASE_BYTES_MAX + 1];
-	bool good = wire_string(&value, name, KV_LEASE_BYTES_MAX);
+	const struct lease *holder = lease_named(kv, &value);
 
-	assert(good);
-	return lease_find(kv, (struct wire_text){ .p = name, .len = strlen(name) })->lock;
+	assert(holder);
+	return holder->lock;
 }
 
 bool lease_join(const struct kv *kv, struct lease *lease, uint64_t hash, struct record *r)
@@ -325,8 +304,10 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 	struct lease *lease = lease_find(kv, name);
 	struct record *r = key.text.p ? records_find(&kv->records, &key) : NULL;
 
-	if (is_for_another(kv, q, lease, answer))
+	if (names_id(kv, q) && !lease_has_id(lease, &q->lease_id)) {
+		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
 		return;
+	}
 	if (lease && q->create) {
 		answer_error(answer, WIRE_ABORT, "there is a lease of this name");
 		return;
@@ -359,9 +340,7 @@ void release_apply(struct kv *kv, uint64_t index, const struct request *q, struc
 {
 	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });
 
-	if (is_for_another(kv, q, lease, answer))
-		return;
-	if (!lease) {
+	if (!lease || (names_id(kv, q) && !lease_has_id(lease, &q->lease_id))) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
 		return;
 	}

@@ -38,12 +38,11 @@ struct lease {
 	uint64_t last;                          /* of the one that asked for it last */
 	uint32_t bound_count;
 	uint32_t ttl_ms;
-	bool idle;                              /* no renewal was acknowledged since a takeover: lease_idle.h */
+	bool idle;                              /* no renewal was acknowledged since a takeover: lease_idle.c */
 	uint32_t idle_ms, counted_ms;           /* for at least so long; the part of it since the last takeover */
 	/* No part of the state: lease_time.c. */
 	uint64_t due_ns;                        /* 0: it has its full time from the next look at the clock on */
 	bool over;                              /* the command that ends it was given */
-	bool renewing;                          /* kv_keep_prepare has named it */
 	uint32_t name_len;
 	char name[];
 };
@@ -69,8 +68,6 @@ struct lease *lease_find(const struct kv *, struct wire_text name);
 struct lease *lease_named(const struct kv *, const struct wire_value *name);
 /* Whether the lease exists and has the id of a request's `lease_id` field.  An absent field matches any lease. */
 bool lease_has_id(const struct lease *, const struct wire_value *id);
-/* NULL, or why the field is malformed. */
-const char *lease_id_fault(const struct wire_value *id);
 static inline struct wire_text lease_name(const struct lease *lease)
 {
 	return (struct wire_text){ .p = lease->name, .len = lease->name_len };
@@ -103,6 +100,8 @@ bool lease_guard(const struct kv *, const struct request *, struct buf *answer);
 void lease_set_idle(struct leases *, struct lease *, bool idle);
 void leases_take_over(struct kv *, uint64_t index);
 bool leases_idle_apply(struct kv *, struct wire_text command);
+/* Appends the `renewed` command that has to be applied before this keep can succeed, if any. */
+void kv_keep_prepare(const struct kv *, struct wire_text keep, struct buf *command);
 
 /* The member `token` of an answer about a lease with a lock: null while it waits for that. */
 void lease_answer_token(const struct lease *, struct buf *answer);
@@ -110,7 +109,7 @@ void lease_answer_token(const struct lease *, struct buf *answer);
 /* In a snapshot: the lines of a state of version 2 before all others, and those behind all others. */
 void leases_write(const struct kv *, struct buf *lines, struct buf *last);
 
-/* The members of a line: a lease or, with `lock`, its place in a queue.  False: it cannot be, and nothing has changed. */
+/* The fields of a line: a lease or, with `lock`, its place in a queue.  False: invalid, and nothing has changed. */
 struct lease_line { struct wire_value lease, ttl, index, last, lock, token, idle, counted; };
 __attribute__((warn_unused_result))
 bool lease_load(struct kv *, const struct lease_line *, uint64_t *newest);

@@ -1,11 +1,19 @@
-/* lease_idle: see lease_idle.h.  Invariant: counted_ms <= idle_ms <= ttl_ms, and both are 0 unless the lease is idle. */
+/*
+ * lease_idle: the time that leases have gone without renewal, in the replicated state from version 3 on.
+ * lib/node/lease.c explains why no lease ends early.
+ *
+ *     {"type":"expire"}                            a leader takes over: all leases are idle from here on
+ *     {"type":"expire","since":9,"elapsed":500}    at least so many milliseconds have passed since the takeover at 9
+ *     {"type":"expire","renewed":["a","b"]}        these leases are no longer idle
+ *
+ * Invariant: counted_ms <= idle_ms <= ttl_ms, and both are 0 unless the lease is idle.
+ */
 #include "lib/kv/state.h"
 
 void lease_set_idle(struct leases *leases, struct lease *lease, bool idle)
 {
 	leases->idle = leases->idle - lease->idle + idle;
 	lease->idle = idle;
-	lease->renewing = false;
 	lease->counted_ms = 0;
 	if (!idle)
 		lease->idle_ms = 0;
@@ -19,7 +27,7 @@ void leases_take_over(struct kv *kv, uint64_t index)
 	kv->leases.since = index;
 	for (struct lease *lease = kv->leases.oldest; lease && kv->version >= 3; lease = lease->newer) {
 		if (restored)
-			lease->idle_ms = 0;
+			lease_set_idle(&kv->leases, lease, false);
 		lease_set_idle(&kv->leases, lease, true);
 	}
 }

@@ -6,7 +6,6 @@
  *
  * Commands know no clock.  Leases that they began have no time yet: they are the newest, so they are found from that end.
  */
-#include "lib/kv/lease_idle.h"
 #include "lib/kv/state.h"
 
 enum { MS = 1000 * 1000, AGAIN_NS = 1000 * MS, REPORT_NS = 100 * MS };
@@ -41,117 +40,76 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 
 /* --- Keep --- */
 
-/* The leases of a keep, one after the other. */
 struct keep {
-	bool many, has_ids;
-	struct wire_walk names, ids;
-	struct wire_value name, id;             /* the current ones */
+	const char *fault;                      /* NULL, or why it is malformed */
+	bool many, has_ids, started;
+	struct wire_walk names, ids;            /* of many */
+	struct wire_value name, id;             /* of the current lease */
+	struct lease *lease;                    /* NULL: it has ended */
 };
 
-static bool keep_next(struct keep *k)
-{
-	return wire_walk_next(&k->names, &k->name) && (!k->has_ids || wire_walk_next(&k->ids, &k->id));
-}
-
-static const char *ids_fault(struct keep k, struct wire_text ids)
-{
-	static const char unequal[] = "'lease_ids' must be an array with one id for each of 'leases'";
-
-	if (!wire_walk_init(&k.ids, ids))
-		return unequal;
-	while (wire_walk_next(&k.names, &k.name)) {
-		if (!wire_walk_next(&k.ids, &k.id))
-			return unequal;
-		if (lease_id_fault(&k.id))
-			return lease_id_fault(&k.id);
-	}
-	return wire_walk_next(&k.ids, &k.id) ? unequal : NULL;
-}
-
-/* NULL, or why the keep is malformed. */
-static const char *keep_read(struct keep *k, struct wire_text body)
+static struct keep keep_read(struct wire_text body)
 {
 	static const char *const all[] = { "lease", "lease_id", "lease_ids", NULL };
 	static struct wire_names *names;        /* made once, by the one thread that has state machines */
 	char name[KV_LEASE_BYTES_MAX + 1];
 	struct wire_value field[3];
-	const char *fault;
+	struct keep k = { 0 };
 
-	*k = (struct keep){ 0 };
-	fault = request_keep(body, name, &k->names);
-	if (fault)
-		return fault;
 	if (!names)
 		names = wire_names_new(all);
 	wire_body(names, body, field);
-	k->many = !*name;
-	if (!k->many) {
-		k->name = field[0];
-		k->id = field[1];
-		return lease_id_fault(&k->id);
-	}
-	if (field[2].kind == WIRE_ABSENT)
-		return NULL;
-	k->has_ids = wire_walk_init(&k->ids, field[2].json);
-	return ids_fault(*k, field[2].json);
+	k.fault = request_keep(body, name, &k.names);
+	k.many = !k.fault && !*name;
+	k.name = field[0];
+	k.id = field[1];
+	k.has_ids = k.many && field[2].kind != WIRE_ABSENT;
+	if (k.has_ids && !wire_walk_init(&k.ids, field[2].json))
+		k.fault = "'lease_ids' is not an array";
+	return k;
 }
 
-/* The current lease of the keep, or NULL if it has ended. */
-static struct lease *keep_find(const struct kv *kv, const struct keep *k)
+/* Moves to the next lease that the keep names.  False after the last. */
+static bool keep_next(const struct kv *kv, struct keep *k)
 {
-	struct lease *lease = lease_named(kv, &k->name);
-
-	return lease_has_id(lease, &k->id) ? lease : NULL;
-}
-
-static void prepare(struct kv *kv, const struct keep *k, struct buf *names)
-{
-	struct lease *lease = keep_find(kv, k);
-
-	if (!lease || !lease->idle || lease->renewing || lease->over)
-		return;
-	lease->renewing = true;
-	buf_puts(names, names->len ? "," : "");
-	answer_text(names, k->name.json);
-}
-
-void kv_keep_prepare(struct kv *kv, struct wire_text keep, struct buf *names)
-{
-	struct keep k;
-
-	if (!kv->leases.idle || keep_read(&k, keep))
-		return;
-	if (!k.many)
-		prepare(kv, &k, names);
-	while (k.many && keep_next(&k))
-		prepare(kv, &k, names);
-}
-
-/* False: the log still calls the lease idle, so the next leader would end it too early. */
-static bool renew(struct kv *kv, struct lease *lease, uint64_t now_ns)
-{
-	lease->renewing = false;
-	if (lease->idle)
+	if (k->fault || (k->many ? !wire_walk_next(&k->names, &k->name) : k->started))
 		return false;
-	give_time(&kv->leases, lease, now_ns);
+	k->started = true;
+	k->lease = lease_named(kv, &k->name);
+	if ((k->has_ids && !wire_walk_next(&k->ids, &k->id)) || !lease_has_id(k->lease, &k->id))
+		k->lease = NULL;
 	return true;
 }
 
-static const char not_logged[] = "the renewal is not in the log yet";
+static bool keep_next_idle(const struct kv *kv, struct keep *k)
+{
+	while (kv->leases.idle && keep_next(kv, k))
+		if (k->lease && k->lease->idle && !k->lease->over)
+			return true;
+	return false;
+}
+
+void kv_keep_prepare(const struct kv *kv, struct wire_text keep, struct buf *command)
+{
+	size_t count = 0;
+
+	for (struct keep k = keep_read(keep); keep_next_idle(kv, &k); count++) {
+		buf_puts(command, count ? "," : "{\"type\":\"expire\",\"renewed\":[");
+		answer_text(command, k.name.json);
+	}
+	if (count)
+		answer_constant(command, "]}");
+}
 
 /* Tells those that were not there to be kept. */
 static void keep_many(struct kv *kv, struct keep *k, uint64_t now_ns, struct buf *answer)
 {
 	const char *comma = "";
-	size_t start = answer->len;
-	bool all = true;
 
 	answer_constant(answer, "\"type\":\"keep_ok\",\"ended\":[");
-	while (keep_next(k)) {
-		struct lease *lease = keep_find(kv, k);
-
-		if (lease && !lease->over) {
-			all &= renew(kv, lease, now_ns);
+	while (keep_next(kv, k)) {
+		if (k->lease && !k->lease->over) {
+			give_time(&kv->leases, k->lease, now_ns);
 			continue;
 		}
 		buf_puts(answer, comma);
@@ -159,38 +117,33 @@ static void keep_many(struct kv *kv, struct keep *k, uint64_t now_ns, struct buf
 		comma = ",";
 	}
 	buf_putc(answer, ']');
-	if (all)
-		return;
-	answer->len = start;
-	answer_error(answer, WIRE_UNAVAILABLE, not_logged);
 }
 
 void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struct buf *answer)
 {
-	struct keep k;
-	const char *fault = keep_read(&k, (struct wire_text){ .p = body, .len = len });
-	struct lease *lease = fault || k.many ? NULL : keep_find(kv, &k);
+	struct keep k = keep_read((struct wire_text){ .p = body, .len = len }), ahead = k;
 
 	give_new_time(&kv->leases, now_ns);
-	if (fault) {
-		answer_error(answer, WIRE_MALFORMED, fault);
+	if (k.fault) {
+		answer_error(answer, WIRE_MALFORMED, k.fault);
+	} else if (keep_next_idle(kv, &ahead)) {
+		answer_error(answer, WIRE_UNAVAILABLE, "the renewal is not in the log yet");
 	} else if (k.many) {
 		keep_many(kv, &k, now_ns, answer);
-	} else if (!lease) {
+	} else if (!keep_next(kv, &k) || !k.lease) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
-	} else if (lease->over) {
+	} else if (k.lease->over) {
 		answer_error(answer, WIRE_UNAVAILABLE, "the time of the lease is over");
-	} else if (!renew(kv, lease, now_ns)) {
-		answer_error(answer, WIRE_UNAVAILABLE, not_logged);
 	} else {
+		give_time(&kv->leases, k.lease, now_ns);
 		answer_constant(answer, "\"type\":\"keep_ok\"");
-		lease_answer_token(lease, answer);
+		lease_answer_token(k.lease, answer);
 	}
 }
 
 /* --- Commands of the leader --- */
 
-/* Each interval is a quarter of the time so far: at most a fifth is lost with the leader, and a day takes 60 entries. */
+/* Each interval is a quarter of the time so far: a fifth at most is lost with the leader.  A day takes 60 entries. */
 static bool report_elapsed(struct leases *leases, uint64_t now_ns, struct buf *command)
 {
 	uint64_t elapsed_ns = now_ns - leases->begun_ns;

@@ -10,7 +10,7 @@
  * lease before S and its time:
  *
  * - A gave the lease its full time when it answered, after S.  A keep of a lease whose end A has proposed already is refused.
- * - A leader B after A counts a lease's time from when it begins, and not from before.  It was elected after S: else the majority that voted for B
+ * - A leader B after A counts time from when it begins.  It was elected after S: else the majority that voted for B
  *   would have had a node in common with the one that confirmed A after S, or that took the lease's entry from A, and that node would have
  *   refused A.  So a deposed leader answers nothing, and its keeps go to who leads.
  * - With --lease-reads A is confirmed by the word of a majority that it elects nobody yet.  That holds while clocks run alike,
@@ -19,29 +19,32 @@
  *   later leader, and be chosen long after.  So a leader that finds leases begins with an entry, `{"type":"expire"}`, behind which the
  *   state passes over the ends that leaders before it proposed.  It answers a keep when that one is applied.
  *
- * If each leader counted the full time again, frequent changes of leader would keep a lease for ever.  So from version 3
- * on, when no older node can lead, leaders add up their time in the log (lib/kv/lease_idle.h):
+ * If each leader counted the full time again, frequent changes of leader would keep a lease for ever.  So from
+ * version 3 on, when no older node can lead, leaders add up their time in the log (lib/kv/lease_idle.c):
  *
- * - The takeover entry marks all leases idle.  While any is, the leader logs how long ago it applied that entry.  The next
- *   leader deducts this time from the leases that are still idle.
- * - A keep of an idle lease succeeds only after an entry has cleared the mark.  That is one entry per batch of keeps, and
- *   only for the first keep of a lease after a takeover.  So if a lease is idle, its last keep was answered by a leader
- *   that had not applied the takeover which marked it, and S precedes all the time that was counted.
- * - No time counts twice.  A report counts only if it precedes the next takeover in the log.  It was then proposed before
- *   that takeover could be applied anywhere, which is when the next leader starts to count.
+ * - The takeover entry marks all leases idle.  While any is, the leader logs how long ago it applied that entry.  The
+ *   next leader deducts this time from the leases that are still idle.
+ * - A keep of an idle lease succeeds only after an entry has cleared the mark.  So the last keep of an idle lease was
+ *   answered by a leader that had not applied the takeover which marked it, and S precedes all the time that counts.
+ * - No time counts twice.  A report counts only if it precedes the next takeover in the log.  It was then proposed
+ *   before that takeover could be applied anywhere, which is when the next leader starts to count.
  *
- * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does the time
- * between a lease's last keep and the next takeover.
+ * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does
+ * the time between a lease's last keep and the next takeover.
  */
-#include "lib/base/knob.h"
-#include "lib/kv/lease_idle.h"
+#include "lib/kv/lease.h"
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
-#define RENEWED_BYTES KNOB(LEASE_RENEWED_BYTES, 1 << 16)       /* of names in one entry, unless one keep has more */
 static const uint64_t MS = 1000000;
 #define ASK_NS (20 * MS)        /* between two questions: a keep can wait so long, and shares the messages with others */
 #define LATE_NS (250 * MS)
+
+/* The index of the first command, or 0 if the protocol refuses them. */
+static uint64_t propose(struct node *n, const struct wire_text *command, size_t count)
+{
+	return driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } })->number;
+}
 
 /* --- Keep --- */
 
@@ -94,35 +97,18 @@ static void answer_keeps(struct node *n)
 		buf_clear(&l->keeps.bytes, KEEP_BYTES);
 }
 
-/* If the entry is refused or lost, the keeps fail with error 11. */
-static void propose_renewed(struct node *n, struct buf *names)
-{
-	struct buf b = { 0 };
-	struct wire_text command;
-
-	if (!names->len)
-		return;
-	buf_puts(&b, "{\"type\":\"expire\",\"renewed\":[");
-	buf_add(&b, names->at, names->len);
-	buf_puts(&b, "]}");
-	command = (struct wire_text){ b.at, b.len };
-	driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { &command, 1 } });
-	buf_release(&b);
-	buf_release(names);
-}
-
-/* Logs the renewal of the idle leases among those of the waiting keeps. */
+/* Logs the renewal of the idle leases that waiting keeps name.  If an entry is refused, its keep gets error 11. */
 static void log_renewals(struct node *n)
 {
 	struct queue *keeps = &n->lease.keeps;
-	struct buf names = { 0 };
+	struct buf b = { 0 };
 
-	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w)) {
-		if (names.len + waiting_body(w).len > RENEWED_BYTES)
-			propose_renewed(n, &names);
-		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &names);
+	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
+		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &b);
+		if (b.len)
+			propose(n, &(struct wire_text){ b.at, b.len }, 1);
 	}
-	propose_renewed(n, &names);
+	buf_release(&b);
 }
 
 static void ask(struct node *n)
@@ -172,7 +158,7 @@ static void end_those_over(struct node *n)
 		command[i].p = p;
 		p += command[i].len;
 	}
-	driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } });
+	propose(n, command, count);
 	buf_release(&texts);
 }
 
@@ -189,7 +175,7 @@ static bool take_over(struct node *n)
 	if (l->begun != n->epoch) {
 		l->begins = 0;
 		if (n->machine->leases->count(n->m)) {
-			l->begins = driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { &begins, 1 } })->number;
+			l->begins = propose(n, &begins, 1);
 			if (!l->begins)
 				return false;
 		}
@@ -210,7 +196,7 @@ void lease_turn(struct node *n)
 	}
 	if (n->transferring)
 		return;
-	/* A leader that was stopped, or was handing over, has missed keeps: it takes over again, and that time does not count. */
+	/* A leader that was stopped, or was handing over, has missed keeps: that time does not count. */
 	if (l->epoch == n->epoch && l->due_ns < n->now_ns && n->now_ns - l->due_ns > LATE_NS)
 		l->epoch = l->begun = 0;
 	if (l->epoch != n->epoch) {

@@ -123,33 +123,25 @@ static bool is_before_jump(const struct node *n, uint64_t index)
 	return index <= kv_jumped(n->machine->store(n->m));
 }
 
-/* Not all that it asks for is remembered. */
-static void refuse(struct node *n, const struct origin *o)
+/* Error 14 with an index in its text, and in the given field. */
+static void refuse_at(struct node *n, const struct origin *o, const char *text, const char *field, uint64_t index)
 {
 	struct buf b = { 0 };
-	uint64_t first = 0, place;
 
-	if (kv_changes_from(n->machine->store(n->m), &first, &place))
-		return;         /* never: there is no index 0 */
-	if (is_before_jump(n, first))
-		first = kv_jumped(n->machine->store(n->m)) + 1;
 	n->count.errors++;
-	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"this node remembers changes from index %ju on\",\"index\":%ju",
-		   WIRE_ABORT, (uintmax_t)first, (uintmax_t)first);
+	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju on\",\"%s\":%ju",
+		   WIRE_ABORT, text, (uintmax_t)index, field, (uintmax_t)index);
 	answer(n, o, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
 
-/* All that was committed before the request is applied here, so no node of this cluster has given out that index. */
-static void refuse_future(struct node *n, const struct origin *o)
+/* Not all that it asks for is remembered. */
+static void refuse(struct node *n, const struct origin *o)
 {
-	struct buf b = { 0 };
+	uint64_t first = kv_jumped(n->machine->store(n->m)) + 1, place;
 
-	n->count.errors++;
-	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"the index is in the future\",\"next\":%ju",
-		   WIRE_ABORT, (uintmax_t)upcoming(n));
-	answer(n, o, (struct wire_text){ b.at, b.len });
-	buf_release(&b);
+	(void)!kv_changes_from(n->machine->store(n->m), &first, &place);
+	refuse_at(n, o, "this node remembers changes", "index", first);
 }
 
 static void end_forgotten(struct node *n, size_t at)
@@ -219,8 +211,9 @@ void watch_begin(struct node *n, const struct origin *o, struct wire_text body)
 	if (w) {
 		kv_filter_release(&filter);
 	} else if (from > upcoming(n)) {
+		/* All that was committed before the request is applied here, so this is not mere lag. */
 		kv_filter_release(&filter);
-		refuse_future(n, o);
+		refuse_at(n, o, "the index is in the future: the cluster has no entries", "next", upcoming(n));
 		return;
 	} else {
 		from = from ? from : upcoming(n);
@@ -296,12 +289,8 @@ static void put_event(struct buf *b, const struct watch *w, struct wire_text msg
 	/* The longest value fits into a line, two do not. */
 	if (length(change->value) + length(change->before) <= KV_VALUE_BYTES_MAX)
 		put_value(b, "before", change->before);
-	if (w->ends_ns != UINT64_MAX) {
-		buf_puts(b, ",\"number\":");
-		buf_u64(b, w->events + 1);
-		buf_puts(b, ",\"start\":");
-		buf_u64(b, w->from);
-	}
+	if (w->ends_ns != UINT64_MAX)
+		buf_printf(b, ",\"number\":%ju,\"start\":%ju", (uintmax_t)w->events + 1, (uintmax_t)w->from);
 }
 
 static bool may_tell(const struct node *n, const struct watch *w)

@@ -1,5 +1,5 @@
 /* lib/kv: leases, the keys that go with them, and locks. */
-#include "lib/kv/lease_idle.h"
+#include "lib/kv/lease.h"
 #include "tests/unit/kv_rig.h"
 
 #define LEASE(name) "{\"type\":\"lease\",\"lease\":\"" name "\",\"ttl\":1000}"
@@ -234,7 +234,6 @@ static void what_was_asked_for_again_is_not_ended_by_what_was_decided_before(voi
 #define BIND ",\"txn\":[[\"w\",\"x\",1],[\"bind\",\"x\",\"a\"]]"
 #define KEEP_MANY(ids) "{\"type\":\"keep\",\"leases\":[\"a\",\"a\"],\"lease_ids\":" ids "}"
 #define KEEP_OK "\"type\":\"keep_ok\""
-#define BAD_ID ERROR(12, "the id of a lease must be a positive integer")
 
 static void the_id_of_an_ended_lease_does_not_reach_its_successor(void **state)
 {
@@ -261,9 +260,8 @@ static void the_id_of_an_ended_lease_does_not_reach_its_successor(void **state)
 	machine_release(&m);
 }
 
-static void a_malformed_id_is_refused_and_entries_ignore_ids_before_version_3(void **state)
+static void a_malformed_id_matches_no_lease_and_entries_ignore_ids_before_version_3(void **state)
 {
-	static const char *const lists[] = { KEEP_MANY("[1]"), KEEP_MANY("[1,1,1]"), KEEP_MANY("1"), KEEP_MANY("{}") };
 	struct machine m;
 
 	(void)state;
@@ -273,13 +271,13 @@ static void a_malformed_id_is_refused_and_entries_ignore_ids_before_version_3(vo
 	assert_string_equal(apply(&m, WITH_ID("release", "9", "")), RELEASE_OK);
 	apply(&m, VERSION_3);
 	apply(&m, LEASE("a"));
-	assert_string_equal(apply(&m, WITH_ID("release", "0", "")), BAD_ID);
-	assert_string_equal(apply(&m, WITH_ID("txn", "null", BIND)), BAD_ID);
-	assert_string_equal(keep(&m, WITH_ID("keep", "-1", ""), 1), BAD_ID);
-	assert_string_equal(keep(&m, KEEP_MANY("[5,\"5\"]"), 1), BAD_ID);
-	for (size_t i = 0; i < COUNT(lists); i++)
-		assert_string_equal(keep(&m, lists[i], 1),
-				    ERROR(12, "'lease_ids' must be an array with one id for each of 'leases'"));
+	assert_string_equal(apply(&m, WITH_ID("release", "0", "")), NO_LEASE);
+	assert_string_equal(apply(&m, WITH_ID("txn", "null", BIND)), ERROR(14, "there is no such lease"));
+	assert_string_equal(keep(&m, WITH_ID("keep", "-1", ""), 1), NO_LEASE);
+	assert_string_equal(keep(&m, KEEP_MANY("[5,\"5\"]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
+	assert_string_equal(keep(&m, KEEP_MANY("[5]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
+	assert_string_equal(keep(&m, KEEP_MANY("[]"), 1), KEEP_OK ",\"ended\":[\"a\",\"a\"]");
+	assert_string_equal(keep(&m, KEEP_MANY("5"), 1), ERROR(12, "'lease_ids' is not an array"));
 	machine_release(&m);
 }
 
@@ -355,9 +353,8 @@ static void idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twic
 
 static void the_keep_of_an_idle_lease_succeeds_only_after_its_entry(void **state)
 {
-	static const char *const keeps[] = { WITH_ID("keep", "1", ""), KEEP("a"), KEEP_MANY("[2,2]") };
-	static const size_t named[] = { 0, 3, 3 };
-	struct buf names = { 0 };
+	static const char former[] = WITH_ID("keep", "1", ""), both[] = KEEP_MANY("[1,2]");
+	struct buf command = { 0 };
 	struct machine m;
 	uint64_t next;
 
@@ -365,17 +362,17 @@ static void the_keep_of_an_idle_lease_succeeds_only_after_its_entry(void **state
 	init_idle(&m);
 	assert_string_equal(keep(&m, KEEP("a"), 1700), ERROR(11, "the renewal is not in the log yet"));
 	assert_string_equal(keep(&m, KEEP_MANY("[2,2]"), 1700), ERROR(11, "the renewal is not in the log yet"));
-	for (size_t i = 0; i < COUNT(keeps); i++) {
-		kv_keep_prepare(m.kv, (struct wire_text){ keeps[i], strlen(keeps[i]) }, &names);
-		assert_int_equal(names.len, named[i]);
-	}
-	assert_memory_equal(names.at, "\"a\"", 3);
-	apply(&m, "{\"type\":\"expire\",\"renewed\":[\"a\",\"gone\",7]}");
+	kv_keep_prepare(m.kv, (struct wire_text){ former, sizeof(former) - 1 }, &command);
+	assert_int_equal(command.len, 0);
+	kv_keep_prepare(m.kv, (struct wire_text){ both, sizeof(both) - 1 }, &command);
+	buf_putc(&command, '\0');
+	assert_string_equal(command.at, "{\"type\":\"expire\",\"renewed\":[\"a\"]}");
+	apply(&m, command.at);
 	assert_string_equal(keep(&m, KEEP("a"), 1700), KEEP_OK);
 	assert_string_equal(over(&m, 2699, &next), "");
 	apply(&m, ELAPSED("3", "900"));
 	assert_left(&m, 1000);
-	buf_release(&names);
+	buf_release(&command);
 	machine_release(&m);
 }
 
@@ -431,7 +428,7 @@ int main(void)
 		cmocka_unit_test(a_lease_is_over_when_nobody_has_kept_it_for_its_time),
 		cmocka_unit_test(what_was_asked_for_again_is_not_ended_by_what_was_decided_before),
 		cmocka_unit_test(the_id_of_an_ended_lease_does_not_reach_its_successor),
-		cmocka_unit_test(a_malformed_id_is_refused_and_entries_ignore_ids_before_version_3),
+		cmocka_unit_test(a_malformed_id_matches_no_lease_and_entries_ignore_ids_before_version_3),
 		cmocka_unit_test(idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twice),
 		cmocka_unit_test(the_keep_of_an_idle_lease_succeeds_only_after_its_entry),
 		cmocka_unit_test(a_repeated_lease_request_or_a_restore_resets_idle_time),
