@@ -17,18 +17,19 @@
 enum { PATIENCE = 12 };         /* request timeouts */
 static const uint64_t RETRY_NS = 20 * UINT64_C(1000000);
 
-struct admin_name { const char *type; enum admin_kind kind; };
-
-static const struct admin_name kinds[] = {
-	{ "status", ADMIN_STATUS }, { "join", ADMIN_JOIN }, { "leave", ADMIN_LEAVE },
-	{ "transfer", ADMIN_TRANSFER }, { "snapshot", ADMIN_SNAPSHOT },
+static const struct { const char *type, *done; enum event_kind event; } kinds[] = {
+	[ADMIN_STATUS] = { .type = "status" },
+	[ADMIN_JOIN] = { "join", "\"type\":\"join_ok\"", EVENT_JOIN },
+	[ADMIN_LEAVE] = { "leave", "\"type\":\"leave_ok\"", EVENT_LEAVE },
+	[ADMIN_TRANSFER] = { "transfer", "\"type\":\"transfer_ok\"", EVENT_TRANSFER },
+	[ADMIN_SNAPSHOT] = { .type = "snapshot" },
 };
 
 enum admin_kind admin_kind(struct wire_text type)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
-		if (text_is(type, kinds[i].type))
-			return kinds[i].kind;
+	for (enum admin_kind kind = ADMIN_STATUS; kind <= ADMIN_SNAPSHOT; kind++)
+		if (text_is(type, kinds[kind].type))
+			return kind;
 	return ADMIN_NONE;
 }
 
@@ -164,16 +165,9 @@ void admin_metrics(struct node *n)
 
 static bool is_so(struct node *n, enum admin_kind kind, const char *name)
 {
-	switch (kind) {
-	case ADMIN_JOIN:
-		return driver_member(n, name) == 2;
-	case ADMIN_LEAVE:
-		return driver_member(n, name) == 0;
-	case ADMIN_TRANSFER:
+	if (kind == ADMIN_TRANSFER)
 		return *name ? !strcmp(n->leader, name) : driver_follows(n);
-	default:
-		return false;
-	}
+	return driver_member(n, name) == (kind == ADMIN_JOIN ? 2 : 0);
 }
 
 /* The leader that we were is no more: another one takes it. */
@@ -184,7 +178,7 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 
 	/* Those that are forwarded have all the same time. */
 	hasty.deadline_ns = n->now_ns + n->options->request_timeout_ns;
-	buf_printf(&b, "{\"type\":\"%s\",\"%s\":", kinds[kind - 1].type, kind == ADMIN_TRANSFER ? "to" : "node");
+	buf_printf(&b, "{\"type\":\"%s\",\"%s\":", kinds[kind].type, kind == ADMIN_TRANSFER ? "to" : "node");
 	wire_put_string(&b, name, strlen(name));
 	buf_putc(&b, '}');
 	forward_request(n, &hasty, (struct wire_text){ b.at, b.len });
@@ -194,9 +188,8 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 /* The key of a change: its kind, these flags, and above them a batch of reads, or the index that a snapshot needs. */
 enum {
 	ASKED = 16,                     /* the protocol took it */
-	LAST = 32,                      /* and no join or leave since */
-	PROVEN = 64,                    /* this node led after the request came */
-	BEGUN = 128,                    /* it was ASKED once, so another leader cannot know that it did not happen */
+	PROVEN = 32,                    /* this node led after the request came */
+	BEGUN = 64,                     /* it was ASKED once, so another leader cannot know that it did not happen */
 	NUMBER_SHIFT = 8,
 };
 
@@ -218,42 +211,30 @@ void admin_deposed(struct node *n, bool by_next_election)
 		if (kind_of(w) == ADMIN_SNAPSHOT)
 			continue;
 		w->key &= (1 << NUMBER_SHIFT) - 1;
+		w->sent |= (w->key & BEGUN) != 0;
 		if (kind_of(w) != ADMIN_TRANSFER)
-			w->key &= ~(uint64_t)(ASKED | LAST);
+			w->key &= ~(uint64_t)ASKED;
 		else if (w->key & ASKED && by_next_election)
 			w->key |= PROVEN;
 	}
 }
 
-/* At a leader: requests the proof if there is none yet. */
+/* At a leader: requests the proof if there is none yet.  admin_deposed forgets a batch that is lost. */
 static bool is_proven(struct node *n, struct waiting *w)
 {
 	uint64_t batch = w->key >> NUMBER_SHIFT;
 
 	if (w->key & PROVEN)
 		return true;
-	if (!batch || batch <= n->read_lost) {
+	if (!batch) {
 		batch = driver_event(n, &(struct event){ .kind = EVENT_READ })->number;
-		w->key = (w->key & ((1 << NUMBER_SHIFT) - 1)) | batch << NUMBER_SHIFT;
+		w->key |= batch << NUMBER_SHIFT;
 	}
-	if (batch && batch <= n->read_confirmed && n->commit >= n->read_confirmed_index)
-		w->key |= PROVEN;
-	return w->key & PROVEN;
+	return batch && batch <= n->read_confirmed && n->commit >= n->read_confirmed_index;
 }
 
-static void set_last(struct node *n, struct waiting *last)
-{
-	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
-		w->key &= ~(uint64_t)LAST;
-	last->key |= LAST;
-}
-
-/* It is asked for anew, here or of who leads now. */
 void node_change_lost(struct node *n)
 {
-	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
-		if (w->key & LAST)
-			w->key &= ~(uint64_t)(ASKED | LAST);
 	n->changed = true;
 }
 
@@ -270,27 +251,13 @@ static bool may_join(struct node *n, struct waiting *w, const char *name)
 	if (!why)
 		return false;
 	w->key &= ~(uint64_t)ASKED;
-	switch (driver_event(n, &(struct event){ .kind = EVENT_LEAVE, .name = name })->refused) {
-	case REFUSED_NOT:
-		set_last(n, w);
-		return false;
-	case REFUSED_NO_SUCH_MEMBER:
+	if (driver_event(n, &(struct event){ .kind = EVENT_LEAVE, .name = name })->refused == REFUSED_NO_SUCH_MEMBER)
 		waiting_refuse(n, w, WIRE_ABORT, why);
-		return false;
-	default:
-		return false;
-	}
+	return false;
 }
 
 static void push_on(struct node *n, struct waiting *w)
 {
-	static const char *const done[] = {
-		[ADMIN_JOIN] = "\"type\":\"join_ok\"", [ADMIN_LEAVE] = "\"type\":\"leave_ok\"",
-		[ADMIN_TRANSFER] = "\"type\":\"transfer_ok\"",
-	};
-	static const enum event_kind event[] = {
-		[ADMIN_JOIN] = EVENT_JOIN, [ADMIN_LEAVE] = EVENT_LEAVE, [ADMIN_TRANSFER] = EVENT_TRANSFER,
-	};
 	enum admin_kind kind = kind_of(w);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	const struct outcome *out;
@@ -299,7 +266,7 @@ static void push_on(struct node *n, struct waiting *w)
 	name[w->body_len] = '\0';
 	if (is_so(n, kind, name) && (n->leads || w->key & PROVEN || (w->key & ASKED && !*name))) {
 		if (!*name || is_proven(n, w))
-			waiting_answer(n, w, (struct wire_text){ done[kind], strlen(done[kind]) });
+			waiting_answer(n, w, (struct wire_text){ kinds[kind].done, strlen(kinds[kind].done) });
 		return;
 	}
 	if (kind == ADMIN_JOIN && driver_leads(n) && !may_join(n, w, name))
@@ -315,7 +282,6 @@ static void push_on(struct node *n, struct waiting *w)
 	if (driver_follows(n)) {
 		struct origin o = waiting_origin(w);
 
-		o.sent |= (w->key & BEGUN) != 0;
 		if (o.forward)
 			forward_answer(n, &o, (struct wire_text){ 0 });
 		else
@@ -323,14 +289,11 @@ static void push_on(struct node *n, struct waiting *w)
 		w->done = true;
 		return;
 	}
-	out = driver_event(n, &(struct event){ .kind = event[kind], .name = name });
-	if (out->why) {
+	out = driver_event(n, &(struct event){ .kind = kinds[kind].event, .name = name });
+	if (out->why)
 		waiting_refuse(n, w, WIRE_ABORT, out->why);
-	} else if (!out->elsewhere) {
+	else if (!out->elsewhere)
 		w->key |= ASKED | BEGUN;
-		if (kind != ADMIN_TRANSFER)
-			set_last(n, w);
-	}
 }
 
 void admin_turn(struct node *n)

@@ -4,53 +4,34 @@
  */
 #include "lib/node/inside.h"
 
-bool disk_idle(const struct node *n)
-{
-	return !n->flushing && !store_pending(n->store);
-}
-
-static void flush_work(void *arg)
+static void disk_work(void *arg)
 {
 	struct node *n = arg;
 
-	n->flush_rc = store_flush(n->store, &n->flush_report);
+	n->disk_rc = n->flushing ? store_flush(n->store, &n->disk_report) : store_prepare(n->store, &n->disk_report);
 }
 
-static void flush_done(void *arg)
+static void disk_done(void *arg)
 {
 	struct node *n = arg;
-	uint64_t took = n->options->lockstep ? 0 : node_clock() - n->flush_began_ns;
 
 	/* Never retried: a flush that succeeds after one that failed proves nothing. */
-	if (n->flush_rc)
-		node_die(n->flush_rc, "%s", n->flush_report.text);
+	if (n->disk_rc)
+		node_die(n->disk_rc, "%s", n->disk_report.text);
+	n->preparing = false;
+	if (!n->flushing)
+		return;
 	store_flush_end(n->store);
 	n->flushing = false;
 	n->slow.took_ns = n->now_ns - n->slow.began_ns;
 	n->count.flushes++;
-	n->count.flush_ns += took;
-	if (took > n->count.flush_max_ns)
-		n->count.flush_max_ns = took;
+	n->count.flush_ns += n->slow.took_ns;
+	if (n->slow.took_ns > n->count.flush_max_ns)
+		n->count.flush_max_ns = n->slow.took_ns;
 	n->persisted = n->flushing_index;
 	n->records_durable = n->records_flushing;
 	output_flush_ended(n);
 	driver_event(n, &(struct event){ .kind = EVENT_PERSISTED, .index = n->persisted });
-}
-
-static void prepare_work(void *arg)
-{
-	struct node *n = arg;
-
-	n->prepare_rc = store_prepare(n->store, &n->prepare_report);
-}
-
-static void prepare_done(void *arg)
-{
-	struct node *n = arg;
-
-	if (n->prepare_rc)
-		node_die(n->prepare_rc, "%s", n->prepare_report.text);
-	n->preparing = false;
 }
 
 static void begin_flush(struct node *n)
@@ -63,10 +44,9 @@ static void begin_flush(struct node *n)
 	n->prepare_next = true;
 	n->flushing_index = n->appended;
 	n->records_flushing = n->records;
-	n->flush_began_ns = node_clock();
 	store_flush_begin(n->store);
 	output_flush_began(n);
-	loop_work(n, flush_work, flush_done, n);
+	loop_work(n, disk_work, disk_done, n);
 }
 
 void disk_turn(struct node *n)
@@ -84,7 +64,7 @@ void disk_turn(struct node *n)
 	if (store_wants_spare(n->store) && (n->prepare_next || !store_pending(n->store))) {
 		n->preparing = true;
 		n->prepare_next = false;
-		loop_work(n, prepare_work, prepare_done, n);
+		loop_work(n, disk_work, disk_done, n);
 	} else if (store_pending(n->store)) {
 		begin_flush(n);
 	}

@@ -62,6 +62,14 @@ void node_stepped(struct node *n, const struct stepped *s)
 
 /* --- What is so --- */
 
+void driver_standing(struct node *n, struct standing *is)
+{
+	*is = (struct standing){ 0 };
+	n->protocol->standing(n->p, is);
+	json_decref(is->own);
+	json_decref(is->more);
+}
+
 int driver_member(struct node *n, const char *name)
 {
 	const struct member *m;

@@ -230,11 +230,6 @@ void forward_open(struct node *n)
 	n->process = n->process % (WIRE_NUMBER_MAX - 1) + 1;
 }
 
-void forward_release(struct node *n)
-{
-	free(n->seen);
-}
-
 /* --- Messages --- */
 
 static void take_requests(struct node *n, const struct wire_line *line, struct wire_text list, uint64_t process)

@@ -12,52 +12,43 @@
 
 enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINE_NS_PER_BYTE = 100 };
 
-static const char *const type_names[] = { "type", NULL };
-static const char *const session_names[] = { "session", "type", NULL };
-static const char *const stale_names[] = { "stale", NULL };
-static const char *const forward_names[] = { "requests", "answers", "epoch", "process", NULL };
-static const char *const item_names[] = { "id", "body", "sent", NULL };
-static const char *const index_names[] = { "index", "type", NULL };
-static const char *const admin_names[] = { "node", "to", NULL };
-static const char *const init_names[] = { "node_id", "node_ids", "restarted", NULL };
-static const char *const from_names[] = { "from", "for", NULL };
-static const char *const watch_names[] = { "watch", NULL };
-static const char *const verdict_names[] = { "type", "upto", "index", NULL };
-static const char *const backup_names[] = { "backup", "offset", "stale", NULL };
-static const char *const cluster_names[] = { "cluster", "cluster_id", NULL };
-static const char *const version_names[] = { "understands", NULL };
+/* The fields that are looked for in bodies, and where the node keeps each prepared list. */
+#define NAMES(member, ...) { offsetof(struct node, member), (const char *const[]){ __VA_ARGS__, NULL } }
+static const struct { size_t offset; const char *const *names; } lists[] = {
+	NAMES(type_names, "type"),
+	NAMES(session_names, "session", "type"),
+	NAMES(stale_names, "stale"),
+	NAMES(forward_names, "requests", "answers", "epoch", "process"),
+	NAMES(item_names, "id", "body", "sent"),
+	NAMES(index_names, "index", "type"),
+	NAMES(admin_names, "node", "to"),
+	NAMES(init_names, "node_id", "node_ids", "restarted"),
+	NAMES(from_names, "from", "for"),
+	NAMES(watch_names, "watch"),
+	NAMES(verdict_names, "type", "upto", "index"),
+	NAMES(backup_names, "backup", "offset", "stale"),
+	NAMES(cluster_names, "cluster", "cluster_id"),
+	NAMES(version_names, "understands"),
+};
+
+static struct wire_names **list_at(struct node *n, size_t i)
+{
+	return (void *)((char *)n + lists[i].offset);
+}
 
 void input_open(struct node *n)
 {
 	size_t most = n->options->line_max;
 
 	line_init(&n->in, (most > NODE_LINE_LEAST_BYTES ? most : NODE_LINE_LEAST_BYTES) + NODE_LINE_SLACK_BYTES);
-	n->type_names = wire_names_new(type_names);
-	n->session_names = wire_names_new(session_names);
-	n->stale_names = wire_names_new(stale_names);
-	n->forward_names = wire_names_new(forward_names);
-	n->item_names = wire_names_new(item_names);
-	n->index_names = wire_names_new(index_names);
-	n->admin_names = wire_names_new(admin_names);
-	n->init_names = wire_names_new(init_names);
-	n->from_names = wire_names_new(from_names);
-	n->watch_names = wire_names_new(watch_names);
-	n->verdict_names = wire_names_new(verdict_names);
-	n->backup_names = wire_names_new(backup_names);
-	n->cluster_names = wire_names_new(cluster_names);
-	n->version_names = wire_names_new(version_names);
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		*list_at(n, i) = wire_names_new(lists[i].names);
 }
 
 void input_close(struct node *n)
 {
-	struct wire_names *all[] = {
-		n->type_names, n->session_names, n->stale_names, n->forward_names,
-		n->item_names, n->index_names, n->admin_names, n->init_names,
-		n->from_names, n->watch_names, n->verdict_names, n->backup_names, n->cluster_names, n->version_names,
-	};
-
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
-		wire_names_free(all[i]);
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		wire_names_free(*list_at(n, i));
 	line_release(&n->in);
 }
 

@@ -65,10 +65,9 @@ struct slow_disk {
 };
 
 struct snapshot_hold {
-	uint64_t until_ns, watch_ns;
-	uint64_t index, offset;         /* of the last chunk sent */
-	uint64_t goal, lacking;         /* the commit index then; entries up to it that followers lack */
+	uint64_t since_ns, until_ns;
 	uint64_t log_bytes;             /* when the hold started */
+	uint64_t index, offset;         /* of the last chunk sent */
 };
 
 struct node {
@@ -189,9 +188,8 @@ struct node {
 	bool flushing, preparing;
 	bool prepare_next;              /* the flush before was not followed by a step of preparation */
 	bool rotated;                   /* a new segment began: it needs the protocol's state */
-	uint64_t flush_began_ns;
-	struct store_report flush_report, prepare_report;
-	int flush_rc, prepare_rc;
+	struct store_report disk_report;
+	int disk_rc;
 	struct slow_disk slow;          /* slow_disk.c */
 
 	/* load.c */
@@ -243,6 +241,8 @@ struct node {
 /* --- driver.c --- */
 /* What the protocol says to it, until the next event. */
 const struct outcome *driver_event(struct node *, const struct event *);
+/* The protocol's standing without its status fields. */
+void driver_standing(struct node *, struct standing *);
 /* Of the committed configuration: 0 is no member, 1 a learner, 2 a voter. */
 int driver_member(struct node *, const char *name);
 
@@ -321,7 +321,6 @@ bool own_request_take(struct node *, const struct origin *, struct wire_text typ
 
 /* --- forward.c --- */
 void forward_open(struct node *);
-void forward_release(struct node *);
 void forward_request(struct node *, const struct origin *, struct wire_text body);
 uint64_t forward_read_index(struct node *);
 void forward_answer(struct node *, const struct origin *, struct wire_text inside);
@@ -340,7 +339,6 @@ void read_answered(struct node *, uint64_t number, uint64_t index);
 bool read_refused(struct node *, uint64_t number);
 void read_applied(struct node *);
 void read_expire(struct node *);
-void read_release(struct node *);
 
 /* --- watch.c --- */
 void watch_take(struct node *, const struct origin *, struct wire_text body);
@@ -388,8 +386,6 @@ bool cluster_load(uint64_t *number, struct wire_text json);
 
 /* --- disk.c --- */
 void disk_turn(struct node *);
-/* Nothing appended waits for the disk. */
-bool disk_idle(const struct node *);
 void disk_close(struct node *);
 
 /* --- slow_disk.c --- */
@@ -433,12 +429,12 @@ void node_snapshot_release(struct node *);
 void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
 
 /* --- snapshot_send.c --- */
-void snapshot_send_turn(struct node *);
 void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
 /* A follower needs the snapshots and the log as they are. */
 bool snapshot_held(const struct node *);
 /* Starts to read the file back.  The check has to be stopped before another snapshot is loaded. */
 void snapshot_check(struct node *, uint64_t index);
+void snapshot_check_turn(struct node *);
 void snapshot_check_stop(struct node *);
 /* After node_snapshot_want: the newest snapshot includes the index, and is intact. */
 bool node_snapshot_ready(const struct node *, uint64_t index);

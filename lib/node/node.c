@@ -109,16 +109,14 @@ void node_first_members(struct node *n, struct members *all)
 static const char *check_named(struct node *n, const char *named)
 {
 	const char *first = store_cluster(n->store);
-	struct standing is = { 0 };
+	struct standing is;
 	struct members said;
 	uint32_t common = 0;
 
 	/* A joiner takes its members from the log, whatever it is told. */
 	if (n->restarted || !strcmp(first, "\"join\"") || !strcmp(first, named))
 		return NULL;
-	n->protocol->standing(n->p, &is);
-	json_decref(is.own);
-	json_decref(is.more);
+	driver_standing(n, &is);
 	read_cluster(named, &said);
 	for (uint32_t i = 0; i < said.count; i++)
 		common += members_find(&is.members, said.member[i].name) != NULL;
@@ -336,8 +334,8 @@ uint64_t node_deadline(struct node *n)
 
 bool node_at_rest(const struct node *n)
 {
-	return !n->again && (!n->open || (disk_idle(n) && n->given == n->applied && !apply_behind(n) &&
-					  !n->taking && !n->receiving));
+	return !n->again && (!n->open || (!n->flushing && !store_pending(n->store) && n->given == n->applied &&
+					  !apply_behind(n) && !n->taking && !n->receiving));
 }
 
 /* --- Running --- */
@@ -353,13 +351,12 @@ static void release(struct node *n)
 		store_close(n->store);
 		log_release(&n->log);
 	}
-	read_release(n);
-	forward_release(n);
 	joiner_release(n);
 	watch_release(n);
 	passed_release(n);
 	version_release(n);
 	input_close(n);
+	queue_release(&n->reads);
 	queue_release(&n->pending);
 	queue_release(&n->unrouted);
 	queue_release(&n->forwarded);
@@ -377,6 +374,8 @@ static void release(struct node *n)
 	free(n->named);
 	free(n->cold_text);
 	free(n->batch);
+	free(n->read_batch);
+	free(n->seen);
 }
 
 int node_run(const struct node_options *options)

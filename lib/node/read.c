@@ -219,9 +219,3 @@ void read_expire(struct node *n)
 		queue_pop(&n->reads);
 	}
 }
-
-void read_release(struct node *n)
-{
-	free(n->read_batch);
-	queue_release(&n->reads);
-}

@@ -16,7 +16,7 @@
 #include <inttypes.h>
 
 static const uint64_t HUNG_LEAST_NS = 3 * UINT64_C(1000000000), USUAL_MOST_NS = 2 * UINT64_C(1000000000);
-enum { HUNG_TIMEOUTS = 10, HUNG_FLUSHES = 5 };
+enum { HUNG_TIMEOUTS = 10, HUNG_FLUSHES = 5, NOTICES_A_TIMEOUT = 4 };
 
 static bool is_hung(const struct node *n)
 {
@@ -43,21 +43,11 @@ bool slow_disk_overrun(const struct node *n)
 
 /* --- Elections --- */
 
-static uint64_t notice_interval(const struct node *n)
-{
-	return n->options->election_min_ns / 4;
-}
-
 void node_vote_recorded(struct node *n)
 {
 	if (n->records_durable >= n->slow.vote_records)
-		n->slow.notice_ns = n->now_ns + notice_interval(n);
+		n->slow.notice_ns = n->now_ns + n->options->election_min_ns / NOTICES_A_TIMEOUT;
 	n->slow.vote_records = n->records;
-}
-
-static bool vote_waits(const struct node *n)
-{
-	return n->records_durable < n->slow.vote_records && !*n->leader && !is_hung(n);
 }
 
 /* The timeout is random, or all nodes would start their next election at the same moment. */
@@ -65,19 +55,16 @@ void slow_disk_wait(struct node *n)
 {
 	const struct node_options *o = n->options;
 	uint64_t range = o->election_max_ns - o->election_min_ns + 1;
-	uint64_t until = n->now_ns + o->election_min_ns + node_directory_seed(n) % range;
 
 	if (n->now_ns + o->election_min_ns > n->patient_until_ns)
-		n->patient_until_ns = until;
+		n->patient_until_ns = n->now_ns + o->election_min_ns + node_directory_seed(n) % range;
 }
 
 static void send_notices(struct node *n)
 {
-	struct standing is = { 0 };
+	struct standing is;
 
-	n->protocol->standing(n->p, &is);
-	json_decref(is.own);
-	json_decref(is.more);
+	driver_standing(n, &is);
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		struct buf *b;
 
@@ -87,7 +74,7 @@ static void send_notices(struct node *n)
 		buf_puts(b, "\"type\":\"flushing\"");
 		node_send_end(n, b);
 	}
-	n->slow.notice_ns = n->now_ns + notice_interval(n);
+	n->slow.notice_ns = n->now_ns + n->options->election_min_ns / NOTICES_A_TIMEOUT;
 	slow_disk_wait(n);
 }
 
@@ -119,5 +106,5 @@ void slow_disk_turn(struct node *n)
 
 uint64_t slow_disk_deadline(const struct node *n)
 {
-	return vote_waits(n) ? n->slow.notice_ns : UINT64_MAX;
+	return n->records_durable < n->slow.vote_records && !*n->leader && !is_hung(n) ? n->slow.notice_ns : UINT64_MAX;
 }

@@ -416,7 +416,8 @@ void node_snapshot_turn(struct node *n)
 		r->working = true;
 		loop_work(n, install_work, install_done, r);
 	}
-	snapshot_send_turn(n);
+	if (n->checking)
+		snapshot_check_turn(n);
 	if (n->damaged && n->no_snapshots)
 		node_die(STORE_ECORRUPT, "node '%s' cannot replace its damaged snapshot: the machine gives none", n->id);
 	if ((n->uncompacted && !snapshot_held(n)) || (n->damaged && n->damaged < n->snapshot_index))

@@ -30,11 +30,6 @@ bool snapshot_held(const struct node *n)
 	       store_log_bytes(n->store) <= h->log_bytes + SNAPSHOT_HOLD_BYTES + 4 * n->snapshot_bytes;
 }
 
-static void hold(struct node *n)
-{
-	n->hold.until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns + LOAD_NS_PER_BYTE * n->snapshot_bytes;
-}
-
 void snapshot_chunk_sent(struct node *n, uint64_t index, uint64_t offset)
 {
 	struct snapshot_hold *h = &n->hold;
@@ -45,31 +40,12 @@ void snapshot_chunk_sent(struct node *n, uint64_t index, uint64_t offset)
 	if (same && offset == h->offset)
 		return;
 	if (!snapshot_held(n))
-		h->log_bytes = store_log_bytes(n->store);
+		*h = (struct snapshot_hold){ .since_ns = n->now_ns, .log_bytes = store_log_bytes(n->store) };
 	h->index = index;
 	h->offset = offset;
-	h->goal = n->commit;
-	h->lacking = UINT64_MAX;
-	hold(n);
-}
-
-/* After the last chunk, progress means that followers lack fewer of the entries that were committed by then. */
-static void watch_followers(struct node *n)
-{
-	struct snapshot_hold *h = &n->hold;
-	struct standing is = { 0 };
-	uint64_t lacking = 0;
-
-	n->protocol->standing(n->p, &is);
-	json_decref(is.own);
-	json_decref(is.more);
-	for (uint32_t i = 0; i < is.members.count; i++)
-		if (is.match[i] && is.match[i] <= h->goal)
-			lacking += h->goal + 1 - is.match[i];
-	if (lacking < h->lacking)
-		hold(n);
-	h->lacking = lacking;
-	h->watch_ns = n->now_ns + n->options->election_min_ns;
+	/* After its last chunk the follower loads the file, then fetches what was appended during the transfer. */
+	h->until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns + LOAD_NS_PER_BYTE * n->snapshot_bytes +
+		      (n->now_ns - h->since_ns);
 }
 
 /* --- Checking --- */
@@ -99,7 +75,7 @@ static int count_line(void *ctx, const char *json, size_t len, const char **why)
 	return *bytes >= CHECK_SLICE_BYTES;
 }
 
-static void check_slice(struct node *n)
+void snapshot_check_turn(struct node *n)
 {
 	struct store_report report;
 	size_t bytes = 0;
@@ -119,12 +95,4 @@ bool node_snapshot_ready(const struct node *n, uint64_t index)
 {
 	return n->snapshot_index >= index &&
 	       (!n->snapshot_index || (n->checking != n->snapshot_index && n->damaged != n->snapshot_index));
-}
-
-void snapshot_send_turn(struct node *n)
-{
-	if (n->checking)
-		check_slice(n);
-	if (n->leads && n->now_ns >= n->hold.watch_ns && snapshot_held(n))
-		watch_followers(n);
 }
