@@ -133,8 +133,8 @@ static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 	if (code != WIRE_ABORT)
 		finish(command_expect(f->command, answer, "watch_ok"));
 	if (follow_number(answer, "next", &first))
-		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index", f->command->name,
-		    (uintmax_t)f->index);
+		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index",
+		    f->command->name, (uintmax_t)f->index);
 	if (follow_number(answer, "index", &first) && (!f->forgotten || first < f->forgotten))
 		f->forgotten = first;
 	return REFUSED;

@@ -39,7 +39,7 @@ struct lease {
 	bool silent;                    /* nothing has come since it was sent last */
 	bool asked_held;                /* it was held before the first try */
 	bool doubtful;                  /* a try in a forgotten session may have begun it */
-	uint64_t from, watch_id;        /* the change that gives it the lock has this index (0: the id) or a later one */
+	uint64_t from, watch_id;        /* the lock comes at this index (0: the id) or a later one */
 };
 
 /* A name unlike any other's that tells people who it is: HOST.PID.RANDOM. */

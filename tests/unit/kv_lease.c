@@ -254,7 +254,8 @@ static void the_id_of_an_ended_lease_does_not_reach_its_successor(void **state)
 	assert_string_equal(keep(&m, KEEP_MANY("[5,2]"), 1), KEEP_OK ",\"ended\":[\"a\"]");
 
 	assert_string_equal(keep(&m, WITH_ID("keep", "5", ""), 1), KEEP_OK ",\"token\":5");
-	assert_string_equal(apply(&m, WITH_ID("lease", "5", ",\"ttl\":1000,\"lock\":\"job\"")), LEASE_OK("5,\"token\":5"));
+	assert_string_equal(apply(&m, WITH_ID("lease", "5", ",\"ttl\":1000,\"lock\":\"job\"")),
+			    LEASE_OK("5,\"token\":5"));
 	assert_string_equal(apply(&m, WITH_ID("txn", "5", BIND)), TXN_OK("[\"w\",\"x\",1],[\"bind\",\"x\",\"a\"]"));
 	assert_string_equal(apply(&m, WITH_ID("release", "5", "")), RELEASE_OK);
 	machine_release(&m);
