@@ -147,7 +147,7 @@ endif
 
 # The test build for the search (tests/search): the limits are knobs (lib/base/knob.h).
 SEARCH         = $(BUILD)/search
-SEARCH_TOOLS   = raft-node paxos-node kv
+SEARCH_TOOLS   = raft-node paxos-node kv netfault
 SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client json kv node paxos raft store),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 # The usual library comes last, for what kv needs besides.
@@ -164,7 +164,21 @@ $(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(SEARCH_LINK)
 
-# SEARCH_MUTANT=NAME: the same with tests/search/mutants/NAME.patch applied, in $(SEARCH)/mutants/NAME/bin.
+# The conductor, and its nodes, which have tests/search/virtual in place of libuv.  Static ones start faster.
+VIRTUAL_SOURCES = $(wildcard tests/search/virtual/*.c)
+VIRTUAL_OBJECTS = $(VIRTUAL_SOURCES:%.c=$(SEARCH)/%.o)
+VIRTUAL_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
+	$(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES)) $(filter-out -luv,$(LIBS))
+SEARCH_PROGRAMS = $(SEARCH_TOOLS:%=bin/%) virtual/raft-node virtual/paxos-node
+
+$(SEARCH)/virtual/%: $(SEARCH)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
+	@mkdir -p $(@D)
+	$(call Q,LINK)$(VIRTUAL_LINK)
+
+$(SEARCH)/search: $(patsubst %.c,$(SEARCH)/%.o,$(wildcard tests/search/*.c)) $(SEARCH)/knobs.a
+	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -ljansson
+
+# SEARCH_MUTANT=NAME: the same with tests/search/mutants/NAME.patch applied, in $(SEARCH)/mutants/NAME.
 ifdef SEARCH_MUTANT
 PLANTED         = $(SEARCH)/mutants/$(SEARCH_MUTANT)
 PLANTED_PATCH   = tests/search/mutants/$(SEARCH_MUTANT).patch
@@ -180,9 +194,13 @@ $(PLANTED_OBJECTS) $(SEARCH_TOOLS:%=$(PLANTED)/cmd/%.o): $(PLANTED)/%.o: $(PLANT
 $(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(SEARCH_LINK)
+
+$(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
+	@mkdir -p $(@D)
+	$(call Q,LINK)$(VIRTUAL_LINK)
 endif
 
-search-build: $(SEARCH_TOOLS:%=$(or $(PLANTED),$(SEARCH))/bin/%)
+search-build: $(SEARCH)/search $(SEARCH_PROGRAMS:%=$(or $(PLANTED),$(SEARCH))/%)
 .PHONY: search-build
 
 # Objects are made anew when the compiler or its flags change.

@@ -1,0 +1,210 @@
+/* The actions of a plan. Each but `send` takes a set of nodes, as n1,n3, and then the arguments that the table names. */
+#include "lib/base/err.h"
+#include "tests/search/judge.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { ARGUMENTS_MAX = 3, FLOOD_BYTES = 10000 };
+
+static void wake(struct node *n)
+{
+	n->input_ns = world.now_ns;
+}
+
+static void crash(struct node *n, const uint64_t *arg, int power)
+{
+	if (n->pid)
+		operator_crash(n, arg[0] * MS, power);
+}
+
+static void stop(struct node *n, const uint64_t *arg, int signal)
+{
+	if (set.in_memory || n->may_end)
+		return;
+	n->order.signal = signal;
+	n->order.input_ends = !signal;
+	n->may_end = true;
+	n->off_ns = arg[0] * MS;
+	wake(n);
+}
+
+/* how: 0 for a crash, -1 for a power failure, or an errno. */
+static void trip(struct node *n, const uint64_t *arg, int how)
+{
+	if (set.in_memory)
+		return;
+	if (!n->pid)
+		operator_start(n);
+	n->order.trip = (uint32_t)arg[1];
+	n->order.trip_errno = how > 0 ? how : 0;
+	n->trip_cuts_power = how < 0;
+	n->may_fail |= how > 0;
+	n->off_ns = arg[0] * MS;
+}
+
+static void wipe(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	if (operator_may_lose(n))
+		operator_wipe(n, arg[0] * MS);
+}
+
+static void damage(struct node *n, const uint64_t *arg, int how)
+{
+	if (set.in_memory || n->history != history || !operator_may_lose(n))
+		return;
+	if (arg[0])
+		operator_crash(n, arg[0] * MS, false);
+	n->damaged |= directory_damage(n, (enum damage)how, arg[1], arg[2]);
+}
+
+static void cut(struct node *n, const uint64_t *arg, int holds)
+{
+	network_cut(n->bit, (nodeset)arg[1], arg[0] * MS, holds);
+}
+
+static void partition(struct node *n, const uint64_t *arg, int holds)
+{
+	cut(n, arg, holds);
+	network_cut((nodeset)arg[1], n->bit, arg[0] * MS, holds);
+}
+
+enum { PROCESS, DISK, OUTPUT, PROGRAM };
+
+static void stall(struct node *n, const uint64_t *arg, int what)
+{
+	uint64_t *until_ns[] = { &n->paused_ns, &n->order.disk_stalled_ns, &n->clogged_ns, &n->order.program_stalled_ns };
+
+	*until_ns[what] = world.now_ns + arg[0] * MS;
+	if (what == PROGRAM) {
+		n->may_fail = world.program_faults = true;
+		n->off_ns = 100 * MS;
+	}
+	wake(n);
+}
+
+static void kill_program(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	n->order.kills_program = n->may_fail = world.program_faults = true;
+	n->off_ns = arg[0] * MS;
+	wake(n);
+}
+
+static void hint(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	EACH_NODE(to, arg[0] & ~n->bit) {
+		const char *line = text_of("{\"src\":\"net\",\"dest\":\"%s\",\"body\":{\"type\":\"peer_down\","
+					   "\"node\":\"%s\"}}", to->name, n->name);
+
+		deliver(to, line, strlen(line));
+	}
+}
+
+static void send_large(void *arg)
+{
+	char *body = text_of(set.machine ? "{\"type\":\"apply\",\"msg_id\":%" PRIu64 ",\"command\":0,\"x\":\"%*s\"}" :
+			     "{\"type\":\"write\",\"msg_id\":%" PRIu64 ",\"key\":\"flood\",\"value\":\"%*s\"}",
+			     call_own_id(), FLOOD_BYTES, "");
+
+	if (!world.ending)
+		call("c9", arg, body);
+	free(body);
+}
+
+static void flood(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	for (uint64_t i = 0; i < arg[1]; i++)
+		after(arg[0] * MS * i / arg[1], send_large, n);
+}
+
+enum { RESTORE, ANEW, BRING_BACK };
+
+static void change_cluster(struct node *n, const uint64_t *arg, int how)
+{
+	(void)arg;
+	if (how == RESTORE)
+		operator_restore();
+	else if (how == ANEW)
+		operator_begin_anew(n);
+	else
+		operator_bring_back(n);
+}
+
+static const struct verb {
+	const char *name;
+	void (*run)(struct node *, const uint64_t *arg, int variant);
+	int variant;
+} verbs[] = {
+	/* Milliseconds until the node starts again. */
+	{ "crash", crash, false }, { "cut-power", crash, true }, { "terminate", stop, SIGTERM },
+	{ "end-input", stop, 0 }, { "wipe", wipe, 0 }, { "kill-program", kill_program, 0 },
+	/* The same, and at which disk call from now on it happens. */
+	{ "crash-at", trip, 0 }, { "cut-power-at", trip, -1 }, { "disk-error-at", trip, EIO },
+	{ "disk-full-at", trip, ENOSPC },
+	/* The same (0: the node keeps running), and the file and the place for directory_damage. */
+	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
+	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
+	/* Milliseconds, and the nodes at the other end. */
+	{ "cut", cut, false }, { "hold", cut, true }, { "cut-both", partition, false }, { "hold-both", partition, true },
+	/* Milliseconds. */
+	{ "pause", stall, PROCESS }, { "stall-disk", stall, DISK }, { "clog-output", stall, OUTPUT },
+	{ "stall-program", stall, PROGRAM },
+	/* The nodes that hear that this one is down. */
+	{ "peer-down", hint, 0 },
+	/* Milliseconds, and the number of large writes in that time. */
+	{ "flood", flood, 0 },
+	/* A restore involves all nodes, whichever one is named. */
+	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
+	{ "bring-back", change_cluster, BRING_BACK },
+};
+
+/* A number, or a set of nodes. */
+static uint64_t read_argument(const char **text)
+{
+	const char *p = *text + strspn(*text, " ");
+	size_t len = strcspn(p, " ");
+	uint64_t nodes = 0;
+
+	*text = p + len;
+	if (*p != 'n')
+		return strtoull(p, NULL, 10);
+	for (size_t i = 0; i < len; i++)
+		nodes |= p[i] >= '1' && p[i] < '1' + NODES ? 1U << (p[i] - '1') : 0;
+	return nodes & world.all;
+}
+
+void act(const char *action)
+{
+	size_t len = strcspn(action, " ");
+	const char *rest = action + len;
+	uint64_t nodes = read_argument(&rest), arg[ARGUMENTS_MAX];
+	const struct verb *verb = verbs, *end = verbs + sizeof(verbs) / sizeof(*verbs);
+	char client[16];
+	int used;
+
+	/* send NODE CLIENT BODY */
+	if (!strncmp(action, "send ", 5) && sscanf(rest, "%15s %n", client, &used) == 1) {
+		EACH_NODE(n, nodes)
+			call(client, n, rest + used);
+		return;
+	}
+	while (verb < end && (strlen(verb->name) != len || memcmp(verb->name, action, len)))
+		verb++;
+	if (verb == end)
+		die(EXIT_DATA, "not an action: '%.60s'", action);
+	for (size_t i = 0; i < ARGUMENTS_MAX; i++)
+		arg[i] = read_argument(&rest);
+	if (world.now_ns < world.quiet_ns)
+		return;
+	tell("ACTION %s", action);
+	EACH_NODE(n, nodes)
+		if (!n->gone && world.now_ns >= world.quiet_ns)
+			verb->run(n, arg, verb->variant);
+}

@@ -1,0 +1,184 @@
+/* What happens to the directory of a node from outside: a power failure, damage, removal. */
+#include "lib/base/err.h"
+#include "tests/search/world.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { SECTOR_BYTES = 512, BLOCK_BYTES = 4096 };
+
+static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *place)
+{
+	(void)st, (void)kind, (void)place;
+	return remove(path);
+}
+
+void directory_remove(const char *path)
+{
+	if (nftw(path, remove_one, 4, FTW_DEPTH | FTW_PHYS) && errno != ENOENT)
+		die(EXIT_SYSTEM, "cannot remove '%s': %s", path, strerror(errno));
+}
+
+/* The paths are sorted. */
+static glob_t files_of(const struct node *n, const char *pattern)
+{
+	glob_t files = { 0 };
+
+	glob(text_of("%s/%s", n->name, pattern), GLOB_BRACE, NULL, &files);
+	return files;
+}
+
+uint64_t directory_snapshot(const struct node *n)
+{
+	glob_t files = files_of(n, "*.snapshot");
+
+	return files.gl_pathc ? strtoull(strchr(files.gl_pathv[files.gl_pathc - 1], '/') + 1, NULL, 10) : 0;
+}
+
+/* --- Power --- */
+
+void directory_open_journal(struct node *n)
+{
+	n->journal_fd = memfd_create("journal", MFD_CLOEXEC);
+	if (n->journal_fd < 0 || ftruncate(n->journal_fd, sizeof(*n->journal)))
+		die(EXIT_SYSTEM, "cannot make a journal: %s", strerror(errno));
+	n->journal = mmap(NULL, sizeof(*n->journal), PROT_READ | PROT_WRITE, MAP_SHARED, n->journal_fd, 0);
+	if (n->journal == MAP_FAILED)
+		die(EXIT_SYSTEM, "cannot map a journal: %s", strerror(errno));
+}
+
+void directory_forget_journal(struct node *n)
+{
+	if (n->journal)
+		n->journal->calls = n->journal->bytes = 0;
+}
+
+static void undo_name(const struct node *n, const struct disk_call *call)
+{
+	const char *name = text_of("%s/%s", n->name, call->name), *other = text_of("%s/%s", n->name, call->other);
+
+	tell("the power failure undoes the %s of %s", call->kind == CALL_CREATE ? "creation" :
+	     call->kind == CALL_RENAME ? "renaming" : "removal", name);
+	if (call->kind == CALL_CREATE)
+		unlink(name);
+	else
+		rename(other, name);
+}
+
+static int open_inode(const glob_t *files, uint64_t inode)
+{
+	struct stat st;
+
+	for (size_t i = 0; i < files->gl_pathc; i++)
+		if (!stat(files->gl_pathv[i], &st) && st.st_ino == inode)
+			return open(files->gl_pathv[i], O_WRONLY | O_CLOEXEC);
+	return -1;
+}
+
+/* Each sector keeps its new bytes or gets the old ones back. A file that grew may be cut anywhere in its new part. */
+static void undo_write(const struct journal *journal, const struct disk_call *call, int fd, uint64_t percent)
+{
+	uint64_t end = call->offset + call->bytes, size = (uint64_t)lseek(fd, 0, SEEK_END);
+
+	for (uint64_t at = call->offset, next; at < end; at = next) {
+		next = (at / SECTOR_BYTES + 1) * SECTOR_BYTES;
+		next = next < end ? next : end;
+		if (random_below(&world.dice, 100) < percent)
+			(void)!pwrite(fd, journal->replaced + call->at + (at - call->offset), next - at, (off_t)at);
+	}
+	if (size > call->size && random_below(&world.dice, 100) < percent) {
+		uint64_t kept = random_below(&world.dice, size - call->size) / SECTOR_BYTES * SECTOR_BYTES;
+
+		(void)!ftruncate(fd, (off_t)(call->size + (percent == 100 ? 0 : kept)));
+	}
+}
+
+/* Names reach the disk in their order, so only the last changes of names are undone. */
+void directory_cut_power(struct node *n)
+{
+	const struct journal *journal = n->journal;
+	uint64_t percent = random_below(&world.dice, 2) ? 100 : 50;
+	glob_t files;
+
+	for (uint32_t i = journal->calls; i-- > 0;) {
+		if (journal->call[i].kind == CALL_WRITE)
+			continue;
+		if (random_below(&world.dice, 100) >= percent)
+			break;
+		undo_name(n, &journal->call[i]);
+	}
+	files = files_of(n, "*");
+	for (uint32_t i = journal->calls; i-- > 0;) {
+		const struct disk_call *call = &journal->call[i];
+		int fd = call->kind == CALL_WRITE ? open_inode(&files, call->inode) : -1;
+
+		if (fd < 0)
+			continue;
+		tell("the power failure undoes %" PRIu64 " %% of a write of %s at byte %" PRIu64, percent, n->name,
+		     call->offset);
+		undo_write(journal, call, fd, percent);
+		close(fd);
+	}
+	directory_forget_journal(n);
+}
+
+/* --- Damage --- */
+
+/* Where the last record of the file begins. */
+static size_t last_record(int fd)
+{
+	size_t len = (size_t)lseek(fd, 0, SEEK_END);
+	char *text = must_malloc(len);
+
+	if (pread(fd, text, len, 0) != (ssize_t)len)
+		len = 0;
+	while (len && text[len - 1] == '\n')
+		len--;
+	while (len && text[len - 1] != '\n')
+		len--;
+	free(text);
+	return len;
+}
+
+/* The manual allows that a changed last record passes as a torn write, so that record is left alone. */
+static bool spoil(int fd, enum damage how, size_t at)
+{
+	static const char zeros[BLOCK_BYTES];
+	size_t size = (size_t)lseek(fd, 0, SEEK_END), block = at / BLOCK_BYTES * BLOCK_BYTES;
+	char byte;
+
+	if (how == DAMAGE_TRUNCATE)
+		return !ftruncate(fd, (off_t)(at % 2 ? at : block));
+	if (how == DAMAGE_ZERO)
+		return pwrite(fd, zeros, size - block < BLOCK_BYTES ? size - block : BLOCK_BYTES, (off_t)block) > 0;
+	if (pread(fd, &byte, 1, (off_t)at) != 1 || byte == '\n')
+		return false;
+	byte ^= 1;
+	return pwrite(fd, &byte, 1, (off_t)at) == 1;
+}
+
+bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t place)
+{
+	glob_t files = files_of(n, "{*.snapshot,*.log}");
+	const char *path = files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - file % files.gl_pathc] : NULL;
+	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
+	size_t records = fd < 0 ? 0 : last_record(fd), at = records * (place % 1000) / 1000;
+	bool done = false;
+
+	/* Without its only file the directory would be an empty one, which is another fault. */
+	if (records && (files.gl_pathc > 1 || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
+		done = how == DAMAGE_REMOVE ? !unlink(path) : spoil(fd, how, at);
+	if (fd >= 0)
+		close(fd);
+	if (done)
+		tell("%s is damaged at byte %zu of %zu", path, at, records);
+	return done;
+}

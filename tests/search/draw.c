@@ -1,0 +1,186 @@
+/*
+ * What a seed draws first: a few features, and from them the settings and knobs (swarm testing). Features hide each
+ * other's faults, so many seeds have only few of them.
+ */
+#include "tests/search/world.h"
+
+#include <inttypes.h>
+
+struct features with;
+
+static struct features forced_on, forced_off;
+static uint64_t dice;
+static struct buf *plan;
+
+/* Each has one of its two values in half of the seeds that have the feature. */
+static const struct { const bool *feature; const char *name; uint64_t one, other; } knobs[] = {
+	{ &with.knobs, "SNAPSHOT_SLICE_BYTES", 1, 200 }, { &with.knobs, "ENTRIES_A_TURN", 1, 3 },
+	{ &with.knobs, "NODE_CACHE_BYTES", 1, 2000 }, { &with.knobs, "LOG_BLOCK_BYTES", 64, 512 },
+	{ &with.knobs, "LOG_MARK_ENTRIES", 1, 4 }, { &with.knobs, "WINDOW_BYTES", 500, 4000 },
+	{ &with.knobs, "WINDOW_MESSAGES", 2, 4 }, { &with.knobs, "MESSAGE_BYTES", 64, 256 },
+	{ &with.knobs, "ENTRY_WINDOW_BYTES", 64, 1000 }, { &with.knobs, "CHOSEN_EVERY_BYTES", 1, 1000 },
+	{ &with.knobs, "SNAPSHOT_CHUNK_BYTES", 700, 1024 }, { &with.knobs, "BACKUP_CHUNK_BYTES", 300, 1024 },
+	{ &with.knobs, "SYNC_REGISTERS", 1, 2 }, { &with.knobs, "RESERVED_AT_ONCE", 1, 3 },
+	{ &with.knobs, "FAR_BEHIND", 1, 5 }, { &with.knobs, "LEARNER_GAP_MAX", 4, 8 },
+	{ &with.knobs, "MARK_SLOTS", 2, 4 }, { &with.knobs, "MARK_ENTRIES", 2, 4 },
+	{ &with.knobs, "CHANGES_LONG_BYTES", 2, 16 }, { &with.knobs, "WATCH_AHEAD_BYTES", 100, 2000 },
+	{ &with.knobs, "WATCH_PIECE_BYTES", 100, 2000 }, { &with.knobs, "CHANGES_A_TURN", 1, 3 },
+	{ &with.knobs, "KV_LEASE_KEYS_MAX", 1, 3 }, { &with.knobs, "FORWARD_LINE_BYTES", 1, 128 },
+	{ &with.knobs, "PAXOS_TEXT_BYTES_MAX", 100, 1000 }, { &with.machine, "MACHINE_WAITING_MAX", 1, 3 },
+	{ &with.few_sessions, "KV_SESSIONS_MAX", 4, 12 }, { &with.few_sessions, "KV_SESSION_ENTRIES", 10, 50 },
+	{ &with.few_sessions, "KV_SESSIONS_TOLD_MAX", 2, 5 },
+	{ &with.few_changes, "KV_CHANGES_BYTES_MAX", 2 << 10, 16 << 10 },
+	{ &with.few_waiting, "NODE_REQUESTS_MAX", 4, 16 }, { &with.few_waiting, "NODE_WATCHES_MAX", 1, 3 },
+	{ &with.few_waiting, "NODE_CHANGES_MAX", 2, 3 }, { &with.few_waiting, "KV_LEASES_MAX", 2, 3 },
+	{ &with.few_waiting, "NODE_BACKLOG_BYTES", 2000, 20000 },
+};
+
+uint64_t draw_below(uint64_t limit)
+{
+	return random_below(&dice, limit);
+}
+
+bool draw_chance(unsigned percent)
+{
+	return draw_below(100) < percent;
+}
+
+uint64_t draw_scale(uint64_t most)
+{
+	return 1 + draw_below(most >> draw_below(64 - (uint64_t)__builtin_clzll(most)));
+}
+
+bool draw_force(const char *word)
+{
+	struct features *forced = *word == '+' ? &forced_on : &forced_off;
+
+#define X(name, percent) if (!strcmp(word + 1, #name)) return forced->name = true;
+	FEATURES(X)
+#undef X
+	return false;
+}
+
+static void draw_features(void)
+{
+	uint64_t density = DRAW(25, 40, 60, 100);
+
+#define X(name, percent) \
+	with.name = draw_below(10000) < (percent) * (&with.name == &with.paxos ? 100 : density); \
+	with.name = (with.name || forced_on.name) && !forced_off.name;
+	FEATURES(X)
+#undef X
+	if (!with.paxos)
+		with.quorums = with.grid = with.roles = with.registers = false;
+	if (with.machine)
+		with.txn = with.leases = with.watches = with.needs = with.merges = with.same_text = false;
+	else
+		with.bad_programs = with.bad_commands = false;
+	with.quorums &= !with.grid;
+	with.absent &= !with.grid && !with.quorums && !with.roles && !with.in_memory;
+	with.wipes |= with.any_loss;
+	with.backups |= with.restore;
+	with.txn |= with.merges;
+	with.sessions |= with.merges || with.few_sessions;
+	with.small |= with.floods;
+	with.leases |= with.churn && !with.machine;
+}
+
+static void put(const char *name, uint64_t value)
+{
+	if (value)
+		buf_printf(plan, "set %s %" PRIu64 "\n", name, value);
+}
+
+static uint64_t one_of_first(uint64_t first)
+{
+	return UINT64_C(1) << draw_below(first);
+}
+
+static void draw_cluster(void)
+{
+	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
+		with.absent || with.roles ? DRAW(3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
+	uint64_t special = one_of_first(first + spare), voteless = with.roles && draw_chance(50) ? special : 0;
+
+	put("paxos", with.paxos);
+	put("first", first);
+	put("spare", spare);
+	put("absent", with.absent ? one_of_first(first) : 0);
+	put("wait_for_all", !with.absent && draw_chance(50));
+	put("grid", with.grid);
+	if (with.grid || with.quorums)
+		voteless &= ~UINT64_C(0) << first;
+	put("voteless", voteless);
+	put("passive", with.roles && !voteless ? special : 0);
+	if (with.quorums) {
+		uint64_t two = 2 + draw_below(first - 2), given = DRAW(1, 2, 3);
+
+		put("quorum1", given & 1 ? first + 1 - two : 0);
+		put("quorum2", given & 2 ? two : 0);
+	}
+	if (with.far && first >= 3) {
+		put("far", one_of_first(first));
+		put("far_ms", DRAW(40, 100, 250));
+	}
+	if (with.down) {
+		put("down", draw_below(1U << NODES));
+		put("down_leader", draw_chance(50));
+		put("down_hangs", draw_chance(30));
+	}
+}
+
+static void draw_options(void)
+{
+	put("by_init", with.by_init);
+	put("in_memory", with.in_memory);
+	put("lease_reads", with.lease_reads);
+	put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
+	put("segment_kb", DRAW(4, 4, 16, 64));
+	if (with.timers) {
+		put("election_ms", DRAW(100, 150, 400));
+		put("heartbeat_ms", DRAW(15, 30, 60));
+	}
+	if (with.snapshots && draw_chance(80))
+		put("snapshot_entries", DRAW(1, 3, 10, 10, 30, 100));
+	else if (with.snapshots)
+		put("snapshot_kb", DRAW(1, 4, 16));
+	put("small", with.small);
+	put("few_answers", with.few_answers);
+}
+
+static void draw_surroundings(void)
+{
+	put("length_ms", DRAW(2000, 3000, 5000) * (with.slow_disk || with.absent ? 2 : 1));
+	put("delay_us", DRAW(50, 1000, 3000, 5000));
+	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000) : DRAW(0, 1000, 5000, 15000));
+	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);
+	put("batch_us", with.batches ? DRAW(500, 2000, 5000) : 0);
+	put("turns", with.batches ? DRAW(1, 3, 0) : 0);
+	put("loss", with.loss ? DRAW(5, 30, 120) : 0);
+	put("late", with.late ? DRAW(5, 30, 120) : 0);
+	put("twice", with.twice ? DRAW(5, 30, 120) : 0);
+	put("power", with.power);
+	put("any_loss", with.any_loss);
+	put("churn", with.churn);
+}
+
+void draw_settings(uint64_t seed, struct buf *text)
+{
+	dice = hash_bytes((const char *)&seed, sizeof(seed));
+	plan = text;
+	draw_features();
+	put("seed", seed);
+	draw_cluster();
+	draw_options();
+	draw_surroundings();
+	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
+		uint64_t value = DRAW(knobs[i].one, knobs[i].other, 0, 0);
+
+		if (!value || !*knobs[i].feature)
+			continue;
+		buf_printf(plan, "knob %s %" PRIu64 "\n", knobs[i].name, value);
+		if (knobs[i].feature == &with.few_changes)
+			buf_puts(plan, "knob CHANGES_PIECE_BYTES 256\n");
+	}
+}

@@ -1,0 +1,156 @@
+/* The faults that a seed draws. They look at the cluster: the leader and nodes in a rare step are hit more often. */
+#include "tests/search/judge.h"
+
+#include <inttypes.h>
+
+enum { TYPES = 64 };
+enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, PLAIN };
+
+static const struct fault {
+	const bool *feature;
+	const char *verb;
+	enum shape shape;
+	unsigned weight;
+	bool spreads;                   /* it may hit several nodes at once */
+} faults[] = {
+	{ &with.cuts, "cut-both", OTHERS, 6, true }, { &with.cuts, "cut", OTHERS, 4, true },
+	{ &with.holds, "hold-both", OTHERS, 2, false }, { &with.holds, "hold", OTHERS, 6, false },
+	{ &with.crashes, "crash", TIME, 8, true }, { &with.power, "cut-power", TIME, 6, true },
+	{ &with.trips, "crash-at", CALLS, 6, true }, { &with.power, "cut-power-at", CALLS, 8, true },
+	{ &with.disk_errors, "disk-error-at", CALLS, 3, false }, { &with.disk_errors, "disk-full-at", CALLS, 3, false },
+	{ &with.stops, "terminate", TIME, 4, false }, { &with.stops, "end-input", TIME, 2, false },
+	{ &with.pauses, "pause", TIME, 6, false }, { &with.stalls, "stall-disk", TIME, 6, true },
+	{ &with.clogs, "clog-output", TIME, 6, false }, { &with.hints, "peer-down", HINT, 5, false },
+	{ &with.wipes, "wipe", TIME, 6, true },
+	{ &with.damage, "flip-bit", DAMAGE, 2, false }, { &with.damage, "zero-block", DAMAGE, 2, false },
+	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 2, false },
+	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false }, { &with.live_damage, "zero-block", LIVE_DAMAGE, 1, false },
+	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
+	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
+	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
+	{ &with.restore, "restore", PLAIN, 3, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
+	{ &with.strangers, "bring-back", PLAIN, 8, false }, { &with.floods, "flood", FLOOD, 4, false },
+};
+
+static nodeset aimed_at;
+static const char *next_action;         /* the second half of a fault */
+
+/* A line of a rare type shows that something rare is under way. Each seed attends to a third of the types. */
+uint64_t draw_aim(nodeset from, nodeset to, const char *line, size_t len)
+{
+	static uint64_t seen[TYPES], all, rested_ns;
+	const char *type = line + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
+	uint64_t hash = hash_bytes(type, strcspn(type, "\"")) >> 8;
+
+	(void)len;
+	if (!with.aimed || ++seen[hash % TYPES] * 30 > ++all || (hash + set.seed) % 3 || world.now_ns < rested_ns ||
+	    !draw_chance(30))
+		return NEVER;
+	rested_ns = world.now_ns + 150 * MS;
+	aimed_at = draw_chance(50) ? from : to;
+	return draw_below(3000 * (set.delay_us + set.disk_us));
+}
+
+static nodeset some_of(nodeset nodes, unsigned percent)
+{
+	EACH_NODE(n, nodes)
+		nodes &= draw_chance(percent) ? ~0U : ~n->bit;
+	return nodes;
+}
+
+static nodeset draw_victim(void)
+{
+	nodeset victim = aimed_at, among = draw_chance(90) ? members() : world.all;
+
+	aimed_at = 0;
+	EACH_NODE(n, victim || !draw_chance(40) ? 0 : running_nodes())
+		victim = n->report.leads ? n->bit : victim;
+	while (!victim)
+		victim = among & 1U << draw_below(NODES);
+	return victim;
+}
+
+static void put_nodes(struct buf *action, nodeset nodes)
+{
+	char separator = ' ';
+
+	EACH_NODE(n, nodes) {
+		buf_printf(action, "%c%s", separator, n->name);
+		separator = ',';
+	}
+}
+
+static unsigned weight_of(const struct fault *f)
+{
+	static bool flooded;
+
+	if (!*f->feature || (f->feature == &with.strangers && !history->former))
+		return 0;
+	if (f->feature == &with.restore && !last_backup.history)
+		return 0;
+	flooded |= next_action != NULL;
+	return f->shape == FLOOD && flooded ? 0 : f->weight;
+}
+
+static const struct fault *draw_kind(void)
+{
+	const struct fault *chosen = NULL;
+	unsigned total = 0;
+
+	for (const struct fault *f = faults; f < faults + sizeof(faults) / sizeof(*faults); f++) {
+		total += weight_of(f);
+		if (weight_of(f) && draw_below(total) < f->weight)
+			chosen = f;
+	}
+	return chosen;
+}
+
+static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
+{
+	uint64_t ms = 1 + draw_below(DRAW(10, 100, 400, 400, 1000, 2000));
+	nodeset others = some_of(world.all & ~victims, (unsigned)DRAW(50, 100, 100));
+
+	if (shape == HINT)
+		put_nodes(action, others);
+	else if (shape == FLOOD)
+		buf_puts(action, " 1500 500");
+	else if (shape != PLAIN)
+		buf_printf(action, " %" PRIu64, shape == LIVE_DAMAGE ? 0 : ms);
+	if (shape == OTHERS)
+		put_nodes(action, others);
+	if (shape == CALLS)
+		buf_printf(action, " %" PRIu64, draw_scale(40));
+	if (shape == DAMAGE || shape == LIVE_DAMAGE) {
+		buf_printf(action, " %" PRIu64, draw_below(DRAW(3, 60)));
+		buf_printf(action, " %" PRIu64, draw_chance(30) ? 999 : draw_below(1000));
+	}
+}
+
+uint64_t draw_fault(struct buf *action)
+{
+	static uint64_t pace_ms;
+	const struct fault *f = draw_kind();
+	nodeset victims = draw_victim();
+
+	if (!pace_ms)
+		pace_ms = DRAW(80, 200, 400, 800) + set.disk_us / 1000;
+	if (next_action) {
+		buf_puts(action, next_action);
+		next_action = NULL;
+	} else if (f) {
+		if (f->spreads)
+			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
+		buf_puts(action, f->verb);
+		put_nodes(action, victims);
+		put_arguments(action, f->shape, victims);
+		/* Memory grows when work comes and something does not take it. */
+		if (f->shape == FLOOD) {
+			const char *verb = draw_chance(70) ? "stall-disk" : "pause";
+
+			next_action = text_of("%s n%d 1600", verb, __builtin_ffs((int)(draw_chance(60) ? victims :
+											 draw_victim())));
+			return 0;
+		}
+	}
+	return draw_below(2 * pace_ms * MS);
+}

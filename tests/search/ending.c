@@ -1,0 +1,299 @@
+/* The end of a run: the faults stop, a minority may stay down, and everything has to work if a quorum is whole. */
+#include "tests/search/judge.h"
+
+#include <inttypes.h>
+
+enum { PROBES_MAX = 32 };
+
+static const uint64_t LOOK_NS = 25 * MS;
+
+/* A request that is sent again until it has worked. */
+struct probe {
+	const char *type, *fields;
+	struct call *call;
+	bool done;
+};
+
+static const struct probe store_probes[] = {
+	{ .type = "write", .fields = ",\"key\":\"probe\",\"value\":1" },
+	{ .type = "read", .fields = ",\"key\":\"probe\"" },
+	{ .type = "cas", .fields = ",\"key\":\"probe\",\"from\":1,\"to\":2" },
+	{ .type = "delete", .fields = ",\"key\":\"probe\"" },
+	{ .type = "list", .fields = ",\"limit\":3" },
+	{ .type = "txn", .fields = ",\"txn\":[[\"add\",\"probe\",1]]" },
+	{ .type = "lease", .fields = ",\"lease\":\"probe\",\"ttl\":100,\"lock\":\"gate\"" },
+	{ .type = "keep", .fields = ",\"lease\":\"probe\"" },
+	{ .type = "release", .fields = ",\"lease\":\"other\"" },
+	{ .type = "watch", .fields = ",\"key\":\"probe\"" },
+	{ .type = "sessions", .fields = ",\"limit\":1" },
+	{ .type = "snapshot", .fields = "" },
+	{ .type = "backup", .fields = "" },
+	{ 0 },
+};
+static const struct probe machine_probes[] = { { .type = "apply", .fields = ",\"command\":0" }, { 0 } };
+static const struct probe register_probes[] = {
+	{ .type = "propose", .fields = ",\"instance\":\"probe\",\"value\":\"probe\"" },
+	{ .type = "change", .fields = ",\"instance\":\"r1\"" },
+	{ 0 },
+};
+
+static struct probe probes[NODES][PROBES_MAX];
+static const char *waiting;             /* what a stage still waits for */
+static bool loads;
+
+static struct call *ask(struct node *n, const char *type, const char *fields)
+{
+	return call("c8", n, text_of("{\"type\":\"%s\",\"msg_id\":%" PRIu64 "%s}", type, call_own_id(), fields));
+}
+
+static nodeset healthy(void)
+{
+	nodeset nodes = running_nodes() & members();
+
+	EACH_NODE(n, nodes)
+		nodes &= n->gone ? ~n->bit : ~0U;
+	return nodes;
+}
+
+static struct node *leader(void)
+{
+	EACH_NODE(n, healthy())
+		if (n->report.leads)
+			return n;
+	return NULL;
+}
+
+/* --- Whether the manual promises progress --- */
+
+/* A change of members may be in some logs without being committed, so each node's view counts. */
+static bool is_promised(const char **views)
+{
+	nodeset good = whole_nodes() & running_nodes() & ~set.far;
+	bool promised = is_quorum(latest()->voters, good);
+
+	*views = "";
+	EACH_NODE(n, healthy()) {
+		const struct call *status = ask(n, "status", "");
+		const json_t *said;
+
+		if (!status)
+			continue;
+		run_for(set.batch_us * 1000 + MS);
+		said = status->reply;
+		if (json_array_size(field(said, "voters")))
+			promised &= is_quorum(nodes_in(field(said, "voters")), good);
+		*views = text_of("%s; %s%s %s commit %" PRIu64 " last %" PRIu64 " voters %s", *views, n->name,
+				 n->lost ? " (lost)" : n->damaged ? " (damaged)" : "", string_of(field(said, "role")),
+				 number_in(said, "commit_index"), number_in(said, "last_index"),
+				 shown(field(said, "voters")));
+	}
+	return promised;
+}
+
+static void take_down(struct node *n)
+{
+	nodeset left = whole_nodes() & ~n->bit & ~set.far;
+
+	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members(), left) ||
+	    (world.first & ~whole_nodes() & ~set.absent))
+		return;
+	tell("%s %s for good", n->name, set.down_hangs ? "has a disk that hangs" : "is down");
+	n->gone = true;
+	if (set.down_hangs && !set.in_memory) {
+		n->order.disk_stalled_ns = NEVER;
+		n->input_ns = world.now_ns;
+	} else {
+		process_kill(n);
+	}
+}
+
+static void calm_down(void)
+{
+	struct node *leads = leader();
+
+	tell("THE FAULTS END");
+	world.ending = true;
+	quiet_for(NEVER);
+	EACH_NODE(n, world.all)
+		if (n->history != history)
+			operator_wipe(n, 0);
+	if (set.down_leader && leads)
+		take_down(leads);
+	EACH_NODE(n, set.down & world.all)
+		take_down(n);
+	EACH_NODE(n, world.all)
+		operator_start(n);
+	run_for(300 * MS);
+}
+
+/* --- The stages --- */
+
+/* One write at a time. */
+static void keep_busy(void *unused)
+{
+	static const struct call *last;
+	const struct probe *write = set.machine ? machine_probes : store_probes;
+
+	if (!loads)
+		return;
+	if (leader() && (!last || !call_is_open(last)))
+		last = ask(leader(), write->type, write->fields);
+	after(10 * MS, keep_busy, unused);
+}
+
+static bool are_taken_in(void)
+{
+	waiting = "a member is not taken in";
+	EACH_NODE(n, healthy() & ~set.far & ~set.voteless)
+		if (n->lost && (n->bit & latest()->voters || !n->joins))
+			return false;
+	return true;
+}
+
+static bool has_worked(struct probe *p, struct node *n)
+{
+	if (p->call && p->call->reply) {
+		int code = code_of(p->call->reply);
+
+		p->done |= code != TIMEOUT && code != UNAVAILABLE && code != FORGOTTEN;
+	}
+	if (!p->done && (!p->call || (!call_is_open(p->call) && world.now_ns > p->call->sent_ns + 200 * MS)))
+		p->call = ask(n, p->type, p->fields);
+	if (!p->done)
+		waiting = text_of("%s does not work", p->type);
+	return p->done;
+}
+
+static void add_probes(const struct node *n, const struct probe *from)
+{
+	struct probe *to = probes[n - world.node];
+
+	while (to->type)
+		to++;
+	while (from->type)
+		*to++ = *from++;
+}
+
+static bool all_requests_work(void)
+{
+	bool all = true;
+
+	EACH_NODE(n, healthy() & latest()->voters) {
+		struct probe *p = probes[n - world.node];
+
+		if (!p->type)
+			add_probes(n, set.machine ? machine_probes : store_probes);
+		if (!p->call && set.paxos && !(n->bit & (set.passive | set.voteless | set.far)) && !n->lost)
+			add_probes(n, register_probes);
+		while (p->type && has_worked(p, n))
+			p++;
+		all &= !p->type;
+	}
+	return all;
+}
+
+/* Error 14 counts as an answer only where the quorums may forbid the change. */
+static bool a_node_joins(void)
+{
+	static struct probe join = { .type = "join" };
+	static struct node *joiner;
+
+	EACH_NODE(n, joiner ? 0 : running_nodes() & ~latest()->voters & ~set.far & ~set.voteless)
+		if (n->lost && n->joins && !n->damaged && !n->gone)
+			joiner = n;
+	if (!joiner || set.grid || set.quorum1 || set.quorum2 || joiner->bit & latest()->voters)
+		return true;
+	join.fields = text_of(",\"node\":\"%s\"", joiner->name);
+	join.done = false;
+	if (join.call && join.call->reply && world.now_ns > join.call->sent_ns + 200 * MS)
+		join.call = NULL;
+	if (leader())
+		has_worked(&join, leader());
+	waiting = "a node cannot join";
+	return false;
+}
+
+static bool leases_have_ended(void)
+{
+	static uint64_t transfer_ns;
+
+	waiting = "a lease does not end";
+	if (set.churn && leader() && world.now_ns >= transfer_ns) {
+		ask(leader(), "transfer", "");
+		transfer_ns = world.now_ns + 400 * MS + 12000 * set.disk_us;
+	}
+	return !latest()->state->leases;
+}
+
+static bool have_caught_up(void)
+{
+	waiting = "a replica does not catch up";
+	EACH_NODE(n, healthy() & latest()->voters)
+		if (n->applied < history->top || (set.machine && n->report.wake_ns < world.now_ns + 2 * MS))
+			return false;
+	return true;
+}
+
+/* False: the stage was not reached. That is a finding if the manual still promises it. */
+static bool reach(bool (*is_reached)(void))
+{
+	uint64_t end_ns = world.now_ns + 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
+	const char *views;
+
+	while (!is_reached()) {
+		if (world.now_ns > end_ns) {
+			if (is_promised(&views))
+				found(text_of("stuck: %s", leader() ? waiting : "no leader"), "%s%s", waiting, views);
+			return false;
+		}
+		run_for(LOOK_NS);
+	}
+	return true;
+}
+
+static void judge_programs(void)
+{
+	run_for(200 * MS + 300000 * set.program_us);
+	machine_settle();
+	EACH_NODE(n, healthy() & latest()->voters)
+		if (n->applied == history->top && n->report.program_sum != latest()->sum)
+			found("a program has a wrong state", "%s has %" PRIu64 ", not %" PRIu64, n->name,
+			      n->report.program_sum, latest()->sum);
+}
+
+/* A clean end lets the sanitizer look for leaks. */
+static void end_input(void)
+{
+	EACH_NODE(n, healthy()) {
+		n->order.input_ends = n->may_end = n->gone = true;
+		n->input_ns = world.now_ns;
+	}
+	run_for(100 * MS + 4000 * set.disk_us);
+}
+
+bool ending(void)
+{
+	const char *views;
+	bool reached;
+
+	calm_down();
+	if (!is_promised(&views)) {
+		run_for(2 * SECOND);
+		all_requests_work();
+		run_for(SECOND);
+		return false;
+	}
+	loads = true;
+	keep_busy(NULL);
+	reached = reach(are_taken_in) && reach(a_node_joins);
+	loads = false;
+	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
+		return false;
+	if (set.machine)
+		judge_programs();
+	run_for(LOOK_NS);
+	watches_settle();
+	if (!set.in_memory)
+		end_input();
+	return true;
+}

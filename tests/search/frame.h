@@ -1,0 +1,96 @@
+/*
+ * What the conductor and a node of the search exchange.
+ *
+ * A node does nothing until it gets an order, followed by its input. It then does all that is due at the time of the
+ * order, and sends a report, followed by its output. Output lines that begin with '!' come from virtual/witness.c.
+ */
+#ifndef SEARCH_FRAME_H
+#define SEARCH_FRAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define MS UINT64_C(1000000)
+#define SECOND UINT64_C(1000000000)
+#define NEVER UINT64_MAX
+
+enum { ORDERS_FD = 3, REPORTS_FD = 4, JOURNAL_FD = 5, EXIT_TRIPPED = 99 };
+
+struct order {
+	uint64_t now_ns;
+	uint64_t seed;                  /* of this process */
+	uint64_t boot_ns;               /* what the node's monotonic clock shows at time 0 */
+	uint64_t known;                 /* the conductor has the texts of the entries up to this index */
+	uint64_t disk_ns;               /* the longest time of a piece of disk work */
+	uint64_t disk_stalled_ns;       /* no disk work happens before this time */
+	uint64_t program_ns;            /* the longest time of an answer of the --machine program */
+	uint64_t program_stalled_ns;
+	uint32_t input_bytes;
+	uint32_t turns;                 /* of the event loop, before other events get a chance */
+	uint32_t trip;                  /* if not 0: the process ends at the n-th disk call from now */
+	int trip_errno;                 /* if not 0: that call fails instead */
+	int signal;
+	bool input_ends, clogged, kills_program, measures, journals;
+};
+
+struct report {
+	uint64_t wake_ns;
+	uint64_t busy_ns;               /* how long the event loop has not rested */
+	uint64_t flushed;               /* the last entry that is committed and on this disk */
+	uint64_t heap_bytes;            /* if the order asks for it */
+	uint64_t program_sum;
+	uint32_t output_bytes;
+	bool leads, exits;
+};
+
+/* The journal lists the disk calls that a power failure can still undo. It outlives the process. */
+enum { JOURNAL_CALLS_MAX = 8192, JOURNAL_BYTES_MAX = 16 << 20, JOURNAL_NAME_BYTES = 48 };
+
+struct disk_call {
+	enum { CALL_WRITE, CALL_CREATE, CALL_RENAME, CALL_REMOVE } kind;
+	uint64_t inode;                 /* of the file for a write, else of the directory */
+	uint64_t offset, size;          /* of a write: where it began, and the size of the file before */
+	uint32_t at, bytes;             /* of a write: what it replaced, in `replaced` */
+	char name[JOURNAL_NAME_BYTES];
+	char other[JOURNAL_NAME_BYTES]; /* the path that has the file now, relative to the directory */
+};
+
+struct journal {
+	uint32_t calls, bytes;
+	struct disk_call call[JOURNAL_CALLS_MAX];
+	char replaced[JOURNAL_BYTES_MAX];
+};
+
+/* SplitMix64. */
+static inline uint64_t random_next(uint64_t *state)
+{
+	uint64_t x = *state += UINT64_C(0x9e3779b97f4a7c15);
+
+	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
+	return x ^ x >> 31;
+}
+
+static inline uint64_t random_below(uint64_t *state, uint64_t limit)
+{
+	return limit ? random_next(state) % limit : 0;
+}
+
+/* FNV-1a. */
+static inline uint64_t hash_bytes(const char *p, size_t len)
+{
+	uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ (unsigned char)p[i]) * UINT64_C(0x100000001b3);
+	return hash;
+}
+
+/* The --machine program of the search. Its state and its answer depend on all commands so far. */
+static inline uint64_t program_step(uint64_t sum, uint64_t command)
+{
+	return (sum * 31 + command) % 1000000007;
+}
+
+#endif

@@ -1,0 +1,126 @@
+/* Transactions in the model. They run on a copy of the state, which replaces it if all operations succeed. */
+#include "tests/search/judge.h"
+
+static const json_int_t NUMBER_MAX = (json_int_t)1 << 53;
+
+struct txn {
+	struct state state;
+	const json_t *request;
+	uint64_t index;
+	uint64_t newest;                /* the highest index that is not in the future */
+	uint64_t touched;               /* a bit for each key */
+};
+
+static bool is(const json_t *operation, const char *name)
+{
+	return !strcmp(string_of(json_array_get(operation, 0)), name);
+}
+
+static bool is_condition(const json_t *operation)
+{
+	return is(operation, "is") || is(operation, "missing") || is(operation, "unchanged");
+}
+
+bool model_only_reads(const json_t *request)
+{
+	const json_t *operations = field(request, "txn");
+
+	for (size_t i = 0; i < json_array_size(operations); i++)
+		if (!is(json_array_get(operations, i), "r") && !is_condition(json_array_get(operations, i)))
+			return false;
+	return true;
+}
+
+static bool holds(const struct txn *t, const json_t *operation, int key)
+{
+	const struct cell *cell = &t->state.cell[key];
+	const json_t *operand = json_array_get(operation, 2);
+	uint64_t index = (uint64_t)json_integer_value(operand);
+
+	if (is(operation, "missing") || !cell->value)
+		return is(operation, "missing") && !cell->value;
+	if (is(operation, "is"))
+		return json_equal(cell->value, operand);
+	return !(t->touched >> key & 1) && cell->index <= index && (t->state.version < 3 || index <= t->newest);
+}
+
+static json_t *failed_condition(const struct cell *cell, size_t place)
+{
+	json_t *answer = model_error(UNEQUAL);
+
+	json_object_set_new(answer, "operation", json_integer((json_int_t)place));
+	if (cell->value) {
+		json_object_set(answer, "found", cell->value);
+		json_object_set_new(answer, "index", json_integer((json_int_t)cell->index));
+	}
+	return answer;
+}
+
+/* False: the operation is not possible. `echo` is its copy for the answer. */
+static bool change(struct txn *t, json_t *echo, int key)
+{
+	struct cell *cell = &t->state.cell[key], new = { .index = t->index };
+	json_t *operand = json_array_get(echo, 2);
+
+	if (cell->lock)
+		return false;
+	if (is(echo, "w")) {
+		new.value = operand;
+	} else if (is(echo, "append")) {
+		new.value = cell->value ? json_copy(cell->value) : json_array();
+		if (json_array_append(new.value, operand))
+			return false;
+	} else if (is(echo, "add")) {
+		json_int_t sum = json_integer_value(cell->value) + json_integer_value(operand);
+
+		if ((cell->value && !json_is_integer(cell->value)) || sum > NUMBER_MAX || sum < -NUMBER_MAX)
+			return false;
+		new.value = json_integer(sum);
+		json_array_append(echo, new.value);
+	} else if (is(echo, "bind")) {
+		new.value = cell->value;
+		new.lease = string_of(operand);
+		if (!cell->value || !model_lease(&t->state, new.lease))
+			return false;
+	}
+	*cell = new;
+	t->touched |= UINT64_C(1) << key;
+	return true;
+}
+
+/* Returns NULL, or the error that refuses the transaction. */
+static json_t *run_operation(struct txn *t, json_t *echo, size_t place)
+{
+	json_t *value;
+	int key;
+
+	if (is(echo, "session"))
+		return json_equal(json_array_get(echo, 1), field(t->request, "session")) ? model_error(ABORT) : NULL;
+	key = key_number(json_array_get(echo, 1));
+	if (is_condition(echo))
+		return holds(t, echo, key) ? NULL : failed_condition(&t->state.cell[key], place);
+	if (!is(echo, "r"))
+		return change(t, echo, key) ? NULL : model_error(ABORT);
+	value = t->state.cell[key].value;
+	json_array_set(echo, 2, value ? value : json_null());
+	return NULL;
+}
+
+json_t *model_txn(struct state *s, const json_t *request, uint64_t index, bool logged)
+{
+	struct txn t = { .state = *s, .request = request, .index = index, .newest = index - logged };
+	const json_t *operations = field(request, "txn");
+	json_t *echoes = json_array();
+
+	for (size_t i = 0; i < json_array_size(operations); i++) {
+		json_t *echo = json_copy(json_array_get(operations, i)), *error = run_operation(&t, echo, i);
+
+		if (error)
+			return error;
+		json_array_append_new(echoes, echo);
+	}
+	for (int key = 0; key < KEYS_MAX; key++)
+		if (t.touched >> key & 1)
+			model_put(s, key, t.state.cell[key]);
+	return json_pack("{s:s,s:o}", "type", "txn_ok", "txn", echoes);
+}

@@ -1,0 +1,114 @@
+/*
+ * A plan is the text that determines a run:
+ *
+ *     set paxos 1                        a setting of the list below
+ *     knob KV_SESSIONS_MAX 4             a limit of the nodes (lib/base/knob.h)
+ *     120500 crash n1,n2 300             at this microsecond, an action of actions.c
+ *
+ * Any line can be left out, which is how a plan is shrunk. An action does nothing where the manual forbids it.
+ */
+#ifndef SEARCH_PLAN_H
+#define SEARCH_PLAN_H
+
+#include "lib/base/buf.h"
+#include "tests/search/frame.h"
+
+/* Name and default. A set of nodes is a number in which n1 counts 1, n2 counts 2, n3 counts 4, and so on. */
+#define SETTINGS(X) \
+	X(seed, 1)                      /* of the network, the disks and the nodes */ \
+	X(length_ms, 1000)              /* until the faults end */ \
+	X(paxos, 0) \
+	X(first, 3)                     /* the number of first members */ \
+	X(spare, 0)                     /* the number of nodes that start with --join */ \
+	X(absent, 0)                    /* the set of first members that never start */ \
+	X(by_init, 0)                   /* nodes get the first members from `init` */ \
+	X(wait_for_all, 0) \
+	X(in_memory, 0)                 /* --volatile */ \
+	X(quorum1, 0) \
+	X(quorum2, 0) \
+	X(grid, 0)                      /* the first members form two rows */ \
+	X(passive, 0)                   /* the set with --roles acceptor */ \
+	X(voteless, 0)                  /* the set with --roles learner */ \
+	X(lease_reads, 0) \
+	X(election_ms, 150) \
+	X(heartbeat_ms, 0) \
+	X(machine, 0)                   /* 1: with snapshots, 2: without */ \
+	X(snapshot_entries, 0) \
+	X(snapshot_kb, 0) \
+	X(segment_kb, 16) \
+	X(small, 0)                     /* all limits of bytes are divided by about 1024 */ \
+	X(few_answers, 0)               /* sessions keep only a few short answers */ \
+	X(delay_us, 1000)               /* of a line between nodes */ \
+	X(far, 0)                       /* the set of nodes whose lines take far_ms longer */ \
+	X(far_ms, 0) \
+	X(loss, 0)                      /* of 1000 lines */ \
+	X(late, 0) \
+	X(twice, 0) \
+	X(batch_us, 0)                  /* a node reads its input only this often */ \
+	X(turns, 200)                   /* see struct order */ \
+	X(disk_us, 0) \
+	X(program_us, 0) \
+	X(power, 0)                     /* nodes keep a journal for power failures */ \
+	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
+	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
+	X(down_leader, 0)               /* the leader is the first of them */ \
+	X(down_hangs, 0)                /* they run, but their disks hang */ \
+	X(churn, 0)                     /* leaders keep changing while the last leases end */
+
+struct settings {
+#define X(name, usual) uint64_t name;
+	SETTINGS(X)
+#undef X
+};
+
+extern struct settings set;
+
+/* Takes the settings and knobs of the text and keeps its actions. Ends the process at a bad line. */
+void plan_read(const char *text);
+/* The value of a knob, or `usual` if the plan does not set it. */
+uint64_t plan_knob(const char *name, uint64_t usual);
+/* The environment of the nodes. */
+char **plan_environment(void);
+/* The time of the next action, or NEVER. */
+uint64_t plan_next_ns(void);
+/* The next action, without its time. */
+const char *plan_take(void);
+
+/* --- draw.c, draw_faults.c, draw_requests.c: a seed writes its plan while it runs --- */
+
+#define FEATURES(X) \
+	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
+	X(timers, 20) X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
+	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
+	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \
+	X(disk_errors, 15) X(stops, 25) X(pauses, 30) X(stalls, 35) X(clogs, 20) X(hints, 25) X(wipes, 45) \
+	X(any_loss, 20) X(damage, 25) X(live_damage, 20) X(restore, 20) X(anew, 15) X(strangers, 60) X(floods, 8) \
+	X(bad_programs, 70) X(bad_commands, 70) X(aimed, 65) X(down, 45) X(churn, 30) X(members, 50) \
+	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
+	X(registers, 60) X(backups, 40) X(same_text, 20) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35)
+
+struct features {
+#define X(name, percent) bool name;
+	FEATURES(X)
+#undef X
+};
+
+extern struct features with;
+
+/* Takes `+NAME` or `-NAME`, which switches a feature on or off for all seeds. Returns false if there is none. */
+bool draw_force(const char *word);
+/* Appends the settings and knobs of the seed. */
+void draw_settings(uint64_t seed, struct buf *plan);
+uint64_t draw_below(uint64_t limit);
+bool draw_chance(unsigned percent);
+/* From 1 to about `most`; each power of two is as likely as any other. */
+uint64_t draw_scale(uint64_t most);
+#define DRAW(...) (((const uint64_t[]){ __VA_ARGS__ })[draw_below(sizeof((uint64_t[]){ __VA_ARGS__ }) / 8)])
+
+/* Each appends an action without its time, or nothing, and returns the time until it wants to draw again. */
+uint64_t draw_fault(struct buf *action);
+uint64_t draw_request(struct buf *action);
+/* Sees a line between nodes. Returns how soon a fault should come, or NEVER. */
+uint64_t draw_aim(unsigned from, unsigned to, const char *line, size_t len);
+
+#endif

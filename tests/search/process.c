@@ -1,0 +1,247 @@
+/* The process of a node: its start, each exchange with it, and its end. */
+#include "lib/base/err.h"
+#include "tests/search/judge.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+	READ_BYTES = 1 << 16,
+	SHOWN_BYTES = 700,
+	HEAP_BYTES_MAX = 3 << 20,       /* with the small limits, whose sum is below 1 MiB */
+	MEASURE_EVERY = 64,             /* steps */
+	HIGH_FD = 16,                   /* above those that a node is given */
+};
+
+static void open_pipe(int ends[2])
+{
+	int low[2];
+
+	if (pipe(low))
+		die(EXIT_SYSTEM, "cannot make a pipe: %s", strerror(errno));
+	for (int i = 0; i < 2; i++) {
+		ends[i] = fcntl(low[i], F_DUPFD_CLOEXEC, HIGH_FD);
+		close(low[i]);
+	}
+}
+
+static void spawn(struct node *n, const char *const *argv)
+{
+	posix_spawn_file_actions_t files;
+	int orders[2], reports[2], failed;
+	char *const *arguments;
+
+	memcpy(&arguments, &argv, sizeof(arguments));
+	open_pipe(orders);
+	open_pipe(reports);
+	posix_spawn_file_actions_init(&files);
+	if (n->journal)
+		posix_spawn_file_actions_adddup2(&files, n->journal_fd, JOURNAL_FD);
+	posix_spawn_file_actions_adddup2(&files, orders[0], ORDERS_FD);
+	posix_spawn_file_actions_adddup2(&files, reports[1], REPORTS_FD);
+	posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+	posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+	posix_spawn_file_actions_addopen(&files, STDERR_FILENO, text_of("%s.err", n->name),
+					 O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	failed = posix_spawn(&n->pid, argv[0], &files, NULL, arguments, plan_environment());
+	if (failed)
+		die(EXIT_SYSTEM, "cannot start '%s': %s", argv[0], strerror(failed));
+	posix_spawn_file_actions_destroy(&files);
+	close(orders[0]);
+	close(reports[1]);
+	n->orders = orders[1];
+	n->reports = reports[0];
+}
+
+void process_start(struct node *n, const char *const *argv)
+{
+	uint64_t dice = set.seed << 24 | n->bit << 16 | ++n->life;
+
+	if (world.tells) {
+		struct buf words = { 0 };
+
+		for (size_t i = 1; argv[i]; i++)
+			buf_printf(&words, " %s", argv[i]);
+		tell("%s starts:%.*s", n->name, (int)words.len, words.at);
+		buf_release(&words);
+	}
+	spawn(n, argv);
+	n->order = (struct order){
+		.disk_ns = set.disk_us * 1000, .program_ns = set.program_us * 1000, .turns = (uint32_t)set.turns,
+		.journals = n->journal,
+	};
+	n->order.seed = random_next(&dice);
+	n->order.boot_ns = SECOND + random_below(&dice, 1000 * SECOND);
+	n->report = (struct report){ .wake_ns = world.now_ns };
+	n->start_ns = n->input_ns = NEVER;
+	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = 0;
+	n->trip_cuts_power = n->may_fail = n->may_end = false;
+}
+
+const char *process_errors(struct node *n)
+{
+	static char text[READ_BYTES];
+	char path[16] = { n->name[0], n->name[1], '.', 'e', 'r', 'r' };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t len = fd < 0 ? 0 : read(fd, text, sizeof(text) - 1);
+
+	if (fd >= 0)
+		close(fd);
+	text[len > 0 ? len : 0] = '\0';
+	return text;
+}
+
+static void show_errors(struct node *n)
+{
+	const char *text = process_errors(n);
+
+	for (size_t len; text[n->errors_shown]; n->errors_shown += len + (text[n->errors_shown + len] != 0)) {
+		len = strcspn(text + n->errors_shown, "\n");
+		tell("%s warns: %.*s", n->name, (int)len, text + n->errors_shown);
+	}
+}
+
+/* No node may refuse a line of another, or see its program answer differently. */
+static void judge_errors(struct node *n)
+{
+	const char *text = process_errors(n), *differs = strstr(text, "has another answer");
+
+	for (const char *bad = text; (bad = strstr(bad, "<stdin>:")); bad++) {
+		int len = (int)strcspn(bad, "\n");
+
+		if (memmem(bad, (size_t)len, "{\"src\":\"n", 9))
+			found("a line of a node is refused", "%s: %.*s", n->name, len, bad);
+	}
+	if (differs)
+		found("programs answer differently", "%s: %.200s", n->name, differs);
+}
+
+static int reap(struct node *n)
+{
+	int status = 0;
+
+	while (waitpid(n->pid, &status, 0) < 0 && errno == EINTR)
+		;
+	close(n->orders);
+	close(n->reports);
+	n->pid = 0;
+	if (world.tells)
+		show_errors(n);
+	judge_errors(n);
+	return status;
+}
+
+void process_kill(struct node *n)
+{
+	if (!n->pid)
+		return;
+	kill(n->pid, SIGKILL);
+	reap(n);
+}
+
+/* --- An exchange --- */
+
+static void send_order(struct node *n)
+{
+	struct iovec parts[] = { { &n->order, sizeof(n->order) }, { n->input.at, n->input.len } };
+
+	n->order.now_ns = world.now_ns;
+	n->order.known = n->history == history ? history->top : NEVER;
+	n->order.input_bytes = (uint32_t)n->input.len;
+	n->order.clogged = n->clogged_ns > world.now_ns;
+	n->order.measures = set.small && ++world.steps % MEASURE_EVERY == 0;
+	world.steps += !set.small;
+	/* If the node has died, the missing report shows it. */
+	(void)!writev(n->orders, parts, 2);
+	n->order.trip = 0;
+	n->order.signal = 0;
+	n->order.kills_program = false;
+	n->input.len = 0;
+	n->input_ns = NEVER;
+}
+
+/* False: the node has died without a report. */
+static bool read_report(struct node *n, struct buf *output)
+{
+	struct report report = { 0 };
+
+	output->len = 0;
+	while (output->len < sizeof(report) + report.output_bytes) {
+		ssize_t got = read(n->reports, buf_room(output, READ_BYTES), READ_BYTES);
+
+		if (got <= 0)
+			return false;
+		output->len += (size_t)got;
+		if (output->len >= sizeof(report))
+			memcpy(&report, output->at, sizeof(report));
+	}
+	n->report = report;
+	buf_drop(output, sizeof(report));
+	return true;
+}
+
+static void note_hello(struct node *n, const struct node *to, const char *line)
+{
+	static const char name[] = "\"incarnation\":";
+	const char *number = n->lost ? strstr(line, name) : NULL;
+
+	if (number && !n->incarnation)
+		n->incarnation = strtoull(number + strlen(name), NULL, 10);
+	if (!(n->met & to->bit) && strstr(line, "\"hello_ok\""))
+		n->met |= to->bit;
+}
+
+static void take_line(struct node *n, char *line, size_t len)
+{
+	const char *dest = line + strlen("{\"src\":\"n1\",\"dest\":\"");
+
+	if (*line == '!') {
+		history_witness(n, line + 1);
+		return;
+	}
+	tell("%.*s", SHOWN_BYTES, line);
+	if (*dest != 'n') {
+		call_answered(n, line, len);
+	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {
+		note_hello(n, &world.node[dest[1] - '1'], line);
+		network_send(n, &world.node[dest[1] - '1'], line, len);
+	}
+}
+
+static void judge_report(struct node *n)
+{
+	if (n->report.flushed > n->flushed)
+		n->flushed = n->report.flushed;
+	if (n->report.heap_bytes > HEAP_BYTES_MAX)
+		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
+	if (n->report.busy_ns > 2 * SECOND)
+		found("a node never rests", "%s", n->name);
+}
+
+void process_step(struct node *n)
+{
+	static struct buf output;
+	bool reported;
+
+	send_order(n);
+	reported = read_report(n, &output);
+	if (world.tells)
+		show_errors(n);
+	for (size_t at = 0; reported && at < output.len;) {
+		char *line = output.at + at, *end = memchr(line, '\n', output.len - at);
+
+		*end = '\0';
+		at += (size_t)(end - line) + 1;
+		take_line(n, line, (size_t)(end - line));
+	}
+	judge_report(n);
+	if (!reported || n->report.exits)
+		operator_exited(n, reap(n));
+}

@@ -1,0 +1,130 @@
+/*
+ * The witness tells the conductor what a node does to its state, in order with the node's output:
+ *
+ *     !applied INDEX COMMAND-HASH ANSWER-HASH STATE-HASH RAN COMMAND-BYTES COMMAND{ANSWER}
+ *     !loaded INDEX STATE-HASH       the state is that of a snapshot
+ *     !opened LAST                   the directory is read, and its log ends at this index
+ *
+ * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
+ * program answers later, so its entries have no answer here.
+ */
+#include "lib/kv/session.h"
+#include "lib/node/inside.h"
+#include "tests/search/virtual/virtual.h"
+
+#include <inttypes.h>
+
+WRAP(load_begin);
+WRAP(notify_ready);
+WRAP(session_enter);
+WRAP(session_enter_stamped);
+WRAP(heap_grow);
+WRAP(heap_settle);
+
+static struct node *node;
+static const struct machine *machine;
+static bool entered;
+
+static uint64_t state_hash(void *m)
+{
+	return machine->store ? kv_fingerprint(machine->store(m)) : 0;
+}
+
+static void tell_applied(void *m, uint64_t index, struct wire_text command, const struct buf *answer)
+{
+	size_t answer_len = machine->store ? answer->len : 0;
+
+	link_peek(node->out.at, node->out.len);
+	buf_printf(&output, "!applied %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d %zu ", index,
+		   hash_bytes(command.p, command.len), hash_bytes(answer->at, answer_len), state_hash(m), entered,
+		   command.len);
+	if (index > order.known) {
+		buf_add(&output, command.p, command.len);
+		buf_putc(&output, '{');
+		buf_add(&output, answer->at, answer_len);
+		buf_putc(&output, '}');
+	}
+	buf_putc(&output, '\n');
+	entered = false;
+}
+
+static bool apply(void *m, uint64_t index, struct wire_text command, struct buf *answer)
+{
+	bool answered = machine->apply(m, index, command, answer);
+
+	tell_applied(m, index, command, answer);
+	return answered;
+}
+
+static bool pass_over(void *m, uint64_t index, struct wire_text command, struct buf *answer)
+{
+	bool answered = machine->pass_over(m, index, command, answer);
+
+	tell_applied(m, index, command, answer);
+	return answered;
+}
+
+static void loaded(void *m, uint64_t index)
+{
+	machine->loaded(m, index);
+	link_peek(node->out.at, node->out.len);
+	buf_printf(&output, "!loaded %" PRIu64 " %" PRIu64 "\n", index, state_hash(m));
+}
+
+void wrap_load_begin(struct node *n)
+{
+	static struct machine watched;
+
+	if (n->machine->apply) {
+		node = n;
+		machine = n->machine;
+		watched = *machine;
+		watched.apply = apply;
+		watched.pass_over = machine->pass_over ? pass_over : NULL;
+		watched.loaded = loaded;
+		n->machine = &watched;
+	}
+	real_load_begin(n);
+}
+
+void wrap_notify_ready(const struct node *n)
+{
+	buf_printf(&output, "!opened %" PRIu64 "\n", n->log.last);
+}
+
+enum session_verdict wrap_session_enter(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
+					struct session **session)
+{
+	enum session_verdict verdict = real_session_enter(all, index, id, seq, session);
+
+	entered = verdict == SESSION_APPLY;
+	return verdict;
+}
+
+enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
+						uint64_t stamp, struct session **session)
+{
+	enum session_verdict verdict = real_session_enter_stamped(all, index, id, seq, stamp, session);
+
+	entered = verdict == SESSION_APPLY;
+	return verdict;
+}
+
+void witness_report(void)
+{
+	if (!node || !node->open)
+		return;
+	report.leads = driver_leads(node);
+	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
+}
+
+/* Huge pages for a long log would only slow each start down. */
+void wrap_heap_grow(struct heap *heap)
+{
+	(void)heap;
+}
+
+void wrap_heap_settle(struct heap *heap)
+{
+	heap->upto = 0;
+}

@@ -1,0 +1,162 @@
+/*
+ * One run: the nodes, the network between them, and the operator who looks after them.
+ *
+ * Each run has a process of its own, so its state is global and its memory is never freed.
+ */
+#ifndef SEARCH_WORLD_H
+#define SEARCH_WORLD_H
+
+#include "tests/search/plan.h"
+
+#include <sys/types.h>
+
+enum { NODES = 7, SMALL_LINE_BYTES = 12 << 10 };
+
+/* Bit i stands for world.node[i]. */
+typedef unsigned nodeset;
+
+#define EACH_NODE(n, among) \
+	for (struct node *(n) = world.node; (n) < world.node + NODES; (n)++) \
+		if ((among) & (n)->bit)
+
+struct node {
+	char name[4];
+	nodeset bit;
+
+	/* The process. */
+	pid_t pid;                      /* 0: it does not run */
+	int orders, reports;
+	unsigned life;                  /* how often it was started */
+	struct order order;
+	struct report report;
+	struct buf input;
+	uint64_t input_ns;              /* when it reads that */
+	uint64_t start_ns;              /* when it starts again, or NEVER */
+	uint64_t paused_ns, clogged_ns; /* until when */
+	uint64_t off_ns;                /* how long it stays down if it ends by itself */
+	size_t errors_shown;
+	bool trip_cuts_power, may_fail, may_end;
+	uint64_t applied;
+
+	/* The directory. */
+	struct history *history;        /* of the cluster that it belongs to */
+	struct journal *journal;
+	int journal_fd;
+	uint64_t flushed;               /* the last committed entry that it is known to have */
+	uint64_t incarnation;
+	nodeset met;                    /* the nodes whose hello it has answered */
+	bool joins, restores;           /* options */
+	bool lost;                      /* it was empty and is not a voter yet */
+	bool damaged;
+	bool gone;                      /* the node never runs again, or its disk hangs for good */
+};
+
+struct world {
+	const char *bin;                /* the directory with the virtual nodes */
+	bool tells;                     /* a transcript goes to standard output */
+	uint64_t now_ns;
+	uint64_t quiet_ns;              /* no faults happen before this time */
+	uint64_t dice;
+	uint64_t steps;
+	nodeset all, first;
+	bool began_anew;                /* by --new-cluster-may-lose-writes */
+	bool ending;                    /* the faults are over */
+	bool program_faults;            /* some --machine program was stalled or killed */
+	struct node node[NODES];
+};
+
+extern struct world world;
+
+static inline unsigned count_of(nodeset nodes)
+{
+	return (unsigned)__builtin_popcount(nodes);
+}
+
+/* --- run.c --- */
+enum { FINDINGS_MAX = 8, KIND_BYTES = 120, PLAN_BYTES_MAX = 16 << 20 };
+
+/* It is shared with the process that started the run. */
+struct outcome {
+	unsigned findings;
+	struct { char kind[KIND_BYTES], detail[1000]; } finding[FINDINGS_MAX];
+	bool live;                      /* the manual promised progress in the end, and it was checked */
+	uint64_t entries, steps;
+	size_t plan_bytes;
+	char plan[PLAN_BYTES_MAX];
+};
+
+/* Runs the plan, or draws one from the seed if `plan` is NULL, in the current directory. Ends the process. */
+__attribute__((noreturn)) void run(const char *plan, uint64_t seed, struct outcome *);
+/* Notes a broken promise. Findings of one kind have the same text `kind`. */
+__attribute__((format(printf, 2, 3))) void found(const char *kind, const char *detail, ...);
+/* Ends a run that cannot go on after a finding. */
+__attribute__((noreturn)) void run_end(void);
+__attribute__((format(printf, 1, 2))) void tell(const char *format, ...);
+/* Returns a text that stays valid. */
+__attribute__((format(printf, 1, 2))) char *text_of(const char *format, ...);
+/* A line between nodes may draw a fault. */
+void run_aim(const struct node *from, const struct node *to, const char *line, size_t len);
+
+/* --- network.c --- */
+typedef void timer_fn(void *);
+
+void after(uint64_t delay_ns, timer_fn *, void *arg);
+/* Runs all that is due up to this time, or up to an earlier time that run_aim puts there meanwhile. */
+void run_until(const uint64_t *end_ns);
+void run_for(uint64_t ns);
+/* Gives a line without its newline to a node, if that runs. */
+void deliver(struct node *, const char *line, size_t len);
+void network_send(struct node *from, struct node *to, const char *line, size_t len);
+/* Lines are lost, or with `holds` kept back, for this time. */
+void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds);
+/* Ends all faults, and allows no new ones for this time. */
+void quiet_for(uint64_t ns);
+
+/* --- process.c --- */
+void process_start(struct node *, const char *const *argv);
+/* Sends the node's order and takes its output. */
+void process_step(struct node *);
+void process_kill(struct node *);
+/* What the latest process wrote to standard error. */
+const char *process_errors(struct node *);
+
+/* --- operator.c --- */
+void operator_begin(void);
+void operator_start(struct node *);
+/* The node goes down, and starts again after this time if the manual allows it. */
+void operator_crash(struct node *, uint64_t off_ns, bool power);
+void operator_exited(struct node *, int status);
+void operator_members_changed(nodeset before);
+void operator_wipe(struct node *, uint64_t off_ns);
+bool operator_may_lose(const struct node *);
+/* Can the nodes `good` elect a leader and commit, if these are the voters? */
+bool is_quorum(nodeset voters, nodeset good);
+nodeset whole_nodes(void);
+nodeset running_nodes(void);
+uint64_t request_timeout_ns(void);
+void operator_restore(void);
+void operator_begin_anew(struct node *);
+/* The node comes back with the directory that it had in the cluster before this one. */
+void operator_bring_back(struct node *);
+
+/* --- directory.c --- */
+enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE };
+
+void directory_remove(const char *path);
+void directory_open_journal(struct node *);
+void directory_forget_journal(struct node *);
+/* Undoes some of what the stopped node had not flushed. */
+void directory_cut_power(struct node *);
+/* `file` counts from the newest segment, and `place` is in thousandths of the records. False: nothing happened. */
+bool directory_damage(struct node *, enum damage, uint64_t file, uint64_t place);
+/* The index of its newest snapshot, or 0. */
+uint64_t directory_snapshot(const struct node *);
+
+/* --- actions.c --- */
+void act(const char *action);
+
+/* --- ending.c --- */
+/* Returns false if too much is lost for the manual to promise progress. */
+bool ending(void);
+
+#endif
