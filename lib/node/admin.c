@@ -8,7 +8,7 @@
  *
  * A leader may be deposed without knowing it, and a new one may not know the committed configuration yet.  So a reply
  * needs proof that this node led after the request came: it committed a configuration that it proposed since, or a
- * majority confirmed it as for a read.  A node that loses leadership passes its changes on to the next leader.
+ * majority confirmed it as for a read.  A node that loses leadership passes on to the next leader what is left to do.
  */
 #include "lib/node/inside.h"
 #include "lib/node/metrics.h"
@@ -185,12 +185,13 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 	buf_release(&b);
 }
 
-/* The key of a change: its kind, these flags, and above them a batch of reads, or the index that a snapshot needs. */
+/* The key of a change: its kind, these flags, and a number.  That is the index of the entry for a leave that is ASKED,
+   the index to include for a snapshot, and else the batch of reads that is to prove it. */
 enum {
 	ASKED = 16,                     /* the protocol took it */
 	PROVEN = 32,                    /* this node led after the request came */
 	BEGUN = 64,                     /* it was ASKED once, so another leader cannot know that it did not happen */
-	NUMBER_SHIFT = 8,
+	NUMBER_SHIFT = 8, FLAGS = (1 << NUMBER_SHIFT) - 1,
 };
 
 static enum admin_kind kind_of(const struct waiting *w)
@@ -201,22 +202,31 @@ static enum admin_kind kind_of(const struct waiting *w)
 void admin_committed(struct node *n)
 {
 	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
-		if (w->key & ASKED && kind_of(w) != ADMIN_TRANSFER)
+		if (w->key & ASKED && kind_of(w) == ADMIN_JOIN)
 			w->key |= PROVEN;
 }
 
 void admin_deposed(struct node *n, bool by_next_election)
 {
 	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
-		if (kind_of(w) == ADMIN_SNAPSHOT)
-			continue;
-		w->key &= (1 << NUMBER_SHIFT) - 1;
 		w->sent |= (w->key & BEGUN) != 0;
+		/* The next leader may commit the entry of a leave: to ask again now could run it twice. */
+		if (kind_of(w) == ADMIN_SNAPSHOT || (kind_of(w) == ADMIN_LEAVE && w->key & ASKED))
+			continue;
+		w->key &= FLAGS;
 		if (kind_of(w) != ADMIN_TRANSFER)
 			w->key &= ~(uint64_t)ASKED;
 		else if (w->key & ASKED && by_next_election)
 			w->key |= PROVEN;
 	}
+}
+
+void admin_lost(struct node *n, uint64_t from, uint64_t upto)
+{
+	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
+		if (kind_of(w) == ADMIN_LEAVE && w->key & ASKED &&
+		    w->key >> NUMBER_SHIFT >= from && w->key >> NUMBER_SHIFT <= upto)
+			w->key &= FLAGS & ~ASKED;
 }
 
 /* At a leader: requests the proof if there is none yet.  admin_deposed forgets a batch that is lost. */
@@ -264,6 +274,12 @@ static void push_on(struct node *n, struct waiting *w)
 
 	memcpy(name, waiting_body(w).p, w->body_len);
 	name[w->body_len] = '\0';
+	/* Once its index is committed, a leave has happened or never will. */
+	if (kind == ADMIN_LEAVE && w->key & ASKED) {
+		if (n->commit < w->key >> NUMBER_SHIFT)
+			return;
+		w->key = (w->key & FLAGS & ~ASKED) | (is_so(n, kind, name) ? PROVEN : 0);
+	}
 	if (is_so(n, kind, name) && (n->leads || w->key & PROVEN || (w->key & ASKED && !*name))) {
 		if (!*name || is_proven(n, w))
 			waiting_answer(n, w, (struct wire_text){ kinds[kind].done, strlen(kinds[kind].done) });
@@ -293,7 +309,7 @@ static void push_on(struct node *n, struct waiting *w)
 	if (out->why)
 		waiting_refuse(n, w, WIRE_ABORT, out->why);
 	else if (!out->elsewhere)
-		w->key |= ASKED | BEGUN;
+		w->key = (w->key & FLAGS) | ASKED | BEGUN | (kind == ADMIN_LEAVE ? n->log.last << NUMBER_SHIFT : 0);
 }
 
 void admin_turn(struct node *n)

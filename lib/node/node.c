@@ -342,6 +342,11 @@ bool node_at_rest(const struct node *n)
 
 static void release(struct node *n)
 {
+	struct queue *queues[] = {
+		&n->reads, &n->pending, &n->unrouted, &n->forwarded, &n->changes, &n->inits, &n->own_requests, &n->lease.keeps,
+	};
+	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->forward_items, &n->answer_items, &n->answer, &n->cold };
+
 	if (n->open || n->loading) {
 		disk_close(n);
 		load_release(n);
@@ -356,21 +361,10 @@ static void release(struct node *n)
 	passed_release(n);
 	version_release(n);
 	input_close(n);
-	queue_release(&n->reads);
-	queue_release(&n->pending);
-	queue_release(&n->unrouted);
-	queue_release(&n->forwarded);
-	queue_release(&n->changes);
-	queue_release(&n->inits);
-	queue_release(&n->own_requests);
-	queue_release(&n->lease.keeps);
-	buf_release(&n->out);
-	buf_release(&n->held);
-	buf_release(&n->holding);
-	buf_release(&n->forward_items);
-	buf_release(&n->answer_items);
-	buf_release(&n->answer);
-	buf_release(&n->cold);
+	for (size_t i = 0; i < sizeof(queues) / sizeof(*queues); i++)
+		queue_release(queues[i]);
+	for (size_t i = 0; i < sizeof(bufs) / sizeof(*bufs); i++)
+		buf_release(bufs[i]);
 	free(n->named);
 	free(n->cold_text);
 	free(n->batch);

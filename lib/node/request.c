@@ -296,6 +296,7 @@ void request_skipped(struct node *n, uint64_t upto)
 {
 	struct waiting *w;
 
+	admin_lost(n, 0, upto);
 	while ((w = queue_front(&n->pending)) && w->key && w->key <= upto) {
 		if (!w->done)
 			waiting_refuse(n, w, WIRE_TIMEOUT, open_outcome);
@@ -305,6 +306,7 @@ void request_skipped(struct node *n, uint64_t upto)
 
 void request_truncated(struct node *n, uint64_t from)
 {
+	admin_lost(n, from, UINT64_MAX);
 	for (struct waiting *w = queue_front(&n->pending); w; w = queue_next(&n->pending, w)) {
 		if (w->key < from)
 			continue;

@@ -127,14 +127,26 @@ assert_replies() {
 	done
 }
 
-@test "admin: a deposed leader passes its leave to the next leader, and does not reply from an old configuration" {
+# deposed_leave FIELDS: n2 takes over from n1, which has appended the leave of n3 at index 2, and commits that index.
+deposed_leave() {
 	scene <<-END
 		$(leading)
 		1010 c1 {"type":"leave","msg_id":1,"node":"n3"}
-		1020 n2 {"type":"append_entries","term":2,"leader_id":"n2","prev_log_index":2,"prev_log_term":1,"leader_commit":2}
+		1020 n2 {"type":"append_entries","term":2,"leader_id":"n2","leader_commit":2,"prev_log_term":1,$1}
 	END
+	forwards=$(jq -r 'select(.body.type == "forward") | .dest + " " + .body.requests[0].body.type' scene.out)
+}
+
+@test "admin: a leave that the next leader commits is confirmed, and not sent again" {
+	deposed_leave '"prev_log_index":2'
+	assert_replies leave_ok
+	assert_equal "$forwards" ""
+}
+
+@test "admin: a leave whose entry was replaced goes to the next leader, whatever an old configuration says" {
+	deposed_leave '"prev_log_index":1,"entries":[{"term":2,"command":{"type":"config","voters":["n1","n2"],"learners":[]}}]'
 	assert_replies ""
-	assert_equal "$(jq -r 'select(.body.type == "forward") | .dest + " " + .body.requests[0].body.type' scene.out)" "n2 leave"
+	assert_equal "$forwards" "n2 leave"
 }
 
 @test "request: a write is answered after the log was truncated twice" {
