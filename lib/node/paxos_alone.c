@@ -61,8 +61,7 @@ uint64_t paxos_driver_alone(void *p)
 	snprintf(config.member[0].name, sizeof(config.member[0].name), "%s", node_id(d->node));
 	config.changed = (struct paxos_member){ 0 };
 	/* A single voter needs majorities, whatever the former cluster had. */
-	config.stated |= paxos_quorums_now(d->core)->count1 || paxos_quorums_now(d->core)->count2 ||
-			 paxos_quorums_now(d->core)->rows;
+	config.stated |= !paxos_quorums_are_majorities(paxos_quorums_now(d->core));
 	config.quorums = config.quorums_before = (struct paxos_quorums){ 0 };
 	config.version++;
 	config.epoch++;

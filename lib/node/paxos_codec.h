@@ -9,6 +9,8 @@
 #include "lib/json/wire.h"
 #include "lib/paxos/paxos.h"
 
+#include <jansson.h>
+
 /* A register of a sync_ok. */
 struct paxos_reg {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
@@ -57,7 +59,8 @@ void paxos_config_lists(struct buf *, const struct paxos_config *);
 bool paxos_config_read(struct wire_text value, struct paxos_config *);
 
 /* `{}` for majorities, `{"quorum1":4,"quorum2":2}` or `{"grid":[["n1","n2"],...]}`; and back: false if it is none. */
-void paxos_quorums_write(struct buf *, const struct paxos_quorums *);
+json_t *paxos_quorums_json(const struct paxos_quorums *);
+void paxos_quorums_write(struct buf *, const char *field, const struct paxos_quorums *);       /* after a comma */
 bool paxos_quorums_read(struct wire_text, struct paxos_quorums *);
 
 #endif

@@ -97,7 +97,7 @@ static void tell_of_conflict(struct paxos_driver *d)
 {
 	const char *name = paxos_quorums_conflict(d->core), *id = node_id(d->node);
 
-	if (!name || node_now(d->node) - d->begun_ns < WAITING_NS)
+	if (!name || d->told_conflict || node_now(d->node) - d->begun_ns < WAITING_NS)
 		return;
 	d->told_conflict = true;
 	if (strcmp(name, id) != 0) {
@@ -117,8 +117,7 @@ static void tell_of_votes(struct paxos_driver *d)
 		warn("node '%s' has taken part before and its directory is empty: it does not vote until the others take it in anew",
 		     node_id(d->node));
 	d->forgot = forgot;
-	if (!d->told_conflict)
-		tell_of_conflict(d);
+	tell_of_conflict(d);
 	if (!d->told_waiting && !d->votes)
 		tell_of_waiting(d);
 }
@@ -133,22 +132,6 @@ static void begin(struct paxos_driver *d)
 	}
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
-}
-
-/* It may be void, or another value may be chosen in its slot.  What a snapshot took the place of is not known. */
-static void watch_change(struct paxos_driver *d, const struct paxos_out *out)
-{
-	paxos_slot slot = d->change_slot;
-
-	if (!slot || out->chosen_upto < slot)
-		return;
-	d->change_slot = 0;
-	d->answer.len = 0;
-	if (paxos_snapshot_index(d->core) > slot)
-		return;
-	paxos_config_lists(&d->answer, paxos_config_at(d->core, slot));
-	if (d->answer.len != d->change_text.len || memcmp(d->answer.at, d->change_text.at, d->answer.len))
-		node_change_lost(d->node);
 }
 
 void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos_out *out)
@@ -168,7 +151,6 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 		.leads = paxos_role(d->core) == PAXOS_IS_LEADER, .leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round, .deadline_ns = out->deadline_ns,
 	});
-	watch_change(d, out);
 	for (size_t i = 0; i < out->register_count; i++)
 		if (out->registers[i].kind != PAXOS_REGISTER_PERSIST)
 			paxos_driver_propose_told(d, in, &out->registers[i]);
@@ -200,13 +182,6 @@ static bool is_from_leader(const struct paxos_message *m)
 	return !m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN || m->type == PAXOS_INSTALL_SNAPSHOT);
 }
 
-/* Drops the values of an accept.  The leader finds out that they are missing, as if the message had been lost. */
-static void as_heartbeat(struct paxos_message *m)
-{
-	m->type = PAXOS_CHOSEN;
-	m->slot = m->count = 0;
-}
-
 /*
  * A blank node cannot tell a late message of a former cluster from a message of the cluster that it will join.  So it
  * stores nothing until it receives the start of a log or a snapshot.  False: drop the message.
@@ -215,8 +190,10 @@ static bool screen_while_blank(const struct paxos_driver *d, struct paxos_messag
 {
 	if (d->joins && m->instance)
 		return false;
-	if (d->joins && m->type == PAXOS_ACCEPT && m->count && m->slot > 1)
-		as_heartbeat(m);
+	if (d->joins && m->type == PAXOS_ACCEPT && m->count && m->slot > 1) {
+		m->type = PAXOS_CHOSEN;         /* a heartbeat: the leader will find the values missing */
+		m->slot = m->count = 0;
+	}
 	/* The core would remember the sender's incarnation, and reject every other incarnation of that name. */
 	if (m->type == PAXOS_PREPARE || (m->type == PAXOS_ACCEPT && !m->count))
 		m->incarnation = 0;
@@ -283,14 +260,6 @@ static void installed(struct paxos_driver *d, const struct event *e)
 		d->values_count = 0;
 	}
 	paxos_driver_step(d, &in, &out);
-}
-
-/* What is in force once a join or leave that was taken is chosen. */
-static void remember_change(struct paxos_driver *d)
-{
-	d->change_slot = paxos_last_slot(d->core);
-	d->change_text.len = 0;
-	paxos_config_lists(&d->change_text, paxos_config_latest(d->core));
 }
 
 /* Texts that only Paxos has. */
@@ -370,8 +339,6 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		break;
 	}
 	paxos_driver_step(d, &in, &out);
-	if ((e->kind == EVENT_JOIN || e->kind == EVENT_LEAVE) && out.accepted_count)
-		remember_change(d);
 	o->refused = (enum refusal)out.refused;
 	o->number = e->kind == EVENT_READ ? out.read : out.propose_first;
 	refuse(o, &out, in.name);
@@ -408,18 +375,6 @@ static json_t *ballot_or_null(struct paxos_ballot b)
 	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
 }
 
-/* Majorities are left out. */
-static void add_quorums(json_t *status, const struct paxos_quorums *q)
-{
-	struct buf text = { 0 };
-
-	if (!q->count1 && !q->count2 && !q->rows)
-		return;
-	paxos_quorums_write(&text, q);
-	json_object_set_new(status, "quorums", json_loadb(text.at, text.len, 0, NULL));
-	buf_release(&text);
-}
-
 static void standing(void *p, struct standing *s)
 {
 	const struct paxos_driver *d = p;
@@ -440,7 +395,8 @@ static void standing(void *p, struct standing *s)
 	s->own = json_pack("{s:o,s:o}", "ballot", ballot_or_null(paxos_ballot(core)),
 			   "promised", ballot_or_null(paxos_promised(core)));
 	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core), "registers", (json_int_t)d->regs.count);
-	add_quorums(s->more, paxos_quorums_now(core));
+	if (!paxos_quorums_are_majorities(paxos_quorums_now(core)))
+		json_object_set_new(s->more, "quorums", paxos_quorums_json(paxos_quorums_now(core)));
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		struct paxos_progress progress;
 

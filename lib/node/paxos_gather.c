@@ -54,8 +54,9 @@ static uint32_t place_of(const struct paxos_config *config, const char *name)
 static void ask(struct paxos_driver *d, uint32_t at)
 {
 	struct gather *g = &d->gather;
-	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after, .round = g->nonce };
+	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after };
 
+	m.round = g->nonce;
 	snprintf(m.peer, sizeof(m.peer), "%s", paxos_config_chosen(d->core)->member[at].name);
 	paxos_driver_send(d, &m);
 }

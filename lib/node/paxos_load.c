@@ -86,7 +86,6 @@ void paxos_driver_close(void *p)
 	buf_release(&d->text);
 	buf_release(&d->answer);
 	buf_release(&d->values);
-	buf_release(&d->change_text);
 	free(d);
 }
 

@@ -129,12 +129,9 @@ void paxos_record_synced(struct paxos_driver *d)
 void paxos_record_incarnation(struct paxos_driver *d)
 {
 	d->text.len = 0;
-	buf_puts(&d->text, "{\"incarnation\":");
-	buf_u64(&d->text, d->incarnation);
-	if (d->has_base) {
-		buf_puts(&d->text, ",\"quorums\":");
-		paxos_quorums_write(&d->text, paxos_quorums_base(d->core));
-	}
+	buf_printf(&d->text, "{\"incarnation\":%llu", (unsigned long long)d->incarnation);
+	if (d->has_base)
+		paxos_quorums_write(&d->text, "quorums", paxos_quorums_base(d->core));
 	buf_putc(&d->text, '}');
 	put_text(d);
 }

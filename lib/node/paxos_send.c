@@ -12,58 +12,24 @@
 
 #define PAXOS_TEXT_BYTES_MAX KNOB(PAXOS_TEXT_BYTES_MAX, 1 << 20)
 
-static bool fits(uint32_t texts_before, size_t bytes)
-{
-	return texts_before == 0 || bytes <= PAXOS_TEXT_BYTES_MAX;
-}
-
-/* Puts the texts of up to `count` slots into d->values, and returns how many fit. */
-static uint32_t fit_values(struct paxos_driver *d, paxos_slot first, uint32_t count)
+static void add_values(struct paxos_driver *d, struct buf *b, paxos_slot first, uint32_t count)
 {
 	struct buf *v = &d->values;
-	uint32_t i;
 
-	if (count && d->values_count == count && d->values_slot == first)
-		return d->values_fit;
-	v->len = 0;
-	for (i = 0; i < count; i++) {
-		struct wire_text text = paxos_driver_text(d, first + i);
+	if (!count || d->values_count != count || d->values_slot != first) {
+		v->len = 0;
+		for (uint32_t i = 0; i < count; i++) {
+			struct wire_text text = paxos_driver_text(d, first + i);
 
-		if (!fits(i, v->len + text.len))
-			break;
-		if (i)
-			buf_putc(v, ',');
-		buf_add(v, text.p, text.len);
-	}
-	d->values_slot = first;
-	d->values_count = count;
-	d->values_fit = i;
-	return i;
-}
-
-/* How many items of a promise or a sync_ok fit. */
-static uint32_t fit_items(struct paxos_driver *d, const struct paxos_message *m)
-{
-	size_t bytes = 0;
-
-	for (uint32_t i = 0; i < m->count; i++) {
-		if (m->type == PAXOS_PROMISE) {
-			bytes += paxos_driver_text(d, m->values[i].slot).len;
-		} else {
-			const struct reg *r = regs_find(&d->regs, m->registers[i].instance);
-
-			bytes += r ? r->len : 0;
+			if (i)
+				buf_putc(v, ',');
+			buf_add(v, text.p, text.len);
 		}
-		if (!fits(i, bytes))
-			return i;
+		d->values_slot = first;
+		d->values_count = count;
 	}
-	return m->count;
-}
-
-static void add_values(struct paxos_driver *d, struct buf *b)
-{
 	buf_puts(b, ",\"values\":[");
-	buf_add(b, d->values.at, d->values.len);
+	buf_add(b, v->at, v->len);
 	buf_putc(b, ']');
 }
 
@@ -133,10 +99,10 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m)
 		if (m->instance)
 			add_value(d, b, m);
 		else if (m->type == PAXOS_ACCEPT)
-			add_values(d, b);
+			add_values(d, b, m->slot, m->count);
 		break;
 	case PAXOS_CHOSEN_VALUES:
-		add_values(d, b);
+		add_values(d, b, m->from, m->count);
 		break;
 	case PAXOS_INSTALL_SNAPSHOT:
 		node_send_chunk(d->node, b, m->last_included_index, m->offset);
@@ -154,23 +120,33 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m)
 	node_send_end(d->node, b);
 }
 
+/* How many of its values or registers fit into one line. */
+static uint32_t count_that_fits(struct paxos_driver *d, const struct paxos_message *m)
+{
+	size_t bytes = 0;
+
+	for (uint32_t i = 0; i < m->count && m->type != PAXOS_ACCEPTED; i++) {
+		const struct reg *r = m->type == PAXOS_SYNC_OK ? regs_find(&d->regs, m->registers[i].instance) : NULL;
+		paxos_slot slot = paxos_message_slot(m, i);
+
+		bytes += r ? r->len : slot ? paxos_driver_text(d, slot).len : 0;
+		if (i > 0 && bytes > PAXOS_TEXT_BYTES_MAX)
+			return i;
+	}
+	return m->count;
+}
+
 void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 {
 	struct paxos_message part = *m;
+	uint32_t left = m->count;
 
-	if (m->type == PAXOS_ACCEPT && !m->instance) {
-		do {
-			part.count = fit_values(d, part.slot, (uint32_t)(m->slot + m->count - part.slot));
-			send_line(d, &part);
-			part.slot += part.count;
-		} while (part.slot < m->slot + m->count);
-		return;
-	}
-	if (m->type == PAXOS_CHOSEN_VALUES) {
-		part.count = fit_values(d, m->from, m->count);
-	} else if (m->type == PAXOS_PROMISE || m->type == PAXOS_SYNC_OK) {
-		part.count = fit_items(d, m);
-		part.more |= part.count < m->count;
-	}
-	send_line(d, &part);
+	do {
+		part.count = left;
+		part.count = count_that_fits(d, &part);
+		left -= part.count;
+		part.more = m->more || left > 0;
+		send_line(d, &part);
+		part.slot += part.count;
+	} while (left > 0 && m->type == PAXOS_ACCEPT);
 }

@@ -5,23 +5,31 @@
 #include "lib/node/paxos_codec.h"
 #include "lib/node/members.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 
 /* --- Quorums --- */
 
-void paxos_quorums_write(struct buf *b, const struct paxos_quorums *q)
+json_t *paxos_quorums_json(const struct paxos_quorums *q)
 {
-	buf_puts(b, q->rows ? "{\"grid\":[" : "{");
+	json_t *grid = q->rows ? json_array() : NULL;
+
 	for (uint32_t i = 0; i < q->rows * q->columns; i++) {
-		buf_puts(b, i == 0 ? "[" : i % q->columns ? "," : "],[");
-		wire_put_string(b, q->grid[i], strlen(q->grid[i]));
+		if (i % q->columns == 0)
+			json_array_append_new(grid, json_array());
+		json_array_append_new(json_array_get(grid, i / q->columns), json_string(q->grid[i]));
 	}
-	if (q->count1)
-		buf_printf(b, "\"quorum1\":%u%s", q->count1, q->count2 ? "," : "");
-	if (q->count2)
-		buf_printf(b, "\"quorum2\":%u", q->count2);
-	buf_puts(b, q->rows ? "]]}" : "}");
+	return json_pack("{s:o*,s:o*,s:o*}", "quorum1", q->count1 ? json_integer(q->count1) : NULL,
+			 "quorum2", q->count2 ? json_integer(q->count2) : NULL, "grid", grid);
+}
+
+void paxos_quorums_write(struct buf *b, const char *name, const struct paxos_quorums *q)
+{
+	json_t *tree = paxos_quorums_json(q);
+	char *text = json_dumps(tree, JSON_COMPACT);
+
+	buf_printf(b, ",\"%s\":%s", name, text);
+	free(text);
+	json_decref(tree);
 }
 
 static bool read_quorums(const json_t *tree, struct paxos_quorums *q)
@@ -89,12 +97,10 @@ void paxos_config_lists(struct buf *b, const struct paxos_config *c)
 	}
 	members_write_incarnations(b, &all);
 	put_changed(b, &c->changed);
-	if (!c->stated)
-		return;
-	buf_puts(b, ",\"quorums\":");
-	paxos_quorums_write(b, &c->quorums);
-	buf_puts(b, ",\"quorums_before\":");
-	paxos_quorums_write(b, &c->quorums_before);
+	if (c->stated) {
+		paxos_quorums_write(b, "quorums", &c->quorums);
+		paxos_quorums_write(b, "quorums_before", &c->quorums_before);
+	}
 }
 
 void paxos_config_write(struct buf *b, const struct paxos_config *c)

@@ -26,11 +26,6 @@ void paxos_send_nack(struct paxos *c, const struct paxos_message *m)
 	reply->upto = m->pre ? c->chosen : 0;
 }
 
-static bool is_acceptor(const struct paxos *c)
-{
-	return paxos_accepts(c);
-}
-
 /* --- Phase 1 --- */
 
 /*
@@ -106,7 +101,7 @@ void paxos_recv_prepare(struct paxos *c, const struct paxos_message *m)
 	struct paxos_message *reply;
 	int than = paxos_ballot_cmp(&m->ballot, &c->promised);
 
-	if (!is_acceptor(c) || m->from == 0)
+	if (!paxos_accepts(c) || m->from == 0)
 		return;
 	if (m->pre) {
 		recv_pre_prepare(c, m);
@@ -149,8 +144,8 @@ struct paxos_message *paxos_answer(struct paxos *c, const struct paxos_message *
 	reply->count = count;
 	reply->upto = c->chosen;
 	reply->epoch = c->synced_epoch;
-	reply->incarnation = is_acceptor(c) ? c->options.incarnation : 0;
-	reply->learner = !(count ? c->born : paxos_is_born(c)) || !is_acceptor(c);
+	reply->incarnation = paxos_accepts(c) ? c->options.incarnation : 0;
+	reply->learner = !(count ? c->born : paxos_is_born(c)) || !paxos_accepts(c);
 	reply->passive = !(c->options.roles & PAXOS_PROPOSER);
 	reply->abstains = c->stands_in;
 	reply->quorums = c->requested;

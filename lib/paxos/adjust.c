@@ -28,11 +28,6 @@ static uint64_t digest_of(const struct paxos_quorums *q, uint32_t count1, uint32
 	return digest;
 }
 
-static bool is_majority(const struct paxos_quorums *q)
-{
-	return !q->count1 && !q->count2 && !q->rows;
-}
-
 static bool options_hold(const struct paxos *c)
 {
 	const struct paxos_quorums *own = &c->options.quorums, *now = paxos_quorums_now(c);
@@ -66,9 +61,7 @@ const struct paxos_quorums *paxos_quorums_base(const struct paxos *c)
 void paxos_load_quorums(struct paxos *c, const struct paxos_quorums *q)
 {
 	assert(!c->started);
-	c->base = *q;
-	if (c->options.initial.count)
-		paxos_quorums_complete(&c->base, c->options.initial.count);
+	c->base = c->options.initial.count ? paxos_quorums_complete(*q, c->options.initial.count) : *q;
 	paxos_adjust_self(c);
 }
 
@@ -80,32 +73,18 @@ const char *paxos_quorums_conflict(const struct paxos *c)
 	return c->requested && c->voter && !options_hold(c) ? c->id : NULL;
 }
 
-void paxos_next_config(const struct paxos *c, struct paxos_config *config)
+struct paxos_config paxos_next_config(const struct paxos *c)
 {
-	bool needed = !is_majority(&c->base);
+	struct paxos_config config = *paxos_config_latest(c);
+	bool needed = c->requested || !paxos_quorums_are_majorities(&c->base);
 
 	for (uint32_t i = 0; i < c->peers; i++)
 		needed |= c->peer[i].requested != 0;
-	*config = *paxos_config_latest(c);
-	if (config->stated || !needed)
-		return;
-	config->stated = true;
-	config->quorums = c->base;
-	paxos_quorums_complete(&config->quorums, paxos_voters(config));
-	config->quorums_before = config->quorums;
-}
-
-static bool adopt_options(struct paxos *c, struct paxos_config *config)
-{
-	if (!c->requested || options_hold(c) || paxos_quorums_wrong(&c->options.quorums, config))
-		return false;
-	for (uint32_t i = 0; i < c->peers; i++)
-		if (c->peer[i].member && c->peer[i].requested != c->requested)
-			return false;
-	config->stated = true;
-	config->quorums = c->options.quorums;
-	paxos_quorums_complete(&config->quorums, paxos_voters(config));
-	return paxos_change(c, config, &(struct paxos_member){ .voter = false }) == PAXOS_TAKEN;
+	if (needed && !config.stated) {
+		config.stated = true;
+		config.quorums = config.quorums_before = paxos_quorums_complete(c->base, paxos_voters(&config));
+	}
+	return config;
 }
 
 /* --- Roles --- */
@@ -127,9 +106,9 @@ static uint64_t abstainers(struct paxos *c, const struct paxos_config *config)
 void paxos_adjust_self(struct paxos *c)
 {
 	const struct paxos_quorums *own = &c->options.quorums;
-	bool settled = options_hold(c) && (paxos_config_chosen(c)->stated || is_majority(&c->base));
+	bool usual = paxos_quorums_are_majorities(own) && paxos_quorums_are_majorities(paxos_quorums_now(c));
 
-	c->requested = settled ? 0 : digest_of(own, own->count1, own->count2);
+	c->requested = usual ? 0 : digest_of(own, own->count1, own->count2);
 	c->stands_in = false;
 	for (size_t i = c->chosen_config; i < c->configs && paxos_abstains(c); i++) {
 		const struct paxos_config *config = c->config[i].config;
@@ -163,10 +142,10 @@ static uint32_t both_sizes(const struct paxos_quorums *q, uint32_t voters)
 	return paxos_quorum_size(q, voters, PAXOS_PHASE_1) + paxos_quorum_size(q, voters, PAXOS_PHASE_2);
 }
 
-static bool dismiss_abstainer(struct paxos *c, struct paxos_config *config)
+/* then: the quorums for the remaining voters. */
+static void dismiss_abstainer(struct paxos *c, struct paxos_config *config, struct paxos_quorums then)
 {
 	const struct paxos_quorums *now = paxos_quorums_of(c, config);
-	struct paxos_quorums then = options_hold(c) ? c->options.quorums : *now;
 	uint64_t set = abstainers(c, config);
 	uint32_t voters = paxos_voters(config), left = voters;
 	struct paxos_member *m, was;
@@ -175,32 +154,38 @@ static bool dismiss_abstainer(struct paxos *c, struct paxos_config *config)
 		left--;
 	if (!set || now->rows || paxos_quorum_size(&then, left, PAXOS_PHASE_1) > left ||
 	    paxos_quorum_size(&then, left, PAXOS_PHASE_2) > left || both_sizes(&then, left) >= both_sizes(now, voters))
-		return false;
+		return;
 	m = &config->member[__builtin_ctzll(set)];
 	was = *m;
 	m->voter = false;
-	paxos_quorums_complete(&then, voters - 1);
-	config->quorums = then;
-	return paxos_may_go_on(c, config) == PAXOS_TAKEN && paxos_change(c, config, &was) == PAXOS_TAKEN;
+	config->quorums = paxos_quorums_complete(then, voters - 1);
+	if (paxos_may_go_on(c, config) == PAXOS_TAKEN)
+		paxos_change(c, config, &was);
 }
 
 /* --- The leader --- */
 
 void paxos_adjust(struct paxos *c)
 {
-	bool any = c->requested || paxos_abstains(c), differ = false;
+	bool any = c->requested || paxos_abstains(c), differ = false, agree = true;
 	struct paxos_config config;
 
 	for (uint32_t i = 0; i < c->peers; i++) {
 		any |= c->peer[i].abstains && c->peer[i].voter;
 		differ |= c->peer[i].answered && c->peer[i].requested != c->requested;
+		agree &= c->peer[i].requested == c->requested;  /* never true of an older release, unless it is 0 */
 	}
 	if (!(any || differ) || paxos_may_change(c) != PAXOS_TAKEN)
 		return;
-	paxos_next_config(c, &config);
+	config = paxos_next_config(c);
 	/* A joiner that was given one count does not know the other.  It leaves the statement to an initial member. */
-	if (differ && !paxos_config_latest(c)->stated && !c->base.least)
+	if (differ && !paxos_config_latest(c)->stated && !c->base.least) {
 		paxos_change(c, &config, NULL);
-	else if (!adopt_options(c, &config))
-		dismiss_abstainer(c, &config);
+	} else if (agree && !options_hold(c) && !paxos_quorums_wrong(&c->options.quorums, &config)) {
+		config.stated = true;
+		config.quorums = paxos_quorums_complete(c->options.quorums, paxos_voters(&config));
+		paxos_change(c, &config, &(struct paxos_member){ .voter = false });
+	} else {
+		dismiss_abstainer(c, &config, agree && options_hold(c) ? c->options.quorums : *paxos_quorums_now(c));
+	}
 }

@@ -74,7 +74,6 @@ struct paxos_peer {
 	/* A candidate's. */
 	paxos_slot asked;               /* the slot from which on it was asked last; 0: it was not */
 	bool promised;                  /* all of it came */
-	bool refused;
 
 	/* A leader's.  `match`: all from where we began up to there is accepted in our ballot. */
 	paxos_slot match, next;
@@ -169,7 +168,7 @@ struct paxos {
 
 	/* See adjust.c. */
 	struct paxos_quorums base;
-	uint64_t requested;             /* digest of options.quorums; 0: the leader need not change anything */
+	uint64_t requested;             /* digest of options.quorums; 0: they and the cluster's are majorities */
 	bool stands_in;
 
 	enum paxos_state state;
@@ -245,8 +244,7 @@ struct paxos {
 	uint64_t before_told;           /* who of the epoch before gave us its registers, by position */
 	bool before_whole;              /* one of those had all of the epochs before that */
 	uint64_t sync_ns;
-	struct paxos_source { paxos_name name; struct paxos_pages pages; } *source;     /* room for PAXOS_PEERS_MAX */
-	size_t sources;
+	struct paxos_pages pages[PAXOS_MEMBERS_MAX + 1];        /* by position in the configuration; then who left it */
 };
 
 /* --- paxos.c --- */
@@ -398,7 +396,7 @@ static inline const struct paxos_quorums *paxos_quorums_of(const struct paxos *c
 uint32_t paxos_voters(const struct paxos_config *);
 uint32_t paxos_quorum_size(const struct paxos_quorums *, uint32_t voters, enum paxos_phase);
 /* Replaces `least` by the count that it means for so many voters. */
-void paxos_quorums_complete(struct paxos_quorums *, uint32_t voters);
+struct paxos_quorums paxos_quorums_complete(struct paxos_quorums, uint32_t voters);
 /* What a voter, ours if the peer is NULL, has reached. */
 typedef uint64_t paxos_reached(const struct paxos *, const struct paxos_peer *);
 /* The greatest value that a quorum reached, of those whose votes count there; 0 if there is none. */
@@ -455,7 +453,7 @@ static inline bool paxos_accepts(const struct paxos *c)
 }
 uint64_t paxos_base_digest(const struct paxos *);
 /* A copy of the latest configuration, to be changed.  It states its quorums if that is needed. */
-void paxos_next_config(const struct paxos *, struct paxos_config *);
+struct paxos_config paxos_next_config(const struct paxos *);
 /* Recomputes `requested` and `stands_in`. */
 void paxos_adjust_self(struct paxos *);
 void paxos_note_role(struct paxos *, struct paxos_peer *, bool abstains);

@@ -81,11 +81,6 @@ void paxos_count_load(struct paxos *c, const char *name, uint64_t incarnation)
 		count_add(c, name, incarnation);
 }
 
-static bool is_acceptor(const struct paxos *c)
-{
-	return paxos_accepts(c);
-}
-
 /* Who only learns need not be let in; but the others want to know how far it is. */
 static bool takes_part(const struct paxos *c)
 {
@@ -102,7 +97,7 @@ bool paxos_counts(const struct paxos *c, const struct paxos_peer *p, const struc
 	const struct paxos_counted *k;
 
 	if (!p)
-		return is_acceptor(c) && (m->incarnation ? m->incarnation == c->options.incarnation : c->born);
+		return paxos_accepts(c) && (m->incarnation ? m->incarnation == c->options.incarnation : c->born);
 	if (m->incarnation && p->incarnation)
 		return m->incarnation == p->incarnation;
 	if (p->unborn)

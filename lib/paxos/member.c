@@ -48,8 +48,8 @@ enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, co
 	if (was) {
 		config->epoch++;
 		config->changed = *was;
-		config->quorums_before = *paxos_quorums_now(c);
-		paxos_quorums_complete(&config->quorums_before, paxos_voters(paxos_config_chosen(c)));
+		config->quorums_before = paxos_quorums_complete(*paxos_quorums_now(c),
+								paxos_voters(paxos_config_chosen(c)));
 	}
 	if (!paxos_append(c, PAXOS_ACCEPT_CONFIG, config))
 		return PAXOS_LOG_FULL;
@@ -61,10 +61,9 @@ enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, co
 
 static enum paxos_refusal join(struct paxos *c, const char *name)
 {
-	struct paxos_config config;
+	struct paxos_config config = paxos_next_config(c);
 	struct paxos_member *m;
 
-	paxos_next_config(c, &config);
 	if (paxos_config_find(&config, name))
 		return PAXOS_ALREADY;
 	if (config.count == PAXOS_MEMBERS_MAX)
@@ -120,15 +119,13 @@ enum paxos_refusal paxos_may_go_on(struct paxos *c, const struct paxos_config *c
 
 static enum paxos_refusal leave(struct paxos *c, const char *name)
 {
-	struct paxos_config config;
-	const struct paxos_member *m;
+	struct paxos_config config = paxos_next_config(c);
+	const struct paxos_member *m = paxos_config_find(&config, name);
 	enum paxos_refusal refused;
 	struct paxos_member was;
 	uint32_t voters = 0;
 	size_t at;
 
-	paxos_next_config(c, &config);
-	m = paxos_config_find(&config, name);
 	if (!m)
 		return PAXOS_NO_SUCH_MEMBER;
 	for (uint32_t i = 0; i < config.count; i++)
@@ -176,10 +173,9 @@ void paxos_catch_up(struct paxos *c, struct paxos_peer *p)
 
 static bool set_member(struct paxos *c, const struct paxos_peer *p, bool voter, uint64_t incarnation)
 {
-	struct paxos_config config;
+	struct paxos_config config = paxos_next_config(c);
 	struct paxos_member was = { .voter = false };
 
-	paxos_next_config(c, &config);
 	for (uint32_t i = 0; i < config.count; i++) {
 		if (!paxos_name_is(p->name, config.member[i].name))
 			continue;

@@ -22,8 +22,6 @@ static bool continues(const struct paxos_pages *p, const struct paxos_message *m
 
 enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_message *m)
 {
-	const char *last;
-
 	if (!m->after || !m->after[0]) {
 		*p = (struct paxos_pages){ "", PAXOS_DIGEST_EMPTY, m->incarnation, m->complete, m->known };
 	} else if (strcmp(m->after, p->after) != 0) {
@@ -35,10 +33,12 @@ enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_messa
 	memset(p->after, 0, sizeof(p->after));
 	if (!m->more || m->count == 0)
 		return PAXOS_PAGE_LAST;
-	for (uint32_t i = 0; i < m->count; i++)
-		p->digest = paxos_digest(p->digest, m->registers[i].instance ? m->registers[i].instance : "");
-	last = m->registers[m->count - 1].instance;
-	if (last)
-		memcpy(p->after, last, strnlen(last, PAXOS_INSTANCE_BYTES_MAX));
+	for (uint32_t i = 0; i < m->count; i++) {
+		const char *name = m->registers[i].instance ? m->registers[i].instance : "";
+
+		p->digest = paxos_digest(p->digest, name);
+		if (i + 1 == m->count)
+			memcpy(p->after, name, strnlen(name, PAXOS_INSTANCE_BYTES_MAX));
+	}
 	return PAXOS_PAGE_MORE;
 }

@@ -72,7 +72,7 @@ struct paxos_quorums {
 	uint32_t count1, count2;        /* 0: a majority */
 	uint32_t rows, columns;         /* rows 0: no grid */
 	char grid[PAXOS_MEMBERS_MAX][PAXOS_NAME_BYTES_MAX + 1]; /* row by row, `columns` names each; "": none there */
-	bool least;                     /* if one count is given, the other is the least that meets it, not a majority */
+	bool least;                     /* given one count, the other is the least that meets it */
 };
 
 struct paxos_config {
@@ -85,12 +85,16 @@ struct paxos_config {
 	struct paxos_quorums quorums, quorums_before;   /* if stated: of this epoch, and of the one before */
 };
 
+static inline bool paxos_quorums_are_majorities(const struct paxos_quorums *q)
+{
+	return !q->count1 && !q->count2 && !q->rows;
+}
 /* NULL, or why not every quorum of phase 1 meets every one of phase 2, one clause. */
 const char *paxos_quorums_wrong(const struct paxos_quorums *, const struct paxos_config *);
 
 /*
- * Every node learns.  A node that is not a proposer never leads.  A node that is not an acceptor does not vote, unless the
- * configuration lists it as a voter and the acceptors alone are not a quorum.
+ * Every node learns.  A node that is not a proposer never leads.  A node that is not an acceptor does not vote, unless
+ * the configuration lists it as a voter and the acceptors alone are not a quorum.
  */
 enum paxos_roles { PAXOS_PROPOSER = 1, PAXOS_ACCEPTOR = 2, PAXOS_LEARNER = 4, PAXOS_ALL_ROLES = 7 };
 
@@ -200,7 +204,7 @@ struct paxos_message {
 	uint32_t data_bytes;
 	bool done;
 	uint64_t digest;                        /* sync_ok: of the names of the sender's registers before this page */
-	uint64_t quorums;                       /* a digest; hello_ok: of its base; accepted: of the options it requests */
+	uint64_t quorums;                       /* a digest of its base (hello_ok) or options (accepted) */
 	bool abstains;                          /* hello_ok, accepted: it does not have the acceptor role */
 };
 
@@ -257,8 +261,8 @@ enum paxos_refusal {
 };
 
 enum paxos_accept_kind {
-	PAXOS_ACCEPT_INPUT,             /* values at, at + 1, .. of in (of its message, or proposed); never assume
-					   that they are the proposals that the slots had, even if the texts are equal */
+	PAXOS_ACCEPT_INPUT,             /* values at, at + 1, .. of in (of its message, or proposed); they replace
+					   the proposals that the slots had, even if the texts are equal */
 	PAXOS_ACCEPT_OWN,               /* the texts that these slots have already, in a new ballot */
 	PAXOS_ACCEPT_NOOP, PAXOS_ACCEPT_CONFIG,
 };
@@ -415,7 +419,7 @@ const struct paxos_config *paxos_config_at(const struct paxos *, paxos_slot);
 /* The quorums of paxos_config_chosen, and those of any configuration that states none. */
 const struct paxos_quorums *paxos_quorums_now(const struct paxos *);
 const struct paxos_quorums *paxos_quorums_base(const struct paxos *);
-/* An initial member whose other quorums keep this node from voting; this node if its options are not in force; or NULL. */
+/* A peer whose different quorums keep this node from voting; this node if its options are not in force; or NULL. */
 const char *paxos_quorums_conflict(const struct paxos *);
 
 /* Are these members of paxos_config_chosen, by place a bit each, a quorum of phase 1? */

@@ -18,7 +18,7 @@ uint32_t paxos_voters(const struct paxos_config *config)
 	return n;
 }
 
-static uint32_t size_of(const struct paxos_quorums *q, uint32_t voters, enum paxos_phase phase)
+uint32_t paxos_quorum_size(const struct paxos_quorums *q, uint32_t voters, enum paxos_phase phase)
 {
 	uint32_t count = phase == PAXOS_PHASE_1 ? q->count1 : q->count2;
 	uint32_t other = phase == PAXOS_PHASE_1 ? q->count2 : q->count1;
@@ -29,18 +29,14 @@ static uint32_t size_of(const struct paxos_quorums *q, uint32_t voters, enum pax
 	return count ? count : voters / 2 + 1;
 }
 
-uint32_t paxos_quorum_size(const struct paxos_quorums *q, uint32_t voters, enum paxos_phase phase)
+struct paxos_quorums paxos_quorums_complete(struct paxos_quorums q, uint32_t voters)
 {
-	return size_of(q, voters, phase);
-}
-
-void paxos_quorums_complete(struct paxos_quorums *q, uint32_t voters)
-{
-	if (q->least && (q->count1 || q->count2)) {
-		q->count1 = size_of(q, voters, PAXOS_PHASE_1);
-		q->count2 = size_of(q, voters, PAXOS_PHASE_2);
+	if (q.least && (q.count1 || q.count2)) {
+		q.count1 = paxos_quorum_size(&q, voters, PAXOS_PHASE_1);
+		q.count2 = paxos_quorum_size(&q, voters, PAXOS_PHASE_2);
 	}
-	q->least = false;
+	q.least = false;
+	return q;
 }
 
 /* --- What was given --- */
@@ -86,9 +82,9 @@ const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxo
 	}
 	if (n == 0)
 		return NULL;
-	if (size_of(q, n, PAXOS_PHASE_1) > n || size_of(q, n, PAXOS_PHASE_2) > n)
+	if (paxos_quorum_size(q, n, PAXOS_PHASE_1) > n || paxos_quorum_size(q, n, PAXOS_PHASE_2) > n)
 		return "a quorum is larger than the cluster";
-	if (size_of(q, n, PAXOS_PHASE_1) + size_of(q, n, PAXOS_PHASE_2) <= n)
+	if (paxos_quorum_size(q, n, PAXOS_PHASE_1) + paxos_quorum_size(q, n, PAXOS_PHASE_2) <= n)
 		return "two quorums of the two phases need not meet";
 	return NULL;
 }
@@ -147,7 +143,7 @@ static uint64_t reached(const struct paxos *c, const struct paxos_config *config
 	const struct paxos_quorums *q = paxos_quorums_of(c, config);
 
 	return q->rows ? of_grid(q, config, phase, value)
-		       : of_count(config, size_of(q, paxos_voters(config), phase), value);
+		       : of_count(config, paxos_quorum_size(q, paxos_voters(config), phase), value);
 }
 
 uint64_t paxos_reach(const struct paxos *c, const struct paxos_config_entry *e, enum paxos_phase phase, paxos_reached *of)

@@ -73,7 +73,6 @@ void paxos_registers_release(struct paxos *c)
 		free(c->acceptor[i].instance);
 	free(c->acceptor);
 	free(c->bucket);
-	free(c->source);
 }
 
 void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,

@@ -1,5 +1,5 @@
 /* slots: see slots.h.  What is asked for most lies at the end, so look-ups try the last run and mark first. */
-#include "lib/paxos/slots.h"
+#include "lib/paxos/core.h"
 #include "lib/base/knob.h"
 
 #include <assert.h>
@@ -13,19 +13,6 @@ enum {
 #define MARK_BYTES KNOB(MARK_BYTES, 64 << 10)
 
 static const struct paxos_ballot none;
-
-static void *grow(void *p, size_t *room, size_t size)
-{
-	*room = *room ? 2 * *room : 16;
-	p = realloc(p, *room * size);
-	assert(p);
-	return p;
-}
-
-static bool same(const struct paxos_ballot *a, const struct paxos_ballot *b)
-{
-	return a->round == b->round && strcmp(a->node, b->node) == 0;
-}
 
 void paxos_slots_init(struct paxos_slots *s)
 {
@@ -49,7 +36,7 @@ static void push_mark(struct paxos_slots *s, paxos_slot slot)
 		size_t kept = s->mark_end - s->mark_first;
 
 		if (kept > s->mark_room / 2 || s->mark_room == 0)
-			s->mark = grow(s->mark, &s->mark_room, sizeof(*s->mark));
+			s->mark = paxos_grow(s->mark, s->mark_room, &s->mark_room, sizeof(*s->mark));
 		memmove(s->mark, s->mark + s->mark_first, kept * sizeof(*s->mark));
 		s->mark_first = 0;
 		s->mark_end = kept;
@@ -150,10 +137,9 @@ static void set_bytes(struct paxos_slots *s, paxos_slot slot, uint32_t count, co
 
 static void push_run(struct paxos_slots *s, paxos_slot first, const struct paxos_ballot *ballot)
 {
-	if (s->runs && same(&s->run[s->runs - 1].ballot, ballot))
+	if (s->runs && paxos_ballot_is(&s->run[s->runs - 1].ballot, ballot))
 		return;
-	if (s->runs == s->run_room)
-		s->run = grow(s->run, &s->run_room, sizeof(*s->run));
+	s->run = paxos_grow(s->run, s->runs, &s->run_room, sizeof(*s->run));
 	s->run[s->runs++] = (struct paxos_run){ first, *ballot };
 }
 
@@ -186,19 +172,19 @@ static void splice(struct paxos_slots *s, paxos_slot slot, paxos_slot last, cons
 	size_t i = run_at(s, slot), j = run_at(s, last), pieces = 0, gone;
 	struct paxos_run piece[3];
 
-	if (i > 0 && s->run[i].first == slot && same(&s->run[i - 1].ballot, ballot))
+	if (i > 0 && s->run[i].first == slot && paxos_ballot_is(&s->run[i - 1].ballot, ballot))
 		i--;
-	if (j + 1 < s->runs && run_end(s, j) == last && same(&s->run[j + 1].ballot, ballot))
+	if (j + 1 < s->runs && run_end(s, j) == last && paxos_ballot_is(&s->run[j + 1].ballot, ballot))
 		j++;
 	if (s->run[i].first < slot)
 		piece[pieces++] = s->run[i];
-	if (pieces == 0 || !same(&piece[0].ballot, ballot))
+	if (pieces == 0 || !paxos_ballot_is(&piece[0].ballot, ballot))
 		piece[pieces++] = (struct paxos_run){ s->run[i].first < slot ? slot : s->run[i].first, *ballot };
-	if (run_end(s, j) > last && !same(&s->run[j].ballot, ballot))
+	if (run_end(s, j) > last && !paxos_ballot_is(&s->run[j].ballot, ballot))
 		piece[pieces++] = (struct paxos_run){ last + 1, s->run[j].ballot };
 	gone = j - i + 1;
 	while (s->runs + pieces - gone > s->run_room)
-		s->run = grow(s->run, &s->run_room, sizeof(*s->run));
+		s->run = paxos_grow(s->run, s->run_room, &s->run_room, sizeof(*s->run));
 	memmove(s->run + i + pieces, s->run + j + 1, (s->runs - j - 1) * sizeof(*s->run));
 	memcpy(s->run + i, piece, pieces * sizeof(*piece));
 	s->runs += pieces;
@@ -249,7 +235,7 @@ void paxos_slots_move(struct paxos_slots *s, paxos_slot slot, paxos_slot last, c
 void paxos_slots_copy_runs(struct paxos_slots *s, const struct paxos_slots *from)
 {
 	while (s->run_room < from->runs)
-		s->run = grow(s->run, &s->run_room, sizeof(*s->run));
+		s->run = paxos_grow(s->run, s->run_room, &s->run_room, sizeof(*s->run));
 	if (from->runs)
 		memcpy(s->run, from->run, from->runs * sizeof(*s->run));
 	s->runs = from->runs;
@@ -303,7 +289,7 @@ paxos_slot paxos_slots_upto(const struct paxos_slots *s, paxos_slot slot, const 
 	if (slot < s->first || slot > s->last)
 		return slot - 1;
 	at = run_at(s, slot);
-	return same(&s->run[at].ballot, ballot) ? run_end(s, at) : slot - 1;
+	return paxos_ballot_is(&s->run[at].ballot, ballot) ? run_end(s, at) : slot - 1;
 }
 
 uint64_t paxos_slots_bytes(const struct paxos_slots *s, paxos_slot from, paxos_slot to)

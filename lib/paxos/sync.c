@@ -78,12 +78,16 @@ static void judge(struct paxos *c)
 		if (paxos_name_is(before.member[i].name, c->id) && paxos_counts(c, NULL, &before.member[i]))
 			set |= UINT64_C(1) << i;
 	}
+	/* A joiner that was given count1 alone may have used the least count2 that meets it. */
+	if (c->options.quorums.least && c->options.quorums.count1 && !paxos_is_quorum(c, &before, PAXOS_PHASE_1, set))
+		return;
 	if (whole && !paxos_is_quorum(c, &before, PAXOS_PHASE_2, ~set))
 		done(c);
 }
 
 void paxos_epoch_begins(struct paxos *c, uint64_t before)
 {
+	memset(c->pages, 0, sizeof(c->pages));
 	paxos_synod_restart(c);
 	if (before == paxos_epoch(c))
 		return;
@@ -92,7 +96,6 @@ void paxos_epoch_begins(struct paxos *c, uint64_t before)
 	paxos_ask(c);
 	c->before_told = 0;
 	c->before_whole = false;
-	c->sources = 0;
 	c->sync_ns = c->now_ns + 1;
 	if (!paxos_is_synced(c))
 		judge(c);
@@ -100,20 +103,15 @@ void paxos_epoch_begins(struct paxos *c, uint64_t before)
 
 /* --- Fetching --- */
 
-/* NULL: the table is full.  The table never moves, since messages point into it. */
+/* NULL: it is not a member, and did not leave with this epoch. */
 static struct paxos_pages *pages_of(struct paxos *c, const char *peer)
 {
-	for (size_t i = 0; i < c->sources; i++)
-		if (paxos_name_is(c->source[i].name, peer))
-			return &c->source[i].pages;
-	if (c->sources == PAXOS_PEERS_MAX)
-		return NULL;
-	if (!c->source)
-		c->source = malloc(PAXOS_PEERS_MAX * sizeof(*c->source));
-	assert(c->source);
-	memset(&c->source[c->sources], 0, sizeof(*c->source));
-	paxos_name_set(c->source[c->sources].name, peer);
-	return &c->source[c->sources++].pages;
+	const struct paxos_config *config = paxos_config_chosen(c);
+	const struct paxos_member *m = paxos_config_find(config, peer);
+
+	if (m)
+		return &c->pages[m - config->member];
+	return paxos_name_is(config->changed.name, peer) ? &c->pages[PAXOS_MEMBERS_MAX] : NULL;
 }
 
 static void ask(struct paxos *c, const char *peer)

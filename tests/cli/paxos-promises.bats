@@ -1,0 +1,206 @@
+#!/usr/bin/env bats
+# paxos-node: true replies, quorums that intersect, complete register transfers and bounded lines.  All in virtual time.
+
+NODE=${NODE:-paxos-node}
+load node.bash
+
+setup() {
+	[ "$NODE" = paxos-node ] || skip "for paxos-node"
+	node_setup
+	: >plan
+}
+
+# request MS NODE FIELDS: a request whose msg_id is its time.
+request() {
+	printf '{"at":%d000000,"src":"c%d","dest":"%s","body":{"msg_id":%d,%s}}\n' "$1" "$1" "$2" "$1" "$3"
+}
+
+# cluster UNTIL OPTION... <REQUESTS: runs netfault with the file `plan`.
+cluster() {
+	netfault --lockstep --seed 1 --plan plan --until "$@" >replies 2>log
+}
+
+# reply MS FILTER: prints a part of the reply to that request.
+reply() {
+	jq -c "select(.body.in_reply_to == $1).body | $2" replies
+}
+
+# n1 of three, as the leader of ballot 1, with a client's cas waiting in slot 1; then the scene from stdin.
+leader_scene() {
+	local options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
+	"$NODE" --id n1 "${options[@]}" --founding --lockstep </dev/null
+	play "${options[@]}" <<-.
+		0 net {"type":"tick"}
+		> *
+		200 net {"type":"tick"}
+		> *
+		201 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"pre":true,"incarnation":2}
+		> *
+		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
+		> *
+		210 c1 $write
+		> *
+		$(cat)
+	.
+}
+write='{"type":"write","msg_id":1,"key":"x","value":1}'
+
+@test "deposed leader: an equal text from another ballot makes the waiting write indefinite" {
+	leader_scene <<-.
+		220 n2 {"type":"accept","ballot":[2,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$write]}
+		> n2 {"type":"accepted"}
+		> c1 {"type":"error","code":0}
+	.
+}
+
+@test "deposed leader: a write that the successor found in the old ballot succeeds" {
+	leader_scene <<-.
+		220 n2 {"type":"accept","ballot":[2,"n2"],"in":[1,"n1"],"slot":1,"upto":1,"incarnation":2,"values":[$write]}
+		> n2 {"type":"accepted"}
+		> c1 {"type":"write_ok"}
+	.
+}
+
+@test "quorums: a joiner uses those of the cluster, whatever its options" {
+	echo '{"at":"3s","type":"crash","node":"n1"}' >plan
+	for options in '' '--quorum2 2' '--quorum1 1 --quorum2 5'; do
+		{
+			request 1000 n1 '"type":"leave","node":"n5"'
+			request 1500 n1 '"type":"join","node":"n6"'
+			request 3500 n6 '"type":"status"'
+		} | cluster 4s -n 5 -n n6="paxos-node --volatile --join $options" --members n1,n2,n3,n4,n5 -- \
+			paxos-node --volatile --quorum2 2
+		assert_equal "$(reply 3500 '[.votes, .quorums]')" '[true,{"quorum1":4,"quorum2":2}]'
+	done
+}
+
+@test "quorums: a cluster of majorities states them before it promotes a joiner with other options" {
+	{
+		request 1000 n1 '"type":"join","node":"n4"'
+		request 3500 n4 '"type":"status"'
+	} | cluster 4s -n 3 -n n4="paxos-node --volatile --join --quorum2 1" --members n1,n2,n3 -- paxos-node --volatile
+	assert_equal "$(reply 3500 '[.votes, .quorums]')" '[true,null]'
+	grep -q "node 'n4' uses the cluster's quorums" log
+}
+
+@test "quorums: initial members with different options do not start, and report it" {
+	request 3500 n1 '"type":"status"' | cluster 4s -n 2 -n n3='paxos-node --volatile --quorum1 1' -- paxos-node --volatile
+	assert_equal "$(reply 3500 '[.votes, .leader]')" '[false,null]'
+	grep -q "node 'n1' does not vote: its quorum options differ from those of 'n3'" log
+}
+
+@test "quorums: new options take effect once all members have them, and registers survive" {
+	request 1000 n1 '"type":"propose","instance":"r","value":1' | cluster 2s -n 3 -- paxos-node --data '{id}'
+	{
+		request 1000 n1 '"type":"status"'
+		request 2000 n1 '"type":"status"'
+	} | cluster 3s -n n1='paxos-node --data n1 --quorum1 1' -n n2='paxos-node --data n2' -n n3='paxos-node --data n3'
+	assert_equal "$(reply 2000 '[.quorums, .last_index]')" "$(reply 1000 '[null, .last_index]')"
+	{
+		request 1000 n2 '"type":"status"'
+		request 1100 n3 '"type":"propose","instance":"r","value":2'
+	} | cluster 2s -n 3 -- paxos-node --data '{id}' --quorum1 1
+	assert_equal "$(reply 1000 .quorums) $(reply 1100 .value)" '{"quorum1":1,"quorum2":3} 1'
+}
+
+@test "roles: initial members that only learn become learners, even if they are the majority" {
+	local learner='paxos-node --volatile --roles learner'
+	echo '{"at":"3s","type":"crash","node":"n3"}' >plan
+	for options in '' '--quorum2 2'; do
+		# shellcheck disable=SC2086      # words
+		{
+			request 4000 n7 '"type":"write","key":"a","value":1'
+			request 4500 n7 '"type":"status"'
+		} | cluster 5s -n 3 -n n4="$learner $options" -n n5="$learner $options" -n n6="$learner $options" \
+			-n n7="$learner $options" -- paxos-node --volatile $options
+		assert_equal "$(reply 4000 .type) $(reply 4500 '[.voters, .votes]')" '"write_ok" [["n1","n2","n3"],false]'
+	done
+}
+
+@test "grid: a member that lost its disk votes again" {
+	printf 'n1 n2\nn3 n4\n' >grid
+	printf '%s\n' '{"at":"2s","type":"crash","node":"n4","for":"100ms"}' '{"at":"4s","type":"crash","node":"n3"}' >plan
+	{
+		request 1000 n1 '"type":"transfer","to":"n1"'
+		request 4500 n1 '"type":"write","key":"a","value":1'
+	} | cluster 5s -n 4 -- paxos-node --volatile --quorum-grid grid
+	assert_equal "$(reply 4500 .type)" '"write_ok"'
+}
+
+# page AFTER NAME MORE [FIELDS]: a sync_ok with one register.
+page() {
+	printf '{"type":"sync_ok","epoch":1,"after":"%s","more":%s,"complete":true,"incarnation":2%s,' "$1" "$3" "${4-}"
+	printf '"registers":[{"instance":"%s","promised":[1,"n2"],"accepted":{"ballot":[1,"n2"],"value":1}}]}' "$2"
+}
+
+@test "sync: a page that does not continue the earlier pages starts the transfer again" {
+	local config='{"type":"config","voters":["n2","n1"],"learners":[],"version":2,"epoch":1,'
+	config+='"changed":{"node":"n1","voter":false}}'
+	play --join --data d --seed 1 --election-timeout 100s <<-.
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$config]}
+		> *
+		2 net {"type":"tick"}
+		> *
+		3 n2 $(page x y false)
+		4 n2 $(page '' a true)
+		> n2 {"type":"sync","after":"a"}
+		5 n2 $(page a b false ',"digest":7')
+		> n2 {"type":"sync","after":""}
+	.
+	run -1 grep synced d/*.log
+}
+
+@test "backup: a reply to an earlier request for registers does not count" {
+	leader_scene <<-'.'
+		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
+		> *
+		212 c2 {"type":"backup","msg_id":1}
+		> *
+		213 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":1,"round":1,"incarnation":2}
+		> *
+		214 n2 {"type":"sync_ok","after":"","complete":true,"digest":1,"nonce":7,"incarnation":2,"registers":[]}
+		215 n2 {"type":"sync_ok","after":"","complete":true,"incarnation":2,"registers":[]}
+		> c2 {"type":"backup_ok"}
+	.
+}
+
+@test "lines: large values that arrived out of order are sent one per message" {
+	local value
+	value="{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%0600000d' 0)\"}"
+	"$NODE" --id n1 --nodes n1,n2,n3 --data d --founding </dev/null
+	{
+		at 1 n2 "{\"type\":\"accept\",\"ballot\":[1,\"n2\"],\"slot\":2,\"values\":[$value,$value]}"
+		at 2 n2 "{\"type\":\"accept\",\"ballot\":[1,\"n2\"],\"slot\":1,\"upto\":3,\"values\":[$write]}"
+		at 3 n2 '{"type":"prepare","ballot":[2,"n2"],"from":2}'
+		at 4 n3 '{"type":"catchup","from":2}'
+	} | "$NODE" --id n1 --data d --lockstep --seed 1 >replies
+	run -0 jq -c '.body | select(.from == 2) | [.type, (.accepted // .values | length), .more]' replies
+	assert_output $'["promise",1,true]\n["chosen_values",1,null]'
+}
+
+@test "lines: large registers reach a joiner in several pages" {
+	local value
+	value=$(printf '%0600000d' 0)
+	{
+		for i in 1 2 3; do request $((1000 + i)) n1 "\"type\":\"propose\",\"instance\":\"r$i\",\"value\":\"$value\""; done
+		request 1200 n1 '"type":"join","node":"n2"'
+		request 1900 n2 '"type":"status"'
+	} | cluster 2s --trace trace -n 1 -n n2='paxos-node --volatile --join' --members n1 -- paxos-node --volatile
+	assert_equal "$(reply 1900 .registers)" 3
+	assert [ "$(wc -L <trace)" -lt 700000 ]
+}
+
+@test "blank joiner: late messages of a former cluster leave nothing that keeps it from joining" {
+	{
+		at 1 n2 '{"type":"accept","ballot":[9,"n2"],"slot":5,"from":1,"incarnation":77,"values":[]}'
+		at 2 n2 "{\"type\":\"accept\",\"ballot\":[9,\"n2\"],\"slot\":5,\"incarnation\":77,\"values\":[$write]}"
+		at 3 n2 '{"type":"chosen","instance":"r","value":"old"}'
+		at 4 n2 '{"type":"prepare","ballot":[10,"n2"],"from":1,"incarnation":77}'
+	} | "$NODE" --id n1 --join --data n1 --lockstep --seed 1 >/dev/null
+	{
+		request 1000 n2 '"type":"join","node":"n1"'
+		request 2000 n1 '"type":"write","key":"a","value":1'
+		request 2100 n1 '"type":"propose","instance":"r","value":"new"'
+	} | cluster 3s -n n1='paxos-node --join --data n1' -n n2='paxos-node --data n2' --members n2
+	assert_equal "$(reply 1000 .type) $(reply 2000 .type) $(reply 2100 .value)" '"join_ok" "write_ok" "new"'
+}
