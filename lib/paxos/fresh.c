@@ -371,7 +371,7 @@ void paxos_recv_hello(struct paxos *c, const struct paxos_message *m)
 	if (!p)
 		return;
 	/* It is there now, and need not wait until all are asked again. */
-	if (!c->born && !p->told && c->hello_ns)
+	if (!c->born && !p->told && !p->other_base && c->hello_ns)
 		hello(c, p->name);
 	p->asker = known ? 0 : m->incarnation;
 	if (p->asker && p->incarnation != p->asker)
