@@ -21,7 +21,6 @@
 enum {
 	ANSWER_BYTES_MAX = 4 << 20,
 	KEEP_BYTES = 1 << 16,
-	SHOWN_BYTES = 200,              /* of a bad answer */
 	LAST_WORDS_MS = 200,
 };
 
@@ -77,8 +76,7 @@ static bool value_of(struct external *e, const char *line, size_t len, struct wi
 	if (!fault && w->kind == WAIT_RESTORE && !external_texts_restored(&e->texts, *value))
 		fault = "it did not restore the snapshot, its answer is";
 	if (fault)
-		program_fail(e->program, "%s: %.*s%s", fault, (int)(len < SHOWN_BYTES ? len : SHOWN_BYTES), line,
-			     len < SHOWN_BYTES ? "" : "...");
+		program_fail(e->program, fault, line, len);
 	return !fault;
 }
 

@@ -30,6 +30,7 @@ enum {
 	START_QUARTERS = 12,            /* more of them, before it takes part */
 	OUT_KEEP_BYTES = 1 << 20,
 	COMMAND_SHOWN_MAX = 128,
+	SHOWN_BYTES = 200,              /* of a bad line */
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -66,18 +67,17 @@ void program_die(struct program *p, const char *fmt, ...)
 
 /* --- Its end --- */
 
-void program_fail(struct program *p, const char *fmt, ...)
+void program_fail(struct program *p, const char *why, const char *line, size_t len)
 {
 	uint64_t index = p->options.failed(p->options.ctx);
-	char why[1024];
-	va_list args;
+	int shown = len < SHOWN_BYTES ? (int)len : SHOWN_BYTES;
+	char text[512];
 
-	va_start(args, fmt);
-	vsnprintf(why, sizeof(why), fmt, args);
-	va_end(args);
+	snprintf(text, sizeof(text), "%s%s%.*s%s", why, line ? ": " : "", shown, line ? line : "",
+		 len < SHOWN_BYTES ? "" : "...");
 	if (!index)
-		program_die(p, "%s", why);
-	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->command, why, index);
+		program_die(p, "%s", text);
+	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->command, text, index);
 	kill(-p->shell.pid, SIGKILL);
 	p->failed = true;
 	if (p->options.blocking)
@@ -95,7 +95,7 @@ static void fail_of_end(struct program *p)
 	if (p->failed)
 		return;
 	shell_say_end(&p->shell, why, sizeof(why));
-	program_fail(p, "%s", why);
+	program_fail(p, why, NULL, 0);
 }
 
 size_t program_unread(const struct program *p)
@@ -108,9 +108,7 @@ size_t program_unread(const struct program *p)
 /* It restores a snapshot, or all that it was ever given is in the pipe still. */
 static bool is_starting(const struct program *p)
 {
-	int unread;
-
-	return p->restores || (!ioctl(p->shell.to_far, FIONREAD, &unread) && (size_t)unread == p->written);
+	return p->restores || program_unread(p) - p->out.len == p->written;
 }
 
 /* True: it hangs, and that is seen to. */
@@ -148,9 +146,9 @@ static void take_lines(struct program *p)
 
 	while (!p->failed && (status = line_next(&p->in, &line, &len)) != LINE_NONE) {
 		if (status == LINE_TOO_LONG) {
-			program_fail(p, "a line of more than %d MiB", PROGRAM_LINE_BYTES_MAX >> 20);
+			program_fail(p, "a line of more than 60 MiB", NULL, 0);
 		} else if (!p->unanswered) {
-			program_fail(p, "a line that nobody asked for: %.*s", len < 256 ? (int)len : 256, line);
+			program_fail(p, "a line that nobody asked for", line, len);
 		} else {
 			p->unanswered--;
 			p->quarters = 0;

@@ -214,6 +214,16 @@ int folder_remove(struct folder *f, const char *name)
 	return rc;
 }
 
+int64_t folder_size(struct folder *f, const char *name)
+{
+	struct stat st;
+	int fd = folder_open(f, name, O_RDONLY), rc = fd < 0 ? -1 : fstat(fd, &st);
+
+	if (fd >= 0)
+		close(fd);
+	return rc ? -1 : st.st_size;
+}
+
 static int list_memory(struct folder *f, void (*name)(void *ctx, const char *), void *ctx)
 {
 	struct folder_memory *copy;

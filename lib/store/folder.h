@@ -34,6 +34,7 @@ int folder_open(struct folder *, const char *name, int flags);
 __attribute__((warn_unused_result))
 int folder_rename(struct folder *, const char *from, const char *to);
 int folder_remove(struct folder *, const char *name);
+int64_t folder_size(struct folder *, const char *name);
 /* Every name in it. */
 __attribute__((warn_unused_result))
 int folder_list(struct folder *, void (*name)(void *ctx, const char *), void *ctx);

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 static const char manifest_name[] = "manifest";
-enum { MANIFEST_BYTES = 128 };
+enum { MANIFEST_BYTES = 512 };          /* one sector */
 
 int manifest_read(struct store *s, struct store_report *report)
 {

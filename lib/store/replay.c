@@ -164,16 +164,13 @@ static int any_written(struct replay *r, size_t i)
 }
 
 /* The segment has no header. Do the other files show that it had one? */
-static bool had_header(struct replay *r, size_t i)
+static bool had_header(struct replay *r)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
-	struct stat st;
 
-	if (r->at.segment <= r->s->manifest.last)
-		return true;
 	/* A segment is filled only after the header of the one before it is durable. */
 	store_segment_name(name, r->at.segment + 1);
-	return i + 1 < r->s->segments && !fstatat(r->s->folder.fd, name, &st, 0) && st.st_size > 0;
+	return r->at.segment <= r->s->manifest.last || folder_size(&r->s->folder, name) > 0;
 }
 
 /*
@@ -215,7 +212,7 @@ static int judge_end(struct replay *r, size_t i)
 	/* Segments go, and the first one grows, once a header is on the disk: the oldest has one, or is new. */
 	if (!r->begun && i == 0 && (r->at.segment > 1 || r->size > STORE_FILL_FIRST_BYTES))
 		return corrupt(r, "the header of the oldest segment is lost");
-	if (!r->begun && had_header(r, i))
+	if (!r->begun && had_header(r))
 		return corrupt(r, "the segment has lost its records");
 	if (r->at.segment < r->s->manifest.last)
 		return corrupt(r, "the log ends here, but it had later segments");

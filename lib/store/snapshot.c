@@ -307,37 +307,30 @@ ssize_t store_snapshot_chunk(struct store *s, uint64_t index, uint64_t offset, c
 
 /* --- All of them --- */
 
-struct newest { uint64_t index; };
-
 static void find_newest(void *ctx, const char *name)
 {
-	struct newest *newest = ctx;
-	uint64_t index = store_snapshot_index(name, ".snapshot");
+	uint64_t *newest = ctx, index = store_snapshot_index(name, ".snapshot");
 
-	if (index > newest->index)
-		newest->index = index;
+	if (index > *newest)
+		*newest = index;
 }
 
 int store_snapshot_newest(struct store *s, uint64_t *index, uint64_t *bytes)
 {
+	uint64_t newest = 0;
+	int64_t size;
 	char name[FOLDER_NAME_BYTES_MAX];
-	struct newest newest = { 0 };
-	struct stat st;
-	int fd, rc;
 
 	if (folder_list(&s->folder, find_newest, &newest))
 		return STORE_ESYSTEM;
-	if (!newest.index)
+	if (!newest)
 		return STORE_ENONE;
-	snapshot_name(name, newest.index, ".snapshot");
-	fd = folder_open(&s->folder, name, O_RDONLY);
-	rc = fd < 0 ? -1 : fstat(fd, &st);
-	if (fd >= 0)
-		close(fd);
-	if (rc)
+	snapshot_name(name, newest, ".snapshot");
+	size = folder_size(&s->folder, name);
+	if (size < 0)
 		return STORE_ESYSTEM;
-	*index = newest.index;
-	*bytes = (uint64_t)st.st_size;
+	*index = newest;
+	*bytes = (uint64_t)size;
 	return 0;
 }
 
