@@ -243,11 +243,6 @@ static bool is_proven(struct node *n, struct waiting *w)
 	return batch && batch <= n->read_confirmed && n->commit >= n->read_confirmed_index;
 }
 
-void node_change_lost(struct node *n)
-{
-	n->changed = true;
-}
-
 /*
  * Who does not answer is not taken in; where it is a learner by now it leaves again, which is certain once the protocol finds no
  * such member and no change under way.

@@ -188,9 +188,9 @@ static bool is_from_leader(const struct paxos_message *m)
  */
 static bool screen_while_blank(const struct paxos_driver *d, struct paxos_message *m)
 {
-	if (d->joins && m->instance)
+	if (!d->votes && m->instance)
 		return false;
-	if (d->joins && m->type == PAXOS_ACCEPT && m->count && m->slot > 1) {
+	if (m->type == PAXOS_ACCEPT && m->count && m->slot > 1) {
 		m->type = PAXOS_CHOSEN;         /* a heartbeat: the leader will find the values missing */
 		m->slot = m->count = 0;
 	}

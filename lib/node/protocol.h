@@ -230,8 +230,6 @@ void node_send_end(struct node *, struct buf *);
 /* The answer to a request of the protocol's own: `"type":...` and the members.  A number that waits no longer is left alone. */
 void node_answer(struct node *, uint64_t number, struct wire_text inside);
 void node_refuse(struct node *, uint64_t number, enum wire_code, const char *text);
-/* The join or leave that the protocol took last did not happen, and never will. */
-void node_change_lost(struct node *);
 
 /* --- Snapshots in chunks --- */
 

@@ -134,7 +134,7 @@ page() {
 }
 
 @test "sync: a page that does not continue the earlier pages starts the transfer again" {
-	local config='{"type":"config","voters":["n2","n1"],"learners":[],"version":2,"epoch":1,'
+	local config='{"type":"config","voters":["n2","n1"],"learners":[],"version":1,"epoch":1,'
 	config+='"changed":{"node":"n1","voter":false}}'
 	play --join --data d --seed 1 --election-timeout 100s <<-.
 		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$config]}
