@@ -8,7 +8,7 @@
  * were meant for, and still no request is taken twice: a leader takes what was sent to it in its own epoch, and each
  * number of a process once.  `process` is drawn at random when a node starts: what is said to an earlier one is not for it.
  *
- * Releases that do not know `process` tell a repeat by the number alone.  For them, and for evicted processes, numbers start
+ * Releases that do not know `process` tell a repeat by the number alone.  For them, and evicted ones, numbers start
  * from the clock: those of a later process are greater, unless the clock was set back.  In lockstep both come from
  * the lines' time, which never goes back.
  *

@@ -343,9 +343,10 @@ bool node_at_rest(const struct node *n)
 static void release(struct node *n)
 {
 	struct queue *queues[] = {
-		&n->reads, &n->pending, &n->unrouted, &n->forwarded, &n->changes, &n->inits, &n->own_requests, &n->lease.keeps,
+		&n->reads, &n->pending, &n->unrouted, &n->forwarded, &n->changes, &n->inits, &n->own_requests,
+		&n->lease.keeps,
 	};
-	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->forward_items, &n->answer_items, &n->answer, &n->cold };
+	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->forward_items, &n->answer_items, &n->answer };
 
 	if (n->open || n->loading) {
 		disk_close(n);
@@ -365,6 +366,7 @@ static void release(struct node *n)
 		queue_release(queues[i]);
 	for (size_t i = 0; i < sizeof(bufs) / sizeof(*bufs); i++)
 		buf_release(bufs[i]);
+	buf_release(&n->cold);
 	free(n->named);
 	free(n->cold_text);
 	free(n->batch);

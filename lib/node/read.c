@@ -129,7 +129,7 @@ bool read_refused(struct node *n, uint64_t number)
 			continue;
 		ours = true;
 		b->state = READ_ASK;
-		request_pause(n);       /* it does not lead any more, or not yet: to ask at once would go round and round */
+		request_pause(n);       /* it does not lead now: to ask at once would go round and round */
 	}
 	return ours;
 }

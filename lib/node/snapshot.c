@@ -132,7 +132,7 @@ static void finish_done(void *arg)
 	} else if (t->index == n->damaged) {
 		/* The protocol knows a snapshot by its index, and has its size. */
 		if (t->bytes != n->snapshot_bytes && t->index == n->snapshot_index)
-			node_die(STORE_ECORRUPT, "node '%s' has replaced a damaged snapshot and must be restarted", n->id);
+			node_die(STORE_ECORRUPT, "node '%s' replaced a damaged snapshot: restart it", n->id);
 		n->damaged = 0;
 	}
 	n->changed = true;
@@ -419,7 +419,7 @@ void node_snapshot_turn(struct node *n)
 	if (n->checking)
 		snapshot_check_turn(n);
 	if (n->damaged && n->no_snapshots)
-		node_die(STORE_ECORRUPT, "node '%s' cannot replace its damaged snapshot: the machine gives none", n->id);
+		node_die(STORE_ECORRUPT, "node '%s' has a damaged snapshot, and its machine gives none", n->id);
 	if ((n->uncompacted && !snapshot_held(n)) || (n->damaged && n->damaged < n->snapshot_index))
 		compact(n);
 	if (node_snapshot_due(n) && passed_settled(n))

@@ -19,7 +19,8 @@ teardown() {
 
 # cluster PLAN: three nodes with that plan of tests/kill/fault.c.
 cluster() {
-	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' 2>err </dev/null 3>&- &
+	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' \
+		2>err </dev/null 3>&- &
 	network=$!
 }
 
@@ -53,7 +54,7 @@ start_one() {
 	touch hung-n1
 	value=$(printf '%01000000d' 0)
 	for i in {101..150}; do
-		tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"write\",\"msg_id\":$i,\"key\":\"x\",\"value\":\"$value\"}}"
+		tell "$(at 0 c1 '{"type":"write","msg_id":'"$i"',"key":"x","value":"'"$value"'"}')"
 	done
 	status_is '.last_index < 45 and .waiting == 50'
 	rm hung-n1
@@ -67,8 +68,8 @@ start_one() {
 	touch hung-n1
 	entry="{\"term\":1,\"command\":{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%04000000d' 0)\"}}"
 	for i in {0..24}; do
-		tell "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\"leader_id\":\"n2\",\
-\"prev_log_index\":$i,\"prev_log_term\":$((i > 0)),\"leader_commit\":0,\"entries\":[$entry]}}"
+		tell "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\
+\"leader_id\":\"n2\",\"prev_log_index\":$i,\"prev_log_term\":$((i > 0)),\"leader_commit\":0,\"entries\":[$entry]}}"
 	done
 	status_is '.last_index > 10 and .last_index < 20'
 }

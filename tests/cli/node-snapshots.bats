@@ -75,7 +75,8 @@ shorten() { truncate -s -5 "$1"; }
 	} >requests
 	# The joiner damages the file when the leader first asks for its status.
 	cat >joiner <<-END
-		sed -u -e '/"type":"status"/{' -e 'e [ -e x.done ] || sed -i s/precious/specious/ n1/*.snapshot; touch x.done' \
+		sed -u -e '/"type":"status"/{' \
+			-e 'e [ -e x.done ] || sed -i s/precious/specious/ n1/*.snapshot; touch x.done' \
 			-e '}' | $NODE --join --data n4
 	END
 	netfault --lockstep --seed 1 --delay 1ms --until 5s -n 3 -n n4="sh joiner" --members n1,n2,n3 \

@@ -21,8 +21,8 @@ scene() {
 
 # heartbeat MS LEADER TERM
 heartbeat() {
-	echo "$1 $2 {\"type\":\"append_entries\",\"term\":$3,\"leader_id\":\"$2\",\"prev_log_index\":0,\"prev_log_term\":0,\
-\"leader_commit\":0}"
+	echo "$1 $2 {\"type\":\"append_entries\",\"term\":$3,\"leader_id\":\"$2\",\"prev_log_index\":0,\
+\"prev_log_term\":0,\"leader_commit\":0}"
 }
 
 # elect MS TERM: n1 wins with the vote of n2.
@@ -144,19 +144,20 @@ deposed_leave() {
 }
 
 @test "admin: a leave whose entry was replaced goes to the next leader, whatever an old configuration says" {
-	deposed_leave '"prev_log_index":1,"entries":[{"term":2,"command":{"type":"config","voters":["n1","n2"],"learners":[]}}]'
+	config='{"type":"config","voters":["n1","n2"],"learners":[]}'
+	deposed_leave '"prev_log_index":1,"entries":[{"term":2,"command":'"$config"'}]'
 	assert_replies ""
 	assert_equal "$forwards" "n2 leave"
 }
 
 @test "request: a write is answered after the log was truncated twice" {
 	append() {
-		echo "$1 n2 {\"type\":\"append_entries\",\"term\":$2,\"leader_id\":\"n2\",\"prev_log_index\":$3,\"prev_log_term\":1,\
-\"entries\":[{\"term\":$2,\"command\":{\"type\":\"noop\"}}],\"leader_commit\":1}"
+		echo "$1 n2 {\"type\":\"append_entries\",\"term\":$2,\"leader_id\":\"n2\",\"prev_log_index\":$3,\
+\"prev_log_term\":1,\"entries\":[{\"term\":$2,\"command\":{\"type\":\"noop\"}}],\"leader_commit\":1}"
 	}
 	scene <<-END
 		$(leading)
-		$(for i in 2 3 4 5 6; do echo "1010 c2 {\"type\":\"write\",\"msg_id\":$i,\"key\":\"x\",\"value\":1}"; done)
+		$(for i in 2 3 4 5 6; do echo "1010 c2 {\"type\":\"delete\",\"msg_id\":$i,\"key\":1}"; done)
 		$(append 1020 2 5)
 		$(append 1030 3 1)
 		$(elect 1500 4)
@@ -177,8 +178,8 @@ deposed_leave() {
 
 @test "forward: a repeated line does not run again after its sender has restarted 200 times" {
 	forward() {
-		echo "1010 n2 {\"type\":\"forward\",\"epoch\":1,\"process\":$1,\"requests\":[{\"id\":$1,\"body\":{\"type\":\"delete\",\
-\"key\":\"x\"}}]}"
+		echo "1010 n2 {\"type\":\"forward\",\"epoch\":1,\"process\":$1,\"requests\":[{\"id\":$1,\
+\"body\":{\"type\":\"delete\",\"key\":\"x\"}}]}"
 	}
 	scene < <(leading && for i in {1..200} 1; do forward "$i"; done && echo '1011 c1 {"type":"status","msg_id":1}')
 	assert_equal "$(jq 'select(.dest == "c1").body.last_index' scene.out)" 201
