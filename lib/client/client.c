@@ -178,8 +178,10 @@ static void ask_stamp(struct client *c, const struct request *r, uint64_t deadli
 	struct buf body = { 0 };
 	struct wire_line reply;
 
-	if (greet(c, key, &reply, until) && number_in(&reply, "code") == WIRE_NOT_SUPPORTED)
+	if (greet(c, key, &reply, until) && number_in(&reply, "code") == WIRE_NOT_SUPPORTED) {
+		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply.src.len, reply.src.p);
 		key = first_key(r, &body);
+	}
 	if (key.len)
 		(void)greet(c, key, &reply, until);
 	buf_release(&body);
@@ -275,6 +277,7 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 {
 	/* A long request is on its way for longer: sent again too soon, the answer to the first would meet nobody. */
 	uint64_t first_id = c->msg_id + 1, patience = c->patience_ns + r->members.len * NS_PER_BYTE, pause = PAUSE_NS, now;
+	bool open = false;              /* a try may have been applied */
 
 	if (r->once)
 		client_new_session(c);
@@ -283,8 +286,15 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 	while ((now = monotonic_ns()) < deadline_ns) {
 		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
 
+		/* A ring knows no sessions: its refusal says nothing about an earlier try, before the keys moved. */
+		if (outcome == ANSWERED && open && answer->src.len == strlen(c->ring) &&
+		    !memcmp(answer->src.p, c->ring, answer->src.len)) {
+			c->why = "the ring refuses the retry: the outcome is unknown";
+			return false;
+		}
 		if (outcome == ANSWERED)
 			return true;
+		open |= r->once && c->msg_id >= first_id && (outcome != OPEN || !c->refused);
 		if (outcome == LOST && !c->link.addresses)
 			return false;
 		/* Perhaps another address, or another connection, leads to one that is better off. */

@@ -24,6 +24,7 @@ struct client {
 	uint64_t seq, msg_id;           /* the last used */
 	uint64_t stamp;                 /* of the request `seq`; 0: client_post chooses it */
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
+	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the router that replied to the greeting, or empty */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
 	struct buf line;
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */

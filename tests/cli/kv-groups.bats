@@ -71,3 +71,15 @@ setup() {
 	run -0 kv -s unix:front -t 60s put skewed 2
 	run -0 kv -s unix:shop -t 60s put direct 1
 }
+
+@test "kv exits 4, not 1, when a ring refuses the retry of a request that may have run" {
+	cat >ring.jq <<-'.'
+		{src: .dest, dest: .src, body: ({in_reply_to: .body.msg_id} + if .body.type == "init" then {type: "init_ok"}
+		 else {type: "error", code: ([10, 0][.body.msg_id] // 14), text: "the keys have two owners"} end)}
+	.
+	netfault -n 1 --listen unix:refuses -- jq -c --unbuffered -f ring.jq 2>refuses.err 3>&- &
+	echo $! >>pids
+	eventually test -S refuses
+	run -4 kv -s unix:refuses -t 60s txn '["add","a",1]' '["add","b",1]'
+	assert_output --partial 'the outcome is unknown'
+}
