@@ -152,6 +152,7 @@ int main(int argc, char **argv)
 	int at = 1;
 
 	err_tool("search");
+	setvbuf(stdout, NULL, _IOLBF, 0);
 	for (int taken; at < argc && (*argv[at] == '-' || *argv[at] == '+'); at += taken) {
 		taken = take_option(argv + at);
 		if (!taken) {

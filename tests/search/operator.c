@@ -193,8 +193,9 @@ static void prepare(struct node *n, const char *option, const char *nodes)
 		add_paxos_options(&a, n);
 	}
 	process_start(n, a.word);
-	n->may_end = true;
-	n->off_ns = 0;
+	n->may_end = n->order.input_ends = true;
+	n->off_ns = n->order.disk_ns = 0;
+	n->order.turns = UINT32_MAX;
 	while (n->pid)
 		process_step(n);
 }
