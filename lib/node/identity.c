@@ -220,7 +220,8 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 	/* A member that has not learned the id yet adopts it from the next message that it gets. */
 	if (theirs == IDENTITY_FOUNDING)
 		return greeting;
-	if (theirs == IDENTITY_LEGACY && ours % 2 == 0)
+	/* A forwarded request does no more than a client's. */
+	if (theirs == IDENTITY_LEGACY && (ours % 2 == 0 || text_is(line->type, "forward")))
 		return greeting || text_is(line->type, "forward") || text_is(line->type, "forward_ok");
 	if (!is_empty(n))
 		node_refuse_sender(n, line);

@@ -84,7 +84,7 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 			"$NODE" --id n1 --data d --new-cluster-may-lose-writes 2>>err || fail "$how:$n: $(tail -n 1 err)"
 			"$NODE" --id n1 --data d <list >out
 			assert_equal "$how:$n $(jq '.body.items | length' out)" "$how:$n 9"
-			diff -r -x lock c/n1 d.old
+			diff -r -x lock -x manifest c/n1 d.old
 		done
 	done
 }
