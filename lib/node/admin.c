@@ -178,8 +178,11 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 
 	/* Those that are forwarded have all the same time. */
 	hasty.deadline_ns = n->now_ns + n->options->request_timeout_ns;
-	buf_printf(&b, "{\"type\":\"%s\",\"%s\":", kinds[kind].type, kind == ADMIN_TRANSFER ? "to" : "node");
-	wire_put_string(&b, name, strlen(name));
+	buf_printf(&b, "{\"type\":\"%s\"", kinds[kind].type);
+	if (*name) {
+		buf_puts(&b, kind == ADMIN_TRANSFER ? ",\"to\":" : ",\"node\":");
+		wire_put_string(&b, name, strlen(name));
+	}
 	buf_putc(&b, '}');
 	forward_request(n, &hasty, (struct wire_text){ b.at, b.len });
 	buf_release(&b);

@@ -13,10 +13,10 @@ teardown() {
 	node_teardown
 }
 
-# scene [OPTION...]: plays stdin and accepts any output.
+# Plays stdin and accepts any output.
 scene() {
 	sed 's/$/\n> */' >scene
-	play --nodes n1,n2,n3 --volatile --seed 1 "$@" <scene
+	play --nodes n1,n2,n3 --volatile --seed 1 <scene
 }
 
 # heartbeat MS LEADER TERM
@@ -93,6 +93,14 @@ assert_replies() {
 		$(heartbeat 20 n3 2)
 	END
 	assert_equal "$(jq -r 'select(.body.type == "forward").dest' scene.out)" n2
+}
+
+@test "forward: a transfer without a target that waited for a leader is sent without one" {
+	scene <<-END
+		10 c1 {"type":"transfer","msg_id":1}
+		$(heartbeat 20 n2 1)
+	END
+	assert_equal "$(jq -c 'select(.body.type == "forward").body.requests[].body' scene.out)" '{"type":"transfer"}'
 }
 
 @test "read: the reply to an earlier read_index serves a read that was retried, but no later read" {
