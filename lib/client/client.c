@@ -173,7 +173,8 @@ static bool greet(struct client *c, struct wire_text key, struct wire_line *repl
 /* Asks a node for its greatest stamp.  Without a reply our clock has to do, which is as safe. */
 static void ask_stamp(struct client *c, const struct request *r, uint64_t deadline_ns)
 {
-	uint64_t now = monotonic_ns(), until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
+	uint64_t now = monotonic_ns();
+	uint64_t until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
 	struct wire_text key = { 0 };
 	struct buf body = { 0 };
 	struct wire_line reply;

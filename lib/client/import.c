@@ -279,7 +279,8 @@ enum exit_status command_import(struct command *c)
 {
 	const char *path = c->operands ? c->operand[0] : "-";
 	int fd = source_open(c, path, c->operations ? "operations" : "lines [KEY,VALUE]");
-	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path), .shown_ns = isatty(STDERR_FILENO) };
+	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path),
+			     .shown_ns = isatty(STDERR_FILENO) };
 	struct line_reader lines;
 	enum line_status status;
 	char *line;

@@ -124,7 +124,8 @@ static uint64_t lease_fingerprint(const struct lease *lease)
 
 	hash = fold(hash, lease->ttl_ms, lease->lock ? record_key(lease->lock->record) : (struct wire_text){ 0 });
 	if (lease->idle)
-		hash = fold(fold(hash, lease->idle_ms, (struct wire_text){ 0 }), lease->counted_ms, (struct wire_text){ 0 });
+		hash = fold(fold(hash, lease->idle_ms, (struct wire_text){ 0 }), lease->counted_ms,
+			    (struct wire_text){ 0 });
 	for (const struct bound *b = lease->bound; b; b = b->next)
 		hash += fold(lease->index, 2, record_key(b->record));
 	return hash;

@@ -56,8 +56,9 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 		good = version_load(kv, (struct wire_text){ .p = line, .len = len }, &index);
 	else if (field[LEASE].kind != WIRE_ABSENT)
 		good = lease_load(kv, &(struct lease_line){
-			.lease = field[LEASE], .ttl = field[TTL], .index = field[INDEX], .last = field[LAST], .lock = field[LOCK],
-			.token = field[TOKEN], .idle = field[IDLE], .counted = field[COUNTED] }, &index);
+			.lease = field[LEASE], .ttl = field[TTL], .index = field[INDEX], .last = field[LAST],
+			.lock = field[LOCK], .token = field[TOKEN], .idle = field[IDLE], .counted = field[COUNTED],
+		}, &index);
 	else
 		good = (field[SESSION].kind != WIRE_ABSENT || kv->version >= 3) &&
 		       session_load_line(&kv->sessions, (struct wire_text){ .p = line, .len = len }, &index);

@@ -126,7 +126,8 @@ static void keep_text(struct sessions *sessions, struct session *s, size_t place
 }
 
 /* An answer as it is said or stored; false: it does not begin as they do. */
-bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer, bool stored)
+bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer,
+			 bool stored)
 {
 	const struct session_words *words = sessions->words;
 	struct wire_text begin = stored ? words->stored : words->said;

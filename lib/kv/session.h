@@ -53,7 +53,7 @@ struct sessions {
 	struct session *oldest, *newest;
 	uint64_t count;
 	uint64_t kept_bytes;                    /* of all texts */
-	bool strict;                            /* version 3: stamps count, and no session goes because of its answers */
+	bool strict;                            /* version 3: stamps count; long answers evict no session */
 	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
 	const struct session *busy;             /* its request is being applied, so it stays; or NULL */
 	bool unsorted;                          /* loaded, and not yet put in order */
@@ -114,8 +114,8 @@ enum session_verdict session_enter(struct sessions *, uint64_t index, const char
 /* After SESSION_APPLY. */
 void session_set_stamp(struct sessions *, struct session *, uint64_t stamp);
 /* session_is_stale, session_enter and session_set_stamp in one. */
-enum session_verdict session_enter_stamped(struct sessions *, uint64_t index, const char *id, uint64_t seq, uint64_t stamp,
-					   struct session **);
+enum session_verdict session_enter_stamped(struct sessions *, uint64_t index, const char *id, uint64_t seq,
+					   uint64_t stamp, struct session **);
 void session_keep(struct sessions *, struct session *, uint64_t seq, struct wire_text answer);
 void session_answer(const struct sessions *, const struct session *, uint64_t seq, struct buf *answer);
 
@@ -142,7 +142,8 @@ void session_merge(struct sessions *, uint64_t index, const char *id, uint64_t s
  */
 void sessions_put_stamps(const struct sessions *, uint64_t forgotten, struct buf *);
 
-/* `[{...},null,...]`: the last answers.  Unless `most` is SIZE_MAX, one that is longer or too deep for a txn is replaced, as if it was too long to be kept. */
+/* `[{...},null,...]`: the last answers.  Unless `most` is SIZE_MAX, one that is longer, or too deep for a txn,
+ * is replaced as if it was too long to be kept. */
 void session_put_answers(const struct sessions *, const struct session *, size_t most, struct buf *);
 
 /* A line of a snapshot: `{"session":"c1","last":17,"seq":3,"answers":[{...},...]}`; none of its requests is under way. */

@@ -15,7 +15,7 @@ static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 }
 
 uint64_t session_first_kept(uint64_t seq);
-bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer, bool stored);
+bool session_keep_answer(struct sessions *, struct session *, uint64_t seq, struct wire_text answer, bool stored);
 struct session *session_use(struct sessions *sessions, uint64_t index, const char *id, struct session *s);
 void session_go_on_to(struct sessions *sessions, struct session *s, uint64_t seq);
 void sessions_keep_limits(struct sessions *sessions);

@@ -16,9 +16,10 @@
  * - Each page starts with the greatest stamp of the sessions that are forgotten or left out.  The new group refuses
  *   requests up to that stamp unless it has their answers.
  *
- * A forgotten request without a stamp can be done again: a session begins with any number here, as another group may have those before.  A client
- * may send a request again that was done not long ago, so the sessions that were used last are told, and no others: where the other group
- * has no room for more, it forgets those for them that have been unused for longer.
+ * A forgotten request without a stamp can be done again: a session begins with any number here, as another group may
+ * have those before.  A client may send a request again that was done not long ago, so the sessions that were used last
+ * are told, and no others: where the other group has no room for more, it forgets those for them that have been unused
+ * for longer.
  */
 #include "lib/base/err.h"
 #include "lib/kv/session_inside.h"
@@ -34,7 +35,8 @@ static int name_order(const void *va, const void *vb)
 }
 
 /* Those used last whose names come after this one, by name; returns how many.  *forgotten covers the older ones. */
-static size_t choose(const struct sessions *sessions, const char *after, const struct session **chosen, uint64_t *forgotten)
+static size_t choose(const struct sessions *sessions, const char *after, const struct session **chosen,
+		     uint64_t *forgotten)
 {
 	const struct session *s = sessions->newest;
 	size_t seen = 0, bytes = 0, count = 0;

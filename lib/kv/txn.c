@@ -371,7 +371,8 @@ static bool is_too_long(const struct txn *txn, const struct op *op, const struct
 	size_t more = op->json.len + (op->kind == OP_READ ? e->head.len + e->tail.len : 0);
 
 	/* A reply has to fit into a line between nodes, which has room for a request and a little more. */
-	if (txn->kv->version >= 3 && txn->read > KV_TXN_BYTES_MAX / 8 && txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX)
+	if (txn->kv->version >= 3 && txn->read > KV_TXN_BYTES_MAX / 8 &&
+	    txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX)
 		return true;
 	return (txn->second ? txn->read : txn->answer->len - txn->start + more) > KV_TXN_BYTES_MAX;
 }

@@ -83,8 +83,8 @@ bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 		kv->leases.since = *newest;
 		return true;
 	}
-	if (version != 3 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) || !wire_u64(&field[JUMPED], &jumped) ||
-	    offset > jumped || jumped > JUMP_MAX)
+	if (version != 3 || kv->version != 1 || !wire_u64(&field[OFFSET], &offset) ||
+	    !wire_u64(&field[JUMPED], &jumped) || offset > jumped || jumped > JUMP_MAX)
 		return false;
 	kv->version = 3;
 	kv->offset = offset;

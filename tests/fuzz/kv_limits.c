@@ -129,7 +129,8 @@ static void snapshot(struct world *w, struct group *g, size_t bytes)
 
 static void put_value(struct world *w)
 {
-	static const char *const values[] = { "1", "[]", "[1, 2 ]", "null", "9007199254740992", "{\"a\":1.0}", "\"l0\"" };
+	static const char *const values[] = { "1", "[]", "[1, 2 ]", "null", "9007199254740992",
+					      "{\"a\":1.0}", "\"l0\"" };
 	unsigned kind = pick(w, 14);
 
 	if (kind < 7)
@@ -140,7 +141,8 @@ static void put_value(struct world *w)
 
 static const char *pick_key(struct world *w)
 {
-	static const char *const keys[] = { "\"a\"", "\"\\u0061\"", "\"ab\"", "\"b\"", "1", "[1, {\"x\":2}]", "\"lock\"" };
+	static const char *const keys[] = { "\"a\"", "\"\\u0061\"", "\"ab\"", "\"b\"", "1", "[1, {\"x\":2}]",
+					    "\"lock\"" };
 
 	return keys[pick(w, 7)];
 }
@@ -192,14 +194,16 @@ static void put_operation(struct world *w, const struct group *g)
 static void any_command(struct world *w, struct group *g)
 {
 	static const char *const types[] = {
-		"txn", "write", "read", "cas", "delete", "list", "sessions", "lease", "release", "keep", "expire", "noop",
+		"txn", "write", "read", "cas", "delete", "list", "sessions", "lease", "release", "keep",
+		"expire", "noop",
 	};
 	unsigned kind = pick(w, 16), options = pick(w, 256);
 	const char *type = types[kind < 12 ? kind : 0], *error;
 	struct buf *b = &w->body;
 
 	b->len = 0;
-	buf_printf(b, "{\"type\":\"%s\",\"key\":%s,\"limit\":2,\"ttl\":100,\"from\":1,\"to\":[],\"value\":", type, pick_key(w));
+	buf_printf(b, "{\"type\":\"%s\",\"key\":%s,\"limit\":2,\"ttl\":100,\"from\":1,\"to\":[],\"value\":",
+		   type, pick_key(w));
 	put_value(w);
 	buf_puts(b, ",\"txn\":[");
 	for (unsigned i = 0, count = *type == 't' ? pick(w, 6) : 0; i < count; i++) {
@@ -216,7 +220,8 @@ static void any_command(struct world *w, struct group *g)
 	if (options & 8)
 		buf_puts(b, options & 16 ? ",\"needs\":[\"a\"]" : ",\"needs\":[]");
 	if (options & 32)
-		buf_puts(b, ",\"index\":true,\"new\":true,\"create_if_not_exists\":true,\"prefix\":\"a\",\"after\":\"a\"");
+		buf_puts(b, ",\"index\":true,\"new\":true,\"create_if_not_exists\":true,"
+			    "\"prefix\":\"a\",\"after\":\"a\"");
 	if (options & 64)
 		buf_printf(b, ",\"lock\":%s", pick_key(w));
 	if (kind != 10)
@@ -267,8 +272,10 @@ static void new_request(struct world *w, unsigned i)
 	w->request[i].moves = client % 2 == 0;
 	w->request[i].counts = kv_version(w->group[0].kv) >= 3 && kv_version(w->group[1].kv) >= 3;
 	snprintf(w->request[i].body, BODY_BYTES,
-		 "{\"type\":\"txn\",\"txn\":[[\"add\",\"runs\",1],[\"r\",\"a\",null]],\"session\":\"s%u\",\"seq\":%u,\"stamp\":%ju%s}",
-		 client, ++w->seq[client], (uintmax_t)(++w->clock + pick(w, 8)), client % 2 ? "" : ",\"needs\":[" SLOT "]");
+		 "{\"type\":\"txn\",\"txn\":[[\"add\",\"runs\",1],[\"r\",\"a\",null]],"
+		 "\"session\":\"s%u\",\"seq\":%u,\"stamp\":%ju%s}",
+		 client, ++w->seq[client], (uintmax_t)(++w->clock + pick(w, 8)),
+		 client % 2 ? "" : ",\"needs\":[" SLOT "]");
 }
 
 static void send_request(struct world *w, struct group *g, unsigned i)
@@ -306,8 +313,10 @@ static void copy_sessions(struct world *w, const struct group *from, struct grou
 			w->body.len = 0;
 			buf_printf(&w->body, "{\"type\":\"txn\",\"txn\":[%.*s]}%c", (int)item.json.len, item.json.p, 0);
 			CHECK(!strncmp(apply(w, to, w->body.at), "\"type\":\"txn_ok\"", 15));
-			CHECK(wire_walk_init(&inner, item.json) && wire_walk_next(&inner, &name) && wire_walk_next(&inner, &name));
-			snprintf(request, sizeof(request), "{\"type\":\"sessions\",\"after\":%.*s}", (int)name.json.len, name.json.p);
+			CHECK(wire_walk_init(&inner, item.json) && wire_walk_next(&inner, &name) &&
+			      wire_walk_next(&inner, &name));
+			snprintf(request, sizeof(request), "{\"type\":\"sessions\",\"after\":%.*s}",
+				 (int)name.json.len, name.json.p);
 		}
 	} while (more);
 	buf_release(&page);

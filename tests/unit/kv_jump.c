@@ -98,7 +98,8 @@ static void snapshots_around_a_jump_load_to_equal_states(void **state)
 	assert_int_equal(kv_version(after.kv), 3);
 	assert_int_equal(kv_offset(after.kv), kv_offset(m.kv));
 	assert_int_equal(kv_fingerprint(after.kv), kv_fingerprint(m.kv));
-	assert_non_null(strstr(ask(&after, "{\"type\":\"txn\",\"txn\":[[\"unchanged\",\"x\",1798231132000001]]}"), "txn_ok"));
+	assert_non_null(strstr(ask(&after, "{\"type\":\"txn\",\"txn\":[[\"unchanged\",\"x\",1798231132000001]]}"),
+			       "txn_ok"));
 	machine_release(&m);
 	machine_release(&before);
 	machine_release(&after);

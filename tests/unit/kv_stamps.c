@@ -153,7 +153,8 @@ static void large_reads_evict_no_session_while_a_snapshot_is_written(void **stat
 	apply(&m, "{\"type\":\"read\",\"key\":\"big\",\"session\":\"last\",\"seq\":1}");
 	assert_int_equal(kv_sessions(m.kv), 69);
 	assert_string_equal(apply(&m, ADD), ADDED(1));
-	assert_non_null(strstr(apply(&m, "{\"type\":\"read\",\"key\":\"big\",\"session\":\"s0\",\"seq\":1}"), "\"code\":13"));
+	assert_non_null(strstr(apply(&m, "{\"type\":\"read\",\"key\":\"big\",\"session\":\"s0\",\"seq\":1}"),
+			       "\"code\":13"));
 	load_from(&copy, &m);
 	assert_int_equal(kv_fingerprint(copy.kv), fingerprint);
 	machine_release(&m);
