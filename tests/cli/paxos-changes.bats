@@ -56,12 +56,11 @@ overtaken() {
 	assert_output '["n2",{"type":"leave","node":"n3"}]'
 }
 
-@test "a change that is in force behind a value of its leader's successor is confirmed by the successor" {
+@test "a change that is in force behind a value of its leader's successor is not asked for anew" {
 	overtaken '{"type":"write","key":"x","value":2},{"type":"config","voters":["n1","n2"],"learners":[],"version":1,"epoch":1,"changed":{"node":"n3","voter":true}}'
 	members '["n1","n2"]' '[]'
-	run -0 jq -c 'select(.body.type == "forward" or .dest == "c1").body | [.type, .requests[]?.body.type]' scene.out
-	assert_line --index 0 '["forward","leave"]'
-	refute_output --partial leave_ok
+	run -0 jq -c 'select(.body.type == "forward" or .dest == "c1").body | [.type, .in_reply_to]' scene.out
+	assert_output '["leave_ok",1]'
 }
 
 @test "a directory of before there were versions: its changes count behind one another, and none behind one that has a version" {
