@@ -60,31 +60,20 @@ bool cluster_load(uint64_t *number, struct wire_text json)
 	return WIRE_TAKE(&w, BEGIN) && wire_take_u64(&w, number) && WIRE_TAKE(&w, "}") && wire_walk_ended(&w);
 }
 
-static bool report_is_due(struct node *n)
+static void refuse(struct node *n, const struct wire_line *line, const char *why, const char *whom)
 {
 	n->strangers++;
 	if (n->now_ns < n->refusal_due_ns)
-		return false;
+		return;
 	n->refusal_due_ns = n->now_ns + REPORT_EVERY_NS;
-	return true;
+	warn("node '%s' takes nothing from '%.*s', which %s: start %s with an empty directory, and --restore or --join", n->id,
+	     (int)line->src.len, line->src.p, why, whom);
 }
 
 void node_refuse_sender(struct node *n, const struct wire_line *line)
 {
-	if (!report_is_due(n))
-		return;
-	warn("node '%s' ignores '%.*s', which belongs to another cluster%s: decide which cluster to keep, and restart the nodes of "
-	     "the other with empty directories and --join", n->id, (int)line->src.len, line->src.p,
-	     node_sender(n, line) == SENDER_LEGACY ? " or runs an older release" : "");
-}
-
-static void refuse_number(struct node *n, const struct wire_line *line)
-{
-	if (!report_is_due(n))
-		return;
-	warn("node '%s' takes nothing from '%.*s', which %s: start %s with an empty directory, and --restore or --join", n->id,
-	     (int)line->src.len, line->src.p, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
-	     n->cluster ? "that one" : "this one");
+	refuse(n, line, node_sender(n, line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
+	       "belongs to another cluster", "each node of the cluster that you give up");
 }
 
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
@@ -96,7 +85,8 @@ bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool f
 	if (!wire_u64(&field[0], &number))
 		number = 0;
 	if (number != n->cluster && !blank)
-		refuse_number(n, line);
+		refuse(n, line, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
+		       n->cluster ? "that one" : "this one");
 	else if (number != n->cluster && from_leader)
 		cluster_set(n, number);
 	return number == n->cluster && identity_admits(n, line, blank, from_leader);

@@ -138,20 +138,13 @@ void identity_put(const struct node *n, struct buf *b)
 	buf_u64(b, n->identity.id);
 }
 
-static uint64_t identity_of(const struct node *n, const struct wire_line *line)
+uint64_t node_sender(const struct node *n, const struct wire_line *line)
 {
 	struct wire_value field[2];
 	uint64_t id;
 
 	wire_line_body(n->cluster_names, line, field);
 	return wire_u64(&field[1], &id) ? id : IDENTITY_LEGACY;
-}
-
-enum sender node_sender(const struct node *n, const struct wire_line *line)
-{
-	uint64_t id = identity_of(n, line);
-
-	return identity_is_id(id) ? SENDER_HAS_ID : id == IDENTITY_FOUNDING ? SENDER_FOUNDING : SENDER_LEGACY;
 }
 
 static bool is_empty(const struct node *n)
@@ -194,7 +187,7 @@ static bool align(struct node *n, uint64_t theirs, bool from_leader)
 
 bool identity_admits(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	uint64_t ours = n->identity.id, theirs = identity_of(n, line);
+	uint64_t ours = n->identity.id, theirs = node_sender(n, line);
 	bool greeting;
 
 	if (theirs == ours && ours != IDENTITY_FOUNDING)

@@ -43,10 +43,7 @@ static uint64_t least_silence(const struct node *n)
 
 static void ask(struct node *n, struct joiner *j)
 {
-	struct buf *b = node_send(n, j->name, false);
-
-	buf_puts(b, "\"type\":\"status\",\"msg_id\":1");
-	node_send_end(n, b);
+	version_ask(n, j->name);
 	j->asked_ns = n->now_ns;
 }
 

@@ -208,8 +208,8 @@ struct wire_text node_entry_at_hand(const struct node *, uint64_t index);
  */
 bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_leader);
 
-enum sender { SENDER_LEGACY, SENDER_FOUNDING, SENDER_HAS_ID };
-enum sender node_sender(const struct node *, const struct wire_line *);
+/* The cluster id in a message, or what identity.h has in its place. */
+uint64_t node_sender(const struct node *, const struct wire_line *);
 /* Reports that the sender belongs to another cluster. */
 void node_refuse_sender(struct node *, const struct wire_line *);
 

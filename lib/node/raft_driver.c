@@ -15,6 +15,7 @@
 #include "lib/node/raft_driver.h"
 #include "lib/base/err.h"
 #include "lib/node/command.h"
+#include "lib/node/identity.h"
 #include "lib/node/raft_inside.h"
 
 #include <stdio.h>
@@ -316,12 +317,12 @@ static bool admits(struct raft_driver *d, const struct wire_line *line, struct r
 	bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT, admitted;
 
 	if (!raft_votes(d->core)) {
-		enum sender sender = node_sender(d->node, line);
+		uint64_t sender = node_sender(d->node, line);
 
 		/* This node cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
-		if (sender == SENDER_FOUNDING && from_leader)
+		if (sender == IDENTITY_FOUNDING && from_leader)
 			return false;
-		m->established = sender == SENDER_HAS_ID && m->type != RAFT_HELLO;
+		m->established = identity_is_id(sender) && m->type != RAFT_HELLO;
 	}
 	d->message = m;
 	admitted = node_knows(d->node, line, is_blank(d), from_leader);

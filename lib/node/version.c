@@ -71,7 +71,6 @@ void node_heard_version(struct node *n, const struct wire_line *line)
 
 	p->understands = version_says(n, line);
 	p->told_ns = n->now_ns;
-	n->newer.heard = true;
 }
 
 /* --- The mark --- */
@@ -114,21 +113,12 @@ static uint64_t patience(const struct node *n)
 	return n->options->request_timeout_ns / 2;
 }
 
-static void ask(struct node *n, struct peer *p)
+void version_ask(struct node *n, const char *name)
 {
-	struct buf *b = node_send(n, p->name, false);
+	struct buf *b = node_send(n, name, false);
 
 	buf_puts(b, "\"type\":\"status\",\"msg_id\":1");
 	node_send_end(n, b);
-	p->asked_ns = n->now_ns;
-}
-
-static void newest_members(struct node *n, struct standing *is)
-{
-	*is = (struct standing){ 0 };
-	n->protocol->standing(n->p, is);
-	json_decref(is->own);
-	json_decref(is->more);
 }
 
 /* A member that is not known to understand them, at best one whose status says that it does not.  False: all do. */
@@ -136,7 +126,7 @@ static bool who_lacks(struct node *n, struct peer *lacks)
 {
 	struct standing is;
 
-	newest_members(n, &is);
+	driver_standing(n, &is);
 	*lacks = (struct peer){ 0 };
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
@@ -144,8 +134,10 @@ static bool who_lacks(struct node *n, struct peer *lacks)
 
 		if (!p || p->understands >= 2)
 			continue;
-		if (!p->asked_ns || n->now_ns - p->asked_ns >= patience(n) / 8)
-			ask(n, p);
+		if (!p->asked_ns || n->now_ns - p->asked_ns >= patience(n) / 8) {
+			version_ask(n, name);
+			p->asked_ns = n->now_ns;
+		}
 		if (!*lacks->name || p->told_ns > lacks->told_ns)
 			*lacks = *p;
 	}
@@ -155,24 +147,20 @@ static bool who_lacks(struct node *n, struct peer *lacks)
 /* Only recent replies count: a member may have gone back to the older release. */
 bool version_all_upgraded(struct node *n)
 {
-	struct newer *v = &n->newer;
-	bool all = true, poll = v->poll_epoch == n->epoch && n->now_ns - v->polled_ns >= POLL_NS;
+	bool all = true, poll = n->newer.poll_due_ns != 0;
 	struct standing is;
 
-	if (v->poll_epoch == n->epoch && !poll && !v->heard)
+	if (n->now_ns < n->newer.poll_due_ns)
 		return false;
-	if (v->poll_epoch != n->epoch || poll)
-		v->polled_ns = n->now_ns;
-	v->poll_epoch = n->epoch;
-	v->heard = false;
-	newest_members(n, &is);
+	n->newer.poll_due_ns = n->now_ns + POLL_NS;
+	driver_standing(n, &is);
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
 		struct peer *p = strcmp(name, n->id) ? peer_of(n, name, strlen(name)) : NULL;
 
-		all &= !p || (p->understands >= NODE_VERSION && p->told_ns + POLL_NS >= v->polled_ns);
+		all &= !p || (p->understands >= NODE_VERSION && n->now_ns - p->told_ns < 2 * POLL_NS);
 		if (p && poll)
-			ask(n, p);
+			version_ask(n, name);
 	}
 	return all;
 }

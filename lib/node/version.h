@@ -13,8 +13,7 @@ struct newer {
 	size_t peers;
 	uint64_t epoch;                 /* in which the log was given its mark */
 	bool recorded;                  /* the mark, in this segment */
-	uint64_t poll_epoch, polled_ns; /* the last poll of the members' versions */
-	bool heard;                     /* a version has arrived since version_all_upgraded last ran */
+	uint64_t poll_due_ns;           /* when the members' versions are checked next */
 };
 
 /* Has the log one of these commands, or its mark? */
@@ -25,6 +24,8 @@ void version_hold(struct node *, const struct origin *, struct wire_text body);
 bool version_refused(struct node *, const struct origin *, struct wire_text request, struct wire_text answer);
 void version_turn(struct node *);
 uint64_t version_deadline(const struct node *);
+/* Sends `status` to another node. */
+void version_ask(struct node *, const char *name);
 /* Polls the members from time to time.  Returns true if all of them understand NODE_VERSION. */
 bool version_all_upgraded(struct node *);
 /* The version that the sender understands, or 0. */

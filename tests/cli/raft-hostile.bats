@@ -142,7 +142,7 @@ outcome() {
 		cat scene
 		echo "12 n2 {\"type\":\"forward_ok\",\"answers\":[{\"id\":$number,\"body\":{\"type\":\"read_index_ok\",\"index\":1}}]}"
 		echo '> c1 {"type":"watch_ok"}'
-		echo "13 n2 {\"type\":\"install_snapshot\",\"term\":5,\"leader_id\":\"n2\",\"last_included_index\":2,\"last_included_term\":1,\"offset\":0,\"data\":$data,\"done\":true}"
+		echo "13 n2 {\"type\":\"install_snapshot\",\"term\":5,\"leader_id\":\"n2\",\"last_included_index\":3,\"last_included_term\":1,\"offset\":0,\"data\":$data,\"done\":true}"
 		echo '> *'
 	} >scene2
 	play "${patient[@]}" --volatile <scene2
