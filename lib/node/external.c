@@ -13,7 +13,12 @@
  */
 #include "lib/base/err.h"
 #include "lib/base/knob.h"
-#include "lib/node/external_inside.h"
+#include "lib/json/scan.h"
+#include "lib/node/external_checks.h"
+#include "lib/node/external_program.h"
+#include "lib/node/external_queue.h"
+#include "lib/node/external_text.h"
+#include "lib/node/machine.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -29,7 +34,30 @@ enum {
 #define MACHINE_WAITING_BYTES_MAX KNOB(MACHINE_WAITING_BYTES_MAX, 1 << 20)
 
 #define VERSION_3 "[\"version\",3,"
-#define NOOP "{\"type\":\"noop\"}"
+
+struct external {
+	struct node *node;
+	struct program_options options;
+	char *command;
+	struct program *program;
+	bool asked;                     /* the program was given something: it is not as new */
+	bool hung;                      /* it has failed, or hangs in lockstep: it is of no more use */
+	bool works;                     /* it, or a program before it, has answered a line */
+	bool probe;                     /* it must answer a request for a snapshot before it gets a command */
+	uint64_t last_answered;         /* the command of its last answer, or 0 if that answered no command */
+	struct external_queue queue;
+	size_t command_bytes;           /* of the commands in it */
+	size_t in_sessions;             /* how many of them are of sessions */
+	size_t snapshots;               /* in it; all but the last were abandoned */
+	struct sessions sessions;
+	enum { SNAPSHOT_OFF, SNAPSHOT_ASKED, SNAPSHOT_NONE, SNAPSHOT_HERE } snapshot;
+	struct buf snapshot_lines;      /* HERE: not handed out yet */
+	struct buf restore;             /* the program's state, between reset and loaded */
+	struct buf inside;              /* the answer last made */
+	uint64_t given;                 /* commands, ever */
+	struct external_texts texts;
+	struct checks checks;
+};
 
 static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
 {
@@ -80,6 +108,28 @@ static bool value_of(struct external *e, const char *line, size_t len, struct wi
 	return !fault;
 }
 
+static void take_snapshot(struct external *e, struct wire_text value)
+{
+	struct wire_text state = external_texts_snapshot(&e->texts, value);
+
+	e->snapshots--;
+	if (e->snapshot != SNAPSHOT_ASKED || e->snapshots)
+		return;         /* it was abandoned */
+	if (!state.p) {
+		e->snapshot = SNAPSHOT_NONE;
+		return;
+	}
+	e->snapshot = SNAPSHOT_HERE;
+	buf_puts(&e->snapshot_lines, "{\"state\":");
+	buf_add(&e->snapshot_lines, state.p, state.len);
+	buf_puts(&e->snapshot_lines, "}\n");
+	sessions_sort(&e->sessions);
+	sessions_write_head(&e->sessions, &e->snapshot_lines);
+	for (const struct session *s = e->sessions.oldest; s; s = s->newer)
+		session_write(&e->sessions, s, &e->snapshot_lines);
+	external_texts_forget(&e->texts);
+}
+
 /* The inside of the answer is in e->inside. */
 static void take_result(struct external *e, const struct waiting *w, struct wire_text value)
 {
@@ -115,7 +165,7 @@ static void answered(void *ctx, const char *line, size_t len)
 		take_result(e, &w, value);
 		tell(e, w.index);
 	} else if (w.kind == WAIT_SNAPSHOT) {
-		external_take_snapshot(e, value);
+		take_snapshot(e, value);
 	}
 	while (e->queue.count && !external_queue_asks_program(external_queue_first(&e->queue))) {
 		w = external_queue_pop(&e->queue);
@@ -147,7 +197,7 @@ static bool hangs(void *ctx)
 	return w->kind == WAIT_COMMAND && (e->works || has_read(e)) && node_hangs(e->node, w->index);
 }
 
-/* The blame goes to the oldest command that the program has read and not answered, or else to the last one it answered. */
+/* Blames the oldest command that the program has read and not answered, or else the last one that it answered. */
 static uint64_t failed(void *ctx)
 {
 	struct external *e = ctx;
@@ -162,13 +212,20 @@ static uint64_t failed(void *ctx)
 }
 
 /* The line in program_out is whole. */
-void external_ask(struct external *e, struct waiting w)
+static void ask(struct external *e, struct waiting w)
 {
 	e->asked = true;
 	external_queue_push(&e->queue, w);
 	program_asked(e->program);
 	if (e->options.blocking)
 		e->hung = !program_wait(e->program);
+}
+
+static void ask_snapshot(struct external *e)
+{
+	e->snapshots++;
+	buf_puts(program_out(e->program), "{\"snapshot\":true}\n");
+	ask(e, (struct waiting){ .kind = WAIT_SNAPSHOT });
 }
 
 /* --- Applying --- */
@@ -197,7 +254,8 @@ static void enter(struct external *e, struct waiting *w, const struct command *c
 	enum session_verdict verdict;
 
 	sessions_expire(&e->sessions, w->index);
-	verdict = session_enter_stamped(&e->sessions, w->index, command->session, command->seq, command->stamp, &w->session);
+	verdict = session_enter_stamped(&e->sessions, w->index, command->session, command->seq, command->stamp,
+					&w->session);
 	w->seq = command->seq;
 	if (verdict == SESSION_REPEAT)
 		w->kind = WAIT_REPEAT;
@@ -211,17 +269,14 @@ static void enter(struct external *e, struct waiting *w, const struct command *c
 static struct waiting judge(struct external *e, uint64_t index, struct wire_text body, struct command *command)
 {
 	struct waiting w = { .kind = WAIT_COMMAND, .index = index };
-	const char *fault;
+	const char *fault = external_texts_command(&e->texts, body, command);
 
 	/* No answer that is still to come depends on this: see sessions_have_room. */
 	if (body.len > strlen(VERSION_3) && !memcmp(body.p, VERSION_3, strlen(VERSION_3)))
 		e->sessions.strict = true;
-	if (!machine_entry_is_object(body))
-		body = (struct wire_text){ NOOP, sizeof(NOOP) - 1 };
-	fault = external_texts_command(&e->texts, body, command);
 	if (!command->is_apply) {
 		refuse(&w, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
-		w.said = checks_said(&e->checks, body);
+		w.said = machine_entry_is_object(body) ? checks_said(&e->checks, body) : NULL;
 	} else if (fault)
 		refuse(&w, WIRE_MALFORMED, fault);
 	else if (command->seq)
@@ -274,14 +329,111 @@ static bool apply(void *m, uint64_t index, struct wire_text body, struct buf *an
 	if (w.kind != WAIT_COMMAND)
 		return answer_in_turn(e, w, answer);
 	if (e->probe)
-		external_ask_snapshot(e);
+		ask_snapshot(e);
 	e->probe = false;
 	put_command(e, &w, command.value);
-	external_ask(e, w);
+	ask(e, w);
 	if (!e->options.blocking || e->hung)
 		return false;
 	buf_add(answer, e->inside.at, e->inside.len);
 	return true;
+}
+
+/* --- Snapshots --- */
+
+static void snapshot_begin(void *m)
+{
+	struct external *e = m;
+
+	assert(e->snapshot == SNAPSHOT_OFF);
+	e->snapshot = SNAPSHOT_ASKED;
+	/* One was asked for and abandoned, and no command came since: its answer is this one's. */
+	if (e->queue.count && external_queue_last(&e->queue)->kind == WAIT_SNAPSHOT)
+		return;
+	ask_snapshot(e);
+}
+
+static enum machine_more snapshot_next(void *m, size_t bytes, struct buf *lines)
+{
+	struct external *e = m;
+
+	assert(e->snapshot != SNAPSHOT_OFF);
+	if (e->snapshot == SNAPSHOT_ASKED)
+		return MACHINE_WAIT;
+	if (e->snapshot == SNAPSHOT_NONE) {
+		e->snapshot = SNAPSHOT_OFF;
+		return MACHINE_NONE;
+	}
+	external_texts_move_lines(&e->snapshot_lines, bytes, lines);
+	if (e->snapshot_lines.len)
+		return MACHINE_MORE;
+	buf_release(&e->snapshot_lines);
+	e->snapshot = SNAPSHOT_OFF;
+	return MACHINE_END;
+}
+
+static void snapshot_abandon(void *m)
+{
+	struct external *e = m;
+
+	buf_release(&e->snapshot_lines);
+	e->snapshot = SNAPSHOT_OFF;
+}
+
+/* --- Loading --- */
+
+static void reset(void *m)
+{
+	struct external *e = m;
+
+	if (e->asked) {
+		program_stop(e->program, false);
+		e->program = program_start(&e->options);
+	}
+	e->asked = e->hung = false;
+	e->last_answered = 0;
+	external_queue_clear(&e->queue);
+	checks_forget(&e->checks);
+	e->command_bytes = e->in_sessions = e->snapshots = 0;
+	sessions_release(&e->sessions);
+	external_texts_init_sessions(&e->sessions);
+	buf_release(&e->restore);
+	snapshot_abandon(e);
+}
+
+static bool load(void *m, const char *line, size_t len)
+{
+	struct external *e = m;
+	struct wire_text text = { line, len }, state;
+	struct json_scan scan;
+	uint64_t last;
+
+	if (json_scan(&scan, line, len, NULL, 0, NULL))
+		return false;
+	state = external_texts_state(&e->texts, text);
+	if (!state.p)
+		return *line == '{' && session_load_line(&e->sessions, text, &last);
+	if (e->restore.len)
+		return false;
+	buf_add(&e->restore, state.p, state.len);
+	return true;
+}
+
+static void loaded(void *m, uint64_t index)
+{
+	struct external *e = m;
+	struct buf *out = program_out(e->program);
+
+	if (!e->restore.len)
+		program_die(e->program, "the snapshot holds no state for it: it is another machine's");
+	buf_puts(out, "{\"restore\":");
+	buf_add(out, e->restore.at, e->restore.len);
+	buf_puts(out, ",\"index\":");
+	buf_u64(out, index);
+	buf_puts(out, "}\n");
+	buf_release(&e->restore);
+	program_restores(e->program);
+	ask(e, (struct waiting){ .kind = WAIT_RESTORE });
 }
 
 /* --- Opening and closing --- */
@@ -324,7 +476,7 @@ void *external_machine_open(struct node *node, const char *command, uint64_t dea
 	};
 	external_texts_init(&e->texts);
 	checks_init(&e->checks);
-	external_init_sessions(e);
+	external_texts_init_sessions(&e->sessions);
 	e->program = program_start(&e->options);
 	return e;
 }
@@ -346,8 +498,7 @@ static void put_checks(const void *m, uint64_t after, uint64_t upto, struct buf 
 /* No request of it is a read, and it has no keys that could be watched. */
 const struct machine external_machine = {
 	.classify = classify, .apply = apply, .pass_over = pass_over, .put_checks = put_checks, .ready = ready,
-	.snapshot_begin = external_snapshot_begin, .snapshot_next = external_snapshot_next,
-	.snapshot_abandon = external_snapshot_abandon,
-	.reset = external_reset, .load = external_load, .loaded = external_loaded,
+	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
+	.reset = reset, .load = load, .loaded = loaded,
 	.status = status, .close = close_external,
 };

@@ -1,8 +1,9 @@
 /* external_text: see external_text.h */
 #include "lib/node/external_text.h"
-#include "lib/kv/session.h"
+#include "lib/node/machine.h"
 
-#include <stddef.h>
+#include <assert.h>
+#include <sodium.h>
 #include <string.h>
 
 enum { KEEP_BYTES = 1 << 16 };
@@ -42,6 +43,9 @@ const char *external_texts_command(const struct external_texts *t, struct wire_t
 {
 	struct wire_value field[WIRE_FIELDS_MAX];
 
+	c->is_apply = false;
+	if (!machine_entry_is_object(body))
+		return NULL;
 	wire_body(t->command_names, body, field);
 	c->is_apply = wire_is(&field[TYPE], "apply");
 	if (!c->is_apply)
@@ -142,4 +146,31 @@ void external_texts_put_result(struct buf *b, struct wire_text result)
 {
 	buf_puts(b, APPLY_OK);
 	buf_add(b, result.p, result.len);
+}
+
+/* --- Snapshots and sessions --- */
+
+void external_texts_move_lines(struct buf *from, size_t bytes, struct buf *to)
+{
+	size_t at = bytes < from->len ? bytes : from->len - 1;
+	const char *newline = memchr(from->at + at, '\n', from->len - at);
+
+	assert(newline);
+	at = (size_t)(newline + 1 - from->at);
+	buf_add(to, from->at, at);
+	buf_drop(from, at);
+}
+
+void external_texts_init_sessions(struct sessions *sessions)
+{
+	static const struct session_words words[] = {
+		SESSION_WORDS(APPLY_OK, "\"result\":"),
+		SESSION_WORDS(SESSION_TOO_LONG, ""),
+		SESSION_WORDS(PASSED_OVER, "\"passed_over\":true"),
+		{ { 0 }, { 0 } },
+	};
+	uint8_t seed[sizeof(sessions->seed)];
+
+	randombytes_buf(seed, sizeof(seed));
+	sessions_init(sessions, words, seed);
 }

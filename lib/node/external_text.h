@@ -7,7 +7,7 @@
 #define NODE_EXTERNAL_TEXT_H
 
 #include "lib/json/wire.h"
-#include "lib/kv/kv.h"
+#include "lib/kv/session.h"
 
 struct external_texts {
 	struct wire_names *command_names, *answer_names, *value_names, *line_names;
@@ -46,8 +46,14 @@ struct wire_text external_texts_state(const struct external_texts *, struct wire
 
 /* How an answer to a client begins that has what the program said; and the two kinds of them. */
 #define APPLY_OK "\"type\":\"apply_ok\",\"result\":"
+#define PASSED_OVER "\"type\":\"error\",\"code\":14,\"text\":\"" MACHINE_PASSED_OVER "\""
 
 void external_texts_put_error(struct buf *, enum wire_code, const char *text);
 void external_texts_put_result(struct buf *, struct wire_text result);
+
+/* Moves about `bytes`, in whole lines. */
+void external_texts_move_lines(struct buf *from, size_t bytes, struct buf *to);
+/* No sessions yet, and the forms in which they store this machine's answers. */
+void external_texts_init_sessions(struct sessions *);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * passed: a command that the program never answers is passed over, by all nodes alike (--machine).
  *
- * A program that hangs or crashes on a command does so at every node, and at every start.  Two entries of the log, which only the
- * leader's runtime proposes, decide what becomes of commands:
+ * A program that hangs or crashes on a command does so at every node, and at every start.  Two entries of the log,
+ * which only the leader's runtime proposes, decide what becomes of commands:
  *
  *     {"type":"answered","upto":7}             the program answered all up to 7: they stay
  *     {"type":"passed_over","index":8}         it does not answer 8, which did not happen, anywhere
@@ -20,10 +20,10 @@
  * Nothing of it is kept but the log.  Entries are looked at when they are committed, ahead of their turn at the program: after a
  * restart the command is left out without being tried.
  *
- * A log of release 0.1.0 has neither entry, and clients were told of its commands all the same.  So a command that neither
- * such an entry nor that of version 3 precedes, and that nobody waits for here, needs more evidence.  It gets several times
- * as long, or a second try after a crash.  Then the leader logs {"type":"stuck","index":8,"node":"n1"} and transfers its
- * leadership.  The next leader has an answer, or passes the command over because it has failed on two nodes.
+ * A log of release 0.1.0 has neither entry, yet clients got replies.  So a command that neither such an entry nor that
+ * of version 3 precedes, and that nobody waits for here, needs more evidence.  It gets several times as long, or a
+ * second try after a crash.  Then the leader logs {"type":"stuck","index":8,"node":"n1"} and transfers its leadership.
+ * The next leader has an answer, or passes the command over because it has failed on two nodes.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -155,7 +155,7 @@ void passed_look(struct node *n)
 		look_at(n, index, node_entry(n, index));
 		n->looked = index;
 	}
-	/* Nobody waits for a program that has failed, or hangs in lockstep: where others have its answer, it is asked once more. */
+	/* A program that has failed, or hangs in lockstep, gets one more try if others have the answer. */
 	if (n->failure.retry || ((n->options->lockstep || n->failure.failed) && n->stuck && n->stuck <= n->answered))
 		take_back(n);
 	tell(n);

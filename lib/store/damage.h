@@ -7,7 +7,7 @@
  * - it holds the start of a record, or nothing, and then newlines to the end of the sector; and
  * - no later record begins a flush. Other records may follow, as the disk writes sectors in any order.
  *
- * Zeros and the end of the file are never part of a torn record. A crash leaves them only where a file was being filled.
+ * Zeros and the end of the file are never part of a torn record. A crash leaves them only while filling a file.
  * All return -1 and errno where the file cannot be read.
  */
 #ifndef STORE_DAMAGE_H
@@ -26,7 +26,8 @@ int64_t damage_find_other(int fd, uint64_t from, uint64_t to);
 
 /* A crash explains those up to DAMAGE_TORN_FLUSH. */
 enum damage {
-	DAMAGE_NONE, DAMAGE_TORN_RECORD, DAMAGE_TORN_FLUSH, DAMAGE_MISSING, DAMAGE_WRONG, DAMAGE_ZEROED, DAMAGE_TRUNCATED,
+	DAMAGE_NONE, DAMAGE_TORN_RECORD, DAMAGE_TORN_FLUSH,
+	DAMAGE_MISSING, DAMAGE_WRONG, DAMAGE_ZEROED, DAMAGE_TRUNCATED,
 };
 
 /*

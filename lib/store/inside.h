@@ -85,7 +85,7 @@ struct snapshot_file {
 	uint64_t bytes, started;        /* written; of these on their way to the disk */
 };
 
-/* The oldest segment, the newest one with a flushed header, and the index of the newest snapshot. 0: unknown or none. */
+/* The oldest segment, the newest one with a flushed header, and the newest snapshot. 0: unknown or none. */
 struct manifest { uint64_t first, last, snapshot; };
 
 struct store {

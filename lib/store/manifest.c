@@ -102,7 +102,7 @@ int manifest_remove_dropped(struct store *s, struct store_report *report)
 int store_check_complete(const struct store *s, uint64_t last_index, struct store_report *report)
 {
 	if (s->manifest.snapshot > s->snapshot_at_open && s->manifest.snapshot > last_index) {
-		folder_say(&s->folder, NULL, report, ": the snapshot of index %" PRIu64 " is missing", s->manifest.snapshot);
+		folder_say(&s->folder, NULL, report, ": snapshot %" PRIu64 " is missing", s->manifest.snapshot);
 		return STORE_ECORRUPT;
 	}
 	/* Segments are dropped only after a snapshot. This rule needs no manifest. */

@@ -174,7 +174,7 @@ static bool had_header(struct replay *r)
 }
 
 /*
- * May the file end, or hold zeros, directly after its last record? A crash leaves that in a segment that was being filled
+ * May the file end, or hold zeros, right after its last record? A crash leaves that in a segment being filled
  * for the first time. Releases without a manifest also filled a file exactly to the end of a flush: one that more than
  * doubled the file, or that happened to end where the newlines did.
  */
@@ -380,10 +380,11 @@ static int settle(struct replay *r, size_t last)
 	}
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
-	now.first = s->first_kept = s->segment[0].number;
+	now.first = s->segment[0].number;
 	now.last = s->segment[last].number - !s->begun;
+	s->first_kept = s->segment[0].number;
 	if (!s->first_file)
-		s->first_file = s->first_kept;
+		s->first_file = s->segment[0].number;
 	return record_files(s, now, r->report);
 }
 

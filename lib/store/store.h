@@ -107,7 +107,7 @@ __attribute__((warn_unused_result))
 int store_replay(struct store *, store_record_fn *record, void *ctx, struct store_report *torn,
 		 struct store_report *);
 
-/* After store_replay: STORE_ECORRUPT if a snapshot is missing that the log, which ends at last_index, cannot replace. */
+/* After store_replay: STORE_ECORRUPT if a snapshot is missing that the log up to last_index cannot replace. */
 __attribute__((warn_unused_result))
 int store_check_complete(const struct store *, uint64_t last_index, struct store_report *);
 

@@ -118,6 +118,15 @@ old_logs() {
 	run -0 grep "^netfault: node 'n3' ended with status 4" err
 }
 
+@test "the sessions of a program keep their stamps in a snapshot" {
+	{ apply 1 n1 work '"session":"s","seq":1,"stamp":77' && apply 2 n1 work '"session":"t","seq":1,"stamp":"x"'; } |
+		single 'sed -u "s/^{.snapshot.*/{\"snapshot\":0}/; s/^{.index.*/1/"' --lockstep --snapshot-every 1
+	assert_equal "$(replies)" "1 error12"
+	run -0 grep -F '{"forgotten":0,"stamp":77}' n1/*.snapshot
+	request 1 n1 '"type":"status"' | single "sed -u 's/.*/{\"restored\":true}/'" --lockstep
+	assert_equal "$(jq 'select(.dest == "c").body.stamp' out)" 77
+}
+
 @test "a command with a reply is not skipped when the program crashes on it later" {
 	apply 1 n1 crash | single "$good"
 	run -4 single "$bad" </dev/null
