@@ -61,6 +61,8 @@ SCRIPTS_TO    = $(SCRIPTS:cmd/%=bin/%)
 SERVICES_TO   = $(SERVICES:lib/host/%=lib/systemd/system/%)
 HOST_FILES_TO = $(HOST_FILES:lib/host/%=share/faultline/%) $(EXAMPLES:lib/%=share/faultline/%)
 
+COMMA = ,
+
 # A word for the shell, whatever is in it.
 q = '$(subst ','\'',$(1))'
 
@@ -170,6 +172,7 @@ VIRTUAL_OBJECTS = $(VIRTUAL_SOURCES:%.c=$(SEARCH)/%.o)
 VIRTUAL_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
 	$(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES)) $(filter-out -luv,$(LIBS))
 SEARCH_PROGRAMS = $(SEARCH_TOOLS:%=bin/%) virtual/raft-node virtual/paxos-node
+SEARCH_CONDUCTOR = $(SEARCH)/search $(SEARCH)/virtual/raft-node $(SEARCH)/virtual/paxos-node
 
 $(SEARCH)/virtual/%: $(SEARCH)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
 	@mkdir -p $(@D)
@@ -201,7 +204,7 @@ $(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(VIRTUAL_OBJECTS) $
 endif
 
 search-build: $(SEARCH)/search $(SEARCH_PROGRAMS:%=$(or $(PLANTED),$(SEARCH))/%)
-.PHONY: search-build
+.PHONY: search-build search
 
 # Objects are made anew when the compiler or its flags change.
 FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
@@ -220,7 +223,7 @@ check: compile  ## install what is missing, build, and pass every test
 
 compile: check-deps  ## install what is missing, build the tools and all that the tests run
 	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/kill/fault.so \
-		check-pure
+		check-pure $(if $(SAN),$(SEARCH_CONDUCTOR),search-build)
 
 soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and partitions, each for TIME (10m)
 	@$(MAKE) --no-print-directory $(JOBS) all
@@ -252,14 +255,25 @@ bench: deps  ## measure beside the peers; the tables go to tests/bench/RESULTS.m
 
 SIM_SEEDS = $(or $(FIRST),1)-$(shell echo $$(($(or $(FIRST),1) + $(or $(SEEDS),100000) - 1)))
 # Ten walks a seed: they are short.
-sim:  ## simulate clusters of both protocols under faults, and walk over the words of scenarios: SEEDS (100000) of each from FIRST (1) on
+sim: search  ## simulate clusters of both protocols under faults, and walk over the words of scenarios: SEEDS (100000) of each from FIRST (1) on
 	@$(MAKE) --no-print-directory $(JOBS) $(BUILD)/tests/sim/sim $(WALKERS)
 	@for w in $(WALKERS); do $$w --into $(BUILD) --seeds $(subst -,0-,$(SIM_SEEDS))0 || exit 1; done
 	@$(BUILD)/tests/sim/sim --jobs $(shell nproc) --seeds $(SIM_SEEDS)
 
+SEARCH_SECONDS = $(or $(SECONDS_EACH),120)
+SANITIZED      = $(if $(SAN),$(BUILD),$(BUILD)/san)/search/virtual
+search:  ## search for faults in whole nodes, then under ASan, then with the real kv: SECONDS_EACH (120) from seed FIRST (1) on
+	@$(MAKE) --no-print-directory $(JOBS) all search-build
+	@$(MAKE) --no-print-directory $(JOBS) BUILD=$(SANITIZED:%/search/virtual=%) SAN=$(or $(SAN),address$(COMMA)undefined) \
+		$(SANITIZED)/raft-node $(SANITIZED)/paxos-node
+	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $(or $(FIRST),1)-
+	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $$(($(or $(FIRST),1) + 1000000))- --bin $(SANITIZED)
+	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
+
 mutants: check-deps  ## plant each of the bugs in tests/mutants and have it found; the table goes to tests/mutants/RESULTS.md
 	@$(MAKE) --no-print-directory $(JOBS) all $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/kill/fault.so
 	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
+	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)
 
 fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 	@tests/packages $(FUZZ_PACKAGES)
@@ -274,6 +288,12 @@ build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	@mkdir -p $(@D)
 	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(FUZZ_LDFLAGS) \
 		-o $@ $^ $(LIBS)
+
+# This target shrinks the limits of lib/kv.
+build/fuzz/kv_limits: FUZZ_LDFLAGS = -DFAULTLINE_KNOBS
+$(BUILD)/tests/fuzz/kv_limits: $(SEARCH)/tests/fuzz/kv_limits.o $(BUILD)/tests/fuzz/smoke/main.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+	@mkdir -p $(@D)
+	$(call Q,LINK)$(SEARCH_LINK)
 
 # Where nothing may end the process, the target has its own die.
 build/fuzz/nodes build/fuzz/keys $(BUILD)/tests/fuzz/nodes $(BUILD)/tests/fuzz/keys: FUZZ_LDFLAGS = -Wl,--wrap=die
