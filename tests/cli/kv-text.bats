@@ -48,7 +48,7 @@ compact+='"body":{"type":"write","msg_id":1,"key":"other","value":1}}}'
 	kv change i "$pretty" "$pretty"
 	kv get --json-keys "$pretty"
 	assert_equal "$(wc -l <s.log)" 8
-	run sed -E 's/^\{"src":"[^"]*","dest":"[*]","body":\{"type":"([a-z]+)","msg_id":1,("session":"[^"]*","seq":1,)?/\1 /' s.log
+	run sed -E 's/^\{"src":"[^"]*","dest":"[*]","body":\{"type":"([a-z]+)","msg_id":1,("session":"[^"]*","seq":1,"stamp":[0-9]+,)?/\1 /' s.log
 	assert_output "write \"key\":\"k\",\"value\":$compact}}
 cas \"key\":\"k\",\"from\":$compact,\"to\":$compact}}
 txn \"txn\":[[\"w\",\"k\",$compact]]}}
