@@ -49,10 +49,10 @@ static struct request question(const struct command *c, const struct wire_text k
 /* Is it so already?  Then what there is to say was said. */
 static bool is_so(struct command *c, const struct request *r, uint64_t deadline_ns)
 {
-	static const char *const names[] = { "code", "value", "found", "index", NULL };
-	struct wire_value field[4];
+	static const char *const names[] = { "code", "value", "found", NULL };
+	struct wire_value field[3];
 	struct wire_line answer;
-	uint64_t code = 0, changed, since;
+	uint64_t code = 0;
 	bool error;
 
 	if (!client_ask(&c->client, r, deadline_ns, &answer))
@@ -63,8 +63,6 @@ static bool is_so(struct command *c, const struct request *r, uint64_t deadline_
 		finish(data_expect(c, &answer, r->type));
 	if (error != (what_of(c) == HAS_CHANGED))
 		return false;
-	if (error && wire_u64(&field[3], &changed) && value_index(c->since, &since) && changed <= since)
-		die(EXIT_SYSTEM, "cannot wait for '%s': the cluster has not reached index %s", c->about, c->since);
 	print(c, &field[error ? 2 : 1]);
 	return true;
 }
@@ -116,7 +114,7 @@ static void put_value(struct buf *b, const struct command *c)
 
 enum exit_status command_wait_for(struct command *c)
 {
-	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns, since;
 	struct buf key = { 0 }, value = { 0 }, filter = { 0 }, members = { 0 };
 	struct request r;
 	struct follow f;
@@ -135,6 +133,9 @@ enum exit_status command_wait_for(struct command *c)
 	if (f.old)
 		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is of release 0.1.0, which does not know this", c->about, f.node);
 	follow_leave(&f);
+	/* The watch starts at the cluster's next entry. */
+	if (c->since && value_index(c->since, &since) && since >= f.index)
+		die(EXIT_SYSTEM, "cannot wait for '%s': the cluster has not reached index %s", c->about, c->since);
 	r = question(c, (struct wire_text){ key.at, key.len }, (struct wire_text){ value.at, value.len }, &members);
 	if (!is_so(c, &r, deadline_ns))
 		await_change(c, &f, deadline_ns);

@@ -123,4 +123,9 @@ requests_are() {
 	run -4 kv watch --from 1000
 	run -4 kv -t 10s wait-for x --since 1000
 	assert_output "kv: cannot wait for 'x': the cluster has not reached index 1000"
+	run -4 kv -t 10s wait-for missing --since 1000
+	assert_output "kv: cannot wait for 'missing': the cluster has not reached index 1000"
+	kv put y 1
+	run -4 kv -t 300ms wait-for y --since "$(kv get --index y | cut -f1)"
+	refute_output --partial "has not reached"
 }
