@@ -17,6 +17,8 @@
 enum { PATIENCE = 12 };         /* request timeouts */
 static const uint64_t RETRY_NS = 20 * UINT64_C(1000000);
 
+#define OTHER_ELECTED "another node was elected during the transfer"
+
 static const struct { const char *type, *done; enum event_kind event; } kinds[] = {
 	[ADMIN_STATUS] = { .type = "status" },
 	[ADMIN_JOIN] = { "join", "\"type\":\"join_ok\"", EVENT_JOIN },
@@ -170,8 +172,9 @@ static bool is_so(struct node *n, enum admin_kind kind, const char *name)
 	return driver_member(n, name) == (kind == ADMIN_JOIN ? 2 : 0);
 }
 
-/* The leader that we were is no more: another one takes it. */
-static void forward_change(struct node *n, const struct origin *o, enum admin_kind kind, const char *name)
+/* The leader that we were is no more: `take` passes the request on. */
+static void pass_on(struct node *n, const struct origin *o, enum admin_kind kind, const char *name,
+		    void (*take)(struct node *, const struct origin *, struct wire_text))
 {
 	struct origin hasty = *o;
 	struct buf b = { 0 };
@@ -184,7 +187,7 @@ static void forward_change(struct node *n, const struct origin *o, enum admin_ki
 		wire_put_string(&b, name, strlen(name));
 	}
 	buf_putc(&b, '}');
-	forward_request(n, &hasty, (struct wire_text){ b.at, b.len });
+	take(n, &hasty, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
 
@@ -285,22 +288,24 @@ static void push_on(struct node *n, struct waiting *w)
 	}
 	if (kind == ADMIN_JOIN && driver_leads(n) && !may_join(n, w, name))
 		return;
-	/* The target of a transfer confirms that it leads.  No other leader tries the transfer again. */
 	if (w->key & ASKED && (kind != ADMIN_TRANSFER || !is_so(n, kind, name))) {
 		if (kind == ADMIN_TRANSFER && driver_leads(n))
 			waiting_refuse(n, w, WIRE_ABORT, "the transfer did not end in time");
 		else if (kind == ADMIN_TRANSFER && driver_follows(n))
-			waiting_refuse(n, w, WIRE_TIMEOUT, "another node was elected during the transfer");
+			waiting_refuse(n, w, WIRE_TIMEOUT, OTHER_ELECTED);
 		return;
 	}
 	if (driver_follows(n)) {
 		struct origin o = waiting_origin(w);
 
-		if (o.forward)
+		/* A transfer never runs again, or two could undo each other for ever.  A read shows who leads now. */
+		if (w->key & ASKED)
+			pass_on(n, &o, kind, name, read_take);
+		else if (o.forward)
 			forward_answer(n, &o, (struct wire_text){ 0 });
 		else
-			forward_change(n, &o, kind, name);
-		w->done = true;
+			pass_on(n, &o, kind, name, forward_request);
+		w->done = n->again = true;
 		return;
 	}
 	out = driver_event(n, &(struct event){ .kind = kinds[kind].event, .name = name });
@@ -308,6 +313,17 @@ static void push_on(struct node *n, struct waiting *w)
 		waiting_refuse(n, w, WIRE_ABORT, out->why);
 	else if (!out->elsewhere)
 		w->key = (w->key & FLAGS) | ASKED | BEGUN | (kind == ADMIN_LEAVE ? n->log.last << NUMBER_SHIFT : 0);
+}
+
+void admin_transferred(struct node *n, const struct origin *o, struct wire_text body)
+{
+	struct wire_value field[2];
+
+	wire_body(n->admin_names, body, field);
+	if (wire_is(&field[1], n->leader))
+		answer(n, o, TEXT("\"type\":\"transfer_ok\""));
+	else
+		answer_error(n, o, WIRE_TIMEOUT, OTHER_ELECTED);
 }
 
 void admin_turn(struct node *n)

@@ -458,6 +458,8 @@ void admin_expire(struct node *);
 /* This leader has committed a configuration; it has stopped leading in its epoch. */
 void admin_committed(struct node *);
 void admin_deposed(struct node *, bool by_next_election);
+/* The read that confirms a transfer has passed. */
+void admin_transferred(struct node *, const struct origin *, struct wire_text body);
 /* These entries were truncated, or a snapshot took their place. */
 void admin_lost(struct node *, uint64_t from, uint64_t upto);
 /* Does a join of that node wait here? */

@@ -160,6 +160,10 @@ static void answer_read(struct node *n, const struct origin *o, struct wire_text
 		watch_begin(n, o, body);
 		return;
 	}
+	if (wire_is(&type, "transfer")) {
+		admin_transferred(n, o, body);
+		return;
+	}
 	if (wire_is(&type, "backup")) {
 		backup_begin(n, o, false);
 		return;

@@ -135,6 +135,20 @@ assert_replies() {
 	done
 }
 
+@test "admin: a transfer whose target deposes this node unseen is confirmed by a read, and not run again" {
+	{
+		leading
+		echo '1010 c1 {"type":"transfer","msg_id":1,"to":"n2"}'
+		heartbeat 1020 n2 3
+	} >asked
+	confirmed='"body":{"type":"read_index_ok","index":1}'
+	scene < <(cat asked && echo '1021 net {"type":"tick"}' && forward_ok 1022 n2 1020001 "$confirmed")
+	assert_replies transfer_ok
+	assert_equal "$(jq -r 'select(.body.type == "forward").body.requests[].body.type' scene.out)" read_index
+	scene < <(cat asked && heartbeat 1200 n3 4 && forward_ok 1201 n3 1200001 "$confirmed")
+	assert_replies 0
+}
+
 # deposed_leave FIELDS: n2 takes over from n1, which has appended the leave of n3 at index 2, and commits that index.
 deposed_leave() {
 	scene <<-END
