@@ -236,7 +236,7 @@ struct paxos {
 	size_t buckets;
 	struct paxos_attempt *attempt;
 	size_t attempts_made, attempts_open, attempt_room; /* made: in the array; open: not over */
-	uint64_t trip_ns;               /* a round trip, as it was measured */
+	uint64_t trip_ns;               /* the average duration of a phase */
 	uint64_t synod_ns;              /* when the first of those is due */
 
 	/* Over a change of voters: see sync.c. */

@@ -3,7 +3,7 @@
  *
  * Both phases, for one instance at a time and node: a quorum promises, the shell chooses what is proposed from what was
  * adopted, a quorum accepts.  A majority is counted by node and not by message.  Who is outbid waits for a random time
- * that grows with every attempt, in round trips as they were measured, and comes back with a higher ballot.  Who has not
+ * that grows with every attempt, in phases as they were measured, and comes back with a higher ballot.  Who has not
  * answered is asked again, after twice as long each time: a large value may be under way still, and copies behind it
  * would only be in the way of others.
  *
@@ -39,8 +39,9 @@ struct paxos_attempt {
 	struct paxos_ballot found;      /* what was adopted then */
 	uint64_t seen_round;
 	uint32_t outbid;                /* times */
+	uint64_t duel_ns;               /* when it was outbid first */
 	uint32_t repeats;               /* of the question of this phase */
-	uint64_t asked_ns, at_ns;       /* asked_ns 0: more than once, so it measures nothing */
+	uint64_t asked_ns, at_ns;       /* asked_ns: when this phase began */
 };
 
 uint64_t paxos_synod_deadline(const struct paxos *c)
@@ -137,8 +138,12 @@ static void back_off(struct paxos *c, struct paxos_attempt *t)
 {
 	uint32_t doublings = t->outbid < BACKOFF_DOUBLINGS_MAX ? t->outbid : BACKOFF_DOUBLINGS_MAX;
 
+	/* With slow disks rivals may never let a phase finish, so the longest pause also grows with the duel. */
+	if (t->outbid++ == 0)
+		t->duel_ns = c->now_ns;
+	if (c->trip_ns < (c->now_ns - t->duel_ns) >> BACKOFF_DOUBLINGS_MAX)
+		c->trip_ns = (c->now_ns - t->duel_ns) >> BACKOFF_DOUBLINGS_MAX;
 	t->phase = BACKS_OFF;
-	t->outbid++;
 	wait_until(c, t, c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1));
 }
 
@@ -329,6 +334,8 @@ static void count(struct paxos *c, struct paxos_attempt *t)
 	}
 	if (!paxos_is_quorum(c, e->config, t->phase == PREPARES ? PAXOS_PHASE_1 : PAXOS_PHASE_2, set))
 		return;
+	/* A whole phase, flushes included: a shorter pause would let nobody finish. */
+	c->trip_ns = (3 * c->trip_ns + (c->now_ns - t->asked_ns)) / 4 + 1;
 	if (t->phase == PREPARES)
 		decide(c, t);
 	else
@@ -369,15 +376,6 @@ static struct paxos_attempt *by_ballot(struct paxos *c, const struct paxos_messa
 	return t && paxos_ballot_is(&t->ballot, &m->ballot) ? t : NULL;
 }
 
-static void measure(struct paxos *c, struct paxos_attempt *t)
-{
-	uint64_t took = c->now_ns - t->asked_ns;
-
-	if (t->said || t->asked_ns == 0)
-		return;
-	c->trip_ns = (7 * c->trip_ns + took) / 8 + 1;
-}
-
 void paxos_register_answer(struct paxos *c, const struct paxos_message *m)
 {
 	struct paxos_attempt *t = by_ballot(c, m);
@@ -390,16 +388,13 @@ void paxos_register_answer(struct paxos *c, const struct paxos_message *m)
 	if (m->type == PAXOS_NACK) {
 		if (m->promised.round > t->seen_round)
 			t->seen_round = m->promised.round;
-		if ((t->phase == PREPARES || t->phase == ACCEPTS) && paxos_ballot_cmp(&m->promised, &t->ballot) > 0) {
-			measure(c, t);
+		if ((t->phase == PREPARES || t->phase == ACCEPTS) && paxos_ballot_cmp(&m->promised, &t->ballot) > 0)
 			back_off(c, t);
-		}
 		return;
 	}
 	if (t->phase != (m->type == PAXOS_PROMISE ? PREPARES : ACCEPTS))
 		return;
 	paxos_take_word(c, p, m);
-	measure(c, t);
 	/* One whose votes do not count yet is asked again. */
 	if (member->incarnation && m->incarnation ? member->incarnation == m->incarnation : !m->learner)
 		t->said |= UINT64_C(1) << (member - e->config->member);
@@ -437,12 +432,10 @@ void paxos_synod_tick(struct paxos *c)
 
 		if (i >= c->attempts_made || t->over || t->at_ns > c->now_ns)
 			continue;
-		if (t->phase == BACKS_OFF) {
+		if (t->phase == BACKS_OFF)
 			begin(c, t);
-		} else {
-			t->asked_ns = 0;
+		else
 			ask(c, t);
-		}
 	}
 	c->synod_ns = UINT64_MAX;
 	for (size_t i = 0; i < c->attempts_made; i++)
