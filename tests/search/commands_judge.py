@@ -124,6 +124,12 @@ class Judge:
                 if kind != "lease" and second["token"] <= first["token"] and not late:
                     yield "a fencing token does not grow", f"{first['token']}, then {second['token']}: {detail}"
 
+    def check_restores(self):
+        for hold in self.holds:
+            if hold["token"] and self.restores and hold["at"] < self.restores[0] and \
+                    hold["end"] > self.restores[-1] + hold["client"]["ttl"]:
+                yield "a command runs on with a token from before a restore", self.told(hold["client"])
+
     def check_leases(self):
         begun = [client for client in self.of("bare_lease") if client["status"] == 0]
         if len(begun) > 1 and not self.restores:

@@ -7,7 +7,7 @@ starts a client names it in `id`, and a fault of that client refers to it in `wh
 import json
 import random
 
-WORK = ["add", "lock", "elect", "lease", "bare_lease", "abandon", "watch", "twins"]
+WORK = ["add", "lock", "elect", "lease", "bare_lease", "abandon", "watch", "idle_watch", "twins"]
 FAULTS = ["loss", "partition", "crash", "transfer", "restore", "crowd", "release", "pause", "kill", "mute", "drop",
           "late", "outage"]
 SETTINGS = ["paxos", "two_hosts", "few_sessions", "few_changes", "few_watches", "snapshots"]
@@ -102,6 +102,18 @@ class Draw:
             self.client("watch", at // 4, first=self.random.random() < 0.5)
         self.step("writes", 0, every=self.random.choice([150, 400, 1500]), pairs=self.random.random() < 0.5)
 
+    def idle_watch(self):
+        """A watch of few changes.  kv stands still until the node has forgotten the watch, and then loses lines."""
+        r = self.random
+        self.client("watch", 0, first=True)
+        if "watch" not in self.features:
+            self.step("writes", 0, every=3600000, pairs=False)
+        who, before = self.clients[-1]["id"], r.randrange(3)
+        self.step("burst", 200, count=before)
+        self.step("pause", r.choice([300, 1200]), who=who, ms=11000)
+        self.step("drop", 11250, who=who, types=["event", "watch_ok"], count=before + r.choice([1, 2, 2, 3]))
+        self.step("burst", r.choice([11250, 12150]), count=before + r.choice([1, 2, 3]))
+
     def twins(self):
         r = self.random
         for at in self.times(2):
@@ -109,10 +121,10 @@ class Draw:
             if r.random() < 0.7:
                 self.step("net", at, type="pause", node=f"n{node}", **{"for": "100ms"})
             for _ in range(r.randint(2, 4)):
-                at += r.choice([1, 20, 120])
+                at += r.choice([1, 20, 120, 120])
                 self.step("twin", at, id=f"twin{len(self.steps)}", host=r.randrange(2),
-                          node=r.choice([f"n{node}", f"n{node}", "*"]), type=r.choice(["txn", "txn", "watch"]),
-                          then=r.choice(["stay", "stay", "shutdown", "close"]))
+                          node=r.choice([f"n{node}", f"n{node}", "*"]), type=r.choice(["txn", "watch"]),
+                          then=r.choice(["stay", "stay", "shutdown", "close", "close"]))
 
     # --- Faults of the cluster ---
 
@@ -169,8 +181,7 @@ class Draw:
 
     def pause(self):
         for client, at in self.victims():
-            # A node forgets a watch of kv after 10 s.
-            ms = 11000 if client["do"] == "watch" and self.random.random() < 0.6 else self.duration()
+            ms = self.duration()
             self.step("pause", at + self.random.choice([10, 100]), who=client["id"], ms=ms)
             if "drop" in self.features or self.random.random() < 0.4:
                 self.lose(client, at + ms, sorted(set(LINES[client["do"]]) - {"watch"}))

@@ -84,7 +84,7 @@ class World:
         self.history, self.clients, self.rules, self.replies = [], {}, {}, {}
         self.own = self.network = self.stopping = None
         self.requests = self.clusters = self.calm_at = 0
-        self.ending = False
+        self.ending, self.keys = False, ["watched/a"]
 
     def note(self, what, **fields):
         self.history.append({"at": self.loop.now, "what": what, **fields})
@@ -197,12 +197,16 @@ class World:
         self.kv(step, "watch", "watched/", *(["--from", "1"] if step["first"] else []))
 
     def writes(self, step):
-        keys = ["watched/a", "watched/b"] if step["pairs"] else ["watched/a"]
-        self.note("writes", keys=keys)
+        self.keys = ["watched/a", "watched/b"] if step["pairs"] else ["watched/a"]
+        self.note("writes", keys=self.keys)
         while not self.ending:
-            self.post(type="txn", txn=[["add", key, 1] for key in keys])
-            yield step["every"]
-        yield from self.insist(type="txn", txn=[["add", key, 1] for key in keys])
+            self.burst({"count": 1})
+            yield (lambda: self.ending), step["every"]
+        yield from self.insist(type="txn", txn=[["add", key, 1] for key in self.keys])
+
+    def burst(self, step):
+        for _ in range(step["count"]):
+            self.post(type="txn", txn=[["add", key, 1] for key in self.keys])
 
     def twin(self, step):
         """A connection named c1, whose every reply and event has its own id as a key."""
