@@ -42,8 +42,7 @@ static void add(json_t *to, const char *name, uint64_t value)
 	json_object_set_new(to, name, json_integer((json_int_t)value));
 }
 
-/* Clients see the indexes of the log shifted by the jump of a restore (identity.c). */
-static uint64_t visible(const struct node *n, uint64_t index)
+uint64_t node_visible(const struct node *n, uint64_t index)
 {
 	return index && n->machine->store ? index + kv_offset(n->machine->store(n->m)) : index;
 }
@@ -56,7 +55,8 @@ static json_t *followers(const struct node *n, const struct standing *is)
 		const char *name = is->members.member[i].name;
 
 		if (is->match[i] && strcmp(name, n->leader))
-			json_object_set_new(all, name, json_pack("{s:I}", "match_index", (json_int_t)visible(n, is->match[i] - 1)));
+			json_object_set_new(all, name,
+					    json_pack("{s:I}", "match_index", (json_int_t)node_visible(n, is->match[i] - 1)));
 	}
 	return all;
 }
@@ -73,12 +73,12 @@ static void add_standing(struct node *n, json_t *s)
 	json_object_set_new(s, "role", json_string(role[is.role]));
 	json_object_update(s, is.own);
 	json_object_set_new(s, "leader", *n->leader ? json_string(n->leader) : json_null());
-	add(s, "commit_index", visible(n, is.commit));
-	add(s, "last_applied", visible(n, n->applied));
-	add(s, "first_index", visible(n, is.first));
-	add(s, "last_index", visible(n, is.last));
+	add(s, "commit_index", node_visible(n, is.commit));
+	add(s, "last_applied", node_visible(n, n->applied));
+	add(s, "first_index", node_visible(n, is.first));
+	add(s, "last_index", node_visible(n, is.last));
 	add(s, "last_term", is.last_term);
-	add(s, "snapshot_index", visible(n, n->snapshot_index));
+	add(s, "snapshot_index", node_visible(n, n->snapshot_index));
 	json_object_set_new(s, "voters", members_names(&is.members, true));
 	json_object_set_new(s, "learners", members_names(&is.members, false));
 	if (is.more)

@@ -70,7 +70,7 @@ static void refuse(struct node *n, const struct wire_line *line, const char *why
 	     (int)line->src.len, line->src.p, why, whom);
 }
 
-void node_refuse_sender(struct node *n, const struct wire_line *line)
+void cluster_refuse(struct node *n, const struct wire_line *line)
 {
 	refuse(n, line, node_sender(n, line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
 	       "belongs to another cluster", "each node of the cluster that you give up");

@@ -25,6 +25,7 @@
 
 #define ENTRY_BEGIN "[\"version\",3,"
 #define RECORD_BEGIN "{\"cluster_id\":"
+static const uint64_t DOUBT_NS = UINT64_C(2000000000);  /* a sender that stays unconfirmed this long is reported */
 
 /* --- The record --- */
 
@@ -44,6 +45,7 @@ static void set_id(struct node *n, uint64_t id)
 	n->identity.id = id;
 	n->identity.recorded |= id != IDENTITY_LEGACY;
 	identity_record(n);
+	n->identity.doubt_ends_ns = 0;
 	n->changed = true;
 }
 
@@ -98,11 +100,14 @@ void identity_apply(struct node *n, uint64_t index)
 static uint64_t jump_target(const struct node *n)
 {
 	const uint64_t lockstep_base = UINT64_C(1) << 50, most = WIRE_NUMBER_MAX / 4 * 3;
-	uint64_t us = lockstep_base + n->now_ns / 1000;
+	uint64_t us = lockstep_base + n->now_ns / 1000, now = node_visible(n, n->log.last + 1);
 	struct timespec t;
 
 	if (!n->options->lockstep && !clock_gettime(CLOCK_REALTIME, &t))
 		us = (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	/* The clock is behind an earlier jump: the indexes still skip 2^32 entries or more. */
+	if (us <= now)
+		us = now + UINT32_MAX + us % UINT32_MAX;
 	return us < most ? us : most;
 }
 
@@ -121,7 +126,8 @@ void identity_turn(struct node *n)
 		return;
 	/* All ids have 16 digits, so the sizes of messages do not depend on the draw. */
 	id = (WIRE_NUMBER_MAX / 4 + cluster_draw(n) % (WIRE_NUMBER_MAX / 4)) * 2 + founding;
-	len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id, i->after ? jump_target(n) : 0);
+	len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id,
+		       founding && i->after ? jump_target(n) : 0);
 	if (driver_event(n, &(struct event){
 		.kind = EVENT_PROPOSE, .commands = { &(struct wire_text){ text, (size_t)len }, 1 } })->number)
 		i->epoch = n->epoch;
@@ -161,19 +167,43 @@ static bool log_has(struct node *n, uint64_t id)
 	return false;
 }
 
-/* The sender has an id, and this node has no id or no entries. */
-static bool adopt(struct node *n, const struct wire_line *line, uint64_t id)
+static bool is_ours(struct node *n, const struct wire_line *line, uint64_t id, bool from_leader)
 {
-	bool has_history = n->identity.id == IDENTITY_LEGACY && !is_empty(n);
+	char name[WIRE_NAME_BYTES_MAX + 1];
 
-	if (has_history && id % 2) {
-		node_refuse_sender(n, line);
-		return false;
+	if (n->identity.id == IDENTITY_LEGACY && !is_empty(n))
+		return id % 2 == 0;
+	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
+	/* The initial members, which could vouch for this node, may all have left. */
+	if (log_has(n, id) || (is_empty(n) && from_leader && !driver_member(n, name)))
+		return true;
+	return n->protocol->same_cluster(n->p, driver_member(n, name), from_leader);
+}
+
+/* The sender has an id, and this node has no id or no entries. */
+static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, bool from_leader)
+{
+	if (is_ours(n, line, id, from_leader)) {
+		set_id(n, id);
+		return true;
 	}
-	if (!has_history && !log_has(n, id) && n->protocol->same_cluster && !n->protocol->same_cluster(n->p, line))
-		return false;
-	set_id(n, id);
-	return true;
+	if (!n->identity.doubt_ends_ns)
+		n->identity.doubt_ends_ns = n->now_ns + DOUBT_NS;
+	else if (n->now_ns >= n->identity.doubt_ends_ns)
+		cluster_refuse(n, line);
+	return false;
+}
+
+/* Tells a member that has not learned the id yet.  This node may have no other reason to write to it. */
+static void send_id(struct node *n, const struct wire_line *line)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct buf *b;
+
+	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
+	b = node_send(n, name, false);
+	buf_puts(b, "\"type\":\"identity\"");
+	node_send_end(n, b);
 }
 
 /* Neither node has an id, and one of them is LEGACY.  A node without entries follows the other. */
@@ -204,19 +234,20 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 		return true;
 	}
 	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(n)))
-		return text_is(line->type, "hello") || adopt(n, line, theirs) || greeting;
+		return text_is(line->type, "hello") || adopt(n, line, theirs, from_leader) || greeting;
 	if (!identity_is_id(ours))
 		return align(n, theirs, from_leader) || greeting;
 	/* A node without entries may have its id from a late message, and must not bring it into a new cluster. */
 	if (theirs == IDENTITY_FOUNDING && greeting && is_empty(n))
 		set_id(n, theirs);
-	/* A member that has not learned the id yet adopts it from the next message that it gets. */
-	if (theirs == IDENTITY_FOUNDING)
-		return greeting;
 	/* A forwarded request does no more than a client's. */
-	if (theirs == IDENTITY_LEGACY && (ours % 2 == 0 || text_is(line->type, "forward")))
-		return greeting || text_is(line->type, "forward") || text_is(line->type, "forward_ok");
-	if (!is_empty(n))
-		node_refuse_sender(n, line);
-	return false;
+	if (theirs == IDENTITY_LEGACY && (text_is(line->type, "forward") || text_is(line->type, "forward_ok")))
+		return true;
+	if (identity_is_id(theirs) || (theirs == IDENTITY_LEGACY && ours % 2 && !is_empty(n))) {
+		cluster_refuse(n, line);
+		return false;
+	}
+	if (!greeting)
+		send_id(n, line);
+	return greeting;
 }

@@ -17,6 +17,7 @@ struct identity {
 	uint64_t id;                    /* the cluster's id, or one of the two values above */
 	uint64_t after;                 /* entries up to this index come from a former cluster */
 	uint64_t epoch;                 /* the last epoch in which this node proposed an id */
+	uint64_t doubt_ends_ns;         /* see DOUBT_NS */
 	bool recorded;                  /* the log has a record of all this */
 };
 

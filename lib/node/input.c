@@ -198,6 +198,10 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 		return;
 	if (text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
 		return;
+	if (text_is(line->type, "identity")) {
+		node_knows(n, line, false, false);
+		return;
+	}
 	if (text_is(line->type, "long_line")) {
 		take_long_line(n, line);
 		return;

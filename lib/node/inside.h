@@ -383,6 +383,8 @@ void cluster_set(struct node *, uint64_t number);
 void cluster_record(struct node *);
 /* Reads the number from its record.  Returns false for a record of another kind. */
 bool cluster_load(uint64_t *number, struct wire_text json);
+/* Reports that the sender has another cluster id. */
+void cluster_refuse(struct node *, const struct wire_line *);
 
 /* --- disk.c --- */
 void disk_turn(struct node *);
@@ -464,6 +466,8 @@ void admin_transferred(struct node *, const struct origin *, struct wire_text bo
 void admin_lost(struct node *, uint64_t from, uint64_t upto);
 /* Does a join of that node wait here? */
 bool admin_joins(struct node *, const char *name);
+/* Clients see the indexes of the log shifted by the jump of a restore (identity.c). */
+uint64_t node_visible(const struct node *, uint64_t index);
 json_t *admin_status(struct node *);
 void admin_metrics(struct node *);
 

@@ -133,15 +133,16 @@ static int pass_over(void *ctx, const char *json, size_t len, struct store_pos p
 	return 0;
 }
 
-/* Its log names no cluster: is that damage? */
-static void die_without_cluster(struct node *n)
+/* The log names no cluster.  Unless that is damage, the first start was interrupted, and the node waits for an init. */
+static void close_unnamed(struct node *n)
 {
 	struct store_report torn, report;
 	int rc = store_replay(n->store, pass_over, NULL, &torn, &report);
 
 	if (rc)
 		node_die(rc, "%s", report.text);
-	die_usage("node '%s' is new and needs to know the cluster: --nodes, --join or an init", n->id);
+	warn("node '%s' is new and needs to know the cluster: --nodes, --join or an init", n->id);
+	store_close(n->store);
 }
 
 /* All that the directory has is read: it takes part. */
@@ -175,8 +176,10 @@ static void open_node(struct node *n, const char *const *members, size_t count)
 		node_restore(n, cluster);
 	node_open_store(n, cluster);
 	free(cluster);
-	if (!store_cluster(n->store))
-		die_without_cluster(n);
+	if (!store_cluster(n->store)) {
+		close_unnamed(n);
+		return;
+	}
 	node_first_members(n, &first);
 	log_init(&n->log);
 	n->machine = o->machine ? &external_machine : &kv_machine;

@@ -200,6 +200,12 @@ static bool screen_while_blank(const struct paxos_driver *d, struct paxos_messag
 	return true;
 }
 
+/* A voter has met the directories of all initial members, and the core counts no others. */
+static bool same_cluster(void *p, bool from_member, bool from_leader)
+{
+	return paxos_votes(((struct paxos_driver *)p)->core) ? from_member : from_leader;
+}
+
 static void take_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)
 {
 	struct paxos_message m;
@@ -409,6 +415,6 @@ const struct protocol paxos_protocol = {
 	.name = "paxos", .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
-	.alone = paxos_driver_alone, .beside = paxos_driver_beside,
+	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
 	.snapshot_header = snapshot_header, .keep_from = keep_from, .members = members, .standing = standing,
 };

@@ -109,11 +109,8 @@ struct protocol {
 	 */
 	uint64_t (*alone)(void *);
 
-	/*
-	 * NULL, or: the sender has a cluster id, and this node, which has none, has no evidence that the id is its own cluster's.  Returns
-	 * true if the node may adopt the id.  Otherwise the driver may send messages to find out.
-	 */
-	bool (*same_cluster)(void *, const struct wire_line *);
+	/* May this node adopt the cluster id of a message?  The driver may send messages to find out. */
+	bool (*same_cluster)(void *, bool from_member, bool from_leader);
 
 	/* --- What is so --- */
 	/*
@@ -210,8 +207,6 @@ bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_l
 
 /* The cluster id in a message, or what identity.h has in its place. */
 uint64_t node_sender(const struct node *, const struct wire_line *);
-/* Reports that the sender belongs to another cluster. */
-void node_refuse_sender(struct node *, const struct wire_line *);
 
 /* A hello and its answer say which commands this node understands, and tell it of the sender. */
 void node_put_version(struct buf *);

@@ -291,19 +291,17 @@ static void ask_about_us(struct raft_driver *d, const char *peer)
  * A voter without an id may have missed the end of its own cluster's founding, or may be founding a second cluster.  In the second
  * case the members of the first cluster know another directory of this name.
  */
-static bool same_cluster(void *p, const struct wire_line *line)
+static bool same_cluster(void *p, bool from_member, bool from_leader)
 {
 	struct raft_driver *d = p;
 	const struct raft_message *m = d->message;
 	const struct raft_config *config = raft_config_latest(d->core);
 
+	(void)from_member, (void)from_leader;
 	if (!raft_votes(d->core) || !config->count || !d->incarnation)
 		return true;
-	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation) {
-		if (m->known)
-			node_refuse_sender(d->node, line);
+	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
 		return !m->known;
-	}
 	if (node_now(d->node) >= d->ask_again_ns) {
 		d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
 		for (uint32_t i = 0; i < config->count; i++)

@@ -21,7 +21,7 @@ isolate() {
 # simulate SEED SECONDS [OPTION...] <REQUESTS: three initial members and those in $joiners; writes `replies` and `log`.
 simulate() {
 	local node="$NODE --data {id} ${*:3}" name more=()
-	for name in ${joiners:-}; do more+=(-n "$name=$node --join"); done
+	for name in ${joiners:-}; do more+=(-n "$name=$NODE --data {id} --join"); done
 	# shellcheck disable=SC2086     # a command line
 	netfault --lockstep --seed "$1" --until "$2s" --delay 1ms --plan plan -n 3 "${more[@]}" \
 		--members n1,n2,n3 -- $node >replies 2>log
@@ -191,4 +191,49 @@ raft_only() {
 	(($(reply 1 .index) >= 2 ** 50))
 	assert_regex "$(reply 1000 .cluster_id)" '^[0-9]{16}$'
 	refute [ "$(reply 1000 .cluster_id)" = "$id" ]
+}
+
+@test "a restore of a restored cluster jumps again, even if the clock is behind its indexes" {
+	make_backup
+	{
+		request 1000 n1 '"type":"read","key":"old","index":true'
+		request 1500 n1 '"type":"backup"'
+	} | simulate 2 2 --restore backup
+	index=$(reply 1000 .index)
+	jq -j 'select(.body.type == "backup_ok").body.data' replies >second
+	rm -r n1 n2 n3
+	request 1000 n1 '"type":"read","key":"old","index":true' | simulate 2 2 --restore second
+	(($(reply 1000 .index) > index + 2 ** 31))
+}
+
+@test "a restored cluster does not adopt the id of a former member that still runs" {
+	[ "$NODE" = paxos-node ] || skip "raft-node waits for the former cluster"
+	make_backup
+	joiners=n4
+	{
+		request 1000 n1 '"type":"join","node":"n4"'
+		request 1900 n4 '"type":"status"'
+	} | simulate 2 2 --restore backup
+	id=$(reply 1900 .cluster_id)
+	for seed in 3 4 5 6; do
+		rm -r n1 n2 n3
+		request 2000 n1 '"type":"status"' | simulate $seed 3 --restore backup
+		assert_regex "$(reply 2000 .cluster_id)" '^[0-9]{16}$'
+		refute [ "$(reply 2000 .cluster_id)" = "$id" ]
+	done
+}
+
+@test "a node that has the id sends it to a member that has not learned it" {
+	write_old
+	echo '{"src":"n2","dest":"n1","at":1,"body":{"type":"flushing","cluster_id":1}}' |
+		"$NODE" --lockstep --seed 1 --id n1 --data n1 >replies
+	run -0 jq -r 'select(.body.type == "identity") | "\(.dest) \(.body.cluster_id)"' replies
+	assert_output --regexp '^n2 [0-9]{16}$'
+}
+
+@test "a node whose first start ended before its log had a header starts by init" {
+	mkdir n1
+	: >n1/00000001.log
+	request 1000 n1 '"type":"write","key":"x","value":1' | simulate 1 2 --id '{id}'
+	assert_equal "$(reply 1000 .type)" '"write_ok"'
 }
