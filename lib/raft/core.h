@@ -106,6 +106,7 @@ struct raft {
 	raft_name vote;
 	struct raft_log log;
 	raft_index persisted;
+	uint64_t flushing_ns;           /* a follower's: since when entries wait and none has become durable */
 	struct raft_snapshot snapshot, snapshot_before;
 	uint64_t incarnation;           /* of our directory */
 	bool born;                      /* it votes where a configuration names no incarnation */

@@ -240,6 +240,7 @@ static void persisted(struct raft *r, raft_index index)
 		index = r->log.last;
 	if (index > r->persisted)
 		r->persisted = index;
+	r->flushing_ns = r->now_ns;
 	if (r->state != RAFT_IS_LEADER)
 		return;
 	if (r->persisted >= r->term_start)

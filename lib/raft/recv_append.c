@@ -72,6 +72,8 @@ static bool append(struct raft *r, const struct raft_message *m)
 		return false;
 	if (m->prev_log_index + 1 + i <= r->log.last)
 		raft_truncate(r, m->prev_log_index + 1 + i);
+	if (r->persisted == r->log.last)
+		r->flushing_ns = r->now_ns;
 	out->append = RAFT_APPEND_INPUT;
 	out->append_first = r->log.last + 1;
 	out->append_offset = i;
@@ -119,6 +121,9 @@ void raft_recv_append(struct raft *r, const struct raft_message *m)
 		commit = matched;
 	if (commit > r->commit && !r->incoming.loading)
 		raft_commit(r, commit);
+	/* A heartbeat does not wait for a slow disk, or the leader would step down for want of answers. */
+	if (m->count == 0 && matched > r->persisted && r->now_ns - r->flushing_ns >= r->options.heartbeat_ns)
+		matched = r->persisted;
 	/* The answer promises the entries it names. */
 	reply = answer(r, m, true);
 	reply->match_index = matched;
