@@ -124,13 +124,22 @@ static void flood(struct node *n, const uint64_t *arg, int unused)
 		after(arg[0] * MS * i / arg[1], send_large, n);
 }
 
+static void set_quorums(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	/* First members with different options never begin. */
+	if (history->top <= history->inherited + 1 || set.in_memory)
+		return;
+	operator_set_quorums(n, (struct quorums){ arg[1], arg[2] });
+	crash(n, arg, false);
+}
+
 enum { RESTORE, ANEW, BRING_BACK };
 
 static void change_cluster(struct node *n, const uint64_t *arg, int how)
 {
-	(void)arg;
 	if (how == RESTORE)
-		operator_restore();
+		operator_restore(arg[0]);
 	else if (how == ANEW)
 		operator_begin_anew(n);
 	else
@@ -160,7 +169,9 @@ static const struct verb {
 	{ "peer-down", hint, 0 },
 	/* Milliseconds, and the number of large writes in that time. */
 	{ "flood", flood, 0 },
-	/* A restore involves all nodes, whichever one is named. */
+	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
+	{ "set-quorums", set_quorums, 0 },
+	/* A restore involves all nodes, whichever one is named. With the argument 1 the new cluster uses Paxos. */
 	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
 	{ "bring-back", change_cluster, BRING_BACK },
 };

@@ -30,7 +30,7 @@ static bool is_one_of(const json_t *body, const char *types)
 /* A plan marks a request that has to be refused with the field `bad`, which the nodes ignore. */
 static bool is_bad(const struct call *c)
 {
-	return field(c->request, "bad");
+	return field(c->request, "bad") || c->too_long;
 }
 
 struct call *call(const char *client, struct node *n, const char *body)
@@ -43,7 +43,7 @@ struct call *call(const char *client, struct node *n, const char *body)
 	c = must_malloc(sizeof(*c));
 	*c = (struct call){
 		.request = json_loads(body, 0, NULL), .node = n, .life = n->life, .history = history,
-		.sent_ns = world.now_ns, .low = history->top,
+		.sent_ns = world.now_ns, .low = history->top, .applied = n->applied, .reign = n->reign,
 	};
 	if (!json_is_object(c->request))
 		die(EXIT_DATA, "not a request: '%.60s'", body);
@@ -54,9 +54,10 @@ struct call *call(const char *client, struct node *n, const char *body)
 		    !model_only_reads(c->request);
 	calls = must_grow(calls, &call_room, call_count, sizeof(*calls));
 	calls[call_count++] = c;
+	line = text_of("{\"src\":\"%s\",\"dest\":\"%s\",\"body\":%s}", client, n->name, body);
+	c->too_long = set.small && strlen(line) > SMALL_LINE_BYTES;
 	if (is_one_of(c->request, "propose change") && !is_bad(c))
 		register_sent(c);
-	line = text_of("{\"src\":\"%s\",\"dest\":\"%s\",\"body\":%s}", client, n->name, body);
 	tell("%.700s", line);
 	deliver(n, line, strlen(line));
 	free(line);
@@ -98,8 +99,7 @@ static void judge_write(struct call *c)
 		wrong(c, "a reply has no entry", "");
 }
 
-/* `stamp` is the nodes' own count. */
-static void judge_read(const struct call *c)
+static void judge_read(struct call *c)
 {
 	uint64_t at = c->node->applied;
 	struct state state = *history->entry[at].state;
@@ -111,6 +111,7 @@ static void judge_read(const struct call *c)
 		return;
 	if (at < c->low && !json_is_true(field(c->request, "stale")))
 		wrong(c, "a read is stale", text_of(" at %" PRIu64 ", before %" PRIu64, at, c->low));
+	c->read_at = field(c->request, "stale") ? 0 : at;
 	right = lacks ? model_error(UNAVAILABLE) : model_run(&state, c->request, at, false, c->reply);
 	if (!same_answer(right, c->reply))
 		wrong(c, text_of("wrong answer to %s", string_of(field(c->request, "type"))),
@@ -156,6 +157,11 @@ static void judge_reply(struct call *c)
 		judge_unwatch(c);
 	} else if (has_type(c->reply, "backup_ok")) {
 		judge_backup(c);
+	} else if (has_type(c->reply, "transfer_ok")) {
+		judge_transfer(c);
+	} else if (has_type(c->reply, "snapshot_ok")) {
+		if (!set.machine && !set.in_memory && !c->node->damaged && directory_snapshot(c->node) < c->applied)
+			wrong(c, "snapshot_ok is not true", "");
 	} else if (has_type(c->request, "status")) {
 		judge_status(c);
 	}
@@ -198,29 +204,12 @@ void call_answered(struct node *n, const char *line, size_t len)
 	} else {
 		c->reply = body;
 		c->high = history->top;
+		c->reign = c->reign == n->reign ? c->reign : 0;
 		judge_reply(c);
 	}
 }
 
 /* --- When the history is complete --- */
-
-/* True at some time between the request and the reply. An entry is committed a little before it is applied. */
-static void judge_members(const struct call *c)
-{
-	nodeset node = nodes_in(json_pack("[O]", field(c->request, "node")));
-	bool joins = has_type(c->reply, "join_ok");
-
-	for (uint64_t at = c->low; at <= history->top; at++) {
-		const struct entry *e = &history->entry[at];
-
-		if (at > c->high + 1 && !set.machine && !plan_knob("ENTRIES_A_TURN", 0))
-			break;
-		if (joins ? (e->voters | (e->learners & set.voteless)) & node : !((e->voters | e->learners) & node))
-			return;
-	}
-	if (history->top > c->high + 1)
-		wrong(c, joins ? "join_ok is not true" : "leave_ok is not true", "");
-}
 
 static bool is_definite(const struct call *c)
 {
@@ -265,6 +254,20 @@ static void judge_silence(const struct call *c)
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
+/* A read at a leader sees the writes that its client has sent there before. */
+static void judge_order(size_t i)
+{
+	const struct call *write = calls[i];
+
+	while (++i < call_count && calls[i]->low < write->entry) {
+		const struct call *c = calls[i];
+
+		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign && c->reign == write->reign &&
+		    c->read_at && c->read_at < write->entry && write->entry > history->inherited + 2)
+			wrong(c, "a read overtakes a write of its client", text_of("; see entry %" PRIu64, write->entry));
+	}
+}
+
 void calls_settle(void)
 {
 	if (set.machine)
@@ -275,8 +278,9 @@ void calls_settle(void)
 	for (size_t i = 0; i < call_count; i++) {
 		if (calls[i]->history != history)
 			continue;
-		if (has_type(calls[i]->reply, "join_ok") || has_type(calls[i]->reply, "leave_ok"))
-			judge_members(calls[i]);
 		judge_silence(calls[i]);
+		if (calls[i]->entry)
+			judge_order(i);
 	}
+	members_settle();
 }

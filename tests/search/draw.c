@@ -70,12 +70,15 @@ static void draw_features(void)
 	FEATURES(X)
 #undef X
 	if (!with.paxos)
-		with.quorums = with.grid = with.roles = with.registers = false;
+		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
 	if (with.machine)
 		with.txn = with.leases = with.watches = with.needs = with.merges = with.same_text = false;
 	else
 		with.bad_programs = with.bad_commands = false;
 	with.quorums &= !with.grid;
+	with.other_quorums &= !with.roles;
+	with.clocks &= !with.restore && !with.anew;
+	with.long_lines &= with.small;
 	with.absent &= !with.grid && !with.quorums && !with.roles && !with.in_memory;
 	with.wipes |= with.any_loss;
 	with.backups |= with.restore;
@@ -119,6 +122,8 @@ static void draw_cluster(void)
 		put("quorum1", given & 1 ? first + 1 - two : 0);
 		put("quorum2", given & 2 ? two : 0);
 	}
+	if ((with.grid || with.quorums) && draw_chance(50))
+		put("plain", draw_chance(85) ? ((1U << NODES) - 1) >> first << first : one_of_first(first));
 	if (with.far && first >= 3) {
 		put("far", one_of_first(first));
 		put("far_ms", DRAW(40, 100, 250));
@@ -160,6 +165,7 @@ static void draw_surroundings(void)
 	put("loss", with.loss ? DRAW(5, 30, 120) : 0);
 	put("late", with.late ? DRAW(5, 30, 120) : 0);
 	put("twice", with.twice ? DRAW(5, 30, 120) : 0);
+	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
 	put("any_loss", with.any_loss);
 	put("churn", with.churn);
@@ -174,6 +180,8 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_cluster();
 	draw_options();
 	draw_surroundings();
+	if (with.floods || (with.small && with.clogs && draw_chance(30)))
+		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
 		uint64_t value = DRAW(knobs[i].one, knobs[i].other, 0, 0);
 

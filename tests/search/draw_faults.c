@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 enum { TYPES = 64 };
-enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, PLAIN };
+enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN };
 
 static const struct fault {
 	const bool *feature;
@@ -30,6 +30,7 @@ static const struct fault {
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 3, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, false }, { &with.floods, "flood", FLOOD, 4, false },
+	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 
 static nodeset aimed_at;
@@ -114,10 +115,17 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
 		buf_puts(action, " 1500 500");
-	else if (shape != PLAIN)
+	else if (shape == PLAIN)
+		buf_puts(action, draw_chance(15) ? " 1" : "");
+	else
 		buf_printf(action, " %" PRIu64, shape == LIVE_DAMAGE ? 0 : ms);
 	if (shape == OTHERS)
 		put_nodes(action, others);
+	if (shape == QUORUMS) {
+		uint64_t two = 1 + draw_below(set.first);
+
+		buf_printf(action, " %" PRIu64 " %" PRIu64, draw_chance(50) ? set.first + 1 - two : 0, two);
+	}
 	if (shape == CALLS)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {

@@ -174,12 +174,21 @@ static void put_session(const json_t *told)
 	buf_puts(out, json_dumps(operation, JSON_COMPACT));
 }
 
+/* Sessions that only another group has had. */
+static void put_foreign_sessions(void)
+{
+	for (uint64_t i = 0, count = draw_scale(14); i < count; i++)
+		buf_printf(out, "%s[\"session\",\"t%" PRIu64 "\",2,[null,{\"type\":\"write_ok\"}]]", i ? "," : "", i);
+}
+
 static bool draw_merge(void)
 {
 	const struct call *page = with.merges && draw_chance(30) ? recent("sessions_ok", 200) : NULL;
 	const json_t *items = page ? field(page->reply, "items") : NULL;
 	size_t start = out->len;
 
+	if (with.merges && !page && draw_chance(10))
+		put_foreign_sessions();
 	for (size_t i = 0; i < json_array_size(items); i++) {
 		if (draw_chance(10) || out->len + strlen(json_text(json_array_get(items, i))) > BIG_BYTES)
 			continue;
@@ -349,7 +358,7 @@ static void draw_join(void)
 {
 	nodeset outside = world.all & ~members();
 
-	buf_printf(out, ",\"node\":\"%s\"", draw_name(outside && draw_chance(70) ? outside : world.all));
+	buf_printf(out, ",\"node\":\"%s\"", draw_name(outside && draw_chance(70) ? outside : 2 * world.all + 1));
 }
 
 static void draw_leave(void)
@@ -499,6 +508,16 @@ static bool is_crowded(void)
 	return open > OPEN_MAX;
 }
 
+/* Makes the line about as long as it may be. Repeats have the field already. */
+static void fill_line(void)
+{
+	size_t room = SMALL_LINE_BYTES - strlen("{\"src\":\"c1\",\"dest\":\"n1\",\"body\":,\"fill\":\"\"}}");
+
+	if (out->len < room - 3 && !memmem(out->at, out->len, "\"tag\"", 5) && !memmem(out->at, out->len, "\"fill\"", 6) &&
+	    !memmem(out->at, out->len, "\"watch\"", 7))
+		buf_printf(out, ",\"fill\":\"%*s\"", (int)(room - out->len + 1 - draw_below(4)), "");
+}
+
 uint64_t draw_request(struct buf *action)
 {
 	static struct buf body;
@@ -512,7 +531,9 @@ uint64_t draw_request(struct buf *action)
 	client = NULL;
 	if (!is_crowded())
 		draw_body();
-	if (body.len && body.len < SMALL_LINE_BYTES - 100) {
+	if (body.len && with.long_lines && draw_chance(5))
+		fill_line();
+	if (body.len && body.len < SMALL_LINE_BYTES) {
 		buf_printf(action, "send %s", target ? target->name : draw_name(draw_chance(95) ? members() : world.all));
 		buf_printf(action, " %s %.*s}", client ? client : text_of("c%" PRIu64, 1 + draw_below(4)), (int)body.len,
 			   body.at);

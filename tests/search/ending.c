@@ -69,7 +69,7 @@ static struct node *leader(void)
 static bool is_promised(const char **views)
 {
 	nodeset good = whole_nodes() & running_nodes() & ~set.far;
-	bool promised = is_quorum(latest()->voters, good);
+	bool promised = is_quorum(latest()->voters, good) && !(set.plain & world.first);
 
 	*views = "";
 	EACH_NODE(n, healthy()) {
@@ -145,7 +145,7 @@ static bool are_taken_in(void)
 {
 	waiting = "a member is not taken in";
 	EACH_NODE(n, healthy() & ~set.far & ~set.voteless)
-		if (n->lost && (n->bit & latest()->voters || !n->joins))
+		if (n->lost && (n->bit & latest()->voters || n->owed))
 			return false;
 	return true;
 }
@@ -192,31 +192,54 @@ static bool all_requests_work(void)
 	return all;
 }
 
-/* Error 14 counts as an answer only where the quorums may forbid the change. */
-static bool a_node_joins(void)
+/* Sends the change to one healthy node after the other, until it succeeds. */
+static bool has_changed(struct probe *p, const char *name, const struct node *about)
 {
-	static struct probe join = { .type = "join" };
+	static unsigned turn;
+	struct node *n = &world.node[turn++ % NODES];
+
+	waiting = text_of("%s does not work", p->type);
+	if (p->call && p->call->reply && code_of(p->call->reply) == NO_ERROR)
+		return true;
+	if (n->bit & healthy() & latest()->voters & ~set.far &&
+	    (!p->call || (!call_is_open(p->call) && world.now_ns > p->call->sent_ns + 200 * MS)))
+		p->call = ask(n, p->type, text_of(",\"%s\":\"%s\"", name, about->name));
+	return false;
+}
+
+/* Quorums that are no majorities may forbid it. */
+static bool a_node_joins_and_leaves(void)
+{
+	static struct probe join = { .type = "join" }, leave = { .type = "leave" };
 	static struct node *joiner;
 
 	EACH_NODE(n, joiner ? 0 : running_nodes() & ~latest()->voters & ~set.far & ~set.voteless)
 		if (n->lost && n->joins && !n->damaged && !n->gone)
 			joiner = n;
-	if (!joiner || set.grid || set.quorum1 || set.quorum2 || joiner->bit & latest()->voters)
+	if (!joiner || set.grid || world.has_counts)
 		return true;
-	join.fields = text_of(",\"node\":\"%s\"", joiner->name);
-	join.done = false;
-	if (join.call && join.call->reply && world.now_ns > join.call->sent_ns + 200 * MS)
-		join.call = NULL;
-	if (leader())
-		has_worked(&join, leader());
-	waiting = "a node cannot join";
-	return false;
+	return has_changed(&join, "node", joiner) && (set.seed % 2 || has_changed(&leave, "node", joiner));
+}
+
+/* The new leader has one election timeout, which is too short for a slow disk. */
+static bool the_leader_changes(void)
+{
+	static struct probe transfer = { .type = "transfer" };
+	static struct node *next;
+	nodeset able = healthy() & whole_nodes() & latest()->voters & ~(set.far | set.passive | set.voteless);
+
+	EACH_NODE(n, next && next->bit & able ? 0 : able)
+		next = n;
+	return !next || set.disk_us > 15000 || has_changed(&transfer, "to", next);
 }
 
 static bool leases_have_ended(void)
 {
+	static struct probe last = { .type = "lease", .fields = ",\"lease\":\"last\",\"ttl\":1000" };
 	static uint64_t transfer_ns;
 
+	if (set.churn && !set.machine && !last.done && (!leader() || !has_worked(&last, leader())))
+		return false;
 	waiting = "a lease does not end";
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
 		ask(leader(), "transfer", "");
@@ -285,7 +308,7 @@ bool ending(void)
 	}
 	loads = true;
 	keep_busy(NULL);
-	reached = reach(are_taken_in) && reach(a_node_joins);
+	reached = reach(are_taken_in) && reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;
 	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
 		return false;

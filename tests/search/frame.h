@@ -21,6 +21,7 @@ struct order {
 	uint64_t now_ns;
 	uint64_t seed;                  /* of this process */
 	uint64_t boot_ns;               /* what the node's monotonic clock shows at time 0 */
+	uint64_t epoch_ns;              /* the same of its real-time clock */
 	uint64_t known;                 /* the conductor has the texts of the entries up to this index */
 	uint64_t disk_ns;               /* the longest time of a piece of disk work */
 	uint64_t disk_stalled_ns;       /* no disk work happens before this time */

@@ -194,7 +194,7 @@ static void take_loaded(struct node *n, char *text)
 	uint64_t at = next_number(&text), state_hash = next_number(&text);
 
 	tell("%s loads the snapshot of %" PRIu64, n->name, at);
-	n->applied = at;
+	n->applied = n->loaded = at;
 	if (at > history->top || state_hash != history->entry[at].state_hash) {
 		found("a snapshot has a wrong state", "%s at %" PRIu64 " of %" PRIu64, n->name, at, history->top);
 		run_end();

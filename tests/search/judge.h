@@ -77,7 +77,10 @@ struct call {
 	uint64_t low;                   /* history->top when it was sent */
 	uint64_t high;                  /* the same when the reply came */
 	uint64_t entry;                 /* that gave the reply, or 0 */
-	bool writes;
+	uint64_t applied;               /* by its node when it was sent */
+	uint64_t read_at;               /* the entry after which it has read the state, or 0 */
+	unsigned reign;                 /* of its node, if that was the leader all the time */
+	bool writes, too_long;
 	struct call *first;             /* of the requests for one backup */
 	struct buf backup;
 };
@@ -184,6 +187,9 @@ void calls_settle(void);
 void lease_promise(uint64_t began, uint64_t sent_ns, uint64_t ttl_ms);
 void lease_expired(uint64_t began);
 void judge_keep(const struct call *);
+
+void judge_transfer(const struct call *);
+void members_settle(void);
 
 void judge_watch(struct node *, const char *client, json_t *body);
 void judge_unwatch(const struct call *);

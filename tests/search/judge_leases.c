@@ -15,9 +15,10 @@ static void judge_times(uint64_t began)
 void lease_promise(uint64_t began, uint64_t sent_ns, uint64_t ttl_ms)
 {
 	struct entry *e = &history->entry[began];
+	uint64_t until_ns = sent_ns + ttl_ms * MS * (set.fast ? 9 : 10) / 10;
 
-	if (sent_ns + ttl_ms * MS > e->promised_ns)
-		e->promised_ns = sent_ns + ttl_ms * MS;
+	if (until_ns > e->promised_ns)
+		e->promised_ns = until_ns;
 	judge_times(began);
 }
 

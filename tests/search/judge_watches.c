@@ -126,6 +126,17 @@ static void take_ok(struct watch *w, const struct node *n, const char *client, c
 		wrong(w, "watch_ok passes a change", reply);
 }
 
+/* Without a limit of bytes, a node remembers all changes since the last snapshot that it loaded. */
+static void judge_refusal(struct watch *w, const struct node *n, const json_t *reply)
+{
+	uint64_t first = number_in(reply, "index"), jumped = history->entry[n->applied].state->jumped;
+
+	if (!plan_knob("KV_CHANGES_BYTES_MAX", 0) && first > visible(n->loaded) + 1 && first > jumped + 1)
+		found("a node forgets changes too early", "%s at %s", shown(reply), n->name);
+	if (w)
+		w->ended = true;
+}
+
 void judge_watch(struct node *n, const char *client, json_t *body)
 {
 	const json_t *id = field(body, has_type(body, "event") ? "watch" : "in_reply_to");
@@ -142,7 +153,9 @@ void judge_watch(struct node *n, const char *client, json_t *body)
 		take_event(w, body);
 	else if (has_type(body, "event"))
 		found("an event has no watch", "%s at %s", shown(body), n->name);
-	else if (w && (code_of(body) == ABORT || strstr(string_of(field(body, "text")), "watches")))
+	else if (code_of(body) == ABORT)
+		judge_refusal(w, n, body);
+	else if (w && strstr(string_of(field(body, "text")), "watches"))
 		w->ended = true;
 }
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
-enum { ARGUMENTS_MAX = 48, CLUSTERS_MAX = 3 };
+enum { ARGUMENTS_MAX = 48, CLUSTERS_MAX = 3, QUORUMS_MAX = 8 };
 
 struct arguments {
 	const char *word[ARGUMENTS_MAX];
@@ -21,14 +21,14 @@ struct arguments {
 static nodeset founders;                /* first members that have applied an entry of the current cluster */
 static nodeset kept, kept_joins;        /* of the directories of the former cluster */
 static unsigned clusters = 1;
+static struct quorums used[QUORUMS_MAX];        /* any of them may be in force */
+static size_t used_count;
 
 /* --- Who can be missed --- */
 
 bool is_quorum(nodeset voters, nodeset good)
 {
 	unsigned size = count_of(voters & ~set.voteless), have = count_of(voters & good & ~set.voteless);
-	uint64_t one = set.quorum1 ? set.quorum1 : size + 1 - set.quorum2;
-	uint64_t two = set.quorum2 ? set.quorum2 : size + 1 - set.quorum1;
 	nodeset upper = (1U << set.first / 2) - 1, lower = world.first & ~upper;
 
 	good &= voters;
@@ -36,9 +36,20 @@ bool is_quorum(nodeset voters, nodeset good)
 		return false;
 	if (set.grid && !world.began_anew)
 		return good & upper && good & lower && (!(upper & ~good) || !(lower & ~good));
-	if ((set.quorum1 || set.quorum2) && !world.began_anew)
-		return have >= one && have >= two;
+	for (const struct quorums *q = used; q < used + used_count && !world.began_anew; q++)
+		if (have < (q->one ? q->one : size + 1 - q->two) || have < (q->two ? q->two : size + 1 - q->one))
+			return false;
 	return 2 * have > size;
+}
+
+void operator_set_quorums(struct node *n, struct quorums quorums)
+{
+	if (!set.paxos || set.grid || used_count == QUORUMS_MAX)
+		return;
+	n->quorums = quorums;
+	if ((quorums.one || quorums.two) && (!used_count || memcmp(&quorums, &used[used_count - 1], sizeof(quorums))))
+		used[used_count++] = quorums;
+	world.has_counts = used_count;
 }
 
 nodeset whole_nodes(void)
@@ -131,9 +142,9 @@ static void add_paxos_options(struct arguments *a, const struct node *n)
 		add(a, "--roles", n->bit & set.voteless ? "learner" : "acceptor");
 	if (world.began_anew)
 		return;
-	add_number(a, "--quorum1", set.quorum1, "");
-	add_number(a, "--quorum2", set.quorum2, "");
-	if (set.grid)
+	add_number(a, "--quorum1", n->quorums.one, "");
+	add_number(a, "--quorum2", n->quorums.two, "");
+	if (set.grid && !(n->bit & set.plain))
 		add(a, "--quorum-grid", "grid");
 }
 
@@ -225,6 +236,8 @@ void operator_begin(void)
 		n->lost = n->joins = !(n->bit & world.first);
 		n->gone = n->bit & set.absent;
 		n->start_ns = random_below(&world.dice, 20 * MS);
+		if (!(n->bit & set.plain))
+			operator_set_quorums(n, (struct quorums){ set.quorum1, set.quorum2 });
 		if (set.power && n->bit & world.all)
 			directory_open_journal(n);
 	}
@@ -246,6 +259,7 @@ static void empty(struct node *n, uint64_t off_ns)
 	n->flushed = n->incarnation = n->met = 0;
 	n->damaged = false;
 	n->lost = true;
+	n->owed = false;
 	n->start_ns = world.now_ns + off_ns;
 }
 
@@ -279,7 +293,10 @@ static void prevent_founding(void)
 
 void operator_wipe(struct node *n, uint64_t off_ns)
 {
+	bool owed = n->bit & latest()->voters || (n->owed && n->bit & members());
+
 	empty(n, off_ns);
+	n->owed = owed;
 	n->joins |= set.first == 1 || world.began_anew || !(n->bit & members());
 	n->restores &= random_below(&world.dice, 2);
 	/* Nobody remembers a raft-node with --volatile, so it must not come back. */
@@ -303,7 +320,7 @@ void operator_members_changed(nodeset before)
 		if (n->incarnation && n->incarnation == number_in(incarnations, n->name))
 			n->lost = false;
 	EACH_NODE(n, before & ~members())
-		after(random_below(&world.dice, SECOND), retire, n);
+		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 4)), retire, n);
 }
 
 /* --- Ends --- */
@@ -324,7 +341,8 @@ void operator_crash(struct node *n, uint64_t off_ns, bool power)
 /* The last words of a node, without the names and numbers in which two cases of one fault differ. */
 static const char *gist(const char *errors)
 {
-	const char *summary = strstr(errors, "SUMMARY: "), *p = errors + strlen(errors);
+	const char *summary = strstr(errors, "SUMMARY: "), *hint = strstr(errors, "Try '");
+	const char *p = hint ? hint : errors + strlen(errors);
 	static char text[80];
 	size_t len = 0;
 
@@ -378,11 +396,21 @@ static void abandon(nodeset nodes)
 	founders = 0;
 }
 
-void operator_restore(void)
+/* The manual asks for a right clock in a new cluster. */
+static bool may_begin_again(void)
 {
-	if (!last_backup.history || clusters == CLUSTERS_MAX || set.in_memory || set.absent)
+	return clusters < CLUSTERS_MAX && !set.in_memory && !set.fast;
+}
+
+void operator_restore(bool to_paxos)
+{
+	if (!last_backup.history || !may_begin_again() || set.absent)
 		return;
 	abandon(world.all);
+	if (to_paxos && !set.paxos) {
+		set.paxos = true;
+		kept = 0;
+	}
 	write_file("backup", last_backup.text.at, last_backup.text.len);
 	world.began_anew = false;
 	history_begin(last_backup.history, last_backup.index, last_backup.index, world.first);
@@ -391,6 +419,7 @@ void operator_restore(void)
 		empty(n, random_below(&world.dice, 20 * MS));
 		n->restores = n->bit & world.first;
 		n->lost = n->joins = !n->restores;
+		n->quorums = world.node[0].quorums;
 	}
 }
 
@@ -399,8 +428,8 @@ void operator_begin_anew(struct node *n)
 	static const char words[] = "up to index ";
 	const char *last;
 
-	if (!(n->bit & whole_nodes() & latest()->voters & ~set.passive & ~set.voteless) || set.in_memory ||
-	    n->flushed <= history->inherited || clusters == CLUSTERS_MAX || history->fewest_voters < 2)
+	if (!(n->bit & whole_nodes() & latest()->voters & ~set.passive & ~set.voteless) || !may_begin_again() ||
+	    n->flushed <= history->inherited || history->fewest_voters < 2)
 		return;
 	process_kill(n);
 	abandon(world.all & ~n->bit);
@@ -422,7 +451,7 @@ void operator_begin_anew(struct node *n)
 /* One such node alone cannot lead, which the manual requires. */
 void operator_bring_back(struct node *n)
 {
-	if (!(kept & n->bit) || history->former->fewest_voters < 2 || set.quorum1 || set.quorum2 || set.voteless ||
+	if (!(kept & n->bit) || history->former->fewest_voters < 2 || world.has_counts || set.voteless ||
 	    !operator_may_lose(n))
 		return;
 	kept = 0;

@@ -27,6 +27,7 @@
 	X(quorum1, 0) \
 	X(quorum2, 0) \
 	X(grid, 0)                      /* the first members form two rows */ \
+	X(plain, 0)                     /* the set that starts without options for quorums */ \
 	X(passive, 0)                   /* the set with --roles acceptor */ \
 	X(voteless, 0)                  /* the set with --roles learner */ \
 	X(lease_reads, 0) \
@@ -48,6 +49,7 @@
 	X(turns, 200)                   /* see struct order */ \
 	X(disk_us, 0) \
 	X(program_us, 0) \
+	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
@@ -78,7 +80,7 @@ const char *plan_take(void);
 
 #define FEATURES(X) \
 	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
-	X(timers, 20) X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
+	X(timers, 20) X(clocks, 20) X(other_quorums, 25) X(long_lines, 25) X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
 	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
 	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \
 	X(disk_errors, 15) X(stops, 25) X(pauses, 30) X(stalls, 35) X(clogs, 20) X(hints, 25) X(wipes, 45) \

@@ -17,6 +17,7 @@ enum {
 	SHOWN_BYTES = 700,
 	HEAP_BYTES_MAX = 3 << 20,       /* with the small limits, whose sum is below 1 MiB */
 	MEASURE_EVERY = 64,             /* steps */
+	EPOCH_SECONDS = 1800000000,
 	HIGH_FD = 16,                   /* above those that a node is given */
 };
 
@@ -79,9 +80,11 @@ void process_start(struct node *n, const char *const *argv)
 	};
 	n->order.seed = random_next(&dice);
 	n->order.boot_ns = SECOND + random_below(&dice, 1000 * SECOND);
+	n->order.epoch_ns = EPOCH_SECONDS * SECOND - (n->bit & set.fast ? random_below(&dice, 100 * SECOND) : 0);
 	n->report = (struct report){ .wake_ns = world.now_ns };
 	n->start_ns = n->input_ns = NEVER;
-	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = 0;
+	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
+	n->reign = 0;
 	n->trip_cuts_power = n->may_fail = n->may_end = false;
 }
 
@@ -148,16 +151,29 @@ void process_kill(struct node *n)
 
 /* --- An exchange --- */
 
+static uint64_t to_node_time(const struct node *n, uint64_t ns)
+{
+	return n->bit & set.fast && ns != NEVER ? ns + ns / 10 : ns;
+}
+
+static uint64_t from_node_time(const struct node *n, uint64_t ns)
+{
+	return n->bit & set.fast && ns != NEVER ? ns - ns / 11 + 1 : ns;
+}
+
 static void send_order(struct node *n)
 {
-	struct iovec parts[] = { { &n->order, sizeof(n->order) }, { n->input.at, n->input.len } };
+	struct order order;
+	struct iovec parts[] = { { &order, sizeof(order) }, { n->input.at, n->input.len } };
 
-	n->order.now_ns = world.now_ns;
-	n->order.known = n->history == history ? history->top : NEVER;
-	n->order.input_bytes = (uint32_t)n->input.len;
 	n->order.clogged = n->clogged_ns > world.now_ns;
-	n->order.measures = set.small && ++world.steps % MEASURE_EVERY == 0;
-	world.steps += !set.small;
+	order = n->order;
+	order.now_ns = to_node_time(n, world.now_ns);
+	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);
+	order.program_stalled_ns = to_node_time(n, order.program_stalled_ns);
+	order.known = n->history == history ? history->top : NEVER;
+	order.input_bytes = (uint32_t)n->input.len;
+	order.measures = ++world.steps % MEASURE_EVERY == 0 && set.small;
 	/* If the node has died, the missing report shows it. */
 	(void)!writev(n->orders, parts, 2);
 	n->order.trip = 0;
@@ -182,7 +198,10 @@ static bool read_report(struct node *n, struct buf *output)
 		if (output->len >= sizeof(report))
 			memcpy(&report, output->at, sizeof(report));
 	}
+	n->reign = !report.leads ? 0 : n->report.leads ? n->reign : (unsigned)world.steps;
+	n->led_ns = report.leads || n->report.leads ? world.now_ns : n->led_ns;
 	n->report = report;
+	n->report.wake_ns = from_node_time(n, report.wake_ns);
 	buf_drop(output, sizeof(report));
 	return true;
 }

@@ -19,6 +19,8 @@ typedef unsigned nodeset;
 	for (struct node *(n) = world.node; (n) < world.node + NODES; (n)++) \
 		if ((among) & (n)->bit)
 
+struct quorums { uint64_t one, two; };      /* as the options give them */
+
 struct node {
 	char name[4];
 	nodeset bit;
@@ -36,7 +38,9 @@ struct node {
 	uint64_t off_ns;                /* how long it stays down if it ends by itself */
 	size_t errors_shown;
 	bool trip_cuts_power, may_fail, may_end;
-	uint64_t applied;
+	uint64_t applied, loaded;       /* the last entry, and the last snapshot */
+	unsigned reign;                 /* a number of its own for each time that it leads; else 0 */
+	uint64_t led_ns;                /* when it was last the leader */
 
 	/* The directory. */
 	struct history *history;        /* of the cluster that it belongs to */
@@ -46,6 +50,8 @@ struct node {
 	uint64_t incarnation;
 	nodeset met;                    /* the nodes whose hello it has answered */
 	bool joins, restores;           /* options */
+	struct quorums quorums;
+	bool owed;                      /* it was a voter when it was lost, and has to become one again */
 	bool lost;                      /* it was empty and is not a voter yet */
 	bool damaged;
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
@@ -61,6 +67,7 @@ struct world {
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
 	bool ending;                    /* the faults are over */
+	bool has_counts;                /* some node had --quorum1 or --quorum2 */
 	bool program_faults;            /* some --machine program was stalled or killed */
 	struct node node[NODES];
 };
@@ -131,10 +138,12 @@ void operator_wipe(struct node *, uint64_t off_ns);
 bool operator_may_lose(const struct node *);
 /* Can the nodes `good` elect a leader and commit, if these are the voters? */
 bool is_quorum(nodeset voters, nodeset good);
+/* The node has these options from its next start on. */
+void operator_set_quorums(struct node *, struct quorums);
 nodeset whole_nodes(void);
 nodeset running_nodes(void);
 uint64_t request_timeout_ns(void);
-void operator_restore(void);
+void operator_restore(bool to_paxos);
 void operator_begin_anew(struct node *);
 /* The node comes back with the directory that it had in the cluster before this one. */
 void operator_bring_back(struct node *);

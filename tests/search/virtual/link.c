@@ -20,7 +20,7 @@ WRAP(time);
 WRAP(randombytes_buf);
 WRAP(mallopt);
 
-enum { READ_BYTES = 1 << 16, EPOCH_SECONDS = 1800000000 };
+enum { READ_BYTES = 1 << 16 };
 
 struct order order;
 struct report report;
@@ -170,7 +170,7 @@ int wrap_raise(int number)
 
 int wrap_clock_gettime(clockid_t clock, struct timespec *t)
 {
-	uint64_t ns = order.now_ns + (clock == CLOCK_REALTIME ? EPOCH_SECONDS * SECOND : order.boot_ns);
+	uint64_t ns = order.now_ns + (clock == CLOCK_REALTIME ? order.epoch_ns : order.boot_ns);
 
 	*t = (struct timespec){ .tv_sec = (time_t)(ns / SECOND), .tv_nsec = (long)(ns % SECOND) };
 	return 0;
@@ -178,7 +178,7 @@ int wrap_clock_gettime(clockid_t clock, struct timespec *t)
 
 time_t wrap_time(time_t *copy)
 {
-	time_t now = (time_t)(EPOCH_SECONDS + order.now_ns / SECOND);
+	time_t now = (time_t)((order.epoch_ns + order.now_ns) / SECOND);
 
 	if (copy)
 		*copy = now;

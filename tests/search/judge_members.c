@@ -1,0 +1,66 @@
+/* The replies to join, leave and transfer are true, and the members change only as somebody has asked. */
+#include "tests/search/judge.h"
+
+#include <inttypes.h>
+
+static nodeset named_by(const struct call *c, const char *name)
+{
+	return nodes_in(json_pack("[O?]", field(c->request, name)));
+}
+
+static nodeset members_after(uint64_t at)
+{
+	return history->entry[at].voters | history->entry[at].learners;
+}
+
+void judge_transfer(const struct call *c)
+{
+	EACH_NODE(n, named_by(c, "to"))
+		if (!n->report.leads && n->led_ns < c->sent_ns)
+			found("transfer_ok is not true", "%s at %s", shown(c->request), c->node->name);
+}
+
+/* The reply was true at some time after the request. Its entry was committed by then, but perhaps not applied. */
+static void judge_reply(const struct call *c)
+{
+	uint64_t last = set.machine || plan_knob("ENTRIES_A_TURN", 0) ? history->top : c->high + 1;
+	bool joins = has_type(c->reply, "join_ok");
+	nodeset node = named_by(c, "node");
+
+	if (history->top <= c->high + 1)
+		return;
+	for (uint64_t at = c->low; at <= last; at++)
+		if (joins ? (history->entry[at].voters | (members_after(at) & set.voteless)) & node :
+		    !(members_after(at) & node))
+			return;
+	found(joins ? "join_ok is not true" : "leave_ok is not true", "%s at %s", shown(c->request), c->node->name);
+}
+
+/* Could a request still cause this entry? One that timed out always can. */
+static bool is_asked_for(const char *type, nodeset node, uint64_t at)
+{
+	for (size_t i = 0; i < call_count; i++) {
+		const struct call *c = calls[i];
+
+		if (c->history == history && has_type(c->request, type) && named_by(c, "node") == node && c->low < at &&
+		    (!c->reply || code_of(c->reply) == TIMEOUT || c->high + 1 >= at || set.machine))
+			return true;
+	}
+	return false;
+}
+
+void members_settle(void)
+{
+	for (size_t i = 0; i < call_count; i++)
+		if (calls[i]->history == history && (has_type(calls[i]->reply, "join_ok") ||
+						     has_type(calls[i]->reply, "leave_ok")))
+			judge_reply(calls[i]);
+	for (uint64_t at = history->inherited + 1; at <= history->top; at++) {
+		EACH_NODE(n, members_after(at) & ~members_after(at - 1))
+			if (!is_asked_for("join", n->bit, at))
+				found("a node joins unasked", "%s in entry %" PRIu64, n->name, at);
+		EACH_NODE(n, history->entry[at - 1].voters & ~members_after(at))
+			if (!is_asked_for("leave", n->bit, at))
+				found("a voter leaves unasked", "%s in entry %" PRIu64, n->name, at);
+	}
+}
