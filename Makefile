@@ -198,7 +198,8 @@ $(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUIL
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(SEARCH_LINK)
 
-$(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
+$(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a \
+		$(filter-out $(PLANTED)/lib/client/% $(PLANTED)/lib/net/%,$(PLANTED_OBJECTS))
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(VIRTUAL_LINK)
 endif

@@ -95,7 +95,7 @@ static void take_down(struct node *n)
 	nodeset left = whole_nodes() & ~n->bit & ~set.far;
 
 	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members(), left) ||
-	    (world.first & ~whole_nodes() & ~set.absent))
+	    !operator_may_lose(n) || (world.first & ~whole_nodes()))
 		return;
 	tell("%s %s for good", n->name, set.down_hangs ? "has a disk that hangs" : "is down");
 	n->gone = true;

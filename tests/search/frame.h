@@ -42,7 +42,9 @@ struct report {
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t program_sum;
 	uint32_t output_bytes;
-	bool leads, exits;
+	bool leads;
+	bool hands_over;                /* it leads, but takes no more requests */
+	bool exits;
 };
 
 /* The journal lists the disk calls that a power failure can still undo. It outlives the process. */

@@ -16,7 +16,7 @@ static nodeset members_after(uint64_t at)
 void judge_transfer(const struct call *c)
 {
 	EACH_NODE(n, named_by(c, "to"))
-		if (!n->report.leads && n->led_ns < c->sent_ns)
+		if (!n->report.leads && !n->report.hands_over && n->led_ns < c->sent_ns)
 			found("transfer_ok is not true", "%s at %s", shown(c->request), c->node->name);
 }
 

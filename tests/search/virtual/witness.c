@@ -115,6 +115,7 @@ void witness_report(void)
 	if (!node || !node->open)
 		return;
 	report.leads = driver_leads(node);
+	report.hands_over = node->leads && !report.leads;
 	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
 }
 
