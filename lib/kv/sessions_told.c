@@ -63,11 +63,13 @@ void sessions_answer(const struct kv *kv, const struct request *q, struct buf *a
 	uint64_t forgotten;
 	size_t count = choose(&kv->sessions, q->session, chosen, &forgotten);
 	size_t start = answer->len, told = 0;
+	/* The stamps count as an item, so that a page of the default length fits into one txn. */
+	uint64_t limit = q->limit - (kv->sessions.stamp && q->limit > 1);
 
 	answer_constant(answer, "\"type\":\"sessions_ok\",\"items\":[");
 	if (kv->sessions.stamp)
 		sessions_put_stamps(&kv->sessions, forgotten, answer);
-	for (; told < count && told < q->limit && (!told || answer->len - start < KV_LIST_BYTES_MAX); told++) {
+	for (; told < count && told < limit && (!told || answer->len - start < KV_LIST_BYTES_MAX); told++) {
 		if (told || kv->sessions.stamp)
 			buf_putc(answer, ',');
 		answer_constant(answer, "[\"session\",");

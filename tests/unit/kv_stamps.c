@@ -42,14 +42,19 @@ static void read_large(struct machine *m, int bytes, int sessions, int each)
 			      i / each, i % each + 1));
 }
 
-static void move_sessions(struct machine *from, struct machine *to)
+static void move_page(struct machine *from, struct machine *to, const char *request)
 {
-	const char *reply = ask(from, "{\"type\":\"sessions\",\"limit\":2}"), *items = strchr(reply, '[');
+	const char *reply = ask(from, request), *items = strchr(reply, '[');
 	struct buf b = { 0 };
 
 	buf_printf(&b, "{\"type\":\"txn\",\"txn\":%.*s}", (int)(strrchr(reply, ']') + 1 - items), items);
 	assert_true(1 + wire_depth((struct wire_text){ b.at, b.len }) <= WIRE_DEPTH_MAX);
 	assert_non_null(strstr(apply_buf(to, &b), "txn_ok"));
+}
+
+static void move_sessions(struct machine *from, struct machine *to)
+{
+	move_page(from, to, "{\"type\":\"sessions\",\"limit\":2}");
 }
 
 /* Loads the rest of the snapshot that has begun. */
@@ -139,6 +144,20 @@ static void new_group_refuses_a_request_that_the_old_group_forgot_or_left_out(vo
 	}
 }
 
+static void default_page_of_sessions_fits_into_one_txn(void **state)
+{
+	struct machine from, to;
+
+	(void)state;
+	start(&from, VERSION_3);
+	start(&to, VERSION_3);
+	apply(&from, ADD);
+	read_large(&from, 1, KV_TXN_OPS_MAX, 1);
+	move_page(&from, &to, "{\"type\":\"sessions\"}");
+	machine_release(&from);
+	machine_release(&to);
+}
+
 static void large_reads_evict_no_session_while_a_snapshot_is_written(void **state)
 {
 	struct machine m, copy;
@@ -217,6 +236,7 @@ int main(void)
 		cmocka_unit_test(late_copy_is_refused_when_its_session_was_started_again),
 		cmocka_unit_test(stamps_are_ignored_before_version_3),
 		cmocka_unit_test(new_group_refuses_a_request_that_the_old_group_forgot_or_left_out),
+		cmocka_unit_test(default_page_of_sessions_fits_into_one_txn),
 		cmocka_unit_test(large_reads_evict_no_session_while_a_snapshot_is_written),
 		cmocka_unit_test(txn_that_imports_sessions_keeps_its_own_session),
 		cmocka_unit_test(deeply_nested_answer_does_not_block_a_move),
