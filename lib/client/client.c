@@ -1,13 +1,12 @@
 /* client: see client.h */
 #include "lib/client/client.h"
-#include "lib/base/err.h"
+#include "lib/client/value.h"
 #include "lib/json/text.h"
 
 #include <assert.h>
-#include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 
 #define MS_NS UINT64_C(1000000)
@@ -20,8 +19,7 @@ static uint64_t random64(void)
 {
 	uint64_t x;
 
-	if (getrandom(&x, sizeof(x), 0) != sizeof(x))
-		die(EXIT_SYSTEM, "no random bytes: %s", strerror(errno));
+	randombytes_buf(&x, sizeof(x));
 	return x;
 }
 
@@ -51,7 +49,7 @@ void client_release(struct client *c)
 
 bool client_is(const struct wire_line *line, const char *type)
 {
-	return line->type.len == strlen(type) && !memcmp(line->type.p, type, line->type.len);
+	return wire_text_is(line->type, type);
 }
 
 void client_fields(const struct wire_line *line, const char *const *names, struct wire_value *out)
@@ -62,19 +60,30 @@ void client_fields(const struct wire_line *line, const char *const *names, struc
 	wire_names_free(prepared);
 }
 
-static uint64_t number_in(const struct wire_line *line, const char *name)
+struct wire_value client_field(const struct wire_line *line, const char *name)
 {
-	const char *const names[] = { name, NULL };
 	struct wire_value value;
+
+	client_fields(line, (const char *const[]){ name, NULL }, &value);
+	return value;
+}
+
+bool client_is_error(const struct wire_line *line, enum wire_code code)
+{
+	struct wire_value value = client_field(line, "code");
 	uint64_t number;
 
-	client_fields(line, names, &value);
-	return wire_u64(&value, &number) ? number : 0;
+	return client_is(line, "error") && wire_u64(&value, &number) && number == code;
 }
 
 bool client_is_forgotten(const struct wire_line *line)
 {
-	return client_is(line, "error") && number_in(line, "code") == WIRE_CRASH && number_in(line, "stamp");
+	return client_is_error(line, WIRE_CRASH) && client_field(line, "stamp").kind;
+}
+
+bool client_is_ring_error(const struct client *c, const struct wire_line *line)
+{
+	return client_is(line, "error") && wire_text_is(line->src, c->ring);
 }
 
 static uint64_t clock_us(void)
@@ -94,7 +103,19 @@ static bool is_greeting(const struct wire_line *message)
 	return wire_u64(&message->in_reply_to, &id) && !id;
 }
 
-/* The next reply to a greeting, or the next other message.  Every such reply sets our stamps ahead of the node's. */
+/* A reply to a greeting sets our stamps ahead of the node's, or shows that the link leads to a ring. */
+static void take_greeting(struct client *c, const struct wire_line *reply)
+{
+	struct wire_value value = client_field(reply, "stamp");
+	uint64_t stamp, now = clock_us();
+
+	if (wire_u64(&value, &stamp) && stamp >= now + c->ahead_us)
+		c->ahead_us = stamp + 1 - now;
+	if (client_is_error(reply, WIRE_NOT_SUPPORTED))
+		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
+}
+
+/* The next reply to a greeting, or the next other message. */
 static int hear(struct client *c, struct wire_line *message, bool greeting, uint64_t deadline_ns)
 {
 	char *line;
@@ -102,15 +123,10 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 	int rc;
 
 	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1) {
-		if (wire_parse(message, line, len) || message->dest.len != strlen(c->name) ||
-		    memcmp(message->dest.p, c->name, message->dest.len) != 0)
+		if (wire_parse(message, line, len) || !wire_text_is(message->dest, c->name))
 			continue;
-		if (is_greeting(message)) {
-			uint64_t stamp = number_in(message, "stamp"), now = clock_us();
-
-			if (stamp >= now + c->ahead_us)
-				c->ahead_us = stamp + 1 - now;
-		}
+		if (is_greeting(message))
+			take_greeting(c, message);
 		if (is_greeting(message) == greeting)
 			return 1;
 	}
@@ -152,22 +168,27 @@ int client_open(struct client *c, uint64_t deadline_ns)
 /* The key of the request, or that of its first operation; or empty.  It points into `body`. */
 static struct wire_text first_key(const struct request *r, struct buf *body)
 {
-	static const char *const names[] = { "key", "txn", NULL };
-	struct wire_value field[2], value;
-	struct wire_walk walk;
+	struct wire_value operation, word[2];
+	struct wire_line line = { 0 };
 
 	buf_printf(body, "{%.*s}", (int)r->members.len, r->members.p);
-	client_fields(&(struct wire_line){ .body = { body->at, body->len } }, names, field);
-	if (field[1].kind && wire_walk_init(&walk, field[1].json) && wire_walk_next(&walk, &value) &&
-	    wire_walk_init(&walk, value.json) && wire_walk_next(&walk, &value) && wire_walk_next(&walk, &value))
-		return value.json;
-	return field[0].kind ? field[0].json : (struct wire_text){ 0 };
+	line.body = (struct wire_text){ body->at, body->len };
+	if (value_elements(client_field(&line, "txn"), &operation, 1) && value_elements(operation, word, 2) == 2)
+		return word[1].json;
+	word[0] = client_field(&line, "key");
+	return word[0].kind ? word[0].json : (struct wire_text){ 0 };
 }
 
-static bool greet(struct client *c, struct wire_text key, struct wire_line *reply, uint64_t deadline_ns)
+static void greet(struct client *c, struct wire_text key, uint64_t deadline_ns)
 {
+	struct wire_line reply;
+
 	write_greeting(c, key);
-	return !link_send(&c->link, c->line.at, c->line.len, deadline_ns) && hear(c, reply, true, deadline_ns) == 1;
+	if (link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+		return;
+	/* The ring's reply to the greeting of client_open can come before that of the key's group. */
+	while (hear(c, &reply, true, deadline_ns) == 1 && key.len && client_is_error(&reply, WIRE_NOT_SUPPORTED))
+		;
 }
 
 /* Asks a node for its greatest stamp.  Without a reply our clock has to do, which is as safe. */
@@ -177,14 +198,12 @@ static void ask_stamp(struct client *c, const struct request *r, uint64_t deadli
 	uint64_t until = now + earlier(GREETING_NS, deadline_ns > now ? (deadline_ns - now) / 2 : 0);
 	struct wire_text key = { 0 };
 	struct buf body = { 0 };
-	struct wire_line reply;
 
-	if (greet(c, key, &reply, until) && number_in(&reply, "code") == WIRE_NOT_SUPPORTED) {
-		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply.src.len, reply.src.p);
+	greet(c, key, until);
+	if (*c->ring)
 		key = first_key(r, &body);
-	}
 	if (key.len)
-		(void)greet(c, key, &reply, until);
+		greet(c, key, until);
 	buf_release(&body);
 }
 
@@ -287,9 +306,7 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 	while ((now = monotonic_ns()) < deadline_ns) {
 		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
 
-		/* A ring knows no sessions: its refusal says nothing about an earlier try, before the keys moved. */
-		if (outcome == ANSWERED && open && answer->src.len == strlen(c->ring) &&
-		    !memcmp(answer->src.p, c->ring, answer->src.len)) {
+		if (outcome == ANSWERED && open && client_is_ring_error(c, answer)) {
 			c->why = "the ring refuses the retry: the outcome is unknown";
 			return false;
 		}

@@ -43,6 +43,8 @@ void client_release(struct client *);
 void client_new_session(struct client *);
 /* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
 bool client_is_forgotten(const struct wire_line *);
+/* Is it an error from the ring itself?  A ring has no sessions, so that error says nothing about an earlier try. */
+bool client_is_ring_error(const struct client *, const struct wire_line *);
 
 struct request {
 	const char *type;
@@ -85,5 +87,9 @@ bool client_is(const struct wire_line *, const char *type);
 
 /* Members of the body by name: at most WIRE_FIELDS_MAX, NULL ends them. */
 void client_fields(const struct wire_line *, const char *const *names, struct wire_value *out);
+struct wire_value client_field(const struct wire_line *, const char *name);
+
+/* Is it an error with this code? */
+bool client_is_error(const struct wire_line *, enum wire_code);
 
 #endif

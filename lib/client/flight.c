@@ -21,6 +21,7 @@ struct pending {
 	uint64_t seq, stamp, try;
 	uint64_t first_in_turn;         /* the first try that was sent when no request before it was open */
 	bool answered, again;           /* again: its answer left open what happened */
+	bool repeated;                  /* it is a change that was sent more than once */
 	struct buf text;                /* of the answer, which leads into it */
 	struct wire_line answer;
 };
@@ -87,6 +88,7 @@ static void post(struct flight *f, uint64_t number)
 	if (f->lost)
 		return;
 	q->again = false;
+	q->repeated = q->stamp;
 	q->try = (q->try + 1) % TRIES;
 	if (number == f->first && !q->first_in_turn)
 		q->first_in_turn = q->try;
@@ -149,6 +151,8 @@ static bool is_open(struct flight *f, const struct pending *q, uint64_t try, con
 	if (!client_is(answer, "error") || client_is_forgotten(answer))
 		return false;
 	code = command_code(f->command, answer, text);
+	if (q->repeated && client_is_ring_error(&f->command->client, answer))
+		code = WIRE_TIMEOUT;
 	if (q->once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && try >= q->first_in_turn
 								  : !client_may_ask_again(code))
 		return false;

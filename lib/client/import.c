@@ -53,48 +53,39 @@ static void show(struct import *im)
 	fprintf(stderr, "\r\033[K%ju lines stored", (uintmax_t)im->stored);
 }
 
-/* Error 13 can report a success whose answer was too long to be kept. */
-static bool is_stored(const struct wire_line *answer)
+/* Ends the import when the outcome of the oldest request is unknown.  why NULL: there was no answer. */
+__attribute__((noreturn))
+static void give_up(const struct import *im, const char *why)
 {
-	static const char *const names[] = { "done", NULL };
-	struct wire_value done;
-
-	if (client_is(answer, "txn_ok") || client_is(answer, "write_ok"))
-		return true;
-	client_fields(answer, names, &done);
-	return wire_true(&done);
-}
-
-/* Takes the answer to the oldest request.  *last is the last line of that request. */
-static const struct wire_line *next_answer(struct import *im, uint64_t *last)
-{
-	const struct wire_line *answer = flight_hear(im->flight);
-
-	*last = im->last[im->heard++ % FLIGHT_MOST];
-	if (answer)
-		return answer;
 	end_show(im);
 	warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
 	     (uintmax_t)im->stored);
+	if (im->refused)
+		finish(EXIT_NO);
+	if (why)
+		die(EXIT_SYSTEM, "cannot import: %s", why);
 	flight_no_answer(im->flight);
+}
+
+/* Error 13 can report a success whose answer was too long to be kept. */
+static bool is_stored(const struct wire_line *answer)
+{
+	return client_is(answer, "txn_ok") || client_is(answer, "write_ok") || client_field(answer, "done").kind;
 }
 
 /* Of the oldest request; one that was refused is reported. */
 static void hear_one(struct import *im)
 {
+	const struct wire_line *answer = flight_hear(im->flight);
+	uint64_t before = im->stored, last = im->last[im->heard++ % FLIGHT_MOST];
 	char why[COMMAND_TEXT_BYTES];
-	uint64_t before = im->stored, last;
-	const struct wire_line *answer = next_answer(im, &last);
 
+	if (!answer || (!is_stored(answer) && command_code(im->command, answer, why) == WIRE_CRASH))
+		give_up(im, answer ? why : NULL);
 	im->stored = last;
 	if (is_stored(answer))
 		return;
 	end_show(im);
-	if (command_code(im->command, answer, why) == WIRE_CRASH) {
-		warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
-		     (uintmax_t)before);
-		die(EXIT_SYSTEM, "cannot import: %s", why);
-	}
 	im->refused = true;
 	if (last == before + 1)
 		warn("%s:%ju: not stored: %s", im->name, (uintmax_t)last, why);
@@ -119,7 +110,8 @@ static void send(struct import *im, const char *type)
 {
 	struct request r = { .type = type, .members = { im->members.at, im->members.len }, .once = true };
 
-	while (flight_full(im->flight))
+	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
+	while (flight_full(im->flight) || (*im->command->client.ring && !flight_empty(im->flight)))
 		hear(im);
 	im->last[im->sent++ % FLIGHT_MOST] = im->line;
 	flight_send(im->flight, &r);
@@ -204,30 +196,27 @@ static void add(struct import *im, const struct operation *op)
 }
 
 /* What is no operation, though it looks like one, the node refuses. */
-static bool is_operation(struct operation *op, struct wire_text line)
+static bool is_operation(struct operation *op, struct wire_value line)
 {
-	struct wire_value kind, key, value, more;
-	struct wire_walk walk;
+	struct wire_value word[4];
+	size_t words = value_elements(line, word, 4);
 
-	op->all = line;
-	if (!wire_walk_init(&walk, line) || !wire_walk_next(&walk, &kind) || kind.kind != WIRE_STRING)
-		return false;
-	if (wire_is(&kind, "w") && wire_walk_next(&walk, &key) && wire_walk_next(&walk, &value) && !wire_walk_next(&walk, &more)) {
-		op->key = key.json;
-		op->value = value.json;
+	op->all = line.json;
+	if (words == 3 && wire_is(&word[0], "w")) {
+		op->key = word[1].json;
+		op->value = word[2].json;
 	}
-	return true;
+	return words && word[0].kind == WIRE_STRING;
 }
 
-static bool is_pair(struct operation *op, struct wire_text line)
+static bool is_pair(struct operation *op, struct wire_value line)
 {
-	struct wire_value key, value, more;
-	struct wire_walk walk;
+	struct wire_value word[3];
 
-	if (!wire_walk_init(&walk, line) || !wire_walk_next(&walk, &key) || !wire_walk_next(&walk, &value) || wire_walk_next(&walk, &more))
+	if (value_elements(line, word, 3) != 2)
 		return false;
-	op->key = key.json;
-	op->value = value.json;
+	op->key = word[0].json;
+	op->value = word[1].json;
 	return true;
 }
 
@@ -243,8 +232,8 @@ static void take(struct import *im, const char *line, size_t len)
 	value = value_read(line, len, &why);
 	if (!value.kind)
 		refuse(im, why.error);
-	if (!(im->command->operations ? is_operation : is_pair)(&op, value.json))
-		refuse(im, !im->command->operations && is_operation(&op, value.json) ? "operations need --operations" : NULL);
+	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
+		refuse(im, !im->command->operations && is_operation(&op, value) ? "operations need --operations" : NULL);
 	add(im, &op);
 }
 
@@ -252,9 +241,8 @@ static void check_condition(const char *text)
 {
 	struct json_scan why;
 	struct wire_value condition = value_read(text, strlen(text), &why), kind;
-	struct wire_walk walk;
 
-	if (condition.kind != WIRE_OTHER || !wire_walk_init(&walk, condition.json) || !wire_walk_next(&walk, &kind) ||
+	if (!value_elements(condition, &kind, 1) ||
 	    (!wire_is(&kind, "is") && !wire_is(&kind, "missing") && !wire_is(&kind, "unchanged")))
 		die_usage("--if '%s': not a condition, as [\"is\",\"KEY\",\"VALUE\"]", text);
 }

@@ -54,6 +54,17 @@ void value_put(struct buf *b, const char *word, bool may_be_json)
 	value_put_text(b, word, strlen(word), may_be_json);
 }
 
+size_t value_elements(struct wire_value array, struct wire_value *out, size_t most)
+{
+	struct wire_walk walk;
+	size_t count = 0;
+
+	if (array.kind == WIRE_OTHER && wire_walk_init(&walk, array.json))
+		while (count < most && wire_walk_next(&walk, &out[count]))
+			count++;
+	return count;
+}
+
 bool value_index(const char *word, uint64_t *index)
 {
 	struct json_scan why;

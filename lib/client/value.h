@@ -25,6 +25,9 @@ void value_put(struct buf *, const char *word, bool may_be_json);
 /* The same of a text that is UTF-8. */
 void value_put_text(struct buf *, const char *text, size_t len, bool may_be_json);
 
+/* Takes the first elements of an array, at most `most`.  Returns how many; 0 if the value is not an array. */
+size_t value_elements(struct wire_value array, struct wire_value *out, size_t most);
+
 /* Is the word an index of the log? */
 bool value_index(const char *word, uint64_t *index);
 

@@ -33,6 +33,19 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return
 }
 
+# ring NAME JQ: a fake ring at unix:NAME.  JQ maps the msg_ids so far to the error code of a txn, or to null.
+ring() {
+	cat >"$1.jq" <<-.
+		foreach inputs as \$in ([]; . + [\$in.body.msg_id]; ({status: 10, read: 20}[\$in.body.type] // $2) as \$code |
+		{src: \$in.dest, dest: \$in.src, body: ({in_reply_to: .[-1]} + if \$in.body.type == "init" then {type: "init_ok"}
+		 elif \$code then {type: "error", code: \$code, text: "refused"} else {type: "txn_ok"} end)})
+	.
+	netfault -n 1 --listen "unix:$1" -- jq -nc --unbuffered -f "$1.jq" 2>"$1.err" 3>&- &
+	echo $! >>pids
+	eventually test -S "$1"
+	run -1 kv -s "unix:$1" -t 60s get started
+}
+
 @test "kv waits for a slot that moves, and says so if it takes too long" {
 	local waits
 	kv -s unix:front -t 60s put before 1
@@ -73,13 +86,26 @@ setup() {
 }
 
 @test "kv exits 4, not 1, when a ring refuses the retry of a request that may have run" {
-	cat >ring.jq <<-'.'
-		{src: .dest, dest: .src, body: ({in_reply_to: .body.msg_id} + if .body.type == "init" then {type: "init_ok"}
-		 else {type: "error", code: ([10, 0][.body.msg_id] // 14), text: "the keys have two owners"} end)}
-	.
-	netfault -n 1 --listen unix:refuses -- jq -c --unbuffered -f ring.jq 2>refuses.err 3>&- &
-	echo $! >>pids
-	eventually test -S refuses
+	ring refuses 'if .[-1] == 1 then 0 else 14 end'
 	run -4 kv -s unix:refuses -t 60s txn '["add","a",1]' '["add","b",1]'
 	assert_output --partial 'the outcome is unknown'
+}
+
+@test "import exits 4, not 1, when a ring refuses the retry of lines that may be stored" {
+	ring splits 'if .[-1] == 1 then 0 else 14 end'
+	run -4 kv -s unix:splits -t 1s import <<<'["a",1]'
+	assert_output --partial 'perhaps more'
+}
+
+@test "import through a ring sends the next thousand lines only when the last are stored" {
+	seq 1001 | sed 's/.*/["k",&]/' >lines
+	# The first try of the first request meets a move.  The second request fails if it comes before the retry.
+	ring moves 'if .[-1] == 1 then 11 elif .[-1] > 1024 and (any(. == 2) | not) then 22 else null end'
+	run -0 kv -s unix:moves -t 60s import lines
+}
+
+@test "kv with several addresses of a ring and a clock that is behind still writes" {
+	kv -s unix:shop -t 60s txn '["session","faultline:stamps",1,[{"type":"stamps","forgotten":5000000000000000}]]'
+	kv -s unix:users -t 60s txn '["session","faultline:stamps",1,[{"type":"stamps","forgotten":5000000000000000}]]'
+	run -0 kv -s unix:front,unix:front -t 60s add skewed
 }

@@ -167,3 +167,10 @@ kv: keys: all others up to line 1999 are stored"
 	kill "$pid"
 	assert_equal "$(wc -c <there)" 2000001
 }
+
+@test "import exits 1 when the nodes reject its first request as malformed and others are in flight" {
+	{ echo '["nothing","k",1]'; seq 2000 | sed 's/.*/["w","malformed\/&",1]/'; } >operations
+	run -1 kv import --operations operations
+	assert_line --index 0 --partial 'none of lines 1 to 1000 is stored'
+	assert_equal "$(kv list malformed/)" ''
+}
