@@ -169,8 +169,7 @@ static void answer_lack(struct buf *answer, struct wire_text key)
 	buf_release(&text);
 }
 
-/* Are all keys there that it needs?  Else it is answered. */
-static bool has_needs(const struct kv *kv, const struct request *q, struct buf *answer)
+bool has_needs(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	struct buf scratch = { 0 };
 	struct wire_value needed;

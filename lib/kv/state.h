@@ -40,6 +40,9 @@ struct kv {
 struct record *state_put(struct kv *, uint64_t index, const struct key *, struct record *r, struct value);
 void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
 
+/* Do all keys in the request's `needs` exist?  If not, it is answered. */
+bool has_needs(const struct kv *, const struct request *, struct buf *answer);
+
 /* Applies the entry ["version",3,ID,JUMP] at kv->applied.  False: the command is another one. */
 bool version_apply(struct kv *, struct wire_text command);
 /* The first line of a snapshot of version 3. */
