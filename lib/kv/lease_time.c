@@ -43,6 +43,7 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 struct keep {
 	const char *fault;                      /* NULL, or why it is malformed */
 	bool many, has_ids, started;
+	struct wire_text needs;
 	struct wire_walk names, ids;            /* of many */
 	struct wire_value name, id;             /* of the current lease */
 	struct lease *lease;                    /* NULL: it has ended */
@@ -50,10 +51,10 @@ struct keep {
 
 static struct keep keep_read(struct wire_text body)
 {
-	static const char *const all[] = { "lease", "lease_id", "lease_ids", NULL };
+	static const char *const all[] = { "lease", "lease_id", "lease_ids", "needs", NULL };
 	static struct wire_names *names;        /* made once, by the one thread that has state machines */
 	char name[KV_LEASE_BYTES_MAX + 1];
-	struct wire_value field[3];
+	struct wire_value field[4];
 	struct keep k = { 0 };
 
 	if (!names)
@@ -63,6 +64,7 @@ static struct keep keep_read(struct wire_text body)
 	k.many = !k.fault && !*name;
 	k.name = field[0];
 	k.id = field[1];
+	k.needs = field[3].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[3].json;
 	k.has_ids = k.many && field[2].kind != WIRE_ABSENT;
 	if (k.has_ids && !wire_walk_init(&k.ids, field[2].json))
 		k.fault = "'lease_ids' is not an array";
@@ -124,6 +126,8 @@ void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struc
 	struct keep k = keep_read((struct wire_text){ .p = body, .len = len }), ahead = k;
 
 	give_new_time(&kv->leases, now_ns);
+	if (!k.fault && !has_needs(kv, &(struct request){ .needs = k.needs }, answer))
+		return;
 	if (k.fault) {
 		answer_error(answer, WIRE_MALFORMED, k.fault);
 	} else if (keep_next_idle(kv, &ahead)) {

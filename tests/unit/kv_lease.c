@@ -282,6 +282,24 @@ static void a_malformed_id_matches_no_lease_and_entries_ignore_ids_before_versio
 	machine_release(&m);
 }
 
+static void a_keep_that_lacks_a_needed_key_gives_no_time(void **state)
+{
+	static const char needy[] = "{\"type\":\"keep\",\"lease\":\"a\",\"needs\":[\"k\"]}";
+	struct machine m;
+	uint64_t next = 0;
+
+	(void)state;
+	machine_init(&m);
+	apply(&m, LEASE("a"));
+	apply(&m, "{\"type\":\"write\",\"key\":\"k\",\"value\":1}");
+	assert_string_equal(keep(&m, needy, 100), KEEP_OK);
+	apply(&m, "{\"type\":\"delete\",\"key\":\"k\"}");
+	assert_string_equal(keep(&m, needy, 900),
+			    ERROR(11, "the request needs \\\"k\\\", which is not here, or not yet"));
+	assert_string_equal(over(&m, 1100, &next), EXPIRE("a", "1", "0"));
+	machine_release(&m);
+}
+
 /* --- Time across leaders --- */
 
 #define ELAPSED(since, ms) "{\"type\":\"expire\",\"since\":" since ",\"elapsed\":" ms "}"
@@ -430,6 +448,7 @@ int main(void)
 		cmocka_unit_test(what_was_asked_for_again_is_not_ended_by_what_was_decided_before),
 		cmocka_unit_test(the_id_of_an_ended_lease_does_not_reach_its_successor),
 		cmocka_unit_test(a_malformed_id_matches_no_lease_and_entries_ignore_ids_before_version_3),
+		cmocka_unit_test(a_keep_that_lacks_a_needed_key_gives_no_time),
 		cmocka_unit_test(idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twice),
 		cmocka_unit_test(the_keep_of_an_idle_lease_succeeds_only_after_its_entry),
 		cmocka_unit_test(a_repeated_lease_request_or_a_restore_resets_idle_time),
