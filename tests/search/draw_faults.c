@@ -114,7 +114,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	if (shape == HINT)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
-		buf_puts(action, " 1500 500");
+		buf_puts(action, " 1500 700");
 	else if (shape == PLAIN)
 		buf_puts(action, draw_chance(15) ? " 1" : "");
 	else

@@ -21,6 +21,7 @@ struct sessions {
 	struct sessions *next;
 	const char *name;
 	uint64_t seq;                   /* the highest that has come */
+	uint64_t stamp, stamped;        /* the highest stamp of a request that ran, and its entry */
 	uint64_t used, named;           /* the last entry that certainly used it, and the last that may have */
 	bool shaky;                     /* it may have been forgotten at some time */
 	struct turn turn[SEQ_MAX];
@@ -28,7 +29,7 @@ struct sessions {
 
 bool sessions_may_forget(void)
 {
-	return plan_knob("KV_SESSIONS_MAX", 0) || plan_knob("KV_SESSION_ENTRIES", 0) || set.few_answers || set.small;
+	return plan_knob("KV_SESSIONS_MAX", 0) || plan_knob("KV_SESSION_ENTRIES", 0);
 }
 
 static struct sessions *find(const struct history *h, const char *name)
@@ -48,8 +49,7 @@ static bool may_be_forgotten(const struct history *h, const struct sessions *s, 
 		return s->shaky;
 	for (const struct sessions *other = h->sessions; other; other = other->next)
 		others += other != s && other->named >= s->used;
-	return others >= plan_knob("KV_SESSIONS_MAX", NEVER) || at - s->used > plan_knob("KV_SESSION_ENTRIES", NEVER) ||
-	       (h->entry[at].state->version < 3 && sessions_may_forget());
+	return others >= plan_knob("KV_SESSIONS_MAX", NEVER) || at - s->used > plan_knob("KV_SESSION_ENTRIES", NEVER);
 }
 
 static struct sessions *name_session(struct history *h, const char *name, uint64_t seq, uint64_t at)
@@ -124,6 +124,10 @@ void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 	*turn = (struct turn){ e->answer, at, .guarded = field(e->command, "stamp") && before->version >= 3 };
 	s->seq = seq > s->seq ? seq : s->seq;
 	s->used = at;
+	if (number_in(e->command, "stamp") > s->stamp) {
+		s->stamp = number_in(e->command, "stamp");
+		s->stamped = at;
+	}
 }
 
 /* --- Operations ["session",NAME,SEQ,ANSWERS] --- */
@@ -188,11 +192,29 @@ static bool is_right_item(const struct history *h, const json_t *item, uint64_t 
 	return true;
 }
 
+static const json_t *item_of(const json_t *items, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(items); i++)
+		if (!strcmp(name_of(json_array_get(items, i)), name))
+			return json_array_get(items, i);
+	return NULL;
+}
+
+/* Only the limits may leave a session out. The stamps then have to keep its requests from running in another group. */
+static void judge_omission(const struct sessions *s, const json_t *items, uint64_t at)
+{
+	const json_t *stamps = json_array_get(json_array_get(item_of(items, STAMPS), 3), 0);
+
+	if (!sessions_may_forget() && !plan_knob("KV_SESSIONS_TOLD_MAX", 0) && !set.small && s->used <= at)
+		found("sessions leaves one out", "%s at %" PRIu64, s->name, at);
+	if (s->stamped <= at && s->stamp > number_in(stamps, "forgotten"))
+		found("sessions hides a forgotten stamp", "%" PRIu64 " of %s; it tells %s", s->stamp, s->name, shown(stamps));
+}
+
 void sessions_judge_page(const struct history *h, uint64_t at, const json_t *request, const json_t *reply)
 {
 	const json_t *items = field(reply, "items");
-	const char *last = string_of(field(request, "after"));
-	size_t told = 0, known = 0;
+	const char *after = string_of(field(request, "after")), *last = after;
 
 	for (size_t i = 0; i < json_array_size(items); i++) {
 		const json_t *item = json_array_get(items, i);
@@ -202,12 +224,9 @@ void sessions_judge_page(const struct history *h, uint64_t at, const json_t *req
 		if (strcmp(name_of(item), last) <= 0 || !is_right_item(h, item, at))
 			found("wrong answer to sessions", "%s at %" PRIu64, shown(item), at);
 		last = name_of(item);
-		told++;
 	}
 	for (const struct sessions *s = h->sessions; s; s = s->next)
-		known += s->seq && s->used <= at && strcmp(s->name, STAMPS) &&
-			 strcmp(s->name, string_of(field(request, "after"))) > 0 &&
-			 (!json_is_true(field(reply, "more")) || strcmp(s->name, last) <= 0);
-	if (told < known && !sessions_may_forget() && !plan_knob("KV_SESSIONS_TOLD_MAX", 0))
-		found("sessions leaves one out", "%s gets %zu of %zu", shown(request), told, known);
+		if (s->seq && strcmp(s->name, STAMPS) && strcmp(s->name, after) > 0 && !item_of(items, s->name) &&
+		    (!json_is_true(field(reply, "more")) || strcmp(s->name, last) < 0))
+			judge_omission(s, items, at);
 }

@@ -106,8 +106,11 @@ void plan_read(const char *text)
 
 char **plan_environment(void)
 {
-	static char *all[KNOBS_MAX + 1];
+	/* Freed memory is overwritten, so that a use of it often shows even without a sanitizer. */
+	static char tunables[] = "GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.perturb=165";
+	static char *all[KNOBS_MAX + 2];
 
+	all[knob_count] = tunables;
 	for (size_t i = 0; i < knob_count; i++)
 		if (!all[i] && asprintf(&all[i], "KNOB_%s=%" PRIu64, knobs[i].name, knobs[i].value) < 0)
 			die(EXIT_SYSTEM, "out of memory");

@@ -15,7 +15,7 @@
 enum {
 	READ_BYTES = 1 << 16,
 	SHOWN_BYTES = 700,
-	HEAP_BYTES_MAX = 3 << 20,       /* with the small limits, whose sum is below 1 MiB */
+	HEAP_BYTES_MAX = 5 << 20,       /* with the small limits; several buffers keep up to 1 MiB of room */
 	MEASURE_EVERY = 64,             /* steps */
 	EPOCH_SECONDS = 1800000000,
 	HIGH_FD = 16,                   /* above those that a node is given */
