@@ -183,6 +183,7 @@ static void take_long_line(struct node *n, const struct wire_line *line)
 
 static void take_message(struct node *n, const struct wire_line *line, const char *text, size_t len)
 {
+	uint64_t votes = n->slow.vote_records;
 	const struct outcome *o;
 
 	/* Any other message could append a record. */
@@ -192,6 +193,8 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 		return;
 	}
 	o = driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
+	if (n->slow.vote_records != votes)
+		snprintf(n->slow.candidate, sizeof(n->slow.candidate), "%.*s", (int)line->src.len, line->src.p);
 	if (o->why)
 		bad_line(n, text, len, o->why, 0);
 	if (!o->unknown)

@@ -60,6 +60,7 @@ struct slow_disk {
 	uint64_t began_ns;              /* of the flush or preparation in progress */
 	uint64_t took_ns;               /* the previous flush */
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
+	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* whose message caused it; perhaps not a member here */
 	uint64_t notice_ns, hand_over_ns;       /* when the next one is due */
 	uint64_t warned_of_ns;          /* began_ns of the hung flush that was logged */
 };

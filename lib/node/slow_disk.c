@@ -60,20 +60,24 @@ void slow_disk_wait(struct node *n)
 		n->patient_until_ns = n->now_ns + o->election_min_ns + node_directory_seed(n) % range;
 }
 
+static void send_notice(struct node *n, const char *name)
+{
+	struct buf *b = node_send(n, name, false);
+
+	buf_puts(b, "\"type\":\"flushing\"");
+	node_send_end(n, b);
+}
+
 static void send_notices(struct node *n)
 {
 	struct standing is;
 
 	driver_standing(n, &is);
-	for (uint32_t i = 0; i < is.members.count; i++) {
-		struct buf *b;
-
-		if (!strcmp(is.members.member[i].name, n->id))
-			continue;
-		b = node_send(n, is.members.member[i].name, false);
-		buf_puts(b, "\"type\":\"flushing\"");
-		node_send_end(n, b);
-	}
+	for (uint32_t i = 0; i < is.members.count; i++)
+		if (strcmp(is.members.member[i].name, n->id))
+			send_notice(n, is.members.member[i].name);
+	if (*n->slow.candidate && !members_find(&is.members, n->slow.candidate))
+		send_notice(n, n->slow.candidate);
 	n->slow.notice_ns = n->now_ns + n->options->election_min_ns / NOTICES_A_TIMEOUT;
 	slow_disk_wait(n);
 }
