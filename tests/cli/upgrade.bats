@@ -108,14 +108,22 @@ leads() {
 }
 
 # away NODE BIN: it comes back with the programs there, and gets a snapshot, as the others have forgotten what it needs of the log.
+# Today's leader stops compacting its log for a while once it sends a snapshot, so each leader does this once.
 away() {
 	local last
 	stop "$1"
 	last=$(status "$leader" .last_index)
-	eventually is "$leader" ".first_index > $last + 40"
+	eventually is "$leader" ".first_index > $last + 40 or .last_index > $last + 800"
 	[ "$forgets" != "$1" ] || rm -r "data-$1"
 	host "$2" "$1"
 	eventually is "$1" '.counters.snapshots_installed > 0'
+	ask wait caught-up "$1"
+}
+
+# restart NODE: with today's programs.
+restart() {
+	stop "$1"
+	host "$today" "$1"
 	ask wait caught-up "$1"
 }
 
@@ -166,7 +174,7 @@ upgrade() {
 	away $second "$older/bin"
 	works
 	echo "# the last of the older ones follows, then leads, then goes"
-	away $second "$today"
+	restart $second
 	leads n1
 	refuses $first
 	works
@@ -176,10 +184,8 @@ upgrade() {
 	[ "$node" = raft-node ] || forgets=$first
 	away $first "$older/bin"
 	works
-	stop $first
-	host "$today" $first
-	ask wait caught-up $first
-	away n1 "$today"
+	restart $first
+	restart n1
 	works
 	judge
 	echo "# upgraded, all count; the older release does not open a directory that has such entries"
@@ -209,10 +215,10 @@ upgrade_with_locks() {
 	leads $leader
 	away n3 "$older/bin"
 	works
-	away n3 "$today"
+	restart n3
 	run -0 ask status
 	refute_output --regexp '"cluster_id":[1-9]'
-	away n1 "$today"
+	restart n1
 	works
 	eventually has_id
 	eventually more_holders_than "$(uniq witnesses/held | wc -l)"
