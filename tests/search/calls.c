@@ -254,16 +254,21 @@ static void judge_silence(const struct call *c)
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
-/* A read at a leader sees the writes that its client has sent there before. */
+/* A read at a leader sees the earlier writes of its client, unless they waited for the disk or a version entry. */
 static void judge_order(size_t i)
 {
 	const struct call *write = calls[i];
 
+	if (plan_knob("NODE_BACKLOG_BYTES", 0))
+		return;
+	for (uint64_t at = write->applied + 1; at < write->entry; at++)
+		if (json_is_array(history->entry[at].command))
+			return;
 	while (++i < call_count && calls[i]->low < write->entry) {
 		const struct call *c = calls[i];
 
 		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign && c->reign == write->reign &&
-		    c->read_at && c->read_at < write->entry && write->entry > history->inherited + 2)
+		    c->read_at && c->read_at < write->entry)
 			wrong(c, "a read overtakes a write of its client", text_of("; see entry %" PRIu64, write->entry));
 	}
 }
