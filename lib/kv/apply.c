@@ -198,23 +198,18 @@ static void apply_in_session(struct kv *kv, uint64_t index, const struct request
 	uint64_t stamp = session_stamp(&q->stamp);
 
 	/* A stale request may have been applied, so it must not get the definite error for a missing key. */
-	if (session_is_stale(&kv->sessions, q->session, q->seq, stamp)) {
-		session_refuse(&kv->sessions, SESSION_STALE, answer);
-		return;
-	}
-	if (q->needs.p && kv->version >= 2 && session_lacks(&kv->sessions, q->session, q->seq)) {
+	if (q->needs.p && kv->version >= 2 && session_lacks(&kv->sessions, q->session, q->seq) &&
+	    !session_is_stale(&kv->sessions, q->session, q->seq, stamp)) {
 		if (!has_needs(kv, q, answer))
 			return;
 		session_leave_out(&kv->sessions, index, q->session, q->seq);
 	}
-	verdict = session_enter(&kv->sessions, index, q->session, q->seq, &session);
-
+	verdict = session_enter_stamped(&kv->sessions, index, q->session, q->seq, stamp, &session);
 	if (verdict == SESSION_REPEAT) {
 		session_answer(&kv->sessions, session, q->seq, answer);
 	} else if (verdict != SESSION_APPLY) {
 		session_refuse(&kv->sessions, verdict, answer);
 	} else {
-		session_set_stamp(&kv->sessions, session, stamp);
 		kv->sessions.busy = session;
 		apply_request(kv, index, q, answer);
 		kv->sessions.busy = NULL;

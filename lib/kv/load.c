@@ -39,7 +39,8 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 {
 	static const char *const all[] = { "key", "value", "index", "session", "last", "lease", "ttl", "lock",
 					   "token", "version", "idle", "counted", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	static struct wire_names *names;
+	struct wire_text text = { .p = line, .len = len };
 	struct wire_value field[WIRE_FIELDS_MAX];
 	struct json_scan scan;
 	uint64_t index;
@@ -47,13 +48,11 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 
 	if (json_scan(&scan, line, len, NULL, 0, NULL))
 		return false;
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, (struct wire_text){ .p = line, .len = len }, field);
+	wire_body(request_names(&names, all), text, field);
 	if (field[KEY].kind != WIRE_ABSENT)
 		good = load_record(kv, field, &index);
 	else if (field[VERSION].kind != WIRE_ABSENT)
-		good = version_load(kv, (struct wire_text){ .p = line, .len = len }, &index);
+		good = version_load(kv, text, &index);
 	else if (field[LEASE].kind != WIRE_ABSENT)
 		good = lease_load(kv, &(struct lease_line){
 			.lease = field[LEASE], .ttl = field[TTL], .index = field[INDEX], .last = field[LAST],
@@ -61,7 +60,7 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 		}, &index);
 	else
 		good = (field[SESSION].kind != WIRE_ABSENT || kv->version >= 3) &&
-		       session_load_line(&kv->sessions, (struct wire_text){ .p = line, .len = len }, &index);
+		       session_load_line(&kv->sessions, text, &index);
 	if (good && index > kv->applied)
 		kv->applied = index;
 	return good;

@@ -14,8 +14,7 @@
 enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in `common` */
 enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in `rare` */
 
-/* Made by the first request, of the one thread that has state machines. */
-static const struct wire_names *names_of(struct wire_names **names, const char *const *all)
+const struct wire_names *request_names(struct wire_names **names, const char *const *all)
 {
 	if (!*names)
 		*names = wire_names_new(all);
@@ -29,7 +28,7 @@ static const struct wire_names *common_names(void)
 	};
 	static struct wire_names *names;
 
-	return names_of(&names, common);
+	return request_names(&names, common);
 }
 
 static void read_rare(struct wire_text body, struct wire_value out[WIRE_FIELDS_MAX])
@@ -38,7 +37,7 @@ static void read_rare(struct wire_text body, struct wire_value out[WIRE_FIELDS_M
 					    "lease_id", NULL };
 	static struct wire_names *names;
 
-	wire_body(names_of(&names, rare), body, out);
+	wire_body(request_names(&names, rare), body, out);
 }
 
 static enum request_type request_type(const char *name, size_t len)
@@ -216,7 +215,7 @@ const char *request_keep(struct wire_text body, char *name, struct wire_walk *na
 	struct wire_value field[2], one;
 	struct wire_walk walk;
 
-	wire_body(names_of(&prepared, all), body, field);
+	wire_body(request_names(&prepared, all), body, field);
 	if (field[1].kind == WIRE_ABSENT)
 		return take_name(name, &field[0]);
 	if (!wire_walk_init(names, field[1].json))

@@ -406,14 +406,6 @@ bool session_is_stale(const struct sessions *sessions, const char *id, uint64_t 
 	return stamp && stamp <= sessions->forgotten && session_lacks(sessions, id, seq);
 }
 
-void session_set_stamp(struct sessions *sessions, struct session *s, uint64_t stamp)
-{
-	if (!sessions->strict)
-		return;
-	session_raise(&s->stamp, stamp);
-	session_raise(&sessions->stamp, stamp);
-}
-
 enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
 					   uint64_t stamp, struct session **entered)
 {
@@ -422,8 +414,10 @@ enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t i
 	if (session_is_stale(sessions, id, seq, stamp))
 		return SESSION_STALE;
 	verdict = session_enter(sessions, index, id, seq, entered);
-	if (verdict == SESSION_APPLY)
-		session_set_stamp(sessions, *entered, stamp);
+	if (verdict == SESSION_APPLY && sessions->strict) {
+		session_raise(&(*entered)->stamp, stamp);
+		session_raise(&sessions->stamp, stamp);
+	}
 	return verdict;
 }
 

@@ -111,9 +111,7 @@ void session_leave_out(struct sessions *, uint64_t index, const char *id, uint64
 
 /* A request of the session comes at this index. */
 enum session_verdict session_enter(struct sessions *, uint64_t index, const char *id, uint64_t seq, struct session **);
-/* After SESSION_APPLY. */
-void session_set_stamp(struct sessions *, struct session *, uint64_t stamp);
-/* session_is_stale, session_enter and session_set_stamp in one. */
+/* The same with a stamp, or 0. */
 enum session_verdict session_enter_stamped(struct sessions *, uint64_t index, const char *id, uint64_t seq,
 					   uint64_t stamp, struct session **);
 void session_keep(struct sessions *, struct session *, uint64_t seq, struct wire_text answer);
@@ -135,12 +133,6 @@ struct wire_text session_text(const struct sessions *, const struct session *, u
  */
 const char *session_answers_fault(uint64_t seq, struct wire_text answers);
 void session_merge(struct sessions *, uint64_t index, const char *id, uint64_t seq, struct wire_text answers);
-
-/*
- * The operation that carries `stamp` and this `forgotten` to session_merge in another group.  It has the form of a
- * session, so that older clients and nodes pass it on.
- */
-void sessions_put_stamps(const struct sessions *, uint64_t forgotten, struct buf *);
 
 /* `[{...},null,...]`: the last answers.  Unless `most` is SIZE_MAX, one that is longer, or too deep for a txn,
  * is replaced as if it was too long to be kept. */

@@ -8,6 +8,9 @@
 
 enum { WORD_TEXT, WORD_TOO_LONG };      /* places in `words` */
 
+/* The operation of this name carries stamps.  It has the form of a session, so older clients and nodes pass it on. */
+#define SESSION_STAMPS "faultline:stamps"
+
 static inline void session_raise(uint64_t *greatest, uint64_t stamp)
 {
 	if (stamp > *greatest)

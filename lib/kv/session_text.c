@@ -1,7 +1,7 @@
 /*
  * Sessions as JSON: the lines of a snapshot, and the operations that carry sessions to another group.
  */
-#include "lib/kv/answer.h"
+#include "lib/kv/request.h"
 #include "lib/kv/session_inside.h"
 
 #include <assert.h>
@@ -85,14 +85,12 @@ static bool take_answers(struct sessions *sessions, struct session *s, uint64_t 
 static bool is_answer(const struct wire_value *answer)
 {
 	static const char *const all[] = { "type", "in_reply_to", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	static struct wire_names *names;
 	struct wire_value field[2];
 
 	if (*answer->json.p != '{' || answer->json.len - 2 > KV_ANSWER_BYTES_MAX)
 		return false;
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, answer->json, field);
+	wire_body(request_names(&names, all), answer->json, field);
 	return field[0].kind == WIRE_STRING && field[1].kind == WIRE_ABSENT;
 }
 
@@ -110,22 +108,14 @@ const char *session_answers_fault(uint64_t seq, struct wire_text answers)
 	return number == seq + 1 ? NULL : "'session' in 'txn' does not have the last 16 answers, or all if there are fewer";
 }
 
-#define STAMPS "faultline:stamps"
-
-void sessions_put_stamps(const struct sessions *sessions, uint64_t forgotten, struct buf *b)
-{
-	buf_printf(b, "[\"session\",\"" STAMPS "\",1,[{\"type\":\"stamps\",\"forgotten\":%ju,\"stamp\":%ju}]]",
-		   (uintmax_t)forgotten, (uintmax_t)sessions->stamp);
-}
-
 enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, FIELDS };
 
 static const struct wire_names *line_names(void)
 {
 	static const char *const all[] = { "session", "last", "seq", "answers", "stamp", "forgotten", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	static struct wire_names *names;
 
-	return names ? names : (names = wire_names_new(all));
+	return request_names(&names, all);
 }
 
 static void take_stamps(struct sessions *sessions, const struct wire_value field[FIELDS])
@@ -142,7 +132,7 @@ void session_merge(struct sessions *sessions, uint64_t index, const char *id, ui
 	struct session *s;
 	bool good;
 
-	if (sessions->strict && !strcmp(id, STAMPS)) {
+	if (sessions->strict && !strcmp(id, SESSION_STAMPS)) {
 		if (wire_walk_init(&walk, answers) && wire_walk_body(&walk, line_names(), field))
 			take_stamps(sessions, field);
 		return;

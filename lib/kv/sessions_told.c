@@ -68,7 +68,8 @@ void sessions_answer(const struct kv *kv, const struct request *q, struct buf *a
 
 	answer_constant(answer, "\"type\":\"sessions_ok\",\"items\":[");
 	if (kv->sessions.stamp)
-		sessions_put_stamps(&kv->sessions, forgotten, answer);
+		buf_printf(answer, "[\"session\",\"%s\",1,[{\"type\":\"stamps\",\"forgotten\":%ju,\"stamp\":%ju}]]",
+			   SESSION_STAMPS, (uintmax_t)forgotten, (uintmax_t)kv->sessions.stamp);
 	for (; told < count && told < limit && (!told || answer->len - start < KV_LIST_BYTES_MAX); told++) {
 		if (told || kv->sessions.stamp)
 			buf_putc(answer, ',');

@@ -238,16 +238,11 @@ static bool check(struct txn *txn, uint32_t at, const struct op *op, const struc
 
 /* --- Changes: NULL, or why the txn is refused --- */
 
-static bool is_space(char c)
-{
-	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /* The list without its end: the bracket and white space. */
 static struct wire_text open_list(struct wire_text list)
 {
 	list.len--;
-	while (list.len > 1 && is_space(list.p[list.len - 1]))
+	while (list.len > 1 && (unsigned char)list.p[list.len - 1] <= ' ')
 		list.len--;
 	return list;
 }
