@@ -2,7 +2,7 @@
  * The commands that change who takes part: a node answers when it is done, so they take their time.
  */
 #include "lib/base/err.h"
-#include "lib/client/command.h"
+#include "lib/client/data.h"
 #include "lib/client/value.h"
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -15,18 +15,14 @@ static enum exit_status ask(struct command *c, const char *type, const char *mem
 {
 	struct wire_line answer;
 	struct buf b = { 0 };
-	struct request r = { .type = type };
 
 	if (c->operands) {
 		c->about = c->operand[0];
 		buf_printf(&b, "\"%s\":", member);
 		value_put(&b, c->about, false);
-		r.members = (struct wire_text){ .p = b.at, .len = b.len };
 	}
 	c->client.patience_ns = PATIENCE_NS;
-	command_ask(c, &r, &answer);
-	buf_release(&b);
-	return command_expect(c, &answer, expected);
+	return data_ask(c, type, false, &b, expected, &answer);
 }
 
 /*

@@ -15,14 +15,6 @@
 static const uint64_t PATIENCE_NS = 500 * MS_NS, PAUSE_NS = 10 * MS_NS, PAUSE_MAX_NS = 500 * MS_NS, NS_PER_BYTE = 4000;
 static const uint64_t GREETING_NS = 250 * MS_NS;
 
-static uint64_t random64(void)
-{
-	uint64_t x;
-
-	randombytes_buf(&x, sizeof(x));
-	return x;
-}
-
 bool client_names_node(const char *name)
 {
 	return *name && strlen(name) <= WIRE_NAME_BYTES_MAX && json_utf8(name, strlen(name));
@@ -31,13 +23,13 @@ bool client_names_node(const char *name)
 void client_init(struct client *c, const char *to)
 {
 	*c = (struct client){ .to = to, .patience_ns = PATIENCE_NS };
-	snprintf(c->name, sizeof(c->name), "kv-%016jx", (uintmax_t)random64());
+	snprintf(c->name, sizeof(c->name), "kv-%08x%08x", randombytes_random(), randombytes_random());
 	client_new_session(c);
 }
 
 void client_new_session(struct client *c)
 {
-	snprintf(c->session, sizeof(c->session), "%016jx", (uintmax_t)random64());
+	snprintf(c->session, sizeof(c->session), "%08x%08x", randombytes_random(), randombytes_random());
 	c->seq = c->stamp = 0;
 }
 
@@ -68,12 +60,26 @@ struct wire_value client_field(const struct wire_line *line, const char *name)
 	return value;
 }
 
+bool client_error(const struct wire_line *line, uint64_t *code, char *text, size_t bytes)
+{
+	static const char *const names[] = { "code", "text", NULL };
+	struct wire_value field[2];
+
+	if (!client_is(line, "error"))
+		return false;
+	client_fields(line, names, field);
+	if (!wire_u64(&field[0], code))
+		return false;
+	if (text && !wire_string(&field[1], text, bytes - 1))
+		snprintf(text, bytes, "%s", wire_code_text((enum wire_code)*code));
+	return true;
+}
+
 bool client_is_error(const struct wire_line *line, enum wire_code code)
 {
-	struct wire_value value = client_field(line, "code");
-	uint64_t number;
+	uint64_t found;
 
-	return client_is(line, "error") && wire_u64(&value, &number) && number == code;
+	return client_error(line, &found, NULL, 0) && found == code;
 }
 
 bool client_is_forgotten(const struct wire_line *line)
@@ -250,17 +256,11 @@ bool client_may_ask_again(uint64_t code)
 
 static bool is_open(struct client *c, const struct wire_line *answer)
 {
-	static const char *const names[] = { "code", "text", NULL };
-	struct wire_value field[2];
 	uint64_t code;
 
-	if (!client_is(answer, "error") || client_is_forgotten(answer))
+	if (client_is_forgotten(answer) || !client_error(answer, &code, c->answered, sizeof(c->answered)) ||
+	    !client_may_ask_again(code))
 		return false;
-	client_fields(answer, names, field);
-	if (!wire_u64(&field[0], &code) || !client_may_ask_again(code))
-		return false;
-	if (!wire_string(&field[1], c->answered, sizeof(c->answered) - 1))
-		snprintf(c->answered, sizeof(c->answered), "%s", wire_code_text((enum wire_code)code));
 	c->why = c->answered;
 	c->refused = code == WIRE_UNAVAILABLE;
 	return true;

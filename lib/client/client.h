@@ -89,6 +89,8 @@ bool client_is(const struct wire_line *, const char *type);
 void client_fields(const struct wire_line *, const char *const *names, struct wire_value *out);
 struct wire_value client_field(const struct wire_line *, const char *name);
 
+/* Is it an error?  Then its code, and its text unless `text` is NULL. */
+bool client_error(const struct wire_line *, uint64_t *code, char *text, size_t bytes);
 /* Is it an error with this code? */
 bool client_is_error(const struct wire_line *, enum wire_code);
 

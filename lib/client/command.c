@@ -63,15 +63,10 @@ enum exit_status command_exit(uint64_t code)
 
 uint64_t command_code(const struct command *c, const struct wire_line *answer, char text[static COMMAND_TEXT_BYTES])
 {
-	static const char *const names[] = { "code", "text", NULL };
-	struct wire_value field[2];
 	uint64_t code;
 
-	client_fields(answer, names, field);
-	if (!client_is(answer, "error") || !wire_u64(&field[0], &code))
+	if (!client_error(answer, &code, text, COMMAND_TEXT_BYTES))
 		command_strange(c, answer);
-	if (!wire_string(&field[1], text, COMMAND_TEXT_BYTES - 1))
-		strcpy(text, wire_code_text((enum wire_code)code));
 	return code;
 }
 

@@ -23,7 +23,7 @@ void data_put_key(struct buf *b, struct command *c, const char *key)
 	value_put(b, key, c->json_keys);
 }
 
-static void put_value(struct buf *b, const struct command *c, const char *name, const char *word)
+void data_put_value(struct buf *b, const struct command *c, const char *name, const char *word)
 {
 	buf_printf(b, ",\"%s\":", name);
 	value_put(b, word, !c->raw);
@@ -51,13 +51,20 @@ enum exit_status data_ask(struct command *c, const char *type, bool once, struct
 
 struct wire_value data_member(const struct command *c, const struct wire_line *answer, const char *name)
 {
-	const char *const names[] = { name, NULL };
-	struct wire_value value;
+	struct wire_value value = client_field(answer, name);
 
-	client_fields(answer, names, &value);
 	if (!value.kind)
 		command_strange(c, answer);
 	return value;
+}
+
+enum exit_status data_print_member(const struct command *c, const struct wire_line *answer, const char *name)
+{
+	struct wire_value value = data_member(c, answer, name);
+
+	value_print(&value, c->json, false);
+	putchar('\n');
+	return EXIT_DONE;
 }
 
 /*
@@ -118,10 +125,8 @@ void data_print(const struct command *c, const struct wire_value *value)
 
 static void put_index(struct buf *b, const struct command *c, const struct wire_line *answer)
 {
-	static const char *const names[] = { "index", NULL };
-	struct wire_value index;
+	struct wire_value index = client_field(answer, "index");
 
-	client_fields(answer, names, &index);
 	if (!index.kind)
 		die(EXIT_USAGE, "cannot get '%s': node '%.*s' is of release 0.1.0, which does not know --index", c->about,
 		    (int)answer->src.len, answer->src.p);
@@ -227,8 +232,8 @@ enum exit_status command_cas(struct command *c)
 
 	buf_puts(&b, "\"key\":");
 	data_put_key(&b, c, c->operand[0]);
-	put_value(&b, c, "from", c->operand[1]);
-	put_value(&b, c, "to", c->operand[2]);
+	data_put_value(&b, c, "from", c->operand[1]);
+	data_put_value(&b, c, "to", c->operand[2]);
 	if (c->create)
 		buf_puts(&b, ",\"create_if_not_exists\":true");
 	return data_ask(c, "cas", true, &b, "cas_ok", &answer);
@@ -247,15 +252,11 @@ static bool is_number(const char *text)
 /* ["add",K,N,SUM] */
 static void print_sum(const struct command *c, const struct wire_line *answer)
 {
-	struct wire_value txn = data_member(c, answer, "txn"), operation, sum;
-	struct wire_walk walk;
+	struct wire_value operation, word[4];
 
-	if (!wire_walk_init(&walk, txn.json) || !wire_walk_next(&walk, &operation) || !wire_walk_init(&walk, operation.json))
+	if (!value_elements(data_member(c, answer, "txn"), &operation, 1) || value_elements(operation, word, 4) != 4)
 		command_strange(c, answer);
-	for (int i = 0; i < 4; i++)
-		if (!wire_walk_next(&walk, &sum))
-			command_strange(c, answer);
-	value_print(&sum, true, true);
+	value_print(&word[3], true, true);
 	putchar('\n');
 }
 

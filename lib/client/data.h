@@ -9,6 +9,9 @@
 /* The key as JSON: a string, or what it says with --json-keys.  Messages name it from now on. */
 void data_put_key(struct buf *, struct command *, const char *key);
 
+/* Appends a comma and the field with this word as its value. */
+void data_put_value(struct buf *, const struct command *, const char *name, const char *word);
+
 /* The value that --from names. */
 void data_put_file(struct buf *, const struct command *);
 
@@ -25,6 +28,9 @@ enum exit_status data_expect(const struct command *, const struct wire_line *ans
 
 /* A member of the answer, which has to be there. */
 struct wire_value data_member(const struct command *, const struct wire_line *answer, const char *name);
+
+/* Prints that member and a newline.  Returns EXIT_DONE. */
+enum exit_status data_print_member(const struct command *, const struct wire_line *answer, const char *name);
 
 /* As get prints the value of one key: bytes as they are, else a text and a newline. */
 void data_print(const struct command *, const struct wire_value *);

@@ -86,7 +86,7 @@ void link_init_given(struct link *l, int in, int out)
 	l->out = out;
 }
 
-static void end(struct link *l)
+void link_release(struct link *l)
 {
 	if (l->in >= 0)
 		close(l->in);
@@ -96,16 +96,11 @@ static void end(struct link *l)
 	line_release(&l->lines);
 }
 
-void link_release(struct link *l)
-{
-	end(l);
-}
-
 void link_close(struct link *l)
 {
 	if (!l->addresses || l->in < 0)
 		return;
-	end(l);
+	link_release(l);
 	l->at = (l->at + 1) % l->addresses;
 }
 
@@ -115,7 +110,7 @@ static int lost(struct link *l, const char *why)
 	if (l->addresses)
 		link_close(l);
 	else
-		end(l);
+		link_release(l);
 	return -1;
 }
 

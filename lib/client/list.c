@@ -39,9 +39,7 @@ static void ask_page(const struct command *c, struct flight *f, const char *pref
 static void take_item(const struct command *c, const struct wire_line *answer, const struct wire_value *item,
 		      struct wire_value pair[2])
 {
-	struct wire_walk walk;
-
-	if (!wire_walk_init(&walk, item->json) || !wire_walk_next(&walk, &pair[0]) || !wire_walk_next(&walk, &pair[1]))
+	if (value_elements(*item, pair, 2) != 2)
 		command_strange(c, answer);
 }
 

@@ -16,11 +16,16 @@
 
 static const uint64_t PAUSE_NS = UINT64_C(20) * 1000000;
 
-static enum exit_status refused(const struct command *c, const struct wire_line *answer)
+/* As command_expect, with the network's meaning of the error codes. */
+static enum exit_status expect(const struct command *c, const struct wire_line *answer, const char *request)
 {
 	char text[COMMAND_TEXT_BYTES];
-	uint64_t code = command_code(c, answer, text);
+	uint64_t code;
 
+	snprintf(text, sizeof(text), "%s_ok", request);
+	if (client_is(answer, text))
+		return EXIT_DONE;
+	code = command_code(c, answer, text);
 	warn("cannot %s: %s", c->operand[0], text);
 	if (code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
 		return EXIT_USAGE;
@@ -30,18 +35,17 @@ static enum exit_status refused(const struct command *c, const struct wire_line 
 /* --- Questions, which may be asked again --- */
 
 /* The members of the answer that are named; they have to be arrays. */
-static enum exit_status ask(struct command *c, const char *type, const char *expected, const char *const *names,
-			    struct wire_walk *array)
+static enum exit_status ask(struct command *c, const char *type, const char *const *names, struct wire_walk *array)
 {
 	const struct request r = { .type = type };
 	struct wire_value field[2];
 	struct wire_line answer;
+	enum exit_status status;
 
 	command_ask(c, &r, &answer);
-	if (client_is(&answer, "error"))
-		return refused(c, &answer);
-	if (!client_is(&answer, expected))
-		command_strange(c, &answer);
+	status = expect(c, &answer, type);
+	if (status)
+		return status;
 	client_fields(&answer, names, field);
 	for (size_t i = 0; names[i]; i++)
 		if (field[i].kind != WIRE_OTHER || !wire_walk_init(&array[i], field[i].json))
@@ -55,7 +59,7 @@ static enum exit_status links(struct command *c)
 	static const char *const names[] = { "faults", NULL };
 	struct wire_walk faults;
 	struct wire_value fault;
-	enum exit_status status = ask(c, "links", "links_ok", names, &faults);
+	enum exit_status status = ask(c, "links", names, &faults);
 
 	while (!status && wire_walk_next(&faults, &fault)) {
 		value_print(&fault, true, true);
@@ -80,7 +84,7 @@ static enum exit_status nodes(struct command *c)
 	struct wire_walk list[2];
 	struct wire_value element;
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	enum exit_status status = ask(c, "nodes", "nodes_ok", names, list);
+	enum exit_status status = ask(c, "nodes", names, list);
 
 	while (!status && wire_walk_next(&list[0], &element)) {
 		if (!wire_string(&element, name, WIRE_NAME_BYTES_MAX))
@@ -93,8 +97,7 @@ static enum exit_status nodes(struct command *c)
 
 /* --- Nodes elsewhere: to say it twice does no harm --- */
 
-static enum exit_status tell(struct command *c, const char *type, const char *expected, const char *node, const char *address,
-			     bool group)
+static enum exit_status tell(struct command *c, const char *type, const char *node, const char *address, bool group)
 {
 	struct request r = { .type = type };
 	struct wire_line answer;
@@ -111,11 +114,7 @@ static enum exit_status tell(struct command *c, const char *type, const char *ex
 	r.members = (struct wire_text){ .p = b.at, .len = b.len };
 	command_ask(c, &r, &answer);
 	buf_release(&b);
-	if (client_is(&answer, "error"))
-		return refused(c, &answer);
-	if (!client_is(&answer, expected))
-		command_strange(c, &answer);
-	return EXIT_DONE;
+	return expect(c, &answer, type);
 }
 
 /* A node at one address, or a group at the first that answers of several. */
@@ -134,7 +133,7 @@ static enum exit_status peer(struct command *c)
 		why = address_list_wrong(equals + 1);
 	if (why || (!group && address_parse(&address, equals + 1, &why)))
 		die_usage("net %s '%s=%s': %s", c->operand[0], text, equals + 1, why);
-	return tell(c, "peer", "peer_ok", text, equals + 1, group);
+	return tell(c, "peer", text, equals + 1, group);
 }
 
 static enum exit_status forget(struct command *c)
@@ -146,7 +145,7 @@ static enum exit_status forget(struct command *c)
 	why = names_wrong(c->operand[1]);
 	if (why)
 		die_usage("net forget '%s': %s", c->operand[1], why);
-	return tell(c, "forget", "forget_ok", c->operand[1], NULL, false);
+	return tell(c, "forget", c->operand[1], NULL, false);
 }
 
 /* --- Orders --- */
@@ -174,18 +173,10 @@ static struct request split(struct buf *text)
 	return r;
 }
 
-static bool is_done(const struct wire_line *answer, const char *type)
-{
-	char done[64];
-
-	snprintf(done, sizeof(done), "%s_ok", type);
-	return client_is(answer, done);
-}
-
 static enum exit_status order(struct command *c)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
-	enum exit_status status = EXIT_DONE;
+	enum exit_status status;
 	struct fault_order o;
 	struct plan_error error;
 	struct request r;
@@ -199,10 +190,7 @@ static enum exit_status order(struct command *c)
 	connect_until(c, deadline_ns);
 	if (!client_try(&c->client, &r, deadline_ns, &answer))
 		command_no_answer(c, c->client.why);
-	if (client_is(&answer, "error"))
-		status = refused(c, &answer);
-	else if (!is_done(&answer, r.type))
-		command_strange(c, &answer);
+	status = expect(c, &answer, r.type);
 	buf_release(&text);
 	fault_order_release(&o);
 	return status;

@@ -3,6 +3,7 @@
  */
 #include "lib/base/opt.h"
 #include "lib/client/command.h"
+#include "lib/client/value.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -42,15 +43,14 @@ static void offer_links(const char *node)
 /* The strings of an array; of one of pairs, the first of each. */
 static void offer_all(struct wire_value array, void (*offer)(const char *))
 {
-	struct wire_walk walk, pair;
+	struct wire_walk walk;
 	struct wire_value element;
 	struct buf word = { 0 };
 
 	if (array.kind != WIRE_OTHER || !wire_walk_init(&walk, array.json))
 		return;
 	while (wire_walk_next(&walk, &element)) {
-		if (element.kind == WIRE_OTHER && (!wire_walk_init(&pair, element.json) || !wire_walk_next(&pair, &element)))
-			continue;
+		(void)value_elements(element, &element, 1);
 		if (element.kind != WIRE_STRING)
 			continue;
 		word.len = 0;

@@ -3,12 +3,9 @@
  * again only where the answer says that it did not happen: else nobody knows what became of it, and a second would meet what
  * the first has done.
  */
-#include "lib/client/command.h"
+#include "lib/client/data.h"
 #include "lib/client/link.h"
 #include "lib/client/value.h"
-
-#include <stdio.h>
-#include <string.h>
 
 static const uint64_t PAUSE_NS = UINT64_C(100) * 1000000;
 
@@ -19,40 +16,16 @@ static void put_instance(struct buf *b, struct command *c)
 	value_put(b, c->about, false);
 }
 
-static void put_value(struct buf *b, const struct command *c, const char *name, const char *word)
-{
-	buf_printf(b, ",\"%s\":", name);
-	value_put(b, word, !c->raw);
-}
-
-static enum exit_status print_value(struct command *c, const struct wire_line *answer, const char *expected)
-{
-	static const char *const names[] = { "value", NULL };
-	enum exit_status status = command_expect(c, answer, expected);
-	struct wire_value value;
-
-	if (status)
-		return status;
-	client_fields(answer, names, &value);
-	if (!value.kind)
-		command_strange(c, answer);
-	value_print(&value, c->json, false);
-	putchar('\n');
-	return EXIT_DONE;
-}
-
 enum exit_status command_propose(struct command *c)
 {
-	struct request r = { .type = "propose" };
 	struct wire_line answer;
 	struct buf b = { 0 };
+	enum exit_status status;
 
 	put_instance(&b, c);
-	put_value(&b, c, "value", c->operand[1]);
-	r.members = (struct wire_text){ b.at, b.len };
-	command_ask(c, &r, &answer);
-	buf_release(&b);
-	return print_value(c, &answer, "propose_ok");
+	data_put_value(&b, c, "value", c->operand[1]);
+	status = data_ask(c, "propose", false, &b, "propose_ok", &answer);
+	return status ? status : data_print_member(c, &answer, "value");
 }
 
 static void ask_once(struct command *c, const struct request *r, struct wire_line *answer)
@@ -71,13 +44,14 @@ enum exit_status command_change(struct command *c)
 	struct request r = { .type = "change" };
 	struct wire_line answer;
 	struct buf b = { 0 };
+	enum exit_status status;
 
 	if (c->operands == 2)
 		die_usage("change: TO is missing");
 	put_instance(&b, c);
 	if (c->operands == 3) {
-		put_value(&b, c, "from", c->operand[1]);
-		put_value(&b, c, "to", c->operand[2]);
+		data_put_value(&b, c, "from", c->operand[1]);
+		data_put_value(&b, c, "to", c->operand[2]);
 	}
 	r.members = (struct wire_text){ b.at, b.len };
 	/* Without the two it only asks. */
@@ -86,5 +60,6 @@ enum exit_status command_change(struct command *c)
 	else
 		ask_once(c, &r, &answer);
 	buf_release(&b);
-	return print_value(c, &answer, "change_ok");
+	status = command_expect(c, &answer, "change_ok");
+	return status ? status : data_print_member(c, &answer, "value");
 }

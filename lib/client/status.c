@@ -15,6 +15,7 @@ static const uint64_t WATCH_NS = UINT64_C(1000000000);
 
 /* --- JSON lines --- */
 
+/* Takes the reference. */
 static void print_object(json_t *object)
 {
 	char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -24,27 +25,21 @@ static void print_object(json_t *object)
 	visible_print(stdout, text, strlen(text));
 	putchar('\n');
 	free(text);
+	json_decref(object);
 }
 
 static void print_lines(const struct census *all)
 {
+	static const char silent[] = "no answer within " CENSUS_PATIENCE;
+
 	for (size_t i = 0; i < all->nodes; i++) {
-		json_t *silent;
+		const struct census_node *n = &all->node[i];
 
-		if (all->node[i].status) {
-			print_object(all->node[i].status);
-			continue;
-		}
-		silent = json_pack("{s:s, s:s}", "id", all->node[i].name, "error", "no answer within " CENSUS_PATIENCE);
-		print_object(silent);
-		json_decref(silent);
+		print_object(n->status ? json_incref(n->status) :
+					 json_pack("{s:s, s:s}", "id", n->name, "error", silent));
 	}
-	if (!all->nodes) {
-		json_t *nobody = json_pack("{s:s}", "error", all->why ? all->why : "no answer within " CENSUS_PATIENCE);
-
-		print_object(nobody);
-		json_decref(nobody);
-	}
+	if (!all->nodes)
+		print_object(json_pack("{s:s}", "error", all->why ? all->why : silent));
 }
 
 /* --- A table --- */

@@ -10,15 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A list of operations as a whole, `[["r","x",null],...]`; else it is one operation. */
+/* Is the array a list of operations as a whole, `[["r","x",null],...]`?  Else it is one operation. */
 static bool is_list(const struct wire_value *value)
 {
-	struct wire_walk walk;
 	struct wire_value first;
 
-	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json))
-		return false;
-	return !wire_walk_next(&walk, &first) || (first.kind == WIRE_OTHER && *first.json.p == '[');
+	return !value_elements(*value, &first, 1) || (first.kind == WIRE_OTHER && *first.json.p == '[');
 }
 
 /* Appends the operations of the text, an operation or a list of them; false if it is neither, `why` where it is no JSON. */
@@ -116,7 +113,6 @@ enum exit_status command_txn(struct command *c)
 enum exit_status command_apply(struct command *c)
 {
 	struct wire_line answer;
-	struct wire_value result;
 	struct buf b = { 0 };
 	enum exit_status status;
 
@@ -128,10 +124,5 @@ enum exit_status command_apply(struct command *c)
 	else
 		value_put(&b, c->operand[0], !c->raw);
 	status = data_ask(c, "apply", true, &b, "apply_ok", &answer);
-	if (status)
-		return status;
-	result = data_member(c, &answer, "result");
-	value_print(&result, c->json, false);
-	putchar('\n');
-	return EXIT_DONE;
+	return status ? status : data_print_member(c, &answer, "result");
 }

@@ -21,25 +21,6 @@ static bool pause_before(uint64_t deadline_ns)
 
 /* --- A leader --- */
 
-static bool knows_leader(const struct wire_line *answer)
-{
-	static const char *const names[] = { "leader", NULL };
-	struct wire_value leader;
-
-	client_fields(answer, names, &leader);
-	return client_is(answer, "status_ok") && leader.kind == WIRE_STRING;
-}
-
-static bool is_not_supported(const struct wire_line *answer)
-{
-	static const char *const names[] = { "code", NULL };
-	struct wire_value field;
-	uint64_t code;
-
-	client_fields(answer, names, &field);
-	return client_is(answer, "error") && wire_u64(&field, &code) && code == WIRE_NOT_SUPPORTED;
-}
-
 /*
  * A node may name one that died a moment ago: so a read has to go through, which needs a leader that a majority
  * hears; whether the key is there does not matter.  A machine that has no reads leaves the word of the node.
@@ -54,12 +35,12 @@ static enum exit_status wait_for_leader(struct command *c)
 	if (!client_ask(&c->client, &read, deadline_ns, &answer))
 		command_no_answer(c, c->client.why);
 	command_need_node(c, &answer);
-	if (!is_not_supported(&answer))
+	if (!client_is_error(&answer, WIRE_NOT_SUPPORTED))
 		return EXIT_DONE;
 	do {
 		if (!client_ask(&c->client, &status, deadline_ns, &answer))
 			command_no_answer(c, c->client.why);
-		if (knows_leader(&answer))
+		if (client_is(&answer, "status_ok") && client_field(&answer, "leader").kind == WIRE_STRING)
 			return EXIT_DONE;
 	} while (pause_before(deadline_ns));
 	die(EXIT_SYSTEM, "no leader within %s", c->timeout);

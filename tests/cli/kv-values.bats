@@ -101,7 +101,8 @@ gives_back() {
 
 @test "what only looks like bytes is printed as the JSON that it is" {
 	local value
-	for value in '{"base64":"eB=="}' '{"base64":"eA="}' '{"base64":"eA==","a":1}' '{"base64":"e*=="}' '{"base64":1}' '{"base64":"===="}'; do
+	for value in '{"base64":"eB=="}' '{"base64":"eA="}' '{"base64":"eA==","a":1}' '{"base64":"e*=="}' '{"base64":1}' '{"base64":"===="}' \
+		'{"base64":"éé"}' '{"base64":"eA"}' '{"base64":"eA==eA=="}'; do
 		kv put like "$value"
 		assert_equal "$(kv get like)" "$value"
 	done
