@@ -1,4 +1,4 @@
-/* The actions of a plan. Each but `send` takes a set of nodes, as n1,n3, and then the arguments that the table names. */
+/* The actions of a plan. Each takes a set of nodes, as n1,n3, and then the arguments that the table names. */
 #include "lib/base/err.h"
 #include "tests/search/judge.h"
 
@@ -77,7 +77,9 @@ enum { PROCESS, DISK, OUTPUT, PROGRAM };
 
 static void stall(struct node *n, const uint64_t *arg, int what)
 {
-	uint64_t *until_ns[] = { &n->paused_ns, &n->order.disk_stalled_ns, &n->clogged_ns, &n->order.program_stalled_ns };
+	uint64_t *until_ns[] = {
+		&n->paused_ns, &n->order.disk_stalled_ns, &n->clogged_ns, &n->order.program_stalled_ns,
+	};
 
 	*until_ns[what] = world.now_ns + arg[0] * MS;
 	if (what == PROGRAM) {
@@ -139,7 +141,7 @@ enum { RESTORE, ANEW, BRING_BACK };
 static void change_cluster(struct node *n, const uint64_t *arg, int how)
 {
 	if (how == RESTORE)
-		operator_restore(arg[0]);
+		operator_restore((enum restore)arg[0]);
 	else if (how == ANEW)
 		operator_begin_anew(n);
 	else
@@ -161,7 +163,8 @@ static const struct verb {
 	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
 	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
 	/* Milliseconds, and the nodes at the other end. */
-	{ "cut", cut, false }, { "hold", cut, true }, { "cut-both", partition, false }, { "hold-both", partition, true },
+	{ "cut", cut, false }, { "hold", cut, true },
+	{ "cut-both", partition, false }, { "hold-both", partition, true },
 	/* Milliseconds. */
 	{ "pause", stall, PROCESS }, { "stall-disk", stall, DISK }, { "clog-output", stall, OUTPUT },
 	{ "stall-program", stall, PROGRAM },
@@ -171,7 +174,7 @@ static const struct verb {
 	{ "flood", flood, 0 },
 	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
 	{ "set-quorums", set_quorums, 0 },
-	/* A restore involves all nodes, whichever one is named. With the argument 1 the new cluster uses Paxos. */
+	/* A restore involves all nodes, whichever one is named. Its argument is an enum restore. */
 	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
 	{ "bring-back", change_cluster, BRING_BACK },
 };

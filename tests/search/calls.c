@@ -203,7 +203,7 @@ void call_answered(struct node *n, const char *line, size_t len)
 		found(c ? "a request is answered twice" : "a reply has no request", "%.*s", (int)len, line);
 	} else {
 		c->reply = body;
-		c->high = history->top;
+		c->high = history->commit > history->top ? history->commit : history->top;
 		c->reign = c->reign == n->reign ? c->reign : 0;
 		judge_reply(c);
 	}
@@ -233,7 +233,8 @@ static void judge_entry(uint64_t at)
 		refused = is_definite(calls[i]) ? calls[i] : refused;
 	}
 	for (const struct entry *other = history->entry + history->base + 1; other <= e; other++)
-		ran += other->meaning == e->meaning && other->ran && !other->passed && code_of(other->answer) == NO_ERROR;
+		ran += other->meaning == e->meaning && other->ran && !other->passed &&
+		       code_of(other->answer) == NO_ERROR;
 	if (ran <= allowed || (allowed && field(e->command, "session")))
 		return;
 	if (refused)
@@ -267,9 +268,10 @@ static void judge_order(size_t i)
 	while (++i < call_count && calls[i]->low < write->entry) {
 		const struct call *c = calls[i];
 
-		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign && c->reign == write->reign &&
-		    c->read_at && c->read_at < write->entry)
-			wrong(c, "a read overtakes a write of its client", text_of("; see entry %" PRIu64, write->entry));
+		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign &&
+		    c->reign == write->reign && c->read_at && c->read_at < write->entry)
+			wrong(c, "a read overtakes a write of its client",
+			      text_of("; see entry %" PRIu64, write->entry));
 	}
 }
 

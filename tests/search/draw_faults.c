@@ -24,7 +24,8 @@ static const struct fault {
 	{ &with.wipes, "wipe", TIME, 6, true },
 	{ &with.damage, "flip-bit", DAMAGE, 2, false }, { &with.damage, "zero-block", DAMAGE, 2, false },
 	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 2, false },
-	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false }, { &with.live_damage, "zero-block", LIVE_DAMAGE, 1, false },
+	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false },
+	{ &with.live_damage, "zero-block", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
@@ -34,6 +35,7 @@ static const struct fault {
 };
 
 static nodeset aimed_at;
+static bool flooded;                    /* once is enough: a flood takes long */
 static const char *next_action;         /* the second half of a fault */
 
 /* A line of a rare type shows that something rare is under way. Each seed attends to a third of the types. */
@@ -83,13 +85,10 @@ static void put_nodes(struct buf *action, nodeset nodes)
 
 static unsigned weight_of(const struct fault *f)
 {
-	static bool flooded;
-
 	if (!*f->feature || (f->feature == &with.strangers && !history->former))
 		return 0;
 	if (f->feature == &with.restore && !last_backup.history)
 		return 0;
-	flooded |= next_action != NULL;
 	return f->shape == FLOOD && flooded ? 0 : f->weight;
 }
 
@@ -116,7 +115,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	else if (shape == FLOOD)
 		buf_puts(action, " 1500 700");
 	else if (shape == PLAIN)
-		buf_puts(action, draw_chance(15) ? " 1" : "");
+		buf_printf(action, " %d", (int)DRAW(AS_BEFORE, TO_PAXOS, SAME_BACKUP, SAME_BACKUP));
 	else
 		buf_printf(action, " %" PRIu64, shape == LIVE_DAMAGE ? 0 : ms);
 	if (shape == OTHERS)
@@ -153,10 +152,10 @@ uint64_t draw_fault(struct buf *action)
 		put_arguments(action, f->shape, victims);
 		/* Memory grows when work comes and something does not take it. */
 		if (f->shape == FLOOD) {
-			const char *verb = draw_chance(70) ? "stall-disk" : "pause";
+			int slow = __builtin_ffs((int)(draw_chance(60) ? victims : draw_victim()));
 
-			next_action = text_of("%s n%d 1600", verb, __builtin_ffs((int)(draw_chance(60) ? victims :
-											 draw_victim())));
+			next_action = text_of("%s n%d 1600", draw_chance(70) ? "stall-disk" : "pause", slow);
+			flooded = true;
 			return 0;
 		}
 	}

@@ -38,6 +38,7 @@ struct order {
 struct report {
 	uint64_t wake_ns;
 	uint64_t busy_ns;               /* how long the event loop has not rested */
+	uint64_t commit;
 	uint64_t flushed;               /* the last entry that is committed and on this disk */
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t program_sum;

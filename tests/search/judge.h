@@ -55,6 +55,7 @@ struct history {
 	struct entry *entry;
 	size_t room;
 	uint64_t top;                   /* the last entry that any node has applied */
+	uint64_t commit;                /* the last that any node knows to be committed */
 	uint64_t base;                  /* up to here the entries are copied from an earlier cluster */
 	uint64_t inherited;             /* up to here they were proposed in an earlier cluster */
 	uint64_t floor;                 /* the highest index that a client of an earlier cluster can know */
@@ -75,7 +76,7 @@ struct call {
 	struct history *history;
 	uint64_t sent_ns;
 	uint64_t low;                   /* history->top when it was sent */
-	uint64_t high;                  /* the same when the reply came */
+	uint64_t high;                  /* history->commit when the reply came */
 	uint64_t entry;                 /* that gave the reply, or 0 */
 	uint64_t applied;               /* by its node when it was sent */
 	uint64_t read_at;               /* the entry after which it has read the state, or 0 */

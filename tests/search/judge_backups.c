@@ -36,8 +36,8 @@ static void judge_whole(const struct call *c)
 	bool stale = json_is_true(field(c->request, "stale"));
 	size_t i;
 
-	if (!records || !field(json_array_get(records, json_array_size(records) - 1), "end") || (at < c->low && !stale &&
-	    !set.machine)) {
+	if (!records || !field(json_array_get(records, json_array_size(records) - 1), "end") ||
+	    (at < c->low && !stale && !set.machine)) {
 		found("a backup is broken or old", "from %s, of entry %" PRIu64 " after %" PRIu64, c->node->name, at,
 		      c->low);
 		return;

@@ -23,13 +23,12 @@ void judge_transfer(const struct call *c)
 /* The reply was true at some time after the request. Its entry was committed by then, but perhaps not applied. */
 static void judge_reply(const struct call *c)
 {
-	uint64_t last = set.machine || plan_knob("ENTRIES_A_TURN", 0) ? history->top : c->high + 1;
 	bool joins = has_type(c->reply, "join_ok");
 	nodeset node = named_by(c, "node");
 
-	if (history->top <= c->high + 1)
+	if (history->top < c->high)
 		return;
-	for (uint64_t at = c->low; at <= last; at++)
+	for (uint64_t at = c->low; at <= c->high; at++)
 		if (joins ? (history->entry[at].voters | (members_after(at) & set.voteless)) & node :
 		    !(members_after(at) & node))
 			return;
@@ -43,7 +42,7 @@ static bool is_asked_for(const char *type, nodeset node, uint64_t at)
 		const struct call *c = calls[i];
 
 		if (c->history == history && has_type(c->request, type) && named_by(c, "node") == node && c->low < at &&
-		    (!c->reply || code_of(c->reply) == TIMEOUT || c->high + 1 >= at || set.machine))
+		    (!c->reply || code_of(c->reply) == TIMEOUT || c->high >= at))
 			return true;
 	}
 	return false;

@@ -94,7 +94,9 @@ static bool is_right_refusal(const struct history *h, const struct sessions *s, 
 		return field(e->command, "stamp") && (sessions_may_forget() || find(h, STAMPS));
 	if (code == FORGOTTEN && (s->shaky || seq + WINDOW <= s->seq))
 		return true;
-	if (turn->answer && (same_answer(turn->answer, e->answer) || (code == FORGOTTEN && (set.small || set.few_answers))))
+	if (turn->answer && code == FORGOTTEN && (set.small || set.few_answers))
+		return true;
+	if (turn->answer && same_answer(turn->answer, e->answer))
 		return true;
 	if (!s->shaky)
 		return !turn->answer && code == verdict(s, e->command, before);
@@ -185,8 +187,8 @@ static bool is_right_item(const struct history *h, const json_t *item, uint64_t 
 		const struct turn *turn = &s->turn[seq];
 		bool has_come = turn->answer && turn->at <= at;
 
-		if (json_is_object(told) ? !has_come || (code_of(told) != FORGOTTEN && !same_answer(told, turn->answer)) :
-		    has_come)
+		if (json_is_object(told) != has_come ||
+		    (has_come && code_of(told) != FORGOTTEN && !same_answer(told, turn->answer)))
 			return false;
 	}
 	return true;
@@ -208,7 +210,8 @@ static void judge_omission(const struct sessions *s, const json_t *items, uint64
 	if (!sessions_may_forget() && !plan_knob("KV_SESSIONS_TOLD_MAX", 0) && !set.small && s->used <= at)
 		found("sessions leaves one out", "%s at %" PRIu64, s->name, at);
 	if (s->stamped <= at && s->stamp > number_in(stamps, "forgotten"))
-		found("sessions hides a forgotten stamp", "%" PRIu64 " of %s; it tells %s", s->stamp, s->name, shown(stamps));
+		found("sessions hides a forgotten stamp", "%" PRIu64 " of %s; it tells %s", s->stamp, s->name,
+		      shown(stamps));
 }
 
 void sessions_judge_page(const struct history *h, uint64_t at, const json_t *request, const json_t *reply)

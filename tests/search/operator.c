@@ -317,7 +317,7 @@ void operator_members_changed(nodeset before)
 	const json_t *incarnations = field(latest()->command, "incarnations");
 
 	EACH_NODE(n, latest()->voters)
-		if (n->incarnation && n->incarnation == number_in(incarnations, n->name))
+		if (n->incarnation ? n->incarnation == number_in(incarnations, n->name) : set.in_memory && !set.paxos)
 			n->lost = false;
 	EACH_NODE(n, before & ~members())
 		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 4)), retire, n);
@@ -402,12 +402,17 @@ static bool may_begin_again(void)
 	return clusters < CLUSTERS_MAX && !set.in_memory && !set.fast;
 }
 
-void operator_restore(bool to_paxos)
+void operator_restore(enum restore how)
 {
+	static struct backup restored;
+
+	if (how == SAME_BACKUP && restored.history)
+		last_backup = restored;
 	if (!last_backup.history || !may_begin_again() || set.absent)
 		return;
 	abandon(world.all);
-	if (to_paxos && !set.paxos) {
+	restored = last_backup;
+	if (how == TO_PAXOS && !set.paxos) {
 		set.paxos = true;
 		kept = 0;
 	}

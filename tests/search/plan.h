@@ -80,7 +80,8 @@ const char *plan_take(void);
 
 #define FEATURES(X) \
 	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
-	X(timers, 20) X(clocks, 20) X(other_quorums, 25) X(long_lines, 25) X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
+	X(timers, 20) X(clocks, 20) X(other_quorums, 25) X(long_lines, 25) \
+	X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
 	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
 	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \
 	X(disk_errors, 15) X(stops, 25) X(pauses, 30) X(stalls, 35) X(clogs, 20) X(hints, 25) X(wipes, 45) \

@@ -199,7 +199,10 @@ static bool read_report(struct node *n, struct buf *output)
 			memcpy(&report, output->at, sizeof(report));
 	}
 	n->reign = !report.leads ? 0 : n->report.leads ? n->reign : (unsigned)world.steps;
-	n->led_ns = report.leads || report.hands_over || n->report.leads || n->report.hands_over ? world.now_ns : n->led_ns;
+	if (report.leads || report.hands_over || n->report.leads || n->report.hands_over)
+		n->led_ns = world.now_ns;
+	if (report.commit > n->history->commit)
+		n->history->commit = report.commit;
 	n->report = report;
 	n->report.wake_ns = from_node_time(n, report.wake_ns);
 	buf_drop(output, sizeof(report));

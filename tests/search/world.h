@@ -143,7 +143,10 @@ void operator_set_quorums(struct node *, struct quorums);
 nodeset whole_nodes(void);
 nodeset running_nodes(void);
 uint64_t request_timeout_ns(void);
-void operator_restore(bool to_paxos);
+/* TO_PAXOS: the new cluster uses Paxos. SAME_BACKUP: that of the last restore, not the newest one. */
+enum restore { AS_BEFORE, TO_PAXOS, SAME_BACKUP };
+
+void operator_restore(enum restore);
 void operator_begin_anew(struct node *);
 /* The node comes back with the directory that it had in the cluster before this one. */
 void operator_bring_back(struct node *);

@@ -116,6 +116,7 @@ void witness_report(void)
 		return;
 	report.leads = driver_leads(node);
 	report.hands_over = node->leads && !report.leads;
+	report.commit = node->commit;
 	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
 }
 

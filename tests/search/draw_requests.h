@@ -1,0 +1,34 @@
+/* What draw_requests.c and draw_fields.c share. */
+#ifndef SEARCH_DRAW_REQUESTS_H
+#define SEARCH_DRAW_REQUESTS_H
+
+#include "tests/search/judge.h"
+
+enum { RECENT = 40 };                   /* calls */
+
+/* The request that is being drawn. */
+struct draft {
+	struct buf body;                /* without its closing brace */
+	struct node *node;              /* NULL: any member */
+	const char *client;             /* NULL: any */
+	uint64_t counter;               /* for ids and values that occur only once in a run */
+};
+
+extern struct draft draft;
+
+enum { NEEDS = 1, SESSION = 2 };
+
+struct kind {
+	const bool *feature;
+	const char *type;
+	void (*draw)(void);             /* appends the fields of this type, or replaces the whole body */
+	uint64_t weight;
+	unsigned options;               /* whether it can have NEEDS and a SESSION */
+};
+
+const struct kind *draw_kind(void);
+const char *draw_name(nodeset among);
+/* Appends the fields with this chance. */
+void draw_maybe(unsigned percent, const char *fields);
+
+#endif
