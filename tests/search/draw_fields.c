@@ -51,7 +51,8 @@ static const char *draw_value(void)
 	if (with.same_text)
 		return draw_chance(50) ? "0" : "1";
 	if (pad)
-		return text_of(draw_chance(50) ? "\"%" PRIu64 "%*s\"" : "[%" PRIu64 ",\"%*s\"]", ++draft.counter, pad, "é");
+		return text_of(draw_chance(50) ? "\"%" PRIu64 "%*s\"" : "[%" PRIu64 ",\"%*s\"]", ++draft.counter,
+			       pad, "é");
 	if (draw_chance(10))
 		return draw_chance(50) ? "null" : "[]";
 	return text_of("%s%" PRIu64 "%s", shape[0], ++draft.counter, shape[1]);

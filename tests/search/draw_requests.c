@@ -25,7 +25,8 @@ static void put_session_fields(void)
 	buf_printf(out, ",\"session\":\"s%" PRIu64 "\",\"seq\":%" PRIu64, sessions[which].name, sessions[which].seq);
 	/* A stamp has to be safe whatever its value. */
 	if (draw_chance(80))
-		buf_printf(out, ",\"stamp\":%" PRIu64, draw_chance(90) ? ++draft.counter : 1 + draw_below(draft.counter + 20));
+		buf_printf(out, ",\"stamp\":%" PRIu64,
+			   draw_chance(90) ? ++draft.counter : 1 + draw_below(draft.counter + 20));
 }
 
 static void draw_body(void)

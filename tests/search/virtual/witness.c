@@ -16,7 +16,6 @@
 
 WRAP(load_begin);
 WRAP(notify_ready);
-WRAP(session_enter);
 WRAP(session_enter_stamped);
 WRAP(heap_grow);
 WRAP(heap_settle);
@@ -90,15 +89,6 @@ void wrap_load_begin(struct node *n)
 void wrap_notify_ready(const struct node *n)
 {
 	buf_printf(&output, "!opened %" PRIu64 "\n", n->log.last);
-}
-
-enum session_verdict wrap_session_enter(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
-					struct session **session)
-{
-	enum session_verdict verdict = real_session_enter(all, index, id, seq, session);
-
-	entered = verdict == SESSION_APPLY;
-	return verdict;
 }
 
 enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
