@@ -270,7 +270,7 @@ static void empty(struct node *n, uint64_t off_ns)
 static void prevent_founding(void)
 {
 	nodeset survivors = world.first & whole_nodes() & members(), empty_ones = 0;
-	bool urgent = !waits_for_all() && 2 * count_of(world.first & ~survivors) > set.first;
+	bool urgent = !waits_for_all() && count_of(world.first & ~survivors) > set.first / 2;
 
 	EACH_NODE(n, world.first)
 		empty_ones |= n->lost && !n->joins && n->history == history ? n->bit : 0;
