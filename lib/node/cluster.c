@@ -78,7 +78,7 @@ void cluster_refuse(struct node *n, const struct wire_line *line)
 
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	struct wire_value field[2];
+	struct wire_value field[4];
 	uint64_t number;
 
 	wire_line_body(n->cluster_names, line, field);

@@ -46,6 +46,8 @@ static void set_id(struct node *n, uint64_t id)
 	n->identity.recorded |= id != IDENTITY_LEGACY;
 	identity_record(n);
 	n->identity.doubt_ends_ns = 0;
+	if (id == IDENTITY_FOUNDING)
+		n->identity.live = n->identity.nonce = 0;
 	n->changed = true;
 }
 
@@ -144,9 +146,14 @@ void identity_put(const struct node *n, struct buf *b)
 	buf_u64(b, n->identity.id);
 }
 
+uint64_t node_cluster_id(const struct node *n)
+{
+	return n->identity.id;
+}
+
 uint64_t node_sender(const struct node *n, const struct wire_line *line)
 {
-	struct wire_value field[2];
+	struct wire_value field[4];
 	uint64_t id;
 
 	wire_line_body(n->cluster_names, line, field);
@@ -167,23 +174,60 @@ static bool log_has(struct node *n, uint64_t id)
 	return false;
 }
 
-static bool is_ours(struct node *n, const struct wire_line *line, uint64_t id, bool from_leader)
+/* The sender of the line gets a message with this node's id, and with a number in `field` unless that is NULL. */
+static void send_identity(struct node *n, const struct wire_line *line, const char *field, uint64_t number)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct buf *b;
+
+	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
+	b = node_send(n, name, false);
+	buf_puts(b, "\"type\":\"identity\"");
+	if (field)
+		buf_printf(b, ",\"%s\":%" PRIu64, field, number);
+	node_send_end(n, b);
+}
+
+void identity_message(struct node *n, const struct wire_line *line)
+{
+	struct wire_value field[4];
+	uint64_t number;
+
+	wire_line_body(n->cluster_names, line, field);
+	if (wire_u64(&field[2], &number)) {
+		send_identity(n, line, "echo", number);
+		return;
+	}
+	if (wire_u64(&field[3], &number) && number == n->identity.nonce)
+		n->identity.live = node_sender(n, line);
+	node_knows(n, line, false, false);
+}
+
+static bool is_ours(struct node *n, const struct wire_line *line, uint64_t id, bool blank, bool from_leader)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
 	if (n->identity.id == IDENTITY_LEGACY && !is_empty(n))
 		return id % 2 == 0;
+	if (log_has(n, id))
+		return true;
+	/* The message may be a late one from a cluster that is gone.  The echo of a random number is not. */
+	if (id != n->identity.live) {
+		n->identity.nonce = n->identity.nonce ? n->identity.nonce : cluster_draw(n);
+		send_identity(n, line, "nonce", n->identity.nonce);
+		return false;
+	}
 	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
 	/* The initial members, which could vouch for this node, may all have left. */
-	if (log_has(n, id) || (is_empty(n) && from_leader && !driver_member(n, name)))
+	if (from_leader && is_empty(n) && (blank || !driver_member(n, name)))
 		return true;
 	return n->protocol->same_cluster(n->p, driver_member(n, name), from_leader);
 }
 
 /* The sender has an id, and this node has no id or no entries. */
-static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, bool from_leader)
+static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, bool blank, bool from_leader)
 {
-	if (is_ours(n, line, id, from_leader)) {
+	if (is_ours(n, line, id, blank, from_leader)) {
 		set_id(n, id);
 		return true;
 	}
@@ -192,18 +236,6 @@ static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, boo
 	else if (n->now_ns >= n->identity.doubt_ends_ns)
 		cluster_refuse(n, line);
 	return false;
-}
-
-/* Tells a member that has not learned the id yet.  This node may have no other reason to write to it. */
-static void send_id(struct node *n, const struct wire_line *line)
-{
-	char name[WIRE_NAME_BYTES_MAX + 1];
-	struct buf *b;
-
-	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
-	b = node_send(n, name, false);
-	buf_puts(b, "\"type\":\"identity\"");
-	node_send_end(n, b);
 }
 
 /* Neither node has an id, and one of them is LEGACY.  A node without entries follows the other. */
@@ -229,15 +261,15 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 			set_id(n, ours);        /* before the first entry, which would make the directory look LEGACY */
 		return true;
 	}
-	if (blank && from_leader) {
+	if (blank && from_leader && !identity_is_id(theirs)) {
 		set_id(n, theirs);
 		return true;
 	}
 	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(n)))
-		return text_is(line->type, "hello") || adopt(n, line, theirs, from_leader) || greeting;
+		return text_is(line->type, "hello") || adopt(n, line, theirs, blank, from_leader) || greeting;
 	if (!identity_is_id(ours))
 		return align(n, theirs, from_leader) || greeting;
-	/* A node without entries may have its id from a late message, and must not bring it into a new cluster. */
+	/* A node without entries must not bring the id of a cluster that has since been emptied into a new one. */
 	if (theirs == IDENTITY_FOUNDING && greeting && is_empty(n))
 		set_id(n, theirs);
 	/* A forwarded request does no more than a client's. */
@@ -247,7 +279,8 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 		cluster_refuse(n, line);
 		return false;
 	}
-	if (!greeting)
-		send_id(n, line);
+	/* The sender has not learned the id, and this node may have no other reason to write to it. */
+	if (!greeting && !text_is(line->type, "identity"))
+		send_identity(n, line, NULL, 0);
 	return greeting;
 }

@@ -18,6 +18,7 @@ struct identity {
 	uint64_t after;                 /* entries up to this index come from a former cluster */
 	uint64_t epoch;                 /* the last epoch in which this node proposed an id */
 	uint64_t doubt_ends_ns;         /* see DOUBT_NS */
+	uint64_t nonce, live;           /* a number that this node has sent, and the id in its last echo */
 	bool recorded;                  /* the log has a record of all this */
 };
 
@@ -39,6 +40,8 @@ void identity_record(struct node *);
 void identity_put(const struct node *, struct buf *);
 /* True if the message may be handled; this node may adopt its id.  The arguments are those of node_knows. */
 bool identity_admits(struct node *, const struct wire_line *, bool blank, bool from_leader);
+/* Takes a message of the type `identity`. */
+void identity_message(struct node *, const struct wire_line *);
 
 /* A leader without an id proposes one. */
 void identity_turn(struct node *);

@@ -27,7 +27,7 @@ static const struct { size_t offset; const char *const *names; } lists[] = {
 	NAMES(watch_names, "watch"),
 	NAMES(verdict_names, "type", "upto", "index"),
 	NAMES(backup_names, "backup", "offset", "stale"),
-	NAMES(cluster_names, "cluster", "cluster_id"),
+	NAMES(cluster_names, "cluster", "cluster_id", "nonce", "echo"),
 	NAMES(version_names, "understands"),
 };
 
@@ -202,7 +202,7 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 	if (text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
 		return;
 	if (text_is(line->type, "identity")) {
-		node_knows(n, line, false, false);
+		identity_message(n, line);
 		return;
 	}
 	if (text_is(line->type, "long_line")) {

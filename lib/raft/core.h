@@ -122,7 +122,7 @@ struct raft {
 	uint64_t word;                  /* the incarnation that our answers name; 0: they need name none */
 	bool stranger;                  /* the latest has us for a voter, but our word does not count; or we know none: */
 	bool forgot;                    /* another directory of ours took part */
-	bool established;               /* an initial member has shown that the cluster is running */
+	bool established;               /* a peer has shown that the cluster is running */
 	uint64_t started_ns;
 	uint64_t wait_ends_ns;          /* for the initial members that have not replied; 0: the wait has not started */
 	uint64_t hello_ns;              /* when we say hello again */

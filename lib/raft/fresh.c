@@ -150,13 +150,19 @@ static bool all_told(const struct raft *r)
 	return any;
 }
 
+void raft_load_established(struct raft *r)
+{
+	assert(!r->started);
+	r->established = true;
+}
+
 void raft_fresh_established(struct raft *r, const char *peer)
 {
-	if (r->forgot || !r->options.founding_wait_ns || !r->options.initial.count)
+	if (r->forgot || !r->options.founding_wait_ns)
 		return;
 	r->established = true;
 	/* The cluster has outgrown the initial members, so their replies prove nothing. */
-	if (!raft_config_find(&r->options.initial, peer))
+	if (r->options.initial.count && !raft_config_find(&r->options.initial, peer))
 		found_out(r, false);
 }
 
@@ -166,7 +172,7 @@ static void judge_with_wait(struct raft *r, bool all, bool majority)
 	bool listens = r->options.wait_for_all && r->peers > 0 && !r->established;
 
 	if (all) {
-		if (!listens || r->now_ns - r->started_ns >= r->options.election_max_ns)
+		if (!listens || r->now_ns - r->started_ns >= 2 * r->options.election_max_ns)
 			found_out(r, true);
 		return;
 	}
@@ -186,7 +192,8 @@ const char *raft_unheard(const struct raft *r, size_t at)
 
 /*
  * The majority is one of the first members; of a joiner that was made a voter without its incarnation, of those now.  If the
- * others have left since, it is the only one.
+ * others have left since, it is the only one.  But the leader of an established cluster names each joiner: a configuration
+ * that does not is an old one, which has an earlier directory as its voter.
  */
 void raft_fresh_judge(struct raft *r)
 {
@@ -204,7 +211,7 @@ void raft_fresh_judge(struct raft *r)
 	if (r->options.founding_wait_ns && r->options.initial.count)
 		judge_with_wait(r, told == voters || all_told(r), told > voters / 2);
 	else if (told > voters / 2 || all_told(r))
-		found_out(r, true);
+		found_out(r, !r->established);
 }
 
 /* --- Hello --- */

@@ -245,6 +245,8 @@ void raft_load_entry(struct raft *, const struct raft_entry *);
 void raft_load_truncate(struct raft *, raft_index from);
 void raft_load_incarnation(struct raft *, uint64_t);
 void raft_load_votes(struct raft *, bool);
+/* This node has received a message with `established` before. */
+void raft_load_established(struct raft *);
 void raft_load_met(struct raft *, const char *name, uint64_t incarnation);
 
 void raft_step(struct raft *, const struct raft_in *, struct raft_out *);

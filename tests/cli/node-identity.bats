@@ -237,3 +237,14 @@ raft_only() {
 	request 1000 n1 '"type":"write","key":"x","value":1' | simulate 1 2 --id '{id}'
 	assert_equal "$(reply 1000 .type)" '"write_ok"'
 }
+
+@test "a late message from a former cluster does not give an empty node its id" {
+	late='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0'
+	[ "$NODE" = raft-node ] || late='"type":"accept","ballot":[1,"n2"],"slot":1,"chosen":0,"values":[]'
+	{
+		echo '{"src":"n2","dest":"n1","at":1,"body":{'"$late"',"cluster_id":4503599627370497}}'
+		request 1 n1 '"type":"status"'
+	} | "$NODE" --lockstep --seed 1 --id n1 --nodes n1,n2,n3 --data n1 >replies
+	assert_equal "$(reply 1 '[.cluster_id, .leader]')" '[null,null]'
+	grep -q '"dest":"n2".*"type":"identity","nonce"' replies
+}
