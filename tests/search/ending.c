@@ -136,9 +136,17 @@ static void keep_busy(void *unused)
 
 	if (!loads)
 		return;
-	if (leader() && (!last || !call_is_open(last)))
-		last = ask(leader(), write->type, write->fields);
+	EACH_NODE(n, leader() ? leader()->bit : healthy() & latest()->voters)
+		if (!last || !call_is_open(last))
+			last = ask(n, write->type, write->fields);
 	after(10 * MS, keep_busy, unused);
+}
+
+/* A leader whose disk hangs has to hand over. */
+static bool a_healthy_node_leads(void)
+{
+	waiting = "no leader";
+	return leader();
 }
 
 static bool are_taken_in(void)
@@ -308,7 +316,8 @@ bool ending(void)
 	}
 	loads = true;
 	keep_busy(NULL);
-	reached = reach(are_taken_in) && reach(a_node_joins_and_leaves) && reach(the_leader_changes);
+	reached = reach(a_healthy_node_leads) && reach(are_taken_in) && reach(a_node_joins_and_leaves) &&
+		  reach(the_leader_changes);
 	loads = false;
 	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
 		return false;
