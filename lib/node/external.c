@@ -235,6 +235,9 @@ static bool ready(void *m)
 	const struct external *e = m;
 	uint64_t count = e->queue.count;
 
+	/* A crash during the restore is fatal, so no command may be its cause. */
+	if (count && external_queue_first(&e->queue)->kind == WAIT_RESTORE)
+		return false;
 	/* The session of a waiting entry must be neither evicted nor expired. */
 	if (count && (count >= MACHINE_WAITING_MAX || count >= KV_SESSIONS_MAX || count >= KV_SESSION_ENTRIES))
 		return false;

@@ -1,14 +1,17 @@
 /* external_checks: see external_checks.h */
 #include "lib/node/external_checks.h"
 #include "lib/base/err.h"
+#include "lib/base/knob.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
+/* That many commands can be in the log before the leader's word on the first of them. */
+#define KEPT KNOB(MACHINE_CHECKS_KEPT, 1 << 16)
+
 enum {
-	KEPT = 1 << 16,       /* that many commands can be in the log before the leader's word on the first of them */
 	CHECK_BYTES = 3,
 	SHOWN_BYTES = 200,              /* of a command */
 	BASE64 = sodium_base64_VARIANT_ORIGINAL,

@@ -337,7 +337,10 @@ uint64_t passed_limit(const struct node *n)
 	uint64_t heard = n->decided > n->answered ? n->decided : n->answered;
 	bool waits = n->options->machine && n->looked - heard < SILENT_ENTRIES_MAX && !passed_settled(n) && node_snapshot_due(n);
 
-	return waits ? n->given : n->looked;
+	if (waits)
+		return n->given;
+	/* A program that reads ahead could crash on a new command while it owes a decided one, which is fatal. */
+	return n->applied < n->answered ? n->answered : n->looked;
 }
 
 void passed_release(struct node *n)

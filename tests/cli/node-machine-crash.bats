@@ -95,6 +95,23 @@ old_logs() {
 	assert_equal "$(cat err)" ""
 }
 
+@test "a program that reads ahead and crashes is not blamed for an earlier command or for its restore" {
+	cat >ahead.py <<-'END'
+		import os, time
+		while time.sleep(0.1) or (text := os.read(0, 65536).decode()):
+		    if "crash" in text:
+		        os._exit(3)
+		    for line in text.splitlines():
+		        print({"s": '{"snapshot":0}', "r": '{"restored":true}', "i": 1}[line[2]], flush=True)
+	END
+	for every in 1000 1; do
+		rm -rf n1
+		apply 1 n1 work | single "python3 ahead.py" --snapshot-every $every
+		apply 2 n1 crash | single "python3 ahead.py"
+		assert_equal "$(replies)" error14
+	done
+}
+
 @test "a command whose reply comes with an extra line is skipped" {
 	for mode in --lockstep --machine-timeout=60s; do
 		rm -rf n1

@@ -27,7 +27,8 @@ static const struct knob small[] = {
 	{ "NODE_BACKLOG_BYTES", 64 << 10 }, { "MESSAGE_BYTES", 256 }, { "WINDOW_BYTES", 8 << 10 }, { "MARK_BYTES", 64 },
 	{ "FORWARD_LINE_BYTES", 128 }, { "SNAPSHOT_CHUNK_BYTES", K }, { "BACKUP_CHUNK_BYTES", K },
 	{ "PAXOS_TEXT_BYTES_MAX", K }, { "SNAPSHOT_HOLD_BYTES", 256 << 10 }, { "MACHINE_WAITING_BYTES_MAX", K },
-	{ "LOG_BLOCK_BYTES", 512 }, { "WATCH_PIECE_BYTES", K }, { "WATCH_AHEAD_BYTES", K }, { NULL, 0 },
+	{ "LOG_BLOCK_BYTES", 512 }, { "WATCH_PIECE_BYTES", K }, { "WATCH_AHEAD_BYTES", K },
+	{ "MACHINE_CHECKS_KEPT", 256 }, { NULL, 0 },
 };
 static const struct knob few_answers[] = {
 	{ "KV_ANSWER_BYTES_MAX", 128 }, { "KV_ANSWERS_BYTES_MAX", 4608 }, { "KV_TXN_SESSIONS_BYTES_MAX", 2 << 10 },
