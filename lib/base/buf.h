@@ -49,6 +49,9 @@ static inline void buf_putc(struct buf *b, char c)
 	b->len++;
 }
 
+/* A space, then the word, quoted if a shell needs that. */
+void buf_put_shell_word(struct buf *, const char *word);
+
 /* In decimal. */
 void buf_u64(struct buf *, uint64_t);
 

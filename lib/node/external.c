@@ -14,6 +14,7 @@
 #include "lib/base/err.h"
 #include "lib/base/knob.h"
 #include "lib/json/scan.h"
+#include "lib/kv/answer.h"
 #include "lib/node/external_checks.h"
 #include "lib/node/external_program.h"
 #include "lib/node/external_queue.h"
@@ -80,9 +81,9 @@ static void put_answer(struct external *e, const struct waiting *w, struct buf *
 	if (w->kind == WAIT_REPEAT)
 		session_answer(&e->sessions, w->session, w->seq, b);
 	else if (w->kind == WAIT_REFUSAL)
-		external_texts_put_error(b, w->code, w->text);
-	else if (w->kind == WAIT_STALE)
-		session_refuse(&e->sessions, SESSION_STALE, b);
+		answer_error(b, w->code, w->text);
+	else if (w->kind == WAIT_VERDICT)
+		session_refuse(&e->sessions, w->verdict, b);
 	else
 		buf_puts(b, PASSED_OVER);
 	if (w->said)
@@ -235,9 +236,6 @@ static bool ready(void *m)
 	const struct external *e = m;
 	uint64_t count = e->queue.count;
 
-	/* A crash during the restore is fatal, so no command may be its cause. */
-	if (count && external_queue_first(&e->queue)->kind == WAIT_RESTORE)
-		return false;
 	/* The session of a waiting entry must be neither evicted nor expired. */
 	if (count && (count >= MACHINE_WAITING_MAX || count >= KV_SESSIONS_MAX || count >= KV_SESSION_ENTRIES))
 		return false;
@@ -245,27 +243,13 @@ static bool ready(void *m)
 		e->command_bytes < MACHINE_WAITING_BYTES_MAX && sessions_have_room(&e->sessions, e->in_sessions);
 }
 
-static void refuse(struct waiting *w, enum wire_code code, const char *text)
-{
-	w->kind = WAIT_REFUSAL;
-	w->code = code;
-	w->text = text;
-}
-
 static void enter(struct external *e, struct waiting *w, const struct command *command)
 {
-	enum session_verdict verdict;
-
 	sessions_expire(&e->sessions, w->index);
-	verdict = session_enter_stamped(&e->sessions, w->index, command->session, command->seq, command->stamp,
-					&w->session);
 	w->seq = command->seq;
-	if (verdict == SESSION_REPEAT)
-		w->kind = WAIT_REPEAT;
-	else if (verdict == SESSION_STALE)
-		w->kind = WAIT_STALE;
-	else if (verdict != SESSION_APPLY)
-		refuse(w, session_refusal[verdict].code, session_refusal[verdict].text);
+	w->verdict = session_enter_stamped(&e->sessions, w->index, command->session, w->seq, command->stamp, &w->session);
+	if (w->verdict != SESSION_APPLY)
+		w->kind = w->verdict == SESSION_REPEAT ? WAIT_REPEAT : WAIT_VERDICT;
 }
 
 /* What becomes of an entry. */
@@ -277,13 +261,14 @@ static struct waiting judge(struct external *e, uint64_t index, struct wire_text
 	/* No answer that is still to come depends on this: see sessions_have_room. */
 	if (body.len > strlen(VERSION_3) && !memcmp(body.p, VERSION_3, strlen(VERSION_3)))
 		e->sessions.strict = true;
-	if (!command->is_apply) {
-		refuse(&w, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
-		w.said = machine_entry_is_object(body) ? checks_said(&e->checks, body) : NULL;
-	} else if (fault)
-		refuse(&w, WIRE_MALFORMED, fault);
-	else if (command->seq)
+	if (!command->is_apply || fault) {
+		w.kind = WAIT_REFUSAL;
+		w.code = fault ? WIRE_MALFORMED : WIRE_NOT_SUPPORTED;
+		w.text = fault ? fault : wire_code_text(WIRE_NOT_SUPPORTED);
+		w.said = !fault && machine_entry_is_object(body) ? checks_said(&e->checks, body) : NULL;
+	} else if (command->seq) {
 		enter(e, &w, command);
+	}
 	return w;
 }
 
@@ -331,8 +316,10 @@ static bool apply(void *m, uint64_t index, struct wire_text body, struct buf *an
 
 	if (w.kind != WAIT_COMMAND)
 		return answer_in_turn(e, w, answer);
-	if (e->probe)
+	if (e->probe && !e->asked) {
 		ask_snapshot(e);
+		program_first_line(e->program);
+	}
 	e->probe = false;
 	put_command(e, &w, command.value);
 	ask(e, w);
@@ -435,7 +422,7 @@ static void loaded(void *m, uint64_t index)
 	buf_u64(out, index);
 	buf_puts(out, "}\n");
 	buf_release(&e->restore);
-	program_restores(e->program);
+	program_first_line(e->program);
 	ask(e, (struct waiting){ .kind = WAIT_RESTORE });
 }
 

@@ -37,7 +37,6 @@ enum {
 
 struct program {
 	struct program_options options;
-	char *command;
 	struct shell shell;
 	struct buf out;
 	struct line_reader in;
@@ -46,7 +45,7 @@ struct program {
 	unsigned quarters;              /* that are over */
 	unsigned start_quarters;        /* that were over before it took part */
 	size_t written;                 /* to it, ever */
-	bool restores;                  /* it was asked nothing else yet */
+	size_t first_line;              /* bytes of it, while later lines wait for its answer */
 	bool failed;                    /* it was killed, and waits for program_stop */
 	unsigned handles;               /* of the loop's, not closed yet */
 	uv_poll_t on_to, on_from, on_ended;
@@ -62,7 +61,7 @@ void program_die(struct program *p, const char *fmt, ...)
 	vsnprintf(why, sizeof(why), fmt, args);
 	va_end(args);
 	kill(-p->shell.pid, SIGKILL);
-	node_die(STORE_ESYSTEM, "machine '%.*s': %s", COMMAND_SHOWN_MAX, p->command, why);
+	node_die(STORE_ESYSTEM, "machine '%.*s': %s", COMMAND_SHOWN_MAX, p->options.command, why);
 }
 
 /* --- Its end --- */
@@ -77,7 +76,7 @@ void program_fail(struct program *p, const char *why, const char *line, size_t l
 		 len < SHOWN_BYTES ? "" : "...");
 	if (!index)
 		program_die(p, "%s", text);
-	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->command, text, index);
+	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->options.command, text, index);
 	kill(-p->shell.pid, SIGKILL);
 	p->failed = true;
 	if (p->options.blocking)
@@ -108,7 +107,7 @@ size_t program_unread(const struct program *p)
 /* It restores a snapshot, or all that it was ever given is in the pipe still. */
 static bool is_starting(const struct program *p)
 {
-	return p->restores || program_unread(p) - p->out.len == p->written;
+	return p->first_line || program_unread(p) - p->out.len == p->written;
 }
 
 /* True: it hangs, and that is seen to. */
@@ -124,11 +123,16 @@ static bool quarter_passed(struct program *p)
 
 /* --- Lines --- */
 
+static size_t writable(const struct program *p)
+{
+	return p->first_line ? p->first_line - p->written : p->out.len;
+}
+
 static void write_some(struct program *p)
 {
 	ssize_t n = 0;
 
-	while (p->out.len && (n = write(p->shell.to, p->out.at, p->out.len)) > 0) {
+	while (writable(p) && (n = write(p->shell.to, p->out.at, writable(p))) > 0) {
 		buf_drop(&p->out, (size_t)n);
 		p->written += (size_t)n;
 	}
@@ -152,7 +156,7 @@ static void take_lines(struct program *p)
 		} else {
 			p->unanswered--;
 			p->quarters = 0;
-			p->restores = false;
+			p->first_line = 0;
 			p->options.answered(p->options.ctx, line, len);
 		}
 	}
@@ -176,6 +180,20 @@ static bool read_some(struct program *p)
 /* --- In the loop --- */
 
 static void on_quarter(uv_timer_t *);
+static void on_writable(uv_poll_t *, int status, int events);
+
+static void must(struct program *p, int rc)
+{
+	if (rc < 0)
+		program_die(p, "cannot be watched: %s", uv_strerror(rc));
+}
+
+/* Written when the loop comes to it: with all that is asked until then. */
+static void write_soon(struct program *p)
+{
+	if (writable(p) && !p->failed && !uv_is_active((uv_handle_t *)&p->on_to))
+		must(p, uv_poll_start(&p->on_to, UV_WRITABLE, on_writable));
+}
 
 /* The deadline runs from now, if anything is waited for. */
 static void watch_deadline(struct program *p)
@@ -196,6 +214,7 @@ static bool take_answers(struct program *p)
 	if (!read_some(p) || p->unanswered == before)
 		return false;
 	p->options.all_answered(p->options.ctx);
+	write_soon(p);
 	watch_deadline(p);
 	return true;
 }
@@ -212,7 +231,7 @@ static void on_writable(uv_poll_t *handle, int status, int events)
 
 	(void)status, (void)events;
 	write_some(p);
-	if (!p->out.len)
+	if (!writable(p))
 		uv_poll_stop(&p->on_to);
 }
 
@@ -233,12 +252,6 @@ static void on_quarter(uv_timer_t *timer)
 
 	if (!take_answers(p) && !p->failed)
 		quarter_passed(p);
-}
-
-static void must(struct program *p, int rc)
-{
-	if (rc < 0)
-		program_die(p, "cannot be watched: %s", uv_strerror(rc));
 }
 
 static void watch(struct program *p)
@@ -263,12 +276,12 @@ struct program *program_start(const struct program_options *options)
 	int why;
 
 	p->options = *options;
-	p->command = must_strdup(options->command);
 	p->quarter_ns = (options->deadline_ns + QUARTERS - 1) / QUARTERS;
 	line_init(&p->in, PROGRAM_LINE_BYTES_MAX);
-	why = shell_start(&p->shell, p->command);
+	why = shell_start(&p->shell, p->options.command);
 	if (why)
-		node_die(STORE_ESYSTEM, "cannot start the machine '%.*s': %s", COMMAND_SHOWN_MAX, p->command, strerror(why));
+		node_die(STORE_ESYSTEM, "cannot start the machine '%.*s': %s", COMMAND_SHOWN_MAX, options->command,
+			 strerror(why));
 	if (!options->blocking)
 		watch(p);
 	return p;
@@ -280,7 +293,6 @@ static void release(struct program *p)
 {
 	line_release(&p->in);
 	buf_release(&p->out);
-	free(p->command);
 	free(p);
 }
 
@@ -315,9 +327,9 @@ struct buf *program_out(struct program *p)
 	return &p->out;
 }
 
-void program_restores(struct program *p)
+void program_first_line(struct program *p)
 {
-	p->restores = true;
+	p->first_line = p->out.len;
 }
 
 void program_asked(struct program *p)
@@ -326,9 +338,8 @@ void program_asked(struct program *p)
 		read_some(p);   /* what it said before this was asked is no answer */
 	if (!p->unanswered++ && !p->options.blocking)
 		watch_deadline(p);
-	/* Written when the loop comes to it: with all that is asked until then. */
-	if (!p->options.blocking && !uv_is_active((uv_handle_t *)&p->on_to))
-		must(p, uv_poll_start(&p->on_to, UV_WRITABLE, on_writable));
+	if (!p->options.blocking)
+		write_soon(p);
 }
 
 /* Until something happens, or a quarter of the deadline is over. */

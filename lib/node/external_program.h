@@ -19,7 +19,7 @@
 enum { PROGRAM_LINE_BYTES_MAX = 60 << 20 };     /* that it says: below STORE_RECORD_BYTES_MAX */
 
 struct program_options {
-	const char *command;            /* for sh -c; copied */
+	const char *command;            /* for sh -c; valid until program_stop */
 	uint64_t deadline_ns;           /* between a line and its answer, or between two answers; 0: any time */
 	int last_words_ms;              /* that it has once its stdin ended politely; -1: any time */
 	bool blocking;                  /* no event loop: answers come in program_wait alone */
@@ -45,8 +45,11 @@ void program_stop(struct program *, bool politely);
 struct buf *program_out(struct program *);
 void program_asked(struct program *);
 
-/* Before its first line is asked: that is a snapshot to start from, which may take as long as starting does. */
-void program_restores(struct program *);
+/*
+ * program_out holds its first line, which is not a command. The answer may take as long as starting does. Later lines
+ * are withheld until then, so that no command can cause a crash that is blamed on this line.
+ */
+void program_first_line(struct program *);
 
 /* BLOCKING: returns true once every line has its answer, false if it hangs or fails, and then is of no more use. */
 __attribute__((warn_unused_result))

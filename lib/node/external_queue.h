@@ -4,18 +4,19 @@
 #ifndef NODE_EXTERNAL_QUEUE_H
 #define NODE_EXTERNAL_QUEUE_H
 
-#include "lib/json/wire.h"
+#include "lib/kv/session.h"
 
 #include <stdbool.h>
 
 enum { WAITING_MAX = 256 };             /* commands without an answer */
 
 struct waiting {
-	enum { WAIT_COMMAND, WAIT_REPEAT, WAIT_REFUSAL, WAIT_STALE, WAIT_PASSED, WAIT_SNAPSHOT, WAIT_RESTORE } kind;
+	enum { WAIT_COMMAND, WAIT_REPEAT, WAIT_REFUSAL, WAIT_VERDICT, WAIT_PASSED, WAIT_SNAPSHOT, WAIT_RESTORE } kind;
 	uint64_t index;
 	size_t bytes;                   /* COMMAND: of its line */
 	struct session *session;        /* COMMAND, PASSED: or NULL; REPEAT */
 	uint64_t seq;
+	enum session_verdict verdict;   /* VERDICT: why the session refuses it */
 	enum wire_code code;            /* REFUSAL */
 	const char *text;
 	struct said *said;              /* REFUSAL: what the entry says of answers, or NULL; who takes it out frees it */

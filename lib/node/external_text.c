@@ -9,31 +9,23 @@
 enum { KEEP_BYTES = 1 << 16 };
 
 enum { TYPE, COMMAND, SESSION, SEQ, STAMP };
-enum { RESULT };
-enum { SNAPSHOT, RESTORED };
-enum { STATE };
+enum { RESULT, SNAPSHOT, RESTORED, STATE };
 
 void external_texts_init(struct external_texts *t)
 {
 	static const char *const command_names[] = { "type", "command", "session", "seq", "stamp", NULL };
-	static const char *const answer_names[] = { "result", NULL };
-	static const char *const value_names[] = { "snapshot", "restored", NULL };
-	static const char *const line_names[] = { "state", NULL };
+	static const char *const value_names[] = { "result", "snapshot", "restored", "state", NULL };
 
 	*t = (struct external_texts){
 		.command_names = wire_names_new(command_names),
-		.answer_names = wire_names_new(answer_names),
 		.value_names = wire_names_new(value_names),
-		.line_names = wire_names_new(line_names),
 	};
 }
 
 void external_texts_release(struct external_texts *t)
 {
 	wire_names_free(t->command_names);
-	wire_names_free(t->answer_names);
 	wire_names_free(t->value_names);
-	wire_names_free(t->line_names);
 	buf_release(&t->message);
 }
 
@@ -65,40 +57,6 @@ void external_texts_forget(struct external_texts *t)
 	buf_clear(&t->message, KEEP_BYTES);
 }
 
-/* The first byte after the spaces from p on. */
-static const char *beyond_spaces(const char *p, const char *end)
-{
-	while (p < end && (*p == ' ' || *p == '\t'))
-		p++;
-	return p;
-}
-
-/*
- * The line is read as a part of a message like the one that will carry it, so that whatever reads that
- * one takes it; a line that would put more into it (`1,"code":2`) is no value.
- */
-const char *external_texts_answer(struct external_texts *t, const char *line, size_t len, struct wire_text *value)
-{
-	static const char before[] = "{\"src\":\"m\",\"dest\":\"n\",\"body\":{\"msg_id\":0," APPLY_OK;
-	const char *end = line + len, *p = beyond_spaces(line, end);
-	struct wire_line message;
-	struct wire_value result;
-
-	while (end > p && (end[-1] == ' ' || end[-1] == '\t' || end[-1] == '\r'))
-		end--;
-	external_texts_forget(t);
-	buf_puts(&t->message, before);
-	buf_add(&t->message, p, (size_t)(end - p));
-	buf_puts(&t->message, "}}");
-	if (wire_parse(&message, t->message.at, t->message.len))
-		return message.body.p ? "an answer that is nested too deep" : "an answer that is no JSON";
-	wire_body(t->answer_names, message.body, &result);
-	*value = (struct wire_text){ t->message.at + sizeof(before) - 1, (size_t)(end - p) };
-	if (result.json.p != value->p || result.json.len != value->len)
-		return "an answer that is not one JSON value";
-	return NULL;
-}
-
 /* A member of it, absent where it is no object. */
 static struct wire_value member_of(const struct external_texts *t, struct wire_text value, int name)
 {
@@ -108,6 +66,34 @@ static struct wire_value member_of(const struct external_texts *t, struct wire_t
 		return (struct wire_value){ .kind = WIRE_ABSENT };
 	wire_body(t->value_names, value, field);
 	return field[name];
+}
+
+/*
+ * The line is read as a part of a message like the one that will carry it, so that whatever reads that
+ * one takes it; a line that would put more into it (`1,"code":2`) is no value.
+ */
+const char *external_texts_answer(struct external_texts *t, const char *line, size_t len, struct wire_text *value)
+{
+	static const char before[] = "{\"src\":\"m\",\"dest\":\"n\",\"body\":{\"msg_id\":0," APPLY_OK;
+	const char *end = line + len, *p = line;
+	struct wire_line message;
+	struct wire_value result;
+
+	while (p < end && (*p == ' ' || *p == '\t'))
+		p++;
+	while (end > p && (end[-1] == ' ' || end[-1] == '\t' || end[-1] == '\r'))
+		end--;
+	external_texts_forget(t);
+	buf_puts(&t->message, before);
+	buf_add(&t->message, p, (size_t)(end - p));
+	buf_puts(&t->message, "}}");
+	if (wire_parse(&message, t->message.at, t->message.len))
+		return message.body.p ? "an answer that is nested too deep" : "an answer that is no JSON";
+	result = member_of(t, message.body, RESULT);
+	*value = (struct wire_text){ t->message.at + sizeof(before) - 1, (size_t)(end - p) };
+	if (result.json.p != value->p || result.json.len != value->len)
+		return "an answer that is not one JSON value";
+	return NULL;
 }
 
 bool external_texts_restored(const struct external_texts *t, struct wire_text value)
@@ -127,19 +113,7 @@ struct wire_text external_texts_snapshot(const struct external_texts *t, struct 
 
 struct wire_text external_texts_state(const struct external_texts *t, struct wire_text line)
 {
-	struct wire_value field[WIRE_FIELDS_MAX] = { { .kind = WIRE_ABSENT } };
-
-	if (*line.p == '{')
-		wire_body(t->line_names, line, field);
-	return field[STATE].json;
-}
-
-void external_texts_put_error(struct buf *b, enum wire_code code, const char *text)
-{
-	buf_puts(b, "\"type\":\"error\",\"code\":");
-	buf_u64(b, (uint64_t)code);
-	buf_puts(b, ",\"text\":");
-	wire_put_string(b, text, strlen(text));
+	return member_of(t, line, STATE).json;
 }
 
 void external_texts_put_result(struct buf *b, struct wire_text result)

@@ -10,7 +10,7 @@
 #include "lib/kv/session.h"
 
 struct external_texts {
-	struct wire_names *command_names, *answer_names, *value_names, *line_names;
+	struct wire_names *command_names, *value_names;
 	struct buf message;             /* around the answer last read */
 };
 
@@ -48,7 +48,6 @@ struct wire_text external_texts_state(const struct external_texts *, struct wire
 #define APPLY_OK "\"type\":\"apply_ok\",\"result\":"
 #define PASSED_OVER "\"type\":\"error\",\"code\":14,\"text\":\"" MACHINE_PASSED_OVER "\""
 
-void external_texts_put_error(struct buf *, enum wire_code, const char *text);
 void external_texts_put_result(struct buf *, struct wire_text result);
 
 /* Moves about `bytes`, in whole lines. */

@@ -25,7 +25,7 @@ static const struct { size_t offset; const char *const *names; } lists[] = {
 	NAMES(init_names, "node_id", "node_ids", "restarted"),
 	NAMES(from_names, "from", "for"),
 	NAMES(watch_names, "watch"),
-	NAMES(verdict_names, "type", "upto", "index"),
+	NAMES(verdict_names, "type", "upto", "index", "node"),
 	NAMES(backup_names, "backup", "offset", "stale"),
 	NAMES(cluster_names, "cluster", "cluster_id", "nonce", "echo"),
 	NAMES(version_names, "understands"),

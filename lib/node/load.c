@@ -160,7 +160,7 @@ static bool read_slice(struct loading *l)
 	if (rc > 0)
 		return false;
 	if (!rc)
-		rc = store_check_complete(n->store, n->log.last, &report);
+		rc = store_check_complete(n->store, &report);
 	if (rc)
 		node_die(rc, "%s", report.text);
 	if (*torn.text)

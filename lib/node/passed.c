@@ -8,8 +8,8 @@
  *     {"type":"passed_over","index":8}         it does not answer 8, which did not happen, anywhere
  *
  * Rules:
- * 1. The first that the log says of a command counts: what is `answered` is never passed over.  A program that fails on such a
- *    command is slow or broken here alone, and ends its node.
+ * 1. The first that the log says of a command counts: what is `answered` is never passed over.  A program that fails on
+ *    such a command is slow or broken here alone, and ends its node.
  * 2. A client hears an answer once it is `answered`.  So of a command that is passed over, and of those after it, nobody was
  *    told anything, whoever led before and died: they can be taken back.
  * 3. A node that ran it, with or without an answer, starts its program anew from the newest snapshot and gives it the log
@@ -38,7 +38,7 @@ enum {
 	SILENT_ENTRIES_MAX = 4096,      /* without a decision: then the leader may be of a release that decides nothing */
 };
 
-enum { TYPE, UPTO, INDEX };     /* of verdict_names */
+enum { TYPE, UPTO, INDEX, NODE };       /* of verdict_names */
 
 /* --- What the log says --- */
 
@@ -88,28 +88,9 @@ static void tell(struct node *n)
 	}
 }
 
-/* Without the closing brace. */
-static void put_stuck(const struct node *n, uint64_t index, struct buf *text)
-{
-	buf_printf(text, "{\"type\":\"stuck\",\"index\":%" PRIu64 ",\"node\":", index);
-	wire_put_string(text, n->id, n->id_len);
-}
-
-static void look_at_stuck(struct node *n, uint64_t index, struct wire_text text)
-{
-	struct buf own = { 0 };
-
-	put_stuck(n, index, &own);
-	if (text.len > own.len && !memcmp(text.p, own.at, own.len))
-		n->failure.own = index;
-	else
-		n->failure.other = index;
-	buf_release(&own);
-}
-
 static void look_at(struct node *n, uint64_t index, struct wire_text text)
 {
-	struct wire_value field[3];
+	struct wire_value field[4];
 	uint64_t number;
 
 	if (!machine_entry_is_object(text)) {
@@ -130,7 +111,10 @@ static void look_at(struct node *n, uint64_t index, struct wire_text text)
 		n->decided = index;
 		pass_over(n, number);
 	} else if (wire_is(&field[TYPE], "stuck") && wire_u64(&field[INDEX], &number)) {
-		look_at_stuck(n, number, text);
+		if (wire_is(&field[NODE], n->id))
+			n->failure.own = number;
+		else
+			n->failure.other = number;
 	}
 }
 
@@ -247,51 +231,48 @@ static uint64_t say_answered(struct node *n, uint64_t after, uint64_t upto)
 	return propose(n, &text);
 }
 
-static uint64_t say_passed_over(struct node *n, uint64_t index)
+/* The leader decides nothing more until this entry is committed. */
+static void say_verdict(struct node *n, bool is_final)
 {
 	struct buf text = { 0 };
+	uint64_t index;
 
-	buf_printf(&text, "{\"type\":\"passed_over\",\"index\":%" PRIu64, index);
-	return propose(n, &text);
+	buf_printf(&text, "{\"type\":\"%s\",\"index\":%" PRIu64, is_final ? "passed_over" : "stuck", n->stuck);
+	if (!is_final) {
+		buf_puts(&text, ",\"node\":");
+		wire_put_string(&text, n->id, n->id_len);
+	}
+	index = propose(n, &text);
+	if (index)
+		n->decides_after = index;
 }
 
 static bool has_other_voters(struct node *n)
 {
-	struct standing is = { 0 };
+	struct members all;
 
-	n->protocol->standing(n->p, &is);
-	json_decref(is.own);
-	json_decref(is.more);
-	for (uint32_t i = 0; i < is.members.count; i++)
-		if (is.members.member[i].voter && strcmp(is.members.member[i].name, n->id) != 0)
+	n->protocol->members(n->p, &all);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.member[i].voter && strcmp(all.member[i].name, n->id) != 0)
 			return true;
 	return false;
 }
 
-/* True: the leader does not pass the command over yet, as the program of another node may be able to answer it. */
-static bool seek_second_opinion(struct node *n)
+/* Passes the command over, unless a client may have its reply and the program of another node may still answer it. */
+static void decide_stuck(struct node *n)
 {
 	struct machine_failure *f = &n->failure;
-	struct buf text = { 0 };
-	uint64_t index;
+	bool is_final = !may_be_told(n, n->stuck) || f->other == n->stuck || !has_other_voters(n);
 
-	if (!may_be_told(n, n->stuck) || f->other == n->stuck || !has_other_voters(n))
-		return false;
-	if (f->own != n->stuck) {
-		put_stuck(n, n->stuck, &text);
-		index = propose(n, &text);
-		if (index)
-			n->decides_after = index;
-		return true;
+	if (is_final || f->own != n->stuck) {
+		say_verdict(n, is_final);
+	} else if (n->now_ns >= f->next_ns && f->attempts == HAND_OVER_ATTEMPTS) {
+		say_verdict(n, true);
+	} else if (n->now_ns >= f->next_ns) {
+		f->attempts++;
+		f->next_ns = n->now_ns + 2 * n->options->election_max_ns;
+		driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" });
 	}
-	if (n->now_ns < f->next_ns)
-		return true;
-	if (f->attempts == HAND_OVER_ATTEMPTS)
-		return false;
-	f->attempts++;
-	f->next_ns = n->now_ns + 2 * n->options->election_max_ns;
-	driver_event(n, &(struct event){ .kind = EVENT_TRANSFER, .name = "" });
-	return true;
 }
 
 void passed_turn(struct node *n)
@@ -315,13 +296,10 @@ void passed_turn(struct node *n)
 	}
 	if (n->looked < n->decides_after)
 		return;
-	if (n->stuck) {
-		index = seek_second_opinion(n) ? 0 : say_passed_over(n, n->stuck);
-		if (index)
-			n->decides_after = index;
-	} else if (done > n->said && say_answered(n, n->said, done)) {
+	if (n->stuck)
+		decide_stuck(n);
+	else if (done > n->said && say_answered(n, n->said, done))
 		n->said = done;
-	}
 }
 
 /* --- Snapshots --- */

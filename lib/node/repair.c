@@ -19,17 +19,6 @@ void repair_set_directory(const char *dir)
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
 }
 
-static void put_shell_word(struct buf *b, const char *word)
-{
-	buf_puts(b, " '");
-	for (; *word; word++) {
-		if (*word == '\'')
-			buf_puts(b, "'\\'");
-		buf_putc(b, *word);
-	}
-	buf_putc(b, '\'');
-}
-
 void repair_die(const char *damage)
 {
 	static struct buf command;
@@ -41,8 +30,8 @@ void repair_die(const char *damage)
 	snprintf(aside, sizeof(aside), "%s.damaged", directory);
 	for (int i = 2; !access(aside, F_OK); i++)
 		snprintf(aside, sizeof(aside), "%s.damaged.%d", directory, i);
-	put_shell_word(&command, directory);
-	put_shell_word(&command, aside);
+	buf_put_shell_word(&command, directory);
+	buf_put_shell_word(&command, aside);
 	die(EXIT_DATA, "%s; to repair the node from its peers, run `mv%.*s` and start it again (with --join if its "
 	    "cluster began as one node)", damage, (int)command.len, command.at);
 }

@@ -115,6 +115,8 @@ static bool look_around(struct node *n, struct found *found)
 	uint64_t index, bytes;
 	int rc = store_replay(n->store, look, found, &torn, &report);
 
+	if (!rc)
+		rc = store_check_complete(n->store, &report);
 	if (rc)
 		node_die(rc, "%s", report.text);
 	rc = store_snapshot_newest(n->store, &index, &bytes);

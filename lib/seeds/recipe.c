@@ -123,24 +123,6 @@ char **recipe_words(const struct recipe *r, const char *plan)
 
 /* --- For a shell --- */
 
-static void print_word(struct buf *b, const char *word)
-{
-	static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.,:=/@%+-";
-
-	buf_putc(b, ' ');
-	if (*word && !word[strspn(word, plain)]) {
-		buf_puts(b, word);
-		return;
-	}
-	buf_putc(b, '\'');
-	for (; *word; word++)
-		if (*word == '\'')
-			buf_puts(b, "'\\''");
-		else
-			buf_putc(b, *word);
-	buf_putc(b, '\'');
-}
-
 void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 {
 	buf_puts(b, "netfault");
@@ -152,14 +134,14 @@ void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 		else
 			buf_printf(b, " --%.*s", (int)len, w);
 		if (w[len])
-			print_word(b, w + len + 1);
+			buf_put_shell_word(b, w + len + 1);
 	}
 	if (r->plan.len) {
 		buf_puts(b, " --plan");
-		print_word(b, plan);
+		buf_put_shell_word(b, plan);
 	}
 	if (r->argv)
 		buf_puts(b, " --");
 	for (char *const *word = r->argv; word && *word; word++)
-		print_word(b, *word);
+		buf_put_shell_word(b, *word);
 }

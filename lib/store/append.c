@@ -15,10 +15,7 @@ enum { OWN_BYTES_MAX = 128 };
 
 void store_segment_add(struct store *s, uint32_t number, uint32_t end)
 {
-	if (s->segments == s->segment_room) {
-		s->segment_room = s->segment_room ? 2 * s->segment_room : 16;
-		s->segment = must_realloc(s->segment, s->segment_room * sizeof(*s->segment));
-	}
+	s->segment = must_grow(s->segment, &s->segment_room, s->segments, sizeof(*s->segment));
 	s->segment[s->segments++] = (struct segment){ number, end };
 }
 
@@ -30,10 +27,7 @@ static struct piece *current_piece(struct store *s)
 
 	if (b->pieces && b->piece[b->pieces - 1].segment == newest->number)
 		return &b->piece[b->pieces - 1];
-	if (b->pieces == b->room) {
-		b->room = b->room ? 2 * b->room : 4;
-		b->piece = must_realloc(b->piece, b->room * sizeof(*b->piece));
-	}
+	b->piece = must_grow(b->piece, &b->room, b->pieces, sizeof(*b->piece));
 	b->piece[b->pieces] = (struct piece){ .segment = newest->number, .offset = newest->end };
 	return &b->piece[b->pieces++];
 }

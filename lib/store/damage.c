@@ -7,7 +7,7 @@
 
 enum { SECTOR_BYTES = 512 };
 
-static int64_t find(int fd, uint64_t from, uint64_t to, bool zeros_too)
+int64_t damage_find(int fd, uint64_t from, uint64_t to, bool zeros_too)
 {
 	char block[16 << 10];
 
@@ -28,16 +28,6 @@ static int64_t find(int fd, uint64_t from, uint64_t to, bool zeros_too)
 				return (int64_t)from;
 	}
 	return (int64_t)to;
-}
-
-int64_t damage_find_written(int fd, uint64_t from, uint64_t to)
-{
-	return find(fd, from, to, true);
-}
-
-int64_t damage_find_other(int fd, uint64_t from, uint64_t to)
-{
-	return find(fd, from, to, false);
 }
 
 /* The text from a place to the first newline, zero or end of the file. */
@@ -84,18 +74,10 @@ static int fragment_read(int fd, uint64_t at, struct fragment *f)
 	return n < 0 ? -1 : 0;
 }
 
-static int is_blank_to_sector_end(int fd, uint64_t at, uint64_t size)
-{
-	uint64_t sector_end = (at / SECTOR_BYTES + 1) * SECTOR_BYTES, end = sector_end < size ? sector_end : size;
-	int64_t written = damage_find_written(fd, at, end);
-
-	return written < 0 ? -1 : written == (int64_t)end;
-}
-
 /* Is there a whole record from the place on, is there one that begins a flush? */
 static int look_beyond(int fd, uint64_t at, struct line_reader *lines, bool *good, bool *flush)
 {
-	ssize_t n = 1;
+	int status = LINE_WHOLE;
 	char *line;
 	size_t len;
 
@@ -103,27 +85,22 @@ static int look_beyond(int fd, uint64_t at, struct line_reader *lines, bool *goo
 	line_release(lines);
 	if (lseek(fd, (off_t)at, SEEK_SET) < 0)
 		return -1;
-	do {
-		enum line_status status = line_next(lines, &line, &len);
-
-		if (status == LINE_NONE)
-			n = line_read(lines, fd);
+	while (!*flush && (status = file_next_line(lines, fd, &line, &len)) > LINE_NONE) {
 		if (status != LINE_WHOLE || !record_whole(line, len))
 			continue;
 		*good = true;
 		line += RECORD_HEAD_BYTES;
 		len -= RECORD_HEAD_BYTES;
 		*flush |= own_is_flush(line, len) || own_is_header(line, len);
-	} while (n > 0 && !*flush);
-	return n < 0 ? -1 : 0;
+	}
+	return status < 0 ? -1 : 0;
 }
 
 int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct line_reader *lines)
 {
-	int64_t written = damage_find_written(fd, at, size);
+	int64_t written = damage_find(fd, at, size, true), sector_end, blank_end;
 	struct fragment f;
-	bool good, flush;
-	int blank;
+	bool good, flush, blank;
 
 	if (written < 0 || fragment_read(fd, at, &f))
 		return -1;
@@ -134,9 +111,11 @@ int damage_judge(int fd, uint64_t at, uint64_t size, bool may_end_bare, struct l
 	/* Not the newlines between: there may be megabytes of them. */
 	if (look_beyond(fd, (uint64_t)written, lines, &good, &flush))
 		return -1;
-	blank = is_blank_to_sector_end(fd, at + f.len, size);
-	if (blank < 0)
+	sector_end = (int64_t)((at + f.len) / SECTOR_BYTES + 1) * SECTOR_BYTES;
+	blank_end = damage_find(fd, at + f.len, (uint64_t)sector_end, true);
+	if (blank_end < 0)
 		return -1;
+	blank = blank_end == sector_end;
 	if (f.wrong || (f.len && !blank))
 		return DAMAGE_WRONG;
 	if (!good)

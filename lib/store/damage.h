@@ -18,11 +18,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The first byte in from .. to that was written, or `to`. */
-int64_t damage_find_written(int fd, uint64_t from, uint64_t to);
-
-/* The same of what is no newline. */
-int64_t damage_find_other(int fd, uint64_t from, uint64_t to);
+/* The offset of the first byte in from .. to that is not a newline (or, with zeros_too, a zero). `to` if none is. */
+int64_t damage_find(int fd, uint64_t from, uint64_t to, bool zeros_too);
 
 /* A crash explains those up to DAMAGE_TORN_FLUSH. */
 enum damage {

@@ -128,10 +128,7 @@ static struct folder_memory *memory_make(struct folder *f, const char *name)
 
 	if (fd < 0)
 		return NULL;
-	if (f->files == f->room) {
-		f->room = f->room ? 2 * f->room : 8;
-		f->memory = must_realloc(f->memory, f->room * sizeof(*f->memory));
-	}
+	f->memory = must_grow(f->memory, &f->room, f->files, sizeof(*f->memory));
 	m = &f->memory[f->files++];
 	m->fd = fd;
 	snprintf(m->name, sizeof(m->name), "%s", name);

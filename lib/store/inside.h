@@ -55,7 +55,7 @@ struct batch {
 };
 
 /* A segment that is open for writing; fd -1: none. */
-struct file { int fd; uint32_t segment; uint64_t filled; };
+struct file { int fd; uint32_t segment; uint64_t filled; char name[FOLDER_NAME_BYTES_MAX]; };
 
 /*
  * The lines of a snapshot, checked as they come: the caller's, then {"end":true,"lines":N}.  What is read goes
@@ -80,7 +80,7 @@ struct snapshot_load {
 /* A snapshot under its working name until it is whole. */
 struct snapshot_file {
 	uint64_t index;
-	const char *ending;             /* of the working name */
+	char name[FOLDER_NAME_BYTES_MAX];       /* the working name */
 	int fd;                         /* -1: none */
 	uint64_t bytes, started;        /* written; of these on their way to the disk */
 };
@@ -194,6 +194,8 @@ __attribute__((warn_unused_result))
 int file_write(int fd, const char *, size_t, uint64_t offset);
 __attribute__((warn_unused_result))
 int file_write_newlines(int fd, uint64_t from, uint64_t to);
+/* As line_next, but reads as much as it needs: LINE_NONE is the end of the file. -1 and errno. */
+int file_next_line(struct line_reader *, int fd, char **line, size_t *len);
 
 /* --- snapshot.c, receive.c --- */
 
@@ -205,10 +207,11 @@ int snapshot_lines_end(const struct snapshot_lines *, const struct store *, uint
 		       struct store_report *);
 
 __attribute__((warn_unused_result))
-int snapshot_file_open(struct store *, struct snapshot_file *, struct store_report *);
+int snapshot_file_open(struct store *, struct snapshot_file *, uint64_t index, const char *ending,
+		       struct store_report *);
 __attribute__((warn_unused_result))
 int snapshot_file_write(struct store *, struct snapshot_file *, const char *, size_t, struct store_report *);
-/* Flushes it and gives it its name; the file is closed, where that fails too. */
+/* Flushes it, gives it its name and lists it in the manifest. The file is closed even if that fails. */
 __attribute__((warn_unused_result))
 int snapshot_file_publish(struct store *, struct snapshot_file *, struct store_report *);
 void snapshot_file_abandon(struct store *, struct snapshot_file *);

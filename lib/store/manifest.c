@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 static const char manifest_name[] = "manifest";
@@ -41,42 +42,29 @@ int manifest_read(struct store *s, struct store_report *report)
 	return rc;
 }
 
-static int write_manifest(struct store *s, struct store_report *report)
+int manifest_raise(struct store *s, struct manifest to, struct store_report *report)
 {
-	const struct manifest *m = &s->manifest;
 	char json[MANIFEST_BYTES - RECORD_EXTRA_BYTES], line[MANIFEST_BYTES];
-	int len = snprintf(json, sizeof(json), "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 "}",
-			   m->first, m->last, m->snapshot);
-	int fd = folder_open(&s->folder, manifest_name, O_WRONLY | O_CREAT), rc = 0;
+	struct manifest *m = &s->manifest;
+	int fd, len, rc = 0;
 
+	if (s->folder.fd < 0)
+		return 0;
+	fd = folder_open(&s->folder, manifest_name, O_WRONLY | O_CREAT);
 	if (fd < 0)
 		return folder_fail(&s->folder, "open", manifest_name, report);
+	pthread_mutex_lock(&s->manifest_lock);
+	*m = (struct manifest){ MAX(m->first, to.first), MAX(m->last, to.last), MAX(m->snapshot, to.snapshot) };
+	len = snprintf(json, sizeof(json), "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 "}",
+		       m->first, m->last, m->snapshot);
 	memset(line, '\n', sizeof(line));
 	store_snapshot_line(line, json, (size_t)len);
 	if (file_write(fd, line, sizeof(line), 0))
 		rc = folder_fail(&s->folder, "write", manifest_name, report);
 	else if (folder_flush(&s->folder, fd))
 		rc = folder_fail(&s->folder, "flush", manifest_name, report);
-	close(fd);
-	return rc;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
-int manifest_raise(struct store *s, struct manifest to, struct store_report *report)
-{
-	struct manifest *m = &s->manifest;
-	int rc;
-
-	if (s->folder.fd < 0)
-		return 0;
-	pthread_mutex_lock(&s->manifest_lock);
-	*m = (struct manifest){ larger(m->first, to.first), larger(m->last, to.last), larger(m->snapshot, to.snapshot) };
-	rc = write_manifest(s, report);
 	pthread_mutex_unlock(&s->manifest_lock);
+	close(fd);
 	return rc;
 }
 
@@ -99,16 +87,14 @@ int manifest_remove_dropped(struct store *s, struct store_report *report)
 	return 0;
 }
 
-int store_check_complete(const struct store *s, uint64_t last_index, struct store_report *report)
+int store_check_complete(const struct store *s, struct store_report *report)
 {
-	if (s->manifest.snapshot > s->snapshot_at_open && s->manifest.snapshot > last_index) {
+	/* Segments are dropped only after a snapshot. The second rule needs no manifest. */
+	if (s->snapshot_at_open < s->manifest.snapshot)
 		folder_say(&s->folder, NULL, report, ": snapshot %" PRIu64 " is missing", s->manifest.snapshot);
-		return STORE_ECORRUPT;
-	}
-	/* Segments are dropped only after a snapshot. This rule needs no manifest. */
-	if (!s->snapshot_at_open && s->segment[0].number > 1) {
+	else if (!s->snapshot_at_open && s->segment[0].number > 1)
 		folder_say(&s->folder, NULL, report, ": the oldest segment or the snapshot that replaced it is missing");
-		return STORE_ECORRUPT;
-	}
-	return 0;
+	else
+		return 0;
+	return STORE_ECORRUPT;
 }

@@ -57,20 +57,17 @@ static int by_number(const void *a, const void *b)
 static int read_owner(struct store *s, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX], *line;
-	enum line_status status;
 	struct own_header h;
-	ssize_t n = 1;
 	size_t len;
-	int fd, rc = 0;
+	int fd, status, rc = 0;
 
 	store_segment_name(name, s->segment[0].number);
 	fd = folder_open(&s->folder, name, O_RDONLY);
 	if (fd < 0)
 		return folder_fail(&s->folder, "open", name, report);
 	line_init(&s->lines, STORE_LINE_BYTES_MAX);
-	while ((status = line_next(&s->lines, &line, &len)) == LINE_NONE && n > 0)
-		n = line_read(&s->lines, fd);
-	if (n < 0)
+	status = file_next_line(&s->lines, fd, &line, &len);
+	if (status < 0)
 		rc = folder_fail(&s->folder, "read", name, report);
 	else if (status == LINE_WHOLE && record_whole(line, len) &&
 		 own_header_read(&h, line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES)) {

@@ -53,9 +53,8 @@ static int read_file(struct reading *r, uint32_t end)
 {
 	struct line_reader *lines = &r->s->lines;
 	char name[FOLDER_NAME_BYTES_MAX], *line;
-	ssize_t n = 1;
 	size_t len;
-	int fd, rc = 0;
+	int fd, status, rc = 0;
 
 	store_segment_name(name, r->at.segment);
 	fd = folder_open(&r->s->folder, name, O_RDONLY);
@@ -65,22 +64,18 @@ static int read_file(struct reading *r, uint32_t end)
 		return folder_fail(&r->s->folder, "open", name, r->report);
 	begin_again(lines);
 	if (lseek(fd, r->at.offset, SEEK_SET) < 0)
-		n = -1;
-	while (n > 0 && rc == 0 && r->at.offset < end) {
-		enum line_status status = line_next(lines, &line, &len);
-
-		if (status == LINE_NONE) {
-			n = line_read(lines, fd);
-			continue;
-		}
-		rc = status == LINE_WHOLE ? take_line(r, line, len) : damaged(r, "the line is too long");
+		rc = folder_fail(&r->s->folder, "read", name, r->report);
+	while (rc == 0 && r->at.offset < end) {
+		status = file_next_line(lines, fd, &line, &len);
+		if (status < 0)
+			rc = folder_fail(&r->s->folder, "read", name, r->report);
+		else if (status != LINE_WHOLE)
+			rc = damaged(r, status == LINE_NONE ? "the file is too short" : "the line is too long");
+		else
+			rc = take_line(r, line, len);
 		if (!rc)
 			r->at.offset += (uint32_t)len + 1;
 	}
-	if (n < 0)
-		rc = folder_fail(&r->s->folder, "read", name, r->report);
-	else if (!rc && r->at.offset < end)
-		rc = damaged(r, "the file is too short");
 	close(fd);
 	return rc;
 }

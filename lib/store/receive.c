@@ -13,8 +13,7 @@ static int begin(struct store *s, uint64_t index, struct store_report *report)
 	line_release(&s->received_lines.reader);
 	s->received_lines = (struct snapshot_lines){ 0 };
 	line_init(&s->received_lines.reader, STORE_LINE_BYTES_MAX);
-	s->received = (struct snapshot_file){ .index = index, .ending = ".received.part", .fd = -1 };
-	return snapshot_file_open(s, &s->received, report);
+	return snapshot_file_open(s, &s->received, index, ".received.part", report);
 }
 
 int store_snapshot_receive(struct store *s, uint64_t index, uint64_t offset, const char *bytes, size_t len,
@@ -54,8 +53,6 @@ int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, str
 	rc = snapshot_lines_end(lines, s, index, s->received.bytes, report);
 	if (!rc)
 		rc = snapshot_file_publish(s, &s->received, report);
-	if (!rc)
-		rc = manifest_raise(s, (struct manifest){ .snapshot = index }, report);
 	snapshot_file_abandon(s, &s->received);
 	line_release(&lines->reader);
 	return rc;

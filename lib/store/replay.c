@@ -112,18 +112,14 @@ static int take_record(struct replay *r, const char *json, size_t len)
 /* Records up to the first place where there is none. */
 static int take_records(struct replay *r)
 {
-	struct line_reader *lines = &r->s->lines;
-	ssize_t n = 1;
 	char *line;
 	size_t len;
 
-	while (n > 0 && !r->closed) {
-		enum line_status status = line_next(lines, &line, &len);
+	while (!r->closed) {
+		int status = file_next_line(&r->s->lines, r->fd, &line, &len);
 
-		if (status == LINE_NONE) {
-			n = line_read(lines, r->fd);
-			continue;
-		}
+		if (status < 0)
+			return folder_fail(&r->s->folder, "read", r->name, r->report);
 		/* A last line may lack its newline. */
 		if (status != LINE_WHOLE || r->at.offset + len >= r->size || !record_whole(line, len))
 			return 0;
@@ -136,7 +132,7 @@ static int take_records(struct replay *r)
 		if (rc)
 			return rc;
 	}
-	return n < 0 ? folder_fail(&r->s->folder, "read", r->name, r->report) : 0;
+	return 0;
 }
 
 /* --- Where the records end --- */
@@ -149,14 +145,11 @@ static int any_written(struct replay *r, size_t i)
 	int written = 0;
 
 	for (; i < s->segments && written == 0; i++) {
-		struct stat st;
-		int64_t at = -1;
-
 		store_segment_name(name, s->segment[i].number);
 		int fd = folder_open(&s->folder, name, O_RDONLY);
-		if (fd >= 0 && !fstat(fd, &st))
-			at = damage_find_written(fd, 0, (uint64_t)st.st_size);
-		written = at < 0 ? folder_fail(&s->folder, "read", name, r->report) : at < st.st_size;
+		int64_t at = fd < 0 ? -1 : damage_find(fd, 0, INT64_MAX, true);
+
+		written = at < 0 ? folder_fail(&s->folder, "read", name, r->report) : at < INT64_MAX;
 		if (fd >= 0)
 			close(fd);
 	}
@@ -249,7 +242,7 @@ static int end_segment(struct replay *r)
 	r->s->segment[r->i].end = r->at.offset;
 	if (!r->closed)
 		return judge_end(r, r->i);
-	if (damage_find_written(r->fd, r->at.offset, r->size) != (int64_t)r->size)
+	if (damage_find(r->fd, r->at.offset, r->size, true) != (int64_t)r->size)
 		return corrupt(r, "something follows the segment's last record");
 	return 0;
 }
@@ -333,29 +326,16 @@ static int settle_segment(struct replay *r, struct file *f, const struct segment
 
 	if (file_open(s, f, segment->number, r->report))
 		return STORE_ESYSTEM;
-	store_segment_name(r->name, segment->number);
-	other = damage_find_other(f->fd, segment->end, f->filled);
+	other = damage_find(f->fd, segment->end, f->filled, false);
 	if (other < 0)
-		return folder_fail(&s->folder, "read", r->name, r->report);
+		return folder_fail(&s->folder, "read", f->name, r->report);
 	if ((uint64_t)other < f->filled && file_write_newlines(f->fd, segment->end, f->filled))
-		return folder_fail(&s->folder, "write", r->name, r->report);
+		return folder_fail(&s->folder, "write", f->name, r->report);
 	if (r->flush.segment == segment->number && rewrite(f->fd, r->flush.offset, segment->end))
-		return folder_fail(&s->folder, "write", r->name, r->report);
+		return folder_fail(&s->folder, "write", f->name, r->report);
 	if (folder_flush(&s->folder, f->fd))
-		return folder_fail(&s->folder, "flush", r->name, r->report);
+		return folder_fail(&s->folder, "flush", f->name, r->report);
 	return segment->end ? file_fill(s, f, (uint64_t)segment->end + 1, r->report) : 0;
-}
-
-/* The names are durable before the manifest lists them. The manifest's own name is durable before it is relied on. */
-static int record_files(struct store *s, struct manifest now, struct store_report *report)
-{
-	bool is_new = !s->manifest.first;
-
-	if (folder_flush_names(&s->folder))
-		return folder_fail(&s->folder, "flush", NULL, report);
-	if (manifest_raise(s, now, report))
-		return STORE_ESYSTEM;
-	return is_new && folder_flush_names(&s->folder) ? folder_fail(&s->folder, "flush", NULL, report) : 0;
 }
 
 static int settle(struct replay *r, size_t last)
@@ -364,6 +344,7 @@ static int settle(struct replay *r, size_t last)
 	/* Where the segment that the log ends in is not begun, the last flush was in the one before. */
 	size_t i = last && !r->begun ? last - 1 : last;
 	struct manifest now = { .snapshot = s->snapshot_at_open };
+	bool is_new = !s->manifest.first;
 
 	if (!s->segments)
 		store_segment_add(s, 1, 0);
@@ -380,12 +361,16 @@ static int settle(struct replay *r, size_t last)
 	}
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
-	now.first = s->segment[0].number;
+	now.first = s->first_kept = s->segment[0].number;
 	now.last = s->segment[last].number - !s->begun;
-	s->first_kept = s->segment[0].number;
 	if (!s->first_file)
 		s->first_file = s->segment[0].number;
-	return record_files(s, now, r->report);
+	/* The names are durable before the manifest lists them, and its own name before it is relied on. */
+	if (folder_flush_names(&s->folder))
+		return folder_fail(&s->folder, "flush", NULL, r->report);
+	if (manifest_raise(s, now, r->report))
+		return STORE_ESYSTEM;
+	return is_new && folder_flush_names(&s->folder) ? folder_fail(&s->folder, "flush", NULL, r->report) : 0;
 }
 
 void store_replay_end(struct store *s)

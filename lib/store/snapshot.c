@@ -46,14 +46,13 @@ uint64_t store_snapshot_index(const char *name, const char *ending)
 
 /* --- Writing --- */
 
-int snapshot_file_open(struct store *s, struct snapshot_file *f, struct store_report *report)
+int snapshot_file_open(struct store *s, struct snapshot_file *f, uint64_t index, const char *ending,
+		       struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-
-	snapshot_name(name, f->index, f->ending);
-	f->bytes = f->started = 0;
-	f->fd = folder_open(&s->folder, name, O_WRONLY | O_CREAT | O_TRUNC);
-	return f->fd < 0 ? folder_fail(&s->folder, "make", name, report) : 0;
+	*f = (struct snapshot_file){ .index = index };
+	snapshot_name(f->name, index, ending);
+	f->fd = folder_open(&s->folder, f->name, O_WRONLY | O_CREAT | O_TRUNC);
+	return f->fd < 0 ? folder_fail(&s->folder, "make", f->name, report) : 0;
 }
 
 /* On a file system that cannot the flush at the end does all of it. */
@@ -65,39 +64,32 @@ static bool cannot_send(int error)
 int snapshot_file_write(struct store *s, struct snapshot_file *f, const char *p, size_t n,
 			struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-
-	snapshot_name(name, f->index, f->ending);
 	if (file_write(f->fd, p, n, f->bytes))
-		return folder_fail(&s->folder, "write", name, report);
+		return folder_fail(&s->folder, "write", f->name, report);
 	f->bytes += n;
 	if (s->folder.fd < 0 || f->bytes - f->started < SEND_BYTES)
 		return 0;
 	if (sync_file_range(f->fd, (off_t)f->started, (off_t)(f->bytes - f->started),
 			    SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) && !cannot_send(errno))
-		return folder_fail(&s->folder, "flush", name, report);
+		return folder_fail(&s->folder, "flush", f->name, report);
 	f->started = f->bytes;
 	return 0;
 }
 
 void snapshot_file_abandon(struct store *s, struct snapshot_file *f)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-
 	if (f->fd < 0)
 		return;
 	close(f->fd);
 	f->fd = -1;
-	snapshot_name(name, f->index, f->ending);
-	folder_remove(&s->folder, name);
+	folder_remove(&s->folder, f->name);
 }
 
 int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store_report *report)
 {
-	char part[FOLDER_NAME_BYTES_MAX], name[FOLDER_NAME_BYTES_MAX];
+	char name[FOLDER_NAME_BYTES_MAX], *part = f->name;
 	int rc = 0;
 
-	snapshot_name(part, f->index, f->ending);
 	snapshot_name(name, f->index, ".snapshot");
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
@@ -107,7 +99,7 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 		rc = folder_fail(&s->folder, "flush", NULL, report);
 	close(f->fd);
 	f->fd = -1;
-	return rc;
+	return rc ? rc : manifest_raise(s, (struct manifest){ .snapshot = f->index }, report);
 }
 
 int store_snapshot_create(struct store *s, uint64_t index, struct store_writer **out, struct store_report *report)
@@ -116,8 +108,7 @@ int store_snapshot_create(struct store *s, uint64_t index, struct store_writer *
 	int rc;
 
 	w->store = s;
-	w->file = (struct snapshot_file){ .index = index, .ending = ".snapshot.part", .fd = -1 };
-	rc = snapshot_file_open(s, &w->file, report);
+	rc = snapshot_file_open(s, &w->file, index, ".snapshot.part", report);
 	if (rc)
 		free(w);
 	else
@@ -151,8 +142,6 @@ int store_writer_finish(struct store_writer *w, uint64_t *bytes, struct store_re
 	*bytes = w->file.bytes;
 	if (!rc)
 		rc = snapshot_file_publish(w->store, &w->file, report);
-	if (!rc)
-		rc = manifest_raise(w->store, (struct manifest){ .snapshot = w->file.index }, report);
 	store_writer_abandon(w);
 	return rc;
 }
@@ -198,26 +187,18 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 	return NULL;
 }
 
-/* Opened for reading, or -1 and *rc. */
-static int open_snapshot(struct store *s, uint64_t index, struct store_report *report, int *rc)
+int store_snapshot_open(struct store *s, uint64_t index, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
-	int fd;
+	int fd, error;
 
 	snapshot_name(name, index, ".snapshot");
 	fd = folder_open(&s->folder, name, O_RDONLY);
-	if (fd < 0) {
-		*rc = errno == ENOENT ? STORE_ENONE : STORE_ESYSTEM;
-		folder_fail(&s->folder, "open", name, report);
-	}
-	return fd;
-}
-
-int store_snapshot_open(struct store *s, uint64_t index, struct store_report *report)
-{
-	int rc = 0, fd = open_snapshot(s, index, report, &rc);
-
-	return fd < 0 ? rc : fd;
+	if (fd >= 0)
+		return fd;
+	error = errno == ENOENT ? STORE_ENONE : STORE_ESYSTEM;
+	folder_fail(&s->folder, "open", name, report);
+	return error;
 }
 
 int snapshot_lines_end(const struct snapshot_lines *l, const struct store *s, uint64_t index, uint64_t bytes,
@@ -244,10 +225,10 @@ void store_snapshot_leave(struct store *s)
 static int begin_load(struct store *s, uint64_t index, struct store_report *report)
 {
 	struct stat st;
-	int rc = 0, fd = open_snapshot(s, index, report, &rc);
+	int fd = store_snapshot_open(s, index, report);
 
 	if (fd < 0)
-		return rc;
+		return fd;
 	s->load = (struct snapshot_load){ .fd = fd, .index = index, .size = fstat(fd, &st) ? 0 : (uint64_t)st.st_size };
 	line_init(&s->load.lines.reader, STORE_LINE_BYTES_MAX);
 	return 0;
@@ -292,11 +273,11 @@ ssize_t store_snapshot_chunk(struct store *s, uint64_t index, uint64_t offset, c
 			     struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
-	int rc = 0, fd = open_snapshot(s, index, report, &rc);
+	int fd = store_snapshot_open(s, index, report);
 	ssize_t n;
 
 	if (fd < 0)
-		return rc;
+		return fd;
 	n = pread(fd, out, cap, (off_t)offset);
 	snapshot_name(name, index, ".snapshot");
 	if (n < 0)

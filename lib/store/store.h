@@ -107,9 +107,9 @@ __attribute__((warn_unused_result))
 int store_replay(struct store *, store_record_fn *record, void *ctx, struct store_report *torn,
 		 struct store_report *);
 
-/* After store_replay: STORE_ECORRUPT if a snapshot is missing that the log up to last_index cannot replace. */
+/* After store_replay: STORE_ECORRUPT if the newest snapshot is missing. */
 __attribute__((warn_unused_result))
-int store_check_complete(const struct store *, uint64_t last_index, struct store_report *);
+int store_check_complete(const struct store *, struct store_report *);
 
 /* How much is read of what is paused, the log or a snapshot. */
 unsigned store_read_percent(const struct store *);

@@ -44,7 +44,7 @@ static int start(void)
 	if (!rc)
 		rc = store_replay(store, see_from_any, &seen, &torn, &report);
 	if (!rc)
-		rc = store_check_complete(store, seen.first + seen.count, &report);
+		rc = store_check_complete(store, &report);
 	must_close();
 	return rc;
 }
@@ -205,18 +205,14 @@ static void a_segment_truncated_while_it_is_written_is_refused(void **state)
 	}
 }
 
-static void a_missing_snapshot_is_refused_unless_the_log_replaces_it(void **state)
+static void a_missing_newest_snapshot_is_refused(void **state)
 {
 	(void)state;
 	write_records(9);
 	take_snapshot(5);
+	take_snapshot(7);       /* a received one may stand for other entries than the log has */
 	must_close();
-	assert_int_equal(unlink(in_dir("0000000000000005.snapshot")), 0);
-	assert_int_equal(start(), 0);
-	must_open();
-	take_snapshot(20);      /* ahead of the log, as a received or restored one is */
-	must_close();
-	assert_int_equal(unlink(in_dir("0000000000000020.snapshot")), 0);
+	assert_int_equal(unlink(in_dir("0000000000000007.snapshot")), 0);
 	assert_int_equal(start(), STORE_ECORRUPT);
 	assert_int_equal(start(), STORE_ECORRUPT);
 }
@@ -288,7 +284,7 @@ int main(void)
 		TEST(any_damage_to_the_only_segment_is_refused_or_harmless),
 		TEST(an_emptied_newest_segment_without_a_spare_is_refused),
 		TEST(a_segment_truncated_while_it_is_written_is_refused),
-		TEST(a_missing_snapshot_is_refused_unless_the_log_replaces_it),
+		TEST(a_missing_newest_snapshot_is_refused),
 		TEST(a_crash_that_keeps_only_some_unlinks_opens),
 		TEST(segments_that_an_older_release_dropped_are_not_missed),
 		TEST(a_file_that_an_older_release_filled_exactly_opens),
