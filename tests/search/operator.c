@@ -256,7 +256,7 @@ static void empty(struct node *n, uint64_t off_ns)
 	directory_remove(n->name);
 	directory_forget_journal(n);
 	n->history = history;
-	n->flushed = n->incarnation = n->met = 0;
+	n->flushed = n->incarnation = n->admitted = n->met = 0;
 	n->damaged = false;
 	n->lost = true;
 	n->owed = false;
@@ -318,7 +318,7 @@ void operator_members_changed(nodeset before)
 
 	EACH_NODE(n, latest()->voters)
 		if (n->incarnation ? n->incarnation == number_in(incarnations, n->name) : set.in_memory && !set.paxos)
-			n->lost = false;
+			n->admitted = n->admitted ? n->admitted : history->top;
 	EACH_NODE(n, before & ~members())
 		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 4)), retire, n);
 }

@@ -241,6 +241,8 @@ static void judge_report(struct node *n)
 {
 	if (n->report.flushed > n->flushed)
 		n->flushed = n->report.flushed;
+	if (n->admitted && n->flushed >= n->admitted)
+		n->lost = false;
 	if (n->report.heap_bytes > HEAP_BYTES_MAX)
 		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
 	if (n->report.busy_ns > 2 * SECOND)

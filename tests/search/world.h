@@ -48,11 +48,12 @@ struct node {
 	int journal_fd;
 	uint64_t flushed;               /* the last committed entry that it is known to have */
 	uint64_t incarnation;
+	uint64_t admitted;              /* the entry that made it a voter, or 0 */
 	nodeset met;                    /* the nodes whose hello it has answered */
 	bool joins, restores;           /* options */
 	struct quorums quorums;
 	bool owed;                      /* it was a voter when it was lost, and has to become one again */
-	bool lost;                      /* it was empty and is not a voter yet */
+	bool lost;                      /* it was empty, and has not flushed that entry yet */
 	bool damaged;
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
