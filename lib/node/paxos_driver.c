@@ -67,8 +67,10 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 		if (out->registers[i].kind == PAXOS_REGISTER_PERSIST)
 			paxos_driver_register_persist(d, in, &out->registers[i]);
 	/* Behind them: a disk that lost the end of this must not have it alone. */
-	if (out->synced)
+	if (out->synced) {
 		paxos_record_synced(d);
+		d->synced_records = node_records(d->node);
+	}
 	if (out->record)
 		buf_add(&d->pending, &(struct pending_step){ out->record, node_records(d->node) }, sizeof(struct pending_step));
 }
@@ -415,6 +417,6 @@ const struct protocol paxos_protocol = {
 	.name = "paxos", .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
-	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
+	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside, .may_retire = paxos_driver_may_retire,
 	.snapshot_header = snapshot_header, .keep_from = keep_from, .members = members, .standing = standing,
 };

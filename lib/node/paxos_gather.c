@@ -67,7 +67,7 @@ static void ask_all(struct paxos_driver *d)
 	struct gather *g = &d->gather;
 
 	for (uint32_t i = 0; i < config->count; i++)
-		if (config->member[i].voter && !(g->told >> i & 1))
+		if (config->member[i].voter && !(g->told >> i & 1) && i != place_of(config, node_id(d->node)))
 			ask(d, i);
 	g->again_ns = node_now(d->node) + AGAIN_NS;
 }
@@ -82,19 +82,43 @@ static void begin(struct paxos_driver *d)
 {
 	const struct paxos_config *config = paxos_config_chosen(d->core);
 	struct gather *g = &d->gather;
-	uint32_t at;
 
 	regs_release(&g->found);
 	*g = (struct gather){ .running = true, .began = node_now(d->node) + 1, .epoch = config->epoch, .version = config->version };
 	g->nonce = node_directory_seed(d->node) % PAXOS_SLOT_MAX + 1;
 	regs_init(&g->found, node_seed(d->node));
-	keep_own(d, &g->found);
-	at = place_of(config, node_id(d->node));
-	if (at < config->count && paxos_votes(d->core) && paxos_synced_epoch(d->core) == config->epoch)
-		g->told = UINT64_C(1) << at;
-	judge(g, d->core);
-	if (g->running)
+}
+
+/* True once a quorum has sent its registers, in reply to requests of `since` or later.  Else call again. */
+static bool gather(struct paxos_driver *d, uint64_t since)
+{
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	uint32_t at = place_of(config, node_id(d->node));
+	struct gather *g = &d->gather;
+
+	if (g->version != config->version || (!g->running && g->began < since))
+		begin(d);
+	if (g->running && at < config->count && !(g->told >> at & 1) && paxos_votes(d->core) &&
+	    paxos_synced_epoch(d->core) == config->epoch && node_records_durable(d->node) >= d->synced_records) {
+		keep_own(d, &g->found);
+		g->told |= UINT64_C(1) << at;
+		judge(g, d->core);
+	}
+	if (g->running && g->again_ns <= node_now(d->node))
 		ask_all(d);
+	return !g->running && g->began >= since;
+}
+
+/*
+ * A voter that has only accepted a leave still needs a quorum of the former voters.  So the node that left is needed
+ * until a quorum of the new voters has stored the new epoch, which is what their complete replies prove.
+ */
+bool paxos_driver_may_retire(void *p, const char *name)
+{
+	struct paxos_driver *d = p;
+	bool decided_here = paxos_role(d->core) == PAXOS_IS_LEADER || !strcmp(name, node_id(d->node));
+
+	return !decided_here || strcmp(paxos_config_chosen(d->core)->changed.name, name) != 0 || gather(d, 1);
 }
 
 void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m)
@@ -151,11 +175,7 @@ bool paxos_driver_beside(void *p, uint64_t since, struct buf *records)
 		regs_release(&own);
 		return true;
 	}
-	if (g->version != paxos_config_chosen(d->core)->version || (!g->running && g->began < since))
-		begin(d);
-	else if (g->running && g->again_ns <= node_now(d->node))
-		ask_all(d);
-	if (g->running || g->began < since)
+	if (!gather(d, since))
 		return false;
 	write_records(d, &g->found, records);
 	return true;

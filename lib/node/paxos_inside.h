@@ -97,6 +97,7 @@ struct paxos_driver {
 	struct gather gather;
 	uint64_t request_timeout_ns;
 	uint64_t incarnation;
+	uint64_t synced_records;        /* the synced epoch is durable once so many records are */
 	paxos_slot last;                /* the last entry the runtime has */
 	paxos_slot loaded_config, loaded_chosen;        /* of the log: the last configuration, and up to where all is chosen */
 	/* Slots accepted again, whose record is not written yet; from 0: none. */
@@ -194,6 +195,7 @@ void paxos_driver_close(void *);
 const char *paxos_driver_load_snapshot(void *, struct wire_text header, uint64_t bytes);
 const char *paxos_driver_load_record(void *, struct wire_text json, struct store_pos);
 uint64_t paxos_driver_alone(void *);
+bool paxos_driver_may_retire(void *, const char *name);
 bool paxos_driver_beside(void *, uint64_t since, struct buf *records);
 bool paxos_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command);
 

@@ -204,3 +204,24 @@ page() {
 	} | cluster 3s -n n1='paxos-node --join --data n1' -n n2='paxos-node --data n2' --members n2
 	assert_equal "$(reply 1000 .type) $(reply 2000 .type) $(reply 2100 .value)" '"join_ok" "write_ok" "new"'
 }
+
+@test "leave: the reply waits until a quorum of the remaining voters has stored the change" {
+	leader_scene <<-'.'
+		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
+		> *
+		212 c2 {"type":"leave","msg_id":1,"node":"n3"}
+		> *
+		213 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}
+		> *
+		214 n2 {"type":"sync_ok","epoch":1,"after":"","known":true,"incarnation":2,"registers":[]}
+		> *
+		240 c3 {"type":"status","msg_id":1}
+		> *
+		241 n2 {"type":"sync_ok","epoch":1,"after":"","complete":true,"incarnation":2,"registers":[]}
+		> *
+		270 net {"type":"tick"}
+		> *
+	.
+	run -0 jq -r 'select(.dest == "c2" or .dest == "c3").body.type' scene.out
+	assert_output $'status_ok\nleave_ok'
+}
