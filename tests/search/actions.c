@@ -110,13 +110,12 @@ static void hint(struct node *n, const uint64_t *arg, int unused)
 
 static void send_large(void *arg)
 {
-	char *body = text_of(set.machine ? "{\"type\":\"apply\",\"msg_id\":%" PRIu64 ",\"command\":0,\"x\":\"%*s\"}" :
-			     "{\"type\":\"write\",\"msg_id\":%" PRIu64 ",\"key\":\"flood\",\"value\":\"%*s\"}",
-			     call_own_id(), FLOOD_BYTES, "");
+	static const char *fields;
 
+	if (!fields)
+		fields = text_of(",\"command\":0,\"key\":\"flood\",\"value\":\"%*s\"", FLOOD_BYTES, "");
 	if (!world.ending)
-		call("c9", arg, body);
-	free(body);
+		call_own(arg, set.machine ? "apply" : "write", fields);
 }
 
 static void flood(struct node *n, const uint64_t *arg, int unused)

@@ -10,13 +10,6 @@ size_t call_count;
 
 static size_t call_room;
 
-uint64_t call_own_id(void)
-{
-	static uint64_t id = 1000000;
-
-	return ++id;
-}
-
 static bool is_one_of(const json_t *body, const char *types)
 {
 	const char *type = string_of(field(body, "type")), *at = *type ? strstr(types, type) : NULL;
@@ -63,6 +56,13 @@ struct call *call(const char *client, struct node *n, const char *body)
 	free(line);
 	free(canonical);
 	return c;
+}
+
+struct call *call_own(struct node *n, const char *type, const char *fields)
+{
+	static uint64_t id = 1000000;
+
+	return call("c8", n, text_of("{\"type\":\"%s\",\"msg_id\":%" PRIu64 "%s}", type, ++id, fields));
 }
 
 bool call_is_open(const struct call *c)

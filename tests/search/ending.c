@@ -41,11 +41,6 @@ static struct probe probes[NODES][PROBES_MAX];
 static const char *waiting;             /* what a stage still waits for */
 static bool loads;
 
-static struct call *ask(struct node *n, const char *type, const char *fields)
-{
-	return call("c8", n, text_of("{\"type\":\"%s\",\"msg_id\":%" PRIu64 "%s}", type, call_own_id(), fields));
-}
-
 static nodeset healthy(void)
 {
 	nodeset nodes = running_nodes() & members();
@@ -73,7 +68,7 @@ static bool is_promised(const char **views)
 
 	*views = "";
 	EACH_NODE(n, healthy()) {
-		const struct call *status = ask(n, "status", "");
+		const struct call *status = call_own(n, "status", "");
 		const json_t *said;
 
 		if (!status)
@@ -138,7 +133,7 @@ static void keep_busy(void *unused)
 		return;
 	EACH_NODE(n, leader() ? leader()->bit : healthy() & latest()->voters)
 		if (!last || !call_is_open(last))
-			last = ask(n, write->type, write->fields);
+			last = call_own(n, write->type, write->fields);
 	after(10 * MS, keep_busy, unused);
 }
 
@@ -149,11 +144,12 @@ static bool a_healthy_node_leads(void)
 	return leader();
 }
 
+/* With --quorum1 or --quorum2, a joiner may have taken the last place of a voter. */
 static bool are_taken_in(void)
 {
 	waiting = "a member is not taken in";
 	EACH_NODE(n, healthy() & ~set.far & ~set.voteless)
-		if (n->lost && (n->bit & latest()->voters || n->owed))
+		if (n->lost && (n->bit & latest()->voters || (n->owed && !(world.has_counts && set.spare))))
 			return false;
 	return true;
 }
@@ -166,7 +162,7 @@ static bool has_worked(struct probe *p, struct node *n)
 		p->done |= code != TIMEOUT && code != UNAVAILABLE && code != FORGOTTEN;
 	}
 	if (!p->done && (!p->call || (!call_is_open(p->call) && world.now_ns > p->call->sent_ns + 200 * MS)))
-		p->call = ask(n, p->type, p->fields);
+		p->call = call_own(n, p->type, p->fields);
 	if (!p->done)
 		waiting = text_of("%s does not work", p->type);
 	return p->done;
@@ -211,7 +207,7 @@ static bool has_changed(struct probe *p, const char *name, const struct node *ab
 		return true;
 	if (n->bit & healthy() & latest()->voters & ~set.far &&
 	    (!p->call || (!call_is_open(p->call) && world.now_ns > p->call->sent_ns + 200 * MS)))
-		p->call = ask(n, p->type, text_of(",\"%s\":\"%s\"", name, about->name));
+		p->call = call_own(n, p->type, text_of(",\"%s\":\"%s\"", name, about->name));
 	return false;
 }
 
@@ -250,7 +246,7 @@ static bool leases_have_ended(void)
 		return false;
 	waiting = "a lease does not end";
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
-		ask(leader(), "transfer", "");
+		call_own(leader(), "transfer", "");
 		transfer_ns = world.now_ns + 400 * MS + 12000 * set.disk_us;
 	}
 	return !latest()->state->leases;

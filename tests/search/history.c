@@ -42,7 +42,6 @@ static void take_version(struct state *s, const json_t *command, uint64_t at)
 /* In Paxos, a configuration has no effect unless it follows the one in force. */
 static void take_config(struct entry *e, uint64_t at)
 {
-	nodeset before = members();
 	uint64_t version = number_in(e->command, "version");
 
 	if (at == history->inherited && at > history->base)
@@ -54,7 +53,7 @@ static void take_config(struct entry *e, uint64_t at)
 	e->learners = nodes_in(field(e->command, "learners"));
 	if (count_of(e->voters) < history->fewest_voters)
 		history->fewest_voters = count_of(e->voters);
-	operator_members_changed(before);
+	operator_members_changed(e[-1].voters, e[-1].learners);
 }
 
 static void take_request(struct entry *e, uint64_t at, const struct state *before)

@@ -176,8 +176,8 @@ extern size_t call_count;
 
 /* Returns NULL if the node does not run or belongs to another cluster. */
 struct call *call(const char *client, struct node *, const char *body);
-/* A msg_id that no plan uses. */
-uint64_t call_own_id(void);
+/* A request of the conductor itself, with a msg_id that no plan uses. Each of the fields follows a comma. */
+struct call *call_own(struct node *, const char *type, const char *fields);
 void call_answered(struct node *, const char *line, size_t len);
 /* No reply has come, and one still can. */
 bool call_is_open(const struct call *);

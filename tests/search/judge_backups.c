@@ -65,8 +65,8 @@ static void fetch_more(void *arg)
 
 	if (last->history != history)
 		return;
-	next = call(last->client, last->node, text_of("{\"type\":\"backup\",\"msg_id\":%" PRIu64 ",\"backup\":%" PRIu64
-		    ",\"offset\":%zu}", call_own_id(), number_in(last->reply, "backup"), last->first->backup.len));
+	next = call_own(last->node, "backup", text_of(",\"backup\":%" PRIu64 ",\"offset\":%zu",
+						      number_in(last->reply, "backup"), last->first->backup.len));
 	if (next)
 		next->first = last->first;
 }

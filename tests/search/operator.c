@@ -92,7 +92,7 @@ bool operator_may_lose(const struct node *n)
 {
 	nodeset left = whole_nodes() & ~n->bit;
 
-	if (!is_founded())
+	if (!is_founded() || n->retiring)
 		return false;
 	return set.any_loss ? left & latest()->voters : is_quorum(latest()->voters, left) && is_quorum(members(), left);
 }
@@ -259,7 +259,7 @@ static void empty(struct node *n, uint64_t off_ns)
 	n->flushed = n->incarnation = n->admitted = n->met = 0;
 	n->damaged = false;
 	n->lost = true;
-	n->owed = false;
+	n->owed = n->retiring = false;
 	n->start_ns = world.now_ns + off_ns;
 }
 
@@ -304,23 +304,38 @@ void operator_wipe(struct node *n, uint64_t off_ns)
 	prevent_founding();
 }
 
+/* A voter that has left keeps running until a `leave` for it has succeeded. */
 static void retire(void *arg)
 {
 	struct node *n = arg;
 
-	if (!(n->bit & members()) && !n->gone && n->history == history && (!n->joins || !n->lost || n->applied))
+	n->retiring &= !(n->bit & members()) && !(n->leave && has_type(n->leave->reply, "leave_ok"));
+	if (n->retiring) {
+		EACH_NODE(voter, running_nodes() & latest()->voters)
+			if (voter->report.leads && (!n->leave || !call_is_open(n->leave)))
+				n->leave = call_own(voter, "leave", text_of(",\"node\":\"%s\"", n->name));
+		after(50 * MS, retire, n);
+	} else if (!(n->bit & members()) && !n->gone && n->history == history &&
+		   (!n->lost || !n->joins || n->applied)) {
 		operator_wipe(n, 0);
+	}
 }
 
-void operator_members_changed(nodeset before)
+void operator_members_changed(nodeset voters, nodeset learners)
 {
 	const json_t *incarnations = field(latest()->command, "incarnations");
 
-	EACH_NODE(n, latest()->voters)
-		if (n->incarnation ? n->incarnation == number_in(incarnations, n->name) : set.in_memory && !set.paxos)
-			n->admitted = n->admitted ? n->admitted : history->top;
-	EACH_NODE(n, before & ~members())
-		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 4)), retire, n);
+	EACH_NODE(n, latest()->voters) {
+		bool is_named = n->incarnation && n->incarnation == number_in(incarnations, n->name);
+
+		if (!n->admitted && (is_named || (set.in_memory && !set.paxos)))
+			n->admitted = history->top;
+	}
+	EACH_NODE(n, (voters | learners) & ~members()) {
+		n->retiring = n->bit & voters;
+		n->leave = NULL;
+		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 6)), retire, n);
+	}
 }
 
 /* --- Ends --- */

@@ -54,6 +54,8 @@ struct node {
 	struct quorums quorums;
 	bool owed;                      /* it was a voter when it was lost, and has to become one again */
 	bool lost;                      /* it was empty, and has not flushed that entry yet */
+	bool retiring;                  /* it is no voter any more, but the others may still need it */
+	const struct call *leave;       /* that is to confirm this */
 	bool damaged;
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
@@ -134,7 +136,8 @@ void operator_start(struct node *);
 /* The node goes down, and starts again after this time if the manual allows it. */
 void operator_crash(struct node *, uint64_t off_ns, bool power);
 void operator_exited(struct node *, int status);
-void operator_members_changed(nodeset before);
+/* The arguments are the members before the latest entry. */
+void operator_members_changed(nodeset voters, nodeset learners);
 void operator_wipe(struct node *, uint64_t off_ns);
 bool operator_may_lose(const struct node *);
 /* Can the nodes `good` elect a leader and commit, if these are the voters? */
