@@ -121,7 +121,7 @@ static void take(const struct command *c, const struct wire_line *answer, struct
 	struct wire_value field[4];
 	uint64_t offset;
 
-	client_fields(answer, names, field);
+	wire_fields(names, answer->body, field);
 	if (!wire_u64(&field[0], &p->number) || !wire_u64(&field[1], &offset) || offset != p->offset || field[2].kind != WIRE_STRING)
 		command_strange(c, answer);
 	p->data.len = 0;

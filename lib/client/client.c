@@ -44,19 +44,11 @@ bool client_is(const struct wire_line *line, const char *type)
 	return wire_text_is(line->type, type);
 }
 
-void client_fields(const struct wire_line *line, const char *const *names, struct wire_value *out)
-{
-	struct wire_names *prepared = wire_names_new(names);
-
-	wire_body(prepared, line->body, out);
-	wire_names_free(prepared);
-}
-
 struct wire_value client_field(const struct wire_line *line, const char *name)
 {
 	struct wire_value value;
 
-	client_fields(line, (const char *const[]){ name, NULL }, &value);
+	wire_fields((const char *const[]){ name, NULL }, line->body, &value);
 	return value;
 }
 
@@ -67,7 +59,7 @@ bool client_error(const struct wire_line *line, uint64_t *code, char *text, size
 
 	if (!client_is(line, "error"))
 		return false;
-	client_fields(line, names, field);
+	wire_fields(names, line->body, field);
 	if (!wire_u64(&field[0], code))
 		return false;
 	if (text && !wire_string(&field[1], text, bytes - 1))

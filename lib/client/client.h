@@ -85,8 +85,7 @@ bool client_may_ask_again(uint64_t code);
 /* Is it the type? */
 bool client_is(const struct wire_line *, const char *type);
 
-/* Members of the body by name: at most WIRE_FIELDS_MAX, NULL ends them. */
-void client_fields(const struct wire_line *, const char *const *names, struct wire_value *out);
+/* A field of the body. */
 struct wire_value client_field(const struct wire_line *, const char *name);
 
 /* Is it an error?  Then its code, and its text unless `text` is NULL. */

@@ -66,7 +66,7 @@ bool follow_number(const struct wire_line *line, const char *name, uint64_t *num
 {
 	struct wire_value value;
 
-	client_fields(line, (const char *const[]){ name, NULL }, &value);
+	wire_fields((const char *const[]){ name, NULL }, line->body, &value);
 	return wire_u64(&value, number);
 }
 
@@ -95,7 +95,7 @@ static void check_alive(struct follow *f, const struct wire_line *status)
 	struct wire_value field;
 	uint64_t lines;
 
-	client_fields(status, outer, &field);
+	wire_fields(outer, status->body, &field);
 	if (field.kind != WIRE_OTHER || *field.json.p != '{' ||
 	    !follow_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
 		return;
@@ -230,7 +230,7 @@ static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 	struct wire_walk walk;
 
 	if (status.len)
-		client_fields(&line, names, list);
+		wire_fields(names, line.body, list);
 	for (size_t i = 0; i < 2; i++) {
 		bool more = list[i].kind && wire_walk_init(&walk, list[i].json);
 
@@ -309,7 +309,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	struct wire_value field[7];
 	uint64_t id, number, start;
 
-	client_fields(line, names, field);
+	wire_fields(names, line->body, field);
 	if (!wire_u64(&field[0], &id) || id != f->id || !wire_u64(&field[1], &event->index) || !field[2].kind)
 		return false;
 	f->bytes += line->body.len;

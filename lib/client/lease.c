@@ -244,7 +244,7 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 		take_error(l, c, line);
 		return;
 	}
-	client_fields(line, names, field);
+	wire_fields(names, line->body, field);
 	if (began && !wire_u64(&field[0], &l->id))
 		command_strange(c, line);
 	/* After a restore the lease may hold its lock with another token, or wait for it again. */
@@ -269,7 +269,7 @@ static void take_watched(struct lease *l, const struct wire_line *line)
 	static const char *const names[] = { "index", "value", NULL };
 	struct wire_value field[2];
 
-	client_fields(line, names, field);
+	wire_fields(names, line->body, field);
 	if (client_is(line, "event") && wire_is(&field[1], l->name))
 		take_token(l, &field[0]);
 	else if (client_is(line, "error") && wire_u64(&field[0], &l->from))
@@ -282,7 +282,7 @@ static void take(struct lease *l, const struct command *c, const struct wire_lin
 	struct wire_value watched;
 	uint64_t id;
 
-	client_fields(line, names, &watched);
+	wire_fields(names, line->body, &watched);
 	if (!wire_u64(client_is(line, "event") ? &watched : &line->in_reply_to, &id))
 		return;
 	if (id == l->watch_id)

@@ -83,7 +83,7 @@ static bool read_holder(struct command *c, const char *lock, char name[static LE
 	status = command_expect(c, &answer, "read_ok");
 	if (status)
 		finish(status);
-	client_fields(&answer, names, &value);
+	wire_fields(names, answer.body, &value);
 	if (!wire_string(&value, name, LEASE_NAME_BYTES_MAX))
 		die(EXIT_NO, "'%s' is no lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
 	return true;

@@ -46,7 +46,7 @@ static enum exit_status ask(struct command *c, const char *type, const char *con
 	status = expect(c, &answer, type);
 	if (status)
 		return status;
-	client_fields(&answer, names, field);
+	wire_fields(names, answer.body, field);
 	for (size_t i = 0; names[i]; i++)
 		if (field[i].kind != WIRE_OTHER || !wire_walk_init(&array[i], field[i].json))
 			command_strange(c, &answer);

@@ -72,7 +72,7 @@ static bool ask(struct command *c, const char *to, const struct request *r, cons
 	c->client.to = to;
 	if (!client_ask(&c->client, r, monotonic_ns() + PATIENCE_NS, &answer) || !client_is(&answer, expected))
 		return false;
-	client_fields(&answer, names, field);
+	wire_fields(names, answer.body, field);
 	for (size_t i = 0; names[i]; i++)
 		offer_all(field[i], offer);
 	return true;

@@ -57,7 +57,7 @@ static bool is_so(struct command *c, const struct request *r, uint64_t deadline_
 
 	if (!client_ask(&c->client, r, deadline_ns, &answer))
 		return false;
-	client_fields(&answer, names, field);
+	wire_fields(names, answer.body, field);
 	error = client_is(&answer, "error") && wire_u64(&field[0], &code);
 	if (error && code != WIRE_NO_KEY && code != WIRE_PRECONDITION)
 		finish(data_expect(c, &answer, r->type));

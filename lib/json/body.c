@@ -168,6 +168,14 @@ void wire_body(const struct wire_names *names, struct wire_text body, struct wir
 	read_members(names, &s, out);
 }
 
+void wire_fields(const char *const *names, struct wire_text body, struct wire_value *out)
+{
+	struct wire_names *prepared = wire_names_new(names);
+
+	wire_body(prepared, body, out);
+	wire_names_free(prepared);
+}
+
 void wire_line_body(const struct wire_names *names, const struct wire_line *line, struct wire_value *out)
 {
 	const struct json_member *m = line->members.at, *end = m + line->members.count;

@@ -81,6 +81,8 @@ struct wire_names;
 struct wire_names *wire_names_new(const char *const *names);
 void wire_names_free(struct wire_names *);
 void wire_body(const struct wire_names *, struct wire_text body, struct wire_value *out);
+/* The same with names that are not prepared, for a rare call. */
+void wire_fields(const char *const *names, struct wire_text body, struct wire_value *out);
 /* Those of a line's body, which the scan has told. */
 void wire_line_body(const struct wire_names *, const struct wire_line *, struct wire_value *out);
 

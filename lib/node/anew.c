@@ -140,32 +140,6 @@ static void loaded(void *m, uint64_t index)
 /* The state is none of our business. */
 static const struct machine nothing = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
 
-static void load_all(struct node *n)
-{
-	struct members first = { 0 };
-	const char *why = NULL;
-
-	node_first_members(n, &first);
-	log_init(&n->log);
-	n->machine = &nothing;
-	n->p = n->protocol->open(n, n->options, &first, &why);
-	if (!n->p)
-		die_usage("%s", why);
-	load_begin(n);
-	while (!load_some(n, true))
-		;
-}
-
-static void flush(struct node *n)
-{
-	struct store_report report;
-
-	store_flush_begin(n->store);
-	if (store_flush(n->store, &report))
-		node_die(STORE_ESYSTEM, "%s", report.text);
-	store_flush_end(n->store);
-}
-
 void node_begin_anew(struct node *n)
 {
 	const struct node_options *o = n->options;
@@ -181,7 +155,10 @@ void node_begin_anew(struct node *n)
 	n->id_len = strlen(n->id);
 	n->now_ns = node_clock();
 	node_open_store(n, NULL);
-	load_all(n);
+	n->machine = &nothing;
+	load_begin(n);
+	while (!load_some(n, true))
+		;
 	/* One that has things beside the log may have them alone. */
 	if (!n->log.last && !n->protocol->beside)
 		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", n->id);
@@ -192,7 +169,7 @@ void node_begin_anew(struct node *n)
 	}
 	identity_found(n, made);
 	keep_copy(dir, copy);
-	flush(n);
+	disk_flush_now(n);
 	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  What others acknowledged after that "
 	     "is lost.", n->id, made - 1);
 	warn("Start it as always.  Give the others empty directories, start them with --join, and take each in with `kv join`.  "

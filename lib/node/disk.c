@@ -70,6 +70,15 @@ void disk_turn(struct node *n)
 	}
 }
 
+void disk_flush_now(struct node *n)
+{
+	int rc = store_flush_begin(n->store) ? store_flush(n->store, &n->disk_report) : 0;
+
+	if (rc)
+		node_die(rc, "%s", n->disk_report.text);
+	store_flush_end(n->store);
+}
+
 void disk_close(struct node *n)
 {
 	struct store_report report;

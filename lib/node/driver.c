@@ -31,6 +31,11 @@ const struct outcome *driver_event(struct node *n, const struct event *e)
 	return o;
 }
 
+uint64_t driver_propose(struct node *n, const struct wire_text *command, size_t count)
+{
+	return driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } })->number;
+}
+
 void node_stepped(struct node *n, const struct stepped *s)
 {
 	if (s->commit > n->commit)

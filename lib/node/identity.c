@@ -69,12 +69,6 @@ bool identity_load(struct identity *identity, struct wire_text json)
 	return true;
 }
 
-void identity_loaded(struct node *n)
-{
-	if (!n->identity.recorded && !n->log.last)
-		n->identity.id = IDENTITY_FOUNDING;
-}
-
 /* --- The entry --- */
 
 /* Returns 0 for an entry of another kind. */
@@ -130,8 +124,7 @@ void identity_turn(struct node *n)
 	id = (WIRE_NUMBER_MAX / 4 + cluster_draw(n) % (WIRE_NUMBER_MAX / 4)) * 2 + founding;
 	len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id,
 		       founding && i->after ? jump_target(n) : 0);
-	if (driver_event(n, &(struct event){
-		.kind = EVENT_PROPOSE, .commands = { &(struct wire_text){ text, (size_t)len }, 1 } })->number)
+	if (driver_propose(n, &(struct wire_text){ text, (size_t)len }, 1))
 		i->epoch = n->epoch;
 	n->again |= i->epoch == n->epoch;
 }
@@ -238,15 +231,6 @@ static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, boo
 	return false;
 }
 
-/* Neither node has an id, and one of them is LEGACY.  A node without entries follows the other. */
-static bool align(struct node *n, uint64_t theirs, bool from_leader)
-{
-	if (!is_empty(n) || (theirs == IDENTITY_FOUNDING && !from_leader))
-		return false;
-	set_id(n, theirs);
-	return true;
-}
-
 bool identity_admits(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
 	uint64_t ours = n->identity.id, theirs = node_sender(n, line);
@@ -267,8 +251,12 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 	}
 	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(n)))
 		return text_is(line->type, "hello") || adopt(n, line, theirs, blank, from_leader) || greeting;
-	if (!identity_is_id(ours))
-		return align(n, theirs, from_leader) || greeting;
+	/* One of the two is LEGACY, and the other FOUNDING.  A node without entries follows the other. */
+	if (!identity_is_id(ours)) {
+		if (is_empty(n) && (theirs == IDENTITY_LEGACY || from_leader))
+			set_id(n, theirs);
+		return n->identity.id == theirs || greeting;
+	}
 	/* A node without entries must not bring the id of a cluster that has since been emptied into a new one. */
 	if (theirs == IDENTITY_FOUNDING && greeting && is_empty(n))
 		set_id(n, theirs);

@@ -31,8 +31,6 @@ static inline bool identity_is_id(uint64_t id)
 void identity_found(struct node *, uint64_t after);
 /* Takes a record of the log.  Returns false for a record of another kind. */
 bool identity_load(struct identity *, struct wire_text json);
-/* Call when the whole directory is loaded. */
-void identity_loaded(struct node *);
 /* Repeats the record in a new segment. */
 void identity_record(struct node *);
 

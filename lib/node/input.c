@@ -171,12 +171,10 @@ static void take_peer_down(struct node *n, const struct wire_line *line)
 static void take_long_line(struct node *n, const struct wire_line *line)
 {
 	static const char *const names[] = { "bytes", NULL };
-	struct wire_names *prepared = wire_names_new(names);
 	struct wire_value field;
 	uint64_t bytes;
 
-	wire_body(prepared, line->body, &field);
-	wire_names_free(prepared);
+	wire_fields(names, line->body, &field);
 	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && node_knows(n, line, false, false))
 		n->patient_until_ns = n->now_ns + bytes * LONG_LINE_NS_PER_BYTE;
 }

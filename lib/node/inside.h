@@ -242,6 +242,8 @@ struct node {
 /* --- driver.c --- */
 /* What the protocol says to it, until the next event. */
 const struct outcome *driver_event(struct node *, const struct event *);
+/* The index of the first command, or 0 if the protocol refuses them. */
+uint64_t driver_propose(struct node *, const struct wire_text *command, size_t count);
 /* The protocol's standing without its status fields. */
 void driver_standing(struct node *, struct standing *);
 /* Of the committed configuration: 0 is no member, 1 a learner, 2 a voter. */
@@ -389,6 +391,8 @@ void cluster_refuse(struct node *, const struct wire_line *);
 
 /* --- disk.c --- */
 void disk_turn(struct node *);
+/* Flushes in this thread, before the node takes part. */
+void disk_flush_now(struct node *);
 void disk_close(struct node *);
 
 /* --- slow_disk.c --- */
@@ -408,6 +412,7 @@ void heap_grow(struct heap *);
 void heap_settle(struct heap *);
 
 /* --- load.c --- */
+/* Opens the protocol.  The store and the machine are open. */
 void load_begin(struct node *);
 /* True: all is read.  first: as much as may be read before anything else happens. */
 bool load_some(struct node *, bool first);

@@ -41,12 +41,6 @@ static uint64_t least_silence(const struct node *n)
 	return most < SILENCE_NS ? most : SILENCE_NS;
 }
 
-static void ask(struct node *n, struct joiner *j)
-{
-	version_ask(n, j->name);
-	j->asked_ns = n->now_ns;
-}
-
 static struct joiner *add(struct node *n, const char *name)
 {
 	struct joiner *j;
@@ -56,9 +50,9 @@ static struct joiner *add(struct node *n, const char *name)
 	if (n->joiners == JOINERS_MAX)
 		return NULL;
 	j = &n->joiner[n->joiners++];
-	*j = (struct joiner){ .heard_ns = n->now_ns };
+	*j = (struct joiner){ .asked_ns = n->now_ns, .heard_ns = n->now_ns };
 	snprintf(j->name, sizeof(j->name), "%s", name);
-	ask(n, j);
+	version_ask(n, name);
 	return j;
 }
 
@@ -76,8 +70,10 @@ bool joiner_is_there(struct node *n, const char *name, uint64_t deadline_ns, con
 		return true;
 	if (!j && !(j = add(n, name)))
 		return false;
-	if (n->now_ns - j->asked_ns >= silence / 8)
-		ask(n, j);
+	if (n->now_ns - j->asked_ns >= silence / 8) {
+		version_ask(n, name);
+		j->asked_ns = n->now_ns;
+	}
 	/* One that loads a large snapshot says nothing meanwhile. */
 	if ((j->is_there || m) && silence < left / 2)
 		silence = left / 2;
@@ -146,12 +142,10 @@ static uint64_t needed_version(const struct node *n)
 static void look_at(struct node *n, struct joiner *j, const struct wire_line *line)
 {
 	static const char *const names[] = { "voters", "cluster", "ballot", "cluster_id", "last_index", NULL };
-	struct wire_names *prepared = wire_names_new(names);
 	struct wire_value field[FIELDS];
 	bool paxos = !strcmp(n->protocol->name, "paxos");
 
-	wire_body(prepared, line->body, field);
-	wire_names_free(prepared);
+	wire_fields(names, line->body, field);
 	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' is a %s-node, and the members are not", j->name, paxos ? "raft" : "paxos");
 	else if (is_elsewhere(n, field))

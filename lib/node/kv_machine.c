@@ -120,12 +120,10 @@ static struct wire_text inside(const struct wire_value *string)
 static struct wire_text newest(struct wire_text body)
 {
 	static const char *const fields[] = { "type", "txn", "needs", NULL };
-	struct wire_names *names = wire_names_new(fields);
 	struct wire_value field[3], op, name;
 	struct wire_walk all, one;
 
-	wire_body(names, body, field);
-	wire_names_free(names);
+	wire_fields(fields, body, field);
 	if (field[1].kind == WIRE_OTHER && wire_walk_init(&all, field[1].json))
 		while (wire_walk_next(&all, &op))
 			if (wire_walk_init(&one, op.json) && wire_walk_next(&one, &name) && name.kind == WIRE_STRING &&

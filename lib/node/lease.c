@@ -40,12 +40,6 @@ static const uint64_t MS = 1000000;
 #define ASK_NS (20 * MS)        /* between two questions: a keep can wait so long, and shares the messages with others */
 #define LATE_NS (250 * MS)
 
-/* The index of the first command, or 0 if the protocol refuses them. */
-static uint64_t propose(struct node *n, const struct wire_text *command, size_t count)
-{
-	return driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } })->number;
-}
-
 /* --- Keep --- */
 
 void lease_keep(struct node *n, const struct origin *o, struct wire_text body)
@@ -106,7 +100,7 @@ static void log_renewals(struct node *n)
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
 		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &b);
 		if (b.len)
-			propose(n, &(struct wire_text){ b.at, b.len }, 1);
+			driver_propose(n, &(struct wire_text){ b.at, b.len }, 1);
 	}
 	buf_release(&b);
 }
@@ -158,7 +152,7 @@ static void end_those_over(struct node *n)
 		command[i].p = p;
 		p += command[i].len;
 	}
-	propose(n, command, count);
+	driver_propose(n, command, count);
 	buf_release(&texts);
 }
 
@@ -175,7 +169,7 @@ static bool take_over(struct node *n)
 	if (l->begun != n->epoch) {
 		l->begins = 0;
 		if (n->machine->leases->count(n->m)) {
-			l->begins = propose(n, &begins, 1);
+			l->begins = driver_propose(n, &begins, 1);
 			if (!l->begins)
 				return false;
 		}

@@ -86,16 +86,23 @@ int load_snapshot(struct node *n, uint64_t index, struct buf *header, struct sto
 
 void load_begin(struct node *n)
 {
-	struct loading *l = must_calloc(1, sizeof(*l));
-	int rc = store_snapshot_newest(n->store, &l->snapshot, &l->bytes);
+	struct loading *l = n->loading = must_calloc(1, sizeof(*l));
+	struct members first = { 0 };
+	const char *why = NULL;
+	int rc;
 
+	node_first_members(n, &first);
+	log_init(&n->log);
+	n->p = n->protocol->open(n, n->options, &first, &why);
+	if (!n->p)
+		die_usage("%s", why);
+	rc = store_snapshot_newest(n->store, &l->snapshot, &l->bytes);
 	if (rc && rc != STORE_ENONE)
 		node_die(rc, "cannot find the newest snapshot of '%s': %s", n->id, strerror(errno));
 	if (l->snapshot)
 		n->machine->reset(n->m);
 	l->node = n;
 	l->told_ns = n->now_ns;
-	n->loading = l;
 }
 
 void load_release(struct node *n)
@@ -165,7 +172,8 @@ static bool read_slice(struct loading *l)
 		node_die(rc, "%s", report.text);
 	if (*torn.text)
 		warn("%s", torn.text);
-	identity_loaded(n);
+	if (!n->identity.recorded && !n->log.last)
+		n->identity.id = IDENTITY_FOUNDING;
 	n->rotated = false;
 	n->heap.upto = n->log.last;
 	load_release(n);

@@ -99,19 +99,14 @@ bool members_are_in(struct wire_text text)
 	enum { TYPE_AT = 9 };
 	static const char begin[] = "{\"type\":\"config\"";
 	static const char *const fields[] = { "type", NULL };
-	struct wire_names *names;
 	struct wire_value type;
 	size_t same = 0;
-	bool are;
 
 	/* Nearly all begin with their type, without an escape. */
 	while (same < sizeof(begin) - 1 && same < text.len && text.p[same] == begin[same])
 		same++;
 	if (same >= TYPE_AT && same < text.len && text.p[same] != '\\')
 		return same == sizeof(begin) - 1;
-	names = wire_names_new(fields);
-	wire_body(names, text, &type);
-	are = wire_is(&type, "config");
-	wire_names_free(names);
-	return are;
+	wire_fields(fields, text, &type);
+	return wire_is(&type, "config");
 }

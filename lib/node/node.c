@@ -169,8 +169,6 @@ static void open_node(struct node *n, const char *const *members, size_t count)
 {
 	const struct node_options *o = n->options;
 	char *cluster = count || o->join ? cluster_text(members, count, o->join) : NULL;
-	struct members first = { 0 };
-	const char *why = NULL;
 
 	if (o->restore)
 		node_restore(n, cluster);
@@ -180,15 +178,10 @@ static void open_node(struct node *n, const char *const *members, size_t count)
 		close_unnamed(n);
 		return;
 	}
-	node_first_members(n, &first);
-	log_init(&n->log);
 	n->machine = o->machine ? &external_machine : &kv_machine;
 	n->m = o->machine ?
 		external_machine_open(n, o->machine, o->machine_timeout_ns, o->lockstep) :
 		kv_machine_open(o->seed);
-	n->p = n->protocol->open(n, o, &first, &why);
-	if (!n->p)
-		die_usage("%s", why);
 	load_begin(n);
 	if (load_some(n, true))
 		begin(n);

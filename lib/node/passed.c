@@ -215,8 +215,7 @@ static uint64_t propose(struct node *n, struct buf *text)
 	uint64_t index;
 
 	buf_putc(text, '}');
-	index = driver_event(n, &(struct event){
-		.kind = EVENT_PROPOSE, .commands = { &(struct wire_text){ text->at, text->len }, 1 } })->number;
+	index = driver_propose(n, &(struct wire_text){ text->at, text->len }, 1);
 	buf_release(text);
 	return index;
 }

@@ -21,11 +21,9 @@ _Static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) 
 bool paxos_header_read(struct wire_text header, struct paxos_snapshot *s, struct paxos_config *config)
 {
 	static const char *const fields[] = { "last_included_index", NULL };
-	struct wire_names *names = wire_names_new(fields);
 	struct wire_value field;
 
-	wire_body(names, header, &field);
-	wire_names_free(names);
+	wire_fields(fields, header, &field);
 	return wire_u64(&field, &s->index) && paxos_config_read(header, config);
 }
 
@@ -213,16 +211,13 @@ const char *paxos_driver_load_record(void *p, struct wire_text json, struct stor
 	};
 	struct wire_text value;
 	struct wire_value field[WIRE_FIELDS_MAX];
-	struct wire_names *names;
 	struct paxos_ballot ballot;
 	paxos_slot slot;
 	bool reg = json.len > 12 && !memcmp(json.p, "{\"instance\":", 12);
 
 	if (paxos_record_is_entry(json, &slot, &ballot, &value))
 		return load_slot(p, slot, &ballot, value, pos);
-	names = wire_names_new(reg ? of_register : others);
-	wire_body(names, json, field);
-	wire_names_free(names);
+	wire_fields(reg ? of_register : others, json, field);
 	return reg ? load_register(p, field, pos) : load_other(p, field);
 }
 

@@ -280,15 +280,6 @@ static bool is_blank(const struct raft_driver *d)
 	return !raft_last_index(d->core) && (!raft_votes(d->core) || !raft_config_latest(d->core)->count);
 }
 
-static void ask_about_us(struct raft_driver *d, const char *peer)
-{
-	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
-
-	snprintf(hello.peer, sizeof(hello.peer), "%s", peer);
-	if (strcmp(peer, node_id(d->node)) != 0)
-		send_message(d, &hello);
-}
-
 /*
  * A voter without an id may have missed the end of its own cluster's founding, or may be founding a second cluster.  In the second
  * case the members of the first cluster know another directory of this name.
@@ -298,16 +289,20 @@ static bool same_cluster(void *p, bool from_member, bool from_leader)
 	struct raft_driver *d = p;
 	const struct raft_message *m = d->message;
 	const struct raft_config *config = raft_config_latest(d->core);
+	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
 
 	(void)from_member, (void)from_leader;
 	if (!raft_votes(d->core) || !config->count || !d->incarnation)
 		return true;
 	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
 		return !m->known;
-	if (node_now(d->node) >= d->ask_again_ns) {
-		d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
-		for (uint32_t i = 0; i < config->count; i++)
-			ask_about_us(d, config->member[i].name);
+	if (node_now(d->node) < d->ask_again_ns)
+		return false;
+	d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
+	for (uint32_t i = 0; i < config->count; i++) {
+		memcpy(hello.peer, config->member[i].name, sizeof(hello.peer));
+		if (strcmp(hello.peer, node_id(d->node)) != 0)
+			send_message(d, &hello);
 	}
 	return false;
 }

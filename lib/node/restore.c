@@ -154,16 +154,6 @@ static void add_header(struct node *n, struct buf *lines, uint64_t index)
 	buf_release(&json);
 }
 
-static void flush(struct node *n)
-{
-	struct store_report report;
-	int rc = store_flush_begin(n->store) ? store_flush(n->store, &report) : 0;
-
-	if (rc)
-		node_die(rc, "%s", report.text);
-	store_flush_end(n->store);
-}
-
 static void write_all(struct node *n, struct file *f, const struct backup_head *head)
 {
 	struct store_writer *w;
@@ -192,7 +182,7 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 		die(EXIT_DATA, "'%s' is another one than a moment ago", f->path);
 	close_file(f);
 	buf_release(&lines);
-	flush(n);
+	disk_flush_now(n);
 	rc = store_writer_finish(w, &bytes, &report);
 	if (rc)
 		node_die(rc, "%s", report.text);

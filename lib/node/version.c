@@ -222,8 +222,7 @@ void version_turn(struct node *n)
 		return;
 	}
 	if (!who_lacks(n, &lacks)) {
-		if (v->epoch != n->epoch &&
-		    driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { &TEXT(KV_COMMAND_VERSION), 1 } })->number)
+		if (v->epoch != n->epoch && driver_propose(n, &TEXT(KV_COMMAND_VERSION), 1))
 			v->epoch = n->epoch;
 		return;
 	}

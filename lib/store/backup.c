@@ -38,11 +38,9 @@ void backup_feed(struct backup_reader *b, const char *bytes, size_t len)
 static const char *read_head(struct backup_head *head, struct wire_text json)
 {
 	static const char *const fields[] = { "backup", "protocol", "state", "number", "index", NULL };
-	struct wire_names *names = wire_names_new(fields);
 	struct wire_value field[5];
 
-	wire_body(names, json, field);
-	wire_names_free(names);
+	wire_fields(fields, json, field);
 	if (!wire_u64(&field[0], &head->version))
 		return "this is no backup";
 	if (head->version != BACKUP_VERSION)
