@@ -6,6 +6,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
+#include "lib/node/repair.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -41,7 +42,9 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 	}
 	if (n->machine->load(n->m, json, len))
 		return pause_after(l, len);
-	*why = "not a line of this machine's state";
+	/* Its checksum is right, so the directory needs no repair. */
+	repair_set_directory(NULL);
+	*why = "not a line of this machine's state (check --machine and the release)";
 	return STORE_ECORRUPT;
 }
 

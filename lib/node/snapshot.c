@@ -132,7 +132,7 @@ static void finish_done(void *arg)
 	} else if (t->index == n->damaged) {
 		/* The protocol knows a snapshot by its index, and has its size. */
 		if (t->bytes != n->snapshot_bytes && t->index == n->snapshot_index)
-			node_die(STORE_ECORRUPT, "node '%s' replaced a damaged snapshot: restart it", n->id);
+			die(EXIT_DATA, "node '%s' replaced a damaged snapshot: restart it", n->id);
 		n->damaged = 0;
 	}
 	n->changed = true;

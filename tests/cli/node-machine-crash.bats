@@ -144,6 +144,13 @@ old_logs() {
 	assert_equal "$(jq 'select(.dest == "c").body.stamp' out)" 77
 }
 
+@test "a snapshot of keys that is opened with --machine gets no advice to move the directory" {
+	request 1 n1 '"type":"write","key":"k","value":1' |
+		"$NODE" --id n1 --nodes n1 --data n1 --lockstep --snapshot-every 1 >out 2>err
+	run -3 single cat </dev/null
+	assert_regex "$(tail -n 1 err)" "check --machine and the release\)$"
+}
+
 @test "a command with a reply is not skipped when the program crashes on it later" {
 	apply 1 n1 crash | single "$good"
 	run -4 single "$bad" </dev/null
