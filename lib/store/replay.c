@@ -361,7 +361,8 @@ static int settle(struct replay *r, size_t last)
 	}
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
-	now.first = s->first_kept = s->segment[0].number;
+	now.first = s->segment[0].number;
+	s->first_kept = s->segment[0].number;
 	now.last = s->segment[last].number - !s->begun;
 	if (!s->first_file)
 		s->first_file = s->segment[0].number;
