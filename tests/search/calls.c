@@ -142,7 +142,8 @@ static void judge_reply(struct call *c)
 	if (is_bad(c)) {
 		if (code != UNSUPPORTED && code != MALFORMED && code != UNAVAILABLE && code != TIMEOUT)
 			wrong(c, "a bad request is not refused", "");
-	} else if (code == MALFORMED || (code == UNSUPPORTED && set.machine != 2)) {
+	} else if ((code == MALFORMED && !field(c->request, "offset")) ||
+		   (code == UNSUPPORTED && set.machine != 2)) {
 		wrong(c, "a good request is called bad", "");
 	} else if (c->writes) {
 		if (!set.machine)

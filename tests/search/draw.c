@@ -131,7 +131,8 @@ static void draw_cluster(void)
 	if (with.down) {
 		put("down", draw_below(1U << NODES));
 		put("down_leader", draw_chance(50));
-		put("down_hangs", draw_chance(30));
+		put("down_hangs", draw_chance(25));
+		put("down_cut", DRAW(0, 0, 0, 1, 2));
 	}
 }
 
@@ -139,6 +140,7 @@ static void draw_options(void)
 {
 	put("by_init", with.by_init);
 	put("in_memory", with.in_memory);
+	put("metrics", with.metrics);
 	put("lease_reads", with.lease_reads);
 	put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
 	put("segment_kb", DRAW(4, 4, 16, 64));
@@ -156,7 +158,7 @@ static void draw_options(void)
 
 static void draw_surroundings(void)
 {
-	put("length_ms", DRAW(2000, 3000, 5000) * (with.slow_disk || with.absent ? 2 : 1));
+	put("length_ms", DRAW(2000, 3000, 5000) * (with.long_run ? 14 : with.slow_disk || with.absent ? 2 : 1));
 	put("delay_us", DRAW(50, 1000, 3000, 5000));
 	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000) : DRAW(0, 1000, 5000, 15000));
 	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);

@@ -107,7 +107,7 @@ static const struct fault *draw_kind(void)
 
 static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 {
-	uint64_t ms = 1 + draw_below(DRAW(10, 100, 400, 400, 1000, 2000));
+	uint64_t ms = 1 + draw_below(DRAW(10, 100, 400, 400, 1000, 2000) * (with.long_run ? DRAW(1, 10) : 1));
 	nodeset others = some_of(world.all & ~victims, (unsigned)DRAW(50, 100, 100));
 
 	if (shape == HINT)
@@ -140,7 +140,7 @@ uint64_t draw_fault(struct buf *action)
 	nodeset victims = draw_victim();
 
 	if (!pace_ms)
-		pace_ms = DRAW(80, 200, 400, 800) + set.disk_us / 1000;
+		pace_ms = DRAW(80, 200, 400, 800) * (with.long_run ? 8 : 1) + set.disk_us / 1000;
 	if (next_action) {
 		buf_puts(action, next_action);
 		next_action = NULL;

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-enum { BIG_BYTES = 11000 };
+enum { BIG_BYTES = 11000, DEPTH_MAX = 90 };
 
 #define PICK(list) ((list)[draw_below(sizeof(list) / sizeof(*(list)))])
 
@@ -12,18 +12,48 @@ static const char *const keys[] = {
 	"\"a\"", "\"b\"", "\"\\u0061\"", "\"ab\"", "\"list\"", "\"sum\"", "\"door\"", "7", "[\"slot\",1]", "\"é\"",
 	"{\"x\":1,\"y\":2}", "{\"y\":2, \"x\":1}",
 };
-static const struct { const char *name; unsigned ttl_ms; } leases[] = { { "x", 100 }, { "y", 300 }, { "z", 1000 } };
+static const struct { const char *name; unsigned ttl_ms; } leases[] = {
+	{ "x", 100 }, { "y", 300 }, { "z\\\"é", 1000 }, { "\\u0079", 300 },
+};
 
 struct draft draft;
 static struct buf *const out = &draft.body;
 
 /* --- Parts --- */
 
+const char *draw_ending(uint64_t number, int most)
+{
+	const char *text = "";
+
+	if (!with.odd_texts || number % 3 == 0)
+		return "";
+	if (number % 3 == 1)
+		return "\\\"\\\\\\né";
+	while (most--)
+		text = text_of("%s\\u0001", text);
+	return text;
+}
+
+/* As deep as a value may be, or nearly. */
+static const char *deep_value(void)
+{
+	const char *text = text_of("%" PRIu64, ++draft.counter);
+
+	for (uint64_t depth = DEPTH_MAX - draw_below(2); depth; depth--)
+		text = text_of("[%s]", text);
+	return text;
+}
+
 static const char *draw_key(void)
 {
 	if (with.same_text)
 		return keys[draw_below(1 + set.seed % 2)];
 	return with.many_keys && draw_chance(70) ? text_of("\"a%" PRIu64 "\"", draw_below(45)) : PICK(keys);
+}
+
+static const char *decoded(const char *name)
+{
+	return string_of(json_loads(text_of("\"%s\"", name), JSON_DECODE_ANY, NULL));
 }
 
 static const struct cell *cell_of(const char *key)
@@ -50,6 +80,8 @@ static const char *draw_value(void)
 
 	if (with.same_text)
 		return draw_chance(50) ? "0" : "1";
+	if (with.odd_texts && draw_chance(10))
+		return deep_value();
 	if (pad)
 		return text_of(draw_chance(50) ? "\"%" PRIu64 "%*s\"" : "[%" PRIu64 ",\"%*s\"]", ++draft.counter,
 			       pad, "é");
@@ -62,7 +94,7 @@ static const char *seen_value(const char *key)
 {
 	const char *text = cell_of(key)->value && draw_chance(80) ? json_text(cell_of(key)->value) : "0";
 
-	return strlen(text) + out->len < 500 ? text : "0";
+	return strlen(text) + out->len < 500 && !strstr(text, "[[[[") ? text : "0";
 }
 
 /* Mostly one of the recent past; else one of the future or of the first cluster. */
@@ -83,7 +115,7 @@ void draw_maybe(unsigned percent, const char *fields)
 static uint64_t lease_id(const char *name)
 {
 	uint64_t at = history->top - (draw_chance(70) ? 0 : draw_below(history->top));
-	const struct lease *lease = model_lease(history->entry[at].state, name);
+	const struct lease *lease = model_lease(history->entry[at].state, decoded(name));
 
 	return lease ? lease->id : 1;
 }
@@ -259,7 +291,7 @@ static void put_lease(const char *name, unsigned id_percent)
 
 static void draw_lease(void)
 {
-	uint64_t which = draw_below(3);
+	uint64_t which = draw_below(sizeof(leases) / sizeof(*leases));
 
 	put_lease(leases[which].name, 15);
 	buf_printf(out, ",\"ttl\":%u", draw_chance(95) ? leases[which].ttl_ms : 200);
@@ -279,7 +311,7 @@ static void draw_keep(void)
 		draw_release();
 		return;
 	}
-	buf_puts(out, ",\"leases\":[\"x\",\"y\",\"z\"]");
+	buf_printf(out, ",\"leases\":[\"%s\",\"%s\",\"%s\"]", leases[0].name, leases[1].name, leases[2].name);
 	for (int i = draw_chance(50) ? 0 : 3; i < 3; i++)
 		buf_printf(out, "%s%" PRIu64 "%s", i ? "," : ",\"lease_ids\":[", lease_id(leases[i].name),
 			   i == 2 ? "]" : "");
@@ -327,7 +359,7 @@ static void draw_unwatch(void)
 static void draw_apply(void)
 {
 	if (with.bad_commands && draw_chance(2))
-		buf_printf(out, ",\"command\":\"%s\"", draw_chance(50) ? "hang" : "crash");
+		buf_printf(out, ",\"command\":\"%s\"", draw_chance(40) ? "hang" : draw_chance(70) ? "crash" : "babble");
 	else
 		buf_printf(out, ",\"command\":%" PRIu64 ",\"x\":\"%*s\"", ++draft.counter, padding(BIG_BYTES), "");
 }
@@ -335,9 +367,11 @@ static void draw_apply(void)
 /* Some registers are contested just now, by both kinds of request. */
 static const char *draw_instance(char kind)
 {
+	uint64_t number = 1 + draw_below(with.many_keys ? 30 : 3);
+
 	if (draw_chance(25))
 		return text_of("m%" PRIu64, world.now_ns / (SECOND / 2));
-	return text_of("%c%" PRIu64, kind, 1 + draw_below(with.many_keys ? 30 : 3));
+	return text_of("%c%" PRIu64 "%s", kind, number, draw_ending(number + 2, 250));
 }
 
 static void draw_propose(void)
@@ -359,7 +393,7 @@ static void draw_change(void)
 	if (draw_chance(40))
 		return;
 	buf_printf(out, ",\"to\":\"%" PRIu64 "%*s\"", ++draft.counter, padding(BIG_BYTES / 2), "");
-	buf_printf(out, ",\"from\":%s", json_text(register_value(name)));
+	buf_printf(out, ",\"from\":%s", json_text(register_value(decoded(name))));
 }
 
 static void draw_join(void)
@@ -382,6 +416,13 @@ static void draw_transfer(void)
 
 static void draw_backup(void)
 {
+	const struct call *old = draw_chance(20) ? recent("backup_ok", RECENT) : NULL;
+
+	if (old) {
+		buf_printf(out, ",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, number_in(old->reply, "backup"),
+			   draw_scale(50000));
+		draft.node = old->node;
+	}
 	draw_maybe(10, ",\"stale\":true");
 }
 

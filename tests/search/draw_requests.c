@@ -22,7 +22,9 @@ static void put_session_fields(void)
 		sessions[which].seq = 0;
 	}
 	sessions[which].seq += with.needs && draw_chance(5) ? draw_scale(20) : 1;
-	buf_printf(out, ",\"session\":\"s%" PRIu64 "\",\"seq\":%" PRIu64, sessions[which].name, sessions[which].seq);
+	buf_printf(out, ",\"session\":\"%s%" PRIu64 "%s\",\"seq\":%" PRIu64,
+		   with.odd_texts && draw_chance(30) ? "\\u0073" : "s", sessions[which].name,
+		   draw_ending(sessions[which].name, 58), sessions[which].seq);
 	/* A stamp has to be safe whatever its value. */
 	if (draw_chance(80))
 		buf_printf(out, ",\"stamp\":%" PRIu64,
@@ -74,7 +76,7 @@ uint64_t draw_request(struct buf *action)
 	static uint64_t pace_ms;
 
 	if (!pace_ms)
-		pace_ms = DRAW(8, 20, 50) * (with.slow_disk ? 2 : 1);
+		pace_ms = DRAW(8, 20, 50) * (with.long_run ? 12 : with.slow_disk ? 2 : 1);
 	out->len = 0;
 	draft.node = NULL;
 	draft.client = NULL;

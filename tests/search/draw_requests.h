@@ -27,6 +27,8 @@ struct kind {
 };
 
 const struct kind *draw_kind(void);
+/* What follows a name with this number: nothing, or characters that need escapes, or this many bytes. */
+const char *draw_ending(uint64_t number, int most);
 const char *draw_name(nodeset among);
 /* Appends the fields with this chance. */
 void draw_maybe(unsigned percent, const char *fields);

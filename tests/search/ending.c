@@ -92,11 +92,15 @@ static void take_down(struct node *n)
 	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members(), left) ||
 	    !operator_may_lose(n) || (world.first & ~whole_nodes()))
 		return;
-	tell("%s %s for good", n->name, set.down_hangs ? "has a disk that hangs" : "is down");
+	tell("%s %s for good", n->name,
+	     set.down_hangs ? "has a disk that hangs" : set.down_cut ? "is cut off" : "is down");
 	n->gone = true;
 	if (set.down_hangs && !set.in_memory) {
 		n->order.disk_stalled_ns = NEVER;
 		n->input_ns = world.now_ns;
+	} else if (set.down_cut) {
+		network_cut(set.down_cut == 1 ? world.all : n->bit, set.down_cut == 1 ? n->bit : world.all,
+			    NEVER / 2, false);
 	} else {
 		process_kill(n);
 	}
@@ -222,7 +226,10 @@ static bool a_node_joins_and_leaves(void)
 			joiner = n;
 	if (!joiner || set.grid || world.has_counts)
 		return true;
-	return has_changed(&join, "node", joiner) && (set.seed % 2 || has_changed(&leave, "node", joiner));
+	if (!has_changed(&join, "node", joiner))
+		return false;
+	return set.seed % 2 || !is_quorum(latest()->voters & ~joiner->bit, healthy() & whole_nodes() & ~set.far) ||
+	       has_changed(&leave, "node", joiner);
 }
 
 /* The new leader has one election timeout, which is too short for a slow disk. */

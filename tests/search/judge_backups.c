@@ -75,6 +75,9 @@ void judge_backup(struct call *c)
 {
 	const json_t *data = field(c->reply, "data");
 
+	/* A plan may read at any offset, which only has to do no harm. */
+	if (!c->first && field(c->request, "offset"))
+		return;
 	if (!c->first)
 		c->first = c;
 	buf_add(&c->first->backup, json_string_value(data), json_string_length(data));

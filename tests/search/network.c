@@ -170,8 +170,9 @@ void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds)
 
 void quiet_for(uint64_t ns)
 {
-	if (world.quiet_ns != NEVER)
-		world.quiet_ns = ns == NEVER ? NEVER : world.now_ns + ns;
+	if (world.quiet_ns == NEVER)
+		return;
+	world.quiet_ns = ns == NEVER ? NEVER : world.now_ns + ns;
 	network_cut(world.all, world.all, 0, false);
 	network_cut(world.all, world.all, 0, true);
 	EACH_NODE(n, world.all) {

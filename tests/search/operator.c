@@ -148,7 +148,7 @@ static void add_paxos_options(struct arguments *a, const struct node *n)
 		add(a, "--quorum-grid", "grid");
 }
 
-static void add_options(struct arguments *a)
+static void add_options(struct arguments *a, const struct node *n)
 {
 	add_number(a, "--request-timeout", request_timeout_ns() / MS, "ms");
 	add_number(a, "--election-timeout", set.election_ms, "ms");
@@ -160,6 +160,8 @@ static void add_options(struct arguments *a)
 	add_number(a, "--machine-timeout", set.machine ? 200 : 0, "ms");
 	if (set.machine)
 		add(a, "--machine", set.machine == 1 ? "sum" : "forgetful");
+	if (set.metrics)
+		add(a, "--metrics", text_of("%s.prom", n->name));
 	if (set.lease_reads)
 		add(a, "--lease-reads", NULL);
 	if (set.wait_for_all)
@@ -174,7 +176,7 @@ void operator_start(struct node *n)
 	n->start_ns = NEVER;
 	if (n->pid || n->gone)
 		return;
-	add_options(&a);
+	add_options(&a, n);
 	if (set.paxos)
 		add_paxos_options(&a, n);
 	if (n->joins)

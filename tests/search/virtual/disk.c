@@ -40,6 +40,7 @@ static bool fails(void)
 	if (!calls_left || --calls_left)
 		return false;
 	if (!trip_errno) {
+		witness_report();
 		link_last_report();
 		_exit(EXIT_TRIPPED);
 	}

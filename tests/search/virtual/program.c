@@ -1,8 +1,8 @@
 /*
  * The --machine program, in virtual time, behind the interface of lib/base/shell.h.
  *
- * A command that is a number changes the sum, which is the answer. The command "hang" is never answered, and "crash"
- * ends the program. With `--machine forgetful` it makes no snapshots.
+ * A command that is a number changes the sum, which is the answer. The command "hang" is never answered, "crash" ends
+ * the program, and the answer to "babble" is no JSON. With `--machine forgetful` it makes no snapshots.
  */
 #include "lib/base/shell.h"
 #include "tests/search/virtual/virtual.h"
@@ -41,6 +41,8 @@ static void take_line(const char *line)
 		program.state = HANGS;
 	} else if (strstr(line, "\"crash\"")) {
 		program.state = ENDED;
+	} else if (strstr(line, "\"babble\"")) {
+		buf_puts(&program.out, "Traceback\n");
 	} else if (strstr(line, "\"command\":")) {
 		report.program_sum = program_step(report.program_sum, number_after(line, "\"command\":"));
 		buf_printf(&program.out, "%" PRIu64 "\n", report.program_sum);
