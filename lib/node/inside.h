@@ -114,6 +114,7 @@ struct node {
 	uint64_t placed;                /* bytes of `pending`, ever, up to where request_places has looked */
 	struct queue unrouted;          /* no leader is known, or it sent them back */
 	uint64_t last_write[WRITERS];   /* index of the last write from the clients of a slot */
+	uint64_t held_write[WRITERS];   /* deadline of their last write that was not proposed at once */
 	struct queue retried;           /* unrouted ones taken again in this turn: their texts live here */
 	uint64_t unrouted_until_ns;     /* not taken again before */
 
@@ -468,7 +469,7 @@ void admin_committed(struct node *);
 void admin_deposed(struct node *, bool by_next_election);
 /* The read that confirms a transfer has passed. */
 void admin_transferred(struct node *, const struct origin *, struct wire_text body);
-/* These entries were truncated, or a snapshot took their place. */
+/* These entries were truncated or replaced, or a snapshot took their place. */
 void admin_lost(struct node *, uint64_t from, uint64_t upto);
 /* Does a join of that node wait here? */
 bool admin_joins(struct node *, const char *name);

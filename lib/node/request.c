@@ -116,10 +116,28 @@ bool request_is_lost_here(struct node *n, const struct origin *o)
 	return true;
 }
 
-/* What the leader alone answers, at another node or at a leader that is overloaded. */
+/* A leader holds a read back while it holds an earlier write of that client.  Queues are ordered by deadline. */
+static void take_read(struct node *n, const struct origin *o, struct wire_text body)
+{
+	uint64_t held = n->leads ? n->held_write[request_slot(o->src)] : 0;
+
+	if (read_stale(n, o, body))
+		return;
+	if (queue_deadline(&n->unrouted) <= held || queue_deadline(&n->newer.waiting) <= held)
+		queue_push(&n->unrouted, 0, o, body);
+	else
+		read_take(n, o, body);
+}
+
+/* What the leader alone answers, at another node or at a leader that cannot propose it yet. */
 static void send_on(struct node *n, const struct origin *o, struct wire_text body)
 {
-	if (driver_leads(n))
+	uint64_t *held = &n->held_write[request_slot(o->src)];
+
+	*held = o->deadline_ns > *held ? o->deadline_ns : *held;
+	if (takes_writes(n))
+		version_hold(n, o, body);
+	else if (driver_leads(n))
 		queue_push(&n->unrouted, 0, o, body);           /* until it takes writes again */
 	else if (o->forward)
 		forward_answer(n, o, (struct wire_text){ 0 });  /* back: it is not for us */
@@ -180,18 +198,14 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 		answer_error(n, o, WIRE_MALFORMED, error);
 	else if (request_full(n))
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
-	else if (class != MACHINE_READ && !(class == MACHINE_KEEP ? driver_leads(n) : takes_writes(n)))
-		send_on(n, o, body);
-	else if (class == MACHINE_WRITE)
-		propose_with_the_turn(n, o, body, &places);
-	else if (class == MACHINE_KEEP)
+	else if (class == MACHINE_READ)
+		take_read(n, o, body);
+	else if (class == MACHINE_KEEP && driver_leads(n))
 		lease_keep(n, o, body);
-	else if (class == MACHINE_WRITE_2 && version_is_there(n))
+	else if (takes_writes(n) && (class == MACHINE_WRITE || version_is_there(n)))
 		propose_with_the_turn(n, o, body, &places);
-	else if (class == MACHINE_WRITE_2)
-		version_hold(n, o, body);
-	else if (!read_stale(n, o, body))
-		read_take(n, o, body);
+	else
+		send_on(n, o, body);
 }
 
 /* --- A turn --- */
@@ -352,6 +366,7 @@ void request_replaced(struct node *n, uint64_t index)
 {
 	/* Who has it accepted in an older ballot may be asked next, and then it is found. */
 	end_with(n, index, WIRE_TIMEOUT, open_outcome);
+	admin_lost(n, index, index);
 }
 
 void request_passed_over(struct node *n, uint64_t index)

@@ -125,6 +125,28 @@ assert_replies() {
 	assert_replies txn_ok
 }
 
+@test "read: a leader that holds a write back holds the later reads of that client, and no others" {
+	{
+		leading
+		echo '1010 c1 {"type":"write","msg_id":1,"key":"x","value":1,"needs":[]}'
+		echo '1011 c1 {"type":"read","msg_id":2,"key":"x"}'
+		echo '1011 c2 {"type":"read","msg_id":2,"key":"x"}'
+		ack 1012 1 1 '"round":1'
+	} >asked
+	scene <asked
+	assert_replies ""
+	assert_equal "$(jq 'select(.dest == "c2").body.code' scene.out)" 20
+	scene <<-END
+		$(cat asked)
+		1013 n2 {"type":"status_ok","in_reply_to":1,"understands":2}
+		1013 n3 {"type":"status_ok","in_reply_to":1,"understands":2}
+		$(ack 1014 1 2)
+		1015 net {"type":"tick"}
+		$(ack 1016 1 3 '"round":2')
+	END
+	assert_replies "write_ok read_ok"
+}
+
 @test "admin: a change that is already made is confirmed by a majority before the reply" {
 	for request in '"leave","node":"n9"' '"join","node":"n3"' '"transfer","to":"n1"'; do
 		{ leading && echo "1010 c1 {\"msg_id\":1,\"type\":$request}"; } >asked

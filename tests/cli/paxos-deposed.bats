@@ -1,0 +1,39 @@
+#!/usr/bin/env bats
+# paxos-node: a leave at a leader that does not know that it was deposed.  The peers are scripted.
+
+NODE=${NODE:-paxos-node}
+load node.bash
+
+setup() {
+	[ "$NODE" = paxos-node ] || skip "for paxos-node"
+	node_setup
+}
+
+# deposed_leave [FIELD]: n1 proposes the leave of n3 in slot 1, then learns from n2 that such a leave is chosen there.
+deposed_leave() {
+	local options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
+	local config='{"type":"config","voters":["n1","n2"],"learners":[],"version":1,"epoch":1}'
+
+	"$NODE" --id n1 "${options[@]}" --founding --lockstep </dev/null
+	sed 's/$/\n> */' >scene <<-.
+		0 net {"type":"tick"}
+		200 net {"type":"tick"}
+		201 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"pre":true,"incarnation":2}
+		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
+		203 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":0,"incarnation":2}
+		210 c1 {"type":"leave","msg_id":1,"node":"n3"}
+		220 n2 {"type":"accept","ballot":[2,"n2"],${1:-}"slot":1,"upto":1,"incarnation":2,"values":[$config]}
+	.
+	play "${options[@]}" <scene
+	said=$(jq -r '.body | select(.type == "leave_ok" or .type == "forward") | .type' scene.out)
+}
+
+@test "leave: an equal entry of another leader may be older than the request, so that leader is asked" {
+	deposed_leave
+	assert_equal "$said" forward
+}
+
+@test "leave: an entry that the successor found in the old ballot is confirmed" {
+	deposed_leave '"in":[1,"n1"],'
+	assert_equal "$said" leave_ok
+}
