@@ -330,9 +330,7 @@ void admin_transferred(struct node *n, const struct origin *o, struct wire_text 
 
 void admin_turn(struct node *n)
 {
-	struct waiting *w;
-
-	for (w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
+	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w)) {
 		if (w->done)
 			continue;
 		if (kind_of(w) == ADMIN_SNAPSHOT) {
@@ -345,8 +343,7 @@ void admin_turn(struct node *n)
 		if (!driver_founding(n))
 			push_on(n, w);
 	}
-	while ((w = queue_front(&n->changes)) && w->done)
-		queue_pop(&n->changes);
+	queue_pop_done(&n->changes);
 	joiner_forget(n);
 	n->changes_due_ns = n->changes.count ? n->now_ns + RETRY_NS : UINT64_MAX;
 }

@@ -16,8 +16,7 @@ static void disk_done(void *arg)
 	struct node *n = arg;
 
 	/* Never retried: a flush that succeeds after one that failed proves nothing. */
-	if (n->disk_rc)
-		node_die(n->disk_rc, "%s", n->disk_report.text);
+	node_check(n->disk_rc, &n->disk_report);
 	n->preparing = false;
 	if (!n->flushing)
 		return;

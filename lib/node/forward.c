@@ -27,106 +27,88 @@
 enum { KEEP_BYTES = 1 << 16 };
 #define LINE_BYTES KNOB(FORWARD_LINE_BYTES, 1 << 17)
 
-/* --- To the leader --- */
+/* --- Lines --- */
 
-static void put_process(struct buf *b, uint64_t process)
+static void send_line(struct node *n, struct forward_line *line)
 {
-	if (!process)
+	bool requests = line == &n->requests_out;
+	struct buf *b;
+
+	if (!line->items.len)
 		return;
-	buf_puts(b, ",\"process\":");
-	buf_u64(b, process);
+	b = node_send(n, line->to, false);
+	buf_puts(b, requests ? "\"type\":\"forward\",\"epoch\":" : "\"type\":\"forward_ok\"");
+	if (requests)
+		buf_u64(b, n->epoch);
+	if (line->process) {
+		buf_puts(b, ",\"process\":");
+		buf_u64(b, line->process);
+	}
+	buf_puts(b, requests ? ",\"requests\":[" : ",\"answers\":[");
+	buf_add(b, line->items.at, line->items.len);
+	buf_putc(b, ']');
+	node_send_end(n, b);
+	buf_clear(&line->items, KEEP_BYTES);
 }
 
-static uint64_t next_number(struct node *n)
+/* The caller appends the other fields of the item, then calls end_item. */
+static struct buf *begin_item(struct node *n, struct forward_line *line, struct wire_text to, uint64_t process,
+			      uint64_t number)
 {
+	if (line->process != process || !text_is(to, line->to)) {
+		send_line(n, line);
+		line->process = process;
+		memcpy(line->to, to.p, to.len);
+		line->to[to.len] = '\0';
+	}
+	buf_puts(&line->items, line->items.len ? ",{\"id\":" : "{\"id\":");
+	buf_u64(&line->items, number);
+	return &line->items;
+}
+
+static void end_item(struct node *n, struct forward_line *line)
+{
+	buf_putc(&line->items, '}');
+	if (line->items.len > LINE_BYTES)
+		send_line(n, line);
+}
+
+/* --- To the leader --- */
+
+/* Returns the request's number. */
+static uint64_t add_request(struct node *n, struct wire_text body)
+{
+	struct wire_text leader = { n->leader, strlen(n->leader) };
+	struct buf *b;
+
 	if (!n->process)
 		n->process = n->now_ns % (WIRE_NUMBER_MAX - 1) + 1;
 	if (n->options->lockstep && n->forward_next <= n->now_ns / 1000)
 		n->forward_next = n->now_ns / 1000 + 1;
-	return n->forward_next++;
-}
-
-static void send_items(struct node *n)
-{
-	struct buf *b;
-
-	if (!n->forward_items.len)
-		return;
-	b = node_send(n, n->forward_to, false);
-	buf_puts(b, "\"type\":\"forward\",\"epoch\":");
-	buf_u64(b, n->epoch);
-	put_process(b, n->process);
-	buf_puts(b, ",\"requests\":[");
-	buf_add(b, n->forward_items.at, n->forward_items.len);
-	buf_putc(b, ']');
-	node_send_end(n, b);
-	buf_clear(&n->forward_items, KEEP_BYTES);
-}
-
-static void add_item(struct node *n, uint64_t number, struct wire_text body)
-{
-	struct buf *b = &n->forward_items;
-
-	if (strcmp(n->leader, n->forward_to)) {
-		send_items(n);
-		memcpy(n->forward_to, n->leader, strlen(n->leader) + 1);
-	}
-	buf_puts(b, b->len ? ",{\"id\":" : "{\"id\":");
-	buf_u64(b, number);
+	b = begin_item(n, &n->requests_out, leader, n->process, n->forward_next);
 	buf_puts(b, ",\"body\":");
 	buf_add(b, body.p, body.len);
-	buf_putc(b, '}');
-	if (b->len > LINE_BYTES)
-		send_items(n);
+	end_item(n, &n->requests_out);
+	return n->forward_next++;
 }
 
 void forward_request(struct node *n, const struct origin *o, struct wire_text body)
 {
-	uint64_t number = next_number(n);
-
 	n->count.forwarded++;
-	queue_push(&n->forwarded, number, o, body);
-	add_item(n, number, body);
+	queue_push(&n->forwarded, add_request(n, body), o, body);
 }
 
 uint64_t forward_read_index(struct node *n)
 {
-	uint64_t number = next_number(n);
-
-	add_item(n, number, TEXT("{\"type\":\"read_index\"}"));
-	return number;
+	return add_request(n, TEXT("{\"type\":\"read_index\"}"));
 }
 
 /* --- From the leader --- */
 
-static void send_answers(struct node *n)
-{
-	struct buf *b;
-
-	if (!n->answer_items.len)
-		return;
-	b = node_send(n, n->answer_to, false);
-	buf_puts(b, "\"type\":\"forward_ok\"");
-	put_process(b, n->answer_process);
-	buf_puts(b, ",\"answers\":[");
-	buf_add(b, n->answer_items.at, n->answer_items.len);
-	buf_putc(b, ']');
-	node_send_end(n, b);
-	buf_clear(&n->answer_items, KEEP_BYTES);
-}
-
 void forward_answer(struct node *n, const struct origin *o, struct wire_text inside)
 {
-	struct buf *b = &n->answer_items;
+	struct buf *b = begin_item(n, &n->answers_out, o->src, o->process, o->forward);
 
-	if (n->answer_process != o->process || !text_is(o->src, n->answer_to)) {
-		send_answers(n);
-		n->answer_process = o->process;
-		memcpy(n->answer_to, o->src.p, o->src.len);
-		n->answer_to[o->src.len] = '\0';
-	}
-	buf_puts(b, b->len ? ",{\"id\":" : "{\"id\":");
-	buf_u64(b, o->forward);
 	if (inside.len) {
 		buf_puts(b, ",\"body\":{");
 		buf_add(b, inside.p, inside.len);
@@ -134,15 +116,13 @@ void forward_answer(struct node *n, const struct origin *o, struct wire_text ins
 	} else if (o->sent) {
 		buf_puts(b, ",\"sent\":true");
 	}
-	buf_putc(b, '}');
-	if (b->len > LINE_BYTES)
-		send_answers(n);
+	end_item(n, &n->answers_out);
 }
 
 void forward_turn(struct node *n)
 {
-	send_items(n);
-	send_answers(n);
+	send_line(n, &n->requests_out);
+	send_line(n, &n->answers_out);
 }
 
 /* --- Numbers that were seen --- */
@@ -262,12 +242,6 @@ static void take_requests(struct node *n, const struct wire_line *line, struct w
 	}
 }
 
-static void drop_done(struct node *n)
-{
-	while (n->forwarded.count && queue_front(&n->forwarded)->done)
-		queue_pop(&n->forwarded);
-}
-
 static void take_answer(struct node *n, uint64_t number, const struct wire_value *body, bool sent)
 {
 	bool back = body->kind != WIRE_OTHER || *body->json.p != '{';
@@ -297,7 +271,7 @@ static void take_answer(struct node *n, uint64_t number, const struct wire_value
 	} else if (!version_refused(n, &o, waiting_body(w), body->json)) {
 		answer(n, &o, (struct wire_text){ body->json.p + 1, body->json.len - 2 });
 	}
-	drop_done(n);
+	queue_pop_done(&n->forwarded);
 }
 
 static void take_answers(struct node *n, struct wire_text list)
@@ -360,6 +334,6 @@ void forward_leader_changed(struct node *n)
 		w->done = o.sent = true;
 		queue_push(&n->unrouted, 0, &o, waiting_body(w));
 	}
-	drop_done(n);
+	queue_pop_done(&n->forwarded);
 	n->unrouted_until_ns = 0;
 }

@@ -103,7 +103,7 @@ static const char *init_from(struct node *n, const struct wire_line *line)
 	struct origin o = { .src = line->src, .msg_id = line->msg_id.json };
 	struct wire_value field[3], item;
 	struct wire_walk walk;
-	char id[WIRE_NAME_BYTES_MAX + 1], (*name)[WIRE_NAME_BYTES_MAX + 1];
+	char id[WIRE_NAME_BYTES_MAX + 1], name[NODE_MEMBERS_MAX][WIRE_NAME_BYTES_MAX + 1];
 	const char *names[NODE_MEMBERS_MAX], *why;
 	size_t count = 0;
 	/* A network that begins with what is not so was set up wrong.  Later, or from a client, it is a mistake like any other. */
@@ -114,22 +114,16 @@ static const char *init_from(struct node *n, const struct wire_line *line)
 		return "node_id has to be a name of at most 64 bytes";
 	if (field[1].kind != WIRE_OTHER || !wire_walk_init(&walk, field[1].json))
 		return "node_ids has to be a list of names";
-	name = must_calloc(NODE_MEMBERS_MAX, sizeof(*name));
 	while (wire_walk_next(&walk, &item)) {
-		if (count == NODE_MEMBERS_MAX || !wire_string(&item, name[count], WIRE_NAME_BYTES_MAX) || !*name[count]) {
-			free(name);
+		if (count == NODE_MEMBERS_MAX || !wire_string(&item, name[count], WIRE_NAME_BYTES_MAX) || !*name[count])
 			return "node_ids has to be a list of at most 64 names of at most 64 bytes";
-		}
 		names[count] = name[count];
 		count++;
 	}
-	if (!count) {
-		free(name);
+	if (!count)
 		return "node_ids is empty";
-	}
 	n->restarted = wire_true(&field[2]);
 	why = node_init(n, id, names, count);
-	free(name);
 	if (why && begins)
 		die(EXIT_USAGE, "init: %s", why);
 	if (!why && n->loading)
@@ -195,34 +189,25 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 		snprintf(n->slow.candidate, sizeof(n->slow.candidate), "%.*s", (int)line->src.len, line->src.p);
 	if (o->why)
 		bad_line(n, text, len, o->why, 0);
-	if (!o->unknown)
-		return;
-	if (text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
+	if (!o->unknown || text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
 		return;
 	if (text_is(line->type, "identity")) {
 		identity_message(n, line);
-		return;
-	}
-	if (text_is(line->type, "long_line")) {
+	} else if (text_is(line->type, "long_line")) {
 		take_long_line(n, line);
-		return;
-	}
-	if (text_is(line->type, "flushing")) {
+	} else if (text_is(line->type, "flushing")) {
 		if (node_knows(n, line, false, false))
 			slow_disk_wait(n);
-		return;
-	}
-	if (text_is(line->type, "peer_down")) {
+	} else if (text_is(line->type, "peer_down")) {
 		take_peer_down(n, line);
-		return;
-	}
-	/* A request that wants no answer. */
-	if (line->deep || len > n->options->line_max) {
+	} else if (line->deep || len > n->options->line_max) {
 		bad_line(n, text, len, "a request too long or too deep", 0);
-		return;
+	} else {
+		/* A request that wants no answer. */
+		struct origin from = { .src = line->src, .deadline_ns = n->now_ns + n->options->request_timeout_ns };
+
+		request_take(n, &from, line->type, line->body, line);
 	}
-	request_take(n, &(struct origin){ .src = line->src, .deadline_ns = n->now_ns + n->options->request_timeout_ns },
-		     line->type, line->body, line);
 }
 
 /* What nodes say to each other is lost, as on the way to one that is down. */
@@ -276,22 +261,17 @@ static void input_line(struct node *n, const char *text, size_t len)
 	if (text_is(line.type, "hello") && !driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = &line })->unknown)
 		return;
 	n->count.requests++;
-	if (line.msg_id.json.len > MSG_ID_BYTES_MAX) {
-		bad_line(n, text, len, "msg_id is longer than 1024 bytes", 0);
-		return;
-	}
-	if (len > n->options->line_max) {
-		too_long(n, text, len, &line);
-		return;
-	}
-	if (text_is(line.type, "init")) {
-		take_init(n, &line, text, len);
-		return;
-	}
 	o = (struct origin){
 		.src = line.src, .msg_id = line.msg_id.json, .deadline_ns = n->now_ns + n->options->request_timeout_ns,
 	};
-	request_take(n, &o, line.type, line.body, &line);
+	if (line.msg_id.json.len > MSG_ID_BYTES_MAX)
+		bad_line(n, text, len, "msg_id is longer than 1024 bytes", 0);
+	else if (len > n->options->line_max)
+		too_long(n, text, len, &line);
+	else if (text_is(line.type, "init"))
+		take_init(n, &line, text, len);
+	else
+		request_take(n, &o, line.type, line.body, &line);
 }
 
 bool input_next(struct node *n)

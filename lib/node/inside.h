@@ -47,6 +47,13 @@ struct backup {
 };
 enum { BACKUPS_MAX = 4 };
 
+/* The requests or the answers that a turn collects for one process of another node. */
+struct forward_line {
+	struct buf items;
+	char to[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t process;               /* the one that asks, or 0 */
+};
+
 struct counters {
 	uint64_t lines, bad_lines, not_mine, requests, errors, forwarded, entries_applied, reads, stale_reads;
 	uint64_t flushes, flushed_bytes, dropped_lines, dropped_bytes, snapshots, snapshots_installed, leader_changes;
@@ -124,10 +131,7 @@ struct node {
 	/* forward.c */
 	struct queue forwarded;         /* key: the number of the forward */
 	uint64_t forward_next;
-	struct buf forward_items, answer_items;
-	char forward_to[WIRE_NAME_BYTES_MAX + 1];       /* the leader they went to */
-	char answer_to[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t answer_process;        /* the one there that asked */
+	struct forward_line requests_out, answers_out;
 	uint64_t process;               /* who we are to those that we forward to */
 	uint64_t led_epoch;             /* the last in which this process led */
 	struct seen *seen;              /* of each process that forwards */
@@ -266,6 +270,13 @@ static inline bool driver_leads(const struct node *n)
 static inline bool driver_follows(const struct node *n)
 {
 	return *n->leader && !driver_founding(n) && strcmp(n->leader, n->id);
+}
+
+/* Ends the process if a call to the store has failed. */
+static inline void node_check(int rc, const struct store_report *report)
+{
+	if (rc)
+		node_die(rc, "%s", report->text);
 }
 
 /* --- input.c --- */

@@ -24,15 +24,14 @@ static int by_name(const void *a, const void *b)
 /* The first configuration as the store keeps it: a sorted JSON list of names, or "join". */
 static char *cluster_text(const char *const *members, size_t count, bool join)
 {
-	const char **sorted = must_calloc(count, sizeof(*sorted));
-	json_t *list = json_array();
+	const char **sorted;
+	json_t *list;
 	char *text;
 
-	if (join) {
-		free(sorted);
-		json_decref(list);
+	if (join)
 		return must_strdup("\"join\"");
-	}
+	sorted = must_calloc(count, sizeof(*sorted));
+	list = json_array();
 	for (size_t i = 0; i < count; i++)
 		sorted[i] = members[i];
 	qsort(sorted, count, sizeof(*sorted), by_name);
@@ -57,7 +56,6 @@ void node_open_store(struct node *n, const char *cluster)
 		.cluster_if_new = !o->member_count && !o->join,       /* it is an init's */
 		.segment_bytes = o->segment_bytes,
 	};
-	int rc;
 
 	if (!o->data && strchr(n->id, '/'))
 		die_usage("node '%s' has a slash in its name and so needs --data", n->id);
@@ -69,9 +67,7 @@ void node_open_store(struct node *n, const char *cluster)
 		warn("node '%s' keeps all in memory: what it promises ends with the process", n->id);
 	}
 	repair_set_directory(options.dir);
-	rc = store_open(&n->store, &options, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_open(&n->store, &options, &report), &report);
 }
 
 /* Of a text as cluster_text makes it; none: a joiner. */
@@ -137,10 +133,8 @@ static int pass_over(void *ctx, const char *json, size_t len, struct store_pos p
 static void close_unnamed(struct node *n)
 {
 	struct store_report torn, report;
-	int rc = store_replay(n->store, pass_over, NULL, &torn, &report);
 
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_replay(n->store, pass_over, NULL, &torn, &report), &report);
 	warn("node '%s' is new and needs to know the cluster: --nodes, --join or an init", n->id);
 	store_close(n->store);
 }
@@ -342,7 +336,7 @@ static void release(struct node *n)
 		&n->reads, &n->pending, &n->unrouted, &n->forwarded, &n->changes, &n->inits, &n->own_requests,
 		&n->lease.keeps,
 	};
-	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->forward_items, &n->answer_items, &n->answer };
+	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->requests_out.items, &n->answers_out.items, &n->answer };
 
 	if (n->open || n->loading) {
 		disk_close(n);

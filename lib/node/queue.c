@@ -51,6 +51,12 @@ void queue_pop(struct queue *q)
 	q->count--;
 }
 
+void queue_pop_done(struct queue *q)
+{
+	while (q->count && queue_front(q)->done)
+		queue_pop(q);
+}
+
 struct origin waiting_origin(struct waiting *w)
 {
 	char *p = (char *)(w + 1);

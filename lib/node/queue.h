@@ -47,6 +47,7 @@ void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire
 struct waiting *queue_front(struct queue *);
 struct waiting *queue_next(struct queue *, struct waiting *);
 void queue_pop(struct queue *);
+void queue_pop_done(struct queue *);
 /* Those at the front that are done go, and those whose deadline has come, with an error: code 0 if they were sent. */
 void queue_expire(struct node *, struct queue *, enum wire_code, const char *text);
 struct origin waiting_origin(struct waiting *);

@@ -98,10 +98,7 @@ static void propose_with_the_turn(struct node *n, const struct origin *o, struct
 {
 	struct wire_text found = { (const char *)places, places->key_len ? sizeof(*places) : 0 };
 
-	if (n->batch_count == n->batch_room) {
-		n->batch_room = n->batch_room ? 2 * n->batch_room : 256;
-		n->batch = must_realloc(n->batch, n->batch_room * sizeof(*n->batch));
-	}
+	n->batch = must_grow(n->batch, &n->batch_room, n->batch_count, sizeof(*n->batch));
 	if (!n->batch_count)
 		n->batch_start = n->pending.bytes.len;
 	n->batch[n->batch_count++] = body;
@@ -147,36 +144,25 @@ static void send_on(struct node *n, const struct origin *o, struct wire_text bod
 		queue_push(&n->unrouted, 0, o, body);
 }
 
-/* Of the types that every machine has. */
-static bool take_common(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body)
+/* A request that the machine does not know. */
+static void take_other(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body)
 {
 	enum admin_kind admin = admin_kind(type);
 
-	if (admin) {
+	if (admin)
 		admin_take(n, admin, o, body);
-		return true;
-	}
-	if (text_is(type, "backup")) {
+	else if (text_is(type, "backup"))
 		backup_take(n, o, body);
-		return true;
-	}
-	if (o->forward && text_is(type, "read_index")) {
+	else if (o->forward && text_is(type, "read_index"))
 		read_take(n, o, body);
-		return true;
-	}
-	if (n->machine->store && text_is(type, "watch")) {
+	else if (n->machine->store && text_is(type, "watch"))
 		watch_take(n, o, body);
-		return true;
-	}
-	if (n->machine->store && text_is(type, "unwatch")) {
+	else if (n->machine->store && text_is(type, "unwatch"))
 		watch_end(n, o, body);
-		return true;
-	}
-	if (text_is(type, "init")) {
+	else if (text_is(type, "init"))
 		answer_error(n, o, WIRE_MALFORMED, "this node has its init");
-		return true;
-	}
-	return false;
+	else if (!own_request_take(n, o, type, body))
+		answer_error(n, o, WIRE_NOT_SUPPORTED, "no such request");
 }
 
 void request_take(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body,
@@ -190,11 +176,9 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 	/* That release reads no longer lines, if none was told to. */
 	if (class == MACHINE_WRITE && body.len > NODE_LINE_LEAST_BYTES && n->options->line_max == NODE_LINE_BYTES)
 		class = MACHINE_WRITE_2;
-	if (class == MACHINE_UNKNOWN && !take_common(n, o, type, body) && !own_request_take(n, o, type, body))
-		answer_error(n, o, WIRE_NOT_SUPPORTED, "no such request");
 	if (class == MACHINE_UNKNOWN)
-		return;
-	if (error)
+		take_other(n, o, type, body);
+	else if (error)
 		answer_error(n, o, WIRE_MALFORMED, error);
 	else if (request_full(n))
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
@@ -210,53 +194,35 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 
 /* --- A turn --- */
 
-/* The protocol did not take them: they wait for who does, or hear why not. */
-static void refuse_batch(struct node *n, const char *why)
+/* Requests that the protocol does not take wait for the leader that does, or are refused with the reason. */
+static void propose_batch(struct node *n)
 {
-	struct queue refused = { 0 };
-	struct waiting *w;
+	const struct outcome *out = driver_event(n, &(struct event){
+		.kind = EVENT_PROPOSE, .commands = { n->batch, n->batch_count } });
+	struct waiting *w = (struct waiting *)(void *)(n->pending.bytes.at + n->batch_start);
 
-	refused.count = n->batch_count;
-	buf_add(&refused.bytes, n->pending.bytes.at + n->batch_start, n->pending.bytes.len - n->batch_start);
-	n->pending.bytes.len = n->batch_start;
-	n->pending.count -= n->batch_count;
-	for (size_t i = 0; (w = queue_front(&refused)); i++) {
+	for (size_t i = 0; i < n->batch_count; i++, w = queue_next(&n->pending, w)) {
 		struct origin o = waiting_origin(w);
 
-		if (why)
-			answer_error(n, &o, WIRE_ABORT, why);
+		if (out->number)
+			n->last_write[request_slot(o.src)] = w->key = out->number + i;
+		else if (out->why)
+			answer_error(n, &o, WIRE_ABORT, out->why);
 		else if (o.forward)
 			forward_answer(n, &o, (struct wire_text){ 0 });
 		else
 			queue_push(&n->unrouted, 0, &o, n->batch[i]);
-		queue_pop(&refused);
 	}
-	queue_release(&refused);
-}
-
-static void propose_batch(struct node *n)
-{
-	const struct outcome *o = driver_event(n, &(struct event){
-		.kind = EVENT_PROPOSE, .commands = { n->batch, n->batch_count } });
-
-	if (!o->number) {
-		refuse_batch(n, o->why);
-	} else {
-		struct waiting *w = (struct waiting *)(void *)(n->pending.bytes.at + n->batch_start);
-
-		for (size_t i = 0; i < n->batch_count; i++, w = queue_next(&n->pending, w)) {
-			w->key = o->number + i;
-			n->last_write[request_slot(waiting_origin(w).src)] = w->key;
-		}
+	if (!out->number) {
+		n->pending.bytes.len = n->batch_start;
+		n->pending.count -= n->batch_count;
 	}
 	n->batch_count = 0;
 }
 
 static void take_unrouted(struct node *n)
 {
-	static const char *const names[] = { "type", NULL };
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	struct wire_names *type_name;
 	struct queue *q = &n->retried;
 
 	if (!n->unrouted.count || n->now_ns < n->unrouted_until_ns ||
@@ -265,16 +231,14 @@ static void take_unrouted(struct node *n)
 	assert(!q->count);
 	*q = n->unrouted;
 	n->unrouted = (struct queue){ 0 };
-	type_name = wire_names_new(names);
 	for (struct waiting *w = queue_front(q); w; w = queue_next(q, w)) {
 		struct origin o = waiting_origin(w);
 		struct wire_value type;
 
-		wire_body(type_name, waiting_body(w), &type);
+		wire_body(n->type_names, waiting_body(w), &type);
 		if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
 			request_take(n, &o, (struct wire_text){ name, strlen(name) }, waiting_body(w), NULL);
 	}
-	wire_names_free(type_name);
 }
 
 void request_turn(struct node *n)

@@ -67,7 +67,6 @@ static void drop_old(struct node *n, uint64_t first)
 {
 	struct store_report report;
 	struct store_pos oldest;
-	int rc;
 
 	log_drop_before(&n->log, first);
 	oldest = log_oldest(&n->log);
@@ -78,13 +77,9 @@ static void drop_old(struct node *n, uint64_t first)
 			n->replaced = (struct store_pos){ 0 };
 		if (n->protocol->keep_from)
 			oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
-		rc = store_drop_before(n->store, oldest, &report);
-		if (rc)
-			node_die(rc, "%s", report.text);
+		node_check(store_drop_before(n->store, oldest, &report), &report);
 	}
-	rc = store_snapshot_drop_before(n->store, n->snapshot_previous, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
 }
 
 /* Tells the protocol of the newest snapshot.  It stops sending one that the log no longer reaches back to. */
@@ -117,8 +112,7 @@ static void finish_done(void *arg)
 	struct taking *t = arg;
 	struct node *n = t->node;
 
-	if (t->rc)
-		node_die(t->rc, "%s", t->report.text);
+	node_check(t->rc, &t->report);
 	/* One that was received meanwhile and is newer makes this one useless, and does no harm. */
 	if (!t->abandoned && t->index > n->snapshot_index) {
 		n->snapshot_previous = n->snapshot_index;
@@ -150,8 +144,7 @@ static void write_done(void *arg)
 {
 	struct taking *t = arg;
 
-	if (t->rc)
-		node_die(t->rc, "%s", t->report.text);
+	node_check(t->rc, &t->report);
 	if (t->abandoned) {
 		store_writer_abandon(t->writer);
 		forget(t);
@@ -227,7 +220,6 @@ bool node_snapshot_due(const struct node *n)
 static void take(struct node *n)
 {
 	struct taking *t = must_calloc(1, sizeof(*t));
-	int rc;
 
 	t->node = n;
 	t->index = n->given;
@@ -238,9 +230,7 @@ static void take(struct node *n)
 		return;
 	}
 	buf_puts(&t->text, "}\n");
-	rc = store_snapshot_create(n->store, t->index, &t->writer, &t->report);
-	if (rc)
-		node_die(rc, "%s", t->report.text);
+	node_check(store_snapshot_create(n->store, t->index, &t->writer, &t->report), &t->report);
 	n->taking = t;
 	n->machine->snapshot_begin(n->m);
 }
@@ -266,7 +256,6 @@ void node_snapshot_again(struct node *n)
 	uint64_t commit = n->commit, previous = n->snapshot_previous, log_bytes = n->log_bytes_at_snapshot;
 	struct store_report report;
 	struct buf header = { 0 };
-	int rc;
 
 	abandon(n);
 	snapshot_check_stop(n);
@@ -275,9 +264,7 @@ void node_snapshot_again(struct node *n)
 		n->given = n->applied = 0;
 		return;
 	}
-	rc = load_snapshot(n, n->snapshot_index, &header, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(load_snapshot(n, n->snapshot_index, &header, &report), &report);
 	buf_release(&header);
 	n->commit = commit;
 	n->snapshot_previous = previous;
@@ -320,9 +307,7 @@ static void install_done(void *arg)
 		installed(n, r, &header);
 	} else {
 		abandon(n);
-		r->rc = load_snapshot(n, r->index, &header, &r->report);
-		if (r->rc)
-			node_die(r->rc, "%s", r->report.text);
+		node_check(load_snapshot(n, r->index, &header, &r->report), &r->report);
 		n->snapshot_bytes = r->bytes;
 		n->uncompacted = false;
 		passed_loaded(n, r->index);
