@@ -130,8 +130,10 @@ static void judge_status(const struct call *c)
 
 	for (int key = 0; key < KEYS_MAX; key++)
 		keys += state->cell[key].value != NULL;
-	if (has_type(c->reply, "status_ok") &&
-	    (number_in(c->reply, "keys") != keys || number_in(c->reply, "leases") != state->leases))
+	if (!has_type(c->reply, "status_ok") || set.machine)
+		return;
+	if (number_in(c->reply, "keys") != keys || number_in(c->reply, "leases") != state->leases ||
+	    (!sessions_may_forget() && number_in(c->reply, "sessions") != sessions_count(history, c->node->applied)))
 		wrong(c, "wrong answer to status", "");
 }
 

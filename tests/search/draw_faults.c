@@ -145,6 +145,8 @@ uint64_t draw_fault(struct buf *action)
 		buf_puts(action, next_action);
 		next_action = NULL;
 	} else if (f) {
+		EACH_NODE(n, f->shape == FLOOD && draw_chance(60) ? running_nodes() : 0)
+			victims = n->report.leads ? n->bit : victims;
 		if (f->spreads)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
 		buf_puts(action, f->verb);
@@ -152,7 +154,7 @@ uint64_t draw_fault(struct buf *action)
 		put_arguments(action, f->shape, victims);
 		/* Memory grows when work comes and something does not take it. */
 		if (f->shape == FLOOD) {
-			int slow = __builtin_ffs((int)(draw_chance(60) ? victims : draw_victim()));
+			int slow = __builtin_ffs((int)(draw_chance(80) ? victims : draw_victim()));
 
 			next_action = text_of("%s n%d 1600", draw_chance(70) ? "stall-disk" : "pause", slow);
 			flooded = true;

@@ -21,19 +21,6 @@ static struct buf *const out = &draft.body;
 
 /* --- Parts --- */
 
-const char *draw_ending(uint64_t number, int most)
-{
-	const char *text = "";
-
-	if (!with.odd_texts || number % 3 == 0)
-		return "";
-	if (number % 3 == 1)
-		return "\\\"\\\\\\né";
-	while (most--)
-		text = text_of("%s\\u0001", text);
-	return text;
-}
-
 /* As deep as a value may be, or nearly. */
 static const char *deep_value(void)
 {
@@ -118,13 +105,6 @@ static uint64_t lease_id(const char *name)
 	const struct lease *lease = model_lease(history->entry[at].state, decoded(name));
 
 	return lease ? lease->id : 1;
-}
-
-const char *draw_name(nodeset among)
-{
-	for (;;)
-		EACH_NODE(n, among & 1U << draw_below(NODES))
-			return n->name;
 }
 
 /* One of the last calls whose request or reply has this type, or NULL. */

@@ -7,6 +7,26 @@ enum { SESSIONS = 6, OPEN_MAX = 24 };
 
 static struct buf *const out = &draft.body;
 
+const char *draw_ending(uint64_t number, int most)
+{
+	const char *text = "";
+
+	if (!with.odd_texts || number % 3 == 0)
+		return "";
+	if (number % 3 == 1)
+		return "\\\"\\\\\\né";
+	while (most--)
+		text = text_of("%s\\u0001", text);
+	return text;
+}
+
+const char *draw_name(nodeset among)
+{
+	for (;;)
+		EACH_NODE(n, among & 1U << draw_below(NODES))
+			return n->name;
+}
+
 static bool mentions(const char *text)
 {
 	return memmem(out->at, out->len, text, strlen(text));

@@ -60,10 +60,21 @@ static struct node *leader(void)
 
 /* --- Whether the manual promises progress --- */
 
+/* A first member that crashes while the cluster is founded may have to be taken in like one that lost its disk. */
+static nodeset good_nodes(void)
+{
+	nodeset good = whole_nodes() & running_nodes() & ~set.far;
+
+	EACH_NODE(n, good)
+		if (n->interrupted && !n->admitted && strstr(process_errors(n), "has taken part before"))
+			good &= ~n->bit;
+	return good;
+}
+
 /* A change of members may be in some logs without being committed, so each node's view counts. */
 static bool is_promised(const char **views)
 {
-	nodeset good = whole_nodes() & running_nodes() & ~set.far;
+	nodeset good = good_nodes();
 	bool promised = is_quorum(latest()->voters, good) && !(set.plain & world.first);
 
 	*views = "";

@@ -21,6 +21,7 @@ struct sessions {
 	struct sessions *next;
 	const char *name;
 	uint64_t seq;                   /* the highest that has come */
+	uint64_t began;                 /* the entry that made it, or 0 */
 	uint64_t stamp, stamped;        /* the highest stamp of a request that ran, and its entry */
 	uint64_t used, named;           /* the last entry that certainly used it, and the last that may have */
 	bool shaky;                     /* it may have been forgotten at some time */
@@ -39,6 +40,15 @@ static struct sessions *find(const struct history *h, const char *name)
 	while (s && strcmp(s->name, name))
 		s = s->next;
 	return s;
+}
+
+uint64_t sessions_count(const struct history *h, uint64_t at)
+{
+	uint64_t count = 0;
+
+	for (const struct sessions *s = h->sessions; s; s = s->next)
+		count += s->began && s->began <= at && strcmp(s->name, STAMPS);
+	return count;
 }
 
 static bool may_be_forgotten(const struct history *h, const struct sessions *s, uint64_t at)
@@ -124,6 +134,7 @@ void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 	else if (!s->shaky && verdict(s, e->command, before) != NO_ERROR)
 		found("a request runs out of turn", "entry %" PRIu64 " %s", at, shown(e->command));
 	*turn = (struct turn){ e->answer, at, .guarded = field(e->command, "stamp") && before->version >= 3 };
+	s->began = s->seq ? s->began : at;
 	s->seq = seq > s->seq ? seq : s->seq;
 	s->used = at;
 	if (number_in(e->command, "stamp") > s->stamp) {
@@ -161,7 +172,7 @@ static void merge(struct history *h, const json_t *operation, uint64_t at)
 			s->turn[i].guarded = false;
 	}
 	if (!s->seq)
-		s->used = at;
+		s->began = s->used = at;
 	s->seq = seq > s->seq ? seq : s->seq;
 }
 

@@ -350,6 +350,7 @@ void operator_crash(struct node *n, uint64_t off_ns, bool power)
 		return;
 	}
 	process_kill(n);
+	n->interrupted |= !n->flushed;
 	if (power && n->journal)
 		directory_cut_power(n);
 	n->start_ns = world.now_ns + off_ns;

@@ -56,6 +56,7 @@ struct node {
 	bool lost;                      /* it was empty, and has not flushed that entry yet */
 	bool retiring;                  /* it is no voter any more, but the others may still need it */
 	const struct call *leave;       /* that is to confirm this */
+	bool interrupted;               /* it crashed before it had flushed an entry */
 	bool damaged;
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
