@@ -258,16 +258,11 @@ static void judge_silence(const struct call *c)
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
-/* A read at a leader sees the earlier writes of its client, unless they waited for the disk or a version entry. */
+/* A read at a leader sees the earlier writes of its client. */
 static void judge_order(size_t i)
 {
 	const struct call *write = calls[i];
 
-	if (plan_knob("NODE_BACKLOG_BYTES", 0))
-		return;
-	for (uint64_t at = write->applied + 1; at < write->entry; at++)
-		if (json_is_array(history->entry[at].command))
-			return;
 	while (++i < call_count && calls[i]->low < write->entry) {
 		const struct call *c = calls[i];
 

@@ -100,8 +100,8 @@ static void take_down(struct node *n)
 {
 	nodeset left = whole_nodes() & ~n->bit & ~set.far;
 
-	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members(), left) ||
-	    !operator_may_lose(n) || (world.first & ~whole_nodes()))
+	if (n->gone || n->lost || !is_quorum(latest()->voters, left) ||
+	    !is_quorum(members() & ~set.voteless, left) || !operator_may_lose(n) || (world.first & ~whole_nodes()))
 		return;
 	tell("%s %s for good", n->name,
 	     set.down_hangs ? "has a disk that hangs" : set.down_cut ? "is cut off" : "is down");
@@ -166,7 +166,8 @@ static bool are_taken_in(void)
 	EACH_NODE(n, healthy() & ~set.far & ~set.voteless)
 		if (n->lost && (n->bit & latest()->voters || (n->owed && !(world.has_counts && set.spare))))
 			return false;
-	return true;
+	waiting = "a node without the acceptor role makes the quorum larger";
+	return count_of(latest()->voters) / 2 == count_of(latest()->voters & ~set.voteless) / 2 || world.has_counts;
 }
 
 static bool has_worked(struct probe *p, struct node *n)

@@ -28,7 +28,7 @@ static size_t used_count;
 
 bool is_quorum(nodeset voters, nodeset good)
 {
-	unsigned size = count_of(voters & ~set.voteless), have = count_of(voters & good & ~set.voteless);
+	unsigned size = count_of(voters), have = count_of(voters & good & ~set.voteless);
 	nodeset upper = (1U << set.first / 2) - 1, lower = world.first & ~upper;
 
 	good &= voters;
@@ -94,7 +94,8 @@ bool operator_may_lose(const struct node *n)
 
 	if (!is_founded() || n->retiring)
 		return false;
-	return set.any_loss ? left & latest()->voters : is_quorum(latest()->voters, left) && is_quorum(members(), left);
+	return set.any_loss ? left & latest()->voters : is_quorum(latest()->voters, left) &&
+		is_quorum(members() & ~set.voteless, left);
 }
 
 uint64_t request_timeout_ns(void)
