@@ -116,9 +116,8 @@ static bool gather(struct paxos_driver *d, uint64_t since)
 bool paxos_driver_may_retire(void *p, const char *name)
 {
 	struct paxos_driver *d = p;
-	bool decided_here = paxos_role(d->core) == PAXOS_IS_LEADER || !strcmp(name, node_id(d->node));
 
-	return !decided_here || strcmp(paxos_config_chosen(d->core)->changed.name, name) != 0 || gather(d, 1);
+	return strcmp(paxos_config_chosen(d->core)->changed.name, name) != 0 || gather(d, 1);
 }
 
 void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m)

@@ -9,7 +9,7 @@ setup() {
 	node_setup
 }
 
-# deposed_leave [FIELD]: n1 proposes the leave of n3 in slot 1, then learns from n2 that such a leave is chosen there.
+# deposed_leave FIELD LINE: n1 proposes the leave of n3, then learns from n2 that its slot has chosen such a leave.
 deposed_leave() {
 	local options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
 	local config='{"type":"config","voters":["n1","n2"],"learners":[],"version":1,"epoch":1}'
@@ -22,18 +22,27 @@ deposed_leave() {
 		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
 		203 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":0,"incarnation":2}
 		210 c1 {"type":"leave","msg_id":1,"node":"n3"}
-		220 n2 {"type":"accept","ballot":[2,"n2"],${1:-}"slot":1,"upto":1,"incarnation":2,"values":[$config]}
+		220 n2 {"type":"accept","ballot":[2,"n2"],$1"slot":1,"upto":1,"incarnation":2,"values":[$config]}
+		$2
+		260 net {"type":"tick"}
 	.
 	play "${options[@]}" <scene
 	said=$(jq -r '.body | select(.type == "leave_ok" or .type == "forward") | .type' scene.out)
 }
 
+stored='221 n2 {"type":"sync_ok","epoch":1,"after":"","complete":true,"incarnation":2,"registers":[]}'
+
 @test "leave: an equal entry of another leader may be older than the request, so that leader is asked" {
-	deposed_leave
+	deposed_leave "" "$stored"
 	assert_equal "$said" forward
 }
 
 @test "leave: an entry that the successor found in the old ballot is confirmed" {
-	deposed_leave '"in":[1,"n1"],'
+	deposed_leave '"in":[1,"n1"],' "$stored"
 	assert_equal "$said" leave_ok
+}
+
+@test "leave: a deposed leader, too, waits until the remaining voters have stored the change" {
+	deposed_leave '"in":[1,"n1"],' '221 net {"type":"tick"}'
+	assert_equal "$said" ""
 }
