@@ -303,8 +303,6 @@ static void push_on(struct node *n, struct waiting *w)
 		/* A transfer never runs again, or two could undo each other for ever.  A read shows who leads now. */
 		if (w->key & ASKED)
 			pass_on(n, &o, kind, name, read_take);
-		else if (o.forward)
-			forward_answer(n, &o, (struct wire_text){ 0 });
 		else
 			pass_on(n, &o, kind, name, forward_request);
 		w->done = n->again = true;
@@ -376,11 +374,8 @@ static void take_change(struct node *n, enum admin_kind kind, const struct origi
 			     "\"node\" has to be the name of a node");
 		return;
 	}
-	if (!driver_leads(n) && driver_follows(n)) {
-		if (o->forward)
-			forward_answer(n, o, (struct wire_text){ 0 });
-		else
-			forward_request(n, o, body);
+	if (driver_follows(n)) {
+		forward_request(n, o, body);
 		return;
 	}
 	if (request_is_lost_here(n, o))

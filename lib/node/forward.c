@@ -94,6 +94,11 @@ static uint64_t add_request(struct node *n, struct wire_text body)
 
 void forward_request(struct node *n, const struct origin *o, struct wire_text body)
 {
+	/* A request is forwarded once: its sender looks for the leader again. */
+	if (o->forward) {
+		forward_answer(n, o, (struct wire_text){ 0 });
+		return;
+	}
 	n->count.forwarded++;
 	queue_push(&n->forwarded, add_request(n, body), o, body);
 }

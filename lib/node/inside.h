@@ -312,9 +312,8 @@ void request_places(struct node *, uint64_t index, struct kv_places *);
 bool request_waits(struct node *, uint64_t index);
 /* The command at this index did not happen. */
 void request_passed_over(struct node *, uint64_t index);
-void request_expire(struct node *);
-/* At the end: those that still wait hear that the outcome is open. */
-void request_finish(struct node *);
+/* Requests whose deadline is not after this time fail.  UINT64_MAX, at the end: all that still wait. */
+void request_expire(struct node *, uint64_t now_ns);
 uint64_t request_deadline(struct node *);
 size_t request_count(const struct node *);
 /* No more requests may wait, by their number or their bytes. */

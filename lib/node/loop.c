@@ -300,7 +300,7 @@ int loop_run(struct node *n)
 	l.stopping = true;
 	uv_signal_stop(&l.term);
 	uv_signal_stop(&l.interrupt);
-	request_finish(n);
+	request_expire(n, UINT64_MAX);
 	/* After a signal what the reader does not take at once is lost; at the end of input it gets all of it. */
 	if (n->signal && !output_write(n))
 		buf_release(&n->out);

@@ -296,7 +296,7 @@ void node_turn(struct node *n)
 		forward_turn(n);
 		disk_turn(n);
 		if (request_deadline(n) <= n->now_ns)
-			request_expire(n);
+			request_expire(n, n->now_ns);
 		if (n->metrics_due_ns <= n->now_ns) {
 			admin_metrics(n);
 			n->metrics_due_ns = n->now_ns + n->options->metrics_every_ns;
@@ -388,7 +388,7 @@ int node_run(const struct node_options *options)
 		sig = node_lockstep(&n);
 	else
 		sig = loop_run(&n);
-	request_finish(&n);
+	request_expire(&n, UINT64_MAX);
 	output_write(&n);
 	release(&n);
 	return sig;

@@ -43,8 +43,7 @@ static struct waiting *find(struct node *n, uint64_t number)
 
 static void drop_done(struct queue *q)
 {
-	while (q->count && queue_front(q)->done)
-		queue_pop(q);
+	queue_pop_done(q);
 	if (!q->count)
 		buf_clear(&q->bytes, KEEP_BYTES);
 }

@@ -49,10 +49,8 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 	}
 	if (out->promise)
 		paxos_record_promised(d);
-	if (out->reserve_round)
-		paxos_record_reserved(d, out->reserve_round);
-	if (out->reserve_register_round)
-		paxos_record_reserved(d, out->reserve_register_round);
+	paxos_record_reserved(d, out->reserve_round);
+	paxos_record_reserved(d, out->reserve_register_round);
 	for (size_t i = 0; i < out->counted_count; i++)
 		paxos_record_counted(d, &out->counted[i]);
 	/* An election waits for these records. */
@@ -273,22 +271,16 @@ static void installed(struct paxos_driver *d, const struct event *e)
 /* Texts that only Paxos has. */
 static void refuse(struct outcome *o, const struct paxos_out *out, const char *name)
 {
-	switch (out->refused) {
-	case PAXOS_LOG_FULL:
-		o->why = "the log has reached slot 2^53";
-		return;
-	case PAXOS_MISSING:
+	if (out->refused == PAXOS_MISSING)
 		snprintf(o->text, sizeof(o->text), "'%s', which is not heard or lost its disk, is needed by those who are left",
 			 out->missing);
-		o->why = o->text;
-		return;
-	case PAXOS_LAST_PROPOSER:
+	else if (out->refused == PAXOS_LAST_PROPOSER)
 		snprintf(o->text, sizeof(o->text), "'%s' is the only one that may lead", name);
-		o->why = o->text;
+	else if (out->refused == PAXOS_LOG_FULL)
+		snprintf(o->text, sizeof(o->text), "the log has reached slot 2^53");
+	else
 		return;
-	default:
-		return;
-	}
+	o->why = o->text;
 }
 
 static void event(void *p, const struct event *e, struct outcome *o)

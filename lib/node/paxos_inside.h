@@ -157,7 +157,7 @@ void paxos_record_register(struct buf *begin, const struct reg *);
 void paxos_record_state(struct paxos_driver *);
 void paxos_record_incarnation(struct paxos_driver *);
 void paxos_record_promised(struct paxos_driver *);
-void paxos_record_reserved(struct paxos_driver *, uint64_t round);
+void paxos_record_reserved(struct paxos_driver *, uint64_t round);      /* 0: no record */
 void paxos_record_counted(struct paxos_driver *, const struct paxos_member *);
 void paxos_record_votes(struct paxos_driver *);
 void paxos_record_synced(struct paxos_driver *);

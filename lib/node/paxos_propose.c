@@ -144,27 +144,18 @@ static const char *read_request(struct proposal *p, const struct wire_value *fie
 	return NULL;
 }
 
-static struct proposal *add(struct paxos_driver *d, struct proposal p)
-{
-	struct proposals *all = &d->proposals;
-
-	all->at = must_grow(all->at, &all->room, all->count, sizeof(*all->at));
-	all->at[all->count] = p;
-	all->bytes += p.bytes;
-	return &all->at[all->count++];
-}
-
 void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 {
 	struct proposal p = {
 		.number = e->request.number, .deadline_ns = node_now(d->node) + d->request_timeout_ns,
 		.change = !memcmp(e->request.type.p, "change", 6), .bytes = e->request.body.len,
 	};
+	struct proposals *all = &d->proposals;
 	struct wire_value field[4];
 	struct paxos_out out;
 	const char *why;
 
-	if (d->proposals.bytes > NODE_REQUEST_BYTES_MAX) {
+	if (all->bytes > NODE_REQUEST_BYTES_MAX) {
 		refuse(d, &p, WIRE_UNAVAILABLE, too_many);
 		return;
 	}
@@ -174,7 +165,9 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		refuse(d, &p, WIRE_MALFORMED, why);
 		return;
 	}
-	add(d, p);
+	all->at = must_grow(all->at, &all->room, all->count, sizeof(*all->at));
+	all->at[all->count++] = p;
+	all->bytes += p.bytes;
 	paxos_driver_step(d, &(struct paxos_in){
 		.kind = PAXOS_REGISTER, .instance = p.instance, .change = p.change, .request = p.number }, &out);
 	if (out.refused) {

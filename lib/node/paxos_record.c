@@ -64,8 +64,10 @@ void paxos_record_register(struct buf *b, const struct reg *r)
 
 /* --- All else --- */
 
+/* Closes the object in d->text and appends it to the log. */
 static void put_text(struct paxos_driver *d)
 {
+	buf_putc(&d->text, '}');
 	node_record(d->node, &(struct store_part){ d->text.at, d->text.len }, 1);
 }
 
@@ -76,13 +78,13 @@ void paxos_record_promised(struct paxos_driver *d)
 	d->text.len = 0;
 	buf_puts(&d->text, "{\"promised\":");
 	paxos_ballot_write(&d->text, &promised);
-	buf_putc(&d->text, '}');
 	put_text(d);
 }
 
 void paxos_record_reserved(struct paxos_driver *d, uint64_t round)
 {
-	node_record_number(d->node, "{\"reserved\":", round, "}");
+	if (round)
+		node_record_number(d->node, "{\"reserved\":", round, "}");
 }
 
 void paxos_record_chosen(struct paxos_driver *d, paxos_slot upto)
@@ -93,13 +95,8 @@ void paxos_record_chosen(struct paxos_driver *d, paxos_slot upto)
 void paxos_record_again(struct paxos_driver *d, paxos_slot from, paxos_slot upto, const struct paxos_ballot *ballot)
 {
 	d->text.len = 0;
-	buf_puts(&d->text, "{\"from\":");
-	buf_u64(&d->text, from);
-	buf_puts(&d->text, ",\"upto\":");
-	buf_u64(&d->text, upto);
-	buf_puts(&d->text, ",\"ballot\":");
+	buf_printf(&d->text, "{\"from\":%ju,\"upto\":%ju,\"ballot\":", (uintmax_t)from, (uintmax_t)upto);
 	paxos_ballot_write(&d->text, ballot);
-	buf_putc(&d->text, '}');
 	put_text(d);
 }
 
@@ -110,7 +107,6 @@ void paxos_record_counted(struct paxos_driver *d, const struct paxos_member *m)
 	wire_put_string(&d->text, m->name, strlen(m->name));
 	buf_puts(&d->text, ",\"incarnation\":");
 	buf_u64(&d->text, m->incarnation);
-	buf_putc(&d->text, '}');
 	put_text(d);
 }
 
@@ -132,7 +128,6 @@ void paxos_record_incarnation(struct paxos_driver *d)
 	buf_printf(&d->text, "{\"incarnation\":%llu", (unsigned long long)d->incarnation);
 	if (d->has_base)
 		paxos_quorums_write(&d->text, "quorums", paxos_quorums_base(d->core));
-	buf_putc(&d->text, '}');
 	put_text(d);
 }
 
@@ -145,10 +140,8 @@ void paxos_record_state(struct paxos_driver *d)
 		node_record_number(d->node, "{\"last\":", d->last, "}");
 	if (paxos_promised(d->core).round)
 		paxos_record_promised(d);
-	if (paxos_reserved_round(d->core))
-		paxos_record_reserved(d, paxos_reserved_round(d->core));
-	if (paxos_reserved_register_round(d->core))
-		paxos_record_reserved(d, paxos_reserved_register_round(d->core));
+	paxos_record_reserved(d, paxos_reserved_round(d->core));
+	paxos_record_reserved(d, paxos_reserved_register_round(d->core));
 	for (size_t i = 0; paxos_counted_at(d->core, i, &counted); i++)
 		paxos_record_counted(d, &counted);
 	if (d->votes)

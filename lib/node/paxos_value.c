@@ -67,6 +67,12 @@ bool paxos_quorums_read(struct wire_text text, struct paxos_quorums *q)
 
 /* --- Configurations --- */
 
+static void put_unless_zero(struct buf *b, const char *name, uint64_t number)
+{
+	if (number)
+		buf_printf(b, ",\"%s\":%ju", name, (uintmax_t)number);
+}
+
 static void put_changed(struct buf *b, const struct paxos_member *m)
 {
 	if (!*m->name)
@@ -74,10 +80,7 @@ static void put_changed(struct buf *b, const struct paxos_member *m)
 	buf_puts(b, ",\"changed\":{\"node\":");
 	wire_put_string(b, m->name, strlen(m->name));
 	buf_puts(b, m->voter ? ",\"voter\":true" : ",\"voter\":false");
-	if (m->incarnation) {
-		buf_puts(b, ",\"incarnation\":");
-		buf_u64(b, m->incarnation);
-	}
+	put_unless_zero(b, "incarnation", m->incarnation);
 	buf_putc(b, '}');
 }
 
@@ -87,14 +90,8 @@ void paxos_config_lists(struct buf *b, const struct paxos_config *c)
 
 	memcpy(&all, c, sizeof(all));
 	members_write(b, &all);
-	if (c->version) {
-		buf_puts(b, ",\"version\":");
-		buf_u64(b, c->version);
-	}
-	if (c->epoch) {
-		buf_puts(b, ",\"epoch\":");
-		buf_u64(b, c->epoch);
-	}
+	put_unless_zero(b, "version", c->version);
+	put_unless_zero(b, "epoch", c->epoch);
 	members_write_incarnations(b, &all);
 	put_changed(b, &c->changed);
 	if (c->stated) {

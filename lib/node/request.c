@@ -136,9 +136,7 @@ static void send_on(struct node *n, const struct origin *o, struct wire_text bod
 		version_hold(n, o, body);
 	else if (driver_leads(n))
 		queue_push(&n->unrouted, 0, o, body);           /* until it takes writes again */
-	else if (o->forward)
-		forward_answer(n, o, (struct wire_text){ 0 });  /* back: it is not for us */
-	else if (driver_follows(n) && n->now_ns >= n->unrouted_until_ns)
+	else if (o->forward || (driver_follows(n) && n->now_ns >= n->unrouted_until_ns))
 		forward_request(n, o, body);
 	else if (!request_is_lost_here(n, o))
 		queue_push(&n->unrouted, 0, o, body);
@@ -338,7 +336,7 @@ void request_passed_over(struct node *n, uint64_t index)
 	end_with(n, index, WIRE_ABORT, MACHINE_PASSED_OVER);
 }
 
-static void expire_all(struct node *n, uint64_t now_ns)
+void request_expire(struct node *n, uint64_t now_ns)
 {
 	uint64_t was = n->now_ns;
 
@@ -354,16 +352,6 @@ static void expire_all(struct node *n, uint64_t now_ns)
 	admin_expire(n);
 	backup_expire(n);
 	n->now_ns = was;
-}
-
-void request_expire(struct node *n)
-{
-	expire_all(n, n->now_ns);
-}
-
-void request_finish(struct node *n)
-{
-	expire_all(n, UINT64_MAX);
 }
 
 uint64_t request_deadline(struct node *n)

@@ -123,15 +123,12 @@ static enum paxos_refusal leave(struct paxos *c, const char *name)
 	const struct paxos_member *m = paxos_config_find(&config, name);
 	enum paxos_refusal refused;
 	struct paxos_member was;
-	uint32_t voters = 0;
 	size_t at;
 
 	if (!m)
 		return PAXOS_NO_SUCH_MEMBER;
-	for (uint32_t i = 0; i < config.count; i++)
-		voters += config.member[i].voter;
 	was = *m;
-	if (was.voter && voters == 1)
+	if (was.voter && paxos_voters(&config) == 1)
 		return PAXOS_LAST_VOTER;
 	at = (size_t)(m - config.member);
 	config.count--;
