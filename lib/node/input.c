@@ -8,7 +8,6 @@
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINE_NS_PER_BYTE = 100 };
 

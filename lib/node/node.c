@@ -336,7 +336,9 @@ static void release(struct node *n)
 		&n->reads, &n->pending, &n->unrouted, &n->forwarded, &n->changes, &n->inits, &n->own_requests,
 		&n->lease.keeps,
 	};
-	struct buf *bufs[] = { &n->out, &n->held, &n->holding, &n->requests_out.items, &n->answers_out.items, &n->answer };
+	struct buf *bufs[] = {
+		&n->out, &n->held, &n->holding, &n->requests_out.items, &n->answers_out.items, &n->answer, &n->cold,
+	};
 
 	if (n->open || n->loading) {
 		disk_close(n);
@@ -356,7 +358,6 @@ static void release(struct node *n)
 		queue_release(queues[i]);
 	for (size_t i = 0; i < sizeof(bufs) / sizeof(*bufs); i++)
 		buf_release(bufs[i]);
-	buf_release(&n->cold);
 	free(n->named);
 	free(n->cold_text);
 	free(n->batch);

@@ -409,6 +409,7 @@ const struct protocol paxos_protocol = {
 	.name = "paxos", .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
-	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside, .may_retire = paxos_driver_may_retire,
-	.snapshot_header = snapshot_header, .keep_from = keep_from, .members = members, .standing = standing,
+	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
+	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
+	.members = members, .standing = standing,
 };

@@ -10,7 +10,6 @@
 #include "lib/node/inside.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 enum { KEEP_BYTES = 1 << 18 };
 /* A leader that sends requests back knows of a change that we hear of soon. */
