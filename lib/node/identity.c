@@ -226,7 +226,7 @@ static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, boo
 	}
 	if (!n->identity.doubt_ends_ns)
 		n->identity.doubt_ends_ns = n->now_ns + DOUBT_NS;
-	else if (n->now_ns >= n->identity.doubt_ends_ns)
+	else if (n->now_ns >= n->identity.doubt_ends_ns && !is_empty(n))        /* an empty node may just wait for a leader */
 		cluster_refuse(n, line);
 	return false;
 }

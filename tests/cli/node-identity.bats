@@ -248,3 +248,12 @@ raft_only() {
 	assert_equal "$(reply 1 '[.cluster_id, .leader]')" '[null,null]'
 	grep -q '"dest":"n2".*"type":"identity","nonce"' replies
 }
+
+@test "an emptied member that waits for a leader does not report its own cluster as another one" {
+	write_old
+	rm -r n3
+	isolate n2 9
+	request 5000 n3 '"type":"status"' | simulate 2 6
+	assert_equal "$(reply 5000 .leader)" null
+	run ! grep "another cluster" log
+}
