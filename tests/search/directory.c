@@ -167,14 +167,15 @@ static bool spoil(int fd, enum damage how, size_t at)
 
 bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t place)
 {
-	glob_t files = files_of(n, "{*.snapshot,*.log}");
-	const char *path = files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - file % files.gl_pathc] : NULL;
+	glob_t files = files_of(n, file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
+	uint64_t back = file % SNAPSHOTS_ONLY;
+	const char *path = files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - back % files.gl_pathc] : NULL;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	size_t records = fd < 0 ? 0 : last_record(fd), at = records * (place % 1000) / 1000;
 	bool done = false;
 
 	/* Without its only file the directory would be an empty one, which is another fault. */
-	if (records && (files.gl_pathc > 1 || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
+	if (records && (files.gl_pathc > 1 || file >= SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
 		done = how == DAMAGE_REMOVE ? !unlink(path) : spoil(fd, how, at);
 	if (fd >= 0)
 		close(fd);

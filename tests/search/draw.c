@@ -170,6 +170,7 @@ static void draw_surroundings(void)
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
 	put("any_loss", with.any_loss);
+	put("idle", with.idle);
 	put("churn", with.churn);
 }
 

@@ -128,7 +128,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	if (shape == CALLS)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {
-		buf_printf(action, " %" PRIu64, draw_below(DRAW(3, 60)));
+		buf_printf(action, " %" PRIu64, draw_chance(35) ? SNAPSHOTS_ONLY : draw_below(DRAW(3, 60)));
 		buf_printf(action, " %" PRIu64, draw_chance(30) ? 999 : draw_below(1000));
 	}
 }

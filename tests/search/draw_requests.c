@@ -100,6 +100,8 @@ uint64_t draw_request(struct buf *action)
 	out->len = 0;
 	draft.node = NULL;
 	draft.client = NULL;
+	if (with.idle && world.now_ns > set.length_ms * MS * 2 / 3)
+		return NEVER;
 	if (!is_crowded())
 		draw_body();
 	if (out->len && with.long_lines && draw_chance(5))

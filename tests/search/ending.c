@@ -15,6 +15,8 @@ struct probe {
 };
 
 static const struct probe store_probes[] = {
+	{ .type = "backup", .fields = "" },
+	{ .type = "snapshot", .fields = "" },
 	{ .type = "write", .fields = ",\"key\":\"probe\",\"value\":1" },
 	{ .type = "read", .fields = ",\"key\":\"probe\"" },
 	{ .type = "cas", .fields = ",\"key\":\"probe\",\"from\":1,\"to\":2" },
@@ -26,8 +28,6 @@ static const struct probe store_probes[] = {
 	{ .type = "release", .fields = ",\"lease\":\"other\"" },
 	{ .type = "watch", .fields = ",\"key\":\"probe\"" },
 	{ .type = "sessions", .fields = ",\"limit\":1" },
-	{ .type = "snapshot", .fields = "" },
-	{ .type = "backup", .fields = "" },
 	{ 0 },
 };
 static const struct probe machine_probes[] = { { .type = "apply", .fields = ",\"command\":0" }, { 0 } };
@@ -142,13 +142,13 @@ static void calm_down(void)
 static void keep_busy(void *unused)
 {
 	static const struct call *last;
-	const struct probe *write = set.machine ? machine_probes : store_probes;
 
 	if (!loads)
 		return;
 	EACH_NODE(n, leader() ? leader()->bit : healthy() & latest()->voters)
 		if (!last || !call_is_open(last))
-			last = call_own(n, write->type, write->fields);
+			last = call_own(n, set.machine ? "apply" : "write",
+					",\"command\":0,\"key\":\"load\",\"value\":1");
 	after(10 * MS, keep_busy, unused);
 }
 
@@ -175,7 +175,8 @@ static bool has_worked(struct probe *p, struct node *n)
 	if (p->call && p->call->reply) {
 		int code = code_of(p->call->reply);
 
-		p->done |= code != TIMEOUT && code != UNAVAILABLE && code != FORGOTTEN;
+		p->done |= code != TIMEOUT && code != UNAVAILABLE && code != FORGOTTEN &&
+			   (code != ABORT || (strcmp(p->type, "backup") && strcmp(p->type, "snapshot")));
 	}
 	if (!p->done && (!p->call || (!call_is_open(p->call) && world.now_ns > p->call->sent_ns + 200 * MS)))
 		p->call = call_own(n, p->type, p->fields);
@@ -329,10 +330,10 @@ bool ending(void)
 		run_for(SECOND);
 		return false;
 	}
-	loads = true;
+	loads = !set.idle;
 	keep_busy(NULL);
-	reached = reach(a_healthy_node_leads) && reach(are_taken_in) && reach(a_node_joins_and_leaves) &&
-		  reach(the_leader_changes);
+	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_taken_in) &&
+		  reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;
 	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
 		return false;

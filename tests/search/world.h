@@ -158,6 +158,7 @@ void operator_bring_back(struct node *);
 
 /* --- directory.c --- */
 enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE };
+enum { SNAPSHOTS_ONLY = 100 };          /* added to `file`: it counts from the newest snapshot */
 
 void directory_remove(const char *path);
 void directory_open_journal(struct node *);
