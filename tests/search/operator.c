@@ -23,12 +23,14 @@ static nodeset kept, kept_joins;        /* of the directories of the former clus
 static unsigned clusters = 1;
 static struct quorums used[QUORUMS_MAX];        /* any of them may be in force */
 static size_t used_count;
+static unsigned most_voters;                    /* a count that was derived from the other one stays */
 
 /* --- Who can be missed --- */
 
 bool is_quorum(nodeset voters, nodeset good)
 {
 	unsigned size = count_of(voters), have = count_of(voters & good & ~set.voteless);
+	unsigned most = size > most_voters ? size : most_voters;
 	nodeset upper = (1U << set.first / 2) - 1, lower = world.first & ~upper;
 
 	good &= voters;
@@ -37,7 +39,7 @@ bool is_quorum(nodeset voters, nodeset good)
 	if (set.grid && !world.began_anew)
 		return good & upper && good & lower && (!(upper & ~good) || !(lower & ~good));
 	for (const struct quorums *q = used; q < used + used_count && !world.began_anew; q++)
-		if (have < (q->one ? q->one : size + 1 - q->two) || have < (q->two ? q->two : size + 1 - q->one))
+		if (have < (q->one ? q->one : most + 1 - q->two) || have < (q->two ? q->two : most + 1 - q->one))
 			return false;
 	return 2 * have > size;
 }
@@ -328,6 +330,8 @@ void operator_members_changed(nodeset voters, nodeset learners)
 {
 	const json_t *incarnations = field(latest()->command, "incarnations");
 
+	if (count_of(voters) > most_voters)
+		most_voters = count_of(voters);
 	EACH_NODE(n, latest()->voters) {
 		bool is_named = n->incarnation && n->incarnation == number_in(incarnations, n->name);
 

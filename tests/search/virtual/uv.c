@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <uv.h>
 
-enum { HANDLES_MAX = 32, WORKS_MAX = 16 };
+enum { HANDLES_MAX = 32, WORKS_MAX = 16, SPIN_TURNS = 200 };
 
 struct handle {
 	void *owner;                    /* NULL: the slot is free */
@@ -190,11 +190,13 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
 
 	(void)loop;
 	do {
+		bool spins = report.busy_ns >= 20 * MS;
+
 		if (!run_due(&wake_ns)) {
 			report.busy_ns = turns = 0;
 			link_wait(wake_ns);
-		} else if (++turns > order.turns) {
-			uint64_t pause_ns = report.busy_ns < 20 * MS ? MS / 50 : 20 * MS;
+		} else if (++turns > (spins ? SPIN_TURNS : order.turns)) {
+			uint64_t pause_ns = spins ? 20 * MS : MS / 50;
 
 			turns = 0;
 			report.busy_ns += pause_ns;
