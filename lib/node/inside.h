@@ -20,6 +20,8 @@
 #include "lib/node/node.h"
 #include "lib/node/protocol.h"
 #include "lib/node/queue.h"
+#include "lib/node/slow_disk.h"
+#include "lib/node/snapshot.h"
 #include "lib/node/version.h"
 
 #include <uv.h>
@@ -62,21 +64,6 @@ struct counters {
 
 /* While much is read; upto: the last entry of what was there at the start, once that is known. */
 struct heap { unsigned turns, steps; char *end; uint64_t upto; };
-
-struct slow_disk {
-	uint64_t began_ns;              /* of the flush or preparation in progress */
-	uint64_t took_ns;               /* the previous flush */
-	uint64_t vote_records;          /* the last vote is durable once this many records are */
-	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* whose message caused it; perhaps not a member here */
-	uint64_t notice_ns, hand_over_ns;       /* when the next one is due */
-	uint64_t warned_of_ns;          /* began_ns of the hung flush that was logged */
-};
-
-struct snapshot_hold {
-	uint64_t since_ns, until_ns;
-	uint64_t log_bytes;             /* when the hold started */
-	uint64_t index, offset;         /* of the last chunk sent */
-};
 
 struct node {
 	const struct node_options *options;
@@ -406,17 +393,6 @@ void disk_turn(struct node *);
 void disk_flush_now(struct node *);
 void disk_close(struct node *);
 
-/* --- slow_disk.c --- */
-void slow_disk_turn(struct node *);
-uint64_t slow_disk_deadline(const struct node *);
-/* A vote is being flushed, here or at a peer: postpones the next election. */
-void slow_disk_wait(struct node *);
-/* So much waits for the disk that writes are held back; that the protocol's messages are dropped, too. */
-bool slow_disk_backlog(const struct node *);
-bool slow_disk_overrun(const struct node *);
-/* The disk is hung or overrun: this node must not start an election. */
-bool slow_disk_stuck(const struct node *);
-
 /* --- heap.c --- */
 /* Before a turn in which much is read. */
 void heap_grow(struct heap *);
@@ -433,30 +409,6 @@ enum { LOAD_TEXT_BYTES = 64 };
 void load_text(const struct node *, char text[LOAD_TEXT_BYTES]);
 /* A received snapshot, whole. */
 int load_snapshot(struct node *, uint64_t index, struct buf *header, struct store_report *);
-
-/* --- snapshot.c --- */
-void node_snapshot_turn(struct node *);
-/* Another thread has a part of it. */
-bool node_snapshot_working(const struct node *);
-void node_snapshot_want(struct node *);
-bool node_snapshot_due(const struct node *);
-/* The machine's state is that of the newest one again, or as new, and the log is applied from there. */
-void node_snapshot_again(struct node *);
-void node_snapshot_release(struct node *);
-
-/* Ends a message with these bytes, as many characters as `most` bytes are, and whether there is more: `,"data":"..","done":true` */
-void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
-
-/* --- snapshot_send.c --- */
-void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
-/* A follower needs the snapshots and the log as they are. */
-bool snapshot_held(const struct node *);
-/* Starts to read the file back.  The check has to be stopped before another snapshot is loaded. */
-void snapshot_check(struct node *, uint64_t index);
-void snapshot_check_turn(struct node *);
-void snapshot_check_stop(struct node *);
-/* After node_snapshot_want: the newest snapshot includes the index, and is intact. */
-bool node_snapshot_ready(const struct node *, uint64_t index);
 
 /* --- backup.c --- */
 void backup_take(struct node *, const struct origin *, struct wire_text body);

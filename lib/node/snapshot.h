@@ -1,0 +1,37 @@
+/* snapshot: taking, receiving and sending snapshots. */
+#ifndef NODE_SNAPSHOT_H
+#define NODE_SNAPSHOT_H
+
+#include "lib/node/protocol.h"
+
+struct snapshot_hold {
+	uint64_t since_ns, until_ns;
+	uint64_t log_bytes;             /* when the hold started */
+	uint64_t index, offset;         /* of the last chunk sent */
+};
+
+/* --- snapshot.c --- */
+void node_snapshot_turn(struct node *);
+/* Another thread has a part of it. */
+bool node_snapshot_working(const struct node *);
+void node_snapshot_want(struct node *);
+bool node_snapshot_due(const struct node *);
+/* The machine's state is that of the newest one again, or as new, and the log is applied from there. */
+void node_snapshot_again(struct node *);
+void node_snapshot_release(struct node *);
+
+/* Ends a message with these bytes, as many characters as `most` bytes are, and whether there is more: `,"data":"..","done":true` */
+void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
+
+/* --- snapshot_send.c --- */
+void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
+/* A follower needs the snapshots and the log as they are. */
+bool snapshot_held(const struct node *);
+/* Starts to read the file back.  The check has to be stopped before another snapshot is loaded. */
+void snapshot_check(struct node *, uint64_t index);
+void snapshot_check_turn(struct node *);
+void snapshot_check_stop(struct node *);
+/* After node_snapshot_want: the newest snapshot includes the index, and is intact. */
+bool node_snapshot_ready(const struct node *, uint64_t index);
+
+#endif
