@@ -253,8 +253,7 @@ static void judge_silence(const struct call *c)
 	uint64_t timeouts = is_one_of(c->request, "join leave transfer snapshot backup") ? 13 : 2;
 
 	if (call_is_open(c) && world.ending && !c->node->gone && !plan_knob("NODE_OUTPUT_BYTES_MAX", 0) &&
-	    world.now_ns > (c->sent_ns > set.length_ms * MS ? c->sent_ns : set.length_ms * MS) +
-	    timeouts * request_timeout_ns())
+	    world.now_ns > (c->sent_ns > world.calm_ns ? c->sent_ns : world.calm_ns) + timeouts * request_timeout_ns())
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 

@@ -80,6 +80,9 @@ static void draw_features(void)
 	with.clocks &= !with.restore && !with.anew;
 	with.long_lines &= with.small;
 	with.absent &= !with.grid && !with.quorums && !with.roles && !with.in_memory;
+	if (with.same_text)
+		with.sessions = with.merges = with.few_sessions = with.needs = with.txn = false;
+	with.cuts |= with.same_text;
 	with.wipes |= with.any_loss;
 	with.backups |= with.restore;
 	with.txn |= with.merges;
@@ -123,7 +126,7 @@ static void draw_cluster(void)
 		put("quorum2", given & 2 ? two : 0);
 	}
 	if ((with.grid || with.quorums) && draw_chance(50))
-		put("plain", draw_chance(85) ? ((1U << NODES) - 1) >> first << first : one_of_first(first));
+		put("plain", draw_chance(75) ? ((1U << NODES) - 1) >> first << first : one_of_first(first));
 	if (with.far && first >= 3) {
 		put("far", one_of_first(first));
 		put("far_ms", DRAW(40, 100, 250));

@@ -123,6 +123,7 @@ static void calm_down(void)
 
 	tell("THE FAULTS END");
 	world.ending = true;
+	world.calm_ns = world.now_ns;
 	quiet_for(NEVER);
 	EACH_NODE(n, world.all)
 		if (n->history != history)
@@ -318,13 +319,25 @@ static void end_input(void)
 	run_for(100 * MS + 4000 * set.disk_us);
 }
 
+/* Options that amount to majorities count as none. */
+static bool founders_differ(void)
+{
+	uint64_t count = set.quorum1 ? set.quorum1 : set.quorum2;
+
+	return set.plain & world.first && world.first & ~set.plain &&
+	       (set.grid || (count && 2 * count != set.first + 1));
+}
+
 bool ending(void)
 {
 	const char *views;
 	bool reached;
 
+	run_until(&world.apart_ns);
 	calm_down();
 	if (!is_promised(&views)) {
+		if (founders_differ() && history->top && !history->former)
+			found("first members with different quorums begin", "%" PRIu64 " entries", history->top);
 		run_for(2 * SECOND);
 		all_requests_work();
 		run_for(SECOND);

@@ -5,7 +5,6 @@
 #include "lib/base/err.h"
 #include "tests/search/judge.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -268,6 +267,15 @@ static void empty(struct node *n, uint64_t off_ns)
 	n->start_ns = world.now_ns + off_ns;
 }
 
+/* The survivors reply as late as the manual allows. */
+static void keep_apart(nodeset survivors, uint64_t ns)
+{
+	if (world.ending)
+		return;
+	network_cut(survivors, world.all & ~survivors, ns, false);
+	world.apart_ns = world.now_ns + ns;
+}
+
 /*
  * Empty first members found a cluster of their own if none of the others is left. Without --wait-for-all, a majority of
  * them also does so unless a survivor replies within two seconds. The operator avoids exactly these two cases.
@@ -275,12 +283,16 @@ static void empty(struct node *n, uint64_t off_ns)
 static void prevent_founding(void)
 {
 	nodeset survivors = world.first & whole_nodes() & members(), empty_ones = 0;
-	bool urgent = !waits_for_all() && count_of(world.first & ~survivors) > set.first / 2;
+	bool most = count_of(world.first & ~survivors) > set.first / 2;
 
 	EACH_NODE(n, world.first)
 		empty_ones |= n->lost && !n->joins && n->history == history ? n->bit : 0;
-	if (!empty_ones || (survivors && !urgent))
+	if (!empty_ones || (survivors && !most))
 		return;
+	if (survivors && waits_for_all()) {
+		keep_apart(survivors, 3 * SECOND);
+		return;
+	}
 	if (!survivors || set.disk_us > 100000 || survivors & set.far) {
 		EACH_NODE(n, empty_ones) {
 			empty(n, 0);
@@ -289,6 +301,7 @@ static void prevent_founding(void)
 		return;
 	}
 	quiet_for(2500 * MS);
+	keep_apart(survivors, random_below(&world.dice, SECOND));
 	EACH_NODE(n, empty_ones | survivors) {
 		if (n->bit & empty_ones || n->may_end)
 			process_kill(n);
@@ -361,26 +374,6 @@ void operator_crash(struct node *n, uint64_t off_ns, bool power)
 	n->start_ns = world.now_ns + off_ns;
 }
 
-/* The last words of a node, without the names and numbers in which two cases of one fault differ. */
-static const char *gist(const char *errors)
-{
-	const char *summary = strstr(errors, "SUMMARY: "), *hint = strstr(errors, "Try '");
-	const char *p = hint ? hint : errors + strlen(errors);
-	static char text[80];
-	size_t len = 0;
-
-	for (p -= p > errors; p > errors && p[-1] != '\n'; p--)
-		;
-	p = summary ? summary : strchr(p, ' ') ? strchr(p, ' ') + 1 : p;
-	for (; *p && *p != '\n' && len < sizeof(text) - 1; p++)
-		if (*p == '\'' && strchr(p + 1, '\''))
-			p = strchr(p + 1, '\'');
-		else if (!isdigit((unsigned char)*p))
-			text[len++] = *p;
-	text[len] = '\0';
-	return text;
-}
-
 void operator_exited(struct node *n, int status)
 {
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -393,7 +386,7 @@ void operator_exited(struct node *n, int status)
 		   (n->may_end && (!code || code == 128 + SIGTERM))) {
 		operator_crash(n, n->off_ns, n->trip_cuts_power);
 	} else {
-		found(text_of("a node ends with status %d: %s", code, gist(errors)), "%s: %s", n->name,
+		found(text_of("a node ends with status %d: %s", code, process_gist(errors)), "%s: %s", n->name,
 		      errors + (strlen(errors) > 900 && !strstr(errors, "SUMMARY") ? strlen(errors) - 900 : 0));
 		run_end();
 	}

@@ -89,10 +89,10 @@ const char *plan_take(void);
 	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
 	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \
 	X(disk_errors, 15) X(stops, 25) X(pauses, 30) X(stalls, 35) X(clogs, 20) X(hints, 25) X(wipes, 45) \
-	X(any_loss, 20) X(damage, 25) X(live_damage, 20) X(restore, 20) X(anew, 15) X(strangers, 60) X(floods, 8) \
+	X(any_loss, 30) X(damage, 25) X(live_damage, 20) X(restore, 20) X(anew, 15) X(strangers, 60) X(floods, 8) \
 	X(bad_programs, 70) X(bad_commands, 70) X(aimed, 65) X(down, 45) X(churn, 30) X(members, 50) \
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
-	X(registers, 60) X(backups, 40) X(same_text, 20) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35)
+	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35)
 
 struct features {
 #define X(name, percent) bool name;

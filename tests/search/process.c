@@ -2,6 +2,7 @@
 #include "lib/base/err.h"
 #include "tests/search/judge.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -98,6 +99,25 @@ const char *process_errors(struct node *n)
 	if (fd >= 0)
 		close(fd);
 	text[len > 0 ? len : 0] = '\0';
+	return text;
+}
+
+const char *process_gist(const char *errors)
+{
+	const char *summary = strstr(errors, "SUMMARY: "), *hint = strstr(errors, "Try '");
+	const char *p = hint ? hint : errors + strlen(errors);
+	static char text[80];
+	size_t len = 0;
+
+	for (p -= p > errors; p > errors && p[-1] != '\n'; p--)
+		;
+	p = summary ? summary : strchr(p, ' ') ? strchr(p, ' ') + 1 : p;
+	for (; *p && *p != '\n' && len < sizeof(text) - 1; p++)
+		if (*p == '\'' && strchr(p + 1, '\''))
+			p = strchr(p + 1, '\'');
+		else if (!isdigit((unsigned char)*p))
+			text[len++] = *p;
+	text[len] = '\0';
 	return text;
 }
 

@@ -66,6 +66,8 @@ struct world {
 	bool tells;                     /* a transcript goes to standard output */
 	uint64_t now_ns;
 	uint64_t quiet_ns;              /* no faults happen before this time */
+	uint64_t apart_ns;              /* the faults do not end before this time */
+	uint64_t calm_ns;               /* when they ended */
 	uint64_t dice;
 	uint64_t steps;
 	nodeset all, first;
@@ -130,6 +132,8 @@ void process_step(struct node *);
 void process_kill(struct node *);
 /* What the latest process wrote to standard error. */
 const char *process_errors(struct node *);
+/* The last message, without the names and numbers in which two cases of one fault differ. */
+const char *process_gist(const char *errors);
 
 /* --- operator.c --- */
 void operator_begin(void);
