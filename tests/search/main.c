@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -148,7 +149,7 @@ static int take_option(char **word)
 
 int main(int argc, char **argv)
 {
-	static char *self;
+	char self[PATH_MAX];
 	int at = 1;
 
 	err_tool("search");
@@ -160,9 +161,8 @@ int main(int argc, char **argv)
 			return EXIT_USAGE;
 		}
 	}
-	self = realpath("/proc/self/exe", NULL);
 	if (!world.bin)
-		world.bin = text_of("%s/virtual", dirname(self));
+		world.bin = text_of("%s/virtual", realpath("/proc/self/exe", self) ? dirname(self) : ".");
 	if (!options.from && at == argc)
 		take_value("--seeds", options.seconds < 1e9 ? "1-" : "1-100");
 	for (; at < argc; at++)
