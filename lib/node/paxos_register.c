@@ -133,8 +133,11 @@ void paxos_driver_register_move(struct paxos_driver *d)
 	d->move_bytes += d->segment_bytes / 4;
 	/* Those of this segment are new enough. */
 	for (struct reg *r; count-- && (r = d->regs.oldest) && r->pos.segment < d->regs.newest->pos.segment;) {
-		size_t bytes = r->len + strlen(r->instance) + 128;
+		size_t bytes;
 
+		/* Escapes can make a name six times as long. */
+		paxos_record_register(&d->text, r);
+		bytes = d->text.len + r->len + 16;
 		if (bytes > d->move_bytes)
 			return;
 		d->move_bytes -= bytes;

@@ -85,10 +85,7 @@ struct paxos_config {
 	struct paxos_quorums quorums, quorums_before;   /* if stated: of this epoch, and of the one before */
 };
 
-static inline bool paxos_quorums_are_majorities(const struct paxos_quorums *q)
-{
-	return !q->count1 && !q->count2 && !q->rows;
-}
+bool paxos_quorums_are_majorities(const struct paxos_quorums *);
 /* NULL, or why not every quorum of phase 1 meets every one of phase 2, one clause. */
 const char *paxos_quorums_wrong(const struct paxos_quorums *, const struct paxos_config *);
 

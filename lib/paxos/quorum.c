@@ -71,6 +71,11 @@ static const char *grid_wrong(const struct paxos_quorums *q, const struct paxos_
 	return NULL;
 }
 
+bool paxos_quorums_are_majorities(const struct paxos_quorums *q)
+{
+	return !q->count1 && !q->count2 && !q->rows;
+}
+
 const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
 {
 	uint32_t n = paxos_voters(config);
