@@ -109,7 +109,7 @@ enum how {
 
 static const struct word { const char *name, *as; enum how how; } words[] = {
 	{ "type", "", LEFT_OUT }, { "leader_id", "", LEFT_OUT }, { "candidate_id", "", LEFT_OUT }, { "data", "", LEFT_OUT },
-	{ "prev_log_index", "prev", AS_IT_IS }, { "prev_log_term", "", BEHIND },
+	{ "cluster_id", "", LEFT_OUT }, { "prev_log_index", "prev", AS_IT_IS }, { "prev_log_term", "", BEHIND },
 	{ "last_log_index", "last", AS_IT_IS }, { "last_log_term", "", BEHIND },
 	{ "last_included_index", "upto", AS_IT_IS }, { "last_included_term", "", BEHIND },
 	{ "conflict_index", "conflict", AS_IT_IS }, { "conflict_term", "", BEHIND },

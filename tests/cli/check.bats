@@ -7,12 +7,13 @@ bats_load_library bats-assert
 
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,tests/{unit,sim,walk,fuzz}},tests/{cli,fuzz}}
+	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim,walk,fuzz}},tests/{cli,fuzz}}
 	cd "$BATS_TEST_TMPDIR" || return
 	cp "$top/tests/check" tests/
 	touch tests/fuzz/lines.c
 	fake sim/sim 'echo 1..1; echo "ok 1 - a seed"'
 	for i in raft paxos; do fake walk/$i 'echo 1..1; echo "ok 1 - a walk"'; done
+	fake ../search/search 'echo 1..1; echo "ok 1 - a plan"'
 	fake fuzz/lines 'echo 1..1; echo "ok 1 - lines"'
 	printf '@test "an option" {\n\ttrue\n}\n' >tests/cli/options.bats
 }
@@ -34,7 +35,7 @@ check() {
 	assert_success
 	assert_line 'ok 1 an option'
 	assert_equal "${lines[-2]}" '# 1 skipped'
-	assert_equal "${lines[-1]}" '6 passed, 0 failed'
+	assert_equal "${lines[-1]}" '7 passed, 0 failed'
 	assert_equal "$(grep -c 'begin unit/a' log)" 1
 }
 
@@ -49,7 +50,7 @@ check() {
 	refute_line --regexp '^not ok'
 	assert_equal "${lines[-3]}" '# flaky: unit/a: two'
 	assert_equal "${lines[-2]}" '# flaky: unit/c: unit/c ended with status 0 after 0 of 1 tests'
-	assert_equal "${lines[-1]}" '9 passed, 0 failed'
+	assert_equal "${lines[-1]}" '10 passed, 0 failed'
 	assert_equal "$(tail -n 4 log)" "$(printf '%s\n' 'begin unit/a' 'end unit/a' 'begin unit/c' 'end unit/c')"
 }
 
@@ -61,6 +62,6 @@ check() {
 	assert_equal "$(grep '^not ok' <<<"$output")" "not ok 2 - two
 not ok - unit/b ended with status 139 after 1 of 2 tests"
 	refute_line --partial flaky
-	assert_equal "${lines[-1]}" '7 passed, 2 failed'
+	assert_equal "${lines[-1]}" '8 passed, 2 failed'
 	assert_equal "$(grep -c 'begin unit/a' log)" 2
 }
