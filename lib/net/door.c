@@ -20,6 +20,7 @@ static const struct type types[] = {
 	TYPE("catchup", DOOR_BETWEEN), TYPE("forward", DOOR_BETWEEN), TYPE("prepare", DOOR_BETWEEN), TYPE("promise", DOOR_BETWEEN),
 	TYPE("sync_ok", DOOR_BETWEEN),
 	TYPE("accepted", DOOR_BETWEEN), TYPE("hello_ok", DOOR_BETWEEN), TYPE("snapshot", DOOR_CHANGE), TYPE("transfer", DOOR_CHANGE),
+	TYPE("flushing", DOOR_BETWEEN), TYPE("identity", DOOR_BETWEEN),
 	TYPE("peer_down", DOOR_BETWEEN), TYPE("long_line", DOOR_BETWEEN),
 	TYPE("forward_ok", DOOR_BETWEEN),
 	TYPE("prepare_now", DOOR_BETWEEN), TYPE("timeout_now", DOOR_BETWEEN),
