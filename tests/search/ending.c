@@ -117,6 +117,18 @@ static void take_down(struct node *n)
 	}
 }
 
+static void await_stop(struct node *n)
+{
+	uint64_t end_ns = world.now_ns + 3 * request_timeout_ns();
+
+	while (n->pid && n->may_end && world.now_ns < end_ns)
+		run_for(LOOK_NS);
+	if (!n->pid || !n->may_end)
+		return;
+	found("a node does not stop", "%s", n->name);
+	process_kill(n);
+}
+
 static void calm_down(void)
 {
 	struct node *leads = leader();
@@ -128,6 +140,8 @@ static void calm_down(void)
 	EACH_NODE(n, world.all)
 		if (n->history != history)
 			operator_wipe(n, 0);
+	EACH_NODE(n, world.all)
+		await_stop(n);
 	if (set.down_leader && leads)
 		take_down(leads);
 	EACH_NODE(n, set.down & world.all)
