@@ -20,11 +20,11 @@ isolate() {
 
 # simulate SEED SECONDS [OPTION...] <REQUESTS: three initial members and those in $joiners; writes `replies` and `log`.
 simulate() {
-	local node="$NODE --data {id} ${*:3}" name more=()
+	local command="$NODE --data {id} ${*:3}" name more=()
 	for name in ${joiners:-}; do more+=(-n "$name=$NODE --data {id} --join"); done
 	# shellcheck disable=SC2086     # a command line
 	netfault --lockstep --seed "$1" --until "$2s" --delay 1ms --plan plan -n 3 "${more[@]}" \
-		--members n1,n2,n3 -- $node >replies 2>log
+		--members n1,n2,n3 -- $command >replies 2>log
 	: >plan
 }
 
