@@ -126,7 +126,8 @@ static bool may_end(struct loop *l)
 {
 	struct node *n = l->node;
 
-	if (n->ended && node_at_rest(n))
+	/* Without input, only a leader can learn that a command that hangs is skipped. */
+	if (n->ended && (node_at_rest(n) || (n->stuck && !n->leads)))
 		return true;
 	if (!n->signal)
 		return false;
