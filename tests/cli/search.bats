@@ -25,8 +25,8 @@ setup() {
 }
 
 @test "search: a seed gives the same transcript each time" {
-	"$search" --transcript --seeds 7 | grep -v '^#' >"$BATS_TEST_TMPDIR/first"
-	"$search" --transcript --seeds 7 | grep -v '^#' | cmp - "$BATS_TEST_TMPDIR/first"
+	"$search" --transcript --seeds 1-4 | grep -v '^#' >"$BATS_TEST_TMPDIR/first"
+	"$search" --transcript --seeds 1-4 | grep -v '^#' | cmp - "$BATS_TEST_TMPDIR/first"
 	grep -q ' applies ' "$BATS_TEST_TMPDIR/first"
 }
 
