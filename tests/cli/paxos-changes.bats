@@ -56,11 +56,13 @@ overtaken() {
 	assert_output '["n2",{"type":"leave","node":"n3"}]'
 }
 
-@test "a change that is in force behind a value of its leader's successor is not asked for anew" {
+@test "a change that is in force behind a value of its leader's successor is confirmed by the successor" {
 	overtaken '{"type":"write","key":"x","value":2},{"type":"config","voters":["n1","n2"],"learners":[],"version":1,"epoch":1,"changed":{"node":"n3","voter":true}}'
 	members '["n1","n2"]' '[]'
-	run -0 jq -c 'select(.body.type == "forward" or .dest == "c1").body | [.type, .in_reply_to]' scene.out
-	assert_output '["leave_ok",1]'
+	# The entry was chosen in another ballot, so it may be another client's, from before this request.
+	run -0 jq -c 'select(.body.type == "forward") | [.dest, .body.requests[].body]' scene.out
+	assert_output '["n2",{"type":"leave","node":"n3"}]'
+	run ! grep -q leave_ok scene.out
 }
 
 @test "a directory of before there were versions: its changes count behind one another, and none behind one that has a version" {
