@@ -372,8 +372,10 @@ void session_leave_out(struct sessions *sessions, uint64_t index, const char *id
 {
 	struct session *s = session_find(sessions, id);
 
-	if (seq > (s ? s->seq : 0) + 1)
-		session_go_on_to(sessions, session_use(sessions, index, id, s), seq - 1);
+	if (seq <= (s ? s->seq : 0) + 1)
+		return;
+	sessions->busy = s = session_use(sessions, index, id, s);
+	session_go_on_to(sessions, s, seq - 1);
 }
 
 enum session_verdict session_enter(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
@@ -411,7 +413,8 @@ enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t i
 {
 	enum session_verdict verdict;
 
-	if (session_is_stale(sessions, id, seq, stamp))
+	/* session_leave_out has accepted the request already, and may have evicted a greater stamp for it. */
+	if (!sessions->busy && session_is_stale(sessions, id, seq, stamp))
 		return SESSION_STALE;
 	verdict = session_enter(sessions, index, id, seq, entered);
 	if (verdict == SESSION_APPLY && sessions->strict) {

@@ -102,11 +102,9 @@ void session_refuse(const struct sessions *, enum session_verdict, struct buf *a
 /* May the request have been applied in a session that is forgotten? */
 bool session_is_stale(const struct sessions *, const char *id, uint64_t seq, uint64_t stamp);
 
-/*
- * Has no request with this number come, as far as is known?  It is one that may leave numbers out; when it enters, session_leave_out has to be
- * called before.
- */
+/* Has no request with this number come, as far as is known? */
 bool session_lacks(const struct sessions *, const char *id, uint64_t seq);
+/* Skips the numbers before a request that is new and not stale.  It has to be applied next; then clear `busy`. */
 void session_leave_out(struct sessions *, uint64_t index, const char *id, uint64_t seq);
 
 /* A request of the session comes at this index. */

@@ -107,6 +107,22 @@ static void late_copy_is_refused_when_its_session_was_started_again(void **state
 	machine_release(&m);
 }
 
+static void request_is_not_refused_for_the_session_that_it_evicts(void **state)
+{
+	struct machine m;
+	char body[100];
+
+	(void)state;
+	start(&m, VERSION_3);
+	for (int i = 0; i < KV_SESSIONS_MAX; i++)
+		apply(&m, form(body, sizeof(body),
+			       "{\"type\":\"read\",\"key\":0,\"session\":\"s%d\",\"seq\":1,\"stamp\":200}", i));
+	assert_string_equal(apply(&m, MOVING_ADD), ADDED(1));
+	assert_string_equal(apply(&m, MOVING_ADD), ADDED(1));
+	assert_string_equal(apply(&m, ADD_WITH("\"session\":\"t\",\"seq\":1,\"stamp\":100")), STALE(200));
+	machine_release(&m);
+}
+
 static void stamps_are_ignored_before_version_3(void **state)
 {
 	struct machine m;
@@ -234,6 +250,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(retry_after_a_forgotten_session_is_error_13_also_after_snapshots),
 		cmocka_unit_test(late_copy_is_refused_when_its_session_was_started_again),
+		cmocka_unit_test(request_is_not_refused_for_the_session_that_it_evicts),
 		cmocka_unit_test(stamps_are_ignored_before_version_3),
 		cmocka_unit_test(new_group_refuses_a_request_that_the_old_group_forgot_or_left_out),
 		cmocka_unit_test(default_page_of_sessions_fits_into_one_txn),
