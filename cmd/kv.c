@@ -84,7 +84,7 @@ static const struct verb {
 	  command_elect, 2, SIZE_MAX, NULL },
 	{ { "leader", "NAME", "print who holds the lock, or was elected", NULL, "holder", NULL }, command_leader, 1, 1, NULL },
 	{ { "lease", "NAME [-- COMMAND]", "begin a lease, which keys can end with", "ttl index", "grant", NULL }, command_lease, 1, SIZE_MAX, NULL },
-	{ { "keep", "NAME", "give a lease its full time anew", "lease-id", "keep-alive keepalive renew", NULL }, command_keep, 1, 1, NULL },
+	{ { "keep", "NAME", "renew a lease for its full time", "lease-id", "keep-alive keepalive renew", NULL }, command_keep, 1, 1, NULL },
 	{ { "release", "NAME", "end a lease", "lease-id", "revoke unlock", NULL }, command_release, 1, 1, NULL },
 
 	{ { "status", "", "show the state of each node", "json watch", "member members nodes info health endpoint cluster", "Nodes" },

@@ -43,7 +43,7 @@ void client_release(struct client *);
 void client_new_session(struct client *);
 /* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
 bool client_is_forgotten(const struct wire_line *);
-/* Is it an error from the ring itself?  A ring has no sessions, so that error says nothing about an earlier try. */
+/* Is it an error from the ring itself?  A ring has no sessions, so an earlier try may still have run. */
 bool client_is_ring_error(const struct client *, const struct wire_line *);
 
 struct request {

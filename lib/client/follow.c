@@ -64,9 +64,8 @@ static int hear(struct follow *f, struct wire_line *line, uint64_t deadline_ns)
 
 bool follow_number(const struct wire_line *line, const char *name, uint64_t *number)
 {
-	struct wire_value value;
+	struct wire_value value = client_field(line, name);
 
-	wire_fields((const char *const[]){ name, NULL }, line->body, &value);
 	return wire_u64(&value, number);
 }
 
@@ -91,11 +90,9 @@ static void check_cluster(struct follow *f, const struct wire_line *answer)
 
 static void check_alive(struct follow *f, const struct wire_line *status)
 {
-	static const char *const outer[] = { "counters", NULL };
-	struct wire_value field;
+	struct wire_value field = client_field(status, "counters");
 	uint64_t lines;
 
-	wire_fields(outer, status->body, &field);
 	if (field.kind != WIRE_OTHER || *field.json.p != '{' ||
 	    !follow_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
 		return;

@@ -278,11 +278,9 @@ static void take_watched(struct lease *l, const struct wire_line *line)
 
 static void take(struct lease *l, const struct command *c, const struct wire_line *line)
 {
-	static const char *const names[] = { "watch", NULL };
-	struct wire_value watched;
+	struct wire_value watched = client_field(line, "watch");
 	uint64_t id;
 
-	wire_fields(names, line->body, &watched);
 	if (!wire_u64(client_is(line, "event") ? &watched : &line->in_reply_to, &id))
 		return;
 	if (id == l->watch_id)

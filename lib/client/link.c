@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -19,14 +18,14 @@ static const char too_late[] = "Connection timed out", closed[] = "the connectio
 
 /* --- Time --- */
 
-static struct timespec timespec_of(uint64_t ns)
+struct timespec link_timespec(uint64_t ns)
 {
 	return (struct timespec){ .tv_sec = (time_t)(ns / SECOND_NS), .tv_nsec = (long)(ns % SECOND_NS) };
 }
 
 void link_sleep_until(uint64_t ns)
 {
-	struct timespec t = timespec_of(ns);
+	struct timespec t = link_timespec(ns);
 
 	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, NULL) == EINTR)
 		;
@@ -39,7 +38,7 @@ static int await(int fd, short events, uint64_t deadline_ns)
 
 	for (;;) {
 		uint64_t now = monotonic_ns();
-		struct timespec left = timespec_of(deadline_ns > now ? deadline_ns - now : 0);
+		struct timespec left = link_timespec(deadline_ns > now ? deadline_ns - now : 0);
 		int n = ppoll(&p, 1, &left, NULL);
 
 		if (n >= 0)

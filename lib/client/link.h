@@ -15,6 +15,7 @@
 #include "lib/net/address.h"
 
 #include <stdint.h>
+#include <time.h>
 
 struct link {
 	const struct address *address;  /* the caller's, kept; none: descriptors that were given */
@@ -24,6 +25,7 @@ struct link {
 	struct line_reader lines;
 };
 
+struct timespec link_timespec(uint64_t ns);
 void link_sleep_until(uint64_t ns);
 
 void link_init(struct link *, const struct address *, size_t addresses);

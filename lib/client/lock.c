@@ -65,12 +65,10 @@ enum exit_status command_release(struct command *c)
 /* The value of a lock's key, which is the name of the lease that holds it; false if nobody does. */
 static bool read_holder(struct command *c, const char *lock, char name[static LEASE_NAME_BYTES_MAX + 1])
 {
-	static const char *const names[] = { "value", NULL };
 	struct wire_line answer;
 	struct wire_value value;
 	struct buf b = { 0 };
 	struct request r = { .type = "read" };
-	char text[COMMAND_TEXT_BYTES];
 	enum exit_status status;
 
 	buf_puts(&b, "\"key\":");
@@ -78,12 +76,12 @@ static bool read_holder(struct command *c, const char *lock, char name[static LE
 	r.members = (struct wire_text){ b.at, b.len };
 	command_ask(c, &r, &answer);
 	buf_release(&b);
-	if (!client_is(&answer, "read_ok") && command_code(c, &answer, text) == WIRE_NO_KEY)
+	if (client_is_error(&answer, WIRE_NO_KEY))
 		return false;
 	status = command_expect(c, &answer, "read_ok");
 	if (status)
 		finish(status);
-	wire_fields(names, answer.body, &value);
+	value = client_field(&answer, "value");
 	if (!wire_string(&value, name, LEASE_NAME_BYTES_MAX))
 		die(EXIT_NO, "'%s' is no lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
 	return true;
@@ -123,7 +121,6 @@ static bool release(struct holding *h)
 	/* Without an id, a name that a user has chosen may be that of another holder's lease. */
 	if (!l->id && !l->lock)
 		return true;
-	client_new_session(l->client);
 	lease_put_name(&b, l->name, l->id);
 	r.members = (struct wire_text){ b.at, b.len };
 	if (client_ask(l->client, &r, monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns), &answer)) {
@@ -201,7 +198,7 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			return false;
 		}
 		if (l->state == LEASE_REFUSED)
-			begin(h);       /* it ended while we were stopped, say: to the end of the queue */
+			begin(h);       /* it expired, perhaps while we were stopped: join the queue again */
 		if (l->first_ns && l->first_ns != told_ns && run_now_ns() >= l->first_ns + h->c->timeout_ns) {
 			tell_no_answer(h);
 			told_ns = l->first_ns;

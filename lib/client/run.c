@@ -1,6 +1,7 @@
 /* run: see run.h */
 #include "lib/client/run.h"
 #include "lib/base/err.h"
+#include "lib/client/link.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,6 @@
 #include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -20,11 +20,6 @@
 enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* as shells say it */
 /* What the command leaves behind has so long to end by itself; and how often we look whether it is gone. */
 static const uint64_t REST_NS = SECOND_NS, PAUSE_NS = SECOND_NS / 100;
-
-static struct timespec timespec_of(uint64_t ns)
-{
-	return (struct timespec){ .tv_sec = (time_t)(ns / SECOND_NS), .tv_nsec = (long)(ns % SECOND_NS) };
-}
 
 uint64_t run_now_ns(void)
 {
@@ -98,7 +93,7 @@ void run_wait(int fd, uint64_t until_ns)
 {
 	sigset_t old = block_signals();
 	uint64_t now = run_now_ns();
-	struct timespec left = timespec_of(until_ns > now ? until_ns - now : 0);
+	struct timespec left = link_timespec(until_ns > now ? until_ns - now : 0);
 
 	if (!news)
 		ppoll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, &left, &old);
@@ -112,7 +107,7 @@ struct order { pid_t group; struct run_limit limit; };
 
 static void set_timer(int timer, uint64_t ns)
 {
-	timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = timespec_of(ns) }, NULL);
+	timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = link_timespec(ns) }, NULL);
 }
 
 /* In a process of its own, which no signal ends but SIGKILL: they are blocked. */

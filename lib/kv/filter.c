@@ -1,17 +1,15 @@
 /* filter: see filter.h */
 #include "lib/kv/filter.h"
-#include "lib/kv/canon.h"
+#include "lib/kv/request.h"
 
 const char *kv_filter_read(struct kv_filter *f, struct wire_text body)
 {
 	static const char *const all[] = { "prefix", "key", "value", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	static struct wire_names *names;
 	struct wire_value field[3];
 	struct buf *part[3] = { &f->prefix, &f->key, &f->value };
 
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, body, field);
+	wire_body(request_names(&names, all), body, field);
 	*f = (struct kv_filter){ 0 };
 	if (field[0].kind != WIRE_ABSENT && field[0].kind != WIRE_STRING)
 		return "\"prefix\" has to be a string";

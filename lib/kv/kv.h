@@ -48,7 +48,7 @@ enum {
 /* of all that are kept; beyond, answers are dropped, and before version 3 the session longest unused */
 #define KV_ANSWERS_BYTES_MAX KNOB(KV_ANSWERS_BYTES_MAX, 64 << 20)
 #define KV_ANSWER_SMALL_BYTES KNOB(KV_ANSWER_SMALL_BYTES, 1 << 10)  /* longer answers are dropped first */
-/* What is told of sessions, for another group: of the last used ones so many or so much; a longer answer is not told. */
+/* Limits of `sessions`: how many of the newest it lists, their total bytes, and the bytes of one answer. */
 #define KV_SESSIONS_TOLD_MAX KNOB(KV_SESSIONS_TOLD_MAX, 16384)
 #define KV_SESSIONS_TOLD_BYTES_MAX KNOB(KV_SESSIONS_TOLD_BYTES_MAX, 16 << 20)
 #define KV_SESSION_ANSWER_TOLD_MAX KNOB(KV_SESSION_ANSWER_TOLD_MAX, 64 << 10)

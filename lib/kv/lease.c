@@ -111,16 +111,7 @@ static bool names_id(const struct kv *kv, const struct request *q)
 
 bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answer)
 {
-	static const char *const all[] = { "lease", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
-	struct wire_value name;
-
-	if (!names_id(kv, q))
-		return true;
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, q->body, &name);
-	if (lease_has_id(lease_named(kv, &name), &q->lease_id))
+	if (!names_id(kv, q) || lease_has_id(lease_named(kv, &q->lease_name), &q->lease_id))
 		return true;
 	answer_error(answer, WIRE_ABORT, ANSWER_NO_LEASE);
 	return false;

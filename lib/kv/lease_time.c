@@ -52,14 +52,12 @@ struct keep {
 static struct keep keep_read(struct wire_text body)
 {
 	static const char *const all[] = { "lease", "lease_id", "lease_ids", "needs", NULL };
-	static struct wire_names *names;        /* made once, by the one thread that has state machines */
+	static struct wire_names *names;
 	char name[KV_LEASE_BYTES_MAX + 1];
 	struct wire_value field[4];
 	struct keep k = { 0 };
 
-	if (!names)
-		names = wire_names_new(all);
-	wire_body(names, body, field);
+	wire_body(request_names(&names, all), body, field);
 	k.fault = request_keep(body, name, &k.names);
 	k.many = !k.fault && !*name;
 	k.name = field[0];

@@ -7,28 +7,20 @@
 
 enum { KEY, VALUE, INDEX, SESSION, LAST, LEASE, TTL, LOCK, TOKEN, VERSION, IDLE, COUNTED };        /* as in `all` */
 
-/* Is it an index or a number of requests, from 1 on? */
-static bool is_count(const struct wire_value *value, uint64_t *count)
-{
-	return wire_u64(value, count) && *count;
-}
-
 static bool load_record(struct kv *kv, const struct wire_value *field, uint64_t *index)
 {
 	struct wire_text text = field[KEY].json, value = field[VALUE].json;
-	char name[KV_LEASE_BYTES_MAX + 1];
-	struct lease *lease = NULL;
+	struct lease *lease;
 	struct key key;
 
-	if (field[VALUE].kind == WIRE_ABSENT || !is_count(&field[INDEX], index))
+	if (field[VALUE].kind == WIRE_ABSENT || !wire_u64(&field[INDEX], index) || !*index)
 		return false;
 	if (!canon_is(text) || request_key_fault(text) || request_value_fault(value))
 		return false;
 	key = key_make(&kv->records, text);
 	if (field[LEASE].kind == WIRE_ABSENT)
 		return records_load(&kv->records, &key, value, *index);
-	if (wire_string(&field[LEASE], name, KV_LEASE_BYTES_MAX))
-		lease = lease_find(kv, (struct wire_text){ .p = name, .len = strlen(name) });
+	lease = lease_named(kv, &field[LEASE]);
 	if (!lease || lease->bound_count == KV_LEASE_KEYS_MAX || !records_load(&kv->records, &key, value, *index))
 		return false;
 	lease_bind(kv, lease, key.hash, records_find(&kv->records, &key));

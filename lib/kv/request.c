@@ -328,6 +328,7 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 	default:
 		read_rare(text, rare);
 		q->body = text;
+		q->lease_name = rare[LEASE];
 		q->lease_id = rare[LEASE_ID];
 		return take_rare(q, rare, field);
 	}

@@ -35,7 +35,7 @@ struct request {
 	uint64_t ttl_ms;                /* of lease */
 	uint64_t index, since;          /* of expire */
 	struct wire_text body;          /* of the types that have rare fields */
-	struct wire_value lease_id;     /* of these: the field as it came; lease.c reads it */
+	struct wire_value lease_name, lease_id; /* of these: the fields as they came; lease.c reads them */
 	struct wire_value stamp;        /* as it came; true in a read without a session asks for kv_stamp */
 	uint64_t seq;                   /* 0: no session */
 	char session[KV_SESSION_ID_BYTES_MAX + 1];      /* of sessions, which is no request of one: after which to go on, or empty */

@@ -13,7 +13,7 @@
 
 static const struct wire_text none = { "null", 4 };
 
-const struct session_refusal session_refusal[] = {
+static const struct { enum wire_code code; const char *text; } session_refusal[] = {
 	[SESSION_EXPIRED] = { WIRE_CRASH, "the session has expired, or never was" },
 	[SESSION_FORGOTTEN] = { WIRE_CRASH, "a repeat of a request whose answer is not kept any more" },
 	[SESSION_EARLY] = { WIRE_ABORT, "a request of the session before this one has not come yet" },

@@ -94,8 +94,6 @@ enum session_verdict {
 	SESSION_REPEAT,                         /* session_answer has the answer, once all that entered before is answered */
 	SESSION_EXPIRED, SESSION_FORGOTTEN, SESSION_EARLY, SESSION_STALE,       /* refused: see session_refuse */
 };
-struct session_refusal { enum wire_code code; const char *text; };
-extern const struct session_refusal session_refusal[];
 /* Appends the error for a verdict that refuses. */
 void session_refuse(const struct sessions *, enum session_verdict, struct buf *answer);
 

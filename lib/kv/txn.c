@@ -289,12 +289,10 @@ static const char *add(struct entry *e, const struct op *op)
 static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
 {
 	struct wire_value value = { .kind = WIRE_STRING, .json = op->value, .escaped = true };
-	char name[KV_LEASE_BYTES_MAX + 1];
 
 	if (!e->head.p)
 		return "bind a key that does not exist";
-	if (wire_string(&value, name, KV_LEASE_BYTES_MAX))
-		e->lease = lease_find(txn->kv, (struct wire_text){ .p = name, .len = strlen(name) });
+	e->lease = lease_named(txn->kv, &value);
 	if (!e->lease)
 		return ANSWER_NO_LEASE;
 	/* Perhaps some of them are bound to it already, or to another: a txn is short beside the limit. */

@@ -158,12 +158,6 @@ static inline bool port_is_node(const struct port *p)
 	return p->end.kind != ROUTER_CLIENT;
 }
 
-/* Of a node here. */
-static inline struct child *port_child(struct port *p)
-{
-	return p->end.kind == ROUTER_NODE ? (struct child *)p : NULL;
-}
-
 /* --- port.c --- */
 
 void port_open(struct port *, struct net *, int in, int out);

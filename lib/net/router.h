@@ -187,7 +187,7 @@ bool router_learn(struct router_end *from, struct wire_text src, const struct ro
 bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end);
 /* As router_learn.  If the name is in conflict, the line is replaced by `aliased`, valid until the next call. */
 bool router_claim(struct router_end *from, const char **line, size_t len, struct wire_text src);
-/* Who gets a line for a name of `to`, which has a tag: an end that is down if it is for a former client. */
+/* The recipient of a line for a name of `to`, which has a tag.  A line for a former client gets an end that is down. */
 struct router_end *router_recipient(struct router_end *to, struct wire_text dest, const char *line, size_t len);
 /* The line as the client gets it; valid until the next call. */
 const char *router_unalias(const struct router_end *to, const char *line, size_t *len);

@@ -97,7 +97,7 @@ bool router_claim(struct router_end *from, const char **line, size_t len, struct
 	bool conflict = taken || aliased(r, from->tag, src) || (owner != from && names_owed(&r->names, src.p, src.len));
 	struct wire_line parsed;
 
-	/* A node that is not a peer here passes for a client, and keeps its name in what it says to other nodes. */
+	/* A node that is not a peer here passes for a client, and keeps its name in messages to other nodes. */
 	if (!conflict || from->kind != ROUTER_CLIENT || router_whose(owner, src) != DOOR_CLIENT ||
 	    names_is_unique(src.p, src.len) || wire_parse(&parsed, *line, len) || parsed.in_reply_to.kind ||
 	    (!parsed.msg_id.kind && door_type(parsed.type) == DOOR_BETWEEN))

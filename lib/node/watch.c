@@ -252,10 +252,8 @@ void watch_end(struct node *n, const struct origin *o, struct wire_text body)
 
 void watch_release(struct node *n)
 {
-	for (size_t i = 0; i < n->watches; i++) {
-		queue_release(&n->watch[i].who);
-		kv_filter_release(&n->watch[i].filter);
-	}
+	while (n->watches)
+		remove_watch(n, n->watches - 1);
 	free(n->watch);
 }
 
