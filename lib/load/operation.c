@@ -46,6 +46,10 @@ static void put_session(struct load *l, uint32_t i)
 		buf_printf(&l->out, ".%jx", (uintmax_t)l->options->session_nonce);
 	buf_puts(&l->out, "\",\"seq\":");
 	buf_u64(&l->out, c->seq);
+	if (l->options->epoch_ns) {
+		buf_puts(&l->out, ",\"stamp\":");
+		buf_u64(&l->out, (l->options->epoch_ns + c->began_ns) / 1000);
+	}
 }
 
 void operation_ask(struct load *l, uint32_t i)

@@ -1,5 +1,6 @@
 /* options: see options.h */
 #include "lib/load/options.h"
+#include "lib/base/clock.h"
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/json/text.h"
@@ -281,6 +282,7 @@ void load_setup_end(struct load_setup *s)
 {
 	static const char *const anyone[] = { "*" };
 	struct load_options *l = &s->load;
+	struct timespec wall;
 
 	check(s);
 	if (s->redraw)
@@ -301,6 +303,8 @@ void load_setup_end(struct load_setup *s)
 	/* Another run with this seed must not be taken for a repetition of this one. */
 	if ((l->sessions || l->workload.weight[WORKLOAD_LOCK]) && !l->lockstep && getrandom(&l->session_nonce, sizeof(uint32_t), 0) < 0)
 		l->session_nonce = (uint64_t)time(NULL);
+	if (!l->lockstep && timespec_get(&wall, TIME_UTC))
+		l->epoch_ns = (uint64_t)wall.tv_sec * SECOND + (uint64_t)wall.tv_nsec - monotonic_ns();
 	/* As short as people can copy it. */
 	if (!s->seeded && getrandom(&l->workload.seed, sizeof(uint32_t), 0) < 0)
 		l->workload.seed = (uint64_t)time(NULL);

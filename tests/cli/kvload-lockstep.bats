@@ -378,6 +378,15 @@ event() {
 	assert_equal "$(jq -r .body.msg_id asked | tr '\n' ' ')" "1 2 3 "
 }
 
+@test "--sessions: in real time a request and its retries have one stamp, the time in microseconds" {
+	mkfifo quiet
+	before=$(date +%s%6N)
+	run -4 sh -c 'kvload -s - --sessions --mix write --resend 10ms --timeout 500ms --ops 1 <>quiet >asked'
+	run jq -s --argjson t "$before" 'map(.body.stamp) | length > 1 and (unique | length == 1) and
+		.[0] >= $t and .[0] < $t + 60e6' asked
+	assert_output true
+}
+
 @test "sessions of another run in real time are others, with the same seed too" {
 	mkfifo quiet
 	for i in one two; do
@@ -385,7 +394,7 @@ event() {
 	done
 	# How often it is sent again depends on the clock.
 	assert_equal "$(head -qn 1 one two | jq .body.session | sort -u | wc -l)" 2
-	assert_equal "$(head -qn 1 one two | jq -c 'del(.src, .body.session)' | sort -u | wc -l)" 1
+	assert_equal "$(head -qn 1 one two | jq -c 'del(.src, .body.session, .body.stamp)' | sort -u | wc -l)" 1
 }
 
 # ---- the open loop ----
