@@ -13,7 +13,6 @@
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
@@ -30,11 +29,6 @@ static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
 enum { BACKUP, OFFSET, STALE };        /* of backup_names */
 
 /* --- Making --- */
-
-static void put_line(struct buf *to, const struct buf *json)
-{
-	to->len += (size_t)(store_snapshot_line(buf_room(to, json->len + 10), json->at, json->len) - (to->at + to->len));
-}
 
 static void put_head(struct node *n, struct backup *b)
 {
@@ -53,7 +47,7 @@ static void put_head(struct node *n, struct backup *b)
 	n->protocol->members(n->p, &members);
 	members_write(&json, &members);
 	buf_putc(&json, '}');
-	put_line(&b->head, &json);
+	snapshot_put_line(&b->head, json.at, json.len);
 	buf_release(&json);
 }
 
@@ -86,10 +80,10 @@ static void put_tail(struct backup *b, const struct buf *beside)
 
 	for (char *p = beside->at, *end = p + beside->len, *newline; p < end; p = newline + 1, b->lines++) {
 		newline = memchr(p, '\n', (size_t)(end - p));
-		put_line(&b->tail, &(struct buf){ .at = p, .len = (size_t)(newline - p) });
+		snapshot_put_line(&b->tail, p, (size_t)(newline - p));
 	}
 	buf_printf(&json, "{\"end\":true,\"lines\":%" PRIu64 "}", b->lines);
-	put_line(&b->tail, &json);
+	snapshot_put_line(&b->tail, json.at, json.len);
 	buf_release(&json);
 }
 

@@ -71,10 +71,9 @@ void disk_turn(struct node *n)
 
 void disk_flush_now(struct node *n)
 {
-	int rc = store_flush_begin(n->store) ? store_flush(n->store, &n->disk_report) : 0;
-
-	if (rc)
-		node_die(rc, "%s", n->disk_report.text);
+	if (!store_flush_begin(n->store))
+		return;
+	node_check(store_flush(n->store, &n->disk_report), &n->disk_report);
 	store_flush_end(n->store);
 }
 

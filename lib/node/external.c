@@ -21,9 +21,6 @@
 #include "lib/node/external_text.h"
 #include "lib/node/machine.h"
 
-#include <assert.h>
-#include <stdlib.h>
-
 enum {
 	ANSWER_BYTES_MAX = 4 << 20,
 	KEEP_BYTES = 1 << 16,
@@ -31,7 +28,7 @@ enum {
 };
 
 /* Of commands without an answer: their number, and their bytes, which the last one may exceed. */
-#define MACHINE_WAITING_MAX KNOB(MACHINE_WAITING_MAX, WAITING_MAX)
+#define MACHINE_WAITING_MAX KNOB(MACHINE_WAITING_MAX, 256)
 #define MACHINE_WAITING_BYTES_MAX KNOB(MACHINE_WAITING_BYTES_MAX, 1 << 20)
 
 #define VERSION_3 "[\"version\",3,"
@@ -46,7 +43,7 @@ struct external {
 	bool works;                     /* it, or a program before it, has answered a line */
 	bool probe;                     /* it must answer a request for a snapshot before it gets a command */
 	uint64_t last_answered;         /* the command of its last answer, or 0 if that answered no command */
-	struct external_queue queue;
+	struct buf queue;               /* see external_queue.h */
 	size_t command_bytes;           /* of the commands in it */
 	size_t in_sessions;             /* how many of them are of sessions */
 	size_t snapshots;               /* in it; all but the last were abandoned */
@@ -137,7 +134,8 @@ static void take_result(struct external *e, const struct waiting *w, struct wire
 	e->command_bytes -= w->bytes;
 	checks_keep(&e->checks, w->index, value);
 	buf_clear(&e->inside, KEEP_BYTES);
-	external_texts_put_result(&e->inside, value);
+	buf_puts(&e->inside, APPLY_OK);
+	buf_add(&e->inside, value.p, value.len);
 	if (w->session) {
 		e->in_sessions--;
 		session_keep(&e->sessions, w->session, w->seq, (struct wire_text){ e->inside.at, e->inside.len });
@@ -168,7 +166,7 @@ static void answered(void *ctx, const char *line, size_t len)
 	} else if (w.kind == WAIT_SNAPSHOT) {
 		take_snapshot(e, value);
 	}
-	while (e->queue.count && !external_queue_asks_program(external_queue_first(&e->queue))) {
+	while (e->queue.len && !external_queue_asks_program(external_queue_first(&e->queue))) {
 		w = external_queue_pop(&e->queue);
 		buf_clear(&e->inside, KEEP_BYTES);
 		put_answer(e, &w, &e->inside);
@@ -202,7 +200,7 @@ static bool hangs(void *ctx)
 static uint64_t failed(void *ctx)
 {
 	struct external *e = ctx;
-	const struct waiting *w = e->queue.count ? external_queue_first(&e->queue) : NULL;
+	const struct waiting *w = e->queue.len ? external_queue_first(&e->queue) : NULL;
 	uint64_t index = !w ? e->last_answered : w->kind != WAIT_COMMAND ? 0 : has_read(e) ? w->index : e->last_answered;
 	enum machine_verdict verdict = index ? node_failed(e->node, index) : MACHINE_FATAL;
 
@@ -216,7 +214,7 @@ static uint64_t failed(void *ctx)
 static void ask(struct external *e, struct waiting w)
 {
 	e->asked = true;
-	external_queue_push(&e->queue, w);
+	buf_add(&e->queue, &w, sizeof(w));
 	program_asked(e->program);
 	if (e->options.blocking)
 		e->hung = !program_wait(e->program);
@@ -234,13 +232,13 @@ static void ask_snapshot(struct external *e)
 static bool ready(void *m)
 {
 	const struct external *e = m;
-	uint64_t count = e->queue.count;
+	uint64_t count = e->queue.len / sizeof(struct waiting);
 
 	/* The session of a waiting entry must be neither evicted nor expired. */
 	if (count && (count >= MACHINE_WAITING_MAX || count >= KV_SESSIONS_MAX || count >= KV_SESSION_ENTRIES))
 		return false;
-	return !e->hung && e->snapshot != SNAPSHOT_ASKED && count < WAITING_MAX &&
-		e->command_bytes < MACHINE_WAITING_BYTES_MAX && sessions_have_room(&e->sessions, e->in_sessions);
+	return !e->hung && e->snapshot != SNAPSHOT_ASKED && e->command_bytes < MACHINE_WAITING_BYTES_MAX &&
+		sessions_have_room(&e->sessions, e->in_sessions);
 }
 
 static void enter(struct external *e, struct waiting *w, const struct command *command)
@@ -291,11 +289,11 @@ static void put_command(struct external *e, struct waiting *w, struct wire_text 
 /* The program is not asked. */
 static bool answer_in_turn(struct external *e, struct waiting w, struct buf *answer)
 {
-	if (e->queue.count)
-		external_queue_push(&e->queue, w);
+	if (e->queue.len)
+		buf_add(&e->queue, &w, sizeof(w));
 	else
 		put_answer(e, &w, answer);
-	return !e->queue.count;
+	return !e->queue.len;
 }
 
 static bool pass_over(void *m, uint64_t index, struct wire_text body, struct buf *answer)
@@ -338,7 +336,7 @@ static void snapshot_begin(void *m)
 	assert(e->snapshot == SNAPSHOT_OFF);
 	e->snapshot = SNAPSHOT_ASKED;
 	/* One was asked for and abandoned, and no command came since: its answer is this one's. */
-	if (e->queue.count && external_queue_last(&e->queue)->kind == WAIT_SNAPSHOT)
+	if (e->queue.len && external_queue_last(&e->queue)->kind == WAIT_SNAPSHOT)
 		return;
 	ask_snapshot(e);
 }
@@ -382,7 +380,7 @@ static void reset(void *m)
 	}
 	e->asked = e->hung = false;
 	e->last_answered = 0;
-	external_queue_clear(&e->queue);
+	external_queue_release(&e->queue);
 	checks_forget(&e->checks);
 	e->command_bytes = e->in_sessions = e->snapshots = 0;
 	sessions_release(&e->sessions);
@@ -443,7 +441,7 @@ static void close_external(void *m)
 	struct external *e = m;
 
 	program_stop(e->program, true);
-	external_queue_clear(&e->queue);
+	external_queue_release(&e->queue);
 	checks_release(&e->checks);
 	sessions_release(&e->sessions);
 	buf_release(&e->snapshot_lines);

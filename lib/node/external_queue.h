@@ -6,9 +6,8 @@
 
 #include "lib/kv/session.h"
 
-#include <stdbool.h>
-
-enum { WAITING_MAX = 256 };             /* commands without an answer */
+#include <assert.h>
+#include <stdlib.h>
 
 struct waiting {
 	enum { WAIT_COMMAND, WAIT_REPEAT, WAIT_REFUSAL, WAIT_VERDICT, WAIT_PASSED, WAIT_SNAPSHOT, WAIT_RESTORE } kind;
@@ -22,21 +21,37 @@ struct waiting {
 	struct said *said;              /* REFUSAL: what the entry says of answers, or NULL; who takes it out frees it */
 };
 
-/* All zero is an empty one. */
-struct external_queue {
-	struct waiting waiting[WAITING_MAX + 1];        /* a ring; room for a snapshot or a restore */
-	size_t first, count;
-};
+/* A queue is a buffer of such structures.  It must not be empty for these three. */
+static inline const struct waiting *external_queue_first(const struct buf *q)
+{
+	assert(q->len);
+	return (const void *)q->at;
+}
 
-void external_queue_push(struct external_queue *, struct waiting);
-struct waiting external_queue_pop(struct external_queue *);
-void external_queue_clear(struct external_queue *);
+static inline const struct waiting *external_queue_last(const struct buf *q)
+{
+	return external_queue_first(q) + q->len / sizeof(struct waiting) - 1;
+}
 
-/* Of one that is not empty. */
-const struct waiting *external_queue_first(const struct external_queue *);
-const struct waiting *external_queue_last(const struct external_queue *);
+static inline struct waiting external_queue_pop(struct buf *q)
+{
+	struct waiting w = *external_queue_first(q);
+
+	buf_drop(q, sizeof(w));
+	return w;
+}
+
+static inline void external_queue_release(struct buf *q)
+{
+	while (q->len)
+		free(external_queue_pop(q).said);
+	buf_release(q);
+}
 
 /* Else its answer is made here, once it is its turn. */
-bool external_queue_asks_program(const struct waiting *);
+static inline bool external_queue_asks_program(const struct waiting *w)
+{
+	return w->kind == WAIT_COMMAND || w->kind == WAIT_SNAPSHOT || w->kind == WAIT_RESTORE;
+}
 
 #endif

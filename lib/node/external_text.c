@@ -116,12 +116,6 @@ struct wire_text external_texts_state(const struct external_texts *t, struct wir
 	return member_of(t, line, STATE).json;
 }
 
-void external_texts_put_result(struct buf *b, struct wire_text result)
-{
-	buf_puts(b, APPLY_OK);
-	buf_add(b, result.p, result.len);
-}
-
 /* --- Snapshots and sessions --- */
 
 void external_texts_move_lines(struct buf *from, size_t bytes, struct buf *to)

@@ -48,8 +48,6 @@ struct wire_text external_texts_state(const struct external_texts *, struct wire
 #define APPLY_OK "\"type\":\"apply_ok\",\"result\":"
 #define PASSED_OVER "\"type\":\"error\",\"code\":14,\"text\":\"" MACHINE_PASSED_OVER "\""
 
-void external_texts_put_result(struct buf *, struct wire_text result);
-
 /* Moves about `bytes`, in whole lines. */
 void external_texts_move_lines(struct buf *from, size_t bytes, struct buf *to);
 /* No sessions yet, and the forms in which they store this machine's answers. */

@@ -55,21 +55,18 @@ static int load_record(void *ctx, const char *json, size_t len, struct store_pos
 
 	if (cluster_load(&l->node->cluster, text) || identity_load(&l->node->identity, text))
 		return 0;
-	if (version_is_record((struct wire_text){ json, len })) {
+	if (version_is_record(text)) {
 		l->node->newer.recorded = true;
 		return 0;
 	}
-	*why = l->node->protocol->load_record(l->node->p, (struct wire_text){ json, len }, pos);
+	*why = l->node->protocol->load_record(l->node->p, text, pos);
 	return *why ? STORE_ECORRUPT : pause_after(l, len);
 }
 
 static void has_snapshot(struct node *n, uint64_t index)
 {
 	n->machine->loaded(n->m, index);
-	n->commit = n->given = n->applied = index;
-	n->snapshot_previous = n->snapshot_index;
-	n->snapshot_index = index;
-	n->log_bytes_at_snapshot = store_log_bytes(n->store);
+	n->given = n->applied = index;
 }
 
 int load_snapshot(struct node *n, uint64_t index, struct buf *header, struct store_report *report)
@@ -126,11 +123,9 @@ static bool read_snapshot(struct loading *l)
 
 	if (rc > 0)
 		return false;
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(rc, &report);
 	has_snapshot(n, l->snapshot);
-	n->snapshot_bytes = l->bytes;
-	passed_loaded(n, l->snapshot);
+	node_snapshot_adopt(n, l->snapshot, l->bytes);
 	why = n->protocol->load_snapshot(n->p, (struct wire_text){ l->header.at, l->header.len }, l->bytes);
 	if (why)
 		node_die(STORE_ECORRUPT, "the newest snapshot of '%s': %s", n->id, why);
@@ -169,10 +164,8 @@ static bool read_slice(struct loading *l)
 	rc = l->snapshot && !read_snapshot(l) ? 1 : store_replay(n->store, load_record, l, &torn, &report);
 	if (rc > 0)
 		return false;
-	if (!rc)
-		rc = store_check_complete(n->store, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(rc, &report);
+	node_check(store_check_complete(n->store, &report), &report);
 	if (*torn.text)
 		warn("%s", torn.text);
 	if (!n->identity.recorded && !n->log.last)

@@ -113,12 +113,10 @@ static bool look_around(struct node *n, struct found *found)
 {
 	struct store_report torn, report;
 	uint64_t index, bytes;
-	int rc = store_replay(n->store, look, found, &torn, &report);
+	int rc;
 
-	if (!rc)
-		rc = store_check_complete(n->store, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_replay(n->store, look, found, &torn, &report), &report);
+	node_check(store_check_complete(n->store, &report), &report);
 	rc = store_snapshot_newest(n->store, &index, &bytes);
 	if (rc && rc != STORE_ENONE)
 		node_die(rc, "cannot find the newest snapshot of '%s': %s", n->id, strerror(errno));
@@ -128,16 +126,9 @@ static bool look_around(struct node *n, struct found *found)
 static void write_lines(struct store_writer *w, struct buf *lines)
 {
 	struct store_report report;
-	int rc = store_writer_write(w, lines->at, lines->len, &report);
 
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_writer_write(w, lines->at, lines->len, &report), &report);
 	lines->len = 0;
-}
-
-static void add_line(struct buf *lines, const char *json, size_t len)
-{
-	lines->len += (size_t)(store_snapshot_line(buf_room(lines, len + 10), json, len) - (lines->at + lines->len));
 }
 
 /* Both protocols read this one. */
@@ -150,7 +141,7 @@ static void add_header(struct node *n, struct buf *lines, uint64_t index)
 	buf_printf(&json, "{\"last_included_index\":%" PRIu64 ",\"last_included_term\":1,", index);
 	members_write(&json, &first);
 	buf_putc(&json, '}');
-	add_line(lines, json.at, json.len);
+	snapshot_put_line(lines, json.at, json.len);
 	buf_release(&json);
 }
 
@@ -161,10 +152,8 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	struct buf lines = { 0 };
 	struct wire_text json;
 	uint64_t bytes;
-	int rc = store_snapshot_create(n->store, head->index, &w, &report);
 
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_snapshot_create(n->store, head->index, &w, &report), &report);
 	cluster_set(n, head->number);
 	identity_found(n, head->index);
 	add_header(n, &lines, head->index);
@@ -173,7 +162,7 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 		if (is_register(json))
 			node_record(n, &(struct store_part){ json.p, json.len }, 1);
 		else
-			add_line(&lines, json.p, json.len);
+			snapshot_put_line(&lines, json.p, json.len);
 		if (lines.len >= READ_BYTES)
 			write_lines(w, &lines);
 	}
@@ -183,9 +172,7 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	close_file(f);
 	buf_release(&lines);
 	disk_flush_now(n);
-	rc = store_writer_finish(w, &bytes, &report);
-	if (rc)
-		node_die(rc, "%s", report.text);
+	node_check(store_writer_finish(w, &bytes, &report), &report);
 }
 
 /* --- Both --- */

@@ -14,7 +14,6 @@
 #include "lib/json/text.h"
 #include "lib/node/inside.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -153,19 +152,20 @@ static void write_done(void *arg)
 	t->state = t->last ? TAKE_WRITTEN : TAKE_SLICE;
 }
 
+void snapshot_put_line(struct buf *to, const char *json, size_t len)
+{
+	char *line = buf_room(to, CHECKSUM_BYTES + len + 1);
+
+	to->len += (size_t)(store_snapshot_line(line, json, len) - line);
+}
+
 /* What the machine gave, each line with its checksum. */
 static void add_lines(struct taking *t)
 {
-	char *p = t->text.at, *end = p + t->text.len, *out;
-
 	t->lines.len = 0;
-	while (p < end) {
-		char *newline = memchr(p, '\n', (size_t)(end - p));
-		size_t len = (size_t)(newline - p);
-
-		out = buf_room(&t->lines, len + 10);
-		t->lines.len += (size_t)(store_snapshot_line(out, p, len) - out);
-		p = newline + 1;
+	for (char *p = t->text.at, *end = p + t->text.len, *newline; p < end; p = newline + 1) {
+		newline = memchr(p, '\n', (size_t)(end - p));
+		snapshot_put_line(&t->lines, p, (size_t)(newline - p));
 	}
 	t->text.len = 0;
 }
@@ -253,7 +253,6 @@ static void abandon(struct node *n)
 
 void node_snapshot_again(struct node *n)
 {
-	uint64_t commit = n->commit, previous = n->snapshot_previous, log_bytes = n->log_bytes_at_snapshot;
 	struct store_report report;
 	struct buf header = { 0 };
 
@@ -266,9 +265,16 @@ void node_snapshot_again(struct node *n)
 	}
 	node_check(load_snapshot(n, n->snapshot_index, &header, &report), &report);
 	buf_release(&header);
-	n->commit = commit;
-	n->snapshot_previous = previous;
-	n->log_bytes_at_snapshot = log_bytes;
+}
+
+void node_snapshot_adopt(struct node *n, uint64_t index, uint64_t bytes)
+{
+	n->snapshot_previous = n->snapshot_index;
+	n->commit = n->snapshot_index = index;
+	n->snapshot_bytes = bytes;
+	n->log_bytes_at_snapshot = store_log_bytes(n->store);
+	n->uncompacted = false;
+	passed_loaded(n, index);
 }
 
 /* --- Receiving --- */
@@ -308,9 +314,7 @@ static void install_done(void *arg)
 	} else {
 		abandon(n);
 		node_check(load_snapshot(n, r->index, &header, &r->report), &r->report);
-		n->snapshot_bytes = r->bytes;
-		n->uncompacted = false;
-		passed_loaded(n, r->index);
+		node_snapshot_adopt(n, r->index, r->bytes);
 		n->count.snapshots_installed++;
 		installed(n, r, &header);
 		request_skipped(n, r->index);
@@ -357,22 +361,13 @@ bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool
 	return !rc;
 }
 
-/* A chunk ends where a character does. */
-static size_t whole_characters(const char *p, size_t len)
-{
-	size_t back = 0;
-
-	while (back < 4 && back < len && ((unsigned char)p[len - 1 - back] & 0xc0) == 0x80)
-		back++;
-	if (back < len && (unsigned char)p[len - 1 - back] >= 0xc0 && !json_utf8(p + len - 1 - back, back + 1))
-		return len - 1 - back;
-	return len;
-}
-
 void node_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
 {
-	size_t whole = whole_characters(bytes, len > most ? most : len);
+	size_t whole = len > most ? most : len;
 
+	/* A chunk ends where a character does. */
+	while (whole && whole < len && ((unsigned char)bytes[whole] & 0xc0) == 0x80)
+		whole--;
 	buf_puts(b, ",\"data\":");
 	b->len += json_escape(bytes, whole, buf_room(b, 6 * whole + 2));
 	buf_puts(b, len > most ? ",\"done\":false" : ",\"done\":true");

@@ -18,8 +18,12 @@ void node_snapshot_want(struct node *);
 bool node_snapshot_due(const struct node *);
 /* The machine's state is that of the newest one again, or as new, and the log is applied from there. */
 void node_snapshot_again(struct node *);
+/* The machine has loaded a snapshot that is newer than all that the node had. */
+void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
 void node_snapshot_release(struct node *);
 
+/* Appends the JSON as a line of a snapshot, with its checksum. */
+void snapshot_put_line(struct buf *, const char *json, size_t len);
 /* Ends a message with these bytes, as many characters as `most` bytes are, and whether there is more: `,"data":"..","done":true` */
 void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
 

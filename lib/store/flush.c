@@ -10,10 +10,8 @@
 
 static int write_piece(struct store *s, const struct piece *p, const char *bytes, struct store_report *report)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
 	/* One newline more: a file that ends with a record, or inside one, was truncated. */
 	uint64_t end = (uint64_t)p->offset + p->len + 1, target = 2 * s->file.filled;
-	int rc;
 
 	assert(s->file.segment == p->segment);
 	if (end > s->file.filled) {
@@ -21,15 +19,13 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 			target = STORE_FILL_FIRST_BYTES;
 		if (target > s->segment_bytes)
 			target = s->segment_bytes;
-		rc = file_fill(s, &s->file, target > end ? target : end, report);
-		if (rc)
-			return rc;
+		if (file_fill(s, &s->file, target > end ? target : end, report))
+			return STORE_ESYSTEM;
 	}
-	store_segment_name(name, p->segment);
 	if (file_write(s->file.fd, bytes, p->len, p->offset))
-		return folder_fail(&s->folder, "write", name, report);
+		return folder_fail(&s->folder, "write", s->file.name, report);
 	if (folder_flush(&s->folder, s->file.fd))
-		return folder_fail(&s->folder, "flush", name, report);
+		return folder_fail(&s->folder, "flush", s->file.name, report);
 	return 0;
 }
 

@@ -93,31 +93,26 @@ static uint32_t copy_sse(uint32_t crc, char *to, const char *p, size_t n)
 {
 	return crc_sse(crc, to, p, n);
 }
+#endif
 
 uint32_t record_crc_extend(uint32_t crc, const char *p, size_t n)
 {
-	return __builtin_cpu_supports("sse4.2") ? extend_sse(crc, p, n) : record_crc_software(crc, p, n);
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("sse4.2"))
+		return extend_sse(crc, p, n);
+#endif
+	return record_crc_software(crc, p, n);
 }
 
 uint32_t record_copy(uint32_t crc, char *to, const char *p, size_t n)
 {
+#ifdef __x86_64__
 	if (__builtin_cpu_supports("sse4.2"))
 		return copy_sse(crc, to, p, n);
-	memcpy(to, p, n);
-	return record_crc_software(crc, p, n);
-}
-#else
-uint32_t record_crc_extend(uint32_t crc, const char *p, size_t n)
-{
-	return record_crc_software(crc, p, n);
-}
-
-uint32_t record_copy(uint32_t crc, char *to, const char *p, size_t n)
-{
-	memcpy(to, p, n);
-	return record_crc_software(crc, p, n);
-}
 #endif
+	memcpy(to, p, n);
+	return record_crc_software(crc, p, n);
+}
 
 uint32_t store_crc32c(const char *p, size_t n)
 {
