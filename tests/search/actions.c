@@ -55,11 +55,17 @@ static void wipe(struct node *n, const uint64_t *arg, int unused)
 
 static void damage(struct node *n, const uint64_t *arg, int how)
 {
+	bool stops = arg[0] && n->pid && n->applied;
+
 	if (set.in_memory || n->history != history || !operator_may_lose(n))
 		return;
 	if (arg[0])
 		operator_crash(n, arg[0] * MS, false);
-	n->damaged |= directory_damage(n, (enum damage)how, arg[1], arg[2]);
+	if (!directory_damage(n, (enum damage)how, arg[1], arg[2]))
+		return;
+	/* A directory that was stopped earlier may end in a torn write, and a second flip may undo the first. */
+	n->must_refuse &= stops && !n->damaged;
+	n->damaged = true;
 }
 
 static void cut(struct node *n, const uint64_t *arg, int holds)

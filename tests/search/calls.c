@@ -36,7 +36,8 @@ struct call *call(const char *client, struct node *n, const char *body)
 	c = must_malloc(sizeof(*c));
 	*c = (struct call){
 		.request = json_loads(body, 0, NULL), .node = n, .life = n->life, .history = history,
-		.sent_ns = world.now_ns, .low = history->top, .applied = n->applied, .reign = n->reign,
+		.sent_ns = world.now_ns, .sent_step = world.steps, .low = history->top, .applied = n->applied,
+		.reign = n->reign,
 	};
 	if (!json_is_object(c->request))
 		die(EXIT_DATA, "not a request: '%.60s'", body);
@@ -53,6 +54,8 @@ struct call *call(const char *client, struct node *n, const char *body)
 		register_sent(c);
 	tell("%.700s", line);
 	deliver(n, line, strlen(line));
+	if (is_one_of(c->request, "join leave transfer snapshot backup") && !field(c->request, "offset"))
+		run_event(n, string_of(field(c->request, "type")));
 	free(line);
 	free(canonical);
 	return c;
@@ -137,6 +140,17 @@ static void judge_status(const struct call *c)
 		wrong(c, "wrong answer to status", "");
 }
 
+/* A file that is damaged after the request may have passed its check before. */
+static void judge_snapshot(const struct call *c)
+{
+	const struct node *n = c->node;
+
+	if (set.machine || set.in_memory || !c->applied || (n->damaged && n->damaged_ns >= c->sent_ns))
+		return;
+	if (directory_snapshot(n) < c->applied || !directory_snapshot_is_whole(n))
+		wrong(c, "snapshot_ok is not true", "");
+}
+
 static void judge_reply(struct call *c)
 {
 	int code = code_of(c->reply);
@@ -163,8 +177,7 @@ static void judge_reply(struct call *c)
 	} else if (has_type(c->reply, "transfer_ok")) {
 		judge_transfer(c);
 	} else if (has_type(c->reply, "snapshot_ok")) {
-		if (!set.machine && !set.in_memory && !c->node->damaged && directory_snapshot(c->node) < c->applied)
-			wrong(c, "snapshot_ok is not true", "");
+		judge_snapshot(c);
 	} else if (has_type(c->request, "status")) {
 		judge_status(c);
 	}
@@ -206,8 +219,10 @@ void call_answered(struct node *n, const char *line, size_t len)
 		found(c ? "a request is answered twice" : "a reply has no request", "%.*s", (int)len, line);
 	} else {
 		c->reply = body;
+		c->replied_ns = world.now_ns;
 		c->high = history->commit > history->top ? history->commit : history->top;
 		c->reign = c->reign == n->reign ? c->reign : 0;
+		quorums_note_reply(c);
 		judge_reply(c);
 	}
 }
@@ -287,4 +302,5 @@ void calls_settle(void)
 			judge_order(i);
 	}
 	members_settle();
+	quorums_settle();
 }

@@ -1,5 +1,6 @@
 /* What happens to the directory of a node from outside: a power failure, damage, removal. */
 #include "lib/base/err.h"
+#include "lib/store/record.h"
 #include "tests/search/world.h"
 
 #include <errno.h>
@@ -41,6 +42,42 @@ uint64_t directory_snapshot(const struct node *n)
 	glob_t files = files_of(n, "*.snapshot");
 
 	return files.gl_pathc ? strtoull(strchr(files.gl_pathv[files.gl_pathc - 1], '/') + 1, NULL, 10) : 0;
+}
+
+/* The caller releases the text, which is empty if the file cannot be read. A NUL follows it. */
+static struct buf text_in(const char *path)
+{
+	struct buf text = { 0 };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	for (ssize_t got; fd >= 0 && (got = read(fd, buf_room(&text, BLOCK_BYTES), BLOCK_BYTES)) > 0;)
+		text.len += (size_t)got;
+	if (fd >= 0)
+		close(fd);
+	*buf_room(&text, 1) = '\0';
+	return text;
+}
+
+bool is_whole_snapshot(const char *text, size_t len)
+{
+	const char *last = NULL;
+
+	for (const char *line = text, *end; line < text + len; line = end + 1) {
+		end = memchr(line, '\n', (size_t)(text + len - line));
+		if (!end || !record_whole(line, (size_t)(end - line)))
+			return false;
+		last = line;
+	}
+	return last && !strncmp(last + RECORD_HEAD_BYTES, "{\"end\":", strlen("{\"end\":"));
+}
+
+bool directory_snapshot_is_whole(const struct node *n)
+{
+	struct buf text = text_in(text_of("%s/%016" PRIu64 ".snapshot", n->name, directory_snapshot(n)));
+	bool whole = is_whole_snapshot(text.at, text.len);
+
+	buf_release(&text);
+	return whole;
 }
 
 /* --- Power --- */
@@ -148,7 +185,6 @@ static size_t last_record(int fd)
 	return len;
 }
 
-/* The manual allows that a changed last record passes as a torn write, so that record is left alone. */
 static bool spoil(int fd, enum damage how, size_t at)
 {
 	static const char zeros[BLOCK_BYTES];
@@ -165,21 +201,51 @@ static bool spoil(int fd, enum damage how, size_t at)
 	return pwrite(fd, &byte, 1, (off_t)at) == 1;
 }
 
+static uint64_t in_manifest(const struct node *n, const char *name)
+{
+	const char *field = strstr(text_in(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
+
+	return field ? strtoull(strchr(field, ':') + 1, NULL, 10) : NEVER;
+}
+
+/* Does the next start have to read this file? Only a manifest that names the newest snapshot settles that. */
+static bool is_needed(const struct node *n, const char *path)
+{
+	uint64_t number = strtoull(strchr(path, '/') + 1, NULL, 10), snapshot = directory_snapshot(n);
+
+	if (in_manifest(n, "snapshot") != snapshot)
+		return false;
+	if (strstr(path, ".snapshot"))
+		return number == snapshot;
+	return number >= in_manifest(n, "first") && number <= in_manifest(n, "last");
+}
+
+/* A change that leaves the last line a valid start of a record passes as a torn write. A wrong checksum does not. */
+static size_t byte_at(uint64_t place, size_t last_record)
+{
+	return place == LAST_RECORD ? last_record + 1 + last_record % 4 : last_record * (place % 1000) / 1000;
+}
+
 bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t place)
 {
 	glob_t files = files_of(n, file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
 	uint64_t back = file % SNAPSHOTS_ONLY;
 	const char *path = files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - back % files.gl_pathc] : NULL;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
-	size_t records = fd < 0 ? 0 : last_record(fd), at = records * (place % 1000) / 1000;
-	bool done = false;
+	size_t records = fd < 0 ? 0 : last_record(fd), at = byte_at(place, records);
+	bool done = false, needed = path && is_needed(n, path);
+	bool is_new = path && strstr(path, ".snapshot") && directory_snapshot(n) > n->report.snapshot;
 
 	/* Without its only file the directory would be an empty one, which is another fault. */
 	if (records && (files.gl_pathc > 1 || file >= SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
 		done = how == DAMAGE_REMOVE ? !unlink(path) : spoil(fd, how, at);
 	if (fd >= 0)
 		close(fd);
-	if (done)
-		tell("%s is damaged at byte %zu of %zu", path, at, records);
-	return done;
+	if (!done)
+		return false;
+	tell("%s is damaged at byte %zu of %zu", path, at, records);
+	n->must_refuse = needed;
+	if (n->damaged_ns != NEVER)
+		n->damaged_ns = is_new ? NEVER : world.now_ns;
+	return true;
 }

@@ -1,6 +1,7 @@
 /*
  * What a seed draws first: a few features, and from them the settings and knobs (swarm testing). Features hide each
- * other's faults, so many seeds have only few of them.
+ * other's faults, so many seeds have only few of them. A fault often needs five related features at once, which
+ * independent draws hardly ever give, so most seeds also have a theme.
  */
 #include "tests/search/world.h"
 
@@ -8,7 +9,26 @@
 
 struct features with;
 
-static struct features forced_on, forced_off;
+/* The features that a seed of this theme always has, and those that it often has. */
+static const struct theme { const char *name, *always, *often; } themes[] = {
+	{ "on_sessions", "sessions txn", "merges few_sessions few_answers needs odd_texts snapshots crashes" },
+	{ "on_leaders", "aimed cuts", "holds pauses transfers sessions hints lease_reads echoes same_text" },
+	{ "on_members", "members", "aimed crashes cuts holds pauses wipes transfers snapshots echoes" },
+	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes" },
+	{ "on_registers", "paxos registers knobs",
+	  "backups members many_keys snapshots aimed crashes cuts loss echoes" },
+	{ "on_files", "snapshots", "damage live_damage power trips backups aimed crashes knobs idle" },
+	{ "on_clusters", "strangers echoes", "restore anew wipes any_loss members crashes holds" },
+	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes" },
+	{ "on_catching_up", "snapshots big small", "knobs many_keys members wipes crashes live_damage aimed" },
+	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
+	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops" },
+	{ "on_overload", "few_waiting bursts", "pipelines sessions stalls big cuts transfers clogs" },
+};
+enum { THEMES = sizeof(themes) / sizeof(*themes) };
+
+static struct features forced_on, forced_off, emphasized;
+static bool themes_on[THEMES], themes_off[THEMES];
 static uint64_t dice;
 static struct buf *plan;
 
@@ -57,16 +77,55 @@ bool draw_force(const char *word)
 #define X(name, percent) if (!strcmp(word + 1, #name)) return forced->name = true;
 	FEATURES(X)
 #undef X
+	for (const struct theme *t = themes; t < themes + THEMES; t++)
+		if (!strcmp(word + 1, t->name))
+			return (*word == '+' ? themes_on : themes_off)[t - themes] = true;
 	return false;
+}
+
+unsigned draw_emphasis(const bool *feature)
+{
+#define X(name, percent) if (feature == &with.name && emphasized.name) return (unsigned)DRAW(1, 4, 16);
+	FEATURES(X)
+#undef X
+	return 1;
+}
+
+static bool has_word(const char *words, const char *word)
+{
+	return strstr(text_of(" %s ", words), text_of(" %s ", word));
+}
+
+/* False: the options forbid this theme. */
+static bool take_theme(const struct theme *t)
+{
+	if (themes_off[t - themes] || (forced_off.paxos && has_word(t->always, "paxos")))
+		return false;
+#define X(name, percent) emphasized.name |= has_word(t->always, #name) || (has_word(t->often, #name) && draw_chance(60));
+	FEATURES(X)
+#undef X
+	return true;
+}
+
+/* Returns the percentage to which the chances of the other features are scaled. */
+static uint64_t draw_themes(void)
+{
+	bool themed = false;
+
+	for (const struct theme *t = themes; t < themes + THEMES; t++)
+		themed |= themes_on[t - themes] && take_theme(t);
+	for (uint64_t count = themed ? 0 : DRAW(0, 1, 1, 1, 2); count; count--)
+		themed |= take_theme(&themes[draw_below(THEMES)]);
+	return themed ? DRAW(10, 25, 50) : DRAW(25, 40, 60, 100);
 }
 
 static void draw_features(void)
 {
-	uint64_t density = DRAW(25, 40, 60, 100);
+	uint64_t density = draw_themes();
 
 #define X(name, percent) \
 	with.name = draw_below(10000) < (percent) * (&with.name == &with.paxos ? 100 : density); \
-	with.name = (with.name || forced_on.name) && !forced_off.name;
+	with.name = (with.name || emphasized.name || forced_on.name) && !forced_off.name;
 	FEATURES(X)
 #undef X
 	if (!with.paxos)
@@ -86,7 +145,7 @@ static void draw_features(void)
 	with.wipes |= with.any_loss;
 	with.backups |= with.restore;
 	with.txn |= with.merges;
-	with.sessions |= with.merges || with.few_sessions;
+	with.sessions |= with.merges || with.few_sessions || (with.few_answers && !with.same_text);
 	with.small |= with.floods;
 	with.leases |= with.churn && !with.machine;
 }
@@ -163,13 +222,14 @@ static void draw_surroundings(void)
 {
 	put("length_ms", DRAW(2000, 3000, 5000) * (with.long_run ? 14 : with.slow_disk || with.absent ? 2 : 1));
 	put("delay_us", DRAW(50, 1000, 3000, 5000));
-	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000) : DRAW(0, 1000, 5000, 15000));
+	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
 	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);
 	put("batch_us", with.batches ? DRAW(500, 2000, 5000) : 0);
 	put("turns", with.batches ? DRAW(1, 3, 0) : 0);
 	put("loss", with.loss ? DRAW(5, 30, 120) : 0);
 	put("late", with.late ? DRAW(5, 30, 120) : 0);
 	put("twice", with.twice ? DRAW(5, 30, 120) : 0);
+	put("echoes", with.echoes ? DRAW(2, 10, 50) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
 	put("any_loss", with.any_loss);
@@ -191,7 +251,8 @@ void draw_settings(uint64_t seed, struct buf *text)
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
 		uint64_t value = DRAW(knobs[i].one, knobs[i].other, 0, 0);
 
-		if (!value || !*knobs[i].feature)
+		/* Each slice is a piece of disk work: on a slow disk one snapshot would take minutes. */
+		if (!value || !*knobs[i].feature || (with.slow_disk && !strcmp(knobs[i].name, "SNAPSHOT_SLICE_BYTES")))
 			continue;
 		buf_printf(plan, "knob %s %" PRIu64 "\n", knobs[i].name, value);
 		if (knobs[i].feature == &with.few_changes)

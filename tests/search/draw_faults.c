@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-enum { TYPES = 64 };
 enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN };
 
 static const struct fault {
@@ -34,24 +33,33 @@ static const struct fault {
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 
-static nodeset aimed_at;
+enum { FAULTS = sizeof(faults) / sizeof(*faults) };
+
+static nodeset aimed_at, last_victims;
 static bool flooded;                    /* once is enough: a flood takes long */
 static const char *next_action;         /* the second half of a fault */
 
-/* A line of a rare type shows that something rare is under way. Each seed attends to a third of the types. */
-uint64_t draw_aim(nodeset from, nodeset to, const char *line, size_t len)
+/* A rare line or event shows that something rare is in progress. Each seed attends to a third of the types. */
+uint64_t draw_aim(nodeset nodes, uint64_t type, bool rare)
 {
-	static uint64_t seen[TYPES], all, rested_ns;
-	const char *type = line + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
-	uint64_t hash = hash_bytes(type, strcspn(type, "\"")) >> 8;
+	static uint64_t rested_ns, rest_ms, percent;
+	uint64_t dice = type ^ set.seed;
 
-	(void)len;
-	if (!with.aimed || ++seen[hash % TYPES] * 30 > ++all || (hash + set.seed) % 3 || world.now_ns < rested_ns ||
-	    !draw_chance(30))
+	if (!rest_ms) {
+		rest_ms = DRAW(30, 150, 150) * (with.long_run ? 8 : 1);
+		percent = DRAW(10, 30, 90);
+	}
+	if (!with.aimed || !rare || random_below(&dice, 3) || world.now_ns < rested_ns || draw_below(100) >= percent)
 		return NEVER;
-	rested_ns = world.now_ns + 150 * MS;
-	aimed_at = draw_chance(50) ? from : to;
-	return draw_below(3000 * (set.delay_us + set.disk_us));
+	rested_ns = world.now_ns + rest_ms * MS;
+	for (aimed_at = 0; !aimed_at;)
+		aimed_at = nodes & 1U << draw_below(NODES);
+	return draw_below(DRAW(1000, 3000) * (set.delay_us + set.disk_us));
+}
+
+nodeset draw_last_victims(void)
+{
+	return last_victims;
 }
 
 static nodeset some_of(nodeset nodes, unsigned percent)
@@ -85,11 +93,15 @@ static void put_nodes(struct buf *action, nodeset nodes)
 
 static unsigned weight_of(const struct fault *f)
 {
+	static unsigned factor[FAULTS];
+
+	if (!factor[f - faults])
+		factor[f - faults] = (unsigned)DRAW(1, 3, 3) * draw_emphasis(f->feature);
 	if (!*f->feature || (f->feature == &with.strangers && !history->former))
 		return 0;
 	if (f->feature == &with.restore && !last_backup.history)
 		return 0;
-	return f->shape == FLOOD && flooded ? 0 : f->weight;
+	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
 static const struct fault *draw_kind(void)
@@ -97,9 +109,9 @@ static const struct fault *draw_kind(void)
 	const struct fault *chosen = NULL;
 	unsigned total = 0;
 
-	for (const struct fault *f = faults; f < faults + sizeof(faults) / sizeof(*faults); f++) {
+	for (const struct fault *f = faults; f < faults + FAULTS; f++) {
 		total += weight_of(f);
-		if (weight_of(f) && draw_below(total) < f->weight)
+		if (weight_of(f) && draw_below(total) < weight_of(f))
 			chosen = f;
 	}
 	return chosen;
@@ -129,7 +141,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {
 		buf_printf(action, " %" PRIu64, draw_chance(35) ? SNAPSHOTS_ONLY : draw_below(DRAW(3, 60)));
-		buf_printf(action, " %" PRIu64, draw_chance(30) ? 999 : draw_below(1000));
+		buf_printf(action, " %" PRIu64, draw_chance(30) ? DRAW(999, LAST_RECORD) : draw_below(1000));
 	}
 }
 
@@ -149,6 +161,7 @@ uint64_t draw_fault(struct buf *action)
 			victims = n->report.leads ? n->bit : victims;
 		if (f->spreads)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
+		last_victims = victims;
 		buf_puts(action, f->verb);
 		put_nodes(action, victims);
 		put_arguments(action, f->shape, victims);

@@ -477,7 +477,7 @@ const struct kind *draw_kind(void)
 	has_keys = !with.machine;
 	if (!total)
 		for (k = kinds; k < kinds + sizeof(kinds) / sizeof(*kinds); k++) {
-			k->weight *= *k->feature * DRAW(1, 10, 30, 30, 90);
+			k->weight *= *k->feature * DRAW(1, 10, 30, 30, 90) * draw_emphasis(k->feature);
 			total += k->weight;
 		}
 	for (k = kinds, place = draw_below(total); place >= k->weight; k++)

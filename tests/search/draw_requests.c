@@ -91,15 +91,35 @@ static void fill_line(void)
 		buf_printf(out, ",\"fill\":\"%*s\"", (int)(room - out->len + 1 - draw_below(4)), "");
 }
 
+/* Some seeds prefer the nodes that lead, deposed ones included, or those that a fault has just hit. */
+static struct node *draw_receiver(void)
+{
+	static uint64_t taste;
+	nodeset among = 0;
+
+	if (!taste)
+		taste = DRAW(1, 2, 3, 4);
+	EACH_NODE(n, taste & 1 && draw_chance(60) ? running_nodes() : 0)
+		among |= n->report.leads ? n->bit : 0;
+	if (taste & 2 && draw_chance(30))
+		among = draw_last_victims() & running_nodes();
+	if (!among)
+		among = draw_chance(95) ? members() : world.all;
+	return &world.node[draw_name(among)[1] - '1'];
+}
+
 uint64_t draw_request(struct buf *action)
 {
 	static uint64_t pace_ms;
+	static bool follows;            /* the client of the last request sends the next one to the same node */
 
 	if (!pace_ms)
 		pace_ms = DRAW(8, 20, 50) * (with.long_run ? 12 : with.slow_disk ? 2 : 1);
 	out->len = 0;
-	draft.node = NULL;
-	draft.client = NULL;
+	if (!follows) {
+		draft.node = NULL;
+		draft.client = NULL;
+	}
 	if (with.idle && world.now_ns > set.length_ms * MS * 2 / 3)
 		return NEVER;
 	if (!is_crowded())
@@ -107,12 +127,15 @@ uint64_t draw_request(struct buf *action)
 	if (out->len && with.long_lines && draw_chance(5))
 		fill_line();
 	if (out->len && out->len < SMALL_LINE_BYTES) {
-		const char *node = draft.node ? draft.node->name : draw_name(draw_chance(95) ? members() : world.all);
-
+		if (!draft.node)
+			draft.node = draw_receiver();
 		if (!draft.client)
 			draft.client = text_of("c%" PRIu64, 1 + draw_below(4));
-		buf_printf(action, "send %s %s %.*s}", node, draft.client, (int)out->len, out->at);
+		buf_printf(action, "send %s %s %.*s}", draft.node->name, draft.client, (int)out->len, out->at);
 	}
+	follows = with.pipelines && draw_chance(40);
+	if (follows)
+		return draw_below(MS / 4);
 	if (with.bursts)
 		return draw_chance(80) ? draw_below(MS / 4) : draw_below(10 * pace_ms * MS);
 	return draw_below(2 * pace_ms * MS);

@@ -39,6 +39,11 @@ static void take_version(struct state *s, const json_t *command, uint64_t at)
 		s->cell[key].index = jump;
 }
 
+static uint64_t quorum2_of(uint64_t one, uint64_t two, nodeset voters)
+{
+	return two || !one ? two : count_of(voters) + 1 - one;
+}
+
 /* In Paxos, a configuration has no effect unless it follows the one in force. */
 static void take_config(struct entry *e, uint64_t at)
 {
@@ -51,6 +56,9 @@ static void take_config(struct entry *e, uint64_t at)
 	history->config_version = version;
 	e->voters = nodes_in(field(e->command, "voters"));
 	e->learners = nodes_in(field(e->command, "learners"));
+	if (field(e->command, "quorums"))
+		e->quorum2 = quorum2_of(number_in(field(e->command, "quorums"), "quorum1"),
+					number_in(field(e->command, "quorums"), "quorum2"), e->voters);
 	if (count_of(e->voters) < history->fewest_voters)
 		history->fewest_voters = count_of(e->voters);
 	operator_members_changed(e[-1].voters, e[-1].learners);
@@ -90,6 +98,7 @@ static void append(struct entry new)
 	*e = new;
 	e->voters = e[-1].voters;
 	e->learners = e[-1].learners;
+	e->quorum2 = e[-1].quorum2;
 	e->state = must_malloc(sizeof(*e->state));
 	*e->state = *e[-1].state;
 	e->state->changed = e->promised_ns = e->expired_ns = 0;
@@ -108,15 +117,18 @@ void history_begin(const struct history *from, uint64_t base, uint64_t inherited
 {
 	static struct state nothing = { .version = 1 };
 	struct history *h = must_malloc(sizeof(*h));
+	struct quorums first = from ? world.node[0].quorums : (struct quorums){ set.quorum1, set.quorum2 };
 
 	*h = (struct history){
 		.former = history, .base = base, .inherited = inherited, .answered = base,
-		.fewest_voters = count_of(voters),
+		.fewest_voters = count_of(voters), .has_grid = set.grid && !world.began_anew,
 	};
 	if (history && !set.machine)
 		h->floor = visible(history->top) > history->floor ? visible(history->top) : history->floor;
 	h->entry = must_grow(NULL, &h->room, 0, sizeof(*h->entry));
 	h->entry[0] = (struct entry){ .state = &nothing, .voters = voters };
+	if (!world.began_anew)
+		h->entry[0].quorum2 = quorum2_of(first.one, first.two, voters);
 	history = h;
 	for (uint64_t at = 1; from && at <= base; at++)
 		append(from->entry[at]);
@@ -203,7 +215,7 @@ static void take_loaded(struct node *n, char *text)
 /* This shows a loss at once that the other nodes would mostly hide. */
 static void take_opened(struct node *n, uint64_t last)
 {
-	if (last < n->flushed)
+	if (last < n->flushed || (n->damaged && n->must_refuse))
 		found(n->damaged ? "damage passes unnoticed" : "a node forgets what it has flushed",
 		      "%s has entries up to %" PRIu64 " of %" PRIu64, n->name, last, n->flushed);
 }
@@ -221,6 +233,8 @@ void history_witness(struct node *n, char *line)
 		take_loaded(n, text);
 	} else if (!strcmp(line, "opened")) {
 		take_opened(n, next_number(&text));
+	} else if (!strcmp(line, "transfers")) {
+		members_hand_over(text);
 	} else {
 		uint64_t at = next_number(&text);
 

@@ -45,6 +45,7 @@ struct entry {
 	bool claimed;                   /* a client got its answer */
 	struct state *state;            /* after it */
 	nodeset voters, learners;       /* after it */
+	uint64_t quorum2;               /* of Paxos after it; 0: a majority */
 	uint64_t sum;                   /* of the --machine program after it */
 	uint64_t promised_ns, expired_ns;       /* of the lease that it began */
 };
@@ -63,7 +64,12 @@ struct history {
 	uint64_t config_version;        /* of Paxos */
 	uint64_t id;
 	unsigned fewest_voters;
+	bool has_grid;
 	struct sessions *sessions;
+	uint64_t persisted[NODES];      /* the highest index that each node has had on its disk */
+	uint64_t learned[NODES];        /* the highest that it has known to be committed */
+	nodeset *holders;               /* of each entry, when it was first known to be committed */
+	size_t holders_room;
 };
 
 /* A request that a node got. */
@@ -74,14 +80,16 @@ struct call {
 	struct node *node;
 	unsigned life;
 	struct history *history;
-	uint64_t sent_ns;
+	uint64_t sent_ns, sent_step, replied_ns;
 	uint64_t low;                   /* history->top when it was sent */
 	uint64_t high;                  /* history->commit when the reply came */
 	uint64_t entry;                 /* that gave the reply, or 0 */
 	uint64_t applied;               /* by its node when it was sent */
 	uint64_t read_at;               /* the entry after which it has read the state, or 0 */
 	unsigned reign;                 /* of its node, if that was the leader all the time */
+	nodeset heard;                  /* the nodes that have had a say in the reply */
 	bool writes, too_long;
+	bool transferred;               /* a leader has started the transfer that it requests */
 	struct call *first;             /* of the requests for one backup */
 	struct buf backup;
 };
@@ -191,7 +199,13 @@ void lease_promise(uint64_t began, uint64_t sent_ns, uint64_t ttl_ms);
 void lease_expired(uint64_t began);
 void judge_keep(const struct call *);
 
+void quorums_note(struct node *, const struct report *);
+void quorums_note_reply(struct call *);
+void quorums_settle(void);
+
 void judge_transfer(const struct call *);
+/* A leader has started a transfer to this node. */
+void members_hand_over(const char *to);
 void members_settle(void);
 
 void judge_watch(struct node *, const char *client, json_t *body);

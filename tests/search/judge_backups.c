@@ -19,10 +19,11 @@ static json_t *records_of(const struct buf *text)
 {
 	json_t *records = json_array();
 
+	if (!is_whole_snapshot(text->at, text->len))
+		return NULL;
 	for (const char *line = text->at, *end; line < text->at + text->len; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(text->at + text->len - line));
-		if (!end || end - line < CHECKSUM_BYTES ||
-		    json_array_append_new(records, json_loadb(line + CHECKSUM_BYTES,
+		if (json_array_append_new(records, json_loadb(line + CHECKSUM_BYTES,
 							      (size_t)(end - line - CHECKSUM_BYTES), 0, NULL)))
 			return NULL;
 	}
@@ -36,8 +37,10 @@ static void judge_whole(const struct call *c)
 	bool stale = json_is_true(field(c->request, "stale"));
 	size_t i;
 
-	if (!records || !field(json_array_get(records, json_array_size(records) - 1), "end") ||
-	    (at < c->low && !stale && !set.machine)) {
+	/* The client verifies the checksums, so a file may be damaged while it is read. */
+	if (!records && c->node->damaged && c->node->damaged_ns >= c->sent_ns)
+		return;
+	if (!records || (at < c->low && !stale && !set.machine)) {
 		found("a backup is broken or old", "from %s, of entry %" PRIu64 " after %" PRIu64, c->node->name, at,
 		      c->low);
 		return;

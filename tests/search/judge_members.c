@@ -1,7 +1,11 @@
 /* The replies to join, leave and transfer are true, and the members change only as somebody has asked. */
+#include "lib/base/err.h"
 #include "tests/search/judge.h"
 
 #include <inttypes.h>
+
+static struct hand_over { const char *to; uint64_t ns; } *hand_overs;
+static size_t hand_over_count, hand_over_room;
 
 static nodeset named_by(const struct call *c, const char *name)
 {
@@ -18,6 +22,39 @@ void judge_transfer(const struct call *c)
 	EACH_NODE(n, named_by(c, "to"))
 		if (!n->report.leads && !n->report.hands_over && n->led_ns < c->sent_ns)
 			found("transfer_ok is not true", "%s at %s", shown(c->request), c->node->name);
+}
+
+void members_hand_over(const char *to)
+{
+	hand_overs = must_grow(hand_overs, &hand_over_room, hand_over_count, sizeof(*hand_overs));
+	hand_overs[hand_over_count++] = (struct hand_over){ text_of("%s", to), world.now_ns };
+}
+
+/* The time until which a request can take effect. */
+static uint64_t end_of(const struct call *c)
+{
+	return c->reply && code_of(c->reply) != TIMEOUT ? c->replied_ns : NEVER;
+}
+
+/*
+ * A request starts at most one transfer, or two requests could undo each other for ever. Taking the request that ends
+ * first as the cause leaves most of them for later transfers.
+ */
+static void judge_hand_over(const struct hand_over *h)
+{
+	struct call *cause = NULL;
+
+	for (size_t i = 0; i < call_count && calls[i]->sent_ns <= h->ns; i++) {
+		struct call *c = calls[i];
+
+		if (has_type(c->request, "transfer") && !strcmp(string_of(field(c->request, "to")), h->to) &&
+		    !c->transferred && end_of(c) >= h->ns && (!cause || end_of(c) < end_of(cause)))
+			cause = c;
+	}
+	if (cause)
+		cause->transferred = true;
+	else
+		found("a transfer starts more often than requested", "to %s at %" PRIu64 " us", h->to, h->ns / 1000);
 }
 
 /* The reply was true at some time after the request. Its entry was committed by then, but perhaps not applied. */
@@ -50,6 +87,9 @@ static bool is_asked_for(const char *type, nodeset node, uint64_t at)
 
 void members_settle(void)
 {
+	for (size_t i = 0; i < hand_over_count; i++)
+		judge_hand_over(&hand_overs[i]);
+	hand_over_count = 0;
 	for (size_t i = 0; i < call_count; i++)
 		if (calls[i]->history == history && (has_type(calls[i]->reply, "join_ok") ||
 						     has_type(calls[i]->reply, "leave_ok")))

@@ -12,11 +12,17 @@ struct timer {
 
 struct line {
 	struct node *to;
+	uint64_t heard[NODES];          /* by its sender */
 	size_t len;
 	char text[];
 };
 
-static struct link { uint64_t dice, cut_ns, held_ns; } links[NODES][NODES];
+enum { TYPES = 128, RARE = 30 };        /* a type is rare if fewer than one in RARE lines have it */
+
+static struct link {
+	uint64_t dice, cut_ns, held_ns;
+	struct echo { struct line *line; uint64_t seen; } echo[TYPES];  /* a random one of the lines of each type */
+} links[NODES][NODES];
 static struct timer *heap;
 static size_t timers, timer_room;
 
@@ -114,18 +120,28 @@ static void arrive(void *arg)
 {
 	struct line *line = arg;
 
+	for (size_t i = 0; i < NODES; i++)
+		if (line->heard[i] > line->to->heard[i])
+			line->to->heard[i] = line->heard[i];
 	deliver(line->to, line->text, line->len);
 	free(line);
 }
 
-static void post(struct node *to, const char *text, size_t len, uint64_t delay_ns)
+static struct line *new_line(const uint64_t heard[NODES], struct node *to, const char *text, size_t len)
 {
 	struct line *line = must_malloc(sizeof(*line) + len);
 
 	line->to = to;
 	line->len = len;
+	memcpy(line->heard, heard, sizeof(line->heard));
 	memcpy(line->text, text, len);
-	after(delay_ns, arrive, line);
+	return line;
+}
+
+static void post_again(const struct line *line, uint64_t delay_ns)
+{
+	tell("again: %.*s", line->len < 300 ? (int)line->len : 300, line->text);
+	after(delay_ns, arrive, new_line(line->heard, line->to, line->text, line->len));
 }
 
 static bool happens(struct link *link, uint64_t in_thousand)
@@ -138,10 +154,49 @@ static uint64_t lateness_ns(struct link *link)
 	return random_below(&link->dice, 2 * SECOND >> random_below(&link->dice, 10));
 }
 
-void network_send(struct node *from, struct node *to, const char *line, size_t len)
+static uint64_t type_of(const char *line)
+{
+	const char *type = line + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
+
+	return hash_bytes(type, strcspn(type, "\"")) >> 8;
+}
+
+static bool is_rare(uint64_t type)
+{
+	static uint64_t seen[TYPES], all;
+
+	return ++seen[type % TYPES] * RARE <= ++all;
+}
+
+/* A line may be repeated at any later time. It does most harm just when its receiver expects one of that type. */
+static void echo_line(struct link *link, struct echo *echo, struct line *line, bool rare, uint64_t delay_ns)
+{
+	if (echo->line && happens(link, set.echoes * (rare ? 10 : 1)))
+		post_again(echo->line, delay_ns / 2);
+	if (random_below(&link->dice, ++echo->seen))
+		return;
+	free(echo->line);
+	echo->line = new_line(line->heard, line->to, line->text, line->len);
+}
+
+void network_greet(struct node *n)
+{
+	EACH_NODE(from, set.echoes ? world.all : 0) {
+		struct link *link = &links[from - world.node][n - world.node];
+
+		for (const struct echo *echo = link->echo; echo < link->echo + TYPES; echo++)
+			if (echo->line && happens(link, set.echoes * 10))
+				post_again(echo->line, random_below(&link->dice, 2000 * set.delay_us));
+	}
+}
+
+void network_send(struct node *from, struct node *to, const char *text, size_t len)
 {
 	struct link *link = &links[from - world.node][to - world.node];
 	uint64_t leaves_ns = link->held_ns > from->clogged_ns ? link->held_ns : from->clogged_ns, delay_ns;
+	uint64_t type = type_of(text);
+	bool rare = is_rare(type);
+	struct line *line;
 
 	if (!link->dice)
 		link->dice = set.seed << 16 | from->bit << 8 | to->bit;
@@ -152,10 +207,13 @@ void network_send(struct node *from, struct node *to, const char *line, size_t l
 		delay_ns += leaves_ns - world.now_ns;
 	if (link->cut_ns > world.now_ns || happens(link, set.loss))
 		return;
+	line = new_line(from->heard, to, text, len);
+	if (set.echoes)
+		echo_line(link, &link->echo[type % TYPES], line, rare, delay_ns);
 	if (happens(link, set.twice))
-		post(to, line, len, delay_ns + lateness_ns(link));
-	post(to, line, len, delay_ns + (happens(link, set.late) ? lateness_ns(link) : 0));
-	run_aim(from, to, line, len);
+		post_again(line, delay_ns + lateness_ns(link));
+	after(delay_ns + (happens(link, set.late) ? lateness_ns(link) : 0), arrive, line);
+	run_aim(from->bit | to->bit, type, rare);
 }
 
 void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds)

@@ -46,6 +46,7 @@
 	X(loss, 0)                      /* of 1000 lines */ \
 	X(late, 0) \
 	X(twice, 0) \
+	X(echoes, 0)                    /* of 100 rare lines: an earlier line of that type arrives again first */ \
 	X(batch_us, 0)                  /* a node reads its input only this often */ \
 	X(turns, 200)                   /* see struct order */ \
 	X(disk_us, 0) \
@@ -84,7 +85,7 @@ const char *plan_take(void);
 #define FEATURES(X) \
 	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
 	X(timers, 20) X(clocks, 20) X(other_quorums, 25) X(long_lines, 25) X(long_run, 12) X(odd_texts, 30) \
-	X(metrics, 10) X(idle, 45) \
+	X(metrics, 10) X(idle, 45) X(echoes, 30) X(pipelines, 40) \
 	X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
 	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
 	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \
@@ -102,8 +103,10 @@ struct features {
 
 extern struct features with;
 
-/* Takes `+NAME` or `-NAME`, which switches a feature on or off for all seeds. Returns false if there is none. */
+/* Takes `+NAME` or `-NAME`, which switches a feature or a theme on or off for all seeds. False: there is none. */
 bool draw_force(const char *word);
+/* The factor for the weight of a request or fault that belongs to this member of `with`. */
+unsigned draw_emphasis(const bool *feature);
 /* Appends the settings and knobs of the seed. */
 void draw_settings(uint64_t seed, struct buf *plan);
 uint64_t draw_below(uint64_t limit);
@@ -115,7 +118,9 @@ uint64_t draw_scale(uint64_t most);
 /* Each appends an action without its time, or nothing, and returns the time until it wants to draw again. */
 uint64_t draw_fault(struct buf *action);
 uint64_t draw_request(struct buf *action);
-/* Sees a line between nodes. Returns how soon a fault should come, or NEVER. */
-uint64_t draw_aim(unsigned from, unsigned to, const char *line, size_t len);
+/* Sees the type of a line, or an event at a node. Returns how soon a fault should hit one of the nodes, or NEVER. */
+uint64_t draw_aim(unsigned nodes, uint64_t type, bool rare);
+/* The nodes that the latest fault has hit. */
+unsigned draw_last_victims(void);
 
 #endif

@@ -19,6 +19,7 @@ enum {
 	HEAP_BYTES_MAX = 5 << 20,       /* with the small limits; several buffers keep up to 1 MiB of room */
 	MEASURE_EVERY = 64,             /* steps */
 	EPOCH_SECONDS = 1800000000,
+	DAMAGED_SNAPSHOTS_MAX = 10,     /* that one process receives: a few can be in flight before the sender notices */
 	HIGH_FD = 16,                   /* above those that a node is given */
 };
 
@@ -86,7 +87,9 @@ void process_start(struct node *n, const char *const *argv)
 	n->start_ns = n->input_ns = NEVER;
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
+	n->damaged_ns = 0;
 	n->trip_cuts_power = n->may_fail = n->may_end = false;
+	network_greet(n);
 }
 
 const char *process_errors(struct node *n)
@@ -131,7 +134,16 @@ static void show_errors(struct node *n)
 	}
 }
 
-/* No node may refuse a line of another, or see its program answer differently. */
+static unsigned count_in(const char *text, const char *words)
+{
+	unsigned count = 0;
+
+	for (; (text = strstr(text, words)); text++)
+		count++;
+	return count;
+}
+
+/* No node may refuse a line of another, get damaged snapshots for ever, or see its program answer differently. */
 static void judge_errors(struct node *n)
 {
 	const char *text = process_errors(n), *differs = strstr(text, "has another answer");
@@ -142,6 +154,8 @@ static void judge_errors(struct node *n)
 		if (memmem(bad, (size_t)len, "{\"src\":\"n", 9))
 			found("a line of a node is refused", "%s: %.*s", n->name, len, bad);
 	}
+	if (count_in(text, "a snapshot came damaged") > DAMAGED_SNAPSHOTS_MAX)
+		found("a damaged snapshot is sent again and again", "to %s", n->name);
 	if (differs)
 		found("programs answer differently", "%s: %.200s", n->name, differs);
 }
@@ -194,6 +208,7 @@ static void send_order(struct node *n)
 	order.known = n->history == history ? history->top : NEVER;
 	order.input_bytes = (uint32_t)n->input.len;
 	order.measures = ++world.steps % MEASURE_EVERY == 0 && set.small;
+	n->heard[n - world.node] = world.steps;
 	/* If the node has died, the missing report shows it. */
 	(void)!writev(n->orders, parts, 2);
 	n->order.trip = 0;
@@ -221,8 +236,13 @@ static bool read_report(struct node *n, struct buf *output)
 	n->reign = !report.leads ? 0 : n->report.leads ? n->reign : (unsigned)world.steps;
 	if (report.leads || report.hands_over || n->report.leads || n->report.hands_over)
 		n->led_ns = world.now_ns;
-	if (report.commit > n->history->commit)
-		n->history->commit = report.commit;
+	if (report.leads && !n->report.leads)
+		run_event(n, "leads");
+	if (report.persisted < n->report.persisted && !set.paxos)
+		run_event(n, "truncates");
+	if (report.snapshot != n->report.snapshot)
+		run_event(n, "has a snapshot");
+	quorums_note(n, &report);
 	n->report = report;
 	n->report.wake_ns = from_node_time(n, report.wake_ns);
 	buf_drop(output, sizeof(report));

@@ -82,14 +82,19 @@ static uint64_t in_plan(uint64_t delay_ns)
 	return delay_ns == NEVER ? NEVER : ((world.now_ns + delay_ns) / 1000 + 1) * 1000;
 }
 
-void run_aim(const struct node *from, const struct node *to, const char *line, size_t len)
+void run_aim(nodeset nodes, uint64_t type, bool rare)
 {
-	uint64_t at_ns = draws && !world.ending ? in_plan(draw_aim(from->bit, to->bit, line, len)) : NEVER;
+	uint64_t at_ns = draws && !world.ending ? in_plan(draw_aim(nodes, type, rare)) : NEVER;
 
 	if (at_ns < fault_ns)
 		fault_ns = at_ns;
 	if (at_ns < next_ns)
 		next_ns = at_ns;
+}
+
+void run_event(const struct node *n, const char *name)
+{
+	run_aim(n->bit, hash_bytes(name, strlen(name)), true);
 }
 
 static void draw_action(void)

@@ -41,6 +41,7 @@ struct node {
 	uint64_t applied, loaded;       /* the last entry, and the last snapshot */
 	unsigned reign;                 /* a number of its own for each time that it leads; else 0 */
 	uint64_t led_ns;                /* when it was last the leader */
+	uint64_t heard[NODES];          /* the last step of each node that can have influenced this one */
 
 	/* The directory. */
 	struct history *history;        /* of the cluster that it belongs to */
@@ -58,6 +59,8 @@ struct node {
 	const struct call *leave;       /* that is to confirm this */
 	bool interrupted;               /* it crashed before it had flushed an entry */
 	bool damaged;
+	bool must_refuse;               /* if `damaged`: the manual promises that the next start detects it */
+	uint64_t damaged_ns;            /* the process can detect all damage from then on */
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
 
@@ -107,8 +110,9 @@ __attribute__((noreturn)) void run_end(void);
 __attribute__((format(printf, 1, 2))) void tell(const char *format, ...);
 /* Returns a text that stays valid. */
 __attribute__((format(printf, 1, 2))) char *text_of(const char *format, ...);
-/* A line between nodes may draw a fault. */
-void run_aim(const struct node *from, const struct node *to, const char *line, size_t len);
+/* A line of this type between these nodes may draw a fault, and so may an event at a node. */
+void run_aim(nodeset nodes, uint64_t type, bool rare);
+void run_event(const struct node *, const char *name);
 
 /* --- network.c --- */
 typedef void timer_fn(void *);
@@ -120,6 +124,8 @@ void run_for(uint64_t ns);
 /* Gives a line without its newline to a node, if that runs. */
 void deliver(struct node *, const char *line, size_t len);
 void network_send(struct node *from, struct node *to, const char *line, size_t len);
+/* With set.echoes, a node that has just started gets some of the lines that were ever sent to its name. */
+void network_greet(struct node *);
 /* Lines are lost, or with `holds` kept back, for this time. */
 void network_cut(nodeset from, nodeset to, uint64_t ns, bool holds);
 /* Ends all faults, and allows no new ones for this time. */
@@ -163,6 +169,7 @@ void operator_bring_back(struct node *);
 /* --- directory.c --- */
 enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE };
 enum { SNAPSHOTS_ONLY = 100 };          /* added to `file`: it counts from the newest snapshot */
+enum { LAST_RECORD = 1000 };            /* a `place` */
 
 void directory_remove(const char *path);
 void directory_open_journal(struct node *);
@@ -171,6 +178,9 @@ void directory_forget_journal(struct node *);
 void directory_cut_power(struct node *);
 /* `file` counts from the newest segment, and `place` is in thousandths of the records. False: nothing happened. */
 bool directory_damage(struct node *, enum damage, uint64_t file, uint64_t place);
+/* Are these whole records with the right checksums, and is the last one the end of a snapshot? */
+bool is_whole_snapshot(const char *text, size_t len);
+bool directory_snapshot_is_whole(const struct node *);
 /* The index of its newest snapshot, or 0. */
 uint64_t directory_snapshot(const struct node *);
 

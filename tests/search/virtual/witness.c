@@ -4,18 +4,21 @@
  *     !applied INDEX COMMAND-HASH ANSWER-HASH STATE-HASH RAN COMMAND-BYTES COMMAND{ANSWER}
  *     !loaded INDEX STATE-HASH       the state is that of a snapshot
  *     !opened LAST                   the directory is read, and its log ends at this index
+ *     !transfers NAME                the leader starts to hand over to a node that a request has named
  *
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
  * program answers later, so its entries have no answer here.
  */
 #include "lib/kv/session.h"
 #include "lib/node/inside.h"
+#include "lib/node/paxos_inside.h"
 #include "tests/search/virtual/virtual.h"
 
 #include <inttypes.h>
 
 WRAP(load_begin);
 WRAP(notify_ready);
+WRAP(driver_event);
 WRAP(session_enter_stamped);
 WRAP(heap_grow);
 WRAP(heap_settle);
@@ -91,6 +94,15 @@ void wrap_notify_ready(const struct node *n)
 	buf_printf(&output, "!opened %" PRIu64 "\n", n->log.last);
 }
 
+const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
+{
+	const struct outcome *outcome = real_driver_event(n, e);
+
+	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
+		buf_printf(&output, "!transfers %s\n", e->name);
+	return outcome;
+}
+
 enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
 						uint64_t stamp, struct session **session)
 {
@@ -100,6 +112,14 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 	return verdict;
 }
 
+/* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
+static uint64_t last_persisted(void)
+{
+	const struct gaps *g = strcmp(node->protocol->name, "paxos") ? NULL : &((struct paxos_driver *)node->p)->gaps;
+
+	return g && g->count > g->first ? g->gap[g->count - 1].slot : node->persisted;
+}
+
 void witness_report(void)
 {
 	if (!node || !node->open)
@@ -107,6 +127,9 @@ void witness_report(void)
 	report.leads = driver_leads(node);
 	report.hands_over = node->leads && !report.leads;
 	report.commit = node->commit;
+	report.persisted = last_persisted();
+	report.snapshot = node->snapshot_index;
+	report.epoch = node->epoch;
 	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
 }
 

@@ -1,0 +1,102 @@
+/*
+ * No node acts without its quorum. A node that skips one is almost always right by luck, so these checks look at what
+ * it can have known, not at the result.
+ */
+#include "lib/base/err.h"
+#include "tests/search/judge.h"
+
+#include <inttypes.h>
+
+/* Can these nodes commit the entry after `e`? A Raft leader may count by a change that it has not committed yet. */
+static bool suffice(nodeset nodes, const struct entry *e)
+{
+	nodeset upper = (1U << set.first / 2) - 1;
+	unsigned have = count_of(nodes & e->voters);
+
+	if (history->has_grid)
+		return nodes & upper && nodes & world.first & ~upper;
+	return e->quorum2 ? have >= e->quorum2 : 2 * have + !set.paxos > count_of(e->voters);
+}
+
+void quorums_note(struct node *n, const struct report *report)
+{
+	struct history *h = n->history;
+	size_t i = (size_t)(n - world.node);
+	nodeset holders;
+
+	if (report->persisted > h->persisted[i])
+		h->persisted[i] = report->persisted;
+	if (report->commit > h->learned[i])
+		h->learned[i] = report->commit;
+	while (h->commit < report->commit) {
+		h->commit++;
+		holders = 0;
+		EACH_NODE(other, world.all)
+			holders |= h->persisted[other - world.node] >= h->commit ? other->bit : 0;
+		while (h->holders_room <= h->commit)
+			h->holders = must_grow(h->holders, &h->holders_room, h->holders_room, sizeof(*h->holders));
+		h->holders[h->commit] = holders;
+	}
+}
+
+/* The last entry up to `at` that has removed a voter, or 0. */
+static uint64_t last_removal(uint64_t at)
+{
+	while (at && !(history->entry[at - 1].voters & ~history->entry[at].voters))
+		at--;
+	return at;
+}
+
+/* In Paxos the remaining voters need the node that left until a quorum of them has learned of the change. */
+static void judge_leave(const struct call *c)
+{
+	uint64_t at = last_removal(history->top);
+	nodeset voters = history->entry[at].voters, learned = 0;
+
+	if (!at || world.has_counts || set.grid ||
+	    !(nodes_in(json_pack("[O]", field(c->request, "node"))) & history->entry[at - 1].voters & ~members()))
+		return;
+	EACH_NODE(n, voters)
+		learned |= history->learned[n - world.node] >= at ? n->bit : 0;
+	if (2 * count_of(learned) < count_of(voters))
+		found("leave_ok comes before the voters know the change", "%s at %s", shown(c->request), c->node->name);
+}
+
+void quorums_note_reply(struct call *c)
+{
+	EACH_NODE(n, world.all)
+		c->heard |= c->node->heard[n - world.node] > c->sent_step ? n->bit : 0;
+	if (set.paxos && has_type(c->reply, "leave_ok"))
+		judge_leave(c);
+}
+
+static bool needs_proof(const struct call *c)
+{
+	if (c->entry || has_type(c->reply, "apply_ok"))
+		return true;
+	return !set.lease_reads && (c->read_at || has_type(c->reply, "keep_ok") || has_type(c->reply, "join_ok") ||
+				    has_type(c->reply, "leave_ok"));
+}
+
+/* A reply that claims to be current depends on messages that a quorum has sent after the request. */
+static void judge_proof(const struct call *c)
+{
+	if (c->high > history->top)
+		return;
+	for (uint64_t at = c->low; at <= c->high; at++)
+		if (suffice(c->heard, &history->entry[at]))
+			return;
+	found(text_of("no quorum has confirmed %s", string_of(field(c->reply, "type"))), "%s at %s, with the set %u",
+	      shown(c->request), c->node->name, c->heard);
+}
+
+void quorums_settle(void)
+{
+	for (uint64_t at = history->inherited + 1; at <= history->top && at <= history->commit; at++)
+		if (!suffice(history->holders[at], &history->entry[at - 1]))
+			found("an entry is committed before a quorum has flushed it", "entry %" PRIu64 ", with the set %u",
+			      at, history->holders[at]);
+	for (size_t i = 0; i < call_count; i++)
+		if (calls[i]->history == history && needs_proof(calls[i]))
+			judge_proof(calls[i]);
+}
