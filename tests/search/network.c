@@ -1,6 +1,6 @@
 /* Virtual time, and the lines on their way between nodes. */
 #include "lib/base/err.h"
-#include "tests/search/world.h"
+#include "tests/search/judge.h"
 
 #include <stdlib.h>
 
@@ -12,7 +12,9 @@ struct timer {
 
 struct line {
 	struct node *to;
-	uint64_t heard[NODES];          /* by its sender */
+	const struct history *history;  /* of its sender, as are the next two */
+	uint64_t heard[NODES];
+	bool paxos;
 	size_t len;
 	char text[];
 };
@@ -116,32 +118,52 @@ void deliver(struct node *n, const char *line, size_t len)
 		n->input_ns = batch_ns ? (world.now_ns / batch_ns + 1) * batch_ns : world.now_ns;
 }
 
+static const char *type_in(const char *text)
+{
+	return text + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
+}
+
+static void receive(const struct line *line)
+{
+	struct node *to = line->to;
+
+	for (size_t i = 0; i < NODES; i++)
+		if (line->heard[i] > to->heard[i])
+			to->heard[i] = line->heard[i];
+	world.greeted_late |= line->history != history && to->history == history && to->pid &&
+			      history->top <= history->inherited && !strncmp(type_in(line->text), "hello", 5);
+	deliver(to, line->text, line->len);
+}
+
+/* After a restore into Paxos, a line of Raft would rightly be called bad. */
 static void arrive(void *arg)
 {
 	struct line *line = arg;
 
-	for (size_t i = 0; i < NODES; i++)
-		if (line->heard[i] > line->to->heard[i])
-			line->to->heard[i] = line->heard[i];
-	deliver(line->to, line->text, line->len);
+	if (line->paxos == set.paxos)
+		receive(line);
 	free(line);
 }
 
-static struct line *new_line(const uint64_t heard[NODES], struct node *to, const char *text, size_t len)
+static struct line *new_line(const struct node *from, struct node *to, const char *text, size_t len)
 {
 	struct line *line = must_malloc(sizeof(*line) + len);
 
-	line->to = to;
-	line->len = len;
-	memcpy(line->heard, heard, sizeof(line->heard));
+	*line = (struct line){ .to = to, .history = from->history, .paxos = set.paxos, .len = len };
+	memcpy(line->heard, from->heard, sizeof(line->heard));
 	memcpy(line->text, text, len);
 	return line;
+}
+
+static struct line *copy_of(const struct line *line)
+{
+	return memcpy(must_malloc(sizeof(*line) + line->len), line, sizeof(*line) + line->len);
 }
 
 static void post_again(const struct line *line, uint64_t delay_ns)
 {
 	tell("again: %.*s", line->len < 300 ? (int)line->len : 300, line->text);
-	after(delay_ns, arrive, new_line(line->heard, line->to, line->text, line->len));
+	after(delay_ns, arrive, copy_of(line));
 }
 
 static bool happens(struct link *link, uint64_t in_thousand)
@@ -154,13 +176,6 @@ static uint64_t lateness_ns(struct link *link)
 	return random_below(&link->dice, 2 * SECOND >> random_below(&link->dice, 10));
 }
 
-static uint64_t type_of(const char *line)
-{
-	const char *type = line + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
-
-	return hash_bytes(type, strcspn(type, "\"")) >> 8;
-}
-
 static bool is_rare(uint64_t type)
 {
 	static uint64_t seen[TYPES], all;
@@ -169,14 +184,14 @@ static bool is_rare(uint64_t type)
 }
 
 /* A line may be repeated at any later time. It does most harm just when its receiver expects one of that type. */
-static void echo_line(struct link *link, struct echo *echo, struct line *line, bool rare, uint64_t delay_ns)
+static void echo_line(struct link *link, struct echo *echo, const struct line *line, bool rare, uint64_t delay_ns)
 {
 	if (echo->line && happens(link, set.echoes * (rare ? 10 : 1)))
 		post_again(echo->line, delay_ns / 2);
 	if (random_below(&link->dice, ++echo->seen))
 		return;
 	free(echo->line);
-	echo->line = new_line(line->heard, line->to, line->text, line->len);
+	echo->line = copy_of(line);
 }
 
 void network_greet(struct node *n)
@@ -194,7 +209,7 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 {
 	struct link *link = &links[from - world.node][to - world.node];
 	uint64_t leaves_ns = link->held_ns > from->clogged_ns ? link->held_ns : from->clogged_ns, delay_ns;
-	uint64_t type = type_of(text);
+	uint64_t type = hash_bytes(type_in(text), strcspn(type_in(text), "\"")) >> 8;
 	bool rare = is_rare(type);
 	struct line *line;
 
@@ -207,7 +222,7 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 		delay_ns += leaves_ns - world.now_ns;
 	if (link->cut_ns > world.now_ns || happens(link, set.loss))
 		return;
-	line = new_line(from->heard, to, text, len);
+	line = new_line(from, to, text, len);
 	if (set.echoes)
 		echo_line(link, &link->echo[type % TYPES], line, rare, delay_ns);
 	if (happens(link, set.twice))

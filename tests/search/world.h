@@ -75,6 +75,7 @@ struct world {
 	uint64_t steps;
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
+	bool greeted_late;              /* a hello or hello_ok of a former cluster has reached a cluster at its start */
 	bool ending;                    /* the faults are over */
 	bool has_counts;                /* some node had --quorum1 or --quorum2 */
 	bool program_faults;            /* some --machine program was stalled or killed */

@@ -98,6 +98,9 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 {
 	const struct outcome *outcome = real_driver_event(n, e);
 
+	/* A process that is about to exit may acknowledge entries after its last call of witness_report. */
+	if (e->kind == EVENT_PERSISTED && e->index > report.persisted)
+		report.persisted = e->index;
 	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
 		buf_printf(&output, "!transfers %s\n", e->name);
 	return outcome;
