@@ -197,6 +197,7 @@ enum {
 	ASKED = 16,                     /* the protocol took it */
 	PROVEN = 32,                    /* this node led after the request came */
 	BEGUN = 64,                     /* it was ASKED once, so another leader cannot know that it did not happen */
+	LEARNS = 128,                   /* the joiner became a learner while this node led */
 	NUMBER_SHIFT = 8, FLAGS = (1 << NUMBER_SHIFT) - 1,
 };
 
@@ -219,7 +220,7 @@ void admin_deposed(struct node *n, bool by_next_election)
 		/* The next leader may commit the entry of a leave: to ask again now could run it twice. */
 		if (kind_of(w) == ADMIN_SNAPSHOT || (kind_of(w) == ADMIN_LEAVE && w->key & ASKED))
 			continue;
-		w->key &= FLAGS;
+		w->key &= FLAGS & ~LEARNS;
 		if (kind_of(w) != ADMIN_TRANSFER)
 			w->key &= ~(uint64_t)ASKED;
 		else if (w->key & ASKED && by_next_election)
@@ -255,10 +256,16 @@ static bool is_proven(struct node *n, struct waiting *w)
  */
 static bool may_join(struct node *n, struct waiting *w, const char *name)
 {
+	int member = driver_member(n, name);
 	const char *why;
 
-	if (joiner_is_there(n, name, w->deadline_ns, &why))
-		return true;
+	if (joiner_is_there(n, name, w->deadline_ns, &why)) {
+		if (member && w->key & ASKED)
+			w->key |= LEARNS;
+		if (member || !(w->key & LEARNS))
+			return true;
+		why = "the node was removed before it had caught up";
+	}
 	if (!why)
 		return false;
 	w->key &= ~(uint64_t)ASKED;

@@ -326,7 +326,7 @@ static bool may_go_twice(struct node *n, struct wire_text body)
 	/* These ignore a session. */
 	if (wire_is(&field[1], "join") || wire_is(&field[1], "leave") || wire_is(&field[1], "transfer"))
 		return false;
-	return field[0].kind != WIRE_ABSENT || (n->machine->leases && wire_is(&field[1], "keep"));
+	return field[0].kind != WIRE_ABSENT || (n->machine->store && wire_is(&field[1], "keep"));
 }
 
 void forward_leader_changed(struct node *n)

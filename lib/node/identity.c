@@ -111,12 +111,16 @@ void identity_turn(struct node *n)
 {
 	struct identity *i = &n->identity;
 	bool founding = i->id == IDENTITY_FOUNDING;
+	uint64_t id, seen = n->given > i->after ? n->given : i->after;
 	char text[96];
-	uint64_t id;
 	int len;
 
-	/* An earlier leader's proposal is applied first. */
-	if (identity_is_id(i->id) || !n->leads || i->epoch == n->epoch || n->given < n->led_after)
+	/* A --machine program can be stuck on an inherited command, which only a cluster with an id can skip. */
+	while (n->options->machine && i->id == IDENTITY_FOUNDING && seen < n->commit)
+		identity_apply(n, ++seen);
+	/* An earlier leader's proposal is seen first. */
+	if (identity_is_id(i->id) || !n->leads || i->epoch == n->epoch ||
+	    (n->options->machine ? seen : n->given) < n->led_after)
 		return;
 	if (!founding && !version_all_upgraded(n))
 		return;
@@ -257,8 +261,8 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 			set_id(n, theirs);
 		return n->identity.id == theirs || greeting;
 	}
-	/* A node without entries must not bring the id of a cluster that has since been emptied into a new one. */
-	if (theirs == IDENTITY_FOUNDING && greeting && is_empty(n))
+	/* A blank node must not bring the id of a cluster that has since been emptied into a new one. */
+	if (theirs == IDENTITY_FOUNDING && greeting && blank)
 		set_id(n, theirs);
 	/* A forwarded request does no more than a client's. */
 	if (theirs == IDENTITY_LEGACY && (text_is(line->type, "forward") || text_is(line->type, "forward_ok")))

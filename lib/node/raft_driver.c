@@ -24,8 +24,6 @@ _Static_assert((int)EVENT_PEER_DOWN == (int)RAFT_PEER_DOWN && (int)EVENT_PERSIST
 _Static_assert((int)IS_LEARNER == (int)RAFT_LEARNER && (int)IS_LEADER == (int)RAFT_LEADER, "and roles its roles");
 _Static_assert((int)REFUSED_MISSING == (int)RAFT_MISSING, "and refusals its refusals");
 
-static const uint64_t ASK_EVERY_NS = 20 * UINT64_C(1000000);
-
 /* --- Persist --- */
 
 static void put_text(struct raft_driver *d)
@@ -151,7 +149,7 @@ static void make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
 	d->entries_count = count;
 }
 
-static void send_message(struct raft_driver *d, const struct raft_message *m)
+void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 {
 	struct buf *b = node_send(d->node, m->peer, m->after_persist);
 
@@ -166,6 +164,8 @@ static void send_message(struct raft_driver *d, const struct raft_message *m)
 		node_send_chunk(d->node, b, m->last_included_index, m->offset);
 	if (m->type >= RAFT_HELLO)
 		node_put_version(b);
+	else if (node_cluster_id(d->node) == IDENTITY_FOUNDING)
+		raft_driver_put_echo(d, b, m->peer);
 	node_send_end(d->node, b);
 }
 
@@ -190,42 +190,6 @@ static void begin(struct raft_driver *d)
 	put_votes(d);
 }
 
-/* Said once: an operator who lost a disk wants to know why the node only listens. */
-static void tell_of_votes(struct raft_driver *d)
-{
-	bool forgot = raft_forgot(d->core);
-
-	if (forgot && !d->forgot)
-		warn("node '%s' has taken part before, with another directory: it does not vote until the others take it in anew",
-		     node_id(d->node));
-	d->forgot = forgot;
-}
-
-static const char *unheard(struct raft_driver *d)
-{
-	const char *name;
-
-	d->text.len = 0;
-	for (size_t i = 0; (name = raft_unheard(d->core, i)); i++)
-		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
-	buf_putc(&d->text, '\0');
-	return d->text.at;
-}
-
-static void tell_of_founding(struct raft_driver *d)
-{
-	if (d->voted || d->joins || d->forgot || !raft_unheard(d->core, 0)) {
-		d->voted |= d->forgot || raft_votes(d->core);
-	} else if (raft_votes(d->core)) {
-		d->voted = true;
-		warn("node '%s' has an empty directory and starts without a reply from %s: if this cluster has run before, "
-		     "its data may be lost (see --wait-for-all)", node_id(d->node), unheard(d));
-	} else if (!d->told_waiting && node_now(d->node) - d->begun_ns > 3 * RAFT_FOUNDING_WAIT_NS / 2) {
-		d->told_waiting = true;
-		warn("node '%s' has an empty directory and waits for a reply from %s", node_id(d->node), unheard(d));
-	}
-}
-
 static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out)
 {
 	if (!d->begun)
@@ -234,15 +198,14 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 	raft_step(d->core, in, out);
 	persist(d, in, out);
 	for (size_t i = 0; i < out->message_count; i++)
-		send_message(d, &out->messages[i]);
+		raft_driver_send(d, &out->messages[i]);
 	node_stepped(d->node, &(struct stepped){
 		.commit = out->commit_index, .reads_confirmed = out->reads_confirmed, .read_index = out->read_index,
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
 		.deadline_ns = out->deadline_ns,
 	});
-	tell_of_votes(d);
-	tell_of_founding(d);
+	raft_driver_report(d);
 	if (out->lost)
 		warn("node '%s' has lost what it had acknowledged: is its directory an old copy?  Give it an empty one", out->lost);
 }
@@ -274,57 +237,6 @@ static void take_chunk(struct raft_driver *d, const struct raft_message *m)
 		step(d, &(struct raft_in){ .kind = RAFT_INSTALL_FAILED }, &out);
 }
 
-/* Neither entries nor a vote: it can go over to any cluster. */
-static bool is_blank(const struct raft_driver *d)
-{
-	return !raft_last_index(d->core) && (!raft_votes(d->core) || !raft_config_latest(d->core)->count);
-}
-
-/*
- * A voter without an id may have missed the end of its own cluster's founding, or may be founding a second cluster.  In the second
- * case the members of the first cluster know another directory of this name.
- */
-static bool same_cluster(void *p, bool from_member, bool from_leader)
-{
-	struct raft_driver *d = p;
-	const struct raft_message *m = d->message;
-	const struct raft_config *config = raft_config_latest(d->core);
-	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
-
-	(void)from_member, (void)from_leader;
-	if (!raft_votes(d->core) || !config->count || !d->incarnation)
-		return true;
-	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
-		return !m->known;
-	if (node_now(d->node) < d->ask_again_ns)
-		return false;
-	d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
-	for (uint32_t i = 0; i < config->count; i++) {
-		memcpy(hello.peer, config->member[i].name, sizeof(hello.peer));
-		if (strcmp(hello.peer, node_id(d->node)) != 0)
-			send_message(d, &hello);
-	}
-	return false;
-}
-
-static bool admits(struct raft_driver *d, const struct wire_line *line, struct raft_message *m)
-{
-	bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT, admitted;
-
-	if (!raft_votes(d->core)) {
-		uint64_t sender = node_sender(d->node, line);
-
-		/* This node cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
-		if (sender == IDENTITY_FOUNDING && from_leader)
-			return false;
-		m->established = identity_is_id(sender) && m->type != RAFT_HELLO;
-	}
-	d->message = m;
-	admitted = node_knows(d->node, line, is_blank(d), from_leader);
-	d->message = NULL;
-	return admitted;
-}
-
 static void take_message(struct raft_driver *d, const struct wire_line *line, struct outcome *o)
 {
 	struct raft_message m;
@@ -332,7 +244,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	struct raft_out out;
 
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
-	if (o->unknown || o->why || !admits(d, line, &m))
+	if (o->unknown || o->why || !raft_driver_admits(d, line, &m))
 		return;
 	if (m.type >= RAFT_HELLO)
 		node_heard_version(d->node, line);
@@ -499,6 +411,6 @@ const struct protocol raft_protocol = {
 	.name = "raft",
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
-	.alone = alone, .same_cluster = same_cluster,
+	.alone = alone, .same_cluster = raft_driver_same_cluster,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

@@ -1,5 +1,6 @@
 /*
- * raft_inside: what the files of Raft's driver share: raft_driver.c makes the steps, raft_load.c what the disk held.
+ * raft_inside: what the files of Raft's driver share: raft_driver.c makes the steps, raft_load.c what the disk held,
+ * and raft_identity.c screens the messages.
  */
 #ifndef NODE_RAFT_INSIDE_H
 #define NODE_RAFT_INSIDE_H
@@ -24,7 +25,7 @@ struct raft_driver {
 	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
 	uint64_t begun_ns;
 	const struct raft_message *message;     /* being handled, or NULL */
-	uint64_t ask_again_ns;          /* see same_cluster */
+	uint64_t ask_again_ns;          /* see raft_driver_same_cluster */
 	uint64_t incarnation;
 	raft_index loaded_last;         /* while the log is loaded */
 	struct buf text;                /* of a record, or an entry of the core's making */
@@ -40,8 +41,15 @@ bool raft_header_read(struct wire_text header, struct raft_snapshot *, struct ra
 /* For a new directory. */
 uint64_t raft_new_incarnation(const struct node *);
 
+void raft_driver_send(struct raft_driver *, const struct raft_message *);
+void raft_driver_put_echo(const struct raft_driver *, struct buf *, const char *peer);
+bool raft_driver_admits(struct raft_driver *, const struct wire_line *, struct raft_message *);
+/* Logs each reason once. */
+void raft_driver_report(struct raft_driver *);
+
 /* --- For struct protocol --- */
 
+bool raft_driver_same_cluster(void *, bool from_member, bool from_leader);
 void *raft_driver_open(struct node *, const struct node_options *, const struct members *, const char **why);
 void raft_driver_close(void *);
 const char *raft_driver_load_snapshot(void *, struct wire_text header, uint64_t bytes);

@@ -79,6 +79,14 @@ raft_only() {
 	assert_equal "$(reply 3000 .code)" 11
 }
 
+@test "two empty directories of a restored cluster do not start a cluster beside the survivor" {
+	make_backup
+	simulate 2 2 --restore backup </dev/null
+	rm -r n1 n2
+	request 3000 n1 '"type":"read","key":"old"' | simulate 3 8
+	assert_equal "$(reply 3000 .code)" 11
+}
+
 @test "with --wait-for-all two empty directories of three never start a cluster" {
 	write_old --wait-for-all
 	rm -r n1 n2
@@ -247,6 +255,34 @@ raft_only() {
 	} | "$NODE" --lockstep --seed 1 --id n1 --nodes n1,n2,n3 --data n1 >replies
 	assert_equal "$(reply 1 '[.cluster_id, .leader]')" '[null,null]'
 	grep -q '"dest":"n2".*"type":"identity","nonce"' replies
+}
+
+@test "a founding voter takes entries only from a message that names its directory" {
+	raft_only
+	# message MS FIELDS
+	message() { echo '{"src":"n2","dest":"n1","at":'"$1"'000000,"body":{'"$2"',"cluster_id":1}}'; }
+	node() { "$NODE" --lockstep --seed 1 --id n1 --nodes n1,n2 --data n1 >replies; }
+	append='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0,'
+	append+='"entries":[{"term":1,"command":{"type":"noop"}}]'
+	request 1 n1 '"type":"status"' | node
+	own=$(jq 'select(.body.type == "hello").body.incarnation' replies | head -n 1)
+	{
+		message 1 '"type":"hello_ok","in_reply_to":'"$own"',"incarnation":7'
+		message 2 "$append"',"echo":5'
+		request 3 n1 '"type":"status"'
+		message 4 "$append"',"echo":'"$own"
+		request 5 n1 '"type":"status"'
+	} | node
+	assert_equal "$(reply 3 .last_index) $(reply 5 .last_index)" '0 1'
+}
+
+@test "a leave of a learner ends its join with error 14" {
+	echo '{"at":"1005ms","type":"isolate","node":"n4","for":"1s"}' >>plan
+	{
+		request 1000 n1 '"type":"join","node":"n4"'
+		request 1200 n1 '"type":"leave","node":"n4"'
+	} | joiners=n4 simulate 1 3
+	assert_equal "$(reply 1200 .type) $(reply 1000 .code)" '"leave_ok" 14'
 }
 
 @test "an emptied member that waits for a leader does not report its own cluster as another one" {

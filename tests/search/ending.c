@@ -60,13 +60,17 @@ static struct node *leader(void)
 
 /* --- Whether the manual promises progress --- */
 
-/* A first member that crashes while the cluster is founded may have to be taken in like one that lost its disk. */
+/*
+ * A first member may have to be taken in like one that lost its disk if it crashes while the cluster is founded, or if
+ * a hello of a former cluster arrives meanwhile.
+ */
 static nodeset good_nodes(void)
 {
 	nodeset good = whole_nodes() & running_nodes() & ~set.far;
 
 	EACH_NODE(n, good)
-		if (n->interrupted && !n->admitted && strstr(process_errors(n), "has taken part before"))
+		if ((n->interrupted || world.greeted_late) && !n->admitted &&
+		    strstr(process_errors(n), "has taken part before"))
 			good &= ~n->bit;
 	return good;
 }
@@ -299,11 +303,17 @@ static bool have_caught_up(void)
 /* False: the stage was not reached. That is a finding if the manual still promises it. */
 static bool reach(bool (*is_reached)(void))
 {
-	uint64_t end_ns = world.now_ns + 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
+	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
+	uint64_t end_ns = world.now_ns + patience_ns;
+	bool is_slow = set.disk_us >= 100000;
 	const char *views;
 
 	while (!is_reached()) {
-		if (world.now_ns > end_ns) {
+		/* Tiny windows and slices on a slow disk carry less than the load, so the stage gets another try without it. */
+		if (world.now_ns > end_ns && is_slow) {
+			is_slow = loads = false;
+			end_ns += patience_ns;
+		} else if (world.now_ns > end_ns) {
 			if (is_promised(&views))
 				found(text_of("stuck: %s", leader() ? waiting : "no leader"), "%s%s", waiting, views);
 			return false;

@@ -36,6 +36,7 @@ static void enter(const char *directory)
 	CPU_ZERO(&one);
 	CPU_SET(sched_getcpu(), &one);
 	sched_setaffinity(0, sizeof(one), &one);
+	sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){ 0 });
 	setrlimit(RLIMIT_CPU, &(struct rlimit){ PROCESSOR_SECONDS_MAX, PROCESSOR_SECONDS_MAX + 1 });
 	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	signal(SIGPIPE, SIG_IGN);
