@@ -7,7 +7,7 @@
 
 struct node;
 
-/* What a node has in place of an id. */
+/* These values take the place of an id. */
 enum {
 	IDENTITY_LEGACY,                /* its cluster was started by a release without ids, or includes such a node */
 	IDENTITY_FOUNDING,              /* its cluster is new and has not agreed on an id */

@@ -197,7 +197,7 @@ struct node {
 	bool no_snapshots;              /* the machine gives none */
 	struct receiving *receiving;
 	struct buf chunk, received;     /* one that is sent, as it is on the disk; one that came */
-	bool uncompacted;               /* the protocol has not been told of the newest snapshot */
+	bool uncompacted;               /* the protocol has not got the newest snapshot yet */
 
 	/* snapshot_send.c */
 	struct snapshot_hold hold;

@@ -19,7 +19,7 @@ struct raft_driver {
 	bool stored;                    /* the directory had records of ours: a backup alone has none */
 	bool named;                     /* and one with its incarnation */
 	bool begun;                     /* the first step was made */
-	bool forgot;                    /* as it was last told */
+	bool forgot;                    /* as last logged */
 	bool is_volatile;               /* it has no directory, and no incarnation */
 	bool joins;                     /* it was started with --join */
 	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */

@@ -125,7 +125,7 @@ static void take_read(struct node *n, const struct origin *o, struct wire_text b
 		read_take(n, o, body);
 }
 
-/* What the leader alone answers, at another node or at a leader that cannot propose it yet. */
+/* Forwards a request to the leader, or holds it at a leader that cannot propose it yet. */
 static void send_on(struct node *n, const struct origin *o, struct wire_text body)
 {
 	uint64_t *held = &n->held_write[request_slot(o->src)];
