@@ -91,6 +91,7 @@ static void drop(struct node *n, struct backup *b)
 {
 	if (b->fd >= 0)
 		close(b->fd);
+	backup_free(b->reader);
 	buf_release(&b->head);
 	buf_release(&b->tail);
 	*b = n->backup[--n->backups];
@@ -118,7 +119,7 @@ static struct backup *make(struct node *n, const struct buf *beside)
 	if (n->backups == BACKUPS_MAX)
 		drop(n, least_read(n));
 	b = &n->backup[n->backups++];
-	*b = (struct backup){ .number = cluster_draw(n), .fd = fd, .lines = 1 };
+	*b = (struct backup){ .number = cluster_draw(n), .fd = fd, .lines = 1, .reader = backup_new() };
 	put_head(n, b);
 	if (fd >= 0 && !cut(b)) {
 		drop(n, b);
@@ -162,20 +163,37 @@ static void refuse_unreadable(struct node *n, const struct origin *o)
 	answer_error(n, o, WIRE_ABORT, "the snapshot cannot be read");
 }
 
+/* The snapshot may be damaged while it is read.  A client that reads in order then never gets the last chunk. */
+static bool is_intact(struct backup *b, uint64_t offset, const char *bytes, size_t len, bool done)
+{
+	struct wire_text json;
+
+	if (offset != b->checked)
+		return true;
+	b->checked += len;
+	backup_feed(b->reader, bytes, len);
+	while (backup_next(b->reader, &json))
+		;
+	return !backup_wrong(b->reader, done);
+}
+
 static void give(struct node *n, struct backup *b, const struct origin *o, uint64_t offset)
 {
 	struct buf inside = { 0 };
-	ssize_t len = read_at(b, offset, buf_room(&n->chunk, CHUNK_BYTES + 1), CHUNK_BYTES + 1);
+	char *bytes = buf_room(&n->chunk, CHUNK_BYTES + 1);
+	ssize_t len = read_at(b, offset, bytes, CHUNK_BYTES + 1), sent;
 
-	if (len < 0) {
-		drop(n, b);
-		refuse_unreadable(n, o);
-		return;
-	}
 	b->read_ns = n->now_ns;
 	buf_printf(&inside, "\"type\":\"backup_ok\",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, b->number, offset);
-	node_put_chunk(&inside, n->chunk.at, (size_t)len, CHUNK_BYTES);
-	answer(n, o, (struct wire_text){ inside.at, inside.len });
+	sent = len < 0 ? len : node_put_chunk(&inside, bytes, (size_t)len, CHUNK_BYTES);
+	if (sent >= 0 && is_intact(b, offset, bytes, (size_t)sent, sent == len)) {
+		answer(n, o, (struct wire_text){ inside.at, inside.len });
+	} else if (len > 0 && sent < 0 && offset != b->checked && ((unsigned char)*bytes & 0xc0) == 0x80) {
+		answer_error(n, o, WIRE_MALFORMED, "\"offset\" is inside a character");
+	} else {
+		drop(n, b);
+		refuse_unreadable(n, o);
+	}
 	buf_release(&inside);
 }
 

@@ -96,9 +96,16 @@ static void put_answer(struct external *e, const struct waiting *w, struct buf *
 static bool value_of(struct external *e, const char *line, size_t len, struct wire_text *value)
 {
 	const struct waiting *w = external_queue_first(&e->queue);
-	const char *fault = w->kind == WAIT_COMMAND && len > ANSWER_BYTES_MAX ?
-		"an answer of more than 4 MiB" : external_texts_answer(&e->texts, line, len, value);
+	const char *fault = !line ? "a line of more than 60 MiB" :
+		w->kind == WAIT_COMMAND && len > ANSWER_BYTES_MAX ? "an answer of more than 4 MiB" :
+		external_texts_answer(&e->texts, line, len, w->kind == WAIT_SNAPSHOT, value);
 
+	/* The state is as large on every node, and again after a restart. */
+	if (!line && w->kind == WAIT_SNAPSHOT) {
+		warn("the machine's snapshot is larger than 60 MiB: the node takes no snapshots until it restarts");
+		*value = (struct wire_text){ "null", 4 };
+		return true;
+	}
 	if (!fault && w->kind == WAIT_RESTORE && !external_texts_restored(&e->texts, *value))
 		fault = "it did not restore the snapshot, its answer is";
 	if (fault)

@@ -73,7 +73,7 @@ void program_fail(struct program *p, const char *why, const char *line, size_t l
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s%s%.*s%s", why, line ? ": " : "", shown, line ? line : "",
-		 len < SHOWN_BYTES ? "" : "...");
+		 line && len >= SHOWN_BYTES ? "..." : "");
 	if (!index)
 		program_die(p, "%s", text);
 	warn("machine '%.*s': %s (at command %" PRIu64 ")", COMMAND_SHOWN_MAX, p->options.command, text, index);
@@ -149,15 +149,13 @@ static void take_lines(struct program *p)
 	size_t len;
 
 	while (!p->failed && (status = line_next(&p->in, &line, &len)) != LINE_NONE) {
-		if (status == LINE_TOO_LONG) {
-			program_fail(p, "a line of more than 60 MiB", NULL, 0);
-		} else if (!p->unanswered) {
+		if (!p->unanswered) {
 			program_fail(p, "a line that nobody asked for", line, len);
 		} else {
 			p->unanswered--;
 			p->quarters = 0;
 			p->first_line = 0;
-			p->options.answered(p->options.ctx, line, len);
+			p->options.answered(p->options.ctx, status == LINE_WHOLE ? line : NULL, len);
 		}
 	}
 }

@@ -23,7 +23,7 @@ struct program_options {
 	uint64_t deadline_ns;           /* between a line and its answer, or between two answers; 0: any time */
 	int last_words_ms;              /* that it has once its stdin ended politely; -1: any time */
 	bool blocking;                  /* no event loop: answers come in program_wait alone */
-	/* An answer, without its newline: valid during the call.  Neither may stop the program. */
+	/* An answer without its newline, valid during the call; NULL: too long.  Neither may stop the program. */
 	void (*answered)(void *ctx, const char *line, size_t len);
 	/* No answer in time.  True: that is seen to, and it may go on; false ends the node. */
 	bool (*hangs)(void *ctx);

@@ -72,9 +72,10 @@ static struct wire_value member_of(const struct external_texts *t, struct wire_t
  * The line is read as a part of a message like the one that will carry it, so that whatever reads that
  * one takes it; a line that would put more into it (`1,"code":2`) is no value.
  */
-const char *external_texts_answer(struct external_texts *t, const char *line, size_t len, struct wire_text *value)
+const char *external_texts_answer(struct external_texts *t, const char *line, size_t len, bool is_state,
+				  struct wire_text *value)
 {
-	static const char before[] = "{\"src\":\"m\",\"dest\":\"n\",\"body\":{\"msg_id\":0," APPLY_OK;
+	static const char before[] = "{\"src\":\"m\",\"dest\":\"n\",\"body\":{" APPLY_OK;
 	const char *end = line + len, *p = line;
 	struct wire_line message;
 	struct wire_value result;
@@ -88,7 +89,9 @@ const char *external_texts_answer(struct external_texts *t, const char *line, si
 	buf_add(&t->message, p, (size_t)(end - p));
 	buf_puts(&t->message, "}}");
 	if (wire_parse(&message, t->message.at, t->message.len))
-		return message.body.p ? "an answer that is nested too deep" : "an answer that is no JSON";
+		return "an answer that is no JSON";
+	if (message.deep && !is_state)
+		return "an answer that is nested too deep";
 	result = member_of(t, message.body, RESULT);
 	*value = (struct wire_text){ t->message.at + sizeof(before) - 1, (size_t)(end - p) };
 	if (result.json.p != value->p || result.json.len != value->len)

@@ -30,8 +30,12 @@ struct command {
 /* NULL, or why it is malformed. */
 const char *external_texts_command(const struct external_texts *, struct wire_text body, struct command *);
 
-/* NULL and the JSON value that the line is, valid until the next call; or a clause that says what else it is. */
-const char *external_texts_answer(struct external_texts *, const char *line, size_t len, struct wire_text *value);
+/*
+ * NULL and the JSON value that the line is, valid until the next call; or a clause that says what else it is.
+ * is_state: no message carries the value, so it may be nested deeper than the commands that it contains.
+ */
+const char *external_texts_answer(struct external_texts *, const char *line, size_t len, bool is_state,
+				  struct wire_text *value);
 
 /* Gives back the memory of a long one. */
 void external_texts_forget(struct external_texts *);

@@ -45,7 +45,8 @@ struct backup {
 	uint64_t number, read_ns;       /* when it was last read from */
 	int fd;
 	struct buf head, tail;
-	uint64_t from, upto, lines;     /* lines: of head, snapshot and tail before the last */
+	uint64_t from, upto, lines, checked;    /* lines: before the last record; checked: bytes given to `reader` */
+	struct backup_reader *reader;
 };
 enum { BACKUPS_MAX = 4 };
 

@@ -38,7 +38,8 @@ static int load_line(void *ctx, const char *json, size_t len, const char **why)
 
 	if (!l->header.len) {
 		buf_add(&l->header, json, len);
-		return 0;
+		*why = snapshot_misnamed((struct wire_text){ json, len }, l->snapshot);
+		return *why ? STORE_ECORRUPT : 0;
 	}
 	if (n->machine->load(n->m, json, len))
 		return pause_after(l, len);
@@ -71,7 +72,7 @@ static void has_snapshot(struct node *n, uint64_t index)
 
 int load_snapshot(struct node *n, uint64_t index, struct buf *header, struct store_report *report)
 {
-	struct loading l = { .node = n, .left = UINT64_MAX };
+	struct loading l = { .node = n, .snapshot = index, .left = UINT64_MAX };
 	int rc;
 
 	n->machine->reset(n->m);
@@ -168,6 +169,8 @@ static bool read_slice(struct loading *l)
 	node_check(store_check_complete(n->store, &report), &report);
 	if (*torn.text)
 		warn("%s", torn.text);
+	if (n->identity.id == IDENTITY_FOUNDING && n->identity.after > n->log.last)
+		die(EXIT_USAGE, "the restore of node '%s' was interrupted: start it with --restore again", n->id);
 	if (!n->identity.recorded && !n->log.last)
 		n->identity.id = IDENTITY_FOUNDING;
 	n->rotated = false;

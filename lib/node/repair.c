@@ -3,9 +3,12 @@
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 
+#include <fcntl.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static char directory[PATH_MAX];
@@ -19,19 +22,38 @@ void repair_set_directory(const char *dir)
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
 }
 
+/* Could mv rename the directory, and could the node then create it again in the same place? */
+static bool is_movable(void)
+{
+	char parent[PATH_MAX + 32];
+	struct statx dir, here;
+
+	snprintf(parent, sizeof(parent), "%s/..", directory);
+	return !statx(AT_FDCWD, directory, AT_SYMLINK_NOFOLLOW, STATX_TYPE | STATX_INO, &dir) && S_ISDIR(dir.stx_mode) &&
+	       !(dir.stx_attributes & STATX_ATTR_MOUNT_ROOT) && !access(parent, W_OK) &&
+	       !statx(AT_FDCWD, ".", 0, STATX_INO, &here) && here.stx_ino != dir.stx_ino;
+}
+
 void repair_die(const char *damage)
 {
-	static struct buf command;
+	static struct buf from, to, command;
+	const char *separator = is_movable() ? "." : "/";
 	char aside[PATH_MAX + 32];
 
 	if (!*directory)
 		die(EXIT_DATA, "%s", damage);
 	/* mv would move the directory into one that an earlier repair left. */
-	snprintf(aside, sizeof(aside), "%s.damaged", directory);
+	snprintf(aside, sizeof(aside), "%s%sdamaged", directory, separator);
 	for (int i = 2; !access(aside, F_OK); i++)
-		snprintf(aside, sizeof(aside), "%s.damaged.%d", directory, i);
-	buf_put_shell_word(&command, directory);
-	buf_put_shell_word(&command, aside);
-	die(EXIT_DATA, "%s; to repair the node from its peers, run `mv%.*s` and start it again (with --join if its "
+		snprintf(aside, sizeof(aside), "%s%sdamaged.%d", directory, separator, i);
+	buf_put_shell_word(&from, directory);
+	buf_put_shell_word(&to, aside);
+	buf_putc(&from, '\0');
+	buf_putc(&to, '\0');
+	if (*separator == '.')
+		buf_printf(&command, "mv%s%s", from.at, to.at);
+	else
+		buf_printf(&command, "mkdir%s && mv%s/0*%s/manifest%s", to.at, from.at, from.at, to.at);
+	die(EXIT_DATA, "%s; to repair the node from its peers, run `%.*s` and start it again (with --join if its "
 	    "cluster began as one node)", damage, (int)command.len, command.at);
 }

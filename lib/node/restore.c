@@ -34,6 +34,8 @@ static void open_file(struct file *f, const char *path)
 	f->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (f->fd < 0)
 		die(EXIT_USAGE, "cannot open '%s': %s", path, strerror(errno));
+	if (lseek(f->fd, 0, SEEK_CUR) < 0)
+		die(EXIT_USAGE, "'%s' is not a regular file: --restore has to read it twice", path);
 	f->reader = backup_new();
 }
 
@@ -220,10 +222,10 @@ void node_restore(struct node *n, const char *cluster)
 	if (!has_begun(n, f, cluster)) {
 		head = check(n, f, n->options->restore);
 		node_open_store(n, cluster);
-		if (!store_cluster(n->store))
-			die_usage("node '%s' is new and needs to know the cluster: --nodes or an init", n->id);
 		look_around(n, &found);
-		write_all(n, f, &head);
+		/* Otherwise the node waits for an init, which names the cluster. */
+		if (store_cluster(n->store))
+			write_all(n, f, &head);
 		store_close(n->store);
 	}
 	n->cluster = 0;

@@ -361,16 +361,19 @@ bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool
 	return !rc;
 }
 
-void node_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
+ssize_t node_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
 {
 	size_t whole = len > most ? most : len;
 
 	/* A chunk ends where a character does. */
 	while (whole && whole < len && ((unsigned char)bytes[whole] & 0xc0) == 0x80)
 		whole--;
+	if ((len && !whole) || !json_utf8(bytes, whole))
+		return -1;
 	buf_puts(b, ",\"data\":");
 	b->len += json_escape(bytes, whole, buf_room(b, 6 * whole + 2));
 	buf_puts(b, len > most ? ",\"done\":false" : ",\"done\":true");
+	return (ssize_t)whole;
 }
 
 void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t offset)
@@ -380,10 +383,9 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 	ssize_t len = store_snapshot_chunk(n->store, index, offset, buf_room(&n->chunk, CHUNK_BYTES + 1), CHUNK_BYTES + 1, &report);
 
 	snapshot_chunk_sent(n, index, offset);
-	if (len < 0 || index == n->damaged)
+	/* A late reply can give an offset inside a character.  The follower replies to an empty chunk with its own. */
+	if (len < 0 || index == n->damaged || node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES) < 0)
 		buf_puts(b, ",\"data\":\"\",\"done\":false");
-	else
-		node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES);
 }
 
 /* --- A turn --- */

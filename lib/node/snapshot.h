@@ -24,8 +24,13 @@ void node_snapshot_release(struct node *);
 
 /* Appends the JSON as a line of a snapshot, with its checksum. */
 void snapshot_put_line(struct buf *, const char *json, size_t len);
-/* Ends a message with these bytes, as many characters as `most` bytes are, and whether there is more: `,"data":"..","done":true` */
-void node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
+/* NULL, or why this line shows that the file is not the snapshot of that index. */
+const char *snapshot_misnamed(struct wire_text line, uint64_t index);
+/*
+ * Ends a message with at most `most` of these bytes, in whole characters: `,"data":"..","done":true`.
+ * Returns how many it took, or -1 without any output if they are not UTF-8.
+ */
+ssize_t node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
 
 /* --- snapshot_send.c --- */
 void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);

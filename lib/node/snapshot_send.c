@@ -66,20 +66,31 @@ void snapshot_check_stop(struct node *n)
 	n->checking = 0;
 }
 
-static int count_line(void *ctx, const char *json, size_t len, const char **why)
+const char *snapshot_misnamed(struct wire_text line, uint64_t index)
 {
-	size_t *bytes = ctx;
+	struct wire_walk w = { line.p, line.p + line.len };
+	uint64_t own;
 
-	(void)json, (void)why;
-	*bytes += len;
-	return *bytes >= CHECK_SLICE_BYTES;
+	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
+		return "the header is that of another snapshot";
+	return NULL;
+}
+
+struct slice { uint64_t index; size_t bytes; };
+
+static int check_line(void *ctx, const char *json, size_t len, const char **why)
+{
+	struct slice *s = ctx;
+
+	s->bytes += len;
+	*why = snapshot_misnamed((struct wire_text){ json, len }, s->index);
+	return *why ? STORE_ECORRUPT : s->bytes >= CHECK_SLICE_BYTES;
 }
 
 void snapshot_check_turn(struct node *n)
 {
 	struct store_report report;
-	size_t bytes = 0;
-	int rc = store_snapshot_load(n->store, n->checking, count_line, &bytes, &report);
+	int rc = store_snapshot_load(n->store, n->checking, check_line, &(struct slice){ n->checking, 0 }, &report);
 
 	n->changed = true;
 	if (rc > 0)

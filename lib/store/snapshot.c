@@ -255,7 +255,9 @@ int store_snapshot_load(struct store *s, uint64_t index, store_line_fn *take, vo
 		if (rc == STORE_ECORRUPT)
 			lines->why = why ? why : "the record makes no sense";
 		if (rc == 0 && !lines->why) {
-			n = line_read(&lines->reader, s->load.fd);
+			/* In memory, every reader of the file moves the same offset. */
+			n = lseek(s->load.fd, (off_t)s->load.read, SEEK_SET);
+			n = n < 0 ? n : line_read(&lines->reader, s->load.fd);
 			s->load.read += n > 0 ? (uint64_t)n : 0;
 		}
 	}

@@ -262,6 +262,27 @@ static void what_is_not_whole_is_not_installed(void **state)
 	free(b.p);
 }
 
+static int pause_at_line(void *ctx, const char *json, size_t len, const char **why)
+{
+	(void)ctx, (void)json, (void)len, (void)why;
+	return 1;
+}
+
+static void a_chunk_does_not_disturb_a_paused_load_in_memory(void **state)
+{
+	struct store *s;
+	char chunk[10];
+	int rc;
+
+	(void)state;
+	assert_int_equal(store_open(&s, &(struct store_options){ .kind = "raft", .id = "n1" }, &report), 0);
+	write_snapshot(s, 5);
+	while ((rc = store_snapshot_load(s, 5, pause_at_line, NULL, &report)) > 0)
+		assert_int_equal(store_snapshot_chunk(s, 5, 0, chunk, sizeof(chunk), &report), sizeof(chunk));
+	assert_int_equal(rc, 0);
+	store_close(s);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_dir, remove_dir)
@@ -274,6 +295,7 @@ int main(void)
 		TEST(a_snapshot_travels_in_chunks_of_any_size),
 		TEST(a_chunk_that_does_not_follow_is_refused_and_zero_begins_anew),
 		TEST(what_is_not_whole_is_not_installed),
+		TEST(a_chunk_does_not_disturb_a_paused_load_in_memory),
 	};
 
 	return cmocka_run_group_tests_name("store_snapshot", tests, NULL, NULL);

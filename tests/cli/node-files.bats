@@ -1,0 +1,182 @@
+#!/usr/bin/env bats
+# Files that a node reads back: it passes on no damaged or misplaced bytes, and its advice for a repair works.
+
+# shellcheck disable=SC2154     # set by node.bash
+load node.bash
+
+setup() {
+	node_setup
+}
+
+teardown() {
+	node_teardown
+}
+
+# start_alone OPTION...: in lockstep, so each request sees the requests before it.
+start_alone() {
+	start_node "${alone[@]}" --data d --lockstep "$@"
+	tell "$(at 1 net '{"type":"tick"}')"
+}
+
+# write_snapshot VALUE
+write_snapshot() {
+	ask "{\"type\":\"write\",\"key\":\"x\",\"value\":\"$1\"}"
+	ask '{"type":"snapshot"}'
+}
+
+# chunk OFFSET: of the backup `number`.
+chunk() {
+	ask "{\"type\":\"backup\",\"backup\":$number,\"offset\":$1}"
+}
+
+begin_backup() {
+	ask '{"type":"backup"}'
+	number=$(jq .backup <<<"$answer")
+	jq -j .data <<<"$answer" >backup
+}
+
+# start_fails STATUS DIRECTORY OPTION...
+start_fails() {
+	run --separate-stderr timeout 60 "$NODE" "${alone[@]}" --data "$2" "${@:3}" </dev/null
+	assert_failure "$1"
+}
+
+@test "a backup offset inside a character is error 12, and the backup continues" {
+	start_alone
+	write_snapshot é
+	begin_backup
+	offset=$(grep -b -o é backup | cut -d : -f 1)
+	chunk $((offset + 1))
+	assert_error 12
+	chunk "$offset"
+	assert_regex "$answer" '"data":"é'
+}
+
+@test "a snapshot that is damaged during a backup is error 14, and the next backup is intact" {
+	start_alone
+	write_snapshot "$(printf '%0270000d' 0)precious"
+	for byte in P '\xff'; do
+		begin_backup
+		file=$(echo d/*.snapshot)
+		printf %b "$byte" | dd of="$file" bs=1 seek="$(grep -b -o precious "$file" | cut -d : -f 1)" \
+			conv=notrunc status=none
+		chunk "$(wc -c <backup)"
+		assert_error 14
+	done
+	begin_backup
+	chunk "$(wc -c <backup)"
+	assert_regex "$answer" 'precious.*"done":true'
+}
+
+@test "an older snapshot under the newest name is not backed up, and is exit 3 at a start" {
+	start_alone
+	write_snapshot old
+	write_snapshot new
+	files=(d/*.snapshot)
+	cp "${files[@]}"
+	begin_backup
+	grep -q '"value":"new"' backup
+	end_node
+	cp "${files[@]}"
+	start_fails 3 d
+	assert_regex "$stderr" "line 1, byte 0: the header is that of another snapshot"
+}
+
+@test "a leader sends no broken character after a late reply to a snapshot chunk" {
+	[ "$NODE" = raft-node ] || skip "the chunks of both protocols come from one function"
+	scene() {
+		at 0 net '{"type":"tick"}'
+		at 1000 net '{"type":"tick"}'
+		at 1001 n2 '{"type":"request_vote_ok","term":1,"vote_granted":true,"pre_vote":true}'
+		at 1002 n2 '{"type":"request_vote_ok","term":1,"vote_granted":true}'
+		for index in 1 2 3 4; do
+			at 1003 n2 "{\"type\":\"append_entries_ok\",\"term\":1,\"success\":true,\"match_index\":$index}"
+			at 1003 c1 '{"type":"snapshot","msg_id":1}'
+			at 1003 c1 "{\"type\":\"write\",\"msg_id\":2,\"key\":1,\"value\":\"$(printf 'é%.0s' {1..500})\"}"
+		done
+		at 1004 n3 '{"type":"append_entries_ok","term":1,"success":false,"conflict_index":1}'
+		at 1005 n3 '{"type":"install_snapshot_ok","term":1,"offset":500}'
+		at 1006 n3 '{"type":"install_snapshot_ok","term":1,"offset":501}'
+	}
+	scene | "$NODE" --id n1 --nodes n1,n2,n3 --volatile --seed 1 --lockstep >out
+	assert_equal "$(grep -ac '"install_snapshot".*"offset":50[01]' out)" 2
+	iconv -f UTF-8 -t UTF-8 out >/dev/null
+}
+
+@test "the repair command works for a symbolic link and for the working directory" {
+	start_alone
+	write_snapshot value
+	end_node
+	mv d good
+	ln -s d link
+	for directory in link .; do
+		cp -a good d
+		[ "$directory" = link ] || cd d
+		echo mine >"$directory/notes"
+		: >"$directory/00000001.log"
+		start_fails 3 "$directory"
+		eval "$(cut -d '`' -f 2 <<<"$stderr")"
+		"$NODE" --id n1 --join --data "$directory" </dev/null
+		cd "$BATS_TEST_TMPDIR"
+		cmp good/*.snapshot d/damaged/*.snapshot
+		[ -L link ]
+		[ -f d/notes ]
+		rm -r d
+	done
+}
+
+@test "a restore that was interrupted is exit 2 without --restore, and a pipe is exit 2 with it" {
+	start_alone
+	write_snapshot value
+	begin_backup
+	end_node
+	start_fails 2 pipe --restore <(cat backup)
+	assert_regex "$stderr" "is not a regular file"
+	# Kills the restore at each call, until its log is durable and its snapshot still has no name.
+	find_fault
+	for call in {1..40}; do
+		rm -rf new
+		faulty "kill:$call" "$NODE" "${alone[@]}" --data new --restore backup </dev/null || true
+		if grep -qs cluster_id new/*.log; then break; fi
+	done
+	compgen -G 'new/*.snapshot.part'
+	start_fails 2 new
+	assert_regex "$stderr" "interrupted: start it with --restore again"
+	run "$NODE" "${alone[@]}" --data new --restore backup < <(requests 1 1 '{"type":"read","key":"x"}')
+	assert_output --partial '"value":"value"'
+}
+
+# A program that gives the contents of the file `state` as its snapshot, and replies 1 to a command.
+program() {
+	cat >program <<-'END'
+		while read -r line; do
+			case $line in
+			'{"snapshot"'*) printf '{"snapshot":'; cat state; echo '}' ;;
+			'{"restore"'*) echo '{"restored":true}' ;;
+			*) echo 1 ;;
+			esac
+		done
+	END
+	start_alone --machine "sh program"
+	ask '{"type":"apply","command":1}'
+	assert_regex "$answer" apply_ok
+}
+
+@test "a program's state may be nested deeper than a command" {
+	{ printf '[%.0s' {1..200} && printf ']%.0s' {1..200}; } >state
+	program
+	ask '{"type":"snapshot"}'
+	assert_regex "$answer" snapshot_ok
+	end_node
+	program
+}
+
+@test "a program's state beyond the size limit stops the snapshots, not the node" {
+	head -c 61M /dev/zero | tr '\0' 1 >state
+	program
+	ask '{"type":"snapshot"}'
+	assert_error 10
+	ask '{"type":"apply","command":1}'
+	assert_regex "$answer" '"result":1'
+	grep -q 'larger than 60 MiB' err
+}
