@@ -9,7 +9,7 @@ import re
 
 SETTLE_MS = 4000        # a fault can have effects for so long after its end
 FOREVER = float("inf")
-HOLDERS = "lock", "elect", "lease"
+CHANGES = "add", "cas", "delete", "batches"
 
 
 class Judge:
@@ -59,12 +59,18 @@ class Judge:
     def restored(self, start, end):
         return any(start <= at <= end for at in self.restores)
 
+    def may_forget_changes(self):
+        return self.restores or self.settings["snapshot_every"] or "KV_CHANGES_BYTES_MAX" in self.settings["knobs"]
+
     def disturbed(self, client):
         # With few sessions, other clients evict a session within one round trip.
         knobs = self.settings["knobs"]
         crowded = any(name in knobs for name in ("KV_SESSIONS_MAX", "KV_SESSION_ENTRIES", "KV_ANSWERS_BYTES_MAX"))
         return (client.get("killed") or self.faults(client["at"], client["end"], client["id"]) or
+                (client["do"] in CHANGES and self.faults(client["at"], client["end"], "ring")) or
                 (crowded and any(client["at"] - 50 <= c["at"] <= client["end"] for c in self.all("crowd"))) or
+                (crowded and any(client["at"] <= c["end"] and c["at"] <= client["end"] and c is not client
+                                 for c in self.of(*CHANGES))) or
                 any(self.released(hold) for hold in self.holds if hold["client"] is client))
 
     # --- The checks ---
@@ -80,7 +86,7 @@ class Judge:
                 yield f"kv {client['do']} exits with a status that it must not have", self.told(client)
 
     def check_success(self):
-        for client in self.of("add", "lock", "lease", "abandon", "bare_lease"):
+        for client in self.of("add", "delete", "batches", "lock", "lease", "abandon", "bare_lease"):
             refused = client["status"] == 1 and client["do"] in ("lease", "bare_lease") and "hold_now" not in client
             rivals = [other for other in self.of(client["do"]) if other is not client and other["at"] <= client["end"]]
             if client["status"] and not (refused and rivals) and not self.disturbed(client):
@@ -106,6 +112,52 @@ class Judge:
                 yield "an acknowledged add is lost", self.told(client)
             if client["status"] == 1 and total:
                 yield "a refused add has happened", self.told(client)
+
+    def check_races(self):
+        for client in self.of("cas"):
+            winner = self.state.get(f"sum/race{client['race']}")
+            if client["status"] == 1 and winner == client["id"]:
+                yield "a refused cas has happened", self.told(client)
+            if self.restores:
+                continue
+            if client["status"] == 0 and winner != client["id"]:
+                yield "an acknowledged cas is not the winner", self.told(client)
+            if (client["status"] == 1 and not winner) or (client["status"] == 4 and not self.disturbed(client)):
+                yield "kv cas fails without a reason", self.told(client)
+
+    def check_deletes(self):
+        for client in self.of("delete") if not self.restores else []:
+            left = [key for key in self.state if key.startswith(f"sum/{client['id']}/")]
+            if client["status"] == 0 and left:
+                yield "an acknowledged delete is lost", f"{left}: {self.told(client)}"
+            if client["status"] == 1 or "does not exist" in self.text(client["id"] + ".err"):
+                yield "kv delete is refused for a key that existed", self.told(client)
+
+    def check_imports(self):
+        for client in self.of("batches"):
+            stored = self.state.get("sum/" + client["id"], [])
+            detail = f"{stored}: {self.told(client)}"
+            claim = re.search(r"lines up to (\d+) are stored", self.text(client["id"] + ".err"))
+            claimed = client["count"] if client["status"] == 0 else int(claim[1]) // 1000 if claim else 0
+            if stored != sorted(set(stored)):
+                yield "kv import stores lines twice or out of order", detail
+            if not self.restores and (stored != list(range(len(stored))) or len(stored) < claimed):
+                yield "kv import leaves out lines", detail
+            if not self.restores and client["status"] == 1:
+                yield "kv import is refused", detail
+
+    def check_waits(self):
+        for write in self.all("awaited"):
+            client = self.clients[write["id"]]
+            begun = client["after"] >= 500 and not self.faults(client["at"], client["at"] + 500, client["id"])
+            if client["status"] == 0 and client["end"] < write["at"]:
+                yield "kv wait-for returns too early", self.told(client)
+            timed_out = "does not have this value" in self.text(client["id"] + ".err")
+            calm = not self.faults(client["end"] - 1000, client["end"], client["id"])
+            if timed_out and calm and (begun or not client["brief"]) and not self.restores:
+                yield "kv wait-for misses its value", self.told(client)
+            if client["status"] and not timed_out and not self.disturbed(client) and not self.may_forget_changes():
+                yield "kv wait-for fails without a fault", self.told(client)
 
     def check_holders(self):
         for i, second in enumerate(self.holds):
@@ -147,8 +199,6 @@ class Judge:
 
     def check_watches(self):
         keys = next((event["keys"] for event in self.all("writes")), ["watched/a"])
-        settings = self.settings
-        may_forget = self.restores or settings["snapshot_every"] or "KV_CHANGES_BYTES_MAX" in settings["knobs"]
         for client in self.of("watch"):
             events = [json.loads(line) for line in self.text(client["id"]).splitlines()]
             # Every write adds 1 to each key, so the changes have consecutive ranks.
@@ -160,7 +210,7 @@ class Judge:
                 yield "kv watch misses or repeats a change", f"{client['id']} prints the changes {ranks}"
             elif runs and (ranks or client["first"]) and (ranks or [-1])[-1] != last:
                 yield "kv watch is silent about a change", f"{client['id']} prints {ranks}, and the last is {last}"
-            if not runs and not client.get("killed") and (client["status"] != 4 or not may_forget) and \
+            if not runs and not client.get("killed") and (client["status"] != 4 or not self.may_forget_changes()) and \
                     (events or not self.disturbed(client)):
                 yield "kv watch exits though no change is forgotten", self.told(client)
 

@@ -7,29 +7,47 @@ starts a client names it in `id`, and a fault of that client refers to it in `wh
 import json
 import random
 
-WORK = ["add", "lock", "elect", "lease", "bare_lease", "abandon", "watch", "idle_watch", "twins"]
-FAULTS = ["loss", "partition", "crash", "transfer", "restore", "crowd", "release", "pause", "kill", "mute", "drop",
-          "late", "outage"]
+CLUSTER_FAULTS = ["loss", "partition", "crash", "transfer", "restore"]
+CLIENT_FAULTS = ["crowd", "release", "pause", "kill", "mute", "drop", "late", "outage"]
+FAULTS = CLUSTER_FAULTS + CLIENT_FAULTS
+RETRIES = ["drop", "drop", "mute", "late", "crash", "loss"]
+LOSSES = ["release", "release", "restore", "outage", "pause", "drop"]
+
+# Each kind of work, with the faults that make it recover.  A seed adds one of these for each kind that it draws.
+WORK = {"add": RETRIES, "cas": RETRIES, "delete": RETRIES, "batches": RETRIES, "lock": LOSSES, "elect": LOSSES,
+        "lease": LOSSES, "bare_lease": RETRIES, "abandon": ["transfer"], "watch": RETRIES + ["pause", "restore"],
+        "idle_watch": [], "wait_for": RETRIES + ["pause"], "twins": []}
+CHANGES = "add", "cas", "delete", "batches"     # they can go through the ring
 SETTINGS = ["paxos", "two_hosts", "few_sessions", "few_changes", "few_watches", "snapshots"]
-FEATURES = WORK + FAULTS + SETTINGS
+FEATURES = [*WORK, "ring", *FAULTS, *SETTINGS]
 
 # The types of the lines that a client of each kind sends and receives.
 LINES = {
     "add": ["txn", "txn_ok", "txn_ok"],
+    "cas": ["cas", "cas_ok", "cas_ok", "error"],
+    "delete": ["delete", "delete_ok", "delete_ok"],
+    "batches": ["txn", "txn_ok", "txn_ok"],
     "lock": ["lease", "lease_ok", "keep", "keep_ok", "release", "release_ok", "event"],
     "elect": ["lease", "lease_ok", "keep", "keep_ok", "release", "release", "event"],
     "lease": ["lease", "lease_ok", "keep", "keep_ok", "release", "release", "release_ok"],
     "bare_lease": ["lease", "lease_ok"],
     "watch": ["watch", "watch_ok", "watch_ok", "event"],
+    "wait_for": ["watch", "watch_ok", "event", "txn", "error"],
 }
 
 
 class Draw:
     def __init__(self, seed, on, off):
         self.random = r = random.Random(seed)
-        features = r.sample(WORK, r.choice([1, 1, 2, 3])) + r.sample(FAULTS, r.choice([1, 2, 2, 3, 3, 5]))
+        work = r.sample(list(WORK), r.choice([2, 2, 3, 4]))
+        features = work + [r.choice(WORK[name]) for name in work if WORK[name]]
+        features += r.sample(FAULTS, r.choice([0, 1, 1, 2, 3]))
+        features += ["ring"] * (any(name in CHANGES for name in work) and r.random() < 0.35)
+        features += ["few_sessions"] * ("crowd" in features)
         features += [name for name in SETTINGS if r.random() < (0.5 if name in ("paxos", "few_sessions") else 0.25)]
         self.features = [name for name in FEATURES if (name in features or name in on) and name not in off]
+        if "ring" in self.features and "restore" in self.features:      # a backup of one group can have a stale slot
+            self.features.remove("restore")
         self.length = r.choice([3000, 6000, 10000])
         self.ttl = r.choice([1000, 1500, 3000])
         self.steps = []
@@ -56,6 +74,7 @@ class Draw:
         knobs = {}
         if has("few_sessions"):
             name, values = r.choice([("KV_SESSIONS_MAX", [2, 4, 8]), ("KV_SESSION_ENTRIES", [8, 20]),
+                                     ("KV_SESSIONS_TOLD_MAX", [1, 4]) if has("ring") else ("KV_SESSIONS_MAX", [16]),
                                      ("KV_ANSWERS_BYTES_MAX", [600, 2000])])
             knobs[name] = r.choice(values)
         if has("few_changes"):
@@ -64,14 +83,41 @@ class Draw:
         if has("few_watches"):
             knobs["NODE_WATCHES_MAX"] = r.choice([3, 6])
         return {"node": "paxos-node" if has("paxos") else "raft-node", "seed": r.randrange(1, 1 << 30),
-                "hosts": 2 if has("two_hosts") else 1, "knobs": knobs,
+                "hosts": 2 if has("two_hosts") else 1, "ring": has("ring"), "knobs": knobs,
                 "snapshot_every": r.choice([5, 30]) if has("snapshots") else 0}
 
     # --- Work ---
 
+    def change(self, do, at, **fields):
+        self.client(do, at, timeout=self.random.choice([1000, 5000, 10000]), **fields)
+
     def add(self):
         for at in self.times(8):
-            self.client("add", at, timeout=self.random.choice([1000, 5000, 10000]))
+            self.change("add", at)
+
+    def cas(self):
+        for race, at in enumerate(self.times(2)):
+            for _ in range(self.random.randint(1, 3)):
+                self.change("cas", at + self.random.choice([0, 2, 300]), race=race)
+
+    def delete(self):
+        for at in self.times(3):
+            self.change("delete", at, count=self.random.choice([2, 9, 20]))
+
+    def batches(self):
+        for at in self.times(2):
+            self.change("batches", at, count=self.random.choice([2, 4, 10]))
+
+    def ring(self):
+        """The keys move between two groups, often while a client waits for a reply."""
+        r = self.random
+        soon = [c["at"] + r.choice([0, 20, 100]) for c in self.clients if c["do"] in CHANGES]
+        for at in self.times(3):
+            self.step("move", r.choice(soon) if soon and r.random() < 0.7 else at, early=r.random() < 0.5)
+
+    def wait_for(self):
+        for at in self.times(3):
+            self.client("wait_for", at, after=self.random.choice([0, 10, 600, 1500]), brief=self.random.random() < 0.5)
 
     def holder(self, do, at, hold):
         self.client(do, at, ttl=self.ttl, hold=hold, stubborn=self.random.random() < 0.5)
@@ -116,14 +162,14 @@ class Draw:
 
     def twins(self):
         r = self.random
-        for at in self.times(2):
+        for at in self.times(3):
             node = r.randint(1, 3)
             if r.random() < 0.7:
                 self.step("net", at, type="pause", node=f"n{node}", **{"for": "100ms"})
             for _ in range(r.randint(2, 4)):
                 at += r.choice([1, 20, 120, 120])
                 self.step("twin", at, id=f"twin{len(self.steps)}", host=r.randrange(2),
-                          node=r.choice([f"n{node}", f"n{node}", "*"]), type=r.choice(["txn", "watch"]),
+                          node=r.choice([f"n{node}", f"n{r.randint(1, 3)}", "*"]), type=r.choice(["txn", "watch"]),
                           then=r.choice(["stay", "stay", "shutdown", "close", "close"]))
 
     # --- Faults of the cluster ---
@@ -159,7 +205,7 @@ class Draw:
 
     def release(self):
         for at in self.times(3):
-            self.step("release", at, of=self.random.choice([c["do"] for c in self.clients] or ["lock"]))
+            self.step("release", at, of=self.random.choice([c["do"] for c in self.clients if "ttl" in c] or ["lock"]))
         for client in [c for c in self.clients if c["do"] == "lease"][:2]:
             at = client["at"] + self.random.choice([100, 400])
             self.step("release", at, of="lease")
@@ -169,13 +215,15 @@ class Draw:
 
     def victims(self):
         """Some clients, each with a time at which it probably runs."""
-        for client in self.random.choices(self.clients, k=self.random.randint(1, 4)) if self.clients else []:
-            lasts = self.length if client["do"] in ("elect", "watch") else client.get("hold", 0)
+        most = max(len(self.clients) * 2 // 3, 2)
+        for client in self.random.choices(self.clients, k=self.random.randint(2, most)) if self.clients else []:
+            lasts = self.length if client["do"] in ("elect", "watch") else client.get("hold", client.get("after", 0))
             yield client, client["at"] + (self.random.randrange(lasts + 1) if self.random.random() < 0.7 else 0)
 
     def lose(self, client, at, types):
         """Loses the next lines of the types, and often lets other clients evict the session meanwhile."""
-        self.step("drop", at, who=client["id"], types=types, count=self.random.choice([1, 2, 2, 3, 6]))
+        self.step("drop", at, who=client["id"], types=types, count=self.random.choice([1, 2, 2, 3, 6]),
+                  after=self.random.choice([0, 0, 1, 3]) if "count" in client else 0)
         if "crowd" in self.features or "few_sessions" in self.features:
             self.step("crowd", at + self.random.choice([60, 250]))
 
@@ -244,7 +292,7 @@ def shrink(plan, fails):
             else:
                 at += size
         size //= 2
-    for name, usual in ("knobs", {}), ("hosts", 1), ("snapshot_every", 0):
-        if settings[name] != usual and fails([{**settings, name: usual}] + steps):
+    for name, usual in ("knobs", {}), ("hosts", 1), ("snapshot_every", 0), ("ring", False):
+        if settings.get(name, usual) != usual and fails([{**settings, name: usual}] + steps):
             settings = {**settings, name: usual}
     return [settings] + steps

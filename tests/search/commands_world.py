@@ -2,6 +2,7 @@
 
     kv ... kv  <->  this process  <->  [netfault without nodes]  <->  netfault with three nodes
 
+With the setting `ring`, changes go through hashring to whichever of two groups has the only slot (commands_ring.py).
 Each kv has a socket of its own here, so that its lines can be lost, delayed and repeated by type.  A command that
 runs under a lock keeps a FIFO open, which shows exactly when it starts and when it is dead.  Nothing is judged here.
 """
@@ -11,9 +12,16 @@ import os
 import sys
 
 from commands_loop import Connection, Loop, listen
+from commands_ring import Ring
 
 SETTLE_MS = 4000        # after a fault, until everything has to work again
 LEASE_NAME = "job"
+CHANGES = "add", "cas", "delete", "batches"     # their keys start with sum/
+
+
+def doomed(step):
+    """The keys of a `delete` step, which exist from the start."""
+    return [f"sum/{step['id']}/{i}" for i in range(step["count"])]
 
 
 class Client:
@@ -82,7 +90,7 @@ class World:
     def __init__(self, settings, verbose):
         self.loop, self.settings, self.verbose = Loop(), settings, verbose
         self.history, self.clients, self.rules, self.replies = [], {}, {}, {}
-        self.own = self.network = self.stopping = None
+        self.own = self.network = self.stopping = self.ring = None
         self.requests = self.clusters = self.calm_at = 0
         self.ending, self.keys = False, ["watched/a"]
 
@@ -98,6 +106,10 @@ class World:
     # --- The cluster, and requests that do not come from kv ---
 
     def address(self, step):
+        if "group" in step:
+            return step["group"]
+        if self.ring and step["do"] in CHANGES:
+            return "ring.socket"
         return "front" if step.get("host") and self.settings["hosts"] > 1 else "cluster"
 
     def start_cluster(self, *options):
@@ -156,8 +168,32 @@ class World:
     def operator(self, do, *argv, **fields):
         return self.kv({"id": f"{do}-{len(self.clients)}", "do": do, **fields}, *argv)
 
+    def change(self, step, *argv):
+        self.kv(step, "-t", f"{step['timeout']}ms", *argv)
+
     def add(self, step):
-        self.kv(step, "-t", f"{step['timeout']}ms", "add", "sum/" + step["id"])
+        self.change(step, "add", "sum/" + step["id"])
+
+    def cas(self, step):
+        self.change(step, "cas", "--create", f"sum/race{step['race']}", "0", step["id"])
+
+    def delete(self, step):
+        self.change(step, "delete", *doomed(step))
+
+    def batches(self, step):
+        """An import.  Each thousand lines, which are one request, append their number to a list."""
+        with open(step["id"] + ".lines", "w") as file:
+            file.writelines(f'["append","sum/{step["id"]}",{i}]\n' + 999 * '["d",0]\n' for i in range(step["count"]))
+        self.change(step, "import", "--operations", step["id"] + ".lines")
+
+    def wait_for(self, step):
+        """The key gets the awaited value, and with `brief` loses it again immediately."""
+        key = "awaited/" + step["id"]
+        self.kv(step, "-t", "12s", "wait-for", key, "1")
+        yield step["after"]
+        self.note("awaited", id=step["id"])
+        for value in [1, 2] if step["brief"] else [1]:
+            yield from self.insist(type="write", key=key, value=value)
 
     def holder(self, step, name):
         os.mkfifo(step["id"] + ".fifo")
@@ -232,6 +268,9 @@ class World:
         self.note("fault", ms=ms, brief=step["type"] == "pause" and ms <= 100)
         self.post("net", **order)
 
+    def move(self, step):
+        return self.ring and self.ring.move(step["early"])
+
     def transfers(self, step):
         for _ in range(step["count"]):
             yield step["every"]
@@ -286,12 +325,14 @@ class World:
 
     def drop(self, step):
         def rule(kind, way, line):
-            if kind not in step["types"] or len(lost) == step["count"]:
+            if kind not in step["types"]:
                 return False
-            lost.append(line)
+            seen.append(line)
+            if not 0 < len(seen) - step.get("after", 0) <= step["count"]:
+                return False
             self.note("fault", who=step["who"], ms=0)
             return True
-        lost = []
+        seen = []
         self.rule(step, rule)
 
     def late(self, step):
@@ -323,7 +364,7 @@ class World:
                 yield (lambda: client.status is not None), 10000
 
     def finish(self, ttl):
-        brief = "add", "lock", "lease", "bare_lease", "abandon", "release", "backup"
+        brief = *CHANGES, "wait_for", "lock", "lease", "bare_lease", "abandon", "release", "backup", "mover"
         yield (lambda: not self.running(*brief) or self.loop.now > self.calm_at + 1000), 60000
         while self.loop.now < self.calm_at + 500:
             yield self.calm_at + 500 - self.loop.now
@@ -338,11 +379,17 @@ class World:
         deadline = self.loop.now + 2 * ttl + SETTLE_MS
         while (yield from self.insist(type="list", prefix="lock/")).get("items") and self.loop.now < deadline:
             yield 500
-        self.note("end", state=dict((yield from self.insist(type="list")).get("items", [])))
+        items = (yield from self.ring.items()) if self.ring else []
+        items += (yield from self.insist(type="list")).get("items", [])
+        self.note("end", state={key: value for key, value in items if isinstance(key, str)})
 
     def main(self, steps):
         self.start_cluster()
-        yield from self.insist(type="write", key="start", value=1)
+        keys = ["start", *(key for step in steps if step["do"] == "delete" for key in doomed(step))]
+        yield from self.insist(type="txn", txn=[["w", key, 1] for key in keys])
+        if self.settings.get("ring"):
+            self.ring = Ring(self)
+            yield from self.ring.start()
         if self.settings["hosts"] > 1:
             peers = [word for i in (1, 2, 3) for word in ("--peer", f"n{i}=unix:cluster")]
             self.loop.spawn(["netfault", "--listen", "unix:front", *peers], lambda status: None, "network")
