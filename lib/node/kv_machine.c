@@ -134,34 +134,6 @@ static struct wire_text newest(struct wire_text body)
 	return inside(&field[0]);
 }
 
-static uint64_t leases_count(void *m)
-{
-	struct kv_state *s = m;
-
-	return kv_leases(s->kv);
-}
-
-static void leases_begin(void *m, uint64_t now_ns)
-{
-	struct kv_state *s = m;
-
-	kv_leases_begin(s->kv, now_ns);
-}
-
-static void keep(void *m, struct wire_text body, uint64_t now_ns, struct buf *answer)
-{
-	struct kv_state *s = m;
-
-	kv_keep(s->kv, body.p, body.len, now_ns, answer);
-}
-
-static bool lease_over(void *m, uint64_t now_ns, struct buf *command, uint64_t *next_ns)
-{
-	struct kv_state *s = m;
-
-	return kv_lease_over(s->kv, now_ns, command, next_ns);
-}
-
 static void status(void *m, json_t *o)
 {
 	struct kv_state *s = m;
@@ -190,14 +162,10 @@ void *kv_machine_open(uint64_t seed)
 	return s;
 }
 
-static const struct machine_leases leases = {
-	.count = leases_count, .begin = leases_begin, .keep = keep, .over = lease_over,
-};
-
 const struct machine kv_machine = {
 	.classify = classify, .classify_line = classify_line, .apply = apply, .expect = expect, .read = read_now, .ready = ready,
 	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
 	.reset = reset, .load = load, .loaded = loaded,
 	.store = store, .version = version, .newest = newest,
-	.leases = &leases, .status = status, .close = close_kv,
+	.status = status, .close = close_kv,
 };

@@ -82,7 +82,7 @@ static void answer_keeps(struct node *n)
 	for (; l->asked; l->asked--) {
 		w = queue_front(&l->keeps);
 		n->answer.len = 0;
-		n->machine->leases->keep(n->m, waiting_body(w), n->now_ns, &n->answer);
+		kv_keep(n->machine->store(n->m), waiting_body(w).p, waiting_body(w).len, n->now_ns, &n->answer);
 		waiting_answer(n, w, (struct wire_text){ n->answer.at, n->answer.len });
 		queue_pop(&l->keeps);
 	}
@@ -140,7 +140,7 @@ static void end_those_over(struct node *n)
 	const char *p;
 	size_t count = 0;
 
-	while (count < ENDS_A_TURN && n->machine->leases->over(n->m, n->now_ns, &texts, &l->due_ns))
+	while (count < ENDS_A_TURN && kv_lease_over(n->machine->store(n->m), n->now_ns, &texts, &l->due_ns))
 		command[count++].len = texts.len;
 	n->again |= count == ENDS_A_TURN;
 	if (!count)
@@ -168,7 +168,7 @@ static bool take_over(struct node *n)
 		return false;
 	if (l->begun != n->epoch) {
 		l->begins = 0;
-		if (n->machine->leases->count(n->m)) {
+		if (kv_leases(n->machine->store(n->m))) {
 			l->begins = driver_propose(n, &begins, 1);
 			if (!l->begins)
 				return false;
@@ -182,7 +182,7 @@ void lease_turn(struct node *n)
 {
 	struct lease_time *l = &n->lease;
 
-	if (!n->machine->leases)
+	if (!n->machine->store)
 		return;
 	if (!n->leads) {
 		give_away(n);
@@ -196,7 +196,7 @@ void lease_turn(struct node *n)
 	if (l->epoch != n->epoch) {
 		if (!take_over(n))
 			return;
-		n->machine->leases->begin(n->m, n->now_ns);
+		kv_leases_begin(n->machine->store(n->m), n->now_ns);
 		l->epoch = n->epoch;
 		l->token = l->asked = 0;        /* the leases of waiting keeps may be idle now */
 	}
