@@ -140,7 +140,10 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	if (shape == CALLS)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {
-		buf_printf(action, " %" PRIu64, draw_chance(35) ? SNAPSHOTS_ONLY : draw_below(DRAW(3, 60)));
+		/* A running node reads little but its newest snapshot. */
+		bool snapshot = draw_chance(shape == DAMAGE ? 25 : 65);
+
+		buf_printf(action, " %" PRIu64, snapshot ? SNAPSHOTS_ONLY : draw_below(DRAW(3, 60)));
 		buf_printf(action, " %" PRIu64, draw_chance(30) ? DRAW(999, LAST_RECORD) : draw_below(1000));
 	}
 }

@@ -464,11 +464,11 @@ static struct kind kinds[] = {
 	{ &with.registers, "change", draw_change, 60, 0 }, { &with.members, "join", draw_join, 5, 0 },
 	{ &with.members, "leave", draw_leave, 3, 0 }, { &with.anew, "join", draw_join, 3, 0 },
 	{ &with.transfers, "transfer", draw_transfer, 4, 0 }, { &with.backups, "backup", draw_backup, 5, 0 },
-	{ &always, "snapshot", NULL, 1, 0 }, { &always, "status", NULL, 1, 0 },
+	{ &always, "snapshot", NULL, 1, 0 }, { &with.snapshots, "snapshot", NULL, 1, 0 }, { &always, "status", NULL, 1, 0 },
 	{ &with.malformed, "", draw_malformed, 5, 0 }, { &with.sessions, "", draw_retry, 40, 0 },
 };
 
-const struct kind *draw_kind(void)
+const struct kind *draw_kind(bool evenly)
 {
 	static uint64_t total;
 	uint64_t place;
@@ -480,6 +480,11 @@ const struct kind *draw_kind(void)
 			k->weight *= *k->feature * DRAW(1, 10, 30, 30, 90) * draw_emphasis(k->feature);
 			total += k->weight;
 		}
+	while (evenly) {
+		k = &PICK(kinds);
+		if (k->weight)
+			return k;
+	}
 	for (k = kinds, place = draw_below(total); place >= k->weight; k++)
 		place -= k->weight;
 	return k;

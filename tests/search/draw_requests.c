@@ -6,6 +6,7 @@
 enum { SESSIONS = 6, OPEN_MAX = 24 };
 
 static struct buf *const out = &draft.body;
+static nodeset probed;                  /* the next request goes to one of these, and is as likely to be a rare one */
 
 const char *draw_ending(uint64_t number, int most)
 {
@@ -53,7 +54,7 @@ static void put_session_fields(void)
 
 static void draw_body(void)
 {
-	const struct kind *k = draw_kind();
+	const struct kind *k = draw_kind(probed);
 	bool same = with.same_text && k->options & SESSION;
 
 	buf_printf(out, "{\"type\":\"%s\",", k->type);
@@ -103,9 +104,19 @@ static struct node *draw_receiver(void)
 		among |= n->report.leads ? n->bit : 0;
 	if (taste & 2 && draw_chance(30))
 		among = draw_last_victims() & running_nodes();
+	if (probed & running_nodes())
+		among = probed & running_nodes();
 	if (!among)
 		among = draw_chance(95) ? members() : world.all;
 	return &world.node[draw_name(among)[1] - '1'];
+}
+
+uint64_t draw_probe(nodeset victims)
+{
+	if (!with.probes || !draw_chance(70))
+		return NEVER;
+	probed = victims;
+	return draw_below(MS);
 }
 
 uint64_t draw_request(struct buf *action)
@@ -116,11 +127,11 @@ uint64_t draw_request(struct buf *action)
 	if (!pace_ms)
 		pace_ms = DRAW(8, 20, 50) * (with.long_run ? 12 : with.slow_disk ? 2 : 1);
 	out->len = 0;
-	if (!follows) {
+	if (!follows || probed) {
 		draft.node = NULL;
 		draft.client = NULL;
 	}
-	if (with.idle && world.now_ns > set.length_ms * MS * 2 / 3)
+	if (with.idle && world.now_ns > set.length_ms * MS * 2 / 3 && !probed)
 		return NEVER;
 	if (!is_crowded())
 		draw_body();
@@ -133,6 +144,7 @@ uint64_t draw_request(struct buf *action)
 			draft.client = text_of("c%" PRIu64, 1 + draw_below(4));
 		buf_printf(action, "send %s %s %.*s}", draft.node->name, draft.client, (int)out->len, out->at);
 	}
+	probed = 0;
 	follows = with.pipelines && draw_chance(40);
 	if (follows)
 		return draw_below(MS / 4);

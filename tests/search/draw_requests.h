@@ -26,7 +26,8 @@ struct kind {
 	unsigned options;               /* whether it can have NEEDS and a SESSION */
 };
 
-const struct kind *draw_kind(void);
+/* `evenly`: all kinds of this seed have the same weight. */
+const struct kind *draw_kind(bool evenly);
 /* What follows a name with this number: nothing, or characters that need escapes, or this many bytes. */
 const char *draw_ending(uint64_t number, int most);
 const char *draw_name(nodeset among);

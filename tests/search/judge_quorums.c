@@ -18,12 +18,25 @@ static bool suffice(nodeset nodes, const struct entry *e)
 	return e->quorum2 ? have >= e->quorum2 : 2 * have + !set.paxos > count_of(e->voters);
 }
 
+/* Once the faults are over, a voter that leads hears from its quorum, however slow the disks are. */
+static void judge_resignation(const struct node *n, const struct report *report)
+{
+	uint64_t settled_ns = world.calm_ns + 4 * set.election_ms * MS + 2 * set.far_ms * MS;
+
+	if (!n->report.leads || report->leads || report->hands_over || report->epoch != n->report.epoch ||
+	    report->commit > n->report.commit || !world.ending || world.now_ns < settled_ns || n->gone || n->may_end)
+		return;
+	if (n->bit & latest()->voters & ~set.far && !(latest()->voters & ~whole_nodes()))
+		found("a leader steps down without a fault", "%s", n->name);
+}
+
 void quorums_note(struct node *n, const struct report *report)
 {
 	struct history *h = n->history;
 	size_t i = (size_t)(n - world.node);
 	nodeset holders;
 
+	judge_resignation(n, report);
 	if (report->persisted > h->persisted[i])
 		h->persisted[i] = report->persisted;
 	if (report->commit > h->learned[i])
@@ -86,8 +99,8 @@ static void judge_proof(const struct call *c)
 	for (uint64_t at = c->low; at <= c->high; at++)
 		if (suffice(c->heard, &history->entry[at]))
 			return;
-	found(text_of("no quorum has confirmed %s", string_of(field(c->reply, "type"))), "%s at %s, with the set %u",
-	      shown(c->request), c->node->name, c->heard);
+	found("no quorum has confirmed a reply", "%s at %s gets %s, with the set %u", shown(c->request), c->node->name,
+	      shown(c->reply), c->heard);
 }
 
 void quorums_settle(void)

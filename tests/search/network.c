@@ -19,6 +19,7 @@ struct line {
 	char text[];
 };
 
+enum { LINES_MAX = 20000 };             /* in flight */
 enum { TYPES = 128, RARE = 30 };        /* a type is rare if fewer than one in RARE lines have it */
 
 static struct link {
@@ -213,6 +214,10 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 	bool rare = is_rare(type);
 	struct line *line;
 
+	if (timers > LINES_MAX) {
+		found("a storm of messages", "%.300s", text);
+		run_end();
+	}
 	if (!link->dice)
 		link->dice = set.seed << 16 | from->bit << 8 | to->bit;
 	delay_ns = set.delay_us * 500 + random_below(&link->dice, set.delay_us * 500);

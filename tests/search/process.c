@@ -285,6 +285,8 @@ static void judge_report(struct node *n)
 		n->lost = false;
 	if (n->report.heap_bytes > HEAP_BYTES_MAX)
 		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
+	if (n->report.strands)
+		found("a request waits for an entry that does not exist", "at %s", n->name);
 	if (n->report.busy_ns > 2 * SECOND) {
 		found("a node never rests", "%s", n->name);
 		run_end();

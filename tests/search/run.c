@@ -104,10 +104,15 @@ static void draw_action(void)
 
 	buf_printf(&line, "%" PRIu64 " ", world.now_ns / 1000);
 	start = line.len;
-	if (fault_ns <= world.now_ns)
+	if (fault_ns <= world.now_ns) {
+		uint64_t probe_ns;
+
 		fault_ns = in_plan(draw_fault(&line));
-	else
+		probe_ns = line.len > start ? in_plan(draw_probe(draw_last_victims())) : NEVER;
+		request_ns = probe_ns < request_ns ? probe_ns : request_ns;
+	} else {
 		request_ns = in_plan(draw_request(&line));
+	}
 	if (line.len > start) {
 		buf_putc(&line, '\n');
 		record(line.at, line.len);

@@ -123,12 +123,22 @@ static uint64_t last_persisted(void)
 	return g && g->count > g->first ? g->gap[g->count - 1].slot : node->persisted;
 }
 
+/* Such a request would hide those behind it from the entries that answer them. */
+static bool strands(void)
+{
+	for (struct waiting *w = queue_front(&node->pending); w; w = queue_next(&node->pending, w))
+		if (w->key > node->log.last + 1)
+			return true;
+	return false;
+}
+
 void witness_report(void)
 {
 	if (!node || !node->open)
 		return;
 	report.leads = driver_leads(node);
 	report.hands_over = node->leads && !report.leads;
+	report.strands = strands();
 	report.commit = node->commit;
 	report.persisted = last_persisted();
 	report.snapshot = node->snapshot_index;
