@@ -167,6 +167,7 @@ static const struct verb {
 	/* The same (0: the node keeps running), and the file and the place for directory_damage. */
 	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
 	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
+	{ "replace-file", damage, DAMAGE_REPLACE },
 	/* Milliseconds, and the nodes at the other end. */
 	{ "cut", cut, false }, { "hold", cut, true },
 	{ "cut-both", partition, false }, { "hold-both", partition, true },

@@ -205,7 +205,8 @@ static struct call *find_call(const struct node *n, const char *client, const js
 
 void call_answered(struct node *n, const char *line, size_t len)
 {
-	json_t *message = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL), *body = field(message, "body");
+	json_t *message = json_loadb(line, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+	json_t *body = field(message, "body");
 	const char *client = string_of(field(message, "dest"));
 	struct call *c = find_call(n, client, field(body, "in_reply_to"));
 

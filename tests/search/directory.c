@@ -201,6 +201,19 @@ static bool spoil(int fd, enum damage how, size_t at)
 	return pwrite(fd, &byte, 1, (off_t)at) == 1;
 }
 
+/* The file gets the contents of the one before it, if both are segments or both are snapshots. */
+static bool replace(int fd, const glob_t *files, size_t i)
+{
+	struct buf text = { 0 };
+	bool done;
+
+	if (i && strlen(files->gl_pathv[i - 1]) == strlen(files->gl_pathv[i]))
+		text = text_in(files->gl_pathv[i - 1]);
+	done = text.len && !ftruncate(fd, 0) && pwrite(fd, text.at, text.len, 0) > 0;
+	buf_release(&text);
+	return done;
+}
+
 static uint64_t in_manifest(const struct node *n, const char *name)
 {
 	const char *field = strstr(text_in(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
@@ -229,8 +242,8 @@ static size_t byte_at(uint64_t place, size_t last_record)
 bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t place)
 {
 	glob_t files = files_of(n, file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
-	uint64_t back = file % SNAPSHOTS_ONLY;
-	const char *path = files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - back % files.gl_pathc] : NULL;
+	size_t i = files.gl_pathc ? files.gl_pathc - 1 - file % SNAPSHOTS_ONLY % files.gl_pathc : 0;
+	const char *path = files.gl_pathc ? files.gl_pathv[i] : NULL;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	size_t records = fd < 0 ? 0 : last_record(fd), at = byte_at(place, records);
 	bool done = false, needed = path && is_needed(n, path);
@@ -238,7 +251,8 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 
 	/* Without its only file the directory would be an empty one, which is another fault. */
 	if (records && (files.gl_pathc > 1 || file >= SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
-		done = how == DAMAGE_REMOVE ? !unlink(path) : spoil(fd, how, at);
+		done = how == DAMAGE_REMOVE ? !unlink(path) :
+		       how == DAMAGE_REPLACE ? replace(fd, &files, i) : spoil(fd, how, at);
 	if (fd >= 0)
 		close(fd);
 	if (!done)

@@ -396,11 +396,11 @@ static void draw_transfer(void)
 
 static void draw_backup(void)
 {
-	const struct call *old = draw_chance(20) ? recent("backup_ok", RECENT) : NULL;
+	const struct call *old = draw_chance(35) ? recent("backup_ok", RECENT) : NULL;
 
 	if (old) {
 		buf_printf(out, ",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, number_in(old->reply, "backup"),
-			   draw_scale(50000));
+			   draw_below(DRAW(1000, 4000, 50000)));
 		draft.node = old->node;
 	}
 	draw_maybe(10, ",\"stale\":true");

@@ -168,7 +168,7 @@ void operator_begin_anew(struct node *);
 void operator_bring_back(struct node *);
 
 /* --- directory.c --- */
-enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE };
+enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE, DAMAGE_REPLACE };
 enum { SNAPSHOTS_ONLY = 100 };          /* added to `file`: it counts from the newest snapshot */
 enum { LAST_RECORD = 1000 };            /* a `place` */
 

@@ -26,6 +26,7 @@ WRAP(heap_settle);
 static struct node *node;
 static const struct machine *machine;
 static bool entered;
+static uint64_t last_gap;
 
 static uint64_t state_hash(void *m)
 {
@@ -94,10 +95,20 @@ void wrap_notify_ready(const struct node *n)
 	buf_printf(&output, "!opened %" PRIu64 "\n", n->log.last);
 }
 
+/* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
+static void note_gaps(const struct node *n)
+{
+	const struct gaps *g = strcmp(n->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)n->p)->gaps;
+
+	if (g && g->count > g->first && g->gap[g->count - 1].slot > last_gap)
+		last_gap = g->gap[g->count - 1].slot;
+}
+
 const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 {
 	const struct outcome *outcome = real_driver_event(n, e);
 
+	note_gaps(n);
 	/* A process that is about to exit may acknowledge entries after its last call of witness_report. */
 	if (e->kind == EVENT_PERSISTED && e->index > report.persisted)
 		report.persisted = e->index;
@@ -113,14 +124,6 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 
 	entered = verdict == SESSION_APPLY;
 	return verdict;
-}
-
-/* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
-static uint64_t last_persisted(void)
-{
-	const struct gaps *g = strcmp(node->protocol->name, "paxos") ? NULL : &((struct paxos_driver *)node->p)->gaps;
-
-	return g && g->count > g->first ? g->gap[g->count - 1].slot : node->persisted;
 }
 
 /* Such a request would hide those behind it from the entries that answer them. */
@@ -140,7 +143,7 @@ void witness_report(void)
 	report.hands_over = node->leads && !report.leads;
 	report.strands = strands();
 	report.commit = node->commit;
-	report.persisted = last_persisted();
+	report.persisted = node->persisted > last_gap ? node->persisted : last_gap;
 	report.snapshot = node->snapshot_index;
 	report.epoch = node->epoch;
 	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
