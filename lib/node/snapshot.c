@@ -383,9 +383,11 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 	ssize_t len = store_snapshot_chunk(n->store, index, offset, buf_room(&n->chunk, CHUNK_BYTES + 1), CHUNK_BYTES + 1, &report);
 
 	snapshot_chunk_sent(n, index, offset);
-	/* A late reply can give an offset inside a character.  The follower replies to an empty chunk with its own. */
-	if (len < 0 || index == n->damaged || node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES) < 0)
+	if (len < 0 || index == n->damaged)
 		buf_puts(b, ",\"data\":\"\",\"done\":false");
+	/* Not UTF-8: if the follower really is at this offset, its copy fails the check and it starts again. */
+	else if (node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES) < 0)
+		buf_puts(b, ",\"data\":\"\",\"done\":true");
 }
 
 /* --- A turn --- */

@@ -87,7 +87,7 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 	const char *why = l->why;
 
 	/* Whatever is wrong with such a first line. */
-	if (!b->head.version && (why || ended))
+	if (!b->head.version && (why || ended) && why != snapshot_crlf)
 		why = "this is no backup";
 	else if (!why && ended && !l->ended)
 		why = "the file ends here, and its last record is missing";

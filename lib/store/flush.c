@@ -52,6 +52,10 @@ int store_flush(struct store *s, struct store_report *report)
 		/* The next segment's name is on the disk before this one's last record says that it follows. */
 		if (p + 1 < end && s->next.fd < 0 && file_open(s, &s->next, p[1].segment, report))
 			return STORE_ESYSTEM;
+		/* A large first segment without a header is damage, so the header is flushed before the file grows. */
+		if (p->segment == 1 && !p->offset && p->len >= STORE_FILL_FIRST_BYTES &&
+		    write_piece(s, &(struct piece){ 1, 0, STORE_FILL_FIRST_BYTES / 2 }, bytes, report))
+			return STORE_ESYSTEM;
 		if (write_piece(s, p, bytes, report))
 			return STORE_ESYSTEM;
 		if (!p->offset && manifest_raise(s, (struct manifest){ .last = p->segment }, report))

@@ -199,6 +199,7 @@ int file_next_line(struct line_reader *, int fd, char **line, size_t *len);
 
 /* --- snapshot.c, receive.c --- */
 
+extern const char snapshot_crlf[];
 /* The JSON of the next line, or NULL: more has to be read, or something is wrong. */
 const char *snapshot_lines_next(struct snapshot_lines *, size_t *len);
 /* All `bytes` of it were there: 0 if they are a whole snapshot, else STORE_ECORRUPT. */

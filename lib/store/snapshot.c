@@ -21,6 +21,8 @@
 /* Sent to the disk as it is written: a flush of the log does not then wait for a hundred megabytes. */
 enum { SEND_BYTES = 1 << 20 };
 
+const char snapshot_crlf[] = "the line ends in CR LF: convert the file back, for instance with dos2unix";
+
 struct store_writer {
 	struct store *store;
 	struct snapshot_file file;
@@ -168,6 +170,8 @@ const char *snapshot_lines_next(struct snapshot_lines *l, size_t *len)
 			return NULL;
 		if (l->ended)
 			l->why = "something follows the last record";
+		else if (status == LINE_WHOLE && *len && line[*len - 1] == '\r' && record_whole(line, *len - 1))
+			l->why = snapshot_crlf;
 		else if (status != LINE_WHOLE || !record_whole(line, *len))
 			l->why = "the checksum does not match";
 		if (l->why)

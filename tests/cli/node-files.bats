@@ -146,6 +146,30 @@ start_fails() {
 	assert_output --partial '"value":"value"'
 }
 
+@test "a restore that is killed before its first large flush is not damage" {
+	[ "$NODE" = paxos-node ] || skip "only registers go into the log"
+	start_alone
+	ask "{\"type\":\"propose\",\"instance\":\"x\",\"value\":\"$(printf '%0100000d' 0)\"}"
+	begin_backup
+	end_node
+	find_fault
+	for call in {1..25}; do
+		rm -rf new
+		faulty "power:$call:7" "$NODE" "${alone[@]}" --data new --restore backup </dev/null || true
+		"$NODE" "${alone[@]}" --data new --restore backup </dev/null
+	done
+}
+
+@test "a backup with CR LF line ends is refused with that reason" {
+	start_alone
+	write_snapshot value
+	begin_backup
+	end_node
+	sed -i 's/$/\r/' backup
+	start_fails 3 new --restore backup
+	assert_regex "$stderr" "line 1, byte 0: the line ends in CR LF"
+}
+
 # A program that gives the contents of the file `state` as its snapshot, and replies 1 to a command.
 program() {
 	cat >program <<-'END'
