@@ -54,23 +54,19 @@ static void put_head(struct node *n, struct backup *b)
 /* Its first and its last record stay out: the file's own come in their place.  False: the disk does not give them. */
 static bool cut(struct backup *b)
 {
-	char *first = must_malloc(FIRST_BYTES), *newline, last[LAST_BYTES + 1];
-	off_t size = lseek(b->fd, 0, SEEK_END);
+	char first[FIRST_BYTES], last[LAST_BYTES] = "";
+	off_t tail = lseek(b->fd, 0, SEEK_END) - LAST_BYTES;
 	ssize_t len = pread(b->fd, first, FIRST_BYTES, 0);
-	ssize_t end = size < LAST_BYTES ? -1 : pread(b->fd, last, LAST_BYTES, size - LAST_BYTES);
+	const char *head_end = len > 0 ? memchr(first, '\n', (size_t)len) : NULL;
+	const char *newline = pread(b->fd, last, LAST_BYTES - 1, tail) > 0 ? strrchr(last, '\n') : NULL;
+	const char *count = newline ? strstr(newline, "\"lines\":") : NULL;
 
-	newline = len > 0 ? memchr(first, '\n', (size_t)len) : NULL;
-	b->from = newline ? (uint64_t)(newline + 1 - first) : 0;
-	free(first);
-	if (!b->from || end != LAST_BYTES)
+	if (!head_end || !count)
 		return false;
-	last[LAST_BYTES - 1] = '\0';
-	newline = strrchr(last, '\n');
-	if (!newline || !strstr(newline, "\"lines\":"))
-		return false;
-	b->upto = (uint64_t)size - LAST_BYTES + (uint64_t)(newline + 1 - last);
-	b->lines = strtoull(strstr(newline, "\"lines\":") + 8, NULL, 10);
-	return true;
+	b->from = (uint64_t)(head_end + 1 - first);
+	b->upto = (uint64_t)(tail + (newline + 1 - last));
+	b->lines = strtoull(count + 8, NULL, 10);
+	return b->from <= b->upto;
 }
 
 /* What the protocol keeps beside the log, and the last record. */

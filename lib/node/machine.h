@@ -16,7 +16,7 @@ struct node;
 enum machine_class {
 	MACHINE_READ, MACHINE_WRITE,
 	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see version.c */
-	MACHINE_KEEP,           /* of a lease: for the leader, see struct machine_leases */
+	MACHINE_KEEP,           /* of a lease: for the leader, see lease.c */
 	MACHINE_UNKNOWN,
 };
 
@@ -28,14 +28,6 @@ enum machine_more {
 };
 
 #define MACHINE_PASSED_OVER "the machine does not answer it: it was passed over, and did not happen"
-
-/* Leases end by time, of which the state knows nothing: kv.h says what each of these does. */
-struct machine_leases {
-	uint64_t (*count)(void *);
-	void (*begin)(void *, uint64_t now_ns);
-	void (*keep)(void *, struct wire_text body, uint64_t now_ns, struct buf *answer);
-	bool (*over)(void *, uint64_t now_ns, struct buf *command, uint64_t *next_ns);
-};
 
 struct machine {
 	/* *error: NULL, or why the request is malformed. */
@@ -68,12 +60,11 @@ struct machine {
 	/* NULL, or which commands the state has seen; and what of such a one is of version 2, as `lease`, or `add` in a txn. */
 	uint32_t (*version)(void *);
 	struct wire_text (*newest)(struct wire_text body);
-	const struct machine_leases *leases;    /* NULL: it has none */
 	void (*status)(void *, json_t *);
 	void (*close)(void *);
 };
 
-/* What passed.c knows about the command that the program is stuck on. */
+/* The state of passed.c for the command that the program is stuck on. */
 struct machine_failure {
 	bool failed;            /* the program has crashed or printed garbage; otherwise it hangs and may still reply */
 	bool retry;             /* the next turn restarts the program */

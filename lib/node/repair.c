@@ -26,12 +26,14 @@ void repair_set_directory(const char *dir)
 static bool is_movable(void)
 {
 	char parent[PATH_MAX + 32];
-	struct statx dir, here;
+	struct statx dir;
+	struct stat here;
 
 	snprintf(parent, sizeof(parent), "%s/..", directory);
-	return !statx(AT_FDCWD, directory, AT_SYMLINK_NOFOLLOW, STATX_TYPE | STATX_INO, &dir) && S_ISDIR(dir.stx_mode) &&
-	       !(dir.stx_attributes & STATX_ATTR_MOUNT_ROOT) && !access(parent, W_OK) &&
-	       !statx(AT_FDCWD, ".", 0, STATX_INO, &here) && here.stx_ino != dir.stx_ino;
+	if (statx(AT_FDCWD, directory, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &dir) || stat(".", &here))
+		return false;
+	return S_ISDIR(dir.stx_mode) && !(dir.stx_attributes & STATX_ATTR_MOUNT_ROOT) && dir.stx_ino != here.st_ino &&
+	       !access(parent, W_OK);
 }
 
 void repair_die(const char *damage)

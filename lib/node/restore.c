@@ -25,7 +25,6 @@ struct file {
 	const char *path;
 	int fd;
 	struct backup_reader *reader;
-	char bytes[READ_BYTES];
 };
 
 static void open_file(struct file *f, const char *path)
@@ -48,6 +47,7 @@ static void close_file(struct file *f)
 /* The next record behind the header; false: that was the last.  What is wrong ends the process. */
 static bool next_record(struct file *f, struct wire_text *json)
 {
+	static char bytes[READ_BYTES];
 	ssize_t n = 1;
 
 	while (!backup_next(f->reader, json)) {
@@ -58,11 +58,11 @@ static bool next_record(struct file *f, struct wire_text *json)
 		if (!n)
 			return false;
 		do
-			n = read(f->fd, f->bytes, READ_BYTES);
+			n = read(f->fd, bytes, READ_BYTES);
 		while (n < 0 && errno == EINTR);
 		if (n < 0)
 			die(EXIT_SYSTEM, "cannot read '%s': %s", f->path, strerror(errno));
-		backup_feed(f->reader, f->bytes, (size_t)n);
+		backup_feed(f->reader, bytes, (size_t)n);
 	}
 	return true;
 }
@@ -115,14 +115,10 @@ static bool look_around(struct node *n, struct found *found)
 {
 	struct store_report torn, report;
 	uint64_t index, bytes;
-	int rc;
 
 	node_check(store_replay(n->store, look, found, &torn, &report), &report);
 	node_check(store_check_complete(n->store, &report), &report);
-	rc = store_snapshot_newest(n->store, &index, &bytes);
-	if (rc && rc != STORE_ENONE)
-		node_die(rc, "cannot find the newest snapshot of '%s': %s", n->id, strerror(errno));
-	return !rc;
+	return store_snapshot_newest(n->store, &index, &bytes) != STORE_ENONE;
 }
 
 static void write_lines(struct store_writer *w, struct buf *lines)
@@ -215,21 +211,20 @@ static bool has_begun(struct node *n, struct file *f, const char *cluster)
 
 void node_restore(struct node *n, const char *cluster)
 {
-	struct file *f = must_calloc(1, sizeof(*f));
+	struct file f;
 	struct backup_head head;
 	struct found found = { 0 };
 
-	if (!has_begun(n, f, cluster)) {
-		head = check(n, f, n->options->restore);
+	if (!has_begun(n, &f, cluster)) {
+		head = check(n, &f, n->options->restore);
 		node_open_store(n, cluster);
 		look_around(n, &found);
 		/* Otherwise the node waits for an init, which names the cluster. */
 		if (store_cluster(n->store))
-			write_all(n, f, &head);
+			write_all(n, &f, &head);
 		store_close(n->store);
 	}
 	n->cluster = 0;
 	n->rotated = false;
 	n->records = 0;
-	free(f);
 }

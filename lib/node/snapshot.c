@@ -56,6 +56,8 @@ static int load_header(void *ctx, const char *json, size_t len, const char **why
 
 static void forget(struct taking *t)
 {
+	if (t->writer)
+		store_writer_abandon(t->writer);
 	t->node->taking = NULL;
 	buf_release(&t->text);
 	buf_release(&t->lines);
@@ -81,7 +83,7 @@ static void drop_old(struct node *n, uint64_t first)
 	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
 }
 
-/* Tells the protocol of the newest snapshot.  It stops sending one that the log no longer reaches back to. */
+/* Passes the newest snapshot to the protocol, which stops sending one that the log no longer reaches back to. */
 static void compact(struct node *n)
 {
 	if (n->damaged && n->damaged < n->snapshot_index) {
@@ -104,6 +106,7 @@ static void finish_work(void *arg)
 	struct taking *t = arg;
 
 	t->rc = store_writer_finish(t->writer, &t->bytes, &t->report);
+	t->writer = NULL;
 }
 
 static void finish_done(void *arg)
@@ -144,11 +147,6 @@ static void write_done(void *arg)
 	struct taking *t = arg;
 
 	node_check(t->rc, &t->report);
-	if (t->abandoned) {
-		store_writer_abandon(t->writer);
-		forget(t);
-		return;
-	}
 	t->state = t->last ? TAKE_WRITTEN : TAKE_SLICE;
 }
 
@@ -177,7 +175,6 @@ static void slice(struct taking *t)
 
 	if (more == MACHINE_NONE) {
 		n->no_snapshots = true;
-		store_writer_abandon(t->writer);
 		n->changed = true;
 		forget(t);
 		return;
@@ -192,13 +189,13 @@ static void slice(struct taking *t)
 	loop_work(n, write_work, write_done, t);
 }
 
-static bool is_due(const struct node *n)
+bool node_snapshot_due(const struct node *n)
 {
 	const struct node_options *o = n->options;
 	uint64_t entries = n->applied - n->snapshot_index;
 	uint64_t bytes = store_log_bytes(n->store) - n->log_bytes_at_snapshot;
 
-	if (n->no_snapshots)
+	if (n->no_snapshots || n->taking || n->receiving)
 		return false;
 	if (n->damaged && n->damaged == n->snapshot_index)
 		return true;
@@ -210,11 +207,6 @@ static bool is_due(const struct node *n)
 		return true;
 	/* Not before the log has grown by as much as writing the state would cost. */
 	return o->snapshot_bytes && bytes >= o->snapshot_bytes && bytes >= n->snapshot_bytes;
-}
-
-bool node_snapshot_due(const struct node *n)
-{
-	return !n->taking && !n->receiving && is_due(n);
 }
 
 static void take(struct node *n)
@@ -406,15 +398,13 @@ void node_snapshot_turn(struct node *n)
 		node_die(STORE_ECORRUPT, "node '%s' has a damaged snapshot, and its machine gives none", n->id);
 	if ((n->uncompacted && !snapshot_held(n)) || (n->damaged && n->damaged < n->snapshot_index))
 		compact(n);
+	if (n->taking && n->taking->abandoned && n->taking->state < TAKE_WRITE)
+		forget(n->taking);
 	if (node_snapshot_due(n) && passed_settled(n))
 		take(n);
 	if (n->taking && n->taking->state == TAKE_WAIT && n->machine_ready)
 		n->taking->state = TAKE_SLICE;
 	n->machine_ready = false;
-	if (n->taking && n->taking->abandoned && n->taking->state < TAKE_WRITE) {
-		store_writer_abandon(n->taking->writer);
-		forget(n->taking);
-	}
 	if (n->taking && n->taking->state == TAKE_SLICE)
 		slice(n->taking);
 	if (n->taking && n->taking->state == TAKE_WRITTEN && n->records_durable >= n->taking->records) {
@@ -432,10 +422,8 @@ bool node_snapshot_working(const struct node *n)
 
 void node_snapshot_release(struct node *n)
 {
-	if (n->taking) {
-		store_writer_abandon(n->taking->writer);
+	if (n->taking)
 		forget(n->taking);
-	}
 	free(n->receiving);
 	backup_release(n);
 	buf_release(&n->chunk);

@@ -7,7 +7,6 @@
  * In memory a file is a memfd, so that all code above is the same; each opening is a duplicate of it.
  */
 #include "lib/store/folder.h"
-#include "lib/base/durable.h"
 #include "lib/base/err.h"
 
 #include <assert.h>
@@ -269,9 +268,4 @@ int folder_flush(const struct folder *f, int fd)
 int folder_flush_names(const struct folder *f)
 {
 	return f->fd < 0 ? 0 : fsync(f->fd);
-}
-
-int folder_flush_own_name(const struct folder *f)
-{
-	return f->fd < 0 ? 0 : durable_name(f->path);
 }

@@ -39,13 +39,11 @@ int64_t folder_size(struct folder *, const char *name);
 __attribute__((warn_unused_result))
 int folder_list(struct folder *, void (*name)(void *ctx, const char *), void *ctx);
 
-/* A file's bytes to the disk; what is in the folder; the folder itself, in the one that holds it. */
+/* A file's bytes to the disk; the names in the folder. */
 __attribute__((warn_unused_result))
 int folder_flush(const struct folder *, int fd);
 __attribute__((warn_unused_result))
 int folder_flush_names(const struct folder *);
-__attribute__((warn_unused_result))
-int folder_flush_own_name(const struct folder *);
 
 /* `'PATH/NAME'` and what follows of it; name NULL: the folder itself. */
 __attribute__((format(printf, 4, 5)))

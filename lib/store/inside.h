@@ -110,7 +110,6 @@ struct store {
 	struct line_reader lines;
 	struct replay *replay;          /* under way */
 	struct snapshot_load load;
-	uint64_t snapshot_at_open;      /* index of the newest snapshot that store_open found */
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
 
@@ -122,6 +121,7 @@ struct store {
 	/* Shared by the threads. */
 	struct manifest manifest;
 	pthread_mutex_t manifest_lock;
+	_Atomic uint64_t snapshot_newest;               /* its index, or 0 */
 	_Atomic uint32_t first_file, first_kept;        /* the segments in between are dropped but not yet unlinked */
 };
 

@@ -90,9 +90,9 @@ int manifest_remove_dropped(struct store *s, struct store_report *report)
 int store_check_complete(const struct store *s, struct store_report *report)
 {
 	/* Segments are dropped only after a snapshot. The second rule needs no manifest. */
-	if (s->snapshot_at_open < s->manifest.snapshot)
+	if (s->snapshot_newest < s->manifest.snapshot)
 		folder_say(&s->folder, NULL, report, ": snapshot %" PRIu64 " is missing", s->manifest.snapshot);
-	else if (!s->snapshot_at_open && s->segment[0].number > 1)
+	else if (!s->snapshot_newest && s->segment[0].number > 1)
 		folder_say(&s->folder, NULL, report, ": the oldest segment or the snapshot that replaced it is missing");
 	else
 		return 0;

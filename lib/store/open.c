@@ -2,6 +2,7 @@
  * open: the folder, what is in it and whose it is.
  */
 #include "lib/store/inside.h"
+#include "lib/base/durable.h"
 #include "lib/base/err.h"
 #include "lib/json/text.h"
 
@@ -40,8 +41,8 @@ static void take_name(void *ctx, const char *name)
 		s->first_file = number;
 	if (number && number >= s->manifest.first)
 		store_segment_add(s, number, 0);
-	if (snapshot > s->snapshot_at_open)
-		s->snapshot_at_open = snapshot;
+	if (snapshot > s->snapshot_newest)
+		s->snapshot_newest = snapshot;
 	if (store_snapshot_index(name, ".snapshot.part") || store_snapshot_index(name, ".received.part"))
 		folder_remove(&s->folder, name);
 }
@@ -97,14 +98,14 @@ static int look_around(struct store *s, struct store_report *report)
 		if (rc)
 			return rc;
 	}
-	if (s->snapshot_at_open && !s->segments) {
+	if (s->snapshot_newest && !s->segments) {
 		folder_say(&s->folder, NULL, report, " has snapshots but no log");
 		return STORE_ECORRUPT;
 	}
-	if (s->snapshot_at_open || s->manifest.last)
+	if (s->snapshot_newest || s->manifest.last)
 		s->fresh = false;
 	/* Whoever made it may have died before its name was on the disk. */
-	if (s->fresh && folder_flush_own_name(&s->folder))
+	if (s->fresh && s->folder.path && durable_name(s->folder.path))
 		return folder_fail(&s->folder, "flush the name of", NULL, report);
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "lib/store/inside.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define BEGINS(json, len, text) ((len) >= sizeof(text) - 1 && !memcmp(json, text, sizeof(text) - 1))
@@ -75,17 +76,10 @@ static bool take_chain(struct wire_walk *w, uint32_t *chain)
 {
 	struct wire_value text;
 
-	*chain = 0;
 	if (!wire_take_plain(w, &text) || text.json.len != RECORD_CRC_BYTES + 2)
 		return false;
-	for (size_t i = 1; i <= RECORD_CRC_BYTES; i++) {
-		const char *digit = memchr("0123456789abcdef", text.json.p[i], 16);
-
-		if (!digit)
-			return false;
-		*chain = *chain << 4 | (uint32_t)(digit - "0123456789abcdef");
-	}
-	return true;
+	*chain = (uint32_t)strtoul(text.json.p + 1, NULL, 16);
+	return strspn(text.json.p + 1, "0123456789abcdef") == RECORD_CRC_BYTES;
 }
 
 bool own_header_read(struct own_header *h, const char *json, size_t len)

@@ -269,7 +269,7 @@ static int check_numbers(struct replay *r)
 	if (!r->s->segments && m->last)
 		return missing(r, (uint32_t)m->last);
 	/* A snapshot that the manifest lacks may be from an older release, which drops segments without recording it. */
-	if (r->s->segments && m->first && segment[0].number > m->first && r->s->snapshot_at_open <= m->snapshot)
+	if (r->s->segments && m->first && segment[0].number > m->first && r->s->snapshot_newest <= m->snapshot)
 		return missing(r, segment[0].number - 1);
 	for (size_t i = 1; i < r->s->segments; i++)
 		if (segment[i].number != segment[i - 1].number + 1)
@@ -343,7 +343,7 @@ static int settle(struct replay *r, size_t last)
 	struct store *s = r->s;
 	/* Where the segment that the log ends in is not begun, the last flush was in the one before. */
 	size_t i = last && !r->begun ? last - 1 : last;
-	struct manifest now = { .snapshot = s->snapshot_at_open };
+	struct manifest now = { .snapshot = s->snapshot_newest };
 	bool is_new = !s->manifest.first;
 
 	if (!s->segments)

@@ -101,6 +101,8 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 		rc = folder_fail(&s->folder, "flush", NULL, report);
 	close(f->fd);
 	f->fd = -1;
+	if (!rc && f->index > s->snapshot_newest)
+		s->snapshot_newest = f->index;
 	return rc ? rc : manifest_raise(s, (struct manifest){ .snapshot = f->index }, report);
 }
 
@@ -294,22 +296,12 @@ ssize_t store_snapshot_chunk(struct store *s, uint64_t index, uint64_t offset, c
 
 /* --- All of them --- */
 
-static void find_newest(void *ctx, const char *name)
-{
-	uint64_t *newest = ctx, index = store_snapshot_index(name, ".snapshot");
-
-	if (index > *newest)
-		*newest = index;
-}
-
 int store_snapshot_newest(struct store *s, uint64_t *index, uint64_t *bytes)
 {
-	uint64_t newest = 0;
+	uint64_t newest = s->snapshot_newest;
 	int64_t size;
 	char name[FOLDER_NAME_BYTES_MAX];
 
-	if (folder_list(&s->folder, find_newest, &newest))
-		return STORE_ESYSTEM;
 	if (!newest)
 		return STORE_ENONE;
 	snapshot_name(name, newest, ".snapshot");
