@@ -62,7 +62,7 @@ static struct node *leader(void)
 
 /*
  * A first member may have to be taken in like one that lost its disk if it crashes while the cluster is founded, or if
- * a hello of a former cluster arrives meanwhile.
+ * a hello of a former cluster arrives meanwhile. In the second case the others may wait for it, and never start.
  */
 static nodeset good_nodes(void)
 {
@@ -71,7 +71,7 @@ static nodeset good_nodes(void)
 	EACH_NODE(n, good)
 		if ((n->interrupted || world.greeted_late) && !n->admitted &&
 		    strstr(process_errors(n), "has taken part before"))
-			good &= ~n->bit;
+			good &= world.greeted_late && history->top <= history->inherited ? 0 : ~n->bit;
 	return good;
 }
 

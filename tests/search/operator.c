@@ -185,7 +185,7 @@ void operator_start(struct node *n)
 		add(&a, "--join", NULL);
 	else if (!by_init)
 		add(&a, "--nodes", names_of(world.first, ""));
-	if (n->restores && !n->joins)
+	if (n->restores && !n->joins && !(n->flushed && set.seed % 2))
 		add(&a, "--restore", "backup");
 	process_start(n, a.word);
 	if (by_init) {
