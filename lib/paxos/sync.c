@@ -9,6 +9,9 @@
  * chosen before the old one, as one that voted in it has.  Or it fetches them from one that is done.  A leader begins no
  * change before a quorum of phase 2 is done, so one of those is among them.  So the first proposer's quorum finds whatever
  * was chosen, though voters come and go one by one until none of those that chose it is left, and though one lost its disk.
+ *
+ * The sources also meet every quorum of phase 1, so the acceptor inherits the promise of each ballot that has proposed.
+ * Otherwise the new epoch could choose a value in a lower ballot, and a stray acceptance would later replace it.
  */
 #include "lib/base/knob.h"
 #include "lib/paxos/core.h"
@@ -81,20 +84,22 @@ static void judge(struct paxos *c)
 	/* A joiner that was given count1 alone may have used the least count2 that meets it. */
 	if (c->options.quorums.least && c->options.quorums.count1 && !paxos_is_quorum(c, &before, PAXOS_PHASE_1, set))
 		return;
-	if (whole && !paxos_is_quorum(c, &before, PAXOS_PHASE_2, ~set))
+	if (whole && !paxos_is_quorum(c, &before, PAXOS_PHASE_2, ~set) &&
+	    !paxos_is_quorum(c, &before, PAXOS_PHASE_1, ~set))
 		done(c);
 }
 
 void paxos_epoch_begins(struct paxos *c, uint64_t before)
 {
+	/* Both go by position, which any change can shift. */
 	memset(c->pages, 0, sizeof(c->pages));
+	c->before_told = 0;
 	paxos_synod_restart(c);
 	if (before == paxos_epoch(c))
 		return;
 	/* What we say in it goes only once we are in it for good. */
 	c->out->epoch = true;
 	paxos_ask(c);
-	c->before_told = 0;
 	c->before_whole = false;
 	c->sync_ns = c->now_ns + 1;
 	if (!paxos_is_synced(c))
