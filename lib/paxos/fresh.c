@@ -337,7 +337,7 @@ static struct paxos_message *reply_hello(struct paxos *c, const char *peer, uint
 void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 {
 	struct paxos_peer *p = paxos_peer_find(c, m->peer);
-	bool was_sure;
+	bool was_sure, unstated;
 
 	if (p)
 		paxos_note_role(c, p, m->abstains);
@@ -345,7 +345,9 @@ void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 		return;
 	/* Initial members with different quorums must not begin a cluster. */
 	p->other_base = m->quorums && c->options.initial.count && m->quorums != paxos_base_digest(c);
-	if (p->other_base && !m->known) {
+	/* A joiner with other quorums must not propose before the configuration states those of the cluster. */
+	unstated = m->quorums && !c->options.initial.count && c->requested && !paxos_config_chosen(c)->stated;
+	if ((p->other_base || unstated) && !m->known) {
 		p->told = false;
 		return;
 	}

@@ -193,7 +193,7 @@ static bool is_to_be_let_in(const struct paxos *c, const struct paxos_peer *p)
 {
 	const struct paxos_member *m = paxos_config_find(paxos_config_latest(c), p->name);
 
-	if (!m || paxos_is_silent(c, p) || (!m->voter && p->incarnation))
+	if (!m || !p->answered || paxos_is_silent(c, p) || (!m->voter && p->incarnation))
 		return false;
 	if (m->incarnation && p->incarnation && p->incarnation != m->incarnation)
 		return true;
