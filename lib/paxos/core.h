@@ -215,6 +215,7 @@ struct paxos {
 		paxos_slot upto;
 		uint64_t at_ns;         /* when to ask; UINT64_MAX: nothing is missing */
 		uint64_t wait_ns;
+		uint32_t turn;          /* of paxos_ask_any */
 	} behind;
 
 	/* The snapshot that comes in. */
@@ -264,6 +265,11 @@ void *paxos_grow(void *, size_t count, size_t *room, size_t size);
 static inline bool paxos_is_born(const struct paxos *c)
 {
 	return c->born && c->durable >= c->born_record;
+}
+/* A member that votes or has entries. */
+static inline bool paxos_has_begun(const struct paxos *c)
+{
+	return (c->voter || c->learner) && (c->born || c->slots.last);
 }
 /* A message to be filled in; valid until the next one is asked for. */
 struct paxos_message *paxos_send(struct paxos *, const char *peer, enum paxos_message_type);
@@ -370,6 +376,8 @@ void paxos_recv_chosen_values(struct paxos *, const struct paxos_message *);
 /* Something up to there is chosen that we may not have; asked of that peer, "": the leader. */
 void paxos_behind(struct paxos *, paxos_slot upto, const char *peer, bool now);
 void paxos_behind_tick(struct paxos *);
+/* Requests what is chosen from each peer in turn. */
+void paxos_ask_any(struct paxos *);
 /* Has nothing come for what we lack, for as long as we ever wait? */
 bool paxos_asks_in_vain(const struct paxos *);
 /* Keeps what another has accepted, in its ballot, where ours is lower. */

@@ -137,6 +137,9 @@ void paxos_election_tick(struct paxos *c)
 {
 	c->leader[0] = '\0';
 	paxos_announce_role(c);
+	/* An election may fail because this node has missed a change of members. */
+	if (paxos_config_pending(c) || !paxos_may_campaign(c))
+		paxos_ask_any(c);
 	if (!paxos_may_campaign(c)) {
 		paxos_start_timer(c);
 		/* It has not heard all of a new cluster yet. */

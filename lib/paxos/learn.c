@@ -52,6 +52,17 @@ bool paxos_asks_in_vain(const struct paxos *c)
 	return c->behind.wait_ns >= WAIT_GROWTH_MAX * c->options.heartbeat_ns;
 }
 
+static bool receives_snapshot(const struct paxos *c)
+{
+	return c->incoming.peer[0] && c->incoming.index > c->chosen;
+}
+
+void paxos_ask_any(struct paxos *c)
+{
+	if (c->peers && paxos_has_begun(c) && (!receives_snapshot(c) || paxos_asks_in_vain(c)))
+		paxos_send(c, c->peer[c->behind.turn++ % c->peers].name, PAXOS_CATCHUP)->from = c->chosen + 1;
+}
+
 /*
  * From whom it was said to be had, else from who leads; asked in vain, from the leader from then on.  Who was sending a
  * snapshot may have lost it, with its disk, and is asked for what it has, too, if no more of it comes for long.
@@ -59,17 +70,16 @@ bool paxos_asks_in_vain(const struct paxos *c)
 static void ask(struct paxos *c)
 {
 	const char *peer = c->behind.peer[0] ? c->behind.peer : c->leader;
-	bool in_vain = paxos_asks_in_vain(c), goes_on;
+	bool in_vain = paxos_asks_in_vain(c);
+	/* Without a leader each nack names another peer, whose snapshot would start from its first byte. */
+	bool goes_on = receives_snapshot(c) && (!c->leader[0] || paxos_name_is(c->incoming.peer, peer));
 
 	c->behind.at_ns = c->now_ns + c->behind.wait_ns;
 	if (c->behind.wait_ns < WAIT_GROWTH_MAX * c->options.heartbeat_ns)
 		c->behind.wait_ns *= 2;
-	if (!peer[0] || paxos_name_is(peer, c->id))
-		return;
-	goes_on = c->incoming.peer[0] && paxos_name_is(c->incoming.peer, peer) && c->incoming.index > c->chosen;
 	if (goes_on)
 		paxos_ask_chunk(c);
-	if (!goes_on || in_vain)
+	if (peer[0] && !paxos_name_is(peer, c->id) && (!goes_on || in_vain))
 		paxos_send(c, peer, PAXOS_CATCHUP)->from = c->chosen + 1;
 	c->behind.peer[0] = '\0';
 }
@@ -170,6 +180,7 @@ void paxos_recv_chosen_values(struct paxos *c, const struct paxos_message *m)
 		return;
 	}
 	/* The rest from the same one. */
+	c->incoming.peer[0] = '\0';
 	paxos_name_set(c->behind.peer, m->peer);
 	ask(c);
 }

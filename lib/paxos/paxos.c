@@ -300,8 +300,8 @@ static uint64_t deadline(const struct paxos *c)
 	if (c->state == PAXOS_LEADS)
 		return sooner(at, paxos_transferring(c) ? sooner(c->transferring.until_ns, c->heartbeat_at_ns)
 							: c->heartbeat_at_ns);
-	/* Who may not campaign has only a leader to forget. */
-	return paxos_may_campaign(c) || c->leader[0] || paxos_abstains(c) ? sooner(at, c->election_ns) : at;
+	/* A node that does not take part yet has only a leader to forget. */
+	return paxos_has_begun(c) || c->leader[0] || paxos_abstains(c) ? sooner(at, c->election_ns) : at;
 }
 
 static void check(const struct paxos *c)
