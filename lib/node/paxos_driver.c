@@ -3,6 +3,7 @@
  */
 #include "lib/node/paxos_driver.h"
 #include "lib/base/err.h"
+#include "lib/node/identity.h"
 #include "lib/node/paxos_inside.h"
 
 #include <assert.h>
@@ -129,6 +130,7 @@ static void begin(struct paxos_driver *d)
 		d->incarnation = paxos_new_incarnation(d->node);
 		paxos_load_incarnation(d->core, d->incarnation);
 		paxos_record_incarnation(d);
+		d->named_records = node_records(d->node);
 	}
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
@@ -200,6 +202,29 @@ static bool screen_while_blank(const struct paxos_driver *d, struct paxos_messag
 	return true;
 }
 
+/*
+ * Two clusters that have no id yet differ only in their incarnations, for example two restores of one backup.  A node
+ * that is not born has verified none of those.
+ */
+static bool is_from_founder(const struct paxos_driver *d, const struct paxos_message *m)
+{
+	struct paxos_member known;
+
+	for (size_t i = 0; m->incarnation && paxos_counted_at(d->core, i, &known); i++)
+		if (!strcmp(known.name, m->peer) && known.incarnation != m->incarnation)
+			return false;
+	return d->votes || paxos_votes(d->core);
+}
+
+static bool admits(struct paxos_driver *d, const struct wire_line *line, struct paxos_message *m)
+{
+	/* With an id and entries, node_knows rejects a sender without an id. */
+	if ((is_blank(d) || !identity_is_id(node_cluster_id(d->node))) && m->type != PAXOS_HELLO &&
+	    m->type != PAXOS_HELLO_OK && node_sender(d->node, line) == IDENTITY_FOUNDING && !is_from_founder(d, m))
+		return false;
+	return node_knows(d->node, line, is_blank(d), is_from_leader(m)) && (!is_blank(d) || screen_while_blank(d, m));
+}
+
 /* A voter has met the directories of all initial members, and the core counts no others. */
 static bool same_cluster(void *p, bool from_member, bool from_leader)
 {
@@ -213,12 +238,13 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 	struct paxos_out out;
 
 	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
-	if (o->unknown || o->why || !node_knows(d->node, line, is_blank(d), is_from_leader(&m)))
-		return;
-	if (is_blank(d) && !screen_while_blank(d, &m))
+	if (o->unknown || o->why || !admits(d, line, &m))
 		return;
 	if (m.type == PAXOS_SYNC_OK)
 		paxos_driver_gathered(d, &m);
+	/* A page for a backup would restart the core's own series of pages. */
+	if (m.type == PAXOS_SYNC_OK && m.round)
+		return;
 	if (m.type == PAXOS_HELLO || m.type == PAXOS_HELLO_OK)
 		node_heard_version(d->node, line);
 	m.data_bytes = node_take_chunk(d->node, &data);
@@ -380,6 +406,7 @@ static void standing(void *p, struct standing *s)
 	const struct paxos_driver *d = p;
 	const struct paxos *core = d->core;
 	const struct member *self;
+	struct members chosen;
 
 	memcpy(&s->members, paxos_config_latest(core), sizeof(s->members));
 	s->role = (enum role)paxos_role(core);
@@ -394,7 +421,11 @@ static void standing(void *p, struct standing *s)
 	s->snapshot = paxos_snapshot_index(core);
 	s->own = json_pack("{s:o,s:o}", "ballot", ballot_or_null(paxos_ballot(core)),
 			   "promised", ballot_or_null(paxos_promised(core)));
-	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core), "registers", (json_int_t)d->regs.count);
+	/* A re-admitted voter does not replace another one before its promotion is chosen. */
+	members(p, &chosen);
+	self = members_find(&chosen, node_id(d->node));
+	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core) && (d->votes || (self && self->voter)),
+			    "registers", (json_int_t)d->regs.count);
 	if (!paxos_quorums_are_majorities(paxos_quorums_now(core)))
 		json_object_set_new(s->more, "quorums", paxos_quorums_json(paxos_quorums_now(core)));
 	for (uint32_t i = 0; i < s->members.count; i++) {

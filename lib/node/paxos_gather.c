@@ -72,12 +72,6 @@ static void ask_all(struct paxos_driver *d)
 	g->again_ns = node_now(d->node) + AGAIN_NS;
 }
 
-static void judge(struct gather *g, const struct paxos *core)
-{
-	if (paxos_suffices(core, g->told))
-		g->running = false;
-}
-
 static void begin(struct paxos_driver *d)
 {
 	const struct paxos_config *config = paxos_config_chosen(d->core);
@@ -102,7 +96,7 @@ static bool gather(struct paxos_driver *d, uint64_t since)
 	    paxos_synced_epoch(d->core) == config->epoch && node_records_durable(d->node) >= d->synced_records) {
 		keep_own(d, &g->found);
 		g->told |= UINT64_C(1) << at;
-		judge(g, d->core);
+		g->running = !paxos_suffices(d->core, g->told);
 	}
 	if (g->running && g->again_ns <= node_now(d->node))
 		ask_all(d);
@@ -142,7 +136,7 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 		return;
 	}
 	g->told |= UINT64_C(1) << at;
-	judge(g, d->core);
+	g->running = !paxos_suffices(d->core, g->told);
 }
 
 /* --- Records --- */

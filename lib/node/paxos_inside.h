@@ -97,6 +97,7 @@ struct paxos_driver {
 	struct gather gather;
 	uint64_t request_timeout_ns;
 	uint64_t incarnation;
+	uint64_t named_records;         /* the incarnation is durable once so many records are */
 	uint64_t synced_records;        /* the synced epoch is durable once so many records are */
 	paxos_slot last;                /* the last entry the runtime has */
 	paxos_slot loaded_config, loaded_chosen;        /* of the log: the last configuration, and up to where all is chosen */
@@ -120,7 +121,7 @@ struct paxos_driver {
 	size_t decide_count, decide_room;
 	bool decides;
 	struct buf text, answer;
-	/* The values of the last message that had some: the next acceptor mostly gets the same. */
+	/* The list of the last message that had one: the next acceptor mostly gets the same values. */
 	struct buf values;
 	paxos_slot values_slot;
 	uint32_t values_count;

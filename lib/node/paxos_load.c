@@ -105,7 +105,6 @@ static const char *load_slot(struct paxos_driver *d, paxos_slot slot, const stru
 {
 	struct paxos_value *v;
 	struct store_pos was;
-	bool ours;
 
 	if (slot <= paxos_snapshot_index(d->core))
 		return NULL;
@@ -113,8 +112,7 @@ static const char *load_slot(struct paxos_driver *d, paxos_slot slot, const stru
 	v = paxos_texts_add(&d->own, value);
 	v->slot = slot;
 	v->ballot = *ballot;
-	ours = paxos_load_accepted(d->core, slot, v);
-	if (!ours)
+	if (!paxos_load_accepted(d->core, slot, v))
 		return NULL;
 	if (v->config && slot > d->loaded_config)
 		d->loaded_config = slot;

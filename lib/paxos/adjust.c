@@ -129,7 +129,7 @@ void paxos_note_role(struct paxos *c, struct paxos_peer *p, bool abstains)
 	paxos_adjust_self(c);
 }
 
-/* What voters know of each other's roles is not stored.  Without a leader, it may be what they lack. */
+/* Voters do not store each other's roles, and an election may fail for lack of them. */
 void paxos_announce_role(struct paxos *c)
 {
 	for (uint32_t i = 0; i < c->peers && (c->born || c->forgot) && paxos_abstains(c); i++)

@@ -228,6 +228,7 @@ struct paxos {
 
 	/* Fresh: when to say so again, and whether somebody knew us. */
 	uint64_t hello_ns;
+	uint64_t hellos_in_vain;        /* sent while a leader was known */
 	bool forgot;
 
 	/* Registers: a table by name, in order of their coming; and what is proposed here. */
@@ -285,8 +286,8 @@ void paxos_promise_as(struct paxos *, const struct paxos_ballot *);
 /* Accepted by us: in the log, and to be persisted. */
 void paxos_keep(struct paxos *, paxos_slot, uint32_t count, const struct paxos_ballot *, enum paxos_accept_kind,
 		const struct paxos_value *values, uint32_t at);
-/* One slot more of our own, as a leader. */
-bool paxos_append(struct paxos *, enum paxos_accept_kind, const struct paxos_config *);
+/* Proposes a configuration in the next slot, as a leader. */
+bool paxos_append(struct paxos *, const struct paxos_config *);
 
 /* --- rounds.c --- */
 
@@ -296,6 +297,8 @@ bool paxos_next_ballot(struct paxos *, struct paxos_ballot *);
 bool paxos_next_register_ballot(struct paxos *, uint64_t above, struct paxos_ballot *);
 /* The round that the next ballot would have; 0: there is none. */
 uint64_t paxos_next_round(const struct paxos *);
+/* The configuration in force has the incarnation of this node. */
+bool paxos_is_named(const struct paxos *);
 void paxos_reserve_ahead(struct paxos *);
 
 /* --- load.c --- */
@@ -481,7 +484,6 @@ void paxos_fresh_start(struct paxos *);
 void paxos_fresh_tick(struct paxos *);
 void paxos_recv_hello(struct paxos *, const struct paxos_message *);
 void paxos_recv_hello_ok(struct paxos *, const struct paxos_message *);
-void paxos_count_load(struct paxos *, const char *name, uint64_t incarnation);
 
 /* --- transfer.c --- */
 

@@ -52,6 +52,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+enum { HELLOS_IN_VAIN_MAX = 60 };       /* heartbeats: three seconds by default */
+
 static struct paxos_counted *counted_find(const struct paxos *c, const char *name)
 {
 	for (size_t i = 0; i < c->counteds; i++)
@@ -71,7 +73,7 @@ static struct paxos_counted *count_add(struct paxos *c, const char *name, uint64
 	return k;
 }
 
-void paxos_count_load(struct paxos *c, const char *name, uint64_t incarnation)
+void paxos_load_counted(struct paxos *c, const char *name, uint64_t incarnation)
 {
 	struct paxos_counted *k = counted_find(c, name);
 
@@ -291,13 +293,19 @@ void paxos_fresh_start(struct paxos *c)
 		judge(c);
 }
 
+/* A member that is down for good never replies.  If the others have a leader, re-admission does not need it. */
+static bool wants_admission(const struct paxos *c)
+{
+	return c->forgot || (c->hellos_in_vain > HELLOS_IN_VAIN_MAX && takes_part(c));
+}
+
 static void hello(struct paxos *c, const char *peer)
 {
 	struct paxos_message *m = paxos_send(c, peer, PAXOS_HELLO);
 
 	m->incarnation = c->options.incarnation;
 	m->fresh = true;
-	m->known = c->forgot;
+	m->known = wants_admission(c);
 	m->after_persist = true;
 }
 
@@ -306,13 +314,14 @@ void paxos_fresh_tick(struct paxos *c)
 	if (c->born || c->now_ns < c->hello_ns)
 		return;
 	c->hello_ns = c->now_ns + c->options.heartbeat_ns;
-	/* Named, there is nothing to ask any more. */
-	if (is_named(c, c->id, c->options.incarnation) || c->peers == 0 || (c->forgot && !takes_part(c))) {
+	c->hellos_in_vain += c->leader[0] != '\0';
+	/* A configuration that is only accepted may never be chosen, and the next leader has to be asked again. */
+	if (paxos_is_named(c) || c->peers == 0 || (c->forgot && !takes_part(c))) {
 		c->hello_ns = 0;
 		return;
 	}
 	for (uint32_t i = 0; i < c->peers; i++)
-		if (!c->peer[i].told || c->peer[i].told_unsure || c->peer[i].told_forgot || c->forgot)
+		if (!c->peer[i].told || c->peer[i].told_unsure || c->peer[i].told_forgot || wants_admission(c))
 			hello(c, c->peer[i].name);
 }
 

@@ -26,11 +26,6 @@ void paxos_load_votes(struct paxos *c)
 	c->born = true;
 }
 
-void paxos_load_counted(struct paxos *c, const char *name, uint64_t incarnation)
-{
-	paxos_count_load(c, name, incarnation);
-}
-
 void paxos_load_incarnation(struct paxos *c, uint64_t incarnation)
 {
 	assert(!c->started);

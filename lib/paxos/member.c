@@ -51,7 +51,7 @@ enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, co
 		config->quorums_before = paxos_quorums_complete(*paxos_quorums_now(c),
 								paxos_voters(paxos_config_chosen(c)));
 	}
-	if (!paxos_append(c, PAXOS_ACCEPT_CONFIG, config))
+	if (!paxos_append(c, config))
 		return PAXOS_LOG_FULL;
 	paxos_replicate_all(c);
 	return PAXOS_TAKEN;
@@ -197,7 +197,7 @@ static bool is_to_be_let_in(const struct paxos *c, const struct paxos_peer *p)
 		return false;
 	if (m->incarnation && p->incarnation && p->incarnation != m->incarnation)
 		return true;
-	return p->let_in && m->incarnation != p->let_in && (p->incarnation == p->let_in || p->incarnation == 0);
+	return p->let_in && p->unborn && m->incarnation != p->let_in && (p->incarnation == p->let_in || !p->incarnation);
 }
 
 /* Most of the time there is nobody. */

@@ -159,18 +159,15 @@ void paxos_keep(struct paxos *c, paxos_slot slot, uint32_t count, const struct p
 	};
 }
 
-bool paxos_append(struct paxos *c, enum paxos_accept_kind kind, const struct paxos_config *config)
+bool paxos_append(struct paxos *c, const struct paxos_config *config)
 {
-	struct paxos_value value = { .bytes = PAXOS_NOOP_BYTES, .config = config };
+	struct paxos_value value = { .bytes = PAXOS_NOOP_BYTES + config->count * MEMBER_BYTES, .config = config };
 
 	assert(c->state == PAXOS_LEADS);
 	if (c->slots.last >= PAXOS_SLOT_MAX)
 		return false;
-	if (config)
-		value.bytes += config->count * MEMBER_BYTES;
-	paxos_keep(c, c->slots.last + 1, 1, &c->ballot, kind, &value, 0);
-	if (config)
-		c->acceptance[c->acceptances - 1].config = c->config[c->configs - 1].config;
+	paxos_keep(c, c->slots.last + 1, 1, &c->ballot, PAXOS_ACCEPT_CONFIG, &value, 0);
+	c->acceptance[c->acceptances - 1].config = c->config[c->configs - 1].config;
 	paxos_own_durable(c);
 	return true;
 }

@@ -372,7 +372,7 @@ void paxos_load_votes(struct paxos *);
 /* In place of options.incarnation, which the shell draws before it has read the directory. */
 void paxos_load_incarnation(struct paxos *, uint64_t);
 void paxos_load_counted(struct paxos *, const char *name, uint64_t incarnation);
-/* What paxos_quorums_base returned when this directory began to take part.  Without this call: options.quorums. */
+/* The result of paxos_quorums_base when this directory began to take part.  Without this call: options.quorums. */
 void paxos_load_quorums(struct paxos *, const struct paxos_quorums *);
 void paxos_load_synced(struct paxos *, uint64_t epoch);
 bool paxos_load_accepted(struct paxos *, paxos_slot, const struct paxos_value *);

@@ -14,19 +14,9 @@
 
 /* --- The table --- */
 
-/* Fowler, Noll, Vo. */
-static uint32_t hash(const char *s)
-{
-	uint32_t h = UINT32_C(2166136261);
-
-	for (; *s; s++)
-		h = (h ^ (uint8_t)*s) * UINT32_C(16777619);
-	return h;
-}
-
 static uint32_t *bucket_of(const struct paxos *c, const char *instance)
 {
-	size_t at = hash(instance) & (c->buckets - 1);
+	size_t at = paxos_digest(PAXOS_DIGEST_EMPTY, instance) & (c->buckets - 1);
 
 	while (c->bucket[at] && strcmp(c->acceptor[c->bucket[at] - 1].instance, instance))
 		at = (at + 1) & (c->buckets - 1);

@@ -41,7 +41,7 @@ static void reserve(struct paxos *c, uint64_t round)
 	c->reserved_record = paxos_ask(c);
 }
 
-static bool is_named(const struct paxos *c)
+bool paxos_is_named(const struct paxos *c)
 {
 	const struct paxos_member *self = paxos_config_find(paxos_in_force(c)->config, c->id);
 
@@ -53,7 +53,7 @@ static uint64_t next_round(const struct paxos *c, bool of_register, uint64_t abo
 {
 	uint64_t round = greater(greater(above, c->rounds.used), greater(c->seen_round, c->promised.round));
 
-	if (!c->born && !is_named(c) && (of_register || !c->rounds.reserved))
+	if (!c->born && !paxos_is_named(c) && (of_register || !c->rounds.reserved))
 		return 0;
 	if (!c->born && of_register)
 		round = greater(round, paxos_in_force(c)->config->version * PAXOS_VERSION_ROUNDS);

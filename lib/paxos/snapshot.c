@@ -79,7 +79,9 @@ void paxos_ask_chunk(struct paxos *c)
 
 void paxos_recv_snapshot(struct paxos *c, const struct paxos_message *m)
 {
-	if (m->last_included_index <= c->chosen || c->incoming.loading || c->state == PAXOS_LEADS)
+	/* A sender whose file is damaged sends no bytes.  The timer requests the chunk again. */
+	if (m->last_included_index <= c->chosen || c->incoming.loading || c->state == PAXOS_LEADS ||
+	    (m->data_bytes == 0 && !m->done))
 		return;
 	if (!is_incoming(c, m) && m->offset == 0) {
 		/* From one node they only get newer, if it keeps its disk: this is late. */
@@ -131,11 +133,9 @@ void paxos_installed(struct paxos *c, const struct paxos_snapshot *snapshot, con
 		c->behind.at_ns = c->now_ns;
 }
 
+/* The timer starts again: the next chunk may be requested already, and two requests per chunk would multiply. */
 void paxos_install_failed(struct paxos *c)
 {
-	if (!c->incoming.peer[0])
-		return;
 	c->incoming.loading = false;
 	c->incoming.offset = 0;
-	paxos_ask_chunk(c);
 }

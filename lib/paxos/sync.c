@@ -170,15 +170,9 @@ void paxos_recv_sync(struct paxos *c, const struct paxos_message *m)
 	if (m->epoch != paxos_epoch(c))
 		return;
 	end = c->acceptors - at < SYNC_REGISTERS ? c->acceptors : at + SYNC_REGISTERS;
-	c->tellings = 0;
 	for (size_t i = at; i < end; i++) {
-		const struct paxos_acceptor *a = &c->acceptor[i];
-
 		c->telling = paxos_grow(c->telling, c->tellings, &c->telling_room, sizeof(*c->telling));
-		c->telling[c->tellings++] = (struct paxos_register){
-			.instance = a->instance, .promised = a->promised, .accepted = a->accepted,
-			.change = a->change, .chosen = a->chosen,
-		};
+		paxos_register_at(c, i, &c->telling[c->tellings++]);
 	}
 	reply = paxos_send(c, m->peer, PAXOS_SYNC_OK);
 	reply->epoch = m->epoch;

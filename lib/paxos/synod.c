@@ -99,14 +99,9 @@ static struct paxos_attempt *add(struct paxos *c, struct paxos_acceptor *a, uint
 
 /* --- Phases --- */
 
-static const struct paxos_member *self_in(const struct paxos *c)
-{
-	return paxos_config_find(paxos_config_chosen(c), c->id);
-}
-
 static bool is_own_acceptor(const struct paxos *c)
 {
-	const struct paxos_member *self = self_in(c);
+	const struct paxos_member *self = paxos_config_find(paxos_config_chosen(c), c->id);
 
 	return self && self->voter && paxos_counts(c, NULL, self) && paxos_is_synced(c);
 }

@@ -2,14 +2,14 @@
 # paxos-node: changes of the members that meet in the log.  One that was made from another configuration than the one in force
 # where it is chosen does nothing; who asked for it need not know.
 
+# shellcheck disable=SC2154      # scene_options is set in paxos.bash
 NODE=${NODE:-paxos-node}
 load node.bash
+load paxos.bash
 
 setup() {
 	[ "$NODE" = paxos-node ] || skip "for paxos-node"
 	node_setup
-	n1=(--nodes n1,n2,n3 --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
-	run -0 "$NODE" --id n1 "${n1[@]}" --founding --lockstep </dev/null
 }
 
 teardown() {
@@ -24,15 +24,7 @@ members() {
 
 # overtaken VALUE,VALUE: n1 asks n2 and n3 to accept that n3 leaves; n2 leads then, and these are chosen.
 overtaken() {
-	play "${n1[@]}" <<-.
-		0 net {"type":"tick"}
-		> *
-		200 net {"type":"tick"}
-		> *
-		201 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"pre":true,"incarnation":2}
-		> *
-		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
-		> *
+	leader_scene <<-.
 		203 n2 {"type":"accepted","ballot":[1,"n1"],"slot":0,"count":0,"chosen":0,"incarnation":2}
 		> *
 		210 c1 {"type":"write","key":"x","value":1}
@@ -66,7 +58,7 @@ overtaken() {
 }
 
 @test "a directory of before there were versions: its changes count behind one another, and none behind one that has a version" {
-	play "${n1[@]}" <<-'.'
+	founder_scene <<-'.'
 		0 net {"type":"tick"}
 		> *
 		1 n2 {"type":"accept","ballot":[2,"n2"],"slot":1,"chosen":0,"incarnation":2,"values":[{"type":"config","voters":["n1","n2","n3"],"learners":["n4"]},{"type":"config","voters":["n1","n2","n3"],"learners":["n4","n5"]}]}
@@ -77,7 +69,7 @@ overtaken() {
 		> *
 	.
 	members '["n1","n2","n3"]' '["n4","n5"]'
-	play "${n1[@]}" <<-'.'
+	play "${scene_options[@]}" <<-'.'
 		10 c2 {"type":"status","msg_id":1}
 		> *
 		11 n2 {"type":"accept","ballot":[2,"n2"],"slot":3,"chosen":2,"incarnation":2,"values":[{"type":"config","voters":["n1","n2","n3"],"learners":["n5"],"version":1},{"type":"config","voters":["n1","n2","n3"],"learners":["n4"]}]}
@@ -88,7 +80,7 @@ overtaken() {
 		> *
 	.
 	members '["n1","n2","n3"]' '["n5"]'
-	play "${n1[@]}" --snapshot-every 1 <<-'.'
+	play "${scene_options[@]}" --snapshot-every 1 <<-'.'
 		20 n2 {"type":"chosen","ballot":[2,"n2"],"upto":4,"incarnation":2}
 		> *
 		21 c2 {"type":"snapshot","msg_id":1}

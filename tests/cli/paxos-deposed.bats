@@ -3,6 +3,7 @@
 
 NODE=${NODE:-paxos-node}
 load node.bash
+load paxos.bash
 
 setup() {
 	[ "$NODE" = paxos-node ] || skip "for paxos-node"
@@ -11,22 +12,16 @@ setup() {
 
 # deposed_leave FIELD LINE: n1 proposes the leave of n3, then learns from n2 that its slot has chosen such a leave.
 deposed_leave() {
-	local options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
 	local config='{"type":"config","voters":["n1","n2"],"learners":[],"version":1,"epoch":1}'
 
-	"$NODE" --id n1 "${options[@]}" --founding --lockstep </dev/null
 	sed 's/$/\n> */' >scene <<-.
-		0 net {"type":"tick"}
-		200 net {"type":"tick"}
-		201 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"pre":true,"incarnation":2}
-		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
 		203 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":0,"incarnation":2}
 		210 c1 {"type":"leave","msg_id":1,"node":"n3"}
 		220 n2 {"type":"accept","ballot":[2,"n2"],$1"slot":1,"upto":1,"incarnation":2,"values":[$config]}
 		$2
 		260 net {"type":"tick"}
 	.
-	play "${options[@]}" <scene
+	leader_scene <scene
 	said=$(jq -r '.body | select(.type == "leave_ok" or .type == "forward") | .type' scene.out)
 }
 

@@ -3,6 +3,7 @@
 
 NODE=${NODE:-paxos-node}
 load node.bash
+load paxos.bash
 
 setup() {
 	[ "$NODE" = paxos-node ] || skip "for paxos-node"
@@ -25,19 +26,9 @@ reply() {
 	jq -c "select(.body.in_reply_to == $1).body | $2" replies
 }
 
-# n1 of three, as the leader of ballot 1, with a client's cas waiting in slot 1; then the scene from stdin.
-leader_scene() {
-	local options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
-	"$NODE" --id n1 "${options[@]}" --founding --lockstep </dev/null
-	play "${options[@]}" <<-.
-		0 net {"type":"tick"}
-		> *
-		200 net {"type":"tick"}
-		> *
-		201 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"pre":true,"incarnation":2}
-		> *
-		202 n2 {"type":"promise","ballot":[1,"n1"],"from":1,"accepted":[],"chosen":0,"incarnation":2}
-		> *
+# writer_scene <SCENE: n1 leads, and a client's write waits in slot 1.
+writer_scene() {
+	leader_scene <<-.
 		210 c1 $write
 		> *
 		$(cat)
@@ -46,7 +37,7 @@ leader_scene() {
 write='{"type":"write","msg_id":1,"key":"x","value":1}'
 
 @test "deposed leader: an equal text from another ballot makes the waiting write indefinite" {
-	leader_scene <<-.
+	writer_scene <<-.
 		220 n2 {"type":"accept","ballot":[2,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$write]}
 		> n2 {"type":"accepted"}
 		> c1 {"type":"error","code":0}
@@ -54,7 +45,7 @@ write='{"type":"write","msg_id":1,"key":"x","value":1}'
 }
 
 @test "deposed leader: a write that the successor found in the old ballot succeeds" {
-	leader_scene <<-.
+	writer_scene <<-.
 		220 n2 {"type":"accept","ballot":[2,"n2"],"in":[1,"n1"],"slot":1,"upto":1,"incarnation":2,"values":[$write]}
 		> n2 {"type":"accepted"}
 		> c1 {"type":"write_ok"}
@@ -127,6 +118,9 @@ write='{"type":"write","msg_id":1,"key":"x","value":1}'
 	assert_equal "$(reply 4500 .type)" '"write_ok"'
 }
 
+promotion='{"type":"config","voters":["n2","n1"],"learners":[],"version":1,"epoch":1,'
+promotion+='"changed":{"node":"n1","voter":false}}'
+
 # page AFTER NAME MORE [FIELDS]: a sync_ok with one register.
 page() {
 	printf '{"type":"sync_ok","epoch":1,"after":"%s","more":%s,"complete":true,"incarnation":2%s,' "$1" "$3" "${4-}"
@@ -134,10 +128,8 @@ page() {
 }
 
 @test "sync: a page that does not continue the earlier pages starts the transfer again" {
-	local config='{"type":"config","voters":["n2","n1"],"learners":[],"version":1,"epoch":1,'
-	config+='"changed":{"node":"n1","voter":false}}'
 	play --join --data d --seed 1 --election-timeout 100s <<-.
-		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$config]}
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$promotion]}
 		> *
 		2 net {"type":"tick"}
 		> *
@@ -150,8 +142,66 @@ page() {
 	run -1 grep synced d/*.log
 }
 
+@test "sync: a page for a backup does not start the transfer again" {
+	play --join --data d --seed 1 --election-timeout 100s <<-.
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$promotion]}
+		> *
+		2 net {"type":"tick"}
+		> *
+		3 n2 $(page '' a true)
+		> n2 {"type":"sync","after":"a"}
+		4 n2 $(page a b true)
+		> n2 {"type":"sync","after":"b"}
+		5 n2 $(page '' a true ',"nonce":7')
+		6 n2 $(page b c false)
+	.
+	grep -q synced d/*.log
+}
+
+@test "snapshot: a chunk that is empty or has a wrong header causes at most one request" {
+	founder_scene <<-'.'
+		1 n2 {"type":"chosen","ballot":[1,"n2"],"upto":0,"incarnation":2}
+		> *
+		2 n2 {"type":"install_snapshot","ballot":[1,"n2"],"last_included_index":9,"offset":0,"data":"","done":false}
+		3 n2 {"type":"install_snapshot","ballot":[1,"n2"],"last_included_index":9,"offset":0,"data":"x\n","done":false}
+		> n2 {"type":"install_snapshot_ok","offset":2}
+		60 net {"type":"tick"}
+		> n2 {"type":"install_snapshot_ok","offset":0}
+	.
+}
+
+@test "status: a re-admitted member votes once its promotion is chosen" {
+	play --join --data d --seed 1 --election-timeout 100s <<-'.'
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"incarnation":2,"values":[{"type":"noop"}]}
+		> *
+	.
+	local named
+	named="${promotion%\}},\"incarnations\":{\"n1\":$(jq -s 'map(.body.incarnation // empty)[0]' scene.out)}}"
+	play --join --data d --seed 1 --election-timeout 100s <<-.
+		2 n2 {"type":"accept","ballot":[1,"n2"],"slot":2,"incarnation":2,"values":[$named]}
+		> *
+		3 c1 {"type":"status","msg_id":1}
+		> c1 {"voters":["n2","n1"],"votes":false}
+		> n2 {"type":"hello"}
+		4 n2 {"type":"chosen","ballot":[1,"n2"],"upto":2,"incarnation":2}
+		> *
+		4 c1 {"type":"status","msg_id":2}
+		> c1 {"votes":true}
+	.
+}
+
+@test "first start: a register of an earlier attempt does not reach a member that has no cluster id yet" {
+	founder_scene <<-'.'
+		1 n2 {"type":"prepare","ballot":[1,"n2"],"instance":"r","incarnation":2,"cluster_id":1}
+		> *
+		2 n2 {"type":"chosen","instance":"r","value":"old","incarnation":77,"cluster_id":1}
+		3 n2 {"type":"prepare","ballot":[2,"n2"],"instance":"r","incarnation":2,"cluster_id":1}
+		> n2 {"type":"promise","accepted":null}
+	.
+}
+
 @test "backup: a reply to an earlier request for registers does not count" {
-	leader_scene <<-'.'
+	writer_scene <<-'.'
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
 		> *
 		212 c2 {"type":"backup","msg_id":1}
@@ -206,7 +256,7 @@ page() {
 }
 
 @test "leave: the reply waits until a quorum of the remaining voters has stored the change" {
-	leader_scene <<-'.'
+	writer_scene <<-'.'
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
 		> *
 		212 c2 {"type":"leave","msg_id":1,"node":"n3"}
