@@ -102,6 +102,9 @@ static unsigned weight_of(const struct fault *f)
 		return 0;
 	if (f->feature == &with.restore && !last_backup.history)
 		return 0;
+	/* A run has few clusters, so most seeds let each one serve some requests. */
+	if (f->shape == PLAIN && set.seed % 4 && history->top < history->inherited + 10)
+		return 0;
 	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
