@@ -18,7 +18,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_registers", "paxos registers knobs",
 	  "backups members many_keys snapshots aimed crashes cuts loss echoes" },
 	{ "on_files", "snapshots probes", "damage live_damage power trips backups aimed crashes knobs idle" },
-	{ "on_clusters", "strangers echoes", "restore anew wipes any_loss members crashes holds" },
+	{ "on_clusters", "strangers restore backups", "echoes wipes members transfers snapshots holds" },
+	{ "on_losses", "wipes", "any_loss anew strangers echoes members crashes holds" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes" },
 	{ "on_catching_up", "snapshots big small",
 	  "knobs many_keys members wipes any_loss crashes live_damage aimed probes idle" },
@@ -178,7 +179,8 @@ static void draw_cluster(void)
 	if (with.grid || with.quorums)
 		voteless &= ~UINT64_C(0) << first;
 	put("voteless", voteless);
-	put("passive", with.roles && !voteless ? special : 0);
+	if (with.roles && !voteless)
+		put("passive", draw_chance(50) ? special : draw_below(1U << NODES) & ~one_of_first(first));
 	if (with.quorums) {
 		uint64_t two = 2 + draw_below(first - 2), given = DRAW(1, 2, 3);
 
@@ -221,9 +223,12 @@ static void draw_options(void)
 
 static void draw_surroundings(void)
 {
-	put("length_ms", DRAW(2000, 3000, 5000) * (with.long_run ? 14 : with.slow_disk || with.absent ? 2 : 1));
+	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew;
+
+	put("length_ms", DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1));
 	put("delay_us", DRAW(50, 1000, 3000, 5000));
 	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
+	put("fast_disks", with.slow_disk && draw_chance(50) ? draw_below(1U << NODES) : 0);
 	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);
 	put("batch_us", with.batches ? DRAW(500, 2000, 5000) : 0);
 	put("turns", with.batches ? DRAW(1, 3, 0) : 0);

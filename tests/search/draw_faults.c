@@ -29,8 +29,8 @@ static const struct fault {
 	{ &with.live_damage, "remove-file", LIVE_DAMAGE, 1, false },
 	{ &with.damage, "replace-file", DAMAGE, 1, false }, { &with.live_damage, "replace-file", LIVE_DAMAGE, 1, false },
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
-	{ &with.restore, "restore", PLAIN, 3, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
-	{ &with.strangers, "bring-back", PLAIN, 8, false }, { &with.floods, "flood", FLOOD, 4, false },
+	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
+	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 

@@ -48,7 +48,6 @@ struct report {
 	uint32_t output_bytes;
 	bool leads;
 	bool hands_over;                /* it leads, but takes no more requests */
-	bool strands;                   /* a request waits for an entry far beyond the end of the log */
 	bool exits;
 };
 

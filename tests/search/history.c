@@ -233,6 +233,8 @@ void history_witness(struct node *n, char *line)
 		take_loaded(n, text);
 	} else if (!strcmp(line, "opened")) {
 		take_opened(n, next_number(&text));
+	} else if (!strcmp(line, "repeats")) {
+		found("pages of registers do not fit together", "at %s", n->name);
 	} else if (!strcmp(line, "transfers")) {
 		members_hand_over(text);
 	} else {

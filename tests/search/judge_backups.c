@@ -30,6 +30,14 @@ static json_t *records_of(const struct buf *text)
 	return records;
 }
 
+static bool is_read_elsewhere(const struct call *first)
+{
+	for (size_t i = 0; i < call_count; i++)
+		if (!calls[i]->first && json_equal(field(calls[i]->request, "backup"), field(first->reply, "backup")))
+			return true;
+	return false;
+}
+
 static void judge_whole(const struct call *c)
 {
 	json_t *records = records_of(&c->backup), *registers = json_object(), *record;
@@ -37,8 +45,8 @@ static void judge_whole(const struct call *c)
 	bool stale = json_is_true(field(c->request, "stale"));
 	size_t i;
 
-	/* The client verifies the checksums, so a file may be damaged while it is read. */
-	if (!records && c->node->damaged && c->node->damaged_ns >= c->sent_ns)
+	/* A node verifies what is read in order. For the rest it relies on the client, which verifies the checksums. */
+	if (!records && c->node->damaged && is_read_elsewhere(c))
 		return;
 	if (!records || (at < c->low && !stale && !set.machine)) {
 		found("a backup is broken or old", "from %s, of entry %" PRIu64 " after %" PRIu64, c->node->name, at,

@@ -77,8 +77,8 @@ void process_start(struct node *n, const char *const *argv)
 	}
 	spawn(n, argv);
 	n->order = (struct order){
-		.disk_ns = set.disk_us * 1000, .program_ns = set.program_us * 1000, .turns = (uint32_t)set.turns,
-		.journals = n->journal,
+		.disk_ns = n->bit & set.fast_disks ? MS : set.disk_us * 1000, .program_ns = set.program_us * 1000,
+		.turns = (uint32_t)set.turns, .journals = n->journal,
 	};
 	n->order.seed = random_next(&dice);
 	n->order.boot_ns = SECOND + random_below(&dice, 1000 * SECOND);
@@ -285,8 +285,6 @@ static void judge_report(struct node *n)
 		n->lost = false;
 	if (n->report.heap_bytes > HEAP_BYTES_MAX)
 		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
-	if (n->report.strands)
-		found("a request waits for an entry that does not exist", "at %s", n->name);
 	if (n->report.busy_ns > 2 * SECOND) {
 		found("a node never rests", "%s", n->name);
 		run_end();

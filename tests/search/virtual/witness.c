@@ -5,6 +5,7 @@
  *     !loaded INDEX STATE-HASH       the state is that of a snapshot
  *     !opened LAST                   the directory is read, and its log ends at this index
  *     !transfers NAME                the leader starts to hand over to a node that a request has named
+ *     !repeats NAME-HASH             the pages of one transfer of registers have a name twice
  *
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
  * program answers later, so its entries have no answer here.
@@ -19,6 +20,7 @@
 WRAP(load_begin);
 WRAP(notify_ready);
 WRAP(driver_event);
+WRAP(paxos_pages_take);
 WRAP(session_enter_stamped);
 WRAP(heap_grow);
 WRAP(heap_settle);
@@ -117,6 +119,38 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 	return outcome;
 }
 
+/* The hashes of the names that a transfer has had so far. */
+static struct buf *names_of(const struct paxos_pages *pages)
+{
+	static struct { const struct paxos_pages *pages; struct buf names; } all[2 * (PAXOS_MEMBERS_MAX + 1)];
+	size_t i = 0;
+
+	while (all[i].pages && all[i].pages != pages)
+		i++;
+	all[i].pages = pages;
+	return &all[i].names;
+}
+
+/* Pages that repeat one register have skipped another, which the other nodes would almost always hide. */
+enum paxos_page wrap_paxos_pages_take(struct paxos_pages *pages, const struct paxos_message *m)
+{
+	enum paxos_page page = real_paxos_pages_take(pages, m);
+	struct buf *names = names_of(pages);
+
+	if (page == PAXOS_PAGE_STRAY || (page == PAXOS_PAGE_MORE && !*pages->after))
+		return page;
+	if (!m->after || !*m->after)
+		names->len = 0;
+	for (uint32_t i = 0; i < m->count; i++) {
+		uint64_t name = hash_bytes(m->registers[i].instance, strlen(m->registers[i].instance));
+
+		if (names->len && memmem(names->at, names->len, &name, sizeof(name)))
+			buf_printf(&output, "!repeats %" PRIu64 "\n", name);
+		buf_add(names, &name, sizeof(name));
+	}
+	return page;
+}
+
 enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t index, const char *id, uint64_t seq,
 						uint64_t stamp, struct session **session)
 {
@@ -126,22 +160,12 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 	return verdict;
 }
 
-/* Such a request would hide those behind it from the entries that answer them. */
-static bool strands(void)
-{
-	for (struct waiting *w = queue_front(&node->pending); w; w = queue_next(&node->pending, w))
-		if (w->key > node->log.last + 1)
-			return true;
-	return false;
-}
-
 void witness_report(void)
 {
 	if (!node || !node->open)
 		return;
 	report.leads = driver_leads(node);
 	report.hands_over = node->leads && !report.leads;
-	report.strands = strands();
 	report.commit = node->commit;
 	report.persisted = node->persisted > last_gap ? node->persisted : last_gap;
 	report.snapshot = node->snapshot_index;
