@@ -285,6 +285,20 @@ bool client_try(struct client *c, const struct request *r, uint64_t deadline_ns,
 	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED;
 }
 
+/* A ring refuses this key itself, even if it passes requests without a key on to a group. */
+bool client_is_direct(struct client *c)
+{
+	static const char members[] = "\"key\":null,\"stale\":true";
+	const struct request probe = { .type = "read", .members = { members, sizeof(members) - 1 } };
+	struct wire_line answer;
+
+	if (*c->ring || !client_try(c, &probe, monotonic_ns() + PATIENCE_NS, &answer))
+		return false;
+	if (client_is_error(&answer, WIRE_ABORT))
+		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)answer.src.len, answer.src.p);
+	return client_is(&answer, "read_ok") || client_is_error(&answer, WIRE_NO_KEY);
+}
+
 bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
 {
 	/* A long request is on its way for longer: sent again too soon, the answer to the first would meet nobody. */

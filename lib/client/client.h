@@ -24,7 +24,7 @@ struct client {
 	uint64_t seq, msg_id;           /* the last used */
 	uint64_t stamp;                 /* of the request `seq`; 0: client_post chooses it */
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
-	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the router that replied to the greeting, or empty */
+	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the name of the ring that we talk to, or empty */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
 	struct buf line;
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
@@ -63,6 +63,9 @@ bool client_ask(struct client *, const struct request *, uint64_t deadline_ns, s
 /* The same, once, for a request without a session.  False: there may be more to gain by another try. */
 __attribute__((warn_unused_result))
 bool client_try(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
+
+/* Asks whether requests reach the nodes without a ring.  False also without a reply.  Other messages are dropped. */
+bool client_is_direct(struct client *);
 
 /* Connects, if it is not connected.  0, or -1 and why. */
 __attribute__((warn_unused_result))

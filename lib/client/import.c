@@ -34,6 +34,7 @@ struct import {
 	uint64_t sent, heard;           /* requests */
 	uint64_t stored;                /* up to this line */
 	bool refused;                   /* a request was */
+	bool direct;                    /* no ring is in the way, so several requests may be in flight */
 	uint64_t shown_ns;              /* 0: there is no terminal */
 };
 
@@ -111,7 +112,11 @@ static void send(struct import *im, const char *type)
 	struct request r = { .type = type, .members = { im->members.at, im->members.len }, .once = true };
 
 	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
-	while (flight_full(im->flight) || (*im->command->client.ring && !flight_empty(im->flight)))
+	if (!im->direct && !flight_empty(im->flight)) {
+		hear(im);
+		im->direct = client_is_direct(&im->command->client);
+	}
+	while (flight_full(im->flight))
 		hear(im);
 	im->last[im->sent++ % FLIGHT_MOST] = im->line;
 	flight_send(im->flight, &r);

@@ -33,10 +33,12 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return
 }
 
-# ring NAME JQ: a fake ring at unix:NAME.  JQ maps the msg_ids so far to the error code of a txn, or to null.
+# ring NAME JQ [CODES]: a fake ring at unix:NAME.  JQ maps the msg_ids so far to the error code of a txn, or to null.
+# CODES is an object with the error codes of other types.
 ring() {
+	local codes=${3:-'{status: 10, read: 20}'}
 	cat >"$1.jq" <<-.
-		foreach inputs as \$in ([]; . + [\$in.body.msg_id]; ({status: 10, read: 20}[\$in.body.type] // $2) as \$code |
+		foreach inputs as \$in ([]; . + [\$in.body.msg_id]; (${codes}[\$in.body.type] // $2) as \$code |
 		{src: \$in.dest, dest: \$in.src, body: ({in_reply_to: .[-1]} + if \$in.body.type == "init" then {type: "init_ok"}
 		 elif \$code then {type: "error", code: \$code, text: "refused"} else {type: "txn_ok"} end)})
 	.
@@ -102,6 +104,15 @@ ring() {
 	# The first try of the first request meets a move.  The second request fails if it comes before the retry.
 	ring moves 'if .[-1] == 1 then 11 elif .[-1] > 1024 and (any(. == 2) | not) then 22 else null end'
 	run -0 kv -s unix:moves -t 60s import lines
+}
+
+# shellcheck disable=SC2016 # a variable of jq
+@test "import recognizes a ring that passes status on to a group, and sends one request at a time" {
+	seq 2001 | sed 's/.*/["k",&]/' >lines
+	# The first try of the second request meets a move.  The third request fails if it comes before the retry.
+	ring else 'if .[-1] == 1025 then 11 elif .[-1] > 2048 and (any(. == 1026) | not) then 22 else null end' \
+		'{read: (if $in.body.key then 20 else 14 end)}'
+	run -0 kv -s unix:else -t 60s import lines
 }
 
 @test "kv with several addresses of a ring and a clock that is behind still writes" {

@@ -224,6 +224,8 @@ class Draw:
         """Loses the next lines of the types, and often lets other clients evict the session meanwhile."""
         self.step("drop", at, who=client["id"], types=types, count=self.random.choice([1, 2, 2, 3, 6]),
                   after=self.random.choice([0, 0, 1, 3]) if "count" in client else 0)
+        if self.random.random() < 0.2:
+            self.step("drop", at, who=client["id"], types=["status"], count=1)      # kv's greeting
         if "crowd" in self.features or "few_sessions" in self.features:
             self.step("crowd", at + self.random.choice([60, 250]))
 
