@@ -43,6 +43,7 @@ struct report {
 	uint64_t persisted;             /* the last entry on this disk */
 	uint64_t snapshot;              /* the index of the newest one */
 	uint64_t epoch;                 /* a term, or the round of a ballot */
+	uint64_t id;                    /* of the cluster */
 	uint64_t heap_bytes;            /* if the order asks for it */
 	uint64_t program_sum;
 	uint32_t output_bytes;

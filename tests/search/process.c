@@ -218,6 +218,19 @@ static void send_order(struct node *n)
 	n->input_ns = NEVER;
 }
 
+/* An empty node follows whichever cluster sends it a log. That can be the former one while a node of it runs. */
+static void note_capture(struct node *n, const struct report *report)
+{
+	uint64_t empty = n->restores && !n->joins ? history->inherited : 0;
+
+	if (!n->lost || !history->former || report->id != history->former->id ||
+	    (report->persisted <= empty && report->commit <= empty))
+		return;
+	EACH_NODE(stranger, world.all)
+		if (stranger->history == history->former)
+			n->history = history->former;
+}
+
 /* False: the node has died without a report. */
 static bool read_report(struct node *n, struct buf *output)
 {
@@ -242,6 +255,7 @@ static bool read_report(struct node *n, struct buf *output)
 		run_event(n, "truncates");
 	if (report.snapshot != n->report.snapshot)
 		run_event(n, "has a snapshot");
+	note_capture(n, &report);
 	quorums_note(n, &report);
 	n->report = report;
 	n->report.wake_ns = from_node_time(n, report.wake_ns);

@@ -169,6 +169,7 @@ void witness_report(void)
 	report.commit = node->commit;
 	report.persisted = node->persisted > last_gap ? node->persisted : last_gap;
 	report.snapshot = node->snapshot_index;
+	report.id = node->identity.id;
 	report.epoch = node->epoch;
 	report.flushed = node->persisted < node->commit ? node->persisted : node->commit;
 }
