@@ -44,12 +44,18 @@ static bool quorums_allow(const struct paxos *c, const struct paxos_config *conf
 
 enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, const struct paxos_member *was)
 {
+	const struct paxos_config *chosen = paxos_config_chosen(c);
+	struct paxos_quorums before = *paxos_quorums_now(c);
+	/* An older release has changed the voters.  A joiner with count1 alone may have used the least count2 since. */
+	bool derived = !chosen->stated && chosen->epoch > 0 && before.count1;
+
+	if (derived)
+		before = (struct paxos_quorums){ .count1 = before.count1, .least = true };
 	config->version++;
-	if (was) {
+	if (was || derived) {
 		config->epoch++;
-		config->changed = *was;
-		config->quorums_before = paxos_quorums_complete(*paxos_quorums_now(c),
-								paxos_voters(paxos_config_chosen(c)));
+		config->changed = was ? *was : (struct paxos_member){ .voter = false };
+		config->quorums_before = paxos_quorums_complete(before, paxos_voters(chosen));
 	}
 	if (!paxos_append(c, config))
 		return PAXOS_LOG_FULL;

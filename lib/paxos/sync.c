@@ -81,8 +81,8 @@ static void judge(struct paxos *c)
 		if (paxos_name_is(before.member[i].name, c->id) && paxos_counts(c, NULL, &before.member[i]))
 			set |= UINT64_C(1) << i;
 	}
-	/* A joiner that was given count1 alone may have used the least count2 that meets it. */
-	if (c->options.quorums.least && c->options.quorums.count1 && !paxos_is_quorum(c, &before, PAXOS_PHASE_1, set))
+	/* Without stated quorums, a joiner that was given count1 alone may have used the least count2 that meets it. */
+	if (!before.stated && c->base.count1 && !paxos_is_quorum(c, &before, PAXOS_PHASE_1, set))
 		return;
 	if (whole && !paxos_is_quorum(c, &before, PAXOS_PHASE_2, ~set) &&
 	    !paxos_is_quorum(c, &before, PAXOS_PHASE_1, ~set))
