@@ -126,6 +126,9 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	uint64_t ms = 1 + draw_below(DRAW(10, 100, 400, 400, 1000, 2000) * (with.long_run ? DRAW(1, 10) : 1));
 	nodeset others = some_of(world.all & ~victims, (unsigned)DRAW(50, 100, 100));
 
+	/* A node that is away until the faults end misses whole changes of members and all snapshots. */
+	if (with.outages && count_of(victims) == 1 && draw_chance(15))
+		ms = set.length_ms;
 	if (shape == HINT)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
