@@ -18,7 +18,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_registers", "paxos registers knobs",
 	  "backups members many_keys snapshots aimed crashes cuts loss echoes" },
 	{ "on_files", "snapshots probes", "damage live_damage power trips backups aimed crashes knobs idle" },
-	{ "on_clusters", "strangers restore backups", "echoes wipes members transfers snapshots holds" },
+	{ "on_clusters", "strangers restore backups", "echoes wipes members snapshots by_init trips aimed early" },
+	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down echoes" },
 	{ "on_losses", "wipes", "any_loss anew strangers echoes members crashes holds" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
 	{ "on_catching_up", "snapshots big small",
@@ -224,8 +225,9 @@ static void draw_options(void)
 static void draw_surroundings(void)
 {
 	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew;
+	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
-	put("length_ms", DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1));
+	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
 	put("delay_us", DRAW(50, 1000, 3000, 5000));
 	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
 	put("fast_disks", with.slow_disk && draw_chance(50) ? draw_below(1U << NODES) : 0);

@@ -184,5 +184,8 @@ uint64_t draw_fault(struct buf *action)
 			return 0;
 		}
 	}
+	/* A cluster starts in a few round trips, which faults at the usual pace would miss. */
+	if (with.early && history->top <= history->inherited + 2 && world.now_ns < history->began_ns + 300 * MS)
+		return draw_below(10 * MS + 4000 * (set.delay_us + set.disk_us));
 	return draw_below(2 * pace_ms * MS);
 }

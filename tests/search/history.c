@@ -120,7 +120,7 @@ void history_begin(const struct history *from, uint64_t base, uint64_t inherited
 	struct quorums first = from ? world.node[0].quorums : (struct quorums){ set.quorum1, set.quorum2 };
 
 	*h = (struct history){
-		.former = history, .base = base, .inherited = inherited, .answered = base,
+		.former = history, .base = base, .inherited = inherited, .answered = base, .began_ns = world.now_ns,
 		.fewest_voters = count_of(voters), .has_grid = set.grid && !world.began_anew,
 	};
 	if (history && !set.machine)

@@ -62,7 +62,7 @@ struct history {
 	uint64_t floor;                 /* the highest index that a client of an earlier cluster can know */
 	uint64_t answered;              /* the fate of --machine commands is decided up to here */
 	uint64_t config_version;        /* of Paxos */
-	uint64_t id;
+	uint64_t id, began_ns;
 	unsigned fewest_voters;
 	bool has_grid;
 	struct sessions *sessions;

@@ -90,6 +90,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->damaged_ns = 0;
 	n->trip_cuts_power = n->may_fail = n->may_end = false;
 	network_greet(n);
+	run_event(n, "starts");
 }
 
 const char *process_errors(struct node *n)

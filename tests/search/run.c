@@ -126,7 +126,7 @@ static void storm(void)
 {
 	const uint64_t end_ns = set.length_ms * MS;
 
-	fault_ns = draws ? DRAW(1, 400, 400) * MS : NEVER;
+	fault_ns = !draws ? NEVER : with.early ? in_plan(draw_below(30 * MS)) : DRAW(1, 400, 400) * MS;
 	request_ns = DRAW(1, 300) * MS;
 	for (;;) {
 		next_ns = !draws ? plan_next_ns() : fault_ns < request_ns ? fault_ns : request_ns;
