@@ -184,6 +184,11 @@ uint64_t draw_fault(struct buf *action)
 			return 0;
 		}
 	}
+	/* The same nodes are hit again while they recover. */
+	if (with.relapses && f && !aimed_at && draw_chance(35)) {
+		aimed_at = last_victims;
+		return draw_scale(20 * MS);
+	}
 	/* A cluster starts in a few round trips, which faults at the usual pace would miss. */
 	if (with.early && history->top <= history->inherited + 2 && world.now_ns < history->began_ns + 300 * MS)
 		return draw_below(10 * MS + 4000 * (set.delay_us + set.disk_us));

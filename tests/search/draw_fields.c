@@ -56,6 +56,16 @@ static int padding(uint64_t most)
 	return with.big && out->len < 500 && draw_chance(30) ? bytes >> DRAW(0, 1, 3, 5) : 0;
 }
 
+/* Text of this length. Whatever cuts a file or a line into pieces has to mind characters of several bytes. */
+static const char *filler(int bytes)
+{
+	char *text = text_of("%*s", bytes + 2, "é");
+
+	for (int i = 0; with.odd_texts && i + 3 <= bytes; i += 3)
+		memcpy(text + i, "€", 3);
+	return text;
+}
+
 static const char *draw_value(void)
 {
 	static const char *const shapes[][2] = {
@@ -69,9 +79,11 @@ static const char *draw_value(void)
 		return draw_chance(50) ? "0" : "1";
 	if (with.odd_texts && draw_chance(10))
 		return deep_value();
+	if (!pad && with.odd_texts && draw_chance(30))
+		pad = 60;
 	if (pad)
-		return text_of(draw_chance(50) ? "\"%" PRIu64 "%*s\"" : "[%" PRIu64 ",\"%*s\"]", ++draft.counter,
-			       pad, "é");
+		return text_of(draw_chance(50) ? "\"%" PRIu64 "%s\"" : "[%" PRIu64 ",\"%s\"]", ++draft.counter,
+			       filler(pad));
 	if (draw_chance(10))
 		return draw_chance(50) ? "null" : "[]";
 	return text_of("%s%" PRIu64 "%s", shape[0], ++draft.counter, shape[1]);

@@ -49,7 +49,7 @@ static void put_session_fields(void)
 	/* A stamp has to be safe whatever its value. */
 	if (draw_chance(80))
 		buf_printf(out, ",\"stamp\":%" PRIu64,
-			   draw_chance(90) ? ++draft.counter : 1 + draw_below(draft.counter + 20));
+			   draw_chance(80) ? ++draft.counter : draft.counter + 21 - draw_scale(draft.counter + 20));
 }
 
 static void draw_body(void)

@@ -25,6 +25,7 @@ struct sessions {
 	uint64_t stamp, stamped;        /* the highest stamp of a request that ran, and its entry */
 	uint64_t used, named;           /* the last entry that certainly used it, and the last that may have */
 	bool shaky;                     /* it may have been forgotten at some time */
+	bool merged;                    /* another group has told of it */
 	struct turn turn[SEQ_MAX];
 };
 
@@ -62,6 +63,19 @@ static bool may_be_forgotten(const struct history *h, const struct sessions *s, 
 	return others >= plan_knob("KV_SESSIONS_MAX", NEVER) || at - s->used > plan_knob("KV_SESSION_ENTRIES", NEVER);
 }
 
+/* The highest stamp that the nodes can have forgotten before this entry. Another group can bring any stamp. */
+static uint64_t forgotten_stamp(const struct history *h, uint64_t at)
+{
+	uint64_t stamp = 0;
+
+	for (const struct sessions *s = h->sessions; s; s = s->next)
+		if (s->merged && (sessions_may_forget() || !strcmp(s->name, STAMPS)))
+			return NEVER;
+		else if (s->stamp > stamp && may_be_forgotten(h, s, at))
+			stamp = s->stamp;
+	return stamp;
+}
+
 static struct sessions *name_session(struct history *h, const char *name, uint64_t seq, uint64_t at)
 {
 	struct sessions *s = find(h, name);
@@ -93,15 +107,15 @@ static int verdict(const struct sessions *s, const json_t *request, const struct
 	return s->seq ? ABORT : FORGOTTEN;
 }
 
-static bool is_right_refusal(const struct history *h, const struct sessions *s, const struct entry *e,
-			     const struct state *before)
+static bool is_right_refusal(const struct sessions *s, const struct entry *e, const struct state *before,
+			     uint64_t forgotten)
 {
 	uint64_t seq = number_in(e->command, "seq");
 	const struct turn *turn = &s->turn[seq];
 	int code = code_of(e->answer);
 
 	if (code == FORGOTTEN && field(e->answer, "stamp"))
-		return field(e->command, "stamp") && (sessions_may_forget() || find(h, STAMPS));
+		return field(e->command, "stamp") && number_in(e->command, "stamp") <= forgotten;
 	if (code == FORGOTTEN && (s->shaky || seq + WINDOW <= s->seq))
 		return true;
 	if (turn->answer && code == FORGOTTEN && (set.small || set.few_answers))
@@ -119,12 +133,12 @@ static bool is_right_refusal(const struct history *h, const struct sessions *s, 
 void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 {
 	const struct entry *e = &h->entry[at];
-	uint64_t seq = number_in(e->command, "seq");
+	uint64_t seq = number_in(e->command, "seq"), forgotten = forgotten_stamp(h, at);
 	struct sessions *s = name_session(h, string_of(field(e->command, "session")), seq, at);
 	struct turn *turn = &s->turn[seq];
 
 	if (!e->ran) {
-		if (!is_right_refusal(h, s, e, before))
+		if (!is_right_refusal(s, e, before, forgotten))
 			found("wrong answer of a session", "entry %" PRIu64 " %s gets %s; the first answer was %s", at,
 			      shown(e->command), shown(e->answer), shown(turn->answer));
 		return;
@@ -171,6 +185,7 @@ static void merge(struct history *h, const json_t *operation, uint64_t at)
 		else if (s->shaky && !same_answer(answer, s->turn[i].answer) && code_of(answer) != FORGOTTEN)
 			s->turn[i].guarded = false;
 	}
+	s->merged = true;
 	if (!s->seq)
 		s->began = s->used = at;
 	s->seq = seq > s->seq ? seq : s->seq;

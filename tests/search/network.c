@@ -119,7 +119,7 @@ void deliver(struct node *n, const char *line, size_t len)
 		n->input_ns = batch_ns ? (world.now_ns / batch_ns + 1) * batch_ns : world.now_ns;
 }
 
-static const char *type_in(const char *text)
+const char *type_in(const char *text)
 {
 	return text + strlen("{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"");
 }

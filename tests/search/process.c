@@ -75,6 +75,8 @@ void process_start(struct node *n, const char *const *argv)
 		tell("%s starts:%.*s", n->name, (int)words.len, words.at);
 		buf_release(&words);
 	}
+	if (access(n->name, F_OK) || n->history != history)
+		n->announced = 0;
 	spawn(n, argv);
 	n->order = (struct order){
 		.disk_ns = n->bit & set.fast_disks ? MS : set.disk_us * 1000, .program_ns = set.program_us * 1000,
@@ -275,6 +277,18 @@ static void note_hello(struct node *n, const struct node *to, const char *line)
 		n->met |= to->bit;
 }
 
+/* The others remember an incarnation, so it has to be durable before it is sent. */
+static void judge_hello(struct node *n, const char *line)
+{
+	static const char name[] = "\"incarnation\":";
+	const char *text = strncmp(type_in(line), "hello\"", 6) ? NULL : strstr(line, name);
+	uint64_t number = text ? strtoull(text + strlen(name), NULL, 10) : n->announced;
+
+	if (n->announced && number != n->announced && !n->damaged)
+		found("a directory changes its incarnation", "%s", line);
+	n->announced = number;
+}
+
 static void take_line(struct node *n, char *line, size_t len)
 {
 	const char *dest = line + strlen("{\"src\":\"n1\",\"dest\":\"");
@@ -287,6 +301,7 @@ static void take_line(struct node *n, char *line, size_t len)
 	if (*dest != 'n') {
 		call_answered(n, line, len);
 	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {
+		judge_hello(n, line);
 		note_hello(n, &world.node[dest[1] - '1'], line);
 		network_send(n, &world.node[dest[1] - '1'], line, len);
 	}

@@ -49,6 +49,7 @@ struct node {
 	int journal_fd;
 	uint64_t flushed;               /* the last committed entry that it is known to have */
 	uint64_t incarnation;
+	uint64_t announced;             /* the incarnation in its hello, also if it is not lost */
 	uint64_t admitted;              /* the entry that made it a voter, or 0 */
 	nodeset met;                    /* the nodes whose hello it has answered */
 	bool joins, restores;           /* options */
@@ -122,6 +123,8 @@ void after(uint64_t delay_ns, timer_fn *, void *arg);
 /* Runs all that is due up to this time, or up to an earlier time that run_aim puts there meanwhile. */
 void run_until(const uint64_t *end_ns);
 void run_for(uint64_t ns);
+/* Where the type begins in a line between nodes. */
+const char *type_in(const char *line);
 /* Gives a line without its newline to a node, if that runs. */
 void deliver(struct node *, const char *line, size_t len);
 void network_send(struct node *from, struct node *to, const char *line, size_t len);
