@@ -289,7 +289,7 @@ static void push_on(struct node *n, struct waiting *w)
 		w->key = (w->key & FLAGS & ~ASKED) | (is_so(n, kind, name) ? PROVEN : 0);
 	}
 	if (is_so(n, kind, name) && (n->leads || w->key & PROVEN || (w->key & ASKED && !*name))) {
-		if (kind == ADMIN_LEAVE && n->protocol->may_retire && !n->protocol->may_retire(n->p, name))
+		if (kind != ADMIN_TRANSFER && n->protocol->may_retire && !n->protocol->may_retire(n->p, name))
 			return;
 		if (!*name || is_proven(n, w))
 			waiting_answer(n, w, (struct wire_text){ kinds[kind].done, strlen(kinds[kind].done) });

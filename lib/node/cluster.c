@@ -81,6 +81,7 @@ bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool f
 	struct wire_value field[4];
 	uint64_t number;
 
+	blank &= !n->receiving;         /* a whole snapshot waits to be loaded */
 	wire_line_body(n->cluster_names, line, field);
 	if (!wire_u64(&field[0], &number))
 		number = 0;

@@ -159,7 +159,7 @@ uint64_t node_sender(const struct node *n, const struct wire_line *line)
 
 static bool is_empty(const struct node *n)
 {
-	return n->log.last <= n->identity.after;
+	return n->log.last <= n->identity.after && !n->receiving;
 }
 
 /* The log of a FOUNDING node is a few entries long. */

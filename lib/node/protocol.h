@@ -125,7 +125,7 @@ struct protocol {
 	 * acknowledged before since - 1 ns; 0: what is here.  False: it is asked for, call again in a later turn.
 	 */
 	bool (*beside)(void *, uint64_t since, struct buf *records);
-	/* NULL, or: can the cluster do without this node, whose leave is committed?  False: call again later. */
+	/* NULL, or: has a quorum stored the committed change of this member?  False: call again later. */
 	bool (*may_retire)(void *, const char *name);
 	/* The committed configuration. */
 	void (*members)(void *, struct members *);

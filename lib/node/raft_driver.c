@@ -176,7 +176,7 @@ static void begin(struct raft_driver *d)
 {
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
-	if (d->joins && identity_is_id(node_cluster_id(d->node)))
+	if (identity_is_id(node_cluster_id(d->node)))
 		raft_load_established(d->core);
 	d->voted = d->is_volatile || (d->named ? raft_votes(d->core) : d->stored);
 	if (d->named || d->is_volatile)

@@ -50,7 +50,10 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
 
 	(void)from_member, (void)from_leader;
-	if (!raft_votes(d->core) || !config->count || !d->incarnation)
+	/* Only a message that reaches the core keeps it from founding a cluster, which would then have the adopted id. */
+	if (!raft_votes(d->core))
+		return m != NULL;
+	if (!config->count || !d->incarnation)
 		return true;
 	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
 		return !m->known;

@@ -47,6 +47,22 @@ make_backup() {
 	rm -r n1 n2 n3
 }
 
+# message MS SENDER CLUSTER_ID FIELDS
+message() {
+	printf '{"at":%d000000,"src":"%s","dest":"n1","body":{%s,"cluster_id":%d}}\n' "$1" "$2" "$4" "$3"
+}
+
+# n1_of MEMBERS <LINES: runs n1 alone, from an empty directory.
+n1_of() {
+	rm -rf n1
+	"$NODE" --lockstep --seed 1 --id n1 --nodes "$1" --data n1 >replies 2>log
+}
+
+# sent FIELD: its first value in a message of n1.
+sent() {
+	jq -s "map(.body.$1 // empty)[0]" replies
+}
+
 raft_only() {
 	[ "$NODE" = raft-node ] || skip "paxos-node always waits for all initial members"
 }
@@ -259,21 +275,35 @@ raft_only() {
 
 @test "a founding voter takes entries only from a message that names its directory" {
 	raft_only
-	# message MS FIELDS
-	message() { echo '{"src":"n2","dest":"n1","at":'"$1"'000000,"body":{'"$2"',"cluster_id":1}}'; }
-	node() { "$NODE" --lockstep --seed 1 --id n1 --nodes n1,n2 --data n1 >replies; }
 	append='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0,'
 	append+='"entries":[{"term":1,"command":{"type":"noop"}}]'
-	request 1 n1 '"type":"status"' | node
-	own=$(jq 'select(.body.type == "hello").body.incarnation' replies | head -n 1)
+	request 1 n1 '"type":"status"' | n1_of n1,n2
+	own=$(sent incarnation)
 	{
-		message 1 '"type":"hello_ok","in_reply_to":'"$own"',"incarnation":7'
-		message 2 "$append"',"echo":5'
+		message 1 n2 1 '"type":"hello_ok","in_reply_to":'"$own"',"incarnation":7'
+		message 2 n2 1 "$append"',"echo":5'
 		request 3 n1 '"type":"status"'
-		message 4 "$append"',"echo":'"$own"
+		message 4 n2 1 "$append"',"echo":'"$own"
 		request 5 n1 '"type":"status"'
-	} | node
+	} | n1_of n1,n2
 	assert_equal "$(reply 3 .last_index) $(reply 5 .last_index)" '0 1'
+}
+
+@test "an empty majority that has heard of a survivor's id does not start a cluster with that id" {
+	raft_only
+	id=5000000000000001
+	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3
+	{
+		message 2 n2 1 '"type":"hello_ok","in_reply_to":'"$(sent incarnation)"',"incarnation":7'
+		message 3 n3 $id '"type":"request_vote","term":2,"last_log_index":9,"last_log_term":1,"pre_vote":true'
+	} >>lines
+	n1_of n1,n2,n3 <lines
+	{
+		message 4 n3 $id '"type":"identity","echo":'"$(sent nonce)"
+		for ms in 2100 2600; do request $ms n1 '"type":"status"'; done
+	} >>lines
+	n1_of n1,n2,n3 <lines
+	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }
 
 @test "a leave of a learner ends its join with error 14" {
