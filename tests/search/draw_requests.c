@@ -42,7 +42,8 @@ static void put_session_fields(void)
 		sessions[which].name = ++draft.counter;
 		sessions[which].seq = 0;
 	}
-	sessions[which].seq += with.needs && draw_chance(5) ? draw_scale(20) : 1;
+	/* With `needs`, other groups get some of the requests of a session. */
+	sessions[which].seq += with.needs && draw_chance(mentions("\"needs\"") ? 40 : 2) ? draw_scale(20) : 1;
 	buf_printf(out, ",\"session\":\"%s%" PRIu64 "%s\",\"seq\":%" PRIu64,
 		   with.odd_texts && draw_chance(30) ? "\\u0073" : "s", sessions[which].name,
 		   draw_ending(sessions[which].name, 58), sessions[which].seq);

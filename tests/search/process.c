@@ -278,12 +278,16 @@ static void note_hello(struct node *n, const struct node *to, const char *line)
 }
 
 /* The others remember an incarnation, so it has to be durable before it is sent. */
-static void judge_hello(struct node *n, const char *line)
+static void judge_incarnation(struct node *n, const char *line)
 {
 	static const char name[] = "\"incarnation\":";
-	const char *text = strncmp(type_in(line), "hello\"", 6) ? NULL : strstr(line, name);
-	uint64_t number = text ? strtoull(text + strlen(name), NULL, 10) : n->announced;
+	const char *type = type_in(line), *text = memmem(type, strcspn(type, "{"), name, strlen(name));
+	uint64_t number;
 
+	/* In Raft, hello_ok has the incarnation of its receiver. */
+	if (!text || (!set.paxos && !strncmp(type, "hello_ok", strlen("hello_ok"))))
+		return;
+	number = strtoull(text + strlen(name), NULL, 10);
 	if (n->announced && number != n->announced && !n->damaged)
 		found("a directory changes its incarnation", "%s", line);
 	n->announced = number;
@@ -301,7 +305,7 @@ static void take_line(struct node *n, char *line, size_t len)
 	if (*dest != 'n') {
 		call_answered(n, line, len);
 	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {
-		judge_hello(n, line);
+		judge_incarnation(n, line);
 		note_hello(n, &world.node[dest[1] - '1'], line);
 		network_send(n, &world.node[dest[1] - '1'], line, len);
 	}

@@ -49,7 +49,7 @@ struct node {
 	int journal_fd;
 	uint64_t flushed;               /* the last committed entry that it is known to have */
 	uint64_t incarnation;
-	uint64_t announced;             /* the incarnation in its hello, also if it is not lost */
+	uint64_t announced;             /* the incarnation in its lines, also if it is not lost */
 	uint64_t admitted;              /* the entry that made it a voter, or 0 */
 	nodeset met;                    /* the nodes whose hello it has answered */
 	bool joins, restores;           /* options */
