@@ -80,6 +80,20 @@ bool directory_snapshot_is_whole(const struct node *n)
 	return whole;
 }
 
+bool directory_has(const struct node *n, const char *words)
+{
+	glob_t files = files_of(n, "*.log");
+	bool has = false;
+
+	for (size_t i = 0; i < files.gl_pathc && !has; i++) {
+		struct buf text = text_in(files.gl_pathv[i]);
+
+		has = strstr(text.at, words);
+		buf_release(&text);
+	}
+	return has;
+}
+
 /* --- Power --- */
 
 void directory_open_journal(struct node *n)

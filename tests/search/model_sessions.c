@@ -89,7 +89,6 @@ static struct sessions *name_session(struct history *h, const char *name, uint64
 		h->sessions = s;
 	}
 	s->shaky = may_be_forgotten(h, s, at);
-	s->named = at;
 	return s;
 }
 
@@ -137,6 +136,9 @@ void sessions_judge(struct history *h, uint64_t at, const struct state *before)
 	struct sessions *s = name_session(h, string_of(field(e->command, "session")), seq, at);
 	struct turn *turn = &s->turn[seq];
 
+	/* A request that is refused for its stamp or for what it needs leaves its session alone. */
+	if (e->ran || (!field(e->answer, "stamp") && code_of(e->answer) != UNAVAILABLE))
+		s->named = at;
 	if (!e->ran) {
 		if (!is_right_refusal(s, e, before, forgotten))
 			found("wrong answer of a session", "entry %" PRIu64 " %s gets %s; the first answer was %s", at,
@@ -186,6 +188,7 @@ static void merge(struct history *h, const json_t *operation, uint64_t at)
 			s->turn[i].guarded = false;
 	}
 	s->merged = true;
+	s->named = at;
 	if (!s->seq)
 		s->began = s->used = at;
 	s->seq = seq > s->seq ? seq : s->seq;

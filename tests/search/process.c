@@ -288,8 +288,9 @@ static void judge_incarnation(struct node *n, const char *line)
 	if (!text || (!set.paxos && !strncmp(type, "hello_ok", strlen("hello_ok"))))
 		return;
 	number = strtoull(text + strlen(name), NULL, 10);
-	if (n->announced && number != n->announced && !n->damaged)
-		found("a directory changes its incarnation", "%s", line);
+	if (number != n->announced && !n->damaged && !set.in_memory &&
+	    (n->announced || !directory_has(n, text_of("%" PRIu64, number))))
+		found("a node sends an incarnation that is not durable", "%s", line);
 	n->announced = number;
 }
 
