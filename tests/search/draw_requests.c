@@ -33,6 +33,18 @@ static bool mentions(const char *text)
 	return memmem(out->at, out->len, text, strlen(text));
 }
 
+/* A stamp has to be safe whatever its value. Clients' clocks can be coarse or wrong. */
+static uint64_t draw_stamp(void)
+{
+	static uint64_t resolution;
+
+	if (!resolution)
+		resolution = DRAW(1, 16, 64);
+	if (draw_chance(15))
+		return 1 + (draft.counter + 20 - draw_scale(draft.counter + 20)) / resolution;
+	return 1 + ++draft.counter / resolution;
+}
+
 static void put_session_fields(void)
 {
 	static struct { uint64_t name, seq; } sessions[SESSIONS];
@@ -47,10 +59,8 @@ static void put_session_fields(void)
 	buf_printf(out, ",\"session\":\"%s%" PRIu64 "%s\",\"seq\":%" PRIu64,
 		   with.odd_texts && draw_chance(30) ? "\\u0073" : "s", sessions[which].name,
 		   draw_ending(sessions[which].name, 58), sessions[which].seq);
-	/* A stamp has to be safe whatever its value. */
 	if (draw_chance(80))
-		buf_printf(out, ",\"stamp\":%" PRIu64,
-			   draw_chance(80) ? ++draft.counter : draft.counter + 21 - draw_scale(draft.counter + 20));
+		buf_printf(out, ",\"stamp\":%" PRIu64, draw_stamp());
 }
 
 static void draw_body(void)

@@ -284,8 +284,8 @@ static void judge_incarnation(struct node *n, const char *line)
 	const char *type = type_in(line), *text = memmem(type, strcspn(type, "{"), name, strlen(name));
 	uint64_t number;
 
-	/* In Raft, hello_ok has the incarnation of its receiver. */
-	if (!text || (!set.paxos && !strncmp(type, "hello_ok", strlen("hello_ok"))))
+	/* Raft does not wait for the disk before it rejects a message. */
+	if (!text || (!set.paxos && strncmp(type, "hello\"", strlen("hello\""))))
 		return;
 	number = strtoull(text + strlen(name), NULL, 10);
 	if (number != n->announced && !n->damaged && !set.in_memory &&
