@@ -255,6 +255,24 @@ page() {
 	assert_equal "$(reply 1000 .type) $(reply 2000 .type) $(reply 2100 .value)" '"join_ok" "write_ok" "new"'
 }
 
+@test "join: the reply waits until a quorum of the new voters has stored the change" {
+	local stored='{"type":"sync_ok","epoch":1,"after":"","complete":true,"registers":[],"incarnation":'
+	sed 's/$/\n> */' <<-. | leader_scene
+		203 n2 {"type":"accepted","ballot":[1,"n1"],"incarnation":2}
+		210 c2 {"type":"join","msg_id":1,"node":"n4"}
+		211 n4 {"type":"status_ok","in_reply_to":1,"understands":3,"ballot":null,"voters":[]}
+		231 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
+		232 n4 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":4}
+		233 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}
+		260 c3 {"type":"status","msg_id":1}
+		261 n2 ${stored}2}
+		262 n4 ${stored}4}
+		290 net {"type":"tick"}
+	.
+	run -0 jq -c 'select(.dest == "c2" or .dest == "c3").body | [.type, .commit_index]' scene.out
+	assert_output $'["status_ok",2]\n["join_ok",null]'
+}
+
 @test "leave: the reply waits until a quorum of the remaining voters has stored the change" {
 	writer_scene <<-'.'
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
