@@ -14,6 +14,7 @@ _Static_assert((int)IS_LEARNER == (int)PAXOS_IS_LEARNER && (int)IS_LEADER == (in
 _Static_assert((int)REFUSED_LAST_PROPOSER == (int)PAXOS_LAST_PROPOSER, "and refusals its refusals");
 
 static const uint64_t WAITING_NS = 3 * UINT64_C(1000000000);    /* of a new node, before it says whom it waits for */
+static const uint64_t HELLO_EVERY_NS = 20 * UINT64_C(1000000);
 
 /* --- Persist --- */
 
@@ -202,33 +203,56 @@ static bool screen_while_blank(const struct paxos_driver *d, struct paxos_messag
 	return true;
 }
 
-/*
- * Two clusters that have no id yet differ only in their incarnations, for example two restores of one backup.  A node
- * that is not born has verified none of those.
- */
-static bool is_from_founder(const struct paxos_driver *d, const struct paxos_message *m)
+/* False if this node has counted another directory of the sender. */
+static bool is_familiar(const struct paxos_driver *d, const struct paxos_message *m)
 {
 	struct paxos_member known;
 
 	for (size_t i = 0; m->incarnation && paxos_counted_at(d->core, i, &known); i++)
 		if (!strcmp(known.name, m->peer) && known.incarnation != m->incarnation)
 			return false;
-	return d->votes || paxos_votes(d->core);
+	return true;
 }
 
+/*
+ * Two clusters that have no id yet differ only in their incarnations, for example two restores of one backup.  A node
+ * that is not born has verified none of those.  With an id and entries, node_knows rejects a sender without an id.
+ */
 static bool admits(struct paxos_driver *d, const struct wire_line *line, struct paxos_message *m)
 {
-	/* With an id and entries, node_knows rejects a sender without an id. */
+	bool admitted;
+
 	if ((is_blank(d) || !identity_is_id(node_cluster_id(d->node))) && m->type != PAXOS_HELLO &&
-	    m->type != PAXOS_HELLO_OK && node_sender(d->node, line) == IDENTITY_FOUNDING && !is_from_founder(d, m))
+	    m->type != PAXOS_HELLO_OK && node_sender(d->node, line) == IDENTITY_FOUNDING &&
+	    !((d->votes || paxos_votes(d->core)) && is_familiar(d, m)))
 		return false;
-	return node_knows(d->node, line, is_blank(d), is_from_leader(m)) && (!is_blank(d) || screen_while_blank(d, m));
+	d->message = m;
+	admitted = node_knows(d->node, line, is_blank(d), is_from_leader(m));
+	d->message = NULL;
+	return admitted && (!is_blank(d) || screen_while_blank(d, m));
 }
 
-/* A voter has met the directories of all initial members, and the core counts no others. */
+/* A born node adopts an id from an initial member, if neither of the two has counted another directory of the other. */
 static bool same_cluster(void *p, bool from_member, bool from_leader)
 {
-	return paxos_votes(((struct paxos_driver *)p)->core) ? from_member : from_leader;
+	struct paxos_driver *d = p;
+	const struct paxos_message *m = d->message;
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	struct paxos_message hello = { .type = PAXOS_HELLO, .incarnation = d->incarnation };
+
+	if (!d->votes)
+		return from_leader;
+	if (m && m->type == PAXOS_HELLO_OK && m->round == d->incarnation)
+		return from_member && !m->stranger && is_familiar(d, m);
+	if (node_now(d->node) < d->hello_ns)
+		return false;
+	d->hello_ns = node_now(d->node) + HELLO_EVERY_NS;
+	for (uint32_t i = 0; i < config->count; i++) {
+		memcpy(hello.peer, config->member[i].name, sizeof(hello.peer));
+		if (strcmp(hello.peer, node_id(d->node)) != 0)
+			paxos_driver_send(d, &hello);
+	}
+	return false;
 }
 
 static void take_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)

@@ -108,7 +108,8 @@ struct paxos_driver {
 	size_t segment_bytes;
 	bool votes, forgot, founding, joins;
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
-	uint64_t begun_ns;
+	uint64_t begun_ns, hello_ns;    /* hello_ns: same_cluster may ask again */
+	const struct paxos_message *message;    /* while node_knows examines it */
 	bool told_waiting, told_conflict;
 	bool has_base;                  /* the directory has recorded its quorums */
 	bool installing;                /* the last chunk of a snapshot has arrived */

@@ -443,8 +443,8 @@ enum paxos_refusal paxos_may_change(const struct paxos *);
 enum paxos_refusal paxos_may_go_on(struct paxos *, const struct paxos_config *);
 /* Proposes it.  was: the member whose vote changes, as it was, or one without a name; NULL: no epoch begins. */
 enum paxos_refusal paxos_change(struct paxos *, struct paxos_config *, const struct paxos_member *was);
-void paxos_join(struct paxos *, const char *name);
-void paxos_leave(struct paxos *, const char *name);
+enum paxos_refusal paxos_join(struct paxos *, const char *name);
+enum paxos_refusal paxos_leave(struct paxos *, const char *name);
 void paxos_catch_up(struct paxos *, struct paxos_peer *);
 /* Changes that nobody has to ask for: learners that caught up, members that lost their disks. */
 void paxos_tend(struct paxos *);
@@ -480,7 +480,7 @@ void paxos_take_word(struct paxos *, struct paxos_peer *, const struct paxos_mes
 /* A proposer that lost its disk, and may use a ballot twice, is not heard; one that is heard the first time is noted. */
 bool paxos_is_stranger(struct paxos *, const struct paxos_message *);
 bool paxos_is_late(struct paxos *, const struct paxos_message *);
-void paxos_fresh_start(struct paxos *);
+void paxos_judge_birth(struct paxos *);
 void paxos_fresh_tick(struct paxos *);
 void paxos_recv_hello(struct paxos *, const struct paxos_message *);
 void paxos_recv_hello_ok(struct paxos *, const struct paxos_message *);
@@ -488,7 +488,7 @@ void paxos_recv_hello_ok(struct paxos *, const struct paxos_message *);
 /* --- transfer.c --- */
 
 void paxos_recv_prepare_now(struct paxos *, const struct paxos_message *);
-void paxos_transfer(struct paxos *, const char *name);
+enum paxos_refusal paxos_transfer(struct paxos *, const char *name);
 bool paxos_transferring(const struct paxos *);
 void paxos_transfer_advance(struct paxos *);
 void paxos_transfer_heartbeat(struct paxos *);

@@ -250,7 +250,7 @@ static bool is_sure(struct paxos *c)
 	return all_told(c, &forgot, &self) && !c->forgot;
 }
 
-static void judge(struct paxos *c)
+void paxos_judge_birth(struct paxos *c)
 {
 	const struct paxos_config *config = paxos_config_chosen(c);
 	uint64_t forgot, self, left;
@@ -284,13 +284,6 @@ const char *paxos_unheard(const struct paxos *c, size_t at)
 		if (is_unheard(c, &c->peer[i]) && at-- == 0)
 			return c->peer[i].name;
 	return NULL;
-}
-
-/* The only one has nobody to wait for. */
-void paxos_fresh_start(struct paxos *c)
-{
-	if (!c->born)
-		judge(c);
 }
 
 /* A member that is down for good never replies.  If the others have a leader, re-admission does not need it. */
@@ -333,7 +326,8 @@ static struct paxos_message *reply_hello(struct paxos *c, const char *peer, uint
 	reply->incarnation = c->options.incarnation;
 	reply->after_persist = true;
 	reply->round = incarnation;
-	reply->known = (k && k->member.incarnation != incarnation) || paxos_config_chosen(c)->epoch > 0;
+	reply->stranger = k && k->member.incarnation != incarnation;
+	reply->known = reply->stranger || paxos_config_chosen(c)->epoch > 0;
 	reply->fresh = !c->born;
 	reply->forgot = !c->born && c->forgot;
 	reply->unsure = !c->born && !c->forgot && !is_sure(c);
@@ -366,7 +360,7 @@ void paxos_recv_hello_ok(struct paxos *c, const struct paxos_message *m)
 	p->told_incarnation = m->incarnation;
 	p->told = true;
 	c->forgot |= m->known;
-	judge(c);
+	paxos_judge_birth(c);
 	for (uint32_t i = 0; i < c->peers && !was_sure && is_sure(c); i++)
 		if (c->peer[i].asker)
 			reply_hello(c, c->peer[i].name, c->peer[i].asker);

@@ -88,7 +88,8 @@ void paxos_start(struct paxos *c)
 		c->quiet_until_ns = c->now_ns + paxos_quiet_ns(c);
 	else
 		paxos_start_first_timer(c);
-	paxos_fresh_start(c);
+	if (!c->born)
+		paxos_judge_birth(c);
 	/* The only voter, and no leader before that: nobody is waited for. */
 	if (paxos_is_alone(c) && (!c->options.lease_reads || c->configs == 1))
 		c->election_ns = c->now_ns;

@@ -65,11 +65,15 @@ enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, co
 
 /* --- What is asked for --- */
 
-static enum paxos_refusal join(struct paxos *c, const char *name)
+enum paxos_refusal paxos_join(struct paxos *c, const char *name)
 {
 	struct paxos_config config = paxos_next_config(c);
+	enum paxos_refusal refused = paxos_may_change(c);
 	struct paxos_member *m;
 
+	assert(name[0]);
+	if (refused)
+		return refused;
 	if (paxos_config_find(&config, name))
 		return PAXOS_ALREADY;
 	if (config.count == PAXOS_MEMBERS_MAX)
@@ -83,14 +87,6 @@ static enum paxos_refusal join(struct paxos *c, const char *name)
 		return PAXOS_QUORUMS;
 	m->voter = false;
 	return paxos_change(c, &config, NULL);
-}
-
-void paxos_join(struct paxos *c, const char *name)
-{
-	assert(name[0]);
-	c->out->refused = paxos_may_change(c);
-	if (c->out->refused == PAXOS_TAKEN)
-		c->out->refused = join(c, name);
 }
 
 /*
@@ -123,16 +119,16 @@ enum paxos_refusal paxos_may_go_on(struct paxos *c, const struct paxos_config *c
 	return early ? PAXOS_TOO_EARLY : PAXOS_MISSING;
 }
 
-static enum paxos_refusal leave(struct paxos *c, const char *name)
+enum paxos_refusal paxos_leave(struct paxos *c, const char *name)
 {
 	struct paxos_config config = paxos_next_config(c);
 	const struct paxos_member *m = paxos_config_find(&config, name);
-	enum paxos_refusal refused;
+	enum paxos_refusal refused = paxos_may_change(c);
 	struct paxos_member was;
 	size_t at;
 
-	if (!m)
-		return PAXOS_NO_SUCH_MEMBER;
+	if (refused || !m)
+		return refused ? refused : PAXOS_NO_SUCH_MEMBER;
 	was = *m;
 	if (was.voter && paxos_voters(&config) == 1)
 		return PAXOS_LAST_VOTER;
@@ -143,13 +139,6 @@ static enum paxos_refusal leave(struct paxos *c, const char *name)
 	if (!refused && was.voter && paxos_quorums_wrong(paxos_quorums_of(c, &config), &config))
 		return PAXOS_QUORUMS;
 	return refused ? refused : paxos_change(c, &config, was.voter ? &was : NULL);
-}
-
-void paxos_leave(struct paxos *c, const char *name)
-{
-	c->out->refused = paxos_may_change(c);
-	if (c->out->refused == PAXOS_TAKEN)
-		c->out->refused = leave(c, name);
 }
 
 /* --- What nobody has to ask for --- */

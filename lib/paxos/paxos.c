@@ -330,13 +330,13 @@ static void dispatch(struct paxos *c, const struct paxos_in *in)
 		persisted(c, in->record);
 		break;
 	case PAXOS_JOIN:
-		paxos_join(c, in->name);
+		c->out->refused = paxos_join(c, in->name);
 		break;
 	case PAXOS_LEAVE:
-		paxos_leave(c, in->name);
+		c->out->refused = paxos_leave(c, in->name);
 		break;
 	case PAXOS_TRANSFER:
-		paxos_transfer(c, in->name);
+		c->out->refused = paxos_transfer(c, in->name);
 		break;
 	case PAXOS_COMPACTED:
 		paxos_compacted(c, &in->snapshot, in->first_slot);

@@ -203,6 +203,7 @@ struct paxos_message {
 	uint64_t digest;                        /* sync_ok: of the names of the sender's registers before this page */
 	uint64_t quorums;                       /* a digest of its base (hello_ok) or options (accepted) */
 	bool abstains;                          /* hello_ok, accepted: it does not have the acceptor role */
+	bool stranger;                          /* hello_ok: it has counted another incarnation of the asker */
 };
 
 /* The slot whose text goes with a message as its i-th; 0: no text does, or no more. */

@@ -41,7 +41,7 @@ void paxos_send_prepare_now(struct paxos *c, const struct paxos_peer *p)
 	c->transferring.ever_told = true;
 }
 
-static enum paxos_refusal transfer(struct paxos *c, const char *name)
+enum paxos_refusal paxos_transfer(struct paxos *c, const char *name)
 {
 	struct paxos_peer *p = name[0] ? paxos_peer_find(c, name) : paxos_best_voter(c);
 
@@ -60,11 +60,6 @@ static enum paxos_refusal transfer(struct paxos *c, const char *name)
 	c->transferring.told = false;
 	paxos_transfer_advance(c);
 	return PAXOS_TAKEN;
-}
-
-void paxos_transfer(struct paxos *c, const char *name)
-{
-	c->out->refused = transfer(c, name);
 }
 
 /* Not before it has all, so that nobody waits for what it would have to fetch. */

@@ -200,6 +200,21 @@ page() {
 	.
 }
 
+@test "identity: --founding on two wiped members does not overwrite the survivor" {
+	request 1000 n1 '"type":"write","key":"k","value":1' | cluster 2s -n 3 -- paxos-node --data '{id}'
+	rm -r n1 n2
+	for n in n1 n2; do "$NODE" --id $n --nodes n1,n2,n3 --data $n --founding </dev/null; done
+	{
+		request 1000 n1 '"type":"write","key":"k","value":2'
+		request 2000 n1 '"type":"status"'
+		request 2001 n3 '"type":"status"'
+		request 2002 n3 '"type":"read","key":"k","stale":true'
+	} | cluster 3s --seed 2 -n 3 -- paxos-node --data '{id}'
+	assert_not_equal "$(reply 2000 .cluster_id)" "$(reply 2001 .cluster_id)"
+	assert_not_equal "$(reply 2002 .value)" 2
+	grep -q 'belongs to another cluster' log
+}
+
 @test "backup: a reply to an earlier request for registers does not count" {
 	writer_scene <<-'.'
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
