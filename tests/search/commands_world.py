@@ -63,7 +63,10 @@ class Client:
     def deliver_late(self, line, way):
         self.world.note("fault", who=self.id, ms=0)
         self.world.trace(self.id, "late", line)
-        (self.near if way == "in" else self.far if self.far.open else self.world.connection()).send(line)
+        to = self.near if way == "in" else self.far
+        if way == "out" and not to.open:
+            to = Connection(self.world.loop, self.world.address(self.step), lambda line: None)
+        to.send(line)
 
     def open_fifo(self):
         fd = os.open(self.id + ".fifo", os.O_RDONLY | os.O_NONBLOCK)
