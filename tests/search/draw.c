@@ -36,7 +36,7 @@ static bool themes_on[THEMES], themes_off[THEMES];
 static uint64_t dice;
 static struct buf *plan;
 
-/* Each has one of its two values in half of the seeds that have the feature. */
+/* Each has one of its two values in half or more of the seeds that have the feature. */
 static const struct { const bool *feature; const char *name; uint64_t one, other; } knobs[] = {
 	{ &with.knobs, "SNAPSHOT_SLICE_BYTES", 1, 200 }, { &with.knobs, "ENTRIES_A_TURN", 1, 3 },
 	{ &with.knobs, "NODE_CACHE_BYTES", 1, 2000 }, { &with.knobs, "LOG_BLOCK_BYTES", 64, 512 },
@@ -51,7 +51,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.knobs, "WATCH_PIECE_BYTES", 100, 2000 }, { &with.knobs, "CHANGES_A_TURN", 1, 3 },
 	{ &with.knobs, "KV_LEASE_KEYS_MAX", 1, 3 }, { &with.knobs, "FORWARD_LINE_BYTES", 1, 128 },
 	{ &with.knobs, "PAXOS_TEXT_BYTES_MAX", 100, 1000 }, { &with.machine, "MACHINE_WAITING_MAX", 1, 3 },
-	{ &with.few_sessions, "KV_SESSIONS_MAX", 4, 12 }, { &with.few_sessions, "KV_SESSION_ENTRIES", 10, 50 },
+	{ &with.few_sessions, "KV_SESSIONS_MAX", 3, 8 }, { &with.few_sessions, "KV_SESSION_ENTRIES", 10, 50 },
 	{ &with.few_sessions, "KV_SESSIONS_TOLD_MAX", 2, 5 },
 	{ &with.few_changes, "KV_CHANGES_BYTES_MAX", 2 << 10, 16 << 10 },
 	{ &with.few_waiting, "NODE_REQUESTS_MAX", 4, 16 }, { &with.few_waiting, "NODE_WATCHES_MAX", 1, 3 },
@@ -258,7 +258,8 @@ void draw_settings(uint64_t seed, struct buf *text)
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
-		uint64_t value = DRAW(knobs[i].one, knobs[i].other, 0, 0);
+		uint64_t value = draw_chance(knobs[i].feature == &with.knobs ? 50 : 70) ?
+			DRAW(knobs[i].one, knobs[i].other) : 0;
 
 		/* Each slice is a piece of disk work: on a slow disk one snapshot would take minutes. */
 		if (!value || !*knobs[i].feature || (with.slow_disk && !strcmp(knobs[i].name, "SNAPSHOT_SLICE_BYTES")))

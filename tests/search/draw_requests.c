@@ -80,7 +80,7 @@ static void draw_body(void)
 		k->draw();
 	if (k->options & NEEDS && with.needs)
 		draw_maybe(40, draw_chance(60) ? ",\"needs\":[]" : ",\"needs\":[[\"slot\",1]]");
-	if (k->options & SESSION && with.sessions && draw_chance(60) && !mentions("\"stale\""))
+	if (k->options & SESSION && with.sessions && draw_chance(set.seed % 2 ? 50 : 90) && !mentions("\"stale\""))
 		put_session_fields();
 }
 
