@@ -19,7 +19,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "backups members many_keys snapshots aimed crashes cuts loss echoes" },
 	{ "on_files", "snapshots probes",
 	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
-	{ "on_clusters", "strangers restore backups", "echoes wipes members snapshots by_init trips aimed relapses" },
+	{ "on_clusters", "strangers restore backups",
+	  "echoes wipes any_loss members snapshots by_init trips aimed relapses" },
 	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down relapses" },
 	{ "on_losses", "wipes", "any_loss anew restore strangers members crashes aimed relapses" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
@@ -57,6 +58,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.few_waiting, "NODE_REQUESTS_MAX", 4, 16 }, { &with.few_waiting, "NODE_WATCHES_MAX", 1, 3 },
 	{ &with.few_waiting, "NODE_CHANGES_MAX", 2, 3 }, { &with.few_waiting, "KV_LEASES_MAX", 2, 3 },
 	{ &with.few_waiting, "NODE_BACKLOG_BYTES", 2000, 20000 },
+	{ &with.few_waiting, "NODE_REQUEST_BYTES_MAX", 16 << 10, 64 << 10 },
 };
 
 uint64_t draw_below(uint64_t limit)
@@ -229,7 +231,7 @@ static void draw_surroundings(void)
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
 	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
-	put("delay_us", DRAW(50, 1000, 3000, 5000));
+	put("delay_us", DRAW(50, 1000, 3000, 5000, 12000));
 	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
 	put("fast_disks", with.slow_disk && draw_chance(50) ? draw_below(1U << NODES) : 0);
 	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);

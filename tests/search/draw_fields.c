@@ -238,7 +238,8 @@ static void draw_operation(const char *key)
 		break;
 	case 5:
 		key = draw_chance(70) ? "\"sum\"" : key;
-		buf_printf(out, "[\"add\",%s,%s]", key, draw_chance(90) ? "1" : "4503599627370496");
+		buf_printf(out, "[\"add\",%s,%s%s]", key, draw_chance(30) ? "-" : "",
+			   draw_chance(90) ? "1" : "4503599627370496");
 		break;
 	case 6: buf_printf(out, "[\"d\",%s]", key); break;
 	case 7: buf_printf(out, "[\"is\",%s,%s]", key, seen_value(key)); break;
