@@ -102,14 +102,16 @@ static bool is_promised(const char **views)
 
 static void take_down(struct node *n)
 {
+	static nodeset taken;
 	nodeset left = whole_nodes() & ~n->bit & ~set.far;
 
-	if (n->gone || n->lost || !is_quorum(latest()->voters, left) ||
-	    !is_quorum(members() & ~set.voteless, left) || !operator_may_lose(n) || (world.first & ~whole_nodes()))
+	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members() & ~set.voteless, left) ||
+	    !operator_may_lose(n) || (world.first & ~whole_nodes() & ~taken))
 		return;
 	tell("%s %s for good", n->name,
 	     set.down_hangs ? "has a disk that hangs" : set.down_cut ? "is cut off" : "is down");
 	n->gone = true;
+	taken |= n->bit;
 	if (set.down_hangs && !set.in_memory) {
 		n->order.disk_stalled_ns = NEVER;
 		n->input_ns = world.now_ns;

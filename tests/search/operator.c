@@ -402,6 +402,7 @@ static void abandon(nodeset nodes)
 		const char *former = text_of("%s.former", n->name);
 
 		process_kill(n);
+		n->applied = 0;
 		directory_remove(former);
 		if (n->bit & whole_nodes() && n->flushed && !rename(n->name, former))
 			kept |= n->bit;
