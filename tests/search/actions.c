@@ -141,6 +141,12 @@ static void set_quorums(struct node *n, const uint64_t *arg, int unused)
 	crash(n, arg, false);
 }
 
+static void found_rival(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	rival_begin(n, arg[0] * 1000);
+}
+
 enum { RESTORE, ANEW, BRING_BACK };
 
 static void change_cluster(struct node *n, const uint64_t *arg, int how)
@@ -180,6 +186,8 @@ static const struct verb {
 	{ "flood", flood, 0 },
 	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
 	{ "set-quorums", set_quorums, 0 },
+	/* Microseconds for which the other initial members, which are emptied, can still reach this one. */
+	{ "found-rival", found_rival, 0 },
 	/* A restore involves all nodes, whichever one is named. Its argument is an enum restore. */
 	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
 	{ "bring-back", change_cluster, BRING_BACK },
@@ -221,7 +229,8 @@ void act(const char *action)
 		die(EXIT_DATA, "not an action: '%.60s'", action);
 	for (size_t i = 0; i < ARGUMENTS_MAX; i++)
 		arg[i] = read_argument(&rest);
-	if (world.now_ns < world.quiet_ns)
+	if (world.now_ns < world.quiet_ns ||
+	    (world.has_rival && verb->run != cut && verb->run != partition && verb->run != crash))
 		return;
 	tell("ACTION %s", action);
 	EACH_NODE(n, nodes)

@@ -22,7 +22,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_clusters", "strangers restore backups",
 	  "echoes wipes any_loss members snapshots by_init trips aimed relapses" },
 	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down relapses" },
-	{ "on_losses", "wipes", "any_loss anew restore strangers members crashes aimed relapses" },
+	{ "on_losses", "wipes", "any_loss rivals anew restore strangers members crashes aimed relapses" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
 	{ "on_catching_up", "snapshots big small",
 	  "knobs many_keys members wipes any_loss crashes live_damage aimed probes idle" },

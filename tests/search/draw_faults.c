@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN };
+enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT };
 
 static const struct fault {
 	const bool *feature;
@@ -31,6 +31,7 @@ static const struct fault {
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
+	{ &with.rivals, "found-rival", CONTACT, 2, false },
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 
@@ -105,6 +106,9 @@ static unsigned weight_of(const struct fault *f)
 	/* A run has few clusters, so most seeds let each one serve some requests. */
 	if (f->shape == PLAIN && set.seed % 4 && history->top < history->inherited + 10)
 		return 0;
+	/* A rival ends the run. */
+	if (f->shape == CONTACT && world.now_ns < set.length_ms * MS / 2)
+		return 0;
 	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
@@ -133,6 +137,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
 		buf_puts(action, " 1500 700");
+	else if (shape == CONTACT)
+		buf_printf(action, " %" PRIu64, draw_below(DRAW(4, 8, 100) * (set.delay_us + set.disk_us)));
 	else if (shape == PLAIN)
 		buf_printf(action, " %d", (int)DRAW(AS_BEFORE, TO_PAXOS, SAME_BACKUP, SAME_BACKUP));
 	else

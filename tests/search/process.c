@@ -259,6 +259,7 @@ static bool read_report(struct node *n, struct buf *output)
 	if (report.snapshot != n->report.snapshot)
 		run_event(n, "has a snapshot");
 	note_capture(n, &report);
+	rival_note(n, &report);
 	quorums_note(n, &report);
 	n->report = report;
 	n->report.wake_ns = from_node_time(n, report.wake_ns);

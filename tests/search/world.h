@@ -77,6 +77,7 @@ struct world {
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
 	bool greeted_late;              /* a hello or hello_ok of a former cluster has reached a cluster at its start */
+	bool has_rival;                 /* see rival.c */
 	bool ending;                    /* the faults are over */
 	bool has_counts;                /* some node had --quorum1 or --quorum2 */
 	bool program_faults;            /* some --machine program was stalled or killed */
@@ -189,6 +190,12 @@ bool directory_snapshot_is_whole(const struct node *);
 bool directory_has(const struct node *, const char *words);
 /* The index of its newest snapshot, or 0. */
 uint64_t directory_snapshot(const struct node *);
+
+/* --- rival.c --- */
+/* The other initial members found a second cluster. They can reach the survivor for this time. */
+void rival_begin(const struct node *survivor, uint64_t contact_ns);
+/* A node with the id of the first cluster is judged as a node of that cluster. */
+void rival_note(struct node *, const struct report *);
 
 /* --- actions.c --- */
 void act(const char *action);
