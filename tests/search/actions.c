@@ -186,7 +186,7 @@ static const struct verb {
 	{ "flood", flood, 0 },
 	/* Milliseconds until the node starts again, and its --quorum1 and --quorum2 then. */
 	{ "set-quorums", set_quorums, 0 },
-	/* Microseconds for which the other initial members, which are emptied, can still reach this one. */
+	/* Microseconds for which the other initial members, which are emptied, reach this one now and then. */
 	{ "found-rival", found_rival, 0 },
 	/* A restore involves all nodes, whichever one is named. Its argument is an enum restore. */
 	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },

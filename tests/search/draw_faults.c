@@ -31,7 +31,7 @@ static const struct fault {
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
-	{ &with.rivals, "found-rival", CONTACT, 2, false },
+	{ &with.rivals, "found-rival", CONTACT, 12, false },
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 
@@ -138,7 +138,7 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	else if (shape == FLOOD)
 		buf_puts(action, " 1500 700");
 	else if (shape == CONTACT)
-		buf_printf(action, " %" PRIu64, draw_below(DRAW(4, 8, 100) * (set.delay_us + set.disk_us)));
+		buf_printf(action, " %" PRIu64, draw_below(DRAW(4, 4, 12) * set.delay_us + DRAW(0, 3000)));
 	else if (shape == PLAIN)
 		buf_printf(action, " %d", (int)DRAW(AS_BEFORE, TO_PAXOS, SAME_BACKUP, SAME_BACKUP));
 	else

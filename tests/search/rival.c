@@ -9,6 +9,7 @@ static const uint64_t RIVALRY_NS = 4 * SECOND;
 
 static struct history rival;
 static nodeset rivals;
+static uint64_t parted_ns, contact_ns;
 
 static void found_directory(struct node *n)
 {
@@ -25,11 +26,20 @@ static void found_directory(struct node *n)
 		process_step(n);
 }
 
-static void separate(void *unused)
+static void cut_off(uint64_t ns)
 {
-	(void)unused;
-	network_cut(rivals, world.all & ~rivals, RIVALRY_NS * 2 / 3, false);
-	network_cut(world.all & ~rivals, rivals, RIVALRY_NS * 2 / 3, false);
+	network_cut(rivals, world.all & ~rivals, ns, false);
+	network_cut(world.all & ~rivals, rivals, ns, false);
+}
+
+/* The two sides reach each other for a moment now and then, so that exchanges break off at every step. */
+static void flap(void *unused)
+{
+	uint64_t gap_ns = random_below(&world.dice, 500 * MS);
+
+	cut_off(gap_ns);
+	if (world.now_ns < parted_ns + RIVALRY_NS * 2 / 3)
+		after(gap_ns + contact_ns, flap, unused);
 }
 
 static void finish_run(void *unused)
@@ -39,15 +49,17 @@ static void finish_run(void *unused)
 	run_end();
 }
 
-/* A directory that --founding has made trusts every other such directory. */
 static bool may_begin(const struct node *survivor)
 {
+	/* A directory from --founding trusts every line of a first start, also a late one with the first cluster's id. */
+	if (set.paxos && (set.absent || set.echoes || set.late || set.twice))
+		return false;
 	return !rivals && set.first >= 3 && survivor->bit & world.first && survivor->flushed > history->inherited + 2 &&
 	       !(world.first & ~(whole_nodes() & latest()->voters)) && operator_may_lose(survivor) &&
-	       !set.in_memory && !set.absent && !set.grid && !world.has_counts && !world.began_anew;
+	       !set.in_memory && !set.grid && !world.has_counts && !world.began_anew;
 }
 
-void rival_begin(const struct node *survivor, uint64_t contact_ns)
+void rival_begin(const struct node *survivor, uint64_t moment_ns)
 {
 	if (!may_begin(survivor))
 		return;
@@ -61,7 +73,9 @@ void rival_begin(const struct node *survivor, uint64_t contact_ns)
 		if (set.paxos)
 			found_directory(n);
 	}
-	after(contact_ns, separate, NULL);
+	parted_ns = world.now_ns;
+	contact_ns = moment_ns;
+	flap(NULL);
 	after(RIVALRY_NS, finish_run, NULL);
 	world.apart_ns = world.now_ns + 2 * RIVALRY_NS;
 }

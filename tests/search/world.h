@@ -192,8 +192,8 @@ bool directory_has(const struct node *, const char *words);
 uint64_t directory_snapshot(const struct node *);
 
 /* --- rival.c --- */
-/* The other initial members found a second cluster. They can reach the survivor for this time. */
-void rival_begin(const struct node *survivor, uint64_t contact_ns);
+/* The other initial members found a second cluster. They reach the survivor only for moments of this length. */
+void rival_begin(const struct node *survivor, uint64_t moment_ns);
 /* A node with the id of the first cluster is judged as a node of that cluster. */
 void rival_note(struct node *, const struct report *);
 
