@@ -79,6 +79,13 @@ static void partition(struct node *n, const uint64_t *arg, int holds)
 	network_cut((nodeset)arg[1], n->bit, arg[0] * MS, holds);
 }
 
+static void lose_types(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	n->deaf_ns = world.now_ns + arg[0] * MS;
+	n->deaf_dice = arg[1];
+}
+
 enum { PROCESS, DISK, OUTPUT, PROGRAM };
 
 static void stall(struct node *n, const uint64_t *arg, int what)
@@ -177,6 +184,8 @@ static const struct verb {
 	/* Milliseconds, and the nodes at the other end. */
 	{ "cut", cut, false }, { "hold", cut, true },
 	{ "cut-both", partition, false }, { "hold-both", partition, true },
+	/* Milliseconds, and a number that chooses a quarter of the types of lines, which the node does not get. */
+	{ "lose-types", lose_types, 0 },
 	/* Milliseconds. */
 	{ "pause", stall, PROCESS }, { "stall-disk", stall, DISK }, { "clog-output", stall, OUTPUT },
 	{ "stall-program", stall, PROGRAM },

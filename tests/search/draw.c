@@ -12,11 +12,12 @@ struct features with;
 /* The features that a seed of this theme always has, and those that it often has. */
 static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_sessions", "sessions txn", "merges few_sessions few_answers needs odd_texts snapshots crashes" },
-	{ "on_leaders", "aimed cuts", "holds pauses transfers sessions hints lease_reads echoes same_text" },
-	{ "on_members", "members", "aimed crashes cuts holds pauses wipes snapshots echoes outages" },
+	{ "on_leaders", "aimed cuts",
+	  "deafness holds pauses transfers sessions hints lease_reads echoes same_text" },
+	{ "on_members", "members", "aimed crashes cuts deafness pauses wipes snapshots echoes outages" },
 	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes down" },
 	{ "on_registers", "paxos registers knobs",
-	  "backups members many_keys snapshots aimed crashes cuts loss echoes" },
+	  "backups members many_keys snapshots aimed crashes deafness loss echoes" },
 	{ "on_files", "snapshots probes",
 	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
 	{ "on_clusters", "strangers restore backups",

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT };
+enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES };
 
 static const struct fault {
 	const bool *feature;
@@ -31,7 +31,7 @@ static const struct fault {
 	{ &with.bad_programs, "stall-program", TIME, 4, true }, { &with.bad_programs, "kill-program", TIME, 3, false },
 	{ &with.restore, "restore", PLAIN, 6, false }, { &with.anew, "begin-anew", PLAIN, 2, false },
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
-	{ &with.rivals, "found-rival", CONTACT, 12, false },
+	{ &with.rivals, "found-rival", CONTACT, 12, false }, { &with.deafness, "lose-types", TYPES, 8, true },
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
 };
 
@@ -150,6 +150,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 
 		buf_printf(action, " %" PRIu64 " %" PRIu64, draw_chance(50) ? set.first + 1 - two : 0, two);
 	}
+	if (shape == TYPES)
+		buf_printf(action, " %" PRIu64, draw_below(1000));
 	if (shape == CALLS)
 		buf_printf(action, " %" PRIu64, draw_scale(40));
 	if (shape == DAMAGE || shape == LIVE_DAMAGE) {

@@ -184,6 +184,14 @@ static bool is_rare(uint64_t type)
 	return ++seen[type % TYPES] * RARE <= ++all;
 }
 
+/* Random loss hardly ever takes every line of one type and lets the rest pass. */
+static bool is_deaf(const struct node *n, uint64_t type)
+{
+	uint64_t dice = type ^ n->deaf_dice;
+
+	return n->deaf_ns > world.now_ns && !random_below(&dice, 4);
+}
+
 /* A line may be repeated at any later time. It does most harm just when its receiver expects one of that type. */
 static void echo_line(struct link *link, struct echo *echo, const struct line *line, bool rare, uint64_t delay_ns)
 {
@@ -225,7 +233,7 @@ void network_send(struct node *from, struct node *to, const char *text, size_t l
 		delay_ns += set.far_ms * MS;
 	if (leaves_ns > world.now_ns)
 		delay_ns += leaves_ns - world.now_ns;
-	if (link->cut_ns > world.now_ns || happens(link, set.loss))
+	if (link->cut_ns > world.now_ns || is_deaf(to, type) || happens(link, set.loss))
 		return;
 	line = new_line(from, to, text, len);
 	if (set.echoes)
@@ -254,6 +262,7 @@ void quiet_for(uint64_t ns)
 	network_cut(world.all, world.all, 0, false);
 	network_cut(world.all, world.all, 0, true);
 	EACH_NODE(n, world.all) {
+		n->deaf_ns = 0;
 		if (n->gone)
 			continue;
 		n->paused_ns = n->clogged_ns = n->order.disk_stalled_ns = n->order.program_stalled_ns = 0;

@@ -87,7 +87,7 @@ const char *plan_take(void);
 	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
 	X(timers, 20) X(clocks, 20) X(other_quorums, 25) X(long_lines, 25) X(long_run, 12) X(odd_texts, 30) \
 	X(metrics, 10) X(idle, 45) X(echoes, 30) X(pipelines, 40) X(probes, 60) X(outages, 30) X(early, 8) \
-	X(relapses, 40) X(rivals, 4) \
+	X(relapses, 40) X(rivals, 4) X(deafness, 35) \
 	X(by_init, 20) X(absent, 8) X(snapshots, 85) X(small, 55) X(knobs, 85) X(few_sessions, 35) \
 	X(few_answers, 30) X(few_changes, 40) X(few_waiting, 20) X(batches, 50) X(far, 10) X(slow_disk, 15) \
 	X(loss, 45) X(late, 50) X(twice, 40) X(cuts, 60) X(holds, 35) X(crashes, 65) X(power, 50) X(trips, 40) \

@@ -35,6 +35,7 @@ struct node {
 	uint64_t input_ns;              /* when it reads that */
 	uint64_t start_ns;              /* when it starts again, or NEVER */
 	uint64_t paused_ns, clogged_ns; /* until when */
+	uint64_t deaf_ns, deaf_dice;    /* until then it gets no lines of the types that these dice choose */
 	uint64_t off_ns;                /* how long it stays down if it ends by itself */
 	size_t errors_shown;
 	bool trip_cuts_power, may_fail, may_end;
