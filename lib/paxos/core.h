@@ -406,6 +406,8 @@ static inline const struct paxos_quorums *paxos_quorums_of(const struct paxos *c
 }
 uint32_t paxos_voters(const struct paxos_config *);
 uint32_t paxos_quorum_size(const struct paxos_quorums *, uint32_t voters, enum paxos_phase);
+/* May these be the voters?  Too few are safe: the missing ones act like voters that never reply. */
+bool paxos_quorums_meet(const struct paxos_quorums *, const struct paxos_config *);
 /* Replaces `least` by the count that it means for so many voters. */
 struct paxos_quorums paxos_quorums_complete(struct paxos_quorums, uint32_t voters);
 /* What a voter, ours if the peer is NULL, has reached. */

@@ -28,20 +28,6 @@ enum paxos_refusal paxos_may_change(const struct paxos *c)
 	return PAXOS_TAKEN;
 }
 
-/*
- * May these be the voters?  Members that lost their disks are learners for a while.  A subset of voters whose quorums
- * intersect is safe too: the missing ones act like voters that never reply.
- */
-static bool quorums_allow(const struct paxos *c, const struct paxos_config *config)
-{
-	struct paxos_config all = *config;
-
-	for (uint32_t i = 0; i < all.count; i++)
-		all.member[i].voter = true;
-	return !paxos_quorums_wrong(paxos_quorums_of(c, config), config) ||
-	       !paxos_quorums_wrong(paxos_quorums_of(c, config), &all);
-}
-
 enum paxos_refusal paxos_change(struct paxos *c, struct paxos_config *config, const struct paxos_member *was)
 {
 	const struct paxos_config *chosen = paxos_config_chosen(c);
@@ -83,7 +69,7 @@ enum paxos_refusal paxos_join(struct paxos *c, const char *name)
 	paxos_name_set(m->name, name);
 	/* What it could never become it need not begin. */
 	m->voter = true;
-	if (!quorums_allow(c, &config))
+	if (!paxos_quorums_meet(paxos_quorums_of(c, &config), &config))
 		return PAXOS_QUORUMS;
 	m->voter = false;
 	return paxos_change(c, &config, NULL);
@@ -175,7 +161,7 @@ static bool set_member(struct paxos *c, const struct paxos_peer *p, bool voter, 
 		config.member[i].voter = voter;
 		config.member[i].incarnation = incarnation;
 	}
-	if (voter && !quorums_allow(c, &config))
+	if (voter && !paxos_quorums_meet(paxos_quorums_of(c, &config), &config))
 		return false;
 	return paxos_change(c, &config, was.voter || voter ? &was : NULL) == PAXOS_TAKEN;
 }

@@ -50,6 +50,16 @@ static uint32_t times_in_grid(const struct paxos_quorums *q, const char *name)
 	return n;
 }
 
+bool paxos_quorums_meet(const struct paxos_quorums *q, const struct paxos_config *config)
+{
+	uint32_t n = paxos_voters(config);
+
+	for (uint32_t i = 0; i < config->count && q->rows; i++)
+		if (config->member[i].voter && times_in_grid(q, config->member[i].name) != 1)
+			return false;
+	return q->rows || paxos_quorum_size(q, n, PAXOS_PHASE_1) + paxos_quorum_size(q, n, PAXOS_PHASE_2) > n;
+}
+
 static const char *grid_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
 {
 	for (uint32_t row = 0; row < q->rows; row++) {
@@ -65,10 +75,7 @@ static const char *grid_wrong(const struct paxos_quorums *q, const struct paxos_
 		if (names == 0)
 			return "the grid has an empty row";
 	}
-	for (uint32_t i = 0; i < config->count; i++)
-		if (config->member[i].voter && times_in_grid(q, config->member[i].name) != 1)
-			return "the grid does not have every voter once";
-	return NULL;
+	return paxos_quorums_meet(q, config) ? NULL : "the grid does not have every voter once";
 }
 
 bool paxos_quorums_are_majorities(const struct paxos_quorums *q)
@@ -89,7 +96,7 @@ const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxo
 		return NULL;
 	if (paxos_quorum_size(q, n, PAXOS_PHASE_1) > n || paxos_quorum_size(q, n, PAXOS_PHASE_2) > n)
 		return "a quorum is larger than the cluster";
-	if (paxos_quorum_size(q, n, PAXOS_PHASE_1) + paxos_quorum_size(q, n, PAXOS_PHASE_2) <= n)
+	if (!paxos_quorums_meet(q, config))
 		return "two quorums of the two phases need not meet";
 	return NULL;
 }
