@@ -50,7 +50,7 @@
 	X(batch_us, 0)                  /* a node reads its input only this often */ \
 	X(turns, 200)                   /* see struct order */ \
 	X(disk_us, 0) \
-	X(fast_disks, 0)                /* the set whose disks take 1 ms instead */ \
+	X(fast_disks, 0)                /* the set whose disks take a tenth of that */ \
 	X(program_us, 0) \
 	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \

@@ -79,7 +79,7 @@ void process_start(struct node *n, const char *const *argv)
 		n->announced = 0;
 	spawn(n, argv);
 	n->order = (struct order){
-		.disk_ns = n->bit & set.fast_disks ? MS : set.disk_us * 1000, .program_ns = set.program_us * 1000,
+		.disk_ns = set.disk_us * (n->bit & set.fast_disks ? 100 : 1000), .program_ns = set.program_us * 1000,
 		.turns = (uint32_t)set.turns, .journals = n->journal,
 	};
 	n->order.seed = random_next(&dice);

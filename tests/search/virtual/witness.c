@@ -16,6 +16,7 @@
 #include "tests/search/virtual/virtual.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 WRAP(load_begin);
 WRAP(notify_ready);
@@ -112,8 +113,8 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 
 	note_gaps(n);
 	/* A process that is about to exit may acknowledge entries after its last call of witness_report. */
-	if (e->kind == EVENT_PERSISTED && e->index > report.persisted)
-		report.persisted = e->index;
+	if (e->kind == EVENT_PERSISTED)
+		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
 	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
 		buf_printf(&output, "!transfers %s\n", e->name);
 	return outcome;
@@ -167,7 +168,7 @@ void witness_report(void)
 	report.leads = driver_leads(node);
 	report.hands_over = node->leads && !report.leads;
 	report.commit = node->commit;
-	report.persisted = node->persisted > last_gap ? node->persisted : last_gap;
+	report.persisted = MAX(node->persisted, last_gap);
 	report.snapshot = node->snapshot_index;
 	report.id = node->identity.id;
 	report.epoch = node->epoch;
