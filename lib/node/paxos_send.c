@@ -8,6 +8,7 @@
  */
 #include "lib/base/knob.h"
 #include "lib/node/paxos_inside.h"
+#include "lib/node/slow_disk.h"
 
 #include <assert.h>
 
@@ -125,6 +126,9 @@ void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 	const char *list = list_field(m);
 	struct paxos_message part = *m;
 
+	/* A leader whose disk hangs must not hand over to another node whose disk hangs. */
+	if (m->type == PAXOS_ACCEPTED && slow_disk_stuck(d->node))
+		part.passive = true;
 	do {
 		uint32_t left = list ? part.count - write_list(d, &part) : 0;
 

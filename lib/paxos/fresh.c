@@ -197,7 +197,13 @@ bool paxos_is_late(struct paxos *c, const struct paxos_message *m)
 {
 	const struct paxos_peer *p = paxos_peer_find(c, m->peer);
 
-	return p && p->asker && m->incarnation && m->incarnation != p->asker && !is_named(c, m->peer, m->incarnation);
+	if (!p || !m->incarnation)
+		return false;
+	/* One directory runs at a time.  A late reply of another one would make the leader send its log again. */
+	if (c->state == PAXOS_LEADS && p->answered && p->incarnation && m->incarnation != p->incarnation &&
+	    !paxos_is_silent(c, p))
+		return true;
+	return p->asker && m->incarnation != p->asker && !is_named(c, m->peer, m->incarnation);
 }
 
 /* --- As the one who is fresh --- */
