@@ -255,8 +255,10 @@ static size_t byte_at(uint64_t place, size_t last_record)
 
 bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t place)
 {
-	glob_t files = files_of(n, file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
-	size_t i = files.gl_pathc ? files.gl_pathc - 1 - file % SNAPSHOTS_ONLY % files.gl_pathc : 0;
+	glob_t files = files_of(n, file == OLDEST_SEGMENT ? "*.log" :
+				file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
+	size_t last = files.gl_pathc - 1;
+	size_t i = files.gl_pathc && file != OLDEST_SEGMENT ? last - file % SNAPSHOTS_ONLY % files.gl_pathc : 0;
 	const char *path = files.gl_pathc ? files.gl_pathv[i] : NULL;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	size_t records = fd < 0 ? 0 : last_record(fd), at = byte_at(place, records);
@@ -264,7 +266,7 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 	bool is_new = path && strstr(path, ".snapshot") && directory_snapshot(n) > n->report.snapshot;
 
 	/* Without its only file the directory would be an empty one, which is another fault. */
-	if (records && (files.gl_pathc > 1 || file >= SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
+	if (records && (files.gl_pathc > 1 || file == SNAPSHOTS_ONLY || how == DAMAGE_FLIP || how == DAMAGE_ZERO))
 		done = how == DAMAGE_REMOVE ? !unlink(path) :
 		       how == DAMAGE_REPLACE ? replace(fd, &files, i) : spoil(fd, how, at);
 	if (fd >= 0)

@@ -16,20 +16,19 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "deafness holds pauses transfers sessions hints lease_reads echoes same_text" },
 	{ "on_members", "members", "aimed crashes cuts deafness pauses wipes snapshots echoes outages" },
 	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes down" },
-	{ "on_registers", "paxos registers knobs",
-	  "backups members many_keys snapshots aimed crashes deafness loss echoes" },
+	{ "on_registers", "paxos registers knobs backups",
+	  "members many_keys snapshots aimed crashes cuts loss echoes probes" },
 	{ "on_files", "snapshots probes",
 	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
-	{ "on_clusters", "strangers restore backups",
-	  "echoes wipes any_loss members snapshots by_init trips aimed relapses" },
+	{ "on_clusters", "strangers restore backups echoes", "wipes any_loss members by_init trips aimed relapses" },
 	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down relapses" },
 	{ "on_losses", "wipes", "any_loss rivals anew restore strangers members crashes aimed relapses" },
 	{ "on_slowness", "slow_disk", "members transfers stalls down registers crashes outages" },
-	{ "on_catching_up", "snapshots big small",
-	  "knobs many_keys members wipes any_loss crashes live_damage aimed probes idle" },
+	{ "on_catching_up", "snapshots big small members", "knobs many_keys wipes crashes live_damage aimed probes" },
+	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle" },
 	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
-	{ "on_overload", "few_waiting bursts", "pipelines sessions stalls big cuts transfers clogs" },
+	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
 
@@ -58,7 +57,7 @@ static const struct { const bool *feature; const char *name; uint64_t one, other
 	{ &with.few_changes, "KV_CHANGES_BYTES_MAX", 2 << 10, 16 << 10 },
 	{ &with.few_waiting, "NODE_REQUESTS_MAX", 4, 16 }, { &with.few_waiting, "NODE_WATCHES_MAX", 1, 3 },
 	{ &with.few_waiting, "NODE_CHANGES_MAX", 2, 3 }, { &with.few_waiting, "KV_LEASES_MAX", 2, 3 },
-	{ &with.few_waiting, "NODE_BACKLOG_BYTES", 2000, 20000 },
+	{ &with.few_waiting, "NODE_BACKLOG_BYTES", 1000, 8000 },
 	{ &with.few_waiting, "NODE_REQUEST_BYTES_MAX", 16 << 10, 64 << 10 },
 };
 
@@ -213,7 +212,7 @@ static void draw_options(void)
 	put("metrics", with.metrics);
 	put("lease_reads", with.lease_reads);
 	put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
-	put("segment_kb", DRAW(4, 4, 16, 64));
+	put("segment_kb", with.damage && draw_chance(50) ? 4 : DRAW(4, 4, 16, 64));
 	if (with.timers) {
 		put("election_ms", DRAW(100, 150, 400));
 		put("heartbeat_ms", DRAW(15, 30, 60));
@@ -241,7 +240,7 @@ static void draw_surroundings(void)
 	put("loss", with.loss ? DRAW(5, 30, 120) : 0);
 	put("late", with.late ? DRAW(5, 30, 120) : 0);
 	put("twice", with.twice ? DRAW(5, 30, 120) : 0);
-	put("echoes", with.echoes ? DRAW(2, 10, 50) : 0);
+	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
 	put("any_loss", with.any_loss);

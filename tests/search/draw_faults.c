@@ -22,7 +22,7 @@ static const struct fault {
 	{ &with.clogs, "clog-output", TIME, 6, false }, { &with.hints, "peer-down", HINT, 5, false },
 	{ &with.wipes, "wipe", TIME, 6, true },
 	{ &with.damage, "flip-bit", DAMAGE, 2, false }, { &with.damage, "zero-block", DAMAGE, 2, false },
-	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 2, false },
+	{ &with.damage, "truncate-file", DAMAGE, 2, false }, { &with.damage, "remove-file", DAMAGE, 3, false },
 	{ &with.live_damage, "flip-bit", LIVE_DAMAGE, 3, false },
 	{ &with.live_damage, "zero-block", LIVE_DAMAGE, 1, false },
 	{ &with.live_damage, "truncate-file", LIVE_DAMAGE, 1, false },
@@ -158,7 +158,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 		/* A running node reads little but its newest snapshot. */
 		bool snapshot = draw_chance(shape == DAMAGE ? 25 : 65);
 
-		buf_printf(action, " %" PRIu64, snapshot ? SNAPSHOTS_ONLY : draw_below(DRAW(3, 60)));
+		buf_printf(action, " %" PRIu64,
+			   snapshot ? SNAPSHOTS_ONLY : draw_chance(30) ? OLDEST_SEGMENT : draw_below(DRAW(3, 60)));
 		buf_printf(action, " %" PRIu64, draw_chance(30) ? DRAW(999, LAST_RECORD) : draw_below(1000));
 	}
 }

@@ -27,7 +27,7 @@ static void judge_resignation(const struct node *n, const struct report *report)
 	    report->commit > n->report.commit || !world.ending || world.now_ns < settled_ns || n->gone || n->may_end)
 		return;
 	/* A node whose disk is far behind drops messages. */
-	if (set.disk_us >= 100000 && plan_knob("NODE_BACKLOG_BYTES", 0))
+	if (plan_knob("NODE_BACKLOG_BYTES", NEVER) < (set.disk_us >= 100000 ? NEVER : 64 << 10))
 		return;
 	if (n->bit & latest()->voters & ~set.far && !(latest()->voters & ~whole_nodes()) &&
 	    is_quorum(latest()->voters, ~set.far))

@@ -175,6 +175,7 @@ void operator_bring_back(struct node *);
 /* --- directory.c --- */
 enum damage { DAMAGE_FLIP, DAMAGE_ZERO, DAMAGE_TRUNCATE, DAMAGE_REMOVE, DAMAGE_REPLACE };
 enum { SNAPSHOTS_ONLY = 100 };          /* added to `file`: it counts from the newest snapshot */
+enum { OLDEST_SEGMENT = 200 };          /* a `file` */
 enum { LAST_RECORD = 1000 };            /* a `place` */
 
 void directory_remove(const char *path);
