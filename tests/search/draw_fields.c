@@ -476,7 +476,7 @@ static struct kind kinds[] = {
 	{ &with.machine, "apply", draw_apply, 80, SESSION }, { &with.registers, "propose", draw_propose, 15, 0 },
 	{ &with.registers, "change", draw_change, 60, 0 }, { &with.members, "join", draw_join, 5, 0 },
 	{ &with.members, "leave", draw_leave, 3, 0 }, { &with.anew, "join", draw_join, 3, 0 },
-	{ &with.transfers, "transfer", draw_transfer, 4, 0 }, { &with.backups, "backup", draw_backup, 5, 0 },
+	{ &with.transfers, "transfer", draw_transfer, 4, 0 }, { &with.backups, "backup", draw_backup, 8, 0 },
 	{ &always, "snapshot", NULL, 1, 0 }, { &with.snapshots, "snapshot", NULL, 1, 0 }, { &always, "status", NULL, 1, 0 },
 	{ &with.malformed, "", draw_malformed, 5, 0 }, { &with.sessions, "", draw_retry, 40, 0 },
 };

@@ -26,8 +26,8 @@ static void judge_resignation(const struct node *n, const struct report *report)
 	if (!n->report.leads || report->leads || report->hands_over || report->epoch != n->report.epoch ||
 	    report->commit > n->report.commit || !world.ending || world.now_ns < settled_ns || n->gone || n->may_end)
 		return;
-	/* A node whose disk is far behind drops messages. */
-	if (plan_knob("NODE_BACKLOG_BYTES", NEVER) < (set.disk_us >= 100000 ? NEVER : 64 << 10))
+	/* In Paxos a deposed leader keeps its epoch too. A node whose disk is far behind drops messages. */
+	if (set.paxos || (set.disk_us >= 100000 && plan_knob("NODE_BACKLOG_BYTES", 0)))
 		return;
 	if (n->bit & latest()->voters & ~set.far && !(latest()->voters & ~whole_nodes()) &&
 	    is_quorum(latest()->voters, ~set.far))
