@@ -230,6 +230,7 @@ void operator_begin(void)
 
 	if (!set.first || set.first + set.spare > NODES)
 		die(EXIT_DATA, "a plan has 1 to %d nodes", NODES);
+	most_voters = (unsigned)set.first;
 	world.first = (1U << set.first) - 1;
 	world.all = (1U << (set.first + set.spare)) - 1;
 	history_begin(NULL, 0, 0, world.first);
