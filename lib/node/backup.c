@@ -52,16 +52,18 @@ static void put_head(struct node *n, struct backup *b)
 }
 
 /* Its first and its last record stay out: the file's own come in their place.  False: the disk does not give them. */
-static bool cut(struct backup *b)
+static bool cut(struct backup *b, uint64_t index)
 {
-	char first[FIRST_BYTES], last[LAST_BYTES] = "";
+	char first[FIRST_BYTES], last[LAST_BYTES] = "", field[48];
 	off_t tail = lseek(b->fd, 0, SEEK_END) - LAST_BYTES;
 	ssize_t len = pread(b->fd, first, FIRST_BYTES, 0);
 	const char *head_end = len > 0 ? memchr(first, '\n', (size_t)len) : NULL;
 	const char *newline = pread(b->fd, last, LAST_BYTES - 1, tail) > 0 ? strrchr(last, '\n') : NULL;
 	const char *count = newline ? strstr(newline, "\"lines\":") : NULL;
 
-	if (!head_end || !count)
+	/* The file may have been replaced by another snapshot since it was checked. */
+	snprintf(field, sizeof(field), "\"last_included_index\":%" PRIu64 ",", index);
+	if (!head_end || !count || !memmem(first, (size_t)(head_end - first), field, strlen(field)))
 		return false;
 	b->from = (uint64_t)(head_end + 1 - first);
 	b->upto = (uint64_t)(tail + (newline + 1 - last));
@@ -117,7 +119,7 @@ static struct backup *make(struct node *n, const struct buf *beside)
 	b = &n->backup[n->backups++];
 	*b = (struct backup){ .number = cluster_draw(n), .fd = fd, .lines = 1, .reader = backup_new() };
 	put_head(n, b);
-	if (fd >= 0 && !cut(b)) {
+	if (fd >= 0 && !cut(b, n->snapshot_index)) {
 		drop(n, b);
 		return NULL;
 	}

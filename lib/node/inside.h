@@ -103,7 +103,7 @@ struct node {
 
 	/* request.c: taken in this turn, slices of the input */
 	struct wire_text *batch;
-	size_t batch_count, batch_room;
+	size_t batch_count, batch_room, batch_bytes;
 	size_t batch_start;             /* where `pending` has the first of them, its key not known yet */
 	struct queue pending;           /* key: index in the log; in place of a body what the machine found in it */
 	uint64_t placed;                /* bytes of `pending`, ever, up to where request_places has looked */

@@ -101,6 +101,7 @@ static void propose_with_the_turn(struct node *n, const struct origin *o, struct
 	if (!n->batch_count)
 		n->batch_start = n->pending.bytes.len;
 	n->batch[n->batch_count++] = body;
+	n->batch_bytes += body.len;
 	queue_push(&n->pending, 0, o, found);
 }
 
@@ -214,7 +215,7 @@ static void propose_batch(struct node *n)
 		n->pending.bytes.len = n->batch_start;
 		n->pending.count -= n->batch_count;
 	}
-	n->batch_count = 0;
+	n->batch_count = n->batch_bytes = 0;
 }
 
 static void take_unrouted(struct node *n)

@@ -32,7 +32,7 @@ static bool is_hung(const struct node *n)
 /* A hung leader holds writes back at any backlog: the successor must catch up, and its disk may be slow. */
 bool slow_disk_backlog(const struct node *n)
 {
-	return store_pending(n->store) >= NODE_BACKLOG_BYTES || is_hung(n);
+	return store_pending(n->store) + n->batch_bytes >= NODE_BACKLOG_BYTES || is_hung(n);
 }
 
 /* Twice the backlog, so that a leader that has stopped proposing can still hand over and learn of its successor. */

@@ -78,8 +78,8 @@ static nodeset good_nodes(void)
 /* A change of members may be in some logs without being committed, so each node's view counts. */
 static bool is_promised(const char **views)
 {
-	nodeset good = good_nodes();
-	bool promised = is_quorum(latest()->voters, good) && !(set.plain & world.first);
+	nodeset good = good_nodes(), voters[NODES + 1] = { latest()->voters };
+	size_t count = 1;
 
 	*views = "";
 	EACH_NODE(n, healthy()) {
@@ -91,13 +91,18 @@ static bool is_promised(const char **views)
 		run_for(set.batch_us * 1000 + MS);
 		said = status->reply;
 		if (json_array_size(field(said, "voters")))
-			promised &= is_quorum(nodes_in(field(said, "voters")), good);
+			voters[count++] = nodes_in(field(said, "voters"));
+		/* A Paxos member that crashed before it first voted counts as down. */
+		if (n->interrupted && json_is_false(field(said, "votes")) && history->top > history->inherited)
+			good &= ~n->bit;
 		*views = text_of("%s; %s%s %s commit %" PRIu64 " last %" PRIu64 " voters %s", *views, n->name,
 				 n->lost ? " (lost)" : n->damaged ? " (damaged)" : "", string_of(field(said, "role")),
 				 number_in(said, "commit_index"), number_in(said, "last_index"),
 				 shown(field(said, "voters")));
 	}
-	return promised;
+	while (count && is_quorum(voters[count - 1], good))
+		count--;
+	return !count && !(set.plain & world.first);
 }
 
 static void take_down(struct node *n)
@@ -302,18 +307,29 @@ static bool have_caught_up(void)
 	return true;
 }
 
+static uint64_t all_applied(void)
+{
+	uint64_t sum = 1;
+
+	EACH_NODE(n, healthy())
+		sum += n->applied;
+	return sum;
+}
+
 /* False: the stage was not reached. That is a finding if the manual still promises it. */
 static bool reach(bool (*is_reached)(void))
 {
 	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
-	uint64_t end_ns = world.now_ns + patience_ns;
-	bool is_slow = set.disk_us >= 100000;
+	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
+	unsigned retries = set.disk_us >= 100000 ? 8 : 0;
 	const char *views;
 
 	while (!is_reached()) {
-		/* Tiny windows and slices on a slow disk carry less than the load, so the stage gets another try without it. */
-		if (world.now_ns > end_ns && is_slow) {
-			is_slow = loads = false;
+		/* Tiny windows on a slow disk carry less than the load: the stage continues without it while it advances. */
+		if (world.now_ns > end_ns && retries && all_applied() != applied) {
+			retries--;
+			loads = false;
+			applied = all_applied();
 			end_ns += patience_ns;
 		} else if (world.now_ns > end_ns) {
 			if (is_promised(&views))
