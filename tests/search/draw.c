@@ -16,8 +16,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "deafness holds pauses transfers sessions hints lease_reads echoes same_text" },
 	{ "on_members", "members", "aimed crashes cuts deafness pauses wipes snapshots echoes outages" },
 	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes down" },
-	{ "on_registers", "paxos registers knobs backups echoes",
-	  "members many_keys snapshots aimed crashes cuts loss probes" },
+	{ "on_registers", "paxos registers knobs backups echoes many_keys",
+	  "members snapshots aimed crashes cuts loss probes" },
 	{ "on_files", "snapshots probes",
 	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
 	{ "on_clusters", "strangers restore backups echoes", "wipes any_loss members by_init trips aimed relapses" },
@@ -227,7 +227,7 @@ static void draw_options(void)
 
 static void draw_surroundings(void)
 {
-	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew;
+	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew || with.few_answers;
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
 	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);

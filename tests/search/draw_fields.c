@@ -216,7 +216,7 @@ static bool draw_merge(void)
 	const json_t *items = page ? field(page->reply, "items") : NULL;
 	size_t start = out->len;
 
-	if (with.merges && !page && draw_chance(10))
+	if (with.merges && !page && draw_chance(25))
 		put_foreign_sessions();
 	for (size_t i = 0; i < json_array_size(items); i++) {
 		if (draw_chance(10) || out->len + strlen(json_text(json_array_get(items, i))) > BIG_BYTES)

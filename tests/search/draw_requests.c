@@ -49,8 +49,9 @@ static void put_session_fields(void)
 {
 	static struct { uint64_t name, seq; } sessions[SESSIONS];
 	uint64_t which = draw_below(1 + set.seed % SESSIONS);
+	unsigned percent_new = with.few_sessions ? 25 : with.few_answers ? 10 : 4;
 
-	if (!sessions[which].name || draw_chance(with.few_sessions ? 25 : 4) || sessions[which].seq > 100) {
+	if (!sessions[which].name || draw_chance(percent_new) || sessions[which].seq > 100) {
 		sessions[which].name = ++draft.counter;
 		sessions[which].seq = 0;
 	}
