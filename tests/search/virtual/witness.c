@@ -112,7 +112,8 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 	const struct outcome *outcome = real_driver_event(n, e);
 
 	note_gaps(n);
-	/* A process that is about to exit may acknowledge entries after its last call of witness_report. */
+	/* A process that is about to exit may commit or acknowledge entries after its last witness_report. */
+	report.commit = n->commit;
 	if (e->kind == EVENT_PERSISTED)
 		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
 	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
