@@ -20,6 +20,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "members snapshots aimed crashes cuts loss probes" },
 	{ "on_files", "snapshots probes",
 	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
+	{ "on_stops", "stops relapses", "disk_errors trips power stalls bursts transfers machine clogs" },
 	{ "on_clusters", "strangers restore backups echoes", "wipes any_loss members by_init trips aimed relapses" },
 	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down relapses" },
 	{ "on_losses", "wipes", "any_loss rivals anew restore strangers members crashes aimed relapses" },

@@ -27,7 +27,7 @@ static void judge_resignation(const struct node *n, const struct report *report)
 	    report->commit > n->report.commit || !world.ending || world.now_ns < settled_ns || n->gone || n->may_end)
 		return;
 	/* In Paxos a deposed leader keeps its epoch too. A node whose disk is far behind drops messages. */
-	if (set.paxos || (set.disk_us >= 100000 && plan_knob("NODE_BACKLOG_BYTES", 0)))
+	if (set.paxos || (set.disk_us >= 100000 && plan_knob("NODE_BACKLOG_BYTES", NEVER) < 64 << 10))
 		return;
 	if (n->bit & latest()->voters & ~set.far && !(latest()->voters & ~whole_nodes()) &&
 	    is_quorum(latest()->voters, ~set.far))
