@@ -118,10 +118,12 @@ void paxos_recv_accepted(struct paxos *c, const struct paxos_message *m)
 		paxos_landed(c, p);
 	}
 	paxos_read_acked(c, p, m->round);
-	if (m->count)
+	if (m->count) {
 		landed(c, p, m->slot, last);
-	else if (m->slot > p->match && m->slot < p->next)
-		paxos_rewind(c, p, p->lacks = m->slot);
+	} else if (m->slot > p->match && m->slot < p->next) {
+		p->lacks = p->lacks && p->lacks < m->slot ? p->lacks : m->slot;
+		paxos_rewind(c, p, m->slot);
+	}
 	paxos_catch_up(c, p);
 	if (knew) {
 		paxos_peer_drop(c, p);

@@ -149,8 +149,7 @@ struct paxos_message *paxos_answer(struct paxos *c, const struct paxos_message *
 	reply->passive = !(c->options.roles & PAXOS_PROPOSER);
 	reply->abstains = c->stands_in;
 	reply->quorums = c->requested;
-	/* What it says of a slot is a vote; and a lease rests on a promise that no crash takes back. */
-	reply->after_persist = (count > 0 && paxos_is_pending(c)) || (c->options.lease_reads && c->promise_record > c->durable);
+	reply->after_persist = count > 0 && paxos_is_pending(c);
 	return reply;
 }
 

@@ -79,7 +79,7 @@ struct paxos_peer {
 	paxos_slot match, next;
 	paxos_slot chosen;              /* what it says to know as chosen */
 	paxos_slot chosen_sent;
-	paxos_slot lacks;               /* a slot it said that it has not: its value goes */
+	paxos_slot lacks;               /* the first slot that it reported missing; 0: none */
 	uint64_t heard_ns;              /* or when we began to lead */
 	bool answered;                  /* since then */
 	bool silent;                    /* nothing was heard for long: heartbeats alone */

@@ -105,10 +105,11 @@ static bool propose_again(struct paxos *c, struct paxos_peer *p)
 	struct paxos_message *m;
 	paxos_slot last;
 
-	if (p->next > c->found || p->next == p->lacks)
+	/* After a miss it gets the values: each further miss would repeat all the later questions. */
+	if (p->next > c->found || (p->lacks && p->next >= p->lacks))
 		return false;
 	in = paxos_slots_run(&c->before, p->next, &last);
-	if (last >= p->lacks && p->lacks > p->next)
+	if (p->lacks && last >= p->lacks)
 		last = p->lacks - 1;
 	if (last - p->next >= UINT32_MAX)
 		last = p->next + UINT32_MAX - 1;

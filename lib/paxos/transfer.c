@@ -78,10 +78,8 @@ void paxos_transfer_advance(struct paxos *c)
 
 void paxos_transfer_heartbeat(struct paxos *c)
 {
-	struct paxos_peer *p = NULL;
+	struct paxos_peer *p = c->transferring.told ? paxos_peer_find(c, c->transferring.target) : NULL;
 
-	if (paxos_transferring(c) && c->transferring.told)
-		p = paxos_peer_find(c, c->transferring.target);
 	if (p)
 		paxos_send_prepare_now(c, p);
 }
