@@ -306,6 +306,22 @@ raft_only() {
 	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }
 
+@test "a joiner whose snapshot waits to be loaded keeps the number of its cluster" {
+	raft_only
+	request 1500 n1 '"type":"snapshot"' | simulate 1 2
+	head='"term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0'
+	# In real time the lines of a file are taken in one turn, before the snapshot is loaded.
+	{
+		jq -Rsc '(split("\n")[0][9:] | fromjson | {last_included_index, last_included_term}) as $of |
+			{src: "n2", dest: "n4", body: ($of + {type: "install_snapshot", term: $of.last_included_term,
+			offset: 0, data: ., done: true, cluster: 5})}' n1/*.snapshot
+		echo '{"src":"n2","dest":"n4","body":{"type":"append_entries",'"$head"',"cluster":4}}'
+		request 1 n4 '"type":"status"'
+	} >lines
+	"$NODE" --id n4 --join --data n4 <lines >replies 2>log
+	assert_equal "$(reply 1 .cluster)" 5
+}
+
 @test "a leave of a learner ends its join with error 14" {
 	echo '{"at":"1005ms","type":"isolate","node":"n4","for":"1s"}' >>plan
 	{

@@ -243,7 +243,7 @@ void operator_begin(void)
 		n->start_ns = random_below(&world.dice, 20 * MS);
 		if (!(n->bit & set.plain))
 			operator_set_quorums(n, (struct quorums){ set.quorum1, set.quorum2 });
-		if (set.power && n->bit & world.all)
+		if (set.power && !set.in_memory && n->bit & world.all)
 			directory_open_journal(n);
 	}
 	grid = text_of("%s\n%s\n", names_of(upper, ""), names_of(world.first & ~upper, ""));
