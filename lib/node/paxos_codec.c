@@ -76,7 +76,8 @@ static const struct kind kinds[TYPES] = {
 	[PAXOS_HELLO_OK] = { "hello_ok", {
 		{ "asked", OPTIONAL, LOG, AT(round) }, { "fresh", FLAG, LOG, AT(fresh) }, { "unsure", FLAG, LOG, AT(unsure) },
 		{ "forgot", FLAG, LOG, AT(forgot) }, { "known", FLAG, LOG, AT(known) },
-		{ "stranger", FLAG, LOG, AT(stranger) }, { "incarnation", OPTIONAL, LOG, AT(incarnation) }, THE_OPTIONS } },
+		{ "stranger", FLAG, LOG, AT(stranger) },
+		{ "incarnation", OPTIONAL, LOG, AT(incarnation) }, THE_OPTIONS } },
 	[PAXOS_SYNC] = { "sync", {
 		{ "epoch", OPTIONAL, LOG, AT(epoch) }, { "after", NAME, LOG, AT(after) },
 		{ "nonce", OPTIONAL, LOG, AT(round) } } },

@@ -3,8 +3,8 @@
  *
  * The core knows the sizes of slots only roughly, and those of registers not at all.  The limit is enforced here.  A
  * message has fields of bounded size, and at most one text, chunk or list.  A list has a single item, or at most
- * PAXOS_TEXT_BYTES_MAX as it is written.  An accept with more is sent as several messages.  Any other list is shortened,
- * and its receiver requests the rest.
+ * PAXOS_TEXT_BYTES_MAX as it is written.  An accept with more is sent as several messages.  Any other list is
+ * shortened, and its receiver requests the rest.
  */
 #include "lib/base/knob.h"
 #include "lib/node/paxos_inside.h"

@@ -185,7 +185,6 @@ static void accept(struct paxos *c, const struct paxos_message *m)
 {
 	paxos_slot last = m->slot + m->count - 1, slot = m->slot > c->chosen ? m->slot : c->chosen + 1;
 	paxos_slot have;
-	uint32_t at;
 
 	if (slot > last)
 		return;
@@ -202,10 +201,9 @@ static void accept(struct paxos *c, const struct paxos_message *m)
 		paxos_keep(c, slot, (uint32_t)(have - slot + 1), &m->ballot, PAXOS_ACCEPT_OWN, NULL, 0);
 		slot = have + 1;
 	}
-	if (slot > last)
-		return;
-	at = (uint32_t)(slot - m->slot);
-	paxos_keep(c, slot, m->count - at, &m->ballot, PAXOS_ACCEPT_INPUT, m->values, at);
+	if (slot <= last)
+		paxos_keep(c, slot, (uint32_t)(last - slot + 1), &m->ballot, PAXOS_ACCEPT_INPUT, m->values,
+			   (uint32_t)(slot - m->slot));
 }
 
 void paxos_recv_accept(struct paxos *c, const struct paxos_message *m)

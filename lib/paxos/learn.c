@@ -119,7 +119,7 @@ void paxos_recv_chosen(struct paxos *c, const struct paxos_message *m)
 	if (!paxos_obey(c, m))
 		return;
 	paxos_take_chosen(c, m->upto, &m->ballot);
-	/* A lease rests on a durable promise.  The reply itself does not wait, or a slow disk would depose the leader. */
+	/* A lease rests on a durable promise.  The reply does not wait, or a slow disk would depose the leader. */
 	paxos_answer(c, m, 0, 0)->round = c->options.lease_reads && c->promise_record > c->durable ? 0 : m->round;
 }
 

@@ -176,9 +176,9 @@ static bool is_to_be_let_in(const struct paxos *c, const struct paxos_peer *p)
 
 	if (!m || !p->answered || paxos_is_silent(c, p) || (!m->voter && p->incarnation))
 		return false;
-	if (m->incarnation && p->incarnation && p->incarnation != m->incarnation)
-		return true;
-	return p->let_in && p->unborn && m->incarnation != p->let_in && (p->incarnation == p->let_in || !p->incarnation);
+	return (m->incarnation && p->incarnation && p->incarnation != m->incarnation) ||
+	       (p->let_in && p->unborn && m->incarnation != p->let_in &&
+		(p->incarnation == p->let_in || !p->incarnation));
 }
 
 /* Most of the time there is nobody. */

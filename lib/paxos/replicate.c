@@ -15,7 +15,7 @@ enum {
 	BURST_BYTES = 1 << 20,          /* sent to one in a step: who makes more at once is not heard for too long */
 	NS_PER_BYTE = 100,              /* on the way to a follower, at the worst */
 };
-/* slots beyond what a learner has that it is sent: it is not waited for */
+/* Slots beyond its log that a learner is sent while it fetches older ones. */
 #define LEARNER_GAP_MAX KNOB(LEARNER_GAP_MAX, 1024)
 
 /* --- The window --- */
@@ -82,7 +82,9 @@ static struct paxos_message *send_accept(struct paxos *c, struct paxos_peer *p, 
 /* How far it may be sent: not for ever into a gap that it cannot close. */
 static paxos_slot limit(const struct paxos *c, const struct paxos_peer *p)
 {
-	paxos_slot has = paxos_has(c, p), far = has + (p->voter ? PAXOS_GAP_MAX / 2 : LEARNER_GAP_MAX);
+	paxos_slot has = paxos_has(c, p);
+	bool fetches = has + 1 < c->from || has + 1 < c->slots.first;
+	paxos_slot far = has + (fetches && !p->voter ? LEARNER_GAP_MAX : PAXOS_GAP_MAX / 2);
 
 	return p->chosen == 0 || far > c->slots.last ? c->slots.last : far;
 }
