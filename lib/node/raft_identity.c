@@ -99,7 +99,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&
 	    ((from_leader && !votes) || (founds && d->incarnation && number_in(line, "echo") != d->incarnation)))
 		return false;
-	m->established = !votes && identity_is_id(sender) && m->type != RAFT_HELLO;
+	m->established = !votes && identity_is_id(sender) && (m->type < RAFT_HELLO || m->asked == d->incarnation);
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = NULL;

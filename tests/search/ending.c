@@ -68,7 +68,7 @@ static nodeset good_nodes(void)
 {
 	nodeset good = whole_nodes() & running_nodes() & ~set.far;
 
-	EACH_NODE(n, good)
+	EACH_NODE(n, whole_nodes() & running_nodes())
 		if ((n->interrupted || world.greeted_late) && !n->admitted &&
 		    strstr(process_errors(n), "has taken part before"))
 			good &= world.greeted_late && history->top <= history->inherited ? 0 : ~n->bit;
