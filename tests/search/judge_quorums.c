@@ -73,6 +73,9 @@ static void judge_leave(const struct call *c)
 	if (!at || world.has_counts || set.grid ||
 	    !(nodes_in(json_pack("[O]", field(c->request, "node"))) & history->entry[at - 1].voters & ~members()))
 		return;
+	/* A late reply can be about an earlier removal of that node. */
+	if (last_removal(at - 1) > c->low)
+		return;
 	EACH_NODE(n, voters)
 		learned |= history->learned[n - world.node] >= at ? n->bit : 0;
 	if (2 * count_of(learned) < count_of(voters))

@@ -319,7 +319,8 @@ static void judge_report(struct node *n)
 		n->flushed = n->report.flushed;
 	if (n->admitted && n->flushed >= n->admitted)
 		n->lost = false;
-	if (n->report.heap_bytes > HEAP_BYTES_MAX)
+	/* Unread output has a limit of its own, which only some plans scale down. */
+	if (n->report.heap_bytes > HEAP_BYTES_MAX && (!n->order.clogged || plan_knob("NODE_OUTPUT_BYTES_MAX", 0)))
 		found("memory is not bounded", "%s has %" PRIu64 " bytes", n->name, n->report.heap_bytes);
 	if (n->report.busy_ns > 2 * SECOND) {
 		found("a node never rests", "%s", n->name);

@@ -127,6 +127,9 @@ ssize_t wrap_read(int fd, void *to, size_t room)
 
 void link_peek(const char *unwritten, size_t len)
 {
+	/* After a signal, a node drops the output that its reader has not taken. */
+	if (len < peeked || (peeked && unwritten[peeked - 1] != '\n'))
+		peeked = 0;
 	if (len > peeked)
 		buf_add(&output, unwritten + peeked, len - peeked);
 	peeked = len;
