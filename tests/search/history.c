@@ -127,7 +127,7 @@ void history_begin(const struct history *from, uint64_t base, uint64_t inherited
 		h->floor = visible(history->top) > history->floor ? visible(history->top) : history->floor;
 	h->entry = must_grow(NULL, &h->room, 0, sizeof(*h->entry));
 	/* The entries that decide the commands of a snapshot can come after it. */
-	if (world.began_anew && from->answered < base)
+	if (from && world.began_anew && from->answered < base)
 		h->answered = from->answered;
 	h->entry[0] = (struct entry){ .state = &nothing, .voters = voters };
 	if (!world.began_anew)
