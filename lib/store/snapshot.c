@@ -333,6 +333,8 @@ int store_snapshot_drop_before(struct store *s, uint64_t index, struct store_rep
 {
 	struct dropping d = { .store = s, .before = index, .report = report };
 
+	if (index > s->snapshot_newest)
+		s->snapshot_newest = 0;
 	if (folder_list(&s->folder, drop, &d))
 		return folder_fail(&s->folder, "read", NULL, report);
 	return d.rc;
