@@ -34,9 +34,9 @@ setup() {
 	run simtime --twice -- python3 - <<'EOF'
 import threading
 
-timer = threading.Timer(3, print, ["rings"])
-timer.start()
-while timer.is_alive():
+rings = []
+threading.Timer(3, rings.append, [True]).start()
+while not rings:  # reads no clock, which would let the time pass
     pass
 EOF
 	assert_failure 1
