@@ -116,8 +116,8 @@ static void tell_of_votes(struct paxos_driver *d)
 	bool forgot = paxos_forgot(d->core);
 
 	if (forgot && !d->forgot && !d->joins)
-		warn("node '%s' has taken part before and its directory is empty: it does not vote until the others take it in anew",
-		     node_id(d->node));
+		warn("node '%s' has taken part before and its directory is empty, or it missed the first start: "
+		     "it does not vote until the others re-admit it", node_id(d->node));
 	d->forgot = forgot;
 	tell_of_conflict(d);
 	if (!d->told_waiting && !d->votes)
