@@ -75,6 +75,13 @@ static nodeset good_nodes(void)
 	return good;
 }
 
+/* A paxos-node that has never voted needs a reply from each initial member, in the initial configuration. */
+static bool missed_first_start(const struct node *n)
+{
+	return set.paxos && (latest()->voters != world.first || world.first & ~healthy()) &&
+	       (set.in_memory || !directory_has(n, "{\"votes\""));
+}
+
 /* A change of members may be in some logs without being committed, so each node's view counts. */
 static bool is_promised(const char **views)
 {
@@ -92,8 +99,9 @@ static bool is_promised(const char **views)
 		said = status->reply;
 		if (json_array_size(field(said, "voters")))
 			voters[count++] = nodes_in(field(said, "voters"));
-		/* A Paxos member that crashed before it first voted counts as down. */
-		if (n->interrupted && json_is_false(field(said, "votes")) && history->top > history->inherited)
+		/* An initial member that waits for its re-admission counts as down. */
+		if (json_is_false(field(said, "votes")) && history->top > history->inherited &&
+		    (n->interrupted || missed_first_start(n)))
 			good &= ~n->bit;
 		*views = text_of("%s; %s%s %s commit %" PRIu64 " last %" PRIu64 " voters %s", *views, n->name,
 				 n->lost ? " (lost)" : n->damaged ? " (damaged)" : "", string_of(field(said, "role")),

@@ -49,6 +49,7 @@ struct report {
 	uint32_t output_bytes;
 	bool leads;
 	bool hands_over;                /* it leads, but takes no more requests */
+	bool led;                       /* at some time since the last report */
 	bool exits;
 };
 

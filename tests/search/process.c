@@ -250,7 +250,7 @@ static bool read_report(struct node *n, struct buf *output)
 			memcpy(&report, output->at, sizeof(report));
 	}
 	n->reign = !report.leads ? 0 : n->report.leads ? n->reign : (unsigned)world.steps;
-	if (report.leads || report.hands_over || n->report.leads || n->report.hands_over)
+	if (report.led || report.leads || n->report.leads || n->report.hands_over)
 		n->led_ns = world.now_ns;
 	if (report.leads && !n->report.leads)
 		run_event(n, "leads");

@@ -61,6 +61,7 @@ static void send_report(void)
 	if (writev(REPORTS_FD, parts, 2) != (ssize_t)(sizeof(report) + output.len))
 		_exit(1);
 	buf_clear(&output, READ_BYTES);
+	report.led = false;
 }
 
 void link_wait(uint64_t wake_ns)
@@ -127,9 +128,6 @@ ssize_t wrap_read(int fd, void *to, size_t room)
 
 void link_peek(const char *unwritten, size_t len)
 {
-	/* After a signal, a node drops the output that its reader has not taken. */
-	if (len < peeked || (peeked && unwritten[peeked - 1] != '\n'))
-		peeked = 0;
 	if (len > peeked)
 		buf_add(&output, unwritten + peeked, len - peeked);
 	peeked = len;

@@ -23,6 +23,7 @@ WRAP(notify_ready);
 WRAP(driver_event);
 WRAP(paxos_pages_take);
 WRAP(session_enter_stamped);
+WRAP(buf_release);
 WRAP(heap_grow);
 WRAP(heap_settle);
 
@@ -112,7 +113,8 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 	const struct outcome *outcome = real_driver_event(n, e);
 
 	note_gaps(n);
-	/* A process that is about to exit may commit or acknowledge entries after its last witness_report. */
+	/* A process that is about to exit may lead, commit or acknowledge entries after its last witness_report. */
+	report.led |= n->leads;
 	report.commit = n->commit;
 	if (e->kind == EVENT_PERSISTED)
 		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
@@ -160,6 +162,14 @@ enum session_verdict wrap_session_enter_stamped(struct sessions *all, uint64_t i
 
 	entered = verdict == SESSION_APPLY;
 	return verdict;
+}
+
+/* After a signal, a node drops the output that its reader has not taken. */
+void wrap_buf_release(struct buf *b)
+{
+	real_buf_release(b);
+	if (node && b == &node->out)
+		link_peek(NULL, 0);
 }
 
 void witness_report(void)
