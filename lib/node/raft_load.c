@@ -83,19 +83,23 @@ const char *raft_driver_load_snapshot(void *p, struct wire_text header, uint64_t
 /*
  * Terms do not fall along a log, so an entry behind the snapshot that is of an older term than its last one was replaced: by
  * what the snapshot includes, whose own records come later in the log or were not flushed when the snapshot was.
+ * The entries that continue a replaced one were replaced with it, even those of a newer term (Raft, Figure 8).
  */
 static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term term)
 {
 	raft_index included = raft_snapshot_index(d->core);
 
-	return included && index > included && term < raft_term_at(d->core, included);
+	return (included && index > included && term < raft_term_at(d->core, included)) ||
+	       (index == d->skipped + 1 && index > d->loaded_last + 1);
 }
 
 static const char *load_entry(struct raft_driver *d, raft_index index, raft_term term, struct wire_text command,
 			      struct store_pos pos)
 {
-	if (index <= raft_snapshot_index(d->core) || is_replaced(d, index, term))
+	if (index <= raft_snapshot_index(d->core) || is_replaced(d, index, term)) {
+		d->skipped = index;
 		return NULL;
+	}
 	if (index > d->loaded_last + 1)
 		return "entries before this one are missing";
 	if (term < raft_term_at(d->core, index - 1))

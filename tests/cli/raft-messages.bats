@@ -432,6 +432,23 @@ teardown() {
 	refute_output --partial '"voters":[]'
 }
 
+@test "replaced entries of an older and a newer term than the snapshot are not damage after a restart" {
+	voter d
+	# Raft, Figure 8: the leader of term 4 replaces entries of the terms 1 and 3 with one of term 2.
+	play --nodes n1,n2,n3 --data d --seed 1 --snapshot-every 2 <<-'END'
+		10 n2 {"type":"append_entries","term":3,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"entries":[{"term":1,"command":{"type":"noop"}},{"term":1,"command":{"type":"noop"}},{"term":1,"command":{"type":"noop"}},{"term":3,"command":{"type":"noop"}},{"term":3,"command":{"type":"noop"}}],"leader_commit":1}
+		> *
+		200 n3 {"type":"append_entries","term":4,"leader_id":"n3","prev_log_index":1,"prev_log_term":1,"entries":[{"term":2,"command":{"type":"noop"}}],"leader_commit":3}
+		> *
+		201 n3 {"type":"append_entries","term":4,"leader_id":"n3","prev_log_index":2,"prev_log_term":2,"entries":[{"term":4,"command":{"type":"noop"}}],"leader_commit":3}
+		> *
+	END
+	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
+		10 c1 {"type":"status","msg_id":1}
+		> c1 {"type":"status_ok","term":4,"last_index":3,"last_term":4,"snapshot_index":2}
+	END
+}
+
 @test "entries that gave way to what a snapshot includes are none, and no damage, after a restart" {
 	voter d
 	play --nodes n1,n2,n3 --data d --seed 1 --snapshot-every 1T <<-'END'
