@@ -70,7 +70,8 @@ static bool knows_it_left(const struct raft_peer *p)
 
 static void accepted(struct raft *r, struct raft_peer *p, raft_index match)
 {
-	bool news = match >= p->match;
+	/* If each late reply restarted the pipeline after a refusal, reordering would multiply the messages. */
+	bool news = match > p->match || (match == p->match && !p->rewound);
 
 	p->refusals = 0;
 	if (news)
@@ -137,6 +138,7 @@ static void refused(struct raft *r, struct raft_peer *p, const struct raft_messa
 	}
 	if (next <= p->match && p->next > p->match + 1)
 		next = p->match + 1;
+	p->rewound |= next > p->match && next < p->next;
 	if (next <= p->match)
 		refused_what_it_had(r, p, next);
 	else if (next < p->next)

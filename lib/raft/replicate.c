@@ -174,6 +174,7 @@ static void heartbeat_to(struct raft *r, struct raft_peer *p)
 		p->flight_bytes = on_its_way;
 		p->probed = true;
 	}
+	p->rewound = false;
 	raft_ping(r, p);
 	/* What is in flight may have been lost: asked at its end, the follower refuses. */
 	if (p->state == RAFT_REPLICATE && p->flights > 0 && p->next >= r->log.first)
