@@ -217,18 +217,15 @@ void forward_open(struct node *n)
 
 /* --- Messages --- */
 
-static void take_requests(struct node *n, const struct wire_line *line, struct wire_text list, uint64_t process)
+static void take_requests(struct node *n, const struct wire_line *line, struct wire_walk walk, uint64_t process)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct seen *seen = seen_of(n, line->src, process);
 	struct wire_value item, field[3], type;
-	struct wire_walk walk;
 	struct origin o = {
 		.src = line->src, .process = process, .deadline_ns = n->now_ns + n->options->request_timeout_ns,
 	};
 
-	if (!wire_walk_init(&walk, list))
-		return;
 	while (wire_walk_next(&walk, &item)) {
 		if (item.kind != WIRE_OTHER || *item.json.p != '{')
 			continue;
@@ -279,14 +276,11 @@ static void take_answer(struct node *n, uint64_t number, const struct wire_value
 	queue_pop_done(&n->forwarded);
 }
 
-static void take_answers(struct node *n, struct wire_text list)
+static void take_answers(struct node *n, struct wire_walk walk)
 {
 	struct wire_value item, field[3];
-	struct wire_walk walk;
 	uint64_t number;
 
-	if (!wire_walk_init(&walk, list))
-		return;
 	while (wire_walk_next(&walk, &item)) {
 		if (item.kind != WIRE_OTHER || *item.json.p != '{')
 			continue;
@@ -299,7 +293,8 @@ static void take_answers(struct node *n, struct wire_text list)
 bool forward_message(struct node *n, const struct wire_line *line)
 {
 	bool request = text_is(line->type, "forward");
-	struct wire_value list[4];
+	struct wire_value list[4], *items = &list[request ? 0 : 1];
+	struct wire_walk walk;
 	uint64_t epoch, process;
 
 	if (!request && !text_is(line->type, "forward_ok"))
@@ -309,10 +304,12 @@ bool forward_message(struct node *n, const struct wire_line *line)
 	wire_body(n->forward_names, line->body, list);
 	if (!wire_u64(&list[3], &process))
 		process = 0;
-	if (request && list[0].kind == WIRE_OTHER && wire_u64(&list[2], &epoch) && epoch && epoch == n->led_epoch)
-		take_requests(n, line, list[0].json, process);
-	else if (!request && list[1].kind == WIRE_OTHER && (!process || process == n->process))
-		take_answers(n, list[1].json);
+	if (items->kind != WIRE_OTHER || !wire_walk_init(&walk, items->json))
+		return true;
+	if (request && wire_u64(&list[2], &epoch) && epoch && epoch == n->led_epoch)
+		take_requests(n, line, walk, process);
+	else if (!request && (!process || process == n->process))
+		take_answers(n, walk);
 	return true;
 }
 
