@@ -1,12 +1,12 @@
 /*
  * manifest: a small file that records which segments and which snapshot the directory must contain.
  *
- *     CRC {"first":3,"last":7,"snapshot":100}
+ *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id}
  *
  * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
  * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
  * their files are durable. The record is overwritten in place within one sector, so a crash leaves the old or the new
- * one. The file holds no data: if it is missing or damaged, the next start writes it again.
+ * one. The file holds no data: if it is missing, damaged or another node's, the next start writes it again.
  */
 #include "lib/store/inside.h"
 
@@ -29,6 +29,7 @@ int manifest_read(struct store *s, struct store_report *report)
 	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
 	struct wire_walk w = { line + RECORD_HEAD_BYTES, end };
 	struct manifest m;
+	uint64_t owner;
 
 	if (n < 0 && errno != ENOENT)
 		rc = folder_fail(&s->folder, "read", manifest_name, report);
@@ -37,7 +38,9 @@ int manifest_read(struct store *s, struct store_report *report)
 	if (end && record_whole(line, (size_t)(end - line)) &&
 	    WIRE_TAKE(&w, "{\"first\":") && wire_take_u64(&w, &m.first) && m.first < UINT32_MAX &&
 	    WIRE_TAKE(&w, ",\"last\":") && wire_take_u64(&w, &m.last) &&
-	    WIRE_TAKE(&w, ",\"snapshot\":") && wire_take_u64(&w, &m.snapshot))
+	    WIRE_TAKE(&w, ",\"snapshot\":") && wire_take_u64(&w, &m.snapshot) &&
+	    WIRE_TAKE(&w, ",\"owner\":") && wire_take_u64(&w, &owner) &&
+	    owner == store_crc32c(s->id_json, strlen(s->id_json)))
 		s->manifest = m;
 	return rc;
 }
@@ -55,8 +58,9 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 		return folder_fail(&s->folder, "open", manifest_name, report);
 	pthread_mutex_lock(&s->manifest_lock);
 	*m = (struct manifest){ MAX(m->first, to.first), MAX(m->last, to.last), MAX(m->snapshot, to.snapshot) };
-	len = snprintf(json, sizeof(json), "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 "}",
-		       m->first, m->last, m->snapshot);
+	len = snprintf(json, sizeof(json),
+		       "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 ",\"owner\":%" PRIu32 "}",
+		       m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
 	memset(line, '\n', sizeof(line));
 	store_snapshot_line(line, json, (size_t)len);
 	if (file_write(fd, line, sizeof(line), 0))
