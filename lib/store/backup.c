@@ -76,11 +76,6 @@ const struct backup_head *backup_head(const struct backup_reader *b)
 	return b->begun ? &b->head : NULL;
 }
 
-bool backup_ended(const struct backup_reader *b)
-{
-	return b->lines.ended && !b->lines.why;
-}
-
 const char *backup_wrong(struct backup_reader *b, bool ended)
 {
 	const struct snapshot_lines *l = &b->lines;

@@ -44,7 +44,5 @@ bool backup_next(struct backup_reader *, struct wire_text *json);
 const struct backup_head *backup_head(const struct backup_reader *);
 /* NULL, or `line 17, byte 2043: the checksum does not match`; ended: no more bytes come. */
 const char *backup_wrong(struct backup_reader *, bool ended);
-/* The last record was there. */
-bool backup_ended(const struct backup_reader *);
 
 #endif

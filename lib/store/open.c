@@ -184,7 +184,6 @@ void store_close(struct store *s)
 	release_batch(&s->pending);
 	release_batch(&s->flushing);
 	buf_release(&s->text);
-	line_release(&s->lines);
 	folder_release(&s->folder);
 	free(s->segment);
 	free(s->kind);

@@ -107,11 +107,6 @@ bool own_header_read(struct own_header *h, const char *json, size_t len)
 	return WIRE_TAKE(&w, "}") && wire_walk_ended(&w);
 }
 
-static bool is_text(const char *p, size_t len, const char *text)
-{
-	return len == strlen(text) && !memcmp(p, text, len);
-}
-
 /* Bytes of a text that a sentence has room for. */
 static int shown(size_t len)
 {
@@ -121,16 +116,17 @@ static int shown(size_t len)
 int own_header_check(const struct store *s, const struct own_header *h, const char *name, struct store_report *report)
 {
 	const struct folder *f = &s->folder;
+	struct wire_text kind = { h->kind.p + 1, h->kind.len - 2 };
 
 	if (h->version != STORE_VERSION) {
 		folder_say(f, name, report, " is a log of version %" PRIu64 ", this program knows version %d",
 			   h->version, STORE_VERSION);
-	} else if (!is_text(h->kind.p + 1, h->kind.len - 2, s->kind) || !is_text(h->id.p, h->id.len, s->id_json)) {
-		folder_say(f, name, report, " belongs to %.*s node %.*s", shown(h->kind.len - 2), h->kind.p + 1,
+	} else if (!wire_text_is(kind, s->kind) || !wire_text_is(h->id, s->id_json)) {
+		folder_say(f, name, report, " belongs to %.*s node %.*s", shown(kind.len), kind.p,
 			   shown(h->id.len - 2), h->id.p + 1);
 	} else if (s->cluster && !h->cluster.p) {
 		folder_say(f, name, report, " began without a cluster");
-	} else if (s->cluster && !is_text(h->cluster.p, h->cluster.len, s->cluster)) {
+	} else if (s->cluster && !wire_text_is(h->cluster, s->cluster)) {
 		folder_say(f, name, report, " belongs to another cluster: %.*s", shown(h->cluster.len), h->cluster.p);
 	} else {
 		return 0;

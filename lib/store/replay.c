@@ -407,7 +407,6 @@ int store_replay(struct store *s, store_record_fn *record, void *ctx, struct sto
 		rc = take_segments(r);
 	if (rc > 0)
 		return rc;
-	line_release(&s->lines);
 	if (!rc)
 		rc = settle(r, r->i);
 	s->replayed = !rc;

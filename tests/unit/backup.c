@@ -45,8 +45,6 @@ static int read_all(const char *bytes, size_t len, size_t piece)
 	}
 	if (backup_wrong(b, true))
 		records = -1;
-	else
-		assert_true(backup_ended(b));
 	backup_free(b);
 	return records;
 }
