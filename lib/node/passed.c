@@ -193,8 +193,10 @@ enum machine_verdict node_failed(struct node *n, uint64_t index)
 {
 	struct machine_failure *f = &n->failure;
 
-	if (index <= n->answered)
+	if (index <= n->answered) {
+		warn("the machine failed at or after command %" PRIu64 ", which can no longer be skipped", index);
 		return MACHINE_FATAL;
+	}
 	n->stuck = index;
 	n->given = n->applied;
 	f->failed = true;

@@ -158,6 +158,16 @@ old_logs() {
 	assert_equal "$(replies)" 2
 }
 
+@test "a command after whose reply the program exits is named, and a filter lets the node start again" {
+	quits="sed -u /quit/q | $bad"
+	{ apply 1 n1 work && apply 2 n1 quit && apply 3 n1 work; } | single "$bad"
+	run -4 single "$quits" </dev/null
+	index=$(sed -n 's/.*failed at or after command \([0-9]*\),.*/\1/p' err)
+	run -0 grep -E "\"(index|slot)\":$index,.*\"apply\"" n1/00000001.log
+	apply 4 n1 work | single "sed -u s/quit/work/ | $quits"
+	assert_equal "$(replies)" 4
+}
+
 @test "an old log's command that crashes every program is skipped" {
 	old_logs n1,n2,n3 crash work crash work
 	cluster "$bad" "$bad" "$bad" < <(apply 8000 n1 work)
