@@ -54,7 +54,7 @@ static void put_head(struct node *n, struct backup *b)
 /* Its first and its last record stay out: the file's own come in their place.  False: the disk does not give them. */
 static bool cut(struct backup *b, uint64_t index)
 {
-	char first[FIRST_BYTES], last[LAST_BYTES] = "", field[48];
+	char first[FIRST_BYTES], last[LAST_BYTES] = "", *json = first + SNAPSHOT_CHECKSUM_BYTES;
 	off_t tail = lseek(b->fd, 0, SEEK_END) - LAST_BYTES;
 	ssize_t len = pread(b->fd, first, FIRST_BYTES, 0);
 	const char *head_end = len > 0 ? memchr(first, '\n', (size_t)len) : NULL;
@@ -62,8 +62,8 @@ static bool cut(struct backup *b, uint64_t index)
 	const char *count = newline ? strstr(newline, "\"lines\":") : NULL;
 
 	/* The file may have been replaced by another snapshot since it was checked. */
-	snprintf(field, sizeof(field), "\"last_included_index\":%" PRIu64 ",", index);
-	if (!head_end || !count || !memmem(first, (size_t)(head_end - first), field, strlen(field)))
+	if (!head_end || head_end < json || !count ||
+	    snapshot_misnamed((struct wire_text){ json, (size_t)(head_end - json) }, index))
 		return false;
 	b->from = (uint64_t)(head_end + 1 - first);
 	b->upto = (uint64_t)(tail + (newline + 1 - last));
@@ -76,10 +76,7 @@ static void put_tail(struct backup *b, const struct buf *beside)
 {
 	struct buf json = { 0 };
 
-	for (char *p = beside->at, *end = p + beside->len, *newline; p < end; p = newline + 1, b->lines++) {
-		newline = memchr(p, '\n', (size_t)(end - p));
-		snapshot_put_line(&b->tail, p, (size_t)(newline - p));
-	}
+	b->lines += snapshot_put_lines(&b->tail, beside);
 	buf_printf(&json, "{\"end\":true,\"lines\":%" PRIu64 "}", b->lines);
 	snapshot_put_line(&b->tail, json.at, json.len);
 	buf_release(&json);

@@ -16,10 +16,7 @@
 
 #include <stdlib.h>
 
-enum {
-	KEEP_BYTES = 1 << 16,
-	CHECKSUM_BYTES = 9,             /* of a record, with the space behind it */
-};
+enum { KEEP_BYTES = 1 << 16 };
 #define SLICE_BYTES KNOB(SNAPSHOT_SLICE_BYTES, 1 << 18)
 #define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 
@@ -83,7 +80,7 @@ static void drop_old(struct node *n, uint64_t first)
 	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
 }
 
-/* Passes the newest snapshot to the protocol, which stops sending one that the log no longer reaches back to. */
+/* Reports the newest snapshot to the protocol, and drops the log and the snapshots before the previous one. */
 static void compact(struct node *n)
 {
 	if (n->damaged && n->damaged < n->snapshot_index) {
@@ -152,20 +149,20 @@ static void write_done(void *arg)
 
 void snapshot_put_line(struct buf *to, const char *json, size_t len)
 {
-	char *line = buf_room(to, CHECKSUM_BYTES + len + 1);
+	char *line = buf_room(to, SNAPSHOT_CHECKSUM_BYTES + len + 1);
 
 	to->len += (size_t)(store_snapshot_line(line, json, len) - line);
 }
 
-/* What the machine gave, each line with its checksum. */
-static void add_lines(struct taking *t)
+uint64_t snapshot_put_lines(struct buf *to, const struct buf *text)
 {
-	t->lines.len = 0;
-	for (char *p = t->text.at, *end = p + t->text.len, *newline; p < end; p = newline + 1) {
+	uint64_t count = 0;
+
+	for (char *p = text->at, *end = p + text->len, *newline; p < end; p = newline + 1, count++) {
 		newline = memchr(p, '\n', (size_t)(end - p));
-		snapshot_put_line(&t->lines, p, (size_t)(newline - p));
+		snapshot_put_line(to, p, (size_t)(newline - p));
 	}
-	t->text.len = 0;
+	return count;
 }
 
 static void slice(struct taking *t)
@@ -184,7 +181,9 @@ static void slice(struct taking *t)
 		return;
 	}
 	t->last = more == MACHINE_END;
-	add_lines(t);
+	t->lines.len = 0;
+	snapshot_put_lines(&t->lines, &t->text);
+	t->text.len = 0;
 	t->state = TAKE_WRITE;
 	loop_work(n, write_work, write_done, t);
 }
@@ -332,9 +331,9 @@ struct wire_text node_chunk_header(const struct node *n)
 	struct wire_text header = { 0 };
 	struct json_scan scan;
 
-	if (!end || end - chunk->at <= CHECKSUM_BYTES)
+	if (!end || end - chunk->at <= SNAPSHOT_CHECKSUM_BYTES)
 		return header;
-	header.p = chunk->at + CHECKSUM_BYTES;
+	header.p = chunk->at + SNAPSHOT_CHECKSUM_BYTES;
 	header.len = (size_t)(end - header.p);
 	return json_scan(&scan, header.p, header.len, NULL, 0, NULL) ? (struct wire_text){ 0 } : header;
 }

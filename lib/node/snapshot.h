@@ -4,6 +4,8 @@
 
 #include "lib/node/protocol.h"
 
+enum { SNAPSHOT_CHECKSUM_BYTES = 9 };   /* of a record, with the space after it */
+
 struct snapshot_hold {
 	uint64_t since_ns, until_ns;
 	uint64_t log_bytes;             /* when the hold started */
@@ -24,6 +26,8 @@ void node_snapshot_release(struct node *);
 
 /* Appends the JSON as a line of a snapshot, with its checksum. */
 void snapshot_put_line(struct buf *, const char *json, size_t len);
+/* The same for each line of the text. Returns their number. */
+uint64_t snapshot_put_lines(struct buf *, const struct buf *text);
 /* NULL, or why this line shows that the file is not the snapshot of that index. */
 const char *snapshot_misnamed(struct wire_text line, uint64_t index);
 /*

@@ -71,6 +71,8 @@ const char *snapshot_misnamed(struct wire_text line, uint64_t index)
 	struct wire_walk w = { line.p, line.p + line.len };
 	uint64_t own;
 
+	if (WIRE_TAKE(&w, "{\"backup\":"))
+		return "the header is that of a backup";
 	if (WIRE_TAKE(&w, "{\"last_included_index\":") && wire_take_u64(&w, &own) && own != index)
 		return "the header is that of another snapshot";
 	return NULL;

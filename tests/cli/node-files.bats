@@ -82,6 +82,32 @@ start_fails() {
 	assert_regex "$stderr" "line 1, byte 0: the header is that of another snapshot"
 }
 
+@test "a backup under the name of the newest snapshot is replaced, and is not backed up" {
+	start_alone
+	write_snapshot old
+	begin_backup
+	write_snapshot new
+	files=(d/*.snapshot)
+	cp backup "${files[-1]}"
+	begin_backup
+	grep -q '"value":"new"' backup
+}
+
+@test "the manifest of another node is ignored and written again" {
+	for id in n1 n2; do
+		for count in {1..40}; do
+			printf '{"src":"c","dest":"%s","body":{"type":"write","key":"%s","value":1}}\n' $id "$count"
+		done >requests.$id
+	done
+	"$NODE" --id n1 --nodes n1 --data d --lockstep <requests.n1 >out
+	"$NODE" --id n2 --nodes n2 --data other --lockstep --snapshot-every 10 <requests.n2 >out
+	cp other/manifest d
+	start_alone
+	ask '{"type":"read","key":"40"}'
+	assert_regex "$answer" '"value":1'
+	grep -q '"snapshot":0,' d/manifest
+}
+
 @test "a leader sends no broken character after a late reply to a snapshot chunk" {
 	[ "$NODE" = raft-node ] || skip "the chunks of both protocols come from one function"
 	scene() {
@@ -121,6 +147,22 @@ start_fails() {
 		cmp good/*.snapshot d/damaged/*.snapshot
 		[ -L link ]
 		[ -f d/notes ]
+		rm -r d
+	done
+}
+
+@test "the repair command for a symbolic link succeeds without a manifest, and with only a manifest" {
+	start_alone
+	write_snapshot value
+	end_node
+	mv d good
+	ln -s d link
+	for lost in 'manifest *.log' '0*'; do
+		cp -a good d
+		(cd d && eval "rm $lost")
+		start_fails 3 link
+		bash -c "$(cut -d '`' -f 2 <<<"$stderr")"
+		assert_equal "$(echo d/*)" "d/damaged d/lock"
 		rm -r d
 	done
 }
