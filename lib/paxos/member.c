@@ -102,7 +102,7 @@ enum paxos_refusal paxos_may_go_on(struct paxos *c, const struct paxos_config *c
 	if (paxos_is_quorum(c, config, PAXOS_PHASE_1, set) && paxos_is_quorum(c, config, PAXOS_PHASE_2, set))
 		return PAXOS_TAKEN;
 	c->out->missing = missing;
-	return early ? PAXOS_TOO_EARLY : PAXOS_MISSING;
+	return early ? PAXOS_TOO_EARLY : missing ? PAXOS_MISSING : PAXOS_QUORUMS;
 }
 
 enum paxos_refusal paxos_leave(struct paxos *c, const char *name)
