@@ -90,7 +90,7 @@ void paxos_start(struct paxos *c)
 		paxos_start_first_timer(c);
 	if (!c->born)
 		paxos_judge_birth(c);
-	/* The only voter, and no leader before that: nobody is waited for. */
-	if (paxos_is_alone(c) && (!c->options.lease_reads || c->configs == 1))
+	/* The only voter leads at once, unless another node may hold a lease: a learner or a former member. */
+	if (paxos_is_alone(c) && (!c->options.lease_reads || (c->configs == 1 && !c->peers)))
 		c->election_ns = c->now_ns;
 }
