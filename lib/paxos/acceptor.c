@@ -9,7 +9,6 @@
  */
 #include "lib/paxos/core.h"
 
-#include <assert.h>
 #include <string.h>
 
 enum { PROMISE_VALUES_MAX = 4096 };
@@ -143,7 +142,7 @@ struct paxos_message *paxos_answer(struct paxos *c, const struct paxos_message *
 	reply->slot = slot;
 	reply->count = count;
 	reply->upto = c->chosen;
-	reply->epoch = c->synced_epoch;
+	reply->epoch = count ? c->synced_epoch : paxos_durable_epoch(c);
 	reply->incarnation = paxos_accepts(c) ? c->options.incarnation : 0;
 	reply->learner = !(count ? c->born : paxos_is_born(c)) || !paxos_accepts(c);
 	reply->passive = !(c->options.roles & PAXOS_PROPOSER);

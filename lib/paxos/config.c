@@ -220,14 +220,10 @@ void paxos_config_set(struct paxos *c, paxos_slot slot, uint32_t count, const st
 
 void paxos_config_reset(struct paxos *c, paxos_slot slot, const struct paxos_config *config)
 {
-	size_t was = c->configs;
-	struct paxos_config *copy = copy_of(config);
-
-	for (size_t i = 0; i < was; i++)
+	for (size_t i = 0; i < c->configs; i++)
 		free(c->config[i].config);
 	c->configs = c->chosen_config = 0;
-	c->config = paxos_grow(c->config, 0, &c->config_room, sizeof(*c->config));
-	c->config[c->configs++] = (struct paxos_config_entry){ .slot = slot, .config = copy };
+	insert(c, slot, config);
 	use_all(c);
 }
 

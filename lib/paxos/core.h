@@ -243,6 +243,7 @@ struct paxos {
 
 	/* Over a change of voters: see sync.c. */
 	uint64_t synced_epoch;
+	uint64_t synced_record;         /* since which record */
 	uint64_t before_told;           /* who of the epoch before gave us its registers, by position */
 	bool before_whole;              /* one of those had all of the epochs before that */
 	uint64_t sync_ns;
@@ -546,6 +547,7 @@ uint64_t paxos_synod_deadline(const struct paxos *);
 
 uint64_t paxos_epoch(const struct paxos *);
 bool paxos_is_synced(const struct paxos *);
+uint64_t paxos_durable_epoch(const struct paxos *);
 /* The chosen configuration is another. */
 void paxos_epoch_begins(struct paxos *, uint64_t before);
 void paxos_sync_tick(struct paxos *);

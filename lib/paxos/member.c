@@ -11,7 +11,7 @@
 
 static uint64_t synced_of(const struct paxos *c, const struct paxos_peer *p)
 {
-	return (p ? p->synced_epoch : c->synced_epoch) == paxos_epoch(c);
+	return (p ? p->synced_epoch : paxos_durable_epoch(c)) == paxos_epoch(c);
 }
 
 enum paxos_refusal paxos_may_change(const struct paxos *c)

@@ -16,8 +16,6 @@
 #include "lib/base/knob.h"
 #include "lib/paxos/core.h"
 
-#include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define SYNC_REGISTERS KNOB(SYNC_REGISTERS, 256)  /* in a message */
@@ -32,12 +30,18 @@ bool paxos_is_synced(const struct paxos *c)
 	return c->synced_epoch == paxos_epoch(c);
 }
 
+/* The next change relies on this epoch's registers, so they must survive a crash. */
+uint64_t paxos_durable_epoch(const struct paxos *c)
+{
+	return c->durable >= c->synced_record ? c->synced_epoch : 0;
+}
+
 static void done(struct paxos *c)
 {
 	c->synced_epoch = paxos_epoch(c);
 	c->sync_ns = 0;
 	c->out->synced = true;
-	paxos_ask(c);
+	c->synced_record = paxos_ask(c);
 	/* From now on we vote ourselves. */
 	paxos_synod_restart(c);
 }
