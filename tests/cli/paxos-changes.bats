@@ -8,8 +8,7 @@ load node.bash
 load paxos.bash
 
 setup() {
-	[ "$NODE" = paxos-node ] || skip "for paxos-node"
-	node_setup
+	paxos_setup
 }
 
 teardown() {

@@ -6,8 +6,7 @@ load node.bash
 load paxos.bash
 
 setup() {
-	[ "$NODE" = paxos-node ] || skip "for paxos-node"
-	node_setup
+	paxos_setup
 }
 
 # deposed_leave FIELD LINE: n1 proposes the leave of n3, then learns from n2 that its slot has chosen such a leave.

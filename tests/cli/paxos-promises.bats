@@ -6,8 +6,7 @@ load node.bash
 load paxos.bash
 
 setup() {
-	[ "$NODE" = paxos-node ] || skip "for paxos-node"
-	node_setup
+	paxos_setup
 	: >plan
 }
 
@@ -121,6 +120,17 @@ write='{"type":"write","msg_id":1,"key":"x","value":1}'
 promotion='{"type":"config","voters":["n2","n1"],"learners":[],"version":1,"epoch":1,'
 promotion+='"changed":{"node":"n1","voter":false}}'
 
+# promoted_scene <SCENE: n1 is a joiner that n2 has promoted, and it has requested the registers.
+promoted_scene() {
+	play --join --data d --seed 1 --election-timeout 100s <<-.
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$promotion]}
+		> *
+		2 net {"type":"tick"}
+		> *
+		$(cat)
+	.
+}
+
 # page AFTER NAME MORE [FIELDS]: a sync_ok with one register.
 page() {
 	printf '{"type":"sync_ok","epoch":1,"after":"%s","more":%s,"complete":true,"incarnation":2%s,' "$1" "$3" "${4-}"
@@ -128,11 +138,7 @@ page() {
 }
 
 @test "sync: a page that does not continue the earlier pages starts the transfer again" {
-	play --join --data d --seed 1 --election-timeout 100s <<-.
-		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$promotion]}
-		> *
-		2 net {"type":"tick"}
-		> *
+	promoted_scene <<-.
 		3 n2 $(page x y false)
 		4 n2 $(page '' a true)
 		> n2 {"type":"sync","after":"a"}
@@ -143,11 +149,7 @@ page() {
 }
 
 @test "sync: a page for a backup does not start the transfer again" {
-	play --join --data d --seed 1 --election-timeout 100s <<-.
-		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"upto":1,"incarnation":2,"values":[$promotion]}
-		> *
-		2 net {"type":"tick"}
-		> *
+	promoted_scene <<-.
 		3 n2 $(page '' a true)
 		> n2 {"type":"sync","after":"a"}
 		4 n2 $(page a b true)

@@ -2,6 +2,12 @@
 
 scene_options=(--nodes "n1,n2,n3" --seed 1 --data d --election-timeout 100ms-101ms --heartbeat 50ms)
 
+# paxos_setup: for setup().
+paxos_setup() {
+	[ "$NODE" = paxos-node ] || skip "for paxos-node"
+	node_setup
+}
+
 # founder_scene <SCENE: n1 is an initial member of three, and votes from the start.
 founder_scene() {
 	"$NODE" --id n1 "${scene_options[@]}" --founding --lockstep </dev/null
