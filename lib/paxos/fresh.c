@@ -381,8 +381,8 @@ void paxos_recv_hello(struct paxos *c, const struct paxos_message *m)
 
 	if (!p)
 		return;
-	/* It is there now, and need not wait until all are asked again. */
-	if (!c->born && !p->told && !p->other_base && c->hello_ns)
+	/* A peer that has just come up is asked immediately, but only once: each hello would cause another. */
+	if (!c->born && !p->told && c->hello_ns && !known && p->asker != m->incarnation)
 		hello(c, p->name);
 	p->asker = known ? 0 : m->incarnation;
 	if (p->asker && p->incarnation != p->asker)
