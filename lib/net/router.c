@@ -202,6 +202,8 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 	struct router_end *to = end_of(from->router, link, dest);
 
 	traffic_link_elsewhere(link, from->kind == ROUTER_CLIENT || (from->kind == ROUTER_PEER && !*traffic_link_of(link)));
+	if (to && to->tag)
+		to = router_recipient(to, dest, line, len);
 	if (to && to->kind == ROUTER_CLIENT)
 		to->answered += HAS_MEMBER(line, len, NULL, "\"in_reply_to\"");
 }

@@ -264,6 +264,22 @@ static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(v
 	assert_heard("other", "n1", "c1", "\"type\":\"news\"");
 }
 
+/* A half-closed connection is closed when its counts are equal. */
+static void under_a_fault_a_reply_for_a_client_that_left_is_not_counted_for_the_next(void **state)
+{
+	char first[WIRE_NAME_BYTES_MAX + 1], second[WIRE_NAME_BYTES_MAX + 1];
+
+	(void)state;
+	says(&other, "c2", "net", "\"type\":\"partition\",\"groups\":[[\"n1\"],[\"n2\",\"n3\"]]");
+	asks_as(&client, "c1", read_1, first);
+	names_forget(&router.names, &client, router_owed(&client));
+	asks_as(&other, "c1", read_1, second);
+	says(&ends[0], "n1", first, reply_1);
+	assert_int_equal(other.asked - other.answered, 1);
+	says(&ends[0], "n1", second, reply_1);
+	assert_int_equal(other.asked - other.answered, 0);
+}
+
 static void events_reach_only_the_client_that_started_the_watch(void **state)
 {
 	static const char event[] = "\"type\":\"event\",\"watch\":1";
@@ -329,6 +345,7 @@ int main(void)
 						close_router),
 		WITH_ROUTER(two_clients_of_one_name_get_their_own_replies),
 		WITH_ROUTER(a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name),
+		WITH_ROUTER(under_a_fault_a_reply_for_a_client_that_left_is_not_counted_for_the_next),
 		WITH_ROUTER(events_reach_only_the_client_that_started_the_watch),
 		WITH_ROUTER(a_name_without_a_conflict_or_a_random_name_gets_no_alias),
 		WITH_ROUTER(a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects),
