@@ -378,12 +378,20 @@ void session_leave_out(struct sessions *sessions, uint64_t index, const char *id
 	session_go_on_to(sessions, s, seq - 1);
 }
 
-enum session_verdict session_enter(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
-				   struct session **entered)
+bool session_is_stale(const struct sessions *sessions, const char *id, uint64_t seq, uint64_t stamp)
+{
+	return stamp && stamp <= sessions->forgotten && session_lacks(sessions, id, seq);
+}
+
+enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
+					   uint64_t stamp, struct session **entered)
 {
 	struct session *s = session_find(sessions, id);
 	uint8_t *word;
 
+	/* session_leave_out has accepted the request already, and may have evicted a greater stamp for it. */
+	if (!sessions->busy && session_is_stale(sessions, id, seq, stamp))
+		return SESSION_STALE;
 	if (!s && seq != 1)
 		return SESSION_EXPIRED;
 	s = session_use(sessions, index, id, s);
@@ -400,28 +408,11 @@ enum session_verdict session_enter(struct sessions *sessions, uint64_t index, co
 	/* It has come, though its answer has not. */
 	if (*word == SESSION_NONE)
 		*word = WORD_TOO_LONG;
-	return SESSION_APPLY;
-}
-
-bool session_is_stale(const struct sessions *sessions, const char *id, uint64_t seq, uint64_t stamp)
-{
-	return stamp && stamp <= sessions->forgotten && session_lacks(sessions, id, seq);
-}
-
-enum session_verdict session_enter_stamped(struct sessions *sessions, uint64_t index, const char *id, uint64_t seq,
-					   uint64_t stamp, struct session **entered)
-{
-	enum session_verdict verdict;
-
-	/* session_leave_out has accepted the request already, and may have evicted a greater stamp for it. */
-	if (!sessions->busy && session_is_stale(sessions, id, seq, stamp))
-		return SESSION_STALE;
-	verdict = session_enter(sessions, index, id, seq, entered);
-	if (verdict == SESSION_APPLY && sessions->strict) {
-		session_raise(&(*entered)->stamp, stamp);
+	if (sessions->strict) {
+		session_raise(&s->stamp, stamp);
 		session_raise(&sessions->stamp, stamp);
 	}
-	return verdict;
+	return SESSION_APPLY;
 }
 
 void session_keep(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answer)

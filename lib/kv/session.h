@@ -105,9 +105,7 @@ bool session_lacks(const struct sessions *, const char *id, uint64_t seq);
 /* Skips the numbers before a request that is new and not stale.  It has to be applied next; then clear `busy`. */
 void session_leave_out(struct sessions *, uint64_t index, const char *id, uint64_t seq);
 
-/* A request of the session comes at this index. */
-enum session_verdict session_enter(struct sessions *, uint64_t index, const char *id, uint64_t seq, struct session **);
-/* The same with a stamp, or 0. */
+/* A request of the session comes at this index.  stamp 0: it has none. */
 enum session_verdict session_enter_stamped(struct sessions *, uint64_t index, const char *id, uint64_t seq,
 					   uint64_t stamp, struct session **);
 void session_keep(struct sessions *, struct session *, uint64_t seq, struct wire_text answer);

@@ -125,7 +125,7 @@ static const uint8_t seed[16];
 static enum session_verdict enter(struct sessions *all, uint64_t index, const char *id, uint64_t seq)
 {
 	struct session *s;
-	enum session_verdict verdict = session_enter(all, index, id, seq, &s);
+	enum session_verdict verdict = session_enter_stamped(all, index, id, seq, 0, &s);
 
 	if (verdict == SESSION_APPLY)
 		session_keep(all, s, seq, (struct wire_text){ "\"r\":7", 5 });
@@ -172,16 +172,16 @@ static void beyond_64_mebibytes_of_answers_the_session_longest_unused_goes(void 
 	for (int i = 0; i < 65; i++) {
 		snprintf(id, sizeof(id), "s%d", i);
 		assert_true(sessions_have_room(&all, 0));
-		assert_int_equal(session_enter(&all, ++index, id, 1, &s), SESSION_APPLY);
+		assert_int_equal(session_enter_stamped(&all, ++index, id, 1, 0, &s), SESSION_APPLY);
 		session_keep(&all, s, 1, (struct wire_text){ large, begin + KV_ANSWER_BYTES_MAX });
 	}
 	assert_int_equal(all.count, 64);
 	assert_int_equal(all.kept_bytes, KV_ANSWERS_BYTES_MAX);
 	assert_false(sessions_have_room(&all, 1));      /* its answer could push out what the next one enters */
-	assert_int_equal(session_enter(&all, ++index, "s0", 2, &s), SESSION_EXPIRED);
-	assert_int_equal(session_enter(&all, ++index, "s1", 2, &s), SESSION_APPLY);
+	assert_int_equal(session_enter_stamped(&all, ++index, "s0", 2, 0, &s), SESSION_EXPIRED);
+	assert_int_equal(session_enter_stamped(&all, ++index, "s1", 2, 0, &s), SESSION_APPLY);
 	session_keep(&all, s, 2, (struct wire_text){ large, begin + KV_ANSWER_BYTES_MAX + 1 });
-	assert_int_equal(session_enter(&all, ++index, "s1", 2, &s), SESSION_REPEAT);
+	assert_int_equal(session_enter_stamped(&all, ++index, "s1", 2, 0, &s), SESSION_REPEAT);
 	session_answer(&all, s, 2, &answer);
 	assert_int_equal(answer.len, strlen(SESSION_TOO_LONG));
 	assert_memory_equal(answer.at, SESSION_TOO_LONG, answer.len);
