@@ -6,6 +6,7 @@
  *
  * Commands know no clock.  Leases that they began have no time yet: they are the newest, so they are found from that end.
  */
+#include "lib/base/clock.h"
 #include "lib/kv/state.h"
 
 enum { MS = 1000 * 1000, AGAIN_NS = 1000 * MS, REPORT_NS = 100 * MS };
@@ -33,7 +34,7 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 	leases->soonest_ns = UINT64_MAX;
 	leases->begun_ns = now_ns;
 	leases->begun_since = leases->since;
-	leases->report_ns = now_ns + REPORT_NS;
+	leases->report_ns = now_ns + MS;
 	for (struct lease *lease = leases->oldest; lease; lease = lease->newer)
 		give_time(leases, lease, now_ns);
 }
@@ -145,14 +146,14 @@ void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struc
 
 /* --- Commands of the leader --- */
 
-/* Each interval is a quarter of the time so far: a fifth at most is lost with the leader.  A day takes 60 entries. */
+/* Intervals double from 1 ms, so that brief leaders count.  Later each is a quarter of the time so far. */
 static bool report_elapsed(struct leases *leases, uint64_t now_ns, struct buf *command)
 {
 	uint64_t elapsed_ns = now_ns - leases->begun_ns;
 
 	if (!leases->idle || now_ns < leases->report_ns)
 		return false;
-	leases->report_ns = now_ns + (elapsed_ns / 4 > REPORT_NS ? elapsed_ns / 4 : REPORT_NS);
+	leases->report_ns = now_ns + (elapsed_ns / 4 > REPORT_NS ? elapsed_ns / 4 : earlier(elapsed_ns, REPORT_NS));
 	buf_printf(command, "{\"type\":\"expire\",\"since\":%ju,\"elapsed\":%ju}", (uintmax_t)leases->since,
 		   (uintmax_t)(elapsed_ns / MS));
 	return true;

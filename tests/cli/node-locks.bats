@@ -123,6 +123,18 @@ timeline() {
 	timeline <events
 }
 
+@test "a lease that nobody renews expires although no leader lasts 50 ms" {
+	{
+		echo '2000 n1 {"type":"lease","lease":"dead","ttl":300,"lock":"D"} -> {"type":"lease_ok"}'
+		for ((at = 2040; at < 3400; at += 40)); do
+			echo "$at n1 {\"type\":\"transfer\",\"to\":\"n$((at / 40 % 3 + 1))\"}"
+		done
+		echo '2290 n3 {"type":"read","key":"D"} -> {"value":"dead"}'
+		echo '3380 n3 {"type":"read","key":"D"} -> {"code":20}'
+	} | sort -n -s >events
+	timeline <events
+}
+
 @test "repeated restarts of all nodes: a lease that nobody renews expires" {
 	{
 		echo '2000 n1 {"type":"lease","lease":"a","ttl":4000,"lock":"L"} -> {"type":"lease_ok"}'

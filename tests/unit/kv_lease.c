@@ -319,8 +319,8 @@ static void init_idle(struct machine *m)
 	apply(m, VERSION_3);
 	apply(m, LEASE("a"));
 	take_over(m, 1000);
-	assert_string_equal(over(m, 1099, &next), "");
-	assert_int_equal(next, 1100);
+	assert_string_equal(over(m, 1000, &next), "");
+	assert_int_equal(next, 1001);
 	assert_string_equal(over(m, 1600, &next), ELAPSED("3", "600"));
 	apply(m, ELAPSED("3", "600"));
 }
