@@ -81,7 +81,7 @@ bool client_is_forgotten(const struct wire_line *line)
 
 bool client_is_ring_error(const struct client *c, const struct wire_line *line)
 {
-	return client_is(line, "error") && wire_text_is(line->src, c->ring);
+	return client_is_error(line, WIRE_NO_NODE) || (client_is(line, "error") && wire_text_is(line->src, c->ring));
 }
 
 static uint64_t clock_us(void)
@@ -94,11 +94,11 @@ static uint64_t clock_us(void)
 
 /* --- Hearing --- */
 
-static bool is_greeting(const struct wire_line *message)
+bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
 {
 	uint64_t id;
 
-	return wire_u64(&message->in_reply_to, &id) && !id;
+	return wire_u64(&message->in_reply_to, &id) && id == msg_id;
 }
 
 /* A reply to a greeting sets our stamps ahead of the node's, or shows that the link leads to a ring. */
@@ -109,7 +109,7 @@ static void take_greeting(struct client *c, const struct wire_line *reply)
 
 	if (wire_u64(&value, &stamp) && stamp >= now + c->ahead_us)
 		c->ahead_us = stamp + 1 - now;
-	if (client_is_error(reply, WIRE_NOT_SUPPORTED))
+	if (client_is_error(reply, WIRE_NOT_SUPPORTED) || client_is_error(reply, WIRE_ABORT))
 		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
 }
 
@@ -123,9 +123,9 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1) {
 		if (wire_parse(message, line, len) || !wire_text_is(message->dest, c->name))
 			continue;
-		if (is_greeting(message))
+		if (client_is_reply(message, 0))
 			take_greeting(c, message);
-		if (is_greeting(message) == greeting)
+		if (client_is_reply(message, 0) == greeting)
 			return 1;
 	}
 	if (rc < 0)
@@ -231,6 +231,11 @@ uint64_t client_post(struct client *c, const char *to, const struct request *r, 
 	/* On standard output the request is the first line, as scripts expect. */
 	if (r->once && c->seq == 1 && !c->stamp && c->link.addresses)
 		ask_stamp(c, r, deadline_ns);
+	/* A ring may refuse the retry of a txn whose keys have moved apart.  Any ring refuses this key before that. */
+	if (r->once && c->stamp && c->link.addresses && !*c->ring && !strcmp(r->type, "txn")) {
+		write_greeting(c, (struct wire_text){ "null", 4 });
+		(void)!link_send(&c->link, c->line.at, c->line.len, deadline_ns);
+	}
 	if (c->link.out >= 0)
 		write_request(c, to, r);
 	if (c->link.out >= 0 && !link_send(&c->link, c->line.at, c->line.len, deadline_ns))
@@ -313,7 +318,7 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
 
 		if (outcome == ANSWERED && open && client_is_ring_error(c, answer)) {
-			c->why = "the ring refuses the retry: the outcome is unknown";
+			c->why = "the retry was refused before it reached a node: the outcome is unknown";
 			return false;
 		}
 		if (outcome == ANSWERED)

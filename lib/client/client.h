@@ -43,7 +43,7 @@ void client_release(struct client *);
 void client_new_session(struct client *);
 /* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
 bool client_is_forgotten(const struct wire_line *);
-/* Is it an error from the ring itself?  A ring has no sessions, so an earlier try may still have run. */
+/* Is it an error from the ring or the network?  They have no sessions, so an earlier try may still have run. */
 bool client_is_ring_error(const struct client *, const struct wire_line *);
 
 struct request {
@@ -87,6 +87,7 @@ bool client_may_ask_again(uint64_t code);
 
 /* Is it the type? */
 bool client_is(const struct wire_line *, const char *type);
+bool client_is_reply(const struct wire_line *, uint64_t msg_id);
 
 /* A field of the body. */
 struct wire_value client_field(const struct wire_line *, const char *name);

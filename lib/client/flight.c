@@ -33,6 +33,7 @@ struct flight {
 	uint64_t first, next, seq;
 	size_t bytes;
 	uint64_t progress_ns, heard_ns, pause_ns;
+	uint64_t extra_ns;              /* of patience, since the last progress */
 	bool lost;                      /* the connection, with all that was under way */
 	char why[COMMAND_TEXT_BYTES];
 };
@@ -190,6 +191,7 @@ static void take(struct flight *f, const struct wire_line *line)
 	q->answer.body = keep(&q->text, line->body);
 	f->progress_ns = f->heard_ns;
 	f->pause_ns = PAUSE_NS;
+	f->extra_ns = 0;
 }
 
 const struct wire_line *flight_hear(struct flight *f)
@@ -199,7 +201,7 @@ const struct wire_line *flight_hear(struct flight *f)
 
 	while (!oldest->answered) {
 		uint64_t deadline_ns = f->progress_ns + f->command->timeout_ns;
-		uint64_t patience_ns = f->heard_ns + client->patience_ns + f->bytes * NS_PER_BYTE;
+		uint64_t patience_ns = f->heard_ns + client->patience_ns + f->extra_ns + f->bytes * NS_PER_BYTE;
 		struct wire_line line;
 		int rc;
 
@@ -216,6 +218,8 @@ const struct wire_line *flight_hear(struct flight *f)
 		}
 		if (rc < 0)
 			note(f, client->why);
+		else if (f->command->addresses > 1)     /* a late reply does not follow us to another host */
+			f->extra_ns = 2 * f->extra_ns + client->patience_ns;
 		f->lost = true;
 	}
 	f->bytes -= oldest->members.len;

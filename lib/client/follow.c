@@ -14,6 +14,7 @@
 enum {
 	FOR_MS = 10000,                 /* a node forgets a watch that is not asked for so long */
 	PIECE_BYTES = 256 << 10,        /* of events, after which it is asked for again: the node sends no more than 1 MiB ahead */
+	REPEATS_MAX = 4,                /* by then a node has replied with an error: --request-timeout */
 };
 
 /* Between questions; for an answer; between tries. */
@@ -67,13 +68,6 @@ bool follow_number(const struct wire_line *line, const char *name, uint64_t *num
 	struct wire_value value = client_field(line, name);
 
 	return wire_u64(&value, number);
-}
-
-static bool is_answer_to(const struct wire_line *line, uint64_t id)
-{
-	uint64_t number;
-
-	return wire_u64(&line->in_reply_to, &number) && number == id;
 }
 
 /* A position means nothing in another cluster, even if that one has reached it. */
@@ -169,7 +163,7 @@ static bool ask(struct follow *f, const char *to, uint64_t deadline_ns)
 	buf_add(&b, f->filter.p, f->filter.len);
 	buf_printf(&b, ",\"for\":%d", FOR_MS);
 	if (f->index)
-		buf_printf(&b, ",\"from\":%ju", (uintmax_t)(f->id ? f->start : f->index));
+		buf_printf(&b, ",\"from\":%ju", (uintmax_t)f->start);
 	if (f->id)
 		client->msg_id = f->id - 1;
 	id = client_post(client, to, &(struct request){ .type = "watch", .members = { b.at, b.len } }, deadline_ns);
@@ -181,20 +175,23 @@ static bool ask(struct follow *f, const char *to, uint64_t deadline_ns)
 	return id;
 }
 
+/* A silent node may only be slow.  So after each silence the request is repeated once more before we move on. */
 static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_ns)
 {
-	enum begun begun = UNHEARD;
+	enum begun begun;
 	struct wire_line line;
+	int rc = 0;
 
 	f->id = 0;
 	f->old = false;
-	if (!ask(f, to, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS)))
-		return UNHEARD;
-	while (hear(f, &line, deadline_ns) == 1)
-		if (is_answer_to(&line, f->id)) {
-			begun = take_beginning(f, &line);
-			break;
-		}
+	f->start = f->index;
+	for (unsigned i = 0; !rc && i <= f->repeats && monotonic_ns() < deadline_ns; i++) {
+		rc = ask(f, to, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS)) ? 1 : -1;
+		while (rc == 1 && (rc = hear(f, &line, deadline_ns)) == 1 && !client_is_reply(&line, f->id))
+			;
+	}
+	f->repeats += !rc && f->repeats < REPEATS_MAX;
+	begun = rc == 1 ? take_beginning(f, &line) : UNHEARD;
 	if (begun != BEGUN)
 		f->id = 0;
 	return begun;
@@ -210,7 +207,7 @@ static struct buf ask_members(struct follow *f, uint64_t deadline_ns)
 
 	f->asked_ns = monotonic_ns();
 	while (id && !copy.len && hear(f, &line, deadline_ns) == 1)
-		if (is_answer_to(&line, id))
+		if (client_is_reply(&line, id))
 			buf_add(&copy, line.body.p, line.body.len);
 	return copy;
 }
@@ -348,8 +345,7 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 		f->told = f->skip = 0;
 	}
 	f->heard_ns = monotonic_ns();
-	f->asked_ns = 0;
-	f->bytes = 0;
+	f->asked_ns = f->bytes = f->repeats = 0;
 }
 
 static bool take(struct follow *f, const struct wire_line *line, struct follow_event *event)
@@ -360,7 +356,7 @@ static bool take(struct follow *f, const struct wire_line *line, struct follow_e
 		check_alive(f, line);
 		f->heard_ns = monotonic_ns();
 		f->asked_ns = 0;
-	} else if (is_answer_to(line, f->id)) {
+	} else if (client_is_reply(line, f->id)) {
 		take_answer(f, line);
 	}
 	return false;

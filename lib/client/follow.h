@@ -29,6 +29,7 @@ struct follow {
 	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
 	uint64_t forgotten;             /* the nodes go back to this index only; 0: none has said so */
 	uint64_t cluster_id;            /* of the cluster that `index` belongs to; 0: not known */
+	unsigned repeats;               /* of the request for a new watch, at a node that is silent */
 
 	/* The watch; id 0: none */
 	uint64_t id;                    /* the msg_id of its request */

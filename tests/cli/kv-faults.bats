@@ -476,3 +476,35 @@ kv: cannot import: the session has expired, or never was'
 		assert_equal "$(requests "s${#command}" '.stamp > 1e15' | uniq)" true
 	done
 }
+
+@test "kv exits 4, not 2, when the node of a change that may have run is gone at the retry" {
+	serve s close '{"type":"error","code":1,"text":"there is no node"}'
+	run -4 kv -t 60s --to n1 add n
+	assert_output --partial 'the outcome is unknown'
+}
+
+@test "get succeeds when each of several hosts takes longer than its first try waits" {
+	cat >node <<-'.'
+		while read -r line; do
+			reply=$(jq -c '{src: .dest, dest: .src,
+				body: {type: (.body.type + "_ok"), in_reply_to: .body.msg_id, value: 1}}' <<<"$line")
+			if [[ $reply = *read_ok* ]]; then sleep 0.7 && echo "$reply" & else echo "$reply"; fi
+		done
+	.
+	for host in a b c; do
+		netfault -n 1 --listen "unix:$host" -- bash node </dev/null 2>"$host.err" 3>&- &
+		fakes+=($!)
+		kv -s "unix:$host" -t 60s snapshot
+	done
+	run -0 kv -s unix:a,unix:b,unix:c -t 20s get k
+	assert_output 1
+}
+
+@test "watch starts when a reply takes more than a second" {
+	netfault -n 1 --listen unix:s -- raft-node --volatile </dev/null 2>err 3>&- &
+	fakes+=($!)
+	kv -s unix:s -t 60s put k 1
+	kv -s unix:s -t 60s net link 'n1>client' delay=1200ms
+	run -0 bash -c 'timeout 60 kv -s unix:s -t 30s watch --from 1 | head -n 1'
+	assert_output --partial '"key":"k","value":1'
+}

@@ -93,6 +93,13 @@ ring() {
 	assert_output --partial 'the outcome is unknown'
 }
 
+# shellcheck disable=SC2016 # a variable of jq
+@test "kv exits 4, not 1, when a ring that passes status on to a group refuses a retry" {
+	ring hidden 'if any(. == 2) then 14 else 0 end' '{read: (if $in.body.key then 20 else 14 end)}'
+	run -4 kv -s unix:hidden -t 60s txn '["add","a",1]' '["add","b",1]'
+	assert_output --partial 'the outcome is unknown'
+}
+
 @test "import exits 4, not 1, when a ring refuses the retry of lines that may be stored" {
 	ring splits 'if .[-1] == 1 then 0 else 14 end'
 	run -4 kv -s unix:splits -t 1s import <<<'["a",1]'
