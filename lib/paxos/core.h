@@ -520,8 +520,8 @@ struct paxos_acceptor {
 	uint32_t attempts;              /* of ours, under way */
 	uint64_t runs;                  /* the request of the one that asks now, the others wait for it; 0: none */
 };
-/* The register of that name, made if `make` and there is room; NULL. */
-struct paxos_acceptor *paxos_register_find(struct paxos *, const char *instance, bool make);
+/* The register of that name, created if the table has fewer than `limit`; else NULL. */
+struct paxos_acceptor *paxos_register_find(struct paxos *, const char *instance, size_t limit);
 struct paxos_register_out *paxos_register_say(struct paxos *, enum paxos_register_kind, const char *instance,
 					      uint64_t request);
 /* Its record is new. */

@@ -33,7 +33,7 @@ static void grow_table(struct paxos *c)
 		*bucket_of(c, c->acceptor[i].instance) = (uint32_t)i + 1;
 }
 
-struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance, bool make)
+struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance, size_t limit)
 {
 	size_t length = strnlen(instance, PAXOS_INSTANCE_BYTES_MAX + 1);
 	struct paxos_acceptor *a;
@@ -44,7 +44,7 @@ struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance
 	bucket = bucket_of(c, instance);
 	if (*bucket)
 		return &c->acceptor[*bucket - 1];
-	if (!make || c->acceptors == PAXOS_REGISTERS_MAX || length == 0 || length > PAXOS_INSTANCE_BYTES_MAX)
+	if (c->acceptors >= limit || length == 0 || length > PAXOS_INSTANCE_BYTES_MAX)
 		return NULL;
 	c->acceptor = paxos_grow(c->acceptor, c->acceptors, &c->acceptor_room, sizeof(*c->acceptor));
 	a = &c->acceptor[c->acceptors++];
@@ -68,7 +68,7 @@ void paxos_registers_release(struct paxos *c)
 void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,
 			 const struct paxos_ballot *accepted, bool change, bool chosen)
 {
-	struct paxos_acceptor *a = paxos_register_find(c, instance, true);
+	struct paxos_acceptor *a = paxos_register_find(c, instance, SIZE_MAX);
 
 	assert(!c->started);
 	if (!a)
@@ -186,7 +186,7 @@ void paxos_register_recv(struct paxos *c, const struct paxos_message *m)
 	}
 	if (m->type != PAXOS_CHOSEN && !may_vote(c, m))
 		return;
-	a = paxos_register_find(c, m->instance, true);
+	a = paxos_register_find(c, m->instance, PAXOS_REGISTERS_MAX);
 	if (!a)
 		return;
 	if (m->type == PAXOS_PREPARE)

@@ -159,7 +159,7 @@ void paxos_sync_tick(struct paxos *c)
 
 static size_t position_behind(struct paxos *c, const char *after)
 {
-	const struct paxos_acceptor *a = after && after[0] ? paxos_register_find(c, after, false) : NULL;
+	const struct paxos_acceptor *a = after && after[0] ? paxos_register_find(c, after, 0) : NULL;
 
 	return a ? (size_t)(a - c->acceptor) + 1 : 0;
 }
@@ -192,9 +192,10 @@ void paxos_recv_sync(struct paxos *c, const struct paxos_message *m)
 	reply->after_persist = paxos_is_pending(c);
 }
 
+/* The full tables of two nodes can differ, so the limit on registers does not apply here. */
 static void take(struct paxos *c, const struct paxos_register *r, uint32_t at)
 {
-	struct paxos_acceptor *a = r->instance ? paxos_register_find(c, r->instance, true) : NULL;
+	struct paxos_acceptor *a = r->instance ? paxos_register_find(c, r->instance, SIZE_MAX) : NULL;
 	bool news = false, text = false;
 	struct paxos_register_out *o;
 

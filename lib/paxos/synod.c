@@ -348,7 +348,7 @@ void paxos_propose_register(struct paxos *c, const char *instance, bool change, 
 		c->out->refused = PAXOS_NO_PROPOSER;
 		return;
 	}
-	a = paxos_register_find(c, instance, true);
+	a = paxos_register_find(c, instance, PAXOS_REGISTERS_MAX);
 	if (!a || c->attempts_open == PAXOS_REQUESTS_MAX) {
 		c->out->refused = PAXOS_TOO_MANY;
 		return;
@@ -365,7 +365,7 @@ void paxos_propose_register(struct paxos *c, const char *instance, bool change, 
 
 static struct paxos_attempt *by_ballot(struct paxos *c, const struct paxos_message *m)
 {
-	const struct paxos_acceptor *a = paxos_register_find(c, m->instance, false);
+	const struct paxos_acceptor *a = paxos_register_find(c, m->instance, 0);
 	struct paxos_attempt *t = a && a->runs ? by_request(c, a->runs) : NULL;
 
 	return t && paxos_ballot_is(&t->ballot, &m->ballot) ? t : NULL;

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -255,6 +256,50 @@ static void half_a_million_slots_take_little_memory(void **state)
 	paxos_slots_release(&s);
 }
 
+/* --- Registers --- */
+
+static size_t registers_of(const struct paxos *c)
+{
+	struct paxos_register r;
+	size_t count = 0;
+
+	while (paxos_register_at(c, count, &r))
+		count++;
+	return count;
+}
+
+/* Full tables can differ, so an acceptor that left out the rest would lose a decided register. */
+static void the_register_limit_applies_to_new_registers_only(void **state)
+{
+	const struct paxos_ballot ballot = { 1, "n2" };
+	const struct paxos_register decided = { "decided", ballot, ballot, false, true };
+	const struct paxos_message messages[] = {
+		{ .type = PAXOS_SYNC_OK, .peer = "n2", .epoch = 1, .complete = true, .registers = &decided, .count = 1 },
+		{ .type = PAXOS_PREPARE, .peer = "n2", .epoch = 1, .ballot = ballot, .instance = "new" },
+	};
+	struct paxos_options o = usual;
+	struct paxos_config config = voters(3);
+	struct paxos_out out;
+	struct paxos *c;
+	char name[16];
+
+	(void)state;
+	o.id = "n1";
+	config.epoch = 1;
+	c = paxos_new(&o, 0);
+	paxos_load_snapshot(c, &(struct paxos_snapshot){ .index = 1 }, &config);
+	for (int i = 0; i <= PAXOS_REGISTERS_MAX; i++) {
+		snprintf(name, sizeof(name), "r%d", i);
+		paxos_load_register(c, name, &ballot, &ballot, false, false);
+	}
+	assert_int_equal(registers_of(c), PAXOS_REGISTERS_MAX + 1);
+	for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++) {
+		paxos_step(c, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &messages[i] }, &out);
+		assert_int_equal(registers_of(c), PAXOS_REGISTERS_MAX + 2);
+	}
+	paxos_free(c);
+}
+
 /* --- Speed --- */
 
 static void step_at(struct paxos *c, struct paxos_in *in, struct paxos_out *out)
@@ -330,6 +375,7 @@ int main(void)
 		cmocka_unit_test(half_a_million_slots_take_little_memory),
 		cmocka_unit_test(quorums_that_need_not_meet_are_refused),
 		cmocka_unit_test(a_core_takes_any_message),
+		cmocka_unit_test(the_register_limit_applies_to_new_registers_only),
 		cmocka_unit_test(a_proposal_and_its_acknowledgements_are_quick),
 	};
 
