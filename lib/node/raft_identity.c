@@ -104,7 +104,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = NULL;
 	/* Empty directories lack the number of a restored cluster.  They must still learn that it runs, or they found another. */
-	if (!admitted && !founds && m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING && !number_in(line, "cluster")) {
+	if (!admitted && m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING && !number_in(line, "cluster")) {
 		struct raft_message reply = { .type = RAFT_HELLO_OK, .asked = m->incarnation, .known = true };
 
 		memcpy(reply.peer, m->peer, sizeof(reply.peer));

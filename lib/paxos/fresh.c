@@ -203,7 +203,8 @@ bool paxos_is_late(struct paxos *c, const struct paxos_message *m)
 	if (c->state == PAXOS_LEADS && p->answered && p->incarnation && m->incarnation != p->incarnation &&
 	    !paxos_is_silent(c, p))
 		return true;
-	return p->asker && m->incarnation != p->asker && !is_named(c, m->peer, m->incarnation);
+	/* Only a birth relies on this, and a node that forgot is never born.  Its `asker` may come from a late hello. */
+	return p->asker && !c->forgot && m->incarnation != p->asker && !is_named(c, m->peer, m->incarnation);
 }
 
 /* --- As the one who is fresh --- */

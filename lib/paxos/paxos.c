@@ -220,6 +220,7 @@ static void persisted(struct paxos *c, uint64_t record)
 		paxos_count_promises(c);
 	if (c->state == PAXOS_LEADS) {
 		paxos_own_durable(c);
+		paxos_read_check(c);    /* a peer's reply counts only once its incarnation is durable here */
 		paxos_advance(c, 0);
 	}
 }
