@@ -171,7 +171,8 @@ static uint64_t one_of_first(uint64_t first)
 static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
-		with.absent || with.roles ? DRAW(3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.absent ? DRAW(3, 3, 4, 5) : with.roles ? DRAW(2, 3, 3, 4, 5) :
+		DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare), voteless = with.roles && draw_chance(50) ? special : 0;
 
@@ -184,6 +185,7 @@ static void draw_cluster(void)
 	if (with.grid || with.quorums)
 		voteless &= ~UINT64_C(0) << first;
 	put("voteless", voteless);
+	put("voteless_propose", voteless && draw_chance(50));
 	if (with.roles && !voteless)
 		put("passive", draw_chance(50) ? special : draw_below(1U << NODES) & ~one_of_first(first));
 	if (with.quorums) {
@@ -246,7 +248,7 @@ static void draw_surroundings(void)
 	put("power", with.power);
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
-	put("churn", with.churn);
+	put("churn", with.churn ? DRAW(1, 2) : 0);
 }
 
 void draw_settings(uint64_t seed, struct buf *text)

@@ -301,7 +301,7 @@ static bool leases_have_ended(void)
 	waiting = "a lease does not end";
 	if (set.churn && leader() && world.now_ns >= transfer_ns) {
 		call_own(leader(), "transfer", "");
-		transfer_ns = world.now_ns + 400 * MS + 12000 * set.disk_us;
+		transfer_ns = world.now_ns + (set.churn == 1 ? 400 : 50) * MS + 12000 * set.disk_us + 8000 * set.delay_us;
 	}
 	return !latest()->state->leases;
 }

@@ -140,8 +140,10 @@ static struct arguments basic_arguments(const struct node *n)
 
 static void add_paxos_options(struct arguments *a, const struct node *n)
 {
-	if (n->bit & (set.passive | set.voteless))
-		add(a, "--roles", n->bit & set.voteless ? "learner" : "acceptor");
+	if (n->bit & set.voteless)
+		add(a, "--roles", set.voteless_propose ? "proposer" : "learner");
+	else if (n->bit & set.passive)
+		add(a, "--roles", "acceptor");
 	if (world.began_anew)
 		return;
 	add_number(a, "--quorum1", n->quorums.one, "");

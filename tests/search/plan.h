@@ -30,6 +30,7 @@
 	X(plain, 0)                     /* the set that starts without options for quorums */ \
 	X(passive, 0)                   /* the set with --roles acceptor */ \
 	X(voteless, 0)                  /* the set with --roles learner */ \
+	X(voteless_propose, 0)          /* they have the proposer role too */ \
 	X(lease_reads, 0) \
 	X(metrics, 0) \
 	X(election_ms, 150) \
@@ -60,7 +61,7 @@
 	X(down_hangs, 0)                /* they run, but their disks hang */ \
 	X(down_cut, 0)                  /* they run, but 1: hear nothing, 2: are not heard */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
-	X(churn, 0)                     /* leaders keep changing while the last leases end */
+	X(churn, 0)                     /* leaders keep changing while the last leases end; 2: quickly */
 
 struct settings {
 #define X(name, usual) uint64_t name;
