@@ -19,6 +19,16 @@ nodeset nodes_in(const json_t *names)
 
 /* --- A new entry --- */
 
+/* The first id in the cluster's own entries counts. */
+static void take_id(const json_t *command, uint64_t at)
+{
+	if (history->id || at <= history->inherited || strcmp(string_of(json_array_get(command, 0)), "version"))
+		return;
+	history->id = (uint64_t)json_integer_value(json_array_get(command, 2));
+	if (history->id && history->former && history->id == history->former->id)
+		found("two clusters have the same id", "%s", shown(command));
+}
+
 /* ["version",3,ID,JUMP] */
 static void take_version(struct state *s, const json_t *command, uint64_t at)
 {
@@ -27,10 +37,6 @@ static void take_version(struct state *s, const json_t *command, uint64_t at)
 
 	if (version > s->version)
 		s->version = (unsigned)version;
-	if (at > history->inherited && version >= 3)
-		history->id = (uint64_t)json_integer_value(json_array_get(command, 2));
-	if (history->id && history->former && history->id == history->former->id)
-		found("two clusters have the same id", "%s", shown(command));
 	if (jump <= at + s->offset)
 		return;
 	s->offset = jump - at;
@@ -103,6 +109,7 @@ static void append(struct entry new)
 	*e->state = *e[-1].state;
 	e->state->changed = e->promised_ns = e->expired_ns = 0;
 	history->top = at;
+	take_id(e->command, at);
 	if (json_is_array(e->command) && !set.machine)
 		take_version(e->state, e->command, at);
 	else if (has_type(e->command, "config"))
