@@ -144,7 +144,7 @@ void node_begin_anew(struct node *n)
 {
 	const struct node_options *o = n->options;
 	char dir[PATH_MAX], copy[PATH_MAX];
-	uint64_t made;
+	uint64_t kept, made;
 
 	if (!o->id || o->restore || o->join || o->is_volatile)
 		die_usage("--new-cluster-may-lose-writes needs --id, and excludes --restore, --join and --volatile");
@@ -162,6 +162,7 @@ void node_begin_anew(struct node *n)
 	/* One that has things beside the log may have them alone. */
 	if (!n->log.last && !n->protocol->beside)
 		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", n->id);
+	kept = n->log.last;
 	made = n->protocol->alone(n->p);
 	if (!made) {
 		warn("node '%s' is the only member of its cluster: start it", n->id);
@@ -171,7 +172,7 @@ void node_begin_anew(struct node *n)
 	keep_copy(dir, copy);
 	disk_flush_now(n);
 	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  What others acknowledged after that "
-	     "is lost.", n->id, made - 1);
+	     "is lost.", n->id, kept);
 	warn("Start it as always.  Give the others empty directories, start them with --join, and take each in with `kv join`.  "
 	     "'%s' is the directory as it was.", copy);
 }

@@ -1,7 +1,7 @@
 /*
  * paxos_alone: all that this acceptor has accepted becomes chosen, and it the only one (--new-cluster-may-lose-writes).
  *
- * A slot that is missing below others gets a no-op.  Then a record says that all is chosen, which is what a start goes by.  The
+ * A missing slot may have been chosen, so it and all later slots become no-ops.  Then a record says that all is chosen.  The
  * configuration that follows has the next version and epoch, as if a leader had made it, and the registers are those that are here.
  */
 #include "lib/node/paxos_inside.h"
@@ -25,8 +25,9 @@ static struct store_pos put_value(struct paxos_driver *d, paxos_slot slot, struc
 
 static void fill_gaps(struct paxos_driver *d)
 {
-	while (d->gaps.count) {
-		struct store_pos pos = put_value(d, d->last + 1, (struct wire_text){ "{\"type\":\"noop\"}", 15 });
+	for (size_t i = d->gaps.first; d->gaps.count; i++) {
+		paxos_slot slot = i < d->gaps.count ? d->gaps.gap[i].slot : d->last + 1;
+		struct store_pos pos = put_value(d, slot, (struct wire_text){ "{\"type\":\"noop\"}", 15 });
 
 		paxos_driver_load_record(d, (struct wire_text){ d->text.at, d->text.len }, pos);
 	}

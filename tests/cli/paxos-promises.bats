@@ -310,3 +310,17 @@ page() {
 	run -0 jq -r 'select(.dest == "c2" or .dest == "c3").body.type' scene.out
 	assert_output $'status_ok\nleave_ok'
 }
+
+@test "lost majority: a node with a missing slot keeps only the slots before it" {
+	founder_scene <<-.
+		10 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"incarnation":2,"values":[$write]}
+		> *
+		20 n2 {"type":"accept","ballot":[1,"n2"],"slot":4,"incarnation":2,"values":[{"type":"write","key":"x","value":4},{"type":"config","voters":["n2","n3"],"learners":[],"version":1}]}
+		> *
+	.
+	run --separate-stderr "$NODE" --id n1 --data d --new-cluster-may-lose-writes
+	assert_success
+	assert_regex "$stderr" "up to index 1\. "
+	run "$NODE" --id n1 --data d <<<'{"src":"c1","dest":"n1","body":{"type":"read","msg_id":1,"key":"x"}}'
+	assert_output --partial '"type":"read_ok","value":1,'
+}

@@ -452,6 +452,7 @@ void operator_begin_anew(struct node *n)
 {
 	static const char words[] = "up to index ";
 	const char *last;
+	uint64_t inherited;
 
 	if (!(n->bit & whole_nodes() & latest()->voters & ~set.passive & ~set.voteless) || !may_begin_again() ||
 	    n->flushed <= history->inherited || history->fewest_voters < 2)
@@ -463,7 +464,11 @@ void operator_begin_anew(struct node *n)
 	if (!last)
 		run_end();      /* its log had a change that left it alone already */
 	world.began_anew = true;
-	history_begin(history, directory_snapshot(n), strtoull(last + strlen(words), NULL, 10) + 1, n->bit);
+	/* Paxos turns the slots from the first missing one on into no-ops. */
+	inherited = strtoull(last + strlen(words), NULL, 10) + 1;
+	while (set.paxos && !directory_has(n, text_of("{\"cluster_id\":1,\"after\":%" PRIu64 "}", inherited)))
+		inherited++;
+	history_begin(history, directory_snapshot(n), inherited, n->bit);
 	registers_begin(NULL);
 	n->history = history;
 	n->restores = false;
