@@ -16,7 +16,6 @@
  * Invariants: only a committed id appears in a message.  A node that has entries never changes its id.  A FOUNDING node holds no
  * client's entry.  A LEGACY node that has entries never adopts an odd id, so a new cluster cannot overwrite it.
  */
-#include "lib/base/err.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>

@@ -29,7 +29,7 @@ void raft_driver_report(struct raft_driver *d)
 	if (d->voted || d->joins || d->forgot || !raft_unheard(d->core, 0)) {
 		d->voted |= d->forgot || raft_votes(d->core);
 	} else if (raft_votes(d->core)) {
-		d->voted = true;
+		d->voted = d->started_without = true;
 		warn("node '%s' has an empty directory and starts without a reply from %s: if this cluster has run before, "
 		     "its data may be lost (see --wait-for-all)", node_id(d->node), unheard(d));
 	} else if (!d->told_waiting && node_now(d->node) - d->begun_ns > 3 * RAFT_FOUNDING_WAIT_NS / 2) {
@@ -98,6 +98,9 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	/* A node without a vote cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
 	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&
 	    ((from_leader && !votes) || (founds && d->incarnation && number_in(line, "echo") != d->incarnation)))
+		return false;
+	/* Until its first entry this node would follow a late survivor that has no id, and could overwrite its log. */
+	if (sender == IDENTITY_LEGACY && founds && d->started_without && !from_leader)
 		return false;
 	m->established = !votes && identity_is_id(sender) && (m->type < RAFT_HELLO || m->asked == d->incarnation);
 	d->message = m;

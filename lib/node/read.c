@@ -7,9 +7,6 @@
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 
-#include <assert.h>
-#include <stdlib.h>
-
 enum { KEEP_BYTES = 1 << 16 };
 
 /* --- Batches --- */

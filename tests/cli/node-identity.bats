@@ -306,6 +306,21 @@ raft_only() {
 	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }
 
+@test "an empty majority that has started without a survivor of an older release does not merge with it" {
+	raft_only
+	vote='"type":"request_vote","term":2,"last_log_index":9,"last_log_term":1,"pre_vote":true'
+	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3
+	{
+		message 2 n2 1 '"type":"hello_ok","in_reply_to":'"$(sent incarnation)"',"incarnation":7'
+		request 2010 n1 '"type":"status"'
+		echo '{"at":2020000000,"src":"n3","dest":"n1","body":{'"$vote"'}}'
+		request 2600 n1 '"type":"status"'
+	} >>lines
+	n1_of n1,n2,n3 <lines
+	grep -q "starts without a reply from 'n3'" log
+	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
+}
+
 @test "a joiner whose snapshot waits to be loaded keeps the number of its cluster" {
 	raft_only
 	request 1500 n1 '"type":"snapshot"' | simulate 1 2
