@@ -28,7 +28,6 @@ struct store_pos paxos_driver_record(struct paxos_driver *d, struct buf *begin, 
 void paxos_driver_hold(struct paxos_driver *d, struct store_pos pos)
 {
 	d->held = store_pos_older(d->held, pos);
-	d->held_until = node_records(d->node);
 }
 
 struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
@@ -294,8 +293,8 @@ static uint64_t durable_step(struct paxos_driver *d)
 		record = step.record;
 		buf_drop(&d->pending, sizeof(step));
 	}
-	if (d->held_until <= node_records_durable(d->node))
-		d->held = (struct store_pos){ 0 };
+	d->held_before = d->held;
+	d->held = (struct store_pos){ 0 };
 	return record;
 }
 
@@ -410,7 +409,7 @@ static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 static struct store_pos keep_from(void *p)
 {
 	const struct paxos_driver *d = p;
-	struct store_pos pos = store_pos_older(gaps_oldest(&d->gaps), d->held);
+	struct store_pos pos = store_pos_older(gaps_oldest(&d->gaps), store_pos_older(d->held, d->held_before));
 
 	return d->regs.oldest ? store_pos_older(pos, d->regs.oldest->pos) : pos;
 }

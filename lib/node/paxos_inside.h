@@ -106,6 +106,7 @@ struct paxos_driver {
 	paxos_slot chosen_recorded;
 	uint64_t accepted_bytes;        /* since that record */
 	size_t segment_bytes;
+	uint32_t segment;               /* the newest one, as of the last paxos_record_state */
 	bool votes, forgot, founding, joins;
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
 	uint64_t begun_ns, hello_ns;    /* hello_ns: same_cluster may ask again */
@@ -115,9 +116,8 @@ struct paxos_driver {
 	bool installing;                /* the last chunk of a snapshot has arrived */
 	/* Steps not durable yet, the oldest first. */
 	struct buf pending;
-	/* Records that took another's place are not durable yet: the others are still needed. */
-	struct store_pos held;
-	uint64_t held_until;
+	/* The oldest record replaced since the last flush ended, and in the interval before: both are still needed. */
+	struct store_pos held, held_before;
 	struct paxos_register_out *decide;      /* when the step is over; their names are not looked at */
 	size_t decide_count, decide_room;
 	bool decides;

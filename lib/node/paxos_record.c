@@ -68,7 +68,7 @@ void paxos_record_register(struct buf *b, const struct reg *r)
 static void put_text(struct paxos_driver *d)
 {
 	buf_putc(&d->text, '}');
-	node_record(d->node, &(struct store_part){ d->text.at, d->text.len }, 1);
+	d->segment = node_record(d->node, &(struct store_part){ d->text.at, d->text.len }, 1).segment;
 }
 
 void paxos_record_promised(struct paxos_driver *d)

@@ -128,11 +128,9 @@ void paxos_driver_register_persist(struct paxos_driver *d, const struct paxos_in
 
 void paxos_driver_register_move(struct paxos_driver *d)
 {
-	size_t count = d->regs.count;
-
 	d->move_bytes += d->segment_bytes / 4;
 	/* Those of this segment are new enough. */
-	for (struct reg *r; count-- && (r = d->regs.oldest) && r->pos.segment < d->regs.newest->pos.segment;) {
+	for (struct reg *r; (r = d->regs.oldest) && r->pos.segment < d->segment;) {
 		size_t bytes;
 
 		/* Escapes can make a name six times as long. */
