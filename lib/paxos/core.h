@@ -94,7 +94,7 @@ struct paxos_peer {
 
 	/* A learner on its way: see member.c. */
 	paxos_slot catchup_slot;
-	uint64_t catchup_ns;
+	uint64_t catchup_ns, catchup_took_ns;   /* the start of this round, the duration of the last */
 	bool caught_up;
 
 	uint64_t synced_epoch;          /* whose registers it has */

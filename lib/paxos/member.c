@@ -138,13 +138,16 @@ paxos_slot paxos_has(const struct paxos *c, const struct paxos_peer *p)
 
 /*
  * Rounds of replication, as Raft's (dissertation 4.2.1): a learner is ready once the last one took less than an election
- * timeout.
+ * timeout.  With a slow disk or link no round is that short under load, so a steady lag is enough.
  */
 void paxos_catch_up(struct paxos *c, struct paxos_peer *p)
 {
+	uint64_t took = c->now_ns - p->catchup_ns, timeout = c->options.election_min_ns;
+
 	if (!p->learner || paxos_has(c, p) < p->catchup_slot)
 		return;
-	p->caught_up = c->now_ns - p->catchup_ns <= c->options.election_min_ns;
+	p->caught_up = took <= timeout || (took <= p->catchup_took_ns + timeout && p->catchup_took_ns <= took + timeout);
+	p->catchup_took_ns = took;
 	p->catchup_slot = c->slots.last;
 	p->catchup_ns = c->now_ns;
 }

@@ -78,7 +78,7 @@ struct raft_peer {
 
 	/* Dissertation 4.2.1: the round of replication it is in. */
 	raft_index catchup_index;
-	uint64_t catchup_ns;
+	uint64_t catchup_ns, catchup_took_ns;   /* the start of this round, the duration of the last */
 	bool caught_up;
 
 	raft_index leaving_index;       /* of the entry that removed it */

@@ -125,11 +125,15 @@ void raft_leave(struct raft *r, const char *name)
  */
 void raft_catch_up(struct raft *r, struct raft_peer *p)
 {
+	uint64_t took = r->now_ns - p->catchup_ns, timeout = r->options.election_min_ns;
+
 	if (p->voter || p->match < p->catchup_index)
 		return;
-	p->caught_up = r->now_ns - p->catchup_ns <= r->options.election_min_ns;
-	/* Where all disks are slow no round is that short under load.  To keep up with the majority is enough. */
+	/* With a slow disk or link no round is that short under load, so a steady lag is enough. */
+	p->caught_up = took <= timeout || (took <= p->catchup_took_ns + timeout && p->catchup_took_ns <= took + timeout);
+	/* So is keeping up with the majority. */
 	p->caught_up |= p->match < r->log.last && p->match >= r->commit;
+	p->catchup_took_ns = took;
 	p->catchup_index = r->log.last;
 	p->catchup_ns = r->now_ns;
 }

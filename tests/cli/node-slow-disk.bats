@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Disks that are slow or hung, in real time: in lockstep a flush takes none.
+# Disks that are slow or hung, mostly in real time: in lockstep a flush takes none.
 
 # shellcheck disable=SC2154     # set by node.bash
 load node.bash
@@ -72,4 +72,18 @@ start_one() {
 \"leader_id\":\"n2\",\"prev_log_index\":$i,\"prev_log_term\":$((i > 0)),\"leader_commit\":0,\"entries\":[$entry]}}"
 	done
 	status_is '.last_index > 10 and .last_index < 20'
+}
+
+@test "a joiner whose acknowledgements always lag becomes a voter while writes continue" {
+	# The delayed link stands in for a slow disk: each round of replication outlasts the election timeout.
+	{
+		at 1000 c1 '{"type":"transfer","msg_id":1,"to":"n1"}'
+		for ms in $(seq 2000 40 8000); do
+			at "$ms" c1 '{"type":"write","key":"x","value":1}'
+			((ms != 3000)) || at "$ms" c1 '{"type":"join","msg_id":2,"node":"n4"}'
+		done
+	} >in
+	run -0 timeout 120 netfault --lockstep --scratch --seed 1 --until 8s --link 'n4>n1:delay=400ms' \
+		-n 3 -n "n4=$NODE --join" --members n1,n2,n3 -- "$NODE" <in
+	assert_output --partial join_ok
 }
