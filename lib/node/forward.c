@@ -21,7 +21,6 @@
 #include "lib/node/inside.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum { KEEP_BYTES = 1 << 16 };

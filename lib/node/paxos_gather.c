@@ -10,8 +10,6 @@
 #include "lib/base/err.h"
 #include "lib/node/paxos_inside.h"
 
-#include <stdlib.h>
-
 static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* until who is silent is asked again */
 
 static const struct paxos_ballot alike = { .round = 1, .node = "backup" };

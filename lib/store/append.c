@@ -8,7 +8,6 @@
 #include "lib/base/err.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 /* What may have to stand in a segment besides: a flush record before, {"next"} after. */
 enum { OWN_BYTES_MAX = 128 };
