@@ -93,6 +93,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT, admitted;
 	bool votes = raft_votes(d->core), founds = node_cluster_id(d->node) == IDENTITY_FOUNDING;
 	bool blank = !raft_last_index(d->core) && (!votes || !raft_config_latest(d->core)->count);
+	bool awaits_admission = !blank && raft_forgot(d->core) && identity_is_id(node_cluster_id(d->node));
 	uint64_t sender = node_sender(d->node, line);
 
 	/* A node without a vote cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
@@ -106,8 +107,9 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = NULL;
-	/* Empty directories lack the number of a restored cluster.  They must still learn that it runs, or they found another. */
-	if (!admitted && m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING && !number_in(line, "cluster")) {
+	/* Without a reply, empty directories found another cluster.  They lack the number of a restored one. */
+	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING &&
+	    (admitted ? awaits_admission : !number_in(line, "cluster"))) {
 		struct raft_message reply = { .type = RAFT_HELLO_OK, .asked = m->incarnation, .known = true };
 
 		memcpy(reply.peer, m->peer, sizeof(reply.peer));
