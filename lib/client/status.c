@@ -69,8 +69,9 @@ static void print_line(const char *fmt, ...)
 	printf("%.*s\n", (int)visible_text(line, strlen(line), "", shown), shown);
 }
 
-static void print_row(const struct census_node *n, const char *round, json_int_t committed)
+static void print_row(const struct census_node *n, const char *round, json_int_t committed, int width)
 {
+	intmax_t applied = census_number(n, "last_applied");
 	char role[32], number[32], leader[32];
 
 	if (!n->status) {
@@ -80,9 +81,9 @@ static void print_row(const struct census_node *n, const char *round, json_int_t
 	cell(role, n, "role");
 	cell(number, n, round);
 	cell(leader, n, "leader");
-	print_line("%-12s %-10s %10s %-12s %10jd %10jd %8jd %10jd", n->name, role, number, leader,
-		   (intmax_t)census_number(n, "commit_index"), (intmax_t)census_number(n, "last_applied"),
-		   (intmax_t)(committed - census_number(n, "last_applied")), (intmax_t)census_number(n, "snapshot_index"));
+	print_line("%-12s %-10s %10s %-12s %*jd %*jd %8jd %*jd", n->name, role, number, leader,
+		   width, (intmax_t)census_number(n, "commit_index"), width, applied, (intmax_t)committed - applied,
+		   width, (intmax_t)census_number(n, "snapshot_index"));
 }
 
 /* What counts the leaders' times in this protocol: term or ballot. */
@@ -98,14 +99,16 @@ static void print_table(const struct census *all)
 {
 	const char *round = round_of(all);
 	json_int_t committed = 0;
+	int width;
 
 	for (size_t i = 0; i < all->nodes; i++)
 		if (census_number(&all->node[i], "commit_index") > committed)
 			committed = census_number(&all->node[i], "commit_index");
-	print_line("%-12s %-10s %10s %-12s %10s %10s %8s %10s", "NODE", "ROLE", strcmp(round, "term") ? "BALLOT" : "TERM",
-		   "LEADER", "COMMITTED", "APPLIED", "LAG", "SNAPSHOT");
+	width = committed > 9999999999 ? 16 : 10;       /* indexes have 16 digits after a restore */
+	print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s", "NODE", "ROLE", strcmp(round, "term") ? "BALLOT" : "TERM",
+		   "LEADER", width, "COMMITTED", width, "APPLIED", "LAG", width, "SNAPSHOT");
 	for (size_t i = 0; i < all->nodes; i++)
-		print_row(&all->node[i], round, committed);
+		print_row(&all->node[i], round, committed, width);
 	if (!all->nodes)
 		print_line("no answer%s%s", all->why ? ": " : "", all->why ? all->why : "");
 }

@@ -94,3 +94,12 @@ gone='{"type":"error","code":14,"text":"gone"}'
 	assert_equal "$status" 4
 	assert_regex "$stderr" 'No space left on device'
 }
+
+@test "kv status: the columns of the table line up after a restore" {
+	netfault -n 1 --listen unix:s -- raft-node --data new --restore whole </dev/null 2>log 3>&- &
+	children+=("$!")
+	kv get 'é"'
+	run -0 terminal 'kv status'
+	assert_line --index 1 --regexp ' [0-9]{16} '
+	assert_equal "${#lines[0]}" "${#lines[1]}"
+}
