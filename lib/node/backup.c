@@ -10,7 +10,6 @@
  * for it is refused, and its reader begins a new one.
  */
 #include "lib/store/backup.h"
-#include "lib/base/err.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
