@@ -31,7 +31,7 @@ static enum exit_status ask(struct command *c, const char *type, struct buf *mem
 	const struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
 	struct wire_line answer;
 	char text[COMMAND_TEXT_BYTES];
-	uint64_t code, id;
+	uint64_t id;
 
 	command_ask(c, &r, &answer);
 	buf_release(members);
@@ -40,8 +40,7 @@ static enum exit_status ask(struct command *c, const char *type, struct buf *mem
 			printf("%ju\n", (uintmax_t)id);
 		return EXIT_DONE;
 	}
-	code = command_code(c, &answer, text);
-	return refuse(c, code, text);
+	return refuse(c, command_code(c, &answer, text), text);
 }
 
 enum exit_status command_keep(struct command *c)
@@ -69,7 +68,6 @@ static bool read_holder(struct command *c, const char *lock, char name[static LE
 	struct wire_value value;
 	struct buf b = { 0 };
 	struct request r = { .type = "read" };
-	enum exit_status status;
 
 	buf_puts(&b, "\"key\":");
 	value_put(&b, lock, false);
@@ -78,9 +76,8 @@ static bool read_holder(struct command *c, const char *lock, char name[static LE
 	buf_release(&b);
 	if (client_is_error(&answer, WIRE_NO_KEY))
 		return false;
-	status = command_expect(c, &answer, "read_ok");
-	if (status)
-		finish(status);
+	if (!client_is(&answer, "read_ok"))
+		finish(command_expect(c, &answer, "read_ok"));
 	value = client_field(&answer, "value");
 	if (!wire_string(&value, name, LEASE_NAME_BYTES_MAX))
 		die(EXIT_NO, "'%s' is no lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
@@ -116,15 +113,20 @@ static bool release(struct holding *h)
 	struct wire_line answer;
 	struct buf b = { 0 };
 	struct request r = { .type = "release", .once = true };
+	uint64_t deadline_ns = monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns);
 	char ttl[DURATION_BYTES];
+	bool answered, forgotten;
 
 	/* Without an id, a name that a user has chosen may be that of another holder's lease. */
 	if (!l->id && !l->lock)
 		return true;
 	lease_put_name(&b, l->name, l->id);
 	r.members = (struct wire_text){ b.at, b.len };
-	if (client_ask(l->client, &r, monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns), &answer)) {
-		l->code = client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
+	answered = client_ask(l->client, &r, deadline_ns, &answer);
+	forgotten = answered && client_is_forgotten(&answer);
+	/* Retry in a new session.  Error 20 is then no loss: the first request may have ended the lease. */
+	if (forgotten ? client_ask(l->client, &r, deadline_ns, &answer) : answered) {
+		l->code = forgotten || client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
 		if (l->code == WIRE_NO_KEY)
 			l->state = LEASE_REFUSED;
 	} else {

@@ -75,10 +75,8 @@ bool value_index(const char *word, uint64_t *index)
 
 bool value_is_blank(const char *text, size_t len)
 {
-	while (len && is_space(*text)) {
-		text++;
+	while (len && is_space(text[len - 1]))
 		len--;
-	}
 	return !len;
 }
 

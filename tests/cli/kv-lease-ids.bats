@@ -85,6 +85,14 @@ requests_are() {
 	requests_are '[map(.seq), (map(.session) | unique | length), .[2].lease_id]' '[[1,1,1],3,7]'
 }
 
+@test "kv lock: repeats a release whose session is forgotten, and then takes error 20 for success" {
+	fake '{"type":"lease_ok","index":7,"token":7}' '{"type":"error","code":13,"text":"forgotten","stamp":5}' \
+		'{"type":"error","code":20,"text":"no such lease"}'
+	run -0 kv lock --ttl 1m job -- true
+	assert_output ''
+	requests_are '[map(.lease_id), (map(.session) | unique | length)]' '[[null,7,7],3]'
+}
+
 @test "kv lease: a name that is taken after a forgotten session is an unknown outcome" {
 	fake '{"type":"error","code":13,"text":"forgotten","stamp":5}' '{"type":"error","code":14,"text":"taken"}'
 	run -4 kv lease job -- true
