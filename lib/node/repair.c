@@ -55,8 +55,8 @@ void repair_die(const char *damage)
 	if (*separator == '.')
 		buf_printf(&command, "mv%s%s", from.at, to.at);
 	else
-		buf_printf(&command, "mkdir%s && find%s/ -maxdepth 1 \\( -name '0*' -o -name manifest \\) "
-			   "-exec mv -t%s {} +", to.at, from.at, to.at);
+		buf_printf(&command, "mkdir%s && find%s/ -mindepth 1 -maxdepth 1 "
+			   "\\( -name '0*' -o -name manifest \\) -exec mv -t%s {} +", to.at, from.at, to.at);
 	die(EXIT_DATA, "%s; to repair the node from its peers, run `%.*s` and start it again (with --join if its "
 	    "cluster began as one node)", damage, (int)command.len, command.at);
 }

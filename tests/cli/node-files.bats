@@ -156,11 +156,11 @@ start_fails() {
 	write_snapshot value
 	end_node
 	mv d good
-	ln -s d link
+	ln -s d 01      # this name starts like that of a segment
 	for lost in 'manifest *.log' '0*'; do
 		cp -a good d
 		(cd d && eval "rm $lost")
-		start_fails 3 link
+		start_fails 3 01
 		bash -c "$(cut -d '`' -f 2 <<<"$stderr")"
 		assert_equal "$(echo d/*)" "d/damaged d/lock"
 		rm -r d
