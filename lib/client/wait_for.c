@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum what { IS_THERE, HAS_VALUE, HAS_CHANGED };
 

@@ -32,7 +32,7 @@ struct wire_value {
 	bool escaped;                   /* a string with a backslash */
 };
 
-/* Is it a whole number 0 .. WIRE_NUMBER_MAX without sign, point or exponent? */
+/* Is it a whole number 0 .. WIRE_NUMBER_MAX without sign, point or exponent?  If not, the number is unchanged. */
 bool wire_u64(const struct wire_value *, uint64_t *);
 /* The same with a sign: -WIRE_NUMBER_MAX .. WIRE_NUMBER_MAX. */
 bool wire_i64(const struct wire_value *, int64_t *);

@@ -169,6 +169,8 @@ static bool is_so(struct node *n, enum admin_kind kind, const char *name)
 {
 	if (kind == ADMIN_TRANSFER)
 		return *name ? !strcmp(n->leader, name) : driver_follows(n);
+	if (kind == ADMIN_JOIN && n->leads && n->protocol->stays_learner && driver_member(n, name) == 1)
+		return n->protocol->stays_learner(n->p, name);
 	return driver_member(n, name) == (kind == ADMIN_JOIN ? 2 : 0);
 }
 

@@ -79,12 +79,11 @@ void cluster_refuse(struct node *n, const struct wire_line *line)
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
 	struct wire_value field[4];
-	uint64_t number;
+	uint64_t number = 0;
 
 	blank &= !n->receiving;         /* a whole snapshot waits to be loaded */
 	wire_line_body(n->cluster_names, line, field);
-	if (!wire_u64(&field[0], &number))
-		number = 0;
+	wire_u64(&field[0], &number);
 	if (number != n->cluster && !blank)
 		refuse(n, line, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
 		       n->cluster ? "that one" : "this one");

@@ -294,15 +294,14 @@ bool forward_message(struct node *n, const struct wire_line *line)
 	bool request = text_is(line->type, "forward");
 	struct wire_value list[4], *items = &list[request ? 0 : 1];
 	struct wire_walk walk;
-	uint64_t epoch, process;
+	uint64_t epoch, process = 0;
 
 	if (!request && !text_is(line->type, "forward_ok"))
 		return false;
 	if (!node_knows(n, line, false, false))
 		return true;
 	wire_body(n->forward_names, line->body, list);
-	if (!wire_u64(&list[3], &process))
-		process = 0;
+	wire_u64(&list[3], &process);
 	if (items->kind != WIRE_OTHER || !wire_walk_init(&walk, items->json))
 		return true;
 	if (request && wire_u64(&list[2], &epoch) && epoch && epoch == n->led_epoch)

@@ -107,23 +107,19 @@ static bool knows_voters(const struct wire_value *voters, const struct members *
 
 enum { VOTERS, CLUSTER, BALLOT, CLUSTER_ID, LAST_INDEX, FIELDS };
 
-static uint64_t number_or_zero(const struct wire_value *field)
-{
-	uint64_t number;
-
-	return wire_u64(field, &number) ? number : 0;
-}
-
 /* Clusters are told apart by their ids (identity.c), else by their numbers (cluster.c), else by their members. */
 static bool is_elsewhere(struct node *n, const struct wire_value *field)
 {
-	uint64_t number = number_or_zero(&field[CLUSTER]), id = number_or_zero(&field[CLUSTER_ID]);
+	uint64_t number = 0, id = 0, last = 0;
 	struct members ours;
 	bool any, known;
 
+	wire_u64(&field[CLUSTER], &number);
+	wire_u64(&field[CLUSTER_ID], &id);
+	wire_u64(&field[LAST_INDEX], &last);
 	n->protocol->members(n->p, &ours);
 	known = knows_voters(&field[VOTERS], &ours, &any);
-	if (!any && !number_or_zero(&field[LAST_INDEX]))
+	if (!any && !last)
 		return false;           /* a blank node follows any leader */
 	if (id)
 		return id != n->identity.id;

@@ -85,11 +85,8 @@ static void tell_of_waiting(struct paxos_driver *d)
 		return;
 	d->told_waiting = true;
 	d->text.len = 0;
-	for (size_t i = 0; name; name = paxos_unheard(d->core, ++i)) {
-		buf_puts(&d->text, i ? ", '" : "'");
-		buf_puts(&d->text, name);
-		buf_putc(&d->text, '\'');
-	}
+	for (size_t i = 0; name; name = paxos_unheard(d->core, ++i))
+		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
 	warn("node '%s' is new and does not vote before it has heard %.*s, who might remember it; --founding says that none can",
 	     node_id(d->node), (int)d->text.len, d->text.at);
 }
@@ -419,6 +416,14 @@ static void members(void *p, struct members *all)
 	memcpy(all, paxos_config_chosen(((struct paxos_driver *)p)->core), sizeof(*all));
 }
 
+static bool stays_learner(void *p, const char *name)
+{
+	const struct paxos_driver *d = p;
+	struct paxos_progress is;
+
+	return paxos_progress(d->core, name, &is) ? is.stays_learner : !strcmp(paxos_leader(d->core), name);
+}
+
 static json_t *ballot_or_null(struct paxos_ballot b)
 {
 	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
@@ -465,5 +470,5 @@ const struct protocol paxos_protocol = {
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
 	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
 	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
-	.members = members, .standing = standing,
+	.stays_learner = stays_learner, .members = members, .standing = standing,
 };

@@ -127,6 +127,8 @@ struct protocol {
 	bool (*beside)(void *, uint64_t since, struct buf *records);
 	/* NULL, or: has a quorum stored the committed change of this member?  False: call again later. */
 	bool (*may_retire)(void *, const char *name);
+	/* NULL, or at a leader: has this learner caught up, but lacks the role to become a voter? */
+	bool (*stays_learner)(void *, const char *name);
 	/* The committed configuration. */
 	void (*members)(void *, struct members *);
 	void (*standing)(void *, struct standing *);

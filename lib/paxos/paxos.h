@@ -431,7 +431,7 @@ bool paxos_register_at(const struct paxos *, size_t, struct paxos_register *);
 struct paxos_progress {
 	paxos_slot accepted_upto, next;
 	uint32_t inflight;              /* messages */
-	bool votes;
+	bool votes, stays_learner;      /* stays_learner: it has caught up, but is not an acceptor */
 };
 bool paxos_progress(const struct paxos *, const char *name, struct paxos_progress *);
 

@@ -35,7 +35,6 @@
 #include "lib/raft/core.h"
 
 #include <assert.h>
-#include <string.h>
 
 /* --- Whom we have met --- */
 

@@ -107,6 +107,17 @@ write='{"type":"write","msg_id":1,"key":"x","value":1}'
 	done
 }
 
+@test "roles: the join of a node that is not an acceptor succeeds when it has caught up" {
+	for roles in learner proposer; do
+		{
+			request 1000 n1 '"type":"join","node":"n4"'
+			request 2000 n2 '"type":"join","node":"n4"'
+			request 2500 n4 '"type":"status"'
+		} | cluster 3s -n 3 -n n4="paxos-node --volatile --join --roles $roles" --members n1,n2,n3 -- paxos-node --volatile
+		assert_equal "$(reply 1000 .type) $(reply 2000 .type) $(reply 2500 .learners)" '"join_ok" "join_ok" ["n4"]'
+	done
+}
+
 @test "grid: a member that lost its disk votes again" {
 	printf 'n1 n2\nn3 n4\n' >grid
 	printf '%s\n' '{"at":"2s","type":"crash","node":"n4","for":"100ms"}' '{"at":"4s","type":"crash","node":"n3"}' >plan
