@@ -242,6 +242,7 @@ void act(const char *action)
 	    (world.has_rival && verb->run != cut && verb->run != partition && verb->run != crash))
 		return;
 	tell("ACTION %s", action);
+	world.disturbed_start |= !history->id;
 	EACH_NODE(n, nodes)
 		if (!n->gone && world.now_ns >= world.quiet_ns)
 			verb->run(n, arg, verb->variant);

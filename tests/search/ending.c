@@ -60,16 +60,22 @@ static struct node *leader(void)
 
 /* --- Whether the manual promises progress --- */
 
+/* A raft-node that has never voted needs a reply from each initial member within two seconds. */
+static bool gave_up_waiting(const struct node *n)
+{
+	return !set.paxos && world.disturbed_start && !directory_has(n, "{\"votes\":true");
+}
+
 /*
- * A first member may have to be taken in like one that lost its disk if it crashes while the cluster is founded, or if
- * a hello of a former cluster arrives meanwhile. In the second case the others may wait for it, and never start.
+ * An initial member may need re-admission like one that lost its disk if a fault hits the first start, or if a hello of
+ * a former cluster arrives meanwhile. In the second case the others may wait for it, and never start.
  */
 static nodeset good_nodes(void)
 {
 	nodeset good = whole_nodes() & running_nodes() & ~set.far;
 
 	EACH_NODE(n, whole_nodes() & running_nodes())
-		if ((n->interrupted || world.greeted_late) && !n->admitted &&
+		if ((n->interrupted || world.greeted_late || gave_up_waiting(n)) && !n->admitted &&
 		    strstr(process_errors(n), "has taken part before"))
 			good &= world.greeted_late && history->top <= history->inherited ? 0 : ~n->bit;
 	return good;

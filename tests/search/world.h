@@ -77,6 +77,7 @@ struct world {
 	uint64_t steps;
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
+	bool disturbed_start;           /* a fault came before a cluster had its id */
 	bool greeted_late;              /* a hello or hello_ok of a former cluster has reached a cluster at its start */
 	bool has_rival;                 /* see rival.c */
 	bool ending;                    /* the faults are over */
