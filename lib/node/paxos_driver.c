@@ -116,7 +116,7 @@ static void tell_of_votes(struct paxos_driver *d)
 		     "it does not vote until the others re-admit it", node_id(d->node));
 	d->forgot = forgot;
 	tell_of_conflict(d);
-	if (!d->told_waiting && !d->votes)
+	if (!d->told_waiting && !d->votes && !d->joins)
 		tell_of_waiting(d);
 }
 

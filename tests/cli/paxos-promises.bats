@@ -118,6 +118,12 @@ write='{"type":"write","msg_id":1,"key":"x","value":1}'
 	done
 }
 
+@test "join: a joiner that has waited long gets no advice to use --founding" {
+	request 4000 n1 '"type":"join","node":"n4"' |
+		cluster 5s --delay 5ms -n 3 -n n4="paxos-node --volatile --join" --members n1,n2,n3 -- paxos-node --volatile
+	assert_equal "$(reply 4000 .type) $(grep -c -e --founding log)" '"join_ok" 0'
+}
+
 @test "grid: a member that lost its disk votes again" {
 	printf 'n1 n2\nn3 n4\n' >grid
 	printf '%s\n' '{"at":"2s","type":"crash","node":"n4","for":"100ms"}' '{"at":"4s","type":"crash","node":"n3"}' >plan

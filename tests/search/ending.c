@@ -207,7 +207,8 @@ static bool are_taken_in(void)
 		if (n->lost && (n->bit & latest()->voters || (n->owed && !(world.has_counts && set.spare))))
 			return false;
 	waiting = "a node without the acceptor role makes the quorum larger";
-	return count_of(latest()->voters) / 2 == count_of(latest()->voters & ~set.voteless) / 2 || world.has_counts;
+	return world.has_counts ||
+	       count_of(latest()->voters) / 2 == count_of(latest()->voters & ~(set.voteless & healthy())) / 2;
 }
 
 static bool has_worked(struct probe *p, struct node *n)
