@@ -88,11 +88,30 @@ static bool missed_first_start(const struct node *n)
 	       (set.in_memory || !directory_has(n, "{\"votes\""));
 }
 
+/* Until a reply confirms it, Paxos nodes can forget in a crash that a change was chosen. They then need the old voters. */
+static nodeset voters_in_force(void)
+{
+	uint64_t at = 0;
+
+	EACH_NODE(n, healthy())
+		at = n->report.commit > at ? n->report.commit : at;
+	if (!set.paxos || at > history->top || at < history->inherited)
+		return latest()->voters;
+	for (size_t i = 0; i < call_count; i++) {
+		const struct call *c = calls[i];
+
+		if (c->history == history && c->high > at && c->high <= history->top &&
+		    (has_type(c->reply, "join_ok") || has_type(c->reply, "leave_ok")))
+			at = c->high;
+	}
+	return history->entry[at].voters;
+}
+
 /* A change of members may be in some logs without being committed, so each node's view counts. */
 static bool is_promised(const char **views)
 {
-	nodeset good = good_nodes(), voters[NODES + 1] = { latest()->voters };
-	size_t count = 1;
+	nodeset good = good_nodes(), voters[NODES + 2] = { latest()->voters, voters_in_force() };
+	size_t count = 2;
 
 	*views = "";
 	EACH_NODE(n, healthy()) {
