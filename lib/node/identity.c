@@ -260,7 +260,9 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 			set_id(n, theirs);
 		return n->identity.id == theirs || greeting;
 	}
-	/* A blank node must not bring the id of a cluster that has since been emptied into a new one. */
+	/* A blank node must not bring an emptied cluster's id into a new one.  While it hears a leader, the id is live. */
+	if (theirs == IDENTITY_FOUNDING && greeting && blank && *n->leader)
+		return false;
 	if (theirs == IDENTITY_FOUNDING && greeting && blank)
 		set_id(n, theirs);
 	/* A forwarded request does no more than a client's. */
