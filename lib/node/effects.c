@@ -101,17 +101,6 @@ static void forget_cold(struct node *n, uint64_t index)
 	n->cold_count = end - n->cold_first;
 }
 
-/* The record that is replaced is the entry's until the one that replaces it is durable. */
-static void hold_placed(struct node *n, uint64_t index)
-{
-	const struct log_mark *was = log_placed_from(&n->log, index);
-
-	if (was && was->index == index) {
-		n->replaced = store_pos_older(n->replaced, was->pos);
-		n->replaced_until = n->records;
-	}
-}
-
 void node_proposal_replaced(struct node *n, uint64_t index)
 {
 	assert(index > n->applied);
@@ -120,7 +109,6 @@ void node_proposal_replaced(struct node *n, uint64_t index)
 
 void node_place(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
 {
-	hold_placed(n, index);
 	log_place(&n->log, index, command, pos);
 	forget_cold(n, index);
 	if (n->open) {

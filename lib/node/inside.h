@@ -177,8 +177,6 @@ struct node {
 	uint64_t flushing_index;        /* the same when the flush under way began */
 	uint64_t persisted;             /* the same of the last one that ended */
 	uint64_t records, records_flushing, records_durable;    /* the same, of records */
-	struct store_pos replaced;      /* a record that another took the place of: needed until so many are durable */
-	uint64_t replaced_until;
 	bool flushing, preparing;
 	bool prepare_next;              /* the flush before was not followed by a step of preparation */
 	bool rotated;                   /* a new segment began: it needs the protocol's state */

@@ -96,7 +96,7 @@ void log_mark(struct log *l, uint64_t index, struct store_pos pos)
 		return;
 	l->mark_next = false;
 	l->mark = must_grow(l->mark, &l->mark_room, l->marks, sizeof(*l->mark));
-	l->mark[l->marks++] = (struct log_mark){ index, pos };
+	l->mark[l->marks++] = (struct log_mark){ .index = index, .pos = pos };
 }
 
 static void put_text(struct log *l, uint64_t index, struct wire_text text)
@@ -156,8 +156,9 @@ void log_place(struct log *l, uint64_t index, struct wire_text text, struct stor
 	if (at == l->placed_count || l->placed[at].index != index) {
 		l->placed = must_grow(l->placed, &l->placed_room, l->placed_count, sizeof(*l->placed));
 		memmove(l->placed + at + 1, l->placed + at, (l->placed_count++ - at) * sizeof(*l->placed));
+		l->placed[at] = (struct log_mark){ .index = index, .origin = pos };
 	}
-	l->placed[at] = (struct log_mark){ index, pos };
+	l->placed[at].pos = pos;
 	if (index >= l->cached)
 		put_text(l, index, text);
 }
@@ -167,7 +168,7 @@ struct store_pos log_oldest(const struct log *l)
 	struct store_pos oldest = l->marks ? l->mark[0].pos : (struct store_pos){ 0 };
 
 	for (size_t i = 0; i < l->placed_count; i++)
-		oldest = store_pos_older(oldest, l->placed[i].pos);
+		oldest = store_pos_older(oldest, l->placed[i].origin);
 	return oldest;
 }
 

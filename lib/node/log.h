@@ -21,7 +21,11 @@
 #define LOG_BLOCK_BYTES KNOB(LOG_BLOCK_BYTES, 1 << 16)
 
 struct log_block;
-struct log_mark { uint64_t index; struct store_pos pos; };
+struct log_mark {
+	uint64_t index;
+	struct store_pos pos;
+	struct store_pos origin;        /* of a placed entry: its first record, on which later records may depend */
+};
 
 struct log {
 	uint64_t first, cached, last;   /* empty: last == first - 1 */

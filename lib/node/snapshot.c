@@ -69,10 +69,6 @@ static void drop_old(struct node *n, uint64_t first)
 	log_drop_before(&n->log, first);
 	oldest = log_oldest(&n->log);
 	if (oldest.segment) {
-		if (n->records_durable < n->replaced_until)
-			oldest = store_pos_older(oldest, n->replaced);
-		else
-			n->replaced = (struct store_pos){ 0 };
 		if (n->protocol->keep_from)
 			oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
 		node_check(store_drop_before(n->store, oldest, &report), &report);
