@@ -23,7 +23,7 @@ void raft_driver_report(struct raft_driver *d)
 	bool forgot = raft_forgot(d->core);
 
 	if (forgot && !d->forgot)
-		warn("node '%s' has taken part before, with another directory: it does not vote until the others take it in anew",
+		warn("node '%s' has taken part before, with another directory: it does not vote until the others re-admit it",
 		     node_id(d->node));
 	d->forgot = forgot;
 	if (d->voted || d->joins || d->forgot || !raft_unheard(d->core, 0)) {

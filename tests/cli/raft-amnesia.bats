@@ -20,7 +20,7 @@ wipe() {
 }
 
 forgot() {
-	[[ $(node_log "$1") == *"'$1' has taken part before, with another directory: it does not vote until the others take it in anew"* ]]
+	[[ $(node_log "$1") == *"'$1' has taken part before, with another directory: it does not vote until the others re-admit it"* ]]
 }
 
 # Has it the numbers of the other two, or they its own?
