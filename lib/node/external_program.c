@@ -167,12 +167,11 @@ static bool read_some(struct program *p)
 
 	if (n < 0 && errno != EAGAIN && errno != EINTR)
 		program_die(p, "cannot read from it: %s", strerror(errno));
-	if (n < 0)
-		return false;
-	take_lines(p);
+	if (n > 0)
+		take_lines(p);
 	if (!n)
-		fail_of_end(p);
-	return true;
+		fail_of_end(p);         /* a last line without a newline was cut off: it is not an answer */
+	return n >= 0;
 }
 
 /* --- In the loop --- */

@@ -120,6 +120,18 @@ old_logs() {
 	done
 }
 
+@test "a partial line before a crash is not a reply, and the next command is not blamed" {
+	cat >half.py <<-'END'
+		import sys
+		for count, line in enumerate(sys.stdin, 1):
+		    if "half" in line:
+		        sys.exit(print(12, end=""))
+		    print(count, flush=True)
+	END
+	{ apply 1 n1 work && apply 2 n1 half && apply 3 n1 work && apply 4 n1 work; } | single "python3 half.py"
+	assert_equal "$(replies)" "1 error14 2 3"
+}
+
 @test "a command that crashes only the leader's program is undone on the followers" {
 	cluster "$bad" "$good" "$good" < <(
 		apply 3000 n1 crash
