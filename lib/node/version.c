@@ -71,6 +71,7 @@ void node_heard_version(struct node *n, const struct wire_line *line)
 
 	p->understands = version_says(n, line);
 	p->told_ns = n->now_ns;
+	n->newer.heard = true;
 }
 
 /* --- The mark --- */
@@ -84,11 +85,8 @@ void node_marked(struct node *n)
 
 void version_record(struct node *n)
 {
-	bool recorded = n->newer.recorded;
-
-	n->newer.recorded = false;
-	if (recorded)
-		node_marked(n);
+	if (n->newer.recorded)
+		node_record(n, &(struct store_part){ RECORD, sizeof(RECORD) - 1 }, 1);
 }
 
 bool version_is_record(struct wire_text json)
@@ -147,18 +145,20 @@ static bool who_lacks(struct node *n, struct peer *lacks)
 /* Only recent replies count: a member may have gone back to the older release. */
 bool version_all_upgraded(struct node *n)
 {
-	bool all = true, poll = n->newer.poll_due_ns != 0;
+	bool all = true, due = n->now_ns >= n->newer.poll_due_ns, poll = due && n->newer.poll_due_ns;
+	uint64_t recent_ns = due ? 2 * POLL_NS : POLL_NS / 2;   /* between polls, only the last poll counts */
 	struct standing is;
 
-	if (n->now_ns < n->newer.poll_due_ns)
+	if (!due && !n->newer.heard)
 		return false;
-	n->newer.poll_due_ns = n->now_ns + POLL_NS;
+	n->newer.heard = false;
+	n->newer.poll_due_ns = due ? n->now_ns + POLL_NS : n->newer.poll_due_ns;
 	driver_standing(n, &is);
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
 		struct peer *p = strcmp(name, n->id) ? peer_of(n, name, strlen(name)) : NULL;
 
-		all &= !p || (p->understands >= NODE_VERSION && n->now_ns - p->told_ns < 2 * POLL_NS);
+		all &= !p || (p->understands >= NODE_VERSION && n->now_ns - p->told_ns < recent_ns);
 		if (p && poll)
 			version_ask(n, name);
 	}

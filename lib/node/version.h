@@ -14,6 +14,7 @@ struct newer {
 	uint64_t epoch;                 /* in which the log was given its mark */
 	bool recorded;                  /* the mark, in this segment */
 	uint64_t poll_due_ns;           /* when the members' versions are checked next */
+	bool heard;                     /* a version has arrived since the last check */
 };
 
 /* Has the log one of these commands, or its mark? */

@@ -250,3 +250,23 @@ more_holders_than() {
 @test "paxos-node: a cluster upgrades from 92190e2 under writes, sessions, locks and watches, and gets an id" {
 	upgrade_with_locks paxos-node
 }
+
+# simulate PROGRAM SECONDS [OPTION...] <REQUESTS: three nodes in virtual time.
+simulate() {
+	netfault --lockstep --seed 1 --until "$2s" --delay 1ms "${@:3}" -n 3 -- "$1" --data "$node-{id}" >replies 2>log
+}
+
+@test "the first add succeeds with a member down if all members have run for 2 s after an upgrade from 92190e2" {
+	local request='{"at":1900000000,"src":"c","dest":"n1","body":{"msg_id":1,"type":"txn","txn":[[%s]]}}\n'
+	from 92190e2
+	echo '{"at":"0s","type":"isolate","node":"n3","for":"9s"}' >plan
+	for node in raft-node paxos-node; do
+		# shellcheck disable=SC2059     # a format
+		{
+			printf "$request" '"w","n",1' | simulate "$older/bin/$node" 2
+			printf "$request" '"w","n",2' | simulate "$node" 2
+			printf "$request" '"add","n",1' | simulate "$node" 6 --plan plan
+		}
+		assert_equal "$(jq -c .body.txn replies)" '[["add","n",1,3]]'
+	done
+}
