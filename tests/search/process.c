@@ -272,7 +272,8 @@ static void note_hello(struct node *n, const struct node *to, const char *line)
 	static const char name[] = "\"incarnation\":";
 	const char *number = n->lost ? strstr(line, name) : NULL;
 
-	if (number && !n->incarnation)
+	/* A power failure can undo the incarnation of a rejection, but not that of a hello. */
+	if (number && (!n->incarnation || !strncmp(type_in(line), "hello\"", strlen("hello\""))))
 		n->incarnation = strtoull(number + strlen(name), NULL, 10);
 	if (!(n->met & to->bit) && strstr(line, "\"hello_ok\""))
 		n->met |= to->bit;
