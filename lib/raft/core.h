@@ -57,7 +57,7 @@ struct raft_peer {
 	 */
 	enum raft_progress_state state;
 	bool probed;
-	bool rewound;                   /* by a refusal, since the last heartbeat */
+	bool rewound;                   /* it has refused since the last heartbeat */
 	raft_index match, next;
 	raft_index commit_sent;         /* of the commit index, what it could take from our messages */
 	uint64_t heard_ns;

@@ -136,9 +136,12 @@ static void refused(struct raft *r, struct raft_peer *p, const struct raft_messa
 			raft_follow(r, p, RAFT_PROBE, next);
 		return;
 	}
+	/* Reordering brings many late refusals at once, so one counts per heartbeat. */
+	if (next <= p->match && p->rewound)
+		return;
+	p->rewound = true;
 	if (next <= p->match && p->next > p->match + 1)
 		next = p->match + 1;
-	p->rewound |= next > p->match && next < p->next;
 	if (next <= p->match)
 		refused_what_it_had(r, p, next);
 	else if (next < p->next)

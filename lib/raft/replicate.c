@@ -98,9 +98,10 @@ static void probe(struct raft *r, struct raft_peer *p)
 
 static void pipeline(struct raft *r, struct raft_peer *p)
 {
-	uint64_t sent = 0;
+	/* After a refusal the pipeline fills gradually, because the next refusal may void all of it. */
+	uint64_t sent = 0, burst = p->rewound ? 2 * r->options.message_bytes : BURST_BYTES;
 
-	while (p->next <= r->log.last && window_is_open(r, p) && sent < BURST_BYTES) {
+	while (p->next <= r->log.last && window_is_open(r, p) && sent < burst && sent < BURST_BYTES) {
 		uint32_t count = fill(r, p->next);
 		raft_index last = p->next - 1 + count;
 		uint64_t bytes = raft_log_bytes(&r->log, p->next, last);
