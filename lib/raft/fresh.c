@@ -123,7 +123,8 @@ static void found_out(struct raft *r, bool votes)
 
 /*
  * Who was a voter by its incarnation stays one where a later configuration names none: the leader of that knew none.  What is
- * not committed may be undone, and then it is a stranger again.
+ * not committed may be undone, and then it is a stranger again.  It notes its own name: it never vouches for an unknown
+ * directory, even after it has left and joined again without being named.
  */
 void raft_fresh_committed(struct raft *r)
 {
@@ -134,6 +135,7 @@ void raft_fresh_committed(struct raft *r)
 	r->born = true;
 	r->forgot = false;
 	r->out->votes = true;
+	note(r, r->id, r->incarnation);
 }
 
 /* All other voters of now, if there are any: most of the first members may have left. */
@@ -284,7 +286,7 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 	reply = raft_send(r, m->peer, RAFT_HELLO_OK);
 	reply->asked = m->incarnation;
 	reply->incarnation = r->incarnation;
-	reply->known = known ? known != m->incarnation : r->named != 0;
+	reply->known = known ? known != m->incarnation : r->named != 0 || find_met(r, r->id);
 	reply->after_persist = true;
 	if (reply->known)
 		return;
