@@ -84,7 +84,7 @@ static nodeset good_nodes(void)
 /* A paxos-node that has never voted needs a reply from each initial member, in the initial configuration. */
 static bool missed_first_start(const struct node *n)
 {
-	return set.paxos && (latest()->voters != world.first || world.first & ~healthy()) &&
+	return set.paxos && (latest()->voters != world.first || world.first & ~(healthy() & whole_nodes())) &&
 	       (set.in_memory || !directory_has(n, "{\"votes\""));
 }
 
