@@ -355,12 +355,12 @@ static bool reach(bool (*is_reached)(void))
 {
 	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
 	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
-	bool is_slow = set.disk_us >= 100000 || (set.delay_us > 10000 && plan_knob("WINDOW_MESSAGES", 0));
+	bool is_slow = set.disk_us >= 100000 || (count_of(latest()->voters) == 1 && plan_knob("WINDOW_MESSAGES", 0));
 	unsigned retries = is_slow ? 8 : 0;
 	const char *views;
 
 	while (!is_reached()) {
-		/* Slow, tiny windows carry less than the load: the stage continues without it while it advances. */
+		/* Slow disks, or tiny windows beside a sole voter, carry less than the load: the stage continues without it. */
 		if (world.now_ns > end_ns && retries && all_applied() != applied) {
 			retries--;
 			loads = false;
