@@ -9,6 +9,7 @@
 #include "lib/client/flight.h"
 #include "lib/client/value.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

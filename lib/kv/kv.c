@@ -2,6 +2,7 @@
 #include "lib/kv/state.h"
 #include "lib/base/err.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Most answers are one of these. */

@@ -5,6 +5,7 @@
 #include "lib/node/inside.h"
 #include "lib/node/repair.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <limits.h>
 #include <malloc.h>

@@ -6,6 +6,7 @@
  */
 #include "lib/paxos/core.h"
 
+#include <assert.h>
 #include <string.h>
 
 uint32_t paxos_voters(const struct paxos_config *config)
