@@ -4,6 +4,7 @@
  * One table has the words of the protocols that are known, in short; every other member is told as it stands.
  * Bodies have been checked by wire_parse, so a member ends where its brackets do.
  */
+#include <stdlib.h>
 
 #include "lib/spacetime/inside.h"
 

@@ -335,9 +335,9 @@ page() {
 		20 n2 {"type":"accept","ballot":[1,"n2"],"slot":4,"incarnation":2,"values":[{"type":"write","key":"x","value":4},{"type":"config","voters":["n2","n3"],"learners":[],"version":1}]}
 		> *
 	.
-	run --separate-stderr "$NODE" --id n1 --data d --new-cluster-may-lose-writes
+	run "$NODE" --id n1 --data d --new-cluster-may-lose-writes
 	assert_success
-	assert_regex "$stderr" "up to index 1\. "
+	assert_output --partial "up to index 1. "
 	run "$NODE" --id n1 --data d <<<'{"src":"c1","dest":"n1","body":{"type":"read","msg_id":1,"key":"x"}}'
 	assert_output --partial '"type":"read_ok","value":1,'
 }
