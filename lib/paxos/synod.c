@@ -39,6 +39,7 @@ struct paxos_attempt {
 	struct paxos_ballot found;      /* what was adopted then */
 	uint64_t seen_round;
 	uint32_t outbid;                /* times */
+	bool retries;                   /* this ballot followed a refusal without a pause */
 	uint64_t duel_ns;               /* when it was outbid first */
 	uint32_t repeats;               /* of the question of this phase */
 	uint64_t asked_ns, at_ns;       /* asked_ns: when this phase began */
@@ -383,8 +384,11 @@ void paxos_register_answer(struct paxos *c, const struct paxos_message *m)
 	if (m->type == PAXOS_NACK) {
 		if (m->promised.round > t->seen_round)
 			t->seen_round = m->promised.round;
-		if ((t->phase == PREPARES || t->phase == ACCEPTS) && paxos_ballot_cmp(&m->promised, &t->ballot) > 0)
-			back_off(c, t);
+		if ((t->phase != PREPARES && t->phase != ACCEPTS) || paxos_ballot_cmp(&m->promised, &t->ballot) <= 0)
+			return;
+		/* A proposer that is not an acceptor learns the round only now.  After a pause it would be stale again. */
+		t->retries = t->phase == PREPARES && !t->retries && !is_own_acceptor(c);
+		(t->retries ? begin : back_off)(c, t);
 		return;
 	}
 	if (t->phase != (m->type == PAXOS_PROMISE ? PREPARES : ACCEPTS))
