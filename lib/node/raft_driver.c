@@ -97,10 +97,10 @@ static void put_entries(struct raft_driver *d, const struct raft_out *out, const
 
 static void persist(struct raft_driver *d, const struct raft_in *in, const struct raft_out *out)
 {
-	if (out->votes)
-		put_votes(d);
 	if (out->met)
 		put_met(d, out->met);
+	if (out->votes)
+		put_votes(d);
 	if (out->hard_state) {
 		put_state(d);
 		node_vote_recorded(d->node);

@@ -130,11 +130,11 @@ void raft_fresh_committed(struct raft *r)
 {
 	const struct raft_member *self = raft_config_find(raft_config_committed(r), r->id);
 
-	if (r->born || !self || !self->voter || self->incarnation != r->incarnation)
+	if (!self || !self->voter || self->incarnation != r->incarnation)
 		return;
+	r->out->votes |= !r->born;
 	r->born = true;
 	r->forgot = false;
-	r->out->votes = true;
 	note(r, r->id, r->incarnation);
 }
 
@@ -270,7 +270,8 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 	struct raft_peer *p = raft_peer_find(r, m->peer);
 	const struct raft_member *met = find_met(r, m->peer);
 	struct raft_message *reply;
-	uint64_t known;
+	/* A named directory has not seen the first start, so the one that it met may already have been a replacement. */
+	bool late = r->named != 0 || find_met(r, r->id);
 
 	if (!p || !p->member || m->incarnation == 0)
 		return;
@@ -282,11 +283,10 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 	/* Who forgot itself cannot tell, nor who has left: nobody told it of those who came since. */
 	if ((r->stranger && r->forgot) || !raft_config_find(raft_config_latest(r), r->id))
 		return;
-	known = p->named ? p->named : met ? met->incarnation : 0;
 	reply = raft_send(r, m->peer, RAFT_HELLO_OK);
 	reply->asked = m->incarnation;
 	reply->incarnation = r->incarnation;
-	reply->known = known ? known != m->incarnation : r->named != 0 || find_met(r, r->id);
+	reply->known = p->named ? p->named != m->incarnation : late || (met && met->incarnation != m->incarnation);
 	reply->after_persist = true;
 	if (reply->known)
 		return;
