@@ -201,6 +201,7 @@ struct node {
 	/* snapshot_send.c */
 	struct snapshot_hold hold;
 	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
+	uint64_t unsent;                /* a new file.  An earlier one of its index may have had another order of lines */
 
 	/* backup.c */
 	struct queue backups_wanted;    /* key: the index that the state has to include */

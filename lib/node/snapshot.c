@@ -108,6 +108,7 @@ static void finish_done(void *arg)
 	struct node *n = t->node;
 
 	node_check(t->rc, &t->report);
+	n->unsent = t->index;
 	/* One that was received meanwhile and is newer makes this one useless, and does no harm. */
 	if (!t->abandoned && t->index > n->snapshot_index) {
 		n->snapshot_previous = n->snapshot_index;
@@ -286,6 +287,7 @@ static void install_done(void *arg)
 	struct buf header = { 0 };
 
 	n->receiving = NULL;
+	n->unsent = r->index;
 	snapshot_check_stop(n);
 	if (r->rc == STORE_ESYSTEM)
 		node_die(r->rc, "%s", r->report.text);
@@ -370,10 +372,12 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 	ssize_t len = store_snapshot_chunk(n->store, index, offset, buf_room(&n->chunk, CHUNK_BYTES + 1), CHUNK_BYTES + 1, &report);
 
 	snapshot_chunk_sent(n, index, offset);
+	if (index == n->unsent && offset == 0)
+		n->unsent = 0;
 	if (len < 0 || index == n->damaged)
 		buf_puts(b, ",\"data\":\"\",\"done\":false");
-	/* Not UTF-8: if the follower really is at this offset, its copy fails the check and it starts again. */
-	else if (node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES) < 0)
+	/* The follower has the start of another file, or is in the middle of a character: it has to start again. */
+	else if (index == n->unsent || node_put_chunk(b, n->chunk.at, (size_t)len, CHUNK_BYTES) < 0)
 		buf_puts(b, ",\"data\":\"\",\"done\":true");
 }
 

@@ -341,3 +341,21 @@ page() {
 	run "$NODE" --id n1 --data d <<<'{"src":"c1","dest":"n1","body":{"type":"read","msg_id":1,"key":"x"}}'
 	assert_output --partial '"type":"read_ok","value":1,'
 }
+
+@test "snapshot: a transfer is not continued from a new file of the same index" {
+	founder_scene <<-'.'
+		1 n2 {"type":"accept","ballot":[1,"n2"],"slot":1,"incarnation":2,"values":[{"type":"noop"}]}
+		> *
+		2 n2 {"type":"chosen","ballot":[1,"n2"],"upto":1,"incarnation":2}
+		> *
+		3 c1 {"type":"snapshot","msg_id":1}
+		> *
+		4 n3 {"type":"install_snapshot_ok","last_included_index":1,"offset":10}
+		> n3 {"type":"install_snapshot","offset":10,"data":"","done":true}
+		5 n3 {"type":"install_snapshot_ok","last_included_index":1,"offset":0}
+		> n3 {"type":"install_snapshot","offset":0}
+		6 n3 {"type":"install_snapshot_ok","last_included_index":1,"offset":10}
+		> n3 {"type":"install_snapshot","offset":10}
+	.
+	assert_equal "$(grep -c '"data":""' scene.out)" 1
+}

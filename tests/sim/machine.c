@@ -377,17 +377,25 @@ static struct kv *load(int n, const struct buf *text)
 	return kv;
 }
 
-void world_chunk(int n, const struct image *image, uint64_t offset, uint32_t bytes, bool done)
+void world_chunk(int n, int from, const struct image *image, uint64_t offset, uint32_t bytes, bool done)
 {
 	struct node *node = &world.node[n];
 
-	if (offset == 0)
+	if (offset == 0) {
 		buf_clear(&node->taking.text, 4096);
+		node->taking.from = from;
+		node->taking.image = image;
+		node->taking.replaced = false;
+	}
+	/* A sender that lost its disk has another file of that index.  A node's runtime fails such a transfer. */
+	node->taking.replaced |= from == node->taking.from && image != node->taking.image &&
+				 image->index == node->taking.image->index;
 	holds(node->taking.text.len == offset, "chunks come in their order");
 	buf_add(&node->taking.text, image->text.at + offset, bytes);
 	if (!done)
 		return;
-	holds(node->taking.text.len == image->text.len && memcmp(node->taking.text.at, image->text.at, image->text.len) == 0,
+	holds(node->taking.replaced ||
+	      (node->taking.text.len == image->text.len && !memcmp(node->taking.text.at, image->text.at, image->text.len)),
 	      "a snapshot arrives as it was sent");
 	abandon(n);
 	node->taking.on = true;
@@ -403,7 +411,7 @@ static void snapshot_loads(int n)
 	if (!node->taking.on)
 		return;
 	node->taking.on = false;
-	if (!world.calm && chance(DRAW_SPOIL, n, 0.1)) {
+	if (node->taking.replaced || (!world.calm && chance(DRAW_SPOIL, n, 0.1))) {
 		world.protocol->install_failed(n);
 		return;
 	}

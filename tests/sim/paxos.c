@@ -58,7 +58,8 @@ static void on_step(struct shell *s, const struct paxos_in *in, const struct pax
 	s->applied = out->chosen_upto;
 	world_stepped(n, &e);
 	if (out->chunk)
-		world_chunk(n, s->taking->image, in->message->offset, in->message->data_bytes, in->message->done);
+		world_chunk(n, s->taking->from, s->taking->image, in->message->offset, in->message->data_bytes,
+			    in->message->done);
 }
 
 static void on_send(struct packet *p)

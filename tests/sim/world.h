@@ -147,7 +147,7 @@ struct node {
 	struct kv *kv;
 	uint64_t applied;
 	struct { bool on, slicing; uint64_t records; struct image *image; } making;
-	struct { bool on; struct buf text; const struct image *image; } taking;
+	struct { bool on, replaced; int from; struct buf text; const struct image *image; } taking;
 	struct { uint64_t asked, counts; } leases;      /* epochs: in which it said that it leads, in which it counts their time */
 	struct { uint64_t id[BATCH_MAX]; uint32_t bytes[BATCH_MAX], count; bool due; } batch;
 	struct waiting_read *reads;
@@ -255,7 +255,7 @@ void world_flush(int n);
 /* For protocols. */
 void world_stepped(int n, const struct effect *);
 void world_send(int from, int to, void *packet);
-void world_chunk(int n, const struct image *, uint64_t offset, uint32_t bytes, bool done);
+void world_chunk(int n, int from, const struct image *, uint64_t offset, uint32_t bytes, bool done);
 void world_register_answer(int n, uint64_t tag, bool ok, long value);
 
 /* --- net.c --- */
