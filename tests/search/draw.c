@@ -13,7 +13,8 @@ struct features with;
 static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_sessions", "sessions txn", "merges few_sessions few_answers needs odd_texts snapshots crashes" },
 	{ "on_leaders", "aimed cuts",
-	  "deafness holds pauses transfers sessions hints lease_reads echoes same_text" },
+	  "deafness holds pauses transfers sessions hints lease_reads echoes" },
+	{ "on_equal_texts", "same_text cuts", "paxos aimed holds pauses" },
 	{ "on_members", "members", "aimed crashes cuts deafness pauses wipes snapshots echoes outages" },
 	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes down" },
 	{ "on_registers", "paxos registers knobs backups echoes many_keys",
