@@ -80,6 +80,11 @@ int wire_route(const char *line, size_t len, struct wire_text *src, struct wire_
 struct wire_names;
 struct wire_names *wire_names_new(const char *const *names);
 void wire_names_free(struct wire_names *);
+/* Constant names, prepared at the first use and never freed.  Only one thread may run each use of the macro. */
+#define WIRE_NAMES(...) __extension__({ \
+	static const struct wire_names *wire_kept; \
+	wire_kept ? wire_kept : (wire_kept = wire_names_new((const char *const[]){ __VA_ARGS__, NULL })); \
+})
 void wire_body(const struct wire_names *, struct wire_text body, struct wire_value *out);
 /* The same with names that are not prepared, for a rare call. */
 void wire_fields(const char *const *names, struct wire_text body, struct wire_value *out);

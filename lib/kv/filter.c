@@ -1,15 +1,13 @@
 /* filter: see filter.h */
 #include "lib/kv/filter.h"
-#include "lib/kv/request.h"
+#include "lib/kv/canon.h"
 
 const char *kv_filter_read(struct kv_filter *f, struct wire_text body)
 {
-	static const char *const all[] = { "prefix", "key", "value", NULL };
-	static struct wire_names *names;
 	struct wire_value field[3];
 	struct buf *part[3] = { &f->prefix, &f->key, &f->value };
 
-	wire_body(request_names(&names, all), body, field);
+	wire_body(WIRE_NAMES("prefix", "key", "value"), body, field);
 	*f = (struct kv_filter){ 0 };
 	if (field[0].kind != WIRE_ABSENT && field[0].kind != WIRE_STRING)
 		return "\"prefix\" has to be a string";

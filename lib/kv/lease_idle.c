@@ -62,14 +62,12 @@ static void renew(struct kv *kv, struct wire_text list)
 
 bool leases_idle_apply(struct kv *kv, struct wire_text command)
 {
-	static const char *const all[] = { "since", "elapsed", "renewed", NULL };
-	static struct wire_names *names;
 	struct wire_value field[3];
 	uint64_t since, elapsed_ms;
 
 	if (kv->version < 3)
 		return false;
-	wire_body(request_names(&names, all), command, field);
+	wire_body(WIRE_NAMES("since", "elapsed", "renewed"), command, field);
 	if (wire_u64(&field[0], &since) && since == kv->leases.since && wire_u64(&field[1], &elapsed_ms))
 		count_elapsed(&kv->leases, elapsed_ms);
 	if (field[2].kind != WIRE_ABSENT)

@@ -52,13 +52,11 @@ struct keep {
 
 static struct keep keep_read(struct wire_text body)
 {
-	static const char *const all[] = { "lease", "lease_id", "lease_ids", "needs", NULL };
-	static struct wire_names *names;
 	char name[KV_LEASE_BYTES_MAX + 1];
 	struct wire_value field[4];
 	struct keep k = { 0 };
 
-	wire_body(request_names(&names, all), body, field);
+	wire_body(WIRE_NAMES("lease", "lease_id", "lease_ids", "needs"), body, field);
 	k.fault = request_keep(body, name, &k.names);
 	k.many = !k.fault && !*name;
 	k.name = field[0];

@@ -29,9 +29,8 @@ static bool load_record(struct kv *kv, const struct wire_value *field, uint64_t 
 
 bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 {
-	static const char *const all[] = { "key", "value", "index", "session", "last", "lease", "ttl", "lock",
-					   "token", "version", "idle", "counted", NULL };
-	static struct wire_names *names;
+	const struct wire_names *all = WIRE_NAMES("key", "value", "index", "session", "last", "lease", "ttl", "lock",
+						  "token", "version", "idle", "counted");
 	struct wire_text text = { .p = line, .len = len };
 	struct wire_value field[WIRE_FIELDS_MAX];
 	struct json_scan scan;
@@ -40,7 +39,7 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 
 	if (json_scan(&scan, line, len, NULL, 0, NULL))
 		return false;
-	wire_body(request_names(&names, all), text, field);
+	wire_body(all, text, field);
 	if (field[KEY].kind != WIRE_ABSENT)
 		good = load_record(kv, field, &index);
 	else if (field[VERSION].kind != WIRE_ABSENT)

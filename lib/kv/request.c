@@ -11,33 +11,19 @@
 
 #include <string.h>
 
-enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in `common` */
-enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in `rare` */
-
-const struct wire_names *request_names(struct wire_names **names, const char *const *all)
-{
-	if (!*names)
-		*names = wire_names_new(all);
-	return *names;
-}
+enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in common_names */
+enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in read_rare */
 
 static const struct wire_names *common_names(void)
 {
-	static const char *const common[] = {
-		"type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index", "needs", "stamp", NULL
-	};
-	static struct wire_names *names;
-
-	return request_names(&names, common);
+	return WIRE_NAMES("type", "key", "value", "from", "to", "create_if_not_exists", "session", "seq", "index",
+			  "needs", "stamp");
 }
 
 static void read_rare(struct wire_text body, struct wire_value out[WIRE_FIELDS_MAX])
 {
-	static const char *const rare[] = { "prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since",
-					    "lease_id", NULL };
-	static struct wire_names *names;
-
-	wire_body(request_names(&names, rare), body, out);
+	wire_body(WIRE_NAMES("prefix", "after", "limit", "txn", "lease", "ttl", "lock", "new", "since", "lease_id"),
+		  body, out);
 }
 
 static enum request_type request_type(const char *name, size_t len)
@@ -210,12 +196,10 @@ static const char *take_name(char *out, const struct wire_value *name)
 
 const char *request_keep(struct wire_text body, char *name, struct wire_walk *names)
 {
-	static const char *const all[] = { "lease", "leases", NULL };
-	static struct wire_names *prepared;
 	struct wire_value field[2], one;
 	struct wire_walk walk;
 
-	wire_body(request_names(&prepared, all), body, field);
+	wire_body(WIRE_NAMES("lease", "leases"), body, field);
 	if (field[1].kind == WIRE_ABSENT)
 		return take_name(name, &field[0]);
 	if (!wire_walk_init(names, field[1].json))

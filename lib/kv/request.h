@@ -46,9 +46,6 @@ struct request {
 __attribute__((warn_unused_result))
 const char *request_read(struct request *, const char *body, size_t len);
 
-/* Prepares the names once.  *prepared is a static variable of the one thread that has state machines. */
-const struct wire_names *request_names(struct wire_names **prepared, const char *const *names);
-
 static inline void request_release(struct request *q)
 {
 	if (q->scratch[0].at || q->scratch[1].at) {

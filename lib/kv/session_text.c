@@ -84,13 +84,11 @@ static bool take_answers(struct sessions *sessions, struct session *s, uint64_t 
 /* It will be the body of an answer, in which `in_reply_to` is added. */
 static bool is_answer(const struct wire_value *answer)
 {
-	static const char *const all[] = { "type", "in_reply_to", NULL };
-	static struct wire_names *names;
 	struct wire_value field[2];
 
 	if (*answer->json.p != '{' || answer->json.len - 2 > KV_ANSWER_BYTES_MAX)
 		return false;
-	wire_body(request_names(&names, all), answer->json, field);
+	wire_body(WIRE_NAMES("type", "in_reply_to"), answer->json, field);
 	return field[0].kind == WIRE_STRING && field[1].kind == WIRE_ABSENT;
 }
 
@@ -112,10 +110,7 @@ enum { ID, LAST, SEQ, ANSWERS, STAMP, FORGOTTEN, FIELDS };
 
 static const struct wire_names *line_names(void)
 {
-	static const char *const all[] = { "session", "last", "seq", "answers", "stamp", "forgotten", NULL };
-	static struct wire_names *names;
-
-	return request_names(&names, all);
+	return WIRE_NAMES("session", "last", "seq", "answers", "stamp", "forgotten");
 }
 
 static void take_stamps(struct sessions *sessions, const struct wire_value field[FIELDS])

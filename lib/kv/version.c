@@ -68,12 +68,10 @@ void version_write(const struct kv *kv, struct buf *lines)
 bool version_load(struct kv *kv, struct wire_text line, uint64_t *newest)
 {
 	enum { VERSION, LAST, OFFSET, JUMPED, FIELDS };
-	static const char *const all[] = { "version", "last", "offset", "jumped", NULL };
-	static struct wire_names *names;
 	struct wire_value field[FIELDS];
 	uint64_t version, offset, jumped;
 
-	wire_body(request_names(&names, all), line, field);
+	wire_body(WIRE_NAMES("version", "last", "offset", "jumped"), line, field);
 	if (!wire_u64(&field[VERSION], &version))
 		return false;
 	if (version == 2 && kv->version != 2 && wire_u64(&field[LAST], newest)) {
