@@ -326,10 +326,10 @@ static void push_on(struct node *n, struct waiting *w)
 
 void admin_transferred(struct node *n, const struct origin *o, struct wire_text body)
 {
-	struct wire_value field[2];
+	struct wire_value to;
 
-	wire_body(n->admin_names, body, field);
-	if (wire_is(&field[1], n->leader))
+	wire_body(WIRE_NAMES("to"), body, &to);
+	if (wire_is(&to, n->leader))
 		answer(n, o, TEXT("\"type\":\"transfer_ok\""));
 	else
 		answer_error(n, o, WIRE_TIMEOUT, OTHER_ELECTED);
@@ -376,7 +376,7 @@ static void take_change(struct node *n, enum admin_kind kind, const struct origi
 	char name[WIRE_NAME_BYTES_MAX + 1] = "";
 	const struct wire_value *who = &field[kind == ADMIN_TRANSFER];
 
-	wire_body(n->admin_names, body, field);
+	wire_body(WIRE_NAMES("node", "to"), body, field);
 	if ((who->kind != WIRE_ABSENT || kind != ADMIN_TRANSFER) &&
 	    (!wire_string(who, name, WIRE_NAME_BYTES_MAX) || !*name)) {
 		answer_error(n, o, WIRE_MALFORMED, kind == ADMIN_TRANSFER ? "\"to\" has to be the name of a node" :

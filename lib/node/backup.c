@@ -25,7 +25,7 @@ enum {
 #define CHUNK_BYTES KNOB(BACKUP_CHUNK_BYTES, 1 << 18)
 static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
 
-enum { BACKUP, OFFSET, STALE };        /* of backup_names */
+enum { BACKUP, OFFSET, STALE };        /* fields of a request */
 
 /* --- Making --- */
 
@@ -212,7 +212,7 @@ void backup_take(struct node *n, const struct origin *o, struct wire_text body)
 	struct wire_value field[3];
 	uint64_t number, offset = 0;
 
-	wire_body(n->backup_names, body, field);
+	wire_body(WIRE_NAMES("backup", "offset", "stale"), body, field);
 	if ((field[BACKUP].kind != WIRE_ABSENT && !wire_u64(&field[BACKUP], &number)) ||
 	    (field[OFFSET].kind != WIRE_ABSENT && !wire_u64(&field[OFFSET], &offset))) {
 		answer_error(n, o, WIRE_MALFORMED, "\"backup\" and \"offset\" have to be numbers");

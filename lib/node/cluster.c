@@ -72,18 +72,18 @@ static void refuse(struct node *n, const struct wire_line *line, const char *why
 
 void cluster_refuse(struct node *n, const struct wire_line *line)
 {
-	refuse(n, line, node_sender(n, line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
+	refuse(n, line, node_sender(line) == IDENTITY_LEGACY ? "runs an older release or belongs to another cluster" :
 	       "belongs to another cluster", "each node of the cluster that you give up");
 }
 
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	struct wire_value field[4];
+	struct wire_value field;
 	uint64_t number = 0;
 
 	blank &= !n->receiving;         /* a whole snapshot waits to be loaded */
-	wire_line_body(n->cluster_names, line, field);
-	wire_u64(&field[0], &number);
+	wire_line_body(WIRE_NAMES("cluster"), line, &field);
+	wire_u64(&field, &number);
 	if (number != n->cluster && !blank)
 		refuse(n, line, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
 		       n->cluster ? "that one" : "this one");

@@ -220,7 +220,7 @@ static void take_requests(struct node *n, const struct wire_line *line, struct w
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct seen *seen = seen_of(n, line->src, process);
-	struct wire_value item, field[3], type;
+	struct wire_value item, field[2], type;
 	struct origin o = {
 		.src = line->src, .process = process, .deadline_ns = n->now_ns + n->options->request_timeout_ns,
 	};
@@ -228,11 +228,11 @@ static void take_requests(struct node *n, const struct wire_line *line, struct w
 	while (wire_walk_next(&walk, &item)) {
 		if (item.kind != WIRE_OTHER || *item.json.p != '{')
 			continue;
-		wire_body(n->item_names, item.json, field);
+		wire_body(WIRE_NAMES("id", "body"), item.json, field);
 		if (!wire_u64(&field[0], &o.forward) || !o.forward || field[1].kind != WIRE_OTHER ||
 		    *field[1].json.p != '{' || !is_first(seen, o.forward))
 			continue;
-		wire_body(n->type_names, field[1].json, &type);
+		wire_body(WIRE_NAMES("type"), field[1].json, &type);
 		/* What no client may send no node forwards. */
 		if (field[1].json.len > n->options->line_max || (line->deep && 1 + wire_depth(field[1].json) > WIRE_DEPTH_MAX))
 			answer_error(n, &o, WIRE_MALFORMED, "a request too long or too deep");
@@ -252,7 +252,7 @@ static void take_answer(struct node *n, uint64_t number, const struct wire_value
 	struct origin o;
 
 	if (!back && n->read_batches) {
-		wire_body(n->index_names, body->json, field);
+		wire_body(WIRE_NAMES("index", "type"), body->json, field);
 		if (wire_is(&field[1], "read_index_ok") && wire_u64(&field[0], &index) && index) {
 			read_answered(n, number, index);
 			return;
@@ -283,7 +283,7 @@ static void take_answers(struct node *n, struct wire_walk walk)
 	while (wire_walk_next(&walk, &item)) {
 		if (item.kind != WIRE_OTHER || *item.json.p != '{')
 			continue;
-		wire_body(n->item_names, item.json, field);
+		wire_body(WIRE_NAMES("id", "body", "sent"), item.json, field);
 		if (wire_u64(&field[0], &number))
 			take_answer(n, number, &field[1], wire_true(&field[2]));
 	}
@@ -300,7 +300,7 @@ bool forward_message(struct node *n, const struct wire_line *line)
 		return false;
 	if (!node_knows(n, line, false, false))
 		return true;
-	wire_body(n->forward_names, line->body, list);
+	wire_body(WIRE_NAMES("requests", "answers", "epoch", "process"), line->body, list);
 	wire_u64(&list[3], &process);
 	if (items->kind != WIRE_OTHER || !wire_walk_init(&walk, items->json))
 		return true;
@@ -317,7 +317,7 @@ static bool may_go_twice(struct node *n, struct wire_text body)
 {
 	struct wire_value field[2];
 
-	wire_body(n->session_names, body, field);
+	wire_body(WIRE_NAMES("session", "type"), body, field);
 	/* These ignore a session. */
 	if (wire_is(&field[1], "join") || wire_is(&field[1], "leave") || wire_is(&field[1], "transfer"))
 		return false;

@@ -147,13 +147,13 @@ uint64_t node_cluster_id(const struct node *n)
 	return n->identity.id;
 }
 
-uint64_t node_sender(const struct node *n, const struct wire_line *line)
+uint64_t node_sender(const struct wire_line *line)
 {
-	struct wire_value field[4];
+	struct wire_value field;
 	uint64_t id;
 
-	wire_line_body(n->cluster_names, line, field);
-	return wire_u64(&field[1], &id) ? id : IDENTITY_LEGACY;
+	wire_line_body(WIRE_NAMES("cluster_id"), line, &field);
+	return wire_u64(&field, &id) ? id : IDENTITY_LEGACY;
 }
 
 static bool is_empty(const struct node *n)
@@ -186,16 +186,16 @@ static void send_identity(struct node *n, const struct wire_line *line, const ch
 
 void identity_message(struct node *n, const struct wire_line *line)
 {
-	struct wire_value field[4];
+	struct wire_value field[2];
 	uint64_t number;
 
-	wire_line_body(n->cluster_names, line, field);
-	if (wire_u64(&field[2], &number)) {
+	wire_line_body(WIRE_NAMES("nonce", "echo"), line, field);
+	if (wire_u64(&field[0], &number)) {
 		send_identity(n, line, "echo", number);
 		return;
 	}
-	if (wire_u64(&field[3], &number) && number == n->identity.nonce)
-		n->identity.live = node_sender(n, line);
+	if (wire_u64(&field[1], &number) && number == n->identity.nonce)
+		n->identity.live = node_sender(line);
 	node_knows(n, line, false, false);
 }
 
@@ -236,7 +236,7 @@ static bool adopt(struct node *n, const struct wire_line *line, uint64_t id, boo
 
 bool identity_admits(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	uint64_t ours = n->identity.id, theirs = node_sender(n, line);
+	uint64_t ours = n->identity.id, theirs = node_sender(line);
 	bool greeting;
 
 	if (theirs == ours && ours != IDENTITY_FOUNDING)

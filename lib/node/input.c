@@ -11,43 +11,15 @@
 
 enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINE_NS_PER_BYTE = 100 };
 
-/* The fields that are looked for in bodies, and where the node keeps each prepared list. */
-#define NAMES(member, ...) { offsetof(struct node, member), (const char *const[]){ __VA_ARGS__, NULL } }
-static const struct { size_t offset; const char *const *names; } lists[] = {
-	NAMES(type_names, "type"),
-	NAMES(session_names, "session", "type"),
-	NAMES(stale_names, "stale"),
-	NAMES(forward_names, "requests", "answers", "epoch", "process"),
-	NAMES(item_names, "id", "body", "sent"),
-	NAMES(index_names, "index", "type"),
-	NAMES(admin_names, "node", "to"),
-	NAMES(init_names, "node_id", "node_ids", "restarted"),
-	NAMES(from_names, "from", "for"),
-	NAMES(watch_names, "watch"),
-	NAMES(verdict_names, "type", "upto", "index", "node"),
-	NAMES(backup_names, "backup", "offset", "stale"),
-	NAMES(cluster_names, "cluster", "cluster_id", "nonce", "echo"),
-	NAMES(version_names, "understands"),
-};
-
-static struct wire_names **list_at(struct node *n, size_t i)
-{
-	return (void *)((char *)n + lists[i].offset);
-}
-
 void input_open(struct node *n)
 {
 	size_t most = n->options->line_max;
 
 	line_init(&n->in, (most > NODE_LINE_LEAST_BYTES ? most : NODE_LINE_LEAST_BYTES) + NODE_LINE_SLACK_BYTES);
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		*list_at(n, i) = wire_names_new(lists[i].names);
 }
 
 void input_close(struct node *n)
 {
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		wire_names_free(*list_at(n, i));
 	line_release(&n->in);
 }
 
@@ -108,7 +80,7 @@ static const char *init_from(struct node *n, const struct wire_line *line)
 	/* A network that begins with what is not so was set up wrong.  Later, or from a client, it is a mistake like any other. */
 	bool begins = !n->open || (n->count.lines == 1 && text_is(line->src, "net"));
 
-	wire_body(n->init_names, line->body, field);
+	wire_body(WIRE_NAMES("node_id", "node_ids", "restarted"), line->body, field);
 	if (!wire_string(&field[0], id, WIRE_NAME_BYTES_MAX) || !*id)
 		return "node_id has to be a name of at most 64 bytes";
 	if (field[1].kind != WIRE_OTHER || !wire_walk_init(&walk, field[1].json))
@@ -153,21 +125,20 @@ static void take_init(struct node *n, const struct wire_line *line, const char *
 
 static void take_peer_down(struct node *n, const struct wire_line *line)
 {
-	struct wire_value field[2];
+	struct wire_value field;
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
-	wire_body(n->admin_names, line->body, field);
-	if (wire_string(&field[0], name, WIRE_NAME_BYTES_MAX))
+	wire_body(WIRE_NAMES("node"), line->body, &field);
+	if (wire_string(&field, name, WIRE_NAME_BYTES_MAX))
 		driver_event(n, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
 }
 
 static void take_long_line(struct node *n, const struct wire_line *line)
 {
-	static const char *const names[] = { "bytes", NULL };
 	struct wire_value field;
 	uint64_t bytes;
 
-	wire_fields(names, line->body, &field);
+	wire_body(WIRE_NAMES("bytes"), line->body, &field);
 	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && node_knows(n, line, false, false))
 		n->patient_until_ns = n->now_ns + bytes * LONG_LINE_NS_PER_BYTE;
 }

@@ -93,9 +93,6 @@ struct node {
 
 	/* input.c */
 	struct line_reader in;
-	struct wire_names *type_names, *session_names, *stale_names, *forward_names, *item_names, *index_names;
-	struct wire_names *admin_names, *init_names, *from_names, *watch_names, *verdict_names;
-	struct wire_names *backup_names, *cluster_names, *version_names;
 
 	/* output.c */
 	struct buf out, held, holding;

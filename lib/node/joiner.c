@@ -169,7 +169,7 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 	/* A learner may have read no further than to members of long ago. */
 	if (status && !j->is_there && !driver_member(n, name))
 		look_at(n, j, line);
-	if (status && !*j->why && version_says(n, line) < needed_version(n))
+	if (status && !*j->why && version_says(line) < needed_version(n))
 		snprintf(j->why, sizeof(j->why), "node '%s' is of an older release, which does not understand what the log here has: "
 			 "upgrade it first", j->name);
 	j->is_there |= status && !*j->why;

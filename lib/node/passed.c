@@ -38,7 +38,7 @@ enum {
 	SILENT_ENTRIES_MAX = 4096,      /* without a decision: then the leader may be of a release that decides nothing */
 };
 
-enum { TYPE, UPTO, INDEX, NODE };       /* of verdict_names */
+enum { TYPE, UPTO, INDEX, NODE };       /* fields of an entry */
 
 /* --- What the log says --- */
 
@@ -98,7 +98,7 @@ static void look_at(struct node *n, uint64_t index, struct wire_text text)
 			n->decided = index;
 		return;
 	}
-	wire_body(n->verdict_names, text, field);
+	wire_body(WIRE_NAMES("type", "upto", "index", "node"), text, field);
 	if (wire_is(&field[TYPE], "apply")) {
 		n->last_command = index;
 		if (!n->decided)

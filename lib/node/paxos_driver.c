@@ -219,7 +219,7 @@ static bool admits(struct paxos_driver *d, const struct wire_line *line, struct 
 	bool admitted;
 
 	if ((is_blank(d) || !identity_is_id(node_cluster_id(d->node))) && m->type != PAXOS_HELLO &&
-	    m->type != PAXOS_HELLO_OK && node_sender(d->node, line) == IDENTITY_FOUNDING &&
+	    m->type != PAXOS_HELLO_OK && node_sender(line) == IDENTITY_FOUNDING &&
 	    !((d->votes || paxos_votes(d->core)) && is_familiar(d, m)))
 		return false;
 	d->message = m;

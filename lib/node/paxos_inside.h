@@ -88,7 +88,6 @@ struct paxos_driver {
 	struct node *node;
 	struct paxos *core;
 	struct paxos_names *names;
-	struct wire_names *request_names;
 	struct paxos_texts in, own;     /* of a message; of proposals and what is loaded */
 	struct gaps gaps;
 	struct regs regs;

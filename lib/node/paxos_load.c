@@ -34,7 +34,6 @@ uint64_t paxos_new_incarnation(const struct node *node)
 
 void *paxos_driver_open(struct node *node, const struct node_options *o, const struct members *members, const char **why)
 {
-	static const char *const request_names[] = { "instance", "value", "from", "to", NULL };
 	const struct paxos_own *own = o->own;
 	struct paxos_driver *d;
 	struct paxos_options options = {
@@ -58,7 +57,6 @@ void *paxos_driver_open(struct node *node, const struct node_options *o, const s
 	d->names = paxos_names_new();
 	regs_init(&d->regs, options.seed);
 	regs_init(&d->gather.found, options.seed);
-	d->request_names = wire_names_new(request_names);
 	d->request_timeout_ns = o->request_timeout_ns;
 	d->founding = own->founding;
 	d->joins = !members->count;
@@ -73,7 +71,6 @@ void paxos_driver_close(void *p)
 
 	paxos_free(d->core);
 	paxos_names_free(d->names);
-	wire_names_free(d->request_names);
 	paxos_texts_release(&d->in);
 	paxos_texts_release(&d->own);
 	gaps_release(&d->gaps);

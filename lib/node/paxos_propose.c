@@ -159,7 +159,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		refuse(d, &p, WIRE_UNAVAILABLE, too_many);
 		return;
 	}
-	wire_body(d->request_names, e->request.body, field);
+	wire_body(WIRE_NAMES("instance", "value", "from", "to"), e->request.body, field);
 	why = read_request(&p, field);
 	if (why) {
 		refuse(d, &p, WIRE_MALFORMED, why);

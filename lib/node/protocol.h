@@ -211,7 +211,7 @@ bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_l
 
 /* The cluster id of this node, and the one in a message; or what identity.h has in its place. */
 uint64_t node_cluster_id(const struct node *);
-uint64_t node_sender(const struct node *, const struct wire_line *);
+uint64_t node_sender(const struct wire_line *);
 
 /* A hello and its answer say which commands this node understands, and tell it of the sender. */
 void node_put_version(struct buf *);

@@ -94,7 +94,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	bool votes = raft_votes(d->core), founds = node_cluster_id(d->node) == IDENTITY_FOUNDING;
 	bool blank = !raft_last_index(d->core) && (!votes || !raft_config_latest(d->core)->count);
 	bool awaits_admission = !blank && raft_forgot(d->core) && identity_is_id(node_cluster_id(d->node));
-	uint64_t sender = node_sender(d->node, line);
+	uint64_t sender = node_sender(line);
 
 	/* A node without a vote cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
 	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&

@@ -15,7 +15,7 @@ bool read_stale(struct node *n, const struct origin *o, struct wire_text body)
 {
 	struct wire_value field;
 
-	wire_body(n->stale_names, body, &field);
+	wire_body(WIRE_NAMES("stale"), body, &field);
 	if (!wire_true(&field))
 		return false;
 	n->count.stale_reads++;
@@ -152,7 +152,7 @@ static void answer_read(struct node *n, const struct origin *o, struct wire_text
 	struct wire_value type;
 	struct buf *b = &n->answer;
 
-	wire_body(n->type_names, body, &type);
+	wire_body(WIRE_NAMES("type"), body, &type);
 	if (n->machine->store && wire_is(&type, "watch")) {
 		watch_begin(n, o, body);
 		return;

@@ -233,7 +233,7 @@ static void take_unrouted(struct node *n)
 		struct origin o = waiting_origin(w);
 		struct wire_value type;
 
-		wire_body(n->type_names, waiting_body(w), &type);
+		wire_body(WIRE_NAMES("type"), waiting_body(w), &type);
 		if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
 			request_take(n, &o, (struct wire_text){ name, strlen(name) }, waiting_body(w), NULL);
 	}

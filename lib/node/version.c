@@ -56,12 +56,12 @@ static struct peer *peer_of(struct node *n, const char *name, size_t len)
 	return &v->peer[v->peers++];
 }
 
-uint64_t version_says(struct node *n, const struct wire_line *line)
+uint64_t version_says(const struct wire_line *line)
 {
 	struct wire_value field;
 	uint64_t version;
 
-	wire_line_body(n->version_names, line, &field);
+	wire_line_body(WIRE_NAMES("understands"), line, &field);
 	return wire_u64(&field, &version) ? version : 0;
 }
 
@@ -69,7 +69,7 @@ void node_heard_version(struct node *n, const struct wire_line *line)
 {
 	struct peer *p = peer_of(n, line->src.p, line->src.len);
 
-	p->understands = version_says(n, line);
+	p->understands = version_says(line);
 	p->told_ns = n->now_ns;
 	n->newer.heard = true;
 }
@@ -185,7 +185,7 @@ bool version_refused(struct node *n, const struct origin *o, struct wire_text re
 
 	if (said.len < sizeof(error) + 1 || memcmp(said.p, error, sizeof(error) - 1) != 0 || (*code != '0' && *code != '2'))
 		return false;
-	wire_body(n->type_names, request, &type);
+	wire_body(WIRE_NAMES("type"), request, &type);
 	class = n->machine->classify(n->m, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, &fault);
 	if (class != MACHINE_WRITE_2 && class != MACHINE_KEEP)
 		return false;

@@ -30,7 +30,7 @@ void version_ask(struct node *, const char *name);
 /* Polls the members from time to time.  Returns true if all of them understand NODE_VERSION. */
 bool version_all_upgraded(struct node *);
 /* The version that the sender understands, or 0. */
-uint64_t version_says(struct node *, const struct wire_line *);
+uint64_t version_says(const struct wire_line *);
 /* Again, in a new segment. */
 void version_record(struct node *);
 bool version_is_record(struct wire_text json);

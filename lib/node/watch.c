@@ -41,12 +41,12 @@ struct watch {
 /* --- Its beginning --- */
 
 /* NULL, or what is wrong with the request.  for_ns 0: it has none. */
-static const char *read_numbers(struct node *n, struct wire_text body, uint64_t *from, uint64_t *for_ns)
+static const char *read_numbers(struct wire_text body, uint64_t *from, uint64_t *for_ns)
 {
 	struct wire_value field[2];
 	uint64_t ms = 0;
 
-	wire_body(n->from_names, body, field);
+	wire_body(WIRE_NAMES("from", "for"), body, field);
 	*from = *for_ns = 0;
 	if (field[0].kind != WIRE_ABSENT && !wire_u64(&field[0], from))
 		return "\"from\" has to be an index";
@@ -64,7 +64,7 @@ void watch_take(struct node *n, const struct origin *o, struct wire_text body)
 
 	kv_filter_release(&filter);
 	if (!fault)
-		fault = read_numbers(n, body, &from, &for_ns);
+		fault = read_numbers(body, &from, &for_ns);
 	if (!fault && body.len > WATCH_BYTES_MAX)
 		fault = "a watch of more than 4096 bytes";
 	if (!o->msg_id.len)
@@ -206,7 +206,7 @@ void watch_begin(struct node *n, const struct origin *o, struct wire_text body)
 
 	/* They were found good when it came. */
 	(void)!kv_filter_read(&filter, body);
-	(void)!read_numbers(n, body, &from, &for_ns);
+	(void)!read_numbers(body, &from, &for_ns);
 	w = kept(n, o, &filter, for_ns);
 	if (w) {
 		kv_filter_release(&filter);
@@ -245,7 +245,7 @@ void watch_end(struct node *n, const struct origin *o, struct wire_text body)
 {
 	struct wire_value which;
 
-	wire_body(n->watch_names, body, &which);
+	wire_body(WIRE_NAMES("watch"), body, &which);
 	remove_watches(n, o->src, which.kind == WIRE_ABSENT ? (struct wire_text){ 0 } : which.json);
 	answer(n, o, TEXT("\"type\":\"unwatch_ok\""));
 }
