@@ -53,18 +53,18 @@ struct external {
 	struct buf restore;             /* the program's state, between reset and loaded */
 	struct buf inside;              /* the answer last made */
 	uint64_t given;                 /* commands, ever */
-	struct external_texts texts;
+	struct buf message;             /* around the answer last read */
 	struct checks checks;
 };
 
 static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
 {
-	const struct external *e = m;
 	struct command command;
 
+	(void)m;
 	if (type.len != 5 || memcmp(type.p, "apply", 5))
 		return MACHINE_UNKNOWN;
-	*error = external_texts_command(&e->texts, body, &command);
+	*error = external_texts_command(body, &command);
 	if (!*error && command.is_apply && command.seq && command.bad_stamp)
 		*error = "'stamp' is not a whole number from 1 to 2^53";
 	return MACHINE_WRITE;
@@ -98,7 +98,7 @@ static bool value_of(struct external *e, const char *line, size_t len, struct wi
 	const struct waiting *w = external_queue_first(&e->queue);
 	const char *fault = !line ? "a line of more than 60 MiB" :
 		w->kind == WAIT_COMMAND && len > ANSWER_BYTES_MAX ? "an answer of more than 4 MiB" :
-		external_texts_answer(&e->texts, line, len, w->kind == WAIT_SNAPSHOT, value);
+		external_texts_answer(&e->message, line, len, w->kind == WAIT_SNAPSHOT, value);
 
 	/* The state is as large on every node, and again after a restart. */
 	if (!line && w->kind == WAIT_SNAPSHOT) {
@@ -106,7 +106,7 @@ static bool value_of(struct external *e, const char *line, size_t len, struct wi
 		*value = (struct wire_text){ "null", 4 };
 		return true;
 	}
-	if (!fault && w->kind == WAIT_RESTORE && !external_texts_restored(&e->texts, *value))
+	if (!fault && w->kind == WAIT_RESTORE && !external_texts_restored(*value))
 		fault = "it did not restore the snapshot, its answer is";
 	if (fault)
 		program_fail(e->program, fault, line, len);
@@ -115,7 +115,7 @@ static bool value_of(struct external *e, const char *line, size_t len, struct wi
 
 static void take_snapshot(struct external *e, struct wire_text value)
 {
-	struct wire_text state = external_texts_snapshot(&e->texts, value);
+	struct wire_text state = external_texts_snapshot(value);
 
 	e->snapshots--;
 	if (e->snapshot != SNAPSHOT_ASKED || e->snapshots)
@@ -132,7 +132,7 @@ static void take_snapshot(struct external *e, struct wire_text value)
 	sessions_write_head(&e->sessions, &e->snapshot_lines);
 	for (const struct session *s = e->sessions.oldest; s; s = s->newer)
 		session_write(&e->sessions, s, &e->snapshot_lines);
-	external_texts_forget(&e->texts);
+	buf_clear(&e->message, KEEP_BYTES);
 }
 
 /* The inside of the answer is in e->inside. */
@@ -261,7 +261,7 @@ static void enter(struct external *e, struct waiting *w, const struct command *c
 static struct waiting judge(struct external *e, uint64_t index, struct wire_text body, struct command *command)
 {
 	struct waiting w = { .kind = WAIT_COMMAND, .index = index };
-	const char *fault = external_texts_command(&e->texts, body, command);
+	const char *fault = external_texts_command(body, command);
 
 	/* No answer that is still to come depends on this: see sessions_have_room. */
 	if (body.len > strlen(VERSION_3) && !memcmp(body.p, VERSION_3, strlen(VERSION_3)))
@@ -405,7 +405,7 @@ static bool load(void *m, const char *line, size_t len)
 
 	if (json_scan(&scan, line, len, NULL, 0, NULL))
 		return false;
-	state = external_texts_state(&e->texts, text);
+	state = external_texts_state(text);
 	if (!state.p)
 		return *line == '{' && session_load_line(&e->sessions, text, &last);
 	if (e->restore.len)
@@ -454,7 +454,7 @@ static void close_external(void *m)
 	buf_release(&e->snapshot_lines);
 	buf_release(&e->restore);
 	buf_release(&e->inside);
-	external_texts_release(&e->texts);
+	buf_release(&e->message);
 	free(e->command);
 	free(e);
 }
@@ -469,7 +469,6 @@ void *external_machine_open(struct node *node, const char *command, uint64_t dea
 		.command = e->command, .deadline_ns = deadline_ns, .last_words_ms = LAST_WORDS_MS, .blocking = lockstep,
 		.answered = answered, .hangs = hangs, .failed = failed, .all_answered = all_answered, .ctx = e,
 	};
-	external_texts_init(&e->texts);
 	checks_init(&e->checks);
 	external_texts_init_sessions(&e->sessions);
 	e->program = program_start(&e->options);

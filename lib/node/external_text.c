@@ -11,34 +11,16 @@ enum { KEEP_BYTES = 1 << 16 };
 enum { TYPE, COMMAND, SESSION, SEQ, STAMP };
 enum { RESULT, SNAPSHOT, RESTORED, STATE };
 
-void external_texts_init(struct external_texts *t)
-{
-	static const char *const command_names[] = { "type", "command", "session", "seq", "stamp", NULL };
-	static const char *const value_names[] = { "result", "snapshot", "restored", "state", NULL };
-
-	*t = (struct external_texts){
-		.command_names = wire_names_new(command_names),
-		.value_names = wire_names_new(value_names),
-	};
-}
-
-void external_texts_release(struct external_texts *t)
-{
-	wire_names_free(t->command_names);
-	wire_names_free(t->value_names);
-	buf_release(&t->message);
-}
-
 /* --- Commands --- */
 
-const char *external_texts_command(const struct external_texts *t, struct wire_text body, struct command *c)
+const char *external_texts_command(struct wire_text body, struct command *c)
 {
 	struct wire_value field[WIRE_FIELDS_MAX];
 
 	c->is_apply = false;
 	if (!machine_entry_is_object(body))
 		return NULL;
-	wire_body(t->command_names, body, field);
+	wire_body(WIRE_NAMES("type", "command", "session", "seq", "stamp"), body, field);
 	c->is_apply = wire_is(&field[TYPE], "apply");
 	if (!c->is_apply)
 		return NULL;
@@ -52,19 +34,14 @@ const char *external_texts_command(const struct external_texts *t, struct wire_t
 
 /* --- Answers --- */
 
-void external_texts_forget(struct external_texts *t)
-{
-	buf_clear(&t->message, KEEP_BYTES);
-}
-
 /* A member of it, absent where it is no object. */
-static struct wire_value member_of(const struct external_texts *t, struct wire_text value, int name)
+static struct wire_value member_of(struct wire_text value, int name)
 {
 	struct wire_value field[WIRE_FIELDS_MAX];
 
 	if (*value.p != '{')
 		return (struct wire_value){ .kind = WIRE_ABSENT };
-	wire_body(t->value_names, value, field);
+	wire_body(WIRE_NAMES("result", "snapshot", "restored", "state"), value, field);
 	return field[name];
 }
 
@@ -72,7 +49,7 @@ static struct wire_value member_of(const struct external_texts *t, struct wire_t
  * The line is read as a part of a message like the one that will carry it, so that whatever reads that
  * one takes it; a line that would put more into it (`1,"code":2`) is no value.
  */
-const char *external_texts_answer(struct external_texts *t, const char *line, size_t len, bool is_state,
+const char *external_texts_answer(struct buf *around, const char *line, size_t len, bool is_state,
 				  struct wire_text *value)
 {
 	static const char before[] = "{\"src\":\"m\",\"dest\":\"n\",\"body\":{" APPLY_OK;
@@ -84,39 +61,39 @@ const char *external_texts_answer(struct external_texts *t, const char *line, si
 		p++;
 	while (end > p && (end[-1] == ' ' || end[-1] == '\t' || end[-1] == '\r'))
 		end--;
-	external_texts_forget(t);
-	buf_puts(&t->message, before);
-	buf_add(&t->message, p, (size_t)(end - p));
-	buf_puts(&t->message, "}}");
-	if (wire_parse(&message, t->message.at, t->message.len))
+	buf_clear(around, KEEP_BYTES);
+	buf_puts(around, before);
+	buf_add(around, p, (size_t)(end - p));
+	buf_puts(around, "}}");
+	if (wire_parse(&message, around->at, around->len))
 		return "an answer that is no JSON";
 	if (message.deep && !is_state)
 		return "an answer that is nested too deep";
-	result = member_of(t, message.body, RESULT);
-	*value = (struct wire_text){ t->message.at + sizeof(before) - 1, (size_t)(end - p) };
+	result = member_of(message.body, RESULT);
+	*value = (struct wire_text){ around->at + sizeof(before) - 1, (size_t)(end - p) };
 	if (result.json.p != value->p || result.json.len != value->len)
 		return "an answer that is not one JSON value";
 	return NULL;
 }
 
-bool external_texts_restored(const struct external_texts *t, struct wire_text value)
+bool external_texts_restored(struct wire_text value)
 {
-	struct wire_value restored = member_of(t, value, RESTORED);
+	struct wire_value restored = member_of(value, RESTORED);
 
 	return wire_true(&restored);
 }
 
-struct wire_text external_texts_snapshot(const struct external_texts *t, struct wire_text value)
+struct wire_text external_texts_snapshot(struct wire_text value)
 {
-	struct wire_value state = member_of(t, value, SNAPSHOT);
+	struct wire_value state = member_of(value, SNAPSHOT);
 	bool none = state.kind == WIRE_ABSENT || (state.kind == WIRE_OTHER && *state.json.p == 'f');
 
 	return none ? (struct wire_text){ .p = NULL } : state.json;
 }
 
-struct wire_text external_texts_state(const struct external_texts *t, struct wire_text line)
+struct wire_text external_texts_state(struct wire_text line)
 {
-	return member_of(t, line, STATE).json;
+	return member_of(line, STATE).json;
 }
 
 /* --- Snapshots and sessions --- */

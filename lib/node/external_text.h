@@ -9,14 +9,6 @@
 #include "lib/json/wire.h"
 #include "lib/kv/session.h"
 
-struct external_texts {
-	struct wire_names *command_names, *value_names;
-	struct buf message;             /* around the answer last read */
-};
-
-void external_texts_init(struct external_texts *);
-void external_texts_release(struct external_texts *);
-
 /* {"type":"apply","command":VALUE,"session":ID,"seq":N} */
 struct command {
 	bool is_apply;                  /* else it is none of this machine's, and the rest says nothing */
@@ -28,25 +20,22 @@ struct command {
 };
 
 /* NULL, or why it is malformed. */
-const char *external_texts_command(const struct external_texts *, struct wire_text body, struct command *);
+const char *external_texts_command(struct wire_text body, struct command *);
 
 /*
- * NULL and the JSON value that the line is, valid until the next call; or a clause that says what else it is.
+ * NULL and the JSON value that the line is, which is copied to `around`; or a clause that says what else it is.
  * is_state: no message carries the value, so it may be nested deeper than the commands that it contains.
  */
-const char *external_texts_answer(struct external_texts *, const char *line, size_t len, bool is_state,
+const char *external_texts_answer(struct buf *around, const char *line, size_t len, bool is_state,
 				  struct wire_text *value);
 
-/* Gives back the memory of a long one. */
-void external_texts_forget(struct external_texts *);
-
 /* Of such a value.  Is it {"restored":true}? */
-bool external_texts_restored(const struct external_texts *, struct wire_text value);
+bool external_texts_restored(struct wire_text value);
 /* STATE, if it is {"snapshot":STATE}; p NULL: the program gives no snapshots. */
-struct wire_text external_texts_snapshot(const struct external_texts *, struct wire_text value);
+struct wire_text external_texts_snapshot(struct wire_text value);
 
 /* STATE, if it is {"state":STATE}, a line of our snapshots; p NULL: it is a line of the sessions, if any. */
-struct wire_text external_texts_state(const struct external_texts *, struct wire_text line);
+struct wire_text external_texts_state(struct wire_text line);
 
 /* How an answer to a client begins that has what the program said; and the two kinds of them. */
 #define APPLY_OK "\"type\":\"apply_ok\",\"result\":"
