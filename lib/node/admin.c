@@ -30,7 +30,7 @@ static const struct { const char *type, *done; enum event_kind event; } kinds[] 
 enum admin_kind admin_kind(struct wire_text type)
 {
 	for (enum admin_kind kind = ADMIN_STATUS; kind <= ADMIN_SNAPSHOT; kind++)
-		if (text_is(type, kinds[kind].type))
+		if (wire_text_is(type, kinds[kind].type))
 			return kind;
 	return ADMIN_NONE;
 }
@@ -364,7 +364,7 @@ void admin_expire(struct node *n)
 bool admin_joins(struct node *n, const char *name)
 {
 	for (struct waiting *w = queue_front(&n->changes); w; w = queue_next(&n->changes, w))
-		if (!w->done && kind_of(w) == ADMIN_JOIN && text_is(waiting_body(w), name))
+		if (!w->done && kind_of(w) == ADMIN_JOIN && wire_text_is(waiting_body(w), name))
 			return true;
 	return false;
 }

@@ -54,7 +54,7 @@ static void send_line(struct node *n, struct forward_line *line)
 static struct buf *begin_item(struct node *n, struct forward_line *line, struct wire_text to, uint64_t process,
 			      uint64_t number)
 {
-	if (line->process != process || !text_is(to, line->to)) {
+	if (line->process != process || !wire_text_is(to, line->to)) {
 		send_line(n, line);
 		line->process = process;
 		memcpy(line->to, to.p, to.len);
@@ -158,7 +158,7 @@ static struct seen *seen_of(struct node *n, struct wire_text src, uint64_t proce
 	uint64_t forgotten = 0;
 
 	for (size_t i = 0; i < n->seen_count; i++)
-		if (n->seen[i].process == process && text_is(src, n->seen[i].name))
+		if (n->seen[i].process == process && wire_text_is(src, n->seen[i].name))
 			return &n->seen[i];
 	/* Members come and go, and start again: a late line of an evicted process must not count as new. */
 	if (n->seen_count == 2 * NODE_MEMBERS_MAX) {
@@ -170,7 +170,7 @@ static struct seen *seen_of(struct node *n, struct wire_text src, uint64_t proce
 		memmove(n->seen + gone, n->seen + gone + 1, (--n->seen_count - gone) * sizeof(*n->seen));
 	}
 	for (size_t i = 0; i < n->seen_count; i++)
-		if (text_is(src, n->seen[i].name) && n->seen[i].forgotten > forgotten)
+		if (wire_text_is(src, n->seen[i].name) && n->seen[i].forgotten > forgotten)
 			forgotten = n->seen[i].forgotten;
 	n->seen = must_realloc(n->seen, (n->seen_count + 1) * sizeof(*n->seen));
 	s = &n->seen[n->seen_count++];
@@ -291,12 +291,12 @@ static void take_answers(struct node *n, struct wire_walk walk)
 
 bool forward_message(struct node *n, const struct wire_line *line)
 {
-	bool request = text_is(line->type, "forward");
+	bool request = wire_text_is(line->type, "forward");
 	struct wire_value list[4], *items = &list[request ? 0 : 1];
 	struct wire_walk walk;
 	uint64_t epoch, process = 0;
 
-	if (!request && !text_is(line->type, "forward_ok"))
+	if (!request && !wire_text_is(line->type, "forward_ok"))
 		return false;
 	if (!node_knows(n, line, false, false))
 		return true;

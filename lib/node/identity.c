@@ -242,7 +242,7 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 	if (theirs == ours && ours != IDENTITY_FOUNDING)
 		return true;
 	/* These two messages tell a node without an id whether it has taken part before, so they pass. */
-	greeting = text_is(line->type, "hello") || text_is(line->type, "hello_ok");
+	greeting = wire_text_is(line->type, "hello") || wire_text_is(line->type, "hello_ok");
 	if (theirs == ours) {
 		if (!greeting && !n->identity.recorded)
 			set_id(n, ours);        /* before the first entry, which would make the directory look LEGACY */
@@ -253,7 +253,7 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 		return true;
 	}
 	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(n)))
-		return text_is(line->type, "hello") || adopt(n, line, theirs, blank, from_leader) || greeting;
+		return wire_text_is(line->type, "hello") || adopt(n, line, theirs, blank, from_leader) || greeting;
 	/* One of the two is LEGACY, and the other FOUNDING.  A node without entries follows the other. */
 	if (!identity_is_id(ours)) {
 		if (is_empty(n) && (theirs == IDENTITY_LEGACY || from_leader))
@@ -266,14 +266,15 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 	if (theirs == IDENTITY_FOUNDING && greeting && blank)
 		set_id(n, theirs);
 	/* A forwarded request does no more than a client's. */
-	if (theirs == IDENTITY_LEGACY && (text_is(line->type, "forward") || text_is(line->type, "forward_ok")))
+	if (theirs == IDENTITY_LEGACY &&
+	    (wire_text_is(line->type, "forward") || wire_text_is(line->type, "forward_ok")))
 		return true;
 	if (identity_is_id(theirs) || (theirs == IDENTITY_LEGACY && ours % 2 && !is_empty(n))) {
 		cluster_refuse(n, line);
 		return false;
 	}
 	/* The sender has not learned the id, and this node may have no other reason to write to it. */
-	if (!greeting && !text_is(line->type, "identity"))
+	if (!greeting && !wire_text_is(line->type, "identity"))
 		send_identity(n, line, NULL, 0);
 	return greeting;
 }

@@ -27,7 +27,7 @@ void input_close(struct node *n)
 
 static bool is_mine(const struct node *n, struct wire_text dest)
 {
-	return text_is(dest, n->id) || text_is(dest, "*");
+	return wire_text_is(dest, n->id) || wire_text_is(dest, "*");
 }
 
 static void answer_bad(struct node *n, const struct wire_line *line, const char *why)
@@ -78,7 +78,7 @@ static const char *init_from(struct node *n, const struct wire_line *line)
 	const char *names[NODE_MEMBERS_MAX], *why;
 	size_t count = 0;
 	/* A network that begins with what is not so was set up wrong.  Later, or from a client, it is a mistake like any other. */
-	bool begins = !n->open || (n->count.lines == 1 && text_is(line->src, "net"));
+	bool begins = !n->open || (n->count.lines == 1 && wire_text_is(line->src, "net"));
 
 	wire_body(WIRE_NAMES("node_id", "node_ids", "restarted"), line->body, field);
 	if (!wire_string(&field[0], id, WIRE_NAME_BYTES_MAX) || !*id)
@@ -159,16 +159,16 @@ static void take_message(struct node *n, const struct wire_line *line, const cha
 		snprintf(n->slow.candidate, sizeof(n->slow.candidate), "%.*s", (int)line->src.len, line->src.p);
 	if (o->why)
 		bad_line(n, text, len, o->why, 0);
-	if (!o->unknown || text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
+	if (!o->unknown || wire_text_is(line->type, "tick") || forward_message(n, line) || joiner_heard(n, line))
 		return;
-	if (text_is(line->type, "identity")) {
+	if (wire_text_is(line->type, "identity")) {
 		identity_message(n, line);
-	} else if (text_is(line->type, "long_line")) {
+	} else if (wire_text_is(line->type, "long_line")) {
 		take_long_line(n, line);
-	} else if (text_is(line->type, "flushing")) {
+	} else if (wire_text_is(line->type, "flushing")) {
 		if (node_knows(n, line, false, false))
 			slow_disk_wait(n);
-	} else if (text_is(line->type, "peer_down")) {
+	} else if (wire_text_is(line->type, "peer_down")) {
 		take_peer_down(n, line);
 	} else if (line->deep || len > n->options->line_max) {
 		bad_line(n, text, len, "a request too long or too deep", 0);
@@ -211,7 +211,7 @@ static void input_line(struct node *n, const char *text, size_t len)
 		return;
 	}
 	if (!n->open) {
-		if (text_is(line.type, "init"))
+		if (wire_text_is(line.type, "init"))
 			take_init(n, &line, text, len);
 		else if (n->loading)
 			say_loading(n, &line);
@@ -228,7 +228,8 @@ static void input_line(struct node *n, const char *text, size_t len)
 		return;
 	}
 	/* Nodes ask it with a msg_id, so that those of versions that do not know it say so. */
-	if (text_is(line.type, "hello") && !driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = &line })->unknown)
+	if (wire_text_is(line.type, "hello") &&
+	    !driver_event(n, &(struct event){ .kind = EVENT_MESSAGE, .line = &line })->unknown)
 		return;
 	n->count.requests++;
 	o = (struct origin){
@@ -238,7 +239,7 @@ static void input_line(struct node *n, const char *text, size_t len)
 		bad_line(n, text, len, "msg_id is longer than 1024 bytes", 0);
 	else if (len > n->options->line_max)
 		too_long(n, text, len, &line);
-	else if (text_is(line.type, "init"))
+	else if (wire_text_is(line.type, "init"))
 		take_init(n, &line, text, len);
 	else
 		request_take(n, &o, line.type, line.body, &line);

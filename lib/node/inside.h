@@ -494,9 +494,4 @@ void loop_work(struct node *, void (*work)(void *), void (*done)(void *), void *
 
 #define TEXT(s) ((struct wire_text){ (s), sizeof(s) - 1 })
 
-static inline bool text_is(struct wire_text t, const char *s)
-{
-	return t.len == strlen(s) && !memcmp(t.p, s, t.len);
-}
-
 #endif

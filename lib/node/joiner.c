@@ -153,10 +153,10 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct joiner *j;
-	bool status = text_is(line->type, "status_ok");
+	bool status = wire_text_is(line->type, "status_ok");
 
 	/* One that is still loading says so by an error. */
-	if (line->in_reply_to.kind == WIRE_ABSENT || (!status && !text_is(line->type, "error")))
+	if (line->in_reply_to.kind == WIRE_ABSENT || (!status && !wire_text_is(line->type, "error")))
 		return false;
 	if (status)
 		node_heard_version(n, line);

@@ -11,7 +11,7 @@ enum { KEEP_BYTES = 1 << 16 };
 static bool is_own(const struct protocol *p, struct wire_text type)
 {
 	for (const char *const *own = p->own_requests; *own; own++)
-		if (text_is(type, *own))
+		if (wire_text_is(type, *own))
 			return true;
 	return false;
 }

@@ -149,15 +149,15 @@ static void take_other(struct node *n, const struct origin *o, struct wire_text 
 
 	if (admin)
 		admin_take(n, admin, o, body);
-	else if (text_is(type, "backup"))
+	else if (wire_text_is(type, "backup"))
 		backup_take(n, o, body);
-	else if (o->forward && text_is(type, "read_index"))
+	else if (o->forward && wire_text_is(type, "read_index"))
 		read_take(n, o, body);
-	else if (n->machine->store && text_is(type, "watch"))
+	else if (n->machine->store && wire_text_is(type, "watch"))
 		watch_take(n, o, body);
-	else if (n->machine->store && text_is(type, "unwatch"))
+	else if (n->machine->store && wire_text_is(type, "unwatch"))
 		watch_end(n, o, body);
-	else if (text_is(type, "init"))
+	else if (wire_text_is(type, "init"))
 		answer_error(n, o, WIRE_MALFORMED, "this node has its init");
 	else if (!own_request_take(n, o, type, body))
 		answer_error(n, o, WIRE_NOT_SUPPORTED, "no such request");

@@ -44,7 +44,7 @@ static struct peer *peer_of(struct node *n, const char *name, size_t len)
 	struct newer *v = &n->newer;
 
 	for (size_t i = 0; i < v->peers; i++)
-		if (text_is((struct wire_text){ name, len }, v->peer[i].name))
+		if (wire_text_is((struct wire_text){ name, len }, v->peer[i].name))
 			return &v->peer[i];
 	if (!v->peer)
 		v->peer = must_calloc(PEERS_MAX, sizeof(*v->peer));
@@ -91,7 +91,7 @@ void version_record(struct node *n)
 
 bool version_is_record(struct wire_text json)
 {
-	return text_is(json, RECORD);
+	return wire_text_is(json, RECORD);
 }
 
 /* --- Commands that wait --- */
