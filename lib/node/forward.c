@@ -161,7 +161,7 @@ static struct seen *seen_of(struct node *n, struct wire_text src, uint64_t proce
 		if (n->seen[i].process == process && wire_text_is(src, n->seen[i].name))
 			return &n->seen[i];
 	/* Members come and go, and start again: a late line of an evicted process must not count as new. */
-	if (n->seen_count == 2 * NODE_MEMBERS_MAX) {
+	if (n->seen_count == 2 * (size_t)NODE_MEMBERS_MAX) {
 		size_t gone = least_needed(n);
 
 		for (s = n->seen; s < n->seen + n->seen_count; s++)
