@@ -134,11 +134,14 @@ static void back_off(struct paxos *c, struct paxos_attempt *t)
 {
 	uint32_t doublings = t->outbid < BACKOFF_DOUBLINGS_MAX ? t->outbid : BACKOFF_DOUBLINGS_MAX;
 
-	/* With slow disks rivals may never let a phase finish, so the longest pause also grows with the duel. */
+	/*
+	 * With slow disks rivals may never let a phase finish, so the longest pause also grows with the duel.
+	 * It only doubles, because most of that time may have been a partition.
+	 */
 	if (t->outbid++ == 0)
 		t->duel_ns = c->now_ns;
 	if (c->trip_ns < (c->now_ns - t->duel_ns) >> BACKOFF_DOUBLINGS_MAX)
-		c->trip_ns = (c->now_ns - t->duel_ns) >> BACKOFF_DOUBLINGS_MAX;
+		c->trip_ns *= 2;
 	t->phase = BACKS_OFF;
 	wait_until(c, t, c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1));
 }
