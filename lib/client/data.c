@@ -69,7 +69,7 @@ enum exit_status data_print_member(const struct command *c, const struct wire_li
 
 /*
  * One request for each operand, several under way at once.  `take` gets the answers that are of the type `expected`, in the order of
- * the operands; the others are told, and the first of them gives the status.
+ * the operands; the others are reported, and the highest status counts: an unknown outcome outranks a missing key.
  */
 static enum exit_status ask_each(struct command *c, const struct request *request, const char *expected,
 				 void (*take)(struct command *, const struct wire_line *))
@@ -97,7 +97,7 @@ static enum exit_status ask_each(struct command *c, const struct request *reques
 		status = data_expect(c, answer, expected);
 		if (!status)
 			take(c, answer);
-		else if (!all)
+		else if (status > all)
 			all = status;
 	}
 	buf_release(&b);

@@ -198,6 +198,9 @@ const struct wire_line *flight_hear(struct flight *f)
 	struct client *client = &f->command->client;
 	struct pending *oldest = pending(f, f->first);
 
+	/* The time that the caller took, for instance blocked by a slow reader, does not count against the nodes. */
+	if (!oldest->answered)
+		f->progress_ns = f->heard_ns = monotonic_ns();
 	while (!oldest->answered) {
 		uint64_t deadline_ns = f->progress_ns + f->command->timeout_ns;
 		uint64_t patience_ns = f->heard_ns + client->patience_ns + f->extra_ns + f->bytes * NS_PER_BYTE;

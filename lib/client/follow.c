@@ -145,8 +145,8 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 	f->start = f->index;
 	memcpy(f->node, answer->src.p, answer->src.len);
 	f->node[answer->src.len] = '\0';
-	f->events = f->lines = f->bytes = 0;
-	f->skip = f->told;
+	f->lines = f->bytes = 0;
+	f->events = f->told;
 	f->heard_ns = f->old ? 0 : monotonic_ns();      /* 0: its status is asked for at once, to know it again */
 	f->asked_ns = f->since_ns = f->forgotten = 0;
 	return BEGUN;
@@ -306,6 +306,8 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	if (!wire_u64(&field[0], &id) || id != f->id || !wire_u64(&field[1], &event->index) || !field[2].kind)
 		return false;
 	f->bytes += line->body.len;
+	if (wire_u64(&field[5], &number) && number <= f->events)
+		return false;   /* already delivered, so a gap among these events does not matter */
 	f->events++;
 	if (!f->old && (!wire_u64(&field[5], &number) || number != f->events || event->index < f->index ||
 			(wire_u64(&field[6], &start) && start != f->start))) {
@@ -314,11 +316,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	}
 	if (event->index > f->index) {
 		f->index = event->index;
-		f->told = f->skip = 0;
-	}
-	if (f->skip) {
-		f->skip--;
-		return false;
+		f->told = 0;
 	}
 	f->told++;
 	event->key = field[2];
@@ -334,14 +332,14 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 
 	check_cluster(f, answer);
 	if (!client_is(answer, "watch_ok") || !follow_number(answer, "index", &index) ||
-	    !follow_number(answer, "events", &events) || events != f->events ||
+	    !follow_number(answer, "events", &events) || events > f->events ||
 	    (follow_number(answer, "start", &start) && start != f->start)) {
 		f->id = 0;
 		return;
 	}
 	if (index > f->index) {
 		f->index = index;
-		f->told = f->skip = 0;
+		f->told = 0;
 	}
 	f->heard_ns = monotonic_ns();
 	f->asked_ns = f->bytes = f->repeats = 0;

@@ -35,7 +35,7 @@ struct follow {
 	uint64_t id;                    /* the msg_id of its request */
 	uint64_t start;                 /* the index at which it started */
 	char node[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t events, skip;          /* that came; that are to come and were told */
+	uint64_t events;                /* the number of the last event that was delivered */
 	uint64_t heard_ns, asked_ns;    /* the last answer to the request, or question for one; asked_ns 0: none is open */
 	uint64_t arrived_ns;            /* something came, perhaps a part of a long line */
 	size_t bytes;                   /* of events since */

@@ -8,6 +8,7 @@
 #include "lib/client/data.h"
 #include "lib/client/source.h"
 #include "lib/client/flight.h"
+#include "lib/client/lease.h"
 #include "lib/client/value.h"
 
 #include <errno.h>
@@ -61,8 +62,6 @@ static void give_up(const struct import *im, const char *why)
 	end_show(im);
 	warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
 	     (uintmax_t)im->stored);
-	if (im->refused)
-		finish(EXIT_NO);
 	if (why)
 		die(EXIT_SYSTEM, "cannot import: %s", why);
 	flight_no_answer(im->flight);
@@ -128,6 +127,8 @@ static void send_txn(struct import *im)
 	if (!im->operations)
 		return;
 	buf_putc(&im->members, ']');
+	if (im->command->operations)
+		lease_put_guard(&im->members, im->command);
 	send(im, "txn");
 }
 

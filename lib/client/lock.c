@@ -127,7 +127,8 @@ static bool release(struct holding *h)
 	/* Retry in a new session.  Error 20 is then no loss: the first request may have ended the lease. */
 	if (forgotten ? client_ask(l->client, &r, deadline_ns, &answer) : answered) {
 		l->code = forgotten || client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
-		if (l->code == WIRE_NO_KEY)
+		/* A late release finds that the lease has expired, but the command ended in time. */
+		if (l->code == WIRE_NO_KEY && run_now_ns() < lease_limit(l).kill_ns)
 			l->state = LEASE_REFUSED;
 	} else {
 		duration_write(ttl, l->ttl_ns);
@@ -154,11 +155,11 @@ static bool is_ours(struct holding *h)
 }
 
 /* A command that was not begun in time fails; who waits in the queue already, or stands for election, goes on. */
-static void tell_no_answer(const struct holding *h)
+static void tell_no_answer(const struct holding *h, bool may_wait)
 {
 	const char *why = *h->lease.text ? h->lease.text : h->lease.client->why;
 
-	if (h->lease.state == LEASE_ASKED && !h->elect)
+	if (h->lease.state == LEASE_ASKED && (!h->elect || !may_wait))
 		command_no_answer(h->c, why);
 	warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "", why ? why : "");
 }
@@ -181,7 +182,8 @@ static void begin(struct holding *h)
 static bool acquire(struct holding *h, enum exit_status *status)
 {
 	struct lease *l = &h->lease;
-	uint64_t give_up_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns, told_ns = 0;
+	const uint64_t limit_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns;
+	uint64_t give_up_ns = limit_ns, told_ns = 0;
 
 	begin(h);
 	for (;;) {
@@ -199,10 +201,13 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			*status = refuse(h->c, l->code, l->text);
 			return false;
 		}
-		if (l->state == LEASE_REFUSED)
+		if (l->state == LEASE_REFUSED) {
 			begin(h);       /* it expired, perhaps while we were stopped: join the queue again */
-		if (l->first_ns && l->first_ns != told_ns && run_now_ns() >= l->first_ns + h->c->timeout_ns) {
-			tell_no_answer(h);
+			give_up_ns = limit_ns;
+		}
+		if (l->first_ns && (l->first_ns != told_ns || (l->state == LEASE_ASKED && run_now_ns() >= limit_ns)) &&
+		    run_now_ns() >= l->first_ns + h->c->timeout_ns) {
+			tell_no_answer(h, run_now_ns() < limit_ns);
 			told_ns = l->first_ns;
 		}
 		if (l->state == LEASE_WAITS && run_now_ns() >= give_up_ns) {

@@ -8,6 +8,7 @@
 #include "lib/client/value.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,6 +131,7 @@ enum exit_status command_watch(struct command *c)
 	value_put(&filter, c->operands ? c->operand[0] : "", false);
 	follow_init(&f, c, (struct wire_text){ filter.at, filter.len }, read_from(c));
 	f.reader = STDOUT_FILENO;
+	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, waitpid fails for ever */
 	if (!follow_begin(&f, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
 	while (follow_next(&f, &event, UINT64_MAX)) {

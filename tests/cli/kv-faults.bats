@@ -508,3 +508,15 @@ kv: cannot import: the session has expired, or never was'
 	run -0 bash -c 'timeout 60 kv -s unix:s -t 30s watch --from 1 | head -n 1'
 	assert_output --partial '"key":"k","value":1'
 }
+
+@test "delete exits 4 when one key is missing and the outcome for another is unknown" {
+	serve s '{"type":"error","code":20,"text":"missing"}' '{"type":"error","code":13,"text":"forgotten","stamp":5}'
+	run -4 kv -t 60s delete a b
+	assert_output --partial forgotten
+}
+
+@test "import exits 4 when some lines are refused and the outcome for later ones is unknown" {
+	serve s '{"type":"txn_ok"}' '{"type":"read_ok"}' '{"type":"error","code":14,"text":"refused"}' gone
+	run -4 kv -t 5s import < <(seq 3000 | sed 's/.*/[&,1]/')
+	assert_output --partial 'all other lines up to 2000 are stored, and perhaps more'
+}

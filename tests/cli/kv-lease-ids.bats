@@ -57,8 +57,9 @@ requests_are() {
 		kv put --lease job x 1; b=$?
 		kv txn "[\"w\",\"x\",1]" "[\"bind\",\"x\",\"job\"]"; c=$?
 		kv txn "[\"w\",\"y\",1]"; d=$?
-		kv release job; echo $a$b$c$d$? >statuses'
-	assert_equal "$(cat statuses)" 11101
+		echo "[\"bind\",\"y\",\"job\"]" | kv import --operations; e=$?
+		kv release job; echo $a$b$c$d$e$? >statuses'
+	assert_equal "$(cat statuses)" 111011
 	kv keep job
 }
 
