@@ -235,6 +235,8 @@ void node_refuse(struct node *, uint64_t number, enum wire_code, const char *tex
 
 /* Ends a message with the snapshot's text from offset on: `,"data":"...","done":true`; empty where there is none such. */
 void node_send_chunk(struct node *, struct buf *, uint64_t index, uint64_t offset);
+/* A learner that replies is still catching up, however slow its disk is: the log after its snapshot is kept. */
+void node_snapshot_heard(struct node *, const char *peer);
 /* Takes the bytes of a chunk that came; how many there are. */
 uint32_t node_take_chunk(struct node *, const struct wire_value *data);
 /* The first chunk begins with the record that names the snapshot.  Empty where that is no JSON, or does not end in the chunk. */

@@ -248,6 +248,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 		return;
 	if (m.type >= RAFT_HELLO)
 		node_heard_version(d->node, line);
+	node_snapshot_heard(d->node, m.peer);
 	m.data_bytes = node_take_chunk(d->node, &data);
 	step(d, &(struct raft_in){ .kind = RAFT_RECV, .message = &m }, &out);
 	if (out.chunk)

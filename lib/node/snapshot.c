@@ -374,6 +374,8 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 	snapshot_chunk_sent(n, index, offset);
 	if (index == n->unsent && offset == 0)
 		n->unsent = 0;
+	if (len < 0)
+		snapshot_check(n, index);
 	if (len < 0 || index == n->damaged)
 		buf_puts(b, ",\"data\":\"\",\"done\":false");
 	/* The follower has the start of another file, or is in the middle of a character: it has to start again. */

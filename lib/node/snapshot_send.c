@@ -48,6 +48,14 @@ void snapshot_chunk_sent(struct node *n, uint64_t index, uint64_t offset)
 		      (n->now_ns - h->since_ns);
 }
 
+void node_snapshot_heard(struct node *n, const char *peer)
+{
+	uint64_t until_ns = n->now_ns + HOLD_TIMEOUTS * n->options->election_max_ns;
+
+	if (snapshot_held(n) && until_ns > n->hold.until_ns && driver_member(n, peer) == 1)
+		n->hold.until_ns = until_ns;
+}
+
 /* --- Checking --- */
 
 void snapshot_check(struct node *n, uint64_t index)

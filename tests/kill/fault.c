@@ -15,6 +15,7 @@
  *     enospc:N        from the N-th write on the disk is full
  *     eio:N           the N-th fsync or fdatasync fails with EIO, later ones succeed
  *     late:ENDING     an fdatasync of a file whose name ends so takes a second more
+ *     slow:           each fsync and fdatasync takes a second more
  *     hang:FILE       an fdatasync waits for as long as FILE exists
  *     count:FILE      FILE gets `CALLS WRITES FLUSHES`, kept up to date
  */
@@ -37,7 +38,7 @@
 
 enum fault_kind {
 	FAULT_NONE, FAULT_KILL, FAULT_KILL_AFTER, FAULT_SHORT, FAULT_POWER, FAULT_ENOSPC, FAULT_EIO, FAULT_LATE, FAULT_COUNT,
-	FAULT_HANG,
+	FAULT_HANG, FAULT_SLOW,
 };
 enum fault_call { CALL_NAME, CALL_MAKE, CALL_WRITE, CALL_FLUSH, CALL_KINDS };   /* MAKE: may need room, as WRITE */
 enum { SECTOR_BYTES = 512, SECTORS_MAX = 1 << 17, FILES_MAX = 64 };
@@ -71,7 +72,7 @@ void fault_plan(const char *plan)
 	static const struct { const char *name; enum fault_kind kind; } kinds[] = {
 		{ "kill:", FAULT_KILL }, { "kill-after:", FAULT_KILL_AFTER }, { "short:", FAULT_SHORT },
 		{ "power:", FAULT_POWER }, { "enospc:", FAULT_ENOSPC }, { "eio:", FAULT_EIO },
-		{ "late:", FAULT_LATE }, { "count:", FAULT_COUNT }, { "hang:", FAULT_HANG },
+		{ "late:", FAULT_LATE }, { "count:", FAULT_COUNT }, { "hang:", FAULT_HANG }, { "slow:", FAULT_SLOW },
 	};
 
 	fault.kind = FAULT_NONE;
@@ -340,6 +341,8 @@ static int counted_flush(int fd, long call)
 
 int fsync(int fd)
 {
+	if (fault.kind == FAULT_SLOW)
+		sleep(1);
 	return counted_flush(fd, SYS_fsync);
 }
 
@@ -355,7 +358,7 @@ static bool is_late(int fd)
 
 int fdatasync(int fd)
 {
-	if (fault.kind == FAULT_LATE && is_late(fd))
+	if (fault.kind == FAULT_SLOW || (fault.kind == FAULT_LATE && is_late(fd)))
 		sleep(1);
 	while (fault.kind == FAULT_HANG && !access(fault.late, F_OK))
 		usleep(10000);
