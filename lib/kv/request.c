@@ -13,6 +13,7 @@
 
 enum { TYPE, KEY, VALUE, FROM, TO, CREATE, SESSION, SEQ, INDEX, NEEDS, STAMP };        /* as in common_names */
 enum { PREFIX, AFTER, LIMIT, TXN, LEASE, TTL, LOCK, NEW, SINCE, LEASE_ID };       /* as in read_rare */
+enum { MOVABLE_DEPTH_MAX = WIRE_DEPTH_MAX - 4 };        /* the deepest that a txn can carry to another group */
 
 static const struct wire_names *common_names(void)
 {
@@ -58,23 +59,23 @@ static enum request_type type_of(const struct wire_value *type)
 
 /* --- Keys and values --- */
 
-static bool is_too_deep(struct wire_text json)
+static bool is_deeper(struct wire_text json, size_t most)
 {
-	return (*json.p == '[' || *json.p == '{') && json.len / 2 > KV_DEPTH_MAX && wire_depth(json) > KV_DEPTH_MAX;
+	return (*json.p == '[' || *json.p == '{') && json.len / 2 > most && wire_depth(json) > most;
 }
 
 const char *request_key_fault(struct wire_text key)
 {
 	if (key.len > KV_KEY_BYTES_MAX)
 		return "the key is too long";
-	return is_too_deep(key) ? "the key is nested too deep" : NULL;
+	return is_deeper(key, KV_DEPTH_MAX) ? "the key is nested too deep" : NULL;
 }
 
 const char *request_value_fault(struct wire_text value)
 {
 	if (value.len > KV_VALUE_BYTES_MAX)
 		return "the value is too long";
-	return is_too_deep(value) ? "the value is nested too deep" : NULL;
+	return is_deeper(value, KV_DEPTH_MAX) ? "the value is nested too deep" : NULL;
 }
 
 static const char *take_key(const struct wire_value *key, struct wire_text *out, struct buf *scratch)
@@ -182,6 +183,7 @@ static const char *take_txn(struct request *q, const struct wire_value *txn)
 			return fault;
 		q->reads_only &= !op_changes(&op);
 		q->second |= op.kind > OP_APPEND;
+		q->appends_deep |= op.kind == OP_APPEND && is_deeper(op.value, MOVABLE_DEPTH_MAX - 1);
 	}
 	q->second &= !q->reads_only || q->seq;
 	return NULL;
@@ -259,9 +261,15 @@ static const char *needs_fault(const struct request *q)
 	return NULL;
 }
 
-/* Likewise: in an entry of the log, a stamp that is invalid counts as none. */
+/* Likewise: an entry of the log may be deeper, and its stamp counts as none if it is invalid. */
 static const char *admission_fault(const struct request *q)
 {
+	bool stores = q->type == REQUEST_WRITE || q->type == REQUEST_CAS;
+
+	if (stores && is_deeper(q->key, MOVABLE_DEPTH_MAX))
+		return "the key is nested too deep";
+	if (stores ? is_deeper(q->type == REQUEST_CAS ? q->to : q->value, MOVABLE_DEPTH_MAX) : q->appends_deep)
+		return "the value is nested too deep";
 	if (q->seq && q->stamp.kind != WIRE_ABSENT && !session_stamp(&q->stamp))
 		return "'stamp' is not a whole number from 1 to 2^53";
 	return needs_fault(q);
@@ -289,7 +297,7 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 
 	q->scratch[0] = q->scratch[1] = (struct buf){ 0 };
 	q->type = type_of(&field[TYPE]);
-	q->create = q->second = q->with_index = false;
+	q->create = q->second = q->with_index = q->appends_deep = false;
 	q->needs = field[NEEDS].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[NEEDS].json;
 	q->stamp = field[STAMP];
 	if (*text.p != '{')

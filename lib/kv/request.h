@@ -28,6 +28,7 @@ struct request {
 	struct wire_text txn;           /* an array whose elements are well-formed */
 	uint32_t ops;
 	bool reads_only;                /* none of them changes anything */
+	bool appends_deep;              /* one of them makes a list too deep to move */
 	bool with_index;                /* of read: the answer has the index of the last change */
 	bool second;                    /* release 0.1.0 does not know it, or answers it in another way: KV_WRITE_2 */
 	struct wire_text needs;         /* an array of keys that have to exist, as they came; p NULL: it does not say */
@@ -59,7 +60,7 @@ static inline bool request_needs_one(struct wire_text needs, struct wire_text *k
 {
 	enum { SHORT = 64 };
 
-	if (needs.len < 4 || needs.len > SHORT || needs.p[1] != '[' ||
+	if (needs.len < 4 || needs.len > SHORT || needs.p[0] != '[' || needs.p[1] != '[' ||
 	    (const char *)memchr(needs.p, ']', needs.len) != needs.p + needs.len - 2)
 		return false;
 	*key = (struct wire_text){ needs.p + 1, needs.len - 2 };

@@ -15,7 +15,7 @@ void input_open(struct node *n)
 {
 	size_t most = n->options->line_max;
 
-	line_init(&n->in, (most > NODE_LINE_LEAST_BYTES ? most : NODE_LINE_LEAST_BYTES) + NODE_LINE_SLACK_BYTES);
+	line_init(&n->in, (most > KV_VALUE_BYTES_MAX ? most : KV_VALUE_BYTES_MAX) + NODE_LINE_SLACK_BYTES);
 }
 
 void input_close(struct node *n)

@@ -342,6 +342,8 @@ void read_expire(struct node *);
 void watch_take(struct node *, const struct origin *, struct wire_text body);
 /* All that was committed before it is applied. */
 void watch_begin(struct node *, const struct origin *, struct wire_text body);
+/* An unwatch waits behind the reads of its client, because the watch may be one of them. */
+void watch_take_end(struct node *, const struct origin *, struct wire_text body);
 void watch_end(struct node *, const struct origin *, struct wire_text body);
 /* A snapshot was installed: what changed in between nobody was told. */
 void watch_gap(struct node *);

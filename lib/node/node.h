@@ -29,7 +29,7 @@ enum { NODE_MEMBERS_MAX = 64 };
 #define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 1000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
 #define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */
-/* of a line between nodes: a list's answer has to fit */
+/* of a line between nodes that release 0.1.0 reads */
 #define NODE_LINE_LEAST_BYTES KNOB(NODE_LINE_LEAST_BYTES, 8 << 20)
 /* more than the longest: what an entry travels with */
 #define NODE_LINE_SLACK_BYTES KNOB(NODE_LINE_SLACK_BYTES, 1 << 20)

@@ -153,8 +153,8 @@ static void answer_read(struct node *n, const struct origin *o, struct wire_text
 	struct buf *b = &n->answer;
 
 	wire_body(WIRE_NAMES("type"), body, &type);
-	if (n->machine->store && wire_is(&type, "watch")) {
-		watch_begin(n, o, body);
+	if (n->machine->store && (wire_is(&type, "watch") || wire_is(&type, "unwatch"))) {
+		(wire_is(&type, "watch") ? watch_begin : watch_end)(n, o, body);
 		return;
 	}
 	if (wire_is(&type, "transfer")) {

@@ -156,7 +156,7 @@ static void take_other(struct node *n, const struct origin *o, struct wire_text 
 	else if (n->machine->store && wire_text_is(type, "watch"))
 		watch_take(n, o, body);
 	else if (n->machine->store && wire_text_is(type, "unwatch"))
-		watch_end(n, o, body);
+		watch_take_end(n, o, body);
 	else if (wire_text_is(type, "init"))
 		answer_error(n, o, WIRE_MALFORMED, "this node has its init");
 	else if (!own_request_take(n, o, type, body))

@@ -83,9 +83,9 @@ static void remove_watch(struct node *n, size_t at)
 }
 
 /* msg_id.p NULL: any. */
-static bool is_of(struct watch *watch, struct wire_text src, struct wire_text msg_id)
+static bool is_from(struct waiting *request, struct wire_text src, struct wire_text msg_id)
 {
-	struct origin o = waiting_origin(queue_front(&watch->who));
+	struct origin o = waiting_origin(request);
 
 	return o.src.len == src.len && !memcmp(o.src.p, src.p, src.len) &&
 	       (!msg_id.p || (o.msg_id.len == msg_id.len && !memcmp(o.msg_id.p, msg_id.p, msg_id.len)));
@@ -94,7 +94,7 @@ static bool is_of(struct watch *watch, struct wire_text src, struct wire_text ms
 static void remove_watches(struct node *n, struct wire_text src, struct wire_text msg_id)
 {
 	for (size_t i = n->watches; i-- > 0;)
-		if (is_of(&n->watch[i], src, msg_id))
+		if (is_from(queue_front(&n->watch[i].who), src, msg_id))
 			remove_watch(n, i);
 }
 
@@ -104,7 +104,8 @@ static struct watch *kept(struct node *n, const struct origin *o, const struct k
 	for (size_t i = 0; for_ns && i < n->watches; i++) {
 		struct watch *w = &n->watch[i];
 
-		if (w->ends_ns != UINT64_MAX && is_of(w, o->src, o->msg_id) && kv_filter_same(&w->filter, filter))
+		if (w->ends_ns != UINT64_MAX && is_from(queue_front(&w->who), o->src, o->msg_id) &&
+		    kv_filter_same(&w->filter, filter))
 			return w;
 	}
 	remove_watches(n, o->src, o->msg_id);
@@ -248,6 +249,16 @@ void watch_end(struct node *n, const struct origin *o, struct wire_text body)
 	wire_body(WIRE_NAMES("watch"), body, &which);
 	remove_watches(n, o->src, which.kind == WIRE_ABSENT ? (struct wire_text){ 0 } : which.json);
 	answer(n, o, TEXT("\"type\":\"unwatch_ok\""));
+}
+
+void watch_take_end(struct node *n, const struct origin *o, struct wire_text body)
+{
+	for (struct waiting *w = queue_front(&n->reads); w; w = queue_next(&n->reads, w))
+		if (is_from(w, o->src, (struct wire_text){ 0 })) {
+			read_take(n, o, body);
+			return;
+		}
+	watch_end(n, o, body);
 }
 
 void watch_release(struct node *n)

@@ -283,3 +283,44 @@ teardown() {
 	ask '{"type":"status"}'
 	assert_equal "$(jq -r .type <<<"$answer")" status_ok
 }
+
+@test "a key or value is refused if a txn could not carry it to another group" {
+	nested() { printf "%0$1d" 0 | sed 's/0/[/g; p; s/\[/]/g' | tr -d '\n'; }
+	deepest="[[\"w\",$(nested 96),$(nested 96)],[\"append\",\"l\",$(nested 95)]]"
+	start_node "${alone[@]}" --volatile
+	converse <<-END
+		{"type":"write","key":$(nested 96),"value":$(nested 96)} -> {"type":"write_ok"}
+		{"type":"txn","txn":$deepest} -> {"type":"txn_ok","txn":$deepest}
+		{"type":"write","key":"x","value":$(nested 97)} -> {"type":"error","code":12}
+		{"type":"write","key":$(nested 97),"value":1} -> {"type":"error","code":12}
+		{"type":"cas","key":"l","from":1,"to":$(nested 97)} -> {"type":"error","code":12}
+		{"type":"txn","txn":[["append","l",$(nested 96)]]} -> {"type":"error","code":12}
+		{"type":"write","key":"x","value":1,"needs":"[17]"} -> {"type":"error","code":12}
+	END
+}
+
+# to_cluster MS NODE FIELDS: a line of netfault's input.
+to_cluster() {
+	echo "{\"at\":${1}000000,\"src\":\"c1\",\"dest\":\"$2\",\"body\":{\"msg_id\":$1,$3}}"
+}
+
+@test "an unwatch does not overtake its watch" {
+	{
+		to_cluster 1000 n1 '"type":"transfer","to":"n1"'
+		to_cluster 2000 n2 '"type":"watch","key":"k"'
+		to_cluster 2001 n2 '"type":"unwatch","watch":2000'
+		to_cluster 3000 n1 '"type":"write","key":"k","value":1'
+	} | netfault --lockstep --seed 1 --delay 5ms --until 4s -n 3 -- "$NODE" --volatile >replies 2>err
+	assert_equal "$(jq -r .body.type replies | xargs)" 'transfer_ok watch_ok unwatch_ok write_ok'
+}
+
+@test "a follower passes on a reply that is far longer than --line-max" {
+	{
+		to_cluster 1000 n1 '"type":"transfer","to":"n1"'
+		for at in {2000..2450..50}; do
+			to_cluster "$at" n1 "\"type\":\"txn\",\"txn\":[[\"append\",\"l\",\"$(printf '%01000000d' 0)\"]]"
+		done
+		to_cluster 3000 n2 '"type":"read","key":"l","session":"s","seq":1'
+	} | netfault --lockstep --seed 1 --until 4s -n 3 -- "$NODE" --volatile --line-max 1M >replies 2>err
+	assert_equal "$(jq 'select(.body.in_reply_to == 3000).body.value | length' replies)" 10
+}

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-enum { BIG_BYTES = 11000, DEPTH_MAX = 90 };
+enum { BIG_BYTES = 11000, DEPTH_MAX = 95 };
 
 #define PICK(list) ((list)[draw_below(sizeof(list) / sizeof(*(list)))])
 

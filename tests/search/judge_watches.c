@@ -163,6 +163,10 @@ void judge_unwatch(const struct call *c)
 {
 	for (struct watch *w = watches; w; w = w->next)
 		w->ended |= belongs(w->call, c->node, c->client, field(c->request, "watch"));
+	for (size_t i = 0; calls[i] != c && !plan_knob("NODE_OUTPUT_BYTES_MAX", 0); i++)
+		if (has_type(calls[i]->request, "watch") && call_is_open(calls[i]) &&
+		    belongs(calls[i], c->node, c->client, field(c->request, "watch")))
+			found("an unwatch overtakes its watch", "%s at %s", shown(calls[i]->request), c->node->name);
 }
 
 void watches_settle(void)
