@@ -171,8 +171,8 @@ void node_begin_anew(struct node *n)
 	identity_found(n, made);
 	keep_copy(dir, copy);
 	disk_flush_now(n);
-	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  What others acknowledged after that "
-	     "is lost.", n->id, kept);
+	warn("node '%s' is a cluster of its own, with all that its log has, up to index %" PRIu64 ".  "
+	     "Later writes that other nodes acknowledged are lost.", n->id, kept);
 	warn("Start it as always.  Give the others empty directories, start them with --join, and take each in with `kv join`.  "
 	     "'%s' is the directory as it was.", copy);
 }

@@ -8,7 +8,7 @@ static const char *const for_good[REFUSALS] = {
 	[REFUSED_NO_SUCH_MEMBER] = "no such voter",
 	[REFUSED_LAST_VOTER] = "the last voter cannot leave",
 	[REFUSED_TOO_MANY] = "a cluster has at most 64 members",
-	[REFUSED_NO_TARGET] = "there is no other voter",
+	[REFUSED_NO_TARGET] = "there is no other voter that can take over",
 	[REFUSED_QUORUMS] = "the quorums that were given would not meet",
 };
 
