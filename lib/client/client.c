@@ -138,6 +138,18 @@ int client_hear(struct client *c, struct wire_line *message, uint64_t deadline_n
 	return hear(c, message, false, deadline_ns);
 }
 
+int client_await(struct client *c, struct wire_line *message, uint64_t until_ns, uint64_t deadline_ns)
+{
+	for (size_t had = 0;; until_ns = monotonic_ns() + c->patience_ns) {
+		int rc = client_hear(c, message, earlier(until_ns, deadline_ns));
+		size_t part = c->link.lines.end - c->link.lines.start;
+
+		if (rc || part == had || monotonic_ns() >= deadline_ns)
+			return rc;
+		had = part;
+	}
+}
+
 /* --- Sending --- */
 
 /* A node answers this at once, whatever state it is in.  With a key, a ring passes it on to the group of that key. */
@@ -266,15 +278,15 @@ static bool is_open(struct client *c, const struct wire_line *answer)
 enum outcome { ANSWERED, OPEN, SILENT, LOST };
 
 /* The answer to any of the tries is the answer. */
-static enum outcome try(struct client *c, const struct request *r, uint64_t first_id, uint64_t deadline_ns,
-			struct wire_line *answer)
+static enum outcome try(struct client *c, const struct request *r, uint64_t first_id, uint64_t until_ns,
+			uint64_t deadline_ns, struct wire_line *answer)
 {
 	uint64_t id;
 	int rc;
 
-	if (!client_post(c, c->to, r, deadline_ns))
+	if (!client_post(c, c->to, r, until_ns))
 		return LOST;
-	while ((rc = client_hear(c, answer, deadline_ns)) == 1) {
+	while ((rc = client_await(c, answer, until_ns, deadline_ns)) == 1) {
 		if (!wire_u64(&answer->in_reply_to, &id) || id < first_id || id > c->msg_id)
 			continue;
 		return is_open(c, answer) ? OPEN : ANSWERED;
@@ -287,7 +299,7 @@ bool client_try(struct client *c, const struct request *r, uint64_t deadline_ns,
 	assert(!r->once);
 	c->why = NULL;
 	c->refused = false;
-	return try(c, r, c->msg_id + 1, deadline_ns, answer) == ANSWERED;
+	return try(c, r, c->msg_id + 1, deadline_ns, deadline_ns, answer) == ANSWERED;
 }
 
 /* A ring refuses this key itself, even if it passes requests without a key on to a group. */
@@ -315,7 +327,7 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 	c->seq += r->once;
 	c->why = NULL;
 	while ((now = monotonic_ns()) < deadline_ns) {
-		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), answer);
+		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), deadline_ns, answer);
 
 		if (outcome == ANSWERED && open && client_is_ring_error(c, answer)) {
 			c->why = "the retry was refused before it reached a node: the outcome is unknown";

@@ -81,6 +81,8 @@ uint64_t client_post(struct client *, const char *to, const struct request *, ui
 /* The next message for us: 1, or 0 when it is too late, or -1 and why.  It is valid until the next call. */
 __attribute__((warn_unused_result))
 int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
+/* The same until `until_ns`, or up to the deadline while parts of a long line keep arriving. */
+int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
 
 /* Does an error with this code leave open what happened, or may it be otherwise in a moment? */
 bool client_may_ask_again(uint64_t code);

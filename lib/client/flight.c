@@ -213,7 +213,7 @@ const struct wire_line *flight_hear(struct flight *f)
 			send_again(f);
 			continue;
 		}
-		rc = client_hear(client, &line, earlier(patience_ns, deadline_ns));
+		rc = client_await(client, &line, patience_ns, deadline_ns);
 		if (rc == 1) {
 			take(f, &line);
 			continue;

@@ -332,7 +332,7 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 
 	check_cluster(f, answer);
 	if (!client_is(answer, "watch_ok") || !follow_number(answer, "index", &index) ||
-	    !follow_number(answer, "events", &events) || events > f->events ||
+	    !follow_number(answer, "events", &events) || events > f->events || index < f->index ||
 	    (follow_number(answer, "start", &start) && start != f->start)) {
 		f->id = 0;
 		return;

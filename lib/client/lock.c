@@ -159,7 +159,7 @@ static void tell_no_answer(const struct holding *h, bool may_wait)
 {
 	const char *why = *h->lease.text ? h->lease.text : h->lease.client->why;
 
-	if (h->lease.state == LEASE_ASKED && (!h->elect || !may_wait))
+	if ((h->lease.state == LEASE_ASKED && !h->elect) || (h->lease.state != LEASE_WAITS && !may_wait))
 		command_no_answer(h->c, why);
 	warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "", why ? why : "");
 }
@@ -205,7 +205,7 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			begin(h);       /* it expired, perhaps while we were stopped: join the queue again */
 			give_up_ns = limit_ns;
 		}
-		if (l->first_ns && (l->first_ns != told_ns || (l->state == LEASE_ASKED && run_now_ns() >= limit_ns)) &&
+		if (l->first_ns && (l->first_ns != told_ns || (l->state != LEASE_WAITS && run_now_ns() >= limit_ns)) &&
 		    run_now_ns() >= l->first_ns + h->c->timeout_ns) {
 			tell_no_answer(h, run_now_ns() < limit_ns);
 			told_ns = l->first_ns;

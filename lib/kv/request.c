@@ -266,7 +266,7 @@ static const char *admission_fault(const struct request *q)
 {
 	bool stores = q->type == REQUEST_WRITE || q->type == REQUEST_CAS;
 
-	if (stores && is_deeper(q->key, MOVABLE_DEPTH_MAX))
+	if ((stores || (q->type == REQUEST_LEASE && q->key.p)) && is_deeper(q->key, MOVABLE_DEPTH_MAX))
 		return "the key is nested too deep";
 	if (stores ? is_deeper(q->type == REQUEST_CAS ? q->to : q->value, MOVABLE_DEPTH_MAX) : q->appends_deep)
 		return "the value is nested too deep";

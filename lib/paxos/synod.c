@@ -140,7 +140,7 @@ static void back_off(struct paxos *c, struct paxos_attempt *t)
 	 */
 	if (t->outbid++ == 0)
 		t->duel_ns = c->now_ns;
-	if (c->trip_ns < (c->now_ns - t->duel_ns) >> BACKOFF_DOUBLINGS_MAX)
+	if (c->trip_ns << BACKOFF_DOUBLINGS_MAX << 2 < c->now_ns - t->duel_ns)
 		c->trip_ns *= 2;
 	t->phase = BACKS_OFF;
 	wait_until(c, t, c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1));
@@ -319,7 +319,7 @@ static void chosen(struct paxos *c, struct paxos_attempt *t)
 static void count(struct paxos *c, struct paxos_attempt *t)
 {
 	const struct paxos_config_entry *e = paxos_in_force(c);
-	uint64_t set = 0;
+	uint64_t set = 0, took_ns;
 
 	if ((t->phase != PREPARES && t->phase != ACCEPTS) || t->config != e->slot)
 		return;
@@ -333,8 +333,9 @@ static void count(struct paxos *c, struct paxos_attempt *t)
 	}
 	if (!paxos_is_quorum(c, e->config, t->phase == PREPARES ? PAXOS_PHASE_1 : PAXOS_PHASE_2, set))
 		return;
-	/* A whole phase, flushes included: a shorter pause would let nobody finish. */
-	c->trip_ns = (3 * c->trip_ns + (c->now_ns - t->asked_ns)) / 4 + 1;
+	/* A whole phase, flushes included: a shorter pause would let nobody finish.  One long phase may be a partition. */
+	took_ns = c->now_ns - t->asked_ns;
+	c->trip_ns = (3 * c->trip_ns + (took_ns < 5 * c->trip_ns ? took_ns : 5 * c->trip_ns)) / 4 + 1;
 	if (t->phase == PREPARES)
 		decide(c, t);
 	else

@@ -54,6 +54,54 @@ with_cluster() {
 	assert_equal "$(xargs <statuses)" '4 4'
 }
 
+@test "lock --wait and elect --wait exit 4 when they get the lock but cannot renew it" {
+	with_cluster <<-'END'
+		for command in lock elect; do
+			kv lock --ttl 5s $command -- sleep 100 2>/dev/null &
+			sleep 0.3
+			{ timeout -s KILL 60 kv $command --wait 8s $command -- true || echo $? >>statuses; } &
+		done
+		sleep 0.3
+		kv net link 'client>*' loss=100% for 200s
+		sleep 70
+	END
+	assert_equal "$(xargs <statuses)" '4 4'
+}
+
+@test "get, list and txn wait for a long reply that arrives slowly" {
+	head -c 2000000 /dev/zero | tr '\0' x >value
+	with_cluster -n 1 --listen tcp:127.0.0.1:47311 -- "$NODE" --volatile <<-'END'
+		netfault --listen unix:proxy --tcp db=47312=127.0.0.1:47311 2>proxy.log &
+		kv put big --from value
+		kv -s unix:proxy net link 'db>client' rate=10mbit
+		export FAULTLINE_SERVER=tcp:127.0.0.1:47312
+		kv -t 20s get big >got
+		kv -t 20s list >listed
+		kv -t 20s txn '["r","big",null]' >read
+	END
+	assert_equal "$(cat got listed read | tr -cd x | wc -c)" 6000000
+}
+
+@test "a watch that the node has forgotten continues without fetching its earlier events again" {
+	seq 100 | sed "s/.*/[\"key&\",\"$(printf '%010000d' 0)\"]/" >lines
+	with_cluster -n 1 -- "$NODE" --volatile <<-'END'
+		kv watch --from 1 >events &
+		watch=$!
+		kv import lines
+		kv put first 1
+		sleep 3
+		before=$(kv status | jq .counters.bytes_out)
+		kill -STOP $watch
+		sleep 12
+		kill -CONT $watch
+		kv put second 1
+		sleep 3
+		echo $(($(kv status | jq .counters.bytes_out) - before)) >bytes
+	END
+	assert_equal "$(wc -l <events)" 102
+	assert [ "$(<bytes)" -lt 300000 ]
+}
+
 @test "watch prints all changes of a large entry although lines are lost and repeated" {
 	seq 1000 | sed 's/.*/["key&",&]/' >lines
 	with_cluster <<-'END'

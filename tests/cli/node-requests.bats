@@ -293,6 +293,7 @@ teardown() {
 		{"type":"txn","txn":$deepest} -> {"type":"txn_ok","txn":$deepest}
 		{"type":"write","key":"x","value":$(nested 97)} -> {"type":"error","code":12}
 		{"type":"write","key":$(nested 97),"value":1} -> {"type":"error","code":12}
+		{"type":"lease","lease":"a","ttl":1000,"lock":$(nested 97)} -> {"type":"error","code":12}
 		{"type":"cas","key":"l","from":1,"to":$(nested 97)} -> {"type":"error","code":12}
 		{"type":"txn","txn":[["append","l",$(nested 96)]]} -> {"type":"error","code":12}
 		{"type":"write","key":"x","value":1,"needs":"[17]"} -> {"type":"error","code":12}
