@@ -339,7 +339,7 @@ bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns,
 		if (outcome == LOST && !c->link.addresses)
 			return false;
 		/* Perhaps another address, or another connection, leads to one that is better off. */
-		if (outcome == SILENT || c->link.addresses > 1)
+		if (outcome == SILENT || c->link.addresses > 1 || (outcome == OPEN && !c->refused))
 			link_close(&c->link);
 		if (outcome == SILENT) {
 			patience *= 2;

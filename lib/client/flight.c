@@ -180,7 +180,7 @@ static void take(struct flight *f, const struct wire_line *line)
 	q->again = is_open(f, q, id % TRIES, line);
 	if (q->again) {
 		/* Perhaps another address leads to one that is better off. */
-		f->lost = f->command->addresses > 1;
+		f->lost = f->command->addresses > 1 || client_is_error(line, WIRE_TIMEOUT);
 		return;
 	}
 	q->answered = true;

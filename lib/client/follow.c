@@ -13,6 +13,7 @@
 enum {
 	FOR_MS = 10000,                 /* a node forgets a watch that is not asked for so long */
 	PIECE_BYTES = 256 << 10,        /* of events, after which it is asked for again: the node sends no more than 1 MiB ahead */
+	EARLY_MAX = 1024,               /* events that wait for an earlier one */
 	REPEATS_MAX = 4,                /* by then a node has replied with an error: --request-timeout */
 };
 
@@ -67,6 +68,23 @@ bool follow_number(const struct wire_line *line, const char *name, uint64_t *num
 	struct wire_value value = client_field(line, name);
 
 	return wire_u64(&value, number);
+}
+
+/* Lines can be reordered.  An event that is ahead of its turn waits here, at its number. */
+static struct buf early[EARLY_MAX];
+
+static bool keep_early(struct follow *f, const struct wire_line *line, uint64_t next)
+{
+	uint64_t id, number;
+
+	if (!follow_number(line, "number", &number) || number < next || !follow_number(line, "watch", &id) || id != f->id)
+		return false;
+	if (number - f->events <= EARLY_MAX) {
+		buf_clear(&early[number % EARLY_MAX], 0);
+		buf_add(&early[number % EARLY_MAX], line->body.p, line->body.len);
+	}
+	f->heard_ns = 0;        /* the reply to the next question shows whether an event is lost */
+	return true;
 }
 
 /* A position means nothing in another cluster, even if that one has reached it. */
@@ -146,7 +164,6 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 	memcpy(f->node, answer->src.p, answer->src.len);
 	f->node[answer->src.len] = '\0';
 	f->lines = f->bytes = 0;
-	f->events = f->told;
 	f->heard_ns = f->old ? 0 : monotonic_ns();      /* 0: its status is asked for at once, to know it again */
 	f->asked_ns = f->since_ns = f->forgotten = 0;
 	return BEGUN;
@@ -184,10 +201,11 @@ static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_n
 	f->id = 0;
 	f->old = false;
 	f->start = f->index;
+	f->events = f->told;
 	for (unsigned i = 0; !rc && i <= f->repeats && monotonic_ns() < deadline_ns; i++) {
 		rc = ask(f, to, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS)) ? 1 : -1;
 		while (rc == 1 && (rc = hear(f, &line, deadline_ns)) == 1 && !client_is_reply(&line, f->id))
-			;
+			keep_early(f, &line, f->events + 1);
 	}
 	f->repeats += !rc && f->repeats < REPEATS_MAX;
 	begun = rc == 1 ? take_beginning(f, &line) : UNHEARD;
@@ -348,7 +366,7 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 static bool take(struct follow *f, const struct wire_line *line, struct follow_event *event)
 {
 	if (client_is(line, "event"))
-		return take_event(f, line, event);
+		return !keep_early(f, line, f->events + 2) && take_event(f, line, event);
 	if (f->old && client_is(line, "status_ok")) {
 		check_alive(f, line);
 		f->heard_ns = monotonic_ns();
@@ -376,9 +394,14 @@ bool follow_next(struct follow *f, struct follow_event *event, uint64_t deadline
 	struct wire_line line;
 
 	while (follow_begin(f, deadline_ns)) {
+		struct buf *next = &early[(f->events + 1) % EARLY_MAX];
 		int rc;
 
-		if (!f->asked_ns && (f->bytes >= PIECE_BYTES || monotonic_ns() >= due(f)))
+		line = (struct wire_line){ .body = { next->at, next->len } };
+		next->len = 0;
+		if (line.body.len && take_event(f, &line, event))
+			return true;
+		if (f->id && !f->asked_ns && (f->bytes >= PIECE_BYTES || monotonic_ns() >= due(f)))
 			ask_again(f);
 		rc = f->id ? hear(f, &line, deadline_ns) : 0;
 		if (rc == 1 && take(f, &line, event))

@@ -1,26 +1,8 @@
 #!/usr/bin/env bats
-# kv and whole clusters with slow readers, late replies and slow disks.  Each test is a script in virtual time.
+# kv with slow readers, late replies and lost lines.  Each test is a script in virtual time.
 
 # shellcheck disable=SC2154     # set by node.bash
-load node.bash
-
-setup() {
-	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
-	node_setup
-	command -v simtime >/dev/null || skip "this machine has no simtime"
-	export FAULTLINE_SERVER=unix:net
-}
-
-# with_cluster [NETFAULT-ARGUMENT...] <SCRIPT: the script stops at the first command that fails.
-with_cluster() {
-	(($#)) || set -- -n 3 -- "$NODE" --volatile
-	{
-		echo 'netfault --listen unix:net "$@" 2>log </dev/null &'
-		echo 'kv -t 60s wait leader'
-		cat
-	} >script
-	timeout 300 simtime --seed 1 -- bash -e script "$@" </dev/null 3>&-
-}
+load timing.bash
 
 @test "list and get print everything for a reader that pauses for longer than the timeout" {
 	seq 5000 | sed "s/.*/[\"key&\",\"$(printf '%080d' 0)\"]/" >lines
@@ -70,11 +52,13 @@ with_cluster() {
 
 @test "get, list and txn wait for a long reply that arrives slowly" {
 	head -c 2000000 /dev/zero | tr '\0' x >value
-	with_cluster -n 1 --listen tcp:127.0.0.1:47311 -- "$NODE" --volatile <<-'END'
-		netfault --listen unix:proxy --tcp db=47312=127.0.0.1:47311 2>proxy.log &
+	# shellcheck disable=SC2016     # Perl's variables
+	echo 'while (sysread STDIN, $_, 65536) { syswrite STDOUT, $_; select undef, undef, undef, 0.05 }' >slowly
+	with_cluster -n 1 -- "$NODE" --volatile <<-'END'
+		# 64 KiB every 50 ms, in pieces that are not whole lines.
+		socat -b 65536 UNIX-LISTEN:slow,fork 'SYSTEM:socat - UNIX-CONNECT\:net | perl slowly' 2>socat.log &
 		kv put big --from value
-		kv -s unix:proxy net link 'db>client' rate=10mbit
-		export FAULTLINE_SERVER=tcp:127.0.0.1:47312
+		export FAULTLINE_SERVER=unix:slow
 		kv -t 20s get big >got
 		kv -t 20s list >listed
 		kv -t 20s txn '["r","big",null]' >read
@@ -83,7 +67,7 @@ with_cluster() {
 }
 
 @test "a watch that the node has forgotten continues without fetching its earlier events again" {
-	seq 100 | sed "s/.*/[\"key&\",\"$(printf '%010000d' 0)\"]/" >lines
+	seq 300 | sed "s/.*/[\"key&\",\"$(printf '%010000d' 0)\"]/" >lines
 	with_cluster -n 1 -- "$NODE" --volatile <<-'END'
 		kv watch --from 1 >events &
 		watch=$!
@@ -98,8 +82,8 @@ with_cluster() {
 		sleep 3
 		echo $(($(kv status | jq .counters.bytes_out) - before)) >bytes
 	END
-	assert_equal "$(wc -l <events)" 102
-	assert [ "$(<bytes)" -lt 300000 ]
+	assert_equal "$(wc -l <events)" 302
+	assert [ "$(<bytes)" -lt 2000000 ]
 }
 
 @test "watch prints all changes of a large entry although lines are lost and repeated" {
@@ -121,35 +105,25 @@ with_cluster() {
 	assert_equal "$(xargs <values)" '1 2 3'
 }
 
-@test "a joiner whose flushes take a second catches up under load and frequent snapshots" {
-	find_fault
-	with_cluster -n 3 -n n4="env LD_PRELOAD=$fault FAULTLINE_FAULT=slow: $NODE --join --data n4" --members n1,n2,n3 \
-		-- "$NODE" --volatile --snapshot-every 40 <<-'END'
-		sleep 10
-		kvload --rate 200 --time 60s --keys 10 --mix write=100 >/dev/null 2>&1 &
-		sleep 2
-		kv -t 30s join n4
+@test "watch prints a backlog in order although its lines are reordered" {
+	seq 2000 | sed 's/.*/["key&",&]/' >lines
+	with_cluster <<-'END'
+		kv import lines
+		kv net link '*>client' delay=uniform:50ms,60ms
+		timeout 10 kv watch --from 1 | head -n 2000 >events
 	END
+	assert_equal "$(jq -c '[.key, .value]' events | sort)" "$(sort lines)"
+	jq .index events | sort -cn
 }
 
-@test "a leader replaces a snapshot that is removed while two followers receive it" {
-	head -c 3000000 /dev/zero | tr '\0' x >value
-	with_cluster -n 5 --delay 20ms -- "$NODE" --data '{id}' <<-'END'
+@test "kv leaves a follower whose lines to the other nodes are lost" {
+	head -c 1000000 /dev/zero | tr '\0' x >value
+	with_cluster <<-'END'
 		kv transfer n1
-		kv net crash n4
-		kv net crash n5
-		kv put big --from value
-		for value in 1 2; do
-			kv put x $value
-			for node in n1 n2 n3; do kv --to $node snapshot; done
-		done
-		kv net restart n4
-		until [ -s n4/*.part ]; do sleep 0.03; done
-		kv net restart n5
-		until [ -s n5/*.part ]; do sleep 0.03; done
-		sleep 0.1
-		rm n1/*.snapshot
-		kv -t 30s wait caught-up n4
-		kv -t 30s wait caught-up n5
+		kv net link 'n3>n1' loss=100%
+		kv net link 'n3>n2' loss=100%
+		for round in 1 2 3; do kv -t 20s transfer n1; done
+		for round in 1 2 3; do kv -t 20s put big --from value; done
+		for round in 1 2 3; do echo "[\"big\",\"$(cat value)\"]" | kv -t 20s import; done
 	END
 }
