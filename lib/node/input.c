@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINE_NS_PER_BYTE = 100 };
+enum { EXCERPT_BYTES = 60, MSG_ID_BYTES_MAX = 1024, LONG_LINE_NS_PER_BYTE = 100, LONG_LINES_DELAY_NS = 500000000 };
 
 void input_open(struct node *n)
 {
@@ -138,6 +138,9 @@ static void take_long_line(struct node *n, const struct wire_line *line)
 	struct wire_value field;
 	uint64_t bytes;
 
+	/* Long lines can follow each other for ever, but elections and catching up need their timers. */
+	if (!n->log.last || (n->now_ns > n->deadline_ns && n->now_ns - n->deadline_ns > LONG_LINES_DELAY_NS))
+		return;
 	wire_body(WIRE_NAMES("bytes"), line->body, &field);
 	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && node_knows(n, line, false, false))
 		n->patient_until_ns = n->now_ns + bytes * LONG_LINE_NS_PER_BYTE;

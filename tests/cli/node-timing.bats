@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# Clusters with slow disks, slow links and long lines.  Each test is a script in virtual time.
+
+# shellcheck disable=SC2154     # set by node.bash
+load timing.bash
+
+@test "a joiner whose flushes take a second catches up under load and frequent snapshots" {
+	find_fault
+	with_cluster -n 3 -n n4="env LD_PRELOAD=$fault FAULTLINE_FAULT=slow: $NODE --join --data n4" --members n1,n2,n3 \
+		-- "$NODE" --volatile --snapshot-every 40 <<-'END'
+		sleep 10
+		kvload --rate 200 --time 60s --keys 10 --mix write=100 >/dev/null 2>&1 &
+		sleep 2
+		kv -t 30s join n4
+	END
+}
+
+@test "a leader replaces a snapshot that is removed while two followers receive it" {
+	head -c 3000000 /dev/zero | tr '\0' x >value
+	with_cluster -n 5 --delay 20ms -- "$NODE" --data '{id}' <<-'END'
+		kv transfer n1
+		kv net crash n4
+		kv net crash n5
+		kv put big --from value
+		for value in 1 2; do
+			kv put x $value
+			for node in n1 n2 n3; do kv --to $node snapshot; done
+		done
+		kv net restart n4
+		until [ -s n4/*.part ]; do sleep 0.03; done
+		kv net restart n5
+		until [ -s n5/*.part ]; do sleep 0.03; done
+		sleep 0.1
+		rm n1/*.snapshot
+		kv -t 30s wait caught-up n4
+		kv -t 30s wait caught-up n5
+	END
+}
+
+@test "a joiner catches up when the newest entry is a long line" {
+	head -c 1500000 /dev/zero | tr '\0' x >value
+	with_cluster -n 3 -n n4="$NODE --join --volatile" --members n1,n2,n3 -- "$NODE" --volatile <<-'END'
+		kv transfer n2
+		kv put a 1
+		kv transfer n1
+		kv put big --from value
+		sleep 1
+		kv -t 4s join n4
+	END
+}
