@@ -23,6 +23,7 @@ struct loading {
 	struct buf header;              /* its first record */
 	uint64_t left;                  /* to read in this turn */
 	uint64_t told_ns;
+	bool promised;                  /* a Paxos acceptor can have taken part without any entry */
 };
 
 static int pause_after(struct loading *l, size_t len)
@@ -60,6 +61,7 @@ static int load_record(void *ctx, const char *json, size_t len, struct store_pos
 		l->node->newer.recorded = true;
 		return 0;
 	}
+	l->promised |= len > 12 && (!memcmp(json, "{\"promised\":", 12) || !memcmp(json, "{\"instance\":", 12));
 	*why = l->node->protocol->load_record(l->node->p, text, pos);
 	return *why ? STORE_ECORRUPT : pause_after(l, len);
 }
@@ -171,7 +173,7 @@ static bool read_slice(struct loading *l)
 		warn("%s", torn.text);
 	if (n->identity.id == IDENTITY_FOUNDING && n->identity.after > n->log.last)
 		die(EXIT_USAGE, "the restore of node '%s' was interrupted: start it with --restore again", n->id);
-	if (!n->identity.recorded && !n->log.last)
+	if (!n->identity.recorded && !n->log.last && !l->promised)
 		n->identity.id = IDENTITY_FOUNDING;
 	n->rotated = false;
 	n->heap.upto = n->log.last;

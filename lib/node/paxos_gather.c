@@ -49,11 +49,13 @@ static uint32_t place_of(const struct paxos_config *config, const char *name)
 	return at;
 }
 
-static void ask(struct paxos_driver *d, uint32_t at)
+static void ask(struct paxos_driver *d, uint32_t at, bool page_came)
 {
 	struct gather *g = &d->gather;
 	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after };
 
+	if (!paxos_pages_due(&g->from[at], node_now(d->node), page_came))
+		return;
 	m.round = g->nonce;
 	snprintf(m.peer, sizeof(m.peer), "%s", paxos_config_chosen(d->core)->member[at].name);
 	paxos_driver_send(d, &m);
@@ -66,7 +68,7 @@ static void ask_all(struct paxos_driver *d)
 
 	for (uint32_t i = 0; i < config->count; i++)
 		if (config->member[i].voter && !(g->told >> i & 1) && i != place_of(config, node_id(d->node)))
-			ask(d, i);
+			ask(d, i, false);
 	g->again_ns = node_now(d->node) + AGAIN_NS;
 }
 
@@ -130,7 +132,7 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 	for (uint32_t i = 0; i < m->count; i++)
 		keep(&g->found, m->registers[i].instance, &m->registers[i], d->in.text[i]);
 	if (page == PAXOS_PAGE_MORE) {
-		ask(d, at);
+		ask(d, at, true);
 		return;
 	}
 	g->told |= UINT64_C(1) << at;

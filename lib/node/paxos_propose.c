@@ -296,9 +296,17 @@ void paxos_driver_propose_decide(struct paxos_driver *d)
 
 /* --- Time --- */
 
-/* Whose client has been told that there is no answer: numbers and deadlines grow together. */
+/*
+ * Ends the proposals whose clients have received error 0.  Numbers and deadlines grow together.
+ * A running phase gets a whole timeout, or on slow disks each queued retry would restart the ballot.
+ */
 void paxos_driver_propose_expire(struct paxos_driver *d)
 {
-	while (d->proposals.count && d->proposals.at[0].deadline_ns <= node_now(d->node))
-		end(d, d->proposals.at[0].number);
+	uint64_t now = node_now(d->node);
+
+	for (size_t i = 0; i < d->proposals.count && d->proposals.at[i].deadline_ns <= now;)
+		if (paxos_phase_age(d->core, d->proposals.at[i].number) < d->request_timeout_ns)
+			i++;
+		else
+			end(d, d->proposals.at[i].number);
 }

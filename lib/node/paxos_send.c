@@ -72,7 +72,7 @@ static uint32_t write_list(struct paxos_driver *d, const struct paxos_message *m
 			add_register(d, v, &m->registers[count]);
 		else
 			add_slot(d, v, m, count);
-		if (count && v->len > PAXOS_TEXT_BYTES_MAX) {
+		if (count && v->len > PAXOS_TEXT_BYTES_MAX / (m->type == PAXOS_SYNC_OK ? 4 : 1)) {
 			v->len = before;
 			break;
 		}

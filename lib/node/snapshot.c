@@ -185,11 +185,18 @@ static void slice(struct taking *t)
 	loop_work(n, write_work, write_done, t);
 }
 
+/* Not before the log has grown by as much as writing the state would cost. */
+static bool has_grown(const struct node *n, uint64_t least)
+{
+	uint64_t bytes = store_log_bytes(n->store) - n->log_bytes_at_snapshot;
+
+	return least && bytes >= least && bytes >= n->snapshot_bytes;
+}
+
 bool node_snapshot_due(const struct node *n)
 {
 	const struct node_options *o = n->options;
 	uint64_t entries = n->applied - n->snapshot_index;
-	uint64_t bytes = store_log_bytes(n->store) - n->log_bytes_at_snapshot;
 
 	if (n->no_snapshots || n->taking || n->receiving)
 		return false;
@@ -201,8 +208,7 @@ bool node_snapshot_due(const struct node *n)
 		return false;
 	if (o->snapshot_entries && entries >= o->snapshot_entries)
 		return true;
-	/* Not before the log has grown by as much as writing the state would cost. */
-	return o->snapshot_bytes && bytes >= o->snapshot_bytes && bytes >= n->snapshot_bytes;
+	return has_grown(n, o->snapshot_bytes);
 }
 
 static void take(struct node *n)
@@ -401,6 +407,9 @@ void node_snapshot_turn(struct node *n)
 		compact(n);
 	if (n->taking && n->taking->abandoned && n->taking->state < TAKE_WRITE)
 		forget(n->taking);
+	/* Paxos registers fill the log without entries.  Only a snapshot deletes segments, and it needs a new entry. */
+	if (n->leads && n->log.last == n->snapshot_index && has_grown(n, n->options->snapshot_bytes))
+		n->again |= driver_propose(n, &TEXT("{\"type\":\"noop\"}"), 1) != 0;
 	if (node_snapshot_due(n) && passed_settled(n))
 		take(n);
 	if (n->taking && n->taking->state == TAKE_WAIT && n->machine_ready)

@@ -519,6 +519,8 @@ struct paxos_acceptor {
 	uint64_t digest;                /* of the names in the table up to this one: see pages.h */
 	uint32_t attempts;              /* of ours, under way */
 	uint64_t runs;                  /* the request of the one that asks now, the others wait for it; 0: none */
+	uint32_t outbid;                /* times since our last success: a duel can outlast its requests */
+	uint64_t duel_ns, pause_ns;     /* when we were outbid first, and when our pause ends */
 };
 /* The register of that name, created if the table has fewer than `limit`; else NULL. */
 struct paxos_acceptor *paxos_register_find(struct paxos *, const char *instance, size_t limit);

@@ -223,10 +223,10 @@ void paxos_step_out(struct paxos *c)
 
 	if (c->state != PAXOS_LEADS || c->voter || paxos_config_pending(c) || c->chosen < c->found)
 		return;
-	/* One that is no acceptor may lead; a learner that will be a voter does not, for nobody else makes it one. */
-	if (c->learner && !(c->options.roles & PAXOS_ACCEPTOR))
-		return;
+	/* One that is no acceptor may lead.  A learner that will be a voter hands over if it can: only another promotes it. */
 	next = paxos_best_voter(c);
+	if (c->learner && (!(c->options.roles & PAXOS_ACCEPTOR) || (!next && paxos_may_campaign(c))))
+		return;
 	if (next)
 		paxos_send_prepare_now(c, next);
 	paxos_become_follower(c, "");

@@ -23,7 +23,8 @@ static bool continues(const struct paxos_pages *p, const struct paxos_message *m
 enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_message *m)
 {
 	if (!m->after || !m->after[0]) {
-		*p = (struct paxos_pages){ "", PAXOS_DIGEST_EMPTY, m->incarnation, m->complete, m->known };
+		*p = (struct paxos_pages){ "", PAXOS_DIGEST_EMPTY, m->incarnation, m->complete, m->known,
+					   p->asked_ns, p->wait_ns };
 	} else if (strcmp(m->after, p->after) != 0) {
 		return PAXOS_PAGE_STRAY;
 	} else if (!continues(p, m)) {
@@ -41,4 +42,17 @@ enum paxos_page paxos_pages_take(struct paxos_pages *p, const struct paxos_messa
 			memcpy(p->after, name, strnlen(name, PAXOS_INSTANCE_BYTES_MAX));
 	}
 	return PAXOS_PAGE_MORE;
+}
+
+bool paxos_pages_due(struct paxos_pages *p, uint64_t now_ns, bool page_came)
+{
+	const uint64_t most_ns = 2 * UINT64_C(1000000000);
+	uint64_t waited_ns = p->asked_ns ? now_ns - p->asked_ns : 0;
+
+	if (!page_came && waited_ns < p->wait_ns)
+		return false;
+	p->wait_ns = 2 * waited_ns > p->wait_ns ? 2 * waited_ns : p->wait_ns / 4 * 3;
+	p->wait_ns = p->wait_ns < most_ns ? p->wait_ns : most_ns;
+	p->asked_ns = now_ns;
+	return true;
 }

@@ -16,6 +16,7 @@ struct paxos_pages {
 	uint64_t digest;                /* of the names received */
 	uint64_t incarnation;           /* this and the flags: as in the first page */
 	bool complete, known;
+	uint64_t asked_ns, wait_ns;     /* the last request, and the time until it may be repeated */
 };
 
 enum paxos_page {
@@ -24,6 +25,8 @@ enum paxos_page {
 	PAXOS_PAGE_LAST,                /* keep its registers: the reader has seen every register of the sender */
 };
 enum paxos_page paxos_pages_take(struct paxos_pages *, const struct paxos_message *sync_ok);
+/* True: send a request now.  Repeats become rarer, because copies of a page would fill a slow link. */
+bool paxos_pages_due(struct paxos_pages *, uint64_t now_ns, bool page_came);
 
 enum { PAXOS_DIGEST_EMPTY = 1 };
 /* Extends a digest by a string.  The result is in 1 .. 2^52. */

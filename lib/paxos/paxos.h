@@ -426,6 +426,8 @@ bool paxos_suffices(const struct paxos *, uint64_t members);
 /* For state_record: the members counted, and the registers, one by one from 0 on; false: no more. */
 bool paxos_counted_at(const struct paxos *, size_t, struct paxos_member *);
 bool paxos_register_at(const struct paxos *, size_t, struct paxos_register *);
+/* How long a request on a register has waited for a quorum in its current phase.  UINT64_MAX: it is in no phase. */
+uint64_t paxos_phase_age(struct paxos *, uint64_t request);
 
 /* A leader's view of a member; false if it is none or we do not lead. */
 struct paxos_progress {

@@ -123,11 +123,14 @@ static struct paxos_pages *pages_of(struct paxos *c, const char *peer)
 	return paxos_name_is(config->changed.name, peer) ? &c->pages[PAXOS_MEMBERS_MAX] : NULL;
 }
 
-static void ask(struct paxos *c, const char *peer)
+static void ask(struct paxos *c, const char *peer, bool page_came)
 {
-	const struct paxos_pages *pages = pages_of(c, peer);
-	struct paxos_message *m = paxos_send(c, peer, PAXOS_SYNC);
+	struct paxos_pages *pages = pages_of(c, peer);
+	struct paxos_message *m;
 
+	if (pages && !paxos_pages_due(pages, c->now_ns, page_came))
+		return;
+	m = paxos_send(c, peer, PAXOS_SYNC);
 	m->epoch = paxos_epoch(c);
 	m->after = pages ? pages->after : "";
 }
@@ -149,12 +152,12 @@ void paxos_sync_tick(struct paxos *c)
 		return;
 	for (uint32_t i = 0; i < c->peers; i++)
 		if (c->peer[i].member)
-			ask(c, c->peer[i].name);
+			ask(c, c->peer[i].name, false);
 	/* Who left with this change has its registers still. */
 	left = paxos_config_chosen(c)->changed.name;
 	p = paxos_peer_find(c, left);
 	if (left[0] && !paxos_name_is(left, c->id) && !(p && p->member))
-		ask(c, left);
+		ask(c, left, false);
 }
 
 static size_t position_behind(struct paxos *c, const char *after)
@@ -240,7 +243,7 @@ void paxos_recv_sync_ok(struct paxos *c, const struct paxos_message *m)
 	for (uint32_t i = 0; i < m->count; i++)
 		take(c, &m->registers[i], i);
 	if (page == PAXOS_PAGE_MORE) {
-		ask(c, m->peer);
+		ask(c, m->peer, true);
 		return;
 	}
 	if (m->complete) {

@@ -38,9 +38,7 @@ struct paxos_attempt {
 	uint64_t first_round;           /* of ours in which a value of our own was proposed; 0: none was */
 	struct paxos_ballot found;      /* what was adopted then */
 	uint64_t seen_round;
-	uint32_t outbid;                /* times */
 	bool retries;                   /* this ballot followed a refusal without a pause */
-	uint64_t duel_ns;               /* when it was outbid first */
 	uint32_t repeats;               /* of the question of this phase */
 	uint64_t asked_ns, at_ns;       /* asked_ns: when this phase began */
 };
@@ -70,6 +68,13 @@ static struct paxos_attempt *by_request(struct paxos *c, uint64_t request)
 			high = middle;
 	}
 	return low < c->attempts_made && c->attempt[low].request == request && !c->attempt[low].over ? &c->attempt[low] : NULL;
+}
+
+uint64_t paxos_phase_age(struct paxos *c, uint64_t request)
+{
+	const struct paxos_attempt *t = by_request(c, request);
+
+	return t && (t->phase == PREPARES || t->phase == ACCEPTS) ? c->now_ns - t->asked_ns : UINT64_MAX;
 }
 
 static struct paxos_acceptor *register_of(const struct paxos *c, const struct paxos_attempt *t)
@@ -132,18 +137,20 @@ static void ask(struct paxos *c, struct paxos_attempt *t)
 
 static void back_off(struct paxos *c, struct paxos_attempt *t)
 {
-	uint32_t doublings = t->outbid < BACKOFF_DOUBLINGS_MAX ? t->outbid : BACKOFF_DOUBLINGS_MAX;
+	struct paxos_acceptor *a = register_of(c, t);
+	uint32_t doublings = a->outbid < BACKOFF_DOUBLINGS_MAX ? a->outbid : BACKOFF_DOUBLINGS_MAX;
 
 	/*
 	 * With slow disks rivals may never let a phase finish, so the longest pause also grows with the duel.
 	 * It only doubles, because most of that time may have been a partition.
 	 */
-	if (t->outbid++ == 0)
-		t->duel_ns = c->now_ns;
-	if (c->trip_ns << BACKOFF_DOUBLINGS_MAX << 2 < c->now_ns - t->duel_ns)
+	if (a->outbid++ == 0)
+		a->duel_ns = c->now_ns;
+	if (c->trip_ns << BACKOFF_DOUBLINGS_MAX << 2 < c->now_ns - a->duel_ns)
 		c->trip_ns *= 2;
 	t->phase = BACKS_OFF;
-	wait_until(c, t, c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1));
+	a->pause_ns = c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1);
+	wait_until(c, t, a->pause_ns);
 }
 
 static void adopt(struct paxos *c, struct paxos_attempt *t, const struct paxos_ballot *ballot, bool change, bool own)
@@ -162,6 +169,11 @@ static void begin(struct paxos *c, struct paxos_attempt *t)
 	struct paxos_acceptor *a = register_of(c, t);
 
 	a->runs = t->request;
+	if (c->now_ns < a->pause_ns) {
+		t->phase = BACKS_OFF;
+		wait_until(c, t, a->pause_ns);
+		return;
+	}
 	if (!paxos_next_register_ballot(c, t->seen_round > a->promised.round ? t->seen_round : a->promised.round, &t->ballot)) {
 		back_off(c, t);
 		return;
@@ -306,6 +318,7 @@ static void chosen(struct paxos *c, struct paxos_attempt *t)
 	size_t of = t->of;
 	bool change = t->kind;
 
+	a->outbid = 0;
 	if (!change && !a->chosen)
 		synod_chosen(c, a, request);
 	paxos_register_say(c, PAXOS_REGISTER_CHOSEN, a->instance, request);
@@ -421,6 +434,7 @@ void paxos_synod_restart(struct paxos *c)
 
 		if (!t->over && t->phase != WAITS && t->phase != DECIDES) {
 			t->phase = BACKS_OFF;
+			register_of(c, t)->pause_ns = 0;
 			wait_until(c, t, c->now_ns);
 		}
 	}
