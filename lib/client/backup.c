@@ -117,11 +117,10 @@ static void finish_target(struct target *t)
 
 static void take(const struct command *c, const struct wire_line *answer, struct piece *p)
 {
-	static const char *const names[] = { "backup", "offset", "data", "done", NULL };
 	struct wire_value field[4];
 	uint64_t offset;
 
-	wire_fields(names, answer->body, field);
+	wire_body(WIRE_NAMES("backup", "offset", "data", "done"), answer->body, field);
 	if (!wire_u64(&field[0], &p->number) || !wire_u64(&field[1], &offset) || offset != p->offset || field[2].kind != WIRE_STRING)
 		command_strange(c, answer);
 	p->data.len = 0;

@@ -235,7 +235,6 @@ static void take_error(struct lease *l, const struct command *c, const struct wi
 
 static void take_answer(struct lease *l, const struct command *c, const struct wire_line *line)
 {
-	static const char *const names[] = { "index", "token", NULL };
 	struct wire_value field[2];
 	bool began = l->state == LEASE_ASKED;
 	uint64_t token;
@@ -244,7 +243,7 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 		take_error(l, c, line);
 		return;
 	}
-	wire_fields(names, line->body, field);
+	wire_body(WIRE_NAMES("index", "token"), line->body, field);
 	if (began && !wire_u64(&field[0], &l->id))
 		command_strange(c, line);
 	/* After a restore the lease may hold its lock with another token, or wait for it again. */
@@ -266,10 +265,9 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
  */
 static void take_watched(struct lease *l, const struct wire_line *line)
 {
-	static const char *const names[] = { "index", "value", NULL };
 	struct wire_value field[2];
 
-	wire_fields(names, line->body, field);
+	wire_body(WIRE_NAMES("index", "value"), line->body, field);
 	if (client_is(line, "event") && wire_is(&field[1], l->name))
 		take_token(l, &field[0]);
 	else if (client_is(line, "error") && wire_u64(&field[0], &l->from))

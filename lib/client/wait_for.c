@@ -48,7 +48,6 @@ static struct request question(const struct command *c, const struct wire_text k
 /* Is it so already?  Then what there is to say was said. */
 static bool is_so(struct command *c, const struct request *r, uint64_t deadline_ns)
 {
-	static const char *const names[] = { "code", "value", "found", NULL };
 	struct wire_value field[3];
 	struct wire_line answer;
 	uint64_t code = 0;
@@ -56,7 +55,7 @@ static bool is_so(struct command *c, const struct request *r, uint64_t deadline_
 
 	if (!client_ask(&c->client, r, deadline_ns, &answer))
 		return false;
-	wire_fields(names, answer.body, field);
+	wire_body(WIRE_NAMES("code", "value", "found"), answer.body, field);
 	error = client_is(&answer, "error") && wire_u64(&field[0], &code);
 	if (error && code != WIRE_NO_KEY && code != WIRE_PRECONDITION)
 		finish(data_expect(c, &answer, r->type));

@@ -137,11 +137,10 @@ static uint64_t needed_version(const struct node *n)
 
 static void look_at(struct node *n, struct joiner *j, const struct wire_line *line)
 {
-	static const char *const names[] = { "voters", "cluster", "ballot", "cluster_id", "last_index", NULL };
 	struct wire_value field[FIELDS];
 	bool paxos = !strcmp(n->protocol->name, "paxos");
 
-	wire_fields(names, line->body, field);
+	wire_body(WIRE_NAMES("voters", "cluster", "ballot", "cluster_id", "last_index"), line->body, field);
 	if (paxos != (field[BALLOT].kind != WIRE_ABSENT))
 		snprintf(j->why, sizeof(j->why), "node '%s' is a %s-node, and the members are not", j->name, paxos ? "raft" : "paxos");
 	else if (is_elsewhere(n, field))

@@ -98,7 +98,6 @@ bool members_are_in(struct wire_text text)
 {
 	enum { TYPE_AT = 9 };
 	static const char begin[] = "{\"type\":\"config\"";
-	static const char *const fields[] = { "type", NULL };
 	struct wire_value type;
 	size_t same = 0;
 
@@ -107,6 +106,6 @@ bool members_are_in(struct wire_text text)
 		same++;
 	if (same >= TYPE_AT && same < text.len && text.p[same] != '\\')
 		return same == sizeof(begin) - 1;
-	wire_fields(fields, text, &type);
+	wire_body(WIRE_NAMES("type"), text, &type);
 	return wire_is(&type, "config");
 }

@@ -20,10 +20,9 @@ _Static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) 
 
 bool paxos_header_read(struct wire_text header, struct paxos_snapshot *s, struct paxos_config *config)
 {
-	static const char *const fields[] = { "last_included_index", NULL };
 	struct wire_value field;
 
-	wire_fields(fields, header, &field);
+	wire_body(WIRE_NAMES("last_included_index"), header, &field);
 	return wire_u64(&field, &s->index) && paxos_config_read(header, config);
 }
 
@@ -126,11 +125,13 @@ static const char *load_slot(struct paxos_driver *d, paxos_slot slot, const stru
 }
 
 /* A register's; the newest record is the last. */
-static const char *load_register(struct paxos_driver *d, const struct wire_value *field, struct store_pos pos)
+static const char *load_register(struct paxos_driver *d, struct wire_text json, struct store_pos pos)
 {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
+	struct wire_value field[6];
 	struct reg *r;
 
+	wire_body(WIRE_NAMES("instance", "promised", "accepted", "change", "chosen", "value"), json, field);
 	if (!wire_string(&field[0], instance, PAXOS_INSTANCE_BYTES_MAX) || !*instance)
 		return "not a record of Paxos";
 	r = regs_put(&d->regs, instance, pos);
@@ -149,14 +150,17 @@ static const char *load_register(struct paxos_driver *d, const struct wire_value
 
 static const char missing[] = "slots before this record are missing";
 
-static const char *load_other(struct paxos_driver *d, const struct wire_value *field)
+static const char *load_other(struct paxos_driver *d, struct wire_text json)
 {
 	char name[PAXOS_NAME_BYTES_MAX + 1];
+	struct wire_value field[WIRE_FIELDS_MAX];
 	struct paxos_quorums quorums;
 	struct paxos_ballot ballot;
 	uint64_t number = 0, upto;
 
 	enum { PROMISED, RESERVED, COUNTED, INCARNATION, VOTES, SYNCED, LAST, CHOSEN, FROM, UPTO, BALLOT, QUORUMS };
+	wire_body(WIRE_NAMES("promised", "reserved", "counted", "incarnation", "votes", "synced", "last", "chosen",
+			     "from", "upto", "ballot", "quorums"), json, field);
 	if (paxos_ballot_read(&field[PROMISED], &ballot)) {
 		paxos_load_promise(d->core, &ballot);
 	} else if (wire_u64(&field[RESERVED], &number)) {
@@ -197,23 +201,15 @@ static const char *load_other(struct paxos_driver *d, const struct wire_value *f
 
 const char *paxos_driver_load_record(void *p, struct wire_text json, struct store_pos pos)
 {
-	static const char *const of_register[] = {
-		"instance", "promised", "accepted", "change", "chosen", "value", NULL,
-	};
-	static const char *const others[] = {
-		"promised", "reserved", "counted", "incarnation", "votes", "synced", "last", "chosen",
-		"from", "upto", "ballot", "quorums", NULL,
-	};
 	struct wire_text value;
-	struct wire_value field[WIRE_FIELDS_MAX];
 	struct paxos_ballot ballot;
 	paxos_slot slot;
-	bool reg = json.len > 12 && !memcmp(json.p, "{\"instance\":", 12);
 
 	if (paxos_record_is_entry(json, &slot, &ballot, &value))
 		return load_slot(p, slot, &ballot, value, pos);
-	wire_fields(reg ? of_register : others, json, field);
-	return reg ? load_register(p, field, pos) : load_other(p, field);
+	if (json.len > 12 && !memcmp(json.p, "{\"instance\":", 12))
+		return load_register(p, json, pos);
+	return load_other(p, json);
 }
 
 bool paxos_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command)

@@ -22,10 +22,9 @@ _Static_assert(sizeof(struct members) == sizeof(struct raft_config) &&
 
 bool raft_header_read(struct wire_text header, struct raft_snapshot *s, struct raft_config *config)
 {
-	static const char *const fields[] = { "last_included_index", "last_included_term", NULL };
 	struct wire_value field[2];
 
-	wire_fields(fields, header, field);
+	wire_body(WIRE_NAMES("last_included_index", "last_included_term"), header, field);
 	return wire_u64(&field[0], &s->index) && wire_u64(&field[1], &s->term) && raft_config_read(header, config);
 }
 
@@ -137,12 +136,11 @@ static bool load_incarnation(struct raft_driver *d, const struct wire_value *inc
 
 static const char *load_other(struct raft_driver *d, struct wire_text json)
 {
-	static const char *const fields[] = { "term", "voted_for", "truncate", "incarnation", "met", "votes", NULL };
 	char vote[RAFT_NAME_BYTES_MAX + 1] = "";
 	struct wire_value field[6];
 	uint64_t term, from;
 
-	wire_fields(fields, json, field);
+	wire_body(WIRE_NAMES("term", "voted_for", "truncate", "incarnation", "met", "votes"), json, field);
 	if (load_incarnation(d, &field[3], &field[4], &field[5]))
 		return NULL;
 	if (wire_u64(&field[2], &from)) {

@@ -37,10 +37,9 @@ void backup_feed(struct backup_reader *b, const char *bytes, size_t len)
 /* NULL, or why it is none. */
 static const char *read_head(struct backup_head *head, struct wire_text json)
 {
-	static const char *const fields[] = { "backup", "protocol", "state", "number", "index", NULL };
 	struct wire_value field[5];
 
-	wire_fields(fields, json, field);
+	wire_body(WIRE_NAMES("backup", "protocol", "state", "number", "index"), json, field);
 	if (!wire_u64(&field[0], &head->version))
 		return "this is no backup";
 	if (head->version != BACKUP_VERSION)
