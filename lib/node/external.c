@@ -270,7 +270,7 @@ static struct waiting judge(struct external *e, uint64_t index, struct wire_text
 		w.kind = WAIT_REFUSAL;
 		w.code = fault ? WIRE_MALFORMED : WIRE_NOT_SUPPORTED;
 		w.text = fault ? fault : wire_code_text(WIRE_NOT_SUPPORTED);
-		w.said = !fault && machine_entry_is_object(body) ? checks_said(&e->checks, body) : NULL;
+		w.said = !fault && machine_entry_is_object(body) ? checks_said(body) : NULL;
 	} else if (command->seq) {
 		enter(e, &w, command);
 	}
@@ -449,7 +449,7 @@ static void close_external(void *m)
 
 	program_stop(e->program, true);
 	external_queue_release(&e->queue);
-	checks_release(&e->checks);
+	checks_forget(&e->checks);
 	sessions_release(&e->sessions);
 	buf_release(&e->snapshot_lines);
 	buf_release(&e->restore);
@@ -469,7 +469,6 @@ void *external_machine_open(struct node *node, const char *command, uint64_t dea
 		.command = e->command, .deadline_ns = deadline_ns, .last_words_ms = LAST_WORDS_MS, .blocking = lockstep,
 		.answered = answered, .hangs = hangs, .failed = failed, .all_answered = all_answered, .ctx = e,
 	};
-	checks_init(&e->checks);
 	external_texts_init_sessions(&e->sessions);
 	e->program = program_start(&e->options);
 	return e;

@@ -27,23 +27,10 @@ struct said {
 
 static const unsigned char none[CHECK_BYTES];
 
-void checks_init(struct checks *c)
-{
-	static const char *const names[] = { "type", "upto", "checks", "command", NULL };
-
-	*c = (struct checks){ .names = wire_names_new(names) };
-}
-
 void checks_forget(struct checks *c)
 {
 	free(c->own);
 	c->own = NULL;
-}
-
-void checks_release(struct checks *c)
-{
-	checks_forget(c);
-	wire_names_free(c->names);
 }
 
 /* --- Own answers --- */
@@ -86,16 +73,15 @@ void checks_put(const struct checks *c, uint64_t after, uint64_t upto, struct bu
 
 /* --- The leader's --- */
 
-enum { TYPE, UPTO, CHECKS, COMMAND };   /* of `names` */
-
-struct said *checks_said(const struct checks *c, struct wire_text entry)
+struct said *checks_said(struct wire_text entry)
 {
-	struct wire_value field[4];
+	enum { TYPE, UPTO, CHECKS, FIELDS };
+	struct wire_value field[FIELDS];
 	struct said *s;
 	uint64_t upto;
 	size_t room, bytes;
 
-	wire_body(c->names, entry, field);
+	wire_body(WIRE_NAMES("type", "upto", "checks"), entry, field);
 	if (!wire_is(&field[TYPE], "answered") || !wire_u64(&field[UPTO], &upto) || field[CHECKS].kind != WIRE_STRING)
 		return NULL;
 	room = field[CHECKS].json.len / 4 * CHECK_BYTES;
@@ -112,11 +98,11 @@ struct said *checks_said(const struct checks *c, struct wire_text entry)
 
 static void tell(const struct checks *c, struct node *n, uint64_t index)
 {
-	struct wire_value field[4];
+	struct wire_value field;
 	struct buf command = { 0 };
 
-	wire_body(c->names, node_entry(n, index), field);
-	buf_excerpt(&command, field[COMMAND].json.p, field[COMMAND].json.len, SHOWN_BYTES);
+	wire_body(WIRE_NAMES("command"), node_entry(n, index), &field);
+	buf_excerpt(&command, field.json.p, field.json.len, SHOWN_BYTES);
 	warn("command %" PRIu64 " has another answer here than its client got: %.*s: the machine's answers depend on more than the "
 	     "commands, so the nodes' states may differ (since the start: %" PRIu64 ")", index, (int)command.len, command.at, c->differ);
 	buf_release(&command);

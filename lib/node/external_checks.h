@@ -20,13 +20,10 @@ struct check;
 
 struct checks {
 	struct check *own;              /* a ring, by index: of what the program here answered */
-	struct wire_names *names;
 	uint64_t differ;                /* how many answers did, ever */
 };
 
-void checks_init(struct checks *);
-void checks_release(struct checks *);
-/* The program is started anew. */
+/* Frees the kept checks, when the program restarts or stops. */
 void checks_forget(struct checks *);
 void checks_keep(struct checks *, uint64_t index, struct wire_text answer);
 
@@ -34,7 +31,7 @@ void checks_keep(struct checks *, uint64_t index, struct wire_text answer);
 void checks_put(const struct checks *, uint64_t after, uint64_t upto, struct buf *entry);
 
 /* What an entry says, to be freed; NULL where it says nothing of it. */
-struct said *checks_said(const struct checks *, struct wire_text entry);
+struct said *checks_said(struct wire_text entry);
 /* Once the program has answered all before that entry: tells on stderr what differs. */
 void checks_compare(struct checks *, struct node *, const struct said *);
 
