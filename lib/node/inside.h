@@ -307,6 +307,8 @@ bool request_is_lost_here(struct node *, const struct origin *);
 /* Of last_write. */
 unsigned request_slot(struct wire_text src);
 
+/* Empties the queue.  Its requests are taken again: proposed here, or sent to the leader. */
+void request_take_again(struct node *, struct queue *);
 /* They are not sent to the leader again just now: it does not take them. */
 void request_pause(struct node *);
 

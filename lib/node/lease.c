@@ -47,24 +47,6 @@ void lease_keep(struct node *n, const struct origin *o, struct wire_text body)
 	queue_push(&n->lease.keeps, 0, o, body);
 }
 
-/* This node does not lead any more: the keeps go to the one that does. */
-static void give_away(struct node *n)
-{
-	struct lease_time *l = &n->lease;
-	struct waiting *w;
-
-	for (; (w = queue_front(&l->keeps)); queue_pop(&l->keeps)) {
-		struct origin o = waiting_origin(w);
-
-		if (o.forward)
-			forward_answer(n, &o, (struct wire_text){ 0 });
-		else
-			queue_push(&n->unrouted, 0, &o, waiting_body(w));
-		n->again = true;
-	}
-	l->token = l->asked = 0;
-}
-
 static void answer_keeps(struct node *n)
 {
 	struct lease_time *l = &n->lease;
@@ -185,7 +167,8 @@ void lease_turn(struct node *n)
 	if (!n->machine->store)
 		return;
 	if (!n->leads) {
-		give_away(n);
+		request_take_again(n, &l->keeps);
+		l->token = l->asked = 0;
 		return;
 	}
 	if (n->transferring)

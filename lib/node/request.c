@@ -248,6 +248,19 @@ void request_turn(struct node *n)
 		queue_release(&n->retried);
 }
 
+void request_take_again(struct node *n, struct queue *q)
+{
+	for (struct waiting *w; (w = queue_front(q)); queue_pop(q)) {
+		struct origin o = waiting_origin(w);
+
+		if (o.forward && !driver_leads(n))
+			forward_answer(n, &o, (struct wire_text){ 0 });
+		else
+			queue_push(&n->unrouted, 0, &o, waiting_body(w));
+		n->again = true;
+	}
+}
+
 void request_pause(struct node *n)
 {
 	n->unrouted_until_ns = n->now_ns + BOUNCE_NS;

@@ -193,22 +193,6 @@ bool version_refused(struct node *n, const struct origin *o, struct wire_text re
 	return true;
 }
 
-/* They are taken again: proposed here, or sent to who leads. */
-static void give_back(struct node *n)
-{
-	struct waiting *w;
-
-	for (; (w = queue_front(&n->newer.waiting)); queue_pop(&n->newer.waiting)) {
-		struct origin o = waiting_origin(w);
-
-		if (o.forward && !driver_leads(n))
-			forward_answer(n, &o, (struct wire_text){ 0 });
-		else
-			queue_push(&n->unrouted, 0, &o, waiting_body(w));
-	}
-	n->again = true;
-}
-
 void version_turn(struct node *n)
 {
 	struct newer *v = &n->newer;
@@ -218,7 +202,7 @@ void version_turn(struct node *n)
 	if (!w)
 		return;
 	if (!n->leads || version_is_there(n)) {
-		give_back(n);
+		request_take_again(n, &v->waiting);
 		return;
 	}
 	if (!who_lacks(n, &lacks)) {
