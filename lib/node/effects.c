@@ -3,7 +3,6 @@
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
-#include "lib/node/paxos_inside.h"
 #include "lib/node/repair.h"
 
 #include <assert.h>
@@ -99,12 +98,6 @@ static void forget_cold(struct node *n, uint64_t index)
 		return;
 	n->cold_first = index + 1;
 	n->cold_count = end - n->cold_first;
-}
-
-void node_proposal_replaced(struct node *n, uint64_t index)
-{
-	assert(index > n->applied);
-	request_replaced(n, index);
 }
 
 void node_place(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)

@@ -288,8 +288,6 @@ void request_applied(struct node *, uint64_t index, struct wire_text answer);
 /* A snapshot took the place of entries up to here: whether theirs is in it cannot be told. */
 void request_skipped(struct node *, uint64_t upto);
 void request_truncated(struct node *, uint64_t from);
-/* Another entry took the place of the one at this index. */
-void request_replaced(struct node *, uint64_t index);
 /* What the machine found in the request that waits for the entry; all 0: there is none. */
 void request_places(struct node *, uint64_t index, struct kv_places *);
 /* Does a request of this process wait for the entry? */

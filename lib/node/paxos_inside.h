@@ -136,10 +136,6 @@ struct store_pos paxos_driver_record(struct paxos_driver *, struct buf *begin, s
 /* The record at pos is needed until all appended so far is durable. */
 void paxos_driver_hold(struct paxos_driver *, struct store_pos pos);
 
-/* --- effects.c --- */
-/* The slot now holds another proposal.  A request that waits for the slot fails as indefinite. */
-void node_proposal_replaced(struct node *, uint64_t slot);
-
 /* --- paxos_accept.c --- */
 /* Slots whose gap was filled are entries. */
 void paxos_driver_fill(struct paxos_driver *);

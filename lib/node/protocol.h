@@ -188,6 +188,8 @@ void node_loaded(struct node *, uint64_t index, struct wire_text command, struct
  * not applied.  A request that waited for one of another text may have happened or may yet.
  */
 void node_place(struct node *, uint64_t index, struct wire_text command, struct store_pos);
+/* The entry now holds another proposal.  A request that waits for the entry fails as indefinite. */
+void node_proposal_replaced(struct node *, uint64_t index);
 
 /* Entries from here on are gone: requests that waited for them did not happen. */
 void node_truncate(struct node *, uint64_t from);

@@ -337,8 +337,9 @@ static void end_with(struct node *n, uint64_t index, enum wire_code code, const 
 		waiting_refuse(n, w, code, text);
 }
 
-void request_replaced(struct node *n, uint64_t index)
+void node_proposal_replaced(struct node *n, uint64_t index)
 {
+	assert(index > n->applied);
 	/* Who has it accepted in an older ballot may be asked next, and then it is found. */
 	end_with(n, index, WIRE_TIMEOUT, open_outcome);
 	admin_lost(n, index, index);
