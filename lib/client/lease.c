@@ -37,8 +37,7 @@ void lease_put_name(struct buf *b, const char *name, uint64_t id)
 {
 	buf_puts(b, "\"lease\":");
 	value_put(b, name, false);
-	if (id)
-		buf_printf(b, ",\"lease_id\":%ju", (uintmax_t)id);
+	wire_put_unless_zero(b, "lease_id", id);
 }
 
 void lease_put_begin(struct buf *b, const char *name, const char *lock, uint64_t ttl_ns)

@@ -196,6 +196,15 @@ void wire_line_body(const struct wire_names *names, const struct wire_line *line
 	}
 }
 
+uint64_t wire_line_number(const struct wire_names *name, const struct wire_line *line)
+{
+	struct wire_value field;
+	uint64_t number;
+
+	wire_line_body(name, line, &field);
+	return wire_u64(&field, &number) ? number : 0;
+}
+
 bool wire_walk_body(struct wire_walk *walk, const struct wire_names *names, struct wire_value *out)
 {
 	struct skip s = { .start = walk->p, .end = walk->end, .p = walk->p, .checked = true };

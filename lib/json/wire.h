@@ -90,6 +90,8 @@ void wire_body(const struct wire_names *, struct wire_text body, struct wire_val
 void wire_fields(const char *const *names, struct wire_text body, struct wire_value *out);
 /* Those of a line's body, which the scan has told. */
 void wire_line_body(const struct wire_names *, const struct wire_line *, struct wire_value *out);
+/* The number in the only named field, or 0 if it is absent or not a number. */
+uint64_t wire_line_number(const struct wire_names *, const struct wire_line *);
 
 /* The members of the next element of an array, in the same pass; false at the end, or where it is no object. */
 bool wire_walk_body(struct wire_walk *, const struct wire_names *, struct wire_value *out);
@@ -104,6 +106,17 @@ struct wire_value wire_alone(const char *text, size_t len, struct json_scan *why
 
 /* A JSON string with quotes. */
 void wire_put_string(struct buf *, const char *s, size_t len);
+
+/* `,"NAME":NUMBER`, or nothing if the number is 0. */
+static inline void wire_put_unless_zero(struct buf *b, const char *name, uint64_t number)
+{
+	if (!number)
+		return;
+	buf_puts(b, ",\"");
+	buf_puts(b, name);
+	buf_puts(b, "\":");
+	buf_u64(b, number);
+}
 
 /* `{"src":"SRC","dest":"DEST","body":{` and, at the end, `}}` and a newline.  Between them go `"type":...` and members. */
 void wire_begin(struct buf *, const char *src, size_t src_len, const char *dest, size_t dest_len);

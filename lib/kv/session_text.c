@@ -51,8 +51,7 @@ void session_write(const struct sessions *sessions, const struct session *s, str
 	buf_u64(lines, s->last);
 	buf_puts(lines, ",\"seq\":");
 	buf_u64(lines, s->seq);
-	if (s->stamp)
-		buf_printf(lines, ",\"stamp\":%ju", (uintmax_t)s->stamp);
+	wire_put_unless_zero(lines, "stamp", s->stamp);
 	buf_puts(lines, ",\"answers\":");
 	session_put_answers(sessions, s, SIZE_MAX, lines);
 	buf_puts(lines, "}\n");

@@ -78,12 +78,9 @@ void cluster_refuse(struct node *n, const struct wire_line *line)
 
 bool node_knows(struct node *n, const struct wire_line *line, bool blank, bool from_leader)
 {
-	struct wire_value field;
-	uint64_t number = 0;
+	uint64_t number = wire_line_number(WIRE_NAMES("cluster"), line);
 
 	blank &= !n->receiving;         /* a whole snapshot waits to be loaded */
-	wire_line_body(WIRE_NAMES("cluster"), line, &field);
-	wire_u64(&field, &number);
 	if (number != n->cluster && !blank)
 		refuse(n, line, n->cluster ? "does not belong to this new cluster" : "belongs to a new cluster",
 		       n->cluster ? "that one" : "this one");

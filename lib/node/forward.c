@@ -39,10 +39,7 @@ static void send_line(struct node *n, struct forward_line *line)
 	buf_puts(b, requests ? "\"type\":\"forward\",\"epoch\":" : "\"type\":\"forward_ok\"");
 	if (requests)
 		buf_u64(b, n->epoch);
-	if (line->process) {
-		buf_puts(b, ",\"process\":");
-		buf_u64(b, line->process);
-	}
+	wire_put_unless_zero(b, "process", line->process);
 	buf_puts(b, requests ? ",\"requests\":[" : ",\"answers\":[");
 	buf_add(b, line->items.at, line->items.len);
 	buf_putc(b, ']');

@@ -134,14 +134,6 @@ void identity_turn(struct node *n)
 
 /* --- Messages --- */
 
-void identity_put(const struct node *n, struct buf *b)
-{
-	if (n->identity.id == IDENTITY_LEGACY)
-		return;
-	buf_puts(b, ",\"cluster_id\":");
-	buf_u64(b, n->identity.id);
-}
-
 uint64_t node_cluster_id(const struct node *n)
 {
 	return n->identity.id;
@@ -149,11 +141,7 @@ uint64_t node_cluster_id(const struct node *n)
 
 uint64_t node_sender(const struct wire_line *line)
 {
-	struct wire_value field;
-	uint64_t id;
-
-	wire_line_body(WIRE_NAMES("cluster_id"), line, &field);
-	return wire_u64(&field, &id) ? id : IDENTITY_LEGACY;
+	return wire_line_number(WIRE_NAMES("cluster_id"), line);        /* IDENTITY_LEGACY is 0 */
 }
 
 static bool is_empty(const struct node *n)

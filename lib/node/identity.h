@@ -34,8 +34,6 @@ bool identity_load(struct identity *, struct wire_text json);
 /* Repeats the record in a new segment. */
 void identity_record(struct node *);
 
-/* Appends this node's id to a message. */
-void identity_put(const struct node *, struct buf *);
 /* True if the message may be handled; this node may adopt its id.  The arguments are those of node_knows. */
 bool identity_admits(struct node *, const struct wire_line *, bool blank, bool from_leader);
 /* Takes a message of the type `identity`. */

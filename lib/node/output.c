@@ -100,11 +100,8 @@ struct buf *node_send(struct node *n, const char *dest, bool after_persist)
 
 static void put_cluster(const struct node *n, struct buf *b)
 {
-	identity_put(n, b);
-	if (!n->cluster)
-		return;
-	buf_puts(b, ",\"cluster\":");
-	buf_u64(b, n->cluster);
+	wire_put_unless_zero(b, "cluster_id", n->identity.id);  /* IDENTITY_LEGACY is 0 */
+	wire_put_unless_zero(b, "cluster", n->cluster);
 }
 
 /* A line of megabytes keeps back all that this node says behind it, heartbeats too.  So all are told before it. */

@@ -67,12 +67,6 @@ bool paxos_quorums_read(struct wire_text text, struct paxos_quorums *q)
 
 /* --- Configurations --- */
 
-static void put_unless_zero(struct buf *b, const char *name, uint64_t number)
-{
-	if (number)
-		buf_printf(b, ",\"%s\":%ju", name, (uintmax_t)number);
-}
-
 static void put_changed(struct buf *b, const struct paxos_member *m)
 {
 	if (!*m->name)
@@ -80,7 +74,7 @@ static void put_changed(struct buf *b, const struct paxos_member *m)
 	buf_puts(b, ",\"changed\":{\"node\":");
 	wire_put_string(b, m->name, strlen(m->name));
 	buf_puts(b, m->voter ? ",\"voter\":true" : ",\"voter\":false");
-	put_unless_zero(b, "incarnation", m->incarnation);
+	wire_put_unless_zero(b, "incarnation", m->incarnation);
 	buf_putc(b, '}');
 }
 
@@ -90,8 +84,8 @@ void paxos_config_lists(struct buf *b, const struct paxos_config *c)
 
 	memcpy(&all, c, sizeof(all));
 	members_write(b, &all);
-	put_unless_zero(b, "version", c->version);
-	put_unless_zero(b, "epoch", c->epoch);
+	wire_put_unless_zero(b, "version", c->version);
+	wire_put_unless_zero(b, "epoch", c->epoch);
 	members_write_incarnations(b, &all);
 	put_changed(b, &c->changed);
 	if (c->stated) {

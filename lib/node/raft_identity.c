@@ -78,16 +78,6 @@ void raft_driver_put_echo(const struct raft_driver *d, struct buf *b, const char
 			buf_printf(b, ",\"echo\":%" PRIu64, met->incarnation);
 }
 
-/* Returns 0 if the line has no such field. */
-static uint64_t number_in(const struct wire_line *line, const char *name)
-{
-	struct wire_value field;
-	uint64_t number;
-
-	wire_fields((const char *const[]){ name, NULL }, line->body, &field);
-	return wire_u64(&field, &number) ? number : 0;
-}
-
 bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, struct raft_message *m)
 {
 	bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT, admitted;
@@ -98,7 +88,8 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 
 	/* A node without a vote cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
 	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&
-	    ((from_leader && !votes) || (founds && d->incarnation && number_in(line, "echo") != d->incarnation)))
+	    ((from_leader && !votes) ||
+	     (founds && d->incarnation && wire_line_number(WIRE_NAMES("echo"), line) != d->incarnation)))
 		return false;
 	/* Until its first entry this node would follow a late survivor that has no id, and could overwrite its log. */
 	if (sender == IDENTITY_LEGACY && founds && d->started_without && !from_leader)
@@ -109,7 +100,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	d->message = NULL;
 	/* Without a reply, empty directories found another cluster.  They lack the number of a restored one. */
 	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING &&
-	    (admitted ? awaits_admission : !number_in(line, "cluster"))) {
+	    (admitted ? awaits_admission : !wire_line_number(WIRE_NAMES("cluster"), line))) {
 		struct raft_message reply = { .type = RAFT_HELLO_OK, .asked = m->incarnation, .known = true };
 
 		memcpy(reply.peer, m->peer, sizeof(reply.peer));

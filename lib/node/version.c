@@ -58,11 +58,7 @@ static struct peer *peer_of(struct node *n, const char *name, size_t len)
 
 uint64_t version_says(const struct wire_line *line)
 {
-	struct wire_value field;
-	uint64_t version;
-
-	wire_line_body(WIRE_NAMES("understands"), line, &field);
-	return wire_u64(&field, &version) ? version : 0;
+	return wire_line_number(WIRE_NAMES("understands"), line);
 }
 
 void node_heard_version(struct node *n, const struct wire_line *line)
