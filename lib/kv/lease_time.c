@@ -16,8 +16,7 @@ static void give_time(struct leases *leases, struct lease *lease, uint64_t now_n
 {
 	lease->due_ns = now_ns + (uint64_t)(lease->ttl_ms - lease->idle_ms) * MS;
 	lease->over = false;
-	if (lease->due_ns < leases->soonest_ns)
-		leases->soonest_ns = lease->due_ns;
+	leases->soonest_ns = earlier(leases->soonest_ns, lease->due_ns);
 }
 
 static void give_new_time(struct leases *leases, uint64_t now_ns)
@@ -189,8 +188,7 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 			give_time(leases, lease, now_ns);
 		if (over)
 			lease->due_ns = now_ns + AGAIN_NS;
-		if (lease->due_ns < leases->soonest_ns)
-			leases->soonest_ns = lease->due_ns;
+		leases->soonest_ns = earlier(leases->soonest_ns, lease->due_ns);
 		if (!over)
 			continue;
 		lease->over = true;

@@ -10,6 +10,7 @@
  * for it is refused, and its reader begins a new one.
  */
 #include "lib/store/backup.h"
+#include "lib/base/clock.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
@@ -270,9 +271,7 @@ void backup_turn(struct node *n)
 
 uint64_t backup_deadline(struct node *n)
 {
-	uint64_t waiting = queue_deadline(&n->backups_wanted), kept = n->backups ? least_read(n)->read_ns + KEPT_NS : UINT64_MAX;
-
-	return waiting < kept ? waiting : kept;
+	return earlier(queue_deadline(&n->backups_wanted), n->backups ? least_read(n)->read_ns + KEPT_NS : UINT64_MAX);
 }
 
 void backup_expire(struct node *n)

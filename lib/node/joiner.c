@@ -7,6 +7,7 @@
  *
  * A member that lost its directory is none of them: the protocol takes it in anew, however long it is away.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 
@@ -33,14 +34,6 @@ static struct joiner *find(struct node *n, const char *name)
 	return NULL;
 }
 
-/* Who forwarded the request waits for one request timeout: it hears of a silence before. */
-static uint64_t least_silence(const struct node *n)
-{
-	uint64_t most = n->options->request_timeout_ns / 5 * 4;
-
-	return most < SILENCE_NS ? most : SILENCE_NS;
-}
-
 static struct joiner *add(struct node *n, const char *name)
 {
 	struct joiner *j;
@@ -61,7 +54,9 @@ bool joiner_is_there(struct node *n, const char *name, uint64_t deadline_ns, con
 	struct members all;
 	const struct member *m;
 	struct joiner *j = find(n, name);
-	uint64_t silence = least_silence(n), left = deadline_ns > n->now_ns ? deadline_ns - n->now_ns : 0;
+	/* The node that forwarded the request waits for one request timeout, so a silence is reported earlier. */
+	uint64_t silence = earlier(n->options->request_timeout_ns / 5 * 4, SILENCE_NS);
+	uint64_t left = deadline_ns > n->now_ns ? deadline_ns - n->now_ns : 0;
 
 	*why = NULL;
 	n->protocol->members(n->p, &all);
