@@ -165,24 +165,12 @@ static bool ask(struct command *c, struct piece *p, enum exit_status *status)
 	return true;
 }
 
-static void check(struct backup_reader *reader, const struct piece *p)
-{
-	struct wire_text json;
-	const char *wrong;
-
-	backup_feed(reader, p->data.at, p->data.len);
-	while (backup_next(reader, &json))
-		;
-	wrong = backup_wrong(reader, p->done);
-	if (wrong)
-		die(EXIT_DATA, "the backup came damaged: %s", wrong);
-}
-
 /* False: it has to begin anew. */
 static bool fetch(struct command *c, const struct target *t, enum exit_status *status, char why[static COMMAND_TEXT_BYTES])
 {
 	struct backup_reader *reader = backup_new();
 	struct piece p = { .why = why };
+	const char *wrong;
 	bool whole = true;
 
 	c->client.to = c->to ? c->to : "*";
@@ -191,7 +179,9 @@ static bool fetch(struct command *c, const struct target *t, enum exit_status *s
 		whole = ask(c, &p, status);
 		if (!whole || *status)
 			break;
-		check(reader, &p);
+		wrong = backup_check(reader, p.data.at, p.data.len, p.done);
+		if (wrong)
+			die(EXIT_DATA, "the backup came damaged: %s", wrong);
 		write_target(t, p.data.at, p.data.len);
 		p.offset += p.data.len;
 	}

@@ -161,15 +161,10 @@ static void refuse_unreadable(struct node *n, const struct origin *o)
 /* The snapshot may be damaged while it is read.  A client that reads in order then never gets the last chunk. */
 static bool is_intact(struct backup *b, uint64_t offset, const char *bytes, size_t len, bool done)
 {
-	struct wire_text json;
-
 	if (offset != b->checked)
 		return true;
 	b->checked += len;
-	backup_feed(b->reader, bytes, len);
-	while (backup_next(b->reader, &json))
-		;
-	return !backup_wrong(b->reader, done);
+	return !backup_check(b->reader, bytes, len, done);
 }
 
 static void give(struct node *n, struct backup *b, const struct origin *o, uint64_t offset)

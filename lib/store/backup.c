@@ -90,3 +90,13 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 	snprintf(b->wrong, sizeof(b->wrong), "line %" PRIu64 ", byte %" PRIu64 ": %s", l->lines + 1 + l->ended, l->byte, why);
 	return b->wrong;
 }
+
+const char *backup_check(struct backup_reader *b, const char *bytes, size_t len, bool ended)
+{
+	struct wire_text json;
+
+	backup_feed(b, bytes, len);
+	while (backup_next(b, &json))
+		;
+	return backup_wrong(b, ended);
+}

@@ -44,5 +44,7 @@ bool backup_next(struct backup_reader *, struct wire_text *json);
 const struct backup_head *backup_head(const struct backup_reader *);
 /* NULL, or `line 17, byte 2043: the checksum does not match`; ended: no more bytes come. */
 const char *backup_wrong(struct backup_reader *, bool ended);
+/* Feeds the bytes, skips their records, and returns what backup_wrong does. */
+const char *backup_check(struct backup_reader *, const char *bytes, size_t len, bool ended);
 
 #endif
