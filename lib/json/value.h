@@ -19,6 +19,11 @@ struct wire_text {
 	size_t len;
 };
 
+static inline bool wire_text_equal(struct wire_text a, struct wire_text b)
+{
+	return a.len == b.len && !memcmp(a.p, b.p, a.len);
+}
+
 static inline bool wire_text_is(struct wire_text t, const char *s)
 {
 	return t.len == strlen(s) && !memcmp(t.p, s, t.len);

@@ -43,10 +43,7 @@ static uint64_t hash_of(const struct kv *kv, struct wire_text name)
 
 static bool same_name(const void *item, const void *key)
 {
-	const struct wire_text *name = key;
-	const struct lease *lease = item;
-
-	return lease->name_len == name->len && !memcmp(lease->name, name->p, name->len);
+	return wire_text_equal(lease_name(item), *(const struct wire_text *)key);
 }
 
 struct lease *lease_find(const struct kv *kv, struct wire_text name)

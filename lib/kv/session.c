@@ -91,11 +91,6 @@ static void forget_answer(struct sessions *sessions, struct session *s, size_t p
 	s->kept[place] = NULL;
 }
 
-static bool equal(struct wire_text a, struct wire_text b)
-{
-	return a.len == b.len && !memcmp(a.p, b.p, a.len);
-}
-
 /* Of a long answer to a txn, a session with stamps keeps at least that it was a success. */
 static struct wire_text shortened(const struct session *s, struct wire_text text)
 {
@@ -135,7 +130,7 @@ bool session_keep_answer(struct sessions *sessions, struct session *s, uint64_t 
 
 	forget_answer(sessions, s, place);
 	for (uint8_t i = WORD_TOO_LONG; words[i].said.p; i++)
-		if (equal(answer, stored ? words[i].stored : words[i].said)) {
+		if (wire_text_equal(answer, stored ? words[i].stored : words[i].said)) {
 			s->word[place] = i;
 			return true;
 		}
@@ -231,7 +226,7 @@ static bool same_id(const void *session, const void *key)
 {
 	const struct session *s = session;
 
-	return equal((struct wire_text){ .p = s->id, .len = s->id_len }, *(const struct wire_text *)key);
+	return wire_text_equal((struct wire_text){ .p = s->id, .len = s->id_len }, *(const struct wire_text *)key);
 }
 
 struct session *session_find(const struct sessions *sessions, const char *name)

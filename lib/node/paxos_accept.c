@@ -67,12 +67,7 @@ static void put_again(struct paxos_driver *d, paxos_slot from, paxos_slot upto, 
 
 static bool has_text(struct paxos_driver *d, paxos_slot slot, struct wire_text text)
 {
-	struct wire_text was;
-
-	if (slot > d->last)
-		return false;
-	was = node_entry(d->node, slot);
-	return was.len == text.len && !memcmp(was.p, text.p, text.len);
+	return slot <= d->last && wire_text_equal(node_entry(d->node, slot), text);
 }
 
 /* --- Slots --- */

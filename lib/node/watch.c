@@ -87,8 +87,7 @@ static bool is_from(struct waiting *request, struct wire_text src, struct wire_t
 {
 	struct origin o = waiting_origin(request);
 
-	return o.src.len == src.len && !memcmp(o.src.p, src.p, src.len) &&
-	       (!msg_id.p || (o.msg_id.len == msg_id.len && !memcmp(o.msg_id.p, msg_id.p, msg_id.len)));
+	return wire_text_equal(o.src, src) && (!msg_id.p || wire_text_equal(o.msg_id, msg_id));
 }
 
 static void remove_watches(struct node *n, struct wire_text src, struct wire_text msg_id)
