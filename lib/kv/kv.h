@@ -37,7 +37,6 @@ enum {
 	KV_LIST_LIMIT_MAX = 10000, KV_LIST_LIMIT = 1000,
 	KV_TXN_OPS_MAX = 1000,
 	KV_NEEDS_MAX = KV_TXN_OPS_MAX,          /* keys in `needs` */
-	KV_WATCHES_MAX = 1000,
 	KV_LEASE_BYTES_MAX = 64,                /* of a name */
 	KV_LEASE_TTL_MS_MIN = 100, KV_LEASE_TTL_MS_MAX = 24 * 60 * 60 * 1000,
 };
