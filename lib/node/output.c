@@ -120,6 +120,8 @@ static void announce(struct node *n, struct buf *b)
 		put_cluster(n, &words);
 		wire_end(&words);
 	}
+	if (!words.len)
+		return;
 	(void)buf_room(b, words.len);
 	memmove(b->at + start + words.len, b->at + start, len);
 	memcpy(b->at + start, words.at, words.len);
