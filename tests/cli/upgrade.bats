@@ -270,3 +270,24 @@ simulate() {
 		assert_equal "$(jq -c .body.txn replies)" '[["add","n",1,3]]'
 	done
 }
+
+@test "paxos: upgraded nodes do not take a cluster that has only registers for a new one" {
+	from 92190e2
+	node=paxos-node
+	for name in n1 n2 n3; do
+		host "$older/bin" $name
+	done
+	spawn clients netfault --listen unix:clients --peer n1=unix:n1 --peer n2=unix:n2 --peer n3=unix:n3
+	ask wait leader
+	ask --to n1 propose decided 1
+	ask --to n2 propose decided 2
+	for name in n1 n2 n3; do
+		stop $name
+	done
+	host "$today" n1
+	host "$today" n2
+	ask --to n1 put a 1
+	is n1 '.cluster_id == null'
+	host "$older/bin" n3
+	assert_equal "$(ask --to n3 get a)" 1
+}
