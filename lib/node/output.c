@@ -11,7 +11,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-enum { KEEP_BYTES = 1 << 20, LONG_BYTES = 1 << 20 };
+enum { KEEP_BYTES = 1 << 20 };
+#define LONG_BYTES KNOB(LONG_LINE_BYTES, 1 << 20)
 
 struct buf *output_begin(struct node *n, bool after_persist)
 {

@@ -263,6 +263,8 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_surroundings();
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
+	if (with.small && with.big && draw_chance(60))
+		buf_puts(plan, "knob LONG_LINE_BYTES 1024\nknob LONG_LINE_NS_PER_BYTE 102400\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {
 		uint64_t value = draw_chance(knobs[i].feature == &with.knobs ? 50 : 70) ?
 			DRAW(knobs[i].one, knobs[i].other) : 0;
