@@ -130,8 +130,8 @@ bool paxos_may_campaign(const struct paxos *c)
 		return false;
 	if (!(c->options.roles & PAXOS_ACCEPTOR))
 		return c->voter || c->learner;
-	/* A former proposer that is now an acceptor too may still be the only node that can lead. */
-	return (c->voter || (c->learner && c->born && c->options.initial.count)) && !paxos_forgot(c);
+	/* A learner that led last has gained the acceptor role since.  It may still be the only node that can lead. */
+	return (c->voter || (c->learner && c->born && paxos_name_is(c->promised.node, c->id))) && !paxos_forgot(c);
 }
 
 void paxos_election_tick(struct paxos *c)
