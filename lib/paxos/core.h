@@ -82,6 +82,7 @@ struct paxos_peer {
 	paxos_slot lacks;               /* the first slot that it reported missing; 0: none */
 	uint64_t heard_ns;              /* or when we began to lead */
 	bool answered;                  /* since then */
+	paxos_slot rewound;             /* to this slot since the last heartbeat, or 0 */
 	bool silent;                    /* nothing was heard for long: heartbeats alone */
 
 	/* A ring of window_messages. */

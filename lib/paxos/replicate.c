@@ -209,6 +209,7 @@ static void heartbeat_to(struct paxos *c, struct paxos_peer *p)
 		p->silent = true;
 		paxos_rewind(c, p, p->match + 1);
 	}
+	p->rewound = 0;
 	paxos_ping(c, p);
 	/* What is in flight, or its answer, may have been lost. */
 	if (p->flights > 0)

@@ -48,3 +48,19 @@ load timing.bash
 		kv -t 4s join n4
 	END
 }
+
+@test "a joiner on a slow link gets a long entry only a few times" {
+	head -c 4000000 /dev/zero | tr '\0' x >value
+	with_cluster -n 3 -n n4="$NODE --join --volatile" --members n1,n2,n3 --rate 100mbit,64M --delay 2ms \
+		-- "$NODE" --volatile <<-'END'
+		kv transfer n1
+		kv put a 1
+		kv put big --from value
+		kv put a 2
+		sleep 1
+		kv -t 20s join n4
+		kv -t 20s wait caught-up
+		kv --to n4 status | jq .counters.bytes_in >bytes
+	END
+	assert [ "$(<bytes)" -lt 14000000 ]
+}
