@@ -71,7 +71,7 @@ bool follow_number(const struct wire_line *line, const char *name, uint64_t *num
 }
 
 /* Lines can be reordered.  An event that is ahead of its turn waits here, at its number. */
-static struct buf early[EARLY_MAX];
+static struct buf early[EARLY_MAX], taken;
 
 static bool keep_early(struct follow *f, const struct wire_line *line, uint64_t next)
 {
@@ -397,9 +397,10 @@ bool follow_next(struct follow *f, struct follow_event *event, uint64_t deadline
 		struct buf *next = &early[(f->events + 1) % EARLY_MAX];
 		int rc;
 
-		line = (struct wire_line){ .body = { next->at, next->len } };
-		next->len = 0;
-		if (line.body.len && take_event(f, &line, event))
+		buf_release(&taken);
+		taken = *next;
+		*next = (struct buf){ 0 };
+		if (taken.len && take_event(f, &(struct wire_line){ .body = { taken.at, taken.len } }, event))
 			return true;
 		if (f->id && !f->asked_ns && (f->bytes >= PIECE_BYTES || monotonic_ns() >= due(f)))
 			ask_again(f);

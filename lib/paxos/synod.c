@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BACKOFF_DOUBLINGS_MAX = 4, REPEAT_DOUBLINGS_MAX = 5 };
+enum { BACKOFF_DOUBLINGS_MAX = 4, REPEAT_DOUBLINGS_MAX = 5, GUESS_NS_MAX = 250000000, SPREAD_NS = 2000000000 };
 
 enum phase { WAITS, BACKS_OFF, PREPARES, DECIDES, ACCEPTS };
 
@@ -139,17 +139,20 @@ static void back_off(struct paxos *c, struct paxos_attempt *t)
 {
 	struct paxos_acceptor *a = register_of(c, t);
 	uint32_t doublings = a->outbid < BACKOFF_DOUBLINGS_MAX ? a->outbid : BACKOFF_DOUBLINGS_MAX;
+	uint64_t range, most;
 
 	/*
 	 * With slow disks rivals may never let a phase finish, so the longest pause also grows with the duel.
-	 * It only doubles, because most of that time may have been a partition.
+	 * It is bounded, because that time may have been a partition, and later requests wait for the pause too.
 	 */
 	if (a->outbid++ == 0)
 		a->duel_ns = c->now_ns;
-	if (c->trip_ns << BACKOFF_DOUBLINGS_MAX << 2 < c->now_ns - a->duel_ns)
+	if (c->trip_ns < GUESS_NS_MAX && c->trip_ns << BACKOFF_DOUBLINGS_MAX << 2 < c->now_ns - a->duel_ns)
 		c->trip_ns *= 2;
 	t->phase = BACKS_OFF;
-	a->pause_ns = c->now_ns + c->trip_ns + paxos_random(c, c->trip_ns << doublings << 1);
+	range = c->trip_ns << doublings << 1;
+	most = 4 * c->trip_ns + SPREAD_NS;
+	a->pause_ns = c->now_ns + c->trip_ns + paxos_random(c, range < most ? range : most);
 	wait_until(c, t, a->pause_ns);
 }
 
@@ -278,6 +281,8 @@ void paxos_register_end(struct paxos *c, uint64_t request)
 	if (!t)
 		return;
 	of = t->of;
+	if (t->phase == DECIDES)
+		c->acceptor[of].outbid = 0;
 	take_off(c, t);
 	next_of(c, of);
 }

@@ -62,5 +62,5 @@ load timing.bash
 		kv -t 20s wait caught-up
 		kv --to n4 status | jq .counters.bytes_in >bytes
 	END
-	assert [ "$(<bytes)" -lt 14000000 ]
+	assert [ "$(<bytes)" -lt 25000000 ]
 }

@@ -68,3 +68,14 @@ load timing.bash
 		kv -t 10s put a 2
 	END
 }
+
+@test "a proposer that was outbid for a minute succeeds soon after its rival stops" {
+	with_cluster <<-'END'
+		reads() { while sleep "$2"; do echo "{\"src\":\"c$1\",\"dest\":\"n$1\",\"body\":{\"type\":\"change\",\"msg_id\":1,\"instance\":\"r\"}}"; done; }
+		kv change r null 1
+		kv net link 'n2>*' delay=100ms
+		reads 1 0.1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null &
+		reads 2 1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null || true
+		kv -t 6s --to n2 change r
+	END
+}
