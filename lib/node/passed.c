@@ -282,8 +282,10 @@ void passed_turn(struct node *n)
 
 	if (!n->options->machine || n->failure.retry)
 		return;
-	if (n->stuck && !n->failure.failed && n->applied >= n->stuck)
-		n->stuck = 0;           /* it was slow */
+	/* A late answer would be late at each replay too, so it counts only if a client may have it. */
+	if (n->stuck && !n->failure.failed && n->applied >= n->stuck &&
+	    (n->stuck <= n->answered || n->stuck <= n->undecided || !external_machine_has_version_3(n->m)))
+		n->stuck = 0;
 	if ((!n->stuck && done <= n->answered) || !driver_leads(n))
 		return;
 	if (n->reign != n->epoch) {

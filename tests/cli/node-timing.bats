@@ -64,3 +64,19 @@ load timing.bash
 	END
 	assert [ "$(<bytes)" -lt 25000000 ]
 }
+
+@test "a command that exceeds the limit while no node leads is skipped" {
+	# shellcheck disable=SC2016     # Perl's variables
+	echo '$| = 1; while (<STDIN>) { sleep 6 if /slow/; print /^\{"snapshot"/ ? "null" : ++$count, "\n" }' >program
+	with_cluster -n 3 -- "$NODE" --volatile --machine 'exec perl program' <<-'END'
+		kv apply first >counts
+		kv apply slow || echo "status $?" >>counts &
+		sleep 4
+		kv net partition n1 n2 n3
+		sleep 2.5
+		kv net heal
+		wait $!
+		kv apply second >>counts
+	END
+	assert_equal "$(xargs <counts)" '1 status 1 2'
+}
