@@ -140,7 +140,8 @@ static void take_long_line(struct node *n, const struct wire_line *line)
 	uint64_t bytes;
 
 	/* Long lines can follow each other for ever, but elections and catching up need their timers. */
-	if (!n->log.last || (n->now_ns > n->deadline_ns && n->now_ns - n->deadline_ns > LONG_LINES_DELAY_NS))
+	if ((!n->log.last && !driver_member(n, n->id)) ||
+	    (n->now_ns > n->deadline_ns && n->now_ns - n->deadline_ns > LONG_LINES_DELAY_NS))
 		return;
 	wire_body(WIRE_NAMES("bytes"), line->body, &field);
 	if (wire_u64(&field, &bytes) && bytes <= WIRE_LINE_BYTES_MAX && node_knows(n, line, false, false))

@@ -164,10 +164,10 @@ static void keys_and_values_have_their_limits(void **state)
 	assert_string_equal(refusal_of("key", "1", KV_KEY_BYTES_MAX + 1, ""), "the key is too long");
 	assert_null(refusal_of("value", "1", KV_VALUE_BYTES_MAX, ""));
 	assert_string_equal(refusal_of("value", "1", KV_VALUE_BYTES_MAX + 1, ""), "the value is too long");
-	assert_null(refusal_of("key", "[", KV_DEPTH_MAX, "]"));
-	assert_string_equal(refusal_of("key", "[", KV_DEPTH_MAX + 1, "]"), "the key is nested too deep");
-	assert_null(refusal_of("value", "[", KV_DEPTH_MAX, "]"));
-	assert_string_equal(refusal_of("value", "[", KV_DEPTH_MAX + 1, "]"), "the value is nested too deep");
+	assert_null(refusal_of("key", "[", 96, "]"));
+	assert_string_equal(refusal_of("key", "[", 97, "]"), "the key is nested too deep");
+	assert_null(refusal_of("value", "[", 96, "]"));
+	assert_string_equal(refusal_of("value", "[", 97, "]"), "the value is nested too deep");
 }
 
 /* --- Answers --- */
