@@ -67,7 +67,7 @@ load timing.bash
 
 @test "a command that exceeds the limit while no node leads is skipped" {
 	# shellcheck disable=SC2016     # Perl's variables
-	echo '$| = 1; while (<STDIN>) { sleep 6 if /slow/; print /^\{"snapshot"/ ? "null" : ++$count, "\n" }' >program
+	printf %s '$| = 1; while (<STDIN>) { sleep 6 if /slow/; print /^\{"snapshot"/ ? "null" : ++$count, "\n" }' >program
 	with_cluster -n 3 -- "$NODE" --volatile --machine 'exec perl program' <<-'END'
 		kv apply first >counts
 		kv apply slow || echo "status $?" >>counts &

@@ -2,7 +2,7 @@
 # Registers and roles with slow disks, slow links and long lines.  Each test is a script in virtual time.
 
 # shellcheck disable=SC2154     # set by node.bash
-NODE=paxos-node
+export NODE=paxos-node
 load timing.bash
 
 @test "rival proposers agree when each flush takes a second" {
