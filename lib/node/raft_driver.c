@@ -171,9 +171,16 @@ void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 
 /* --- A step --- */
 
+static void check_loaded(const struct raft_driver *d)
+{
+	if (d->gap)
+		node_die(STORE_ECORRUPT, "entry %ju is missing in the log", (uintmax_t)d->loaded_last + 1);
+}
+
 /* The directory of a version that knew no incarnations votes, as it did. */
 static void begin(struct raft_driver *d)
 {
+	check_loaded(d);
 	d->begun = true;
 	d->begun_ns = node_now(d->node);
 	if (identity_is_id(node_cluster_id(d->node)))
@@ -356,6 +363,7 @@ static uint64_t alone(void *p)
 	raft_term term = raft_current_term(d->core), newest = raft_term_at(d->core, last);
 	const struct raft_config *latest = raft_config_latest(d->core);
 
+	check_loaded(d);
 	if (latest->count == 1 && !strcmp(latest->member[0].name, node_id(d->node)))
 		return 0;
 	node_new_cluster(d->node);

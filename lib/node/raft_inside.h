@@ -28,7 +28,8 @@ struct raft_driver {
 	const struct raft_message *message;     /* being handled, or NULL */
 	uint64_t ask_again_ns;          /* see raft_driver_same_cluster */
 	uint64_t incarnation;
-	raft_index loaded_last, skipped;        /* while the log is loaded: the last entry taken, and left out */
+	raft_index loaded_last;         /* while the log is loaded */
+	bool gap;                       /* entries are missing, unless a later record replaces those after them */
 	struct buf text;                /* of a record, or an entry of the core's making */
 	/* The entries of the last append that was written: the next follower mostly gets the same. */
 	struct buf entries;

@@ -82,25 +82,23 @@ const char *raft_driver_load_snapshot(void *p, struct wire_text header, uint64_t
 /*
  * Terms do not fall along a log, so an entry behind the snapshot that is of an older term than its last one was replaced: by
  * what the snapshot includes, whose own records come later in the log or were not flushed when the snapshot was.
- * The entries that continue a replaced one were replaced with it, even those of a newer term (Raft, Figure 8).
  */
 static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term term)
 {
 	raft_index included = raft_snapshot_index(d->core);
 
-	return (included && index > included && term < raft_term_at(d->core, included)) ||
-	       (index == d->skipped + 1 && index > d->loaded_last + 1);
+	return index <= included || (included && term < raft_term_at(d->core, included));
 }
 
 static const char *load_entry(struct raft_driver *d, raft_index index, raft_term term, struct wire_text command,
 			      struct store_pos pos)
 {
-	if (index <= raft_snapshot_index(d->core) || is_replaced(d, index, term)) {
-		d->skipped = index;
-		return NULL;
-	}
-	if (index > d->loaded_last + 1)
+	/* Replaced entries can also have a newer term than the snapshot (Raft, Figure 8). */
+	d->gap = !is_replaced(d, index, term) && index > d->loaded_last + 1;
+	if (d->gap && !raft_snapshot_index(d->core))
 		return "entries before this one are missing";
+	if (d->gap || is_replaced(d, index, term))
+		return NULL;
 	if (term < raft_term_at(d->core, index - 1))
 		return "its term is below that of the entry before";
 	if (index <= d->loaded_last)
@@ -144,6 +142,7 @@ static const char *load_other(struct raft_driver *d, struct wire_text json)
 	if (load_incarnation(d, &field[3], &field[4], &field[5]))
 		return NULL;
 	if (wire_u64(&field[2], &from)) {
+		d->gap &= !from || from > d->loaded_last + 1;
 		if (from > raft_snapshot_index(d->core) && from <= d->loaded_last) {
 			raft_load_truncate(d->core, from);
 			node_truncate(d->node, from);

@@ -483,3 +483,45 @@ teardown() {
 		END
 	done
 }
+
+# append MS LEADER TERM PREV PREV_TERM ENTRY_TERM COUNT COMMIT: a line of a scene, with any reply.
+append() {
+	local entries
+	entries=$(seq -s , -f "{\"term\":$6,\"command\":{\"type\":\"write\",\"key\":\"k%g\",\"value\":$6}}" "$7")
+	echo "$1 $2 {\"type\":\"append_entries\",\"term\":$3,\"leader_id\":\"$2\",\"prev_log_index\":$4,\"prev_log_term\":$5,\"entries\":[$entries],\"leader_commit\":$8}"
+	echo '> *'
+}
+
+@test "a log whose oldest segment starts among replaced entries is not damaged" {
+	voter d
+	{
+		append 10 n2 1 0 0 1 1 1
+		append 20 n3 2 1 1 2 900 1
+		append 30 n2 3 1 1 1 3 11
+		append 40 n2 3 4 1 1 3 11
+		append 50 n2 3 7 1 1 3 11
+		append 60 n2 3 10 1 3 1 11
+	} >scene
+	play --nodes n1,n2,n3 --data d --seed 1 --segment-size 64K --snapshot-every 3 <scene
+	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
+		10 c1 {"type":"status","msg_id":1}
+		> c1 {"type":"status_ok","last_index":11,"last_term":3}
+	END
+}
+
+@test "a log whose end was replaced twice is not damaged" {
+	voter d
+	{
+		append 10 n2 1 0 0 1 1 1
+		append 20 n2 3 1 1 1 3 1
+		append 30 n2 3 4 1 3 1 1
+		append 40 n3 4 4 1 4 1 1
+		append 50 n2 5 1 1 2 2 4
+		append 60 n2 5 3 2 5 1 4
+	} >scene
+	play --nodes n1,n2,n3 --data d --seed 1 --snapshot-every 3 <scene
+	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
+		10 c1 {"type":"status","msg_id":1}
+		> c1 {"type":"status_ok","last_index":4,"last_term":5}
+	END
+}
