@@ -148,7 +148,7 @@ bool version_all_upgraded(struct node *n)
 	if (!due && !n->newer.heard)
 		return false;
 	n->newer.heard = false;
-	n->newer.poll_due_ns = due ? n->now_ns + POLL_NS : n->newer.poll_due_ns;
+	n->newer.poll_due_ns = due ? n->now_ns + (poll ? POLL_NS : POLL_NS / 10) : n->newer.poll_due_ns;
 	driver_standing(n, &is);
 	for (uint32_t i = 0; i < is.members.count; i++) {
 		const char *name = is.members.member[i].name;
