@@ -184,7 +184,8 @@ void paxos_adjust(struct paxos *c)
 	} else if (agree && !options_hold(c) && !paxos_quorums_wrong(&c->options.quorums, &config)) {
 		config.stated = true;
 		config.quorums = paxos_quorums_complete(c->options.quorums, paxos_voters(&config));
-		paxos_change(c, &config, &(struct paxos_member){ .voter = false });
+		if (paxos_may_go_on(c, &config) == PAXOS_TAKEN)
+			paxos_change(c, &config, &(struct paxos_member){ .voter = false });
 	} else {
 		dismiss_abstainer(c, &config, agree && options_hold(c) ? c->options.quorums : *paxos_quorums_now(c));
 	}

@@ -395,7 +395,7 @@ static void check_reign(const struct shell *s, const struct paxos_out *out)
 	}
 }
 
-/* Nothing is left that it would have to see chosen.  Who is no acceptor may lead as a learner. */
+/* Nothing is left that it would have to see chosen.  A learner may lead if it is no acceptor, or if it led last. */
 static void check_removed(const struct shell *s, const struct paxos_out *out)
 {
 	const struct paxos_config *config = paxos_config_latest(s->paxos);
@@ -403,7 +403,7 @@ static void check_removed(const struct shell *s, const struct paxos_out *out)
 
 	for (uint32_t i = 0; i < config->count; i++)
 		votes |= strcmp(config->member[i].name, s->name) == 0 &&
-			 (config->member[i].voter || !(s->options.roles & PAXOS_ACCEPTOR));
+			 (config->member[i].voter || !(s->options.roles & PAXOS_ACCEPTOR) || s->memory.votes);
 	holds(votes || out->chosen_upto < paxos_last_slot(s->paxos), "who was removed leads until that is chosen, and no longer");
 }
 
@@ -625,7 +625,9 @@ static bool may_lose_disk(int n, const struct paxos_config *config)
 		voters++;
 		votes |= s->number == n;
 		others_lead |= s->number != n && s->options.roles & PAXOS_PROPOSER;
-		if (!s->alive || !paxos_votes(s->paxos) || paxos_synced_epoch(s->paxos) != config->epoch ||
+		/* A node whose first start is not durable yet can still miss it. */
+		if (!s->alive || !paxos_votes(s->paxos) || s->memory.votes != s->disk.votes ||
+		    paxos_synced_epoch(s->paxos) != config->epoch ||
 		    paxos_config_latest(s->paxos)->epoch != config->epoch)
 			return false;
 	}
