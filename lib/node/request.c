@@ -126,17 +126,24 @@ static void take_read(struct node *n, const struct origin *o, struct wire_text b
 		read_take(n, o, body);
 }
 
+/* A write does not overtake an earlier one of its client in the turn that releases it. */
+static bool follows_held(struct node *n, const struct origin *o)
+{
+	return n->unrouted.count && queue_deadline(&n->unrouted) <= n->held_write[request_slot(o->src)];
+}
+
 /* Forwards a request to the leader, or holds it at a leader that cannot propose it yet. */
 static void send_on(struct node *n, const struct origin *o, struct wire_text body)
 {
 	uint64_t *held = &n->held_write[request_slot(o->src)];
+	bool waits = follows_held(n, o);
 
 	*held = o->deadline_ns > *held ? o->deadline_ns : *held;
-	if (takes_writes(n))
+	if (takes_writes(n) && !waits)
 		version_hold(n, o, body);
 	else if (driver_leads(n))
 		queue_push(&n->unrouted, 0, o, body);           /* until it takes writes again */
-	else if (o->forward || (driver_follows(n) && n->now_ns >= n->unrouted_until_ns))
+	else if (o->forward || (driver_follows(n) && !waits && n->now_ns >= n->unrouted_until_ns))
 		forward_request(n, o, body);
 	else if (!request_is_lost_here(n, o))
 		queue_push(&n->unrouted, 0, o, body);
@@ -184,7 +191,7 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 		take_read(n, o, body);
 	else if (class == MACHINE_KEEP && driver_leads(n))
 		lease_keep(n, o, body);
-	else if (takes_writes(n) && (class == MACHINE_WRITE || version_is_there(n)))
+	else if (takes_writes(n) && !follows_held(n, o) && (class == MACHINE_WRITE || version_is_there(n)))
 		propose_with_the_turn(n, o, body, &places);
 	else
 		send_on(n, o, body);

@@ -273,17 +273,18 @@ static void judge_silence(const struct call *c)
 		wrong(c, text_of("no reply to %s", string_of(field(c->request, "type"))), "");
 }
 
-/* A read at a leader sees the earlier writes of its client. */
+/* At a leader, reads and writes come after the earlier writes of their client. */
 static void judge_order(size_t i)
 {
 	const struct call *write = calls[i];
 
 	while (++i < call_count && calls[i]->low < write->entry) {
 		const struct call *c = calls[i];
+		uint64_t at = c->read_at ? c->read_at : c->entry;
 
 		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign &&
-		    c->reign == write->reign && c->read_at && c->read_at < write->entry)
-			wrong(c, "a read overtakes a write of its client",
+		    c->reign == write->reign && at && at < write->entry)
+			wrong(c, text_of("a %s overtakes a write of its client", c->read_at ? "read" : "write"),
 			      text_of("; see entry %" PRIu64, write->entry));
 	}
 }
