@@ -61,7 +61,7 @@ static int load_record(void *ctx, const char *json, size_t len, struct store_pos
 		l->node->newer.recorded = true;
 		return 0;
 	}
-	l->promised |= len > 12 && (!memcmp(json, "{\"promised\":", 12) || !memcmp(json, "{\"instance\":", 12));
+	l->promised |= len > 12 && !memcmp(json, "{\"promised\":", 12);
 	*why = l->node->protocol->load_record(l->node->p, text, pos);
 	return *why ? STORE_ECORRUPT : pause_after(l, len);
 }
