@@ -200,7 +200,8 @@ enum {
 	PROVEN = 32,                    /* this node led after the request came */
 	BEGUN = 64,                     /* it was ASKED once, so another leader cannot know that it did not happen */
 	LEARNS = 128,                   /* the joiner became a learner while this node led */
-	NUMBER_SHIFT = 8, FLAGS = (1 << NUMBER_SHIFT) - 1,
+	HAPPENED = 256,                 /* a join or leave is committed, and waits only for its confirmation */
+	NUMBER_SHIFT = 9, FLAGS = (1 << NUMBER_SHIFT) - 1,
 };
 
 static enum admin_kind kind_of(const struct waiting *w)
@@ -289,6 +290,12 @@ static void push_on(struct node *n, struct waiting *w)
 		if (n->commit < w->key >> NUMBER_SHIFT)
 			return;
 		w->key = (w->key & FLAGS & ~ASKED) | (is_so(n, kind, name) ? PROVEN : 0);
+	}
+	if (kind != ADMIN_TRANSFER && w->key & BEGUN && is_so(n, kind, name)) {
+		w->key |= HAPPENED;
+	} else if (w->key & HAPPENED && (n->leads || kind == ADMIN_LEAVE)) {
+		waiting_refuse(n, w, WIRE_TIMEOUT, "a later change of members has reversed it");
+		return;
 	}
 	if (is_so(n, kind, name) && (n->leads || w->key & PROVEN || (w->key & ASKED && !*name))) {
 		if (kind != ADMIN_TRANSFER && n->protocol->may_retire && !n->protocol->may_retire(n->p, name))
