@@ -41,7 +41,7 @@ static bool goes_first(const struct paxos *c, const struct paxos_message *m)
 static void recv_pre_prepare(struct paxos *c, const struct paxos_message *m)
 {
 	bool able = m->slot >= c->chosen && m->from >= c->slots.first;
-	bool heard = paxos_leader_is_heard(c, m);
+	bool heard = paxos_leader_is_heard(c, m) || (c->now_ns < c->pieces_until_ns && !paxos_name_is(c->promised.node, m->peer));
 	struct paxos_message *reply;
 
 	if (paxos_ballot_cmp(&m->ballot, &c->promised) <= 0 || !able || heard || goes_first(c, m)) {
@@ -130,6 +130,8 @@ void paxos_recv_prepare(struct paxos *c, const struct paxos_message *m)
 	reply->learner = !c->born;
 	reply->after_persist = paxos_is_pending(c);
 	tell(c, reply, first_to_tell(c, m, reply->from));
+	if (reply->more)
+		c->pieces_until_ns = c->now_ns + paxos_quiet_ns(c);
 }
 
 /* --- Phase 2 --- */

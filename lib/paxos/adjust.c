@@ -174,6 +174,8 @@ void paxos_adjust(struct paxos *c)
 		any |= c->peer[i].abstains && c->peer[i].voter;
 		differ |= c->peer[i].answered && c->peer[i].requested != c->requested;
 		agree &= c->peer[i].requested == c->requested;  /* never true of an older release, unless it is 0 */
+		/* Quorums for fewer voters might keep out a learner that is about to be promoted. */
+		agree &= !c->peer[i].learner || c->peer[i].abstains || c->peer[i].caught_up || c->peer[i].silent;
 	}
 	if (!(any || differ) || paxos_may_change(c) != PAXOS_TAKEN)
 		return;

@@ -180,6 +180,7 @@ struct paxos {
 	uint64_t election_ns;           /* when the timeout is */
 	uint64_t campaign_ns;           /* when we last began to ask; or to lead */
 	uint64_t quiet_until_ns;        /* no promise before: a leader was heard from */
+	uint64_t pieces_until_ns;       /* no rival is encouraged before: a long promise is in progress */
 	struct paxos_ballot gone;       /* whose leader is said to be gone: what it still sends does not count */
 	uint64_t gone_until_ns;         /* before */
 	uint32_t attempts;              /* since a leader was heard from */

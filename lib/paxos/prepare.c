@@ -231,6 +231,7 @@ void paxos_recv_promise(struct paxos *c, const struct paxos_message *m)
 	if (m->more) {
 		/* However many pieces there are: only silence is a reason to begin anew. */
 		paxos_start_timer(c);
+		c->pieces_until_ns = c->now_ns + paxos_quiet_ns(c);
 		ask(c, p, m->values[m->count - 1].slot + 1);
 	} else {
 		p->promised = true;

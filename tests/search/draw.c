@@ -146,6 +146,8 @@ static void draw_features(void)
 	with.other_quorums &= !with.roles;
 	with.clocks &= !with.restore && !with.anew;
 	with.long_lines &= with.small;
+	/* With one register per page, a distant node would need minutes for a backup. */
+	with.far &= !(with.registers && with.many_keys);
 	with.absent &= !with.grid && !with.quorums && !with.roles && !with.in_memory;
 	if (with.same_text)
 		with.sessions = with.merges = with.few_sessions = with.needs = with.txn = false;
