@@ -289,7 +289,7 @@ static void push_on(struct node *n, struct waiting *w)
 	if (kind == ADMIN_LEAVE && w->key & ASKED) {
 		if (n->commit < w->key >> NUMBER_SHIFT)
 			return;
-		w->key = (w->key & FLAGS & ~ASKED) | (is_so(n, kind, name) ? PROVEN : 0);
+		w->key = (w->key & FLAGS & ~ASKED) | HAPPENED | (is_so(n, kind, name) ? PROVEN : 0);
 	}
 	if (kind != ADMIN_TRANSFER && w->key & BEGUN && is_so(n, kind, name)) {
 		w->key |= HAPPENED;

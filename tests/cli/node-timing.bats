@@ -80,3 +80,25 @@ load timing.bash
 	END
 	assert_equal "$(xargs <counts)" '1 status 1 2'
 }
+
+@test "a deposed leader does not repeat a leave that its successor has committed" {
+	[ "$NODE" = raft-node ] || skip "a Paxos leader cannot recognize its own entry under another ballot"
+	# With this seed the old leader learns of both changes in one message.
+	seed=9 with_cluster -n 5 -- "$NODE" --volatile <<-'END'
+		sleep 2
+		kv put a 1
+		kv transfer n1
+		sleep 1
+		for node in n2 n3 n4 n5; do kv net link "$node>n1" loss=100% for 10s; done
+		{ echo '{"src":"c1","dest":"n1","body":{"type":"leave","msg_id":1,"node":"n5"}}'; sleep 16; } |
+			socat - UNIX-CONNECT:net >reply &
+		sleep 0.1
+		for node in n2 n3 n4 n5; do kv net link "n1>$node" loss=100% for 9s; done
+		sleep 4
+		kv --to n2 status | jq '.voters | length' >voters
+		kv --to n2 join n5
+		sleep 12
+		kv --to n2 status | jq '.voters | length' >>voters
+	END
+	assert_equal "$(xargs <voters)" '4 5'
+}
