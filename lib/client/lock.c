@@ -106,7 +106,7 @@ struct holding {
 	bool elect;                     /* what fails is tried again */
 };
 
-/* False: it was over already.  Where no answer comes, it ends by itself. */
+/* False: the lease may have ended before the command.  If kv is late, as after SIGSTOP, only release_ok rules that out. */
 static bool release(struct holding *h)
 {
 	struct lease *l = &h->lease;
@@ -115,17 +115,18 @@ static bool release(struct holding *h)
 	struct request r = { .type = "release", .once = true };
 	uint64_t deadline_ns = monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns);
 	char ttl[DURATION_BYTES];
-	bool answered, forgotten;
+	bool answered, forgotten, in_time = run_now_ns() < lease_limit(l).kill_ns;
 
 	/* Without an id, a name that a user has chosen may be that of another holder's lease. */
 	if (!l->id && !l->lock)
-		return true;
+		return in_time;
 	lease_put_name(&b, l->name, l->id);
 	r.members = (struct wire_text){ b.at, b.len };
 	answered = client_ask(l->client, &r, deadline_ns, &answer);
 	forgotten = answered && client_is_forgotten(&answer);
 	/* Retry in a new session.  Error 20 is then no loss: the first request may have ended the lease. */
-	if (forgotten ? client_ask(l->client, &r, deadline_ns, &answer) : answered) {
+	answered = forgotten ? client_ask(l->client, &r, deadline_ns, &answer) : answered;
+	if (answered) {
 		l->code = forgotten || client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
 		/* A late release finds that the lease has expired, but the command ended in time. */
 		if (l->code == WIRE_NO_KEY && run_now_ns() < lease_limit(l).kill_ns)
@@ -135,7 +136,7 @@ static bool release(struct holding *h)
 		warn("no answer from %s: '%s' is free in %s", h->c->servers, h->c->about, ttl);
 	}
 	buf_release(&b);
-	return l->state != LEASE_REFUSED;
+	return in_time ? l->state != LEASE_REFUSED : answered && client_is(&answer, "release_ok");
 }
 
 /* Another has it, and nobody waits for it any longer: false.  True: we got it meanwhile. */

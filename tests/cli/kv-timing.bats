@@ -28,6 +28,29 @@ load timing.bash
 	assert_equal "$(wc -l <runs)" 2
 }
 
+@test "lock and lease exit 4 when the command outlasts the lease while kv and its guard are stopped" {
+	with_cluster <<-'END'
+		for loss in 0% 100%; do
+			for command in lock lease; do
+				rm -f go
+				kv $command --ttl 1s $command$loss -- sh -c 'until [ -e go ]; do sleep 0.01; done' &
+				holder=$!
+				sleep 0.3
+				guard=$(pgrep -P $holder -x kv-guard)
+				kill -STOP $holder $guard
+				sleep 3
+				touch go
+				sleep 0.3
+				kv net link 'client>*' loss=$loss for 2s
+				kill -CONT $holder
+				wait $holder || echo $? >>statuses
+				sleep 3
+			done
+		done
+	END
+	assert_equal "$(xargs <statuses)" '4 4 4 4'
+}
+
 @test "elect --wait exits 4 when the cluster has no majority" {
 	with_cluster <<-'END'
 		kv net partition n1 n2 n3
