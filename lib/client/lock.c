@@ -184,7 +184,7 @@ static bool acquire(struct holding *h, enum exit_status *status)
 {
 	struct lease *l = &h->lease;
 	const uint64_t limit_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns;
-	uint64_t give_up_ns = limit_ns, told_ns = 0;
+	uint64_t give_up_ns = limit_ns, told_ns = 0, held_ns = UINT64_MAX;
 
 	begin(h);
 	for (;;) {
@@ -202,8 +202,16 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			*status = refuse(h->c, l->code, l->text);
 			return false;
 		}
+		held_ns = l->state == LEASE_HELD ? earlier(held_ns, run_now_ns()) : UINT64_MAX;
+		if (l->sure_ns > held_ns && l->sure_ns - held_ns >= h->c->timeout_ns) {
+			warn("cannot keep '%s': replies take longer than a third of --ttl", h->c->about);
+			release(h);
+			if (run_now_ns() >= limit_ns)
+				finish(EXIT_SYSTEM);
+			l->state = LEASE_REFUSED;
+		}
 		if (l->state == LEASE_REFUSED) {
-			begin(h);       /* it expired, perhaps while we were stopped: join the queue again */
+			begin(h);       /* it has ended, perhaps while kv was stopped: join the queue again */
 			give_up_ns = limit_ns;
 		}
 		if (l->first_ns && (l->first_ns != told_ns || (l->state != LEASE_WAITS && run_now_ns() >= limit_ns)) &&

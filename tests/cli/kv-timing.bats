@@ -73,6 +73,22 @@ load timing.bash
 	assert_equal "$(xargs <statuses)" '4 4'
 }
 
+@test "lock gives way to the next client when its replies take longer than a third of --ttl" {
+	with_cluster <<-'END'
+		kv net link '*>client' delay=400ms
+		timeout -s KILL 60 kv lock --wait 3s --ttl 1s a -- touch ran 2>warnings || echo $? >status
+		timeout -s KILL 90 kv elect --ttl 1s a -- touch ran.later 2>/dev/null &
+		sleep 2
+		kv lock --wait 20s a -- touch ran.next
+		test ! -e ran.later
+		kv net link '*>client' delay=0s
+		wait $!
+	END
+	assert_equal "$(cat status)" 4
+	assert_regex "$(cat warnings)" 'a third of --ttl'
+	assert_equal "$(echo ran*)" 'ran.later ran.next'
+}
+
 @test "get, list and txn wait for a long reply that arrives slowly" {
 	head -c 2000000 /dev/zero | tr '\0' x >value
 	# shellcheck disable=SC2016     # Perl's variables
