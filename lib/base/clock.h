@@ -1,4 +1,4 @@
-/* clock: the time that only goes forward. */
+/* clock: the monotonic clock and the time of day. */
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 
@@ -6,6 +6,8 @@
 
 /* Nanoseconds since some moment before the process began; not while the machine sleeps. */
 uint64_t monotonic_ns(void);
+/* Microseconds since 1970.  This clock can be set back. */
+uint64_t realtime_us(void);
 
 static inline uint64_t earlier(uint64_t a, uint64_t b)
 {

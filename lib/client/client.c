@@ -7,7 +7,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define MS_NS UINT64_C(1000000)
 
@@ -84,14 +83,6 @@ bool client_is_ring_error(const struct client *c, const struct wire_line *line)
 	return client_is_error(line, WIRE_NO_NODE) || (client_is(line, "error") && wire_text_is(line->src, c->ring));
 }
 
-static uint64_t clock_us(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
-}
-
 /* --- Hearing --- */
 
 bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
@@ -105,7 +96,7 @@ bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
 static void take_greeting(struct client *c, const struct wire_line *reply)
 {
 	struct wire_value value = client_field(reply, "stamp");
-	uint64_t stamp, now = clock_us();
+	uint64_t stamp, now = realtime_us();
 
 	if (wire_u64(&value, &stamp) && stamp >= now + c->ahead_us)
 		c->ahead_us = stamp + 1 - now;
@@ -223,7 +214,7 @@ static void write_request(struct client *c, const char *to, const struct request
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
 	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)++c->msg_id);
 	if (r->once && !c->stamp)
-		c->stamp = clock_us() + c->ahead_us;
+		c->stamp = realtime_us() + c->ahead_us;
 	if (r->once)
 		buf_printf(&c->line, ",\"session\":\"%s\",\"seq\":%ju", c->session, (uintmax_t)c->seq);
 	/* If a faulty client has used up the stamps, the store remains usable without them. */

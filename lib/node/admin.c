@@ -117,7 +117,7 @@ static json_t *counters(struct node *n)
 	return o;
 }
 
-json_t *admin_status(struct node *n)
+static json_t *admin_status(struct node *n)
 {
 	json_t *s = json_object(), *c = counters(n);
 
@@ -317,10 +317,7 @@ static void push_on(struct node *n, struct waiting *w)
 		struct origin o = waiting_origin(w);
 
 		/* A transfer never runs again, or two could undo each other for ever.  A read shows who leads now. */
-		if (w->key & ASKED)
-			pass_on(n, &o, kind, name, read_take);
-		else
-			pass_on(n, &o, kind, name, forward_request);
+		pass_on(n, &o, kind, name, w->key & ASKED ? read_take : forward_request);
 		w->done = n->again = true;
 		return;
 	}
@@ -352,10 +349,9 @@ void admin_turn(struct node *n)
 				waiting_refuse(n, w, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
 			else if (node_snapshot_ready(n, w->key >> NUMBER_SHIFT))
 				waiting_answer(n, w, TEXT("\"type\":\"snapshot_ok\""));
-			continue;
-		}
-		if (!driver_founding(n))
+		} else if (!driver_founding(n)) {
 			push_on(n, w);
+		}
 	}
 	queue_pop_done(&n->changes);
 	joiner_forget(n);

@@ -17,11 +17,11 @@
  * answer may be lost with its leader goes to the next one only if that can do no harm: it has a session, or changes
  * nothing.  Any other waits for its deadline.
  */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 
 #include <sodium.h>
-#include <time.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 #define LINE_BYTES KNOB(FORWARD_LINE_BYTES, 1 << 17)
@@ -200,13 +200,9 @@ static bool is_first(struct seen *s, uint64_t number)
 
 void forward_open(struct node *n)
 {
-	struct timespec t;
-
-	n->forward_next = 1;
+	n->forward_next = n->options->lockstep ? 1 : realtime_us();
 	if (n->options->lockstep)
 		return;
-	clock_gettime(CLOCK_REALTIME, &t);
-	n->forward_next = (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 	randombytes_buf(&n->process, sizeof(n->process));
 	n->process = n->process % (WIRE_NUMBER_MAX - 1) + 1;
 }

@@ -16,11 +16,11 @@
  * Invariants: only a committed id appears in a message.  A node that has entries never changes its id.  A FOUNDING node holds no
  * client's entry.  A LEGACY node that has entries never adopts an odd id, so a new cluster cannot overwrite it.
  */
+#include "lib/base/clock.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #define ENTRY_BEGIN "[\"version\",3,"
 #define RECORD_BEGIN "{\"cluster_id\":"
@@ -95,15 +95,13 @@ void identity_apply(struct node *n, uint64_t index)
 static uint64_t jump_target(const struct node *n)
 {
 	const uint64_t lockstep_base = UINT64_C(1) << 50, most = WIRE_NUMBER_MAX / 4 * 3;
-	uint64_t us = lockstep_base + n->now_ns / 1000, now = node_visible(n, n->log.last + 1);
-	struct timespec t;
+	uint64_t us = n->options->lockstep ? lockstep_base + n->now_ns / 1000 : realtime_us();
+	uint64_t now = node_visible(n, n->log.last + 1);
 
-	if (!n->options->lockstep && !clock_gettime(CLOCK_REALTIME, &t))
-		us = (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 	/* The clock is behind an earlier jump: the indexes still skip 2^32 entries or more. */
 	if (us <= now)
 		us = now + UINT32_MAX + us % UINT32_MAX;
-	return us < most ? us : most;
+	return earlier(us, most);
 }
 
 void identity_turn(struct node *n)
