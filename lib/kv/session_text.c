@@ -47,10 +47,7 @@ void session_write(const struct sessions *sessions, const struct session *s, str
 {
 	buf_puts(lines, "{\"session\":");
 	wire_put_string(lines, s->id, s->id_len);
-	buf_puts(lines, ",\"last\":");
-	buf_u64(lines, s->last);
-	buf_puts(lines, ",\"seq\":");
-	buf_u64(lines, s->seq);
+	buf_printf(lines, ",\"last\":%ju,\"seq\":%ju", (uintmax_t)s->last, (uintmax_t)s->seq);
 	wire_put_unless_zero(lines, "stamp", s->stamp);
 	buf_puts(lines, ",\"answers\":");
 	session_put_answers(sessions, s, SIZE_MAX, lines);
