@@ -117,8 +117,8 @@ static bool release(struct holding *h)
 	char ttl[DURATION_BYTES];
 	bool answered, forgotten, in_time = run_now_ns() < lease_limit(l).kill_ns;
 
-	/* Without an id, a name that a user has chosen may be that of another holder's lease. */
-	if (!l->id && !l->lock)
+	/* A name that a user has chosen may be that of another holder's lease by now, and older nodes ignore the id. */
+	if (!l->lock && (!l->id || !in_time))
 		return in_time;
 	lease_put_name(&b, l->name, l->id);
 	r.members = (struct wire_text){ b.at, b.len };
@@ -202,12 +202,14 @@ static bool acquire(struct holding *h, enum exit_status *status)
 			*status = refuse(h->c, l->code, l->text);
 			return false;
 		}
-		held_ns = l->state == LEASE_HELD ? earlier(held_ns, run_now_ns()) : UINT64_MAX;
-		if (l->sure_ns > held_ns && l->sure_ns - held_ns >= h->c->timeout_ns) {
+		if (l->state == LEASE_HELD || l->state == LEASE_WAITS)  /* an expiry does not restart the count */
+			held_ns = l->state == LEASE_HELD ? earlier(held_ns, run_now_ns()) : UINT64_MAX;
+		if (l->state == LEASE_HELD && l->sure_ns > held_ns && l->sure_ns - held_ns >= h->c->timeout_ns) {
 			warn("cannot keep '%s': replies take longer than a third of --ttl", h->c->about);
 			release(h);
-			if (run_now_ns() >= limit_ns)
+			if (!l->lock || run_now_ns() >= limit_ns)
 				finish(EXIT_SYSTEM);
+			held_ns = UINT64_MAX;
 			l->state = LEASE_REFUSED;
 		}
 		if (l->state == LEASE_REFUSED) {
@@ -224,7 +226,8 @@ static bool acquire(struct holding *h, enum exit_status *status)
 				*status = EXIT_NO;
 				return false;
 			}
-			give_up_ns = UINT64_MAX;
+			l->next_ns = 0;         /* the read may have discarded the watch's event */
+			give_up_ns = run_now_ns() + h->c->timeout_ns;
 		}
 		run_wait(l->client->link.in, l->state == LEASE_WAITS ? earlier(l->next_ns, give_up_ns) : l->next_ns);
 	}

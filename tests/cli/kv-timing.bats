@@ -51,6 +51,26 @@ load timing.bash
 	assert_equal "$(xargs <statuses)" '4 4 4 4'
 }
 
+@test "a late lease does not release its successor at nodes that ignore lease ids" {
+	echo "sed -u 's/,\"lease_id\":[0-9]*//' | socat - UNIX-CONNECT:net" >without-ids
+	with_cluster <<-'END'
+		socat UNIX-LISTEN:older,fork 'SYSTEM:sh without-ids' 2>socat.log &
+		until [ -S older ]; do sleep 0.01; done
+		kv -s unix:older lease --ttl 1s a -- sh -c 'until [ -e go ]; do sleep 0.01; done' &
+		holder=$!
+		sleep 0.3
+		kill -STOP $holder $(pgrep -P $holder -x kv-guard)
+		sleep 2
+		kv lease a
+		touch go
+		sleep 0.3
+		kill -CONT $holder
+		wait $holder || echo $? >status
+		kv keep a
+	END
+	assert_equal "$(cat status)" 4
+}
+
 @test "elect --wait exits 4 when the cluster has no majority" {
 	with_cluster <<-'END'
 		kv net partition n1 n2 n3
@@ -87,6 +107,28 @@ load timing.bash
 	assert_equal "$(cat status)" 4
 	assert_regex "$(cat warnings)" 'a third of --ttl'
 	assert_equal "$(echo ran*)" 'ran.later ran.next'
+}
+
+@test "lock --wait and lease exit 4 when replies take longer than a third of --ttl, or than all of it" {
+	with_cluster <<-'END'
+		for delay in 400ms 1100ms; do
+			kv net link '*>client' delay=$delay
+			timeout -s KILL 60 kv lock --wait 3s --ttl 1s lock$delay -- true || echo $? >>statuses
+			timeout -s KILL 60 kv lease --ttl 1s lease$delay -- true || echo $? >>statuses
+		done
+	END
+	assert_equal "$(xargs <statuses)" '4 4 4 4'
+}
+
+@test "lock starts its command at once when the lock arrives just as --wait ends" {
+	with_cluster <<-'END'
+		kv net link 'client>*' delay=50ms
+		kv lock a -- sh -c 'touch held; until [ -e go ]; do sleep 0.005; done' &
+		until [ -e held ]; do sleep 0.01; done
+		{ sleep 0.03; touch go; } &
+		timeout -s KILL 5 kv lock --wait 0s --ttl 5m a -- touch ran
+	END
+	assert [ -e ran ]
 }
 
 @test "get, list and txn wait for a long reply that arrives slowly" {
