@@ -82,8 +82,6 @@ void node_append(struct node *n, uint64_t index, const struct store_part *parts,
 
 void node_loaded(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
 {
-	if (index <= n->log.last)
-		node_truncate(n, index);
 	log_put(&n->log, index, command, pos);
 	log_evict(&n->log, NODE_CACHE_BYTES, index);
 	n->appended = n->persisted = index;

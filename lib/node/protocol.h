@@ -179,8 +179,7 @@ uint64_t node_records_durable(const struct node *);
 /* The record of the entry at `index`, the one after the last; part `command` of it is the entry's text. */
 void node_append(struct node *, uint64_t index, const struct store_part *, size_t parts, size_t command);
 
-/* As node_append while the log is loaded: the record is there already, at pos.  One at an index that is there replaces it and
-   all after it. */
+/* As node_append while the log is loaded: the record is there already, at pos, and its index follows the last one. */
 void node_loaded(struct node *, uint64_t index, struct wire_text command, struct store_pos);
 
 /*

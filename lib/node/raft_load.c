@@ -90,9 +90,19 @@ static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term
 	return index <= included || (included && term < raft_term_at(d->core, included));
 }
 
+static void load_truncate(struct raft_driver *d, raft_index from)
+{
+	raft_load_truncate(d->core, from);
+	node_truncate(d->node, from);
+	d->loaded_last = from - 1;
+}
+
 static const char *load_entry(struct raft_driver *d, raft_index index, raft_term term, struct wire_text command,
 			      struct store_pos pos)
 {
+	/* A record that is skipped has still replaced the entries from its index on. */
+	if (index <= d->loaded_last)
+		load_truncate(d, index > raft_snapshot_index(d->core) ? index : raft_snapshot_index(d->core) + 1);
 	/* Replaced entries can also have a newer term than the snapshot (Raft, Figure 8). */
 	d->gap = !is_replaced(d, index, term) && index > d->loaded_last + 1;
 	if (d->gap && !raft_snapshot_index(d->core))
@@ -101,8 +111,6 @@ static const char *load_entry(struct raft_driver *d, raft_index index, raft_term
 		return NULL;
 	if (term < raft_term_at(d->core, index - 1))
 		return "its term is below that of the entry before";
-	if (index <= d->loaded_last)
-		raft_load_truncate(d->core, index);
 	raft_texts_clear(&d->own);
 	raft_texts_add(&d->own, term, command);
 	raft_load_entry(d->core, d->own.entry);
@@ -143,11 +151,8 @@ static const char *load_other(struct raft_driver *d, struct wire_text json)
 		return NULL;
 	if (wire_u64(&field[2], &from)) {
 		d->gap &= !from || from > d->loaded_last + 1;
-		if (from > raft_snapshot_index(d->core) && from <= d->loaded_last) {
-			raft_load_truncate(d->core, from);
-			node_truncate(d->node, from);
-			d->loaded_last = from - 1;
-		}
+		if (from > raft_snapshot_index(d->core) && from <= d->loaded_last)
+			load_truncate(d, from);
 		return NULL;
 	}
 	if (!wire_u64(&field[0], &term) ||

@@ -509,6 +509,23 @@ append() {
 	END
 }
 
+@test "a replaced entry of a newer term than the snapshot stays replaced after a restart" {
+	voter d
+	{
+		append 10 n2 1 0 0 1 1 1
+		append 20 n3 3 1 1 3 2 1
+		append 30 n2 4 1 1 2 4 1
+		append 40 n3 5 1 1 3 1 2
+		echo '50 c1 {"type":"snapshot","msg_id":1}'
+		echo '> c1 {"type":"snapshot_ok"}'
+	} >scene
+	play --nodes n1,n2,n3 --data d --seed 1 <scene
+	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
+		10 c1 {"type":"status","msg_id":1}
+		> c1 {"type":"status_ok","snapshot_index":2,"last_index":2,"last_term":3}
+	END
+}
+
 @test "a log whose end was replaced twice is not damaged" {
 	voter d
 	{
