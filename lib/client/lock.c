@@ -35,12 +35,11 @@ static enum exit_status ask(struct command *c, const char *type, struct buf *mem
 
 	command_ask(c, &r, &answer);
 	buf_release(members);
-	if (client_is(&answer, expected)) {
-		if (c->index && follow_number(&answer, "index", &id))
-			printf("%ju\n", (uintmax_t)id);
-		return EXIT_DONE;
-	}
-	return refuse(c, command_code(c, &answer, text), text);
+	if (!client_is(&answer, expected))
+		return refuse(c, command_code(c, &answer, text), text);
+	if (c->index && follow_number(&answer, "index", &id))
+		printf("%ju\n", (uintmax_t)id);
+	return EXIT_DONE;
 }
 
 enum exit_status command_keep(struct command *c)

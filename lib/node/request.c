@@ -113,23 +113,21 @@ bool request_is_lost_here(struct node *n, const struct origin *o)
 	return true;
 }
 
-/* A leader holds a read back while it holds an earlier write of that client.  Queues are ordered by deadline. */
-static void take_read(struct node *n, const struct origin *o, struct wire_text body)
-{
-	uint64_t held = n->leads ? n->held_write[request_slot(o->src)] : 0;
-
-	if (read_stale(n, o, body))
-		return;
-	if (queue_deadline(&n->unrouted) <= held || queue_deadline(&n->newer.waiting) <= held)
-		queue_push(&n->unrouted, 0, o, body);
-	else
-		read_take(n, o, body);
-}
-
 /* A write does not overtake an earlier one of its client in the turn that releases it. */
 static bool follows_held(struct node *n, const struct origin *o)
 {
 	return n->unrouted.count && queue_deadline(&n->unrouted) <= n->held_write[request_slot(o->src)];
+}
+
+/* A leader holds a read back while it holds an earlier write of that client.  Queues are ordered by deadline. */
+static void take_read(struct node *n, const struct origin *o, struct wire_text body)
+{
+	if (read_stale(n, o, body))
+		return;
+	if (n->leads && (follows_held(n, o) || queue_deadline(&n->newer.waiting) <= n->held_write[request_slot(o->src)]))
+		queue_push(&n->unrouted, 0, o, body);
+	else
+		read_take(n, o, body);
 }
 
 /* Forwards a request to the leader, or holds it at a leader that cannot propose it yet. */
