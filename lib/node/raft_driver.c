@@ -237,8 +237,7 @@ static void take_chunk(struct raft_driver *d, const struct raft_message *m)
 
 	/* The log makes room for the snapshot before it has its name: entries behind one that it contradicts. */
 	if (fits && m->done && raft_last_index(d->core) > m->last_included_index &&
-	    (raft_first_index(d->core) > m->last_included_index + 1 ||
-	     raft_term_at(d->core, m->last_included_index) != m->last_included_term))
+	    raft_term_at(d->core, m->last_included_index) != m->last_included_term)
 		node_record_number(d->node, "{\"truncate\":", m->last_included_index + 1, "}");
 	if (!fits || !node_snapshot_receive(d->node, m->last_included_index, m->offset, m->done))
 		step(d, &(struct raft_in){ .kind = RAFT_INSTALL_FAILED }, &out);

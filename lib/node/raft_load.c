@@ -90,8 +90,10 @@ static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term
 	return index <= included || (included && term < raft_term_at(d->core, included));
 }
 
+/* A record that the snapshot makes needless has still removed the entries from its index on. */
 static void load_truncate(struct raft_driver *d, raft_index from)
 {
+	from = from > raft_snapshot_index(d->core) ? from : raft_snapshot_index(d->core) + 1;
 	raft_load_truncate(d->core, from);
 	node_truncate(d->node, from);
 	d->loaded_last = from - 1;
@@ -100,9 +102,8 @@ static void load_truncate(struct raft_driver *d, raft_index from)
 static const char *load_entry(struct raft_driver *d, raft_index index, raft_term term, struct wire_text command,
 			      struct store_pos pos)
 {
-	/* A record that is skipped has still replaced the entries from its index on. */
 	if (index <= d->loaded_last)
-		load_truncate(d, index > raft_snapshot_index(d->core) ? index : raft_snapshot_index(d->core) + 1);
+		load_truncate(d, index);
 	/* Replaced entries can also have a newer term than the snapshot (Raft, Figure 8). */
 	d->gap = !is_replaced(d, index, term) && index > d->loaded_last + 1;
 	if (d->gap && !raft_snapshot_index(d->core))
@@ -151,7 +152,7 @@ static const char *load_other(struct raft_driver *d, struct wire_text json)
 		return NULL;
 	if (wire_u64(&field[2], &from)) {
 		d->gap &= !from || from > d->loaded_last + 1;
-		if (from > raft_snapshot_index(d->core) && from <= d->loaded_last)
+		if (from && from <= d->loaded_last)
 			load_truncate(d, from);
 		return NULL;
 	}

@@ -526,6 +526,25 @@ append() {
 	END
 }
 
+@test "entries that an installed snapshot discarded stay discarded after a second snapshot and a restart" {
+	voter d
+	append 10 n3 3 0 0 3 5 0 >scene
+	for index in 2 3; do
+		voter other$index
+		{
+			append 10 n2 4 0 0 2 $index $index
+			printf '%s\n' '20 c1 {"type":"snapshot","msg_id":1}' '> c1 {"type":"snapshot_ok"}'
+		} | play --nodes n1,n2,n3 --data other$index --seed 1
+		printf '%s0 n2 {"type":"install_snapshot","term":4,"leader_id":"n2","last_included_index":%s,"last_included_term":2,"offset":0,"done":true,"data":%s}\n> *\n' \
+			$index $index "$(jq -Rs . other$index/*.snapshot)" >>scene
+	done
+	play --nodes n1,n2,n3 --data d --seed 1 <scene
+	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
+		10 c1 {"type":"status","msg_id":1}
+		> c1 {"type":"status_ok","snapshot_index":3,"last_index":3,"last_term":2}
+	END
+}
+
 @test "a log whose end was replaced twice is not damaged" {
 	voter d
 	{
