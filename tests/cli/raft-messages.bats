@@ -492,6 +492,12 @@ append() {
 	echo '> *'
 }
 
+# restarts_with FIELDS: the node starts again with its directory, and its status has these fields.
+restarts_with() {
+	printf '%s\n' '10 c1 {"type":"status","msg_id":1}' "> c1 {\"type\":\"status_ok\",$1}" >restart
+	play --nodes n1,n2,n3 --data d --seed 1 <restart
+}
+
 @test "a log whose oldest segment starts among replaced entries is not damaged" {
 	voter d
 	{
@@ -503,10 +509,7 @@ append() {
 		append 60 n2 3 10 1 3 1 11
 	} >scene
 	play --nodes n1,n2,n3 --data d --seed 1 --segment-size 64K --snapshot-every 3 <scene
-	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
-		10 c1 {"type":"status","msg_id":1}
-		> c1 {"type":"status_ok","last_index":11,"last_term":3}
-	END
+	restarts_with '"last_index":11,"last_term":3'
 }
 
 @test "a replaced entry of a newer term than the snapshot stays replaced after a restart" {
@@ -520,10 +523,7 @@ append() {
 		echo '> c1 {"type":"snapshot_ok"}'
 	} >scene
 	play --nodes n1,n2,n3 --data d --seed 1 <scene
-	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
-		10 c1 {"type":"status","msg_id":1}
-		> c1 {"type":"status_ok","snapshot_index":2,"last_index":2,"last_term":3}
-	END
+	restarts_with '"snapshot_index":2,"last_index":2,"last_term":3'
 }
 
 @test "entries that an installed snapshot discarded stay discarded after a second snapshot and a restart" {
@@ -539,10 +539,7 @@ append() {
 			$index $index "$(jq -Rs . other$index/*.snapshot)" >>scene
 	done
 	play --nodes n1,n2,n3 --data d --seed 1 <scene
-	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
-		10 c1 {"type":"status","msg_id":1}
-		> c1 {"type":"status_ok","snapshot_index":3,"last_index":3,"last_term":2}
-	END
+	restarts_with '"snapshot_index":3,"last_index":3,"last_term":2'
 }
 
 @test "a log whose end was replaced twice is not damaged" {
@@ -556,8 +553,5 @@ append() {
 		append 60 n2 5 3 2 5 1 4
 	} >scene
 	play --nodes n1,n2,n3 --data d --seed 1 --snapshot-every 3 <scene
-	play --nodes n1,n2,n3 --data d --seed 1 <<-'END'
-		10 c1 {"type":"status","msg_id":1}
-		> c1 {"type":"status_ok","last_index":4,"last_term":5}
-	END
+	restarts_with '"last_index":4,"last_term":5'
 }
