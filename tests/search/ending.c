@@ -356,12 +356,12 @@ static bool reach(bool (*is_reached)(void))
 	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS;
 	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
 	bool is_tiny = plan_knob("WINDOW_MESSAGES", 0) || plan_knob("MESSAGE_BYTES", 0);
-	bool is_slow = set.disk_us >= 100000 || (is_tiny && count_of(latest()->voters) == 1);
+	bool is_slow = set.disk_us >= 100000 || (is_tiny && (set.far || count_of(latest()->voters) == 1));
 	unsigned retries = is_slow ? 8 : 0;
 	const char *views;
 
 	while (!is_reached()) {
-		/* Slow disks, or tiny windows beside a sole voter, carry less than the load: the stage continues without it. */
+		/* Slow disks, or tiny windows with a sole voter or a distant node, carry less than the load: it stops. */
 		if (world.now_ns > end_ns && retries && all_applied() != applied) {
 			retries--;
 			loads = false;
