@@ -517,6 +517,8 @@ kv: cannot import: the session has expired, or never was'
 
 @test "import exits 4 when some lines are refused and the outcome for later ones is unknown" {
 	serve s '{"type":"txn_ok"}' '{"type":"read_ok"}' '{"type":"error","code":14,"text":"refused"}' gone
-	run -4 kv -t 5s import < <(seq 3000 | sed 's/.*/[&,1]/')
+	# A file, because import sends a shorter request when a pipe is empty for a moment.
+	seq 3000 | sed 's/.*/[&,1]/' >lines
+	run -4 kv -t 5s import lines
 	assert_output --partial 'all other lines up to 2000 are stored, and perhaps more'
 }
