@@ -256,6 +256,7 @@ the connection to 'unix:one' is lost: it was closed there"
 	say "$(message c7 shop read '"msg_id":3')"
 	listen
 	assert_equal "$heard" "$(message n1 c7 read_ok '"node":"n1","in_reply_to":3')"
+	eventually have 1 seen-n1
 	kill -TERM "$pid"
 	end
 	assert_equal "$(wc -l <seen-n1)" 1
