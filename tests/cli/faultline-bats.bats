@@ -44,8 +44,8 @@ examples() {
 		[[ " ${followers[0]} ${followers[1]} " != *" $leader "* ]]
 		node_crash "${followers[0]}"
 		trace_mark
-		! FAULTLINE_PATIENCE=2 trace_wait '"event":"death"'
-		! FAULTLINE_PATIENCE=2 node_wait "${followers[0]}" .id
+		! FAULTLINE_PATIENCE=2 trace_wait '"event":"death"' || false
+		! FAULTLINE_PATIENCE=2 node_wait "${followers[0]}" .id || false
 		# One that is down meanwhile.
 		(sleep 1 && net restart "${followers[0]}") &
 		run insist "${followers[0]}" '{"type":"write","key":"x","value":1}'
@@ -55,8 +55,8 @@ examples() {
 		insist n1 '{"type":"read","key":"y"}'
 		assert_error 11 20
 		is_error 20
-		! is_error 11 2 0
-		! assert_error 11
+		! is_error 11 2 0 || false
+		! assert_error 11 || false
 		# Its answer is for somebody else, and is none to what is asked next.
 		tell n1 '{"type":"read","key":"x","msg_id":1000}' w
 		trace_wait '"event":"deliver","src":"n1","dest":"w"'
@@ -68,7 +68,7 @@ examples() {
 		node_restart "${followers[1]}"
 		down() { [ "$(cluster_nodes | wc -l)" = 2 ]; }
 		eventually down
-		! cluster_stop
+		! cluster_stop || false
 	}
 	@ test "goes on" {
 		mkdir "it's mine"
@@ -86,7 +86,7 @@ examples() {
 		[ -d "it's mine/n1.raft" ]
 		# Another directory has none of it, and another history.
 		cluster_start 1 raft-node
-		! assert_linearizable
+		! assert_linearizable || false
 		load_start --ops 50
 		load_wait
 		assert_linearizable
