@@ -33,10 +33,10 @@ LIBS = -ljansson -lsodium -luv -lm
 TOOLS   = $(basename $(notdir $(wildcard cmd/*.c)))
 # simtime's own files are in no other tool.
 SIMTIME = $(patsubst %.c,$(BUILD)/%.o,$(wildcard lib/simtime/*.c))
-SOURCES = $(sort $(filter-out lib/simtime/%,$(wildcard lib/*/*.c)))
+SOURCES := $(sort $(filter-out lib/simtime/%,$(shell find lib -name '*.c')))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
 UNITS   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c))
-# simtime knows the registers of these; the tests of lib/unsynced run by it.
+# simtime knows the registers of these; the tests of lib/format/unsynced run by it.
 ifeq ($(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
 UNITS := $(filter-out %/unsynced %/unsynced_names %/unsynced_random,$(UNITS))
@@ -50,16 +50,16 @@ PURE    = ring raft fault paxos lin serial object
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/nodes/*.c))
 PAGES   = $(wildcard man/man*/*.[1-9])
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
-BATS_PARTS  = $(patsubst lib/bats/%,share/faultline/%,$(wildcard lib/bats/*.bash))
+BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
 BATS_LINKS = share/faultline/load.bash bin/faultline
 # Scripts, units of systemd with @PREFIX@ in them, and what else a host needs.
 SCRIPTS    = $(filter-out %.c,$(wildcard cmd/faultline-*))
-SERVICES   = $(wildcard lib/host/*.service lib/host/*.timer)
-HOST_FILES = $(filter-out $(SERVICES),$(wildcard lib/host/*))
-EXAMPLES   = $(wildcard lib/examples/*)
+SERVICES   = $(wildcard lib/share/host/*.service lib/share/host/*.timer)
+HOST_FILES = $(filter-out $(SERVICES),$(wildcard lib/share/host/*))
+EXAMPLES   = $(wildcard lib/share/examples/*)
 SCRIPTS_TO    = $(SCRIPTS:cmd/%=bin/%)
-SERVICES_TO   = $(SERVICES:lib/host/%=lib/systemd/system/%)
-HOST_FILES_TO = $(HOST_FILES:lib/host/%=share/faultline/%) $(EXAMPLES:lib/%=share/faultline/%)
+SERVICES_TO   = $(SERVICES:lib/share/host/%=lib/systemd/system/%)
+HOST_FILES_TO = $(HOST_FILES:lib/share/host/%=share/faultline/%) $(EXAMPLES:lib/share/%=share/faultline/%)
 
 COMMA = ,
 
@@ -79,13 +79,13 @@ $(BUILD)/bin/simtime $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/unsynced*.c
 
 # What begins with #! can be run.
 COPY = $(call Q,COPY)install -D -m $$(head -c 2 $< | grep -q '\#!' && echo 755 || echo 644) $< $@
-$(BUILD)/share/faultline/%.bash: lib/bats/%.bash
+$(BUILD)/share/faultline/%.bash: lib/share/bats/%.bash
 	$(COPY)
 $(SCRIPTS_TO:%=$(BUILD)/%): $(BUILD)/bin/%: cmd/%
 	$(COPY)
-$(HOST_FILES:lib/host/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/host/%
+$(HOST_FILES:lib/share/host/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/share/host/%
 	$(COPY)
-$(EXAMPLES:lib/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/%
+$(EXAMPLES:lib/share/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/share/%
 	$(COPY)
 
 $(BATS_LINKS:%=$(BUILD)/%): $(BUILD)/share/faultline/faultline.bash
@@ -147,10 +147,10 @@ $(MUTANT_DIR)/tests/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultl
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
 endif
 
-# The test build for the search (tests/search): the limits are knobs (lib/base/knob.h).
+# The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client json kv node paxos raft store),$(SOURCES))
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/paxos core/raft format/log kv node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 # The usual library comes last, for what kv needs besides.
 SEARCH_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
@@ -199,7 +199,7 @@ $(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUIL
 	$(call Q,LINK)$(SEARCH_LINK)
 
 $(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a \
-		$(filter-out $(PLANTED)/lib/client/% $(PLANTED)/lib/net/%,$(PLANTED_OBJECTS))
+		$(filter-out $(PLANTED)/lib/kv/% $(PLANTED)/lib/netfault/%,$(PLANTED_OBJECTS))
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(VIRTUAL_LINK)
 endif
@@ -234,9 +234,9 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp
 check-pure: $(OBJECTS)
 	@$(if $(SAN),exit 0;) for m in $(PURE); do \
-		$(LD) -r -o $(BUILD)/$$m.pure.o $(BUILD)/lib/$$m/*.o || exit 1; \
+		$(LD) -r -o $(BUILD)/$$m.pure.o $(BUILD)/lib/core/$$m/*.o || exit 1; \
 		calls=$$(nm -u $(BUILD)/$$m.pure.o | awk '{ print $$2 }' | grep -vxE '$(PURE_CALLS)'); \
-		[ -z "$$calls" ] || { echo "lib/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
+		[ -z "$$calls" ] || { echo "lib/core/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
 
 deps:  ## install the packages that building and the demo need (Debian 12; as root or with sudo)
 	@tests/packages $(PACKAGES)
@@ -290,7 +290,7 @@ build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(FUZZ_LDFLAGS) \
 		-o $@ $^ $(LIBS)
 
-# This target shrinks the limits of lib/kv.
+# This target shrinks the limits of lib/node/keys.
 build/fuzz/kv_limits: FUZZ_LDFLAGS = -DFAULTLINE_KNOBS
 $(BUILD)/tests/fuzz/kv_limits: $(SEARCH)/tests/fuzz/kv_limits.o $(BUILD)/tests/fuzz/smoke/main.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	@mkdir -p $(@D)
@@ -306,7 +306,7 @@ build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/r
 CORES   = raft paxos ring fault lin
 LIBRARY = lib/libfaultline.a lib/pkgconfig/faultline.pc
 OBJCOPY ?= objcopy
-CORE_OBJECTS = $(filter $(CORES:%=$(BUILD)/lib/%/%),$(OBJECTS))
+CORE_OBJECTS = $(filter $(CORES:%=$(BUILD)/lib/core/%/%),$(OBJECTS))
 
 all: $(LIBRARY:%=$(BUILD)/%)
 
@@ -314,16 +314,16 @@ all: $(LIBRARY:%=$(BUILD)/%)
 $(CORE_OBJECTS): private override CFLAGS += -fPIC -fvisibility=hidden -fno-semantic-interposition -fno-lto
 
 $(BUILD)/lib/libfaultline.a: $(CORE_OBJECTS)
-	$(call Q,AR  )rm -f $@ && $(foreach m,$(CORES),$(LD) -r -o $(BUILD)/lib/$m.o $(filter $(BUILD)/lib/$m/%,$^) && \
+	$(call Q,AR  )rm -f $@ && $(foreach m,$(CORES),$(LD) -r -o $(BUILD)/lib/$m.o $(filter $(BUILD)/lib/core/$m/%,$^) && \
 		$(OBJCOPY) --localize-hidden $(BUILD)/lib/$m.o &&) $(AR) rcsD $@ $(CORES:%=$(BUILD)/lib/%.o)
 
-$(BUILD)/lib/pkgconfig/faultline.pc: lib/faultline.pc.in $(BUILD)/flags
+$(BUILD)/lib/pkgconfig/faultline.pc: lib/share/faultline.pc.in $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,SED )sed 's/@VERSION@/$(VERSION)/' $< >$@
 
 install: all install-library
 install-library: $(LIBRARY:%=$(BUILD)/%)
-	install -m 644 $(foreach m,$(CORES),lib/$m/$m.h) $(TO)/include/faultline
+	install -m 644 $(foreach m,$(CORES),lib/core/$m/$m.h) $(TO)/include/faultline
 	for f in $(LIBRARY); do install -m 644 $(BUILD)/$$f $(TO)/$$f || exit 1; done
 
 uninstall: uninstall-library
@@ -336,7 +336,7 @@ install: all install-folders  ## install under PREFIX (/usr/local), with pages a
 	install -m 755 $(TOOLS:%=$(BUILD)/bin/%) $(SCRIPTS_TO:%=$(BUILD)/%) $(TO)/bin
 	for f in $(BATS_LINKS); do cp -P $(BUILD)/$$f $(TO)/$$f || exit 1; done
 	for f in $(BATS_PARTS) $(HOST_FILES_TO); do install -m $$(stat -c %a $(BUILD)/$$f) $(BUILD)/$$f $(TO)/$$f || exit 1; done
-	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' lib/host/$${f##*/} >$(TO)/$$f || exit 1; done
+	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' lib/share/host/$${f##*/} >$(TO)/$$f || exit 1; done
 	for p in $(PAGES); do install -m 644 $$p $(TO)/share/$$p || exit 1; done
 	for t in $(COMPLETED); do \
 		$(BUILD)/bin/$$t --completion bash >$(TO)/share/$(BASH_DIR)/$$t && \
@@ -380,7 +380,7 @@ DEB_DATE = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null
 deb:  ## build Debian packages into build/deb
 	@tests/packages $(PACKAGES) $(DEB_PACKAGES)
 	rm -rf build/deb && mkdir -p $(DEB)
-	cp -r Makefile cmd lib man $(DEB) && mv $(DEB)/lib/debian $(DEB)/debian && cp LICENSE $(DEB)/debian/copyright
+	cp -r Makefile cmd lib man $(DEB) && mv $(DEB)/lib/share/debian $(DEB)/debian && cp LICENSE $(DEB)/debian/copyright
 	sed "s/@VERSION@/$(VERSION)/; s/@DATE@/$$(date -u -R -d @$(DEB_DATE))/" $(DEB)/debian/changelog.in >$(DEB)/debian/changelog
 	cd $(DEB) && env -u MAKEFLAGS -u BUILD -u SAN -u DESTDIR DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage -b -uc
 	rm -rf $(DEB)

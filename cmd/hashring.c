@@ -1,6 +1,6 @@
 /*
  * hashring: which node owns each key.  The options and how they are wired; the
- * work is in lib/hashring, the algorithms are in lib/ring.
+ * work is in lib/hashring, the algorithms are in lib/core/ring.
  */
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #include "lib/base/opt.h"
 #include "lib/base/stop.h"
 #include "lib/hashring/job.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 enum option {
 	OPT_STATE = 256, OPT_UPDATE, OPT_NUMBERED, OPT_CAPACITY, OPT_POINTS, OPT_TABLE, OPT_KEY_FILE, OPT_BOUND,

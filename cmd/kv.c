@@ -1,6 +1,6 @@
 /*
  * kv: the client of a replicated key-value store.  The options and commands and how they are wired; the work
- * is in lib/client.
+ * is in lib/kv.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -11,9 +11,9 @@
 
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
-#include "lib/client/command.h"
+#include "lib/kv/command.h"
 #include "lib/base/duration.h"
-#include "lib/net/own.h"
+#include "lib/base/own.h"
 
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,

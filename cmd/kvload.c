@@ -1,5 +1,5 @@
 /*
- * kvload: load for a key-value store.  The options and how they are wired; the work is in lib/load.
+ * kvload: load for a key-value store.  The options and how they are wired; the work is in lib/kvload.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,14 +12,14 @@
 
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
-#include "lib/load/load.h"
-#include "lib/load/options.h"
-#include "lib/load/plot.h"
-#include "lib/load/report.h"
-#include "lib/load/series.h"
-#include "lib/load/transcript.h"
-#include "lib/net/address.h"
-#include "lib/net/own.h"
+#include "lib/kvload/load.h"
+#include "lib/kvload/options.h"
+#include "lib/kvload/plot.h"
+#include "lib/kvload/report.h"
+#include "lib/kvload/series.h"
+#include "lib/kvload/transcript.h"
+#include "lib/base/address.h"
+#include "lib/base/own.h"
 
 static const struct opt options[] = {
 	{ 's', "server", "ADDR", "unix:PATH, tcp:HOST:PORT, or - for stdin and stdout ($FAULTLINE_SERVER)", OPT_TEXT, NULL,

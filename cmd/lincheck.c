@@ -1,6 +1,6 @@
 /*
  * lincheck: is a history of clients linearizable?  The options, the reading, and how they are wired; the work is in
- * lib/history, lib/lin, lib/serial and lib/lincheck.
+ * lib/lincheck/history, lib/core/lin, lib/core/serial and lib/lincheck.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,12 +15,12 @@
 #include "lib/base/opt.h"
 #include "lib/base/output.h"
 #include "lib/base/stop.h"
-#include "lib/client/value.h"
-#include "lib/json/wire.h"
+#include "lib/base/value.h"
+#include "lib/base/json/wire.h"
 #include "lib/lincheck/judge.h"
 #include "lib/lincheck/read.h"
-#include "lib/model/model.h"
-#include "lib/model/program.h"
+#include "lib/lincheck/model/model.h"
+#include "lib/lincheck/model/program.h"
 
 enum option {
 	OPT_TIMEOUT = 256, OPT_MEMORY, OPT_ORDER, OPT_SVG, OPT_KEY, OPT_ALL, OPT_STATS, OPT_JSON, OPT_MODEL, OPT_LEVEL, OPT_INITIAL,

@@ -1,6 +1,6 @@
 /*
  * netfault: a network of processes, its faults, and its time.  The options and how they are wired; the work is in
- * lib/net and lib/lockstep.
+ * lib/netfault and lib/netfault/lockstep.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -10,10 +10,10 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
-#include "lib/lockstep/lockstep.h"
-#include "lib/net/options.h"
-#include "lib/seeds/seeds.h"
-#include "lib/trial/trial.h"
+#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/options.h"
+#include "lib/netfault/seeds/seeds.h"
+#include "lib/netfault/maelstrom/trial/trial.h"
 
 enum option {
 	OPT_LISTEN = 256, OPT_LISTEN_CONTROL, OPT_LISTEN_CLIENTS, OPT_LISTEN_PEERS, OPT_PEER, OPT_GROUP, OPT_MEMBERS, OPT_NO_HINTS, OPT_RESTART, OPT_DRAIN, OPT_QUEUE, OPT_UNTIL,

@@ -1,6 +1,6 @@
 /*
  * paxos-node: a member of a Paxos cluster, on stdin and stdout.  The options and how they are wired; the runtime is
- * lib/node, the protocol is lib/paxos.
+ * lib/node, the protocol is lib/core/paxos.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include "lib/base/line.h"
 #include "lib/base/opt.h"
 #include "lib/node/options.h"
-#include "lib/node/paxos_driver.h"
+#include "lib/node/paxos/driver.h"
 
 enum { QUORUM1 = NODE_OPT_OWN, QUORUM2, GRID, ROLES, FOUNDING };
 enum { GRID_LINE_BYTES = 16384 };

@@ -1,13 +1,13 @@
 /*
  * raft-node: a member of a Raft cluster, on stdin and stdout.  The options and how they are wired; the runtime is
- * lib/node, the protocol is lib/raft.
+ * lib/node, the protocol is lib/core/raft.
  */
 #include <signal.h>
 
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
 #include "lib/node/options.h"
-#include "lib/node/raft_driver.h"
+#include "lib/node/raft/driver.h"
 
 static const struct opt options[] = {
 	NODE_OPTIONS("raft"),

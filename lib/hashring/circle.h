@@ -13,7 +13,7 @@
 
 #include <stdio.h>
 
-#include "lib/ring/ring.h"
+#include "lib/core/ring/ring.h"
 
 struct draw_fleet {
 	const struct ring *ring;

@@ -20,7 +20,7 @@
 #include <sys/types.h>
 
 #include "lib/base/err.h"
-#include "lib/ring/ring.h"
+#include "lib/core/ring/ring.h"
 
 enum {
 	FLOW_BATCH = 256,               /* records in one call of `batch` */

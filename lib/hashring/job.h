@@ -6,7 +6,7 @@
 
 #include "lib/hashring/emit.h"
 #include "lib/hashring/fleet.h"
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 struct job {
 	struct fleet_conf fleet;

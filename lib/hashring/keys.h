@@ -3,7 +3,7 @@
 #define HASHRING_KEYS_H
 
 #include "lib/hashring/flow.h"
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 struct keys_conf {
 	uint64_t field;                 /* from 1; 0: the whole record */

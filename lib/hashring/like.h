@@ -7,7 +7,7 @@
 #define HASHRING_LIKE_H
 
 #include "lib/hashring/nodes.h"
-#include "lib/ring/settings.h"
+#include "lib/core/ring/settings.h"
 
 enum { LIKE_WORDS_MAX = 128 };
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 static const char sections[] =
 	"global defaults frontend backend listen userlist peers resolvers mailers cache program http-errors ring log-forward "

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 enum { ID_STRIDE = 4096, TEMPLATE_MAX = 65535 };
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 struct line {
 	const char *p;                  /* less white space and comment at both ends */

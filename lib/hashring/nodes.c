@@ -9,8 +9,8 @@
 #include <jansson.h>
 
 #include "lib/base/err.h"
-#include "lib/json/scan.h"
-#include "lib/ring/hash.h"
+#include "lib/base/json/scan.h"
+#include "lib/core/ring/hash.h"
 #include "lib/base/mark.h"
 #include "lib/hashring/server.h"
 

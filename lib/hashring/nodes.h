@@ -7,7 +7,7 @@
 #ifndef HASHRING_NODES_H
 #define HASHRING_NODES_H
 
-#include "lib/ring/ring.h"
+#include "lib/core/ring/ring.h"
 
 enum { NODES_SLACK = 16 };
 

@@ -6,7 +6,7 @@
 #define HASHRING_PLACE_H
 
 #include "lib/hashring/fleet.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 enum request_part {
 	REQUEST_SRC, REQUEST_DEST, REQUEST_TYPE, REQUEST_MSG_ID, REQUEST_KEY, REQUEST_TXN, REQUEST_NEEDS, REQUEST_SESSION,

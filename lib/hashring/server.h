@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/ring/ring.h"
+#include "lib/core/ring/ring.h"
 
 /* A whole number without sign; UINT64_MAX for anything else. */
 uint64_t server_number(const char *text, size_t len);

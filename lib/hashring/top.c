@@ -6,7 +6,7 @@
 
 #include "lib/base/err.h"
 #include "lib/hashring/flow.h"
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 enum { ROOM_FIRST = 1 << 10, TEXT_FIRST = 1 << 14 };
 

@@ -9,7 +9,7 @@
 #ifndef HASHRING_TOP_H
 #define HASHRING_TOP_H
 
-#include "lib/ring/ring.h"
+#include "lib/core/ring/ring.h"
 
 enum {
 	TOP_KEYS_MAX = 1 << 20,

@@ -1,354 +1,308 @@
-/*
- * Invariants: a record is marked `lock` as long as it has a struct lock, and `bound` as long as it has a struct bound; none is both.  What
- * ends a lease changes keys by state_put and state_delete, as any command does.
- */
-#include "lib/kv/state.h"
-#include "lib/base/err.h"
+/* lease: see lease.h */
+#include "lib/kv/lease.h"
+#include "lib/base/value.h"
 
-#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
 
-void leases_init(struct leases *leases)
+#define MS_NS UINT64_C(1000000)
+
+enum { HOST_BYTES = 32 };       /* of its name that are shown */
+
+/* Between tries: twice as long each time. */
+static const uint64_t PATIENCE_NS = 500 * MS_NS, PATIENCE_MIN_NS = 50 * MS_NS, PATIENCE_MAX_NS = 2000 * MS_NS;
+static const uint64_t PAUSE_NS = 10 * MS_NS, CONNECT_NS = 500 * MS_NS;
+
+/* --- Its name, and what is said about it --- */
+
+void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 {
-	*leases = (struct leases){ .soonest_ns = UINT64_MAX };
-	table_init(&leases->table);
-	table_init(&leases->bound);
+	char host[HOST_BYTES + 1] = "";
+	uint64_t random;
+
+	gethostname(host, HOST_BYTES);
+	for (char *p = host; *p; p++)
+		if (*p <= ' ' || *p > '~')
+			*p = '-';       /* the system takes any bytes */
+	if (getrandom(&random, sizeof random, 0) != sizeof random)
+		die(EXIT_SYSTEM, "no random bytes: %s", strerror(errno));
+	snprintf(name, LEASE_NAME_BYTES_MAX + 1, "%s.%jd.%012jx", host, (intmax_t)getpid(), (uintmax_t)(random >> 16));
 }
 
-void leases_release(struct leases *leases)
+void lease_put_name(struct buf *b, const char *name, uint64_t id)
 {
-	struct lease *lease, *newer;
-	struct bound *b, *next;
+	buf_puts(b, "\"lease\":");
+	value_put(b, name, false);
+	wire_put_unless_zero(b, "lease_id", id);
+}
 
-	for (lease = leases->oldest; lease; lease = newer) {
-		newer = lease->newer;
-		for (b = lease->bound; b; b = next) {
-			next = b->next;
-			free(b);
-		}
-		if (lease->lock && lease->lock->last == lease)
-			free(lease->lock);
-		free(lease);
+void lease_put_begin(struct buf *b, const char *name, const char *lock, uint64_t ttl_ns)
+{
+	lease_put_name(b, name, 0);
+	buf_printf(b, ",\"ttl\":%ju", (uintmax_t)(ttl_ns / MS_NS));
+	if (lock) {
+		buf_puts(b, ",\"lock\":");
+		value_put(b, lock, false);
 	}
-	table_release(&leases->table);
-	table_release(&leases->bound);
 }
 
-/* --- By name --- */
-
-static uint64_t hash_of(const struct kv *kv, struct wire_text name)
+uint64_t lease_given_id(const struct command *c, const char *name)
 {
-	return records_hash(kv->records.seed, name.p, name.len);
+	const char *ours = getenv("FAULTLINE_LEASE"), *text = c->lease_id;
+	uint64_t id = 0;
+
+	if (!text && ours && !strcmp(ours, name))
+		text = getenv("FAULTLINE_LEASE_ID");
+	if (text && (!value_index(text, &id) || !id))
+		die_usage("%s '%s': must be an id, as 'lease --index' prints it",
+			  c->lease_id ? "--lease-id" : "FAULTLINE_LEASE_ID", text);
+	return id;
 }
 
-static bool same_name(const void *item, const void *key)
+static bool binds_to(struct wire_text operations, const char *name)
 {
-	return wire_text_equal(lease_name(item), *(const struct wire_text *)key);
-}
+	char lease[LEASE_NAME_BYTES_MAX + 1];
+	struct wire_value operation, word;
+	struct wire_walk all, one;
 
-struct lease *lease_find(const struct kv *kv, struct wire_text name)
-{
-	return table_find(&kv->leases.table, hash_of(kv, name), same_name, &name);
-}
-
-struct lease *lease_named(const struct kv *kv, const struct wire_value *name)
-{
-	char text[KV_LEASE_BYTES_MAX + 1];
-
-	if (!wire_string(name, text, KV_LEASE_BYTES_MAX))
-		return NULL;
-	return lease_find(kv, (struct wire_text){ .p = text, .len = strlen(text) });
-}
-
-struct lease *lease_new(struct kv *kv, struct wire_text name, uint64_t ttl_ms, uint64_t index)
-{
-	struct leases *leases = &kv->leases;
-	struct lease *lease = must_calloc(1, sizeof(*lease) + name.len);
-
-	lease->name_len = (uint32_t)name.len;
-	memcpy(lease->name, name.p, name.len);
-	lease->ttl_ms = (uint32_t)ttl_ms;
-	lease->index = lease->last = index;
-	lease->older = leases->newest;
-	*(lease->older ? &lease->older->newer : &leases->oldest) = lease;
-	leases->newest = lease;
-	leases->count++;
-	table_add(&leases->table, hash_of(kv, name), lease);
-	return lease;
-}
-
-static void lease_free(struct kv *kv, struct lease *lease)
-{
-	struct leases *leases = &kv->leases;
-
-	if (leases->search == lease)
-		leases->search = lease->newer;
-	*(lease->older ? &lease->older->newer : &leases->oldest) = lease->newer;
-	*(lease->newer ? &lease->newer->older : &leases->newest) = lease->older;
-	leases->count--;
-	leases->idle -= lease->idle;
-	table_remove(&leases->table, hash_of(kv, lease_name(lease)), lease);
-	free(lease);
-}
-
-/* --- By id --- */
-
-bool lease_has_id(const struct lease *lease, const struct wire_value *id)
-{
-	uint64_t number;
-
-	return lease && (id->kind == WIRE_ABSENT || (wire_u64(id, &number) && number == lease->index));
-}
-
-/* Older nodes ignore the field, so it has no effect while they may apply the same log. */
-static bool names_id(const struct kv *kv, const struct request *q)
-{
-	return q->lease_id.kind != WIRE_ABSENT && kv->version >= 3;
-}
-
-bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answer)
-{
-	if (!names_id(kv, q) || lease_has_id(lease_named(kv, &q->lease_name), &q->lease_id))
-		return true;
-	answer_error(answer, WIRE_ABORT, ANSWER_NO_LEASE);
+	for (bool more = wire_walk_init(&all, operations); more && wire_walk_next(&all, &operation);)
+		if (wire_walk_init(&one, operation.json) && wire_walk_next(&one, &word) && wire_is(&word, "bind") &&
+		    wire_walk_next(&one, &word) && wire_walk_next(&one, &word) &&
+		    wire_string(&word, lease, LEASE_NAME_BYTES_MAX) && !strcmp(lease, name))
+			return true;
 	return false;
 }
 
-/* --- Keys that go with a lease --- */
-
-static bool same_record(const void *item, const void *key)
+void lease_put_guard(struct buf *members, const struct command *c)
 {
-	return ((const struct bound *)item)->record == key;
+	const char *name = c->lease ? c->lease : getenv("FAULTLINE_LEASE");
+	size_t start = strlen("\"txn\":");
+
+	if (!name || !binds_to((struct wire_text){ members->at + start, members->len - start }, name))
+		return;
+	buf_putc(members, ',');
+	lease_put_name(members, name, lease_given_id(c, name));
 }
 
-struct lease *lease_of(const struct kv *kv, const struct record *r)
-{
-	struct key key = key_make(&kv->records, record_key(r));
-	const struct bound *b = table_find(&kv->leases.bound, key.hash, same_record, r);
+/* --- Time --- */
 
-	return b->lease;
+/* Three tries are sent in its time, and more where one is not answered. */
+static uint64_t interval(const struct lease *l)
+{
+	return l->ttl_ns / 3;
 }
 
-void lease_bind(struct kv *kv, struct lease *lease, uint64_t hash, struct record *r)
+bool lease_is_sure(const struct lease *l)
 {
-	struct bound *b = must_malloc(sizeof(*b));
-
-	assert(!r->bound && !r->lock);
-	*b = (struct bound){ .record = r, .hash = hash, .lease = lease, .next = lease->bound };
-	if (b->next)
-		b->next->previous = b;
-	lease->bound = b;
-	lease->bound_count++;
-	table_add(&kv->leases.bound, hash, b);
-	r->bound = true;
+	return l->state == LEASE_HELD && run_now_ns() < l->sure_ns + interval(l);
 }
 
-void lease_unbind(struct kv *kv, uint64_t hash, struct record *r)
+/*
+ * SIGKILL comes before the nodes can give the lock to another: by what clocks differ in speed (a thousandth is more than they
+ * may), and by what a busy machine needs to act.
+ */
+struct run_limit lease_limit(const struct lease *l)
 {
-	struct bound *b = table_find(&kv->leases.bound, hash, same_record, r);
+	uint64_t margin = l->ttl_ns / 1000 + earlier(l->ttl_ns / 20, 100 * MS_NS), grace = earlier(l->ttl_ns / 5, 10000 * MS_NS);
+	uint64_t kill_ns = l->sure_ns + l->ttl_ns - margin;
 
-	if (b->next)
-		b->next->previous = b->previous;
-	*(b->previous ? &b->previous->next : &b->lease->bound) = b->next;
-	b->lease->bound_count--;
-	table_remove(&kv->leases.bound, hash, b);
-	free(b);
-	r->bound = false;
+	return (struct run_limit){ .term_ns = kill_ns - grace, .kill_ns = kill_ns };
 }
 
-static int key_order(const void *va, const void *vb)
-{
-	const struct bound *const *a = va, *const *b = vb;
+/* --- Asking --- */
 
-	return canon_order(record_key((*a)->record), record_key((*b)->record));
+/* As before the first try. */
+static void be_patient(struct lease *l)
+{
+	l->pause_ns = PAUSE_NS;
+	l->patience_ns = earlier(PATIENCE_NS, l->ttl_ns / 6);
+	if (l->patience_ns < PATIENCE_MIN_NS)
+		l->patience_ns = PATIENCE_MIN_NS;       /* a leader answers many keeps together */
 }
 
-/* In the order of keys, which is the same on all nodes. */
-static void delete_bound(struct kv *kv, uint64_t index, const struct lease *lease)
+void lease_begin(struct lease *l, struct client *client)
 {
-	uint32_t count = lease->bound_count, n = 0;
-	const struct bound **all = must_malloc((count + 1u) * sizeof(struct bound *));
-
-	for (const struct bound *b = lease->bound; b; b = b->next)
-		all[n++] = b;
-	assert(n == count);
-	qsort(all, count, sizeof(struct bound *), key_order);
-	for (n = 0; n < count; n++)
-		state_delete(kv, index, &(struct key){ .text = record_key(all[n]->record), .hash = all[n]->hash }, all[n]->record);
-	free(all);
+	l->client = client;
+	l->state = LEASE_ASKED;
+	*l->text = '\0';
+	l->doubtful = false;
+	l->id = l->from = l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
+	be_patient(l);
+	client_new_session(client);     /* keeps do not use the last one: the nodes may have forgotten it */
+	client->seq++;                  /* of this request, however often it is sent */
 }
 
-/* --- Locks --- */
-
-/* The lease holds the lock of this key from now on. */
-static struct record *put_holder(struct kv *kv, uint64_t index, const struct key *key, struct record *r, const struct lease *lease)
+/* The same request again, as the nodes want it: they forget a watch whose client says nothing. */
+static void watch(struct lease *l)
 {
-	struct buf name = { 0 };
+	struct buf b = { 0 };
+	struct request r = { .type = "watch" };
+	uint64_t last = l->client->msg_id;
 
-	wire_put_string(&name, lease->name, lease->name_len);
-	r = state_put(kv, index, key, r, (struct value){ .head = { .p = name.at, .len = name.len } });
-	buf_release(&name);
-	return r;
+	buf_puts(&b, "\"key\":");
+	value_put(&b, l->lock, false);
+	buf_puts(&b, ",\"value\":");
+	value_put(&b, l->name, false);
+	buf_printf(&b, ",\"from\":%ju,\"for\":%ju", (uintmax_t)(l->from ? l->from : l->id),
+		   (uintmax_t)(l->ttl_ns / MS_NS));
+	r.members = (struct wire_text){ b.at, b.len };
+	if (l->watch_id)
+		l->client->msg_id = l->watch_id - 1;
+	l->watch_id = client_post(l->client, l->client->to, &r, monotonic_ns() + CONNECT_NS);
+	if (l->client->msg_id < last)
+		l->client->msg_id = last;
+	buf_release(&b);
 }
 
-static struct lock *lock_of(const struct kv *kv, const struct record *r)
+static void pause_now(struct lease *l)
 {
-	struct wire_value value = { .kind = WIRE_STRING, .json = record_value(r), .escaped = true };
-	const struct lease *holder = lease_named(kv, &value);
-
-	assert(holder);
-	return holder->lock;
+	l->silent = false;
+	l->next_ns = run_now_ns() + l->pause_ns;
+	l->pause_ns = earlier(2 * l->pause_ns, l->patience_ns);
 }
 
-bool lease_join(const struct kv *kv, struct lease *lease, uint64_t hash, struct record *r)
+static void ask(struct lease *l)
 {
-	struct lock *lock = r->lock ? lock_of(kv, r) : must_calloc(1, sizeof(*lock));
+	bool begins = l->state == LEASE_ASKED;
+	struct request r = { .type = begins ? "lease" : "keep", .once = begins };
+	struct buf b = { 0 };
+	uint64_t now = run_now_ns(), id;
 
-	if (!r->lock) {
-		*lock = (struct lock){ .record = r, .hash = hash, .holder = lease };
-		r->lock = true;
-	}
-	if (lock->last && lock->last->index > lease->index)
-		return false;
-	lease->lock = lock;
-	lease->ahead = lock->last;
-	if (lease->ahead)
-		lease->ahead->behind = lease;
-	lock->last = lease;
-	return true;
-}
-
-/* Out of the queue; the lock goes to the next where it was held. */
-static void leave(struct kv *kv, uint64_t index, struct lease *lease)
-{
-	struct lock *lock = lease->lock;
-	struct key key = { .text = record_key(lock->record), .hash = lock->hash };
-
-	if (lease->behind)
-		lease->behind->ahead = lease->ahead;
+	if (begins)
+		lease_put_begin(&b, l->name, l->lock, l->ttl_ns);
 	else
-		lock->last = lease->ahead;
-	if (lease->ahead) {
-		lease->ahead->behind = lease->behind;
-	} else if (lease->behind) {
-		lock->holder = lease->behind;
-		lock->record = put_holder(kv, index, &key, lock->record, lock->holder);
-		lock->record->lock = true;
-	} else {
-		state_delete(kv, index, &key, lock->record);
-		free(lock);
-	}
-}
-
-static void lease_end(struct kv *kv, uint64_t index, struct lease *lease)
-{
-	if (lease->bound)
-		delete_bound(kv, index, lease);
-	if (lease->lock)
-		leave(kv, index, lease);
-	lease_free(kv, lease);
-}
-
-/* --- Commands --- */
-
-void lease_answer_token(const struct lease *lease, struct buf *answer)
-{
-	if (!lease->lock)
+		lease_put_name(&b, l->name, l->id);
+	if (begins && !l->lock)
+		buf_puts(&b, ",\"new\":true");         /* people choose its name: two may take the same */
+	r.members = (struct wire_text){ b.at, b.len };
+	if (!l->first_ns)
+		l->first_ns = now;
+	id = client_post(l->client, l->client->to, &r, monotonic_ns() + CONNECT_NS);
+	buf_release(&b);
+	if (!id) {
+		pause_now(l);
 		return;
-	answer_constant(answer, ",\"token\":");
-	if (lease->lock->holder == lease)
-		buf_u64(answer, lease->lock->record->index);
+	}
+	if (!l->first_id) {
+		l->first_id = id;
+		l->asked_held = l->state == LEASE_HELD;
+	}
+	l->last_id = id;
+	l->silent = true;
+	l->next_ns = now + l->patience_ns;
+	if (l->state == LEASE_WAITS)
+		watch(l);
+}
+
+/* --- Answers --- */
+
+static void take_token(struct lease *l, const struct wire_value *token)
+{
+	if (l->state == LEASE_HELD)
+		return;
+	l->state = !l->lock || wire_u64(token, &l->token) ? LEASE_HELD : LEASE_WAITS;
+}
+
+static void refuse(struct lease *l, uint64_t code, const char *text)
+{
+	l->state = LEASE_REFUSED;
+	l->code = code;
+	snprintf(l->text, sizeof(l->text), "%s", text);
+}
+
+static void take_error(struct lease *l, const struct command *c, const struct wire_line *line)
+{
+	l->code = command_code(c, line, l->text);
+	if (l->state == LEASE_ASKED && l->code == WIRE_CRASH) {
+		/* The session is forgotten.  A second try cannot begin a second lease, as it has the same name. */
+		client_new_session(l->client);
+		l->client->seq++;
+		l->first_id = 0;
+		l->doubtful = !l->lock;
+	}
+	if (client_may_ask_again(l->code))
+		pause_now(l);
+	else if (l->state == LEASE_ASKED && l->doubtful && l->code == WIRE_ABORT)
+		refuse(l, WIRE_CRASH, "the nodes have forgotten whether an earlier try created the lease");
 	else
-		answer_constant(answer, "null");
+		l->state = LEASE_REFUSED;
 }
 
-static void answer_lease(const struct lease *lease, struct buf *answer)
+static void take_answer(struct lease *l, const struct command *c, const struct wire_line *line)
 {
-	answer_constant(answer, "\"type\":\"lease_ok\",\"index\":");
-	buf_u64(answer, lease->index);
-	lease_answer_token(lease, answer);
+	struct wire_value field[2];
+	bool began = l->state == LEASE_ASKED;
+	uint64_t token;
+
+	if (!client_is(line, began ? "lease_ok" : "keep_ok")) {
+		take_error(l, c, line);
+		return;
+	}
+	wire_body(WIRE_NAMES("index", "token"), line->body, field);
+	if (began && !wire_u64(&field[0], &l->id))
+		command_strange(c, line);
+	/* After a restore the lease may hold its lock with another token, or wait for it again. */
+	if (l->lock && l->asked_held && (!wire_u64(&field[1], &token) || token != l->token))
+		refuse(l, WIRE_PRECONDITION, "its fencing token is no longer valid");
+	else
+		take_token(l, &field[1]);
+	l->sure_ns = l->first_ns;
+	l->next_ns = l->sure_ns + interval(l);
+	l->first_ns = l->first_id = 0;
+	be_patient(l);
+	if (began && l->state == LEASE_WAITS)
+		watch(l);
 }
 
-static bool is_same(const struct lease *lease, const struct request *q)
+/*
+ * The change that gives us the lock; or the node does not remember as far back as we ask.  A node of release 0.1.0 tells of every
+ * change.
+ */
+static void take_watched(struct lease *l, const struct wire_line *line)
 {
-	struct wire_text key = lease->lock ? record_key(lease->lock->record) : (struct wire_text){ 0 };
+	struct wire_value field[2];
 
-	return lease->ttl_ms == q->ttl_ms && key.len == q->key.len && (!key.len || !memcmp(key.p, q->key.p, key.len));
+	wire_body(WIRE_NAMES("index", "value"), line->body, field);
+	if (client_is(line, "event") && wire_is(&field[1], l->name))
+		take_token(l, &field[0]);
+	else if (client_is(line, "error") && wire_u64(&field[0], &l->from))
+		l->next_ns = 0;
 }
 
-static void lease_again(struct kv *kv, uint64_t index, struct lease *lease)
+static void take(struct lease *l, const struct command *c, const struct wire_line *line)
 {
-	lease->last = index;
-	lease->due_ns = 0;
-	lease->over = false;
-	lease_set_idle(&kv->leases, lease, false);
-	kv->leases.soonest_ns = 0;
+	struct wire_value watched = client_field(line, "watch");
+	uint64_t id;
+
+	if (!wire_u64(client_is(line, "event") ? &watched : &line->in_reply_to, &id))
+		return;
+	if (id == l->watch_id)
+		take_watched(l, line);
+	else if (l->first_id && id >= l->first_id && id <= l->last_id)
+		take_answer(l, c, line);
 }
 
-void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+void lease_go_on(struct lease *l, const struct command *c)
 {
-	struct wire_text name = { .p = q->lease, .len = strlen(q->lease) };
-	struct key key = { .text = q->key, .hash = q->hash };
-	struct lease *lease = lease_find(kv, name);
-	struct record *r = key.text.p ? records_find(&kv->records, &key) : NULL;
+	struct link *link = &l->client->link;
+	struct wire_line line;
+	int rc = 0;
 
-	if (names_id(kv, q) && !lease_has_id(lease, &q->lease_id)) {
-		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
+	while (l->state != LEASE_REFUSED && link->in >= 0 && (rc = client_hear(l->client, &line, 0)) == 1)
+		take(l, c, &line);
+	if (rc < 0)
+		pause_now(l);           /* a watch is lost, too */
+	if (l->state == LEASE_REFUSED || run_now_ns() < l->next_ns)
 		return;
+	if (l->first_id) {
+		/* Perhaps another address, or another connection, leads to one that is better off. */
+		if (l->silent || link->addresses > 1)
+			link_close(link);
+		l->patience_ns = earlier(PATIENCE_MAX_NS, l->patience_ns * (1 + l->silent));
 	}
-	if (lease && q->create) {
-		answer_error(answer, WIRE_ABORT, "there is a lease of this name");
-		return;
-	}
-	if (lease && !is_same(lease, q)) {
-		answer_error(answer, WIRE_ABORT, "there is a lease of this name with another ttl or lock");
-		return;
-	}
-	if (!lease && r && !r->lock) {
-		answer_error(answer, WIRE_ABORT, "the key is there and is no lock");
-		return;
-	}
-	if (!lease && kv->leases.count == KV_LEASES_MAX) {
-		answer_error(answer, WIRE_ABORT, "there are too many leases");
-		return;
-	}
-	if (lease) {
-		lease_again(kv, index, lease);
-	} else {
-		lease = lease_new(kv, name, q->ttl_ms, index);
-		if (key.text.p && !r)
-			r = put_holder(kv, index, &key, NULL, lease);
-		if (r)
-			(void)lease_join(kv, lease, key.hash, r);       /* it is the youngest of all */
-	}
-	answer_lease(lease, answer);
-}
-
-void release_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
-{
-	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });
-
-	if (!lease || (names_id(kv, q) && !lease_has_id(lease, &q->lease_id))) {
-		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
-		return;
-	}
-	lease_end(kv, index, lease);
-	answer_constant(answer, "\"type\":\"release_ok\"");
-}
-
-/* A leader decides that a lease is over; the entry may be chosen when others lead, and the lease is kept again. */
-void expire_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
-{
-	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });
-
-	if (!*q->lease) {
-		if (!leases_idle_apply(kv, q->body))
-			leases_take_over(kv, index);
-	} else if (!lease || lease->last != q->index || kv->leases.since != q->since) {
-		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
-		return;
-	} else {
-		lease_end(kv, index, lease);
-	}
-	answer_constant(answer, "\"type\":\"expire_ok\"");
+	ask(l);
 }

@@ -1,486 +1,128 @@
 /*
- * txn: operations on several keys, all or none of them.
- *
- * They are run first on the side: each key that occurs has an entry, whose value is the record's until the txn changes
- * it.  Only when all have gone through are the entries that were changed stored, in the order of their
- * first operation.  Appends to a list are gathered behind it (struct value), so the list is not copied.
- *
- * What they bring of sessions is taken last.
- *
- * Invariant: until then nothing in the kv has changed, so texts may be slices of records.
+ * Transactions, and the commands of a machine.
  */
-#include "lib/kv/state.h"
-#include "lib/kv/op.h"
 #include "lib/base/err.h"
+#include "lib/kv/data.h"
+#include "lib/kv/lease.h"
+#include "lib/kv/source.h"
+#include "lib/base/value.h"
 
-#include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
-enum {
-	NUMBER_BYTES = 24,
-	STEP = 4,                               /* operations between two steps of records_expect */
-	AHEAD = STEP * RECORDS_STEPS,
-};
-
-struct entry {
-	struct key key;
-	struct buf canonical;           /* the key's text, where it did not come so */
-	struct record *record;          /* or NULL */
-	bool changed;
-	struct lease *lease;            /* what it goes with after a change, or NULL */
-	struct wire_text head;          /* the value, or its beginning; p NULL: missing */
-	struct buf tail;                /* what was appended, and the end of the list; or empty */
-	char number[NUMBER_BYTES];      /* a sum */
-};
-
-/* An operation that is read and whose turn comes soon. */
-struct soon {
-	struct op op;
-	struct key key;
-	struct buf canonical;
-};
-
-struct txn {
-	const struct kv *kv;
-	struct entry *entry;
-	uint32_t entries;
-	uint32_t mask;
-	uint32_t *place;                /* by hash, mask + 1: an entry's number, from 1 on; 0: free */
-	struct buf *answer;
-	size_t start;                   /* of the answer */
-	bool second;                    /* of version 2 */
-	size_t read;                    /* bytes of values in the answer */
-	uint32_t binds;
-	size_t answers;                 /* bytes that sessions bring */
-	uint64_t known;                 /* the greatest index that its client can have seen */
-	const char *session;            /* of the request; NULL: it has none */
-};
-
-/* --- Keys --- */
-
-static void txn_init(struct txn *txn, const struct kv *kv, uint32_t ops, struct buf *answer)
+/* Is the array a list of operations as a whole, `[["r","x",null],...]`?  Else it is one operation. */
+static bool is_list(const struct wire_value *value)
 {
-	uint32_t places = 2;
+	struct wire_value first;
 
-	while (places < 2 * ops)
-		places *= 2;
-	*txn = (struct txn){ .kv = kv, .mask = places - 1, .answer = answer, .start = answer->len };
-	txn->known = kv->applied;
-	txn->entry = must_malloc((ops + 1u) * sizeof(*txn->entry));
-	txn->place = must_calloc(places, sizeof(*txn->place));
+	return !value_elements(*value, &first, 1) || (first.kind == WIRE_OTHER && *first.json.p == '[');
 }
 
-static void txn_release(struct txn *txn)
+/* Appends the operations of the text, an operation or a list of them; false if it is neither, `why` where it is no JSON. */
+static bool put_operations(struct buf *b, const char *text, size_t len, struct json_scan *why)
 {
-	for (uint32_t i = 0; i < txn->entries; i++) {
-		buf_release(&txn->entry[i].canonical);
-		buf_release(&txn->entry[i].tail);
+	struct wire_value value = value_read(text, len, why), operation;
+	struct wire_walk walk;
+
+	if (value.kind != WIRE_OTHER || *value.json.p != '[')
+		return false;
+	if (!is_list(&value)) {
+		buf_puts(b, b->len ? "," : "");
+		buf_add(b, value.json.p, value.json.len);
+		return true;
 	}
-	free(txn->entry);
-	free(txn->place);
-}
-
-static bool same_key(const struct key *a, const struct key *b)
-{
-	return a->hash == b->hash && a->text.len == b->text.len && !memcmp(a->text.p, b->text.p, a->text.len);
-}
-
-static struct entry *entry_of(struct txn *txn, struct soon *soon)
-{
-	struct entry *e = &txn->entry[txn->entries];
-	uint64_t i;
-
-	for (i = soon->key.hash & txn->mask; txn->place[i]; i = (i + 1) & txn->mask) {
-		struct entry *old = &txn->entry[txn->place[i] - 1];
-
-		if (same_key(&old->key, &soon->key))
-			return old;
+	if (!wire_walk_init(&walk, value.json))
+		return false;
+	while (wire_walk_next(&walk, &operation)) {
+		buf_puts(b, b->len ? "," : "");
+		buf_add(b, operation.json.p, operation.json.len);
 	}
-	txn->place[i] = ++txn->entries;
-	e->key = soon->key;
-	e->canonical = soon->canonical;
-	soon->canonical = (struct buf){ 0 };
-	e->record = records_find(&txn->kv->records, &e->key);
-	e->changed = false;
-	e->lease = NULL;
-	e->head = e->record ? record_value(e->record) : (struct wire_text){ 0 };
-	e->tail = (struct buf){ 0 };
-	return e;
+	return true;
 }
 
-/* --- Answers --- */
-
-static bool refuse(struct txn *txn, const char *why)
+__attribute__((noreturn))
+static void refuse_stdin(const struct buf *text, size_t at, const char *why)
 {
-	txn->answer->len = txn->start;
-	answer_error(txn->answer, WIRE_ABORT, why);
-	return false;
+	size_t line = 1;
+
+	for (size_t i = 0; i < at && i < text->len; i++)
+		line += text->at[i] == '\n';
+	die(EXIT_DATA, "<stdin>:%zu: not a JSON array%s%s", line, why ? ": " : "", why ? why : "");
 }
 
-/* The key of a lock, which only leases change.  Of a thousand operations people have to find the one. */
-static bool refuse_lock(struct txn *txn, const struct op *op)
+/* A list of operations, over lines as it likes, or one operation a line. */
+static void put_stdin(struct buf *b, const struct command *c)
 {
-	struct buf why = { 0 };
+	struct text_decoder decoder = { 0 };
+	struct buf text = { 0 };
+	struct json_scan all, one;
 
-	answer_shown(&why, op->json);
-	buf_puts(&why, ": " ANSWER_LOCK);
-	buf_putc(&why, '\0');
-	(void)refuse(txn, why.at);
-	buf_release(&why);
-	return false;
-}
-
-static void add_value(struct buf *out, const struct entry *e)
-{
-	answer_text(out, e->head);
-	if (e->tail.len)
-		buf_add(out, e->tail.at, e->tail.len);
-}
-
-/* `["KIND",KEY,VALUE]`, with one more element perhaps. */
-static void answer_op(struct txn *txn, const struct op *op, const struct entry *e)
-{
-	struct buf *answer = txn->answer;
-
-	if (op->kind != OP_READ && op->kind != OP_ADD) {
-		answer_text(answer, op->json);
+	source_read_text(&text, source_open(c, "-", "operations"), "-", &decoder);
+	if (put_operations(b, text.at, text.len, &all)) {
+		buf_release(&text);
 		return;
 	}
-	if (op->kind == OP_READ)
-		answer_constant(answer, "[\"r\",");
-	else
-		answer_constant(answer, "[\"add\",");
-	answer_text(answer, op->key);
-	buf_putc(answer, ',');
-	if (op->kind == OP_ADD) {
-		answer_text(answer, op->value);
-		buf_putc(answer, ',');
-	}
-	if (e->head.p)
-		add_value(answer, e);
-	else
-		answer_constant(answer, "null");
-	buf_putc(answer, ']');
-}
-
-/* --- Conditions --- */
-
-/* When it was last changed: in this txn, perhaps. */
-static uint64_t index_of(const struct txn *txn, const struct entry *e)
-{
-	return e->changed ? txn->kv->applied : e->record->index;
-}
-
-static bool is_from_future(const struct txn *txn, const struct op *op)
-{
-	return op->kind == OP_UNCHANGED && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
-}
-
-static bool holds(const struct op *op, const struct entry *e, struct wire_text found)
-{
-	if (op->kind == OP_MISSING)
-		return !found.p;
-	if (!found.p)
-		return false;
-	if (op->kind == OP_IS)
-		return canon_equal(op->value, found);
-	return !e->changed && e->record->index <= (uint64_t)op->number;
-}
-
-/* The answer to a txn whose operation `at` is a condition that does not hold. */
-static void answer_failed(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e, struct wire_text found)
-{
-	struct buf *answer = txn->answer, text = { 0 };
-
-	answer_shown(&text, op->json);
-	if (!found.p) {
-		buf_puts(&text, ": the key does not exist");
-	} else if (is_from_future(txn, op)) {
-		buf_puts(&text, ": the index is in the future");
-	} else if (op->kind == OP_UNCHANGED) {
-		buf_puts(&text, ": changed at ");
-		buf_u64(&text, index_of(txn, e));
-	} else {
-		buf_puts(&text, ": found ");
-		answer_shown(&text, found);
-	}
-	answer->len = txn->start;
-	answer_constant(answer, "\"type\":\"error\",\"code\":22,\"text\":");
-	wire_put_string(answer, text.at, text.len);
-	answer_constant(answer, ",\"operation\":");
-	buf_u64(answer, at);
-	if (found.p) {
-		answer_constant(answer, ",\"found\":");
-		answer_text(answer, found);
-		answer_constant(answer, ",\"index\":");
-		buf_u64(answer, index_of(txn, e));
+	for (const char *p = text.at, *end = p + text.len, *newline; p < end; p = newline + 1) {
+		newline = memchr(p, '\n', (size_t)(end - p));
+		if (!newline)
+			newline = end;
+		if (value_is_blank(p, (size_t)(newline - p)) || put_operations(b, p, (size_t)(newline - p), &one))
+			continue;
+		/* Not even the first is one: a list over several lines, wrong further on. */
+		if (!b->len && one.error)
+			refuse_stdin(&text, all.at, all.error);
+		refuse_stdin(&text, (size_t)(p - text.at), one.error);
 	}
 	buf_release(&text);
 }
 
-static bool check(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e)
+enum exit_status command_txn(struct command *c)
 {
-	struct wire_text found = e->head;
-	struct buf whole = { 0 };
-	bool good;
+	struct buf operations = { 0 }, b = { 0 };
+	struct wire_line answer;
+	struct wire_value done, operation;
+	struct wire_walk walk;
+	struct json_scan why;
+	enum exit_status status;
 
-	if (e->tail.len) {
-		add_value(&whole, e);
-		found = (struct wire_text){ .p = whole.at, .len = whole.len };
+	for (size_t i = 0; i < c->operands; i++)
+		if (!put_operations(&operations, c->operand[i], strlen(c->operand[i]), &why))
+			die_usage("'%s': not a JSON array", c->operand[i]);
+	if (!c->operands && !c->addresses)
+		die_usage("txn: standard input is the connection, so the operations must be operands");
+	if (!c->operands)
+		put_stdin(&operations, c);
+	buf_puts(&b, "\"txn\":[");
+	buf_add(&b, operations.at, operations.len);
+	buf_putc(&b, ']');
+	buf_release(&operations);
+	lease_put_guard(&b, c);
+	status = data_ask(c, "txn", true, &b, "txn_ok", &answer);
+	if (status)
+		return status;
+	done = data_member(c, &answer, "txn");
+	if (!wire_walk_init(&walk, done.json))
+		command_strange(c, &answer);
+	while (wire_walk_next(&walk, &operation)) {
+		value_print(&operation, true, true);
+		putchar('\n');
 	}
-	good = holds(op, e, found) && !is_from_future(txn, op);
-	if (!good)
-		answer_failed(txn, at, op, e, found);
-	buf_release(&whole);
-	return good;
+	return EXIT_DONE;
 }
 
-/* --- Changes: NULL, or why the txn is refused --- */
-
-/* The list without its end: the bracket and white space. */
-static struct wire_text open_list(struct wire_text list)
+enum exit_status command_apply(struct command *c)
 {
-	list.len--;
-	while (list.len > 1 && (unsigned char)list.p[list.len - 1] <= ' ')
-		list.len--;
-	return list;
-}
+	struct wire_line answer;
+	struct buf b = { 0 };
+	enum exit_status status;
 
-static void set(struct entry *e, struct wire_text value)
-{
-	e->head = value;
-	e->tail.len = 0;
-}
-
-static const char *append(struct entry *e, const struct op *op)
-{
-	if (!e->head.p)
-		set(e, (struct wire_text){ .p = "[]", .len = 2 });
-	if (*e->head.p != '[')
-		return "append to a value that is no list";
-	if (e->head.len + e->tail.len + op->value.len + 2 > KV_VALUE_BYTES_MAX)
-		return "append to a list that would be too long";
-	if (e->tail.len)
-		e->tail.len--;
+	if (c->operands != !c->from)
+		die_usage("apply takes COMMAND, or --from FILE");
+	buf_puts(&b, "\"command\":");
+	if (c->from)
+		data_put_file(&b, c);
 	else
-		e->head = open_list(e->head);
-	if (e->tail.len || e->head.len > 1)
-		buf_putc(&e->tail, ',');
-	buf_add(&e->tail, op->value.p, op->value.len);
-	buf_putc(&e->tail, ']');
-	return NULL;
-}
-
-static const char *add(struct entry *e, const struct op *op)
-{
-	const struct wire_value value = { .kind = WIRE_NUMBER, .json = e->head };       /* if it is one */
-	int64_t sum = 0;
-
-	if (e->head.p && !wire_i64(&value, &sum))
-		return "add to a value that is no whole number of at most 2^53";
-	sum += op->number;
-	if (sum > (int64_t)WIRE_NUMBER_MAX || sum < -(int64_t)WIRE_NUMBER_MAX)
-		return "add to a sum beyond 2^53";
-	set(e, (struct wire_text){ .p = e->number, .len = (size_t)snprintf(e->number, NUMBER_BYTES, "%lld", (long long)sum) });
-	return NULL;
-}
-
-static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
-{
-	struct wire_value value = { .kind = WIRE_STRING, .json = op->value, .escaped = true };
-
-	if (!e->head.p)
-		return "bind a key that does not exist";
-	e->lease = lease_named(txn->kv, &value);
-	if (!e->lease)
-		return ANSWER_NO_LEASE;
-	/* Perhaps some of them are bound to it already, or to another: a txn is short beside the limit. */
-	return e->lease->bound_count + ++txn->binds > KV_LEASE_KEYS_MAX ? "too many keys are bound to the lease" : NULL;
-}
-
-static const char *change(struct txn *txn, struct entry *e, const struct op *op)
-{
-	e->changed = true;
-	e->lease = NULL;
-	switch (op->kind) {
-	case OP_WRITE:
-		set(e, op->value);
-		return NULL;
-	case OP_DELETE:
-		set(e, (struct wire_text){ 0 });
-		return NULL;
-	case OP_APPEND:
-		return append(e, op);
-	case OP_ADD:
-		return add(e, op);
-	default:
-		return bind(txn, e, op);
-	}
-}
-
-/* --- Sessions --- */
-
-static struct wire_value session_name(const struct op *op)
-{
-	return (struct wire_value){ .kind = WIRE_STRING, .json = op->key, .escaped = true };
-}
-
-/* Nothing in the state can speak against it, but the txn's own session is in use. */
-static bool run_session(struct txn *txn, const struct op *op)
-{
-	char id[KV_SESSION_ID_BYTES_MAX + 1];
-	const struct wire_value name = session_name(op);
-
-	txn->answers += op->value.len;
-	if (txn->answers > KV_TXN_SESSIONS_BYTES_MAX)
-		return refuse(txn, "the answers of its sessions are too long");
-	if (txn->session && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX) && !strcmp(id, txn->session))
-		return refuse(txn, "the session is that of the request itself");
-	answer_text(txn->answer, op->json);
-	return true;
-}
-
-static void merge_sessions(struct kv *kv, uint64_t index, const struct request *q)
-{
-	char id[KV_SESSION_ID_BYTES_MAX + 1];
-	struct wire_walk walk;
-	const char *fault;
-	struct op op;
-
-	for (bool more = wire_walk_init(&walk, q->txn); more && op_next(&walk, &op, &fault); ) {
-		struct wire_value name = session_name(&op);
-
-		if (op.kind == OP_SESSION && wire_string(&name, id, KV_SESSION_ID_BYTES_MAX))
-			session_merge(&kv->sessions, index, id, (uint64_t)op.number, op.value);
-	}
-}
-
-/* --- All of them --- */
-
-/* What was sent comes back at any length; but release 0.1.0 counts it, and has to give the same answers. */
-static bool is_too_long(const struct txn *txn, const struct op *op, const struct entry *e)
-{
-	size_t more = op->json.len + (op->kind == OP_READ ? e->head.len + e->tail.len : 0);
-
-	/* A reply has to fit into a line between nodes, which has room for a request and a little more. */
-	if (txn->kv->version >= 3 && txn->read > KV_TXN_BYTES_MAX / 8 &&
-	    txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX)
-		return true;
-	return (txn->second ? txn->read : txn->answer->len - txn->start + more) > KV_TXN_BYTES_MAX;
-}
-
-/* Runs the operation and adds it to the answer; false: the answer says why not. */
-static bool op_run(struct txn *txn, uint32_t at, struct soon *soon)
-{
-	const struct op *op = &soon->op;
-	const char *refusal = NULL;
-	struct entry *e;
-
-	if (op->kind == OP_SESSION)
-		return run_session(txn, op);
-	e = entry_of(txn, soon);
-	if (op->kind == OP_READ)
-		txn->read += e->head.len + e->tail.len;
-	/* Before the value is added: a txn may read a large one many times. */
-	if (is_too_long(txn, op, e))
-		return refuse(txn, "the answer would be too long");
-	if (op->kind >= OP_IS && !check(txn, at, op, e))
-		return false;
-	if (op_changes(op) && e->record && e->record->lock)
-		return refuse_lock(txn, op);
-	if (op_changes(op))
-		refusal = change(txn, e, op);
-	if (refusal)
-		return refuse(txn, refusal);
-	answer_op(txn, op, e);
-	return true;
-}
-
-static void read_soon(const struct txn *txn, struct wire_walk *walk, struct soon *soon)
-{
-	const char *fault;
-	bool more = op_next(walk, &soon->op, &fault);
-
-	assert(more && !fault);
-	soon->canonical = (struct buf){ 0 };
-	soon->key = key_make(&txn->kv->records, canon(soon->op.key, &soon->canonical));
-}
-
-/* What an operation will look at is on its way from memory while those before it are run. */
-static bool txn_run(struct txn *txn, const struct request *q)
-{
-	struct soon soon[AHEAD + 1];
-	struct wire_walk walk;
-	bool good = wire_walk_init(&walk, q->txn);
-
-	assert(good);
-	if (!lease_guard(txn->kv, q, txn->answer))
-		return false;
-	txn->second = q->second;
-	txn->session = q->seq ? q->session : NULL;
-	answer_constant(txn->answer, "\"type\":\"txn_ok\",\"txn\":[");
-	for (uint32_t i = 0, read = 0; i < q->ops; i++) {
-		for (; read < q->ops && read <= i + AHEAD; read++)
-			read_soon(txn, &walk, &soon[read % (AHEAD + 1)]);
-		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS; step++, at -= STEP)
-			if (at < q->ops)
-				records_expect(&txn->kv->records, soon[at % (AHEAD + 1)].key.hash, step);
-		if (i && good)
-			buf_putc(txn->answer, ',');
-		good = good && op_run(txn, i, &soon[i % (AHEAD + 1)]);
-		buf_release(&soon[i % (AHEAD + 1)].canonical);
-	}
-	if (good)
-		buf_putc(txn->answer, ']');
-	return good;
-}
-
-static void store(struct kv *kv, uint64_t index, const struct entry *e)
-{
-	struct value value = { .head = e->head, .tail = { .p = e->tail.at, .len = e->tail.len } };
-	struct record *r = e->record;
-
-	if (e->head.p)
-		r = state_put(kv, index, &e->key, r, value);
-	else if (r)
-		state_delete(kv, index, &e->key, r);
-	if (e->lease)
-		lease_bind(kv, e->lease, e->key.hash, r);
-}
-
-static void store_all(struct kv *kv, uint64_t index, const struct txn *txn)
-{
-	for (uint32_t i = 0; i < txn->entries; i++) {
-		/* In a long txn they have left the cache since they were found. */
-		for (uint32_t step = 0, at = i + AHEAD; step < RECORDS_STEPS; step++, at -= STEP)
-			if (at < txn->entries)
-				records_expect(&kv->records, txn->entry[at].key.hash, step);
-		if (txn->entry[i].changed)
-			store(kv, index, &txn->entry[i]);
-	}
-}
-
-void txn_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
-{
-	struct txn txn;
-
-	txn_init(&txn, kv, q->ops, answer);
-	txn.known = index - 1;
-	if (txn_run(&txn, q)) {
-		store_all(kv, index, &txn);
-		if (txn.answers)
-			merge_sessions(kv, index, q);
-	}
-	txn_release(&txn);
-}
-
-void txn_answer(const struct kv *kv, const struct request *q, struct buf *answer)
-{
-	struct txn txn;
-
-	txn_init(&txn, kv, q->ops, answer);
-	/* Refused or not: the answer says it. */
-	(void)txn_run(&txn, q);
-	txn_release(&txn);
+		value_put(&b, c->operand[0], !c->raw);
+	status = data_ask(c, "apply", true, &b, "apply_ok", &answer);
+	return status ? status : data_print_member(c, &answer, "result");
 }

@@ -10,7 +10,7 @@
 #ifndef LINCHECK_JUDGE_H
 #define LINCHECK_JUDGE_H
 
-#include "lib/history/history.h"
+#include "lib/lincheck/history/history.h"
 
 #include <stdio.h>
 
@@ -50,7 +50,7 @@ struct judge_contradiction {
 	uint32_t steps;
 	bool least;                     /* none of the members can be left out; else there was not enough time or memory */
 	char *why;                      /* of an object: the sentence, allocated; else NULL */
-	bool any_time;                  /* others may happen at any time; else from their call to their return (lib/lin/lin.h) */
+	bool any_time;                  /* others may happen at any time; else from their call to their return (lib/core/lin/lin.h) */
 };
 
 struct judge_order {

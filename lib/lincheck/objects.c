@@ -1,6 +1,6 @@
 /* objects: a key through its model and the checkers for objects: by its values where that decides, else by search. */
 #include "lib/lincheck/objects.h"
-#include "lib/model/model.h"
+#include "lib/lincheck/model/model.h"
 
 #include "lib/base/err.h"
 

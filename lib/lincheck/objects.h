@@ -1,5 +1,5 @@
 /*
- * objects: inside the judge module, keys that are no registers but sets, queues, locks and so on (lib/model): how they are judged
+ * objects: inside the judge module, keys that are no registers but sets, queues, locks and so on (lib/lincheck/model): how they are judged
  * and told.
  *
  * A contradiction's members are places in history_calls(history, key), and so are those of an order.
@@ -9,7 +9,7 @@
 
 #include "lib/lincheck/deed.h"
 #include "lib/lincheck/inside.h"
-#include "lib/model/model.h"
+#include "lib/lincheck/model/model.h"
 
 /* Is this a history of objects?  Then its keys have history_calls, and no history_ops. */
 static inline bool objects_in(const struct history *h)

@@ -1,6 +1,6 @@
 /* What an operation of an object did, in words and as JSON. */
 #include "lib/lincheck/objects.h"
-#include "lib/json/cursor.h"
+#include "lib/base/json/cursor.h"
 
 #include <string.h>
 

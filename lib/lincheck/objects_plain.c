@@ -3,7 +3,7 @@
  * of what was added can be, a bank whose balances are not the same in all, and a lock that two surely had at one moment.
  */
 #include "lib/lincheck/objects.h"
-#include "lib/json/cursor.h"
+#include "lib/base/json/cursor.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  */
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
-#include "lib/json/cursor.h"
+#include "lib/base/json/cursor.h"
 
 #include "lib/base/err.h"
 

@@ -10,7 +10,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/line.h"
-#include "lib/history/foreign.h"
+#include "lib/lincheck/history/foreign.h"
 
 #define MS_NS UINT64_C(1000000)
 

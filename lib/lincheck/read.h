@@ -4,7 +4,7 @@
 #ifndef LINCHECK_READ_H
 #define LINCHECK_READ_H
 
-#include "lib/history/history.h"
+#include "lib/lincheck/history/history.h"
 
 enum reading { READ_WELL, READ_BAD, READ_LATE, READ_NO_MEMORY };
 

@@ -3,8 +3,8 @@
 #include "lib/base/visible.h"
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/why.h"
-#include "lib/json/text.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/text.h"
+#include "lib/base/json/wire.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /*
- * backup: the state as a file for somebody who keeps it (lib/store/backup.h), in pieces, while the node goes on.
+ * backup: the state as a file for somebody who keeps it (lib/format/log/backup.h), in pieces, while the node goes on.
  *
  * It is a snapshot, with a header of its own in place of the first record, and before the last one what the protocol keeps
  * beside the log.  Whoever asks for one waits until all is applied that was committed when the request came ("stale":true: not
@@ -9,7 +9,7 @@
  * One that nobody reads from for a while goes, and so does the one unread for longest where there are too many; the next request
  * for it is refused, and its reader begins a new one.
  */
-#include "lib/store/backup.h"
+#include "lib/format/log/backup.h"
 #include "lib/base/clock.h"
 #include "lib/node/inside.h"
 

@@ -2,9 +2,9 @@
 #ifndef NODE_COMMAND_H
 #define NODE_COMMAND_H
 
-#include "lib/json/value.h"
-#include "lib/json/wire.h"
-#include "lib/kv/kv.h"
+#include "lib/base/json/value.h"
+#include "lib/base/json/wire.h"
+#include "lib/node/keys/kv.h"
 
 static inline bool command_is_mark(struct wire_text json)
 {

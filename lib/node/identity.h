@@ -3,7 +3,7 @@
 #define NODE_IDENTITY_H
 
 #include "lib/base/buf.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 struct node;
 

@@ -357,7 +357,7 @@ void watch_release(struct node *);
 void apply_turn(struct node *);
 bool apply_behind(const struct node *);
 
-/* --- passed.c: for lib/kv, which always answers, all of it says that there is nothing to decide --- */
+/* --- passed.c: for lib/node/keys, which always answers, all of it says that there is nothing to decide --- */
 /* What the committed entries say that were not looked at yet. */
 void passed_look(struct node *);
 /* The machine is given entries up to here. */

@@ -20,7 +20,7 @@
  *   state passes over the ends that leaders before it proposed.  It answers a keep when that one is applied.
  *
  * If each leader counted the full time again, frequent changes of leader would keep a lease for ever.  So from
- * version 3 on, when no older node can lead, leaders add up their time in the log (lib/kv/lease_idle.c):
+ * version 3 on, when no older node can lead, leaders add up their time in the log (lib/node/keys/lease_idle.c):
  *
  * - The takeover entry marks all leases idle.  While any is, the leader logs how long ago it applied that entry.  The
  *   next leader deducts this time from the leases that are still idle.
@@ -32,7 +32,7 @@
  * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does
  * the time between a lease's last keep and the next takeover.
  */
-#include "lib/kv/lease.h"
+#include "lib/node/keys/lease.h"
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };

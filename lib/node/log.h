@@ -13,9 +13,9 @@
 #ifndef NODE_LOG_H
 #define NODE_LOG_H
 
-#include "lib/base/knob.h"
-#include "lib/json/wire.h"
-#include "lib/store/store.h"
+#include "lib/core/kit/knob.h"
+#include "lib/base/json/wire.h"
+#include "lib/format/log/store.h"
 
 #define LOG_MARK_ENTRIES KNOB(LOG_MARK_ENTRIES, 64)
 #define LOG_BLOCK_BYTES KNOB(LOG_BLOCK_BYTES, 1 << 16)

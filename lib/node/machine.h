@@ -1,13 +1,13 @@
 /*
- * machine: the replicated state machine as the runtime drives it: lib/kv, or any program (--machine).
+ * machine: the replicated state machine as the runtime drives it: lib/node/keys, or any program (--machine).
  *
  * Commands are applied in the order of the log.  A machine answers at once or later, always in order.
  */
 #ifndef NODE_MACHINE_H
 #define NODE_MACHINE_H
 
-#include "lib/json/wire.h"
-#include "lib/kv/kv.h"
+#include "lib/base/json/wire.h"
+#include "lib/node/keys/kv.h"
 
 #include <jansson.h>
 

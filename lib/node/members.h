@@ -6,7 +6,7 @@
 #ifndef NODE_MEMBERS_H
 #define NODE_MEMBERS_H
 
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 #include <jansson.h>
 

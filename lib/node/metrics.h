@@ -20,7 +20,7 @@
 #ifndef NODE_METRICS_H
 #define NODE_METRICS_H
 
-#include "lib/store/store.h"
+#include "lib/format/log/store.h"
 
 #include <jansson.h>
 

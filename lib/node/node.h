@@ -11,7 +11,7 @@
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
 
-#include "lib/base/knob.h"
+#include "lib/core/kit/knob.h"
 #include "lib/node/protocol.h"
 
 #include <stdbool.h>
@@ -57,7 +57,7 @@ struct node_options {
 	bool lease_reads;
 	uint64_t seed;
 	bool seeded;                    /* else one is drawn */
-	const char *machine;            /* a command for sh, or NULL: lib/kv */
+	const char *machine;            /* a command for sh, or NULL: lib/node/keys */
 	uint64_t machine_timeout_ns;
 	const char *metrics;            /* a file, or NULL */
 	uint64_t metrics_every_ns;

@@ -2,7 +2,7 @@
 #include "lib/node/options.h"
 #include "lib/base/err.h"
 #include "lib/base/duration.h"
-#include "lib/json/text.h"
+#include "lib/base/json/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #define NODE_QUEUE_H
 
 #include "lib/base/buf.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -10,7 +10,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
-#include "lib/store/backup.h"
+#include "lib/format/log/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>

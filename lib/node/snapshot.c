@@ -10,8 +10,8 @@
  * room for the snapshot), another thread checks and names it, and the machine loads it.
  */
 #include "lib/base/err.h"
-#include "lib/json/scan.h"
-#include "lib/json/text.h"
+#include "lib/base/json/scan.h"
+#include "lib/base/json/text.h"
 #include "lib/node/inside.h"
 
 #include <stdlib.h>

@@ -15,7 +15,7 @@
  * Invariant: watches that are not behind have the same place.
  */
 #include "lib/base/err.h"
-#include "lib/kv/filter.h"
+#include "lib/node/keys/filter.h"
 #include "lib/node/inside.h"
 
 #include <stdlib.h>

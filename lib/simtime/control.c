@@ -1,7 +1,7 @@
-/* control: under netfault --virtual: when time passes, and what comes on stdin (lib/simtime/virtual.h). */
+/* control: under netfault --virtual: when time passes, and what comes on stdin (lib/format/virtual.h). */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
-#include "lib/simtime/virtual.h"
+#include "lib/format/virtual.h"
 
 #include <errno.h>
 #include <fcntl.h>

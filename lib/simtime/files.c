@@ -7,7 +7,7 @@
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
-#include "lib/simtime/virtual.h"
+#include "lib/format/virtual.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,13 +1,13 @@
 /*
- * journal: --lose-unsynced: what the program does to files is noted in the journal of lib/unsynced: data, lengths and flushes
+ * journal: --lose-unsynced: what the program does to files is noted in the journal of lib/format/unsynced: data, lengths and flushes
  * before the call, names behind it.
  *
  * A flush is noted and not made: only a crash of the process is to be survived, which the kernel's memory does anyway.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
-#include "lib/unsynced/journal.h"
-#include "lib/unsynced/unsynced.h"
+#include "lib/format/unsynced/journal.h"
+#include "lib/format/unsynced/unsynced.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* spacetime_fault: a fault in a few words: "partition n1,n2 | n3", "n1>n2 loss=0.3 delay=50ms", "skew +5s". */
-#include "lib/fault/fault.h"
-#include "lib/plan/plan.h"
+#include "lib/core/fault/fault.h"
+#include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
 /* "n1,n2|n3" with space around the bars. */

@@ -8,7 +8,7 @@
  */
 #include <stdlib.h>
 
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
 enum { GROUPS_MAX = 6 };        /* of a partition; further ones look like the last */

@@ -8,7 +8,7 @@
 #ifndef SPACETIME_SPACETIME_H
 #define SPACETIME_SPACETIME_H
 
-#include "lib/trace/trace.h"
+#include "lib/format/trace/trace.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -9,7 +9,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
 enum { TIME_COLUMNS = 12, NAME_COLUMNS = 8, ARROW_COLUMNS = 3, WHAT_COLUMNS = 20 };

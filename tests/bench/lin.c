@@ -1,5 +1,5 @@
 /*
- * lin: makes a history of one key from a seed (tests/unit/lin_make.h), and measures how long lib/lin takes to judge it, or prints
+ * lin: makes a history of one key from a seed (tests/unit/lin_make.h), and measures how long lib/core/lin takes to judge it, or prints
  * it for other judges.
  *
  *     lin [--ops N] [--seed N] [--clients N] [--values N] [--reads PERCENT] [--cas PERCENT] [--deletes PERCENT]

@@ -49,7 +49,7 @@ hosts_prepare() {
 	mkdir -p "$dir/package"
 	cp -r "$1" "$dir/package/bin"
 	cp -r "$1/../share" "$dir/package/share"
-	cp -r "$BATS_TEST_DIRNAME/../../lib/host" "$dir/package/host"
+	cp -r "$BATS_TEST_DIRNAME/../../lib/share/host" "$dir/package/host"
 	cp "$here/apt" "$here/systemctl" "$dir/package"
 	ssh-keygen -q -t ed25519 -N '' -f "$dir/key"
 }

@@ -23,7 +23,7 @@ from_build() {
 	for tool in "$top"/cmd/*.c; do
 		[ -x "$prefix/bin/$(basename "$tool" .c)" ]
 	done
-	for file in "$top"/cmd/faultline-* "$top"/lib/host/*; do
+	for file in "$top"/cmd/faultline-* "$top"/lib/share/host/*; do
 		[ -e "$file" ] || continue
 		name=$(basename "$file")
 		case $file in

@@ -20,13 +20,13 @@ setup() {
 }
 
 @test "a mutant that does not apply, or does not say what it is, is a failure" {
-	mkdir -p "$BATS_TEST_TMPDIR/tests" "$BATS_TEST_TMPDIR/lib/raft"
+	mkdir -p "$BATS_TEST_TMPDIR/tests" "$BATS_TEST_TMPDIR/lib/core/raft"
 	cp -r tests/mutants "$BATS_TEST_TMPDIR/tests/"
 	cd "$BATS_TEST_TMPDIR"
-	cp "$top/lib/raft/recv_vote.c" lib/raft/
+	cp "$top/lib/core/raft/recv_vote.c" lib/core/raft/
 	run tests/mutants/run -n raft-vote-twice
 	assert_success
-	sed -i 's/^	return reply;$/	return reply; /; s/raft_log_is_current/raft_log_is_new/' lib/raft/recv_vote.c
+	sed -i 's/^	return reply;$/	return reply; /; s/raft_log_is_current/raft_log_is_new/' lib/core/raft/recv_vote.c
 	run tests/mutants/run -n raft-vote-twice
 	assert_failure 1
 	assert_output "not ok - raft-vote-twice: the patch does not apply"

@@ -111,7 +111,7 @@ setup() {
 }
 
 @test "every script of an example has at most 60 lines, and says what it is" {
-	for script in "$top"/lib/examples/*; do
+	for script in "$top"/lib/share/examples/*; do
 		[ "$(wc -l <"$script")" -le 60 ] || { echo "too long: $script"; return 1; }
 		run "$script" --help </dev/null
 		[[ $status$output == "0${script##*/}: "* ]] || { echo "$script says: $output"; return 1; }

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/history/foreign.h"
-#include "lib/history/history.h"
-#include "lib/json/text.h"
+#include "lib/lincheck/history/foreign.h"
+#include "lib/lincheck/history/history.h"
+#include "lib/base/json/text.h"
 
 enum { MEMORY_SMALL = 20000 };
 

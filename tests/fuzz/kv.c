@@ -1,14 +1,14 @@
 /*
- * libFuzzer: whatever bodies come, lib/kv answers with JSON, the same with any seed and by way of a snapshot; and
+ * libFuzzer: whatever bodies come, lib/node/keys answers with JSON, the same with any seed and by way of a snapshot; and
  * whatever lines are taken for a snapshot, what they make is a state as any other.
  *
  * An input is lines.  One that is a body once it stands in an envelope is a command; any other may be a line
  * of a snapshot.  A snapshot begins at the first line that starts with '#', and goes on with one slice a command.
  */
-#include "lib/kv/filter.h"
-#include "lib/kv/kv.h"
-#include "lib/json/scan.h"
-#include "lib/json/wire.h"
+#include "lib/node/keys/filter.h"
+#include "lib/node/keys/kv.h"
+#include "lib/base/json/scan.h"
+#include "lib/base/json/wire.h"
 
 #include <stdio.h>
 #include <stdlib.h>

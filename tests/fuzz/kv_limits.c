@@ -1,13 +1,13 @@
 /*
- * libFuzzer: lib/kv with tiny limits (lib/base/knob.h).  The input chooses well-formed commands of every kind for two
+ * libFuzzer: lib/node/keys with tiny limits (lib/core/kit/knob.h).  The input chooses well-formed commands of every kind for two
  * groups, retries of earlier requests, snapshots, and the steps of a key move.
  *
  * Checks: every reply is JSON; a twin that comes from snapshots gives the same replies and has the same fingerprint; a
  * stamped request runs at most once, and does not get error 14 after it has run.
  */
-#include "lib/json/scan.h"
-#include "lib/json/wire.h"
-#include "lib/kv/kv.h"
+#include "lib/base/json/scan.h"
+#include "lib/base/json/wire.h"
+#include "lib/node/keys/kv.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/json/text.h"
-#include "lib/plan/plan.h"
+#include "lib/base/json/text.h"
+#include "lib/format/plan/plan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
  * An input is a path, a newline, a line.  The places where the two differ on
  * purpose (scan.h) are made equal first: see oracle() and check_line().
  */
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 #include <jansson.h>
 #include <stdint.h>

@@ -11,7 +11,7 @@
  * Nothing crashes.  What is read stands in the files with its checksum, in their order; of a damaged log it is what
  * was written, from the first record on without a gap, or it is corruption.  A log that was read can go on.
  */
-#include "lib/store/inside.h"
+#include "lib/format/log/inside.h"
 
 #include <assert.h>
 #include <dirent.h>

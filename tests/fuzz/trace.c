@@ -3,7 +3,7 @@
  * with all that their kind needs.  Those about messages are written and read again, and are the same.
  * The replay of the same bytes has a fate for every message it took.
  */
-#include "lib/trace/trace.h"
+#include "lib/format/trace/trace.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -2,12 +2,12 @@
  * libFuzzer: lines come out of the reader whole however the bytes arrive, and wire_parse and jansson
  * take the same of them and find the same in them.
  *
- * An input is the size of a read (one byte), then the bytes.  Besides what lib/json/scan.h lists, wire
+ * An input is the size of a read (one byte), then the bytes.  Besides what lib/base/json/scan.h lists, wire
  * differs from jansson in what it wants of an envelope: see is_message().  A refused line that can be
  * answered is answered, and the answer is a message.
  */
 #include "lib/base/line.h"
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 #include <jansson.h>
 #include <stdint.h>

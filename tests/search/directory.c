@@ -1,6 +1,6 @@
 /* What happens to the directory of a node from outside: a power failure, damage, removal. */
 #include "lib/base/err.h"
-#include "lib/store/record.h"
+#include "lib/format/log/record.h"
 #include "tests/search/world.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* The store as faultline-protocol(7) describes it: keys, lists and leases. It shares no code with lib/kv. */
+/* The store as faultline-protocol(7) describes it: keys, lists and leases. It shares no code with lib/node/keys. */
 #include "lib/base/err.h"
 #include "tests/search/judge.h"
 

@@ -2,7 +2,7 @@
  * A plan is the text that determines a run:
  *
  *     set paxos 1                        a setting of the list below
- *     knob KV_SESSIONS_MAX 4             a limit of the nodes (lib/base/knob.h)
+ *     knob KV_SESSIONS_MAX 4             a limit of the nodes (lib/core/kit/knob.h)
  *     120500 crash n1,n2 300             at this microsecond, an action of actions.c
  *
  * Any line can be left out, which is how a plan is shrunk. An action does nothing where the manual forbids it.

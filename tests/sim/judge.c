@@ -1,14 +1,14 @@
 /*
  * judge: is what the clients saw linearizable?
  *
- *	keys            each a history for lib/lin, and each of CASPaxos's registers: a change that was refused is a read of what
+ *	keys            each a history for lib/core/lin, and each of CASPaxos's registers: a change that was refused is a read of what
  *	                was there instead
  *	lists           only ever appended to: each read is the beginning of every longer one, holds nothing twice and nothing
  *	                that nobody appended, and what was over before another thing began stands before it
  *	counters, locks judge_locks.c
  *	synods          one value, which somebody proposed before it was told
  */
-#include "lib/lin/lin.h"
+#include "lib/core/lin/lin.h"
 #include "tests/sim/world.h"
 
 #include <assert.h>

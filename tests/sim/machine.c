@@ -1,5 +1,5 @@
 /*
- * machine: what stands on a node's log: the store (lib/kv), the requests of clients and the reads that wait, snapshots.
+ * machine: what stands on a node's log: the store (lib/node/keys), the requests of clients and the reads that wait, snapshots.
  *
  * Commands are applied as they are committed; a request is answered by the node that it came to, if that did not crash since.
  * A snapshot is taken in slices while commands go on being applied, and is on the disk when it is whole and all that was in the log

@@ -1,5 +1,5 @@
 /*
- * net: what befalls a message, as lib/fault has it: the fate of message n of a link is a draw of that number, whatever else goes on.
+ * net: what befalls a message, as lib/core/fault has it: the fate of message n of a link is a draw of that number, whatever else goes on.
  *
  * A plan may say instead what befalls single messages (SIM_FATE); all others then come through, after the usual delay.
  */

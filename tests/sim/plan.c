@@ -151,7 +151,7 @@ static void draw_ops(struct sim_plan *p)
 
 /* --- Faults --- */
 
-/* As the nemesis of lib/fault strikes, with all that it draws filled in. */
+/* As the nemesis of lib/core/fault strikes, with all that it draws filled in. */
 static void draw_strikes(struct sim_plan *p, struct die *d)
 {
 	static const char *const names[] = { "n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8", "n9" };

@@ -14,7 +14,7 @@
  *	1700000 flood leader 10                         so many entries
  *	0 fate n1>n2 17 lost                            the link's 17th message; or `after 120000 [150000]`: its copies' delays
  */
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 #include "tests/sim/sim.h"
 
 #include <assert.h>

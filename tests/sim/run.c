@@ -164,7 +164,7 @@ static void begin(const struct sim_intent *i)
 	}
 }
 
-/* --- Faults, as lib/fault has them --- */
+/* --- Faults, as lib/core/fault has them --- */
 
 static void each_node(const struct fault_order *o, void (*f)(int))
 {

@@ -18,7 +18,7 @@
 #ifndef TESTS_SIM_SIM_H
 #define TESTS_SIM_SIM_H
 
-#include "lib/fault/fault.h"
+#include "lib/core/fault/fault.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -49,7 +49,7 @@ enum sim_f {
 };
 
 enum sim_kind {
-	SIM_FAULT,                      /* order: partition, isolate, link, crash, pause, with for_ns; as lib/fault does them */
+	SIM_FAULT,                      /* order: partition, isolate, link, crash, pause, with for_ns; as lib/core/fault does them */
 	SIM_CRASH,                      /* node, for_ns */
 	SIM_WIPE,                       /* node, for_ns: a crash that the disk does not survive; where the protocol can stand it */
 	SIM_DRIFT,                      /* node: from now on its clock runs `ppm` millionths as fast as time */

@@ -15,7 +15,7 @@
 #define TESTS_SIM_WORLD_H
 
 #include "lib/base/buf.h"
-#include "lib/kv/kv.h"
+#include "lib/node/keys/kv.h"
 #include "tests/sim/sim.h"
 
 #include <inttypes.h>

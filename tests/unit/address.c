@@ -1,4 +1,4 @@
-/* lib/net/address: how addresses may be written. */
+/* lib/netfault/address: how addresses may be written. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "lib/net/address.h"
+#include "lib/base/address.h"
 
 static void a_url_and_a_mere_host_and_port_are_addresses_too(void **state)
 {

@@ -1,4 +1,4 @@
-/* lib/store/backup: a file that is not the whole one, byte for byte, is refused, wherever it is cut into pieces. */
+/* lib/format/log/backup: a file that is not the whole one, byte for byte, is refused, wherever it is cut into pieces. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,8 +6,8 @@
 #include <cmocka.h>
 
 #include "lib/base/buf.h"
-#include "lib/store/backup.h"
-#include "lib/store/store.h"
+#include "lib/format/log/backup.h"
+#include "lib/format/log/store.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 static void md5_words_are_little_endian(void **state)
 {

@@ -8,8 +8,8 @@
 #ifndef UNIT_COMPAT_RIG_H
 #define UNIT_COMPAT_RIG_H
 
-#include "lib/ring/hash.h"
-#include "lib/ring/ketama.h"
+#include "lib/core/ring/hash.h"
+#include "lib/core/ring/ketama.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* lib/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
+/* lib/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
 #include "tests/unit/distinct_rig.h"
 
 enum { SEEDS = 40000, MANY = 300000 };

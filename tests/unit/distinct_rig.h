@@ -1,4 +1,4 @@
-/* What tests of lib/object/distinct.h and repeated.h share: small random histories, and a judge that tries all orders of them. */
+/* What tests of lib/core/object/distinct.h and repeated.h share: small random histories, and a judge that tries all orders of them. */
 #ifndef TESTS_UNIT_DISTINCT_RIG_H
 #define TESTS_UNIT_DISTINCT_RIG_H
 
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "lib/object/distinct.h"
+#include "lib/core/object/distinct.h"
 
 enum { OPS_MAX = 12, VALUES = 5, LIST_MAX = 8 };
 

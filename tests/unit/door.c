@@ -1,7 +1,7 @@
 /* door: what passes where, lines that are made to look like others, and that no type of nodes is forgotten. */
-#include "lib/net/router.h"
-#include "lib/node/paxos_codec.h"
-#include "lib/node/raft_codec.h"
+#include "lib/netfault/router/router.h"
+#include "lib/node/paxos/codec.h"
+#include "lib/node/raft/codec.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -240,10 +240,10 @@ static void what_nodes_say_to_each_other_is_known_here(void **state)
 	(void)state;
 	for (unsigned i = 0; (type = raft_type(i)); i++)
 		if (door_type(router_text(type)) != DOOR_BETWEEN)
-			fail_msg("lib/net/door.c does not know '%s' of Raft", type);
+			fail_msg("lib/netfault/router/door.c does not know '%s' of Raft", type);
 	for (unsigned i = 0; (type = paxos_type(i)); i++)
 		if (door_type(router_text(type)) != DOOR_BETWEEN)
-			fail_msg("lib/net/door.c does not know '%s' of Paxos", type);
+			fail_msg("lib/netfault/router/door.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
 		assert_int_equal(door_type(router_text(others[i])), DOOR_BETWEEN);
 	/* `expire` too: it is an entry, no message, and a program of somebody else may have such a request. */

@@ -1,4 +1,4 @@
-/* lib/history/edn: what forms of EDN are as JSON, and which are refused; and the same if the text comes in pieces. */
+/* lib/lincheck/history/edn: what forms of EDN are as JSON, and which are refused; and the same if the text comes in pieces. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "lib/history/edn.h"
+#include "lib/lincheck/history/edn.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -3,7 +3,7 @@
  * no program outlives its node.
  */
 #include "tests/unit/external_rig.h"
-#include "lib/node/external_program.h"
+#include "lib/node/external/program.h"
 
 #include <signal.h>
 #include <sys/wait.h>

@@ -1,5 +1,5 @@
 /* lib/node/external: a command of a session is given to the program once; which answers are kept, and for how long. */
-#include "lib/kv/session.h"
+#include "lib/node/keys/session.h"
 #include "tests/unit/external_rig.h"
 
 static void repeats(struct rig *r, bool lockstep)

@@ -1,4 +1,4 @@
-/* lib/fault's partitions: who hears whom, in every shape, one way and both, several at once. */
+/* lib/core/fault's partitions: who hears whom, in every shape, one way and both, several at once. */
 #include "tests/unit/fault_rig.h"
 
 static struct fault_net *cut_by(size_t nodes, const struct fault_order *o)

@@ -1,5 +1,5 @@
-/* lib/fault's damage: always one line, always another one, and never beyond its bytes. */
-#include "lib/fault/fault.h"
+/* lib/core/fault's damage: always one line, always another one, and never beyond its bytes. */
+#include "lib/core/fault/fault.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
-/* lib/fault's draws and numbers: streams apart from each other, values for ever, functions as libm has them. */
-#include "lib/fault/inside.h"
+/* lib/core/fault's draws and numbers: streams apart from each other, values for ever, functions as libm has them. */
+#include "lib/core/fault/inside.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* lib/fault's fates of messages: each fault as its page says, and none that moves another one's draws. */
-#include "lib/fault/fault.h"
+/* lib/core/fault's fates of messages: each fault as its page says, and none that moves another one's draws. */
+#include "lib/core/fault/fault.h"
 
 #include <math.h>
 #include <setjmp.h>

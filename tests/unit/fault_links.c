@@ -1,5 +1,5 @@
-/* lib/fault's links: which settings a link has now, whether anything happens at all; and the calm, which ends everything. */
-#include "lib/fault/inside.h"
+/* lib/core/fault's links: which settings a link has now, whether anything happens at all; and the calm, which ends everything. */
+#include "lib/core/fault/inside.h"
 #include "tests/unit/fault_rig.h"
 
 static void stars_stand_for_any_bytes(void **state)

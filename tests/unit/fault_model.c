@@ -1,5 +1,5 @@
 /*
- * lib/fault's net beside a plain model of it: orders at random, and after each the model, which knows nothing but what was
+ * lib/core/fault's net beside a plain model of it: orders at random, and after each the model, which knows nothing but what was
  * told, says who hears whom, what is in force, how long yet, and what must end next.
  */
 #include "tests/unit/fault_rig.h"

@@ -1,5 +1,5 @@
 /*
- * lib/fault's nemesis: its times, kinds and targets; that nothing else moves it; and that what was told is a plan of the
+ * lib/core/fault's nemesis: its times, kinds and targets; that nothing else moves it; and that what was told is a plan of the
  * same faults.
  */
 #include "tests/unit/fault_rig.h"

@@ -1,4 +1,4 @@
-/* lib/fault's faults of the whole: orders checked, carried out, ended; what is told, what is in force, and when. */
+/* lib/core/fault's faults of the whole: orders checked, carried out, ended; what is told, what is in force, and when. */
 #include "tests/unit/fault_rig.h"
 
 /* --- What is wrong with an order --- */

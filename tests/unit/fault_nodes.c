@@ -1,4 +1,4 @@
-/* lib/fault's nodes that come and go while faults are in force. */
+/* lib/core/fault's nodes that come and go while faults are in force. */
 #include "tests/unit/fault_rig.h"
 
 enum { HERE = 2, MOST = 8 };

@@ -1,8 +1,8 @@
-/* A net of nodes n1, n2, ... for the tests of lib/fault, and its orders as text. */
+/* A net of nodes n1, n2, ... for the tests of lib/core/fault, and its orders as text. */
 #ifndef UNIT_FAULT_RIG_H
 #define UNIT_FAULT_RIG_H
 
-#include "lib/fault/fault.h"
+#include "lib/core/fault/fault.h"
 
 #include <math.h>
 #include <setjmp.h>

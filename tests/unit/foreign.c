@@ -1,4 +1,4 @@
-/* lib/history/foreign: how histories of other programs are told apart, and their operations, however the text comes. */
+/* lib/lincheck/history/foreign: how histories of other programs are told apart, and their operations, however the text comes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "lib/history/foreign.h"
+#include "lib/lincheck/history/foreign.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

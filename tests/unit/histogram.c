@@ -1,6 +1,6 @@
-/* lib/load/histogram against a sorted list of the values, which is what it stands for. */
-#include "lib/load/histogram.h"
-#include "lib/load/workload.h"
+/* lib/kvload/histogram against a sorted list of the values, which is what it stands for. */
+#include "lib/base/histogram.h"
+#include "lib/kvload/workload.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /*
- * lib/history: what lines mean to the checkers, which lines are refused and with what words, and that no limit of memory is ever
+ * lib/lincheck/history: what lines mean to the checkers, which lines are refused and with what words, and that no limit of memory is ever
  * passed.
  */
 #include "tests/unit/history_rig.h"

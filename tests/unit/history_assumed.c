@@ -1,5 +1,5 @@
 /*
- * lib/history: what is not in every line: a key that is in the value, what keys have in the beginning, why a cas failed; and what
+ * lib/lincheck/history: what is not in every line: a key that is in the value, what keys have in the beginning, why a cas failed; and what
  * histories of other programs have in place of ours.
  */
 #include "tests/unit/history_rig.h"

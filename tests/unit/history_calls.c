@@ -1,4 +1,4 @@
-/* lib/history with options.objects: operations of any kind, as their lines say. */
+/* lib/lincheck/history with options.objects: operations of any kind, as their lines say. */
 #include "tests/unit/history_rig.h"
 
 static struct history *calls_of(const char *const *line, size_t count)

@@ -1,5 +1,5 @@
 /*
- * lib/history and lib/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
+ * lib/lincheck/history and lib/core/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
  * tries every order.
  */
 #include "lib/base/buf.h"

@@ -1,4 +1,4 @@
-/* lib/history: what transactions, and operations beside them, mean to the checker. */
+/* lib/lincheck/history: what transactions, and operations beside them, mean to the checker. */
 #include "tests/unit/history_rig.h"
 
 static void transactions_are_what_their_lines_say(void **unused)

@@ -1,8 +1,8 @@
 /*
- * lib/kv as the runtime sees it: requests and their answers by tables, watchers.  kv_txn.c has the transactions, kv_session.c has the sessions, kv_model.c
+ * lib/node/keys as the runtime sees it: requests and their answers by tables, watchers.  kv_txn.c has the transactions, kv_session.c has the sessions, kv_model.c
  * the random commands, kv_snapshot.c the snapshots, kv_size.c memory and pauses, kv_parts.c what is inside.
  */
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 #include "tests/unit/kv_rig.h"
 
 #include <jansson.h>

@@ -1,5 +1,5 @@
 /* The changes of keys that a kv remembers: all of them, in order, from the first index that it names. */
-#include "lib/kv/changes.h"
+#include "lib/node/keys/changes.h"
 #include "tests/unit/kv_rig.h"
 
 static void add_value(struct buf *b, const char *name, const struct wire_text value[2])

@@ -1,5 +1,5 @@
 /*
- * kv_draw: random commands for lib/kv, as jansson's trees.  Keys and leases are few, so that commands meet.
+ * kv_draw: random commands for lib/node/keys, as jansson's trees.  Keys and leases are few, so that commands meet.
  */
 #ifndef UNIT_KV_DRAW_H
 #define UNIT_KV_DRAW_H

@@ -1,4 +1,4 @@
-/* lib/kv: the entry of version 3, and the jump of the index after a restore. */
+/* lib/node/keys: the entry of version 3, and the jump of the index after a restore. */
 #include "tests/unit/kv_rig.h"
 
 #define JUMP "1798231132000000"

@@ -1,5 +1,5 @@
-/* lib/kv: leases, the keys that go with them, and locks. */
-#include "lib/kv/lease.h"
+/* lib/node/keys: leases, the keys that go with them, and locks. */
+#include "lib/node/keys/lease.h"
 #include "tests/unit/kv_rig.h"
 
 #define LEASE(name) "{\"type\":\"lease\",\"lease\":\"" name "\",\"ttl\":1000}"

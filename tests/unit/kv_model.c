@@ -1,10 +1,10 @@
 /*
- * lib/kv against a naive model made of jansson's trees: the same random commands, the same answers.
+ * lib/node/keys against a naive model made of jansson's trees: the same random commands, the same answers.
  *
  * A command is made as a tree and written in one of several ways (members turned round, white space, escapes), which
  * must make no difference.  The words of errors are not compared, their codes are.
  */
-#include "lib/kv/kv.h"
+#include "lib/node/keys/kv.h"
 #include "tests/unit/kv_draw.h"
 
 #include <setjmp.h>

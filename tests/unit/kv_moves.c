@@ -1,5 +1,5 @@
 /*
- * lib/kv: several groups have the keys between them, keys move from one group to another, and requests are sent again and come late: what
+ * lib/node/keys: several groups have the keys between them, keys move from one group to another, and requests are sent again and come late: what
  * a client asked for happens once.
  *
  * Everything is drawn from a seed.  Each request appends its own number to a list, so the lists tell how often it was done.
@@ -8,7 +8,7 @@
 #include "tests/unit/kv_rig.h"
 
 #include "lib/base/err.h"
-#include "lib/kv/changes.h"
+#include "lib/node/keys/changes.h"
 
 enum { GROUPS = 3, SLOTS = 4, CLIENTS = 5, LATE_MOST = 30, REQUESTS_MOST = 4000, STEPS = 1500, SEEDS = 150, BODY_BYTES = 256 };
 

@@ -1,11 +1,11 @@
 /*
- * The parts of lib/kv, each by itself: the canonical form by tables and against jansson, the hash table and
+ * The parts of lib/node/keys, each by itself: the canonical form by tables and against jansson, the hash table and
  * the ordered tree against arrays.
  */
-#include "lib/kv/canon.h"
-#include "lib/kv/request.h"
-#include "lib/kv/table.h"
-#include "lib/kv/tree.h"
+#include "lib/base/json/canon.h"
+#include "lib/node/keys/request.h"
+#include "lib/node/keys/table.h"
+#include "lib/node/keys/tree.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -4,7 +4,7 @@
 #ifndef UNIT_KV_RIG_H
 #define UNIT_KV_RIG_H
 
-#include "lib/kv/kv.h"
+#include "lib/node/keys/kv.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

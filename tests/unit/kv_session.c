@@ -1,4 +1,4 @@
-/* lib/kv: a request of a session is applied once; which answers are kept, and when a session is forgotten. */
+/* lib/node/keys: a request of a session is applied once; which answers are kept, and when a session is forgotten. */
 #include "tests/unit/kv_rig.h"
 
 static const char *in_session(struct machine *m, const char *id, unsigned seq, const char *value)

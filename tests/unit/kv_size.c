@@ -1,9 +1,9 @@
 /*
- * lib/kv in bulk: how much memory a key takes, how long the longest operations take, and (printed, not judged)
+ * lib/node/keys in bulk: how much memory a key takes, how long the longest operations take, and (printed, not judged)
  * what one costs.  A sanitizer has its own memory and pace: then only that all of it works is judged.
  */
-#include "lib/kv/changes.h"
-#include "lib/kv/kv.h"
+#include "lib/node/keys/changes.h"
+#include "lib/node/keys/kv.h"
 
 #include <malloc.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /*
- * lib/kv's snapshots, and that equal commands lead to equal states: with other seeds, by way of a snapshot, or
+ * lib/node/keys's snapshots, and that equal commands lead to equal states: with other seeds, by way of a snapshot, or
  * while one is being taken.
  */
-#include "lib/kv/kv.h"
+#include "lib/node/keys/kv.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

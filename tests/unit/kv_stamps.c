@@ -1,5 +1,5 @@
-/* lib/kv: stamped requests run at most once, and full sessions neither crash the state nor evict young sessions. */
-#include "lib/json/wire.h"
+/* lib/node/keys: stamped requests run at most once, and full sessions neither crash the state nor evict young sessions. */
+#include "lib/base/json/wire.h"
 #include "tests/unit/kv_rig.h"
 
 #define VERSION_3 "[\"version\",3,7,0]"

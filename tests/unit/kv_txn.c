@@ -1,4 +1,4 @@
-/* lib/kv: transactions and their conditions, by tables. */
+/* lib/node/keys: transactions and their conditions, by tables. */
 #include "tests/unit/kv_rig.h"
 
 static void a_txn_sees_its_own_writes_and_is_done_whole(void **state)

@@ -14,7 +14,7 @@
 #include <libhashkit-1.0/hashkit.h>
 #include <libmemcached-1.0/memcached.h>
 
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 enum {
 	SERVERS_MAX = 100,              /* Debian's libmemcached aborts beyond */

@@ -1,4 +1,4 @@
-/* lib/lin: cases by hand; agreement with all orders, and its certificates checked; memory, steps. */
+/* lib/core/lin: cases by hand; agreement with all orders, and its certificates checked; memory, steps. */
 #include "tests/unit/lin_make.h"
 #include "tests/unit/lin_rig.h"
 

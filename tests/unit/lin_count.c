@@ -1,5 +1,5 @@
-/* lib/lin/count: it never refutes what has an order, and what it names is what it says it is. */
-#include "lib/lin/count.h"
+/* lib/core/lin/count: it never refutes what has an order, and what it names is what it says it is. */
+#include "lib/core/lin/count.h"
 #include "tests/unit/lin_make.h"
 #include "tests/unit/lin_rig.h"
 

@@ -1,12 +1,12 @@
 /*
- * lin_make: long histories of one key from a seed, with which lib/lin is tested and measured.
+ * lin_make: long histories of one key from a seed, with which lib/core/lin is tested and measured.
  *
  * Clients call one operation after the other on a true register; each takes effect at a moment of its own between call and return.
  */
 #ifndef TESTS_UNIT_LIN_MAKE_H
 #define TESTS_UNIT_LIN_MAKE_H
 
-#include "lib/lin/lin.h"
+#include "lib/core/lin/lin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

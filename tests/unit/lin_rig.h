@@ -1,8 +1,8 @@
-/* lin_rig: small histories at random, and slow, plain judges of them that share nothing with lib/lin but its header. */
+/* lin_rig: small histories at random, and slow, plain judges of them that share nothing with lib/core/lin but its header. */
 #ifndef TESTS_UNIT_LIN_RIG_H
 #define TESTS_UNIT_LIN_RIG_H
 
-#include "lib/lin/lin.h"
+#include "lib/core/lin/lin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

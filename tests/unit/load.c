@@ -1,8 +1,8 @@
-/* lib/load's parts: arrivals, answers, intervals, and the bands of a trace. */
-#include "lib/load/answer.h"
-#include "lib/load/arrival.h"
-#include "lib/load/bands.h"
-#include "lib/load/series.h"
+/* lib/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
+#include "lib/kvload/answer.h"
+#include "lib/base/arrival.h"
+#include "lib/kvload/bands.h"
+#include "lib/kvload/series.h"
 
 #include <math.h>
 #include <setjmp.h>

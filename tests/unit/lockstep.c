@@ -1,5 +1,5 @@
 /* lockstep: clocks that are not right and the order of what parties do next, against what they have to be. */
-#include "lib/lockstep/inside.h"
+#include "lib/netfault/lockstep/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* lib/maelstrom: clients, and what is said of nodes that are right, or wrong in one way. */
+/* lib/netfault/maelstrom: clients, and what is said of nodes that are right, or wrong in one way. */
 #include "tests/unit/maelstrom_rig.h"
 
 /* --- The run --- */

@@ -1,5 +1,5 @@
 /*
- * lib/maelstrom: a system that is right is never said to be wrong, whatever becomes of requests and answers on their way: lost, late, twice,
+ * lib/netfault/maelstrom: a system that is right is never said to be wrong, whatever becomes of requests and answers on their way: lost, late, twice,
  * refused; and nodes that begin again.
  */
 #include "tests/unit/maelstrom_rig.h"

@@ -1,5 +1,5 @@
 /* The workload kafka: its clients ask a store that is made here, and is right or has one flaw. */
-#include "lib/maelstrom/inside.h"
+#include "lib/netfault/maelstrom/inside.h"
 
 #include <jansson.h>
 #include <setjmp.h>

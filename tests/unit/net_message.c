@@ -1,5 +1,5 @@
 /* net_message: the lines that `net` itself says, in real and in virtual time alike. */
-#include "lib/net/net_message.h"
+#include "lib/netfault/router/net_message.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

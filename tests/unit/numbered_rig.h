@@ -7,9 +7,9 @@
 #ifndef UNIT_NUMBERED_RIG_H
 #define UNIT_NUMBERED_RIG_H
 
-#include "lib/ring/algo.h"
-#include "lib/ring/hash.h"
-#include "lib/ring/ring.h"
+#include "lib/core/ring/algo.h"
+#include "lib/core/ring/hash.h"
+#include "lib/core/ring/ring.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,10 +1,10 @@
-/* lib/object and lib/model: what they say of small random histories is what trying all orders says. */
+/* lib/core/object and lib/lincheck/model: what they say of small random histories is what trying all orders says. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
 
-#include "lib/model/model.h"
+#include "lib/lincheck/model/model.h"
 #include "tests/unit/object_rig.h"
 
 enum { HISTORIES = 1000 };

@@ -1,8 +1,8 @@
 /*
- * lib/json/path and what a scan finds at a path: the value as it stands, or how far
+ * lib/base/json/path and what a scan finds at a path: the value as it stands, or how far
  * the path led, and that a value spliced in there is read back.
  */
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 #include <errno.h>
 #include <setjmp.h>

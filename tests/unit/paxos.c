@@ -1,4 +1,4 @@
-/* Unit tests of lib/paxos: its slots, its quorums, its speed, and what it says to nonsense. */
+/* Unit tests of lib/core/paxos: its slots, its quorums, its speed, and what it says to nonsense. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "lib/paxos/slots.h"
+#include "lib/core/paxos/slots.h"
 #include "tests/unit/nonsense.h"
 
 static const struct paxos_options usual = {

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "lib/node/paxos_inside.h"
+#include "lib/node/paxos/inside.h"
 
 static struct paxos_names *names;
 static struct paxos_texts texts;

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/paxos/paxos.h"
+#include "lib/core/paxos/paxos.h"
 
 enum {
 	SHELL_NODES_MAX = 10, SHELL_LABEL_BYTES = 24, SHELL_SNAPSHOT_BYTES = 100, SHELL_REGISTERS_MAX = 16,

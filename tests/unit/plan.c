@@ -1,5 +1,5 @@
 /*
- * lib/plan: what is right is printed as the page says, what is wrong is named, and every order that is printed reads
+ * lib/format/plan: what is right is printed as the page says, what is wrong is named, and every order that is printed reads
  * back the same: 20,000 random ones.
  */
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 #define S UINT64_C(1000000000)

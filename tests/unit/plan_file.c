@@ -1,5 +1,5 @@
 /*
- * lib/plan: a plan's file, its errors and bounds; and times as text, which lib/base reads.
+ * lib/format/plan: a plan's file, its errors and bounds; and times as text, which lib/base reads.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "lib/base/duration.h"
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 #define S UINT64_C(1000000000)

@@ -1,5 +1,5 @@
 /*
- * lib/plan: settings of links, and faults as words of a command line.
+ * lib/format/plan: settings of links, and faults as words of a command line.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 #define MS UINT64_C(1000000)

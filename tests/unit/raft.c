@@ -1,4 +1,4 @@
-/* Unit tests of lib/raft: its log, its speed, and what it says to nonsense. */
+/* Unit tests of lib/core/raft: its log, its speed, and what it says to nonsense. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "lib/raft/log.h"
-#include "lib/raft/raft.h"
+#include "lib/core/raft/log.h"
+#include "lib/core/raft/raft.h"
 #include "tests/unit/nonsense.h"
 
 static const struct raft_options usual = {

@@ -1,5 +1,5 @@
 /* A Raft follower whose disk is slow. */
-#include "lib/raft/raft.h"
+#include "lib/core/raft/raft.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

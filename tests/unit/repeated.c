@@ -1,7 +1,7 @@
-/* lib/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
+/* lib/core/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
 #include "tests/unit/distinct_rig.h"
 
-#include "lib/object/repeated.h"
+#include "lib/core/object/repeated.h"
 
 enum { SEEDS = 40000, FEW = 3, LONG = 5000, CLIENTS = 5, FEW_MORE = 5 };
 

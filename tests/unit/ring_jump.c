@@ -1,4 +1,4 @@
-/* lib/ring/jump: the owners are those of the paper, and what becomes of holes. */
+/* lib/core/ring/jump: the owners are those of the paper, and what becomes of holes. */
 #include "tests/unit/numbered_rig.h"
 
 static uint32_t jump_owner_of(uint64_t hash, uint32_t n)

@@ -1,5 +1,5 @@
-/* lib/ring/maglev: its table is that of the paper, by weights that of Envoy. */
-#include "lib/ring/maglev.h"
+/* lib/core/ring/maglev: its table is that of the paper, by weights that of Envoy. */
+#include "lib/core/ring/maglev.h"
 #include "tests/unit/numbered_rig.h"
 
 static void maglev_fills_the_table_of_the_papers_example(void **unused)

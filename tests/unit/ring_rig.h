@@ -1,9 +1,9 @@
-/* ring_rig: numbers drawn, and the instruction sets that this machine has, for the tests of lib/ring. */
+/* ring_rig: numbers drawn, and the instruction sets that this machine has, for the tests of lib/core/ring. */
 #ifndef UNIT_RING_RIG_H
 #define UNIT_RING_RIG_H
 
-#include "lib/ring/algo.h"
-#include "lib/ring/hash.h"
+#include "lib/core/ring/algo.h"
+#include "lib/core/ring/hash.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* lib/ring/slots: tables are even, and no more slots move than have to. */
+/* lib/core/ring/slots: tables are even, and no more slots move than have to. */
 #include "tests/unit/numbered_rig.h"
 
 static bool even(const uint32_t *have, const uint32_t *weight, uint32_t n)

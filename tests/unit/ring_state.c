@@ -1,4 +1,4 @@
-/* lib/ring/state: what makes a state of the numbered algorithms wrong, its limits, and that its numbers are all it is. */
+/* lib/core/ring/state: what makes a state of the numbered algorithms wrong, its limits, and that its numbers are all it is. */
 #include "tests/unit/numbered_rig.h"
 
 /* A state of three nodes of weight 1, 2 and 0 with one number of it put wrong. */

@@ -1,4 +1,4 @@
-/* lib/ring: a table, whatever filled it, gives a hash one owner, exact shares, and the same owners in every release. */
+/* lib/core/ring: a table, whatever filled it, gives a hash one owner, exact shares, and the same owners in every release. */
 #include "tests/unit/numbered_rig.h"
 
 static void a_hash_has_one_owner_alone_in_a_batch_and_explained(void **unused)

@@ -1,5 +1,5 @@
 /* router: whose a line is, in what order and pieces it goes there, what is lost, and what `net` answers. */
-#include "lib/net/router.h"
+#include "lib/netfault/router/router.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

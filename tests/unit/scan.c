@@ -1,9 +1,9 @@
 /*
- * lib/json/scan against jansson, its oracle, and against tables where the two
+ * lib/base/json/scan against jansson, its oracle, and against tables where the two
  * differ on purpose.  Every line is scanned from a block of memory that ends
  * where the line does, so that a sanitizer sees a byte read too far.
  */
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 #include <jansson.h>
 #include <setjmp.h>

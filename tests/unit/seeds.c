@@ -1,4 +1,4 @@
-/* lib/seeds: ranges; a run as words, for execv and for a shell; what a log says of a failure; what a seed draws. */
+/* lib/netfault/seeds: ranges; a run as words, for execv and for a shell; what a log says of a failure; what a seed draws. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "lib/fault/fault.h"
-#include "lib/plan/plan.h"
-#include "lib/seeds/inside.h"
+#include "lib/core/fault/fault.h"
+#include "lib/format/plan/plan.h"
+#include "lib/netfault/seeds/inside.h"
 
 static void ranges_are_numbers_and_spans_in_the_order_given(void **state)
 {

@@ -1,4 +1,4 @@
-/* lib/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
+/* lib/core/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
 #include "tests/unit/serial_text.h"
 
 enum { STEPS_BYTES = 400 };

@@ -1,5 +1,5 @@
-/* lib/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
-#include "lib/serial/serial.h"
+/* lib/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
+#include "lib/core/serial/serial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

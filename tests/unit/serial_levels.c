@@ -1,5 +1,5 @@
 /*
- * lib/serial below serializable, beside what the levels mean: transactions are committed one after the other, and a read may be of
+ * lib/core/serial below serializable, beside what the levels mean: transactions are committed one after the other, and a read may be of
  * any version that there has been.
  */
 #include "tests/unit/serial_draw.h"

@@ -1,5 +1,5 @@
-/* lib/serial's order: topological while edges come and go, and a cycle is one. */
-#include "lib/serial/inside.h"
+/* lib/core/serial's order: topological while edges come and go, and a cycle is one. */
+#include "lib/core/serial/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

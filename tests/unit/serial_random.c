@@ -1,4 +1,4 @@
-/* lib/serial beside all orders, on small random histories of every kind. */
+/* lib/core/serial beside all orders, on small random histories of every kind. */
 #include "tests/unit/serial_draw.h"
 
 /* --- Beside all orders --- */

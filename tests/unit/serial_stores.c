@@ -1,5 +1,5 @@
 /*
- * lib/serial on long histories of stores that keep a level and none that is stronger: eight clients on a store that knows all its
+ * lib/core/serial on long histories of stores that keep a level and none that is stronger: eight clients on a store that knows all its
  * versions, and reads those that the level allows.
  */
 #include "tests/unit/serial_draw.h"

@@ -1,6 +1,6 @@
-/* lib/service: each of Maelstrom's services is as strong as its name says, and no stronger. */
-#include "lib/fault/fault.h"
-#include "lib/service/service.h"
+/* lib/netfault/maelstrom/service: each of Maelstrom's services is as strong as its name says, and no stronger. */
+#include "lib/core/fault/fault.h"
+#include "lib/netfault/maelstrom/service/service.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* lib/ring/siphash: the native hash is that of libsodium, by every instruction set, and reads no byte too many. */
+/* lib/core/ring/siphash: the native hash is that of libsodium, by every instruction set, and reads no byte too many. */
 #include "tests/unit/ring_rig.h"
 
 #include <sodium.h>

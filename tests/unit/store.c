@@ -1,7 +1,7 @@
 /*
- * lib/store as its callers see it: the format, records in and out, segments.
+ * lib/format/log as its callers see it: the format, records in and out, segments.
  */
-#include "lib/store/record.h"
+#include "lib/format/log/record.h"
 #include "tests/unit/store_log.h"
 
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /*
- * lib/store when its process dies, the power or the disk fails, at any system call: nothing that was acknowledged is
+ * lib/format/log when its process dies, the power or the disk fails, at any system call: nothing that was acknowledged is
  * lost, and a restart goes on.  The faults are those of tests/kill/fault.c, compiled in.
  */
 #include "tests/kill/fault.c"

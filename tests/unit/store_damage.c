@@ -1,5 +1,5 @@
 /*
- * lib/store and files that are not as it left them: what a crash explains is cut off, all else is told and
+ * lib/format/log and files that are not as it left them: what a crash explains is cut off, all else is told and
  * left alone.
  */
 #include "tests/unit/store_log.h"

@@ -1,11 +1,11 @@
 /*
- * store_log: what the tests of lib/store share: a directory, records whose text follows from their number, and
+ * store_log: what the tests of lib/format/log share: a directory, records whose text follows from their number, and
  * a store that was opened and read to its end.
  */
 #ifndef TESTS_STORE_LOG_H
 #define TESTS_STORE_LOG_H
 
-#include "lib/store/store.h"
+#include "lib/format/log/store.h"
 
 #include <dirent.h>
 #include <fcntl.h>

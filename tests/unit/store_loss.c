@@ -1,5 +1,5 @@
 /*
- * lib/store: every file of a directory is truncated, zeroed or removed, at every position. The store must refuse the
+ * lib/format/log: every file of a directory is truncated, zeroed or removed, at every position. The store must refuse the
  * directory or return every flushed record. Crashes that resemble such damage must still open.
  */
 #include "tests/unit/store_log.h"

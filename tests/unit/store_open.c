@@ -1,5 +1,5 @@
 /*
- * lib/store's directory: made, locked, whose it is.
+ * lib/format/log's directory: made, locked, whose it is.
  */
 #include "tests/unit/store_log.h"
 

@@ -1,5 +1,5 @@
 /*
- * lib/store's snapshots: written, read, sent in chunks, received, damaged.
+ * lib/format/log's snapshots: written, read, sent in chunks, received, damaged.
  */
 #include "tests/unit/store_log.h"
 

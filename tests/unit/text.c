@@ -1,10 +1,10 @@
 /*
- * lib/json/text, alone and as a scan uses it, against jansson, its oracle: which
+ * lib/base/json/text, alone and as a scan uses it, against jansson, its oracle: which
  * strings are taken, what they decode to, how they are written.  Every text is read
  * from a block of memory that ends where it does, so that a sanitizer sees a byte
  * read too far.
  */
-#include "lib/json/scan.h"
+#include "lib/base/json/scan.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "lib/ring/hash.h"
+#include "lib/core/ring/hash.h"
 
 static const uint8_t secret[TOP_SECRET_BYTES] = "any sixteen byte";
 static uint64_t seed = 17;

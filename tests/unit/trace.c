@@ -1,5 +1,5 @@
 /*
- * Unit tests of lib/trace: what is written is JSON, as jansson and jq see it, and is read back as it was; a file that
+ * Unit tests of lib/format/trace: what is written is JSON, as jansson and jq see it, and is read back as it was; a file that
  * fails is told.
  */
 #include "tests/unit/trace_file.h"

@@ -1,5 +1,5 @@
 /*
- * What the tests of lib/trace share: files in memory (memfd_create), with a name under /proc, and names.
+ * What the tests of lib/format/trace share: files in memory (memfd_create), with a name under /proc, and names.
  */
 #ifndef TESTS_UNIT_TRACE_FILE_H
 #define TESTS_UNIT_TRACE_FILE_H
@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/trace/trace.h"
+#include "lib/format/trace/trace.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -1,4 +1,4 @@
-/* Unit tests of lib/trace's reader: what an editor may do to a trace, and what is wrong with one, told with its line. */
+/* Unit tests of lib/format/trace's reader: what an editor may do to a trace, and what is wrong with one, told with its line. */
 #include "tests/unit/trace_file.h"
 
 #define HEADER "{\"trace\":1,\"seed\":7}\n"

@@ -1,7 +1,7 @@
-/* Unit tests of lib/trace's replay: the fates that a trace tells, as it was written and after somebody edited it. */
+/* Unit tests of lib/format/trace's replay: the fates that a trace tells, as it was written and after somebody edited it. */
 #include "tests/unit/trace_file.h"
 
-#include "lib/plan/plan.h"
+#include "lib/format/plan/plan.h"
 
 #define HEADER "{\"trace\":1,\"seed\":7}\n"
 #define ABOUT(at, event) "{\"at\":" #at ",\"event\":\"" event "\",\"src\":\"n1\",\"dest\":\"n2\",\"seq\":1"

@@ -1,5 +1,5 @@
-/* lib/net/traffic: what is under way, in order, and each message its fate. */
-#include "lib/net/queue.h"
+/* lib/netfault/traffic: what is under way, in order, and each message its fate. */
+#include "lib/netfault/router/queue.h"
 #include "tests/unit/traffic_net.h"
 
 /* --- The queue --- */

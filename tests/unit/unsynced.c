@@ -1,4 +1,4 @@
-/* lib/unsynced: what a crash leaves of data: of writes, of stdio, of mappings, of several processes. */
+/* lib/format/unsynced: what a crash leaves of data: of writes, of stdio, of mappings, of several processes. */
 #include "tests/unit/unsynced_rig.h"
 
 /* --- Data --- */

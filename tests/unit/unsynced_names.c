@@ -1,4 +1,4 @@
-/* lib/unsynced: what a crash leaves of names: new files, renames, removals, directories. */
+/* lib/format/unsynced: what a crash leaves of names: new files, renames, removals, directories. */
 #include "tests/unit/unsynced_rig.h"
 
 static void makes_anew(void *with)

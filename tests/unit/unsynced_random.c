@@ -1,4 +1,4 @@
-/* lib/unsynced at random: whatever a crash leaves was written, and not before the last flush. */
+/* lib/format/unsynced at random: whatever a crash leaves was written, and not before the last flush. */
 #include "tests/unit/unsynced_rig.h"
 
 enum { FUZZ_FILES = 3, FUZZ_SECTORS = 6, FUZZ_STEPS = 25, FUZZ_RUNS = 150 };

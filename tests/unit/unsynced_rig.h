@@ -6,7 +6,7 @@
 #define UNIT_UNSYNCED_RIG_H
 
 #include "lib/simtime/inside.h"
-#include "lib/unsynced/inside.h"
+#include "lib/format/unsynced/inside.h"
 
 #include <fcntl.h>
 #include <ftw.h>

@@ -1,4 +1,4 @@
-/* lib/json: the envelope of a line, read and written.  tests/fuzz/wire.c has jansson as oracle. */
+/* lib/base/json: the envelope of a line, read and written.  tests/fuzz/wire.c has jansson as oracle. */
 #include "tests/unit/wire_rig.h"
 
 struct parse_case {

@@ -1,4 +1,4 @@
-/* lib/json: bodies: members by name, values, arrays.  tests/fuzz/wire.c has jansson as oracle. */
+/* lib/base/json: bodies: members by name, values, arrays.  tests/fuzz/wire.c has jansson as oracle. */
 #include "tests/unit/wire_rig.h"
 
 static void test_body(void **state)

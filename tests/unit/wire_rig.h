@@ -4,7 +4,7 @@
 #ifndef UNIT_WIRE_RIG_H
 #define UNIT_WIRE_RIG_H
 
-#include "lib/json/wire.h"
+#include "lib/base/json/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-/* lib/load/workload and lib/load/zipf: what is drawn, how often, and what it looks like. */
-#include "lib/load/workload.h"
-#include "lib/load/zipf.h"
+/* lib/kvload/workload and lib/kvload/zipf: what is drawn, how often, and what it looks like. */
+#include "lib/kvload/workload.h"
+#include "lib/kvload/zipf.h"
 
 #include <math.h>
 #include <setjmp.h>

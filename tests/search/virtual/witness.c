@@ -10,9 +10,9 @@
  * RAN is 0 if the request's session kept it from running. The texts are left out if the conductor has them. A --machine
  * program answers later, so its entries have no answer here.
  */
-#include "lib/kv/session.h"
+#include "lib/node/keys/session.h"
 #include "lib/node/inside.h"
-#include "lib/node/paxos_inside.h"
+#include "lib/node/paxos/inside.h"
 #include "tests/search/virtual/virtual.h"
 
 #include <inttypes.h>

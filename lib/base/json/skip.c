@@ -1,0 +1,124 @@
+/* skip: see skip.h */
+#include "lib/base/json/skip.h"
+
+const char *skip_special(const char *p, const char *end, bool *escaped)
+{
+	if (*p == '\\') {
+		*escaped = true;
+		return end - p >= 2 ? p + 2 : NULL;
+	}
+	do
+		p++;
+	while (p != end && *p & 0x80);
+	return p;
+}
+
+/* Where a walk through a container is. */
+struct place {
+	unsigned depth;                 /* containers around it, the walked one counted */
+	unsigned deepest;
+	bool quoted;
+};
+
+/* Beyond the bracket that closes the container, or `end`, or beyond it after an escape. */
+static const char *walk_bytes(struct place *place, const char *p, const char *end)
+{
+	while (p < end) {
+		char c = *p++;
+
+		if (c == '"') {
+			place->quoted = !place->quoted;
+		} else if (place->quoted) {
+			p += c == '\\';
+		} else if (c == '{' || c == '[') {
+			if (++place->depth > place->deepest)
+				place->deepest = place->depth;
+		} else if ((c == '}' || c == ']') && !--place->depth) {
+			return p;
+		}
+	}
+	return p;
+}
+
+#ifdef __SSE2__
+
+/* 64 bytes at once, where none is a backslash: NULL, or beyond the bracket that closes the container. */
+static inline const char *walk_block(struct place *place, const char *p, const struct marks *marks)
+{
+	uint64_t quoted = marks->quotes, plain;
+
+	/* A bit is set if the quotes up to it are odd in number: in a string, the first quote with it. */
+	for (int shift = 1; shift < 64; shift *= 2)
+		quoted ^= quoted << shift;
+	plain = place->quoted ? quoted : ~quoted;
+	place->quoted ^= quoted >> 63;
+	for (uint64_t brackets = (marks->opens | marks->closes) & plain; brackets; brackets &= brackets - 1) {
+		if (marks->opens & brackets & -brackets) {
+			if (++place->depth > place->deepest)
+				place->deepest = place->depth;
+		} else if (!--place->depth) {
+			return p + __builtin_ctzll(brackets) + 1;
+		}
+	}
+	return NULL;
+}
+
+static const char *walk(struct place *place, const char *p, const char *end)
+{
+	while (end - p >= MARKED_BYTES) {
+		struct marks marks = marks_of(p);
+		const char *next;
+
+		if (UNLIKELY(marks.backslashes)) {
+			next = walk_bytes(place, p, p + MARKED_BYTES);
+			if (!place->depth)
+				return next;
+			p = next;
+			continue;
+		}
+		next = walk_block(place, p, &marks);
+		if (next)
+			return next;
+		p += MARKED_BYTES;
+	}
+	return walk_bytes(place, p, end);
+}
+
+#else
+
+static const char *walk(struct place *place, const char *p, const char *end)
+{
+	return walk_bytes(place, p, end);
+}
+
+#endif
+
+size_t wire_depth(struct wire_text json)
+{
+	struct place place = { 0 };
+
+	walk(&place, json.p, json.p + json.len);
+	return place.deepest;
+}
+
+const char *skip_container(struct skip *s, const char *p)
+{
+	struct place place = { 0 };
+
+	p = walk(&place, p, s->end);
+	if (s->depth + place.deepest > s->depth_max)
+		s->deep = true;
+	return place.depth ? NULL : p;
+}
+
+bool skip_is_decoded(const struct skip_name *name, const char *s, size_t len)
+{
+	struct json_text t = { .p = name->text.p, .end = name->text.p + name->text.len, .escaped = true };
+	size_t i = 0;
+	int c;
+
+	while ((c = json_text_next(&t)) >= 0)
+		if (i == len || (unsigned char)s[i++] != c)
+			return false;
+	return i == len;
+}

@@ -1,0 +1,337 @@
+/*
+ * distinct_log: a log: values that are appended, the same ones too, and reads of the whole list.
+ *
+ * Every read is the beginning of the longest one, which so tells the order of the values.  Appends of one value are alike but for
+ * when they can take effect.  Each place is filled at the earliest moment that is known to be possible, and of the appends that were
+ * called by then the one that had to happen first goes there.  If one is left that had to happen earlier, there were too many for
+ * their places: then a place before them has to come later, as it could not do otherwise, and all are filled anew.
+ * What surely was appended and no read has comes behind.
+ */
+#include "lib/core/object/distinct_inside.h"
+
+#include <string.h>
+
+struct log {
+	const struct distinct_op *ops;
+	uint32_t count;
+	struct distinct_memory memory;
+	const uint32_t *list;           /* the longest */
+	uint32_t places, *value;        /* by place: the number of its value; DISTINCT_NONE: nobody appends it */
+	struct distinct_names names;    /* of what is appended */
+	uint32_t *first;                /* by value: where its appends begin in by_value; the next one's is the end */
+	uint32_t *by_value, appends;    /* appends of each value, by their calls */
+	uint32_t *heap;                 /* the same: before next[value], heaps of those that were called and have no place yet */
+	uint32_t *next, *waiting;       /* by value; waiting: how many are in its heap */
+	uint64_t *from, *to;            /* by place: when it can be filled, as far as reads tell */
+	uint32_t *put;                  /* by place */
+	uint32_t *last, *before;        /* by value and by place: the place of that value before it, from 1 */
+	bool *blamed;                   /* by operation */
+	uint32_t considered;            /* the answers of those behind are lost, but for the blamed */
+};
+
+static bool counts(const struct log *l, uint32_t op)
+{
+	return l->blamed[op] || op < l->considered;
+}
+
+static uint64_t end_of(const struct log *l, uint32_t op)
+{
+	return counts(l, op) ? distinct_to(&l->ops[op]) : DISTINCT_NEVER;
+}
+
+/* --- The appends of a value --- */
+
+static void push(struct log *l, uint32_t value)
+{
+	uint32_t *heap = l->heap + l->first[value], op = l->heap[l->next[value]++], at = l->waiting[value]++;
+
+	for (; at && end_of(l, op) < end_of(l, heap[(at - 1) / 2]); at = (at - 1) / 2)
+		heap[at] = heap[(at - 1) / 2];
+	heap[at] = op;
+}
+
+static uint32_t pop(struct log *l, uint32_t value)
+{
+	uint32_t *heap = l->heap + l->first[value], count = --l->waiting[value], top = heap[0], last = heap[count], at = 0;
+
+	for (uint32_t child; (child = 2 * at + 1) < count; at = child) {
+		child += child + 1 < count && end_of(l, heap[child + 1]) < end_of(l, heap[child]);
+		if (end_of(l, last) <= end_of(l, heap[child]))
+			break;
+		heap[at] = heap[child];
+	}
+	heap[at] = last;
+	return top;
+}
+
+static void call_until(struct log *l, uint32_t value, uint64_t now)
+{
+	while (l->next[value] < l->first[value + 1] && l->ops[l->heap[l->next[value]]].called <= now)
+		push(l, value);
+}
+
+/* --- Places --- */
+
+/* What reads tell, and that there is an append for each place; how many places there are, or DISTINCT_NONE: too few appends. */
+static uint32_t set_times(struct log *l)
+{
+	uint32_t places = 0;
+
+	for (uint32_t i = 0; i <= l->places; i++) {
+		l->from[i] = 0;
+		l->to[i] = DISTINCT_NEVER;
+	}
+	for (uint32_t i = 0; i < l->count; i++) {
+		const struct distinct_op *op = &l->ops[i];
+		uint32_t seen = op->list_count;
+
+		if (op->kind != DISTINCT_READ || !counts(l, i))
+			continue;
+		places = seen > places ? seen : places;
+		l->from[seen] = op->called > l->from[seen] ? op->called : l->from[seen];
+		if (seen && distinct_to(op) < l->to[seen - 1])
+			l->to[seen - 1] = distinct_to(op);
+	}
+	for (uint32_t i = places; i-- > 1;)
+		l->to[i - 1] = l->to[i] < l->to[i - 1] ? l->to[i] : l->to[i - 1];
+	memcpy(l->next, l->first, l->names.count * sizeof(*l->next));
+	for (uint32_t i = 0; i < places; i++) {
+		uint32_t value = l->value[i], at = value == DISTINCT_NONE ? 0 : l->next[value]++;
+
+		if (value == DISTINCT_NONE || at == l->first[value + 1])
+			return DISTINCT_NONE;
+		if (l->ops[l->by_value[at]].called > l->from[i])
+			l->from[i] = l->ops[l->by_value[at]].called;
+	}
+	return places;
+}
+
+/*
+ * The append had to happen before now.  So had those that had the last places of its value and had to happen by then as well; and
+ * the place before these, which went to one that could wait, comes later than that: after one of them was called.
+ */
+static bool make_room(struct log *l, uint32_t value, uint32_t op)
+{
+	uint64_t by = end_of(l, op), from = l->ops[op].called;
+	uint32_t place = l->last[value];
+
+	while (place && l->put[place - 1] != DISTINCT_NONE && end_of(l, l->put[place - 1]) <= by) {
+		uint64_t called = l->ops[l->put[place - 1]].called;
+
+		from = called < from ? called : from;
+		place = l->before[place - 1];
+	}
+	if (place && from > l->from[place - 1])
+		l->from[place - 1] = from;
+	return place;
+}
+
+enum filling { FILLED, MOVED, IMPOSSIBLE };
+
+/* What is left comes behind all places. */
+static enum filling fill_end(struct log *l, uint64_t now)
+{
+	enum filling filling = FILLED;
+
+	for (uint32_t value = 0; value < l->names.count; value++) {
+		call_until(l, value, DISTINCT_NEVER);
+		while (l->waiting[value] && end_of(l, l->heap[l->first[value]]) < now) {
+			if (!make_room(l, value, pop(l, value)))
+				return IMPOSSIBLE;
+			filling = MOVED;
+		}
+	}
+	return filling;
+}
+
+/* Each place as early as is known to be possible.  MOVED: some have to come later. */
+static enum filling fill(struct log *l, uint32_t places)
+{
+	enum filling filling = FILLED, end;
+	uint64_t now = 0;
+
+	memcpy(l->heap, l->by_value, l->appends * sizeof(*l->heap));
+	memcpy(l->next, l->first, l->names.count * sizeof(*l->next));
+	memset(l->waiting, 0, l->names.count * sizeof(*l->waiting));
+	memset(l->last, 0, l->names.count * sizeof(*l->last));
+	for (uint32_t i = 0; i < places; i++) {
+		uint32_t value = l->value[i], op = DISTINCT_NONE;
+
+		now = l->from[i] = l->from[i] > now ? l->from[i] : now;
+		if (now > l->to[i])
+			return IMPOSSIBLE;
+		call_until(l, value, now);
+		while (op == DISTINCT_NONE && l->waiting[value]) {
+			op = pop(l, value);
+			if (end_of(l, op) >= now)
+				break;
+			if (!make_room(l, value, op))
+				return IMPOSSIBLE;
+			filling = MOVED;
+			op = DISTINCT_NONE;
+		}
+		l->put[i] = op;
+		l->before[i] = l->last[value];
+		l->last[value] = i + 1;
+	}
+	end = fill_end(l, l->from[places] > now ? l->from[places] : now);
+	return end == FILLED ? filling : end;
+}
+
+static bool fits(struct log *l)
+{
+	uint32_t places = set_times(l);
+	enum filling filling = IMPOSSIBLE;
+
+	if (places != DISTINCT_NONE)
+		while ((filling = fill(l, places)) == MOVED)
+			;
+	return filling == FILLED;
+}
+
+/* --- To begin with --- */
+
+static enum distinct_verdict find_longest(struct log *l)
+{
+	uint32_t longest = 0;
+
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->ops[i].kind == DISTINCT_READ && l->ops[i].list_count >= l->places) {
+			longest = i;
+			l->list = l->ops[i].list;
+			l->places = l->ops[i].list_count;
+		}
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->ops[i].kind == DISTINCT_READ && l->ops[i].list_count &&
+		    memcmp(l->ops[i].list, l->list, l->ops[i].list_count * sizeof(*l->list)) != 0) {
+			l->blamed[i] = l->blamed[longest] = true;
+			return DISTINCT_NO;
+		}
+	return DISTINCT_YES;
+}
+
+static bool sort_appends(struct log *l)
+{
+	if (!distinct_names_init(&l->names, &l->memory, l->count))
+		return false;
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->ops[i].kind == DISTINCT_PUT) {
+			l->first[distinct_names_add(&l->names, l->ops[i].value) + 1]++;
+			l->heap[l->appends++] = i;
+		}
+	for (uint32_t value = 0; value < l->names.count; value++)
+		l->first[value + 1] += l->first[value];
+	if (!distinct_sort(&l->memory, &l->ops->called, sizeof(*l->ops), l->heap, l->appends))
+		return false;
+	memcpy(l->next, l->first, l->names.count * sizeof(*l->next));
+	for (uint32_t i = 0; i < l->appends; i++)
+		l->by_value[l->next[distinct_names_find(&l->names, l->ops[l->heap[i]].value)]++] = l->heap[i];
+	return true;
+}
+
+static enum distinct_verdict begin(struct log *l)
+{
+	size_t room = l->count + (size_t)1;
+	enum distinct_verdict verdict;
+
+	l->blamed = distinct_array(&l->memory, room, sizeof(*l->blamed));
+	l->first = distinct_array(&l->memory, room, sizeof(*l->first));
+	l->by_value = distinct_array(&l->memory, room, sizeof(*l->by_value));
+	l->heap = distinct_array(&l->memory, room, sizeof(*l->heap));
+	l->next = distinct_array(&l->memory, room, sizeof(*l->next));
+	l->waiting = distinct_array(&l->memory, room, sizeof(*l->waiting));
+	l->last = distinct_array(&l->memory, room, sizeof(*l->last));
+	if (!l->last || !l->blamed || !l->first || !l->by_value || !l->heap || !l->next || !l->waiting || !sort_appends(l))
+		return DISTINCT_NO_MEMORY;
+	verdict = find_longest(l);
+	room = l->places + (size_t)1;
+	l->from = distinct_array(&l->memory, room, sizeof(*l->from));
+	l->to = distinct_array(&l->memory, room, sizeof(*l->to));
+	l->put = distinct_array(&l->memory, room, sizeof(*l->put));
+	l->before = distinct_array(&l->memory, room, sizeof(*l->before));
+	l->value = distinct_array(&l->memory, room, sizeof(*l->value));
+	if (!l->from || !l->to || !l->put || !l->before || !l->value)
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t i = 0; i < l->places; i++)
+		l->value[i] = distinct_names_find(&l->names, l->list[i]);
+	return verdict;
+}
+
+/* --- Results --- */
+
+/* The last that is needed, then the last of those before it, and so on: none can be left out. */
+static void blame(struct log *l)
+{
+	uint32_t high = l->count;
+
+	for (;;) {
+		for (uint32_t low = 0; low < high;) {
+			l->considered = low + (high - low) / 2;
+			if (fits(l))
+				low = l->considered + 1;
+			else
+				high = l->considered;
+		}
+		if (!high)
+			return;
+		l->blamed[--high] = true;
+	}
+}
+
+/* What is at a place, and before it the reads that saw as many. */
+static enum distinct_verdict make_order(struct log *l, struct distinct_result *r)
+{
+	uint32_t *reads = distinct_array(&l->memory, l->count, sizeof(*reads)), count = 0, at = 0;
+	uint64_t *seen = distinct_array(&l->memory, l->count, sizeof(*seen));
+	bool *placed = distinct_array(&l->memory, l->count, sizeof(*placed));
+
+	if (!reads || !seen || !placed || !distinct_result_new(r, &l->memory, l->count))
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->ops[i].kind == DISTINCT_READ) {
+			seen[i] = l->ops[i].list_count;
+			reads[count++] = i;
+		}
+	if (!distinct_sort(&l->memory, &l->ops->called, sizeof(*l->ops), reads, count) ||
+	    !distinct_sort(&l->memory, seen, sizeof(*seen), reads, count))
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t place = 0; place <= l->places; place++) {
+		for (; at < count && seen[reads[at]] == place; at++)
+			r->at[r->count++] = reads[at];
+		if (place < l->places) {
+			r->at[r->count++] = l->put[place];
+			placed[l->put[place]] = true;
+		}
+	}
+	count = 0;
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->ops[i].kind == DISTINCT_PUT && !l->ops[i].unknown && !placed[i])
+			reads[count++] = i;
+	if (!distinct_sort(&l->memory, &l->ops->called, sizeof(*l->ops), reads, count))
+		return DISTINCT_NO_MEMORY;
+	memcpy(r->at + r->count, reads, count * sizeof(*reads));
+	r->count += count;
+	return DISTINCT_YES;
+}
+
+enum distinct_verdict distinct_log(const struct distinct_op *ops, uint32_t count, const struct distinct_options *o,
+				   struct distinct_result *r)
+{
+	struct log l = { .ops = ops, .count = count, .memory = { .max = o->memory_max }, .considered = count };
+	enum distinct_verdict verdict = begin(&l);
+
+	*r = (struct distinct_result){ 0 };
+	if (verdict == DISTINCT_YES && !fits(&l)) {
+		blame(&l);
+		verdict = DISTINCT_NO;
+	}
+	if (verdict == DISTINCT_YES && o->want_order)
+		verdict = make_order(&l, r);
+	if (verdict == DISTINCT_NO)
+		verdict = distinct_blamed(ops, count, l.blamed, &l.memory, r);
+	if (verdict == DISTINCT_NO_MEMORY)
+		distinct_release(r);
+	r->bytes_max = l.memory.now;
+	distinct_memory_release(&l.memory);
+	return verdict;
+}

@@ -1,0 +1,201 @@
+/*
+ * distinct_spans: when each value can have come and gone, for objects that it leaves once: a queue or a stack.
+ *
+ * That nothing was found needs a moment at which no value was surely inside; that is as if one had been put and taken just then.
+ */
+#include "lib/core/object/distinct_inside.h"
+
+/* --- Who is to blame --- */
+
+/* The value was put, and taken when it was.  One that is left was not taken by any of the dequeues that the others left need. */
+void distinct_spans_blame(struct distinct_spans *all, uint32_t span)
+{
+	const struct distinct_span *s = &all->span[span];
+	uint32_t rank = 0;
+
+	if (s->put != DISTINCT_NONE)
+		all->blamed[s->put] = true;
+	if (s->take != DISTINCT_NONE && !all->ops[s->take].unknown) {
+		all->blamed[s->take] = true;
+		return;
+	}
+	for (; rank < all->left_count && all->left[rank] != span; rank++) {
+		all->blamed[all->span[all->left[rank]].put] = true;
+		all->blamed[all->maybe[rank]] = true;
+	}
+}
+
+/* --- Values --- */
+
+static enum distinct_verdict match_take(struct distinct_spans *all, const struct distinct_names *names, uint32_t i)
+{
+	uint32_t at = distinct_names_find(names, all->ops[i].value);
+	struct distinct_span *s = at == DISTINCT_NONE ? NULL : &all->span[at];
+
+	if (s && s->take == DISTINCT_NONE && distinct_to(&all->ops[i]) >= s->put_from) {
+		s->take = i;
+		s->take_from = all->ops[i].called;
+		s->take_to = distinct_to(&all->ops[i]);
+		return DISTINCT_YES;
+	}
+	all->blamed[i] = true;
+	if (s)
+		all->blamed[s->put] = true;
+	if (s && s->take != DISTINCT_NONE)
+		all->blamed[s->take] = true;
+	return DISTINCT_NO;
+}
+
+static enum distinct_verdict match(struct distinct_spans *all)
+{
+	struct distinct_names names;
+	enum distinct_verdict verdict = DISTINCT_YES;
+
+	if (!distinct_names_init(&names, &all->memory, all->ops_count))
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t i = 0; i < all->ops_count; i++) {
+		const struct distinct_op *op = &all->ops[i];
+
+		if (op->kind == DISTINCT_READ)
+			return DISTINCT_NOT;
+		if (op->kind != DISTINCT_PUT)
+			continue;
+		if (distinct_names_add(&names, op->value) != all->count)
+			return DISTINCT_NOT;
+		all->span[all->count++] = (struct distinct_span){ op->called, distinct_to(op), DISTINCT_NEVER, DISTINCT_NEVER, i, DISTINCT_NONE };
+	}
+	for (uint32_t i = 0; i < all->ops_count && verdict == DISTINCT_YES; i++) {
+		if (all->ops[i].kind == DISTINCT_TAKE && !all->ops[i].unknown)
+			verdict = match_take(all, &names, i);
+		else if (all->ops[i].kind == DISTINCT_TAKE)
+			all->maybe[all->maybe_count++] = i;
+		else if (all->ops[i].kind == DISTINCT_EMPTY && !all->ops[i].unknown)
+			all->empty[all->empty_count++] = i;
+	}
+	return verdict;
+}
+
+/* Those that nobody took need not have been put, if that is not known. */
+static void forget_idle(struct distinct_spans *all)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->span[i].take != DISTINCT_NONE || !all->ops[all->span[i].put].unknown)
+			all->span[kept++] = all->span[i];
+	all->count = kept;
+}
+
+enum distinct_verdict distinct_spans_init(struct distinct_spans *all, const struct distinct_op *ops, uint32_t count, size_t memory_max)
+{
+	enum distinct_verdict verdict;
+
+	*all = (struct distinct_spans){ .ops = ops, .ops_count = count, .memory = { .max = memory_max } };
+	all->span = distinct_array(&all->memory, count, sizeof(*all->span));
+	all->left = distinct_array(&all->memory, count, sizeof(*all->left));
+	all->maybe = distinct_array(&all->memory, count, sizeof(*all->maybe));
+	all->empty = distinct_array(&all->memory, count, sizeof(*all->empty));
+	all->blamed = distinct_array(&all->memory, count, sizeof(*all->blamed));
+	all->from = distinct_array(&all->memory, count, sizeof(*all->from));
+	all->span_of = distinct_array(&all->memory, count, sizeof(*all->span_of));
+	if (!all->span || !all->left || !all->maybe || !all->empty || !all->blamed || !all->from || !all->span_of)
+		return DISTINCT_NO_MEMORY;
+	verdict = match(all);
+	if (verdict == DISTINCT_YES)
+		forget_idle(all);
+	return verdict;
+}
+
+enum distinct_verdict distinct_spans_finish(struct distinct_spans *all, enum distinct_verdict verdict, struct distinct_result *r)
+{
+	if (verdict == DISTINCT_NO)
+		verdict = distinct_blamed(all->ops, all->ops_count, all->blamed, &all->memory, r);
+	r->bytes_max = all->memory.now;
+	distinct_memory_release(&all->memory);
+	return verdict;
+}
+
+void distinct_spans_tighten(struct distinct_spans *all)
+{
+	for (uint32_t i = 0; i < all->ops_count; i++)
+		all->from[i] = all->ops[i].called;
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct distinct_span *s = &all->span[i];
+
+		s->take_from = s->take_from > s->put_from ? s->take_from : s->put_from;
+		if (s->take != DISTINCT_NONE) {
+			all->from[s->take] = s->take_from;
+			all->span_of[s->take] = i;
+		}
+	}
+	for (uint32_t i = 1; i < all->ops_count; i++)
+		if (distinct_goes_on(all->ops, i) && all->from[i] < all->from[i - 1])
+			all->from[i] = all->from[i - 1];
+}
+
+/* --- Nothing was found --- */
+
+/* What the end of a drain had to wait for, because it was put so late. */
+static void blame_delay(struct distinct_spans *all, uint32_t op)
+{
+	uint32_t first = op;
+
+	while (distinct_goes_on(all->ops, first) && all->from[first - 1] == all->from[op])
+		first--;
+	if (first == op || all->from[op] == all->ops[op].called)
+		return;
+	all->blamed[first] = true;
+	all->blamed[all->span[all->span_of[first]].put] = true;
+}
+
+/* Of the values that are surely inside at a time, as few as cover the time of the operation. */
+static void blame_cover(struct distinct_spans *all, const uint32_t *by_put, uint32_t empty)
+{
+	uint64_t at = all->from[empty];
+	uint32_t last = DISTINCT_NONE;
+
+	all->blamed[empty] = true;
+	blame_delay(all, empty);
+	for (uint32_t i = 0; at <= distinct_to(&all->ops[empty]); i++) {
+		if (i < all->count && all->span[by_put[i]].put_to < at) {
+			if (last == DISTINCT_NONE || all->span[by_put[i]].take_from > all->span[last].take_from)
+				last = by_put[i];
+			continue;
+		}
+		distinct_spans_blame(all, last);
+		at = all->span[last].take_from;
+		i--;
+	}
+}
+
+/* Finds the first moment for each at which nothing had to be inside. */
+enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *all)
+{
+	uint32_t *by_put = distinct_array(&all->memory, all->count, sizeof(*by_put)), next = 0, values = all->count;
+	uint64_t inside = 0;            /* until then something surely is */
+
+	if (!by_put || !distinct_sort(&all->memory, all->from, sizeof(*all->from), all->empty, all->empty_count))
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t i = 0; i < values; i++)
+		by_put[i] = i;
+	if (!distinct_sort(&all->memory, &all->span->put_to, sizeof(*all->span), by_put, values))
+		return DISTINCT_NO_MEMORY;
+	for (uint32_t i = 0; i < all->empty_count; i++) {
+		uint64_t at = all->from[all->empty[i]];
+
+		at = at > inside ? at : inside;
+		for (; next < values && all->span[by_put[next]].put_to < at; next++) {
+			inside = inside > all->span[by_put[next]].take_from ? inside : all->span[by_put[next]].take_from;
+			at = at > inside ? at : inside;
+		}
+		if (at > distinct_to(&all->ops[all->empty[i]])) {
+			all->count = values;
+			blame_cover(all, by_put, all->empty[i]);
+			return DISTINCT_NO;
+		}
+		all->span_of[all->empty[i]] = all->count;
+		all->span[all->count++] = (struct distinct_span){ at, at, at, at, DISTINCT_NONE, all->empty[i] };
+	}
+	return DISTINCT_YES;
+}
+

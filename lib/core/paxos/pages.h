@@ -1,0 +1,35 @@
+/*
+ * pages: a reader's position in the registers of another node, which arrive as a series of sync_ok messages.
+ *
+ * The sender lists registers in the order of its table, and a restart changes that order.  So each page carries a
+ * digest of the names that precede it in the table.  The reader computes the same digest over the names that it has
+ * received, and starts again if the two differ.  A page without a digest comes from an older release and is trusted.
+ */
+#ifndef PAXOS_PAGES_H
+#define PAXOS_PAGES_H
+
+#include "lib/core/paxos/paxos.h"
+
+/* All zeros: before the first page. */
+struct paxos_pages {
+	char after[PAXOS_INSTANCE_BYTES_MAX + 1];       /* the last name received */
+	uint64_t digest;                /* of the names received */
+	uint64_t incarnation;           /* this and the flags: as in the first page */
+	bool complete, known;
+	uint64_t asked_ns, wait_ns;     /* the last request, and the time until it may be repeated */
+};
+
+enum paxos_page {
+	PAXOS_PAGE_STRAY,               /* a duplicate or a late page: ignore it */
+	PAXOS_PAGE_MORE,                /* keep its registers, and request the page that follows `after` */
+	PAXOS_PAGE_LAST,                /* keep its registers: the reader has seen every register of the sender */
+};
+enum paxos_page paxos_pages_take(struct paxos_pages *, const struct paxos_message *sync_ok);
+/* True: send a request now.  Repeats become rarer, because copies of a page would fill a slow link. */
+bool paxos_pages_due(struct paxos_pages *, uint64_t now_ns, bool page_came);
+
+enum { PAXOS_DIGEST_EMPTY = 1 };
+/* Extends a digest by a string.  The result is in 1 .. 2^52. */
+uint64_t paxos_digest(uint64_t digest, const char *);
+
+#endif

@@ -1,0 +1,196 @@
+/*
+ * committed: read committed and read uncommitted (Adya's PL-2 and PL-1, 1999).
+ *
+ * Read committed: no transaction depends on itself by wr and ww.  Of lists the graph has all these edges.  Of a register any order of
+ * versions will do, so it is that in which they are committed, and nothing is left but that each read comes after one of those who
+ * wrote what it saw.  So whoever has all that he needs is next: that takes nothing from the others, and who waits at the end waits in
+ * vain.
+ *
+ * Read uncommitted: writes alone count, and what is read must have been written by somebody, be it one who failed.
+ */
+#include "lib/core/serial/inside.h"
+
+bool committed_failures(struct serial *s)
+{
+	for (uint32_t i = 0; i < s->failures; i++) {
+		const struct serial_micro *m = &s->failed[i];
+		uint32_t key = lookup_find(&s->key_index, m->key);
+		struct value *v;
+
+		if (key == NONE)
+			continue;
+		v = value_add(s, key, m->value);
+		if (!v)
+			return false;
+		s->keys[key].failed = v->failed = true;
+	}
+	return true;
+}
+
+static bool is_written(const struct serial *s, uint32_t key, uint32_t number)
+{
+	uint32_t of_whole = s->whole ? lookup_find(&s->whole->key_index, s->keys[key].number) : NONE;
+
+	return value_find(s, key, number) != NONE || (of_whole != NONE && value_find(s->whole, of_whole, number) != NONE);
+}
+
+bool uncommitted_reads(struct serial *s, uint32_t txn)
+{
+	for (uint32_t i = s->first_read[txn]; i != NONE && s->life[txn] == LIFE_CERTAIN; i = s->reads[i].next_of_txn) {
+		struct read *r = &s->reads[i];
+
+		r->of = READ_DROPPED;
+		if (r->kind == SERIAL_READ && r->number != SERIAL_MISSING && !is_written(s, r->key, r->number))
+			return step_add(s, txn, SERIAL_SAW_NOTHING_WRITTEN, r->key, r->number);
+	}
+	return true;
+}
+
+bool committed_edges(struct serial *s, uint32_t key)
+{
+	for (uint32_t i = s->keys[key].first_read; i != NONE; i = s->reads[i].next_of_key) {
+		const struct read *r = &s->reads[i];
+
+		if (r->of < READ_DROPPED && !edge_add(s, s->writes[r->of].txn, r->txn, SERIAL_WR, r->of))
+			return false;
+	}
+	return true;
+}
+
+/* --- Who is next --- */
+
+struct commits {
+	uint32_t *needs;                        /* by node: edges and reads that it waits for */
+	uint32_t *of_value, *of_others;         /* first read that waits for a value; of a key, for another than it names */
+	uint32_t *other;                        /* of a key: the first value that was there; or SERIAL_MISSING */
+	uint32_t *next;                         /* by read: that waits for the same */
+	uint32_t *queue, queued;                /* nodes that need nothing more */
+};
+
+static void satisfy(struct commits *c, uint32_t node)
+{
+	if (--c->needs[node] == 0)
+		c->queue[c->queued++] = node;
+}
+
+static void wait_for(struct serial *s, struct commits *c, uint32_t read)
+{
+	const struct read *r = &s->reads[read];
+	uint32_t v = value_find(s, r->key, r->number), *first = &c->of_others[r->key];
+
+	if (s->life[r->txn] < LIFE_OPTIONAL || r->of != READ_OPEN || read_fits(r->kind, r->number, SERIAL_MISSING))
+		return;
+	c->needs[r->txn]++;
+	if (r->kind != SERIAL_READ_OTHER && r->kind != SERIAL_READ_NOT && v == NONE)
+		return;
+	if (r->kind != SERIAL_READ_OTHER && r->kind != SERIAL_READ_NOT)
+		first = &c->of_value[v];
+	c->next[read] = *first;
+	*first = read;
+}
+
+static void prepare(struct serial *s, struct commits *c)
+{
+	const struct graph *g = &s->graph;
+
+	for (uint32_t v = 0; v < s->value_count; v++)
+		c->of_value[v] = NONE;
+	for (uint32_t k = 0; k < s->key_count; k++)
+		c->of_others[k] = NONE;
+	for (uint32_t e = 0; e < g->edges; e++)
+		c->needs[g->to[e]]++;
+	for (uint32_t r = 0; r < s->read_count; r++)
+		wait_for(s, c, r);
+	for (uint32_t n = 0; n < g->nodes; n++)
+		if (!c->needs[n] && (n >= s->txns || s->life[n] >= LIFE_OPTIONAL))
+			c->queue[c->queued++] = n;
+}
+
+/* Those who wait for another value than they name.  After the first value all that are left name that one. */
+static void wake_others(struct serial *s, struct commits *c, const struct write *w)
+{
+	uint32_t r = c->of_others[w->key], left = NONE;
+
+	if (w->number == SERIAL_MISSING || w->number == c->other[w->key])
+		return;
+	if (c->other[w->key] == SERIAL_MISSING)
+		c->other[w->key] = w->number;
+	while (r != NONE) {
+		uint32_t next = c->next[r];
+
+		if (s->reads[r].number == w->number) {
+			c->next[r] = left;
+			left = r;
+		} else {
+			satisfy(c, s->reads[r].txn);
+		}
+		r = next;
+	}
+	c->of_others[w->key] = left;
+}
+
+static void commit_write(struct serial *s, struct commits *c, const struct write *w)
+{
+	uint32_t v = value_find(s, w->key, w->number), r = c->of_value[v];
+
+	c->of_value[v] = NONE;
+	for (; r != NONE; r = c->next[r])
+		satisfy(c, s->reads[r].txn);
+	wake_others(s, c, w);
+}
+
+static void commit(struct serial *s, struct commits *c, uint32_t node)
+{
+	const struct graph *g = &s->graph;
+
+	for (uint32_t e = g->start[node]; e < g->start[node + 1]; e++)
+		satisfy(c, g->to[e]);
+	if (node >= s->txns)
+		return;
+	s->order[s->order_count++] = txn_number(s, node);
+	for (uint32_t w = s->first_write[node]; w < s->write_count && s->writes[w].txn == node; w++)
+		if (s->keys[s->writes[w].key].is_register)
+			commit_write(s, c, &s->writes[w]);
+}
+
+/* No cycle says why somebody waits if he may have read of several who wait, too: then shrink.c looks for them around him. */
+static void find_waiting(struct serial *s, const struct commits *c)
+{
+	for (uint32_t t = 0; t < s->txns; t++) {
+		if (!c->needs[t] || s->life[t] != LIFE_CERTAIN)
+			continue;
+		s->solver.empty_txn = t;
+		s->stage = STAGE_NO;
+		return;
+	}
+}
+
+bool committed_order(struct serial *s)
+{
+	uint32_t nodes = s->graph.nodes;
+	struct commits c = {
+		.needs = memory_get(s->memory, nodes, 4), .queue = memory_get(s->memory, nodes, 4),
+		.next = memory_get(s->memory, s->read_count, 4),
+		.of_value = memory_get(s->memory, s->value_count, 4), .of_others = memory_get(s->memory, s->key_count, 4),
+		.other = memory_get(s->memory, s->key_count, 4),
+	};
+	bool done;
+
+	s->order = memory_get(s->memory, s->txns, sizeof(*s->order));
+	done = c.needs && c.queue && c.next && c.of_value && c.of_others && c.other && s->order;
+	if (done) {
+		prepare(s, &c);
+		for (uint32_t i = 0; i < c.queued; i++)
+			commit(s, &c, c.queue[i]);
+		find_waiting(s, &c);
+	}
+	memory_drop(s->memory, c.needs, nodes, 4);
+	memory_drop(s->memory, c.queue, nodes, 4);
+	memory_drop(s->memory, c.next, s->read_count, 4);
+	memory_drop(s->memory, c.of_value, s->value_count, 4);
+	memory_drop(s->memory, c.of_others, s->key_count, 4);
+	memory_drop(s->memory, c.other, s->key_count, 4);
+	if (done && s->stage != STAGE_NO)
+		serial_clear(s);
+	return done;
+}

@@ -1,0 +1,366 @@
+/*
+ * snapshot: snapshot isolation as serializability (Biswas and Enea, 2019).
+ *
+ * A transaction sees what had been committed when it began, and of two that write the same key one has ended before the other begins.
+ * So one that reads and writes is taken for two, its beginning with all that it read of others and its end with all that it wrote;
+ * and where these have an order, it is one of snapshots and commits.  That nobody writes the same key in between, a lock of the key
+ * sees to: a register that the beginning writes and the end reads, with a value of this transaction's own.
+ *
+ * Lists tell more: who appended what somebody saw began when all was there that stands before it, as if he had read that.
+ *
+ * What comes out is told in the transactions that were given.
+ */
+#include "lib/core/serial/inside.h"
+
+#define LOCK (UINT32_C(1) << 31)                /* of a key: with this bit */
+
+struct snapshot {
+	const struct serial_txn *given;
+	struct serial_txn *half;
+	uint32_t halves, half_room;
+	uint32_t *origin;                       /* by half */
+	struct serial_micro *micro;
+	uint32_t micros, micro_room;
+	struct serial_step *step;               /* the contradiction in the transactions that were given */
+	uint32_t steps, step_room;
+	uint32_t *member, members, member_room;
+	struct lookup longest, place;           /* of a key, its longest list in `given`; of a key and value, where it stands there */
+	const struct serial_micro **list;
+	uint32_t lists, list_room;
+};
+
+static bool is_write(const struct serial_micro *m)
+{
+	return m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND;
+}
+
+/* The transaction's first write of the key, before the end; or NULL. */
+static const struct serial_micro *find_write(const struct serial_txn *t, uint32_t key, const struct serial_micro *end)
+{
+	for (const struct serial_micro *m = t->micro; m < end; m++)
+		if (is_write(m) && m->key == key)
+			return m;
+	return NULL;
+}
+
+static bool is_of_others(const struct serial_txn *t, const struct serial_micro *m)
+{
+	return !is_write(m) && !m->unknown && !find_write(t, m->key, m);
+}
+
+/* --- The lists that were read --- */
+
+static bool keep_longest(struct snapshot *p, struct memory *memory, const struct serial_micro *m)
+{
+	uint32_t *id = lookup_add(&p->longest, memory, m->key);
+
+	if (!id)
+		return false;
+	if (*id == NONE) {
+		if (p->lists == p->list_room) {
+			void *list = memory_grow(memory, p->list, &p->list_room, sizeof(*p->list));
+
+			if (!list)
+				return false;
+			p->list = list;
+		}
+		*id = p->lists++;
+		p->list[*id] = m;
+	}
+	if (p->list[*id]->count < m->count)
+		p->list[*id] = m;
+	return true;
+}
+
+static bool find_lists(struct snapshot *p, struct memory *memory, uint32_t txns)
+{
+	for (uint32_t t = 0; t < txns; t++)
+		for (const struct serial_micro *m = p->given[t].micro; m < p->given[t].micro + p->given[t].count; m++)
+			if (m->kind == SERIAL_READ_LIST && !m->unknown && m->count && !keep_longest(p, memory, m))
+				return false;
+	for (uint32_t l = 0; l < p->lists; l++) {
+		const struct serial_micro *m = p->list[l];
+
+		for (uint32_t i = 0; i < m->count; i++) {
+			uint32_t *place = lookup_add(&p->place, memory, (uint64_t)m->key << 32 | m->list[i]);
+
+			if (!place)
+				return false;
+			*place = i;
+		}
+	}
+	return true;
+}
+
+/* --- Two of one --- */
+
+static void put(struct snapshot *p, struct serial_micro m)
+{
+	assert(p->micros < p->micro_room);
+	p->micro[p->micros++] = m;
+}
+
+static void put_locks(struct snapshot *p, uint32_t txn, enum serial_kind kind)
+{
+	const struct serial_txn *t = &p->given[txn];
+
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++)
+		if (is_write(m) && !find_write(t, m->key, m))
+			put(p, (struct serial_micro){ .kind = kind, .key = m->key | LOCK, .value = txn + 1 });
+}
+
+/* What was there when the transaction appended to a list, as far as somebody saw that. */
+static void put_seen(struct snapshot *p, const struct serial_txn *t)
+{
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count && t->certain; m++) {
+		uint32_t place = m->kind == SERIAL_APPEND ? lookup_find(&p->place, (uint64_t)m->key << 32 | m->value) : NONE;
+
+		if (place != NONE && !find_write(t, m->key, m))
+			put(p, (struct serial_micro){ .kind = SERIAL_READ_LIST, .key = m->key, .count = place,
+						      .list = p->list[lookup_find(&p->longest, m->key)]->list });
+	}
+}
+
+/* What was put since is one. */
+static void end_half(struct snapshot *p, uint32_t txn, uint32_t since)
+{
+	p->half[p->halves] = p->given[txn];
+	p->half[p->halves].micro = p->micro + since;
+	p->half[p->halves].count = p->micros - since;
+	p->origin[p->halves++] = txn;
+}
+
+static void split(struct snapshot *p, uint32_t txn)
+{
+	const struct serial_txn *t = &p->given[txn];
+	const struct serial_micro *end = t->micro + t->count;
+	bool reads = false, writes = false;
+	uint32_t since = p->micros;
+
+	for (const struct serial_micro *m = t->micro; m < end; m++) {
+		writes |= is_write(m);
+		reads |= is_of_others(t, m);
+	}
+	put_locks(p, txn, SERIAL_WRITE);
+	if (reads && writes) {
+		for (const struct serial_micro *m = t->micro; m < end; m++)
+			if (is_of_others(t, m))
+				put(p, *m);
+		put_seen(p, t);
+		end_half(p, txn, since);
+		since = p->micros;
+		put_locks(p, txn, SERIAL_READ);
+	}
+	for (const struct serial_micro *m = t->micro; m < end; m++)
+		if (!writes || is_write(m) || find_write(t, m->key, end))
+			put(p, *m);
+	end_half(p, txn, since);
+}
+
+bool snapshot_split(struct serial *s)
+{
+	struct snapshot *p = s->snapshot = memory_get(s->memory, 1, sizeof(*p));
+	size_t micros = 0;
+
+	for (uint32_t i = 0; i < s->txns; i++)
+		micros += s->all[i].count;
+	if (!p)
+		return false;
+	p->given = s->all;
+	p->micro_room = SNAPSHOT_TIMES * (uint32_t)micros;
+	p->half_room = 2 * s->txns;
+	p->half = memory_get(s->memory, p->half_room, sizeof(*p->half));
+	p->origin = memory_get(s->memory, p->half_room, sizeof(*p->origin));
+	p->micro = memory_get(s->memory, p->micro_room, sizeof(*p->micro));
+	if (!p->half || !p->origin || !p->micro || !find_lists(p, s->memory, s->txns))
+		return false;
+	for (uint32_t i = 0; i < s->txns; i++)
+		split(p, i);
+	s->all = p->half;
+	s->txns = p->halves;
+	return true;
+}
+
+void serial_snapshot_release(struct serial *s)
+{
+	struct snapshot *p = s->snapshot;
+
+	if (!p)
+		return;
+	memory_drop(s->memory, p->half, p->half_room, sizeof(*p->half));
+	memory_drop(s->memory, p->origin, p->half_room, sizeof(*p->origin));
+	memory_drop(s->memory, p->micro, p->micro_room, sizeof(*p->micro));
+	memory_drop(s->memory, p->step, p->step_room, sizeof(*p->step));
+	memory_drop(s->memory, p->member, p->member_room, sizeof(*p->member));
+	memory_drop(s->memory, p->list, p->list_room, sizeof(*p->list));
+	lookup_release(&p->longest, s->memory);
+	lookup_release(&p->place, s->memory);
+	memory_drop(s->memory, p, 1, sizeof(*p));
+	s->snapshot = NULL;
+}
+
+/* --- What came out --- */
+
+/* Where they end. */
+void snapshot_order(struct serial *s)
+{
+	const struct snapshot *p = s->snapshot;
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; p && i < s->order_count; i++) {
+		uint32_t half = s->order[i];
+
+		if (half + 1 == p->halves || p->origin[half + 1] != p->origin[half])
+			s->order[n++] = p->origin[half];
+	}
+	if (p)
+		s->order_count = n;
+}
+
+static bool reads_of_others(const struct serial_txn *t, uint32_t key)
+{
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++)
+		if (m->key == key && is_of_others(t, m))
+			return true;
+	return false;
+}
+
+static bool saw(const struct serial_txn *t, uint32_t key, uint32_t value)
+{
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++) {
+		if (m->key != key || !is_of_others(t, m))
+			continue;
+		if (m->kind != SERIAL_READ_LIST)
+			return true;
+		for (uint32_t i = m->count; i-- > 0;)
+			if (m->list[i] == value)
+				return true;
+	}
+	return false;
+}
+
+/* What a transaction did not read is there as it wrote the key. */
+static struct serial_step told(const struct snapshot *p, struct serial_step step, uint32_t next)
+{
+	const struct serial_txn *to = &p->given[p->origin[next]];
+
+	step.txn = p->origin[step.txn];
+	if ((step.why != SERIAL_WR && step.why != SERIAL_RW) || step.key & LOCK)
+		return step;
+	if (step.why == SERIAL_RW ? reads_of_others(&p->given[step.txn], step.key) : saw(to, step.key, step.value))
+		return step;
+	if (step.why == SERIAL_WR)
+		step.value = find_write(to, step.key, to->micro + to->count)->value;
+	step.why = SERIAL_WW;
+	return step;
+}
+
+/* A key that both write, if there is one the one that is named; or NULL. */
+static const struct serial_micro *find_common(const struct serial_txn *a, const struct serial_txn *b, uint32_t named)
+{
+	const struct serial_micro *found = find_write(a, named, a->micro + a->count);
+
+	if (found && find_write(b, named, b->micro + b->count))
+		return found;
+	for (const struct serial_micro *m = a->micro; m < a->micro + a->count; m++)
+		if (is_write(m) && find_write(b, m->key, b->micro + b->count))
+			return m;
+	return NULL;
+}
+
+/* Two that write the same key, though the first did not see what the other wrote: it began before that had ended. */
+static bool tell_pair(struct snapshot *p, uint32_t first, uint32_t other)
+{
+	const struct serial_txn *a = &p->given[first], *b = &p->given[other];
+
+	for (const struct serial_micro *m = a->micro; m < a->micro + a->count; m++) {
+		const struct serial_micro *missed = find_write(b, m->key, b->micro + b->count), *common = find_common(a, b, m->key);
+
+		if (!missed || !common || !is_of_others(a, m))
+			continue;
+		p->step[0] = (struct serial_step){ .txn = first, .why = SERIAL_RW, .key = m->key, .value = missed->value };
+		p->step[1] = (struct serial_step){ .txn = other, .why = SERIAL_WW, .key = common->key, .value = common->value };
+		p->steps = 2;
+		return true;
+	}
+	return false;
+}
+
+/* What rests on locks is no plain cycle. */
+static void tell_locks(struct snapshot *p)
+{
+	bool locked = false;
+
+	for (uint32_t i = 0; i < p->steps; i++)
+		locked |= p->step[i].why <= SERIAL_RW && p->step[i].key & LOCK;
+	if (!locked || (p->members == 2 && (tell_pair(p, p->member[0], p->member[1]) || tell_pair(p, p->member[1], p->member[0]))))
+		return;
+	for (uint32_t i = 0; i < p->steps; i++)
+		p->step[i] = (struct serial_step){ .txn = p->step[i].txn, .why = SERIAL_NO_ORDER };
+}
+
+static void tell_steps(struct serial *s)
+{
+	struct snapshot *p = s->snapshot;
+
+	p->steps = 0;
+	for (uint32_t i = 0; i < s->step_count; i++) {
+		uint32_t next = s->steps[(i + 1) % s->step_count].txn;
+
+		/* From its beginning to its own end. */
+		if (s->steps[i].why <= SERIAL_RT && p->origin[s->steps[i].txn] == p->origin[next] && next > s->steps[i].txn)
+			continue;
+		p->step[p->steps++] = told(p, s->steps[i], next);
+	}
+	if (p->steps == 1 && p->step->why <= SERIAL_RT)
+		p->step->why = SERIAL_SAW_ITS_FUTURE;
+	tell_locks(p);
+}
+
+/* Halves of one follow each other wherever members do. */
+static void tell_members(struct serial *s)
+{
+	struct snapshot *p = s->snapshot;
+
+	p->members = 0;
+	for (uint32_t i = 0; i < s->member_count; i++)
+		if (!p->members || p->member[p->members - 1] != p->origin[s->members[i]])
+			p->member[p->members++] = p->origin[s->members[i]];
+}
+
+const struct serial_step *snapshot_steps(const struct serial *s, uint32_t *count)
+{
+	*count = s->snapshot->steps;
+	return s->snapshot->step;
+}
+
+const uint32_t *snapshot_members(const struct serial *s, uint32_t *count)
+{
+	*count = s->snapshot->members;
+	return s->snapshot->member;
+}
+
+bool snapshot_tell(struct serial *s)
+{
+	struct snapshot *p = s->snapshot;
+
+	if (!p)
+		return true;
+	if (p->step_room < s->step_count) {
+		memory_drop(s->memory, p->step, p->step_room, sizeof(*p->step));
+		p->step_room = s->step_count;
+		p->step = memory_get(s->memory, p->step_room, sizeof(*p->step));
+	}
+	if (p->member_room < s->member_count) {
+		memory_drop(s->memory, p->member, p->member_room, sizeof(*p->member));
+		p->member_room = s->member_count;
+		p->member = memory_get(s->memory, p->member_room, sizeof(*p->member));
+	}
+	if ((s->step_count && !p->step) || (s->member_count && !p->member)) {
+		p->steps = p->members = 0;
+		return false;
+	}
+	tell_members(s);
+	tell_steps(s);
+	return true;
+}

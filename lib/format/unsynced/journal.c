@@ -1,0 +1,291 @@
+/* journal: the writer: data, lengths and flushes (names.c has the names). */
+#include "lib/format/unsynced/inside.h"
+#include "lib/base/err.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+const char *journal_directory;
+static struct journal_head *journal;
+
+/* What is not flushed; once nothing is, the records begin anew. */
+static struct seen {
+	dev_t dev;
+	ino_t ino;
+	size_t records;                 /* of DATA and SIZE */
+	bool noted;                     /* its path is in the journal */
+	char *blind;                    /* its path, where it may be written to unseen; or NULL */
+} *seen;
+static size_t files, files_room;
+static size_t live;                     /* of seen[].records, in all */
+
+void journal_open(const char *directory)
+{
+	char path[PATH_MAX];
+	void *at = MAP_FAILED;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, directory);
+	fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd >= 0 && !ftruncate(fd, JOURNAL_BYTES_MAX))
+		at = mmap(NULL, (size_t)JOURNAL_BYTES_MAX, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
+	if (at == MAP_FAILED)
+		die(EXIT_SYSTEM, "cannot make the journal '%s': %s", path, strerror(errno));
+	close(fd);
+	journal = at;
+	journal_directory = must_strdup(directory);
+}
+
+/* --- Appending --- */
+
+struct record *journal_append(enum record_kind kind, size_t n)
+{
+	struct record *r = (struct record *)((char *)(journal + 1) + journal->tail);
+	size_t bytes = (sizeof(*r) + n + 7) / 8 * 8;
+
+	if ((int64_t)(journal->tail + bytes + sizeof(*journal)) > JOURNAL_BYTES_MAX)
+		die(EXIT_SYSTEM, "more than 16 GiB that the program wrote are not flushed");
+	memset(r, 0, sizeof(*r));
+	r->kind = kind;
+	r->bytes = (uint32_t)bytes;
+	return r;
+}
+
+/* We may be killed at any moment. */
+void journal_commit(const struct record *r)
+{
+	__atomic_store_n(&journal->tail, journal->tail + r->bytes, __ATOMIC_RELEASE);
+}
+
+/* --- What is not flushed --- */
+
+static struct seen *find_file(dev_t dev, ino_t ino)
+{
+	for (size_t i = files; i-- > 0;)
+		if (seen[i].ino == ino && seen[i].dev == dev)
+			return &seen[i];
+	return NULL;
+}
+
+static struct seen *file_of(const struct stat *st)
+{
+	struct seen *f = find_file(st->st_dev, st->st_ino);
+
+	if (f)
+		return f;
+	for (size_t i = 0; i < files && !f; i++)
+		if (!seen[i].records && !seen[i].blind)
+			f = &seen[i];
+	if (!f) {
+		seen = must_grow(seen, &files_room, files, sizeof(*seen));
+		f = &seen[files++];
+	}
+	*f = (struct seen){ .dev = st->st_dev, .ino = st->st_ino };
+	return f;
+}
+
+static void count(struct seen *f)
+{
+	f->records++;
+	live++;
+}
+
+/* Where the descriptor's file is.  False: nowhere. */
+static bool path_of(int fd, char path[PATH_MAX])
+{
+	char link[64];
+	ssize_t len;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	len = readlink(link, path, PATH_MAX - 1);
+	path[len < 0 ? 0 : len] = '\0';
+	return len > 0;
+}
+
+static void note_path(struct seen *f, int fd)
+{
+	char path[PATH_MAX];
+	struct record *r;
+
+	if (f->noted || !path_of(fd, path))
+		return;
+	r = journal_append(RECORD_PATH, strlen(path) + 1);
+	r->dev = f->dev;
+	r->ino = f->ino;
+	memcpy(r + 1, path, strlen(path) + 1);
+	journal_commit(r);
+	f->noted = true;
+}
+
+/* What the sectors from..to (multiples of a sector) hold. */
+static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
+{
+	while (from < to) {
+		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
+		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
+		struct record *r = journal_append(RECORD_DATA, (size_t)have);
+		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
+
+		if (got < 0)
+			return;         /* it stays as it is written */
+		r->dev = f->dev;
+		r->ino = f->ino;
+		r->at = (uint64_t)from;
+		r->span = (uint64_t)span;
+		r->have = (uint64_t)got;
+		journal_commit(r);
+		count(f);
+		from += span;
+	}
+}
+
+static void put_size(struct seen *f, off_t size)
+{
+	struct record *r = journal_append(RECORD_SIZE, 0);
+
+	r->dev = f->dev;
+	r->ino = f->ino;
+	r->at = (uint64_t)size;
+	journal_commit(r);
+	count(f);
+}
+
+static off_t sector_down(off_t at)
+{
+	return at / SECTOR_BYTES * SECTOR_BYTES;
+}
+
+static off_t sector_up(off_t at)
+{
+	return sector_down(at + SECTOR_BYTES - 1);
+}
+
+void journal_write(int fd, const struct stat *st, off_t at, size_t n)
+{
+	struct seen *f;
+
+	if (!n)
+		return;
+	f = file_of(st);
+	note_path(f, fd);
+	put_data(f, fd, st->st_size, sector_down(at), sector_up(at + (off_t)n));
+	if (at + (off_t)n > st->st_size)
+		put_size(f, st->st_size);
+}
+
+void journal_cut(int fd, const struct stat *st, off_t size)
+{
+	struct seen *f;
+
+	if (size == st->st_size)
+		return;
+	f = file_of(st);
+	note_path(f, fd);
+	if (size < st->st_size)
+		put_data(f, fd, st->st_size, sector_down(size), sector_up(st->st_size));
+	put_size(f, st->st_size);
+}
+
+/* --- Files written to unseen: as they are now --- */
+
+static void put_image(struct seen *f, int fd, const struct stat *st)
+{
+	note_path(f, fd);
+	put_data(f, fd, st->st_size, 0, sector_up(st->st_size));
+	put_size(f, st->st_size);
+}
+
+void journal_blind(int fd, const struct stat *st)
+{
+	char path[PATH_MAX];
+	struct seen *f;
+
+	if (st->st_size > BLIND_BYTES_MAX || !path_of(fd, path))
+		return;
+	f = file_of(st);
+	if (f->blind)
+		return;
+	f->blind = must_strdup(path);
+	put_image(f, fd, st);
+}
+
+/* What is written to it from now on is not flushed. */
+static void see_again(struct seen *f)
+{
+	int fd = open(f->blind, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	struct stat st;
+
+	if (fd >= 0 && !fstat(fd, &st) && st.st_ino == f->ino && st.st_dev == f->dev && st.st_size <= BLIND_BYTES_MAX) {
+		put_image(f, fd, &st);
+	} else {
+		free(f->blind);
+		f->blind = NULL;
+	}
+	if (fd >= 0)
+		close(fd);
+}
+
+/* --- Flushes --- */
+
+void journal_forget(dev_t dev, ino_t ino)
+{
+	struct record *r = journal_append(RECORD_FLUSHED, 0);
+	struct seen *f = find_file(dev, ino);
+
+	r->dev = dev;
+	r->ino = ino;
+	journal_commit(r);
+	if (f) {
+		live -= f->records;
+		f->records = 0;
+	}
+}
+
+/* Nothing is left that a crash could undo, but for files written to unseen. */
+static void begin_anew(void)
+{
+	size_t blind = 0;
+
+	for (size_t i = 0; i < files; i++)
+		blind += seen[i].blind ? seen[i].records : 0;
+	if (live > blind || journal_names() || (blind && journal->tail < BLIND_BYTES_MAX))
+		return;
+	journal->tail = 0;
+	live = 0;
+	for (size_t i = 0; i < files; i++) {
+		seen[i].records = 0;
+		seen[i].noted = false;
+		if (seen[i].blind)
+			see_again(&seen[i]);
+	}
+}
+
+void journal_flush(const struct stat *st)
+{
+	struct seen *f = find_file(st->st_dev, st->st_ino);
+
+	journal_forget(st->st_dev, st->st_ino);
+	if (S_ISDIR(st->st_mode))
+		journal_flush_names(st->st_dev, st->st_ino);
+	if (f && f->blind)
+		see_again(f);
+	begin_anew();
+}
+
+void journal_flush_all(void)
+{
+	journal_commit(journal_append(RECORD_ALL, 0));
+	journal_forget_names();
+	live = 0;
+	for (size_t i = 0; i < files; i++) {
+		seen[i].records = 0;
+		if (seen[i].blind)
+			see_again(&seen[i]);
+	}
+	begin_anew();
+}

@@ -1,0 +1,209 @@
+/*
+ * backup: the state of one node into a file.
+ *
+ * Each piece is asked for until it comes; a node that has the file no more, as it started again, is asked for another one, and so
+ * is any other where it stays silent.  Every record is checked on its way.  FILE gets its name when all of it is on the disk: until
+ * then it is FILE.part, and an older FILE is untouched.
+ */
+#include "lib/format/log/backup.h"
+#include "lib/base/durable.h"
+#include "lib/base/err.h"
+#include "lib/kv/command.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+
+/* A new one costs the node a snapshot, so the first answer is waited for.  A piece is there at once. */
+static const uint64_t FIRST_NS = 20 * SECOND_NS, PIECE_NS = 10 * SECOND_NS;
+
+enum { BEGINNINGS_MAX = 5 };
+
+/* Where it goes; path NULL: standard output. */
+struct target { const char *path; char *part; int fd; };
+
+/* While it is ours and not whole. */
+static const char *leftover;
+
+/* why: the node gives no more of it. */
+struct piece { uint64_t number, offset; struct buf data; bool done; char *why; };
+
+/* --- The file --- */
+
+__attribute__((noreturn))
+static void cannot(const char *what, const char *path)
+{
+	die(EXIT_SYSTEM, "cannot %s '%s': %s", what, path, strerror(errno));
+}
+
+static void remove_leftover(void)
+{
+	if (leftover)
+		unlink(leftover);
+}
+
+/* Another one may have finished meanwhile, and given the file that we have opened its name. */
+static bool is_there(int fd, const char *path)
+{
+	struct stat ours, named;
+
+	return !fstat(fd, &ours) && !stat(path, &named) && ours.st_ino == named.st_ino && ours.st_dev == named.st_dev;
+}
+
+static void open_target(struct target *t)
+{
+	size_t room = t->path ? strlen(t->path) + sizeof(".part") : 0;
+	struct stat st;
+
+	if (!t->path) {
+		t->fd = STDOUT_FILENO;
+		return;
+	}
+	if (!*t->path || (!stat(t->path, &st) && !S_ISREG(st.st_mode)))
+		die(EXIT_USAGE, "'%s' is no regular file ('-' is standard output)", t->path);
+	t->part = must_malloc(room);
+	snprintf(t->part, room, "%s.part", t->path);
+	t->fd = open(t->part, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (t->fd < 0)
+		cannot("make", t->part);
+	if (flock(t->fd, LOCK_EX | LOCK_NB) || !is_there(t->fd, t->part))
+		die(EXIT_SYSTEM, "'%s' is being written by another backup", t->part);
+	leftover = t->part;
+	atexit(remove_leftover);
+}
+
+static void begin_target(const struct target *t)
+{
+	if (t->part && (ftruncate(t->fd, 0) || lseek(t->fd, 0, SEEK_SET) || fchmod(t->fd, 0600)))
+		cannot("write", t->part);
+}
+
+static void write_target(const struct target *t, const char *p, size_t len)
+{
+	while (len) {
+		ssize_t n = write(t->fd, p, len);
+
+		if (n < 0 && errno != EINTR)
+			cannot("write", t->part ? t->part : "stdout");
+		p += n > 0 ? n : 0;
+		len -= n > 0 ? (size_t)n : 0;
+	}
+}
+
+static void finish_target(struct target *t)
+{
+	if (!t->part)
+		return;
+	if (fsync(t->fd))
+		cannot("flush", t->part);
+	if (rename(t->part, t->path))
+		cannot("rename", t->part);
+	leftover = NULL;
+	if (durable_name(t->path))
+		cannot("flush the name of", t->path);
+	close(t->fd);
+	free(t->part);
+}
+
+/* --- Pieces --- */
+
+static void take(const struct command *c, const struct wire_line *answer, struct piece *p)
+{
+	struct wire_value field[4];
+	uint64_t offset;
+
+	wire_body(WIRE_NAMES("backup", "offset", "data", "done"), answer->body, field);
+	if (!wire_u64(&field[0], &p->number) || !wire_u64(&field[1], &offset) || offset != p->offset || field[2].kind != WIRE_STRING)
+		command_strange(c, answer);
+	p->data.len = 0;
+	p->data.len = wire_decode(&field[2], buf_room(&p->data, field[2].json.len));
+	p->done = wire_true(&field[3]);
+	if (!p->data.len && !p->done)
+		command_strange(c, answer);
+}
+
+/* The next one, the first of a new backup where the number is 0.  False: it has to begin anew. */
+static bool ask(struct command *c, struct piece *p, enum exit_status *status)
+{
+	struct request r = { .type = "backup" };
+	uint64_t wait = p->number && PIECE_NS < c->timeout_ns ? PIECE_NS : c->timeout_ns;
+	struct wire_line answer;
+	struct buf b = { 0 };
+	bool came;
+
+	if (p->number)
+		buf_printf(&b, "\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, p->number, p->offset);
+	else if (c->stale)
+		buf_puts(&b, "\"stale\":true");
+	r.members = (struct wire_text){ b.at, b.len };
+	c->client.patience_ns = p->number ? SECOND_NS : FIRST_NS;
+	came = client_ask(&c->client, &r, monotonic_ns() + wait, &answer);
+	buf_release(&b);
+	if (!came && (!p->number || !c->addresses))
+		command_no_answer(c, c->client.why);
+	if (!came)
+		snprintf(p->why, COMMAND_TEXT_BYTES, "'%s' does not answer any more", c->client.to);
+	if (!came || (p->number && !client_is(&answer, "backup_ok") && command_code(c, &answer, p->why) == WIRE_ABORT))
+		return false;
+	*status = command_expect(c, &answer, "backup_ok");
+	if (*status)
+		return true;
+	if (!p->number) {
+		/* The others have not this file. */
+		snprintf(c->node, sizeof(c->node), "%.*s", (int)answer.src.len, answer.src.p);
+		c->client.to = c->node;
+	}
+	take(c, &answer, p);
+	return true;
+}
+
+/* False: it has to begin anew. */
+static bool fetch(struct command *c, const struct target *t, enum exit_status *status, char why[static COMMAND_TEXT_BYTES])
+{
+	struct backup_reader *reader = backup_new();
+	struct piece p = { .why = why };
+	const char *wrong;
+	bool whole = true;
+
+	c->client.to = c->to ? c->to : "*";
+	begin_target(t);
+	while (whole && !*status && !p.done) {
+		whole = ask(c, &p, status);
+		if (!whole || *status)
+			break;
+		wrong = backup_check(reader, p.data.at, p.data.len, p.done);
+		if (wrong)
+			die(EXIT_DATA, "the backup came damaged: %s", wrong);
+		write_target(t, p.data.at, p.data.len);
+		p.offset += p.data.len;
+	}
+	if (!whole && !t->part && p.offset)
+		die(EXIT_SYSTEM, "%s, and standard output has the beginning of the backup already", why);
+	buf_release(&p.data);
+	backup_free(reader);
+	return whole;
+}
+
+enum exit_status command_backup(struct command *c)
+{
+	struct target t = { .path = strcmp(c->operand[0], "-") ? c->operand[0] : NULL };
+	enum exit_status status = EXIT_DONE;
+	char why[COMMAND_TEXT_BYTES];
+	int beginnings = 1;
+
+	open_target(&t);
+	while (!fetch(c, &t, &status, why))
+		if (beginnings++ == BEGINNINGS_MAX)
+			die(EXIT_SYSTEM, "no node gave a whole backup, in %d tries: %s", BEGINNINGS_MAX, why);
+	if (!status)
+		finish_target(&t);
+	return status;
+}

@@ -1,0 +1,102 @@
+/*
+ * client: requests that are sent until they are answered, and done once however often that is.
+ *
+ * A request that changes something carries a session, its number there, and a stamp (lib/node/keys/session.h), so the state
+ * machine applies it at most once.  So a connection that is lost, an answer that does not come, and one that leaves
+ * the outcome open (timeout, temporarily unavailable, crash) are all treated alike: the request is sent
+ * again, to the next address where there are several, until the deadline.
+ */
+#ifndef KV_CLIENT_H
+#define KV_CLIENT_H
+
+#include "lib/base/buf.h"
+#include "lib/kv/link.h"
+#include "lib/base/json/wire.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct client {
+	struct link link;
+	const char *to;                 /* the dest of requests; the caller's, kept */
+	char name[24];                  /* the src, unlike any other's */
+	char session[24];
+	uint64_t seq, msg_id;           /* the last used */
+	uint64_t stamp;                 /* of the request `seq`; 0: client_post chooses it */
+	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
+	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the name of the ring that we talk to, or empty */
+	uint64_t patience_ns;           /* how long the first try waits for an answer */
+	struct buf line;
+	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
+	char answered[256];             /* where that was an answer that leaves the outcome open: its text */
+	bool refused;                   /* and it says that nothing happened: it may be asked for again */
+};
+
+/* May a node be called so? */
+bool client_names_node(const char *name);
+
+/* The link is to be made by the caller: link_init or link_init_given. */
+void client_init(struct client *, const char *to);
+void client_release(struct client *);
+
+/* The next request starts a fresh session.  Earlier requests must not be sent again after this. */
+void client_new_session(struct client *);
+/* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
+bool client_is_forgotten(const struct wire_line *);
+/* Is it an error from the ring or the network?  They have no sessions, so an earlier try may still have run. */
+bool client_is_ring_error(const struct client *, const struct wire_line *);
+
+struct request {
+	const char *type;
+	struct wire_text members;       /* after type and msg_id: `"key":"x"`; may be empty */
+	bool once;                      /* it changes something */
+};
+
+/*
+ * Sends until there is a definite answer, in `answer` until the next call: its type, or an error with a code
+ * that says yes or no; or client_is_forgotten.  False after the deadline, or once a link that was given is closed: why.
+ * Each change has a session of its own.
+ */
+__attribute__((warn_unused_result))
+bool client_ask(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
+
+/* The same, once, for a request without a session.  False: there may be more to gain by another try. */
+__attribute__((warn_unused_result))
+bool client_try(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
+
+/* Asks whether requests reach the nodes without a ring.  False also without a reply.  Other messages are dropped. */
+bool client_is_direct(struct client *);
+
+/* Connects, if it is not connected.  0, or -1 and why. */
+__attribute__((warn_unused_result))
+int client_open(struct client *, uint64_t deadline_ns);
+
+/*
+ * Sends and does not wait for the answer.  The msg_id, or 0 and why.  Before the first request of a session it asks a
+ * node for its greatest stamp; it waits for that at most 250 ms, and drops other messages meanwhile.
+ */
+__attribute__((warn_unused_result))
+uint64_t client_post(struct client *, const char *to, const struct request *, uint64_t deadline_ns);
+
+/* The next message for us: 1, or 0 when it is too late, or -1 and why.  It is valid until the next call. */
+__attribute__((warn_unused_result))
+int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
+/* The same until `until_ns`, or up to the deadline while parts of a long line keep arriving. */
+int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
+
+/* Does an error with this code leave open what happened, or may it be otherwise in a moment? */
+bool client_may_ask_again(uint64_t code);
+
+/* Is it the type? */
+bool client_is(const struct wire_line *, const char *type);
+bool client_is_reply(const struct wire_line *, uint64_t msg_id);
+
+/* A field of the body. */
+struct wire_value client_field(const struct wire_line *, const char *name);
+
+/* Is it an error?  Then its code, and its text unless `text` is NULL. */
+bool client_error(const struct wire_line *, uint64_t *code, char *text, size_t bytes);
+/* Is it an error with this code? */
+bool client_is_error(const struct wire_line *, enum wire_code);
+
+#endif

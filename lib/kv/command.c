@@ -1,0 +1,94 @@
+/* command: see command.h */
+#include "lib/kv/command.h"
+
+#include <string.h>
+
+enum {
+	ENVELOPE_BYTES = 1024,          /* more than all of a line but its members takes */
+	LEAST_S = 5, BYTES_A_SECOND = 500000,   /* on machines that are busy */
+};
+
+void command_no_answer(const struct command *c, const char *why)
+{
+	const char *colon = why ? ": " : "";
+
+	if (!c->addresses)
+		die(EXIT_SYSTEM, "no answer from 'stdin'%s%s", colon, why ? why : "");
+	die(EXIT_SYSTEM, "no answer from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");
+}
+
+void command_give_time(struct command *c, size_t request_bytes)
+{
+	uint64_t ns = (LEAST_S + request_bytes / BYTES_A_SECOND) * UINT64_C(1000000000);
+
+	if (!c->patient || ns <= c->timeout_ns)
+		return;
+	c->timeout_ns = ns;
+	duration_write(c->own_timeout, ns);
+	c->timeout = c->own_timeout;
+}
+
+void command_ask(struct command *c, const struct request *r, struct wire_line *answer)
+{
+	if (r->members.len > WIRE_LINE_BYTES_MAX - ENVELOPE_BYTES)
+		die(EXIT_USAGE, "the request is longer than %d MiB", WIRE_LINE_BYTES_MAX >> 20);
+	command_give_time(c, r->members.len);
+	if (!client_ask(&c->client, r, monotonic_ns() + c->timeout_ns, answer))
+		command_no_answer(c, c->client.why);
+}
+
+void command_strange(const struct command *c, const struct wire_line *answer)
+{
+	die(EXIT_SYSTEM, "cannot %s: %.*s gives a strange '%.*s'", c->name, (int)answer->src.len, answer->src.p,
+	    (int)answer->type.len, answer->type.p);
+}
+
+enum exit_status command_exit(uint64_t code)
+{
+	switch (code) {
+	case WIRE_ABORT:
+	case WIRE_NO_KEY:
+	case WIRE_KEY_EXISTS:
+	case WIRE_PRECONDITION:
+	case WIRE_TXN_CONFLICT:
+		return EXIT_NO;
+	case WIRE_NO_NODE:
+	case WIRE_NOT_SUPPORTED:
+	case WIRE_MALFORMED:
+		return EXIT_USAGE;
+	default:
+		return EXIT_SYSTEM;
+	}
+}
+
+uint64_t command_code(const struct command *c, const struct wire_line *answer, char text[static COMMAND_TEXT_BYTES])
+{
+	uint64_t code;
+
+	if (!client_error(answer, &code, text, COMMAND_TEXT_BYTES))
+		command_strange(c, answer);
+	return code;
+}
+
+void command_need_node(const struct command *c, const struct wire_line *answer)
+{
+	char text[COMMAND_TEXT_BYTES];
+
+	if (client_is(answer, "error") && command_code(c, answer, text) == WIRE_NO_NODE)
+		die(EXIT_USAGE, "cannot %s: %s", c->name, text);
+}
+
+enum exit_status command_expect(const struct command *c, const struct wire_line *answer, const char *type)
+{
+	char text[COMMAND_TEXT_BYTES];
+	uint64_t code;
+
+	if (client_is(answer, type))
+		return EXIT_DONE;
+	code = command_code(c, answer, text);
+	if (c->about)
+		warn("cannot %s '%s': %s", c->name, c->about, text);
+	else
+		warn("cannot %s: %s", c->name, text);
+	return command_exit(code);
+}

@@ -1,0 +1,297 @@
+/*
+ * The commands on keys that are named.
+ */
+#include "lib/kv/data.h"
+#include "lib/base/visible.h"
+#include "lib/kv/bytes.h"
+#include "lib/kv/lease.h"
+#include "lib/kv/source.h"
+#include "lib/kv/flight.h"
+#include "lib/base/value.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* --- For all of them --- */
+
+void data_put_key(struct buf *b, struct command *c, const char *key)
+{
+	c->about = key;
+	value_put(b, key, c->json_keys);
+}
+
+void data_put_value(struct buf *b, const struct command *c, const char *name, const char *word)
+{
+	buf_printf(b, ",\"%s\":", name);
+	value_put(b, word, !c->raw);
+}
+
+enum exit_status data_expect(const struct command *c, const struct wire_line *answer, const char *type)
+{
+	char text[COMMAND_TEXT_BYTES];
+
+	if (client_is(answer, "error") && command_code(c, answer, text) == WIRE_MALFORMED && strstr(text, "an operation of 'txn' is no"))
+		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is of release 0.1.0, which does not know this", c->name,
+		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len, answer->src.p);
+	return command_expect(c, answer, type);
+}
+
+enum exit_status data_ask(struct command *c, const char *type, bool once, struct buf *members, const char *expected,
+			  struct wire_line *answer)
+{
+	struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
+
+	command_ask(c, &r, answer);
+	buf_release(members);
+	return data_expect(c, answer, expected);
+}
+
+struct wire_value data_member(const struct command *c, const struct wire_line *answer, const char *name)
+{
+	struct wire_value value = client_field(answer, name);
+
+	if (!value.kind)
+		command_strange(c, answer);
+	return value;
+}
+
+enum exit_status data_print_member(const struct command *c, const struct wire_line *answer, const char *name)
+{
+	struct wire_value value = data_member(c, answer, name);
+
+	value_print(&value, c->json, false);
+	putchar('\n');
+	return EXIT_DONE;
+}
+
+/*
+ * One request for each operand, several under way at once.  `take` gets the answers that are of the type `expected`, in the order of
+ * the operands; the others are reported, and the highest status counts: an unknown outcome outranks a missing key.
+ */
+static enum exit_status ask_each(struct command *c, const struct request *request, const char *expected,
+				 void (*take)(struct command *, const struct wire_line *))
+{
+	struct flight *f = flight_new(c);
+	enum exit_status all = EXIT_DONE;
+	struct buf b = { 0 };
+
+	for (size_t sent = 0, taken = 0; taken < c->operands; taken++) {
+		const struct wire_line *answer;
+		enum exit_status status;
+
+		for (; sent < c->operands && !flight_full(f); sent++) {
+			struct request r = *request;
+
+			b.len = 0;
+			buf_puts(&b, "\"key\":");
+			data_put_key(&b, c, c->operand[sent]);
+			buf_add(&b, request->members.p, request->members.len);
+			r.members = (struct wire_text){ b.at, b.len };
+			flight_send(f, &r);
+		}
+		answer = flight_take(f);
+		c->about = c->operand[taken];
+		status = data_expect(c, answer, expected);
+		if (!status)
+			take(c, answer);
+		else if (status > all)
+			all = status;
+	}
+	buf_release(&b);
+	flight_free(f);
+	return all;
+}
+
+/* --- Reading --- */
+
+void data_print(const struct command *c, const struct wire_value *value)
+{
+	struct buf b = { 0 };
+	bool whole = !c->json && (c->binary || !isatty(STDOUT_FILENO)) && bytes_take(&b, value);
+
+	if (!whole)
+		value_write(&b, value, c->json, false);
+	if (whole || c->binary) {
+		fwrite(b.at, 1, b.len, stdout);
+	} else {
+		buf_putc(&b, '\n');
+		visible_print(stdout, b.at, b.len);
+	}
+	buf_release(&b);
+}
+
+static void put_index(struct buf *b, const struct command *c, const struct wire_line *answer)
+{
+	struct wire_value index = client_field(answer, "index");
+
+	if (!index.kind)
+		die(EXIT_USAGE, "cannot get '%s': node '%.*s' is of release 0.1.0, which does not know --index", c->about,
+		    (int)answer->src.len, answer->src.p);
+	value_write(b, &index, true, true);
+	buf_putc(b, '\t');
+}
+
+/* A line for each of several, and behind an index. */
+static void print_value(struct command *c, const struct wire_line *answer)
+{
+	struct wire_value value = data_member(c, answer, "value");
+	bool pair = c->json && c->operands > 1;
+	struct buf b = { 0 };
+
+	if (c->operands == 1 && !c->index) {
+		data_print(c, &value);
+		return;
+	}
+	if (c->index)
+		put_index(&b, c, answer);
+	if (pair) {
+		buf_putc(&b, '[');
+		value_put(&b, c->about, c->json_keys);
+		buf_putc(&b, ',');
+	}
+	value_write(&b, &value, c->json, true);
+	buf_puts(&b, pair ? "]\n" : "\n");
+	visible_print(stdout, b.at, b.len);
+	buf_release(&b);
+}
+
+enum exit_status command_get(struct command *c)
+{
+	static const char *const members[2][2] = { { "", ",\"index\":true" }, { ",\"stale\":true", ",\"stale\":true,\"index\":true" } };
+	const char *more = members[c->stale][c->index];
+	struct request r = { .type = "read", .members = { more, strlen(more) } };
+
+	if (c->binary && (c->operands > 1 || c->json || c->index))
+		die_usage("get --binary takes one K, and neither --json nor --index");
+	return ask_each(c, &r, "read_ok", print_value);
+}
+
+/* --- Changing --- */
+
+void data_put_file(struct buf *b, const struct command *c)
+{
+	struct text_decoder decoder = { .ends = TEXT_ENDS_LF };
+	int fd = source_open(c, c->from, "the value");
+	struct buf text = { 0 };
+
+	if (c->binary) {
+		source_read(&text, fd, c->from);
+		bytes_put(b, text.at, text.len);
+	} else {
+		source_read_text(&text, fd, c->from, &decoder);
+		if (!source_was_text(&decoder, text.at, text.len))
+			die(EXIT_DATA, "'%s' is not text: to store it as it is, give --binary", source_name(c->from));
+		if (text.len && text.at[text.len - 1] == '\n')          /* get adds it */
+			text.len--;
+		value_put_text(b, text.at, text.len, !c->raw);
+	}
+	buf_release(&text);
+}
+
+static void put_new_value(struct buf *b, const struct command *c)
+{
+	if (c->from)
+		data_put_file(b, c);
+	else if (c->binary)
+		bytes_put(b, c->operand[1], strlen(c->operand[1]));
+	else
+		value_put(b, c->operand[1], !c->raw);
+}
+
+enum exit_status command_put(struct command *c)
+{
+	struct wire_line answer;
+	struct buf b = { 0 };
+
+	if (c->operands != (c->from ? 1 : 2))
+		die_usage("put takes K V, or K --from FILE");
+	if (c->lease_id && !c->lease)
+		die_usage("put takes --lease-id only with --lease");
+	buf_puts(&b, c->lease ? "\"txn\":[[\"w\"," : "\"key\":");
+	data_put_key(&b, c, c->operand[0]);
+	buf_puts(&b, c->lease ? "," : ",\"value\":");
+	put_new_value(&b, c);
+	if (!c->lease)
+		return data_ask(c, "write", true, &b, "write_ok", &answer);
+	buf_puts(&b, "],[\"bind\",");
+	data_put_key(&b, c, c->operand[0]);
+	buf_putc(&b, ',');
+	value_put(&b, c->lease, false);
+	buf_puts(&b, "]]");
+	lease_put_guard(&b, c);
+	return data_ask(c, "txn", true, &b, "txn_ok", &answer);
+}
+
+enum exit_status command_cas(struct command *c)
+{
+	struct wire_line answer;
+	struct buf b = { 0 };
+
+	buf_puts(&b, "\"key\":");
+	data_put_key(&b, c, c->operand[0]);
+	data_put_value(&b, c, "from", c->operand[1]);
+	data_put_value(&b, c, "to", c->operand[2]);
+	if (c->create)
+		buf_puts(&b, ",\"create_if_not_exists\":true");
+	return data_ask(c, "cas", true, &b, "cas_ok", &answer);
+}
+
+/* A whole number as the protocol has it. */
+static bool is_number(const char *text)
+{
+	struct json_scan why;
+	struct wire_value value = wire_alone(text, strlen(text), &why);
+	int64_t n;
+
+	return wire_i64(&value, &n);
+}
+
+/* ["add",K,N,SUM] */
+static void print_sum(const struct command *c, const struct wire_line *answer)
+{
+	struct wire_value operation, word[4];
+
+	if (!value_elements(data_member(c, answer, "txn"), &operation, 1) || value_elements(operation, word, 4) != 4)
+		command_strange(c, answer);
+	value_print(&word[3], true, true);
+	putchar('\n');
+}
+
+enum exit_status command_add(struct command *c)
+{
+	const char *number = c->operands > 1 ? c->operand[1] : "1";
+	struct wire_line answer;
+	struct buf b = { 0 };
+	enum exit_status status;
+
+	if (!is_number(number))
+		die_usage("add: '%s' is no whole number from -2^53 to 2^53", number);
+	buf_puts(&b, "\"txn\":[[\"add\",");
+	data_put_key(&b, c, c->operand[0]);
+	buf_printf(&b, ",%s]]", number);
+	status = data_ask(c, "txn", true, &b, "txn_ok", &answer);
+	if (!status)
+		print_sum(c, &answer);
+	return status;
+}
+
+static void forget(struct command *c, const struct wire_line *answer)
+{
+	(void)c;
+	(void)answer;
+}
+
+enum exit_status command_delete(struct command *c)
+{
+	static const struct request r = { .type = "delete", .once = true };
+
+	if (!!c->operands + !!c->prefix + c->all != 1)
+		die_usage("delete takes K ..., --prefix P or --all");
+	/* More likely a variable that is not set than what was meant. */
+	if (c->prefix && !*c->prefix)
+		die_usage("--prefix '' is every key: if all are to be deleted, give --all");
+	return c->operands ? ask_each(c, &r, "delete_ok", forget) : data_delete_prefix(c);
+}

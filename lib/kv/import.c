@@ -1,0 +1,302 @@
+/*
+ * import: lines as `list --json` prints them, or operations, a thousand an entry of the log, several entries under way at once.
+ *
+ * The entries are done in their order, so a key that comes twice has its last value, and where it ends early all is stored up to some
+ * line, which the message says.  A condition is part of each of them.
+ */
+#include "lib/base/line.h"
+#include "lib/kv/data.h"
+#include "lib/kv/source.h"
+#include "lib/kv/flight.h"
+#include "lib/kv/lease.h"
+#include "lib/base/value.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+	OPERATIONS_MOST = 1000,         /* of a txn, with the condition */
+	BYTES_MOST = 256 << 10,         /* of a txn, whose answer repeats it; a longer value is written by itself */
+};
+
+static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
+
+struct import {
+	struct command *command;
+	struct flight *flight;
+	const char *name;               /* of the input */
+	struct buf members;             /* of the next request: a txn, not closed yet */
+	size_t operations;              /* in it, and the condition */
+	uint64_t line;                  /* read last */
+	uint64_t last[FLIGHT_MOST];     /* line of each request in flight */
+	uint64_t sent, heard;           /* requests */
+	uint64_t stored;                /* up to this line */
+	bool refused;                   /* a request was */
+	bool direct;                    /* no ring is in the way, so several requests may be in flight */
+	uint64_t shown_ns;              /* 0: there is no terminal */
+};
+
+/* --- Answers --- */
+
+static void end_show(const struct import *im)
+{
+	if (im->shown_ns)
+		fputs("\r\033[K", stderr);
+}
+
+static void show(struct import *im)
+{
+	if (!im->shown_ns || monotonic_ns() < im->shown_ns + SHOW_NS)
+		return;
+	im->shown_ns = monotonic_ns();
+	fprintf(stderr, "\r\033[K%ju lines stored", (uintmax_t)im->stored);
+}
+
+/* Ends the import when the outcome of the oldest request is unknown.  why NULL: there was no answer. */
+__attribute__((noreturn))
+static void give_up(const struct import *im, const char *why)
+{
+	end_show(im);
+	warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
+	     (uintmax_t)im->stored);
+	if (why)
+		die(EXIT_SYSTEM, "cannot import: %s", why);
+	flight_no_answer(im->flight);
+}
+
+/* Error 13 can report a success whose answer was too long to be kept. */
+static bool is_stored(const struct wire_line *answer)
+{
+	return client_is(answer, "txn_ok") || client_is(answer, "write_ok") || client_field(answer, "done").kind;
+}
+
+/* Of the oldest request; one that was refused is reported. */
+static void hear_one(struct import *im)
+{
+	const struct wire_line *answer = flight_hear(im->flight);
+	uint64_t before = im->stored, last = im->last[im->heard++ % FLIGHT_MOST];
+	char why[COMMAND_TEXT_BYTES];
+
+	if (!answer || (!is_stored(answer) && command_code(im->command, answer, why) == WIRE_CRASH))
+		give_up(im, answer ? why : NULL);
+	im->stored = last;
+	if (is_stored(answer))
+		return;
+	end_show(im);
+	im->refused = true;
+	if (last == before + 1)
+		warn("%s:%ju: not stored: %s", im->name, (uintmax_t)last, why);
+	else
+		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last, why);
+}
+
+/* A request that was refused is the end, when those behind it are done. */
+static void hear(struct import *im)
+{
+	do
+		hear_one(im);
+	while (im->refused && !flight_empty(im->flight));
+	if (im->refused)
+		die(EXIT_NO, "%s: all others up to line %ju are stored", im->name, (uintmax_t)im->stored);
+	show(im);
+}
+
+/* --- Requests --- */
+
+static void send(struct import *im, const char *type)
+{
+	struct request r = { .type = type, .members = { im->members.at, im->members.len }, .once = true };
+
+	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
+	if (!im->direct && !flight_empty(im->flight)) {
+		hear(im);
+		im->direct = client_is_direct(&im->command->client);
+	}
+	while (flight_full(im->flight))
+		hear(im);
+	im->last[im->sent++ % FLIGHT_MOST] = im->line;
+	flight_send(im->flight, &r);
+	im->members.len = im->operations = 0;
+}
+
+static void send_txn(struct import *im)
+{
+	if (!im->operations)
+		return;
+	buf_putc(&im->members, ']');
+	if (im->command->operations)
+		lease_put_guard(&im->members, im->command);
+	send(im, "txn");
+}
+
+static void hear_all(struct import *im)
+{
+	while (!flight_empty(im->flight))
+		hear(im);
+}
+
+/* --- Lines --- */
+
+__attribute__((noreturn))
+static void refuse(struct import *im, const char *why)
+{
+	uint64_t wrong = im->line--;
+
+	send_txn(im);
+	hear_all(im);
+	end_show(im);
+	die(EXIT_DATA, "%s:%ju: not %s%s%s; all lines before it are stored", im->name, (uintmax_t)wrong,
+	    im->command->operations ? "an operation of txn" : "[KEY,VALUE]", why ? ": " : "", why ? why : "");
+}
+
+/* A line: an operation, of which a write has a key and a value; or these alone, and `all` is empty. */
+struct operation { struct wire_text all, key, value; };
+
+static void put(struct import *im, const struct operation *op)
+{
+	const char *condition = im->command->condition;
+	struct buf *b = &im->members;
+
+	if (!im->operations) {
+		buf_puts(b, "\"txn\":[");
+		buf_puts(b, condition ? condition : "");
+		im->operations = condition != NULL;
+	}
+	if (im->operations++)
+		buf_putc(b, ',');
+	if (op->all.len) {
+		buf_add(b, op->all.p, op->all.len);
+		return;
+	}
+	buf_puts(b, "[\"w\",");
+	buf_add(b, op->key.p, op->key.len);
+	buf_putc(b, ',');
+	buf_add(b, op->value.p, op->value.len);
+	buf_putc(b, ']');
+}
+
+static void add(struct import *im, const struct operation *op)
+{
+	bool long_one = op->all.len + op->key.len + op->value.len > BYTES_MOST;
+	struct buf *b = &im->members;
+
+	if (long_one) {
+		im->line--;
+		send_txn(im);
+		im->line++;
+	}
+	if (long_one && op->key.len && !im->command->condition) {
+		buf_puts(b, "\"key\":");
+		buf_add(b, op->key.p, op->key.len);
+		buf_puts(b, ",\"value\":");
+		buf_add(b, op->value.p, op->value.len);
+		send(im, "write");
+		return;
+	}
+	put(im, op);
+	if (im->operations == OPERATIONS_MOST || b->len >= BYTES_MOST)
+		send_txn(im);
+}
+
+/* What is no operation, though it looks like one, the node refuses. */
+static bool is_operation(struct operation *op, struct wire_value line)
+{
+	struct wire_value word[4];
+	size_t words = value_elements(line, word, 4);
+
+	op->all = line.json;
+	if (words == 3 && wire_is(&word[0], "w")) {
+		op->key = word[1].json;
+		op->value = word[2].json;
+	}
+	return words && word[0].kind == WIRE_STRING;
+}
+
+static bool is_pair(struct operation *op, struct wire_value line)
+{
+	struct wire_value word[3];
+
+	if (value_elements(line, word, 3) != 2)
+		return false;
+	op->key = word[0].json;
+	op->value = word[1].json;
+	return true;
+}
+
+static void take(struct import *im, const char *line, size_t len)
+{
+	struct operation op = { 0 };
+	struct wire_value value;
+	struct json_scan why;
+
+	im->line++;
+	if (value_is_blank(line, len))
+		return;
+	value = value_read(line, len, &why);
+	if (!value.kind)
+		refuse(im, why.error);
+	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
+		refuse(im, !im->command->operations && is_operation(&op, value) ? "operations need --operations" : NULL);
+	add(im, &op);
+}
+
+static void check_condition(const char *text)
+{
+	struct json_scan why;
+	struct wire_value condition = value_read(text, strlen(text), &why), kind;
+
+	if (!value_elements(condition, &kind, 1) ||
+	    (!wire_is(&kind, "is") && !wire_is(&kind, "missing") && !wire_is(&kind, "unchanged")))
+		die_usage("--if '%s': not a condition, as [\"is\",\"KEY\",\"VALUE\"]", text);
+}
+
+/* Before a read that may block, what was read is sent: at once if nothing is under way, else when that is done. */
+static bool read_more(struct import *im, struct line_reader *lines, int fd)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+
+	while (im->operations + !flight_empty(im->flight) && !poll(&p, 1, 0)) {
+		if (flight_empty(im->flight))
+			send_txn(im);
+		else
+			hear(im);
+	}
+	if (line_read(lines, fd) < 0 && errno != EINTR)
+		die(EXIT_SYSTEM, "cannot read '%s': %s", im->name, strerror(errno));
+	return !lines->ended;
+}
+
+enum exit_status command_import(struct command *c)
+{
+	const char *path = c->operands ? c->operand[0] : "-";
+	int fd = source_open(c, path, c->operations ? "operations" : "lines [KEY,VALUE]");
+	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path),
+			     .shown_ns = isatty(STDERR_FILENO) };
+	struct line_reader lines;
+	enum line_status status;
+	char *line;
+	size_t len;
+
+	if (c->condition)
+		check_condition(c->condition);
+	line_init(&lines, WIRE_LINE_BYTES_MAX);
+	lines.edited = true;
+	do {
+		while ((status = line_next(&lines, &line, &len)) == LINE_WHOLE)
+			take(&im, line, len);
+		if (status == LINE_TOO_LONG) {
+			im.line++;
+			refuse(&im, "it is longer than 16 MiB");
+		}
+	} while (read_more(&im, &lines, fd) || lines.start != lines.end);
+	send_txn(&im);
+	hear_all(&im);
+	end_show(&im);
+	line_release(&lines);
+	buf_release(&im.members);
+	flight_free(im.flight);
+	return EXIT_DONE;
+}

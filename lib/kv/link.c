@@ -1,0 +1,155 @@
+/* link: see link.h */
+#include "lib/kv/link.h"
+#include "lib/kv/race.h"
+#include "lib/base/json/wire.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+
+/* An answer may be longer than any request: a list of what many wrote. */
+enum { LINE_MAX_BYTES = 2 * WIRE_LINE_BYTES_MAX };
+
+static const char too_late[] = "Connection timed out", closed[] = "the connection was closed";
+
+/* --- Time --- */
+
+struct timespec link_timespec(uint64_t ns)
+{
+	return (struct timespec){ .tv_sec = (time_t)(ns / SECOND_NS), .tv_nsec = (long)(ns % SECOND_NS) };
+}
+
+void link_sleep_until(uint64_t ns)
+{
+	struct timespec t = link_timespec(ns);
+
+	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, NULL) == EINTR)
+		;
+}
+
+/* 1: ready, or broken, which the next call on it says; 0: too late. */
+static int await(int fd, short events, uint64_t deadline_ns)
+{
+	struct pollfd p = { .fd = fd, .events = events };
+
+	for (;;) {
+		uint64_t now = monotonic_ns();
+		struct timespec left = link_timespec(deadline_ns > now ? deadline_ns - now : 0);
+		int n = ppoll(&p, 1, &left, NULL);
+
+		if (n >= 0)
+			return n;
+		if (errno != EINTR)
+			return 1;
+	}
+}
+
+/* --- Connecting --- */
+
+int link_open(struct link *l, const char *greeting, size_t len, uint64_t deadline_ns)
+{
+	struct race race = {
+		.address = l->address, .addresses = l->addresses, .first = l->at, .deadline_ns = deadline_ns,
+		.greeting = l->addresses > 1 ? greeting : NULL, .greeting_len = len,
+	};
+
+	if (l->in >= 0)
+		return 0;
+	if (!l->addresses) {
+		l->why = closed;
+		return -1;
+	}
+	l->in = l->out = race_run(&race);
+	l->why = race.why;
+	if (l->in >= 0)
+		l->at = race.at;
+	return l->in < 0 ? -1 : 0;
+}
+
+/* --- The link --- */
+
+void link_init(struct link *l, const struct address *address, size_t addresses)
+{
+	*l = (struct link){ .address = address, .addresses = addresses, .in = -1, .out = -1 };
+	line_init(&l->lines, LINE_MAX_BYTES);
+}
+
+void link_init_given(struct link *l, int in, int out)
+{
+	link_init(l, NULL, 0);
+	l->in = in;
+	l->out = out;
+}
+
+void link_release(struct link *l)
+{
+	if (l->in >= 0)
+		close(l->in);
+	if (l->out >= 0 && l->out != l->in)
+		close(l->out);
+	l->in = l->out = -1;
+	line_release(&l->lines);
+}
+
+void link_close(struct link *l)
+{
+	if (!l->addresses || l->in < 0)
+		return;
+	link_release(l);
+	l->at = (l->at + 1) % l->addresses;
+}
+
+static int lost(struct link *l, const char *why)
+{
+	l->why = why;
+	if (l->addresses)
+		link_close(l);
+	else
+		link_release(l);
+	return -1;
+}
+
+int link_send(struct link *l, const char *text, size_t len, uint64_t deadline_ns)
+{
+	while (len) {
+		ssize_t n = l->out == l->in ? send(l->out, text, len, MSG_NOSIGNAL) : write(l->out, text, len);
+
+		if (n >= 0) {
+			text += n;
+			len -= (size_t)n;
+		} else if (errno != EAGAIN && errno != EINTR) {
+			return lost(l, strerror(errno));
+		} else if (!await(l->out, POLLOUT, deadline_ns)) {
+			return lost(l, too_late);       /* half a line is out */
+		}
+	}
+	return 0;
+}
+
+int link_line(struct link *l, char **line, size_t *len, uint64_t deadline_ns)
+{
+	for (;;) {
+		enum line_status status;
+		ssize_t n;
+
+		do
+			status = line_next(&l->lines, line, len);
+		while (status == LINE_TOO_LONG);
+		if (status == LINE_WHOLE)
+			return 1;
+		if (l->lines.ended)
+			return lost(l, closed);
+		/* Before poll: that does not tell the end of a pipe whose writer was gone when it was opened. */
+		n = line_read(&l->lines, l->in);
+		if (n >= 0 || errno == EINTR)
+			continue;
+		if (errno != EAGAIN)
+			return lost(l, strerror(errno));
+		if (!await(l->in, POLLIN, deadline_ns))
+			return 0;
+	}
+}

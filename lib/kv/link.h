@@ -1,0 +1,54 @@
+/*
+ * link: a connection to one of several addresses, lines in and out of it, each with a deadline.
+ *
+ * Of several addresses the first to answer is taken (race.h), beginning with the one behind the last connection.
+ * What was sent is not sent again: that is the caller's.  Standard input and output can be a link too; it cannot
+ * be made anew.
+ *
+ * Times are nanoseconds of the monotonic clock.
+ */
+#ifndef KV_LINK_H
+#define KV_LINK_H
+
+#include "lib/base/clock.h"
+#include "lib/base/line.h"
+#include "lib/base/address.h"
+
+#include <stdint.h>
+#include <time.h>
+
+struct link {
+	const struct address *address;  /* the caller's, kept; none: descriptors that were given */
+	size_t addresses, at;
+	int in, out;                    /* one and the same for a socket; -1: not connected */
+	const char *why;                /* after -1: a clause */
+	struct line_reader lines;
+};
+
+struct timespec link_timespec(uint64_t ns);
+void link_sleep_until(uint64_t ns);
+
+void link_init(struct link *, const struct address *, size_t addresses);
+/* They are the link's now and do not block. */
+void link_init_given(struct link *, int in, int out);
+void link_release(struct link *);
+
+/*
+ * 0 where it is connected now; else -1.  With several addresses the greeting, a line, is sent before all else: its
+ * answer, which may come or not, is for the caller to ignore.
+ */
+__attribute__((warn_unused_result))
+int link_open(struct link *, const char *greeting, size_t len, uint64_t deadline_ns);
+
+/* Closes a connection, and leaves what was given as it is. */
+void link_close(struct link *);
+
+/* All of it: 0, or -1 and the link is closed. */
+__attribute__((warn_unused_result))
+int link_send(struct link *, const char *text, size_t len, uint64_t deadline_ns);
+
+/* The next line: 1, or 0 when it is too late, or -1 and the link is closed.  It is valid until the next call. */
+__attribute__((warn_unused_result))
+int link_line(struct link *, char **line, size_t *len, uint64_t deadline_ns);
+
+#endif

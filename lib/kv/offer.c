@@ -1,0 +1,148 @@
+/*
+ * offer: what TAB offers for keys and nodes: those of the store, if it answers quickly, else nothing.
+ */
+#include "lib/base/opt.h"
+#include "lib/kv/command.h"
+#include "lib/base/value.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define MS_NS UINT64_C(1000000)
+
+static const uint64_t PATIENCE_NS = 250 * MS_NS;
+
+/* To look up the name of a host may take longer than anybody waits at a keyboard. */
+enum { LIMIT_S = 1 };
+
+__attribute__((noreturn))
+static void give_up(int signal)
+{
+	(void)signal;
+	_exit(EXIT_SYSTEM);
+}
+
+static void offer_word(const char *word)
+{
+	opt_offer(word, NULL);
+}
+
+/* The links of a node or a server with all who are none. */
+static void offer_links(const char *node)
+{
+	char link[WIRE_NAME_BYTES_MAX + sizeof("client<>")];
+
+	snprintf(link, sizeof(link), "client>%s", node);
+	opt_offer(link, NULL);
+	snprintf(link, sizeof(link), "%s>client", node);
+	opt_offer(link, NULL);
+}
+
+/* The strings of an array; of one of pairs, the first of each. */
+static void offer_all(struct wire_value array, void (*offer)(const char *))
+{
+	struct wire_walk walk;
+	struct wire_value element;
+	struct buf word = { 0 };
+
+	if (array.kind != WIRE_OTHER || !wire_walk_init(&walk, array.json))
+		return;
+	while (wire_walk_next(&walk, &element)) {
+		(void)value_elements(element, &element, 1);
+		if (element.kind != WIRE_STRING)
+			continue;
+		word.len = 0;
+		word.len = wire_decode(&element, buf_room(&word, element.json.len + 1));
+		buf_putc(&word, '\0');
+		if (strlen(word.at) + 1 == word.len)
+			offer(word.at);
+	}
+	buf_release(&word);
+}
+
+/* Asks and offers what is in these members of the answer; false: it is another one. */
+static bool ask(struct command *c, const char *to, const struct request *r, const char *expected, const char *const *names,
+		void (*offer)(const char *))
+{
+	struct wire_value field[2] = { { 0 } };
+	struct wire_line answer;
+
+	c->client.to = to;
+	if (!client_ask(&c->client, r, monotonic_ns() + PATIENCE_NS, &answer) || !client_is(&answer, expected))
+		return false;
+	wire_fields(names, answer.body, field);
+	for (size_t i = 0; names[i]; i++)
+		offer_all(field[i], offer);
+	return true;
+}
+
+static void offer_keys(struct command *c, const char *begun)
+{
+	static const char *const items[] = { "items", NULL };
+	struct buf b = { 0 };
+	struct request r = { .type = "list" };
+
+	buf_puts(&b, "\"stale\":true,\"prefix\":");
+	wire_put_string(&b, begun, strlen(begun));
+	r.members = (struct wire_text){ b.at, b.len };
+	(void)ask(c, "*", &r, "list_ok", items, offer_word);
+	buf_release(&b);
+}
+
+/* The network knows those that are no members yet, too; but not every address leads to it. */
+static void offer_nodes(struct command *c, void (*offer)(const char *))
+{
+	static const char *const nodes[] = { "nodes", NULL }, *const members[] = { "voters", "learners", NULL };
+	const struct request ask_nodes = { .type = "nodes" }, status = { .type = "status" };
+
+	if (!ask(c, "net", &ask_nodes, "nodes_ok", nodes, offer))
+		(void)ask(c, "*", &status, "status_ok", members, offer);
+}
+
+static void offer_faults(void)
+{
+	static const char *const types[] = {
+		"partition", "one-way", "isolate", "link", "crash", "restart", "pause", "resume", "skew", "heal", "calm",
+	};
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+		opt_offer(types[i], NULL);
+}
+
+static bool is_one(const char *what, const char *const *words)
+{
+	while (*words && strcmp(*words, what) != 0)
+		words++;
+	return *words;
+}
+
+/* A name is that of a lock, which is a key, or of a lease, which is none. */
+static bool is_key(const struct opt_asked *asked)
+{
+	static const char *const keys[] = { "K", "P", "PREFIX", NULL }, *const of_locks[] = { "lock", "elect", "leader", NULL };
+
+	return is_one(asked->what, keys) ||
+	       (!strcmp(asked->what, "NAME") && asked->operands && is_one(asked->operand[0], of_locks));
+}
+
+/* net link LINK */
+static bool is_link(const struct opt_asked *asked)
+{
+	return !strcmp(asked->what, "FAULT") && asked->operands == 2 && !strcmp(asked->operand[1], "link");
+}
+
+void command_offer(struct command *c, const struct opt_asked *asked)
+{
+	static const char *const nodes[] = { "NODE", "FAULT", NULL };
+
+	signal(SIGALRM, give_up);
+	alarm(LIMIT_S);
+	if (!strcmp(asked->what, "FAULT") && asked->operands == 1)
+		offer_faults();
+	else if (is_key(asked))
+		offer_keys(c, asked->begun);
+	else if (is_one(asked->what, nodes))
+		offer_nodes(c, is_link(asked) ? offer_links : offer_word);
+}

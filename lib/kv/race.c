@@ -1,0 +1,166 @@
+/* race: see race.h */
+#include "lib/kv/race.h"
+#include "lib/base/clock.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define MS_NS UINT64_C(1000000)
+
+/* As many tries at once; and how long all have to answer before one that is connected will do. */
+enum { TRIES_MAX = 64, SILENCE_MS = 250 };
+
+struct try { size_t address; bool greeted; };
+
+struct tries {
+	struct race *race;
+	size_t begun;                   /* addresses */
+	struct addrinfo *hosts, *host;  /* of the last of them: all, and the next */
+	struct pollfd fd[TRIES_MAX];
+	struct try try[TRIES_MAX];
+	size_t count;
+};
+
+static bool has_more(const struct tries *t)
+{
+	return (t->host || t->begun < t->race->addresses) && t->count < TRIES_MAX;
+}
+
+/* The next address's turn: false where that is known to fail. */
+static bool look_up(struct tries *t, const struct address *a)
+{
+	const struct addrinfo want = { .ai_socktype = SOCK_STREAM };
+	int rc;
+
+	t->begun++;
+	if (a->is_unix)
+		return true;
+	if (t->hosts)
+		freeaddrinfo(t->hosts);
+	t->hosts = t->host = NULL;
+	rc = getaddrinfo(a->host, a->port, &want, &t->hosts);
+	if (rc)
+		t->race->why = rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc);
+	t->host = t->hosts;
+	return !rc;
+}
+
+/* Begins to connect to the next host there is; false: to none. */
+static bool begin(struct tries *t)
+{
+	struct race *r = t->race;
+	size_t at = (r->first + t->begun - (t->host != NULL)) % r->addresses;
+	int fd;
+
+	if (!t->host && !look_up(t, &r->address[at]))
+		return false;
+	fd = address_connect_begin(&r->address[at], t->host);
+	if (fd < 0)
+		r->why = strerror(errno);
+	t->host = t->host ? t->host->ai_next : NULL;
+	if (fd < 0)
+		return false;
+	address_keep_alive(fd, true);
+	t->fd[t->count] = (struct pollfd){ .fd = fd, .events = POLLOUT };
+	t->try[t->count++] = (struct try){ .address = at };
+	return true;
+}
+
+static void drop(struct tries *t, size_t i, int error)
+{
+	t->race->why = strerror(error);
+	close(t->fd[i].fd);
+	t->count--;
+	t->fd[i] = t->fd[t->count];
+	t->try[i] = t->try[t->count];
+}
+
+/* Something has happened to a try: 0, or errno where it has failed; *won: it is the first to be answered. */
+static int look(struct tries *t, size_t i, bool *won)
+{
+	const struct race *r = t->race;
+	char byte;
+	int error;
+	ssize_t n;
+
+	if (!t->try[i].greeted) {
+		error = address_error(t->fd[i].fd);
+		*won = !error && !r->greeting;
+		if (error || *won)
+			return error;
+		t->try[i].greeted = true;
+		t->fd[i].events = POLLIN;
+		return send(t->fd[i].fd, r->greeting, r->greeting_len, MSG_NOSIGNAL) < 0 ? errno : 0;
+	}
+	n = recv(t->fd[i].fd, &byte, 1, MSG_PEEK);
+	*won = n > 0;
+	return n > 0 ? 0 : n ? errno : ECONNRESET;
+}
+
+/* The connection that is to be taken where nobody answers, or `count`. */
+static size_t first_greeted(const struct tries *t)
+{
+	size_t i = 0;
+
+	while (i < t->count && !t->try[i].greeted)
+		i++;
+	return i;
+}
+
+/* Until one has won, or all have failed, or it is too late; the one, or `count`. */
+static size_t run(struct tries *t)
+{
+	uint64_t now = monotonic_ns(), next_ns = now, silence_ns = now + SILENCE_MS * MS_NS, until_ns;
+
+	for (;; now = monotonic_ns()) {
+		while (has_more(t) && (now >= next_ns || !t->count))
+			if (begin(t))
+				next_ns = now + RACE_STEP_MS * MS_NS;
+		if (!t->count)
+			return 0;
+		if (now >= silence_ns && first_greeted(t) < t->count)
+			return first_greeted(t);
+		if (now >= t->race->deadline_ns) {
+			t->race->why = strerror(ETIMEDOUT);
+			return t->count;
+		}
+		until_ns = earlier(t->race->deadline_ns, has_more(t) ? next_ns : UINT64_MAX);
+		if (now < silence_ns)
+			until_ns = earlier(until_ns, silence_ns);
+		poll(t->fd, t->count, (int)((until_ns - now) / MS_NS) + 1);
+		for (size_t i = t->count; i--;) {
+			bool won = false;
+			int error = t->fd[i].revents ? look(t, i, &won) : 0;
+
+			if (won)
+				return i;
+			if (!error)
+				continue;
+			drop(t, i, error);
+			next_ns = 0;            /* the next need not wait */
+		}
+	}
+}
+
+int race_run(struct race *r)
+{
+	struct tries t = { .race = r };
+	size_t winner = run(&t);
+	int fd = -1;
+
+	for (size_t i = 0; i < t.count; i++)
+		if (i != winner)
+			close(t.fd[i].fd);
+	if (winner < t.count) {
+		fd = t.fd[winner].fd;
+		r->at = t.try[winner].address;
+	}
+	if (t.hosts)
+		freeaddrinfo(t.hosts);
+	return fd;
+}

@@ -1,0 +1,336 @@
+/* run: see run.h */
+#include "lib/kv/run.h"
+#include "lib/base/err.h"
+#include "lib/kv/link.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define SECOND_NS UINT64_C(1000000000)
+
+enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* as shells say it */
+/* What the command leaves behind has so long to end by itself; and how often we look whether it is gone. */
+static const uint64_t REST_NS = SECOND_NS, PAUSE_NS = SECOND_NS / 100;
+
+uint64_t run_now_ns(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	return (uint64_t)t.tv_sec * SECOND_NS + (uint64_t)t.tv_nsec;
+}
+
+/* --- Signals --- */
+
+static const int sent_by_people[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 };
+enum { SENT_BY_PEOPLE = sizeof sent_by_people / sizeof *sent_by_people };
+
+static volatile sig_atomic_t command, news, last, continued;
+
+/* Here, and not in a loop: that may be waiting for a name server. */
+static void on_signal(int sig)
+{
+	int saved = errno;
+
+	news = 1;
+	if (sig == SIGCONT)
+		continued = 1;
+	if (sig != SIGCONT && sig != SIGCHLD) {
+		if (command)
+			kill(command, sig);
+		if (!command || sig == SIGTERM)
+			last = sig;
+	}
+	errno = saved;
+}
+
+void run_catch_signals(void)
+{
+	struct sigaction action = { .sa_handler = on_signal, .sa_flags = SA_RESTART }, old;
+
+	sigemptyset(&action.sa_mask);
+	sigaction(SIGCHLD, &action, NULL);
+	sigaction(SIGCONT, &action, NULL);
+	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
+		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_handler == SIG_DFL)
+			sigaction(sent_by_people[i], &action, NULL);
+}
+
+void run_leave_signals(void)
+{
+	struct sigaction old;
+
+	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
+		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_handler == on_signal)
+			signal(sent_by_people[i], SIG_DFL);
+}
+
+int run_signal(void)
+{
+	return last;
+}
+
+/* All are blocked; returns what was. */
+static sigset_t block_signals(void)
+{
+	sigset_t all, old;
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &old);
+	return old;
+}
+
+void run_wait(int fd, uint64_t until_ns)
+{
+	sigset_t old = block_signals();
+	uint64_t now = run_now_ns();
+	struct timespec left = link_timespec(until_ns > now ? until_ns - now : 0);
+
+	if (!news)
+		ppoll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, &left, &old);
+	news = 0;
+	sigprocmask(SIG_SETMASK, &old, NULL);
+}
+
+/* --- The guard --- */
+
+struct order { pid_t group; struct run_limit limit; };
+
+static void set_timer(int timer, uint64_t ns)
+{
+	timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = link_timespec(ns) }, NULL);
+}
+
+/* In a process of its own, which no signal ends but SIGKILL: they are blocked. */
+__attribute__((noreturn))
+static void guard(int orders)
+{
+	struct order now = { 0 }, next;
+	struct pollfd fd[2] = { { .fd = STDIN_FILENO, .events = POLLIN }, { .events = POLLIN } };
+	bool ending = false;
+
+	prctl(PR_SET_NAME, "kv-guard");
+	setsid();
+	dup2(orders, STDIN_FILENO);
+	close_range(STDOUT_FILENO, ~0u, 0);
+	fd[1].fd = timerfd_create(CLOCK_BOOTTIME, 0);
+	while (fd[1].fd >= 0 && poll(fd, 2, -1) >= 0) {
+		if (fd[0].revents) {
+			if (read(fd[0].fd, &next, sizeof next) != sizeof next)
+				break;          /* nobody is there who would tell more */
+			if (!ending)
+				now = next;
+			set_timer(fd[1].fd, ending ? now.limit.kill_ns : now.limit.term_ns);
+		} else if (ending) {
+			break;
+		} else {
+			ending = true;
+			(void)!write(fd[0].fd, "", 1);          /* it is not the command's own end */
+			kill(-now.group, SIGTERM);
+			kill(-now.group, SIGCONT);      /* one that is stopped would not hear it */
+			set_timer(fd[1].fd, now.limit.kill_ns);
+		}
+	}
+	if (now.group)
+		kill(-now.group, SIGKILL);
+	_exit(0);
+}
+
+static void tell_guard(const struct run *r, pid_t group, struct run_limit limit)
+{
+	const struct order order = { group, limit };
+
+	/* If it is gone, run_has_ended sees it. */
+	(void)!send(r->to_guard, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+void run_extend(struct run *r, struct run_limit limit)
+{
+	tell_guard(r, r->pid, limit);
+}
+
+/* --- The terminal --- */
+
+static bool are_in_front(const struct run *r)
+{
+	return r->terminal >= 0 && tcgetpgrp(r->terminal) == getpgrp();
+}
+
+/* Signals are blocked, or this would stop who is not in front. */
+static void put_in_front(const struct run *r, pid_t group)
+{
+	sigset_t old = block_signals();
+
+	tcsetpgrp(r->terminal, group);
+	sigprocmask(SIG_SETMASK, &old, NULL);
+}
+
+static bool is_pipe(int fd)
+{
+	struct stat s;
+
+	return !fstat(fd, &s) && S_ISFIFO(s.st_mode);
+}
+
+/*
+ * The command has stopped.  It gets the terminal if that is what it wants and we have it; else we stop as it did, so that the
+ * shell goes on, and both continue when the shell says so.
+ */
+static void follow_stop(struct run *r, int sig)
+{
+	bool wants = sig == SIGTTIN || sig == SIGTTOU;
+
+	if (r->terminal < 0)
+		return;
+	if (!wants || !are_in_front(r)) {
+		if (tcgetpgrp(r->terminal) == r->pid)
+			put_in_front(r, getpgrp());
+		continued = 0;
+		kill(0, wants ? sig : SIGTSTP);
+		/* Nobody could continue us, so we were not stopped: the command hears what the system tells in that case. */
+		if (wants && !continued)
+			kill(-r->pid, SIGHUP);
+	}
+	if (are_in_front(r))
+		put_in_front(r, r->pid);
+	kill(-r->pid, SIGCONT);
+}
+
+/* --- The command --- */
+
+__attribute__((noreturn))
+static void become(const struct run *r, char **argv, struct run_limit limit, const sigset_t *mask)
+{
+	int error;
+
+	setpgid(0, 0);
+	/* Not before a pipe: whoever reads there may want the terminal, as a pager does.  Then it is given when it is asked for. */
+	if (are_in_front(r) && !is_pipe(STDOUT_FILENO))
+		tcsetpgrp(r->terminal, getpid());
+	tell_guard(r, getpid(), limit);
+	run_leave_signals();
+	sigprocmask(SIG_SETMASK, mask, NULL);
+	execvp(*argv, argv);
+	error = errno;
+	warn("cannot run '%s': %s", *argv, strerror(error));
+	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
+}
+
+void run_start(struct run *r, char **argv, struct run_limit limit)
+{
+	sigset_t old;
+	int pair[2];
+
+	*r = (struct run){ .terminal = open("/dev/tty", O_RDWR | O_CLOEXEC), .next_ns = UINT64_MAX };
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+		die(EXIT_SYSTEM, "cannot run '%s': %s", *argv, strerror(errno));
+	r->to_guard = pair[0];
+	prctl(PR_SET_CHILD_SUBREAPER, 1);       /* so that we see when all of the group is gone */
+	old = block_signals();
+	r->guard = fork();
+	if (!r->guard)
+		guard(pair[1]);
+	r->pid = r->guard < 0 ? -1 : fork();
+	if (!r->pid)
+		become(r, argv, limit, &old);
+	if (r->pid < 0)
+		die(EXIT_SYSTEM, "cannot run '%s': %s", *argv, strerror(errno));
+	close(pair[1]);
+	setpgid(r->pid, r->pid);        /* whoever comes first: a kill of the group finds it */
+	command = r->pid;
+	if (last)
+		kill(r->pid, last);     /* it came when we did not ask any more */
+	sigprocmask(SIG_SETMASK, &old, NULL);
+}
+
+void run_kill(struct run *r)
+{
+	r->cut = true;
+	kill(-r->pid, SIGKILL);
+}
+
+/* The command is dead, its number not yet another's. */
+static void reap(struct run *r)
+{
+	command = 0;
+	waitpid(r->pid, &r->status, 0);
+	r->next_ns = run_now_ns() + REST_NS;
+	if (WIFSIGNALED(r->status))
+		kill(-r->pid, SIGTERM);         /* as a shell that is told to stop does not tell what it runs */
+}
+
+/* All children that are dead: orphans of the command are ours, so that none of them counts as there for long. */
+static void reap_all(struct run *r)
+{
+	siginfo_t dead = { 0 };
+
+	while (!waitid(P_ALL, 0, &dead, WEXITED | WNOHANG | WNOWAIT) && dead.si_pid) {
+		if (dead.si_pid == r->pid)
+			reap(r);
+		else
+			waitpid(dead.si_pid, NULL, 0);
+		if (dead.si_pid == r->guard) {
+			r->guard = 0;
+			run_kill(r);            /* nothing runs without it */
+		}
+		dead.si_pid = 0;
+	}
+}
+
+/* The guard goes last. */
+static void end(struct run *r)
+{
+	char told;
+
+	r->cut = r->cut || recv(r->to_guard, &told, 1, MSG_DONTWAIT) == 1;
+	if (r->guard)
+		kill(r->guard, SIGKILL);        /* reap_all of the next command finds it: the next holder waits for us */
+	close(r->to_guard);
+	if (r->terminal >= 0) {
+		if (tcgetpgrp(r->terminal) == r->pid)
+			put_in_front(r, getpgrp());
+		close(r->terminal);
+	}
+}
+
+bool run_has_ended(struct run *r)
+{
+	siginfo_t stopped = { 0 };
+
+	while (command && !waitid(P_PID, (id_t)r->pid, &stopped, WSTOPPED | WNOHANG) && stopped.si_pid) {
+		follow_stop(r, stopped.si_status);
+		stopped.si_pid = 0;
+	}
+	reap_all(r);
+	if (command)
+		return false;
+	if (!kill(-r->pid, 0)) {
+		if (run_now_ns() >= r->next_ns) {
+			kill(-r->pid, SIGKILL);
+			r->next_ns = run_now_ns() + PAUSE_NS;
+		}
+		return false;
+	}
+	end(r);
+	return true;
+}
+
+enum exit_status run_end_alike(int status)
+{
+	int sig = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+
+	if (sig == SIGTERM || sig == SIGINT || sig == SIGHUP) {
+		signal(sig, SIG_DFL);
+		raise(sig);
+	}
+	return (enum exit_status)(sig ? SIGNALLED + sig : WEXITSTATUS(status));
+}

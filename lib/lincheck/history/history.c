@@ -1,0 +1,326 @@
+/*
+ * history: its memory, its texts, and what is asked of it when it has ended.  The lines are taken by line.c and txn.c, and put
+ * in order by sort.c.
+ *
+ * Invariant: until the end all operations are records in the order of calls, which is the order of their lines.
+ */
+#include "lib/lincheck/history/inside.h"
+#include "lib/base/json/scan.h"
+#include "lib/base/json/canon.h"
+
+#include <assert.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { SCRATCH_KEEP_BYTES = 1 << 16 };
+
+/* Its number is none that a value gets: it stands for LIN_MISSING. */
+static bool begin_with(struct history *h, const char *initial)
+{
+	struct wire_text json = { .p = initial, .len = strlen(initial) };
+
+	return *initial == 'n' || !history_any_number(h, json, &h->initial);
+}
+
+struct history *history_new(const struct history_options *o)
+{
+	static const char *const names[] = { "process", "type", "f", "key", "value", "code", "error", "create_if_not_exists",
+					     "index", "operation", "found", NULL };
+	struct history *h;
+
+	if ((o->memory_max && o->memory_max < sizeof(*h)) || sodium_init() < 0)
+		return NULL;
+	h = calloc(1, sizeof(*h));
+	if (!h)
+		return NULL;
+	h->options = *o;
+	h->ledger = (struct ledger){ .used = sizeof(*h), .max = o->memory_max };
+	h->names = wire_names_new(names);
+	texts_init(&h->keys, &h->ledger);
+	texts_init(&h->values, &h->ledger);
+	texts_init(&h->processes, &h->ledger);
+	h->arena.ledger = &h->ledger;
+	h->pairs = o->pairs;
+	h->null_is_value = o->initial;
+	if (o->initial && !o->objects && !begin_with(h, o->initial)) {
+		history_free(h);
+		return NULL;
+	}
+	return h;
+}
+
+void history_is_foreign(struct history *h)
+{
+	h->foreign = h->null_is_value = true;
+}
+
+void history_free_pieces(struct history *h)
+{
+	for (size_t i = 0; i < h->pieces; i++)
+		ledger_free(&h->ledger, h->piece[i], sizeof(*h->piece[i]));
+	ledger_free(&h->ledger, h->piece, h->piece_room * sizeof(struct record_piece *));
+	ledger_free(&h->ledger, h->process, h->process_room * sizeof(*h->process));
+	h->piece = NULL;
+	h->process = NULL;
+	h->pieces = h->piece_room = h->process_room = 0;
+}
+
+void history_free(struct history *h)
+{
+	if (!h)
+		return;
+	history_free_pieces(h);
+	wire_names_free(h->names);
+	buf_release(&h->scratch);
+	texts_release(&h->keys);
+	texts_release(&h->values);
+	texts_release(&h->processes);
+	calls_release(h);
+	arena_release(&h->arena);
+	free(h->wait);
+	free(h->failed);
+	free(h->key);
+	free(h->list);
+	free(h->micro);
+	free(h->txn);
+	free(h->op);
+	free(h->op_process);
+	free(h->first);
+	free(h->all);
+	free(h);
+}
+
+int history_refuse(struct history *h, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(h->problem, HISTORY_PROBLEM_BYTES, fmt, args);
+	va_end(args);
+	return -1;
+}
+
+/* --- Texts --- */
+
+struct wire_text history_canonical(struct history *h, struct wire_text json)
+{
+	buf_clear(&h->scratch, SCRATCH_KEEP_BYTES);
+	return canon(json, &h->scratch);
+}
+
+int history_any_number(struct history *h, struct wire_text json, uint32_t *number)
+{
+	*number = texts_number(&h->values, history_canonical(h, json));
+	return *number ? 0 : -2;
+}
+
+int history_value_number(struct history *h, struct wire_text json, uint32_t *number)
+{
+	int rc = 0;
+
+	*number = LIN_MISSING;
+	if (*json.p != 'n' || h->initial)
+		rc = history_any_number(h, json, number);
+	if (*number == h->initial)
+		*number = LIN_MISSING;
+	return rc;
+}
+
+int history_key_number(struct history *h, const struct wire_value *key, uint32_t *number)
+{
+	static const struct wire_text nameless = { .p = "null", .len = 4 };
+	uint32_t before = h->keys.count, n = texts_number(&h->keys, key->kind ? history_canonical(h, key->json) : nameless);
+	void *p;
+
+	if (!n)
+		return -2;
+	*number = n - 1;
+	if (h->keys.count == before)
+		return 0;
+	p = ledger_grow(&h->ledger, h->key, &h->key_room, before, sizeof(*h->key));
+	if (!p)
+		return -2;
+	h->key = p;
+	h->key[n - 1] = (struct key_state){ .kept = 0 };
+	return 0;
+}
+
+/* --- What a key holds --- */
+
+enum { SHOWN_BYTES = 40 };              /* of a key or a value, in a message */
+
+static int refuse_mixed(struct history *h, uint32_t key)
+{
+	return history_refuse(h, "key %.*s is appended to, and written or deleted, too: a key holds either a list or a register",
+			      SHOWN_BYTES, texts_text(&h->keys, key + 1));
+}
+
+int history_note_written(struct history *h, uint32_t key)
+{
+	h->key[key].written = true;
+	return h->key[key].appended ? refuse_mixed(h, key) : 0;
+}
+
+int history_note_appended(struct history *h, uint32_t key)
+{
+	struct key_state *k = &h->key[key];
+
+	k->appended = h->has_lists = true;
+	if (k->written)
+		return refuse_mixed(h, key);
+	if (k->no_list_line)
+		return history_refuse(h, "key %.*s is appended to, but line %ju read no list of it", SHOWN_BYTES,
+				      texts_text(&h->keys, key + 1), (uintmax_t)k->no_list_line);
+	return 0;
+}
+
+int history_note_read(struct history *h, uint32_t key, struct wire_text value)
+{
+	struct key_state *k = &h->key[key];
+
+	if (*value.p == '[' || *value.p == 'n')
+		return 0;
+	if (k->appended)
+		return history_refuse(h, "key %.*s is appended to, but no list was read of it", SHOWN_BYTES,
+				      texts_text(&h->keys, key + 1));
+	if (!k->no_list_line)
+		k->no_list_line = h->line;
+	return 0;
+}
+
+/* --- What failed --- */
+
+static int add_failed(struct history *h, const struct record *r, uint32_t key, uint32_t value)
+{
+	void *p = ledger_grow(&h->ledger, h->failed, &h->failed_room, h->failed_count, sizeof(*h->failed));
+
+	if (!p)
+		return -2;
+	h->failed = p;
+	h->failed[h->failed_count++] = (struct failed){ key, value, r->called, r->returned, r->process };
+	return 0;
+}
+
+int history_note_failed(struct history *h, const struct record *r)
+{
+	const struct serial_txn *t;
+	int rc = 0;
+
+	if (r->f == F_READ)
+		return 0;
+	if (r->f != F_TXN)
+		return add_failed(h, r, r->key, r->f == F_DELETE ? (uint32_t)LIN_MISSING : r->value);
+	t = &h->txn[r->value];
+	for (uint32_t i = 0; i < t->count && !rc; i++)
+		if ((t->micro[i].kind == SERIAL_WRITE || t->micro[i].kind == SERIAL_APPEND) && !t->micro[i].unknown)
+			rc = add_failed(h, r, t->micro[i].key, t->micro[i].value);
+	return rc;
+}
+
+/* --- Questions --- */
+
+bool history_has_transactions(const struct history *h)
+{
+	return h->txns > 0;
+}
+
+size_t history_keys(const struct history *h)
+{
+	return h->keys.count;
+}
+
+const char *history_key(const struct history *h, uint32_t key)
+{
+	return texts_text(&h->keys, key + 1);
+}
+
+const char *history_value(const struct history *h, uint32_t value)
+{
+	if (value == LIN_MISSING)
+		value = h->initial;
+	return value ? texts_text(&h->values, value) : "null";
+}
+
+bool history_keys_begin(const struct history *h)
+{
+	return h->null_is_value;
+}
+
+bool history_find_key(const struct history *h, const char *json, size_t len, uint32_t *key)
+{
+	struct buf scratch = { 0 };
+	uint32_t n = texts_find(&h->keys, canon((struct wire_text){ .p = json, .len = len }, &scratch));
+
+	buf_release(&scratch);
+	*key = n - 1;
+	return n > 0;
+}
+
+const struct lin_op *history_ops(const struct history *h, uint32_t key, uint32_t *count)
+{
+	assert(h->ended && key < h->keys.count);
+	*count = h->txns ? 0 : h->first[key + 1] - h->first[key];
+	return h->txns ? NULL : h->op + h->first[key];
+}
+
+const struct serial_txn *history_transactions(const struct history *h, uint32_t *count)
+{
+	assert(h->ended);
+	*count = h->txns ? (uint32_t)h->counts.kept : 0;
+	return h->all;
+}
+
+const char *history_process(const struct history *h, const struct lin_op *op)
+{
+	return texts_text(&h->processes, h->op_process[op - h->op]);
+}
+
+const char *history_transaction_process(const struct history *h, uint32_t transaction)
+{
+	return texts_text(&h->processes, h->op_process[transaction]);
+}
+
+const char *history_call_process(const struct history *h, const struct history_call *call)
+{
+	return texts_text(&h->processes, call->process);
+}
+
+bool history_find_failure(const struct history *h, uint32_t key, uint32_t value, struct history_failure *failure)
+{
+	for (size_t i = 0; i < h->failed_count; i++) {
+		const struct failed *f = &h->failed[i];
+
+		if (f->key != key || f->value != value)
+			continue;
+		*failure = (struct history_failure){ texts_text(&h->processes, f->process), f->called, f->returned };
+		return true;
+	}
+	return false;
+}
+
+bool history_failed_write(const struct history *h, size_t i, uint32_t *key, uint32_t *value)
+{
+	if (i >= h->failed_count)
+		return false;
+	*key = h->failed[i].key;
+	*value = h->failed[i].value;
+	return true;
+}
+
+struct history_assumed history_assumed(const struct history *h)
+{
+	return (struct history_assumed){ .foreign = h->foreign, .failed_cas = h->foreign ? h->failed_cas : 0, .nil_reads = h->nil_reads,
+					 .keys = !h->options.pairs && h->pairs == HISTORY_PAIRS_KEY };
+}
+
+struct history_counts history_counts(const struct history *h)
+{
+	return h->counts;
+}
+
+size_t history_bytes(const struct history *h)
+{
+	return h->ledger.used;
+}

@@ -1,0 +1,131 @@
+/*
+ * Is [a,b] a key and its value, as jepsen.independent writes them where a history has several keys, or a value?
+ *
+ * What is asked decides: a read of [1,null] asks for a key; a read of null, or a write of 7, has none.  Until there is such a line
+ * those before it wait; they are few, as reads are among the first.
+ */
+#include "lib/lincheck/history/inside.h"
+
+#include <string.h>
+
+enum { WAIT_BYTES_MAX = 64 << 20 };
+
+struct waiting {
+	uint32_t line, len;
+};
+
+/* The elements of an array of two; else false. */
+static bool is_pair(const struct wire_value *value, struct wire_value element[2])
+{
+	struct wire_value more;
+	struct wire_walk walk;
+
+	return value->kind == WIRE_OTHER && wire_walk_init(&walk, value->json) && wire_walk_next(&walk, &element[0]) &&
+	       wire_walk_next(&walk, &element[1]) && !wire_walk_next(&walk, &more);
+}
+
+/* What a line says of it; `matters` if the operation has an answer that depends on it. */
+static enum history_pairs judge(const struct wire_value *m, bool *matters)
+{
+	struct wire_value element[2], inner[2];
+	bool is_cas = wire_is(&m[M_F], "cas");
+
+	if (!wire_is(&m[M_TYPE], "invoke"))
+		return HISTORY_PAIRS_UNSAID;
+	if (history_has_micros(&m[M_VALUE]) || !is_pair(&m[M_VALUE], element) || (is_cas && !is_pair(&element[1], inner)))
+		return HISTORY_PAIRS_VALUE;
+	/* Operations of a transaction, which are lists. */
+	if (!m[M_F].kind || wire_is(&m[M_F], "txn"))
+		return *element[0].json.p == '[' ? HISTORY_PAIRS_VALUE : HISTORY_PAIRS_KEY;
+	if (wire_null(&element[1]) && !wire_is(&m[M_F], "write"))
+		return HISTORY_PAIRS_KEY;
+	*matters |= !wire_is(&m[M_F], "write");
+	return HISTORY_PAIRS_UNSAID;
+}
+
+static int keep(struct history *h, struct wire_text line)
+{
+	struct waiting w = { .line = h->line, .len = (uint32_t)line.len };
+	size_t room = h->wait_room, more = h->wait_len + sizeof(w) + line.len;
+	char *p = h->wait;
+
+	if (more > room) {
+		p = ledger_resize(&h->ledger, p, room, 2 * more);
+		if (!p)
+			return -2;
+		h->wait = p;
+		h->wait_room = 2 * more;
+	}
+	memcpy(p + h->wait_len, &w, sizeof(w));
+	memcpy(p + h->wait_len + sizeof(w), line.p, line.len);
+	h->wait_len = more;
+	return 0;
+}
+
+/* Those that waited, with their own numbers of lines. */
+static int go_on(struct history *h)
+{
+	uint32_t line = h->line;
+	struct waiting w;
+	int rc = 0;
+
+	for (size_t at = 0; at < h->wait_len && !rc; at += sizeof(w) + w.len) {
+		memcpy(&w, h->wait + at, sizeof(w));
+		h->line = w.line;
+		rc = history_take(h, (struct wire_text){ .p = h->wait + at + sizeof(w), .len = w.len });
+	}
+	ledger_free(&h->ledger, h->wait, h->wait_room);
+	h->wait = NULL;
+	h->wait_len = h->wait_room = 0;
+	if (!rc)
+		h->line = line;
+	return rc;
+}
+
+int pairs_wait(struct history *h, struct wire_text line, const struct wire_value *m, bool *waits)
+{
+	int rc;
+
+	*waits = false;
+	h->pairs = m[M_KEY].kind ? HISTORY_PAIRS_VALUE : judge(m, &h->pairs_matter);
+	if (h->wait_len > WAIT_BYTES_MAX && h->pairs == HISTORY_PAIRS_UNSAID && h->foreign)
+		return history_refuse(h, "what [a,b] is cannot be told so far: say --pairs key, or --pairs value");
+	if (h->wait_len > WAIT_BYTES_MAX && h->pairs == HISTORY_PAIRS_UNSAID)
+		h->pairs = HISTORY_PAIRS_VALUE;
+	if (h->pairs != HISTORY_PAIRS_UNSAID)
+		return h->wait_len ? go_on(h) : 0;
+	/* The lines of others decide nothing, and nothing hangs on them. */
+	if (!h->wait_len && !wire_is(&m[M_TYPE], "invoke"))
+		return 0;
+	rc = keep(h, line);
+	*waits = !rc;
+	return rc;
+}
+
+int pairs_end(struct history *h)
+{
+	if (!h->wait_len)
+		return 0;
+	if (h->foreign && h->pairs_matter)
+		return history_refuse(h, "nothing tells whether [a,b] is a key and its value, or a value: say --pairs key, or --pairs value");
+	h->pairs = HISTORY_PAIRS_VALUE;
+	return go_on(h);
+}
+
+int pairs_split(struct history *h, struct wire_value *m)
+{
+	struct wire_value element[2];
+	struct wire_walk walk;
+
+	if (is_pair(&m[M_VALUE], element)) {
+		m[M_KEY] = element[0];
+		m[M_VALUE] = element[1];
+		return 0;
+	}
+	/* The value of a cas may be [key,from,to]: the rest is left to who reads it. */
+	if (wire_is(&m[M_F], "cas") && wire_walk_init(&walk, m[M_VALUE].json) && wire_walk_next(&walk, &m[M_KEY]))
+		return 0;
+	if (wire_is(&m[M_TYPE], "invoke") && !wire_is(&m[M_PROCESS], "nemesis"))
+		return history_refuse(h, "the value is not [key,value], as others are: see --pairs");
+	return 0;
+}

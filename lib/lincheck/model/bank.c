@@ -1,0 +1,222 @@
+/*
+ * bank: transfer {"from":A,"to":B,"amount":N}, read -> {"A":N,...}.
+ *
+ * Accounts that are not told of have 0, and may have less.  Without --initial the balances are not known before the first read, and
+ * follow from it.  A state is a shelf of balances; in its upper half, whether they are known.
+ */
+#include "lib/lincheck/model/inside.h"
+#include "lib/base/json/cursor.h"
+
+#include <string.h>
+
+enum { TRANSFER = 1, READ };
+#define KNOWN (UINT64_C(1) << 32)
+
+static const struct named_word words[] = { { "transfer", TRANSFER }, { "read", READ }, { 0 } };
+
+/* An account is a name, and may be a number elsewhere: 1 is "1". */
+static uint32_t account(struct named *n, struct wire_text json)
+{
+	bool string = json.len > 1 && *json.p == '"';
+
+	return texts_number(&n->elements, (struct wire_text){ .p = json.p + string, .len = json.len - 2 * (size_t)string });
+}
+
+/* --- Balances --- */
+
+/* Modulo 2^62, as an element of a shelf: a number, or a pair of its lower and its upper half. */
+#define HALF (PAIR - 1)
+
+static uint32_t leaf_of(struct named *n, uint64_t balance)
+{
+	uint32_t low = balance & HALF, high = balance >> 31 & HALF;
+
+	return high ? pair_of(&n->pairs, low, high) : low;
+}
+
+static uint64_t balance_of(const struct named *n, uint32_t leaf)
+{
+	struct pair pair = leaf < PAIR ? (struct pair){ .a = leaf } : pair_at(&n->pairs, leaf);
+
+	return (uint64_t)pair.b << 31 | pair.a;
+}
+
+/* Into n->list: an account, and the two halves of its balance; and so on.  0, -1, -2. */
+static int read_balances(struct named *n, struct wire_text json, uint32_t *from, uint32_t *to)
+{
+	struct wire_value value;
+	struct wire_walk walk;
+	struct wire_text name;
+	int64_t amount;
+
+	*from = n->listed;
+	if (!wire_walk_object(&walk, json))
+		return -1;
+	while (wire_walk_member(&walk, &name, &value)) {
+		uint32_t element = texts_number(&n->elements, name);
+
+		if (!named_amount(value.json, &amount))
+			return -1;
+		if (!element || !named_note(n, element) || !named_note(n, (uint64_t)amount & HALF) ||
+		    !named_note(n, (uint64_t)amount >> 31 & HALF))
+			return -2;
+	}
+	*to = n->listed;
+	return 0;
+}
+
+static uint32_t shelf_of(struct named *n, uint32_t from, uint32_t to)
+{
+	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
+	for (uint32_t i = from; i < to; i += 3)
+		n->leaf[n->list[i]] = leaf_of(n, (uint64_t)n->list[i + 2] << 31 | n->list[i + 1]);
+	return named_shelf(n);
+}
+
+/* --- Calls --- */
+
+static int begin(struct named *n, struct wire_text initial)
+{
+	int rc = initial.len ? read_balances(n, initial, &n->initial_from, &n->initial_to) : 0;
+
+	n->known = initial.len;
+	return rc == -1 ? named_refuse(n, NULL, "a bank begins with {\"ACCOUNT\":BALANCE,...}") : rc;
+}
+
+static int read_transfer(struct named *n, const struct history_call *call)
+{
+	struct thing t = { .kind = TRANSFER, .amount = INT64_MIN };
+	struct wire_value value;
+	struct wire_walk walk;
+	struct wire_text name;
+	uint32_t what;
+
+	if (!wire_walk_object(&walk, named_text(n, call->argument)))
+		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
+	while (wire_walk_member(&walk, &name, &value)) {
+		if (name.len == 4 && !memcmp(name.p, "from", 4))
+			t.value = account(n, value.json);
+		else if (name.len == 2 && !memcmp(name.p, "to", 2))
+			t.other = account(n, value.json);
+		else if (name.len == 6 && !memcmp(name.p, "amount", 6) && !named_amount(value.json, &t.amount))
+			break;
+	}
+	if (!t.value || !t.other || t.amount == INT64_MIN)
+		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
+	what = named_thing(n, &t);
+	if (what == OBJECT_IDLE)
+		return -2;
+	named_add(n, call, what, what);
+	return 0;
+}
+
+static int read_call(struct named *n, const struct history_call *call, int kind)
+{
+	struct thing t = { .kind = READ, .value = call->answer };
+	uint32_t what, before = n->things;
+	int rc = 0;
+
+	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+		return 0;
+	if (kind == TRANSFER)
+		return read_transfer(n, call);
+	what = named_thing(n, &t);
+	if (what == OBJECT_IDLE)
+		return -2;
+	if (n->things > before)
+		rc = read_balances(n, named_text(n, call->answer), &n->thing[what].from, &n->thing[what].to);
+	if (rc)
+		return rc == -1 ? named_refuse(n, call, "what was read is not {\"ACCOUNT\":BALANCE,...}") : rc;
+	named_add(n, call, what, OBJECT_IDLE)->sees = true;
+	return 0;
+}
+
+/* One of the reads that may be the first tells what there is: that changes the state. */
+static void find_first(struct named *n)
+{
+	uint64_t ended = OBJECT_NEVER;
+
+	for (uint32_t i = 0; i < n->c->ops && !n->known; i++)
+		if (n->c->op[i].sees && n->c->op[i].returned < ended)
+			ended = n->c->op[i].returned;
+	for (uint32_t i = 0; i < n->c->ops && !n->known; i++)
+		if (n->c->op[i].called < ended)
+			n->c->op[i].sees = false;
+}
+
+static int end(struct named *n)
+{
+	int rc = named_shelve(n, n->elements.count + (uint64_t)1);
+
+	for (uint32_t i = 0; i < n->things && !rc; i++) {
+		struct thing *t = &n->thing[i];
+
+		if (t->kind == READ)
+			t->state = shelf_of(n, t->from, t->to);
+		if (t->state == PAIRS_FULL)
+			return -2;
+	}
+	find_first(n);
+	n->c->begins_anew = true;
+	return rc;
+}
+
+static uint64_t initial_state(struct named *n)
+{
+	return n->known ? shelf_of(n, n->initial_from, n->initial_to) | KNOWN : 0;
+}
+
+/* --- What follows --- */
+
+static uint32_t moved(struct named *n, uint32_t shelf, uint32_t to, uint64_t amount)
+{
+	return shelf_put(&n->pairs, shelf, n->height, to, leaf_of(n, balance_of(n, shelf_get(&n->pairs, shelf, n->height, to)) + amount));
+}
+
+static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
+{
+	struct named *n = self;
+	const struct thing *t = &n->thing[what];
+	uint32_t shelf = (uint32_t)state;
+
+	next[0] = t->kind == READ ? t->state | KNOWN : state;
+	if (!(state & KNOWN))
+		return 1;
+	if (t->kind == READ)
+		return shelf == t->state;
+	shelf = moved(n, shelf, t->value, -(uint64_t)t->amount);
+	if (shelf != PAIRS_FULL)
+		shelf = moved(n, shelf, t->other, (uint64_t)t->amount);
+	return shelf == PAIRS_FULL ? OBJECT_STUCK : named_next(shelf | KNOWN, next);
+}
+
+/* But for a read that tells what there is. */
+static bool commute(const void *self, uint32_t what, uint32_t other)
+{
+	const struct named *n = self;
+
+	return n->thing[what].kind == TRANSFER && n->thing[other].kind == TRANSFER;
+}
+
+static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
+{
+	const struct named *n = self;
+	uint32_t has = (uint32_t)state, wants = n->thing[seen].state;
+	struct thing t = { .kind = TRANSFER };
+
+	if (!(state & KNOWN) || has == wants)
+		return OBJECT_IDLE;
+	t.value = shelf_difference(&n->pairs, has, wants, n->height, false);
+	t.other = shelf_difference(&n->pairs, has, wants, n->height, true);
+	t.amount = (int64_t)(balance_of(n, shelf_get(&n->pairs, has, n->height, t.value)) -
+			     balance_of(n, shelf_get(&n->pairs, wants, n->height, t.value)));
+	if (t.amount < 0)
+		t = (struct thing){ .kind = TRANSFER, .value = t.other, .other = t.value, .amount = -t.amount };
+	return named_find_thing(n, &t);
+}
+
+const struct named_model model_bank = {
+	.model = NAMED("bank"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.commute = commute, .missing = missing,
+	.of_pairs = true,
+};

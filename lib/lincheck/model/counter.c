@@ -1,0 +1,45 @@
+/* counter: add N, read -> N; it begins with 0.  A state is the sum. */
+#include "lib/lincheck/model/inside.h"
+
+enum { ADD = 1, READ };
+
+static const struct named_word words[] = { { "add", ADD }, { "read", READ }, { 0 } };
+
+static int begin(struct named *n, struct wire_text initial)
+{
+	return initial.len && !named_amount(initial, &n->amount) ?
+	       named_refuse(n, NULL, "a counter begins with a whole number") : 0;
+}
+
+static int read_call(struct named *n, const struct history_call *call, int kind)
+{
+	struct thing t = { .kind = kind };
+	uint32_t what;
+
+	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+		return 0;
+	if (!named_amount(named_text(n, kind == ADD ? call->argument : call->answer), &t.amount))
+		return named_refuse(n, call, "what was %s is not a whole number", kind == ADD ? "added" : "read");
+	what = named_thing(n, &t);
+	if (what == OBJECT_IDLE)
+		return -2;
+	named_add(n, call, what, kind == READ ? OBJECT_IDLE : what)->sees = kind == READ;
+	return 0;
+}
+
+static uint64_t initial_state(struct named *n)
+{
+	return (uint64_t)n->amount;
+}
+
+static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
+{
+	const struct thing *t = &((const struct named *)self)->thing[what];
+
+	next[0] = t->kind == ADD ? state + (uint64_t)t->amount : state;
+	return t->kind == ADD || state == (uint64_t)t->amount;
+}
+
+const struct named_model model_counter = {
+	.model = NAMED("counter"), .words = words, .begin = begin, .read = read_call, .initial = initial_state, .step = step,
+};

@@ -1,0 +1,207 @@
+/*
+ * log: append V, read -> the whole list.
+ *
+ * An append may be answered with [PLACE,V]: places grow, and may leave some out.  A state is the pair of the last element and those
+ * before it; in its upper half the thing that got the last place.
+ */
+#include "lib/lincheck/model/inside.h"
+#include "lib/base/json/cursor.h"
+
+#include <string.h>
+
+enum { APPEND = 1, READ, PLACED };      /* PLACED: an append that got a place */
+
+static const struct named_word words[] = { { "append", APPEND }, { "read", READ }, { 0 } };
+
+static int begin(struct named *n, struct wire_text initial)
+{
+	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
+
+	return rc == -1 ? named_refuse(n, NULL, "a log begins with a list") : rc;
+}
+
+/* [PLACE,V], where V is what was appended. */
+static bool has_place(struct named *n, const struct history_call *call, uint32_t element, int64_t *place)
+{
+	struct wire_value first, second, more;
+	struct wire_walk walk;
+
+	return wire_walk_init(&walk, named_text(n, call->answer)) && wire_walk_next(&walk, &first) &&
+	       wire_walk_next(&walk, &second) && !wire_walk_next(&walk, &more) && named_amount(first.json, place) &&
+	       named_element(n, second.json) == element;
+}
+
+static int read_append(struct named *n, const struct history_call *call)
+{
+	struct thing t = { .kind = APPEND, .value = named_element(n, named_text(n, call->argument)) };
+	uint32_t lost = named_thing(n, &t), what;
+
+	if (call->outcome == HISTORY_OK && call->answer != call->argument && has_place(n, call, t.value, &t.amount))
+		t.kind = PLACED;
+	what = named_thing(n, &t);
+	if (!t.value || lost == OBJECT_IDLE || what == OBJECT_IDLE)
+		return -2;
+	named_add(n, call, what, lost)->part = t.value;
+	return 0;
+}
+
+static int read_call(struct named *n, const struct history_call *call, int kind)
+{
+	uint32_t what;
+	int rc;
+
+	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+		return 0;
+	if (kind == APPEND)
+		return read_append(n, call);
+	rc = named_read(n, call, READ, &what);
+	if (!rc)
+		named_add(n, call, what, OBJECT_IDLE)->sees = true;
+	return rc;
+}
+
+/* What is listed, as far as it is looked at. */
+static uint32_t log_of(struct named *n, uint32_t from, uint32_t to)
+{
+	uint32_t log = 0;
+
+	for (uint32_t i = from; i < to; i++)
+		if (named_sees(n, n->list[i]))
+			log = pair_of(&n->pairs, n->list[i], log);
+	return log;
+}
+
+/* The longest read tells in which order elements came. */
+struct order {
+	uint32_t *place;                /* by element: its place there from 1, 0: nobody saw it, ELSEWHERE */
+	uint32_t *appends;              /* by element: how often it was appended */
+	uint64_t *by;                   /* by place: what was there had happened by then, as something behind it had */
+	uint32_t places;
+};
+#define ELSEWHERE UINT32_MAX            /* in a read that does not agree */
+
+static void find_places(struct named *n, struct order *o, const struct thing *longest)
+{
+	for (uint32_t i = n->initial_to; i < n->listed; i++)
+		o->place[n->list[i]] = ELSEWHERE;
+	for (uint32_t i = longest->to; i-- > longest->from; )
+		o->place[n->list[i]] = i - longest->from + 1;
+	for (uint32_t i = 0; i < n->c->ops; i++)
+		if (n->thing[n->c->op[i].what].kind != READ)
+			o->appends[n->thing[n->c->op[i].what].value]++;
+}
+
+/* The place of what is appended once. */
+static uint32_t place_of(const struct order *o, const struct thing *t)
+{
+	uint32_t place = t->kind == READ ? t->to - t->from : o->place[t->value];
+
+	return place == ELSEWHERE || (t->kind != READ && o->appends[t->value] > 1) ? 0 : place;
+}
+
+static void find_ends(struct named *n, struct order *o)
+{
+	for (uint32_t i = 0; i <= o->places; i++)
+		o->by[i] = OBJECT_NEVER;
+	for (uint32_t i = 0; i < n->c->ops; i++) {
+		const struct object_op *op = &n->c->op[i];
+		uint32_t place = place_of(o, &n->thing[op->what]);
+
+		if (!op->maybe && op->returned < o->by[place])
+			o->by[place] = op->returned;
+	}
+	for (uint32_t i = o->places; i-- > 1; )
+		o->by[i] = o->by[i] < o->by[i + 1] ? o->by[i] : o->by[i + 1];
+}
+
+/*
+ * An append is due at its place, a read between those that it saw and the others.  An element that no read has, and may not have been
+ * appended, was not; one that is appended once, and was read, was.
+ */
+static void guess(struct named *n, const struct order *o)
+{
+	for (uint32_t i = 0; i < n->c->ops; i++) {
+		struct object_op *op = &n->c->op[i];
+		const struct thing *t = &n->thing[op->what];
+		uint32_t place = place_of(o, t);
+
+		op->due_from = op->due_to = t->kind == READ ? 2 * (uint64_t)place + 1 : place ? 2 * (uint64_t)place : OBJECT_NEVER;
+		if (t->kind == READ || !op->maybe)
+			continue;
+		if (!o->place[t->value]) {
+			op->what = op->lost = OBJECT_IDLE;
+		} else if (place && o->by[place] > op->called && o->by[place] != OBJECT_NEVER) {
+			op->maybe = false;
+			op->inferred = true;
+			op->returned = o->by[place];
+		}
+	}
+}
+
+static int find_order(struct named *n)
+{
+	struct ledger *l = &n->c->ledger;
+	size_t elements = (n->elements.count + (size_t)1) * sizeof(uint32_t), places;
+	struct thing none = { .from = 0 }, *longest = &none;
+	struct order o;
+
+	for (uint32_t i = 0; i < n->things; i++)
+		if (n->thing[i].kind == READ && n->thing[i].to - n->thing[i].from > longest->to - longest->from)
+			longest = &n->thing[i];
+	o.places = longest->to - longest->from;
+	places = (o.places + (size_t)1) * sizeof(*o.by);
+	o.place = ledger_resize(l, NULL, 0, elements);
+	o.appends = ledger_resize(l, NULL, 0, elements);
+	o.by = ledger_resize(l, NULL, 0, places);
+	if (o.place && o.appends && o.by) {
+		memset(o.place, 0, elements);
+		memset(o.appends, 0, elements);
+		find_places(n, &o, longest);
+		find_ends(n, &o);
+		guess(n, &o);
+	}
+	ledger_free(l, o.place, elements);
+	ledger_free(l, o.appends, elements);
+	ledger_free(l, o.by, places);
+	return o.place && o.appends && o.by ? 0 : -2;
+}
+
+static int end(struct named *n)
+{
+	for (uint32_t i = 0; i < n->things; i++) {
+		struct thing *t = &n->thing[i];
+
+		if (t->kind == READ)
+			t->state = log_of(n, t->from, t->to);
+		if (t->state == PAIRS_FULL)
+			return -2;
+	}
+	return named_find_phantoms(n, APPEND, READ, false) ? -2 : find_order(n);
+}
+
+static uint64_t initial_state(struct named *n)
+{
+	return log_of(n, n->initial_from, n->initial_to);
+}
+
+static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
+{
+	struct named *n = self;
+	const struct thing *t = &n->thing[what];
+	uint32_t log = (uint32_t)state, last = state >> 32;
+
+	next[0] = state;
+	if (t->kind == READ)
+		return !t->phantom && log == (n->focus ? log_of(n, t->from, t->to) : t->state);
+	if (t->kind == PLACED && last && n->thing[last - 1].amount >= t->amount)
+		return 0;
+	log = pair_of(&n->pairs, t->value, log);
+	return log == PAIRS_FULL ? OBJECT_STUCK : named_next((uint64_t)(t->kind == PLACED ? what + 1 : last) << 32 | log, next);
+}
+
+static const enum distinct_kind distinct[] = { [APPEND] = DISTINCT_PUT, [READ] = DISTINCT_READ };
+
+const struct named_model model_log = {
+	.model = NAMED("log"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.distinct = distinct, .not_distinct = PLACED, .decide = distinct_log, .of_pairs = true, .of_elements = true,
+};

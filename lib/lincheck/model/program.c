@@ -1,0 +1,491 @@
+/*
+ * program: an object that a program knows (faultline-models(7)).
+ *
+ *     {"state":"xy","f":"append","value":"z","answer":"z","process":3}         to its stdin
+ *     ["xyz"]                                                                  the states that may follow
+ *
+ * or true or false, for an f that never changes the state: which these are is found by a first question about each f.
+ *
+ * What it answered is kept: the same is asked once, and what will be asked soon is sent before the answer is waited for.  Now and then
+ * an old question is asked again, as a program that remembers what it was asked before is no model.
+ */
+#include "lib/base/clock.h"
+#include "lib/lincheck/history/texts.h"
+#include "lib/base/json/canon.h"
+#include "lib/lincheck/model/model.h"
+#include "lib/lincheck/model/program_talk.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_QUESTION UINT32_MAX
+
+enum {
+	AGAIN_EACH = 16,                /* questions, between two that are asked again */
+	COMMAND_SHOWN_MAX = 40,
+	SLOTS_MIN = 1 << 10,
+};
+
+/* What an f is answered with; UNTOLD before the first time. */
+enum manner { UNTOLD, STATES, TRUTH };
+
+struct question {
+	uint32_t state, what;
+	uint32_t before;                /* the one asked about this state before it, + 1 */
+	bool wanted;                    /* its answer was waited for; else it was only expected to be */
+	size_t answer;                  /* in p->answer: how many states, and these; 0: it is not there yet */
+};
+
+struct program {
+	struct model_case *c;
+	struct talk *talk;
+	struct texts states;
+	struct texts whats;             /* the second half of a question, from `"f":` on */
+	uint8_t *f_of;                  /* by what: its place in `f` */
+	struct { uint32_t f; enum manner manner; } f[UINT8_MAX + 1];
+	uint32_t fs;
+	struct buf line, canon;         /* scratch */
+	struct question *question;
+	uint32_t questions, *slot;      /* slot: an open hash of them, indexes + 1 */
+	uint32_t *last;                 /* by state: the last question about it, + 1 */
+	uint32_t *sent;                 /* questions as they were sent */
+	uint32_t *answer;
+	size_t f_room, last_room, question_room, slots, sent_count, heard, sent_room, answer_count, answer_room;
+};
+
+/* --- What is wrong --- */
+
+__attribute__((format(printf, 2, 3)))
+static int refuse(struct model_case *c, const char *fmt, ...)
+{
+	size_t len = strlen(c->name);
+	va_list args;
+	int n;
+
+	n = snprintf(c->problem, sizeof(c->problem), "--model '%.*s%s': ", len < COMMAND_SHOWN_MAX ? (int)len : COMMAND_SHOWN_MAX,
+		     c->name, len < COMMAND_SHOWN_MAX ? "" : "...");
+	va_start(args, fmt);
+	vsnprintf(c->problem + n, sizeof(c->problem) - (size_t)n, fmt, args);
+	va_end(args);
+	c->problem_line = UINT64_MAX;
+	return -1;
+}
+
+/* --- Questions --- */
+
+static uint32_t *slot_of(const struct program *p, uint64_t state, uint32_t what)
+{
+	size_t at = (size_t)((state << 32 | what) * UINT64_C(0x9e3779b97f4a7c15) >> 20) & (p->slots - 1);
+
+	while (p->slot[at] && (p->question[p->slot[at] - 1].state != state || p->question[p->slot[at] - 1].what != what))
+		at = (at + 1) & (p->slots - 1);
+	return &p->slot[at];
+}
+
+static bool grow_slots(struct program *p)
+{
+	size_t slots = p->slots ? 2 * p->slots : SLOTS_MIN, bytes = slots * sizeof(*p->slot);
+	uint32_t *slot;
+
+	if (2 * (size_t)p->questions < p->slots)
+		return true;
+	slot = ledger_resize(&p->c->ledger, NULL, 0, bytes);
+	if (!slot)
+		return false;
+	memset(slot, 0, bytes);
+	ledger_free(&p->c->ledger, p->slot, p->slots * sizeof(*p->slot));
+	p->slot = slot;
+	p->slots = slots;
+	for (uint32_t i = 0; i < p->questions; i++)
+		*slot_of(p, p->question[i].state, p->question[i].what) = i + 1;
+	return true;
+}
+
+static bool send(struct program *p, uint32_t i)
+{
+	struct ledger *l = &p->c->ledger;
+	uint32_t *sent = ledger_grow(l, p->sent, &p->sent_room, p->sent_count, sizeof(*sent));
+	struct buf *out = talk_out(p->talk);
+
+	if (!sent)
+		return false;
+	p->sent = sent;
+	p->sent[p->sent_count++] = i;
+	buf_puts(out, "{\"state\":");
+	buf_puts(out, texts_text(&p->states, p->question[i].state));
+	buf_putc(out, ',');
+	buf_puts(out, texts_text(&p->whats, p->question[i].what));
+	buf_putc(out, '\n');
+	talk_asked(p->talk);
+	return true;
+}
+
+/* The question's number, which is sent if it is new; NO_QUESTION: no memory. */
+static uint32_t ask(struct program *p, uint64_t state, uint32_t what)
+{
+	struct question *more;
+	uint32_t *slot;
+
+	if (!grow_slots(p))
+		return NO_QUESTION;
+	slot = slot_of(p, state, what);
+	if (*slot)
+		return *slot - 1;
+	more = ledger_grow(&p->c->ledger, p->question, &p->question_room, p->questions, sizeof(*more));
+	if (!more)
+		return NO_QUESTION;
+	p->question = more;
+	p->question[p->questions] = (struct question){ .state = (uint32_t)state, .what = what, .before = p->last[state] };
+	*slot = p->last[state] = ++p->questions;
+	if (!send(p, p->questions - 1) || (p->questions % AGAIN_EACH == 0 && !send(p, p->questions / 2)))
+		return NO_QUESTION;
+	return *slot - 1;
+}
+
+/* --- Answers --- */
+
+static bool note(struct program *p, uint32_t number)
+{
+	uint32_t *more = ledger_grow(&p->c->ledger, p->answer, &p->answer_room, p->answer_count, sizeof(*more));
+
+	if (!more)
+		return false;
+	p->answer = more;
+	p->answer[p->answer_count++] = number;
+	return true;
+}
+
+/* 0: no memory. */
+static uint32_t number_state(struct program *p, struct wire_text json)
+{
+	uint32_t number, before = p->states.count, *last;
+
+	buf_clear(&p->canon, SIZE_MAX);
+	number = texts_number(&p->states, canon(json, &p->canon));
+	last = number < p->last_room ? p->last : ledger_grow(&p->c->ledger, p->last, &p->last_room, number, sizeof(*last));
+	if (!last)
+		return 0;
+	p->last = last;
+	if (number > before)
+		p->last[number] = 0;
+	return number;
+}
+
+/* Behind those that are there: how many states, and each once; 0, -1, or -2. */
+static int read_states(struct program *p, struct wire_text list)
+{
+	size_t begin = p->answer_count;
+	struct wire_value state;
+	struct wire_walk walk;
+
+	if (!note(p, 0))
+		return -2;
+	for (bool more = wire_walk_init(&walk, list); more && wire_walk_next(&walk, &state);) {
+		uint32_t number, i = 1;
+
+		number = number_state(p, state.json);
+		if (!number)
+			return -2;
+		while (i <= p->answer[begin] && p->answer[begin + i] != number)
+			i++;
+		if (i > OBJECT_NEXT_MAX)
+			return refuse(p->c, "an answer has more than %d states", OBJECT_NEXT_MAX);
+		if (i > p->answer[begin] && !note(p, number))
+			return -2;
+		p->answer[begin] += i > p->answer[begin];
+	}
+	return 0;
+}
+
+static struct wire_text trimmed(const char *line, size_t len)
+{
+	while (len && strchr(" \t\r", line[len - 1]))
+		len--;
+	while (len && strchr(" \t", *line)) {
+		line++;
+		len--;
+	}
+	return (struct wire_text){ line, len };
+}
+
+/* The same states, in any order. */
+static bool is_same(const uint32_t *a, const uint32_t *b)
+{
+	for (uint32_t i = 1; i <= *a; i++) {
+		uint32_t at = 1;
+
+		while (at <= *b && b[at] != a[i])
+			at++;
+		if (at > *b)
+			return false;
+	}
+	return *a == *b;
+}
+
+static bool is(struct wire_text text, const char *word)
+{
+	return text.len == strlen(word) && !memcmp(text.p, word, text.len);
+}
+
+/* An f is answered in one manner. */
+static int take_manner(struct program *p, uint32_t what, enum manner manner)
+{
+	uint8_t f = p->f_of[what];
+
+	if (p->f[f].manner && p->f[f].manner != manner)
+		return refuse(p->c, "%s is answered with true or false once, and with a list once",
+			      history_value(p->c->history, p->f[f].f));
+	p->f[f].manner = manner;
+	return 0;
+}
+
+static int read_truth(struct program *p, const struct question *q, bool can_be)
+{
+	int rc = take_manner(p, q->what, TRUTH);
+
+	return rc ? rc : note(p, can_be) && (!can_be || note(p, q->state)) ? 0 : -2;
+}
+
+static int read_list(struct program *p, const struct question *q, struct wire_text text)
+{
+	struct json_scan why;
+	int rc;
+
+	if (!text.len || *text.p != '[' || !wire_alone(text.p, text.len, &why).kind)
+		return refuse(p->c, "an answer is no JSON list of states: %.*s", text.len < 60 ? (int)text.len : 60, text.p);
+	rc = take_manner(p, q->what, STATES);
+	return rc ? rc : read_states(p, text);
+}
+
+static int take_answer(struct program *p, const char *line, size_t len)
+{
+	struct question *q = &p->question[p->sent[p->heard++]];
+	struct wire_text text = trimmed(line, len);
+	size_t begin = p->answer_count;
+	int rc = is(text, "true") ? read_truth(p, q, true) : is(text, "false") ? read_truth(p, q, false) : read_list(p, q, text);
+
+	if (rc || !q->answer) {
+		q->answer = begin;
+		return rc;
+	}
+	p->answer_count = begin;
+	if (!is_same(&p->answer[q->answer], &p->answer[begin]))
+		return refuse(p->c, "two answers to the same question: it has to go by the state that it is asked about");
+	return 0;
+}
+
+/* The next answer; 0, -1 (or time is up), -2. */
+static int hear(struct program *p)
+{
+	char problem[TALK_PROBLEM_BYTES], *line;
+	size_t len;
+
+	switch (talk_answer(p->talk, p->c->deadline_ns, &line, &len, problem)) {
+	case TALK_ANSWER:
+		return take_answer(p, line, len);
+	case TALK_WRONG:
+		return refuse(p->c, "%s", problem);
+	default:
+		return -1;
+	}
+}
+
+/* What only sees a state and was asked about it will be asked about those that follow. */
+static bool look_ahead(struct program *p, const struct question *q)
+{
+	size_t at = q->answer;
+
+	for (uint32_t i = p->last[q->state]; i; i = p->question[i - 1].before) {
+		uint32_t what = p->question[i - 1].what;
+
+		if (!p->question[i - 1].wanted || p->f[p->f_of[what]].manner != TRUTH)
+			continue;
+		for (uint32_t next = 1; next <= p->answer[at]; next++)
+			if (ask(p, p->answer[at + next], what) == NO_QUESTION)
+				return false;
+	}
+	return true;
+}
+
+static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
+{
+	struct program *p = self;
+	uint32_t at = ask(p, state, what);
+	const uint32_t *answer;
+	bool wanted;
+
+	if (at == NO_QUESTION)
+		return OBJECT_STUCK;
+	while (!p->question[at].answer)
+		if (hear(p))
+			return OBJECT_STUCK;
+	wanted = p->question[at].wanted;
+	p->question[at].wanted = true;
+	if (!wanted && !look_ahead(p, &p->question[at]))
+		return OBJECT_STUCK;
+	answer = &p->answer[p->question[at].answer];
+	for (uint32_t i = 0; i < *answer; i++)
+		next[i] = answer[i + 1];
+	return *answer;
+}
+
+static void expect(void *self, uint64_t state, uint32_t what)
+{
+	ask(self, state, what);         /* if memory does not do, this is found when it is asked for */
+}
+
+static size_t bytes(const void *self)
+{
+	return ((const struct program *)self)->c->ledger.used;
+}
+
+/* --- Operations --- */
+
+/* As it was asked and, if it is known, answered. */
+static uint32_t number_what(struct program *p, const struct history_call *call, enum history_outcome outcome)
+{
+	const struct history *h = p->c->history;
+	struct buf *b = &p->line;
+	uint32_t number, f = 0;
+	uint8_t *f_of;
+
+	buf_clear(b, SIZE_MAX);
+	buf_printf(b, "\"f\":%s,\"value\":", history_value(h, call->f));
+	buf_puts(b, history_value(h, call->argument));
+	if (outcome == HISTORY_OK) {
+		buf_puts(b, ",\"answer\":");
+		buf_puts(b, history_value(h, call->answer));
+	} else if (outcome == HISTORY_FAIL) {
+		buf_printf(b, ",\"error\":%ju", (uintmax_t)call->code);
+	}
+	buf_printf(b, ",\"process\":%s}", history_call_process(h, call));
+	number = texts_number(&p->whats, (struct wire_text){ b->at, b->len });
+	f_of = ledger_grow(&p->c->ledger, p->f_of, &p->f_room, number, sizeof(*f_of));
+	if (!number || !f_of)
+		return 0;
+	p->f_of = f_of;
+	while (f < p->fs && p->f[f].f != call->f)
+		f++;
+	p->f[f].f = call->f;
+	p->fs += f == p->fs;
+	p->f_of[number] = (uint8_t)f;
+	return number;
+}
+
+static int take_calls(struct program *p)
+{
+	struct model_case *c = p->c;
+
+	for (uint32_t i = 0; i < c->calls_count; i++) {
+		const struct history_call *call = &c->calls[i];
+		uint32_t what = number_what(p, call, call->outcome), lost = number_what(p, call, HISTORY_UNKNOWN);
+
+		if (!what || !lost)
+			return -2;
+		c->call[c->ops] = i;
+		c->op[c->ops++] = (struct object_op){ .what = what, .lost = lost, .part = OBJECT_WHOLE,
+						      .maybe = call->outcome == HISTORY_UNKNOWN, .called = call->called,
+						      .returned = call->returned, .due_to = OBJECT_NEVER };
+	}
+	return 0;
+}
+
+/* Asks once about each f, of an operation whose answer is known if there is one.  If time is up the search finds that, too. */
+static int find_manners(struct program *p, bool known)
+{
+	struct model_case *c = p->c;
+	uint64_t next[OBJECT_NEXT_MAX];
+
+	for (uint32_t i = 0; i < c->ops; i++)
+		if (!(known && c->op[i].maybe) && !p->f[p->f_of[c->op[i].what]].manner &&
+		    step(p, c->object.initial, c->op[i].what, next) == OBJECT_STUCK)
+			return c->problem[0] ? -1 : c->deadline_ns && monotonic_ns() >= c->deadline_ns ? 0 : -2;
+	return 0;
+}
+
+/* What only sees the state, and nobody knows what it saw, is left out. */
+static int find_readers(struct program *p)
+{
+	struct model_case *c = p->c;
+	int rc = find_manners(p, true);
+	uint32_t kept = 0;
+
+	rc = rc ? rc : find_manners(p, false);
+	if (rc)
+		return rc;
+	for (uint32_t i = 0; i < c->ops; i++) {
+		struct object_op *op = &c->op[i];
+
+		op->sees = p->f[p->f_of[op->what]].manner == TRUTH;
+		if (op->sees && op->maybe)
+			continue;
+		op->lost = op->sees ? OBJECT_IDLE : op->lost;
+		c->call[kept] = c->call[i];
+		c->op[kept++] = *op;
+	}
+	c->ops = kept;
+	return 0;
+}
+
+static int take_initial(struct program *p)
+{
+	struct model_case *c = p->c;
+	const char *json = c->initial ? c->initial : "null";
+	struct json_scan why;
+
+	if (!wire_alone(json, strlen(json), &why).kind) {
+		snprintf(c->problem, sizeof(c->problem), "%s", why.error);
+		c->problem_line = 0;
+		return -1;
+	}
+	c->object.initial = number_state(p, (struct wire_text){ json, strlen(json) });
+	return c->object.initial ? 0 : -2;
+}
+
+static int take(struct model_case *c)
+{
+	char problem[TALK_PROBLEM_BYTES];
+	struct program *p = ledger_resize(&c->ledger, NULL, 0, sizeof(*p));
+	int rc;
+
+	if (!p)
+		return -2;
+	*p = (struct program){ .c = c };
+	texts_init(&p->states, &c->ledger);
+	texts_init(&p->whats, &c->ledger);
+	c->object = (struct object_model){ .self = p, .step = step, .expect = expect, .bytes = bytes };
+	if (!note(p, 0))                /* place 0 is that of no answer */
+		return -2;
+	rc = take_initial(p);
+	rc = rc ? rc : take_calls(p);
+	if (rc)
+		return rc;
+	p->talk = talk_begin(c->name, problem);
+	return p->talk ? find_readers(p) : refuse(c, "%s", problem);
+}
+
+static void release(struct model_case *c)
+{
+	struct program *p = c->object.self;
+
+	if (!p)
+		return;
+	if (p->talk)
+		talk_end(p->talk);
+	texts_release(&p->states);
+	texts_release(&p->whats);
+	buf_release(&p->line);
+	buf_release(&p->canon);
+	ledger_free(&c->ledger, p->f_of, p->f_room * sizeof(*p->f_of));
+	ledger_free(&c->ledger, p->last, p->last_room * sizeof(*p->last));
+	ledger_free(&c->ledger, p->question, p->question_room * sizeof(*p->question));
+	ledger_free(&c->ledger, p->slot, p->slots * sizeof(*p->slot));
+	ledger_free(&c->ledger, p->sent, p->sent_room * sizeof(*p->sent));
+	ledger_free(&c->ledger, p->answer, p->answer_room * sizeof(*p->answer));
+	ledger_free(&c->ledger, p, sizeof(*p));
+	c->object.self = NULL;
+}
+
+const struct model model_program = { .name = "program", .take = take, .release = release };

@@ -1,0 +1,42 @@
+/* program_path: is there such a program? */
+#include "lib/lincheck/model/program.h"
+#include "lib/base/buf.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+static const char word[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./";
+
+static bool is_in(const char *folder, size_t len, const char *name)
+{
+	struct buf path = { 0 };
+	bool there;
+
+	buf_add(&path, folder, len);
+	buf_printf(&path, "%s%s", len ? "/" : "", name);
+	buf_putc(&path, '\0');
+	there = !access(path.at, X_OK);
+	buf_release(&path);
+	return there;
+}
+
+bool program_is_there(const char *command)
+{
+	const char *path = getenv("PATH");
+
+	if (!command[strspn(command, " \t\n")])
+		return false;
+	if (command[strspn(command, word)] || !path)
+		return true;            /* the shell knows more about it than we do */
+	if (strchr(command, '/'))
+		return !access(command, X_OK);
+	for (;;) {
+		size_t len = strcspn(path, ":");
+
+		if (is_in(path, len, command))
+			return true;
+		if (!path[len])
+			return false;
+		path += len + 1;
+	}
+}

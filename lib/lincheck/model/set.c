@@ -1,0 +1,185 @@
+/*
+ * set: add V, remove V, read -> a list in any order.
+ *
+ * To add what is there, or to remove what is not, changes nothing; a remove that fails with code 20 saw that it was not there.
+ * A state is a shelf whose leaves have a bit for each of 31 elements.
+ */
+#include "lib/lincheck/model/inside.h"
+
+#include <string.h>
+
+enum { ADD = 1, REMOVE, ABSENT, READ };
+enum { BITS = 31 };
+
+static const struct named_word words[] = { { "add", ADD }, { "remove", REMOVE }, { "read", READ }, { 0 } };
+
+static int begin(struct named *n, struct wire_text initial)
+{
+	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
+
+	return rc == -1 ? named_refuse(n, NULL, "a set begins with a list") : rc;
+}
+
+static int read_call(struct named *n, const struct history_call *call, int kind)
+{
+	uint32_t what;
+	int rc;
+
+	if (kind == READ ? call->outcome != HISTORY_OK : kind == ADD && call->outcome == HISTORY_FAIL)
+		return 0;
+	if (kind != READ) {
+		bool absent = call->outcome == HISTORY_FAIL;
+
+		rc = named_add_element(n, call, absent ? ABSENT : kind, named_element(n, named_text(n, call->argument)), kind);
+		if (!rc)
+			n->c->op[n->c->ops - 1].sees = absent;
+		return rc;
+	}
+	rc = named_read(n, call, READ, &what);
+	if (!rc)
+		named_add(n, call, what, OBJECT_IDLE)->sees = true;
+	return rc;
+}
+
+/* The shelf of what is listed, as far as it is looked at. */
+static uint32_t shelf_of(struct named *n, uint32_t from, uint32_t to)
+{
+	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
+	for (uint32_t i = from; i < to; i++)
+		if (named_sees(n, n->list[i]))
+			n->leaf[n->list[i] / BITS] |= UINT32_C(1) << n->list[i] % BITS;
+	return named_shelf(n);
+}
+
+/* The first read that saw an element tells when it had been added by; what nobody saw need not have been. */
+static int guess(struct named *n)
+{
+	struct model_case *c = n->c;
+	uint32_t elements = n->elements.count + 1;
+	uint32_t *seen = ledger_resize(&c->ledger, NULL, 0, elements * sizeof(*seen));  /* by element: the read + 1 */
+	uint32_t *adds = ledger_resize(&c->ledger, NULL, 0, elements * sizeof(*adds));
+
+	if (!seen || !adds)
+		return -2;
+	memset(seen, 0, elements * sizeof(*seen));
+	memset(adds, 0, elements * sizeof(*adds));
+	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
+		adds[n->list[i]]++;
+	for (uint32_t i = 0; i < c->ops; i++) {
+		const struct thing *t = &n->thing[c->op[i].what];
+
+		if (t->kind == ADD)
+			adds[t->value]++;
+		for (uint32_t at = t->from; at < t->to; at++)
+			if (!seen[n->list[at]])
+				seen[n->list[at]] = i + 1;
+	}
+	for (uint32_t i = 0; i < c->ops; i++) {
+		struct object_op *op = &c->op[i];
+		const struct thing *t = &n->thing[op->what];
+		const struct object_op *read = t->kind == ADD && seen[t->value] ? &c->op[seen[t->value] - 1] : op;
+
+		if (read != op && read->returned > op->called) {
+			op->due_from = read->called;
+			op->due_to = read->returned;
+		} else if (t->kind == READ) {
+			op->due_from = op->called;
+			op->due_to = op->returned;
+		}
+		if (!op->maybe || t->kind != ADD)
+			continue;
+		if (!seen[t->value]) {
+			op->what = op->lost = OBJECT_IDLE;
+		} else if (adds[t->value] == 1 && read->returned > op->called) {
+			op->maybe = false;
+			op->inferred = true;
+			op->returned = read->returned;
+		}
+	}
+	ledger_free(&c->ledger, seen, elements * sizeof(*seen));
+	ledger_free(&c->ledger, adds, elements * sizeof(*adds));
+	return 0;
+}
+
+static int end(struct named *n)
+{
+	int rc = named_shelve(n, n->elements.count / BITS + 1);
+
+	for (uint32_t i = 0; i < n->things && !rc; i++) {
+		struct thing *t = &n->thing[i];
+
+		if (t->kind == READ)
+			t->state = shelf_of(n, t->from, t->to);
+		if (t->state == PAIRS_FULL)
+			return -2;
+	}
+	if (!rc)
+		rc = named_find_phantoms(n, ADD, READ, true);
+	return rc ? rc : guess(n);
+}
+
+static uint64_t initial_state(struct named *n)
+{
+	return shelf_of(n, n->initial_from, n->initial_to);
+}
+
+static bool has(const struct named *n, uint32_t shelf, uint32_t element)
+{
+	return shelf_get(&n->pairs, shelf, n->height, element / BITS) >> element % BITS & 1;
+}
+
+/* Is it what was read, as far as it is looked at? */
+static bool is_read(const struct named *n, uint32_t state, const struct thing *t)
+{
+	if (t->phantom || !n->focus)
+		return !t->phantom && state == t->state;
+	for (uint32_t i = 0; i < n->focused; i++)
+		if (has(n, state, n->focus[i]) != has(n, t->state, n->focus[i]))
+			return false;
+	return true;
+}
+
+static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
+{
+	struct named *n = self;
+	const struct thing *t = &n->thing[what];
+	uint32_t place = t->value / BITS, bit = UINT32_C(1) << t->value % BITS, leaf;
+
+	next[0] = state;
+	if (t->kind == READ)
+		return is_read(n, (uint32_t)state, t);
+	leaf = shelf_get(&n->pairs, (uint32_t)state, n->height, place);
+	if (t->kind == ABSENT)
+		return !(leaf & bit);
+	return named_next(shelf_put(&n->pairs, (uint32_t)state, n->height, place, t->kind == ADD ? leaf | bit : leaf & ~bit), next);
+}
+
+static bool commute(const void *self, uint32_t what, uint32_t other)
+{
+	const struct thing *a = &((const struct named *)self)->thing[what], *b = &((const struct named *)self)->thing[other];
+
+	return a->value != b->value || a->kind == b->kind;
+}
+
+/* The only element that has to come or go. */
+static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
+{
+	const struct named *n = self;
+	uint32_t has = (uint32_t)state, wants = n->thing[seen].state, place, bits;
+
+	if (n->thing[seen].kind != READ || has == wants || n->focus)
+		return OBJECT_IDLE;
+	place = shelf_difference(&n->pairs, has, wants, n->height, false);
+	wants = shelf_get(&n->pairs, wants, n->height, place);
+	bits = shelf_get(&n->pairs, has, n->height, place) ^ wants;
+	return named_find_thing(n, &(struct thing){ .kind = wants & bits ? ADD : REMOVE,
+						    .value = place * BITS + (uint32_t)__builtin_ctz(bits) });
+}
+
+static const enum distinct_kind distinct[] = { [ADD] = DISTINCT_PUT, [REMOVE] = DISTINCT_TAKE, [READ] = DISTINCT_READ };
+
+const struct named_model model_set = {
+	.model = NAMED("set"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.commute = commute, .missing = missing, .width = 64,
+	.distinct = distinct, .decide = distinct_set, .not_distinct = ABSENT, .of_pairs = true, .of_elements = true,
+};

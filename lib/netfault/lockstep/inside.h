@@ -1,0 +1,254 @@
+/*
+ * What the files of lib/netfault/lockstep share: the run, its parties, and who calls whom.
+ *
+ * A party is who messages come from and go to: a node or a client, each a process, or our own stdin and stdout.  One
+ * process acts at a time; all others are blocked, waiting for a line.
+ *
+ * Invariant: at any moment the future is in five places, each ordered: `ready` (lines that are there now), the traffic
+ * (messages under way, faults), `input` (lines of stdin that have a time), the heap (what parties do next), and the end.
+ */
+#ifndef LOCKSTEP_INSIDE_H
+#define LOCKSTEP_INSIDE_H
+
+#include "lib/base/buf.h"
+#include "lib/base/path.h"
+#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/router/router.h"
+#include "lib/netfault/words.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+enum {
+	LOCKSTEP_TICK_MS = 100,                 /* of real time: how often a wait is looked at */
+	LOCKSTEP_SILENT_MS = 30000,             /* of real time: a process that says nothing so long does not know how to */
+	LOCKSTEP_TURN_MS = 60000,               /* of real time: nor does one that is not done so late, whatever it says */
+	LOCKSTEP_GRACE_MS = 2000,               /* of real time: between SIGTERM and SIGKILL */
+	LOCKSTEP_TURN_BYTES_MAX = 1 << 28,      /* that a process prints before it says idle */
+	LOCKSTEP_INPUT_BYTES_MAX = 1 << 30,     /* of stdin */
+	LOCKSTEP_STILL_MAX = 1 << 22,           /* events in a row at one time */
+	LOCKSTEP_SLICE_NS = 1000000,            /* a program under `virtual` that never waits runs so long at once */
+};
+
+/* A clock that is not right: it shows from + offset + drift * (t - from) at time t. */
+struct clock { uint64_t from_ns; int64_t offset_ns; double drift; };
+
+struct party {
+	struct router_end end;          /* first: the router knows a party by it; up: there is a process */
+	struct lockstep *l;
+	char **argv;
+
+	/* The process. */
+	pid_t pid;                      /* 0: there is none */
+	int in, out, err;               /* -1: closed */
+	bool blocks;                    /* a read of `out` */
+	int talk;                       /* under `virtual`: the socket; else -1 */
+	uint64_t starts;                /* processes so far */
+	uint64_t crashes;
+	struct buf input;               /* handed over, and not in its pipe yet */
+	struct buf output;              /* printed, and not routed yet */
+	size_t line, seen;              /* of the output: where its last line begins; no newline in what is before */
+	size_t turn_end, turn_next;     /* of the output: lines of this turn, idle left out; what is behind idle */
+	struct words words;             /* its stderr */
+	uint64_t requests;              /* of a client, so far */
+	bool cut_short;                 /* it had as many as it may: its input has ended */
+	bool told_late;                 /* that it prints when it is not its turn */
+	char *journal;                  /* --lose-unsynced: a directory */
+
+	/* Time. */
+	struct clock clock;
+	uint64_t shown_ns;              /* by its clock, when it acted last: it never goes back */
+	uint64_t wake_shown_ns;         /* when it wants to be woken, by its clock */
+	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
+	bool speaks;                    /* its output waits for that time */
+	bool paused;
+	struct buf held;                /* records of lines that came while it was paused or busy */
+	uint64_t due_ns, number;        /* in the heap */
+	size_t place;                   /* in the heap, from 1; 0: not */
+	uint64_t started_ns;
+	uint64_t restart_ns;            /* --restart: it is started then; FAULT_NEVER */
+	uint64_t again_ns;              /* the delay before that was last waited for */
+};
+
+/* A line of stdin. */
+struct input_line { uint64_t at_ns; size_t number, start, len; };
+
+/* stdin, read once for all runs. */
+struct input {
+	struct buf text;
+	struct input_line *line;        /* in the order they are sent in */
+	size_t count;
+	uint64_t wrong;
+};
+
+struct lockstep {
+	struct router router;           /* first: the router's calls find the run by it */
+	const struct net_options *options;
+	const struct input *input;
+	size_t input_next;
+	const char *directory;          /* where processes run; NULL: here */
+
+	uint64_t still;                 /* events at this very time so far */
+	struct party *node, *client;
+	size_t nodes, clients, clients_left;
+	struct party own;
+	struct party **heap;
+	size_t heap_count;
+	uint64_t numbers;
+	struct buf ready;               /* records of lines that have arrived now */
+
+	uint64_t drain_ns;              /* when answers are waited for no longer; FAULT_NEVER: not yet */
+	struct buf print;               /* for stdout */
+	int broken;                     /* errno of a write of it that failed */
+	uint64_t *asked_at;             /* of a replay: when faults were asked for by messages */
+	size_t asked_count, asked_next, ordered;
+	bool over;                      /* something ends the run before its time; status says what */
+	enum exit_status status;
+	struct wire_names *wake_name;   /* of the member of idle */
+	struct buf line;                /* being made, for a process */
+	struct buf taken;               /* a line that its party holds no longer */
+	struct buf without;             /* a line without the time that it came with */
+};
+
+/* --- run.c --- */
+
+/* One run. */
+__attribute__((warn_unused_result))
+enum exit_status run_once(const struct net_options *, const struct input *, bool quiet);
+
+/* After the last run: what was made is removed, and we die of a signal that came. */
+void run_end(void);
+/* Ends the run before its time. */
+void run_stop(struct lockstep *, enum exit_status);
+
+/* --- twice.c --- */
+
+/* A trace of ours goes into the file that was asked for, which is closed. */
+void twice_keep(const char *from, FILE *to, const char *name);
+
+/* --- judge.c --- */
+
+/* What ran in that directory is judged, and kept, by whom the options name; the exit status. */
+enum exit_status judge_all(const struct net_options *, const char *directory, enum exit_status);
+
+/* --- replay.c --- */
+
+/* Once the names of nodes are known. */
+void replay_open(struct lockstep *);
+/* Do faults of that time wait for a message that asks for them? */
+bool replay_waits(struct lockstep *, uint64_t at_ns);
+/* The id of the fault of this time and kind that the trace has; false: it has none, or no further one.  The router's call. */
+bool replay_order(struct router *, enum fault_kind, uint64_t *id);
+
+/* --- signals.c --- */
+
+/* A tick of real time, and signals that ask to end, interrupt what blocks. */
+void signals_begin(void);
+void signals_end(void);
+/* The first that came; 0. */
+int signals_came(void);
+/* Another one, half a second after the first or later: what is left is not to be waited for. */
+bool signals_again(void);
+/* As if it had come. */
+void signals_take(int sig);
+/* Ticks so far. */
+unsigned signals_ticks(void);
+
+/* --- input.c --- */
+
+void input_read(struct input *);
+void input_release(struct input *);
+
+/* --- scratch.c --- */
+
+/* Makes the run's directory, once: its path.  It is removed when the process ends, and what runs in it is killed first. */
+const char *scratch_open(void);
+/* Empties and makes anew a directory in it: its path, for the caller to free. */
+char *scratch_fresh(const char *name);
+void scratch_remove(void);
+
+/* --- process.c --- */
+
+/* 0, or errno.  The process waits for its first line. */
+__attribute__((warn_unused_result))
+int process_start(struct party *);
+/* Has it ended?  Waits a moment where it is about to. */
+bool process_gone(const struct party *, bool about_to);
+/* Ended by SIGKILL, or by itself before: how, as waitpid has it.  Its pipes are closed, its last words told. */
+int process_bury(struct party *);
+/* A node whose last line lacks the newline is told. */
+void process_look_at_last(struct lockstep *);
+/* The end of the run: SIGTERM, then SIGKILL. */
+void process_end_all(struct lockstep *);
+/* Kills those of a run at once, whatever state it is in: for the end of our own process. */
+void process_kill_all(struct lockstep *);
+/* What its stderr has now. */
+void process_words(struct party *);
+
+/* --- standing.c --- */
+
+/* All processes stand still, for debuggers, until they have been ended or we are. */
+void leave_standing(struct lockstep *);
+
+/* --- pipe.c --- */
+
+/* A line, with a newline behind it, to its stdin as far as it goes; what does not, waits in p->input. */
+void pipe_put(struct party *, const char *head, size_t head_len, const char *line, size_t len);
+/* More of its stdout, into p->output: bytes, 0 at its end, -1 and errno. */
+ssize_t pipe_read(struct party *);
+void pipe_block(struct party *, bool);
+/* All that is there of it now; it does not block any more. */
+void pipe_drain(struct party *);
+/* Waits for whatever comes first, writing its stdin and reading its stderr: `fd` is what else may be readable, or -1. */
+void pipe_any(struct party *, int fd);
+
+/* --- turn.c --- */
+
+/*
+ * A turn of a process: it is handed a line (NULL: a wake-up), and waited for until it is idle.  False: it has ended, or
+ * is to be ended.  Its output is in p->output up to p->turn_end, its times are set.
+ */
+bool turn(struct party *, const char *line, size_t len);
+/* The lines of this turn have been routed. */
+void turn_done(struct party *);
+/* For a program under `virtual`: the time until which nothing can reach it, by the network's clock. */
+uint64_t run_until(const struct lockstep *);
+
+/* --- party.c --- */
+
+/* It starts, with its init or its first wake-up.  False: it could not, and the run is over. */
+bool party_start(struct party *);
+/* A line is there for it: now, or as soon as it can take it. */
+void party_take(struct party *, const char *line, size_t len);
+/* What it has to do next is due. */
+void party_due(struct party *);
+/* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
+void party_befall(struct router_end *, const struct fault_order *);
+const char *party_refuse(const struct router_end *, enum fault_kind);
+/* Into the heap, by what it has to do next. */
+void party_schedule(struct party *);
+
+/* --- clock.c --- */
+
+uint64_t clock_shows(const struct clock *, uint64_t at_ns);
+/* The first time at which it shows that. */
+uint64_t clock_when(const struct clock *, uint64_t shown_ns);
+
+/* --- heap.c --- */
+
+void heap_set(struct lockstep *, struct party *, uint64_t due_ns);
+struct party *heap_first(const struct lockstep *);
+
+/* --- post.c --- */
+
+/* Whole lines that a party printed.  A client that asks for more than it may gets the end of its input. */
+void post_lines(struct party *, const char *lines, size_t len);
+/* A line for a party, which waits in l->ready, or is printed: the router's call. */
+enum router_loss post_put(struct router_end *to, struct router_end *from, const char *line, size_t len, size_t count);
+/* The first of l->ready. */
+void post_ready(struct lockstep *);
+void post_flush(struct lockstep *);
+
+#endif

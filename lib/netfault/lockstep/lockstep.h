@@ -1,0 +1,37 @@
+/*
+ * lockstep: a network of processes in virtual time: one event at a time, in the order of (time, number).
+ *
+ * An event is a line that arrives or a wake-up.  Its process is handed it, with the time, and everybody waits until
+ * it says that it is done and when to be woken; its lines are sent then.  So the whole run, the clients' processes
+ * included, is one function of the seed and of the programs; no clock of the machine is looked at but to tell a
+ * process that hangs.
+ *
+ * A process takes part in one of two ways:
+ *   - it speaks lockstep itself (FAULTLINE_LOCKSTEP=1 and FAULTLINE_SEED in its environment; faultline-protocol(7)),
+ *   - or with `virtual`, behind simtime, by the protocol of lib/format/virtual.h.
+ */
+#ifndef LOCKSTEP_LOCKSTEP_H
+#define LOCKSTEP_LOCKSTEP_H
+
+#include "lib/netfault/net.h"
+
+/* Runs to its end; options.lockstep is set.  As net_run. */
+enum exit_status lockstep_run(const struct net_options *);
+
+/* The same twice, in directories of their own; compares the traces, and says which line differs first and whose it is: 1. */
+enum exit_status lockstep_twice(const struct net_options *);
+
+/*
+ * Once, in a directory of its own, which options.judge then looks at: 1, where that says no.  With options.keep the directory
+ * is copied to there.
+ */
+enum exit_status lockstep_judged(const struct net_options *);
+
+/* For processes that run elsewhere than here: they know where that was, and programs in PATH are found from there too. */
+void scratch_home(void);
+/* Words that name files of ours are made absolute. */
+void scratch_words(char **argv);
+/* A directory of ours and all that is in it. */
+void scratch_remove_tree(const char *name);
+
+#endif

@@ -1,0 +1,348 @@
+/* process: the processes of parties: how they start and how they end. */
+#include "lib/netfault/lockstep/inside.h"
+#include "lib/base/spawn.h"
+#include "lib/format/virtual.h"
+#include "lib/format/unsynced/unsynced.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+	TALK_FD = 198,                  /* under `virtual`: the socket's number, where no program has its own */
+	ENVIRONMENT_MAX = 8,
+	WORDS_BYTES_MAX = 1 << 20,      /* read of a stderr at once: what it left behind may speak on and on */
+	ABOUT_TO_MS = 1000,             /* from the end of its output to its own */
+};
+
+/* The clocks of programs that know nothing begin at 2023-11-14T22:13:20Z. */
+static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
+
+/* --- The environment --- */
+
+struct environment {
+	struct buf text[ENVIRONMENT_MAX];
+	char *word[ENVIRONMENT_MAX + 1];
+	size_t count;
+};
+
+static struct buf *add(struct environment *e, const char *name)
+{
+	struct buf *b = &e->text[e->count++];
+
+	buf_puts(b, name);
+	buf_putc(b, '=');
+	return b;
+}
+
+static void fill_in(struct environment *e, const struct party *p)
+{
+	const struct lockstep *l = p->l;
+	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
+
+	if (l->options->virtual_time)
+		unsetenv("FAULTLINE_LOCKSTEP");         /* of a netfault that we run under */
+	else
+		buf_puts(add(e, "FAULTLINE_LOCKSTEP"), "1");
+	buf_u64(add(e, "FAULTLINE_SEED"), l->router.faults.seed);
+	if (p->talk >= 0 || p->journal)
+		buf_printf(add(e, VIRTUAL_ENV), "%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1, (uintmax_t)fault_bits(draws, p->starts),
+			   (uintmax_t)l->options->look_ns, (uintmax_t)start_unix_ns);
+	if (p->journal)
+		buf_puts(add(e, UNSYNCED_ENV), p->journal);
+	for (size_t i = 0; i < e->count; i++) {
+		buf_putc(&e->text[i], '\0');
+		e->word[i] = e->text[i].at;
+	}
+}
+
+/* --- Start --- */
+
+static void set_flags(struct party *p, const struct spawned *s)
+{
+	p->pid = s->pid;
+	p->in = s->in;
+	p->out = s->out;
+	p->err = s->err;
+	fcntl(p->in, F_SETFL, O_WRONLY | O_NONBLOCK);
+	fcntl(p->err, F_SETFL, O_RDONLY | O_NONBLOCK);
+	p->words.name = p->l->router.quiet ? NULL : p->end.name;
+	p->line = p->seen = p->turn_end = p->turn_next = 0;
+	p->blocks = true;
+	p->starts++;
+	p->end.up = true;
+}
+
+static void close_one(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
+
+/* Beside our own file: installed, or in build/. */
+static char *simtime_path(void)
+{
+	static char path[PATH_MAX];
+	ssize_t len = *path ? 0 : readlink("/proc/self/exe", path, sizeof(path) - sizeof("simtime"));
+
+	if (len < 0)
+		die(EXIT_SYSTEM, "cannot find simtime, which runs the nodes: '/proc/self/exe': %s", strerror(errno));
+	if (len)
+		strcpy(strrchr(path, '/') + 1, "simtime");
+	return path;
+}
+
+/* The command behind `simtime --`; the caller frees. */
+static char **with_simtime(char **argv)
+{
+	static char dashes[] = "--";
+	size_t count = 0;
+	char **all;
+
+	while (argv[count])
+		count++;
+	all = must_calloc(count + 3, sizeof(*all));
+	all[0] = simtime_path();
+	all[1] = dashes;
+	memcpy(all + 2, argv, count * sizeof(*argv));
+	return all;
+}
+
+/* simtime would find out itself, but then a process has begun.  0; or errno, as execvp would have it. */
+static int cannot_run(const char *program, const char *directory)
+{
+	const char *path = getenv("PATH"), *end;
+	int why = ENOENT;
+
+	if (*program == '/')
+		return access(program, X_OK) ? errno : 0;
+	if (strchr(program, '/'))
+		path = directory ? directory : ".";
+	for (; path; path = *end ? end + 1 : NULL) {
+		struct buf at = { 0 };
+		bool runs;
+
+		end = strchrnul(path, ':');
+		buf_printf(&at, "%.*s/%s", (int)(end - path), path, program);
+		buf_putc(&at, '\0');
+		runs = !access(at.at, X_OK);
+		why = errno == EACCES ? EACCES : why;
+		buf_release(&at);
+		if (runs)
+			return 0;
+	}
+	return why;
+}
+
+int process_start(struct party *p)
+{
+	const struct lockstep *l = p->l;
+	struct environment e = { .count = 0 };
+	char **argv = l->options->virtual_time || p->journal ? with_simtime(p->argv) : p->argv;
+	struct spawn s = { .argv = argv, .more = e.word, .directory = l->directory, .same_addresses = true };
+	struct spawned spawned;
+	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p->argv[0], l->directory) : 0;
+
+	if (why) {
+		free(argv);
+		return why;
+	}
+	if (l->options->virtual_time && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return errno;
+	p->talk = pair[0];
+	if (pair[1] >= 0) {
+		s.inherited = pair[1];
+		s.inherited_as = TALK_FD;
+	}
+	fill_in(&e, p);
+	why = spawn_process(&s, &spawned);
+	if (argv != p->argv)
+		free(argv);
+	close_one(&pair[1]);
+	if (why)
+		close_one(&p->talk);
+	else
+		set_flags(p, &spawned);
+	for (size_t i = 0; i < e.count; i++)
+		buf_release(&e.text[i]);
+	return why;
+}
+
+/* --- End --- */
+
+void process_words(struct party *p)
+{
+	for (size_t bytes = 0; bytes <= WORDS_BYTES_MAX;) {
+		ssize_t got = words_read(&p->words, p->err);
+
+		if (got <= 0)
+			return;
+		bytes += (size_t)got;
+	}
+}
+
+static void sleep_ms(long ms)
+{
+	struct timespec some = { .tv_nsec = ms * 1000000 };
+
+	nanosleep(&some, NULL);
+}
+
+static bool ended(const struct party *p)
+{
+	siginfo_t what = { .si_pid = 0 };
+
+	return waitid(P_PID, (id_t)p->pid, &what, WEXITED | WNOHANG | WNOWAIT) || what.si_pid;
+}
+
+bool process_gone(const struct party *p, bool about_to)
+{
+	for (int ms = 0; about_to && ms < ABOUT_TO_MS && !ended(p) && !signals_came(); ms++)
+		sleep_ms(1);
+	return ended(p);
+}
+
+/* No more comes: the last thing that it said in its turns may lack the newline. */
+static void look_at_last(struct party *p)
+{
+	if (p->output.len && p->output.at[p->output.len - 1] != '\n')
+		router_unended(&p->end);
+}
+
+void process_look_at_last(struct lockstep *l)
+{
+	for (size_t i = 0; i < l->nodes; i++)
+		look_at_last(&l->node[i]);
+}
+
+int process_bury(struct party *p)
+{
+	int status = 0;
+
+	/* Its group is ended while its number is still taken, so that it is nobody else's; and orphans of it are ours. */
+	kill(-p->pid, SIGKILL);
+	while (waitpid(p->pid, &status, 0) < 0 && errno == EINTR)
+		;
+	while (waitpid(-p->pid, NULL, 0) >= 0 || errno == EINTR)
+		;
+	process_words(p);
+	words_end(&p->words);
+	close_one(&p->in);
+	close_one(&p->out);
+	close_one(&p->err);
+	close_one(&p->talk);
+	look_at_last(p);
+	buf_release(&p->input);
+	buf_release(&p->output);
+	buf_release(&p->held);
+	p->pid = 0;
+	p->end.up = false;
+	p->speaks = p->paused = false;
+	return status;
+}
+
+/* What it prints now is no part of the run. */
+static void drain(struct party *p)
+{
+	process_words(p);
+	pipe_drain(p);
+	p->output.len = 0;
+}
+
+/* Says how it ended, where that is not just as it should be. */
+static void judge(struct lockstep *l, const struct party *p, int status)
+{
+	int code = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+
+	if (WIFEXITED(status) ? code == 0 || code == 128 + SIGTERM : code == SIGTERM || code == SIGKILL)
+		return;
+	if (WIFEXITED(status))
+		router_warn(&l->router, "%s ended with status %d", p->end.label, code);
+	else
+		router_warn(&l->router, "%s was killed by signal %d", p->end.label, code);
+	if (l->status == EXIT_DONE && !l->options->workload)
+		l->status = EXIT_NO;
+}
+
+/* A shell may end before the command that it has started, which has something to write yet: who holds its stdout is waited for. */
+static bool all_ended(const struct party *p)
+{
+	struct pollfd out = { .fd = p->out };
+
+	return ended(p) && (p->out < 0 || (poll(&out, 1, 0) > 0 && out.revents & POLLHUP));
+}
+
+/* Buries those of them that have ended; how many have not. */
+static size_t bury_ended(struct lockstep *l, struct party *all, size_t count)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct party *p = &all[i];
+
+		if (!p->pid)
+			continue;
+		drain(p);
+		if (all_ended(p))
+			judge(l, p, process_bury(p));
+		else
+			left++;
+	}
+	return left;
+}
+
+static void ask(struct party *all, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!all[i].pid)
+			continue;
+		kill(-all[i].pid, SIGTERM);
+		kill(-all[i].pid, SIGCONT);
+	}
+}
+
+static void kill_rest(struct lockstep *l, struct party *all, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!all[i].pid)
+			continue;
+		router_warn(&l->router, "%s did not end within %d ms of SIGTERM: it is killed",
+		     all[i].end.label, LOCKSTEP_GRACE_MS);
+		process_bury(&all[i]);
+	}
+}
+
+void process_end_all(struct lockstep *l)
+{
+	unsigned ticks = signals_ticks();
+
+	process_look_at_last(l);
+	ask(l->node, l->nodes);
+	ask(l->client, l->clients);
+	while (bury_ended(l, l->node, l->nodes) + bury_ended(l, l->client, l->clients) && !signals_again() &&
+	       (signals_ticks() - ticks) * LOCKSTEP_TICK_MS < LOCKSTEP_GRACE_MS)
+		sleep_ms(1);
+	if (signals_again())
+		process_kill_all(l);
+	kill_rest(l, l->node, l->nodes);
+	kill_rest(l, l->client, l->clients);
+}
+
+void process_kill_all(struct lockstep *l)
+{
+	for (size_t i = 0; i < l->nodes; i++)
+		if (l->node[i].pid)
+			process_bury(&l->node[i]);
+	for (size_t i = 0; i < l->clients; i++)
+		if (l->client[i].pid)
+			process_bury(&l->client[i]);
+}

@@ -1,0 +1,415 @@
+/* run: see lockstep.h.  The loop, the beginning and the end. */
+#include "lib/netfault/lockstep/inside.h"
+#include "lib/format/virtual.h"
+#include "lib/base/addresses.h"
+
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <time.h>
+
+enum {
+	NAME_BYTES = 64,
+	FLUSH_TICKS = 10,               /* between writes of a trace, if it is not long */
+};
+
+static const uint64_t ms_ns = 1000000;
+
+/* For atexit: what runs now. */
+static struct lockstep *running;
+
+void run_stop(struct lockstep *l, enum exit_status status)
+{
+	l->over = true;
+	l->status = status;
+}
+
+/* --- The loop --- */
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static uint64_t next_input(const struct lockstep *l)
+{
+	return l->input_next < l->input->count ? l->input->line[l->input_next].at_ns : FAULT_NEVER;
+}
+
+static uint64_t next_due(const struct lockstep *l)
+{
+	const struct party *p = heap_first(l);
+
+	return p ? p->due_ns : FAULT_NEVER;
+}
+
+uint64_t run_until(const struct lockstep *l)
+{
+	struct traffic *t = l->router.faults.traffic;
+
+	if (l->ready.len)
+		return l->router.now_ns;
+	return least(least(least(traffic_next(t), router_faults_due(&l->router)), least(l->options->until_ns, router_inside_due(&l->router))),
+		     least(next_input(l), l->router.now_ns + LOCKSTEP_SLICE_NS));
+}
+
+/* Is what stdin asked for answered, and all of it said? */
+static bool stdin_done(const struct lockstep *l)
+{
+	return l->input_next == l->input->count && !l->ready.len && !l->router.held.len && l->own.end.answered >= l->own.end.asked &&
+	       !traffic_clients_under_way(l->router.faults.traffic);
+}
+
+/* Once stdin has been sent, answers are waited for a while. */
+static void look_at_end(struct lockstep *l)
+{
+	if (l->options->workload || l->input_next < l->input->count || l->clients_left || (l->options->until_ns != FAULT_NEVER && !l->clients))
+		return;
+	/* What could not be asked yet: the nodes have their time to begin first. */
+	if (l->router.held.len)
+		return;
+	if (l->drain_ns == FAULT_NEVER)
+		l->drain_ns = l->router.now_ns + l->options->drain_ms * ms_ns;
+	if (stdin_done(l))
+		l->over = true;
+}
+
+static void end_of_drain(struct lockstep *l)
+{
+	const struct router_end *own = &l->own.end;
+
+	if (own->asked > own->answered)
+		router_warn(&l->router, "stdin: %ju of %ju requests have no answer after %ju ms",
+			    (uintmax_t)(own->asked - own->answered), (uintmax_t)own->asked, (uintmax_t)l->options->drain_ms);
+	process_look_at_last(l);
+	if (own->asked > own->answered)
+		router_unanswered(&l->router);
+	l->over = true;
+}
+
+/* Nobody will do anything any more. */
+static void asleep(struct lockstep *l)
+{
+	for (size_t i = 0; i < l->clients; i++) {
+		if (!l->client[i].pid)
+			continue;
+		router_warn(&l->router, "%s waits for what will not come", l->client[i].end.label);
+		if (l->status == EXIT_DONE)
+			l->status = EXIT_NO;
+	}
+	if (!l->clients_left)
+		end_of_drain(l);
+	l->over = true;
+}
+
+static void send_input(struct lockstep *l)
+{
+	const struct input_line *line = &l->input->line[l->input_next++];
+
+	l->own.end.lines = line->number - 1;
+	router_line(&l->own.end, l->input->text.at + line->start, line->len);
+}
+
+/* Does time pass at all? */
+static bool moves(struct lockstep *l, uint64_t next)
+{
+	if (next > l->router.now_ns) {
+		l->router.now_ns = next;
+		l->still = 0;
+	}
+	if (++l->still < LOCKSTEP_STILL_MAX)
+		return true;
+	router_warn(&l->router, "virtual time stands still at %ju ns, as lines need no time: give --delay, and --client-links for clients",
+	     (uintmax_t)l->router.now_ns);
+	run_stop(l, EXIT_SYSTEM);
+	return false;
+}
+
+/* One event. */
+static void step(struct lockstep *l)
+{
+	struct traffic *t = l->router.faults.traffic;
+	uint64_t arrival = traffic_next(t), fault = router_faults_due(&l->router), due = next_due(l), input = next_input(l), next;
+	uint64_t inside = router_inside_due(&l->router);
+
+	if (l->ready.len) {
+		if (moves(l, l->router.now_ns))
+			post_ready(l);
+		return;
+	}
+	next = least(least(arrival, fault), least(inside, least(due, input)));
+	if (next == FAULT_NEVER && l->options->until_ns == FAULT_NEVER) {
+		asleep(l);
+		return;
+	}
+	if (next >= l->options->until_ns || next > l->drain_ns) {
+		l->router.now_ns = least(l->options->until_ns, l->drain_ns);
+		if (l->router.now_ns == l->drain_ns)
+			end_of_drain(l);
+		l->over = true;
+		return;
+	}
+	if (!moves(l, next))
+		return;
+	if (fault == next && !(least(arrival, least(due, input)) == next && replay_waits(l, next)))
+		router_faults(&l->router);
+	else if (inside == next)
+		router_inside_turn(&l->router);
+	else if (input == next)
+		send_input(l);
+	else if (arrival == next)
+		router_arrival(&l->router);
+	else
+		party_due(heap_first(l));
+}
+
+static void on_tick(struct lockstep *l, unsigned ticks)
+{
+	post_flush(l);
+	if (l->options->over.show)
+		l->options->over.show(l->options->over.what, l->router.now_ns);
+	if (ticks % FLUSH_TICKS == 0)
+		fault_setup_flush(&l->router.faults);
+	if (l->options->over.show)
+		l->options->over.show(l->options->over.what, l->router.now_ns);
+}
+
+static void loop(struct lockstep *l)
+{
+	unsigned ticks = signals_ticks();
+
+	while (!l->over && !signals_came()) {
+		if (!l->ready.len)
+			look_at_end(l);
+		if (l->over)
+			break;
+		step(l);
+		if (signals_ticks() != ticks)
+			on_tick(l, ticks = signals_ticks());
+	}
+}
+
+/* --- The beginning --- */
+
+/* As many descriptors as we may have: three or four a process. */
+static void raise_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit))
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+/* One process acts at a time: on one core none is woken across cores. */
+static void pin(void)
+{
+	int cpu = sched_getcpu();
+	cpu_set_t one;
+
+	if (cpu < 0)
+		return;
+	CPU_ZERO(&one);
+	CPU_SET(cpu, &one);
+	(void)!sched_setaffinity(0, sizeof(one), &one);
+}
+
+static void make(struct lockstep *l, struct party *p, const struct net_node *node, enum router_kind kind)
+{
+	*p = (struct party){
+		.end = { .router = &l->router, .kind = kind, .name = node->name }, .l = l,
+		.in = -1, .out = -1, .err = -1, .talk = -1,
+		.clock = { .drift = 1 }, .wake_shown_ns = FAULT_NEVER, .restart_ns = FAULT_NEVER, .due_ns = FAULT_NEVER,
+	};
+	p->argv = router_words(l->options, node);
+	if (l->directory && !node->command)
+		scratch_words(p->argv);
+}
+
+static void make_node(struct lockstep *l, struct party *p, size_t number)
+{
+	char name[NAME_BYTES];
+
+	make(l, p, &l->options->node[number - 1], ROUTER_NODE);
+	router_add(&l->router, &p->end);
+	if (!l->options->lose_unsynced)
+		return;
+	snprintf(name, sizeof(name), "unsynced.%zu", number);
+	p->journal = scratch_fresh(name);
+}
+
+static void make_client(struct lockstep *l, struct party *p, const struct net_node *node)
+{
+	make(l, p, node, ROUTER_CLIENT);
+	p->end.label = router_label("client", node->name);
+	if (!names_put(&l->router.names, node->name, strlen(node->name), &p->end))
+		die(EXIT_USAGE, "'%s' cannot be the name of a client", node->name);
+}
+
+static void make_all(struct lockstep *l)
+{
+	const struct net_options *o = l->options;
+
+	l->node = must_calloc(o->nodes, sizeof(*l->node));
+	for (; l->nodes < o->nodes; l->nodes++)
+		make_node(l, &l->node[l->nodes], l->nodes + 1);
+	l->client = must_calloc(o->clients, sizeof(*l->client));
+	for (; l->clients < o->clients; l->clients++)
+		make_client(l, &l->client[l->clients], &o->client[l->clients]);
+	l->own = (struct party){
+		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = must_strdup("stdin"), .up = true }, .l = l,
+	};
+	l->heap = must_calloc(l->nodes + l->clients + 1, sizeof(*l->heap));
+}
+
+static void start_all(struct lockstep *l)
+{
+	for (size_t i = 0; i < l->nodes && !l->over && !signals_came(); i++)
+		party_start(&l->node[i]);
+	for (size_t i = 0; i < l->clients && !l->over && !signals_came(); i++, l->clients_left++)
+		if (!party_start(&l->client[i]))
+			break;
+}
+
+/* Processes first: they might go on writing. */
+static void clean_up(void)
+{
+	if (running)
+		process_kill_all(running);
+	scratch_remove();
+}
+
+static void begin(void)
+{
+	static bool begun;
+
+	if (begun)
+		return;
+	begun = true;
+	raise_limit();
+	pin();
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	atexit(clean_up);
+	signals_begin();
+}
+
+/* --- The end --- */
+
+static void free_party(struct party *p)
+{
+	for (char **word = p->argv; word && *word; word++)
+		free(*word);
+	free(p->argv);
+	free(p->journal);
+}
+
+static void free_all(struct lockstep *l)
+{
+	for (size_t i = 0; i < l->nodes; i++)
+		free_party(&l->node[i]);
+	for (size_t i = 0; i < l->clients; i++) {
+		free(l->client[i].end.label);
+		free_party(&l->client[i]);
+	}
+	free(l->own.end.label);
+	wire_names_free(l->wake_name);
+	buf_release(&l->ready);
+	buf_release(&l->print);
+	buf_release(&l->line);
+	buf_release(&l->taken);
+	buf_release(&l->without);
+	free(l->asked_at);
+	free(l->heap);
+	free(l->node);
+	free(l->client);
+}
+
+/*
+ * To simtime: files that are later belong to the run.  Their clock moves every few milliseconds: it has to, before there is one.
+ */
+static void say_when(void)
+{
+	const struct timespec some = { 0, 500000 };
+	struct timespec t, next;
+	char ns[32];
+
+	clock_gettime(CLOCK_REALTIME_COARSE, &t);
+	snprintf(ns, sizeof(ns), "%jd%09ld", (intmax_t)t.tv_sec, t.tv_nsec);
+	setenv(VIRTUAL_BEGAN_ENV, ns, 1);
+	for (int i = 0; i < 100; i++) {
+		clock_gettime(CLOCK_REALTIME_COARSE, &next);
+		if (next.tv_nsec != t.tv_nsec)
+			break;
+		nanosleep(&some, NULL);
+	}
+}
+
+static void end_run(struct router *r, enum exit_status status)
+{
+	struct lockstep *l = (struct lockstep *)r;
+
+	run_stop(l, l->status == EXIT_DONE ? status : l->status);
+}
+
+enum exit_status run_once(const struct net_options *options, const struct input *input, bool quiet)
+{
+	static const char *const wake_name[] = { "wake", NULL };
+	static const struct router_calls calls = {
+		.put = post_put, .befall = party_befall, .refuse = party_refuse, .replayed = replay_order, .end = end_run,
+	};
+	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER, .wake_name = wire_names_new(wake_name) };
+	char *directory = NULL;
+
+	begin();
+	if (options->virtual_time) {
+		addresses_keep();
+		say_when();
+	}
+	if (options->scratch || options->twice)
+		directory = scratch_fresh("run");
+	l.directory = directory;
+	router_open(&l.router, options, &calls, quiet);
+	running = &l;
+	make_all(&l);
+	replay_open(&l);
+	start_all(&l);
+	loop(&l);
+	if (options->stop && l.router.now_ns == options->until_ns)
+		leave_standing(&l);
+	process_end_all(&l);
+	running = NULL;
+	post_flush(&l);
+	l.status = router_close(&l.router, l.status);
+	free_all(&l);
+	free(directory);
+	return l.status;
+}
+
+void run_end(void)
+{
+	int sig = signals_came();
+
+	signals_end();
+	clean_up();
+	if (!sig)
+		return;
+	signal(sig, SIG_DFL);
+	raise(sig);
+}
+
+enum exit_status lockstep_run(const struct net_options *options)
+{
+	struct input input;
+	enum exit_status status;
+
+	input_read(&input);
+	status = run_once(options, &input, false);
+	input_release(&input);
+	run_end();
+	return status;
+}

@@ -1,0 +1,55 @@
+/*
+ * standing: at the end of a run the processes are left standing, so that debuggers can look into them.
+ *
+ * simtime lets go of those that it runs, and says which they are; one that speaks lockstep itself is stopped here.
+ */
+#include "lib/netfault/lockstep/inside.h"
+#include "lib/format/virtual.h"
+
+#include <signal.h>
+#include <sys/socket.h>
+#include <time.h>
+
+static void stop(struct party *p)
+{
+	const struct virtual_go go = { .at_ns = clock_shows(&p->clock, p->l->router.now_ns), .bytes = VIRTUAL_STAND };
+
+	if (!p->pid)
+		return;
+	/* Where that fails it has ended, which is told as it is buried. */
+	if (p->talk >= 0) {
+		(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
+		return;
+	}
+	kill(-p->pid, SIGSTOP);
+	router_warn(&p->l->router, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
+}
+
+static bool lives(struct party *p)
+{
+	if (!p->pid)
+		return false;
+	process_words(p);
+	return !process_gone(p, false);
+}
+
+void leave_standing(struct lockstep *l)
+{
+	const struct timespec some = { .tv_nsec = 20000000 };
+	size_t left;
+
+	for (size_t i = 0; i < l->nodes; i++)
+		stop(&l->node[i]);
+	for (size_t i = 0; i < l->clients; i++)
+		stop(&l->client[i]);
+	post_flush(l);
+	do {
+		nanosleep(&some, NULL);
+		left = 0;
+		for (size_t i = 0; i < l->nodes; i++)
+			left += lives(&l->node[i]);
+		for (size_t i = 0; i < l->clients; i++)
+			left += lives(&l->client[i]);
+	} while (left && !signals_came());
+	process_kill_all(l);
+}

@@ -1,0 +1,463 @@
+/* clients: see maelstrom.h.  Who asks what when, and how it ends. */
+#include "lib/netfault/maelstrom/inside.h"
+#include "lib/base/err.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static const char client_name[] = "c";
+static const uint64_t again_ns = 100000000;     /* before the same is asked of a node again */
+static const uint64_t tell_ns = 20000000000;    /* for all nodes to hear what they have to know first */
+
+struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
+{
+	struct maelstrom *m = must_calloc(1, sizeof(*m));
+
+	assert(o->nodes && o->clients && o->clients * o->nodes <= MAELSTROM_CLIENTS_MAX);
+	m->options = *o;
+	m->workload = o->workload;
+	m->draws = fault_stream(o->seed, "workload", "", 0, "", 0);
+	m->clients = (uint32_t)(o->clients * o->nodes);
+	m->client = must_calloc(m->clients, sizeof(*m->client));
+	m->told = must_calloc(o->nodes, sizeof(*m->told));
+	m->read = must_calloc(o->nodes, sizeof(*m->read));
+	for (size_t i = 0; i < o->nodes; i++)
+		m->told[i] = !m->workload->tell;
+	for (uint32_t i = 0; i < m->clients; i++) {
+		m->client[i].node = i % (uint32_t)o->nodes;
+		m->client[i].process = m->processes++;
+	}
+	m->since_ns = m->late_ns = NEVER;
+	m->self = m->workload->open ? m->workload->open(m) : NULL;
+	return m;
+}
+
+void maelstrom_free(struct maelstrom *m)
+{
+	if (!m)
+		return;
+	if (m->workload->close)
+		m->workload->close(m->self);
+	for (uint32_t i = 0; i < m->clients; i++)
+		buf_release(&m->client[i].asked);
+	free(m->client);
+	free(m->told);
+	free(m->read);
+	buf_release(&m->out);
+	buf_release(&m->history);
+	free(m);
+}
+
+struct wire_value maelstrom_member(const struct wire_line *line, const char *name)
+{
+	struct wire_value value, none = { .kind = WIRE_ABSENT };
+	struct wire_text member;
+	struct wire_walk walk;
+
+	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &member, &value);)
+		if (wire_text_is(member, name))
+			return value;
+	return none;
+}
+
+/* --- The history --- */
+
+static void record(struct maelstrom *m, const struct op *op, const char *type, const struct buf *members)
+{
+	buf_printf(&m->history, "{\"process\":%ju,\"type\":\"%s\",\"f\":\"%s\",", (uintmax_t)op->process, type, op->f);
+	buf_add(&m->history, members->at, members->len);
+	buf_printf(&m->history, ",\"time\":%ju}\n", (uintmax_t)m->now_ns);
+}
+
+/* --- Requests --- */
+
+/* The answer's type follows from the request's, which is its first member. */
+static void expect(struct op *op, const struct buf *body)
+{
+	struct wire_walk walk = { body->at, body->at + body->len };
+	struct wire_value type;
+
+	if (!WIRE_TAKE(&walk, "\"type\":") || !wire_take_plain(&walk, &type) || type.json.len + sizeof("ok") > TYPE_BYTES)
+		assert(!"a request begins with its type");
+	snprintf(op->expects, sizeof(op->expects), "%.*s_ok", (int)type.json.len - 2, type.json.p + 1);
+}
+
+/* The operation's next request; or, with `telling`, what the node has to know first. */
+static void ask(struct maelstrom *m, uint32_t client, bool telling)
+{
+	struct op *op = &m->client[client];
+	const char *node = m->options.node[op->node];
+	struct buf body = { 0 };
+
+	if (telling)
+		m->workload->tell(m, &body);
+	else
+		m->workload->ask(m, op, &body);
+	m->asking += !op->asking;
+	op->asking = true;
+	op->telling = telling;
+	op->asked_ns = m->now_ns;
+	if (m->late_ns > m->now_ns + m->options.timeout_ns)
+		m->late_ns = m->now_ns + m->options.timeout_ns;
+	op->msg_id++;
+	expect(op, &body);
+	buf_printf(&m->out, "{\"src\":\"%s%u\",\"dest\":", client_name, client + 1);
+	wire_put_string(&m->out, node, strlen(node));
+	buf_puts(&m->out, ",\"body\":{");
+	buf_add(&m->out, body.at, body.len);
+	buf_printf(&m->out, ",\"msg_id\":%ju}}\n", (uintmax_t)op->msg_id);
+	buf_release(&body);
+}
+
+static void begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bool last)
+{
+	struct op *op = &m->client[client];
+
+	op->began_ns = began_ns;
+	op->last = last;
+	op->step = 0;
+	op->more = false;
+	buf_clear(&op->asked, 1 << 10);
+	m->workload->draw(m, op);
+	m->count.ops += !last;
+	maelstrom_kind(m, op->f)->begun++;
+	record(m, op, "invoke", &op->asked);
+	ask(m, client, false);
+}
+
+/* --- The end of an operation --- */
+
+static void stop_asking(struct maelstrom *m, struct op *op)
+{
+	m->asking -= op->asking;
+	op->asking = op->telling = false;
+}
+
+static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answered)
+{
+	stop_asking(m, op);
+	record(m, op, "ok", answered);
+	maelstrom_kind(m, op->f)->served++;
+	if (op->last) {
+		m->read[op->node] = true;
+		return;
+	}
+	m->count.ok++;
+	m->count.answered++;
+	histogram_add(&m->latency, m->now_ns - op->began_ns);
+}
+
+/*
+ * It failed, or nobody knows; then the client is another process from now on.  A read without an answer has failed: it changed
+ * nothing.  What was to be the last of a node is asked again.
+ */
+static void end_without(struct maelstrom *m, struct op *op, bool unknown, int code)
+{
+	struct buf members = { 0 };
+
+	unknown &= !is_read(op);
+	stop_asking(m, op);
+	op->free_ns = m->now_ns + again_ns;
+	buf_add(&members, op->asked.at, op->asked.len);
+	if (code >= 0)
+		buf_printf(&members, ",\"code\":%d", code);
+	record(m, op, unknown ? "info" : "fail", &members);
+	buf_release(&members);
+	if (unknown)
+		op->process = m->processes++;
+	if (m->workload->lose)
+		m->workload->lose(m, op, unknown);
+	m->count.unknown += !op->last && unknown;
+	m->count.failed += !op->last && !unknown;
+}
+
+/* No answer comes any more; what a node has to know is told again. */
+static void give_up(struct maelstrom *m, struct op *op)
+{
+	if (op->telling) {
+		stop_asking(m, op);
+		return;
+	}
+	maelstrom_no_answer(m, op, NULL);
+	end_without(m, op, true, -1);
+}
+
+/* --- Answers --- */
+
+static bool leaves_open(uint64_t code)
+{
+	return code == WIRE_TIMEOUT || code == WIRE_CRASH || code >= 1000;
+}
+
+static void take_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
+{
+	struct wire_value member = maelstrom_member(line, "code");
+	uint64_t code;
+
+	if (!wire_u64(&member, &code)) {
+		maelstrom_complain(m, op, line, "an error has to have a code, a whole number");
+		return;
+	}
+	maelstrom_no_answer(m, op, line);
+	if (code >= WIRE_NO_KEY && code <= WIRE_PRECONDITION) {
+		maelstrom_kind(m, op->f)->served++;
+		m->count.answered += !op->last;
+	}
+	end_without(m, op, leaves_open(code), (int)(code < INT32_MAX ? code : INT32_MAX));
+}
+
+/* Who cannot hear it yet is told again. */
+static void take_told(struct maelstrom *m, struct op *op, const struct wire_line *line)
+{
+	struct wire_value code = maelstrom_member(line, "code");
+	uint64_t number;
+
+	m->told[op->node] = !wire_text_is(line->type, "error");
+	if (!m->told[op->node] && !(wire_u64(&code, &number) && number == WIRE_UNAVAILABLE))
+		maelstrom_complain(m, op, line, NULL);
+	stop_asking(m, op);
+	op->free_ns = m->now_ns + again_ns;
+}
+
+static void take(struct maelstrom *m, uint32_t client, const struct wire_line *line)
+{
+	struct op *op = &m->client[client];
+	struct buf answered = { 0 };
+	const char *wrong;
+
+	if (!wire_text_is(line->type, "error") && !wire_text_is(line->type, op->expects)) {
+		maelstrom_complain(m, op, line, NULL);
+		return;
+	}
+	if (op->telling) {
+		take_told(m, op, line);
+		return;
+	}
+	if (wire_text_is(line->type, "error")) {
+		take_error(m, op, line);
+		return;
+	}
+	op->more = false;
+	wrong = m->workload->take(m, op, line, &answered);
+	if (wrong) {
+		maelstrom_complain(m, op, line, wrong);
+	} else if (op->more) {
+		op->step++;
+		ask(m, client, false);
+	} else {
+		end_ok(m, op, &answered);
+	}
+	buf_release(&answered);
+}
+
+/* One that came too late, or twice, is nobody's. */
+static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_line *line)
+{
+	const struct op *op = &m->client[client];
+	uint64_t msg_id;
+	bool replies = wire_u64(&line->in_reply_to, &msg_id) && msg_id <= op->msg_id;
+
+	if (!op->asking)
+		return;
+	if (replies && msg_id == op->msg_id)
+		take(m, client, line);
+	else if (!replies && wire_text_is(line->type, op->expects))
+		maelstrom_complain(m, op, line, "in_reply_to has to be the request's msg_id");
+}
+
+void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
+{
+	struct wire_line line;
+	struct wire_walk name;
+	uint64_t client;
+
+	m->now_ns = now_ns;
+	if (*m->wrong || wire_parse(&line, text, len))
+		return;
+	name = (struct wire_walk){ line.dest.p, line.dest.p + line.dest.len };
+	if (wire_take(&name, client_name, sizeof(client_name) - 1) && wire_take_u64(&name, &client) && client && client <= m->clients)
+		take_reply(m, (uint32_t)client - 1, &line);
+}
+
+void maelstrom_begun(struct maelstrom *m, uint64_t now_ns, const char *node)
+{
+	m->now_ns = now_ns;
+	for (uint32_t i = 0; i < m->clients; i++) {
+		if (strcmp(m->options.node[m->client[i].node], node) != 0)
+			continue;
+		m->told[m->client[i].node] = !m->workload->tell;
+		if (m->client[i].asking)
+			give_up(m, &m->client[i]);
+	}
+}
+
+/* --- Time --- */
+
+static void enter(struct maelstrom *m, enum phase phase)
+{
+	if (m->phase == PHASE_LOAD)
+		m->count.spent_ns = m->now_ns - m->since_ns;
+	m->phase = phase;
+	m->since_ns = m->now_ns;
+	if (phase == PHASE_LOAD)
+		arrival_init(&m->arrival, m->now_ns, m->options.rate, false, 0);
+}
+
+static void give_up_late(struct maelstrom *m)
+{
+	if (m->now_ns < m->late_ns)
+		return;
+	m->late_ns = NEVER;
+	for (uint32_t i = 0; i < m->clients; i++) {
+		struct op *op = &m->client[i];
+
+		if (op->asking && m->now_ns >= op->asked_ns + m->options.timeout_ns)
+			give_up(m, op);
+		else if (op->asking && m->late_ns > op->asked_ns + m->options.timeout_ns)
+			m->late_ns = op->asked_ns + m->options.timeout_ns;
+	}
+}
+
+/* Has its first client still something to say to it, beside the load? */
+static bool wants(const struct maelstrom *m, size_t node)
+{
+	return !m->told[node] || (m->phase == PHASE_LAST && m->workload->last && !m->read[node]);
+}
+
+static void ask_nodes(struct maelstrom *m)
+{
+	for (uint32_t i = 0; i < m->options.nodes; i++) {
+		if (!wants(m, i) || m->client[i].asking || m->now_ns < m->client[i].free_ns)
+			continue;
+		if (m->told[i])
+			begin(m, i, m->now_ns, true);
+		else
+			ask(m, i, true);
+	}
+}
+
+static bool somebody_wants(const struct maelstrom *m)
+{
+	for (size_t i = 0; i < m->options.nodes; i++)
+		if (wants(m, i))
+			return true;
+	return false;
+}
+
+static bool load_is_over(const struct maelstrom *m)
+{
+	return m->now_ns >= m->since_ns + m->options.time_ns || (m->options.ops && m->count.ops >= m->options.ops);
+}
+
+/* The next client that does nothing, and whose node knows what it has to; or as many as there are. */
+static uint32_t idle_client(const struct maelstrom *m)
+{
+	for (uint32_t i = 0; i < m->clients && m->asking < m->clients; i++) {
+		uint32_t client = (m->next + i) % m->clients;
+
+		if (!m->client[client].asking && m->told[m->client[client].node])
+			return client;
+	}
+	return m->clients;
+}
+
+static void load(struct maelstrom *m)
+{
+	uint32_t client;
+
+	while (m->arrival.next_ns <= m->now_ns && !load_is_over(m) && (client = idle_client(m)) < m->clients) {
+		begin(m, client, m->arrival.next_ns, false);
+		arrival_advance(&m->arrival);
+		m->next = client + 1;
+	}
+}
+
+/* Nodes that say nothing in the end have had as long as the rest. */
+static bool phase_is_over(const struct maelstrom *m)
+{
+	switch (m->phase) {
+	case PHASE_TELL:
+		return !somebody_wants(m);
+	case PHASE_LOAD:
+		return load_is_over(m);
+	case PHASE_REST:
+		return !m->asking && (!m->workload->last || m->now_ns >= m->since_ns + m->options.rest_ns);
+	case PHASE_LAST:
+		return !somebody_wants(m) || (!m->asking && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
+	default:
+		return false;
+	}
+}
+
+static void step(struct maelstrom *m)
+{
+	if (m->phase == PHASE_TELL && m->now_ns >= m->since_ns + tell_ns)
+		maelstrom_untold(m);
+	while (phase_is_over(m) && !*m->wrong)
+		enter(m, m->phase + 1);
+	if (*m->wrong)
+		enter(m, PHASE_OVER);
+	if (m->phase == PHASE_OVER)
+		return;
+	ask_nodes(m);
+	if (m->phase == PHASE_LOAD)
+		load(m);
+}
+
+void maelstrom_turn(struct maelstrom *m, uint64_t now_ns, struct buf *lines)
+{
+	m->now_ns = now_ns;
+	if (m->since_ns == NEVER)
+		m->since_ns = now_ns;
+	if (m->phase != PHASE_OVER) {
+		give_up_late(m);
+		step(m);
+	}
+	buf_add(lines, m->out.at, m->out.len);
+	buf_clear(&m->out, 1 << 16);
+}
+
+static void sooner(uint64_t *due, uint64_t than_ns)
+{
+	if (than_ns < *due)
+		*due = than_ns;
+}
+
+uint64_t maelstrom_due(const struct maelstrom *m)
+{
+	uint64_t due = m->late_ns;
+
+	if (m->phase == PHASE_OVER)
+		return NEVER;
+	if (m->since_ns == NEVER || *m->wrong || phase_is_over(m))
+		return m->now_ns;
+	if (m->phase == PHASE_TELL) {
+		sooner(&due, m->since_ns + tell_ns);
+	} else if (m->phase == PHASE_LOAD) {
+		sooner(&due, m->since_ns + m->options.time_ns);
+		if (idle_client(m) < m->clients)
+			sooner(&due, m->arrival.next_ns);
+	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
+		sooner(&due, m->since_ns + m->options.rest_ns);
+	}
+	for (uint32_t i = 0; i < m->options.nodes; i++)
+		if (wants(m, i) && !m->client[i].asking)
+			sooner(&due, m->client[i].free_ns);
+	return due > m->now_ns ? due : m->now_ns;
+}
+
+bool maelstrom_rests(const struct maelstrom *m)
+{
+	return m->phase >= PHASE_REST;
+}
+
+bool maelstrom_over(const struct maelstrom *m)
+{
+	return m->phase == PHASE_OVER;
+}
+
+struct buf *maelstrom_history(struct maelstrom *m)
+{
+	return &m->history;
+}

@@ -1,0 +1,127 @@
+/* options: --workload: its name, and what is to be another than usual. */
+#include "lib/netfault/maelstrom/inside.h"
+#include "lib/base/duration.h"
+#include "lib/base/err.h"
+#include "lib/lincheck/judge.h"
+#include "lib/base/arrival.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static const struct maelstrom_workload *const workloads[] = {
+	&maelstrom_echo, &maelstrom_unique_ids, &maelstrom_broadcast, &maelstrom_g_set, &maelstrom_g_counter, &maelstrom_pn_counter,
+	&maelstrom_kafka, &maelstrom_lin_kv, &maelstrom_txn_list_append, &maelstrom_txn_rw_register,
+};
+enum { WORKLOADS = sizeof(workloads) / sizeof(*workloads) };
+
+#define SECOND UINT64_C(1000000000)
+#define HOUR (3600 * SECOND)
+
+const char *maelstrom_workload_name(const struct maelstrom_workload *w)
+{
+	return w->name;
+}
+
+static const struct maelstrom_workload *find(const struct opt_state *o, const char *name)
+{
+	const char *names[WORKLOADS + 1] = { NULL };
+
+	for (int i = 0; i < WORKLOADS; i++)
+		names[i] = workloads[i]->name;
+	return workloads[opt_choice(o, "workload", name, names)];
+}
+
+/* --- Settings --- */
+
+static uint64_t topology(const struct opt_state *o, uint64_t min, uint64_t max)
+{
+	static const char *const topologies[] = { "grid", "line", "total", "tree2", "tree3", "tree4", NULL };
+
+	(void)min;
+	(void)max;
+	return opt_choice(o, "topology", o->argument, topologies);
+}
+
+static uint64_t level(const struct opt_state *o, uint64_t min, uint64_t max)
+{
+	(void)min;
+	(void)max;
+	return opt_choice(o, "level", o->argument, judge_level_name);
+}
+
+/* As 0.99 or 99%; and total, as Maelstrom calls 1. */
+static uint64_t share(const struct opt_state *o, uint64_t min, uint64_t max)
+{
+	struct opt_state number = *o;
+	size_t len = strlen(o->argument);
+	char *text = must_strdup(o->argument);
+	bool percent = len && text[len - 1] == '%';
+	uint64_t millionths;
+
+	if (percent)
+		text[len - 1] = '\0';
+	number.argument = strcmp(text, "total") != 0 ? text : "1";
+	millionths = opt_millionths(&number, min, percent ? 100 * max : max) / (percent ? 100 : 1);
+	free(text);
+	return millionths;
+}
+
+#define AT(member) offsetof(struct maelstrom_options, member)
+
+static const struct setting {
+	const char *name;
+	size_t at;                      /* a uint64_t of the options */
+	uint64_t (*read)(const struct opt_state *, uint64_t min, uint64_t max);
+	uint64_t min, max;
+} settings[] = {
+	{ "clients", AT(clients), opt_number, 1, MAELSTROM_CLIENTS_MAX },
+	{ "rate", AT(rate), opt_millionths, ARRIVAL_RATE_MIN, ARRIVAL_RATE_MAX },
+	{ "time", AT(time_ns), duration_option, 1, 24 * HOUR },
+	{ "rest", AT(rest_ns), duration_option, 0, 24 * HOUR },
+	{ "timeout", AT(timeout_ns), duration_option, 1000000, HOUR },
+	{ "ops", AT(ops), opt_number, 1, UINT32_MAX },
+	{ "keys", AT(keys), opt_number, 1, 100000 },
+	{ "txn-ops", AT(txn_ops), opt_number, 1, 64 },
+	{ "topology", AT(topology), topology, 0, 0 },
+	{ "level", AT(level), level, 0, 0 },
+	{ "messages", AT(limits.messages), opt_millionths, 1, UINT64_C(1000000000000) },
+	{ "median", AT(limits.median_ns), duration_option, 1, HOUR },
+	{ "max", AT(limits.max_ns), duration_option, 1, HOUR },
+	{ "availability", AT(limits.availability), share, 0, 1000000 },
+};
+enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
+
+static void take_setting(struct maelstrom_options *w, const struct opt_state *o, char *text)
+{
+	const char *names[SETTINGS + 1] = { NULL };
+	char *value = strchr(text, '='), given[64];
+	const struct setting *s;
+
+	if (!value)
+		die_usage("%s '%s': '%s' must be SETTING=VALUE", o->given, o->argument, text);
+	*value++ = '\0';
+	for (int i = 0; i < SETTINGS; i++)
+		names[i] = settings[i].name;
+	s = &settings[opt_choice(o, "setting", text, names)];
+	snprintf(given, sizeof(given), "%s %s", o->given, text);
+	*(uint64_t *)((char *)w + s->at) = s->read(&(struct opt_state){ .given = given, .argument = value }, s->min, s->max);
+}
+
+void maelstrom_read(struct maelstrom_options *w, const struct opt_state *o)
+{
+	char *text = must_strdup(o->argument), *rest = strchr(text, ':');
+	struct maelstrom_options read = {
+		.clients = 2, .rate = 100000000, .time_ns = 20 * SECOND, .rest_ns = 10 * SECOND, .timeout_ns = 5 * SECOND, .keys = 10,
+		.txn_ops = 4,
+	};
+
+	if (rest)
+		*rest++ = '\0';
+	read.workload = find(o, text);
+	while (rest && *rest)
+		take_setting(&read, o, strsep(&rest, ","));
+	if (read.level && read.workload != &maelstrom_txn_list_append && read.workload != &maelstrom_txn_rw_register)
+		die_usage("%s '%s': a level is for transactions: those of txn-list-append and txn-rw-register", o->given, o->argument);
+	free(text);
+	*w = read;
+}

@@ -1,0 +1,122 @@
+/* results: what a workload measured: for people, for programs, and against its limits. */
+#include "lib/base/json/wire.h"
+#include "lib/netfault/maelstrom/trial/inside.h"
+
+#include <stdio.h>
+
+static const double million = 1e6;
+
+enum { P50 = 500000, P99 = 990000, MOST = 1000000 };
+
+struct results results_of(const struct maelstrom *m)
+{
+	struct maelstrom_count c = maelstrom_count(m);
+	struct results r = {
+		.count = c, .availability = c.ops ? (double)c.answered / (double)c.ops : 1,
+		.messages = c.ops ? (double)c.messages / (double)c.ops : 0,
+		.p50_ns = maelstrom_latency(m, P50), .p99_ns = maelstrom_latency(m, P99), .max_ns = maelstrom_latency(m, MOST),
+	};
+
+	/* What was under way in the end has no outcome either. */
+	r.count.unknown = c.ops - c.ok - c.failed;
+	r.delayed = maelstrom_delay(m, P50, &r.delay_p50_ns) && maelstrom_delay(m, P99, &r.delay_p99_ns) &&
+		    maelstrom_delay(m, MOST, &r.delay_max_ns);
+	return r;
+}
+
+/* --- Limits --- */
+
+static const char *comma(const struct buf *b)
+{
+	return b->len ? ", " : "";
+}
+
+/* Three digits are enough: 444us, 3.46ms, 1.02s. */
+static void put_time(struct buf *b, uint64_t ns)
+{
+	static const struct { uint64_t ns; const char *name; } unit[] = { { 1000000000, "s" }, { 1000000, "ms" }, { 1000, "us" } };
+	size_t i = 0;
+	double value;
+
+	while (i < 2 && ns < unit[i].ns)
+		i++;
+	value = (double)ns / (double)unit[i].ns;
+	buf_printf(b, "%.*f%s", i == 2 || value >= 100 ? 0 : value >= 10 ? 1 : 2, value, unit[i].name);
+}
+
+static void check_time(struct buf *b, const char *which, uint64_t ns, uint64_t limit_ns)
+{
+	if (!limit_ns || ns <= limit_ns)
+		return;
+	buf_printf(b, "%s%s ", comma(b), which);
+	put_time(b, ns);
+	buf_puts(b, " instead of ");
+	put_time(b, limit_ns);
+}
+
+void results_passed(const struct results *r, const struct maelstrom_limits *l, struct buf *b)
+{
+	if (l->messages && r->messages * million > (double)l->messages)
+		buf_printf(b, "%.2f messages an operation instead of %.6g", r->messages, (double)l->messages / million);
+	/* Where it is known how long all nodes took, that is what counts. */
+	check_time(b, "median", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
+	check_time(b, "max", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
+	if (r->availability * million < (double)l->availability)
+		buf_printf(b, "%savailability %.4g%% instead of %.6g%%", comma(b), 100 * r->availability, (double)l->availability / 1e4);
+}
+
+/* --- For people --- */
+
+static void print_times(const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
+{
+	struct buf b = { 0 };
+
+	buf_puts(&b, "median ");
+	put_time(&b, p50_ns);
+	buf_puts(&b, ", p99 ");
+	put_time(&b, p99_ns);
+	buf_puts(&b, ", max ");
+	put_time(&b, max_ns);
+	printf("  %-13s %.*s\n", what, (int)b.len, b.at);
+	buf_release(&b);
+}
+
+void results_print(const struct results *r)
+{
+	const struct maelstrom_count *c = &r->count;
+
+	printf("  %-13s %ju: %ju succeeded, %ju failed, %ju have an unknown outcome\n", "operations", (uintmax_t)c->ops, (uintmax_t)c->ok,
+	       (uintmax_t)c->failed, (uintmax_t)c->unknown);
+	if (!c->ops)
+		return;                 /* nothing was measured */
+	printf("  %-13s %.4g%%\n", "availability", 100 * r->availability);
+	if (c->ok)
+		print_times("latency", r->p50_ns, r->p99_ns, r->max_ns);
+	if (c->ok && r->delayed)
+		print_times("everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
+	printf("  %-13s %.2f an operation, between nodes\n", "messages", r->messages);
+}
+
+/* --- For programs --- */
+
+static void put_times(struct buf *b, const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
+{
+	buf_printf(b, ",\"%s\":{\"p50_us\":%.3f,\"p99_us\":%.3f,\"max_us\":%.3f}", what, (double)p50_ns / 1e3, (double)p99_ns / 1e3,
+		   (double)max_ns / 1e3);
+}
+
+void results_json(const struct results *r, const struct trial *t, bool valid, const struct buf *why, struct buf *b)
+{
+	const struct maelstrom_count *c = &r->count;
+
+	buf_printf(b, "{\"workload\":\"%s\",\"valid\":%s,\"why\":", t->name, valid ? "true" : "false");
+	wire_put_string(b, why->at, why->len);
+	buf_printf(b, ",\"seed\":%ju,\"nodes\":%zu,\"seconds\":%.3f,\"ops\":%ju,\"ok\":%ju,\"failed\":%ju,\"unknown\":%ju",
+		   (uintmax_t)t->asked.seed, t->asked.nodes, (double)c->spent_ns / 1e9, (uintmax_t)c->ops, (uintmax_t)c->ok,
+		   (uintmax_t)c->failed, (uintmax_t)c->unknown);
+	buf_printf(b, ",\"availability\":%.6g,\"messages_per_op\":%.6g", r->availability, r->messages);
+	put_times(b, "latency", r->p50_ns, r->p99_ns, r->max_ns);
+	if (r->delayed)
+		put_times(b, "everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
+	buf_puts(b, "}\n");
+}

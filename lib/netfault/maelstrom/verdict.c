@@ -1,0 +1,153 @@
+/* verdict: see maelstrom.h.  What came of a run, and what was wrong with it. */
+#include "lib/netfault/maelstrom/inside.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { EXCERPT_BYTES = 100 };
+
+/* --- While it runs --- */
+
+void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
+{
+	va_list args;
+
+	if (*m->wrong)
+		return;
+	m->wrong_ns = m->now_ns;
+	va_start(args, fmt);
+	vsnprintf(m->wrong, sizeof(m->wrong), fmt, args);
+	va_end(args);
+}
+
+void maelstrom_failed(struct maelstrom *m, uint64_t now_ns, const char *node, const char *how)
+{
+	m->now_ns = now_ns;
+	maelstrom_wrong(m, "%s %s", node, how);
+}
+
+/* The body of an answer, or its beginning. */
+static struct buf excerpt(const struct wire_line *line)
+{
+	struct buf b = { 0 };
+
+	buf_excerpt(&b, line->body.p, line->body.len, EXCERPT_BYTES);
+	return b;
+}
+
+void maelstrom_complain(struct maelstrom *m, const struct op *op, const struct wire_line *line, const char *why)
+{
+	struct buf body = excerpt(line);
+
+	maelstrom_wrong(m, "%s answers '%.*s' with %.*s: %s%s", m->options.node[op->node], (int)strlen(op->expects) - 3, op->expects,
+			(int)body.len, body.at, why ? why : "type has to be ", why ? "" : op->expects);
+	buf_release(&body);
+}
+
+void maelstrom_untold(struct maelstrom *m)
+{
+	for (size_t i = 0; i < m->options.nodes; i++)
+		if (!m->told[i])
+			maelstrom_wrong(m, "%s does not answer '%.*s'", m->options.node[i], (int)strlen(m->client[i].expects) - 3,
+					m->client[i].expects);
+}
+
+struct kind *maelstrom_kind(struct maelstrom *m, const char *f)
+{
+	struct kind *k = m->kind;
+
+	while (k->f && strcmp(k->f, f) != 0)
+		k++;
+	assert(k < m->kind + KINDS_MAX - 1);
+	k->f = f;
+	return k;
+}
+
+void maelstrom_no_answer(struct maelstrom *m, const struct op *op, const struct wire_line *line)
+{
+	struct buf body = { 0 };
+	const char *node = m->options.node[op->node];
+
+	if (line)
+		body = excerpt(line);
+	snprintf(maelstrom_kind(m, op->f)->error, ERROR_BYTES, line ? "%s answers %.*s" : "%s does not answer", node, (int)body.len, body.at);
+	buf_release(&body);
+}
+
+/* --- What came of it --- */
+
+void maelstrom_messages(struct maelstrom *m, uint64_t count)
+{
+	m->count.messages = count;
+}
+
+struct maelstrom_count maelstrom_count(const struct maelstrom *m)
+{
+	return m->count;
+}
+
+uint64_t maelstrom_latency(const struct maelstrom *m, uint32_t millionths)
+{
+	return histogram_quantile(&m->latency, millionths);
+}
+
+bool maelstrom_delay(const struct maelstrom *m, uint32_t millionths, uint64_t *ns)
+{
+	return m->workload->delay && m->workload->delay(m, millionths, ns);
+}
+
+/* --- The verdict --- */
+
+/* What never worked was not tested. */
+static bool has_failed(const struct maelstrom *m, struct buf *why)
+{
+	if (!m->count.ops) {
+		buf_puts(why, "no operation began");
+		return true;
+	}
+	for (const struct kind *k = m->kind; k->f; k++) {
+		if (k->served)
+			continue;
+		buf_printf(why, "none of %ju '%s' succeeded: %s", (uintmax_t)k->begun, k->f, *k->error ? k->error : "it was ended before");
+		return true;
+	}
+	return false;
+}
+
+static bool is_unread(const struct maelstrom *m, struct buf *why)
+{
+	size_t left = 0, first = 0;
+
+	for (size_t i = m->options.nodes; i-- && m->workload->last;)
+		if (!m->read[i]) {
+			left++;
+			first = i;
+		}
+	if (!left)
+		return false;
+	buf_printf(why, "%s did not answer 'read' in the end", m->options.node[first]);
+	if (left > 1)
+		buf_printf(why, "; nor did %zu more of %zu nodes", left - 1, m->options.nodes);
+	return true;
+}
+
+enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
+{
+	if (*m->wrong) {
+		buf_puts(why, m->wrong);
+		return MAELSTROM_NO;
+	}
+	if (m->phase != PHASE_OVER) {
+		buf_puts(why, "it was ended before it was over");
+		return MAELSTROM_NO;
+	}
+	if (has_failed(m, why) || is_unread(m, why))
+		return MAELSTROM_NO;
+	return m->workload->judge(m, why);
+}
+
+uint64_t maelstrom_wrong_ns(const struct maelstrom *m)
+{
+	return m->wrong_ns;
+}

@@ -1,0 +1,333 @@
+/* options: see options.h */
+#include "lib/netfault/options.h"
+#include "lib/base/address.h"
+#include "lib/netfault/router/names.h"
+#include "lib/netfault/maelstrom/service/service.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void net_setup_init(struct net_setup *s)
+{
+	s->options = (struct net_options){
+		.node = s->node, .group = s->group, .client = s->client, .peer = s->peer, .listen = s->listen, .tcp = s->tcp,
+		.drain_ms = 5000, .queue_bytes_max = 64 << 20, .until_ns = FAULT_NEVER, .look_ns = 10000,
+		.fault = { .every_ns = UINT64_C(10000000000), .calm_ns = FAULT_NEVER },
+	};
+}
+
+void net_setup_release(struct net_setup *s)
+{
+	for (size_t i = 0; i < s->options.nodes; i++)
+		free(s->node[i].name);
+	for (size_t i = 0; i < s->options.groups; i++)
+		free(s->group[i].name);
+	for (size_t i = 0; i < s->options.clients; i++)
+		free(s->client[i].name);
+	for (size_t i = 0; i < s->options.peers; i++)
+		free(s->peer[i].name);
+	for (size_t i = 0; i < s->options.tcps; i++) {
+		free(s->tcp[i].name);
+		free(s->tcp[i].listen);
+	}
+	for (size_t i = 0; i < s->orders; i++)
+		fault_order_release(&s->order[i]);
+	free(s->order);
+	free(s->place);
+}
+
+/* --- Names --- */
+
+static bool named(const struct net_node *node, size_t count, const char *name, size_t len)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strlen(node[i].name) == len && !memcmp(node[i].name, name, len))
+			return true;
+	return false;
+}
+
+static bool is_node(const struct net_setup *s, const char *name, size_t len)
+{
+	return named(s->node, s->options.nodes, name, len);
+}
+
+static bool is_peer(const struct net_setup *s, const char *name, size_t len)
+{
+	for (size_t i = 0; i < s->options.peers; i++)
+		if (!s->peer[i].group && strlen(s->peer[i].name) == len && !memcmp(s->peer[i].name, name, len))
+			return true;
+	return false;
+}
+
+static bool is_group(const struct net_setup *s, const char *name)
+{
+	for (size_t i = 0; i < s->options.groups; i++)
+		if (!strcmp(s->group[i].name, name))
+			return true;
+	for (size_t i = 0; i < s->options.peers; i++)
+		if (s->peer[i].group && !strcmp(s->peer[i].name, name))
+			return true;
+	return false;
+}
+
+/* A name that is right, and nobody's yet. */
+static char *new_name(const struct net_setup *s, const struct opt_state *o, const char *text, size_t len)
+{
+	char *name = strndup(text, len);
+	const char *why;
+
+	if (!name)
+		die(EXIT_SYSTEM, "no memory");
+	why = names_wrong(name);
+	if (why)
+		die_usage("%s '%s': %s", o->given, o->argument, why);
+	if (is_node(s, name, len))
+		die_usage("%s '%s': there is a node '%s' already", o->given, o->argument, name);
+	if (is_peer(s, name, len))
+		die_usage("%s '%s': there is a peer '%s' already", o->given, o->argument, name);
+	if (is_group(s, name))
+		die_usage("%s '%s': there is a group '%s' already", o->given, o->argument, name);
+	if (named(s->client, s->options.clients, name, len))
+		die_usage("%s '%s': there is a client '%s' already", o->given, o->argument, name);
+	for (size_t i = 0; i < s->options.tcps; i++)
+		if (!strcmp(s->tcp[i].name, name))
+			die_usage("%s '%s': there is a server '%s' already", o->given, o->argument, name);
+	return name;
+}
+
+/* NAME=TEXT; NULL where there is no '='. */
+static const char *split(struct net_setup *s, const struct opt_state *o, const char *what, char **name)
+{
+	const char *equals = strchr(o->argument, '=');
+
+	if (!equals)
+		return NULL;
+	if (!equals[1])
+		die_usage("%s '%s': the %s is empty", o->given, o->argument, what);
+	*name = new_name(s, o, o->argument, (size_t)(equals - o->argument));
+	return equals + 1;
+}
+
+/* SERVICES: there is none. */
+static size_t find_service(const char *name)
+{
+	size_t i = 0;
+
+	while (i < SERVICES && strcmp(service_name[i], name) != 0)
+		i++;
+	return i;
+}
+
+/* --- Options --- */
+
+/* The nodes of groups stay the last ones. */
+static void add_node(struct net_setup *s, const struct opt_state *o, char *name, const char *command)
+{
+	struct net_node *at = &s->node[s->single];
+
+	if (s->options.nodes == NET_NODES_MAX)
+		die_usage("%s '%s': more than %d nodes", o->given, o->argument, NET_NODES_MAX);
+	memmove(at + 1, at, (s->options.nodes++ - s->single++) * sizeof(*at));
+	*at = (struct net_node){ .name = name, .command = command };
+}
+
+/* NAME.1 to NAME.COUNT, which run the command; NULL: that behind `--`. */
+static void add_group(struct net_setup *s, const struct opt_state *o, char *name, const char *count_text, const char *command)
+{
+	struct opt_state of_count = { .given = o->given, .argument = count_text };
+	char node[2 * WIRE_NAME_BYTES_MAX];
+	size_t count = opt_number(&of_count, 1, NET_NODES_MAX);
+
+	if (count > NET_NODES_MAX - s->options.nodes)
+		die_usage("%s '%s': more than %d nodes", o->given, o->argument, NET_NODES_MAX);
+	for (size_t i = 1; i <= count; i++) {
+		int len = snprintf(node, sizeof(node), "%s.%zu", name, i);
+
+		s->node[s->options.nodes].name = new_name(s, o, node, (size_t)len);
+		s->node[s->options.nodes++].command = command;
+	}
+	s->group[s->options.groups++] = (struct net_group){ .name = name, .count = count };
+}
+
+/* COUNT or NAME=COMMAND. */
+void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
+{
+	char *name, number[32];
+	const char *command = split(s, o, "command", &name);
+	uint64_t count;
+
+	/* One that has the name of a service is asked for that, and knows nothing of the others. */
+	if (command && s->options.maelstrom && find_service(name) < SERVICES) {
+		add_group(s, o, name, "1", command);
+		return;
+	}
+	if (command) {
+		add_node(s, o, name, command);
+		return;
+	}
+	if (o->argument[strspn(o->argument, "0123456789")])
+		die_usage("%s '%s': must be a count or NAME=COMMAND", o->given, o->argument);
+	count = opt_number(o, 1, NET_NODES_MAX);
+	for (uint64_t i = 0; i < count; i++) {
+		uint64_t which = i + !s->options.maelstrom;
+
+		add_node(s, o, new_name(s, o, number, (size_t)snprintf(number, sizeof(number), "n%ju", (uintmax_t)which)), NULL);
+	}
+}
+
+void net_setup_peer(struct net_setup *s, const struct opt_state *o)
+{
+	struct address address;
+	char *name;
+	const char *why, *text = split(s, o, "address", &name);
+
+	if (!text)
+		die_usage("%s '%s': must be NAME=ADDR", o->given, o->argument);
+	if (s->options.peers == NET_PEERS_MAX)
+		die_usage("%s '%s': more than %d peers", o->given, o->argument, NET_PEERS_MAX);
+	if (address_parse(&address, text, &why))
+		die_usage("%s '%s': %s", o->given, o->argument, why);
+	s->peer[s->options.peers++] = (struct net_peer){ .name = name, .address = text };
+}
+
+/* NAME=COUNT, `NAME=COUNT COMMAND`, or NAME=ADDR[,ADDR...]. */
+void net_setup_group(struct net_setup *s, const struct opt_state *o)
+{
+	char *name;
+	char *count;
+	const char *why, *text = split(s, o, "group", &name);
+	size_t digits;
+
+	if (!text)
+		die_usage("%s '%s': must be NAME=COUNT or NAME=ADDR[,ADDR...]", o->given, o->argument);
+	digits = strspn(text, "0123456789");
+	if (!text[digits] || (digits && text[digits] == ' ')) {
+		count = strndup(text, digits);
+		add_group(s, o, name, count, text[digits] ? text + digits + 1 : NULL);
+		free(count);
+		return;
+	}
+	if (s->options.peers == NET_PEERS_MAX)
+		die_usage("%s '%s': more than %d peers and groups", o->given, o->argument, NET_PEERS_MAX);
+	why = address_list_wrong(text);
+	if (why)
+		die_usage("%s '%s': %s", o->given, o->argument, why);
+	s->peer[s->options.peers++] = (struct net_peer){ .name = name, .address = text, .group = true };
+}
+
+void net_setup_client(struct net_setup *s, const struct opt_state *o)
+{
+	char *name;
+	const char *command = split(s, o, "command", &name);
+
+	if (!command)
+		die_usage("%s '%s': must be NAME=COMMAND", o->given, o->argument);
+	if (s->options.clients == NET_PROCESSES_MAX)
+		die_usage("%s '%s': more than %d clients", o->given, o->argument, NET_PROCESSES_MAX);
+	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };
+}
+
+/* [NAME=]LISTEN=SERVER; LISTEN may be a port of this machine alone. */
+void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
+{
+	const char *server = strrchr(o->argument, '='), *listen = o->argument, *equals;
+	struct net_tcp *t = &s->tcp[s->options.tcps];
+	struct buf at = { 0 };
+
+	if (!server || server == o->argument || !server[1])
+		die_usage("%s '%s': must be PORT=HOST:PORT or NAME=PORT=HOST:PORT", o->given, o->argument);
+	if (s->options.tcps == NET_TCPS_MAX)
+		die_usage("%s '%s': more than %d servers", o->given, o->argument, NET_TCPS_MAX);
+	equals = memchr(listen, '=', (size_t)(server - listen));
+	if (!equals && strcspn(listen, "/[") < (size_t)(server - listen))
+		die_usage("%s '%s': give it a name, as in NAME=%s", o->given, o->argument, o->argument);
+	t->name = new_name(s, o, listen, (size_t)((equals ? equals : server) - listen));
+	listen = equals ? equals + 1 : listen;
+	buf_puts(&at, listen[strspn(listen, "0123456789")] == '=' ? "127.0.0.1:" : "");
+	buf_add(&at, listen, (size_t)(server - listen));
+	buf_putc(&at, '\0');
+	t->listen = at.at;
+	t->server = server + 1;
+	s->options.tcps++;
+}
+
+void net_setup_service(struct net_setup *s, const struct opt_state *o)
+{
+	char *list = must_strdup(o->argument);
+
+	for (char *name = strtok(list, ","); name; name = strtok(NULL, ","))
+		s->options.services |= 1U << opt_choice(o, "service", name, service_name);
+	free(list);
+}
+
+void net_setup_workload(struct net_setup *s, const struct opt_state *o)
+{
+	s->options.maelstrom = true;
+	maelstrom_read(&s->workload, o);
+}
+
+void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum door door)
+{
+	if (s->options.listens == NET_LISTENS_MAX)
+		die_usage("%s '%s': more than %d addresses", o->given, o->argument, NET_LISTENS_MAX);
+	s->listen[s->options.listens++] = (struct net_listen){ o->argument, door };
+}
+
+/* --- All together --- */
+
+static void check_members(const struct net_setup *s)
+{
+	for (const char *name = s->options.members; name; name += *name == ',') {
+		size_t len = strcspn(name, ",");
+
+		if (!is_node(s, name, len) && !is_peer(s, name, len))
+			die_usage("--members '%s': there is no node '%.*s'", s->options.members, (int)len, name);
+		name += len;
+		if (!*name)
+			return;
+	}
+}
+
+static void check_commands(const struct net_setup *s)
+{
+	size_t plain = 0;
+
+	for (size_t i = 0; i < s->options.nodes; i++)
+		plain += !s->node[i].command;
+	if (plain && !s->options.argv && s->options.groups)
+		die_usage("--group: what do the nodes run?  Give -- COMMAND");
+	if (plain && !s->options.argv)
+		die_usage("-n %zu: what do the nodes run?  Give -- COMMAND", plain);
+	if (!plain && s->options.argv)
+		die_usage("'%s': a COMMAND is for -n COUNT", s->options.argv[0]);
+}
+
+/* With --maelstrom all services are there, but those whose names others have. */
+static void check_services(struct net_setup *s)
+{
+	for (size_t i = 0; i < SERVICES; i++) {
+		const char *name = service_name[i];
+		bool taken = is_node(s, name, strlen(name)) || is_peer(s, name, strlen(name)) || is_group(s, name) ||
+			     named(s->client, s->options.clients, name, strlen(name));
+
+		if (taken && s->options.services >> i & 1)
+			die_usage("--service '%s': another has that name", name);
+		if (s->options.maelstrom && !taken)
+			s->options.services |= 1U << i;
+	}
+	s->options.no_hints |= s->options.maelstrom;
+}
+
+void net_setup_check(struct net_setup *s)
+{
+	if (net_is_wire(&s->options) && (s->options.maelstrom || s->options.services))
+		die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND",
+			  s->workload.workload ? "workload" : s->options.maelstrom ? "maelstrom" : "service");
+	check_services(s);
+	check_members(s);
+	check_commands(s);
+	if (s->plan_is_stdin && net_is_wire(&s->options))
+		die_usage("--plan '-': without nodes, standard input is what goes through the wire");
+	net_setup_check_faults(s);
+}

@@ -1,0 +1,182 @@
+/* options: see options.h.  The faults: what --link, --plan, --nemesis and --loss to --rate say, and whether it can be done here. */
+#include "lib/netfault/options.h"
+#include "lib/netfault/router/fault_setup.h"
+#include "lib/format/plan/plan.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+void net_setup_fault(struct net_setup *s, const struct opt_state *o, const char *name)
+{
+	struct plan_error error;
+
+	/* What is wrong begins with the name, and has the text. */
+	if (plan_setting(&s->options.fault.settings, name, strlen(name), o->argument, strlen(o->argument), &error))
+		die_usage("--%s", error.why);
+}
+
+/* `count` more orders, taken over. */
+static void add_orders(struct net_setup *s, const struct opt_state *o, const struct fault_order *order, size_t count,
+		       struct net_place place)
+{
+	if (count > FAULT_ORDERS_MAX - s->orders)
+		die_usage("%s '%s': with it there are more than %d faults", o->given, o->argument, FAULT_ORDERS_MAX);
+	s->order = must_realloc(s->order, (s->orders + count) * sizeof(*s->order));
+	s->place = must_realloc(s->place, (s->orders + count) * sizeof(*s->place));
+	for (size_t i = 0; i < count; i++) {
+		place.line = order[i].line;
+		s->order[s->orders] = order[i];
+		s->place[s->orders++] = place;
+	}
+}
+
+void net_setup_link(struct net_setup *s, const struct opt_state *o)
+{
+	struct fault_order order = { 0 };
+	struct plan_error error;
+
+	if (plan_link(&order, o->argument, &error))
+		die_usage("%s '%s': %s", o->given, o->argument, error.why);
+	order.permanent = true;
+	add_orders(s, o, &order, 1, (struct net_place){ .text = o->argument });
+}
+
+/* A plan's file, as messages name it. */
+static const char *shown(const char *file)
+{
+	return strcmp(file, "-") ? file : "<stdin>";
+}
+
+/* A plan that is not right ends the process. */
+static struct fault_order *read_plan(const char *file, size_t *count)
+{
+	struct fault_order *order;
+	struct plan_error error;
+	size_t line;
+
+	if (!plan_read(file, &order, count, &line, &error))
+		return order;
+	if (!line)
+		die(EXIT_USAGE, "cannot read '%s': %s", shown(file), strerror(errno));
+	die(EXIT_USAGE, "%s:%zu: %s", shown(file), line, error.why);
+}
+
+void net_setup_plan(struct net_setup *s, const struct opt_state *o)
+{
+	size_t count;
+	struct fault_order *order;
+
+	if (!strcmp(o->argument, "-") && s->plan_is_stdin)
+		die_usage("%s '-': standard input can be read once", o->given);
+	s->plan_is_stdin |= !strcmp(o->argument, "-");
+	order = read_plan(o->argument, &count);
+	add_orders(s, o, order, count, (struct net_place){ .file = shown(o->argument) });
+	free(order);
+}
+
+void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
+{
+	struct plan_error error;
+	unsigned bits;
+
+	if (plan_nemesis(o->argument, &bits, &error))
+		die_usage("%s '%s': %s", o->given, o->argument, error.why);
+	s->options.fault.nemesis |= bits;
+}
+
+/* --- All together --- */
+
+void net_wrong_order(const struct net_place *p, const char *why)
+{
+	if (!p->file)
+		die_usage("--link '%s': %s", p->text, why);
+	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
+}
+
+/* "all" is what can be done; a word that names what cannot is wrong. */
+static void check_nemesis(struct net_setup *s)
+{
+	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
+	bool network = !net_is_wire(&s->options);
+	unsigned *nemesis = &s->options.fault.nemesis, can = of_links;
+
+	if (network)
+		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS;
+	if (!s->options.lockstep)
+		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
+	if ((*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
+		*nemesis &= can;
+	if (!network && *nemesis & ~can)
+		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
+	if (*nemesis & ~can)
+		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");
+}
+
+static void check_kinds(const struct net_setup *s)
+{
+	bool network = !net_is_wire(&s->options);
+
+	for (size_t i = 0; i < s->orders; i++) {
+		enum fault_kind kind = s->order[i].kind;
+		const char *names = kind != FAULT_ORDER_LINK && s->order[i].nodes ? s->order[i].nodes : "";
+
+		if (kind == FAULT_ORDER_SKEW && !s->options.lockstep)
+			net_wrong_order(&s->place[i], "clocks can be skewed with --lockstep alone");
+		if (!network && kind >= FAULT_ORDER_CRASH && kind != FAULT_ORDER_CALM)
+			net_wrong_order(&s->place[i], "there are no nodes that this could be done to");
+		/* A wire knows the names that its faults speak of, and draws none. */
+		if (!network && (s->order[i].shape || strpbrk(names, "*?")))
+			net_wrong_order(&s->place[i], "without nodes it has to name those that are meant");
+		/* There is no rest of the nodes that anybody could be cut off from. */
+		if (!network && (kind == FAULT_ORDER_ISOLATE || (kind == FAULT_ORDER_PARTITION && !strchr(names, '|'))))
+			net_wrong_order(&s->place[i], "without nodes there have to be groups, to be cut off from each other");
+	}
+}
+
+/* Do they name nodes that there are?  The model is made once, as it will be for the run: that ends the process if not. */
+static void check_orders(const struct net_setup *s)
+{
+	struct net_options o = s->options;
+	struct fault_setup setup;
+
+	o.trace = o.replay = NULL;
+	fault_setup_open(&setup, &o, 0);
+	(void)fault_setup_close(&setup, 0, EXIT_DONE);
+}
+
+void net_setup_check_faults(struct net_setup *s)
+{
+	s->options.fault.orders = s->order;
+	s->options.fault.order_count = s->orders;
+	s->options.place = s->place;
+	check_nemesis(s);
+	check_kinds(s);
+	check_orders(s);
+}
+
+void net_setup_seed(struct net_setup *s)
+{
+	struct fault_options *fault = &s->options.fault;
+	uint32_t seed;
+
+	/* Nobody's secret: one that could not be had is as good as none. */
+	if (getrandom(&seed, sizeof(seed), GRND_NONBLOCK) < 0)
+		seed = (uint32_t)getpid();
+	fault->seed = seed;
+	if (!s->options.replay && (fault->settings.set || s->orders || fault->nemesis || s->options.lockstep))
+		warn("seed %ju", (uintmax_t)seed);
+}
+
+void net_setup_check_plan(const char *file)
+{
+	size_t count;
+	struct fault_order *order = read_plan(file, &count);
+
+	for (size_t i = 0; i < count; i++)
+		fault_order_release(&order[i]);
+	free(order);
+}

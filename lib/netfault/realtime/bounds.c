@@ -1,0 +1,243 @@
+/*
+ * Bounds: what connections may take up of netfault: memory for lines that do not end, and places.
+ *
+ * Nobody is closed for being quiet or slow alone.  Where there is too little for all, memory is taken from who has waited longest
+ * for the next piece of its line, and a place from who came last and has said nothing, or not ended its line.  What strangers use up
+ * at one kind of address is not missing at the others (door_share).
+ *
+ * Invariant: unread_bytes is the sum of `weighed`, and unfinished_bytes that of `counted`; both are within their bound when a turn ends.
+ */
+#include "lib/netfault/realtime/inside.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <malloc.h>
+#include <poll.h>
+#include <string.h>
+
+enum {
+	QUEUES = 4, LINES_BYTES_MIN = 64 << 20, /* for lines that have not ended: so many times --queue, at least that */
+	UNREAD_QUEUES = 16,                     /* for what waits to be read by connections: so many times --queue */
+	BUF_BYTES = 256,                        /* a buffer begins with that, and doubles */
+	PIECE_BYTES = 1 << 16,                  /* of a line, by which its pace is told */
+	SLOW_MS = 2000,                         /* for one, or for the first word */
+	FIRST_BYTES = 512,                      /* of a connection: they tell other protocols */
+	OWN_DESCRIPTORS = 24,
+	LARGE_BYTES = 1 << 20,
+};
+
+static void dismiss(struct port *p, enum closing kind, const char *why)
+{
+	if (!p->net->closings[kind]++)
+		warn("%s is closed: %s", p->end.label, why);
+	p->dismissed = true;
+	p->broken = ECONNABORTED;
+	bounds_drop(p, 0);
+	port_touch(p);
+}
+
+/* --- Other protocols --- */
+
+/* What a first line is that may not have ended yet, or NULL. */
+static const char *protocol(const char *line, size_t len)
+{
+	size_t word = 0;
+
+	if (len >= 2 && !memcmp(line, "\x16\x03", 2))
+		return "it begins as TLS";
+	if (len >= 4 && !memcmp(line, "SSH-", 4))
+		return "it begins as SSH";
+	/* A method is any token (RFC 9110, 5.6.2). */
+	while (word < len && (isalnum((unsigned char)line[word]) || (line[word] && strchr("!#$%&'*+-.^_`|~", line[word]))))
+		word++;
+	if (!word || word + 1 >= len || line[word] != ' ')
+		return NULL;
+	return line[word + 1] == '/' || memmem(line, len, " HTTP/", 6) ? "it begins as HTTP" : NULL;
+}
+
+bool bounds_foreign(struct port *p, const char *bytes, size_t len)
+{
+	const char *newline = memchr(bytes, '\n', len), *why;
+	size_t had = p->partial.len, more = newline ? (size_t)(newline - bytes) : len;
+	char first[FIRST_BYTES];
+
+	p->known = newline;
+	if (had >= FIRST_BYTES)
+		return false;
+	if (more > FIRST_BYTES - had)
+		more = FIRST_BYTES - had;
+	if (had)
+		memcpy(first, p->partial.at, had);
+	memcpy(first + had, bytes, more);
+	why = protocol(first, had + more);
+	if (why)
+		dismiss(p, CLOSED_FOREIGN, why);
+	return why;
+}
+
+/* --- Lines that do not end --- */
+
+static void count(struct port *p)
+{
+	size_t room = p->end.door ? p->partial.room : 0;
+
+	p->net->unfinished_bytes += room - p->counted;
+	p->counted = room;
+}
+
+void bounds_give_back(size_t bytes)
+{
+	if (bytes >= LARGE_BYTES)
+		malloc_trim(0);
+}
+
+void bounds_drop(struct port *p, size_t keep)
+{
+	size_t had = p->partial.room;
+
+	buf_clear(&p->partial, keep);
+	count(p);
+	if (!keep)
+		bounds_give_back(had);
+}
+
+/* Does it hold `share` bytes, and has it waited longer than the one found before?  Memory that is just kept goes first. */
+static bool is_slower(const struct port *p, const struct port *than, size_t share)
+{
+	if (p->counted < share || !p->counted)
+		return false;
+	return !than || (than->partial.len && (!p->partial.len || p->pace_ms < than->pace_ms));
+}
+
+static struct port *slowest(struct net *n, size_t share)
+{
+	struct port *found = NULL;
+
+	for (struct port *p = n->clients; p; p = p->next)
+		if (is_slower(p, found, share))
+			found = p;
+	for (size_t i = 0; i < n->peers; i++)
+		if (is_slower(&n->peer[i]->port, found, share))
+			found = &n->peer[i]->port;
+	return found;
+}
+
+static void make_room(struct net *n, size_t bytes)
+{
+	size_t most = QUEUES * n->options->queue_bytes_max, share;
+	struct port *p;
+
+	if (most < LINES_BYTES_MIN)
+		most = LINES_BYTES_MIN;
+	/* Who holds less than that cannot be the reason. */
+	share = (most - bytes) / (n->client_count + n->peers + 1);
+	while (n->unfinished_bytes + bytes > most && (p = slowest(n, share))) {
+		if (p->partial.len)
+			dismiss(p, CLOSED_SLOW, "there are too many lines that have not ended, and it is the slowest");
+		else
+			bounds_drop(p, 0);
+	}
+}
+
+void bounds_keep(struct port *p, const char *bytes, size_t len)
+{
+	size_t room = p->partial.room ? p->partial.room : BUF_BYTES, all = p->partial.len + len;
+
+	while (room < all)
+		room *= 2;
+	if (p->end.door && room > p->partial.room)
+		make_room(p->net, room - p->partial.room);
+	if (p->dismissed)
+		return;
+	if (!p->partial.len || all - p->pace_len >= PIECE_BYTES) {
+		p->pace_ms = uv_now(&p->net->loop);
+		p->pace_len = all;
+	}
+	buf_add(&p->partial, bytes, len);
+	count(p);
+}
+
+/* --- Lines that are not read --- */
+
+static void weigh(struct port *p)
+{
+	size_t waits = p->end.kind == ROUTER_CLIENT && p->end.door ? p->queue.len : 0;
+
+	p->net->unread_bytes += waits - p->weighed;
+	p->weighed = waits;
+}
+
+static struct port *slowest_reader(const struct net *n, size_t share)
+{
+	struct port *found = NULL;
+
+	for (struct port *p = n->clients; p; p = p->next)
+		if (p->weighed >= share && p->full && (!found || p->full_ms < found->full_ms))
+			found = p;
+	return found;
+}
+
+void bounds_weigh(struct port *p)
+{
+	struct net *n = p->net;
+	size_t most = UNREAD_QUEUES * n->options->queue_bytes_max;
+
+	weigh(p);
+	while (n->unread_bytes > most && (p = slowest_reader(n, most / (n->client_count + 1)))) {
+		dismiss(p, CLOSED_UNREAD, "too much waits for those who do not read, and it has not read for longest");
+		buf_release(&p->queue);
+		weigh(p);
+	}
+}
+
+/* --- Places --- */
+
+static bool is_full(const struct net *n, enum door door)
+{
+	static const size_t most[DOORS] = {
+		[DOOR_ALL] = NET_CLIENTS_MAX, [DOOR_CONTROL] = NET_CONTROLS_MAX, [DOOR_CLIENTS] = NET_CLIENTS_MAX,
+		[DOOR_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* one that is lost may be there for a while */
+	};
+	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
+
+	return n->connections[door] >= most[door] || descriptors >= door_share(door, n->descriptors);
+}
+
+bool bounds_admit(struct net *n, const struct listener *l)
+{
+	struct pollfd waiting = { .fd = l->watch->fd, .events = POLLIN };
+	uint64_t now = uv_now(&n->loop);
+
+	if (!is_full(n, l->door) || poll(&waiting, 1, 0) != 1)
+		return true;
+	for (struct port *p = n->clients; p; p = p->next) {
+		if (p->end.door != l->door || p->gone || p->dismissed || (p->known && !p->partial.len && !p->skipping) ||
+		    now - p->pace_ms < SLOW_MS)
+			continue;
+		dismiss(p, CLOSED_SILENT, "others wait to be let in, and it has said nothing, or half a line");
+		return true;
+	}
+	return false;
+}
+
+void bounds_refused(const struct listener *l)
+{
+	if (!l->net->closings[CLOSED_MANY]++)
+		warn("there are too many connections at '%s': another one is closed", l->address.text);
+}
+
+void bounds_tell(const struct net *n)
+{
+	static const char *const why[CLOSINGS] = {
+		[CLOSED_FOREIGN] = "that began as HTTP, TLS or SSH", [CLOSED_SLOW] = "whose lines did not end", [CLOSED_UNREAD] = "that did not read",
+		[CLOSED_SILENT] = "that said nothing while others waited", [CLOSED_MANY] = "that were too many",
+	};
+	struct buf text = { 0 };
+
+	for (int i = 0; i < CLOSINGS; i++)
+		if (n->closings[i])
+			buf_printf(&text, "%s%ju %s", text.len ? ", " : "", (uintmax_t)n->closings[i], why[i]);
+	if (text.len)
+		warn("connections closed: %.*s", (int)text.len, text.at);
+	buf_release(&text);
+}

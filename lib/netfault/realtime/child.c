@@ -1,0 +1,340 @@
+/*
+ * Nodes: processes with pipes for stdin, stdout and stderr.
+ *
+ * Each leads a process group of its own (spawn.h).  A node is down once its pipe closes or its process ends,
+ * whichever is seen first.
+ */
+#include "lib/netfault/realtime/inside.h"
+#include "lib/base/spawn.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+enum {
+	AGAIN_MS_MIN = 100,             /* --restart: before a node is started again, doubled each time */
+	AGAIN_MS_MAX = 10000,           /* at most; and one that ran so long has the least again */
+	PIPE_BYTES = 1 << 16,           /* Linux's, where nothing else was asked for */
+	PIPES_BYTES_MAX = 1 << 25,      /* of all to and from nodes */
+};
+
+/* --- Start --- */
+
+/* Large pipes save turns, but what a user may have in all pipes is bounded too (pipe(7): 64 MiB). */
+static void enlarge(const struct net *n, int fd)
+{
+	int bytes = (int)(PIPES_BYTES_MAX / (2 * n->children));
+
+	if (bytes > PIPE_BYTES)
+		fcntl(fd, F_SETPIPE_SZ, bytes < NET_PIPE_BYTES ? bytes : NET_PIPE_BYTES);
+}
+
+static void on_stderr(void *owner);
+
+static void begin(struct child *c, const struct spawned *s)
+{
+	struct net *n = c->port.net;
+
+	c->pid = s->pid;
+	c->asked_to_end = c->by_fault = false;
+	c->started_ms = uv_now(&n->loop);
+	timer_free(c->again);
+	c->again = NULL;
+	c->port.end.up = true;
+	n->up++;
+	n->alive++;
+	enlarge(n, s->in);
+	enlarge(n, s->out);
+	port_open(&c->port, n, s->out, s->in);
+	c->words.name = c->port.end.name;
+	c->err = watch_new(&n->loop, s->err, on_stderr, c);
+	watch_for(c->err, UV_READABLE);
+	c->paused = false;
+	router_started(&c->port.end);
+}
+
+int child_start(struct child *c)
+{
+	struct spawned s;
+	int why = spawn_process(&(struct spawn){ .argv = c->argv, .directory = c->port.net->options->directory }, &s);
+
+	if (!why)
+		begin(c, &s);
+	return why;
+}
+
+/* --- stderr --- */
+
+static void end_stderr(struct child *c)
+{
+	words_end(&c->words);
+	watch_free(c->err);
+	c->err = NULL;
+}
+
+static void on_stderr(void *owner)
+{
+	struct child *c = owner;
+
+	if (!words_read(&c->words, c->err->fd))
+		end_stderr(c);
+}
+
+/* Its last words, as much as the pipe holds: what it left behind may speak on and on. */
+static void last_words(struct child *c)
+{
+	if (!c->err)
+		return;
+	for (size_t bytes = 0; bytes <= PIPE_BYTES;) {
+		ssize_t got = words_read(&c->words, c->err->fd);
+
+		if (got <= 0)
+			break;
+		bytes += (size_t)got;
+	}
+	end_stderr(c);
+}
+
+/* --- Faults --- */
+
+static void wait_for_end(struct child *c, bool restart)
+{
+	struct ask **at = &c->asks;
+
+	while (*at)
+		at = &(*at)->next;
+	*at = must_calloc(1, sizeof(**at));
+	(*at)->restart = restart;
+	(*at)->asker = router_wait(&c->port.net->router);
+	c->ask_count++;
+}
+
+/* It is down: who asked for that is told, and it starts again if that was asked. */
+static void restart_or_tell(struct child *c)
+{
+	struct net *n = c->port.net;
+	bool restart = false;
+	int why = 0;
+
+	for (struct ask *a = c->asks; a; a = a->next)
+		restart = restart || a->restart;
+	if (restart) {
+		why = n->ending ? ECANCELED : child_start(c);
+		if (why && !n->ending)
+			warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
+	}
+	while (c->asks) {
+		struct ask *a = c->asks;
+
+		c->asks = a->next;
+		c->ask_count--;
+		router_waited(&n->router, a->asker, a->restart ? why : 0);
+		free(a);
+	}
+}
+
+/* Kills it, and starts it again where that is asked for, or just that where it does not run. */
+static void end(struct child *c, bool restart)
+{
+	bool asked = c->port.net->router.asker;
+
+	if ((restart || (c->pid && asked)) && c->ask_count < NET_ASKS_MAX)
+		wait_for_end(c, restart);
+	c->by_fault = !asked;
+	c->asked_to_end = true;
+	child_signal(c, SIGKILL);
+	if (!c->pid)
+		restart_or_tell(c);
+}
+
+const char *child_refuse(const struct router_end *e, enum fault_kind kind)
+{
+	const struct child *c = (const struct child *)e;
+
+	if (kind == FAULT_ORDER_CRASH && !c->pid && !c->again)
+		return "the node is down";
+	return c->ask_count >= NET_ASKS_MAX ? "too many ask for that" : NULL;
+}
+
+/* Nobody waits for one that cannot read. */
+static void release_all(struct port *to)
+{
+	to->holds = false;
+	for (struct port *p = to->net->clients; p; p = p->next) {
+		if (p->held_by != to)
+			continue;
+		p->held_by = NULL;
+		if (p->in && !p->gone)
+			watch_for(p->in, UV_READABLE);
+	}
+}
+
+static void pause_or_resume(struct child *c, bool pause)
+{
+	if (c->pid)
+		kill(-c->pid, pause ? SIGSTOP : SIGCONT);
+	c->paused = pause && c->pid;
+	if (c->paused)
+		release_all(&c->port);
+}
+
+void child_befall(struct router_end *e, const struct fault_order *o)
+{
+	struct child *c = (struct child *)e;
+
+	if (c->port.net->ending)
+		return;
+	if (o->kind == FAULT_ORDER_CRASH)
+		end(c, false);
+	else if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
+		pause_or_resume(c, o->kind == FAULT_ORDER_PAUSE);
+	/* At the end of a crash: what has been started again in the meantime goes on. */
+	else if (o->kind == FAULT_ORDER_RESTART && (!o->ends || !c->pid || c->asked_to_end))
+		end(c, true);
+}
+
+/* --- End --- */
+
+void child_signal(struct child *c, int sig)
+{
+	timer_free(c->again);
+	c->again = NULL;
+	if (!c->pid)
+		return;
+	kill(-c->pid, sig);
+	if (sig != SIGKILL)
+		kill(-c->pid, SIGCONT);         /* a stopped one would never know */
+}
+
+static void down(struct child *c)
+{
+	struct net *n = c->port.net;
+
+	if (!c->port.end.up)
+		return;
+	c->port.end.up = false;
+	n->up--;
+	if (!n->ending)
+		router_down(&c->port.end, true);
+	for (struct port *p = n->clients; p; p = p->next)
+		port_touch(p);          /* one that has ended may have nobody left to wait for */
+}
+
+void child_closed(struct child *c)
+{
+	down(c);
+	watch_free(c->port.in);
+	c->port.in = NULL;
+}
+
+/* --restart */
+
+static void start_later(struct child *c);
+
+static void on_again(void *owner)
+{
+	struct child *c = owner;
+	struct net *n = c->port.net;
+	int why = child_start(c);
+
+	if (!why)
+		return;
+	warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
+	if (n->status == EXIT_DONE)
+		n->status = EXIT_NO;
+	start_later(c);
+}
+
+static void start_later(struct child *c)
+{
+	timer_free(c->again);
+	c->again = timer_new(&c->port.net->loop, c->again_ms, 0, on_again, c);
+}
+
+/* How long it waits, longer each time that it did not run for long. */
+static uint64_t next_wait(struct child *c)
+{
+	bool ran_long = uv_now(&c->port.net->loop) - c->started_ms >= AGAIN_MS_MAX;
+
+	c->again_ms = ran_long || !c->again_ms ? AGAIN_MS_MIN : 2 * c->again_ms;
+	if (c->again_ms > AGAIN_MS_MAX)
+		c->again_ms = AGAIN_MS_MAX;
+	return c->again_ms;
+}
+
+/* Says how it ended, where that is not just as it should be. */
+static void judge(struct child *c, int status)
+{
+	struct net *n = c->port.net;
+	bool exited = WIFEXITED(status);
+	int code = exited ? WEXITSTATUS(status) : WTERMSIG(status);
+	bool as_asked = c->asked_to_end &&
+			(exited ? code == 0 || code == 128 + SIGTERM : code == SIGTERM || code == SIGKILL);
+	bool again = n->options->restart && !c->asked_to_end && !n->ending;
+	char how[64] = "";
+
+	router_ended(&c->port.end, status, c->asked_to_end);
+	if (as_asked && (n->ending || c->by_fault))
+		return;
+	if (again)
+		snprintf(how, sizeof(how), "; it is started again in %ju ms", (uintmax_t)next_wait(c));
+	if (!as_asked)
+		words_last(&c->words);
+	if (exited)
+		warn("%s ended with status %d%s", c->port.end.label, code, how);
+	else
+		warn("%s was killed by signal %d%s", c->port.end.label, code, how);
+	if (again)
+		start_later(c);
+	else if (!as_asked && n->status == EXIT_DONE && !(n->ending && n->options->workload))
+		n->status = EXIT_NO;
+}
+
+/* Lines that nobody will read. */
+static void count_unread(struct child *c)
+{
+	const char *p = c->port.queue.at, *end;
+
+	if (!c->port.queue.len)
+		return;
+	for (end = p + c->port.queue.len; p < end && (p = memchr(p, '\n', (size_t)(end - p))); p++)
+		c->port.net->router.lost[LOSS_DOWN]++;
+}
+
+static void buried(struct child *c, int status)
+{
+	struct net *n = c->port.net;
+
+	c->pid = 0;
+	n->alive--;
+	port_read_rest(&c->port);
+	down(c);
+	last_words(c);
+	judge(c, status);
+	count_unread(c);
+	port_close(&c->port);
+	port_release_held(&c->port);
+	restart_or_tell(c);
+}
+
+void child_reap(struct net *n)
+{
+	for (size_t i = 0; i < n->children; i++) {
+		struct child *c = &n->child[i];
+		siginfo_t what = { .si_pid = 0 };
+		int status;
+
+		/* Its group is ended while its number is still taken, so that it is nobody else's. */
+		if (!c->pid || waitid(P_PID, (id_t)c->pid, &what, WEXITED | WNOHANG | WNOWAIT) || !what.si_pid)
+			continue;
+		kill(-c->pid, SIGKILL);
+		if (waitpid(c->pid, &status, 0) == c->pid)
+			buried(c, status);
+	}
+	if (n->ending && !n->alive)
+		uv_stop(&n->loop);
+}

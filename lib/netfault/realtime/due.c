@@ -1,0 +1,148 @@
+/*
+ * due: time, and what is due in it: messages under way arrive, faults begin and end, the run does.
+ *
+ * At the end of every turn all of that is done in the order of its times.  One descriptor of a timer wakes the loop for the
+ * next of them: libuv's own timers know milliseconds alone.
+ */
+#include "lib/base/clock.h"
+#include "lib/netfault/realtime/inside.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+enum { FLUSH_MS = 1000 };               /* between writes of a trace, if it is not long */
+
+void due_look(struct router *r)
+{
+	const struct net *n = (const struct net *)r;
+	uint64_t now = n->started_ns ? monotonic_ns() - n->started_ns : 0;
+
+	if (now > r->now_ns)
+		r->now_ns = now;
+}
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static void on_due(void *owner)
+{
+	struct net *n = owner;
+	uint64_t times;
+
+	/* What is due is done at the end of the turn. */
+	if (read(n->due->fd, &times, sizeof(times)) == sizeof(times))
+		n->due_ns = FAULT_NEVER;
+}
+
+/* The loop wakes then at the latest; once too often, where it was to wake before, does no harm. */
+static void wake_at(struct net *n, uint64_t ns)
+{
+	uint64_t at = ns < FAULT_NEVER - n->started_ns ? n->started_ns + ns : FAULT_NEVER;
+	struct itimerspec when = { .it_value = { (time_t)(at / 1000000000), (long)(at % 1000000000) } };
+
+	if (ns >= n->due_ns)
+		return;
+	if (timerfd_settime(n->due->fd, TFD_TIMER_ABSTIME, &when, NULL))
+		die(EXIT_SYSTEM, "cannot set a timer: %s", strerror(errno));
+	n->due_ns = ns;
+}
+
+/* Clients that the crowded network held back go on. */
+static void go_on(struct net *n)
+{
+	if (!n->crowded || traffic_bytes_under_way(n->router.faults.traffic) > n->options->queue_bytes_max / 4)
+		return;
+	n->crowded = false;
+	for (struct port *p = n->clients; p; p = p->next)
+		if (p->in && !p->gone)
+			watch_for(p->in, UV_READABLE);
+}
+
+static void arrive(struct net *n)
+{
+	struct traffic *t = n->router.faults.traffic;
+	bool of_clients = traffic_clients_under_way(t);
+
+	router_arrival(&n->router);
+	/* One that has ended may have waited for that. */
+	if (of_clients && !traffic_clients_under_way(t))
+		for (struct port *p = n->clients; p; p = p->next)
+			port_touch(p);
+}
+
+/* A wire loses nothing: what has arrived waits under way while stdout takes no more. */
+static bool takes(const struct net *n)
+{
+	if (!n->router.wire || !n->own)
+		return true;
+	if (n->own->queue.len > n->hold_bytes && !n->own->full)
+		port_flush(n->own, false);
+	return n->own->queue.len <= n->hold_bytes;
+}
+
+static uint64_t next_of(const struct net *n)
+{
+	const struct traffic *t = n->router.faults.traffic;
+
+	return least(least(n->until_ns, router_inside_due(&n->router)), least(takes(n) ? traffic_next(t) : FAULT_NEVER, router_faults_due(&n->router)));
+}
+
+void due_turn(struct net *n)
+{
+	uint64_t clock = 0, next;
+
+	if (!n->due)
+		return;                 /* it ends before it began */
+	while ((next = next_of(n)) != FAULT_NEVER) {
+		if (next > clock)
+			clock = monotonic_ns() - n->started_ns;
+		if (next > clock)
+			break;
+		if (next > n->router.now_ns)
+			n->router.now_ns = next;
+		if (next == router_faults_due(&n->router)) {
+			router_faults(&n->router);
+		} else if (next == router_inside_due(&n->router)) {
+			router_inside_turn(&n->router);
+		} else if (next == n->until_ns) {
+			n->until_ns = FAULT_NEVER;
+			net_end(n);
+		} else {
+			arrive(n);
+		}
+	}
+	go_on(n);
+	wake_at(n, next);
+}
+
+static void on_flush(void *owner)
+{
+	struct net *n = owner;
+
+	fault_setup_flush(&n->router.faults);
+}
+
+void due_start(struct net *n)
+{
+	int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+
+	if (fd < 0)
+		die(EXIT_SYSTEM, "cannot make a timer: %s", strerror(errno));
+	n->due = watch_new(&n->loop, fd, on_due, n);
+	watch_for(n->due, UV_READABLE);
+	n->due_ns = FAULT_NEVER;
+	n->until_ns = n->options->until_ns;
+	n->started_ns = monotonic_ns();
+	if (n->router.faults.trace)
+		n->flush = timer_new(&n->loop, FLUSH_MS, 1, on_flush, n);
+}
+
+void due_end(struct net *n)
+{
+	watch_free(n->due);
+	timer_free(n->flush);
+}

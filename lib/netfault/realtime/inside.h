@@ -1,0 +1,264 @@
+/*
+ * inside: the network in real time: its structures, and what its files offer each other.
+ *
+ * A turn of the loop: every end that has something is read once, and its lines go to the queues of other ends (router.h);
+ * and before the loop waits again, what is due is done (due) and every queue is written (port).  So all that came together
+ * leaves in one write an end, and a single line leaves at once.
+ *
+ * Invariant: memory of a port is freed, and one whose output failed is closed, at the end of a turn alone.
+ */
+#ifndef REALTIME_INSIDE_H
+#define REALTIME_INSIDE_H
+
+#include "lib/base/buf.h"
+#include "lib/base/address.h"
+#include "lib/netfault/net.h"
+#include "lib/netfault/router/router.h"
+#include "lib/netfault/realtime/watch.h"
+#include "lib/netfault/words.h"
+
+#include <stdbool.h>
+#include <sys/types.h>
+#include <uv.h>
+
+enum {
+	NET_READ_BYTES = 1 << 18,       /* asked of a read at once */
+	NET_PIPE_BYTES = 1 << 20,       /* in a pipe to or from a node; less where nodes are many */
+	NET_HOLD_BYTES = 1 << 20,       /* a client is held back while more than that waits, or half of --queue */
+	NET_ASKS_MAX = 1024,            /* crashes and restarts of a node that wait for its end */
+	NET_GRACE_MS = 2000,            /* between SIGTERM and SIGKILL */
+};
+
+/* An end of the traffic: a node, a peer, or a client. */
+struct port {
+	struct router_end end;          /* first: the router knows a port by it */
+	struct net *net;
+	struct watch *in, *out;         /* NULL: closed */
+	struct buf partial;             /* of a line whose end has not come */
+	size_t counted;                 /* of it in net->unfinished_bytes */
+	uint64_t pace_ms;               /* when it said something last: a connection, the end of a line, or so much of one */
+	size_t pace_len;                /* of `partial`, then */
+	bool known;                     /* a first line has come, or need not */
+	bool dismissed;                 /* we close it, and read no more of it */
+	bool skipping;                  /* inside a line that is too long */
+	struct buf queue;               /* waits to be written */
+	size_t weighed;                 /* of it in net->unread_bytes */
+	bool full;                      /* the loop tells when `out` takes more */
+	uint64_t full_ms;               /* since then */
+	bool overflowed;                /* that lines were lost has been told */
+	bool holds;                     /* it is held_by of some client that is not read */
+	int broken;                     /* errno of a write that failed */
+	bool gone;                      /* a client that is over: freed at the end of the turn */
+	bool dirty;                     /* in net->dirty, for the end of the turn */
+	struct port *next_dirty;
+
+	/* Of a client: */
+	struct port *next;              /* in net->clients */
+	struct port *held_by;           /* for whom too much waits to read on: a node it has sent to, or itself */
+	struct timer *drain;            /* its input has ended, answers are waited for */
+	bool drain_late;                /* the time for that was over at the last look */
+	uint64_t drain_ends_ms;
+};
+
+/* What is to be done when a node is down. */
+struct ask {
+	struct ask *next;
+	bool restart;
+	struct router_asker *asker;     /* or NULL: a fault of its own */
+};
+
+struct child {
+	struct port port;               /* up: until its pipe is closed or it ends */
+	char **argv;
+	pid_t pid;                      /* 0: there is no process */
+	bool asked_to_end;              /* what ends it is ours */
+	bool paused;                    /* by SIGSTOP */
+	bool by_fault;                  /* a plan or the nemesis ends it: that is no news */
+	struct watch *err;              /* its stderr */
+	struct words words;             /* said on it */
+	struct ask *asks;
+	size_t ask_count;
+	struct timer *again;            /* --restart: it is started then */
+	uint64_t started_ms, again_ms;  /* when it was; the delay before that was last waited for */
+};
+
+/* A node elsewhere, and the connection to it.  At another address it is another peer. */
+struct peer {
+	struct port port;               /* up while there is one */
+	char *name, *given;             /* its own; `given`: its addresses as they were given */
+	char *at;                       /* the same, each with a NUL behind it, and one more at the end */
+	const char *next;               /* of them: where the next attempt is made */
+	struct address address;         /* of the last one */
+	bool told;                      /* that it is not */
+	struct watch *connecting;
+	struct timer *timer;            /* of an attempt, or until the next one */
+	uint64_t wait_ms;               /* before the next one */
+	uint64_t since_ms;              /* when it was connected */
+	uv_getaddrinfo_t lookup;        /* of its host's name */
+	bool looking;
+	struct addrinfo *hosts;         /* found last */
+	size_t attempts;
+	bool closed;                    /* for good */
+	bool forgotten;                 /* and in net->peer no more: freed when nothing leads to it */
+};
+
+/* Why a connection was closed by us. */
+enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSINGS };
+
+struct listener {
+	struct address address;
+	enum door door;
+	struct watch *watch;
+	struct net *net;
+	dev_t dev;                      /* of a Unix socket's file, which goes at the end */
+	ino_t ino;
+};
+
+struct tcps;
+
+struct net {
+	struct router router;           /* first: the router's calls find the net by it */
+	const struct net_options *options;
+	uv_loop_t loop;
+	uv_prepare_t turn;
+	uv_signal_t on_child, on_stop[3];
+	struct child *child;
+	size_t children, up, alive;     /* alive: with a process */
+	struct peer **peer;             /* room for NET_PEERS_MAX */
+	size_t peers;
+	struct listener *listener;
+	size_t listeners;
+	struct tcps *tcp;               /* NULL: there is no --tcp */
+	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
+	size_t client_count, connections[DOORS];
+	size_t descriptors;             /* that we may have */
+	size_t unread_bytes;            /* that wait for connections */
+	size_t unfinished_bytes;        /* memory of lines that came by connections and have not ended */
+	uint64_t closings[CLOSINGS];
+	struct timer *admit;            /* those who wait to be let in are looked at again */
+	struct port *dirty;
+	size_t hold_bytes;
+	bool ending;
+	int signal;                     /* that asked to end, or SIGPIPE */
+	uint64_t signal_ms;             /* when */
+	uint64_t lost_down;             /* for nodes that were down, when the end began */
+	struct timer *grace;
+	enum exit_status status;
+	uint64_t started_ns;            /* when the nodes were: by the monotonic clock */
+	uint64_t until_ns;              /* the run ends then */
+	struct watch *due;              /* a timer that wakes the loop at due_ns */
+	uint64_t due_ns;
+	struct timer *flush;            /* of the trace */
+	bool crowded;                   /* so much is under way that clients are held back */
+	char chunk[NET_READ_BYTES];     /* what was read last, of any end */
+};
+
+static inline bool port_is_node(const struct port *p)
+{
+	return p->end.kind != ROUTER_CLIENT;
+}
+
+/* --- port.c --- */
+
+void port_open(struct port *, struct net *, int in, int out);
+void port_close(struct port *);
+/* Whole lines to be written: the router's call. */
+enum router_loss port_put(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
+/* What has come so far and was not read. */
+void port_read_rest(struct port *);
+/* Writes what waits, without waiting, or, with `wait`, for as long as it takes. */
+void port_flush(struct port *, bool wait);
+/* The end of a turn. */
+void port_turn(struct net *);
+void port_touch(struct port *);
+/* Clients that were held back for this one go on, if they may. */
+void port_release_held(struct port *);
+
+/* --- due.c --- */
+
+/* Time begins. */
+void due_start(struct net *);
+/* Brings the router's time up to date: its call. */
+void due_look(struct router *);
+/* At the end of a turn: what is due. */
+void due_turn(struct net *);
+void due_end(struct net *);
+
+/* --- child.c --- */
+
+/* 0; or errno, where no process could be started. */
+__attribute__((warn_unused_result))
+int child_start(struct child *);
+/* SIGCHLD: those that ended. */
+void child_reap(struct net *);
+/* The pipe from it was closed. */
+void child_closed(struct child *);
+/* To its whole process group.  One that waits to be started again is not. */
+void child_signal(struct child *, int sig);
+/* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
+void child_befall(struct router_end *, const struct fault_order *);
+const char *child_refuse(const struct router_end *, enum fault_kind);
+
+/* --- peer.c --- */
+
+/* Makes the peers; and, where there are some, the first attempt to connect to all, for a little while. */
+void peer_open_all(struct net *);
+void peer_close_all(struct net *);
+void peer_free_all(struct net *);
+/* The connection ended, or failed with errno `why`: it is made again. */
+void peer_lost(struct peer *, int why);
+/* At the end of a turn: writing may have failed. */
+void peer_turn(struct peer *);
+/* A client says where a node or a group elsewhere is, or, with no address, that it has gone: the router's call. */
+const char *peer_set(struct router *, const struct net_peer *);
+
+/* --- bounds.c: what connections may take up --- */
+
+/* The first bytes of a connection: true where they are no lines but another protocol.  It is closed at the end of the turn. */
+bool bounds_foreign(struct port *, const char *bytes, size_t len);
+/* More of a line that has not ended.  Where that is too much of all of them, the slowest are closed at the end of the turn. */
+void bounds_keep(struct port *, const char *bytes, size_t len);
+/* The line has ended, or is dropped; memory up to `keep` bytes stays. */
+void bounds_drop(struct port *, size_t keep);
+/* Who had so many is gone: the system gets them, however the heap lies. */
+void bounds_give_back(size_t bytes);
+/* More waits for it, or less.  Where that is too much for all connections, those that have not read for longest are closed. */
+void bounds_weigh(struct port *);
+/* Is there room for one more connection?  One that has said nothing makes some. */
+bool bounds_admit(struct net *, const struct listener *);
+/* One that was not let in. */
+void bounds_refused(const struct listener *);
+/* At the end: how many were closed. */
+void bounds_tell(const struct net *);
+
+/* --- client.c --- */
+
+/* Binds the addresses; ends the process where one cannot be had. */
+void client_listen(struct net *);
+/* Takes stdin and stdout as a client. */
+void client_own(struct net *);
+/* Is its input the terminal of a shell that runs us with `&`?  To read there would stop us; we serve those who connect. */
+bool client_is_behind(const struct port *);
+/* Its input ended, or failed with errno `why`. */
+void client_ended(struct port *, int why);
+/* At the end of a turn: all was written that could be, or writing failed. */
+void client_turn(struct port *);
+void client_free(struct port *);
+void client_close_all(struct net *);
+
+/* --- tcp.c: connections that pass through (tcp.h) --- */
+
+/* Listens, and starts the processes that carry them; ends ours where an address cannot be had. */
+void tcp_open(struct net *);
+void tcp_close(struct net *);
+/* At the end of a turn: what befalls them now. */
+void tcp_turn(struct net *);
+/* Crash, restart, pause and resume of a server. */
+void tcp_befall(struct router_end *, const struct fault_order *);
+
+/* --- net.c --- */
+
+/* Nothing is left to do for clients, or a signal came: the nodes are ended, then the loop. */
+void net_end(struct net *);
+
+#endif

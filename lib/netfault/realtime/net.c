@@ -1,0 +1,280 @@
+/* net: see net.h.  The loop, the signals, the beginning and the end. */
+#include "lib/netfault/realtime/inside.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
+
+static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
+
+bool net_is_member(const struct net_options *o, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *list = o->members; list; list = strchr(list, ','), list += list != NULL)
+		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
+			return true;
+	return !o->members;
+}
+
+/* --- The end --- */
+
+static void on_grace_over(void *owner)
+{
+	struct net *n = owner;
+
+	timer_free(n->grace);
+	n->grace = NULL;
+	child_reap(n);          /* where we were kept from running, some may have ended in time */
+	for (size_t i = 0; i < n->children; i++) {
+		if (!n->child[i].pid)
+			continue;
+		warn("%s did not end within %d ms of SIGTERM: it is killed", n->child[i].port.end.label, NET_GRACE_MS);
+		child_signal(&n->child[i], SIGKILL);
+	}
+}
+
+void net_end(struct net *n)
+{
+	if (n->ending)
+		return;
+	n->ending = true;
+	n->router.deaf = !n->own;
+	n->lost_down = n->router.lost[LOSS_DOWN];
+	for (size_t i = 0; i < n->children; i++) {
+		n->child[i].asked_to_end = true;
+		child_signal(&n->child[i], SIGTERM);
+	}
+	if (!n->alive)
+		uv_stop(&n->loop);
+	else
+		n->grace = timer_new(&n->loop, NET_GRACE_MS, 0, on_grace_over, n);
+}
+
+/* A second signal is impatient; but timeout(1) sends two at once, and a terminal may. */
+static void on_stop(uv_signal_t *handle, int sig)
+{
+	struct net *n = handle->data;
+
+	if (!n->signal) {
+		n->signal = sig;
+		n->signal_ms = uv_now(&n->loop);
+		net_end(n);
+		return;
+	}
+	if (uv_now(&n->loop) < n->signal_ms + IMPATIENT_MS)
+		return;
+	for (size_t i = 0; i < n->children; i++)
+		child_signal(&n->child[i], SIGKILL);
+}
+
+/* --- The loop --- */
+
+static void on_turn(uv_prepare_t *handle)
+{
+	due_turn(handle->data);
+	tcp_turn(handle->data);
+	port_turn(handle->data);
+}
+
+static void on_child(uv_signal_t *handle, int sig)
+{
+	(void)sig;
+	child_reap(handle->data);
+}
+
+/* A signal that the caller has ignored stays so. */
+static void catch(struct net *n, uv_signal_t *handle, int sig)
+{
+	struct sigaction old;
+
+	uv_signal_init(&n->loop, handle);
+	handle->data = n;
+	if (!sigaction(sig, NULL, &old) && old.sa_handler != SIG_IGN)
+		uv_signal_start(handle, on_stop, sig);
+}
+
+static void open_loop(struct net *n)
+{
+	int rc = uv_loop_init(&n->loop);
+
+	if (rc)
+		die(EXIT_SYSTEM, "cannot start the event loop: %s", uv_strerror(rc));
+	uv_prepare_init(&n->loop, &n->turn);
+	n->turn.data = n;
+	uv_prepare_start(&n->turn, on_turn);
+	uv_signal_init(&n->loop, &n->on_child);
+	n->on_child.data = n;
+	uv_signal_start(&n->on_child, on_child, SIGCHLD);
+	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
+		catch(n, &n->on_stop[i], stop_signals[i]);
+	signal(SIGPIPE, SIG_IGN);
+}
+
+static void close_handle(uv_handle_t *handle, void *unused)
+{
+	(void)unused;
+	if (!uv_is_closing(handle))
+		uv_close(handle, NULL);
+}
+
+static void close_loop(struct net *n)
+{
+	timer_free(n->grace);
+	uv_walk(&n->loop, close_handle, NULL);
+	while (uv_run(&n->loop, UV_RUN_DEFAULT))
+		;
+	uv_loop_close(&n->loop);
+}
+
+/* --- The beginning --- */
+
+/* As many descriptors as we may have: three a node, two a client. */
+static void raise_limit(struct net *n)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit))
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+	n->descriptors = limit.rlim_max;
+}
+
+static void make_children(struct net *n)
+{
+	const struct net_options *o = n->options;
+
+	n->child = must_calloc(o->nodes, sizeof(*n->child));
+	for (; n->children < o->nodes; n->children++) {
+		struct child *c = &n->child[n->children];
+
+		c->argv = router_words(o, &o->node[n->children]);
+		c->port.net = n;
+		c->port.end = (struct router_end){ .kind = ROUTER_NODE, .name = o->node[n->children].name };
+		router_add(&n->router, &c->port.end);
+	}
+}
+
+/* All of them, or none is left. */
+static void start_children(struct net *n)
+{
+	for (size_t i = 0; i < n->children; i++) {
+		struct child *c = &n->child[i];
+		int why = child_start(c);
+
+		if (!why)
+			continue;
+		warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
+		/* There is no such program; or there is, and a retry may help. */
+		n->status = why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM
+											     : EXIT_USAGE;
+		net_end(n);
+		return;
+	}
+}
+
+static void befall(struct router_end *e, const struct fault_order *o)
+{
+	(e->kind == ROUTER_TCP ? tcp_befall : child_befall)(e, o);
+}
+
+static void end_run(struct router *r, enum exit_status status)
+{
+	struct net *n = (struct net *)r;
+
+	if (n->status == EXIT_DONE)
+		n->status = status;
+	net_end(n);
+}
+
+static void on_show(void *owner)
+{
+	struct net *n = owner;
+
+	due_look(&n->router);
+	n->options->over.show(n->options->over.what, n->router.now_ns);
+}
+
+static struct net *open_net(const struct net_options *options)
+{
+	static const struct router_calls calls = {
+		.look = due_look, .put = port_put, .befall = befall, .refuse = child_refuse, .peer = peer_set, .end = end_run,
+	};
+	struct net *n = must_calloc(1, sizeof(*n));
+
+	n->options = options;
+	n->hold_bytes = options->queue_bytes_max / 2;
+	if (n->hold_bytes > NET_HOLD_BYTES)
+		n->hold_bytes = NET_HOLD_BYTES;
+	router_open(&n->router, options, &calls, false);
+	raise_limit(n);
+	open_loop(n);
+	if (options->tcps)
+		tcp_open(n);
+	client_listen(n);
+	make_children(n);
+	peer_open_all(n);
+	client_own(n);
+	return n;
+}
+
+static void free_net(struct net *n)
+{
+	for (size_t i = 0; i < n->children; i++) {
+		struct child *c = &n->child[i];
+
+		port_close(&c->port);
+		for (char **word = c->argv; *word; word++)
+			free(*word);
+		free(c->argv);
+	}
+	close_loop(n);
+	free(n->child);
+	peer_free_all(n);
+	free(n->listener);
+	free(n);
+}
+
+enum exit_status net_run(const struct net_options *options)
+{
+	struct net *n = open_net(options);
+	struct timer *show = NULL;
+	enum exit_status status;
+	int sig;
+
+	if (!n->ending) {
+		due_start(n);
+		start_children(n);
+		due_turn(n);            /* a file is read before the first turn ends */
+	}
+	if (options->over.show)
+		show = timer_new(&n->loop, SHOW_MS, SHOW_MS, on_show, n);
+	if (!n->ending || n->alive)
+		uv_run(&n->loop, UV_RUN_DEFAULT);
+	timer_free(show);
+	client_close_all(n);
+	port_turn(n);
+	tcp_close(n);
+	peer_close_all(n);
+	due_end(n);
+	/* Once a workload is over, nobody waits for what nodes still say to each other. */
+	if (options->workload)
+		n->router.lost[LOSS_DOWN] = n->lost_down;
+	bounds_tell(n);
+	status = router_close(&n->router, n->status);
+	sig = n->signal;
+	free_net(n);
+	if (options->over.judge)
+		status = options->over.judge(options->over.what, NULL, status);
+	if (sig) {
+		signal(sig, SIG_DFL);
+		raise(sig);
+	}
+	return status;
+}

@@ -1,0 +1,429 @@
+/*
+ * Peers: nodes elsewhere, each behind a connection that we make, and make again whenever it is lost, for ever.
+ *
+ * At the other end there is a netfault that listens there, or the node itself, behind socat(1) say.  Lines for the
+ * peer's name go out on its connection, and are lost while there is none.  What comes back is routed as
+ * what any node prints: the answers to our clients come this way.
+ *
+ *     looking up a host's name -> connecting -> up -> (lost) -> waiting, 50 ms to 1 s -> ...
+ *
+ * One that is forgotten may be in the midst of any of these, and may itself be who asks for it: it is out of everything at once, but its
+ * connection is closed at the end of the turn, and its memory freed when no lookup leads to it.
+ */
+#include "lib/netfault/realtime/inside.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+	WAIT_MS_MIN = 50, WAIT_MS_MAX = 1000,   /* from one attempt to the next */
+	ATTEMPT_MS = 2000,                      /* that one may take */
+	FIRST_MS = 500,                         /* that the first ones are waited for */
+};
+
+static void attempt(struct peer *);
+
+static void no_timer(struct peer *p)
+{
+	timer_free(p->timer);
+	p->timer = NULL;
+}
+
+/* --- Up and down --- */
+
+static void on_wait_over(void *owner)
+{
+	struct peer *p = owner;
+
+	no_timer(p);
+	attempt(p);
+}
+
+/* Has the last attempt been made at the last of its addresses? */
+static bool tried_all(const struct peer *p)
+{
+	return p->next == p->at;
+}
+
+static void wait_for_next(struct peer *p)
+{
+	no_timer(p);
+	p->timer = timer_new(&p->port.net->loop, tried_all(p) ? p->wait_ms : 0, 0, on_wait_over, p);
+	if (tried_all(p))
+		p->wait_ms = 2 * p->wait_ms < WAIT_MS_MAX ? 2 * p->wait_ms : WAIT_MS_MAX;
+}
+
+/* Told once, however many attempts fail. */
+static void failed(struct peer *p, const char *why)
+{
+	if (p->closed)
+		return;
+	if (!p->told)
+		warn("%s: cannot connect to '%s': %s", p->port.end.label, p->address.text, why);
+	p->told = true;
+	wait_for_next(p);
+}
+
+/* Lines would go round for ever. */
+static bool leads_here(const struct net *n, int fd)
+{
+	for (size_t i = 0; i < n->listeners; i++)
+		if (address_leads_to(fd, n->listener[i].watch->fd))
+			return true;
+	return false;
+}
+
+static void connected(struct peer *p, int fd)
+{
+	struct net *n = p->port.net;
+	int out;
+
+	if (leads_here(n, fd)) {
+		close(fd);
+		failed(p, "this netfault itself listens there");
+		return;
+	}
+	out = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	if (out < 0) {
+		int why = errno;
+
+		close(fd);
+		failed(p, strerror(why));
+		return;
+	}
+	if (p->told)
+		warn("%s: connected to '%s'", p->port.end.label, p->address.text);
+	p->told = false;
+	p->since_ms = uv_now(&n->loop);
+	p->port.end.up = true;
+	port_open(&p->port, n, fd, out);
+}
+
+static void count_unsent(const struct peer *p)
+{
+	const char *at = p->port.queue.at, *end = at + p->port.queue.len;
+
+	for (; at < end && (at = memchr(at, '\n', (size_t)(end - at))); at++)
+		p->port.net->router.lost[LOSS_DOWN]++;
+}
+
+/* Clients that were behind it may be elsewhere by now. */
+static void keep_own_name(struct peer *p)
+{
+	struct names *names = &p->port.net->router.names;
+	struct router_end *e = &p->port.end;
+
+	names_forget(names, e, 0);
+	if (!names_put(names, e->name, strlen(e->name), e))
+		assert(!"there was room for it");
+}
+
+void peer_lost(struct peer *p, int why)
+{
+	struct net *n = p->port.net;
+
+	if (!p->port.end.up)    /* its input and its output may both tell */
+		return;
+	p->port.end.up = false;
+	count_unsent(p);
+	port_close(&p->port);
+	p->port.broken = 0;
+	port_release_held(&p->port);
+	keep_own_name(p);
+	if (n->ending)
+		return;
+	if (uv_now(&n->loop) - p->since_ms >= WAIT_MS_MAX)
+		p->wait_ms = WAIT_MS_MIN;
+	warn("%s: the connection to '%s' is lost: %s", p->port.end.label, p->address.text,
+	     why ? strerror(why) : "it was closed there");
+	p->told = true;
+	router_down(&p->port.end, false);
+	wait_for_next(p);
+}
+
+/* --- Its end --- */
+
+/* The socket of an attempt, out of the loop; or closed. */
+static int take_socket(struct peer *p, bool keep)
+{
+	int fd = -1;
+
+	if (keep)
+		fd = fcntl(p->connecting->fd, F_DUPFD_CLOEXEC, 0);
+	watch_free(p->connecting);
+	p->connecting = NULL;
+	no_timer(p);
+	return fd;
+}
+
+static void free_peer(struct peer *p)
+{
+	free(p->at);
+	free(p->given);
+	free(p->name);
+	free(p);
+}
+
+static void free_forgotten(struct peer *p)
+{
+	if (p->looking || p->port.dirty)
+		return;
+	free(p->port.end.label);
+	free_peer(p);
+}
+
+/* No more attempts. */
+static void stop_trying(struct peer *p)
+{
+	p->closed = true;
+	if (p->connecting)
+		take_socket(p, false);
+	no_timer(p);
+	if (p->hosts)
+		uv_freeaddrinfo(p->hosts);
+	p->hosts = NULL;
+}
+
+static void forget(struct peer *p)
+{
+	struct net *n = p->port.net;
+	size_t i = 0;
+
+	if (p->port.end.up)
+		router_down(&p->port.end, false);
+	count_unsent(p);
+	router_remove_peer(&n->router, &p->port.end);
+	stop_trying(p);
+	while (n->peer[i] != p)
+		i++;
+	n->peers--;
+	memmove(&n->peer[i], &n->peer[i + 1], (n->peers - i) * sizeof(struct peer *));
+	p->port.end.up = false;
+	p->port.broken = ECONNABORTED;          /* nothing is read or written any more */
+	if (p->port.in)
+		watch_for(p->port.in, 0);
+	p->forgotten = true;
+	port_touch(&p->port);
+}
+
+void peer_turn(struct peer *p)
+{
+	struct net *n = p->port.net;
+
+	if (!p->forgotten) {
+		if (p->port.broken)
+			peer_lost(p, p->port.broken);
+		return;
+	}
+	names_forget(&n->router.names, &p->port.end, 0);
+	port_close(&p->port);
+	for (struct port *c = n->clients; c; c = c->next) {
+		if (c->held_by != &p->port)
+			continue;
+		c->held_by = NULL;
+		if (c->in)
+			watch_for(c->in, UV_READABLE);
+	}
+	free_forgotten(p);
+}
+
+/* --- An attempt --- */
+
+static void on_connected(void *owner)
+{
+	struct peer *p = owner;
+	int why = address_error(p->connecting->fd), fd = take_socket(p, !why);
+
+	if (!why && fd < 0)
+		why = errno;
+	if (why)
+		failed(p, strerror(why));
+	else
+		connected(p, fd);
+}
+
+static void on_too_long(void *owner)
+{
+	struct peer *p = owner;
+
+	take_socket(p, false);
+	failed(p, strerror(ETIMEDOUT));
+}
+
+/* A host may have several addresses: each attempt is made at the next one. */
+static void connect_to(struct peer *p)
+{
+	const struct addrinfo *host = p->hosts;
+	size_t hosts = 0;
+	int fd;
+
+	for (const struct addrinfo *at = p->hosts; at; at = at->ai_next)
+		hosts++;
+	for (size_t skip = hosts ? p->attempts++ % hosts : 0; skip; skip--)
+		host = host->ai_next;
+	fd = address_connect_begin(&p->address, host);
+	if (fd < 0) {
+		failed(p, strerror(errno));
+		return;
+	}
+	address_keep_alive(fd, true);
+	p->connecting = watch_new(&p->port.net->loop, fd, on_connected, p);
+	watch_for(p->connecting, UV_WRITABLE);
+	p->timer = timer_new(&p->port.net->loop, ATTEMPT_MS, 0, on_too_long, p);
+}
+
+static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *hosts)
+{
+	struct peer *p = lookup->data;
+
+	p->looking = false;
+	if (p->forgotten) {
+		uv_freeaddrinfo(hosts);
+		free_forgotten(p);
+		return;
+	}
+	if (p->hosts)
+		uv_freeaddrinfo(p->hosts);
+	p->hosts = hosts;
+	if (p->closed) {
+		uv_freeaddrinfo(p->hosts);
+		p->hosts = NULL;
+	} else if (status) {
+		failed(p, uv_strerror(status));
+	} else {
+		connect_to(p);
+	}
+}
+
+/* Those of a group one after the other.  They were looked at before. */
+static void take_next_address(struct peer *p)
+{
+	const char *why;
+
+	if (address_parse(&p->address, p->next, &why))
+		assert(!"it was right");
+	p->next += strlen(p->next) + 1;
+	if (!*p->next)
+		p->next = p->at;
+}
+
+/* A name is looked up each time: a host may have moved. */
+static void attempt(struct peer *p)
+{
+	struct addrinfo want = { .ai_socktype = SOCK_STREAM };
+	int rc;
+
+	take_next_address(p);
+	if (p->address.is_unix) {
+		connect_to(p);
+		return;
+	}
+	p->lookup.data = p;
+	rc = uv_getaddrinfo(&p->port.net->loop, &p->lookup, on_found, p->address.host, p->address.port, &want);
+	p->looking = !rc;
+	if (rc)
+		failed(p, uv_strerror(rc));
+}
+
+/* --- The beginning and the end --- */
+
+/* The address was looked at before. */
+static struct peer *peer_new(struct net *n, const struct net_peer *is)
+{
+	struct peer *p = must_calloc(1, sizeof(*p));
+	size_t len = strlen(is->address);
+
+	p->name = must_strdup(is->name);
+	p->given = must_strdup(is->address);
+	p->next = p->at = must_calloc(1, len + 2);
+	memcpy(p->at, is->address, len);
+	for (char *comma = p->at; is->group && (comma = strchr(comma, ',')); comma++)
+		*comma = '\0';
+	p->wait_ms = WAIT_MS_MIN;
+	p->port.net = n;
+	p->port.end = (struct router_end){ .kind = ROUTER_PEER, .name = p->name, .group = is->group };
+	return n->peer[n->peers++] = p;
+}
+
+const char *peer_set(struct router *r, const struct net_peer *is)
+{
+	struct net *n = (struct net *)r;
+	struct peer *p = NULL;
+
+	for (size_t i = 0; i < n->peers; i++)
+		if (!strcmp(n->peer[i]->name, is->name))
+			p = n->peer[i];
+	if (p ? is->address && p->port.end.group == is->group && !strcmp(p->given, is->address) : !is->address)
+		return NULL;
+	if (!p && n->peers == NET_PEERS_MAX)
+		return "there are 1023 peers already";
+	if (p)
+		forget(p);
+	if (!is->address)
+		return NULL;
+	p = peer_new(n, is);
+	if (!router_add_peer(r, &p->port.end)) {
+		n->peers--;
+		free_peer(p);
+		return "there are too many names";
+	}
+	attempt(p);
+	return NULL;
+}
+
+/* Is some first attempt under way? */
+static bool trying(const struct net *n)
+{
+	for (size_t i = 0; i < n->peers; i++)
+		if (n->peer[i]->looking || n->peer[i]->connecting || (!n->peer[i]->port.end.up && !tried_all(n->peer[i])))
+			return true;
+	return false;
+}
+
+static void on_first_over(void *owner)
+{
+	*(bool *)owner = true;
+}
+
+void peer_open_all(struct net *n)
+{
+	bool over = false;
+	struct timer *timer;
+
+	n->peer = must_calloc(NET_PEERS_MAX, sizeof(struct peer *));
+	for (size_t i = 0; i < n->options->peers; i++)
+		router_add(&n->router, &peer_new(n, &n->options->peer[i])->port.end);
+	if (!n->peers)
+		return;
+	for (size_t i = 0; i < n->peers; i++)
+		attempt(n->peer[i]);
+	timer = timer_new(&n->loop, FIRST_MS, 0, on_first_over, &over);
+	while (trying(n) && !over && !n->signal)
+		uv_run(&n->loop, UV_RUN_ONCE);
+	timer_free(timer);
+}
+
+void peer_close_all(struct net *n)
+{
+	for (size_t i = 0; i < n->peers; i++) {
+		struct peer *p = n->peer[i];
+
+		if (p->port.end.up)
+			port_flush(&p->port, false);
+		stop_trying(p);
+		port_close(&p->port);
+	}
+}
+
+void peer_free_all(struct net *n)
+{
+	while (n->peers)
+		free_peer(n->peer[--n->peers]);
+	free(n->peer);
+}

@@ -1,0 +1,119 @@
+/* router: see router.h.  What may be said by the connection that a line came by (door.h). */
+#include "lib/netfault/router/net_message.h"
+#include "lib/netfault/router/router.h"
+
+enum door_name router_whose(const struct router_end *owner, struct wire_text name)
+{
+	if (owner && router_owns(owner, name))
+		return owner->kind == ROUTER_PEER ? DOOR_PEER : DOOR_NODE;
+	return router_is(name, "net") ? DOOR_NET : router_is(name, "*") ? DOOR_ANYONE : DOOR_CLIENT;
+}
+
+enum door_name router_speaker(const struct router_end *from, enum door_name src_is, enum door_name dest_is)
+{
+	return from->group && dest_is == DOOR_CLIENT && src_is != DOOR_NET ? DOOR_PEER : src_is;
+}
+
+/* By its own connection, whatever name it has used. */
+static void answer(struct router_end *from, const struct wire_line *line, enum wire_code code, const char *text)
+{
+	struct router *r = from->router;
+
+	net_message_error(&r->line, line->src, line->msg_id.json, code, text);
+	(void)router_put(r, NULL, from, NULL, r->line.at, r->line.len - 1);
+}
+
+static void refuse(struct router_end *from, const struct wire_line *line, enum door_why why)
+{
+	struct router *r = from->router;
+
+	bool answered = line->msg_id.kind != WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT;
+
+	if (answered)
+		answer(from, line, WIRE_NOT_SUPPORTED, door_text(why));
+	else
+		r->lost[LOSS_REFUSED]++;
+	/* A node does not read such an answer: somebody has given its host the wrong one of our addresses. */
+	if (answered && why != DOOR_OF_NODE)
+		return;
+	if (!r->told_refused[why])
+		router_warn(r, "%s: line %ju is refused: %s", from->label, (uintmax_t)from->lines, door_text(why));
+	r->told_refused[why] = true;
+}
+
+/* As many names as a line of a terminal has room for. */
+enum { NAMED_MAX = 8 };
+
+static void put_name(struct buf *b, size_t i, size_t count, const char *name)
+{
+	if (count <= NAMED_MAX)
+		buf_printf(b, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", name);
+}
+
+static void put_nodes(struct buf *b, const struct router *r)
+{
+	buf_puts(b, r->nodes && r->nodes <= NAMED_MAX ? ", only " : "");
+	for (size_t i = 0; i < r->nodes; i++)
+		put_name(b, i, r->nodes, r->listed[i]->name);
+}
+
+/* Where "*" is unclear there is nothing else: those here, and those elsewhere. */
+static void put_groups(struct buf *b, const struct router *r)
+{
+	size_t here = r->options->groups, count = here + r->nodes - r->here;
+
+	buf_puts(b, count <= NAMED_MAX ? ": " : "");
+	for (size_t i = 0; i < count; i++)
+		put_name(b, i, count, i < here ? r->group[i].end.name : r->node[r->here + i - here]->name);
+}
+
+/* What is only late for a client that has left is no question; nor is stdin answered, whose lines are often made by a program. */
+bool router_asks_nobody(struct router_end *from, const char *text, size_t len, struct wire_text dest)
+{
+	struct wire_line line;
+	struct buf why = { 0 };
+
+	if (from->kind != ROUTER_CLIENT || !from->door || names_has_left(&from->router->names, dest.p, dest.len) ||
+	    wire_parse(&line, text, len) || line.msg_id.kind == WIRE_ABSENT || line.in_reply_to.kind != WIRE_ABSENT)
+		return false;
+	if (from->router->unclear && router_is(dest, "*")) {
+		buf_puts(&why, "this leads to several groups, and the request names none");
+		put_groups(&why, from->router);
+	} else {
+		buf_printf(&why, "there is no node '%.*s'", (int)dest.len, dest.p);
+		put_nodes(&why, from->router);
+	}
+	buf_putc(&why, '\0');
+	answer(from, &line, WIRE_NO_NODE, why.at);
+	buf_release(&why);
+	return true;
+}
+
+bool router_lets_in(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)
+{
+	const struct names *names = &from->router->names;
+	enum door_name dest_is = router_whose(names_find(names, dest.p, dest.len), dest);
+	const struct door_line l = {
+		.text = line, .len = len, .src = src, .dest = dest,
+		.src_is = router_speaker(from, router_whose(names_find(names, src.p, src.len), src), dest_is),
+		.dest_is = dest_is,
+	};
+	struct wire_line parsed;
+	enum door_why why;
+
+	if (door_is_sure(from->door, &l))
+		return true;
+	if (!wire_parse(&parsed, line, len)) {
+		why = door_refuses(from->door, &l, &parsed);
+		if (why == DOOR_TO_CLIENT && !names_find(names, dest.p, dest.len) && router_asks_nobody(from, line, len, dest))
+			return false;
+		if (why)
+			refuse(from, &parsed, why);
+		return !why;
+	}
+	if (parsed.src.p && parsed.msg_id.kind != WIRE_ABSENT)
+		answer(from, &parsed, WIRE_MALFORMED, parsed.error);
+	else
+		router_wrong(from, parsed.error);
+	return false;
+}

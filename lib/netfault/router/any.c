@@ -1,0 +1,95 @@
+/*
+ * router: see router.h.  Who takes what is for anyone: a line for "*", or for the name of a group.
+ *
+ * Somebody gets all of it as long as he runs and serves: for "*" each client has a node of its own, and a group has one for all.
+ */
+#include "lib/netfault/router/router.h"
+
+#include <string.h>
+
+enum { KEEP_BYTES = 1 << 16 };
+
+/* Is it error 11: the node cannot serve now, and another one may? */
+static bool declines(const struct router *r, const char *line, size_t len, const char *dest_end)
+{
+	const char *type = router_type_at(line, len, dest_end);
+	struct wire_line parsed;
+	struct wire_value value[2];
+	uint64_t code;
+
+	if (type && *type != 'e' && *type != '\\')
+		return false;
+	if (!memmem(line, len, "\"error\"", 7) || wire_parse(&parsed, line, len) || !router_is(parsed.type, "error"))
+		return false;
+	wire_line_body(r->error_names, &parsed, value);
+	return wire_u64(&value[0], &code) && code == WIRE_UNAVAILABLE;
+}
+
+/* --- Who --- */
+
+/* `p`, or another node that runs; one that began outside of the cluster, and may not have joined it, where there is no other. */
+static struct router_end *one_of(struct router_group *g, struct router_end *p)
+{
+	size_t count = g->count;
+
+	if (!count)
+		return p;
+	for (size_t i = 0; i < 2 * count && !(p && p->up && (!p->outside || i >= count)); i++)
+		p = g->node[g->next++ % count];
+	return p;
+}
+
+struct router_end *router_serving(struct router_end *to)
+{
+	struct router_group *g = (struct router_group *)to;
+
+	return to->kind == ROUTER_GROUP ? g->serves = one_of(g, g->serves) : to;
+}
+
+struct router_end *router_anyone(struct router_end *client)
+{
+	struct router *r = client->router;
+
+	client->preferred = one_of(&r->single, client->preferred);
+	if (client->preferred && client->preferred->up)
+		return client->preferred;
+	if (r->any && router_serving(r->any)->up)
+		return router_serving(r->any);
+	/* With nodes of our own it would come back from a host whose nodes are down, too. */
+	for (size_t i = r->here; i < r->nodes && !r->single.count; i++)
+		if (r->node[i]->up && !r->node[i]->group)
+			return r->node[i];
+	r->lost[LOSS_DOWN]++;
+	return NULL;
+}
+
+void router_declined(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
+{
+	struct router_end **at = client->preferred == by ? &client->preferred : &by->in->serves;
+
+	if (!declines(client->router, line, len, dest_end))
+		return;
+	/* Where others ask too, the next may be the same. */
+	for (int i = 0; i < 2 && *at == by; i++)
+		*at = one_of(by->in, NULL);
+}
+
+/* --- What --- */
+
+const char *router_for_any(struct router *r, const char *line, size_t *len, struct wire_text dest)
+{
+	struct buf *b = &r->for_any;
+	const char *end = line + *len, *rest = dest.p + dest.len;
+	struct wire_line parsed;
+
+	buf_clear(b, KEEP_BYTES);
+	if (dest.p > line && dest.p < end) {
+		buf_add(b, line, (size_t)(dest.p - line));
+		buf_putc(b, '*');
+		buf_add(b, rest, (size_t)(end + 1 - rest));
+	} else if (!wire_parse(&parsed, line, *len)) {  /* dest had an escape */
+		router_readdress(b, parsed.src, router_text("*"), parsed.body);
+	}
+	*len = b->len - 1;
+	return b->at;
+}

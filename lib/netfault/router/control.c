@@ -1,0 +1,417 @@
+/*
+ * router: see router.h.  What happens to processes, and the messages of `net`: what it tells nodes, and what clients ask of it
+ * (net_message.h).
+ */
+#include "lib/base/err.h"
+#include "lib/netfault/maelstrom/maelstrom.h"
+#include "lib/base/address.h"
+#include "lib/netfault/router/net_message.h"
+#include "lib/netfault/router/router.h"
+#include "lib/format/plan/plan.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+/* A client that asked for a crash or a restart of one or more nodes. */
+struct router_asker {
+	struct buf src, msg_id;         /* msg_id: empty where it wants no answer */
+	size_t left;                    /* nodes that are not down, or up again, yet */
+	bool restart;
+	int why;                        /* errno of one that could not be started */
+};
+
+/* --- To nodes --- */
+
+/* The line made. */
+static void say_from(struct router_end *to, struct wire_text src, struct wire_text dest)
+{
+	struct router *r = to->router;
+	struct traffic_link *link = router_trace(r, src, dest, r->line.at, r->line.len - 1);
+
+	(void)router_put(r, link, to, NULL, r->line.at, r->line.len - 1);
+}
+
+static void say(struct router_end *to, struct wire_text dest)
+{
+	say_from(to, router_text("net"), dest);
+}
+
+void router_started(struct router_end *e)
+{
+	struct router *r = e->router;
+
+	router_look(r);
+	e->hinted_ns = FAULT_NEVER;
+	if (r->faults.trace)
+		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
+	net_message_init(&r->line, router_init_from(r), e, !r->options->maelstrom && e->begun && (r->nodes > r->here || r->options->peers));
+	say_from(e, router_text(router_init_from(r)), router_text(e->name));
+	if (r->options->maelstrom)
+		router_await_init(e);
+}
+
+void router_ended(struct router_end *e, int status, bool asked)
+{
+	struct router *r = e->router;
+
+	router_look(r);
+	if (!asked && !r->options->restart && !e->ready)
+		router_no_init(e, "ended before it answered its init");
+	else if (!asked && !r->options->restart && r->options->workload)
+		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
+	router_is_ready(e);
+	if (!asked || (WIFEXITED(status) && WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != 128 + SIGTERM))
+		router_ended_itself(e, status);
+	if (r->faults.trace)
+		trace_death(traffic_trace(r->faults.traffic), r->now_ns, e->name, status, asked);
+}
+
+void router_down(struct router_end *gone, bool everywhere)
+{
+	struct router *r = gone->router;
+
+	for (size_t i = 0; i < r->nodes && !r->options->no_hints && gone->in; i++) {
+		struct router_end *e = r->listed[i];
+
+		if (!e->up || e == gone || e->in != gone->in || (e->kind == ROUTER_PEER && !everywhere))
+			continue;
+		net_message_peer_down(&r->line, e->name, gone->name);
+		say(e, router_text(e->name));
+		if (e->hinted_ns == FAULT_NEVER)
+			e->hinted_ns = r->now_ns;
+	}
+}
+
+/* --- Faults --- */
+
+/* What befalls may lead to no further order: `out` stays valid. */
+static void carry_out(struct router *r, const struct fault_out *out)
+{
+	for (size_t i = 0; i < out->count; i++) {
+		const struct fault_order *o = &out->orders[i];
+		const char *name = o->nodes;
+		size_t len;
+
+		if (o->kind < FAULT_ORDER_CRASH || o->kind > FAULT_ORDER_SKEW || !name)
+			continue;               /* the network's own, and done */
+		for (; *name; name += len + (name[len] != '\0')) {
+			struct router_end *e = names_find(&r->names, name, len = strcspn(name, ",|"));
+
+			if (!e || (e->kind != ROUTER_NODE && e->kind != ROUTER_TCP))
+				continue;
+			if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
+				router_hold_init(e, o->kind == FAULT_ORDER_PAUSE);
+			r->calls->befall(e, o);
+		}
+	}
+}
+
+/* As with Maelstrom, nodes are there before their faults begin. */
+uint64_t router_faults_due(const struct router *r)
+{
+	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : traffic_deadline(r->faults.traffic);
+}
+
+void router_faults(struct router *r)
+{
+	struct fault_out out;
+
+	traffic_advance(r->faults.traffic, r->now_ns, &out);
+	carry_out(r, &out);
+}
+
+/* NULL, and the id that the fault has got, or 0; or why it cannot be. */
+static const char *order_fault(struct router *r, const struct fault_order *o, uint64_t *id)
+{
+	struct fault_out out;
+	const char *why;
+
+	*id = 0;
+	if (r->calls->replayed && r->faults.replay)
+		return r->calls->replayed(r, o->kind, id) ? NULL : "the replayed trace has no such fault at this time";
+	router_look(r);
+	why = traffic_order(r->faults.traffic, r->now_ns, o, &out);
+	if (why)
+		return why;
+	for (size_t i = 0; i < out.count; i++)
+		if (!out.orders[i].ends && out.orders[i].kind == o->kind)
+			*id = out.orders[i].id;
+	carry_out(r, &out);
+	return NULL;
+}
+
+void router_order(struct router *r, const struct fault_order *o)
+{
+	struct fault_out out;
+
+	router_look(r);
+	if (!traffic_order(r->faults.traffic, r->now_ns, o, &out))
+		carry_out(r, &out);
+}
+
+/* --- To clients --- */
+
+/* The line made goes to where the name was used last. */
+static void answer(struct router *r, struct wire_text src)
+{
+	struct router_end *to = names_find(&r->names, src.p, src.len);
+
+	if (!to || to->kind != ROUTER_CLIENT)
+		return;
+	to->answered++;
+	say(to, src);
+}
+
+static void answer_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code, const char *text)
+{
+	if (!msg_id.len)
+		return;
+	net_message_error(&r->line, src, msg_id, code, text);
+	answer(r, src);
+}
+
+void router_unserved(struct router *r, const char *group, const char *text, size_t len)
+{
+	char why[WIRE_NAME_BYTES_MAX + sizeof("no node of '' can be reached")];
+	struct wire_line line;
+
+	if (wire_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
+		return;
+	snprintf(why, sizeof(why), "no node of '%s' can be reached", group);
+	answer_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
+}
+
+static void nodes(struct router *r, const struct wire_line *line)
+{
+	net_message_nodes(&r->line, line, r);
+	answer(r, line->src);
+}
+
+static void links(struct router *r, const struct wire_line *line)
+{
+	const struct fault_net *faults = traffic_faults(r->faults.traffic);
+	struct fault_out out;
+
+	router_look(r);
+	fault_net_in_force(faults, r->now_ns, &out);
+	net_message_links(&r->line, line, r->options, faults, &out);
+	answer(r, line->src);
+}
+
+/* --- Crash and restart --- */
+
+struct router_asker *router_wait(struct router *r)
+{
+	if (r->asker)
+		r->asker->left++;
+	return r->asker;
+}
+
+void router_waited(struct router *r, struct router_asker *a, int why)
+{
+	struct wire_text src, msg_id;
+
+	if (!a)
+		return;
+	if (why)
+		a->why = why;
+	if (--a->left)
+		return;
+	src = (struct wire_text){ a->src.at, a->src.len };
+	msg_id = (struct wire_text){ a->msg_id.at, a->msg_id.len };
+	if (a->why) {
+		answer_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
+	} else if (msg_id.len) {
+		net_message_ok(&r->line, router_text(a->restart ? "restart" : "crash"), src, msg_id, 0);
+		answer(r, src);
+	}
+	buf_release(&a->src);
+	buf_release(&a->msg_id);
+	free(a);
+}
+
+/* Answered when all the nodes are down, or up again; NULL, or why it cannot be. */
+static const char *kill_nodes(struct router *r, const struct wire_line *line, const struct fault_order *o)
+{
+	struct router_asker *a = must_calloc(1, sizeof(*a));
+	const char *why;
+	uint64_t id;
+
+	a->restart = o->kind == FAULT_ORDER_RESTART;
+	a->left = 1;                    /* until all were told */
+	buf_add(&a->src, line->src.p, line->src.len);
+	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);
+	r->asker = a;
+	why = order_fault(r, o, &id);
+	r->asker = NULL;
+	if (why)
+		buf_release(&a->msg_id);        /* it is answered with that instead */
+	router_waited(r, a, 0);
+	return why;
+}
+
+/* --- Nodes elsewhere, which come and go --- */
+
+/* NULL, or why not. */
+static const char *set_peer(struct router *r, const struct net_peer *is, enum wire_code *code)
+{
+	const struct router_end *was = names_find(&r->names, is->name, strlen(is->name));
+	const char *why;
+
+	*code = WIRE_PRECONDITION;
+	if (was && was->kind == ROUTER_NODE)
+		return "that node runs here";
+	if (was && was->kind == ROUTER_GROUP)
+		return "that group runs here";
+	if (was && was->kind == ROUTER_SERVICE)
+		return "that service is here";
+	if (was && was->kind == ROUTER_CLIENT)
+		was = NULL;             /* it spoke before we were told of it */
+	why = r->calls->peer(r, is);
+	if (why || !r->faults.trace || !was == !is->address)
+		return why;
+	router_look(r);
+	trace_peer(traffic_trace(r->faults.traffic), r->now_ns, is->name, !is->address);
+	return NULL;
+}
+
+static const char *read_peer(struct router *r, const struct wire_line *line, enum wire_code *code)
+{
+	static const char *const members[] = { "node", "address", "group", NULL };
+	struct wire_names *names = wire_names_new(members);
+	bool forget = router_is(line->type, "forget");
+	char name[WIRE_NAME_BYTES_MAX + 1], text[ADDRESS_LIST_BYTES_MAX + 1];
+	struct wire_value value[3];
+	struct net_peer is = { .name = name };
+	struct address address;
+	const char *why;
+
+	wire_line_body(names, line, value);
+	wire_names_free(names);
+	*code = r->calls->peer ? WIRE_MALFORMED : WIRE_NOT_SUPPORTED;
+	if (!r->calls->peer)
+		return "in virtual time the network stays as it began";
+	if (!wire_string(&value[0], name, WIRE_NAME_BYTES_MAX))
+		return "node has to be a name";
+	why = names_wrong(name);
+	if (why)
+		return why;
+	if (forget)
+		return set_peer(r, &is, code);
+	is.group = wire_true(&value[2]);
+	if (!wire_string(&value[1], text, is.group ? ADDRESS_LIST_BYTES_MAX : ADDRESS_BYTES_MAX))
+		return "address has to be unix:PATH or tcp:HOST:PORT";
+	is.address = text;
+	why = is.group ? address_list_wrong(text) : address_parse(&address, text, &why) ? why : NULL;
+	return why ? why : set_peer(r, &is, code);
+}
+
+static void peer(struct router *r, const struct wire_line *line)
+{
+	enum wire_code code;
+	const char *why = read_peer(r, line, &code);
+
+	if (why) {
+		answer_error(r, line->src, line->msg_id.json, code, why);
+	} else if (line->msg_id.json.len) {
+		net_message_ok(&r->line, line->type, line->src, line->msg_id.json, 0);
+		answer(r, line->src);
+	}
+}
+
+/* --- What clients ask --- */
+
+static bool kills(const struct fault_order *o)
+{
+	return o->kind == FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_RESTART;
+}
+
+/* Of a crash or restart of a single node: why it is refused; NULL: it is not. */
+static const char *refused(const struct router *r, const struct fault_order *o)
+{
+	const struct router_end *e = names_find(&r->names, o->nodes, strlen(o->nodes));
+
+	return e && e->kind == ROUTER_NODE ? r->calls->refuse(e, o->kind) : NULL;
+}
+
+static void order(struct router *r, const struct wire_line *line)
+{
+	struct wire_text src = line->src, msg_id = line->msg_id.json;
+	struct fault_order o;
+	struct plan_error error;
+	const char *why;
+	uint64_t id;
+
+	if (plan_parse(&o, line->body.p, line->body.len, true, &error)) {
+		answer_error(r, src, msg_id, WIRE_MALFORMED, error.why);
+		return;
+	}
+	if (kills(&o) && (why = refused(r, &o))) {
+		answer_error(r, src, msg_id, WIRE_PRECONDITION, why);
+		fault_order_release(&o);
+		return;
+	}
+	why = kills(&o) ? kill_nodes(r, line, &o) : order_fault(r, &o, &id);
+	if (why) {
+		/* A heal that was understood can fail only because its fault is over, or never was. */
+		answer_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
+	} else if (!kills(&o) && msg_id.len) {
+		net_message_ok(&r->line, line->type, src, msg_id, id);
+		answer(r, src);
+	}
+	fault_order_release(&o);
+}
+
+static void from_client(struct router_end *from, const struct wire_line *line)
+{
+	struct router *r = from->router;
+	bool wants = line->msg_id.json.len;
+
+	from->asked += wants;
+	if (plan_type(line->type.p, line->type.len))
+		order(r, line);
+	else if (router_is(line->type, "peer") || router_is(line->type, "forget"))
+		peer(r, line);
+	else if (router_is(line->type, "nodes") && wants)
+		nodes(r, line);
+	else if (router_is(line->type, "links") && wants)
+		links(r, line);
+	else
+		answer_error(r, line->src, line->msg_id.json, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
+}
+
+static void from_node(struct router_end *from, const struct wire_line *line)
+{
+	char text[256];
+	const char *why = net_message_init_error(from->router->error_names, line, text, sizeof(text));
+
+	from->begun |= router_is(line->type, "init_ok");
+	if (router_is(line->type, "init_ok")) {
+		router_is_ready(from);
+		if (from->router->options->workload)
+			maelstrom_begun(from->router->options->workload, from->router->now_ns, from->name);
+	}
+	if (!why)
+		return;
+	router_warn(from->router, "%s answers init with an error: %s", from->label, why);
+	from->router->told_maelstrom = true;    /* it would be no news */
+	router_no_init(from, "answered its init with an error");
+}
+
+void router_obey(struct router_end *from, const char *text, size_t len)
+{
+	struct wire_line line;
+
+	if (!wire_parse(&line, text, len)) {
+		if (from->kind == ROUTER_NODE)
+			from_node(from, &line);
+		else
+			from_client(from, &line);
+	} else if (from->kind != ROUTER_NODE && line.src.p) {
+		from->asked += line.msg_id.json.len > 0;
+		answer_error(from->router, line.src, line.msg_id.json, WIRE_MALFORMED, line.error);
+	}
+}

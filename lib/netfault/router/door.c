@@ -1,0 +1,326 @@
+/* door: see door.h */
+#include "lib/netfault/router/door.h"
+
+#include <assert.h>
+#include <string.h>
+#include <strings.h>
+
+/* --- Types --- */
+
+struct type { const char *name; size_t len; enum door_type is; };
+
+#define TYPE(name, is) { name, sizeof(name) - 1, is }
+
+/* What is not in it is a request that some program may know. */
+static const struct type types[] = {
+	TYPE("init", DOOR_INIT), TYPE("join", DOOR_CHANGE), TYPE("nack", DOOR_BETWEEN), TYPE("sync", DOOR_BETWEEN),
+	TYPE("tick", DOOR_BETWEEN),
+	TYPE("error", DOOR_BETWEEN), TYPE("hello", DOOR_BETWEEN), TYPE("leave", DOOR_CHANGE),
+	TYPE("accept", DOOR_BETWEEN), TYPE("backup", DOOR_CHANGE), TYPE("chosen", DOOR_BETWEEN), TYPE("status", DOOR_STATUS),
+	TYPE("catchup", DOOR_BETWEEN), TYPE("forward", DOOR_BETWEEN), TYPE("prepare", DOOR_BETWEEN), TYPE("promise", DOOR_BETWEEN),
+	TYPE("sync_ok", DOOR_BETWEEN),
+	TYPE("accepted", DOOR_BETWEEN), TYPE("hello_ok", DOOR_BETWEEN), TYPE("snapshot", DOOR_CHANGE), TYPE("transfer", DOOR_CHANGE),
+	TYPE("flushing", DOOR_BETWEEN), TYPE("identity", DOOR_BETWEEN),
+	TYPE("peer_down", DOOR_BETWEEN), TYPE("long_line", DOOR_BETWEEN),
+	TYPE("forward_ok", DOOR_BETWEEN),
+	TYPE("prepare_now", DOOR_BETWEEN), TYPE("timeout_now", DOOR_BETWEEN),
+	TYPE("request_vote", DOOR_BETWEEN),
+	TYPE("chosen_values", DOOR_BETWEEN),
+	TYPE("append_entries", DOOR_BETWEEN),
+	TYPE("request_vote_ok", DOOR_BETWEEN),
+	TYPE("install_snapshot", DOOR_BETWEEN),
+	TYPE("append_entries_ok", DOOR_BETWEEN),
+	TYPE("install_snapshot_ok", DOOR_BETWEEN),
+};
+
+enum { TYPES = sizeof(types) / sizeof(*types), LENGTHS = 32 };
+
+/* Of each length, the first letters of types that have it: most requests are none of these. */
+static uint32_t first_letters[LENGTHS];
+
+static inline uint32_t letter_bit(char c)
+{
+	return UINT32_C(1) << (c & 31);
+}
+
+__attribute__((constructor))
+static void note_first_letters(void)
+{
+	for (size_t i = 0; i < TYPES; i++)
+		first_letters[types[i].len] |= letter_bit(*types[i].name);
+}
+
+enum door_type door_type(struct wire_text type)
+{
+	if (!type.len || type.len >= LENGTHS || !(first_letters[type.len] & letter_bit(*type.p)))
+		return DOOR_REQUEST;
+	for (size_t i = 0; i < TYPES; i++)
+		if (types[i].len == type.len && !memcmp(types[i].name, type.p, type.len))
+			return types[i].is;
+	return DOOR_REQUEST;
+}
+
+/* --- At a glance --- */
+
+enum { BLOCK = 16, WORD = 4 };          /* bytes looked at together; the longest word that is looked for */
+
+typedef unsigned char block __attribute__((vector_size(BLOCK)));
+
+/* What could be read as a member src, type or in_reply_to, or as the type init: by a piece of it, in any case. */
+enum { SRC = 1, TYPE = 2, REPLY = 4, INIT = 8, PAIRS = 16 };   /* PAIRS: two letters of the first three, which is quicker */
+
+static inline block load(const char *p)
+{
+	block b;
+
+	memcpy(&b, p, sizeof(b));
+	return b | 0x20;
+}
+
+static inline block find(const char *p, unsigned words)
+{
+	block a = load(p), b = load(p + 1), c, found = { 0 };
+
+	if (words & PAIRS)
+		return ((block)(a == 'r') & (block)(b == 'c')) | ((block)(a == 'y') & (block)(b == 'p')) |
+		       ((block)(a == 'l') & (block)(b == 'y'));
+	c = load(p + 2);
+	/* Some take U+017F for an s: its last byte. */
+	if (words & SRC)
+		found |= (block)((a == 's') | (a == (0xbf | 0x20))) & (block)(b == 'r') & (block)(c == 'c');
+	if (words & TYPE)
+		found |= (block)(a == 'y') & (block)(b == 'p') & (block)(c == 'e');
+	if (words & REPLY)
+		found |= (block)(a == 'p') & (block)(b == 'l') & (block)(c == 'y');
+	if (words & INIT)
+		found |= (block)(a == 'i') & (block)(b == 'n') & (block)(c == 'i') & (block)(load(p + 3) == 't');
+	return found;
+}
+
+/* Is one of the words in the text? */
+__attribute__((always_inline))
+static inline bool has_word(const char *p, const char *end, unsigned words)
+{
+	enum { STEP = BLOCK + WORD - 1 };
+	char few[STEP] = { 0 };
+	block found;
+	uint64_t half[2];
+
+	if (end - p < STEP) {
+		memcpy(few, p, (size_t)(end - p));
+		p = few;
+		end = few + STEP;
+	}
+	/* The last one overlaps: it ends where the text does. */
+	found = find(end - STEP, words);
+	for (; end - p > STEP; p += BLOCK)
+		found |= find(p, words);
+	memcpy(half, &found, sizeof(half));
+	return half[0] | half[1];
+}
+
+/* Could the escape behind the backslash be a letter of these words, for whoever takes more than JSON has, too? */
+static bool is_letter(const char *p, const char *end)
+{
+	if (p == end || *p != 'u')
+		return p == end || !memchr("\"\\/bfnrt", *p, 8);
+	if (end - p < 5)
+		return true;
+	return memcmp(p + 1, "00", 2) ? !strncasecmp(p + 1, "017f", 4) : p[3] < '8';
+}
+
+static bool has_letter(const char *p, const char *end)
+{
+	while ((p = memchr(p, '\\', (size_t)(end - p)))) {
+		if (is_letter(p + 1, end))
+			return true;
+		p += 2;
+	}
+	return false;
+}
+
+/* A request as programs write it: `{"src":"S","dest":"D","body":{"type":"T",`; the text behind its type, or NULL. */
+static const char *behind_head(const struct door_line *l, struct wire_text *type)
+{
+	static const char body[] = "\",\"body\":{\"type\":\"";
+	const char *end = l->text + l->len, *p = l->dest.p + l->dest.len, *quote;
+
+	/* Where nothing but the names of the members has room, they are these. */
+	if (l->src.p != l->text + strlen("{\"src\":\"") || l->dest.p != l->src.p + l->src.len + strlen("\",\"dest\":\"") ||
+	    (size_t)(end - p) <= strlen(body) || memcmp(p, body, strlen(body)) != 0)
+		return NULL;
+	p += strlen(body);
+	quote = memchr(p, '"', (size_t)(end - p));
+	if (!quote || (quote[1] != ',' && quote[1] != '}'))
+		return NULL;
+	*type = (struct wire_text){ p, (size_t)(quote - p) };
+	return p;
+}
+
+bool door_is_quiet(enum door door, const char *text, size_t len)
+{
+	/* A request is looked at for all that could be a type, and so needs no look for this one. */
+	return !has_letter(text, text + len) && (door == DOOR_CLIENTS || !has_word(text, text + len, INIT));
+}
+
+static bool is_sure_request(const struct door_line *l)
+{
+	struct wire_text type;
+	const char *rest;
+
+	if (l->src_is != DOOR_CLIENT || l->dest_is == DOOR_CLIENT || l->dest_is == DOOR_NET)
+		return false;
+	rest = behind_head(l, &type);
+	return rest && door_type(type) <= DOOR_STATUS &&
+	       (!has_word(rest, l->text + l->len, PAIRS) || !has_word(rest, l->text + l->len, SRC | TYPE | REPLY));
+}
+
+static bool is_sure_of_peers(const struct door_line *l)
+{
+	struct wire_text type;
+	const char *rest;
+
+	if ((l->src_is != DOOR_CLIENT && l->src_is != DOOR_PEER) || l->dest_is == DOOR_NET)
+		return false;
+	rest = behind_head(l, &type);
+	return rest && !has_word(rest, l->text + l->len, SRC);
+}
+
+bool door_is_sure(enum door door, const struct door_line *l)
+{
+	if (!l->quiet && !door_is_quiet(door, l->text, l->len))
+		return false;
+	return door == DOOR_ALL || (door == DOOR_CLIENTS && is_sure_request(l)) || (door == DOOR_PEERS && is_sure_of_peers(l));
+}
+
+/* --- Of a line that was parsed --- */
+
+enum likeness { OTHER, ALIKE, SAME };   /* ALIKE: and yet some program would take it for that */
+
+static enum likeness compare(struct wire_text name, const char *ours)
+{
+	struct wire_value quoted = { WIRE_STRING, { name.p - 1, name.len + 2 }, memchr(name.p, '\\', name.len) };
+	char text[6 * WIRE_NAME_BYTES_MAX + 3], *p = text;
+	size_t len;
+
+	if (quoted.json.len > sizeof(text))
+		return OTHER;
+	len = wire_decode(&quoted, text);
+	if (len == strlen(ours) && !memcmp(text, ours, len))
+		return SAME;
+	if (len > 2 && !memcmp(text, "\xc5\xbf", 2)) {
+		*++p = 's';
+		len--;
+	}
+	return len == strlen(ours) && !strncasecmp(p, ours, len) ? ALIKE : OTHER;
+}
+
+/* Has it a member like one of the names? */
+static bool is_unclear(struct wire_text object, const char *const names[2])
+{
+	struct wire_text name;
+	struct wire_value value;
+	struct wire_walk walk;
+
+	for (bool more = wire_walk_object(&walk, object); more && wire_walk_member(&walk, &name, &value);)
+		if (compare(name, names[0]) == ALIKE || compare(name, names[1]) == ALIKE)
+			return true;
+	return false;
+}
+
+/* Is it an init, for anybody?  `inside`: of a body, else of a line. */
+static bool is_init(struct wire_text object, bool inside)
+{
+	struct wire_text name;
+	struct wire_value value;
+	struct wire_walk walk;
+
+	for (bool more = wire_walk_object(&walk, object); more && wire_walk_member(&walk, &name, &value);)
+		if (compare(name, inside ? "type" : "body") && (inside ? wire_is(&value, "init") : is_init(value.json, true)))
+			return true;
+	return false;
+}
+
+static bool is(struct wire_text type, const char *name)
+{
+	return type.len == strlen(name) && !memcmp(type.p, name, type.len);
+}
+
+static enum door_why of_peers(const struct door_line *l, const struct wire_line *parsed)
+{
+	if (l->src_is == DOOR_NODE || l->src_is == DOOR_ANYONE)
+		return DOOR_OF_OURS;
+	/* It says which node is down there, and what was refused. */
+	if (l->src_is == DOOR_NET && !is(parsed->type, "peer_down") && !is(parsed->type, "error"))
+		return DOOR_OF_NET;
+	return l->dest_is == DOOR_NET ? DOOR_TO_NET : DOOR_PASSES;
+}
+
+static enum door_why of_client(enum door door, const struct door_line *l, const struct wire_line *parsed, enum door_type type)
+{
+	if (l->src_is != DOOR_CLIENT)
+		return l->src_is == DOOR_NET ? DOOR_OF_NET : DOOR_OF_NODE;
+	if (l->dest_is == DOOR_NET)
+		return door == DOOR_CONTROL ? DOOR_PASSES : DOOR_TO_NET;
+	if (l->dest_is == DOOR_CLIENT)
+		return DOOR_TO_CLIENT;
+	if (type >= DOOR_BETWEEN || parsed->in_reply_to.kind != WIRE_ABSENT)
+		return DOOR_NO_REQUEST;
+	if (type == DOOR_STATUS || (type == DOOR_CHANGE) == (door == DOOR_CONTROL))
+		return DOOR_PASSES;
+	return type == DOOR_CHANGE ? DOOR_IS_CHANGE : DOOR_IS_REQUEST;
+}
+
+enum door_why door_refuses(enum door door, const struct door_line *l, const struct wire_line *parsed)
+{
+	static const char *const of_line[] = { "src", "body" }, *const of_body[] = { "type", "in_reply_to" };
+	const char *brace = memchr(l->text, '{', l->len);
+	struct wire_text object = { brace, (size_t)(l->text + l->len - brace) };
+
+	if (l->dest_is != DOOR_CLIENT && l->dest_is != DOOR_NET && is_init(object, false))
+		return DOOR_NO_INIT;
+	if (door == DOOR_ALL)
+		return DOOR_PASSES;
+	if (is_unclear(object, of_line) || is_unclear(parsed->body, of_body))
+		return DOOR_UNCLEAR;
+	return door == DOOR_PEERS ? of_peers(l, parsed) : of_client(door, l, parsed, door_type(parsed->type));
+}
+
+const char *door_text(enum door_why why)
+{
+	static const char *const text[DOOR_WHYS] = {
+		[DOOR_NO_INIT] = "nodes get their init from the network alone",
+		[DOOR_UNCLEAR] = "a member has the name of another one, but for capital letters",
+		[DOOR_OF_NODE] = "nobody speaks for a node at this address; other hosts do at that of --listen-peers",
+		[DOOR_OF_OURS] = "nobody elsewhere speaks for a node that runs here",
+		[DOOR_OF_NET] = "nobody speaks for the network at this address",
+		[DOOR_NO_REQUEST] = "this is for nodes alone to say; the address of --listen-peers takes it",
+		[DOOR_TO_NET] = "the network is not asked at this address, but at that of --listen-control",
+		[DOOR_TO_CLIENT] = "there is no node of that name, and this address leads to nodes alone",
+		[DOOR_IS_CHANGE] = "this address does not take such a request; that of --listen-control does",
+		[DOOR_IS_REQUEST] = "this address does not take such a request; that of --listen-clients does",
+	};
+
+	assert(why != DOOR_PASSES);
+	return text[why];
+}
+
+size_t door_share(enum door door, size_t all)
+{
+	static const size_t eighths[DOORS] = {
+		[DOOR_NONE] = 8, [DOOR_CONTROL] = 8, [DOOR_PEERS] = 7, [DOOR_ALL] = 6, [DOOR_CLIENTS] = 5,
+	};
+
+	return all / 8 * eighths[door];
+}
+
+const char *door_option(enum door door)
+{
+	static const char *const option[DOORS] = {
+		[DOOR_ALL] = "--listen", [DOOR_CONTROL] = "--listen-control", [DOOR_CLIENTS] = "--listen-clients",
+		[DOOR_PEERS] = "--listen-peers",
+	};
+
+	assert(option[door]);
+	return option[door];
+}

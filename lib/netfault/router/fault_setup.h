@@ -1,0 +1,34 @@
+/*
+ * fault_setup: the faulty network as the options describe it, with its record, in real and in virtual time.
+ *
+ * What is not right with it ends the process before anything has been started.
+ */
+#ifndef ROUTER_FAULT_SETUP_H
+#define ROUTER_FAULT_SETUP_H
+
+#include "lib/netfault/net.h"
+#include "lib/netfault/router/traffic.h"
+
+struct fault_setup {
+	const struct net_options *options;
+	const char **names;             /* nodes, then peers; of a wire: those that --link and --plan name */
+	size_t count, local;            /* local: the first so many are processes here */
+	size_t *group;                  /* of each of those: which group it is in, 0 for none; NULL: there are no groups */
+	const char **clients;           /* those that are processes, and services */
+	size_t client_count;
+	char *wire_names;               /* a wire's names have their memory here */
+	uint64_t seed;                  /* of the options, or of the replayed trace */
+	struct trace *trace;            /* NULL: none */
+	struct trace_replay *replay;    /* NULL: none */
+	struct traffic *traffic;
+	bool failed;                    /* a write of the trace has, and that was told */
+};
+
+/* `bytes_max` as in traffic_options. */
+void fault_setup_open(struct fault_setup *, const struct net_options *, size_t bytes_max);
+/* Writes what the trace has so far; a failure is told once. */
+void fault_setup_flush(struct fault_setup *);
+/* Told in the trace, that is closed.  `status`, or EXIT_SYSTEM where it could not be written. */
+enum exit_status fault_setup_close(struct fault_setup *, uint64_t now_ns, enum exit_status status);
+
+#endif

@@ -1,0 +1,171 @@
+/*
+ * router: see router.h.  How Maelstrom treats its nodes: nobody asks one that has not answered its init, and each line for one has an
+ * "id".
+ */
+#include "lib/netfault/maelstrom/maelstrom.h"
+#include "lib/netfault/router/router.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+
+enum { KEEP_BYTES = 1 << 16 };
+
+static const uint64_t second_ns = 1000000000;
+static const uint64_t init_s = 10;              /* as Maelstrom waits for an answer to init */
+static const uint64_t hint_s = 5;               /* so soon after a message a node may have ended of it */
+
+/* --- Nodes that begin --- */
+
+/* Who has not answered its init by now does not begin at all: the first such node is told. */
+void router_look_at_inits(struct router *r)
+{
+	for (size_t i = 0; i < r->here; i++) {
+		struct router_end *e = r->node[i];
+
+		if (e->ready || e->init_by_ns > r->now_ns)
+			continue;
+		router_warn(r, "%s has not answered its init within %ju s%s", e->label, (uintmax_t)init_s,
+			    e->lines ? "" : ": does it flush its output after each line?");
+		router_no_init(e, "has not answered its init");
+		return;
+	}
+}
+
+uint64_t router_next_init(const struct router *r)
+{
+	uint64_t next = FAULT_NEVER;
+
+	for (size_t i = 0; i < r->here && r->unready; i++)
+		if (!r->node[i]->ready && r->node[i]->init_by_ns < next)
+			next = r->node[i]->init_by_ns;
+	return next;
+}
+
+void router_await_init(struct router_end *e)
+{
+	e->ready = false;
+	e->init_by_ns = e->router->now_ns + init_s * second_ns;
+	e->router->unready++;
+}
+
+void router_no_init(struct router_end *e, const char *how)
+{
+	struct router *r = e->router;
+
+	if (!r->options->maelstrom)
+		return;
+	if (r->options->workload)
+		maelstrom_failed(r->options->workload, r->now_ns, e->name, how);
+	for (size_t i = 0; i < r->here; i++)
+		r->node[i]->init_by_ns = FAULT_NEVER;
+	r->calls->end(r, EXIT_NO);
+}
+
+void router_hold_init(struct router_end *e, bool stands)
+{
+	e->init_by_ns = stands ? FAULT_NEVER : e->router->now_ns + init_s * second_ns;
+}
+
+/* They are said again, as if they came now.  Who has gone meanwhile waits for no answer. */
+static void release(struct router *r)
+{
+	struct buf held = r->held;
+
+	r->held = (struct buf){ 0 };
+	for (const char *p = held.at, *end = p + held.len, *newline; p < end; p = newline + 1) {
+		size_t len = (size_t)((newline = memchr(p, '\n', (size_t)(end - p))) - p);
+		struct router_end *from;
+		struct wire_line line;
+
+		if (wire_parse(&line, p, len))
+			continue;
+		from = names_find(&r->names, line.src.p, line.src.len);
+		if (!from || from->kind != ROUTER_CLIENT) {
+			r->lost[LOSS_LEFT]++;
+			continue;
+		}
+		from->lines--;          /* it was counted when it came */
+		router_line(from, p, len);
+	}
+	buf_release(&held);
+}
+
+void router_is_ready(struct router_end *e)
+{
+	struct router *r = e->router;
+
+	if (!r->options->maelstrom || e->ready)
+		return;
+	e->ready = true;
+	r->all_ready |= !--r->unready;
+	release(r);
+}
+
+bool router_holds(struct router_end *from, const struct router_end *to, const char *line, size_t len)
+{
+	struct router *r = from->router;
+
+	if (from->kind != ROUTER_CLIENT || to->kind != ROUTER_NODE || (r->all_ready && to->ready))
+		return false;
+	if (r->held.len > r->options->queue_bytes_max)
+		r->lost[LOSS_QUEUE]++;
+	else
+		buf_add(&r->held, line, len + 1);
+	return true;
+}
+
+/* --- Nodes that were written for Maelstrom, without its option --- */
+
+void router_unanswered(struct router *r)
+{
+	router_look(r);
+	/* One may be slow to begin; but not in virtual time. */
+	if (r->options->maelstrom || (r->now_ns < second_ns && !r->options->lockstep))
+		return;
+	for (size_t i = 0; i < r->here && !r->told_maelstrom; i++) {
+		if (r->node[i]->begun || !r->node[i]->up)
+			continue;
+		router_warn(r, "%s has not answered its init: what is written for Maelstrom wants --maelstrom", r->node[i]->label);
+		r->told_maelstrom = true;
+	}
+}
+
+/* Killed is what an operator does, or the system. */
+static bool killed(int status)
+{
+	return WIFSIGNALED(status) && (WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT);
+}
+
+void router_ended_itself(struct router_end *e, int status)
+{
+	struct router *r = e->router;
+
+	if (r->told_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > hint_s * second_ns || killed(status))
+		return;
+	router_warn(r, "%s ends after it was told that another one is down: --maelstrom sends nothing that Maelstrom does not", e->label);
+	r->told_maelstrom = true;
+}
+
+/* --- Lines for them --- */
+
+const char *router_number(struct router *r, const char *lines, size_t *len)
+{
+	struct buf *b = &r->numbered;
+	const char *end = lines + *len;
+
+	buf_clear(b, KEEP_BYTES);
+	while (lines < end) {
+		const char *next = (const char *)memchr(lines, '\n', (size_t)(end - lines)) + 1;
+
+		/* One that was damaged on its way stays as it is. */
+		if (next - lines > 3 && *lines == '{' && lines[1] == '"') {
+			buf_printf(b, "{\"id\":%ju,", (uintmax_t)r->numbers++);
+			lines++;
+		}
+		buf_add(b, lines, (size_t)(next - lines));
+		lines = next;
+	}
+	*len = b->len;
+	return b->at;
+}

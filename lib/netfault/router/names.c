@@ -1,0 +1,234 @@
+/*
+ * names: see names.h
+ *
+ * Invariant: at most three of four entries are used, so that every search ends.  A name without an owner
+ * keeps its entry until the table is made anew, and then still if it is one of the last that lost theirs.
+ */
+#include "lib/netfault/router/names.h"
+#include "lib/base/err.h"
+#include "lib/base/json/wire.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FIRST_ENTRIES = 64, AGE_BITS = 15, IDLE_AGES = 3, LOOKS_MAX = 1 << 12, OWED_SLOTS = 1 << 16 };
+
+struct names_entry {
+	union {
+		uint64_t asked;         /* with an owner: the age when it was asked for last */
+		uint64_t left;          /* without: the how manieth to lose it; 0: it was dropped */
+	};
+	uint32_t len;
+	char name[WIRE_NAME_BYTES_MAX];
+};
+
+static void open_table(struct names *b, size_t entries)
+{
+	b->mask = entries - 1;
+	b->hash = must_calloc(entries, sizeof(*b->hash));
+	b->owner = must_calloc(entries, sizeof(void *));
+	b->entry = must_calloc(entries, sizeof(*b->entry));
+}
+
+static void free_table(struct names *b)
+{
+	free(b->hash);
+	free(b->owner);
+	free(b->entry);
+}
+
+void names_init(struct names *b, uint64_t seed)
+{
+	*b = (struct names){ .seed = seed, .owed = must_calloc(OWED_SLOTS, sizeof(*b->owed)) };
+	open_table(b, FIRST_ENTRIES);
+}
+
+void names_release(struct names *b)
+{
+	free_table(b);
+	free(b->owed);
+	*b = (struct names){ .entry = NULL };
+}
+
+uint64_t names_hash(uint64_t h, const char *name, size_t len)
+{
+	const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t piece;
+
+	h ^= len * odd;
+	for (; len >= sizeof(piece); name += sizeof(piece), len -= sizeof(piece)) {
+		memcpy(&piece, name, sizeof(piece));
+		h = (h ^ piece) * odd;
+		h ^= h >> 29;
+	}
+	piece = 0;
+	for (size_t i = 0; i < len; i++)
+		piece = piece << 8 | (unsigned char)name[i];
+	h = (h ^ piece) * odd;
+	return h ^ h >> 32;
+}
+
+/* Never 0: that is an entry which was never used. */
+static uint32_t hash(const struct names *n, const char *name, size_t len)
+{
+	return (uint32_t)names_hash(n->seed, name, len) | UINT32_C(1) << 31;
+}
+
+/* Of that name, or the free one that is for it. */
+static size_t place(const struct names *b, const char *name, size_t len, uint32_t h)
+{
+	size_t i = h & b->mask;
+
+	while (b->hash[i] && (b->hash[i] != h || b->entry[i].len != len || memcmp(b->entry[i].name, name, len) != 0))
+		i = (i + 1) & b->mask;
+	return i;
+}
+
+/* Time is told by new names: nothing has to go where none come. */
+static uint64_t age(const struct names *b)
+{
+	return b->given >> AGE_BITS;
+}
+
+void *names_find(const struct names *b, const char *name, size_t len)
+{
+	size_t i = place(b, name, len, hash(b, name, len));
+
+	if (b->owner[i])
+		b->entry[i].asked = age(b);
+	return b->owner[i];
+}
+
+bool names_has_left(const struct names *b, const char *name, size_t len)
+{
+	size_t i = place(b, name, len, hash(b, name, len));
+
+	return b->hash[i] && !b->owner[i] && b->entry[i].left;
+}
+
+static bool stays(const struct names *b, size_t i)
+{
+	return b->owner[i] || (b->hash[i] && b->left - b->entry[i].left < NAMES_LEFT_MAX);
+}
+
+/* Anew, with room for as many names again; most of those without an owner go. */
+static void make_room(struct names *b)
+{
+	struct names old = *b;
+	size_t room = FIRST_ENTRIES;
+
+	b->used = 0;
+	for (size_t i = 0; i <= old.mask; i++)
+		b->used += stays(&old, i);
+	while (room < 2 * b->used + FIRST_ENTRIES)
+		room *= 2;
+	open_table(b, room);
+	for (size_t i = 0; i <= old.mask; i++) {
+		size_t to;
+
+		if (!stays(&old, i))
+			continue;
+		to = place(b, old.entry[i].name, old.entry[i].len, old.hash[i]);
+		b->hash[to] = old.hash[i];
+		b->owner[to] = old.owner[i];
+		b->entry[to] = old.entry[i];
+	}
+	free_table(&old);
+}
+
+bool names_put(struct names *b, const char *name, size_t len, void *owner)
+{
+	uint32_t h = hash(b, name, len);
+	size_t i = place(b, name, len, h);
+
+	assert(owner);
+	if (!len || len > WIRE_NAME_BYTES_MAX || (!b->owner[i] && b->owned >= NAMES_MAX))
+		return false;
+	if (!b->hash[i] && b->used >= (b->mask + 1) / 4 * 3) {
+		make_room(b);
+		i = place(b, name, len, h);
+	}
+	b->used += !b->hash[i];
+	b->owned += !b->owner[i];
+	b->given += !b->owner[i];
+	b->hash[i] = h;
+	b->owner[i] = owner;
+	b->entry[i].asked = age(b);
+	b->entry[i].len = (uint32_t)len;
+	memcpy(b->entry[i].name, name, len);
+	return true;
+}
+
+static void lose(struct names *b, size_t i)
+{
+	b->owner[i] = NULL;
+	b->entry[i].left = ++b->left;
+	b->owned--;
+}
+
+static bool is_hex(const char *p, size_t len)
+{
+	while (len && p[len - 1] && strchr("0123456789abcdef", p[len - 1]))
+		len--;
+	return !len;
+}
+
+bool names_is_unique(const char *name, size_t len)
+{
+	return (len > 16 && (name[len - 17] == '-' || name[len - 17] == '~') && is_hex(name + len - 16, 16)) ||
+	       (len > 10 && name[0] == 'c' && name[9] == '-' && is_hex(name + 1, 8));
+}
+
+void names_forget(struct names *b, const void *owner, uint64_t reach)
+{
+	assert(owner);
+	for (size_t i = 0; i <= b->mask; i++) {
+		if (b->owner[i] != owner)
+			continue;
+		lose(b, i);
+		if (reach > b->owed[b->hash[i] % OWED_SLOTS] && !names_is_unique(b->entry[i].name, b->entry[i].len))
+			b->owed[b->hash[i] % OWED_SLOTS] = reach;
+	}
+}
+
+uint64_t names_owed(const struct names *b, const char *name, size_t len)
+{
+	return b->owed[hash(b, name, len) % OWED_SLOTS];
+}
+
+bool names_drop_idle(struct names *b, const void *owner)
+{
+	for (size_t looks = 0; looks < LOOKS_MAX; looks++) {
+		size_t i = b->hand++ & b->mask;
+
+		if (b->owner[i] != owner || age(b) - b->entry[i].asked < IDLE_AGES)
+			continue;
+		lose(b, i);
+		return true;
+	}
+	return false;
+}
+
+void names_drop(struct names *b, const char *name, size_t len)
+{
+	size_t i = place(b, name, len, hash(b, name, len));
+
+	if (!b->hash[i])
+		return;
+	b->owned -= b->owner[i] != NULL;
+	b->owner[i] = NULL;
+	b->entry[i].left = 0;
+}
+
+const char *names_wrong(const char *name)
+{
+	static const char right[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:-@";
+	size_t len = strlen(name);
+
+	if (!strcmp(name, "client"))
+		return "'client' is no name of one: in links it stands for all clients";
+	if (!len || len > WIRE_NAME_BYTES_MAX || !strcmp(name, "net") || strspn(name, right) != len)
+		return "a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'";
+	return NULL;
+}

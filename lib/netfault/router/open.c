@@ -1,0 +1,304 @@
+/*
+ * router: see router.h.  The beginning and the end: the ends in their order, their words, what was lost.
+ */
+#include "lib/base/err.h"
+#include "lib/netfault/router/net_message.h"
+#include "lib/netfault/router/router.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+enum { UNDER_WAY_QUEUES = 16 };         /* so many times --queue may be under way altogether */
+
+void router_warn(const struct router *r, const char *fmt, ...)
+{
+	char text[1024];
+	va_list args;
+
+	if (r->quiet)
+		return;
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	warn("%s", text);
+}
+
+/* --- Ends --- */
+
+/* n2 before n10: digits count as a number. */
+static int natural(const char *a, const char *b)
+{
+	static const char digits[] = "0123456789";
+
+	while (*a && *b) {
+		size_t in_a = strspn(a, digits), in_b = strspn(b, digits);
+
+		if (!in_a || !in_b) {
+			if (*a != *b)
+				return (unsigned char)*a < (unsigned char)*b ? -1 : 1;
+			a++;
+			b++;
+			continue;
+		}
+		for (; in_a > in_b && *a == '0'; in_a--)
+			a++;
+		for (; in_b > in_a && *b == '0'; in_b--)
+			b++;
+		if (in_a != in_b)
+			return in_a < in_b ? -1 : 1;
+		if (memcmp(a, b, in_a))
+			return memcmp(a, b, in_a);
+		a += in_a;
+		b += in_b;
+	}
+	return *a ? 1 : *b ? -1 : 0;
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const char *of_a = (*(struct router_end *const *)a)->name, *of_b = (*(struct router_end *const *)b)->name;
+	int order = natural(of_a, of_b);
+
+	return order ? order : strcmp(of_a, of_b);      /* n1 and n01 */
+}
+
+/* Hosts that name the same nodes in other orders all tell them in one. */
+static void sort_listed(struct router *r)
+{
+	qsort(r->listed, r->nodes, sizeof(struct router_end *), by_name);
+}
+
+/* Who is "*"?  A group, if all nodes are in that one. */
+static void look_at_groups(struct router *r)
+{
+	size_t groups = r->options->groups;
+	bool others = r->single.count;
+
+	r->any = groups ? &r->group[0].end : NULL;
+	for (size_t i = r->here; i < r->nodes; i++) {
+		others |= !r->node[i]->group;
+		groups += r->node[i]->group;
+		if (r->node[i]->group)
+			r->any = r->node[i];
+	}
+	r->unclear = !others && groups > 1;
+	if (others || groups > 1)
+		r->any = NULL;
+}
+
+/* False: there are too many names. */
+static bool add(struct router *r, struct router_end *e)
+{
+	if (!names_put(&r->names, e->name, strlen(e->name), e))
+		return false;
+	e->router = r;
+	e->door = e->kind == ROUTER_PEER ? DOOR_PEERS : DOOR_NONE;
+	e->label = router_label(e->kind == ROUTER_NODE ? "node" : e->group ? "group" : "peer", e->name);
+	r->node[r->nodes] = r->listed[r->nodes] = e;
+	r->nodes++;
+	return true;
+}
+
+/* Nodes here come in the order of their groups, those of none first. */
+static struct router_group *group_of(struct router *r, const struct router_end *e)
+{
+	struct router_end **at = &r->node[r->nodes];
+	size_t i = r->options->groups;
+
+	if (e->group)
+		return NULL;
+	if (e->kind != ROUTER_NODE)
+		return &r->single;
+	while (i && at < r->group[i - 1].node)
+		i--;
+	return i ? &r->group[i - 1] : &r->single;
+}
+
+/* As init lists them.  Of a group that --members does not speak of, these are all. */
+static void list_members(struct router *r, struct router_group *g)
+{
+	bool none = true;
+
+	for (size_t i = 0; i < r->nodes; i++)
+		none &= r->node[i]->in != g || r->node[i]->outside;
+	for (size_t i = 0; i < r->nodes && none; i++)
+		r->node[i]->outside &= r->node[i]->in != g;
+	net_message_members(g, r);
+}
+
+void router_add(struct router *r, struct router_end *e)
+{
+	const struct net_options *o = r->options;
+
+	e->outside = !net_is_member(o, e->name);
+	e->in = group_of(r, e);
+	if (!add(r, e))
+		die(EXIT_USAGE, "'%s' cannot be the name of a node", e->name);
+	r->here += e->kind == ROUTER_NODE;
+	if (r->nodes < o->nodes + o->peers)
+		return;
+	if (o->peers)
+		sort_listed(r);
+	look_at_groups(r);
+	list_members(r, &r->single);
+	for (size_t i = 0; i < o->groups; i++)
+		list_members(r, &r->group[i]);
+}
+
+bool router_add_peer(struct router *r, struct router_end *e)
+{
+	e->in = group_of(r, e);
+	if (!add(r, e))
+		return false;
+	sort_listed(r);
+	look_at_groups(r);
+	/* There is room: as many as NET_PEERS_MAX. */
+	if (!traffic_add_node(r->faults.traffic, e->name))
+		assert(!"there was room for it");
+	return true;
+}
+
+static void take_out(struct router_end **list, size_t count, const struct router_end *e)
+{
+	size_t i = 0;
+
+	while (list[i] != e)
+		i++;
+	memmove(&list[i], &list[i + 1], (count - i - 1) * sizeof(*list));
+}
+
+void router_remove_peer(struct router *r, struct router_end *e)
+{
+	take_out(r->node, r->nodes, e);
+	take_out(r->listed, r->nodes, e);
+	r->nodes--;
+	look_at_groups(r);
+	names_forget(&r->names, e, 0);
+	names_drop(&r->names, e->name, strlen(e->name));
+	traffic_remove_node(r->faults.traffic, e->name);
+}
+
+char *router_label(const char *what, const char *name)
+{
+	size_t room = strlen(what) + strlen(name) + sizeof(" ''");
+	char *label = must_malloc(room);
+
+	snprintf(label, room, "%s '%s'", what, name);
+	return label;
+}
+
+/* `word` with {id} replaced by the name. */
+static char *fill_in(const char *word, const char *name)
+{
+	struct buf b = { 0 };
+	const char *hole;
+
+	for (; (hole = strstr(word, "{id}")); word = hole + 4) {
+		buf_add(&b, word, (size_t)(hole - word));
+		buf_puts(&b, name);
+	}
+	buf_puts(&b, word);
+	buf_putc(&b, '\0');
+	return b.at;
+}
+
+char **router_words(const struct net_options *o, const struct net_node *node)
+{
+	const char *shell[] = { "/bin/sh", "-c", node->command, NULL };
+	const char *const *words = node->command ? shell : (const char *const *)o->argv;
+	size_t count = 0;
+	char **argv;
+
+	while (words[count])
+		count++;
+	argv = must_calloc(count + 1, sizeof(*argv));
+	for (size_t i = 0; i < count; i++)
+		argv[i] = fill_in(words[i], node->name);
+	return argv;
+}
+
+/* --- The beginning and the end --- */
+
+static void open_groups(struct router *r)
+{
+	const struct net_options *o = r->options;
+	struct router_end **node = r->node + o->nodes;
+
+	r->group = must_calloc(o->groups + 1, sizeof(*r->group));
+	for (size_t i = o->groups; i--;) {
+		struct router_group *g = &r->group[i];
+
+		g->end = (struct router_end){ .router = r, .kind = ROUTER_GROUP, .name = o->group[i].name, .group = true };
+		g->count = o->group[i].count;
+		g->node = node -= g->count;
+		if (!names_put(&r->names, g->end.name, strlen(g->end.name), &g->end))
+			die(EXIT_USAGE, "'%s' cannot be the name of a group", g->end.name);
+	}
+	r->single = (struct router_group){ .node = r->node, .count = (size_t)(node - r->node) };
+}
+
+void router_open(struct router *r, const struct net_options *o, const struct router_calls *calls, bool quiet)
+{
+	static const char *const error_names[] = { "code", "text", NULL };
+	bool wire = net_is_wire(o);
+	uint64_t seed = o->fault.seed;
+
+	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet };
+	/* A wire holds back who sends: nothing that is under way is lost. */
+	fault_setup_open(&r->faults, o, wire ? 0 : UNDER_WAY_QUEUES * o->queue_bytes_max);
+	/* So that nobody can choose names that fall on each other; one that could not be had is as good as none. */
+	(void)!getrandom(&seed, sizeof(seed), GRND_NONBLOCK);
+	names_init(&r->names, seed);
+	r->node = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
+	r->listed = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
+	r->error_names = wire_names_new(error_names);
+	open_groups(r);
+	router_open_inside(r);
+}
+
+static void tell_losses(struct router *r)
+{
+	static const char *const why[LOSSES] = {
+		[LOSS_NOBODY] = "for nobody", [LOSS_LEFT] = "for clients that had gone",
+		[LOSS_DOWN] = "for nodes that were down", [LOSS_QUEUE] = "for those that did not read",
+		[LOSS_NO_MESSAGE] = "that were no messages", [LOSS_REFUSED] = "that were refused",
+	};
+	struct buf text = { 0 };
+	struct traffic_counts counts;
+
+	traffic_counts(r->faults.traffic, &counts);
+	r->lost[LOSS_QUEUE] += counts.overflowed;
+	for (int i = 0; i < LOSSES; i++)
+		if (r->lost[i] && why[i])
+			buf_printf(&text, "%s%ju %s", text.len ? ", " : "", (uintmax_t)r->lost[i], why[i]);
+	if (text.len)
+		router_warn(r, "lines lost: %.*s", (int)text.len, text.at);
+	buf_release(&text);
+}
+
+enum exit_status router_close(struct router *r, enum exit_status status)
+{
+	tell_losses(r);
+	router_look(r);
+	status = fault_setup_close(&r->faults, r->now_ns, status);
+	for (size_t i = 0; i < r->nodes; i++)
+		free(r->node[i]->label);
+	free(r->node);
+	free(r->listed);
+	wire_names_free(r->error_names);
+	names_release(&r->names);
+	buf_release(&r->single.members);
+	for (size_t i = 0; i < r->options->groups; i++)
+		buf_release(&r->group[i].members);
+	free(r->group);
+	router_close_inside(r);
+	buf_release(&r->line);
+	buf_release(&r->for_any);
+	buf_release(&r->aliased);
+	buf_release(&r->unaliased);
+	return status;
+}

@@ -1,0 +1,498 @@
+/* router: see router.h.  Lines: where they go, by their dest, as they came. */
+#include "lib/netfault/router/router.h"
+
+#include <string.h>
+
+enum { TOLD_MAX = 100, EXCERPT_BYTES = 60 };
+
+/* --- What a line is, at a glance: a value that looks like a member costs no more than a wait. --- */
+
+/* The member is usually the first behind the type, and may be anywhere. */
+static bool has_member(const char *line, size_t len, const char *dest_end, const char *name, size_t name_len)
+{
+	const char *p = router_type_at(line, len, dest_end), *end = line + len, *quote;
+
+	if (p) {
+		quote = memchr(p, '"', (size_t)(end - p));
+		if (quote && quote[1] == ',' && (size_t)(end - quote) > name_len + 2 && !memcmp(quote + 2, name, name_len))
+			return true;
+	}
+	return memmem(line, len, name, name_len) != NULL;
+}
+
+#define HAS_MEMBER(line, len, dest_end, name) has_member(line, len, dest_end, name, sizeof(name) - 1)
+
+/* --- What is lost --- */
+
+void router_wrong(struct router_end *from, const char *why)
+{
+	struct router *r = from->router;
+
+	r->lost[LOSS_NO_MESSAGE]++;
+	/* Whoever connects again and again does not fill the log. */
+	if (!from->wrong++ && (from->kind != ROUTER_CLIENT || r->told_wrong++ < TOLD_MAX))
+		router_warn(r, "%s: line %ju is no message: %s", from->label, (uintmax_t)from->lines, why);
+}
+
+/* A line for a name that is nobody's; true: it is to be told.  One whose client has gone is ordinary: it is late. */
+static bool nobody(struct router *r, struct wire_text dest)
+{
+	bool left = names_has_left(&r->names, dest.p, dest.len), first = !r->told_nobody;
+
+	if (r->deaf)
+		return false;
+	r->lost[left ? LOSS_LEFT : LOSS_NOBODY]++;
+	r->told_nobody |= !left;
+	return first && !left;
+}
+
+/* What is told of such a name. */
+static const char *who_is(const struct router *r, struct wire_text dest)
+{
+	return r->unclear && router_is(dest, "*") ? "which could be any of several groups"
+						  : "which is no node, and no client has that name";
+}
+
+enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count)
+{
+	struct router *r = to->router;
+
+	if (to->inbox) {
+		buf_add(to->inbox, lines, len);
+		return ROUTER_TAKEN;
+	}
+	if (r->options->maelstrom && to->kind == ROUTER_NODE)
+		lines = router_number(r, lines, &len);
+	return r->calls->put(to, from, lines, len, count);
+}
+
+enum router_loss router_put(struct router *r, struct traffic_link *link, struct router_end *to, struct router_end *from,
+			    const char *line, size_t len)
+{
+	static const char *const reason[LOSSES] = {
+		[LOSS_LEFT] = "down", [LOSS_DOWN] = "down", [LOSS_QUEUE] = "queue", [LOSS_TOLD] = "nobody",
+	};
+	enum router_loss why = to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN;
+
+	if (to->tag)
+		line = router_unalias(to, line, &len);
+	if (to->up)
+		why = router_carry(to, from, line, len + 1, 1);
+	r->lost[why]++;
+	if (why != ROUTER_TAKEN && link)
+		traffic_undelivered(r->faults.traffic, r->now_ns, link, reason[why]);
+	return why;
+}
+
+/* --- Who takes what is for anyone --- */
+
+/* Where there are several groups and nothing else, "*" is nobody. */
+static bool is_for_anyone(const struct router_end *from, struct wire_text dest)
+{
+	return from->kind == ROUTER_CLIENT && router_is(dest, "*") && !from->router->unclear;
+}
+
+/* What the network tells a node is for that one: a filter passes it on with all else, and no group is to take it for its own. */
+static bool is_from_network(struct wire_text said)
+{
+	return router_is(said, "net");
+}
+
+/* A client got an answer. */
+static void got_answer(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
+{
+	if (by && (client->preferred == by || (by->in && by->in->serves == by)))
+		router_declined(client, by, line, len, dest_end);
+}
+
+/* --- A line --- */
+
+static struct traffic_link *link_of(struct router *r, struct wire_text src, struct wire_text dest)
+{
+	return traffic_link(r->faults.traffic, src.p, src.len, dest.p, dest.len);
+}
+
+/* Where the lines of a link go now: a node's name stays its own, a client is found each time. */
+static struct router_end *end_of(struct router *r, struct traffic_link *link, struct wire_text dest)
+{
+	struct router_end *to = link ? *traffic_link_of(link) : NULL;
+
+	if (to)
+		return to;
+	to = names_find(&r->names, dest.p, dest.len);
+	if (to && link && router_owns(to, dest))
+		*traffic_link_of(link) = to;
+	return to;
+}
+
+/* The line has been sent, or has arrived, at this moment; now an answer to it can be expected, or it is one. */
+static void deliver(struct router *r, struct traffic_link *link, struct wire_text src, struct wire_text dest, const char *line,
+		    size_t len)
+{
+	struct router_end *to = end_of(r, link, dest), *from = names_find(&r->names, src.p, src.len);
+
+	if (!to) {
+		if (nobody(r, dest))
+			router_warn(r, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p, (int)dest.len, dest.p, who_is(r, dest));
+		if (link)
+			traffic_undelivered(r->faults.traffic, r->now_ns, link, "nobody");
+		return;
+	}
+	if (to->tag)
+		to = router_recipient(to, dest, line, len);
+	if (router_put(r, link, to, from, line, len) != ROUTER_TAKEN)
+		return;
+	if (to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, NULL, "\"in_reply_to\"")) {
+		to->answered += !link || r->options->lockstep;
+		got_answer(to, from, line, len, NULL);
+	}
+	if (from && from->kind == ROUTER_CLIENT)
+		from->asked += HAS_MEMBER(line, len, NULL, "\"msg_id\"");
+}
+
+void router_too_long(struct router_end *from)
+{
+	from->lines++;
+	if (!from->router->wire)
+		router_wrong(from, "it is longer than 16 MiB");
+	else if (!from->wrong++)
+		router_warn(from->router, "%s: a line is longer than 16 MiB: it is lost", from->label);
+}
+
+void router_unended(struct router_end *from)
+{
+	struct router *r = from->router;
+
+	if (from->kind != ROUTER_NODE || from->unended)
+		return;
+	router_warn(r, "%s: its last line has no newline at its end", from->label);
+	from->unended = r->told_maelstrom = true;       /* why answers are missing has been said */
+}
+
+void router_arrival(struct router *r)
+{
+	struct traffic_message m;
+
+	if (!traffic_take(r->faults.traffic, r->now_ns, &m))
+		return;
+	if (r->wire)
+		(void)router_put(r, m.link, r->wire, NULL, m.line, m.len);
+	else
+		deliver(r, m.link, m.from, m.to, m.line, m.len);
+}
+
+struct traffic_link *router_trace(struct router *r, struct wire_text src, struct wire_text dest, const char *line, size_t len)
+{
+	struct traffic_link *link;
+
+	if (!r->faults.trace)
+		return NULL;
+	router_look(r);
+	link = link_of(r, src, dest);
+	traffic_tell(r->faults.traffic, r->now_ns, link, line, len);
+	return link;
+}
+
+/*
+ * In real time a line may have had its faults elsewhere: where a client or a peer brings it from a node there.  And an answer
+ * that is lost is not waited for at the end, as waiting costs somebody time.
+ */
+static void before_faults(struct router_end *from, struct traffic_link *link, struct wire_text dest, const char *line, size_t len)
+{
+	struct router_end *to = end_of(from->router, link, dest);
+
+	traffic_link_elsewhere(link, from->kind == ROUTER_CLIENT || (from->kind == ROUTER_PEER && !*traffic_link_of(link)));
+	if (to && to->tag)
+		to = router_recipient(to, dest, line, len);
+	if (to && to->kind == ROUTER_CLIENT)
+		to->answered += HAS_MEMBER(line, len, NULL, "\"in_reply_to\"");
+}
+
+/* `said`: the src of the line. */
+static void send(struct router_end *from, struct wire_text said, struct wire_text dest, const char *line, size_t len)
+{
+	struct router *r = from->router;
+	/* A node has one name, whatever it writes, and the names of a group elsewhere mean nothing here. */
+	struct wire_text src = from->kind == ROUTER_NODE || from->group ? router_text(from->name) : said;
+	struct traffic_link *link = NULL;
+	const struct wire_text came = { line, len };
+	struct router_end *to;
+
+	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
+		(void)router_asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
+	if (router_is(dest, "net") || (from->kind == ROUTER_NODE && !from->ready && router_is(dest, router_init_from(r)))) {
+		router_trace(r, src, dest, line, len);
+		router_obey(from, line, len);
+		return;
+	}
+	if (is_for_anyone(from, dest)) {
+		to = router_anyone(from);
+		if (!to)
+			return;
+		dest = router_text(to->name);
+	} else {
+		to = names_find(&r->names, dest.p, dest.len);
+		if (!to && router_asks_nobody(from, line, len, dest))
+			return;
+		if (to && to->group && is_from_network(said))
+			return;
+		if (to && to->group) {
+			if (!router_serving(to)->up) {
+				from->asked += from->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, NULL, "\"msg_id\"");
+				router_unserved(r, to->name, line, len);
+			}
+			line = router_for_any(r, line, &len, dest);
+			dest = router_text(router_serving(to)->name);
+		}
+	}
+	if (r->unready && to && router_holds(from, to->group ? router_serving(to) : to, came.p, came.len))
+		return;
+	r->between += from->kind != ROUTER_CLIENT && to && to->kind != ROUTER_CLIENT && r->all_ready;
+	if (!traffic_idle(r->faults.traffic)) {
+		link = link_of(r, src, dest);
+		if (!r->options->lockstep)
+			before_faults(from, link, dest, line, len);
+		if (!traffic_send(r->faults.traffic, r->now_ns, link, line, len))
+			return;
+	}
+	deliver(r, link, src, dest, line, len);
+}
+
+/* Can the names be told so?  One with an escape cannot. */
+static bool quick(const char *line, size_t len, struct wire_text *src, struct wire_text *dest)
+{
+	return !wire_route(line, len, src, dest) && src->len <= WIRE_NAME_BYTES_MAX && dest->len <= WIRE_NAME_BYTES_MAX;
+}
+
+/* With --maelstrom it is told what the line was: who prints for people there learns where to. */
+static void no_message(struct router_end *from, const char *line, size_t len, const char *error)
+{
+	struct buf why = { 0 };
+
+	buf_puts(&why, error);
+	if (len && from->router->options->maelstrom && from->kind == ROUTER_NODE && !from->wrong) {
+		buf_puts(&why, ": '");
+		buf_excerpt(&why, line, len, EXCERPT_BYTES);
+		buf_puts(&why, *line == '{' ? "'" : "'; what is for people belongs on standard error");
+	}
+	buf_putc(&why, '\0');
+	router_wrong(from, why.at);
+	buf_release(&why);
+}
+
+void router_line(struct router_end *from, const char *line, size_t len)
+{
+	const char *claimed = line;
+	struct wire_line parsed;
+	struct wire_text src, dest;
+
+	from->lines++;
+	if (!quick(line, len, &src, &dest)) {
+		if (!len || wire_parse(&parsed, line, len)) {
+			no_message(from, line, len, len ? parsed.error : "it is empty");
+			return;
+		}
+		src = parsed.src;
+		dest = parsed.dest;
+	}
+	if (!src.len)
+		router_wrong(from, "src is empty");
+	else if (len > WIRE_LINE_BYTES_MAX)
+		router_wrong(from, "it is longer than 16 MiB");
+	else if (from->door && !router_lets_in(from, line, len, src, dest))
+		return;
+	else if (from->kind != ROUTER_NODE && !router_claim(from, &claimed, len, src))
+		router_wrong(from, "there are too many names");
+	else if (claimed == line)
+		send(from, src, dest, line, len);
+	else
+		router_line(from, claimed, from->router->aliased.len - 1);
+}
+
+/* --- A wire: any line is a message, from "in" to "out" where it names nobody --- */
+
+static struct traffic_link *link_on_wire(struct router *r, const char *line, size_t len)
+{
+	struct wire_text src = { 0 }, dest = { 0 };
+	struct wire_line parsed;
+
+	if (len && *line == '{' && !quick(line, len, &src, &dest) && !wire_parse(&parsed, line, len)) {
+		src = parsed.src;
+		dest = parsed.dest;
+	}
+	if (src.len && dest.len)
+		return link_of(r, src, dest);
+	if (!r->unnamed)
+		r->unnamed = link_of(r, router_text("in"), router_text("out"));
+	return r->unnamed;
+}
+
+static void wire_lines(struct router_end *end, const char *lines, const char *stop)
+{
+	struct router *r = end->router;
+
+	if (traffic_idle(r->faults.traffic)) {
+		r->lost[r->calls->put(end, end, lines, (size_t)(stop - lines), 1)]++;
+		return;
+	}
+	while (lines < stop) {
+		size_t len = (size_t)((const char *)memchr(lines, '\n', (size_t)(stop - lines)) - lines);
+		struct traffic_link *link = link_on_wire(r, lines, len);
+
+		if (traffic_send(r->faults.traffic, r->now_ns, link, lines, len))
+			(void)router_put(r, link, end, NULL, lines, len);
+		lines += len + 1;
+	}
+}
+
+/* --- Many lines --- */
+
+/* Lines that follow each other and go to one end. */
+struct run {
+	const char *start;
+	struct router_end *to;
+	size_t lines;
+};
+
+/* What the last line named: the next one is likely to name the same. */
+struct last {
+	struct wire_text src, dest;
+	enum door_name src_is, dest_is;
+	bool quiet;                     /* all of the lines are (door.h) */
+	struct router_end *to;
+	struct router_end *group;       /* that dest names, if it is one; `to` is who serves it, and may be down */
+	bool of_client;                 /* src is: what a node elsewhere says asks nothing, whatever commands are in it */
+};
+
+static inline bool same(struct wire_text a, struct wire_text b)
+{
+	return a.len == b.len && !memcmp(a.p, b.p, a.len);
+}
+
+/* Of a line that names another dest than the last one did; NULL: it is answered, or lost and counted. */
+static struct router_end *look_up(struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
+{
+	struct router *r = from->router;
+	struct router_end *to = names_find(&r->names, dest.p, dest.len);
+
+	last->group = to && to->group ? to : NULL;
+	if (last->group)
+		return router_serving(to);
+	if (!to && is_for_anyone(from, dest))
+		return router_anyone(from);
+	if (to && to->up)
+		return to;
+	if (to)
+		r->lost[to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN]++;
+	else if (!router_asks_nobody(from, line, len, dest) && nobody(r, dest))
+		router_warn(r, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines, (int)dest.len, dest.p,
+			    who_is(r, dest));
+	return NULL;
+}
+
+/* May it be said where it came in, as far as a glance can tell? */
+static bool may_say(const struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
+{
+	enum door_name src_is;
+
+	if (!from->door || (from->door == DOOR_ALL && last->quiet))
+		return true;
+	if (!same(dest, last->dest))
+		last->dest_is = router_whose(names_find(&from->router->names, dest.p, dest.len), dest);
+	src_is = router_speaker(from, last->src_is, last->dest_is);
+	return door_is_sure(from->door, &(struct door_line){ line, len, last->src, dest, src_is, last->dest_is, last->quiet });
+}
+
+static void put_to_group(struct router_end *from, const char *line, size_t len, struct wire_text dest, const struct last *last)
+{
+	struct router *r = from->router;
+
+	line = router_for_any(r, line, &len, dest);
+	if (router_put(r, NULL, last->to, from, line, len) != ROUTER_TAKEN)
+		router_unserved(r, last->group->name, line, len);
+}
+
+/* While no fault is in force: who gets the line, NULL where it is lost or has gone already.  False: it has to go by router_line. */
+static bool destination(struct router_end *from, const char *line, size_t len, struct last *last, struct router_end **to)
+{
+	const struct names *names = &from->router->names;
+	const struct router_end *owner = from;
+	struct wire_text src, dest;
+
+	if (!quick(line, len, &src, &dest) || !src.len || router_is(dest, "net"))
+		return false;
+	if (from->kind != ROUTER_NODE && !same(src, last->src)) {
+		owner = names_find(names, src.p, src.len);
+		last->src = src;
+		last->src_is = router_whose(owner, src);
+		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == DOOR_CLIENT;
+	}
+	if (last->of_client && (from->tag || (owner != from && (owner || names_owed(names, src.p, src.len)))))
+		return false;           /* it may need an alias */
+	if (!may_say(from, line, len, dest, last) || (owner != from && !router_learn(from, src, owner)))
+		return false;
+	from->lines++;
+	if (!last->to || !same(dest, last->dest)) {
+		last->to = look_up(from, line, len, dest, last);
+		last->dest = dest;
+	}
+	if (last->to && last->to->tag) {
+		from->lines--;
+		return false;
+	}
+	if (last->to && last->to->kind == ROUTER_CLIENT && HAS_MEMBER(line, len, dest.p + dest.len, "\"in_reply_to\"")) {
+		last->to->answered++;
+		got_answer(last->to, from, line, len, dest.p + dest.len);
+	}
+	if (last->to && last->of_client)
+		from->asked += router_asks(from, line, len, dest.p + dest.len);
+	*to = last->group ? NULL : last->to;
+	if (last->group && last->to && !is_from_network(src))
+		put_to_group(from, line, len, dest, last);
+	return true;
+}
+
+static void pass(struct router_end *from, const struct run *run, const char *end)
+{
+	struct router *r = from->router;
+
+	if (run->to)
+		r->lost[router_carry(run->to, from, run->start, (size_t)(end - run->start), run->lines)] += run->lines;
+}
+
+void router_lines(struct router_end *from, const char *lines, const char *end)
+{
+	struct router *r = from->router;
+	struct run run = { .start = lines };
+	bool idle = traffic_idle(r->faults.traffic) && !r->unready;
+	const struct last none = {
+		.src = { .p = "" }, .dest = { .p = "" }, .quiet = from->door && idle && door_is_quiet(from->door, lines, (size_t)(end - lines)),
+	};
+	struct last last = none;
+
+	if (!idle)
+		router_look(r);
+	if (r->wire) {
+		wire_lines(from, lines, end);
+		return;
+	}
+	while (lines < end) {
+		const char *newline = memchr(lines, '\n', (size_t)(end - lines));
+		size_t len = (size_t)(newline - lines);
+		struct router_end *to = NULL;
+		bool goes = idle && destination(from, lines, len, &last, &to);
+
+		if (to != run.to || !goes) {
+			pass(from, &run, lines);
+			run = (struct run){ .start = lines, .to = to };
+		}
+		run.lines++;
+		if (!goes) {
+			router_line(from, lines, len);
+			idle = traffic_idle(r->faults.traffic) && !r->unready;
+			last = none;            /* `net` may have been told who is who */
+		}
+		lines = newline + 1;
+	}
+	pass(from, &run, end);
+}

@@ -1,0 +1,103 @@
+/*
+ * draw: what a seed makes of the options.
+ *
+ * Of the kinds of --nemesis one seed in four has all, and each other one has some, as what needs a quiet network to go wrong is
+ * not seen in a bad one; and they come more or less often.
+ */
+#include "lib/base/duration.h"
+#include "lib/base/shell.h"
+#include "lib/core/fault/fault.h"
+#include "lib/format/plan/plan.h"
+#include "lib/netfault/seeds/inside.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { ALL_OF = 4, KINDS_MAX = 16 };
+
+struct die { struct fault_stream stream; uint64_t n; };
+
+static uint64_t roll(struct die *d, uint64_t bound)
+{
+	return fault_below(d->stream, d->n++, bound);
+}
+
+static unsigned draw_kinds(struct die *d, unsigned of)
+{
+	unsigned kinds = 0;
+
+	/* What "all" leaves out, as seeds of before would draw otherwise, is no loss here. */
+	if ((of & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
+		of |= FAULT_NEMESIS_LINKS;
+	if (!roll(d, ALL_OF))
+		return of;
+	while (!kinds)
+		for (unsigned bits = of; bits; bits &= bits - 1)
+			kinds |= roll(d, 2) ? bits & -bits : 0;
+	return kinds;
+}
+
+static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct recipe *r)
+{
+	struct die d = { fault_stream(seed, "seeds", "", 0, "", 0), 0 };
+	char every[DURATION_BYTES];
+	struct buf kinds = { 0 };
+
+	if (!o->nemesis)
+		return;
+	plan_nemesis_print(&kinds, draw_kinds(&d, o->nemesis));
+	buf_putc(&kinds, '\0');
+	recipe_add(r, "nemesis", kinds.at);
+	buf_release(&kinds);
+	/* A quarter of it to twice as much. */
+	duration_write(every, (o->every_ns / 4) << roll(&d, 4));
+	recipe_add(r, "every", every);
+}
+
+/* --- A command that draws --- */
+
+/* A line is an option, or a fault of a plan. */
+static void take_line(struct recipe *r, const char *line)
+{
+	if (*line == '{')
+		buf_printf(&r->plan, "%s\n", line);
+	else if (!strncmp(line, "--", 2))
+		recipe_add(r, line + 2, NULL);
+	else if (*line)
+		die(EXIT_USAGE, "--draw: '%s' is no --OPTION, no --OPTION=ARGUMENT and no fault", line);
+}
+
+static void draw_by_command(const struct seeds_options *o, const char *seed, struct recipe *r)
+{
+	struct buf printed = { 0 };
+	char *rest;
+
+	setenv("FAULTLINE_SEED", seed, 1);
+	if (!shell_reads(NULL, o->draw, "draw", &printed))
+		die(EXIT_USAGE, "--draw '%s' fails for seed %s", o->draw, seed);
+	unsetenv("FAULTLINE_SEED");
+	buf_putc(&printed, '\0');
+	rest = printed.at;
+	for (char *line; (line = strsep(&rest, "\n"));)
+		take_line(r, line);
+	buf_release(&printed);
+}
+
+void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
+{
+	char number[32];
+
+	*r = (struct recipe){ .seed = seed, .argv = o->argv };
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
+	recipe_add(r, "seed", number);
+	for (const struct seeds_word *w = o->given; w->name; w++)
+		recipe_add(r, w->name, w->argument);
+	/* What one run leaves on the disk is no other's. */
+	if (recipe_find(r, "workload"))
+		recipe_add(r, "keep", "/dev/null");
+	else if (!recipe_find(r, "scratch") && !recipe_find(r, "judge"))
+		recipe_add(r, "scratch", NULL);
+	draw_nemesis(o, seed, r);
+	if (o->draw)
+		draw_by_command(o, number, r);
+}

@@ -1,0 +1,147 @@
+/* recipe: a run as the words of its command line, and its plan. */
+#include "lib/netfault/seeds/inside.h"
+
+void recipe_release(struct recipe *r)
+{
+	buf_release(&r->words);
+	buf_release(&r->plan);
+}
+
+void recipe_copy(struct recipe *to, const struct recipe *from)
+{
+	*to = (struct recipe){ .seed = from->seed, .argv = from->argv };
+	buf_add(&to->words, from->words.at, from->words.len);
+	buf_add(&to->plan, from->plan.at, from->plan.len);
+}
+
+void recipe_add(struct recipe *r, const char *name, const char *argument)
+{
+	buf_puts(&r->words, name);
+	if (argument) {
+		buf_putc(&r->words, '=');
+		buf_puts(&r->words, argument);
+	}
+	buf_putc(&r->words, '\0');
+}
+
+/* The first word from `at` on, NULL behind the last. */
+static char *word_at(const struct recipe *r, size_t at)
+{
+	return at < r->words.len ? r->words.at + at : NULL;
+}
+
+static size_t next_of(const struct recipe *r, const char *word)
+{
+	return (size_t)(word - r->words.at) + strlen(word) + 1;
+}
+
+static bool is(const char *word, const char *name)
+{
+	size_t len = strlen(name);
+
+	return !strncmp(word, name, len) && (!word[len] || word[len] == '=');
+}
+
+void recipe_remove(struct recipe *r, const char *name)
+{
+	struct buf left = { 0 };
+
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+		if (!is(w, name))
+			buf_add(&left, w, strlen(w) + 1);
+	buf_release(&r->words);
+	r->words = left;
+}
+
+const char *recipe_find(const struct recipe *r, const char *name)
+{
+	const char *found = NULL;
+
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+		if (is(w, name))
+			found = w + strlen(name) + (w[strlen(name)] == '=');
+	return found;
+}
+
+void recipe_set(struct recipe *r, const char *option, const char *setting, const char *value)
+{
+	const char *had = recipe_find(r, option), *next;
+	size_t len, setting_len = strlen(setting);
+	struct buf b = { 0 };
+
+	if (!had)
+		return;
+	len = strcspn(had, ":");
+	buf_add(&b, had, len);
+	buf_printf(&b, ":%s=%s", setting, value);
+	for (had += len; *had; had = next) {
+		next = had + 1 + strcspn(had + 1, ",");
+		if (strncmp(had + 1, setting, setting_len) != 0 || had[1 + setting_len] != '=')
+			buf_printf(&b, ",%.*s", (int)(next - had - 1), had + 1);
+	}
+	buf_putc(&b, '\0');
+	recipe_remove(r, option);
+	recipe_add(r, option, b.at);
+	buf_release(&b);
+}
+
+static size_t count(char *const *words)
+{
+	size_t n = 0;
+
+	while (words && words[n])
+		n++;
+	return n;
+}
+
+char **recipe_words(const struct recipe *r, const char *plan)
+{
+	size_t n = 0, options = 0;
+	char **all;
+
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+		options++;
+	all = must_calloc(options + count(r->argv) + 8, sizeof(*all));
+	all[n++] = must_strdup("netfault");
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w))) {
+		struct buf b = { 0 };
+
+		buf_printf(&b, "--%s", w);
+		buf_putc(&b, '\0');
+		all[n++] = b.at;
+	}
+	if (r->plan.len) {
+		all[n++] = must_strdup("--plan");
+		all[n++] = must_strdup(plan);
+	}
+	if (r->argv)
+		all[n++] = must_strdup("--");
+	for (char *const *word = r->argv; word && *word; word++)
+		all[n++] = *word;
+	return all;
+}
+
+/* --- For a shell --- */
+
+void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
+{
+	buf_puts(b, "netfault");
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w))) {
+		size_t len = strcspn(w, "=");
+
+		if (is(w, "node"))
+			buf_puts(b, " -n");
+		else
+			buf_printf(b, " --%.*s", (int)len, w);
+		if (w[len])
+			buf_put_shell_word(b, w + len + 1);
+	}
+	if (r->plan.len) {
+		buf_puts(b, " --plan");
+		buf_put_shell_word(b, plan);
+	}
+	if (r->argv)
+		buf_puts(b, " --");
+	for (char *const *word = r->argv; word && *word; word++)
+		buf_put_shell_word(b, *word);
+}

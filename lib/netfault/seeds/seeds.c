@@ -1,0 +1,115 @@
+/* seeds: see seeds.h.  The search, and what it shows while it goes on. */
+#include "lib/netfault/seeds/inside.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { READ_BYTES = 1 << 16 };
+
+/* --- On a terminal --- */
+
+struct shown { uint64_t count, began_ns, seed; };
+
+static void show(void *what, uint64_t done)
+{
+	const struct shown *s = what;
+	uint64_t spent_s = (monotonic_ns() - s->began_ns) / 1000000000, left_s = done ? spent_s * (s->count - done) / done : 0;
+
+	fprintf(stderr, "\r%ju of %ju seeds, none fails", (uintmax_t)done, (uintmax_t)s->count);
+	if (done && spent_s)
+		fprintf(stderr, "; %ju:%02ju left ", (uintmax_t)(left_s / 60), (uintmax_t)(left_s % 60));
+	fputs("\033[K", stderr);
+}
+
+static void show_shrinking(void *what, uint64_t done)
+{
+	const struct shown *s = what;
+
+	(void)done;
+	fprintf(stderr, "\rseed %ju fails, and is made smaller for %ju s so far\033[K", (uintmax_t)s->seed,
+		(uintmax_t)((monotonic_ns() - s->began_ns) / 1000000000));
+}
+
+static void show_nothing(struct pool *p)
+{
+	if (p->show)
+		fputs("\r\033[K", stderr);
+	p->show = NULL;
+}
+
+/* --- The search --- */
+
+static void make(void *what, uint64_t i, struct recipe *r)
+{
+	const struct seeds_options *o = what;
+
+	draw_recipe(o, seeds_range_at(&o->range, i), r);
+}
+
+static bool fails(void *what, uint64_t i, const struct verdict *v)
+{
+	(void)what;
+	(void)i;
+	return v->status != EXIT_DONE;
+}
+
+/* stdin, for all runs; that of a terminal is nobody's. */
+static int read_input(void)
+{
+	static char bytes[READ_BYTES];
+	int fd = isatty(STDIN_FILENO) ? -1 : memfd_create("input", MFD_CLOEXEC);
+	ssize_t got;
+
+	while (fd >= 0 && (got = read(STDIN_FILENO, bytes, sizeof(bytes))) != 0)
+		if ((got < 0 && errno != EINTR) || (got > 0 && write(fd, bytes, (size_t)got) != got))
+			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
+	return fd;
+}
+
+static void tell(struct pool *p, const struct seeds_options *o, uint64_t i, const struct verdict *v, struct shown *shown)
+{
+	struct recipe recipe;
+	struct shrunk shrunk;
+
+	make((void *)(uintptr_t)o, i, &recipe);
+	*shown = (struct shown){ .began_ns = monotonic_ns(), .seed = recipe.seed };
+	if (p->show)
+		p->show = show_shrinking;
+	shrink(p, o, &recipe, v, &shrunk);
+	show_nothing(p);
+	report(p, o, &recipe, &shrunk);
+	recipe_release(&recipe);
+}
+
+enum exit_status seeds_run(const struct seeds_options *o)
+{
+	struct shown shown = { .count = o->range.count, .began_ns = monotonic_ns() };
+	enum exit_status status = EXIT_DONE;
+	struct verdict verdict;
+	struct pool pool;
+	uint64_t first;
+
+	pool_open(&pool, o->jobs);
+	pool.input = read_input();
+	pool.shown = &shown;
+	if (isatty(STDERR_FILENO))
+		pool.show = show;
+	first = pool_first(&pool, o->range.count, make, fails, (void *)(uintptr_t)o, &verdict);
+	if (first == o->range.count) {
+		show_nothing(&pool);
+		printf("%ju seed%s, none fails\n", (uintmax_t)first, first == 1 ? "" : "s");
+	} else if (verdict.status == EXIT_USAGE) {
+		/* Its options are ours. */
+		show_nothing(&pool);
+		fputs(verdict.log.at, stderr);
+		status = EXIT_USAGE;
+	} else {
+		tell(&pool, o, first, &verdict, &shown);
+		status = EXIT_NO;
+	}
+	pool_close(&pool);
+	verdict_release(&verdict);
+	return status;
+}

@@ -1,0 +1,307 @@
+/*
+ * Commands applied and reads answered: write, read, cas, delete.  list.c and txn.c have theirs.
+ */
+#include "lib/node/keys/state.h"
+
+#include <assert.h>
+
+static struct key key_of(const struct request *q)
+{
+	return (struct key){ .text = q->key, .hash = q->hash };
+}
+
+/* Then it is answered. */
+static bool is_lock(const struct record *r, struct buf *answer)
+{
+	if (!r || !r->lock)
+		return false;
+	answer_error(answer, WIRE_ABORT, ANSWER_LOCK);
+	return true;
+}
+
+static void write_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+{
+	struct key key = key_of(q);
+	struct record *r = records_find(&kv->records, &key);
+
+	if (is_lock(r, answer))
+		return;
+	state_put(kv, index, &key, r, (struct value){ .head = q->value });
+	answer_constant(answer, ANSWER_WRITE_OK);
+}
+
+static void answer_unequal(struct buf *answer, struct wire_text from, struct wire_text found)
+{
+	struct buf text = { 0 };
+
+	buf_puts(&text, "expected ");
+	answer_shown(&text, from);
+	buf_puts(&text, ", found ");
+	answer_shown(&text, found);
+	buf_putc(&text, '\0');
+	answer_error(answer, WIRE_PRECONDITION, text.at);
+	buf_release(&text);
+}
+
+static void cas_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+{
+	struct key key = key_of(q);
+	struct record *r = records_find(&kv->records, &key);
+
+	if (is_lock(r, answer))
+		return;
+	if (!r && !q->create) {
+		answer_constant(answer, ANSWER_NO_KEY);
+		return;
+	}
+	if (r && !canon_equal(q->from, record_value(r))) {
+		answer_unequal(answer, q->from, record_value(r));
+		return;
+	}
+	state_put(kv, index, &key, r, (struct value){ .head = q->to });
+	answer_constant(answer, ANSWER_CAS_OK);
+}
+
+static void delete_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+{
+	struct key key = key_of(q);
+	struct record *r = records_find(&kv->records, &key);
+
+	if (!r) {
+		answer_constant(answer, ANSWER_NO_KEY);
+		return;
+	}
+	if (is_lock(r, answer))
+		return;
+	state_delete(kv, index, &key, r);
+	answer_constant(answer, ANSWER_DELETE_OK);
+}
+
+static void read_answer(const struct kv *kv, const struct request *q, struct buf *answer)
+{
+	struct key key = key_of(q);
+	const struct record *r = records_find(&kv->records, &key);
+
+	if (!r) {
+		answer_constant(answer, ANSWER_NO_KEY);
+		return;
+	}
+	answer_constant(answer, "\"type\":\"read_ok\",\"value\":");
+	answer_text(answer, record_value(r));
+	if (q->with_index) {
+		answer_constant(answer, ",\"index\":");
+		buf_u64(answer, r->index);
+	}
+}
+
+static void read_request(const struct kv *kv, const struct request *q, struct buf *answer)
+{
+	if (q->type == REQUEST_READ)
+		read_answer(kv, q, answer);
+	else if (q->type == REQUEST_LIST)
+		list_answer(kv, q, answer);
+	else if (q->type == REQUEST_SESSIONS)
+		sessions_answer(kv, q, answer);
+	else if (q->type == REQUEST_TXN && q->reads_only)
+		txn_answer(kv, q, answer);
+	else
+		answer_error(answer, WIRE_NOT_SUPPORTED, "not a read");
+}
+
+static void apply_request(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+{
+	switch (q->type) {
+	case REQUEST_WRITE:
+		write_apply(kv, index, q, answer);
+		break;
+	case REQUEST_CAS:
+		cas_apply(kv, index, q, answer);
+		break;
+	case REQUEST_DELETE:
+		delete_apply(kv, index, q, answer);
+		break;
+	case REQUEST_TXN:
+		txn_apply(kv, index, q, answer);
+		break;
+	case REQUEST_LEASE:
+		lease_apply(kv, index, q, answer);
+		break;
+	case REQUEST_RELEASE:
+		release_apply(kv, index, q, answer);
+		break;
+	case REQUEST_EXPIRE:
+		expire_apply(kv, index, q, answer);
+		break;
+	default:
+		read_request(kv, q, answer);
+		break;
+	}
+}
+
+/* Is it one the machine can do?  Else it is answered. */
+static bool is_good(const struct request *q, const char *fault, struct buf *answer)
+{
+	if (q->type == REQUEST_UNKNOWN)
+		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
+	else if (fault)
+		answer_error(answer, WIRE_MALFORMED, fault);
+	else
+		return true;
+	return false;
+}
+
+static bool has_key(const struct kv *kv, struct wire_text canonical)
+{
+	struct key key = key_make(&kv->records, canonical);
+
+	return records_find(&kv->records, &key);
+}
+
+static void answer_lack(struct buf *answer, struct wire_text key)
+{
+	struct buf text = { 0 };
+
+	buf_puts(&text, "the request needs ");
+	answer_shown(&text, key);
+	buf_puts(&text, ", which is not here, or not yet");
+	buf_putc(&text, '\0');
+	answer_error(answer, WIRE_UNAVAILABLE, text.at);
+	buf_release(&text);
+}
+
+bool has_needs(const struct kv *kv, const struct request *q, struct buf *answer)
+{
+	struct buf scratch = { 0 };
+	struct wire_value needed;
+	struct wire_walk walk;
+	struct wire_text key;
+	bool good = true;
+
+	if (!q->needs.p || (request_needs_one(q->needs, &key) && has_key(kv, key)) || !wire_walk_init(&walk, q->needs))
+		return true;
+	while (good && wire_walk_next(&walk, &needed)) {
+		scratch.len = 0;
+		key = canon(needed.json, &scratch);
+		good = has_key(kv, key);
+	}
+	if (!good)
+		answer_lack(answer, key);
+	buf_release(&scratch);
+	return good;
+}
+
+static void apply_in_session(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
+{
+	enum session_verdict verdict;
+	struct session *session;
+	size_t start = answer->len;
+	uint64_t stamp = session_stamp(&q->stamp);
+
+	/* A stale request may have been applied, so it must not get the definite error for a missing key. */
+	if (q->needs.p && kv->version >= 2 && session_lacks(&kv->sessions, q->session, q->seq) &&
+	    !session_is_stale(&kv->sessions, q->session, q->seq, stamp)) {
+		if (!has_needs(kv, q, answer))
+			return;
+		session_leave_out(&kv->sessions, index, q->session, q->seq);
+	}
+	verdict = session_enter_stamped(&kv->sessions, index, q->session, q->seq, stamp, &session);
+	if (verdict == SESSION_REPEAT) {
+		session_answer(&kv->sessions, session, q->seq, answer);
+	} else if (verdict != SESSION_APPLY) {
+		session_refuse(&kv->sessions, verdict, answer);
+	} else {
+		kv->sessions.busy = session;
+		apply_request(kv, index, q, answer);
+		kv->sessions.busy = NULL;
+		session_keep(&kv->sessions, session, q->seq, (struct wire_text){ answer->at + start, answer->len - start });
+	}
+}
+
+/* NULL, or what is wrong with the request, which is to be released in any case. */
+static const char *read_body(const struct kv *kv, struct request *q, const char *body, size_t len)
+{
+	const char *fault = request_read(q, body, len);
+
+	if (!fault && (q->type <= REQUEST_DELETE || (q->type == REQUEST_LEASE && q->key.p)))
+		q->hash = key_make(&kv->records, q->key).hash;
+	return fault;
+}
+
+/* A request that was read before, when it came. */
+static void place(const struct kv *kv, struct request *q, const char *body, const struct kv_places *places)
+{
+	q->type = REQUEST_WRITE;
+	q->seq = 0;
+	q->second = false;
+	q->needs = (struct wire_text){ places->needs_len ? body + places->needs : NULL, places->needs_len };
+	q->scratch[0] = q->scratch[1] = (struct buf){ 0 };
+	q->key = (struct wire_text){ body + places->key, places->key_len };
+	q->value = (struct wire_text){ body + places->value, places->value_len };
+	q->hash = key_make(&kv->records, q->key).hash;
+}
+
+/* The key's record comes from memory in three steps, as each says where the next one is. */
+void kv_expect(struct kv *kv, uint64_t index, const char *body, size_t len, const struct kv_places *places)
+{
+	struct expected *e = &kv->expected[index % KV_AHEAD];
+
+	request_release(&e->q);
+	e->index = index;
+	e->body = body;
+	e->fault = NULL;
+	if (places->key_len)
+		place(kv, &e->q, body, places);
+	else
+		e->fault = read_body(kv, &e->q, body, len);
+	for (uint64_t step = 0; step < RECORDS_STEPS && 2 * step < index; step++) {
+		e = &kv->expected[(index - 2 * step) % KV_AHEAD];
+		if (e->index == index - 2 * step && !e->fault && e->q.type <= REQUEST_DELETE)
+			records_expect(&kv->records, e->q.hash, (enum records_step)step);
+	}
+}
+
+static void apply_read(struct kv *kv, uint64_t index, const struct request *q, const char *fault, struct buf *answer)
+{
+	if (q->second && !fault && kv->version == 1)
+		kv->version = 2;
+	if (!is_good(q, fault, answer))
+		return;
+	if (q->seq)
+		apply_in_session(kv, index, q, answer);
+	else if (kv->version == 1 || has_needs(kv, q, answer))
+		apply_request(kv, index, q, answer);
+}
+
+void kv_apply(struct kv *kv, uint64_t index, const char *body, size_t len, struct buf *answer)
+{
+	struct expected *e = &kv->expected[index % KV_AHEAD];
+	struct request q;
+	const char *fault;
+
+	assert(index + kv->offset > kv->applied);
+	kv->applied = index + kv->offset;
+	sessions_expire(&kv->sessions, kv->applied);
+	if (*body == '[' && version_apply(kv, (struct wire_text){ body, len })) {
+		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
+		return;
+	}
+	if (e->index == index && e->body == body) {
+		apply_read(kv, kv->applied, &e->q, e->fault, answer);
+		return;
+	}
+	fault = read_body(kv, &q, body, len);
+	apply_read(kv, kv->applied, &q, fault, answer);
+	request_release(&q);
+}
+
+void kv_read(const struct kv *kv, const char *body, size_t len, struct buf *answer)
+{
+	struct request q;
+	const char *fault = read_body(kv, &q, body, len);
+
+	if (!fault && q.type == REQUEST_READ && wire_true(&q.stamp))
+		buf_printf(answer, "\"type\":\"read_ok\",\"stamp\":%ju", (uintmax_t)kv_stamp(kv));
+	else if (is_good(&q, fault, answer) && has_needs(kv, &q, answer))
+		read_request(kv, &q, answer);
+	request_release(&q);
+}

@@ -1,0 +1,306 @@
+/*
+ * Changes lie one behind the other in pieces of memory, the oldest of which goes where there are too many.  A place counts the bytes of
+ * all changes before it, ever.
+ *
+ * An append to a long list keeps no text: what the list was is the beginning of what it is, or of what it was when something else was done
+ * to it.  So the appends to a key form a chain that ends in the last of them.  `appended` has that one, and it leads to the change that
+ * came next, if there is one.
+ *
+ * Invariant: all changes from the index `first` on are there.
+ */
+#include "lib/node/keys/changes.h"
+#include "lib/base/err.h"
+#include "lib/node/keys/state.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum {
+	PIECES_MAX = 64,                /* at least KV_CHANGES_BYTES_MAX / PIECE_BYTES, also with knobs */
+	AHEAD_BYTES = 256,
+};
+#define PIECE_BYTES KNOB(CHANGES_PIECE_BYTES, 1 << 20)
+/* a list from so many on is not copied: below, that is quicker than a chain */
+#define LONG_BYTES KNOB(CHANGES_LONG_BYTES, 512)
+
+struct item {
+	uint64_t index;
+	uint64_t hash;                  /* of the key */
+	struct item *next;              /* of an append: a later one, or from the last one on the next change; NULL: none */
+	uint32_t key_len;
+	uint32_t before_len, value_len; /* of an append: that of the list without its end, and with it */
+	enum { PUT, CREATE, DELETE, APPEND } kind;
+	char text[];                    /* the key; unless it is an append the value before, and the value */
+};
+
+struct piece {
+	char *at;
+	size_t len, room;
+	uint64_t place;                 /* of its first change */
+	uint64_t last;                  /* the index of its last change */
+	size_t appends;
+};
+
+struct changes {
+	struct piece piece[PIECES_MAX]; /* the oldest first; none is empty */
+	size_t pieces, bytes;           /* bytes: their rooms */
+	uint64_t first;
+	uint64_t end;                   /* the place of the next change */
+	struct table appended;
+	size_t chains;                  /* that are in it */
+};
+
+struct changes *changes_new(void)
+{
+	struct changes *c = must_calloc(1, sizeof(*c));
+
+	c->first = 1;
+	table_init(&c->appended);
+	return c;
+}
+
+void changes_free(struct changes *c)
+{
+	if (!c)
+		return;
+	for (size_t i = 0; i < c->pieces; i++)
+		free(c->piece[i].at);
+	table_release(&c->appended);
+	free(c);
+}
+
+/* --- Items --- */
+
+static size_t size_of(const struct item *item)
+{
+	size_t bytes = sizeof(*item) + item->key_len + (item->kind == APPEND ? 0 : (size_t)item->before_len + item->value_len);
+
+	return (bytes + 7) & ~(size_t)7;
+}
+
+static struct item *item_at(const struct piece *p, size_t at)
+{
+	return (struct item *)(void *)(p->at + at);
+}
+
+static bool same(const void *item, const void *key)
+{
+	const struct item *i = item;
+	const struct wire_text *text = key;
+
+	return i->key_len == text->len && !memcmp(i->text, text->p, text->len);
+}
+
+/* --- Making room --- */
+
+/* The end of a chain goes: no later append will follow. */
+static void forget_chains(struct changes *c, const struct piece *p)
+{
+	for (size_t at = 0; at < p->len; at += size_of(item_at(p, at))) {
+		const struct item *item = item_at(p, at);
+
+		if (item->kind != APPEND || item->next)
+			continue;
+		table_remove(&c->appended, item->hash, item);
+		c->chains--;
+	}
+}
+
+/* Its memory is the caller's. */
+static struct piece forget_oldest(struct changes *c)
+{
+	struct piece oldest = c->piece[0];
+
+	if (oldest.appends)
+		forget_chains(c, &oldest);
+	c->first = oldest.last + 1;
+	c->bytes -= oldest.room;
+	memmove(c->piece, c->piece + 1, --c->pieces * sizeof(*c->piece));
+	return oldest;
+}
+
+static struct piece *piece_with_room(struct changes *c, size_t bytes)
+{
+	struct piece *p = c->piece + c->pieces, old = { 0 };
+	size_t room = bytes > PIECE_BYTES ? bytes : PIECE_BYTES;
+
+	if (c->pieces && p[-1].room - p[-1].len >= bytes)
+		return &p[-1];
+	while (c->pieces && c->bytes + room > KV_CHANGES_BYTES_MAX) {
+		free(old.at);
+		old = forget_oldest(c);
+	}
+	/* Memory that was used is quicker than new one. */
+	if (old.room != room) {
+		free(old.at);
+		old.at = must_malloc(room);
+	}
+	p = &c->piece[c->pieces++];
+	*p = (struct piece){ .at = old.at, .room = room, .place = c->end };
+	c->bytes += room;
+	return p;
+}
+
+/* What one command changed is more than there is room for: who has not heard of all of it never will. */
+static void give_up(struct changes *c, uint64_t index)
+{
+	while (c->pieces)
+		free(forget_oldest(c).at);
+	c->first = index + 1;
+	c->end++;
+}
+
+/* --- Adding --- */
+
+static void add_to_chain(struct changes *c, const struct key *key, struct item *item)
+{
+	struct item *last = c->chains ? table_find(&c->appended, key->hash, same, &key->text) : NULL;
+
+	if (last)
+		last->next = item;
+	if (last && item->kind == APPEND) {
+		table_replace(&c->appended, key->hash, last, item);
+	} else if (last) {
+		table_remove(&c->appended, key->hash, last);
+		c->chains--;
+	} else if (item->kind == APPEND) {
+		table_add(&c->appended, key->hash, item);
+		c->chains++;
+	}
+}
+
+static char *put(char *p, struct wire_text text)
+{
+	if (text.p)
+		memcpy(p, text.p, text.len);
+	return p + text.len;
+}
+
+void changes_add(struct changes *c, uint64_t index, const struct key *key, const struct record *r, struct value value)
+{
+	struct wire_text old = r ? record_value(r) : (struct wire_text){ 0 };
+	struct item new = {
+		.index = index, .hash = key->hash, .key_len = (uint32_t)key->text.len, .before_len = (uint32_t)old.len,
+		.value_len = (uint32_t)(value.head.len + value.tail.len),
+		.kind = !value.head.p ? DELETE : !r ? CREATE :
+			value.tail.len && value.head.p == old.p && old.len >= LONG_BYTES ? APPEND : PUT,
+	}, *item;
+	struct piece *p;
+	char *text;
+
+	if (index < c->first)
+		return;
+	if (new.kind == APPEND)
+		new.before_len = (uint32_t)value.head.len;
+	p = piece_with_room(c, size_of(&new));
+	if (index < c->first) {
+		give_up(c, index);
+		return;
+	}
+	item = item_at(p, p->len);
+	__builtin_prefetch((char *)item + AHEAD_BYTES, 1);
+	__builtin_prefetch((char *)item + AHEAD_BYTES + 64, 1);
+	*item = new;
+	text = put(item->text, key->text);
+	if (new.kind == APPEND)
+		p->appends++;
+	else
+		put(put(put(text, old), value.head), value.tail);
+	p->len += size_of(&new);
+	p->last = index;
+	c->end += size_of(&new);
+	add_to_chain(c, key, item);
+}
+
+/* --- Reading --- */
+
+void kv_changes_begin(struct kv *kv, uint64_t index)
+{
+	assert(!kv->changes->pieces);
+	kv->changes->first = index;
+	sessions_sort(&kv->sessions);
+}
+
+bool kv_changes_from(const struct kv *kv, uint64_t *index, uint64_t *place)
+{
+	const struct changes *c = kv->changes;
+	const struct piece *p = c->piece + c->pieces;
+	size_t at = 0;
+
+	if (*index < c->first) {
+		*index = c->first;
+		return false;
+	}
+	*place = c->end;
+	while (p > c->piece && p[-1].last >= *index)
+		p--;
+	if (p == c->piece + c->pieces)
+		return true;
+	while (item_at(p, at)->index < *index)
+		at += size_of(item_at(p, at));
+	*place = p->place + at;
+	return true;
+}
+
+/* The last append of the chain; those before it lead there from now on. */
+static struct item *chain_end(struct item *item)
+{
+	struct item *end = item, *next;
+
+	while (end->next && end->next->kind == APPEND)
+		end = end->next;
+	for (; item != end; item = next) {
+		next = item->next;
+		item->next = end;
+	}
+	return end;
+}
+
+/* What the list has become: it begins with what it was. */
+static struct wire_text list_of(const struct kv *kv, struct item *item)
+{
+	const struct item *end = chain_end(item), *then = end->next;
+	const struct key key = { .text = { item->text, item->key_len }, .hash = item->hash };
+
+	if (then)
+		return (struct wire_text){ then->text + then->key_len, then->before_len };
+	return record_value(records_find(&kv->records, &key));
+}
+
+static void read_item(const struct kv *kv, struct item *item, struct kv_change *change)
+{
+	const char *text = item->text + item->key_len;
+
+	*change = (struct kv_change){ .index = item->index, .key = { item->text, item->key_len } };
+	if (item->kind == APPEND) {
+		struct wire_text list = list_of(kv, item), bracket = { "]", 1 };
+
+		change->before[0] = (struct wire_text){ list.p, item->before_len };
+		change->value[0] = (struct wire_text){ list.p, item->value_len - 1 };
+		change->before[1] = change->value[1] = bracket;
+		return;
+	}
+	if (item->kind != CREATE)
+		change->before[0] = (struct wire_text){ text, item->before_len };
+	if (item->kind != DELETE)
+		change->value[0] = (struct wire_text){ text + item->before_len, item->value_len };
+}
+
+enum kv_next kv_change_next(const struct kv *kv, uint64_t *place, struct kv_change *change)
+{
+	const struct changes *c = kv->changes;
+	const struct piece *p = c->piece + c->pieces;
+	struct item *item;
+
+	if (*place == c->end)
+		return KV_NO_MORE;
+	if (!c->pieces || *place < c->piece->place)
+		return KV_FORGOTTEN;
+	do
+		p--;
+	while (*place < p->place);
+	item = item_at(p, *place - p->place);
+	*place += size_of(item);
+	read_item(kv, item, change);
+	return KV_CHANGE;
+}

@@ -1,0 +1,187 @@
+/*
+ * kv: the replicated state machine: keys and values that are any JSON, and the sessions that make a
+ * request happen once.  Deterministic: the same commands in the same order give the same
+ * answers and the same state on every node; no clock, no random source.
+ *
+ * A command is the text of a client's request body; an answer is the inside of the answering body without braces and
+ * in_reply_to: `"type":"read_ok","value":7`, `"type":"error","code":20,"text":"key does not exist"`.
+ * Commands come from a log that wire has checked: a body is one JSON object; its fields may be anything.
+ *
+ * A key is what its JSON means: "a" and "\u0061" are one key, 1 and "1" two; 1.0, 1 and 1e0 are numbers as jansson
+ * tells them apart (an integer and a real differ).  cas compares values likewise, members of objects in any order.
+ * A value is stored as the text it came as.
+ *
+ * A request with `"needs":[KEY,...]` is done only where all these keys exist.  Else nothing happens, and the answer is error 11: another
+ * group has them, or will have them soon.
+ *
+ * Sessions (exactly once): a request with `"session":ID,"seq":N` is applied if N is one more than the session's last
+ * (a new session starts at 1); a repeat among the last KV_ANSWERS_KEPT gets its first answer; see kv_apply.  They
+ * expire by log time, which is the index of entries.
+ *
+ * Memory: about a key's and value's bytes, 150 more a key, the sessions, and the last changes (changes.h); no tree of a value is kept.
+ */
+#ifndef KEYS_KV_H
+#define KEYS_KV_H
+
+#include "lib/base/buf.h"
+#include "lib/core/kit/knob.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+	KV_SESSION_ID_BYTES_MAX = 64,
+	KV_ANSWERS_KEPT = 16,                   /* of a session */
+	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
+	KV_LIST_LIMIT_MAX = 10000, KV_LIST_LIMIT = 1000,
+	KV_TXN_OPS_MAX = 1000,
+	KV_NEEDS_MAX = KV_TXN_OPS_MAX,          /* keys in `needs` */
+	KV_LEASE_BYTES_MAX = 64,                /* of a name */
+	KV_LEASE_TTL_MS_MIN = 100, KV_LEASE_TTL_MS_MAX = 24 * 60 * 60 * 1000,
+};
+#define KV_SESSIONS_MAX KNOB(KV_SESSIONS_MAX, 65536)  /* more: the one longest unused goes */
+#define KV_SESSION_ENTRIES KNOB(KV_SESSION_ENTRIES, 1 << 22)  /* a session unused for so many entries goes */
+/* of one that is kept; a repeat of a longer one gets error 13 */
+#define KV_ANSWER_BYTES_MAX KNOB(KV_ANSWER_BYTES_MAX, 1 << 20)
+/* of all that are kept; beyond, answers are dropped, and before version 3 the session longest unused */
+#define KV_ANSWERS_BYTES_MAX KNOB(KV_ANSWERS_BYTES_MAX, 64 << 20)
+#define KV_ANSWER_SMALL_BYTES KNOB(KV_ANSWER_SMALL_BYTES, 1 << 10)  /* longer answers are dropped first */
+/* Limits of `sessions`: how many of the newest it lists, their total bytes, and the bytes of one answer. */
+#define KV_SESSIONS_TOLD_MAX KNOB(KV_SESSIONS_TOLD_MAX, 16384)
+#define KV_SESSIONS_TOLD_BYTES_MAX KNOB(KV_SESSIONS_TOLD_BYTES_MAX, 16 << 20)
+#define KV_SESSION_ANSWER_TOLD_MAX KNOB(KV_SESSION_ANSWER_TOLD_MAX, 64 << 10)
+#define KV_TXN_SESSIONS_BYTES_MAX KNOB(KV_TXN_SESSIONS_BYTES_MAX, 16 << 20)  /* of answers that a txn brings */
+#define KV_KEY_BYTES_MAX KNOB(KV_KEY_BYTES_MAX, 64 << 10)
+/* a list that is appended to, too: it has to fit into a line */
+#define KV_VALUE_BYTES_MAX KNOB(KV_VALUE_BYTES_MAX, 12 << 20)
+#define KV_LIST_BYTES_MAX KNOB(KV_LIST_BYTES_MAX, 4 << 20)  /* of an answer: `more` is true where it was cut */
+/* of an answer: a txn with a longer one is refused, error 14; in version 2 what it reads counts alone */
+#define KV_TXN_BYTES_MAX KNOB(KV_TXN_BYTES_MAX, 4 << 20)
+#define KV_LEASES_MAX KNOB(KV_LEASES_MAX, 65536)
+#define KV_LEASE_KEYS_MAX KNOB(KV_LEASE_KEYS_MAX, 10000)  /* that are bound to one lease */
+
+struct kv;
+
+/* seed: of the hash of keys, so that nobody can choose keys that collide; it changes no answer. */
+struct kv *kv_new(uint64_t seed);
+void kv_free(struct kv *);
+
+/* --- Requests before they are commands --- */
+
+enum kv_class {
+	KV_READ,                /* read, list, sessions, and a txn that changes nothing, without a session: needs no log entry */
+	KV_WRITE,               /* goes through the log: write, cas, delete, txn, and whatever has a session */
+	KV_WRITE_2,             /* the same, of version 2: see kv_version */
+	KV_KEEP,                /* keep: for the leader, which answers by kv_keep */
+	KV_UNKNOWN,             /* none of the machine's types */
+};
+
+/*
+ * What a request is, by its type and body; and whether it is well-formed, so that malformed ones never
+ * enter the log: error is NULL, or a clause for error 12 (a missing key, a txn of the wrong shape, a
+ * seq without a session, ...).
+ */
+enum kv_class kv_classify(const char *type, size_t type_len, const char *body, size_t len, const char **error);
+
+/*
+ * Where a write without a session has its key, its value and the keys that it needs, in bytes of its body.  key_len 0: it is none, or they are
+ * not known; needs_len 0: it needs none.
+ */
+struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
+
+/* The same of a line whose scan has told its members: nothing of the body is looked at again. */
+struct wire_line;
+enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
+
+/* --- Applying and reading --- */
+
+/* The command, no object, that makes the state one of version 2 and does nothing else.  Release 0.1.0 does not take it into its log. */
+#define KV_COMMAND_VERSION "[\"version\",2]"
+
+/*
+ * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
+ * answer to a command of version 2 than this one, so none may be in a log that it reads.
+ * 3: the entry ["version",3,ID,JUMP] was applied (version.c).
+ */
+uint32_t kv_version(const struct kv *);
+
+/*
+ * Indexes in requests, replies, changes and snapshots are log indexes plus this offset.  kv_apply, kv_expect and
+ * kv_loaded take log indexes.
+ */
+uint64_t kv_offset(const struct kv *);
+/* The index, with the offset, of the last entry that raised the offset; 0: none did. */
+uint64_t kv_jumped(const struct kv *);
+
+/*
+ * Applies the committed command at `index` (they come in order; an index may be left out) and appends the answer.
+ * Types it does not know, as noop and config, change nothing and answer error 10.
+ *
+ * With a session: seq = last + 1 (or 1 for a new one) is applied; a repeat of a kept seq is answered as the first
+ * time; an older one, or a new session with seq > 1 (expired), is error 13: whether it happened cannot be told any more;
+ * seq > last + 1 is error 14: it did not happen, and it may come again in its turn.
+ *
+ * With a session and `needs`, which may be empty: other groups have the other requests of the session, so seq may be any; one that is kept
+ * or too old is treated as above, and all others are applied.  Refused as a key is missing, it has not come.
+ *
+ * With a session and `stamp`, from version 3 on: a request that may have been applied in a forgotten session is
+ * error 13 (session.h).
+ *
+ * In a log of version 1 `needs` comes from a leader that does not know it, and says nothing.
+ */
+void kv_apply(struct kv *, uint64_t index, const char *body, size_t len, struct buf *answer);
+/*
+ * The command comes after a few others (fewer than 16): it is read, and what it will look at is on its way from memory
+ * meanwhile.  The body stays where it is until it is applied, or never is.  `places` are those that kv_classify_line gave.
+ */
+void kv_expect(struct kv *, uint64_t index, const char *body, size_t len, const struct kv_places *places);
+
+/* Answers a KV_READ from the state as it is. */
+void kv_read(const struct kv *, const char *body, size_t len, struct buf *answer);
+
+/*
+ * --- Leases ---
+ *
+ * When a lease is over is no part of the state: the leader's runtime decides it and puts a command into the log that ends it.
+ */
+
+/* This node leads from now on: each lease has its full time anew. */
+void kv_leases_begin(struct kv *, uint64_t now_ns);
+/* Answers a KV_KEEP from the state as it is; a lease that is there has its full time anew. */
+void kv_keep(struct kv *, const char *body, size_t len, uint64_t now_ns, struct buf *answer);
+/*
+ * The command that ends a lease whose time is over; it is given once, and again a second later if the lease is still there.  False: none
+ * is over, and *next_ns says when to ask again, at the latest (UINT64_MAX: there is none).
+ */
+bool kv_lease_over(struct kv *, uint64_t now_ns, struct buf *command, uint64_t *next_ns);
+
+/* --- Snapshots --- */
+
+/*
+ * A snapshot of the state as it is at kv_snapshot_begin, handed out in slices while commands go on being applied: what a command
+ * changes before its turn came is kept for the snapshot first.  One at a time.  kv_snapshot_next appends some JSON
+ * texts, each followed by '\n' (no checksum), of about `bytes`, and returns true; once all were given it appends
+ * nothing and returns false.  A slice may be empty and others follow.
+ */
+void kv_snapshot_begin(struct kv *);
+bool kv_snapshot_next(struct kv *, size_t bytes, struct buf *lines);
+void kv_snapshot_abandon(struct kv *);
+
+/* Into an empty kv: one line of a snapshot; false if it is none. */
+__attribute__((warn_unused_result))
+bool kv_snapshot_load(struct kv *, const char *line, size_t len);
+/* All lines are loaded: they are the state after the entry at this log index. */
+void kv_loaded(struct kv *, uint64_t index);
+
+/* --- Figures --- */
+
+uint64_t kv_keys(const struct kv *);
+uint64_t kv_bytes(const struct kv *);           /* of keys and values */
+uint64_t kv_sessions(const struct kv *);
+uint64_t kv_leases(const struct kv *);
+uint64_t kv_stamp(const struct kv *);           /* the greatest stamp of an applied request */
+/* A hash of the whole state (keys, values, sessions) that does not depend on the seed: equal states, equal hashes. */
+uint64_t kv_fingerprint(const struct kv *);
+
+#endif

@@ -1,0 +1,171 @@
+/* kv_machine: lib/node/keys behind machine.h. */
+#include "lib/node/keys/kv.h"
+#include "lib/base/err.h"
+#include "lib/node/machine.h"
+
+#include <stdlib.h>
+
+struct kv_state {
+	struct kv *kv;
+	uint64_t seed;
+};
+
+static const enum machine_class class[] = {
+	[KV_READ] = MACHINE_READ, [KV_WRITE] = MACHINE_WRITE, [KV_WRITE_2] = MACHINE_WRITE_2, [KV_KEEP] = MACHINE_KEEP,
+	[KV_UNKNOWN] = MACHINE_UNKNOWN,
+};
+
+static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
+{
+	(void)m;
+	return class[kv_classify(type.p, type.len, body.p, body.len, error)];
+}
+
+static enum machine_class classify_line(void *m, const struct wire_line *line, struct kv_places *places, const char **error)
+{
+	(void)m;
+	return class[kv_classify_line(line, places, error)];
+}
+
+static bool apply(void *m, uint64_t index, struct wire_text command, struct buf *answer)
+{
+	struct kv_state *s = m;
+
+	kv_apply(s->kv, index, command.p, command.len, answer);
+	return true;
+}
+
+static void expect(void *m, uint64_t index, struct wire_text command, const struct kv_places *places)
+{
+	struct kv_state *s = m;
+
+	kv_expect(s->kv, index, command.p, command.len, places);
+}
+
+static void read_now(void *m, struct wire_text body, struct buf *answer)
+{
+	struct kv_state *s = m;
+
+	kv_read(s->kv, body.p, body.len, answer);
+}
+
+static bool ready(void *m)
+{
+	(void)m;
+	return true;
+}
+
+static void snapshot_begin(void *m)
+{
+	struct kv_state *s = m;
+
+	kv_snapshot_begin(s->kv);
+}
+
+static enum machine_more snapshot_next(void *m, size_t bytes, struct buf *lines)
+{
+	struct kv_state *s = m;
+
+	return kv_snapshot_next(s->kv, bytes, lines) ? MACHINE_MORE : MACHINE_END;
+}
+
+static void snapshot_abandon(void *m)
+{
+	struct kv_state *s = m;
+
+	kv_snapshot_abandon(s->kv);
+}
+
+static void reset(void *m)
+{
+	struct kv_state *s = m;
+
+	kv_free(s->kv);
+	s->kv = kv_new(s->seed);
+}
+
+static bool load(void *m, const char *line, size_t len)
+{
+	struct kv_state *s = m;
+
+	return kv_snapshot_load(s->kv, line, len);
+}
+
+static void loaded(void *m, uint64_t index)
+{
+	struct kv_state *s = m;
+
+	kv_loaded(s->kv, index);
+}
+
+static struct kv *store(void *m)
+{
+	struct kv_state *s = m;
+
+	return s->kv;
+}
+
+static uint32_t version(void *m)
+{
+	struct kv_state *s = m;
+
+	return kv_version(s->kv);
+}
+
+static struct wire_text inside(const struct wire_value *string)
+{
+	return (struct wire_text){ string->json.p + 1, string->json.len - 2 };
+}
+
+static struct wire_text newest(struct wire_text body)
+{
+	static const char *const fields[] = { "type", "txn", "needs", NULL };
+	struct wire_value field[3], op, name;
+	struct wire_walk all, one;
+
+	wire_fields(fields, body, field);
+	if (field[1].kind == WIRE_OTHER && wire_walk_init(&all, field[1].json))
+		while (wire_walk_next(&all, &op))
+			if (wire_walk_init(&one, op.json) && wire_walk_next(&one, &name) && name.kind == WIRE_STRING &&
+			    !wire_is(&name, "r") && !wire_is(&name, "w") && !wire_is(&name, "append"))
+				return inside(&name);
+	if (field[2].kind != WIRE_ABSENT)
+		return (struct wire_text){ fields[2], strlen(fields[2]) };
+	return inside(&field[0]);
+}
+
+static void status(void *m, json_t *o)
+{
+	struct kv_state *s = m;
+
+	json_object_set_new(o, "keys", json_integer((json_int_t)kv_keys(s->kv)));
+	json_object_set_new(o, "state_bytes", json_integer((json_int_t)kv_bytes(s->kv)));
+	json_object_set_new(o, "sessions", json_integer((json_int_t)kv_sessions(s->kv)));
+	json_object_set_new(o, "stamp", json_integer((json_int_t)kv_stamp(s->kv)));
+	json_object_set_new(o, "leases", json_integer((json_int_t)kv_leases(s->kv)));
+}
+
+static void close_kv(void *m)
+{
+	struct kv_state *s = m;
+
+	kv_free(s->kv);
+	free(s);
+}
+
+void *kv_machine_open(uint64_t seed)
+{
+	struct kv_state *s = must_calloc(1, sizeof(*s));
+
+	s->seed = seed;
+	s->kv = kv_new(seed);
+	return s;
+}
+
+const struct machine kv_machine = {
+	.classify = classify, .classify_line = classify_line, .apply = apply, .expect = expect, .read = read_now, .ready = ready,
+	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
+	.reset = reset, .load = load, .loaded = loaded,
+	.store = store, .version = version, .newest = newest,
+	.status = status, .close = close_kv,
+};

@@ -1,0 +1,165 @@
+/*
+ * A value that fits is written over the one before.  One that does not moves its record to memory with a
+ * quarter more than it needs, so that values which grow do not move every time; one that leaves more than
+ * half of the room empty moves it, too.
+ *
+ * Invariant: a record is in the table and in the tree, or in neither.
+ */
+#include "lib/node/keys/records.h"
+#include "lib/base/err.h"
+
+#include <assert.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	SPARE_BYTES = 128,              /* never too many to be left empty */
+	NEAR_BYTES = 64,                /* that come from memory at once */
+};
+
+void records_init(struct records *records, uint64_t seed)
+{
+	uint64_t words[2] = { seed, seed ^ UINT64_C(0x9e3779b97f4a7c15) };
+
+	_Static_assert(sizeof(words) == sizeof(records->seed), "two words");
+	memcpy(records->seed, words, sizeof(words));
+	table_init(&records->table);
+	tree_init(&records->tree);
+	records->count = records->bytes = 0;
+}
+
+void records_release(struct records *records)
+{
+	struct tree_walk walk;
+	struct record *r;
+
+	tree_seek(&walk, &records->tree, (struct wire_text){ 0 }, false);
+	while ((r = tree_next(&walk)))
+		free(r);
+	tree_release(&records->tree);
+	table_release(&records->table);
+}
+
+/* Of one hash: nearly always the record, and looking at its key would be waiting for it. */
+static bool any(const void *item, const void *key)
+{
+	(void)item, (void)key;
+	return true;
+}
+
+void records_expect(const struct records *records, uint64_t hash, enum records_step step)
+{
+	const struct table *table = &records->table;
+	const char *record;
+
+	if (step == RECORDS_SEGMENT) {
+		__builtin_prefetch(*table_place(table, hash));
+	} else if (step == RECORDS_SLOT) {
+		__builtin_prefetch(table_slot_of(table, hash));
+	} else {
+		record = table_find(table, hash, any, NULL);
+		if (!record)
+			return;         /* what is nowhere takes longest to find */
+		__builtin_prefetch(record, 1);
+		__builtin_prefetch(record + NEAR_BYTES, 1);
+	}
+}
+
+static struct record *record_new(struct wire_text key, size_t room)
+{
+	/* What malloc would round up to is used. */
+	size_t bytes = (offsetof(struct record, text) + key.len + room + 8 + 15) / 16 * 16 - 8;
+	struct record *r = must_malloc(bytes < sizeof(*r) ? sizeof(*r) : bytes);
+
+	room = bytes - offsetof(struct record, text) - key.len;
+	assert(key.len <= UINT32_MAX && room < UINT32_C(1) << 30);
+	r->key_len = (uint32_t)key.len;
+	r->room = (uint32_t)room;
+	r->value_len = 0;
+	r->bound = r->lock = false;
+	memcpy(r->text, key.p, key.len);
+	return r;
+}
+
+static void record_set(struct record *r, struct value value, uint64_t index)
+{
+	char *p = r->text + r->key_len;
+
+	if (value.head.p != p)
+		memmove(p, value.head.p, value.head.len);
+	if (value.tail.len)
+		memcpy(p + value.head.len, value.tail.p, value.tail.len);
+	r->value_len = (uint32_t)(value.head.len + value.tail.len);
+	r->index = index;
+}
+
+static void settle(struct records *records)
+{
+	/* All of them at once: one after the other each would wait for the memory. */
+	for (unsigned i = 0; i < records->soons; i++)
+		__builtin_prefetch(table_slot_of(&records->table, records->soon[i].hash), 1);
+	for (unsigned i = 0; i < records->soons; i++)
+		table_add(&records->table, records->soon[i].hash, records->soon[i].r);
+	records->soons = 0;
+}
+
+struct record *records_put(struct records *records, const struct key *key, struct record *r, struct value value,
+			   uint64_t index)
+{
+	size_t len = value.head.len + value.tail.len;
+	struct record *old = r;
+
+	settle(records);
+	if (r && len <= r->room && r->room <= 2 * len + SPARE_BYTES) {
+		records->bytes = records->bytes - r->value_len + len;
+		record_set(r, value, index);
+		return r;
+	}
+	r = record_new(key->text, old ? len + len / 4 : len);
+	record_set(r, value, index);
+	if (old) {
+		records->bytes = records->bytes - old->value_len + len;
+		table_replace(&records->table, key->hash, old, r);
+		tree_replace(&records->tree, key->text, r);
+		free(old);
+		return r;
+	}
+	records->bytes += r->key_len + len;
+	records->count++;
+	table_add(&records->table, key->hash, r);
+	tree_add(&records->tree, r);
+	return r;
+}
+
+bool records_load(struct records *records, const struct key *key, struct wire_text value, uint64_t index)
+{
+	struct record *r = record_new(key->text, value.len);
+
+	record_set(r, (struct value){ .head = value }, index);
+	if (!tree_add_last(&records->tree, r)) {
+		settle(records);
+		if (records_find(records, key)) {
+			free(r);
+			return false;
+		}
+		tree_add(&records->tree, r);
+	}
+	records->bytes += r->key_len + value.len;
+	records->count++;
+	__builtin_prefetch(*table_place(&records->table, key->hash));
+	records->soon[records->soons].hash = key->hash;
+	records->soon[records->soons++].r = r;
+	if (records->soons == RECORDS_SOON)
+		settle(records);
+	return true;
+}
+
+void records_take(struct records *records, const struct key *key, struct record *r)
+{
+	settle(records);
+	table_remove(&records->table, key->hash, r);
+	tree_remove(&records->tree, key->text);
+	records->bytes -= r->key_len + r->value_len;
+	records->count--;
+}

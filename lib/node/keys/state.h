@@ -1,0 +1,61 @@
+/*
+ * state: inside the kv module, the machine's parts, and every change of a key.
+ */
+#ifndef KEYS_STATE_H
+#define KEYS_STATE_H
+
+#include "lib/node/keys/kv.h"
+#include "lib/base/json/answer.h"
+#include "lib/node/keys/changes.h"
+#include "lib/node/keys/lease.h"
+#include "lib/node/keys/records.h"
+#include "lib/node/keys/request.h"
+#include "lib/node/keys/session.h"
+#include "lib/node/keys/snapshot.h"
+
+enum { KV_AHEAD = 16 };         /* a power of two, more than kv_expect is ahead of kv_apply */
+
+/* A command that was read before its turn. */
+struct expected {
+	uint64_t index;                 /* 0: none */
+	const char *body;
+	const char *fault;
+	struct request q;
+};
+
+struct kv {
+	struct records records;
+	struct sessions sessions;
+	struct leases leases;
+	struct snapshot snapshot;
+	uint64_t snapshots;             /* how many have begun: the number of the last */
+	uint32_t version;               /* kv_version */
+	struct changes *changes;
+	uint64_t applied;               /* the index of the last command, with the offset; 0 before the first */
+	uint64_t offset, jumped;        /* kv_offset, kv_jumped */
+	struct expected expected[KV_AHEAD];     /* by index */
+};
+
+/* Stores the value; r is the key's record or NULL.  Returns the record as it is then.  What the key went with is over. */
+struct record *state_put(struct kv *, uint64_t index, const struct key *, struct record *r, struct value);
+void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
+
+/* Do all keys in the request's `needs` exist?  If not, it is answered. */
+bool has_needs(const struct kv *, const struct request *, struct buf *answer);
+
+/* Applies the entry ["version",3,ID,JUMP] at kv->applied.  False: the command is another one. */
+bool version_apply(struct kv *, struct wire_text command);
+/* The first line of a snapshot of version 3. */
+void version_write(const struct kv *, struct buf *lines);
+/* Loads a line that has the field `version`.  False: it is invalid, and nothing has changed. */
+__attribute__((warn_unused_result))
+bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
+
+/* The machine's answers, one function a type; `index` is that of the command. */
+void list_answer(const struct kv *, const struct request *, struct buf *answer);
+void sessions_answer(const struct kv *, const struct request *, struct buf *answer);
+/* All or nothing; the kv is not changed where all operations read. */
+void txn_apply(struct kv *, uint64_t index, const struct request *, struct buf *answer);
+void txn_answer(const struct kv *, const struct request *, struct buf *answer);
+
+#endif

@@ -1,0 +1,474 @@
+/*
+ * paxos_driver: see protocol.h.  An event is a step of the core; what comes out is handed on in its order.
+ */
+#include "lib/node/paxos/driver.h"
+#include "lib/base/err.h"
+#include "lib/node/identity.h"
+#include "lib/node/paxos/inside.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+_Static_assert((int)EVENT_PEER_DOWN == (int)PAXOS_PEER_DOWN && (int)EVENT_PERSISTED == (int)PAXOS_PERSISTED, "events are inputs of the core");
+_Static_assert((int)IS_LEARNER == (int)PAXOS_IS_LEARNER && (int)IS_LEADER == (int)PAXOS_IS_LEADER, "and roles its roles");
+_Static_assert((int)REFUSED_LAST_PROPOSER == (int)PAXOS_LAST_PROPOSER, "and refusals its refusals");
+
+static const uint64_t WAITING_NS = 3 * UINT64_C(1000000000);    /* of a new node, before it says whom it waits for */
+static const uint64_t HELLO_EVERY_NS = 20 * UINT64_C(1000000);
+
+/* --- Persist --- */
+
+struct store_pos paxos_driver_record(struct paxos_driver *d, struct buf *begin, struct wire_text text)
+{
+	struct store_part part[3] = { { begin->at, begin->len }, { text.p, text.len }, { "}", 1 } };
+
+	return node_record(d->node, part, 3);
+}
+
+void paxos_driver_hold(struct paxos_driver *d, struct store_pos pos)
+{
+	d->held = store_pos_older(d->held, pos);
+}
+
+struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
+{
+	struct gap *gap;
+
+	if (slot <= d->last)
+		return node_entry(d->node, slot);
+	gap = gaps_find(&d->gaps, slot);
+	assert(gap);
+	return (struct wire_text){ gap->text, gap->len };
+}
+
+static void persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
+{
+	/* From now on other options at a start are only a request: see lib/core/paxos/adjust.c. */
+	if (!d->has_base && (d->votes || out->votes || (paxos_last_slot(d->core) && (d->joins || d->forgot)))) {
+		d->has_base = true;
+		paxos_record_incarnation(d);
+	}
+	if (out->promise)
+		paxos_record_promised(d);
+	paxos_record_reserved(d, out->reserve_round);
+	paxos_record_reserved(d, out->reserve_register_round);
+	for (size_t i = 0; i < out->counted_count; i++)
+		paxos_record_counted(d, &out->counted[i]);
+	/* An election waits for these records. */
+	if (out->promise || out->counted_count)
+		node_vote_recorded(d->node);
+	if (out->votes) {
+		d->votes = true;
+		paxos_record_votes(d);
+	}
+	paxos_driver_accept(d, in, out);
+	for (size_t i = 0; i < out->register_count; i++)
+		if (out->registers[i].kind == PAXOS_REGISTER_PERSIST)
+			paxos_driver_register_persist(d, in, &out->registers[i]);
+	/* Behind them: a disk that lost the end of this must not have it alone. */
+	if (out->synced) {
+		paxos_record_synced(d);
+		d->synced_records = node_records(d->node);
+	}
+	if (out->record)
+		buf_add(&d->pending, &(struct pending_step){ out->record, node_records(d->node) }, sizeof(struct pending_step));
+}
+
+/* --- A step --- */
+
+/* Said once: whoever starts some of the first members only wants to know what they wait for. */
+static void tell_of_waiting(struct paxos_driver *d)
+{
+	const char *name = paxos_unheard(d->core, 0);
+
+	if (!name || node_now(d->node) - d->begun_ns < WAITING_NS)
+		return;
+	d->told_waiting = true;
+	d->text.len = 0;
+	for (size_t i = 0; name; name = paxos_unheard(d->core, ++i))
+		buf_printf(&d->text, "%s'%s'", i ? ", " : "", name);
+	warn("node '%s' is new and does not vote before it has heard %.*s, who might remember it; --founding says that none can",
+	     node_id(d->node), (int)d->text.len, d->text.at);
+}
+
+static void tell_of_conflict(struct paxos_driver *d)
+{
+	const char *name = paxos_quorums_conflict(d->core), *id = node_id(d->node);
+
+	if (!name || d->told_conflict || node_now(d->node) - d->begun_ns < WAITING_NS)
+		return;
+	d->told_conflict = true;
+	if (strcmp(name, id) != 0) {
+		warn("node '%s' does not vote: its quorum options differ from those of '%s'", id, name);
+		d->told_waiting = true;
+	} else {
+		warn("node '%s' uses the cluster's quorums: its own options apply once all members have them", id);
+	}
+}
+
+/* Said once: an operator who lost a disk wants to know why the node only listens.  Who joins expects that. */
+static void tell_of_votes(struct paxos_driver *d)
+{
+	bool forgot = paxos_forgot(d->core);
+
+	if (forgot && !d->forgot && !d->joins)
+		warn("node '%s' has taken part before and its directory is empty, or it missed the first start: "
+		     "it does not vote until the others re-admit it", node_id(d->node));
+	d->forgot = forgot;
+	tell_of_conflict(d);
+	if (!d->told_waiting && !d->votes && !d->joins)
+		tell_of_waiting(d);
+}
+
+/* A new directory's number is on the disk before others hear it: else who crashes in its first moment has lost its disk. */
+static void begin(struct paxos_driver *d)
+{
+	if (!d->named) {
+		d->incarnation = paxos_new_incarnation(d->node);
+		paxos_load_incarnation(d->core, d->incarnation);
+		paxos_record_incarnation(d);
+		d->named_records = node_records(d->node);
+	}
+	d->begun = true;
+	d->begun_ns = node_now(d->node);
+}
+
+void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos_out *out)
+{
+	if (!d->begun)
+		begin(d);
+	if (in->kind == PAXOS_INSTALLED || in->kind == PAXOS_INSTALL_FAILED)
+		d->installing = false;
+	in->now_ns = node_now(d->node);
+	paxos_step(d->core, in, out);
+	persist(d, in, out);
+	for (size_t i = 0; i < out->message_count; i++)
+		paxos_driver_send(d, &out->messages[i]);
+	node_stepped(d->node, &(struct stepped){
+		.commit = out->chosen_upto, .reads_confirmed = out->reads_confirmed, .read_index = out->read_slot,
+		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
+		.leads = paxos_role(d->core) == PAXOS_IS_LEADER, .leader = paxos_leader(d->core),
+		.epoch = paxos_ballot(d->core).round, .deadline_ns = out->deadline_ns,
+	});
+	for (size_t i = 0; i < out->register_count; i++)
+		if (out->registers[i].kind != PAXOS_REGISTER_PERSIST)
+			paxos_driver_propose_told(d, in, &out->registers[i]);
+	tell_of_votes(d);
+	/* These make steps of their own: what of `out` the caller looks at is in it by value. */
+	paxos_driver_propose_decide(d);
+}
+
+/* --- Events --- */
+
+static bool header_fits(const struct paxos_driver *d, const struct paxos_message *m)
+{
+	struct wire_text header = node_chunk_header(d->node);
+	struct paxos_snapshot snapshot;
+	struct paxos_config config;
+
+	return header.len && paxos_header_read(header, &snapshot, &config) && snapshot.index == m->last_included_index &&
+	       config.count > 0;
+}
+
+/* It has accepted nothing, and what it promised did not count: it can go over to any cluster. */
+static bool is_blank(const struct paxos_driver *d)
+{
+	return !paxos_last_slot(d->core) && !d->gaps.count && !d->regs.count && !d->installing && !paxos_votes(d->core);
+}
+
+static bool is_from_leader(const struct paxos_message *m)
+{
+	return !m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN || m->type == PAXOS_INSTALL_SNAPSHOT);
+}
+
+/*
+ * A blank node cannot tell a late message of a former cluster from a message of the cluster that it will join.  So it
+ * stores nothing until it receives the start of a log or a snapshot.  False: drop the message.
+ */
+static bool screen_while_blank(const struct paxos_driver *d, struct paxos_message *m)
+{
+	if (!d->votes && m->instance)
+		return false;
+	if (m->type == PAXOS_ACCEPT && m->count && m->slot > 1) {
+		m->type = PAXOS_CHOSEN;         /* a heartbeat: the leader will find the values missing */
+		m->slot = m->count = 0;
+	}
+	/* The core would remember the sender's incarnation, and reject every other incarnation of that name. */
+	if (m->type == PAXOS_PREPARE || (m->type == PAXOS_ACCEPT && !m->count))
+		m->incarnation = 0;
+	return true;
+}
+
+/* False if this node has counted another directory of the sender. */
+static bool is_familiar(const struct paxos_driver *d, const struct paxos_message *m)
+{
+	struct paxos_member known;
+
+	for (size_t i = 0; m->incarnation && paxos_counted_at(d->core, i, &known); i++)
+		if (!strcmp(known.name, m->peer) && known.incarnation != m->incarnation)
+			return false;
+	return true;
+}
+
+/*
+ * Two clusters that have no id yet differ only in their incarnations, for example two restores of one backup.  A node
+ * that is not born has verified none of those.  With an id and entries, node_knows rejects a sender without an id.
+ */
+static bool admits(struct paxos_driver *d, const struct wire_line *line, struct paxos_message *m)
+{
+	bool admitted;
+
+	if ((is_blank(d) || !identity_is_id(node_cluster_id(d->node))) && m->type != PAXOS_HELLO &&
+	    m->type != PAXOS_HELLO_OK && node_sender(line) == IDENTITY_FOUNDING &&
+	    !((d->votes || paxos_votes(d->core)) && is_familiar(d, m)))
+		return false;
+	d->message = m;
+	admitted = node_knows(d->node, line, is_blank(d), is_from_leader(m));
+	d->message = NULL;
+	return admitted && (!is_blank(d) || screen_while_blank(d, m));
+}
+
+/* A born node adopts an id from an initial member, if neither of the two has counted another directory of the other. */
+static bool same_cluster(void *p, bool from_member, bool from_leader)
+{
+	struct paxos_driver *d = p;
+	const struct paxos_message *m = d->message;
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	struct paxos_message hello = { .type = PAXOS_HELLO, .incarnation = d->incarnation };
+
+	if (!d->votes)
+		return from_leader;
+	if (m && m->type == PAXOS_HELLO_OK && m->round == d->incarnation)
+		return from_member && !m->stranger && is_familiar(d, m);
+	if (node_now(d->node) < d->hello_ns)
+		return false;
+	d->hello_ns = node_now(d->node) + HELLO_EVERY_NS;
+	for (uint32_t i = 0; i < config->count; i++) {
+		memcpy(hello.peer, config->member[i].name, sizeof(hello.peer));
+		if (strcmp(hello.peer, node_id(d->node)) != 0)
+			paxos_driver_send(d, &hello);
+	}
+	return false;
+}
+
+static void take_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *o)
+{
+	struct paxos_message m;
+	struct wire_value data = { 0 };
+	struct paxos_out out;
+
+	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
+	if (o->unknown || o->why || !admits(d, line, &m))
+		return;
+	if (m.type == PAXOS_SYNC_OK)
+		paxos_driver_gathered(d, &m);
+	/* A page for a backup would restart the core's own series of pages. */
+	if (m.type == PAXOS_SYNC_OK && m.round)
+		return;
+	if (m.type == PAXOS_HELLO || m.type == PAXOS_HELLO_OK)
+		node_heard_version(d->node, line);
+	m.data_bytes = node_take_chunk(d->node, &data);
+	paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &m }, &out);
+	if (!out.chunk)
+		return;
+	d->installing = m.done;
+	if (!(m.offset || header_fits(d, &m)) ||
+	    !node_snapshot_receive(d->node, m.last_included_index, m.offset, m.done))
+		paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_INSTALL_FAILED }, &out);
+}
+
+/* The last step whose records are durable, or 0.  Slots are accepted in any order, and again, so an index would not say it. */
+static uint64_t durable_step(struct paxos_driver *d)
+{
+	struct pending_step step;
+	uint64_t record = 0;
+
+	while (d->pending.len) {
+		memcpy(&step, d->pending.at, sizeof(step));
+		if (step.count > node_records_durable(d->node))
+			break;
+		record = step.record;
+		buf_drop(&d->pending, sizeof(step));
+	}
+	d->held_before = d->held;
+	d->held = (struct store_pos){ 0 };
+	return record;
+}
+
+static void installed(struct paxos_driver *d, const struct event *e)
+{
+	struct paxos_config config;
+	struct paxos_in in = { .kind = PAXOS_INSTALLED, .snapshot.bytes = e->snapshot.bytes, .config = &config };
+	struct paxos_out out;
+
+	if (!paxos_header_read(e->snapshot.header, &in.snapshot, &config)) {
+		in = (struct paxos_in){ .kind = PAXOS_INSTALL_FAILED };
+	} else {
+		if (d->last < in.snapshot.index) {
+			node_reset(d->node, in.snapshot.index);
+			d->last = in.snapshot.index;
+		}
+		paxos_driver_fill(d);
+		d->values_count = 0;
+	}
+	paxos_driver_step(d, &in, &out);
+}
+
+/* Texts that only Paxos has. */
+static void refuse(struct outcome *o, const struct paxos_out *out, const char *name)
+{
+	if (out->refused == PAXOS_MISSING)
+		snprintf(o->text, sizeof(o->text), "'%s', which is not heard or lost its disk, is needed by those who are left",
+			 out->missing);
+	else if (out->refused == PAXOS_LAST_PROPOSER)
+		snprintf(o->text, sizeof(o->text), "'%s' is the only one that may lead", name);
+	else if (out->refused == PAXOS_LOG_FULL)
+		snprintf(o->text, sizeof(o->text), "the log has reached slot 2^53");
+	else
+		return;
+	o->why = o->text;
+}
+
+static void event(void *p, const struct event *e, struct outcome *o)
+{
+	struct paxos_driver *d = p;
+	struct paxos_in in = { .kind = (enum paxos_in_kind)e->kind };
+	struct paxos_out out;
+
+	switch (e->kind) {
+	case EVENT_START:
+		/* In lockstep the time, from which a new directory's number is drawn, comes with the first line; founding has none. */
+		if (!d->founding && !node_now(d->node))
+			return;
+		in.kind = PAXOS_TICK;
+		break;
+	case EVENT_TICK:
+		paxos_driver_propose_expire(d);
+		break;
+	case EVENT_MESSAGE:
+		take_message(d, e->line, o);
+		return;
+	case EVENT_PROPOSE:
+		paxos_texts_clear(&d->own);
+		for (size_t i = 0; i < e->commands.count; i++)
+			paxos_texts_add_command(&d->own, e->commands.text[i]);
+		in.values = d->own.value;
+		in.count = (uint32_t)e->commands.count;
+		break;
+	case EVENT_PERSISTED:
+		in.record = durable_step(d);
+		if (!in.record)
+			return;
+		break;
+	case EVENT_JOIN:
+	case EVENT_LEAVE:
+	case EVENT_TRANSFER:
+	case EVENT_PEER_DOWN:
+		in.name = e->name;
+		break;
+	case EVENT_COMPACTED:
+		in.first_slot = e->snapshot.first;
+		in.snapshot = (struct paxos_snapshot){ .index = e->snapshot.index, .bytes = e->snapshot.bytes };
+		break;
+	case EVENT_INSTALLED:
+		installed(d, e);
+		return;
+	case EVENT_ROTATED:
+		paxos_record_state(d);
+		paxos_driver_register_move(d);
+		return;
+	case EVENT_REQUEST:
+		paxos_driver_request(d, e);
+		return;
+	case EVENT_READ:
+	case EVENT_INSTALL_FAILED:
+		break;
+	}
+	paxos_driver_step(d, &in, &out);
+	o->refused = (enum refusal)out.refused;
+	o->number = e->kind == EVENT_READ ? out.read : out.propose_first;
+	refuse(o, &out, in.name);
+}
+
+/* --- What is so --- */
+
+static bool snapshot_header(void *p, uint64_t index, struct buf *b)
+{
+	const struct paxos_config *config = paxos_config_at(((struct paxos_driver *)p)->core, index);
+
+	buf_puts(b, "\"last_included_index\":");
+	buf_u64(b, index);
+	buf_putc(b, ',');
+	paxos_config_lists(b, config);
+	return config->count > 0;
+}
+
+static struct store_pos keep_from(void *p)
+{
+	const struct paxos_driver *d = p;
+	struct store_pos pos = store_pos_older(gaps_oldest(&d->gaps), store_pos_older(d->held, d->held_before));
+
+	return d->regs.oldest ? store_pos_older(pos, d->regs.oldest->pos) : pos;
+}
+
+static void members(void *p, struct members *all)
+{
+	memcpy(all, paxos_config_chosen(((struct paxos_driver *)p)->core), sizeof(*all));
+}
+
+static bool stays_learner(void *p, const char *name)
+{
+	const struct paxos_driver *d = p;
+	struct paxos_progress is;
+
+	return paxos_progress(d->core, name, &is) ? is.stays_learner : !strcmp(paxos_leader(d->core), name);
+}
+
+static json_t *ballot_or_null(struct paxos_ballot b)
+{
+	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
+}
+
+static void standing(void *p, struct standing *s)
+{
+	const struct paxos_driver *d = p;
+	const struct paxos *core = d->core;
+	const struct member *self;
+	struct members chosen;
+
+	memcpy(&s->members, paxos_config_latest(core), sizeof(s->members));
+	s->role = (enum role)paxos_role(core);
+	/* Who is no voter of the newest configuration is a learner, whatever it does. */
+	self = members_find(&s->members, node_id(d->node));
+	if (s->role == IS_FOLLOWER && !(self && self->voter))
+		s->role = IS_LEARNER;
+	s->commit = paxos_chosen_upto(core);
+	s->first = paxos_first_slot(core);
+	s->last = paxos_last_slot(core);
+	s->last_term = s->last >= s->first ? paxos_ballot_at(core, s->last).round : 0;
+	s->snapshot = paxos_snapshot_index(core);
+	s->own = json_pack("{s:o,s:o}", "ballot", ballot_or_null(paxos_ballot(core)),
+			   "promised", ballot_or_null(paxos_promised(core)));
+	/* A re-admitted voter does not replace another one before its promotion is chosen. */
+	members(p, &chosen);
+	self = members_find(&chosen, node_id(d->node));
+	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core) && (d->votes || (self && self->voter)),
+			    "registers", (json_int_t)d->regs.count);
+	if (!paxos_quorums_are_majorities(paxos_quorums_now(core)))
+		json_object_set_new(s->more, "quorums", paxos_quorums_json(paxos_quorums_now(core)));
+	for (uint32_t i = 0; i < s->members.count; i++) {
+		struct paxos_progress progress;
+
+		if (paxos_progress(core, s->members.member[i].name, &progress))
+			s->match[i] = progress.accepted_upto + 1;
+	}
+}
+
+const struct protocol paxos_protocol = {
+	.name = "paxos", .own_requests = { "propose", "change" },
+	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
+	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
+	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
+	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
+	.stays_learner = stays_learner, .members = members, .standing = standing,
+};

@@ -1,0 +1,175 @@
+/*
+ * paxos_gather: the registers for a backup: of each what a quorum of phase 1 has accepted in the highest ballot.
+ *
+ * Whatever was chosen before the question, one of them has accepted it, and every value of a higher ballot was proposed by somebody
+ * who knew it.  So the highest is what was chosen, or a change of it that may yet be.  They are asked as one that was taken in asks
+ * (`sync`); our own acceptor learns nothing from the answers.
+ *
+ * In a new cluster all acceptors begin with the same value in the same ballot, which is below all that its members use.
+ */
+#include "lib/base/err.h"
+#include "lib/node/paxos/inside.h"
+
+static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* until who is silent is asked again */
+
+static const struct paxos_ballot alike = { .round = 1, .node = "backup" };
+
+/* The one that counts of two; text: of `is`. */
+static void keep(struct regs *found, const char *instance, const struct paxos_register *is, struct wire_text text)
+{
+	struct reg *r = regs_find(found, instance);
+
+	if (!is->accepted.round && !is->chosen)
+		return;
+	if (r && (r->chosen || (!is->chosen && paxos_ballot_cmp(&is->accepted, &r->accepted) <= 0)))
+		return;
+	r = regs_put(found, instance, (struct store_pos){ 0 });
+	r->accepted = is->accepted;
+	r->change = is->change;
+	r->chosen = is->chosen;
+	reg_text(r, text);
+}
+
+static void keep_own(const struct paxos_driver *d, struct regs *found)
+{
+	for (const struct reg *r = d->regs.oldest; r; r = r->newer)
+		keep(found, r->instance, &(struct paxos_register){ .accepted = r->accepted, .change = r->change, .chosen = r->chosen },
+		     (struct wire_text){ r->text, r->len });
+}
+
+/* --- Asking --- */
+
+/* Of a member, or where the configuration ends. */
+static uint32_t place_of(const struct paxos_config *config, const char *name)
+{
+	uint32_t at = 0;
+
+	while (at < config->count && strcmp(config->member[at].name, name) != 0)
+		at++;
+	return at;
+}
+
+static void ask(struct paxos_driver *d, uint32_t at, bool page_came)
+{
+	struct gather *g = &d->gather;
+	struct paxos_message m = { .type = PAXOS_SYNC, .epoch = g->epoch, .after = g->from[at].after };
+
+	if (!paxos_pages_due(&g->from[at], node_now(d->node), page_came))
+		return;
+	m.round = g->nonce;
+	snprintf(m.peer, sizeof(m.peer), "%s", paxos_config_chosen(d->core)->member[at].name);
+	paxos_driver_send(d, &m);
+}
+
+static void ask_all(struct paxos_driver *d)
+{
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	struct gather *g = &d->gather;
+
+	for (uint32_t i = 0; i < config->count; i++)
+		if (config->member[i].voter && !(g->told >> i & 1) && i != place_of(config, node_id(d->node)))
+			ask(d, i, false);
+	g->again_ns = node_now(d->node) + AGAIN_NS;
+}
+
+static void begin(struct paxos_driver *d)
+{
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	struct gather *g = &d->gather;
+
+	regs_release(&g->found);
+	*g = (struct gather){ .running = true, .began = node_now(d->node) + 1, .epoch = config->epoch, .version = config->version };
+	g->nonce = node_directory_seed(d->node) % PAXOS_SLOT_MAX + 1;
+	regs_init(&g->found, node_seed(d->node));
+}
+
+/* True once a quorum has sent its registers, in reply to requests of `since` or later.  Else call again. */
+static bool gather(struct paxos_driver *d, uint64_t since)
+{
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	uint32_t at = place_of(config, node_id(d->node));
+	struct gather *g = &d->gather;
+
+	if (g->version != config->version || (!g->running && g->began < since))
+		begin(d);
+	if (g->running && at < config->count && !(g->told >> at & 1) && paxos_votes(d->core) &&
+	    paxos_synced_epoch(d->core) == config->epoch && node_records_durable(d->node) >= d->synced_records) {
+		keep_own(d, &g->found);
+		g->told |= UINT64_C(1) << at;
+		g->running = !paxos_suffices(d->core, g->told);
+	}
+	if (g->running && g->again_ns <= node_now(d->node))
+		ask_all(d);
+	return !g->running && g->began >= since;
+}
+
+/*
+ * A voter that has only accepted a leave still needs a quorum of the former voters.  So the node that left is needed
+ * until a quorum of the new voters has stored the new epoch, which is what their complete replies prove.
+ */
+bool paxos_driver_may_retire(void *p, const char *name)
+{
+	struct paxos_driver *d = p;
+
+	return strcmp(paxos_config_chosen(d->core)->changed.name, name) != 0 || gather(d, 1);
+}
+
+void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m)
+{
+	const struct paxos_config *config = paxos_config_chosen(d->core);
+	uint32_t at = place_of(config, m->peer);
+	struct gather *g = &d->gather;
+	enum paxos_page page;
+
+	if (!g->running || at == config->count || g->version != config->version || m->epoch != g->epoch || !m->complete ||
+	    (m->digest && m->round != g->nonce))
+		return;
+	if (config->member[at].incarnation ? config->member[at].incarnation != m->incarnation : m->learner)
+		return;
+	page = paxos_pages_take(&g->from[at], m);
+	if (page == PAXOS_PAGE_STRAY)
+		return;
+	for (uint32_t i = 0; i < m->count; i++)
+		keep(&g->found, m->registers[i].instance, &m->registers[i], d->in.text[i]);
+	if (page == PAXOS_PAGE_MORE) {
+		ask(d, at, true);
+		return;
+	}
+	g->told |= UINT64_C(1) << at;
+	g->running = !paxos_suffices(d->core, g->told);
+}
+
+/* --- Records --- */
+
+static void write_records(struct paxos_driver *d, const struct regs *found, struct buf *records)
+{
+	/* So that nobody's first ballot is the one of these. */
+	if (found->count)
+		buf_puts(records, "{\"reserved\":1}\n");
+	for (struct reg *r = found->oldest; r; r = r->newer) {
+		r->promised = r->accepted = alike;
+		paxos_record_register(&d->text, r);
+		buf_add(records, d->text.at, d->text.len);
+		buf_add(records, r->text, r->len);
+		buf_puts(records, "}\n");
+	}
+}
+
+bool paxos_driver_beside(void *p, uint64_t since, struct buf *records)
+{
+	struct paxos_driver *d = p;
+	struct gather *g = &d->gather;
+	struct regs own;
+
+	if (!since) {
+		regs_init(&own, node_seed(d->node));
+		keep_own(d, &own);
+		write_records(d, &own, records);
+		regs_release(&own);
+		return true;
+	}
+	if (!gather(d, since))
+		return false;
+	write_records(d, &g->found, records);
+	return true;
+}

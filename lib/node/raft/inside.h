@@ -1,0 +1,61 @@
+/*
+ * raft_inside: what the files of Raft's driver share: raft/driver.c makes the steps, raft/load.c what the disk held,
+ * and raft/identity.c screens the messages.
+ */
+#ifndef NODE_RAFT_INSIDE_H
+#define NODE_RAFT_INSIDE_H
+
+#include "lib/node/node.h"
+#include "lib/node/raft/codec.h"
+#include "lib/core/raft/raft.h"
+
+#define RAFT_FOUNDING_WAIT_NS UINT64_C(2000000000)
+
+struct raft_driver {
+	struct node *node;
+	struct raft *core;
+	struct raft_names *names;
+	struct raft_texts in, own;      /* of a message; of proposals and what is loaded */
+	bool stored;                    /* the directory had records of ours: a backup alone has none */
+	bool named;                     /* and one with its incarnation */
+	bool begun;                     /* the first step was made */
+	bool forgot;                    /* as last logged */
+	bool is_volatile;               /* it has no directory, and no incarnation */
+	bool joins;                     /* it was started with --join */
+	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
+	bool started_without;           /* it began to vote without a reply from some initial member */
+	uint64_t begun_ns;
+	const struct raft_message *message;     /* being handled, or NULL */
+	uint64_t ask_again_ns;          /* see raft_driver_same_cluster */
+	uint64_t incarnation;
+	raft_index loaded_last;         /* while the log is loaded */
+	bool gap;                       /* entries are missing, unless a later record replaces those after them */
+	struct buf text;                /* of a record, or an entry of the core's making */
+	/* The entries of the last append that was written: the next follower mostly gets the same. */
+	struct buf entries;
+	raft_index entries_prev;
+	uint32_t entries_count;
+};
+
+/* The first record of a snapshot; false: it is none of Raft's. */
+bool raft_header_read(struct wire_text header, struct raft_snapshot *, struct raft_config *);
+
+/* For a new directory. */
+uint64_t raft_new_incarnation(const struct node *);
+
+void raft_driver_send(struct raft_driver *, const struct raft_message *);
+void raft_driver_put_echo(const struct raft_driver *, struct buf *, const char *peer);
+bool raft_driver_admits(struct raft_driver *, const struct wire_line *, struct raft_message *);
+/* Logs each reason once. */
+void raft_driver_report(struct raft_driver *);
+
+/* --- For struct protocol --- */
+
+bool raft_driver_same_cluster(void *, bool from_member, bool from_leader);
+void *raft_driver_open(struct node *, const struct node_options *, const struct members *, const char **why);
+void raft_driver_close(void *);
+const char *raft_driver_load_snapshot(void *, struct wire_text header, uint64_t bytes);
+const char *raft_driver_load_record(void *, struct wire_text json, struct store_pos);
+bool raft_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command);
+
+#endif
