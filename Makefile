@@ -11,7 +11,7 @@ PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev jq
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
-# What `make check`, `make fuzz`, `make bench` and tests/lint need besides.
+# What `make check`, `make fuzz`, `make bench` and tests/tools/lint need besides.
 CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev libmemcached-dev libxml2-utils mandoc zsh fish util-linux procps openssl iproute2 curl \
 	g++ pkg-config groff-base python3 patch git socat mosquitto mosquitto-clients openssh-server openssh-client \
 	nginx-light haproxy nutcracker python3-uhashring python3-pymemcache memcached libmemcached-tools python3-pylibmc bsdextrautils \
@@ -45,9 +45,9 @@ DRIVERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/bench/*.c))
 FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))
 SMOKES  = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fuzz/*.c))
 SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
-WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/walk/*.c))
+WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/sim/walk/*.c))
 PURE    = ring raft fault paxos lin serial object
-NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/nodes/*.c))
+NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 PAGES   = $(wildcard man/man*/*.[1-9])
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
 BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
@@ -100,7 +100,7 @@ $(BUILD)/tests/unit/%: $(BUILD)/tests/unit/%.o $(BUILD)/libfaultline.a
 $(BUILD)/tests/unit/libmemcached: UNIT_LIBS = -lmemcached -lhashkit
 $(BUILD)/tests/unit/sim: $(filter-out %/main.o,$(SIM_OBJECTS))
 
-$(BUILD)/tests/walk/%: $(BUILD)/tests/walk/%.o $(BUILD)/libfaultline.a
+$(BUILD)/tests/sim/walk/%: $(BUILD)/tests/sim/walk/%.o $(BUILD)/libfaultline.a
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcmocka $(LIBS)
 
 # Each fuzz target with its corpus and no fuzzer.
@@ -108,10 +108,10 @@ $(BUILD)/tests/fuzz/%: $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/smoke/main.o 
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(FUZZ_LDFLAGS) -o $@ $^ $(LIBS)
 
 # What tests run beside the tools: nodes of their own, and a disk that fails (preloaded, so without sanitizers).
-$(BUILD)/tests/nodes/%: $(BUILD)/tests/nodes/%.o $(BUILD)/libfaultline.a
+$(BUILD)/tests/fixtures/nodes/%: $(BUILD)/tests/fixtures/nodes/%.o $(BUILD)/libfaultline.a
 	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
 
-$(BUILD)/tests/kill/fault.so: tests/kill/fault.c $(BUILD)/flags
+$(BUILD)/tests/fixtures/kill/fault.so: tests/fixtures/kill/fault.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(CC) $(BASE_CFLAGS) $(CFLAGS) -shared -fPIC -o $@ $<
 
@@ -217,18 +217,18 @@ JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
 demo: deps  ## install what is missing, build; kill the leader of three nodes, shard this machine's files
 	@$(MAKE) --no-print-directory $(JOBS) all
-	@BUILD=$(BUILD) tests/demo
+	@BUILD=$(BUILD) tests/tools/demo
 
 check: compile  ## install what is missing, build, and pass every test
-	@BUILD=$(BUILD) SAN=$(SAN) tests/check $(notdir $(UNITS))
+	@BUILD=$(BUILD) SAN=$(SAN) tests/tools/check $(notdir $(UNITS))
 
 compile: check-deps  ## install what is missing, build the tools and all that the tests run
-	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/kill/fault.so \
+	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/fixtures/kill/fault.so \
 		check-pure $(if $(SAN),$(SEARCH_CONDUCTOR),search-build)
 
 soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and partitions, each for TIME (10m)
 	@$(MAKE) --no-print-directory $(JOBS) all
-	@BUILD=$(BUILD) tests/soak -t $(or $(TIME),10m)
+	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp
@@ -239,17 +239,17 @@ check-pure: $(OBJECTS)
 		[ -z "$$calls" ] || { echo "lib/core/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
 
 deps:  ## install the packages that building and the demo need (Debian 12; as root or with sudo)
-	@tests/packages $(PACKAGES)
+	@tests/tools/packages $(PACKAGES)
 
 # Those of the tests, too.
 check-deps:
-	@tests/packages $(PACKAGES) $(CHECK_PACKAGES)
+	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES)
 
 lint-deps:
-	@tests/packages $(PACKAGES) $(CHECK_PACKAGES) $(LINT_PACKAGES)
+	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(LINT_PACKAGES)
 
 bench: deps  ## measure beside the peers; the tables go to tests/bench/RESULTS.md and CLUSTER.md
-	@tests/packages $(CHECK_PACKAGES) $(BENCH_PACKAGES)
+	@tests/tools/packages $(CHECK_PACKAGES) $(BENCH_PACKAGES)
 	@$(MAKE) --no-print-directory $(JOBS) all $(DRIVERS) $(NODES) $(BUILD)/tests/sim/sim
 	@BUILD=$(BUILD) tests/bench/run $(BENCH)
 	@BUILD=$(BUILD) tests/bench/cluster $(BENCH_CLUSTER)
@@ -272,12 +272,12 @@ search:  ## search for faults in whole nodes, then under ASan, then with the rea
 	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
 
 mutants: check-deps  ## plant each of the bugs in tests/mutants and have it found; the table goes to tests/mutants/RESULTS.md
-	@$(MAKE) --no-print-directory $(JOBS) all $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/kill/fault.so
+	@$(MAKE) --no-print-directory $(JOBS) all $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/fixtures/kill/fault.so
 	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
 	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)
 
 fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
-	@tests/packages $(FUZZ_PACKAGES)
+	@tests/tools/packages $(FUZZ_PACKAGES)
 	@$(MAKE) --no-print-directory $(JOBS) $(FUZZERS)
 	@for f in $(FUZZERS); do name=$$(basename $$f); mkdir -p build/fuzz/corpus/$$name; echo "fuzz: $$name"; \
 		$$f -max_total_time=$(or $(FUZZ_SECONDS),60) -max_len=4096 -print_final_stats=1 -artifact_prefix=build/fuzz/$$name- \
@@ -378,7 +378,7 @@ uninstall:  ## remove what install put there, and the folders that it made and t
 DEB = build/deb/faultline
 DEB_DATE = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || stat -c %Y Makefile))
 deb:  ## build Debian packages into build/deb
-	@tests/packages $(PACKAGES) $(DEB_PACKAGES)
+	@tests/tools/packages $(PACKAGES) $(DEB_PACKAGES)
 	rm -rf build/deb && mkdir -p $(DEB)
 	cp -r Makefile cmd lib man $(DEB) && mv $(DEB)/lib/share/debian $(DEB)/debian && cp LICENSE $(DEB)/debian/copyright
 	sed "s/@VERSION@/$(VERSION)/; s/@DATE@/$$(date -u -R -d @$(DEB_DATE))/" $(DEB)/debian/changelog.in >$(DEB)/debian/changelog

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/campaign: it passes where nothing is lost, finds what loses, and says how to see it again.
+# tests/long/campaign: it passes where nothing is lost, finds what loses, and says how to see it again.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -11,20 +11,20 @@ setup() {
 }
 
 @test "raft-node loses nothing, whatever the network, the disk, the clocks and the members do" {
-	run --separate-stderr "$top/tests/campaign" 6
+	run --separate-stderr "$top/tests/long/campaign" 6
 	assert_success
 	assert_output "6 seeds, none fails"
 }
 
 @test "nor does paxos-node, and its registers keep what was decided" {
-	run --separate-stderr "$top/tests/campaign" -c paxos-node 6
+	run --separate-stderr "$top/tests/long/campaign" -c paxos-node 6
 	assert_success
 	assert_output "6 seeds, none fails"
 }
 
 @test "a store that keeps all in memory is found out, and the command that is told shows it again" {
 	cd "$BATS_TEST_TMPDIR"
-	run --separate-stderr "$top/tests/campaign" -c 'raft-node --volatile' 2,5 --shrink 0s
+	run --separate-stderr "$top/tests/long/campaign" -c 'raft-node --volatile' 2,5 --shrink 0s
 	assert_failure 1
 	assert_line --regexp '^seed 5 fails: c1: at [0-9]+ ms: (key [0-9]+: [0-9]+ was acknowledged and is not there|client [0-9]+: error 13: the session has expired, or never was); '
 	why=${lines[0]#seed 5 fails: }
@@ -41,7 +41,7 @@ setup() {
 
 @test "what a seed draws has a plan that netfault takes: single links are cut for longer than an election, one way too" {
 	for seed in 1 2 3; do
-		FAULTLINE_SEED=$seed "$top/tests/campaign" draw | grep '^{' >"$BATS_TEST_TMPDIR/plan"
+		FAULTLINE_SEED=$seed "$top/tests/long/campaign" draw | grep '^{' >"$BATS_TEST_TMPDIR/plan"
 		run "${FAULTLINE_BIN:-$top/build/bin}/netfault" --check-plan "$BATS_TEST_TMPDIR/plan"
 		assert_success
 		cat "$BATS_TEST_TMPDIR/plan" >>"$BATS_TEST_TMPDIR/plans"
@@ -59,7 +59,7 @@ sent() {
 
 # What the judge of promises says of a trace.
 promises() {
-	run awk -f "$top/tests/nodes/promises.awk"
+	run awk -f "$top/tests/fixtures/nodes/promises.awk"
 }
 
 @test "two votes in a term are told; the same one twice, a pre-vote and another term are none" {
@@ -134,10 +134,10 @@ promises() {
 }
 
 @test "power fails in every other of a node's first twelve lives, in the midst of a call on its disk, and then no more" {
-	fault=$(cd "${BUILD:-$top/build}/tests/kill" && pwd)/fault.so
+	fault=$(cd "${BUILD:-$top/build}/tests/fixtures/kill" && pwd)/fault.so
 	cd "$BATS_TEST_TMPDIR"
 	for life in {1..14}; do
-		FAULTLINE_SEED=7 "$top/tests/nodes/life" -f "$fault" n1 sh -c 'for i in $(seq 300); do echo >file; done; echo lives' ||
+		FAULTLINE_SEED=7 "$top/tests/fixtures/nodes/life" -f "$fault" n1 sh -c 'for i in $(seq 300); do echo >file; done; echo lives' ||
 			echo "$?"
 	done >lives
 	assert_equal "$(head -n 12 lives | grep -c '^137$')" 6
@@ -148,7 +148,7 @@ promises() {
 	cd "$BATS_TEST_TMPDIR"
 	for node in n1 n2; do
 		for life in 1 2 3; do
-			"$top/tests/nodes/life" -d n2 "$node" sh -c 'mkdir -p "$0.paxos"; echo "$1" >>"$0.paxos/log"' "$node" "$life"
+			"$top/tests/fixtures/nodes/life" -d n2 "$node" sh -c 'mkdir -p "$0.paxos"; echo "$1" >>"$0.paxos/log"' "$node" "$life"
 		done
 	done
 	assert_equal "$(paste -sd ' ' n1.paxos/log)" "1 2 3"
@@ -157,13 +157,13 @@ promises() {
 
 @test "seeds are a count, or ranges and numbers; anything else is a usage error" {
 	for wrong in '' 1- -5 x 1-2-3 3-2; do
-		run --separate-stderr "$top/tests/campaign" -- "$wrong"
+		run --separate-stderr "$top/tests/long/campaign" -- "$wrong"
 		assert_failure 2
 		assert_output ""
 		assert_regex "$stderr" "^netfault: --seeds '$wrong': "
 	done
-	run --separate-stderr "$top/tests/campaign"
+	run --separate-stderr "$top/tests/long/campaign"
 	assert_failure 2
 	assert_regex "$stderr" "^campaign: SEEDS is missing
-usage: tests/campaign "
+usage: tests/long/campaign "
 }

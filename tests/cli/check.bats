@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/check, on a small tree with suites of its own: a suite that fails runs again alone, and what passes then is told as flaky.
+# tests/tools/check, on a small tree with suites of its own: a suite that fails runs again alone, and what passes then is told as flaky.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -7,12 +7,12 @@ bats_load_library bats-assert
 
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim,walk,fuzz}},tests/{cli,fuzz}}
+	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim/walk,fuzz}},tests/{cli,fuzz,tools}}
 	cd "$BATS_TEST_TMPDIR" || return
-	cp "$top/tests/check" tests/
+	cp "$top/tests/tools/check" tests/tools/
 	touch tests/fuzz/lines.c
 	fake sim/sim 'echo 1..1; echo "ok 1 - a seed"'
-	for i in raft paxos; do fake walk/$i 'echo 1..1; echo "ok 1 - a walk"'; done
+	for i in raft paxos; do fake sim/walk/$i 'echo 1..1; echo "ok 1 - a walk"'; done
 	fake ../search/search 'echo 1..1; echo "ok 1 - a plan"'
 	fake fuzz/lines 'echo 1..1; echo "ok 1 - lines"'
 	printf '@test "an option" {\n\ttrue\n}\n' >tests/cli/options.bats
@@ -26,7 +26,7 @@ fake() {
 
 # check UNIT...: without the variables of the run that this is a part of.
 check() {
-	run env -u SAN BUILD=build CHECK_JOBS=2 tests/check "$@"
+	run env -u SAN BUILD=build CHECK_JOBS=2 tests/tools/check "$@"
 }
 
 @test "suites that pass run once; the count is the last line" {

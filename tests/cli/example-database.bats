@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The example `database`: one store over groups of nodes.  What clients see, what is refused, and that no key is lost when groups come
-# and go; tests/database does that under load and faults.
+# and go; tests/long/database does that under load and faults.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -121,11 +121,11 @@ $second"
 }
 
 @test "2000 operations a second go on while groups come and go; a key that stays does not wait" {
-	run -0 "$BATS_TEST_DIRNAME/../database" -q -t 5 -s 1 "$NODE"
+	run -0 "$BATS_TEST_DIRNAME/../long/database" -q -t 5 -s 1 "$NODE"
 	echo "# $output" >&3
 }
 
 @test "nodes crash, links are cut, and whoever moves keys is killed at every step: all operations are possible ones" {
-	run -0 "$BATS_TEST_DIRNAME/../database" -t 6 -r 300 "$NODE"
+	run -0 "$BATS_TEST_DIRNAME/../long/database" -t 6 -r 300 "$NODE"
 	echo "# $output" >&3
 }

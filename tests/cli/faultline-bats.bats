@@ -111,7 +111,7 @@ examples() {
 }
 
 @test "paxos-node, and a program of one's own that knows no status and no list, pass as well" {
-	cp "$top/tests/nodes/primary.py" my-node
+	cp "$top/tests/fixtures/nodes/primary.py" my-node
 	suite own <<-'.'
 	@ test "paxos" {
 		cluster_start 3 paxos-node
@@ -154,7 +154,7 @@ examples() {
 }
 
 @test "what is not linearizable is found: nodes that forget, and a store that is not replicated" {
-	cp "$top/tests/nodes/primary.py" my-node
+	cp "$top/tests/fixtures/nodes/primary.py" my-node
 	suite wrong <<-'.'
 	@ test "volatile" {
 		cluster_start 3 raft-node --volatile
@@ -203,7 +203,7 @@ examples() {
 @test "a failed test leaves seed, trace, picture and stderr, and says with what commands to go on; one that passes leaves nothing" {
 	mkdir "it's here"
 	cd "it's here" || return
-	cp "$top/tests/nodes/primary.py" my-node
+	cp "$top/tests/fixtures/nodes/primary.py" my-node
 	suite fails <<-'.'
 	@ test "passes" {
 		cluster_start 1 raft-node

@@ -122,7 +122,7 @@ haproxy_cfg() {
 		printf 'backend b\n balance hdr(x)\n hash-type consistent%s\n%b\n' "$type" "$servers" >haproxy.cfg
 		run --separate-stderr hashring --like haproxy -f haproxy.cfg k1 k2 k3 k4 k5 k6 k7 k8
 		assert_equal "$(cut -f2 <<<"$output" | paste -sd ' ')" "$owners"
-	done <"$BATS_TEST_DIRNAME/../data/haproxy.answers"
+	done <"$BATS_TEST_DIRNAME/../fixtures/data/haproxy.answers"
 }
 
 @test "haproxy: defaults of any name, default-server from where it stands, and no line that is not understood" {

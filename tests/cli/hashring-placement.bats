@@ -64,7 +64,7 @@ by() {
 }
 
 @test "placement is what it was: 10 000 keys by every algorithm (tests/cli/golden)" {
-	run diff -U0 "$top/tests/data/placement.sha256" <("$BATS_TEST_DIRNAME/golden")
+	run diff -U0 "$top/tests/fixtures/data/placement.sha256" <("$BATS_TEST_DIRNAME/golden")
 	assert_success
 }
 

@@ -164,7 +164,7 @@ is() {
 		done
 		echo '</svg>'
 	} >anomalies.svg
-	cmp anomalies.svg "$BATS_TEST_DIRNAME/../data/anomalies.svg"
+	cmp anomalies.svg "$BATS_TEST_DIRNAME/../fixtures/data/anomalies.svg"
 }
 
 @test "--order of what is serializable alone ignores real time" {

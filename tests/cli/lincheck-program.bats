@@ -8,7 +8,7 @@ bats_load_library bats-assert
 
 setup() {
 	here=$BATS_TEST_DIRNAME
-	models=$here/../models
+	models=$here/../fixtures/models
 	PATH=$(cd "${FAULTLINE_BIN:-$here/../../build/bin}" && pwd):$PATH
 	cd "$BATS_TEST_TMPDIR" || exit
 }

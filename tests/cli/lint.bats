@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/lint, on a small tree and with linters that find the word "bad": which files it takes, and what it says of them.
+# tests/tools/lint, on a small tree and with linters that find the word "bad": which files it takes, and what it says of them.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -8,7 +8,7 @@ bats_load_library bats-assert
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	cd "$BATS_TEST_TMPDIR" || return
-	mkdir bin lib tests
+	mkdir -p bin lib tests/tools
 	printf 'lint-deps:\nbuild/lint/flags:\n\tmkdir -p build/lint; echo clang -I. >$@\n' >Makefile
 	for tool in clang-tidy flake8 mypy shellcheck; do
 		cat >bin/$tool <<-'.'
@@ -25,9 +25,9 @@ setup() {
 	git init -q .
 	git add .
 	git -c user.name=x -c user.email=x@localhost commit -q -m old
-	sed "s/^since=.*/since=$(git rev-parse HEAD)/" "$top/tests/lint" >tests/lint
-	chmod +x tests/lint
-	echo /tests/lint >.git/info/exclude
+	sed "s/^since=.*/since=$(git rev-parse HEAD)/" "$top/tests/tools/lint" >tests/tools/lint
+	chmod +x tests/tools/lint
+	echo /tests/tools/lint >.git/info/exclude
 }
 
 @test "new files are taken, committed or not, each by its kind; the files from before are not" {
@@ -37,7 +37,7 @@ setup() {
 	printf '#!/bin/sh\nbad\n' >'two words'
 	echo bad >notes.txt
 	git add lib/new.c
-	run tests/lint
+	run tests/tools/lint
 	assert_failure 1
 	assert_line 'tests/script:2: error: bad'
 	assert_line 'not ok - tests/script'
@@ -45,7 +45,7 @@ setup() {
 	refute_line --partial old.c
 	refute_line --partial notes.txt
 	assert_equal "${lines[-1]}" '2 passed, 2 failed'
-	run tests/lint lib/old.c
+	run tests/tools/lint lib/old.c
 	assert_failure 1
 	assert_line 'lib/old.c:1: error: bad'
 	assert_equal "${lines[-1]}" '0 passed, 1 failed'
@@ -53,13 +53,13 @@ setup() {
 
 @test "a header is checked where it is included; one that nobody includes is a finding" {
 	echo fine >lib/new.h
-	run tests/lint
+	run tests/tools/lint
 	assert_failure 1
 	assert_line 'lib/new.h:1:1: no file includes it'
 	echo '#include "lib/new.h"' >lib/between.h
 	# What is wrong with the file that includes it is not its own.
 	printf '#include "lib/between.h"\nbad\n' >lib/old.c
-	run tests/lint
+	run tests/tools/lint
 	assert_success
 	refute_line --partial old.c
 	assert_equal "${lines[-1]}" '2 passed, 0 failed'
@@ -71,7 +71,7 @@ setup() {
 	sed -n '16,$p' lib/part/moved.c >lib/part/split.c
 	sed -i '16,$d; 1s/.*/edited/' lib/part/moved.c
 	git add .
-	run tests/lint
+	run tests/tools/lint
 	assert_failure 1
 	refute_line --partial moved.c
 	assert_line 'not ok - lib/part/split.c'
@@ -79,11 +79,11 @@ setup() {
 }
 
 @test "no new files at all are a failure, and so is a history that does not reach back" {
-	run tests/lint
+	run tests/tools/lint
 	assert_failure
 	assert_equal "${lines[-1]}" '0 passed, 0 failed'
-	sed -i 's/^since=.*/since=1234567/' tests/lint
-	run tests/lint
+	sed -i 's/^since=.*/since=1234567/' tests/tools/lint
+	run tests/tools/lint
 	assert_failure
 	assert_line --partial "The history here lacks 1234567"
 }

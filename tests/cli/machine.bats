@@ -12,8 +12,8 @@ setup() {
 	export PATH="$bin:$PATH" LC_ALL=C.UTF-8
 	awk=awk
 	! command -v mawk >/dev/null || awk="mawk -W interactive"
-	bank="$awk -f $top/tests/machines/bank.awk"
-	bad="$awk -f $top/tests/machines/bad.awk"
+	bank="$awk -f $top/tests/fixtures/machines/bank.awk"
+	bad="$awk -f $top/tests/fixtures/machines/bad.awk"
 	cd "$BATS_TEST_TMPDIR" || return
 	children=()
 }

@@ -196,7 +196,7 @@ serve_mqtt() {
 # ---- nodes written for Maelstrom ----
 
 @test "a Maelstrom node in Python runs as it is" {
-	start -n 3 -- /usr/bin/python3 "$BATS_TEST_DIRNAME/../nodes/broadcast.py"
+	start -n 3 -- /usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/broadcast.py"
 	tell '{"id":0,"src":"c1","dest":"n1","body":{"type":"echo","msg_id":1,"echo":"Please echo 35"}}'
 	hear
 	assert_equal "$(jq -c . <<<"$heard")" '{"src":"n1","dest":"c1","body":{"type":"echo_ok","echo":"Please echo 35","in_reply_to":1}}'

@@ -75,7 +75,7 @@ witnesses() {
 }
 
 @test "programs of other people are asked as before, and their nodes talk to each other" {
-	cp "$BATS_TEST_DIRNAME/../nodes/broadcast.py" .
+	cp "$BATS_TEST_DIRNAME/../fixtures/nodes/broadcast.py" .
 	open_doors -n 2 -- python3 broadcast.py
 	ask() { message c1 "$1" "$2" "$3" | socat -t "$patience" - unix:clients; }
 	assert_equal "$(ask n1 broadcast '"msg_id":1,"message":7' | jq -r .body.type)" broadcast_ok

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# netfault: the challenges of Gossip Glomers, and sets and counters without a service.  Each is solved by a small node (tests/nodes/glomers),
+# netfault: the challenges of Gossip Glomers, and sets and counters without a service.  Each is solved by a small node (tests/fixtures/nodes/glomers),
 # in virtual time and within its limits; the same node with one mistake fails, and the verdict says why.  The load is shorter than that of
 # the challenges: see faultline-workloads(7).
 
@@ -10,8 +10,8 @@ bats_load_library bats-assert
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
 	python=$(python3 -c 'import sys; print(sys.executable)')
-	cp -r "$BATS_TEST_DIRNAME/../nodes/glomers" "$BATS_TEST_TMPDIR/right"
-	cp -r "$BATS_TEST_DIRNAME/../nodes/glomers" "$BATS_TEST_TMPDIR/wrong"
+	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/right"
+	cp -r "$BATS_TEST_DIRNAME/../fixtures/nodes/glomers" "$BATS_TEST_TMPDIR/wrong"
 	cd "$BATS_TEST_TMPDIR" || return
 }
 

@@ -5,11 +5,11 @@ load netfault
 
 setup_file() {
 	network_build
-	built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/nodes/steady
+	built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/steady
 	if [ -x "$built" ]; then
 		cp "$built" "$BATS_FILE_TMPDIR/bin/steady"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/steady" "$BATS_TEST_DIRNAME/../nodes/steady.c"
+		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/steady" "$BATS_TEST_DIRNAME/../fixtures/nodes/steady.c"
 	fi
 }
 

@@ -5,12 +5,12 @@ load netfault
 
 setup_file() {
 	network_build
-	${CC:-cc} -O1 -o "$BATS_FILE_TMPDIR/beats" "$BATS_TEST_DIRNAME/../nodes/beats.c"
+	${CC:-cc} -O1 -o "$BATS_FILE_TMPDIR/beats" "$BATS_TEST_DIRNAME/../fixtures/nodes/beats.c"
 }
 
 setup() {
 	network_setup
-	nodes=$(cd "$BATS_TEST_DIRNAME/../nodes" && pwd)
+	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	beats=$BATS_FILE_TMPDIR/beats
 	python=$(python3 -c 'import sys; print(sys.executable)')
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)

@@ -6,7 +6,7 @@ load netfault.bash
 
 setup_file() {
 	network_build
-	cp "${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/nodes/connections" "$BATS_FILE_TMPDIR/bin"
+	cp "${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/connections" "$BATS_FILE_TMPDIR/bin"
 }
 
 setup() {
@@ -84,7 +84,7 @@ spent() {
 @test "each side hears how the other one ends, and what waits takes no processor time" {
 	eventually free_port
 	wire "127.0.0.1:$at"
-	run timeout 120 python3 "$BATS_TEST_DIRNAME/../nodes/ends.py" "$port" "$at"
+	run timeout 120 python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/ends.py" "$port" "$at"
 	assert_success
 	assert_output - <<-'END'
 		the client has said all: b'question' closed

@@ -37,7 +37,7 @@ setup() {
 	network_setup
 	export PATH="$BATS_FILE_TMPDIR/bin:$PATH" PYTHONPATH="$BATS_FILE_TMPDIR" PYTHONDONTWRITEBYTECODE=1
 	python=$(python3 -c 'import sys; print(sys.executable)')
-	nodes=$(cd "$BATS_TEST_DIRNAME/../nodes" && pwd)
+	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
 	export TMPDIR
 }

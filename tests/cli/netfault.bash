@@ -13,12 +13,12 @@ load eventually.bash
 
 # For setup_file(): the test node, built by make or here.
 network_build() {
-	local built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/nodes/echo
+	local built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/echo
 	mkdir -p "$BATS_FILE_TMPDIR/bin"
 	if [ -x "$built" ]; then
 		cp "$built" "$BATS_FILE_TMPDIR/bin/node"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/node" "$BATS_TEST_DIRNAME/../nodes/echo.c"
+		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/node" "$BATS_TEST_DIRNAME/../fixtures/nodes/echo.c"
 	fi
 }
 

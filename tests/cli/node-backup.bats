@@ -102,7 +102,7 @@ refused() {
 @test "the state of a program is in a backup, and a program that makes no snapshots has none" {
 	local awk=awk
 	! command -v mawk >/dev/null || awk="mawk -W interactive"
-	own[n1]="--machine '$awk -f $top/tests/machines/bank.awk'"
+	own[n1]="--machine '$awk -f $top/tests/fixtures/machines/bank.awk'"
 	cluster old n1
 	at_cluster old apply '{"from":"ann","to":"bob","amount":5}'
 	at_cluster old backup file

@@ -289,7 +289,7 @@ steady=(--election-timeout 1s-2s --heartbeat 100ms)
 
 @test "a follower whose clock was set back while it was away is served by the leader that knew it before" {
 	clock=$BATS_TEST_TMPDIR/clock.so
-	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o "$clock" "$BATS_TEST_DIRNAME/../kill/clock.c"
+	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o "$clock" "$BATS_TEST_DIRNAME/../fixtures/kill/clock.c"
 	# shellcheck disable=SC2016
 	cluster_start 3 sh -c 'exec env $(cat {id}.env 2>/dev/null) "$0" "$@"' "$bin/$NODE" "${calm[@]}"
 	make_leader n1

@@ -7,7 +7,7 @@ load store.bash
 other=paxos-node status='voters=[] understands=3'
 [ "$NODE" = raft-node ] || other=raft-node status+=' ballot=null'
 # One that says that it is there while the file `there` is, and never has anything of the log.
-mute="n8=exec python3 '$BATS_TEST_DIRNAME/../nodes/mute.py' n8 there $status"
+mute="n8=exec python3 '$BATS_TEST_DIRNAME/../fixtures/nodes/mute.py' n8 there $status"
 
 # assert_refused TEXT: the last answer is definite, and nobody was taken in.
 assert_refused() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A node alone that dies at any one of its system calls on the disk, or whose disk fails there: what it acknowledged happened,
-# once, and nothing in between is missing.  tests/kill/fault.c, preloaded, picks the call.
+# once, and nothing in between is missing.  tests/fixtures/kill/fault.c, preloaded, picks the call.
 
 load node.bash
 

@@ -80,7 +80,7 @@ hear_notices() {
 @test "who started it as systemd does hears how far it has read, and when it takes requests" {
 	large 60 | "$NODE" "${alone[@]}" >/dev/null
 	clock=$BATS_TEST_TMPDIR/clock.so
-	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o "$clock" "$top/tests/kill/clock.c"
+	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o "$clock" "$top/tests/fixtures/kill/clock.c"
 	hear_notices UNIX-RECV:notify
 	eventually test -S notify
 	# A minute between any two looks at the clock: it has much to say.

@@ -12,7 +12,7 @@ setup() {
 	awk="awk"
 	! command -v mawk >/dev/null || awk="mawk -W interactive"
 	# Both count their commands. The second does not crash.
-	bad="$awk -f $top/tests/machines/bad.awk"
+	bad="$awk -f $top/tests/fixtures/machines/bad.awk"
 	good="sed -u s/crash/work/ | $bad"
 	cd "$BATS_TEST_TMPDIR" || return
 }

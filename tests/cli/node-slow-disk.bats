@@ -17,7 +17,7 @@ teardown() {
 	node_teardown
 }
 
-# cluster PLAN: three nodes with that plan of tests/kill/fault.c.
+# cluster PLAN: three nodes with that plan of tests/fixtures/kill/fault.c.
 cluster() {
 	netfault -n 3 --listen unix:net -- "${preload[@]}" "FAULTLINE_FAULT=$1" "$NODE" --data '{id}' \
 		2>err </dev/null 3>&- &

@@ -500,7 +500,7 @@ garbage() {
 	for i in {1..50}; do
 		assert_equal "$(tail -n 1 metrics)" '# EOF'
 	done
-	run -0 "$top/tests/exposition" metrics
+	run -0 "$top/tests/tools/exposition" metrics
 }
 
 @test "--metrics: a node that waits for its init takes it, and then writes them" {
@@ -508,7 +508,7 @@ garbage() {
 		timeout "$patience" netfault -n 3 -- "$NODE" --volatile --metrics '{id}.prom' >out 2>err
 	run -0 cat out
 	assert_output '{"src":"n1","dest":"c1","body":{"type":"write_ok","in_reply_to":1}}'
-	run -0 "$top/tests/exposition" n1.prom n2.prom n3.prom
+	run -0 "$top/tests/tools/exposition" n1.prom n2.prom n3.prom
 }
 
 @test "SIGTERM ends a node that still works on what it read before its stdin ended" {

@@ -2,8 +2,8 @@
 #
 #     lone     start_node OPTION...; ask BODY; converse <TABLE; end_node         one process on two FIFOs
 #     scene    play OPTION... <SCENE      one node in lockstep against peers played by hand
-#     network  lockstep OPTION... <SCRIPT       several nodes in virtual time (tests/nodes/lockstep.c)
-#     disk     faulty PLAN COMMAND; at_every_call -- FILTER       a disk that fails (tests/kill/fault.c)
+#     network  lockstep OPTION... <SCRIPT       several nodes in virtual time (tests/fixtures/nodes/lockstep.c)
+#     disk     faulty PLAN COMMAND; at_every_call -- FILTER       a disk that fails (tests/fixtures/kill/fault.c)
 #
 # Nothing here depends on how long something takes: what is waited for is polled, up to `patience` seconds.
 
@@ -225,7 +225,7 @@ said() {
 
 lockstep() {
 	local tool
-	tool=$(helper nodes/lockstep -ljansson) && timeout 120 "$tool" "$@"
+	tool=$(helper fixtures/nodes/lockstep -ljansson) && timeout 120 "$tool" "$@"
 }
 
 # helper NAME FLAG...: a program of tests/ that is not installed; make has built it, or it is compiled now.
@@ -279,7 +279,7 @@ voter() {
 
 # For setup(): the library, in `fault`.
 find_fault() {
-	fault=$(helper kill/fault.so -shared -fPIC -pthread)
+	fault=$(helper fixtures/kill/fault.so -shared -fPIC -pthread)
 }
 
 # With the library preloaded, into the command alone: who has it takes the plan.  asan's own wants to be the first.

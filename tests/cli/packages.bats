@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/packages, with an apt-get that has all and does as the real one: what it installs, and what starts at boot thereafter.
+# tests/tools/packages, with an apt-get that has all and does as the real one: what it installs, and what starts at boot thereafter.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

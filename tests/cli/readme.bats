@@ -34,8 +34,8 @@ setup() {
 }
 
 @test "the picture of a ring is what --draw draws" {
-	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/tests/data/plan.svg"
-	grep -q '(tests/data/plan.svg)' "$top/README.md"
+	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/tests/fixtures/data/plan.svg"
+	grep -q '(tests/fixtures/data/plan.svg)' "$top/README.md"
 }
 
 # Where the nodes talk another way since: run these commands, look at the picture, light and dark, and put it there.
@@ -43,8 +43,8 @@ setup() {
 	awk '/^\$ echo .*>crash.plan/ { on = 1 } on && /^\.Ed/ { exit } on && sub(/^(\$|>) /, "")' "$top/man/man1/spacetime.1" |
 		sed "s/\\\\-/-/g; s/\\\\(aq/'/g" >commands
 	bash commands
-	grep -q '(tests/data/run.svg)' "$top/README.md"
-	cmp run.svg "$top/tests/data/run.svg"
+	grep -q '(tests/fixtures/data/run.svg)' "$top/README.md"
+	cmp run.svg "$top/tests/fixtures/data/run.svg"
 }
 
 @test "every file that a README links to is there, and its pictures are well-formed" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The tools of tests/search. tests/check runs its seeds and its cases as a suite of their own.
+# The tools of tests/search. tests/tools/check runs its seeds and its cases as a suite of their own.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -9,13 +9,13 @@ bats_load_library bats-assert
 setup_file() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
-	built=${BUILD:-$top/build}/tests/nodes/docker
+	built=${BUILD:-$top/build}/tests/fixtures/nodes/docker
 	# Where any user may run them.
 	share=$(mktemp -d)
 	export top bin share
 	chmod 755 "$share"
 	cp "$bin/simtime" "$bin/netfault" "$share"
-	if [ -x "$built" ]; then cp "$built" "$share"; else ${CC:-cc} -std=c11 -D_GNU_SOURCE -o "$share/docker" "$top/tests/nodes/docker.c"; fi
+	if [ -x "$built" ]; then cp "$built" "$share"; else ${CC:-cc} -std=c11 -D_GNU_SOURCE -o "$share/docker" "$top/tests/fixtures/nodes/docker.c"; fi
 	cat >"$share/waits.py" <<-'PY'
 		import os, select, socket, subprocess, threading, time
 
@@ -83,7 +83,7 @@ waits() {
 
 @test "netfault --virtual in a container: the same seed gives the same bytes" {
 	run -0 --separate-stderr timeout -k 2 60 docker netfault --virtual --twice --seed 7 --delay exponential:10ms --until 3s --nemesis partition,crash \
-		--every 1s --trace trace --client "c1=exec python3 $top/tests/nodes/asking.py c1 20 n1 n2" -n 2 -- python3 "$top/tests/nodes/polling.py"
+		--every 1s --trace trace --client "c1=exec python3 $top/tests/fixtures/nodes/asking.py c1 20 n1 n2" -n 2 -- python3 "$top/tests/fixtures/nodes/polling.py"
 	[ "$(grep -c '"event":"deliver"' trace)" -gt 50 ]
 }
 

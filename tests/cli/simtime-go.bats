@@ -7,8 +7,8 @@ bats_load_library bats-assert
 
 setup_file() {
 	export GOCACHE="$BATS_FILE_TMPDIR/cache"
-	go build -o "$BATS_FILE_TMPDIR/all" "$BATS_TEST_DIRNAME/../nodes/all.go"
-	go build -o "$BATS_FILE_TMPDIR/chat" "$BATS_TEST_DIRNAME/../nodes/chat/chat.go"
+	go build -o "$BATS_FILE_TMPDIR/all" "$BATS_TEST_DIRNAME/../fixtures/nodes/all.go"
+	go build -o "$BATS_FILE_TMPDIR/chat" "$BATS_TEST_DIRNAME/../fixtures/nodes/chat/chat.go"
 	cat >"$BATS_FILE_TMPDIR/device.cc" <<-'CC'
 		#include <iostream>
 		#include <random>

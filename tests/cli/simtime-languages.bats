@@ -1,21 +1,21 @@
 #!/usr/bin/env bats
 # simtime: programs in the languages that people write are a function of the seed.  (Go and C have simtime-go.bats.)
 #
-# The programs are in tests/nodes/show: each prints time, random numbers, ids, and who of many comes first.  Those in
-# tests/nodes/chat are nodes, which tell each other of the same.
+# The programs are in tests/fixtures/nodes/show: each prints time, random numbers, ids, and who of many comes first.  Those in
+# tests/fixtures/nodes/chat are nodes, which tell each other of the same.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 
 setup_file() {
-	local nodes=$BATS_TEST_DIRNAME/../nodes
+	local nodes=$BATS_TEST_DIRNAME/../fixtures/nodes
 	! command -v javac >/dev/null || javac -d "$BATS_FILE_TMPDIR" "$nodes/show/Show.java" "$nodes/chat/Chat.java"
 }
 
 setup() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
-	nodes=$(cd "$BATS_TEST_DIRNAME/../nodes" && pwd)
+	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	python=$(python3 -c 'import sys; print(sys.executable)')
 	export PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
 	cd "$BATS_TEST_TMPDIR" || return

@@ -9,7 +9,7 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 setup_file() {
-	nodes=$(cd "$BATS_TEST_DIRNAME/../nodes" && pwd)
+	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	export nodes
 	cat >"$BATS_FILE_TMPDIR/ticks.py" <<-'PY'
 		# Answers each line a second later, and says how many have passed; another thread does not rest meanwhile.

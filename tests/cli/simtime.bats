@@ -7,12 +7,12 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 setup_file() {
-	local built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/nodes/processes
+	local built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/processes
 	# AddressSanitizer takes the end of a cancelled thread for an error.
 	if [ -x "$built" ] && [ -z "${SAN:-}" ]; then
 		cp "$built" "$BATS_FILE_TMPDIR/processes"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -pthread -o "$BATS_FILE_TMPDIR/processes" "$BATS_TEST_DIRNAME/../nodes/processes.c"
+		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -pthread -o "$BATS_FILE_TMPDIR/processes" "$BATS_TEST_DIRNAME/../fixtures/nodes/processes.c"
 	fi
 }
 
@@ -24,7 +24,7 @@ setup() {
 @test "processes, signals, locks and timers do to each other what they do by the kernel" {
 	for seed in 1 2 3; do
 		run -0 simtime --seed "$seed" -- "$BATS_FILE_TMPDIR/processes"
-		diff "$BATS_TEST_DIRNAME/../nodes/processes.out" - <<<"$output"
+		diff "$BATS_TEST_DIRNAME/../fixtures/nodes/processes.out" - <<<"$output"
 	done
 }
 

@@ -9,7 +9,7 @@ setup() {
 	top=$BATS_TEST_DIRNAME/../..
 	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	PATH=$bin:$PATH
-	trace=$(cd "$BATS_TEST_DIRNAME/../data" && pwd)/reign.trace
+	trace=$(cd "$BATS_TEST_DIRNAME/../fixtures/data" && pwd)/reign.trace
 	cd "$BATS_TEST_TMPDIR"
 	unset NO_COLOR
 }

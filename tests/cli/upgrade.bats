@@ -203,7 +203,7 @@ upgrade() {
 upgrade_with_locks() {
 	from 92190e2
 	begin "$1"
-	FAULTLINE_SERVER=unix:$PWD/clients spawn witnesses "$BATS_TEST_DIRNAME/../witnesses" witnesses
+	FAULTLINE_SERVER=unix:$PWD/clients spawn witnesses "$BATS_TEST_DIRNAME/../long/witnesses" witnesses
 	ask lease --ttl 10m kept
 	ask put --lease kept bound 1
 	leader=n1

@@ -1,5 +1,5 @@
 /*
- * lib/node/metrics: what a status becomes, judged by tests/exposition, a strict checker of the format; and
+ * lib/node/metrics: what a status becomes, judged by tests/tools/exposition, a strict checker of the format; and
  * that a reader of the file never sees a part of it.
  */
 #include "lib/node/metrics.h"
@@ -63,7 +63,7 @@ static char *written(const char *status)
 	assert_int_equal(metrics_write(path, json, &report), 0);
 	json_decref(json);
 	assert_int_equal(access(aside, F_OK), -1);
-	snprintf(command, sizeof(command), "tests/exposition %s >&2", path);
+	snprintf(command, sizeof(command), "tests/tools/exposition %s >&2", path);
 	assert_int_equal(system(command), 0);
 	return slurp();
 }
@@ -237,7 +237,7 @@ static void the_checker_refuses_what_is_wrong(void **state)
 		assert_non_null(f);
 		fputs(wrong[i], f);
 		fclose(f);
-		snprintf(command, sizeof(command), "tests/exposition %s >/dev/null", path);
+		snprintf(command, sizeof(command), "tests/tools/exposition %s >/dev/null", path);
 		if (!system(command))
 			fail_msg("taken: %s", wrong[i]);
 	}

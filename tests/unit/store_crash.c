@@ -1,8 +1,8 @@
 /*
  * lib/format/log when its process dies, the power or the disk fails, at any system call: nothing that was acknowledged is
- * lost, and a restart goes on.  The faults are those of tests/kill/fault.c, compiled in.
+ * lost, and a restart goes on.  The faults are those of tests/fixtures/kill/fault.c, compiled in.
  */
-#include "tests/kill/fault.c"
+#include "tests/fixtures/kill/fault.c"
 #include "tests/unit/store_log.h"
 
 #include <sys/mman.h>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# README from its top on a bare Debian.  tests/deb/run has put the repository beside this file.
+# README from its top on a bare Debian.  tests/long/deb/run has put the repository beside this file.
 
 @test "a clone installs what it needs, builds, and shows the tools at work" {
 	cd "$BATS_TEST_TMPDIR"

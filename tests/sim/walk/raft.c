@@ -1,5 +1,5 @@
 /* Walks over the Raft core: see walk.h. */
-#include "tests/walk/holds.h"
+#include "tests/sim/walk/holds.h"
 
 #include <errno.h>
 #include <math.h>
@@ -30,7 +30,7 @@ static bool shell_runs(int n)
 	return n <= world.nodes && world.shell[n].alive;
 }
 
-#include "tests/walk/disks.h"
+#include "tests/sim/walk/disks.h"
 
 /* Of who knows most. */
 static const struct raft_config *config_committed(void)
@@ -52,8 +52,8 @@ static void watch_command(const struct command *command, char **word)
 static void act_other_release(void);
 
 #define OWN_ACTS { act_other_release, 4, false },
-#include "tests/walk/walk.h"
-#include "tests/walk/acts.h"
+#include "tests/sim/walk/walk.h"
+#include "tests/sim/walk/acts.h"
 
 static void act_other_release(void)
 {

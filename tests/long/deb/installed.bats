@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What an administrator does with the packages on a bare Debian.  tests/deb/run has put them beside this file.
+# What an administrator does with the packages on a bare Debian.  tests/long/deb/run has put them beside this file.
 # shellcheck disable=SC2154 # load faultline sets leader
 
 bats_require_minimum_version 1.5.0

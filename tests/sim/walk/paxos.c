@@ -1,5 +1,5 @@
 /* Walks over the Paxos core: see walk.h. */
-#include "tests/walk/holds.h"
+#include "tests/sim/walk/holds.h"
 
 #include <errno.h>
 #include <math.h>
@@ -38,7 +38,7 @@ static uint32_t shell_life(int n)
 	return lives[n];
 }
 
-#include "tests/walk/disks.h"
+#include "tests/sim/walk/disks.h"
 
 static void watch_command(const struct command *command, char **word)
 {
@@ -61,8 +61,8 @@ static void act_register(void);
 static void act_quorums(void);
 
 #define OWN_ACTS { act_register, 10, false }, { act_quorums, 1, false },
-#include "tests/walk/walk.h"
-#include "tests/walk/acts.h"
+#include "tests/sim/walk/walk.h"
+#include "tests/sim/walk/acts.h"
 
 /* --- What Paxos has besides --- */
 
