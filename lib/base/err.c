@@ -166,12 +166,17 @@ void finish(enum exit_status status)
 	exit((int)status);
 }
 
+void die_of_memory(size_t bytes_wanted)
+{
+	die(EXIT_SYSTEM, "cannot allocate %zu bytes: %s", bytes_wanted, strerror(ENOMEM));
+}
+
 void *must_malloc(size_t bytes)
 {
 	void *memory = malloc(bytes ? bytes : 1);
 
 	if (!memory)
-		die(EXIT_SYSTEM, "cannot allocate %zu bytes: %s", bytes, strerror(ENOMEM));
+		die_of_memory(bytes);
 	return memory;
 }
 
@@ -189,7 +194,7 @@ void *must_realloc(void *old, size_t bytes)
 	void *memory = realloc(old, bytes ? bytes : 1);
 
 	if (!memory)
-		die(EXIT_SYSTEM, "cannot allocate %zu bytes: %s", bytes, strerror(ENOMEM));
+		die_of_memory(bytes);
 	return memory;
 }
 

@@ -7,7 +7,7 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-#include <stddef.h>
+#include "lib/core/kit/memory.h"
 
 /* Exit status of every tool. */
 enum exit_status {
@@ -68,5 +68,10 @@ __attribute__((warn_unused_result)) void *must_realloc(void *, size_t bytes);
 __attribute__((warn_unused_result)) char *must_strdup(const char *);
 /* An array that has room for one more behind `count`: *room, in elements of `size` bytes, doubles where all of it is taken. */
 __attribute__((warn_unused_result)) void *must_grow(void *, size_t *room, size_t count, size_t size);
+
+/* MEMORY_RESERVE for an array from malloc: makes room for `need` elements, or exits as must_malloc does. */
+#define MUST_RESERVE(array, room, need) \
+	(MEMORY_RESERVE(NULL, array, room, need) ? (void)0 : die_of_memory((size_t)(need) * sizeof(*(array))))
+__attribute__((noreturn)) void die_of_memory(size_t bytes_wanted);
 
 #endif

@@ -8,12 +8,12 @@
 
 enum { SLOTS_AT_FIRST = 64, ROOM_AT_FIRST = 16 };
 
-void index_init(struct index *x)
+void trace_index_init(struct trace_index *x)
 {
-	*x = (struct index){ .slots = SLOTS_AT_FIRST, .slot = must_calloc(SLOTS_AT_FIRST, sizeof(*x->slot)) };
+	*x = (struct trace_index){ .slots = SLOTS_AT_FIRST, .slot = must_calloc(SLOTS_AT_FIRST, sizeof(*x->slot)) };
 }
 
-void index_release(struct index *x)
+void trace_index_release(struct trace_index *x)
 {
 	for (size_t i = 0; i < x->links; i++) {
 		free(x->link[i].src);
@@ -54,7 +54,7 @@ static bool link_is(const struct index_link *l, struct trace_link names)
 }
 
 /* The slot of the link, or the empty one where it would be. */
-static uint32_t *find_slot(const struct index *x, struct trace_link names)
+static uint32_t *find_slot(const struct trace_index *x, struct trace_link names)
 {
 	uint64_t hash = hash_bytes(hash_bytes(UINT64_C(0xcbf29ce484222325), names.src), names.dest);
 	size_t at = (hash >> 32) & (x->slots - 1);
@@ -64,7 +64,7 @@ static uint32_t *find_slot(const struct index *x, struct trace_link names)
 	return &x->slot[at];
 }
 
-static void grow_slots(struct index *x)
+static void grow_slots(struct trace_index *x)
 {
 	free(x->slot);
 	x->slots *= 2;
@@ -77,14 +77,14 @@ static void grow_slots(struct index *x)
 	}
 }
 
-static struct index_link *find_link(const struct index *x, struct trace_link names)
+static struct index_link *find_link(const struct trace_index *x, struct trace_link names)
 {
 	uint32_t at = *find_slot(x, names);
 
 	return at ? &x->link[at - 1] : NULL;
 }
 
-static struct index_link *add_link(struct index *x, struct trace_link names)
+static struct index_link *add_link(struct trace_index *x, struct trace_link names)
 {
 	struct index_link *l;
 	char *copy;
@@ -129,7 +129,7 @@ static bool has(const struct index_link *l, size_t at, uint64_t seq)
 	return at < l->count && l->message[at].seq == seq;
 }
 
-struct message *index_find(const struct index *x, struct trace_link names, uint64_t seq)
+struct message *trace_index_find(const struct trace_index *x, struct trace_link names, uint64_t seq)
 {
 	struct index_link *l = find_link(x, names);
 	size_t at = l ? find_place(l, seq) : 0;
@@ -137,7 +137,7 @@ struct message *index_find(const struct index *x, struct trace_link names, uint6
 	return l && has(l, at, seq) ? &l->message[at] : NULL;
 }
 
-struct message *index_add(struct index *x, struct trace_link names, uint64_t seq)
+struct message *trace_index_add(struct trace_index *x, struct trace_link names, uint64_t seq)
 {
 	struct index_link *l = find_link(x, names);
 	size_t at;
@@ -155,12 +155,12 @@ struct message *index_add(struct index *x, struct trace_link names, uint64_t seq
 	return &l->message[at];
 }
 
-struct extra *index_extra(const struct index *x, const struct message *m)
+struct extra *index_extra(const struct trace_index *x, const struct message *m)
 {
 	return m->first.extra ? &x->extra[m->first.extra - 1] : NULL;
 }
 
-struct extra *index_add_extra(struct index *x, struct message *m)
+struct extra *index_add_extra(struct trace_index *x, struct message *m)
 {
 	if (!m->first.extra) {
 		assert(x->extras < UINT32_MAX);

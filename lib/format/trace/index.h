@@ -45,7 +45,7 @@ struct index_link {
 	size_t count, room;
 };
 
-struct index {
+struct trace_index {
 	struct index_link *link;
 	size_t links, link_room;
 	uint32_t *slot;                 /* 1 + which link; 0: none; open addressing, at most half full */
@@ -54,17 +54,17 @@ struct index {
 	size_t extras, extra_room;
 };
 
-void index_init(struct index *);
-void index_release(struct index *);
+void trace_index_init(struct trace_index *);
+void trace_index_release(struct trace_index *);
 
 /* NULL: there is none. */
-struct message *index_find(const struct index *, struct trace_link, uint64_t seq);
+struct message *trace_index_find(const struct trace_index *, struct trace_link, uint64_t seq);
 /* A new one; NULL: there is one already. */
-struct message *index_add(struct index *, struct trace_link, uint64_t seq);
+struct message *trace_index_add(struct trace_index *, struct trace_link, uint64_t seq);
 /* What is kept apart of a message; NULL: nothing. */
-struct extra *index_extra(const struct index *, const struct message *);
+struct extra *index_extra(const struct trace_index *, const struct message *);
 /* The same, made where there is none. */
-struct extra *index_add_extra(struct index *, struct message *);
+struct extra *index_add_extra(struct trace_index *, struct message *);
 
 /* Room for one more in an array of `room` things, doubled when it is full. */
 void *index_grow(void *array, size_t count, size_t *room, size_t size);

@@ -26,7 +26,7 @@ struct why {
 
 struct trace_replay {
 	uint64_t seed;
-	struct index messages;
+	struct trace_index messages;
 	struct why why[WHYS_MAX];
 	size_t whys;
 	struct fault_order *order;
@@ -147,8 +147,8 @@ static int read_corrupt(const struct reading *r, struct extra *extra)
 static int read_about_message(struct reading *r)
 {
 	const struct trace_event *ev = r->ev;
-	struct index *messages = &r->replay->messages;
-	struct message *m = index_find(messages, (struct trace_link){ ev->src, ev->dest }, ev->seq);
+	struct trace_index *messages = &r->replay->messages;
+	struct message *m = trace_index_find(messages, (struct trace_link){ ev->src, ev->dest }, ev->seq);
 	struct extra *extra = m ? index_extra(messages, m) : NULL;
 
 	if (!m)
@@ -166,7 +166,7 @@ static int read_about_message(struct reading *r)
 static int read_send(struct reading *r)
 {
 	const struct trace_event *ev = r->ev;
-	struct message *m = index_add(&r->replay->messages, (struct trace_link){ ev->src, ev->dest }, ev->seq);
+	struct message *m = trace_index_add(&r->replay->messages, (struct trace_link){ ev->src, ev->dest }, ev->seq);
 
 	if (!m)
 		return wrong_message(r, "is sent for the second time");
@@ -290,7 +290,7 @@ struct trace_replay *trace_replay_read(const char *path, char *why, size_t why_b
 		return NULL;
 	}
 	r.replay = must_calloc(1, sizeof(*r.replay));
-	index_init(&r.replay->messages);
+	trace_index_init(&r.replay->messages);
 	if (read_events(reader, &r, &ev)) {
 		error = errno;
 		trace_replay_free(r.replay);
@@ -312,7 +312,7 @@ void trace_replay_free(struct trace_replay *replay)
 		free(replay->why[i].text);
 	for (size_t i = 0; i < replay->orders; i++)
 		fault_order_release(&replay->order[i]);
-	index_release(&replay->messages);
+	trace_index_release(&replay->messages);
 	free(replay->order);
 	free(replay);
 }
@@ -343,7 +343,7 @@ static void tell_copy(const struct trace_replay *replay, const struct outcome *o
 
 bool trace_replay_fate(const struct trace_replay *replay, struct trace_link names, uint64_t seq, struct trace_fate *fate)
 {
-	const struct message *m = seq ? index_find(&replay->messages, names, seq) : NULL;
+	const struct message *m = seq ? trace_index_find(&replay->messages, names, seq) : NULL;
 	const struct extra *extra;
 
 	*fate = (struct trace_fate){ .copies = 1 };

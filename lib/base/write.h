@@ -1,0 +1,29 @@
+/*
+ * write: write(2) with the loop that short writes and signals require.
+ */
+#ifndef BASE_WRITE_H
+#define BASE_WRITE_H
+
+#include "lib/base/buf.h"
+
+#include <stdbool.h>
+
+/* Writes until all bytes are written or a write fails.  Returns how many were written; if fewer than `len`, errno is set. */
+size_t write_some(int fd, const void *bytes, size_t len);
+
+/* Returns false, with errno set, unless all bytes were written. */
+__attribute__((warn_unused_result))
+static inline bool write_all(int fd, const void *bytes, size_t len)
+{
+	return write_some(fd, bytes, len) == len;
+}
+
+/* Writes the buffer and drops what was written.  Returns false, with errno set (perhaps to EAGAIN), if bytes remain. */
+static inline bool write_buf(int fd, struct buf *b)
+{
+	if (b->len)
+		buf_drop(b, write_some(fd, b->at, b->len));
+	return !b->len;
+}
+
+#endif
