@@ -31,9 +31,11 @@ ALL_LDFLAGS = -pthread $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
 LIBS = -ljansson -lsodium -luv -lm
 
 TOOLS   = $(basename $(notdir $(wildcard cmd/*.c)))
-# simtime's own files are in no other tool.
-SIMTIME = $(patsubst %.c,$(BUILD)/%.o,$(wildcard lib/simtime/*.c))
-SOURCES := $(sort $(filter-out lib/simtime/%,$(shell find lib -name '*.c')))
+LIB_FILES := $(sort $(shell find lib -name '*.[ch]'))
+# The objects under one folder of lib.
+objects_of = $(patsubst %.c,$(BUILD)/%.o,$(filter lib/$(1)/%.c,$(LIB_FILES)))
+# Tests link any module except simtime, which does not compile on every architecture.
+SOURCES = $(filter-out %.h lib/simtime/%,$(LIB_FILES))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
 UNITS   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c))
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
@@ -46,7 +48,7 @@ FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))
 SMOKES  = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fuzz/*.c))
 SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
 WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/sim/walk/*.c))
-PURE    = ring raft fault paxos lin serial object
+PURE    = $(notdir $(wildcard lib/core/*))
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 PAGES   = $(wildcard man/man*/*.[1-9])
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
@@ -72,10 +74,22 @@ Q = $(if $(V),,@echo "  $(1)  $(patsubst $(BUILD)/%,%,$@)";)
 all: $(TOOLS:%=$(BUILD)/bin/%) $(BATS_PARTS:%=$(BUILD)/%) $(BATS_LINKS:%=$(BUILD)/%)  ## build the tools into build/bin
 all: $(SCRIPTS_TO:%=$(BUILD)/%) $(HOST_FILES_TO:%=$(BUILD)/%)
 
-$(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/libfaultline.a
+# The rule of lib/README.md: a tool uses its own folder, format, base and core, and each of these only the ones after it.
+# The linker refuses any other function, and `layers` refuses any other header.
+folder_of = $(if $(filter %-node,$(1)),node,$(1))
+.SECONDEXPANSION:
+$(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/$$(call folder_of,$$*).a $(addprefix $(BUILD)/lib/,format.a base.a core.a) \
+		| $(BUILD)/layers
 	@mkdir -p $(@D)
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
-$(BUILD)/bin/simtime $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/unsynced*.c)): $(SIMTIME)
+	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+
+$(BUILD)/lib/%.a: $$(call objects_of,$$*) Makefile
+	$(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
+
+$(BUILD)/layers: lib/layers.awk $(LIB_FILES) $(wildcard cmd/*.c)
+	@mkdir -p $(@D) && awk -f $^ >&2 && touch $@
+
+$(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/unsynced*.c)): $(call objects_of,simtime)
 
 # What begins with #! can be run.
 COPY = $(call Q,COPY)install -D -m $$(head -c 2 $< | grep -q '\#!' && echo 755 || echo 644) $< $@
@@ -150,7 +164,7 @@ endif
 # The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/paxos core/raft format/log kv node),$(SOURCES))
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/kit core/paxos core/raft format/log kv node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 # The usual library comes last, for what kv needs besides.
 SEARCH_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
@@ -232,9 +246,9 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp
-check-pure: $(OBJECTS)
+check-pure: $(call objects_of,core) $(BUILD)/lib/core/kit.a
 	@$(if $(SAN),exit 0;) for m in $(PURE); do \
-		$(LD) -r -o $(BUILD)/$$m.pure.o $(BUILD)/lib/core/$$m/*.o || exit 1; \
+		$(LD) -r -o $(BUILD)/$$m.pure.o $$(printf '%s\n' $^ | grep /core/$$m/) $(filter %.a,$^) || exit 1; \
 		calls=$$(nm -u $(BUILD)/$$m.pure.o | awk '{ print $$2 }' | grep -vxE '$(PURE_CALLS)'); \
 		[ -z "$$calls" ] || { echo "lib/core/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
 
@@ -301,20 +315,20 @@ build/fuzz/nodes build/fuzz/keys $(BUILD)/tests/fuzz/nodes $(BUILD)/tests/fuzz/k
 # Where bad lines are what it is about, nobody is told of each.
 build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/raft: FUZZ_LDFLAGS = -Wl,--wrap=warn
 
-# The library.  A core becomes one object of it: what its header declares is visible, the rest local to it.  Position-independent,
+# The library.  A core, with the parts of the kit that it uses, becomes one object of it: what its header declares is visible, the rest local to it.  Position-independent,
 # so that a shared object can take it in.
 CORES   = raft paxos ring fault lin
 LIBRARY = lib/libfaultline.a lib/pkgconfig/faultline.pc
 OBJCOPY ?= objcopy
-CORE_OBJECTS = $(filter $(CORES:%=$(BUILD)/lib/core/%/%),$(OBJECTS))
+CORE_OBJECTS = $(foreach m,$(CORES) kit,$(call objects_of,core/$m))
 
 all: $(LIBRARY:%=$(BUILD)/%)
 
 # Behind the user's flags: with -flto there would be no symbols yet to make local.
 $(CORE_OBJECTS): private override CFLAGS += -fPIC -fvisibility=hidden -fno-semantic-interposition -fno-lto
 
-$(BUILD)/lib/libfaultline.a: $(CORE_OBJECTS)
-	$(call Q,AR  )rm -f $@ && $(foreach m,$(CORES),$(LD) -r -o $(BUILD)/lib/$m.o $(filter $(BUILD)/lib/core/$m/%,$^) && \
+$(BUILD)/lib/libfaultline.a: $(CORE_OBJECTS) $(BUILD)/lib/core/kit.a
+	$(call Q,AR  )rm -f $@ && $(foreach m,$(CORES),$(LD) -r -o $(BUILD)/lib/$m.o $(filter $(BUILD)/lib/core/$m/% %.a,$^) && \
 		$(OBJCOPY) --localize-hidden $(BUILD)/lib/$m.o &&) $(AR) rcsD $@ $(CORES:%=$(BUILD)/lib/%.o)
 
 $(BUILD)/lib/pkgconfig/faultline.pc: lib/share/faultline.pc.in $(BUILD)/flags

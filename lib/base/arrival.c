@@ -1,6 +1,6 @@
 /* arrival: see arrival.h */
 #include "lib/base/arrival.h"
-#include "lib/kvload/workload.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <math.h>
 
@@ -8,7 +8,7 @@
 
 static void draw_next(struct arrival *a)
 {
-	double part = (double)((workload_random(&a->state) >> 11) + 1) * 0x1p-53;
+	double part = (double)((splitmix_next(&a->state) >> 11) + 1) * 0x1p-53;
 
 	a->next_ns += (uint64_t)(-log(part) * ((double)SECOND_MILLIONTHS / (double)a->rate) + 0.5);
 }

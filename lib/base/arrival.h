@@ -17,7 +17,7 @@ struct arrival {
 	uint64_t start_ns, count;
 	uint64_t rate;                  /* in millionths a second */
 	bool poisson;
-	uint64_t state;                 /* of workload_random */
+	uint64_t state;                 /* of splitmix_next */
 };
 
 void arrival_init(struct arrival *, uint64_t start_ns, uint64_t rate, bool poisson, uint64_t seed);

@@ -8,7 +8,6 @@
 #include "lib/kv/command.h"
 #include "lib/base/value.h"
 #include "lib/base/address.h"
-#include "lib/netfault/router/names.h"
 #include "lib/format/plan/plan.h"
 
 #include <stdio.h>
@@ -128,7 +127,7 @@ static enum exit_status peer(struct command *c)
 	if (!equals)
 		die_usage(group ? "net group takes NAME=ADDR[,ADDR...]" : "net peer takes NODE=ADDR");
 	*equals = '\0';
-	why = names_wrong(text);
+	why = wire_name_wrong(text);
 	if (!why && group)
 		why = address_list_wrong(equals + 1);
 	if (why || (!group && address_parse(&address, equals + 1, &why)))
@@ -142,7 +141,7 @@ static enum exit_status forget(struct command *c)
 
 	if (c->operands != 2)
 		die_usage("net forget takes NODE");
-	why = names_wrong(c->operand[1]);
+	why = wire_name_wrong(c->operand[1]);
 	if (why)
 		die_usage("net forget '%s': %s", c->operand[1], why);
 	return tell(c, "forget", c->operand[1], NULL, false);

@@ -51,7 +51,7 @@ static uint64_t seed(const struct load *l)
 	uint64_t s = l->options->workload.seed;
 
 	for (const char *p = l->name; *p; p++)
-		s = workload_random(&(uint64_t){ s ^ (unsigned char)*p });
+		s = splitmix_next(&(uint64_t){ s ^ (unsigned char)*p });
 	return s;
 }
 
@@ -125,7 +125,7 @@ static void begin_run(struct load *l)
 	l->measure_ns = l->now + o->warmup_ns;
 	l->end_ns = o->ops ? LOAD_NEVER : l->measure_ns + o->time_ns;
 	if (o->rate)
-		arrival_init(&l->arrival, l->now, o->rate, o->poisson, workload_random(&l->draws));
+		arrival_init(&l->arrival, l->now, o->rate, o->poisson, splitmix_next(&l->draws));
 	if (o->series)
 		series_begin(o->series, l->measure_ns);
 	for (uint32_t i = 0; i < o->clients && o->think_ns; i++)

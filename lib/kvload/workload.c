@@ -9,18 +9,9 @@ enum { ADDED_MAX = 9 };
 
 const char *const workload_kind_name[WORKLOAD_KINDS] = { "read", "write", "cas", "delete", "txn", "append", "check", "lock" };
 
-uint64_t workload_random(uint64_t *state)
-{
-	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return z ^ z >> 31;
-}
-
 uint64_t workload_below(uint64_t *state, uint64_t n)
 {
-	return (uint64_t)((unsigned __int128)workload_random(state) * n >> 64);
+	return (uint64_t)((unsigned __int128)splitmix_next(state) * n >> 64);
 }
 
 bool workload_has_micros(const struct workload_options *o)
@@ -110,7 +101,7 @@ static void draw_micros(struct workload *w, struct op *op)
 {
 	op->micros = 1 + (uint32_t)workload_below(&w->state, w->options.txn_ops);
 	for (struct micro *m = op->micro; m < op->micro + op->micros; m++) {
-		*m = (struct micro){ .key = draw_micro_key(w, op, m), .does = workload_random(&w->state) >> 63 ? MICRO_WRITES : MICRO_READS };
+		*m = (struct micro){ .key = draw_micro_key(w, op, m), .does = splitmix_next(&w->state) >> 63 ? MICRO_WRITES : MICRO_READS };
 		if (m->does)
 			m->to = op->kind == WORKLOAD_APPEND ? ++w->value : draw_value(w);
 		if (op->kind == WORKLOAD_APPEND) {
@@ -135,7 +126,7 @@ static void draw_checks(struct workload *w, struct op *op)
 	op->micros = 1 + (uint32_t)workload_below(&w->state, w->options.txn_ops);
 	for (struct micro *m = op->micro; m < op->micro + op->micros; m++) {
 		*m = (struct micro){ .key = draw_micro_key(w, op, m) };
-		if (!changed && workload_random(&w->state) >> 63) {
+		if (!changed && splitmix_next(&w->state) >> 63) {
 			m->to = expected(w, m->key);
 			m->does = m->to ? MICRO_IS : MICRO_MISSING;
 			continue;

@@ -15,6 +15,7 @@
 #define KVLOAD_WORKLOAD_H
 
 #include "lib/base/buf.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -105,8 +106,6 @@ void workload_put_named(const struct workload *, const struct op *, struct buf *
 
 void workload_put_lock(const struct workload *, const struct op *, struct buf *);
 
-/* The next of a sequence of numbers that look random (splitmix64, S. Vigna). */
-uint64_t workload_random(uint64_t *state);
 /* In 0 .. n - 1. */
 uint64_t workload_below(uint64_t *state, uint64_t n);
 

@@ -47,7 +47,7 @@ void zipf_init(struct zipf *z, uint64_t n, double s)
 uint64_t zipf_draw(const struct zipf *z, uint64_t *state)
 {
 	for (;;) {
-		double part = (double)(workload_random(state) >> 11) * 0x1p-53;
+		double part = (double)(splitmix_next(state) >> 11) * 0x1p-53;
 		double a = z->last + part * (z->first - z->last), x = area_end(z, a);
 		uint64_t k = x < 1 ? 1 : (uint64_t)(x + 0.5);
 

@@ -20,7 +20,7 @@ struct zipf {
 /* Ranks 1 .. n, n at most 2^40; s above 0. */
 void zipf_init(struct zipf *, uint64_t n, double s);
 
-/* `state` is one of workload_random. */
+/* `state` is one of splitmix_next. */
 uint64_t zipf_draw(const struct zipf *, uint64_t *state);
 
 #endif

@@ -10,6 +10,7 @@
 #ifndef LINCHECK_JUDGE_H
 #define LINCHECK_JUDGE_H
 
+#include "lib/format/names.h"
 #include "lib/lincheck/history/history.h"
 
 #include <stdio.h>
@@ -20,10 +21,6 @@ enum judge_verdict { JUDGE_YES, JUDGE_NO, JUDGE_UNKNOWN };
 
 /* What there was not enough of. */
 enum judge_lack { JUDGE_NOTHING, JUDGE_TIME, JUDGE_MEMORY, JUDGE_ORDERS };
-
-/* What transactions have to be, the strongest first. */
-enum judge_level { JUDGE_STRICT, JUDGE_SERIALIZABLE, JUDGE_SNAPSHOT, JUDGE_READ_COMMITTED, JUDGE_READ_UNCOMMITTED, JUDGE_LEVELS };
-extern const char *const judge_level_name[JUDGE_LEVELS + 1];    /* NULL ends them */
 
 struct judge_options {
 	const char *model;              /* what each key is: a name, or a command; NULL: a register */

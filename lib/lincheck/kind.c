@@ -8,10 +8,6 @@
 
 #include <string.h>
 
-const char *const judge_level_name[JUDGE_LEVELS + 1] = {
-	"strict-serializable", "serializable", "snapshot-isolation", "read-committed", "read-uncommitted", NULL,
-};
-
 static void put_transaction(FILE *out, const struct history *h, uint32_t key, uint32_t member)
 {
 	(void)key;

@@ -79,7 +79,7 @@ static char *new_name(const struct net_setup *s, const struct opt_state *o, cons
 
 	if (!name)
 		die(EXIT_SYSTEM, "no memory");
-	why = names_wrong(name);
+	why = wire_name_wrong(name);
 	if (why)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
 	if (is_node(s, name, len))

@@ -102,7 +102,7 @@ static bool take_end(struct thread *t, struct process *child)
 		return false;
 	}
 	if (result < 0) {
-		answer(t, result);
+		call_answer(t, result);
 		return true;
 	}
 	clear_usage(t);
@@ -110,7 +110,7 @@ static bool take_end(struct thread *t, struct process *child)
 		put(t, c.a[2] + offsetof(siginfo_t, si_pid), &id, sizeof(id));
 	if (!(flags_of(t) & WNOWAIT))
 		process_free(child);
-	answer(t, is_waitid(t) ? 0 : id);
+	call_answer(t, is_waitid(t) ? 0 : id);
 	return true;
 }
 
@@ -126,7 +126,7 @@ static void take_news(struct thread *t, struct process *child)
 		put(t, t->call.a[1], &status, sizeof(status));
 	if (!(flags_of(t) & WNOWAIT))
 		child->news = 0;
-	answer(t, is_waitid(t) ? 0 : child->id);
+	call_answer(t, is_waitid(t) ? 0 : child->id);
 }
 
 static void on_wait(struct thread *t)
@@ -140,11 +140,11 @@ static void on_wait(struct thread *t)
 	if (child) {
 		take_news(t, child);
 	} else if (!any) {
-		answer(t, -ECHILD);
+		call_answer(t, -ECHILD);
 	} else if (flags_of(t) & WNOHANG) {
 		if (is_waitid(t))
 			put_siginfo(t, 0, 0, 0);
-		answer(t, 0);
+		call_answer(t, 0);
 	} else {
 		wait_begin(t, WAIT_CHILD, NEVER);
 	}

@@ -76,12 +76,12 @@ static void on_clock_gettime(struct thread *t)
 	uint64_t base = clock_base(clock);
 
 	if (base == NEVER && !is_of_processor(clock)) {
-		answer(t, -EINVAL);
+		call_answer(t, -EINVAL);
 		return;
 	}
 	look();
 	put_timespec(t, t->call.a[1], base == NEVER ? ran_ns() : base + sim.now_ns);
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_clock_getres(struct thread *t)
@@ -90,7 +90,7 @@ static void on_clock_getres(struct thread *t)
 
 	if (known)
 		put_timespec(t, t->call.a[1], 1);
-	answer(t, known ? 0 : -EINVAL);
+	call_answer(t, known ? 0 : -EINVAL);
 }
 
 static void on_gettimeofday(struct thread *t)
@@ -103,7 +103,7 @@ static void on_gettimeofday(struct thread *t)
 	tv[1] = now % SECOND_NS / 1000;
 	if (t->call.a[0])
 		put(t, t->call.a[0], tv, sizeof(tv));
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_time(struct thread *t)
@@ -114,7 +114,7 @@ static void on_time(struct thread *t)
 	now = (sim.start_unix_ns + sim.now_ns) / SECOND_NS;
 	if (t->call.a[0])
 		put(t, t->call.a[0], &now, sizeof(now));
-	answer(t, (long)now);
+	call_answer(t, (long)now);
 }
 
 static void on_times(struct thread *t)
@@ -125,7 +125,7 @@ static void on_times(struct thread *t)
 	own[0] = ran_ns() / (SECOND_NS / 100);
 	if (t->call.a[0])
 		put(t, t->call.a[0], own, sizeof(own));
-	answer(t, (long)((BOOT_NS + sim.now_ns) / (SECOND_NS / 100)));
+	call_answer(t, (long)((BOOT_NS + sim.now_ns) / (SECOND_NS / 100)));
 }
 
 static void on_getrusage(struct thread *t)
@@ -133,13 +133,13 @@ static void on_getrusage(struct thread *t)
 	uint64_t usage[18] = { ran_ns() / SECOND_NS, ran_ns() % SECOND_NS / 1000 };
 
 	put(t, t->call.a[1], usage, sizeof(usage));
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 /* Nobody sets the clock of this machine. */
 static void on_settime(struct thread *t)
 {
-	answer(t, -EPERM);
+	call_answer(t, -EPERM);
 }
 
 /* A machine with 16 GiB, half of them free, and one processor. */
@@ -149,7 +149,7 @@ static void on_sysinfo(struct thread *t)
 
 	info[13] = 1;
 	put(t, t->call.a[0], info, 112);
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 /* --- Sleeps --- */

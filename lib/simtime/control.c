@@ -44,7 +44,7 @@ static void receive(void)
 	while (have < sizeof(go)) {
 		ssize_t got = read(sim.control, (char *)&go + have, sizeof(go) - have);
 
-		if (got < 0 && errno == EINTR && signals_came())
+		if (got < 0 && errno == EINTR && signals_arrived())
 			return;
 		if (got < 0 && errno == EINTR)
 			continue;

@@ -81,7 +81,7 @@ static void on_read(struct thread *t)
 		else if (descriptor_blocks(t, fd))
 			wait_begin(t, WAIT_INPUT, NEVER);
 		else
-			answer(t, -EAGAIN);
+			call_answer(t, -EAGAIN);
 		return;
 	case KIND_OUTSIDE:
 		outside_heard();

@@ -273,7 +273,7 @@ static bool hides(struct thread *t, const char *path, long error)
 
 	if (strncmp(path, java, strlen(java)) != 0)
 		return false;
-	answer(t, error);
+	call_answer(t, error);
 	return true;
 }
 
@@ -412,7 +412,7 @@ static void on_stat(struct thread *t)
 	if (result)
 		return;
 	show(&x, by == BY_PATH);
-	answer(t, put_stat(t, t->call.a[f->answer], &x) ? 0 : -EFAULT);
+	call_answer(t, put_stat(t, t->call.a[f->answer], &x) ? 0 : -EFAULT);
 }
 
 /* Half of it is free, whatever others store meanwhile. */

@@ -69,7 +69,7 @@ static void let_go(struct thread *t)
 
 	w->kind = WAIT_NONE;
 	w->ready = w->signalled = false;
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static long wake(struct futex_word word, uint64_t most, uint64_t bits)
@@ -148,11 +148,11 @@ static void futex_wait(struct thread *t, bool of_bits)
 	uint32_t value;
 
 	if (!get(t, a[0], &value, sizeof(value))) {
-		answer(t, -EFAULT);
+		call_answer(t, -EFAULT);
 		return;
 	}
 	if (value != (uint32_t)a[2]) {
-		answer(t, -EAGAIN);
+		call_answer(t, -EAGAIN);
 		return;
 	}
 	if (a[3]) {
@@ -174,7 +174,7 @@ static void requeue(struct thread *t, bool compares)
 	long count;
 
 	if (compares && (!get(t, a[0], &value, sizeof(value)) || value != (uint32_t)a[5])) {
-		answer(t, -EAGAIN);
+		call_answer(t, -EAGAIN);
 		return;
 	}
 	count = wake(from, a[2], UINT32_MAX);
@@ -182,7 +182,7 @@ static void requeue(struct thread *t, bool compares)
 		wait_of(moved)->word = to;
 		count++;
 	}
-	answer(t, count);
+	call_answer(t, count);
 }
 
 /* FUTEX_WAKE_OP: changes the second word, and wakes who waits for it, if it was as a[5] says. */
@@ -216,7 +216,7 @@ static void wake_op(struct thread *t)
 	count = wake(word_of(t, a[0]), a[2], UINT32_MAX);
 	if (is)
 		count += wake(word_of(t, a[4]), a[3], UINT32_MAX);
-	answer(t, count);
+	call_answer(t, count);
 }
 
 /* --- Locks that the kernel hands over: the word has the owner's id --- */
@@ -231,9 +231,9 @@ static void lock(struct thread *t, bool tries)
 	if (!owner || value & FUTEX_OWNER_DIED) {
 		value = id | (value & FUTEX_OWNER_DIED) | (first_waiter(word_of(t, a[0]), LOCKS) ? FUTEX_WAITERS : 0);
 		put(t, a[0], &value, sizeof(value));
-		answer(t, 0);
+		call_answer(t, 0);
 	} else if (owner == id || tries) {
-		answer(t, tries ? -EAGAIN : -EDEADLK);
+		call_answer(t, tries ? -EAGAIN : -EDEADLK);
 	} else {
 		value |= FUTEX_WAITERS;
 		put(t, a[0], &value, sizeof(value));
@@ -254,7 +254,7 @@ static void unlock(struct thread *t)
 		value = (uint32_t)next->id | (first_waiter(word, LOCKS) ? FUTEX_WAITERS : 0);
 	}
 	put(t, t->call.a[0], &value, sizeof(value));
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_futex(struct thread *t)
@@ -264,15 +264,15 @@ static void on_futex(struct thread *t)
 	switch (a[1] & FUTEX_CMD_MASK) {
 	case FUTEX_WAIT: futex_wait(t, false); return;
 	case FUTEX_WAIT_BITSET: futex_wait(t, true); return;
-	case FUTEX_WAKE: answer(t, wake(word_of(t, a[0]), a[2], UINT32_MAX)); return;
-	case FUTEX_WAKE_BITSET: answer(t, wake(word_of(t, a[0]), a[2], (uint32_t)a[5])); return;
+	case FUTEX_WAKE: call_answer(t, wake(word_of(t, a[0]), a[2], UINT32_MAX)); return;
+	case FUTEX_WAKE_BITSET: call_answer(t, wake(word_of(t, a[0]), a[2], (uint32_t)a[5])); return;
 	case FUTEX_REQUEUE: requeue(t, false); return;
 	case FUTEX_CMP_REQUEUE: requeue(t, true); return;
 	case FUTEX_WAKE_OP: wake_op(t); return;
 	case FUTEX_LOCK_PI: lock(t, false); return;
 	case FUTEX_TRYLOCK_PI: lock(t, true); return;
 	case FUTEX_UNLOCK_PI: unlock(t); return;
-	default: answer(t, -ENOSYS);
+	default: call_answer(t, -ENOSYS);
 	}
 }
 

@@ -92,7 +92,7 @@ static void on_group(struct thread *t)
 {
 	const struct process *p = process_of(t, t->call.nr == SYS_getpgid || t->call.nr == SYS_getsid ? (int)t->call.a[0] : 0);
 
-	answer(t, !p ? -ESRCH : t->call.nr == SYS_getsid ? p->session : p->group);
+	call_answer(t, !p ? -ESRCH : t->call.nr == SYS_getsid ? p->session : p->group);
 }
 
 static void on_setsid(struct thread *t)
@@ -102,7 +102,7 @@ static void on_setsid(struct thread *t)
 	if (make_call(t, &t->call) <= 0)
 		return;
 	p->group = p->session = p->id;
-	answer(t, p->id);
+	call_answer(t, p->id);
 }
 
 static void on_setpgid(struct thread *t)
@@ -112,7 +112,7 @@ static void on_setpgid(struct thread *t)
 	int group;
 
 	if (!p || (int)c.a[1] < 0) {
-		answer(t, p ? -EINVAL : -ESRCH);
+		call_answer(t, p ? -EINVAL : -ESRCH);
 		return;
 	}
 	group = c.a[1] ? (int)c.a[1] : p->id;
@@ -192,7 +192,7 @@ static void on_ids(struct thread *t)
 
 static void on_own(struct thread *t)
 {
-	answer(t, t->call.nr == SYS_gettid ? t->id : t->call.nr == SYS_getpid ? t->process->id : parent_id(t->process));
+	call_answer(t, t->call.nr == SYS_gettid ? t->id : t->call.nr == SYS_getpid ? t->process->id : parent_id(t->process));
 }
 
 const struct handler id_calls[] = {

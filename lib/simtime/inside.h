@@ -167,7 +167,7 @@ void tracee_go(struct thread *);
 /* Its next stop, as waitpid has it; -1: it has ended. */
 int tracee_wait(struct thread *);
 /* The result of its call, which is not made, or which it stands behind. */
-void answer(struct thread *, long result);
+void call_answer(struct thread *, long result);
 /* Makes `as` in place of its call: its result; it stands behind it then. */
 long make_call(struct thread *, const struct call *as);
 /* The same where it has begun: it stopped in the midst of it. */
@@ -392,7 +392,7 @@ struct process *process_of_pidfd(const struct thread *, int fd);
 /* What is sent to us is for the program. */
 void signals_open(void);
 /* Was something?  Whoever takes it stops waiting. */
-bool signals_came(void);
+bool signals_arrived(void);
 /* Signals were sent: whoever will take one stops waiting.  NULL: of any process. */
 void signals_look(const struct process *);
 /* Is one there that it takes while it waits as it does? */

@@ -190,7 +190,7 @@ static void on_fsync(struct thread *t)
 	if (!stat_file(t, t->call.a[0], &st) || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
 		return;
 	journal_flush(&st);
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_sync(struct thread *t)
@@ -200,7 +200,7 @@ static void on_sync(struct thread *t)
 	if (t->call.nr == SYS_syncfs && !stat_file(t, t->call.a[0], &st))
 		return;
 	journal_flush_all();
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 /* --- Written to unseen --- */
@@ -253,7 +253,7 @@ static void on_dup(struct thread *t)
 /* Requests that are no calls would not be seen: programs have another way for where there are none. */
 static void on_missing(struct thread *t)
 {
-	answer(t, -ENOSYS);
+	call_answer(t, -ENOSYS);
 }
 
 /* --- Names --- */

@@ -19,7 +19,7 @@ static void try(struct thread *t, struct call c)
 	if (result == -EAGAIN || result == -EACCES || result == -ENOMSG)
 		wait_for_others(t);
 	else
-		answer(t, result);
+		call_answer(t, result);
 }
 
 /* Whoever holds a lock of this file is no part of the run: so it is waited for in real time. */
@@ -131,7 +131,7 @@ bool fifo_open(struct thread *t, const char *path)
 	}
 	if (fd >= 0)
 		descriptor_block(t, (int)fd, true);
-	answer(t, fd);
+	call_answer(t, fd);
 	return true;
 }
 

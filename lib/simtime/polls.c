@@ -42,7 +42,7 @@ static bool poll_now(struct thread *t, bool late)
 	if (!ready && !late)
 		return false;
 	put(t, t->call.a[0], polled, n * sizeof(*polled));
-	answer(t, ready);
+	call_answer(t, ready);
 	return true;
 }
 
@@ -102,7 +102,7 @@ static bool select_now(struct thread *t, bool late)
 	memset(out, 0, sizeof(out));
 	for (size_t i = 0; i < count; i++) {
 		if (polled[i].revents & POLLNVAL) {
-			answer(t, -EBADF);
+			call_answer(t, -EBADF);
 			return true;
 		}
 		for (int k = 0; k < SETS; k++)
@@ -115,7 +115,7 @@ static bool select_now(struct thread *t, bool late)
 		if (t->call.a[k + 1])
 			put(t, t->call.a[k + 1], &out[k], set_bytes(t));
 	show_left(t);
-	answer(t, ready);
+	call_answer(t, ready);
 	return true;
 }
 

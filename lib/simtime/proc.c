@@ -148,7 +148,7 @@ static void on_readlink(struct thread *t)
 		return;
 	n = n < (long)room ? n : (long)room;
 	put(t, to, shown, (size_t)n);
-	answer(t, n);
+	call_answer(t, n);
 }
 
 /* --- Directories: /proc itself, and the threads of a process --- */
@@ -204,7 +204,7 @@ bool proc_list(struct thread *t, const char *fd)
 	if (!used)
 		used = add_entry(out, list, ".");
 	put(t, c.a[1], out, used);
-	answer(t, (long)used);
+	call_answer(t, (long)used);
 	return true;
 }
 

@@ -163,7 +163,7 @@ static void on_clone(struct thread *t)
 		long tid = make_call(t, &t->call);
 
 		if (tid > 0)
-			answer(t, id_of((int)tid));
+			call_answer(t, id_of((int)tid));
 	}
 }
 
@@ -237,7 +237,7 @@ void process_continue(struct process *p)
 static void on_set_tid_address(struct thread *t)
 {
 	t->clear_at = t->call.a[0];
-	answer(t, t->id);
+	call_answer(t, t->id);
 }
 
 /* --- Ends --- */

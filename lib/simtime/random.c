@@ -31,7 +31,7 @@ long draw_into(struct thread *t, uint64_t at, size_t n)
 
 static void on_getrandom(struct thread *t)
 {
-	answer(t, draw_into(t, t->call.a[0], t->call.a[1]));
+	call_answer(t, draw_into(t, t->call.a[0], t->call.a[1]));
 }
 
 /* One processor: threads do not wait for each other in a loop then. */
@@ -39,7 +39,7 @@ static void on_getaffinity(struct thread *t)
 {
 	const uint64_t mask = 1;
 
-	answer(t, t->call.a[1] < sizeof(mask) || !put(t, t->call.a[2], &mask, sizeof(mask)) ? -EINVAL : (long)sizeof(mask));
+	call_answer(t, t->call.a[1] < sizeof(mask) || !put(t, t->call.a[2], &mask, sizeof(mask)) ? -EINVAL : (long)sizeof(mask));
 }
 
 static void on_getcpu(struct thread *t)
@@ -49,24 +49,24 @@ static void on_getcpu(struct thread *t)
 	for (int i = 0; i < 2; i++)
 		if (t->call.a[i])
 			put(t, t->call.a[i], &zero, sizeof(zero));
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_nothing(struct thread *t)
 {
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_unknown(struct thread *t)
 {
-	answer(t, -ENOSYS);
+	call_answer(t, -ENOSYS);
 }
 
 /* Who hides its memory hides it from us, too, but for root: it stays as it is. */
 static void on_prctl(struct thread *t)
 {
 	if (t->call.a[0] == PR_SET_DUMPABLE)
-		answer(t, 0);
+		call_answer(t, 0);
 }
 
 /* The kernel refuses it, as a thread has one tracer.  gdb does not say why; who seizes a process, as we do, says it himself. */
@@ -82,7 +82,7 @@ static void on_ptrace(struct thread *t)
 /* A wait with the real clock, which the kernel begins again. */
 static void on_restart(struct thread *t)
 {
-	answer(t, -EINTR);
+	call_answer(t, -EINTR);
 }
 
 const struct handler random_calls[] = {

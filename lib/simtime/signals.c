@@ -89,7 +89,7 @@ void signals_open(void)
 }
 
 /* When they come is up to whoever sends them.  Under netfault it is the end, which is no part of the run: time passes freely. */
-bool signals_came(void)
+bool signals_arrived(void)
 {
 	static sig_atomic_t looked;
 	bool did = came;
@@ -234,7 +234,7 @@ static void on_kill(struct thread *t)
 	struct process *p;
 
 	if (c.nr == SYS_kill && id <= 0) {
-		answer(t, send_to_many(t, id));
+		call_answer(t, send_to_many(t, id));
 		return;
 	}
 	if (c.nr == SYS_pidfd_send_signal) {
@@ -247,7 +247,7 @@ static void on_kill(struct thread *t)
 	}
 	if (to_thread)
 		c.a[1] = (uint64_t)(int64_t)tid_of((int)c.a[1]);
-	answer(t, p ? send_to(t, p, c, at) : make_other(t, c));
+	call_answer(t, p ? send_to(t, p, c, at) : make_other(t, c));
 }
 
 /* --- Calls that wait --- */

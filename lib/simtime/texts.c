@@ -271,7 +271,7 @@ static void answer_text(struct thread *t, const struct buf *out)
 	n = machine_result(&t->machine);
 	if (n > 0) {
 		make_other(t, (struct call){ SYS_lseek, { t->call.a[0], at + (size_t)n, SEEK_SET } });
-		answer(t, n);
+		call_answer(t, n);
 	}
 }
 

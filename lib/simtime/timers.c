@@ -168,7 +168,7 @@ static void ring(struct timer *m, uint64_t count)
 
 void timers_ring(void)
 {
-	signals_came();
+	signals_arrived();
 	for (struct timer *m = timers; m; m = m->next) {
 		uint64_t count = 1;
 
@@ -218,7 +218,7 @@ static void on_settime(struct thread *t)
 	struct timer *m = timer_of(t);
 
 	if (!m) {
-		answer(t, -EINVAL);
+		call_answer(t, -EINVAL);
 		return;
 	}
 	show(t, a[3], m);
@@ -228,7 +228,7 @@ static void on_settime(struct thread *t)
 		m->owed = 0;
 	}
 	set(t, m, a[2], a[1] & TIMER_ABSTIME);
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_gettime(struct thread *t)
@@ -237,7 +237,7 @@ static void on_gettime(struct thread *t)
 
 	if (m)
 		show(t, t->call.a[1], m);
-	answer(t, m ? 0 : -EINVAL);
+	call_answer(t, m ? 0 : -EINVAL);
 }
 
 static void on_timerfd_create(struct thread *t)
@@ -267,7 +267,7 @@ static void on_timer_create(struct thread *t)
 	m->thread = how.notify == SIGEV_THREAD_ID ? how.thread : 0;
 	m->value = how.value;
 	put(t, t->call.a[2], &m->id, sizeof(m->id));
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_timer_delete(struct thread *t)
@@ -279,14 +279,14 @@ static void on_timer_delete(struct thread *t)
 		at = &(*at)->next;
 	if (m)
 		forget(at);
-	answer(t, m ? 0 : -EINVAL);
+	call_answer(t, m ? 0 : -EINVAL);
 }
 
 static void on_timer_getoverrun(struct thread *t)
 {
 	const struct timer *m = timer_of(t);
 
-	answer(t, m ? (long)m->missed : -EINVAL);
+	call_answer(t, m ? (long)m->missed : -EINVAL);
 }
 
 /* --- setitimer and alarm: times have microseconds --- */
@@ -324,7 +324,7 @@ static void on_setitimer(struct thread *t)
 	uint64_t first;
 
 	if (a[0] > 2) {
-		answer(t, -EINVAL);
+		call_answer(t, -EINVAL);
 		return;
 	}
 	m = interval(t, (int)a[0]);
@@ -332,14 +332,14 @@ static void on_setitimer(struct thread *t)
 	first = a[1] ? get_timeval(t, a[1] + 16) : 0;
 	m->every_ns = a[1] ? get_timeval(t, a[1]) : 0;
 	m->at_ns = first ? after(first) : NEVER;
-	answer(t, 0);
+	call_answer(t, 0);
 }
 
 static void on_getitimer(struct thread *t)
 {
 	if (t->call.a[0] <= 2)
 		show_interval(t, t->call.a[1], interval(t, (int)t->call.a[0]));
-	answer(t, t->call.a[0] <= 2 ? 0 : -EINVAL);
+	call_answer(t, t->call.a[0] <= 2 ? 0 : -EINVAL);
 }
 
 static void on_alarm(struct thread *t)
@@ -349,7 +349,7 @@ static void on_alarm(struct thread *t)
 
 	m->every_ns = 0;
 	m->at_ns = t->call.a[0] ? after((uint32_t)t->call.a[0] * SECOND_NS) : NEVER;
-	answer(t, (long)((left + SECOND_NS - 1) / SECOND_NS));
+	call_answer(t, (long)((left + SECOND_NS - 1) / SECOND_NS));
 }
 
 const struct handler timer_calls[] = {

@@ -183,7 +183,7 @@ void tracee_end(const struct process *p)
 
 /* --- Calls --- */
 
-void answer(struct thread *t, long result)
+void call_answer(struct thread *t, long result)
 {
 	if (!t->behind)
 		machine_set_number(&t->machine, -1);
@@ -223,7 +223,7 @@ long make_call(struct thread *t, const struct call *as)
 	result = machine_result(&t->machine);
 	if (other) {
 		machine_set_arguments(&t->machine, &t->call);
-		answer(t, result);
+		call_answer(t, result);
 	}
 	return result;
 }

@@ -60,7 +60,7 @@ void read_pieces(struct thread *t, long (*from)(struct thread *, uint64_t, size_
 		if ((size_t)got < piece[i].iov_len)
 			break;
 	}
-	answer(t, all);
+	call_answer(t, all);
 }
 
 static size_t bytes_of(const struct thread *t)
@@ -183,7 +183,7 @@ static void go_through(struct thread *t, short events, long (*some)(struct threa
 				return;
 			}
 			if (got <= 0) {
-				answer(t, t->done ? (long)t->done : got);
+				call_answer(t, t->done ? (long)t->done : got);
 				return;
 			}
 			t->done += (uint64_t)got;
@@ -191,7 +191,7 @@ static void go_through(struct thread *t, short events, long (*some)(struct threa
 		}
 		skip -= piece[i].iov_len;
 	}
-	answer(t, (long)t->done);
+	call_answer(t, (long)t->done);
 }
 
 void write_on(struct thread *t, bool socket)
@@ -244,7 +244,7 @@ static void on_send(struct thread *t)
 		t->done = (uint64_t)sent;
 		go_through(t, POLLOUT, send_some);
 	} else {
-		answer(t, sent);
+		call_answer(t, sent);
 	}
 }
 
@@ -308,7 +308,7 @@ static void pass(struct thread *t, int in, int out, struct call c)
 	if (passed == -EAGAIN)
 		wait_again(t, out, POLLOUT);
 	else
-		answer(t, passed);
+		call_answer(t, passed);
 }
 
 static void on_sendfile(struct thread *t)
@@ -338,7 +338,7 @@ static void on_sendmmsg(struct thread *t)
 	if (sent == -EAGAIN)
 		wait_again(t, (int)c.a[0], POLLOUT);
 	else
-		answer(t, sent);
+		call_answer(t, sent);
 }
 
 static void on_recvmmsg(struct thread *t)
@@ -369,7 +369,7 @@ static void on_bind(struct thread *t)
 	send_at_once(t, (int)t->call.a[0]);
 	result = make_other(t, t->call);
 	outside_bound(t, (int)t->call.a[0]);
-	answer(t, result);
+	call_answer(t, result);
 }
 
 static void on_connect(struct thread *t)
@@ -390,7 +390,7 @@ static void on_connect(struct thread *t)
 	if (blocks && (result == -EINPROGRESS || result == -EALREADY || result == -EAGAIN))
 		wait_again(t, fd, POLLOUT);
 	else
-		answer(t, result);
+		call_answer(t, result);
 }
 
 const struct handler transfer_calls[] = {

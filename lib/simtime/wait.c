@@ -43,7 +43,7 @@ static void answer_kernel(struct thread *t, long result)
 	harmless.nr = SYS_getppid;
 	make_call(t, &harmless);
 	machine_set_number(&t->machine, t->call.nr);
-	answer(t, -result);
+	call_answer(t, -result);
 }
 
 static void show_rest(const struct thread *t, uint64_t deadline_ns)
@@ -79,9 +79,9 @@ static void interrupt(struct thread *t)
 			return;
 		/* It was none of those that it waits for. */
 		go_on(t);
-		answer(t, -EINTR);
+		call_answer(t, -EINTR);
 	} else if (w.kind == WAIT_AGAIN && t->done && w.events)
-		answer(t, (long)t->done);
+		call_answer(t, (long)t->done);
 	else if (w.kind == WAIT_FUTEX && !w.set)
 		answer_kernel(t, ALWAYS_BEGINS_AGAIN);
 	else if (w.deadline_ns == NEVER && (w.kind == WAIT_FUTEX || w.kind == WAIT_CHILD || w.kind == WAIT_INPUT || w.kind == WAIT_AGAIN ||
@@ -89,7 +89,7 @@ static void interrupt(struct thread *t)
 		answer_kernel(t, BEGINS_AGAIN);
 	else {
 		show_rest(t, w.deadline_ns);
-		answer(t, -EINTR);
+		call_answer(t, -EINTR);
 	}
 }
 
@@ -122,7 +122,7 @@ bool wait_end(struct thread *t)
 		return false;
 	go_on(t);
 	if (kind == WAIT_VFORK)
-		answer(t, end_call(t) > 0 ? (long)t->wait.set : -EAGAIN);
+		call_answer(t, end_call(t) > 0 ? (long)t->wait.set : -EAGAIN);
 	else if (kind == WAIT_CHILD || kind == WAIT_INPUT || kind == WAIT_AGAIN)
 		calls_again(t);
 	/* A wait that goes on ends no later. */
@@ -137,10 +137,10 @@ void wait_late(struct thread *t)
 
 	go_on(t);
 	switch (kind) {
-	case WAIT_FUTEX: answer(t, -ETIMEDOUT); return;
-	case WAIT_SIGNAL: answer(t, -EAGAIN); return;
-	case WAIT_AGAIN: answer(t, t->done && t->wait.events ? (long)t->done : -EAGAIN); return;
+	case WAIT_FUTEX: call_answer(t, -ETIMEDOUT); return;
+	case WAIT_SIGNAL: call_answer(t, -EAGAIN); return;
+	case WAIT_AGAIN: call_answer(t, t->done && t->wait.events ? (long)t->done : -EAGAIN); return;
 	case WAIT_POLL: case WAIT_SELECT: poll_end(t, true); return;
-	default: answer(t, 0);          /* a sleep, or epoll_wait */
+	default: call_answer(t, 0);          /* a sleep, or epoll_wait */
 	}
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "lib/base/err.h"
-#include "lib/netfault/maelstrom/service/service.h"
+#include "lib/format/names.h"
 #include "lib/spacetime/inside.h"
 
 enum { SLOTS = 1 << 13 };

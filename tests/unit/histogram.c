@@ -95,8 +95,8 @@ static void quantiles_are_those_of_the_sorted_values(void **state)
 	(void)state;
 	/* Of all magnitudes alike. */
 	for (size_t i = 0; i < n; i++) {
-		values[i] = workload_random(&seed);
-		values[i] >>= workload_random(&seed) % 64;
+		values[i] = splitmix_next(&seed);
+		values[i] >>= splitmix_next(&seed) % 64;
 		histogram_add(&h, values[i]);
 	}
 	qsort(values, n, sizeof(*values), by_value);
@@ -118,7 +118,7 @@ static void two_merged_are_as_one(void **state)
 	memset(&even, 0, sizeof(even));
 	memset(&all, 0, sizeof(all));
 	for (int i = 0; i < 10000; i++) {
-		uint64_t v = workload_random(&seed) >> 40;
+		uint64_t v = splitmix_next(&seed) >> 40;
 
 		histogram_add(i % 2 ? &odd : &even, v);
 		histogram_add(&all, v);

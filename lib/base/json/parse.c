@@ -287,3 +287,15 @@ int wire_route(const char *line, size_t len, struct wire_text *src, struct wire_
 		return 0;
 	return route_by_members(line, len, src, dest);
 }
+
+const char *wire_name_wrong(const char *name)
+{
+	static const char right[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:-@";
+	size_t len = strlen(name);
+
+	if (!strcmp(name, "client"))
+		return "'client' is no name of one: in links it stands for all clients";
+	if (!len || len > WIRE_NAME_BYTES_MAX || !strcmp(name, "net") || strspn(name, right) != len)
+		return "a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'";
+	return NULL;
+}

@@ -102,6 +102,9 @@ bool wire_walk_body(struct wire_walk *, const struct wire_names *, struct wire_v
  */
 struct wire_value wire_alone(const char *text, size_t len, struct json_scan *why);
 
+/* Returns why `name` is not a valid node name, or NULL if it is valid. */
+const char *wire_name_wrong(const char *name);
+
 /* --- Writing --- */
 
 /* A JSON string with quotes. */

@@ -46,7 +46,7 @@ struct maelstrom_options {
 	uint64_t keys;                  /* at once */
 	uint64_t txn_ops;               /* of a transaction, at most */
 	uint64_t topology;              /* enum maelstrom_topology */
-	uint64_t level;                 /* enum judge_level of lib/lincheck, for transactions */
+	uint64_t level;                 /* enum judge_level, for transactions */
 	struct maelstrom_limits limits;
 };
 

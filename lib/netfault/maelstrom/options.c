@@ -2,7 +2,7 @@
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
-#include "lib/lincheck/judge.h"
+#include "lib/format/names.h"
 #include "lib/base/arrival.h"
 
 #include <stdio.h>

@@ -296,7 +296,7 @@ static const char *read_peer(struct router *r, const struct wire_line *line, enu
 		return "in virtual time the network stays as it began";
 	if (!wire_string(&value[0], name, WIRE_NAME_BYTES_MAX))
 		return "node has to be a name";
-	why = names_wrong(name);
+	why = wire_name_wrong(name);
 	if (why)
 		return why;
 	if (forget)

@@ -220,15 +220,3 @@ void names_drop(struct names *b, const char *name, size_t len)
 	b->owner[i] = NULL;
 	b->entry[i].left = 0;
 }
-
-const char *names_wrong(const char *name)
-{
-	static const char right[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:-@";
-	size_t len = strlen(name);
-
-	if (!strcmp(name, "client"))
-		return "'client' is no name of one: in links it stands for all clients";
-	if (!len || len > WIRE_NAME_BYTES_MAX || !strcmp(name, "net") || strspn(name, right) != len)
-		return "a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'";
-	return NULL;
-}

@@ -59,7 +59,4 @@ bool names_drop_idle(struct names *, const void *owner);
 /* The name is as if it had never been anybody's. */
 void names_drop(struct names *, const char *name, size_t len);
 
-/* Why this cannot be the name of a node, one clause; NULL: it can. */
-const char *names_wrong(const char *name);
-
 #endif

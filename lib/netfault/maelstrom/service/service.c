@@ -13,7 +13,6 @@ static void lin_tso(struct service *s, const struct service_request *r, struct b
 	buf_printf(answer, "\"type\":\"ts_ok\",\"ts\":%ju", (uintmax_t)s->count++);
 }
 
-const char *const service_name[SERVICES + 1] = { "lin-kv", "seq-kv", "lww-kv", "lin-tso", NULL };
 static void (*const answers[SERVICES])(struct service *, const struct service_request *, struct buf *) = {
 	service_lin_kv, service_seq_kv, service_lww_kv, lin_tso,
 };

@@ -19,11 +19,9 @@
 #define SERVICE_SERVICE_H
 
 #include "lib/base/json/wire.h"
+#include "lib/format/names.h"
 
 #include <stdint.h>
-
-enum { SERVICES = 4 };
-extern const char *const service_name[SERVICES + 1];    /* NULL ends them */
 
 struct service;
 
