@@ -1,6 +1,7 @@
 /* shell: see shell.h */
 #include "lib/base/shell.h"
 #include "lib/base/err.h"
+#include "lib/base/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/pidfd.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,70 +26,44 @@ static const char keeper[] =
 	"exec 3<&- 4>&- 2>/dev/null\n"
 	"wait $!";
 
-/* In the child.  Nothing of ours is left to it but stderr. */
-__attribute__((noreturn))
-static void become(const char *command, int in, int out, pid_t parent)
+/* A shell cannot trap a signal that was ignored at its start.  The command inherits no descriptor but stderr. */
+static void prepare_child(void *unused)
 {
-	sigset_t none;
-
+	(void)unused;
 	for (int sig = 1; sig < NSIG; sig++)
 		signal(sig, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGHUP);
-	if (getppid() != parent || dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0)
-		_exit(EXIT_SYSTEM);
 	close_range(STDERR_FILENO + 1, ~0u, 0);
-	execl("/bin/sh", "sh", "-c", keeper, "sh", command, (char *)NULL);
-	_exit(EXIT_SYSTEM);
-}
-
-/* No signal is handled in the child before it has let go of our handlers. */
-static pid_t fork_quietly(const char *command, int in, int out)
-{
-	sigset_t all, old;
-	pid_t parent = getpid(), pid;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	pid = fork();
-	if (!pid)
-		become(command, in, out, parent);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return pid;
 }
 
 static void close_all(const int *fd, int count)
 {
-	int saved = errno;
-
 	for (int i = 0; i < count; i++)
 		if (fd[i] >= 0)
 			close(fd[i]);
-	errno = saved;
 }
 
 int shell_start(struct shell *s, const char *command)
 {
-	int fd[4] = { -1, -1, -1, -1 }, *in = fd, *out = fd + 2;
+	struct spawn keep = { SPAWN_SHELL(keeper, "sh", command), .function = prepare_child, .out = SPAWN_PIPE,
+			      .own_group = true, .death_signal = SIGHUP };
+	struct spawned child;
+	int in[2], why;
 
 	*s = (struct shell){ .ended = -1 };
-	if (pipe2(in, O_CLOEXEC) < 0 || pipe2(out, O_CLOEXEC) < 0 || (s->pid = fork_quietly(command, in[0], out[1])) < 0) {
-		close_all(fd, 4);
+	if (pipe2(in, O_CLOEXEC))
 		return errno;
+	keep.in = in[0];
+	why = spawn_start(&keep, &child);
+	if (why) {
+		close_all(in, 2);
+		return why;
 	}
-	setpgid(s->pid, s->pid);        /* whoever comes first: a kill of the group finds it */
+	*s = (struct shell){ .pid = child.pid, .to = in[1], .to_far = in[0], .from = child.out };
 	s->ended = pidfd_open(s->pid, 0);
-	close(out[1]);
-	s->to = in[1];
-	s->to_far = in[0];
-	s->from = out[0];
 	if (s->ended < 0) {
-		int saved = errno;
-
+		why = errno;
 		shell_stop(s);
-		return saved;
+		return why;
 	}
 	fcntl(s->to, F_SETFL, O_NONBLOCK);
 	fcntl(s->from, F_SETFL, O_NONBLOCK);
@@ -105,8 +79,7 @@ void shell_hang_up(struct shell *s)
 void shell_stop(struct shell *s)
 {
 	kill(-s->pid, SIGKILL);
-	while (waitpid(s->pid, NULL, 0) < 0 && errno == EINTR)
-		;
+	spawn_wait(s->pid);
 	close_all((const int[]){ s->to, s->to_far, s->from, s->ended }, 4);
 }
 

@@ -1,46 +1,48 @@
 /* spawn: see spawn.h */
 #include "lib/base/spawn.h"
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-struct pipes {
-	int in[2], out[2], err[2];      /* of the process: stdin, stdout, stderr */
-	int failed[2];                  /* errno of an exec that failed; closed by one that did not */
+/* The channels between parent and child.  REPORT carries the errno of a failed start; a successful one closes it. */
+enum { REPORT = STDERR_FILENO + 1, CHANNELS };
+
+struct channel {
+	int parent, child;              /* descriptors; -1: none */
+	bool opened;                    /* `child` was opened here, and is not the caller's */
 };
 
-static void close_pair(int pair[2])
+static bool open_channel(struct channel *c, int number, int wanted)
 {
-	for (int i = 0; i < 2; i++)
-		if (pair[i] >= 0)
-			close(pair[i]);
+	int pair[2];
+
+	if (wanted == SPAWN_PIPE) {
+		if (pipe2(pair, O_CLOEXEC))
+			return false;
+		*c = (struct channel){ .parent = pair[number == STDIN_FILENO], .child = pair[number != STDIN_FILENO] };
+	} else if (wanted == SPAWN_NULL) {
+		c->child = open("/dev/null", (number == STDIN_FILENO ? O_RDONLY : O_WRONLY) | O_CLOEXEC);
+	} else {
+		c->child = wanted ? wanted : number;
+		return true;
+	}
+	c->opened = c->child >= 0;
+	return c->opened;
 }
 
-static void close_pipes(struct pipes *p)
+static void close_ends(const struct channel *c, int count, bool of_parent)
 {
-	close_pair(p->in);
-	close_pair(p->out);
-	close_pair(p->err);
-	close_pair(p->failed);
-}
-
-static int open_pipes(struct pipes *p)
-{
-	*p = (struct pipes){ { -1, -1 }, { -1, -1 }, { -1, -1 }, { -1, -1 } };
-	if (!pipe2(p->in, O_CLOEXEC) && !pipe2(p->out, O_CLOEXEC) && !pipe2(p->err, O_CLOEXEC) &&
-	    !pipe2(p->failed, O_CLOEXEC))
-		return 0;
-	int saved = errno;
-	close_pipes(p);
-	return saved;
+	for (int i = 0; i < count; i++)
+		if (of_parent ? c[i].parent >= 0 : c[i].opened)
+			close(of_parent ? c[i].parent : c[i].child);
 }
 
 /* Is it given anew by one of them?  Both are NAME=VALUE. */
@@ -54,14 +56,12 @@ static bool overridden(const char *variable, char *const *more)
 	return false;
 }
 
-/* Our environment, and more over it: the array is the caller's to free. */
+/* The environment of this process, with `more` over it. */
 static char **environment(char *const *more)
 {
-	static char *const none[] = { NULL };
 	size_t count = 0, used = 0;
 	char **all;
 
-	more = more ? more : none;
 	for (char **e = environ; *e; e++)
 		count++;
 	for (char *const *e = more; *e; e++)
@@ -88,72 +88,121 @@ static void reset_signals(void)
 	sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-__attribute__((noreturn))
-static void run(const struct spawn *s, char *const *env, struct pipes *p, pid_t parent)
+static bool set_up(const struct spawn *s, const struct channel *c, pid_t parent, const sigset_t *mask)
 {
-	int why;
-
-	setpgid(0, 0);
-	reset_signals();
+	if (s->own_group)
+		setpgid(0, 0);
+	if (s->keep_signals)
+		sigprocmask(SIG_SETMASK, mask, NULL);
+	else
+		reset_signals();
 	if (s->same_addresses)
 		personality((unsigned long)personality(0xffffffff) | ADDR_NO_RANDOMIZE);
-	/* The second question is for one of us that ended before the first was asked. */
-	if (!prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent &&
-	    (!s->inherited_as || dup2(s->inherited, s->inherited_as) >= 0) &&
-	    dup2(p->in[0], STDIN_FILENO) >= 0 && dup2(p->out[1], STDOUT_FILENO) >= 0 &&
-	    dup2(p->err[1], STDERR_FILENO) >= 0 && (!s->directory || !chdir(s->directory)))
-		execvpe(s->argv[0], s->argv, env);
-	/* Only a number beyond what we may have open is a bad one here. */
+	/* The parent may have exited before the prctl. */
+	if (s->death_signal && (prctl(PR_SET_PDEATHSIG, s->death_signal) || getppid() != parent))
+		return false;
+	for (int fd = 0; fd < REPORT; fd++)
+		if (c[fd].child != fd && dup2(c[fd].child, fd) < 0)
+			return false;
+	close_ends(c, CHANNELS, true);
+	close_ends(c, REPORT, false);
+	/* dup2 onto the same number leaves close-on-exec set. */
+	if (s->inherited_as && (dup2(s->inherited, s->inherited_as) < 0 || fcntl(s->inherited_as, F_SETFD, 0)))
+		return false;
+	return !s->directory || !chdir(s->directory);
+}
+
+__attribute__((noreturn))
+static void run_child(const struct spawn *s, const struct channel *c, pid_t parent, const sigset_t *mask)
+{
+	int report = c[REPORT].child == s->inherited_as ? fcntl(c[REPORT].child, F_DUPFD_CLOEXEC, 0) : c[REPORT].child;
+	int why;
+
+	if (set_up(s, c, parent, mask)) {
+		if (!s->argv)
+			close(report);
+		if (s->function)
+			s->function(s->with);
+		if (!s->argv)
+			_exit(EXIT_DONE);
+		execvpe(s->program ? s->program : s->argv[0], s->argv, s->more ? environment(s->more) : environ);
+	}
+	/* EBADF means that `inherited_as` is beyond the limit of open files. */
 	why = errno == EBADF ? EMFILE : errno;
-	while (write(p->failed[1], &why, sizeof(why)) < 0 && errno == EINTR)
-		;
+	(void)!write_all(report, &why, sizeof(why));
 	_exit(127);
 }
 
-/* 0, or errno of an exec that failed: then there is no process any more. */
-static int await_exec(pid_t pid, struct pipes *p)
+/* Returns 0, or the errno of a failed start, after which the child is gone. */
+static int await_start(pid_t pid, int report)
 {
 	int why = 0;
 	ssize_t got;
 
-	close(p->failed[1]);
-	p->failed[1] = -1;
 	do
-		got = read(p->failed[0], &why, sizeof(why));
+		got = read(report, &why, sizeof(why));
 	while (got < 0 && errno == EINTR);
 	if (got != sizeof(why))
 		return 0;
-	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-		;
+	spawn_wait(pid);
 	return why ? why : ECHILD;
+}
+
+int spawn_start(const struct spawn *s, struct spawned *out)
+{
+	const int wanted[CHANNELS] = { s->in, s->out, s->err, SPAWN_PIPE };
+	struct channel c[CHANNELS];
+	pid_t parent = getpid(), pid = -1;
+	sigset_t all, before;
+	int why = 0;
+
+	for (int i = 0; i < CHANNELS; i++) {
+		c[i] = (struct channel){ .parent = -1 };
+		if (!why && !open_channel(&c[i], i, wanted[i]))
+			why = errno;
+	}
+	/* Signals stay blocked until the child has dropped the handlers, which would report its signals as the parent's. */
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	if (!why && (pid = fork()) < 0)
+		why = errno;
+	if (!pid)
+		run_child(s, c, parent, &before);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	close_ends(c, CHANNELS, false);
+	if (!why)
+		why = await_start(pid, c[REPORT].parent);
+	close_ends(why ? c : c + REPORT, why ? CHANNELS : 1, true);
+	if (!why)
+		*out = (struct spawned){ .pid = pid, .in = c[0].parent, .out = c[1].parent, .err = c[2].parent };
+	return why;
 }
 
 int spawn_process(const struct spawn *s, struct spawned *out)
 {
-	struct pipes p;
-	pid_t parent = getpid(), pid;
-	int why = open_pipes(&p);
-	sigset_t all, before;
-	char **env;
+	struct spawn node = *s;
+
+	node.in = node.out = node.err = SPAWN_PIPE;
+	node.own_group = true;
+	node.death_signal = SIGKILL;
+	return spawn_start(&node, out);
+}
+
+pid_t spawn_must_start(const struct spawn *s, const char *what)
+{
+	struct spawned child;
+	int why = spawn_start(s, &child);
 
 	if (why)
-		return why;
-	env = environment(s->more);
-	/* Until the handlers are gone from it: they would tell its signals as ours. */
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before);
-	pid = fork();
-	if (pid == 0)
-		run(s, env, &p, parent);
-	why = pid < 0 ? errno : 0;
-	sigprocmask(SIG_SETMASK, &before, NULL);
-	free(env);
-	if (!why)
-		why = await_exec(pid, &p);
-	if (!why) {
-		*out = (struct spawned){ .pid = pid, .in = p.in[1], .out = p.out[0], .err = p.err[0] };
-		p.in[1] = p.out[0] = p.err[0] = -1;
-	}
-	close_pipes(&p);
-	return why;
+		die(EXIT_SYSTEM, "cannot %s: %s", what, strerror(why));
+	return child.pid;
+}
+
+int spawn_wait(pid_t pid)
+{
+	int status = 0;
+
+	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		;
+	return status;
 }

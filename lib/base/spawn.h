@@ -1,30 +1,58 @@
 /*
- * spawn: starts a process with pipes for stdin, stdout and stderr.
+ * spawn: starts a child process, which runs a program or a function.
  *
- * It leads a process group of its own, so that what it starts is ended with it, and it does not outlive us, whatever
- * ends us: the kernel kills it then.  Signals are as they were when we started.
+ * The child sets up its process group, signals, descriptors and directory, in that order.  It then calls `function` and executes
+ * `argv`.  The parent waits for the setup and the exec, and receives their error.  A field that is zero changes nothing:
+ *
+ *     struct spawn s = { SPAWN_SHELL("ls"), .in = SPAWN_NULL, .out = STDERR_FILENO, .death_signal = SIGKILL };
+ *
+ * Unless `keep_signals` is set, the child blocks no signal, has none of the parent's handlers, and does not ignore SIGPIPE.
  */
 #ifndef BASE_SPAWN_H
 #define BASE_SPAWN_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
+enum { SPAWN_PIPE = -2, SPAWN_NULL = -3 };      /* a new pipe to the parent; /dev/null */
+
+/* Initializes `program` and `argv` for `sh -c COMMAND [NAME [ARGUMENT...]]`. */
+#define SPAWN_SHELL(...) \
+	.program = "/bin/sh", .argv = (char *const *)(uintptr_t)(const char *[]){ "sh", "-c", __VA_ARGS__, NULL }
+
 struct spawn {
-	char *const *argv;              /* NULL at the end */
-	char *const *more;              /* NAME=VALUE over our own environment; NULL at the end; NULL: none */
-	const char *directory;          /* where it runs; NULL: here */
-	int inherited, inherited_as;    /* a descriptor of ours that it has under that number; as 0: none */
-	bool same_addresses;            /* memory is laid out as in every other run, where the system lets us */
+	char *const *argv;              /* ends with NULL; NULL: the child exits with 0 when `function` returns */
+	const char *program;            /* the file to execute; NULL: argv[0], searched in PATH */
+	void (*function)(void *with);   /* optional; without argv, the parent does not wait for it */
+	void *with;
+	char *const *more;              /* NAME=VALUE for the program, over the parent's environment; ends with NULL */
+	const char *directory;
+	int in, out, err;               /* a descriptor, SPAWN_PIPE or SPAWN_NULL; applied in order, so err 1 is 2>&1 */
+	int inherited, inherited_as;    /* one more descriptor, and its number in the child */
+	int death_signal;               /* the child receives it when the thread that started the child exits */
+	bool own_group;                 /* the child leads a new process group */
+	bool keep_signals;
+	bool same_addresses;            /* turns address space randomization off, if the system allows that */
 };
 
 struct spawned {
 	pid_t pid;
-	int in, out, err;               /* our ends of its stdin, stdout and stderr; they block, and are close-on-exec */
+	int in, out, err;               /* the parent's end of each SPAWN_PIPE, blocking and close-on-exec; else -1 */
 };
 
-/* 0; or errno, where no process could be started: then there is none. */
+/* Returns 0, or an errno value.  After an error no child remains. */
+__attribute__((warn_unused_result))
+int spawn_start(const struct spawn *, struct spawned *);
+
+/* spawn_start for a node: it has three pipes and its own process group, and is killed when the parent exits. */
 __attribute__((warn_unused_result))
 int spawn_process(const struct spawn *, struct spawned *);
+
+/* spawn_start for a child without pipes.  Returns its pid, or exits with status 4 and `cannot WHAT: REASON`. */
+pid_t spawn_must_start(const struct spawn *, const char *what);
+
+/* Waits for the child's exit, also across signals.  Returns the status of waitpid. */
+int spawn_wait(pid_t);
 
 #endif

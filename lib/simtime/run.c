@@ -1,6 +1,7 @@
 /* run: the program's start, and what its threads stop for. */
 #include "lib/simtime/inside.h"
 #include "lib/base/addresses.h"
+#include "lib/base/spawn.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 
@@ -96,38 +97,48 @@ void run_words(void *argv)
 	die(errno == ENOENT ? 127 : 126, "cannot run '%s': %s", words[0], strerror(errno));
 }
 
+struct start {
+	void (*program)(void *);
+	void *with;
+	int gate[2];                    /* a byte on this pipe tells the child that it is traced */
+};
+
+static void become_traced(void *start)
+{
+	const struct start *s = start;
+	char go;
+
+	close(s->gate[1]);
+	if (read(s->gate[0], &go, 1) != 1)
+		_exit(EXIT_SYSTEM);
+	close(s->gate[0]);
+	leave_leaks();
+	/* netfault has seen to the addresses. */
+	if (!sim.follows && sim.control < 0)
+		addresses_keep();
+	if (!sim.follows)
+		tsc_open();
+	calls_filter();
+	s->program(s->with);
+}
+
 int run_traced(void (*program)(void *), void *with)
 {
 	const long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
 		PTRACE_O_TRACEEXEC | PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD;
-	int gate[2], pid;
-	char go;
+	struct start s = { .program = program, .with = with };
+	const struct spawn child = { .function = become_traced, .with = &s, .keep_signals = true };
+	int pid;
 
-	if (pipe2(gate, O_CLOEXEC))
+	if (pipe2(s.gate, O_CLOEXEC))
 		die(EXIT_SYSTEM, "cannot make a pipe: %s", strerror(errno));
-	pid = fork();
-	if (pid < 0)
-		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	if (!pid) {
-		close(gate[1]);
-		if (read(gate[0], &go, 1) != 1)
-			_exit(EXIT_SYSTEM);
-		close(gate[0]);
-		leave_leaks();
-		/* netfault has seen to the addresses. */
-		if (!sim.follows && sim.control < 0)
-			addresses_keep();
-		if (!sim.follows)
-			tsc_open();
-		calls_filter();
-		program(with);
-	}
-	close(gate[0]);
+	pid = spawn_must_start(&child, "start a process");
+	close(s.gate[0]);
 	if (ptrace(PTRACE_SEIZE, pid, NULL, options))
 		cannot_trace(NULL, strerror(errno));
-	if (write(gate[1], "", 1) != 1)
+	if (write(s.gate[1], "", 1) != 1)
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	close(gate[1]);
+	close(s.gate[1]);
 	return pid;
 }
 

@@ -6,6 +6,8 @@
  */
 #include "lib/base/err.h"
 #include "lib/base/addresses.h"
+#include "lib/base/spawn.h"
+#include "lib/base/write.h"
 #include "lib/simtime/simtime.h"
 
 #include <errno.h>
@@ -14,13 +16,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 enum { SHOWN_BYTES = 200, COPY_BYTES = 1 << 16 };
 
-struct run { FILE *printed[3]; struct simtime_result *result; int status; };      /* printed: by stdout and stderr */
+struct run {
+	const struct simtime_options *options;
+	FILE *printed[3];               /* by descriptor: stdout and stderr */
+	struct simtime_result *result;  /* shared with the child */
+	int status;
+};
 
 static FILE *must_make_file(void)
 {
@@ -37,36 +43,33 @@ static void copy(int from, int to, const char *what)
 	ssize_t got;
 
 	while ((got = read(from, bytes, sizeof(bytes))) > 0)
-		for (ssize_t put, done = 0; done < got; done += put) {
-			put = write(to, bytes + done, (size_t)(got - done));
-			if (put < 0)
-				die(EXIT_SYSTEM, "cannot write %s: %s", what, strerror(errno));
-		}
+		if (!write_all(to, bytes, (size_t)got))
+			die(EXIT_SYSTEM, "cannot write %s: %s", what, strerror(errno));
 	if (got < 0)
 		die(EXIT_SYSTEM, "cannot read %s: %s", what, strerror(errno));
 }
 
+static void run_in_child(void *run)
+{
+	struct run *r = run;
+
+	*r->result = simtime_run(r->options);
+}
+
 static void run(struct run *r, const struct simtime_options *options, int input)
 {
-	int pid;
+	struct spawn s = { .function = run_in_child, .with = r, .death_signal = SIGKILL, .keep_signals = true };
 
-	r->printed[STDOUT_FILENO] = must_make_file();
-	r->printed[STDERR_FILENO] = must_make_file();
+	r->options = options;
+	s.in = input < 0 ? STDIN_FILENO : input;
+	s.out = fileno(r->printed[STDOUT_FILENO] = must_make_file());
+	s.err = fileno(r->printed[STDERR_FILENO] = must_make_file());
 	r->result = mmap(NULL, sizeof(*r->result), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	pid = r->result == MAP_FAILED ? -1 : fork();
-	if (pid < 0)
+	if (r->result == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	if (!pid) {
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		if (input >= 0 && (lseek(input, 0, SEEK_SET) || dup2(input, STDIN_FILENO) < 0))
-			die(EXIT_SYSTEM, "cannot read its input again: %s", strerror(errno));
-		for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
-			dup2(fileno(r->printed[fd]), fd);
-		*r->result = simtime_run(options);
-		_exit(EXIT_DONE);
-	}
-	while (waitpid(pid, &r->status, 0) < 0 && errno == EINTR)
-		;
+	if (input >= 0 && lseek(input, 0, SEEK_SET))
+		die(EXIT_SYSTEM, "cannot read its input again: %s", strerror(errno));
+	r->status = spawn_wait(spawn_must_start(&s, "start a process"));
 	for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
 		rewind(r->printed[fd]);
 }
