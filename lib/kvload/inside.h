@@ -135,7 +135,7 @@ uint64_t operation_due(const struct load *);
 void operation_address(struct load *, uint32_t i, uint32_t dest);
 /* The request of the client's operation, and one more than before. */
 void operation_ask(struct load *, uint32_t i);
-void operation_tell(struct load *, const struct client *, enum transcript_type, const struct answer *);
+void operation_tell(struct load *, const struct client *, enum history_line_type, const struct answer *);
 
 /* --- locks.c --- */
 
@@ -148,7 +148,7 @@ void lock_again(struct client *);
 /* A client that has a lock has thought: it gives it back. */
 void lock_release(struct load *, uint32_t i);
 /* What the transcript says of the lease when the operation ends so. */
-void lock_end(struct load *, uint32_t i, enum transcript_type);
+void lock_end(struct load *, uint32_t i, enum history_line_type);
 
 /* --- load.c --- */
 

@@ -86,7 +86,7 @@ static void take(struct load *l, uint32_t i, uint64_t token)
 
 	c->op.to = token;
 	buf_u64(&text, token);
-	operation_tell(l, c, TRANSCRIPT_OK, &(struct answer){ .code = ANSWER_OK, .read = { .p = text.at, .len = text.len } });
+	operation_tell(l, c, HISTORY_LINE_OK, &(struct answer){ .code = ANSWER_OK, .read = { .p = text.at, .len = text.len } });
 	buf_release(&text);
 	if (c->op.stage == LOCK_QUEUED)
 		end_watch(l, i);
@@ -147,7 +147,7 @@ void lock_again(struct client *c)
 		c->op.stage = LOCK_ASKED;
 }
 
-void lock_end(struct load *l, uint32_t i, enum transcript_type type)
+void lock_end(struct load *l, uint32_t i, enum history_line_type type)
 {
 	static const struct answer nothing = { .code = ANSWER_OK };
 	struct client *c = &l->client[i];
@@ -155,10 +155,10 @@ void lock_end(struct load *l, uint32_t i, enum transcript_type type)
 	if (c->op.stage != LOCK_HELD)
 		return;
 	c->op.stage = LOCK_EXPIRED;
-	if (type == TRANSCRIPT_INFO)
+	if (type == HISTORY_LINE_INFO)
 		c->witness = l->processes++;
 	else if (l->options->transcript)
-		transcript_end(l->options->transcript, l->workload, &c->op, c->witness, type == TRANSCRIPT_OK ? TRANSCRIPT_FAIL :
-			       TRANSCRIPT_OK, &nothing, l->now);
+		transcript_end(l->options->transcript, l->workload, &c->op, c->witness, type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL :
+			       HISTORY_LINE_OK, &nothing, l->now);
 	c->op.stage = LOCK_ASKED;
 }

@@ -211,7 +211,7 @@ static void go_on(struct load *l, uint32_t i)
 	client_think(l, i, l->now + workload_below(&l->draws, 2 * l->options->think_ns + 1));
 }
 
-void operation_tell(struct load *l, const struct client *c, enum transcript_type type, const struct answer *a)
+void operation_tell(struct load *l, const struct client *c, enum history_line_type type, const struct answer *a)
 {
 	if (l->options->transcript)
 		transcript_end(l->options->transcript, l->workload, &c->op, c->process, type, a, l->now);
@@ -220,7 +220,7 @@ void operation_tell(struct load *l, const struct client *c, enum transcript_type
 static void end_answered(struct load *l, uint32_t i, const struct answer *a)
 {
 	struct client *c = &l->client[i];
-	enum transcript_type type = a->code == ANSWER_OK ? TRANSCRIPT_OK : TRANSCRIPT_FAIL;
+	enum history_line_type type = a->code == ANSWER_OK ? HISTORY_LINE_OK : HISTORY_LINE_FAIL;
 
 	/* That a lease had ended is told by the lease: this code would say that nobody has the lock. */
 	operation_tell(l, c, type, c->op.kind == WORKLOAD_LOCK ? &nothing : a);
@@ -239,9 +239,9 @@ static void end_without(struct load *l, uint32_t i, int code)
 {
 	struct client *c = &l->client[i];
 
-	operation_tell(l, c, c->open ? TRANSCRIPT_INFO : TRANSCRIPT_FAIL, &(struct answer){ .code = code });
+	operation_tell(l, c, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &(struct answer){ .code = code });
 	if (c->op.kind == WORKLOAD_LOCK && c->op.stage == LOCK_HELD)
-		lock_end(l, i, TRANSCRIPT_INFO);
+		lock_end(l, i, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
 	if (c->open) {
 		workload_lost(l->workload, &c->op);
@@ -410,9 +410,9 @@ void operation_abandon(struct load *l)
 		struct client *c = &l->client[i];
 
 		if (c->state == CLIENT_ASKING)
-			operation_tell(l, c, TRANSCRIPT_INFO, &nothing);
+			operation_tell(l, c, HISTORY_LINE_INFO, &nothing);
 		if (c->state == CLIENT_RETRYING)
-			operation_tell(l, c, c->open ? TRANSCRIPT_INFO : TRANSCRIPT_FAIL,
+			operation_tell(l, c, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL,
 				       &(struct answer){ .code = c->open ? ANSWER_OK : WIRE_UNAVAILABLE });
 	}
 }

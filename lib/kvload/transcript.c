@@ -1,6 +1,7 @@
 /* transcript: see transcript.h */
 #include "lib/kvload/transcript.h"
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,18 +31,6 @@ struct transcript *transcript_open(const char *path)
 	return t;
 }
 
-static void write_out(struct transcript *t)
-{
-	for (size_t at = 0; at < t->text.len && !t->why;) {
-		ssize_t put = write(t->fd, t->text.at + at, t->text.len - at);
-
-		if (put < 0 && errno != EINTR)
-			t->why = errno;
-		if (put > 0)
-			at += (size_t)put;
-	}
-}
-
 int transcript_flush(struct transcript *t)
 {
 	sigset_t stops, before;
@@ -53,7 +42,8 @@ int transcript_flush(struct transcript *t)
 	sigaddset(&stops, SIGINT);
 	sigaddset(&stops, SIGTERM);
 	sigprocmask(SIG_UNBLOCK, &stops, &before);
-	write_out(t);
+	if (!t->why && !write_all(t->fd, t->text.at, t->text.len))
+		t->why = errno;
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	buf_clear(&t->text, 2 * PIECE_BYTES);
 	return t->why;
@@ -77,17 +67,9 @@ int transcript_close(struct transcript *t)
 
 /* --- Lines --- */
 
-static void put_head(struct buf *b, uint64_t process)
-{
-	PUT(b, "{\"process\":");
-	buf_u64(b, process);
-}
-
 static void put_time(struct transcript *t, uint64_t time)
 {
-	PUT(&t->text, ",\"time\":");
-	buf_u64(&t->text, time);
-	PUT(&t->text, "}\n");
+	history_line_end(&t->text, time);
 	if (t->text.len >= PIECE_BYTES)
 		transcript_flush(t);
 }
@@ -95,16 +77,14 @@ static void put_time(struct transcript *t, uint64_t time)
 void transcript_invoke(struct transcript *t, const struct workload *w, const struct op *op, uint64_t process,
 		       uint64_t time)
 {
-	put_head(&t->text, process);
-	PUT(&t->text, ",\"type\":\"invoke\",");
+	history_line_begin(&t->text, process, HISTORY_LINE_INVOKE);
 	workload_put_asked(w, op, &t->text);
 	put_time(t, time);
 }
 
 static void put_error(struct buf *b, const struct answer *a)
 {
-	PUT(b, ",\"code\":");
-	buf_u64(b, (uint64_t)a->code);
+	history_line_code(b, (uint64_t)a->code);
 	if (!a->operation.p)
 		return;
 	PUT(b, ",\"operation\":");
@@ -116,17 +96,12 @@ static void put_error(struct buf *b, const struct answer *a)
 }
 
 void transcript_end(struct transcript *t, const struct workload *w, const struct op *op, uint64_t process,
-		    enum transcript_type type, const struct answer *a, uint64_t time)
+		    enum history_line_type type, const struct answer *a, uint64_t time)
 {
 	struct buf *b = &t->text;
 
-	put_head(b, process);
-	switch (type) {
-	case TRANSCRIPT_OK: PUT(b, ",\"type\":\"ok\","); break;
-	case TRANSCRIPT_FAIL: PUT(b, ",\"type\":\"fail\","); break;
-	case TRANSCRIPT_INFO: PUT(b, ",\"type\":\"info\","); break;
-	}
-	if (type == TRANSCRIPT_OK && a->read.p) {
+	history_line_begin(b, process, type);
+	if (type == HISTORY_LINE_OK && a->read.p) {
 		workload_put_named(w, op, b);
 		buf_add(b, a->read.p, a->read.len);
 	} else {

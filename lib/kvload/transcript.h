@@ -10,10 +10,9 @@
 #ifndef KVLOAD_TRANSCRIPT_H
 #define KVLOAD_TRANSCRIPT_H
 
+#include "lib/format/history_line.h"
 #include "lib/kvload/answer.h"
 #include "lib/kvload/workload.h"
-
-enum transcript_type { TRANSCRIPT_OK, TRANSCRIPT_FAIL, TRANSCRIPT_INFO };
 
 struct transcript;
 
@@ -24,7 +23,7 @@ void transcript_invoke(struct transcript *, const struct workload *, const struc
 
 /* The answer: what a read or a transaction that is ok has given, or the error, where there is one to tell. */
 void transcript_end(struct transcript *, const struct workload *, const struct op *, uint64_t process,
-		    enum transcript_type, const struct answer *, uint64_t time);
+		    enum history_line_type, const struct answer *, uint64_t time);
 
 /* What is kept goes out.  0, or errno of the first write that failed, after which no more is written. */
 int transcript_flush(struct transcript *);
