@@ -11,15 +11,18 @@ PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev jq
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
-# What `make check`, `make fuzz`, `make bench` and tests/tools/lint need besides.
-CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev libmemcached-dev libxml2-utils mandoc zsh fish util-linux procps openssl iproute2 curl \
-	g++ pkg-config groff-base python3 patch git socat mosquitto mosquitto-clients openssh-server openssh-client \
-	nginx-light haproxy nutcracker python3-uhashring python3-pymemcache memcached libmemcached-tools python3-pylibmc bsdextrautils \
-	golang-go gdb nodejs ruby default-jdk-headless parallel redis-server postgresql
+# What the other targets need besides. The examples of the manual, which `make check` runs, use parallel and openssl.
+CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc groff-base libxml2-utils \
+	procps iproute2 netbase bsdextrautils openssl parallel patch
+PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
+	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
+	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
+	python3-uhashring
+# The headers that the C files under tests include.
+TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
-BENCH_PACKAGES = etcd-server etcd-client wrk linux-perf
 DEB_PACKAGES   = dpkg-dev debhelper
-LINT_PACKAGES  = shellcheck flake8 mypy clang-tidy libc6-dev-arm64-cross
+LINT_PACKAGES  = git shellcheck flake8 mypy clang-tidy
 
 WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wcast-qual \
 	-Wwrite-strings -Wvla -Wundef -Wformat=2 -Wimplicit-fallthrough $(if $(WERROR),-Werror)
@@ -37,7 +40,8 @@ objects_of = $(patsubst %.c,$(BUILD)/%.o,$(filter lib/$(1)/%.c,$(LIB_FILES)))
 # Tests link any module except simtime, which does not compile on every architecture.
 SOURCES = $(filter-out %.h lib/simtime/%,$(LIB_FILES))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
-UNITS   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c))
+PEER_UNITS = $(BUILD)/tests/unit/libmemcached
+UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c)))
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
 ifeq ($(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
@@ -50,6 +54,8 @@ SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
 WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/sim/walk/*.c))
 PURE    = $(notdir $(wildcard lib/core/*))
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
+FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so
+SIM     = $(BUILD)/tests/sim/sim
 PAGES   = $(wildcard man/man*/*.[1-9])
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
 BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
@@ -71,6 +77,13 @@ q = '$(subst ','\'',$(1))'
 # One short line a file; V=1 shows the commands.
 Q = $(if $(V),,@echo "  $(1)  $(patsubst $(BUILD)/%,%,$@)";)
 
+# The recipe that links a program from its prerequisites. A target adds flags and libraries in OWN_LDFLAGS and OWN_LIBS.
+define LINK
+@mkdir -p $(@D)
+$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(OWN_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(OWN_LIBS) $(LIBS)
+endef
+ARCHIVE = $(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
+
 all: $(TOOLS:%=$(BUILD)/bin/%) $(BATS_PARTS:%=$(BUILD)/%) $(BATS_LINKS:%=$(BUILD)/%)  ## build the tools into build/bin
 all: $(SCRIPTS_TO:%=$(BUILD)/%) $(HOST_FILES_TO:%=$(BUILD)/%)
 
@@ -80,11 +93,10 @@ folder_of = $(if $(filter %-node,$(1)),node,$(1))
 .SECONDEXPANSION:
 $(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/$$(call folder_of,$$*).a $(addprefix $(BUILD)/lib/,format.a base.a core.a) \
 		| $(BUILD)/layers
-	@mkdir -p $(@D)
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+	$(LINK)
 
 $(BUILD)/lib/%.a: $$(call objects_of,$$*) Makefile
-	$(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
+	$(ARCHIVE)
 
 $(BUILD)/layers: lib/layers.awk $(LIB_FILES) $(wildcard cmd/*.c)
 	@mkdir -p $(@D) && awk -f $^ >&2 && touch $@
@@ -107,34 +119,34 @@ $(BATS_LINKS:%=$(BUILD)/%): $(BUILD)/share/faultline/faultline.bash
 	$(call Q,LINK)ln -sfnr $< $@
 
 $(BUILD)/libfaultline.a: $(OBJECTS) Makefile
-	$(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
+	$(ARCHIVE)
 
 $(BUILD)/tests/unit/%: $(BUILD)/tests/unit/%.o $(BUILD)/libfaultline.a
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) -lcmocka $(UNIT_LIBS) $(LIBS)
-$(BUILD)/tests/unit/libmemcached: UNIT_LIBS = -lmemcached -lhashkit
+	$(LINK)
 $(BUILD)/tests/unit/sim: $(filter-out %/main.o,$(SIM_OBJECTS))
 
-$(BUILD)/tests/sim/walk/%: $(BUILD)/tests/sim/walk/%.o $(BUILD)/libfaultline.a
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lcmocka $(LIBS)
+$(WALKERS) $(NODES): %: %.o $(BUILD)/libfaultline.a
+	$(LINK)
+
+$(SIM): $(SIM_OBJECTS) $(BUILD)/libfaultline.a
+	$(LINK)
 
 # Each fuzz target with its corpus and no fuzzer.
 $(BUILD)/tests/fuzz/%: $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/smoke/main.o $(BUILD)/libfaultline.a
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(FUZZ_LDFLAGS) -o $@ $^ $(LIBS)
+	$(LINK)
 
-# What tests run beside the tools: nodes of their own, and a disk that fails (preloaded, so without sanitizers).
-$(BUILD)/tests/fixtures/nodes/%: $(BUILD)/tests/fixtures/nodes/%.o $(BUILD)/libfaultline.a
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+$(DRIVERS): %: %.o
+	$(LINK)
+$(BUILD)/tests/bench/lin: $(BUILD)/libfaultline.a
 
+$(UNITS) $(WALKERS): OWN_LIBS = -lcmocka
+$(PEER_UNITS): OWN_LIBS = -lcmocka -lmemcached -lhashkit
+$(DRIVERS): OWN_LIBS = -lmemcached -lhashkit
+
+# A disk that fails. Tests preload it, so it has no sanitizers.
 $(BUILD)/tests/fixtures/kill/fault.so: tests/fixtures/kill/fault.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,LINK)$(CC) $(BASE_CFLAGS) $(CFLAGS) -shared -fPIC -o $@ $<
-
-$(BUILD)/tests/sim/sim: $(SIM_OBJECTS) $(BUILD)/libfaultline.a
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
-
-$(BUILD)/tests/bench/%: $(BUILD)/tests/bench/%.o
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ -lmemcached -lhashkit $(LIBS)
-$(BUILD)/tests/bench/lin: $(BUILD)/libfaultline.a
 
 $(BUILD)/%.o: %.c $(BUILD)/flags
 	@mkdir -p $(@D)
@@ -153,12 +165,14 @@ $(MUTANT_OBJECTS): $(MUTANT_DIR)/%.o: $(MUTANT_DIR)/patched $(BUILD)/flags
 	$(call Q,CC  )$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $(MUTANT_DIR)/$*.c
 
 $(MUTANT_DIR)/bin/%: $(BUILD)/cmd/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
-	@mkdir -p $(@D)
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+	$(LINK)
 
 $(MUTANT_DIR)/tests/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
-	@mkdir -p $(@D)
-	$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
+	$(LINK)
+
+$(MUTANT_DIR)/tests/sim/walk/%: OWN_LIBS = -lcmocka
+$(MUTANT_DIR)/tests/sim/walk/%: $(BUILD)/tests/sim/walk/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
+	$(LINK)
 endif
 
 # The test build for the search (tests/search): the limits are knobs (lib/core/kit/knob.h).
@@ -166,19 +180,22 @@ SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
 SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/kit core/paxos core/raft format/log kv node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
-# The usual library comes last, for what kv needs besides.
-SEARCH_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
 
 $(SEARCH)/%.o: %.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(call Q,CC  )$(SEARCH_CC) $<
 
-$(SEARCH)/knobs.a: $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o) Makefile
-	$(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
-
-$(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+# A source that does not include knob.h compiles to the same code in both builds.
+$(SEARCH)/lib/%.o: $(BUILD)/lib/%.o
 	@mkdir -p $(@D)
-	$(call Q,LINK)$(SEARCH_LINK)
+	$(call Q,CC  )if grep -q kit/knob.h $(<:.o=.d); then $(SEARCH_CC) lib/$*.c; else cp $< $@; fi
+
+$(SEARCH)/knobs.a: $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o) Makefile
+	$(ARCHIVE)
+
+# The usual library comes last, for what kv needs besides.
+$(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+	$(LINK)
 
 # The conductor, and its nodes, which have tests/search/virtual in place of libuv.  Static ones start faster.
 VIRTUAL_SOURCES = $(wildcard tests/search/virtual/*.c)
@@ -209,8 +226,7 @@ $(PLANTED_OBJECTS) $(SEARCH_TOOLS:%=$(PLANTED)/cmd/%.o): $(PLANTED)/%.o: $(PLANT
 	$(call Q,CC  )$(SEARCH_CC) $(PLANTED)/$*.c
 
 $(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
-	@mkdir -p $(@D)
-	$(call Q,LINK)$(SEARCH_LINK)
+	$(LINK)
 
 $(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a \
 		$(filter-out $(PLANTED)/lib/kv/% $(PLANTED)/lib/netfault/%,$(PLANTED_OBJECTS))
@@ -233,16 +249,37 @@ demo: deps  ## install what is missing, build; kill the leader of three nodes, s
 	@$(MAKE) --no-print-directory $(JOBS) all
 	@BUILD=$(BUILD) tests/tools/demo
 
-check: compile  ## install what is missing, build, and pass every test
-	@BUILD=$(BUILD) SAN=$(SAN) tests/tools/check $(notdir $(UNITS))
+CHECK = BUILD=$(BUILD) SAN=$(SAN) tests/tools/check
+CAMPAIGN_SEEDS = $(or $(SEEDS),200)
 
-compile: check-deps  ## install what is missing, build the tools and all that the tests run
-	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/fixtures/kill/fault.so \
+check: compile  ## install the test tools, build, test every tool and run a bounded search (4 minutes)
+	@$(CHECK) quick $(notdir $(UNITS))
+
+check-peers: peers-deps  ## test with other projects' servers and languages; test hosts, installation and upgrades
+	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(PEER_UNITS)
+	@$(CHECK) peers $(notdir $(PEER_UNITS))
+
+check-long: compile  ## run the suites of `make check` at full size with both protocols, then campaign, soak and mutants
+	@$(CHECK) long $(notdir $(UNITS))
+	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
+	@$(MAKE) --no-print-directory soak
+	@$(MAKE) --no-print-directory mutants
+
+compile: check-deps  ## install the test tools, and build everything that `make check` runs
+	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(FIXTURES) $(SIM) $(WALKERS) \
 		check-pure $(if $(SAN),$(SEARCH_CONDUCTOR),search-build)
+
+# For tests/long/campaign.
+fixtures: deps
+	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES)
 
 soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and partitions, each for TIME (10m)
 	@$(MAKE) --no-print-directory $(JOBS) all
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
+
+html:  ## render the manual into build/html
+	@tests/tools/packages mandoc
+	@BUILD=$(BUILD) tests/tools/html
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp
@@ -255,29 +292,32 @@ check-pure: $(call objects_of,core) $(BUILD)/lib/core/kit.a
 deps:  ## install the packages that building and the demo need (Debian 12; as root or with sudo)
 	@tests/tools/packages $(PACKAGES)
 
-# Those of the tests, too.
 check-deps:
 	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES)
 
-lint-deps:
-	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(LINT_PACKAGES)
+peers-deps:
+	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
 
-bench: deps  ## measure beside the peers; the tables go to tests/bench/RESULTS.md and CLUSTER.md
-	@tests/tools/packages $(CHECK_PACKAGES) $(BENCH_PACKAGES)
-	@$(MAKE) --no-print-directory $(JOBS) all $(DRIVERS) $(NODES) $(BUILD)/tests/sim/sim
-	@BUILD=$(BUILD) tests/bench/run $(BENCH)
-	@BUILD=$(BUILD) tests/bench/cluster $(BENCH_CLUSTER)
+lint-deps:
+	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
+
+bench:  ## run the benchmarks, or those named in BENCH; install and build what they need
+	@BUILD=$(BUILD) tests/bench/all $(BENCH)
+
+bench-build:  ## build the tools and the programs that the benchmarks run
+	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS)
+	@$(MAKE) --no-print-directory $(JOBS) all $(DRIVERS) $(NODES) $(SIM)
 
 SIM_SEEDS = $(or $(FIRST),1)-$(shell echo $$(($(or $(FIRST),1) + $(or $(SEEDS),100000) - 1)))
 # Ten walks a seed: they are short.
 sim: search  ## simulate clusters of both protocols under faults, and walk over the words of scenarios: SEEDS (100000) of each from FIRST (1) on
-	@$(MAKE) --no-print-directory $(JOBS) $(BUILD)/tests/sim/sim $(WALKERS)
+	@$(MAKE) --no-print-directory $(JOBS) $(SIM) $(WALKERS)
 	@for w in $(WALKERS); do $$w --into $(BUILD) --seeds $(subst -,0-,$(SIM_SEEDS))0 || exit 1; done
-	@$(BUILD)/tests/sim/sim --jobs $(shell nproc) --seeds $(SIM_SEEDS)
+	@$(SIM) --jobs $(shell nproc) --seeds $(SIM_SEEDS)
 
 SEARCH_SECONDS = $(or $(SECONDS_EACH),120)
 SANITIZED      = $(if $(SAN),$(BUILD),$(BUILD)/san)/search/virtual
-search:  ## search for faults in whole nodes, then under ASan, then with the real kv: SECONDS_EACH (120) from seed FIRST (1) on
+search: check-deps  ## search for faults in whole nodes, then under ASan, then with the real kv: SECONDS_EACH (120) from seed FIRST (1) on
 	@$(MAKE) --no-print-directory $(JOBS) all search-build
 	@$(MAKE) --no-print-directory $(JOBS) BUILD=$(SANITIZED:%/search/virtual=%) SAN=$(or $(SAN),address$(COMMA)undefined) \
 		$(SANITIZED)/raft-node $(SANITIZED)/paxos-node
@@ -286,7 +326,7 @@ search:  ## search for faults in whole nodes, then under ASan, then with the rea
 	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
 
 mutants: check-deps  ## plant each of the bugs in tests/mutants and have it found; the table goes to tests/mutants/RESULTS.md
-	@$(MAKE) --no-print-directory $(JOBS) all $(NODES) $(BUILD)/tests/sim/sim $(WALKERS) $(BUILD)/tests/fixtures/kill/fault.so
+	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(SIM) $(WALKERS)
 	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
 	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)
 
@@ -301,19 +341,18 @@ fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 
 build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	@mkdir -p $(@D)
-	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(FUZZ_LDFLAGS) \
+	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(OWN_LDFLAGS) \
 		-o $@ $^ $(LIBS)
 
 # This target shrinks the limits of lib/node/keys.
-build/fuzz/kv_limits: FUZZ_LDFLAGS = -DFAULTLINE_KNOBS
+build/fuzz/kv_limits: OWN_LDFLAGS = -DFAULTLINE_KNOBS
 $(BUILD)/tests/fuzz/kv_limits: $(SEARCH)/tests/fuzz/kv_limits.o $(BUILD)/tests/fuzz/smoke/main.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
-	@mkdir -p $(@D)
-	$(call Q,LINK)$(SEARCH_LINK)
+	$(LINK)
 
 # Where nothing may end the process, the target has its own die.
-build/fuzz/nodes build/fuzz/keys $(BUILD)/tests/fuzz/nodes $(BUILD)/tests/fuzz/keys: FUZZ_LDFLAGS = -Wl,--wrap=die
+build/fuzz/nodes build/fuzz/keys $(BUILD)/tests/fuzz/nodes $(BUILD)/tests/fuzz/keys: OWN_LDFLAGS = -Wl,--wrap=die
 # Where bad lines are what it is about, nobody is told of each.
-build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/raft: FUZZ_LDFLAGS = -Wl,--wrap=warn
+build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/raft: OWN_LDFLAGS = -Wl,--wrap=warn
 
 # The library.  A core, with the parts of the kit that it uses, becomes one object of it: what its header declares is visible, the rest local to it.  Position-independent,
 # so that a shared object can take it in.
@@ -403,8 +442,9 @@ clean:  ## remove build/
 	rm -rf build
 
 help:  ## show this
-	@awk -F ':.*##' '/^[a-z]+:.*##/ { printf "make %-10s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*##' '/^[a-z-]+:.*##/ { printf "make %-12s %s\n", $$1, $$2 }' Makefile
 
-.PHONY: all demo sim check compile check-pure deps check-deps lint-deps bench soak mutants fuzz install install-folders uninstall deb clean help FORCE
+.PHONY: all demo sim check check-peers check-long compile fixtures check-pure deps check-deps peers-deps lint-deps html
+.PHONY: bench bench-build soak mutants fuzz install install-folders uninstall deb clean help FORCE
 .SECONDARY:
 -include $(shell find $(BUILD) -path build/deb -prune -o -name '*.d' -print 2>/dev/null)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# tests/tools/check, on a small tree with suites of its own: a suite that fails runs again alone, and what passes then is told as flaky.
+# tests/tools/check, on a small tree with suites of its own: what each tier runs, and which suites get a second run.
+# shellcheck disable=SC2016,SC2317 # the fake suites expand and call these
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -7,9 +8,9 @@ bats_load_library bats-assert
 
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim/walk,fuzz}},tests/{cli,fuzz,tools}}
+	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim/walk,fuzz}},tests/{cli,fuzz,long,peers,tools}}
 	cd "$BATS_TEST_TMPDIR" || return
-	cp "$top/tests/tools/check" tests/tools/
+	cp -r "$top"/tests/tools/{check,bats} tests/tools/
 	touch tests/fuzz/lines.c
 	fake sim/sim 'echo 1..1; echo "ok 1 - a seed"'
 	for i in raft paxos; do fake sim/walk/$i 'echo 1..1; echo "ok 1 - a walk"'; done
@@ -24,14 +25,24 @@ fake() {
 	chmod +x "build/tests/$1"
 }
 
-# check UNIT...: without the variables of the run that this is a part of.
+# check TIER UNIT...: without the variables of the run that this is a part of.
 check() {
-	run env -u SAN BUILD=build CHECK_JOBS=2 tests/tools/check "$@"
+	run env -u BATS_LIB_PATH -u NODE SAN="${san:-}" BUILD=build CHECK_JOBS=2 tests/tools/check "$@"
+}
+
+# Replaces timeout(1), so that the time limit expires exactly when a suite calls `hang`, whatever the machine's speed.
+fake_timeout() {
+	mkdir bin
+	printf '%s\n' '#!/bin/bash' 'exec "${@:5}"' >bin/timeout
+	chmod +x bin/timeout
+	PATH=$PWD/bin:$PATH
+	hang() { echo "timeout: sending signal TERM to command 'suite'" && echo 'not ok 9 - interrupted' && exit 124; }
+	export -f hang
 }
 
 @test "suites that pass run once; the count is the last line" {
 	fake unit/a 'echo 1..2; echo "ok 1 - one"; echo "ok 2 - two # skip no such disk"'
-	check a
+	check quick a
 	assert_success
 	assert_line 'ok 1 an option'
 	assert_equal "${lines[-2]}" '# 1 skipped'
@@ -39,29 +50,80 @@ check() {
 	assert_equal "$(grep -c 'begin unit/a' log)" 1
 }
 
-@test "what fails once runs again, alone, when the others have ended; it counts as passed and is named as flaky" {
-	fake unit/a 'echo 1..2; echo "ok 1 - one"
-		if [ -e again ]; then echo "ok 2 - two"; else touch again; echo "not ok 2 - two"; echo "# too slow"; exit 1; fi'
+@test "a suite that times out runs again alone, and is listed as flaky if it passes" {
+	fake_timeout
+	fake unit/a 'echo 1..2; echo "ok 1 - one"; [ -e again ] || { touch again; hang; }; echo "ok 2 - two"'
 	fake unit/b 'until grep -q "end unit/a" log; do sleep 0.01; done; echo 1..1; echo "ok 1 - three"'
-	fake unit/c '[ -e once ] || { touch once; printf "1..1\nok"; exit; }; echo 1..1; echo "ok 1 - four"'
-	check a b c
+	check quick a b
 	assert_success
-	assert_line '#   # too slow'
 	refute_line --regexp '^not ok'
-	assert_equal "${lines[-3]}" '# flaky: unit/a: two'
-	assert_equal "${lines[-2]}" '# flaky: unit/c: unit/c ended with status 0 after 0 of 1 tests'
-	assert_equal "${lines[-1]}" '10 passed, 0 failed'
-	assert_equal "$(tail -n 4 log)" "$(printf '%s\n' 'begin unit/a' 'end unit/a' 'begin unit/c' 'end unit/c')"
+	assert_equal "${lines[-2]}" '# flaky: unit/a timed out once'
+	assert_equal "${lines[-1]}" '9 passed, 0 failed'
+	assert_equal "$(tail -n 2 log)" $'begin unit/a\nend unit/a'
 }
 
-@test "what fails twice is a failure, and is told once" {
+@test "the time limit stops a suite, and a second timeout is a failure" {
+	fake unit/a 'echo 1..1; sleep 1000'
+	rm tests/cli/options.bats
+	echo >tests/cli/node-timing.bats
+	CHECK_TIMEOUT=0.2 check rest a
+	assert_failure 1
+	assert_line '# unit/a timed out, and runs again when the others have ended:'
+	assert_line --regexp '^not ok - unit/a ended with status 124 '
+}
+
+@test "a failed test, a crash, an incomplete plan and a sanitizer report get no second run" {
+	fake_timeout
 	fake unit/a 'echo 1..2; echo "ok 1 - one"; echo "not ok 2 - two"; exit 1'
 	fake unit/b 'echo 1..2; echo "ok 1 - three"; kill -SEGV $$'
-	check a b
+	fake unit/c 'echo 1..1'
+	fake unit/d 'echo 1..2; echo "not ok 1 - replicas differ"; hang'
+	fake unit/e 'echo 1..1; echo "==1==ERROR: AddressSanitizer: heap-use-after-free"; hang'
+	fake unit/f 'echo 1..1; exit 124'
+	check quick a b c d e f
 	assert_failure 1
-	assert_equal "$(grep '^not ok' <<<"$output")" "not ok 2 - two
-not ok - unit/b ended with status 139 after 1 of 2 tests"
+	assert_line 'not ok 2 - two'
+	assert_line 'not ok - unit/b ended with status 139 after 1 of 2 tests'
+	assert_line 'not ok - unit/c ended with status 0 after 0 of 1 tests'
 	refute_line --partial flaky
-	assert_equal "${lines[-1]}" '8 passed, 2 failed'
-	assert_equal "$(grep -c 'begin unit/a' log)" 2
+	assert_equal "${lines[-1]}" '8 passed, 7 failed'
+	assert_equal "$(grep -c 'begin unit/' log)" 6
+}
+
+@test "the ten slowest suites are listed before the count" {
+	for unit in {a..f}; do fake "unit/$unit" 'echo 1..1; echo "ok 1 - one"'; done
+	check quick {a..f}
+	assert_success
+	assert_equal "${lines[-13]}" '# The slowest suites:'
+	assert_regex "${lines[-3]}" '^# +[0-9]+ s, CPU +[0-9.]+ s  [a-z/.]+$'
+	assert_regex "${lines[-2]}" ' all 12 suites$'
+}
+
+# runs TIER: prints the bats suites that the tier runs, each with its protocol and with CHECK_QUICK.
+runs() {
+	check "$1"
+	sed -n 's/^ok 1 - ran //p' <<<"$output" | paste -sd ,
+}
+
+@test "each tier runs its own suites, and the tiers of CI together cover both protocols" {
+	mkdir bin
+	printf '%s\n' '#!/bin/bash' 'echo 1..1; echo ok 1 - ran ${3#tests/} $NODE $CHECK_QUICK' >bin/bats
+	chmod +x bin/bats
+	PATH=$PWD/bin:$PATH
+	mv tests/cli/{options,node-kill}.bats
+	touch tests/{cli/node-timing,peers/a,long/b}.bats
+	assert_equal "$(runs quick)" 'cli/node-kill.bats raft-node 1,cli/node-timing.bats raft-node 1'
+	assert_equal "$(san=address runs quick)" 'cli/node-kill.bats paxos-node 1'
+	assert_equal "$(runs rest)" 'cli/node-timing.bats paxos-node 1'
+	assert_equal "$(runs peers)" 'peers/a.bats'
+	assert_equal "$(runs long)" "$(printf '%s,' cli/node-{kill,timing}.bats\ {raft,paxos}-node)long/b.bats"
+}
+
+@test "a failed assertion is reported with its line and those of its callers" {
+	printf '%s\n' 'bats_load_library bats-support' 'bats_load_library bats-assert' 'same() {' 'assert_equal 1 2' 'true' '}' \
+		'@test "differs" {' 'true' 'same' 'true' '}' >tests/peers/a.bats
+	check peers
+	assert_failure 1
+	assert_line --partial "\`same' in file tests/peers/a.bats, line 4,"
+	assert_line --partial 'in test file tests/peers/a.bats, line 9)'
 }

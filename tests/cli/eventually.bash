@@ -2,11 +2,11 @@
 
 patience=${PATIENCE:-60}
 
-# Tries a command every 20 ms until it succeeds, for so many seconds.
+# Tries a command until it succeeds, for `patience` seconds. The pause is 20 ms at first, and 100 ms after five tries.
 eventually() {
-	local end=$((SECONDS + patience))
+	local end=$((SECONDS + patience)) eventually_tries=0
 	until "$@"; do
 		((SECONDS < end)) || return 1
-		sleep 0.02
+		if ((++eventually_tries < 5)); then sleep 0.02; else sleep 0.1; fi
 	done
 }

@@ -1,40 +1,7 @@
 #!/usr/bin/env bats
 # The example `filestore` with this machine's own files, while hosts, copies and nodes are lost.  One store serves all tests.
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-load eventually.bash
-
-setup_file() {
-	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
-	export PATH DIR=$BATS_FILE_TMPDIR/store CHUNK=4M
-	cd "$BATS_FILE_TMPDIR" || return
-	filestore start 3>&-
-	# Three chunks, the last one short.
-	tar -c /usr/bin /usr/lib /usr/share 2>/dev/null | head -c 9M >big
-	filestore put big
-}
-
-teardown_file() {
-	filestore stop
-}
-
-setup() {
-	cd "$BATS_FILE_TMPDIR" || return
-}
-
-filestore() { timeout -k 2 100 faultline filestore "$@"; }
-at_store() { (cd "$DIR" && kv -s unix:net "$@"); }
-chunks_of() { at_store get "file/$1" | jq -r '.[]'; }
-copies() { find "$DIR"/{east,west,north}? -name '[0-9a-f]*' -type f | wc -l; }	# whole ones
-copies_are() { [ "$(copies)" = "$1" ]; }
-
-whole() {
-	run filestore scrub
-	assert_success
-	assert_output ''
-}
+load filestore.bash
 
 @test "names may have any characters; files are empty, one chunk long, and from standard input" {
 	local name
@@ -188,43 +155,4 @@ whole() {
 	filestore repair
 	filestore gc
 	whole
-}
-
-@test "a host that ssh reaches: chunks move to it alone, and back" {
-	local before
-	before=$(copies)
-	by_ssh
-	mkdir far
-	filestore add "far:$PWD/far" south
-	run -1 filestore scrub
-	refute_line --regexp ' (east|west|north)'
-	filestore repair
-	filestore gc
-	assert_equal "$(($(copies) + $(find far -type f | wc -l)))" "$before"
-	filestore get big | cmp - big
-	filestore remove "far:$PWD/far"
-	filestore repair
-	whole
-}
-
-# ssh to any host leads to this one, without a port.
-by_ssh() {
-	mkdir ssh
-	ssh-keygen -q -t ed25519 -N '' -f ssh/key
-	printf '%s\n' "HostKey $PWD/ssh/key" "AuthorizedKeysFile $PWD/ssh/key.pub" 'StrictModes no' 'UsePAM no' >ssh/sshd
-	# As root it wants a directory that only its service makes.
-	cat >ssh/server <<-.
-		#!/bin/sh
-		set -- /usr/sbin/sshd -i -f $PWD/ssh/sshd
-		[ -d /run/sshd ] || [ "\$(id -u)" != 0 ] ||
-			exec unshare --mount sh -c 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "\$@"' sh "\$@"
-		exec "\$@"
-	.
-	cat >ssh/ssh <<-.
-		#!/bin/sh
-		exec $(command -v ssh) -F none -i $PWD/ssh/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
-			-o ProxyCommand=$PWD/ssh/server "\$@"
-	.
-	chmod +x ssh/ssh ssh/server
-	PATH=$PWD/ssh:$PATH
 }

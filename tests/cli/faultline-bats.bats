@@ -93,8 +93,8 @@ examples() {
 	}
 	@ test "gives up" {
 		cluster_start 1 raft-node
-		! node_wait n1 '.role =='
-		! FAULTLINE_PATIENCE=1 node_wait n1 '.role == "none"'
+		! node_wait n1 '.role ==' || false
+		! FAULTLINE_PATIENCE=1 node_wait n1 '.role == "none"' || false
 		net pause n1
 		FAULTLINE_PATIENCE=1 insist n1 '{"type":"read","key":"y"}'
 	}

@@ -1,25 +1,8 @@
 #!/usr/bin/env bats
 # kv for people at a keyboard: what TAB offers, what it says to a slip, and that a dead address is no reason to wait.
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+load keyboard.bash
 load eventually.bash
-
-# One cluster for the suite: each test has keys of its own.
-setup_file() {
-	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
-	export PATH="$BATS_TEST_DIRNAME:$bin:$PATH" LC_ALL=C.UTF-8 HOME="$BATS_FILE_TMPDIR" FAULTLINE_SERVER=unix:$BATS_FILE_TMPDIR/s
-	unset XDG_CONFIG_HOME XDG_DATA_HOME XDG_CACHE_HOME
-	cd "$BATS_FILE_TMPDIR" || return
-	netfault -n 3 --listen unix:s -- raft-node --volatile 2>err 3>&- &
-	echo $! >pid
-	kv -t 60s wait leader
-}
-
-teardown_file() {
-	kill "$(cat "$BATS_FILE_TMPDIR/pid")"
-}
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -138,52 +121,6 @@ quick() {
 }
 
 # --- TAB ---
-
-# typed SHELL: the lines of stdin are typed into it on a terminal, \\t for TAB; what kv then got, each word in <>.
-typed() {
-	mkdir -p bin
-	cat >bin/kv <<-END
-		#!/bin/bash
-		[ "\$1" != --complete ] || exec "$(command -v kv)" "\$@"
-		printf '<%s>' "\$@" >>"$PWD/got"
-		echo >>"$PWD/got"
-	END
-	chmod +x bin/kv
-	kv --completion "$1" >_kv
-	echo 'PS1=; source ./_kv' >rc
-	# shellcheck disable=SC2016  # for zsh
-	echo 'PS1=; fpath=($PWD $fpath); autoload -Uz compinit; compinit -D -u' >.zshrc
-	declare -A start=([bash]='bash --noprofile --rcfile rc -i' [zsh]='zsh -i' [fish]='fish -C "source _kv"')
-	PATH=$PWD/bin:$PATH ZDOTDIR=$PWD timeout -k 1 60 terminal --type "$(printf '%b\nexit' "$(cat)")"$'\n' "${start[$1]}" >shown
-	cat got
-}
-
-# The same for the shells that there are.
-@test "TAB offers commands, options, keys as one word, and nodes, in bash, zsh and fish" {
-	kv put 'my key' 1
-	kv put "it's" 1
-	kv put user:1 1
-	kv put $'\e[31mred' 1
-	for shell in bash zsh fish; do
-		command -v $shell || continue
-		rm -f got
-		run typed $shell <<-'END'
-			kv ge\tmy\t
-			kv get it\t
-			kv get user:\t
-			kv get --stal\tx
-			kv --to=n\t2 wait cau\tn3\t
-			kv put x --from bi\tkv\t
-		END
-		assert_success
-		assert_output "<get><my key>
-<get><it's>
-<get><user:1>
-<get><--stale><x>
-<--to=n2><wait><caught-up><n3>
-<put><x><--from><bin/kv>"
-	done
-}
 
 # shellcheck disable=SC2016  # for the bash that is started
 @test "TAB says nothing and does not wait where there is no answer" {

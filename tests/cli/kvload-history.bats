@@ -168,18 +168,6 @@ ended() {
 	refute_line --partial "set object"
 }
 
-# In virtual time the trace is there when the run is over: the faults are drawn then.
-drawn_run() {
-	cat >plan <<-'END'
-		{"at":"500ms","type":"partition","groups":[["n1"],["n2","n3"]],"for":"500ms"}
-		{"at":"1200ms","type":"crash","node":"n2","for":"300ms"}
-		{"at":"1600ms","type":"pause","node":"n3","for":"100ms"}
-	END
-	netfault --lockstep --scratch --seed 7 --delay 1ms --plan plan --trace t -n 3 \
-		--client "c1=kvload -s - --nodes n1,n2,n3 --clients 5 --time 2s --timeout 300ms --plot $PWD/p --interval 100ms" \
-		-- raft-node </dev/null 2>err
-}
-
 @test "--redraw lays the faults of a trace over a run" {
 	drawn_run
 	refute grep "set object" p.gnuplot
@@ -194,20 +182,6 @@ drawn_run() {
 	assert_output --partial "title 'down'"
 	assert_output --partial "title 'paused'"
 	refute_output --partial "title 'skew'"
-}
-
-@test "gnuplot draws it" {
-	command -v gnuplot >/dev/null || skip "gnuplot is not installed"
-	drawn_run
-	kvload --redraw --plot p --plot-trace t
-	run --separate-stderr gnuplot p.gnuplot
-	assert_success
-	assert_equal "$stderr" ""
-	run xmllint --noout --nonet p.svg
-	assert_success
-	run grep -c '<path' p.svg
-	((output > 20))
-	assert_equal "$(grep -c 'n1|n2,n3' p.svg)" 1
 }
 
 @test "--plot-trace in the run itself waits for the trace to be written as far" {

@@ -44,3 +44,15 @@ assert_well_formed() {
 	assert_success
 	assert_output well-formed
 }
+
+# In virtual time the trace is there when the run is over: the faults are drawn then.
+drawn_run() {
+	cat >plan <<-'END'
+		{"at":"500ms","type":"partition","groups":[["n1"],["n2","n3"]],"for":"500ms"}
+		{"at":"1200ms","type":"crash","node":"n2","for":"300ms"}
+		{"at":"1600ms","type":"pause","node":"n3","for":"100ms"}
+	END
+	netfault --lockstep --scratch --seed 7 --delay 1ms --plan plan --trace t -n 3 \
+		--client "c1=kvload -s - --nodes n1,n2,n3 --clients 5 --time 2s --timeout 300ms --plot $PWD/p --interval 100ms" \
+		-- raft-node </dev/null 2>err
+}

@@ -2,29 +2,7 @@
 # The manners all tools share.  A test goes through every tool and prints its name first, so
 # that the last name shown is the tool that failed.
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-
-setup() {
-	top=$BATS_TEST_DIRNAME/../..
-	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
-	tools=$(cd "$bin" && find . -maxdepth 1 -type f -perm -u+x | sed 's|^\./||' | sort)
-	[ -n "$tools" ] || fail "no tools in $bin"
-	export PATH="$bin:$PATH" HOME="$BATS_TEST_TMPDIR" LC_ALL=C
-	unset XDG_CONFIG_HOME XDG_DATA_HOME XDG_CACHE_HOME
-}
-
-# An option of --help or of a page as a line: `-n --nodes ARGUMENT`, what there is of these.
-options_of_help() {
-	"$1" --help | awk '/^  -., --/ || /^      --/ {
-		sub(/^ */, "")
-		sub(/  .*/, "")
-		sub(/,/, "")
-		sub(/ [^- ].*/, " ARGUMENT")
-		print
-	}' | sort
-}
+load manners.bash
 
 # mdoc: `.It Fl n , Fl -nodes Ar list`; an argument is a word of any other macro.
 options_of_page() {
@@ -47,10 +25,6 @@ options_of_page() {
 		}
 		print substr(short long argument, 2)
 	}' "$1" | sort
-}
-
-long_names() {
-	options_of_help "$1" | grep -o -- '--[^ ]*'
 }
 
 @test "--help is on stdout, in 80 columns, and exit 0" {
@@ -164,34 +138,5 @@ bash_offers() {
 		echo "$tool"
 		run bash_offers "$tool" -
 		assert_output "$(options_of_help "$tool" | tr ' ' '\n' | grep -e ^- | sort)"
-	done
-}
-
-@test "the zsh completion parses and names every long option, or asks the tool for them" {
-	command -v zsh || skip "no zsh"
-	for tool in $tools; do
-		echo "$tool"
-		"$tool" --completion zsh >"$BATS_TEST_TMPDIR/_$tool"
-		run zsh -n "$BATS_TEST_TMPDIR/_$tool"
-		assert_success
-		assert_output ""
-		for name in $(long_names "$tool"); do
-			grep -q -E -e "$name=?['}]" -e "$name=?'" "$BATS_TEST_TMPDIR/_$tool" ||
-				"$tool" --complete zsh -- | grep -q -e "^$name:" || fail "no $name"
-		done
-	done
-}
-
-@test "the fish completion parses and lists every long option" {
-	command -v fish || skip "no fish"
-	for tool in $tools; do
-		echo "$tool"
-		"$tool" --completion fish >"$BATS_TEST_TMPDIR/$tool.fish"
-		run fish --no-config -n "$BATS_TEST_TMPDIR/$tool.fish"
-		assert_success
-		assert_output ""
-		run fish --no-config -c "source $BATS_TEST_TMPDIR/$tool.fish; complete -C '$tool --'"
-		assert_success
-		assert_equal "$(cut -f1 <<<"$output" | sort)" "$(long_names "$tool" | sort)"
 	done
 }

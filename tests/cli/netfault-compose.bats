@@ -1,50 +1,7 @@
 #!/usr/bin/env bats
-# Nodes that are joined by what there is: sockets, ssh, a broker, multicast, FIFOs; and nodes written for Maelstrom.
+# Nodes that are joined by what there is: sockets, multicast, FIFOs; and nodes written for Maelstrom.
 
-load netfault
-
-setup() {
-	network_setup
-	patience=${PATIENCE:-60}
-	groups=()
-}
-
-teardown() {
-	local pid
-	for pid in "${groups[@]}"; do
-		kill -KILL -- "-$pid" 2>/dev/null
-		wait "$pid" 2>/dev/null
-	done
-	network_teardown
-}
-
-# back COMMAND...: a process of the test in the background.
-back() {
-	"$@" 3>&- 5>&- 7>&- 8<&- &
-	pids+=($!)
-}
-
-# group SCRIPT: the same for a pipeline, which is ended as a whole.
-group() {
-	setsid sh -c "$1" 3>&- 5>&- 7>&- 8<&- 9<&- &
-	groups+=($!)
-}
-
-# Until the command serves there, `port` is one that was free; those that the kernel gives away are not tried.
-on_free_port() {
-	local tries
-	for tries in {1..20}; do
-		port=$((10000 + RANDOM % 20000))
-		! (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || continue
-		"$@" && return
-	done
-	return 1
-}
-
-# serves_or_ends PID WORDS FILE: it has written them there, or there is no such process any more.
-serves_or_ends() {
-	grep -qs -- "$2" "$3" || gone "$1"
-}
+load compose.bash
 
 # ---- nodes elsewhere ----
 
@@ -65,101 +22,7 @@ serves_or_ends() {
 	end
 }
 
-# An sshd of ours, which knows us by a key of ours; `remote` is the command that leads there.
-serve_ssh() {
-	rm -f sshd-err
-	/usr/sbin/sshd -D -e -f sshd_config -p "$port" 2>sshd-err 3>&- 5>&- 7>&- 8<&- &
-	sshd=$!
-	pids+=("$sshd")
-	eventually serves_or_ends "$sshd" 'Server listening on' sshd-err && kill -0 "$sshd" 2>/dev/null
-}
-
-@test "nodes over ssh" {
-	ssh-keygen -q -t ed25519 -N '' -f host_key
-	ssh-keygen -q -t ed25519 -N '' -f key
-	cat >sshd_config <<-END
-		ListenAddress 127.0.0.1
-		HostKey $PWD/host_key
-		AuthorizedKeysFile $PWD/key.pub
-		PidFile none
-		StrictModes no
-		PasswordAuthentication no
-		UsePAM no
-	END
-	[ "$(id -u)" != 0 ] || mkdir -p /run/sshd
-	on_free_port serve_ssh || fail "$(cat sshd-err)"
-	cat >ssh_config <<-END
-		Host there
-		HostName 127.0.0.1
-		Port $port
-		User $(id -un)
-		IdentityFile $PWD/key
-		IdentitiesOnly yes
-		UserKnownHostsFile $PWD/known_hosts
-		StrictHostKeyChecking accept-new
-		LogLevel ERROR
-	END
-	there="ssh -F ssh_config there"
-	$there true || fail "$(cat sshd-err)"
-	start -n 1 -n n2="$there $bin/raft-node --data $PWD/n2.raft" -n n3="$there $bin/raft-node --data $PWD/n3.raft" \
-		--listen unix:here -- raft-node
-	eventually test -S here
-	kv -t 60s -s unix:here put x 1
-	for id in n1 n2 n3; do
-		assert_equal "$(kv -t 60s -s unix:here --to $id get x)" 1
-	done
-	tell "$(message c1 net crash '"msg_id":1,"node":"n1"')"
-	hear
-	kv -t 60s -s unix:here --to n2 put x 2
-	kill -TERM "$pid"
-	end
-	none_left() { ! pgrep -f -- "--data $PWD/n[23].raft" >/dev/null; }
-	eventually none_left
-}
-
 # ---- a bus: every node hears everything, and ignores what is not for it ----
-
-# The bus's nodes and its clients: `on_bus COMMAND` is a script that joins one.  `kv` says there what it has found out on stderr.
-start_on_bus() {
-	local id
-	for id in n1 n2 n3; do
-		group "$(on_bus "raft-node --id $id --nodes n1,n2,n3")"
-	done
-}
-
-ask_on_bus() {
-	timeout 150 sh -c "$(on_bus "kv -t 60s -s - -o answer $*; echo \$? >rc")" 3>&- 2>/dev/null || true
-	status=$(cat rc)
-	output=$(cat answer)
-	rm rc answer
-}
-
-check_bus() {
-	ask_on_bus --to n2 put x 1
-	assert_equal "$status" 0
-	ask_on_bus --to n3 get x
-	assert_equal "$status $output" "0 1"
-	ask_on_bus get y
-	assert_equal "$status $output" "1 "
-}
-
-serve_mqtt() {
-	printf 'listener %d 127.0.0.1\nallow_anonymous true\n' "$port" >mosquitto.conf
-	rm -f mosquitto-err
-	mosquitto -c mosquitto.conf >mosquitto-err 2>&1 3>&- 5>&- 7>&- 8<&- &
-	broker=$!
-	pids+=("$broker")
-	eventually serves_or_ends "$broker" ' running$' mosquitto-err && kill -0 "$broker" 2>/dev/null
-}
-
-@test "nodes on an MQTT broker" {
-	on_free_port serve_mqtt || fail "$(cat mosquitto-err)"
-	on_bus() {
-		echo "mosquitto_sub -h 127.0.0.1 -p $port -t bus | { $1; } | mosquitto_pub -h 127.0.0.1 -p $port -l -t bus"
-	}
-	start_on_bus
-	check_bus
-}
 
 @test "nodes on a multicast address" {
 	port=$((10000 + RANDOM % 20000))

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced: what a crash takes back of files, for any program.
 
-load netfault
+load unsynced.bash
 
 setup_file() {
 	network_build
@@ -57,38 +57,6 @@ setup_file() {
 	${CC:-cc} -O1 -o "$BATS_FILE_TMPDIR/bin/keep" "$BATS_FILE_TMPDIR/keep.c"
 }
 
-setup() {
-	network_setup
-	export PATH="$BATS_FILE_TMPDIR/bin:$PATH"
-	TMPDIR=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
-	export TMPDIR
-	{ at 0 hello; at 100 write '"value":"a"'; at 200 write '"value":"b"'; at 300 write '"value":"c"'; at 700 read; } >lines
-	echo '{"at":"500ms","type":"crash","node":"n1","for":"100ms"}' >plan
-}
-
-teardown() {
-	network_teardown
-	rm -rf "$TMPDIR"
-}
-
-at() {
-	printf '{"src":"w","dest":"n1","at":%s,"body":{"type":"%s"%s}}\n' "$(($1 * 1000000))" "$2" "${3:+,$3}"
-}
-
-# crash SEED COMMAND: what its last answer says that it has kept.
-crash() {
-	netfault --virtual --scratch --lose-unsynced --seed "$1" --until 2s --plan "$PWD/plan" -n "n1=$2" <lines 2>err |
-		tail -n 1 | grep -o '"kept": *[^}]*'
-}
-
-# crashes COMMAND: the answers after the crashes of some seeds (5), each once.
-crashes() {
-	local seed
-	for ((seed = 1; seed <= ${seeds:-5}; seed++)); do
-		crash "$seed" "$1" || fail "seed $seed: no answer: $(cat err)"
-	done | sort -u >kept
-}
-
 @test "a program that flushes what it writes loses nothing, whatever the seed" {
 	crashes "exec keep flushes"
 	assert_equal "$(cat kept)" '"kept":"a,b,c,"'
@@ -115,70 +83,6 @@ crashes() {
 	crashes "exec $PWD/still flushes"
 	assert_equal "$(cat kept)" '"kept":"a,b,c,"'
 	crashes "exec $PWD/still forgets"
-	[ "$(wc -l <kept)" -ge 2 ]
-}
-
-@test "nor one in Go, whose calls are its own" {
-	command -v go >/dev/null || skip "there is no Go"
-	cat >keep.go <<-'GO'
-		package main
-
-		import (
-			"bufio"
-			"fmt"
-			"os"
-			"strings"
-		)
-
-		func main() {
-			in := bufio.NewScanner(os.Stdin)
-			for in.Scan() {
-				if _, value, found := strings.Cut(in.Text(), `"value":"`); found {
-					f, _ := os.OpenFile("kept", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-					f.WriteString(value[:1] + ",")
-					if len(os.Args) > 1 {
-						f.Sync()
-						here, _ := os.Open(".")
-						here.Sync()
-					}
-					f.Close()
-				}
-				kept, _ := os.ReadFile("kept")
-				fmt.Printf(`{"src":"n1","dest":"w","body":{"kept":"%s"}}`+"\n", strings.ReplaceAll(string(kept), "\x00", "-"))
-			}
-		}
-	GO
-	GO111MODULE=off GOFLAGS='' go build -o keep-go keep.go
-	crashes "exec $PWD/keep-go flushes"
-	assert_equal "$(cat kept)" '"kept":"a,b,c,"'
-	crashes "exec $PWD/keep-go"
-	[ "$(wc -l <kept)" -ge 2 ]
-}
-
-@test "nor one in node.js, whose files are written by threads of a pool" {
-	# `node` is another one here.
-	local javascript
-	javascript=$(type -aP node | grep -v "^$BATS_FILE_TMPDIR" | head -n 1)
-	[ -n "$javascript" ] || skip "there is no node.js"
-	cat >keep.js <<-'JS'
-		const fs = require("fs").promises
-		const lines = require("readline").createInterface({ input: process.stdin })
-		async function flush(path) { const f = await fs.open(path); await f.sync(); await f.close() }
-		async function take(line) {
-		  const value = JSON.parse(line).body.value
-		  if (value) {
-		    await fs.appendFile("kept", value + ",")
-		    if (process.argv[2]) { await flush("kept"); await flush(".") }
-		  }
-		  const kept = await fs.readFile("kept", "latin1").catch(() => "")
-		  console.log(JSON.stringify({ src: "n1", dest: "w", body: { kept } }))
-		}
-		let last = Promise.resolve()
-		lines.on("line", line => { last = last.then(() => take(line)) })
-	JS
-	seeds=2 crashes "exec $javascript $PWD/keep.js flushes"
-	assert_equal "$(cat kept)" '"kept":"a,b,c,"'
-	seeds=3 crashes "exec $javascript $PWD/keep.js"
 	[ "$(wc -l <kept)" -ge 2 ]
 }
 

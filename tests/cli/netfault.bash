@@ -9,7 +9,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
+load ../cli/eventually.bash
 
 # For setup_file(): the test node, built by make or here.
 network_build() {

@@ -7,7 +7,7 @@ bats_load_library bats-assert
 
 # shellcheck disable=SC2016 # what the programs do is theirs to expand
 setup() {
-	packages=$(cd "$BATS_TEST_DIRNAME/.." && pwd)/packages
+	packages=$(cd "$BATS_TEST_DIRNAME/../tools" && pwd)/packages
 	cd "$BATS_TEST_TMPDIR" || return
 	export DPKG_ROOT=$PWD PATH=$PWD/bin:$PATH
 	mkdir -p bin etc/rc2.d

@@ -142,11 +142,3 @@ waits() {
 		assert_output "simtime: '$PWD/old' calls the kernel as 32-bit programs do, which virtual time does not have: build it for 64 bits"
 	done
 }
-
-@test "all of it compiles for arm64 without a warning" {
-	command -v clang >/dev/null && [ -d /usr/aarch64-linux-gnu/include ] || skip "no clang, or no headers of arm64"
-	cd "$top"
-	run -0 clang --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -fsyntax-only -std=c11 -D_GNU_SOURCE -I. \
-		-DFAULTLINE_VERSION='"0"' -Wall -Wextra -Wshadow -Wmissing-prototypes -Werror cmd/simtime.c lib/simtime/*.c lib/format/unsynced/*.c
-	assert_output ''
-}

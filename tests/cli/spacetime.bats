@@ -65,7 +65,7 @@ valid() {
 	x3=$(grep -o "class='name'[^>]*>n3" a.svg | sed 's/.*translate(\([0-9]*\).*/\1/' | head -1)
 	x1=$(grep -o "class='name'[^>]*>n1" a.svg | sed 's/.*translate(\([0-9]*\).*/\1/' | head -1)
 	[ "$x3" -lt "$x1" ]
-	! grep -q "class='name'[^>]*>\(n2\|c1\)<" a.svg
+	refute grep -q "class='name'[^>]*>\(n2\|c1\)<" a.svg
 	run grep -c '<title>n2' a.svg
 	assert_output 0
 	run --separate-stderr spacetime --nodes n1,n7 "$trace"
@@ -110,7 +110,7 @@ Try 'spacetime --help'."
 	spacetime --from 400ms --to 460ms "$trace" >a.svg
 	grep -q '>partition n1 | n2,n3</text>' a.svg
 	grep -q '>term 1</text>' a.svg
-	! grep -q '>term 3</text>' a.svg
+	refute grep -q '>term 3</text>' a.svg
 	grep -q '400 to 460 ms' a.svg
 	run --separate-stderr spacetime --from 2s --to 1s "$trace"
 	assert_failure 2

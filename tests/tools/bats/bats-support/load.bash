@@ -1,14 +1,41 @@
-# bats-support as it is installed, and a bats that notes in less time where it is.  It does so before each command of a test, and
-# half of what a suite computes would be that.  What is noted here is the line of the suite itself, not those of functions elsewhere.
+# Loads the installed bats-support, and makes each test cheaper. tests/tools/check puts this directory first in BATS_LIB_PATH.
+# shellcheck disable=SC1090,SC2034,SC2317 # bats calls these functions and reads these variables
 
-BATS_LIB_PATH=${BATS_LIB_PATH#*:} bats_load_library bats-support
-
-# As in bats' own tracing.bash, with one frame of the stack.
-# shellcheck disable=SC2034 # bats reads them
-bats_debug_trap() {
-	[[ $1 == "$BATS_TEST_SOURCE" ]] || return 0
-	BATS_DEBUG_LASTLAST_STACK_TRACE=("${BATS_DEBUG_LAST_STACK_TRACE[@]}")
-	BATS_DEBUG_LAST_LINENO=("${BASH_LINENO[@]}")
-	BATS_DEBUG_LAST_SOURCE=("${BASH_SOURCE[@]}")
-	BATS_DEBUG_LAST_STACK_TRACE=("${BASH_LINENO[0]} ${FUNCNAME[1]} ${BASH_SOURCE[1]}")
+# load_installed LIBRARY: reads the library's sources directly. Its own loader starts a process for each source.
+load_installed() {
+	local loader file
+	BATS_LIB_PATH=${BATS_LIB_PATH#*:} find_in_bats_lib_path loader "$1" || return
+	for file in "${loader%/*}"/src/*.bash; do
+		source "$file"
+	done
 }
+
+load_installed bats-support || return
+
+# bats 1.8 records the call stack before every command, which doubles the cost of a suite. These replacements record it only when
+# a command fails.
+if [[ $BATS_VERSION == 1.8.* && $0 == */bats-exec-test ]]; then
+	bats_setup_tracing() {
+		BATS_DEBUG_LAST_STACK_TRACE=() BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1 BATS_ERROR_SUFFIX=
+		exec 4<&1
+		trap bats_error_trap ERR
+	}
+
+	bats_error_trap() {
+		bats_check_status_from_trap
+		((${#BATS_DEBUG_LAST_STACK_TRACE[@]})) || record_stack
+	}
+
+	# Records the frames of the suite and its helpers, in the format of bats_capture_stack_trace.
+	record_stack() {
+		local i
+		for ((i = 2; i < ${#FUNCNAME[@]}; i++)); do
+			[[ ${BASH_SOURCE[i]} == "$BATS_ROOT"/lib*/bats-core/* ]] ||
+				BATS_DEBUG_LAST_STACK_TRACE+=("${BASH_LINENO[i - 1]} ${FUNCNAME[i]} ${BASH_SOURCE[i]}")
+		done
+	}
+
+	get_mills_since_epoch() {
+		echo $((${EPOCHREALTIME/[.,]/} / 1000))
+	}
+fi

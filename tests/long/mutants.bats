@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/mutants: every bug there can still be planted, the quick ones are found, and what is found is shrunk to what matters.
+# tests/mutants: the quick ones are found, and what is found is shrunk to what matters.
 # `make mutants` plants and finds them all.
 
 bats_require_minimum_version 1.5.0
@@ -10,33 +10,6 @@ setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	cd "$top" || return
 	export BUILD=${BUILD:-build}
-}
-
-@test "every mutant applies, says what it breaks and who finds it" {
-	run tests/mutants/run -n
-	assert_success
-	assert_output --regexp '^[0-9]+ mutants, all of which apply$'
-	[ "${output%% *}" -ge 24 ]
-}
-
-@test "a mutant that does not apply, or does not say what it is, is a failure" {
-	mkdir -p "$BATS_TEST_TMPDIR/tests" "$BATS_TEST_TMPDIR/lib/core/raft"
-	cp -r tests/mutants "$BATS_TEST_TMPDIR/tests/"
-	cd "$BATS_TEST_TMPDIR"
-	cp "$top/lib/core/raft/recv_vote.c" lib/core/raft/
-	run tests/mutants/run -n raft-vote-twice
-	assert_success
-	sed -i 's/^	return reply;$/	return reply; /; s/raft_log_is_current/raft_log_is_new/' lib/core/raft/recv_vote.c
-	run tests/mutants/run -n raft-vote-twice
-	assert_failure 1
-	assert_output "not ok - raft-vote-twice: the patch does not apply"
-	sed -i '/^Found by/d' tests/mutants/raft-vote-twice.patch
-	run tests/mutants/run -n raft-vote-twice
-	assert_failure 1
-	assert_output "not ok - raft-vote-twice: does not say what finds it"
-	run tests/mutants/run -n no-such-bug
-	assert_failure 2
-	assert_line "mutants: 'no-such-bug': no such mutant"
 }
 
 @test "planted in Raft, Paxos and the machine, a bug is found and told with its seed; without it that seed passes" {

@@ -22,12 +22,18 @@ setup() {
 	PATH=$PWD/bin:$PATH
 	echo bad >lib/old.c
 	seq 20 | sed 's/$/ bad/' >lib/moved.c
+	cp "$top/tests/tools/negations" tests/tools/
+	echo true >tests/old.bats
 	git init -q .
-	git add .
-	git -c user.name=x -c user.email=x@localhost commit -q -m old
+	commit
 	sed "s/^since=.*/since=$(git rev-parse HEAD)/" "$top/tests/tools/lint" >tests/tools/lint
 	chmod +x tests/tools/lint
 	echo /tests/tools/lint >.git/info/exclude
+}
+
+commit() {
+	git add .
+	git -c user.name=x -c user.email=x@localhost commit -q -m change
 }
 
 @test "new files are taken, committed or not, each by its kind; the files from before are not" {
@@ -76,6 +82,28 @@ setup() {
 	refute_line --partial moved.c
 	assert_line 'not ok - lib/part/split.c'
 	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+}
+
+@test "a file keeps its age when one commit rewrites it and another moves it" {
+	seq 100 130 | sed 's/$/ bad/' >lib/moved.c
+	echo 'new and bad' >lib/new.c
+	echo 'bad and deleted' >lib/deleted.c
+	commit
+	mkdir lib/part
+	git mv lib/moved.c lib/new.c lib/part/
+	git rm -q lib/deleted.c
+	commit
+	run -1 tests/tools/lint
+	assert_line 'not ok - lib/part/new.c'
+	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+}
+
+@test "a negation without effect is refused in old and new bats files" {
+	printf '%s\n' '! true' true | tee tests/old.bats >tests/new.bats
+	run -1 tests/tools/lint
+	assert_line --regexp '^tests/old.bats:1:1: '
+	assert_line --regexp '^tests/new.bats:1:1: '
+	assert_equal "${lines[-1]}" '0 passed, 2 failed'
 }
 
 @test "no new files at all are a failure, and so is a history that does not reach back" {

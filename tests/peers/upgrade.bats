@@ -4,7 +4,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
+load ../cli/eventually.bash
 
 # build COMMIT PROGRAMS FOLDERS: the programs of an older release are made once, of what git has of them: without sanitizers or
 # optimization, and for every BUILD.

@@ -33,7 +33,7 @@ shows() {
 	simtime --seed 1 -- "$@" >again 2>>err
 	simtime --seed 2 -- "$@" >two 2>>err
 	diff one again
-	! cmp -s one two
+	run ! cmp -s one two
 	assert_equal "$(cat err)" ""
 	[ "$(wc -l <one)" -ge "$least" ] || fail "$(cat one)"
 }

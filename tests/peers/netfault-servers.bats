@@ -2,7 +2,7 @@
 # netfault --tcp before servers that others wrote: redis, postgresql and nginx, each with the faults that matter.
 # shellcheck disable=SC2154,SC2119,SC2120 # netfault.bash sets them; curl's options may be none
 
-load netfault.bash
+load ../cli/netfault.bash
 
 # The servers run once, with no rights, at Unix sockets in a folder of theirs; one netfault is before all of them.
 setup_file() {

@@ -1,0 +1,43 @@
+#!/usr/bin/env bats
+# The example `filestore` with a host that is reached through OpenSSH.
+
+load ../cli/filestore.bash
+
+# ssh to any host leads to this one, without a port.
+by_ssh() {
+	mkdir ssh
+	ssh-keygen -q -t ed25519 -N '' -f ssh/key
+	printf '%s\n' "HostKey $PWD/ssh/key" "AuthorizedKeysFile $PWD/ssh/key.pub" 'StrictModes no' 'UsePAM no' >ssh/sshd
+	# As root it wants a directory that only its service makes.
+	cat >ssh/server <<-.
+		#!/bin/sh
+		set -- /usr/sbin/sshd -i -f $PWD/ssh/sshd
+		[ -d /run/sshd ] || [ "\$(id -u)" != 0 ] ||
+			exec unshare --mount sh -c 'mount -t tmpfs tmpfs /run && mkdir /run/sshd && exec "\$@"' sh "\$@"
+		exec "\$@"
+	.
+	cat >ssh/ssh <<-.
+		#!/bin/sh
+		exec $(command -v ssh) -F none -i $PWD/ssh/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
+			-o ProxyCommand=$PWD/ssh/server "\$@"
+	.
+	chmod +x ssh/ssh ssh/server
+	PATH=$PWD/ssh:$PATH
+}
+
+@test "a host that ssh reaches: chunks move to it alone, and back" {
+	local before
+	before=$(copies)
+	by_ssh
+	mkdir far
+	filestore add "far:$PWD/far" south
+	run -1 filestore scrub
+	refute_line --regexp ' (east|west|north)'
+	filestore repair
+	filestore gc
+	assert_equal "$(($(copies) + $(find far -type f | wc -l)))" "$before"
+	filestore get big | cmp - big
+	filestore remove "far:$PWD/far"
+	filestore repair
+	whole
+}

@@ -1,0 +1,13 @@
+#!/usr/bin/env bats
+# simtime compiles for the other architecture that it supports.
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+@test "all of it compiles for arm64 without a warning" {
+	cd "$BATS_TEST_DIRNAME/../.."
+	run -0 clang --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -fsyntax-only -std=c11 -D_GNU_SOURCE -I. \
+		-DFAULTLINE_VERSION='"0"' -Wall -Wextra -Wshadow -Wmissing-prototypes -Werror cmd/simtime.c lib/simtime/*.c lib/format/unsynced/*.c
+	assert_output ''
+}
