@@ -2,6 +2,7 @@
 #ifndef TESTS_UNIT_SERIAL_DRAW_H
 #define TESTS_UNIT_SERIAL_DRAW_H
 
+#include "lib/core/kit/splitmix.h"
 #include "tests/unit/serial_model.h"
 
 struct dice {
@@ -10,11 +11,7 @@ struct dice {
 
 static inline uint32_t roll(struct dice *d, uint32_t sides)
 {
-	uint64_t z = d->state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (uint32_t)((z ^ z >> 31) >> 32) % sides;
+	return (uint32_t)(splitmix_next(&d->state) >> 32) % sides;
 }
 
 /* What a history is made of. */

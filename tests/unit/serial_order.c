@@ -26,7 +26,7 @@ static uint32_t roll(uint64_t *dice, uint32_t sides)
 static void rig_make(struct rig *r, uint64_t *dice, uint32_t own)
 {
 	memset(r, 0, sizeof(*r));
-	r->s.memory = &r->s.own;
+	r->s.search.parent = r->s.scratch.parent = &r->s.memory;
 	r->s.graph.nodes = NODES;
 	for (; r->edges < own; r->edges++) {
 		uint32_t from = roll(dice, NODES - 1), to = from + 1 + roll(dice, NODES - 1 - from);
@@ -41,7 +41,7 @@ static void rig_make(struct rig *r, uint64_t *dice, uint32_t own)
 static void rig_release(struct rig *r)
 {
 	serial_clear(&r->s);
-	assert_int_equal(r->s.own.used, 0);
+	assert_int_equal(r->s.memory.used, 0);
 }
 
 /* By all edges, the slow way. */

@@ -55,13 +55,8 @@ static void link_writes(struct serial *s, struct key *k)
 
 static uint32_t block_new(struct serial *s, uint32_t key, uint32_t first)
 {
-	if (s->block_count == s->block_room) {
-		void *p = memory_grow(s->memory, s->blocks, &s->block_room, sizeof(*s->blocks));
-
-		if (!p)
-			return NONE;
-		s->blocks = p;
-	}
+	if (!MEMORY_RESERVE(&s->search, s->blocks, s->block_room, s->block_count + 1))
+		return NONE;
 	s->blocks[s->block_count] = (struct block){
 		.key = key, .first = first, .last = NONE, .end = first == NONE ? 0 : UINT64_MAX,
 		.end_txn = NONE, .start_txn = NONE,
@@ -155,37 +150,12 @@ static bool key_edges(struct serial *s, const struct key *k)
 
 /* --- Real time --- */
 
-static bool sort_blocks(struct serial *s, struct key *k)
-{
-	uint32_t n = k->block_count;
-	struct sorted *by = memory_get(s->memory, n, sizeof(*by)), *other = memory_get(s->memory, n, sizeof(*other));
-
-	if (by && other) {
-		for (uint32_t i = 0; i < n; i++)
-			by[i] = (struct sorted){ s->blocks[s->by_start[k->blocks + i]].start, s->by_start[k->blocks + i] };
-		sort(by, other, n);
-		for (uint32_t i = 0; i < n; i++)
-			s->by_start[k->blocks + i] = by[i].id;
-	}
-	memory_drop(s->memory, other, n, sizeof(*other));
-	memory_drop(s->memory, by, n, sizeof(*by));
-	return by && other;
-}
-
 /* The first of the key's blocks, by their start, that starts after that time. */
 static uint32_t blocks_after(const struct serial *s, const struct key *k, uint64_t time)
 {
-	uint32_t low = 0, high = k->block_count;
-
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (s->blocks[s->by_start[k->blocks + middle]].start <= time)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	if (time == SERIAL_NEVER)
+		return k->block_count;
+	return count_below(&s->blocks->start, sizeof(*s->blocks), s->by_start + k->blocks, k->block_count, time + 1);
 }
 
 static bool chain_from(struct serial *s, const struct key *k, uint32_t id, uint32_t chain)
@@ -240,7 +210,7 @@ static bool time_edges(struct serial *s, const struct key *k)
 
 	if (!k->block_count)
 		return true;
-	if (s->whole && s->txns <= PART_SMALL)
+	if (part_is_small(s))
 		return pair_edges(s, k);
 	for (uint32_t i = 0; i < k->block_count; i++) {
 		uint32_t first = s->blocks[s->by_start[k->blocks + i]].first, node = node_add(s);
@@ -261,15 +231,15 @@ bool blocks_edges(struct serial *s, uint32_t key)
 {
 	struct key *k = &s->keys[key];
 	uint32_t *begins;
-	bool done;
 
 	/* Where nothing is written, all that is open is whether one happened that found the key missing. */
 	if (!k->is_register && !k->open)
 		return true;
-	begins = memory_get(s->memory, k->writes, sizeof(*begins));
-	if (begins)
-		link_writes(s, k);
-	done = begins && make_blocks(s, key, begins);
-	memory_drop(s->memory, begins, k->writes, sizeof(*begins));
-	return done && key_edges(s, k) && sort_blocks(s, k) && time_edges(s, k);
+	if (!MEMORY_NEW(&s->scratch, begins, k->writes))
+		return false;
+	link_writes(s, k);
+	if (!make_blocks(s, key, begins) || !key_edges(s, k))
+		return false;
+	sort_by_key(&s->blocks->start, sizeof(*s->blocks), s->by_start + k->blocks, begins, k->block_count);
+	return time_edges(s, k);
 }

@@ -16,35 +16,11 @@
  */
 #include "lib/core/serial/inside.h"
 
-struct clause {
-	uint32_t *literal, count, room;
-};
-
-static bool clause_put(struct serial *s, struct clause *c, uint32_t literal)
-{
-	if (c->count == c->room) {
-		void *p = memory_grow(s->memory, c->literal, &c->room, sizeof(*c->literal));
-
-		if (!p)
-			return false;
-		c->literal = p;
-	}
-	c->literal[c->count++] = literal;
-	return true;
-}
-
 static uint32_t choice_add(struct serial *s, enum choice_kind kind, uint32_t a, uint32_t b)
 {
 	struct solver *v = &s->solver;
 
-	if (v->choice_count == v->choice_room) {
-		void *p = memory_grow(s->memory, v->choice, &v->choice_room, sizeof(*v->choice));
-
-		if (!p)
-			return NONE;
-		v->choice = p;
-	}
-	if (v->choice_count == v->room && !variables_widen(s))
+	if (v->choice_count + 2 == v->room && !variables_widen(s))
 		return NONE;
 	v->choice[v->choice_count] = (struct choice){ a, b, NONE, kind };
 	return v->choice_count++;
@@ -52,27 +28,30 @@ static uint32_t choice_add(struct serial *s, enum choice_kind kind, uint32_t a, 
 
 static bool add(struct serial *s, const uint32_t *literal, uint32_t count)
 {
-	return clause_wait(&s->solver, s->memory, literal, count);
+	return clause_wait(&s->solver, &s->search, literal, count);
 }
 
 /* --- Orders --- */
 
 enum { ALWAYS = 0xffffffff, NEVER = 0xfffffffe };       /* for a literal */
 
-static uint64_t pair_key(uint32_t a, uint32_t b)
+/* Returns the variable that orders two blocks, which is made if there is none; NONE if memory runs out. */
+static uint32_t order_variable(struct serial *s, uint32_t a, uint32_t b)
 {
-	return a < b ? (uint64_t)a << 32 | b : (uint64_t)b << 32 | a;
+	struct solver *v = &s->solver;
+	uint64_t hash = splitmix_mix(a < b ? (uint64_t)a << 32 | b : (uint64_t)b << 32 | a);
+	uint32_t x;
+
+	for (struct index_probe p = index_probe(&v->pair, hash); index_next(&p, &x); )
+		if ((v->choice[x].a == a && v->choice[x].b == b) || (v->choice[x].a == b && v->choice[x].b == a))
+			return x;
+	x = choice_add(s, CHOICE_ORDER, a, b);
+	return x != NONE && index_add(&v->pair, &s->search, hash, x) ? x : NONE;
 }
 
 bool choices_order(struct serial *s, uint32_t a, uint32_t b)
 {
-	uint32_t *variable = lookup_add(&s->solver.pair, s->memory, pair_key(a, b));
-
-	if (!variable)
-		return false;
-	if (*variable == NONE)
-		*variable = choice_add(s, CHOICE_ORDER, a, b);
-	return *variable != NONE;
+	return order_variable(s, a, b) != NONE;
 }
 
 /* That block a is before b. */
@@ -87,9 +66,9 @@ static bool before(struct serial *s, uint32_t a, uint32_t b, uint32_t *literal)
 	*literal = ALWAYS;
 	if (block_before(&s->blocks[a], &s->blocks[b]))
 		return true;
-	if (!choices_order(s, a, b))
+	variable = order_variable(s, a, b);
+	if (variable == NONE)
 		return false;
-	variable = lookup_find(&s->solver.pair, pair_key(a, b));
 	*literal = LITERAL(variable, s->solver.choice[variable].a != a);
 	return true;
 }
@@ -241,25 +220,23 @@ static bool read_choices(struct serial *s, uint32_t read)
 {
 	struct read *r = &s->reads[read];
 	struct solver *v = &s->solver;
-	struct clause c = { 0 };
-	uint32_t before = r->more;
-	bool done = take_up_next(s, read);
+	uint32_t before = r->more, count = 0;
 
-	if (done && r->shown < r->candidates) {
+	if (!take_up_next(s, read) || !MEMORY_RESERVE(&s->search, v->clause, v->clause_room, r->shown + 2))
+		return false;
+	if (r->shown < r->candidates) {
 		r->more = choice_add(s, CHOICE_MORE, read, NONE);
-		done = r->more != NONE && clause_put(s, &c, LITERAL(r->more, false));
+		if (r->more == NONE)
+			return false;
+		v->clause[count++] = LITERAL(r->more, false);
 	}
-	for (uint32_t i = r->first_choice; done && i != NONE; i = v->choice[i].next)
-		done = clause_put(s, &c, LITERAL(i, false));
-	if (done && v->absent[r->txn] != NONE)
-		done = clause_put(s, &c, LITERAL(v->absent[r->txn], false));
-	if (!c.count)
+	for (uint32_t i = r->first_choice; i != NONE; i = v->choice[i].next)
+		v->clause[count++] = LITERAL(i, false);
+	if (v->absent[r->txn] != NONE)
+		v->clause[count++] = LITERAL(v->absent[r->txn], false);
+	if (!count)
 		v->empty_txn = r->txn;
-	done = done && add(s, c.literal, c.count);
-	if (done && before != NONE)
-		done = add(s, &(uint32_t){ LITERAL(before, false) }, 1);
-	memory_drop(s->memory, c.literal, c.room, sizeof(*c.literal));
-	return done;
+	return add(s, v->clause, count) && (before == NONE || add(s, &(uint32_t){ LITERAL(before, false) }, 1));
 }
 
 /* The variable for its absence: one whose reads do not matter need not be absent. */

@@ -34,13 +34,8 @@ static void watch(struct solver *v, uint32_t clause, int which)
 /* What is to be a clause of its own waits until it is known how it stands (clauses_enter). */
 bool clause_wait(struct solver *v, struct memory *m, const uint32_t *literal, uint32_t count)
 {
-	while (v->waiting_room - v->waitings < count + 1) {
-		void *p = memory_grow(m, v->waiting, &v->waiting_room, sizeof(*v->waiting));
-
-		if (!p)
-			return false;
-		v->waiting = p;
-	}
+	if (!MEMORY_RESERVE(m, v->waiting, v->waiting_room, (size_t)v->waitings + count + 1))
+		return false;
 	for (uint32_t i = 0; i < count; i++)
 		v->waiting[v->waitings + i] = literal[i];
 	v->waitings += count + 1;
@@ -54,13 +49,8 @@ bool clause_add(struct solver *v, struct memory *m, const uint32_t *literal, uin
 	*offset = NONE;
 	if (count < 2)
 		return clause_wait(v, m, literal, count);
-	while (v->word_room - v->words < count + HEAD_WORDS) {
-		void *p = memory_grow(m, v->word, &v->word_room, sizeof(*v->word));
-
-		if (!p)
-			return false;
-		v->word = p;
-	}
+	if (!MEMORY_RESERVE(m, v->word, v->word_room, (size_t)v->words + count + HEAD_WORDS))
+		return false;
 	*offset = v->words;
 	v->words += count + HEAD_WORDS;
 	v->word[*offset] = count;
@@ -245,7 +235,7 @@ bool clauses_enter(struct serial *s, bool *fits)
 				assign_for_good(v, literal[0]);
 			if (may == 1 && count > 1)
 				swap(literal, 1, latest(v, literal, count, 0));
-			if (count > 1 && !clause_add(v, s->memory, literal, count, &clause))
+			if (count > 1 && !clause_add(v, &s->search, literal, count, &clause))
 				return false;
 			if (may == 1 && count > 1 && !v->is[literal[0] / 2])
 				literal_assign(v, literal[0], clause, v->level_of[literal[1] / 2]);
@@ -339,7 +329,7 @@ bool clauses_learn(struct serial *s, bool *open)
 		v->seen[v->conflict[i] / 2] = false;
 	second = clause_turn(v);
 	take_back(v, level - second > LEVELS_BACK ? level - 1 : second);
-	if (!clause_add(v, s->memory, v->conflict, v->conflicting, &clause))
+	if (!clause_add(v, &s->search, v->conflict, v->conflicting, &clause))
 		return false;
 	if (clause != NONE)
 		literal_assign(v, v->conflict[0], clause, second);

@@ -14,7 +14,7 @@ bool committed_failures(struct serial *s)
 {
 	for (uint32_t i = 0; i < s->failures; i++) {
 		const struct serial_micro *m = &s->failed[i];
-		uint32_t key = lookup_find(&s->key_index, m->key);
+		uint32_t key = numbering_find(&s->key_index, m->key);
 		struct value *v;
 
 		if (key == NONE)
@@ -29,7 +29,7 @@ bool committed_failures(struct serial *s)
 
 static bool is_written(const struct serial *s, uint32_t key, uint32_t number)
 {
-	uint32_t of_whole = s->whole ? lookup_find(&s->whole->key_index, s->keys[key].number) : NONE;
+	uint32_t of_whole = key_in_whole(s, key);
 
 	return value_find(s, key, number) != NONE || (of_whole != NONE && value_find(s->whole, of_whole, number) != NONE);
 }
@@ -167,30 +167,19 @@ static void find_waiting(struct serial *s, const struct commits *c)
 
 bool committed_order(struct serial *s)
 {
-	uint32_t nodes = s->graph.nodes;
-	struct commits c = {
-		.needs = memory_get(s->memory, nodes, 4), .queue = memory_get(s->memory, nodes, 4),
-		.next = memory_get(s->memory, s->read_count, 4),
-		.of_value = memory_get(s->memory, s->value_count, 4), .of_others = memory_get(s->memory, s->key_count, 4),
-		.other = memory_get(s->memory, s->key_count, 4),
-	};
-	bool done;
+	struct memory *m = &s->scratch;
+	struct commits c = { 0 };
 
-	s->order = memory_get(s->memory, s->txns, sizeof(*s->order));
-	done = c.needs && c.queue && c.next && c.of_value && c.of_others && c.other && s->order;
-	if (done) {
-		prepare(s, &c);
-		for (uint32_t i = 0; i < c.queued; i++)
-			commit(s, &c, c.queue[i]);
-		find_waiting(s, &c);
-	}
-	memory_drop(s->memory, c.needs, nodes, 4);
-	memory_drop(s->memory, c.queue, nodes, 4);
-	memory_drop(s->memory, c.next, s->read_count, 4);
-	memory_drop(s->memory, c.of_value, s->value_count, 4);
-	memory_drop(s->memory, c.of_others, s->key_count, 4);
-	memory_drop(s->memory, c.other, s->key_count, 4);
-	if (done && s->stage != STAGE_NO)
+	if (!MEMORY_NEW(m, c.needs, s->graph.nodes) || !MEMORY_NEW(m, c.queue, s->graph.nodes) ||
+	    !MEMORY_NEW(m, c.next, s->read_count) || !MEMORY_NEW(m, c.of_value, s->value_count) ||
+	    !MEMORY_NEW(m, c.of_others, s->key_count) || !MEMORY_NEW(m, c.other, s->key_count) ||
+	    !MEMORY_NEW(&s->memory, s->order, s->txns))
+		return false;
+	prepare(s, &c);
+	for (uint32_t i = 0; i < c.queued; i++)
+		commit(s, &c, c.queue[i]);
+	find_waiting(s, &c);
+	if (s->stage != STAGE_NO)
 		serial_clear(s);
-	return done;
+	return true;
 }

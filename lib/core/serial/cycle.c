@@ -267,42 +267,16 @@ static bool hunt_new(struct hunt *h, struct memory *m)
 {
 	size_t n = h->g->nodes;
 
-	h->component = memory_get(m, n, 4);
-	h->low = memory_get(m, n, 4);
-	h->stack = memory_get(m, n, 4);
-	h->call = memory_get(m, n, 4);
-	h->edge = memory_get(m, n, 4);
-	h->seen = memory_get(m, 2 * n, 4);
-	h->from = memory_get(m, 2 * n, 4);
-	h->by = memory_get(m, 2 * n, 4);
-	h->now = memory_get(m, 2 * n, 4);
-	h->later = memory_get(m, 2 * n, 4);
-	h->path = memory_get(m, 2 * n, 4);
-	return h->component && h->low && h->stack && h->call && h->edge && h->seen && h->from && h->by && h->now && h->later &&
-	       h->path;
-}
-
-static void hunt_release(struct hunt *h, struct memory *m)
-{
-	size_t n = h->g->nodes;
-
-	memory_drop(m, h->component, n, 4);
-	memory_drop(m, h->low, n, 4);
-	memory_drop(m, h->stack, n, 4);
-	memory_drop(m, h->call, n, 4);
-	memory_drop(m, h->edge, n, 4);
-	memory_drop(m, h->seen, 2 * n, 4);
-	memory_drop(m, h->from, 2 * n, 4);
-	memory_drop(m, h->by, 2 * n, 4);
-	memory_drop(m, h->now, 2 * n, 4);
-	memory_drop(m, h->later, 2 * n, 4);
-	memory_drop(m, h->path, 2 * n, 4);
+	return MEMORY_NEW(m, h->component, n) && MEMORY_NEW(m, h->low, n) && MEMORY_NEW(m, h->stack, n) &&
+	       MEMORY_NEW(m, h->call, n) && MEMORY_NEW(m, h->edge, n) && MEMORY_NEW(m, h->seen, 2 * n) &&
+	       MEMORY_NEW(m, h->from, 2 * n) && MEMORY_NEW(m, h->by, 2 * n) && MEMORY_NEW(m, h->now, 2 * n) &&
+	       MEMORY_NEW(m, h->later, 2 * n) && MEMORY_NEW(m, h->path, 2 * n);
 }
 
 bool cycle_find(struct serial *s)
 {
 	struct hunt h = { .s = s, .g = &s->graph };
-	bool done = hunt_new(&h, s->memory);
+	bool done = hunt_new(&h, &s->scratch);
 
 	assert(s->graph.nodes < UINT32_MAX / 2);
 	for (size_t i = 0; done && !s->step_count && i < sizeof(kinds) / sizeof(*kinds); i++) {
@@ -311,6 +285,5 @@ bool cycle_find(struct serial *s)
 		if (components(&h))
 			done = search_kind(&h);
 	}
-	hunt_release(&h, s->memory);
 	return done;
 }

@@ -7,6 +7,7 @@
  * The order takes next, of what can be next, what is due first: a transaction is due when it ended, or when something that
  * depends on it is due.
  */
+#include "lib/core/kit/heap.h"
 #include "lib/core/serial/inside.h"
 
 uint32_t node_add(struct serial *s)
@@ -20,13 +21,8 @@ bool edge_add(struct serial *s, uint32_t from, uint32_t to, enum serial_why why,
 
 	if ((why == SERIAL_RW && s->level >= SERIAL_READ_COMMITTED) || (why == SERIAL_WR && s->level >= SERIAL_READ_UNCOMMITTED))
 		return true;
-	if (e->count == e->room) {
-		void *p = memory_grow(s->memory, e->edge, &e->room, sizeof(*e->edge));
-
-		if (!p)
-			return false;
-		e->edge = p;
-	}
+	if (!MEMORY_RESERVE(&s->search, e->edge, e->room, e->count + (size_t)1))
+		return false;
 	e->edge[e->count++] = (struct edge){ from, to, LABEL(why, write) };
 	return true;
 }
@@ -45,21 +41,21 @@ static bool chain_add(struct serial *s, uint32_t first, uint32_t at)
 	return true;
 }
 
-static bool time_chain(struct serial *s, const struct sorted *call, uint32_t calls, const struct sorted *end, uint32_t ends)
+static bool time_chain(struct serial *s, const uint32_t *call, uint32_t calls, const uint32_t *end, uint32_t ends)
 {
 	uint32_t first = s->graph.nodes, nodes = 0, e = 0;
 	bool open = false;
 
 	for (uint32_t c = 0; c < calls; c++) {
-		for (; e < ends && end[e].by < call[c].by; e++) {
+		for (; e < ends && txn_end(s, end[e]) < txn_called(s, call[c]); e++) {
 			if (!open && !chain_add(s, first, nodes++))
 				return false;
 			open = true;
-			if (!edge_add(s, end[e].id, first + nodes - 1, SERIAL_RT, LABEL_NO_WRITE))
+			if (!edge_add(s, end[e], first + nodes - 1, SERIAL_RT, LABEL_NO_WRITE))
 				return false;
 		}
 		open = false;
-		if (nodes && !edge_add(s, first + nodes - 1, call[c].id, SERIAL_RT, LABEL_NO_WRITE))
+		if (nodes && !edge_add(s, first + nodes - 1, call[c], SERIAL_RT, LABEL_NO_WRITE))
 			return false;
 	}
 	return true;
@@ -67,29 +63,24 @@ static bool time_chain(struct serial *s, const struct sorted *call, uint32_t cal
 
 bool graph_time(struct serial *s)
 {
-	struct sorted *call = memory_get(s->memory, s->txns, sizeof(*call));
-	struct sorted *end = memory_get(s->memory, s->txns, sizeof(*end));
-	struct sorted *other = memory_get(s->memory, s->txns, sizeof(*other));
-	bool done = call && end && other;
+	struct { uint64_t called, ended; } *time;
+	uint32_t *call, *end, *spare, calls = 0, ends = 0;
 
-	if (done) {
-		uint32_t calls = 0, ends = 0;
-
-		for (uint32_t t = 0; t < s->txns; t++) {
-			if (s->life[t] < LIFE_OPTIONAL)
-				continue;
-			call[calls++] = (struct sorted){ txn_called(s, t), t };
-			if (txn_end(s, t) != SERIAL_NEVER)
-				end[ends++] = (struct sorted){ txn_end(s, t), t };
-		}
-		sort(call, other, calls);
-		sort(end, other, ends);
-		done = time_chain(s, call, calls, end, ends);
+	if (!MEMORY_NEW(&s->scratch, time, s->txns) || !MEMORY_NEW(&s->scratch, call, s->txns) ||
+	    !MEMORY_NEW(&s->scratch, end, s->txns) || !MEMORY_NEW(&s->scratch, spare, s->txns))
+		return false;
+	for (uint32_t t = 0; t < s->txns; t++) {
+		if (s->life[t] < LIFE_OPTIONAL)
+			continue;
+		time[t].called = txn_called(s, t);
+		time[t].ended = txn_end(s, t);
+		call[calls++] = t;
+		if (time[t].ended != SERIAL_NEVER)
+			end[ends++] = t;
 	}
-	memory_drop(s->memory, call, s->txns, sizeof(*call));
-	memory_drop(s->memory, end, s->txns, sizeof(*end));
-	memory_drop(s->memory, other, s->txns, sizeof(*other));
-	return done;
+	sort_by_key(&time->called, sizeof(*time), call, spare, calls);
+	sort_by_key(&time->ended, sizeof(*time), end, spare, ends);
+	return time_chain(s, call, calls, end, ends);
 }
 
 /* --- By where they are from --- */
@@ -99,12 +90,9 @@ static bool graph_fill(struct serial *s)
 	struct graph *g = &s->graph;
 
 	g->edges = s->edges.count;
-	g->start = memory_get(s->memory, g->nodes + 2u, sizeof(*g->start));
-	g->to = memory_get(s->memory, g->edges, sizeof(*g->to));
-	g->label = memory_get(s->memory, g->edges, sizeof(*g->label));
-	g->rank = memory_get(s->memory, g->nodes, sizeof(*g->rank));
-	g->at = memory_get(s->memory, g->nodes, sizeof(*g->at));
-	if (!g->start || !g->to || !g->label || !g->rank || !g->at)
+	if (!MEMORY_NEW(&s->search, g->start, g->nodes + 2u) || !MEMORY_NEW(&s->search, g->to, g->edges) ||
+	    !MEMORY_NEW(&s->search, g->label, g->edges) || !MEMORY_NEW(&s->search, g->rank, g->nodes) ||
+	    !MEMORY_NEW(&s->search, g->at, g->nodes))
 		return false;
 	for (uint32_t e = 0; e < g->edges; e++)
 		g->start[s->edges.edge[e].from + 2]++;
@@ -116,34 +104,19 @@ static bool graph_fill(struct serial *s)
 		g->to[i] = s->edges.edge[e].to;
 		g->label[i] = s->edges.edge[e].label;
 	}
-	memory_drop(s->memory, s->edges.edge, s->edges.room, sizeof(*s->edges.edge));
+	memory_free(&s->search, s->edges.edge);
 	s->edges = (struct edges){ 0 };
 	return true;
-}
-
-void graph_release(struct serial *s)
-{
-	struct graph *g = &s->graph;
-
-	memory_drop(s->memory, g->start, g->nodes + 2u, sizeof(*g->start));
-	memory_drop(s->memory, g->to, g->edges, sizeof(*g->to));
-	memory_drop(s->memory, g->label, g->edges, sizeof(*g->label));
-	memory_drop(s->memory, g->rank, g->nodes, sizeof(*g->rank));
-	memory_drop(s->memory, g->at, g->nodes, sizeof(*g->at));
-	*g = (struct graph){ 0 };
 }
 
 bool graph_unmake(struct serial *s)
 {
 	const struct graph *g = &s->graph;
-	uint32_t nodes = g->nodes;
 
 	for (uint32_t v = 0; v < g->nodes; v++)
 		for (uint32_t e = g->start[v]; e < g->start[v + 1]; e++)
 			if (!edge_add(s, v, g->to[e], LABEL_WHY(g->label[e]), LABEL_WRITE(g->label[e])))
 				return false;
-	graph_release(s);
-	s->graph.nodes = nodes;
 	return true;
 }
 
@@ -183,64 +156,41 @@ static void find_due(const struct serial *s, uint64_t *due)
 			if (due[v] > due[g->to[e]])
 				due[v] = due[g->to[e]];
 	}
+	/* Auxiliary nodes are due immediately, so that a version is finished early. */
+	for (uint32_t v = s->txns; v < g->nodes; v++)
+		due[v] = 0;
 }
 
-/* Auxiliary nodes at once, so that versions are done with early. */
-static uint64_t key_of(const struct serial *s, const uint64_t *due, uint32_t v)
+static bool is_due_before(const void *context, const void *a, const void *b)
 {
-	return v < s->txns ? due[v] : 0;
+	const uint64_t *due = context;
+
+	return due[*(const uint32_t *)a] < due[*(const uint32_t *)b];
 }
 
-static void sift_up(const struct serial *s, const uint64_t *due, uint32_t *heap, uint32_t i)
+static const struct heap_order by_due = { .size = sizeof(uint32_t), .before = is_due_before };
+
+static void due_order(const struct graph *g, const uint64_t *due, uint32_t *in, uint32_t *heap)
 {
-	uint32_t v = heap[i];
-
-	for (; i && key_of(s, due, heap[(i - 1) / 2]) > key_of(s, due, v); i = (i - 1) / 2)
-		heap[i] = heap[(i - 1) / 2];
-	heap[i] = v;
-}
-
-static uint32_t take_first(const struct serial *s, const uint64_t *due, uint32_t *heap, uint32_t *count)
-{
-	uint32_t first = heap[0], v = heap[--*count], i = 0;
-
-	for (;;) {
-		uint32_t child = 2 * i + 1;
-
-		if (child >= *count)
-			break;
-		if (child + 1 < *count && key_of(s, due, heap[child + 1]) < key_of(s, due, heap[child]))
-			child++;
-		if (key_of(s, due, heap[child]) >= key_of(s, due, v))
-			break;
-		heap[i] = heap[child];
-		i = child;
-	}
-	heap[i] = v;
-	return first;
-}
-
-static void due_order(const struct serial *s, const uint64_t *due, uint32_t *in, uint32_t *heap)
-{
-	const struct graph *g = &s->graph;
 	uint32_t count = 0, n = 0;
 
 	for (uint32_t v = 0; v < g->nodes; v++) {
 		if (in[v])
 			continue;
-		heap[count] = v;
-		sift_up(s, due, heap, count++);
+		heap_put(&by_due, due, heap, count + 1, count, &v);
+		count++;
 	}
 	while (count) {
-		uint32_t v = take_first(s, due, heap, &count);
+		uint32_t v = heap[0];
 
+		heap_remove(&by_due, due, heap, count--, 0);
 		g->rank[v] = n;
 		g->at[n++] = v;
 		for (uint32_t e = g->start[v]; e < g->start[v + 1]; e++) {
 			if (--in[g->to[e]])
 				continue;
-			heap[count] = g->to[e];
-			sift_up(s, due, heap, count++);
+			heap_put(&by_due, due, heap, count + 1, count, &g->to[e]);
+			count++;
 		}
 	}
 	assert(n == g->nodes);
@@ -251,31 +201,24 @@ bool graph_make(struct serial *s)
 	struct graph *g = &s->graph;
 	uint32_t *in;
 
-	if (!graph_fill(s))
+	if (!graph_fill(s) || !MEMORY_NEW(&s->scratch, in, g->nodes))
 		return false;
-	in = memory_get(s->memory, g->nodes, sizeof(*in));
-	if (in) {
-		count_in(g, in);
-		g->cyclic = any_order(g, in) < g->nodes;
-	}
-	memory_drop(s->memory, in, g->nodes, sizeof(*in));
-	return in;
+	count_in(g, in);
+	g->cyclic = any_order(g, in) < g->nodes;
+	return true;
 }
 
 bool graph_order(struct serial *s)
 {
-	size_t nodes = s->graph.nodes;
-	uint32_t *in = memory_get(s->memory, nodes, sizeof(*in)), *heap = memory_get(s->memory, nodes, sizeof(*heap));
-	uint64_t *due = memory_get(s->memory, nodes, sizeof(*due));
-	bool done = in && heap && due;
+	const struct graph *g = &s->graph;
+	uint32_t *in, *heap;
+	uint64_t *due;
 
-	if (done) {
-		find_due(s, due);
-		count_in(&s->graph, in);
-		due_order(s, due, in, heap);
-	}
-	memory_drop(s->memory, in, nodes, sizeof(*in));
-	memory_drop(s->memory, heap, nodes, sizeof(*heap));
-	memory_drop(s->memory, due, nodes, sizeof(*due));
-	return done;
+	if (!MEMORY_NEW(&s->scratch, in, g->nodes) || !MEMORY_NEW(&s->scratch, heap, g->nodes) ||
+	    !MEMORY_NEW(&s->scratch, due, g->nodes))
+		return false;
+	find_due(s, due);
+	count_in(g, in);
+	due_order(g, due, in, heap);
+	return true;
 }

@@ -22,10 +22,13 @@
 #ifndef SERIAL_INSIDE_H
 #define SERIAL_INSIDE_H
 
-#include "lib/core/serial/memory.h"
+#include "lib/core/kit/index.h"
+#include "lib/core/kit/sort.h"
 #include "lib/core/serial/serial.h"
 
 #include <assert.h>
+
+#define NONE INDEX_NONE
 
 enum {
 	READ_OF_INIT = 0xfffffffe,      /* a read's writer: nobody, the key was missing from the beginning */
@@ -102,6 +105,7 @@ struct list {
 struct block {
 	uint32_t key, first, last;              /* first NONE: it begins with the missing value of the beginning */
 	uint32_t look, place;                   /* weave.c: the last look that found it, and where among its key's */
+	uint64_t sort_key;                      /* weave.c: the rank of its first write, or its key during a sort */
 	uint64_t end, start;                    /* the earliest return, the latest call of those in it */
 	uint32_t end_txn, start_txn;            /* whose they are */
 	uint32_t node;                          /* after the last one and who read it */
@@ -152,9 +156,9 @@ struct level {
 
 struct solver {
 	struct choice *choice;
-	uint32_t choice_count, choice_room;
-	uint32_t room;                          /* of all that is by variable */
-	struct lookup pair;                     /* of two blocks -> variable */
+	uint32_t choice_count;
+	uint32_t room;                          /* of each array by variable: at least choice_count + 2 */
+	struct index pair;                      /* of two blocks -> variable */
 	bool *awake;                            /* by transaction: it matters to the choices */
 	uint32_t *absent;                       /* by transaction: variable, or NONE */
 	uint64_t *read_at;                      /* by transaction: when the last was called that weave.c found to read of it */
@@ -163,6 +167,7 @@ struct solver {
 	uint32_t words, word_room;
 	uint32_t *watch;                        /* by literal: first clause */
 	uint32_t *waiting, waitings, waiting_room;      /* clauses to be: literals, and how many */
+	uint32_t *clause, clause_room;          /* choices.c: the clause that is being built */
 	uint32_t empty_txn;                     /* of a read that has no candidate, or NONE */
 	bool contradiction;                     /* there is an empty clause */
 
@@ -184,18 +189,16 @@ struct solver {
 
 	uint64_t *rank;                         /* by node: the order as it is now */
 	uint32_t *before, *after;
-	uint32_t *in_start, *in_from, in_edges; /* the graph's edges by where they lead */
+	uint32_t *in_start, *in_from;           /* the graph's edges by where they lead */
 	uint32_t *queue, *came_from, *came_by;  /* search: nodes; by node the one before, and its edge's literal */
 	uint32_t *mark, marks;
 	uint32_t meet_ahead, meet_behind, meet_by;
-	struct sorted *moved;
-	uint32_t moved_room;
+	uint32_t *spare;                        /* for sorting nodes or blocks */
 
 	uint32_t *look, looks;                  /* weave.c: by transaction the last look that found it; how many there were */
 	uint32_t looked_at;                     /* turns */
 	uint32_t *found, founds;                /* transactions */
-	struct sorted *woven;                   /* blocks, twice */
-	uint32_t wovens, woven_room;
+	uint32_t *woven, wovens;                /* blocks */
 };
 
 enum stage {
@@ -210,7 +213,9 @@ struct shrink;
 struct snapshot;
 
 struct serial {
-	struct memory own, *memory;
+	struct memory memory;                   /* owns this struct; a part's is a scope of the whole's */
+	struct memory search;                   /* scope until serial_clear: work, candidates, blocks, graph, solver */
+	struct memory scratch;                  /* scope until the current function of a stage returns */
 	const struct serial_txn *all;
 	const struct serial *whole;             /* of a part */
 	const uint32_t *member;                 /* of a part: its transactions in `all` */
@@ -222,7 +227,8 @@ struct serial {
 	enum stage stage;
 	uint32_t next;                          /* where the stage goes on */
 
-	struct lookup key_index, value_index;
+	struct numbering key_index;
+	struct index value_index;
 	struct key *keys;
 	struct value *values;
 	struct write *writes;
@@ -244,10 +250,11 @@ struct serial {
 
 	struct serial_step *steps;
 	uint32_t step_count, step_room;
-	uint32_t *members, member_count, member_room;
+	uint32_t *members, member_count;
 	bool members_any_time;                  /* they contradict each other at any time */
 	uint32_t *order, order_count;
 	struct shrink *shrink;
+	struct serial *part;                    /* that shrink.c is checking; or NULL */
 	struct snapshot *snapshot;              /* or NULL; then `all` is its own */
 	struct serial_figures figures;
 };
@@ -283,13 +290,36 @@ static inline bool part_is_small(const struct serial *s)
 	return s->whole && s->txns <= PART_SMALL;
 }
 
+/* Returns the whole's index of a part's key, or NONE if `s` is not a part. */
+static inline uint32_t key_in_whole(const struct serial *s, uint32_t key)
+{
+	return s->whole ? numbering_find(&s->whole->key_index, s->keys[key].number) : NONE;
+}
+
+/* Counts the items whose key is below `limit`.  The items were sorted by sort_by_key with these keys. */
+static inline uint32_t count_below(const uint64_t *keys, size_t stride, const uint32_t *items, uint32_t count,
+				   uint64_t limit)
+{
+	uint32_t low = 0;
+
+	while (low < count) {
+		uint32_t middle = low + (count - low) / 2;
+
+		if (keys[items[middle] * (stride / sizeof(*keys))] < limit)
+			low = middle + 1;
+		else
+			count = middle;
+	}
+	return low;
+}
+
 /* Functions that return bool: false is no memory. */
 #define CHECKED __attribute__((warn_unused_result))
 
 /* serial.c; serial_clear keeps what shrinking needs of a whole. */
 void serial_clear(struct serial *);
 CHECKED bool step_add(struct serial *, uint32_t txn, enum serial_why, uint32_t key, uint32_t value);
-struct serial *serial_new_part(const struct serial *whole, struct memory *, const uint32_t *member, uint32_t count);
+struct serial *serial_new_part(struct serial *whole, const uint32_t *member, uint32_t count);
 
 /* scan.c: the next transaction. */
 CHECKED bool scan_keys(struct serial *, uint32_t txn);
@@ -323,7 +353,6 @@ CHECKED bool committed_order(struct serial *);
    is so far, in those that were. */
 enum { SNAPSHOT_TIMES = 4 };                    /* as many micro-operations, at most */
 CHECKED bool snapshot_split(struct serial *);
-void serial_snapshot_release(struct serial *);
 void snapshot_order(struct serial *);
 CHECKED bool snapshot_tell(struct serial *);
 const struct serial_step *snapshot_steps(const struct serial *, uint32_t *count);
@@ -337,7 +366,6 @@ CHECKED bool graph_make(struct serial *);               /* is it cyclic? */
 CHECKED bool graph_order(struct serial *);
 /* Back to edges, the nodes stay. */
 CHECKED bool graph_unmake(struct serial *);
-void graph_release(struct serial *);
 
 /* choices.c: who is awake at first; then of a key; of a transaction. */
 void choices_awake(struct serial *);
@@ -387,7 +415,6 @@ uint32_t order_path(const struct solver *, uint32_t *literal);
 /* variables.c: room for one more variable; and what is by node. */
 CHECKED bool variables_widen(struct serial *);
 CHECKED bool solver_arrays(struct serial *);
-void solver_release(struct serial *);
 
 /* solve.c */
 CHECKED bool solver_begin(struct serial *);
@@ -400,9 +427,6 @@ CHECKED bool solver_infer(struct serial *);
 
 /* weave.c: along the order, from a node to another: is there more to be decided?  Nodes `nodes` are its ends. */
 CHECKED bool weave_look(struct serial *, uint32_t from, uint32_t to, bool *more);
-
-/* shrink.c */
-void shrink_release(struct serial *);
 
 /* result.c: who took effect, in the graph's order. */
 CHECKED bool order_make(struct serial *);

@@ -12,7 +12,7 @@
 /* The versions of a key: writes, in order. */
 struct versions {
 	uint32_t *seen;
-	uint32_t count, room;
+	uint32_t count;
 };
 
 static uint32_t writer(const struct serial *s, uint32_t key, uint32_t value)
@@ -38,7 +38,7 @@ static bool is_outside(const struct serial *s, uint32_t key, uint32_t value)
 		return false;
 	if (!s->whole)
 		return is_failed(s, key, value);
-	of_whole = lookup_find(&s->whole->key_index, s->keys[key].number);
+	of_whole = key_in_whole(s, key);
 	return writer(s->whole, of_whole, value) != NONE || is_failed(s->whole, of_whole, value);
 }
 
@@ -185,9 +185,7 @@ static bool versions_make(struct serial *s, const struct key *k, struct versions
 {
 	const struct list *longest = &s->lists[k->longest];
 
-	v->room = longest->count;
-	v->seen = memory_get(s->memory, v->room, sizeof(*v->seen));
-	if (!v->seen)
+	if (!MEMORY_NEW(&s->scratch, v->seen, longest->count))
 		return false;
 	for (uint32_t i = 0; i < longest->count; i++) {
 		uint32_t w = writer(s, longest->key, longest->value[i]);
@@ -302,7 +300,7 @@ bool lists_edges(struct serial *s, uint32_t key)
 {
 	const struct key *k = &s->keys[key];
 	struct versions v = { 0 };
-	bool done = true;
+	bool done;
 
 	if (k->longest == NONE)
 		return true;
@@ -310,7 +308,5 @@ bool lists_edges(struct serial *s, uint32_t key)
 	for (uint32_t l = k->first_list; done && !s->step_count && l != NONE && s->level != SERIAL_READ_UNCOMMITTED;
 	     l = s->lists[l].next_of_key)
 		done = read_edges(s, &v, &s->lists[l]);
-	done = done && rest_edges(s, k, &v) && tail_edges(s, k, &v);
-	memory_drop(s->memory, v.seen, v.room, sizeof(*v.seen));
-	return done;
+	return done && rest_edges(s, k, &v) && tail_edges(s, k, &v);
 }

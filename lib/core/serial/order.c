@@ -67,35 +67,25 @@ static void put_behind(struct solver *v, uint32_t node, uint32_t place)
 }
 
 /* What was found, in the order it has, to behind `place`, which is not among it. */
-static bool move(struct serial *s, const uint32_t *node, uint32_t count, uint32_t place)
+static void move(struct serial *s, uint32_t *node, uint32_t count, uint32_t place)
 {
 	struct solver *v = &s->solver;
 	uint32_t end = s->graph.nodes, next;
 	uint64_t low, gap;
 
-	while (v->moved_room < 2 * (uint64_t)count) {
-		void *p = memory_grow(s->memory, v->moved, &v->moved_room, sizeof(*v->moved));
-
-		if (!p)
-			return false;
-		v->moved = p;
-	}
-	for (uint32_t i = 0; i < count; i++) {
-		v->moved[i] = (struct sorted){ v->rank[node[i]], node[i] };
+	for (uint32_t i = 0; i < count; i++)
 		take_out(v, node[i]);
-	}
-	sort(v->moved, v->moved + count, count);
+	sort_by_key(v->rank, sizeof(*v->rank), node, v->spare, count);
 	v->work += count;
 	next = v->after[place];
 	low = place == end ? 0 : v->rank[place];
 	gap = ((next == end ? UINT64_MAX : v->rank[next]) - low) / (count + UINT64_C(1));
 	for (uint32_t i = count; i-- > 0;) {
-		put_behind(v, v->moved[i].id, place);
-		v->rank[v->moved[i].id] = low + gap * (i + UINT64_C(1));
+		put_behind(v, node[i], place);
+		v->rank[node[i]] = low + gap * (i + UINT64_C(1));
 	}
 	if (!gap)
 		rank_all(s);
-	return true;
 }
 
 /* --- The search --- */
@@ -237,41 +227,32 @@ static bool is_past(struct serial *s, const struct edge *edge)
 	return true;
 }
 
-static enum insertion make_room(struct serial *s, const struct edge *edge)
+/* Reorders the nodes so that the edge points forward.  Returns false if the edge would close a cycle. */
+static bool make_room(struct serial *s, const struct edge *edge)
 {
 	struct solver *v = &s->solver;
 	struct search f = { .from = edge->to, .to = edge->from };
-	bool done;
 
 	if (is_past(s, edge))
-		return INSERT_CYCLE;
+		return false;
 	search(s, &f);
 	if (f.met)
-		return INSERT_CYCLE;
+		return false;
 	if (f.ahead_done == f.ahead)
-		done = move(s, v->queue, f.ahead, edge->from);
+		move(s, v->queue, f.ahead, edge->from);
 	else
-		done = move(s, v->queue + s->graph.nodes - f.behind, f.behind, v->before[edge->to]);
-	return done ? INSERT_DONE : INSERT_NO_MEMORY;
+		move(s, v->queue + s->graph.nodes - f.behind, f.behind, v->before[edge->to]);
+	return true;
 }
 
 enum insertion order_insert(struct serial *s, const struct edge *edge, uint32_t literal)
 {
 	struct solver *v = &s->solver;
 
-	if (v->rank[edge->from] > v->rank[edge->to]) {
-		enum insertion room = make_room(s, edge);
-
-		if (room != INSERT_DONE)
-			return room;
-	}
-	if (v->added_count == v->added_room) {
-		void *p = memory_grow(s->memory, v->added, &v->added_room, sizeof(*v->added));
-
-		if (!p)
-			return INSERT_NO_MEMORY;
-		v->added = p;
-	}
+	if (v->rank[edge->from] > v->rank[edge->to] && !make_room(s, edge))
+		return INSERT_CYCLE;
+	if (!MEMORY_RESERVE(&s->search, v->added, v->added_room, v->added_count + 1))
+		return INSERT_NO_MEMORY;
 	v->added[v->added_count] = (struct added){
 		edge->from, edge->to, literal, v->added_first[edge->from], v->added_in[edge->to],
 	};

@@ -91,7 +91,7 @@ static uint32_t in_midst(const struct serial *s, const struct read *r, uint32_t 
 /* Can somebody outside of this part have written what was read? */
 static bool may_be_outside(const struct serial *s, const struct read *r)
 {
-	uint32_t key = s->whole ? lookup_find(&s->whole->key_index, s->keys[r->key].number) : NONE;
+	uint32_t key = key_in_whole(s, r->key);
 	uint64_t since, end;
 
 	if (key == NONE)
@@ -117,7 +117,7 @@ static bool unwritten(struct serial *s, const struct read *r)
 /* There is no candidate.  Of a part somebody else may have written it, though too early or late to be seen, or in its midst. */
 static bool no_candidate(struct serial *s, struct read *r)
 {
-	uint32_t key = s->whole ? lookup_find(&s->whole->key_index, s->keys[r->key].number) : NONE;
+	uint32_t key = key_in_whole(s, r->key);
 
 	if (key != NONE && in_time(s->whole, r, key, 0, SERIAL_NEVER) != in_time(s, r, r->key, 0, SERIAL_NEVER))
 		r->of = READ_OPEN;
@@ -197,97 +197,64 @@ bool registers_happened(struct serial *s, uint32_t txn)
 
 /* The writes of a key in time. */
 struct calendar {
-	struct sorted *by_call;         /* those that are known to have ended; then those that are not */
+	struct span {
+		uint64_t called, ended;
+		uint32_t write;
+	} *span;                        /* writes that are known to have ended; at the far end, those that are not */
+	uint32_t count, endless, room;
+	uint32_t *by_call;              /* the spans that ended */
 	uint64_t *ended;                /* by place there: the latest end so far */
-	uint32_t count, endless;
-	struct sorted *by_return;       /* what surely happened */
-	uint64_t *begun;                /* the latest call so far */
-	uint32_t certain, room;
+	uint32_t *by_return, certain;   /* the spans that surely happened */
+	uint64_t *begun;                /* by place there: the latest call so far */
 };
-
-static void calendar_release(struct serial *s, struct calendar *c)
-{
-	memory_drop(s->memory, c->by_call, c->room, sizeof(*c->by_call));
-	memory_drop(s->memory, c->by_return, c->room, sizeof(*c->by_return));
-	memory_drop(s->memory, c->ended, c->room, sizeof(*c->ended));
-	memory_drop(s->memory, c->begun, c->room, sizeof(*c->begun));
-}
 
 static void calendar_fill(struct serial *s, uint32_t key, struct calendar *c)
 {
 	for (uint32_t w = s->keys[key].first_write; w != NONE; w = s->writes[w].next_of_key) {
-		uint32_t txn = s->writes[w].txn;
-		uint64_t called = txn_called(s, txn), end = txn_end(s, txn);
+		uint32_t txn = s->writes[w].txn, at;
+		struct span span = { txn_called(s, txn), txn_end(s, txn), w };
 
 		if (s->life[txn] < LIFE_OPTIONAL)
 			continue;
-		if (end == SERIAL_NEVER)
-			c->by_call[c->room - ++c->endless] = (struct sorted){ called, w };
-		else
-			c->by_call[c->count++] = (struct sorted){ called, w };
-		if (s->life[txn] == LIFE_CERTAIN && end != SERIAL_NEVER)
-			c->by_return[c->certain++] = (struct sorted){ end, w };
+		at = span.ended == SERIAL_NEVER ? c->room - ++c->endless : c->count++;
+		c->span[at] = span;
+		c->by_call[at] = at;
+		if (s->life[txn] == LIFE_CERTAIN && span.ended != SERIAL_NEVER)
+			c->by_return[c->certain++] = at;
 	}
 }
 
 static bool calendar_make(struct serial *s, uint32_t key, struct calendar *c)
 {
-	struct sorted *other;
+	struct memory *m = &s->scratch;
+	uint32_t n = s->keys[key].writes, *spare;
 
-	*c = (struct calendar){ .room = s->keys[key].writes };
-	c->by_call = memory_get(s->memory, c->room, sizeof(*c->by_call));
-	c->by_return = memory_get(s->memory, c->room, sizeof(*c->by_return));
-	c->ended = memory_get(s->memory, c->room, sizeof(*c->ended));
-	c->begun = memory_get(s->memory, c->room, sizeof(*c->begun));
-	other = memory_get(s->memory, c->room, sizeof(*other));
-	if (!c->by_call || !c->by_return || !c->ended || !c->begun || !other) {
-		memory_drop(s->memory, other, c->room, sizeof(*other));
+	*c = (struct calendar){ .room = n };
+	if (!MEMORY_NEW(m, c->span, n) || !MEMORY_NEW(m, c->by_call, n) || !MEMORY_NEW(m, c->by_return, n) ||
+	    !MEMORY_NEW(m, c->ended, n) || !MEMORY_NEW(m, c->begun, n) || !MEMORY_NEW(m, spare, n))
 		return false;
-	}
 	calendar_fill(s, key, c);
-	sort(c->by_call, other, c->count);
-	sort(c->by_return, other, c->certain);
-	memory_drop(s->memory, other, c->room, sizeof(*other));
+	sort_by_key(&c->span->called, sizeof(*c->span), c->by_call, spare, c->count);
+	sort_by_key(&c->span->ended, sizeof(*c->span), c->by_return, spare, c->certain);
 	for (uint32_t i = 0; i < c->count; i++) {
-		uint64_t end = txn_end(s, s->writes[c->by_call[i].id].txn);
+		uint64_t end = c->span[c->by_call[i]].ended;
 
 		c->ended[i] = i && c->ended[i - 1] > end ? c->ended[i - 1] : end;
 	}
 	for (uint32_t i = 0; i < c->certain; i++) {
-		uint64_t call = txn_called(s, s->writes[c->by_return[i].id].txn);
+		uint64_t call = c->span[c->by_return[i]].called;
 
 		c->begun[i] = i && c->begun[i - 1] > call ? c->begun[i - 1] : call;
 	}
 	return true;
 }
 
-/* How many are below. */
-static uint32_t below(const struct sorted *a, uint32_t count, uint64_t limit)
-{
-	uint32_t low = 0;
-
-	while (low < count) {
-		uint32_t middle = low + (count - low) / 2;
-
-		if (a[middle].by < limit)
-			low = middle + 1;
-		else
-			count = middle;
-	}
-	return low;
-}
-
 static bool candidate_add(struct serial *s, struct read *r, uint32_t w)
 {
 	if (w != READ_OF_INIT && (s->writes[w].txn == r->txn || !read_fits(r->kind, r->number, s->writes[w].number)))
 		return true;
-	if (s->candidate_count == s->candidate_room) {
-		void *p = memory_grow(s->memory, s->candidates, &s->candidate_room, sizeof(*s->candidates));
-
-		if (!p)
-			return false;
-		s->candidates = p;
-	}
+	if (!MEMORY_RESERVE(&s->search, s->candidates, s->candidate_room, s->candidate_count + (size_t)1))
+		return false;
 	s->candidates[s->candidate_count++] = w;
 	r->candidates++;
 	return true;
@@ -295,17 +262,18 @@ static bool candidate_add(struct serial *s, struct read *r, uint32_t w)
 
 static bool find_candidates(struct serial *s, struct read *r, const struct calendar *c)
 {
-	uint32_t over = below(c->by_return, c->certain, txn_called(s, r->txn));
+	uint32_t over = count_below(&c->span->ended, sizeof(*c->span), c->by_return, c->certain, txn_called(s, r->txn));
 	uint64_t since = over ? c->begun[over - 1] : 0, end = txn_end(s, r->txn);
+	uint32_t called = count_below(&c->span->called, sizeof(*c->span), c->by_call, c->count, end);
 
 	r->first_candidate = s->candidate_count;
 	if (!over && read_fits(r->kind, r->number, SERIAL_MISSING) && !candidate_add(s, r, READ_OF_INIT))
 		return false;
-	for (uint32_t i = below(c->by_call, c->count, end); i-- > 0 && c->ended[i] >= since;)
-		if (txn_end(s, s->writes[c->by_call[i].id].txn) >= since && !candidate_add(s, r, c->by_call[i].id))
+	for (uint32_t i = called; i-- > 0 && c->ended[i] >= since;)
+		if (c->span[c->by_call[i]].ended >= since && !candidate_add(s, r, c->span[c->by_call[i]].write))
 			return false;
 	for (uint32_t i = c->room - c->endless; i < c->room; i++)
-		if (c->by_call[i].by < end && !candidate_add(s, r, c->by_call[i].id))
+		if (c->span[i].called < end && !candidate_add(s, r, c->span[i].write))
 			return false;
 	return true;
 }
@@ -313,7 +281,7 @@ static bool find_candidates(struct serial *s, struct read *r, const struct calen
 bool registers_candidates(struct serial *s, uint32_t key)
 {
 	struct calendar c;
-	bool done = true;
+	bool done;
 
 	if (!s->keys[key].open)
 		return true;
@@ -323,11 +291,9 @@ bool registers_candidates(struct serial *s, uint32_t key)
 
 		if (s->life[r->txn] < LIFE_OPTIONAL)
 			r->of = READ_DROPPED;
-		if (r->of != READ_OPEN)
-			continue;
-		done = find_candidates(s, r, &c);
+		if (r->of == READ_OPEN)
+			done = find_candidates(s, r, &c);
 	}
-	calendar_release(s, &c);
 	return done;
 }
 

@@ -7,8 +7,7 @@
 
 bool order_make(struct serial *s)
 {
-	s->order = memory_get(s->memory, s->txns, sizeof(*s->order));
-	if (!s->order)
+	if (!MEMORY_NEW(&s->memory, s->order, s->txns))
 		return false;
 	for (uint32_t i = 0; i < s->graph.nodes; i++)
 		if (s->graph.at[i] < s->txns && s->solver.look[s->graph.at[i]] == s->solver.looks)
@@ -51,7 +50,7 @@ struct serial_figures serial_figures(const struct serial *s)
 {
 	struct serial_figures f = s->figures;
 
-	f.bytes_max = s->memory->peak;
+	f.bytes_max = s->memory.peak;
 	return f;
 }
 

@@ -9,11 +9,6 @@
 
 #include <string.h>
 
-static uint32_t key_find(const struct serial *s, uint32_t number)
-{
-	return lookup_find(&s->key_index, number);
-}
-
 static bool is_list_kind(const struct serial_micro *m)
 {
 	return m->kind == SERIAL_APPEND || (m->kind == SERIAL_READ_LIST && m->count);
@@ -26,26 +21,17 @@ static bool is_register_kind(const struct serial_micro *m)
 
 static bool key_add(struct serial *s, const struct serial_micro *m)
 {
-	uint32_t *id = lookup_add(&s->key_index, s->memory, m->key);
+	uint32_t id = numbering_add(&s->key_index, &s->memory, m->key);
 	struct key *k;
 
-	if (!id)
+	if (id == NONE || !MEMORY_RESERVE(&s->memory, s->keys, s->key_room, id + 1))
 		return false;
-	if (*id == NONE) {
-		if (s->key_count == s->key_room) {
-			void *p = memory_grow(s->memory, s->keys, &s->key_room, sizeof(*s->keys));
-
-			if (!p)
-				return false;
-			s->keys = p;
-		}
-		*id = s->key_count++;
-		s->keys[*id] = (struct key){
-			.number = m->key, .first_write = NONE, .last_write = NONE, .first_read = NONE, .first_list = NONE,
-			.longest = NONE, .init = NONE, .init_next = NONE,
+	if (id == s->key_count)
+		s->keys[s->key_count++] = (struct key){
+			.number = m->key, .first_write = NONE, .last_write = NONE, .first_read = NONE,
+			.first_list = NONE, .longest = NONE, .init = NONE, .init_next = NONE,
 		};
-	}
-	k = &s->keys[*id];
+	k = &s->keys[id];
 	if (m->unknown)
 		return true;
 	k->is_list |= is_list_kind(m);
@@ -65,29 +51,32 @@ bool scan_keys(struct serial *s, uint32_t txn)
 	return true;
 }
 
+static uint64_t value_hash(uint32_t key, uint32_t number)
+{
+	return splitmix_mix((uint64_t)key << 32 | number);
+}
+
 uint32_t value_find(const struct serial *s, uint32_t key, uint32_t number)
 {
-	return lookup_find(&s->value_index, (uint64_t)key << 32 | number);
+	uint32_t id;
+
+	for (struct index_probe p = index_probe(&s->value_index, value_hash(key, number)); index_next(&p, &id); )
+		if (s->values[id].key == key && s->values[id].number == number)
+			return id;
+	return NONE;
 }
 
 struct value *value_add(struct serial *s, uint32_t key, uint32_t number)
 {
-	uint32_t *id = lookup_add(&s->value_index, s->memory, (uint64_t)key << 32 | number);
+	uint32_t id = value_find(s, key, number);
 
-	if (!id)
+	if (id != NONE)
+		return &s->values[id];
+	if (!MEMORY_RESERVE(&s->memory, s->values, s->value_room, s->value_count + 1) ||
+	    !index_add(&s->value_index, &s->memory, value_hash(key, number), s->value_count))
 		return NULL;
-	if (*id == NONE) {
-		if (s->value_count == s->value_room) {
-			void *p = memory_grow(s->memory, s->values, &s->value_room, sizeof(*s->values));
-
-			if (!p)
-				return NULL;
-			s->values = p;
-		}
-		*id = s->value_count++;
-		s->values[*id] = (struct value){ .key = key, .number = number, .first_write = NONE, .midst = NONE };
-	}
-	return &s->values[*id];
+	s->values[s->value_count] = (struct value){ .key = key, .number = number, .first_write = NONE, .midst = NONE };
+	return &s->values[s->value_count++];
 }
 
 static struct write *write_new(struct serial *s, uint32_t txn, uint32_t key, struct value *v)
@@ -95,13 +84,8 @@ static struct write *write_new(struct serial *s, uint32_t txn, uint32_t key, str
 	struct key *k = &s->keys[key];
 	struct write *w;
 
-	if (s->write_count == s->write_room) {
-		void *p = memory_grow(s->memory, s->writes, &s->write_room, sizeof(*s->writes));
-
-		if (!p)
-			return NULL;
-		s->writes = p;
-	}
+	if (!MEMORY_RESERVE(&s->memory, s->writes, s->write_room, s->write_count + 1))
+		return NULL;
 	w = &s->writes[s->write_count];
 	*w = (struct write){
 		.txn = txn, .key = key, .number = v->number, .next_of_key = NONE, .next_of_value = v->first_write,
@@ -189,13 +173,8 @@ static bool scan_read(struct serial *s, uint32_t txn, uint32_t key, const struct
 	for (uint32_t i = s->first_read[txn]; i != NONE; i = s->reads[i].next_of_txn)
 		if (s->reads[i].key == key && says_as_much(&s->reads[i], m))
 			return true;
-	if (s->read_count == s->read_room) {
-		void *p = memory_grow(s->memory, s->reads, &s->read_room, sizeof(*s->reads));
-
-		if (!p)
-			return false;
-		s->reads = p;
-	}
+	if (!MEMORY_RESERVE(&s->memory, s->reads, s->read_room, s->read_count + 1))
+		return false;
 	r = &s->reads[s->read_count];
 	*r = (struct read){
 		.txn = txn, .key = key, .number = m->value, .kind = m->kind, .of = READ_OPEN, .write = NONE, .first_choice = NONE, .more = NONE,
@@ -239,13 +218,8 @@ static bool scan_list(struct serial *s, uint32_t txn, uint32_t key, const struct
 
 	if (!txn_at(s, txn)->certain)
 		return true;
-	if (s->list_count == s->list_room) {
-		void *p = memory_grow(s->memory, s->lists, &s->list_room, sizeof(*s->lists));
-
-		if (!p)
-			return false;
-		s->lists = p;
-	}
+	if (!MEMORY_RESERVE(&s->memory, s->lists, s->list_room, s->list_count + 1))
+		return false;
 	l = &s->lists[s->list_count];
 	*l = (struct list){ .txn = txn, .key = key, .value = m->list, .append = NONE, .next_of_key = k->first_list };
 	/* READ of missing is the list of none. */
@@ -264,7 +238,7 @@ static bool scan_list(struct serial *s, uint32_t txn, uint32_t key, const struct
 
 static bool scan_micro(struct serial *s, uint32_t txn, const struct serial_micro *m)
 {
-	uint32_t key = key_find(s, m->key);
+	uint32_t key = numbering_find(&s->key_index, m->key);
 	struct serial_micro missing = { .kind = SERIAL_READ, .key = m->key, .value = SERIAL_MISSING };
 
 	switch (m->kind) {

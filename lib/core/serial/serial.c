@@ -3,18 +3,10 @@
  */
 #include "lib/core/serial/inside.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 bool step_add(struct serial *s, uint32_t txn, enum serial_why why, uint32_t key, uint32_t value)
 {
-	if (s->step_count == s->step_room) {
-		void *p = memory_grow(s->memory, s->steps, &s->step_room, sizeof(*s->steps));
-
-		if (!p)
-			return false;
-		s->steps = p;
-	}
+	if (!MEMORY_RESERVE(&s->memory, s->steps, s->step_room, s->step_count + 1))
+		return false;
 	s->steps[s->step_count++] = (struct serial_step){
 		.txn = txn_number(s, txn), .why = why, .key = key == NONE ? 0 : s->keys[key].number, .value = value,
 	};
@@ -25,31 +17,27 @@ bool step_add(struct serial *s, uint32_t txn, enum serial_why why, uint32_t key,
 
 static bool serial_init(struct serial *s)
 {
-	s->life = memory_get(s->memory, s->txns, sizeof(*s->life));
-	s->first_read = memory_get(s->memory, s->txns, sizeof(*s->first_read));
-	s->first_write = memory_get(s->memory, s->txns, sizeof(*s->first_write));
-	s->work = memory_get(s->memory, 2 * (size_t)s->txns + 1, sizeof(*s->work));
 	s->graph.nodes = s->txns;
-	return s->life && s->first_read && s->first_write && s->work;
+	return MEMORY_NEW(&s->memory, s->life, s->txns) && MEMORY_NEW(&s->memory, s->first_read, s->txns) &&
+	       MEMORY_NEW(&s->memory, s->first_write, s->txns) &&
+	       MEMORY_NEW(&s->search, s->work, 2 * (size_t)s->txns + 1);
 }
 
-static struct serial *serial_make(const struct serial_txn *all, const struct serial *whole, struct memory *memory, size_t memory_max)
+static struct serial *serial_make(const struct serial_txn *all, struct memory memory)
 {
-	struct memory own = { .max = memory_max };
-	struct serial *s = memory_get(memory ? memory : &own, 1, sizeof(*s));
+	struct serial *s;
 
-	if (!s)
+	if (!MEMORY_NEW(&memory, s, 1))
 		return NULL;
-	s->own = own;
-	s->memory = memory ? memory : &s->own;
+	s->memory = memory;
+	s->search.parent = s->scratch.parent = &s->memory;
 	s->all = all;
-	s->whole = whole;
 	return s;
 }
 
 struct serial *serial_new(const struct serial_txn *all, uint32_t count, const struct serial_options *options)
 {
-	struct serial *s = serial_make(all, NULL, NULL, options->memory_max);
+	struct serial *s = serial_make(all, (struct memory){ .max = options->memory_max });
 	uint64_t micros = 0;
 
 	if (!s)
@@ -73,12 +61,13 @@ struct serial *serial_new(const struct serial_txn *all, uint32_t count, const st
 	return NULL;
 }
 
-struct serial *serial_new_part(const struct serial *whole, struct memory *m, const uint32_t *member, uint32_t count)
+struct serial *serial_new_part(struct serial *whole, const uint32_t *member, uint32_t count)
 {
-	struct serial *s = serial_make(whole->all, whole, m, 0);
+	struct serial *s = serial_make(whole->all, (struct memory){ .parent = &whole->memory });
 
 	if (!s)
 		return NULL;
+	s->whole = whole;
 	s->any_time = whole->any_time;
 	s->level = whole->level;
 	s->member = member;
@@ -91,57 +80,39 @@ struct serial *serial_new_part(const struct serial *whole, struct memory *m, con
 
 void serial_clear(struct serial *s)
 {
-	struct memory *m = s->memory;
-
-	solver_release(s);
-	graph_release(s);
-	memory_drop(m, s->edges.edge, s->edges.room, sizeof(*s->edges.edge));
+	memory_release(&s->scratch);
+	memory_release(&s->search);
+	s->solver = (struct solver){ 0 };
+	s->graph = (struct graph){ 0 };
 	s->edges = (struct edges){ 0 };
-	memory_drop(m, s->blocks, s->block_room, sizeof(*s->blocks));
-	memory_drop(m, s->by_start, s->write_count, sizeof(*s->by_start));
-	memory_drop(m, s->candidates, s->candidate_room, sizeof(*s->candidates));
-	memory_drop(m, s->work, 2 * (size_t)s->txns + 1, sizeof(*s->work));
 	s->blocks = NULL;
 	s->by_start = s->candidates = s->work = NULL;
 	s->block_room = s->candidate_room = 0;
 }
 
-void serial_free(struct serial *s)
+static void release(struct serial *s)
 {
-	struct memory *m, own;
+	struct memory memory;
 
 	if (!s)
 		return;
-	shrink_release(s);
 	serial_clear(s);
-	serial_snapshot_release(s);
-	m = s->memory;
-	lookup_release(&s->key_index, m);
-	lookup_release(&s->value_index, m);
-	memory_drop(m, s->keys, s->key_room, sizeof(*s->keys));
-	memory_drop(m, s->values, s->value_room, sizeof(*s->values));
-	memory_drop(m, s->writes, s->write_room, sizeof(*s->writes));
-	memory_drop(m, s->reads, s->read_room, sizeof(*s->reads));
-	memory_drop(m, s->lists, s->list_room, sizeof(*s->lists));
-	memory_drop(m, s->life, s->txns, sizeof(*s->life));
-	memory_drop(m, s->first_read, s->txns, sizeof(*s->first_read));
-	memory_drop(m, s->first_write, s->txns, sizeof(*s->first_write));
-	memory_drop(m, s->steps, s->step_room, sizeof(*s->steps));
-	memory_drop(m, s->members, s->member_room, sizeof(*s->members));
-	memory_drop(m, s->order, s->txns, sizeof(*s->order));
-	own = s->own;
-	memory_drop(m == &s->own ? &own : m, s, 1, sizeof(*s));
+	memory = s->memory;
+	memory_release(&memory);
+}
+
+void serial_free(struct serial *s)
+{
+	release(s ? s->part : NULL);
+	release(s);
 }
 
 /* --- The stages --- */
 
 static bool run_edges(struct serial *s, uint32_t key)
 {
-	if (!key) {
-		s->by_start = memory_get(s->memory, s->write_count, sizeof(*s->by_start));
-		if (!s->by_start)
-			return false;
-	}
+	if (!key && !MEMORY_NEW(&s->search, s->by_start, s->write_count))
+		return false;
 	if (s->keys[key].is_list)
 		return lists_edges(s, key);
 	return s->level ? committed_edges(s, key) : blocks_edges(s, key);
@@ -211,6 +182,7 @@ static bool run_parts(struct serial *s, uint64_t *steps)
 		s->figures.steps += cost;
 		if (!part.run(s, s->next))
 			return false;
+		memory_release(&s->scratch);
 		s->next++;
 	}
 	if (s->step_count && (s->next >= part.count || s->stage != STAGE_SCAN)) {
@@ -225,7 +197,7 @@ static bool run_parts(struct serial *s, uint64_t *steps)
 /* After the variables have turns; what a part says at once saves the search. */
 static bool run_turns(struct serial *s)
 {
-	return solver_turns(s) && (!s->whole || s->txns > PART_SMALL || solver_infer(s));
+	return solver_turns(s) && (!part_is_small(s) || solver_infer(s));
 }
 
 static bool run_cycle(struct serial *s)
@@ -250,6 +222,7 @@ static bool run_whole(struct serial *s, uint64_t *steps, bool (*run)(struct seri
 	s->figures.steps += cost;
 	if (!run(s))
 		return false;
+	memory_release(&s->scratch);
 	if (s->stage != STAGE_NO)
 		s->stage = s->step_count ? STAGE_NO : stage_after(s);
 	return true;

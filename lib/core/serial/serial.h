@@ -63,6 +63,11 @@ struct serial_micro {
 	bool unknown;                   /* a read whose result is not known */
 };
 
+static inline bool serial_is_write(const struct serial_micro *m)
+{
+	return m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND;
+}
+
 struct serial_txn {
 	const struct serial_micro *micro;
 	uint32_t count;

@@ -24,9 +24,8 @@ struct shrink {
 	uint32_t *by_call, *place;              /* all transactions; of each its place there */
 	bool *chosen;                           /* by place */
 	uint32_t *seed, seeds, seed_room;
-	uint32_t *set, set_count, set_room;     /* contradicts, once it is reduced */
+	uint32_t *set, set_count;               /* contradicts, once it is reduced */
 	uint32_t *trial, trial_count;           /* is judged */
-	struct serial *part;
 	uint32_t reach;                         /* neighbours to each side */
 	uint32_t piece, at;                     /* left out of the set */
 	bool smaller;                           /* since this size of pieces was begun */
@@ -56,13 +55,8 @@ static bool seed_add(struct serial *s, uint32_t txn)
 
 	if (txn == NONE || s->life[txn] < LIFE_OPTIONAL)
 		return true;
-	if (k->seeds == k->seed_room) {
-		void *p = memory_grow(s->memory, k->seed, &k->seed_room, sizeof(*k->seed));
-
-		if (!p)
-			return false;
-		k->seed = p;
-	}
+	if (!MEMORY_RESERVE(&s->memory, k->seed, k->seed_room, k->seeds + 1))
+		return false;
 	k->seed[k->seeds++] = txn;
 	return true;
 }
@@ -107,7 +101,7 @@ static bool seed_writers(struct serial *s)
 		for (const struct serial_micro *m = txn->micro; m < txn->micro + txn->count; m++)
 			for (uint32_t i = 0; i < s->step_count; i++)
 				if (m->key == s->steps[i].key && m->value == s->steps[i].value &&
-				    (m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND) && !seed_add(s, t))
+				    serial_is_write(m) && !seed_add(s, t))
 					return false;
 	}
 	return true;
@@ -118,7 +112,7 @@ static bool seed_steps(struct serial *s)
 	bool done = s->steps->why <= SERIAL_RT || seed_writers(s);
 
 	for (uint32_t i = 0; done && i < s->step_count; i++) {
-		uint32_t key = s->steps[i].why == SERIAL_RT ? NONE : lookup_find(&s->key_index, s->steps[i].key);
+		uint32_t key = s->steps[i].why == SERIAL_RT ? NONE : numbering_find(&s->key_index, s->steps[i].key);
 
 		done = seed_add(s, s->steps[i].txn);
 		if (done && key != NONE && s->steps->why <= SERIAL_RT)
@@ -151,61 +145,32 @@ static bool seed_conflict(struct serial *s)
 	return true;
 }
 
-static bool sort_calls(struct serial *s)
+static void sort_calls(struct serial *s)
 {
 	struct shrink *k = s->shrink;
-	struct sorted *by = memory_get(s->memory, s->txns, sizeof(*by)), *other = memory_get(s->memory, s->txns, sizeof(*other));
 
-	if (by && other) {
-		for (uint32_t t = 0; t < s->txns; t++)
-			by[t] = (struct sorted){ txn_at(s, t)->called, t };
-		sort(by, other, s->txns);
-		for (uint32_t i = 0; i < s->txns; i++) {
-			k->by_call[i] = by[i].id;
-			k->place[by[i].id] = i;
-		}
-	}
-	memory_drop(s->memory, by, s->txns, sizeof(*by));
-	memory_drop(s->memory, other, s->txns, sizeof(*other));
-	return by && other;
+	for (uint32_t t = 0; t < s->txns; t++)
+		k->by_call[t] = t;
+	sort_by_key(&s->all->called, sizeof(*s->all), k->by_call, k->place, s->txns);
+	for (uint32_t i = 0; i < s->txns; i++)
+		k->place[k->by_call[i]] = i;
 }
 
 static bool shrink_begin(struct serial *s)
 {
-	struct shrink *k = s->shrink = memory_get(s->memory, 1, sizeof(*k));
+	struct memory *m = &s->memory;
+	struct shrink *k;
 
-	if (!k)
+	if (!MEMORY_NEW(m, k, 1) || !MEMORY_NEW(m, k->by_call, s->txns) || !MEMORY_NEW(m, k->place, s->txns) ||
+	    !MEMORY_NEW(m, k->chosen, s->txns) || !MEMORY_NEW(m, k->set, s->txns) || !MEMORY_NEW(m, k->trial, s->txns))
 		return false;
-	k->set_room = s->txns;
-	k->by_call = memory_get(s->memory, s->txns, sizeof(*k->by_call));
-	k->place = memory_get(s->memory, s->txns, sizeof(*k->place));
-	k->chosen = memory_get(s->memory, s->txns, sizeof(*k->chosen));
-	k->set = memory_get(s->memory, s->txns, sizeof(*k->set));
-	k->trial = memory_get(s->memory, s->txns, sizeof(*k->trial));
-	if (!k->by_call || !k->place || !k->chosen || !k->set || !k->trial)
-		return false;
+	s->shrink = k;
+	sort_calls(s);
 	k->plainness = s->step_count ? plainness(s->steps, s->step_count) : UINT32_MAX;
-	if (!(s->step_count ? seed_steps(s) : seed_conflict(s)) || !sort_calls(s))
+	if (!(s->step_count ? seed_steps(s) : seed_conflict(s)))
 		return false;
 	serial_clear(s);
 	return true;
-}
-
-void shrink_release(struct serial *s)
-{
-	struct shrink *k = s->shrink;
-
-	if (!k)
-		return;
-	serial_free(k->part);
-	memory_drop(s->memory, k->by_call, k->set_room, sizeof(*k->by_call));
-	memory_drop(s->memory, k->place, k->set_room, sizeof(*k->place));
-	memory_drop(s->memory, k->chosen, k->set_room, sizeof(*k->chosen));
-	memory_drop(s->memory, k->set, k->set_room, sizeof(*k->set));
-	memory_drop(s->memory, k->trial, k->set_room, sizeof(*k->trial));
-	memory_drop(s->memory, k->seed, k->seed_room, sizeof(*k->seed));
-	memory_drop(s->memory, k, 1, sizeof(*k));
-	s->shrink = NULL;
 }
 
 /* --- What is judged next --- */
@@ -245,10 +210,10 @@ static bool next_trial(struct serial *s)
 		choose_near_seeds(s);
 	else
 		leave_out(k);
-	k->part = serial_new_part(s, s->memory, k->trial, k->trial_count);
-	if (k->part)
-		k->part->any_time |= k->stage == SHRINK_ANY_TIME;
-	return k->part;
+	s->part = serial_new_part(s, k->trial, k->trial_count);
+	if (s->part)
+		s->part->any_time |= k->stage == SHRINK_ANY_TIME;
+	return s->part;
 }
 
 /* --- What came of it --- */
@@ -257,7 +222,7 @@ static bool next_trial(struct serial *s)
 static bool keep(struct serial *s)
 {
 	struct shrink *k = s->shrink;
-	const struct serial *part = k->part;
+	const struct serial *part = s->part;
 	bool done = true;
 
 	memcpy(k->set, k->trial, k->trial_count * sizeof(*k->set));
@@ -331,8 +296,8 @@ static void judged_any_time(struct serial *s, enum serial_state state)
 static bool judged(struct serial *s, enum serial_state state)
 {
 	struct shrink *k = s->shrink;
-	uint32_t plain = plainness(k->part->steps, k->part->step_count);
-	bool small = k->part->txns <= PART_SMALL;
+	uint32_t plain = plainness(s->part->steps, s->part->step_count);
+	bool small = s->part->txns <= PART_SMALL;
 	/* Of a large part it is not known how plain it could be; nor is it looked for far away, if it is a cycle at all. */
 	bool enough = !small || (!k->settled && (k->stage == SHRINK_REDUCE || k->reach >= REACH_PLAIN ||
 						 k->trial_count == s->txns || plain <= CYCLE_NAMES));
@@ -344,10 +309,10 @@ static bool judged(struct serial *s, enum serial_state state)
 		if (k->plainness == UINT32_MAX || k->plainness < plain)
 			k->plainness = plain;
 	}
-	s->figures.steps += k->part->figures.steps;
-	s->figures.conflicts += k->part->figures.conflicts;
-	serial_free(k->part);
-	k->part = NULL;
+	s->figures.steps += s->part->figures.steps;
+	s->figures.conflicts += s->part->figures.conflicts;
+	serial_free(s->part);
+	s->part = NULL;
 	if (k->stage == SHRINK_WIDEN)
 		widened(s, contradicts);
 	else if (k->stage == SHRINK_REDUCE)
@@ -357,30 +322,16 @@ static bool judged(struct serial *s, enum serial_state state)
 	return done;
 }
 
-static bool make_members(struct serial *s)
-{
-	struct shrink *k = s->shrink;
-
-	s->members = memory_get(s->memory, k->set_count, sizeof(*s->members));
-	if (!s->members)
-		return false;
-	s->member_room = s->member_count = k->set_count;
-	memcpy(s->members, k->set, k->set_count * sizeof(*s->members));
-	shrink_release(s);
-	return true;
-}
-
 static bool shrink_run(struct serial *s, uint64_t *steps)
 {
-	struct shrink *k = s->shrink;
 	uint64_t before;
 	enum serial_state state;
 
-	if (!k->part && !next_trial(s))
+	if (!s->part && !next_trial(s))
 		return false;
-	before = k->part->figures.steps;
-	state = serial_run(k->part, *steps);
-	*steps -= k->part->figures.steps - before < *steps ? k->part->figures.steps - before + 1 : *steps;
+	before = s->part->figures.steps;
+	state = serial_run(s->part, *steps);
+	*steps -= s->part->figures.steps - before < *steps ? s->part->figures.steps - before + 1 : *steps;
 	if (state == SERIAL_NO_MEMORY)
 		return false;
 	return state == SERIAL_AGAIN || judged(s, state);
@@ -399,5 +350,7 @@ enum serial_state serial_contradict(struct serial *s, uint64_t steps)
 		if (!shrink_run(s, &steps))
 			return SERIAL_NO_MEMORY;
 	}
-	return make_members(s) && snapshot_tell(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
+	s->members = s->shrink->set;
+	s->member_count = s->shrink->set_count;
+	return snapshot_tell(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
 }

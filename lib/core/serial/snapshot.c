@@ -17,58 +17,44 @@
 struct snapshot {
 	const struct serial_txn *given;
 	struct serial_txn *half;
-	uint32_t halves, half_room;
+	uint32_t halves;
 	uint32_t *origin;                       /* by half */
 	struct serial_micro *micro;
 	uint32_t micros, micro_room;
 	struct serial_step *step;               /* the contradiction in the transactions that were given */
 	uint32_t steps, step_room;
 	uint32_t *member, members, member_room;
-	struct lookup longest, place;           /* of a key, its longest list in `given`; of a key and value, where it stands there */
-	const struct serial_micro **list;
-	uint32_t lists, list_room;
+	struct numbering keys;                  /* of the lists that were read */
+	const struct serial_micro **longest;    /* by that number: the longest read */
+	struct numbering elements;              /* key and value of each element of these reads */
+	uint32_t *place;                        /* by that number: the element's position */
+	uint32_t longest_room, place_room;
 };
-
-static bool is_write(const struct serial_micro *m)
-{
-	return m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND;
-}
 
 /* The transaction's first write of the key, before the end; or NULL. */
 static const struct serial_micro *find_write(const struct serial_txn *t, uint32_t key, const struct serial_micro *end)
 {
 	for (const struct serial_micro *m = t->micro; m < end; m++)
-		if (is_write(m) && m->key == key)
+		if (serial_is_write(m) && m->key == key)
 			return m;
 	return NULL;
 }
 
 static bool is_of_others(const struct serial_txn *t, const struct serial_micro *m)
 {
-	return !is_write(m) && !m->unknown && !find_write(t, m->key, m);
+	return !serial_is_write(m) && !m->unknown && !find_write(t, m->key, m);
 }
 
 /* --- The lists that were read --- */
 
 static bool keep_longest(struct snapshot *p, struct memory *memory, const struct serial_micro *m)
 {
-	uint32_t *id = lookup_add(&p->longest, memory, m->key);
+	uint32_t known = p->keys.count, id = numbering_add(&p->keys, memory, m->key);
 
-	if (!id)
+	if (id == NONE || !MEMORY_RESERVE(memory, p->longest, p->longest_room, id + 1))
 		return false;
-	if (*id == NONE) {
-		if (p->lists == p->list_room) {
-			void *list = memory_grow(memory, p->list, &p->list_room, sizeof(*p->list));
-
-			if (!list)
-				return false;
-			p->list = list;
-		}
-		*id = p->lists++;
-		p->list[*id] = m;
-	}
-	if (p->list[*id]->count < m->count)
-		p->list[*id] = m;
+	if (id == known || p->longest[id]->count < m->count)
+		p->longest[id] = m;
 	return true;
 }
 
@@ -78,15 +64,15 @@ static bool find_lists(struct snapshot *p, struct memory *memory, uint32_t txns)
 		for (const struct serial_micro *m = p->given[t].micro; m < p->given[t].micro + p->given[t].count; m++)
 			if (m->kind == SERIAL_READ_LIST && !m->unknown && m->count && !keep_longest(p, memory, m))
 				return false;
-	for (uint32_t l = 0; l < p->lists; l++) {
-		const struct serial_micro *m = p->list[l];
+	for (uint32_t l = 0; l < p->keys.count; l++) {
+		const struct serial_micro *m = p->longest[l];
 
 		for (uint32_t i = 0; i < m->count; i++) {
-			uint32_t *place = lookup_add(&p->place, memory, (uint64_t)m->key << 32 | m->list[i]);
+			uint32_t id = numbering_add(&p->elements, memory, (uint64_t)m->key << 32 | m->list[i]);
 
-			if (!place)
+			if (id == NONE || !MEMORY_RESERVE(memory, p->place, p->place_room, id + 1))
 				return false;
-			*place = i;
+			p->place[id] = i;
 		}
 	}
 	return true;
@@ -105,7 +91,7 @@ static void put_locks(struct snapshot *p, uint32_t txn, enum serial_kind kind)
 	const struct serial_txn *t = &p->given[txn];
 
 	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++)
-		if (is_write(m) && !find_write(t, m->key, m))
+		if (serial_is_write(m) && !find_write(t, m->key, m))
 			put(p, (struct serial_micro){ .kind = kind, .key = m->key | LOCK, .value = txn + 1 });
 }
 
@@ -113,11 +99,11 @@ static void put_locks(struct snapshot *p, uint32_t txn, enum serial_kind kind)
 static void put_seen(struct snapshot *p, const struct serial_txn *t)
 {
 	for (const struct serial_micro *m = t->micro; m < t->micro + t->count && t->certain; m++) {
-		uint32_t place = m->kind == SERIAL_APPEND ? lookup_find(&p->place, (uint64_t)m->key << 32 | m->value) : NONE;
+		uint32_t id = numbering_find(&p->elements, (uint64_t)m->key << 32 | m->value);
 
-		if (place != NONE && !find_write(t, m->key, m))
-			put(p, (struct serial_micro){ .kind = SERIAL_READ_LIST, .key = m->key, .count = place,
-						      .list = p->list[lookup_find(&p->longest, m->key)]->list });
+		if (m->kind == SERIAL_APPEND && id != NONE && !find_write(t, m->key, m))
+			put(p, (struct serial_micro){ .kind = SERIAL_READ_LIST, .key = m->key, .count = p->place[id],
+						      .list = p->longest[numbering_find(&p->keys, m->key)]->list });
 	}
 }
 
@@ -138,7 +124,7 @@ static void split(struct snapshot *p, uint32_t txn)
 	uint32_t since = p->micros;
 
 	for (const struct serial_micro *m = t->micro; m < end; m++) {
-		writes |= is_write(m);
+		writes |= serial_is_write(m);
 		reads |= is_of_others(t, m);
 	}
 	put_locks(p, txn, SERIAL_WRITE);
@@ -152,51 +138,30 @@ static void split(struct snapshot *p, uint32_t txn)
 		put_locks(p, txn, SERIAL_READ);
 	}
 	for (const struct serial_micro *m = t->micro; m < end; m++)
-		if (!writes || is_write(m) || find_write(t, m->key, end))
+		if (!writes || serial_is_write(m) || find_write(t, m->key, end))
 			put(p, *m);
 	end_half(p, txn, since);
 }
 
 bool snapshot_split(struct serial *s)
 {
-	struct snapshot *p = s->snapshot = memory_get(s->memory, 1, sizeof(*p));
-	size_t micros = 0;
+	struct memory *m = &s->memory;
+	struct snapshot *p;
 
-	for (uint32_t i = 0; i < s->txns; i++)
-		micros += s->all[i].count;
-	if (!p)
+	if (!MEMORY_NEW(m, p, 1))
 		return false;
+	s->snapshot = p;
 	p->given = s->all;
-	p->micro_room = SNAPSHOT_TIMES * (uint32_t)micros;
-	p->half_room = 2 * s->txns;
-	p->half = memory_get(s->memory, p->half_room, sizeof(*p->half));
-	p->origin = memory_get(s->memory, p->half_room, sizeof(*p->origin));
-	p->micro = memory_get(s->memory, p->micro_room, sizeof(*p->micro));
-	if (!p->half || !p->origin || !p->micro || !find_lists(p, s->memory, s->txns))
+	for (uint32_t i = 0; i < s->txns; i++)
+		p->micro_room += SNAPSHOT_TIMES * s->all[i].count;
+	if (!MEMORY_NEW(m, p->half, 2 * (size_t)s->txns) || !MEMORY_NEW(m, p->origin, 2 * (size_t)s->txns) ||
+	    !MEMORY_NEW(m, p->micro, p->micro_room) || !find_lists(p, m, s->txns))
 		return false;
 	for (uint32_t i = 0; i < s->txns; i++)
 		split(p, i);
 	s->all = p->half;
 	s->txns = p->halves;
 	return true;
-}
-
-void serial_snapshot_release(struct serial *s)
-{
-	struct snapshot *p = s->snapshot;
-
-	if (!p)
-		return;
-	memory_drop(s->memory, p->half, p->half_room, sizeof(*p->half));
-	memory_drop(s->memory, p->origin, p->half_room, sizeof(*p->origin));
-	memory_drop(s->memory, p->micro, p->micro_room, sizeof(*p->micro));
-	memory_drop(s->memory, p->step, p->step_room, sizeof(*p->step));
-	memory_drop(s->memory, p->member, p->member_room, sizeof(*p->member));
-	memory_drop(s->memory, p->list, p->list_room, sizeof(*p->list));
-	lookup_release(&p->longest, s->memory);
-	lookup_release(&p->place, s->memory);
-	memory_drop(s->memory, p, 1, sizeof(*p));
-	s->snapshot = NULL;
 }
 
 /* --- What came out --- */
@@ -263,7 +228,7 @@ static const struct serial_micro *find_common(const struct serial_txn *a, const 
 	if (found && find_write(b, named, b->micro + b->count))
 		return found;
 	for (const struct serial_micro *m = a->micro; m < a->micro + a->count; m++)
-		if (is_write(m) && find_write(b, m->key, b->micro + b->count))
+		if (serial_is_write(m) && find_write(b, m->key, b->micro + b->count))
 			return m;
 	return NULL;
 }
@@ -346,17 +311,8 @@ bool snapshot_tell(struct serial *s)
 
 	if (!p)
 		return true;
-	if (p->step_room < s->step_count) {
-		memory_drop(s->memory, p->step, p->step_room, sizeof(*p->step));
-		p->step_room = s->step_count;
-		p->step = memory_get(s->memory, p->step_room, sizeof(*p->step));
-	}
-	if (p->member_room < s->member_count) {
-		memory_drop(s->memory, p->member, p->member_room, sizeof(*p->member));
-		p->member_room = s->member_count;
-		p->member = memory_get(s->memory, p->member_room, sizeof(*p->member));
-	}
-	if ((s->step_count && !p->step) || (s->member_count && !p->member)) {
+	if (!MEMORY_RESERVE(&s->memory, p->step, p->step_room, s->step_count) ||
+	    !MEMORY_RESERVE(&s->memory, p->member, p->member_room, s->member_count)) {
 		p->steps = p->members = 0;
 		return false;
 	}

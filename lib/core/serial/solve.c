@@ -50,9 +50,9 @@ static void edges_in(struct serial *s)
 bool solver_turns(struct serial *s)
 {
 	struct solver *v = &s->solver;
-	uint32_t room = s->graph.nodes + 3, *start = memory_get(s->memory, room, sizeof(*start));
+	uint32_t room = s->graph.nodes + 3, *start;
 
-	if (!start)
+	if (!MEMORY_NEW(&s->scratch, start, room))
 		return false;
 	v->turns = v->fresh = v->choice_count;
 	for (uint32_t i = 0; i < v->choice_count; i++)
@@ -61,7 +61,6 @@ bool solver_turns(struct serial *s)
 		start[i] += start[i - 1];
 	for (uint32_t i = 0; i < v->choice_count; i++)
 		v->turn[start[turn_of(s, &v->choice[i])]++] = i;
-	memory_drop(s->memory, start, room, sizeof(*start));
 	return true;
 }
 
@@ -147,7 +146,7 @@ static bool imply(struct serial *s, uint32_t literal)
 			v->conflict[kept++] = v->conflict[i];
 	v->conflicting = kept;
 	level = clause_turn(v);
-	if (!clause_add(v, s->memory, v->conflict, kept, &clause))
+	if (!clause_add(v, &s->search, v->conflict, kept, &clause))
 		return false;
 	if (clause != NONE)
 		literal_assign(v, v->conflict[0], clause, level);

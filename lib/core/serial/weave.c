@@ -15,23 +15,16 @@ enum { NEAR = 4 };                              /* blocks behind one that are lo
 
 /* --- Who matters: what surely happened, and who is read of --- */
 
-static bool find_block(struct serial *s, uint32_t block)
+static void find_block(struct serial *s, uint32_t block)
 {
 	struct solver *v = &s->solver;
 	struct block *b = &s->blocks[block];
 
 	if (b->look == v->looks || b->first == NONE)
-		return true;
+		return;
 	b->look = v->looks;
-	if (v->wovens == v->woven_room / 2) {
-		void *p = memory_grow(s->memory, v->woven, &v->woven_room, sizeof(*v->woven));
-
-		if (!p)
-			return false;
-		v->woven = p;
-	}
-	v->woven[v->wovens++] = (struct sorted){ v->rank[block_begin(s, block)], block };
-	return true;
+	b->sort_key = v->rank[block_begin(s, block)];
+	v->woven[v->wovens++] = block;
 }
 
 static void find_txn(struct solver *v, uint32_t txn)
@@ -69,12 +62,11 @@ static bool find_blocks(struct serial *s, uint32_t txn, bool *asked)
 			continue;
 		find_txn(v, s->writes[write].txn);
 		v->read_at[s->writes[write].txn] = txn_at(s, txn)->called;
-		if (!find_block(s, s->writes[write].block))
-			return false;
+		find_block(s, s->writes[write].block);
 	}
 	for (uint32_t w = s->first_write[txn]; w < s->write_count && s->writes[w].txn == txn; w++)
-		if (s->keys[s->writes[w].key].is_register && !find_block(s, s->writes[w].block))
-			return false;
+		if (s->keys[s->writes[w].key].is_register)
+			find_block(s, s->writes[w].block);
 	return true;
 }
 
@@ -113,72 +105,43 @@ static uint64_t reach(const struct serial *s, uint32_t block)
 	return last;
 }
 
-/* How many of a key's blocks begin before. */
-static uint32_t begun(const struct sorted *block, uint32_t count, uint64_t rank)
-{
-	uint32_t low = 0;
-
-	while (low < count) {
-		uint32_t middle = low + (count - low) / 2;
-
-		if (block[middle].by < rank)
-			low = middle + 1;
-		else
-			count = middle;
-	}
-	return low;
-}
-
-/* Blocks of which it is to be asked which is first; `turn` is of the later one, and leads here. */
+/* Pairs of blocks whose order must be decided. */
 struct pairs {
-	struct pair { uint32_t a, b; } *pair;
-	struct sorted *turn;
-	uint32_t count, room, turn_room;
+	struct pair {
+		uint64_t rank;                  /* of the first write of b, the later block */
+		uint32_t a, b;
+	} *pair;
+	uint32_t count, room;
 };
 
-static bool pair_add(struct serial *s, struct pairs *p, uint32_t a, const struct sorted *b)
+/* Makes the variables along the order, so that consecutive decisions concern nearby transactions. */
+static bool ask(struct serial *s, const struct pairs *p)
 {
-	if (p->count == p->room) {
-		void *pair = memory_grow(s->memory, p->pair, &p->room, sizeof(*p->pair));
+	uint32_t *turn, *spare;
 
-		if (!pair)
+	if (!p->count)
+		return true;
+	if (!MEMORY_NEW(&s->scratch, turn, p->count) || !MEMORY_NEW(&s->scratch, spare, p->count))
+		return false;
+	for (uint32_t i = 0; i < p->count; i++)
+		turn[i] = i;
+	sort_by_key(&p->pair->rank, sizeof(*p->pair), turn, spare, p->count);
+	for (uint32_t i = 0; i < p->count; i++)
+		if (!choices_order(s, p->pair[turn[i]].a, p->pair[turn[i]].b))
 			return false;
-		p->pair = pair;
-	}
-	/* Room to sort, too. */
-	while (p->count >= p->turn_room / 2) {
-		void *turn = memory_grow(s->memory, p->turn, &p->turn_room, sizeof(*p->turn));
-
-		if (!turn)
-			return false;
-		p->turn = turn;
-	}
-	p->turn[p->count] = (struct sorted){ b->by, p->count };
-	p->pair[p->count++] = (struct pair){ a, b->id };
 	return true;
 }
 
-/* Along the order, so that what is decided one after the other is near to each other. */
-static bool ask(struct serial *s, struct pairs *p)
-{
-	bool done = true;
-
-	if (p->count)
-		sort(p->turn, p->turn + p->turn_room / 2, p->count);
-	for (uint32_t i = 0; done && i < p->count; i++)
-		done = choices_order(s, p->pair[p->turn[i].id].a, p->pair[p->turn[i].id].b);
-	return done;
-}
-
 /* Of many that one reaches over, the first and the last: if it goes before that one or behind this one, it is past them all. */
-static bool find_pairs(struct serial *s, const struct sorted *block, uint32_t count, struct pairs *p)
+static bool find_pairs(struct serial *s, const uint32_t *block, uint32_t count, struct pairs *p)
 {
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t end = begun(block, count, reach(s, block[i].id));
+		uint32_t end = count_below(&s->blocks->sort_key, sizeof(*s->blocks), block, count, reach(s, block[i]));
 
 		for (uint32_t j = i + 1; j < end; j++) {
-			if (!pair_add(s, p, block[i].id, &block[j]))
+			if (!MEMORY_RESERVE(&s->scratch, p->pair, p->room, p->count + 1))
 				return false;
+			p->pair[p->count++] = (struct pair){ s->blocks[block[j]].sort_key, block[i], block[j] };
 			if (j == i + NEAR && j + NEAR < end)
 				j = end - NEAR - 1;
 		}
@@ -187,7 +150,7 @@ static bool find_pairs(struct serial *s, const struct sorted *block, uint32_t co
 }
 
 /* What stands between the version that an open read is of and the one that its transaction wrote. */
-static bool clear(struct serial *s, const struct read *r, const struct sorted *block)
+static bool clear(struct serial *s, const struct read *r, const uint32_t *block)
 {
 	uint32_t x = r->of == READ_OPEN && r->write != NONE ? chosen(s, r) : NONE, write, from = 0, to;
 
@@ -199,39 +162,38 @@ static bool clear(struct serial *s, const struct read *r, const struct sorted *b
 		from = s->blocks[s->writes[write].block].place + 1;
 	to = s->blocks[s->writes[r->write].block].place;
 	for (uint32_t j = from; j < to && j < from + NEAR; j++)
-		if (!choices_between(s, x, block[j].id))
+		if (!choices_between(s, x, block[j]))
 			return false;
 	return true;
 }
 
-static bool take_apart(struct serial *s, const struct sorted *block, uint32_t count, struct pairs *p)
+static bool take_apart(struct serial *s, const uint32_t *block, uint32_t count, struct pairs *p)
 {
 	for (uint32_t i = 0; i < count; i++)
-		s->blocks[block[i].id].place = i;
+		s->blocks[block[i]].place = i;
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t txn = block_begin(s, block[i].id);
+		uint32_t txn = block_begin(s, block[i]);
 
 		for (uint32_t r = s->first_read[txn]; r != NONE; r = s->reads[r].next_of_txn)
-			if (s->reads[r].key == s->blocks[block[i].id].key && !clear(s, &s->reads[r], block))
+			if (s->reads[r].key == s->blocks[block[i]].key && !clear(s, &s->reads[r], block))
 				return false;
 	}
 	return find_pairs(s, block, count, p);
 }
 
-/* By key, and of each key along the order. */
+/* Sorts the blocks that were found by key, and those of a key by rank.  Each block's sort_key ends as its rank. */
 static void line_up(struct serial *s)
 {
 	struct solver *v = &s->solver;
-	struct sorted *other = v->woven + v->woven_room / 2;
 
 	if (!v->wovens)
 		return;
-	sort(v->woven, other, v->wovens);
+	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->woven, v->spare, v->wovens);
 	for (uint32_t i = 0; i < v->wovens; i++)
-		v->woven[i].by = s->blocks[v->woven[i].id].key;
-	sort(v->woven, other, v->wovens);
+		s->blocks[v->woven[i]].sort_key = s->blocks[v->woven[i]].key;
+	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->woven, v->spare, v->wovens);
 	for (uint32_t i = 0; i < v->wovens; i++)
-		v->woven[i].by = v->rank[block_begin(s, v->woven[i].id)];
+		s->blocks[v->woven[i]].sort_key = v->rank[block_begin(s, v->woven[i])];
 }
 
 bool weave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
@@ -248,13 +210,12 @@ bool weave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
 		return true;
 	line_up(s);
 	for (uint32_t i = 0, end; done && i < v->wovens; i = end) {
-		for (end = i + 1; end < v->wovens && s->blocks[v->woven[end].id].key == s->blocks[v->woven[i].id].key; )
+		for (end = i + 1; end < v->wovens && s->blocks[v->woven[end]].key == s->blocks[v->woven[i]].key; )
 			end++;
 		done = take_apart(s, v->woven + i, end - i, &pairs);
 	}
 	done = done && ask(s, &pairs);
-	memory_drop(s->memory, pairs.pair, pairs.room, sizeof(*pairs.pair));
-	memory_drop(s->memory, pairs.turn, pairs.turn_room, sizeof(*pairs.turn));
+	memory_release(&s->scratch);
 	*more = v->waitings || v->choice_count > before;
 	return done;
 }
