@@ -295,9 +295,9 @@ static enum exit_status judge_history(struct setup *s, const struct judge_source
 		warn("'%s': no operation in it succeeded, so that there is little to check", name);
 	judge(&j, source->history, &s->judge);
 	clear_progress(s);
-	if (j.problem && !j.problem_line)
+	if (*j.problem && !j.problem_line)
 		die_usage("--initial '%s': %s", s->judge.initial, j.problem);
-	if (j.problem) {
+	if (*j.problem) {
 		of_command = j.problem_line == UINT64_MAX;
 		if (of_command)
 			warn("%s", j.problem);

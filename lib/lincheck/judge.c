@@ -5,12 +5,12 @@
  * so the first in that order which is wrong is found, whichever thread is the fastest.
  */
 #include "lib/lincheck/inside.h"
+#include "lib/core/kit/sort.h"
 #include "lib/lincheck/objects.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { CONTRADICT_S = 30 };             /* for the least contradiction, where no deadline says otherwise */
@@ -22,39 +22,68 @@ bool judge_is_late(const struct court *c)
 	return c->options->deadline_ns && monotonic_ns() >= c->options->deadline_ns;
 }
 
-bool judge_is_off(struct court *c, uint32_t turn)
+/* True if a key of an earlier turn was found wrong, and later keys are not wanted. */
+static bool is_off(struct court *c, uint32_t turn)
 {
 	return !c->options->all && atomic_load(&c->first_wrong) < turn;
 }
 
-uint64_t judge_patience_ns(void)
+bool judge_must_stop(struct court *c, uint32_t turn)
 {
-	return monotonic_ns() + CONTRADICT_S * NS_PER_S;
+	judge_progress(c);
+	return judge_is_late(c) || is_off(c, turn);
 }
 
-static uint32_t *copied(const uint32_t *from, uint32_t count)
+uint64_t judge_patience_ns(const struct court *c)
 {
-	uint32_t *to = malloc((count + !count) * sizeof(*to));
+	uint64_t until = monotonic_ns() + CONTRADICT_S * NS_PER_S, deadline = c->options->deadline_ns;
 
-	return to && count ? memcpy(to, from, count * sizeof(*to)) : to;
+	return deadline && deadline < until ? deadline : until;
+}
+
+void *judge_keep(struct court *c, const void *from, uint32_t *count, size_t size)
+{
+	void *to;
+
+	pthread_mutex_lock(&c->lock);
+	to = memory_resize(&c->judgement->memory, NULL, *count, size);
+	pthread_mutex_unlock(&c->lock);
+	if (!to)
+		*count = 0;
+	return *count ? memcpy(to, from, *count * size) : to;
+}
+
+/* Keeps the reason that counting found, if any.  Without memory for it, the members alone explain the contradiction. */
+static void keep_count(struct court *c, const struct lin *lin, struct judge_contradiction *to)
+{
+	struct lin_count n;
+
+	/* If no operation can have made the change, there is nothing to count. */
+	if (!lin_count_reason(lin, &n) || !(n.able_count + n.held_count))
+		return;
+	n.value = JUDGE_KEEP(c, n.value, n.values);
+	n.shown = JUDGE_KEEP(c, n.shown, n.shown_count);
+	n.able = JUDGE_KEEP(c, n.able, n.able_count);
+	n.held = JUDGE_KEEP(c, n.held, n.held_count);
+	if (n.value && n.shown && n.able && n.held)
+		to->count = n;
 }
 
 /* Until it is the least, or time is up. */
 static void contradict_key(struct court *c, struct lin *lin, struct judge_contradiction *to)
 {
-	uint64_t patience = judge_patience_ns();
+	uint64_t patience = judge_patience_ns(c);
 	enum lin_state state;
 	const uint32_t *member;
 
 	do
 		state = lin_contradict(lin, JUDGE_STEPS);
-	while (state == LIN_AGAIN && !judge_is_late(c) && monotonic_ns() < patience);
+	while (state == LIN_AGAIN && monotonic_ns() < patience);
 	to->least = state == LIN_NO;
 	to->any_time = lin_figures(lin).unique;
 	member = lin_contradiction(lin, &to->members);
-	to->member = copied(member, to->members);
-	to->members = to->member ? to->members : 0;
-	judge_keep_count(to, lin);
+	to->member = JUDGE_KEEP(c, member, to->members);
+	keep_count(c, lin, to);
 }
 
 bool judge_share(const struct court *c, size_t *bytes)
@@ -90,7 +119,7 @@ enum judge_lack judge_keep_order(struct court *c, uint32_t turn, const uint32_t 
 	struct judge_order *to = &c->judgement->order[turn];
 
 	to->count = count;
-	to->at = copied(order, count);
+	to->at = JUDGE_KEEP(c, order, to->count);
 	atomic_fetch_add(&c->order_bytes, count * sizeof(*to->at));
 	return to->at ? JUDGE_NOTHING : JUDGE_MEMORY;
 }
@@ -112,9 +141,8 @@ static enum judge_lack try_key(struct court *c, uint32_t turn, struct judge_cont
 		return JUDGE_MEMORY;
 	while (state == LIN_AGAIN && !lack) {
 		state = lin_run(lin, JUDGE_STEPS);
-		if (state == LIN_AGAIN && (judge_is_late(c) || judge_is_off(c, turn)))
+		if (state == LIN_AGAIN && judge_must_stop(c, turn))
 			lack = JUDGE_TIME;
-		judge_progress(c);
 	}
 	if (state == LIN_NO_MEMORY)
 		lack = JUDGE_MEMORY;
@@ -145,36 +173,30 @@ void judge_progress(struct court *c)
 static void add_wrong(struct court *c, struct judge_contradiction *wrong, uint32_t turn)
 {
 	struct judgement *j = c->judgement;
-	struct judge_contradiction *more = realloc(j->contradiction, (j->contradictions + 1) * sizeof(*more));
 	uint32_t at = j->contradictions;
 
 	if (turn < atomic_load(&c->first_wrong))
 		atomic_store(&c->first_wrong, turn);
 	c->wrong = true;
-	if (!more) {
-		free(wrong->member);
-		free(wrong->why);
-		judge_free_count(wrong);
+	if (!MEMORY_RESERVE(&j->memory, j->contradiction, j->contradiction_room, at + 1))
 		return;
-	}
-	j->contradiction = more;
-	while (at > 0 && c->place[more[at - 1].key] > turn) {
-		more[at] = more[at - 1];
-		at--;
-	}
-	more[at] = *wrong;
+	for (; at > 0 && c->place[j->contradiction[at - 1].key] > turn; at--)
+		j->contradiction[at] = j->contradiction[at - 1];
+	j->contradiction[at] = *wrong;
 	j->contradictions++;
 }
 
 static void judge_turn(struct court *c, uint32_t turn)
 {
 	struct judge_contradiction wrong = { .key = UINT32_MAX };
-	enum judge_lack lack = objects_in(c->history) ? objects_try(c, turn, &wrong) : try_key(c, turn, &wrong);
+	enum judge_lack lack = JUDGE_TIME;
 
+	if (!judge_is_late(c))
+		lack = history_has_calls(c->history) ? objects_try(c, turn, &wrong) : try_key(c, turn, &wrong);
 	pthread_mutex_lock(&c->lock);
 	if (wrong.key != UINT32_MAX)
 		add_wrong(c, &wrong, turn);
-	else if (lack && !judge_is_off(c, turn)) {
+	else if (lack && !is_off(c, turn)) {
 		c->judgement->keys_unknown++;
 		if (lack != JUDGE_TIME || !c->judgement->lack)
 			c->judgement->lack = lack;
@@ -191,16 +213,8 @@ static void *work(void *court)
 	for (;;) {
 		uint32_t turn = atomic_fetch_add(&c->next, 1);
 
-		if (turn >= c->judgement->keys || judge_is_off(c, turn))
+		if (turn >= c->judgement->keys || is_off(c, turn))
 			return NULL;
-		if (judge_is_late(c)) {
-			pthread_mutex_lock(&c->lock);
-			c->judgement->keys_unknown++;
-			if (!c->judgement->lack)
-				c->judgement->lack = JUDGE_TIME;
-			pthread_mutex_unlock(&c->lock);
-			continue;
-		}
 		judge_turn(c, turn);
 	}
 }
@@ -222,21 +236,11 @@ static uint32_t operations_of(const struct history *h, uint32_t key)
 {
 	uint32_t n;
 
-	if (objects_in(h))
+	if (history_has_calls(h))
 		history_calls(h, key, &n);
 	else
 		history_ops(h, key, &n);
 	return n;
-}
-
-static int turn_order(const void *va, const void *vb, void *history)
-{
-	uint32_t a = *(const uint32_t *)va, b = *(const uint32_t *)vb;
-	uint32_t a_count = operations_of(history, a), b_count = operations_of(history, b);
-
-	if (a_count != b_count)
-		return a_count < b_count ? -1 : 1;
-	return a < b ? -1 : 1;
 }
 
 /* False: memory. */
@@ -245,34 +249,25 @@ static bool make_turns(struct court *c)
 	const struct judge_options *o = c->options;
 	struct judgement *j = c->judgement;
 	uint32_t keys = (uint32_t)history_keys(c->history);
+	uint64_t *operations;
 
-	c->turn = malloc((keys + 1) * sizeof(*c->turn));
-	c->place = malloc((keys + 1) * sizeof(*c->place));
-	j->order = o->want_order ? calloc(keys + 1, sizeof(*j->order)) : NULL;
-	if (!c->turn || !c->place || (o->want_order && !j->order))
+	if (!MEMORY_NEW(&j->memory, c->turn, keys) || !MEMORY_NEW(&j->memory, c->place, keys) ||
+	    !MEMORY_NEW(&j->memory, j->order, o->want_order ? keys : 0) || !MEMORY_NEW(&j->memory, operations, keys))
 		return false;
-	for (uint32_t i = 0; i < keys; i++)
-		if ((!o->one_key || i == o->key) && operations_of(c->history, i))
+	for (uint32_t i = 0; i < keys; i++) {
+		operations[i] = !o->one_key || i == o->key ? operations_of(c->history, i) : 0;
+		j->operations += operations[i];
+		if (operations[i])
 			c->turn[j->keys++] = i;
-	qsort_r(c->turn, j->keys, sizeof(*c->turn), turn_order, (void *)(uintptr_t)c->history);
-	for (uint32_t i = 0; i < j->keys; i++) {
-		c->place[c->turn[i]] = i;
-		j->operations += operations_of(c->history, c->turn[i]);
 	}
+	sort_by_key(operations, sizeof(*operations), c->turn, c->place, j->keys);
+	memory_free(&j->memory, operations);
+	for (uint32_t i = 0; i < j->keys; i++)
+		c->place[c->turn[i]] = i;
 	j->orders = o->want_order ? j->keys : 0;
 	c->jobs = o->jobs < j->keys ? o->jobs : j->keys;
 	c->jobs += !c->jobs;
 	return true;
-}
-
-/* Those behind the first that were found before it was. */
-static void forget_later(struct judgement *j)
-{
-	while (j->contradictions > 1) {
-		free(j->contradiction[--j->contradictions].member);
-		free(j->contradiction[j->contradictions].why);
-		judge_free_count(&j->contradiction[j->contradictions]);
-	}
 }
 
 static void judge_keys(struct court *c)
@@ -287,10 +282,9 @@ static void judge_keys(struct court *c)
 	}
 	for (uint32_t i = 0; i < j->orders; i++)
 		j->order[i].key = c->turn[i];
-	if (!c->options->all)
-		forget_later(j);
-	free(c->turn);
-	free(c->place);
+	/* Other threads may have found later keys wrong before the first was found. */
+	if (!c->options->all && j->contradictions > 1)
+		j->contradictions = 1;
 }
 
 void judge(struct judgement *j, const struct history *h, const struct judge_options *o)
@@ -314,15 +308,5 @@ void judge(struct judgement *j, const struct history *h, const struct judge_opti
 
 void judge_release(struct judgement *j)
 {
-	for (uint32_t i = 0; i < j->contradictions; i++) {
-		free(j->contradiction[i].member);
-		free(j->contradiction[i].step);
-		free(j->contradiction[i].why);
-		judge_free_count(&j->contradiction[i]);
-	}
-	for (uint32_t i = 0; i < j->orders; i++)
-		free(j->order[i].at);
-	free(j->contradiction);
-	free(j->order);
-	free(j->problem);
+	memory_release(&j->memory);
 }

@@ -10,6 +10,7 @@
 #ifndef LINCHECK_JUDGE_H
 #define LINCHECK_JUDGE_H
 
+#include "lib/core/kit/memory.h"
 #include "lib/format/names.h"
 #include "lib/lincheck/history/history.h"
 
@@ -46,7 +47,7 @@ struct judge_contradiction {
 	struct serial_step *step;
 	uint32_t steps;
 	bool least;                     /* none of the members can be left out; else there was not enough time or memory */
-	char *why;                      /* of an object: the sentence, allocated; else NULL */
+	char *why;                      /* of an object: the sentence; else NULL */
 	bool any_time;                  /* others may happen at any time; else from their call to their return (lib/core/lin/lin.h) */
 };
 
@@ -64,16 +65,17 @@ struct judge_figures {
 };
 
 struct judgement {
+	struct memory memory;           /* owns all that the judgement points to */
 	enum judge_verdict verdict;
 	enum judge_level level;         /* what was asked of transactions */
 	enum judge_lack lack;           /* of JUDGE_UNKNOWN */
-	char *problem;                  /* the history is not one of the model, allocated; else NULL; then nothing else is filled */
+	char problem[HISTORY_PROBLEM_BYTES];    /* if not empty: why the model refuses the history; nothing else is set */
 	uint64_t problem_line;          /* 0: `initial` is not what the model wants */
 	enum judge_verdict weaker;      /* after a no to JUDGE_STRICT: are the transactions serializable? */
 	uint32_t keys, keys_unknown;    /* that were to be judged; of them, those that were not decided */
 	uint64_t operations;            /* of these keys; or transactions */
 	struct judge_contradiction *contradiction;
-	uint32_t contradictions;
+	uint32_t contradictions, contradiction_room;
 	struct judge_order *order;      /* of each key, or one of the transactions; after JUDGE_YES, with want_order */
 	uint32_t orders;
 	struct judge_figures figures;

@@ -8,12 +8,6 @@
 
 #include <string.h>
 
-static void put_transaction(FILE *out, const struct history *h, uint32_t key, uint32_t member)
-{
-	(void)key;
-	judge_put_transaction(out, h, member);
-}
-
 static const struct kind of_keys = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
 	.deed = deed_of_key, .put_json = judge_put_operation, .why = why_of_key, .draw = scene_of_key,
@@ -21,7 +15,7 @@ static const struct kind of_keys = {
 static const struct kind of_transactions = {
 	.noun = "transaction",
 	.property = { "strictly serializable", "serializable", "snapshot isolated", "read committed", "read uncommitted" },
-	.deed = deed_of_transaction, .put_json = put_transaction, .why = why_of_transactions, .draw = scene_of_transactions,
+	.deed = deed_of_transaction, .put_json = judge_put_transaction, .why = why_of_transactions, .draw = scene_of_transactions,
 };
 static const struct kind of_objects = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
@@ -30,7 +24,7 @@ static const struct kind of_objects = {
 
 const struct kind *kind_of(const struct history *h)
 {
-	return history_has_transactions(h) ? &of_transactions : objects_in(h) ? &of_objects : &of_keys;
+	return history_has_transactions(h) ? &of_transactions : history_has_calls(h) ? &of_objects : &of_keys;
 }
 
 void kind_put_why(struct buf *out, const struct history *h, const struct judge_contradiction *c)

@@ -2,8 +2,6 @@
 #include "lib/lincheck/objects.h"
 #include "lib/lincheck/model/model.h"
 
-#include "lib/base/err.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,36 +28,23 @@ static void refuse(struct trial *t)
 	struct judgement *j = t->court->judgement;
 
 	pthread_mutex_lock(&t->court->lock);
-	if (!j->problem || t->c.problem_line < j->problem_line) {
-		free(j->problem);
-		j->problem = must_strdup(t->c.problem);
+	if (!*j->problem || t->c.problem_line < j->problem_line) {
+		memcpy(j->problem, t->c.problem, sizeof(j->problem));
 		j->problem_line = t->c.problem_line;
 	}
 	pthread_mutex_unlock(&t->court->lock);
 }
 
-/* Operations as calls: one that did several things, one after the other, is there once. */
-static enum judge_lack calls_of(const struct trial *t, const uint32_t *op, uint32_t count, uint32_t **call, uint32_t *calls)
-{
-	uint32_t n = 0;
-
-	*call = malloc((count + !count) * sizeof(**call));
-	for (uint32_t i = 0; i < count && *call; i++)
-		if (op[i] + 1 == t->c.ops || t->c.call[op[i] + 1] != t->c.call[op[i]])
-			(*call)[n++] = t->c.call[op[i]];
-	*calls = *call ? n : 0;
-	return *call ? JUDGE_NOTHING : JUDGE_MEMORY;
-}
-
+/* Keeps an order of operations as calls.  A call that consists of several operations appears once, at its last. */
 static enum judge_lack keep_order(const struct trial *t, const uint32_t *op, uint32_t count)
 {
-	enum judge_lack lack;
-	uint32_t *call, calls;
+	struct judge_order *order = &t->court->judgement->order[t->turn];
+	enum judge_lack lack = judge_keep_order(t->court, t->turn, op, count);
 
-	lack = calls_of(t, op, count, &call, &calls);
-	if (!lack)
-		lack = judge_keep_order(t->court, t->turn, call, calls);
-	free(call);
+	order->count = 0;
+	for (uint32_t i = 0; i < count && !lack; i++)
+		if (op[i] + 1 == t->c.ops || t->c.call[op[i] + 1] != t->c.call[op[i]])
+			order->at[order->count++] = t->c.call[op[i]];
 	return lack;
 }
 
@@ -77,23 +62,27 @@ struct clause { uint32_t call; const char *text; };
 static enum judge_lack keep_calls(const struct trial *t, const uint32_t *call, uint32_t count, bool least, const struct clause *but)
 {
 	struct judge_contradiction *w = t->wrong;
-	uint32_t kept = 0, about;
+	uint32_t kept = 0, about, bytes;
+	struct buf why = { 0 };
 
 	w->key = t->court->turn[t->turn];
 	w->least = least;
 	w->any_time = true;
-	w->member = malloc((count + !count) * sizeof(*w->member));
+	w->member = JUDGE_KEEP(t->court, call, count);
 	if (!w->member)
 		return JUDGE_MEMORY;
-	memcpy(w->member, call, count * sizeof(*call));
 	qsort(w->member, count, sizeof(*w->member), by_number);
 	for (uint32_t i = 0; i < count; i++)
 		if (!kept || w->member[kept - 1] != w->member[i])
 			w->member[kept++] = w->member[i];
 	w->members = kept;
 	about = kept ? w->member[objects_worst(t->court->history, w)] : 0;
-	w->why = objects_reason(t->court->history, &t->c, w, but && (but->call == about || but->call == WHICHEVER) ? but->text : NULL);
-	return JUDGE_NOTHING;
+	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == WHICHEVER) ? but->text : NULL);
+	bytes = (uint32_t)why.len;
+	w->why = JUDGE_KEEP(t->court, why.at, bytes);
+	w->members = w->why ? kept : 0;
+	buf_release(&why);
+	return w->why ? JUDGE_NOTHING : JUDGE_MEMORY;
 }
 
 static enum judge_lack keep_contradiction(const struct trial *t, const uint32_t *op, const uint32_t *of, uint32_t count, bool least,
@@ -113,14 +102,14 @@ static enum judge_lack keep_contradiction(const struct trial *t, const uint32_t 
 /* Until it is the least, or time is up.  of: the object's operations among the case's; NULL: it has all. */
 static enum judge_lack contradict(struct trial *t, struct object *object, const uint32_t *of, const struct clause *but)
 {
-	uint64_t patience = judge_patience_ns();
+	uint64_t patience = judge_patience_ns(t->court);
 	enum object_verdict verdict;
 	const uint32_t *op;
 	uint32_t count;
 
 	do
 		verdict = object_contradict(object, JUDGE_STEPS);
-	while (verdict == OBJECT_AGAIN && !judge_is_late(t->court) && monotonic_ns() < patience);
+	while (verdict == OBJECT_AGAIN && monotonic_ns() < patience);
 	op = object_contradiction(object, &count);
 	return keep_contradiction(t, op, of, count, verdict == OBJECT_NO, but);
 }
@@ -169,8 +158,7 @@ static bool is_over(void *trial)
 {
 	const struct trial *t = trial;
 
-	judge_progress(t->court);
-	return judge_is_late(t->court) || judge_is_off(t->court, t->turn);
+	return judge_must_stop(t->court, t->turn);
 }
 
 static bool try_values(struct trial *t, enum judge_lack *lack)
@@ -182,8 +170,8 @@ static bool try_values(struct trial *t, enum judge_lack *lack)
 	struct distinct_result r;
 	enum distinct_verdict verdict;
 
-	if (objects_plain(t->court->history, &t->c, &wrong)) {
-		judge_count(t->court, t->c.ops, 0, t->c.ledger.used, true);
+	if (objects_plain(&t->c, &wrong)) {
+		judge_count(t->court, t->c.ops, 0, t->c.memory.used, true);
 		*lack = keep_calls(t, wrong.member, wrong.members, true, wrong.but[0] ? &but : NULL);
 		return true;
 	}
@@ -196,7 +184,7 @@ static bool try_values(struct trial *t, enum judge_lack *lack)
 	else if (verdict == DISTINCT_NO)
 		*lack = keep_contradiction(t, r.at, NULL, r.count, true, NULL);
 	if (verdict != DISTINCT_NOT)
-		judge_count(t->court, t->c.ops, 0, t->c.ledger.used + r.bytes_max, true);
+		judge_count(t->court, t->c.ops, 0, t->c.memory.used + r.bytes_max, true);
 	distinct_release(&r);
 	return verdict != DISTINCT_NOT;
 }
@@ -278,9 +266,8 @@ static enum judge_lack search(struct trial *t)
 		return JUDGE_MEMORY;
 	while (verdict == OBJECT_AGAIN && !lack) {
 		verdict = object_run(object, JUDGE_STEPS);
-		if (verdict == OBJECT_AGAIN && (judge_is_late(t->court) || judge_is_off(t->court, t->turn)))
+		if (verdict == OBJECT_AGAIN && judge_must_stop(t->court, t->turn))
 			lack = JUDGE_TIME;
-		judge_progress(t->court);
 	}
 	if (verdict == OBJECT_NO_MEMORY)
 		lack = judge_is_late(t->court) ? JUDGE_TIME : JUDGE_MEMORY;

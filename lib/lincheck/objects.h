@@ -11,12 +11,6 @@
 #include "lib/lincheck/inside.h"
 #include "lib/lincheck/model/model.h"
 
-/* Is this a history of objects?  Then its keys have history_calls, and no history_ops. */
-static inline bool objects_in(const struct history *h)
-{
-	return history_has_calls(h);
-}
-
 /* What there was not enough of to decide the key; `wrong` is filled where the answer is no. */
 enum judge_lack objects_try(struct court *, uint32_t turn, struct judge_contradiction *wrong);
 
@@ -24,15 +18,15 @@ enum judge_lack objects_try(struct court *, uint32_t turn, struct judge_contradi
 void objects_deed(struct deed *, const struct history *, uint32_t key, uint32_t call);
 /* As judge_put_operation: {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
 void objects_put_json(FILE *, const struct history *, uint32_t key, uint32_t call);
-/* The same sentence, allocated.  but: what the sentence ends with, where that is known, or NULL. */
-char *objects_reason(const struct history *, const struct model_case *, const struct judge_contradiction *, const char *but);
+/* Appends the sentence that explains a contradiction, and a NUL.  but: what the sentence ends with, where that is known, or NULL. */
+void objects_reason(struct buf *, const struct model_case *, const struct judge_contradiction *, const char *but);
 
 /* objects_plain.c: one operation, or two, that plainly cannot be.  False: there are none. */
 struct plain_wrong {
 	uint32_t member[2], members;    /* calls */
 	char but[120];                  /* for objects_reason; may be empty */
 };
-bool objects_plain(const struct history *, const struct model_case *, struct plain_wrong *);
+bool objects_plain(const struct model_case *, struct plain_wrong *);
 
 /* The whole sentence, from "line 8: process 2 dequeued 3" on. */
 void objects_why(struct buf *, const struct history *, const struct judge_contradiction *);

@@ -27,10 +27,8 @@ static const struct telling {
 /* NULL: it is a program's. */
 static const struct telling *telling_of(const struct history *h, const struct history_call *c)
 {
-	const char *f = history_value(h, c->f);
-
 	for (size_t i = 0; i < sizeof(tellings) / sizeof(*tellings) && !history_is_nameless(h); i++)
-		if (strlen(f) == strlen(tellings[i].f) + 2 && !memcmp(f + 1, tellings[i].f, strlen(tellings[i].f)))
+		if (history_call_is(h, c, tellings[i].f))
 			return &tellings[i];
 	return NULL;
 }
@@ -43,18 +41,18 @@ static const struct history_call *call_of(const struct history *h, uint32_t key,
 }
 
 /* {"from":A,"to":B,"amount":N} */
-static bool put_transfer(struct buf *b, const char *argument)
+static bool put_transfer(struct buf *b, struct wire_text argument)
 {
-	struct wire_text text = { .p = argument, .len = strlen(argument) }, name, part[3] = { { 0 } };
+	struct wire_text name, part[3] = { { 0 } };
 	static const char *const names[] = { "amount", "from", "to" };
 	struct wire_value value;
 	struct wire_walk walk;
 
-	if (!wire_walk_object(&walk, text))
+	if (!wire_walk_object(&walk, argument))
 		return false;
 	while (wire_walk_member(&walk, &name, &value))
 		for (int i = 0; i < 3; i++)
-			if (name.len == strlen(names[i]) && !memcmp(name.p, names[i], name.len))
+			if (wire_text_is(name, names[i]))
 				part[i] = value.json;
 	if (!part[0].p || !part[1].p || !part[2].p)
 		return false;
@@ -85,7 +83,7 @@ static void put_words(struct buf *b, const struct history *h, const struct histo
 
 	if (c->outcome == HISTORY_UNKNOWN)
 		buf_puts(b, "perhaps ");
-	if (!strcmp(f, "\"transfer\"") && !history_is_nameless(h) && put_transfer(b, argument))
+	if (history_call_is(h, c, "transfer") && !history_is_nameless(h) && put_transfer(b, history_text(h, c->argument)))
 		return;
 	if (!t || (nothing && !t->nothing)) {
 		put_plain(b, f, argument, c->outcome == HISTORY_OK ? answer : NULL);
@@ -120,13 +118,9 @@ void objects_put_json(FILE *out, const struct history *h, uint32_t key, uint32_t
 	static const char *const outcome[] = { [HISTORY_OK] = "ok", [HISTORY_FAIL] = "fail", [HISTORY_UNKNOWN] = "unknown" };
 	const struct history_call *c = call_of(h, key, call);
 
-	fprintf(out, "{\"lines\":[%ju,", (uintmax_t)c->called);
-	if (c->returned == LIN_NEVER)
-		fputs("null", out);
-	else
-		fprintf(out, "%ju", (uintmax_t)c->returned);
-	fprintf(out, "],\"process\":%s,\"f\":%s,\"key\":%s,\"value\":%s", history_call_process(h, c), history_value(h, c->f),
-		history_key(h, key), history_value(h, c->argument));
+	judge_put_begin(out, c->called, c->returned, history_call_process(h, c));
+	fprintf(out, ",\"f\":%s,\"key\":%s,\"value\":%s", history_value(h, c->f), history_key(h, key),
+		history_value(h, c->argument));
 	if (c->outcome == HISTORY_OK)
 		fprintf(out, ",\"answer\":%s", history_value(h, c->answer));
 	if (c->code)

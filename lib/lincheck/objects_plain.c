@@ -12,21 +12,17 @@
 /* What was added, by place in the history: up to it, what is less than nothing apart. */
 struct sum { uint64_t place; int64_t more, less; };
 
-static bool is(const struct history *h, const struct history_call *c, const char *f)
-{
-	return !strcmp(history_value(h, c->f), f);
-}
-
 static int64_t amount_of(const struct history *h, uint32_t value)
 {
 	return strtoll(history_value(h, value), NULL, 10);
 }
 
+/* Compares structs whose first field is a place in the history: struct sum and struct hold. */
 static int by_place(const void *va, const void *vb)
 {
-	const struct sum *a = va, *b = vb;
+	const uint64_t *a = va, *b = vb;
 
-	return (a->place > b->place) - (a->place < b->place);
+	return (*a > *b) - (*a < *b);
 }
 
 static void add_up(struct sum *s, uint32_t count)
@@ -63,7 +59,7 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
-		int64_t n = is(h, c, "\"add\"") && c->outcome != HISTORY_FAIL ? amount_of(h, c->argument) : 0;
+		int64_t n = history_call_is(h, c, "add") && c->outcome != HISTORY_FAIL ? amount_of(h, c->argument) : 0;
 
 		if (!n)
 			continue;
@@ -78,7 +74,7 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 		struct sum can, must;
 		int64_t n, least, most;
 
-		if (!is(h, c, "\"read\"") || c->outcome != HISTORY_OK)
+		if (!history_call_is(h, c, "read") || c->outcome != HISTORY_OK)
 			continue;
 		can = sum_before(called, adds, c->returned);
 		must = sum_before(returned, ends, c->called);
@@ -95,15 +91,12 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 	return false;
 }
 
-static bool find_counter(const struct history *h, const struct model_case *m, struct plain_wrong *w)
+static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch, struct plain_wrong *w)
 {
-	struct sum *called = malloc((m->calls_count + (size_t)1) * sizeof(*called));
-	struct sum *returned = malloc((m->calls_count + (size_t)1) * sizeof(*returned));
-	bool found = called && returned && find_read(h, m, called, returned, w);
+	struct sum *called, *returned;
 
-	free(called);
-	free(returned);
-	return found;
+	return MEMORY_NEW(scratch, called, m->calls_count) && MEMORY_NEW(scratch, returned, m->calls_count) &&
+	       find_read(h, m, called, returned, w);
 }
 
 static int64_t total(const char *balances)
@@ -127,7 +120,7 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
 
-		if (!is(h, c, "\"read\"") || c->outcome != HISTORY_OK)
+		if (!history_call_is(h, c, "read") || c->outcome != HISTORY_OK)
 			continue;
 		sum = total(history_value(h, c->answer));
 		if (!m->initial && first == UINT32_MAX) {
@@ -160,16 +153,9 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 /* From the end of its acquire to the begin of its release a process surely has the lock, unless its lease may have ended. */
 struct hold { uint64_t from, to; uint32_t process, call; };
 
-static int by_begin(const void *va, const void *vb)
-{
-	const struct hold *a = va, *b = vb;
-
-	return (a->from > b->from) - (a->from < b->from);
-}
-
 static bool is_token(const struct history *h, const struct history_call *c)
 {
-	return is(h, c, "\"acquire\"") && c->outcome == HISTORY_OK && strspn(history_value(h, c->answer), "0123456789-");
+	return history_call_is(h, c, "acquire") && c->outcome == HISTORY_OK && strspn(history_value(h, c->answer), "0123456789-");
 }
 
 /* By process, where its next release begins; by the number of the token, whether that may have expired. */
@@ -183,15 +169,15 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 	for (uint32_t i = m->calls_count; i--; ) {
 		const struct history_call *c = &m->calls[i];
 
-		if (is(h, c, "\"release\"") && c->outcome != HISTORY_FAIL)
+		if (history_call_is(h, c, "release") && c->outcome != HISTORY_FAIL)
 			s->release[c->process] = c->called;
-		else if (is(h, c, "\"expire\"") && c->outcome != HISTORY_FAIL)
+		else if (history_call_is(h, c, "expire") && c->outcome != HISTORY_FAIL)
 			s->expire[c->argument] = true;
-		else if (is(h, c, "\"acquire\"") && c->outcome == HISTORY_OK && !s->expire[c->answer])
+		else if (history_call_is(h, c, "acquire") && c->outcome == HISTORY_OK && !s->expire[c->answer])
 			hold[holds++] = (struct hold){ c->returned, s->release[c->process] ? s->release[c->process] : OBJECT_NEVER,
 						       c->process, i };
 	}
-	qsort(hold, holds, sizeof(*hold), by_begin);
+	qsort(hold, holds, sizeof(*hold), by_place);
 	for (uint32_t i = 1; i < holds; i++) {
 		if (hold[i].from < hold[longest].to && hold[i].process != hold[longest].process) {
 			w->member[w->members++] = hold[longest].call;
@@ -211,7 +197,7 @@ static bool find_token(const struct history *h, const struct model_case *m, stru
 	for (uint32_t i = 0; i < m->calls_count; i++)
 		if (is_token(h, &m->calls[i]))
 			got[count++] = (struct hold){ .from = m->calls[i].returned, .call = i };
-	qsort(got, count, sizeof(*got), by_begin);
+	qsort(got, count, sizeof(*got), by_place);
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
 
@@ -231,12 +217,11 @@ static bool find_token(const struct history *h, const struct model_case *m, stru
 	return false;
 }
 
-static bool find_lock(const struct history *h, const struct model_case *m, struct plain_wrong *w)
+static bool find_lock(const struct history *h, const struct model_case *m, struct memory *scratch, struct plain_wrong *w)
 {
-	struct hold *hold = malloc((m->calls_count + (size_t)1) * sizeof(*hold));
 	uint32_t processes = 0, values = 0;
+	struct hold *hold;
 	struct stops s;
-	bool found;
 
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
@@ -245,20 +230,24 @@ static bool find_lock(const struct history *h, const struct model_case *m, struc
 		values = c->argument > values ? c->argument : values;
 		values = c->answer > values ? c->answer : values;
 	}
-	s = (struct stops){ calloc(processes + (size_t)1, sizeof(*s.release)), calloc(values + (size_t)1, sizeof(*s.expire)) };
-	found = hold && s.release && s.expire && (find_holders(h, m, hold, &s, w) || find_token(h, m, hold, w));
-	free(hold);
-	free(s.release);
-	free(s.expire);
-	return found;
+	if (!MEMORY_NEW(scratch, hold, m->calls_count) || !MEMORY_NEW(scratch, s.release, processes + (size_t)1) ||
+	    !MEMORY_NEW(scratch, s.expire, values + (size_t)1))
+		return false;
+	return find_holders(h, m, hold, &s, w) || find_token(h, m, hold, w);
 }
 
-bool objects_plain(const struct history *h, const struct model_case *m, struct plain_wrong *w)
+bool objects_plain(const struct model_case *m, struct plain_wrong *w)
 {
+	struct memory scratch = { 0 };
+	bool found;
+
 	*w = (struct plain_wrong){ .members = 0 };
 	if (!strcmp(m->model->name, "counter"))
-		return find_counter(h, m, w);
-	if (!strcmp(m->model->name, "lock"))
-		return find_lock(h, m, w);
-	return !strcmp(m->model->name, "bank") && find_bank(h, m, w);
+		found = find_counter(m->history, m, &scratch, w);
+	else if (!strcmp(m->model->name, "lock"))
+		found = find_lock(m->history, m, &scratch, w);
+	else
+		found = !strcmp(m->model->name, "bank") && find_bank(m->history, m, w);
+	memory_release(&scratch);
+	return found;
 }

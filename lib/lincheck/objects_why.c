@@ -3,6 +3,7 @@
  *
  * None of the members of a contradiction can be left out, so what a few of them are tells what is wrong.
  */
+#include "lib/lincheck/history/texts.h"
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
 #include "lib/base/json/cursor.h"
@@ -29,9 +30,7 @@ static const struct history_call *member(const struct plaint *p, uint32_t i)
 
 static bool is(const struct plaint *p, const struct history_call *c, const char *f)
 {
-	const char *name = history_value(p->h, c->f);
-
-	return strlen(name) == strlen(f) + 2 && !memcmp(name + 1, f, strlen(f));
+	return history_call_is(p->h, c, f);
 }
 
 static uintmax_t line_of(const struct history_call *c)
@@ -71,13 +70,13 @@ static void put_value(const struct plaint *p, const char *before, uint32_t value
 /* Is the value in the list that was read? */
 static bool has(const struct plaint *p, const struct history_call *read, uint32_t value)
 {
-	const char *text = history_value(p->h, read->answer), *wanted = history_value(p->h, value);
+	struct wire_text wanted = history_text(p->h, value);
 	struct wire_value element;
 	struct wire_walk walk;
-	bool more = wire_walk_init(&walk, (struct wire_text){ .p = text, .len = strlen(text) });
+	bool more = wire_walk_init(&walk, history_text(p->h, read->answer));
 
 	while (more && wire_walk_next(&walk, &element))
-		if (element.json.len == strlen(wanted) && !memcmp(element.json.p, wanted, element.json.len))
+		if (wire_text_equal(element.json, wanted))
 			return true;
 	return false;
 }
@@ -188,14 +187,13 @@ static bool tell_difference(const struct plaint *p, const struct history_call *a
 {
 	struct wire_value x, y;
 	struct wire_walk of_a, of_b;
-	const char *list_a = history_value(p->h, a->answer), *list_b = history_value(p->h, b->answer);
 	uint64_t place = 1;
 
-	if (!wire_walk_init(&of_a, (struct wire_text){ .p = list_a, .len = strlen(list_a) }) ||
-	    !wire_walk_init(&of_b, (struct wire_text){ .p = list_b, .len = strlen(list_b) }))
+	if (!wire_walk_init(&of_a, history_text(p->h, a->answer)) ||
+	    !wire_walk_init(&of_b, history_text(p->h, b->answer)))
 		return false;
 	for (; wire_walk_next(&of_a, &x) && wire_walk_next(&of_b, &y); place++)
-		if (x.json.len != y.json.len || memcmp(x.json.p, y.json.p, x.json.len) != 0) {
+		if (!wire_text_equal(x.json, y.json)) {
 			buf_printf(p->out, ", but line %ju read another element in place %ju: ", line_of(b), (uintmax_t)place);
 			put_element(p, y.json);
 			buf_puts(p->out, ", and not ");
@@ -203,14 +201,6 @@ static bool tell_difference(const struct plaint *p, const struct history_call *a
 			return true;
 		}
 	return false;
-}
-
-static int by_text(const void *va, const void *vb)
-{
-	const struct wire_text *a = va, *b = vb;
-	int order = memcmp(a->p, b->p, a->len < b->len ? a->len : b->len);
-
-	return order ? order : (a->len > b->len) - (a->len < b->len);
 }
 
 static uint32_t add_elements(struct wire_text *to, const char *list)
@@ -230,7 +220,7 @@ static uint32_t first_unknown(const struct wire_text *of, uint32_t count, const 
 {
 	uint32_t i = 0;
 
-	while (i < count && bsearch(&of[i], known, knowns, sizeof(*known), by_text))
+	while (i < count && bsearch(&of[i], known, knowns, sizeof(*known), texts_compare))
 		i++;
 	return i;
 }
@@ -244,12 +234,9 @@ static bool tell_stranger(const struct plaint *p, const char *put, const char *d
 	uint32_t count = add_elements(known, p->initial), n = add_elements(seen, read), i;
 
 	for (const struct history_call *c = p->call; c < p->call + p->calls && c->called < p->worst->returned; c++)
-		if (is(p, c, put) && c->outcome != HISTORY_FAIL) {
-			const char *text = history_value(p->h, c->argument);
-
-			known[count++] = (struct wire_text){ .p = text, .len = strlen(text) };
-		}
-	qsort(known, count, sizeof(*known), by_text);
+		if (is(p, c, put) && c->outcome != HISTORY_FAIL)
+			known[count++] = history_text(p->h, c->argument);
+	qsort(known, count, sizeof(*known), texts_compare);
 	i = first_unknown(seen, n, known, count);
 	if (i < n) {
 		buf_printf(p->out, ", but nobody had %s ", did);
@@ -271,8 +258,8 @@ static bool tell_difference_of_sets(const struct plaint *p, const struct history
 	uint32_t more, less;
 	bool found;
 
-	qsort(in_late, lates, sizeof(*in_late), by_text);
-	qsort(in_early, earlies, sizeof(*in_early), by_text);
+	qsort(in_late, lates, sizeof(*in_late), texts_compare);
+	qsort(in_early, earlies, sizeof(*in_early), texts_compare);
 	more = first_unknown(in_late, lates, in_early, earlies);
 	less = first_unknown(in_early, earlies, in_late, lates);
 	found = less < earlies && (read->returned < w->called || more < lates);
@@ -377,12 +364,12 @@ static bool tell_shape(struct plaint *p, const char *model)
 
 /* --- Any of them --- */
 
-char *objects_reason(const struct history *h, const struct model_case *m, const struct judge_contradiction *c, const char *but)
+void objects_reason(struct buf *out, const struct model_case *m, const struct judge_contradiction *c, const char *but)
 {
-	struct buf out = { 0 }, shape = { 0 };
+	const struct history *h = m->history;
+	struct buf shape = { 0 };
 	struct plaint p = { .h = h, .c = c, .out = &shape, .initial = m->initial };
 	struct deed d;
-	char *text;
 
 	p.call = history_calls(h, c->key, &p.calls);
 	if (c->members) {
@@ -395,18 +382,15 @@ char *objects_reason(const struct history *h, const struct model_case *m, const 
 			kind_put_others(&shape, h, c, (uint32_t)(p.worst - p.call));
 		}
 		objects_deed(&d, h, c->key, (uint32_t)(p.worst - p.call));
-		buf_printf(&out, "line %ju: process %s %s", (uintmax_t)deed_line(&d), d.process, d.words.at);
-		deed_put_key(&out, h, c->key, " of key ");
+		buf_printf(out, "line %ju: process %s %s", (uintmax_t)deed_line(&d), d.process, d.words.at);
+		deed_put_key(out, h, c->key, " of key ");
 		deed_release(&d);
-		buf_add(&out, shape.at, shape.len);
+		buf_add(out, shape.at, shape.len);
 	} else {
-		buf_puts(&out, "no order fits, but there was not enough time or memory to say which operations contradict each other");
+		buf_puts(out, "no order fits, but there was not enough time or memory to say which operations contradict each other");
 	}
-	buf_putc(&out, '\0');
-	text = must_strdup(out.at);
-	buf_release(&out);
+	buf_putc(out, '\0');
 	buf_release(&shape);
-	return text;
 }
 
 void objects_why(struct buf *out, const struct history *h, const struct judge_contradiction *c)

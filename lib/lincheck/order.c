@@ -1,8 +1,8 @@
 /* Operations and transactions as JSON objects, and the order of those that took effect. */
 #include "lib/lincheck/inside.h"
-#include "lib/lincheck/objects.h"
+#include "lib/lincheck/kind.h"
 
-static void put_begin(FILE *out, uint64_t called, uint64_t returned, const char *process)
+void judge_put_begin(FILE *out, uint64_t called, uint64_t returned, const char *process)
 {
 	fprintf(out, "{\"lines\":[%ju,", (uintmax_t)called);
 	if (returned == LIN_NEVER)
@@ -26,15 +26,10 @@ static const char *outcome_name(const struct lin_op *op)
 void judge_put_operation(FILE *out, const struct history *h, uint32_t key, uint32_t i)
 {
 	static const char *const f[] = { [LIN_READ] = "read", [LIN_WRITE] = "write", [LIN_CAS] = "cas", [LIN_DELETE] = "delete" };
-	const struct lin_op *op;
 	uint32_t count;
+	const struct lin_op *op = &history_ops(h, key, &count)[i];
 
-	if (objects_in(h)) {
-		objects_put_json(out, h, key, i);
-		return;
-	}
-	op = &history_ops(h, key, &count)[i];
-	put_begin(out, op->called, op->returned, history_process(h, op));
+	judge_put_begin(out, op->called, op->returned, history_process(h, op));
 	fprintf(out, ",\"f\":\"%s\",\"key\":%s", f[op->kind], history_key(h, key));
 	if (op->kind == LIN_CAS)
 		fprintf(out, ",\"value\":[%s,%s]%s", history_value(h, op->from), history_value(h, op->value),
@@ -73,12 +68,13 @@ static void put_micro(FILE *out, const struct history *h, const struct serial_mi
 	putc(']', out);
 }
 
-void judge_put_transaction(FILE *out, const struct history *h, uint32_t i)
+void judge_put_transaction(FILE *out, const struct history *h, uint32_t key, uint32_t i)
 {
 	uint32_t count;
 	const struct serial_txn *t = &history_transactions(h, &count)[i];
 
-	put_begin(out, t->called, t->returned, history_transaction_process(h, i));
+	(void)key;                      /* a transaction has several */
+	judge_put_begin(out, t->called, t->returned, history_transaction_process(h, i));
 	fputs(",\"f\":\"txn\",\"value\":[", out);
 	for (uint32_t m = 0; m < t->count; m++) {
 		if (m)
@@ -92,10 +88,7 @@ void judge_put_order(FILE *out, const struct history *h, const struct judgement 
 {
 	for (uint32_t i = 0; i < j->orders; i++) {
 		for (uint32_t at = 0; at < j->order[i].count; at++) {
-			if (history_has_transactions(h))
-				judge_put_transaction(out, h, j->order[i].at[at]);
-			else
-				judge_put_operation(out, h, j->order[i].key, j->order[i].at[at]);
+			kind_of(h)->put_json(out, h, j->order[i].key, j->order[i].at[at]);
 			putc('\n', out);
 		}
 	}

@@ -2,38 +2,23 @@
 #include "lib/lincheck/inside.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-enum {
-	STEPS = 20000,                  /* between two looks at the clock */
-	CONTRADICT_S = 30,              /* for the least contradiction, and for the weaker level, where no deadline says otherwise */
-};
-
-/* At least one byte, as malloc(0) may be NULL. */
-static void *copied(const void *from, uint32_t count, size_t size)
-{
-	void *to = malloc(count * size + !count);
-
-	return to && count ? memcpy(to, from, count * size) : to;
-}
 
 static bool keep_order(struct court *c, const struct serial *s)
 {
 	struct judgement *j = c->judgement;
 	const uint32_t *order;
 
-	j->order = calloc(1, sizeof(*j->order));
-	if (!j->order)
+	if (!MEMORY_NEW(&j->memory, j->order, 1))
 		return false;
 	j->orders = 1;
 	order = serial_order(s, &j->order->count);
-	j->order->at = copied(order, j->order->count, sizeof(*order));
+	j->order->at = JUDGE_KEEP(c, order, j->order->count);
 	return j->order->at;
 }
 
 static bool keep_contradiction(struct court *c, struct serial *s)
 {
-	uint64_t patience = monotonic_ns() + CONTRADICT_S * NS_PER_S;
+	uint64_t patience = judge_patience_ns(c);
 	struct judgement *j = c->judgement;
 	struct judge_contradiction *to;
 	const struct serial_step *step;
@@ -41,31 +26,31 @@ static bool keep_contradiction(struct court *c, struct serial *s)
 	enum serial_state state;
 
 	do
-		state = serial_contradict(s, STEPS);
-	while (state == SERIAL_AGAIN && !judge_is_late(c) && monotonic_ns() < patience);
-	to = j->contradiction = calloc(1, sizeof(*to));
-	if (!to)
+		state = serial_contradict(s, JUDGE_STEPS);
+	while (state == SERIAL_AGAIN && monotonic_ns() < patience);
+	if (!MEMORY_NEW(&j->memory, to, 1))
 		return false;
+	j->contradiction = to;
 	j->contradictions = 1;
 	to->level = c->options->level;
 	to->least = state == SERIAL_NO;
 	step = serial_contradiction(s, &to->steps);
-	to->step = copied(step, to->steps, sizeof(*step));
+	to->step = JUDGE_KEEP(c, step, to->steps);
 	if (serial_at_any_time(s))
 		j->weaker = JUDGE_NO;
 	member = serial_members(s, &to->members);
-	to->member = copied(member, to->members, sizeof(*member));
+	to->member = JUDGE_KEEP(c, member, to->members);
 	return to->step && to->member;
 }
 
 /* Until it is decided, or time is up: that of patience, if the verdict is known and this is about the weaker level. */
 static enum judge_lack run(struct court *c, struct serial *s, bool *fits)
 {
-	uint64_t until = c->wrong ? monotonic_ns() + CONTRADICT_S * NS_PER_S : UINT64_MAX;
+	uint64_t until = c->wrong ? judge_patience_ns(c) : UINT64_MAX;
 	enum serial_state state;
 
 	do {
-		state = serial_run(s, STEPS);
+		state = serial_run(s, JUDGE_STEPS);
 		judge_progress(c);
 	} while (state == SERIAL_AGAIN && !judge_is_late(c) && monotonic_ns() < until);
 	*fits = state == SERIAL_YES;
@@ -123,9 +108,7 @@ static void end(struct court *c, struct serial *s)
 {
 	struct serial_figures figures = serial_figures(s);
 
-	c->judgement->figures.steps += figures.steps;
-	if (c->checker_bytes_max < figures.bytes_max)
-		c->checker_bytes_max = figures.bytes_max;
+	judge_count(c, figures.steps, 0, figures.bytes_max, false);
 	serial_free(s);
 }
 

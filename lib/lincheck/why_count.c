@@ -4,47 +4,6 @@
  */
 #include "lib/lincheck/why.h"
 
-#include "lib/lincheck/inside.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-/* --- What is kept of it --- */
-
-static const uint32_t *moved(uint32_t **to, const uint32_t *from, uint32_t count)
-{
-	uint32_t *at = *to;
-
-	if (count)
-		memcpy(at, from, count * sizeof(*at));
-	*to += count;
-	return at;
-}
-
-/* All in one piece, which begins with the values.  Where there is no memory for it, the members tell the reason alone. */
-void judge_keep_count(struct judge_contradiction *to, const struct lin *lin)
-{
-	struct lin_count c;
-	uint32_t *piece;
-
-	/* Where nothing at all can have done it there is nothing to count. */
-	if (!lin_count_reason(lin, &c) || !(c.able_count + c.held_count))
-		return;
-	piece = malloc(((size_t)c.values + c.shown_count + c.able_count + c.held_count) * sizeof(*piece));
-	if (!piece)
-		return;
-	c.value = moved(&piece, c.value, c.values);
-	c.shown = moved(&piece, c.shown, c.shown_count);
-	c.able = moved(&piece, c.able, c.able_count);
-	c.held = moved(&piece, c.held, c.held_count);
-	to->count = c;
-}
-
-void judge_free_count(struct judge_contradiction *c)
-{
-	free((void *)(uintptr_t)c->count.value);
-}
-
 const uint32_t *why_told(const struct judge_contradiction *c, uint32_t *count)
 {
 	*count = c->count.held_count ? c->count.held_count : c->members;

@@ -2,6 +2,7 @@
  * lib/lincheck/history and lib/core/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
  * tries every order.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/base/buf.h"
 #include "tests/unit/history_rig.h"
 
@@ -29,11 +30,7 @@ static uint64_t dice;
 
 static int roll(int sides)
 {
-	uint64_t z = dice += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (int)((z ^ z >> 31) >> 33) % sides;
+	return (int)(splitmix_next(&dice) >> 33) % sides;
 }
 
 static bool is(const struct act *a, const char *f)

@@ -113,7 +113,7 @@ static void check_contradiction(const struct toy_history *toy, const struct mode
 }
 
 /* Where the values alone decide, they say the same. */
-static void check_values(const struct toy_history *toy, const struct model_case *c, bool fits, uint64_t seed)
+static void check_values(const struct toy_history *toy, struct model_case *c, bool fits, uint64_t seed)
 {
 	struct distinct_result r;
 	enum distinct_verdict verdict = model_distinct(c, &(struct distinct_options){ .want_order = true }, &r);

@@ -1,4 +1,5 @@
 /* lib/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/serial/serial.h"
 
 #include <setjmp.h>
@@ -26,11 +27,7 @@ struct world {
 
 static uint32_t roll(struct world *w, uint32_t sides)
 {
-	uint64_t z = w->dice += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (uint32_t)((z ^ z >> 31) >> 32) % sides;
+	return (uint32_t)(splitmix_next(&w->dice) >> 32) % sides;
 }
 
 static bool fits(const struct serial_micro *m, uint32_t value)

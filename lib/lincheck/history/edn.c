@@ -7,6 +7,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/cursor.h"
 #include "lib/base/json/text.h"
+#include "lib/lincheck/history/texts.h"
 
 #include <stdlib.h>
 
@@ -109,14 +110,6 @@ static void end_form(struct reader *r)
 
 /* --- Forms that have forms --- */
 
-static int element_order(const void *va, const void *vb)
-{
-	const struct wire_text *a = va, *b = vb;
-	int c = memcmp(a->p, b->p, a->len < b->len ? a->len : b->len);
-
-	return c ? c : (a->len > b->len) - (a->len < b->len);
-}
-
 static void sort_set(struct buf *json, const struct level *l)
 {
 	size_t len = json->len - l->begin, n = 0;
@@ -132,7 +125,7 @@ static void sort_set(struct buf *json, const struct level *l)
 	memcpy(copy, json->at + l->begin, len);
 	for (bool more = wire_walk_init(&walk, (struct wire_text){ copy, len }); more && n < l->count && wire_walk_next(&walk, &value);)
 		element[n++] = value.json;
-	qsort(element, n, sizeof(*element), element_order);
+	qsort(element, n, sizeof(*element), texts_compare);
 	json->len = l->begin + 1;
 	for (size_t i = 0; i < n; i++) {
 		if (i)
@@ -258,7 +251,7 @@ static void put_character(struct buf *json, const char *s, size_t len)
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (strlen(names[i].name) == len && !memcmp(names[i].name, s, len)) {
+		if (wire_text_is((struct wire_text){ s, len }, names[i].name)) {
 			buf_printf(json, "\"%s\"", names[i].json);
 			return;
 		}
@@ -311,16 +304,11 @@ static bool put_number(struct buf *json, const char *s, size_t len)
 	return p == end || ((*p == 'N' || *p == 'M') && p + 1 == end);
 }
 
-static bool is_word(const char *s, size_t len, const char *word)
-{
-	return strlen(word) == len && !memcmp(s, word, len);
-}
-
 static enum step read_word(struct reader *r)
 {
 	struct buf *json = &r->edn->json;
 	const char *s = r->p, *p = s + (*s == '\\');
-	size_t len;
+	struct wire_text word;
 
 	/* A character may be one that else ends a word. */
 	p += p != r->end;
@@ -328,24 +316,24 @@ static enum step read_word(struct reader *r)
 		p++;
 	if (p == r->end && !r->whole)
 		return MORE;
-	len = (size_t)(p - s);
+	word = (struct wire_text){ s, (size_t)(p - s) };
 	begin_form(r);
 	if (*s == ':' || *s == '\\') {
-		if (len == 1)
+		if (word.len == 1)
 			return wrong(r, "a colon or backslash alone", s);
 		if (*s == ':')
-			put_string(json, s + 1, len - 1);
+			put_string(json, s + 1, word.len - 1);
 		else
-			put_character(json, s + 1, len - 1);
-	} else if (is_digit(*s) || ((*s == '-' || *s == '+') && len > 1 && is_digit(s[1]))) {
-		if (!put_number(json, s, len))
+			put_character(json, s + 1, word.len - 1);
+	} else if (is_digit(*s) || ((*s == '-' || *s == '+') && word.len > 1 && is_digit(s[1]))) {
+		if (!put_number(json, s, word.len))
 			return wrong(r, "no number that EDN has", s);
-	} else if (is_word(s, len, "nil")) {
+	} else if (wire_text_is(word, "nil")) {
 		buf_puts(json, "null");
-	} else if (is_word(s, len, "true") || is_word(s, len, "false")) {
-		buf_add(json, s, len);
+	} else if (wire_text_is(word, "true") || wire_text_is(word, "false")) {
+		buf_add(json, s, word.len);
 	} else {
-		put_string(json, s, len);
+		put_string(json, s, word.len);
 	}
 	r->p = p;
 	end_form(r);

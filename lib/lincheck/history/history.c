@@ -12,7 +12,6 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { SCRATCH_KEEP_BYTES = 1 << 16 };
 
@@ -28,20 +27,17 @@ struct history *history_new(const struct history_options *o)
 {
 	static const char *const names[] = { "process", "type", "f", "key", "value", "code", "error", "create_if_not_exists",
 					     "index", "operation", "found", NULL };
+	struct memory memory = { .max = o->memory_max };
 	struct history *h;
 
-	if ((o->memory_max && o->memory_max < sizeof(*h)) || sodium_init() < 0)
-		return NULL;
-	h = calloc(1, sizeof(*h));
-	if (!h)
+	if (sodium_init() < 0 || !MEMORY_NEW(&memory, h, 1))
 		return NULL;
 	h->options = *o;
-	h->ledger = (struct ledger){ .used = sizeof(*h), .max = o->memory_max };
+	h->memory = memory;
 	h->names = wire_names_new(names);
-	texts_init(&h->keys, &h->ledger);
-	texts_init(&h->values, &h->ledger);
-	texts_init(&h->processes, &h->ledger);
-	h->arena.ledger = &h->ledger;
+	texts_init(&h->keys, &h->memory);
+	texts_init(&h->values, &h->memory);
+	texts_init(&h->processes, &h->memory);
 	h->pairs = o->pairs;
 	h->null_is_value = o->initial;
 	if (o->initial && !o->objects && !begin_with(h, o->initial)) {
@@ -56,40 +52,16 @@ void history_is_foreign(struct history *h)
 	h->foreign = h->null_is_value = true;
 }
 
-void history_free_pieces(struct history *h)
-{
-	for (size_t i = 0; i < h->pieces; i++)
-		ledger_free(&h->ledger, h->piece[i], sizeof(*h->piece[i]));
-	ledger_free(&h->ledger, h->piece, h->piece_room * sizeof(struct record_piece *));
-	ledger_free(&h->ledger, h->process, h->process_room * sizeof(*h->process));
-	h->piece = NULL;
-	h->process = NULL;
-	h->pieces = h->piece_room = h->process_room = 0;
-}
-
 void history_free(struct history *h)
 {
+	struct memory memory;
+
 	if (!h)
 		return;
-	history_free_pieces(h);
 	wire_names_free(h->names);
 	buf_release(&h->scratch);
-	texts_release(&h->keys);
-	texts_release(&h->values);
-	texts_release(&h->processes);
-	calls_release(h);
-	arena_release(&h->arena);
-	free(h->wait);
-	free(h->failed);
-	free(h->key);
-	free(h->list);
-	free(h->micro);
-	free(h->txn);
-	free(h->op);
-	free(h->op_process);
-	free(h->first);
-	free(h->all);
-	free(h);
+	memory = h->memory;
+	memory_release(&memory);
 }
 
 int history_refuse(struct history *h, const char *fmt, ...)
@@ -132,18 +104,12 @@ int history_key_number(struct history *h, const struct wire_value *key, uint32_t
 {
 	static const struct wire_text nameless = { .p = "null", .len = 4 };
 	uint32_t before = h->keys.count, n = texts_number(&h->keys, key->kind ? history_canonical(h, key->json) : nameless);
-	void *p;
 
-	if (!n)
+	if (!n || !MEMORY_RESERVE(&h->memory, h->key, h->key_room, n))
 		return -2;
 	*number = n - 1;
-	if (h->keys.count == before)
-		return 0;
-	p = ledger_grow(&h->ledger, h->key, &h->key_room, before, sizeof(*h->key));
-	if (!p)
-		return -2;
-	h->key = p;
-	h->key[n - 1] = (struct key_state){ .kept = 0 };
+	if (n > before)
+		h->key[n - 1] = (struct key_state){ .kept = 0 };
 	return 0;
 }
 
@@ -194,11 +160,8 @@ int history_note_read(struct history *h, uint32_t key, struct wire_text value)
 
 static int add_failed(struct history *h, const struct record *r, uint32_t key, uint32_t value)
 {
-	void *p = ledger_grow(&h->ledger, h->failed, &h->failed_room, h->failed_count, sizeof(*h->failed));
-
-	if (!p)
+	if (!MEMORY_RESERVE(&h->memory, h->failed, h->failed_room, h->failed_count + 1))
 		return -2;
-	h->failed = p;
 	h->failed[h->failed_count++] = (struct failed){ key, value, r->called, r->returned, r->process };
 	return 0;
 }
@@ -214,7 +177,7 @@ int history_note_failed(struct history *h, const struct record *r)
 		return add_failed(h, r, r->key, r->f == F_DELETE ? (uint32_t)LIN_MISSING : r->value);
 	t = &h->txn[r->value];
 	for (uint32_t i = 0; i < t->count && !rc; i++)
-		if ((t->micro[i].kind == SERIAL_WRITE || t->micro[i].kind == SERIAL_APPEND) && !t->micro[i].unknown)
+		if (serial_is_write(&t->micro[i]) && !t->micro[i].unknown)
 			rc = add_failed(h, r, t->micro[i].key, t->micro[i].value);
 	return rc;
 }
@@ -241,6 +204,13 @@ const char *history_value(const struct history *h, uint32_t value)
 	if (value == LIN_MISSING)
 		value = h->initial;
 	return value ? texts_text(&h->values, value) : "null";
+}
+
+struct wire_text history_text(const struct history *h, uint32_t value)
+{
+	const char *text = history_value(h, value);
+
+	return (struct wire_text){ .p = text, .len = strlen(text) };
 }
 
 bool history_keys_begin(const struct history *h)
@@ -322,5 +292,5 @@ struct history_counts history_counts(const struct history *h)
 
 size_t history_bytes(const struct history *h)
 {
-	return h->ledger.used;
+	return h->memory.used;
 }

@@ -16,6 +16,7 @@
 #ifndef HISTORY_HISTORY_H
 #define HISTORY_HISTORY_H
 
+#include "lib/base/json/value.h"
 #include "lib/core/lin/lin.h"
 #include "lib/core/serial/serial.h"
 
@@ -82,6 +83,7 @@ size_t history_keys(const struct history *);
 /* JSON text of a key and of a value; of LIN_MISSING "null", or what each key has at the beginning. */
 const char *history_key(const struct history *, uint32_t key);
 const char *history_value(const struct history *, uint32_t value);
+struct wire_text history_text(const struct history *, uint32_t value);
 
 /*
  * Does each key have a value in the beginning (--initial, or null in a history of another program)?  Then LIN_MISSING is that value, as
@@ -113,6 +115,8 @@ struct history_call {
 	uint64_t called, returned;      /* as lin_op has them */
 };
 const struct history_call *history_calls(const struct history *, uint32_t key, uint32_t *count);
+/* True if the call's f is the string `name`. */
+bool history_call_is(const struct history *, const struct history_call *, const char *name);
 /* Was it read so?  And with `nameless`? */
 bool history_has_calls(const struct history *);
 bool history_is_nameless(const struct history *);

@@ -7,7 +7,6 @@
 #ifndef HISTORY_INSIDE_H
 #define HISTORY_INSIDE_H
 
-#include "lib/lincheck/history/calls.h"
 #include "lib/lincheck/history/history.h"
 #include "lib/lincheck/history/texts.h"
 
@@ -27,14 +26,10 @@ struct record {
 	uint32_t process;
 	uint8_t f, fate;
 	bool create;
-	uint8_t call_f;                 /* of a call: calls.h */
+	uint8_t call_f;                 /* of a call: calls.c */
 };
 
-enum { RECORDS_A_PIECE = 4096 };
-
-struct record_piece {
-	struct record at[RECORDS_A_PIECE];
-};
+enum { RECORDS_A_PIECE = 4096, CALL_FUNCTIONS_MAX = 255 };
 
 struct key_state {
 	uint32_t kept;
@@ -65,7 +60,7 @@ enum member { M_PROCESS, M_TYPE, M_F, M_KEY, M_VALUE, M_CODE, M_ERROR, M_CREATE,
 
 struct history {
 	struct history_options options;
-	struct ledger ledger;
+	struct memory memory;           /* owns this struct and all that it keeps */
 	struct wire_names *names;
 	struct buf scratch;             /* of a canonical form */
 	char *problem;                  /* of the line that is fed */
@@ -93,12 +88,12 @@ struct history {
 	size_t failed_room, failed_count;
 
 	struct texts keys, values, processes;
-	struct calls calls;
+	uint32_t call_f[CALL_FUNCTIONS_MAX], call_fs;   /* each f that calls have, as the number of a value */
 	struct key_state *key;
 	size_t key_room;
 	uint32_t *process;
 	size_t process_room;
-	struct record_piece **piece;    /* NULL once it has gone */
+	struct record **piece;          /* NULL once it has gone */
 	size_t piece_room, pieces;
 	uint32_t records;
 
@@ -114,6 +109,7 @@ struct history {
 
 	/* sort.c: the end; arrays of counts.kept elements */
 	struct lin_op *op;
+	struct history_call *call;      /* with options.objects, in place of op */
 	uint32_t *op_process;           /* of operations or transactions */
 	uint32_t *first;                /* a key's operations are first[key] .. first[key + 1] */
 	struct serial_txn *all;
@@ -128,7 +124,7 @@ int history_refuse_delete(struct history *);
 
 static inline struct record *history_record(const struct history *h, uint32_t i)
 {
-	return &h->piece[i / RECORDS_A_PIECE]->at[i % RECORDS_A_PIECE];
+	return &h->piece[i / RECORDS_A_PIECE][i % RECORDS_A_PIECE];
 }
 
 /* The code of a fail that tells what was seen: 20, 22, or 0. */
@@ -157,6 +153,13 @@ __attribute__((warn_unused_result))
 int history_note_appended(struct history *, uint32_t key);
 __attribute__((warn_unused_result))
 int history_note_read(struct history *, uint32_t key, struct wire_text value);
+
+/* calls.c: a call of an object begins, or ends with ok or fail; 0, -1 or -2.  `member` is indexed by enum member. */
+__attribute__((warn_unused_result))
+int call_begin(struct history *, struct record *, const struct wire_value *member);
+__attribute__((warn_unused_result))
+int call_end(struct history *, struct record *, bool ok, const struct wire_value *member);
+struct history_call call_of_record(const struct history *, const struct record *);
 
 /* micro.c: an operation of a transaction. */
 enum micro_f {
@@ -216,6 +219,5 @@ int pairs_split(struct history *, struct wire_value *member);
 /* sort.c */
 __attribute__((warn_unused_result))
 int history_sort(struct history *);
-void history_free_pieces(struct history *);
 
 #endif

@@ -80,17 +80,11 @@ static int pair(struct history *h, const struct wire_value *value, uint32_t *fro
 
 static struct record *new_record(struct history *h)
 {
-	void *p;
-
 	if (h->records == LIN_OPS_MAX - 1)
 		return NULL;
 	if (h->records % RECORDS_A_PIECE == 0) {
-		p = ledger_grow(&h->ledger, h->piece, &h->piece_room, h->pieces, sizeof(struct record_piece *));
-		if (!p)
-			return NULL;
-		h->piece = p;
-		h->piece[h->pieces] = ledger_resize(&h->ledger, NULL, 0, sizeof(*h->piece[0]));
-		if (!h->piece[h->pieces])
+		if (!MEMORY_RESERVE(&h->memory, h->piece, h->piece_room, h->pieces + 1) ||
+		    !MEMORY_NEW(&h->memory, h->piece[h->pieces], RECORDS_A_PIECE))
 			return NULL;
 		h->pieces++;
 	}
@@ -279,15 +273,11 @@ static int end(struct history *h, enum type type, enum function f, uint32_t proc
 static uint32_t number_process(struct history *h, struct wire_text json)
 {
 	uint32_t before = h->processes.count, n = texts_number(&h->processes, history_canonical(h, json));
-	void *p;
 
-	if (!n || h->processes.count == before)
-		return n;
-	p = ledger_grow(&h->ledger, h->process, &h->process_room, before, sizeof(*h->process));
-	if (!p)
+	if (!MEMORY_RESERVE(&h->memory, h->process, h->process_room, n))
 		return 0;
-	h->process = p;
-	h->process[n - 1] = PROCESS_FREE;
+	if (n > before)
+		h->process[n - 1] = PROCESS_FREE;
 	return n;
 }
 
@@ -380,13 +370,13 @@ static int take(struct history *h, const struct wire_value *m)
 	return end(h, type, f, process, m);
 }
 
-static bool is_blank(const char *line, size_t len)
+static struct wire_text without_indent(const char *line, size_t len)
 {
 	while (len && (*line == ' ' || *line == '\t' || *line == '\r')) {
 		line++;
 		len--;
 	}
-	return !len;
+	return (struct wire_text){ .p = line, .len = len };
 }
 
 int history_take(struct history *h, struct wire_text line)
@@ -414,6 +404,7 @@ void history_place(struct history *h, uint64_t line)
 
 int history_feed(struct history *h, const char *line, size_t len, char problem[HISTORY_PROBLEM_BYTES])
 {
+	struct wire_text text = without_indent(line, len);
 	struct json_scan scan;
 	int rc;
 
@@ -422,7 +413,7 @@ int history_feed(struct history *h, const char *line, size_t len, char problem[H
 	if (h->line == HISTORY_LINES_MAX)
 		return history_refuse(h, "more than %ju lines", (uintmax_t)HISTORY_LINES_MAX);
 	h->counts.lines = ++h->line;
-	if (is_blank(line, len))
+	if (!text.len)
 		return 0;
 	rc = json_scan(&scan, line, len, NULL, 0, NULL);
 	if (rc == -1 && h->placed)
@@ -431,11 +422,7 @@ int history_feed(struct history *h, const char *line, size_t len, char problem[H
 		return history_refuse(h, "byte %zu: %s", scan.at + 1, scan.error);
 	if (rc)
 		return rc;
-	while (*line == ' ' || *line == '\t' || *line == '\r') {
-		line++;
-		len--;
-	}
-	rc = history_take(h, (struct wire_text){ .p = line, .len = len });
+	rc = history_take(h, text);
 	/* A line that had to wait may be the wrong one. */
 	if (rc == -1)
 		h->counts.lines = h->line;

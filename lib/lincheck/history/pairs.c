@@ -46,18 +46,12 @@ static enum history_pairs judge(const struct wire_value *m, bool *matters)
 static int keep(struct history *h, struct wire_text line)
 {
 	struct waiting w = { .line = h->line, .len = (uint32_t)line.len };
-	size_t room = h->wait_room, more = h->wait_len + sizeof(w) + line.len;
-	char *p = h->wait;
+	size_t more = h->wait_len + sizeof(w) + line.len;
 
-	if (more > room) {
-		p = ledger_resize(&h->ledger, p, room, 2 * more);
-		if (!p)
-			return -2;
-		h->wait = p;
-		h->wait_room = 2 * more;
-	}
-	memcpy(p + h->wait_len, &w, sizeof(w));
-	memcpy(p + h->wait_len + sizeof(w), line.p, line.len);
+	if (!MEMORY_RESERVE(&h->memory, h->wait, h->wait_room, more))
+		return -2;
+	memcpy(h->wait + h->wait_len, &w, sizeof(w));
+	memcpy(h->wait + h->wait_len + sizeof(w), line.p, line.len);
 	h->wait_len = more;
 	return 0;
 }
@@ -74,7 +68,7 @@ static int go_on(struct history *h)
 		h->line = w.line;
 		rc = history_take(h, (struct wire_text){ .p = h->wait + at + sizeof(w), .len = w.len });
 	}
-	ledger_free(&h->ledger, h->wait, h->wait_room);
+	memory_free(&h->memory, h->wait);
 	h->wait = NULL;
 	h->wait_len = h->wait_room = 0;
 	if (!rc)

@@ -32,15 +32,14 @@ static struct lin_op op_of(const struct record *r)
 /* After it first[key + 1] is where the key's next operation goes; which makes it first[] when all are placed. */
 static int make_room(struct history *h)
 {
-	size_t n = h->counts.kept + !h->counts.kept;
+	struct memory *m = &h->memory;
+	size_t n = h->counts.kept;
 	uint32_t at = 0;
 
-	h->first = ledger_resize(&h->ledger, NULL, 0, (h->keys.count + 1) * sizeof(*h->first));
-	h->op = ledger_resize(&h->ledger, NULL, 0, n * sizeof(*h->op));
-	h->op_process = ledger_resize(&h->ledger, NULL, 0, n * sizeof(*h->op_process));
-	if (!h->first || !h->op || !h->op_process)
+	if (!MEMORY_NEW(m, h->first, h->keys.count + 1))
 		return -2;
-	h->first[0] = 0;
+	if (h->options.objects ? !MEMORY_NEW(m, h->call, n) : !MEMORY_NEW(m, h->op, n) || !MEMORY_NEW(m, h->op_process, n))
+		return -2;
 	for (uint32_t key = 0; key < h->keys.count; key++) {
 		h->first[key + 1] = at;
 		at += h->key[key].kept;
@@ -57,8 +56,12 @@ static void place_piece(struct history *h, uint32_t from)
 		if (!is_wanted(h, r))
 			continue;
 		at = h->first[r->key + 1]++;
-		h->op[at] = op_of(r);
-		h->op_process[at] = r->process;
+		if (h->options.objects) {
+			h->call[at] = call_of_record(h, r);
+		} else {
+			h->op[at] = op_of(r);
+			h->op_process[at] = r->process;
+		}
 	}
 }
 
@@ -70,7 +73,7 @@ static int sort_operations(struct history *h)
 		return rc;
 	for (uint32_t i = 0; i < h->pieces; i++) {
 		place_piece(h, i * RECORDS_A_PIECE);
-		ledger_free(&h->ledger, h->piece[i], sizeof(*h->piece[i]));
+		memory_free(&h->memory, h->piece[i]);
 		h->piece[i] = NULL;
 	}
 	return 0;
@@ -134,10 +137,7 @@ static int check_appended(struct history *h)
 	struct appended *a;
 	int rc = 0;
 
-	if (!n)
-		return 0;
-	a = ledger_resize(&h->ledger, NULL, 0, n * sizeof(*a));
-	if (!a)
+	if (!MEMORY_NEW(&h->memory, a, n))
 		return -2;
 	find_appended(h, a);
 	qsort(a, n, sizeof(*a), appended_order);
@@ -146,19 +146,16 @@ static int check_appended(struct history *h)
 			rc = history_refuse(h, "lines %ju and %ju append %.40s to key %.40s: a value may be appended to a key "
 					    "once", (uintmax_t)a[i - 1].line, (uintmax_t)a[i].line,
 					    history_value(h, a[i].value), history_key(h, a[i].key));
-	ledger_free(&h->ledger, a, n * sizeof(*a));
+	memory_free(&h->memory, a);
 	return rc;
 }
 
 static int sort_transactions(struct history *h)
 {
-	size_t n = h->counts.kept + !h->counts.kept;
 	uint32_t at = 0;
 	int rc = 0;
 
-	h->all = ledger_resize(&h->ledger, NULL, 0, n * sizeof(*h->all));
-	h->op_process = ledger_resize(&h->ledger, NULL, 0, n * sizeof(*h->op_process));
-	if (!h->all || !h->op_process)
+	if (!MEMORY_NEW(&h->memory, h->all, h->counts.kept) || !MEMORY_NEW(&h->memory, h->op_process, h->counts.kept))
 		return -2;
 	for (uint32_t i = 0; i < h->records && !rc; i++) {
 		const struct record *r = history_record(h, i);
@@ -191,11 +188,17 @@ int history_sort(struct history *h)
 
 	txn_settle_open(h);
 	count(h);
-	rc = h->options.objects ? calls_sort(h) : h->txns ? sort_transactions(h) : sort_operations(h);
-	if (!rc) {
-		history_free_pieces(h);
-		texts_close(&h->values);
-		texts_close(&h->processes);
-	}
-	return rc;
+	rc = h->txns ? sort_transactions(h) : sort_operations(h);
+	if (rc)
+		return rc;
+	/* The checkers get the memory that only reading needed. */
+	while (h->pieces)
+		memory_free(&h->memory, h->piece[--h->pieces]);
+	memory_free(&h->memory, h->piece);
+	memory_free(&h->memory, h->process);
+	h->piece = NULL;
+	h->process = NULL;
+	texts_close(&h->values);
+	texts_close(&h->processes);
+	return 0;
 }

@@ -6,27 +6,22 @@
 #ifndef HISTORY_TEXTS_H
 #define HISTORY_TEXTS_H
 
-#include "lib/lincheck/history/ledger.h"
 #include "lib/base/json/wire.h"
-
-#include <stdint.h>
+#include "lib/core/kit/index.h"
+#include "lib/lincheck/history/arena.h"
 
 enum { TEXTS_MAX = INT32_MAX };
 
 struct texts {
-	struct ledger *ledger;
+	struct memory *memory;          /* owns all of it */
 	struct arena arena;
 	const char **text;              /* of number i + 1 */
-	uint32_t *hash;
-	size_t text_room, hash_room;
-	uint32_t count;
-	uint32_t *slot;                 /* numbers, 0 for none; open addressing */
-	size_t slots;                   /* a power of 2 */
+	uint32_t count, room;
+	struct index index;             /* of the numbers */
 	unsigned char key[16];          /* of the hash: no history can be made that has them all in one place */
 };
 
-void texts_init(struct texts *, struct ledger *);
-void texts_release(struct texts *);
+void texts_init(struct texts *, struct memory *);
 /* No text is numbered or looked for any more: what only that needs goes. */
 void texts_close(struct texts *);
 
@@ -35,6 +30,9 @@ __attribute__((warn_unused_result))
 uint32_t texts_number(struct texts *, struct wire_text);
 /* The same, but 0 where it is new. */
 uint32_t texts_find(const struct texts *, struct wire_text);
+
+/* Compares two struct wire_text byte by byte, for qsort and bsearch. */
+int texts_compare(const void *, const void *);
 
 static inline const char *texts_text(const struct texts *t, uint32_t number)
 {

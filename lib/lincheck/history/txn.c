@@ -15,16 +15,13 @@ static int number_list(struct history *h, struct wire_text json, uint32_t *count
 {
 	struct wire_value element;
 	struct wire_walk walk;
-	void *p;
 	int rc = 0;
 
 	*count = 0;
 	wire_walk_init(&walk, json);
 	while (!rc && walk.p && wire_walk_next(&walk, &element)) {
-		p = ledger_grow(&h->ledger, h->list, &h->list_room, *count, sizeof(*h->list));
-		if (!p)
+		if (!MEMORY_RESERVE(&h->memory, h->list, h->list_room, *count + 1))
 			return -2;
-		h->list = p;
 		rc = history_any_number(h, element.json, &h->list[(*count)++]);
 	}
 	return rc;
@@ -42,7 +39,7 @@ static int lengthen(struct history *h, struct key_list *longest, uint32_t count)
 
 	if (count > longest->room) {
 		longest->room = 2 * count;
-		value = arena_take(&h->arena, longest->room * sizeof(*value), 8);
+		value = arena_take(&h->arena, &h->memory, longest->room * sizeof(*value), 8);
 		if (!value)
 			return -2;
 		memcpy(value, h->list, longest->count * sizeof(*value));
@@ -61,7 +58,7 @@ int history_read_list(struct history *h, struct wire_text json, struct serial_mi
 
 	to->kind = SERIAL_READ_LIST;
 	if (!rc && !k->list) {
-		k->list = arena_take(&h->arena, sizeof(*k->list), 8);
+		k->list = arena_take(&h->arena, &h->memory, sizeof(*k->list), 8);
 		if (k->list)
 			*k->list = (struct key_list){ .value = NULL };
 	}
@@ -70,7 +67,7 @@ int history_read_list(struct history *h, struct wire_text json, struct serial_mi
 	if (begins_with(h->list, to->count, k->list->value, k->list->count))
 		rc = to->count > k->list->count ? lengthen(h, k->list, to->count) : 0;
 	else if (!begins_with(k->list->value, k->list->count, h->list, to->count)) {
-		list = arena_take(&h->arena, to->count * sizeof(*list), 8);
+		list = arena_take(&h->arena, &h->memory, to->count * sizeof(*list), 8);
 		if (!list)
 			return -2;
 		to->list = memcpy(list, h->list, to->count * sizeof(*list));
@@ -84,7 +81,6 @@ int history_read_list(struct history *h, struct wire_text json, struct serial_mi
 static int settle(struct history *h, struct serial_micro *m)
 {
 	const struct key_state *k = &h->key[m->key];
-	const char *text;
 
 	if (m->kind == SERIAL_READ_LIST && !m->unknown && begins_with(k->list->value, k->list->count, m->list, m->count))
 		m->list = k->list->value;
@@ -98,13 +94,7 @@ static int settle(struct history *h, struct serial_micro *m)
 	m->kind = SERIAL_READ_LIST;
 	if (m->unknown)
 		return 0;
-	text = history_value(h, m->value);
-	return history_read_list(h, (struct wire_text){ .p = text, .len = strlen(text) }, m);
-}
-
-static bool is_write(const struct serial_micro *m)
-{
-	return m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND;
+	return history_read_list(h, history_text(h, m->value), m);
 }
 
 /*
@@ -115,7 +105,7 @@ static bool is_blind(const struct history *h, const struct serial_txn *t, const 
 {
 	uint32_t since = h->key[m->key].blind_since;
 
-	return since && t->returned > since && !is_write(m);
+	return since && t->returned > since && !serial_is_write(m);
 }
 
 int txn_settle(struct history *h, struct serial_txn *t)
@@ -135,17 +125,6 @@ int txn_settle(struct history *h, struct serial_txn *t)
 
 /* --- Beginning --- */
 
-static int add_txn(struct history *h, struct serial_txn t)
-{
-	void *p = ledger_grow(&h->ledger, h->txn, &h->txn_room, h->txns, sizeof(t));
-
-	if (!p)
-		return -2;
-	h->txn = p;
-	h->txn[h->txns++] = t;
-	return 0;
-}
-
 static bool is_array(const struct wire_value *value)
 {
 	return value->kind == WIRE_OTHER && *value->json.p == '[';
@@ -154,21 +133,17 @@ static bool is_array(const struct wire_value *value)
 /* Of the transaction that is read, into h->micro. */
 static int add_micros(struct history *h, const struct serial_micro *micro, uint32_t count, uint32_t *all)
 {
-	for (uint32_t i = 0; i < count; i++) {
-		void *p = ledger_grow(&h->ledger, h->micro, &h->micro_room, *all, sizeof(*h->micro));
-
-		if (!p)
-			return -2;
-		h->micro = p;
+	if (!MEMORY_RESERVE(&h->memory, h->micro, h->micro_room, *all + count))
+		return -2;
+	for (uint32_t i = 0; i < count; i++)
 		h->micro[(*all)++] = micro[i];
-	}
 	return 0;
 }
 
 /* They move to where they stay. */
 static int keep_micros(struct history *h, struct serial_txn *t, uint32_t count)
 {
-	struct serial_micro *micro = arena_take(&h->arena, (count + !count) * sizeof(*micro), 8);
+	struct serial_micro *micro = arena_take(&h->arena, &h->memory, count * sizeof(*micro), 8);
 
 	if (!micro)
 		return -2;
@@ -205,8 +180,11 @@ int txn_begin(struct history *h, struct record *r, const struct wire_value *valu
 		rc = keep_micros(h, &t, all);
 	if (rc)
 		return rc;
+	if (!MEMORY_RESERVE(&h->memory, h->txn, h->txn_room, h->txns + 1))
+		return -2;
 	r->value = h->txns;
-	return add_txn(h, t);
+	h->txn[h->txns++] = t;
+	return 0;
 }
 
 /* --- The end of one --- */
@@ -256,7 +234,7 @@ int txn_done(struct history *h, const struct record *r, const struct wire_value 
 static bool is_changed(const struct history *h, uint32_t all, uint32_t key)
 {
 	for (uint32_t i = 0; i < all; i++)
-		if (h->micro[i].key == key && is_write(&h->micro[i]))
+		if (h->micro[i].key == key && serial_is_write(&h->micro[i]))
 			return true;
 	return false;
 }
@@ -302,13 +280,13 @@ int txn_refused(struct history *h, struct record *r, const struct wire_value *va
 		rc = micro_read(h, &element, &m, seen, &count);
 		if (!rc && i == failed)
 			rc = see(h, &m, found, seen, &count);
-		if (!rc && (is_write(&seen[0]) || m.f == MICRO_ADD || !is_changed(h, all, seen[0].key)))
+		if (!rc && (serial_is_write(&seen[0]) || m.f == MICRO_ADD || !is_changed(h, all, seen[0].key)))
 			rc = add_micros(h, seen, count, &all);
 	}
 	if (rc)
 		return rc;
 	for (uint32_t i = 0; i < all; i++)
-		if (!is_write(&h->micro[i]) && !h->micro[i].unknown)
+		if (!serial_is_write(&h->micro[i]) && !h->micro[i].unknown)
 			h->micro[kept++] = h->micro[i];
 	t->certain = true;
 	t->returned = h->line;
@@ -401,7 +379,7 @@ static struct serial_micro saw(const struct record *r)
 /* serial.h has the table. */
 int txn_of_record(struct history *h, const struct record *r, struct serial_txn *t)
 {
-	struct serial_micro *micro = arena_take(&h->arena, 2 * sizeof(*micro), 8);
+	struct serial_micro *micro = arena_take(&h->arena, &h->memory, 2 * sizeof(*micro), 8);
 
 	if (!micro)
 		return -2;

@@ -91,14 +91,14 @@ static int read_transfer(struct named *n, const struct history_call *call)
 	struct wire_text name;
 	uint32_t what;
 
-	if (!wire_walk_object(&walk, named_text(n, call->argument)))
+	if (!wire_walk_object(&walk, history_text(n->c->history, call->argument)))
 		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
 	while (wire_walk_member(&walk, &name, &value)) {
-		if (name.len == 4 && !memcmp(name.p, "from", 4))
+		if (wire_text_is(name, "from"))
 			t.value = account(n, value.json);
-		else if (name.len == 2 && !memcmp(name.p, "to", 2))
+		else if (wire_text_is(name, "to"))
 			t.other = account(n, value.json);
-		else if (name.len == 6 && !memcmp(name.p, "amount", 6) && !named_amount(value.json, &t.amount))
+		else if (wire_text_is(name, "amount") && !named_amount(value.json, &t.amount))
 			break;
 	}
 	if (!t.value || !t.other || t.amount == INT64_MIN)
@@ -106,7 +106,7 @@ static int read_transfer(struct named *n, const struct history_call *call)
 	what = named_thing(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, what);
+	model_add(n->c, call, what, what);
 	return 0;
 }
 
@@ -124,10 +124,10 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	if (what == OBJECT_IDLE)
 		return -2;
 	if (n->things > before)
-		rc = read_balances(n, named_text(n, call->answer), &n->thing[what].from, &n->thing[what].to);
+		rc = read_balances(n, history_text(n->c->history, call->answer), &n->thing[what].from, &n->thing[what].to);
 	if (rc)
 		return rc == -1 ? named_refuse(n, call, "what was read is not {\"ACCOUNT\":BALANCE,...}") : rc;
-	named_add(n, call, what, OBJECT_IDLE)->sees = true;
+	model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
 	return 0;
 }
 
@@ -146,19 +146,11 @@ static void find_first(struct named *n)
 
 static int end(struct named *n)
 {
-	int rc = named_shelve(n, n->elements.count + (uint64_t)1);
-
-	for (uint32_t i = 0; i < n->things && !rc; i++) {
-		struct thing *t = &n->thing[i];
-
-		if (t->kind == READ)
-			t->state = shelf_of(n, t->from, t->to);
-		if (t->state == PAIRS_FULL)
-			return -2;
-	}
+	if (named_shelve(n, n->elements.count + (uint64_t)1) || named_read_states(n, READ, shelf_of))
+		return -2;
 	find_first(n);
 	n->c->begins_anew = true;
-	return rc;
+	return 0;
 }
 
 static uint64_t initial_state(struct named *n)

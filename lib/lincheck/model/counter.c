@@ -18,12 +18,12 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 
 	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
 		return 0;
-	if (!named_amount(named_text(n, kind == ADD ? call->argument : call->answer), &t.amount))
+	if (!named_amount(history_text(n->c->history, kind == ADD ? call->argument : call->answer), &t.amount))
 		return named_refuse(n, call, "what was %s is not a whole number", kind == ADD ? "added" : "read");
 	what = named_thing(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, kind == READ ? OBJECT_IDLE : what)->sees = kind == READ;
+	model_add(n->c, call, what, kind == READ ? OBJECT_IDLE : what)->sees = kind == READ;
 	return 0;
 }
 

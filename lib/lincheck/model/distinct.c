@@ -52,10 +52,10 @@ static enum distinct_verdict decide(const struct named *n, struct distinct_op *o
 	return verdict;
 }
 
-enum distinct_verdict model_distinct(const struct model_case *c, const struct distinct_options *o, struct distinct_result *r)
+enum distinct_verdict model_distinct(struct model_case *c, const struct distinct_options *o, struct distinct_result *r)
 {
 	const struct named *n = c->object.self;
-	struct ledger ledger = c->ledger;
+	struct memory scratch = { .parent = &c->memory };
 	enum distinct_verdict verdict = DISTINCT_NO_MEMORY;
 	struct distinct_op *ops;
 	uint32_t *op;
@@ -64,13 +64,10 @@ enum distinct_verdict model_distinct(const struct model_case *c, const struct di
 	*r = (struct distinct_result){ 0 };
 	if (c->model == &model_program || !n->model->decide)
 		return DISTINCT_NOT;
-	room = c->ops + n->initial_to - n->initial_from + (size_t)1;
-	ops = ledger_resize(&ledger, NULL, 0, room * sizeof(*ops));
-	op = ledger_resize(&ledger, NULL, 0, room * sizeof(*op));
-	if (ops && op)
+	room = (size_t)c->ops + n->initial_to - n->initial_from;
+	if (MEMORY_NEW(&scratch, ops, room) && MEMORY_NEW(&scratch, op, room))
 		verdict = decide(n, ops, op, o, r);
-	ledger_free(&ledger, ops, room * sizeof(*ops));
-	ledger_free(&ledger, op, room * sizeof(*op));
+	memory_release(&scratch);
 	return verdict;
 }
 

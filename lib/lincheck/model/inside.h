@@ -27,8 +27,9 @@ struct named;
 struct named_model {
 	struct model model;
 	const struct named_word *words; /* up to one without f */
-	/* Notes what --initial says; 0, -1, -2. */
+	/* Notes what --initial says; 0, -1, -2.  NULL: it is a list of elements, and `not_a_list` is the error message. */
 	int (*begin)(struct named *, struct wire_text initial);
+	const char *not_a_list;
 	/* Adds the operations of a call; 0, -1, -2. */
 	int (*read)(struct named *, const struct history_call *, int kind);
 	/* NULL, or what is seen only once all are there; 0 or -2. */
@@ -57,8 +58,8 @@ struct named {
 	const struct named_model *model;
 	struct texts elements;          /* numbers from 1 */
 	struct thing *thing;
-	uint32_t things, *slot;         /* slot: an open hash of them, indexes + 1 */
-	size_t thing_room, slots;
+	uint32_t things, thing_room;
+	struct index thing_index;
 	uint32_t *list, listed;         /* elements that were read, one list after the other */
 	size_t list_room;
 	uint32_t initial_from, initial_to;      /* in list */
@@ -74,17 +75,20 @@ struct named {
 };
 
 int named_take(struct model_case *);
-void named_release(struct model_case *);
-#define NAMED(n) { .name = (n), .take = named_take, .release = named_release }
+#define NAMED(n) { .name = (n), .take = named_take }
 
 /* Says what is wrong with the line, or (call NULL) with --initial; returns -1. */
 __attribute__((format(printf, 3, 4)))
 int named_refuse(struct named *, const struct history_call *, const char *fmt, ...);
 
-/* The JSON text of a value of the history. */
-struct wire_text named_text(const struct named *, uint32_t value);
 /* The number of an element from 1; 0: memory. */
 uint32_t named_element(struct named *, struct wire_text json);
+/* The same for a value of the history. */
+static inline uint32_t named_value(struct named *n, uint32_t value)
+{
+	return named_element(n, history_text(n->c->history, value));
+}
+
 /* A whole number of at most 2^53 either way. */
 bool named_amount(struct wire_text json, int64_t *amount);
 /* One more number in n->list; false: memory. */
@@ -96,16 +100,16 @@ int named_list(struct named *, struct wire_text json, uint32_t *from, uint32_t *
 uint32_t named_thing(struct named *, const struct thing *);
 /* The same of one that there is already; OBJECT_IDLE: there is none. */
 uint32_t named_find_thing(const struct named *, const struct thing *);
-/* The list that the call was answered, as a thing of that kind; 0, -1, -2. */
-int named_read(struct named *, const struct history_call *, int kind, uint32_t *what);
+/* Adds a read that returned a list, as a thing of that kind; 0, -1, -2. */
+int named_read(struct named *, const struct history_call *, int kind);
+/* Gives each thing of that kind the state that `state_of` makes of its part of n->list; 0 or -2. */
+int named_read_states(struct named *, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to));
+/* Returns the elements in focus of a part of n->list as a linked list of pairs, the last element first. */
+uint32_t named_chain(struct named *, uint32_t from, uint32_t to);
 
 /* Room for so many operations more than calls; 0 or -2. */
 int named_reserve(struct named *, uint32_t more);
-/*
- * Adds an operation: it did `what`, or would have done `lost` had its answer been lost.  For the caller to go on with.
- */
-struct object_op *named_add(struct named *, const struct history_call *, uint32_t what, uint32_t lost);
-/* That of an element, which is the part that it is about; 0 or -2. */
+/* Adds an operation on an element, which is its part; 0 or -2. */
 int named_add_element(struct named *, const struct history_call *, int kind, uint32_t element, int lost_kind);
 /* One that is about no element. */
 int named_add_plain(struct named *, const struct history_call *, int kind, int lost_kind, bool sees);
@@ -131,8 +135,12 @@ static inline uint32_t named_next(uint64_t state, uint64_t next[OBJECT_NEXT_MAX]
 	return (uint32_t)state == PAIRS_FULL ? OBJECT_STUCK : 1;
 }
 
-/* sequence.c: what is put in and taken out again: guesses from that in which order, and which of unknown outcome happened. */
-int sequence_end(struct named *, int put, int take, bool last_first);
+/* sequence.c: the kinds of things of a queue and a stack.  ANY is a take whose result is unknown. */
+enum { SEQUENCE_PUT = 1, SEQUENCE_TAKE, SEQUENCE_EMPTY, SEQUENCE_ANY, SEQUENCE_KINDS };
+extern const enum distinct_kind sequence_distinct[SEQUENCE_KINDS];
+int sequence_read(struct named *, const struct history_call *, int kind);
+/* Guesses from the takes in which order elements were put, and which puts of unknown outcome happened; 0 or -2. */
+int sequence_end(struct named *, bool last_first);
 
 extern const struct named_model model_set, model_counter, model_queue, model_stack, model_lock, model_bank, model_log;
 

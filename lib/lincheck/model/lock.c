@@ -10,8 +10,6 @@
  */
 #include "lib/lincheck/model/inside.h"
 
-#include <string.h>
-
 enum { ACQUIRE = 1, RELEASE, NOBODY, EXPIRE };
 
 static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", RELEASE }, { "expire", EXPIRE }, { 0 } };
@@ -19,8 +17,8 @@ static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", 
 static bool may_expire(const struct named *n, const struct history_call *call, struct thing *t)
 {
 	*t = (struct thing){ .kind = EXPIRE };
-	return call->outcome != HISTORY_FAIL && !strcmp(history_value(n->c->history, call->f), "\"expire\"") &&
-	       named_amount(named_text(n, call->argument), &t->amount);
+	return call->outcome != HISTORY_FAIL && history_call_is(n->c->history, call, "expire") &&
+	       named_amount(history_text(n->c->history, call->argument), &t->amount);
 }
 
 /* Notes where the expire of each token is. */
@@ -50,7 +48,7 @@ static int read_expire(struct named *n, const struct history_call *call)
 		return named_refuse(n, call, "the value of an expire is not a token, a whole number");
 	what = named_find_thing(n, &t);
 	if (!n->thing[what].to || &n->c->calls[n->thing[what].from] != call)
-		named_add(n, call, what, what);
+		model_add(n->c, call, what, what);
 	return 0;
 }
 
@@ -63,7 +61,7 @@ static void add_expire(struct named *n, const struct history_call *acquire, int6
 	if (!call || n->thing[what].to || call->called < acquire->called)
 		return;
 	n->thing[what].to = 1;
-	named_add(n, call, what, what)->called = acquire->called;
+	model_add(n->c, call, what, what)->called = acquire->called;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
@@ -77,14 +75,14 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	if (kind == EXPIRE)
 		return read_expire(n, call);
 	if (kind == ACQUIRE && call->outcome == HISTORY_OK)
-		t.other = named_amount(named_text(n, call->answer), &t.amount);
+		t.other = named_amount(history_text(n->c->history, call->answer), &t.amount);
 	if (nobody)
 		t = (struct thing){ .kind = NOBODY };
 	what = named_thing(n, &t);
 	without = named_thing(n, &lost);
 	if (what == OBJECT_IDLE || without == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, without)->sees = nobody;
+	model_add(n->c, call, what, without)->sees = nobody;
 	if (t.other)
 		add_expire(n, call, t.amount);
 	return 0;

@@ -7,18 +7,9 @@
 #include "lib/lincheck/model/inside.h"
 #include "lib/base/json/cursor.h"
 
-#include <string.h>
-
 enum { APPEND = 1, READ, PLACED };      /* PLACED: an append that got a place */
 
 static const struct named_word words[] = { { "append", APPEND }, { "read", READ }, { 0 } };
-
-static int begin(struct named *n, struct wire_text initial)
-{
-	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
-
-	return rc == -1 ? named_refuse(n, NULL, "a log begins with a list") : rc;
-}
 
 /* [PLACE,V], where V is what was appended. */
 static bool has_place(struct named *n, const struct history_call *call, uint32_t element, int64_t *place)
@@ -26,14 +17,14 @@ static bool has_place(struct named *n, const struct history_call *call, uint32_t
 	struct wire_value first, second, more;
 	struct wire_walk walk;
 
-	return wire_walk_init(&walk, named_text(n, call->answer)) && wire_walk_next(&walk, &first) &&
+	return wire_walk_init(&walk, history_text(n->c->history, call->answer)) && wire_walk_next(&walk, &first) &&
 	       wire_walk_next(&walk, &second) && !wire_walk_next(&walk, &more) && named_amount(first.json, place) &&
 	       named_element(n, second.json) == element;
 }
 
 static int read_append(struct named *n, const struct history_call *call)
 {
-	struct thing t = { .kind = APPEND, .value = named_element(n, named_text(n, call->argument)) };
+	struct thing t = { .kind = APPEND, .value = named_value(n, call->argument) };
 	uint32_t lost = named_thing(n, &t), what;
 
 	if (call->outcome == HISTORY_OK && call->answer != call->argument && has_place(n, call, t.value, &t.amount))
@@ -41,34 +32,15 @@ static int read_append(struct named *n, const struct history_call *call)
 	what = named_thing(n, &t);
 	if (!t.value || lost == OBJECT_IDLE || what == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, lost)->part = t.value;
+	model_add(n->c, call, what, lost)->part = t.value;
 	return 0;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	uint32_t what;
-	int rc;
-
 	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
 		return 0;
-	if (kind == APPEND)
-		return read_append(n, call);
-	rc = named_read(n, call, READ, &what);
-	if (!rc)
-		named_add(n, call, what, OBJECT_IDLE)->sees = true;
-	return rc;
-}
-
-/* What is listed, as far as it is looked at. */
-static uint32_t log_of(struct named *n, uint32_t from, uint32_t to)
-{
-	uint32_t log = 0;
-
-	for (uint32_t i = from; i < to; i++)
-		if (named_sees(n, n->list[i]))
-			log = pair_of(&n->pairs, n->list[i], log);
-	return log;
+	return kind == APPEND ? read_append(n, call) : named_read(n, call, READ);
 }
 
 /* The longest read tells in which order elements came. */
@@ -140,48 +112,36 @@ static void guess(struct named *n, const struct order *o)
 
 static int find_order(struct named *n)
 {
-	struct ledger *l = &n->c->ledger;
-	size_t elements = (n->elements.count + (size_t)1) * sizeof(uint32_t), places;
+	struct memory scratch = { .parent = &n->c->memory };
 	struct thing none = { .from = 0 }, *longest = &none;
 	struct order o;
+	bool fits;
 
 	for (uint32_t i = 0; i < n->things; i++)
 		if (n->thing[i].kind == READ && n->thing[i].to - n->thing[i].from > longest->to - longest->from)
 			longest = &n->thing[i];
 	o.places = longest->to - longest->from;
-	places = (o.places + (size_t)1) * sizeof(*o.by);
-	o.place = ledger_resize(l, NULL, 0, elements);
-	o.appends = ledger_resize(l, NULL, 0, elements);
-	o.by = ledger_resize(l, NULL, 0, places);
-	if (o.place && o.appends && o.by) {
-		memset(o.place, 0, elements);
-		memset(o.appends, 0, elements);
+	fits = MEMORY_NEW(&scratch, o.place, n->elements.count + 1) &&
+	       MEMORY_NEW(&scratch, o.appends, n->elements.count + 1) && MEMORY_NEW(&scratch, o.by, o.places + (size_t)1);
+	if (fits) {
 		find_places(n, &o, longest);
 		find_ends(n, &o);
 		guess(n, &o);
 	}
-	ledger_free(l, o.place, elements);
-	ledger_free(l, o.appends, elements);
-	ledger_free(l, o.by, places);
-	return o.place && o.appends && o.by ? 0 : -2;
+	memory_release(&scratch);
+	return fits ? 0 : -2;
 }
 
 static int end(struct named *n)
 {
-	for (uint32_t i = 0; i < n->things; i++) {
-		struct thing *t = &n->thing[i];
-
-		if (t->kind == READ)
-			t->state = log_of(n, t->from, t->to);
-		if (t->state == PAIRS_FULL)
-			return -2;
-	}
-	return named_find_phantoms(n, APPEND, READ, false) ? -2 : find_order(n);
+	if (named_read_states(n, READ, named_chain) || named_find_phantoms(n, APPEND, READ, false))
+		return -2;
+	return find_order(n);
 }
 
 static uint64_t initial_state(struct named *n)
 {
-	return log_of(n, n->initial_from, n->initial_to);
+	return named_chain(n, n->initial_from, n->initial_to);
 }
 
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
@@ -192,7 +152,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 
 	next[0] = state;
 	if (t->kind == READ)
-		return !t->phantom && log == (n->focus ? log_of(n, t->from, t->to) : t->state);
+		return !t->phantom && log == (n->focus ? named_chain(n, t->from, t->to) : t->state);
 	if (t->kind == PLACED && last && n->thing[last - 1].amount >= t->amount)
 		return 0;
 	log = pair_of(&n->pairs, t->value, log);
@@ -202,6 +162,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 static const enum distinct_kind distinct[] = { [APPEND] = DISTINCT_PUT, [READ] = DISTINCT_READ };
 
 const struct named_model model_log = {
-	.model = NAMED("log"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.model = NAMED("log"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.not_a_list = "a log begins with a list",
 	.distinct = distinct, .not_distinct = PLACED, .decide = distinct_log, .of_pairs = true, .of_elements = true,
 };

@@ -32,27 +32,28 @@ const char *model_of_function(const char *f)
 
 int model_take(struct model_case *c, const struct model_question *q)
 {
-	size_t room;
-
 	*c = (struct model_case){ .model = model_find(q->name), .name = q->name, .initial = q->initial, .history = q->history,
-				  .deadline_ns = q->deadline_ns, .ledger = { .max = q->memory_max } };
+				  .deadline_ns = q->deadline_ns, .memory = { .max = q->memory_max } };
 	c->calls = history_calls(q->history, q->key, &c->calls_count);
 	c->room = c->calls_count;
-	room = c->room + (size_t)1;
-	c->op = ledger_resize(&c->ledger, NULL, 0, room * sizeof(*c->op));
-	c->call = ledger_resize(&c->ledger, NULL, 0, room * sizeof(*c->call));
-	return c->op && c->call ? c->model->take(c) : -2;
+	if (!MEMORY_NEW(&c->memory, c->op, c->room) || !MEMORY_NEW(&c->memory, c->call, c->room))
+		return -2;
+	return c->model->take(c);
 }
 
 void model_release(struct model_case *c)
 {
-	size_t room = c->room + (size_t)1;
-
-	if (c->model)
+	if (c->model->release)
 		c->model->release(c);
-	ledger_free(&c->ledger, c->op, room * sizeof(*c->op));
-	ledger_free(&c->ledger, c->call, room * sizeof(*c->call));
-	c->model = NULL;
-	c->op = NULL;
-	c->call = NULL;
+	memory_release(&c->memory);
+}
+
+struct object_op *model_add(struct model_case *c, const struct history_call *call, uint32_t what, uint32_t lost)
+{
+	c->call[c->ops] = (uint32_t)(call - c->calls);
+	c->op[c->ops] = (struct object_op){
+		.what = what, .lost = lost, .part = OBJECT_WHOLE, .maybe = call->outcome == HISTORY_UNKNOWN,
+		.called = call->called, .returned = call->returned, .due_to = OBJECT_NEVER,
+	};
+	return &c->op[c->ops++];
 }

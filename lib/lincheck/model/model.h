@@ -10,7 +10,7 @@
 #define MODEL_MODEL_H
 
 #include "lib/lincheck/history/history.h"
-#include "lib/lincheck/history/ledger.h"
+#include "lib/core/kit/memory.h"
 #include "lib/core/object/distinct.h"
 #include "lib/core/object/object.h"
 
@@ -23,7 +23,7 @@ struct model_case {
 	const struct history *history;
 	const struct history_call *calls;       /* of the key */
 	uint32_t calls_count;
-	struct ledger ledger;           /* all that is kept here is counted in it */
+	struct memory memory;           /* owns all that the case and its model keep */
 	/* What the model fills: */
 	struct object_op *op;           /* in the order of calls; those that cannot matter are left out */
 	uint32_t *call;                 /* by op: its place in `calls` */
@@ -39,10 +39,10 @@ struct model {
 	const char *name;
 	/*
 	 * Reads the calls and fills op, call, ops and object: 0; -1 and a problem; -2: memory.  op and call have room for all calls
-	 * already.  object.self is the model's own, with a ledger of its own limits: all it allocates goes through c->ledger.
+	 * already.  object.self is the model's own, and is allocated from c->memory.
 	 */
 	int (*take)(struct model_case *c);
-	/* Also after take has failed. */
+	/* Optional: releases what c->memory does not own.  It also runs after take has failed. */
 	void (*release)(struct model_case *c);
 };
 
@@ -67,11 +67,14 @@ __attribute__((warn_unused_result))
 int model_take(struct model_case *, const struct model_question *);
 void model_release(struct model_case *);
 
+/* For a model's take: adds an operation that did `what`, or would have done `lost` had its reply been lost. */
+struct object_op *model_add(struct model_case *, const struct history_call *, uint32_t what, uint32_t lost);
+
 /*
  * Decides by the values alone, where that is known to do (lib/core/object/distinct.h, repeated.h); else DISTINCT_NOT.  The result's
  * indexes are those of c->op.
  */
-enum distinct_verdict model_distinct(const struct model_case *, const struct distinct_options *, struct distinct_result *);
+enum distinct_verdict model_distinct(struct model_case *, const struct distinct_options *, struct distinct_result *);
 /* The JSON text of a value in that result; the case's. */
 const char *model_distinct_value(const struct model_case *, uint32_t value);
 

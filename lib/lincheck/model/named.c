@@ -3,12 +3,9 @@
 #include "lib/base/json/cursor.h"
 #include "lib/base/json/canon.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-enum { SLOTS_LEAST = 256 };
 
 int named_refuse(struct named *n, const struct history_call *call, const char *fmt, ...)
 {
@@ -23,13 +20,6 @@ int named_refuse(struct named *n, const struct history_call *call, const char *f
 
 /* --- JSON --- */
 
-struct wire_text named_text(const struct named *n, uint32_t value)
-{
-	const char *text = history_value(n->c->history, value);
-
-	return (struct wire_text){ .p = text, .len = strlen(text) };
-}
-
 uint32_t named_element(struct named *n, struct wire_text json)
 {
 	struct buf scratch = { 0 };
@@ -41,23 +31,13 @@ uint32_t named_element(struct named *n, struct wire_text json)
 
 bool named_amount(struct wire_text json, int64_t *amount)
 {
-	bool minus = json.len && *json.p == '-';
-	struct wire_value number = { .kind = WIRE_NUMBER, .json = { .p = json.p + minus, .len = json.len - minus } };
-	uint64_t size;
-
-	if (!json.len || !wire_u64(&number, &size))
-		return false;
-	*amount = minus ? -(int64_t)size : (int64_t)size;
-	return true;
+	return json.len && wire_i64(&(struct wire_value){ .kind = WIRE_NUMBER, .json = json }, amount);
 }
 
 bool named_note(struct named *n, uint64_t number)
 {
-	void *grown = ledger_grow(&n->c->ledger, n->list, &n->list_room, n->listed, sizeof(*n->list));
-
-	if (!grown)
+	if (!MEMORY_RESERVE(&n->c->memory, n->list, n->list_room, n->listed + (size_t)1))
 		return false;
-	n->list = grown;
 	n->list[n->listed++] = (uint32_t)number;
 	return true;
 }
@@ -82,103 +62,89 @@ int named_list(struct named *n, struct wire_text json, uint32_t *from, uint32_t 
 
 /* --- Things --- */
 
-static uint32_t *slot_of(const struct named *n, const struct thing *t)
+static uint64_t hash_of(const struct thing *t)
 {
-	uint64_t hash = ((uint64_t)t->kind << 56 ^ (uint64_t)t->value << 24 ^ t->other) * UINT64_C(0x9e3779b97f4a7c15);
-	size_t i;
+	uint64_t hash = splitmix_mix((uint64_t)t->kind << 56 ^ (uint64_t)t->value << 24 ^ t->other);
 
-	hash = (hash ^ hash >> 29 ^ (uint64_t)t->amount) * UINT64_C(0xbf58476d1ce4e5b9);
-	for (i = (hash >> 32) & (n->slots - 1); n->slot[i]; i = (i + 1) & (n->slots - 1)) {
-		const struct thing *o = &n->thing[n->slot[i] - 1];
-
-		if (o->kind == t->kind && o->value == t->value && o->other == t->other && o->amount == t->amount)
-			break;
-	}
-	return &n->slot[i];
-}
-
-static bool enlarge_slots(struct named *n)
-{
-	size_t slots = n->slots ? 2 * n->slots : SLOTS_LEAST;
-	uint32_t *slot = ledger_resize(&n->c->ledger, NULL, 0, slots * sizeof(*slot));
-
-	if (!slot)
-		return false;
-	ledger_free(&n->c->ledger, n->slot, n->slots * sizeof(*slot));
-	memset(slot, 0, slots * sizeof(*slot));
-	n->slot = slot;
-	n->slots = slots;
-	for (uint32_t i = 0; i < n->things; i++)
-		*slot_of(n, &n->thing[i]) = i + 1;
-	return true;
-}
-
-uint32_t named_thing(struct named *n, const struct thing *t)
-{
-	uint32_t *slot;
-	void *grown;
-
-	if (2 * (size_t)n->things >= n->slots && !enlarge_slots(n))
-		return OBJECT_IDLE;
-	slot = slot_of(n, t);
-	if (*slot)
-		return *slot - 1;
-	grown = ledger_grow(&n->c->ledger, n->thing, &n->thing_room, n->things, sizeof(*n->thing));
-	if (!grown)
-		return OBJECT_IDLE;
-	n->thing = grown;
-	n->thing[n->things] = *t;
-	*slot = ++n->things;
-	return n->things - 1;
+	return splitmix_mix(hash ^ (uint64_t)t->amount);
 }
 
 uint32_t named_find_thing(const struct named *n, const struct thing *t)
 {
-	return *slot_of(n, t) - 1;
+	uint32_t id;
+
+	for (struct index_probe p = index_probe(&n->thing_index, hash_of(t)); index_next(&p, &id); ) {
+		const struct thing *o = &n->thing[id];
+
+		if (o->kind == t->kind && o->value == t->value && o->other == t->other && o->amount == t->amount)
+			return id;
+	}
+	return OBJECT_IDLE;
 }
 
-int named_read(struct named *n, const struct history_call *call, int kind, uint32_t *what)
+uint32_t named_thing(struct named *n, const struct thing *t)
 {
-	struct thing t = { .kind = kind, .value = call->answer };
-	uint32_t before = n->things;
+	uint32_t id = named_find_thing(n, t);
+
+	if (id != OBJECT_IDLE)
+		return id;
+	if (!MEMORY_RESERVE(&n->c->memory, n->thing, n->thing_room, n->things + 1) ||
+	    !index_add(&n->thing_index, &n->c->memory, hash_of(t), n->things))
+		return OBJECT_IDLE;
+	n->thing[n->things] = *t;
+	return n->things++;
+}
+
+int named_read(struct named *n, const struct history_call *call, int kind)
+{
+	uint32_t before = n->things, what = named_thing(n, &(struct thing){ .kind = kind, .value = call->answer });
 	int rc = 0;
 
-	*what = named_thing(n, &t);
-	if (*what == OBJECT_IDLE)
+	if (what == OBJECT_IDLE)
 		return -2;
 	if (n->things > before)
-		rc = named_list(n, named_text(n, call->answer), &n->thing[*what].from, &n->thing[*what].to);
+		rc = named_list(n, history_text(n->c->history, call->answer), &n->thing[what].from, &n->thing[what].to);
+	if (!rc)
+		model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
 	return rc == -1 ? named_refuse(n, call, "what was read is no list") : rc;
+}
+
+int named_read_states(struct named *n, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to))
+{
+	for (uint32_t i = 0; i < n->things; i++) {
+		struct thing *t = &n->thing[i];
+
+		if (t->kind == kind)
+			t->state = state_of(n, t->from, t->to);
+		if (t->state == PAIRS_FULL)
+			return -2;
+	}
+	return 0;
+}
+
+uint32_t named_chain(struct named *n, uint32_t from, uint32_t to)
+{
+	uint32_t chain = 0;
+
+	for (uint32_t i = from; i < to; i++)
+		if (named_sees(n, n->list[i]))
+			chain = pair_of(&n->pairs, n->list[i], chain);
+	return chain;
 }
 
 int named_reserve(struct named *n, uint32_t more)
 {
 	struct model_case *c = n->c;
-	size_t had = c->room + (size_t)1, room = had + more;
-	void *op = ledger_resize(&c->ledger, c->op, had * sizeof(*c->op), room * sizeof(*c->op)), *call;
+	size_t room = (size_t)c->room + more;
+	void *op = memory_resize(&c->memory, c->op, room, sizeof(*c->op));
+	void *call = memory_resize(&c->memory, c->call, room, sizeof(*c->call));
 
-	if (!op)
+	if (!op || !call)
 		return -2;
 	c->op = op;
-	call = ledger_resize(&c->ledger, c->call, had * sizeof(*c->call), room * sizeof(*c->call));
-	if (!call) {
-		/* One as long as the other. */
-		c->op = ledger_resize(&c->ledger, c->op, room * sizeof(*c->op), had * sizeof(*c->op));
-		return -2;
-	}
 	c->call = call;
 	c->room += more;
 	return 0;
-}
-
-struct object_op *named_add(struct named *n, const struct history_call *call, uint32_t what, uint32_t lost)
-{
-	struct object_op *op = &n->c->op[n->c->ops];
-
-	*op = (struct object_op){ .what = what, .lost = lost, .part = OBJECT_WHOLE, .maybe = call->outcome == HISTORY_UNKNOWN,
-				  .called = call->called, .returned = call->returned, .due_to = OBJECT_NEVER };
-	n->c->call[n->c->ops++] = (uint32_t)(call - n->c->calls);
-	return op;
 }
 
 int named_add_element(struct named *n, const struct history_call *call, int kind, uint32_t element, int lost_kind)
@@ -188,7 +154,7 @@ int named_add_element(struct named *n, const struct history_call *call, int kind
 
 	if (!element || what == OBJECT_IDLE || lost == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, lost)->part = element;
+	model_add(n->c, call, what, lost)->part = element;
 	return 0;
 }
 
@@ -199,18 +165,16 @@ int named_add_plain(struct named *n, const struct history_call *call, int kind, 
 
 	if (what == OBJECT_IDLE || lost == OBJECT_IDLE)
 		return -2;
-	named_add(n, call, what, lost)->sees = sees;
+	model_add(n->c, call, what, lost)->sees = sees;
 	return 0;
 }
 
 int named_find_phantoms(struct named *n, int put, int read, bool once)
 {
-	size_t bytes = (n->elements.count + (size_t)1) * sizeof(uint32_t);
-	uint32_t *there = ledger_resize(&n->c->ledger, NULL, 0, bytes);         /* 1, or 2 + the thing that had it last */
+	uint32_t *there;                /* by element: 1, or 2 + the thing that had it last */
 
-	if (!there)
+	if (!MEMORY_NEW(&n->c->memory, there, n->elements.count + 1))
 		return -2;
-	memset(there, 0, bytes);
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		there[n->list[i]] = 1;
 	for (uint32_t i = 0; i < n->things; i++)
@@ -226,7 +190,7 @@ int named_find_phantoms(struct named *n, int put, int read, bool once)
 			*had = *had ? i + 2 : 0;
 		}
 	}
-	ledger_free(&n->c->ledger, there, bytes);
+	memory_free(&n->c->memory, there);
 	return 0;
 }
 
@@ -234,8 +198,7 @@ int named_shelve(struct named *n, uint64_t elements)
 {
 	while (UINT64_C(1) << n->height < elements)
 		n->height++;
-	n->leaf = ledger_resize(&n->c->ledger, NULL, 0, sizeof(*n->leaf) << n->height);
-	return n->leaf ? 0 : -2;
+	return MEMORY_NEW(&n->c->memory, n->leaf, (size_t)1 << n->height) ? 0 : -2;
 }
 
 uint32_t named_shelf(struct named *n)
@@ -250,24 +213,17 @@ uint32_t named_shelf(struct named *n)
 
 static size_t bytes(const void *self)
 {
-	return ((const struct named *)self)->c->ledger.used;
+	return ((const struct named *)self)->c->memory.used;
 }
 
 /* What was read stays, and the beginning. */
 static void keep(void *self, const uint64_t *states, uint32_t count)
 {
 	struct named *n = self;
-	size_t need = count + (size_t)n->things + 1;
 	uint32_t roots = 0;
 
-	if (n->roots_room < need) {
-		void *grown = ledger_resize(&n->c->ledger, n->roots, n->roots_room * sizeof(*n->roots), need * sizeof(*n->roots));
-
-		if (!grown)
-			return;
-		n->roots = grown;
-		n->roots_room = need;
-	}
+	if (!MEMORY_RESERVE(&n->c->memory, n->roots, n->roots_room, count + (size_t)n->things + 1))
+		return;
 	for (uint32_t i = 0; i < count; i++)
 		n->roots[roots++] = (uint32_t)states[i];
 	for (uint32_t i = 0; i < n->things; i++)
@@ -277,23 +233,16 @@ static void keep(void *self, const uint64_t *states, uint32_t count)
 	pairs_keep(&n->pairs, n->roots, roots);
 }
 
-static void unfocus(struct named *n)
-{
-	for (uint32_t i = 0; i < n->focused; i++)
-		n->in_focus[n->focus[i]] = false;
-	ledger_free(&n->c->ledger, n->focus, (n->focused + (size_t)1) * sizeof(*n->focus));
-	n->focus = NULL;
-	n->focused = 0;
-}
-
 static bool focus(void *self, const uint32_t *parts, uint32_t count)
 {
 	struct named *n = self;
 
-	unfocus(n);
+	while (n->focused)
+		n->in_focus[n->focus[--n->focused]] = false;
+	memory_free(&n->c->memory, n->focus);
+	n->focus = NULL;
 	if (parts) {
-		n->focus = ledger_resize(&n->c->ledger, NULL, 0, (count + (size_t)1) * sizeof(*n->focus));
-		if (!n->focus)
+		if (!MEMORY_NEW(&n->c->memory, n->focus, count))
 			return false;
 		memcpy(n->focus, parts, count * sizeof(*parts));
 		n->focused = count;
@@ -306,20 +255,27 @@ static bool focus(void *self, const uint32_t *parts, uint32_t count)
 
 /* --- To begin and end with --- */
 
-static const struct named_word *word_of(const struct named_model *m, const char *json)
+static const struct named_word *word_of(const struct named *n, const struct history_call *call)
 {
-	const struct named_word *w = m->words;
+	const struct named_word *w = n->model->words;
 
-	while (w->f && (strlen(w->f) + 2 != strlen(json) || memcmp(w->f, json + 1, strlen(w->f)) != 0))
+	while (w->f && !history_call_is(n->c->history, call, w->f))
 		w++;
 	return w->f ? w : NULL;
+}
+
+static int begin_with_list(struct named *n, struct wire_text initial)
+{
+	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
+
+	return rc == -1 ? named_refuse(n, NULL, "%s", n->model->not_a_list) : rc;
 }
 
 static int read_calls(struct named *n)
 {
 	for (uint32_t i = 0; i < n->c->calls_count; i++) {
 		const struct history_call *call = &n->c->calls[i];
-		const struct named_word *w = word_of(n->model, history_value(n->c->history, call->f));
+		const struct named_word *w = word_of(n, call);
 		int rc = w ? n->model->read(n, call, w->kind) :
 			     named_refuse(n, call, "f is %.40s, which a %s has not", history_value(n->c->history, call->f),
 					  n->model->model.name);
@@ -333,15 +289,12 @@ static int read_calls(struct named *n)
 static int finish(struct named *n)
 {
 	struct object_model *o = &n->c->object;
-	size_t elements = n->elements.count + (size_t)1;
 	int rc = n->model->end ? n->model->end(n) : 0;
 
 	if (rc)
 		return rc;
-	n->in_focus = ledger_resize(&n->c->ledger, NULL, 0, elements * sizeof(*n->in_focus));
-	if (!n->in_focus)
+	if (!MEMORY_NEW(&n->c->memory, n->in_focus, n->elements.count + 1))
 		return -2;
-	memset(n->in_focus, 0, elements * sizeof(*n->in_focus));
 	*o = (struct object_model){ .self = n, .initial = n->model->initial(n), .step = n->model->step, .bytes = bytes,
 				    .commute = n->model->commute, .missing = n->model->missing, .width = n->model->width,
 				    .keep = n->model->of_pairs ? keep : NULL, .focus = n->model->of_elements ? focus : NULL };
@@ -350,38 +303,18 @@ static int finish(struct named *n)
 
 int named_take(struct model_case *c)
 {
-	struct named *n = ledger_resize(&c->ledger, NULL, 0, sizeof(*n));
+	struct named *n = memory_array(&c->memory, 1, sizeof(*n));
 	struct wire_text initial = { .p = c->initial, .len = c->initial ? strlen(c->initial) : 0 };
 	int rc;
 
 	if (!n)
 		return -2;
 	*n = (struct named){ .c = c, .model = (const struct named_model *)(const void *)c->model,
-			     .pairs = { .ledger = &c->ledger } };
+			     .pairs = { .memory = &c->memory } };
 	c->object.self = n;
-	texts_init(&n->elements, &c->ledger);
-	rc = n->model->begin(n, initial);
+	texts_init(&n->elements, &c->memory);
+	rc = n->model->begin ? n->model->begin(n, initial) : begin_with_list(n, initial);
 	if (!rc)
 		rc = read_calls(n);
 	return rc ? rc : finish(n);
-}
-
-void named_release(struct model_case *c)
-{
-	struct named *n = c->object.self;
-
-	if (!n)
-		return;
-	if (n->in_focus)
-		unfocus(n);
-	ledger_free(&c->ledger, n->in_focus, (n->elements.count + (size_t)1) * sizeof(*n->in_focus));
-	ledger_free(&c->ledger, n->thing, n->thing_room * sizeof(*n->thing));
-	ledger_free(&c->ledger, n->slot, n->slots * sizeof(*n->slot));
-	ledger_free(&c->ledger, n->list, n->list_room * sizeof(*n->list));
-	ledger_free(&c->ledger, n->leaf, sizeof(*n->leaf) << n->height);
-	ledger_free(&c->ledger, n->roots, n->roots_room * sizeof(*n->roots));
-	pairs_release(&n->pairs);
-	texts_release(&n->elements);
-	ledger_free(&c->ledger, n, sizeof(*n));
-	c->object.self = NULL;
 }

@@ -4,76 +4,33 @@
 #include <assert.h>
 #include <string.h>
 
-enum { SLOTS_LEAST = 1024, HEIGHT_MAX = 32 };
+enum { HEIGHT_MAX = 32 };
 
-void pairs_release(struct pairs *p)
+static uint64_t hash_of(uint32_t a, uint32_t b)
 {
-	ledger_free(p->ledger, p->pair, p->room * sizeof(*p->pair));
-	ledger_free(p->ledger, p->slot, p->slots * sizeof(*p->slot));
-}
-
-static uint32_t *slot_of(const struct pairs *p, uint32_t a, uint32_t b)
-{
-	uint64_t hash = ((uint64_t)a << 32 | b) * UINT64_C(0x9e3779b97f4a7c15);
-
-	return &p->slot[(hash ^ hash >> 32) * UINT64_C(0xbf58476d1ce4e5b9) >> 32 & (p->slots - 1)];
-}
-
-static void link(struct pairs *p, uint32_t i)
-{
-	uint32_t *slot = slot_of(p, p->pair[i].a, p->pair[i].b);
-
-	p->pair[i].next = *slot;
-	*slot = i + 1;
-}
-
-static bool enlarge_slots(struct pairs *p)
-{
-	size_t slots = p->slots ? 2 * p->slots : SLOTS_LEAST;
-	uint32_t *slot = ledger_resize(p->ledger, NULL, 0, slots * sizeof(*slot));
-
-	if (!slot)
-		return false;
-	ledger_free(p->ledger, p->slot, p->slots * sizeof(*p->slot));
-	memset(slot, 0, slots * sizeof(*slot));
-	p->slot = slot;
-	p->slots = slots;
-	for (uint32_t i = 0; i < p->count; i++)
-		link(p, i);
-	return true;
+	return splitmix_mix((uint64_t)a << 32 | b);
 }
 
 uint32_t pair_of(struct pairs *p, uint32_t a, uint32_t b)
 {
-	void *grown;
 	uint32_t i;
 
 	if (!a && !b)
 		return 0;
 	if (a == PAIRS_FULL || b == PAIRS_FULL)
 		return PAIRS_FULL;
-	if (p->slots)
-		for (i = *slot_of(p, a, b); i; i = p->pair[i - 1].next)
-			if (p->pair[i - 1].a == a && p->pair[i - 1].b == b)
-				return PAIR + i - 1;
-	if (p->free) {
-		i = p->free - 1;
-		p->free = p->pair[i].next;
-	} else {
-		grown = ledger_grow(p->ledger, p->pair, &p->room, p->count, sizeof(*p->pair));
-		if (!grown)
-			return PAIRS_FULL;
-		p->pair = grown;
-		/* All are linked anew where the slots grow: so none may be free then, and this one comes after. */
-		if (p->count == p->slots && !enlarge_slots(p))
-			return PAIRS_FULL;
-		if (p->count == PAIR - 2)
-			return PAIRS_FULL;
-		i = p->count++;
-	}
-	p->pair[i].a = a;
-	p->pair[i].b = b;
-	link(p, i);
+	for (struct index_probe probe = index_probe(&p->index, hash_of(a, b)); index_next(&probe, &i); )
+		if (p->pair[i].a == a && p->pair[i].b == b)
+			return PAIR + i;
+	i = p->free ? p->free - 1 : p->count;
+	if (i == PAIR - 2 || !MEMORY_RESERVE(p->memory, p->pair, p->room, i + 1) ||
+	    !index_add(&p->index, p->memory, hash_of(a, b), i))
+		return PAIRS_FULL;
+	if (p->free)
+		p->free = p->pair[i].a;
+	else
+		p->count++;
+	p->pair[i] = (struct pair){ a, b };
 	return PAIR + i;
 }
 
@@ -96,29 +53,35 @@ static void mark(const struct pairs *p, uint64_t *marked, uint32_t *ahead, uint3
 	}
 }
 
+/* Frees the pairs that are not marked.  The index is refilled in place, so it needs no memory. */
+static void sweep(struct pairs *p, const uint64_t *marked)
+{
+	memset(p->index.slots, 0, p->index.room * sizeof(*p->index.slots));
+	p->index.count = p->free = 0;
+	for (uint32_t i = 0; i < p->count; i++) {
+		if (marked[i / 64] >> (i % 64) & 1) {
+			bool added = index_add(&p->index, p->memory, hash_of(p->pair[i].a, p->pair[i].b), i);
+
+			assert(added);
+			continue;
+		}
+		p->pair[i].a = p->free;
+		p->free = i + 1;
+	}
+}
+
 void pairs_keep(struct pairs *p, const uint32_t *roots, uint32_t count)
 {
-	size_t words = p->count / 64 + 1, room = p->count + (size_t)2;
-	uint64_t *marked = ledger_resize(p->ledger, NULL, 0, words * sizeof(*marked));
-	uint32_t *ahead = ledger_resize(p->ledger, NULL, 0, room * sizeof(*ahead));
+	struct memory scratch = { .parent = p->memory };
+	uint64_t *marked;
+	uint32_t *ahead;
 
-	if (marked && ahead && p->slots) {
-		memset(marked, 0, words * sizeof(*marked));
+	if (p->count && MEMORY_NEW(&scratch, marked, p->count / 64 + 1) && MEMORY_NEW(&scratch, ahead, p->count + 2)) {
 		for (uint32_t i = 0; i < count; i++)
 			mark(p, marked, ahead, roots[i]);
-		memset(p->slot, 0, p->slots * sizeof(*p->slot));
-		p->free = 0;
-		for (uint32_t i = 0; i < p->count; i++) {
-			if (marked[i / 64] >> (i % 64) & 1) {
-				link(p, i);
-				continue;
-			}
-			p->pair[i].next = p->free;
-			p->free = i + 1;
-		}
+		sweep(p, marked);
 	}
-	ledger_free(p->ledger, marked, words * sizeof(*marked));
-	ledger_free(p->ledger, ahead, room * sizeof(*ahead));
+	memory_release(&scratch);
 }
 
 /* --- Shelves --- */

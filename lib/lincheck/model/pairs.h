@@ -10,26 +10,20 @@
 #ifndef MODEL_PAIRS_H
 #define MODEL_PAIRS_H
 
-#include "lib/lincheck/history/ledger.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/core/kit/index.h"
 
 #define PAIR (UINT32_C(1) << 31)
 #define PAIRS_FULL UINT32_MAX                   /* no memory */
 
-struct pair { uint32_t a, b, next; };
+struct pair { uint32_t a, b; };
 
 struct pairs {
-	struct ledger *ledger;
+	struct memory *memory;          /* owns all of it */
 	struct pair *pair;
-	uint32_t *slot;                 /* an open hash's chains: indexes + 1 */
-	size_t room, slots;
-	uint32_t count, kept, free;     /* free: the first of those given back, index + 1 */
+	struct index index;             /* of those in use */
+	uint32_t count, room;
+	uint32_t free;                  /* the first unused pair, as index + 1; its `a` links the next */
 };
-
-void pairs_release(struct pairs *);
 
 uint32_t pair_of(struct pairs *, uint32_t a, uint32_t b);
 static inline struct pair pair_at(const struct pairs *p, uint32_t number)

@@ -25,7 +25,6 @@
 enum {
 	AGAIN_EACH = 16,                /* questions, between two that are asked again */
 	COMMAND_SHOWN_MAX = 40,
-	SLOTS_MIN = 1 << 10,
 };
 
 /* What an f is answered with; UNTOLD before the first time. */
@@ -48,11 +47,12 @@ struct program {
 	uint32_t fs;
 	struct buf line, canon;         /* scratch */
 	struct question *question;
-	uint32_t questions, *slot;      /* slot: an open hash of them, indexes + 1 */
+	uint32_t questions;
+	struct index index;             /* of the questions */
 	uint32_t *last;                 /* by state: the last question about it, + 1 */
 	uint32_t *sent;                 /* questions as they were sent */
 	uint32_t *answer;
-	size_t f_room, last_room, question_room, slots, sent_count, heard, sent_room, answer_count, answer_room;
+	size_t f_room, last_room, question_room, sent_count, heard, sent_room, answer_count, answer_room;
 };
 
 /* --- What is wrong --- */
@@ -75,43 +75,12 @@ static int refuse(struct model_case *c, const char *fmt, ...)
 
 /* --- Questions --- */
 
-static uint32_t *slot_of(const struct program *p, uint64_t state, uint32_t what)
-{
-	size_t at = (size_t)((state << 32 | what) * UINT64_C(0x9e3779b97f4a7c15) >> 20) & (p->slots - 1);
-
-	while (p->slot[at] && (p->question[p->slot[at] - 1].state != state || p->question[p->slot[at] - 1].what != what))
-		at = (at + 1) & (p->slots - 1);
-	return &p->slot[at];
-}
-
-static bool grow_slots(struct program *p)
-{
-	size_t slots = p->slots ? 2 * p->slots : SLOTS_MIN, bytes = slots * sizeof(*p->slot);
-	uint32_t *slot;
-
-	if (2 * (size_t)p->questions < p->slots)
-		return true;
-	slot = ledger_resize(&p->c->ledger, NULL, 0, bytes);
-	if (!slot)
-		return false;
-	memset(slot, 0, bytes);
-	ledger_free(&p->c->ledger, p->slot, p->slots * sizeof(*p->slot));
-	p->slot = slot;
-	p->slots = slots;
-	for (uint32_t i = 0; i < p->questions; i++)
-		*slot_of(p, p->question[i].state, p->question[i].what) = i + 1;
-	return true;
-}
-
 static bool send(struct program *p, uint32_t i)
 {
-	struct ledger *l = &p->c->ledger;
-	uint32_t *sent = ledger_grow(l, p->sent, &p->sent_room, p->sent_count, sizeof(*sent));
 	struct buf *out = talk_out(p->talk);
 
-	if (!sent)
+	if (!MEMORY_RESERVE(&p->c->memory, p->sent, p->sent_room, p->sent_count + 1))
 		return false;
-	p->sent = sent;
 	p->sent[p->sent_count++] = i;
 	buf_puts(out, "{\"state\":");
 	buf_puts(out, texts_text(&p->states, p->question[i].state));
@@ -125,34 +94,29 @@ static bool send(struct program *p, uint32_t i)
 /* The question's number, which is sent if it is new; NO_QUESTION: no memory. */
 static uint32_t ask(struct program *p, uint64_t state, uint32_t what)
 {
-	struct question *more;
-	uint32_t *slot;
+	uint64_t hash = splitmix_mix(state << 32 | what);
+	uint32_t i;
 
-	if (!grow_slots(p))
+	for (struct index_probe probe = index_probe(&p->index, hash); index_next(&probe, &i); )
+		if (p->question[i].state == state && p->question[i].what == what)
+			return i;
+	i = p->questions;
+	if (!MEMORY_RESERVE(&p->c->memory, p->question, p->question_room, i + 1) ||
+	    !index_add(&p->index, &p->c->memory, hash, i))
 		return NO_QUESTION;
-	slot = slot_of(p, state, what);
-	if (*slot)
-		return *slot - 1;
-	more = ledger_grow(&p->c->ledger, p->question, &p->question_room, p->questions, sizeof(*more));
-	if (!more)
+	p->question[i] = (struct question){ .state = (uint32_t)state, .what = what, .before = p->last[state] };
+	p->last[state] = ++p->questions;
+	if (!send(p, i) || (p->questions % AGAIN_EACH == 0 && !send(p, p->questions / 2)))
 		return NO_QUESTION;
-	p->question = more;
-	p->question[p->questions] = (struct question){ .state = (uint32_t)state, .what = what, .before = p->last[state] };
-	*slot = p->last[state] = ++p->questions;
-	if (!send(p, p->questions - 1) || (p->questions % AGAIN_EACH == 0 && !send(p, p->questions / 2)))
-		return NO_QUESTION;
-	return *slot - 1;
+	return i;
 }
 
 /* --- Answers --- */
 
 static bool note(struct program *p, uint32_t number)
 {
-	uint32_t *more = ledger_grow(&p->c->ledger, p->answer, &p->answer_room, p->answer_count, sizeof(*more));
-
-	if (!more)
+	if (!MEMORY_RESERVE(&p->c->memory, p->answer, p->answer_room, p->answer_count + 1))
 		return false;
-	p->answer = more;
 	p->answer[p->answer_count++] = number;
 	return true;
 }
@@ -160,14 +124,12 @@ static bool note(struct program *p, uint32_t number)
 /* 0: no memory. */
 static uint32_t number_state(struct program *p, struct wire_text json)
 {
-	uint32_t number, before = p->states.count, *last;
+	uint32_t number, before = p->states.count;
 
+	if (!MEMORY_RESERVE(&p->c->memory, p->last, p->last_room, before + 2))
+		return 0;
 	buf_clear(&p->canon, SIZE_MAX);
 	number = texts_number(&p->states, canon(json, &p->canon));
-	last = number < p->last_room ? p->last : ledger_grow(&p->c->ledger, p->last, &p->last_room, number, sizeof(*last));
-	if (!last)
-		return 0;
-	p->last = last;
 	if (number > before)
 		p->last[number] = 0;
 	return number;
@@ -224,11 +186,6 @@ static bool is_same(const uint32_t *a, const uint32_t *b)
 	return *a == *b;
 }
 
-static bool is(struct wire_text text, const char *word)
-{
-	return text.len == strlen(word) && !memcmp(text.p, word, text.len);
-}
-
 /* An f is answered in one manner. */
 static int take_manner(struct program *p, uint32_t what, enum manner manner)
 {
@@ -264,7 +221,8 @@ static int take_answer(struct program *p, const char *line, size_t len)
 	struct question *q = &p->question[p->sent[p->heard++]];
 	struct wire_text text = trimmed(line, len);
 	size_t begin = p->answer_count;
-	int rc = is(text, "true") ? read_truth(p, q, true) : is(text, "false") ? read_truth(p, q, false) : read_list(p, q, text);
+	bool can_be = wire_text_is(text, "true");
+	int rc = can_be || wire_text_is(text, "false") ? read_truth(p, q, can_be) : read_list(p, q, text);
 
 	if (rc || !q->answer) {
 		q->answer = begin;
@@ -338,7 +296,7 @@ static void expect(void *self, uint64_t state, uint32_t what)
 
 static size_t bytes(const void *self)
 {
-	return ((const struct program *)self)->c->ledger.used;
+	return ((const struct program *)self)->c->memory.used;
 }
 
 /* --- Operations --- */
@@ -349,7 +307,6 @@ static uint32_t number_what(struct program *p, const struct history_call *call, 
 	const struct history *h = p->c->history;
 	struct buf *b = &p->line;
 	uint32_t number, f = 0;
-	uint8_t *f_of;
 
 	buf_clear(b, SIZE_MAX);
 	buf_printf(b, "\"f\":%s,\"value\":", history_value(h, call->f));
@@ -362,10 +319,8 @@ static uint32_t number_what(struct program *p, const struct history_call *call, 
 	}
 	buf_printf(b, ",\"process\":%s}", history_call_process(h, call));
 	number = texts_number(&p->whats, (struct wire_text){ b->at, b->len });
-	f_of = ledger_grow(&p->c->ledger, p->f_of, &p->f_room, number, sizeof(*f_of));
-	if (!number || !f_of)
+	if (!number || !MEMORY_RESERVE(&p->c->memory, p->f_of, p->f_room, number + 1))
 		return 0;
-	p->f_of = f_of;
 	while (f < p->fs && p->f[f].f != call->f)
 		f++;
 	p->f[f].f = call->f;
@@ -384,10 +339,7 @@ static int take_calls(struct program *p)
 
 		if (!what || !lost)
 			return -2;
-		c->call[c->ops] = i;
-		c->op[c->ops++] = (struct object_op){ .what = what, .lost = lost, .part = OBJECT_WHOLE,
-						      .maybe = call->outcome == HISTORY_UNKNOWN, .called = call->called,
-						      .returned = call->returned, .due_to = OBJECT_NEVER };
+		model_add(c, call, what, lost);
 	}
 	return 0;
 }
@@ -447,14 +399,14 @@ static int take_initial(struct program *p)
 static int take(struct model_case *c)
 {
 	char problem[TALK_PROBLEM_BYTES];
-	struct program *p = ledger_resize(&c->ledger, NULL, 0, sizeof(*p));
+	struct program *p = memory_array(&c->memory, 1, sizeof(*p));
 	int rc;
 
 	if (!p)
 		return -2;
 	*p = (struct program){ .c = c };
-	texts_init(&p->states, &c->ledger);
-	texts_init(&p->whats, &c->ledger);
+	texts_init(&p->states, &c->memory);
+	texts_init(&p->whats, &c->memory);
 	c->object = (struct object_model){ .self = p, .step = step, .expect = expect, .bytes = bytes };
 	if (!note(p, 0))                /* place 0 is that of no answer */
 		return -2;
@@ -474,18 +426,8 @@ static void release(struct model_case *c)
 		return;
 	if (p->talk)
 		talk_end(p->talk);
-	texts_release(&p->states);
-	texts_release(&p->whats);
 	buf_release(&p->line);
 	buf_release(&p->canon);
-	ledger_free(&c->ledger, p->f_of, p->f_room * sizeof(*p->f_of));
-	ledger_free(&c->ledger, p->last, p->last_room * sizeof(*p->last));
-	ledger_free(&c->ledger, p->question, p->question_room * sizeof(*p->question));
-	ledger_free(&c->ledger, p->slot, p->slots * sizeof(*p->slot));
-	ledger_free(&c->ledger, p->sent, p->sent_room * sizeof(*p->sent));
-	ledger_free(&c->ledger, p->answer, p->answer_room * sizeof(*p->answer));
-	ledger_free(&c->ledger, p, sizeof(*p));
-	c->object.self = NULL;
 }
 
 const struct model model_program = { .name = "program", .take = take, .release = release };

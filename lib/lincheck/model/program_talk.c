@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/line.h"
 #include "lib/base/shell.h"
+#include "lib/base/write.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -13,7 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { OUT_KEEP_BYTES = 1 << 16, NS_PER_MS = 1000000, SHOWN_BYTES = 60 };
 #define FIRST_ANSWER_NS UINT64_C(30000000000)   /* who says nothing for so long keeps it back */
@@ -94,16 +94,6 @@ void talk_asked(struct talk *t)
 	t->asked++;
 }
 
-static void write_some(struct talk *t)
-{
-	ssize_t n;
-
-	while (t->out.len && (n = write(t->shell.to, t->out.at, t->out.len)) > 0)
-		buf_drop(&t->out, (size_t)n);
-	if (!t->out.len)
-		buf_clear(&t->out, OUT_KEEP_BYTES);
-}
-
 /* --- Answers --- */
 
 /* Until it reads or writes or has ended; false: time is up. */
@@ -161,7 +151,8 @@ enum talk_said talk_answer(struct talk *t, uint64_t deadline_ns, char **line, si
 			;
 		if (said != TALK_LATE)
 			return said;
-		write_some(t);
+		if (write_buf(t->shell.to, &t->out))
+			buf_clear(&t->out, OUT_KEEP_BYTES);
 		if (t->in.ended) {
 			shell_say_end(&t->shell, problem, TALK_PROBLEM_BYTES);
 			return TALK_WRONG;

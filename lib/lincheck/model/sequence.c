@@ -6,7 +6,23 @@
  */
 #include "lib/lincheck/model/inside.h"
 
-#include <string.h>
+const enum distinct_kind sequence_distinct[SEQUENCE_KINDS] = {
+	[SEQUENCE_PUT] = DISTINCT_PUT, [SEQUENCE_TAKE] = DISTINCT_TAKE, [SEQUENCE_ANY] = DISTINCT_TAKE,
+	[SEQUENCE_EMPTY] = DISTINCT_EMPTY,
+};
+
+int sequence_read(struct named *n, const struct history_call *call, int kind)
+{
+	bool known = call->outcome != HISTORY_UNKNOWN;
+
+	if (kind == SEQUENCE_PUT && call->outcome == HISTORY_FAIL)
+		return 0;
+	if (kind == SEQUENCE_PUT)
+		return named_add_element(n, call, SEQUENCE_PUT, named_value(n, call->argument), SEQUENCE_PUT);
+	if (call->outcome == HISTORY_OK && call->answer != LIN_MISSING)
+		return named_add_element(n, call, SEQUENCE_TAKE, named_value(n, call->answer), SEQUENCE_ANY);
+	return named_add_plain(n, call, known ? SEQUENCE_EMPTY : SEQUENCE_ANY, SEQUENCE_ANY, known);
+}
 
 struct element {
 	uint32_t put, taken;            /* how often */
@@ -15,7 +31,7 @@ struct element {
 };
 
 /* Takes by element, in the order of their calls: each names the next of its element. */
-static void link_takes(struct named *n, int put, int take, struct element *e, uint32_t *next)
+static void link_takes(struct named *n, struct element *e, uint32_t *next)
 {
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		e[n->list[i]].put++;
@@ -23,9 +39,9 @@ static void link_takes(struct named *n, int put, int take, struct element *e, ui
 		const struct object_op *op = &n->c->op[i];
 		const struct thing *t = &n->thing[op->what];
 
-		if (t->kind == put)
+		if (t->kind == SEQUENCE_PUT)
 			e[t->value].put++;
-		if (t->kind != take || op->maybe)
+		if (t->kind != SEQUENCE_TAKE || op->maybe)
 			continue;
 		next[i] = e[t->value].next;
 		e[t->value].next = i + 1;
@@ -58,30 +74,28 @@ static void guess(struct object_op *op, struct element *e, const struct object_o
 	}
 }
 
-int sequence_end(struct named *n, int put, int take, bool last_first)
+int sequence_end(struct named *n, bool last_first)
 {
-	struct ledger *l = &n->c->ledger;
-	size_t elements = (n->elements.count + (size_t)1) * sizeof(struct element), ops = (n->c->ops + (size_t)1) * sizeof(uint32_t);
-	struct element *e = ledger_resize(l, NULL, 0, elements);
-	uint32_t *next = ledger_resize(l, NULL, 0, ops);
+	struct memory *m = &n->c->memory;
+	struct element *e;
+	uint32_t *next;
 
-	if (!e || !next)
+	if (!MEMORY_NEW(m, e, n->elements.count + 1) || !MEMORY_NEW(m, next, n->c->ops))
 		return -2;
-	memset(e, 0, elements);
-	link_takes(n, put, take, e, next);
+	link_takes(n, e, next);
 	for (uint32_t i = 0; i < n->c->ops; i++) {
 		struct object_op *op = &n->c->op[i];
 		const struct thing *t = &n->thing[op->what];
 		uint32_t with;
 
-		if (t->kind != put)
+		if (t->kind != SEQUENCE_PUT)
 			continue;
 		with = e[t->value].next;
 		if (with)
 			e[t->value].next = next[with - 1];
 		guess(op, &e[t->value], with ? &n->c->op[with - 1] : NULL, last_first);
 	}
-	ledger_free(l, e, elements);
-	ledger_free(l, next, ops);
+	memory_free(m, e);
+	memory_free(m, next);
 	return 0;
 }

@@ -13,31 +13,18 @@ enum { BITS = 31 };
 
 static const struct named_word words[] = { { "add", ADD }, { "remove", REMOVE }, { "read", READ }, { 0 } };
 
-static int begin(struct named *n, struct wire_text initial)
-{
-	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
-
-	return rc == -1 ? named_refuse(n, NULL, "a set begins with a list") : rc;
-}
-
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	uint32_t what;
+	bool absent = call->outcome == HISTORY_FAIL;
 	int rc;
 
-	if (kind == READ ? call->outcome != HISTORY_OK : kind == ADD && call->outcome == HISTORY_FAIL)
+	if (kind == READ)
+		return call->outcome == HISTORY_OK ? named_read(n, call, READ) : 0;
+	if (kind == ADD && call->outcome == HISTORY_FAIL)
 		return 0;
-	if (kind != READ) {
-		bool absent = call->outcome == HISTORY_FAIL;
-
-		rc = named_add_element(n, call, absent ? ABSENT : kind, named_element(n, named_text(n, call->argument)), kind);
-		if (!rc)
-			n->c->op[n->c->ops - 1].sees = absent;
-		return rc;
-	}
-	rc = named_read(n, call, READ, &what);
+	rc = named_add_element(n, call, absent ? ABSENT : kind, named_value(n, call->argument), kind);
 	if (!rc)
-		named_add(n, call, what, OBJECT_IDLE)->sees = true;
+		n->c->op[n->c->ops - 1].sees = absent;
 	return rc;
 }
 
@@ -55,14 +42,10 @@ static uint32_t shelf_of(struct named *n, uint32_t from, uint32_t to)
 static int guess(struct named *n)
 {
 	struct model_case *c = n->c;
-	uint32_t elements = n->elements.count + 1;
-	uint32_t *seen = ledger_resize(&c->ledger, NULL, 0, elements * sizeof(*seen));  /* by element: the read + 1 */
-	uint32_t *adds = ledger_resize(&c->ledger, NULL, 0, elements * sizeof(*adds));
+	uint32_t *seen, *adds;          /* by element: the first read of it + 1; how often it was added */
 
-	if (!seen || !adds)
+	if (!MEMORY_NEW(&c->memory, seen, n->elements.count + 1) || !MEMORY_NEW(&c->memory, adds, n->elements.count + 1))
 		return -2;
-	memset(seen, 0, elements * sizeof(*seen));
-	memset(adds, 0, elements * sizeof(*adds));
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		adds[n->list[i]]++;
 	for (uint32_t i = 0; i < c->ops; i++) {
@@ -96,26 +79,17 @@ static int guess(struct named *n)
 			op->returned = read->returned;
 		}
 	}
-	ledger_free(&c->ledger, seen, elements * sizeof(*seen));
-	ledger_free(&c->ledger, adds, elements * sizeof(*adds));
+	memory_free(&c->memory, seen);
+	memory_free(&c->memory, adds);
 	return 0;
 }
 
 static int end(struct named *n)
 {
-	int rc = named_shelve(n, n->elements.count / BITS + 1);
-
-	for (uint32_t i = 0; i < n->things && !rc; i++) {
-		struct thing *t = &n->thing[i];
-
-		if (t->kind == READ)
-			t->state = shelf_of(n, t->from, t->to);
-		if (t->state == PAIRS_FULL)
-			return -2;
-	}
-	if (!rc)
-		rc = named_find_phantoms(n, ADD, READ, true);
-	return rc ? rc : guess(n);
+	if (named_shelve(n, n->elements.count / BITS + 1) || named_read_states(n, READ, shelf_of) ||
+	    named_find_phantoms(n, ADD, READ, true))
+		return -2;
+	return guess(n);
 }
 
 static uint64_t initial_state(struct named *n)
@@ -179,7 +153,8 @@ static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
 static const enum distinct_kind distinct[] = { [ADD] = DISTINCT_PUT, [REMOVE] = DISTINCT_TAKE, [READ] = DISTINCT_READ };
 
 const struct named_model model_set = {
-	.model = NAMED("set"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.model = NAMED("set"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.not_a_list = "a set begins with a list",
 	.commute = commute, .missing = missing, .width = 64,
 	.distinct = distinct, .decide = distinct_set, .not_distinct = ABSENT, .of_pairs = true, .of_elements = true,
 };

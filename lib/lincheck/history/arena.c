@@ -1,0 +1,23 @@
+/* arena: see arena.h */
+#include "lib/lincheck/history/arena.h"
+
+/* Blocks start small, so that a short history needs little memory, and double until their overhead is negligible. */
+enum { BLOCK_BYTES_MIN = 1 << 12, BLOCK_BYTES_MAX = 1 << 18 };
+
+void *arena_take(struct arena *a, struct memory *m, size_t bytes, size_t align)
+{
+	size_t at = (a->used + align - 1) & ~(align - 1);
+
+	if (!a->block || at + bytes > a->bytes) {
+		size_t room = !a->block ? BLOCK_BYTES_MIN : a->bytes < BLOCK_BYTES_MAX / 2 ? 2 * a->bytes : BLOCK_BYTES_MAX;
+		struct arena next = { .bytes = room < bytes ? bytes : room };
+
+		next.block = memory_resize(m, NULL, next.bytes, 1);
+		if (!next.block)
+			return NULL;
+		*a = next;
+		at = 0;
+	}
+	a->used = at + bytes;
+	return a->block + at;
+}
