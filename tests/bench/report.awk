@@ -4,7 +4,6 @@
 #
 # One fact a line, fields parted by tabs:
 #
-#     H NAME VALUE                         a line of the head
 #     V SECTION ID LABEL KEYS BASE         a variant; BASE is libmemcached on the same keys
 #     R ID ROUND WALL CPU RSS STATUS       a run of it: seconds, seconds, KiB, exit status
 #     X ID TEXT                            it is wrong or fails; once is enough
@@ -17,7 +16,6 @@
 
 BEGIN { FS = "\t"; OFS = "" }
 
-$1 == "H" { head[++heads] = $2; headed[heads] = $3 }
 $1 == "V" { see($2); v = ++variants; section[v] = $2; id[v] = $3; label[v] = $4; keys[$3] = $5; base[v] = $6 }
 $1 == "R" { n = ++runs[$2]; wall[$2, n] = $4; cpu[$2, n] = $5; rss[$2, n] = $6 }
 $1 == "X" && !($2 in wrong) { wrong[$2] = $3 }
@@ -28,8 +26,6 @@ $1 == "J" { see($2); h = ++histories; history_in[h] = $2; history[h] = $0 }
 $1 == "N" { see($2); r = ++remarks; remark_in[r] = $2; remark[r] = $3 }
 
 END {
-	for (i = 1; i <= heads; i++)
-		print md ? "- " : "", head[i], ": ", headed[i]
 	for (s = 1; s <= sections; s++) {
 		print ""
 		print md ? "## " : "== ", sections_at[s]
@@ -42,7 +38,8 @@ END {
 			if (remark_in[i] == sections_at[s])
 				print md ? "- " : "", remark[i]
 	}
-	printf "\n%d goals met, %d missed, %d without a measurement\n", goals_met, goals_missed, unknown
+	if (!md)
+		printf "\n%d goals met, %d missed, %d without a measurement\n", goals_met, goals_missed, unknown
 }
 
 function see(name)
