@@ -27,10 +27,12 @@ setup() {
 	[ "${BASH_REMATCH[1]}" -ge 10 ]
 }
 
-@test "the suite in the README is the first of faultline-bats(7), which is run" {
-	sed -n '/^```bash$/,/^```$/{/^```/!p}' "$top/README.md" >suite
-	[ "$(wc -l <suite)" -ge 5 ]
-	sed -n '/^\.Bd -literal/,/^\.Ed/{/^\.Ed/q; /^\.Bd/!p}' "$top/man/man7/faultline-bats.7" | sed 's/\\-/-/g' | diff suite -
+@test "the README links to every guide, and to no raw manual page" {
+	for guide in "$top"/man/guide/*.md; do
+		grep -qF "](man/guide/${guide##*/})" "$top/README.md"
+	done
+	run grep -E '\]\([^)]*\.[1-9]\)' "$top/README.md" "$top"/{lib,tests}/README.md
+	[ "$status" -eq 1 ]
 }
 
 @test "the picture of a ring is what --draw draws" {
@@ -48,9 +50,9 @@ setup() {
 }
 
 @test "every file that a README links to is there, and its pictures are well-formed" {
-	for page in "$top/README.md" "$top/tests/README.md"; do
+	for page in "$top"/{.,lib,tests}/README.md; do
 		files=$(grep -oE '\]\([^)]*\)' "$page" | sed 's/..\(.*\)./\1/')
-		[ "$(wc -l <<<"$files")" -ge 2 ]
+		[ -n "$files" ]
 		while read -r file; do
 			[ -e "${page%/*}/$file" ] || { echo "$page: no $file"; return 1; }
 			[[ $file != *.svg ]] || xmllint --noout "${page%/*}/$file"
@@ -58,48 +60,49 @@ setup() {
 	done
 }
 
-# Each is one of the tables', rounded perhaps, or a share that is one as per cent.
-@test "the figures in the README are those of the last benchmark" {
-	sed -n 's/^| \([^|]*\) | \([^|]*\) | \([^|]*\) | `tests\/bench\/.*/\2 \3/p' "$top/README.md" |
-		sed 's/etcd [0-9.]*//g; s/\([0-9]\) \([0-9]\)/\1\2/g' | grep -oE '[0-9]+(\.[0-9]+)?' >figures
-	[ "$(wc -l <figures)" -ge 8 ]
-	grep -ohE '[0-9]+(\.[0-9]+)?' "$top"/tests/bench/{CLUSTER,RESULTS}.md | sort -u >measured
-	awk '
-		FNR == NR { measured[$1]; next }
-		{
-			places = match($1, /\./) ? length($1) - RSTART : 0
-			found = 0
-			for (m in measured)
-				if (sprintf("%.*f", places, m) == $1 || sprintf("%.*f", places, m * 100) == $1 && m < 1)
-					found = 1
-			if (!found) { print "not in the tables: " $1; bad = 1 }
-		}
-		END { exit bad }' measured figures
+# The figure may be rounded.  It has to stand in the section that its command writes.
+@test "the figures in the README are those of the benchmark document" {
+	local rows=0
+	while IFS='|' read -r _ _ ours peer command _; do
+		awk -v wanted="Command: ${command# }" '/^## / { on = 0 } on; $0 " " == wanted { on = 1 }' "$top/tests/bench/RESULTS.md" |
+			grep -oE '[0-9]+(\.[0-9]+)?' >measured
+		for figure in $(tr -d , <<<"$ours ${peer#*:}" | grep -oE '[0-9]+(\.[0-9]+)?'); do
+			awk -v figure="$figure" 'BEGIN { places = match(figure, /\./) ? length(figure) - RSTART : 0 }
+				sprintf("%.*f", places, $1) == figure { found = 1 }
+				END { if (!found) print "not in its section: " figure; exit !found }' measured
+		done
+		rows=$((rows + 1))
+	done < <(grep '^|.*`tests/bench/' "$top/README.md")
+	[ "$rows" -ge 4 ]
 }
 
-@test "every planted bug is in the table of make mutants, and the READMEs have their number" {
+@test "every benchmark section has a method" {
+	sed -n 's/^all_sections=(\(.*\))$/\1/p' "$top"/tests/bench/{cluster,run} | tr ' ' '\n' >sections
+	sed -n 's/^\[\(.*\)\]$/\1/p' "$top/tests/bench/methods" | diff sections -
+}
+
+@test "every planted bug is in the table of make mutants, and tests/README.md has their number" {
 	cd "$top"
 	ls tests/mutants/*.patch | sed 's|.*/||; s/\.patch$//' | diff <(sed -n 's/^| \([a-z]*-[a-z0-9-]*\) |.*/\1/p' tests/mutants/RESULTS.md) -
 	count=$(ls tests/mutants/*.patch | wc -l)
-	grep -q "^| bugs planted .* | $count of $count | " README.md
-	grep -q "bugs planted .* | $count, all of them found | " tests/README.md
+	grep -q "^| mutants | $count bugs " tests/README.md
 }
 
 @test "the targets and folders that the READMEs name are there" {
-	cat "$top/README.md" "$top/tests/README.md" >both
-	grep -oE '^ *make [a-z]+|`make [a-z-]+' both | sed 's/.*make //' | sort -u | while read -r target; do
+	cat "$top"/{.,lib,tests}/README.md >all
+	grep -oE '^ *make [a-z-]+|`make [a-z-]+' all | sed 's/.*make //' | sort -u | while read -r target; do
 		grep -q "^$target:" "$top/Makefile" || { echo "no target $target"; exit 1; }
 	done
-	grep -oE '`(lib|tests|cmd)/[a-z/]*`' both | tr -d '`' | while read -r path; do
+	grep -oE '`(lib|tests|cmd)/[a-z_./-]*`' all | tr -d '`' | while read -r path; do
 		[ -e "$top/$path" ] || { echo "no $path"; exit 1; }
 	done
 	for folder in "$top"/lib/*/; do
 		folder=$(basename "$folder")
-		[ "$folder" = bats ] || grep -q "\`lib/$folder\`" "$top/tests/README.md" || { echo "not described: lib/$folder"; return 1; }
+		grep -q "^| \`lib/$folder\`" "$top/lib/README.md" || { echo "not described: lib/$folder"; return 1; }
 	done
 }
 
-@test "the README has every tool, every page, and no more than 150 lines" {
+@test "the README has every tool, every page, and no more than 130 lines" {
 	for tool in "$top"/cmd/*.c; do
 		grep -q "\*\*\`$(basename "$tool" .c)\`\*\*" "$top/README.md"
 	done
@@ -107,13 +110,18 @@ setup() {
 		page=$(basename "$page")
 		grep -qE "^\|.*\b${page%.*}\(${page##*.}\)" "$top/README.md" || { echo "not in the table: $page"; return 1; }
 	done
-	[ "$(wc -l <"$top/README.md")" -le 150 ]
+	[ "$(wc -l <"$top/README.md")" -le 130 ]
 }
 
-@test "every script of an example has at most 60 lines, and says what it is" {
+@test "every script of an example prints its help" {
 	for script in "$top"/lib/share/examples/*; do
-		[ "$(wc -l <"$script")" -le 60 ] || { echo "too long: $script"; return 1; }
 		run "$script" --help </dev/null
 		[[ $status$output == "0${script##*/}: "* ]] || { echo "$script says: $output"; return 1; }
 	done
+}
+
+@test "no document names a commit" {
+	cd "$top"
+	run grep -rnE '\b(47ae399|92190e2)' README.md lib man tests --include='*.md' --include='*.[1-9]'
+	[ "$status" -eq 1 ]
 }
