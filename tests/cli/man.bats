@@ -24,6 +24,14 @@ write_page() {
 	assert_success
 }
 
+@test "faultline(7) lists every other page" {
+	sed -n '/^\.Sh DESCRIPTION/,/^\.Sh /p' "$top/man/man7/faultline.7" >"$BATS_TEST_TMPDIR/overview"
+	for page in "$top"/man/man*/*.[1-9]; do
+		page=${page##*/}
+		[ "$page" = faultline.7 ] || grep -qxF ".It Xr ${page/./ }" "$BATS_TEST_TMPDIR/overview" || fail "not listed: $page"
+	done
+}
+
 # In the words of a page: what its examples, headings and diagnostics have to show, a line each.
 displayed() {
 	sed -n '/^\.\(Dl\|Ss\) /p; /^\.Bl .*-diag/,/^\.El/{/^\.It /p}; /^\.Bd .*-literal/,/^\.Ed/{/^\.\(Bd\|Ed\|\\"\)/!p}' "$1" |

@@ -7,29 +7,30 @@ faultline_help() {
 	cat <<-'.'
 	usage: faultline --help | --version
 	       faultline EXAMPLE ...
-	Fault tolerance as small Unix utilities.  Each is a program of its own:
+	Unix tools for Raft and Paxos replication, consistent hashing and deterministic
+	fault injection.  Each tool is a separate program:
 
-	  raft-node    a member of a replicated store, by Raft
-	  paxos-node   the same by Paxos, and values that are decided without a leader
-	  kv           read and change the keys of the store, and manage its nodes
-	  netfault     run nodes and be the network between them, with faults
-  simtime      run any program in virtual time, the same again for a seed
-	  spacetime    draw what happened on that network
-	  kvload       send the requests of many clients, and measure the answers
-	  lincheck     check whether these answers are possible
-	  hashring     print which node owns each key
+	  raft-node    run one node of a key-value store replicated with Raft
+	  paxos-node   run the same store with Paxos, plus leaderless registers
+	  kv           read and write keys, hold locks and manage the cluster
+	  netfault     start nodes, route their messages and inject faults
+	  simtime      run any program deterministically in virtual time
+	  spacetime    draw a netfault trace as a space-time diagram
+	  kvload       simulate concurrent clients, measure latency, record a history
+	  lincheck     check that a history is linearizable
+	  hashring     map keys to nodes by consistent hashing
 
-	  faultline-certs, faultline-host    run a cluster over several hosts
+	  faultline-certs, faultline-host    deploy a cluster with mutual TLS
 
-	What can be made of them, as scripts to run and to read (faultline-examples(7)):
+	Example systems, as scripts to run and read (see faultline-examples(7)):
 
-	  faultline cache        memcached servers behind one ring
-	  faultline database     keys over several groups of nodes, which come and go
-	  faultline filestore    files in three copies, on hosts that may be lost
-	  faultline sql          SQLite, replicated
+	  faultline cache        memcached servers sharded by consistent hashing
+	  faultline database     a sharded store that can add and remove shards
+	  faultline filestore    a file store that keeps three copies of each file
+	  faultline sql          replicated SQLite
 
-	Each has --help and a manual page; faultline(7) says which one you need.
-	For tests in bats write 'load faultline': see faultline-bats(7).
+	Each tool has --help and a manual page.  faultline(7) helps you choose.
+	To test your own program with bats, see faultline-bats(7) ('load faultline').
 	.
 }
 
