@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# tests/tools/html renders the whole manual, and every link in the result works.
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup_file() {
+	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
+	export top
+	"$top/tests/tools/html" "$BATS_FILE_TMPDIR/html"
+}
+
+setup() {
+	cd "$BATS_FILE_TMPDIR/html" || return
+}
+
+# Prints the local links in the current directory whose file or anchor is missing.
+dead_links() {
+	{
+		printf '%s\n' *
+		grep -oH ' id="[^"]*"' ./*.html | sed 's|^\./||; s/: id="/#/; s/"$//'
+	} >"$BATS_TEST_TMPDIR/targets"
+	grep -oHE ' (href|src)="[^"]*"' ./*.html | sed -E 's|^\./||; s/: (href|src)="/ /; s/"$//' | awk '
+		FNR == NR { exists[$0]; next }
+		$2 !~ /^https:/ && !((($2 ~ /^#/ ? $1 : "") $2) in exists)' "$BATS_TEST_TMPDIR/targets" -
+}
+
+@test "every local link leads to an existing file and anchor" {
+	run -0 dead_links
+	assert_output ''
+}
+
+@test "the link check finds a missing file and a missing anchor" {
+	mkdir "$BATS_TEST_TMPDIR/site"
+	cd "$BATS_TEST_TMPDIR/site"
+	echo '<a id="x" href="#x"><a href="a.html#x"><a href="#y"><a href="a.html#z"><img src="b.svg">' >a.html
+	run -0 dead_links
+	assert_output $'a.html #y\na.html a.html#z\na.html b.svg'
+}
+
+@test "the index links to every page and guide, with a description" {
+	for source in "$top"/man/man*/*.[1-9] "$top"/man/guide/*.md; do
+		grep -qE "href=\"$(basename "$source" .md).html\">[^<]+</a></td><td>[A-Za-z]" index.html || fail "not listed: $source"
+	done
+}
+
+@test "references link to our pages, to their sections, and to Debian's manual for other pages" {
+	grep -q 'href="netfault.1.html"' kv.1.html
+	grep -q 'href="raft-node.1.html#Backups"' paxos-node.1.html
+	grep -q 'href="https://manpages.debian.org/jq.1"' kv.1.html
+	grep -q 'href="faultline-protocol.7.html"' store.html
+	run -1 grep -E 'manpages.debian.org/(faultline|(raft|paxos)-node)|<a class="(Xr|Sx)">' ./*.html
+}
+
+@test "a reference to a section that does not exist is an error" {
+	cd "$BATS_TEST_TMPDIR"
+	mkdir -p tests/tools man/man7
+	cp "$top/tests/tools/html" tests/tools
+	printf '%s\n' '.Dd May 1, 2026' '.Dt FAULTLINE 7' .Os '.Sh NAME' '.Nm faultline' '.Nd a page' '.Sh DESCRIPTION' '.Sx Nowhere' \
+		>man/man7/faultline.7
+	run -1 tests/tools/html out
+	assert_output "html: faultline.7 refers to the section 'Nowhere', which does not exist"
+}
