@@ -62,3 +62,8 @@ dead_links() {
 	run -1 tests/tools/html out
 	assert_output "html: faultline.7 refers to the section 'Nowhere', which does not exist"
 }
+
+@test "without an argument, the pages go to the html directory of BUILD" {
+	BUILD=$BATS_TEST_TMPDIR/build "$top/tests/tools/html"
+	diff -r . "$BATS_TEST_TMPDIR/build/html"
+}
