@@ -140,8 +140,6 @@ static const char first_steps[] =
 	"\n"
 	"'kv help' shows all commands, 'kv help lock' one of them, and 'man kv' the manual.\n";
 
-#define SECOND_NS UINT64_C(1000000000)
-
 /* What the options fill, before they are looked at together. */
 struct setup {
 	struct command command;
@@ -322,14 +320,13 @@ int main(int argc, char **argv)
 {
 	static struct setup s = { .command = { .ttl_ns = 10 * SECOND_NS, .wait_ns = UINT64_MAX } };
 	const struct verb *verb;
-	enum exit_status status;
 
 	hold_descriptors();
 	verb = parse(&s, argc, argv);
 	client_init(&s.command.client, s.command.to ? s.command.to : "*");
 	open_descriptors(&s, &s.command.client.link);
-	status = verb->run(&s.command);
+	verb->run(&s.command);
 	client_release(&s.command.client);
 	buf_release(&s.servers);
-	finish(status);
+	finish(EXIT_DONE);
 }

@@ -7,20 +7,17 @@
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/durable.h"
-#include "lib/base/err.h"
+#include "lib/base/write.h"
 #include "lib/kv/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define SECOND_NS UINT64_C(1000000000)
 
 /* A new one costs the node a snapshot, so the first answer is waited for.  A piece is there at once. */
 static const uint64_t FIRST_NS = 20 * SECOND_NS, PIECE_NS = 10 * SECOND_NS;
@@ -86,18 +83,6 @@ static void begin_target(const struct target *t)
 		cannot("write", t->part);
 }
 
-static void write_target(const struct target *t, const char *p, size_t len)
-{
-	while (len) {
-		ssize_t n = write(t->fd, p, len);
-
-		if (n < 0 && errno != EINTR)
-			cannot("write", t->part ? t->part : "stdout");
-		p += n > 0 ? n : 0;
-		len -= n > 0 ? (size_t)n : 0;
-	}
-}
-
 static void finish_target(struct target *t)
 {
 	if (!t->part)
@@ -131,79 +116,69 @@ static void take(const struct command *c, const struct wire_line *answer, struct
 }
 
 /* The next one, the first of a new backup where the number is 0.  False: it has to begin anew. */
-static bool ask(struct command *c, struct piece *p, enum exit_status *status)
+static bool ask(struct command *c, struct piece *p)
 {
 	struct request r = { .type = "backup" };
 	uint64_t wait = p->number && PIECE_NS < c->timeout_ns ? PIECE_NS : c->timeout_ns;
-	struct wire_line answer;
-	struct buf b = { 0 };
-	bool came;
+	const struct wire_line *answer;
 
-	if (p->number)
-		buf_printf(&b, "\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, p->number, p->offset);
-	else if (c->stale)
-		buf_puts(&b, "\"stale\":true");
-	r.members = (struct wire_text){ b.at, b.len };
+	if (p->number) {
+		request_number(&r, "backup", p->number);
+		request_number(&r, "offset", p->offset);
+	}
+	request_flag(&r, "stale", !p->number && c->stale);
 	c->client.patience_ns = p->number ? SECOND_NS : FIRST_NS;
-	came = client_ask(&c->client, &r, monotonic_ns() + wait, &answer);
-	buf_release(&b);
-	if (!came && (!p->number || !c->addresses))
+	answer = client_ask(&c->client, &r, monotonic_ns() + wait);
+	buf_release(&r.members);
+	if (!answer && (!p->number || !c->addresses))
 		command_no_answer(c, c->client.why);
-	if (!came)
-		snprintf(p->why, COMMAND_TEXT_BYTES, "'%s' does not answer any more", c->client.to);
-	if (!came || (p->number && !client_is(&answer, "backup_ok") && command_code(c, &answer, p->why) == WIRE_ABORT))
+	if (!answer)
+		snprintf(p->why, CLIENT_TEXT_BYTES, "'%s' does not answer any more", c->client.to);
+	if (!answer || (p->number && !client_is_ok(answer, r.type) && command_code(c, answer, p->why) == WIRE_ABORT))
 		return false;
-	*status = command_expect(c, &answer, "backup_ok");
-	if (*status)
-		return true;
+	command_require(c, answer, r.type);
 	if (!p->number) {
 		/* The others have not this file. */
-		snprintf(c->node, sizeof(c->node), "%.*s", (int)answer.src.len, answer.src.p);
+		snprintf(c->node, sizeof(c->node), "%.*s", (int)answer->src.len, answer->src.p);
 		c->client.to = c->node;
 	}
-	take(c, &answer, p);
+	take(c, answer, p);
 	return true;
 }
 
 /* False: it has to begin anew. */
-static bool fetch(struct command *c, const struct target *t, enum exit_status *status, char why[static COMMAND_TEXT_BYTES])
+static bool fetch(struct command *c, const struct target *t, char why[static CLIENT_TEXT_BYTES])
 {
 	struct backup_reader *reader = backup_new();
 	struct piece p = { .why = why };
-	const char *wrong;
-	bool whole = true;
 
 	c->client.to = c->to ? c->to : "*";
 	begin_target(t);
-	while (whole && !*status && !p.done) {
-		whole = ask(c, &p, status);
-		if (!whole || *status)
-			break;
-		wrong = backup_check(reader, p.data.at, p.data.len, p.done);
+	while (!p.done && ask(c, &p)) {
+		const char *wrong = backup_check(reader, p.data.at, p.data.len, p.done);
+
 		if (wrong)
 			die(EXIT_DATA, "the backup came damaged: %s", wrong);
-		write_target(t, p.data.at, p.data.len);
+		if (!write_all(t->fd, p.data.at, p.data.len))
+			cannot("write", t->part ? t->part : "stdout");
 		p.offset += p.data.len;
 	}
-	if (!whole && !t->part && p.offset)
+	if (!p.done && !t->part && p.offset)
 		die(EXIT_SYSTEM, "%s, and standard output has the beginning of the backup already", why);
 	buf_release(&p.data);
 	backup_free(reader);
-	return whole;
+	return p.done;
 }
 
-enum exit_status command_backup(struct command *c)
+void command_backup(struct command *c)
 {
 	struct target t = { .path = strcmp(c->operand[0], "-") ? c->operand[0] : NULL };
-	enum exit_status status = EXIT_DONE;
-	char why[COMMAND_TEXT_BYTES];
+	char why[CLIENT_TEXT_BYTES];
 	int beginnings = 1;
 
 	open_target(&t);
-	while (!fetch(c, &t, &status, why))
+	while (!fetch(c, &t, why))
 		if (beginnings++ == BEGINNINGS_MAX)
 			die(EXIT_SYSTEM, "no node gave a whole backup, in %d tries: %s", BEGINNINGS_MAX, why);
-	if (!status)
-		finish_target(&t);
-	return status;
+	finish_target(&t);
 }

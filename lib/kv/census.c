@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct request status_request = { .type = "status" };
 static const uint64_t PAUSE_NS = 100 * UINT64_C(1000000);
 
 void census_init(struct census *c, struct command *command)
@@ -126,7 +125,7 @@ static void ask_others(struct census *c, struct client *by)
 	for (size_t i = 0; i < c->nodes; i++) {
 		if (c->node[i].status)
 			continue;
-		if (!client_post(by, c->node[i].name, &status_request, deadline_ns))
+		if (!client_send(by, &(struct request){ .type = "status", .to = c->node[i].name }, 0, deadline_ns))
 			return;
 		if (c->also && !strcmp(c->node[i].name, c->also))
 			also_id = by->msg_id;
@@ -158,12 +157,13 @@ size_t census_ask(struct census *c)
 		add(c, c->also);
 	for (size_t i = 0; i < c->clients; i++) {
 		struct client *to = &c->client[i];
-		struct wire_line answer;
+		struct request status = { .type = "status" };
+		const struct wire_line *answer = client_try(to, &status, monotonic_ns() + CENSUS_PATIENCE_NS);
 
-		if (client_try(to, &status_request, monotonic_ns() + CENSUS_PATIENCE_NS, &answer)) {
-			if (client_is(&answer, "error") && !answered(c))
-				finish(command_expect(c->command, &answer, "status_ok"));
-			take(c, &answer);
+		if (answer) {
+			if (client_is(answer, "error") && !answered(c))
+				command_require(c->command, answer, status.type);
+			take(c, answer);
 			by = by ? by : to;
 			continue;
 		}

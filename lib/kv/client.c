@@ -8,11 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MS_NS UINT64_C(1000000)
-
-/* Between tries: twice as long each time. */
-static const uint64_t PATIENCE_NS = 500 * MS_NS, PAUSE_NS = 10 * MS_NS, PAUSE_MAX_NS = 500 * MS_NS, NS_PER_BYTE = 4000;
-static const uint64_t GREETING_NS = 250 * MS_NS;
+static const uint64_t PATIENCE_NS = 500 * MS_NS, GREETING_NS = 250 * MS_NS, NS_PER_BYTE = 4000;
 
 bool client_names_node(const char *name)
 {
@@ -29,7 +25,7 @@ void client_init(struct client *c, const char *to)
 void client_new_session(struct client *c)
 {
 	snprintf(c->session, sizeof(c->session), "%08x%08x", randombytes_random(), randombytes_random());
-	c->seq = c->stamp = 0;
+	c->seq = 0;
 }
 
 void client_release(struct client *c)
@@ -43,6 +39,14 @@ bool client_is(const struct wire_line *line, const char *type)
 	return wire_text_is(line->type, type);
 }
 
+bool client_is_ok(const struct wire_line *line, const char *type)
+{
+	char ok[WIRE_NAME_BYTES_MAX + 1];
+
+	snprintf(ok, sizeof(ok), "%s_ok", type);
+	return client_is(line, ok);
+}
+
 struct wire_value client_field(const struct wire_line *line, const char *name)
 {
 	struct wire_value value;
@@ -51,18 +55,22 @@ struct wire_value client_field(const struct wire_line *line, const char *name)
 	return value;
 }
 
-bool client_error(const struct wire_line *line, uint64_t *code, char *text, size_t bytes)
+bool client_number(const struct wire_line *line, const char *name, uint64_t *number)
 {
-	static const char *const names[] = { "code", "text", NULL };
-	struct wire_value field[2];
+	struct wire_value value = client_field(line, name);
 
-	if (!client_is(line, "error"))
+	return wire_u64(&value, number);
+}
+
+bool client_error(const struct wire_line *line, uint64_t *code, char text[CLIENT_TEXT_BYTES])
+{
+	struct wire_value field;
+
+	if (!client_is(line, "error") || !client_number(line, "code", code))
 		return false;
-	wire_fields(names, line->body, field);
-	if (!wire_u64(&field[0], code))
-		return false;
-	if (text && !wire_string(&field[1], text, bytes - 1))
-		snprintf(text, bytes, "%s", wire_code_text((enum wire_code)*code));
+	field = client_field(line, "text");
+	if (text && !wire_string(&field, text, CLIENT_TEXT_BYTES - 1))
+		snprintf(text, CLIENT_TEXT_BYTES, "%s", wire_code_text((enum wire_code)*code));
 	return true;
 }
 
@@ -70,7 +78,7 @@ bool client_is_error(const struct wire_line *line, enum wire_code code)
 {
 	uint64_t found;
 
-	return client_error(line, &found, NULL, 0) && found == code;
+	return client_error(line, &found, NULL) && found == code;
 }
 
 bool client_is_forgotten(const struct wire_line *line)
@@ -95,10 +103,9 @@ bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
 /* A reply to a greeting sets our stamps ahead of the node's, or shows that the link leads to a ring. */
 static void take_greeting(struct client *c, const struct wire_line *reply)
 {
-	struct wire_value value = client_field(reply, "stamp");
 	uint64_t stamp, now = realtime_us();
 
-	if (wire_u64(&value, &stamp) && stamp >= now + c->ahead_us)
+	if (client_number(reply, "stamp", &stamp) && stamp >= now + c->ahead_us)
 		c->ahead_us = stamp + 1 - now;
 	if (client_is_error(reply, WIRE_NOT_SUPPORTED) || client_is_error(reply, WIRE_ABORT))
 		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
@@ -172,7 +179,7 @@ static struct wire_text first_key(const struct request *r, struct buf *body)
 	struct wire_value operation, word[2];
 	struct wire_line line = { 0 };
 
-	buf_printf(body, "{%.*s}", (int)r->members.len, r->members.p);
+	buf_printf(body, "{%.*s}", (int)r->members.len, r->members.at ? r->members.at : "");
 	line.body = (struct wire_text){ body->at, body->len };
 	if (value_elements(client_field(&line, "txn"), &operation, 1) && value_elements(operation, word, 2) == 2)
 		return word[1].json;
@@ -208,136 +215,154 @@ static void ask_stamp(struct client *c, const struct request *r, uint64_t deadli
 	buf_release(&body);
 }
 
-static void write_request(struct client *c, const char *to, const struct request *r)
+static void write_request(struct client *c, const struct request *r)
 {
+	const char *to = r->to ? r->to : c->to;
+
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
-	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)++c->msg_id);
-	if (r->once && !c->stamp)
-		c->stamp = realtime_us() + c->ahead_us;
+	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)r->last_id);
 	if (r->once)
-		buf_printf(&c->line, ",\"session\":\"%s\",\"seq\":%ju", c->session, (uintmax_t)c->seq);
+		buf_printf(&c->line, ",\"session\":\"%s\",\"seq\":%ju", c->session, (uintmax_t)r->seq);
 	/* If a faulty client has used up the stamps, the store remains usable without them. */
-	if (r->once && c->stamp <= WIRE_NUMBER_MAX)
-		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)c->stamp);
+	if (r->once && r->stamp <= WIRE_NUMBER_MAX)
+		buf_printf(&c->line, ",\"stamp\":%ju", (uintmax_t)r->stamp);
 	if (r->members.len) {
 		buf_putc(&c->line, ',');
-		c->line.len += json_line(r->members.p, r->members.len, buf_room(&c->line, r->members.len));
+		c->line.len += json_line(r->members.at, r->members.len, buf_room(&c->line, r->members.len));
 	}
 	wire_end(&c->line);
 }
 
-uint64_t client_post(struct client *c, const char *to, const struct request *r, uint64_t deadline_ns)
+/* Gives the next try its msg_id, and the first try of a change its seq and stamp. */
+static void number_try(struct client *c, struct request *r, uint64_t msg_id)
+{
+	r->last_id = msg_id ? msg_id : c->msg_id + 1;
+	if (r->last_id > c->msg_id)
+		c->msg_id = r->last_id;
+	if (!r->first_id)
+		r->first_id = r->last_id;
+	if (r->once && !r->seq) {
+		r->seq = ++c->seq;
+		r->stamp = realtime_us() + c->ahead_us;
+	}
+}
+
+uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint64_t deadline_ns)
 {
 	if (client_open(c, deadline_ns))
 		return 0;
 	/* On standard output the request is the first line, as scripts expect. */
-	if (r->once && c->seq == 1 && !c->stamp && c->link.addresses)
+	if (r->once && !c->seq && c->link.addresses)
 		ask_stamp(c, r, deadline_ns);
 	/* A ring may refuse the retry of a txn whose keys have moved apart.  Any ring refuses this key before that. */
-	if (r->once && c->stamp && c->link.addresses && !*c->ring && !strcmp(r->type, "txn")) {
+	if (r->seq && c->link.addresses && !*c->ring && !strcmp(r->type, "txn")) {
 		write_greeting(c, (struct wire_text){ "null", 4 });
 		(void)!link_send(&c->link, c->line.at, c->line.len, deadline_ns);
 	}
-	if (c->link.out >= 0)
-		write_request(c, to, r);
-	if (c->link.out >= 0 && !link_send(&c->link, c->line.at, c->line.len, deadline_ns))
-		return c->msg_id;
+	if (c->link.out >= 0) {
+		number_try(c, r, msg_id);
+		write_request(c, r);
+		if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
+			return r->last_id;
+	}
 	c->why = c->link.why;
 	return 0;
 }
 
 /* --- Asking --- */
 
+struct retry client_retry(const struct client *c)
+{
+	return (struct retry){ .clock = monotonic_ns, .patience_ns = c->patience_ns, .patience_max_ns = UINT64_MAX,
+			       .pause_ns = 10 * MS_NS, .pause_max_ns = 500 * MS_NS };
+}
+
+uint64_t client_transit_ns(size_t bytes)
+{
+	return bytes * NS_PER_BYTE;
+}
+
 bool client_may_ask_again(uint64_t code)
 {
 	return code == WIRE_TIMEOUT || code == WIRE_UNAVAILABLE || code == WIRE_CRASH;
 }
 
-static bool is_open(struct client *c, const struct wire_line *answer)
+bool client_must_retry(struct client *c, const struct wire_line *reply)
 {
 	uint64_t code;
 
-	if (client_is_forgotten(answer) || !client_error(answer, &code, c->answered, sizeof(c->answered)) ||
-	    !client_may_ask_again(code))
+	if (client_is_forgotten(reply) || !client_error(reply, &code, c->answered) || !client_may_ask_again(code))
 		return false;
 	c->why = c->answered;
 	c->refused = code == WIRE_UNAVAILABLE;
 	return true;
 }
 
-enum outcome { ANSWERED, OPEN, SILENT, LOST };
-
-/* The answer to any of the tries is the answer. */
-static enum outcome try(struct client *c, const struct request *r, uint64_t first_id, uint64_t until_ns,
-			uint64_t deadline_ns, struct wire_line *answer)
+/* Sends one try and waits.  Returns 1 with a final reply in c->reply, 0 after silence, or -1 after a failure. */
+static int try(struct client *c, struct request *r, uint64_t until_ns, uint64_t deadline_ns)
 {
-	uint64_t id;
 	int rc;
 
-	if (!client_post(c, c->to, r, until_ns))
-		return LOST;
-	while ((rc = client_await(c, answer, until_ns, deadline_ns)) == 1) {
-		if (!wire_u64(&answer->in_reply_to, &id) || id < first_id || id > c->msg_id)
-			continue;
-		return is_open(c, answer) ? OPEN : ANSWERED;
-	}
-	return rc < 0 ? LOST : SILENT;
+	c->refused = false;
+	if (!client_send(c, r, 0, until_ns))
+		return -1;
+	while ((rc = client_await(c, &c->reply, until_ns, deadline_ns)) == 1)
+		if (request_replied(r, &c->reply))
+			return client_must_retry(c, &c->reply) ? -1 : 1;
+	return rc;
 }
 
-bool client_try(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
+const struct wire_line *client_try(struct client *c, struct request *r, uint64_t deadline_ns)
 {
 	assert(!r->once);
+	request_restart(r);
 	c->why = NULL;
-	c->refused = false;
-	return try(c, r, c->msg_id + 1, deadline_ns, deadline_ns, answer) == ANSWERED;
+	return try(c, r, deadline_ns, deadline_ns) == 1 ? &c->reply : NULL;
 }
 
 /* A ring refuses this key itself, even if it passes requests without a key on to a group. */
 bool client_is_direct(struct client *c)
 {
-	static const char members[] = "\"key\":null,\"stale\":true";
-	const struct request probe = { .type = "read", .members = { members, sizeof(members) - 1 } };
-	struct wire_line answer;
+	struct request probe = { .type = "read" };
+	const struct wire_line *reply;
 
-	if (*c->ring || !client_try(c, &probe, monotonic_ns() + PATIENCE_NS, &answer))
-		return false;
-	if (client_is_error(&answer, WIRE_ABORT))
-		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)answer.src.len, answer.src.p);
-	return client_is(&answer, "read_ok") || client_is_error(&answer, WIRE_NO_KEY);
+	buf_puts(&probe.members, "\"key\":null,\"stale\":true");
+	reply = *c->ring ? NULL : client_try(c, &probe, monotonic_ns() + PATIENCE_NS);
+	buf_release(&probe.members);
+	if (reply && client_is_error(reply, WIRE_ABORT))
+		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
+	return reply && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY));
 }
 
-bool client_ask(struct client *c, const struct request *r, uint64_t deadline_ns, struct wire_line *answer)
+const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t deadline_ns)
 {
-	/* A long request is on its way for longer: sent again too soon, the answer to the first would meet nobody. */
-	uint64_t first_id = c->msg_id + 1, patience = c->patience_ns + r->members.len * NS_PER_BYTE, pause = PAUSE_NS, now;
-	bool open = false;              /* a try may have been applied */
+	struct retry retry = client_retry(c);
+	bool maybe_applied = false;
 
+	retry.patience_ns += client_transit_ns(r->members.len);
+	request_restart(r);
 	if (r->once)
 		client_new_session(c);
-	c->seq += r->once;
 	c->why = NULL;
-	while ((now = monotonic_ns()) < deadline_ns) {
-		enum outcome outcome = try(c, r, first_id, earlier(deadline_ns, now + patience), deadline_ns, answer);
+	while (monotonic_ns() < deadline_ns) {
+		int rc;
 
-		if (outcome == ANSWERED && open && client_is_ring_error(c, answer)) {
+		retry_start(&retry);
+		rc = try(c, r, earlier(retry.due_ns, deadline_ns), deadline_ns);
+		if (rc == 1 && maybe_applied && client_is_ring_error(c, &c->reply)) {
 			c->why = "the retry was refused before it reached a node: the outcome is unknown";
-			return false;
+			return NULL;
 		}
-		if (outcome == ANSWERED)
-			return true;
-		open |= r->once && c->msg_id >= first_id && (outcome != OPEN || !c->refused);
-		if (outcome == LOST && !c->link.addresses)
-			return false;
-		/* Perhaps another address, or another connection, leads to one that is better off. */
-		if (outcome == SILENT || c->link.addresses > 1 || (outcome == OPEN && !c->refused))
-			link_close(&c->link);
-		if (outcome == SILENT) {
-			patience *= 2;
-			continue;
-		}
-		link_sleep_until(earlier(deadline_ns, monotonic_ns() + pause));
-		pause = earlier(2 * pause, PAUSE_MAX_NS);
+		if (rc == 1)
+			return &c->reply;
+		if (link_is_gone(&c->link))
+			return NULL;
+		maybe_applied |= r->seq && !c->refused;
+		if (rc < 0)
+			retry_fail(&retry, !c->refused);
+		retry_end(&retry, &c->link);
+		link_sleep_until(earlier(retry.due_ns, deadline_ns));
 	}
-	return false;
+	return NULL;
 }

@@ -9,26 +9,23 @@
 #ifndef KV_CLIENT_H
 #define KV_CLIENT_H
 
-#include "lib/base/buf.h"
-#include "lib/kv/link.h"
-#include "lib/base/json/wire.h"
+#include "lib/kv/request.h"
 
-#include <stdbool.h>
-#include <stdint.h>
+enum { CLIENT_TEXT_BYTES = 512 };       /* of an error */
 
 struct client {
 	struct link link;
 	const char *to;                 /* the dest of requests; the caller's, kept */
 	char name[24];                  /* the src, unlike any other's */
 	char session[24];
-	uint64_t seq, msg_id;           /* the last used */
-	uint64_t stamp;                 /* of the request `seq`; 0: client_post chooses it */
+	uint64_t seq, msg_id;           /* the greatest used */
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
 	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the name of the ring that we talk to, or empty */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
 	struct buf line;
+	struct wire_line reply;         /* what client_ask and client_try return */
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
-	char answered[256];             /* where that was an answer that leaves the outcome open: its text */
+	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
 };
 
@@ -46,23 +43,17 @@ bool client_is_forgotten(const struct wire_line *);
 /* Is it an error from the ring or the network?  They have no sessions, so an earlier try may still have run. */
 bool client_is_ring_error(const struct client *, const struct wire_line *);
 
-struct request {
-	const char *type;
-	struct wire_text members;       /* after type and msg_id: `"key":"x"`; may be empty */
-	bool once;                      /* it changes something */
-};
-
 /*
- * Sends until there is a definite answer, in `answer` until the next call: its type, or an error with a code
- * that says yes or no; or client_is_forgotten.  False after the deadline, or once a link that was given is closed: why.
- * Each change has a session of its own.
+ * Retries until there is a final reply: a success, a definite error, or client_is_forgotten.  The reply is valid until
+ * the client is used again.  Returns NULL, and sets `why`, after the deadline or when the link is gone.
+ * Each call sends a new request, and each change has a session of its own.
  */
 __attribute__((warn_unused_result))
-bool client_ask(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
+const struct wire_line *client_ask(struct client *, struct request *, uint64_t deadline_ns);
 
-/* The same, once, for a request without a session.  False: there may be more to gain by another try. */
+/* The same with a single try, for a request without a session. */
 __attribute__((warn_unused_result))
-bool client_try(struct client *, const struct request *, uint64_t deadline_ns, struct wire_line *answer);
+const struct wire_line *client_try(struct client *, struct request *, uint64_t deadline_ns);
 
 /* Asks whether requests reach the nodes without a ring.  False also without a reply.  Other messages are dropped. */
 bool client_is_direct(struct client *);
@@ -72,11 +63,12 @@ __attribute__((warn_unused_result))
 int client_open(struct client *, uint64_t deadline_ns);
 
 /*
- * Sends and does not wait for the answer.  The msg_id, or 0 and why.  Before the first request of a session it asks a
- * node for its greatest stamp; it waits for that at most 250 ms, and drops other messages meanwhile.
+ * Sends one try with this msg_id, or with a new one if that is 0.  Returns the msg_id, or 0 and sets `why`.
+ * Before the first request of a session it asks a node for its greatest stamp.  It waits at most 250 ms for that, and
+ * drops other messages meanwhile.
  */
 __attribute__((warn_unused_result))
-uint64_t client_post(struct client *, const char *to, const struct request *, uint64_t deadline_ns);
+uint64_t client_send(struct client *, struct request *, uint64_t msg_id, uint64_t deadline_ns);
 
 /* The next message for us: 1, or 0 when it is too late, or -1 and why.  It is valid until the next call. */
 __attribute__((warn_unused_result))
@@ -84,18 +76,28 @@ int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
 /* The same until `until_ns`, or up to the deadline while parts of a long line keep arriving. */
 int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
 
+/* Returns a timer with the client's patience, and pauses from 10 to 500 ms. */
+struct retry client_retry(const struct client *);
+/* Returns the additional patience for requests of this length.  A retry that comes too soon would lose the reply. */
+uint64_t client_transit_ns(size_t bytes);
+/* True if the reply is an error that a retry may cure.  Then sets `why` and `refused`. */
+bool client_must_retry(struct client *, const struct wire_line *);
 /* Does an error with this code leave open what happened, or may it be otherwise in a moment? */
 bool client_may_ask_again(uint64_t code);
 
 /* Is it the type? */
 bool client_is(const struct wire_line *, const char *type);
+/* Is it the successful reply, TYPE_ok, to a request of this type? */
+bool client_is_ok(const struct wire_line *, const char *type);
 bool client_is_reply(const struct wire_line *, uint64_t msg_id);
 
 /* A field of the body. */
 struct wire_value client_field(const struct wire_line *, const char *name);
+/* Reads a field of the body that is a whole number. */
+bool client_number(const struct wire_line *, const char *name, uint64_t *);
 
 /* Is it an error?  Then its code, and its text unless `text` is NULL. */
-bool client_error(const struct wire_line *, uint64_t *code, char *text, size_t bytes);
+bool client_error(const struct wire_line *, uint64_t *code, char text[CLIENT_TEXT_BYTES]);
 /* Is it an error with this code? */
 bool client_is_error(const struct wire_line *, enum wire_code);
 

@@ -28,13 +28,23 @@ void command_give_time(struct command *c, size_t request_bytes)
 	c->timeout = c->own_timeout;
 }
 
-void command_ask(struct command *c, const struct request *r, struct wire_line *answer)
+const struct wire_line *command_ask(struct command *c, struct request *r)
 {
+	const struct wire_line *answer;
+
 	if (r->members.len > WIRE_LINE_BYTES_MAX - ENVELOPE_BYTES)
 		die(EXIT_USAGE, "the request is longer than %d MiB", WIRE_LINE_BYTES_MAX >> 20);
 	command_give_time(c, r->members.len);
-	if (!client_ask(&c->client, r, monotonic_ns() + c->timeout_ns, answer))
+	answer = client_ask(&c->client, r, monotonic_ns() + c->timeout_ns);
+	buf_release(&r->members);
+	if (!answer)
 		command_no_answer(c, c->client.why);
+	return answer;
+}
+
+const struct wire_line *command_call(struct command *c, struct request *r)
+{
+	return command_require(c, command_ask(c, r), r->type);
 }
 
 void command_strange(const struct command *c, const struct wire_line *answer)
@@ -61,18 +71,18 @@ enum exit_status command_exit(uint64_t code)
 	}
 }
 
-uint64_t command_code(const struct command *c, const struct wire_line *answer, char text[static COMMAND_TEXT_BYTES])
+uint64_t command_code(const struct command *c, const struct wire_line *answer, char text[static CLIENT_TEXT_BYTES])
 {
 	uint64_t code;
 
-	if (!client_error(answer, &code, text, COMMAND_TEXT_BYTES))
+	if (!client_error(answer, &code, text))
 		command_strange(c, answer);
 	return code;
 }
 
 void command_need_node(const struct command *c, const struct wire_line *answer)
 {
-	char text[COMMAND_TEXT_BYTES];
+	char text[CLIENT_TEXT_BYTES];
 
 	if (client_is(answer, "error") && command_code(c, answer, text) == WIRE_NO_NODE)
 		die(EXIT_USAGE, "cannot %s: %s", c->name, text);
@@ -80,15 +90,29 @@ void command_need_node(const struct command *c, const struct wire_line *answer)
 
 enum exit_status command_expect(const struct command *c, const struct wire_line *answer, const char *type)
 {
-	char text[COMMAND_TEXT_BYTES];
+	char text[CLIENT_TEXT_BYTES];
 	uint64_t code;
 
-	if (client_is(answer, type))
+	if (client_is_ok(answer, type))
 		return EXIT_DONE;
 	code = command_code(c, answer, text);
+	/* Only nodes of release 0.1.0 send this text. */
+	if (code == WIRE_MALFORMED && strstr(text, "an operation of 'txn' is no"))
+		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is of release 0.1.0, which does not know this", c->name,
+		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len,
+		    answer->src.p);
 	if (c->about)
 		warn("cannot %s '%s': %s", c->name, c->about, text);
 	else
 		warn("cannot %s: %s", c->name, text);
 	return command_exit(code);
+}
+
+const struct wire_line *command_require(const struct command *c, const struct wire_line *answer, const char *type)
+{
+	enum exit_status status = command_expect(c, answer, type);
+
+	if (status)
+		finish(status);
+	return answer;
 }

@@ -8,10 +8,7 @@
 #include "lib/base/err.h"
 #include "lib/kv/client.h"
 
-enum {
-	COMMAND_ADDRESSES_MAX = 64,
-	COMMAND_TEXT_BYTES = 512,       /* of an error */
-};
+enum { COMMAND_ADDRESSES_MAX = 64 };
 
 /* What the options and operands say. */
 struct command {
@@ -36,7 +33,8 @@ struct command {
 	struct client client;
 };
 
-typedef enum exit_status command_run(struct command *);
+/* A command returns if it succeeds.  Otherwise it exits with its status. */
+typedef void command_run(struct command *);
 
 command_run command_get, command_put, command_cas, command_delete, command_list, command_txn, command_apply;
 command_run command_add, command_import, command_watch, command_wait_for, command_status, command_wait;
@@ -54,23 +52,27 @@ void command_offer(struct command *, const struct opt_asked *);
 /* Where nobody gave a time, a request of many megabytes has more: it is written to the disks of a majority. */
 void command_give_time(struct command *, size_t request_bytes);
 
-/* Asks and waits; where nothing answers, the end: exit 4. */
-void command_ask(struct command *, const struct request *, struct wire_line *answer);
+/* Sends the request, frees its members and returns the final reply.  Exits with status 4 if there is none. */
+const struct wire_line *command_ask(struct command *, struct request *);
+/* The same, but it returns only a successful reply, as command_require does. */
+const struct wire_line *command_call(struct command *, struct request *);
 __attribute__((noreturn))
 void command_no_answer(const struct command *, const char *why);
 
 /*
- * Whether the answer is of that type: EXIT_DONE.  If not, says why on stderr, and gives the status: the answer is
- * no, the request is wrong, or the system failed.
+ * Returns EXIT_DONE for a successful reply to a request of this type.  Otherwise it prints the reason and returns the
+ * status: the answer is no, the request is wrong, or the system failed.
  */
 __attribute__((warn_unused_result))
 enum exit_status command_expect(const struct command *, const struct wire_line *answer, const char *type);
+/* The same, but it exits with that status.  Returns the successful reply. */
+const struct wire_line *command_require(const struct command *, const struct wire_line *answer, const char *type);
 
 /* The end, with status 2, where the answer is that the network knows no such node. */
 void command_need_node(const struct command *, const struct wire_line *answer);
 
 /* The code of an error answer, and its text; any other answer than that is strange. */
-uint64_t command_code(const struct command *, const struct wire_line *answer, char text[static COMMAND_TEXT_BYTES]);
+uint64_t command_code(const struct command *, const struct wire_line *answer, char text[static CLIENT_TEXT_BYTES]);
 
 /* The exit status for an error with this code. */
 enum exit_status command_exit(uint64_t code);

@@ -11,7 +11,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -23,30 +22,9 @@ void data_put_key(struct buf *b, struct command *c, const char *key)
 	value_put(b, key, c->json_keys);
 }
 
-void data_put_value(struct buf *b, const struct command *c, const char *name, const char *word)
+void data_put_value(struct request *r, const struct command *c, const char *name, const char *word)
 {
-	buf_printf(b, ",\"%s\":", name);
-	value_put(b, word, !c->raw);
-}
-
-enum exit_status data_expect(const struct command *c, const struct wire_line *answer, const char *type)
-{
-	char text[COMMAND_TEXT_BYTES];
-
-	if (client_is(answer, "error") && command_code(c, answer, text) == WIRE_MALFORMED && strstr(text, "an operation of 'txn' is no"))
-		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is of release 0.1.0, which does not know this", c->name,
-		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len, answer->src.p);
-	return command_expect(c, answer, type);
-}
-
-enum exit_status data_ask(struct command *c, const char *type, bool once, struct buf *members, const char *expected,
-			  struct wire_line *answer)
-{
-	struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
-
-	command_ask(c, &r, answer);
-	buf_release(members);
-	return data_expect(c, answer, expected);
+	value_put(request_field(r, name), word, !c->raw);
 }
 
 struct wire_value data_member(const struct command *c, const struct wire_line *answer, const char *name)
@@ -58,51 +36,56 @@ struct wire_value data_member(const struct command *c, const struct wire_line *a
 	return value;
 }
 
-enum exit_status data_print_member(const struct command *c, const struct wire_line *answer, const char *name)
+struct wire_walk data_array(const struct command *c, const struct wire_line *answer, const char *name)
+{
+	struct wire_walk walk;
+
+	if (!wire_walk_init(&walk, data_member(c, answer, name).json))
+		command_strange(c, answer);
+	return walk;
+}
+
+void data_print_member(const struct command *c, const struct wire_line *answer, const char *name)
 {
 	struct wire_value value = data_member(c, answer, name);
 
 	value_print(&value, c->json, false);
 	putchar('\n');
-	return EXIT_DONE;
 }
 
 /*
- * One request for each operand, several under way at once.  `take` gets the answers that are of the type `expected`, in the order of
- * the operands; the others are reported, and the highest status counts: an unknown outcome outranks a missing key.
+ * Sends a request for each operand, several at a time.  `take`, unless it is NULL, gets the successful replies in the
+ * order of the operands.  Errors are printed.  The highest status counts: an unknown outcome outranks a missing key.
  */
-static enum exit_status ask_each(struct command *c, const struct request *request, const char *expected,
-				 void (*take)(struct command *, const struct wire_line *))
+static void ask_each(struct command *c, const char *type, bool once,
+		     void (*take)(struct command *, const struct wire_line *))
 {
 	struct flight *f = flight_new(c);
 	enum exit_status all = EXIT_DONE;
-	struct buf b = { 0 };
 
 	for (size_t sent = 0, taken = 0; taken < c->operands; taken++) {
 		const struct wire_line *answer;
 		enum exit_status status;
 
 		for (; sent < c->operands && !flight_full(f); sent++) {
-			struct request r = *request;
+			struct request r = { .type = type, .once = once };
 
-			b.len = 0;
-			buf_puts(&b, "\"key\":");
-			data_put_key(&b, c, c->operand[sent]);
-			buf_add(&b, request->members.p, request->members.len);
-			r.members = (struct wire_text){ b.at, b.len };
-			flight_send(f, &r);
+			data_put_key(request_field(&r, "key"), c, c->operand[sent]);
+			request_flag(&r, "stale", c->stale);
+			request_flag(&r, "index", c->index);
+			flight_send(f, r);
 		}
 		answer = flight_take(f);
 		c->about = c->operand[taken];
-		status = data_expect(c, answer, expected);
-		if (!status)
+		status = command_expect(c, answer, type);
+		if (!status && take)
 			take(c, answer);
-		else if (status > all)
+		if (status > all)
 			all = status;
 	}
-	buf_release(&b);
 	flight_free(f);
-	return all;
+	if (all)
+		finish(all);
 }
 
 /* --- Reading --- */
@@ -158,15 +141,11 @@ static void print_value(struct command *c, const struct wire_line *answer)
 	buf_release(&b);
 }
 
-enum exit_status command_get(struct command *c)
+void command_get(struct command *c)
 {
-	static const char *const members[2][2] = { { "", ",\"index\":true" }, { ",\"stale\":true", ",\"stale\":true,\"index\":true" } };
-	const char *more = members[c->stale][c->index];
-	struct request r = { .type = "read", .members = { more, strlen(more) } };
-
 	if (c->binary && (c->operands > 1 || c->json || c->index))
 		die_usage("get --binary takes one K, and neither --json nor --index");
-	return ask_each(c, &r, "read_ok", print_value);
+	ask_each(c, "read", false, print_value);
 }
 
 /* --- Changing --- */
@@ -201,42 +180,49 @@ static void put_new_value(struct buf *b, const struct command *c)
 		value_put(b, c->operand[1], !c->raw);
 }
 
-enum exit_status command_put(struct command *c)
+/* Writes the key and binds it to the lease, in one txn. */
+static void put_bound(struct request *r, struct command *c)
 {
-	struct wire_line answer;
-	struct buf b = { 0 };
+	struct buf *b = request_field(r, "txn");
+
+	buf_puts(b, "[[\"w\",");
+	data_put_key(b, c, c->operand[0]);
+	buf_putc(b, ',');
+	put_new_value(b, c);
+	buf_puts(b, "],[\"bind\",");
+	data_put_key(b, c, c->operand[0]);
+	buf_putc(b, ',');
+	value_put(b, c->lease, false);
+	buf_puts(b, "]]");
+	lease_put_guard(r, c);
+}
+
+void command_put(struct command *c)
+{
+	struct request r = { .type = c->lease ? "txn" : "write", .once = true };
 
 	if (c->operands != (c->from ? 1 : 2))
 		die_usage("put takes K V, or K --from FILE");
 	if (c->lease_id && !c->lease)
 		die_usage("put takes --lease-id only with --lease");
-	buf_puts(&b, c->lease ? "\"txn\":[[\"w\"," : "\"key\":");
-	data_put_key(&b, c, c->operand[0]);
-	buf_puts(&b, c->lease ? "," : ",\"value\":");
-	put_new_value(&b, c);
-	if (!c->lease)
-		return data_ask(c, "write", true, &b, "write_ok", &answer);
-	buf_puts(&b, "],[\"bind\",");
-	data_put_key(&b, c, c->operand[0]);
-	buf_putc(&b, ',');
-	value_put(&b, c->lease, false);
-	buf_puts(&b, "]]");
-	lease_put_guard(&b, c);
-	return data_ask(c, "txn", true, &b, "txn_ok", &answer);
+	if (c->lease) {
+		put_bound(&r, c);
+	} else {
+		data_put_key(request_field(&r, "key"), c, c->operand[0]);
+		put_new_value(request_field(&r, "value"), c);
+	}
+	command_call(c, &r);
 }
 
-enum exit_status command_cas(struct command *c)
+void command_cas(struct command *c)
 {
-	struct wire_line answer;
-	struct buf b = { 0 };
+	struct request r = { .type = "cas", .once = true };
 
-	buf_puts(&b, "\"key\":");
-	data_put_key(&b, c, c->operand[0]);
-	data_put_value(&b, c, "from", c->operand[1]);
-	data_put_value(&b, c, "to", c->operand[2]);
-	if (c->create)
-		buf_puts(&b, ",\"create_if_not_exists\":true");
-	return data_ask(c, "cas", true, &b, "cas_ok", &answer);
+	data_put_key(request_field(&r, "key"), c, c->operand[0]);
+	data_put_value(&r, c, "from", c->operand[1]);
+	data_put_value(&r, c, "to", c->operand[2]);
+	request_flag(&r, "create_if_not_exists", c->create);
+	command_call(c, &r);
 }
 
 /* A whole number as the protocol has it. */
@@ -260,38 +246,28 @@ static void print_sum(const struct command *c, const struct wire_line *answer)
 	putchar('\n');
 }
 
-enum exit_status command_add(struct command *c)
+void command_add(struct command *c)
 {
 	const char *number = c->operands > 1 ? c->operand[1] : "1";
-	struct wire_line answer;
-	struct buf b = { 0 };
-	enum exit_status status;
+	struct request r = { .type = "txn", .once = true };
 
 	if (!is_number(number))
 		die_usage("add: '%s' is no whole number from -2^53 to 2^53", number);
-	buf_puts(&b, "\"txn\":[[\"add\",");
-	data_put_key(&b, c, c->operand[0]);
-	buf_printf(&b, ",%s]]", number);
-	status = data_ask(c, "txn", true, &b, "txn_ok", &answer);
-	if (!status)
-		print_sum(c, &answer);
-	return status;
+	buf_puts(request_field(&r, "txn"), "[[\"add\",");
+	data_put_key(&r.members, c, c->operand[0]);
+	buf_printf(&r.members, ",%s]]", number);
+	print_sum(c, command_call(c, &r));
 }
 
-static void forget(struct command *c, const struct wire_line *answer)
+void command_delete(struct command *c)
 {
-	(void)c;
-	(void)answer;
-}
-
-enum exit_status command_delete(struct command *c)
-{
-	static const struct request r = { .type = "delete", .once = true };
-
 	if (!!c->operands + !!c->prefix + c->all != 1)
 		die_usage("delete takes K ..., --prefix P or --all");
 	/* More likely a variable that is not set than what was meant. */
 	if (c->prefix && !*c->prefix)
 		die_usage("--prefix '' is every key: if all are to be deleted, give --all");
-	return c->operands ? ask_each(c, &r, "delete_ok", forget) : data_delete_prefix(c);
+	if (c->operands)
+		ask_each(c, "delete", true, NULL);
+	else
+		data_delete_prefix(c);
 }

@@ -1,7 +1,6 @@
 /* flight: see flight.h */
 #include "lib/kv/flight.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -9,16 +8,13 @@ enum {
 	TRIES = 1 << 10,                /* msg_id is TRIES * the number of the request + that of the try */
 };
 
-static const uint64_t PAUSE_NS = UINT64_C(10) * 1000000, PAUSE_MAX_NS = UINT64_C(500) * 1000000, NS_PER_BYTE = 4000;
 /* After such a pause the nodes may have forgotten the session, so a new one begins. */
-static const uint64_t IDLE_NS = UINT64_C(1000) * 1000000;
+static const uint64_t IDLE_NS = SECOND_NS;
 
 struct pending {
-	const char *type;
-	bool once;
-	struct buf members;
-	uint64_t seq, stamp, try;
-	uint64_t first_in_turn;         /* the first try that was sent when no request before it was open */
+	struct request request;
+	uint64_t tries;
+	uint64_t first_in_turn;         /* the msg_id of the first try that was sent when no earlier request was open */
 	bool answered, again;           /* again: its answer left open what happened */
 	bool repeated;                  /* it is a change that was sent more than once */
 	struct buf text;                /* of the answer, which leads into it */
@@ -28,13 +24,12 @@ struct pending {
 /* Requests first .. next - 1 are under way; the answer to the one before them may still be in use. */
 struct flight {
 	struct command *command;
+	struct client *client;
 	struct pending pending[FLIGHT_MOST + 1];
-	uint64_t first, next, seq;
+	uint64_t first, next;
 	size_t bytes;
-	uint64_t progress_ns, heard_ns, pause_ns;
-	uint64_t extra_ns;              /* of patience, since the last progress */
-	bool lost;                      /* the connection, with all that was under way */
-	char why[COMMAND_TEXT_BYTES];
+	uint64_t progress_ns;
+	struct retry retry;             /* of all requests; after a failure none is sent until send_again */
 };
 
 static struct pending *pending(struct flight *f, uint64_t number)
@@ -42,21 +37,29 @@ static struct pending *pending(struct flight *f, uint64_t number)
 	return &f->pending[number % (FLIGHT_MOST + 1)];
 }
 
+/* A final reply ends the backoff. */
+static void reset_retry(struct flight *f)
+{
+	f->retry = client_retry(f->client);
+	/* A late reply reaches a new connection to the same host, so only several addresses need more patience. */
+	if (f->command->addresses <= 1)
+		f->retry.patience_max_ns = f->retry.patience_ns;
+}
+
 struct flight *flight_new(struct command *c)
 {
 	struct flight *f = must_calloc(1, sizeof(*f));
 
 	f->command = c;
-	f->pause_ns = PAUSE_NS;
-	f->seq = c->client.seq;
+	f->client = &c->client;
+	reset_retry(f);
 	return f;
 }
 
 void flight_free(struct flight *f)
 {
-	f->command->client.seq = f->seq;
 	for (size_t i = 0; i <= FLIGHT_MOST; i++) {
-		buf_release(&f->pending[i].members);
+		buf_release(&f->pending[i].request.members);
 		buf_release(&f->pending[i].text);
 	}
 	free(f);
@@ -74,64 +77,43 @@ bool flight_full(const struct flight *f)
 
 /* --- Sending --- */
 
-static void note(struct flight *f, const char *why)
-{
-	snprintf(f->why, sizeof(f->why), "%s", why ? why : "");
-}
-
 static void post(struct flight *f, uint64_t number)
 {
 	struct pending *q = pending(f, number);
-	struct client *client = &f->command->client;
-	struct request r = { .type = q->type, .members = { q->members.at, q->members.len }, .once = q->once };
+	uint64_t id;
 
-	if (f->lost)
+	if (f->retry.state == RETRY_FAILED)
 		return;
+	id = q->request.first_id + q->tries++ % (TRIES - 1);
 	q->again = false;
-	q->repeated = q->stamp;
-	q->try = (q->try + 1) % TRIES;
+	q->repeated = q->request.seq;
 	if (number == f->first && !q->first_in_turn)
-		q->first_in_turn = q->try;
-	client->seq = q->seq;
-	client->msg_id = number * TRIES + q->try - 1;
-	client->stamp = q->stamp;
-	f->lost = !client_post(client, client->to, &r, monotonic_ns() + f->command->timeout_ns);
-	q->stamp = client->stamp;
-	if (f->lost)
-		note(f, client->why);
+		q->first_in_turn = id;
+	if (!client_send(f->client, &q->request, id, monotonic_ns() + f->command->timeout_ns))
+		retry_fail(&f->retry, true);
 }
 
-void flight_send(struct flight *f, const struct request *r)
+void flight_send(struct flight *f, struct request r)
 {
 	struct pending *q = pending(f, f->next);
 
-	command_give_time(f->command, r->members.len);
-	if (r->once && flight_empty(f) && monotonic_ns() - f->progress_ns > IDLE_NS) {
-		client_new_session(&f->command->client);
-		f->seq = 0;
-	}
+	command_give_time(f->command, r.members.len);
+	if (r.once && flight_empty(f) && monotonic_ns() - f->progress_ns > IDLE_NS)
+		client_new_session(f->client);
 	if (flight_empty(f))
-		f->progress_ns = f->heard_ns = monotonic_ns();
-	q->type = r->type;
-	q->once = r->once;
-	q->seq = f->seq += r->once;
-	q->stamp = q->try = q->first_in_turn = 0;
-	q->answered = q->again = false;
-	q->members.len = 0;
-	buf_add(&q->members, r->members.p, r->members.len);
-	f->bytes += q->members.len;
+		f->progress_ns = monotonic_ns();
+	r.first_id = f->next * TRIES + 1;
+	*q = (struct pending){ .request = r, .text = q->text };
+	f->bytes += r.members.len;
 	post(f, f->next++);
 }
 
-/* All that has no answer, over another connection where the last one led to none. */
+/* Pauses after a failure, and then sends all requests that have no final reply. */
 static void send_again(struct flight *f)
 {
-	if (f->lost)
-		link_close(&f->command->client.link);
-	link_sleep_until(monotonic_ns() + f->pause_ns);
-	f->pause_ns = earlier(2 * f->pause_ns, PAUSE_MAX_NS);
-	f->lost = false;
-	f->heard_ns = monotonic_ns();
+	retry_end(&f->retry, &f->client->link);
+	link_sleep_until(f->retry.due_ns);
+	retry_start(&f->retry);
 	for (uint64_t i = f->first; i < f->next; i++)
 		if (!pending(f, i)->answered)
 			post(f, i);
@@ -143,20 +125,19 @@ static void send_again(struct flight *f)
  * Does it leave open what happened?  A change that came before its turn was not done, and does not know the session perhaps.  In its
  * turn it is answered for good, also by error 13: the answer is not kept, and no repeat brings it back.
  */
-static bool is_open(struct flight *f, const struct pending *q, uint64_t try, const struct wire_line *answer)
+static bool is_open(struct client *client, const struct pending *q, uint64_t id, const struct wire_line *answer)
 {
-	char text[COMMAND_TEXT_BYTES];
+	char text[CLIENT_TEXT_BYTES];
 	uint64_t code;
 
-	if (!client_is(answer, "error") || client_is_forgotten(answer))
+	if (!client_error(answer, &code, text) || client_is_forgotten(answer))
 		return false;
-	code = command_code(f->command, answer, text);
-	if (q->repeated && client_is_ring_error(&f->command->client, answer))
+	if (q->repeated && client_is_ring_error(client, answer))
 		code = WIRE_TIMEOUT;
-	if (q->once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && try >= q->first_in_turn
-								  : !client_may_ask_again(code))
+	if (q->request.once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && id >= q->first_in_turn
+									  : !client_may_ask_again(code))
 		return false;
-	note(f, text);
+	client->why = memcpy(client->answered, text, sizeof(text));
 	return true;
 }
 
@@ -166,72 +147,67 @@ static struct wire_text keep(struct buf *b, struct wire_text text)
 	return (struct wire_text){ b->at + b->len - text.len, text.len };
 }
 
-static void take(struct flight *f, const struct wire_line *line)
+static void take(struct flight *f, struct pending *q, const struct wire_line *line)
 {
-	struct pending *q;
-	uint64_t id;
+	uint64_t id = request_replied(&q->request, line);
 
-	if (!wire_u64(&line->in_reply_to, &id) || id / TRIES < f->first || id / TRIES >= f->next)
+	if (!id || q->answered)
 		return;
-	q = pending(f, id / TRIES);
-	if (q->answered || id % TRIES > q->try)
-		return;
-	f->heard_ns = monotonic_ns();
-	q->again = is_open(f, q, id % TRIES, line);
-	if (q->again) {
-		/* Perhaps another address leads to one that is better off. */
-		f->lost = f->command->addresses > 1 || client_is_error(line, WIRE_TIMEOUT);
-		return;
+	q->again = is_open(f->client, q, id, line);
+	q->answered = !q->again;
+	if (q->answered) {
+		q->text.len = 0;
+		(void)buf_room(&q->text, line->src.len + line->type.len + line->body.len);
+		q->answer = (struct wire_line){ .src = keep(&q->text, line->src), .type = keep(&q->text, line->type) };
+		q->answer.body = keep(&q->text, line->body);
+		f->progress_ns = monotonic_ns();
+		reset_retry(f);
 	}
-	q->answered = true;
-	q->text.len = 0;
-	(void)buf_room(&q->text, line->src.len + line->type.len + line->body.len);
-	q->answer = (struct wire_line){ .src = keep(&q->text, line->src), .type = keep(&q->text, line->type) };
-	q->answer.body = keep(&q->text, line->body);
-	f->progress_ns = f->heard_ns;
-	f->pause_ns = PAUSE_NS;
-	f->extra_ns = 0;
+	if (q->again && (f->command->addresses > 1 || client_is_error(line, WIRE_TIMEOUT)))
+		retry_fail(&f->retry, true);
+	else
+		retry_start(&f->retry);
+}
+
+/* Takes the next line.  Silence is a failure too, so a pause follows it. */
+static void await(struct flight *f, uint64_t deadline_ns)
+{
+	struct wire_line line;
+	int rc = client_await(f->client, &line, f->retry.due_ns + client_transit_ns(f->bytes), deadline_ns);
+
+	for (uint64_t i = f->first; rc == 1 && i < f->next; i++)
+		take(f, pending(f, i), &line);
+	if (rc == 0)
+		retry_end(&f->retry, &f->client->link);
+	if (rc != 1)
+		retry_fail(&f->retry, true);
 }
 
 const struct wire_line *flight_hear(struct flight *f)
 {
-	struct client *client = &f->command->client;
 	struct pending *oldest = pending(f, f->first);
 
 	/* The time that the caller took, for instance blocked by a slow reader, does not count against the nodes. */
 	if (!oldest->answered)
-		f->progress_ns = f->heard_ns = monotonic_ns();
+		f->progress_ns = monotonic_ns();
+	if (f->retry.state != RETRY_FAILED)
+		retry_start(&f->retry);
 	while (!oldest->answered) {
 		uint64_t deadline_ns = f->progress_ns + f->command->timeout_ns;
-		uint64_t patience_ns = f->heard_ns + client->patience_ns + f->extra_ns + f->bytes * NS_PER_BYTE;
-		struct wire_line line;
-		int rc;
 
-		if (monotonic_ns() >= deadline_ns || (client->link.in < 0 && !f->command->addresses))
+		if (monotonic_ns() >= deadline_ns || link_is_gone(&f->client->link))
 			return NULL;
-		if (f->lost || oldest->again) {
+		if (f->retry.state == RETRY_FAILED)
 			send_again(f);
-			continue;
-		}
-		rc = client_await(client, &line, patience_ns, deadline_ns);
-		if (rc == 1) {
-			take(f, &line);
-			continue;
-		}
-		if (rc < 0)
-			note(f, client->why);
-		else if (f->command->addresses > 1)     /* a late reply does not follow us to another host */
-			f->extra_ns = 2 * f->extra_ns + client->patience_ns;
-		f->lost = true;
+		else if (oldest->again)
+			retry_fail(&f->retry, false);
+		else
+			await(f, deadline_ns);
 	}
-	f->bytes -= oldest->members.len;
+	f->bytes -= oldest->request.members.len;
+	buf_release(&oldest->request.members);
 	f->first++;
 	return &oldest->answer;
-}
-
-void flight_no_answer(const struct flight *f)
-{
-	command_no_answer(f->command, *f->why ? f->why : NULL);
 }
 
 const struct wire_line *flight_take(struct flight *f)
@@ -239,6 +215,6 @@ const struct wire_line *flight_take(struct flight *f)
 	const struct wire_line *answer = flight_hear(f);
 
 	if (!answer)
-		flight_no_answer(f);
+		command_no_answer(f->command, f->client->why);
 	return answer;
 }

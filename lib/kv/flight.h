@@ -21,17 +21,13 @@ bool flight_empty(const struct flight *);
 /* There are as many under way as may be, or as many bytes: first take an answer. */
 bool flight_full(const struct flight *);
 
-/* The type is kept, the members are copied. */
-void flight_send(struct flight *, const struct request *);
+/* Takes the request and its members. */
+void flight_send(struct flight *, struct request);
 
 /* Waits for the answer to the oldest: valid until the next one is taken.  NULL: nothing answers for as long as -t says. */
 const struct wire_line *flight_hear(struct flight *);
 
-/* Then this says so, and ends with status 4. */
-__attribute__((noreturn))
-void flight_no_answer(const struct flight *);
-
-/* Both: an answer, or the end. */
+/* The same, but it exits with status 4 if there is no answer. */
 const struct wire_line *flight_take(struct flight *);
 
 #endif

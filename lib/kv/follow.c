@@ -8,21 +8,42 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MS_NS UINT64_C(1000000)
-
 enum {
 	FOR_MS = 10000,                 /* a node forgets a watch that is not asked for so long */
 	PIECE_BYTES = 256 << 10,        /* of events, after which it is asked for again: the node sends no more than 1 MiB ahead */
-	EARLY_MAX = 1024,               /* events that wait for an earlier one */
 	REPEATS_MAX = 4,                /* by then a node has replied with an error: --request-timeout */
 };
 
 /* Between questions; for an answer; between tries. */
 static const uint64_t ASK_NS = 500 * MS_NS, PATIENCE_NS = 1000 * MS_NS, PAUSE_NS = 50 * MS_NS;
 
-void follow_init(struct follow *f, struct command *c, struct wire_text filter, uint64_t from)
+void follow_init(struct follow *f, struct command *c, uint64_t from)
 {
-	*f = (struct follow){ .command = c, .filter = filter, .reader = -1, .index = from };
+	*f = (struct follow){ .command = c, .reader = -1, .index = from };
+	f->retry = (struct retry){ .clock = monotonic_ns, .pause_ns = PAUSE_NS, .pause_max_ns = PAUSE_NS };
+}
+
+void follow_release(struct follow *f)
+{
+	for (size_t i = 0; i < FOLLOW_EARLY_MAX; i++)
+		buf_release(&f->early[i]);
+	buf_release(&f->taken);
+	buf_release(&f->filter.members);
+}
+
+static bool is_waiting(const struct follow *f)
+{
+	return f->retry.state == RETRY_WAITING;
+}
+
+/* Sends a request, as client_send does, and starts the timer for its reply. */
+static uint64_t post(struct follow *f, struct request *r, uint64_t msg_id, uint64_t deadline_ns)
+{
+	msg_id = client_send(&f->command->client, r, msg_id, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS));
+	buf_release(&r->members);
+	f->retry.patience_ns = f->old ? f->command->timeout_ns : PATIENCE_NS;
+	retry_start(&f->retry);
+	return msg_id;
 }
 
 /* --- Hearing --- */
@@ -36,54 +57,38 @@ static void await(struct follow *f, int fd, uint64_t until_ns)
 
 	flush_output();
 	ready = poll(p, 2, (int)((left + MS_NS - 1) / MS_NS));
-	if (ready > 0 && p[0].revents)
-		f->arrived_ns = monotonic_ns();
+	if (ready > 0 && p[0].revents && is_waiting(f))
+		retry_start(&f->retry);         /* the reply may follow a long line that is still arriving */
 	if (ready <= 0 || !p[1].revents)
 		return;
 	raise(SIGPIPE);
 	die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(EPIPE));
 }
 
-/* When it is time to ask, or an answer has not come: it may be behind a long line that still arrives. */
-static uint64_t due(const struct follow *f)
-{
-	uint64_t last = f->asked_ns > f->arrived_ns ? f->asked_ns : f->arrived_ns;
-
-	return f->asked_ns ? last + (f->old ? f->command->timeout_ns : PATIENCE_NS) : f->heard_ns + ASK_NS;
-}
-
-/* As client_hear; 0 also when it is due. */
+/* As client_hear; 0 also when the timer is due. */
 static int hear(struct follow *f, struct wire_line *line, uint64_t deadline_ns)
 {
 	struct client *client = &f->command->client;
 	int rc;
 
-	while (!(rc = client_hear(client, line, 0)) && monotonic_ns() < earlier(deadline_ns, due(f)))
-		await(f, client->link.in, earlier(deadline_ns, due(f)));
+	while (!(rc = client_hear(client, line, 0)) && monotonic_ns() < earlier(deadline_ns, f->retry.due_ns))
+		await(f, client->link.in, earlier(deadline_ns, f->retry.due_ns));
 	return rc;
 }
-
-bool follow_number(const struct wire_line *line, const char *name, uint64_t *number)
-{
-	struct wire_value value = client_field(line, name);
-
-	return wire_u64(&value, number);
-}
-
-/* Lines can be reordered.  An event that is ahead of its turn waits here, at its number. */
-static struct buf early[EARLY_MAX], taken;
 
 static bool keep_early(struct follow *f, const struct wire_line *line, uint64_t next)
 {
 	uint64_t id, number;
 
-	if (!follow_number(line, "number", &number) || number < next || !follow_number(line, "watch", &id) || id != f->id)
+	if (!client_number(line, "number", &number) || number < next || !client_number(line, "watch", &id) ||
+	    id != f->id)
 		return false;
-	if (number - f->events <= EARLY_MAX) {
-		buf_clear(&early[number % EARLY_MAX], 0);
-		buf_add(&early[number % EARLY_MAX], line->body.p, line->body.len);
+	if (number - f->events <= FOLLOW_EARLY_MAX) {
+		buf_clear(&f->early[number % FOLLOW_EARLY_MAX], 0);
+		buf_add(&f->early[number % FOLLOW_EARLY_MAX], line->body.p, line->body.len);
 	}
-	f->heard_ns = 0;        /* the reply to the next question shows whether an event is lost */
+	if (!is_waiting(f))
+		retry_rest(&f->retry, 0);       /* the reply to the next renewal shows whether an event is lost */
 	return true;
 }
 
@@ -92,7 +97,7 @@ static void check_cluster(struct follow *f, const struct wire_line *answer)
 {
 	uint64_t ours = f->cluster_id;
 
-	if (follow_number(answer, "cluster_id", &f->cluster_id) && ours && f->cluster_id != ours)
+	if (client_number(answer, "cluster_id", &f->cluster_id) && ours && f->cluster_id != ours)
 		die(EXIT_SYSTEM, "cannot %s any more: '%.*s' belongs to another cluster: events may be missing",
 		    f->command->name, (int)answer->src.len, answer->src.p);
 }
@@ -105,7 +110,7 @@ static void check_alive(struct follow *f, const struct wire_line *status)
 	uint64_t lines;
 
 	if (field.kind != WIRE_OTHER || *field.json.p != '{' ||
-	    !follow_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
+	    !client_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
 		return;
 	if (lines < f->lines)
 		die(EXIT_SYSTEM, "cannot %s any more: '%s' was restarted: events may be missing", f->command->name, f->node);
@@ -128,22 +133,16 @@ enum begun { BEGUN, REFUSED, UNHEARD };
 
 static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 {
-	struct client *client = &f->command->client;
-	char text[COMMAND_TEXT_BYTES];
-	uint64_t code, first;
+	uint64_t first;
 
-	code = command_code(f->command, answer, text);
-	if (client_may_ask_again(code)) {
-		snprintf(client->answered, sizeof(client->answered), "%.200s", text);
-		client->why = client->answered;
+	if (client_must_retry(&f->command->client, answer))
 		return UNHEARD;
-	}
-	if (code != WIRE_ABORT)
-		finish(command_expect(f->command, answer, "watch_ok"));
-	if (follow_number(answer, "next", &first))
+	if (!client_is_error(answer, WIRE_ABORT))
+		finish(command_expect(f->command, answer, "watch"));
+	if (client_number(answer, "next", &first))
 		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index",
 		    f->command->name, (uintmax_t)f->index);
-	if (follow_number(answer, "index", &first) && (!f->forgotten || first < f->forgotten))
+	if (client_number(answer, "index", &first) && (!f->forgotten || first < f->forgotten))
 		f->forgotten = first;
 	return REFUSED;
 }
@@ -155,7 +154,7 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 	if (!client_is(answer, "watch_ok"))
 		return take_refusal(f, answer);
 	check_cluster(f, answer);
-	f->old = !follow_number(answer, "index", &index);
+	f->old = !client_number(answer, "index", &index);
 	if (f->old && f->index)
 		return REFUSED;
 	if (!f->old && !f->index)
@@ -164,31 +163,23 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 	memcpy(f->node, answer->src.p, answer->src.len);
 	f->node[answer->src.len] = '\0';
 	f->lines = f->bytes = 0;
-	f->heard_ns = f->old ? 0 : monotonic_ns();      /* 0: its status is asked for at once, to know it again */
-	f->asked_ns = f->since_ns = f->forgotten = 0;
+	f->since_ns = f->forgotten = 0;
+	/* An old node is asked for its status immediately, so that a restart is noticed. */
+	retry_rest(&f->retry, f->old ? 0 : monotonic_ns() + ASK_NS);
 	return BEGUN;
 }
 
-/* Asks for the watch: for a new one, or once more for that which there is. */
+/* Requests a new watch, or renews the current one with the same msg_id. */
 static bool ask(struct follow *f, const char *to, uint64_t deadline_ns)
 {
-	struct client *client = &f->command->client;
-	uint64_t last = client->msg_id, id;
-	struct buf b = { 0 };
+	struct request r = { .type = "watch", .to = to };
 
-	buf_add(&b, f->filter.p, f->filter.len);
-	buf_printf(&b, ",\"for\":%d", FOR_MS);
+	buf_add(&r.members, f->filter.members.at, f->filter.members.len);
+	request_number(&r, "for", FOR_MS);
 	if (f->index)
-		buf_printf(&b, ",\"from\":%ju", (uintmax_t)f->start);
-	if (f->id)
-		client->msg_id = f->id - 1;
-	id = client_post(client, to, &(struct request){ .type = "watch", .members = { b.at, b.len } }, deadline_ns);
-	if (f->id)
-		client->msg_id = last;
-	buf_release(&b);
-	f->asked_ns = monotonic_ns();
-	f->id = id;
-	return id;
+		request_number(&r, "from", f->start);
+	f->id = post(f, &r, f->id, deadline_ns);
+	return f->id;
 }
 
 /* A silent node may only be slow.  So after each silence the request is repeated once more before we move on. */
@@ -203,7 +194,7 @@ static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_n
 	f->start = f->index;
 	f->events = f->told;
 	for (unsigned i = 0; !rc && i <= f->repeats && monotonic_ns() < deadline_ns; i++) {
-		rc = ask(f, to, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS)) ? 1 : -1;
+		rc = ask(f, to, deadline_ns) ? 1 : -1;
 		while (rc == 1 && (rc = hear(f, &line, deadline_ns)) == 1 && !client_is_reply(&line, f->id))
 			keep_early(f, &line, f->events + 1);
 	}
@@ -217,12 +208,10 @@ static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_n
 /* The members, as some node names them: a copy of its status, to be released. */
 static struct buf ask_members(struct follow *f, uint64_t deadline_ns)
 {
-	struct client *client = &f->command->client;
-	uint64_t id = client_post(client, client->to, &(struct request){ .type = "status" }, deadline_ns);
+	uint64_t id = post(f, &(struct request){ .type = "status" }, 0, deadline_ns);
 	struct wire_line line;
 	struct buf copy = { 0 };
 
-	f->asked_ns = monotonic_ns();
 	while (id && !copy.len && hear(f, &line, deadline_ns) == 1)
 		if (client_is_reply(&line, id))
 			buf_add(&copy, line.body.p, line.body.len);
@@ -272,16 +261,17 @@ static void bear(struct follow *f)
 	struct command *c = f->command;
 	uint64_t now = monotonic_ns();
 
-	if (!c->addresses && c->client.link.in < 0)
+	if (link_is_gone(&c->client.link))
 		command_no_answer(c, c->client.why);
-	link_close(&c->client.link);
+	retry_fail(&f->retry, true);
+	retry_end(&f->retry, &c->client.link);
 	if (!f->since_ns)
 		f->since_ns = now;
 	if (f->node[0] && f->since_ns != UINT64_MAX && now - f->since_ns >= c->timeout_ns) {
 		warn("no answer from %s within %s: %s goes on once there is one", c->servers, c->timeout, c->name);
 		f->since_ns = UINT64_MAX;       /* told */
 	}
-	await(f, -1, now + PAUSE_NS);
+	await(f, -1, f->retry.due_ns);
 }
 
 bool follow_begin(struct follow *f, uint64_t deadline_ns)
@@ -305,14 +295,23 @@ bool follow_begin(struct follow *f, uint64_t deadline_ns)
 
 void follow_leave(struct follow *f)
 {
-	static const struct request all = { .type = "unwatch" };
+	struct request all = { .type = "unwatch", .to = f->node };
 
-	if (f->id && !client_post(&f->command->client, f->node, &all, monotonic_ns() + ASK_NS))
+	if (f->id && !client_send(&f->command->client, &all, 0, monotonic_ns() + ASK_NS))
 		link_close(&f->command->client.link);
 	f->id = 0;
 }
 
 /* --- Events --- */
+
+/* All changes before this index have been delivered. */
+static void advance(struct follow *f, uint64_t index)
+{
+	if (index > f->index) {
+		f->index = index;
+		f->told = 0;
+	}
+}
 
 static bool take_event(struct follow *f, const struct wire_line *line, struct follow_event *event)
 {
@@ -332,10 +331,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 		f->id = 0;      /* another watch goes on */
 		return false;
 	}
-	if (event->index > f->index) {
-		f->index = event->index;
-		f->told = 0;
-	}
+	advance(f, event->index);
 	f->told++;
 	event->key = field[2];
 	event->value = field[3];
@@ -349,18 +345,15 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 	uint64_t index, events, start;
 
 	check_cluster(f, answer);
-	if (!client_is(answer, "watch_ok") || !follow_number(answer, "index", &index) ||
-	    !follow_number(answer, "events", &events) || events > f->events || index < f->index ||
-	    (follow_number(answer, "start", &start) && start != f->start)) {
+	if (!client_is(answer, "watch_ok") || !client_number(answer, "index", &index) ||
+	    !client_number(answer, "events", &events) || events > f->events || index < f->index ||
+	    (client_number(answer, "start", &start) && start != f->start)) {
 		f->id = 0;
 		return;
 	}
-	if (index > f->index) {
-		f->index = index;
-		f->told = 0;
-	}
-	f->heard_ns = monotonic_ns();
-	f->asked_ns = f->bytes = f->repeats = 0;
+	advance(f, index);
+	retry_rest(&f->retry, monotonic_ns() + ASK_NS);
+	f->bytes = f->repeats = 0;
 }
 
 static bool take(struct follow *f, const struct wire_line *line, struct follow_event *event)
@@ -369,24 +362,30 @@ static bool take(struct follow *f, const struct wire_line *line, struct follow_e
 		return !keep_early(f, line, f->events + 2) && take_event(f, line, event);
 	if (f->old && client_is(line, "status_ok")) {
 		check_alive(f, line);
-		f->heard_ns = monotonic_ns();
-		f->asked_ns = 0;
+		retry_rest(&f->retry, monotonic_ns() + ASK_NS);
 	} else if (client_is_reply(line, f->id)) {
 		take_answer(f, line);
 	}
 	return false;
 }
 
-static void ask_again(struct follow *f)
+static void renew(struct follow *f)
 {
-	static const struct request status = { .type = "status" };
-	uint64_t deadline_ns = monotonic_ns() + PATIENCE_NS;
-
-	if (f->old && !client_post(&f->command->client, f->node, &status, deadline_ns))
+	if (!f->old)
+		ask(f, f->node, UINT64_MAX);
+	else if (!post(f, &(struct request){ .type = "status", .to = f->node }, 0, UINT64_MAX))
 		die_of_old(f, f->command->client.why);
-	if (!f->old && !ask(f, f->node, deadline_ns))
-		f->id = 0;
-	f->asked_ns = monotonic_ns();
+}
+
+/* Takes the next event from the reorder buffer, if it is there. */
+static bool take_early(struct follow *f, struct follow_event *event)
+{
+	struct buf *next = &f->early[(f->events + 1) % FOLLOW_EARLY_MAX];
+
+	buf_release(&f->taken);
+	f->taken = *next;
+	*next = (struct buf){ 0 };
+	return f->taken.len && take_event(f, &(struct wire_line){ .body = { f->taken.at, f->taken.len } }, event);
 }
 
 bool follow_next(struct follow *f, struct follow_event *event, uint64_t deadline_ns)
@@ -394,22 +393,18 @@ bool follow_next(struct follow *f, struct follow_event *event, uint64_t deadline
 	struct wire_line line;
 
 	while (follow_begin(f, deadline_ns)) {
-		struct buf *next = &early[(f->events + 1) % EARLY_MAX];
 		int rc;
 
-		buf_release(&taken);
-		taken = *next;
-		*next = (struct buf){ 0 };
-		if (taken.len && take_event(f, &(struct wire_line){ .body = { taken.at, taken.len } }, event))
+		if (take_early(f, event))
 			return true;
-		if (f->id && !f->asked_ns && (f->bytes >= PIECE_BYTES || monotonic_ns() >= due(f)))
-			ask_again(f);
+		if (f->id && !is_waiting(f) && (f->bytes >= PIECE_BYTES || monotonic_ns() >= f->retry.due_ns))
+			renew(f);
 		rc = f->id ? hear(f, &line, deadline_ns) : 0;
 		if (rc == 1 && take(f, &line, event))
 			return true;
 		if (rc == 0 && monotonic_ns() >= deadline_ns)
 			return false;
-		if (rc == 1 || (rc == 0 && !f->asked_ns))
+		if (rc == 1 || (rc == 0 && !is_waiting(f)))
 			continue;
 		if (f->old)
 			die_of_old(f, rc ? f->command->client.why : NULL);

@@ -14,6 +14,8 @@
 
 #include "lib/kv/command.h"
 
+enum { FOLLOW_EARLY_MAX = 1024 };       /* events that wait for an earlier one */
+
 struct follow_event {
 	uint64_t index;
 	struct wire_value key;
@@ -23,7 +25,7 @@ struct follow_event {
 
 struct follow {
 	struct command *command;
-	struct wire_text filter;        /* members of the request, as `"prefix":"a"`; the caller's, kept */
+	struct request filter;          /* the caller adds the fields that select the changes */
 	int reader;                     /* a descriptor: the process ends when nobody reads it any more; or -1 */
 	uint64_t index, told;           /* all before this index was told, and so many events of it; 0: from now on */
 	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
@@ -36,15 +38,18 @@ struct follow {
 	uint64_t start;                 /* the index at which it started */
 	char node[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t events;                /* the number of the last event that was delivered */
-	uint64_t heard_ns, asked_ns;    /* the last answer to the request, or question for one; asked_ns 0: none is open */
-	uint64_t arrived_ns;            /* something came, perhaps a part of a long line */
-	size_t bytes;                   /* of events since */
+	struct retry retry;             /* of its renewals */
+	size_t bytes;                   /* of events since the last renewal */
 	bool old;                       /* its node is of release 0.1.0 */
 	uint64_t lines;                 /* which had taken so many */
+
+	/* Lines can be reordered.  An event that is ahead of its turn waits here, at its number. */
+	struct buf early[FOLLOW_EARLY_MAX], taken;
 };
 
 /* from: an index, or 0. */
-void follow_init(struct follow *, struct command *, struct wire_text filter, uint64_t from);
+void follow_init(struct follow *, struct command *, uint64_t from);
+void follow_release(struct follow *);
 
 /* False after the deadline.  It has begun then: no later change is missed. */
 __attribute__((warn_unused_result))
@@ -53,9 +58,6 @@ bool follow_begin(struct follow *, uint64_t deadline_ns);
 /* The next event, valid until the next call; false after the deadline. */
 __attribute__((warn_unused_result))
 bool follow_next(struct follow *, struct follow_event *, uint64_t deadline_ns);
-
-/* Reads a field of the body that is a whole number. */
-bool follow_number(const struct wire_line *, const char *name, uint64_t *);
 
 /* The client is used for something else: what is heard meanwhile is told by the next follow_next. */
 void follow_leave(struct follow *);

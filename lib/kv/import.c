@@ -28,7 +28,7 @@ struct import {
 	struct command *command;
 	struct flight *flight;
 	const char *name;               /* of the input */
-	struct buf members;             /* of the next request: a txn, not closed yet */
+	struct request request;         /* the next one: a txn, not closed yet */
 	size_t operations;              /* in it, and the condition */
 	uint64_t line;                  /* read last */
 	uint64_t last[FLIGHT_MOST];     /* line of each request in flight */
@@ -64,7 +64,7 @@ static void give_up(const struct import *im, const char *why)
 	     (uintmax_t)im->stored);
 	if (why)
 		die(EXIT_SYSTEM, "cannot import: %s", why);
-	flight_no_answer(im->flight);
+	command_no_answer(im->command, im->command->client.why);
 }
 
 /* Error 13 can report a success whose answer was too long to be kept. */
@@ -78,7 +78,7 @@ static void hear_one(struct import *im)
 {
 	const struct wire_line *answer = flight_hear(im->flight);
 	uint64_t before = im->stored, last = im->last[im->heard++ % FLIGHT_MOST];
-	char why[COMMAND_TEXT_BYTES];
+	char why[CLIENT_TEXT_BYTES];
 
 	if (!answer || (!is_stored(answer) && command_code(im->command, answer, why) == WIRE_CRASH))
 		give_up(im, answer ? why : NULL);
@@ -108,8 +108,6 @@ static void hear(struct import *im)
 
 static void send(struct import *im, const char *type)
 {
-	struct request r = { .type = type, .members = { im->members.at, im->members.len }, .once = true };
-
 	/* Through a ring a request may overtake an earlier one, because its session can leave out numbers. */
 	if (!im->direct && !flight_empty(im->flight)) {
 		hear(im);
@@ -118,17 +116,18 @@ static void send(struct import *im, const char *type)
 	while (flight_full(im->flight))
 		hear(im);
 	im->last[im->sent++ % FLIGHT_MOST] = im->line;
-	flight_send(im->flight, &r);
-	im->members.len = im->operations = 0;
+	flight_send(im->flight, (struct request){ .type = type, .members = im->request.members, .once = true });
+	im->request.members = (struct buf){ 0 };
+	im->operations = 0;
 }
 
 static void send_txn(struct import *im)
 {
 	if (!im->operations)
 		return;
-	buf_putc(&im->members, ']');
+	buf_putc(&im->request.members, ']');
 	if (im->command->operations)
-		lease_put_guard(&im->members, im->command);
+		lease_put_guard(&im->request, im->command);
 	send(im, "txn");
 }
 
@@ -158,7 +157,7 @@ struct operation { struct wire_text all, key, value; };
 static void put(struct import *im, const struct operation *op)
 {
 	const char *condition = im->command->condition;
-	struct buf *b = &im->members;
+	struct buf *b = &im->request.members;
 
 	if (!im->operations) {
 		buf_puts(b, "\"txn\":[");
@@ -181,7 +180,6 @@ static void put(struct import *im, const struct operation *op)
 static void add(struct import *im, const struct operation *op)
 {
 	bool long_one = op->all.len + op->key.len + op->value.len > BYTES_MOST;
-	struct buf *b = &im->members;
 
 	if (long_one) {
 		im->line--;
@@ -189,15 +187,13 @@ static void add(struct import *im, const struct operation *op)
 		im->line++;
 	}
 	if (long_one && op->key.len && !im->command->condition) {
-		buf_puts(b, "\"key\":");
-		buf_add(b, op->key.p, op->key.len);
-		buf_puts(b, ",\"value\":");
-		buf_add(b, op->value.p, op->value.len);
+		request_json(&im->request, "key", op->key);
+		request_json(&im->request, "value", op->value);
 		send(im, "write");
 		return;
 	}
 	put(im, op);
-	if (im->operations == OPERATIONS_MOST || b->len >= BYTES_MOST)
+	if (im->operations == OPERATIONS_MOST || im->request.members.len >= BYTES_MOST)
 		send_txn(im);
 }
 
@@ -269,7 +265,7 @@ static bool read_more(struct import *im, struct line_reader *lines, int fd)
 	return !lines->ended;
 }
 
-enum exit_status command_import(struct command *c)
+void command_import(struct command *c)
 {
 	const char *path = c->operands ? c->operand[0] : "-";
 	int fd = source_open(c, path, c->operations ? "operations" : "lines [KEY,VALUE]");
@@ -296,7 +292,5 @@ enum exit_status command_import(struct command *c)
 	hear_all(&im);
 	end_show(&im);
 	line_release(&lines);
-	buf_release(&im.members);
 	flight_free(im.flight);
-	return EXIT_DONE;
 }

@@ -9,11 +9,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define MS_NS UINT64_C(1000000)
-
 enum { HOST_BYTES = 32 };       /* of its name that are shown */
 
-/* Between tries: twice as long each time. */
 static const uint64_t PATIENCE_NS = 500 * MS_NS, PATIENCE_MIN_NS = 50 * MS_NS, PATIENCE_MAX_NS = 2000 * MS_NS;
 static const uint64_t PAUSE_NS = 10 * MS_NS, CONNECT_NS = 500 * MS_NS;
 
@@ -33,21 +30,19 @@ void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 	snprintf(name, LEASE_NAME_BYTES_MAX + 1, "%s.%jd.%012jx", host, (intmax_t)getpid(), (uintmax_t)(random >> 16));
 }
 
-void lease_put_name(struct buf *b, const char *name, uint64_t id)
+void lease_put_name(struct request *r, const char *name, uint64_t id)
 {
-	buf_puts(b, "\"lease\":");
-	value_put(b, name, false);
-	wire_put_unless_zero(b, "lease_id", id);
+	request_string(r, "lease", name);
+	wire_put_unless_zero(&r->members, "lease_id", id);
 }
 
-void lease_put_begin(struct buf *b, const char *name, const char *lock, uint64_t ttl_ns)
+void lease_put_begin(struct request *r, const char *name, const char *lock, uint64_t ttl_ns)
 {
-	lease_put_name(b, name, 0);
-	buf_printf(b, ",\"ttl\":%ju", (uintmax_t)(ttl_ns / MS_NS));
-	if (lock) {
-		buf_puts(b, ",\"lock\":");
-		value_put(b, lock, false);
-	}
+	lease_put_name(r, name, 0);
+	request_number(r, "ttl", ttl_ns / MS_NS);
+	if (lock)
+		request_string(r, "lock", lock);
+	request_flag(r, "new", !lock);  /* users choose the name of such a lease, and two may choose the same */
 }
 
 uint64_t lease_given_id(const struct command *c, const char *name)
@@ -77,15 +72,13 @@ static bool binds_to(struct wire_text operations, const char *name)
 	return false;
 }
 
-void lease_put_guard(struct buf *members, const struct command *c)
+void lease_put_guard(struct request *txn, const struct command *c)
 {
 	const char *name = c->lease ? c->lease : getenv("FAULTLINE_LEASE");
 	size_t start = strlen("\"txn\":");
 
-	if (!name || !binds_to((struct wire_text){ members->at + start, members->len - start }, name))
-		return;
-	buf_putc(members, ',');
-	lease_put_name(members, name, lease_given_id(c, name));
+	if (name && binds_to((struct wire_text){ txn->members.at + start, txn->members.len - start }, name))
+		lease_put_name(txn, name, lease_given_id(c, name));
 }
 
 /* --- Time --- */
@@ -115,13 +108,23 @@ struct run_limit lease_limit(const struct lease *l)
 
 /* --- Asking --- */
 
-/* As before the first try. */
-static void be_patient(struct lease *l)
+/* Ends the pending request.  The next one starts with the shortest patience and pause. */
+static void rest(struct lease *l, uint64_t due_ns)
 {
-	l->pause_ns = PAUSE_NS;
-	l->patience_ns = earlier(PATIENCE_NS, l->ttl_ns / 6);
-	if (l->patience_ns < PATIENCE_MIN_NS)
-		l->patience_ns = PATIENCE_MIN_NS;       /* a leader answers many keeps together */
+	uint64_t patience_ns = earlier(PATIENCE_NS, l->ttl_ns / 6);
+
+	if (patience_ns < PATIENCE_MIN_NS)
+		patience_ns = PATIENCE_MIN_NS;  /* a leader answers many keeps together */
+	l->retry = (struct retry){ .clock = run_now_ns, .patience_ns = patience_ns, .patience_max_ns = PATIENCE_MAX_NS,
+				   .pause_ns = PAUSE_NS, .due_ns = due_ns };
+	l->first_ns = 0;
+	request_restart(&l->request);
+}
+
+static void fail(struct lease *l)
+{
+	l->retry.pause_max_ns = l->retry.patience_ns;
+	retry_fail(&l->retry, false);
 }
 
 void lease_begin(struct lease *l, struct client *client)
@@ -130,72 +133,44 @@ void lease_begin(struct lease *l, struct client *client)
 	l->state = LEASE_ASKED;
 	*l->text = '\0';
 	l->doubtful = false;
-	l->id = l->from = l->token = l->first_ns = l->first_id = l->watch_id = l->next_ns = 0;
-	be_patient(l);
+	l->id = l->from = l->token = l->watch_id = 0;
+	rest(l, 0);
 	client_new_session(client);     /* keeps do not use the last one: the nodes may have forgotten it */
-	client->seq++;                  /* of this request, however often it is sent */
 }
 
-/* The same request again, as the nodes want it: they forget a watch whose client says nothing. */
+/* Starts or renews the watch for the lock.  A renewal has the same msg_id. */
 static void watch(struct lease *l)
 {
-	struct buf b = { 0 };
 	struct request r = { .type = "watch" };
-	uint64_t last = l->client->msg_id;
 
-	buf_puts(&b, "\"key\":");
-	value_put(&b, l->lock, false);
-	buf_puts(&b, ",\"value\":");
-	value_put(&b, l->name, false);
-	buf_printf(&b, ",\"from\":%ju,\"for\":%ju", (uintmax_t)(l->from ? l->from : l->id),
-		   (uintmax_t)(l->ttl_ns / MS_NS));
-	r.members = (struct wire_text){ b.at, b.len };
-	if (l->watch_id)
-		l->client->msg_id = l->watch_id - 1;
-	l->watch_id = client_post(l->client, l->client->to, &r, monotonic_ns() + CONNECT_NS);
-	if (l->client->msg_id < last)
-		l->client->msg_id = last;
-	buf_release(&b);
-}
-
-static void pause_now(struct lease *l)
-{
-	l->silent = false;
-	l->next_ns = run_now_ns() + l->pause_ns;
-	l->pause_ns = earlier(2 * l->pause_ns, l->patience_ns);
+	request_string(&r, "key", l->lock);
+	request_string(&r, "value", l->name);
+	request_number(&r, "from", l->from ? l->from : l->id);
+	request_number(&r, "for", l->ttl_ns / MS_NS);
+	l->watch_id = client_send(l->client, &r, l->watch_id, monotonic_ns() + CONNECT_NS);
+	buf_release(&r.members);
 }
 
 static void ask(struct lease *l)
 {
-	bool begins = l->state == LEASE_ASKED;
-	struct request r = { .type = begins ? "lease" : "keep", .once = begins };
-	struct buf b = { 0 };
-	uint64_t now = run_now_ns(), id;
+	struct request *r = &l->request;
 
-	if (begins)
-		lease_put_begin(&b, l->name, l->lock, l->ttl_ns);
+	r->once = l->state == LEASE_ASKED;
+	r->type = r->once ? "lease" : "keep";
+	if (r->once)
+		lease_put_begin(r, l->name, l->lock, l->ttl_ns);
 	else
-		lease_put_name(&b, l->name, l->id);
-	if (begins && !l->lock)
-		buf_puts(&b, ",\"new\":true");         /* people choose its name: two may take the same */
-	r.members = (struct wire_text){ b.at, b.len };
+		lease_put_name(r, l->name, l->id);
 	if (!l->first_ns)
-		l->first_ns = now;
-	id = client_post(l->client, l->client->to, &r, monotonic_ns() + CONNECT_NS);
-	buf_release(&b);
-	if (!id) {
-		pause_now(l);
-		return;
-	}
-	if (!l->first_id) {
-		l->first_id = id;
+		l->first_ns = run_now_ns();
+	if (!r->first_id)
 		l->asked_held = l->state == LEASE_HELD;
-	}
-	l->last_id = id;
-	l->silent = true;
-	l->next_ns = now + l->patience_ns;
-	if (l->state == LEASE_WAITS)
+	retry_start(&l->retry);
+	if (!client_send(l->client, r, 0, monotonic_ns() + CONNECT_NS))
+		fail(l);
+	else if (l->state == LEASE_WAITS)
 		watch(l);
+	buf_release(&r->members);
 }
 
 /* --- Answers --- */
@@ -220,12 +195,11 @@ static void take_error(struct lease *l, const struct command *c, const struct wi
 	if (l->state == LEASE_ASKED && l->code == WIRE_CRASH) {
 		/* The session is forgotten.  A second try cannot begin a second lease, as it has the same name. */
 		client_new_session(l->client);
-		l->client->seq++;
-		l->first_id = 0;
+		request_restart(&l->request);
 		l->doubtful = !l->lock;
 	}
 	if (client_may_ask_again(l->code))
-		pause_now(l);
+		fail(l);
 	else if (l->state == LEASE_ASKED && l->doubtful && l->code == WIRE_ABORT)
 		refuse(l, WIRE_CRASH, "the nodes have forgotten whether an earlier try created the lease");
 	else
@@ -238,7 +212,7 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 	bool began = l->state == LEASE_ASKED;
 	uint64_t token;
 
-	if (!client_is(line, began ? "lease_ok" : "keep_ok")) {
+	if (!client_is_ok(line, l->request.type)) {
 		take_error(l, c, line);
 		return;
 	}
@@ -251,9 +225,7 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 	else
 		take_token(l, &field[1]);
 	l->sure_ns = l->first_ns;
-	l->next_ns = l->sure_ns + interval(l);
-	l->first_ns = l->first_id = 0;
-	be_patient(l);
+	rest(l, l->sure_ns + interval(l));
 	if (began && l->state == LEASE_WAITS)
 		watch(l);
 }
@@ -270,19 +242,16 @@ static void take_watched(struct lease *l, const struct wire_line *line)
 	if (client_is(line, "event") && wire_is(&field[1], l->name))
 		take_token(l, &field[0]);
 	else if (client_is(line, "error") && wire_u64(&field[0], &l->from))
-		l->next_ns = 0;
+		l->retry.due_ns = 0;
 }
 
 static void take(struct lease *l, const struct command *c, const struct wire_line *line)
 {
-	struct wire_value watched = client_field(line, "watch");
 	uint64_t id;
 
-	if (!wire_u64(client_is(line, "event") ? &watched : &line->in_reply_to, &id))
-		return;
-	if (id == l->watch_id)
+	if (client_number(line, client_is(line, "event") ? "watch" : "in_reply_to", &id) && id == l->watch_id)
 		take_watched(l, line);
-	else if (l->first_id && id >= l->first_id && id <= l->last_id)
+	else if (request_replied(&l->request, line))
 		take_answer(l, c, line);
 }
 
@@ -295,14 +264,10 @@ void lease_go_on(struct lease *l, const struct command *c)
 	while (l->state != LEASE_REFUSED && link->in >= 0 && (rc = client_hear(l->client, &line, 0)) == 1)
 		take(l, c, &line);
 	if (rc < 0)
-		pause_now(l);           /* a watch is lost, too */
-	if (l->state == LEASE_REFUSED || run_now_ns() < l->next_ns)
+		fail(l);                /* a watch is lost, too */
+	if (l->state == LEASE_REFUSED || run_now_ns() < l->retry.due_ns)
 		return;
-	if (l->first_id) {
-		/* Perhaps another address, or another connection, leads to one that is better off. */
-		if (l->silent || link->addresses > 1)
-			link_close(link);
-		l->patience_ns = earlier(PATIENCE_MAX_NS, l->patience_ns * (1 + l->silent));
-	}
+	if (l->request.first_id)
+		retry_end(&l->retry, link);
 	ask(l);
 }

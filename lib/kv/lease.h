@@ -29,14 +29,12 @@ struct lease {
 	uint64_t id;                    /* 0: not known yet */
 	uint64_t token;                 /* of the lock that is held */
 	uint64_t code;
-	char text[COMMAND_TEXT_BYTES];
-	uint64_t next_ns;               /* when lease_go_on has something to do, whatever comes */
+	char text[CLIENT_TEXT_BYTES];
+	struct retry retry;             /* lease_go_on has to be called at its due_ns */
 
 	uint64_t sure_ns;               /* the nodes had it after that */
 	uint64_t first_ns;              /* when there was the first try of the request that has no answer yet; 0: there is none */
-	uint64_t first_id, last_id;     /* of its tries that went out */
-	uint64_t patience_ns, pause_ns;
-	bool silent;                    /* nothing has come since it was sent last */
+	struct request request;         /* the pending lease or keep; it has members only while a try is sent */
 	bool asked_held;                /* it was held before the first try */
 	bool doubtful;                  /* a try in a forgotten session may have begun it */
 	uint64_t from, watch_id;        /* the lock comes at this index (0: the id) or a later one */
@@ -55,12 +53,12 @@ bool lease_is_sure(const struct lease *);
 struct run_limit lease_limit(const struct lease *);
 
 /* The members of requests about it. */
-void lease_put_name(struct buf *, const char *name, uint64_t id);       /* id 0: whichever lease has the name */
-void lease_put_begin(struct buf *, const char *name, const char *lock, uint64_t ttl_ns);
+void lease_put_name(struct request *, const char *name, uint64_t id);   /* id 0: whichever lease has the name */
+void lease_put_begin(struct request *, const char *name, const char *lock, uint64_t ttl_ns);
 
 /* The id of the lease that the user means by this name: from --lease-id or the environment.  0: unknown. */
 uint64_t lease_given_id(const struct command *, const char *name);
-/* `members` is `"txn":[...]`.  If it binds a key to a lease whose id is given, appends the fields that require it. */
-void lease_put_guard(struct buf *members, const struct command *);
+/* If the txn binds a key to a lease whose id is given, appends the fields that require this id. */
+void lease_put_guard(struct request *txn, const struct command *);
 
 #endif

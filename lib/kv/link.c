@@ -9,8 +9,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define SECOND_NS UINT64_C(1000000000)
-
 /* An answer may be longer than any request: a list of what many wrote. */
 enum { LINE_MAX_BYTES = 2 * WIRE_LINE_BYTES_MAX };
 
@@ -52,21 +50,10 @@ static int await(int fd, short events, uint64_t deadline_ns)
 
 int link_open(struct link *l, const char *greeting, size_t len, uint64_t deadline_ns)
 {
-	struct race race = {
-		.address = l->address, .addresses = l->addresses, .first = l->at, .deadline_ns = deadline_ns,
-		.greeting = l->addresses > 1 ? greeting : NULL, .greeting_len = len,
-	};
-
-	if (l->in >= 0)
-		return 0;
-	if (!l->addresses) {
+	if (link_is_gone(l))
 		l->why = closed;
-		return -1;
-	}
-	l->in = l->out = race_run(&race);
-	l->why = race.why;
-	if (l->in >= 0)
-		l->at = race.at;
+	else if (l->in < 0)
+		l->in = l->out = race_run(l, l->addresses > 1 ? greeting : NULL, len, deadline_ns);
 	return l->in < 0 ? -1 : 0;
 }
 

@@ -17,6 +17,9 @@
 #include <stdint.h>
 #include <time.h>
 
+#define MS_NS UINT64_C(1000000)
+#define SECOND_NS UINT64_C(1000000000)
+
 struct link {
 	const struct address *address;  /* the caller's, kept; none: descriptors that were given */
 	size_t addresses, at;
@@ -42,6 +45,12 @@ int link_open(struct link *, const char *greeting, size_t len, uint64_t deadline
 
 /* Closes a connection, and leaves what was given as it is. */
 void link_close(struct link *);
+
+/* True if the link was given and is closed: it cannot be opened again. */
+static inline bool link_is_gone(const struct link *l)
+{
+	return !l->addresses && l->in < 0;
+}
 
 /* All of it: 0, or -1 and the link is closed. */
 __attribute__((warn_unused_result))

@@ -7,149 +7,123 @@
 #include "lib/base/value.h"
 
 #include <stdio.h>
-#include <string.h>
 
 struct page {
 	const struct wire_line *answer;
-	struct wire_value items;
+	struct wire_walk items;
 	struct wire_text last;          /* key */
 	bool more;
 };
 
 static void ask_page(const struct command *c, struct flight *f, const char *prefix, struct wire_text after)
 {
-	struct buf b = { 0 };
+	struct request r = { .type = c->sessions ? "sessions" : "list" };
 
-	buf_puts(&b, "\"prefix\":");
-	value_put(&b, prefix, false);
-	if (after.len) {
-		buf_puts(&b, ",\"after\":");
-		buf_add(&b, after.p, after.len);
-	}
+	request_string(&r, "prefix", prefix);
+	if (after.len)
+		request_json(&r, "after", after);
 	/* The node looks at all of them for each page. */
 	if (c->sessions)
-		buf_puts(&b, ",\"limit\":10000");
-	if (c->stale)
-		buf_puts(&b, ",\"stale\":true");
-	flight_send(f, &(struct request){ .type = c->sessions ? "sessions" : "list", .members = { b.at, b.len } });
-	buf_release(&b);
+		request_number(&r, "limit", 10000);
+	request_flag(&r, "stale", c->stale);
+	flight_send(f, r);
 }
 
 /* Key and value of an item; of a session what it is and its name. */
-static void take_item(const struct command *c, const struct wire_line *answer, const struct wire_value *item,
+static void take_item(const struct command *c, const struct page *page, struct wire_value item,
 		      struct wire_value pair[2])
 {
-	if (value_elements(*item, pair, 2) != 2)
-		command_strange(c, answer);
+	if (value_elements(item, pair, 2) != 2)
+		command_strange(c, page->answer);
 }
 
-/* The page that was asked for; or the status, where there is none. */
-static enum exit_status take_page(const struct command *c, struct flight *f, struct page *page)
+/* Waits for the page that was requested.  Exits after an error. */
+static struct page take_page(const struct command *c, struct flight *f)
 {
-	const struct wire_line *answer = flight_take(f);
-	struct wire_value more, item, pair[2], last = { .kind = WIRE_ABSENT };
-	enum exit_status status = command_expect(c, answer, c->sessions ? "sessions_ok" : "list_ok");
-	struct wire_walk walk;
+	const struct wire_line *answer = command_require(c, flight_take(f), c->sessions ? "sessions" : "list");
+	struct wire_value more = data_member(c, answer, "more"), item, pair[2], last = { .kind = WIRE_ABSENT };
+	struct page page = { .answer = answer, .items = data_array(c, answer, "items"), .more = wire_true(&more) };
 
-	if (status)
-		return status;
-	more = data_member(c, answer, "more");
-	*page = (struct page){ .answer = answer, .items = data_member(c, answer, "items"), .more = wire_true(&more) };
-	if (!wire_walk_init(&walk, page->items.json))
-		command_strange(c, answer);
-	while (wire_walk_next(&walk, &item))
+	for (struct wire_walk walk = page.items; wire_walk_next(&walk, &item);)
 		last = item;
 	if (last.kind) {
-		take_item(c, answer, &last, pair);
-		page->last = pair[c->sessions].json;
-	} else if (page->more) {
+		take_item(c, &page, last, pair);
+		page.last = pair[c->sessions].json;
+	} else if (page.more) {
 		command_strange(c, answer);
 	}
-	return EXIT_DONE;
+	return page;
 }
 
-static void print_page(const struct command *c, const struct page *page, struct buf *out)
+static void print_page(const struct command *c, struct page *page)
 {
 	struct wire_value item, pair[2];
-	struct wire_walk walk;
+	struct buf out = { 0 };
 
-	out->len = 0;
-	for (bool more = wire_walk_init(&walk, page->items.json); more && wire_walk_next(&walk, &item); ) {
+	while (wire_walk_next(&page->items, &item)) {
 		if (c->json || c->sessions) {
-			value_write(out, &item, true, true);
+			value_write(&out, &item, true, true);
 		} else {
-			take_item(c, page->answer, &item, pair);
-			value_write(out, &pair[0], false, true);
-			buf_putc(out, '\t');
-			value_write(out, &pair[1], false, true);
+			take_item(c, page, item, pair);
+			value_write(&out, &pair[0], false, true);
+			buf_putc(&out, '\t');
+			value_write(&out, &pair[1], false, true);
 		}
-		buf_putc(out, '\n');
+		buf_putc(&out, '\n');
 	}
-	visible_print(stdout, out->at, out->len);
+	visible_print(stdout, out.at, out.len);
+	buf_release(&out);
 }
 
-enum exit_status command_list(struct command *c)
+static void delete_page(const struct command *c, struct flight *f, struct page *page)
 {
-	const char *prefix = c->operands ? c->operand[0] : "";
+	struct request r = { .type = "txn", .once = true };
+	struct buf *b = request_field(&r, "txn");
+	struct wire_value item, pair[2];
+
+	for (char before = '['; wire_walk_next(&page->items, &item); before = ',') {
+		take_item(c, page, item, pair);
+		buf_putc(b, before);
+		buf_puts(b, "[\"d\",");
+		buf_add(b, pair[0].json.p, pair[0].json.len);
+		buf_putc(b, ']');
+	}
+	buf_putc(b, ']');
+	flight_send(f, r);
+}
+
+/* Prints or deletes all keys of the prefix. */
+static void each_page(struct command *c, const char *prefix, bool deletes)
+{
 	struct flight *f = flight_new(c);
 	struct page page = { 0 };
-	struct buf out = { 0 };
-	enum exit_status status;
 
-	if (c->sessions && c->operands)
-		die_usage("list --sessions takes no PREFIX: sessions are those of all keys");
 	ask_page(c, f, prefix, page.last);
 	do {
-		status = take_page(c, f, &page);
-		if (status)
+		page = take_page(c, f);
+		if (!page.last.len)
 			break;
+		if (deletes)
+			delete_page(c, f, &page);
 		if (page.more)
 			ask_page(c, f, prefix, page.last);
-		print_page(c, &page, &out);
+		if (deletes)
+			command_require(c, flight_take(f), "txn");
+		else
+			print_page(c, &page);
 	} while (page.more);
-	buf_release(&out);
 	flight_free(f);
-	return status;
 }
 
-/* --- Deleting --- */
-
-static void delete_page(const struct command *c, struct flight *f, const struct page *page)
+void command_list(struct command *c)
 {
-	struct wire_value item, pair[2];
-	struct wire_walk walk;
-	struct buf b = { 0 };
-
-	buf_puts(&b, "\"txn\":[");
-	for (bool more = wire_walk_init(&walk, page->items.json); more && wire_walk_next(&walk, &item); ) {
-		take_item(c, page->answer, &item, pair);
-		buf_puts(&b, b.at[b.len - 1] == '[' ? "[\"d\"," : ",[\"d\",");
-		buf_add(&b, pair[0].json.p, pair[0].json.len);
-		buf_putc(&b, ']');
-	}
-	buf_putc(&b, ']');
-	flight_send(f, &(struct request){ .type = "txn", .members = { b.at, b.len }, .once = true });
-	buf_release(&b);
+	if (c->sessions && c->operands)
+		die_usage("list --sessions takes no PREFIX: sessions are those of all keys");
+	each_page(c, c->operands ? c->operand[0] : "", false);
 }
 
-enum exit_status data_delete_prefix(struct command *c)
+void data_delete_prefix(struct command *c)
 {
-	const char *prefix = c->prefix ? c->prefix : "";
-	struct flight *f = flight_new(c);
-	enum exit_status status;
-	struct page page;
-
 	c->about = c->prefix;
-	ask_page(c, f, prefix, (struct wire_text){ 0 });
-	do {
-		status = take_page(c, f, &page);
-		if (status || !page.last.len)
-			break;
-		delete_page(c, f, &page);
-		if (page.more)
-			ask_page(c, f, prefix, page.last);
-		status = data_expect(c, flight_take(f), "txn_ok");
-	} while (!status && page.more);
-	flight_free(f);
-	return status;
+	each_page(c, c->prefix ? c->prefix : "", true);
 }

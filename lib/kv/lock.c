@@ -4,10 +4,8 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/command.h"
-#include "lib/kv/follow.h"
 #include "lib/kv/lease.h"
 #include "lib/kv/run.h"
-#include "lib/base/value.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,84 +14,72 @@
 
 /* --- One request --- */
 
-/* Says why not, and gives the status. */
-static enum exit_status refuse(const struct command *c, uint64_t code, const char *text)
+/* Prints the error and exits. */
+__attribute__((noreturn))
+static void refuse(const struct command *c, uint64_t code, const char *text)
 {
 	/* What a node of an older release says.  Others have their reasons. */
 	const char *hint = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request") ? ": all nodes have to be upgraded first" : "";
 
 	warn("cannot %s '%s': %s%s", c->name, c->about, text, hint);
-	return command_exit(code);
+	finish(command_exit(code));
 }
 
-static enum exit_status ask(struct command *c, const char *type, struct buf *members, bool once, const char *expected)
+static void ask(struct command *c, struct request *r)
 {
-	const struct request r = { .type = type, .members = { members->at, members->len }, .once = once };
-	struct wire_line answer;
-	char text[COMMAND_TEXT_BYTES];
+	const struct wire_line *answer = command_ask(c, r);
+	char text[CLIENT_TEXT_BYTES];
 	uint64_t id;
 
-	command_ask(c, &r, &answer);
-	buf_release(members);
-	if (!client_is(&answer, expected))
-		return refuse(c, command_code(c, &answer, text), text);
-	if (c->index && follow_number(&answer, "index", &id))
+	if (!client_is_ok(answer, r->type))
+		refuse(c, command_code(c, answer, text), text);
+	if (c->index && client_number(answer, "index", &id))
 		printf("%ju\n", (uintmax_t)id);
-	return EXIT_DONE;
 }
 
-enum exit_status command_keep(struct command *c)
+/* Sends a request about the lease that the operand names. */
+static void ask_about(struct command *c, struct request r)
 {
-	struct buf b = { 0 };
-
 	c->about = c->operand[0];
-	lease_put_name(&b, c->about, lease_given_id(c, c->about));
-	return ask(c, "keep", &b, false, "keep_ok");
+	lease_put_name(&r, c->about, lease_given_id(c, c->about));
+	ask(c, &r);
 }
 
-enum exit_status command_release(struct command *c)
+void command_keep(struct command *c)
 {
-	struct buf b = { 0 };
+	ask_about(c, (struct request){ .type = "keep" });
+}
 
-	c->about = c->operand[0];
-	lease_put_name(&b, c->about, lease_given_id(c, c->about));
-	return ask(c, "release", &b, true, "release_ok");
+void command_release(struct command *c)
+{
+	ask_about(c, (struct request){ .type = "release", .once = true });
 }
 
 /* The value of a lock's key, which is the name of the lease that holds it; false if nobody does. */
 static bool read_holder(struct command *c, const char *lock, char name[static LEASE_NAME_BYTES_MAX + 1])
 {
-	struct wire_line answer;
-	struct wire_value value;
-	struct buf b = { 0 };
 	struct request r = { .type = "read" };
+	const struct wire_line *answer;
+	struct wire_value value;
 
-	buf_puts(&b, "\"key\":");
-	value_put(&b, lock, false);
-	r.members = (struct wire_text){ b.at, b.len };
-	command_ask(c, &r, &answer);
-	buf_release(&b);
-	if (client_is_error(&answer, WIRE_NO_KEY))
+	request_string(&r, "key", lock);
+	answer = command_ask(c, &r);
+	if (client_is_error(answer, WIRE_NO_KEY))
 		return false;
-	if (!client_is(&answer, "read_ok"))
-		finish(command_expect(c, &answer, "read_ok"));
-	value = client_field(&answer, "value");
+	value = client_field(command_require(c, answer, r.type), "value");
 	if (!wire_string(&value, name, LEASE_NAME_BYTES_MAX))
 		die(EXIT_NO, "'%s' is no lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
 	return true;
 }
 
-enum exit_status command_leader(struct command *c)
+void command_leader(struct command *c)
 {
 	char name[LEASE_NAME_BYTES_MAX + 1];
 
 	c->about = c->operand[0];
-	if (!read_holder(c, c->about, name)) {
-		warn("nobody leads '%s'", c->about);
-		return EXIT_NO;
-	}
+	if (!read_holder(c, c->about, name))
+		die(EXIT_NO, "nobody leads '%s'", c->about);
 	puts(name);
-	return EXIT_DONE;
 }
 
 /* --- To have it --- */
@@ -103,65 +89,116 @@ struct holding {
 	struct command *c;
 	struct lease lease;
 	bool elect;                     /* what fails is tried again */
+
+	/* While the lease is acquired */
+	uint64_t limit_ns;              /* the end of --wait */
+	uint64_t give_up_ns;            /* when to leave the queue of the lock */
+	uint64_t told_ns;               /* first_ns of the last request whose silence was reported */
+	uint64_t held_ns;               /* since when the lease is held but not sure; UINT64_MAX: it is not */
 };
 
-/* False: the lease may have ended before the command.  If kv is late, as after SIGSTOP, only release_ok rules that out. */
+/* True while the lease cannot have expired. */
+static bool is_in_time(const struct lease *l)
+{
+	return run_now_ns() < lease_limit(l).kill_ns;
+}
+
+/* Ends the lease.  Returns true if the nodes confirm that it existed until then.  A reply sets the lease's code. */
 static bool release(struct holding *h)
 {
 	struct lease *l = &h->lease;
-	struct wire_line answer;
-	struct buf b = { 0 };
 	struct request r = { .type = "release", .once = true };
 	uint64_t deadline_ns = monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns);
+	const struct wire_line *answer;
 	char ttl[DURATION_BYTES];
-	bool answered, forgotten, in_time = run_now_ns() < lease_limit(l).kill_ns;
+	bool forgotten;
 
 	/* A name that a user has chosen may be that of another holder's lease by now, and older nodes ignore the id. */
-	if (!l->lock && (!l->id || !in_time))
-		return in_time;
-	lease_put_name(&b, l->name, l->id);
-	r.members = (struct wire_text){ b.at, b.len };
-	answered = client_ask(l->client, &r, deadline_ns, &answer);
-	forgotten = answered && client_is_forgotten(&answer);
+	if (!l->lock && (!l->id || !is_in_time(l)))
+		return false;
+	lease_put_name(&r, l->name, l->id);
+	answer = client_ask(l->client, &r, deadline_ns);
+	forgotten = answer && client_is_forgotten(answer);
 	/* Retry in a new session.  Error 20 is then no loss: the first request may have ended the lease. */
-	answered = forgotten ? client_ask(l->client, &r, deadline_ns, &answer) : answered;
-	if (answered) {
-		l->code = forgotten || client_is(&answer, "release_ok") ? 0 : command_code(h->c, &answer, l->text);
-		/* A late release finds that the lease has expired, but the command ended in time. */
-		if (l->code == WIRE_NO_KEY && run_now_ns() < lease_limit(l).kill_ns)
-			l->state = LEASE_REFUSED;
-	} else {
+	if (forgotten)
+		answer = client_ask(l->client, &r, deadline_ns);
+	buf_release(&r.members);
+	if (!answer) {
 		duration_write(ttl, l->ttl_ns);
 		warn("no answer from %s: '%s' is free in %s", h->c->servers, h->c->about, ttl);
+		return false;
 	}
-	buf_release(&b);
-	return in_time ? l->state != LEASE_REFUSED : answered && client_is(&answer, "release_ok");
+	l->code = forgotten || client_is_ok(answer, r.type) ? 0 : command_code(h->c, answer, l->text);
+	return client_is_ok(answer, r.type);
 }
 
-/* Another has it, and nobody waits for it any longer: false.  True: we got it meanwhile. */
-static bool is_ours(struct holding *h)
+/*
+ * Releases the lease after its command has exited.  Returns true if the lease has outlived the command.
+ * If kv is late, as after SIGSTOP, only a confirmed release proves that.
+ */
+static bool release_after_command(struct holding *h)
+{
+	struct lease *l = &h->lease;
+	bool in_time = is_in_time(l);
+
+	l->code = 0;
+	if (release(h))
+		return true;
+	/* A lease that is gone before its time was ended by another client.  Later it may just have expired. */
+	if (l->code == WIRE_NO_KEY && is_in_time(l))
+		l->state = LEASE_REFUSED;
+	return in_time && l->state != LEASE_REFUSED;
+}
+
+/* --wait is over: leaves the queue and exits with status 1, unless the lock has just become ours. */
+static void give_up(struct holding *h)
 {
 	char holder[LEASE_NAME_BYTES_MAX + 1];
 	bool held = read_holder(h->c, h->c->about, holder);
 
-	if (held && !strcmp(holder, h->lease.name))
-		return true;
+	if (held && !strcmp(holder, h->lease.name)) {
+		h->lease.retry.due_ns = 0;      /* the read may have discarded the watch's event */
+		h->give_up_ns = run_now_ns() + h->c->timeout_ns;
+		return;
+	}
 	release(h);
 	if (held)
-		warn("'%s' is held by '%s'", h->c->about, holder);
-	else
-		warn("'%s' was held until a moment ago", h->c->about);
-	return false;
+		die(EXIT_NO, "'%s' is held by '%s'", h->c->about, holder);
+	die(EXIT_NO, "'%s' was held until a moment ago", h->c->about);
 }
 
-/* A command that was not begun in time fails; who waits in the queue already, or stands for election, goes on. */
-static void tell_no_answer(const struct holding *h, bool may_wait)
+/* Reports a request without a reply within -t.  That is fatal, except in the queue or in an election within --wait. */
+static void check_silence(struct holding *h)
 {
-	const char *why = *h->lease.text ? h->lease.text : h->lease.client->why;
+	const struct lease *l = &h->lease;
+	const char *why = *l->text ? l->text : l->client->why;
+	uint64_t now = run_now_ns();
 
-	if ((h->lease.state == LEASE_ASKED && !h->elect) || (h->lease.state != LEASE_WAITS && !may_wait))
+	if (!l->first_ns || now < l->first_ns + h->c->timeout_ns)
+		return;
+	if ((l->state == LEASE_ASKED && !h->elect) || (l->state != LEASE_WAITS && now >= h->limit_ns))
 		command_no_answer(h->c, why);
-	warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "", why ? why : "");
+	if (l->first_ns != h->told_ns)
+		warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "",
+		     why ? why : "");
+	h->told_ns = l->first_ns;
+}
+
+/* Releases a lease that is held for the time of -t without becoming sure. */
+static void check_slow_replies(struct holding *h)
+{
+	struct lease *l = &h->lease;
+
+	if (l->state == LEASE_HELD || l->state == LEASE_WAITS)  /* an expiry does not restart the count */
+		h->held_ns = l->state == LEASE_HELD ? earlier(h->held_ns, run_now_ns()) : UINT64_MAX;
+	if (l->state != LEASE_HELD || l->sure_ns <= h->held_ns || l->sure_ns - h->held_ns < h->c->timeout_ns)
+		return;
+	warn("cannot keep '%s': replies take longer than a third of --ttl", h->c->about);
+	release(h);
+	if (!l->lock || run_now_ns() >= h->limit_ns)
+		finish(EXIT_SYSTEM);
+	h->held_ns = UINT64_MAX;
+	l->state = LEASE_REFUSED;
 }
 
 /* Each lease of a lock has a name of its own. */
@@ -176,59 +213,34 @@ static void begin(struct holding *h)
 	else
 		snprintf(l->name, sizeof l->name, "%s", h->c->about);
 	lease_begin(l, &h->c->client);
+	h->give_up_ns = h->limit_ns;
 }
 
-/* True: it is held.  False: the end, with *status. */
-static bool acquire(struct holding *h, enum exit_status *status)
+/* Returns when the lease is held and sure, or exits. */
+static void acquire(struct holding *h)
 {
 	struct lease *l = &h->lease;
-	const uint64_t limit_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns;
-	uint64_t give_up_ns = limit_ns, told_ns = 0, held_ns = UINT64_MAX;
 
+	h->limit_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns;
+	h->held_ns = UINT64_MAX;
 	begin(h);
-	for (;;) {
-		lease_go_on(l, h->c);
-		if (lease_is_sure(l))
-			return true;
+	for (lease_go_on(l, h->c); !lease_is_sure(l); lease_go_on(l, h->c)) {
 		if (run_signal()) {
 			run_leave_signals();    /* a second one ends us at once */
 			if (l->client->link.in >= 0)
 				release(h);
-			*status = run_end_alike(run_signal());
-			return false;
+			run_exit_alike(run_signal());
 		}
-		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION) {
-			*status = refuse(h->c, l->code, l->text);
-			return false;
-		}
-		if (l->state == LEASE_HELD || l->state == LEASE_WAITS)  /* an expiry does not restart the count */
-			held_ns = l->state == LEASE_HELD ? earlier(held_ns, run_now_ns()) : UINT64_MAX;
-		if (l->state == LEASE_HELD && l->sure_ns > held_ns && l->sure_ns - held_ns >= h->c->timeout_ns) {
-			warn("cannot keep '%s': replies take longer than a third of --ttl", h->c->about);
-			release(h);
-			if (!l->lock || run_now_ns() >= limit_ns)
-				finish(EXIT_SYSTEM);
-			held_ns = UINT64_MAX;
-			l->state = LEASE_REFUSED;
-		}
-		if (l->state == LEASE_REFUSED) {
+		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION)
+			refuse(h->c, l->code, l->text);
+		check_slow_replies(h);
+		if (l->state == LEASE_REFUSED)
 			begin(h);       /* it has ended, perhaps while kv was stopped: join the queue again */
-			give_up_ns = limit_ns;
-		}
-		if (l->first_ns && (l->first_ns != told_ns || (l->state != LEASE_WAITS && run_now_ns() >= limit_ns)) &&
-		    run_now_ns() >= l->first_ns + h->c->timeout_ns) {
-			tell_no_answer(h, run_now_ns() < limit_ns);
-			told_ns = l->first_ns;
-		}
-		if (l->state == LEASE_WAITS && run_now_ns() >= give_up_ns) {
-			if (!is_ours(h)) {
-				*status = EXIT_NO;
-				return false;
-			}
-			l->next_ns = 0;         /* the read may have discarded the watch's event */
-			give_up_ns = run_now_ns() + h->c->timeout_ns;
-		}
-		run_wait(l->client->link.in, l->state == LEASE_WAITS ? earlier(l->next_ns, give_up_ns) : l->next_ns);
+		check_silence(h);
+		if (l->state == LEASE_WAITS && run_now_ns() >= h->give_up_ns)
+			give_up(h);
+		run_wait(l->client->link.in,
+			 earlier(l->retry.due_ns, l->state == LEASE_WAITS ? h->give_up_ns : UINT64_MAX));
 	}
 }
 
@@ -268,7 +280,8 @@ static bool run(struct holding *h, char **argv, int *status)
 	set_environment(h);
 	run_start(&run, argv, lease_limit(l));
 	for (;;) {
-		run_wait(l->client->link.in, l->state == LEASE_HELD ? earlier(l->next_ns, run.next_ns) : run.next_ns);
+		run_wait(l->client->link.in,
+			 earlier(run.next_ns, l->state == LEASE_HELD ? l->retry.due_ns : UINT64_MAX));
 		if (run_has_ended(&run))
 			break;
 		if (l->state == LEASE_HELD)
@@ -280,7 +293,7 @@ static bool run(struct holding *h, char **argv, int *status)
 		told_ns = l->sure_ns;
 	}
 	*status = run.status;
-	if (!run.cut && release(h))
+	if (!run.cut && release_after_command(h))
 		return true;
 	tell_loss(h);
 	if (run.cut && (l->state == LEASE_HELD ? !l->first_ns : l->code == WIRE_PRECONDITION))
@@ -288,37 +301,35 @@ static bool run(struct holding *h, char **argv, int *status)
 	return false;
 }
 
-static enum exit_status hold(struct command *c, const char *lock, bool elect)
+__attribute__((noreturn))
+static void hold(struct command *c, const char *lock, bool elect)
 {
 	struct holding h = { .c = c, .elect = elect, .lease = { .lock = lock, .ttl_ns = c->ttl_ns } };
-	enum exit_status no;
 	int status;
 
+	c->about = c->operand[0];
 	run_catch_signals();
 	do {
-		if (!acquire(&h, &no))
-			return no;
+		acquire(&h);
 		if (run(&h, c->operand + 1, &status))
-			return run_end_alike(status);
+			run_exit_alike(status);
 	} while (elect && !run_signal());
-	return EXIT_SYSTEM;
+	finish(EXIT_SYSTEM);
 }
 
-enum exit_status command_lock(struct command *c)
+void command_lock(struct command *c)
 {
-	c->about = c->operand[0];
-	return hold(c, c->about, false);
+	hold(c, c->operand[0], false);
 }
 
-enum exit_status command_elect(struct command *c)
+void command_elect(struct command *c)
 {
-	c->about = c->operand[0];
-	return hold(c, c->about, true);
+	hold(c, c->operand[0], true);
 }
 
-enum exit_status command_lease(struct command *c)
+void command_lease(struct command *c)
 {
-	struct buf b = { 0 };
+	struct request r = { .type = "lease", .once = true };
 
 	c->about = c->operand[0];
 	if (strlen(c->about) > LEASE_NAME_BYTES_MAX)
@@ -326,8 +337,7 @@ enum exit_status command_lease(struct command *c)
 	if (c->operands > 1 && c->index)
 		die_usage("lease takes --index or a command, not both: the command has the id in FAULTLINE_LEASE_ID");
 	if (c->operands > 1)
-		return hold(c, NULL, false);
-	lease_put_begin(&b, c->about, NULL, c->ttl_ns);
-	buf_puts(&b, ",\"new\":true");
-	return ask(c, "lease", &b, true, "lease_ok");
+		hold(c, NULL, false);
+	lease_put_begin(&r, c->about, NULL, c->ttl_ns);
+	ask(c, &r);
 }

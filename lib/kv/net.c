@@ -4,8 +4,7 @@
  * A fault is ordered once: where no answer comes nobody knows whether it began, and a second crash would be
  * another one.  So only the connection is tried again, as long as nothing was sent.
  */
-#include "lib/base/err.h"
-#include "lib/kv/command.h"
+#include "lib/kv/data.h"
 #include "lib/base/value.h"
 #include "lib/base/address.h"
 #include "lib/format/plan/plan.h"
@@ -15,56 +14,38 @@
 
 static const uint64_t PAUSE_NS = UINT64_C(20) * 1000000;
 
-/* As command_expect, with the network's meaning of the error codes. */
-static enum exit_status expect(const struct command *c, const struct wire_line *answer, const char *request)
+/* As command_require, with the network's meaning of the error codes. */
+static const struct wire_line *require(const struct command *c, const struct wire_line *answer, const char *type)
 {
-	char text[COMMAND_TEXT_BYTES];
+	char text[CLIENT_TEXT_BYTES];
 	uint64_t code;
 
-	snprintf(text, sizeof(text), "%s_ok", request);
-	if (client_is(answer, text))
-		return EXIT_DONE;
+	if (client_is_ok(answer, type))
+		return answer;
 	code = command_code(c, answer, text);
 	warn("cannot %s: %s", c->operand[0], text);
 	if (code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
-		return EXIT_USAGE;
-	return code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM;
+		finish(EXIT_USAGE);
+	finish(code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM);
+}
+
+static const struct wire_line *call(struct command *c, struct request *r)
+{
+	return require(c, command_ask(c, r), r->type);
 }
 
 /* --- Questions, which may be asked again --- */
 
-/* The members of the answer that are named; they have to be arrays. */
-static enum exit_status ask(struct command *c, const char *type, const char *const *names, struct wire_walk *array)
-{
-	const struct request r = { .type = type };
-	struct wire_value field[2];
-	struct wire_line answer;
-	enum exit_status status;
-
-	command_ask(c, &r, &answer);
-	status = expect(c, &answer, type);
-	if (status)
-		return status;
-	wire_fields(names, answer.body, field);
-	for (size_t i = 0; names[i]; i++)
-		if (field[i].kind != WIRE_OTHER || !wire_walk_init(&array[i], field[i].json))
-			command_strange(c, &answer);
-	return EXIT_DONE;
-}
-
 /* In the format of a plan, each without its time. */
-static enum exit_status links(struct command *c)
+static void links(struct command *c)
 {
-	static const char *const names[] = { "faults", NULL };
-	struct wire_walk faults;
+	struct wire_walk faults = data_array(c, call(c, &(struct request){ .type = "links" }), "faults");
 	struct wire_value fault;
-	enum exit_status status = ask(c, "links", names, &faults);
 
-	while (!status && wire_walk_next(&faults, &fault)) {
+	while (wire_walk_next(&faults, &fault)) {
 		value_print(&fault, true, true);
 		putchar('\n');
 	}
-	return status;
 }
 
 static bool is_in(struct wire_walk names, const char *name)
@@ -77,47 +58,36 @@ static bool is_in(struct wire_walk names, const char *name)
 	return false;
 }
 
-static enum exit_status nodes(struct command *c)
+static void nodes(struct command *c)
 {
-	static const char *const names[] = { "nodes", "down", NULL };
-	struct wire_walk list[2];
+	const struct wire_line *answer = call(c, &(struct request){ .type = "nodes" });
+	struct wire_walk all = data_array(c, answer, "nodes"), down = data_array(c, answer, "down");
 	struct wire_value element;
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	enum exit_status status = ask(c, "nodes", names, list);
 
-	while (!status && wire_walk_next(&list[0], &element)) {
+	while (wire_walk_next(&all, &element)) {
 		if (!wire_string(&element, name, WIRE_NAME_BYTES_MAX))
 			continue;
 		value_print(&element, false, true);
-		puts(is_in(list[1], name) ? "\tdown" : "");
+		puts(is_in(down, name) ? "\tdown" : "");
 	}
-	return status;
 }
 
 /* --- Nodes elsewhere: to say it twice does no harm --- */
 
-static enum exit_status tell(struct command *c, const char *type, const char *node, const char *address, bool group)
+static void tell(struct command *c, const char *type, const char *node, const char *address, bool group)
 {
 	struct request r = { .type = type };
-	struct wire_line answer;
-	struct buf b = { 0 };
 
-	buf_puts(&b, "\"node\":");
-	wire_put_string(&b, node, strlen(node));
-	if (address) {
-		buf_puts(&b, ",\"address\":");
-		wire_put_string(&b, address, strlen(address));
-	}
-	if (group)
-		buf_puts(&b, ",\"group\":true");
-	r.members = (struct wire_text){ .p = b.at, .len = b.len };
-	command_ask(c, &r, &answer);
-	buf_release(&b);
-	return expect(c, &answer, type);
+	wire_put_string(request_field(&r, "node"), node, strlen(node));
+	if (address)
+		wire_put_string(request_field(&r, "address"), address, strlen(address));
+	request_flag(&r, "group", group);
+	call(c, &r);
 }
 
 /* A node at one address, or a group at the first that answers of several. */
-static enum exit_status peer(struct command *c)
+static void peer(struct command *c)
 {
 	char *text = c->operand[1], *equals = c->operands == 2 ? strchr(text, '=') : NULL;
 	bool group = !strcmp(c->operand[0], "group");
@@ -132,10 +102,10 @@ static enum exit_status peer(struct command *c)
 		why = address_list_wrong(equals + 1);
 	if (why || (!group && address_parse(&address, equals + 1, &why)))
 		die_usage("net %s '%s=%s': %s", c->operand[0], text, equals + 1, why);
-	return tell(c, "peer", text, equals + 1, group);
+	tell(c, "peer", text, equals + 1, group);
 }
 
-static enum exit_status forget(struct command *c)
+static void forget(struct command *c)
 {
 	const char *why;
 
@@ -144,7 +114,7 @@ static enum exit_status forget(struct command *c)
 	why = wire_name_wrong(c->operand[1]);
 	if (why)
 		die_usage("net forget '%s': %s", c->operand[1], why);
-	return tell(c, "forget", c->operand[1], NULL, false);
+	tell(c, "forget", c->operand[1], NULL, false);
 }
 
 /* --- Orders --- */
@@ -168,18 +138,17 @@ static struct request split(struct buf *text)
 
 	*end++ = '\0';
 	end += *end == ',';
-	r.members = (struct wire_text){ .p = end, .len = (size_t)(text->at + text->len - end) - 1 };
+	buf_add(&r.members, end, (size_t)(text->at + text->len - end) - 1);
 	return r;
 }
 
-static enum exit_status order(struct command *c)
+static void order(struct command *c)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
-	enum exit_status status;
 	struct fault_order o;
 	struct plan_error error;
 	struct request r;
-	struct wire_line answer;
+	const struct wire_line *answer;
 	struct buf text = { 0 };
 
 	if (plan_words(&o, (int)c->operands, c->operand, &error))
@@ -187,17 +156,18 @@ static enum exit_status order(struct command *c)
 	plan_print(&text, &o, false);
 	r = split(&text);
 	connect_until(c, deadline_ns);
-	if (!client_try(&c->client, &r, deadline_ns, &answer))
+	answer = client_try(&c->client, &r, deadline_ns);
+	if (!answer)
 		command_no_answer(c, c->client.why);
-	status = expect(c, &answer, r.type);
+	require(c, answer, r.type);
+	buf_release(&r.members);
 	buf_release(&text);
 	fault_order_release(&o);
-	return status;
 }
 
-enum exit_status command_net(struct command *c)
+void command_net(struct command *c)
 {
-	static const struct { const char *word; enum exit_status (*ask)(struct command *); bool operands; } others[] = {
+	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
 		{ "links", links, false }, { "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
 		{ "forget", forget, true },
 	};
@@ -210,7 +180,8 @@ enum exit_status command_net(struct command *c)
 			continue;
 		if (c->operands > 1 && !others[i].operands)
 			die_usage("net %s takes no operands", c->operand[0]);
-		return others[i].ask(c);
+		others[i].ask(c);
+		return;
 	}
-	return order(c);
+	order(c);
 }

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MS_NS UINT64_C(1000000)
-
 static const uint64_t PATIENCE_NS = 250 * MS_NS;
 
 /* To look up the name of a host may take longer than anybody waits at a keyboard. */
@@ -62,43 +60,39 @@ static void offer_all(struct wire_value array, void (*offer)(const char *))
 	buf_release(&word);
 }
 
-/* Asks and offers what is in these members of the answer; false: it is another one. */
-static bool ask(struct command *c, const char *to, const struct request *r, const char *expected, const char *const *names,
+/* Offers the words in these fields of the reply.  Returns false if the request fails. */
+static bool ask(struct command *c, const char *to, struct request *r, const char *const *names,
 		void (*offer)(const char *))
 {
-	struct wire_value field[2] = { { 0 } };
-	struct wire_line answer;
+	const struct wire_line *answer;
 
 	c->client.to = to;
-	if (!client_ask(&c->client, r, monotonic_ns() + PATIENCE_NS, &answer) || !client_is(&answer, expected))
+	answer = client_ask(&c->client, r, monotonic_ns() + PATIENCE_NS);
+	if (!answer || !client_is_ok(answer, r->type))
 		return false;
-	wire_fields(names, answer.body, field);
 	for (size_t i = 0; names[i]; i++)
-		offer_all(field[i], offer);
+		offer_all(client_field(answer, names[i]), offer);
 	return true;
 }
 
 static void offer_keys(struct command *c, const char *begun)
 {
 	static const char *const items[] = { "items", NULL };
-	struct buf b = { 0 };
 	struct request r = { .type = "list" };
 
-	buf_puts(&b, "\"stale\":true,\"prefix\":");
-	wire_put_string(&b, begun, strlen(begun));
-	r.members = (struct wire_text){ b.at, b.len };
-	(void)ask(c, "*", &r, "list_ok", items, offer_word);
-	buf_release(&b);
+	request_flag(&r, "stale", true);
+	wire_put_string(request_field(&r, "prefix"), begun, strlen(begun));
+	(void)ask(c, "*", &r, items, offer_word);
+	buf_release(&r.members);
 }
 
 /* The network knows those that are no members yet, too; but not every address leads to it. */
 static void offer_nodes(struct command *c, void (*offer)(const char *))
 {
 	static const char *const nodes[] = { "nodes", NULL }, *const members[] = { "voters", "learners", NULL };
-	const struct request ask_nodes = { .type = "nodes" }, status = { .type = "status" };
 
-	if (!ask(c, "net", &ask_nodes, "nodes_ok", nodes, offer))
-		(void)ask(c, "*", &status, "status_ok", members, offer);
+	if (!ask(c, "net", &(struct request){ .type = "nodes" }, nodes, offer))
+		(void)ask(c, "*", &(struct request){ .type = "status" }, members, offer);
 }
 
 static void offer_faults(void)

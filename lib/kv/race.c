@@ -1,16 +1,12 @@
 /* race: see race.h */
 #include "lib/kv/race.h"
-#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#define MS_NS UINT64_C(1000000)
 
 /* As many tries at once; and how long all have to answer before one that is connected will do. */
 enum { TRIES_MAX = 64, SILENCE_MS = 250 };
@@ -18,7 +14,9 @@ enum { TRIES_MAX = 64, SILENCE_MS = 250 };
 struct try { size_t address; bool greeted; };
 
 struct tries {
-	struct race *race;
+	struct link *link;
+	const char *greeting;
+	size_t greeting_len;
 	size_t begun;                   /* addresses */
 	struct addrinfo *hosts, *host;  /* of the last of them: all, and the next */
 	struct pollfd fd[TRIES_MAX];
@@ -28,7 +26,7 @@ struct tries {
 
 static bool has_more(const struct tries *t)
 {
-	return (t->host || t->begun < t->race->addresses) && t->count < TRIES_MAX;
+	return (t->host || t->begun < t->link->addresses) && t->count < TRIES_MAX;
 }
 
 /* The next address's turn: false where that is known to fail. */
@@ -45,7 +43,7 @@ static bool look_up(struct tries *t, const struct address *a)
 	t->hosts = t->host = NULL;
 	rc = getaddrinfo(a->host, a->port, &want, &t->hosts);
 	if (rc)
-		t->race->why = rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc);
+		t->link->why = rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc);
 	t->host = t->hosts;
 	return !rc;
 }
@@ -53,15 +51,15 @@ static bool look_up(struct tries *t, const struct address *a)
 /* Begins to connect to the next host there is; false: to none. */
 static bool begin(struct tries *t)
 {
-	struct race *r = t->race;
-	size_t at = (r->first + t->begun - (t->host != NULL)) % r->addresses;
+	struct link *l = t->link;
+	size_t at = (l->at + t->begun - (t->host != NULL)) % l->addresses;
 	int fd;
 
-	if (!t->host && !look_up(t, &r->address[at]))
+	if (!t->host && !look_up(t, &l->address[at]))
 		return false;
-	fd = address_connect_begin(&r->address[at], t->host);
+	fd = address_connect_begin(&l->address[at], t->host);
 	if (fd < 0)
-		r->why = strerror(errno);
+		l->why = strerror(errno);
 	t->host = t->host ? t->host->ai_next : NULL;
 	if (fd < 0)
 		return false;
@@ -73,7 +71,7 @@ static bool begin(struct tries *t)
 
 static void drop(struct tries *t, size_t i, int error)
 {
-	t->race->why = strerror(error);
+	t->link->why = strerror(error);
 	close(t->fd[i].fd);
 	t->count--;
 	t->fd[i] = t->fd[t->count];
@@ -83,19 +81,18 @@ static void drop(struct tries *t, size_t i, int error)
 /* Something has happened to a try: 0, or errno where it has failed; *won: it is the first to be answered. */
 static int look(struct tries *t, size_t i, bool *won)
 {
-	const struct race *r = t->race;
 	char byte;
 	int error;
 	ssize_t n;
 
 	if (!t->try[i].greeted) {
 		error = address_error(t->fd[i].fd);
-		*won = !error && !r->greeting;
+		*won = !error && !t->greeting;
 		if (error || *won)
 			return error;
 		t->try[i].greeted = true;
 		t->fd[i].events = POLLIN;
-		return send(t->fd[i].fd, r->greeting, r->greeting_len, MSG_NOSIGNAL) < 0 ? errno : 0;
+		return send(t->fd[i].fd, t->greeting, t->greeting_len, MSG_NOSIGNAL) < 0 ? errno : 0;
 	}
 	n = recv(t->fd[i].fd, &byte, 1, MSG_PEEK);
 	*won = n > 0;
@@ -113,7 +110,7 @@ static size_t first_greeted(const struct tries *t)
 }
 
 /* Until one has won, or all have failed, or it is too late; the one, or `count`. */
-static size_t run(struct tries *t)
+static size_t run(struct tries *t, uint64_t deadline_ns)
 {
 	uint64_t now = monotonic_ns(), next_ns = now, silence_ns = now + SILENCE_MS * MS_NS, until_ns;
 
@@ -125,11 +122,11 @@ static size_t run(struct tries *t)
 			return 0;
 		if (now >= silence_ns && first_greeted(t) < t->count)
 			return first_greeted(t);
-		if (now >= t->race->deadline_ns) {
-			t->race->why = strerror(ETIMEDOUT);
+		if (now >= deadline_ns) {
+			t->link->why = strerror(ETIMEDOUT);
 			return t->count;
 		}
-		until_ns = earlier(t->race->deadline_ns, has_more(t) ? next_ns : UINT64_MAX);
+		until_ns = earlier(deadline_ns, has_more(t) ? next_ns : UINT64_MAX);
 		if (now < silence_ns)
 			until_ns = earlier(until_ns, silence_ns);
 		poll(t->fd, t->count, (int)((until_ns - now) / MS_NS) + 1);
@@ -147,10 +144,10 @@ static size_t run(struct tries *t)
 	}
 }
 
-int race_run(struct race *r)
+int race_run(struct link *l, const char *greeting, size_t len, uint64_t deadline_ns)
 {
-	struct tries t = { .race = r };
-	size_t winner = run(&t);
+	struct tries t = { .link = l, .greeting = greeting, .greeting_len = len };
+	size_t winner = run(&t, deadline_ns);
 	int fd = -1;
 
 	for (size_t i = 0; i < t.count; i++)
@@ -158,7 +155,7 @@ int race_run(struct race *r)
 			close(t.fd[i].fd);
 	if (winner < t.count) {
 		fd = t.fd[winner].fd;
-		r->at = t.try[winner].address;
+		l->at = t.try[winner].address;
 	}
 	if (t.hosts)
 		freeaddrinfo(t.hosts);

@@ -8,24 +8,15 @@
 #ifndef KV_RACE_H
 #define KV_RACE_H
 
-#include "lib/base/address.h"
-
-#include <stdint.h>
+#include "lib/kv/link.h"
 
 enum { RACE_STEP_MS = 50 };
 
-struct race {
-	const struct address *address;
-	size_t addresses, first;
-	const char *greeting;           /* a line that is answered at once; NULL: who connects is taken */
-	size_t greeting_len;
-	uint64_t deadline_ns;           /* of the monotonic clock */
-	size_t at;                      /* the address that was taken */
-	const char *why;                /* after -1: a clause */
-};
-
-/* A socket that does not block, connected; or -1. */
+/*
+ * Starts at the link's current address.  The greeting is a line that gets an immediate reply; without one, the first
+ * connection wins.  Returns a connected socket that does not block and sets the link's `at`, or -1 and sets its `why`.
+ */
 __attribute__((warn_unused_result))
-int race_run(struct race *);
+int race_run(struct link *, const char *greeting, size_t len, uint64_t deadline_ns);
 
 #endif

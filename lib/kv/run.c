@@ -1,12 +1,14 @@
 /* run: see run.h */
 #include "lib/kv/run.h"
-#include "lib/base/err.h"
+#include "lib/base/spawn.h"
 #include "lib/kv/link.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -14,8 +16,6 @@
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#define SECOND_NS UINT64_C(1000000000)
 
 enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* as shells say it */
 /* What the command leaves behind has so long to end by itself; and how often we look whether it is gone. */
@@ -110,17 +110,16 @@ static void set_timer(int timer, uint64_t ns)
 	timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = link_timespec(ns) }, NULL);
 }
 
-/* In a process of its own, which no signal ends but SIGKILL: they are blocked. */
-__attribute__((noreturn))
-static void guard(int orders)
+/* Runs in a process of its own, with all signals blocked, and reads orders from standard input. */
+static void guard(void *unused)
 {
 	struct order now = { 0 }, next;
 	struct pollfd fd[2] = { { .fd = STDIN_FILENO, .events = POLLIN }, { .events = POLLIN } };
 	bool ending = false;
 
+	(void)unused;
 	prctl(PR_SET_NAME, "kv-guard");
 	setsid();
-	dup2(orders, STDIN_FILENO);
 	close_range(STDOUT_FILENO, ~0u, 0);
 	fd[1].fd = timerfd_create(CLOCK_BOOTTIME, 0);
 	while (fd[1].fd >= 0 && poll(fd, 2, -1) >= 0) {
@@ -142,7 +141,6 @@ static void guard(int orders)
 	}
 	if (now.group)
 		kill(-now.group, SIGKILL);
-	_exit(0);
 }
 
 static void tell_guard(const struct run *r, pid_t group, struct run_limit limit)
@@ -207,49 +205,45 @@ static void follow_stop(struct run *r, int sig)
 
 /* --- The command --- */
 
-__attribute__((noreturn))
-static void become(const struct run *r, char **argv, struct run_limit limit, const sigset_t *mask)
+struct start { const struct run *run; char **argv; struct run_limit limit; sigset_t mask; };
+
+/* Runs in the child.  It calls exec itself, so that a command which cannot be run exits as it does in a shell. */
+static void become(void *with)
 {
+	const struct start *s = with;
 	int error;
 
-	setpgid(0, 0);
 	/* Not before a pipe: whoever reads there may want the terminal, as a pager does.  Then it is given when it is asked for. */
-	if (are_in_front(r) && !is_pipe(STDOUT_FILENO))
-		tcsetpgrp(r->terminal, getpid());
-	tell_guard(r, getpid(), limit);
+	if (are_in_front(s->run) && !is_pipe(STDOUT_FILENO))
+		tcsetpgrp(s->run->terminal, getpid());
+	tell_guard(s->run, getpid(), s->limit);
 	run_leave_signals();
-	sigprocmask(SIG_SETMASK, mask, NULL);
-	execvp(*argv, argv);
+	sigprocmask(SIG_SETMASK, &s->mask, NULL);
+	execvp(*s->argv, s->argv);
 	error = errno;
-	warn("cannot run '%s': %s", *argv, strerror(error));
+	warn("cannot run '%s': %s", *s->argv, strerror(error));
 	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
 }
 
 void run_start(struct run *r, char **argv, struct run_limit limit)
 {
-	sigset_t old;
+	struct start start = { r, argv, limit, block_signals() };
+	struct spawn child = { .function = become, .with = &start, .own_group = true, .keep_signals = true };
+	char what[PIPE_BUF];
 	int pair[2];
 
 	*r = (struct run){ .terminal = open("/dev/tty", O_RDWR | O_CLOEXEC), .next_ns = UINT64_MAX };
+	snprintf(what, sizeof(what), "run '%s'", *argv);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
-		die(EXIT_SYSTEM, "cannot run '%s': %s", *argv, strerror(errno));
+		die(EXIT_SYSTEM, "cannot %s: %s", what, strerror(errno));
 	r->to_guard = pair[0];
 	prctl(PR_SET_CHILD_SUBREAPER, 1);       /* so that we see when all of the group is gone */
-	old = block_signals();
-	r->guard = fork();
-	if (!r->guard)
-		guard(pair[1]);
-	r->pid = r->guard < 0 ? -1 : fork();
-	if (!r->pid)
-		become(r, argv, limit, &old);
-	if (r->pid < 0)
-		die(EXIT_SYSTEM, "cannot run '%s': %s", *argv, strerror(errno));
+	r->guard = spawn_must_start(&(struct spawn){ .function = guard, .in = pair[1], .keep_signals = true }, what);
 	close(pair[1]);
-	setpgid(r->pid, r->pid);        /* whoever comes first: a kill of the group finds it */
-	command = r->pid;
+	command = r->pid = spawn_must_start(&child, what);
 	if (last)
 		kill(r->pid, last);     /* it came when we did not ask any more */
-	sigprocmask(SIG_SETMASK, &old, NULL);
+	sigprocmask(SIG_SETMASK, &start.mask, NULL);
 }
 
 void run_kill(struct run *r)
@@ -324,7 +318,7 @@ bool run_has_ended(struct run *r)
 	return true;
 }
 
-enum exit_status run_end_alike(int status)
+void run_exit_alike(int status)
 {
 	int sig = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 
@@ -332,5 +326,5 @@ enum exit_status run_end_alike(int status)
 		signal(sig, SIG_DFL);
 		raise(sig);
 	}
-	return (enum exit_status)(sig ? SIGNALLED + sig : WEXITSTATUS(status));
+	finish((enum exit_status)(sig ? SIGNALLED + sig : WEXITSTATUS(status)));
 }

@@ -53,7 +53,8 @@ bool run_has_ended(struct run *);
 /* At once, with all that it started. */
 void run_kill(struct run *);
 
-/* What to end with, to end as the command did: its status, or 128 + N.  Of TERM, INT and HUP we die here, as it did. */
-enum exit_status run_end_alike(int status);
+/* Exits as the command did: with its status, with 128 + N, or by the same signal if that is TERM, INT or HUP. */
+__attribute__((noreturn))
+void run_exit_alike(int status);
 
 #endif

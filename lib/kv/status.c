@@ -139,10 +139,9 @@ static void watch(struct census *all, bool table)
 	}
 }
 
-enum exit_status command_status(struct command *c)
+void command_status(struct command *c)
 {
 	bool table = !c->json && isatty(STDOUT_FILENO);
-	enum exit_status status = EXIT_DONE;
 	struct census all;
 
 	census_init(&all, c);
@@ -156,7 +155,6 @@ enum exit_status command_status(struct command *c)
 		print_lines(&all);
 	for (size_t i = 0; i < all.nodes; i++)
 		if (!all.node[i].status)
-			status = EXIT_SYSTEM;
+			finish(EXIT_SYSTEM);
 	census_release(&all);
-	return status;
 }

@@ -76,14 +76,13 @@ static void put_stdin(struct buf *b, const struct command *c)
 	buf_release(&text);
 }
 
-enum exit_status command_txn(struct command *c)
+void command_txn(struct command *c)
 {
-	struct buf operations = { 0 }, b = { 0 };
-	struct wire_line answer;
-	struct wire_value done, operation;
+	struct request r = { .type = "txn", .once = true };
+	struct buf operations = { 0 };
+	struct wire_value operation;
 	struct wire_walk walk;
 	struct json_scan why;
-	enum exit_status status;
 
 	for (size_t i = 0; i < c->operands; i++)
 		if (!put_operations(&operations, c->operand[i], strlen(c->operand[i]), &why))
@@ -92,37 +91,27 @@ enum exit_status command_txn(struct command *c)
 		die_usage("txn: standard input is the connection, so the operations must be operands");
 	if (!c->operands)
 		put_stdin(&operations, c);
-	buf_puts(&b, "\"txn\":[");
-	buf_add(&b, operations.at, operations.len);
-	buf_putc(&b, ']');
+	buf_putc(request_field(&r, "txn"), '[');
+	buf_add(&r.members, operations.at, operations.len);
+	buf_putc(&r.members, ']');
 	buf_release(&operations);
-	lease_put_guard(&b, c);
-	status = data_ask(c, "txn", true, &b, "txn_ok", &answer);
-	if (status)
-		return status;
-	done = data_member(c, &answer, "txn");
-	if (!wire_walk_init(&walk, done.json))
-		command_strange(c, &answer);
+	lease_put_guard(&r, c);
+	walk = data_array(c, command_call(c, &r), "txn");
 	while (wire_walk_next(&walk, &operation)) {
 		value_print(&operation, true, true);
 		putchar('\n');
 	}
-	return EXIT_DONE;
 }
 
-enum exit_status command_apply(struct command *c)
+void command_apply(struct command *c)
 {
-	struct wire_line answer;
-	struct buf b = { 0 };
-	enum exit_status status;
+	struct request r = { .type = "apply", .once = true };
 
 	if (c->operands != !c->from)
 		die_usage("apply takes COMMAND, or --from FILE");
-	buf_puts(&b, "\"command\":");
 	if (c->from)
-		data_put_file(&b, c);
+		data_put_file(request_field(&r, "command"), c);
 	else
-		value_put(&b, c->operand[0], !c->raw);
-	status = data_ask(c, "apply", true, &b, "apply_ok", &answer);
-	return status ? status : data_print_member(c, &answer, "result");
+		data_put_value(&r, c, "command", c->operand[0]);
+	data_print_member(c, command_call(c, &r), "result");
 }

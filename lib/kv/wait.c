@@ -25,23 +25,23 @@ static bool pause_before(uint64_t deadline_ns)
  * A node may name one that died a moment ago: so a read has to go through, which needs a leader that a majority
  * hears; whether the key is there does not matter.  A machine that has no reads leaves the word of the node.
  */
-static enum exit_status wait_for_leader(struct command *c)
+static void wait_for_leader(struct command *c)
 {
-	static const char key[] = "\"key\":\"\"";
-	const struct request read = { .type = "read", .members = { key, sizeof(key) - 1 } }, status = { .type = "status" };
+	struct request read = { .type = "read" }, status = { .type = "status" };
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
-	struct wire_line answer;
+	const struct wire_line *answer;
 
-	if (!client_ask(&c->client, &read, deadline_ns, &answer))
-		command_no_answer(c, c->client.why);
-	command_need_node(c, &answer);
-	if (!client_is_error(&answer, WIRE_NOT_SUPPORTED))
-		return EXIT_DONE;
+	request_string(&read, "key", "");
+	answer = command_ask(c, &read);
+	command_need_node(c, answer);
+	if (!client_is_error(answer, WIRE_NOT_SUPPORTED))
+		return;
 	do {
-		if (!client_ask(&c->client, &status, deadline_ns, &answer))
+		answer = client_ask(&c->client, &status, deadline_ns);
+		if (!answer)
 			command_no_answer(c, c->client.why);
-		if (client_is(&answer, "status_ok") && client_field(&answer, "leader").kind == WIRE_STRING)
-			return EXIT_DONE;
+		if (client_is(answer, "status_ok") && client_field(answer, "leader").kind == WIRE_STRING)
+			return;
 	} while (pause_before(deadline_ns));
 	die(EXIT_SYSTEM, "no leader within %s", c->timeout);
 }
@@ -74,7 +74,7 @@ static const struct census_node *behind(const struct census *all, json_int_t ind
 	return NULL;
 }
 
-static enum exit_status wait_caught_up(struct command *c, const char *name)
+static void wait_caught_up(struct command *c, const char *name)
 {
 	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
 	const struct census_node *last;
@@ -99,18 +99,16 @@ static enum exit_status wait_caught_up(struct command *c, const char *name)
 		census_ask_until(&all, deadline_ns);
 	}
 	census_release(&all);
-	return EXIT_DONE;
 }
 
-enum exit_status command_wait(struct command *c)
+void command_wait(struct command *c)
 {
 	const char *what = c->operand[0];
 
 	if (!strcmp(what, "leader") && c->operands == 1)
-		return wait_for_leader(c);
-	if (!strcmp(what, "caught-up") && c->operands == 1)
-		return wait_caught_up(c, NULL);
-	if (!strcmp(what, "caught-up") && client_names_node(c->operand[1]))
-		return wait_caught_up(c, c->operand[1]);
-	die_usage("wait '%s': must be leader, or caught-up and perhaps a node", what);
+		wait_for_leader(c);
+	else if (!strcmp(what, "caught-up") && (c->operands == 1 || client_names_node(c->operand[1])))
+		wait_caught_up(c, c->operands == 1 ? NULL : c->operand[1]);
+	else
+		die_usage("wait '%s': must be leader, or caught-up and perhaps a node", what);
 }

@@ -9,9 +9,6 @@
 #include "lib/kv/follow.h"
 #include "lib/base/value.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
 enum what { IS_THERE, HAS_VALUE, HAS_CHANGED };
 
 static enum what what_of(const struct command *c)
@@ -26,42 +23,45 @@ static void print(const struct command *c, const struct wire_value *value)
 		data_print(c, value);
 }
 
-/* A read of the three kinds: `key` and `value` are JSON. */
-static struct request question(const struct command *c, const struct wire_text key, struct wire_text value, struct buf *members)
+/* Returns the request that reads or tests the key. */
+static struct request question(struct command *c, uint64_t since)
 {
 	struct request r = { .type = what_of(c) == IS_THERE ? "read" : "txn" };
 
-	if (what_of(c) == IS_THERE)
-		buf_puts(members, "\"key\":");
-	else
-		buf_puts(members, what_of(c) == HAS_VALUE ? "\"txn\":[[\"is\"," : "\"txn\":[[\"unchanged\",");
-	buf_add(members, key.p, key.len);
-	if (value.len) {
-		buf_putc(members, ',');
-		buf_add(members, value.p, value.len);
-		buf_puts(members, "]]");
+	if (what_of(c) == IS_THERE) {
+		data_put_key(request_field(&r, "key"), c, c->operand[0]);
+		return r;
 	}
-	r.members = (struct wire_text){ members->at, members->len };
+	buf_puts(request_field(&r, "txn"), c->since ? "[[\"unchanged\"," : "[[\"is\",");
+	data_put_key(&r.members, c, c->operand[0]);
+	buf_putc(&r.members, ',');
+	if (c->since)
+		buf_u64(&r.members, since);
+	else
+		value_put(&r.members, c->operand[1], !c->raw);
+	buf_puts(&r.members, "]]");
 	return r;
 }
 
-/* Is it so already?  Then what there is to say was said. */
-static bool is_so(struct command *c, const struct request *r, uint64_t deadline_ns)
+/* True if the condition holds already.  Then the value has been printed. */
+static bool is_so(struct command *c, uint64_t since, uint64_t deadline_ns)
 {
-	struct wire_value field[3];
-	struct wire_line answer;
-	uint64_t code = 0;
+	struct request r = question(c, since);
+	const struct wire_line *answer = client_ask(&c->client, &r, deadline_ns);
+	struct wire_value value;
+	uint64_t code;
 	bool error;
 
-	if (!client_ask(&c->client, r, deadline_ns, &answer))
+	buf_release(&r.members);
+	if (!answer)
 		return false;
-	wire_body(WIRE_NAMES("code", "value", "found"), answer.body, field);
-	error = client_is(&answer, "error") && wire_u64(&field[0], &code);
+	error = client_error(answer, &code, NULL);
 	if (error && code != WIRE_NO_KEY && code != WIRE_PRECONDITION)
-		finish(data_expect(c, &answer, r->type));
+		finish(command_expect(c, answer, r.type));
 	if (error != (what_of(c) == HAS_CHANGED))
 		return false;
-	print(c, &field[error ? 2 : 1]);
+	value = client_field(answer, error ? "found" : "value");
+	print(c, &value);
 	return true;
 }
 
@@ -95,51 +95,28 @@ static void await_change(const struct command *c, struct follow *f, uint64_t dea
 	print(c, &event.value);
 }
 
-static void put_value(struct buf *b, const struct command *c)
+void command_wait_for(struct command *c)
 {
-	uint64_t since;
-
-	if (what_of(c) == HAS_VALUE)
-		value_put(b, c->operand[1], !c->raw);
-	if (what_of(c) != HAS_CHANGED)
-		return;
-	if (c->operands > 1)
-		die_usage("wait-for takes V or --since, not both");
-	if (!value_index(c->since, &since))
-		die_usage("--since '%s': must be an index, as 'get --index' prints it", c->since);
-	buf_u64(b, since);
-}
-
-enum exit_status command_wait_for(struct command *c)
-{
-	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns, since;
-	struct buf key = { 0 }, value = { 0 }, filter = { 0 }, members = { 0 };
-	struct request r;
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns, since = 0;
 	struct follow f;
 
-	data_put_key(&key, c, c->operand[0]);
-	put_value(&value, c);
-	buf_puts(&filter, "\"key\":");
-	buf_add(&filter, key.at, key.len);
-	if (what_of(c) == HAS_VALUE) {
-		buf_puts(&filter, ",\"value\":");
-		buf_add(&filter, value.at, value.len);
-	}
-	follow_init(&f, c, (struct wire_text){ filter.at, filter.len }, 0);
+	follow_init(&f, c, 0);
+	data_put_key(request_field(&f.filter, "key"), c, c->operand[0]);
+	if (what_of(c) == HAS_VALUE)
+		data_put_value(&f.filter, c, "value", c->operand[1]);
+	if (c->since && c->operands > 1)
+		die_usage("wait-for takes V or --since, not both");
+	if (c->since && !value_index(c->since, &since))
+		die_usage("--since '%s': must be an index, as 'get --index' prints it", c->since);
 	if (!follow_begin(&f, deadline_ns))
 		die_too_late(c, &f);
 	if (f.old)
 		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is of release 0.1.0, which does not know this", c->about, f.node);
 	follow_leave(&f);
 	/* The watch starts at the cluster's next entry. */
-	if (c->since && value_index(c->since, &since) && since >= f.index)
+	if (c->since && since >= f.index)
 		die(EXIT_SYSTEM, "cannot wait for '%s': the cluster has not reached index %s", c->about, c->since);
-	r = question(c, (struct wire_text){ key.at, key.len }, (struct wire_text){ value.at, value.len }, &members);
-	if (!is_so(c, &r, deadline_ns))
+	if (!is_so(c, since, deadline_ns))
 		await_change(c, &f, deadline_ns);
-	buf_release(&key);
-	buf_release(&value);
-	buf_release(&filter);
-	buf_release(&members);
-	return EXIT_DONE;
+	follow_release(&f);
 }

@@ -2,7 +2,9 @@
  * watch: the changes of a prefix, printed as they happen, or a command run for each.
  */
 #include "lib/base/err.h"
+#include "lib/base/spawn.h"
 #include "lib/base/visible.h"
+#include "lib/base/write.h"
 #include "lib/kv/bytes.h"
 #include "lib/kv/follow.h"
 #include "lib/base/value.h"
@@ -72,40 +74,22 @@ static void tell_status(const char *command, uint64_t index, int status)
 		warn("'%s': exit status %d, for the change at index %ju", command, WEXITSTATUS(status), (uintmax_t)index);
 }
 
-/* Standard input of the command, which need not read it. */
-static int open_line(const struct buf *line)
-{
-	int fd = memfd_create("event", MFD_CLOEXEC);
-
-	for (size_t at = 0; fd >= 0 && at < line->len;) {
-		ssize_t n = write(fd, line->at + at, line->len - at);
-
-		if (n < 0 && errno != EINTR)
-			return -1;
-		at += n > 0 ? (size_t)n : 0;
-	}
-	return fd < 0 || lseek(fd, 0, SEEK_SET) ? -1 : fd;
-}
-
+/* The line is the standard input of the command, in a file because the command need not read it. */
 static void run(const char *command, const struct follow_event *event, const struct buf *line)
 {
-	int in = open_line(line), status;
-	pid_t pid;
+	struct spawn shell = { SPAWN_SHELL(command), .in = memfd_create("event", MFD_CLOEXEC), .keep_signals = true };
+	struct spawned child;
+	int error;
 
+	if (shell.in < 0 || !write_all(shell.in, line->at, line->len) || lseek(shell.in, 0, SEEK_SET))
+		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(errno));
 	set_environment(event);
 	flush_output();
-	pid = in < 0 ? -1 : fork();
-	if (!pid) {
-		dup2(in, STDIN_FILENO);
-		execl("/bin/sh", "sh", "-c", command, (char *)NULL);
-		_exit(127);
-	}
-	if (pid < 0)
-		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(errno));
-	close(in);
-	while (waitpid(pid, &status, 0) < 0)
-		;       /* a signal came */
-	tell_status(command, event->index, status);
+	error = spawn_start(&shell, &child);
+	if (error)
+		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(error));
+	close(shell.in);
+	tell_status(command, event->index, spawn_wait(child.pid));
 }
 
 /* --- The command --- */
@@ -121,17 +105,16 @@ static uint64_t read_from(const struct command *c)
 	return from ? from : 1;
 }
 
-enum exit_status command_watch(struct command *c)
+void command_watch(struct command *c)
 {
-	struct buf filter = { 0 }, line = { 0 };
+	struct buf line = { 0 };
 	struct follow_event event;
 	struct follow f;
 
-	buf_puts(&filter, "\"prefix\":");
-	value_put(&filter, c->operands ? c->operand[0] : "", false);
-	follow_init(&f, c, (struct wire_text){ filter.at, filter.len }, read_from(c));
+	follow_init(&f, c, read_from(c));
+	request_string(&f.filter, "prefix", c->operands ? c->operand[0] : "");
 	f.reader = STDOUT_FILENO;
-	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, waitpid fails for ever */
+	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, the status of a command is lost */
 	if (!follow_begin(&f, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
 	while (follow_next(&f, &event, UINT64_MAX)) {
@@ -142,5 +125,4 @@ enum exit_status command_watch(struct command *c)
 		else
 			visible_print(stdout, line.at, line.len);
 	}
-	return EXIT_DONE;
 }
