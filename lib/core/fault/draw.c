@@ -9,29 +9,22 @@
  * somebody noted must mean the same faults in every version.
  */
 #include "lib/core/fault/inside.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <assert.h>
-
-#define GOLDEN UINT64_C(0x9e3779b97f4a7c15)
-
-static uint64_t mix(uint64_t x)
-{
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
+#include <string.h>
 
 /* Takes in the length and then words of eight bytes, the lower ones first, so that no two lists of names are alike. */
 uint64_t fault_absorb(uint64_t hash, const char *text, size_t len)
 {
-	hash = mix(hash + GOLDEN + (uint64_t)len);
+	hash = splitmix_mix(hash + SPLITMIX_GAMMA + (uint64_t)len);
 	while (len) {
 		size_t n = len < 8 ? len : 8;
 		uint64_t word = 0;
 
 		for (size_t i = n; i-- > 0;)
 			word = word << 8 | (unsigned char)text[i];
-		hash = mix((hash ^ word) * GOLDEN + (hash >> 32));
+		hash = splitmix_mix((hash ^ word) * SPLITMIX_GAMMA + (hash >> 32));
 		text += n;
 		len -= n;
 	}
@@ -42,17 +35,14 @@ uint64_t fault_absorb(uint64_t hash, const char *text, size_t len)
 struct fault_stream fault_stream(uint64_t seed, const char *purpose, const char *from, size_t from_len,
 				 const char *to, size_t to_len)
 {
-	uint64_t link = fault_absorb(fault_absorb(mix(seed + GOLDEN), from, from_len), to, to_len);
-	size_t len = 0;
+	uint64_t link = fault_absorb(fault_absorb(splitmix_next(&seed), from, from_len), to, to_len);
 
-	while (purpose[len])
-		len++;
-	return (struct fault_stream){ fault_absorb(link, purpose, len) };
+	return (struct fault_stream){ fault_absorb(link, purpose, strlen(purpose)) };
 }
 
 uint64_t fault_bits(struct fault_stream s, uint64_t n)
 {
-	return mix(s.key + n * GOLDEN);
+	return splitmix_mix(s.key + n * SPLITMIX_GAMMA);
 }
 
 double fault_unit_of(uint64_t bits)

@@ -94,18 +94,7 @@ static void drop(struct fault_net *net, struct fault_force *f)
 
 static bool reserve_told(struct fault_net *net, size_t more)
 {
-	struct fault_told *t = &net->told;
-	size_t room = 2 * t->room + more;
-	struct fault_order *order;
-
-	if (t->room - t->count >= more)
-		return true;
-	order = realloc(t->order, room * sizeof *order);
-	if (!order)
-		return false;
-	t->order = order;
-	t->room = room;
-	return true;
+	return MEMORY_RESERVE(&net->memory, net->told.order, net->told.room, net->told.count + more);
 }
 
 /* Takes the text. */
@@ -189,18 +178,34 @@ static uint64_t choose_id(struct fault_net *net, uint64_t wanted)
 	return ++net->last_id;
 }
 
-/* `o` is as it will be told; its text is taken where that succeeds. */
-static bool begin(struct fault_net *net, struct fault_order *o)
+/* Returns a force with a copy of the order, or NULL if memory runs out. */
+static struct fault_force *new_force(struct fault_net *net, const struct fault_order *o)
 {
 	struct fault_force *f = calloc(1, sizeof *f);
 
+	if (!f || !fault_order_copy(&f->order, o)) {
+		free(f);
+		return NULL;
+	}
+	if (o->kind == FAULT_ORDER_LINK) {
+		if (!fault_pattern_read(&f->pattern, f->order.nodes))
+			assert(!"checked before");
+		f->pattern.open = net->options.open;
+		net->biting += !fault_settings_none(&o->settings);
+	}
+	return f;
+}
+
+/* `o` is as it will be told; its text is taken where that succeeds. */
+static bool begin(struct fault_net *net, struct fault_order *o)
+{
+	struct fault_force *f;
+
 	if (!o->for_ns)
 		o->for_ns = net->options.heal_after_ns;
-	if (!f || !fault_order_copy(&f->order, o) || !fault_heap_reserve(&net->heap, 1)) {
-		if (f)
-			free_force(f);
+	if (!MEMORY_RESERVE(&net->memory, net->heap.due, net->heap.room, net->heap.count + 1) ||
+	    !(f = new_force(net, o)))
 		return false;
-	}
 	f->order.id = o->id = choose_id(net, o->id);
 	f->due.number = ++net->numbers;
 	f->due.at_ns = !o->for_ns || o->for_ns > FAULT_NEVER - o->at_ns ? FAULT_NEVER : o->at_ns + o->for_ns;
@@ -208,14 +213,8 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 		fault_heap_add(&net->heap, &f->due);
 	append(&net->forces, f);
 	tell(net, o);
-	if (o->kind == FAULT_ORDER_LINK) {
-		bool pattern = fault_pattern_read(&f->pattern, f->order.nodes);
-
-		assert(pattern);
-		f->pattern.open = net->options.open;
+	if (o->kind == FAULT_ORDER_LINK)
 		net->version++;
-		net->biting += !fault_settings_none(&f->order.settings);
-	}
 	if (is_cut(o)) {
 		net->cut_forces++;
 		if (!net->stale_cut)
@@ -227,18 +226,11 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 
 bool fault_force_permanent(struct fault_net *net, const struct fault_order *o)
 {
-	struct fault_force *f = calloc(1, sizeof *f);
+	struct fault_force *f = new_force(net, o);
 
-	if (!f || !fault_order_copy(&f->order, o)) {
-		free(f);
-		return false;
-	}
-	if (!fault_pattern_read(&f->pattern, f->order.nodes))
-		assert(!"checked before");
-	f->pattern.open = net->options.open;
-	append(&net->permanent, f);
-	net->biting += !fault_settings_none(&f->order.settings);
-	return true;
+	if (f)
+		append(&net->permanent, f);
+	return f;
 }
 
 /* --- Ending --- */
@@ -367,14 +359,6 @@ static bool do_drawn(struct fault_net *net, struct fault_order *o)
 	}
 }
 
-static char *same(const char *text)
-{
-	struct fault_text t = { 0 };
-
-	fault_text_add(&t, text, strlen(text));
-	return t.at;
-}
-
 bool fault_carry_out(struct fault_net *net, uint64_t at_ns, const struct fault_order *order, struct fault_stream s)
 {
 	struct fault_order o = *order;
@@ -386,7 +370,7 @@ bool fault_carry_out(struct fault_net *net, uint64_t at_ns, const struct fault_o
 	if (!reserve_told(net, 2))
 		return false;
 	if (o.kind == FAULT_ORDER_LINK)
-		o.nodes = same(order->nodes);
+		o.nodes = fault_text_copy(order->nodes);
 	else if (o.kind == FAULT_ORDER_PARTITION && (!order->nodes || !*order->nodes))
 		o.nodes = fault_shape_drawn(net, order, s);
 	else if (!none)

@@ -3,6 +3,7 @@
 #define FAULT_INSIDE_H
 
 #include "lib/core/fault/fault.h"
+#include "lib/core/kit/index.h"
 
 /* --- draw.c --- */
 
@@ -19,13 +20,14 @@ double fault_normal(double p);          /* what the standard normal distribution
 
 /* --- text.c --- */
 
-/* A text that grows; once there was no memory it stays `failed`. */
+/* A text that grows.  If memory runs out, it stays `failed` and `at` is NULL. */
 struct fault_text {
 	char *at;                       /* NUL-terminated, NULL while nothing was added; the holder's to free */
 	size_t len, room;
 	bool failed;
 };
 void fault_text_add(struct fault_text *, const char *, size_t len);
+char *fault_text_copy(const char *);    /* as strdup */
 
 /* A clause of at most FAULT_WHY_BYTES: what is before, the name, what is after. */
 const char *fault_clause(char *why, const char *before, const char *name, size_t len, const char *after);
@@ -58,8 +60,6 @@ struct fault_due {
 };
 struct fault_heap { struct fault_due **due; size_t count, room; };
 
-__attribute__((warn_unused_result))
-bool fault_heap_reserve(struct fault_heap *, size_t more);
 void fault_heap_add(struct fault_heap *, struct fault_due *);   /* reserved before */
 void fault_heap_remove(struct fault_heap *, struct fault_due *);
 
@@ -94,11 +94,11 @@ struct fault_nemesis_state {
 };
 
 struct fault_net {
+	struct memory memory;           /* owns all arrays below */
 	struct fault_options options;   /* `orders` says nothing any more; `nodes` is name */
 	const char **name;              /* of the nodes */
 	size_t *name_len;
-	uint16_t *name_slot;            /* open hash of names: index + 1 */
-	size_t name_slots;              /* a power of two */
+	struct index names;             /* of `name`; it has room for all nodes that there may be */
 
 	uint64_t now_ns;
 	uint64_t last_id, numbers;

@@ -7,7 +7,6 @@
 #include "lib/core/fault/inside.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct word {
@@ -260,10 +259,7 @@ char *fault_names_of_pool(struct fault_net *net, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		add_node(net, &t, net->pool[i]);
-	if (!t.failed)
-		return t.at;
-	free(t.at);
-	return NULL;
+	return t.at;
 }
 
 /* Those that are named are marked, and those to be drawn drawn into the pool's beginning and marked too. */
@@ -313,10 +309,7 @@ char *fault_names_drawn(struct fault_net *net, const struct fault_order *o, stru
 		if (w.after == '|')
 			fault_text_add(&t, "|", 1);
 	}
-	if (!t.failed)
-		return t.at;
-	free(t.at);
-	return NULL;
+	return t.at;
 }
 
 size_t fault_names_read(struct fault_net *net, const char *nodes)

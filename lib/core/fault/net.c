@@ -12,64 +12,48 @@
 
 /* --- Names --- */
 
-static size_t slot_of(const struct fault_net *net, const char *name, size_t len)
-{
-	size_t slot = (size_t)fault_absorb(0, name, len) & (net->name_slots - 1);
-
-	for (; net->name_slot[slot]; slot = (slot + 1) & (net->name_slots - 1)) {
-		size_t node = net->name_slot[slot] - 1u;
-
-		if (net->name_len[node] == len && !memcmp(net->options.nodes[node], name, len))
-			break;
-	}
-	return slot;
-}
-
 int fault_net_node(const struct fault_net *net, const char *name, size_t len)
 {
-	return (int)net->name_slot[slot_of(net, name, len)] - 1;
+	uint32_t node;
+
+	for (struct index_probe p = index_probe(&net->names, fault_absorb(0, name, len)); index_next(&p, &node); )
+		if (net->name_len[node] == len && !memcmp(net->name[node], name, len))
+			return (int)node;
+	return -1;
 }
 
 static void index_names(struct fault_net *net)
 {
-	memset(net->name_slot, 0, net->name_slots * sizeof *net->name_slot);
-	for (size_t i = 0; i < net->options.node_count; i++) {
-		size_t slot;
-
-		net->name_len[i] = strlen(net->options.nodes[i]);
-		slot = slot_of(net, net->options.nodes[i], net->name_len[i]);
-		if (!net->name_slot[slot])
-			net->name_slot[slot] = (uint16_t)(i + 1);
+	memset(net->names.slots, 0, net->names.room * sizeof *net->names.slots);
+	net->names.count = 0;
+	for (uint32_t i = 0; i < net->options.node_count; i++) {
+		net->name_len[i] = strlen(net->name[i]);
+		if (!index_add(&net->names, &net->memory, fault_absorb(0, net->name[i], net->name_len[i]), i))
+			assert(!"the index has room");
 	}
 }
 
 /* --- Making one --- */
 
-/* One more of each than there may be nodes, so that no size is 0. */
+/* The index gets its final size here, so that adding a node needs no memory. */
 static bool allocate(struct fault_net *net)
 {
-	size_t n = 1 + (net->options.nodes_max > net->options.node_count ? net->options.nodes_max : net->options.node_count);
+	const struct fault_options *o = &net->options;
+	size_t n = 1 + (o->nodes_max > o->node_count ? o->nodes_max : o->node_count);
+	struct memory *m = &net->memory;
 
 	net->words = (n + 63) / 64;
-	for (net->name_slots = 4; net->name_slots < 2 * n; net->name_slots *= 2)
+	for (net->names.room = 4; net->names.room < 2 * n; net->names.room *= 2)
 		;
-	net->name = calloc(n, sizeof *net->name);
-	net->name_len = calloc(n, sizeof *net->name_len);
-	net->name_slot = calloc(net->name_slots, sizeof *net->name_slot);
-	net->cut = calloc(n * net->words, sizeof *net->cut);
-	net->member = calloc(n, sizeof *net->member);
-	net->pool = calloc(n, sizeof *net->pool);
-	net->group = calloc(n, sizeof *net->group);
-	net->named = calloc(net->words, sizeof *net->named);
-	net->among = calloc(net->words, sizeof *net->among);
-	net->planned = calloc(net->options.order_count + 1, sizeof *net->planned);
-	for (int h = 0; h < FAULT_HOLDS; h++) {
-		net->hold[h] = calloc(n, sizeof *net->hold[h]);
-		if (!net->hold[h])
+	for (int h = 0; h < FAULT_HOLDS; h++)
+		if (!MEMORY_NEW(m, net->hold[h], n))
 			return false;
-	}
-	return net->name && net->name_len && net->name_slot && net->cut && net->member && net->pool && net->group && net->named &&
-	       net->among && net->planned && fault_heap_reserve(&net->heap, net->options.order_count);
+	return MEMORY_NEW(m, net->name, n) && MEMORY_NEW(m, net->name_len, n) &&
+	       MEMORY_NEW(m, net->names.slots, net->names.room) && MEMORY_NEW(m, net->cut, n * net->words) &&
+	       MEMORY_NEW(m, net->member, n) && MEMORY_NEW(m, net->pool, n) && MEMORY_NEW(m, net->group, n) &&
+	       MEMORY_NEW(m, net->named, net->words) && MEMORY_NEW(m, net->among, net->words) &&
+	       MEMORY_NEW(m, net->planned, o->order_count) &&
+	       MEMORY_RESERVE(m, net->heap.due, net->heap.room, o->order_count);
 }
 
 void fault_net_free(struct fault_net *net)
@@ -82,21 +66,7 @@ void fault_net_free(struct fault_net *net)
 		fault_order_release(&net->planned[i].order);
 	for (size_t i = 0; i < net->told.count; i++)
 		fault_order_release(&net->told.order[i]);
-	for (int h = 0; h < FAULT_HOLDS; h++)
-		free(net->hold[h]);
-	free(net->told.order);
-	free(net->listed);
-	free(net->planned);
-	free(net->heap.due);
-	free(net->name);
-	free(net->name_len);
-	free(net->name_slot);
-	free(net->cut);
-	free(net->member);
-	free(net->pool);
-	free(net->group);
-	free(net->named);
-	free(net->among);
+	memory_release(&net->memory);
 	free(net);
 }
 
@@ -347,14 +317,8 @@ void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fau
 	size_t count = 0;
 
 	*out = (struct fault_out){ 0 };
-	if (keep->listed_room < net->forces.count) {
-		struct fault_order *listed = realloc(keep->listed, net->forces.count * sizeof *listed);
-
-		if (!listed)
-			return;
-		keep->listed = listed;
-		keep->listed_room = net->forces.count;
-	}
+	if (!MEMORY_RESERVE(&keep->memory, keep->listed, keep->listed_room, net->forces.count))
+		return;
 	for (const struct fault_force *f = net->forces.first; f; f = f->after) {
 		struct fault_order *o = &keep->listed[count];
 
