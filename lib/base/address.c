@@ -1,11 +1,11 @@
 /* address: see address.h */
 #include "lib/base/address.h"
+#include "lib/core/kit/digits.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -27,14 +27,11 @@ static int parse_tcp(struct address *a, const char *text, const char **why)
 {
 	const char *colon = strrchr(text, ':');
 	size_t host = colon ? (size_t)(colon - text) : 0;
-	char *end;
-	unsigned long port;
+	uint64_t port;
+	const char *end = colon ? digits_read(colon + 1, NULL, &port) : NULL;
 
 	*why = "must be tcp:HOST:PORT";
-	if (!colon || colon[1] < '0' || colon[1] > '9' || strlen(colon + 1) >= sizeof(a->port))
-		return -1;
-	port = strtoul(colon + 1, &end, 10);
-	if (*end || port > 65535)
+	if (!end || *end || port > 65535 || strlen(colon + 1) >= sizeof(a->port))
 		return -1;
 	memcpy(a->port, colon + 1, strlen(colon + 1) + 1);
 	if (host >= 2 && text[0] == '[' && text[host - 1] == ']') {
@@ -162,11 +159,6 @@ static int give_up(int fd)
 	return -1;
 }
 
-static int listening(int fd)
-{
-	return listen(fd, SOMAXCONN) ? give_up(fd) : fd;
-}
-
 /* A socket of the first of the host's addresses that takes it. */
 static int tcp_socket(const struct address *a, bool to_listen, const char **why)
 {
@@ -188,37 +180,29 @@ static int tcp_socket(const struct address *a, bool to_listen, const char **why)
 	return fd;
 }
 
+static int unix_socket(const struct address *a, bool to_listen)
+{
+	struct sockaddr_un name = unix_name(a);
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | (to_listen ? SOCK_NONBLOCK : 0), 0);
+
+	if (fd >= 0 && (to_listen ? unix_bind(fd, &name) : connect(fd, (const struct sockaddr *)&name, sizeof(name))))
+		return give_up(fd);
+	return fd;
+}
+
 int address_listen(const struct address *a, const char **why)
 {
-	int fd;
+	int fd = a->is_unix ? unix_socket(a, true) : tcp_socket(a, true, why);
 
-	if (a->is_unix) {
-		struct sockaddr_un name = unix_name(a);
-
-		fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-		if (fd >= 0 && unix_bind(fd, &name))
-			fd = give_up(fd);
-	} else {
-		fd = tcp_socket(a, true, why);
-	}
-	return fd < 0 ? -1 : listening(fd);
+	return fd >= 0 && listen(fd, SOMAXCONN) ? give_up(fd) : fd;
 }
 
 int address_connect(const struct address *a, const char **why)
 {
-	int fd;
+	int fd = a->is_unix ? unix_socket(a, false) : tcp_socket(a, false, why);
 
-	if (a->is_unix) {
-		struct sockaddr_un name = unix_name(a);
-
-		fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-		if (fd >= 0 && connect(fd, (const struct sockaddr *)&name, sizeof(name)))
-			fd = give_up(fd);
-	} else {
-		fd = tcp_socket(a, false, why);
-		if (fd >= 0)
-			address_no_delay(fd);
-	}
+	if (fd >= 0 && !a->is_unix)
+		address_no_delay(fd);
 	return fd;
 }
 

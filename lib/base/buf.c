@@ -1,6 +1,7 @@
 /* buf: see buf.h */
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
+#include "lib/base/utf8.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -39,10 +40,8 @@ char *buf_grow(struct buf *b, size_t n)
 
 void buf_excerpt(struct buf *b, const char *text, size_t len, size_t most)
 {
-	size_t n = len < most ? len : most;
+	size_t n = utf8_prefix(text, len, most);
 
-	while (n && n < len && ((unsigned char)text[n] & 0xc0) == 0x80)
-		n--;
 	buf_add(b, text, n);
 	buf_puts(b, n < len ? "..." : "");
 }
@@ -56,6 +55,16 @@ void buf_u64(struct buf *b, uint64_t x)
 		x /= 10;
 	} while (x);
 	buf_add(b, p, (size_t)(digits + sizeof(digits) - p));
+}
+
+void buf_size(struct buf *b, uint64_t bytes)
+{
+	const char *unit = " KMGT";
+
+	for (; unit[1] && bytes && bytes % 1024 == 0; unit++)
+		bytes /= 1024;
+	buf_u64(b, bytes);
+	buf_add(b, unit, *unit != ' ');
 }
 
 void buf_printf(struct buf *b, const char *fmt, ...)

@@ -54,6 +54,8 @@ void buf_put_shell_word(struct buf *, const char *word);
 
 /* In decimal. */
 void buf_u64(struct buf *, uint64_t);
+/* In the largest of K, M, G and T that leaves a whole number: 65536 is 64K. */
+void buf_size(struct buf *, uint64_t bytes);
 
 __attribute__((format(printf, 2, 3)))
 void buf_printf(struct buf *, const char *fmt, ...);

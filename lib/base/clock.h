@@ -3,7 +3,10 @@
 #define BASE_CLOCK_H
 
 #include <stdint.h>
+#include <time.h>
 
+/* Returns 0 if there is no such clock. */
+uint64_t clock_read_ns(clockid_t);
 /* Nanoseconds since some moment before the process began; not while the machine sleeps. */
 uint64_t monotonic_ns(void);
 /* Microseconds since 1970.  This clock can be set back. */

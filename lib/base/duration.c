@@ -1,6 +1,8 @@
 /* duration: see duration.h */
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
+#include "lib/base/json/value.h"
+#include "lib/core/kit/digits.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,40 +13,23 @@ static const struct unit { const char *name; uint64_t ns; } units[] = {
 };
 enum { UNITS = sizeof(units) / sizeof(*units) };
 
-static const struct unit *unit_named(const char *name, size_t len)
-{
-	for (size_t i = 0; i < UNITS; i++)
-		if (strlen(units[i].name) == len && !memcmp(units[i].name, name, len))
-			return &units[i];
-	return NULL;
-}
-
-/* Where the digits that begin at c end. */
-static const char *digits_end(const char *c, const char *end)
-{
-	while (c < end && *c >= '0' && *c <= '9')
-		c++;
-	return c;
-}
-
 bool duration_read(const char *text, size_t len, uint64_t *ns)
 {
-	const char *end = text + len, *c = text, *whole = digits_end(text, end), *number_end = whole;
-	const struct unit *unit;
+	const char *end = text + len, *point = digits_read(text, end, ns), *name = point;
+	const struct unit *unit = units;
 	uint64_t place;
 
-	if (whole < end && *whole == '.')
-		number_end = digits_end(whole + 1, end);
-	unit = unit_named(number_end, (size_t)(end - number_end));
-	if (!unit || whole == text || number_end == whole + 1)
+	if (!point)
 		return false;
-	for (*ns = 0; c < whole; c++)
-		if (__builtin_mul_overflow(*ns, 10, ns) || __builtin_add_overflow(*ns, (uint64_t)(*c - '0'), ns))
-			return false;
-	if (__builtin_mul_overflow(*ns, unit->ns, ns))
+	if (point < end && *point == '.')
+		for (name++; name < end && *name >= '0' && *name <= '9'; name++)
+			;
+	while (unit < units + UNITS && !wire_text_is((struct wire_text){ name, (size_t)(end - name) }, unit->name))
+		unit++;
+	if (unit == units + UNITS || name == point + 1 || __builtin_mul_overflow(*ns, unit->ns, ns))
 		return false;
-	for (place = unit->ns / 10, c = whole + 1; c < number_end; c++, place /= 10)
-		if (__builtin_add_overflow(*ns, (uint64_t)(*c - '0') * place, ns))
+	for (place = unit->ns / 10; ++point < name; place /= 10)
+		if (__builtin_add_overflow(*ns, (uint64_t)(*point - '0') * place, ns))
 			return false;
 	return true;
 }

@@ -6,6 +6,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
+#include "lib/base/utf8.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -48,14 +49,6 @@ const char *err_tool_name(void)
 	return tool_name ? tool_name : program_invocation_short_name;
 }
 
-/* The length without a last character that a cut may have split. */
-static size_t whole_characters(const char *text, size_t length)
-{
-	while (length > 0 && (text[length - 1] & 0xc0) == 0x80)
-		length--;
-	return length > 0 && (text[length - 1] & 0x80) ? length - 1 : length;
-}
-
 /* `tool: MESSAGE`, the tail after it, in one write. */
 __attribute__((format(printf, 2, 0)))
 static void say(const char *tail, const char *fmt, va_list args)
@@ -70,11 +63,11 @@ static void say(const char *tail, const char *fmt, va_list args)
 	if (body > 0 && (size_t)body < room - length)
 		length += (size_t)body;
 	else if (body > 0)
-		length = whole_characters(text, room - 1);
+		length = utf8_trim(text, room - 1);
 
 	length = visible_text(text, length, "", shown);
 	if (length >= room)
-		length = whole_characters(shown, room - 1);
+		length = utf8_trim(shown, room - 1);
 	int end = snprintf(shown + length, TAIL_BYTES_MAX, "%s", tail);
 	length += end > 0 ? (size_t)end : 0;
 

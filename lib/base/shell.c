@@ -5,14 +5,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+enum { READ_BYTES = 1 << 16 };
 enum { EXIT_PATIENCE_MS = 1000 };       /* between the end of its stdout and its own */
 
 /*
@@ -113,4 +116,40 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 		snprintf(why, room, "killed by signal %d (%s)", sig, strsignal(sig));
 	else
 		snprintf(why, room, "ended with status %d", end.si_status);
+}
+
+/* --- A command that is waited for --- */
+
+/* Where we were started from comes first in PATH. */
+static void find_own_tools(void *unused)
+{
+	const char *path = getenv("PATH");
+	struct buf b = { 0 };
+	char own[PATH_MAX];
+	ssize_t len = readlink("/proc/self/exe", own, sizeof(own) - 1);
+
+	(void)unused;
+	own[len > 0 ? len : 0] = '\0';
+	buf_printf(&b, "%.*s:%s", (int)(strrchr(own, '/') ? strrchr(own, '/') - own : 0), own, path ? path : "");
+	buf_putc(&b, '\0');
+	setenv("PATH", b.at, 1);
+	buf_release(&b);
+}
+
+bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed)
+{
+	const struct spawn s = { SPAWN_SHELL(command, argument), .directory = directory, .out = SPAWN_PIPE,
+				 .err = directory ? STDOUT_FILENO : 0, .function = directory ? find_own_tools : NULL };
+	struct spawned child;
+	int why = spawn_start(&s, &child);
+	ssize_t got;
+
+	if (why && directory && access(directory, X_OK))
+		return false;
+	if (why)
+		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(why));
+	while ((got = read(child.out, buf_room(printed, READ_BYTES), READ_BYTES)) > 0 || (got < 0 && errno == EINTR))
+		printed->len += got > 0 ? (size_t)got : 0;
+	close(child.out);
+	return !spawn_wait(child.pid);
 }

@@ -2,12 +2,12 @@
 #include "lib/base/spawn.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
+#include "lib/base/addresses.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -97,7 +97,7 @@ static bool set_up(const struct spawn *s, const struct channel *c, pid_t parent,
 	else
 		reset_signals();
 	if (s->same_addresses)
-		personality((unsigned long)personality(0xffffffff) | ADDR_NO_RANDOMIZE);
+		addresses_keep();
 	/* The parent may have exited before the prctl. */
 	if (s->death_signal && (prctl(PR_SET_PDEATHSIG, s->death_signal) || getppid() != parent))
 		return false;

@@ -1,6 +1,7 @@
 /* svg: see svg.h */
 #include "lib/base/svg.h"
 #include "lib/base/visible.h"
+#include "lib/base/utf8.h"
 
 #include <assert.h>
 #include <math.h>
@@ -73,6 +74,8 @@ static unsigned char_width(uint32_t c)
 
 static void put_char(FILE *out, uint32_t c)
 {
+	char bytes[4];
+
 	c = printable(c);
 	if (c == '&')
 		fputs("&amp;", out);
@@ -80,15 +83,8 @@ static void put_char(FILE *out, uint32_t c)
 		fputs("&lt;", out);
 	else if (c == '>')
 		fputs("&gt;", out);
-	else if (c < 0x80)
-		putc((int)c, out);
-	else if (c < 0x800)
-		fprintf(out, "%c%c", (int)(0xc0 | c >> 6), (int)(0x80 | (c & 0x3f)));
-	else if (c < 0x10000)
-		fprintf(out, "%c%c%c", (int)(0xe0 | c >> 12), (int)(0x80 | (c >> 6 & 0x3f)), (int)(0x80 | (c & 0x3f)));
 	else
-		fprintf(out, "%c%c%c%c", (int)(0xf0 | c >> 18), (int)(0x80 | (c >> 12 & 0x3f)),
-			(int)(0x80 | (c >> 6 & 0x3f)), (int)(0x80 | (c & 0x3f)));
+		fwrite(bytes, 1, utf8_put(bytes, c), out);
 }
 
 void svg_text(FILE *out, const char *s, size_t len)

@@ -1,6 +1,7 @@
 /* text: see text.h */
 #include "lib/base/text.h"
 #include "lib/base/err.h"
+#include "lib/base/utf8.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,27 +28,6 @@ static enum text_kind recognise(struct text_decoder *t)
 	return TEXT_UTF8;
 }
 
-static char *put_character(char *o, uint32_t c)
-{
-	if (c < 0x80) {
-		*o++ = (char)c;
-		return o;
-	}
-	if (c < 0x800) {
-		*o++ = (char)(0xc0 | c >> 6);
-	} else {
-		if (c < 0x10000) {
-			*o++ = (char)(0xe0 | c >> 12);
-		} else {
-			*o++ = (char)(0xf0 | c >> 18);
-			*o++ = (char)(0x80 | (c >> 12 & 0x3f));
-		}
-		*o++ = (char)(0x80 | (c >> 6 & 0x3f));
-	}
-	*o++ = (char)(0x80 | (c & 0x3f));
-	return o;
-}
-
 /* The character that the held bytes are, once they are whole. */
 static char *take_unit(struct text_decoder *t, char *o)
 {
@@ -59,18 +39,18 @@ static char *take_unit(struct text_decoder *t, char *o)
 	first = t->held[low] | (uint32_t)t->held[!low] << 8;
 	if (first >> 11 != 0x1b) {              /* no half of a pair */
 		t->n = 0;
-		return put_character(o, first);
+		return o + utf8_put(o, first);
 	}
 	if (first >> 10 == 0x36 && t->n < 4)
 		return o;
 	second = t->n < 4 ? 0 : t->held[2 + low] | (uint32_t)t->held[2 + !low] << 8;
 	if (second >> 10 == 0x37) {
 		t->n = 0;
-		return put_character(o, 0x10000 + ((first & 0x3ff) << 10 | (second & 0x3ff)));
+		return o + utf8_put(o, 0x10000 + ((first & 0x3ff) << 10 | (second & 0x3ff)));
 	}
 	t->n -= 2;
 	memmove(t->held, t->held + 2, t->n);
-	return take_unit(t, put_character(o, 0xfffd));
+	return take_unit(t, o + utf8_put(o, 0xfffd));
 }
 
 /* Lines end with a newline. */
@@ -102,7 +82,7 @@ size_t text_decode(struct text_decoder *t, char *to, const char *from, size_t le
 			o = take_unit(t, o);
 	}
 	if (t->kind > TEXT_UTF8 && !len && t->n)
-		o = put_character(o, 0xfffd);
+		o += utf8_put(o, 0xfffd);
 	if (t->kind == TEXT_UTF8 || (t->kind == TEXT_UNKNOWN && !len)) {
 		memcpy(o, t->held, t->n);
 		o += t->n;

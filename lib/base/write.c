@@ -20,3 +20,14 @@ size_t write_some(int fd, const void *bytes, size_t len)
 	}
 	return done;
 }
+
+bool write_from(int fd, int from)
+{
+	char bytes[1 << 16];
+	ssize_t got;
+
+	while ((got = read(from, bytes, sizeof(bytes))) > 0)
+		if (!write_all(fd, bytes, (size_t)got))
+			return false;
+	return !got;
+}

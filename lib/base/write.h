@@ -26,4 +26,7 @@ static inline bool write_buf(int fd, struct buf *b)
 	return !b->len;
 }
 
+/* Copies the rest of `from`.  Returns false, with errno set, if a read or a write fails. */
+bool write_from(int fd, int from);
+
 #endif

@@ -224,8 +224,7 @@ void canon_add(struct buf *out, struct wire_text json)
 bool canon_is(struct wire_text json)
 {
 	struct buf scratch = { 0 };
-	struct wire_text canonical = canon(json, &scratch);
-	bool same = canonical.len == json.len && !memcmp(canonical.p, json.p, json.len);
+	bool same = wire_text_equal(canon(json, &scratch), json);
 
 	buf_release(&scratch);
 	return same;
@@ -236,13 +235,11 @@ bool canon_equal(struct wire_text a, struct wire_text b)
 	struct buf a_canon = { 0 }, b_canon = { 0 };
 	bool equal;
 
-	if (a.len == b.len && !memcmp(a.p, b.p, a.len))
+	if (wire_text_equal(a, b))
 		return true;
 	if (canon_is_plain(a) && canon_is_plain(b))
 		return false;
-	a = canon(a, &a_canon);
-	b = canon(b, &b_canon);
-	equal = a.len == b.len && !memcmp(a.p, b.p, a.len);
+	equal = wire_text_equal(canon(a, &a_canon), canon(b, &b_canon));
 	buf_release(&a_canon);
 	buf_release(&b_canon);
 	return equal;

@@ -13,6 +13,7 @@
 #define JSON_CURSOR_H
 
 #include "lib/base/json/value.h"
+#include "lib/core/kit/digits.h"
 
 #include <string.h>
 
@@ -44,12 +45,10 @@ static inline bool wire_take(struct wire_walk *walk, const char *text, size_t le
 /* A whole number 0 .. WIRE_NUMBER_MAX. */
 static inline bool wire_take_u64(struct wire_walk *walk, uint64_t *number)
 {
-	const char *p = walk->p;
-	uint64_t x = 0;
+	uint64_t x;
+	const char *p = walk->p < walk->end ? digits_read(walk->p, walk->end, &x) : NULL;
 
-	for (; p < walk->end && *p >= '0' && *p <= '9' && x <= WIRE_NUMBER_MAX; p++)
-		x = 10 * x + (uint64_t)(*p - '0');
-	if (p == walk->p || x > WIRE_NUMBER_MAX || (*walk->p == '0' && p > walk->p + 1))
+	if (!p || x > WIRE_NUMBER_MAX || (*walk->p == '0' && p > walk->p + 1))
 		return false;
 	walk->p = p;
 	*number = x;

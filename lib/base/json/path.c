@@ -7,6 +7,7 @@
 #include "lib/base/json/path.h"
 #include "lib/base/json/names.h"
 #include "lib/base/json/text.h"
+#include "lib/core/kit/digits.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -15,16 +16,11 @@
 /* Of a whole number as JSON writes it. */
 static uint32_t place_of(const char *name, size_t len)
 {
-	uint32_t place = 0;
+	uint64_t place;
 
-	if (len > 9 || (len > 1 && *name == '0'))
+	if (len > 9 || (len > 1 && *name == '0') || digits_read(name, name + len, &place) != name + len)
 		return JSON_PATH_NO_PLACE;
-	for (size_t i = 0; i < len; i++) {
-		if (name[i] < '0' || name[i] > '9')
-			return JSON_PATH_NO_PLACE;
-		place = 10 * place + (uint32_t)(name[i] - '0');
-	}
-	return place;
+	return (uint32_t)place;
 }
 
 /* Reads the part at *text into out; 0, or -1 where it is no name. */

@@ -8,6 +8,7 @@
  */
 #include "lib/base/json/text.h"
 #include "lib/base/json/block.h"
+#include "lib/base/utf8.h"
 
 #include <stdint.h>
 #include <string.h>
@@ -166,25 +167,8 @@ size_t json_escape_decode(const char **p, unsigned char out[4])
 	if (is_high_surrogate((int)c)) {
 		c = 0x10000 + ((c - 0xd800) << 10) + ((uint32_t)escaped_unit(*p, *p + 6) - 0xdc00);
 		*p += 6;
-		out[0] = (unsigned char)(0xf0 | c >> 18);
-		out[1] = (unsigned char)(0x80 | (c >> 12 & 0x3f));
-		out[2] = (unsigned char)(0x80 | (c >> 6 & 0x3f));
-		out[3] = (unsigned char)(0x80 | (c & 0x3f));
-		return 4;
 	}
-	if (c < 0x80) {
-		out[0] = (unsigned char)c;
-		return 1;
-	}
-	if (c < 0x800) {
-		out[0] = (unsigned char)(0xc0 | c >> 6);
-		out[1] = (unsigned char)(0x80 | (c & 0x3f));
-		return 2;
-	}
-	out[0] = (unsigned char)(0xe0 | c >> 12);
-	out[1] = (unsigned char)(0x80 | (c >> 6 & 0x3f));
-	out[2] = (unsigned char)(0x80 | (c & 0x3f));
-	return 3;
+	return utf8_put((char *)out, c);
 }
 
 size_t json_escape(const char *s, size_t len, char *out)

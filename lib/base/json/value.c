@@ -1,24 +1,18 @@
 /* value: see value.h */
 #include "lib/base/json/value.h"
 #include "lib/base/json/text.h"
+#include "lib/core/kit/digits.h"
 
 #include <assert.h>
 #include <string.h>
 
 bool wire_u64(const struct wire_value *value, uint64_t *number)
 {
-	uint64_t x = 0;
+	const struct wire_text t = value->json;
+	uint64_t x;
 
-	if (value->kind != WIRE_NUMBER || value->json.len > 16)
-		return false;
-	for (size_t i = 0; i < value->json.len; i++) {
-		unsigned digit = (unsigned char)value->json.p[i] - (unsigned)'0';
-
-		if (digit > 9)
-			return false;
-		x = 10 * x + digit;
-	}
-	if (x > WIRE_NUMBER_MAX)
+	if (value->kind != WIRE_NUMBER || t.len > 16 || digits_read(t.p, t.p + t.len, &x) != t.p + t.len ||
+	    x > WIRE_NUMBER_MAX)
 		return false;
 	*number = x;
 	return true;
