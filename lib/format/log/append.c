@@ -14,7 +14,7 @@ enum { OWN_BYTES_MAX = 128 };
 
 void store_segment_add(struct store *s, uint32_t number, uint32_t end)
 {
-	s->segment = must_grow(s->segment, &s->segment_room, s->segments, sizeof(*s->segment));
+	MUST_RESERVE(s->segment, s->segment_room, s->segments + 1);
 	s->segment[s->segments++] = (struct segment){ number, end };
 }
 
@@ -26,7 +26,7 @@ static struct piece *current_piece(struct store *s)
 
 	if (b->pieces && b->piece[b->pieces - 1].segment == newest->number)
 		return &b->piece[b->pieces - 1];
-	b->piece = must_grow(b->piece, &b->room, b->pieces, sizeof(*b->piece));
+	MUST_RESERVE(b->piece, b->room, b->pieces + 1);
 	b->piece[b->pieces] = (struct piece){ .segment = newest->number, .offset = newest->end };
 	return &b->piece[b->pieces++];
 }

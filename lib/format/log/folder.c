@@ -127,7 +127,7 @@ static struct folder_memory *memory_make(struct folder *f, const char *name)
 
 	if (fd < 0)
 		return NULL;
-	f->memory = must_grow(f->memory, &f->room, f->files, sizeof(*f->memory));
+	MUST_RESERVE(f->memory, f->room, f->files + 1);
 	m = &f->memory[f->files++];
 	m->fd = fd;
 	snprintf(m->name, sizeof(m->name), "%s", name);

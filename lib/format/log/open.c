@@ -5,6 +5,7 @@
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
+#include "lib/core/kit/digits.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -23,9 +24,9 @@ void store_segment_name(char name[FOLDER_NAME_BYTES_MAX], uint32_t number)
 static uint32_t segment_number(const char *name)
 {
 	char same[FOLDER_NAME_BYTES_MAX];
-	unsigned long number = strtoul(name, NULL, 10);
+	uint64_t number;
 
-	if (number == 0 || number >= UINT32_MAX)
+	if (!digits_read(name, NULL, &number) || number == 0 || number >= UINT32_MAX)
 		return 0;
 	store_segment_name(same, (uint32_t)number);
 	return strcmp(name, same) ? 0 : (uint32_t)number;

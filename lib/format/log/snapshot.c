@@ -5,6 +5,7 @@
  */
 #include "lib/format/log/inside.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/digits.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -38,9 +39,9 @@ static void snapshot_name(char name[FOLDER_NAME_BYTES_MAX], uint64_t index, cons
 uint64_t store_snapshot_index(const char *name, const char *ending)
 {
 	char same[FOLDER_NAME_BYTES_MAX];
-	uint64_t index = strtoull(name, NULL, 10);
+	uint64_t index;
 
-	if (index == 0 || index > INDEX_MAX)
+	if (!digits_read(name, NULL, &index) || index == 0 || index > INDEX_MAX)
 		return 0;
 	snapshot_name(same, index, ending);
 	return strcmp(name, same) ? 0 : index;

@@ -8,17 +8,14 @@
 #define PLAN_INSIDE_H
 
 #include "lib/format/plan/plan.h"
+#include "lib/base/utf8.h"
 
 /* Sums of times no longer than a year are far from the end of 64 bits. */
 #define PLAN_NS_MAX (UINT64_C(8760) * 3600 * 1000000000)
 #define PLAN_DRIFT_MAX 1000.0
 
-/* A slice of a text; `p` is the caller's. */
-struct piece { const char *p; size_t len; };
-
 /* Up to the first c, which goes, or all; `rest` is moved on, and its p is NULL where no c was left. */
-struct piece piece_cut(struct piece *rest, char c);
-bool piece_is(struct piece, const char *word);
+struct wire_text piece_cut(struct wire_text *rest, char c);
 
 /* --- Errors --- */
 
@@ -27,16 +24,16 @@ __attribute__((format(printf, 2, 3)))
 int plan_wrong(struct plan_error *, const char *fmt, ...);
 
 /* For %.*s: no more of the text than a message has room for. */
-#define SHOWN(piece) plan_shown(piece), (piece).p
-int plan_shown(struct piece);
+enum { SHOWN_BYTES_MAX = 40 };
+#define SHOWN(piece) (int)utf8_prefix((piece).p, (piece).len, SHOWN_BYTES_MAX), (piece).p
 
 /* The closest of `words` (NULL at the end), or NULL. */
-const char *plan_near(struct piece, const char *const *words);
+const char *plan_near(struct wire_text, const char *const *words);
 
 /* --- Numbers --- */
 
 /* Decimal, with an exponent perhaps: finite and not negative. */
-bool plan_number(struct piece, double *);
+bool plan_number(struct wire_text, double *);
 /* The shortest text that reads back the same. */
 void plan_number_print(struct buf *, double);
 void plan_duration_print(struct buf *, uint64_t ns);
@@ -49,24 +46,32 @@ extern const char *const plan_shape_name[FAULT_SHAPES + 1];
 
 /* 0, or -1 and error. */
 __attribute__((warn_unused_result))
-int plan_kind(struct piece, enum fault_kind *, struct plan_error *);
+int plan_kind(struct wire_text, enum fault_kind *, struct plan_error *);
 __attribute__((warn_unused_result))
-int plan_shape(struct piece, enum fault_shape *, struct plan_error *);
+int plan_shape(struct wire_text, enum fault_shape *, struct plan_error *);
 
 /* May a node have that name? */
-bool plan_name_right(struct piece);
+bool plan_name_right(struct wire_text);
 /* "*", "?" or "?2": which nodes, without their names. */
-bool plan_some_right(struct piece);
+bool plan_some_right(struct wire_text);
 __attribute__((warn_unused_result))
-int plan_pattern(struct piece, struct plan_error *);
+int plan_pattern(struct wire_text, struct plan_error *);
 
-/* Does the kind say which nodes, as crash n1? */
-bool plan_of_nodes(enum fault_kind);
-/* Does it last, so that `for` can end it? */
-bool plan_lasts(enum fault_kind);
+/* Sets of kinds.  OF_NODES name nodes, as crash n1 does.  OF_LASTING go on, so that `for` can end them. */
+enum {
+	OF_LINK = 1 << FAULT_ORDER_LINK, OF_PARTITION = 1 << FAULT_ORDER_PARTITION, OF_ISOLATE = 1 << FAULT_ORDER_ISOLATE,
+	OF_CRASH = 1 << FAULT_ORDER_CRASH, OF_RESTART = 1 << FAULT_ORDER_RESTART, OF_PAUSE = 1 << FAULT_ORDER_PAUSE,
+	OF_RESUME = 1 << FAULT_ORDER_RESUME, OF_SKEW = 1 << FAULT_ORDER_SKEW,
+	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW,
+	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW,
+	OF_ANY = (1 << FAULT_ORDERS) - 1,
+};
 
 /* A time with a sign perhaps; false if it is none. */
-bool plan_offset(struct piece, int64_t *ns);
+bool plan_offset(struct wire_text, int64_t *ns);
+
+/* Releases the buffer and returns `rc`.  If `rc` is 0, the order gets the text as its nodes. */
+int plan_keep_nodes(struct fault_order *, struct buf *, int rc);
 
 /* --- setting.c --- */
 

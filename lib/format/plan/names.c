@@ -3,6 +3,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/opt.h"
 #include "lib/base/json/text.h"
+#include "lib/core/kit/digits.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,7 +11,6 @@
 #include <string.h>
 
 enum {
-	SHOWN_BYTES_MAX = 40,
 	NUMBER_BYTES_MAX = 40,
 	DIGITS_MAX = 17,                /* that tell any two doubles apart */
 };
@@ -29,31 +29,21 @@ const char *const plan_shape_name[FAULT_SHAPES + 1] = {
 
 /* --- Pieces --- */
 
-struct piece piece_cut(struct piece *rest, char c)
+struct wire_text piece_cut(struct wire_text *rest, char c)
 {
 	const char *at = rest->len ? memchr(rest->p, c, rest->len) : NULL;
-	struct piece first = *rest;
+	struct wire_text first = *rest;
 
 	if (!at) {
-		*rest = (struct piece){ .p = NULL };
+		*rest = (struct wire_text){ .p = NULL };
 		return first;
 	}
 	first.len = (size_t)(at - first.p);
-	*rest = (struct piece){ .p = at + 1, .len = rest->len - first.len - 1 };
+	*rest = (struct wire_text){ .p = at + 1, .len = rest->len - first.len - 1 };
 	return first;
 }
 
-bool piece_is(struct piece piece, const char *word)
-{
-	return piece.len == strlen(word) && !memcmp(piece.p, word, piece.len);
-}
-
 /* --- Errors --- */
-
-static bool continues_character(char c)
-{
-	return ((unsigned char)c & 0xc0) == 0x80;
-}
 
 int plan_wrong(struct plan_error *e, const char *fmt, ...)
 {
@@ -61,29 +51,13 @@ int plan_wrong(struct plan_error *e, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (vsnprintf(e->why, sizeof(e->why), fmt, ap) > (int)len) {
-		while (len && continues_character(e->why[len - 1]))
-			len--;
-		/* The first byte of a character of which perhaps not all is there. */
-		if (len && (unsigned char)e->why[len - 1] >= 0xc0)
-			len--;
-		e->why[len] = '\0';
-	}
+	if (vsnprintf(e->why, sizeof(e->why), fmt, ap) > (int)len)
+		e->why[utf8_trim(e->why, len)] = '\0';
 	va_end(ap);
 	return -1;
 }
 
-int plan_shown(struct piece piece)
-{
-	if (piece.len <= SHOWN_BYTES_MAX)
-		return (int)piece.len;
-	piece.len = SHOWN_BYTES_MAX;
-	while (piece.len && continues_character(piece.p[piece.len]))
-		piece.len--;
-	return (int)piece.len;
-}
-
-const char *plan_near(struct piece typed, const char *const *words)
+const char *plan_near(struct wire_text typed, const char *const *words)
 {
 	char text[SHOWN_BYTES_MAX + 1];
 
@@ -100,7 +74,7 @@ static size_t digits(const char *p)
 	return strspn(p, "0123456789");
 }
 
-bool plan_number(struct piece piece, double *number)
+bool plan_number(struct wire_text piece, double *number)
 {
 	char text[NUMBER_BYTES_MAX + 1], *end;
 	size_t whole, part = 0, n;
@@ -143,7 +117,7 @@ int plan_duration(const char *text, size_t len, uint64_t *ns)
 	return duration_read(text, len, ns) && *ns <= PLAN_NS_MAX ? 0 : -1;
 }
 
-bool plan_offset(struct piece text, int64_t *ns)
+bool plan_offset(struct wire_text text, int64_t *ns)
 {
 	bool minus = text.len && *text.p == '-';
 	uint64_t span;
@@ -165,12 +139,12 @@ void plan_duration_print(struct buf *b, uint64_t ns)
 /* --- Types and shapes --- */
 
 /* The word's index, or -1 and the near miss. */
-static int find(struct piece word, const char *what, const char *const *words, struct plan_error *e)
+static int find(struct wire_text word, const char *what, const char *const *words, struct plan_error *e)
 {
 	const char *near;
 
 	for (int i = 0; words[i]; i++)
-		if (piece_is(word, words[i]))
+		if (wire_text_is(word, words[i]))
 			return i;
 	near = plan_near(word, words);
 	if (near)
@@ -178,7 +152,7 @@ static int find(struct piece word, const char *what, const char *const *words, s
 	return plan_wrong(e, "%s '%.*s' is unknown", what, SHOWN(word));
 }
 
-int plan_kind(struct piece word, enum fault_kind *kind, struct plan_error *e)
+int plan_kind(struct wire_text word, enum fault_kind *kind, struct plan_error *e)
 {
 	int i = find(word, "type", plan_kind_name, e);
 
@@ -190,13 +164,13 @@ int plan_kind(struct piece word, enum fault_kind *kind, struct plan_error *e)
 bool plan_type(const char *type, size_t len)
 {
 	for (int i = 0; i < FAULT_ORDERS; i++)
-		if (piece_is((struct piece){ type, len }, plan_kind_name[i]))
+		if (wire_text_is((struct wire_text){ type, len }, plan_kind_name[i]))
 			return true;
 	return false;
 }
 
 /* GROUPS is no word of its own: it is what groups make. */
-int plan_shape(struct piece word, enum fault_shape *shape, struct plan_error *e)
+int plan_shape(struct wire_text word, enum fault_shape *shape, struct plan_error *e)
 {
 	int i = find(word, "shape", plan_shape_name + 1, e);
 
@@ -205,23 +179,11 @@ int plan_shape(struct piece word, enum fault_shape *shape, struct plan_error *e)
 	return i < 0 ? -1 : 0;
 }
 
-bool plan_of_nodes(enum fault_kind kind)
-{
-	return kind == FAULT_ORDER_ISOLATE || kind == FAULT_ORDER_CRASH || kind == FAULT_ORDER_RESTART ||
-		kind == FAULT_ORDER_PAUSE || kind == FAULT_ORDER_RESUME || kind == FAULT_ORDER_SKEW;
-}
-
-bool plan_lasts(enum fault_kind kind)
-{
-	return kind != FAULT_ORDER_HEAL && kind != FAULT_ORDER_RESTART && kind != FAULT_ORDER_RESUME &&
-		kind != FAULT_ORDER_CALM;
-}
-
 /* --- Names --- */
 
-bool plan_name_right(struct piece name)
+bool plan_name_right(struct wire_text name)
 {
-	if (!name.len || name.len > WIRE_NAME_BYTES_MAX || piece_is(name, "net"))
+	if (!name.len || name.len > WIRE_NAME_BYTES_MAX || wire_text_is(name, "net"))
 		return false;
 	for (size_t i = 0; i < name.len; i++) {
 		char c = name.p[i];
@@ -232,26 +194,19 @@ bool plan_name_right(struct piece name)
 	return true;
 }
 
-bool plan_some_right(struct piece word)
+bool plan_some_right(struct wire_text word)
 {
-	size_t count = 0;
+	const char *end = word.p + word.len;
+	uint64_t count;
 
-	if (piece_is(word, "*") || piece_is(word, "?"))
+	if (wire_text_is(word, "*") || wire_text_is(word, "?"))
 		return true;
-	if (word.len < 2 || *word.p != '?' || word.p[1] == '0')
-		return false;
-	for (size_t i = 1; i < word.len; i++) {
-		if (word.p[i] < '0' || word.p[i] > '9')
-			return false;
-		count = 10 * count + (size_t)(word.p[i] - '0');
-		if (count > FAULT_NODES_MAX)
-			return false;
-	}
-	return true;
+	return word.len >= 2 && *word.p == '?' && word.p[1] != '0' && digits_read(word.p + 1, end, &count) == end &&
+	       count <= FAULT_NODES_MAX;
 }
 
 /* A name of any client's too; but nothing that would make a pattern be read in two ways. */
-static bool end_right(struct piece end)
+static bool end_right(struct wire_text end)
 {
 	if (!end.len || end.len > WIRE_NAME_BYTES_MAX || !json_utf8(end.p, end.len))
 		return false;
@@ -261,9 +216,9 @@ static bool end_right(struct piece end)
 	return true;
 }
 
-int plan_pattern(struct piece link, struct plan_error *e)
+int plan_pattern(struct wire_text link, struct plan_error *e)
 {
-	struct piece to = link, from = piece_cut(&to, '>');
+	struct wire_text to = link, from = piece_cut(&to, '>');
 
 	if (to.p && from.len && from.p[from.len - 1] == '<')
 		from.len--;

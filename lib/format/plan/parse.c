@@ -16,41 +16,28 @@
 #define OFFSET_RIGHT "must be a time up to 8760h, as \"50ms\" or \"-50ms\""
 #define DRIFT_RIGHT "must be a number above 0 and up to 1000: at 2 the clock is twice as fast"
 
-/* What is shown of a value that is wrong. */
-struct shown { char *text; struct piece piece; };
-
-static struct shown show(const json_t *value)
+static struct wire_text string_piece(const json_t *value)
 {
-	struct shown s = { .text = NULL };
-
-	if (json_is_string(value)) {
-		s.piece = (struct piece){ json_string_value(value), json_string_length(value) };
-		return s;
-	}
-	s.text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-	s.piece = s.text ? (struct piece){ s.text, strlen(s.text) } : (struct piece){ "?", 1 };
-	return s;
+	return (struct wire_text){ json_string_value(value), json_string_length(value) };
 }
 
 static int wrong_value(struct plan_error *e, const char *name, const json_t *value, const char *right)
 {
-	struct shown s = show(value);
+	char *json = json_is_string(value) ? NULL : json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+	struct wire_text shown = json ? (struct wire_text){ json, strlen(json) } : string_piece(value);
 
-	plan_wrong(e, "%s '%.*s': %s", name, SHOWN(s.piece), right);
-	free(s.text);
+	if (!shown.p)
+		shown = (struct wire_text){ "?", 1 };
+	plan_wrong(e, "%s '%.*s': %s", name, SHOWN(shown), right);
+	free(json);
 	return -1;
-}
-
-static struct piece string_piece(const json_t *value)
-{
-	return (struct piece){ json_string_value(value), json_string_length(value) };
 }
 
 /* --- Members --- */
 
 static bool time_value(const json_t *value, uint64_t *ns)
 {
-	struct piece text = string_piece(value);
+	struct wire_text text = string_piece(value);
 
 	if (json_is_string(value))
 		return !plan_duration(text.p, text.len, ns);
@@ -112,7 +99,7 @@ static int put_names(struct buf *b, json_t *seen, const char *name, const json_t
 	if (!json_array_size(list))
 		return wrong_value(e, name, list, "there is no name in it");
 	json_array_foreach(list, i, element) {
-		struct piece text = string_piece(element);
+		struct wire_text text = string_piece(element);
 
 		if (!json_is_string(element) || (!plan_name_right(text) && !plan_some_right(text)))
 			return wrong_value(e, name, element, "is no name of a node");
@@ -145,17 +132,13 @@ static int take_names(struct fault_order *o, const char *name, const json_t *val
 				break;
 		}
 	}
-	buf_putc(&b, '\0');
-	if (!rc)
-		o->nodes = must_strdup(b.at);
-	buf_release(&b);
 	json_decref(seen);
-	return rc;
+	return plan_keep_nodes(o, &b, rc);
 }
 
 static int take_node(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
-	struct piece text = string_piece(value);
+	struct wire_text text = string_piece(value);
 
 	if (json_is_array(value))
 		return take_names(o, name, value, false, e);
@@ -200,7 +183,7 @@ static bool is_time(const char *setting)
 /* A number is in the unit that needs no name: a share, nanoseconds, bits a second, bytes. */
 static int take_setting(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
-	struct piece text = string_piece(value);
+	struct wire_text text = string_piece(value);
 	struct buf b = { 0 };
 	int rc;
 
@@ -212,22 +195,13 @@ static int take_setting(struct fault_order *o, const char *name, const json_t *v
 	else if (json_is_real(value))
 		plan_number_print(&b, json_real_value(value));
 	if (!json_is_string(value))
-		text = (struct piece){ b.at, b.len };
+		text = (struct wire_text){ b.at, b.len };
 	rc = plan_setting(&o->settings, name, strlen(name), text.p, text.len, e);
 	buf_release(&b);
 	return rc;
 }
 
 /* --- The table --- */
-
-enum {
-	OF_LINK = 1 << FAULT_ORDER_LINK, OF_PARTITION = 1 << FAULT_ORDER_PARTITION, OF_ISOLATE = 1 << FAULT_ORDER_ISOLATE,
-	OF_CRASH = 1 << FAULT_ORDER_CRASH, OF_RESTART = 1 << FAULT_ORDER_RESTART, OF_PAUSE = 1 << FAULT_ORDER_PAUSE,
-	OF_RESUME = 1 << FAULT_ORDER_RESUME, OF_SKEW = 1 << FAULT_ORDER_SKEW,
-	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW,
-	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW,
-	OF_ANY = (1 << FAULT_ORDERS) - 1,
-};
 
 static const struct member {
 	const char *name;
@@ -246,7 +220,7 @@ static const struct member {
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
 
-static int no_member(struct piece name, enum fault_kind kind, struct plan_error *e)
+static int no_member(struct wire_text name, enum fault_kind kind, struct plan_error *e)
 {
 	const char *words[MEMBERS + 2] = { "type" }, *near;
 	size_t n = 1;
@@ -261,17 +235,17 @@ static int no_member(struct piece name, enum fault_kind kind, struct plan_error 
 }
 
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */
-static int take_member(struct fault_order *o, struct piece name, const json_t *value, bool body, struct plan_error *e)
+static int take_member(struct fault_order *o, struct wire_text name, const json_t *value, bool body, struct plan_error *e)
 {
 	for (size_t i = 0; i < MEMBERS; i++) {
-		if (!piece_is(name, members[i].name))
+		if (!wire_text_is(name, members[i].name))
 			continue;
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is for a line of a plan: what 'net' is told is done at once");
 		return members[i].of & 1U << o->kind ? members[i].take(o, members[i].name, value, e) :
 			no_member(name, o->kind, e);
 	}
-	return body || piece_is(name, "type") ? 0 : no_member(name, o->kind, e);
+	return body || wire_text_is(name, "type") ? 0 : no_member(name, o->kind, e);
 }
 
 static int check_whole(const struct fault_order *o, const json_t *object, bool body, struct plan_error *e)
@@ -309,7 +283,7 @@ static int take_object(struct fault_order *o, json_t *object, bool body, struct 
 		return -1;
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
 	json_object_foreach(object, name, value)
-		if (take_member(o, (struct piece){ name, strlen(name) }, value, body, e))
+		if (take_member(o, (struct wire_text){ name, strlen(name) }, value, body, e))
 			return -1;
 	return check_whole(o, object, body, e);
 }

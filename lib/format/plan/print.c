@@ -1,13 +1,13 @@
 /* An order as JSON, its members in the order of faultline-plan(5). */
 #include "lib/format/plan/inside.h"
 
-static void print_string(struct buf *b, struct piece text)
+static void print_string(struct buf *b, struct wire_text text)
 {
 	wire_put_string(b, text.p, text.len);
 }
 
 /* The text of a node, or of several. */
-static void print_list(struct buf *b, struct piece names)
+static void print_list(struct buf *b, struct wire_text names)
 {
 	const char *comma = "[";
 
@@ -19,9 +19,9 @@ static void print_list(struct buf *b, struct piece names)
 	buf_putc(b, ']');
 }
 
-static struct piece nodes_of(const struct fault_order *o)
+static struct wire_text nodes_of(const struct fault_order *o)
 {
-	return (struct piece){ o->nodes, strlen(o->nodes) };
+	return (struct wire_text){ o->nodes, strlen(o->nodes) };
 }
 
 static void print_node(struct buf *b, const struct fault_order *o)
@@ -41,7 +41,7 @@ static void print_partition(struct buf *b, const struct fault_order *o)
 	if (o->shape)
 		buf_printf(b, ",\"shape\":\"%s\"", plan_shape_name[o->shape]);
 	if (o->nodes && *o->nodes) {
-		for (struct piece rest = nodes_of(o); rest.p; comma = ",") {
+		for (struct wire_text rest = nodes_of(o); rest.p; comma = ",") {
 			buf_puts(b, comma);
 			print_list(b, piece_cut(&rest, '|'));
 		}
@@ -75,7 +75,7 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		print_string(b, nodes_of(o));
 	} else if (o->kind == FAULT_ORDER_PARTITION) {
 		print_partition(b, o);
-	} else if (plan_of_nodes(o->kind)) {
+	} else if (OF_NODES & 1U << o->kind) {
 		print_node(b, o);
 	}
 	if (o->one_way && (o->kind == FAULT_ORDER_PARTITION || o->kind == FAULT_ORDER_ISOLATE))
@@ -84,7 +84,7 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		print_skew(b, o);
 	if (o->kind == FAULT_ORDER_LINK)
 		plan_settings_print(b, &o->settings);
-	if (o->for_ns && plan_lasts(o->kind)) {
+	if (o->for_ns && OF_LASTING & 1U << o->kind) {
 		buf_puts(b, ",\"for\":\"");
 		plan_duration_print(b, o->for_ns);
 		buf_putc(b, '"');

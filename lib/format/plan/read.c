@@ -35,10 +35,7 @@ static int take_line(struct reading *r, enum line_status status, const char *lin
 		return 0;
 	if (r->count == FAULT_ORDERS_MAX)
 		return plan_wrong(r->error, "more than %d orders", FAULT_ORDERS_MAX);
-	if (r->count == r->room) {
-		r->room = r->room ? 2 * r->room : 16;
-		r->orders = must_realloc(r->orders, r->room * sizeof(*r->orders));
-	}
+	MUST_RESERVE(r->orders, r->room, r->count + 1);
 	if (plan_parse(&r->orders[r->count], line, len, false, r->error))
 		return -1;
 	r->orders[r->count++].line = r->line;

@@ -12,7 +12,7 @@
 
 /* --- Reading: of one member, to where it stands; or of several, into all of them --- */
 
-static bool share(struct piece text, void *p)
+static bool share(struct wire_text text, void *p)
 {
 	char number[48];
 	size_t len = text.len;
@@ -27,13 +27,13 @@ static bool share(struct piece text, void *p)
 		memcpy(number + len - 1, "e-2", 3);
 		len += 2;
 	}
-	return plan_number((struct piece){ number, len }, p) && *(double *)p <= 1;
+	return plan_number((struct wire_text){ number, len }, p) && *(double *)p <= 1;
 }
 
 /* P[~C] */
-static bool chance(struct piece text, void *to)
+static bool chance(struct wire_text text, void *to)
 {
-	struct piece correlation = text, p = piece_cut(&correlation, '~');
+	struct wire_text correlation = text, p = piece_cut(&correlation, '~');
 	struct fault_chance *out = to;
 
 	*out = (struct fault_chance){ 0 };
@@ -41,7 +41,7 @@ static bool chance(struct piece text, void *to)
 }
 
 /* P,R[,BAD[,GOOD]] */
-static bool burst(struct piece rest, struct fault_burst *out)
+static bool burst(struct wire_text rest, struct fault_burst *out)
 {
 	double *const member[] = { &out->p, &out->r, &out->bad, &out->good };
 	size_t n = 0;
@@ -54,28 +54,28 @@ static bool burst(struct piece rest, struct fault_burst *out)
 }
 
 /* 0 needs no unit. */
-static bool time_span(struct piece text, void *to)
+static bool time_span(struct wire_text text, void *to)
 {
 	uint64_t *ns = to;
 
 	*ns = 0;
-	return piece_is(text, "0") || (!plan_duration(text.p, text.len, ns) && *ns <= FAULT_DELAY_NS_MAX);
+	return wire_text_is(text, "0") || (!plan_duration(text.p, text.len, ns) && *ns <= FAULT_DELAY_NS_MAX);
 }
 
 /* The rest behind `word` and a colon; false if it does not begin so. */
-static bool is_called(struct piece *text, const char *word)
+static bool is_called(struct wire_text *text, const char *word)
 {
 	size_t len = strlen(word);
 
 	if (text->len <= len || memcmp(text->p, word, len) != 0 || text->p[len] != ':')
 		return false;
-	*text = (struct piece){ text->p + len + 1, text->len - len - 1 };
+	*text = (struct wire_text){ text->p + len + 1, text->len - len - 1 };
 	return true;
 }
 
-static bool read_loss(struct piece text, void *out)
+static bool read_loss(struct wire_text text, void *out)
 {
-	struct piece rest = text, first = piece_cut(&rest, '+');
+	struct wire_text rest = text, first = piece_cut(&rest, '+');
 	struct fault_settings *s = out;
 
 	if (!rest.p && is_called(&text, "gilbert")) {
@@ -105,9 +105,9 @@ static const struct distribution {
 };
 enum { DISTRIBUTIONS = sizeof(distributions) / sizeof(*distributions) };
 
-static bool read_delay(struct piece text, void *out)
+static bool read_delay(struct wire_text text, void *out)
 {
-	struct piece correlation = text, rest = piece_cut(&correlation, '~'), value[2] = { { NULL, 0 } };
+	struct wire_text correlation = text, rest = piece_cut(&correlation, '~'), value[2] = { { NULL, 0 } };
 	struct fault_delay d = { .distribution = FAULT_CONSTANT };
 	size_t n = 0;
 
@@ -137,9 +137,9 @@ static bool read_delay(struct piece text, void *out)
 	return true;
 }
 
-static bool read_reorder(struct piece text, void *out)
+static bool read_reorder(struct wire_text text, void *out)
 {
-	struct piece later = text, p = piece_cut(&later, ',');
+	struct wire_text later = text, p = piece_cut(&later, ',');
 	struct fault_settings *s = out;
 
 	s->set |= FAULT_SET_REORDER;
@@ -156,7 +156,7 @@ static const struct rate_unit { const char *name; uint64_t bits; } rate_units[] 
 };
 enum { RATE_UNITS = sizeof(rate_units) / sizeof(*rate_units), RATE_UNITS_WRITTEN = 4 };
 
-static bool ends_in(struct piece text, const char *end)
+static bool ends_in(struct wire_text text, const char *end)
 {
 	size_t len = strlen(end);
 
@@ -164,7 +164,7 @@ static bool ends_in(struct piece text, const char *end)
 }
 
 /* N in a unit, in whole ones of 1 .. max. */
-static bool amount(struct piece number, uint64_t unit, uint64_t max, uint64_t *out)
+static bool amount(struct wire_text number, uint64_t unit, uint64_t max, uint64_t *out)
 {
 	double x;
 
@@ -174,7 +174,7 @@ static bool amount(struct piece number, uint64_t unit, uint64_t max, uint64_t *o
 	return *out > 0;
 }
 
-static bool read_rate_bits(struct piece text, uint64_t *bits)
+static bool read_rate_bits(struct wire_text text, uint64_t *bits)
 {
 	for (int i = 0; i < RATE_UNITS; i++)
 		if (ends_in(text, rate_units[i].name)) {
@@ -186,12 +186,12 @@ static bool read_rate_bits(struct piece text, uint64_t *bits)
 
 static const char size_units[] = "KMGT";
 
-static bool read_size(struct piece text, void *to)
+static bool read_size(struct wire_text text, void *to)
 {
 	uint64_t unit = 1, *bytes = to;
 
 	*bytes = 0;
-	if (piece_is(text, "0"))
+	if (wire_text_is(text, "0"))
 		return true;
 	for (size_t i = 0; text.len && size_units[i]; i++)
 		if ((text.p[text.len - 1] & ~0x20) == size_units[i]) {
@@ -203,9 +203,9 @@ static bool read_size(struct piece text, void *to)
 }
 
 /* SIZE[,T] */
-static bool read_chunk(struct piece text, void *out)
+static bool read_chunk(struct wire_text text, void *out)
 {
-	struct piece later = text, size = piece_cut(&later, ',');
+	struct wire_text later = text, size = piece_cut(&later, ',');
 	struct fault_settings *s = out;
 
 	s->set |= FAULT_SET_CHUNK;
@@ -213,14 +213,14 @@ static bool read_chunk(struct piece text, void *out)
 	return read_size(size, &s->chunk_bytes) && (!later.p || time_span(later, &s->chunk_ns));
 }
 
-static bool read_rate(struct piece text, void *out)
+static bool read_rate(struct wire_text text, void *out)
 {
-	struct piece size = text, bits = piece_cut(&size, ',');
+	struct wire_text size = text, bits = piece_cut(&size, ',');
 	struct fault_settings *s = out;
 
 	s->set |= FAULT_SET_RATE;
 	s->rate_bits = s->queue_bytes = 0;
-	if (piece_is(text, "0"))
+	if (wire_text_is(text, "0"))
 		return true;
 	s->queue_bytes = QUEUE_BYTES;
 	return read_rate_bits(bits, &s->rate_bits) && (!size.p || read_size(size, &s->queue_bytes));
@@ -308,14 +308,7 @@ static void print_time(struct buf *b, const void *ns)
 
 static void print_size(struct buf *b, const void *bytes)
 {
-	uint64_t size = *(const uint64_t *)bytes;
-	int power = 0;
-
-	while (size_units[power] && size && size % 1024 == 0) {
-		size /= 1024;
-		power++;
-	}
-	buf_printf(b, "%ju%.*s", (uintmax_t)size, power > 0, size_units + power - (power > 0));
+	buf_size(b, *(const uint64_t *)bytes);
 }
 
 static void print_chunk(struct buf *b, const void *settings_of)
@@ -352,7 +345,7 @@ static const struct setting {
 	const char *name;
 	unsigned set;
 	size_t at;                      /* of its one member; 0: it has several, and reading says which are set */
-	bool (*read)(struct piece, void *);
+	bool (*read)(struct wire_text, void *);
 	void (*print)(struct buf *, const void *);
 	const char *right;
 } settings[] = {
@@ -376,7 +369,7 @@ enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 int plan_setting(struct fault_settings *out, const char *name, size_t name_len, const char *value, size_t value_len,
 		 struct plan_error *e)
 {
-	struct piece word = { name, name_len }, text = { value, value_len };
+	struct wire_text word = { name, name_len }, text = { value, value_len };
 	const char *names[SETTINGS + 1] = { NULL }, *near;
 	struct buf all = { 0 };
 
@@ -384,7 +377,7 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 		struct fault_settings s = *out;
 
 		names[i] = settings[i].name;
-		if (!piece_is(word, settings[i].name))
+		if (!wire_text_is(word, settings[i].name))
 			continue;
 		s.set |= settings[i].at ? settings[i].set : 0;
 		if (!settings[i].read(text, (char *)&s + settings[i].at))

@@ -2,19 +2,18 @@
 #include "lib/format/plan/inside.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
-
-#include <stdlib.h>
+#include "lib/core/kit/digits.h"
 
 /* --- Settings --- */
 
 /* NAME=VALUE, or several with commas.  What has no '=' belongs to the value before it. */
-static int take_settings(struct fault_settings *s, struct piece text, struct plan_error *e)
+static int take_settings(struct fault_settings *s, struct wire_text text, struct plan_error *e)
 {
 	while (text.p) {
-		struct piece value = piece_cut(&text, ','), name;
+		struct wire_text value = piece_cut(&text, ','), name;
 
 		while (text.p) {
-			struct piece rest = text, next = piece_cut(&rest, ',');
+			struct wire_text rest = text, next = piece_cut(&rest, ',');
 
 			if (memchr(next.p, '=', next.len))
 				break;
@@ -33,14 +32,14 @@ static int take_settings(struct fault_settings *s, struct piece text, struct pla
 /* A name may have colons: the last one before the settings parts them. */
 int plan_link(struct fault_order *o, const char *text, struct plan_error *e)
 {
-	struct piece link = { text, strcspn(text, "=") }, settings;
+	struct wire_text link = { text, strcspn(text, "=") }, settings;
 
 	*o = (struct fault_order){ .kind = FAULT_ORDER_LINK, .permanent = true };
 	while (link.len && link.p[link.len - 1] != ':')
 		link.len--;
 	if (!link.len)
 		return plan_wrong(e, "must be LINK:SETTING=VALUE,..., as n1>n2:loss=0.3,delay=50ms");
-	settings = (struct piece){ text + link.len, strlen(text + link.len) };
+	settings = (struct wire_text){ text + link.len, strlen(text + link.len) };
 	link.len--;
 	if (plan_pattern(link, e) || take_settings(&o->settings, settings, e))
 		return -1;
@@ -56,22 +55,22 @@ struct words {
 	size_t count;
 };
 
-static struct piece word(const struct words *w, size_t i)
+static struct wire_text word(const struct words *w, size_t i)
 {
-	return (struct piece){ w->word[i], strlen(w->word[i]) };
+	return (struct wire_text){ w->word[i], strlen(w->word[i]) };
 }
 
 /* `for T` at the end goes. */
 static int take_for(struct fault_order *o, struct words *w, struct plan_error *e)
 {
-	struct piece span;
+	struct wire_text span;
 
-	if (w->count && piece_is(word(w, w->count - 1), "for"))
+	if (w->count && wire_text_is(word(w, w->count - 1), "for"))
 		return plan_wrong(e, "%s: 'for' how long?", plan_kind_name[o->kind]);
 	if (w->count < 2 || strcmp(w->word[w->count - 2], "for") != 0)
 		return 0;
 	span = word(w, w->count - 1);
-	if (!plan_lasts(o->kind))
+	if (!(OF_LASTING & 1U << o->kind))
 		return plan_wrong(e, "%s does not last: it takes no 'for'", plan_kind_name[o->kind]);
 	if (plan_duration(span.p, span.len, &o->for_ns) || !o->for_ns)
 		return plan_wrong(e, "for '%.*s': must be a time, as 500ms or 2s", SHOWN(span));
@@ -80,10 +79,10 @@ static int take_for(struct fault_order *o, struct words *w, struct plan_error *e
 }
 
 /* Names parted by commas, one more of a list; `first`: no comma before them. */
-static int put_names(struct buf *b, struct piece names, bool first, struct plan_error *e)
+static int put_names(struct buf *b, struct wire_text names, bool first, struct plan_error *e)
 {
 	for (; names.p; first = false) {
-		struct piece name = piece_cut(&names, ',');
+		struct wire_text name = piece_cut(&names, ',');
 
 		if (!plan_name_right(name) && !plan_some_right(name))
 			return plan_wrong(e, "'%.*s' is no name of a node", SHOWN(name));
@@ -94,7 +93,7 @@ static int put_names(struct buf *b, struct piece names, bool first, struct plan_
 	return 0;
 }
 
-static int keep_nodes(struct fault_order *o, struct buf *b, int rc)
+int plan_keep_nodes(struct fault_order *o, struct buf *b, int rc)
 {
 	buf_putc(b, '\0');
 	if (!rc)
@@ -111,7 +110,7 @@ static int take_nodes(struct fault_order *o, const struct words *w, struct plan_
 
 	for (size_t i = 0; i < w->count && !rc; i++)
 		rc = put_names(&b, word(w, i), i == 0, e);
-	return keep_nodes(o, &b, rc);
+	return plan_keep_nodes(o, &b, rc);
 }
 
 /*
@@ -120,7 +119,7 @@ static int take_nodes(struct fault_order *o, const struct words *w, struct plan_
 static int take_groups(struct fault_order *o, const struct words *w, struct plan_error *e)
 {
 	struct buf all = { 0 }, b = { 0 };
-	struct piece rest;
+	struct wire_text rest;
 	bool bars;
 	int rc = 0;
 
@@ -129,12 +128,12 @@ static int take_groups(struct fault_order *o, const struct words *w, struct plan
 		buf_puts(&all, w->word[i]);
 	}
 	bars = memchr(all.at, '|', all.len);
-	for (rest = (struct piece){ all.at, all.len }; rest.p && !rc;) {
-		struct piece group = piece_cut(&rest, bars ? '|' : ' ');
+	for (rest = (struct wire_text){ all.at, all.len }; rest.p && !rc;) {
+		struct wire_text group = piece_cut(&rest, bars ? '|' : ' ');
 		bool first = true;
 
 		while (group.p && !rc) {
-			struct piece names = piece_cut(&group, ' ');
+			struct wire_text names = piece_cut(&group, ' ');
 
 			if (!names.len)
 				continue;
@@ -144,12 +143,12 @@ static int take_groups(struct fault_order *o, const struct words *w, struct plan
 			first = false;
 		}
 		if (first && bars && !rc)
-			rc = plan_wrong(e, "'%.*s': a group is empty", SHOWN(((struct piece){ all.at, all.len })));
+			rc = plan_wrong(e, "'%.*s': a group is empty", SHOWN(((struct wire_text){ all.at, all.len })));
 	}
 	if (!rc && !b.len)
 		rc = plan_wrong(e, "partition: which groups, or which shape?");
 	buf_release(&all);
-	return keep_nodes(o, &b, rc);
+	return plan_keep_nodes(o, &b, rc);
 }
 
 static int take_partition(struct fault_order *o, const struct words *w, struct plan_error *e)
@@ -191,11 +190,11 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 	if (names.count == w->count)
 		return plan_wrong(e, "a skew needs offset or drift, as offset=50ms drift=1.01");
 	for (size_t i = names.count; i < w->count; i++) {
-		struct piece value = word(w, i), name = piece_cut(&value, '=');
+		struct wire_text value = word(w, i), name = piece_cut(&value, '=');
 
-		if (piece_is(name, "offset") && plan_offset(value, &o->offset_ns))
+		if (wire_text_is(name, "offset") && plan_offset(value, &o->offset_ns))
 			continue;
-		if (piece_is(name, "drift") && plan_number(value, &o->drift) && o->drift > 0 && o->drift <= PLAN_DRIFT_MAX)
+		if (wire_text_is(name, "drift") && plan_number(value, &o->drift) && o->drift > 0 && o->drift <= PLAN_DRIFT_MAX)
 			continue;
 		return plan_wrong(e, "'%.*s': must be offset=50ms, offset=-50ms or drift=1.01", SHOWN(word(w, i)));
 	}
@@ -204,14 +203,14 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 
 static int take_heal(struct fault_order *o, const struct words *w, struct plan_error *e)
 {
-	char *end;
+	const char *end;
 
 	if (!w->count)
 		return 0;
-	o->id = strtoull(w->word[0], &end, 10);
+	end = digits_read(w->word[0], NULL, &o->id);
 	if (w->count > 1)
 		return plan_wrong(e, "heal takes no '%.*s'", SHOWN(word(w, 1)));
-	if (*end || !o->id || o->id > INT64_MAX || *w->word[0] < '0' || *w->word[0] > '9')
+	if (!end || *end || !o->id || o->id > INT64_MAX)
 		return plan_wrong(e, "heal '%.*s': must be the number of a fault, or nothing", SHOWN(word(w, 0)));
 	return 0;
 }
@@ -238,14 +237,14 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *e)
 {
 	struct words w = { .word = argv + 1, .count = argc > 0 ? (size_t)argc - 1 : 0 };
-	struct piece first;
+	struct wire_text first;
 	int rc = 0;
 
 	*o = (struct fault_order){ 0 };
 	if (argc <= 0)
 		return plan_wrong(e, "there is no order");
-	first = (struct piece){ argv[0], strlen(argv[0]) };
-	if (piece_is(first, "one-way")) {
+	first = (struct wire_text){ argv[0], strlen(argv[0]) };
+	if (wire_text_is(first, "one-way")) {
 		o->kind = FAULT_ORDER_PARTITION;
 		o->one_way = true;
 	} else {
@@ -272,15 +271,15 @@ enum { KNOWN = sizeof(known) / sizeof(*known) };
 int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 {
 	const char *names[KNOWN + 1] = { NULL }, *near;
-	struct piece rest = { text, strlen(text) };
+	struct wire_text rest = { text, strlen(text) };
 
 	for (size_t i = 0; i < KNOWN; i++)
 		names[i] = known[i].name;
 	for (*bits = 0; rest.p;) {
-		struct piece word = piece_cut(&rest, ',');
+		struct wire_text word = piece_cut(&rest, ',');
 		size_t i = 0;
 
-		while (i < KNOWN && !piece_is(word, known[i].name))
+		while (i < KNOWN && !wire_text_is(word, known[i].name))
 			i++;
 		if (i < KNOWN) {
 			*bits |= known[i].bits;

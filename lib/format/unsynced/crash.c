@@ -7,7 +7,8 @@
  * names, everything is lost or everything is kept; else each sector and each name is drawn for itself.
  */
 #include "lib/format/unsynced/inside.h"
-#include "lib/base/buf.h"
+#include "lib/core/kit/memory.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,21 +31,11 @@ struct crash {
 	int why;                        /* the first errno */
 };
 
-static uint64_t draw(struct crash *c)
-{
-	/* splitmix64 */
-	uint64_t x = c->draw += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
-
 static enum mood draw_mood(struct crash *c)
 {
 	static const enum mood moods[4] = { LOSE, KEEP, MIX, MIX };
 
-	return moods[draw(c) % 4];
+	return moods[splitmix_next(&c->draw) % 4];
 }
 
 static void failed(struct crash *c, int why)
@@ -62,16 +53,11 @@ static bool is_at(const char *path, const struct record *r)
 	return !lstat(path, &st) && st.st_ino == r->ino && st.st_dev == r->dev;
 }
 
-static void saved_path(const struct crash *c, uint64_t saved, char path[PATH_MAX])
-{
-	snprintf(path, PATH_MAX, "%s/" SAVED_NAME ".%ju", c->directory, (uintmax_t)saved);
-}
-
 /* Every name that it had is in some record.  False: it has none any more. */
 static bool find(const struct crash *c, const struct record *of, const struct record *all, const struct record *end,
 		 char path[PATH_MAX])
 {
-	for (const struct record *r = all; r < end; r = (const struct record *)((const char *)r + r->bytes)) {
+	for (const struct record *r = all; r < end; r = record_next(r)) {
 		if (r->kind < RECORD_PATH || r->kind > RECORD_RENAMED)
 			continue;
 		snprintf(path, PATH_MAX, "%s", record_text(r));
@@ -83,7 +69,7 @@ static bool find(const struct crash *c, const struct record *of, const struct re
 				return true;
 		}
 		if (r->saved) {
-			saved_path(c, r->saved, path);
+			journal_saved_path(path, c->directory, r->saved);
 			if (is_at(path, of))
 				return true;
 		}
@@ -140,7 +126,7 @@ static uint64_t draw_size(struct crash *c, size_t first, enum mood mood, uint64_
 
 	for (size_t i = first; i < c->records; i++)
 		sizes += is_data_of(c->record[i], file) && c->record[i]->kind == RECORD_SIZE;
-	chosen = mood == KEEP ? sizes : mood == LOSE ? 0 : draw(c) % (sizes + 1);
+	chosen = mood == KEEP ? sizes : mood == LOSE ? 0 : splitmix_next(&c->draw) % (sizes + 1);
 	for (size_t i = first, k = 0; i < c->records; i++)
 		if (is_data_of(c->record[i], file) && c->record[i]->kind == RECORD_SIZE && k++ == chosen)
 			size = c->record[i]->at;
@@ -172,7 +158,7 @@ static int undo_sectors(struct crash *c, int fd, size_t first, enum mood mood, u
 		for (next = i + 1; next < n && s[next].at == s[i].at;)
 			next++;
 		versions = next - i;
-		chosen = mood == KEEP ? versions : mood == LOSE ? 0 : draw(c) % (versions + 1);
+		chosen = mood == KEEP ? versions : mood == LOSE ? 0 : splitmix_next(&c->draw) % (versions + 1);
 		/* Where a cut is undone there is no version after it. */
 		if (chosen == versions && s[i].at >= now)
 			chosen--;
@@ -226,12 +212,8 @@ static void undo_data(struct crash *c, const struct record *all, const struct re
 			continue;
 		for (size_t k = i; k < c->records; k++)
 			done[k] = done[k] || is_data_of(c->record[k], r);
-		if (find(c, r, all, end, path)) {
-			int why = undo_file(c, i, path);
-
-			if (why)
-				failed(c, why);
-		}
+		if (find(c, r, all, end, path))
+			failed(c, undo_file(c, i, path));
 	}
 	free(done);
 }
@@ -281,26 +263,13 @@ static int back(struct crash *c, const struct record *r, const char *path)
 	}
 	if (!r->saved)
 		return 0;
-	saved_path(c, r->saved, saved);
+	journal_saved_path(saved, c->directory, r->saved);
 	c->undone++;
 	if (!link(saved, path))
 		return 0;
 	/* Of another file system, or its directory was lost. */
-	if (errno == EXDEV) {
-		struct buf bytes = { 0 };
-		int in = open(saved, O_RDONLY | O_CLOEXEC), out = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-								      (mode_t)(r->mode & 07777));
-		ssize_t got = in < 0 || out < 0 ? -1 : 0;
-
-		while (got >= 0 && (got = read(in, buf_room(&bytes, 1 << 16), 1 << 16)) > 0)
-			got = write(out, bytes.at, (size_t)got) == got ? got : -1;
-		buf_release(&bytes);
-		if (in >= 0)
-			close(in);
-		if (out >= 0)
-			close(out);
-		return got < 0 ? errno : 0;
-	}
+	if (errno == EXDEV)
+		return journal_copy(saved, path, r->mode);
 	return errno == ENOENT ? 0 : errno;
 }
 
@@ -330,20 +299,17 @@ static void undo_names(struct crash *c, const struct record *all, const struct r
 
 	for (size_t i = c->records; i-- > 0;) {
 		const struct record *r = c->record[i];
-		int why = 0;
 
 		if (r->kind != RECORD_MADE && r->kind != RECORD_GONE && r->kind != RECORD_RENAMED)
 			continue;
-		if (mood == KEEP || (mood == MIX && draw(c) & 1))
+		if (mood == KEEP || (mood == MIX && splitmix_next(&c->draw) & 1))
 			continue;
 		if (r->kind == RECORD_MADE)
-			why = unmade(c, r);
+			failed(c, unmade(c, r));
 		else if (r->kind == RECORD_GONE)
-			why = back(c, r, record_text(r));
+			failed(c, back(c, r, record_text(r)));
 		else
-			why = unrenamed(c, r, all, end);
-		if (why)
-			failed(c, why);
+			failed(c, unrenamed(c, r, all, end));
 	}
 }
 
@@ -375,12 +341,9 @@ static int read_records(struct crash *c, const struct record *all, const struct 
 {
 	size_t room = 0;
 
-	for (const struct record *r = all; r < end; r = (const struct record *)((const char *)r + r->bytes))
-		room++;
-	c->record = malloc((room + 1) * sizeof(*c->record));
-	if (!c->record)
-		return ENOMEM;
-	for (const struct record *r = all; r < end; r = (const struct record *)((const char *)r + r->bytes)) {
+	for (const struct record *r = all; r < end; r = record_next(r)) {
+		if (!MEMORY_RESERVE(NULL, c->record, room, c->records + 1))
+			return ENOMEM;
 		if (r->kind == RECORD_FLUSHED || r->kind == RECORD_ALL)
 			flushed(c, r);
 		else if (r->kind != RECORD_PATH)

@@ -51,13 +51,21 @@ static inline const char *record_text(const struct record *r)
 	return (const char *)(r + 1);
 }
 
+static inline const struct record *record_next(const struct record *r)
+{
+	return (const struct record *)((const char *)r + r->bytes);
+}
+
+void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t saved);
+/* Copies a regular file to a new one with the permissions of `mode`.  Returns 0 or an errno value. */
+int journal_copy(const char *from, const char *to, uint64_t mode);
+
 /* --- Between journal.c and names.c --- */
 
 extern const char *journal_directory;
 
-/* Room for a record and n bytes; it counts once it was committed. */
-struct record *journal_append(enum record_kind, size_t n);
-void journal_commit(const struct record *);
+/* Appends a record with these fields, followed by the paths that are not NULL. */
+void journal_put(struct record, const char *path, const char *to);
 void journal_forget(dev_t, ino_t);      /* FLUSHED */
 void journal_flush_names(dev_t, ino_t dir);
 void journal_forget_names(void);

@@ -43,23 +43,35 @@ void journal_open(const char *directory)
 
 /* --- Appending --- */
 
-struct record *journal_append(enum record_kind kind, size_t n)
+/* Starts a record with these fields and room for n more bytes.  The record counts once it is committed. */
+static struct record *append(struct record fields, size_t n)
 {
 	struct record *r = (struct record *)((char *)(journal + 1) + journal->tail);
 	size_t bytes = (sizeof(*r) + n + 7) / 8 * 8;
 
 	if ((int64_t)(journal->tail + bytes + sizeof(*journal)) > JOURNAL_BYTES_MAX)
 		die(EXIT_SYSTEM, "more than 16 GiB that the program wrote are not flushed");
-	memset(r, 0, sizeof(*r));
-	r->kind = kind;
+	*r = fields;
 	r->bytes = (uint32_t)bytes;
 	return r;
 }
 
 /* We may be killed at any moment. */
-void journal_commit(const struct record *r)
+static void commit(const struct record *r)
 {
 	__atomic_store_n(&journal->tail, journal->tail + r->bytes, __ATOMIC_RELEASE);
+}
+
+void journal_put(struct record fields, const char *path, const char *to)
+{
+	size_t n = path ? strlen(path) + 1 : 0, m = to ? strlen(to) + 1 : 0;
+	struct record *r = append(fields, n + m);
+
+	if (path)
+		memcpy(r + 1, path, n);
+	if (to)
+		memcpy((char *)(r + 1) + n, to, m);
+	commit(r);
 }
 
 /* --- What is not flushed --- */
@@ -82,7 +94,7 @@ static struct seen *file_of(const struct stat *st)
 		if (!seen[i].records && !seen[i].blind)
 			f = &seen[i];
 	if (!f) {
-		seen = must_grow(seen, &files_room, files, sizeof(*seen));
+		MUST_RESERVE(seen, files_room, files + 1);
 		f = &seen[files++];
 	}
 	*f = (struct seen){ .dev = st->st_dev, .ino = st->st_ino };
@@ -110,15 +122,10 @@ static bool path_of(int fd, char path[PATH_MAX])
 static void note_path(struct seen *f, int fd)
 {
 	char path[PATH_MAX];
-	struct record *r;
 
 	if (f->noted || !path_of(fd, path))
 		return;
-	r = journal_append(RECORD_PATH, strlen(path) + 1);
-	r->dev = f->dev;
-	r->ino = f->ino;
-	memcpy(r + 1, path, strlen(path) + 1);
-	journal_commit(r);
+	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, NULL);
 	f->noted = true;
 }
 
@@ -128,17 +135,15 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
 	while (from < to) {
 		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
 		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
-		struct record *r = journal_append(RECORD_DATA, (size_t)have);
+		struct record *r = append((struct record){ RECORD_DATA, .dev = f->dev, .ino = f->ino }, (size_t)have);
 		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
 
 		if (got < 0)
 			return;         /* it stays as it is written */
-		r->dev = f->dev;
-		r->ino = f->ino;
 		r->at = (uint64_t)from;
 		r->span = (uint64_t)span;
 		r->have = (uint64_t)got;
-		journal_commit(r);
+		commit(r);
 		count(f);
 		from += span;
 	}
@@ -146,12 +151,7 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
 
 static void put_size(struct seen *f, off_t size)
 {
-	struct record *r = journal_append(RECORD_SIZE, 0);
-
-	r->dev = f->dev;
-	r->ino = f->ino;
-	r->at = (uint64_t)size;
-	journal_commit(r);
+	journal_put((struct record){ RECORD_SIZE, .dev = f->dev, .ino = f->ino, .at = (uint64_t)size }, NULL, NULL);
 	count(f);
 }
 
@@ -234,12 +234,9 @@ static void see_again(struct seen *f)
 
 void journal_forget(dev_t dev, ino_t ino)
 {
-	struct record *r = journal_append(RECORD_FLUSHED, 0);
 	struct seen *f = find_file(dev, ino);
 
-	r->dev = dev;
-	r->ino = ino;
-	journal_commit(r);
+	journal_put((struct record){ RECORD_FLUSHED, .dev = dev, .ino = ino }, NULL, NULL);
 	if (f) {
 		live -= f->records;
 		f->records = 0;
@@ -279,7 +276,7 @@ void journal_flush(const struct stat *st)
 
 void journal_flush_all(void)
 {
-	journal_commit(journal_append(RECORD_ALL, 0));
+	journal_put((struct record){ .kind = RECORD_ALL }, NULL, NULL);
 	journal_forget_names();
 	live = 0;
 	for (size_t i = 0; i < files; i++) {

@@ -1,7 +1,9 @@
 /* names: the journal's writer: names in directories, and what they led to before. */
 #include "lib/format/unsynced/inside.h"
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,9 +21,9 @@ static uint64_t last_saved;
 
 /* --- What names led to --- */
 
-static void saved_path(char path[PATH_MAX], uint64_t saved)
+void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t saved)
 {
-	snprintf(path, PATH_MAX, "%s/" SAVED_NAME ".%ju", journal_directory, (uintmax_t)saved);
+	snprintf(path, PATH_MAX, "%s/" SAVED_NAME ".%ju", directory, (uintmax_t)saved);
 }
 
 void journal_unsave(uint64_t saved)
@@ -30,7 +32,7 @@ void journal_unsave(uint64_t saved)
 
 	if (!saved)
 		return;
-	saved_path(path, saved);
+	journal_saved_path(path, journal_directory, saved);
 	unlink(path);
 }
 
@@ -93,45 +95,32 @@ bool journal_place(struct place *p, const char *base, const char *path)
 
 static void put_name(dev_t dev, ino_t dir, ino_t to_dir, uint64_t saved, ino_t saved_ino)
 {
-	name = must_grow(name, &names_room, names, sizeof(*name));
+	MUST_RESERVE(name, names_room, names + 1);
 	name[names++] = (struct name){ dev, dir, to_dir, saved, saved_ino };
 }
 
 void journal_made(const struct place *p)
 {
-	size_t n = strlen(p->path) + 1;
-	struct record *r;
 	struct stat st;
 
 	if (lstat(p->path, &st))
 		return;
-	r = journal_append(RECORD_MADE, n);
-	r->dev = p->dev;
-	r->ino = st.st_ino;
-	r->dir = p->dir;
-	r->mode = st.st_mode;
-	memcpy(r + 1, p->path, n);
-	journal_commit(r);
+	journal_put((struct record){ RECORD_MADE, .dev = p->dev, .ino = st.st_ino, .dir = p->dir, .mode = st.st_mode },
+		    p->path, NULL);
 	put_name(p->dev, p->dir, p->dir, 0, 0);
 }
 
-static bool copy(const char *from, const char *to)
+int journal_copy(const char *from, const char *to, uint64_t mode)
 {
 	int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	struct stat st;
-	bool done = in >= 0 && out >= 0 && !fstat(in, &st) && S_ISREG(st.st_mode);
-	char bytes[1 << 14];
-	ssize_t got = 0;
+	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int why = out < 0 || !write_from(out, in) || fchmod(out, (mode_t)(mode & 07777)) ? errno : 0;
 
-	while (done && (got = read(in, bytes, sizeof(bytes))) > 0)
-		done = write(out, bytes, (size_t)got) == got;
-	done = done && !got && !fchmod(out, st.st_mode & 07777);
 	if (in >= 0)
 		close(in);
 	if (out >= 0)
 		close(out);
-	return done;
+	return why;
 }
 
 uint64_t journal_save(const struct place *p)
@@ -142,9 +131,9 @@ uint64_t journal_save(const struct place *p)
 	if (!p->there || S_ISDIR(p->st.st_mode))
 		return 0;
 	saved = ++last_saved;
-	saved_path(to, saved);
+	journal_saved_path(to, journal_directory, saved);
 	/* A copy where it is of another file system, or not ours to link. */
-	if (!link(p->path, to) || copy(p->path, to))
+	if (!link(p->path, to) || (p->regular && !journal_copy(p->path, to, p->st.st_mode)))
 		return saved;
 	journal_unsave(saved);
 	return 0;
@@ -158,7 +147,7 @@ static void forget_freed(const struct place *p, uint64_t saved)
 
 	if (!p->regular || p->st.st_nlink > 1)
 		return;
-	saved_path(path, saved);
+	journal_saved_path(path, journal_directory, saved);
 	if (!saved || stat(path, &st) || st.st_ino != p->st.st_ino || st.st_dev != p->st.st_dev)
 		journal_forget(p->st.st_dev, p->st.st_ino);
 }
@@ -170,39 +159,21 @@ static ino_t only_link(const struct place *p)
 
 void journal_gone(const struct place *p, uint64_t saved)
 {
-	size_t n = strlen(p->path) + 1;
-	struct record *r = journal_append(RECORD_GONE, n);
-
-	r->dev = p->dev;
-	r->ino = p->st.st_ino;
-	r->dir = p->dir;
-	r->saved = saved;
-	r->mode = p->st.st_mode;
-	memcpy(r + 1, p->path, n);
-	journal_commit(r);
+	journal_put((struct record){ RECORD_GONE, .dev = p->dev, .ino = p->st.st_ino, .dir = p->dir, .saved = saved,
+				     .mode = p->st.st_mode }, p->path, NULL);
 	forget_freed(p, saved);
 	put_name(p->dev, p->dir, p->dir, saved, only_link(p));
 }
 
 void journal_renamed(const struct place *from, const struct place *to, uint64_t saved)
 {
-	size_t n = strlen(from->path) + 1, m = strlen(to->path) + 1;
-	struct record *r;
-
 	if (to->there && to->st.st_ino == from->st.st_ino) {
 		journal_unsave(saved);          /* two links of one file: nothing has changed */
 		return;
 	}
-	r = journal_append(RECORD_RENAMED, n + m);
-	r->dev = from->dev;
-	r->ino = from->st.st_ino;
-	r->dir = from->dir;
-	r->to_dir = to->dir;
-	r->saved = saved;
-	r->mode = to->there ? to->st.st_mode : 0;
-	memcpy(r + 1, from->path, n);
-	memcpy((char *)(r + 1) + n, to->path, m);
-	journal_commit(r);
+	journal_put((struct record){ RECORD_RENAMED, .dev = from->dev, .ino = from->st.st_ino, .dir = from->dir,
+				     .to_dir = to->dir, .saved = saved, .mode = to->there ? to->st.st_mode : 0 },
+		    from->path, to->path);
 	if (to->there)
 		forget_freed(to, saved);
 	put_name(from->dev, from->dir, to->dir, saved, to->there ? only_link(to) : 0);
