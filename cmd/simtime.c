@@ -1,10 +1,7 @@
 /*
  * simtime: runs a program in virtual time.  The options; the work is in lib/simtime.
  */
-#include <signal.h>
 #include <stdbool.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
 
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
@@ -33,7 +30,6 @@ static const struct opt_tool tool = {
 int main(int argc, char **argv)
 {
 	struct simtime_options run = { .seed = 1, .until_ns = UINT64_MAX };
-	struct simtime_result result;
 	struct opt_state o;
 	bool twice = false;
 	int id;
@@ -57,12 +53,5 @@ int main(int argc, char **argv)
 	run.argv = argv + o.operand;
 	if (twice)
 		finish(simtime_twice(&run));
-	result = simtime_run(&run);
-	if (WIFSIGNALED(result.status)) {
-		/* We end as it did, but for the core file, which it has written. */
-		setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
-		signal(WTERMSIG(result.status), SIG_DFL);
-		raise(WTERMSIG(result.status));
-	}
-	finish((enum exit_status)WEXITSTATUS(result.status));
+	simtime_exit(simtime_run(&run).status);
 }

@@ -8,7 +8,6 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/ioctl.h>
@@ -43,7 +42,7 @@ void calls_open(void)
 		enter(journals, journal_calls);
 	/* That is all there is to do then: no clock, no schedule.  Without options a test has its own program. */
 	if (sim.follows && sim.options)
-		follow(sim.options->argv);
+		simtime_exit(follow_program(run_words, sim.options->argv));
 	files_open();
 	signals_open();
 }
@@ -102,13 +101,10 @@ void calls_again(struct thread *t)
 
 void calls_refuse(const struct thread *t)
 {
-	char path[64], program[PATH_MAX];
-	ssize_t len;
+	char program[PATH_MAX];
 
-	snprintf(path, sizeof(path), "/proc/%d/exe", t->process->pid);
-	len = readlink(path, program, sizeof(program) - 1);
-	program[len > 0 ? len : 0] = '\0';
-	refuse("'%s' calls the kernel as 32-bit programs do, which virtual time does not have: build it for 64 bits", program);
+	kernel_link(program, sizeof(program), KERNEL_PATH("/proc/%d/exe", t->process->pid));
+	die(EXIT_SYSTEM, "'%s' calls the kernel as 32-bit programs do, which virtual time does not have: build it for 64 bits", program);
 }
 
 /* --- Filters --- */

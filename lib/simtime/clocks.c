@@ -60,6 +60,22 @@ void put_timespec(const struct thread *t, uint64_t at, uint64_t ns)
 		put(t, at, ts, sizeof(ts));
 }
 
+uint64_t get_timeval(const struct thread *t, uint64_t at)
+{
+	int64_t tv[2] = { 0, 0 };
+
+	get(t, at, tv, sizeof(tv));
+	return (uint64_t)tv[0] * SECOND_NS + (uint64_t)tv[1] * 1000;
+}
+
+void put_timeval(const struct thread *t, uint64_t at, uint64_t ns)
+{
+	const uint64_t tv[2] = { ns / SECOND_NS, ns % SECOND_NS / 1000 };
+
+	if (at)
+		put(t, at, tv, sizeof(tv));
+}
+
 /* Time goes on only with netfault's leave: what was written is heard first. */
 void look(void)
 {
@@ -95,14 +111,8 @@ static void on_clock_getres(struct thread *t)
 
 static void on_gettimeofday(struct thread *t)
 {
-	uint64_t now, tv[2];
-
 	look();
-	now = sim.start_unix_ns + sim.now_ns;
-	tv[0] = now / SECOND_NS;
-	tv[1] = now % SECOND_NS / 1000;
-	if (t->call.a[0])
-		put(t, t->call.a[0], tv, sizeof(tv));
+	put_timeval(t, t->call.a[0], sim.start_unix_ns + sim.now_ns);
 	call_answer(t, 0);
 }
 

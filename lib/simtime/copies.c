@@ -5,6 +5,7 @@
  * thread that waits looks itself, in place of its call.
  */
 #include "lib/simtime/inside.h"
+#include "lib/base/err.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +26,7 @@ static void lend(struct thread *t, struct lent *l, const void *from, size_t byte
 	l->at = (machine_stack(&t->machine) - STACK_SPARE - bytes) & ~UINT64_C(15);
 	l->bytes = bytes;
 	if (!get(t, l->at, l->before, bytes) || !put(t, l->at, from, bytes))
-		refuse("thread %d has no room on its stack for a look at its descriptors", t->id);
+		die(EXIT_SYSTEM, "thread %d has no room on its stack for a look at its descriptors", t->id);
 }
 
 static void give_back(struct thread *t, const struct lent *l, void *to)

@@ -2,7 +2,6 @@
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -40,13 +39,11 @@ enum kind descriptor_kind(const struct thread *t, int fd)
 {
 	const struct process *p = t->process;
 	enum kind kind = KIND_UNKNOWN;
-	char path[64];
 	struct stat st;
 
 	if (fd >= 0 && fd < KINDS_MAX && p->kind[fd] != KIND_UNKNOWN)
 		return p->kind[fd];
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", p->pid, fd);
-	if (!stat(path, &st))
+	if (!stat(KERNEL_PATH("/proc/%d/fd/%d", p->pid, fd), &st))
 		kind = kind_of(t, fd, &st);
 	descriptor_found(t, fd, kind);
 	return kind;

@@ -8,6 +8,7 @@
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 #include "lib/format/virtual.h"
+#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,20 +39,12 @@ static bool ticked;
 static struct { struct file *file; int pid, fd; } written;      /* last; until a call that could give the number to another */
 static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* by the last call: no file is there before it is over */
 
-static uint64_t real_ns(clockid_t clock)
-{
-	struct timespec t;
-
-	clock_gettime(clock, &t);
-	return (uint64_t)t.tv_sec * SECOND_NS + (uint64_t)t.tv_nsec;
-}
-
 void files_open(void)
 {
 	const char *since = getenv(VIRTUAL_BEGAN_ENV);
 
 	ticked = false;
-	began = since ? strtoull(since, NULL, 10) : real_ns(CLOCK_REALTIME);
+	began = since ? strtoull(since, NULL, 10) : clock_read_ns(CLOCK_REALTIME);
 	unsetenv(VIRTUAL_BEGAN_ENV);
 }
 
@@ -62,7 +55,7 @@ static void before_change(struct thread *t)
 
 	calls_watch(t);
 	for (int i = 0; i < 100 && !ticked; i++) {
-		ticked = real_ns(CLOCK_REALTIME_COARSE) > began;
+		ticked = clock_read_ns(CLOCK_REALTIME_COARSE) > began;
 		if (!ticked)
 			nanosleep(&some, NULL);
 	}
@@ -87,10 +80,8 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 	proc_real(t, dir, text, sizeof(text));
 	if (text[0] == '/')
 		snprintf(path, FILE_PATH, "%s", text);
-	else if (dir == AT_FDCWD)
-		snprintf(path, FILE_PATH, "/proc/%d/cwd/%s", t->tid, text);
 	else
-		snprintf(path, FILE_PATH, "/proc/%d/fd/%d%s%s", t->tid, dir, *text ? "/" : "", text);
+		snprintf(path, FILE_PATH, "%s%s%s", proc_directory(t, dir).text, *text ? "/" : "", text);
 	return *text ? BY_PATH : dir == AT_FDCWD ? BY_NOTHING : BY_DESCRIPTOR;
 }
 

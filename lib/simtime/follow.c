@@ -7,10 +7,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,15 +17,12 @@ static struct process open_one = { .memory = -1 };
 
 static void open_memory(int tid)
 {
-	char path[64];
-
 	if (open_one.pid == tid)
 		return;
 	if (open_one.memory >= 0)
 		close(open_one.memory);
-	snprintf(path, sizeof(path), "/proc/%d/mem", tid);
 	open_one.pid = tid;
-	open_one.memory = open(path, O_RDONLY | O_CLOEXEC);
+	open_one.memory = open(KERNEL_PATH("/proc/%d/mem", tid), O_RDONLY | O_CLOEXEC);
 }
 
 static void note_call(struct thread *t)
@@ -115,16 +110,4 @@ int follow_program(void (*program)(void *), void *with)
 		if (tid == root && !WIFSTOPPED(status))
 			return status;
 	}
-}
-
-void follow(char **argv)
-{
-	int status = follow_program(run_words, argv);
-
-	if (WIFSIGNALED(status)) {
-		signal(WTERMSIG(status), SIG_DFL);
-		setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
-		raise(WTERMSIG(status));
-	}
-	finish((enum exit_status)WEXITSTATUS(status));
 }

@@ -14,11 +14,9 @@ enum { LOCKS = 0 };
 static struct futex_word shared_word(const struct thread *t, uint64_t at)
 {
 	struct futex_word word = { (uint64_t)t->process->pid, at };
-	char path[64], line[512];
-	FILE *maps;
+	FILE *maps = fopen(KERNEL_PATH("/proc/%d/maps", t->process->pid), "re");
+	char line[512];
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", t->process->pid);
-	maps = fopen(path, "re");
 	while (maps && fgets(line, sizeof(line), maps)) {
 		unsigned long from, to, offset, inode;
 		unsigned major, minor;

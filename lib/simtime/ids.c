@@ -57,7 +57,7 @@ struct process *process_of_pidfd(const struct thread *t, int fd)
 	char text[512];
 	int pid;
 
-	kernel_text(text, sizeof(text), "/proc/%d/fdinfo/%d", t->process->pid, fd);
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd));
 	pid = (int)number_behind(text, "Pid:", 10);
 	while (p && p->pid != pid)
 		p = p->next;
@@ -171,23 +171,16 @@ static void on_getsockopt(struct thread *t)
 
 /* --- Arguments --- */
 
-/* Which of them is an id. */
-static const struct ids_call { long nr; int which; } calls[] = {
-	{ SYS_sched_setparam, 0 }, { SYS_sched_getparam, 0 }, { SYS_sched_setscheduler, 0 }, { SYS_sched_getscheduler, 0 },
-	{ SYS_sched_setattr, 0 }, { SYS_sched_getattr, 0 }, { SYS_getpriority, 1 }, { SYS_setpriority, 1 }, { SYS_prlimit64, 0 },
-	{ SYS_pidfd_open, 0 }, { SYS_process_vm_readv, 0 }, { SYS_process_vm_writev, 0 }, { SYS_get_robust_list, 0 },
-};
-
+/* A call with an id as its first argument, or as its second after the kind of the id. */
 static void on_ids(struct thread *t)
 {
 	struct call c = t->call;
+	uint64_t *id = &c.a[c.nr == SYS_getpriority || c.nr == SYS_setpriority];
 
-	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++)
-		if (calls[i].nr == c.nr && (int)c.a[calls[i].which] > 0) {
-			c.a[calls[i].which] = (uint64_t)tid_of((int)c.a[calls[i].which]);
-			make_call(t, &c);
-			return;
-		}
+	if ((int)*id <= 0)
+		return;
+	*id = (uint64_t)tid_of((int)*id);
+	make_call(t, &c);
 }
 
 static void on_own(struct thread *t)

@@ -120,13 +120,11 @@ static void add(struct waits *w, enum kind kind)
 /* The kernel tells which descriptors one of epoll watches. */
 static void add_watched(struct thread *t, int fd, struct waits *w)
 {
-	char path[64], text[256];
+	FILE *info = fopen(KERNEL_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd), "re");
+	char text[256];
 	unsigned events;
-	FILE *info;
 	int watched;
 
-	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", t->process->pid, fd);
-	info = fopen(path, "re");
 	while (info && fgets(text, sizeof(text), info))
 		if (sscanf(text, "tfd: %d events: %x", &watched, &events) == 2 && events & POLLIN)
 			add(w, descriptor_kind(t, watched));
@@ -170,7 +168,7 @@ static void refuse_deadlock(void)
 		if (t->wait.kind != WAIT_END)
 			buf_printf(&list, "%s%d %s", list.len ? ", " : "", t->id, waits[t->wait.kind]);
 	buf_putc(&list, '\0');
-	refuse("all threads wait for each other, for ever: %s", list.at);
+	die(EXIT_SYSTEM, "all threads wait for each other, for ever: %s", list.at);
 }
 
 /* --- Real time --- */

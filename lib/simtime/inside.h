@@ -138,9 +138,6 @@ extern struct sim sim;
 /* The real clock had a say: told once, with the reason. */
 __attribute__((format(printf, 1, 2)))
 void unrepeatable(const char *fmt, ...);
-/* What the program needs and we cannot give: the end of the run. */
-__attribute__((format(printf, 1, 2), noreturn))
-void refuse(const char *fmt, ...);
 /* The kernel lets us not trace (NULL), or not look into a process, for this reason: the end, with what to do. */
 __attribute__((noreturn))
 void cannot_trace(const struct process *, const char *why);
@@ -156,6 +153,7 @@ void event(struct thread *, int status);
 uint64_t draw(void);
 /* So many random bytes into its memory: the result of a read. */
 long draw_into(struct thread *, uint64_t at, size_t n);
+void call_missing(struct thread *);     /* a handler that answers ENOSYS */
 
 /* --- tracee.c: threads by ptrace.  Memory: false where there is none. --- */
 
@@ -176,9 +174,14 @@ long end_call(struct thread *);
 long make_other(struct thread *, struct call);
 /* Waits until the process has ended: it was killed. */
 void tracee_end(const struct process *);
-/* What the kernel tells in a file, such as one of /proc; "" where there is none. */
-__attribute__((format(printf, 3, 4)))
-void kernel_text(char *text, size_t bytes, const char *path, ...);
+/* Formats a short path, such as one in /proc.  The result is valid until the end of the calling statement. */
+#define KERNEL_PATH(...) kernel_path(__VA_ARGS__).text
+struct kernel_path { char text[64]; };
+__attribute__((format(printf, 1, 2)))
+struct kernel_path kernel_path(const char *fmt, ...);
+/* Reads the start of such a file, or the target of such a link.  The text is "" if there is none. */
+void kernel_text(char *text, size_t bytes, const char *path);
+bool kernel_link(char *text, size_t bytes, const char *path);
 /* The number behind `key` in it; 0: there is none. */
 uint64_t number_behind(const char *text, const char *key, int base);
 
@@ -253,9 +256,6 @@ void journal_end(struct thread *, long result);
 
 /* --- follow.c --- */
 
-/* Runs it, and ends as it does. */
-__attribute__((noreturn))
-void follow(char **argv);
 /* `program`, which does not return, in a process of its own, to its end: as waitpid has it. */
 int follow_program(void (*program)(void *), void *with);
 
@@ -266,6 +266,8 @@ uint64_t after(uint64_t ns);            /* so long from now */
 uint64_t when(int clock, uint64_t shows_ns);
 uint64_t get_timespec(const struct thread *, uint64_t at);      /* nanoseconds */
 void put_timespec(const struct thread *, uint64_t at, uint64_t ns);
+uint64_t get_timeval(const struct thread *, uint64_t at);
+void put_timeval(const struct thread *, uint64_t at, uint64_t ns);
 void look(void);
 
 /* --- timers.c --- */
@@ -338,6 +340,7 @@ uint64_t file_number(const char *path); /* that the program sees of one that the
 
 void proc_begin(struct thread *);       /* a new program, before its first call */
 bool proc_has(uint64_t dev);            /* is that device /proc? */
+struct kernel_path proc_directory(const struct thread *, int dir);      /* the link for a descriptor or AT_FDCWD */
 void proc_real(const struct thread *, int dir, char *path, size_t n);    /* ids in it become the kernel's */
 /* Makes the call with the kernel's ids in the path at `at`; false: there are none. */
 bool proc_call(struct thread *, int dir, uint64_t at);

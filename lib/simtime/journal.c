@@ -48,21 +48,15 @@ void journal_begin(void)
 
 static bool stat_file(const struct thread *t, uint64_t fd, struct stat *st)
 {
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", t->tid, (int)fd);
-	return !stat(path, st);
+	return !stat(KERNEL_PATH("/proc/%d/fd/%d", t->tid, (int)fd), st);
 }
 
 /* Opened anew for ourselves, to read it; -1 where it is no regular file with a name. */
 static int open_file(const struct thread *t, uint64_t fd, struct stat *st)
 {
-	char path[64];
-
 	if (!stat_file(t, fd, st) || !S_ISREG(st->st_mode) || !st->st_nlink)
 		return -1;
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", t->tid, (int)fd);
-	return open(path, O_RDONLY | O_CLOEXEC);
+	return open(KERNEL_PATH("/proc/%d/fd/%d", t->tid, (int)fd), O_RDONLY | O_CLOEXEC);
 }
 
 /* Where it stands, and how it was opened. */
@@ -70,7 +64,7 @@ static int flags_of(const struct thread *t, uint64_t fd, off_t *at)
 {
 	char text[256];
 
-	kernel_text(text, sizeof(text), "/proc/%d/fdinfo/%d", t->tid, (int)fd);
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", t->tid, (int)fd));
 	*at = (off_t)number_behind(text, "pos:", 10);
 	return (int)number_behind(text, "flags:", 8);
 }
@@ -229,10 +223,8 @@ static void on_msync(struct thread *t)
 	char path[PATH_MAX + 128];
 	struct stat st;
 	int name;
-	FILE *maps;
+	FILE *maps = t->call.a[2] & MS_SYNC ? fopen(KERNEL_PATH("/proc/%d/maps", t->tid), "re") : NULL;
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", t->tid);
-	maps = t->call.a[2] & MS_SYNC ? fopen(path, "re") : NULL;
 	while (maps && fgets(path, sizeof(path), maps)) {
 		path[strcspn(path, "\n")] = '\0';
 		if (sscanf(path, "%" SCNx64 "-%" SCNx64 " %*s %*s %*s %*s %n", &from, &to, &name) == 2 && from < end && to > first &&
@@ -248,12 +240,6 @@ static void on_dup(struct thread *t)
 {
 	if (sim.follows && (t->call.a[1] == STDOUT_FILENO || t->call.a[1] == STDERR_FILENO))
 		note_blind(t, t->call.a[0]);
-}
-
-/* Requests that are no calls would not be seen: programs have another way for where there are none. */
-static void on_missing(struct thread *t)
-{
-	call_answer(t, -ENOSYS);
 }
 
 /* --- Names --- */
@@ -281,22 +267,13 @@ static struct call with_directories(const struct call *c)
 
 static bool place_of(const struct thread *t, uint64_t dir, uint64_t at, struct place *p)
 {
-	char path[PATH_MAX], link[64], base[PATH_MAX];
-	ssize_t len;
+	char path[PATH_MAX], base[PATH_MAX];
+	struct kernel_path link;
 
 	if (!get_text(t, at, path, sizeof(path)))
 		return false;
-	if (*path == '/')
-		snprintf(link, sizeof(link), "/proc/%d/root", t->tid);
-	else if ((int)dir == AT_FDCWD)
-		snprintf(link, sizeof(link), "/proc/%d/cwd", t->tid);
-	else
-		snprintf(link, sizeof(link), "/proc/%d/fd/%d", t->tid, (int)dir);
-	len = readlink(link, base, sizeof(base) - 1);
-	if (len < 0)
-		return false;
-	base[len == 1 ? 0 : len] = '\0';        /* the root itself */
-	return journal_place(p, base, path);
+	link = *path == '/' ? kernel_path("/proc/%d/root", t->tid) : proc_directory(t, (int)dir);
+	return kernel_link(base, sizeof(base), link.text) && journal_place(p, base[1] ? base : "", path);
 }
 
 static void expect(struct thread *t, int kind, const struct place *p, const struct place *to, uint64_t saved)
@@ -378,12 +355,13 @@ void journal_end(struct thread *t, long result)
 	free(c);
 }
 
+/* Asynchronous I/O would bypass the journal, so it is refused.  Programs then fall back to ordinary calls. */
 const struct handler journal_calls[] = {
 	{ SYS_write, on_write }, { SYS_pwrite64, on_write }, { SYS_writev, on_writev }, { SYS_pwritev, on_writev },
 	{ SYS_pwritev2, on_writev }, { SYS_copy_file_range, on_copy }, { SYS_sendfile, on_copy }, { SYS_splice, on_copy },
 	{ SYS_ftruncate, on_ftruncate }, { SYS_truncate, on_truncate }, { SYS_fallocate, on_fallocate }, { SYS_fsync, on_fsync },
 	{ SYS_fdatasync, on_fsync }, { SYS_sync, on_sync }, { SYS_syncfs, on_sync }, { SYS_mmap, on_mmap }, { SYS_msync, on_msync },
-	{ SYS_dup3, on_dup }, { SYS_io_setup, on_missing }, { SYS_io_uring_setup, on_missing }, { SYS_openat, on_open },
+	{ SYS_dup3, on_dup }, { SYS_io_setup, call_missing }, { SYS_io_uring_setup, call_missing }, { SYS_openat, on_open },
 	{ SYS_openat2, on_open }, { SYS_mkdirat, on_make }, { SYS_mknodat, on_make }, { SYS_linkat, on_make },
 	{ SYS_symlinkat, on_make }, { SYS_unlinkat, on_unlink }, { SYS_renameat, on_rename }, { SYS_renameat2, on_rename },
 #ifdef __x86_64__

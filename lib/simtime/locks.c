@@ -25,13 +25,12 @@ static void try(struct thread *t, struct call c)
 /* Whoever holds a lock of this file is no part of the run: so it is waited for in real time. */
 static void look_outside(struct thread *t)
 {
-	char path[64], file[64], text[256];
+	char file[64], text[256];
 	struct stat st;
 	FILE *locks;
 
 	t->patient = false;
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", t->process->pid, (int)t->call.a[0]);
-	if (t->wait.kind != WAIT_AGAIN || stat(path, &st))
+	if (t->wait.kind != WAIT_AGAIN || stat(KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, (int)t->call.a[0]), &st))
 		return;
 	snprintf(file, sizeof(file), "%02x:%02x:%lu", major(st.st_dev), minor(st.st_dev), (unsigned long)st.st_ino);
 	locks = fopen("/proc/locks", "re");

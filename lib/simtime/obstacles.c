@@ -1,8 +1,8 @@
 /* obstacles: why the kernel does not let us trace a program, and what to do. */
 #include "lib/simtime/inside.h"
+#include "lib/base/err.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,7 +12,7 @@ static const char *value_in(const char *path, const char *key)
 	static char text[4096];
 	char *at;
 
-	kernel_text(text, sizeof(text), "%s", path);
+	kernel_text(text, sizeof(text), path);
 	at = strstr(text, key);
 	if (!at)
 		return "";
@@ -26,17 +26,16 @@ void cannot_trace(const struct process *p, const char *why)
 	/* A simtime around us gives our child a number that is not the kernel's. */
 	const bool unknown = errno == ESRCH;
 	int scope = atoi(value_in("/proc/sys/kernel/yama/ptrace_scope", ""));
-	char path[64];
 
 	if (access("/proc/self/status", F_OK))
-		refuse("virtual time needs /proc, which is not mounted here");
+		die(EXIT_SYSTEM, "virtual time needs /proc, which is not mounted here");
 	if (unknown || atoi(value_in("/proc/self/status", "TracerPid:\t")))
-		refuse("another tracer is here already, such as strace, gdb or simtime; a program can have only one");
+		die(EXIT_SYSTEM, "another tracer is here already, such as strace, gdb or simtime; a program can have only one");
 	if (scope > 1)
-		refuse("nothing can be traced here, as kernel.yama.ptrace_scope is %d: virtual time needs 0 or 1", scope);
+		die(EXIT_SYSTEM, "nothing can be traced here, as kernel.yama.ptrace_scope is %d: virtual time needs 0 or 1", scope);
 	if (!p)
-		refuse("nothing can be traced here: %s; in Docker, 'docker run --cap-add SYS_PTRACE' allows it", why);
-	snprintf(path, sizeof(path), "/proc/%d/status", p->pid);
-	refuse("'%s' has become another user, whose memory is closed to us (%s): start simtime as that user, or in Docker by "
-	       "'docker run --cap-add SYS_PTRACE'", value_in(path, "Name:\t"), why);
+		die(EXIT_SYSTEM, "nothing can be traced here: %s; in Docker, 'docker run --cap-add SYS_PTRACE' allows it", why);
+	die(EXIT_SYSTEM, "'%s' has become another user, whose memory is closed to us (%s): start simtime as that user, or in Docker by "
+	    "'docker run --cap-add SYS_PTRACE'",
+	    value_in(KERNEL_PATH("/proc/%d/status", p->pid), "Name:\t"), why);
 }

@@ -224,12 +224,9 @@ void page_exec(struct thread *t)
 
 static struct page *map(const struct thread *t, int fd)
 {
-	char path[64];
-	int own;
+	int own = open(KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, fd), O_RDWR | O_CLOEXEC);
 	struct page *page;
 
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", t->process->pid, fd);
-	own = open(path, O_RDWR | O_CLOEXEC);
 	if (own < 0 || ftruncate(own, PAGE_BYTES) ||
 	    pwrite(own, page_code, (size_t)(page_code_end - page_code), CLOCK_CODE_AT) < 0 ||
 	    pwrite(own, spared_code, (size_t)(spared_code_end - spared_code), SPARED_CODE_AT) < 0)

@@ -1,5 +1,6 @@
 /* polls: poll, select and epoll_wait in all their forms. */
 #include "lib/simtime/inside.h"
+#include "lib/base/err.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,7 +29,7 @@ static size_t get_polled(const struct thread *t, struct pollfd polled[POLLED_MAX
 	size_t n = t->call.a[1];
 
 	if (n > POLLED_MAX)
-		refuse("a program polls %zu descriptors at once; %d is the most", n, POLLED_MAX);
+		die(EXIT_SYSTEM, "a program polls %zu descriptors at once; %d is the most", n, POLLED_MAX);
 	return get(t, t->call.a[0], polled, n * sizeof(*polled)) ? n : 0;
 }
 
@@ -59,11 +60,8 @@ static size_t set_bytes(const struct thread *t)
 static void show_left(const struct thread *t)
 {
 #ifdef SYS_select
-	uint64_t left = t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0;
-	const uint64_t tv[2] = { left / SECOND_NS, left % SECOND_NS / 1000 };
-
-	if (t->call.nr == SYS_select && t->call.a[4])
-		put(t, t->call.a[4], tv, sizeof(tv));
+	if (t->call.nr == SYS_select)
+		put_timeval(t, t->call.a[4], t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0);
 #else
 	(void)t;
 #endif
@@ -186,10 +184,7 @@ static void on_select(struct thread *t)
 		if (a[5] && get(t, a[5], mask, sizeof(mask)))
 			take_mask(t, mask[0]);
 	} else if (a[4]) {
-		uint64_t tv[2] = { 0, 0 };
-
-		get(t, a[4], tv, sizeof(tv));
-		ns = tv[0] * SECOND_NS + tv[1] * 1000;
+		ns = get_timeval(t, a[4]);
 	}
 	wait_polled(t, WAIT_SELECT, ns);
 }

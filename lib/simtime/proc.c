@@ -24,13 +24,10 @@ bool proc_has(uint64_t dev)
 /* Who has it among its arguments will ask about it; and who begins later may have lived before, and made files. */
 void proc_begin(struct thread *t)
 {
-	char path[64], arguments[4096];
-	ssize_t n;
-	int fd;
+	char arguments[4096];
+	int fd = open(KERNEL_PATH(PROC "%d/cmdline", t->process->pid), O_RDONLY | O_CLOEXEC);
+	ssize_t n = read(fd, arguments, sizeof(arguments));
 
-	snprintf(path, sizeof(path), PROC "%d/cmdline", t->process->pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	n = read(fd, arguments, sizeof(arguments));
 	if ((n > 0 && memmem(arguments, (size_t)n, "/proc", 5)) || sim.now_ns >= SECOND_NS / 1000)
 		calls_watch(t);
 	close(fd);
@@ -38,16 +35,9 @@ void proc_begin(struct thread *t)
 
 /* --- Names --- */
 
-static bool is_in_proc(const struct thread *t, int dir)
+struct kernel_path proc_directory(const struct thread *t, int dir)
 {
-	char path[64];
-	struct stat st;
-
-	if (dir == AT_FDCWD)
-		snprintf(path, sizeof(path), PROC "%d/cwd", t->tid);
-	else
-		snprintf(path, sizeof(path), PROC "%d/fd/%d", t->tid, dir);
-	return !stat(path, &st) && proc_has(st.st_dev);
+	return dir == AT_FDCWD ? kernel_path(PROC "%d/cwd", t->tid) : kernel_path(PROC "%d/fd/%d", t->tid, dir);
 }
 
 /* Our ids become the kernel's, in as many letters. */
@@ -55,8 +45,9 @@ static bool make_real(const struct thread *t, int dir, char *text)
 {
 	size_t from = strncmp(text, PROC, strlen(PROC)) ? 0 : strlen(PROC);
 	bool any = false;
+	struct stat st;
 
-	if (!from && (!isdigit((unsigned char)*text) || !is_in_proc(t, dir)))
+	if (!from && (!isdigit((unsigned char)*text) || stat(proc_directory(t, dir).text, &st) || !proc_has(st.st_dev)))
 		return false;
 	for (char *at = text + from, *end; at; at = strchr(at, '/') ? strchr(at, '/') + 1 : NULL) {
 		long id = strtol(at, &end, 10);
@@ -172,9 +163,9 @@ bool proc_list(struct thread *t, const char *fd)
 	struct call c = t->call;
 	char list[1 << 16], out[2 * sizeof(list)], name[FILE_PATH];
 	size_t used = 0;
-	long bytes = readlink(fd, name, sizeof(name) - 1);
+	long bytes;
 
-	name[bytes > 0 ? bytes : 0] = '\0';
+	kernel_link(name, sizeof(name), fd);
 	if (strcmp(name, "/proc") != 0 && (strncmp(name, PROC, strlen(PROC)) != 0 || !strstr(name, "/task")))
 		return false;
 

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -46,12 +45,9 @@ struct thread *thread_add(int tid, struct process *p)
 
 static void open_memory(struct process *p)
 {
-	char path[64];
-
 	if (p->memory >= 0)
 		close(p->memory);
-	snprintf(path, sizeof(path), "/proc/%d/mem", p->pid);
-	p->memory = open(path, O_RDWR | O_CLOEXEC);
+	p->memory = open(KERNEL_PATH("/proc/%d/mem", p->pid), O_RDWR | O_CLOEXEC);
 	if (p->memory < 0)
 		cannot_trace(p, strerror(errno));
 }

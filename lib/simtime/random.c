@@ -1,18 +1,14 @@
 /* random: what a program draws from the kernel, and what it asks of the machine. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
 #include <sys/prctl.h>
 
 uint64_t draw(void)
 {
-	/* splitmix64 */
-	uint64_t x = sim.draws += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
+	return splitmix_next(&sim.draws);
 }
 
 long draw_into(struct thread *t, uint64_t at, size_t n)
@@ -57,7 +53,7 @@ static void on_nothing(struct thread *t)
 	call_answer(t, 0);
 }
 
-static void on_unknown(struct thread *t)
+void call_missing(struct thread *t)
 {
 	call_answer(t, -ENOSYS);
 }
@@ -87,7 +83,7 @@ static void on_restart(struct thread *t)
 
 const struct handler random_calls[] = {
 	{ SYS_getrandom, on_getrandom }, { SYS_sched_getaffinity, on_getaffinity }, { SYS_sched_setaffinity, on_nothing },
-	{ SYS_getcpu, on_getcpu }, { SYS_prctl, on_prctl }, { SYS_rseq, on_unknown }, { SYS_io_uring_setup, on_unknown },
+	{ SYS_getcpu, on_getcpu }, { SYS_prctl, on_prctl }, { SYS_rseq, call_missing }, { SYS_io_uring_setup, call_missing },
 	{ SYS_restart_syscall, on_restart }, { SYS_ptrace, on_ptrace },
 	{ 0, NULL },
 };

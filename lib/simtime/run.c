@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -39,17 +40,6 @@ void unrepeatable(const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	warn("this run is not repeatable: %s", text);
-}
-
-void refuse(const char *fmt, ...)
-{
-	char text[512];
-	va_list args;
-
-	va_start(args, fmt);
-	vsnprintf(text, sizeof(text), fmt, args);
-	va_end(args);
-	die(EXIT_SYSTEM, "%s", text);           /* which ends all that it traces */
 }
 
 /* --- Events --- */
@@ -203,4 +193,15 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 			schedule_pass_over(t);
 	}
 	return (struct simtime_result){ .status = sim.root_status, .repeatable = !sim.unrepeatable };
+}
+
+void simtime_exit(int status)
+{
+	if (WIFSIGNALED(status)) {
+		/* The program has written the core file already. */
+		setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+		signal(WTERMSIG(status), SIG_DFL);
+		raise(WTERMSIG(status));
+	}
+	finish((enum exit_status)WEXITSTATUS(status));
 }

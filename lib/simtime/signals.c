@@ -15,7 +15,7 @@ static bool signals_of(const struct thread *t, struct signals *s)
 {
 	char text[4096];
 
-	kernel_text(text, sizeof(text), "/proc/%d/status", t->tid);
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/status", t->tid));
 	*s = (struct signals){ number_behind(text, "SigPnd:", 16), number_behind(text, "ShdPnd:", 16),
 			       number_behind(text, "SigBlk:", 16), number_behind(text, "SigIgn:", 16), number_behind(text, "SigCgt:", 16) };
 	return *text != '\0';

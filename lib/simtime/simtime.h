@@ -32,4 +32,8 @@ struct simtime_result simtime_run(const struct simtime_options *);
 /* The same twice: EXIT_DONE, or EXIT_NO where what it prints or its end differs, or the real clock had a say. */
 enum exit_status simtime_twice(const struct simtime_options *);
 
+/* Exits as a process with this status of waitpid did. */
+__attribute__((noreturn))
+void simtime_exit(int status);
+
 #endif

@@ -53,7 +53,7 @@ static void tell(const struct process *p)
 {
 	char name[64], at[DURATION_BYTES];
 
-	kernel_text(name, sizeof(name), "/proc/%d/comm", p->pid);
+	kernel_text(name, sizeof(name), KERNEL_PATH("/proc/%d/comm", p->pid));
 	name[strcspn(name, "\n")] = '\0';
 	duration_write(at, sim.now_ns);
 	warn("'%s' stands at %s, to be looked into: gdb -p %d", name, at, p->pid);

@@ -109,7 +109,7 @@ static uint64_t data_pages(const struct text *x)
 	unsigned long long pages = 0;
 	char text[128];
 
-	kernel_text(text, sizeof(text), PROC "%d/statm", x->pid);
+	kernel_text(text, sizeof(text), KERNEL_PATH(PROC "%d/statm", x->pid));
 	sscanf(text, "%*u %*u %*u %*u %*u %llu", &pages);
 	return pages;
 }
@@ -262,7 +262,7 @@ static void answer_text(struct thread *t, const struct buf *out)
 	long n;
 
 	/* Where it stands, as the kernel counts. */
-	kernel_text(text, sizeof(text), PROC "%d/fdinfo/%d", t->tid, (int)t->call.a[0]);
+	kernel_text(text, sizeof(text), KERNEL_PATH(PROC "%d/fdinfo/%d", t->tid, (int)t->call.a[0]));
 	at = number_behind(text, "pos:", 10);
 	at = at < out->len ? at : out->len;
 	rest.at = out->at + at;
@@ -277,18 +277,14 @@ static void answer_text(struct thread *t, const struct buf *out)
 
 void text_read(struct thread *t)
 {
-	char link[64], path[256];
+	char path[256];
 	const char *name;
 	struct buf real = { 0 };
 	struct text x = { .t = t };
-	ssize_t n;
 
-	snprintf(link, sizeof(link), PROC "%d/fd/%d", t->tid, (int)t->call.a[0]);
-	n = readlink(link, path, sizeof(path) - 1);
-	if (n <= 0)
+	if (!kernel_link(path, sizeof(path), KERNEL_PATH(PROC "%d/fd/%d", t->tid, (int)t->call.a[0])))
 		return;
 	calls_watch(t);
-	path[n] = '\0';
 	name = strrchr(path, '/') + 1;
 	x.pid = atoi(path + strlen(PROC));
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {

@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -57,7 +56,7 @@ static int counter_of(const struct process *p, int fd)
 {
 	char text[512];
 
-	kernel_text(text, sizeof(text), "/proc/%d/fdinfo/%d", p->pid, fd);
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", p->pid, fd));
 	return (int)number_behind(text, "eventfd-id:", 10);
 }
 
@@ -79,12 +78,9 @@ static bool move(struct timer *m)
 	int but = m->id;
 
 	for (const struct process *p = sim.processes; p; p = p->next) {
-		char path[64];
+		DIR *dir = p->ended || !m->counter ? NULL : opendir(KERNEL_PATH("/proc/%d/fd", p->pid));
 		const struct dirent *entry;
-		DIR *dir;
 
-		snprintf(path, sizeof(path), "/proc/%d/fd", p->pid);
-		dir = p->ended || !m->counter ? NULL : opendir(path);
 		while (dir && (entry = readdir(dir))) {
 			int fd = atoi(entry->d_name);
 
@@ -123,15 +119,12 @@ void timers_forget(const struct process *p, int fd)
 /* Alarms ring in the new program, too; descriptors, where they are still open. */
 void timers_exec(const struct process *p)
 {
-	char path[64];
-
-	for (struct timer **at = &timers; *at;) {
-		snprintf(path, sizeof(path), "/proc/%d/fd/%d", p->pid, (*at)->id);
-		if ((*at)->process == p &&
-		    ((*at)->kind == TIMER_POSIX || ((*at)->kind == TIMER_FD && access(path, F_OK) && !move(*at))))
+	for (struct timer **at = &timers, *m; (m = *at);) {
+		if (m->process == p && (m->kind == TIMER_POSIX ||
+		    (m->kind == TIMER_FD && access(KERNEL_PATH("/proc/%d/fd/%d", p->pid, m->id), F_OK) && !move(m))))
 			forget(at);
 		else
-			at = &(*at)->next;
+			at = &m->next;
 	}
 }
 
@@ -291,21 +284,12 @@ static void on_timer_getoverrun(struct thread *t)
 
 /* --- setitimer and alarm: times have microseconds --- */
 
-static uint64_t get_timeval(const struct thread *t, uint64_t at)
-{
-	int64_t tv[2] = { 0, 0 };
-
-	get(t, at, tv, sizeof(tv));
-	return (uint64_t)tv[0] * SECOND_NS + (uint64_t)tv[1] * 1000;
-}
-
 static void show_interval(const struct thread *t, uint64_t at, const struct timer *m)
 {
 	uint64_t left = m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns + 1000 ? m->at_ns - sim.now_ns : 1000;
-	const uint64_t tv[4] = { m->every_ns / SECOND_NS, m->every_ns % SECOND_NS / 1000, left / SECOND_NS, left % SECOND_NS / 1000 };
 
-	if (at)
-		put(t, at, tv, sizeof(tv));
+	put_timeval(t, at, m->every_ns);
+	put_timeval(t, at ? at + 16 : 0, left);
 }
 
 static struct timer *interval(const struct thread *t, int which)

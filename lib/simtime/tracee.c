@@ -1,6 +1,7 @@
 /* tracee: threads by ptrace: how they go on, what they stopped for, their memory, and calls made in place of theirs. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
+#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -38,21 +38,33 @@ bool get_text(const struct thread *t, uint64_t at, char *to, size_t n)
 	return got > 0;
 }
 
-void kernel_text(char *text, size_t bytes, const char *path, ...)
+struct kernel_path kernel_path(const char *fmt, ...)
 {
-	char name[64];
-	ssize_t got;
+	struct kernel_path path;
 	va_list args;
-	int fd;
 
-	va_start(args, path);
-	vsnprintf(name, sizeof(name), path, args);
+	va_start(args, fmt);
+	vsnprintf(path.text, sizeof(path.text), fmt, args);
 	va_end(args);
-	fd = open(name, O_RDONLY | O_CLOEXEC);
-	got = fd < 0 ? 0 : read(fd, text, bytes - 1);
+	return path;
+}
+
+void kernel_text(char *text, size_t bytes, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t got = fd < 0 ? 0 : read(fd, text, bytes - 1);
+
 	text[got > 0 ? got : 0] = '\0';
 	if (fd >= 0)
 		close(fd);
+}
+
+bool kernel_link(char *text, size_t bytes, const char *path)
+{
+	ssize_t got = readlink(path, text, bytes - 1);
+
+	text[got > 0 ? got : 0] = '\0';
+	return got > 0;
 }
 
 uint64_t number_behind(const char *text, const char *key, int base)
@@ -80,10 +92,7 @@ void tracee_go(struct thread *t)
 
 static double processor_ms(const struct process *p)
 {
-	struct timespec t = { 0 };
-
-	clock_gettime((clockid_t)(~(unsigned)p->pid << 3 | 2), &t);
-	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+	return (double)clock_read_ns((clockid_t)(~(unsigned)p->pid << 3 | 2)) / 1e6;
 }
 
 /* Does it wait in the kernel?  It may as well run, and have no processor. */
@@ -92,7 +101,7 @@ static bool sleeps(const struct thread *t)
 	char text[512];
 	const char *name_end;
 
-	kernel_text(text, sizeof(text), "/proc/%d/stat", t->tid);
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/stat", t->tid));
 	name_end = strrchr(text, ')');
 	return name_end && !strncmp(name_end, ") S", 3);
 }

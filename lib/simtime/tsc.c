@@ -199,10 +199,8 @@ void tsc_exec(struct thread *t)
 {
 	char path[PATH_MAX + 64], line[PATH_MAX + 128], may[8];
 	unsigned long from, to, offset;
-	FILE *maps;
+	FILE *maps = fopen(KERNEL_PATH("/proc/%d/maps", t->process->pid), "re");
 
-	snprintf(path, sizeof(path), "/proc/%d/maps", t->process->pid);
-	maps = fopen(path, "re");
 	while (maps && fgets(line, sizeof(line), maps)) {
 		const char *name = strchr(line, '/');
 
@@ -220,15 +218,14 @@ void tsc_exec(struct thread *t)
 static void on_mmap(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
-	char path[64];
 	long at;
 
 	if (!(a[2] & PROT_EXEC) || a[3] & MAP_ANONYMOUS)
 		return;
 	at = make_call(t, &t->call);
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", t->process->pid, (int)a[4]);
 	if (at > 0)
-		replace_all(t, (uint64_t)at, path, (off_t)a[5], a[1]);
+		replace_all(t, (uint64_t)at, KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, (int)a[4]),
+			    (off_t)a[5], a[1]);
 }
 
 bool tsc_read(struct thread *t, int signal)
