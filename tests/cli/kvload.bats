@@ -363,7 +363,8 @@ asked() {
 
 @test "a closed pipe ends it quietly" {
 	serve -n 1 -- "$node"
-	run --separate-stderr bash -c 'kvload -s unix:here --ops 10 | true; echo "${PIPESTATUS[0]}"'
+	# The reader must exit first: until then the pipe takes the results, and the status is 0.
+	run --separate-stderr bash -c 'exec 9> >(:); wait $!; kvload -s unix:here --ops 10 >&9; echo $?'
 	assert_output 141
 	assert_equal "$stderr" ""
 }
