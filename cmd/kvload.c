@@ -197,8 +197,6 @@ static FILE *open_series(struct load_setup *s)
 	bool watched = isatty(STDERR_FILENO) && !s->load.lockstep;
 	FILE *rows = s->plot ? plot_open(s->plot) : NULL;
 
-	if (s->plot && !rows)
-		die(EXIT_SYSTEM, "cannot open '%s.data': %s", s->plot, strerror(errno));
 	if (rows)
 		s->load.series = series_new(rows, NULL, s->interval_ns, NULL);
 	if (watched)
@@ -206,24 +204,13 @@ static FILE *open_series(struct load_setup *s)
 	return rows;
 }
 
-static void draw(const struct load_setup *s)
-{
-	char why[PLOT_WHY_BYTES];
-	int status = plot_script(s->plot, s->plot_trace, s->redraw ? 0 : PLOT_PATIENCE_MS, why);
-
-	if (status)
-		die((enum exit_status)status, "%s", why);
-}
-
 static void close_series(const struct load_setup *s, FILE *rows, const struct load_result *r)
 {
-	int why = rows ? plot_close(rows, r) : 0;
-
 	series_free(s->load.series);
-	if (why)
-		die(EXIT_SYSTEM, "cannot write '%s.data': %s", s->plot, strerror(why));
-	if (rows)
-		draw(s);
+	if (!rows)
+		return;
+	plot_close(rows, s->plot, r);
+	plot_script(s->plot, s->plot_trace, PLOT_PATIENCE_MS);
 }
 
 static void catch_signals(void)
@@ -260,7 +247,7 @@ int main(int argc, char **argv)
 	hold_descriptors();
 	parse(&setup, argc, argv);
 	if (setup.redraw) {
-		draw(&setup);
+		plot_script(setup.plot, setup.plot_trace, 0);
 		finish(EXIT_DONE);
 	}
 	catch_signals();

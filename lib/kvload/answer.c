@@ -69,11 +69,6 @@ static const struct wire_names *names(void)
 	return made;
 }
 
-static bool is(struct wire_text t, const char *s)
-{
-	return t.len == strlen(s) && !memcmp(t.p, s, t.len);
-}
-
 static void read_error(struct answer *a, const struct wire_value value[NAMES])
 {
 	uint64_t n;
@@ -110,16 +105,16 @@ static bool by_parsing(struct answer *a, const char *text, size_t len, const cha
 	a->client = (uint32_t)n;
 	a->code = ANSWER_OK;
 	wire_line_body(names(), &line, value);
-	if (!wire_u64(is(line.type, "event") ? &value[NAME_WATCH] : &line.in_reply_to, &a->msg_id))
+	if (!wire_u64(wire_text_is(line.type, "event") ? &value[NAME_WATCH] : &line.in_reply_to, &a->msg_id))
 		return false;
-	if (is(line.type, "read_ok"))
+	if (wire_text_is(line.type, "read_ok"))
 		a->read = value[NAME_VALUE].json;
-	else if (is(line.type, "txn_ok"))
+	else if (wire_text_is(line.type, "txn_ok"))
 		a->read = value[NAME_TXN].json;
-	else if (is(line.type, "error"))
+	else if (wire_text_is(line.type, "error"))
 		read_error(a, value);
-	else if (is(line.type, "lease_ok") || is(line.type, "event"))
-		read_lease(a, value, is(line.type, "event"));
+	else if (wire_text_is(line.type, "lease_ok") || wire_text_is(line.type, "event"))
+		read_lease(a, value, wire_text_is(line.type, "event"));
 	return true;
 }
 

@@ -28,8 +28,7 @@ static void open_band(struct bands *b, enum band_kind kind, uint64_t at, uint64_
 	b->cut |= b->count == BANDS_MAX;
 	if (b->cut)
 		return;
-	if (!(b->count & (b->count - 1)))
-		b->band = must_realloc(b->band, 2 * (b->count + 1) * sizeof(*b->band));
+	MUST_RESERVE(b->band, b->room, b->count + 1);
 	band = &b->band[b->count++];
 	*band = (struct band){ .kind = kind, .from_s = seconds(at), .to_s = HUGE_VAL, .id = id };
 	snprintf(band->label, sizeof(band->label), "%.*s", (int)len, label);
@@ -43,7 +42,7 @@ static void close_bands(struct bands *b, unsigned kinds, uint64_t at, uint64_t i
 
 		if (!(kinds & 1U << band->kind) || band->to_s < HUGE_VAL || (id && band->id != id))
 			continue;
-		if (!label || (strlen(band->label) == len && !memcmp(band->label, label, len)))
+		if (!label || wire_text_is((struct wire_text){ label, len }, band->label))
 			band->to_s = seconds(at);
 	}
 }
@@ -104,7 +103,7 @@ static bool is_first(const struct trace_event *e, const char *src)
 	struct wire_line line;
 	uint64_t msg_id;
 
-	return e->kind == TRACE_SEND && e->src.len == strlen(src) && !memcmp(e->src.p, src, e->src.len) && e->message.p &&
+	return e->kind == TRACE_SEND && wire_text_is(e->src, src) && e->message.p &&
 	       !wire_parse(&line, e->message.p, e->message.len) && wire_u64(&line.msg_id, &msg_id) && msg_id == 1;
 }
 

@@ -26,7 +26,7 @@ struct band {
 
 struct bands {
 	struct band *band;
-	size_t count;
+	size_t count, room;
 	bool cut;                       /* there were more */
 	double until_s;                 /* the trace's last line; HUGE_VAL: it has come to its end */
 };

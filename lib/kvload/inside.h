@@ -113,8 +113,8 @@ static inline void client_move(struct load *l, uint32_t i, enum client_state sta
 	client_enter(l, i, state);
 }
 
-/* From its list to those that think, until then; and the first of them, or LOAD_NONE. */
-void client_think(struct load *, uint32_t i, uint64_t until_ns);
+/* From its list to those that think, for a random pause; and the first of them, or LOAD_NONE. */
+void client_think(struct load *, uint32_t i);
 uint32_t client_thinker(const struct load *);
 /* The first of them thinks no more: it is idle. */
 void client_thought(struct load *);
@@ -133,6 +133,10 @@ uint64_t operation_due(const struct load *);
 
 /* `{"src":"...","dest":"...","body":{` to one of l->dest. */
 void operation_address(struct load *, uint32_t i, uint32_t dest);
+/* Sets one of l->dest. */
+void operation_set_dest(struct buf *dest, const char *node, size_t len);
+/* Writes the name of client i's session or lease with this number, as a JSON string. */
+void operation_put_id(struct load *, uint32_t i, uint32_t number);
 /* The request of the client's operation, and one more than before. */
 void operation_ask(struct load *, uint32_t i);
 void operation_tell(struct load *, const struct client *, enum history_line_type, const struct answer *);
@@ -154,6 +158,8 @@ void lock_end(struct load *, uint32_t i, enum history_line_type);
 
 /* Opens what a run needs; l->name is set in lockstep. */
 void load_open(struct load *);
+/* Writes as much of l->out as the descriptor takes.  An error sets l->trouble. */
+void load_write(struct load *);
 /* What follows from the time and the answers that have come. */
 void load_step(struct load *);
 /* All was begun that should be, and is over. */

@@ -1,24 +1,25 @@
 /* lists: where clients wait; see inside.h */
 #include "lib/kvload/inside.h"
+#include "lib/core/kit/heap.h"
 
 /* --- Those that think --- */
 
-static bool earlier(const struct load *l, uint32_t i, uint32_t j)
+static bool wakes_before(const void *clients, const void *left, const void *right)
 {
-	uint64_t a = l->client[i].asked_ns, b = l->client[j].asked_ns;
+	const struct client *c = clients;
+	uint32_t i = *(const uint32_t *)left, j = *(const uint32_t *)right;
 
-	return a < b || (a == b && i < j);
+	return c[i].asked_ns < c[j].asked_ns || (c[i].asked_ns == c[j].asked_ns && i < j);
 }
 
-void client_think(struct load *l, uint32_t i, uint64_t until_ns)
-{
-	uint32_t at = l->thinkers++;
+static const struct heap_order order = { .size = sizeof(uint32_t), .before = wakes_before };
 
+void client_think(struct load *l, uint32_t i)
+{
 	client_move(l, i, CLIENT_THINKING);
-	l->client[i].asked_ns = until_ns;
-	for (; at && earlier(l, i, l->thinking[(at - 1) / 2]); at = (at - 1) / 2)
-		l->thinking[at] = l->thinking[(at - 1) / 2];
-	l->thinking[at] = i;
+	l->client[i].asked_ns = l->now + workload_below(&l->draws, 2 * l->options->think_ns + 1);
+	heap_put(&order, l->client, l->thinking, l->thinkers + 1, l->thinkers, &i);
+	l->thinkers++;
 }
 
 uint32_t client_thinker(const struct load *l)
@@ -28,18 +29,6 @@ uint32_t client_thinker(const struct load *l)
 
 void client_thought(struct load *l)
 {
-	uint32_t last = l->thinking[--l->thinkers], at = 0;
-
 	client_move(l, l->thinking[0], CLIENT_IDLE);
-	for (;;) {
-		uint32_t child = 2 * at + 1;
-
-		if (child + 1 < l->thinkers && earlier(l, l->thinking[child + 1], l->thinking[child]))
-			child++;
-		if (child >= l->thinkers || !earlier(l, l->thinking[child], last))
-			break;
-		l->thinking[at] = l->thinking[child];
-		at = child;
-	}
-	l->thinking[at] = last;
+	heap_remove(&order, l->client, l->thinking, l->thinkers--, 0);
 }

@@ -9,6 +9,7 @@
 #include "lib/kvload/inside.h"
 #include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -36,13 +37,8 @@ static void set_dests(struct load *l)
 	const struct load_options *o = l->options;
 
 	l->dest = must_calloc(o->node_count ? o->node_count : 1, sizeof(*l->dest));
-	for (; l->dests < o->node_count; l->dests++) {
-		struct buf *b = &l->dest[l->dests];
-
-		buf_puts(b, "\",\"dest\":");
-		wire_put_string(b, o->nodes[l->dests], strlen(o->nodes[l->dests]));
-		buf_puts(b, ",\"body\":{");
-	}
+	for (; l->dests < o->node_count; l->dests++)
+		operation_set_dest(&l->dest[l->dests], o->nodes[l->dests], strlen(o->nodes[l->dests]));
 }
 
 /* Two of different names draw differently, from one seed. */
@@ -129,7 +125,7 @@ static void begin_run(struct load *l)
 	if (o->series)
 		series_begin(o->series, l->measure_ns);
 	for (uint32_t i = 0; i < o->clients && o->think_ns; i++)
-		client_think(l, i, l->now + workload_below(&l->draws, 2 * o->think_ns + 1));
+		client_think(l, i);
 }
 
 void load_step(struct load *l)
@@ -153,11 +149,9 @@ bool load_done(const struct load *l)
 
 uint64_t load_due(const struct load *l)
 {
-	uint64_t due = operation_due(l), row = LOAD_NEVER;
+	const struct series *rows = l->began ? l->options->series : NULL;
 
-	if (l->options->series && l->began)
-		row = series_due(l->options->series);
-	return row < due ? row : due;
+	return earlier(operation_due(l), rows ? series_due(rows) : LOAD_NEVER);
 }
 
 /* --- Real time --- */
@@ -166,17 +160,10 @@ enum { FLUSH_MS = 100 };                /* how often a history goes out at the l
 
 static const char closed[] = "the other side has closed the connection";
 
-static void write_out(struct load *l)
+void load_write(struct load *l)
 {
-	ssize_t put;
-
-	if (!l->out.len)
-		return;
-	put = write(l->options->out, l->out.at, l->out.len);
-	if (put < 0 && errno != EAGAIN && errno != EINTR)
+	if (!write_buf(l->options->out, &l->out) && (errno != EAGAIN || l->options->lockstep))
 		l->trouble = errno == EPIPE || errno == ECONNRESET ? closed : strerror(errno);
-	if (put > 0)
-		buf_drop(&l->out, (size_t)put);
 }
 
 static void read_in(struct load *l)
@@ -196,12 +183,6 @@ static void read_in(struct load *l)
 			operation_answer(l, line, len);
 }
 
-/* What is written of a history goes out, even if nothing else happens. */
-static uint64_t patience_ns(const struct load *l)
-{
-	return (l->options->transcript ? FLUSH_MS : 1000) * LOAD_MS;
-}
-
 static void await(struct load *l, const sigset_t *signals)
 {
 	uint64_t due = load_due(l), wait = due > l->now ? due - l->now : 0;
@@ -214,8 +195,8 @@ static void await(struct load *l, const sigset_t *signals)
 	/* To wake up for each of many arrivals would cost more than to send them: some wait for the next. */
 	if (l->options->rate && wait && wait < ARRIVALS_NS)
 		wait = ARRIVALS_NS;
-	if (wait > patience_ns(l))
-		wait = patience_ns(l);
+	/* What is written of a history goes out, even if nothing else happens. */
+	wait = earlier(wait, (l->options->transcript ? FLUSH_MS : 1000) * LOAD_MS);
 	patience = (struct timespec){ .tv_sec = (time_t)(wait / (1000 * LOAD_MS)), .tv_nsec = (long)(wait % (1000 * LOAD_MS)) };
 	if (ppoll(fd, 2, &patience, signals) > 0 && fd[0].revents)
 		read_in(l);
@@ -232,7 +213,7 @@ static void in_real_time(struct load *l, const sigset_t *signals)
 	load_open(l);
 	for (;;) {
 		load_step(l);
-		write_out(l);
+		load_write(l);
 		if (load_done(l))
 			break;
 		await(l, signals);

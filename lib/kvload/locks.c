@@ -20,18 +20,6 @@ static uint64_t ttl_ms(const struct load *l)
 	return ms > TTL_MIN_MS ? ms : TTL_MIN_MS;
 }
 
-static void put_lease(struct load *l, uint32_t i)
-{
-	buf_putc(&l->out, '"');
-	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, i);
-	buf_putc(&l->out, '.');
-	buf_u64(&l->out, l->client[i].lease);
-	if (l->options->session_nonce)
-		buf_printf(&l->out, ".%jx", (uintmax_t)l->options->session_nonce);
-	buf_putc(&l->out, '"');
-}
-
 void lock_put(struct load *l, uint32_t i)
 {
 	static const char *const type[] = { "lease", "watch", "release" };
@@ -40,7 +28,7 @@ void lock_put(struct load *l, uint32_t i)
 	assert(c->op.stage <= LOCK_HELD);
 	buf_printf(&l->out, "\"type\":\"%s\",\"msg_id\":%ju,\"%s\":", type[c->op.stage], (uintmax_t)c->msg_id,
 		   c->op.stage == LOCK_QUEUED ? "value" : "lease");
-	put_lease(l, i);
+	operation_put_id(l, i, c->lease);
 	if (c->op.stage == LOCK_HELD)
 		return;
 	buf_puts(&l->out, c->op.stage == LOCK_ASKED ? ",\"lock\":" : ",\"key\":");
@@ -99,7 +87,7 @@ static void take(struct load *l, uint32_t i, uint64_t token)
 		return;
 	}
 	l->holders++;
-	client_think(l, i, l->now + workload_below(&l->draws, 2 * l->options->think_ns + 1));
+	client_think(l, i);
 }
 
 void lock_release(struct load *l, uint32_t i)

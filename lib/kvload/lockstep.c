@@ -4,37 +4,20 @@
  */
 #include "lib/base/err.h"
 #include "lib/kvload/inside.h"
+#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Where nothing is due, a wake-up now and then does no harm. */
 #define IDLE_NS (3600 * UINT64_C(1000000000))
 
-static void write_all(struct load *l)
-{
-	size_t at = 0;
-
-	while (at < l->out.len && !l->trouble) {
-		ssize_t put = write(l->options->out, l->out.at + at, l->out.len - at);
-
-		if (put < 0 && errno != EINTR)
-			l->trouble = errno == EPIPE ? "the other side has closed the connection" : strerror(errno);
-		if (put > 0)
-			at += (size_t)put;
-	}
-	buf_clear(&l->out, 1 << 20);
-}
-
 static void say_idle(struct load *l)
 {
-	uint64_t due = load_due(l);
+	uint64_t due = earlier(load_due(l), l->now + IDLE_NS);
 
-	if (due > l->now + IDLE_NS)
-		due = l->now + IDLE_NS;
 	wire_begin(&l->out, l->name, strlen(l->name), "net", 3);
 	buf_puts(&l->out, "\"type\":\"idle\",\"wake\":");
 	buf_u64(&l->out, due < WIRE_NUMBER_MAX ? due : WIRE_NUMBER_MAX);
@@ -77,7 +60,7 @@ static void take_line(struct load *l, const char *line, size_t len)
 	if (load_done(l))
 		return;
 	say_idle(l);
-	write_all(l);
+	load_write(l);
 }
 
 /* False: a signal came, or there is no more. */
@@ -111,6 +94,6 @@ void load_in_lockstep(struct load *l, const sigset_t *signals)
 	line_release(&in);
 	if (!l->workload)
 		load_open(l);
-	else
-		write_all(l);
+	else if (!l->trouble)
+		load_write(l);
 }

@@ -6,6 +6,7 @@
 #include "lib/kvload/inside.h"
 #include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
+#include "lib/base/clock.h"
 
 #include <stdio.h>
 
@@ -28,23 +29,38 @@ void operation_address(struct load *l, uint32_t i, uint32_t dest)
 	buf_add(&l->out, l->dest[dest].at, l->dest[dest].len);
 }
 
+void operation_set_dest(struct buf *dest, const char *node, size_t len)
+{
+	buf_clear(dest, 1 << 10);
+	buf_puts(dest, "\",\"dest\":");
+	wire_put_string(dest, node, len);
+	buf_puts(dest, ",\"body\":{");
+}
+
 static bool has_session(const struct load *l, const struct client *c)
 {
 	return l->options->sessions && c->op.kind != WORKLOAD_READ && (c->op.kind != WORKLOAD_LOCK || c->op.stage == LOCK_HELD);
+}
+
+void operation_put_id(struct load *l, uint32_t i, uint32_t number)
+{
+	buf_putc(&l->out, '"');
+	buf_add(&l->out, l->prefix, l->prefix_len);
+	buf_u64(&l->out, i);
+	buf_putc(&l->out, '.');
+	buf_u64(&l->out, number);
+	if (l->options->session_nonce)
+		buf_printf(&l->out, ".%jx", (uintmax_t)l->options->session_nonce);
+	buf_putc(&l->out, '"');
 }
 
 static void put_session(struct load *l, uint32_t i)
 {
 	struct client *c = &l->client[i];
 
-	buf_puts(&l->out, ",\"session\":\"");
-	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, i);
-	buf_putc(&l->out, '.');
-	buf_u64(&l->out, c->session);
-	if (l->options->session_nonce)
-		buf_printf(&l->out, ".%jx", (uintmax_t)l->options->session_nonce);
-	buf_puts(&l->out, "\",\"seq\":");
+	buf_puts(&l->out, ",\"session\":");
+	operation_put_id(l, i, c->session);
+	buf_puts(&l->out, ",\"seq\":");
 	buf_u64(&l->out, c->seq);
 	if (l->options->epoch_ns) {
 		buf_puts(&l->out, ",\"stamp\":");
@@ -90,10 +106,7 @@ static void take_leader(struct load *l, const char *line, size_t len)
 	client_move(l, l->options->clients, CLIENT_IDLE);
 	if (!n)
 		return;
-	buf_clear(l->dest, 1 << 10);
-	buf_puts(l->dest, "\",\"dest\":");
-	wire_put_string(l->dest, leader, n);
-	buf_puts(l->dest, ",\"body\":{");
+	operation_set_dest(l->dest, leader, n);
 	l->dests = 1;
 }
 
@@ -208,7 +221,7 @@ static void go_on(struct load *l, uint32_t i)
 		begin(l, i);
 		return;
 	}
-	client_think(l, i, l->now + workload_below(&l->draws, 2 * l->options->think_ns + 1));
+	client_think(l, i);
 }
 
 void operation_tell(struct load *l, const struct client *c, enum history_line_type type, const struct answer *a)
@@ -417,16 +430,9 @@ void operation_abandon(struct load *l)
 	}
 }
 
-static void sooner(uint64_t *due, uint64_t than_ns)
+static uint64_t list_due(const struct load *l, enum client_state state, uint64_t wait_ns)
 {
-	if (than_ns < *due)
-		*due = than_ns;
-}
-
-static void sooner_first(const struct load *l, uint64_t *due, enum client_state state, uint64_t wait_ns)
-{
-	if (l->list[state].first != LOAD_NONE)
-		sooner(due, l->client[l->list[state].first].asked_ns + wait_ns);
+	return l->list[state].first == LOAD_NONE ? LOAD_NEVER : l->client[l->list[state].first].asked_ns + wait_ns;
 }
 
 static bool somebody_idle(const struct load *l)
@@ -438,18 +444,16 @@ static bool somebody_idle(const struct load *l)
 
 uint64_t operation_due(const struct load *l)
 {
-	uint64_t due = LOAD_NEVER;
+	uint64_t due = earlier(list_due(l, CLIENT_ASKING, patience_ns(l)),
+			       list_due(l, CLIENT_RETRYING, l->options->retry_ns));
 
-	sooner_first(l, &due, CLIENT_ASKING, patience_ns(l));
-	sooner_first(l, &due, CLIENT_RETRYING, l->options->retry_ns);
 	if (!l->dests)
-		sooner(&due, l->now + STATUS_EVERY_MS * LOAD_MS);
+		due = earlier(due, l->now + STATUS_EVERY_MS * LOAD_MS);
 	if (client_thinker(l) != LOAD_NONE && (l->holders || !operation_over(l)))
-		sooner(&due, l->client[client_thinker(l)].asked_ns);
+		due = earlier(due, l->client[client_thinker(l)].asked_ns);
 	if (!l->began || operation_over(l))
 		return due;
 	if (l->options->rate && somebody_idle(l))
-		sooner(&due, l->arrival.next_ns);
-	sooner(&due, l->options->rate && l->end_ns != LOAD_NEVER ? l->end_ns + l->options->timeout_ns : l->end_ns);
-	return due;
+		due = earlier(due, l->arrival.next_ns);
+	return earlier(due, l->end_ns + (l->options->rate && l->end_ns != LOAD_NEVER ? l->options->timeout_ns : 0));
 }

@@ -6,6 +6,7 @@
 #include "lib/base/json/text.h"
 #include "lib/base/json/wire.h"
 #include "lib/base/arrival.h"
+#include "lib/core/kit/digits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,11 +33,10 @@ void load_setup_init(struct load_setup *s)
 		},
 	};
 	if (seed && *seed) {
-		char *end;
+		const char *end = digits_read(seed, NULL, &s->load.workload.seed);
 
-		s->load.workload.seed = strtoull(seed, &end, 10);
 		s->seeded = true;
-		if (*end || *seed < '0' || *seed > '9')
+		if (!end || *end)
 			die_usage("FAULTLINE_SEED '%s': must be a whole number", seed);
 	}
 }
@@ -47,15 +47,12 @@ static void take_part(const struct opt_state *o, struct workload_options *w, con
 {
 	const char *equals = memchr(part, '=', len);
 	size_t name = equals ? (size_t)(equals - part) : len;
-	unsigned long weight = 1;
-	char *end = NULL;
+	uint64_t weight = 1;
 
-	if (equals)
-		weight = strtoul(equals + 1, &end, 10);
 	for (int i = 0; i < WORKLOAD_KINDS; i++) {
-		if (strlen(workload_kind_name[i]) != name || memcmp(workload_kind_name[i], part, name) != 0)
+		if (!wire_text_is((struct wire_text){ part, name }, workload_kind_name[i]))
 			continue;
-		if (equals && (equals[1] < '0' || equals[1] > '9' || end != part + len || weight > WORKLOAD_WEIGHT_MAX))
+		if (equals && (digits_read(equals + 1, NULL, &weight) != part + len || weight > WORKLOAD_WEIGHT_MAX))
 			die_usage("%s '%s': '%.*s': a weight is a whole number up to %d", o->given, o->argument,
 				  (int)len, part, WORKLOAD_WEIGHT_MAX);
 		w->weight[i] = (uint32_t)weight;
@@ -183,7 +180,7 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 	case LOAD_OPT_TIMEOUT: l->timeout_ns = duration_option(o, MS, HOUR); break;
 	case LOAD_OPT_RETRY: l->retry_ns = duration_option(o, MS, HOUR); break;
 	case LOAD_OPT_SESSIONS: l->sessions = true; break;
-	case LOAD_OPT_RESEND: l->resend_ns = duration_option(o, MS, HOUR); break;
+	case LOAD_OPT_RESEND: l->resend_ns = duration_option(o, MS, HOUR); s->resend = true; break;
 	case LOAD_OPT_CLIENTS: l->clients = (uint32_t)opt_number(o, 1, LOAD_CLIENTS_MAX); break;
 	case LOAD_OPT_THINK: l->think_ns = duration_option(o, 0, HOUR); s->thought = true; break;
 	case LOAD_OPT_RATE: l->rate = opt_millionths(o, ARRIVAL_RATE_MIN, ARRIVAL_RATE_MAX); break;
@@ -266,14 +263,21 @@ static void check(const struct load_setup *s)
 		die_usage("--rate and --think exclude each other: operations arrive by themselves");
 	if (s->arrivals && !l->rate)
 		die_usage("--arrivals needs --rate");
+	if (s->resend && !l->sessions)
+		die_usage("--resend needs --sessions");
+	if (l->workload.values && l->workload.first_value && !l->workload.weight[WORKLOAD_APPEND])
+		die_usage("--values and --first-value exclude each other, unless --mix has append");
+	if (s->history && s->output && !strcmp(s->history, s->output) && strncmp(s->output, "/dev/", 5) != 0)
+		die_usage("--history and --output name the same file '%s'", s->output);
 	if (s->plot_trace && !s->plot)
 		die_usage("--plot-trace needs --plot");
 	if (s->plot_trace && l->lockstep && !s->redraw)
 		die_usage("--plot-trace in lockstep: the trace is there when the run is over; draw it then, with --redraw");
 	if (s->redraw && !s->plot)
 		die_usage("--redraw needs --plot");
-	if (s->redraw && s->history)
-		die_usage("--redraw and --history exclude each other: no operation is asked for");
+	if (s->redraw && (s->history || s->output))
+		die_usage("--redraw and %s exclude each other: no operation is asked for",
+			  s->history ? "--history" : "--output");
 	check_keys(&l->workload);
 	check_history(s);
 }
@@ -282,7 +286,6 @@ void load_setup_end(struct load_setup *s)
 {
 	static const char *const anyone[] = { "*" };
 	struct load_options *l = &s->load;
-	struct timespec wall;
 
 	check(s);
 	if (s->redraw)
@@ -303,8 +306,8 @@ void load_setup_end(struct load_setup *s)
 	/* Another run with this seed must not be taken for a repetition of this one. */
 	if ((l->sessions || l->workload.weight[WORKLOAD_LOCK]) && !l->lockstep && getrandom(&l->session_nonce, sizeof(uint32_t), 0) < 0)
 		l->session_nonce = (uint64_t)time(NULL);
-	if (!l->lockstep && timespec_get(&wall, TIME_UTC))
-		l->epoch_ns = (uint64_t)wall.tv_sec * SECOND + (uint64_t)wall.tv_nsec - monotonic_ns();
+	if (!l->lockstep)
+		l->epoch_ns = clock_read_ns(CLOCK_REALTIME) - monotonic_ns();
 	/* As short as people can copy it. */
 	if (!s->seeded && getrandom(&l->workload.seed, sizeof(uint32_t), 0) < 0)
 		l->workload.seed = (uint64_t)time(NULL);

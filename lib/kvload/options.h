@@ -19,7 +19,7 @@ struct load_setup {
 	struct load_options load;
 	const char *server, *output, *history, *plot, *plot_trace;
 	uint64_t interval_ns;
-	bool leader, seeded, thought, valued, arrivals, redraw;         /* these were given */
+	bool leader, seeded, thought, valued, arrivals, resend, redraw; /* these were given */
 	const char *to;
 	char *node_text;                /* the list of --nodes, cut up */
 	const char **node;

@@ -32,10 +32,10 @@ static FILE *open_file(const char *prefix, const char *suffix, const char *mode)
 {
 	char *path = with(prefix, suffix);
 	FILE *f = fopen(path, mode);
-	int why = errno;
 
+	if (!f)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
 	free(path);
-	errno = why;
 	return f;
 }
 
@@ -45,26 +45,24 @@ FILE *plot_open(const char *prefix)
 {
 	FILE *f = open_file(prefix, ".data", "we");
 
-	if (f)
-		fputs("# seconds ops/s p50_us p99_us errors/s\n", f);
+	fputs("# seconds ops/s p50_us p99_us errors/s\n", f);
 	return f;
 }
 
-static int close_file(FILE *f)
+static void close_file(FILE *f, const char *prefix, const char *suffix)
 {
 	bool lost = ferror(f);
 
 	errno = 0;
-	if (!fclose(f) && !lost)
-		return 0;
-	return errno ? errno : EIO;
+	if (fclose(f) || lost)
+		die(EXIT_SYSTEM, "cannot write '%s%s': %s", prefix, suffix, strerror(errno ? errno : EIO));
 }
 
-int plot_close(FILE *f, const struct load_result *r)
+void plot_close(FILE *f, const char *prefix, const struct load_result *r)
 {
 	if (*r->first_src)
 		fprintf(f, "# first request: %s at %.9f\n", r->first_src, r->first_s);
-	return close_file(f);
+	close_file(f, prefix, ".data");
 }
 
 /* False: a row is none. */
@@ -87,31 +85,23 @@ static bool take_row(struct extent *e, const char *row, bool first)
 	return true;
 }
 
-static int read_extent(struct extent *e, const char *prefix, char *why)
+static void read_extent(struct extent *e, const char *prefix)
 {
 	char row[ROW_BYTES_MAX];
 	FILE *f = open_file(prefix, ".data", "re");
 	size_t rows = 0, line = 0;
-	bool right = true;
 
-	*e = (struct extent){ .end_s = 0 };
-	if (!f) {
-		snprintf(why, PLOT_WHY_BYTES, "cannot open '%s.data': %s", prefix, strerror(errno));
-		return EXIT_SYSTEM;
-	}
-	while (right && fgets(row, sizeof(row), f)) {
+	while (fgets(row, sizeof(row), f)) {
 		const char *text = row + (line ? 0 : mark_utf8(row, strlen(row)));
 
 		line++;
 		if (!text[strspn(text, " \t\r\n")])
 			continue;
-		right = take_row(e, text, !rows);
+		if (!take_row(e, text, !rows))
+			die(EXIT_DATA, "'%s.data', line %zu: no row of --plot", prefix, line);
 		rows += *text != '#';
 	}
 	fclose(f);
-	if (!right)
-		snprintf(why, PLOT_WHY_BYTES, "'%s.data', line %zu: no row of --plot", prefix, line);
-	return right ? 0 : EXIT_DATA;
 }
 
 /* --- The script --- */
@@ -205,25 +195,7 @@ static void put_script(FILE *f, const char *prefix, const struct extent *e, cons
 	fputs("unset multiplot\n", f);
 }
 
-static int write_script(const char *prefix, const struct extent *e, const struct bands *bands, char *why)
-{
-	FILE *f = open_file(prefix, ".gnuplot", "we");
-	int error;
-
-	if (!f) {
-		snprintf(why, PLOT_WHY_BYTES, "cannot open '%s.gnuplot': %s", prefix, strerror(errno));
-		return EXIT_SYSTEM;
-	}
-	put_script(f, prefix, e, bands);
-	error = close_file(f);
-	if (!error)
-		return 0;
-	snprintf(why, PLOT_WHY_BYTES, "cannot write '%s.gnuplot': %s", prefix, strerror(error));
-	return EXIT_SYSTEM;
-}
-
-/* 0, or the exit status. */
-static int read_bands(struct bands *b, const char *trace, const struct extent *e, unsigned patience_ms, char *why)
+static void read_bands(struct bands *b, const char *trace, const struct extent *e, unsigned patience_ms)
 {
 	const struct timespec nap = { .tv_nsec = NAP_MS * 1000000 };
 	char what[BANDS_WHY_BYTES];
@@ -233,32 +205,27 @@ static int read_bands(struct bands *b, const char *trace, const struct extent *e
 		int rc = bands_read(b, trace, e->src, e->first_s, what, &data);
 
 		if (!rc && (b->until_s >= e->end_s || patience_ms < NAP_MS))
-			return 0;
-		if (patience_ms < NAP_MS) {
-			snprintf(why, PLOT_WHY_BYTES, "cannot read '%s': %s", trace, what);
-			return data ? EXIT_DATA : EXIT_SYSTEM;
-		}
+			return;
+		if (patience_ms < NAP_MS)
+			die(data ? EXIT_DATA : EXIT_SYSTEM, "cannot read '%s': %s", trace, what);
 		bands_release(b);
 		nanosleep(&nap, NULL);
 	}
 }
 
-int plot_script(const char *prefix, const char *trace, unsigned patience_ms, char why[static PLOT_WHY_BYTES])
+void plot_script(const char *prefix, const char *trace, unsigned patience_ms)
 {
 	struct bands bands = { .count = 0 };
-	struct extent e;
-	int rc = read_extent(&e, prefix, why);
+	struct extent e = { .end_s = 0 };
+	FILE *f;
 
-	if (rc)
-		return rc;
-	if (trace && !*e.src) {
-		snprintf(why, PLOT_WHY_BYTES, "'%s.data': no first request, by which a trace could be laid over it", prefix);
-		return EXIT_DATA;
-	}
+	read_extent(&e, prefix);
+	if (trace && !*e.src)
+		die(EXIT_DATA, "'%s.data': no first request, by which a trace could be laid over it", prefix);
 	if (trace)
-		rc = read_bands(&bands, trace, &e, patience_ms, why);
-	if (!rc)
-		rc = write_script(prefix, &e, &bands, why);
+		read_bands(&bands, trace, &e, patience_ms);
+	f = open_file(prefix, ".gnuplot", "we");
+	put_script(f, prefix, &e, &bands);
+	close_file(f, prefix, ".gnuplot");
 	bands_release(&bands);
-	return rc;
 }

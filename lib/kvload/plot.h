@@ -14,22 +14,13 @@
 #include <stdint.h>
 #include <stdio.h>
 
-enum {
-	PLOT_WHY_BYTES = 400,
-	PLOT_PATIENCE_MS = 10000,       /* netfault writes its trace once a second, at the least */
-};
+enum { PLOT_PATIENCE_MS = 10000 };      /* netfault writes its trace once a second, at the least */
 
-/* PREFIX.data, made anew; NULL: errno. */
+/* These functions exit with a message on an error.  plot_open creates PREFIX.data, and plot_close completes it. */
 FILE *plot_open(const char *prefix);
-/* The run is over; the file is closed.  0, or errno. */
-__attribute__((warn_unused_result))
-int plot_close(FILE *, const struct load_result *);
+void plot_close(FILE *, const char *prefix, const struct load_result *);
 
-/*
- * The script, of the data as it is; trace NULL: no faults.  One that does not yet go as far as the data is waited for, up to
- * patience_ms.  0; or the exit status for what is wrong, which `why` says, names of files included.
- */
-__attribute__((warn_unused_result))
-int plot_script(const char *prefix, const char *trace, unsigned patience_ms, char why[static PLOT_WHY_BYTES]);
+/* Writes the script for the data.  Waits up to patience_ms for the trace, which may be NULL, to cover the data. */
+void plot_script(const char *prefix, const char *trace, unsigned patience_ms);
 
 #endif

@@ -17,8 +17,6 @@ struct transcript {
 	struct buf text;
 };
 
-#define PUT(b, text) buf_add(b, text, sizeof(text) - 1)
-
 struct transcript *transcript_open(const char *path)
 {
 	struct transcript *t;
@@ -87,11 +85,11 @@ static void put_error(struct buf *b, const struct answer *a)
 	history_line_code(b, (uint64_t)a->code);
 	if (!a->operation.p)
 		return;
-	PUT(b, ",\"operation\":");
+	buf_puts(b, ",\"operation\":");
 	buf_add(b, a->operation.p, a->operation.len);
 	if (!a->found.p)
 		return;
-	PUT(b, ",\"found\":");
+	buf_puts(b, ",\"found\":");
 	buf_add(b, a->found.p, a->found.len);
 }
 

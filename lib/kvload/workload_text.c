@@ -5,8 +5,6 @@
 
 enum { NUMBER_BYTES = 20 };             /* of a value; a shorter value has its last digits */
 
-#define PUT(b, text) buf_add(b, text, sizeof(text) - 1)
-
 /* The number's last `len` digits, with zeros before it. */
 static void put_digits(char *out, size_t len, uint64_t x)
 {
@@ -78,7 +76,7 @@ static void put_micro(const struct workload *w, const struct micro *m, bool list
 	}
 	buf_putc(b, ',');
 	if (m->does == MICRO_READS)
-		PUT(b, "null");
+		buf_puts(b, "null");
 	else if (m->does == MICRO_ADDS)
 		buf_u64(b, m->to);
 	else
@@ -100,36 +98,36 @@ static void put_micros(const struct workload *w, const struct op *op, struct buf
 static void put_create(const struct op *op, struct buf *b)
 {
 	if (op->kind == WORKLOAD_CAS && !op->from)
-		PUT(b, ",\"create_if_not_exists\":true");
+		buf_puts(b, ",\"create_if_not_exists\":true");
 }
 
 void workload_put(const struct workload *w, const struct op *op, uint64_t msg_id, struct buf *b)
 {
 	switch (op->kind) {
-	case WORKLOAD_READ: PUT(b, "\"type\":\"read\",\"msg_id\":"); break;
-	case WORKLOAD_WRITE: PUT(b, "\"type\":\"write\",\"msg_id\":"); break;
-	case WORKLOAD_CAS: PUT(b, "\"type\":\"cas\",\"msg_id\":"); break;
-	case WORKLOAD_DELETE: PUT(b, "\"type\":\"delete\",\"msg_id\":"); break;
+	case WORKLOAD_READ: buf_puts(b, "\"type\":\"read\",\"msg_id\":"); break;
+	case WORKLOAD_WRITE: buf_puts(b, "\"type\":\"write\",\"msg_id\":"); break;
+	case WORKLOAD_CAS: buf_puts(b, "\"type\":\"cas\",\"msg_id\":"); break;
+	case WORKLOAD_DELETE: buf_puts(b, "\"type\":\"delete\",\"msg_id\":"); break;
 	case WORKLOAD_TXN:
 	case WORKLOAD_APPEND:
-	case WORKLOAD_CHECK: PUT(b, "\"type\":\"txn\",\"msg_id\":"); break;
+	case WORKLOAD_CHECK: buf_puts(b, "\"type\":\"txn\",\"msg_id\":"); break;
 	default: assert(false);
 	}
 	buf_u64(b, msg_id);
 	if (workload_is_txn(op->kind)) {
-		PUT(b, ",\"txn\":");
+		buf_puts(b, ",\"txn\":");
 		put_micros(w, op, b);
 		return;
 	}
-	PUT(b, ",\"key\":");
+	buf_puts(b, ",\"key\":");
 	put_key(w, op->key, b);
 	if (op->kind == WORKLOAD_WRITE) {
-		PUT(b, ",\"value\":");
+		buf_puts(b, ",\"value\":");
 		put_value(w, op->to, b);
 	} else if (op->kind == WORKLOAD_CAS) {
-		PUT(b, ",\"from\":");
+		buf_puts(b, ",\"from\":");
 		put_value(w, op->from, b);
-		PUT(b, ",\"to\":");
+		buf_puts(b, ",\"to\":");
 		put_value(w, op->to, b);
 		put_create(op, b);
 	}
@@ -140,17 +138,17 @@ void workload_put_named(const struct workload *w, const struct op *op, struct bu
 	static const char *const lock[] = { "acquire", "acquire", "release", "expire" };
 
 	if (workload_is_txn(op->kind)) {
-		PUT(b, "\"f\":\"txn\",\"value\":");
+		buf_puts(b, "\"f\":\"txn\",\"value\":");
 		return;
 	}
-	PUT(b, "\"f\":\"");
+	buf_puts(b, "\"f\":\"");
 	buf_puts(b, op->kind == WORKLOAD_LOCK ? lock[op->stage] : workload_kind_name[op->kind]);
-	PUT(b, "\",\"key\":");
+	buf_puts(b, "\",\"key\":");
 	if (op->kind == WORKLOAD_LOCK)
 		workload_put_lock(w, op, b);
 	else
 		put_key(w, op->key, b);
-	PUT(b, ",\"value\":");
+	buf_puts(b, ",\"value\":");
 }
 
 void workload_put_asked(const struct workload *w, const struct op *op, struct buf *b)
@@ -158,7 +156,7 @@ void workload_put_asked(const struct workload *w, const struct op *op, struct bu
 	workload_put_named(w, op, b);
 	switch (op->kind) {
 	case WORKLOAD_READ:
-	case WORKLOAD_DELETE: PUT(b, "null"); break;
+	case WORKLOAD_DELETE: buf_puts(b, "null"); break;
 	case WORKLOAD_WRITE: put_value(w, op->to, b); break;
 	case WORKLOAD_CAS:
 		buf_putc(b, '[');
@@ -172,7 +170,7 @@ void workload_put_asked(const struct workload *w, const struct op *op, struct bu
 		if (op->stage == LOCK_EXPIRED)
 			buf_u64(b, op->to);
 		else
-			PUT(b, "null");
+			buf_puts(b, "null");
 		break;
 	default: put_micros(w, op, b);
 	}
