@@ -161,7 +161,7 @@ int spawn_start(const struct spawn *s, struct spawned *out)
 		if (!why && !open_channel(&c[i], i, wanted[i]))
 			why = errno;
 	}
-	/* Signals stay blocked until the child has dropped the handlers, which would report its signals as the parent's. */
+	/* Signals stay blocked until the child has dropped the parent's handlers. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	if (!why && (pid = fork()) < 0)

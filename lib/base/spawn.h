@@ -1,12 +1,12 @@
 /*
  * spawn: starts a child process, which runs a program or a function.
  *
- * The child sets up its process group, signals, descriptors and directory, in that order.  It then calls `function` and executes
- * `argv`.  The parent waits for the setup and the exec, and receives their error.  A field that is zero changes nothing:
+ * The child sets up its process group, signals, descriptors and directory.  It then calls `function` and executes
+ * `argv`.  The parent waits for the setup and the exec, and receives their error.  A zero field changes nothing:
  *
  *     struct spawn s = { SPAWN_SHELL("ls"), .in = SPAWN_NULL, .out = STDERR_FILENO, .death_signal = SIGKILL };
  *
- * Unless `keep_signals` is set, the child blocks no signal, has none of the parent's handlers, and does not ignore SIGPIPE.
+ * Without `keep_signals`, the child blocks no signal, drops the parent's stop handlers, and does not ignore SIGPIPE.
  */
 #ifndef BASE_SPAWN_H
 #define BASE_SPAWN_H

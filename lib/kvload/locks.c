@@ -74,7 +74,7 @@ static void take(struct load *l, uint32_t i, uint64_t token)
 
 	c->op.to = token;
 	buf_u64(&text, token);
-	operation_tell(l, c, HISTORY_LINE_OK, &(struct answer){ .code = ANSWER_OK, .read = { .p = text.at, .len = text.len } });
+	operation_tell(l, c, HISTORY_LINE_OK, &(struct answer){ .code = ANSWER_OK, .read = { text.at, text.len } });
 	buf_release(&text);
 	if (c->op.stage == LOCK_QUEUED)
 		end_watch(l, i);
@@ -146,7 +146,7 @@ void lock_end(struct load *l, uint32_t i, enum history_line_type type)
 	if (type == HISTORY_LINE_INFO)
 		c->witness = l->processes++;
 	else if (l->options->transcript)
-		transcript_end(l->options->transcript, l->workload, &c->op, c->witness, type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL :
-			       HISTORY_LINE_OK, &nothing, l->now);
+		transcript_end(l->options->transcript, l->workload, &c->op, c->witness,
+			       type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL : HISTORY_LINE_OK, &nothing, l->now);
 	c->op.stage = LOCK_ASKED;
 }

@@ -54,7 +54,7 @@ void calls_open(void)
 static bool knows_more(const struct thread *t)
 {
 	switch (t->call.nr) {
-	case SYS_clone: case SYS_clone3: return !(clone_flags(t) & CLONE_THREAD);
+	case SYS_clone: case SYS_clone3: return !(process_clone_flags(t) & CLONE_THREAD);
 	case SYS_getpid: case SYS_getppid: case SYS_pipe2: case SYS_socket: case SYS_socketpair: return true;
 #ifdef __x86_64__
 	case SYS_fork: case SYS_vfork: case SYS_pipe: return true;
@@ -91,7 +91,7 @@ void calls_take(struct thread *t)
 	if (takes[nr] && !t->written)
 		takes[nr](t);
 	if (t->change)
-		journal_end(t, t->behind || t->written ? machine_result(&t->machine) : make_call(t, &t->call));
+		journal_end(t, t->behind || t->written ? machine_result(&t->machine) : call_make(t, &t->call));
 }
 
 void calls_again(struct thread *t)
@@ -104,7 +104,8 @@ void calls_refuse(const struct thread *t)
 	char program[PATH_MAX];
 
 	kernel_link(program, sizeof(program), KERNEL_PATH("/proc/%d/exe", t->process->pid));
-	die(EXIT_SYSTEM, "'%s' calls the kernel as 32-bit programs do, which virtual time does not have: build it for 64 bits", program);
+	die(EXIT_SYSTEM, "'%s' calls the kernel as 32-bit programs do, which virtual time does not have: "
+	    "build it for 64 bits", program);
 }
 
 /* --- Filters --- */
@@ -203,7 +204,7 @@ void calls_watch(struct thread *t)
 	struct { struct sock_fprog program; struct sock_filter code[64]; } filter = { .program.len = 0 }, before;
 	const uint64_t at = machine_stack(&t->machine);
 
-	if (watching || !get(t, at, &before, sizeof(before)))
+	if (watching || !tracee_get(t, at, &before, sizeof(before)))
 		return;
 	watching = true;
 	filter.program.filter = filter.code;
@@ -213,7 +214,7 @@ void calls_watch(struct thread *t)
 			add_stop(&filter.program, nr);
 	add(&filter.program, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
 	filter.program.filter = (void *)(uintptr_t)(at + offsetof(__typeof__(filter), code));
-	put(t, at, &filter, sizeof(filter));
-	make_other(t, (struct call){ SYS_seccomp, { SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, at } });
-	put(t, at, &before, sizeof(before));
+	tracee_put(t, at, &filter, sizeof(filter));
+	call_make_other(t, (struct call){ SYS_seccomp, { SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, at } });
+	tracee_put(t, at, &before, sizeof(before));
 }

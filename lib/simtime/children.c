@@ -72,7 +72,7 @@ static void clear_usage(const struct thread *t)
 	uint64_t at = t->call.a[is_waitid(t) ? 4 : 3];
 
 	if (at)
-		put(t, at, none, sizeof(none));
+		tracee_put(t, at, none, sizeof(none));
 }
 
 static void put_siginfo(const struct thread *t, int code, int id, int status)
@@ -82,7 +82,7 @@ static void put_siginfo(const struct thread *t, int code, int id, int status)
 	info.si_pid = id;
 	info.si_status = status;
 	if (t->call.a[2])
-		put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
+		tracee_put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
 }
 
 /* Of its end the kernel tells.  False: its parent did not want to know, and it is gone. */
@@ -96,7 +96,7 @@ static bool take_end(struct thread *t, struct process *child)
 		c.a[0] = P_PID;
 	c.a[is_waitid(t) ? 1 : 0] = (uint64_t)child->pid;
 	c.a[is_waitid(t) ? 3 : 2] |= WNOHANG;
-	result = make_other(t, c);
+	result = call_make_other(t, c);
 	if (result == -ECHILD || (!is_waitid(t) && !result)) {
 		process_free(child);
 		return false;
@@ -107,7 +107,7 @@ static bool take_end(struct thread *t, struct process *child)
 	}
 	clear_usage(t);
 	if (is_waitid(t) && c.a[2])
-		put(t, c.a[2] + offsetof(siginfo_t, si_pid), &id, sizeof(id));
+		tracee_put(t, c.a[2] + offsetof(siginfo_t, si_pid), &id, sizeof(id));
 	if (!(flags_of(t) & WNOWAIT))
 		process_free(child);
 	call_answer(t, is_waitid(t) ? 0 : id);
@@ -123,7 +123,7 @@ static void take_news(struct thread *t, struct process *child)
 	if (is_waitid(t))
 		put_siginfo(t, goes_on ? CLD_CONTINUED : CLD_STOPPED, child->id, child->news);
 	else if (t->call.a[1])
-		put(t, t->call.a[1], &status, sizeof(status));
+		tracee_put(t, t->call.a[1], &status, sizeof(status));
 	if (!(flags_of(t) & WNOWAIT))
 		child->news = 0;
 	call_answer(t, is_waitid(t) ? 0 : child->id);

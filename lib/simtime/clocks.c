@@ -28,56 +28,56 @@ uint64_t clock_base(int clock)
 	}
 }
 
-uint64_t after(uint64_t ns)
+uint64_t clock_after(uint64_t ns)
 {
 	return ns > NEVER - sim.now_ns ? NEVER : sim.now_ns + ns;
 }
 
-uint64_t when(int clock, uint64_t shows_ns)
+uint64_t clock_when(int clock, uint64_t shows_ns)
 {
 	uint64_t base = clock_base(clock), ran = ran_ns();
 
 	if (is_of_processor(clock))
-		return after(shows_ns > ran ? shows_ns - ran : 0);
+		return clock_after(shows_ns > ran ? shows_ns - ran : 0);
 	return shows_ns == NEVER ? NEVER : shows_ns > base ? shows_ns - base : 0;
 }
 
-uint64_t get_timespec(const struct thread *t, uint64_t at)
+uint64_t clock_get_timespec(const struct thread *t, uint64_t at)
 {
 	int64_t ts[2] = { 0, 0 };
 
-	get(t, at, ts, sizeof(ts));
+	tracee_get(t, at, ts, sizeof(ts));
 	if (ts[0] < 0)
 		return 0;
 	return ts[0] >= INT64_MAX / (int64_t)SECOND_NS ? NEVER : (uint64_t)ts[0] * SECOND_NS + (uint64_t)ts[1];
 }
 
-void put_timespec(const struct thread *t, uint64_t at, uint64_t ns)
+void clock_put_timespec(const struct thread *t, uint64_t at, uint64_t ns)
 {
 	const uint64_t ts[2] = { ns / SECOND_NS, ns % SECOND_NS };
 
 	if (at)
-		put(t, at, ts, sizeof(ts));
+		tracee_put(t, at, ts, sizeof(ts));
 }
 
-uint64_t get_timeval(const struct thread *t, uint64_t at)
+uint64_t clock_get_timeval(const struct thread *t, uint64_t at)
 {
 	int64_t tv[2] = { 0, 0 };
 
-	get(t, at, tv, sizeof(tv));
+	tracee_get(t, at, tv, sizeof(tv));
 	return (uint64_t)tv[0] * SECOND_NS + (uint64_t)tv[1] * 1000;
 }
 
-void put_timeval(const struct thread *t, uint64_t at, uint64_t ns)
+void clock_put_timeval(const struct thread *t, uint64_t at, uint64_t ns)
 {
 	const uint64_t tv[2] = { ns / SECOND_NS, ns % SECOND_NS / 1000 };
 
 	if (at)
-		put(t, at, tv, sizeof(tv));
+		tracee_put(t, at, tv, sizeof(tv));
 }
 
 /* Time goes on only with netfault's leave: what was written is heard first. */
-void look(void)
+void clock_look(void)
 {
 	sim.now_ns += sim.look_ns;
 	if (sim.control >= 0 && (sim.spoke || sim.now_ns >= sim.until_ns))
@@ -95,8 +95,8 @@ static void on_clock_gettime(struct thread *t)
 		call_answer(t, -EINVAL);
 		return;
 	}
-	look();
-	put_timespec(t, t->call.a[1], base == NEVER ? ran_ns() : base + sim.now_ns);
+	clock_look();
+	clock_put_timespec(t, t->call.a[1], base == NEVER ? ran_ns() : base + sim.now_ns);
 	call_answer(t, 0);
 }
 
@@ -105,14 +105,14 @@ static void on_clock_getres(struct thread *t)
 	bool known = is_of_processor((int)t->call.a[0]) || clock_base((int)t->call.a[0]) != NEVER;
 
 	if (known)
-		put_timespec(t, t->call.a[1], 1);
+		clock_put_timespec(t, t->call.a[1], 1);
 	call_answer(t, known ? 0 : -EINVAL);
 }
 
 static void on_gettimeofday(struct thread *t)
 {
-	look();
-	put_timeval(t, t->call.a[0], sim.start_unix_ns + sim.now_ns);
+	clock_look();
+	clock_put_timeval(t, t->call.a[0], sim.start_unix_ns + sim.now_ns);
 	call_answer(t, 0);
 }
 
@@ -120,10 +120,10 @@ static void on_time(struct thread *t)
 {
 	uint64_t now;
 
-	look();
+	clock_look();
 	now = (sim.start_unix_ns + sim.now_ns) / SECOND_NS;
 	if (t->call.a[0])
-		put(t, t->call.a[0], &now, sizeof(now));
+		tracee_put(t, t->call.a[0], &now, sizeof(now));
 	call_answer(t, (long)now);
 }
 
@@ -131,10 +131,10 @@ static void on_times(struct thread *t)
 {
 	uint64_t own[4] = { 0 };
 
-	look();
+	clock_look();
 	own[0] = ran_ns() / (SECOND_NS / 100);
 	if (t->call.a[0])
-		put(t, t->call.a[0], own, sizeof(own));
+		tracee_put(t, t->call.a[0], own, sizeof(own));
 	call_answer(t, (long)((BOOT_NS + sim.now_ns) / (SECOND_NS / 100)));
 }
 
@@ -142,7 +142,7 @@ static void on_getrusage(struct thread *t)
 {
 	uint64_t usage[18] = { ran_ns() / SECOND_NS, ran_ns() % SECOND_NS / 1000 };
 
-	put(t, t->call.a[1], usage, sizeof(usage));
+	tracee_put(t, t->call.a[1], usage, sizeof(usage));
 	call_answer(t, 0);
 }
 
@@ -158,7 +158,7 @@ static void on_sysinfo(struct thread *t)
 	uint64_t info[14] = { (BOOT_NS + sim.now_ns) / SECOND_NS, 0, 0, 0, UINT64_C(16) << 30, UINT64_C(8) << 30 };
 
 	info[13] = 1;
-	put(t, t->call.a[0], info, 112);
+	tracee_put(t, t->call.a[0], info, 112);
 	call_answer(t, 0);
 }
 
@@ -166,20 +166,20 @@ static void on_sysinfo(struct thread *t)
 
 static void on_nanosleep(struct thread *t)
 {
-	wait_begin(t, WAIT_TIME, after(get_timespec(t, t->call.a[0])));
+	wait_begin(t, WAIT_TIME, clock_after(clock_get_timespec(t, t->call.a[0])));
 }
 
 static void on_clock_nanosleep(struct thread *t)
 {
-	uint64_t ns = get_timespec(t, t->call.a[2]);
+	uint64_t ns = clock_get_timespec(t, t->call.a[2]);
 
-	wait_begin(t, WAIT_TIME, t->call.a[1] & TIMER_ABSTIME ? when((int)t->call.a[0], ns) : after(ns));
+	wait_begin(t, WAIT_TIME, t->call.a[1] & TIMER_ABSTIME ? clock_when((int)t->call.a[0], ns) : clock_after(ns));
 }
 
 /* It lets time pass, too: others may have to wake first. */
 static void on_yield(struct thread *t)
 {
-	wait_begin(t, WAIT_TIME, after(sim.look_ns));
+	wait_begin(t, WAIT_TIME, clock_after(sim.look_ns));
 }
 
 const struct handler clock_calls[] = {

@@ -55,7 +55,7 @@ static void receive(void)
 	if (go.at_ns > sim.now_ns)
 		sim.now_ns = go.at_ns;
 	if (go.bytes == VIRTUAL_STAND)
-		stand();
+		stand_still();
 	sim.until_ns = go.until_ns;
 	sim.told += go.bytes;
 	sim.closed = sim.closed || go.closed;
@@ -95,7 +95,7 @@ long stdin_read(struct thread *t, uint64_t at, size_t n)
 		}
 		if (got <= 0)
 			break;
-		if (!put(t, at + done, some, (size_t)got))
+		if (!tracee_put(t, at + done, some, (size_t)got))
 			return -EFAULT;
 		done += (size_t)got;
 	}

@@ -25,14 +25,14 @@ static void lend(struct thread *t, struct lent *l, const void *from, size_t byte
 {
 	l->at = (machine_stack(&t->machine) - STACK_SPARE - bytes) & ~UINT64_C(15);
 	l->bytes = bytes;
-	if (!get(t, l->at, l->before, bytes) || !put(t, l->at, from, bytes))
+	if (!tracee_get(t, l->at, l->before, bytes) || !tracee_put(t, l->at, from, bytes))
 		die(EXIT_SYSTEM, "thread %d has no room on its stack for a look at its descriptors", t->id);
 }
 
 static void give_back(struct thread *t, const struct lent *l, void *to)
 {
-	get(t, l->at, to, l->bytes);
-	put(t, l->at, l->before, l->bytes);
+	tracee_get(t, l->at, to, l->bytes);
+	tracee_put(t, l->at, l->before, l->bytes);
 }
 
 /* Bits of `pointers` are arguments that lead into `memory`: they say how far. */
@@ -45,7 +45,7 @@ static long ask_itself(struct thread *t, struct call c, unsigned pointers, void 
 		lend(t, &l, memory, bytes);
 	for (int i = 0; i < 6; i++)
 		c.a[i] += pointers >> i & 1 ? l.at : 0;
-	result = make_other(t, c);
+	result = call_make_other(t, c);
 	if (bytes)
 		give_back(t, &l, memory);
 	return result;

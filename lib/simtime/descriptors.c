@@ -68,13 +68,13 @@ static void on_read(struct thread *t)
 		text_read(t);
 		return;
 	case KIND_RANDOM:
-		read_pieces(t, draw_into);
+		transfer_read(t, random_fill);
 		return;
 	case KIND_STDIN:
 		if (!sim.told && !sim.closed && !descriptor_blocks(t, fd))
-			look();
+			clock_look();
 		if (sim.told || sim.closed)
-			read_pieces(t, stdin_read);
+			transfer_read(t, stdin_read);
 		else if (descriptor_blocks(t, fd))
 			wait_begin(t, WAIT_INPUT, NEVER);
 		else
@@ -82,10 +82,10 @@ static void on_read(struct thread *t)
 		return;
 	case KIND_OUTSIDE:
 		outside_heard();
-		await(t, POLLIN);
+		transfer_await(t, POLLIN);
 		return;
 	default:
-		await(t, POLLIN);
+		transfer_await(t, POLLIN);
 		sim.changed = true;
 	}
 }
@@ -108,7 +108,7 @@ static void on_write(struct thread *t)
 		return;
 	default:
 		sim.changed = true;
-		write_on(t, kind == KIND_SOCKET);
+		transfer_write(t, kind == KIND_SOCKET);
 	}
 }
 

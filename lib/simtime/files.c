@@ -75,7 +75,7 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 {
 	char text[FILE_PATH - 64];
 
-	if (!at || !get_text(t, at, text, sizeof(text)))
+	if (!at || !tracee_get_text(t, at, text, sizeof(text)))
 		text[0] = '\0';
 	proc_real(t, dir, text, sizeof(text));
 	if (text[0] == '/')
@@ -296,7 +296,7 @@ static void on_open(struct thread *t)
 	char path[FILE_PATH];
 
 	if (t->call.nr == SYS_openat2)
-		get(t, t->call.a[2], &flags, sizeof(flags));
+		tracee_get(t, t->call.a[2], &flags, sizeof(flags));
 #ifdef SYS_creat
 	if (t->call.nr == SYS_creat)
 		flags = O_CREAT | O_TRUNC;
@@ -373,7 +373,7 @@ static bool put_stat(const struct thread *t, uint64_t at, const struct statx *x)
 		.st_atim = TIME(x->stx_atime), .st_mtim = TIME(x->stx_mtime), .st_ctim = TIME(x->stx_ctime),
 	};
 
-	return t->call.nr == SYS_statx ? put(t, at, x, sizeof(*x)) : put(t, at, &st, sizeof(st));
+	return t->call.nr == SYS_statx ? tracee_put(t, at, x, sizeof(*x)) : tracee_put(t, at, &st, sizeof(st));
 }
 
 static void on_stat(struct thread *t)
@@ -399,7 +399,7 @@ static void on_stat(struct thread *t)
 	}
 	/* Whether it may see what has that name, the kernel knows. */
 	if (by == BY_PATH)
-		result = proc_call(t, dir, name) ? machine_result(&t->machine) : make_call(t, &t->call);
+		result = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
 	if (result)
 		return;
 	show(&x, by == BY_PATH);
@@ -411,11 +411,11 @@ static void on_statfs(struct thread *t)
 {
 	struct statfs s;
 
-	if (make_call(t, &t->call) || !get(t, t->call.a[1], &s, sizeof(s)))
+	if (call_make(t, &t->call) || !tracee_get(t, t->call.a[1], &s, sizeof(s)))
 		return;
 	s.f_bfree = s.f_bavail = s.f_blocks / 2;
 	s.f_ffree = s.f_files / 2;
-	put(t, t->call.a[1], &s, sizeof(s));
+	tracee_put(t, t->call.a[1], &s, sizeof(s));
 }
 
 /* Numbers stand in directories, too. */
@@ -428,8 +428,8 @@ static void on_getdents(struct thread *t)
 	file_path(t, (int)t->call.a[0], 0, path);
 	if (!look_at(path, 0, &x) || (ns_of(x.stx_mtime) <= began && !proc_has(dev_of(&x))) || proc_list(t, path))
 		return;
-	bytes = make_call(t, &t->call);
-	if (bytes <= 0 || bytes > (long)sizeof(list) || !get(t, t->call.a[1], list, (size_t)bytes))
+	bytes = call_make(t, &t->call);
+	if (bytes <= 0 || bytes > (long)sizeof(list) || !tracee_get(t, t->call.a[1], list, (size_t)bytes))
 		return;
 	for (long at = 0; at < bytes; ) {
 		uint64_t ino;
@@ -443,7 +443,7 @@ static void on_getdents(struct thread *t)
 			memcpy(list + at, &f->number, sizeof(ino));
 		at += next;
 	}
-	put(t, t->call.a[1], list, (size_t)bytes);
+	tracee_put(t, t->call.a[1], list, (size_t)bytes);
 }
 
 /* What a program gets a number by that we have to know of: files_settle has seen it. */

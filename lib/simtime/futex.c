@@ -89,7 +89,7 @@ void futex_clear(const struct thread *t)
 
 	if (!t->clear_at || t->process->ended)
 		return;
-	put(t, t->clear_at, &zero, sizeof(zero));
+	tracee_put(t, t->clear_at, &zero, sizeof(zero));
 	wake((struct futex_word){ (uint64_t)t->process->pid, t->clear_at }, 1, UINT32_MAX);
 }
 
@@ -104,10 +104,10 @@ static void hand_over(const struct thread *t, uint64_t at, bool inherits)
 	struct thread *next = inherits ? first_waiter(word, LOCKS) : NULL;
 	uint32_t value;
 
-	if (!get(t, at, &value, sizeof(value)) || (value & FUTEX_TID_MASK) != (uint32_t)t->id)
+	if (!tracee_get(t, at, &value, sizeof(value)) || (value & FUTEX_TID_MASK) != (uint32_t)t->id)
 		return;
 	value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED | (next ? (uint32_t)next->id : 0);
-	put(t, at, &value, sizeof(value));
+	tracee_put(t, at, &value, sizeof(value));
 	if (next)
 		let_go(next);
 	else if (value & FUTEX_WAITERS)
@@ -121,13 +121,13 @@ void futex_abandon(const struct thread *t)
 	uint64_t at, entry;
 	size_t bytes;
 
-	if (syscall(SYS_get_robust_list, t->tid, &at, &bytes) || !at || !get(t, at, &head, sizeof(head)))
+	if (syscall(SYS_get_robust_list, t->tid, &at, &bytes) || !at || !tracee_get(t, at, &head, sizeof(head)))
 		return;
 	entry = head.next;
 	for (int n = 0; (entry & ~UINT64_C(1)) != at && n < LOCKS_MAX; n++) {
 		uint64_t next;
 
-		if (!get(t, entry & ~UINT64_C(1), &next, sizeof(next)))
+		if (!tracee_get(t, entry & ~UINT64_C(1), &next, sizeof(next)))
 			return;
 		if (entry != head.pending)
 			hand_over(t, (entry & ~UINT64_C(1)) + head.offset, entry & 1);
@@ -145,7 +145,7 @@ static void futex_wait(struct thread *t, bool of_bits)
 	uint64_t deadline = NEVER;
 	uint32_t value;
 
-	if (!get(t, a[0], &value, sizeof(value))) {
+	if (!tracee_get(t, a[0], &value, sizeof(value))) {
 		call_answer(t, -EFAULT);
 		return;
 	}
@@ -154,9 +154,10 @@ static void futex_wait(struct thread *t, bool of_bits)
 		return;
 	}
 	if (a[3]) {
-		uint64_t ns = get_timespec(t, a[3]);
+		uint64_t ns = clock_get_timespec(t, a[3]);
 
-		deadline = of_bits ? when(a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns) : after(ns);
+		deadline = of_bits ? clock_when(a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns) :
+			   clock_after(ns);
 	}
 	t->wait.word = word_of(t, a[0]);
 	t->wait.set = of_bits ? (uint32_t)a[5] : UINT32_MAX;
@@ -171,7 +172,7 @@ static void requeue(struct thread *t, bool compares)
 	uint32_t value;
 	long count;
 
-	if (compares && (!get(t, a[0], &value, sizeof(value)) || value != (uint32_t)a[5])) {
+	if (compares && (!tracee_get(t, a[0], &value, sizeof(value)) || value != (uint32_t)a[5])) {
 		call_answer(t, -EAGAIN);
 		return;
 	}
@@ -194,7 +195,7 @@ static void wake_op(struct thread *t)
 
 	if (code >> 31)
 		with = UINT32_C(1) << (with & 31);
-	get(t, a[4], &old, sizeof(old));
+	tracee_get(t, a[4], &old, sizeof(old));
 	switch (code >> 28 & 7) {
 	case FUTEX_OP_SET: new = with; break;
 	case FUTEX_OP_ADD: new = old + with; break;
@@ -202,7 +203,7 @@ static void wake_op(struct thread *t)
 	case FUTEX_OP_ANDN: new = old & ~with; break;
 	default: new = old ^ with;
 	}
-	put(t, a[4], &new, sizeof(new));
+	tracee_put(t, a[4], &new, sizeof(new));
 	switch (code >> 24 & 15) {
 	case FUTEX_OP_CMP_EQ: is = (int32_t)old == limit; break;
 	case FUTEX_OP_CMP_NE: is = (int32_t)old != limit; break;
@@ -224,20 +225,20 @@ static void lock(struct thread *t, bool tries)
 	const uint64_t *a = t->call.a;
 	uint32_t value = 0, owner, id = (uint32_t)t->id;
 
-	get(t, a[0], &value, sizeof(value));
+	tracee_get(t, a[0], &value, sizeof(value));
 	owner = value & FUTEX_TID_MASK;
 	if (!owner || value & FUTEX_OWNER_DIED) {
 		value = id | (value & FUTEX_OWNER_DIED) | (first_waiter(word_of(t, a[0]), LOCKS) ? FUTEX_WAITERS : 0);
-		put(t, a[0], &value, sizeof(value));
+		tracee_put(t, a[0], &value, sizeof(value));
 		call_answer(t, 0);
 	} else if (owner == id || tries) {
 		call_answer(t, tries ? -EAGAIN : -EDEADLK);
 	} else {
 		value |= FUTEX_WAITERS;
-		put(t, a[0], &value, sizeof(value));
+		tracee_put(t, a[0], &value, sizeof(value));
 		t->wait.word = word_of(t, a[0]);
 		t->wait.set = LOCKS;
-		wait_begin(t, WAIT_FUTEX, a[3] ? when(CLOCK_REALTIME, get_timespec(t, a[3])) : NEVER);
+		wait_begin(t, WAIT_FUTEX, a[3] ? clock_when(CLOCK_REALTIME, clock_get_timespec(t, a[3])) : NEVER);
 	}
 }
 
@@ -251,7 +252,7 @@ static void unlock(struct thread *t)
 		let_go(next);
 		value = (uint32_t)next->id | (first_waiter(word, LOCKS) ? FUTEX_WAITERS : 0);
 	}
-	put(t, t->call.a[0], &value, sizeof(value));
+	tracee_put(t, t->call.a[0], &value, sizeof(value));
 	call_answer(t, 0);
 }
 

@@ -58,7 +58,7 @@ struct process *process_of_pidfd(const struct thread *t, int fd)
 	int pid;
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd));
-	pid = (int)number_behind(text, "Pid:", 10);
+	pid = (int)kernel_number(text, "Pid:", 10);
 	while (p && p->pid != pid)
 		p = p->next;
 	return p;
@@ -99,7 +99,7 @@ static void on_setsid(struct thread *t)
 {
 	struct process *p = t->process;
 
-	if (make_call(t, &t->call) <= 0)
+	if (call_make(t, &t->call) <= 0)
 		return;
 	p->group = p->session = p->id;
 	call_answer(t, p->id);
@@ -118,7 +118,7 @@ static void on_setpgid(struct thread *t)
 	group = c.a[1] ? (int)c.a[1] : p->id;
 	c.a[0] = (uint64_t)p->pid;
 	c.a[1] = (uint64_t)(group == p->id ? p->pid : group_of(group));
-	if (!make_call(t, &c))
+	if (!call_make(t, &c))
 		p->group = group;
 }
 
@@ -128,16 +128,16 @@ static void on_ioctl(struct thread *t)
 	uint64_t what = t->call.a[1], at = t->call.a[2];
 	int id, group;
 
-	if ((what != TIOCSPGRP && what != TIOCGPGRP && what != TIOCGSID) || !get(t, at, &id, sizeof(id)))
+	if ((what != TIOCSPGRP && what != TIOCGPGRP && what != TIOCGSID) || !tracee_get(t, at, &id, sizeof(id)))
 		return;
 	if (what == TIOCSPGRP) {
 		group = group_of(id);
-		put(t, at, &group, sizeof(group));
-		make_call(t, &t->call);
-		put(t, at, &id, sizeof(id));
-	} else if (!make_call(t, &t->call) && get(t, at, &group, sizeof(group))) {
+		tracee_put(t, at, &group, sizeof(group));
+		call_make(t, &t->call);
+		tracee_put(t, at, &id, sizeof(id));
+	} else if (!call_make(t, &t->call) && tracee_get(t, at, &group, sizeof(group))) {
 		id = group_id(group);
-		put(t, at, &id, sizeof(id));
+		tracee_put(t, at, &id, sizeof(id));
 	}
 }
 
@@ -149,12 +149,12 @@ static void on_capabilities(struct thread *t)
 	const uint64_t at = t->call.a[0] + sizeof(uint32_t);
 	int id, tid;
 
-	if (!get(t, at, &id, sizeof(id)) || id <= 0)
+	if (!tracee_get(t, at, &id, sizeof(id)) || id <= 0)
 		return;
 	tid = tid_of(id);
-	put(t, at, &tid, sizeof(tid));
-	make_call(t, &t->call);
-	put(t, at, &id, sizeof(id));
+	tracee_put(t, at, &tid, sizeof(tid));
+	call_make(t, &t->call);
+	tracee_put(t, at, &id, sizeof(id));
 }
 
 /* Who is at the other end of a socket. */
@@ -163,10 +163,11 @@ static void on_getsockopt(struct thread *t)
 	uint64_t at = t->call.a[3];
 	int pid;
 
-	if (t->call.a[1] != SOL_SOCKET || t->call.a[2] != SO_PEERCRED || make_call(t, &t->call) || !get(t, at, &pid, sizeof(pid)))
+	if (t->call.a[1] != SOL_SOCKET || t->call.a[2] != SO_PEERCRED || call_make(t, &t->call) ||
+	    !tracee_get(t, at, &pid, sizeof(pid)))
 		return;
 	pid = id_of(pid);
-	put(t, at, &pid, sizeof(pid));
+	tracee_put(t, at, &pid, sizeof(pid));
 }
 
 /* --- Arguments --- */
@@ -180,7 +181,7 @@ static void on_ids(struct thread *t)
 	if ((int)*id <= 0)
 		return;
 	*id = (uint64_t)tid_of((int)*id);
-	make_call(t, &c);
+	call_make(t, &c);
 }
 
 static void on_own(struct thread *t)

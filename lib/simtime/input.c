@@ -93,7 +93,8 @@ static bool feed(void)
 	while (!(n = line(input.from < 0)) && input.from >= 0)
 		if (!read_on(input.silent ? 0 : NAP_MS)) {
 			if (!input.silent)
-				unrepeatable("its input has been silent for seconds, so that time passes as it really does");
+				run_unrepeatable("its input has been silent for seconds, "
+						 "so that time passes as it really does");
 			input.silent = true;
 			return false;
 		}
@@ -203,7 +204,7 @@ static void pass_really(uint64_t due)
 
 void outside_heard(void)
 {
-	unrepeatable("it waits for what is outside, so that time passes as it really does");
+	run_unrepeatable("it waits for what is outside, so that time passes as it really does");
 }
 
 bool outside_wait(uint64_t due)

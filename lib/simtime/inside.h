@@ -131,47 +131,48 @@ struct sim {
 	bool closed;                    /* no more will come */
 };
 
-extern struct sim sim;
+/* The symbol has a prefix, because tests link these files with others. */
+extern struct sim sim __asm__("simtime_sim");
 
 /* --- run.c --- */
 
 /* The real clock had a say: told once, with the reason. */
 __attribute__((format(printf, 1, 2)))
-void unrepeatable(const char *fmt, ...);
+void run_unrepeatable(const char *fmt, ...);
 /* The kernel lets us not trace (NULL), or not look into a process, for this reason: the end, with what to do. */
 __attribute__((noreturn))
-void cannot_trace(const struct process *, const char *why);
+void obstacle_report(const struct process *, const char *why);
 /* `program`, which does not return, in a process of its own that is traced from its begin on: its pid. */
 int run_traced(void (*program)(void *), void *with);
 /* Such a program: another one, by its words. */
 void run_words(void *argv);
 /* What a thread stopped for, other than the end of a call. */
-void event(struct thread *, int status);
+void run_event(struct thread *, int status);
 
 /* --- random.c --- */
 
-uint64_t draw(void);
+uint64_t random_draw(void);
 /* So many random bytes into its memory: the result of a read. */
-long draw_into(struct thread *, uint64_t at, size_t n);
+long random_fill(struct thread *, uint64_t at, size_t n);
 void call_missing(struct thread *);     /* a handler that answers ENOSYS */
 
 /* --- tracee.c: threads by ptrace.  Memory: false where there is none. --- */
 
-bool get(const struct thread *, uint64_t at, void *to, size_t n);
-bool put(const struct thread *, uint64_t at, const void *from, size_t n);
+bool tracee_get(const struct thread *, uint64_t at, void *to, size_t n);
+bool tracee_put(const struct thread *, uint64_t at, const void *from, size_t n);
 /* A text with its NUL; cut where it is longer. */
-bool get_text(const struct thread *, uint64_t at, char *to, size_t n);
+bool tracee_get_text(const struct thread *, uint64_t at, char *to, size_t n);
 void tracee_go(struct thread *);
 /* Its next stop, as waitpid has it; -1: it has ended. */
 int tracee_wait(struct thread *);
 /* The result of its call, which is not made, or which it stands behind. */
 void call_answer(struct thread *, long result);
 /* Makes `as` in place of its call: its result; it stands behind it then. */
-long make_call(struct thread *, const struct call *as);
+long call_make(struct thread *, const struct call *as);
 /* The same where it has begun: it stopped in the midst of it. */
-long end_call(struct thread *);
+long call_end(struct thread *);
 /* Makes another call: it stands before its own all the same. */
-long make_other(struct thread *, struct call);
+long call_make_other(struct thread *, struct call);
 /* Waits until the process has ended: it was killed. */
 void tracee_end(const struct process *);
 /* Formats a short path, such as one in /proc.  The result is valid until the end of the calling statement. */
@@ -183,7 +184,7 @@ struct kernel_path kernel_path(const char *fmt, ...);
 void kernel_text(char *text, size_t bytes, const char *path);
 bool kernel_link(char *text, size_t bytes, const char *path);
 /* The number behind `key` in it; 0: there is none. */
-uint64_t number_behind(const char *text, const char *key, int base);
+uint64_t kernel_number(const char *text, const char *key, int base);
 
 /* --- process.c --- */
 
@@ -193,7 +194,7 @@ struct process *process_add(int pid, struct process *parent);
 void process_child(struct thread *, int event);         /* PTRACE_EVENT_CLONE, FORK or VFORK */
 void process_exec(struct thread *);
 /* Of its call, which makes a thread or a process. */
-uint64_t clone_flags(const struct thread *);
+uint64_t process_clone_flags(const struct thread *);
 /* The signal stops it or lets it go on, which the kernel is not told of. */
 void process_stop(struct process *, int signal);
 void process_continue(struct process *);
@@ -262,13 +263,13 @@ int follow_program(void (*program)(void *), void *with);
 /* --- clocks.c --- */
 
 uint64_t clock_base(int clock);         /* what it shows at time 0; NEVER: there is no such clock */
-uint64_t after(uint64_t ns);            /* so long from now */
-uint64_t when(int clock, uint64_t shows_ns);
-uint64_t get_timespec(const struct thread *, uint64_t at);      /* nanoseconds */
-void put_timespec(const struct thread *, uint64_t at, uint64_t ns);
-uint64_t get_timeval(const struct thread *, uint64_t at);
-void put_timeval(const struct thread *, uint64_t at, uint64_t ns);
-void look(void);
+uint64_t clock_after(uint64_t ns);      /* so long from now */
+uint64_t clock_when(int clock, uint64_t shows_ns);
+uint64_t clock_get_timespec(const struct thread *, uint64_t at);      /* nanoseconds */
+void clock_put_timespec(const struct thread *, uint64_t at, uint64_t ns);
+uint64_t clock_get_timeval(const struct thread *, uint64_t at);
+void clock_put_timeval(const struct thread *, uint64_t at, uint64_t ns);
+void clock_look(void);
 
 /* --- timers.c --- */
 
@@ -291,14 +292,14 @@ void descriptor_found(const struct thread *, int fd, enum kind);
 /* --- transfers.c --- */
 
 /* It waits where its first argument, a descriptor that blocks, is not ready. */
-void await(struct thread *, short events);
+void transfer_await(struct thread *, short events);
 /* Until another thread has done something; then its call is taken again. */
 void wait_for_others(struct thread *);
 /* Answers a read with what `from` puts into memory. */
-void read_pieces(struct thread *, long (*from)(struct thread *, uint64_t at, size_t n));
+void transfer_read(struct thread *, long (*from)(struct thread *, uint64_t at, size_t n));
 void descriptor_block(struct thread *, int fd, bool blocks);
 /* A write goes on until all is written, however slow the reader is. */
-void write_on(struct thread *, bool socket);
+void transfer_write(struct thread *, bool socket);
 
 /* --- locks.c --- */
 
@@ -417,7 +418,7 @@ uint64_t stand_due(uint64_t due);       /* then, or at that moment: whichever is
 void stand_look(void);                  /* has it come? */
 /* All processes are left standing, until they or we are ended. */
 __attribute__((noreturn))
-void stand(void);
+void stand_still(void);
 
 /* --- spared.c --- */
 

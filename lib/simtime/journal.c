@@ -65,8 +65,8 @@ static int flags_of(const struct thread *t, uint64_t fd, off_t *at)
 	char text[256];
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", t->tid, (int)fd));
-	*at = (off_t)number_behind(text, "pos:", 10);
-	return (int)number_behind(text, "flags:", 8);
+	*at = (off_t)kernel_number(text, "pos:", 10);
+	return (int)kernel_number(text, "flags:", 8);
 }
 
 /* --- Writes --- */
@@ -109,7 +109,7 @@ static void on_writev(struct thread *t)
 	struct iovec piece[PIECES_MAX];
 	size_t n = 0, count = a[2] < PIECES_MAX ? a[2] : PIECES_MAX;
 
-	if (!get(t, a[1], piece, count * sizeof(*piece)))
+	if (!tracee_get(t, a[1], piece, count * sizeof(*piece)))
 		return;
 	for (size_t i = 0; i < count; i++)
 		n += piece[i].iov_len;
@@ -127,7 +127,7 @@ static void on_copy(struct thread *t)
 	struct stat st;
 
 	if (t->call.nr != SYS_sendfile && a[3])
-		get(t, a[3], &at, sizeof(at));
+		tracee_get(t, a[3], &at, sizeof(at));
 	if (stat_file(t, in, &st) && S_ISREG(st.st_mode))
 		most = (uint64_t)st.st_size;
 	note_write(t, out, at, n < most ? n : most, false);
@@ -270,7 +270,7 @@ static bool place_of(const struct thread *t, uint64_t dir, uint64_t at, struct p
 	char path[PATH_MAX], base[PATH_MAX];
 	struct kernel_path link;
 
-	if (!get_text(t, at, path, sizeof(path)))
+	if (!tracee_get_text(t, at, path, sizeof(path)))
 		return false;
 	link = *path == '/' ? kernel_path("/proc/%d/root", t->tid) : proc_directory(t, (int)dir);
 	return kernel_link(base, sizeof(base), link.text) && journal_place(p, base[1] ? base : "", path);
@@ -292,7 +292,7 @@ static void on_open(struct thread *t)
 	uint64_t flags = c.a[2];
 	struct place p;
 
-	if (c.nr == SYS_openat2 && !get(t, c.a[2], &flags, sizeof(flags)))
+	if (c.nr == SYS_openat2 && !tracee_get(t, c.a[2], &flags, sizeof(flags)))
 		return;
 	if (!(flags & (O_CREAT | O_TRUNC)) || !place_of(t, c.a[0], c.a[1], &p))
 		return;
@@ -361,8 +361,9 @@ const struct handler journal_calls[] = {
 	{ SYS_pwritev2, on_writev }, { SYS_copy_file_range, on_copy }, { SYS_sendfile, on_copy }, { SYS_splice, on_copy },
 	{ SYS_ftruncate, on_ftruncate }, { SYS_truncate, on_truncate }, { SYS_fallocate, on_fallocate }, { SYS_fsync, on_fsync },
 	{ SYS_fdatasync, on_fsync }, { SYS_sync, on_sync }, { SYS_syncfs, on_sync }, { SYS_mmap, on_mmap }, { SYS_msync, on_msync },
-	{ SYS_dup3, on_dup }, { SYS_io_setup, call_missing }, { SYS_io_uring_setup, call_missing }, { SYS_openat, on_open },
-	{ SYS_openat2, on_open }, { SYS_mkdirat, on_make }, { SYS_mknodat, on_make }, { SYS_linkat, on_make },
+	{ SYS_dup3, on_dup }, { SYS_io_setup, call_missing }, { SYS_io_uring_setup, call_missing },
+	{ SYS_openat, on_open }, { SYS_openat2, on_open }, { SYS_mkdirat, on_make }, { SYS_mknodat, on_make },
+	{ SYS_linkat, on_make },
 	{ SYS_symlinkat, on_make }, { SYS_unlinkat, on_unlink }, { SYS_renameat, on_rename }, { SYS_renameat2, on_rename },
 #ifdef __x86_64__
 	{ SYS_open, on_open }, { SYS_creat, on_open }, { SYS_mkdir, on_make }, { SYS_mknod, on_make }, { SYS_link, on_make },

@@ -14,7 +14,7 @@ enum { OPERATIONS_MAX = 500 };          /* as the kernel has it */
 
 static void try(struct thread *t, struct call c)
 {
-	long result = make_other(t, c);
+	long result = call_make_other(t, c);
 
 	if (result == -EAGAIN || result == -EACCES || result == -ENOMSG)
 		wait_for_others(t);
@@ -39,7 +39,7 @@ static void look_outside(struct thread *t)
 		int pid;
 
 		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) == 2 && !strcmp(held, file) && pid > 0 && !outside_knows(pid)) {
-			unrepeatable("it waits for a lock that process %d has, which is outside", pid);
+			run_unrepeatable("it waits for a lock that process %d has, which is outside", pid);
 			t->patient = true;
 		}
 	}
@@ -85,20 +85,20 @@ static void on_semaphore(struct thread *t)
 {
 	struct sembuf own[OPERATIONS_MAX], tried[OPERATIONS_MAX];
 	size_t count = t->call.a[2], bytes = count * sizeof(*own);
-	uint64_t limit = t->call.nr == SYS_semtimedop && t->call.a[3] ? get_timespec(t, t->call.a[3]) : NEVER;
+	uint64_t limit = t->call.nr == SYS_semtimedop && t->call.a[3] ? clock_get_timespec(t, t->call.a[3]) : NEVER;
 
-	if (count > OPERATIONS_MAX || !get(t, t->call.a[1], own, bytes))
+	if (count > OPERATIONS_MAX || !tracee_get(t, t->call.a[1], own, bytes))
 		return;
 	memcpy(tried, own, bytes);
 	for (size_t i = 0; i < count; i++)
 		tried[i].sem_flg |= IPC_NOWAIT;
 	if (!memcmp(tried, own, bytes))
 		return;
-	put(t, t->call.a[1], tried, bytes);
+	tracee_put(t, t->call.a[1], tried, bytes);
 	try(t, t->call);
-	put(t, t->call.a[1], own, bytes);
+	tracee_put(t, t->call.a[1], own, bytes);
 	if (t->wait.kind == WAIT_AGAIN)
-		t->wait.deadline_ns = after(limit);
+		t->wait.deadline_ns = clock_after(limit);
 }
 
 /* --- FIFOs --- */
@@ -108,7 +108,7 @@ static bool has_writer(struct thread *t, int fd)
 {
 	const struct call read_it = { SYS_read, { (uint64_t)fd, machine_stack(&t->machine), 1 } };
 
-	return descriptor_ready(t, fd, POLLIN) || make_other(t, read_it);
+	return descriptor_ready(t, fd, POLLIN) || call_make_other(t, read_it);
 }
 
 bool fifo_open(struct thread *t, const char *path)
@@ -122,7 +122,7 @@ bool fifo_open(struct thread *t, const char *path)
 		return false;
 	*flags |= O_NONBLOCK;
 	if (!t->done)
-		fd = make_other(t, c);
+		fd = call_make_other(t, c);
 	if (fd == -ENXIO || (fd >= 0 && !(*flags & O_WRONLY) && !has_writer(t, (int)fd))) {
 		t->done = fd < 0 ? 0 : (uint64_t)fd + 1;
 		wait_for_others(t);

@@ -21,7 +21,7 @@ static const char *value_in(const char *path, const char *key)
 	return at;
 }
 
-void cannot_trace(const struct process *p, const char *why)
+void obstacle_report(const struct process *p, const char *why)
 {
 	/* A simtime around us gives our child a number that is not the kernel's. */
 	const bool unknown = errno == ESRCH;
@@ -30,12 +30,15 @@ void cannot_trace(const struct process *p, const char *why)
 	if (access("/proc/self/status", F_OK))
 		die(EXIT_SYSTEM, "virtual time needs /proc, which is not mounted here");
 	if (unknown || atoi(value_in("/proc/self/status", "TracerPid:\t")))
-		die(EXIT_SYSTEM, "another tracer is here already, such as strace, gdb or simtime; a program can have only one");
+		die(EXIT_SYSTEM, "another tracer is here already, such as strace, gdb or simtime; "
+		    "a program can have only one");
 	if (scope > 1)
-		die(EXIT_SYSTEM, "nothing can be traced here, as kernel.yama.ptrace_scope is %d: virtual time needs 0 or 1", scope);
+		die(EXIT_SYSTEM, "nothing can be traced here, as kernel.yama.ptrace_scope is %d: "
+		    "virtual time needs 0 or 1", scope);
 	if (!p)
-		die(EXIT_SYSTEM, "nothing can be traced here: %s; in Docker, 'docker run --cap-add SYS_PTRACE' allows it", why);
-	die(EXIT_SYSTEM, "'%s' has become another user, whose memory is closed to us (%s): start simtime as that user, or in Docker by "
-	    "'docker run --cap-add SYS_PTRACE'",
+		die(EXIT_SYSTEM, "nothing can be traced here: %s; "
+		    "in Docker, 'docker run --cap-add SYS_PTRACE' allows it", why);
+	die(EXIT_SYSTEM, "'%s' has become another user, whose memory is closed to us (%s): "
+	    "start simtime as that user, or in Docker by 'docker run --cap-add SYS_PTRACE'",
 	    value_in(KERNEL_PATH("/proc/%d/status", p->pid), "Name:\t"), why);
 }

@@ -174,7 +174,7 @@ bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 			return false;
 		if (!to)
 			mark_listener(t->process);
-		unrepeatable("it speaks with process %d, which is outside", pid);
+		run_unrepeatable("it speaks with process %d, which is outside", pid);
 		return true;
 	}
 	if (!address_of(&own, &here) || !address_of(&peer, &there) ||
@@ -184,6 +184,6 @@ bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 	inet_ntop(v4 ? AF_INET : AF_INET6, &there.ip.s6_addr[v4 ? 12 : 0], name, sizeof(name));
 	if (!to)
 		mark_listener(t->process);
-	unrepeatable("it speaks with %s:%u, which is outside", name, there.port);
+	run_unrepeatable("it speaks with %s:%u, which is outside", name, there.port);
 	return true;
 }

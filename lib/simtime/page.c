@@ -172,7 +172,7 @@ static uint64_t next_word(struct words *w)
 	size_t i = w->at / 8 % 512;
 
 	if (!w->here || !i)
-		w->here = get(w->t, w->at & ~UINT64_C(4095), w->block, sizeof(w->block));
+		w->here = tracee_get(w->t, w->at & ~UINT64_C(4095), w->block, sizeof(w->block));
 	w->at += 8;
 	return w->here ? w->block[i] : 0;
 }
@@ -192,9 +192,9 @@ static uint64_t read_auxiliary(struct thread *t)
 		if (kind == AT_SYSINFO_EHDR)
 			vdso = value;
 		if (kind == AT_RANDOM) {
-			uint64_t drawn[2] = { draw(), draw() };
+			uint64_t drawn[2] = { random_draw(), random_draw() };
 
-			put(t, value, drawn, sizeof(drawn));
+			tracee_put(t, value, drawn, sizeof(drawn));
 		}
 	}
 	return vdso;
@@ -211,13 +211,13 @@ void page_exec(struct thread *t)
 	if (!functions[GETTIME].at) {
 		size_t bytes = 0;
 
-		while (bytes < sizeof(image) && get(t, t->process->vdso + bytes, image + bytes, 4096))
+		while (bytes < sizeof(image) && tracee_get(t, t->process->vdso + bytes, image + bytes, 4096))
 			bytes += 4096;
 		find_functions(image, bytes);
 	}
 	for (int i = 0; i < FUNCTIONS; i++)
 		if (functions[i].at)
-			put(t, t->process->vdso + functions[i].at, code, make_call_code(code, functions[i].nr));
+			tracee_put(t, t->process->vdso + functions[i].at, code, make_call_code(code, functions[i].nr));
 }
 
 /* --- The page --- */
@@ -245,7 +245,7 @@ void page_open(struct thread *t)
 	unsigned char code[16];
 	long fd, at;
 
-	fd = name ? make_other(t, (struct call){ SYS_memfd_create, { name, MFD_CLOEXEC } }) : -1;
+	fd = name ? call_make_other(t, (struct call){ SYS_memfd_create, { name, MFD_CLOEXEC } }) : -1;
 	if (fd < 0) {
 		static struct page none = { .sharers = 1 << 30 };
 
@@ -256,12 +256,12 @@ void page_open(struct thread *t)
 	p->page->sharers = 1;
 	for (int i = 0; i < CLOCKS; i++)
 		p->page->base_ns[i] = clock_base(i);
-	at = make_other(t, (struct call){ SYS_mmap, { PAGE_AT, PAGE_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
+	at = call_make_other(t, (struct call){ SYS_mmap, { PAGE_AT, PAGE_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
 						      MAP_SHARED | MAP_FIXED_NOREPLACE, (uint64_t)fd } });
-	make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
+	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
 	p->page->there = at == PAGE_AT;
 	if (p->page->there)
-		put(t, p->vdso + functions[GETTIME].at, code, make_jump_code(code, PAGE_AT + CLOCK_CODE_AT));
+		tracee_put(t, p->vdso + functions[GETTIME].at, code, make_jump_code(code, PAGE_AT + CLOCK_CODE_AT));
 }
 
 void page_share(struct process *child, const struct process *parent)

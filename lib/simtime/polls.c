@@ -13,12 +13,12 @@ static const short events_of[SETS] = { POLLIN, POLLOUT, POLLPRI };
 /* A deadline: one that does not wait has looked, which costs. */
 static uint64_t deadline(uint64_t ns)
 {
-	return after(ns > sim.look_ns ? ns : sim.look_ns);
+	return clock_after(ns > sim.look_ns ? ns : sim.look_ns);
 }
 
 static void take_mask(struct thread *t, uint64_t at)
 {
-	if (at && get(t, at, &t->wait.masked, sizeof(t->wait.masked)))
+	if (at && tracee_get(t, at, &t->wait.masked, sizeof(t->wait.masked)))
 		t->wait.mask = &t->wait.masked;
 }
 
@@ -30,7 +30,7 @@ static size_t get_polled(const struct thread *t, struct pollfd polled[POLLED_MAX
 
 	if (n > POLLED_MAX)
 		die(EXIT_SYSTEM, "a program polls %zu descriptors at once; %d is the most", n, POLLED_MAX);
-	return get(t, t->call.a[0], polled, n * sizeof(*polled)) ? n : 0;
+	return tracee_get(t, t->call.a[0], polled, n * sizeof(*polled)) ? n : 0;
 }
 
 /* What is ready, or `late`, that nothing is.  False: it waits on. */
@@ -42,7 +42,7 @@ static bool poll_now(struct thread *t, bool late)
 
 	if (!ready && !late)
 		return false;
-	put(t, t->call.a[0], polled, n * sizeof(*polled));
+	tracee_put(t, t->call.a[0], polled, n * sizeof(*polled));
 	call_answer(t, ready);
 	return true;
 }
@@ -61,7 +61,8 @@ static void show_left(const struct thread *t)
 {
 #ifdef SYS_select
 	if (t->call.nr == SYS_select)
-		put_timeval(t, t->call.a[4], t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0);
+		clock_put_timeval(t, t->call.a[4],
+				  t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0);
 #else
 	(void)t;
 #endif
@@ -74,7 +75,7 @@ static size_t get_sets(const struct thread *t, fd_set set[SETS], struct pollfd p
 	memset(set, 0, SETS * sizeof(*set));
 	for (int k = 0; k < SETS; k++)
 		if (t->call.a[k + 1])
-			get(t, t->call.a[k + 1], &set[k], set_bytes(t));
+			tracee_get(t, t->call.a[k + 1], &set[k], set_bytes(t));
 	for (int fd = 0; fd < (int)t->call.a[0] && fd < SELECTED_MAX; fd++) {
 		short events = 0;
 
@@ -111,7 +112,7 @@ static bool select_now(struct thread *t, bool late)
 	}
 	for (int k = 0; k < SETS; k++)
 		if (t->call.a[k + 1])
-			put(t, t->call.a[k + 1], &out[k], set_bytes(t));
+			tracee_put(t, t->call.a[k + 1], &out[k], set_bytes(t));
 	show_left(t);
 	call_answer(t, ready);
 	return true;
@@ -166,7 +167,7 @@ static void on_poll(struct thread *t)
 	uint64_t ns = NEVER;
 
 	if (t->call.nr == SYS_ppoll) {
-		ns = a[2] ? get_timespec(t, a[2]) : NEVER;
+		ns = a[2] ? clock_get_timespec(t, a[2]) : NEVER;
 		take_mask(t, a[3]);
 	} else if ((int)a[2] >= 0) {
 		ns = a[2] * 1000000;
@@ -180,11 +181,11 @@ static void on_select(struct thread *t)
 	uint64_t ns = NEVER, mask[2] = { 0, 0 };
 
 	if (t->call.nr == SYS_pselect6) {
-		ns = a[4] ? get_timespec(t, a[4]) : NEVER;
-		if (a[5] && get(t, a[5], mask, sizeof(mask)))
+		ns = a[4] ? clock_get_timespec(t, a[4]) : NEVER;
+		if (a[5] && tracee_get(t, a[5], mask, sizeof(mask)))
 			take_mask(t, mask[0]);
 	} else if (a[4]) {
-		ns = get_timeval(t, a[4]);
+		ns = clock_get_timeval(t, a[4]);
 	}
 	wait_polled(t, WAIT_SELECT, ns);
 }
@@ -197,7 +198,7 @@ static void on_epoll_wait(struct thread *t)
 
 #ifdef SYS_epoll_pwait2
 	if (t->call.nr == SYS_epoll_pwait2)
-		ns = a[3] ? get_timespec(t, a[3]) : NEVER;
+		ns = a[3] ? clock_get_timespec(t, a[3]) : NEVER;
 #endif
 	t->wait.fd = (int)a[0];
 	t->wait.events = POLLIN;

@@ -90,14 +90,14 @@ bool proc_call(struct thread *t, int dir, uint64_t at)
 {
 	char text[FILE_PATH], real[FILE_PATH];
 
-	if (!at || !get_text(t, at, text, sizeof(text)))
+	if (!at || !tracee_get_text(t, at, text, sizeof(text)))
 		return false;
 	memcpy(real, text, sizeof(real));
 	if (!make_real(t, dir, real))
 		return false;
-	put(t, at, real, strlen(real));
-	make_call(t, &t->call);
-	put(t, at, text, strlen(text));
+	tracee_put(t, at, real, strlen(real));
+	call_make(t, &t->call);
+	tracee_put(t, at, text, strlen(text));
 	return true;
 }
 
@@ -124,8 +124,8 @@ static void on_readlink(struct thread *t)
 
 	if (!file_path(t, dir, name, path) || lstat(path, &st) || !proc_has(st.st_dev))
 		return;
-	n = proc_call(t, dir, name) ? machine_result(&t->machine) : make_call(t, &t->call);
-	if (n <= 0 || n >= (long)sizeof(link) || !get(t, to, link, (size_t)n))
+	n = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
+	if (n <= 0 || n >= (long)sizeof(link) || !tracee_get(t, to, link, (size_t)n))
 		return;
 	link[n] = '\0';
 	number = strstr(link, ":[");
@@ -138,7 +138,7 @@ static void on_readlink(struct thread *t)
 	else
 		return;
 	n = n < (long)room ? n : (long)room;
-	put(t, to, shown, (size_t)n);
+	tracee_put(t, to, shown, (size_t)n);
 	call_answer(t, n);
 }
 
@@ -172,8 +172,8 @@ bool proc_list(struct thread *t, const char *fd)
 	/* Our ids are longer: room for them. */
 	calls_watch(t);
 	c.a[2] = (c.a[2] < sizeof(list) ? c.a[2] : sizeof(list)) / 4 * 3;
-	bytes = make_call(t, &c);
-	if (bytes <= 0 || !get(t, c.a[1], list, (size_t)bytes))
+	bytes = call_make(t, &c);
+	if (bytes <= 0 || !tracee_get(t, c.a[1], list, (size_t)bytes))
 		return true;
 	for (long at = 0; at < bytes; ) {
 		const char *e = list + at, *shown = e + NAME_AT;
@@ -194,7 +194,7 @@ bool proc_list(struct thread *t, const char *fd)
 	/* Nothing would be the end; this directory itself is skipped by all that read one. */
 	if (!used)
 		used = add_entry(out, list, ".");
-	put(t, c.a[1], out, used);
+	tracee_put(t, c.a[1], out, used);
 	call_answer(t, (long)used);
 	return true;
 }

@@ -49,7 +49,7 @@ static void open_memory(struct process *p)
 		close(p->memory);
 	p->memory = open(KERNEL_PATH("/proc/%d/mem", p->pid), O_RDWR | O_CLOEXEC);
 	if (p->memory < 0)
-		cannot_trace(p, strerror(errno));
+		obstacle_report(p, strerror(errno));
 }
 
 struct process *process_add(int pid, struct process *parent)
@@ -82,7 +82,7 @@ void process_free(struct process *p)
 
 /* --- Beginnings --- */
 
-uint64_t clone_flags(const struct thread *t)
+uint64_t process_clone_flags(const struct thread *t)
 {
 	uint64_t flags = t->call.a[0];
 
@@ -91,7 +91,7 @@ uint64_t clone_flags(const struct thread *t)
 		return t->call.nr == SYS_vfork ? CLONE_VFORK : 0;
 #endif
 	if (t->call.nr == SYS_clone3)
-		get(t, t->call.a[0], &flags, sizeof(flags));
+		tracee_get(t, t->call.a[0], &flags, sizeof(flags));
 	return flags;
 }
 
@@ -101,13 +101,13 @@ struct birth { bool thread; uint64_t parent_at, child_at, clear_at; };
 static struct birth birth_of(const struct thread *t)
 {
 	struct birth b = { 0 };
-	uint64_t a[4] = { 0 }, flags = clone_flags(t), parent = t->call.a[2], child = t->call.a[3];
+	uint64_t a[4] = { 0 }, flags = process_clone_flags(t), parent = t->call.a[2], child = t->call.a[3];
 
 #ifdef __aarch64__
 	child = t->call.a[4];
 #endif
 	if (t->call.nr == SYS_clone3) {
-		get(t, t->call.a[0], a, sizeof(a));
+		tracee_get(t, t->call.a[0], a, sizeof(a));
 		child = a[2];
 		parent = a[3];
 	}
@@ -141,9 +141,9 @@ void process_child(struct thread *t, int what)
 		child->process->id = child->id;
 	child->clear_at = b.clear_at;
 	if (b.parent_at)
-		put(t, b.parent_at, &child->id, sizeof(child->id));
+		tracee_put(t, b.parent_at, &child->id, sizeof(child->id));
 	if (b.child_at)
-		put(child, b.child_at, &child->id, sizeof(child->id));
+		tracee_put(child, b.child_at, &child->id, sizeof(child->id));
 	if (what == PTRACE_EVENT_VFORK) {
 		t->wait.kind = WAIT_VFORK;
 		t->wait.deadline_ns = NEVER;
@@ -155,8 +155,8 @@ void process_child(struct thread *t, int what)
 /* Its result is the child's number.  One that waits for its child meanwhile is told as it goes on. */
 static void on_clone(struct thread *t)
 {
-	if (!(clone_flags(t) & CLONE_VFORK)) {
-		long tid = make_call(t, &t->call);
+	if (!(process_clone_flags(t) & CLONE_VFORK)) {
+		long tid = call_make(t, &t->call);
 
 		if (tid > 0)
 			call_answer(t, id_of((int)tid));

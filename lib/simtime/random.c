@@ -6,20 +6,20 @@
 #include <errno.h>
 #include <sys/prctl.h>
 
-uint64_t draw(void)
+uint64_t random_draw(void)
 {
 	return splitmix_next(&sim.draws);
 }
 
-long draw_into(struct thread *t, uint64_t at, size_t n)
+long random_fill(struct thread *t, uint64_t at, size_t n)
 {
 	uint64_t some[512];
 
 	for (size_t done = 0, part; done < n; done += part) {
 		part = n - done < sizeof(some) ? n - done : sizeof(some);
 		for (size_t i = 0; i < (part + 7) / 8; i++)
-			some[i] = draw();
-		if (!put(t, at + done, some, part))
+			some[i] = random_draw();
+		if (!tracee_put(t, at + done, some, part))
 			return done ? (long)done : -EFAULT;
 	}
 	return (long)n;
@@ -27,15 +27,16 @@ long draw_into(struct thread *t, uint64_t at, size_t n)
 
 static void on_getrandom(struct thread *t)
 {
-	call_answer(t, draw_into(t, t->call.a[0], t->call.a[1]));
+	call_answer(t, random_fill(t, t->call.a[0], t->call.a[1]));
 }
 
 /* One processor: threads do not wait for each other in a loop then. */
 static void on_getaffinity(struct thread *t)
 {
 	const uint64_t mask = 1;
+	bool written = t->call.a[1] >= sizeof(mask) && tracee_put(t, t->call.a[2], &mask, sizeof(mask));
 
-	call_answer(t, t->call.a[1] < sizeof(mask) || !put(t, t->call.a[2], &mask, sizeof(mask)) ? -EINVAL : (long)sizeof(mask));
+	call_answer(t, written ? (long)sizeof(mask) : -EINVAL);
 }
 
 static void on_getcpu(struct thread *t)
@@ -44,7 +45,7 @@ static void on_getcpu(struct thread *t)
 
 	for (int i = 0; i < 2; i++)
 		if (t->call.a[i])
-			put(t, t->call.a[i], &zero, sizeof(zero));
+			tracee_put(t, t->call.a[i], &zero, sizeof(zero));
 	call_answer(t, 0);
 }
 
@@ -83,7 +84,7 @@ static void on_restart(struct thread *t)
 
 const struct handler random_calls[] = {
 	{ SYS_getrandom, on_getrandom }, { SYS_sched_getaffinity, on_getaffinity }, { SYS_sched_setaffinity, on_nothing },
-	{ SYS_getcpu, on_getcpu }, { SYS_prctl, on_prctl }, { SYS_rseq, call_missing }, { SYS_io_uring_setup, call_missing },
-	{ SYS_restart_syscall, on_restart }, { SYS_ptrace, on_ptrace },
+	{ SYS_getcpu, on_getcpu }, { SYS_prctl, on_prctl }, { SYS_rseq, call_missing },
+	{ SYS_io_uring_setup, call_missing }, { SYS_restart_syscall, on_restart }, { SYS_ptrace, on_ptrace },
 	{ 0, NULL },
 };

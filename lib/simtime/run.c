@@ -28,7 +28,7 @@ struct sim sim;
 
 /* --- What cannot be had --- */
 
-void unrepeatable(const char *fmt, ...)
+void run_unrepeatable(const char *fmt, ...)
 {
 	char text[256];
 	va_list args;
@@ -44,7 +44,7 @@ void unrepeatable(const char *fmt, ...)
 
 /* --- Events --- */
 
-void event(struct thread *t, int status)
+void run_event(struct thread *t, int status)
 {
 	int what = status >> 16, signal = WSTOPSIG(status);
 
@@ -125,7 +125,7 @@ int run_traced(void (*program)(void *), void *with)
 	pid = spawn_must_start(&child, "start a process");
 	close(s.gate[0]);
 	if (ptrace(PTRACE_SEIZE, pid, NULL, options))
-		cannot_trace(NULL, strerror(errno));
+		obstacle_report(NULL, strerror(errno));
 	if (write(s.gate[1], "", 1) != 1)
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
 	close(s.gate[1]);
@@ -152,10 +152,10 @@ static void start(char **argv)
 	pid = run_traced(run_words, argv);
 	sim.root = process_add(pid, NULL);
 	t = thread_add(pid, sim.root);
-	t->id = sim.root->id = ID_MIN + (int)(draw() % IDS);
+	t->id = sim.root->id = ID_MIN + (int)(random_draw() % IDS);
 	status = tracee_wait(t);
 	if (status >= 0)
-		event(t, status);
+		run_event(t, status);
 }
 
 struct simtime_result simtime_run(const struct simtime_options *options)
@@ -169,10 +169,10 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 	control_open();
 	/* Many programs draw their random numbers from the time. */
 	if (options->start_s)
-		sim.start_unix_ns = options->start_s * SECOND_NS + draw() % SECOND_NS;
+		sim.start_unix_ns = options->start_s * SECOND_NS + random_draw() % SECOND_NS;
 	else if (sim.control < 0)
-		sim.start_unix_ns += draw() % YEAR_S * SECOND_NS;
-	sim.switch_every = 2U << draw() % 5;
+		sim.start_unix_ns += random_draw() % YEAR_S * SECOND_NS;
+	sim.switch_every = 2U << random_draw() % 5;
 	calls_open();
 	stay_here();
 	start(options->argv);
@@ -187,7 +187,7 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 		status = tracee_wait(t);
 		if (status >= 0) {
 			page_take(t);
-			event(t, status);
+			run_event(t, status);
 		}
 		if (sim.interrupted)
 			schedule_pass_over(t);

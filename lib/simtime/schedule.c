@@ -47,9 +47,9 @@ static struct thread *choose(size_t able)
 	struct thread *t = sim.last;
 	uint64_t n;
 
-	if (t && (t->wait.kind == WAIT_NONE || t->wait.ready) && (able == 1 || draw() % sim.switch_every))
+	if (t && (t->wait.kind == WAIT_NONE || t->wait.ready) && (able == 1 || random_draw() % sim.switch_every))
 		return t;
-	n = draw() % able;
+	n = random_draw() % able;
 	for (t = sim.threads; ; t = t->next)
 		if ((t->wait.kind == WAIT_NONE || t->wait.ready) && !n--)
 			return t;

@@ -16,8 +16,9 @@ static bool signals_of(const struct thread *t, struct signals *s)
 	char text[4096];
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/status", t->tid));
-	*s = (struct signals){ number_behind(text, "SigPnd:", 16), number_behind(text, "ShdPnd:", 16),
-			       number_behind(text, "SigBlk:", 16), number_behind(text, "SigIgn:", 16), number_behind(text, "SigCgt:", 16) };
+	*s = (struct signals){ kernel_number(text, "SigPnd:", 16), kernel_number(text, "ShdPnd:", 16),
+			       kernel_number(text, "SigBlk:", 16), kernel_number(text, "SigIgn:", 16),
+			       kernel_number(text, "SigCgt:", 16) };
 	return *text != '\0';
 }
 
@@ -193,7 +194,7 @@ static long send_to(struct thread *t, struct process *p, struct call c, int at)
 		abandon_all(p);
 	if (stop)
 		c.a[at] = 0;
-	result = make_other(t, c);
+	result = call_make_other(t, c);
 	if (result || p->ended)
 		return result;
 	if (stop)
@@ -247,7 +248,7 @@ static void on_kill(struct thread *t)
 	}
 	if (to_thread)
 		c.a[1] = (uint64_t)(int64_t)tid_of((int)c.a[1]);
-	call_answer(t, p ? send_to(t, p, c, at) : make_other(t, c));
+	call_answer(t, p ? send_to(t, p, c, at) : call_make_other(t, c));
 }
 
 /* --- Calls that wait --- */
@@ -256,7 +257,7 @@ static void on_kill(struct thread *t)
 static void on_sigsuspend(struct thread *t)
 {
 	t->wait.set = 0;
-	if (get(t, t->call.a[0], &t->wait.masked, sizeof(t->wait.masked)))
+	if (tracee_get(t, t->call.a[0], &t->wait.masked, sizeof(t->wait.masked)))
 		t->wait.mask = &t->wait.masked;
 	wait_begin(t, WAIT_SIGNAL, NEVER);
 	signals_look(t->process);
@@ -264,20 +265,20 @@ static void on_sigsuspend(struct thread *t)
 
 static void on_sigtimedwait(struct thread *t)
 {
-	uint64_t ns = t->call.a[2] ? get_timespec(t, t->call.a[2]) : NEVER, set = 0;
+	uint64_t ns = t->call.a[2] ? clock_get_timespec(t, t->call.a[2]) : NEVER, set = 0;
 	struct signals s;
 	siginfo_t info;
 
-	get(t, t->call.a[0], &set, sizeof(set));
+	tracee_get(t, t->call.a[0], &set, sizeof(set));
 	if (signals_of(t, &s) && (s.own | s.shared) & set) {
-		if (make_call(t, &t->call) > 0 && t->call.a[1] && get(t, t->call.a[1], &info, sizeof(info))) {
+		if (call_make(t, &t->call) > 0 && t->call.a[1] && tracee_get(t, t->call.a[1], &info, sizeof(info))) {
 			translate(t->process, &info);
-			put(t, t->call.a[1], &info, sizeof(info));
+			tracee_put(t, t->call.a[1], &info, sizeof(info));
 		}
 		return;
 	}
 	t->wait.set = set;
-	wait_begin(t, WAIT_SIGNAL, after(ns));
+	wait_begin(t, WAIT_SIGNAL, clock_after(ns));
 }
 
 static void on_pause(struct thread *t)

@@ -135,7 +135,7 @@ static void lead(const struct thread *t, struct page *page, int i)
 	const unsigned char *at;
 	int32_t flag;
 
-	if (!get(t, end - sizeof(code), code, sizeof(code)))
+	if (!tracee_get(t, end - sizeof(code), code, sizeof(code)))
 		return;
 	at = find(code, code + sizeof(code), &beginnings[i]);
 	if (!at)
@@ -145,7 +145,7 @@ static void lead(const struct thread *t, struct page *page, int i)
 	memcpy(jump + 1, &to, sizeof(to));
 	page->function[i].flag = begin + COMPARED + (uint64_t)(int64_t)flag;
 	page->function[i].rest = begin + COMPARED;
-	put(t, begin, jump, sizeof(jump));
+	tracee_put(t, begin, jump, sizeof(jump));
 }
 
 void spared_look(const struct thread *t)

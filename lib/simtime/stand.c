@@ -32,7 +32,7 @@ static bool has_call(const struct thread *t)
 static void tie(struct thread *t)
 {
 	if (has_call(t))
-		make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
+		call_make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
 }
 
 /* Before the instruction that makes the call: so it is never made. */
@@ -66,7 +66,7 @@ static void on_signal(int signal)
 	ended_by = signal;
 }
 
-void stand(void)
+void stand_still(void)
 {
 	static const int ends[] = { SIGINT, SIGTERM, SIGHUP };
 	const struct sigaction end = { .sa_handler = on_signal };
@@ -107,5 +107,5 @@ void stand_look(void)
 	for (const struct thread *t = sim.threads; t; t = t->next)
 		if (t->wait.kind == WAIT_VFORK)
 			return;
-	stand();
+	stand_still();
 }

@@ -79,9 +79,9 @@ static void write_uuid(struct buf *out, uint64_t a, uint64_t b)
 
 static void write_random(struct text *x)
 {
-	uint64_t a = draw();
+	uint64_t a = random_draw();
 
-	write_uuid(&x->out, a, draw());
+	write_uuid(&x->out, a, random_draw());
 }
 
 static void write_boot(struct text *x)
@@ -89,8 +89,8 @@ static void write_boot(struct text *x)
 	static uint64_t a, b;
 
 	if (!a) {
-		a = draw();
-		b = draw();
+		a = random_draw();
+		b = random_draw();
 	}
 	write_uuid(&x->out, a, b);
 }
@@ -248,7 +248,7 @@ static struct { const char *at; size_t len; } rest;
 static long take_rest(struct thread *t, uint64_t at, size_t n)
 {
 	n = n < rest.len ? n : rest.len;
-	if (n && !put(t, at, rest.at, n))
+	if (n && !tracee_put(t, at, rest.at, n))
 		return -EFAULT;
 	rest.at += n;
 	rest.len -= n;
@@ -263,14 +263,14 @@ static void answer_text(struct thread *t, const struct buf *out)
 
 	/* Where it stands, as the kernel counts. */
 	kernel_text(text, sizeof(text), KERNEL_PATH(PROC "%d/fdinfo/%d", t->tid, (int)t->call.a[0]));
-	at = number_behind(text, "pos:", 10);
+	at = kernel_number(text, "pos:", 10);
 	at = at < out->len ? at : out->len;
 	rest.at = out->at + at;
 	rest.len = out->len - at;
-	read_pieces(t, take_rest);
+	transfer_read(t, take_rest);
 	n = machine_result(&t->machine);
 	if (n > 0) {
-		make_other(t, (struct call){ SYS_lseek, { t->call.a[0], at + (size_t)n, SEEK_SET } });
+		call_make_other(t, (struct call){ SYS_lseek, { t->call.a[0], at + (size_t)n, SEEK_SET } });
 		call_answer(t, n);
 	}
 }

@@ -57,7 +57,7 @@ static int counter_of(const struct process *p, int fd)
 	char text[512];
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", p->pid, fd));
-	return (int)number_behind(text, "eventfd-id:", 10);
+	return (int)kernel_number(text, "eventfd-id:", 10);
 }
 
 static struct timer *find_fd(const struct process *p, int fd)
@@ -184,16 +184,16 @@ static void show(const struct thread *t, uint64_t at, const struct timer *m)
 {
 	if (!at)
 		return;
-	put_timespec(t, at, m->every_ns);
-	put_timespec(t, at + 16, m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns ? m->at_ns - sim.now_ns : 1);
+	clock_put_timespec(t, at, m->every_ns);
+	clock_put_timespec(t, at + 16, m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns ? m->at_ns - sim.now_ns : 1);
 }
 
 static void set(const struct thread *t, struct timer *m, uint64_t from, bool absolute)
 {
-	uint64_t first = get_timespec(t, from + 16);
+	uint64_t first = clock_get_timespec(t, from + 16);
 
-	m->every_ns = get_timespec(t, from);
-	m->at_ns = !first ? NEVER : absolute ? when(m->clock, first) : after(first);
+	m->every_ns = clock_get_timespec(t, from);
+	m->at_ns = !first ? NEVER : absolute ? clock_when(m->clock, first) : clock_after(first);
 }
 
 /* That its call is about; or NULL. */
@@ -236,7 +236,7 @@ static void on_gettime(struct thread *t)
 static void on_timerfd_create(struct thread *t)
 {
 	const struct call c = { SYS_eventfd2, { 0, t->call.a[1] & (EFD_CLOEXEC | EFD_NONBLOCK) } };
-	long fd = make_call(t, &c);
+	long fd = call_make(t, &c);
 	struct timer *m;
 
 	if (fd < 0)
@@ -255,11 +255,11 @@ static void on_timer_create(struct thread *t)
 	m->clock = (int)t->call.a[0];
 	how.value = (uint64_t)m->id;
 	if (t->call.a[1])
-		get(t, t->call.a[1], &how, 20);
+		tracee_get(t, t->call.a[1], &how, 20);
 	m->signal = how.notify == SIGEV_NONE ? 0 : how.signal;
 	m->thread = how.notify == SIGEV_THREAD_ID ? how.thread : 0;
 	m->value = how.value;
-	put(t, t->call.a[2], &m->id, sizeof(m->id));
+	tracee_put(t, t->call.a[2], &m->id, sizeof(m->id));
 	call_answer(t, 0);
 }
 
@@ -288,8 +288,8 @@ static void show_interval(const struct thread *t, uint64_t at, const struct time
 {
 	uint64_t left = m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns + 1000 ? m->at_ns - sim.now_ns : 1000;
 
-	put_timeval(t, at, m->every_ns);
-	put_timeval(t, at ? at + 16 : 0, left);
+	clock_put_timeval(t, at, m->every_ns);
+	clock_put_timeval(t, at ? at + 16 : 0, left);
 }
 
 static struct timer *interval(const struct thread *t, int which)
@@ -313,9 +313,9 @@ static void on_setitimer(struct thread *t)
 	}
 	m = interval(t, (int)a[0]);
 	show_interval(t, a[2], m);
-	first = a[1] ? get_timeval(t, a[1] + 16) : 0;
-	m->every_ns = a[1] ? get_timeval(t, a[1]) : 0;
-	m->at_ns = first ? after(first) : NEVER;
+	first = a[1] ? clock_get_timeval(t, a[1] + 16) : 0;
+	m->every_ns = a[1] ? clock_get_timeval(t, a[1]) : 0;
+	m->at_ns = first ? clock_after(first) : NEVER;
 	call_answer(t, 0);
 }
 
@@ -332,7 +332,7 @@ static void on_alarm(struct thread *t)
 	uint64_t left = m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns ? m->at_ns - sim.now_ns : 1;
 
 	m->every_ns = 0;
-	m->at_ns = t->call.a[0] ? after((uint32_t)t->call.a[0] * SECOND_NS) : NEVER;
+	m->at_ns = t->call.a[0] ? clock_after((uint32_t)t->call.a[0] * SECOND_NS) : NEVER;
 	call_answer(t, (long)((left + SECOND_NS - 1) / SECOND_NS));
 }
 

@@ -17,17 +17,17 @@ enum {
 	BLOCKS_TICKS = 5,               /* of real time: so is one that sleeps so long in a call that we do not know */
 };
 
-bool get(const struct thread *t, uint64_t at, void *to, size_t n)
+bool tracee_get(const struct thread *t, uint64_t at, void *to, size_t n)
 {
 	return pread(t->process->memory, to, n, (off_t)at) == (ssize_t)n;
 }
 
-bool put(const struct thread *t, uint64_t at, const void *from, size_t n)
+bool tracee_put(const struct thread *t, uint64_t at, const void *from, size_t n)
 {
 	return pwrite(t->process->memory, from, n, (off_t)at) == (ssize_t)n;
 }
 
-bool get_text(const struct thread *t, uint64_t at, char *to, size_t n)
+bool tracee_get_text(const struct thread *t, uint64_t at, char *to, size_t n)
 {
 	ssize_t got = pread(t->process->memory, to, n - 1, (off_t)at);
 
@@ -67,7 +67,7 @@ bool kernel_link(char *text, size_t bytes, const char *path)
 	return got > 0;
 }
 
-uint64_t number_behind(const char *text, const char *key, int base)
+uint64_t kernel_number(const char *text, const char *key, int base)
 {
 	const char *at = strstr(text, key);
 
@@ -115,11 +115,11 @@ static bool runs_away(const struct thread *t, unsigned ticks, double began_ms)
 		return false;
 	/* Once is enough to spoil the run: then it is to be quick at least. */
 	if (ran_ms > (sim.unrepeatable ? SPINS_MS / 20 : SPINS_MS)) {
-		unrepeatable("thread %d computes for more than a second while others wait", t->id);
+		run_unrepeatable("thread %d computes for more than a second while others wait", t->id);
 		return true;
 	}
 	if (ran_ms < 1 && ticks >= BLOCKS_TICKS && sleeps(t)) {
-		unrepeatable("thread %d waits in system call %ld for what is outside", t->id, t->call.nr);
+		run_unrepeatable("thread %d waits in system call %ld for what is outside", t->id, t->call.nr);
 		return true;
 	}
 	return false;
@@ -212,11 +212,11 @@ static bool run_call(struct thread *t)
 			return false;
 		if (WSTOPSIG(status) == (SIGTRAP | 0x80))
 			return machine_read(t->tid, &t->machine);
-		event(t, status);
+		run_event(t, status);
 	}
 }
 
-long make_call(struct thread *t, const struct call *as)
+long call_make(struct thread *t, const struct call *as)
 {
 	bool other = memcmp(as, &t->call, sizeof(*as)) != 0;
 	long result;
@@ -237,7 +237,7 @@ long make_call(struct thread *t, const struct call *as)
 	return result;
 }
 
-long end_call(struct thread *t)
+long call_end(struct thread *t)
 {
 	if (!run_call(t))
 		return -ESRCH;
@@ -245,7 +245,7 @@ long end_call(struct thread *t)
 	return machine_result(&t->machine);
 }
 
-long make_other(struct thread *t, struct call other)
+long call_make_other(struct thread *t, struct call other)
 {
 	struct machine before = t->machine;
 	uint64_t all = UINT64_MAX, mask = 0;

@@ -33,17 +33,17 @@ static size_t pieces_of(const struct thread *t, struct iovec piece[PIECES_MAX])
 	if (is_message(t)) {
 		struct msghdr m = { 0 };
 
-		get(t, a[1], &m, sizeof(m));
+		tracee_get(t, a[1], &m, sizeof(m));
 		at = (uintptr_t)m.msg_iov;
 		count = m.msg_iovlen;
 	} else if (t->call.nr != SYS_readv && t->call.nr != SYS_writev) {
 		piece[0] = (struct iovec){ .iov_base = (void *)(uintptr_t)at, .iov_len = count };
 		return 1;
 	}
-	return count <= PIECES_MAX && get(t, at, piece, count * sizeof(*piece)) ? count : 0;
+	return count <= PIECES_MAX && tracee_get(t, at, piece, count * sizeof(*piece)) ? count : 0;
 }
 
-void read_pieces(struct thread *t, long (*from)(struct thread *, uint64_t, size_t))
+void transfer_read(struct thread *t, long (*from)(struct thread *, uint64_t, size_t))
 {
 	struct iovec piece[PIECES_MAX];
 	size_t count = pieces_of(t, piece);
@@ -90,7 +90,7 @@ static uint64_t time_limit(struct thread *t, int fd, short events)
 	uint64_t limit[2];
 
 	get_option(t, fd, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, limit, sizeof(limit));
-	return limit[0] || limit[1] ? after(limit[0] * SECOND_NS + limit[1] * 1000) : NEVER;
+	return limit[0] || limit[1] ? clock_after(limit[0] * SECOND_NS + limit[1] * 1000) : NEVER;
 }
 
 /* Until it is ready for `events`; where it seems to be, until another thread has done something. */
@@ -111,7 +111,7 @@ void wait_for_others(struct thread *t)
 	wait_begin(t, WAIT_AGAIN, NEVER);
 }
 
-void await(struct thread *t, short events)
+void transfer_await(struct thread *t, short events)
 {
 	int fd = (int)t->call.a[0];
 	uint64_t deadline;
@@ -150,21 +150,21 @@ static long write_some(struct thread *t, uint64_t at, size_t n)
 {
 	if (!descriptor_ready(t, (int)t->call.a[0], POLLOUT))
 		return -EAGAIN;
-	return make_other(t, (struct call){ SYS_write, { t->call.a[0], at, n < PIPE_BUF ? n : PIPE_BUF } });
+	return call_make_other(t, (struct call){ SYS_write, { t->call.a[0], at, n < PIPE_BUF ? n : PIPE_BUF } });
 }
 
 static long send_some(struct thread *t, uint64_t at, size_t n)
 {
 	uint64_t flags = t->call.nr == SYS_sendto ? t->call.a[3] : t->call.nr == SYS_sendmsg ? t->call.a[2] : 0;
 
-	return make_other(t, (struct call){ SYS_sendto, { t->call.a[0], at, n, flags | MSG_DONTWAIT } });
+	return call_make_other(t, (struct call){ SYS_sendto, { t->call.a[0], at, n, flags | MSG_DONTWAIT } });
 }
 
 static long receive_some(struct thread *t, uint64_t at, size_t n)
 {
 	uint64_t flags = (t->call.nr == SYS_recvfrom ? t->call.a[3] : t->call.a[2]) & ~(uint64_t)MSG_WAITALL;
 
-	return make_other(t, (struct call){ SYS_recvfrom, { t->call.a[0], at, n, flags | MSG_DONTWAIT } });
+	return call_make_other(t, (struct call){ SYS_recvfrom, { t->call.a[0], at, n, flags | MSG_DONTWAIT } });
 }
 
 /* All of it, but for the `done` bytes of before. */
@@ -194,7 +194,7 @@ static void go_through(struct thread *t, short events, long (*some)(struct threa
 	call_answer(t, (long)t->done);
 }
 
-void write_on(struct thread *t, bool socket)
+void transfer_write(struct thread *t, bool socket)
 {
 	int fd = (int)t->call.a[0], type = SOCK_STREAM;
 
@@ -205,7 +205,7 @@ void write_on(struct thread *t, bool socket)
 	if (type == SOCK_STREAM)
 		go_through(t, POLLOUT, socket ? send_some : write_some);
 	else
-		await(t, POLLOUT);              /* a message is whole */
+		transfer_await(t, POLLOUT);              /* a message is whole */
 }
 
 /* --- Sockets --- */
@@ -216,7 +216,7 @@ static bool is_addressed(const struct thread *t)
 	struct msghdr m = { 0 };
 
 	if (is_message(t))
-		get(t, t->call.a[1], &m, sizeof(m));
+		tracee_get(t, t->call.a[1], &m, sizeof(m));
 	return is_message(t) ? m.msg_name != NULL : t->call.a[4] != 0;
 }
 
@@ -237,7 +237,7 @@ static void on_send(struct thread *t)
 		return;
 	}
 	c.a[flags] |= MSG_DONTWAIT;
-	sent = make_other(t, c);
+	sent = call_make_other(t, c);
 	if (sent == -EAGAIN) {
 		wait_again(t, fd, POLLOUT);
 	} else if (sent > 0 && (size_t)sent < all) {
@@ -258,14 +258,14 @@ static void on_receive(struct thread *t)
 	if (flags & MSG_WAITALL && !(flags & (MSG_PEEK | MSG_ERRQUEUE)) && descriptor_blocks(t, (int)t->call.a[0]))
 		go_through(t, POLLIN, receive_some);
 	else
-		await(t, POLLIN);
+		transfer_await(t, POLLIN);
 }
 
 static void on_accept(struct thread *t)
 {
 	t->process->listener = (int)t->call.a[0];
 	sim.changed = true;
-	await(t, POLLIN);
+	transfer_await(t, POLLIN);
 }
 
 /* --- Calls that may do less than they were asked to: they are made without waiting --- */
@@ -285,7 +285,7 @@ static long make_unblocked(struct thread *t, int fd, struct call c)
 	long result;
 
 	descriptor_block(t, fd, false);
-	result = make_other(t, c);
+	result = call_make_other(t, c);
 	descriptor_block(t, fd, true);
 	return result;
 }
@@ -334,7 +334,7 @@ static void on_sendmmsg(struct thread *t)
 	if (c.a[3] & MSG_DONTWAIT || !descriptor_blocks(t, (int)c.a[0]))
 		return;
 	c.a[3] |= MSG_DONTWAIT;
-	sent = make_other(t, c);
+	sent = call_make_other(t, c);
 	if (sent == -EAGAIN)
 		wait_again(t, (int)c.a[0], POLLOUT);
 	else
@@ -347,9 +347,9 @@ static void on_recvmmsg(struct thread *t)
 
 	c.a[3] |= MSG_WAITFORONE;
 	c.a[4] = 0;
-	await(t, POLLIN);
+	transfer_await(t, POLLIN);
 	if (t->wait.kind == WAIT_NONE)
-		make_call(t, &c);
+		call_make(t, &c);
 }
 
 /* TCP may hold back a small piece until the one before has been acknowledged, for up to 40 ms of the real clock. */
@@ -367,7 +367,7 @@ static void on_bind(struct thread *t)
 	long result;
 
 	send_at_once(t, (int)t->call.a[0]);
-	result = make_other(t, t->call);
+	result = call_make_other(t, t->call);
 	outside_bound(t, (int)t->call.a[0]);
 	call_answer(t, result);
 }
@@ -381,9 +381,9 @@ static void on_connect(struct thread *t)
 
 	sim.changed = true;
 	send_at_once(t, fd);
-	result = blocks ? make_unblocked(t, fd, t->call) : make_other(t, t->call);
+	result = blocks ? make_unblocked(t, fd, t->call) : call_make_other(t, t->call);
 	if (!result || result == -EINPROGRESS) {
-		get(t, t->call.a[1], &to, t->call.a[2] < sizeof(to) ? t->call.a[2] : sizeof(to));
+		tracee_get(t, t->call.a[1], &to, t->call.a[2] < sizeof(to) ? t->call.a[2] : sizeof(to));
 		outside_bound(t, fd);
 		descriptor_found(t, fd, outside_peer(t, fd, &to) ? KIND_OUTSIDE : KIND_SOCKET);
 	}

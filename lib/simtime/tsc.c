@@ -61,9 +61,9 @@ static void replace_one(const struct thread *t, uint64_t address, const unsigned
 	static const unsigned char none = 0xff;
 
 	if ((at[1] == 0x31 && is_clock(at, 2)) || (at[1] == 0x01 && at[2] == 0xf9 && is_clock(at, 3)))
-		put(t, address + 1, &none, 1);
+		tracee_put(t, address + 1, &none, 1);
 	else if (at[1] == 0xc7 && at[2] >= 0xf0 && at[2] < 0xff && is_random(at))
-		put(t, address + 2, &(unsigned char){ at[2] & 0xc7 }, 1);
+		tracee_put(t, address + 2, &(unsigned char){ at[2] & 0xc7 }, 1);
 }
 
 /* Most have none.  The compiler makes it of instructions that compare many bytes at once. */
@@ -90,7 +90,7 @@ static void give_random(struct user_regs_struct *r, unsigned to, bool wide)
 		&r->rax, &r->rcx, &r->rdx, &r->rbx, &r->rsp, &r->rbp, &r->rsi, &r->rdi,
 		&r->r8, &r->r9, &r->r10, &r->r11, &r->r12, &r->r13, &r->r14, &r->r15,
 	};
-	uint64_t drawn = draw();
+	uint64_t drawn = random_draw();
 
 	*registers[to] = wide ? drawn : (uint32_t)drawn;
 	r->eflags = (r->eflags & ~flags) | carry;
@@ -103,7 +103,7 @@ static unsigned do_instruction(struct thread *t)
 	unsigned char code[5], *at = code, rex = 0;
 	uint64_t shows;
 
-	if (!get(t, r->rip, code, sizeof(code)))
+	if (!tracee_get(t, r->rip, code, sizeof(code)))
 		return 0;
 	if (*at == 0x66)
 		at++;
@@ -142,7 +142,7 @@ static void replace(const struct thread *t, uint64_t address, const unsigned cha
 		memcpy(&word, code + i, sizeof(word));
 		none = (word & REGISTER) | ((word & ~REGISTER) == CLOCK ? NO_CLOCK : NO_RANDOM);
 		if ((word & ~REGISTER) == CLOCK || (word & ~REGISTER) == RANDOM)
-			put(t, address + i, &none, sizeof(none));
+			tracee_put(t, address + i, &none, sizeof(none));
 	}
 }
 
@@ -152,7 +152,7 @@ static unsigned do_instruction(struct thread *t)
 	struct user_regs_struct *r = &t->machine.r;
 	uint32_t word, what;
 
-	if (!get(t, r->pc, &word, sizeof(word)))
+	if (!tracee_get(t, r->pc, &word, sizeof(word)))
 		return 0;
 	what = word & ~REGISTER;
 	if (what != CLOCK && what != NO_CLOCK && what != NO_RANDOM)
@@ -160,7 +160,7 @@ static unsigned do_instruction(struct thread *t)
 	if (what == NO_RANDOM)
 		r->pstate &= ~flags;
 	if ((word & REGISTER) != REGISTER)
-		r->regs[word & REGISTER] = what == NO_RANDOM ? draw() : read_clock();
+		r->regs[word & REGISTER] = what == NO_RANDOM ? random_draw() : read_clock();
 	return 4;
 }
 
@@ -222,7 +222,7 @@ static void on_mmap(struct thread *t)
 
 	if (!(a[2] & PROT_EXEC) || a[3] & MAP_ANONYMOUS)
 		return;
-	at = make_call(t, &t->call);
+	at = call_make(t, &t->call);
 	if (at > 0)
 		replace_all(t, (uint64_t)at, KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, (int)a[4]),
 			    (off_t)a[5], a[1]);

@@ -41,7 +41,7 @@ static void answer_kernel(struct thread *t, long result)
 	struct call harmless = t->call;
 
 	harmless.nr = SYS_getppid;
-	make_call(t, &harmless);
+	call_make(t, &harmless);
 	machine_set_number(&t->machine, t->call.nr);
 	call_answer(t, -result);
 }
@@ -51,9 +51,9 @@ static void show_rest(const struct thread *t, uint64_t deadline_ns)
 	uint64_t rest = deadline_ns > sim.now_ns ? deadline_ns - sim.now_ns : 0;
 
 	if (t->call.nr == SYS_nanosleep)
-		put_timespec(t, t->call.a[1], rest);
+		clock_put_timespec(t, t->call.a[1], rest);
 	else if (t->call.nr == SYS_clock_nanosleep && !t->call.a[1])
-		put_timespec(t, t->call.a[3], rest);
+		clock_put_timespec(t, t->call.a[3], rest);
 }
 
 static bool is_epoll(const struct thread *t)
@@ -122,7 +122,7 @@ bool wait_end(struct thread *t)
 		return false;
 	go_on(t);
 	if (kind == WAIT_VFORK)
-		call_answer(t, end_call(t) > 0 ? (long)t->wait.set : -EAGAIN);
+		call_answer(t, call_end(t) > 0 ? (long)t->wait.set : -EAGAIN);
 	else if (kind == WAIT_CHILD || kind == WAIT_INPUT || kind == WAIT_AGAIN)
 		calls_again(t);
 	/* A wait that goes on ends no later. */

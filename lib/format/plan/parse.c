@@ -235,7 +235,8 @@ static int no_member(struct wire_text name, enum fault_kind kind, struct plan_er
 }
 
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */
-static int take_member(struct fault_order *o, struct wire_text name, const json_t *value, bool body, struct plan_error *e)
+static int take_member(struct fault_order *o, struct wire_text name, const json_t *value, bool body,
+		       struct plan_error *e)
 {
 	for (size_t i = 0; i < MEMBERS; i++) {
 		if (!wire_text_is(name, members[i].name))

@@ -194,7 +194,8 @@ static int take_skew(struct fault_order *o, struct words *w, struct plan_error *
 
 		if (wire_text_is(name, "offset") && plan_offset(value, &o->offset_ns))
 			continue;
-		if (wire_text_is(name, "drift") && plan_number(value, &o->drift) && o->drift > 0 && o->drift <= PLAN_DRIFT_MAX)
+		if (wire_text_is(name, "drift") && plan_number(value, &o->drift) &&
+		    o->drift > 0 && o->drift <= PLAN_DRIFT_MAX)
 			continue;
 		return plan_wrong(e, "'%.*s': must be offset=50ms, offset=-50ms or drift=1.01", SHOWN(word(w, i)));
 	}
