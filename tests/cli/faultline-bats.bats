@@ -25,6 +25,7 @@ examples() {
 @test "the suites of the page pass as they stand there" {
 	examples beginning store
 	for suite in beginning store; do
+		{ cheap_tracing && echo; } >>$suite.bats
 		suites $suite
 		assert_all_passed
 		assert_line "1..$(grep -c '^@test' $suite.bats)"

@@ -443,7 +443,7 @@ a	node1=2"
 			        file.write(whole[:at] + bytes([byte ^ 1 << at % 8]) + whole[at + 1:])
 		END
 		size=$(stat -c %s $algorithm)
-		for ((at = 0; at < size; at += ${SAN:+9} + 1)); do     # a tool with sanitizers takes long to start
+		for ((at = 0; at < size; at += CHECK_QUICK ? 11 : 1)); do
 			status=0
 			hashring --state damaged.$at k >out 2>err || status=$?
 			[[ $status == 3 && ! -s out && $(<err) == "hashring: damaged.$at:"* ]] ||
@@ -456,7 +456,7 @@ a	node1=2"
 	make_states
 	# Fewer bytes than 8 are a node of that name, and none are no nodes.
 	size=$(stat -c %s jump)
-	for ((length = 8; length < size; length += ${SAN:+9} + 1)); do
+	for ((length = 8; length < size; length += CHECK_QUICK ? 11 : 1)); do
 		head -c $length jump >cut
 		for option in --state -f; do
 			status=0

@@ -69,10 +69,12 @@ by() {
 }
 
 @test "placement needs no special instructions: scalar, AVX2 and the default give the same bytes" {
+	fleets=("$(fleet 19)")
+	((CHECK_QUICK)) || fleets+=("a,b,c,d,e" "$(fleet 100)")
 	keys_of_every_length >keys
 	assert_equal "$(tr -dc '\0' <keys | wc -c)" 804
 	for algorithm in $(algorithms); do
-		for nodes in a,b,c,d,e "$(fleet 100)"; do
+		for nodes in "${fleets[@]}"; do
 			for replicas in 1 2; do
 				echo "$algorithm -n $nodes -r $replicas"
 				by "$algorithm" -0 -n "$nodes" -r $replicas <keys >default
@@ -118,7 +120,7 @@ summary_of_diff() {
 }
 
 @test "a node that joins, leaves, is drained or weighs otherwise moves only its own keys" {
-	seq -f user:%g 20000 >keys
+	seq -f user:%g $((CHECK_QUICK ? 2000 : 20000)) >keys
 	base=a=1,b=2,c=1,d=4
 	for algorithm in $consistent; do
 		for new in a=1,b=2,c=1,d=4,e=1 e=3,a=1,b=2,c=1,d=4 b=2,c=1,d=4 a=1,b=2,d=4 a=1,b=2,c=1 a=0,b=2,c=1,d=4 \
@@ -134,7 +136,7 @@ summary_of_diff() {
 }
 
 @test "the summary's excess is what a count of the owners says" {
-	seq -f user:%g 20000 >keys
+	seq -f user:%g $((CHECK_QUICK ? 2000 : 20000)) >keys
 	for algorithm in ring hrw; do
 		for new in a=1,b=2,c=1,d=4,e=1 a=1,b=2,d=4 a=0,b=2,c=1,d=4 a=1,b=1,c=1,d=5; do
 			hashring -a $algorithm -n a=1,b=2,c=1,d=4 <keys >old_owners
@@ -151,9 +153,11 @@ summary_of_diff() {
 }
 
 @test "a node more or less moves no other keys at any of many sizes, and no more than its share" {
+	sizes=(1 9 100)
+	((CHECK_QUICK)) || sizes+=(2 3 10 31 99 255)
 	seq -f user:%g 20000 >keys
 	for algorithm in $consistent; do
-		for size in 1 2 3 9 10 31 99 100 255; do
+		for size in "${sizes[@]}"; do
 			summary_of_diff -a $algorithm "$(fleet $size)" "$(fleet $((size + 1)))"
 			[[ $summary == *'"excess":0,'* ]] || fail "$summary"
 			echo "$summary" >>summaries
@@ -175,7 +179,7 @@ summary_of_diff() {
 			hashring -a $algorithm -n $was --update --state s 2>/dev/null
 		hashring --state s <keys >old_owners
 		# the list of each step follows from its number
-		for ((step = 1; step <= 25; step++)); do
+		for ((step = 1; step <= (CHECK_QUICK ? 7 : 25); step++)); do
 			is=
 			for ((node = 1; node <= 9; node++)); do
 				weight=$(((node * 5 + step * (node + 2)) % 7 % 4))

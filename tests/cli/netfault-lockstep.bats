@@ -104,17 +104,18 @@ trouble() {
 # ---- one seed, one run ----
 
 @test "three raft-nodes under every fault: the same seed gives the same bytes, another seed others" {
-	for seed in {1..20}; do
+	count=$((CHECK_QUICK ? 5 : 20))
+	for seed in $(seq $count); do
 		run --separate-stderr trouble $seed --twice --trace trace.$seed
 		[ "$status" -le 1 ] || fail "seed $seed: status $status, $stderr"
 		refute_regex "$stderr" "differ"
 		grep -q '"event":"end"' trace.$seed
 	done
-	assert_equal "$(for seed in {1..20}; do tail -n +2 trace.$seed | sha256sum; done | sort -u | wc -l)" 20
+	assert_equal "$(for seed in $(seq $count); do tail -n +2 trace.$seed | sha256sum; done | sort -u | wc -l)" $count
 	# The faults did happen, and the cluster did work.
 	grep -h -o '"fault":{"type":"[a-z]*"' trace.* | sort -u >kinds
 	for kind in partition isolate link crash pause skew restart resume heal; do grep -q "\"$kind\"" kinds; done
-	assert_equal "$(grep -l '"write_ok"' trace.* | wc -l)" 20
+	assert_equal "$(grep -l '"write_ok"' trace.* | wc -l)" $count
 	assert_scratch_gone
 }
 

@@ -56,8 +56,11 @@ crash() {
 	run --separate-stderr netfault --virtual --maelstrom -n 2 -- perl strange '{id}' < <(echoes n1 60)
 	assert_success
 	assert_equal "${#lines[@]}" 60
-	run --separate-stderr netfault -n 2 --drain 100ms -- perl strange '{id}' < <(echoes n1 60)
+	# Without --maelstrom the requests arrive while the init is unanswered, and this node loses them.
+	run --separate-stderr netfault -n 1 --drain 100ms -- sh -c 'head -n 61 >early; exec perl strange n1 <early' \
+		< <(echoes n1 60; eventually have 61 early)
 	assert_success
+	have 61 early
 	assert [ "${#lines[@]}" -lt 60 ]
 }
 

@@ -104,6 +104,9 @@ netfault: lines lost: 1 for nodes that were down"
 	eventually grep -q "'n2': cannot connect" err   # so that the connection is told, too
 	far -n n2="$node" --listen unix:far
 	eventually grep -q "'n2': connected" err
+	# A reply proves that the peer has accepted the connection and read everything. Otherwise its death resets the connection.
+	tell "$(message c1 n2 read '"msg_id":2')"
+	hear
 	kill -KILL "$far"
 	wait "$far" || true
 	eventually grep -q '"type":"peer_down","node":"n2"' seen-n1

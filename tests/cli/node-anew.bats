@@ -76,7 +76,7 @@ nine=$(for i in {1..9}; do printf 'k%d\t%d\n' "$i" "$i"; done)
 	[ "$calls" -gt 5 ]
 	echo '{"src":"c1","dest":"n1","body":{"type":"list","msg_id":1}}' >list
 	for how in kill kill-after power; do
-		for ((n = 1; n <= calls; n++)); do
+		for n in $(kill_points $how "$calls"); do
 			rm -rf d d.old*
 			cp -r c/n1 d
 			run faulty "$how:$n:7" "$NODE" --id n1 --data d --new-cluster-may-lose-writes
@@ -216,7 +216,7 @@ begin_new() {
 	} >input
 	# No disk is waited for in virtual time.
 	memory=$(mktemp -d "$([ -w /dev/shm ] && echo /dev/shm || echo .)/anew.XXXXXX")
-	for seed in {1..5}; do
+	for seed in $(seq $((CHECK_QUICK ? 2 : 5))); do
 		m=$memory/$seed
 		cp -r c "$m"
 		ASAN_OPTIONS=verify_asan_link_order=0 timeout 120 netfault --lockstep --seed "$seed" --loss 5% --duplicate 5% --delay exponential:5ms --lose-unsynced --nemesis all --every 500ms --calm 4s --until 7s \

@@ -16,6 +16,14 @@ assert_refused() {
 	node_wait "$leader" '.voters == ["n1","n2","n3"] and .learners == []'
 }
 
+# Starts a cluster beside n8, and waits until n8 replies. The timeouts are long enough that a stalled process is not taken for dead.
+start_with_mute() {
+	start 3 --request-timeout 5s --election-timeout 2s-4s -- -n "$mute" --members n1,n2,n3
+	touch "$cluster_dir/there"
+	node_wait n8 '.voters == []'
+	cluster_wait_leader n1 n2 n3
+}
+
 @test "who does not answer is not taken in, whichever node is asked, and is once it is there" {
 	start 3 --request-timeout 1s -- -n "n8=until [ -e started ]; do sleep 0.05; done; exec '$bin/$NODE' --join" --members n1,n2,n3
 	cluster_wait_leader n1 n2 n3
@@ -34,9 +42,7 @@ assert_refused() {
 }
 
 @test "who falls silent before it votes is taken out again, and both who asked hear it" {
-	start 3 --request-timeout 1s -- -n "$mute" --members n1,n2,n3
-	touch "$cluster_dir/there"
-	cluster_wait_leader n1 n2 n3
+	start_with_mute
 	tell "$leader" '{"type":"join","msg_id":1,"node":"n8"}' c1
 	node_wait "$leader" '.learners == ["n8"]'
 	rm "$cluster_dir/there"
@@ -47,9 +53,7 @@ assert_refused() {
 }
 
 @test "another leader looks after a learner that it finds, and takes it out when it falls silent" {
-	start 3 --request-timeout 1s -- -n "$mute" --members n1,n2,n3
-	touch "$cluster_dir/there"
-	cluster_wait_leader n1 n2 n3
+	start_with_mute
 	tell "$leader" '{"type":"join","msg_id":1,"node":"n8"}' c1
 	node_wait "$leader" '.learners == ["n8"]'
 	insist "$leader" "{\"type\":\"transfer\",\"to\":\"${followers[0]}\"}"

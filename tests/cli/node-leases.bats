@@ -53,7 +53,7 @@ run_apart() {
 }
 
 @test "clocks within a ninth of each other: no read that trusts them is stale" {
-	for seed in 1 2; do
+	for seed in $(seq $((CHECK_QUICK ? 1 : 2))); do
 		run_apart 0.948 1.052 $seed
 		run -0 lincheck --timeout 60s history
 	done

@@ -288,9 +288,20 @@ faulty() {
 		FAULTLINE_FAULT="$1" LD_PRELOAD="$fault" "${@:2}"
 }
 
+# kill_points HOW LAST: prints the calls from 1 to LAST. `make check` cuts the power at every call, because that loses the most.
+# For each other way to die it takes every fourth call, and a different fourth under sanitizers.
+kill_points() {
+	local -A first=([kill]=1 [kill-after]=2 [short]=1)
+	if ((CHECK_QUICK)) && [ "$1" != power ]; then
+		seq $((${first[$1]} ${SAN:++ 2})) 4 "$2"
+	else
+		seq "$2"
+	fi
+}
+
 # at_every_call OPTION... -- FILTER: the node lives `input` under each plan there is, dying at each of its calls on the
 # disk in each way, then lives `again` without a fault.  The filter (jq) gets what it said in both lives, bodies with
-# `dest`, as $one and $two, and says what is wrong.  Every call has its turn: in lockstep they are the same each time.
+# `dest`, as $one and $two, and says what is wrong.  In lockstep the calls are the same each time; see kill_points.
 at_every_call() {
 	local options=() how n last plan calls writes flushes
 	while [ "$1" != -- ]; do
@@ -303,7 +314,7 @@ at_every_call() {
 	for how in kill kill-after short power; do
 		last=$calls
 		[ $how != short ] || last=$writes
-		for ((n = 1; n <= last; n++)); do
+		for n in $(kill_points $how "$last"); do
 			two_lives "$how:$n:7" 137 "${options[@]}"
 		done
 	done >>lives
@@ -319,8 +330,9 @@ two_lives() {
 	[ "$status" = "$expected" ] || fail "$plan: ended with $status: $(cat err)"
 	timeout 300 "$NODE" "$@" <again >two 2>err.again || fail "$plan: the restart ended with $?: $(cat err.again)"
 	# The last line of the first may be half there; what goes to peers for their logs is long and not asked about.
-	sed -n '/"idle"\|"append_entries",\|"type":"accept",/!s/.*}}$/["'"$plan"'",1,&]/p' one
-	sed -n '/"idle"\|"append_entries",\|"type":"accept",/!s/.*}}$/["'"$plan"'",2,&]/p' two
+	awk -v plan="$plan" '/}}$/ && !/"idle"|"append_entries",|"type":"accept",/ {
+		print "[\"" plan "\"," (FILENAME == "one" ? 1 : 2) "," $0 "]"
+	}' one two
 }
 
 judge() {

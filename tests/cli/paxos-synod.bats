@@ -47,7 +47,7 @@ calm=(--election-timeout 1000s-2000s --heartbeat 1s)
 }
 
 @test "with losses and repeats still one value, and every proposer hears it" {
-	for seed in {1..10}; do
+	for seed in $(seq $((CHECK_QUICK ? 3 : 10))); do
 		{
 			for i in {1..20}; do
 				for n in 1 2 3; do

@@ -292,6 +292,9 @@ int main(int argc, char **argv)
 	struct asked a = { .protocol = { true, true }, .first = 1, .last = CHECK_SEEDS, .jobs = 1, .tap = argc == 1 };
 	bool single = false, shrink = false;
 
+	/* `make check` runs a third of the seeds that `make check-long` runs. */
+	if (a.tap && getenv("CHECK_QUICK"))
+		a.last /= 3;
 	for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
 		bool good = true;
 

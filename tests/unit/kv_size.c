@@ -25,7 +25,10 @@
 #define SANITIZED 0
 #endif
 
-enum { MANY = SANITIZED ? 50000 : 1000000, SOME = MANY / 4, FEW = 10000 };
+/* `make check` sets CHECK_QUICK and uses fewer keys than `make check-long`. */
+#define MANY (SANITIZED ? 50000u : getenv("CHECK_QUICK") ? 200000u : 1000000u)
+#define SOME (MANY / 4)
+enum { FEW = 10000 };
 
 /* Processor time: what others do meanwhile is not judged. */
 static uint64_t now_ns(void)
