@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # tests/tools/check, on a small tree with suites of its own: what each tier runs, and which suites get a second run.
-# shellcheck disable=SC2016,SC2317 # the fake suites expand and call these
+# shellcheck disable=SC2016,SC2030,SC2031,SC2317 # the fake suites expand and call these; `run` sets output
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

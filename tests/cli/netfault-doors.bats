@@ -149,7 +149,7 @@ far() {
 	eventually test -S far
 }
 
-# ---- Other protocols ----
+# ---- Addresses ----
 
 @test "an address that others can reach is told what it lets them do, and one of this machine is not" {
 	unshare -rn true 2>/dev/null || skip "no network namespace can be made here"

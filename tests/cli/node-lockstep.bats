@@ -216,7 +216,7 @@ assert_agreement() {
 }
 
 @test "whatever the seed and the losses, the three agree, and every append that was acknowledged is there once" {
-	for seed in {1..6}; do
+	for seed in $(seq 1 $((CHECK_QUICK ? 5 : 1)) 6); do
 		echo "seed $seed"
 		network "$seed" $((seed * 5)) 0 "$seed"
 		assert_agreement "$seed"
@@ -224,7 +224,7 @@ assert_agreement() {
 }
 
 @test "a line that comes twice does no harm: a request that one node sent on to another is not applied twice" {
-	for seed in {1..4}; do
+	for seed in $(seq $((CHECK_QUICK ? 2 : 4))); do
 		echo "seed $seed"
 		network "$seed" 0 25 "$seed"
 		assert_agreement "$seed"

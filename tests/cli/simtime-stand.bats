@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # simtime --until and netfault --stop: processes are left standing at a moment, to be looked into.
+# shellcheck disable=SC2154 # stand.bash sets these variables
 
 load stand.bash
 

@@ -6,8 +6,7 @@ load ../cli/compose.bash
 
 # Until the command serves there, `port` is one that was free; those that the kernel gives away are not tried.
 on_free_port() {
-	local tries
-	for tries in {1..20}; do
+	for _ in {1..20}; do
 		port=$((10000 + RANDOM % 20000))
 		! (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || continue
 		"$@" && return
