@@ -8,6 +8,7 @@
 #ifndef TRACE_INDEX_H
 #define TRACE_INDEX_H
 
+#include "lib/core/kit/index.h"
 #include "lib/format/trace/trace.h"
 
 #include <stdbool.h>
@@ -39,22 +40,21 @@ struct extra {
 };
 
 struct index_link {
-	char *src, *dest;               /* one piece of memory, src's */
-	size_t src_len, dest_len;
+	struct trace_link names;
 	struct message *message;        /* by seq */
 	size_t count, room;
 };
 
+/* All zero is an empty index. */
 struct trace_index {
+	struct memory memory;           /* owns the names of the links, and `by_names` */
 	struct index_link *link;
 	size_t links, link_room;
-	uint32_t *slot;                 /* 1 + which link; 0: none; open addressing, at most half full */
-	size_t slots;
+	struct index by_names;          /* of `link` */
 	struct extra *extra;
 	size_t extras, extra_room;
 };
 
-void trace_index_init(struct trace_index *);
 void trace_index_release(struct trace_index *);
 
 /* NULL: there is none. */
@@ -65,8 +65,5 @@ struct message *trace_index_add(struct trace_index *, struct trace_link, uint64_
 struct extra *index_extra(const struct trace_index *, const struct message *);
 /* The same, made where there is none. */
 struct extra *index_add_extra(struct trace_index *, struct message *);
-
-/* Room for one more in an array of `room` things, doubled when it is full. */
-void *index_grow(void *array, size_t count, size_t *room, size_t size);
 
 #endif

@@ -10,6 +10,7 @@
 #include "lib/base/err.h"
 #include "lib/base/line.h"
 #include "lib/base/json/scan.h"
+#include "lib/core/kit/digits.h"
 #include "lib/format/trace/trace.h"
 
 #include <assert.h>
@@ -31,12 +32,12 @@ enum {
 enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY, FIRST_SET };
 enum { TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64, SECOND_SET };
 enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS, THIRD_SET };
-enum { TRACE, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS, HEADER_SET };
+enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS, HEADER_SET };
 
 static const char *const first_set[] = { "at", "event", "src", "dest", "seq", "message", "copy", "why", NULL };
 static const char *const second_set[] = { "text", "text_base64", "src_base64", "dest_base64", NULL };
 static const char *const third_set[] = { "node", "signal", "status", "asked", "fault", "ends", NULL };
-static const char *const header_set[] = { "trace", "seed", "lockstep", "command", "nodes", "options", NULL };
+static const char *const header_set[] = { "trace", "version", "seed", "lockstep", "command", "nodes", "options", NULL };
 
 struct trace_reader {
 	int fd;
@@ -82,16 +83,9 @@ static int system_failed(struct trace_reader *r)
 
 static bool whole_number(const struct wire_value *value, uint64_t *x)
 {
-	*x = 0;
-	if (value->kind != WIRE_NUMBER)
-		return false;
-	for (size_t i = 0; i < value->json.len; i++) {
-		unsigned digit = (unsigned char)value->json.p[i] - (unsigned)'0';
+	struct wire_text t = value->json;
 
-		if (digit > 9 || __builtin_mul_overflow(*x, 10, x) || __builtin_add_overflow(*x, digit, x))
-			return false;
-	}
-	return true;
+	return value->kind == WIRE_NUMBER && digits_read(t.p, t.p + t.len, x) == t.p + t.len;
 }
 
 static int read_number(struct trace_reader *r, const char *name, const struct wire_value *value,
@@ -124,16 +118,12 @@ static char *decode_room(struct trace_reader *r)
 static struct wire_text decode(struct trace_reader *r, const struct wire_value *value)
 {
 	struct wire_text text = { .p = value->json.p + 1, .len = value->json.len - 2 };
-	struct json_text walk = { .p = text.p, .end = text.p + text.len, .escaped = true };
 	char *out;
-	int c;
 
 	if (!value->escaped)
 		return text;
-	out = decode_room(r);
-	text = (struct wire_text){ .p = out };
-	while ((c = json_text_next(&walk)) >= 0)
-		out[text.len++] = (char)c;
+	text.p = out = decode_room(r);
+	text.len = wire_decode(value, out);
 	r->decoded.len += text.len;
 	return text;
 }
@@ -344,6 +334,7 @@ static int read_header(struct trace_reader *r, struct trace_event *ev)
 	if (version != TRACE_VERSION)
 		return wrong(r, "a trace of version %llu; known is %d", (unsigned long long)version, TRACE_VERSION);
 	ev->kind = TRACE_HEADER;
+	ev->version = member[VERSION];
 	if (read_number(r, "seed", &member[SEED], 0, UINT64_MAX, &ev->seed) ||
 	    read_bool(r, "lockstep", &member[LOCKSTEP], &ev->lockstep) ||
 	    check_strings(r, "command", &member[COMMAND]) || check_strings(r, "nodes", &member[NODES]) ||

@@ -5,6 +5,7 @@
  * error, for what was meant cannot be known.
  */
 #include "lib/base/err.h"
+#include "lib/core/kit/sort.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/index.h"
 
@@ -16,6 +17,7 @@
 #include <string.h>
 
 enum { WHYS_MAX = 64 };                 /* different ones in a trace */
+enum { VERSION_BYTES_MAX = 64 };
 
 struct why {
 	char *text;
@@ -26,6 +28,7 @@ struct why {
 
 struct trace_replay {
 	uint64_t seed;
+	char version[VERSION_BYTES_MAX + 1];
 	struct trace_index messages;
 	struct why why[WHYS_MAX];
 	size_t whys;
@@ -83,7 +86,7 @@ static int take_why(struct trace_replay *replay, struct wire_text text)
 	struct why *why;
 	size_t i = 0;
 
-	while (i < replay->whys && (strlen(replay->why[i].text) != text.len || memcmp(replay->why[i].text, text.p, text.len)))
+	while (i < replay->whys && !wire_text_is(text, replay->why[i].text))
 		i++;
 	if (i < replay->whys)
 		return (int)i;
@@ -190,34 +193,24 @@ static int read_fault(const struct reading *r)
 	if (plan_parse(&order, r->ev->fault.p, r->ev->fault.len, true, &error))
 		return wrong(r, "%s", error.why);
 	order.at_ns = r->ev->at;
-	replay->order = index_grow(replay->order, replay->orders, &replay->order_room, sizeof(*replay->order));
+	MUST_RESERVE(replay->order, replay->order_room, replay->orders + 1);
 	replay->order[replay->orders++] = order;
 	return 0;
 }
 
-struct place { uint64_t at; size_t i; };
-
-static int by_time(const void *a, const void *b)
-{
-	const struct place *x = a, *y = b;
-
-	if (x->at != y->at)
-		return x->at < y->at ? -1 : 1;
-	return (x->i > y->i) - (x->i < y->i);
-}
-
-/* Those of one time stay as they come: qsort is told so. */
+/* Orders with the same time keep their order. */
 static void sort_orders(struct trace_replay *replay)
 {
-	struct place *place = must_malloc(replay->orders * sizeof(*place));
-	struct fault_order *sorted = must_malloc(replay->orders * sizeof(*sorted));
+	uint32_t count = (uint32_t)replay->orders, *number = must_calloc(2 * (size_t)count, sizeof(*number));
+	struct fault_order *sorted = must_calloc(count, sizeof(*sorted));
 
-	for (size_t i = 0; i < replay->orders; i++)
-		place[i] = (struct place){ .at = replay->order[i].at_ns, .i = i };
-	qsort(place, replay->orders, sizeof(*place), by_time);
-	for (size_t i = 0; i < replay->orders; i++)
-		sorted[i] = replay->order[place[i].i];
-	free(place);
+	for (uint32_t i = 0; i < count; i++)
+		number[i] = i;
+	if (count)
+		sort_by_key(&replay->order->at_ns, sizeof(*replay->order), number, number + count, count);
+	for (uint32_t i = 0; i < count; i++)
+		sorted[i] = replay->order[number[i]];
+	free(number);
 	free(replay->order);
 	replay->order = sorted;
 }
@@ -237,6 +230,8 @@ static int read_event(struct reading *r)
 	switch (r->ev->kind) {
 	case TRACE_HEADER:
 		r->replay->seed = r->ev->seed;
+		if (!wire_string(&r->ev->version, r->replay->version, VERSION_BYTES_MAX))
+			*r->replay->version = '\0';
 		return 0;
 	case TRACE_SEND:
 		return read_send(r);
@@ -290,11 +285,9 @@ struct trace_replay *trace_replay_read(const char *path, char *why, size_t why_b
 		return NULL;
 	}
 	r.replay = must_calloc(1, sizeof(*r.replay));
-	trace_index_init(&r.replay->messages);
 	if (read_events(reader, &r, &ev)) {
 		error = errno;
 		trace_replay_free(r.replay);
-		r.replay = NULL;
 		trace_reader_free(reader);
 		errno = error;
 		return NULL;
@@ -320,6 +313,11 @@ void trace_replay_free(struct trace_replay *replay)
 uint64_t trace_replay_seed(const struct trace_replay *replay)
 {
 	return replay->seed;
+}
+
+const char *trace_replay_version(const struct trace_replay *replay)
+{
+	return replay->version;
 }
 
 const struct fault_order *trace_replay_orders(const struct trace_replay *replay, size_t *count)

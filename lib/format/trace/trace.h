@@ -1,7 +1,7 @@
 /*
  * trace: what happened on the network, a JSON object a line, as faultline-trace(5) has it.
  *
- *     {"trace":1,"version":"0.1.0","seed":7,"lockstep":true,"command":["raft-node"],"nodes":["n1","n2","n3"],
+ *     {"trace":1,"version":"0.3.0","seed":7,"lockstep":true,"command":["raft-node"],"nodes":["n1","n2","n3"],
  *      "options":["--loss","0.1"]}                                                            (one line)
  *     {"at":0,"event":"start","node":"n1"}
  *     {"at":10,"event":"send","src":"n1","dest":"n2","seq":1,"message":{...the line as it was sent...}}
@@ -110,6 +110,7 @@ struct trace_event {
 	int status, signal;             /* signal 0: none */
 	struct wire_text json;          /* the whole line; HEADER: read further by trace_header_strings */
 	uint64_t seed;                  /* HEADER */
+	struct wire_value version;      /* HEADER: of the program, unchecked */
 	bool lockstep;
 };
 
@@ -151,6 +152,8 @@ __attribute__((warn_unused_result))
 struct trace_replay *trace_replay_read(const char *path, char *why, size_t why_bytes);
 void trace_replay_free(struct trace_replay *);
 uint64_t trace_replay_seed(const struct trace_replay *);
+/* Returns the version of the program that wrote the trace, or "" if the header has none. */
+const char *trace_replay_version(const struct trace_replay *);
 /* Its faults, those that end others by time left out, with their times, which do not fall: a plan. */
 const struct fault_order *trace_replay_orders(const struct trace_replay *, size_t *count);
 

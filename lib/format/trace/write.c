@@ -7,6 +7,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/block.h"
 #include "lib/base/json/scan.h"
+#include "lib/base/write.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
 
@@ -131,19 +132,12 @@ static void cut_torn_line(int fd, const char *p, size_t written)
 
 static void write_out(struct trace *t)
 {
-	const char *p = t->lines.at;
-	size_t written = 0;
+	size_t written = t->error ? 0 : write_some(t->fd, t->lines.at, t->lines.len);
 
-	while (!t->error && written < t->lines.len) {
-		ssize_t n = write(t->fd, p + written, t->lines.len - written);
-
-		if (n >= 0)
-			written += (size_t)n;
-		else if (errno != EINTR)
-			t->error = errno;
+	if (!t->error && written < t->lines.len) {
+		t->error = errno;
+		cut_torn_line(t->fd, t->lines.at, written);
 	}
-	if (t->error && written)
-		cut_torn_line(t->fd, p, written);
 	buf_clear(&t->lines, KEEP_BYTES);
 }
 
