@@ -10,7 +10,9 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/modes.h"
 #include "lib/netfault/options.h"
 #include "lib/netfault/seeds/seeds.h"
 #include "lib/netfault/maelstrom/trial/trial.h"
@@ -105,48 +107,25 @@ static const struct opt_tool tool = {
 		  "2 usage, or a plan that is not right, 3 the trace is not right, 4 system.  See netfault(1).",
 };
 
-/* What the options fill. */
-struct setup {
-	struct net_setup net;
-	uint64_t has;                   /* bit() of the options given */
-	char **given;                   /* the options, for the trace; NULL at the end */
-	size_t givens;
-	const char *check_plan;
-	struct seeds_options seeds;
-	struct seeds_word *word;        /* the options that each run of --seeds has */
-	size_t words;
+/* An option as it was given. */
+struct word {
+	int id;
+	bool is_short;
+	char flag[sizeof("--") + OPT_NAME_BYTES_MAX];   /* with the long name */
+	const char *argument;
 };
 
-/* --- Options by their id --- */
-
-static uint64_t bit(int id)
-{
-	return id == 'n' ? 1 : UINT64_C(1) << (id - OPT_LISTEN + 1);
-}
-_Static_assert(OPT_WORKLOAD - OPT_LISTEN < 63, "an option has a bit");
-
-static bool has(const struct setup *s, int id)
-{
-	return s->has & bit(id);
-}
-
-/* For the trace: what it is about itself, and what the seed says, is left out. */
-static void keep_given(struct setup *s, int id, const char *argument)
-{
-	const char *name = opt_name(&tool, id);
-	size_t room = strlen(name) + sizeof("--");
-	char *word;
-
-	if (id == OPT_TRACE || id == OPT_REPLAY || id == OPT_SEED || id == OPT_KEEP)
-		return;
-	word = must_malloc(room);
-	snprintf(word, room, "--%s", name);
-	s->given = must_realloc(s->given, (s->givens + 3) * sizeof(*s->given));
-	s->given[s->givens++] = word;
-	if (argument)
-		s->given[s->givens++] = must_strdup(argument);
-	s->given[s->givens] = NULL;
-}
+/* What the options fill.  Each list ends with a zeroed element. */
+struct setup {
+	struct net_setup net;
+	struct word *word;
+	const char **names;             /* for modes_check */
+	const char **traced;            /* for the header of the trace */
+	struct seeds_word *each_run;    /* for each run of --seeds */
+	const char *check_plan;
+	bool has_seed;
+	struct seeds_options seeds;
+};
 
 static void set_cut_at(struct net_options *net, const struct opt_state *o)
 {
@@ -168,19 +147,6 @@ static void set_seeds(struct setup *s, const struct opt_state *o)
 
 	if (why)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
-}
-
-/* For the runs of --seeds: what is about all of them, and what a seed draws, is left out. */
-static void keep_word(struct setup *s, int id, const char *argument)
-{
-	static const int about_all[] = { OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_KEEP, OPT_NEMESIS, OPT_EVERY };
-
-	for (size_t i = 0; i < sizeof(about_all) / sizeof(*about_all); i++)
-		if (id == about_all[i])
-			return;
-	s->word = must_realloc(s->word, (s->words + 2) * sizeof(*s->word));
-	s->word[s->words++] = (struct seeds_word){ opt_name(&tool, id), argument };
-	s->word[s->words].name = NULL;
 }
 
 static void take(struct setup *s, const struct opt_state *o, int id)
@@ -213,7 +179,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_HEAL_AFTER: net->fault.heal_after_ns = duration_option(o, 1, DAY_NS); break;
 	case OPT_CALM: net->fault.calm_ns = duration_option(o, 0, 365 * DAY_NS); break;
 	case OPT_CUT_AT: set_cut_at(net, o); break;
-	case OPT_SEED: net->fault.seed = opt_number(o, 0, SEED_MAX); break;
+	case OPT_SEED: net->fault.seed = opt_number(o, 0, SEED_MAX); s->has_seed = true; break;
 	case OPT_TRACE: set_trace(net, o); break;
 	case OPT_REPLAY: net->replay = o->argument; break;
 	case OPT_LOCKSTEP: net->lockstep = true; break;
@@ -228,9 +194,9 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_KEEP: net->keep = s->seeds.keep = o->argument; break;
 	case OPT_STOP: net->stop = true; break;
 	case OPT_TCP: net_setup_tcp(setup, o); break;
-	case OPT_MAELSTROM: net->maelstrom = true; break;
+	case OPT_MAELSTROM: break;
 	case OPT_SERVICE: net_setup_service(setup, o); break;
-	case OPT_WORKLOAD: net_setup_workload(setup, o); break;
+	case OPT_WORKLOAD: maelstrom_read(&setup->workload, o); break;
 	case OPT_SEEDS: set_seeds(s, o); break;
 	case OPT_JOBS: s->seeds.jobs = (unsigned)opt_number(o, 1, SEEDS_JOBS_MAX); break;
 	case OPT_DRAW: s->seeds.draw = o->argument; break;
@@ -239,85 +205,48 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	}
 }
 
-/* The names that -n gives depend on it, wherever it stands. */
-static bool is_maelstrom(char **argv)
+static void list_words(struct setup *s, size_t most)
 {
-	while (*++argv && strcmp(*argv, "--") != 0)
-		if (!strncmp(*argv, "--ma", 4) || !strncmp(*argv, "--w", 3))
-			return true;
-	return false;
+	const char **name = s->names = must_calloc(most + 1, sizeof(*s->names));
+	const char **traced = s->traced = must_calloc(2 * most + 1, sizeof(*s->traced));
+	struct seeds_word *each_run = s->each_run = must_calloc(most + 1, sizeof(*s->each_run));
+
+	for (const struct word *w = s->word; w->id; w++) {
+		int id = w->id;
+
+		*name++ = w->flag + 2;
+		if (id != OPT_TRACE && id != OPT_REPLAY && id != OPT_SEED && id != OPT_KEEP) {
+			*traced++ = w->flag;
+			if (w->argument)
+				*traced++ = w->argument;
+		}
+		/* These options apply to the search as a whole, or each seed chooses their values. */
+		if (id != OPT_SEEDS && id != OPT_JOBS && id != OPT_DRAW && id != OPT_SHRINK && id != OPT_KEEP &&
+		    id != OPT_NEMESIS && id != OPT_EVERY)
+			*each_run++ = (struct seeds_word){ w->flag + 2, w->argument };
+	}
+	s->net.options.given = s->traced;
+	s->seeds.given = s->each_run;
 }
 
+/* All options are read before any takes effect, because the names that -n gives depend on Maelstrom's mode. */
 static void parse(struct setup *s, int argc, char **argv)
 {
+	struct word *w = s->word = must_calloc((size_t)argc + 1, sizeof(*w));
 	struct opt_state o;
-	int id;
 
 	net_setup_init(&s->net);
-	s->net.options.maelstrom = is_maelstrom(argv);
 	s->seeds.shrink_ns = UINT64_C(60000000000);
 	opt_init(&o, &tool, argc, argv);
-	while ((id = opt_next(&o)) != -1) {
-		s->has |= bit(id);
-		take(s, &o, id);
-		keep_given(s, id, o.argument);
-		keep_word(s, id, o.argument);
+	for (int id; (id = opt_next(&o)) != -1; w++) {
+		*w = (struct word){ .id = id, .is_short = o.given[1] != '-', .argument = o.argument };
+		snprintf(w->flag, sizeof(w->flag), "--%s", opt_name(&tool, id));
+		s->net.options.maelstrom |= id == OPT_MAELSTROM || id == OPT_WORKLOAD;
 	}
-	if (s->net.options.lockstep)
-		s->has |= bit(OPT_LOCKSTEP);
-	if (s->net.options.nodes)
-		s->has |= bit('n');
+	for (w = s->word; w->id; w++)
+		take(s, &(struct opt_state){ .given = w->is_short ? "-n" : w->flag, .argument = w->argument }, w->id);
 	s->net.options.argv = o.operand < argc ? argv + o.operand : NULL;
-	s->net.options.given = (const char *const *)s->given;
-}
-
-/* --- What goes with what --- */
-
-static const struct rule { int option, other; bool needs; } rules[] = {
-	{ OPT_LOSE_UNSYNCED, OPT_LOCKSTEP, true }, { OPT_CLIENT, OPT_LOCKSTEP, true }, { OPT_LOOK, OPT_VIRTUAL, true },
-	{ OPT_EVERY, OPT_NEMESIS, true }, { OPT_SCRATCH, OPT_LOCKSTEP, true },
-	{ OPT_REQUESTS, OPT_CLIENT, true }, { OPT_JUDGE, OPT_LOCKSTEP, true },  { OPT_TWICE, OPT_JUDGE, false },
-	{ OPT_TWICE, OPT_KEEP, false }, { OPT_SEEDS, OPT_LOCKSTEP, true }, { OPT_JOBS, OPT_SEEDS, true },
-	{ OPT_DRAW, OPT_SEEDS, true }, { OPT_SHRINK, OPT_SEEDS, true }, { OPT_SEEDS, OPT_SEED, false },
-	{ OPT_SEEDS, OPT_TRACE, false }, { OPT_SEEDS, OPT_REPLAY, false }, { OPT_SEEDS, OPT_TWICE, false },
-	{ OPT_STOP, OPT_UNTIL, true }, { OPT_STOP, OPT_LOCKSTEP, true }, { OPT_STOP, OPT_TWICE, false }, { OPT_STOP, OPT_SEEDS, false },
-	{ OPT_STOP, OPT_JUDGE, false }, { OPT_STOP, OPT_KEEP, false },
-	{ OPT_LISTEN, OPT_LOCKSTEP, false }, { OPT_LISTEN_CONTROL, OPT_LOCKSTEP, false },
-	{ OPT_LISTEN_CLIENTS, OPT_LOCKSTEP, false }, { OPT_LISTEN_PEERS, OPT_LOCKSTEP, false }, { OPT_PEER, OPT_LOCKSTEP, false },
-	{ OPT_REPLAY, OPT_SEED, false }, { OPT_REPLAY, OPT_NEMESIS, false }, { OPT_REPLAY, OPT_PLAN, false },
-	{ OPT_REPLAY, OPT_LINK, false }, { OPT_REPLAY, OPT_LOSS, false }, { OPT_REPLAY, OPT_DELAY, false },
-	{ OPT_REPLAY, OPT_DUPLICATE, false }, { OPT_REPLAY, OPT_REORDER, false }, { OPT_REPLAY, OPT_CORRUPT, false },
-	{ OPT_REPLAY, OPT_TRUNCATE, false }, { OPT_REPLAY, OPT_RATE, false }, { OPT_REPLAY, OPT_HEAL_AFTER, false },
-	{ OPT_REPLAY, OPT_CALM, false },
-};
-
-/* What needs nodes here; behind the first few, peers will do.  Without either it is a wire. */
-enum { OF_PROCESSES = 4 };
-static const int of_networks[] = {
-	OPT_RESTART, OPT_LOCKSTEP, OPT_SCRATCH, OPT_NO_HINTS,
-	OPT_LISTEN, OPT_LISTEN_CONTROL, OPT_LISTEN_CLIENTS, OPT_LISTEN_PEERS, OPT_MEMBERS, OPT_CLIENT_LINKS,
-};
-
-static void check_rules(const struct setup *s)
-{
-	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
-		const struct rule *r = &rules[i];
-
-		if (!has(s, r->option) || has(s, r->other) == r->needs)
-			continue;
-		die_usage(r->needs ? "--%s needs --%s" : "--%s and --%s do not go together", opt_name(&tool, r->option),
-			  opt_name(&tool, r->other));
-	}
-	if (has(s, OPT_LOCKSTEP) && s->net.options.peers)
-		die_usage("--group NAME=ADDR and --lockstep do not go together");
-	/* Nodes may be drawn: then the first run says whether there are any. */
-	for (size_t i = 0; i < sizeof(of_networks) / sizeof(*of_networks) && !has(s, OPT_DRAW); i++)
-		if (has(s, of_networks[i]) && !has(s, 'n') && !((s->net.options.peers || s->net.options.tcps) && i >= OF_PROCESSES))
-			die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND", opt_name(&tool, of_networks[i]));
-	if (has(s, OPT_KEEP) && !has(s, OPT_LOCKSTEP) && !has(s, OPT_WORKLOAD))
-		die_usage("--keep needs --lockstep");
-	if (has(s, OPT_CHECK_PLAN) && s->has != bit(OPT_CHECK_PLAN))
-		die_usage("--check-plan stands alone");
+	list_words(s, (size_t)argc);
 }
 
 static enum exit_status run_seeds(struct setup *s)
@@ -326,7 +255,6 @@ static enum exit_status run_seeds(struct setup *s)
 
 	if (s->net.plan_is_stdin)
 		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
-	o->given = s->word;
 	o->argv = s->net.options.argv;
 	o->nemesis = s->net.options.fault.nemesis;
 	o->every_ns = s->net.options.fault.every_ns;
@@ -338,7 +266,7 @@ static enum exit_status run(struct setup *s)
 	const struct net_options *net = &s->net.options;
 
 	net_setup_check(&s->net);
-	if (!has(s, OPT_SEED))
+	if (!s->has_seed)
 		net_setup_seed(&s->net);
 	if (s->net.workload.workload)
 		return trial_run(net, &s->net.workload);
@@ -352,17 +280,19 @@ int main(int argc, char **argv)
 	enum exit_status status;
 
 	hold_descriptors();
+	failure_init();
 	parse(&setup, argc, argv);
-	check_rules(&setup);
+	modes_check(setup.names, &setup.net.options);
 	if (setup.check_plan) {
 		net_setup_check_plan(setup.check_plan);
 		finish(EXIT_DONE);
 	}
-	status = has(&setup, OPT_SEEDS) ? run_seeds(&setup) : run(&setup);
+	status = setup.seeds.range.count ? run_seeds(&setup) : run(&setup);
+	failure_report();
 	net_setup_release(&setup.net);
-	for (size_t i = 0; i < setup.givens; i++)
-		free(setup.given[i]);
-	free(setup.given);
 	free(setup.word);
+	free(setup.names);
+	free(setup.traced);
+	free(setup.each_run);
 	finish(status);
 }

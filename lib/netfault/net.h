@@ -113,6 +113,7 @@ struct net_options {
 	uint64_t until_ns;              /* the run ends then; FAULT_NEVER */
 	bool stop;                      /* its processes are left standing then; with lockstep */
 	const char *trace, *replay;     /* files, or NULL */
+	struct trace_replay *replayed;  /* the contents of `replay`; fault.seed is its seed */
 	const char *const *given;       /* the options as given, for the trace; NULL at the end */
 
 	/* Virtual time. */
@@ -131,6 +132,16 @@ struct net_options {
 static inline bool net_is_wire(const struct net_options *o)
 {
 	return !o->nodes && !o->peers && !o->tcps;
+}
+
+static inline uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static inline uint64_t later(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
 }
 
 /* Does init name this node (--members)? */

@@ -3,6 +3,7 @@
 #include "lib/base/address.h"
 #include "lib/netfault/router/names.h"
 #include "lib/netfault/maelstrom/service/service.h"
+#include "lib/format/trace/trace.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,40 +36,30 @@ void net_setup_release(struct net_setup *s)
 		fault_order_release(&s->order[i]);
 	free(s->order);
 	free(s->place);
+	trace_replay_free(s->options.replayed);
 }
 
 /* --- Names --- */
 
-static bool named(const struct net_node *node, size_t count, const char *name, size_t len)
+/* Returns what has the name already: "node", "peer", "group", "client" or "server".  Returns "" if the name is free. */
+static const char *owner_of(const struct net_setup *s, const char *name)
 {
-	for (size_t i = 0; i < count; i++)
-		if (strlen(node[i].name) == len && !memcmp(node[i].name, name, len))
-			return true;
-	return false;
-}
-
-static bool is_node(const struct net_setup *s, const char *name, size_t len)
-{
-	return named(s->node, s->options.nodes, name, len);
-}
-
-static bool is_peer(const struct net_setup *s, const char *name, size_t len)
-{
+	for (size_t i = 0; i < s->options.nodes; i++)
+		if (!strcmp(s->node[i].name, name))
+			return "node";
 	for (size_t i = 0; i < s->options.peers; i++)
-		if (!s->peer[i].group && strlen(s->peer[i].name) == len && !memcmp(s->peer[i].name, name, len))
-			return true;
-	return false;
-}
-
-static bool is_group(const struct net_setup *s, const char *name)
-{
+		if (!strcmp(s->peer[i].name, name))
+			return s->peer[i].group ? "group" : "peer";
 	for (size_t i = 0; i < s->options.groups; i++)
 		if (!strcmp(s->group[i].name, name))
-			return true;
-	for (size_t i = 0; i < s->options.peers; i++)
-		if (s->peer[i].group && !strcmp(s->peer[i].name, name))
-			return true;
-	return false;
+			return "group";
+	for (size_t i = 0; i < s->options.clients; i++)
+		if (!strcmp(s->client[i].name, name))
+			return "client";
+	for (size_t i = 0; i < s->options.tcps; i++)
+		if (!strcmp(s->tcp[i].name, name))
+			return "server";
+	return "";
 }
 
 /* A name that is right, and nobody's yet. */
@@ -82,17 +73,8 @@ static char *new_name(const struct net_setup *s, const struct opt_state *o, cons
 	why = wire_name_wrong(name);
 	if (why)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
-	if (is_node(s, name, len))
-		die_usage("%s '%s': there is a node '%s' already", o->given, o->argument, name);
-	if (is_peer(s, name, len))
-		die_usage("%s '%s': there is a peer '%s' already", o->given, o->argument, name);
-	if (is_group(s, name))
-		die_usage("%s '%s': there is a group '%s' already", o->given, o->argument, name);
-	if (named(s->client, s->options.clients, name, len))
-		die_usage("%s '%s': there is a client '%s' already", o->given, o->argument, name);
-	for (size_t i = 0; i < s->options.tcps; i++)
-		if (!strcmp(s->tcp[i].name, name))
-			die_usage("%s '%s': there is a server '%s' already", o->given, o->argument, name);
+	if (*owner_of(s, name))
+		die_usage("%s '%s': there is a %s '%s' already", o->given, o->argument, owner_of(s, name), name);
 	return name;
 }
 
@@ -261,12 +243,6 @@ void net_setup_service(struct net_setup *s, const struct opt_state *o)
 	free(list);
 }
 
-void net_setup_workload(struct net_setup *s, const struct opt_state *o)
-{
-	s->options.maelstrom = true;
-	maelstrom_read(&s->workload, o);
-}
-
 void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum door door)
 {
 	if (s->options.listens == NET_LISTENS_MAX)
@@ -278,15 +254,12 @@ void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum door 
 
 static void check_members(const struct net_setup *s)
 {
-	for (const char *name = s->options.members; name; name += *name == ',') {
-		size_t len = strcspn(name, ",");
+	char *list = s->options.members ? must_strdup(s->options.members) : NULL, *rest = list;
 
-		if (!is_node(s, name, len) && !is_peer(s, name, len))
-			die_usage("--members '%s': there is no node '%.*s'", s->options.members, (int)len, name);
-		name += len;
-		if (!*name)
-			return;
-	}
+	for (const char *name; (name = strsep(&rest, ","));)
+		if (strcmp(owner_of(s, name), "node") != 0 && strcmp(owner_of(s, name), "peer") != 0)
+			die_usage("--members '%s': there is no node '%s'", s->options.members, name);
+	free(list);
 }
 
 static void check_commands(const struct net_setup *s)
@@ -308,8 +281,7 @@ static void check_services(struct net_setup *s)
 {
 	for (size_t i = 0; i < SERVICES; i++) {
 		const char *name = service_name[i];
-		bool taken = is_node(s, name, strlen(name)) || is_peer(s, name, strlen(name)) || is_group(s, name) ||
-			     named(s->client, s->options.clients, name, strlen(name));
+		bool taken = *owner_of(s, name);
 
 		if (taken && s->options.services >> i & 1)
 			die_usage("--service '%s': another has that name", name);
@@ -321,13 +293,12 @@ static void check_services(struct net_setup *s)
 
 void net_setup_check(struct net_setup *s)
 {
-	if (net_is_wire(&s->options) && (s->options.maelstrom || s->options.services))
-		die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND",
-			  s->workload.workload ? "workload" : s->options.maelstrom ? "maelstrom" : "service");
 	check_services(s);
 	check_members(s);
 	check_commands(s);
 	if (s->plan_is_stdin && net_is_wire(&s->options))
 		die_usage("--plan '-': without nodes, standard input is what goes through the wire");
+	if (s->options.replay && !strcmp(s->options.replay, "-") && net_is_wire(&s->options))
+		die_usage("--replay '-': without nodes, standard input is what goes through the wire");
 	net_setup_check_faults(s);
 }

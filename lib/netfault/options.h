@@ -38,7 +38,6 @@ void net_setup_group(struct net_setup *, const struct opt_state *);
 void net_setup_client(struct net_setup *, const struct opt_state *);
 void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
-void net_setup_workload(struct net_setup *, const struct opt_state *);
 void net_setup_listen(struct net_setup *, const struct opt_state *, enum door);
 /* --loss .. --rate, the name without its hyphens. */
 void net_setup_fault(struct net_setup *, const struct opt_state *, const char *name);
@@ -50,7 +49,7 @@ void net_setup_nemesis(struct net_setup *, const struct opt_state *);
 void net_setup_check(struct net_setup *);
 /* The part of that which is about faults. */
 void net_setup_check_faults(struct net_setup *);
-/* Chooses a seed, and tells it where something is drawn from it for sure. */
+/* Takes the seed from the trace of --replay, or chooses one.  Prints a chosen seed if the run is sure to use it. */
 void net_setup_seed(struct net_setup *);
 
 /* What is wrong with an order that was given there ends the process. */

@@ -101,17 +101,20 @@ void net_wrong_order(const struct net_place *p, const char *why)
 static void check_nemesis(struct net_setup *s)
 {
 	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
-	bool network = !net_is_wire(&s->options);
+	const unsigned of_processes = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_PAUSE;
 	unsigned *nemesis = &s->options.fault.nemesis, can = of_links;
+	bool network = !net_is_wire(&s->options), all = (*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL;
 
 	if (network)
 		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS;
 	if (!s->options.lockstep)
 		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
-	if ((*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
+	if (all)
 		*nemesis &= can;
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
+	if (!all && !s->options.nodes && !s->options.tcps && *nemesis & of_processes)
+		die_usage("--nemesis: crash, crash-all and pause need nodes here, not those of --peer");
 	if (*nemesis & ~can)
 		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");
 }
@@ -143,7 +146,7 @@ static void check_orders(const struct net_setup *s)
 	struct net_options o = s->options;
 	struct fault_setup setup;
 
-	o.trace = o.replay = NULL;
+	o.trace = NULL;
 	fault_setup_open(&setup, &o, 0);
 	(void)fault_setup_close(&setup, 0, EXIT_DONE);
 }
@@ -158,16 +161,37 @@ void net_setup_check_faults(struct net_setup *s)
 	check_orders(s);
 }
 
+static void read_replay(struct net_options *o)
+{
+	char why[256];
+	const char *version;
+
+	o->replayed = trace_replay_read(o->replay, why, sizeof(why));
+	if (!o->replayed && errno)
+		die(EXIT_SYSTEM, "cannot read '%s': %s", o->replay, why);
+	if (!o->replayed)
+		die(EXIT_DATA, "%s: %s", o->replay, why);
+	o->fault.seed = trace_replay_seed(o->replayed);
+	version = trace_replay_version(o->replayed);
+	if (strcmp(version, FAULTLINE_VERSION) != 0)
+		warn("'%s' was written by %s%s and this is version %s: the run may differ", o->replay,
+		     *version ? "version " : "an unknown version", version, FAULTLINE_VERSION);
+}
+
 void net_setup_seed(struct net_setup *s)
 {
 	struct fault_options *fault = &s->options.fault;
 	uint32_t seed;
 
+	if (s->options.replay) {
+		read_replay(&s->options);
+		return;
+	}
 	/* Nobody's secret: one that could not be had is as good as none. */
 	if (getrandom(&seed, sizeof(seed), GRND_NONBLOCK) < 0)
 		seed = (uint32_t)getpid();
 	fault->seed = seed;
-	if (!s->options.replay && (fault->settings.set || s->orders || fault->nemesis || s->options.lockstep))
+	if (fault->settings.set || s->orders || fault->nemesis || s->options.lockstep)
 		warn("seed %ju", (uintmax_t)seed);
 }
 

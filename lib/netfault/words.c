@@ -1,6 +1,7 @@
 /* words: see words.h */
 #include "lib/netfault/words.h"
 #include "lib/base/visible.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -24,7 +25,6 @@ static void tell(const struct words *w, const char *p, const char *end)
 {
 	bool terminal = w->name && isatty(into);
 	struct buf text = { 0 };
-	ssize_t put;
 
 	while (w->name && p < end) {
 		const char *newline = memchr(p, '\n', (size_t)(end - p));
@@ -40,16 +40,9 @@ static void tell(const struct words *w, const char *p, const char *end)
 			buf_putc(&text, '\n');
 		p = stop;
 	}
-	while (text.len) {
-		struct pollfd room = { .fd = into, .events = POLLOUT };
-
-		put = write(into, text.at, text.len);
-		if (put < 0 && errno == EAGAIN)
-			poll(&room, 1, -1);
-		else if (put < 0 && errno != EINTR)
-			break;          /* a stderr that takes nothing: nobody to tell */
-		buf_drop(&text, put > 0 ? (size_t)put : 0);
-	}
+	/* Other errors have nowhere to be reported. */
+	while (!write_buf(into, &text) && errno == EAGAIN)
+		poll(&(struct pollfd){ .fd = into, .events = POLLOUT }, 1, -1);
 	buf_release(&text);
 }
 
@@ -105,6 +98,14 @@ ssize_t words_read(struct words *w, int fd)
 	if (whole)
 		buf_add(&w->partial, bytes + whole, (size_t)got - whole);
 	return got;
+}
+
+void words_drain(struct words *w, int fd, size_t most)
+{
+	ssize_t got;
+
+	for (size_t bytes = 0; bytes <= most && (got = words_read(w, fd)) > 0;)
+		bytes += (size_t)got;
 }
 
 void words_end(struct words *w)

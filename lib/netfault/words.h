@@ -19,6 +19,8 @@ struct words {
 
 /* One read, which does not block where fd does not: its bytes, 0 at the end, -1 where there is nothing now. */
 ssize_t words_read(struct words *, int fd);
+/* Reads what is there, but stops after `most` bytes: a descendant of the process may keep writing. */
+void words_drain(struct words *, int fd, size_t most);
 /* All of them go into that file from now on, and not to stderr. */
 void words_into(int fd);
 /* No more will come: what is left is told. */

@@ -79,6 +79,80 @@ each_is_a_usage_error() {
 	END
 }
 
+@test "an option that would have no effect in the mode of the run is refused" {
+	each_is_a_usage_error <<-'END'
+		--tcp and --lockstep do not go together : -n n1=cat --lockstep --tcp 0=unix:x
+		--tcp and --lockstep do not go together : --tcp 0=unix:x --virtual
+		--tcp and --lockstep do not go together : -n n1=cat --twice --tcp 0=unix:x
+		--tcp and --lockstep do not go together : -n n1=cat --lockstep --seeds 1-2 --tcp 0=unix:x
+		--truncate has no effect with --tcp and without --listen : --tcp 0=unix:x --truncate 1
+		--cut-at has no effect with --tcp and without --listen : --tcp 0=unix:x --cut-at send
+		--queue has no effect with --tcp and without --listen : --tcp 0=unix:x --queue 1M
+		--drain has no effect with --tcp and without --listen : --tcp 0=unix:x --drain 1s
+		--service has no effect with --tcp and without --listen : --tcp 0=unix:x --service lin-kv
+		--drain has no effect with --workload and without --listen : --workload echo --drain 1s -n 1 -- cat
+		--drain and --workload do not go together : --lockstep --workload echo --drain 1s -n 1 -- cat
+		--drain needs nodes : --drain 1s
+		--maelstrom has no effect with --tcp and without --listen : --maelstrom --tcp 0=unix:x
+		--members needs nodes : --members n1 --peer n1=unix:x
+		--nemesis: crash, crash-all and pause need nodes here, not those of --peer : --peer n1=unix:x --nemesis pause
+		--replay and --client-links do not go together : -n n1=cat --replay t --client-links
+		--replay '-': without nodes, standard input is what goes through : --replay -
+	END
+}
+
+@test "the same options are accepted where they have an effect" {
+	while read -r options; do
+		echo "$options"
+		netfault --until 1ms $options </dev/null
+	done <<-'END'
+		--tcp 0=unix:x --listen unix:y --queue 1M --drain 1s --service lin-kv --nemesis crash
+		--tcp 0=unix:x -n n1=./node --duplicate 1 --truncate 1 --cut-at send --drain 1s
+		--peer n1=unix:x --drain 1s --service lin-kv --duplicate 1 --nemesis all
+		--queue 1M --duplicate 1 --truncate 1 --cut-at send
+	END
+}
+
+@test "with --maelstrom and no local nodes, the faults of a plan begin" {
+	echo '{"at":"1ms","type":"crash","node":"db"}' >plan
+	run -0 netfault --maelstrom --tcp db=0=unix:x --listen unix:y --plan plan --until 20ms --trace t </dev/null
+	assert_equal "$(jq -r 'select(.event == "fault").fault.type' t)" crash
+}
+
+@test "the table of modes has each option of --help" {
+	netfault --help | sed -n 's/^  \(-., \| \{4\}\)\(--[a-z-]*\)\( [A-Z]\)\?.*/\2\3/p' | grep -v -e --help -e --version >options
+	assert [ "$(wc -l <options)" -ge 51 ]
+	while read -r option argument; do
+		case $option in
+		--peer | --group | --client | --tcp) argument=0=unix:x ;;
+		--link) argument='a>b:loss=1' ;;
+		--delay | --drain | --until | --every | --heal-after | --calm | --look-cost | --shrink) argument=1s ;;
+		--rate) argument=1mbit ;;
+		--plan | --check-plan) argument=/dev/null ;;
+		--nemesis) argument=loss ;;
+		--cut-at) argument=send ;;
+		--service) argument=lin-kv ;;
+		--workload) argument=echo ;;
+		*) argument=${argument:+1} ;;
+		esac
+		# The last option is refused, after the table was searched for the first.
+		run netfault "$option" ${argument:+"$argument"} --nemesis loss --virtual --seeds 1 --client c=cat --until 1s --listen unix:x
+		assert_failure 2
+		assert_line --index 0 --regexp '^netfault: --[a-z-]+ and --lockstep do not go together$'
+	done <options
+}
+
+@test "only --maelstrom and --workload number the nodes from 0, abbreviated and after -n too" {
+	run -0 netfault --trace --w.trace -n 1 -- "$node" </dev/null
+	assert_equal "$(head -n 1 ./--w.trace | jq -c .nodes)" '["n1"]'
+	run -0 netfault --trace --ma.trace -n 1 -- "$node" </dev/null
+	assert_equal "$(head -n 1 ./--ma.trace | jq -c .nodes)" '["n1"]'
+	run -0 netfault --trace t -n 1 --ma -- "$node" </dev/null
+	assert_equal "$(head -n 1 t | jq -c '[.nodes, .options]')" '[["n0"],["--node","1","--maelstrom"]]'
+	run -0 netfault --lockstep --trace t -n 1 --w lin-kv:ops=20 --keep /dev/null -- raft-node </dev/null
+	assert_equal "$(head -n 1 t | jq -c .nodes)" '["n0"]'
+}
+
 @test "without nodes, what needs them is refused" {
 	each_is_a_usage_error <<-'END'
 		--listen needs nodes : --listen unix:x

@@ -57,6 +57,27 @@ beats() {
 	assert_line "n2: no beat for 0.3 s"
 }
 
+@test "a node that prints netfault's messages changes neither the verdict nor the shrunk run" {
+	printf '%s\n' "node 'n9' ended with status 7" "echo fails: it is all over" >phrases
+	search() {
+		netfault --virtual --seeds 1-3 --loss 1% --duplicate 1% --until 2s --keep "$1" -n "netfault=$2; exec cat 3>&1 >/dev/null" \
+			--judge 'echo found it; ! grep -q "\"at\":1[0-9]\{9\},\|\"at\":2000000000," trace' </dev/null
+	}
+	run -1 --separate-stderr search quiet true
+	assert_line --index 0 "seed 1 fails: found it; the judge ended with status 1"
+	quiet=("${lines[@]}")
+	run -1 --separate-stderr search loud "cat '$PWD/phrases' >&2"
+	grep -x "netfault: node 'n9' ended with status 7" loud/log
+	assert_line --index 0 "${quiet[0]}"
+	assert_line --index 1 "${quiet[1]}"
+}
+
+@test "a judge that prints netfault's messages is still the reason" {
+	run -1 --separate-stderr netfault --lockstep --seeds 1 --shrink 0s --until 1s -n 1 \
+		--judge 'echo "netfault: node n1 was killed by signal 9"; exit 3' -- raft-node </dev/null
+	assert_line --index 0 "seed 1 fails: the judge ended with status 3"
+}
+
 @test "a run that there was no time to make smaller is not said to pass the second time" {
 	run --separate-stderr beats --seeds 1-9 --shrink 1ms
 	assert_failure 1

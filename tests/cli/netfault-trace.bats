@@ -119,6 +119,35 @@ until_faults() {
 	assert_nothing_left
 }
 
+@test "the replay of a trace of another version, or of none, warns once and exits 0" {
+	version=$(netfault --version)
+	version=${version#netfault }
+	run -0 netfault --lockstep --scratch --seed 1 --until 1s --trace t -n 1 -- raft-node </dev/null
+	sed '1s/"version":"[^"]*"/"version":"0.1.0"/' t >old
+	sed '1s/"version":"[^"]*",//' t >none
+	for mode in --lockstep --twice; do
+		run -0 netfault $mode --scratch --replay t --until 1s -n 1 -- raft-node </dev/null
+		refute_output --partial version
+		run -0 --separate-stderr netfault $mode --scratch --replay old --until 1s -n 1 -- raft-node </dev/null
+		assert_equal "$(grep version <<<"$stderr")" \
+			"netfault: 'old' was written by version 0.1.0 and this is version $version: the run may differ"
+	done
+	run -0 --separate-stderr netfault --replay none </dev/null
+	assert_equal "$stderr" "netfault: 'none' was written by an unknown version and this is version $version: the run may differ"
+}
+
+@test "the judge of a replay gets the seed of the trace" {
+	run -0 netfault --lockstep --scratch --seed 77 --until 1s --trace t -n 1 -- raft-node </dev/null
+	run -0 netfault --lockstep --replay t --until 1s --judge 'echo "seed is $FAULTLINE_SEED"' -n 1 -- raft-node </dev/null
+	assert_line "seed is 77"
+}
+
+@test "--twice replays a trace that can be read only once" {
+	run -0 netfault --lockstep --scratch --seed 1 --loss 0.3 --until 1s --trace t -n 3 -- raft-node </dev/null
+	run -0 netfault --twice --replay <(cat t) --until 1s --trace again -n 3 -- raft-node </dev/null
+	cmp <(tail -n +2 t) <(tail -n +2 again)
+}
+
 @test "a trace that cannot be written is told once, and is exit 4 at the end" {
 	run --separate-stderr netfault --trace /dev/full --drain 60s -n 1 -- "$node" < <(message c1 n1 read '"msg_id":1'; sleep 1.2)
 	assert_failure 4

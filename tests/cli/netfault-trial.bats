@@ -72,8 +72,9 @@ lin-kv.2
 node"
 }
 
+# Here and below, --queue=64M is the default: it stands for real time.
 @test "a workload that is interrupted has figures and a folder all the same" {
-	for time in --virtual --drain=1s; do
+	for time in --virtual --queue=64M; do
 		netfault "$time" --workload broadcast:time=1h --keep "x$time" -n 2 -- perl -e 'warn "up\n";'"$tells" >out 2>err &
 		pids+=($!)
 		eventually [ -s "x$time/log" ]
@@ -88,7 +89,7 @@ node"
 
 @test "who dies has his last words on the terminal, and all of them in the log" {
 	export MOST=20
-	for time in --virtual --drain=1s; do
+	for time in --virtual --queue=64M; do
 		run --separate-stderr netfault "$time" --workload broadcast:time=1s,rest=100ms,timeout=100ms --keep "x$time" -n 2 -- perl -e "$tells"
 		assert_failure 1
 		assert_regex "$stderr" $'n1: too much\nnetfault: node \'n1\' ended with status '
@@ -98,7 +99,7 @@ node"
 }
 
 @test "how a node ends once all is over does not matter, and who reads one line only has the whole folder" {
-	for time in --virtual --drain=1s; do
+	for time in --virtual --queue=64M; do
 		netfault "$time" --workload broadcast:ops=20,rest=100ms --keep "x$time" -n 1 -- perl -e '$SIG{TERM} = sub { exit 3 };'"$tells" 2>err |
 			head -c 9 >out || true
 		assert_equal "$(cat out)" broadcast
@@ -122,7 +123,7 @@ node"
 }
 
 @test "what cannot begin leaves no folder behind" {
-	for time in --lockstep --drain=1s; do
+	for time in --lockstep --queue=64M; do
 		run netfault "$time" --workload echo -n 1 -- ./nosuch
 		assert_failure 2
 		assert_line --partial "cannot start node 'n0': './nosuch': No such file or directory"
@@ -173,6 +174,10 @@ EOF
 	run netfault --virtual --workload broadcast:time=2s --replay one/trace --keep two -n 3 -- perl -e "$tells"
 	cmp one/history two/history
 	cmp one/results.json two/results.json
+	sed '1s/"version":"[^"]*"/"version":"0.1.0"/' one/trace >old
+	run netfault --virtual --workload broadcast:time=2s --replay old --keep three -n 3 -- perl -e "$tells"
+	assert_equal "$(grep -c "^netfault: 'old' was written by version 0.1.0 " <<<"$output")" 1
+	cmp one/results.json three/results.json
 }
 
 @test "--seeds finds the first seed that fails, leaves out what it does not take, and tells the command that repeats it" {

@@ -1,13 +1,18 @@
-/* lib/netfault/seeds: ranges; a run as words, for execv and for a shell; what a log says of a failure; what a seed draws. */
+/* lib/netfault/seeds: ranges; a run as words, for execv and for a shell; how runs fail; what a seed draws. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "lib/base/spawn.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
@@ -54,41 +59,88 @@ static void a_run_is_the_same_words_for_execv_and_for_a_shell(void **state)
 	recipe_print(&text, &r, "found it/plan");
 	buf_putc(&text, '\0');
 	assert_string_equal(text.at, "netfault --seed 7 -n 3 --judge 'a = '\\''b'\\''' --scratch --plan 'found it/plan' -- './my node' 'it'\\''s'");
-	for (size_t i = 0; i < 8; i++)
+	for (size_t i = 0; words[i]; i++)
 		free(words[i]);
 	free(words);
 	buf_release(&text);
 	recipe_release(&r);
 }
 
-static void says(const char *log, const char *reason, const char *kind)
+/* The run logged `before`, then the recorded message, then `after`. */
+static void says(enum failure_source source, const char *before, const char *message, const char *after,
+		 const char *reason)
 {
-	struct verdict v = { .status = 1 };
-	struct buf said = { 0 }, is = { 0 };
+	struct verdict v = { .status = 1, .failure = { .source = source, .log_bytes = (off_t)strlen(before) } };
+	struct buf said = { 0 };
 
-	buf_puts(&v.log, log);
+	snprintf(v.failure.message, sizeof(v.failure.message), "%s", message);
+	buf_printf(&v.log, source ? "%snetfault: %s\n%s" : "%s%s%s", before, message, after);
+	buf_putc(&v.log, '\0');
+	v.log.len--;
 	verdict_reason(&v, &said);
-	verdict_kind(&v, &is);
 	buf_putc(&said, '\0');
-	buf_putc(&is, '\0');
 	assert_string_equal(said.at, reason);
-	assert_string_equal(is.at, kind);
 	buf_release(&said);
-	buf_release(&is);
 	verdict_release(&v);
 }
 
-static void a_log_tells_who_failed_first_and_its_last_word(void **state)
+static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **state)
 {
 	(void)state;
-	says("n1: hello\nn2: two leaders in term 3\nnetfault: node 'n2' ended with status 1\nn1: bye\nnetfault: lines lost: 1 for nobody\n",
-	     "n2: two leaders in term 3; node 'n2' ended with status 1", "1 netfault: node 'n' ended with status ");
-	says("netfault: node 'n1' was killed by signal 9; it is started again in 100 ms\nlincheck: line 7: no\nnetfault: the judge ended with status 1\n",
-	     "lincheck: line 7: no; the judge ended with status 1", "1 netfault: the judge ended with status ");
-	says("netfault: seed 7\nnetfault: client 'c1' waits for what will not come\n", "client 'c1' waits for what will not come",
-	     "1 netfault: client 'c' waits for what will not come");
-	says("torn", "torn", "1 torn");
-	says("", "status 1", "1 ");
+	says(FAILURE_NODE, "n1: hello\nn2: two leaders in term 3\n", "node 'n2' ended with status 1",
+	     "n1: bye\nnetfault: lines lost: 1 for nobody\n", "n2: two leaders in term 3; node 'n2' ended with status 1");
+	says(FAILURE_JUDGE, "netfault: node 'n1' was killed by signal 9\nlincheck: line 7: no\n",
+	     "the judge ended with status 1", "", "lincheck: line 7: no; the judge ended with status 1");
+	says(FAILURE_WARNING, "netfault: seed 7\n", "client 'c1' waits for what will not come", "",
+	     "client 'c1' waits for what will not come");
+	says(FAILURE_NONE, "n1: hello\nnetfault: no memory\n", "", "", "no memory");
+	says(FAILURE_NONE, "torn", "", "", "torn");
+	says(FAILURE_NONE, "", "", "", "status 1");
+}
+
+/* A child process records that `label` ended with this status of waitpid, between a warning and a second failure. */
+static struct verdict verdict_of_exit(enum failure_source source, const char *label, int status)
+{
+	struct verdict v = { .status = 1 };
+	char path[NAMELESS_PATH_BYTES];
+	int fd = nameless_new();
+	pid_t pid;
+
+	nameless_path(path, fd);
+	pid = fork();
+	if (!pid) {
+		close(STDERR_FILENO);
+		setenv(FAILURE_ENV, path, 1);
+		open("/dev/null", O_WRONLY);
+		failure_init();
+		failure_warn(FAILURE_WARNING, "", "a warning");
+		failure_warn_exit(source, label, status, "");
+		failure_warn(FAILURE_WORKLOAD, "", "a later failure");
+		failure_report();
+		_exit(getenv(FAILURE_ENV) != NULL);
+	}
+	assert_int_equal(spawn_wait(pid), 0);
+	assert_int_equal(read(fd, &v.failure, sizeof(v.failure)), sizeof(v.failure));
+	close(fd);
+	return v;
+}
+
+static bool same_as_n1(enum failure_source source, const char *label, int status)
+{
+	struct verdict first = verdict_of_exit(FAILURE_NODE, "node 'n1'", W_EXITCODE(1, 0));
+	struct verdict other = verdict_of_exit(source, label, status);
+
+	assert_string_equal(first.failure.message, "node 'n1' ended with status 1");
+	return verdict_same(&first, &other);
+}
+
+static void two_failures_are_the_same_if_only_their_numbers_differ(void **state)
+{
+	(void)state;
+	assert_true(same_as_n1(FAILURE_NODE, "node 'n12'", W_EXITCODE(3, 0)));
+	assert_false(same_as_n1(FAILURE_NODE, "node 'front'", W_EXITCODE(1, 0)));
+	assert_false(same_as_n1(FAILURE_NODE, "node 'n1'", W_EXITCODE(0, SIGABRT)));
+	assert_false(same_as_n1(FAILURE_CLIENT, "node 'n1'", W_EXITCODE(1, 0)));
 }
 
 /* Of the kinds asked for each seed has one at least, many have several, and none has another one. */
@@ -121,7 +173,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(ranges_are_numbers_and_spans_in_the_order_given),
 		cmocka_unit_test(a_run_is_the_same_words_for_execv_and_for_a_shell),
-		cmocka_unit_test(a_log_tells_who_failed_first_and_its_last_word),
+		cmocka_unit_test(the_reason_is_the_recorded_failure_after_the_line_before_it),
+		cmocka_unit_test(two_failures_are_the_same_if_only_their_numbers_differ),
 		cmocka_unit_test(a_seed_has_some_of_the_kinds_that_are_asked_for),
 	};
 

@@ -1,46 +1,21 @@
 /* heap: what parties do next, the earliest first; of those at one time the one that was put in first. */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/core/kit/heap.h"
 
-static bool before(const struct party *a, const struct party *b)
+static bool before(const void *context, const void *one, const void *other)
 {
+	const struct party *a = *(struct party *const *)one, *b = *(struct party *const *)other;
+
+	(void)context;
 	return a->due_ns != b->due_ns ? a->due_ns < b->due_ns : a->number < b->number;
 }
 
-static void put(struct lockstep *l, struct party *p, size_t place)
+static void moved(const void *item, size_t place)
 {
-	l->heap[place] = p;
-	p->place = place;
+	(*(struct party *const *)item)->place = place + 1;
 }
 
-static void up(struct lockstep *l, struct party *p, size_t place)
-{
-	for (; place > 1 && before(p, l->heap[place / 2]); place /= 2)
-		put(l, l->heap[place / 2], place);
-	put(l, p, place);
-}
-
-static void down(struct lockstep *l, struct party *p, size_t place)
-{
-	for (;;) {
-		size_t child = 2 * place;
-
-		if (child + 1 <= l->heap_count && before(l->heap[child + 1], l->heap[child]))
-			child++;
-		if (child > l->heap_count || !before(l->heap[child], p))
-			break;
-		put(l, l->heap[child], place);
-		place = child;
-	}
-	put(l, p, place);
-}
-
-static void settle(struct lockstep *l, struct party *p, size_t place)
-{
-	if (place > 1 && before(p, l->heap[place / 2]))
-		up(l, p, place);
-	else
-		down(l, p, place);
-}
+static const struct heap_order order = { sizeof(struct party *), before, moved };
 
 void heap_set(struct lockstep *l, struct party *p, uint64_t due_ns)
 {
@@ -50,18 +25,17 @@ void heap_set(struct lockstep *l, struct party *p, uint64_t due_ns)
 		return;
 	p->due_ns = due_ns;
 	p->number = ++l->numbers;
-	if (due_ns == FAULT_NEVER && place) {
-		struct party *last = l->heap[l->heap_count--];
-
+	if (due_ns == FAULT_NEVER) {
+		heap_remove(&order, NULL, l->heap, l->heap_count--, place - 1);
 		p->place = 0;
-		if (last != p)
-			settle(l, last, place);
-	} else if (due_ns != FAULT_NEVER) {
-		settle(l, p, place ? place : ++l->heap_count);
+		return;
 	}
+	if (!place)
+		place = ++l->heap_count;
+	heap_put(&order, NULL, l->heap, l->heap_count, place - 1, &p);
 }
 
 struct party *heap_first(const struct lockstep *l)
 {
-	return l->heap_count ? l->heap[1] : NULL;
+	return l->heap_count ? l->heap[0] : NULL;
 }

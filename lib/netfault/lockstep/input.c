@@ -65,10 +65,7 @@ void input_read(struct input *in)
 
 		newline = memchr(at, '\n', in->text.len - start);
 		len = (size_t)(newline - at);
-		if (in->count == room) {
-			room = room ? 2 * room : 64;
-			in->line = must_realloc(in->line, room * sizeof(*in->line));
-		}
+		MUST_RESERVE(in->line, room, in->count + 1);
 		in->line[in->count] = (struct input_line){
 			.at_ns = time_of(at, len, in->count + 1), .number = in->count + 1, .start = start, .len = len,
 		};

@@ -11,7 +11,6 @@
 #define LOCKSTEP_INSIDE_H
 
 #include "lib/base/buf.h"
-#include "lib/base/path.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
@@ -55,7 +54,7 @@ struct party {
 	uint64_t requests;              /* of a client, so far */
 	bool cut_short;                 /* it had as many as it may: its input has ended */
 	bool told_late;                 /* that it prints when it is not its turn */
-	char *journal;                  /* --lose-unsynced: a directory */
+	const char *journal;            /* --lose-unsynced: a directory */
 
 	/* Time. */
 	struct clock clock;
@@ -67,9 +66,7 @@ struct party {
 	struct buf held;                /* records of lines that came while it was paused or busy */
 	uint64_t due_ns, number;        /* in the heap */
 	size_t place;                   /* in the heap, from 1; 0: not */
-	uint64_t started_ns;
 	uint64_t restart_ns;            /* --restart: it is started then; FAULT_NEVER */
-	uint64_t again_ns;              /* the delay before that was last waited for */
 };
 
 /* A line of stdin. */
@@ -80,7 +77,6 @@ struct input {
 	struct buf text;
 	struct input_line *line;        /* in the order they are sent in */
 	size_t count;
-	uint64_t wrong;
 };
 
 struct lockstep {
@@ -91,8 +87,8 @@ struct lockstep {
 	const char *directory;          /* where processes run; NULL: here */
 
 	uint64_t still;                 /* events at this very time so far */
-	struct party *node, *client;
-	size_t nodes, clients, clients_left;
+	struct party *party;            /* the nodes, then the clients */
+	size_t parties, nodes, clients_left;
 	struct party own;
 	struct party **heap;
 	size_t heap_count;
@@ -130,8 +126,8 @@ void twice_keep(const char *from, FILE *to, const char *name);
 
 /* --- judge.c --- */
 
-/* What ran in that directory is judged, and kept, by whom the options name; the exit status. */
-enum exit_status judge_all(const struct net_options *, const char *directory, enum exit_status);
+/* What ran in the scratch directory is judged, and kept, by whom the options name; the exit status. */
+enum exit_status judge_all(const struct net_options *, enum exit_status);
 
 /* --- replay.c --- */
 
@@ -163,11 +159,16 @@ void input_release(struct input *);
 
 /* --- scratch.c --- */
 
-/* Makes the run's directory, once: its path.  It is removed when the process ends, and what runs in it is killed first. */
-const char *scratch_open(void);
-/* Empties and makes anew a directory in it: its path, for the caller to free. */
-char *scratch_fresh(const char *name);
+/*
+ * Returns the path of a name in the run's directory, which the first call creates.  The path is valid until
+ * scratch_remove, which runs when the process exits, after the nodes were killed.
+ */
+const char *scratch_path(const char *name);
+/* The same, and creates an empty directory there. */
+const char *scratch_fresh(const char *name);
 void scratch_remove(void);
+/* Copies a file to a stream.  The caller checks the stream for errors. */
+void scratch_copy(const char *from, FILE *to);
 
 /* --- process.c --- */
 
@@ -194,6 +195,8 @@ void leave_standing(struct lockstep *);
 
 /* --- pipe.c --- */
 
+/* True if this errno of a read or write is temporary. */
+bool pipe_may_retry(int why);
 /* A line, with a newline behind it, to its stdin as far as it goes; what does not, waits in p->input. */
 void pipe_put(struct party *, const char *head, size_t head_len, const char *line, size_t len);
 /* More of its stdout, into p->output: bytes, 0 at its end, -1 and errno. */
@@ -220,6 +223,8 @@ uint64_t run_until(const struct lockstep *);
 
 /* It starts, with its init or its first wake-up.  False: it could not, and the run is over. */
 bool party_start(struct party *);
+/* As router_log_exit, and sets the status of a run that fails. */
+void party_log_exit(struct party *, int status, bool fails, bool restarts);
 /* A line is there for it: now, or as soon as it can take it. */
 void party_take(struct party *, const char *line, size_t len);
 /* What it has to do next is due. */

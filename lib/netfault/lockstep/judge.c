@@ -4,6 +4,9 @@
  * The command finds there what nodes and clients have written, `trace`, and `output`, what was printed for clients of stdin.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/path.h"
+#include "lib/netfault/failure.h"
+#include "lib/base/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,13 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-enum { COPY_BYTES = 1 << 16 };
-
-static const char run_directory[] = "run";
 
 /* --- What stdout gets goes into a file, and then on --- */
 
@@ -34,44 +32,24 @@ static int begin_output(const char *path)
 
 static void end_output(const char *path, int own)
 {
-	static char bytes[COPY_BYTES];
-	FILE *f = fopen(path, "re");
-	size_t got;
-
-	if (!f || dup2(own, STDOUT_FILENO) < 0)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
+	if (dup2(own, STDOUT_FILENO) < 0)
+		die(EXIT_SYSTEM, "cannot use 'stdout': %s", strerror(errno));
 	close(own);
-	/* What goes wrong here, finish() tells at the end. */
-	while ((got = fread(bytes, 1, sizeof(bytes), f)) > 0 && fwrite(bytes, 1, got, stdout) == got)
-		;
-	fclose(f);
+	scratch_copy(path, stdout);     /* finish reports an error */
 }
 
 /* --- A command in the run's directory --- */
 
-__attribute__((noreturn))
-static void become(const char *directory, const char *command, const char *name)
-{
-	int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-
-	signal(SIGPIPE, SIG_DFL);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (chdir(directory) || dup2(nothing, STDIN_FILENO) < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
-		_exit(EXIT_SYSTEM);
-	execl("/bin/sh", "sh", "-c", command, name, (char *)NULL);
-	_exit(EXIT_SYSTEM);
-}
-
 /* As waitpid has it; what it prints is on stderr. */
 static int run_there(const char *directory, const char *command, const char *name)
 {
-	pid_t pid = fork();
+	struct spawn s = {
+		SPAWN_SHELL(command, name), .directory = directory, .in = SPAWN_NULL, .out = STDERR_FILENO,
+		.death_signal = SIGKILL,
+	};
 	int status = 0, before = signals_came();
+	pid_t pid = spawn_must_start(&s, "start a shell");
 
-	if (pid < 0)
-		die(EXIT_SYSTEM, "cannot start '%s': %s", command, strerror(errno));
-	if (!pid)
-		become(directory, command, name);
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		if (before ? signals_again() : signals_came())
 			kill(pid, SIGTERM);
@@ -88,10 +66,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	status = run_there(directory, o->judge, "judge");
 	if (!status || signals_came())
 		return EXIT_DONE;
-	if (WIFEXITED(status))
-		warn("the judge ended with status %d", WEXITSTATUS(status));
-	else
-		warn("the judge was killed by signal %d", WTERMSIG(status));
+	failure_warn_exit(FAILURE_JUDGE, "the judge", status, "");
 	return EXIT_NO;
 }
 
@@ -106,8 +81,10 @@ static bool keep(const struct net_options *o, const char *directory)
 	return done;
 }
 
-enum exit_status judge_all(const struct net_options *o, const char *directory, enum exit_status status)
+enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 {
+	const char *directory = scratch_path("run");
+
 	if (o->judge && status == EXIT_DONE && !signals_came())
 		status = judge(o, directory);
 	if (o->over.judge)
@@ -123,9 +100,7 @@ enum exit_status judge_all(const struct net_options *o, const char *directory, e
 enum exit_status lockstep_judged(const struct net_options *options)
 {
 	struct net_options o = *options;
-	char *directory = path_of(scratch_open(), run_directory), *output = path_of(scratch_open(), "output");
-	char *trace = path_of(directory, "trace"), *kept = path_of(directory, "output");
-	char *history = path_of(directory, "history");
+	const char *output = scratch_path("output"), *kept = scratch_path("run/output");
 	FILE *traced = options->trace ? fopen(options->trace, "we") : NULL;
 	enum exit_status status;
 	struct input input;
@@ -135,22 +110,17 @@ enum exit_status lockstep_judged(const struct net_options *options)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
 	input_read(&input);
 	o.scratch = true;
-	o.trace = trace;
-	o.history = o.workload ? history : NULL;
+	o.trace = scratch_path("run/trace");
+	o.history = o.workload ? scratch_path("run/history") : NULL;
 	own = begin_output(output);
 	status = run_once(&o, &input, false);
 	end_output(output, own);
 	if (rename(output, kept))
 		die(EXIT_SYSTEM, "cannot make '%s': %s", kept, strerror(errno));
 	if (traced)
-		twice_keep(trace, traced, options->trace);
-	status = judge_all(&o, directory, status);
+		twice_keep(o.trace, traced, options->trace);
+	status = judge_all(&o, status);
 	input_release(&input);
-	free(directory);
-	free(output);
-	free(trace);
-	free(kept);
-	free(history);
 	run_end();
 	return status;
 }

@@ -7,17 +7,7 @@
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/format/unsynced/unsynced.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
-
-static const uint64_t again_ns_min = UINT64_C(100000000), again_ns_max = UINT64_C(10000000000);
-
-static uint64_t later(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
 
 void party_schedule(struct party *p)
 {
@@ -46,66 +36,24 @@ bool party_start(struct party *p)
 
 	p->restart_ns = FAULT_NEVER;
 	if (why) {
-		router_warn(&l->router, "cannot start %s: '%s': %s", p->end.label, p->argv[0], strerror(why));
-		/* There is no such program; or there is, and a retry may help. */
-		run_stop(l, why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM : EXIT_USAGE);
+		run_stop(l, router_cannot_start(&p->end, p->argv[0], why));
 		return false;
 	}
-	p->started_ns = p->busy_ns = l->router.now_ns;
+	p->busy_ns = l->router.now_ns;
 	p->wake_shown_ns = FAULT_NEVER;
-	if (p->end.kind == ROUTER_CLIENT) {
+	if (p->end.kind == ROUTER_CLIENT)
 		p->wake_shown_ns = 0;
-		party_schedule(p);
-		return true;
-	}
-	router_started(&p->end);
+	else
+		router_started(&p->end);
 	party_schedule(p);
 	return true;
 }
 
-/* It is told how a client ended only where that was not well; one whose input we have ended may complain of that. */
-static void client_ended(struct party *p, int status)
+void party_log_exit(struct party *p, int status, bool fails, bool restarts)
 {
-	struct lockstep *l = p->l;
-
-	l->clients_left--;
-	if (p->cut_short || (WIFEXITED(status) && !WEXITSTATUS(status)))
-		return;
-	if (WIFEXITED(status))
-		router_warn(&l->router, "%s ended with status %d", p->end.label, WEXITSTATUS(status));
-	else
-		router_warn(&l->router, "%s was killed by signal %d", p->end.label, WTERMSIG(status));
-	if (l->status == EXIT_DONE)
-		l->status = EXIT_NO;
-}
-
-/* --restart: how long it waits, longer each time that it did not run for long. */
-static void start_later(struct party *p)
-{
-	bool ran_long = p->l->router.now_ns - p->started_ns >= again_ns_max;
-
-	p->again_ns = ran_long || !p->again_ns ? again_ns_min : 2 * p->again_ns;
-	if (p->again_ns > again_ns_max)
-		p->again_ns = again_ns_max;
-	p->restart_ns = p->l->router.now_ns + p->again_ns;
-}
-
-static void node_ended(struct party *p, int status)
-{
-	struct lockstep *l = p->l;
-	char how[64] = "";
-
-	if (l->options->restart) {
-		start_later(p);
-		snprintf(how, sizeof(how), "; it is started again in %ju ms", (uintmax_t)(p->again_ns / 1000000));
-	} else if (l->status == EXIT_DONE) {
-		l->status = EXIT_NO;
-	}
-	words_last(&p->words);
-	if (WIFEXITED(status))
-		router_warn(&l->router, "%s ended with status %d%s", p->end.label, WEXITSTATUS(status), how);
-	else
-		router_warn(&l->router, "%s was killed by signal %d%s", p->end.label, WTERMSIG(status), how);
+	router_log_exit(&p->end, status, fails, restarts);
+	if (fails && p->l->status == EXIT_DONE)
+		p->l->status = EXIT_NO;
 }
 
 /* It ended by itself, or closed its stdout. */
@@ -121,12 +69,18 @@ static void died(struct party *p)
 	if (p->journal)
 		unsynced_forget(p->journal);
 	if (p->end.kind == ROUTER_CLIENT) {
-		client_ended(p, status);
-	} else {
-		router_ended(&p->end, status, false);
-		node_ended(p, status);
-		router_down(&p->end, true);
+		l->clients_left--;
+		/* A client whose input was cut off may exit with an error. */
+		if (!p->cut_short && status)
+			party_log_exit(p, status, true, false);
+		return;
 	}
+	router_ended(&p->end, status, false);
+	words_last(&p->words);
+	party_log_exit(p, status, !l->options->restart, l->options->restart);
+	if (l->options->restart)
+		p->restart_ns = l->router.now_ns + p->end.restart_ms * 1000000;
+	router_down(&p->end, true);
 }
 
 static void crash(struct party *p)

@@ -5,6 +5,7 @@
  * where a line was more than its pipe holds, all its pipes are polled.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +18,7 @@ enum {
 	KEEP_BYTES = 1 << 16,           /* of memory, after a long line */
 };
 
-static bool lasts(int why)
+bool pipe_may_retry(int why)
 {
 	return why == EAGAIN || why == EINTR;
 }
@@ -25,14 +26,8 @@ static bool lasts(int why)
 /* What waits, as far as it goes.  Where nobody reads it any more it goes nowhere: the end of the output tells of that. */
 static void flush(struct party *p)
 {
-	while (p->input.len) {
-		ssize_t put = write(p->in, p->input.at, p->input.len);
-
-		if (put < 0 && lasts(errno))
-			return;
-		buf_drop(&p->input, put < 0 ? p->input.len : (size_t)put);
-	}
-	buf_clear(&p->input, KEEP_BYTES);
+	if (write_buf(p->in, &p->input) || errno != EAGAIN)
+		buf_clear(&p->input, KEEP_BYTES);
 }
 
 void pipe_put(struct party *p, const char *head, size_t head_len, const char *line, size_t len)
@@ -47,7 +42,7 @@ void pipe_put(struct party *p, const char *head, size_t head_len, const char *li
 	if (!p->input.len) {
 		ssize_t put = writev(p->in, piece, 2);
 
-		if (put < 0 && !lasts(errno))
+		if (put < 0 && !pipe_may_retry(errno))
 			return;
 		done = put < 0 ? 0 : (size_t)put;
 	}

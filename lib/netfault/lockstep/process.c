@@ -181,13 +181,7 @@ int process_start(struct party *p)
 
 void process_words(struct party *p)
 {
-	for (size_t bytes = 0; bytes <= WORDS_BYTES_MAX;) {
-		ssize_t got = words_read(&p->words, p->err);
-
-		if (got <= 0)
-			return;
-		bytes += (size_t)got;
-	}
+	words_drain(&p->words, p->err, WORDS_BYTES_MAX);
 }
 
 static void sleep_ms(long ms)
@@ -221,17 +215,16 @@ static void look_at_last(struct party *p)
 void process_look_at_last(struct lockstep *l)
 {
 	for (size_t i = 0; i < l->nodes; i++)
-		look_at_last(&l->node[i]);
+		look_at_last(&l->party[i]);
 }
 
 int process_bury(struct party *p)
 {
-	int status = 0;
+	int status;
 
 	/* Its group is ended while its number is still taken, so that it is nobody else's; and orphans of it are ours. */
 	kill(-p->pid, SIGKILL);
-	while (waitpid(p->pid, &status, 0) < 0 && errno == EINTR)
-		;
+	status = spawn_wait(p->pid);
 	while (waitpid(-p->pid, NULL, 0) >= 0 || errno == EINTR)
 		;
 	process_words(p);
@@ -258,21 +251,6 @@ static void drain(struct party *p)
 	p->output.len = 0;
 }
 
-/* Says how it ended, where that is not just as it should be. */
-static void judge(struct lockstep *l, const struct party *p, int status)
-{
-	int code = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
-
-	if (WIFEXITED(status) ? code == 0 || code == 128 + SIGTERM : code == SIGTERM || code == SIGKILL)
-		return;
-	if (WIFEXITED(status))
-		router_warn(&l->router, "%s ended with status %d", p->end.label, code);
-	else
-		router_warn(&l->router, "%s was killed by signal %d", p->end.label, code);
-	if (l->status == EXIT_DONE && !l->options->workload)
-		l->status = EXIT_NO;
-}
-
 /* A shell may end before the command that it has started, which has something to write yet: who holds its stdout is waited for. */
 static bool all_ended(const struct party *p)
 {
@@ -281,44 +259,23 @@ static bool all_ended(const struct party *p)
 	return ended(p) && (p->out < 0 || (poll(&out, 1, 0) > 0 && out.revents & POLLHUP));
 }
 
-/* Buries those of them that have ended; how many have not. */
-static size_t bury_ended(struct lockstep *l, struct party *all, size_t count)
+/* Buries the processes that have ended.  Returns how many still run. */
+static size_t bury_ended(struct lockstep *l)
 {
 	size_t left = 0;
 
-	for (size_t i = 0; i < count; i++) {
-		struct party *p = &all[i];
+	for (struct party *p = l->party; p < l->party + l->parties; p++) {
+		int status;
 
 		if (!p->pid)
 			continue;
 		drain(p);
-		if (all_ended(p))
-			judge(l, p, process_bury(p));
-		else
+		if (!all_ended(p))
 			left++;
+		else if (!router_obeyed(status = process_bury(p)))
+			party_log_exit(p, status, !l->options->workload, false);
 	}
 	return left;
-}
-
-static void ask(struct party *all, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (!all[i].pid)
-			continue;
-		kill(-all[i].pid, SIGTERM);
-		kill(-all[i].pid, SIGCONT);
-	}
-}
-
-static void kill_rest(struct lockstep *l, struct party *all, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (!all[i].pid)
-			continue;
-		router_warn(&l->router, "%s did not end within %d ms of SIGTERM: it is killed",
-		     all[i].end.label, LOCKSTEP_GRACE_MS);
-		process_bury(&all[i]);
-	}
 }
 
 void process_end_all(struct lockstep *l)
@@ -326,23 +283,27 @@ void process_end_all(struct lockstep *l)
 	unsigned ticks = signals_ticks();
 
 	process_look_at_last(l);
-	ask(l->node, l->nodes);
-	ask(l->client, l->clients);
-	while (bury_ended(l, l->node, l->nodes) + bury_ended(l, l->client, l->clients) && !signals_again() &&
-	       (signals_ticks() - ticks) * LOCKSTEP_TICK_MS < LOCKSTEP_GRACE_MS)
+	for (struct party *p = l->party; p < l->party + l->parties; p++) {
+		if (!p->pid)
+			continue;
+		kill(-p->pid, SIGTERM);
+		kill(-p->pid, SIGCONT);
+	}
+	while (bury_ended(l) && !signals_again() && (signals_ticks() - ticks) * LOCKSTEP_TICK_MS < LOCKSTEP_GRACE_MS)
 		sleep_ms(1);
-	if (signals_again())
-		process_kill_all(l);
-	kill_rest(l, l->node, l->nodes);
-	kill_rest(l, l->client, l->clients);
+	for (struct party *p = l->party; p < l->party + l->parties && !signals_again(); p++) {
+		if (!p->pid)
+			continue;
+		router_warn(&l->router, "%s did not end within %d ms of SIGTERM: it is killed", p->end.label,
+			    LOCKSTEP_GRACE_MS);
+		process_bury(p);
+	}
+	process_kill_all(l);
 }
 
 void process_kill_all(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->nodes; i++)
-		if (l->node[i].pid)
-			process_bury(&l->node[i]);
-	for (size_t i = 0; i < l->clients; i++)
-		if (l->client[i].pid)
-			process_bury(&l->client[i]);
+	for (size_t i = 0; i < l->parties; i++)
+		if (l->party[i].pid)
+			process_bury(&l->party[i]);
 }

@@ -31,13 +31,10 @@ void replay_open(struct lockstep *l)
 		return;
 	while (trace_next(r, &e) > 0) {
 		if (e.kind != TRACE_FAULT)
-			asked = e.kind == TRACE_DELIVER && router_is(e.dest, "net") && from_client(l, e.src);
+			asked = e.kind == TRACE_DELIVER && wire_text_is(e.dest, "net") && from_client(l, e.src);
 		if (e.kind != TRACE_FAULT || !asked || e.ends)
 			continue;
-		if (l->asked_count == room) {
-			room = room ? 2 * room : 16;
-			l->asked_at = must_realloc(l->asked_at, room * sizeof(*l->asked_at));
-		}
+		MUST_RESERVE(l->asked_at, room, l->asked_count + 1);
 		l->asked_at[l->asked_count++] = e.at;
 	}
 	trace_reader_free(r);

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <time.h>
 
 enum {
@@ -29,11 +28,6 @@ void run_stop(struct lockstep *l, enum exit_status status)
 }
 
 /* --- The loop --- */
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 static uint64_t next_input(const struct lockstep *l)
 {
@@ -67,7 +61,8 @@ static bool stdin_done(const struct lockstep *l)
 /* Once stdin has been sent, answers are waited for a while. */
 static void look_at_end(struct lockstep *l)
 {
-	if (l->options->workload || l->input_next < l->input->count || l->clients_left || (l->options->until_ns != FAULT_NEVER && !l->clients))
+	if (l->options->workload || l->input_next < l->input->count || l->clients_left ||
+	    (l->options->until_ns != FAULT_NEVER && !l->options->clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
 	if (l->router.held.len)
@@ -94,10 +89,10 @@ static void end_of_drain(struct lockstep *l)
 /* Nobody will do anything any more. */
 static void asleep(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->clients; i++) {
-		if (!l->client[i].pid)
+	for (size_t i = l->nodes; i < l->parties; i++) {
+		if (!l->party[i].pid)
 			continue;
-		router_warn(&l->router, "%s waits for what will not come", l->client[i].end.label);
+		router_warn(&l->router, "%s waits for what will not come", l->party[i].end.label);
 		if (l->status == EXIT_DONE)
 			l->status = EXIT_NO;
 	}
@@ -170,8 +165,6 @@ static void step(struct lockstep *l)
 static void on_tick(struct lockstep *l, unsigned ticks)
 {
 	post_flush(l);
-	if (l->options->over.show)
-		l->options->over.show(l->options->over.what, l->router.now_ns);
 	if (ticks % FLUSH_TICKS == 0)
 		fault_setup_flush(&l->router.faults);
 	if (l->options->over.show)
@@ -194,17 +187,6 @@ static void loop(struct lockstep *l)
 }
 
 /* --- The beginning --- */
-
-/* As many descriptors as we may have: three or four a process. */
-static void raise_limit(void)
-{
-	struct rlimit limit;
-
-	if (getrlimit(RLIMIT_NOFILE, &limit))
-		return;
-	limit.rlim_cur = limit.rlim_max;
-	setrlimit(RLIMIT_NOFILE, &limit);
-}
 
 /* One process acts at a time: on one core none is woken across cores. */
 static void pin(void)
@@ -255,25 +237,24 @@ static void make_all(struct lockstep *l)
 {
 	const struct net_options *o = l->options;
 
-	l->node = must_calloc(o->nodes, sizeof(*l->node));
-	for (; l->nodes < o->nodes; l->nodes++)
-		make_node(l, &l->node[l->nodes], l->nodes + 1);
-	l->client = must_calloc(o->clients, sizeof(*l->client));
-	for (; l->clients < o->clients; l->clients++)
-		make_client(l, &l->client[l->clients], &o->client[l->clients]);
+	l->nodes = o->nodes;
+	l->parties = o->nodes + o->clients;
+	l->party = must_calloc(l->parties, sizeof(*l->party));
+	for (size_t i = 0; i < o->nodes; i++)
+		make_node(l, &l->party[i], i + 1);
+	for (size_t i = 0; i < o->clients; i++)
+		make_client(l, &l->party[o->nodes + i], &o->client[i]);
 	l->own = (struct party){
 		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = must_strdup("stdin"), .up = true }, .l = l,
 	};
-	l->heap = must_calloc(l->nodes + l->clients + 1, sizeof(*l->heap));
+	l->heap = must_calloc(l->parties, sizeof(*l->heap));
 }
 
 static void start_all(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->nodes && !l->over && !signals_came(); i++)
-		party_start(&l->node[i]);
-	for (size_t i = 0; i < l->clients && !l->over && !signals_came(); i++, l->clients_left++)
-		if (!party_start(&l->client[i]))
-			break;
+	l->clients_left = l->options->clients;
+	for (size_t i = 0; i < l->parties && !l->over && !signals_came(); i++)
+		party_start(&l->party[i]);
 }
 
 /* Processes first: they might go on writing. */
@@ -291,7 +272,7 @@ static void begin(void)
 	if (begun)
 		return;
 	begun = true;
-	raise_limit();
+	router_raise_limit();
 	pin();
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	atexit(clean_up);
@@ -300,21 +281,12 @@ static void begin(void)
 
 /* --- The end --- */
 
-static void free_party(struct party *p)
-{
-	for (char **word = p->argv; word && *word; word++)
-		free(*word);
-	free(p->argv);
-	free(p->journal);
-}
-
 static void free_all(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->nodes; i++)
-		free_party(&l->node[i]);
-	for (size_t i = 0; i < l->clients; i++) {
-		free(l->client[i].end.label);
-		free_party(&l->client[i]);
+	for (size_t i = 0; i < l->parties; i++) {
+		if (i >= l->nodes)
+			free(l->party[i].end.label);
+		router_free_words(l->party[i].argv);
 	}
 	free(l->own.end.label);
 	wire_names_free(l->wake_name);
@@ -325,8 +297,7 @@ static void free_all(struct lockstep *l)
 	buf_release(&l->without);
 	free(l->asked_at);
 	free(l->heap);
-	free(l->node);
-	free(l->client);
+	free(l->party);
 }
 
 /*
@@ -363,7 +334,6 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 		.put = post_put, .befall = party_befall, .refuse = party_refuse, .replayed = replay_order, .end = end_run,
 	};
 	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER, .wake_name = wire_names_new(wake_name) };
-	char *directory = NULL;
 
 	begin();
 	if (options->virtual_time) {
@@ -371,8 +341,7 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 		say_when();
 	}
 	if (options->scratch || options->twice)
-		directory = scratch_fresh("run");
-	l.directory = directory;
+		l.directory = scratch_fresh("run");
 	router_open(&l.router, options, &calls, quiet);
 	running = &l;
 	make_all(&l);
@@ -386,7 +355,6 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 	post_flush(&l);
 	l.status = router_close(&l.router, l.status);
 	free_all(&l);
-	free(directory);
 	return l.status;
 }
 

@@ -11,8 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { OPEN_MAX_FTW = 16 };
+enum { OPEN_MAX_FTW = 16, COPY_BYTES = 1 << 16 };
 
+static struct memory paths;             /* of scratch_path */
 static struct buf path;                 /* with a NUL; empty: there is none */
 
 static bool try(const char *parent)
@@ -68,7 +69,7 @@ void scratch_home(void)
 	free(here);
 }
 
-const char *scratch_open(void)
+static const char *scratch_open(void)
 {
 	const char *asked = getenv("TMPDIR");
 
@@ -94,9 +95,20 @@ void scratch_remove_tree(const char *name)
 	nftw(name, remove_one, OPEN_MAX_FTW, FTW_DEPTH | FTW_PHYS);
 }
 
-char *scratch_fresh(const char *name)
+const char *scratch_path(const char *name)
 {
-	char *fresh = path_of(scratch_open(), name);
+	size_t bytes = strlen(scratch_open()) + strlen(name) + sizeof("/");
+	char *joined = memory_array(&paths, bytes, 1);
+
+	if (!joined)
+		die_of_memory(bytes);
+	snprintf(joined, bytes, "%s/%s", path.at, name);
+	return joined;
+}
+
+const char *scratch_fresh(const char *name)
+{
+	const char *fresh = scratch_path(name);
 
 	scratch_remove_tree(fresh);
 	if (mkdir(fresh, S_IRWXU))
@@ -109,6 +121,20 @@ void scratch_remove(void)
 	if (path.len)
 		scratch_remove_tree(path.at);
 	buf_release(&path);
+	memory_release(&paths);
+}
+
+void scratch_copy(const char *from, FILE *to)
+{
+	static char bytes[COPY_BYTES];
+	FILE *f = fopen(from, "re");
+	size_t got;
+
+	if (!f)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", from, strerror(errno));
+	while ((got = fread(bytes, 1, sizeof(bytes), f)) > 0 && fwrite(bytes, 1, got, to) == got)
+		;
+	fclose(f);
 }
 
 /* Behind `--option=`, or the whole word. */

@@ -38,18 +38,14 @@ void leave_standing(struct lockstep *l)
 	const struct timespec some = { .tv_nsec = 20000000 };
 	size_t left;
 
-	for (size_t i = 0; i < l->nodes; i++)
-		stop(&l->node[i]);
-	for (size_t i = 0; i < l->clients; i++)
-		stop(&l->client[i]);
+	for (size_t i = 0; i < l->parties; i++)
+		stop(&l->party[i]);
 	post_flush(l);
 	do {
 		nanosleep(&some, NULL);
 		left = 0;
-		for (size_t i = 0; i < l->nodes; i++)
-			left += lives(&l->node[i]);
-		for (size_t i = 0; i < l->clients; i++)
-			left += lives(&l->client[i]);
+		for (size_t i = 0; i < l->parties; i++)
+			left += lives(&l->party[i]);
 	} while (left && !signals_came());
 	process_kill_all(l);
 }

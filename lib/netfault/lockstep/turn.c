@@ -13,11 +13,6 @@
 
 enum { KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10 };
 
-static bool lasts(int why)
-{
-	return why == EAGAIN || why == EINTR;
-}
-
 /* --- Patience --- */
 
 struct patience { unsigned begun, since; size_t got; bool polls; };
@@ -131,11 +126,6 @@ static void put_tick(struct party *p)
 	pipe_put(p, "", 0, b->at, b->len - 1);
 }
 
-static bool is(struct wire_text t, const char *s, size_t len)
-{
-	return t.len == len && !memcmp(t.p, s, len);
-}
-
 /* Is the line an idle?  Then when it wants to be woken is known. */
 static bool is_idle(struct party *p, const char *line, size_t len)
 {
@@ -143,9 +133,9 @@ static bool is_idle(struct party *p, const char *line, size_t len)
 	struct wire_value value;
 	struct wire_text src, dest;
 
-	if (len > IDLE_BYTES_MAX || wire_route(line, len, &src, &dest) || !is(dest, "net", 3))
+	if (len > IDLE_BYTES_MAX || wire_route(line, len, &src, &dest) || !wire_text_is(dest, "net"))
 		return false;
-	if (wire_parse(&parsed, line, len) || !is(parsed.type, "idle", 4))
+	if (wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "idle"))
 		return false;
 	wire_body(p->l->wake_name, parsed.body, &value);
 	/* The last time that can be told is none. */
@@ -219,7 +209,7 @@ static bool turn_by_lines(struct party *p, const char *line, size_t len)
 			return true;
 		if (got > 0 && !wait.polls && p->output.len <= LOCKSTEP_TURN_BYTES_MAX)
 			continue;
-		if (!got || (got < 0 && !lasts(errno)) || process_gone(p, false))
+		if (!got || (got < 0 && !pipe_may_retry(errno)) || process_gone(p, false))
 			break;
 		if (!goes_on(p, &wait))
 			return false;
@@ -240,12 +230,10 @@ static uint64_t shown(const struct party *p, uint64_t at_ns)
 /* What it said, as of now: all that was printed has come. */
 static void take_idle(struct party *p, const struct virtual_idle *idle)
 {
-	uint64_t busy = clock_when(&p->clock, idle->now_ns);
-
 	pipe_drain(p);
 	p->wake_shown_ns = idle->wake_ns;
-	p->shown_ns = idle->now_ns > p->shown_ns ? idle->now_ns : p->shown_ns;
-	p->busy_ns = busy > p->l->router.now_ns ? busy : p->l->router.now_ns;
+	p->shown_ns = later(idle->now_ns, p->shown_ns);
+	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->router.now_ns);
 	p->turn_end = p->output.len;
 	while (p->turn_end && p->output.at[p->turn_end - 1] != '\n')
 		p->turn_end--;
@@ -280,7 +268,7 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 			take_idle(p, &idle);
 			return true;
 		}
-		if (got >= 0 || !lasts(errno) || process_gone(p, false)) {
+		if (got >= 0 || !pipe_may_retry(errno) || process_gone(p, false)) {
 			pipe_drain(p);
 			end_output(p);
 			return false;
@@ -293,11 +281,9 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 
 bool turn(struct party *p, const char *line, size_t len)
 {
-	uint64_t shows = clock_shows(&p->clock, p->l->router.now_ns);
 	bool lives;
 
-	if (shows > p->shown_ns)
-		p->shown_ns = shows;
+	p->shown_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns));
 	p->busy_ns = p->l->router.now_ns;
 	p->wake_shown_ns = FAULT_NEVER;
 	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);

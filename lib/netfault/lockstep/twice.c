@@ -7,14 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SHOWN_BYTES = 200, WHOSE_BYTES = 160, COPY_BYTES = 1 << 16 };
+enum { SHOWN_BYTES = 200, WHOSE_BYTES = 160 };
 
 /* --- Whose line it is --- */
-
-static bool has(struct wire_text t)
-{
-	return t.len > 0;
-}
 
 /* Who did what the line tells of: the node of an event, else who sent the message. */
 static void whose(const char *path, uint64_t number, char *out, size_t room)
@@ -29,11 +24,10 @@ static void whose(const char *path, uint64_t number, char *out, size_t room)
 		if (e.line == number)
 			break;
 	if (rc > 0 && e.line == number)
-		who = has(e.node) ? e.node : e.src;
-	if (has(who))
+		who = e.node.len ? e.node : e.src;
+	if (who.len)
 		snprintf(out, room, "that of '%.*s'", (int)who.len, who.p);
-	if (r)
-		trace_reader_free(r);
+	trace_reader_free(r);
 }
 
 /* --- Comparing --- */
@@ -95,16 +89,7 @@ static bool same(const char *first, const char *second)
 
 void twice_keep(const char *from, FILE *to, const char *name)
 {
-	static char bytes[COPY_BYTES];
-	FILE *f = fopen(from, "re");
-	size_t got;
-
-	if (!f)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", from, strerror(errno));
-	while ((got = fread(bytes, 1, sizeof(bytes), f)) > 0)
-		if (fwrite(bytes, 1, got, to) != got)
-			break;
-	fclose(f);
+	scratch_copy(from, to);
 	if (ferror(to) | fclose(to))
 		die(EXIT_SYSTEM, "cannot write '%s': %s", name, strerror(errno));
 }
@@ -113,19 +98,16 @@ enum exit_status lockstep_twice(const struct net_options *options)
 {
 	struct net_options o = *options;
 	FILE *kept = options->trace ? fopen(options->trace, "we") : NULL;
-	char *first, *second, *directory, *history, *trace;
+	const char *first, *second;
 	struct input input;
 	enum exit_status status, again;
 
 	if (options->trace && !kept)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
 	input_read(&input);
-	first = path_of(scratch_open(), "first");
-	second = path_of(scratch_open(), "second");
-	directory = path_of(scratch_open(), "run");
-	history = path_of(directory, "history");
-	trace = path_of(directory, "trace");
-	o.history = o.workload ? history : NULL;
+	first = scratch_path("first");
+	second = scratch_path("second");
+	o.history = o.workload ? scratch_path("run/history") : NULL;
 	o.twice = true;
 	o.trace = first;
 	status = run_once(&o, &input, false);
@@ -142,14 +124,9 @@ enum exit_status lockstep_twice(const struct net_options *options)
 			status = EXIT_NO;
 		}
 	}
-	if (o.over.judge && !rename(first, trace))
-		status = judge_all(&o, directory, status);
+	if (o.over.judge && !rename(first, scratch_path("run/trace")))
+		status = judge_all(&o, status);
 	input_release(&input);
-	free(first);
-	free(second);
-	free(directory);
-	free(history);
-	free(trace);
 	run_end();
 	return status;
 }

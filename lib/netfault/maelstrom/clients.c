@@ -1,6 +1,8 @@
 /* clients: see maelstrom.h.  Who asks what when, and how it ends. */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
+#include "lib/format/history_line.h"
+#include "lib/netfault/net.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -63,11 +65,16 @@ struct wire_value maelstrom_member(const struct wire_line *line, const char *nam
 
 /* --- The history --- */
 
-static void record(struct maelstrom *m, const struct op *op, const char *type, const struct buf *members)
+/* A negative code stands for none. */
+static void record(struct maelstrom *m, const struct op *op, enum history_line_type type, const struct buf *members,
+		   int code)
 {
-	buf_printf(&m->history, "{\"process\":%ju,\"type\":\"%s\",\"f\":\"%s\",", (uintmax_t)op->process, type, op->f);
+	history_line_begin(&m->history, op->process, type);
+	buf_printf(&m->history, "\"f\":\"%s\",", op->f);
 	buf_add(&m->history, members->at, members->len);
-	buf_printf(&m->history, ",\"time\":%ju}\n", (uintmax_t)m->now_ns);
+	if (code >= 0)
+		history_line_code(&m->history, (uint64_t)code);
+	history_line_end(&m->history, m->now_ns);
 }
 
 /* --- Requests --- */
@@ -98,8 +105,7 @@ static void ask(struct maelstrom *m, uint32_t client, bool telling)
 	op->asking = true;
 	op->telling = telling;
 	op->asked_ns = m->now_ns;
-	if (m->late_ns > m->now_ns + m->options.timeout_ns)
-		m->late_ns = m->now_ns + m->options.timeout_ns;
+	m->late_ns = least(m->late_ns, m->now_ns + m->options.timeout_ns);
 	op->msg_id++;
 	expect(op, &body);
 	buf_printf(&m->out, "{\"src\":\"%s%u\",\"dest\":", client_name, client + 1);
@@ -122,7 +128,7 @@ static void begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bool 
 	m->workload->draw(m, op);
 	m->count.ops += !last;
 	maelstrom_kind(m, op->f)->begun++;
-	record(m, op, "invoke", &op->asked);
+	record(m, op, HISTORY_LINE_INVOKE, &op->asked, -1);
 	ask(m, client, false);
 }
 
@@ -137,7 +143,7 @@ static void stop_asking(struct maelstrom *m, struct op *op)
 static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answered)
 {
 	stop_asking(m, op);
-	record(m, op, "ok", answered);
+	record(m, op, HISTORY_LINE_OK, answered, -1);
 	maelstrom_kind(m, op->f)->served++;
 	if (op->last) {
 		m->read[op->node] = true;
@@ -154,16 +160,10 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
  */
 static void end_without(struct maelstrom *m, struct op *op, bool unknown, int code)
 {
-	struct buf members = { 0 };
-
 	unknown &= !is_read(op);
 	stop_asking(m, op);
 	op->free_ns = m->now_ns + again_ns;
-	buf_add(&members, op->asked.at, op->asked.len);
-	if (code >= 0)
-		buf_printf(&members, ",\"code\":%d", code);
-	record(m, op, unknown ? "info" : "fail", &members);
-	buf_release(&members);
+	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->asked, code);
 	if (unknown)
 		op->process = m->processes++;
 	if (m->workload->lose)
@@ -314,8 +314,8 @@ static void give_up_late(struct maelstrom *m)
 
 		if (op->asking && m->now_ns >= op->asked_ns + m->options.timeout_ns)
 			give_up(m, op);
-		else if (op->asking && m->late_ns > op->asked_ns + m->options.timeout_ns)
-			m->late_ns = op->asked_ns + m->options.timeout_ns;
+		else if (op->asking)
+			m->late_ns = least(m->late_ns, op->asked_ns + m->options.timeout_ns);
 	}
 }
 
@@ -418,12 +418,6 @@ void maelstrom_turn(struct maelstrom *m, uint64_t now_ns, struct buf *lines)
 	buf_clear(&m->out, 1 << 16);
 }
 
-static void sooner(uint64_t *due, uint64_t than_ns)
-{
-	if (than_ns < *due)
-		*due = than_ns;
-}
-
 uint64_t maelstrom_due(const struct maelstrom *m)
 {
 	uint64_t due = m->late_ns;
@@ -433,18 +427,18 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 	if (m->since_ns == NEVER || *m->wrong || phase_is_over(m))
 		return m->now_ns;
 	if (m->phase == PHASE_TELL) {
-		sooner(&due, m->since_ns + tell_ns);
+		due = least(due, m->since_ns + tell_ns);
 	} else if (m->phase == PHASE_LOAD) {
-		sooner(&due, m->since_ns + m->options.time_ns);
+		due = least(due, m->since_ns + m->options.time_ns);
 		if (idle_client(m) < m->clients)
-			sooner(&due, m->arrival.next_ns);
+			due = least(due, m->arrival.next_ns);
 	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
-		sooner(&due, m->since_ns + m->options.rest_ns);
+		due = least(due, m->since_ns + m->options.rest_ns);
 	}
 	for (uint32_t i = 0; i < m->options.nodes; i++)
 		if (wants(m, i) && !m->client[i].asking)
-			sooner(&due, m->client[i].free_ns);
-	return due > m->now_ns ? due : m->now_ns;
+			due = least(due, m->client[i].free_ns);
+	return later(due, m->now_ns);
 }
 
 bool maelstrom_rests(const struct maelstrom *m)

@@ -53,7 +53,7 @@ static struct reader *reader_of(struct maelstrom *m, const struct op *op)
 
 static void take_up(struct reader *r, int64_t log)
 {
-	r->place = must_grow(r->place, &r->room, r->places, sizeof(*r->place));
+	MUST_RESERVE(r->place, r->room, r->places + 1);
 	r->place[r->places++] = (struct place){ .log = log };
 }
 

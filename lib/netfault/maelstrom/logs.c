@@ -9,14 +9,14 @@
 
 int64_t kafka_log(struct kafka *k)
 {
-	k->log = must_grow(k->log, &k->log_room, k->logs, sizeof(*k->log));
+	MUST_RESERVE(k->log, k->log_room, k->logs + 1);
 	memset(&k->log[k->logs], 0, sizeof(*k->log));
 	return (int64_t)k->logs++;
 }
 
 int64_t kafka_message(struct kafka *k, int64_t log, uint64_t process)
 {
-	k->message = must_grow(k->message, &k->message_room, k->messages, sizeof(*k->message));
+	MUST_RESERVE(k->message, k->message_room, k->messages + 1);
 	k->message[k->messages] = (struct kafka_message){ .log = log, .value = (int64_t)k->messages, .offset = -1, .process = process };
 	return (int64_t)k->messages++;
 }
@@ -46,7 +46,7 @@ void kafka_read(struct maelstrom *m, uint32_t node, struct place *place, int64_t
 		maelstrom_wrong(m, "%s goes back in log %jd: it gave offset %jd %s", name, (intmax_t)place->log, (intmax_t)offset,
 				place->moved ? "after a higher one in the same answer" : "to a poll from a higher one on");
 	} else if (offset > place->next) {
-		k->gap = must_grow(k->gap, &k->gap_room, k->gaps, sizeof(*k->gap));
+		MUST_RESERVE(k->gap, k->gap_room, k->gaps + 1);
 		k->gap[k->gaps++] = (struct kafka_gap){ .log = place->log, .after = place->next - 1, .before = offset, .node = node };
 	}
 	place->next = offset + 1;

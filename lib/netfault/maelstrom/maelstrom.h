@@ -104,6 +104,8 @@ enum maelstrom_verdict {
 };
 /* A sentence of what was found, or of what is wrong. */
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
+/* After that: a constant that identifies the last check, which is the one that failed if any did. */
+const char *maelstrom_check(const struct maelstrom *);
 /* After that: when what is wrong began, as far as it is known; 0: it is not. */
 uint64_t maelstrom_wrong_ns(const struct maelstrom *);
 

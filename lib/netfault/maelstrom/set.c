@@ -50,7 +50,7 @@ static void draw(struct maelstrom *m, struct op *op)
 	}
 	op->f = m->workload == &maelstrom_broadcast ? "broadcast" : "add";
 	op->value = (int64_t)s->count;
-	s->element = must_grow(s->element, &s->room, s->count, sizeof(*s->element));
+	MUST_RESERVE(s->element, s->room, s->count + 1);
 	s->element[s->count++] = (struct element){ .known_ns = NEVER };
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
 }

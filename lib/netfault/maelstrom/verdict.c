@@ -16,6 +16,7 @@ void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
 	if (*m->wrong)
 		return;
 	m->wrong_ns = m->now_ns;
+	m->check = fmt;
 	va_start(args, fmt);
 	vsnprintf(m->wrong, sizeof(m->wrong), fmt, args);
 	va_end(args);
@@ -138,13 +139,24 @@ enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 		buf_puts(why, m->wrong);
 		return MAELSTROM_NO;
 	}
+	m->check = "complete";
 	if (m->phase != PHASE_OVER) {
 		buf_puts(why, "it was ended before it was over");
 		return MAELSTROM_NO;
 	}
-	if (has_failed(m, why) || is_unread(m, why))
+	m->check = "served";
+	if (has_failed(m, why))
 		return MAELSTROM_NO;
+	m->check = "read";
+	if (is_unread(m, why))
+		return MAELSTROM_NO;
+	m->check = "result";
 	return m->workload->judge(m, why);
+}
+
+const char *maelstrom_check(const struct maelstrom *m)
+{
+	return m->check;
 }
 
 uint64_t maelstrom_wrong_ns(const struct maelstrom *m)

@@ -10,14 +10,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 
 enum {
-	AGAIN_MS_MIN = 100,             /* --restart: before a node is started again, doubled each time */
-	AGAIN_MS_MAX = 10000,           /* at most; and one that ran so long has the least again */
 	PIPE_BYTES = 1 << 16,           /* Linux's, where nothing else was asked for */
 	PIPES_BYTES_MAX = 1 << 25,      /* of all to and from nodes */
 };
@@ -41,7 +37,6 @@ static void begin(struct child *c, const struct spawned *s)
 
 	c->pid = s->pid;
 	c->asked_to_end = c->by_fault = false;
-	c->started_ms = uv_now(&n->loop);
 	timer_free(c->again);
 	c->again = NULL;
 	c->port.end.up = true;
@@ -89,13 +84,7 @@ static void last_words(struct child *c)
 {
 	if (!c->err)
 		return;
-	for (size_t bytes = 0; bytes <= PIPE_BYTES;) {
-		ssize_t got = words_read(&c->words, c->err->fd);
-
-		if (got <= 0)
-			break;
-		bytes += (size_t)got;
-	}
+	words_drain(&c->words, c->err->fd, PIPE_BYTES);
 	end_stderr(c);
 }
 
@@ -125,7 +114,7 @@ static void restart_or_tell(struct child *c)
 	if (restart) {
 		why = n->ending ? ECANCELED : child_start(c);
 		if (why && !n->ending)
-			warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
+			router_cannot_start(&c->port.end, c->argv[0], why);
 	}
 	while (c->asks) {
 		struct ask *a = c->asks;
@@ -160,26 +149,13 @@ const char *child_refuse(const struct router_end *e, enum fault_kind kind)
 	return c->ask_count >= NET_ASKS_MAX ? "too many ask for that" : NULL;
 }
 
-/* Nobody waits for one that cannot read. */
-static void release_all(struct port *to)
-{
-	to->holds = false;
-	for (struct port *p = to->net->clients; p; p = p->next) {
-		if (p->held_by != to)
-			continue;
-		p->held_by = NULL;
-		if (p->in && !p->gone)
-			watch_for(p->in, UV_READABLE);
-	}
-}
-
 static void pause_or_resume(struct child *c, bool pause)
 {
 	if (c->pid)
 		kill(-c->pid, pause ? SIGSTOP : SIGCONT);
 	c->paused = pause && c->pid;
 	if (c->paused)
-		release_all(&c->port);
+		port_release_all(&c->port);
 }
 
 void child_befall(struct router_end *e, const struct fault_order *o)
@@ -243,7 +219,7 @@ static void on_again(void *owner)
 
 	if (!why)
 		return;
-	warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
+	router_cannot_start(&c->port.end, c->argv[0], why);
 	if (n->status == EXIT_DONE)
 		n->status = EXIT_NO;
 	start_later(c);
@@ -252,57 +228,27 @@ static void on_again(void *owner)
 static void start_later(struct child *c)
 {
 	timer_free(c->again);
-	c->again = timer_new(&c->port.net->loop, c->again_ms, 0, on_again, c);
-}
-
-/* How long it waits, longer each time that it did not run for long. */
-static uint64_t next_wait(struct child *c)
-{
-	bool ran_long = uv_now(&c->port.net->loop) - c->started_ms >= AGAIN_MS_MAX;
-
-	c->again_ms = ran_long || !c->again_ms ? AGAIN_MS_MIN : 2 * c->again_ms;
-	if (c->again_ms > AGAIN_MS_MAX)
-		c->again_ms = AGAIN_MS_MAX;
-	return c->again_ms;
+	c->again = timer_new(&c->port.net->loop, c->port.end.restart_ms, 0, on_again, c);
 }
 
 /* Says how it ended, where that is not just as it should be. */
 static void judge(struct child *c, int status)
 {
 	struct net *n = c->port.net;
-	bool exited = WIFEXITED(status);
-	int code = exited ? WEXITSTATUS(status) : WTERMSIG(status);
-	bool as_asked = c->asked_to_end &&
-			(exited ? code == 0 || code == 128 + SIGTERM : code == SIGTERM || code == SIGKILL);
+	bool as_asked = c->asked_to_end && router_obeyed(status);
 	bool again = n->options->restart && !c->asked_to_end && !n->ending;
-	char how[64] = "";
+	bool fails = !again && !as_asked && !(n->ending && n->options->workload);
 
 	router_ended(&c->port.end, status, c->asked_to_end);
 	if (as_asked && (n->ending || c->by_fault))
 		return;
-	if (again)
-		snprintf(how, sizeof(how), "; it is started again in %ju ms", (uintmax_t)next_wait(c));
 	if (!as_asked)
 		words_last(&c->words);
-	if (exited)
-		warn("%s ended with status %d%s", c->port.end.label, code, how);
-	else
-		warn("%s was killed by signal %d%s", c->port.end.label, code, how);
+	router_log_exit(&c->port.end, status, fails, again);
 	if (again)
 		start_later(c);
-	else if (!as_asked && n->status == EXIT_DONE && !(n->ending && n->options->workload))
+	if (fails && n->status == EXIT_DONE)
 		n->status = EXIT_NO;
-}
-
-/* Lines that nobody will read. */
-static void count_unread(struct child *c)
-{
-	const char *p = c->port.queue.at, *end;
-
-	if (!c->port.queue.len)
-		return;
-	for (end = p + c->port.queue.len; p < end && (p = memchr(p, '\n', (size_t)(end - p))); p++)
-		c->port.net->router.lost[LOSS_DOWN]++;
 }
 
 static void buried(struct child *c, int status)
@@ -315,7 +261,7 @@ static void buried(struct child *c, int status)
 	down(c);
 	last_words(c);
 	judge(c, status);
-	count_unread(c);
+	port_lose_queue(&c->port);
 	port_close(&c->port);
 	port_release_held(&c->port);
 	restart_or_tell(c);

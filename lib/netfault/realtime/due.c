@@ -19,13 +19,7 @@ void due_look(struct router *r)
 	const struct net *n = (const struct net *)r;
 	uint64_t now = n->started_ns ? monotonic_ns() - n->started_ns : 0;
 
-	if (now > r->now_ns)
-		r->now_ns = now;
-}
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
+	r->now_ns = later(r->now_ns, now);
 }
 
 static void on_due(void *owner)
@@ -102,8 +96,7 @@ void due_turn(struct net *n)
 			clock = monotonic_ns() - n->started_ns;
 		if (next > clock)
 			break;
-		if (next > n->router.now_ns)
-			n->router.now_ns = next;
+		n->router.now_ns = later(n->router.now_ns, next);
 		if (next == router_faults_due(&n->router)) {
 			router_faults(&n->router);
 		} else if (next == router_inside_due(&n->router)) {

@@ -79,7 +79,6 @@ struct child {
 	struct ask *asks;
 	size_t ask_count;
 	struct timer *again;            /* --restart: it is started then */
-	uint64_t started_ms, again_ms;  /* when it was; the delay before that was last waited for */
 };
 
 /* A node elsewhere, and the connection to it.  At another address it is another peer. */
@@ -173,6 +172,10 @@ void port_turn(struct net *);
 void port_touch(struct port *);
 /* Clients that were held back for this one go on, if they may. */
 void port_release_held(struct port *);
+/* No client waits for this port any more, because it cannot read. */
+void port_release_all(struct port *);
+/* Counts the lines in its queue as lost. */
+void port_lose_queue(const struct port *);
 
 /* --- due.c --- */
 

@@ -1,11 +1,9 @@
 /* net: see net.h.  The loop, the signals, the beginning and the end. */
 #include "lib/netfault/realtime/inside.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
@@ -134,18 +132,6 @@ static void close_loop(struct net *n)
 
 /* --- The beginning --- */
 
-/* As many descriptors as we may have: three a node, two a client. */
-static void raise_limit(struct net *n)
-{
-	struct rlimit limit;
-
-	if (getrlimit(RLIMIT_NOFILE, &limit))
-		return;
-	limit.rlim_cur = limit.rlim_max;
-	setrlimit(RLIMIT_NOFILE, &limit);
-	n->descriptors = limit.rlim_max;
-}
-
 static void make_children(struct net *n)
 {
 	const struct net_options *o = n->options;
@@ -170,10 +156,7 @@ static void start_children(struct net *n)
 
 		if (!why)
 			continue;
-		warn("cannot start %s: '%s': %s", c->port.end.label, c->argv[0], strerror(why));
-		/* There is no such program; or there is, and a retry may help. */
-		n->status = why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM
-											     : EXIT_USAGE;
+		n->status = router_cannot_start(&c->port.end, c->argv[0], why);
 		net_end(n);
 		return;
 	}
@@ -209,11 +192,9 @@ static struct net *open_net(const struct net_options *options)
 	struct net *n = must_calloc(1, sizeof(*n));
 
 	n->options = options;
-	n->hold_bytes = options->queue_bytes_max / 2;
-	if (n->hold_bytes > NET_HOLD_BYTES)
-		n->hold_bytes = NET_HOLD_BYTES;
+	n->hold_bytes = least(options->queue_bytes_max / 2, NET_HOLD_BYTES);
 	router_open(&n->router, options, &calls, false);
-	raise_limit(n);
+	n->descriptors = router_raise_limit();
 	open_loop(n);
 	if (options->tcps)
 		tcp_open(n);
@@ -227,12 +208,8 @@ static struct net *open_net(const struct net_options *options)
 static void free_net(struct net *n)
 {
 	for (size_t i = 0; i < n->children; i++) {
-		struct child *c = &n->child[i];
-
-		port_close(&c->port);
-		for (char **word = c->argv; *word; word++)
-			free(*word);
-		free(c->argv);
+		port_close(&n->child[i].port);
+		router_free_words(n->child[i].argv);
 	}
 	close_loop(n);
 	free(n->child);

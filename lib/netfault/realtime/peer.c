@@ -105,14 +105,6 @@ static void connected(struct peer *p, int fd)
 	port_open(&p->port, n, fd, out);
 }
 
-static void count_unsent(const struct peer *p)
-{
-	const char *at = p->port.queue.at, *end = at + p->port.queue.len;
-
-	for (; at < end && (at = memchr(at, '\n', (size_t)(end - at))); at++)
-		p->port.net->router.lost[LOSS_DOWN]++;
-}
-
 /* Clients that were behind it may be elsewhere by now. */
 static void keep_own_name(struct peer *p)
 {
@@ -131,7 +123,7 @@ void peer_lost(struct peer *p, int why)
 	if (!p->port.end.up)    /* its input and its output may both tell */
 		return;
 	p->port.end.up = false;
-	count_unsent(p);
+	port_lose_queue(&p->port);
 	port_close(&p->port);
 	p->port.broken = 0;
 	port_release_held(&p->port);
@@ -197,7 +189,7 @@ static void forget(struct peer *p)
 
 	if (p->port.end.up)
 		router_down(&p->port.end, false);
-	count_unsent(p);
+	port_lose_queue(&p->port);
 	router_remove_peer(&n->router, &p->port.end);
 	stop_trying(p);
 	while (n->peer[i] != p)
@@ -223,13 +215,7 @@ void peer_turn(struct peer *p)
 	}
 	names_forget(&n->router.names, &p->port.end, 0);
 	port_close(&p->port);
-	for (struct port *c = n->clients; c; c = c->next) {
-		if (c->held_by != &p->port)
-			continue;
-		c->held_by = NULL;
-		if (c->in)
-			watch_for(c->in, UV_READABLE);
-	}
+	port_release_all(&p->port);
 	free_forgotten(p);
 }
 

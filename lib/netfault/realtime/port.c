@@ -7,6 +7,7 @@
  * Invariant: `queue` never has more than queue_bytes_max and one read or one line.
  */
 #include "lib/netfault/realtime/inside.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -156,21 +157,30 @@ void port_release_held(struct port *to)
 			watch_for(p->in, UV_READABLE);
 }
 
+void port_release_all(struct port *to)
+{
+	to->holds = false;
+	for (struct port *p = to->net->clients; p; p = p->next) {
+		if (p->held_by != to)
+			continue;
+		p->held_by = NULL;
+		if (p->in && !p->gone)
+			watch_for(p->in, UV_READABLE);
+	}
+}
+
 /* --- Out --- */
 
-/* Writes what goes at once; the bytes that did. */
-static size_t write_some(struct port *p, const char *bytes, size_t len)
+/* Returns how many bytes could be written without waiting. */
+static size_t write_now(struct port *p, const char *bytes, size_t len)
 {
-	ssize_t put;
+	size_t done = write_some(p->out->fd, bytes, len);
 
-	do
-		put = write(p->out->fd, bytes, len);
-	while (put < 0 && errno == EINTR);
-	if (put < 0 && errno != EAGAIN) {
+	if (done < len && errno != EAGAIN) {
 		p->broken = errno;
 		port_touch(p);
 	}
-	return put > 0 ? (size_t)put : 0;
+	return done;
 }
 
 /* Nobody waits for a node that cannot read. */
@@ -196,7 +206,7 @@ enum router_loss port_put(struct router_end *to, struct router_end *from, const 
 		return LOSS_QUEUE;
 	}
 	if (!p->queue.len && len >= DIRECT_BYTES)
-		at_once = write_some(p, bytes, len);
+		at_once = write_now(p, bytes, len);
 	if (at_once < len) {
 		buf_add(&p->queue, bytes + at_once, len - at_once);
 		bounds_weigh(p);
@@ -214,7 +224,7 @@ void port_flush(struct port *p, bool wait)
 	while (p->queue.len && p->out && !p->broken) {
 		struct pollfd room = { .fd = p->out->fd, .events = POLLOUT };
 
-		buf_drop(&p->queue, write_some(p, p->queue.at, p->queue.len));
+		buf_drop(&p->queue, write_now(p, p->queue.at, p->queue.len));
 		bounds_weigh(p);
 		if (p->queue.len && !p->broken && !wait) {
 			p->full = true;
@@ -275,6 +285,12 @@ void port_open(struct port *p, struct net *n, int in, int out)
 	p->known = p->end.kind != ROUTER_CLIENT || !p->end.door;
 	p->pace_ms = uv_now(&n->loop);
 	watch_for(p->in, UV_READABLE);
+}
+
+void port_lose_queue(const struct port *p)
+{
+	for (size_t i = 0; i < p->queue.len; i++)
+		p->net->router.lost[LOSS_DOWN] += p->queue.at[i] == '\n';
 }
 
 void port_close(struct port *p)

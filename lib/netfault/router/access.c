@@ -6,7 +6,7 @@ enum door_name router_whose(const struct router_end *owner, struct wire_text nam
 {
 	if (owner && router_owns(owner, name))
 		return owner->kind == ROUTER_PEER ? DOOR_PEER : DOOR_NODE;
-	return router_is(name, "net") ? DOOR_NET : router_is(name, "*") ? DOOR_ANYONE : DOOR_CLIENT;
+	return wire_text_is(name, "net") ? DOOR_NET : wire_text_is(name, "*") ? DOOR_ANYONE : DOOR_CLIENT;
 }
 
 enum door_name router_speaker(const struct router_end *from, enum door_name src_is, enum door_name dest_is)
@@ -76,7 +76,7 @@ bool router_asks_nobody(struct router_end *from, const char *text, size_t len, s
 	if (from->kind != ROUTER_CLIENT || !from->door || names_has_left(&from->router->names, dest.p, dest.len) ||
 	    wire_parse(&line, text, len) || line.msg_id.kind == WIRE_ABSENT || line.in_reply_to.kind != WIRE_ABSENT)
 		return false;
-	if (from->router->unclear && router_is(dest, "*")) {
+	if (from->router->unclear && wire_text_is(dest, "*")) {
 		buf_puts(&why, "this leads to several groups, and the request names none");
 		put_groups(&why, from->router);
 	} else {

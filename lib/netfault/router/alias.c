@@ -5,6 +5,7 @@
  * when another uses the same name, the second client's requests get the src NAME~TAG, and its replies get NAME back.
  * Each netfault on the path does this by itself, so the clients may be on different hosts.
  */
+#include "lib/core/kit/digits.h"
 #include "lib/netfault/router/router.h"
 
 /* A tag is '~' and 16 hexadecimal digits.  The alias of a name that leaves no room for it is the tag alone. */
@@ -29,7 +30,7 @@ bool router_asks(struct router_end *from, const char *line, size_t len, const ch
 	static const char member[11] = "\",\"msg_id\":";
 	const char *type = router_type_at(line, len, dest_end), *end = line + len;
 	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : NULL;
-	uint64_t id = 0;
+	uint64_t id;
 
 	if (!p || (size_t)(end - p) <= sizeof(member) || memcmp(p, member, sizeof(member)) != 0) {
 		if (!memmem(line, len, "\"msg_id\"", 8))
@@ -37,9 +38,8 @@ bool router_asks(struct router_end *from, const char *line, size_t len, const ch
 		from->reach = UINT64_MAX;
 		return true;
 	}
-	for (p += sizeof(member); *p >= '0' && *p <= '9' && id <= WIRE_NUMBER_MAX; p++)
-		id = 10 * id + (uint64_t)(*p - '0');
-	if ((*p != ',' && *p != '}') || !memcmp(type, "watch\"", 6))
+	p = digits_read(p + sizeof(member), end, &id);
+	if (!p || id > WIRE_NUMBER_MAX || (*p != ',' && *p != '}') || !memcmp(type, "watch\"", 6))
 		from->reach = UINT64_MAX;
 	else if (id >= from->reach)
 		from->reach = id + 1;
@@ -104,7 +104,7 @@ bool router_claim(struct router_end *from, const char **line, size_t len, struct
 		return router_learn(from, src, owner);
 	if (src.len > STEM_BYTES_MAX && !*from->long_name)
 		memcpy(from->long_name, src.p, src.len);
-	if ((src.len > STEM_BYTES_MAX && !router_is(src, from->long_name)) ||
+	if ((src.len > STEM_BYTES_MAX && !wire_text_is(src, from->long_name)) ||
 	    !router_learn(from, alias_of(tag_of(from), src), aliased(r, tag_of(from), src)))
 		return false;
 	if (parsed.msg_id.kind) {
@@ -127,7 +127,7 @@ struct router_end *router_recipient(struct router_end *to, struct wire_text dest
 	if (!(heir || rival) || wire_parse(&parsed, line, len))
 		return to;
 	if (!wire_u64(&parsed.in_reply_to, &id))
-		return heir && (parsed.in_reply_to.kind || router_is(parsed.type, "event")) ? &former : to;
+		return heir && (parsed.in_reply_to.kind || wire_text_is(parsed.type, "event")) ? &former : to;
 	if (heir)
 		return id < names_owed(&to->router->names, dest.p, dest.len) ? &former : to;
 	/* A node that has the client's name built in ignores the alias. */
@@ -144,7 +144,7 @@ const char *router_unalias(const struct router_end *to, const char *line, size_t
 		return line;
 	name = (struct wire_text){ parsed.dest.p, parsed.dest.len - TAG_BYTES };
 	name = name.len ? name : router_text(to->long_name);
-	if (!router_is(parsed.dest, alias_of(to->tag, name).p))
+	if (!wire_text_is(parsed.dest, alias_of(to->tag, name).p))
 		return line;
 	router_readdress(b, parsed.src, name, parsed.body);
 	*len = b->len - 1;

@@ -19,7 +19,7 @@ static bool declines(const struct router *r, const char *line, size_t len, const
 
 	if (type && *type != 'e' && *type != '\\')
 		return false;
-	if (!memmem(line, len, "\"error\"", 7) || wire_parse(&parsed, line, len) || !router_is(parsed.type, "error"))
+	if (!memmem(line, len, "\"error\"", 7) || wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "error"))
 		return false;
 	wire_line_body(r->error_names, &parsed, value);
 	return wire_u64(&value[0], &code) && code == WIRE_UNAVAILABLE;

@@ -3,17 +3,22 @@
  * (net_message.h).
  */
 #include "lib/base/err.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/base/address.h"
 #include "lib/netfault/router/net_message.h"
 #include "lib/netfault/router/router.h"
 #include "lib/format/plan/plan.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+
+/* The delay of --restart doubles each time.  It is reset after a process has run for the longest delay. */
+enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 10000 };
 
 /* A client that asked for a crash or a restart of one or more nodes. */
 struct router_asker {
@@ -44,6 +49,7 @@ void router_started(struct router_end *e)
 	struct router *r = e->router;
 
 	router_look(r);
+	e->started_ns = r->now_ns;
 	e->hinted_ns = FAULT_NEVER;
 	if (r->faults.trace)
 		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
@@ -63,10 +69,38 @@ void router_ended(struct router_end *e, int status, bool asked)
 	else if (!asked && !r->options->restart && r->options->workload)
 		maelstrom_failed(r->options->workload, r->now_ns, e->name, "ended by itself");
 	router_is_ready(e);
-	if (!asked || (WIFEXITED(status) && WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != 128 + SIGTERM))
+	if (!asked || (WIFEXITED(status) && !router_obeyed(status)))
 		router_ended_itself(e, status);
 	if (r->faults.trace)
 		trace_death(traffic_trace(r->faults.traffic), r->now_ns, e->name, status, asked);
+}
+
+void router_log_exit(struct router_end *e, int status, bool fails, bool restarts)
+{
+	enum failure_source source = !fails ? FAILURE_WARNING : e->kind == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT;
+	char again[64] = "";
+
+	if (restarts) {
+		bool ran_long = (e->router->now_ns - e->started_ns) / 1000000 >= RESTART_MS_MAX;
+
+		e->restart_ms = ran_long || !e->restart_ms ? RESTART_MS_MIN : least(2 * e->restart_ms, RESTART_MS_MAX);
+		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)e->restart_ms);
+	}
+	if (!e->router->quiet)
+		failure_warn_exit(source, e->label, status, again);
+}
+
+bool router_obeyed(int status)
+{
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 128 + SIGTERM;
+	return WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGKILL;
+}
+
+enum exit_status router_cannot_start(const struct router_end *e, const char *program, int why)
+{
+	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program, strerror(why));
+	return why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM : EXIT_USAGE;
 }
 
 void router_down(struct router_end *gone, bool everywhere)
@@ -282,7 +316,7 @@ static const char *read_peer(struct router *r, const struct wire_line *line, enu
 {
 	static const char *const members[] = { "node", "address", "group", NULL };
 	struct wire_names *names = wire_names_new(members);
-	bool forget = router_is(line->type, "forget");
+	bool forget = wire_text_is(line->type, "forget");
 	char name[WIRE_NAME_BYTES_MAX + 1], text[ADDRESS_LIST_BYTES_MAX + 1];
 	struct wire_value value[3];
 	struct net_peer is = { .name = name };
@@ -373,11 +407,11 @@ static void from_client(struct router_end *from, const struct wire_line *line)
 	from->asked += wants;
 	if (plan_type(line->type.p, line->type.len))
 		order(r, line);
-	else if (router_is(line->type, "peer") || router_is(line->type, "forget"))
+	else if (wire_text_is(line->type, "peer") || wire_text_is(line->type, "forget"))
 		peer(r, line);
-	else if (router_is(line->type, "nodes") && wants)
+	else if (wire_text_is(line->type, "nodes") && wants)
 		nodes(r, line);
-	else if (router_is(line->type, "links") && wants)
+	else if (wire_text_is(line->type, "links") && wants)
 		links(r, line);
 	else
 		answer_error(r, line->src, line->msg_id.json, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
@@ -388,8 +422,8 @@ static void from_node(struct router_end *from, const struct wire_line *line)
 	char text[256];
 	const char *why = net_message_init_error(from->router->error_names, line, text, sizeof(text));
 
-	from->begun |= router_is(line->type, "init_ok");
-	if (router_is(line->type, "init_ok")) {
+	from->begun |= wire_text_is(line->type, "init_ok");
+	if (wire_text_is(line->type, "init_ok")) {
 		router_is_ready(from);
 		if (from->router->options->workload)
 			maelstrom_begun(from->router->options->workload, from->router->now_ns, from->name);

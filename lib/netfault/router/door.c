@@ -206,7 +206,7 @@ static enum likeness compare(struct wire_text name, const char *ours)
 	if (quoted.json.len > sizeof(text))
 		return OTHER;
 	len = wire_decode(&quoted, text);
-	if (len == strlen(ours) && !memcmp(text, ours, len))
+	if (wire_text_is((struct wire_text){ text, len }, ours))
 		return SAME;
 	if (len > 2 && !memcmp(text, "\xc5\xbf", 2)) {
 		*++p = 's';
@@ -241,17 +241,12 @@ static bool is_init(struct wire_text object, bool inside)
 	return false;
 }
 
-static bool is(struct wire_text type, const char *name)
-{
-	return type.len == strlen(name) && !memcmp(type.p, name, type.len);
-}
-
 static enum door_why of_peers(const struct door_line *l, const struct wire_line *parsed)
 {
 	if (l->src_is == DOOR_NODE || l->src_is == DOOR_ANYONE)
 		return DOOR_OF_OURS;
 	/* It says which node is down there, and what was refused. */
-	if (l->src_is == DOOR_NET && !is(parsed->type, "peer_down") && !is(parsed->type, "error"))
+	if (l->src_is == DOOR_NET && !wire_text_is(parsed->type, "peer_down") && !wire_text_is(parsed->type, "error"))
 		return DOOR_OF_NET;
 	return l->dest_is == DOOR_NET ? DOOR_TO_NET : DOOR_PASSES;
 }

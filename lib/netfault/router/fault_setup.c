@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WHY_BYTES = 256 };
-
 /* --- Names --- */
 
 /* Where there are groups, those here too that are in none are one for themselves. */
@@ -95,20 +93,6 @@ static void name_of_wire(struct fault_setup *r, const struct fault_order *orders
 
 /* --- Beginning and end --- */
 
-static void open_replay(struct fault_setup *r)
-{
-	char why[WHY_BYTES];
-
-	if (!r->options->replay)
-		return;
-	r->replay = trace_replay_read(r->options->replay, why, sizeof(why));
-	if (!r->replay && errno)
-		die(EXIT_SYSTEM, "cannot read '%s': %s", r->options->replay, why);
-	if (!r->replay)
-		die(EXIT_DATA, "%s: %s", r->options->replay, why);
-	r->seed = trace_replay_seed(r->replay);
-}
-
 static void open_trace(struct fault_setup *r)
 {
 	const struct net_options *o = r->options;
@@ -133,8 +117,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	const char *why;
 	size_t bad;
 
-	*r = (struct fault_setup){ .options = o, .seed = o->fault.seed };
-	open_replay(r);
+	*r = (struct fault_setup){ .options = o, .seed = o->fault.seed, .replay = o->replayed };
 	if (r->replay)
 		orders = trace_replay_orders(r->replay, &count);
 	if (wire)
@@ -142,7 +125,6 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	else
 		name_nodes(r);
 	open_trace(r);
-	t.fault.seed = r->seed;
 	t.fault.nodes = r->names;
 	t.fault.node_count = r->count;
 	t.fault.local_count = r->local;
@@ -192,7 +174,6 @@ enum exit_status fault_setup_close(struct fault_setup *r, uint64_t now_ns, enum 
 	}
 	r->trace = NULL;
 	traffic_free(r->traffic);
-	trace_replay_free(r->replay);
 	free(r->names);
 	free(r->group);
 	free(r->clients);

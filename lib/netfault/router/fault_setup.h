@@ -19,7 +19,7 @@ struct fault_setup {
 	char *wire_names;               /* a wire's names have their memory here */
 	uint64_t seed;                  /* of the options, or of the replayed trace */
 	struct trace *trace;            /* NULL: none */
-	struct trace_replay *replay;    /* NULL: none */
+	const struct trace_replay *replay;      /* NULL: none */
 	struct traffic *traffic;
 	bool failed;                    /* a write of the trace has, and that was told */
 };

@@ -5,10 +5,10 @@
 #ifndef ROUTER_LINKS_H
 #define ROUTER_LINKS_H
 
+#include "lib/core/kit/index.h"
 #include "lib/netfault/router/traffic.h"
 
 struct traffic_link {
-	uint64_t hash;
 	uint64_t seq;                   /* of the message sent last */
 	struct fault_link model;
 	struct fault_settings settings; /* as of `version` */
@@ -22,14 +22,14 @@ struct traffic_link {
 	char names[];
 };
 
+/* All zero but for the seed is an empty table. */
 struct traffic_links {
-	struct traffic_link **link;     /* open addressing; at most half of it is used */
-	size_t mask, used;
+	struct memory memory;
+	struct traffic_link **link;
+	uint32_t count, room;
+	struct index by_names;
 	uint64_t seed;
 };
-
-void traffic_links_init(struct traffic_links *, uint64_t seed);
-void traffic_links_release(struct traffic_links *);
 
 struct traffic_link *traffic_links_get(struct traffic_links *, struct fault_net *, const char *from, size_t from_len,
 				       const char *to, size_t to_len);

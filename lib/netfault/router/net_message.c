@@ -63,8 +63,7 @@ const char *net_message_init_error(const struct wire_names *names, const struct 
 	struct wire_value value[2];
 	uint64_t msg_id;
 
-	if (line->type.len != 5 || memcmp(line->type.p, "error", 5) != 0 ||
-	    !wire_u64(&line->in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
+	if (!wire_text_is(line->type, "error") || !wire_u64(&line->in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
 		return NULL;
 	wire_line_body(names, line, value);
 	return wire_string(&value[1], text, room - 1) ? text : "it does not say which";

@@ -2,6 +2,7 @@
  * router: see router.h.  The beginning and the end: the ends in their order, their words, what was lost.
  */
 #include "lib/base/err.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/router/net_message.h"
 #include "lib/netfault/router/router.h"
 
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 
 enum { UNDER_WAY_QUEUES = 16 };         /* so many times --queue may be under way altogether */
 
@@ -24,7 +26,7 @@ void router_warn(const struct router *r, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	warn("%s", text);
+	failure_warn(FAILURE_WARNING, fmt, "%s", text);
 }
 
 /* --- Ends --- */
@@ -221,7 +223,25 @@ char **router_words(const struct net_options *o, const struct net_node *node)
 	return argv;
 }
 
+void router_free_words(char **argv)
+{
+	for (char **word = argv; *word; word++)
+		free(*word);
+	free(argv);
+}
+
 /* --- The beginning and the end --- */
+
+size_t router_raise_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit))
+		return 0;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+	return limit.rlim_max;
+}
 
 static void open_groups(struct router *r)
 {
@@ -247,7 +267,7 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	bool wire = net_is_wire(o);
 	uint64_t seed = o->fault.seed;
 
-	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet };
+	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->nodes };
 	/* A wire holds back who sends: nothing that is under way is lost. */
 	fault_setup_open(&r->faults, o, wire ? 0 : UNDER_WAY_QUEUES * o->queue_bytes_max);
 	/* So that nobody can choose names that fall on each other; one that could not be had is as good as none. */
@@ -275,8 +295,8 @@ static void tell_losses(struct router *r)
 	for (int i = 0; i < LOSSES; i++)
 		if (r->lost[i] && why[i])
 			buf_printf(&text, "%s%ju %s", text.len ? ", " : "", (uintmax_t)r->lost[i], why[i]);
-	if (text.len)
-		router_warn(r, "lines lost: %.*s", (int)text.len, text.at);
+	if (text.len && !r->quiet)
+		warn("lines lost: %.*s", (int)text.len, text.at);
 	buf_release(&text);
 }
 

@@ -49,7 +49,7 @@ static bool nobody(struct router *r, struct wire_text dest)
 /* What is told of such a name. */
 static const char *who_is(const struct router *r, struct wire_text dest)
 {
-	return r->unclear && router_is(dest, "*") ? "which could be any of several groups"
+	return r->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
 						  : "which is no node, and no client has that name";
 }
 
@@ -89,13 +89,13 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 /* Where there are several groups and nothing else, "*" is nobody. */
 static bool is_for_anyone(const struct router_end *from, struct wire_text dest)
 {
-	return from->kind == ROUTER_CLIENT && router_is(dest, "*") && !from->router->unclear;
+	return from->kind == ROUTER_CLIENT && wire_text_is(dest, "*") && !from->router->unclear;
 }
 
 /* What the network tells a node is for that one: a filter passes it on with all else, and no group is to take it for its own. */
 static bool is_from_network(struct wire_text said)
 {
-	return router_is(said, "net");
+	return wire_text_is(said, "net");
 }
 
 /* A client got an answer. */
@@ -220,7 +220,8 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 
 	if (from->kind == ROUTER_CLIENT && names_find(&r->names, src.p, src.len) == from)
 		(void)router_asks(from, line, len, dest.p > line && dest.p < line + len ? dest.p + dest.len : NULL);
-	if (router_is(dest, "net") || (from->kind == ROUTER_NODE && !from->ready && router_is(dest, router_init_from(r)))) {
+	if (wire_text_is(dest, "net") ||
+	    (from->kind == ROUTER_NODE && !from->ready && wire_text_is(dest, router_init_from(r)))) {
 		router_trace(r, src, dest, line, len);
 		router_obey(from, line, len);
 		return;
@@ -364,11 +365,6 @@ struct last {
 	bool of_client;                 /* src is: what a node elsewhere says asks nothing, whatever commands are in it */
 };
 
-static inline bool same(struct wire_text a, struct wire_text b)
-{
-	return a.len == b.len && !memcmp(a.p, b.p, a.len);
-}
-
 /* Of a line that names another dest than the last one did; NULL: it is answered, or lost and counted. */
 static struct router_end *look_up(struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
 {
@@ -397,7 +393,7 @@ static bool may_say(const struct router_end *from, const char *line, size_t len,
 
 	if (!from->door || (from->door == DOOR_ALL && last->quiet))
 		return true;
-	if (!same(dest, last->dest))
+	if (!wire_text_equal(dest, last->dest))
 		last->dest_is = router_whose(names_find(&from->router->names, dest.p, dest.len), dest);
 	src_is = router_speaker(from, last->src_is, last->dest_is);
 	return door_is_sure(from->door, &(struct door_line){ line, len, last->src, dest, src_is, last->dest_is, last->quiet });
@@ -419,9 +415,9 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 	const struct router_end *owner = from;
 	struct wire_text src, dest;
 
-	if (!quick(line, len, &src, &dest) || !src.len || router_is(dest, "net"))
+	if (!quick(line, len, &src, &dest) || !src.len || wire_text_is(dest, "net"))
 		return false;
-	if (from->kind != ROUTER_NODE && !same(src, last->src)) {
+	if (from->kind != ROUTER_NODE && !wire_text_equal(src, last->src)) {
 		owner = names_find(names, src.p, src.len);
 		last->src = src;
 		last->src_is = router_whose(owner, src);
@@ -432,7 +428,7 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 	if (!may_say(from, line, len, dest, last) || (owner != from && !router_learn(from, src, owner)))
 		return false;
 	from->lines++;
-	if (!last->to || !same(dest, last->dest)) {
+	if (!last->to || !wire_text_equal(dest, last->dest)) {
 		last->to = look_up(from, line, len, dest, last);
 		last->dest = dest;
 	}

@@ -60,6 +60,8 @@ struct router_end {
 	bool ready;                     /* and in this one */
 	uint64_t init_by_ns;            /* with --maelstrom: the run ends if it is not ready then */
 	uint64_t hinted_ns;             /* when this process was first told that another node is down; FAULT_NEVER */
+	uint64_t started_ns;            /* of this process */
+	uint64_t restart_ms;            /* --restart: the last delay */
 	bool unended;                   /* that a line of its has no newline has been told */
 	struct buf *inbox;              /* it is in netfault itself: lines for it wait there until the turn is over */
 	uint64_t lines, wrong;          /* written by it so far; of them, no messages */
@@ -162,8 +164,11 @@ bool router_add_peer(struct router *, struct router_end *);
 void router_remove_peer(struct router *, struct router_end *);
 /* "node 'n1'", for the caller to free. */
 char *router_label(const char *what, const char *name);
-/* The words of a node's command, NULL behind the last; each is the caller's to free, and the array. */
+/* The words of a node's command, NULL behind the last. */
 char **router_words(const struct net_options *, const struct net_node *);
+void router_free_words(char **);
+/* Raises the limit on open descriptors as far as possible.  Returns the new limit. */
+size_t router_raise_limit(void);
 
 /* --- router.c: lines --- */
 
@@ -232,6 +237,12 @@ uint64_t router_faults_due(const struct router *);
 /* A process of the node has been started: it gets its init.  It has ended, with that status of waitpid. */
 void router_started(struct router_end *);
 void router_ended(struct router_end *, int status, bool asked);
+/* Logs how a process ended.  `fails`: this fails the run.  `restarts`: also sets and logs the end's next restart_ms. */
+void router_log_exit(struct router_end *, int status, bool fails, bool restarts);
+/* True if the status of waitpid is a normal reaction to SIGTERM or SIGKILL. */
+bool router_obeyed(int status);
+/* Logs the errno of a process that did not start.  Returns EXIT_SYSTEM if a retry may help, else EXIT_USAGE. */
+enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
 /* The other nodes are told that it is down: those here, and, where `everywhere`, those elsewhere too. */
 void router_down(struct router_end *, bool everywhere);
 /* A fault that is not a client's.  What cannot be carried out is left out. */
@@ -294,11 +305,6 @@ struct traffic_link *router_trace(struct router *, struct wire_text src, struct 
 enum router_loss router_put(struct router *, struct traffic_link *, struct router_end *to, struct router_end *from,
 			    const char *line, size_t len);
 
-static inline bool router_is(struct wire_text a, const char *name)
-{
-	return a.len == strlen(name) && !memcmp(a.p, name, a.len);
-}
-
 /* Who sends a node its init. */
 static inline const char *router_init_from(const struct router *r)
 {
@@ -307,7 +313,7 @@ static inline const char *router_init_from(const struct router *r)
 
 static inline bool router_owns(const struct router_end *e, struct wire_text name)
 {
-	return e->kind != ROUTER_CLIENT && router_is(name, e->name);
+	return e->kind != ROUTER_CLIENT && wire_text_is(name, e->name);
 }
 
 static inline struct wire_text router_text(const char *s)

@@ -72,7 +72,7 @@ struct traffic *traffic_new(const struct traffic_options *o, size_t *bad, const 
 	t->replay = o->replay;
 	t->cut_at_send = o->cut_at_send;
 	t->bytes_max = o->bytes_max;
-	traffic_links_init(&t->links, fault.seed);
+	t->links.seed = fault.seed;
 	return t;
 }
 
@@ -106,7 +106,7 @@ void traffic_free(struct traffic *t)
 		free_message(t, traffic_queue_take(&t->queue));
 	traffic_queue_release(&t->queue);
 	traffic_pool_release(&t->pool);
-	traffic_links_release(&t->links);
+	memory_release(&t->links.memory);
 	fault_net_free(t->net);
 	free(t);
 }

@@ -4,6 +4,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/seeds/seeds.h"
 
 #include <sched.h>
@@ -31,7 +32,7 @@ void recipe_remove(struct recipe *, const char *name);
 const char *recipe_find(const struct recipe *, const char *name);
 /* An option of the form NAME[:SETTING=VALUE,...] has this setting, whatever it had; where it is there. */
 void recipe_set(struct recipe *, const char *option, const char *setting, const char *value);
-/* All words, NULL at the end, for execv; `plan` names the file that has recipe.plan.  Never freed: exec is next. */
+/* All words, NULL at the end, for execv; `plan` names the file that has recipe.plan.  See router_free_words. */
 char **recipe_words(const struct recipe *, const char *plan);
 /* The same for a shell, in one line. */
 void recipe_print(struct buf *, const struct recipe *, const char *plan);
@@ -40,13 +41,14 @@ void recipe_print(struct buf *, const struct recipe *, const char *plan);
 
 struct verdict {
 	int status;                     /* exit status, or 128 + signal */
-	struct buf log;                 /* its stderr, a NUL behind it */
+	struct buf log;                 /* the end of its stderr, followed by a NUL */
+	struct failure failure;         /* log_bytes is a position in `log` */
 };
 
 void verdict_release(struct verdict *);
-/* What of its log says that it failed, without numbers: two runs that have the same fail of the same. */
-void verdict_kind(const struct verdict *, struct buf *);
-/* That for people, with the last words before it. */
+/* True if both runs ended in the same way. */
+bool verdict_same(const struct verdict *, const struct verdict *);
+/* Appends the failure for people, after the last line that a process printed before it. */
 void verdict_reason(const struct verdict *, struct buf *);
 
 /* --- pool.c: runs side by side --- */
@@ -61,11 +63,17 @@ struct pool {
 	void *shown;
 };
 
+enum { NAMELESS_PATH_BYTES = 64 };
+/* Returns the descriptor of a new file in memory, or exits. */
+int nameless_new(void);
+/* Fills and returns `path`, by which a run can open that file. */
+const char *nameless_path(char path[NAMELESS_PATH_BYTES], int fd);
+
 void pool_open(struct pool *, unsigned jobs);
 void pool_close(struct pool *);
 /* The i-th run; made again from the same `what` whenever it is asked for. */
 typedef void pool_make(void *what, uint64_t i, struct recipe *);
-/* Is this, of the i-th, what is looked for? */
+/* Is this, of the i-th, what is looked for?  NULL stands for any failure. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
  * Of `count` runs the first that is what is looked for, and its verdict; or count.  Those behind it are ended as soon as that is

@@ -1,10 +1,13 @@
 /*
  * pool: runs of netfault side by side, and the first of them that is what is looked for.
  *
- * Each is a process of its own, on a processor of its own, as its nodes act one at a time.  Its stderr, its plan and its stdin
- * are files without a name, which it opens by way of our descriptors: nothing is left over, however we end.
+ * Each is a process of its own, on a processor of its own, as its nodes act one at a time.  Its stderr, plan, stdin and
+ * failure record are files without a name, which it opens through /proc.  So nothing is left over after any exit.
  */
 #include "lib/netfault/seeds/inside.h"
+#include "lib/base/write.h"
+#include "lib/base/spawn.h"
+#include "lib/netfault/router/router.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,16 +15,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SHOW_MS = 250, PATH_BYTES = 64, LOG_BYTES_MAX = 1 << 20 };
+enum { SHOW_MS = 250, LOG_BYTES_MAX = 1 << 20 };
 
 struct job {
 	pid_t pid;                      /* 0: none */
 	uint64_t number;
-	int log, plan;
+	int log, plan, failure;
 };
 
 static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
@@ -61,28 +63,28 @@ void pool_close(struct pool *p)
 
 /* --- A run --- */
 
-static int nameless(const char *what)
+int nameless_new(void)
 {
-	int fd = memfd_create(what, MFD_CLOEXEC);
+	int fd = memfd_create("netfault", MFD_CLOEXEC);
 
 	if (fd < 0)
-		die(EXIT_SYSTEM, "no memory for what a run says: %s", strerror(errno));
+		die(EXIT_SYSTEM, "no memory for a file of a run: %s", strerror(errno));
 	return fd;
 }
 
-static void write_all(int fd, const struct buf *b)
+const char *nameless_path(char path[NAMELESS_PATH_BYTES], int fd)
 {
-	for (size_t done = 0; done < b->len;) {
-		ssize_t put = write(fd, b->at + done, b->len - done);
-
-		if (put < 0 && errno != EINTR)
-			die(EXIT_SYSTEM, "no memory for a plan: %s", strerror(errno));
-		done += put > 0 ? (size_t)put : 0;
-	}
+	snprintf(path, NAMELESS_PATH_BYTES, "/proc/%d/fd/%d", (int)getpid(), fd);
+	return path;
 }
 
-/* One that can be run on alone: all others of a run share it. */
-static void stay_on(const struct pool *p, size_t slot)
+/* Runs in the child.  The processes of a run act one at a time, so they share one processor. */
+static void pin(void *cpu)
+{
+	(void)!sched_setaffinity(0, sizeof(cpu_set_t), cpu);
+}
+
+static cpu_set_t cpu_of(const struct pool *p, size_t slot)
 {
 	size_t count = (size_t)CPU_COUNT(&p->cpus), nth = count ? slot % count : 0;
 	cpu_set_t one;
@@ -91,71 +93,57 @@ static void stay_on(const struct pool *p, size_t slot)
 	for (size_t cpu = 0; count && cpu < CPU_SETSIZE; cpu++)
 		if (CPU_ISSET(cpu, &p->cpus) && !nth--)
 			CPU_SET(cpu, &one);
-	if (count)
-		(void)!sched_setaffinity(0, sizeof(one), &one);
-}
-
-__attribute__((noreturn))
-static void become(const struct pool *p, size_t slot, const struct job *j, const struct recipe *r, pid_t parent)
-{
-	char path[PATH_BYTES];
-	char **words;
-	sigset_t none;
-	int in, out;
-
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() != parent)
-		_exit(EXIT_SYSTEM);
-	stay_on(p, slot);
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)parent, j->plan);
-	words = recipe_words(r, path);
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)parent, p->input);
-	in = open(p->input < 0 ? "/dev/null" : path, O_RDONLY | O_CLOEXEC);
-	out = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	if (in < 0 || dup2(in, STDIN_FILENO) < 0 || dup2(out, STDOUT_FILENO) < 0 || dup2(j->log, STDERR_FILENO) < 0)
-		_exit(EXIT_SYSTEM);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	execv("/proc/self/exe", words);
-	warn("cannot run '/proc/self/exe': %s", strerror(errno));
-	_exit(EXIT_SYSTEM);
+	return one;
 }
 
 static void start(const struct pool *p, size_t slot, struct job *j, uint64_t number, const struct recipe *r)
 {
-	pid_t parent = getpid();
+	char path[NAMELESS_PATH_BYTES], variable[sizeof(FAILURE_ENV "=") + sizeof(path)];
+	cpu_set_t cpu = cpu_of(p, slot);
+	struct spawn s = {
+		.program = "/proc/self/exe", .function = pin, .with = &cpu, .more = (char *[]){ variable, NULL },
+		.out = SPAWN_NULL, .death_signal = SIGTERM,
+	};
+	char **words;
 
-	*j = (struct job){ .number = number, .log = nameless("log"), .plan = nameless("plan") };
-	write_all(j->plan, &r->plan);
-	j->pid = fork();
-	if (j->pid < 0)
+	*j = (struct job){ .number = number, .log = nameless_new(), .plan = nameless_new(), .failure = nameless_new() };
+	if (!write_all(j->plan, r->plan.at, r->plan.len))
+		die(EXIT_SYSTEM, "no memory for a plan: %s", strerror(errno));
+	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", nameless_path(path, j->failure));
+	s.argv = words = recipe_words(r, nameless_path(path, j->plan));
+	s.err = j->log;
+	/* Each run opens the input again, for a position of its own. */
+	s.in = open(p->input < 0 ? "/dev/null" : nameless_path(path, p->input), O_RDONLY | O_CLOEXEC);
+	if (s.in < 0)
 		die(EXIT_SYSTEM, "cannot start a run: %s", strerror(errno));
-	if (!j->pid)
-		become(p, slot, j, r, parent);
+	j->pid = spawn_must_start(&s, "start a run");
+	close(s.in);
+	router_free_words(words);
 }
 
-static void read_log(int fd, struct buf *log)
+static void read_verdict(const struct job *j, struct verdict *v)
 {
-	ssize_t got;
+	off_t size = lseek(j->log, 0, SEEK_END), skipped = size > LOG_BYTES_MAX ? size - LOG_BYTES_MAX : 0;
+	ssize_t got = pread(j->log, buf_room(&v->log, LOG_BYTES_MAX + 1), LOG_BYTES_MAX, skipped);
+	struct failure *f = &v->failure;
 
-	/* It ends with what matters. */
-	if (lseek(fd, -LOG_BYTES_MAX, SEEK_END) < 0)
-		lseek(fd, 0, SEEK_SET);
-	while ((got = read(fd, buf_room(log, LOG_BYTES_MAX), LOG_BYTES_MAX)) > 0)
-		log->len += (size_t)got;
-	buf_putc(log, '\0');
-	log->len--;
+	v->log.len = got > 0 ? (size_t)got : 0;
+	v->log.at[v->log.len] = '\0';
+	if (read(j->failure, f, sizeof(*f)) != sizeof(*f))
+		*f = (struct failure){ .source = FAILURE_NONE };
+	f->log_bytes -= skipped;
+	if (f->log_bytes < 0 || f->log_bytes > got)
+		f->log_bytes = 0;
 }
 
 /* It has ended, or does so at once. */
 static void bury(struct job *j, struct verdict *v)
 {
-	int status = 0;
+	int status = spawn_wait(j->pid);
 
-	while (waitpid(j->pid, &status, 0) < 0 && errno == EINTR)
-		;
 	*v = (struct verdict){ .status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status) };
-	read_log(j->log, &v->log);
+	read_verdict(j, v);
+	close(j->failure);
 	close(j->log);
 	close(j->plan);
 	j->pid = 0;
@@ -232,7 +220,7 @@ static void take(struct search *s, struct job *j)
 	bury(j, &v);
 	s->done++;
 	s->pool->runs++;
-	if (number > s->found || !s->is(s->what, number, &v)) {
+	if (number > s->found || !(s->is ? s->is(s->what, number, &v) : v.status)) {
 		verdict_release(&v);
 		return;
 	}

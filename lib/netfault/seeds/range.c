@@ -1,33 +1,21 @@
 /* range: seeds as text: numbers and ranges, with commas between them. */
 #include "lib/netfault/seeds/inside.h"
-
-#include <errno.h>
-#include <stdlib.h>
-
-/* Digits alone; false: there are none, or it is too large. */
-static bool read_number(const char **text, uint64_t *number)
-{
-	char *end;
-
-	if (**text < '0' || **text > '9')
-		return false;
-	errno = 0;
-	*number = strtoull(*text, &end, 10);
-	*text = end;
-	return !errno && *number <= SEEDS_MAX;
-}
+#include "lib/core/kit/digits.h"
 
 const char *seeds_range_read(struct seeds_range *r, const char *text)
 {
+	static const char form[] = "must be as 1-1000 or 7,12-40, of numbers up to 2^53";
+
 	*r = (struct seeds_range){ .parts = 0 };
 	for (;; text++) {
 		uint64_t from, to;
 
-		if (!read_number(&text, &from))
-			return "must be as 1-1000 or 7,12-40, of numbers up to 2^53";
+		text = digits_read(text, NULL, &from);
 		to = from;
-		if (*text == '-' && (text++, !read_number(&text, &to)))
-			return "must be as 1-1000 or 7,12-40, of numbers up to 2^53";
+		if (text && *text == '-')
+			text = digits_read(text + 1, NULL, &to);
+		if (!text || from > SEEDS_MAX || to > SEEDS_MAX)
+			return form;
 		if (to < from)
 			return "a range begins with the lower number";
 		if (r->parts == SEEDS_PARTS_MAX)
@@ -36,7 +24,7 @@ const char *seeds_range_read(struct seeds_range *r, const char *text)
 		r->part[r->parts++].to = to;
 		r->count += to - from + 1;
 		if (*text != ',')
-			return *text ? "must be as 1-1000 or 7,12-40, of numbers up to 2^53" : NULL;
+			return *text ? form : NULL;
 	}
 }
 

@@ -85,23 +85,16 @@ void recipe_set(struct recipe *r, const char *option, const char *setting, const
 	buf_release(&b);
 }
 
-static size_t count(char *const *words)
-{
-	size_t n = 0;
-
-	while (words && words[n])
-		n++;
-	return n;
-}
-
 char **recipe_words(const struct recipe *r, const char *plan)
 {
-	size_t n = 0, options = 0;
+	size_t n = 0, count = 0;
 	char **all;
 
 	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
-		options++;
-	all = must_calloc(options + count(r->argv) + 8, sizeof(*all));
+		count++;
+	for (char *const *word = r->argv; word && *word; word++)
+		count++;
+	all = must_calloc(count + 8, sizeof(*all));
 	all[n++] = must_strdup("netfault");
 	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w))) {
 		struct buf b = { 0 };
@@ -117,7 +110,7 @@ char **recipe_words(const struct recipe *r, const char *plan)
 	if (r->argv)
 		all[n++] = must_strdup("--");
 	for (char *const *word = r->argv; word && *word; word++)
-		all[n++] = *word;
+		all[n++] = must_strdup(*word);
 	return all;
 }
 

@@ -16,28 +16,31 @@ enum { NAME_BYTES = 32, READ_BYTES = 1 << 16 };
 
 /* What cannot be written is told, and the failure all the same. */
 
-/* A new directory: seed-7, or seed-7.2 where that is there already. */
-static void make_directory(struct buf *b, const struct seeds_options *o, uint64_t seed)
+/* Runs a shell command, and discards what it prints. */
+static bool succeeds(const char *directory, const char *command, const char *argument)
+{
+	struct buf printed = { 0 };
+	bool done = shell_reads(directory, command, argument, &printed);
+
+	buf_release(&printed);
+	return done;
+}
+
+/* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
+static char *make_directory(const struct seeds_options *o, uint64_t seed)
 {
 	char name[NAME_BYTES], *made;
 
 	if (o->keep) {
-		struct buf nothing = { 0 };
-
-		buf_puts(b, o->keep);
-		buf_putc(b, '\0');
-		if (!shell_reads(NULL, "mkdir -p -- \"$0\"", b->at, &nothing))
-			warn("cannot make '%s'", b->at);
-		buf_release(&nothing);
-		return;
+		if (!succeeds(NULL, "mkdir -p -- \"$0\"", o->keep))
+			warn("cannot make '%s'", o->keep);
+		return must_strdup(o->keep);
 	}
 	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)seed);
 	made = path_make_new(name);
 	if (!made)
 		warn("cannot make '%s': %s", name, strerror(errno));
-	buf_puts(b, made ? made : name);
-	buf_putc(b, '\0');
-	free(made);
+	return made ? made : must_strdup(name);
 }
 
 static void make(void *what, uint64_t i, struct recipe *r)
@@ -55,16 +58,6 @@ static bool ended(void *what, uint64_t i, const struct verdict *v)
 }
 
 /* --- What there is of it --- */
-
-/* By the spacetime that was installed with us.  Without it there is no picture. */
-static bool draw(const char *directory)
-{
-	struct buf nothing = { 0 };
-	bool drawn = shell_reads(directory, "spacetime trace >picture.svg || { rm -f picture.svg; false; }", "sh", &nothing);
-
-	buf_release(&nothing);
-	return drawn;
-}
 
 static void print_part(struct buf *b, const char *what, uint64_t left, uint64_t before)
 {
@@ -113,25 +106,24 @@ static void write_input(struct pool *p, const char *directory)
 
 void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
 {
-	struct buf directory = { 0 }, plan = { 0 }, text = { 0 };
+	static const char draw[] = "spacetime trace >picture.svg || { rm -f picture.svg; false; }";
+	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
+	struct buf text = { 0 };
 	struct recipe kept, shown;
 	struct verdict v;
 	bool drawn, written;
 
-	make_directory(&directory, o, r->seed);
-	buf_printf(&plan, "%s/plan", directory.at);
-	buf_putc(&plan, '\0');
 	if (r->plan.len)
-		path_write(directory.at, "plan", r->plan.at, r->plan.len);
-	write_input(p, directory.at);
+		path_write(directory, "plan", r->plan.at, r->plan.len);
+	write_input(p, directory);
 	recipe_copy(&shown, r);
 	recipe_remove(&shown, "keep");
 	recipe_copy(&kept, &shown);
-	recipe_add(&kept, "keep", directory.at);
+	recipe_add(&kept, "keep", directory);
 	(void)pool_first(p, 1, make, ended, &kept, &v);
 	/* A workload has a log and a picture of its own. */
-	written = recipe_find(r, "workload") || path_write(directory.at, "log", v.log.at, v.log.len);
-	drawn = written && (recipe_find(r, "workload") || draw(directory.at));
+	written = recipe_find(r, "workload") || path_write(directory, "log", v.log.at, v.log.len);
+	drawn = written && (recipe_find(r, "workload") || succeeds(directory, draw, "sh"));
 	if (v.status)
 		verdict_reason(&v, &text);
 	else
@@ -139,19 +131,19 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	printf("seed %ju fails: %.*s\n", (uintmax_t)r->seed, (int)text.len, text.at);
 	print_shrunk(s);
 	if (written)
-		printf("  %s has trace, log%s and what its processes wrote\n", directory.at, drawn ? ", picture.svg" : "");
+		printf("  %s has trace, log%s and what its processes wrote\n", directory, drawn ? ", picture.svg" : "");
 	buf_clear(&text, SIZE_MAX);
-	recipe_print(&text, &shown, plan.at);
+	recipe_print(&text, &shown, plan);
 	printf("  %.*s", (int)text.len, text.at);
 	if (p->input >= 0 && lseek(p->input, 0, SEEK_END) > 0)
-		printf(" <%s/input", directory.at);
+		printf(" <%s/input", directory);
 	else
 		printf(" </dev/null");
 	putchar('\n');
 	verdict_release(&v);
 	recipe_release(&kept);
 	recipe_release(&shown);
-	buf_release(&directory);
-	buf_release(&plan);
+	free(directory);
+	free(plan);
 	buf_release(&text);
 }

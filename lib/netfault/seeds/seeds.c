@@ -1,9 +1,9 @@
 /* seeds: see seeds.h.  The search, and what it shows while it goes on. */
 #include "lib/netfault/seeds/inside.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 enum { READ_BYTES = 1 << 16 };
@@ -48,22 +48,15 @@ static void make(void *what, uint64_t i, struct recipe *r)
 	draw_recipe(o, seeds_range_at(&o->range, i), r);
 }
 
-static bool fails(void *what, uint64_t i, const struct verdict *v)
-{
-	(void)what;
-	(void)i;
-	return v->status != EXIT_DONE;
-}
-
 /* stdin, for all runs; that of a terminal is nobody's. */
 static int read_input(void)
 {
 	static char bytes[READ_BYTES];
-	int fd = isatty(STDIN_FILENO) ? -1 : memfd_create("input", MFD_CLOEXEC);
+	int fd = isatty(STDIN_FILENO) ? -1 : nameless_new();
 	ssize_t got;
 
 	while (fd >= 0 && (got = read(STDIN_FILENO, bytes, sizeof(bytes))) != 0)
-		if ((got < 0 && errno != EINTR) || (got > 0 && write(fd, bytes, (size_t)got) != got))
+		if ((got < 0 && errno != EINTR) || (got > 0 && !write_all(fd, bytes, (size_t)got)))
 			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
 	return fd;
 }
@@ -96,7 +89,7 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	pool.shown = &shown;
 	if (isatty(STDERR_FILENO))
 		pool.show = show;
-	first = pool_first(&pool, o->range.count, make, fails, (void *)(uintptr_t)o, &verdict);
+	first = pool_first(&pool, o->range.count, make, NULL, (void *)(uintptr_t)o, &verdict);
 	if (first == o->range.count) {
 		show_nothing(&pool);
 		printf("%ju seed%s, none fails\n", (uintmax_t)first, first == 1 ? "" : "s");

@@ -14,14 +14,13 @@
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/format/trace/trace.h"
+#include "lib/netfault/net.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-enum { PATH_BYTES = 64, NUMBER_BYTES = 32, CONTROLS_MAX = 3 };
+enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3 };
 
 static const uint64_t MS = 1000000;
 
@@ -33,7 +32,7 @@ struct shrinker {
 	struct recipe base;             /* without the items */
 	struct item *item;
 	size_t items, room;
-	struct buf kind;                /* of its failure */
+	const struct verdict *verdict;  /* of the original run */
 
 	/* What is tried now: pieces of `size` of those that are left, from the last. */
 	size_t *live, lives, size, skipped;
@@ -49,14 +48,9 @@ struct shrinker {
 static bool is_same(void *what, uint64_t i, const struct verdict *v)
 {
 	const struct shrinker *s = what;
-	struct buf kind = { 0 };
-	bool same;
 
 	(void)i;
-	verdict_kind(v, &kind);
-	same = v->status && kind.len == s->kind.len && !memcmp(kind.at, s->kind.at, kind.len);
-	buf_release(&kind);
-	return same;
+	return verdict_same(v, s->verdict);
 }
 
 /* A run that is to fail, and one that is to pass at the same time; either may be NULL. */
@@ -99,7 +93,7 @@ static bool holds(struct shrinker *s, const struct recipe *fails, const struct r
 
 static void add_item(struct shrinker *s, char *text, bool option)
 {
-	s->item = must_grow(s->item, &s->room, s->items, sizeof(*s->item));
+	MUST_RESERVE(s->item, s->room, s->items + 1);
 	s->item[s->items++] = (struct item){ .text = text, .option = option };
 }
 
@@ -156,24 +150,20 @@ static void read_trace(struct shrinker *s, const char *path)
 		s->requests += e.kind == TRACE_SEND && is_request(&e, &nodes);
 		s->until_ns = (e.at / MS + 1) * MS;
 	}
-	if (r)
-		trace_reader_free(r);
+	trace_reader_free(r);
 	buf_release(&nodes);
 }
 
 /* Runs it again, for its trace: does it fail again? */
 static bool record(struct shrinker *s, const struct recipe *r)
 {
-	int fd = memfd_create("trace", MFD_CLOEXEC);
+	int fd = nameless_new();
 	struct recipe traced;
-	char path[PATH_BYTES];
+	char path[NAMELESS_PATH_BYTES];
 	bool again;
 
-	if (fd < 0)
-		die(EXIT_SYSTEM, "no memory for a trace: %s", strerror(errno));
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
 	recipe_copy(&traced, r);
-	recipe_add(&traced, "trace", path);
+	recipe_add(&traced, "trace", nameless_path(path, fd));
 	again = holds(s, &traced, NULL);
 	if (again)
 		read_trace(s, path);
@@ -333,21 +323,21 @@ static bool enough(struct shrinker *s, const char *option, uint64_t number, bool
 /* The least that is enough, to an eighth. */
 static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most, uint64_t unit, bool time)
 {
-	uint64_t least = most, too_few = 0;
+	uint64_t found = most, too_few = 0;
 
-	while (least - too_few > least / 8 + unit && !over(s)) {
-		uint64_t middle = (too_few + least) / 2 / unit * unit;
+	while (found - too_few > found / 8 + unit && !over(s)) {
+		uint64_t middle = (too_few + found) / 2 / unit * unit;
 
 		if (enough(s, option, middle, time))
-			least = middle;
+			found = middle;
 		else
 			too_few = middle;
 	}
-	if (least < most) {
-		set_number(&s->base, option, least, time);
-		set_number(&s->control, option, least, time);
+	if (found < most) {
+		set_number(&s->base, option, found, time);
+		set_number(&s->control, option, found, time);
 	}
-	return least;
+	return found;
 }
 
 /* --- All --- */
@@ -375,11 +365,6 @@ static void plan_it(struct shrinker *s, struct shrunk *told)
 	recipe_release(&planned);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* It has no end of its own that could come sooner, but that of its load. */
 static void measure_workload(struct shrinker *s, const char *workload)
 {
@@ -394,7 +379,7 @@ static void measure_workload(struct shrinker *s, const char *workload)
 
 void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v, struct shrunk *told)
 {
-	struct shrinker s = { .pool = pool };
+	struct shrinker s = { .pool = pool, .verdict = v };
 	const char *workload = recipe_find(r, "workload");
 	uint64_t runs = pool->runs;
 
@@ -403,7 +388,6 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 		return;
 	pool->until_ns = monotonic_ns() + o->shrink_ns;
 	recipe_copy(&s.base, r);
-	verdict_kind(v, &s.kind);
 	told->again = record(&s, r);
 	if (workload)
 		measure_workload(&s, workload);
@@ -414,7 +398,7 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 		plan_it(&s, told);
 	if (told->planned) {
 		/* What is shorter is sooner tried. */
-		s.needs_control = !memmem(s.kind.at, s.kind.len, "node '", 6) && !memmem(s.kind.at, s.kind.len, " fails: ", 8);
+		s.needs_control = v->failure.source != FAILURE_NODE && v->failure.source != FAILURE_WORKLOAD;
 		if (s.needs_control)
 			find_control(&s);
 		if (s.controlled || !s.needs_control)
@@ -432,7 +416,6 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	for (size_t i = 0; i < s.items; i++)
 		free(s.item[i].text);
 	free(s.item);
-	buf_release(&s.kind);
 	recipe_release(&s.base);
 	recipe_release(&s.control);
 }

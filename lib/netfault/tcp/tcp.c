@@ -1,5 +1,6 @@
 /* tcp: see tcp.h.  The network's part: it listens, hands connections out, says what befalls them, and keeps the record. */
 #include "lib/base/clock.h"
+#include "lib/base/spawn.h"
 #include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/tcp/tcp.h"
 
@@ -15,11 +16,11 @@
 #include <unistd.h>
 
 enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, ACCEPTS_MAX = 64, END_MS = 1000 };
+enum { ORDERS_FD = 3 };         /* in a carrier */
 enum { DESCRIPTORS = 1024 };    /* more than are open at the beginning */
 
 struct carrier {
 	struct net *net;
-	pid_t pid;
 	struct watch *events;           /* the socket, for orders too */
 };
 
@@ -106,8 +107,7 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
 
 	/* Carriers tell one after the other, and time does not fall. */
-	if (at > n->router.now_ns)
-		n->router.now_ns = at;
+	n->router.now_ns = later(n->router.now_ns, at);
 	if (e->kind == TCP_SENT)
 		trace_send(trace, n->router.now_ns, link, e->seq, bytes, e->len);
 	else if (e->kind == TCP_DELIVERED)
@@ -361,17 +361,18 @@ static void find_server(struct net *n, size_t i)
 		die(EXIT_USAGE, "'%s' cannot be the name of a server", o->name);
 }
 
-_Noreturn static void become_carrier(const struct net *n, int orders)
+static void become_carrier(void *net)
 {
+	const struct net *n = net;
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGPIPE };
-	struct tcp_carrier c = { .options = n->options, .hosts = n->tcp->hosts, .orders = 3, .tells = n->router.faults.trace };
+	struct tcp_carrier c = {
+		.options = n->options, .hosts = n->tcp->hosts, .orders = ORDERS_FD, .tells = n->router.faults.trace,
+	};
 
 	/* No signal of a terminal is for it: it ends when it hears no more from us. */
 	prctl(PR_SET_NAME, "netfault-tcp");
 	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
 		signal(ignored[i], SIG_IGN);
-	if (dup2(orders, c.orders) < 0)
-		_exit(EXIT_SYSTEM);
 	for (int fd = c.orders + 1; fd < DESCRIPTORS; fd++)
 		close(fd);
 	tcp_carry(&c);
@@ -380,16 +381,14 @@ _Noreturn static void become_carrier(const struct net *n, int orders)
 static void start_carrier(struct net *n)
 {
 	struct carrier *c = &n->tcp->carrier[n->tcp->carriers++];
+	struct spawn s = { .function = become_carrier, .with = n, .inherited_as = ORDERS_FD, .keep_signals = true };
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
 	c->net = n;
-	c->pid = fork();
-	if (c->pid < 0)
-		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
-	if (!c->pid)
-		become_carrier(n, pair[1]);
+	s.inherited = pair[1];
+	spawn_must_start(&s, "start a process");
 	close(pair[1]);
 	c->events = watch_new(&n->loop, pair[0], on_events, c);
 	watch_for(c->events, UV_READABLE);

@@ -49,11 +49,6 @@ static bool is_silent(const struct way *w)
 	return w->c->server->state.silent[w - w->c->way] || (s->set & FAULT_SET_LOSS && s->loss.p >= 1);
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 /* What may wait for the rate, as the time that it takes; 0: there is no rate. */
 static uint64_t rate_queue_ns(const struct fault_settings *s)
 {

@@ -2,8 +2,8 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/lockstep.h"
-#include "lib/format/trace/trace.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
 
 #include <fcntl.h>
@@ -27,36 +27,24 @@ static void forget_all(void)
 
 /* --- The verdict --- */
 
-/* Of what lincheck prints: its first message, without its name, says why not; or else the last line that it is. */
-static void take_reason(const struct buf *printed, bool right, struct buf *why)
-{
-	static const char tool[] = "lincheck: ";
-	const char *end = printed->at + printed->len, *at, *stop;
-
-	for (at = printed->at; at < end; at = stop + 1) {
-		bool says = (size_t)(end - at) >= sizeof(tool) && !memcmp(at, tool, sizeof(tool) - 1);
-
-		stop = memchr(at, '\n', (size_t)(end - at));
-		stop = stop ? stop : end;
-		if (right ? stop + 1 < end : !says && stop < end)
-			continue;
-		at += says ? sizeof(tool) - 1 : 0;
-		buf_add(why, at, (size_t)(stop - at));
-		return;
-	}
-}
-
+/* The exit status of lincheck decides.  `why` has its options, and gets its verdict or its first error message. */
 static bool judge_history(const char *directory, struct buf *why)
 {
-	struct buf command = { 0 }, printed = { 0 };
+	static const char command[] = "verdict=$(lincheck $0 --svg why.svg history) && printf %s \"$verdict\"";
+	static const char tool[] = "lincheck: ";
+	struct buf printed = { 0 };
+	const char *line;
 	bool right;
 
-	buf_printf(&command, "lincheck %.*s --svg why.svg history", (int)why->len, why->at);
-	buf_putc(&command, '\0');
+	buf_putc(why, '\0');
+	right = shell_reads(directory, command, why->at, &printed);
+	buf_putc(&printed, '\0');
+	line = right ? strrchr(printed.at, '\n') : NULL;
+	line = line ? line + 1 : printed.at;
+	if (!strncmp(line, tool, strlen(tool)))
+		line += strlen(tool);
 	buf_clear(why, SIZE_MAX);
-	right = shell_reads(directory, command.at, "sh", &printed);
-	take_reason(&printed, right, why);
-	buf_release(&command);
+	buf_add(why, line, strcspn(line, "\n"));
 	buf_release(&printed);
 	return right;
 }
@@ -68,7 +56,6 @@ static bool is_right(const struct trial *t, const char *directory, struct buf *w
 	return verdict == MAELSTROM_BY_HISTORY ? judge_history(directory, why) : verdict == MAELSTROM_YES;
 }
 
-/* What is wrong is for people, and on stderr: --seeds finds it there. */
 static bool tell(const struct trial *t, const struct results *r, bool right, struct buf *why)
 {
 	struct buf passed = { 0 };
@@ -76,10 +63,11 @@ static bool tell(const struct trial *t, const struct results *r, bool right, str
 	if (right)
 		printf("%s: %.*s\n", t->name, (int)why->len, why->at);
 	else
-		warn("%s fails: %.*s", t->name, (int)why->len, why->at);
+		failure_warn(FAILURE_WORKLOAD, maelstrom_check(t->workload), "%s fails: %.*s", t->name,
+			     (int)why->len, why->at);
 	results_passed(r, &t->asked.limits, &passed);
 	if (passed.len) {
-		warn("%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
+		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
 		buf_printf(why, "; outside its limits: %.*s", (int)passed.len, passed.at);
 		right = false;
 	}
@@ -172,18 +160,6 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 
 /* --- All --- */
 
-/* A trace that is repeated has the seed of what was asked, too.  One that cannot be read ends the run soon. */
-static uint64_t seed_of(const struct net_options *o)
-{
-	char why[MAELSTROM_WHY_BYTES];
-	struct trace_replay *replay = o->replay ? trace_replay_read(o->replay, why, sizeof(why)) : NULL;
-	uint64_t seed = replay ? trace_replay_seed(replay) : o->fault.seed;
-
-	if (replay)
-		trace_replay_free(replay);
-	return seed;
-}
-
 /* Virtual time begins once stdin has ended: nobody at a terminal is to end it for that. */
 static void leave_terminal(void)
 {
@@ -212,7 +188,7 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 		die_usage("--workload %s: %ju clients for each of %zu nodes are more than %d", t.name, (uintmax_t)t.asked.clients,
 			  t.asked.nodes, MAELSTROM_CLIENTS_MAX);
 	t.asked.node = nodes;
-	t.asked.seed = seed_of(o);
+	t.asked.seed = o->fault.seed;
 	running = &t;
 	atexit(forget_all);
 	if (o->lockstep)

@@ -1,0 +1,56 @@
+/* failure: see failure.h */
+#include "lib/netfault/failure.h"
+#include "lib/base/err.h"
+#include "lib/base/write.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static struct failure recorded;
+static int file = -1;
+
+void failure_init(void)
+{
+	const char *path = getenv(FAILURE_ENV);
+
+	if (path)
+		file = open(path, O_WRONLY | O_CLOEXEC);
+	unsetenv(FAILURE_ENV);
+}
+
+void failure_warn(enum failure_source source, const char *subject, const char *fmt, ...)
+{
+	struct failure f = { .source = source, .log_bytes = lseek(STDERR_FILENO, 0, SEEK_CUR) };
+	size_t len = (size_t)snprintf(f.kind, sizeof(f.kind), "%s", fmt);
+	va_list args;
+
+	for (; *subject && len + 1 < sizeof(f.kind); subject++)
+		if (!isdigit((unsigned char)*subject))
+			f.kind[len++] = *subject;
+	va_start(args, fmt);
+	vsnprintf(f.message, sizeof(f.message), fmt, args);
+	va_end(args);
+	warn("%s", f.message);
+	if (recorded.source <= FAILURE_WARNING)
+		recorded = f;
+}
+
+void failure_warn_exit(enum failure_source source, const char *label, int status, const char *suffix)
+{
+	if (WIFEXITED(status))
+		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
+	else
+		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
+}
+
+void failure_report(void)
+{
+	/* Without the record, the parent still has the exit status. */
+	if (file >= 0)
+		(void)!write_all(file, &recorded, sizeof(recorded));
+}

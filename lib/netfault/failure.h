@@ -1,0 +1,37 @@
+/*
+ * failure: why a run failed, as data for the netfault that started the run for --seeds.
+ *
+ * The parent names a file in FAILURE_ENV, and the run writes one struct failure to it.  Nodes, clients and the judge
+ * do not inherit the variable, so nothing that they print changes the record.
+ */
+#ifndef NETFAULT_FAILURE_H
+#define NETFAULT_FAILURE_H
+
+#include <sys/types.h>
+
+#define FAILURE_ENV "NETFAULT_FAILURE"
+
+/* A run records its first failure.  Until there is one, it records its last warning. */
+enum failure_source { FAILURE_NONE, FAILURE_WARNING, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD };
+
+struct failure {
+	enum failure_source source;
+	char kind[256];                 /* equal in two runs that fail in the same way */
+	char message[1024];
+	off_t log_bytes;                /* the size of stderr before the message */
+};
+
+/* Call this before any process starts. */
+void failure_init(void);
+
+/* As warn.  The kind consists of `fmt` and of `subject` without its digits, so nodes n1 and n2 count as the same. */
+__attribute__((format(printf, 3, 4)))
+void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
+
+/* The same for a process that ended with this status of waitpid.  `suffix` is appended to the message. */
+void failure_warn_exit(enum failure_source, const char *label, int status, const char *suffix);
+
+/* Writes the record, if a parent asked for it. */
+void failure_report(void);
+
+#endif

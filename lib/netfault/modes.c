@@ -1,0 +1,136 @@
+/* modes: see modes.h.  A list of options has their long names, separated by spaces. */
+#include "lib/netfault/modes.h"
+
+#include <assert.h>
+#include <string.h>
+
+enum mode {
+	WIRE = 1 << 0,                  /* no nodes, peers or servers: a filter from stdin to stdout */
+	PROXY = 1 << 1,                 /* only the servers of --tcp */
+	RELAY = 1 << 2,                 /* peers, but no local nodes */
+	REAL = 1 << 3,                  /* local nodes in real time */
+	REAL_WORKLOAD = 1 << 4,
+	LOCKSTEP = 1 << 5,              /* local nodes in virtual time */
+	LOCKSTEP_WORKLOAD = 1 << 6,
+	LISTENING = 1 << 7,             /* in addition to one of the above: clients can connect */
+
+	VIRTUAL_TIME = LOCKSTEP | LOCKSTEP_WORKLOAD,
+	SOCKETS = PROXY | RELAY | REAL | REAL_WORKLOAD,
+	NODES = REAL | REAL_WORKLOAD | VIRTUAL_TIME,
+	LINES = WIRE | RELAY | NODES,
+};
+
+/* Each option is in exactly one row. */
+static const struct use { const char *options; unsigned modes; } uses[] = {
+	{ "node group until seed trace replay check-plan", LINES | PROXY },
+	{ "loss delay duplicate reorder corrupt rate link plan nemesis every heal-after calm", LINES | PROXY },
+	{ "truncate cut-at queue", LINES | LISTENING },
+	{ "client-links", PROXY | RELAY | NODES },
+	{ "service maelstrom", RELAY | NODES | LISTENING },
+	{ "drain", RELAY | REAL | LOCKSTEP | LISTENING },
+	{ "peer tcp listen listen-control listen-clients listen-peers", SOCKETS },
+	{ "members no-hints restart workload", NODES },
+	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
+	{ "lockstep virtual look-cost twice client requests scratch lose-unsynced stop judge", VIRTUAL_TIME },
+	{ "seeds jobs draw shrink", VIRTUAL_TIME },
+};
+
+/* Options that only modify another option. */
+static const struct { const char *options, *needed; } needs[] = {
+	{ "look-cost", "virtual" }, { "every", "nemesis" }, { "requests", "client" }, { "jobs draw shrink", "seeds" },
+	{ "stop", "until" },
+};
+
+static const struct { const char *option, *others; } conflicts[] = {
+	{ "twice", "judge keep" },
+	{ "seeds", "seed trace replay twice" },
+	{ "stop", "twice seeds judge keep" },
+	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate client-links "
+		    "heal-after calm" },
+};
+
+static bool lists(const char *list, const char *name)
+{
+	size_t len;
+
+	for (; *list; list += len + (list[len] == ' ')) {
+		len = strcspn(list, " ");
+		if (len == strlen(name) && !memcmp(list, name, len))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the first given option that is in the list, or NULL. */
+static const char *find(const char *const *given, const char *list)
+{
+	while (*given && !lists(list, *given))
+		given++;
+	return *given;
+}
+
+static unsigned modes_of(const char *option)
+{
+	for (size_t i = 0; i < sizeof(uses) / sizeof(*uses); i++)
+		if (lists(uses[i].options, option))
+			return uses[i].modes;
+	assert(!"each option has a row");
+	return 0;
+}
+
+static enum mode mode_of(const struct net_options *o, bool workload)
+{
+	if (o->lockstep)
+		return workload ? LOCKSTEP_WORKLOAD : LOCKSTEP;
+	if (workload)
+		return REAL_WORKLOAD;
+	return o->nodes ? REAL : o->peers ? RELAY : o->tcps ? PROXY : WIRE;
+}
+
+_Noreturn static void die_without_nodes(const char *option)
+{
+	die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND", option);
+}
+
+_Noreturn static void die_of_conflict(const char *option, const char *other)
+{
+	die_usage("--%s and --%s do not go together", option, other);
+}
+
+/* Names the option that selected the mode, or the option that is missing. */
+_Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode mode)
+{
+	if (!(modes & REAL))
+		die_usage("--%s needs --lockstep", option);
+	if (mode & VIRTUAL_TIME)
+		die_of_conflict(option, modes & LOCKSTEP ? "workload" : "lockstep");
+	if (mode != WIRE && modes & LISTENING)
+		die_usage("--%s has no effect with --%s and without --listen", option,
+			  mode == PROXY ? "tcp" : "workload");
+	die_without_nodes(option);
+}
+
+void modes_check(const char *const *given, const struct net_options *o)
+{
+	enum mode mode = mode_of(o, find(given, "workload"));
+	const char *option;
+
+	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
+		if ((option = find(given, needs[i].options)) && !find(given, needs[i].needed))
+			die_usage("--%s needs --%s", option, needs[i].needed);
+	for (const char *const *name = given; *name; name++)
+		if (!(modes_of(*name) & (mode | (o->listens ? LISTENING : 0))))
+			die_of_mode(*name, modes_of(*name), mode);
+	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
+		if (find(given, conflicts[i].option) && (option = find(given, conflicts[i].others)))
+			die_of_conflict(conflicts[i].option, option);
+	if (o->lockstep && o->peers)
+		die_of_conflict("group NAME=ADDR", "lockstep");
+	/* The command of --draw may print the nodes.  Then the run of each seed checks them. */
+	if (o->lockstep && !o->nodes && !find(given, "draw"))
+		die_without_nodes("lockstep");
+	if (mode == REAL_WORKLOAD && net_is_wire(o))
+		die_without_nodes("workload");
+	if (find(given, "check-plan") && given[1])
+		die_usage("--check-plan stands alone");
+}
