@@ -138,6 +138,14 @@ static void test_many(void **state)
 	free(ops);
 }
 
+static void a_memory_limit_never_causes_a_wrong_verdict(void **state)
+{
+	(void)state;
+	check_limits(distinct_queue, QUEUE, 0);
+	check_limits(distinct_stack, STACK, 0);
+	check_limits(distinct_set, SET, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -147,6 +155,7 @@ int main(void)
 		cmocka_unit_test(test_late_in_drain),
 		cmocka_unit_test(test_removed),
 		cmocka_unit_test(test_many),
+		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

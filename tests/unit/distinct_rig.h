@@ -330,4 +330,28 @@ static inline void check_contradiction(step *s, const struct history *h, const s
 		complain(h, "no contradiction", r);
 }
 
+/* Under a rising memory limit, a check is undecided until it gives the verdict that it gives without a limit. */
+static inline void check_limits(decide *d, enum object object, uint32_t values)
+{
+	for (uint32_t i = 1; i <= 20; i++) {
+		struct distinct_options o = { .want_order = true };
+		enum distinct_verdict wanted, verdict;
+		struct distinct_result r;
+		struct history h;
+
+		seed = i * UINT64_C(0x9e3779b97f4a7c15);
+		make(&h, object, values);
+		wanted = d(h.ops, h.count, &o, &r);
+		distinct_release(&r);
+		do {
+			o.memory_max += 4 + o.memory_max / 64;
+			assert_true(o.memory_max < 1 << 28);
+			verdict = d(h.ops, h.count, &o, &r);
+			assert_true(verdict == wanted || verdict == DISTINCT_NO_MEMORY || verdict == DISTINCT_NOT);
+			assert_in_range(r.bytes_max, 0, o.memory_max);
+			distinct_release(&r);
+		} while (verdict != wanted);
+	}
+}
+
 #endif

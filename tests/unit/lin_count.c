@@ -48,9 +48,9 @@ static void what_has_an_order_is_never_refuted_by_counting(void **state)
 
 	(void)state;
 	for (uint32_t i = 0; i < 60000; i++) {
-		struct lin_memory memory = { 0 };
-		struct lin_plan p = { .memory = &memory };
-		struct lin_counter c;
+		struct memory memory = { 0 };
+		struct lin_plan p = { .memory.parent = &memory };
+		struct lin_counter c = { 0 };
 		struct rig r;
 		bool linearizable;
 
@@ -68,9 +68,9 @@ static void what_has_an_order_is_never_refuted_by_counting(void **state)
 			missed += !linearizable;
 		}
 		orders += linearizable;
-		lin_counter_release(&c);
-		lin_plan_release(&p);
-		assert_int_equal(memory.now, 0);
+		memory_release(&c.memory);
+		memory_release(&p.memory);
+		assert_int_equal(memory.used, 0);
 	}
 	assert_true(orders > 40000 && refuted > 20 * missed);
 }

@@ -130,9 +130,11 @@ static void check_values(const struct toy_history *toy, struct model_case *c, bo
 	distinct_release(&r);
 }
 
-static void judge_one(enum toy_kind kind, uint64_t seed, uint32_t width, int seen[2])
+/* Returns false if the memory limit left the verdict or the contradiction open. */
+static bool judge_one(enum toy_kind kind, uint64_t seed, uint32_t width, size_t memory_max, int seen[2])
 {
-	struct object_options options = { .want_order = true, .width = width };
+	struct object_options options = { .want_order = true, .width = width, .memory_max = memory_max };
+	enum object_verdict verdict;
 	const uint32_t *at;
 	struct toy_history toy;
 	struct model_case c;
@@ -149,22 +151,26 @@ static void judge_one(enum toy_kind kind, uint64_t seed, uint32_t width, int see
 								  .history = h }), 0);
 	check_values(&toy, &c, fits, seed);
 	o = object_new(c.op, c.ops, &c.object, &options);
-	if (run(o, object_run) != (fits ? OBJECT_YES : OBJECT_NO)) {
+	verdict = o ? run(o, object_run) : OBJECT_NO_MEMORY;
+	if (verdict != OBJECT_NO_MEMORY && verdict != (fits ? OBJECT_YES : OBJECT_NO)) {
 		print_toy(&toy, seed);
 		fail_msg("%s, and all orders say %s", fits ? "no" : "yes", fits ? "yes" : "no");
 	}
 	seen[fits]++;
-	if (fits) {
+	if (verdict == OBJECT_YES) {
 		at = object_order(o, &count);
 		check_order(&toy, &c, at, count, seed);
-	} else {
-		assert_int_equal(run(o, object_contradict), OBJECT_NO);
+	} else if (verdict == OBJECT_NO && (verdict = run(o, object_contradict)) != OBJECT_NO_MEMORY) {
+		assert_int_equal(verdict, OBJECT_NO);
 		at = object_contradiction(o, &count);
 		check_contradiction(&toy, &c, at, count, seed);
 	}
+	if (o && memory_max)
+		assert_in_range(object_figures(o).bytes_max, 1, memory_max);
 	object_free(o);
 	model_release(&c);
 	history_free(h);
+	return verdict != OBJECT_NO_MEMORY;
 }
 
 static void verdicts_are_those_of_all_orders(void **unused)
@@ -174,15 +180,28 @@ static void verdicts_are_those_of_all_orders(void **unused)
 		int seen[2] = { 0 };
 
 		for (uint64_t seed = 0; seed < HISTORIES; seed++)
-			judge_one((enum toy_kind)kind, seed, seed % 3, seen);
+			assert_true(judge_one((enum toy_kind)kind, seed, seed % 3, 0, seen));
 		assert_true(seen[0] > HISTORIES / 50 && seen[1] > HISTORIES / 50);
 	}
+}
+
+static void a_memory_limit_never_causes_a_wrong_verdict(void **unused)
+{
+	int seen[2] = { 0 };
+
+	(void)unused;
+	for (int kind = 0; kind < TOY_KINDS; kind++)
+		for (uint64_t seed = 0; seed < 6; seed++)
+			for (size_t max = 1000; !judge_one((enum toy_kind)kind, seed, seed % 3, max, seen); max += max / 64)
+				assert_true(max < 1 << 24);
+	assert_true(seen[0] && seen[1]);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(verdicts_are_those_of_all_orders),
+		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -156,6 +156,13 @@ static void test_long_stack(void **state)
 	check_long(repeated_stack, STACK);
 }
 
+static void a_memory_limit_never_causes_a_wrong_verdict(void **state)
+{
+	(void)state;
+	check_limits(repeated_queue, QUEUE, FEW);
+	check_limits(repeated_stack, STACK, FEW);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -163,6 +170,7 @@ int main(void)
 		cmocka_unit_test(test_stack_agrees),
 		cmocka_unit_test(test_long_queue),
 		cmocka_unit_test(test_long_stack),
+		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,16 +1,12 @@
 /*
  * contradict: the least operations that contradict.
  *
- * If some contradict, then so do more.  So the candidates are looked through for the least number of them, from the first on,
- * that contradict together with those found already; the last of these is in the contradiction, and so on with those before it.
- * What is found in the end is such that none can be left out.  The first candidate is the culprit, and the others come back in
- * time, so that what is near it is looked at first, and what is probed is short even if the history is not.
+ * A bisection (kit/search/bisect.h) finds them.  Its first candidate is the culprit, and the others follow back in
+ * time, so the probes are short even if the history is long.
  *
  * What is not probed is outside: it offers what it writes, as long as it is under way, or at any time.
  */
 #include "lib/core/lin/inside.h"
-
-#include <string.h>
 
 /* --- To begin with --- */
 
@@ -25,8 +21,7 @@ static bool find_earliest(struct lin_contradict *c)
 	const struct lin_plan *p = c->whole;
 	uint32_t first = 0;
 
-	c->earliest = lin_memory_array(c->memory, NULL, 0, p->calls_count + (size_t)1, sizeof(*c->earliest));
-	if (!c->earliest)
+	if (!MEMORY_NEW(&c->memory, c->earliest, p->calls_count + (size_t)1))
 		return false;
 	for (uint32_t i = 0; i < p->calls_count; i++) {
 		while (first < i && !is_under_way(p, p->calls[first], p->ops[p->calls[i]].called))
@@ -40,45 +35,28 @@ static bool find_earliest(struct lin_contradict *c)
 bool lin_contradict_init(struct lin_contradict *c, const struct lin_plan *p, const uint32_t *candidates, uint32_t count,
 			 uint32_t culprit, bool any_time)
 {
-	size_t words = p->count / 64 + 1;
-
-	*c = (struct lin_contradict){ .whole = p, .memory = p->memory, .candidates = candidates, .candidates_count = count,
-				      .low = 1, .high = count, .stride = 1, .any_time = any_time };
+	*c = (struct lin_contradict){ .whole = p, .memory.parent = p->memory.parent, .candidates = candidates,
+				      .candidates_count = count, .any_time = any_time };
+	search_bisect_start(&c->bisect, 1, count);
 	while (c->culprit_at < count - 1 && c->candidates[c->culprit_at] != culprit)
 		c->culprit_at++;
-	c->member = lin_memory_array(c->memory, NULL, 0, words, sizeof(*c->member));
-	c->seen = lin_memory_array(c->memory, NULL, 0, p->values, sizeof(*c->seen));
-	c->offered = lin_memory_array(c->memory, NULL, 0, p->values, sizeof(*c->offered));
-	if (!c->member || !c->seen || !c->offered || !find_earliest(c))
-		return false;
-	memset(c->member, 0, words * sizeof(*c->member));
-	memset(c->seen, 0, p->values * sizeof(*c->seen));
-	memset(c->offered, 0, p->values * sizeof(*c->offered));
-	return true;
+	return MEMORY_NEW(&c->memory, c->member, p->count / 64 + 1) && MEMORY_NEW(&c->memory, c->seen, p->values) &&
+	       MEMORY_NEW(&c->memory, c->offered, p->values) && find_earliest(c);
 }
 
 void lin_contradict_release(struct lin_contradict *c)
 {
-	if (!c->whole)
-		return;
-	lin_search_release(&c->search);
-	lin_plan_release(&c->plan);
-	lin_memory_free(c->memory, c->fixed, c->fixed_room, sizeof(*c->fixed));
-	lin_memory_free(c->memory, c->earliest, c->whole->calls_count + (size_t)1, sizeof(*c->earliest));
-	lin_memory_free(c->memory, c->member, c->whole->count / 64 + 1, sizeof(*c->member));
-	lin_memory_free(c->memory, c->seen, c->whole->values, sizeof(*c->seen));
-	lin_memory_free(c->memory, c->offered, c->whole->values, sizeof(*c->offered));
-	lin_memory_free(c->memory, c->ops, c->ops_room, sizeof(*c->ops));
-	lin_memory_free(c->memory, c->outside, c->outside_room, sizeof(*c->outside));
-	lin_memory_free(c->memory, c->set, c->set_room, sizeof(*c->set));
-	*c = (struct lin_contradict){ 0 };
+	memory_release(&c->search.frame.memory);
+	memory_release(&c->plan.memory);
+	memory_release(&c->memory);
 }
 
 /* --- What is probed --- */
 
 static bool put(struct lin_contradict *c, const struct lin_op *op, bool outside)
 {
-	if (!LIN_ROOM(c->memory, c->ops, c->count, c->ops_room) || !LIN_ROOM(c->memory, c->outside, c->count, c->outside_room))
+	if (!MEMORY_RESERVE(&c->memory, c->ops, c->ops_room, c->count + 1) ||
+	    !MEMORY_RESERVE(&c->memory, c->outside, c->outside_room, c->count + 1))
 		return false;
 	c->ops[c->count] = *op;
 	c->outside[c->count++] = outside;
@@ -93,11 +71,6 @@ static bool offer(struct lin_contradict *c, uint32_t value, uint64_t called, uin
 	return put(c, &op, true);
 }
 
-static bool is_member(const struct lin_contradict *c, uint32_t op)
-{
-	return c->member[op / 64] >> (op % 64) & 1;
-}
-
 /* The culprit is the first, and then it is back in time. */
 static uint32_t candidate(const struct lin_contradict *c, uint32_t n)
 {
@@ -109,7 +82,7 @@ static uint32_t candidate(const struct lin_contradict *c, uint32_t n)
 /* The operation that is n-th in what is probed. */
 static uint32_t member_at(const struct lin_contradict *c, uint32_t n)
 {
-	return n < c->fixed_count ? c->fixed[n] : candidate(c, n - c->fixed_count);
+	return candidate(c, search_bisect_member(&c->bisect, n));
 }
 
 static void mark_members(struct lin_contradict *c, uint32_t members, bool in)
@@ -118,9 +91,9 @@ static void mark_members(struct lin_contradict *c, uint32_t members, bool in)
 		uint32_t op = member_at(c, n);
 
 		if (in)
-			c->member[op / 64] |= UINT64_C(1) << (op % 64);
+			bits_add(c->member, op);
 		else
-			c->member[op / 64] = 0;
+			bits_drop(c->member, op);
 	}
 }
 
@@ -185,8 +158,8 @@ static bool offer_beside(struct lin_contradict *c, uint64_t from, uint64_t to)
 		const struct lin_op *op = &p->ops[p->calls[i]];
 		uint64_t returned = op->outcome == LIN_UNKNOWN ? LIN_NEVER : op->returned;
 
-		if (returned < from || (op->called < from && returned == LIN_NEVER) || is_member(c, p->calls[i]) ||
-		    !lin_offers(op, &value))
+		if (returned < from || (op->called < from && returned == LIN_NEVER) ||
+		    bits_has(c->member, p->calls[i]) || !lin_offers(op, &value))
 			continue;
 		if (!offer(c, value, op->called, returned > to ? LIN_NEVER : returned))
 			return false;
@@ -205,7 +178,7 @@ static bool offer_always(struct lin_contradict *c)
 		uint32_t op = p->calls[i], value = p->deeds[op].role == LIN_DELETES ? 0 : p->deeds[op].value;
 		bool seen = c->seen[value] == c->round;
 
-		if (is_member(c, op) || !lin_offers(&p->ops[op], &name) || c->offered[value] == c->round ||
+		if (bits_has(c->member, op) || !lin_offers(&p->ops[op], &name) || c->offered[value] == c->round ||
 		    (!seen && anonymous && value))
 			continue;
 		c->offered[value] = c->round;
@@ -218,7 +191,7 @@ static bool offer_always(struct lin_contradict *c)
 
 static bool gather(struct lin_contradict *c)
 {
-	uint32_t members = c->fixed_count + c->probe;
+	uint32_t members = c->bisect.fixed_count + c->bisect.probe;
 	uint64_t from = LIN_NEVER, to = 0;
 	bool gathered;
 
@@ -245,64 +218,40 @@ static bool gather(struct lin_contradict *c)
 /* Those that contradict, in the order of calls; false: no memory, and what was known before stays. */
 static bool keep(struct lin_contradict *c)
 {
-	uint32_t count = c->fixed_count + c->high;
+	uint32_t count = c->bisect.fixed_count + c->bisect.high;
 
-	if (count > c->set_room) {
-		uint32_t *set = lin_memory_array(c->memory, c->set, c->set_room, count, sizeof(*set));
-
-		if (!set)
-			return false;
-		c->set = set;
-		c->set_room = count;
-	}
+	if (!MEMORY_RESERVE(&c->memory, c->set, c->set_room, count))
+		return false;
 	mark_members(c, count, true);
 	c->set_count = 0;
 	for (uint32_t i = 0; i < c->candidates_count; i++)
-		if (is_member(c, c->candidates[i]))
+		if (bits_has(c->member, c->candidates[i]))
 			c->set[c->set_count++] = c->candidates[i];
 	mark_members(c, count, false);
 	return true;
 }
 
-/* The last that is needed is fixed. */
-static enum lin_state fix(struct lin_contradict *c)
-{
-	if (c->high == 0)
-		return keep(c) ? LIN_NO : LIN_NO_MEMORY;
-	if (!LIN_ROOM(c->memory, c->fixed, c->fixed_count, c->fixed_room))
-		return LIN_NO_MEMORY;
-	c->fixed[c->fixed_count++] = candidate(c, c->high - 1);
-	c->high--;
-	c->low = 0;
-	c->stride = 1;
-	return LIN_AGAIN;
-}
-
 static enum lin_state begin(struct lin_contradict *c)
 {
-	if (c->low == c->high)
-		return fix(c);
-	c->probe = c->low + (c->high - c->low) / 2;
-	if (c->stride && c->probe > c->low + c->stride - 1)
-		c->probe = c->low + c->stride - 1;
-	if (!gather(c))
+	enum search_move move = search_bisect_next(&c->bisect, &c->memory);
+
+	if (move == SEARCH_FIXED)
+		return LIN_AGAIN;
+	if (move == SEARCH_MINIMAL)
+		return keep(c) ? LIN_NO : LIN_NO_MEMORY;
+	if (move == SEARCH_NO_MEMORY || !gather(c))
 		return LIN_NO_MEMORY;
-	c->plan = (struct lin_plan){ .ops = c->ops, .count = c->count, .memory = c->memory, .outside = c->outside };
+	c->plan = (struct lin_plan){ .ops = c->ops, .count = c->count, .memory.parent = &c->memory,
+				     .outside = c->outside };
 	c->stage = LIN_PROBE_PLAN;
 	return LIN_AGAIN;
 }
 
 static bool end(struct lin_contradict *c, bool contradicts)
 {
-	if (contradicts) {
-		c->high = c->probe;
-		c->stride = 0;
-	} else {
-		c->low = c->probe + 1;
-		c->stride *= 2;
-	}
-	lin_search_release(&c->search);
-	lin_plan_release(&c->plan);
+	search_bisect_report(&c->bisect, contradicts);
+	memory_release(&c->search.frame.memory);
+	memory_release(&c->plan.memory);
 	c->stage = LIN_PROBE_BEGIN;
 	return !contradicts || keep(c);
 }
@@ -314,7 +263,7 @@ enum lin_state lin_contradict_run(struct lin_contradict *c, uint64_t *steps)
 	switch (c->stage) {
 	case LIN_PROBE_BEGIN:
 		state = begin(c);
-		lin_spend(steps, c->count);
+		search_spend(steps, c->count);
 		return state;
 	case LIN_PROBE_PLAN:
 		state = lin_plan_go(&c->plan, steps);

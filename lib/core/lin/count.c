@@ -20,36 +20,8 @@ enum {
 
 void lin_counter_init(struct lin_counter *c, const struct lin_plan *p)
 {
-	*c = (struct lin_counter){ .plan = p, .memory = p->memory };
-}
-
-static void release(struct lin_counter *c, struct lin_list *l)
-{
-	lin_memory_free(c->memory, l->op, l->room, sizeof(*l->op));
-}
-
-void lin_counter_release(struct lin_counter *c)
-{
-	size_t certain, changes;
-
-	if (!c->plan)
-		return;
-	certain = c->plan->returns_count + (size_t)1;
-	changes = c->plan->calls_count + (size_t)1;
-	lin_memory_free(c->memory, c->bit, c->plan->values, sizeof(*c->bit));
-	lin_memory_free(c->memory, c->slack, c->plan->values, sizeof(*c->slack));
-	lin_memory_free(c->memory, c->certain, certain, sizeof(*c->certain));
-	lin_memory_free(c->memory, c->few, c->few_room, sizeof(*c->few));
-	lin_memory_free(c->memory, c->tally.changes, changes, sizeof(*c->tally.changes));
-	lin_memory_free(c->memory, c->tally.entries, certain, sizeof(*c->tally.entries));
-	lin_memory_free(c->memory, c->tally.doer, changes, sizeof(*c->tally.doer));
-	lin_memory_free(c->memory, c->tally.open, changes, sizeof(*c->tally.open));
-	release(c, &c->value);
-	release(c, &c->shown);
-	release(c, &c->able);
-	release(c, &c->held);
-	release(c, &c->members);
-	*c = (struct lin_counter){ 0 };
+	memory_release(&c->memory);
+	*c = (struct lin_counter){ .plan = p, .memory.parent = p->memory.parent };
 }
 
 /* --- Turns --- */
@@ -71,7 +43,7 @@ static void list_turns(struct lin_counter *c)
 		if (role == LIN_WRITES || role == LIN_SWAPS || role == LIN_DELETES)
 			y->changes[y->changes_count++].op = p->calls[i];
 	}
-	lin_sort(&(struct lin_by){ &p->ops->returned, sizeof(*p->ops) }, y->open, y->doer, c->certain_count);
+	sort_by_key(&p->ops->returned, sizeof(*p->ops), y->open, y->doer, c->certain_count);
 	for (uint32_t i = 0; i < c->certain_count; i++)
 		c->certain[i].op = y->open[i];
 }
@@ -81,14 +53,10 @@ bool lin_counter_begin(struct lin_counter *c)
 	size_t certain = c->plan->returns_count + (size_t)1, changes = c->plan->calls_count + (size_t)1;
 	struct lin_tally *y = &c->tally;
 
-	c->bit = lin_memory_array(c->memory, NULL, 0, c->plan->values, sizeof(*c->bit));
-	c->slack = lin_memory_array(c->memory, NULL, 0, c->plan->values, sizeof(*c->slack));
-	c->certain = lin_memory_array(c->memory, NULL, 0, certain, sizeof(*c->certain));
-	y->changes = lin_memory_array(c->memory, NULL, 0, changes, sizeof(*y->changes));
-	y->entries = lin_memory_array(c->memory, NULL, 0, certain, sizeof(*y->entries));
-	y->doer = lin_memory_array(c->memory, NULL, 0, changes, sizeof(*y->doer));
-	y->open = lin_memory_array(c->memory, NULL, 0, changes, sizeof(*y->open));
-	if (!c->bit || !c->slack || !c->certain || !y->changes || !y->entries || !y->doer || !y->open)
+	if (!MEMORY_NEW(&c->memory, c->bit, c->plan->values) || !MEMORY_NEW(&c->memory, c->slack, c->plan->values) ||
+	    !MEMORY_NEW(&c->memory, c->certain, certain) || !MEMORY_NEW(&c->memory, y->changes, changes) ||
+	    !MEMORY_NEW(&c->memory, y->entries, certain) || !MEMORY_NEW(&c->memory, y->doer, changes) ||
+	    !MEMORY_NEW(&c->memory, y->open, changes))
 		return false;
 	list_turns(c);
 	return true;
@@ -140,24 +108,15 @@ static void take_turns(struct lin_counter *c)
 
 bool lin_list_room(struct lin_counter *c, struct lin_list *l, uint32_t count)
 {
-	uint32_t *larger;
-
 	l->count = 0;
-	if (count <= l->room)
-		return true;
-	larger = lin_memory_array(c->memory, l->op, l->room, count, sizeof(*larger));
-	if (!larger)
-		return false;
-	l->op = larger;
-	l->room = count;
-	return true;
+	return MEMORY_RESERVE(&c->memory, l->op, l->room, count);
 }
 
 void lin_list_order(const struct lin_counter *c, struct lin_list *l)
 {
 	uint32_t kept = 0;
 
-	lin_sort(&(struct lin_by){ &c->plan->ops->called, sizeof(*c->plan->ops) }, l->op, l->op + l->count, l->count);
+	sort_by_key(&c->plan->ops->called, sizeof(*c->plan->ops), l->op, l->op + l->count, l->count);
 	for (uint32_t i = 0; i < l->count; i++)
 		if (!kept || l->op[kept - 1] != l->op[i])
 			l->op[kept++] = l->op[i];
@@ -170,14 +129,8 @@ static bool take_few(struct lin_counter *c)
 	const struct lin_tally *y = &c->tally;
 	uint32_t count = 0;
 
-	if (2 * y->entries_count > c->few_room) {
-		struct lin_turn *few = lin_memory_array(c->memory, c->few, c->few_room, 2 * (size_t)y->entries_count, sizeof(*few));
-
-		if (!few)
-			return false;
-		c->few = few;
-		c->few_room = 2 * y->entries_count;
-	}
+	if (!MEMORY_RESERVE(&c->memory, c->few, c->few_room, 2 * (size_t)y->entries_count))
+		return false;
 	for (uint32_t e = 0; e < y->entries_count; e++) {
 		uint32_t ops[] = { y->entries[e].out, y->entries[e].in };
 
@@ -200,7 +153,7 @@ static void lessen(struct lin_counter *c, uint64_t *steps)
 	if (effort > LESSEN_MAX - c->effort)
 		return;
 	c->effort += effort;
-	lin_spend(steps, effort / 16);
+	search_spend(steps, effort / 16);
 	for (uint32_t i = 0; i < y->certain_count;) {
 		struct lin_turn out = c->few[i];
 		size_t behind = --y->certain_count - i;
@@ -353,7 +306,7 @@ enum lin_state lin_counter_go(struct lin_counter *c, uint64_t *steps)
 {
 	uint64_t cost = c->plan->calls_count / 8 + 1;
 
-	lin_spend(steps, cost);
+	search_spend(steps, cost);
 	switch (c->stage) {
 	case LIN_COUNT_BEGIN:
 		c->stage = LIN_COUNT_VALUES;

@@ -38,7 +38,7 @@ struct lin_list { uint32_t *op, count, room; };
 
 struct lin_counter {
 	const struct lin_plan *plan;
-	struct lin_memory *memory;
+	struct memory memory;
 	enum { LIN_COUNT_BEGIN, LIN_COUNT_VALUES, LIN_COUNT_SETS } stage;
 	uint32_t next, end;             /* the value or set to look at, and the end of them */
 	uint32_t *bit;                  /* by value */
@@ -55,8 +55,8 @@ struct lin_counter {
 	uint64_t by;                    /* at the latest by that return */
 };
 
+/* Starts a counter that is zero, or frees and restarts a used one. */
 void lin_counter_init(struct lin_counter *, const struct lin_plan *);
-void lin_counter_release(struct lin_counter *);
 /* Looks at one set.  AGAIN; NO: `best` contradicts; YES: none does; NO_MEMORY: nor is it known. */
 enum lin_state lin_counter_go(struct lin_counter *, uint64_t *steps);
 

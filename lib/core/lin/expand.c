@@ -7,33 +7,19 @@
  */
 #include "lib/core/lin/inside.h"
 
-#include <string.h>
-
 static uint64_t *settled_of(uint64_t *config)
 {
-	return config + 1;
+	return config + CONFIG_BODY;
 }
 
 static uint64_t *used_of(const struct lin_search *s, uint64_t *config)
 {
-	return config + 1 + s->shape.words;
+	return config + lin_used_at(&s->shape);
 }
 
 static uint64_t spent_of_pool(const struct lin_search *s, const uint64_t *config, uint32_t k)
 {
-	const struct lin_field *f = &s->shape.fields[k];
-
-	return s->aim.lavish ? 0 : config[1 + 2 * s->shape.words + f->word] >> f->shift & f->mask;
-}
-
-static void spend_of_pool(const struct lin_search *s, uint64_t *config, uint32_t k)
-{
-	const struct lin_field *f = &s->shape.fields[k];
-
-	if (s->aim.lavish)
-		return;
-	config[1 + 2 * s->shape.words + f->word] += UINT64_C(1) << f->shift;
-	++*lin_spent(&s->shape, config);
+	return s->aim.relaxed ? 0 : search_pool_spent(&s->shape.pools->pool[k], config + lin_pools_at(&s->shape));
 }
 
 static bool left_in_pool(const struct lin_search *s, const uint64_t *config, uint32_t k)
@@ -42,29 +28,25 @@ static bool left_in_pool(const struct lin_search *s, const uint64_t *config, uin
 }
 
 /* Adds to a set, with what led to it. */
-static bool add(struct lin_search *s, struct lin_configs *set, uint64_t *config, uint32_t op, uint64_t *steps)
+static bool add(struct lin_search *s, struct search_set *set, uint64_t *config, uint32_t op, uint64_t *steps)
 {
-	enum lin_added added;
+	uint32_t count = set->count;
 
-	if (s->aim.want_order) {
-		uint32_t end = lin_trail_add(&s->trail, lin_trail_of(config), op, s->op);
-
-		if (!end)
-			return false;
-		config[0] = (config[0] & UINT32_MAX) | (uint64_t)end << 32;
-	}
-	added = lin_configs_add(set, config, steps);
-	if (s->aim.want_order && added == LIN_COVERED)
-		lin_trail_drop(&s->trail);
-	return added != LIN_ADD_FAILED;
+	if (!s->aim.want_order)
+		return lin_configs_add(&s->shape, set, config, steps);
+	if (!search_trail_add(&s->frame, config, (struct search_mark){ op, s->op }) ||
+	    !lin_configs_add(&s->shape, set, config, steps))
+		return false;
+	s->frame.trail.count -= set->count == count;
+	return true;
 }
 
 static void forget_slot(const struct lin_search *s, uint64_t *config)
 {
-	if (s->slot == LIN_NO_SLOT)
+	if (s->slot == SEARCH_NO_SLOT)
 		return;
-	lin_slot_drop(settled_of(config), s->slot);
-	lin_slot_drop(used_of(s, config), s->slot);
+	bits_drop(settled_of(config), s->slot);
+	bits_drop(used_of(s, config), s->slot);
 }
 
 /* --- What is to come --- */
@@ -76,8 +58,8 @@ static void forget_slot(const struct lin_search *s, uint64_t *config)
 static uint64_t wants(const struct lin_search *s, const uint64_t *config, uint32_t value)
 {
 	const struct lin_prospect *to_come = &s->prospects[value];
-	const uint64_t *settled = config + 1, *used = settled + s->shape.words;
-	uint32_t open = LIN_NO_SLOT;
+	const uint64_t *settled = config + CONFIG_BODY, *used = settled + s->shape.words;
+	uint32_t open = SEARCH_NO_SLOT;
 
 	if (to_come->supply || s->offers[value] || s->plan->outside)
 		return LIN_NEVER;
@@ -91,14 +73,14 @@ static uint64_t wants(const struct lin_search *s, const uint64_t *config, uint32
 		if (writers & ~used[w])
 			return LIN_NEVER;
 		if (reads | swaps)
-			open = w * 64 + (uint32_t)__builtin_ctzll(reads | swaps);
+			open = bits_first(w, reads | swaps);
 	}
-	if (open == LIN_NO_SLOT && to_come->demand == s->plan->value[value + 1].demands)
+	if (open == SEARCH_NO_SLOT && to_come->demand == s->plan->value[value + 1].demands)
 		return LIN_NEVER;
 	for (uint32_t k = s->plan->value[value].leaving; k != LIN_NO_POOL; k = s->plan->pools[k].next_leaving)
 		if (left_in_pool(s, config, k))
 			return LIN_NEVER;
-	return s->plan->deeds[open == LIN_NO_SLOT ? s->plan->demands[to_come->demand] : s->op_in[open]].returned;
+	return s->plan->deeds[open == SEARCH_NO_SLOT ? s->plan->demands[to_come->demand] : s->op_in[open]].returned;
 }
 
 static bool is_doomed(struct lin_search *s, const uint64_t *config, uint32_t value)
@@ -115,7 +97,7 @@ static bool is_doomed(struct lin_search *s, const uint64_t *config, uint32_t val
 void lin_forget_state(const struct lin_search *s, uint64_t *config)
 {
 	uint32_t state = lin_state_of(config);
-	const uint64_t *settled = config + 1, *used = settled + s->shape.words;
+	const uint64_t *settled = config + CONFIG_BODY, *used = settled + s->shape.words;
 
 	if (state < LIN_VALUES_OWN || s->prospects[state].demand < s->plan->value[state + 1].demands ||
 	    s->prospects[state].shun || s->plan->value[state].perhaps_swapped)
@@ -126,31 +108,31 @@ void lin_forget_state(const struct lin_search *s, uint64_t *config)
 		if ((sees & ~settled[w]) | (lin_slots_of(s, state, LIN_SWAPPED_BY)[w] & ~used[w]))
 			return;
 	}
-	config[0] = (config[0] & ~(uint64_t)UINT32_MAX) | LIN_FORGOTTEN;
+	config[CONFIG_STATE] = LIN_FORGOTTEN;
 }
 
 /* --- What happens --- */
 
-/* A lavish search can go from one state that is offered to another at any time: they are as one. */
+/* A relaxed search can go from one state that is offered to another at any time: they are as one. */
 static void choose_offered(const struct lin_search *s, uint64_t *config)
 {
-	if (s->aim.lavish && s->offers[lin_state_of(config)])
-		config[0] = (config[0] & ~(uint64_t)UINT32_MAX) | s->offered[0];
+	if (s->aim.relaxed && s->offers[lin_state_of(config)])
+		config[CONFIG_STATE] = s->offered[0];
 }
 
 bool lin_pass_on(struct lin_search *s, uint64_t *config, uint64_t *steps)
 {
-	if (s->slot != LIN_NO_SLOT && lin_slot_in(s->writes, s->slot) && !lin_slot_in(used_of(s, config), s->slot)) {
+	if (s->slot != SEARCH_NO_SLOT && bits_has(s->writes, s->slot) && !bits_has(used_of(s, config), s->slot)) {
 		uint32_t value = s->plan->deeds[s->op].value;
 
 		/* It leaves no trace: will it be wanted? */
-		lin_slot_add(used_of(s, config), s->slot);
+		bits_add(used_of(s, config), s->slot);
 		if (value != lin_state_of(config) && is_doomed(s, config, value))
 			return true;
 	}
 	forget_slot(s, config);
 	choose_offered(s, config);
-	return lin_configs_add(&s->then, config, steps) != LIN_ADD_FAILED;
+	return lin_configs_add(&s->shape, &s->frame.then, config, steps);
 }
 
 /*
@@ -164,7 +146,7 @@ static void set_free(const struct lin_search *s, uint64_t *config)
 	for (uint32_t w = 0; w < s->shape.words; w++) {
 		settled[w] |= s->writes[w] & ~used[w];
 		for (uint64_t lone = s->lone[w] & ~used[w]; lone; lone &= lone - 1) {
-			uint32_t value = s->plan->deeds[s->op_in[w * 64 + (uint32_t)__builtin_ctzll(lone)]].value;
+			uint32_t value = s->plan->deeds[s->op_in[bits_first(w, lone)]].value;
 
 			if (s->prospects[value].demand == s->plan->value[value + 1].demands)
 				for (uint32_t v = 0; v < s->shape.words; v++)
@@ -189,20 +171,21 @@ struct happens { uint32_t op, value; uint8_t role; bool of_pool; };
 
 static bool happen(struct lin_search *s, const struct happens *h, uint64_t *steps)
 {
-	uint64_t *config = s->scratch + s->shape.stride;
+	uint64_t *config = s->frame.scratch + s->shape.stride;
 	uint64_t *settled = settled_of(config), *used = used_of(s, config);
 	uint32_t place = s->plan->deeds[h->op].place;
-	uint32_t before = lin_state_of(s->scratch);
+	uint32_t before = lin_state_of(s->frame.scratch);
 	bool done = false;
 
-	memcpy(config, s->scratch, s->shape.stride * sizeof(*config));
+	memcpy(config, s->frame.scratch, s->shape.stride * sizeof(*config));
 	if (h->of_pool) {
-		spend_of_pool(s, config, place);
+		if (!s->aim.relaxed)
+			search_pool_spend(&s->shape.pools->pool[place], config, config + lin_pools_at(&s->shape));
 	} else if (h->role == LIN_OFFERS) {
-		done = s->slot == LIN_NO_SLOT && h->value == s->plan->deeds[s->op].value;
+		done = s->slot == SEARCH_NO_SLOT && h->value == s->plan->deeds[s->op].value;
 	} else {
-		lin_slot_add(settled, place);
-		lin_slot_add(used, place);
+		bits_add(settled, place);
+		bits_add(used, place);
 		done = place == s->slot;
 	}
 	if (before != h->value && is_doomed(s, config, before))
@@ -211,18 +194,18 @@ static bool happen(struct lin_search *s, const struct happens *h, uint64_t *step
 		set_free(s, config);
 	/* That is not what is asked of a read that returns: settled_with has done it. */
 	if (s->sees)
-		lin_slot_drop(settled, s->slot);
-	config[0] = (config[0] & ~(uint64_t)UINT32_MAX) | h->value;
+		bits_drop(settled, s->slot);
+	config[CONFIG_STATE] = h->value;
 	lin_settle(s, config);
 	lin_forget_state(s, config);
-	if (!done && !(s->sees && lin_slot_in(settled, s->slot)))
-		return add(s, &s->mid, config, h->op, steps);
+	if (!done && !(s->sees && bits_has(settled, s->slot)))
+		return add(s, &s->frame.mid, config, h->op, steps);
 	/* What is offered can happen once more. */
-	if (s->slot == LIN_NO_SLOT && !add(s, &s->mid, config, h->op, steps))
+	if (s->slot == SEARCH_NO_SLOT && !add(s, &s->frame.mid, config, h->op, steps))
 		return false;
 	forget_slot(s, config);
 	choose_offered(s, config);
-	return add(s, &s->then, config, h->op, steps);
+	return add(s, &s->frame.then, config, h->op, steps);
 }
 
 static bool pools_lead_on(const struct lin_search *s, const uint64_t *config, uint32_t state)
@@ -246,7 +229,7 @@ static bool pools_lead_on(const struct lin_search *s, const uint64_t *config, ui
  */
 static bool leads_on(const struct lin_search *s, const uint64_t *config, uint32_t state)
 {
-	const uint64_t *settled = config + 1, *used = settled + s->shape.words;
+	const uint64_t *settled = config + CONFIG_BODY, *used = settled + s->shape.words;
 	const uint64_t *swaps = lin_slots_of(s, state, LIN_SWAPPED_BY);
 	uint32_t before = lin_state_of(config);
 	uint64_t open = 0, sees = 0, hides = 0;
@@ -263,7 +246,7 @@ static bool leads_on(const struct lin_search *s, const uint64_t *config, uint32_
 
 static bool try_slot(struct lin_search *s, uint32_t slot, uint64_t *steps)
 {
-	const uint64_t *used = used_of(s, s->scratch), *twins = s->twins + (size_t)slot * s->shape.words;
+	const uint64_t *used = used_of(s, s->frame.scratch), *twins = s->twins + (size_t)slot * s->shape.words;
 	uint32_t op = s->op_in[slot];
 	const struct lin_deed *d = &s->plan->deeds[op];
 	struct happens h = { op, d->role == LIN_DELETES ? 0 : d->value, d->role, false };
@@ -271,23 +254,23 @@ static bool try_slot(struct lin_search *s, uint32_t slot, uint64_t *steps)
 	for (uint32_t w = 0; w < s->shape.words; w++)
 		if (twins[w] & s->busy[w] & ~used[w])
 			return true;
-	if (slot != s->slot && lin_slot_in(s->writes, slot) && !leads_on(s, s->scratch, h.value))
+	if (slot != s->slot && bits_has(s->writes, slot) && !leads_on(s, s->frame.scratch, h.value))
 		return true;
-	lin_spend(steps, 1);
+	search_spend(steps, 1);
 	return happen(s, &h, steps);
 }
 
 static bool try_slots(struct lin_search *s, uint64_t *steps)
 {
-	uint32_t state = lin_state_of(s->scratch);
+	uint32_t state = lin_state_of(s->frame.scratch);
 	const uint64_t *swaps = lin_slots_of(s, state, LIN_SWAPPED_BY);
 
 	for (uint32_t w = 0; w < s->shape.words; w++) {
 		uint64_t open = s->writes[w] | s->clears[w] | swaps[w] | (state ? s->deletes[w] : s->creates[w]);
 
-		open &= ~used_of(s, s->scratch)[w];
+		open &= ~used_of(s, s->frame.scratch)[w];
 		for (; open; open &= open - 1)
-			if (!try_slot(s, w * 64 + (uint32_t)__builtin_ctzll(open), steps))
+			if (!try_slot(s, bits_first(w, open), steps))
 				return false;
 	}
 	return true;
@@ -297,7 +280,7 @@ static bool try_slots(struct lin_search *s, uint64_t *steps)
 static bool has_twin_open(struct lin_search *s, uint32_t k)
 {
 	const struct lin_pool *pool = &s->plan->pools[k];
-	const uint64_t *used = used_of(s, s->scratch);
+	const uint64_t *used = used_of(s, s->frame.scratch);
 
 	for (uint32_t w = 0; w < s->shape.words; w++) {
 		const uint64_t *alike = pool->role == LIN_DELETES ? s->deletes :
@@ -305,7 +288,7 @@ static bool has_twin_open(struct lin_search *s, uint32_t k)
 						     pool->role == LIN_SWAPS ? LIN_SWAPPED_BY : LIN_SEEN_BY);
 
 		for (uint64_t open = alike[w] & (s->writes[w] | s->shape.hard[w]) & ~used[w]; open; open &= open - 1)
-			if (s->shape.pool_of[w * 64 + (uint32_t)__builtin_ctzll(open)] == k)
+			if (s->shape.pool_of[bits_first(w, open)] == k)
 				return true;
 	}
 	return false;
@@ -314,12 +297,12 @@ static bool has_twin_open(struct lin_search *s, uint32_t k)
 static bool try_pool(struct lin_search *s, uint32_t k, uint64_t *steps)
 {
 	const struct lin_pool *pool = &s->plan->pools[k];
-	uint64_t spent = spent_of_pool(s, s->scratch, k);
+	uint64_t spent = spent_of_pool(s, s->frame.scratch, k);
 	struct happens h = { 0, pool->role == LIN_DELETES ? 0 : pool->value, pool->role, true };
 
-	if (spent == s->called[k] || !leads_on(s, s->scratch, h.value) || has_twin_open(s, k))
+	if (spent == s->called[k] || !leads_on(s, s->frame.scratch, h.value) || has_twin_open(s, k))
 		return true;
-	h.op = s->plan->pool_ops[pool->first + spent];
+	h.op = s->plan->pooled.ops[s->plan->pooled.pool[k].first + spent];
 	return happen(s, &h, steps);
 }
 
@@ -327,7 +310,7 @@ static bool try_pool(struct lin_search *s, uint32_t k, uint64_t *steps)
 static bool try_near_pools(struct lin_search *s, uint64_t *steps)
 {
 	const struct lin_plan *p = s->plan;
-	uint32_t state = lin_state_of(s->scratch);
+	uint32_t state = lin_state_of(s->frame.scratch);
 
 	for (uint32_t i = 0; i < s->asked_count; i++)
 		for (uint32_t k = p->value[s->asked[i]].leaving; k != LIN_NO_POOL; k = p->pools[k].next_leaving)
@@ -340,7 +323,7 @@ static bool try_near_pools(struct lin_search *s, uint64_t *steps)
 static bool try_pools(struct lin_search *s, uint64_t *steps)
 {
 	const struct lin_plan *p = s->plan;
-	uint32_t state = lin_state_of(s->scratch);
+	uint32_t state = lin_state_of(s->frame.scratch);
 
 	if (!s->bold)
 		return try_near_pools(s, steps);
@@ -360,9 +343,9 @@ static bool try_offers(struct lin_search *s, uint64_t *steps)
 {
 	for (uint32_t i = 0; i < s->offered_count; i++) {
 		struct happens h = { s->op, s->offered[i], LIN_OFFERS, false };
-		bool asked = s->slot == LIN_NO_SLOT && h.value == s->plan->deeds[s->op].value;
+		bool asked = s->slot == SEARCH_NO_SLOT && h.value == s->plan->deeds[s->op].value;
 
-		if ((asked || leads_on(s, s->scratch, h.value)) && !happen(s, &h, steps))
+		if ((asked || leads_on(s, s->frame.scratch, h.value)) && !happen(s, &h, steps))
 			return false;
 	}
 	return true;
@@ -370,10 +353,10 @@ static bool try_offers(struct lin_search *s, uint64_t *steps)
 
 bool lin_expand(struct lin_search *s, uint32_t mid, uint64_t *steps)
 {
-	const uint64_t *config = lin_config(&s->mid, mid);
+	const uint64_t *config = search_set_at(&s->frame.mid, mid);
 
-	if (lin_state_of(config) == LIN_GONE)
+	if (config_dropped(config))
 		return true;
-	memcpy(s->scratch, config, s->shape.stride * sizeof(*config));
+	memcpy(s->frame.scratch, config, s->shape.stride * sizeof(*config));
 	return try_slots(s, steps) && try_pools(s, steps) && try_offers(s, steps);
 }

@@ -2,36 +2,13 @@
 #ifndef LIN_INSIDE_H
 #define LIN_INSIDE_H
 
+#include "lib/core/kit/search/bisect.h"
+#include "lib/core/kit/search/frame.h"
+#include "lib/core/kit/search/pools.h"
+#include "lib/core/kit/sort.h"
 #include "lib/core/lin/lin.h"
 
-/* --- memory.c: all that is allocated, counted --- */
-
-struct lin_memory { size_t max, now, peak; };   /* max 0: no limit */
-
-/* An array of so many elements in place of one of `had`; NULL: no memory, and the old one stays. */
-__attribute__((warn_unused_result))
-void *lin_memory_array(struct lin_memory *, void *old, size_t had, size_t count, size_t each);
-void lin_memory_free(struct lin_memory *, void *, size_t count, size_t each);
-
-/* Room for one more in an array that grows by halves.  False: no memory, nothing changed. */
-#define LIN_ROOM(memory, array, count, room) \
-	((count) < (room) || lin_memory_more((memory), &(array), &(room), sizeof(*(array))))
-/* array: where the pointer to it is. */
-__attribute__((warn_unused_result))
-bool lin_memory_more(struct lin_memory *, void *array, uint32_t *room, size_t each);
-
-/* What is begun is done, even if it costs more than is left. */
-static inline void lin_spend(uint64_t *steps, uint64_t cost)
-{
-	*steps -= cost < *steps ? cost : *steps;
-}
-
-/* --- sort.c --- */
-
-/* The key of an item is the uint64_t so many strides from there. */
-struct lin_by { const void *keys; size_t stride; };
-/* The lower keys first; spare has room for as many. */
-void lin_sort(const struct lin_by *, uint32_t *items, uint32_t *spare, uint32_t count);
+/* Each part owns its blocks through a scope of the checker's memory (kit/memory.h). */
 
 /* --- plan.c: the operations as the ways to decide want them --- */
 
@@ -64,7 +41,6 @@ struct lin_deed {
 /* Operations that may have happened and are alike: it matters only how many of them did. */
 struct lin_pool {
 	uint32_t value, from;
-	uint32_t first, count;          /* in pool_ops */
 	uint32_t next;                  /* pool that swaps the same value; of others, that swaps none */
 	uint32_t next_creating;         /* and of those that create */
 	uint32_t next_leaving;          /* and of those that leave the same value */
@@ -85,15 +61,10 @@ struct lin_value {
 	bool perhaps_swapped;           /* something may, or may have found no key instead */
 };
 
-struct lin_values {                     /* values as the caller has them, numbered from LIN_VALUES_OWN */
-	uint32_t *slot, slots;          /* an open hash of them: its index + 1 */
-	uint32_t *name, count, room;
-};
-
 struct lin_plan {
 	const struct lin_op *ops;
 	uint32_t count;
-	struct lin_memory *memory;
+	struct memory memory;
 	const bool *outside;            /* by operation: it offers what it writes; then no conclusions are drawn.  NULL: none */
 	int stage;
 	struct lin_deed *deeds;         /* by operation */
@@ -105,25 +76,18 @@ struct lin_plan {
 	uint64_t impossible;            /* by that return something is seen that nobody can have written yet; else LIN_NEVER */
 	struct lin_pool *pools;
 	uint32_t pools_count, pools_room;
-	uint32_t *pool_ops, pool_ops_count;     /* pool after pool, by their call */
+	struct search_pools pooled;     /* the members and fields of the same pools */
 	uint32_t plain, creating;       /* the first of the pools that swap nothing, and of those that create; LIN_NO_POOL */
 	/* While it is made. */
-	struct lin_values names;
+	struct numbering names;         /* of the values that something sees, without LIN_VALUES_OWN */
 	uint32_t *spare;                /* count, and one or two more */
-	uint32_t *pool_slot, pool_slots;        /* an open hash of them: their index + 1; kept */
 };
-
-/* False: no memory. */
-__attribute__((warn_unused_result))
-bool lin_values_add(struct lin_values *, struct lin_memory *, uint32_t value);
-uint32_t lin_values_number(const struct lin_values *, uint32_t value);  /* LIN_ANONYMOUS if it was not added */
-void lin_values_release(struct lin_values *, struct lin_memory *);
 
 /* Does it leave a value, if what it saw does not matter? */
 bool lin_offers(const struct lin_op *, uint32_t *value);
 /* The caller's number of a value that something sees or swaps. */
 uint32_t lin_plan_name(const struct lin_plan *, uint32_t value);
-#define LIN_NO_POOL UINT32_MAX
+#define LIN_NO_POOL INDEX_NONE
 /* The pool of those that are alike, if there is one. */
 uint32_t lin_plan_pool(const struct lin_plan *, const struct lin_deed *);
 
@@ -136,20 +100,18 @@ static inline bool lin_plan_lone(const struct lin_plan *p, const struct lin_deed
 
 /* Does one pass over the operations.  AGAIN; YES: the plan is made; NO_MEMORY. */
 enum lin_state lin_plan_go(struct lin_plan *, uint64_t *steps);
-void lin_plan_release(struct lin_plan *);
 
 /* --- order.c --- */
 
-struct lin_order { uint32_t *ops, count; size_t room; };
+struct lin_order { uint32_t *ops, count; };
 
 /* Where an operation goes: after how many changes of the state; and if it is `last`, after all others that go there. */
 struct lin_place { uint32_t op, after; bool last; };
 
 /* Those that go to one place come in the order given; false: no memory. */
 __attribute__((warn_unused_result))
-bool lin_order_make(struct lin_order *, struct lin_memory *, const uint32_t *changes, uint32_t changes_count,
+bool lin_order_make(struct lin_order *, struct memory *, const uint32_t *changes, uint32_t changes_count,
 		    const struct lin_place *, uint32_t count);
-void lin_order_release(struct lin_order *, struct lin_memory *);
 
 /* --- unique.c: where each value that is seen is written once --- */
 
@@ -169,12 +131,12 @@ struct lin_link { uint32_t op, change, step; };
 
 struct lin_unique {
 	const struct lin_plan *plan;
-	struct lin_memory *memory;
+	struct memory memory;
 	int stage;
 	uint32_t *swap;                 /* by value: what swaps it, or LIN_NO_OP */
 	struct lin_chain *chains;
 	uint32_t chains_count, chains_room;
-	uint32_t *sorted, sorted_room;  /* chains, and as many spare */
+	uint32_t *sorted;               /* chains, and as many spare */
 	struct lin_link least, greatest;        /* of the chain gone along last */
 	bool deletes, others;           /* something surely deletes; something saw another value */
 	bool want_order;
@@ -185,14 +147,11 @@ struct lin_unique {
 	uint32_t *changes, changes_count;
 	uint64_t *latest;               /* the greatest call of it and of all that comes before it */
 	uint64_t *earliest;             /* the least return of it and of all that comes after it */
-	size_t room;
 	struct lin_order order;
 };
 
 enum lin_unique_state { LIN_UNIQUE_AGAIN, LIN_UNIQUE_YES, LIN_UNIQUE_NO, LIN_UNIQUE_NOT, LIN_UNIQUE_NO_MEMORY };
 
-void lin_unique_init(struct lin_unique *, const struct lin_plan *, bool want_order);
-void lin_unique_release(struct lin_unique *);
 /* Does one pass.  NOT: it has to be searched. */
 enum lin_unique_state lin_unique_go(struct lin_unique *, uint64_t *steps);
 
@@ -201,131 +160,73 @@ uint32_t lin_unique_next(const struct lin_unique *, uint32_t op);
 /* The chains in an order that fits, and what saw other values among them. */
 enum lin_unique_state lin_unique_order(struct lin_unique *);
 
-/* --- configs.c: sets of configurations --- */
+/* --- configs.c and pools.c: the rule of covering --- */
 
 /*
- * A configuration is what one order of the operations until now comes to, as words:
+ * The body of a configuration (kit/search/set.h) has three parts:
  *
- *     [0]                  the state, and in the upper half the end of its trail
- *     [1 .. w]             settled: a bit for each operation under way: it need not happen any more
- *     [w+1 .. 2w]          used: it cannot happen any more.  A write that is settled but not used is free: it can have happened
- *                          without a trace, and can yet
- *     [2w+1 .. 2w+p]       how many of each pool are spent, in fields with a bit over each that is always 0
- *     [2w+p+1]             how many of all, which is not compared
+ *     settled      `words` words, a bit per slot: the operation need not happen any more
+ *     used         `words` words: the operation cannot happen any more.  A write that is settled but not used is free:
+ *                  it may have happened without a trace, and may still happen
+ *     pools        `pool_words` words: how many operations of each pool are spent
  *
- * One covers another if what can follow on the other can on it: the same state, at least as much settled, at most
- * as much used and spent (pools.c says more).  A set keeps none that another covers.
+ * A configuration covers another of the same state if it has settled at least as much, and used and spent at most as
+ * much.  See pools.c for the exceptions.
  */
-#define LIN_GONE UINT32_MAX             /* the state of one that was thrown out of its set */
-
 struct lin_shape {
 	uint32_t words, pool_words, stride;
-	uint64_t *over;                 /* by pool word: the bits that are always 0 */
-	uint64_t *strict;               /* those of them over pools that no other stands in for */
-	uint64_t *padded;               /* scratch, of pool words */
-	uint32_t *pool_over;            /* by bit that is always 0: its pool */
-	struct lin_field { uint32_t word, shift; uint64_t mask; uint32_t stand_in; } *fields;   /* by pool; see pools.c */
-	uint32_t *pool_of;              /* by slot, of those alike; LIN_NO_POOL */
+	const struct search_pools *pools;
+	uint32_t *stand_in;             /* by pool: a pool that can replace it, or LIN_NO_POOL */
+	uint64_t *strict;               /* by pool word: the guard bits of the pools without a stand-in */
+	uint64_t *padded;               /* scratch pool words */
+	uint32_t *guarded;              /* by guard bit: its pool */
+	uint32_t *pool_of;              /* by slot: the pool of equivalent operations, or LIN_NO_POOL */
 	uint64_t *hard;                 /* slots of what is used if it is settled, and equal where one covers another */
 };
 
-struct lin_configs {
-	const struct lin_shape *shape;
-	struct lin_memory *memory;
-	uint64_t *at;
-	uint32_t count, room, live;     /* count: with those that are gone */
-	uint32_t *next, next_room;      /* the one after it in its bucket, from 1 */
-	uint32_t *bucket, buckets, buckets_room;
-};
-
-static inline uint64_t *lin_config(const struct lin_configs *set, uint32_t i)
-{
-	return set->at + (size_t)i * set->shape->stride;
-}
 static inline uint32_t lin_state_of(const uint64_t *config)
 {
-	return (uint32_t)config[0];
-}
-static inline uint32_t lin_trail_of(const uint64_t *config)
-{
-	return (uint32_t)(config[0] >> 32);
-}
-static inline uint64_t *lin_spent(const struct lin_shape *s, uint64_t *config)
-{
-	return config + s->stride - 1;
+	return (uint32_t)config[CONFIG_STATE];
 }
 
-/* --- pools.c: what is spent --- */
+/* The offsets of the second and third part. */
+static inline uint32_t lin_used_at(const struct lin_shape *s)
+{
+	return CONFIG_BODY + s->words;
+}
+static inline uint32_t lin_pools_at(const struct lin_shape *s)
+{
+	return CONFIG_BODY + 2 * s->words;
+}
 
 __attribute__((warn_unused_result))
-bool lin_pools_lay_out(struct lin_shape *, const struct lin_plan *, struct lin_memory *);
-void lin_pools_release(struct lin_shape *, const struct lin_plan *, struct lin_memory *);
-/* Does a have left what b has?  more: a used operations that b did not. */
+bool lin_pools_init(struct lin_shape *, const struct lin_plan *, struct memory *);
+/* True if a has left all that b has left.  `more`: a used operations that b did not. */
 bool lin_pools_cover(const struct lin_shape *, const uint64_t *a, const uint64_t *b, bool more);
-
-/* --- configs.c, again --- */
-
-enum lin_added { LIN_ADDED, LIN_COVERED, LIN_ADD_FAILED };
-
-void lin_configs_init(struct lin_configs *, const struct lin_shape *, struct lin_memory *);
-void lin_configs_release(struct lin_configs *);
-void lin_configs_clear(struct lin_configs *);
-/* Takes a copy, unless it is covered; throws out what it covers.  Counts looks at others as steps. */
-enum lin_added lin_configs_add(struct lin_configs *, const uint64_t *config, uint64_t *steps);
-
-/* --- trail.c: how each configuration came about, and the order that is made of it --- */
-
-/* `op` happened just before `trigger` returned. */
-struct lin_mark { uint32_t op, trigger; };
-
-struct lin_trail {
-	struct lin_memory *memory;
-	struct lin_trail_node { struct lin_mark mark; uint32_t parent, note; } *nodes;
-	uint32_t count, room, sweep_at;
-	struct lin_mark *marks;         /* what all configurations have come by */
-	uint32_t marks_count, marks_room;
-};
-
-void lin_trail_init(struct lin_trail *, struct lin_memory *);
-void lin_trail_release(struct lin_trail *);
-/* The new end, 0: no memory.  Of a configuration that has no past the end is 1. */
+/* As search_set_add; false: no memory. */
 __attribute__((warn_unused_result))
-uint32_t lin_trail_add(struct lin_trail *, uint32_t end, uint32_t op, uint32_t trigger);
-/* Takes back the last that was added. */
-void lin_trail_drop(struct lin_trail *);
-/* Forgets what no configuration of these sets has come by; false: no memory. */
-__attribute__((warn_unused_result))
-bool lin_trail_sweep(struct lin_trail *, struct lin_configs *const *sets, uint32_t count, uint64_t *steps);
-/* The order of the configuration whose trail ends there, after which the trail is of no more use; false: no memory. */
-__attribute__((warn_unused_result))
-bool lin_trail_order(struct lin_trail *, const struct lin_plan *, uint32_t end, struct lin_order *);
+bool lin_configs_add(const struct lin_shape *, struct search_set *, const uint64_t *config, uint64_t *steps);
+/* The search_score of a configuration; the context is its shape. */
+uint64_t lin_score(const void *shape, const uint64_t *config);
 
 /* --- search.c: just-in-time linearization --- */
 
 /* What is looked for. */
 struct lin_aim {
 	bool want_order;
-	bool lavish;                    /* what may have happened may do so again and again: then only a no counts */
+	bool relaxed;                    /* what may have happened may do so again and again: then only a no counts */
 	uint32_t width;                 /* how many configurations are kept from one return to the next; 0: all */
-	uint32_t returns;               /* how often it goes back from one place; less than LIN_CAMPS / 2 */
+	uint32_t retries;               /* how often it goes back from one place; less than SEARCH_CHECKPOINTS / 2 */
 };
-
-/* Configurations as they were after so many calls and returns. */
-#define LIN_CAMPS 10
-struct lin_camp { uint32_t call, ret; struct lin_configs set; };
-
-enum lin_search_stage { LIN_NEXT_EVENT, LIN_CARRY, LIN_EXPAND, LIN_SWITCH };
 
 /* By value, sets of slots: */
 enum lin_of { LIN_SEEN_BY, LIN_SHUNNED_BY, LIN_SWAPPED_BY, LIN_LEFT_BY, LIN_OFS };
 
 struct lin_search {
 	const struct lin_plan *plan;
-	struct lin_memory *memory;
 	struct lin_aim aim;
-	bool cut;                       /* some were left out for the width: a no does not count */
+	struct search_frame frame;
 	struct lin_shape shape;
-	uint32_t call, ret;             /* the next of each in the plan */
 	/* Sets of slots. */
 	uint32_t *op_in;                /* the operation of a slot */
 	uint64_t *busy;
@@ -347,40 +248,19 @@ struct lin_search {
 	uint64_t *at_hand;              /* slots that see what is there in one of those; of the return being worked on */
 	uint64_t doom;                  /* by that return the last died of those that were dropped because they were to die */
 	/* The return being worked on. */
-	enum lin_search_stage stage;
-	uint32_t op, slot, cursor;
+	uint32_t op, slot;
 	bool sees;                      /* it does not change the state */
 	bool bold;                      /* what may have happened is tried if it leads to more of that, too */
 	uint32_t *asked, asked_count;   /* values that what is under way sees or swaps */
 	uint64_t *lone;                 /* writes under way that nobody else writes the value of, and nobody swaps */
-	struct lin_configs now, mid, then;
-	/* Going back; see retrace.c. */
-	struct lin_camp camp[LIN_CAMPS];        /* two for each time that it goes back: the older one is gone back to */
-	uint32_t width;                 /* as of now */
-	uint32_t stopped, returned;     /* at that return; so often it has gone back from there */
-	uint64_t *scratch;              /* two configurations */
-	struct lin_trail trail;
+	uint32_t stopped, retries;      /* the return at which it got stuck, and how often it has gone back */
 	struct lin_order order;         /* after YES */
-	uint64_t configurations_max;
 };
 
 static inline uint64_t *lin_slots_of(const struct lin_search *s, uint32_t value, enum lin_of of)
 {
 	return s->of_value + ((size_t)value * LIN_OFS + of) * s->shape.words;
 }
-static inline bool lin_slot_in(const uint64_t *slots, uint32_t slot)
-{
-	return slots[slot / 64] >> (slot % 64) & 1;
-}
-static inline void lin_slot_add(uint64_t *slots, uint32_t slot)
-{
-	slots[slot / 64] |= UINT64_C(1) << (slot % 64);
-}
-static inline void lin_slot_drop(uint64_t *slots, uint32_t slot)
-{
-	slots[slot / 64] &= ~(UINT64_C(1) << (slot % 64));
-}
-#define LIN_NO_SLOT UINT32_MAX
 
 /* Slots that see what is there in this state, in word w. */
 static inline uint64_t lin_content(const struct lin_search *s, uint32_t state, uint32_t w)
@@ -390,10 +270,9 @@ static inline uint64_t lin_content(const struct lin_search *s, uint32_t state, u
 	return slots | (state ? s->others[w] & ~lin_slots_of(s, state, LIN_SHUNNED_BY)[w] : s->or_missing[w]);
 }
 
-/* False: no memory. */
+/* Frees the previous search, if any.  False: no memory. */
 __attribute__((warn_unused_result))
 bool lin_search_init(struct lin_search *, const struct lin_plan *, const struct lin_aim *);
-void lin_search_release(struct lin_search *);
 enum lin_state lin_search_run(struct lin_search *, uint64_t *steps);
 
 /* --- under_way.c --- */
@@ -403,24 +282,19 @@ void lin_returned(struct lin_search *, uint32_t op);
 /* As it was when so many calls and returns had been; where nothing is offered. */
 void lin_go_back(struct lin_search *, uint32_t call, uint32_t ret);
 
-/* --- narrow.c --- */
+/* --- trail.c --- */
 
-/* Nothing more is to come of the return being worked on: there is enough, or too much. */
-bool lin_narrow_is_full(const struct lin_search *);
-/* Of those that go on to the next return keeps the best. */
-void lin_narrow(struct lin_search *);
-
-/* --- retrace.c --- */
-
-/* False: no memory; as for lin_retrace_note. */
+/* Makes `order` from the trail, after the last event; false: no memory. */
 __attribute__((warn_unused_result))
-bool lin_retrace_init(struct lin_search *);
-void lin_retrace_release(struct lin_search *);
-/* After each return. */
+bool lin_trail_order(struct lin_search *);
+
+/* --- checkpoints.c --- */
+
+/* Saves the checkpoints that are due after a return; false: no memory. */
 __attribute__((warn_unused_result))
-bool lin_retrace_note(struct lin_search *);
-/* There is no way on.  AGAIN: it has gone back; NO: nor from further back; NO_MEMORY. */
-enum lin_state lin_retrace(struct lin_search *);
+bool lin_checkpoint(struct lin_search *);
+/* For a search that is stuck.  AGAIN: it has gone back; NO: it has no retry left; NO_MEMORY. */
+enum lin_state lin_retry(struct lin_search *);
 
 /* --- expand.c --- */
 
@@ -437,18 +311,14 @@ bool lin_expand(struct lin_search *, uint32_t mid, uint64_t *steps);
 
 /* --- contradict.c --- */
 
-/*
- * Candidates are the operations up to the culprit.  Those that are `fixed` contradict with the last `high` of them; and not
- * with fewer than the last `low`.
- */
+/* The candidates are the operations up to the culprit. */
 struct lin_contradict {
 	const struct lin_plan *whole;
-	struct lin_memory *memory;
+	struct memory memory;
 	bool any_time;                  /* others happen at any time */
 	const uint32_t *candidates;     /* in the order of calls */
 	uint32_t candidates_count, culprit_at;
-	uint32_t *fixed, fixed_count, fixed_room;
-	uint32_t low, high, probe, stride;      /* stride 0: halving */
+	struct search_bisect bisect;
 	enum { LIN_PROBE_BEGIN, LIN_PROBE_PLAN, LIN_PROBE_SEARCH } stage;
 	uint32_t *earliest;             /* by place in the calls: the place of the first that is still under way then */
 	uint64_t *member;               /* bits by operation: in what is probed */

@@ -3,19 +3,17 @@
 #include "lib/core/lin/prefix.h"
 
 #include <assert.h>
-#include <stdlib.h>
-#include <string.h>
 
-/* How many configurations a search keeps; a lavish one, how many times that. */
+/* How many configurations a search keeps; a relaxed one, how many times that. */
 enum {
-	WIDTH_FIRST = 8, WIDTH_OF_FEW = 4, FEW_VALUES = 16, WIDTH_LAVISH = 2, WIDER = 8, WIDTH_MAX = 1 << 22,
-	RETURNS_FIRST = 2, RETURNS = 4,
+	WIDTH_FIRST = 8, WIDTH_OF_FEW = 4, FEW_VALUES = 16, WIDTH_RELAXED = 2, WIDER = 8, WIDTH_MAX = 1 << 22,
+	RETRIES_FIRST = 2, RETRIES = 4,
 };
 /* To count is quick where there are fewer operations, and done even if each has an outcome. */
 enum { COUNTED_ALWAYS = 10000 };
 
 struct lin {
-	struct lin_memory memory;
+	struct memory memory;
 	struct lin_options options;
 	struct lin_plan plan;
 	struct lin_unique unique;
@@ -24,7 +22,7 @@ struct lin {
 	struct lin_contradict contradict;
 	enum { PLANNING, COMPARING, SEARCHING, COUNTING } doing;
 	uint32_t width;                 /* of the search */
-	bool was_lavish, has_counted;
+	bool was_relaxed, has_counted;
 	bool by_unique;
 	enum lin_state state;
 	uint64_t steps, configurations_max;
@@ -35,22 +33,30 @@ struct lin {
 	bool by_values_alone;
 };
 
-struct lin *lin_new(const struct lin_op *ops, uint32_t count, const struct lin_options *options)
+/* The checker moves into the memory that holds it. */
+static struct lin *new_in(struct memory memory, const struct lin_op *ops, uint32_t count,
+			  const struct lin_options *options)
 {
-	struct lin_memory memory = { .max = options->memory_max };
-	struct lin *l = lin_memory_array(&memory, NULL, 0, 1, sizeof(*l));
+	struct lin *l;
 
 	assert(count <= LIN_OPS_MAX);
-	if (!l)
+	if (!MEMORY_NEW(&memory, l, 1))
 		return NULL;
-	*l = (struct lin){ .memory = memory, .options = *options, .state = LIN_AGAIN };
-	l->plan = (struct lin_plan){ .ops = ops, .count = count, .memory = &l->memory };
+	l->memory = memory;
+	l->options = *options;
+	l->state = LIN_AGAIN;
+	l->plan = (struct lin_plan){ .ops = ops, .count = count, .memory.parent = &l->memory };
 	return l;
 }
 
-struct lin *lin_new_by_values(const struct lin_op *ops, uint32_t count, size_t memory_max)
+struct lin *lin_new(const struct lin_op *ops, uint32_t count, const struct lin_options *options)
 {
-	struct lin *l = lin_new(ops, count, &(struct lin_options){ .memory_max = memory_max });
+	return new_in((struct memory){ .max = options->memory_max }, ops, count, options);
+}
+
+struct lin *lin_new_by_values(const struct lin_op *ops, uint32_t count, struct memory *parent)
+{
+	struct lin *l = new_in((struct memory){ .parent = parent }, ops, count, &(struct lin_options){ 0 });
 
 	if (l)
 		l->by_values_alone = true;
@@ -59,16 +65,19 @@ struct lin *lin_new_by_values(const struct lin_op *ops, uint32_t count, size_t m
 
 void lin_free(struct lin *l)
 {
+	struct memory memory;
+
 	if (!l)
 		return;
-	lin_prefix_release(&l->prefix);
+	lin_free(l->prefix.lin);
 	lin_contradict_release(&l->contradict);
-	lin_counter_release(&l->counter);
-	lin_search_release(&l->search);
-	lin_unique_release(&l->unique);
-	lin_plan_release(&l->plan);
-	assert(l->memory.now == sizeof(*l));
-	free(l);
+	memory_release(&l->counter.memory);
+	memory_release(&l->search.frame.memory);
+	memory_release(&l->unique.memory);
+	memory_release(&l->plan.memory);
+	memory = l->memory;
+	memory_release(&memory);
+	assert(!memory.used);
 }
 
 /* What the operations come to by that return contradicts. */
@@ -84,29 +93,29 @@ static void blame(struct lin *l, uint64_t by)
 		l->contradicting++;
 }
 
-static enum lin_state begin_search(struct lin *l, bool lavish)
+static enum lin_state begin_search(struct lin *l, bool relaxed)
 {
-	struct lin_aim aim = { .want_order = l->options.want_order && !lavish, .lavish = lavish,
-			       .width = lavish ? WIDTH_LAVISH * l->width : l->width, .returns = l->has_counted ? RETURNS : RETURNS_FIRST };
+	struct lin_aim aim = { .want_order = l->options.want_order && !relaxed, .relaxed = relaxed,
+			       .width = relaxed ? WIDTH_RELAXED * l->width : l->width,
+			       .retries = l->has_counted ? RETRIES : RETRIES_FIRST };
 
-	lin_search_release(&l->search);
 	return lin_search_init(&l->search, &l->plan, &aim) ? LIN_AGAIN : LIN_NO_MEMORY;
 }
 
 /*
  * A narrow search first, that finds an order soon if there are many.  If it finds none, but has left something out, one
- * that is lavish with what may have happened, and so has no more to keep than if nothing were of unknown outcome: what it
- * refutes is refuted.  Then what happened perhaps is counted.  Then by and by wider ones.
+ * that is relaxed with what may have happened, and so has no more to keep than if nothing were of unknown outcome: what
+ * it refutes is refuted.  Then what happened perhaps is counted.  Then by and by wider ones.
  */
 static enum lin_state search_on(struct lin *l)
 {
-	if (!l->was_lavish && l->plan.pools_count) {
-		l->was_lavish = true;
+	if (!l->was_relaxed && l->plan.pools_count) {
+		l->was_relaxed = true;
 		return begin_search(l, true);
 	}
 	if (!l->has_counted && (l->plan.pools_count || l->plan.calls_count < COUNTED_ALWAYS)) {
 		l->has_counted = true;
-		lin_search_release(&l->search);
+		memory_release(&l->search.frame.memory);
 		lin_counter_init(&l->counter, &l->plan);
 		l->doing = COUNTING;
 		return LIN_AGAIN;
@@ -118,7 +127,7 @@ static enum lin_state search_on(struct lin *l)
 /* Is it known no better than before? */
 static bool is_open(const struct lin_search *s, enum lin_state state)
 {
-	return s->aim.lavish ? s->cut || state == LIN_YES : s->cut && state == LIN_NO;
+	return s->aim.relaxed ? s->frame.cut || state == LIN_YES : s->frame.cut && state == LIN_NO;
 }
 
 static enum lin_state search(struct lin *l, uint64_t *steps)
@@ -126,8 +135,8 @@ static enum lin_state search(struct lin *l, uint64_t *steps)
 	enum lin_state state = lin_search_run(&l->search, steps);
 	uint64_t by;
 
-	if (l->search.configurations_max > l->configurations_max)
-		l->configurations_max = l->search.configurations_max;
+	if (l->search.frame.configurations_max > l->configurations_max)
+		l->configurations_max = l->search.frame.configurations_max;
 	if (is_open(&l->search, state))
 		return search_on(l);
 	if (state == LIN_NO) {
@@ -148,14 +157,14 @@ static enum lin_state count(struct lin *l, uint64_t *steps)
 		blame(l, l->counter.by);
 		return LIN_NO;
 	}
-	lin_counter_release(&l->counter);
+	lin_counter_init(&l->counter, &l->plan);
 	l->doing = SEARCHING;
 	return search_on(l);
 }
 
 static enum lin_state leave_to_search(struct lin *l)
 {
-	lin_unique_release(&l->unique);
+	memory_release(&l->unique.memory);
 	l->doing = SEARCHING;
 	if (l->plan.impossible != LIN_NEVER) {
 		blame(l, l->plan.impossible);
@@ -195,7 +204,8 @@ static enum lin_state plan(struct lin *l, uint64_t *steps)
 		return state;
 	if (l->options.search_only)
 		return leave_to_search(l);
-	lin_unique_init(&l->unique, &l->plan, l->options.want_order);
+	l->unique = (struct lin_unique){ .plan = &l->plan, .memory.parent = &l->memory,
+					 .want_order = l->options.want_order };
 	l->doing = COMPARING;
 	return LIN_AGAIN;
 }
@@ -238,12 +248,13 @@ uint32_t lin_culprit(const struct lin *l)
 static bool sort_seeds(struct lin *l)
 {
 	const struct lin_plan *p = &l->plan;
-	uint32_t count = l->unique.seeds_count, *spare = lin_memory_array(&l->memory, NULL, 0, count, sizeof(*spare));
+	uint32_t count = l->unique.seeds_count, *spare = memory_array(&l->memory, count, sizeof(*spare));
 
-	if (spare)
-		lin_sort(&(struct lin_by){ &p->ops->called, sizeof(*p->ops) }, l->unique.seeds, spare, count);
-	lin_memory_free(&l->memory, spare, count, sizeof(*spare));
-	return spare;
+	if (!spare)
+		return false;
+	sort_by_key(&p->ops->called, sizeof(*p->ops), l->unique.seeds, spare, count);
+	memory_free(&l->memory, spare);
+	return true;
 }
 
 /* A lock that was held twice. */
@@ -252,7 +263,7 @@ static bool tell_holders(struct lin *l)
 	lin_counter_init(&l->counter, &l->plan);
 	if (lin_counter_holders(&l->counter, l->culprit))
 		return true;
-	lin_counter_release(&l->counter);
+	memory_release(&l->counter.memory);
 	return false;
 }
 
@@ -272,7 +283,8 @@ static void look_sooner(struct lin *l, uint64_t *steps)
 		return;
 	}
 	if (!l->prefix.memory)
-		lin_prefix_init(&l->prefix, l->plan.ops, l->plan.count, by, &l->memory);
+		l->prefix = (struct lin_prefix){ .whole = l->plan.ops, .whole_count = l->plan.count,
+						 .memory = &l->memory, .wrong = by };
 	l->sooner = lin_prefix_run(&l->prefix, *steps);
 	*steps = 0;
 }
@@ -283,7 +295,9 @@ static enum lin_state begin_contradiction(struct lin *l)
 	uint32_t count = l->by_unique ? l->unique.seeds_count : l->contradicting;
 
 	/* What decided is not needed any more. */
-	lin_search_release(&l->search);
+	lin_free(l->prefix.lin);
+	l->prefix.lin = NULL;
+	memory_release(&l->search.frame.memory);
 	if (l->sooner == LIN_NO)
 		return lin_contradict_init(&l->contradict, &l->plan, l->prefix.blamed, l->prefix.blamed_count, l->prefix.culprit, true) ?
 			LIN_AGAIN : LIN_NO_MEMORY;

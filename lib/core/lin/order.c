@@ -1,16 +1,15 @@
 /* order: what changed the state, and among it what did not. */
 #include "lib/core/lin/inside.h"
 
-#include <string.h>
-
-/* start: two for each change, and two more: before what is last, and before the change. */
-static void merge(struct lin_order *order, const uint32_t *changes, uint32_t changes_count, const struct lin_place *places,
-		  uint32_t count, uint32_t *start)
+bool lin_order_make(struct lin_order *order, struct memory *memory, const uint32_t *changes, uint32_t changes_count,
+		    const struct lin_place *places, uint32_t count)
 {
+	/* Two positions before each change and at the end: for the other operations, and for those that come last. */
 	size_t starts = 2 * ((size_t)changes_count + 1);
-	uint32_t at = 0;
+	uint32_t *start, at = 0;
 
-	memset(start, 0, starts * sizeof(*start));
+	if (!MEMORY_NEW(memory, start, starts) || !MEMORY_NEW(memory, order->ops, (size_t)changes_count + count))
+		return false;
 	for (uint32_t i = 0; i < count; i++)
 		start[2 * (size_t)places[i].after + places[i].last]++;
 	for (size_t i = 0; i < starts; i++) {
@@ -24,24 +23,6 @@ static void merge(struct lin_order *order, const uint32_t *changes, uint32_t cha
 	for (uint32_t i = 0; i < count; i++)
 		order->ops[start[2 * (size_t)places[i].after + places[i].last]++] = places[i].op;
 	order->count = at;
-}
-
-bool lin_order_make(struct lin_order *order, struct lin_memory *memory, const uint32_t *changes, uint32_t changes_count,
-		    const struct lin_place *places, uint32_t count)
-{
-	size_t starts = 2 * ((size_t)changes_count + 1);
-	uint32_t *start = lin_memory_array(memory, NULL, 0, starts, sizeof(*start));
-
-	*order = (struct lin_order){ .room = (size_t)changes_count + count + 1 };
-	order->ops = lin_memory_array(memory, NULL, 0, order->room, sizeof(*order->ops));
-	if (order->ops && start)
-		merge(order, changes, changes_count, places, count, start);
-	lin_memory_free(memory, start, starts, sizeof(*start));
-	return order->ops && start;
-}
-
-void lin_order_release(struct lin_order *order, struct lin_memory *memory)
-{
-	lin_memory_free(memory, order->ops, order->room, sizeof(*order->ops));
-	*order = (struct lin_order){ 0 };
+	memory_free(memory, start);
+	return true;
 }

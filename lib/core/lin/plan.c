@@ -6,7 +6,6 @@
 #include "lib/core/lin/inside.h"
 
 #include <assert.h>
-#include <string.h>
 
 enum { NAME, JUDGE, CALLS, VALUES, RETURNS, DEMANDS, POOLS, MEMBERS, MADE };
 
@@ -45,6 +44,21 @@ bool lin_offers(const struct lin_op *op, uint32_t *value)
 	return op->kind != LIN_READ && (op->outcome == LIN_OK || op->outcome == LIN_UNKNOWN);
 }
 
+static bool add_name(struct lin_plan *p, uint32_t value)
+{
+	return value == LIN_MISSING || numbering_add(&p->names, &p->memory, value) != INDEX_NONE;
+}
+
+static uint32_t number_of(const struct lin_plan *p, uint32_t value)
+{
+	uint32_t number;
+
+	if (value == LIN_MISSING)
+		return 0;
+	number = numbering_find(&p->names, value);
+	return number == INDEX_NONE ? LIN_ANONYMOUS : LIN_VALUES_OWN + number;
+}
+
 /* The values that something sees have names. */
 static bool name_seen(struct lin_plan *p)
 {
@@ -59,9 +73,9 @@ static bool name_seen(struct lin_plan *p)
 		if (p->outside && p->outside[i])
 			continue;
 		if (op->kind == LIN_CAS)
-			named = lin_values_add(&p->names, p->memory, op->from);
+			named = add_name(p, op->from);
 		else if (op->kind == LIN_READ && op->outcome == LIN_OK)
-			named = lin_values_add(&p->names, p->memory, op->value);
+			named = add_name(p, op->value);
 		if (!named)
 			return false;
 	}
@@ -77,7 +91,7 @@ static void judge(struct lin_plan *p, uint32_t i)
 	if (p->outside && p->outside[i]) {
 		*d = (struct lin_deed){ .role = LIN_OFFERS, .returned = op->returned };
 		lin_offers(op, &d->value);
-		d->value = lin_values_number(&p->names, d->value);
+		d->value = number_of(p, d->value);
 		return;
 	}
 	*d = (struct lin_deed){ .role = (uint8_t)role_of(op), .maybe = op->outcome == LIN_UNKNOWN };
@@ -86,22 +100,17 @@ static void judge(struct lin_plan *p, uint32_t i)
 	if (op->outcome == LIN_NO_KEY)
 		d->value = op->kind == LIN_CAS && op->create ? LIN_NOWHERE : 0;
 	else if (d->role != LIN_DELETES)
-		d->value = lin_values_number(&p->names, op->value);
+		d->value = number_of(p, op->value);
 	if (op->kind == LIN_CAS)
-		d->from = lin_values_number(&p->names, op->from);
+		d->from = number_of(p, op->from);
 	d->create = d->role == LIN_SWAPS && op->create && d->from != 0;
 	d->or_missing = op->outcome == LIN_NOT_FROM && d->from != 0;
 }
 
 static bool judge_all(struct lin_plan *p)
 {
-	uint32_t room = p->count ? p->count : 1;
-
-	p->deeds = lin_memory_array(p->memory, NULL, 0, room, sizeof(*p->deeds));
-	p->calls = lin_memory_array(p->memory, NULL, 0, room, sizeof(*p->calls));
-	p->returns = lin_memory_array(p->memory, NULL, 0, room, sizeof(*p->returns));
-	p->spare = lin_memory_array(p->memory, NULL, 0, room + 1, sizeof(*p->spare));
-	if (!p->deeds || !p->calls || !p->returns || !p->spare)
+	if (!MEMORY_NEW(&p->memory, p->deeds, p->count) || !MEMORY_NEW(&p->memory, p->calls, p->count) ||
+	    !MEMORY_NEW(&p->memory, p->returns, p->count) || !MEMORY_NEW(&p->memory, p->spare, p->count))
 		return false;
 	for (uint32_t i = 0; i < p->count; i++)
 		judge(p, i);
@@ -115,7 +124,7 @@ static void sort_calls(struct lin_plan *p)
 	for (uint32_t i = 0; i < p->count; i++)
 		if (p->deeds[i].role != LIN_IDLE)
 			p->calls[p->calls_count++] = i;
-	lin_sort(&(struct lin_by){ &p->ops->called, sizeof(*p->ops) }, p->calls, p->spare, p->calls_count);
+	sort_by_key(&p->ops->called, sizeof(*p->ops), p->calls, p->spare, p->calls_count);
 }
 
 /* --- Who writes and sees what --- */
@@ -205,8 +214,7 @@ static void draw_conclusions(struct lin_plan *p)
 
 static bool note_values(struct lin_plan *p)
 {
-	p->value = lin_memory_array(p->memory, NULL, 0, (size_t)p->values + 1, sizeof(*p->value));
-	if (!p->value)
+	if (!MEMORY_NEW(&p->memory, p->value, (size_t)p->values + 1))
 		return false;
 	for (uint32_t v = 0; v <= p->values; v++)
 		p->value[v] = (struct lin_value){ .seen = LIN_NEVER, .written = LIN_NEVER, .offered = LIN_NEVER,
@@ -226,8 +234,7 @@ static bool list_demands(struct lin_plan *p)
 {
 	uint32_t value, first = 0;
 
-	p->demands = lin_memory_array(p->memory, NULL, 0, p->count ? p->count : 1, sizeof(*p->demands));
-	if (!p->demands)
+	if (!MEMORY_NEW(&p->memory, p->demands, p->count))
 		return false;
 	for (uint32_t i = 0; i < p->calls_count; i++)
 		if (demands(&p->deeds[p->calls[i]], &value))
@@ -254,33 +261,24 @@ static void sort_returns(struct lin_plan *p)
 	for (uint32_t i = 0; i < p->calls_count; i++)
 		if (p->deeds[p->calls[i]].returned != LIN_NEVER)
 			p->returns[p->returns_count++] = p->calls[i];
-		else if (p->deeds[p->calls[i]].maybe)
-			p->pool_ops_count++;
-	lin_sort(&(struct lin_by){ &p->deeds->returned, sizeof(*p->deeds) }, p->returns, p->spare, p->returns_count);
+	sort_by_key(&p->deeds->returned, sizeof(*p->deeds), p->returns, p->spare, p->returns_count);
 }
 
 /* --- Pools --- */
 
-static bool alike(const struct lin_pool *pool, const struct lin_deed *d)
+/* Equal for interchangeable writes, swaps or deletes.  Values are below 2^31 + LIN_VALUES_OWN, so the key fits. */
+static uint64_t pool_key(const struct lin_plan *p, const struct lin_deed *d)
 {
-	return pool->role == d->role && pool->value == d->value && pool->from == d->from && pool->create == d->create;
-}
+	uint64_t source = d->role == LIN_SWAPS ? d->from + 2 : d->role == LIN_WRITES;
 
-static uint32_t *pool_slot(const struct lin_plan *p, const struct lin_deed *d)
-{
-	uint64_t hash = ((uint64_t)d->from << 32 | d->value) * UINT64_C(0x9e3779b97f4a7c15);
-	uint32_t at = (uint32_t)((hash ^ hash >> 29) * 0x85ebca6bu + 2u * d->role + d->create) & (p->pool_slots - 1);
-
-	while (p->pool_slot[at] && !alike(&p->pools[p->pool_slot[at] - 1], d))
-		at = (at + 1) & (p->pool_slots - 1);
-	return &p->pool_slot[at];
+	return (source * p->values + d->value) * 2 + d->create;
 }
 
 uint32_t lin_plan_pool(const struct lin_plan *p, const struct lin_deed *d)
 {
-	uint32_t slot = p->pools_count ? *pool_slot(p, d) : 0;
+	uint32_t value;
 
-	return slot ? slot - 1 : LIN_NO_POOL;
+	return p->pools_count && supplies(d, &value) ? numbering_find(&p->pooled.keys, pool_key(p, d)) : LIN_NO_POOL;
 }
 
 static void link_pool(struct lin_plan *p, uint32_t k)
@@ -302,50 +300,19 @@ static void link_pool(struct lin_plan *p, uint32_t k)
 
 static bool pool_all(struct lin_plan *p)
 {
-	for (p->pool_slots = 16; p->pool_slots < 2 * (uint64_t)p->pool_ops_count; p->pool_slots *= 2)
-		;
-	p->pool_slot = lin_memory_array(p->memory, NULL, 0, p->pool_slots, sizeof(*p->pool_slot));
-	if (!p->pool_slot)
-		return false;
-	memset(p->pool_slot, 0, p->pool_slots * sizeof(*p->pool_slot));
 	for (uint32_t i = 0; i < p->calls_count; i++) {
 		struct lin_deed *d = &p->deeds[p->calls[i]];
-		uint32_t *slot;
 
 		if (!d->maybe)
 			continue;
-		slot = pool_slot(p, d);
-		if (!*slot) {
-			if (!LIN_ROOM(p->memory, p->pools, p->pools_count, p->pools_room))
-				return false;
-			p->pools[p->pools_count] = (struct lin_pool){ .value = d->value, .from = d->from, .role = d->role,
-								      .create = d->create };
-			link_pool(p, p->pools_count++);
-			*slot = p->pools_count;
-		}
-		d->place = *slot - 1;
-		p->pools[d->place].count++;
-	}
-	return true;
-}
-
-static bool fill_pools(struct lin_plan *p)
-{
-	uint32_t first = 0;
-
-	p->pool_ops = lin_memory_array(p->memory, NULL, 0, p->pool_ops_count, sizeof(*p->pool_ops));
-	if (!p->pool_ops)
-		return false;
-	for (uint32_t k = 0; k < p->pools_count; k++) {
-		p->pools[k].first = first;
-		first += p->pools[k].count;
-		p->pools[k].count = 0;
-	}
-	for (uint32_t i = 0; i < p->calls_count; i++) {
-		struct lin_pool *pool = &p->pools[p->deeds[p->calls[i]].place];
-
-		if (p->deeds[p->calls[i]].maybe)
-			p->pool_ops[pool->first + pool->count++] = p->calls[i];
+		d->place = search_pools_add(&p->pooled, &p->memory, pool_key(p, d), p->calls[i]);
+		if (d->place == INDEX_NONE || !MEMORY_RESERVE(&p->memory, p->pools, p->pools_room, d->place + 1))
+			return false;
+		if (d->place < p->pools_count)
+			continue;
+		p->pools[d->place] = (struct lin_pool){ .value = d->value, .from = d->from, .role = d->role,
+							.create = d->create };
+		link_pool(p, p->pools_count++);
 	}
 	return true;
 }
@@ -365,15 +332,6 @@ uint32_t lin_plan_name(const struct lin_plan *p, uint32_t value)
 
 /* --- */
 
-static void release_spares(struct lin_plan *p)
-{
-	uint32_t room = p->count ? p->count : 1;
-
-	lin_values_release(&p->names, p->memory);
-	lin_memory_free(p->memory, p->spare, room + 1, sizeof(*p->spare));
-	p->spare = NULL;
-}
-
 static bool pass(struct lin_plan *p)
 {
 	switch (p->stage) {
@@ -391,12 +349,13 @@ static bool pass(struct lin_plan *p)
 		return true;
 	case DEMANDS:
 		/* Nothing is sorted from here on, nor a value looked up. */
-		release_spares(p);
+		numbering_release(&p->names, &p->memory);
+		memory_free(&p->memory, p->spare);
 		return list_demands(p);
 	case POOLS:
-		return !p->pool_ops_count || pool_all(p);
+		return p->returns_count == p->calls_count || pool_all(p);
 	case MEMBERS:
-		return !p->pool_ops_count || fill_pools(p);
+		return search_pools_lay_out(&p->pooled, &p->memory);
 	default:
 		return true;
 	}
@@ -408,22 +367,6 @@ enum lin_state lin_plan_go(struct lin_plan *p, uint64_t *steps)
 
 	if (!pass(p))
 		return LIN_NO_MEMORY;
-	lin_spend(steps, cost);
+	search_spend(steps, cost);
 	return ++p->stage < MADE ? LIN_AGAIN : LIN_YES;
-}
-
-void lin_plan_release(struct lin_plan *p)
-{
-	uint32_t room = p->count ? p->count : 1;
-
-	release_spares(p);
-	lin_memory_free(p->memory, p->deeds, room, sizeof(*p->deeds));
-	lin_memory_free(p->memory, p->calls, room, sizeof(*p->calls));
-	lin_memory_free(p->memory, p->returns, room, sizeof(*p->returns));
-	lin_memory_free(p->memory, p->value, (size_t)p->values + 1, sizeof(*p->value));
-	lin_memory_free(p->memory, p->demands, room, sizeof(*p->demands));
-	lin_memory_free(p->memory, p->pools, p->pools_room, sizeof(*p->pools));
-	lin_memory_free(p->memory, p->pool_slot, p->pool_slots, sizeof(*p->pool_slot));
-	lin_memory_free(p->memory, p->pool_ops, p->pool_ops_count, sizeof(*p->pool_ops));
-	*p = (struct lin_plan){ 0 };
 }

@@ -1,32 +1,6 @@
 /* prefix: see prefix.h */
 #include "lib/core/lin/prefix.h"
 
-void lin_prefix_init(struct lin_prefix *p, const struct lin_op *ops, uint32_t count, uint64_t by, struct lin_memory *memory)
-{
-	*p = (struct lin_prefix){ .whole = ops, .whole_count = count, .memory = memory, .wrong = by };
-}
-
-static void end_try(struct lin_prefix *p)
-{
-	if (!p->lin)
-		return;
-	if (p->memory->now + lin_figures(p->lin).bytes_max > p->memory->peak)
-		p->memory->peak = p->memory->now + lin_figures(p->lin).bytes_max;
-	lin_free(p->lin);
-	p->lin = NULL;
-}
-
-void lin_prefix_release(struct lin_prefix *p)
-{
-	if (!p->memory)
-		return;
-	end_try(p);
-	lin_memory_free(p->memory, p->ops, p->whole_count, sizeof(*p->ops));
-	lin_memory_free(p->memory, p->index, p->whole_count, sizeof(*p->index));
-	lin_memory_free(p->memory, p->blamed, p->blamed_room, sizeof(*p->blamed));
-	*p = (struct lin_prefix){ 0 };
-}
-
 /* As it was known then; false: it had seen and done nothing. */
 static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 {
@@ -44,12 +18,10 @@ static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 /* What came before that place.  False: no memory. */
 static bool try(struct lin_prefix *p, uint64_t at)
 {
-	end_try(p);
-	if (!p->ops)
-		p->ops = lin_memory_array(p->memory, NULL, 0, p->whole_count, sizeof(*p->ops));
-	if (!p->index)
-		p->index = lin_memory_array(p->memory, NULL, 0, p->whole_count, sizeof(*p->index));
-	if (!p->ops || !p->index || (p->memory->max && p->memory->now >= p->memory->max))
+	lin_free(p->lin);
+	p->lin = NULL;
+	if (!p->ops &&
+	    (!MEMORY_NEW(p->memory, p->index, p->whole_count) || !MEMORY_NEW(p->memory, p->ops, p->whole_count)))
 		return false;
 	p->at = at;
 	p->count = 0;
@@ -58,7 +30,7 @@ static bool try(struct lin_prefix *p, uint64_t at)
 		p->index[p->count] = i;
 		p->count += was_there(p, &p->ops[p->count]);
 	}
-	p->lin = lin_new_by_values(p->ops, p->count, p->memory->max ? p->memory->max - p->memory->now : 0);
+	p->lin = lin_new_by_values(p->ops, p->count, p->memory);
 	return p->lin;
 }
 
@@ -109,10 +81,9 @@ static enum lin_state take_blamed(struct lin_prefix *p)
 	uint32_t count;
 	const uint32_t *blamed = lin_blamed(p->lin, &count);
 
-	p->blamed = blamed ? lin_memory_array(p->memory, NULL, 0, count, sizeof(*p->blamed)) : NULL;
-	if (!p->blamed)
+	if (!blamed || !MEMORY_NEW(p->memory, p->blamed, count))
 		return LIN_YES;
-	p->blamed_count = p->blamed_room = count;
+	p->blamed_count = count;
 	for (uint32_t i = 0; i < count; i++)
 		p->blamed[i] = p->index[blamed[i]];
 	p->culprit = p->index[lin_culprit(p->lin)];

@@ -10,8 +10,11 @@
  */
 #include "lib/core/lin/inside.h"
 
-#include <assert.h>
-#include <string.h>
+/* Limits of a narrow search within one return, in multiples of its width. */
+enum {
+	THEN_ROOM = 2, MID_ROOM = 4,
+	STUCK_ROOM = 64,                /* of `mid`, while `then` is empty */
+};
 
 /* --- To begin with --- */
 
@@ -32,104 +35,43 @@ static uint32_t most_under_way(const struct lin_plan *p)
 	return most;
 }
 
-static uint64_t *no_slots(struct lin_search *s, size_t sets)
+static bool allocate(struct lin_search *s)
 {
-	uint64_t *slots = lin_memory_array(s->memory, NULL, 0, sets * s->shape.words, sizeof(*slots));
-
-	if (slots)
-		memset(slots, 0, sets * s->shape.words * sizeof(*slots));
-	return slots;
-}
-
-static bool lay_out_slots(struct lin_search *s)
-{
-	uint64_t **sets[] = { &s->busy, &s->writes, &s->deletes, &s->creates, &s->others, &s->or_missing, &s->clears, &s->lone,
-			      &s->at_hand, &s->shape.hard };
+	uint64_t **sets[] = { &s->busy, &s->writes, &s->deletes, &s->creates, &s->others, &s->or_missing, &s->clears,
+			      &s->lone, &s->at_hand, &s->shape.hard };
+	size_t words = s->shape.words, slots = 64 * words, values = s->plan->values;
+	struct memory *m = &s->frame.memory;
 
 	for (size_t i = 0; i < sizeof(sets) / sizeof(*sets); i++)
-		if (!(*sets[i] = no_slots(s, 1)))
+		if (!MEMORY_NEW(m, *sets[i], words))
 			return false;
-	s->op_in = lin_memory_array(s->memory, NULL, 0, (size_t)s->shape.words * 64, sizeof(*s->op_in));
-	s->asked = lin_memory_array(s->memory, NULL, 0, (size_t)s->shape.words * 64, sizeof(*s->asked));
-	s->shape.pool_of = lin_memory_array(s->memory, NULL, 0, (size_t)s->shape.words * 64, sizeof(*s->shape.pool_of));
-	s->scratch = lin_memory_array(s->memory, NULL, 0, 2 * (size_t)s->shape.stride, sizeof(*s->scratch));
-	s->of_value = no_slots(s, (size_t)s->plan->values * LIN_OFS);
-	s->twins = no_slots(s, (size_t)s->shape.words * 64);
-	return s->op_in && s->asked && s->shape.pool_of && s->scratch && s->of_value && s->twins;
-}
-
-static bool lay_out_values(struct lin_search *s)
-{
-	s->prospects = lin_memory_array(s->memory, NULL, 0, s->plan->values, sizeof(*s->prospects));
-	s->called = lin_memory_array(s->memory, NULL, 0, s->plan->pools_count + (size_t)1, sizeof(*s->called));
-	s->offers = lin_memory_array(s->memory, NULL, 0, s->plan->values, sizeof(*s->offers));
-	s->offered = lin_memory_array(s->memory, NULL, 0, s->plan->values, sizeof(*s->offered));
-	if (!s->prospects || !s->called || !s->offers || !s->offered)
-		return false;
-	memset(s->called, 0, s->plan->pools_count * sizeof(*s->called));
-	memset(s->offers, 0, s->plan->values * sizeof(*s->offers));
-	for (uint32_t v = 0; v < s->plan->values; v++) {
-		const struct lin_value *value = &s->plan->value[v];
-
-		s->prospects[v] = (struct lin_prospect){ value->writers, value->demands, value->shunners };
-	}
-	return true;
+	return MEMORY_NEW(m, s->op_in, slots) && MEMORY_NEW(m, s->asked, slots) &&
+	       MEMORY_NEW(m, s->shape.pool_of, slots) && MEMORY_NEW(m, s->twins, slots * words) &&
+	       MEMORY_NEW(m, s->of_value, values * LIN_OFS * words) && MEMORY_NEW(m, s->prospects, values) &&
+	       MEMORY_NEW(m, s->offers, values) && MEMORY_NEW(m, s->offered, values) &&
+	       MEMORY_NEW(m, s->called, s->plan->pools_count);
 }
 
 bool lin_search_init(struct lin_search *s, const struct lin_plan *p, const struct lin_aim *aim)
 {
-	uint64_t steps = 1;
+	struct search_frame *f = &s->frame;
 
-	*s = (struct lin_search){ .plan = p, .memory = p->memory, .aim = *aim, .width = aim->width };
-	lin_trail_init(&s->trail, s->memory);
-	lin_configs_init(&s->now, &s->shape, s->memory);
-	lin_configs_init(&s->mid, &s->shape, s->memory);
-	lin_configs_init(&s->then, &s->shape, s->memory);
+	memory_release(&f->memory);
+	*s = (struct lin_search){ .plan = p, .aim = *aim,
+				  .frame = { .memory.parent = p->memory.parent, .width = aim->width } };
 	s->shape.words = most_under_way(p) / 64 + 1;
-	if (!aim->lavish && !lin_pools_lay_out(&s->shape, p, s->memory))
+	if (!aim->relaxed && p->pools_count && !lin_pools_init(&s->shape, p, &f->memory))
 		return false;
-	s->shape.stride = 2 + 2 * s->shape.words + s->shape.pool_words;
-	if (!lay_out_slots(s) || !lay_out_values(s))
+	s->shape.stride = lin_pools_at(&s->shape) + s->shape.pool_words;
+	if (!allocate(s) || !search_start(f, s->shape.stride, LIN_MISSING))
 		return false;
-	memset(s->scratch, 0, s->shape.stride * sizeof(*s->scratch));
-	s->scratch[0] = UINT64_C(1) << 32;
-	return lin_configs_add(&s->now, s->scratch, &steps) == LIN_ADDED && lin_retrace_init(s);
-}
-
-void lin_search_release(struct lin_search *s)
-{
-	size_t words = s->shape.words, each = sizeof(uint64_t);
-
-	if (!s->plan)
-		return;
-	lin_configs_release(&s->now);
-	lin_configs_release(&s->mid);
-	lin_configs_release(&s->then);
-	lin_retrace_release(s);
-	lin_trail_release(&s->trail);
-	lin_order_release(&s->order, s->memory);
-	lin_memory_free(s->memory, s->op_in, words * 64, sizeof(*s->op_in));
-	lin_memory_free(s->memory, s->asked, words * 64, sizeof(*s->asked));
-	lin_memory_free(s->memory, s->scratch, 2 * (size_t)s->shape.stride, each);
-	lin_memory_free(s->memory, s->of_value, (size_t)s->plan->values * LIN_OFS * words, each);
-	lin_memory_free(s->memory, s->twins, words * 64 * words, each);
-	lin_memory_free(s->memory, s->busy, words, each);
-	lin_memory_free(s->memory, s->writes, words, each);
-	lin_memory_free(s->memory, s->deletes, words, each);
-	lin_memory_free(s->memory, s->creates, words, each);
-	lin_memory_free(s->memory, s->others, words, each);
-	lin_memory_free(s->memory, s->or_missing, words, each);
-	lin_memory_free(s->memory, s->clears, words, each);
-	lin_memory_free(s->memory, s->lone, words, each);
-	lin_memory_free(s->memory, s->at_hand, words, each);
-	lin_memory_free(s->memory, s->shape.hard, words, each);
-	lin_memory_free(s->memory, s->prospects, s->plan->values, sizeof(*s->prospects));
-	lin_memory_free(s->memory, s->offers, s->plan->values, sizeof(*s->offers));
-	lin_memory_free(s->memory, s->offered, s->plan->values, sizeof(*s->offered));
-	lin_memory_free(s->memory, s->shape.pool_of, words * 64, sizeof(*s->shape.pool_of));
-	lin_memory_free(s->memory, s->called, s->plan->pools_count + (size_t)1, sizeof(*s->called));
-	lin_pools_release(&s->shape, s->plan, s->memory);
-	*s = (struct lin_search){ 0 };
+	for (uint32_t v = 0; v < p->values; v++)
+		s->prospects[v] = (struct lin_prospect){ p->value[v].writers, p->value[v].demands,
+							 p->value[v].shunners };
+	for (uint32_t i = 0; i < SEARCH_CHECKPOINTS && aim->width; i++)
+		if (!search_save(f, &f->checkpoints[i]))
+			return false;
+	return true;
 }
 
 /* --- Returns --- */
@@ -139,7 +81,7 @@ static void list_asked(struct lin_search *s)
 	s->asked_count = 0;
 	for (uint32_t w = 0; w < s->shape.words; w++)
 		for (uint64_t left = s->busy[w]; left; left &= left - 1) {
-			const struct lin_deed *d = &s->plan->deeds[s->op_in[w * 64 + (uint32_t)__builtin_ctzll(left)]];
+			const struct lin_deed *d = &s->plan->deeds[s->op_in[bits_first(w, left)]];
 
 			if (d->role == LIN_SEES)
 				s->asked[s->asked_count++] = d->value;
@@ -152,126 +94,122 @@ static bool next_event(struct lin_search *s)
 {
 	const struct lin_plan *p = s->plan;
 
-	if (s->ret == p->returns_count)
+	if (s->frame.returns == p->returns_count)
 		return false;
-	s->op = p->returns[s->ret];
-	if (s->call < p->calls_count && p->ops[p->calls[s->call]].called < p->deeds[s->op].returned) {
-		lin_called(s, p->calls[s->call++]);
+	s->op = p->returns[s->frame.returns];
+	if (s->frame.calls < p->calls_count && p->ops[p->calls[s->frame.calls]].called < p->deeds[s->op].returned) {
+		lin_called(s, p->calls[s->frame.calls++]);
 		return true;
 	}
-	s->ret++;
+	s->frame.returns++;
 	if (p->deeds[s->op].role == LIN_OFFERS && s->offers[p->deeds[s->op].value] > 1) {
 		lin_returned(s, s->op);
 		return true;
 	}
-	s->slot = p->deeds[s->op].role == LIN_OFFERS ? LIN_NO_SLOT : p->deeds[s->op].place;
+	s->slot = p->deeds[s->op].role == LIN_OFFERS ? SEARCH_NO_SLOT : p->deeds[s->op].place;
 	s->sees = p->deeds[s->op].role == LIN_SEES || p->deeds[s->op].role == LIN_SEES_OTHER;
 	for (uint32_t w = 0; w < s->shape.words; w++) {
 		s->at_hand[w] = 0;
 		for (uint32_t i = 0; i < s->offered_count; i++)
 			s->at_hand[w] |= lin_content(s, s->offered[i], w);
 	}
-	s->cursor = 0;
-	s->stage = LIN_CARRY;
-	s->bold = !s->width || s->aim.lavish || !s->plan->pools_count;
+	s->frame.cursor = 0;
+	s->frame.stage = SEARCH_CARRY;
+	s->bold = !s->frame.width || s->aim.relaxed || !s->plan->pools_count;
 	if (!s->bold)
 		list_asked(s);
 	return true;
 }
 
-/* A read that was settled with a write that left no trace: that has happened, or happens now.  The write, or LIN_NO_SLOT. */
+/*
+ * A read that was settled with a write that left no trace: that has happened, or happens now.  The write, or
+ * SEARCH_NO_SLOT.
+ */
 static uint32_t settled_with(const struct lin_search *s, const uint64_t *config)
 {
 	const struct lin_deed *d = &s->plan->deeds[s->op];
 
 	if (d->role != LIN_SEES || lin_state_of(config) == d->value)
-		return LIN_NO_SLOT;
+		return SEARCH_NO_SLOT;
 	for (uint32_t w = 0; w < s->shape.words; w++) {
-		uint64_t write = lin_slots_of(s, d->value, LIN_LEFT_BY)[w] & s->lone[w] & ~config[1 + s->shape.words + w];
+		uint64_t write = lin_slots_of(s, d->value, LIN_LEFT_BY)[w] & s->lone[w] &
+				 ~config[lin_used_at(&s->shape) + w];
 
 		if (write)
-			return w * 64 + (uint32_t)__builtin_ctzll(write);
+			return bits_first(w, write);
 	}
-	return LIN_NO_SLOT;
+	return SEARCH_NO_SLOT;
 }
 
 /* Those in which it is settled pass on; the others, and those in which it may yet happen, are worked on. */
-static bool carry(struct lin_search *s, uint64_t *steps)
+static bool carry(struct lin_search *s, const uint64_t *from, uint64_t *steps)
 {
-	uint64_t *config = s->scratch, *settled = config + 1, *used = settled + s->shape.words;
+	uint64_t *config = s->frame.scratch, *settled = config + CONFIG_BODY, *used = settled + s->shape.words;
 	bool is_settled, may_yet;
 	uint32_t with;
 
-	if (lin_state_of(lin_config(&s->now, s->cursor)) == LIN_GONE)
+	if (config_dropped(from))
 		return true;
-	memcpy(config, lin_config(&s->now, s->cursor), s->shape.stride * sizeof(*config));
+	memcpy(config, from, s->shape.stride * sizeof(*config));
 	lin_settle(s, config);
 	lin_forget_state(s, config);
-	if (s->slot == LIN_NO_SLOT)
-		return lin_configs_add(&s->mid, config, steps) != LIN_ADD_FAILED && lin_pass_on(s, config, steps);
-	is_settled = lin_slot_in(settled, s->slot);
-	may_yet = lin_slot_in(s->writes, s->slot) && !lin_slot_in(used, s->slot);
-	with = is_settled ? settled_with(s, config) : LIN_NO_SLOT;
-	if (with != LIN_NO_SLOT)
-		lin_slot_drop(settled, s->slot);
-	if ((!is_settled || may_yet || with != LIN_NO_SLOT) && lin_configs_add(&s->mid, config, steps) == LIN_ADD_FAILED)
+	if (s->slot == SEARCH_NO_SLOT)
+		return lin_configs_add(&s->shape, &s->frame.mid, config, steps) && lin_pass_on(s, config, steps);
+	is_settled = bits_has(settled, s->slot);
+	may_yet = bits_has(s->writes, s->slot) && !bits_has(used, s->slot);
+	with = is_settled ? settled_with(s, config) : SEARCH_NO_SLOT;
+	if (with != SEARCH_NO_SLOT)
+		bits_drop(settled, s->slot);
+	if ((!is_settled || may_yet || with != SEARCH_NO_SLOT) &&
+	    !lin_configs_add(&s->shape, &s->frame.mid, config, steps))
 		return false;
-	if (with != LIN_NO_SLOT)
-		lin_slot_add(used, with);
+	if (with != SEARCH_NO_SLOT)
+		bits_add(used, with);
 	return !is_settled || lin_pass_on(s, config, steps);
 }
 
-static bool sweep(struct lin_search *s, uint64_t *steps)
+/* True if a narrow search has enough configurations for this return, or has tried too many. */
+static bool is_full(const struct lin_search *s)
 {
-	struct lin_configs *sets[1 + LIN_CAMPS] = { &s->now };
+	const struct search_frame *f = &s->frame;
+	uint64_t width = f->width;
 
-	for (uint32_t i = 0; i < LIN_CAMPS; i++)
-		sets[1 + i] = &s->camp[i].set;
-	return lin_trail_sweep(&s->trail, sets, 1 + LIN_CAMPS, steps);
-}
-
-static bool switch_sets(struct lin_search *s, uint64_t *steps)
-{
-	struct lin_configs before = s->now;
-	uint64_t kept = (uint64_t)s->now.live + s->mid.live + s->then.live;
-
-	s->configurations_max = kept > s->configurations_max ? kept : s->configurations_max;
-	lin_narrow(s);
-	s->now = s->then;
-	s->then = before;
-	lin_configs_clear(&s->then);
-	lin_configs_clear(&s->mid);
-	lin_returned(s, s->op);
-	s->stage = LIN_NEXT_EVENT;
-	return lin_retrace_note(s) && (!s->aim.want_order || sweep(s, steps));
+	return width && (f->then.live >= THEN_ROOM * width ||
+			 f->mid.live >= (f->then.live || s->aim.relaxed ? MID_ROOM : STUCK_ROOM) * width);
 }
 
 static enum lin_state step(struct lin_search *s, uint64_t *steps)
 {
-	switch (s->stage) {
-	case LIN_NEXT_EVENT:
+	struct search_frame *f = &s->frame;
+
+	switch (f->stage) {
+	case SEARCH_NEXT_EVENT:
 		return next_event(s) ? LIN_AGAIN : LIN_YES;
-	case LIN_CARRY:
-		if (s->cursor < s->now.count)
-			return carry(s, steps) && ++s->cursor ? LIN_AGAIN : LIN_NO_MEMORY;
-		s->cursor = 0;
-		s->stage = LIN_EXPAND;
+	case SEARCH_CARRY:
+		if (f->cursor < f->now.count)
+			return carry(s, search_set_at(&f->now, f->cursor++), steps) ? LIN_AGAIN : LIN_NO_MEMORY;
+		f->cursor = 0;
+		f->stage = SEARCH_EXPAND;
 		return LIN_AGAIN;
-	case LIN_EXPAND:
-		if (s->cursor < s->mid.count && !lin_narrow_is_full(s))
-			return lin_expand(s, s->cursor++, steps) ? LIN_AGAIN : LIN_NO_MEMORY;
-		if (!s->bold && s->then.live < s->width) {
+	case SEARCH_EXPAND:
+		if (f->cursor < f->mid.count && !is_full(s))
+			return lin_expand(s, f->cursor++, steps) ? LIN_AGAIN : LIN_NO_MEMORY;
+		if (!s->bold && f->then.live < f->width) {
 			s->bold = true;
-			s->cursor = 0;
+			f->cursor = 0;
 			return LIN_AGAIN;
 		}
-		s->cut |= !s->bold || s->cursor < s->mid.count;
-		s->stage = LIN_SWITCH;
+		f->cut |= !s->bold;
+		search_end_expansion(f);
 		return LIN_AGAIN;
 	default:
-		if (!s->then.live)
-			return lin_retrace(s);
-		return switch_sets(s, steps) ? LIN_AGAIN : LIN_NO_MEMORY;
+		if (!f->then.live)
+			return lin_retry(s);
+		search_switch(f, lin_score, &s->shape);
+		lin_returned(s, s->op);
+		if (!lin_checkpoint(s) || !search_trail_sweep(f, steps))
+			return LIN_NO_MEMORY;
+		return LIN_AGAIN;
 	}
 }
 
@@ -283,13 +221,5 @@ enum lin_state lin_search_run(struct lin_search *s, uint64_t *steps)
 		--*steps;
 		state = step(s, steps);
 	}
-	if (state == LIN_YES && s->aim.want_order) {
-		uint32_t i = 0;
-
-		while (lin_state_of(lin_config(&s->now, i)) == LIN_GONE)
-			i++;
-		if (!lin_trail_order(&s->trail, s->plan, lin_trail_of(lin_config(&s->now, i)), &s->order))
-			state = LIN_NO_MEMORY;
-	}
-	return state;
+	return state == LIN_YES && s->aim.want_order && !lin_trail_order(s) ? LIN_NO_MEMORY : state;
 }

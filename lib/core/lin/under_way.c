@@ -11,7 +11,7 @@ static uint32_t free_slot(const struct lin_search *s)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
 		if (~s->busy[w])
-			return w * 64 + (uint32_t)__builtin_ctzll(~s->busy[w]);
+			return bits_first(w, ~s->busy[w]);
 	assert(!"a free slot");
 	return 0;
 }
@@ -26,15 +26,15 @@ static void find_twins(struct lin_search *s, uint32_t op, uint32_t slot)
 	for (uint32_t w = 0; w < words; w++) {
 		mine[w] = 0;
 		for (uint64_t left = s->busy[w]; left; left &= left - 1) {
-			uint32_t other = w * 64 + (uint32_t)__builtin_ctzll(left);
+			uint32_t other = bits_first(w, left);
 			uint64_t *its = s->twins + (size_t)other * words;
 			const struct lin_deed *o = &s->plan->deeds[s->op_in[other]];
 
-			lin_slot_drop(its, slot);
+			bits_drop(its, slot);
 			if (o->role != d->role || o->value != d->value || o->from != d->from || o->create != d->create ||
 			    o->or_missing != d->or_missing)
 				continue;
-			lin_slot_add(o->returned < d->returned ? mine : its, o->returned < d->returned ? other : slot);
+			bits_add(o->returned < d->returned ? mine : its, o->returned < d->returned ? other : slot);
 		}
 	}
 }
@@ -56,29 +56,29 @@ static void foresee(struct lin_search *s, const struct lin_deed *d, bool back)
 
 static void enter_sets(struct lin_search *s, const struct lin_deed *d, uint32_t slot)
 {
-	lin_slot_add(s->busy, slot);
+	bits_add(s->busy, slot);
 	if (d->role == LIN_SEES || (d->role == LIN_WRITES && d->value))
-		lin_slot_add(lin_slots_of(s, d->value, LIN_SEEN_BY), slot);
+		bits_add(lin_slots_of(s, d->value, LIN_SEEN_BY), slot);
 	if (d->role == LIN_SEES_OTHER) {
-		lin_slot_add(s->others, slot);
-		lin_slot_add(lin_slots_of(s, d->from, LIN_SHUNNED_BY), slot);
+		bits_add(s->others, slot);
+		bits_add(lin_slots_of(s, d->from, LIN_SHUNNED_BY), slot);
 	}
 	if (d->or_missing)
-		lin_slot_add(s->or_missing, slot);
+		bits_add(s->or_missing, slot);
 	if (d->role == LIN_WRITES)
-		lin_slot_add(d->value ? s->writes : s->clears, slot);
+		bits_add(d->value ? s->writes : s->clears, slot);
 	if (lin_plan_lone(s->plan, d))
-		lin_slot_add(s->lone, slot);
+		bits_add(s->lone, slot);
 	if (d->role == LIN_SWAPS)
-		lin_slot_add(lin_slots_of(s, d->from, LIN_SWAPPED_BY), slot);
+		bits_add(lin_slots_of(s, d->from, LIN_SWAPPED_BY), slot);
 	if (d->role == LIN_SWAPS && d->create)
-		lin_slot_add(s->creates, slot);
+		bits_add(s->creates, slot);
 	if (d->role == LIN_DELETES)
-		lin_slot_add(s->deletes, slot);
+		bits_add(s->deletes, slot);
 	if (d->role == LIN_SWAPS || d->role == LIN_DELETES || (d->role == LIN_WRITES && !d->value))
-		lin_slot_add(s->shape.hard, slot);
+		bits_add(s->shape.hard, slot);
 	if (d->role == LIN_WRITES || d->role == LIN_SWAPS)
-		lin_slot_add(lin_slots_of(s, d->value, LIN_LEFT_BY), slot);
+		bits_add(lin_slots_of(s, d->value, LIN_LEFT_BY), slot);
 }
 
 static void enter(struct lin_search *s, uint32_t op, uint32_t slot)
@@ -96,10 +96,10 @@ static void leave(struct lin_search *s, const struct lin_deed *d)
 	uint64_t *sets[] = { s->busy, s->others, s->or_missing, s->writes, s->clears, s->lone, s->creates, s->deletes, s->shape.hard };
 
 	for (size_t i = 0; i < sizeof(sets) / sizeof(*sets); i++)
-		lin_slot_drop(sets[i], d->place);
+		bits_drop(sets[i], d->place);
 	for (int of = 0; of < LIN_OFS; of++) {
-		lin_slot_drop(lin_slots_of(s, d->value, (enum lin_of)of), d->place);
-		lin_slot_drop(lin_slots_of(s, d->from, (enum lin_of)of), d->place);
+		bits_drop(lin_slots_of(s, d->value, (enum lin_of)of), d->place);
+		bits_drop(lin_slots_of(s, d->from, (enum lin_of)of), d->place);
 	}
 }
 
@@ -131,7 +131,7 @@ void lin_called(struct lin_search *s, uint32_t op)
 		return;
 	}
 	foresee(s, d, false);
-	if (d->maybe && s->aim.lavish && d->role == LIN_WRITES) {
+	if (d->maybe && s->aim.relaxed && d->role == LIN_WRITES) {
 		offer(s, d->value);
 		return;
 	}
@@ -156,16 +156,16 @@ void lin_returned(struct lin_search *s, uint32_t op)
 void lin_go_back(struct lin_search *s, uint32_t call, uint32_t ret)
 {
 	const struct lin_plan *p = s->plan;
+	uint32_t calls = s->frame.calls, returns = s->frame.returns;
 
-	while (s->call > call || s->ret > ret) {
-		const struct lin_deed *d;
+	while (calls > call || returns > ret) {
+		const struct lin_deed *d = returns > ret ? &p->deeds[p->returns[returns - 1]] : NULL;
 
-		if (s->ret > ret && (s->call == call || p->deeds[p->returns[s->ret - 1]].returned > p->ops[p->calls[s->call - 1]].called)) {
-			enter(s, p->returns[s->ret - 1], p->deeds[p->returns[s->ret - 1]].place);
-			s->ret--;
+		if (d && (calls == call || d->returned > p->ops[p->calls[calls - 1]].called)) {
+			enter(s, p->returns[--returns], d->place);
 			continue;
 		}
-		d = &p->deeds[p->calls[--s->call]];
+		d = &p->deeds[p->calls[--calls]];
 		foresee(s, d, true);
 		if (d->maybe)
 			s->called[d->place]--;

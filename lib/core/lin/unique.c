@@ -22,26 +22,6 @@
 
 enum { LINK, CHAIN, SORT, COMPARE, MET = 1 };
 
-void lin_unique_init(struct lin_unique *u, const struct lin_plan *p, bool want_order)
-{
-	*u = (struct lin_unique){ .plan = p, .memory = p->memory, .want_order = want_order };
-}
-
-void lin_unique_release(struct lin_unique *u)
-{
-	if (!u->plan)
-		return;
-	lin_memory_free(u->memory, u->swap, u->plan->values, sizeof(*u->swap));
-	lin_memory_free(u->memory, u->chains, u->chains_room, sizeof(*u->chains));
-	lin_memory_free(u->memory, u->sorted, u->sorted_room, sizeof(*u->sorted));
-	lin_memory_free(u->memory, u->seeds, u->seeds_room, sizeof(*u->seeds));
-	lin_memory_free(u->memory, u->changes, u->room, sizeof(*u->changes));
-	lin_memory_free(u->memory, u->latest, u->room, sizeof(*u->latest));
-	lin_memory_free(u->memory, u->earliest, u->room, sizeof(*u->earliest));
-	lin_order_release(&u->order, u->memory);
-	*u = (struct lin_unique){ 0 };
-}
-
 /* --- Who is to blame --- */
 
 static bool is_blamed(const struct lin_unique *u, uint32_t op)
@@ -74,7 +54,7 @@ static bool blame(struct lin_unique *u, uint32_t op)
 	while (op != LIN_NO_OP && !is_blamed(u, op)) {
 		uint64_t returned = p->deeds[op].returned;
 
-		if (!LIN_ROOM(u->memory, u->seeds, u->seeds_count, u->seeds_room))
+		if (!MEMORY_RESERVE(&u->memory, u->seeds, u->seeds_room, u->seeds_count + 1))
 			return false;
 		u->seeds[u->seeds_count++] = op;
 		if (p->deeds[op].maybe)
@@ -138,8 +118,7 @@ static enum lin_unique_state link_swaps(struct lin_unique *u)
 
 	if (!is_unique(p))
 		return LIN_UNIQUE_NOT;
-	u->swap = lin_memory_array(u->memory, NULL, 0, p->values, sizeof(*u->swap));
-	if (!u->swap)
+	if (!MEMORY_NEW(&u->memory, u->swap, p->values))
 		return LIN_UNIQUE_NO_MEMORY;
 	memset(u->swap, 0xff, p->values * sizeof(*u->swap));
 	for (uint32_t i = 0; i < p->calls_count; i++) {
@@ -250,7 +229,7 @@ static enum lin_unique_state begin_chain(struct lin_unique *u, uint32_t first)
 	struct lin_chain *c;
 	enum lin_unique_state state;
 
-	if (!LIN_ROOM(u->memory, u->chains, u->chains_count, u->chains_room))
+	if (!MEMORY_RESERVE(&u->memory, u->chains, u->chains_room, u->chains_count + 1))
 		return LIN_UNIQUE_NO_MEMORY;
 	c = &u->chains[u->chains_count];
 	*c = (struct lin_chain){ .first = first };
@@ -331,15 +310,13 @@ static bool lasts(const struct lin_chain *c)
 
 static enum lin_unique_state sort(struct lin_unique *u)
 {
-	u->sorted_room = 2 * u->chains_count + 1;
-	u->sorted = lin_memory_array(u->memory, NULL, 0, u->sorted_room, sizeof(*u->sorted));
-	if (!u->sorted)
+	if (!MEMORY_NEW(&u->memory, u->sorted, 2 * (size_t)u->chains_count))
 		return LIN_UNIQUE_NO_MEMORY;
 	for (uint32_t i = 0; i < u->chains_count; i++)
 		u->sorted[i] = i;
 	if (u->chains_count)
-		lin_sort(&(struct lin_by){ &u->chains->returned, sizeof(*u->chains) }, u->sorted, u->sorted + u->chains_count,
-			 u->chains_count);
+		sort_by_key(&u->chains->returned, sizeof(*u->chains), u->sorted, u->sorted + u->chains_count,
+			    u->chains_count);
 	return LIN_UNIQUE_AGAIN;
 }
 
@@ -412,7 +389,7 @@ enum lin_unique_state lin_unique_go(struct lin_unique *u, uint64_t *steps)
 {
 	uint64_t cost = u->plan->count / 8 + 1;
 
-	lin_spend(steps, cost);
+	search_spend(steps, cost);
 	switch (u->stage++) {
 	case LINK:
 		return link_swaps(u);

@@ -36,7 +36,7 @@ static void find_times(struct lin_unique *u)
 			c->at = u->chains[lasting[low - 1]].called;
 	}
 	if (u->chains_count)
-		lin_sort(&(struct lin_by){ &u->chains->at, sizeof(*u->chains) }, u->sorted, lasting, u->chains_count);
+		sort_by_key(&u->chains->at, sizeof(*u->chains), u->sorted, lasting, u->chains_count);
 }
 
 static bool list_changes(struct lin_unique *u)
@@ -48,11 +48,8 @@ static bool list_changes(struct lin_unique *u)
 
 		count += role == LIN_WRITES || role == LIN_SWAPS;
 	}
-	u->room = (size_t)count + 2;
-	u->changes = lin_memory_array(u->memory, NULL, 0, u->room, sizeof(*u->changes));
-	u->latest = lin_memory_array(u->memory, NULL, 0, u->room, sizeof(*u->latest));
-	u->earliest = lin_memory_array(u->memory, NULL, 0, u->room, sizeof(*u->earliest));
-	if (!u->changes || !u->latest || !u->earliest)
+	if (!MEMORY_NEW(&u->memory, u->changes, count + 2) || !MEMORY_NEW(&u->memory, u->latest, count + 2) ||
+	    !MEMORY_NEW(&u->memory, u->earliest, count + 2))
 		return false;
 	for (uint32_t i = 0; i < u->chains_count; i++) {
 		uint32_t change = u->chains[u->sorted[i]].first;
@@ -137,12 +134,10 @@ static bool place_others(struct lin_unique *u)
 static bool make_order(struct lin_unique *u)
 {
 	const struct lin_plan *p = u->plan;
-	size_t room = p->returns_count + (size_t)1;
-	struct lin_place *places = lin_memory_array(u->memory, NULL, 0, room, sizeof(*places));
+	struct lin_place *places;
 	uint32_t count = 0;
-	bool made = false;
 
-	if (!places)
+	if (!MEMORY_NEW(&u->memory, places, p->returns_count))
 		return false;
 	for (uint32_t i = 0; i < p->calls_count; i++) {
 		const struct lin_deed *d = &p->deeds[p->calls[i]];
@@ -150,9 +145,7 @@ static bool make_order(struct lin_unique *u)
 		if (d->role == LIN_SEES || d->role == LIN_SEES_OTHER)
 			places[count++] = (struct lin_place){ p->calls[i], d->place, false };
 	}
-	made = lin_order_make(&u->order, u->memory, u->changes, u->changes_count, places, count);
-	lin_memory_free(u->memory, places, room, sizeof(*places));
-	return made;
+	return lin_order_make(&u->order, &u->memory, u->changes, u->changes_count, places, count);
 }
 
 enum lin_unique_state lin_unique_order(struct lin_unique *u)

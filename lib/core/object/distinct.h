@@ -15,9 +15,7 @@
 #ifndef OBJECT_DISTINCT_H
 #define OBJECT_DISTINCT_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/core/kit/memory.h"
 
 #define DISTINCT_NEVER UINT64_MAX
 #define DISTINCT_OPS_MAX (UINT32_C(1) << 30)
@@ -67,6 +65,7 @@ struct distinct_result {
 	bool instead;
 	uint32_t could[DISTINCT_COULD_MAX], could_count;
 	size_t bytes_max;               /* allocated at once */
+	struct memory memory;           /* owns `at` */
 };
 
 /* In one go: some millions of operations a second. */

@@ -2,35 +2,24 @@
 #ifndef OBJECT_DISTINCT_INSIDE_H
 #define OBJECT_DISTINCT_INSIDE_H
 
+#include "lib/core/kit/index.h"
+#include "lib/core/kit/sort.h"
 #include "lib/core/object/distinct.h"
 
-#define DISTINCT_NONE UINT32_MAX
+#define DISTINCT_NONE INDEX_NONE
 
-/* All that is allocated while a history is decided, freed at once. */
-struct distinct_memory {
-	struct distinct_block { struct distinct_block *next; } *blocks;
-	size_t now, max;
-};
-
-/* An array of zeros, also of no elements; NULL: no memory. */
+/* Calls sort_by_key with scratch space from the memory.  False: no memory. */
 __attribute__((warn_unused_result))
-void *distinct_array(struct distinct_memory *, size_t count, size_t each);
-void distinct_memory_release(struct distinct_memory *);
+static inline bool distinct_sort(struct memory *m, const void *keys, size_t stride, uint32_t *items, uint32_t count)
+{
+	uint32_t *spare;
 
-/* Sorts items by the uint64_t so many strides from `keys`; equal ones stay in their order.  False: no memory. */
-__attribute__((warn_unused_result))
-bool distinct_sort(struct distinct_memory *, const void *keys, size_t stride, uint32_t *items, uint32_t count);
-
-/* Values numbered from 0, in the order in which they came. */
-struct distinct_names {
-	uint32_t *slot, slots;          /* an open hash of them: the number + 1 */
-	uint32_t *value, count;
-};
-/* With room for so many; false: no memory. */
-__attribute__((warn_unused_result))
-bool distinct_names_init(struct distinct_names *, struct distinct_memory *, uint32_t room);
-uint32_t distinct_names_add(struct distinct_names *, uint32_t value);
-uint32_t distinct_names_find(const struct distinct_names *, uint32_t value);     /* DISTINCT_NONE */
+	if (!MEMORY_NEW(m, spare, count))
+		return false;
+	sort_by_key(keys, stride, items, spare, count);
+	memory_free(m, spare);
+	return true;
+}
 
 /*
  * When an operation can take effect, in gaps: gap t is behind event t of the history.  It can from `from` to `to`, so that one comes
@@ -53,7 +42,7 @@ struct distinct_span {
 struct distinct_spans {
 	const struct distinct_op *ops;
 	uint32_t ops_count;
-	struct distinct_memory memory;
+	struct memory memory;
 	struct distinct_span *span;
 	uint32_t count;
 	uint32_t *left, left_count;     /* spans that nobody surely took, by the end of their puts; a queue's alone */
@@ -73,21 +62,22 @@ static inline bool distinct_goes_on(const struct distinct_op *ops, uint32_t i)
 
 /* Finds who took what; without the puts that need not have been. */
 enum distinct_verdict distinct_spans_init(struct distinct_spans *, const struct distinct_op *, uint32_t count, size_t memory_max);
-/* The result, after NO that of the blamed; frees all. */
-enum distinct_verdict distinct_spans_finish(struct distinct_spans *, enum distinct_verdict, struct distinct_result *);
 /* A value is taken after it is put, in any case, and of one call one thing comes after the other. */
 void distinct_spans_tighten(struct distinct_spans *);
 /* Adds a span for the first moment for each that found nothing at which nothing had to be there. */
 enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *);
 void distinct_spans_blame(struct distinct_spans *, uint32_t span);
 
-/* --- Results --- */
+/* --- distinct_result.c --- */
 
 /* Room for so many in a result; false: no memory. */
 __attribute__((warn_unused_result))
-bool distinct_result_new(struct distinct_result *, struct distinct_memory *, uint32_t room);
-/* The blamed operations, in the order of their calls, as the result; NO or NO_MEMORY. */
-enum distinct_verdict distinct_blamed(const struct distinct_op *, uint32_t count, const bool *blamed, struct distinct_memory *,
-				      struct distinct_result *);
+bool distinct_result_new(struct distinct_result *, struct memory *, uint32_t room);
+/*
+ * Ends a check: releases the memory, and hands the result to the caller.  After NO the result lists the operations
+ * marked in `blamed`, unless that is NULL.  Returns the verdict, or NO_MEMORY.
+ */
+enum distinct_verdict distinct_finish(enum distinct_verdict, const struct distinct_op *, uint32_t count,
+				      const bool *blamed, struct memory *, struct distinct_result *);
 
 #endif

@@ -7,6 +7,7 @@
  * their places: then a place before them has to come later, as it could not do otherwise, and all are filled anew.
  * What surely was appended and no read has comes behind.
  */
+#include "lib/core/kit/heap.h"
 #include "lib/core/object/distinct_inside.h"
 
 #include <string.h>
@@ -14,10 +15,10 @@
 struct log {
 	const struct distinct_op *ops;
 	uint32_t count;
-	struct distinct_memory memory;
+	struct memory memory;
 	const uint32_t *list;           /* the longest */
 	uint32_t places, *value;        /* by place: the number of its value; DISTINCT_NONE: nobody appends it */
-	struct distinct_names names;    /* of what is appended */
+	struct numbering names;    /* of what is appended */
 	uint32_t *first;                /* by value: where its appends begin in by_value; the next one's is the end */
 	uint32_t *by_value, appends;    /* appends of each value, by their calls */
 	uint32_t *heap;                 /* the same: before next[value], heaps of those that were called and have no place yet */
@@ -41,33 +42,28 @@ static uint64_t end_of(const struct log *l, uint32_t op)
 
 /* --- The appends of a value --- */
 
-static void push(struct log *l, uint32_t value)
+static bool ends_sooner(const void *log, const void *a, const void *b)
 {
-	uint32_t *heap = l->heap + l->first[value], op = l->heap[l->next[value]++], at = l->waiting[value]++;
-
-	for (; at && end_of(l, op) < end_of(l, heap[(at - 1) / 2]); at = (at - 1) / 2)
-		heap[at] = heap[(at - 1) / 2];
-	heap[at] = op;
+	return end_of(log, *(const uint32_t *)a) < end_of(log, *(const uint32_t *)b);
 }
+
+static const struct heap_order by_end = { .size = sizeof(uint32_t), .before = ends_sooner };
 
 static uint32_t pop(struct log *l, uint32_t value)
 {
-	uint32_t *heap = l->heap + l->first[value], count = --l->waiting[value], top = heap[0], last = heap[count], at = 0;
+	uint32_t *heap = l->heap + l->first[value], top = heap[0];
 
-	for (uint32_t child; (child = 2 * at + 1) < count; at = child) {
-		child += child + 1 < count && end_of(l, heap[child + 1]) < end_of(l, heap[child]);
-		if (end_of(l, last) <= end_of(l, heap[child]))
-			break;
-		heap[at] = heap[child];
-	}
-	heap[at] = last;
+	heap_remove(&by_end, l, heap, l->waiting[value]--, 0);
 	return top;
 }
 
 static void call_until(struct log *l, uint32_t value, uint64_t now)
 {
-	while (l->next[value] < l->first[value + 1] && l->ops[l->heap[l->next[value]]].called <= now)
-		push(l, value);
+	while (l->next[value] < l->first[value + 1] && l->ops[l->heap[l->next[value]]].called <= now) {
+		size_t place = l->waiting[value]++;
+
+		heap_put(&by_end, l, l->heap + l->first[value], place + 1, place, &l->heap[l->next[value]++]);
+	}
 }
 
 /* --- Places --- */
@@ -212,11 +208,13 @@ static enum distinct_verdict find_longest(struct log *l)
 
 static bool sort_appends(struct log *l)
 {
-	if (!distinct_names_init(&l->names, &l->memory, l->count))
-		return false;
 	for (uint32_t i = 0; i < l->count; i++)
 		if (l->ops[i].kind == DISTINCT_PUT) {
-			l->first[distinct_names_add(&l->names, l->ops[i].value) + 1]++;
+			uint32_t value = numbering_add(&l->names, &l->memory, l->ops[i].value);
+
+			if (value == INDEX_NONE)
+				return false;
+			l->first[value + 1]++;
 			l->heap[l->appends++] = i;
 		}
 	for (uint32_t value = 0; value < l->names.count; value++)
@@ -225,7 +223,7 @@ static bool sort_appends(struct log *l)
 		return false;
 	memcpy(l->next, l->first, l->names.count * sizeof(*l->next));
 	for (uint32_t i = 0; i < l->appends; i++)
-		l->by_value[l->next[distinct_names_find(&l->names, l->ops[l->heap[i]].value)]++] = l->heap[i];
+		l->by_value[l->next[numbering_find(&l->names, l->ops[l->heap[i]].value)]++] = l->heap[i];
 	return true;
 }
 
@@ -234,26 +232,19 @@ static enum distinct_verdict begin(struct log *l)
 	size_t room = l->count + (size_t)1;
 	enum distinct_verdict verdict;
 
-	l->blamed = distinct_array(&l->memory, room, sizeof(*l->blamed));
-	l->first = distinct_array(&l->memory, room, sizeof(*l->first));
-	l->by_value = distinct_array(&l->memory, room, sizeof(*l->by_value));
-	l->heap = distinct_array(&l->memory, room, sizeof(*l->heap));
-	l->next = distinct_array(&l->memory, room, sizeof(*l->next));
-	l->waiting = distinct_array(&l->memory, room, sizeof(*l->waiting));
-	l->last = distinct_array(&l->memory, room, sizeof(*l->last));
-	if (!l->last || !l->blamed || !l->first || !l->by_value || !l->heap || !l->next || !l->waiting || !sort_appends(l))
+	if (!MEMORY_NEW(&l->memory, l->blamed, room) || !MEMORY_NEW(&l->memory, l->first, room) ||
+	    !MEMORY_NEW(&l->memory, l->by_value, room) || !MEMORY_NEW(&l->memory, l->heap, room) ||
+	    !MEMORY_NEW(&l->memory, l->next, room) || !MEMORY_NEW(&l->memory, l->waiting, room) ||
+	    !MEMORY_NEW(&l->memory, l->last, room) || !sort_appends(l))
 		return DISTINCT_NO_MEMORY;
 	verdict = find_longest(l);
 	room = l->places + (size_t)1;
-	l->from = distinct_array(&l->memory, room, sizeof(*l->from));
-	l->to = distinct_array(&l->memory, room, sizeof(*l->to));
-	l->put = distinct_array(&l->memory, room, sizeof(*l->put));
-	l->before = distinct_array(&l->memory, room, sizeof(*l->before));
-	l->value = distinct_array(&l->memory, room, sizeof(*l->value));
-	if (!l->from || !l->to || !l->put || !l->before || !l->value)
+	if (!MEMORY_NEW(&l->memory, l->from, room) || !MEMORY_NEW(&l->memory, l->to, room) ||
+	    !MEMORY_NEW(&l->memory, l->put, room) || !MEMORY_NEW(&l->memory, l->before, room) ||
+	    !MEMORY_NEW(&l->memory, l->value, room))
 		return DISTINCT_NO_MEMORY;
 	for (uint32_t i = 0; i < l->places; i++)
-		l->value[i] = distinct_names_find(&l->names, l->list[i]);
+		l->value[i] = numbering_find(&l->names, l->list[i]);
 	return verdict;
 }
 
@@ -281,9 +272,9 @@ static void blame(struct log *l)
 /* What is at a place, and before it the reads that saw as many. */
 static enum distinct_verdict make_order(struct log *l, struct distinct_result *r)
 {
-	uint32_t *reads = distinct_array(&l->memory, l->count, sizeof(*reads)), count = 0, at = 0;
-	uint64_t *seen = distinct_array(&l->memory, l->count, sizeof(*seen));
-	bool *placed = distinct_array(&l->memory, l->count, sizeof(*placed));
+	uint32_t *reads = memory_array(&l->memory, l->count, sizeof(*reads)), count = 0, at = 0;
+	uint64_t *seen = memory_array(&l->memory, l->count, sizeof(*seen));
+	bool *placed = memory_array(&l->memory, l->count, sizeof(*placed));
 
 	if (!reads || !seen || !placed || !distinct_result_new(r, &l->memory, l->count))
 		return DISTINCT_NO_MEMORY;
@@ -327,11 +318,5 @@ enum distinct_verdict distinct_log(const struct distinct_op *ops, uint32_t count
 	}
 	if (verdict == DISTINCT_YES && o->want_order)
 		verdict = make_order(&l, r);
-	if (verdict == DISTINCT_NO)
-		verdict = distinct_blamed(ops, count, l.blamed, &l.memory, r);
-	if (verdict == DISTINCT_NO_MEMORY)
-		distinct_release(r);
-	r->bytes_max = l.memory.now;
-	distinct_memory_release(&l.memory);
-	return verdict;
+	return distinct_finish(verdict, ops, count, l.blamed, &l.memory, r);
 }

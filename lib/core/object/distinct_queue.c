@@ -41,8 +41,8 @@ struct end {
 
 static bool end_init(struct distinct_spans *all, struct end *e, const uint64_t *from, const uint64_t *to)
 {
-	*e = (struct end){ .by_from = distinct_array(&all->memory, all->count, sizeof(*e->by_from)),
-			   .by_to = distinct_array(&all->memory, all->count, sizeof(*e->by_to)) };
+	*e = (struct end){ .by_from = memory_array(&all->memory, all->count, sizeof(*e->by_from)),
+			   .by_to = memory_array(&all->memory, all->count, sizeof(*e->by_to)) };
 	if (!e->by_from || !e->by_to)
 		return false;
 	for (uint32_t i = 0; i < all->count; i++)
@@ -114,11 +114,10 @@ static enum distinct_verdict blame_ring(struct chain *c)
 static enum distinct_verdict make_chain(struct distinct_spans *all)
 {
 	const struct distinct_span *s = all->span;
-	struct chain c = { .all = all, .state = distinct_array(&all->memory, all->count, sizeof(*c.state)) };
+	struct chain c = { .all = all, .state = memory_array(&all->memory, all->count, sizeof(*c.state)) };
 
-	all->chain = distinct_array(&all->memory, all->count, sizeof(*all->chain));
-	if (!c.state || !all->chain || !end_init(all, &c.put, &s->put_from, &s->put_to) ||
-	    !end_init(all, &c.take, &s->take_from, &s->take_to))
+	if (!MEMORY_NEW(&all->memory, all->chain, all->count) || !c.state ||
+	    !end_init(all, &c.put, &s->put_from, &s->put_to) || !end_init(all, &c.take, &s->take_from, &s->take_to))
 		return DISTINCT_NO_MEMORY;
 	for (uint32_t i = 0; i < all->count; i++)
 		if (s[i].take == DISTINCT_NONE || !distinct_goes_on(all->ops, s[i].take))
@@ -155,7 +154,7 @@ static bool take_next(struct distinct_spans *all, uint32_t *taken, struct distin
 /* Takes come as soon as they can where the next put can wait for them. */
 static enum distinct_verdict make_order(struct distinct_spans *all, struct distinct_result *r)
 {
-	uint64_t *put_by = distinct_array(&all->memory, all->count + (size_t)1, sizeof(*put_by)), take_from = 0;
+	uint64_t *put_by = memory_array(&all->memory, all->count + (size_t)1, sizeof(*put_by)), take_from = 0;
 	uint32_t taken = 0;
 
 	if (!put_by || !distinct_result_new(r, &all->memory, all->ops_count))
@@ -196,5 +195,5 @@ enum distinct_verdict distinct_queue(const struct distinct_op *ops, uint32_t cou
 		verdict = make_chain(&all);
 	if (verdict == DISTINCT_YES && o->want_order)
 		verdict = make_order(&all, r);
-	return distinct_spans_finish(&all, verdict, r);
+	return distinct_finish(verdict, ops, count, all.blamed, &all.memory, r);
 }

@@ -26,7 +26,7 @@ struct item {
 struct set {
 	const struct distinct_op *ops;
 	uint32_t count;
-	struct distinct_memory memory;
+	struct memory memory;
 	struct item *items;
 	uint32_t items_count;
 	uint32_t **list;                /* by operation: the items of a read */
@@ -57,9 +57,9 @@ static enum distinct_verdict blame(struct set *s, uint32_t a, uint32_t b, uint32
 
 /* --- Values --- */
 
-static enum distinct_verdict match_take(struct set *s, const struct distinct_names *names, uint32_t i)
+static enum distinct_verdict match_take(struct set *s, const struct numbering *names, uint32_t i)
 {
-	uint32_t at = distinct_names_find(names, s->ops[i].value);
+	uint32_t at = numbering_find(names, s->ops[i].value);
 	struct item *item = at == DISTINCT_NONE ? NULL : &s->items[at];
 
 	if (!item || item->take != DISTINCT_NONE || distinct_to(&s->ops[item->put]) >= s->ops[i].called)
@@ -69,16 +69,16 @@ static enum distinct_verdict match_take(struct set *s, const struct distinct_nam
 	return DISTINCT_YES;
 }
 
-static enum distinct_verdict match_read(struct set *s, const struct distinct_names *names, uint32_t i)
+static enum distinct_verdict match_read(struct set *s, const struct numbering *names, uint32_t i)
 {
 	const struct distinct_op *op = &s->ops[i];
 
 	s->reads[s->reads_count++] = i;
-	s->list[i] = distinct_array(&s->memory, op->list_count, sizeof(**s->list));
+	s->list[i] = memory_array(&s->memory, op->list_count, sizeof(**s->list));
 	if (!s->list[i])
 		return DISTINCT_NO_MEMORY;
 	for (uint32_t e = 0; e < op->list_count; e++) {
-		uint32_t at = distinct_names_find(names, op->list[e]);
+		uint32_t at = numbering_find(names, op->list[e]);
 
 		if (at == DISTINCT_NONE)
 			return blame(s, i, i, i);
@@ -92,17 +92,17 @@ static enum distinct_verdict match_read(struct set *s, const struct distinct_nam
 
 static enum distinct_verdict match(struct set *s)
 {
-	struct distinct_names names;
+	struct numbering names = { 0 };
 	enum distinct_verdict verdict = DISTINCT_YES;
 
-	if (!distinct_names_init(&names, &s->memory, s->count))
-		return DISTINCT_NO_MEMORY;
 	for (uint32_t i = 0; i < s->count; i++) {
 		if (s->ops[i].kind == DISTINCT_EMPTY)
 			return DISTINCT_NOT;
 		if (s->ops[i].kind != DISTINCT_PUT)
 			continue;
-		if (distinct_names_add(&names, s->ops[i].value) != s->items_count)
+		if (numbering_add(&names, &s->memory, s->ops[i].value) == INDEX_NONE)
+			return DISTINCT_NO_MEMORY;
+		if (names.count == s->items_count)
 			return DISTINCT_NOT;
 		s->items[s->items_count++] = (struct item){ .put = i, .take = DISTINCT_NONE };
 	}
@@ -117,10 +117,9 @@ static enum distinct_verdict match(struct set *s)
 
 static bool sort_gone(struct set *s)
 {
-	uint64_t *put_to = distinct_array(&s->memory, s->items_count, sizeof(*put_to));
+	uint64_t *put_to = memory_array(&s->memory, s->items_count, sizeof(*put_to));
 
-	s->gone_from = distinct_array(&s->memory, s->gone_count, sizeof(*s->gone_from));
-	if (!put_to || !s->gone_from)
+	if (!MEMORY_NEW(&s->memory, s->gone_from, s->gone_count) || !put_to)
 		return false;
 	for (uint32_t i = 0; i < s->items_count; i++)
 		put_to[i] = distinct_to(&s->ops[s->items[i].put]);
@@ -413,17 +412,11 @@ static enum distinct_verdict decide(struct set *s, const struct distinct_options
 {
 	enum distinct_verdict verdict;
 
-	s->items = distinct_array(&s->memory, s->count, sizeof(*s->items));
-	s->list = distinct_array(&s->memory, s->count, sizeof(*s->list));
-	s->reads = distinct_array(&s->memory, s->count, sizeof(*s->reads));
-	s->gone = distinct_array(&s->memory, s->count, sizeof(*s->gone));
-	s->mark = distinct_array(&s->memory, s->count, sizeof(*s->mark));
-	s->rank = distinct_array(&s->memory, s->count, sizeof(*s->rank));
-	s->head = distinct_array(&s->memory, s->count + (size_t)1, sizeof(*s->head));
-	s->placed = distinct_array(&s->memory, s->count, sizeof(*s->placed));
-	s->key = distinct_array(&s->memory, s->count, sizeof(*s->key));
-	s->blamed = distinct_array(&s->memory, s->count, sizeof(*s->blamed));
-	if (!s->items || !s->list || !s->reads || !s->gone || !s->mark || !s->rank || !s->head || !s->placed || !s->key || !s->blamed)
+	if (!MEMORY_NEW(&s->memory, s->items, s->count) || !MEMORY_NEW(&s->memory, s->list, s->count) ||
+	    !MEMORY_NEW(&s->memory, s->reads, s->count) || !MEMORY_NEW(&s->memory, s->gone, s->count) ||
+	    !MEMORY_NEW(&s->memory, s->mark, s->count) || !MEMORY_NEW(&s->memory, s->rank, s->count) ||
+	    !MEMORY_NEW(&s->memory, s->head, s->count + (size_t)1) || !MEMORY_NEW(&s->memory, s->placed, s->count) ||
+	    !MEMORY_NEW(&s->memory, s->key, s->count) || !MEMORY_NEW(&s->memory, s->blamed, s->count))
 		return DISTINCT_NO_MEMORY;
 	verdict = match(s);
 	if (verdict == DISTINCT_YES && !sort_gone(s))
@@ -433,8 +426,6 @@ static enum distinct_verdict decide(struct set *s, const struct distinct_options
 		if (verdict == DISTINCT_NO && s->gone_count)
 			verdict = look_closer(s);
 	}
-	if (verdict == DISTINCT_NO)
-		return distinct_blamed(s->ops, s->count, s->blamed, &s->memory, r);
 	return verdict == DISTINCT_YES && o->want_order ? make_order(s, r) : verdict;
 }
 
@@ -446,7 +437,5 @@ enum distinct_verdict distinct_set(const struct distinct_op *ops, uint32_t count
 
 	*r = (struct distinct_result){ 0 };
 	verdict = decide(&s, o, r);
-	r->bytes_max = s.memory.now;
-	distinct_memory_release(&s.memory);
-	return verdict;
+	return distinct_finish(verdict, ops, count, s.blamed, &s.memory, r);
 }

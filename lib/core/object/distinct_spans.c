@@ -27,9 +27,9 @@ void distinct_spans_blame(struct distinct_spans *all, uint32_t span)
 
 /* --- Values --- */
 
-static enum distinct_verdict match_take(struct distinct_spans *all, const struct distinct_names *names, uint32_t i)
+static enum distinct_verdict match_take(struct distinct_spans *all, const struct numbering *names, uint32_t i)
 {
-	uint32_t at = distinct_names_find(names, all->ops[i].value);
+	uint32_t at = numbering_find(names, all->ops[i].value);
 	struct distinct_span *s = at == DISTINCT_NONE ? NULL : &all->span[at];
 
 	if (s && s->take == DISTINCT_NONE && distinct_to(&all->ops[i]) >= s->put_from) {
@@ -48,11 +48,9 @@ static enum distinct_verdict match_take(struct distinct_spans *all, const struct
 
 static enum distinct_verdict match(struct distinct_spans *all)
 {
-	struct distinct_names names;
+	struct numbering names = { 0 };
 	enum distinct_verdict verdict = DISTINCT_YES;
 
-	if (!distinct_names_init(&names, &all->memory, all->ops_count))
-		return DISTINCT_NO_MEMORY;
 	for (uint32_t i = 0; i < all->ops_count; i++) {
 		const struct distinct_op *op = &all->ops[i];
 
@@ -60,7 +58,9 @@ static enum distinct_verdict match(struct distinct_spans *all)
 			return DISTINCT_NOT;
 		if (op->kind != DISTINCT_PUT)
 			continue;
-		if (distinct_names_add(&names, op->value) != all->count)
+		if (numbering_add(&names, &all->memory, op->value) == INDEX_NONE)
+			return DISTINCT_NO_MEMORY;
+		if (names.count == all->count)
 			return DISTINCT_NOT;
 		all->span[all->count++] = (struct distinct_span){ op->called, distinct_to(op), DISTINCT_NEVER, DISTINCT_NEVER, i, DISTINCT_NONE };
 	}
@@ -72,6 +72,7 @@ static enum distinct_verdict match(struct distinct_spans *all)
 		else if (all->ops[i].kind == DISTINCT_EMPTY && !all->ops[i].unknown)
 			all->empty[all->empty_count++] = i;
 	}
+	numbering_release(&names, &all->memory);
 	return verdict;
 }
 
@@ -91,27 +92,14 @@ enum distinct_verdict distinct_spans_init(struct distinct_spans *all, const stru
 	enum distinct_verdict verdict;
 
 	*all = (struct distinct_spans){ .ops = ops, .ops_count = count, .memory = { .max = memory_max } };
-	all->span = distinct_array(&all->memory, count, sizeof(*all->span));
-	all->left = distinct_array(&all->memory, count, sizeof(*all->left));
-	all->maybe = distinct_array(&all->memory, count, sizeof(*all->maybe));
-	all->empty = distinct_array(&all->memory, count, sizeof(*all->empty));
-	all->blamed = distinct_array(&all->memory, count, sizeof(*all->blamed));
-	all->from = distinct_array(&all->memory, count, sizeof(*all->from));
-	all->span_of = distinct_array(&all->memory, count, sizeof(*all->span_of));
-	if (!all->span || !all->left || !all->maybe || !all->empty || !all->blamed || !all->from || !all->span_of)
+	if (!MEMORY_NEW(&all->memory, all->span, count) || !MEMORY_NEW(&all->memory, all->left, count) ||
+	    !MEMORY_NEW(&all->memory, all->maybe, count) || !MEMORY_NEW(&all->memory, all->empty, count) ||
+	    !MEMORY_NEW(&all->memory, all->blamed, count) || !MEMORY_NEW(&all->memory, all->from, count) ||
+	    !MEMORY_NEW(&all->memory, all->span_of, count))
 		return DISTINCT_NO_MEMORY;
 	verdict = match(all);
 	if (verdict == DISTINCT_YES)
 		forget_idle(all);
-	return verdict;
-}
-
-enum distinct_verdict distinct_spans_finish(struct distinct_spans *all, enum distinct_verdict verdict, struct distinct_result *r)
-{
-	if (verdict == DISTINCT_NO)
-		verdict = distinct_blamed(all->ops, all->ops_count, all->blamed, &all->memory, r);
-	r->bytes_max = all->memory.now;
-	distinct_memory_release(&all->memory);
 	return verdict;
 }
 
@@ -171,7 +159,7 @@ static void blame_cover(struct distinct_spans *all, const uint32_t *by_put, uint
 /* Finds the first moment for each at which nothing had to be inside. */
 enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *all)
 {
-	uint32_t *by_put = distinct_array(&all->memory, all->count, sizeof(*by_put)), next = 0, values = all->count;
+	uint32_t *by_put = memory_array(&all->memory, all->count, sizeof(*by_put)), next = 0, values = all->count;
 	uint64_t inside = 0;            /* until then something surely is */
 
 	if (!by_put || !distinct_sort(&all->memory, all->from, sizeof(*all->from), all->empty, all->empty_count))
@@ -198,4 +186,3 @@ enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *all)
 	}
 	return DISTINCT_YES;
 }
-

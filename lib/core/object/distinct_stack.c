@@ -251,7 +251,7 @@ static void add_moment(struct moment *m, uint32_t *count, uint64_t time, int pha
 
 static enum distinct_verdict make_order(struct stack *s, struct distinct_result *r)
 {
-	struct moment *m = distinct_array(&s->all.memory, s->all.ops_count, sizeof(*m));
+	struct moment *m = memory_array(&s->all.memory, s->all.ops_count, sizeof(*m));
 	uint32_t count = 0;
 
 	if (!m || !distinct_result_new(r, &s->all.memory, s->all.ops_count))
@@ -285,21 +285,18 @@ static enum distinct_verdict make_order(struct stack *s, struct distinct_result 
 /* False: no memory. */
 static bool find_zones(struct stack *s)
 {
-	struct distinct_memory *m = &s->all.memory;
+	struct memory *m = &s->all.memory;
 
-	s->zone = distinct_array(m, s->values, sizeof(*s->zone));
-	for (uint32_t i = 0; i < s->values && s->zone; i++)
+	if (!MEMORY_NEW(m, s->zone, s->values))
+		return false;
+	for (uint32_t i = 0; i < s->values; i++)
 		if (s->all.span[i].put_to < s->all.span[i].take_from)
 			s->zone[s->zones++] = i;
 	for (s->size = 2; s->size < s->zones;)
 		s->size *= 2;
-	s->node = distinct_array(m, 2 * (size_t)s->size, sizeof(*s->node));
-	s->fits = distinct_array(m, s->zones, sizeof(*s->fits));
-	s->block = distinct_array(m, s->zones, sizeof(*s->block));
-	s->bottom = distinct_array(m, s->zones, sizeof(*s->bottom));
-	s->pushed = distinct_array(m, s->zones, sizeof(*s->pushed));
-	s->popped = distinct_array(m, s->zones, sizeof(*s->popped));
-	return s->zone && s->node && s->fits && s->block && s->bottom && s->pushed && s->popped &&
+	return MEMORY_NEW(m, s->node, 2 * (size_t)s->size) && MEMORY_NEW(m, s->fits, s->zones) &&
+	       MEMORY_NEW(m, s->block, s->zones) && MEMORY_NEW(m, s->bottom, s->zones) &&
+	       MEMORY_NEW(m, s->pushed, s->zones) && MEMORY_NEW(m, s->popped, s->zones) &&
 	       distinct_sort(m, &s->all.span->put_to, sizeof(*s->all.span), s->zone, s->zones);
 }
 
@@ -337,5 +334,5 @@ enum distinct_verdict distinct_stack(const struct distinct_op *ops, uint32_t cou
 	}
 	if (verdict == DISTINCT_YES && o->want_order)
 		verdict = make_order(&s, r);
-	return distinct_spans_finish(&s.all, verdict, r);
+	return distinct_finish(verdict, ops, count, s.all.blamed, &s.all.memory, r);
 }

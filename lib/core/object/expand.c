@@ -7,19 +7,18 @@
 #include "lib/core/object/inside.h"
 
 #include <assert.h>
-#include <string.h>
 
 enum { GENEROUS = 2 };                          /* slack with which what shows to nobody is tried */
 
+/* Word w of the slots whose operations have not happened in the configuration. */
+static uint64_t pending(const struct object_search *s, const uint64_t *config, uint32_t w)
+{
+	return s->busy[w] & ~config[CONFIG_BODY + w];
+}
+
 static bool note(struct object_search *s, uint64_t *config, uint32_t op)
 {
-	uint32_t end;
-
-	if (!s->aim.want_order)
-		return true;
-	end = object_trail_add(&s->trail, object_end(config), op);
-	config[OBJECT_END] += (uint64_t)end - object_end(config);
-	return end;
+	return !s->aim.want_order || search_trail_add(&s->frame, config, (struct search_mark){ op, s->op });
 }
 
 /* Is the other to happen first, as both are of one call? */
@@ -31,8 +30,8 @@ static inline bool comes_first(const struct object_op *other, const struct objec
 static bool is_held_back(const struct object_search *s, const uint64_t *config, const struct object_op *op)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & ~config[OBJECT_DONE + w]; open; open &= open - 1)
-			if (comes_first(&s->ops[s->op_in[w * 64 + (uint32_t)__builtin_ctzll(open)]], op))
+		for (uint64_t open = pending(s, config, w); open; open &= open - 1)
+			if (comes_first(&s->ops[s->op_in[bits_first(w, open)]], op))
 				return true;
 	return false;
 }
@@ -42,34 +41,34 @@ bool object_settle(struct object_search *s, uint64_t *config, uint64_t *steps)
 	uint64_t next[OBJECT_NEXT_MAX];
 
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & s->shape.sees[w] & ~config[OBJECT_DONE + w]; open; open &= open - 1) {
-			uint32_t slot = w * 64 + (uint32_t)__builtin_ctzll(open), op = s->op_in[slot], n;
+		for (uint64_t open = pending(s, config, w) & s->sees[w]; open; open &= open - 1) {
+			uint32_t slot = bits_first(w, open), op = s->op_in[slot], n;
 
 			if (is_held_back(s, config, &s->ops[op]))
 				continue;
-			n = s->model->step(s->model->self, config[OBJECT_STATE], s->ops[op].what, next);
-			object_spend(steps, 1);
+			n = s->model->step(s->model->self, config[CONFIG_STATE], s->ops[op].what, next);
+			search_spend(steps, 1);
 			if (n == OBJECT_STUCK || (n && !note(s, config, op)))
 				return false;
 			if (n)
-				object_bit_add(config + OBJECT_DONE, slot);
+				bits_add(config + CONFIG_BODY, slot);
 		}
 	return true;
 }
 
 bool object_pass_on(struct object_search *s, uint64_t *config)
 {
-	object_bit_drop(config + OBJECT_DONE, s->slot);
+	bits_drop(config + CONFIG_BODY, s->slot);
 	if (s->shape.unseen)
 		memset(config + s->shape.unseen, 0, s->shape.words * sizeof(*config));
-	return object_configs_add(&s->then, config) != OBJECT_ADD_FAILED;
+	return object_configs_add(s, &s->frame.then, config);
 }
 
 /* Do more see the state than before? */
 static bool is_seen(const struct object_search *s, const uint64_t *config)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		if (config[OBJECT_DONE + w] & ~s->scratch[OBJECT_DONE + w] & s->shape.sees[w])
+		if (config[CONFIG_BODY + w] & ~s->frame.scratch[CONFIG_BODY + w] & s->sees[w])
 			return true;
 	return false;
 }
@@ -78,7 +77,7 @@ static bool is_seen(const struct object_search *s, const uint64_t *config)
 static bool commutes(const struct object_search *s, uint32_t slot, uint64_t others, uint32_t w)
 {
 	for (; others; others &= others - 1) {
-		uint32_t other = w * 64 + (uint32_t)__builtin_ctzll(others);
+		uint32_t other = bits_first(w, others);
 
 		if (other != slot && !s->model->commute(s->model->self, s->ops[s->op_in[slot]].what, s->ops[s->op_in[other]].what))
 			return false;
@@ -92,20 +91,20 @@ static bool commutes(const struct object_search *s, uint32_t slot, uint64_t othe
  */
 static bool is_out_of_turn(const struct object_search *s, uint32_t slot)
 {
-	const uint64_t *unseen = s->scratch + s->shape.unseen;
+	const uint64_t *unseen = s->frame.scratch + s->shape.unseen;
 	bool late = false, watched = slot == s->slot;
 
 	for (uint32_t w = 0; w < s->shape.words && s->shape.unseen; w++) {
-		uint64_t open = s->busy[w] & ~s->scratch[OBJECT_DONE + w];
+		uint64_t open = pending(s, s->frame.scratch, w);
 
-		watched |= open & s->shape.sees[w];
+		watched |= open & s->sees[w];
 		for (uint64_t left = unseen[w]; left; left &= left - 1)
-			late |= s->ops[s->op_in[w * 64 + (uint32_t)__builtin_ctzll(left)]].returned > s->ops[s->op_in[slot]].returned;
+			late |= s->ops[s->op_in[bits_first(w, left)]].returned > s->ops[s->op_in[slot]].returned;
 	}
 	if (!s->shape.unseen || (watched && !late))
 		return false;
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		if (!commutes(s, slot, watched ? unseen[w] : s->busy[w] & ~s->scratch[OBJECT_DONE + w], w))
+		if (!commutes(s, slot, watched ? unseen[w] : pending(s, s->frame.scratch, w), w))
 			return false;
 	return true;
 }
@@ -114,31 +113,31 @@ static void note_unseen(const struct object_search *s, uint64_t *config, uint32_
 {
 	if (s->shape.unseen && seen)
 		memset(config + s->shape.unseen, 0, s->shape.words * sizeof(*config));
-	else if (s->shape.unseen && slot != OBJECT_NO_SLOT)
-		object_bit_add(config + s->shape.unseen, slot);
+	else if (s->shape.unseen && slot != SEARCH_NO_SLOT)
+		bits_add(config + s->shape.unseen, slot);
 }
 
-static uint64_t spent_of(const struct object_search *s, const uint64_t *config, const struct object_pool *p)
+static uint64_t spent_of(const struct object_search *s, const uint64_t *config, uint32_t pool)
 {
-	return config[OBJECT_DONE + s->shape.words + p->word] >> p->shift & p->mask;
+	return search_pool_spent(&s->pools.pool[pool], config + s->shape.pools);
 }
 
-/* What the operation in a slot lacks to see the state, if that is of unknown outcome and not spent; else NULL. */
-static const struct object_pool *missing(const struct object_search *s, const uint64_t *config, uint32_t slot)
+/* The pool that has left what the operation in a slot lacks to see the state, or INDEX_NONE. */
+static uint32_t missing(const struct object_search *s, const uint64_t *config, uint32_t slot)
 {
-	uint32_t what = s->model->missing(s->model->self, config[OBJECT_STATE], s->ops[s->op_in[slot]].what);
-	const struct object_pool *p = what == OBJECT_IDLE ? NULL : object_pool_find(s, what);
+	uint32_t what = s->model->missing(s->model->self, config[CONFIG_STATE], s->ops[s->op_in[slot]].what);
+	uint32_t pool = what == OBJECT_IDLE ? INDEX_NONE : numbering_find(&s->pools.keys, what);
 
-	return p && spent_of(s, config, p) < p->called ? p : NULL;
+	return pool != INDEX_NONE && spent_of(s, config, pool) < s->called[pool] ? pool : INDEX_NONE;
 }
 
 /* Would one more of unknown outcome show to somebody? */
 static bool is_promising(const struct object_search *s, const uint64_t *config, uint64_t *steps)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & s->shape.sees[w] & ~config[OBJECT_DONE + w]; open; open &= open - 1) {
-			object_spend(steps, 1);
-			if (missing(s, config, w * 64 + (uint32_t)__builtin_ctzll(open)))
+		for (uint64_t open = pending(s, config, w) & s->sees[w]; open; open &= open - 1) {
+			search_spend(steps, 1);
+			if (missing(s, config, bits_first(w, open)) != INDEX_NONE)
 				return true;
 		}
 	return false;
@@ -149,54 +148,52 @@ static bool is_promising(const struct object_search *s, const uint64_t *config, 
  */
 static bool is_idle(struct object_search *s, const uint64_t *config, uint32_t slot, uint64_t *steps)
 {
-	if (slot != OBJECT_NO_SLOT || !s->width)
+	if (slot != SEARCH_NO_SLOT || !s->frame.width)
 		return false;
 	if (s->model->missing ? is_promising(s, config, steps) : s->slack >= GENEROUS || !s->ops[s->op].sees)
 		return false;
-	s->cut = true;
+	s->frame.cut = true;
 	return true;
 }
 
 /* A state that somebody saw is most likely one that there was: it is gone on from first. */
 static bool add_to_mid(struct object_search *s, const uint64_t *config, bool seen)
 {
-	enum object_added added = object_configs_add(&s->mid, config);
+	uint32_t count = s->frame.mid.count;
 
-	if (added == OBJECT_ADDED && seen && s->ahead_count < OBJECT_AHEAD)
-		s->ahead[s->ahead_count++] = s->mid.count - 1;
-	return added != OBJECT_ADD_FAILED;
+	if (!object_configs_add(s, &s->frame.mid, config))
+		return false;
+	if (s->frame.mid.count > count && seen && s->ahead_count < OBJECT_AHEAD)
+		s->ahead[s->ahead_count++] = count;
+	return true;
 }
 
-/* What is in scratch, and the operation in a slot or of a pool (then slot is OBJECT_NO_SLOT). */
-static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint64_t *steps)
+/* What is in scratch, and the operation in a slot or of a pool (then slot is SEARCH_NO_SLOT). */
+static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint32_t pool, uint64_t *steps)
 {
-	uint64_t next[OBJECT_NEXT_MAX], *config = s->scratch + s->shape.stride;
-	uint32_t n = s->model->step(s->model->self, s->scratch[OBJECT_STATE], s->ops[op].what, next);
+	uint64_t next[OBJECT_NEXT_MAX], *config = s->frame.scratch + s->shape.stride;
+	uint32_t n = s->model->step(s->model->self, s->frame.scratch[CONFIG_STATE], s->ops[op].what, next);
 
-	object_spend(steps, 1);
+	search_spend(steps, 1);
 	if (n == OBJECT_STUCK)
 		return false;
 	assert(n <= OBJECT_NEXT_MAX);
 	for (uint32_t i = 0; i < n; i++) {
 		bool seen;
 
-		memcpy(config, s->scratch, s->shape.stride * sizeof(*config));
-		config[OBJECT_STATE] = next[i];
-		if (slot != OBJECT_NO_SLOT) {
-			object_bit_add(config + OBJECT_DONE, slot);
-		} else {
-			const struct object_pool *p = &s->pools[s->pool_of[op]];
-
-			config[OBJECT_DONE + s->shape.words + p->word] += UINT64_C(1) << p->shift;
-			config[OBJECT_END] += OBJECT_SPENT_ONE;
-		}
+		memcpy(config, s->frame.scratch, s->shape.stride * sizeof(*config));
+		config[CONFIG_STATE] = next[i];
+		if (slot != SEARCH_NO_SLOT)
+			bits_add(config + CONFIG_BODY, slot);
+		else
+			search_pool_spend(&s->pools.pool[pool], config, config + s->shape.pools);
 		if (!note(s, config, op) || !object_settle(s, config, steps))
 			return false;
 		seen = is_seen(s, config);
 		if (!seen && is_idle(s, config, slot, steps))
 			continue;
 		note_unseen(s, config, slot, seen);
-		if (object_bit(config + OBJECT_DONE, s->slot) ? !object_pass_on(s, config) : !add_to_mid(s, config, seen))
+		if (bits_has(config + CONFIG_BODY, s->slot) ? !object_pass_on(s, config) : !add_to_mid(s, config, seen))
 			return false;
 	}
 	return true;
@@ -206,8 +203,8 @@ static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint64_t
 static bool has_better(struct object_search *s, const struct object_op *op, uint32_t slot)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & ~s->scratch[OBJECT_DONE + w]; open; open &= open - 1) {
-			uint32_t other = w * 64 + (uint32_t)__builtin_ctzll(open);
+		for (uint64_t open = pending(s, s->frame.scratch, w); open; open &= open - 1) {
+			uint32_t other = bits_first(w, open);
 			const struct object_op *o = &s->ops[s->op_in[other]];
 
 			if (comes_first(o, op))
@@ -226,36 +223,40 @@ static bool has_better(struct object_search *s, const struct object_op *op, uint
 static void expect(const struct object_search *s)
 {
 	for (uint32_t w = 0; w < s->shape.words && s->model->expect; w++)
-		for (uint64_t open = s->busy[w] & ~s->scratch[OBJECT_DONE + w]; open; open &= open - 1)
-			s->model->expect(s->model->self, s->scratch[OBJECT_STATE],
-					 s->ops[s->op_in[w * 64 + (uint32_t)__builtin_ctzll(open)]].what);
+		for (uint64_t open = pending(s, s->frame.scratch, w); open; open &= open - 1)
+			s->model->expect(s->model->self, s->frame.scratch[CONFIG_STATE],
+					 s->ops[s->op_in[bits_first(w, open)]].what);
 }
 
 static bool try_slots(struct object_search *s, uint64_t *steps)
 {
 	expect(s);
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & ~s->shape.sees[w] & ~s->scratch[OBJECT_DONE + w]; open; open &= open - 1) {
-			uint32_t slot = w * 64 + (uint32_t)__builtin_ctzll(open), op = s->op_in[slot];
+		for (uint64_t open = pending(s, s->frame.scratch, w) & ~s->sees[w]; open; open &= open - 1) {
+			uint32_t slot = bits_first(w, open), op = s->op_in[slot];
 
-			if (!is_out_of_turn(s, slot) && !has_better(s, &s->ops[op], slot) && !happen(s, op, slot, steps))
+			if (!is_out_of_turn(s, slot) && !has_better(s, &s->ops[op], slot) &&
+			    !happen(s, op, slot, INDEX_NONE, steps))
 				return false;
 		}
 	return true;
 }
 
-static bool try_pool(struct object_search *s, const struct object_pool *p, uint64_t *steps)
+static bool try_pool(struct object_search *s, uint32_t pool, uint64_t *steps)
 {
-	uint64_t n = spent_of(s, s->scratch, p);
+	uint64_t spent = spent_of(s, s->frame.scratch, pool);
+	uint32_t op;
 
-	return n == p->called || has_better(s, &s->ops[s->pool_ops[p->first + n]], OBJECT_NO_SLOT) ||
-	       happen(s, s->pool_ops[p->first + n], OBJECT_NO_SLOT, steps);
+	if (spent == s->called[pool])
+		return true;
+	op = s->pools.ops[s->pools.pool[pool].first + spent];
+	return has_better(s, &s->ops[op], SEARCH_NO_SLOT) || happen(s, op, SEARCH_NO_SLOT, pool, steps);
 }
 
 static bool try_pools(struct object_search *s, uint64_t *steps)
 {
-	for (uint32_t k = 0; k < s->pools_count; k++)
-		if (!try_pool(s, &s->pools[k], steps))
+	for (uint32_t k = 0; k < s->pools.keys.count; k++)
+		if (!try_pool(s, k, steps))
 			return false;
 	return true;
 }
@@ -264,11 +265,11 @@ static bool try_pools(struct object_search *s, uint64_t *steps)
 static bool try_missing(struct object_search *s, uint64_t *steps)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
-		for (uint64_t open = s->busy[w] & s->shape.sees[w] & ~s->scratch[OBJECT_DONE + w]; open; open &= open - 1) {
-			const struct object_pool *p = missing(s, s->scratch, w * 64 + (uint32_t)__builtin_ctzll(open));
+		for (uint64_t open = pending(s, s->frame.scratch, w) & s->sees[w]; open; open &= open - 1) {
+			uint32_t pool = missing(s, s->frame.scratch, bits_first(w, open));
 
-			object_spend(steps, 1);
-			if (p && !try_pool(s, p, steps))
+			search_spend(steps, 1);
+			if (pool != INDEX_NONE && !try_pool(s, pool, steps))
 				return false;
 		}
 	return true;
@@ -276,22 +277,22 @@ static bool try_missing(struct object_search *s, uint64_t *steps)
 
 bool object_expand(struct object_search *s, uint32_t mid, uint64_t *steps)
 {
-	uint64_t *config = object_config(&s->mid, mid);
+	uint64_t *config = search_set_at(&s->frame.mid, mid);
 	bool again = mid < s->tried;            /* since the limit was raised */
 
-	if (object_gone(config) || (!again && config[OBJECT_END] & OBJECT_TRIED))
+	if (config_dropped(config) || (!again && config[CONFIG_HEADER] & CONFIG_VISITED))
 		return true;
-	config[OBJECT_END] |= OBJECT_TRIED;
-	memcpy(s->scratch, config, s->shape.stride * sizeof(*s->scratch));
-	s->scratch[OBJECT_END] &= ~OBJECT_TRIED;
+	config[CONFIG_HEADER] |= CONFIG_VISITED;
+	memcpy(s->frame.scratch, config, s->shape.stride * sizeof(*s->frame.scratch));
+	s->frame.scratch[CONFIG_HEADER] &= ~CONFIG_VISITED;
 	if (!again && !try_slots(s, steps))
 		return false;
-	if (s->pooled && s->width && s->model->missing) {
-		s->cut = true;
+	if (s->pools.words && s->frame.width && s->model->missing) {
+		s->frame.cut = true;
 		return s->slack < GENEROUS ? try_missing(s, steps) : try_pools(s, steps);
 	}
-	if (!s->pooled || (again && object_spent(s->scratch) != s->limit - 1))
+	if (!s->pools.words || (again && config_spent(s->frame.scratch) != s->limit - 1))
 		return true;
-	s->held |= object_spent(s->scratch) >= s->limit;
-	return object_spent(s->scratch) >= s->limit || try_pools(s, steps);
+	s->held |= config_spent(s->frame.scratch) >= s->limit;
+	return config_spent(s->frame.scratch) >= s->limit || try_pools(s, steps);
 }

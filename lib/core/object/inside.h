@@ -2,95 +2,29 @@
 #ifndef OBJECT_INSIDE_H
 #define OBJECT_INSIDE_H
 
+#include "lib/core/kit/search/bisect.h"
+#include "lib/core/kit/search/frame.h"
+#include "lib/core/kit/search/pools.h"
 #include "lib/core/object/object.h"
 
-/* --- memory.c: all that is allocated, counted --- */
-
-struct object_memory {
-	size_t max, now, peak;          /* max 0: no limit */
-	const struct object_model *model;       /* whose memory counts, too */
-};
-
-/* count elements, all zero; NULL: no memory. */
-void *object_zeros(struct object_memory *, size_t count, size_t each);
-void object_drop(struct object_memory *, void *, size_t count, size_t each);
-/* Room for one more in an array that grows.  False: no memory, nothing changed. */
-#define OBJECT_ROOM(memory, array, count, room) \
-	((count) < (room) || object_more((memory), &(array), &(room), sizeof(*(array))))
-__attribute__((warn_unused_result))
-bool object_more(struct object_memory *, void *array, uint32_t *room, size_t each);
-
-/* What is begun is done, even if it costs more than is left. */
-static inline void object_spend(uint64_t *steps, uint64_t cost)
-{
-	*steps -= cost < *steps ? cost : *steps;
-}
-
-/* --- configs.c: configurations, none of which covers another --- */
-
 /*
- * A configuration: the state; its end in the trail, with how many it spent over it; which of those under way have happened, by
- * slot; how many of each pool have, in fields that have a bit over them which is always 0; and, where operations commute, which
- * have happened since somebody saw the state, as long as a return is worked on.
+ * The checker's memory.  Its limit is what the model leaves of `max`; a search updates it at each return and in each
+ * run.
  */
-struct object_shape {
-	uint32_t words, pool_words, stride;
-	uint32_t unseen;                /* where these are; 0: not noted */
-	uint64_t *sees;                 /* slots of what never changes the state: to have happened is better for these */
-	uint64_t *over;                 /* the bits over the fields */
-};
-enum { OBJECT_STATE, OBJECT_END, OBJECT_DONE };         /* places in it; then the pools */
-#define OBJECT_GONE (UINT64_C(1) << 63)                 /* in its end: it was covered, or left out */
-#define OBJECT_TRIED (UINT64_C(1) << 62)                /* it was worked on out of turn */
-#define OBJECT_SPENT_ONE (UINT64_C(1) << 32)
-#define OBJECT_SPENT_MAX ((UINT32_C(1) << 30) - 1)
-
-struct object_configs {
-	const struct object_shape *shape;
-	struct object_memory *memory;
-	uint64_t *at;
-	uint32_t *next, *bucket;        /* indexes + 1 */
-	uint32_t count, live, room, next_room, buckets;
+struct object_budget {
+	struct memory memory;
+	size_t max;                     /* 0: no limit */
 };
 
-static inline uint64_t *object_config(const struct object_configs *set, uint32_t i)
+/* Updates the limit, and returns the model's bytes. */
+static inline size_t object_budget_update(struct object_budget *b, const struct object_model *model)
 {
-	return set->at + (size_t)i * set->shape->stride;
+	size_t bytes = model->bytes ? model->bytes(model->self) : 0;
+
+	if (b->max)
+		b->memory.max = bytes < b->max ? b->max - bytes : 1;
+	return bytes;
 }
-
-static inline bool object_gone(const uint64_t *config)
-{
-	return config[OBJECT_END] & OBJECT_GONE;
-}
-static inline uint32_t object_spent(const uint64_t *config)
-{
-	return config[OBJECT_END] >> 32 & OBJECT_SPENT_MAX;
-}
-static inline uint32_t object_end(const uint64_t *config)
-{
-	return (uint32_t)config[OBJECT_END];
-}
-
-enum object_added { OBJECT_ADDED, OBJECT_COVERED, OBJECT_ADD_FAILED };
-enum object_added object_configs_add(struct object_configs *, const uint64_t *config);
-void object_configs_clear(struct object_configs *);
-void object_configs_release(struct object_configs *);
-
-/* --- trail.c: how each configuration came about --- */
-
-struct object_trail {
-	struct object_memory *memory;
-	struct object_step { uint32_t op, before; } *steps;     /* ends are indexes + 1; 0: the beginning */
-	uint32_t count, room, sweep_at;
-};
-
-/* The new end; 0: no memory. */
-uint32_t object_trail_add(struct object_trail *, uint32_t end, uint32_t op);
-/* Forgets what none of the configurations in the sets came by. */
-__attribute__((warn_unused_result))
-bool object_trail_sweep(struct object_trail *, struct object_configs *const *sets, uint32_t count);
-/* The operations up to the end, which take the place of the trail. */
-uint32_t *object_trail_order(struct object_trail *, uint32_t end, uint32_t *count);
 
 /* --- search.c --- */
 
@@ -100,101 +34,75 @@ struct object_aim {
 	uint32_t width;                 /* how many configurations are kept from one return to the next; 0: all */
 };
 
-struct object_pool {
-	uint32_t what;
-	uint32_t first, count, called;  /* in pool_ops; so many by now */
-	uint32_t word, shift;           /* its field */
-	uint64_t mask;
+/*
+ * The body of a configuration (kit/search/set.h) has up to three parts:
+ *
+ *     done         `words` words, a bit per slot: the operation has happened
+ *     pools        how many operations of each pool have happened (kit/search/pools.h)
+ *     unseen       only if operations commute: those that happened in this return since the state was last seen
+ */
+struct object_shape {
+	uint32_t words, stride;
+	uint32_t pools, unseen;         /* offsets; unseen 0: absent */
 };
-
-/* The search as it was after so many returns. */
-struct object_save {
-	bool there;
-	uint64_t returns;
-	uint32_t call;
-	struct object_configs set;      /* only kept: in no buckets */
-	uint64_t *slots;                /* those busy, and those that see; then their operations, and what pools had called */
-	size_t slots_room;
-};
-enum { OBJECT_SAVES = 10 };
 
 enum { OBJECT_AHEAD = 64 };
-
-enum object_stage { OBJECT_NEXT_EVENT, OBJECT_CARRY, OBJECT_EXPAND, OBJECT_SWITCH };
 
 struct object_search {
 	const struct object_op *ops;    /* in the order of calls */
 	uint32_t count;
 	const struct object_model *model;
-	struct object_memory *memory;
+	struct object_budget *budget;
 	struct object_aim aim;
-	bool cut;                       /* some were left out for the width: a no does not count */
-	bool guided;                    /* nor if this was followed */
+	struct search_frame frame;
+	bool guided;                    /* as frame.cut, for a configuration that the guide omitted */
 	struct object_shape shape;
-	uint32_t *op_in;                /* by slot: the operation */
+	struct search_pools pools;      /* keyed by `what` */
+	/* The operations in flight.  The four arrays are one block, which starts at `busy`. */
 	uint64_t *busy;
-	struct object_pool *pools;
-	uint32_t pools_count, pools_room;
-	uint32_t *pool_slot, pool_slots;        /* an open hash of them by what they do, indexes + 1 */
-	uint32_t *pool_of;              /* by operation; of those that must have happened nothing */
-	uint32_t *pool_ops, pooled;     /* pool after pool, in the order of calls */
-	uint32_t call;                  /* the next */
-	/* The return being worked on. */
-	enum object_stage stage;
-	uint32_t slot, cursor;
-	uint32_t op;
-	uint32_t limit;                 /* none that has spent so much spends more; raised where nothing comes of it */
-	bool held;                      /* that kept one from it */
-	uint32_t tried;                 /* so many of `mid` were worked on before the limit was raised */
-	struct object_configs now, mid, then;
-	uint32_t ahead[OBJECT_AHEAD], ahead_count;      /* of mid, to be worked on before their turn */
-	uint64_t *scratch;              /* two configurations */
-	struct object_trail trail;
-	size_t model_bytes;             /* when it was last told what to keep */
-	/* saves.c */
-	struct object_save saves[OBJECT_SAVES];
-	uint64_t returns, farthest;     /* farthest: where it went back */
-	uint32_t setbacks;              /* near there */
-	uint32_t width;                 /* at present: more than aim.width where it went back */
-	uint32_t slack;                 /* how much more may be spent than by the thriftiest, without need */
-	bool guides;                    /* aim.guided, but not there */
-	uint64_t *states;               /* that are told */
+	uint64_t *sees;                 /* slots of operations that never change the state */
+	uint32_t *op_in;                /* by slot */
+	uint32_t *called;               /* by pool: how many have been called */
+	size_t flight_bytes;
+	char *saved_flights;            /* a copy of that block per checkpoint */
+	/* The current return. */
+	uint32_t slot, op;
+	uint32_t limit;                 /* the most that a configuration may spend; raised if none passes */
+	bool held;                      /* the limit has held one back */
+	uint32_t tried;                 /* so many of `mid` were expanded before the limit was raised */
+	uint32_t ahead[OBJECT_AHEAD], ahead_count;      /* of `mid`, to be expanded before their turn */
+	/* Retries: see checkpoints.c. */
+	uint32_t farthest, retries;     /* the return at which the search got stuck, and how often it has gone back */
+	uint32_t slack;                 /* how much more than the thriftiest a configuration may spend without need */
+	bool guides;                    /* aim.guided, except during some retries */
+	/* The last call of model->keep. */
+	size_t model_bytes;
+	uint64_t *states;
 	uint32_t states_room;
-	uint64_t configurations_max;
 };
 
+/* Frees the previous search, if any.  False: no memory. */
 __attribute__((warn_unused_result))
 bool object_search_init(struct object_search *, const struct object_op *, uint32_t count, const struct object_model *,
-			struct object_memory *, const struct object_aim *);
-void object_search_release(struct object_search *);
+			struct object_budget *, const struct object_aim *);
 /* NO: nothing fits once `op` returns. */
 enum object_verdict object_search_run(struct object_search *, uint64_t *steps);
 
-/* --- pools.c --- */
+/* --- configs.c --- */
 
-/* Puts those of unknown outcome that are alike into pools, and lays out their fields; false: no memory. */
+/* As search_set_add; false: no memory. */
 __attribute__((warn_unused_result))
-bool object_pools_init(struct object_search *);
-/* Of those that do this; NULL: there is none. */
-const struct object_pool *object_pool_find(const struct object_search *, uint32_t what);
+bool object_configs_add(const struct object_search *, struct search_set *, const uint64_t *config);
+/* The search_score of a configuration; the context is its search. */
+uint64_t object_score(const void *search, const uint64_t *config);
 
-/* --- saves.c --- */
+/* --- checkpoints.c --- */
 
-/* After a return: keeps what is needed to go back to it; false: no memory. */
+/* Saves the checkpoints that are due after a return; false: no memory. */
 __attribute__((warn_unused_result))
-bool object_save(struct object_search *);
-/* To an earlier return, to be wider from there on; false: that was tried, or memory does not do. */
-bool object_go_back(struct object_search *);
-void object_saves_release(struct object_search *);
-/* now, and what is saved: the sets that hold configurations between two events. */
-uint32_t object_sets(struct object_search *, struct object_configs *sets[OBJECT_SAVES + 1]);
-
-/* --- narrow.c --- */
-
-/* Nothing more is to come of the return being worked on: there is enough, or too much. */
-bool object_narrow_is_full(const struct object_search *);
-/* Of those that go on to the next return keeps the best. */
-void object_narrow(struct object_search *);
+bool object_checkpoint(struct object_search *);
+/* For a search that is stuck.  AGAIN: it has gone back; NO: it has no retry left; NO_MEMORY. */
+enum object_verdict object_retry(struct object_search *);
 
 /* --- expand.c --- */
 
@@ -208,26 +116,10 @@ bool object_expand(struct object_search *, uint32_t mid, uint64_t *steps);
 __attribute__((warn_unused_result))
 bool object_pass_on(struct object_search *, uint64_t *config);
 
-#define OBJECT_NO_SLOT UINT32_MAX
-
-static inline bool object_bit(const uint64_t *bits, uint32_t i)
-{
-	return bits[i / 64] >> (i % 64) & 1;
-}
-static inline void object_bit_add(uint64_t *bits, uint32_t i)
-{
-	bits[i / 64] |= UINT64_C(1) << (i % 64);
-}
-static inline void object_bit_drop(uint64_t *bits, uint32_t i)
-{
-	bits[i / 64] &= ~(UINT64_C(1) << (i % 64));
-}
-
 /* --- widen.c: a narrow search, and wider ones as long as nothing is found --- */
 
 struct object_widening {
 	struct object_search search;
-	bool want_order;
 	bool in_vain;                   /* the last one found nothing, and the next is to be wider */
 	uint32_t culprit;               /* where it ended */
 	uint64_t configurations_max;
@@ -235,29 +127,27 @@ struct object_widening {
 
 __attribute__((warn_unused_result))
 bool object_widening_init(struct object_widening *, const struct object_op *, uint32_t count, const struct object_model *,
-			  struct object_memory *, const struct object_options *);
-void object_widening_release(struct object_widening *);
+			  struct object_budget *, const struct object_options *);
 /* Also AGAIN where one was in vain. */
 enum object_verdict object_widening_run(struct object_widening *, uint64_t *steps);
 
 /* --- contradict.c --- */
 
-/*
- * Items are parts of the object, then operations.  Those that are `fixed` contradict with the first `high` candidates; and not with
- * fewer than the first `low`.
- */
+/* The candidates are first the parts of the object, then operations. */
 struct object_contradict {
 	const struct object_op *ops;
 	uint32_t all, count;            /* count: that had been called when nothing fitted any more */
 	uint32_t culprit;
 	const struct object_model *model;
-	struct object_memory *memory;
+	struct object_budget *budget;
+	struct memory memory;
 	enum object_level { OBJECT_PAIRS, OBJECT_PARTS, OBJECT_MEMBERS } level;
 	uint32_t parts;                 /* 0: there are none */
 	uint32_t *first, *by_part;      /* a part's operations are first[part] .. first[part + 1]; then those about the whole */
 	uint32_t *candidates, candidates_count, candidates_room;        /* what is near the culprit first */
-	uint32_t *fixed, fixed_count, fixed_room;
-	uint32_t low, high, probe, stride;      /* stride 0: halving */
+	struct search_bisect bisect;
+	uint32_t partner;               /* of pairs: the candidate that is probed with the first; 0: none */
+	uint32_t *chosen, chosen_count, chosen_room;    /* the candidates of the probe */
 	bool known;                     /* that there is a contradiction: else this is to be found out */
 	bool gave_up;                   /* a probe took too long, and counts as if it did not contradict */
 	uint64_t *in, *member;          /* bits by operation: is looked at; is not lost */
@@ -272,7 +162,7 @@ struct object_contradict {
 /* Not known: then OBJECT_YES may come of it, for: none was found. */
 __attribute__((warn_unused_result))
 bool object_contradict_init(struct object_contradict *, const struct object_op *, uint32_t count, uint32_t culprit,
-			    const struct object_model *, struct object_memory *, bool known);
+			    const struct object_model *, struct object_budget *, bool known);
 void object_contradict_release(struct object_contradict *);
 enum object_verdict object_contradict_run(struct object_contradict *, uint64_t *steps);
 

@@ -2,10 +2,9 @@
 #include "lib/core/object/inside.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 struct object {
-	struct object_memory memory;
+	struct object_budget budget;
 	const struct object_op *ops;
 	uint32_t count;
 	const struct object_model *model;
@@ -15,20 +14,20 @@ struct object {
 	bool refuted;                   /* that was tried */
 	enum object_verdict verdict, contradicted;
 	uint64_t steps;
-	uint32_t *order, order_count;
+	const uint32_t *order;
 };
 
 struct object *object_new(const struct object_op *ops, uint32_t count, const struct object_model *model,
 			  const struct object_options *options)
 {
-	struct object_memory memory = { .max = options->memory_max, .model = model };
-	struct object *o = object_zeros(&memory, 1, sizeof(*o));
+	struct object_budget budget = { .memory.max = options->memory_max, .max = options->memory_max };
+	struct object *o;
 
 	assert(count <= OBJECT_OPS_MAX);
-	if (!o)
+	if (!MEMORY_NEW(&budget.memory, o, 1))
 		return NULL;
-	*o = (struct object){ .memory = memory, .ops = ops, .count = count, .model = model, .verdict = OBJECT_AGAIN };
-	if (object_widening_init(&o->widening, ops, count, model, &o->memory, options))
+	*o = (struct object){ .budget = budget, .ops = ops, .count = count, .model = model, .verdict = OBJECT_AGAIN };
+	if (object_widening_init(&o->widening, ops, count, model, &o->budget, options))
 		return o;
 	object_free(o);
 	return NULL;
@@ -36,24 +35,23 @@ struct object *object_new(const struct object_op *ops, uint32_t count, const str
 
 void object_free(struct object *o)
 {
+	struct memory memory;
+
 	if (!o)
 		return;
 	object_contradict_release(&o->contradict);
-	object_widening_release(&o->widening);
-	object_drop(&o->memory, o->order, o->order_count, sizeof(*o->order));
-	assert(o->memory.now == sizeof(*o));
-	free(o);
+	memory_release(&o->widening.search.frame.memory);
+	memory = o->budget.memory;
+	memory_release(&memory);
+	assert(!memory.used);
 }
 
 static enum object_verdict keep_order(struct object *o)
 {
-	struct object_search *s = &o->widening.search;
-	uint32_t i = 0;
-
-	while (object_gone(object_config(&s->now, i)))
-		i++;
-	o->order = object_trail_order(&s->trail, object_end(object_config(&s->now, i)), &o->order_count);
-	return o->order ? OBJECT_YES : OBJECT_NO_MEMORY;
+	if (!search_trail_finish(&o->widening.search.frame))
+		return OBJECT_NO_MEMORY;
+	o->order = search_trail_ops(&o->widening.search.frame);
+	return OBJECT_YES;
 }
 
 /* Where a search ended that had left something out is mostly what contradicts, if anything does. */
@@ -61,14 +59,14 @@ static enum object_verdict search(struct object *o, uint64_t *steps)
 {
 	enum object_verdict verdict = object_widening_run(&o->widening, steps);
 
-	if (verdict == OBJECT_YES && o->widening.want_order)
+	if (verdict == OBJECT_YES && o->widening.search.aim.want_order)
 		return keep_order(o);
 	if (verdict != OBJECT_AGAIN || !o->widening.in_vain || o->refuted || !o->model->focus)
 		return verdict;
 	o->refuted = true;
 	o->doing = REFUTING;
-	return object_contradict_init(&o->contradict, o->ops, o->count, o->widening.culprit, o->model, &o->memory, false) ?
-	       OBJECT_AGAIN : OBJECT_NO_MEMORY;
+	return object_contradict_init(&o->contradict, o->ops, o->count, o->widening.culprit, o->model, &o->budget,
+				      false) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
 }
 
 static enum object_verdict refute(struct object *o, uint64_t *steps)
@@ -97,7 +95,7 @@ enum object_verdict object_run(struct object *o, uint64_t steps)
 const uint32_t *object_order(const struct object *o, uint32_t *count)
 {
 	assert(o->verdict == OBJECT_YES && o->order);
-	*count = o->order_count;
+	*count = o->widening.search.frame.trail.prefix_count;
 	return o->order;
 }
 
@@ -107,7 +105,7 @@ enum object_verdict object_contradict(struct object *o, uint64_t steps)
 
 	assert(o->verdict == OBJECT_NO);
 	if (!o->contradict.ops && o->contradicted == OBJECT_AGAIN &&
-	    !object_contradict_init(&o->contradict, o->ops, o->count, o->widening.culprit, o->model, &o->memory, true))
+	    !object_contradict_init(&o->contradict, o->ops, o->count, o->widening.culprit, o->model, &o->budget, true))
 		o->contradicted = OBJECT_NO_MEMORY;
 	while (o->contradicted == OBJECT_AGAIN && left)
 		o->contradicted = object_contradict_run(&o->contradict, &left);
@@ -124,5 +122,5 @@ const uint32_t *object_contradiction(const struct object *o, uint32_t *count)
 
 struct object_figures object_figures(const struct object *o)
 {
-	return (struct object_figures){ o->steps, o->widening.configurations_max, o->memory.peak };
+	return (struct object_figures){ o->steps, o->widening.configurations_max, o->budget.memory.peak };
 }

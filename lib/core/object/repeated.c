@@ -7,32 +7,37 @@
  */
 #include "lib/core/object/repeated_inside.h"
 
-#include <string.h>
-
 /* --- Sets of configurations --- */
 
-bool repeated_set_init(struct repeated *s, struct repeated_set *set, uint32_t room)
+bool repeated_set_init(struct repeated *s, struct search_set *set)
 {
-	*set = (struct repeated_set){ .at = distinct_array(&s->memory, room, s->stride), .room = room, .slots = 64, .turn = 1 };
-	while (set->slots < 2 * room)
-		set->slots *= 2;
-	set->slot = distinct_array(&s->memory, set->slots, sizeof(*set->slot));
-	return set->at && set->slot;
+	enum { MORE = 8 };              /* a set holds so many times the width, including a draft */
+
+	set->memory = &s->memory;
+	set->stride = sizeof(struct repeated_config) / sizeof(uint64_t) + (s->perhapses + 63) / 64;
+	set->limit = MORE * s->width - 1;
+	search_set_clear(set);
+	return search_set_reserve(set, set->limit + 1);
 }
 
-static uint64_t hash(const struct repeated_config *c)
+static inline uint64_t hash(const void *search, const uint64_t *config)
 {
-	uint64_t h = c->done * UINT64_C(0x9e3779b97f4a7c15);
+	const uint64_t *state = ((const struct repeated_config *)config)->state;
+	uint64_t h = search_hash_state(config);
 
+	(void)search;
 	for (int i = 0; i < REPEATED_STATE; i++)
-		h = (h ^ h >> 29 ^ c->state[i]) * UINT64_C(0xbf58476d1ce4e5b9);
-	return h ^ h >> 32;
+		h = (h + state[i]) * SPLITMIX_GAMMA;
+	return search_hash_word(h, 0);
 }
 
-/* Did a need nothing of unknown outcome that b did not? */
-static bool covers(const struct repeated *s, const struct repeated_config *a, const struct repeated_config *b)
+/* True if both have the same state, and a needed no operation of unknown outcome that b did not. */
+static inline bool covers(const void *search, const uint64_t *first, const uint64_t *second)
 {
-	if (a->spent > b->spent)
+	const struct repeated_config *a = (const void *)first, *b = (const void *)second;
+	const struct repeated *s = search;
+
+	if (a->spent > b->spent || memcmp(a->state, b->state, sizeof(a->state)) != 0)
 		return false;
 	for (uint32_t i = 0; i < (s->perhapses + 63) / 64; i++)
 		if (a->used[i] & ~b->used[i])
@@ -40,58 +45,52 @@ static bool covers(const struct repeated *s, const struct repeated_config *a, co
 	return true;
 }
 
-struct repeated_config *repeated_draft(struct repeated *s, struct repeated_set *set, const struct repeated_config *c)
+struct repeated_config *repeated_draft(struct repeated *s, struct search_set *set, const struct repeated_config *c)
 {
 	s->cells_kept = s->cells_count;
-	return memcpy(repeated_at(s, set, set->count), c, s->stride);
+	return memcpy(repeated_at(set, set->count), c, set->stride * sizeof(uint64_t));
 }
 
-struct repeated_config *repeated_keep(struct repeated *s, struct repeated_set *set)
+struct repeated_config *repeated_keep(struct repeated *s, struct search_set *set)
 {
-	struct repeated_config *c = repeated_at(s, set, set->count);
-	uint32_t at = (uint32_t)hash(c) & (set->slots - 1);
+	static const struct search_rule rule = { .hash = hash, .covers = covers, .never_drops = true };
+	uint64_t *draft = search_set_at(set, set->count), *kept = search_set_add(set, &rule, s, draft, NULL);
 
-	for (; set->slot[at] >> 32 == set->turn; at = (at + 1) & (set->slots - 1)) {
-		struct repeated_config *other = repeated_at(s, set, (uint32_t)set->slot[at]);
-
-		if (other->done == c->done && !memcmp(other->state, c->state, sizeof(c->state)) && covers(s, other, c)) {
-			s->cells_count = s->cells_kept;
-			return other;
-		}
-	}
-	if (set->count + 1 == set->room) {
+	if (!kept)
 		s->cut = true;
-		return NULL;
-	}
-	set->slot[at] = (uint64_t)set->turn << 32 | set->count++;
-	return c;
+	else if (kept != draft)
+		s->cells_count = s->cells_kept;
+	return (struct repeated_config *)kept;
 }
 
-/* `next` is `now`: of too many, those that need least of what may not have happened. */
-static void turn_over(struct repeated *s)
+static uint64_t cost(const void *unused, const uint64_t *config)
 {
-	uint32_t kept = 0, cost = 0, room = s->width;
-	struct repeated_set old = s->now;
+	(void)unused;
+	return config_spent(config);
+}
+
+/* Swaps `now` and `next`. */
+static void swap_sets(struct repeated *s)
+{
+	struct search_set old = s->now;
 
 	s->now = s->next;
 	s->next = old;
-	if (s->now.count <= s->width)
-		return;
-	s->cut = true;
-	memset(s->costs, 0, (s->unsures + s->perhapses + (size_t)1) * sizeof(*s->costs));
-	for (uint32_t i = 0; i < s->now.count; i++)
-		s->costs[repeated_at(s, &s->now, i)->cost]++;
-	for (; s->costs[cost] <= room; cost++)
-		room -= s->costs[cost];
-	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
+}
 
-		if (c->cost > cost || (c->cost == cost && !room))
-			continue;
-		room -= c->cost == cost;
-		memmove(repeated_at(s, &s->now, kept++), c, s->stride);
+/*
+ * Makes `next` the new `now`.  If it is too large, the configurations that spent least are copied, which leaves no
+ * gaps.
+ */
+static void turn_over(struct repeated *s)
+{
+	if (!search_set_narrow(&s->next, s->width, cost, NULL)) {
+		swap_sets(s);
+		return;
 	}
-	s->now.count = kept;
+	s->cut = true;
+	if (!search_set_copy(&s->now, &s->next))
+		search_set_clear(&s->now);
 }
 
 /* --- Changes of a configuration --- */
@@ -101,7 +100,7 @@ uint32_t repeated_cell(struct repeated *s, union repeated_cell cell)
 	union repeated_cell **block = &s->cells[s->cells_count / REPEATED_BLOCK];
 
 	if (s->cells_count < REPEATED_CELLS && !*block)
-		*block = distinct_array(&s->memory, REPEATED_BLOCK, sizeof(**block));
+		*block = memory_array(&s->memory, REPEATED_BLOCK, sizeof(**block));
 	if (s->cells_count == REPEATED_CELLS || !*block) {
 		s->cut = true;
 		return 0;
@@ -141,7 +140,7 @@ bool repeated_clear_away(struct repeated *s, struct repeated_config *c, uint32_t
 	}
 	if (c->spent == s->unsures)
 		return false;
-	c->cost++;
+	c->header += CONFIG_SPENT_ONE;
 	return repeated_pair(s, c, s->unsure[c->spent++], put);
 }
 
@@ -156,7 +155,7 @@ uint32_t repeated_perhaps(const struct repeated *s, const struct repeated_config
 void repeated_use(struct repeated_config *c, uint32_t perhaps)
 {
 	c->used[perhaps / 64] |= UINT64_C(1) << (perhaps % 64);
-	c->cost++;
+	c->header += CONFIG_SPENT_ONE;
 }
 
 /* --- Events --- */
@@ -175,7 +174,7 @@ static void begin_op(struct repeated *s, uint32_t op)
 		i++;
 	if (i == REPEATED_SLOTS) {
 		s->cut = true;
-		s->now.count = 0;
+		search_set_clear(&s->now);
 		return;
 	}
 	s->under_way[i] = op;
@@ -201,23 +200,20 @@ static void call_op(struct repeated *s, uint32_t op)
 /* What could it have got?  Nobody got over it, and the configurations before it are in `next`. */
 static void find_instead(struct repeated *s, uint32_t op, uint64_t bit)
 {
-	struct repeated_set none = s->now;
-
-	s->now = s->next;
-	s->next = none;
+	swap_sets(s);
 	for (uint32_t i = 0; i < s->values.count && s->could_count <= DISTINCT_COULD_MAX; i++) {
-		repeated_clear(&s->next);
-		s->kind->take(s, op, bit, s->values.value[i]);
+		search_set_clear(&s->next);
+		s->kind->take(s, op, bit, (uint32_t)s->values.keys[i]);
 		if (s->next.count && s->could_count++ < DISTINCT_COULD_MAX)
-			s->could[s->could_count - 1] = s->values.value[i];
+			s->could[s->could_count - 1] = (uint32_t)s->values.keys[i];
 	}
-	s->now.count = 0;
+	search_set_clear(&s->now);
 }
 
 static void end_take(struct repeated *s, uint32_t op, uint64_t bit)
 {
 	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
+		const struct repeated_config *c = repeated_at(&s->now, i);
 
 		if (!(c->done & bit))
 			continue;
@@ -238,7 +234,7 @@ static void end_op(struct repeated *s, uint32_t op)
 	for (uint32_t i = 0; i < s->slots; i++)
 		if (s->under_way[i] == op)
 			bit = UINT64_C(1) << i;
-	repeated_clear(&s->next);
+	search_set_clear(&s->next);
 	if (s->ops[op].kind == DISTINCT_PUT)
 		s->kind->put(s, op, bit);
 	else if (s->ops[op].kind == DISTINCT_TAKE)
@@ -249,7 +245,7 @@ static void end_op(struct repeated *s, uint32_t op)
 	if (!s->now.count && !s->cut && s->ops[op].kind == DISTINCT_TAKE)
 		find_instead(s, op, bit);
 	for (uint32_t i = 0; i < s->now.count; i++)
-		repeated_at(s, &s->now, i)->done &= ~bit;
+		repeated_at(&s->now, i)->done &= ~bit;
 	if (bit)
 		s->under_way[__builtin_ctzll(bit)] = DISTINCT_NONE;
 	s->empties &= ~bit;
@@ -260,18 +256,16 @@ static void end_op(struct repeated *s, uint32_t op)
 /* False: no memory. */
 static bool begin(struct repeated *s, uint32_t width)
 {
-	enum { MORE = 8 };              /* than go on */
-
 	s->width = width;
 	s->cut = false;
 	s->cells_count = 1;
 	s->open = s->drains = s->unsures = 0;
 	s->empties = 0;
 	memset(s->under_way, 0xff, sizeof(s->under_way));
-	if (!repeated_set_init(s, &s->now, MORE * width) || !repeated_set_init(s, &s->next, MORE * width) ||
-	    (s->kind->begin && !s->kind->begin(s)))
+	if (!repeated_set_init(s, &s->now) || !repeated_set_init(s, &s->next) || (s->kind->begin && !s->kind->begin(s)))
 		return false;
-	s->now.count = 1;
+	memset(s->now.configs, 0, s->now.stride * sizeof(uint64_t));
+	s->now.count = s->now.live = 1;
 	return true;
 }
 
@@ -303,13 +297,15 @@ static uint32_t run(struct repeated *s)
 
 /* --- The verdict --- */
 
-static void sort_out(struct repeated *s)
+/* False: no memory. */
+static bool sort_out(struct repeated *s)
 {
 	for (uint32_t i = 0; i < s->ops_count; i++) {
 		const struct distinct_op *op = &s->ops[i];
 
 		if (op->kind == DISTINCT_PUT) {
-			distinct_names_add(&s->values, op->value);
+			if (numbering_add(&s->values, &s->memory, op->value) == INDEX_NONE)
+				return false;
 			if (op->unknown)
 				s->perhaps[s->perhapses++] = i;
 			else
@@ -321,26 +317,19 @@ static void sort_out(struct repeated *s)
 	}
 	for (uint32_t i = 0; i < s->events; i++)
 		s->order[i] = i;
-	s->stride = sizeof(struct repeated_config) + (s->perhapses + 63) / 64 * sizeof(uint64_t);
+	return true;
 }
 
 /* False: no memory. */
 static bool prepare(struct repeated *s)
 {
-	struct distinct_memory *m = &s->memory;
+	struct memory *m = &s->memory;
 	size_t count = s->ops_count;
 
-	s->put = distinct_array(m, count, sizeof(*s->put));
-	s->perhaps = distinct_array(m, count, sizeof(*s->perhaps));
-	s->unsure = distinct_array(m, count, sizeof(*s->unsure));
-	s->costs = distinct_array(m, count + 2, sizeof(*s->costs));
-	s->event = distinct_array(m, 2 * count, sizeof(*s->event));
-	s->order = distinct_array(m, 2 * count, sizeof(*s->order));
-	s->cells = distinct_array(m, REPEATED_CELLS / REPEATED_BLOCK, sizeof(*s->cells));
-	if (!s->put || !s->perhaps || !s->unsure || !s->costs || !s->event || !s->order || !s->cells ||
-	    !distinct_names_init(&s->values, m, s->ops_count))
+	if (!MEMORY_NEW(m, s->put, count) || !MEMORY_NEW(m, s->perhaps, count) || !MEMORY_NEW(m, s->unsure, count) ||
+	    !MEMORY_NEW(m, s->event, 2 * count) || !MEMORY_NEW(m, s->order, 2 * count) ||
+	    !MEMORY_NEW(m, s->cells, REPEATED_CELLS / REPEATED_BLOCK) || !sort_out(s))
 		return false;
-	sort_out(s);
 	return distinct_sort(m, &s->ops->called, sizeof(*s->ops), s->put, s->puts) &&
 	       distinct_sort(m, &s->ops->called, sizeof(*s->ops), s->perhaps, s->perhapses) &&
 	       distinct_sort(m, &s->event->place, sizeof(*s->event), s->order, s->events);
@@ -349,7 +338,7 @@ static bool prepare(struct repeated *s)
 /* Each put gets a value of its own, and each take that of its put. */
 static bool tell_apart(struct repeated *s, struct distinct_op *ops)
 {
-	uint32_t *left = distinct_array(&s->memory, s->ops_count + (size_t)1, sizeof(*left)), count = 1;
+	uint32_t *left = memory_array(&s->memory, s->ops_count + (size_t)1, sizeof(*left)), count = 1;
 	uint64_t end = s->events ? s->event[s->order[s->events - 1]].place : 0;
 
 	if (!left)
@@ -357,7 +346,7 @@ static bool tell_apart(struct repeated *s, struct distinct_op *ops)
 	memcpy(ops, s->ops, s->ops_count * sizeof(*ops));
 	for (uint32_t i = 0; i < s->ops_count; i++)
 		ops[i].value = i;
-	for (left[0] = repeated_at(s, &s->now, 0)->pairs; count;) {
+	for (left[0] = repeated_at(&s->now, 0)->pairs; count;) {
 		uint32_t cell = left[--count];
 
 		while (cell) {
@@ -381,17 +370,18 @@ static bool tell_apart(struct repeated *s, struct distinct_op *ops)
 
 static enum distinct_verdict confirm(struct repeated *s, const struct distinct_options *o, struct distinct_result *r)
 {
-	struct distinct_op *ops = distinct_array(&s->memory, s->ops_count, sizeof(*ops));
+	struct distinct_op *ops = memory_array(&s->memory, s->ops_count, sizeof(*ops));
 	struct distinct_options rest = *o;
 	enum distinct_verdict verdict;
 
-	if (s->kind->finish && !s->kind->finish(s, repeated_at(s, &s->now, 0)))
+	if (s->kind->finish && !s->kind->finish(s, repeated_at(&s->now, 0)))
 		return DISTINCT_NOT;
 	if (!ops || !tell_apart(s, ops))
 		return DISTINCT_NO_MEMORY;
 	if (o->memory_max)
-		rest.memory_max = o->memory_max - s->memory.now + (o->memory_max == s->memory.now);
+		rest.memory_max = o->memory_max - s->memory.used + (o->memory_max == s->memory.used);
 	verdict = s->kind->confirm(ops, s->ops_count, &rest, r);
+	r->bytes_max += s->memory.used;
 	if (verdict != DISTINCT_NO)
 		return verdict;
 	distinct_release(r);
@@ -433,7 +423,5 @@ enum distinct_verdict repeated_decide(const struct repeated_kind *kind, const st
 		if (!s.cut)
 			verdict = blame(&s, stuck, r);
 	}
-	r->bytes_max += s.memory.now;
-	distinct_memory_release(&s.memory);
-	return verdict;
+	return distinct_finish(verdict, ops, count, NULL, &s.memory, r);
 }

@@ -7,6 +7,7 @@
 #ifndef OBJECT_REPEATED_INSIDE_H
 #define OBJECT_REPEATED_INSIDE_H
 
+#include "lib/core/kit/search/set.h"
 #include "lib/core/object/distinct_inside.h"
 #include "lib/core/object/repeated.h"
 
@@ -17,20 +18,17 @@ enum {
 	REPEATED_CELLS = REPEATED_BLOCK << 11,
 };
 
+/*
+ * A configuration of kit/search/set.h.  `done` is its first word, because the set needs one word there that covering
+ * keeps equal.
+ */
 struct repeated_config {
-	uint32_t pairs;                 /* a cell; 0: none */
-	uint32_t spent;                 /* takes of unknown outcome that happened */
-	uint32_t cost;                  /* and puts */
 	uint64_t done;                  /* by slot: those under way that happened */
+	uint64_t header;                /* counts the takes and puts of unknown outcome that happened */
+	uint32_t pairs;                 /* a cell; 0: none */
+	uint32_t spent;                 /* the takes alone */
 	uint64_t state[REPEATED_STATE];
 	uint64_t used[];                /* puts of unknown outcome that happened */
-};
-
-struct repeated_set {
-	char *at;
-	uint32_t count, room;
-	uint64_t *slot;                 /* an open hash: the turn, and the place + 1 */
-	uint32_t slots, turn;
 };
 
 /* Part of a list or a tree that configurations share; a number, and links to others. */
@@ -61,24 +59,22 @@ struct repeated {
 	const struct repeated_kind *kind;
 	const struct distinct_op *ops;
 	uint32_t ops_count;
-	struct distinct_memory memory;
+	struct memory memory;
 	uint32_t *put, puts;            /* surely put, by their calls */
 	uint32_t *perhaps, perhapses;   /* of unknown outcome, by their calls */
 	uint32_t *unsure, unsures;      /* takes of unknown outcome that were called, by their calls */
-	struct distinct_names values;
+	struct numbering values;
 	struct repeated_event { uint64_t place; uint32_t op; bool ends; } *event;
 	uint32_t *order, events;        /* events by their places */
 	union repeated_cell **cells;    /* blocks */
 	uint32_t cells_count, cells_kept;       /* kept: without those of a draft */
-	uint32_t *costs;                /* of how many configurations */
-	size_t stride;                  /* of a configuration */
-	struct repeated_set now, next;
+	struct search_set now, next;
 	uint32_t under_way[REPEATED_SLOTS];     /* operations; DISTINCT_NONE */
 	uint32_t slots;                 /* that were needed so far */
 	uint64_t empties;               /* slots that found nothing */
 	uint32_t open, drains;          /* how many are under way, and how many of those share a call */
 	uint64_t time;
-	struct repeated_set more, pushed;       /* a stack's own */
+	struct search_set more, pushed;       /* a stack's own */
 	uint32_t width;
 	bool last;                      /* there is no wider run behind this one */
 	bool cut;                       /* not all was looked at */
@@ -92,23 +88,18 @@ enum distinct_verdict repeated_decide(const struct repeated_kind *, const struct
 
 /* --- Sets of configurations --- */
 
-static inline struct repeated_config *repeated_at(const struct repeated *s, const struct repeated_set *set, uint32_t i)
+static inline struct repeated_config *repeated_at(const struct search_set *set, uint32_t i)
 {
-	return (struct repeated_config *)(set->at + i * s->stride);
+	return (struct repeated_config *)search_set_at(set, i);
 }
 
-/* False: no memory. */
+/* Empties a set, and makes room for the current width, so that its configurations never move.  False: no memory. */
 __attribute__((warn_unused_result))
-bool repeated_set_init(struct repeated *, struct repeated_set *, uint32_t room);
-static inline void repeated_clear(struct repeated_set *set)
-{
-	set->count = 0;
-	set->turn++;
-}
+bool repeated_set_init(struct repeated *, struct search_set *);
 /* A copy to be changed, for repeated_keep, behind the last of the set. */
-struct repeated_config *repeated_draft(struct repeated *, struct repeated_set *, const struct repeated_config *);
+struct repeated_config *repeated_draft(struct repeated *, struct search_set *, const struct repeated_config *);
 /* Adds it, unless another in the set is as good: that which is there; NULL: no room. */
-struct repeated_config *repeated_keep(struct repeated *, struct repeated_set *);
+struct repeated_config *repeated_keep(struct repeated *, struct search_set *);
 
 /* --- Changes of a configuration --- */
 

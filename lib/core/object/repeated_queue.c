@@ -145,8 +145,8 @@ static void take_from(struct repeated *s, const struct repeated_config *c, uint3
 static void take(struct repeated *s, uint32_t op, uint64_t bit, uint32_t value)
 {
 	for (uint32_t i = 0; i < s->now.count; i++)
-		if (!(repeated_at(s, &s->now, i)->done & bit))
-			take_from(s, repeated_at(s, &s->now, i), op, value);
+		if (!(repeated_at(&s->now, i)->done & bit))
+			take_from(s, repeated_at(&s->now, i), op, value);
 }
 
 /* Those that found nothing may do so before something more is surely there; `must`: this one has to. */
@@ -155,7 +155,7 @@ static void find_nothing(struct repeated *s, uint64_t must)
 	uint32_t enough = s->unsures + REPEATED_SLOTS;
 
 	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
+		const struct repeated_config *c = repeated_at(&s->now, i);
 		bool open = s->empties & ~c->done, needed = must & ~c->done;
 		uint32_t left = open ? left_before(s, c, s->time, enough) : 0;
 

@@ -37,7 +37,7 @@ static uint32_t node_of(struct repeated *s, const struct repeated_config *c, uin
 	key->state[TOP] = put;
 	key->state[SPENT] = c->spent;
 	for (uint32_t i = 0; i < (s->perhapses + 63) / 64; i++)
-		key->state[USED] = (key->state[USED] ^ key->state[USED] >> 31 ^ c->used[i]) * UINT64_C(0x9e3779b97f4a7c15);
+		key->state[USED] = (key->state[USED] ^ key->state[USED] >> 31 ^ c->used[i]) * SPLITMIX_GAMMA;
 	key = repeated_keep(s, &s->pushed);
 	if (key && !key->pairs)
 		key->pairs = repeated_cell(s, (union repeated_cell){ .node = { put, 0, UINT32_MAX } });
@@ -164,9 +164,9 @@ static bool is_on_top(const struct repeated *s, const struct repeated_config *c,
 
 static void take(struct repeated *s, uint32_t op, uint64_t bit, uint32_t value)
 {
-	repeated_clear(&s->more);
+	search_set_clear(&s->more);
 	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
+		const struct repeated_config *c = repeated_at(&s->now, i);
 
 		if (c->done & bit)
 			continue;
@@ -176,7 +176,7 @@ static void take(struct repeated *s, uint32_t op, uint64_t bit, uint32_t value)
 		repeated_keep(s, &s->more);
 	}
 	for (uint32_t i = 0; i < s->more.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->more, i);
+		const struct repeated_config *c = repeated_at(&s->more, i);
 
 		if (!is_on_top(s, c, value)) {
 			if (c->state[TOP])
@@ -229,11 +229,11 @@ static void push_on(struct repeated *s, const struct repeated_config *c, uint32_
 
 static void put(struct repeated *s, uint32_t op, uint64_t bit)
 {
-	repeated_clear(&s->more);
-	repeated_clear(&s->pushed);
+	search_set_clear(&s->more);
+	search_set_clear(&s->pushed);
 	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
-		struct repeated_set *to = c->done & bit ? &s->next : &s->more;
+		const struct repeated_config *c = repeated_at(&s->now, i);
+		struct search_set *to = c->done & bit ? &s->next : &s->more;
 		struct repeated_config *next = repeated_draft(s, to, c);
 
 		if (!c->state[TOP])
@@ -241,7 +241,7 @@ static void put(struct repeated *s, uint32_t op, uint64_t bit)
 		repeated_keep(s, to);
 	}
 	for (uint32_t i = 0; i < s->more.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->more, i);
+		const struct repeated_config *c = repeated_at(&s->more, i);
 
 		if (c->state[PHASE] < DEEPER)
 			push_on(s, c, op, bit);
@@ -252,9 +252,9 @@ static void put(struct repeated *s, uint32_t op, uint64_t bit)
 
 static void empty(struct repeated *s, uint64_t bit)
 {
-	repeated_clear(&s->more);
+	search_set_clear(&s->more);
 	for (uint32_t i = 0; i < s->now.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->now, i);
+		const struct repeated_config *c = repeated_at(&s->now, i);
 
 		if (!(c->done & bit) && c->state[TOP] && !can_be_empty(s, c))
 			continue;
@@ -262,7 +262,7 @@ static void empty(struct repeated *s, uint64_t bit)
 		repeated_keep(s, &s->more);
 	}
 	for (uint32_t i = 0; i < s->more.count; i++) {
-		const struct repeated_config *c = repeated_at(s, &s->more, i);
+		const struct repeated_config *c = repeated_at(&s->more, i);
 		struct repeated_config *next;
 
 		if (!(c->done & bit) && c->state[TOP]) {
@@ -280,7 +280,7 @@ static void empty(struct repeated *s, uint64_t bit)
 
 static bool begin(struct repeated *s)
 {
-	return repeated_set_init(s, &s->more, s->now.room) && repeated_set_init(s, &s->pushed, s->now.room);
+	return repeated_set_init(s, &s->more) && repeated_set_init(s, &s->pushed);
 }
 
 static bool finish(struct repeated *s, struct repeated_config *c)

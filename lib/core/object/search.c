@@ -8,9 +8,15 @@
 #include "lib/core/object/inside.h"
 
 #include <assert.h>
-#include <string.h>
 
-#define SLACK_ALL OBJECT_SPENT_MAX
+#define SLACK_ALL CONFIG_SPENT_MAX
+
+/* Limits of a narrow search within one return, in multiples of its width. */
+enum {
+	THEN_ROOM = 2, MID_ROOM = 4,
+	STUCK_ROOM = 64,                /* of `mid`, while `then` is empty */
+	MISSING_ROOM = 1024,            /* of `mid`, with model->missing: few pass, and the right one may be last */
+};
 
 /* --- To begin with --- */
 
@@ -19,8 +25,13 @@ static bool takes_slot(const struct object_op *op)
 	return !op->maybe && op->what != OBJECT_IDLE;
 }
 
+static bool is_pooled(const struct object_op *op)
+{
+	return op->maybe && op->what != OBJECT_IDLE && !op->sees;
+}
+
 /* How many are under way at once; 0: no memory. */
-static uint32_t most_under_way(const struct object_search *s)
+static uint32_t most_under_way(struct object_search *s)
 {
 	uint64_t *returns = NULL;
 	uint32_t count = 0, room = 0, most = 1;
@@ -34,65 +45,53 @@ static uint32_t most_under_way(const struct object_search *s)
 			if (returns[k] > s->ops[i].called)
 				returns[kept++] = returns[k];
 		count = kept;
-		if (!OBJECT_ROOM(s->memory, returns, count, room)) {
-			most = 0;
-			break;
-		}
+		if (!MEMORY_RESERVE(&s->frame.memory, returns, room, count + 1))
+			return 0;
 		returns[count++] = s->ops[i].returned;
 		most = count > most ? count : most;
 	}
-	object_drop(s->memory, returns, room, sizeof(*returns));
+	memory_free(&s->frame.memory, returns);
 	return most;
 }
 
-bool object_search_init(struct object_search *s, const struct object_op *ops, uint32_t count, const struct object_model *model,
-			struct object_memory *memory, const struct object_aim *aim)
+static bool allocate_flight(struct object_search *s)
 {
-	uint32_t most;
+	size_t words = s->shape.words;
 
-	*s = (struct object_search){ .ops = ops, .count = count, .model = model, .memory = memory, .aim = *aim,
-				     .slot = OBJECT_NO_SLOT, .trail = { .memory = memory }, .width = aim->width,
-				     .guides = aim->guided, .slack = aim->width ? 0 : SLACK_ALL };
-	s->now = s->mid = s->then = (struct object_configs){ .shape = &s->shape, .memory = memory };
-	most = most_under_way(s);
-	if (!most || !object_pools_init(s))
+	s->flight_bytes = 2 * words * sizeof(uint64_t) + (64 * words + s->pools.keys.count) * sizeof(uint32_t);
+	s->busy = memory_array(&s->frame.memory, 1, s->flight_bytes);
+	if (!s->busy)
 		return false;
-	s->shape.words = (most + 63) / 64;
-	s->shape.stride = OBJECT_DONE + s->shape.words + s->shape.pool_words;
+	s->sees = s->busy + words;
+	s->op_in = (uint32_t *)(s->sees + words);
+	s->called = s->op_in + 64 * words;
+	return !s->aim.width || MEMORY_NEW(&s->frame.memory, s->saved_flights, SEARCH_CHECKPOINTS * s->flight_bytes);
+}
+
+bool object_search_init(struct object_search *s, const struct object_op *ops, uint32_t count, const struct object_model *model,
+			struct object_budget *budget, const struct object_aim *aim)
+{
+	struct search_frame *f = &s->frame;
+
+	memory_release(&f->memory);
+	object_budget_update(budget, model);
+	*s = (struct object_search){ .ops = ops, .count = count, .model = model, .budget = budget, .aim = *aim,
+				     .frame = { .memory.parent = &budget->memory, .width = aim->width },
+				     .slot = SEARCH_NO_SLOT, .guides = aim->guided,
+				     .slack = aim->width ? 0 : SLACK_ALL };
+	for (uint32_t i = 0; i < count; i++)
+		if (is_pooled(&ops[i]) && search_pools_add(&s->pools, &f->memory, ops[i].what, i) == INDEX_NONE)
+			return false;
+	s->shape.words = (most_under_way(s) + 63) / 64;
+	if (!s->shape.words || !search_pools_lay_out(&s->pools, &f->memory))
+		return false;
+	s->shape.pools = CONFIG_BODY + s->shape.words;
+	s->shape.stride = s->shape.pools + s->pools.words;
 	if (model->commute) {
 		s->shape.unseen = s->shape.stride;
 		s->shape.stride += s->shape.words;
 	}
-	s->shape.sees = object_zeros(memory, s->shape.words, sizeof(*s->shape.sees));
-	s->busy = object_zeros(memory, s->shape.words, sizeof(*s->busy));
-	s->op_in = object_zeros(memory, s->shape.words * (size_t)64, sizeof(*s->op_in));
-	s->scratch = object_zeros(memory, 2 * (size_t)s->shape.stride, sizeof(*s->scratch));
-	if (!s->shape.sees || !s->busy || !s->op_in || !s->scratch)
-		return false;
-	s->scratch[OBJECT_STATE] = model->initial;
-	return object_configs_add(&s->now, s->scratch) == OBJECT_ADDED && object_save(s);
-}
-
-void object_search_release(struct object_search *s)
-{
-	if (!s->memory)
-		return;
-	object_saves_release(s);
-	object_configs_release(&s->now);
-	object_configs_release(&s->mid);
-	object_configs_release(&s->then);
-	object_drop(s->memory, s->trail.steps, s->trail.room, sizeof(*s->trail.steps));
-	object_drop(s->memory, s->pools, s->pools_room, sizeof(*s->pools));
-	object_drop(s->memory, s->pool_slot, s->pool_slots, sizeof(*s->pool_slot));
-	object_drop(s->memory, s->pool_of, s->count, sizeof(*s->pool_of));
-	object_drop(s->memory, s->pool_ops, s->pooled, sizeof(*s->pool_ops));
-	object_drop(s->memory, s->shape.over, s->shape.pool_words, sizeof(*s->shape.over));
-	object_drop(s->memory, s->shape.sees, s->shape.words, sizeof(*s->shape.sees));
-	object_drop(s->memory, s->busy, s->shape.words, sizeof(*s->busy));
-	object_drop(s->memory, s->op_in, s->shape.words * (size_t)64, sizeof(*s->op_in));
-	object_drop(s->memory, s->scratch, 2 * (size_t)s->shape.stride, sizeof(*s->scratch));
-	object_drop(s->memory, s->states, s->states_room, sizeof(*s->states));
-	*s = (struct object_search){ 0 };
+	return allocate_flight(s) && search_start(f, s->shape.stride, model->initial) && object_checkpoint(s);
 }
 
 /* --- Calls --- */
@@ -100,8 +99,10 @@ void object_search_release(struct object_search *s)
 /* The configurations that there are: does it fit there? */
 static bool settle_all(struct object_search *s, uint64_t *steps)
 {
-	for (uint32_t i = 0; i < s->now.count; i++)
-		if (!object_gone(object_config(&s->now, i)) && !object_settle(s, object_config(&s->now, i), steps))
+	uint64_t *config;
+
+	for (uint32_t i = 0; (config = search_set_next(&s->frame.now, &i)); )
+		if (!object_settle(s, config, steps))
 			return false;
 	return true;
 }
@@ -110,34 +111,33 @@ static bool enter(struct object_search *s, uint32_t op, uint64_t *steps)
 {
 	uint32_t w = 0, slot;
 
-	if (!takes_slot(&s->ops[op])) {
-		if (s->ops[op].what != OBJECT_IDLE && !s->ops[op].sees)
-			s->pools[s->pool_of[op]].called++;
+	if (is_pooled(&s->ops[op]))
+		s->called[numbering_find(&s->pools.keys, s->ops[op].what)]++;
+	if (!takes_slot(&s->ops[op]))
 		return true;
-	}
 	while (!~s->busy[w])
 		w++;
 	assert(w < s->shape.words);
-	slot = w * 64 + (uint32_t)__builtin_ctzll(~s->busy[w]);
+	slot = bits_first(w, ~s->busy[w]);
 	s->op_in[slot] = op;
-	object_bit_add(s->busy, slot);
+	bits_add(s->busy, slot);
 	if (!s->ops[op].sees)
 		return true;
-	object_bit_add(s->shape.sees, slot);
+	bits_add(s->sees, slot);
 	return settle_all(s, steps);
 }
 
 /* --- Returns --- */
 
-/* The slot that returns next; OBJECT_NO_SLOT: none is busy. */
+/* The slot that returns next; SEARCH_NO_SLOT: none is busy. */
 static uint32_t next_return(const struct object_search *s)
 {
 	uint64_t first = OBJECT_NEVER;
-	uint32_t slot = OBJECT_NO_SLOT;
+	uint32_t slot = SEARCH_NO_SLOT;
 
 	for (uint32_t w = 0; w < s->shape.words; w++)
 		for (uint64_t busy = s->busy[w]; busy; busy &= busy - 1) {
-			uint32_t i = w * 64 + (uint32_t)__builtin_ctzll(busy);
+			uint32_t i = bits_first(w, busy);
 
 			if (s->ops[s->op_in[i]].returned <= first) {
 				first = s->ops[s->op_in[i]].returned;
@@ -149,11 +149,12 @@ static uint32_t next_return(const struct object_search *s)
 
 static uint32_t least_spent(const struct object_search *s)
 {
-	uint32_t least = OBJECT_SPENT_MAX;
+	uint32_t least = CONFIG_SPENT_MAX;
+	const uint64_t *config;
 
-	for (uint32_t i = 0; i < s->now.count && s->pooled; i++)
-		if (!object_gone(object_config(&s->now, i)) && object_spent(object_config(&s->now, i)) < least)
-			least = object_spent(object_config(&s->now, i));
+	for (uint32_t i = 0; s->pools.words && (config = search_set_next(&s->frame.now, &i)); )
+		if (config_spent(config) < least)
+			least = config_spent(config);
 	return least;
 }
 
@@ -161,101 +162,100 @@ static enum object_verdict next_event(struct object_search *s, uint64_t *steps)
 {
 	uint32_t slot = next_return(s);
 
-	if (s->call < s->count &&
-	    (slot == OBJECT_NO_SLOT || s->ops[s->call].called < s->ops[s->op_in[slot]].returned))
-		return enter(s, s->call++, steps) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
-	if (slot == OBJECT_NO_SLOT)
+	if (s->frame.calls < s->count &&
+	    (slot == SEARCH_NO_SLOT || s->ops[s->frame.calls].called < s->ops[s->op_in[slot]].returned))
+		return enter(s, s->frame.calls++, steps) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
+	if (slot == SEARCH_NO_SLOT)
 		return OBJECT_YES;
 	s->slot = slot;
 	s->op = s->op_in[slot];
-	s->cursor = s->tried = s->ahead_count = 0;
+	s->frame.cursor = s->tried = s->ahead_count = 0;
 	s->held = false;
 	s->limit = least_spent(s) + s->slack;
-	s->stage = OBJECT_CARRY;
+	s->frame.stage = SEARCH_CARRY;
 	return OBJECT_AGAIN;
 }
 
 /* Those in which it has happened pass on; the others are worked on. */
 static bool carry(struct object_search *s, uint64_t *config)
 {
-	if (object_gone(config))
+	if (config_dropped(config))
 		return true;
-	if (object_bit(config + OBJECT_DONE, s->slot))
+	if (bits_has(config + CONFIG_BODY, s->slot))
 		return object_pass_on(s, config);
-	return object_configs_add(&s->mid, config) != OBJECT_ADD_FAILED;
+	return object_configs_add(s, &s->frame.mid, config);
 }
 
 /* Models forget what nobody has any more, once they have grown enough to make it worth their while. */
-static bool tell_model(struct object_search *s, struct object_configs *const *sets, uint32_t count)
+static bool tell_model(struct object_search *s)
 {
 	enum { WORTH = 1 << 20 };
-	size_t bytes = s->model->bytes ? s->model->bytes(s->model->self) : 0;
+	size_t bytes = object_budget_update(s->budget, s->model);
+	const uint64_t *config;
 	uint32_t n = 0;
 
 	if (!s->model->keep || bytes < 2 * s->model_bytes || bytes < WORTH)
 		return true;
-	for (uint32_t k = 0; k < count; k++)
-		for (uint32_t i = 0; i < sets[k]->count; i++) {
-			if (object_gone(object_config(sets[k], i)))
-				continue;
-			if (!OBJECT_ROOM(s->memory, s->states, n, s->states_room))
+	for (uint32_t k = 0; k <= SEARCH_CHECKPOINTS; k++)
+		for (uint32_t i = 0; (config = search_set_next(search_kept(&s->frame, k), &i)); ) {
+			if (!MEMORY_RESERVE(&s->frame.memory, s->states, s->states_room, n + 1))
 				return false;
-			s->states[n++] = object_config(sets[k], i)[OBJECT_STATE];
+			s->states[n++] = config[CONFIG_STATE];
 		}
 	s->model->keep(s->model->self, s->states, n);
-	s->model_bytes = s->model->bytes(s->model->self);
+	s->model_bytes = object_budget_update(s->budget, s->model);
 	return true;
 }
 
 static enum object_verdict switch_sets(struct object_search *s)
 {
-	struct object_configs before = s->now, *sets[OBJECT_SAVES + 1];
-	uint32_t count;
-	uint64_t kept = (uint64_t)s->now.live + s->mid.live + s->then.live;
+	struct search_frame *f = &s->frame;
 
-	s->configurations_max = kept > s->configurations_max ? kept : s->configurations_max;
-	if (!s->then.live) {
+	if (!f->then.live) {
 		if (!s->held)
-			return object_go_back(s) ? OBJECT_AGAIN : OBJECT_NO;
+			return object_retry(s);
 		s->held = false;
 		s->limit++;
-		s->tried = s->mid.count;
-		s->cursor = 0;
-		s->stage = OBJECT_EXPAND;
+		s->tried = f->mid.count;
+		f->cursor = 0;
+		f->stage = SEARCH_EXPAND;
 		return OBJECT_AGAIN;
 	}
-	s->cut |= s->held;
-	object_narrow(s);
-	s->now = s->then;
-	s->then = before;
-	object_configs_clear(&s->then);
-	object_configs_clear(&s->mid);
-	object_bit_drop(s->busy, s->slot);
-	object_bit_drop(s->shape.sees, s->slot);
-	s->stage = OBJECT_NEXT_EVENT;
-	s->returns++;
-	count = object_sets(s, sets);
-	return object_trail_sweep(&s->trail, sets, count) && tell_model(s, sets, count) && object_save(s) ?
-	       OBJECT_AGAIN : OBJECT_NO_MEMORY;
+	f->cut |= s->held;
+	search_switch(f, object_score, s);
+	bits_drop(s->busy, s->slot);
+	bits_drop(s->sees, s->slot);
+	f->returns++;
+	return search_trail_sweep(f, NULL) && tell_model(s) && object_checkpoint(s) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
+}
+
+/* True if a narrow search has enough configurations for this return, or has tried too many. */
+static bool is_full(const struct object_search *s)
+{
+	const struct search_frame *f = &s->frame;
+	uint64_t width = f->width, mid_room = s->model->missing ? MISSING_ROOM : f->then.live ? MID_ROOM : STUCK_ROOM;
+
+	return width && (f->then.live >= THEN_ROOM * width || f->mid.live >= mid_room * width);
 }
 
 static enum object_verdict step(struct object_search *s, uint64_t *steps)
 {
-	switch (s->stage) {
-	case OBJECT_NEXT_EVENT:
+	struct search_frame *f = &s->frame;
+
+	switch (f->stage) {
+	case SEARCH_NEXT_EVENT:
 		return next_event(s, steps);
-	case OBJECT_CARRY:
-		if (s->cursor < s->now.count)
-			return carry(s, object_config(&s->now, s->cursor++)) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
-		s->cursor = 0;
-		s->stage = OBJECT_EXPAND;
+	case SEARCH_CARRY:
+		if (f->cursor < f->now.count)
+			return carry(s, search_set_at(&f->now, f->cursor++)) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
+		f->cursor = 0;
+		f->stage = SEARCH_EXPAND;
 		return OBJECT_AGAIN;
-	case OBJECT_EXPAND:
-		if ((s->cursor < s->mid.count || s->ahead_count) && !object_narrow_is_full(s))
-			return object_expand(s, s->ahead_count ? s->ahead[--s->ahead_count] : s->cursor++, steps) ?
+	case SEARCH_EXPAND:
+		if ((f->cursor < f->mid.count || s->ahead_count) && !is_full(s))
+			return object_expand(s, s->ahead_count ? s->ahead[--s->ahead_count] : f->cursor++, steps) ?
 			       OBJECT_AGAIN : OBJECT_NO_MEMORY;
-		s->cut |= s->cursor < s->mid.count;
-		s->stage = OBJECT_SWITCH;
+		search_end_expansion(f);
 		return OBJECT_AGAIN;
 	default:
 		return switch_sets(s);
@@ -266,6 +266,7 @@ enum object_verdict object_search_run(struct object_search *s, uint64_t *steps)
 {
 	enum object_verdict verdict = OBJECT_AGAIN;
 
+	object_budget_update(s->budget, s->model);
 	while (*steps && verdict == OBJECT_AGAIN) {
 		--*steps;
 		verdict = step(s, steps);

@@ -7,34 +7,23 @@
 enum { WIDTH_FIRST = 16, WIDER = 8, WIDTH_MAX = 1 << 22 };
 
 bool object_widening_init(struct object_widening *w, const struct object_op *ops, uint32_t count, const struct object_model *model,
-			  struct object_memory *memory, const struct object_options *o)
+			  struct object_budget *budget, const struct object_options *o)
 {
 	uint32_t width = model->width ? model->width : WIDTH_FIRST;
 	struct object_aim aim = { .want_order = o->want_order, .guided = !model->missing, .width = o->width ? o->width : width };
 
-	*w = (struct object_widening){ .want_order = o->want_order };
-	return object_search_init(&w->search, ops, count, model, memory, &aim);
+	w->in_vain = false;
+	return object_search_init(&w->search, ops, count, model, budget, &aim);
 }
 
-void object_widening_release(struct object_widening *w)
+static bool widen(struct object_search *s)
 {
-	object_search_release(&w->search);
-}
-
-static bool widen(struct object_widening *w)
-{
-	const struct object_search *s = &w->search;
-	const struct object_op *ops = s->ops;
-	const struct object_model *model = s->model;
-	struct object_memory *memory = s->memory;
 	struct object_aim aim = s->aim;
-	uint32_t count = s->count;
 
-	if (!s->aim.guided)
+	if (!aim.guided)
 		aim.width = aim.width < WIDTH_MAX ? aim.width * WIDER : 0;
 	aim.guided = false;
-	object_search_release(&w->search);
-	return object_search_init(&w->search, ops, count, model, memory, &aim);
+	return object_search_init(s, s->ops, s->count, s->model, s->budget, &aim);
 }
 
 enum object_verdict object_widening_run(struct object_widening *w, uint64_t *steps)
@@ -42,15 +31,15 @@ enum object_verdict object_widening_run(struct object_widening *w, uint64_t *ste
 	struct object_search *s = &w->search;
 	enum object_verdict verdict;
 
-	if (w->in_vain && !widen(w))
+	if (w->in_vain && !widen(s))
 		return OBJECT_NO_MEMORY;
 	w->in_vain = false;
 	verdict = object_search_run(s, steps);
-	if (s->configurations_max > w->configurations_max)
-		w->configurations_max = s->configurations_max;
+	if (s->frame.configurations_max > w->configurations_max)
+		w->configurations_max = s->frame.configurations_max;
 	if (verdict != OBJECT_NO)
 		return verdict;
 	w->culprit = s->op;
-	w->in_vain = s->cut || s->guided;
+	w->in_vain = s->frame.cut || s->guided;
 	return w->in_vain ? OBJECT_AGAIN : OBJECT_NO;
 }
