@@ -52,7 +52,7 @@ static void a_name_without_a_port_is_at_the_default_port(void **state)
 		static uint64_t hash[1000];
 
 		for (uint64_t k = 0; k < 1000; k++)
-			hash[k] = IN_UPPER_HALF(mix64(k) >> 32);
+			hash[k] = IN_UPPER_HALF(splitmix_mix(k) >> 32);
 		ring_owner(with, hash, 1000, expected);
 		without = made(algos[i], "a=3,b,c:11212");
 		ring_owner(without, hash, 1000, owner);
@@ -198,7 +198,7 @@ static void a_drained_node_owns_nothing(void **state)
 		struct ring *with = made(algos[a], "a,b=0,c,d"), *without;
 
 		for (uint64_t i = 0; i < 1000; i++)
-			hash[i] = mix64(i);
+			hash[i] = splitmix_mix(i);
 		ring_owner(with, hash, 1000, owner);
 		without = made(algos[a], "a,c,d");
 		ring_owner(without, hash, 1000, expected);

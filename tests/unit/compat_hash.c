@@ -40,7 +40,7 @@ static void compare_md5(unsigned cpu, size_t batch)
 		uint8_t *p = malloc(len);
 
 		for (size_t j = 0; j < len; j++)
-			p[j] = (uint8_t)(mix64(i << 32 | j) >> 11);
+			p[j] = (uint8_t)(splitmix_mix(i << 32 | j) >> 11);
 		keys[i] = (struct ring_key){ p, len };
 	}
 	for (size_t i = 0; i < LENGTHS * ROUNDS; i += batch)
@@ -123,7 +123,7 @@ static void crcs_by_slices_are_those_by_bits(void **state)
 		uint8_t *p = calloc(1, len);
 
 		for (size_t i = 0; i < len; i++)
-			p[i] = (uint8_t)(mix64(len << 8 | i) >> 5);
+			p[i] = (uint8_t)(splitmix_mix(len << 8 | i) >> 5);
 		assert_int_equal(crc32_ieee(0, p, len), crc32_bit_by_bit(p, len));
 		assert_int_equal(crc16_xmodem(p, len), crc16_bit_by_bit(p, len));
 		free(p);

@@ -30,7 +30,7 @@ static uint64_t random_state = 1;
 
 static uint32_t draw_below(uint32_t n)
 {
-	return (uint32_t)(mix64(random_state++) % n);
+	return (uint32_t)(splitmix_mix(random_state++) % n);
 }
 
 /* Keys of all lengths; every second one of any bytes, the others as users have them. */

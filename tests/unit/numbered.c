@@ -254,7 +254,7 @@ static uint32_t wrapper_bucket(const struct wrapper *w, uint64_t hash)
 	uint32_t b = hash_below(hash, 64);
 
 	while (w->size[b])
-		b = w->set[b][hash_below(mix64(hash + (b + 1) * UINT64_C(0xaf251af3b0f025b5)), w->size[b])];
+		b = w->set[b][hash_below(splitmix_mix(hash + (b + 1) * UINT64_C(0xaf251af3b0f025b5)), w->size[b])];
 	return b;
 }
 

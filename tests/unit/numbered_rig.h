@@ -46,7 +46,7 @@ static inline void rig_seed(void)
 static inline uint64_t draw(void)
 {
 	random_state += UINT64_C(0x9e3779b97f4a7c15);
-	return mix64(random_state);
+	return splitmix_mix(random_state);
 }
 
 static inline uint32_t draw_below(uint32_t n)

@@ -119,7 +119,7 @@ static void equal_points_go_to_the_first_node(void **state)
 static int crowded_points(const struct ring *r, struct points_sink *sink)
 {
 	for (uint64_t i = 0; i < 3000; i++) {
-		uint64_t h = mix64(i + 1);
+		uint64_t h = splitmix_mix(i + 1);
 
 		points_add(sink, i % 3 ? h : h >> 20 | UINT64_C(0xabcde) << 44, (uint32_t)(i % r->n));
 	}

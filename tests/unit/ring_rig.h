@@ -21,7 +21,7 @@ static uint64_t random_state = 1;
 static inline uint64_t next_random(void)
 {
 	random_state += UINT64_C(0x9e3779b97f4a7c15);
-	return mix64(random_state);
+	return splitmix_mix(random_state);
 }
 
 static inline void find_cpus(void)

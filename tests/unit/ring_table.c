@@ -101,7 +101,7 @@ static void owners_stay_those_of_the_first_release(void **unused)
 			uint32_t owner;
 
 			ring_owner(ring, &hash, 1, &owner);
-			digest = mix64(digest + l.id[owner] + 1);
+			digest = splitmix_mix(digest + l.id[owner] + 1);
 		}
 		assert_int_equal(digest, first[a].digest);
 		ring_free(ring);

@@ -17,7 +17,7 @@ static uint64_t seed = 17;
 
 static uint64_t draw(uint64_t below)
 {
-	return mix64(seed += UINT64_C(0x9e3779b97f4a7c15)) % below;
+	return splitmix_mix(seed += UINT64_C(0x9e3779b97f4a7c15)) % below;
 }
 
 static void add_number(struct top *t, uint64_t number)

@@ -29,7 +29,7 @@ void paxos_own_durable(struct paxos *c)
 				c->own_end -= c->own_first;
 				c->own_first = 0;
 			}
-			c->own = paxos_grow(c->own, c->own_end, &c->own_room, sizeof(*c->own));
+			PAXOS_RESERVE(&c->memory, c->own, c->own_room, c->own_end + 1);
 			c->own[c->own_end].record = record;
 			c->own[c->own_end++].last = c->slots.last;
 		}

@@ -85,7 +85,7 @@ static void tell(struct paxos *c, struct paxos_message *reply, paxos_slot from)
 		const struct paxos_ballot *ballot = paxos_slots_run(&c->slots, slot, &end);
 
 		for (; slot <= end && slot <= last && ballot->round && c->tolds < PROMISE_VALUES_MAX; slot++) {
-			c->told = paxos_grow(c->told, c->tolds, &c->told_room, sizeof(*c->told));
+			PAXOS_RESERVE(&c->memory, c->told, c->told_room, c->tolds + 1);
 			c->told[c->tolds++] = (struct paxos_value){ .slot = slot, .ballot = *ballot };
 		}
 		if (c->tolds == PROMISE_VALUES_MAX)

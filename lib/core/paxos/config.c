@@ -179,7 +179,7 @@ static void insert(struct paxos *c, paxos_slot slot, const struct paxos_config *
 {
 	size_t at = c->configs;
 
-	c->config = paxos_grow(c->config, c->configs, &c->config_room, sizeof(*c->config));
+	PAXOS_RESERVE(&c->memory, c->config, c->config_room, c->configs + 1);
 	while (at > 0 && c->config[at - 1].slot > slot)
 		at--;
 	memmove(&c->config[at + 1], &c->config[at], (c->configs - at) * sizeof(*c->config));

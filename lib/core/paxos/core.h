@@ -36,6 +36,7 @@
 #ifndef PAXOS_CORE_H
 #define PAXOS_CORE_H
 
+#include "lib/core/kit/index.h"
 #include "lib/core/paxos/pages.h"
 #include "lib/core/paxos/slots.h"
 
@@ -127,6 +128,7 @@ struct paxos_acceptor;                  /* register.c */
 struct paxos_attempt;                   /* synod.c */
 
 struct paxos {
+	struct memory memory;           /* owns the arrays that grow, except those of the slots */
 	struct paxos_options options;   /* its id is not used after paxos_new */
 	paxos_name id;
 	uint64_t now_ns, random;
@@ -157,7 +159,7 @@ struct paxos {
 	bool born;                      /* we vote where no incarnation is named */
 	uint64_t born_record;           /* since which record */
 	struct paxos_counted *counted;
-	size_t counteds, counted_room, counted_told;
+	size_t counteds, counted_room, counted_out_room;
 	struct paxos_member *counted_out;
 
 	/* The base, then those in the log; `chosen_config` is a position among them. */
@@ -236,8 +238,7 @@ struct paxos {
 	/* Registers: a table by name, in order of their coming; and what is proposed here. */
 	struct paxos_acceptor *acceptor;
 	size_t acceptors, acceptor_room;
-	uint32_t *bucket;
-	size_t buckets;
+	struct index acceptor_index;
 	struct paxos_attempt *attempt;
 	size_t attempts_made, attempts_open, attempt_room; /* made: in the array; open: not over */
 	uint64_t trip_ns;               /* the average duration of a phase */
@@ -263,8 +264,6 @@ static inline bool paxos_ballot_is(const struct paxos_ballot *a, const struct pa
 {
 	return a->round == b->round && __builtin_strcmp(a->node, b->node) == 0;
 }
-/* Room for one more of `size`. */
-void *paxos_grow(void *, size_t count, size_t *room, size_t size);
 /* That we vote, as a message says it that does not wait for the disk. */
 static inline bool paxos_is_born(const struct paxos *c)
 {

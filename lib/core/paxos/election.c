@@ -6,6 +6,7 @@
  * without raising any ballot; acceptors do not promise while they hear a leader; a leader that hears no quorum steps
  * down.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/paxos/core.h"
 
 #include <assert.h>
@@ -13,14 +14,10 @@
 
 enum { QUICK_ATTEMPTS = 3 };    /* in a row, that are retried in half the time */
 
-/* Steele, Lea, Flood: "Fast Splittable Pseudorandom Number Generators" (2014), the mixer as Vigna has it. */
 uint64_t paxos_random(struct paxos *c, uint64_t n)
 {
-	uint64_t z = c->random += UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t z = splitmix_next(&c->random);
 
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	z ^= z >> 31;
 	return n ? z % n : 0;
 }
 

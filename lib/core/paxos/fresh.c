@@ -66,7 +66,7 @@ static struct paxos_counted *count_add(struct paxos *c, const char *name, uint64
 {
 	struct paxos_counted *k;
 
-	c->counted = paxos_grow(c->counted, c->counteds, &c->counted_room, sizeof(*c->counted));
+	PAXOS_RESERVE(&c->memory, c->counted, c->counted_room, c->counteds + 1);
 	k = &c->counted[c->counteds++];
 	*k = (struct paxos_counted){ .member.incarnation = incarnation };
 	paxos_name_set(k->member.name, name);
@@ -124,8 +124,7 @@ static bool is_first_counted(const struct paxos *c, const char *name)
 static void tell_counted(struct paxos *c, struct paxos_counted *k)
 {
 	k->record = paxos_ask(c);
-	c->counted_out = realloc(c->counted_out, (c->out->counted_count + 1) * sizeof(*c->counted_out));
-	assert(c->counted_out);
+	PAXOS_RESERVE(&c->memory, c->counted_out, c->counted_out_room, c->out->counted_count + 1);
 	c->counted_out[c->out->counted_count++] = k->member;
 }
 

@@ -27,16 +27,6 @@ int paxos_ballot_cmp(const struct paxos_ballot *a, const struct paxos_ballot *b)
 	return strcmp(a->node, b->node);
 }
 
-void *paxos_grow(void *p, size_t count, size_t *room, size_t size)
-{
-	if (count < *room)
-		return p;
-	*room = *room ? 2 * *room : 16;
-	p = realloc(p, *room * size);
-	assert(p);
-	return p;
-}
-
 void paxos_options_init(struct paxos_options *options, const char *id, const char *const *voters, uint32_t count)
 {
 	assert(count <= PAXOS_MEMBERS_MAX);
@@ -88,16 +78,7 @@ void paxos_free(struct paxos *c)
 	paxos_registers_release(c);
 	paxos_slots_release(&c->slots);
 	paxos_slots_release(&c->before);
-	free(c->config);
-	free(c->counted);
-	free(c->counted_out);
-	free(c->own);
-	free(c->message);
-	free(c->acceptance);
-	free(c->answer);
-	free(c->told);
-	free(c->telling);
-	free(c->attempt);
+	memory_release(&c->memory);
 	free(c);
 }
 
@@ -107,7 +88,7 @@ struct paxos_message *paxos_send(struct paxos *c, const char *peer, enum paxos_m
 {
 	struct paxos_message *m;
 
-	c->message = paxos_grow(c->message, c->messages, &c->message_room, sizeof(*c->message));
+	PAXOS_RESERVE(&c->memory, c->message, c->message_room, c->messages + 1);
 	m = &c->message[c->messages++];
 	memset(m, 0, sizeof(*m));
 	m->type = type;
@@ -153,7 +134,7 @@ void paxos_keep(struct paxos *c, paxos_slot slot, uint32_t count, const struct p
 		a->count += count;
 		return;
 	}
-	c->acceptance = paxos_grow(c->acceptance, c->acceptances, &c->acceptance_room, sizeof(*c->acceptance));
+	PAXOS_RESERVE(&c->memory, c->acceptance, c->acceptance_room, c->acceptances + 1);
 	c->acceptance[c->acceptances++] = (struct paxos_acceptance){
 		.slot = slot, .count = count, .at = at, .kind = kind, .gap = gap, .ballot = *ballot,
 	};

@@ -14,46 +14,28 @@
 
 /* --- The table --- */
 
-static uint32_t *bucket_of(const struct paxos *c, const char *instance)
-{
-	size_t at = paxos_digest(PAXOS_DIGEST_EMPTY, instance) & (c->buckets - 1);
-
-	while (c->bucket[at] && strcmp(c->acceptor[c->bucket[at] - 1].instance, instance))
-		at = (at + 1) & (c->buckets - 1);
-	return &c->bucket[at];
-}
-
-static void grow_table(struct paxos *c)
-{
-	c->buckets = c->buckets ? 2 * c->buckets : 64;
-	free(c->bucket);
-	c->bucket = calloc(c->buckets, sizeof(*c->bucket));
-	assert(c->bucket);
-	for (size_t i = 0; i < c->acceptors; i++)
-		*bucket_of(c, c->acceptor[i].instance) = (uint32_t)i + 1;
-}
-
 struct paxos_acceptor *paxos_register_find(struct paxos *c, const char *instance, size_t limit)
 {
 	size_t length = strnlen(instance, PAXOS_INSTANCE_BYTES_MAX + 1);
+	uint64_t hash = paxos_digest(PAXOS_DIGEST_EMPTY, instance);
 	struct paxos_acceptor *a;
-	uint32_t *bucket;
+	uint32_t at;
+	bool indexed;
 
-	if (c->buckets < 2 * (c->acceptors + 1))
-		grow_table(c);
-	bucket = bucket_of(c, instance);
-	if (*bucket)
-		return &c->acceptor[*bucket - 1];
+	for (struct index_probe p = index_probe(&c->acceptor_index, hash); index_next(&p, &at); )
+		if (!strcmp(c->acceptor[at].instance, instance))
+			return &c->acceptor[at];
 	if (c->acceptors >= limit || length == 0 || length > PAXOS_INSTANCE_BYTES_MAX)
 		return NULL;
-	c->acceptor = paxos_grow(c->acceptor, c->acceptors, &c->acceptor_room, sizeof(*c->acceptor));
+	PAXOS_RESERVE(&c->memory, c->acceptor, c->acceptor_room, c->acceptors + 1);
 	a = &c->acceptor[c->acceptors++];
 	memset(a, 0, sizeof(*a));
 	a->instance = malloc(length + 1);
 	assert(a->instance);
 	memcpy(a->instance, instance, length + 1);
 	a->digest = paxos_digest(c->acceptors > 1 ? a[-1].digest : PAXOS_DIGEST_EMPTY, instance);
-	*bucket = (uint32_t)c->acceptors;
+	indexed = index_add(&c->acceptor_index, &c->memory, hash, (uint32_t)c->acceptors - 1);
+	assert(indexed);
 	return a;
 }
 
@@ -61,8 +43,6 @@ void paxos_registers_release(struct paxos *c)
 {
 	for (size_t i = 0; i < c->acceptors; i++)
 		free(c->acceptor[i].instance);
-	free(c->acceptor);
-	free(c->bucket);
 }
 
 void paxos_load_register(struct paxos *c, const char *instance, const struct paxos_ballot *promised,
@@ -89,7 +69,7 @@ struct paxos_register_out *paxos_register_say(struct paxos *c, enum paxos_regist
 {
 	struct paxos_register_out *o;
 
-	c->answer = paxos_grow(c->answer, c->answers, &c->answer_room, sizeof(*c->answer));
+	PAXOS_RESERVE(&c->memory, c->answer, c->answer_room, c->answers + 1);
 	o = &c->answer[c->answers++];
 	*o = (struct paxos_register_out){ .kind = kind, .instance = instance, .request = request };
 	return o;

@@ -13,7 +13,16 @@
 #ifndef PAXOS_SLOTS_H
 #define PAXOS_SLOTS_H
 
+#include "lib/core/kit/memory.h"
 #include "lib/core/paxos/paxos.h"
+
+#include <assert.h>
+
+/* Makes room for `need` elements.  A core cannot continue without memory. */
+#define PAXOS_RESERVE(memory, array, room, need) do { \
+	bool reserved = MEMORY_RESERVE(memory, array, room, need); \
+	assert(reserved); \
+} while (0)
 
 struct paxos_run {
 	paxos_slot first;

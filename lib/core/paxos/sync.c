@@ -178,7 +178,7 @@ void paxos_recv_sync(struct paxos *c, const struct paxos_message *m)
 		return;
 	end = c->acceptors - at < SYNC_REGISTERS ? c->acceptors : at + SYNC_REGISTERS;
 	for (size_t i = at; i < end; i++) {
-		c->telling = paxos_grow(c->telling, c->tellings, &c->telling_room, sizeof(*c->telling));
+		PAXOS_RESERVE(&c->memory, c->telling, c->telling_room, c->tellings + 1);
 		paxos_register_at(c, i, &c->telling[c->tellings++]);
 	}
 	reply = paxos_send(c, m->peer, PAXOS_SYNC_OK);

@@ -93,7 +93,7 @@ static struct paxos_attempt *add(struct paxos *c, struct paxos_acceptor *a, uint
 				c->attempt[kept++] = c->attempt[i];
 		c->attempts_made = kept;
 	}
-	c->attempt = paxos_grow(c->attempt, c->attempts_made, &c->attempt_room, sizeof(*c->attempt));
+	PAXOS_RESERVE(&c->memory, c->attempt, c->attempt_room, c->attempts_made + 1);
 	for (t = &c->attempt[c->attempts_made++]; t > c->attempt && t[-1].request > request; t--)
 		*t = t[-1];
 	*t = (struct paxos_attempt){ .request = request, .instance = a->instance, .phase = WAITS, .at_ns = UINT64_MAX };

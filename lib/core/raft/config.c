@@ -141,11 +141,7 @@ static void push(struct raft *r, raft_index index, const struct raft_config *con
 	assert(copy);
 	assert(config->count <= RAFT_MEMBERS_MAX);
 	*copy = *config;
-	if (r->configs == r->config_room) {
-		r->config_room = r->config_room ? 2 * r->config_room : 4;
-		r->config = realloc(r->config, r->config_room * sizeof(*r->config));
-		assert(r->config);
-	}
+	RAFT_RESERVE(r->config, r->config_room, r->configs + 1);
 	r->config[r->configs++] = (struct raft_config_entry){ index, copy };
 }
 

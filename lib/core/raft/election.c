@@ -5,6 +5,7 @@
  * it, so a node that cannot win disturbs nobody. Safety rests on the vote alone: one a term, durable before
  * it is told.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/raft/core.h"
 
 #include <assert.h>
@@ -12,14 +13,10 @@
 
 enum { QUICK_ATTEMPTS = 3 };    /* elections in a row that are retried in half the time */
 
-/* Steele, Lea, Flood: "Fast Splittable Pseudorandom Number Generators" (2014), the mixer as Vigna has it. */
 uint64_t raft_random(struct raft *r, uint64_t n)
 {
-	uint64_t z = r->random += UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t z = splitmix_next(&r->random);
 
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	z ^= z >> 31;
 	return n ? z % n : 0;
 }
 

@@ -12,18 +12,9 @@ enum {
 #define MARK_ENTRIES KNOB(MARK_ENTRIES, 64)
 #define MARK_BYTES KNOB(MARK_BYTES, 64 << 10)
 
-static void *grow(void *p, size_t *room, size_t size)
-{
-	*room = *room ? 2 * *room : 16;
-	p = realloc(p, *room * size);
-	assert(p);
-	return p;
-}
-
 static void push_run(struct raft_log *log, raft_index first, raft_term term)
 {
-	if (log->runs == log->run_room)
-		log->run = grow(log->run, &log->run_room, sizeof(*log->run));
+	RAFT_RESERVE(log->run, log->run_room, log->runs + 1);
 	log->run[log->runs++] = (struct raft_run){ first, term };
 }
 
@@ -34,7 +25,7 @@ static void push_mark(struct raft_log *log, raft_index index)
 		size_t kept = log->mark_end - log->mark_first;
 
 		if (kept > log->mark_room / 2 || log->mark_room == 0)
-			log->mark = grow(log->mark, &log->mark_room, sizeof(*log->mark));
+			RAFT_RESERVE(log->mark, log->mark_room, log->mark_room + 1);
 		memmove(log->mark, log->mark + log->mark_first, kept * sizeof(*log->mark));
 		log->mark_first = 0;
 		log->mark_end = kept;

@@ -13,7 +13,16 @@
 #ifndef RAFT_LOG_H
 #define RAFT_LOG_H
 
+#include "lib/core/kit/memory.h"
 #include "lib/core/raft/raft.h"
+
+#include <assert.h>
+
+/* Makes room for `need` elements.  A core cannot continue without memory. */
+#define RAFT_RESERVE(array, room, need) do { \
+	bool reserved = MEMORY_RESERVE(NULL, array, room, need); \
+	assert(reserved); \
+} while (0)
 
 struct raft_run {
 	raft_index first;

@@ -158,11 +158,7 @@ struct raft_message *raft_send(struct raft *r, const char *peer, enum raft_messa
 {
 	struct raft_message *m;
 
-	if (r->messages == r->message_room) {
-		r->message_room = r->message_room ? 2 * r->message_room : 16;
-		r->message = realloc(r->message, r->message_room * sizeof(*r->message));
-		assert(r->message);
-	}
+	RAFT_RESERVE(r->message, r->message_room, r->messages + 1);
 	m = &r->message[r->messages++];
 	memset(m, 0, sizeof(*m));
 	m->type = type;

@@ -70,7 +70,7 @@ static void anchor_release(struct ring *r)
 /* From the removed bucket b to the next draw: the inner loop of GETBUCKET. */
 static inline uint32_t anchor_next(const struct anchor *a, uint64_t hash, uint32_t b)
 {
-	uint32_t h = hash_below(mix64(hash + (b + UINT64_C(1)) * REDRAW), a->A[b]);
+	uint32_t h = hash_below(splitmix_mix(hash + (b + UINT64_C(1)) * REDRAW), a->A[b]);
 
 	while (a->A[h] >= a->A[b])      /* h went before b did */
 		h = a->K[h];

@@ -7,19 +7,12 @@
 #ifndef RING_HASH_H
 #define RING_HASH_H
 
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/ring/settings.h"
 
 /* SipHash-2-4 (Aumasson and Bernstein 2012), 64-bit output; as libsodium's crypto_shorthash. */
 uint64_t siphash(const uint8_t key[16], const void *p, size_t len);
 void siphash_batch(const uint8_t key[16], const struct ring_key *, size_t n, uint64_t *out, unsigned cpu);
-
-/* A bijection of 64 bits (the finalizer of splitmix64). */
-static inline uint64_t mix64(uint64_t x)
-{
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
 
 static inline uint32_t rotl32(uint32_t x, unsigned s)
 {

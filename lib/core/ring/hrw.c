@@ -20,6 +20,7 @@
  * The order is total, or the answer would hang on the grouping: first the draw
  * (cross-multiplied, exact), then u, then the position, which is the name's.
  */
+#include "lib/core/kit/sort.h"
 #include "lib/core/ring/algo.h"
 #include "lib/core/ring/hash.h"
 
@@ -268,27 +269,17 @@ uint32_t hrw_best(const struct hrw *h, const int32_t *draw)
 	return best.at;
 }
 
-/* Nodes with weight, by weight and then by position (the sort is stable: LSD by bytes). */
+/* Nodes with weight, by weight and then by position (the sort is stable). */
 static int sort_by_weight(struct hrw *h, const struct ring *r)
 {
-	uint32_t *to = malloc(h->n * sizeof *to);
+	uint64_t *weight = calloc(r->n, sizeof *weight + sizeof *h->node);      /* then the sort's scratch space */
 
-	if (!to)
+	if (!weight)
 		return RING_ENOMEM;
-	for (unsigned shift = 0; shift < 24; shift += 8) {
-		uint32_t start[257] = { 0 }, *swap;
-
-		for (uint32_t i = 0; i < h->n; i++)
-			start[(r->nodes[h->node[i]].weight >> shift & 255) + 1]++;
-		for (unsigned b = 1; b < 257; b++)
-			start[b] += start[b - 1];
-		for (uint32_t i = 0; i < h->n; i++)
-			to[start[r->nodes[h->node[i]].weight >> shift & 255]++] = h->node[i];
-		swap = h->node;
-		h->node = to;
-		to = swap;
-	}
-	free(to);
+	for (uint32_t i = 0; i < r->n; i++)
+		weight[i] = r->nodes[i].weight;
+	sort_by_key(weight, sizeof *weight, h->node, (uint32_t *)(weight + r->n), h->n);
+	free(weight);
 	return RING_OK;
 }
 
@@ -332,7 +323,7 @@ int hrw_build(struct hrw *h, const struct ring *r)
 		goto nomem;
 	for (uint32_t i = 0; i < h->n; i++) {
 		const struct ring_node *node = &r->nodes[h->node[i]];
-		uint64_t seed = mix64(siphash(r->conf.key, node->name, node->name_len));
+		uint64_t seed = splitmix_mix(siphash(r->conf.key, node->name, node->name_len));
 
 		h->seed_a[i] = (uint32_t)(seed >> 32);
 		h->seed_b[i] = (uint32_t)seed;

@@ -14,7 +14,7 @@
  *
  * The paper removes only the last bucket.  Here any may go: it leaves a hole
  * (RING_NONE), and a key that jumps into a hole is drawn again, k' =
- * mix64(k + attempt * odd), until it meets a live bucket.  A key's draws do not
+ * splitmix_mix(k + attempt * odd), until it meets a live bucket.  A key's draws do not
  * depend on which buckets are holes, and its owner is the first live one among
  * them.  So a new hole moves only the keys that stood on it; filling it calls
  * back exactly those that pass over it; and a bucket added at the end is jumped
@@ -135,7 +135,7 @@ static void jump_some(const struct ring_state *s, const uint64_t *hash, uint32_t
 		uint32_t left = 0;
 
 		for (uint32_t i = 0; i < holes; i++)
-			key[i] = mix64(hash[at[i]] + attempt * REDRAW);
+			key[i] = splitmix_mix(hash[at[i]] + attempt * REDRAW);
 		jump_batch(key, holes, s->buckets, drawn);
 		for (uint32_t i = 0; i < holes; i++) {
 			uint32_t who = at[i];

@@ -13,6 +13,7 @@
  * whether it is its turn; where few would say yes, because one outweighs the
  * others by far, the turns to come are kept in a heap instead.
  */
+#include "lib/core/kit/heap.h"
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/maglev.h"
 
@@ -67,20 +68,13 @@ static int fill_by_rounds(struct claims *c, uint32_t n, uint32_t greatest)
 /* A turn to come is round << 24 | position: ordered by round, then by position. */
 enum { POSITION_BITS = 24 };
 
-static void sift_down(uint64_t *heap, uint32_t n)
+static bool is_earlier(const void *context, const void *a, const void *b)
 {
-	uint64_t due = heap[0];
-	uint32_t i = 0;
-
-	for (uint32_t child; (child = 2 * i + 1) < n; i = child) {
-		if (child + 1 < n && heap[child + 1] < heap[child])
-			child++;
-		if (due < heap[child])
-			break;
-		heap[i] = heap[child];
-	}
-	heap[i] = due;
+	(void)context;
+	return *(const uint64_t *)a < *(const uint64_t *)b;
 }
+
+static const struct heap_order turn_order = { sizeof(uint64_t), is_earlier, NULL };
 
 /* The same turns: number k of a node, from 0, is not before round k * greatest / weight. */
 static int fill_by_heap(struct claims *c, uint32_t n, uint32_t greatest)
@@ -107,8 +101,7 @@ static int fill_by_heap(struct claims *c, uint32_t n, uint32_t greatest)
 		/* The heaviest claims in every round, so no round beyond `size` comes. */
 		if (next > c->size)
 			next = c->size + UINT64_C(1);
-		heap[0] = next << POSITION_BITS | i;
-		sift_down(heap, live);
+		heap_put(&turn_order, NULL, heap, live, 0, &(uint64_t){ next << POSITION_BITS | i });
 	}
 	free(heap);
 	return RING_OK;

@@ -21,6 +21,7 @@
  * least fraction only rises and the greatest only falls, and what was taken was
  * below it.  So every move is needed, and there is no excess.
  */
+#include "lib/core/kit/heap.h"
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/state.h"
 
@@ -36,8 +37,10 @@ struct queue {
 	bool giving;
 };
 
-static bool goes_first(const struct queue *q, uint32_t a, uint32_t b)
+static bool goes_first(const void *queue, const void *node_a, const void *node_b)
 {
+	const struct queue *q = queue;
+	uint32_t a = *(const uint32_t *)node_a, b = *(const uint32_t *)node_b;
 	uint64_t more = q->giving ? 0 : 1;
 	uint64_t fraction_a = (q->have[a] + more) * q->nodes[b].weight;
 	uint64_t fraction_b = (q->have[b] + more) * q->nodes[a].weight;
@@ -47,28 +50,23 @@ static bool goes_first(const struct queue *q, uint32_t a, uint32_t b)
 	return a < b;
 }
 
-static void sift_down(struct queue *q, uint32_t i)
-{
-	uint32_t node = q->heap[i];
+static const struct heap_order queue_order = { sizeof(uint32_t), goes_first, NULL };
 
-	for (uint32_t child; (child = 2 * i + 1) < q->n; i = child) {
-		if (child + 1 < q->n && goes_first(q, q->heap[child + 1], q->heap[child]))
-			child++;
-		if (!goes_first(q, q->heap[child], node))
-			break;
-		q->heap[i] = q->heap[child];
-	}
-	q->heap[i] = node;
+/* Restores the order after the top node has taken or given a slot. */
+static void reorder(struct queue *q)
+{
+	heap_put(&queue_order, q, q->heap, q->n, 0, q->heap);
 }
 
 static void queue_fill(struct queue *q, uint32_t n)
 {
 	q->n = 0;
-	for (uint32_t i = 0; i < n; i++)
-		if (q->nodes[i].weight > 0)
-			q->heap[q->n++] = i;
-	for (uint32_t i = q->n / 2; i-- > 0;)
-		sift_down(q, i);
+	for (uint32_t i = 0; i < n; i++) {
+		if (q->nodes[i].weight == 0)
+			continue;
+		q->n++;
+		heap_put(&queue_order, q, q->heap, q->n, q->n - 1, &i);
+	}
 }
 
 /* The slots that lost their node go, lowest first, to whoever has the least. */
@@ -79,7 +77,7 @@ static void deal(struct ring_state *s, struct queue *takers)
 			continue;
 		s->bucket[slot] = takers->heap[0];
 		takers->have[takers->heap[0]]++;
-		sift_down(takers, 0);
+		reorder(takers);
 	}
 }
 
@@ -94,7 +92,7 @@ static void list_slots(const struct ring_state *s, uint32_t *first, uint32_t *ne
 	uint32_t slot;
 
 	for (slot = 0; slot < s->buckets; slot++)
-		digest = mix64(digest + s->bucket[slot] + 1);
+		digest = splitmix_mix(digest + s->bucket[slot] + 1);
 	slot = hash_below(digest, s->buckets);
 	for (uint32_t i = 0; i < s->buckets; i++) {
 		slot = slot > 0 ? slot - 1 : s->buckets - 1;
@@ -119,8 +117,8 @@ static void even_out(struct ring_state *s, struct queue *takers, struct queue *g
 		s->bucket[slot] = taker;
 		takers->have[taker]++;
 		givers->have[giver]--;
-		sift_down(takers, 0);
-		sift_down(givers, 0);
+		reorder(takers);
+		reorder(givers);
 	}
 }
 

@@ -6,6 +6,7 @@
  * in it: whatever passes ring_state_fault can be built, looked up and changed.
  */
 #include "lib/core/ring/state.h"
+#include "lib/core/ring/compat.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -159,13 +160,9 @@ static void put(struct clause *c, const char *p, size_t n)
 
 static void put_number(struct clause *c, uint32_t number)
 {
-	char digit[10];
-	size_t n = sizeof(digit);
+	char digits[DECIMAL_BYTES_MAX];
 
-	do
-		digit[--n] = (char)('0' + number % 10);
-	while (number /= 10);
-	put(c, digit + n, sizeof(digit) - n);
+	put(c, digits, put_decimal(digits, number));
 }
 
 /* %u: a uint32_t; %n: a struct ring_node, by its name. */
