@@ -5,6 +5,7 @@
  * end are listed, and a histogram has them all.  In a plan what a node keeps is
  * pale, what it takes is hatched and what it gives is an empty outline.
  */
+#include "lib/base/err.h"
 #include "lib/base/svg.h"
 #include "lib/hashring/picture.h"
 
@@ -31,7 +32,6 @@ struct block {
 
 struct bars {
 	const struct picture *p;
-	struct scored *list;            /* of all, then as listed */
 	struct block block[2];
 	uint32_t blocks, left_out;
 	bool cut;
@@ -40,6 +40,7 @@ struct bars {
 	unsigned name_width;            /* hundredths of an em */
 	double row_height;
 	double weight_x, bar_x, bar_width, value_x[3], block_width;
+	struct scored list[];           /* of all, then as listed */
 };
 
 static double score(const struct picture *p, const struct row *r)
@@ -156,30 +157,14 @@ static void place_columns(struct bars *b)
 	b->block_width = x;
 }
 
-int bars_new(struct bars **out, const struct picture *p)
+struct bars *bars_new(const struct picture *p)
 {
-	struct bars *b = calloc(1, sizeof *b);
+	struct bars *b = must_calloc(1, sizeof *b + p->rows * sizeof *b->list);
 
-	if (!b)
-		return RING_ENOMEM;
 	b->p = p;
-	b->list = calloc(p->rows, sizeof *b->list);
-	if (!b->list) {
-		free(b);
-		return RING_ENOMEM;
-	}
 	make_blocks(b);
 	place_columns(b);
-	*out = b;
-	return RING_OK;
-}
-
-void bars_free(struct bars *b)
-{
-	if (!b)
-		return;
-	free(b->list);
-	free(b);
+	return b;
 }
 
 /* Where the rows and the line below them end. */

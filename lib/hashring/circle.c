@@ -2,6 +2,7 @@
 #include "lib/hashring/circle.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/svg.h"
@@ -27,7 +28,7 @@ struct notes {
 
 struct page {
 	const struct picture *p;
-	const struct bars *bars;
+	struct bars *bars;
 	struct notes notes;
 	double width, height, body;     /* body: the height of donut and bars */
 };
@@ -188,22 +189,16 @@ static void put_page(FILE *out, const struct page *page)
 	fputs("</svg>\n", out);
 }
 
-int draw_circle(FILE *out, const struct draw_circle *of)
+void draw_circle(FILE *out, const struct draw_circle *of)
 {
 	struct picture p;
-	struct bars *bars = NULL;
-	int rc = picture_init(&p, of);
+	struct page page = { .p = &p };
 
-	if (rc == RING_OK)
-		rc = bars_new(&bars, &p);
-	if (rc == RING_OK) {
-		struct page page = { .p = &p, .bars = bars };
-
-		make_notes(&p, &page.notes);
-		set_size(&page);
-		put_page(out, &page);
-	}
-	bars_free(bars);
+	picture_init(&p, of);
+	page.bars = bars_new(&p);
+	make_notes(&p, &page.notes);
+	set_size(&page);
+	put_page(out, &page);
+	free(page.bars);
 	picture_release(&p);
-	return rc;
 }

@@ -28,12 +28,7 @@ struct draw_circle {
 	const char *caption;            /* the first line; any bytes */
 };
 
-/*
- * Writes the whole file.  All arguments are the caller's and nothing is kept.
- * RING_OK, or RING_ENOMEM, and then nothing has been written.  Failed writes
- * are left to ferror(out).
- */
-__attribute__((warn_unused_result))
-int draw_circle(FILE *out, const struct draw_circle *);
+/* Writes the whole file.  All arguments are the caller's and nothing is kept.  Failed writes are left to ferror. */
+void draw_circle(FILE *out, const struct draw_circle *);
 
 #endif

@@ -116,29 +116,31 @@ char *emit_names(char *o, const struct ring_node *nodes, const uint32_t *owner, 
 	return o;
 }
 
-char *emit_json_name(char *o, const struct ring_node *node)
+static char *json_name(char *o, const struct ring_node *node)
 {
 	return o + json_escape(node->name, node->name_len, o);
+}
+
+void emit_json_string(FILE *out, const char *s, size_t len)
+{
+	char *text = must_malloc(6 * len + 2);
+
+	fwrite(text, 1, json_escape(s, len, text), out);
+	free(text);
 }
 
 char *emit_json_names(char *o, const struct ring_node *nodes, const uint32_t *owner, uint32_t n, bool list)
 {
 	if (!list)
-		return emit_json_name(o, &nodes[owner[0]]);
+		return json_name(o, &nodes[owner[0]]);
 	*o++ = '[';
 	for (uint32_t i = 0; i < n; i++) {
 		if (i)
 			*o++ = ',';
-		o = emit_json_name(o, &nodes[owner[i]]);
+		o = json_name(o, &nodes[owner[i]]);
 	}
 	*o++ = ']';
 	return o;
-}
-
-static char *append(char *o, const char *s, size_t len)
-{
-	memcpy(o, s, len);
-	return o + len;
 }
 
 static bool put_json(const struct emit *e, struct flow_work *w, const struct ring_key *key, const uint32_t *owner,
@@ -152,12 +154,12 @@ static bool put_json(const struct emit *e, struct flow_work *w, const struct rin
 		return false;
 	}
 	o = flow_room(w, 6 * key->len + 32 + (size_t)owners * EMIT_JSON_NAME_MAX);
-	o = append(o, "{\"key\":", 7);
+	o = mempcpy(o, "{\"key\":", 7);
 	if (keys_none(key))
-		o = append(o, "null", 4);
+		o = mempcpy(o, "null", 4);
 	else
 		o += json_escape((const char *)key->p, key->len, o);
-	o = many ? append(o, ",\"nodes\":", 9) : append(o, ",\"node\":", 8);
+	o = many ? mempcpy(o, ",\"nodes\":", 9) : mempcpy(o, ",\"node\":", 8);
 	o = emit_json_names(o, e->route->nodes->at, owner, owners, e->route->replicas > 1);
 	*o++ = '}';
 	*o++ = e->end;
@@ -183,7 +185,7 @@ static bool put_set(const struct emit *e, struct flow_work *w, const struct ring
 	for (size_t i = 0; i < path->parts; i++)
 		room += 6 * path->name_len[i] + 8;
 	o = flow_room(w, room);
-	o = append(o, line, (size_t)(cut - line));
+	o = mempcpy(o, line, (size_t)(cut - line));
 	if (!there) {
 		if (!found->object_empty)
 			*o++ = ',';
@@ -199,7 +201,7 @@ static bool put_set(const struct emit *e, struct flow_work *w, const struct ring
 		*o++ = '}';
 	if (there)
 		cut += found->value.json.len;
-	o = append(o, cut, (size_t)(end - cut));
+	o = mempcpy(o, cut, (size_t)(end - cut));
 	*o++ = e->end;
 	w->out_len = (size_t)(o - w->out);
 	return true;
@@ -210,21 +212,13 @@ static void put_line(const struct emit *e, struct flow_work *w, const struct rin
 {
 	char *o = flow_room(w, record->len + 2 + (size_t)owners * (RING_NAME_BYTES_MAX + 1));
 
-	o = append(o, (const char *)record->p, record->len);
+	o = mempcpy(o, (const char *)record->p, record->len);
 	if (e->only == RING_NONE) {
 		*o++ = '\t';
 		o = emit_names(o, e->route->nodes->at, owner, owners);
 	}
 	*o++ = e->end;
 	w->out_len = (size_t)(o - w->out);
-}
-
-static bool wanted(uint32_t only, const uint32_t *owner, uint32_t owners)
-{
-	for (uint32_t i = 0; i < owners; i++)
-		if (owner[i] == only)
-			return true;
-	return only == RING_NONE;
 }
 
 static size_t emit_batch(void *self, struct flow_work *w, const struct ring_key *record, size_t n)
@@ -246,7 +240,7 @@ static size_t emit_batch(void *self, struct flow_work *w, const struct ring_key 
 		const uint32_t *owner = r->owner + i * replicas;
 		uint32_t owners = r->picker ? r->owners[i] : 1;
 
-		if (!wanted(e->only, owner, owners))
+		if (!route_among(e->only, owner, owners))
 			continue;
 		if (e->format == EMIT_TEXT)
 			put_line(e, w, &record[i], owner, owners);
@@ -263,13 +257,7 @@ static void *emit_open(void *self)
 	return route_open(((struct emit *)self)->route);
 }
 
-static void emit_close(void *self, void *scratch)
-{
-	(void)self;
-	route_close(scratch);
-}
-
 struct flow_sink emit_sink(struct emit *e)
 {
-	return (struct flow_sink){ .self = e, .open = emit_open, .close = emit_close, .batch = emit_batch };
+	return (struct flow_sink){ .self = e, .open = emit_open, .close = route_close_scratch, .batch = emit_batch };
 }

@@ -6,6 +6,8 @@
 #ifndef HASHRING_EMIT_H
 #define HASHRING_EMIT_H
 
+#include <stdio.h>
+
 #include "lib/hashring/route.h"
 
 enum emit_format { EMIT_TEXT, EMIT_JSON, EMIT_SET };
@@ -25,8 +27,8 @@ void emit_release(struct emit *);
 
 enum { EMIT_JSON_NAME_MAX = 6 * RING_NAME_BYTES_MAX + 3 };      /* quotes and a comma too */
 
-/* Appends the name of a node as a JSON string; room for EMIT_JSON_NAME_MAX.  Returns the new end. */
-char *emit_json_name(char *o, const struct ring_node *);
+/* Prints UTF-8 text as a JSON string. */
+void emit_json_string(FILE *, const char *s, size_t len);
 
 /* The first of n names, or a list of all; room for EMIT_JSON_NAME_MAX each, and 2. */
 char *emit_json_names(char *o, const struct ring_node *nodes, const uint32_t *owner, uint32_t n, bool list);

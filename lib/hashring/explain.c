@@ -3,17 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "lib/hashring/emit.h"
-
-static void print_json_string(FILE *out, const char *s, size_t len)
-{
-	char *text = must_malloc(6 * len + 2);
-
-	fwrite(text, 1, json_escape(s, len, text), out);
-	free(text);
-}
 
 static void explain_json(FILE *out, const struct fleet *fl, const struct route *route, const struct ring_key *key,
 			 const struct ring_why *why, const uint32_t *owner, uint32_t owners)
@@ -23,7 +14,7 @@ static void explain_json(FILE *out, const struct fleet *fl, const struct route *
 	if (!json_utf8((const char *)key->p, key->len))
 		die(EXIT_DATA, "the key is not UTF-8, which --json needs");
 	fprintf(out, "{\"key\":");
-	print_json_string(out, (const char *)key->p, key->len);
+	emit_json_string(out, (const char *)key->p, key->len);
 	fprintf(out, ",\"algorithm\":\"%s\",\"hash\":\"0x%0*" PRIx64 "\"", ring_algo_name(fl->state.algo), digits, why->hash);
 	if (why->has_point)
 		fprintf(out, ",\"point\":\"0x%0*" PRIx64 "\"", digits, why->point);
@@ -37,7 +28,7 @@ static void explain_json(FILE *out, const struct fleet *fl, const struct route *
 
 		if (i)
 			putc(',', out);
-		print_json_string(out, node->name, node->name_len);
+		emit_json_string(out, node->name, node->name_len);
 	}
 	fprintf(out, "],\"why\":\"%s\"}\n", why->text);
 }

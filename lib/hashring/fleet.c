@@ -15,7 +15,7 @@
 #include "lib/base/text.h"
 #include "lib/hashring/doubt.h"
 
-enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096 };
+enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096, READ_BYTES = 1 << 16 };
 static const size_t FILE_BYTES_MAX = (size_t)8 << 30;   /* 2^24 nodes with the longest names and zones */
 
 unsigned fleet_cpu(void)
@@ -68,7 +68,7 @@ static void insist(int rc, const struct fleet_fault *f)
 static int read_file(const char *path, char **text, size_t *len, size_t limit, struct fleet_fault *f)
 {
 	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
-	size_t cap = 1 << 16;
+	size_t cap = 0;
 	ssize_t n = 0;
 
 	if (fd < 0) {
@@ -76,12 +76,11 @@ static int read_file(const char *path, char **text, size_t *len, size_t limit, s
 		     "cannot open '%s': %s", path, strerror(errno));
 		return -1;
 	}
-	*text = must_malloc(cap);
+	*text = NULL;
 	for (*len = 0; *len <= limit; *len += (size_t)n) {
-		if (*len == cap)
-			*text = must_realloc(*text, cap *= 2);
+		MUST_RESERVE(*text, cap, *len + READ_BYTES);
 		do {
-			n = read(fd, *text + *len, cap - *len);
+			n = read(fd, *text + *len, READ_BYTES);
 		} while (n < 0 && errno == EINTR);
 		if (n <= 0)
 			break;
@@ -124,12 +123,6 @@ static int load_list(struct nodes *nodes, const char *given, const char *list, s
 	return nodes_parse_list(nodes, list, &fault) || nodes_end(nodes, &fault) ? fail_nodes(f, given, false, &fault) : 0;
 }
 
-/* A file of nodes as the program has it, or as hashring-nodes(5) says. */
-static int parse_file(struct state *s, bool like, const char *text, size_t len, struct nodes_fault *f)
-{
-	return like ? like_read(&s->like, &s->nodes, text, len, f) : nodes_parse_file(&s->nodes, text, len, f);
-}
-
 /* A file of nodes, or a state file, which sets the algorithm and the numbering too. */
 static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 {
@@ -147,8 +140,10 @@ static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 	text = text_whole(text, &len);
 	if (state_is(text, len))
 		rc = state_parse(s, text, len, &fault);
+	else if (s->nodes.like)
+		rc = like_read(&s->like, &s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
 	else
-		rc = parse_file(s, s->nodes.like, text, len, &fault) || nodes_end(&s->nodes, &fault) ? -1 : 0;
+		rc = nodes_parse_file(&s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
 	free(text);
 	if (rc)
 		return fail_nodes(f, path, true, &fault);
@@ -161,10 +156,8 @@ static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo, const struct fleet_conf *conf,
 		     const struct nodes *nodes)
 {
-	uint64_t weight = 0;
+	uint64_t weight = nodes_weight(nodes);
 
-	for (uint32_t i = 0; i < nodes->n; i++)
-		weight += nodes->at[i].weight;
 	switch (rc) {
 	case RING_ENOMEM:
 		return fail(f, EXIT_SYSTEM, "cannot allocate the %s of %u nodes", ring_algo_name(algo), nodes->n);
@@ -257,9 +250,10 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	return 0;
 }
 
-static const struct ring_algo *default_algo(void)
+/* The algorithm that the options name, or the default. */
+static const struct ring_algo *algo_of(const struct fleet_conf *conf)
 {
-	return ring_algo_at(0);
+	return conf->algo ? conf->algo : ring_algo_at(0);
 }
 
 /* The numbering of `is` that follows from `was`. */
@@ -346,7 +340,7 @@ static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fa
 	if (load_nodes(s, conf, f) || (s->algo && check_algo(conf, s, conf->file, f)))
 		return -1;
 	if (!s->algo)
-		s->algo = conf->algo ? conf->algo : default_algo();
+		s->algo = algo_of(conf);
 	if (!s->numbering.bucket && !conf->numbered && (ring_algo_traits(s->algo) & RING_NUMBERED))
 		return FAIL_USAGE(f, "%s numbers its nodes: --state FILE keeps the numbering (--update makes it), "
 				  "--numbered takes the list's order for it", ring_algo_name(s->algo));
@@ -395,7 +389,7 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 	*was = *is = (struct fleet){ 0 };
 	load_either(&was->state, "OLD", was_text, &conf);
 	if (!was->state.algo)
-		was->state.algo = conf.algo ? conf.algo : default_algo();
+		was->state.algo = algo_of(&conf);
 	insist(build(was, &conf, &f), &f);
 	file = conf.file;
 	load_either(&is->state, "NEW", is_text, &conf);
@@ -446,7 +440,7 @@ void fleet_update(const struct fleet_conf *conf)
 				  was.numbering.buckets);
 		insist(change(&was, &fl.state, conf, &f), &f);
 	} else {
-		fl.state.algo = conf->algo ? conf->algo : default_algo();
+		fl.state.algo = algo_of(conf);
 		if (!(ring_algo_traits(fl.state.algo) & RING_NUMBERED))
 			die_usage("%s needs no --state: only anchor, jump and slots number their nodes",
 				  ring_algo_name(fl.state.algo));

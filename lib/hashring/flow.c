@@ -18,6 +18,7 @@
 
 #include "lib/base/stop.h"
 #include "lib/base/visible.h"
+#include "lib/base/write.h"
 
 enum { BLOCK = 256 << 10 };
 
@@ -26,8 +27,7 @@ struct flow {
 	const struct flow_sink *sink;
 
 	pthread_mutex_t read_lock;      /* held through read(2) */
-	uint8_t *carry;                 /* a record's begin that the last block left */
-	size_t carry_len, carry_cap;
+	struct buf carry;               /* a record's begin that the last block left */
 	uint64_t blocks;                /* read so far: the next ticket */
 	bool ended;
 	uint64_t bytes, bytes_total;    /* for progress; total 0: unknown */
@@ -57,12 +57,7 @@ struct cursor {
 
 char *flow_room(struct flow_work *w, size_t bytes)
 {
-	size_t want = w->out_len + bytes + FLOW_SLACK;
-
-	if (want > w->out_cap) {
-		w->out_cap = want + want / 2;
-		w->out = must_realloc(w->out, w->out_cap);
-	}
+	MUST_RESERVE(w->out, w->out_cap, w->out_len + bytes + FLOW_SLACK);
 	return w->out + w->out_len;
 }
 
@@ -98,16 +93,9 @@ ssize_t flow_read(int fd, void *p, size_t len)
 
 void flow_write(int fd, const char *name, const char *p, size_t len)
 {
-	while (len) {
-		ssize_t n = write(fd, p, len);
-
-		if (n < 0 && !wait_for(fd, POLLOUT))
+	for (size_t n; (n = write_some(fd, p, len)) < len; p += n, len -= n)
+		if (!wait_for(fd, POLLOUT))
 			die(EXIT_SYSTEM, "cannot write '%s': %s", name, strerror(errno));
-		if (n > 0) {
-			p += n;
-			len -= (size_t)n;
-		}
-	}
 }
 
 void flow_print(const char *p, size_t len)
@@ -213,13 +201,8 @@ static size_t read_some(struct flow *f, struct block *b)
 
 static void keep_carry(struct flow *f, struct block *b, size_t whole)
 {
-	f->carry_len = b->len - whole;
-	if (f->carry_len > f->carry_cap) {
-		f->carry_cap = f->carry_len + BLOCK;
-		f->carry = must_realloc(f->carry, f->carry_cap);
-	}
-	if (f->carry_len)
-		memcpy(f->carry, b->at + whole, f->carry_len);
+	f->carry.len = 0;
+	buf_add(&f->carry, b->at + whole, b->len - whole);
 	b->len = whole;
 }
 
@@ -236,10 +219,10 @@ static bool block_read(struct flow *f, struct block *b)
 		return false;
 	b->ticket = f->blocks++;
 	b->too_long = false;
-	block_reserve(b, f->carry_len + BLOCK);
-	if (f->carry_len)
-		memcpy(b->at, f->carry, f->carry_len);
-	b->len = seen = f->carry_len;
+	block_reserve(b, f->carry.len + BLOCK);
+	if (f->carry.len)
+		memcpy(b->at, f->carry.at, f->carry.len);
+	b->len = seen = f->carry.len;
 	for (;;) {
 		size_t n = read_some(f, b);
 		uint8_t *last;
@@ -249,7 +232,7 @@ static bool block_read(struct flow *f, struct block *b)
 		if (last) {
 			keep_carry(f, b, (size_t)(last + 1 - b->at));
 			/* Known now, said when this block is done. */
-			b->too_long = f->carry_len > limit;
+			b->too_long = f->carry.len > limit;
 			f->ended = b->too_long;
 			return true;
 		}
@@ -379,7 +362,7 @@ void flow_run(const struct flow_input *input, const struct flow_sink *sink, unsi
 	pthread_cond_destroy(&f.committed);
 	pthread_mutex_destroy(&f.commit_lock);
 	pthread_mutex_destroy(&f.read_lock);
-	free(f.carry);
+	buf_release(&f.carry);
 }
 
 void flow_records(const char *name, const struct flow_sink *sink, const struct ring_key *records, size_t n)

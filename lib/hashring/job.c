@@ -267,8 +267,7 @@ static void draw(const struct fleet *is, const struct fleet *was)
 	};
 	struct report r;
 
-	if (draw_circle(report_begin(&r), &d) != RING_OK)
-		die(EXIT_SYSTEM, "cannot allocate the picture of %u nodes", is->state.nodes.n);
+	draw_circle(report_begin(&r), &d);
 	report_end(&r);
 	free(kept);
 }

@@ -74,11 +74,7 @@ static void reserve_text(struct keys *k, const struct ring_key *record, size_t n
 
 	for (size_t i = 0; i < n; i++)
 		want += record[i].len;
-	if (want <= k->text_cap)
-		return;
-	free(k->text);
-	k->text_cap = want + want / 2;
-	k->text = must_calloc(k->text_cap, 1);
+	MUST_RESERVE(k->text, k->text_cap, want);
 }
 
 static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,

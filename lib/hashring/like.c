@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
+#include "lib/core/kit/digits.h"
 
 void like_say(struct like *like, const char *fmt, ...)
 {
@@ -24,7 +25,7 @@ static bool is_space(char c)
 	return c == ' ' || c == '\t' || c == '\r';
 }
 
-size_t like_words(const char *at, const char *end, char comment, struct like_word word[LIKE_WORDS_MAX])
+size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX])
 {
 	size_t n = 0;
 
@@ -48,31 +49,34 @@ size_t like_words(const char *at, const char *end, char comment, struct like_wor
 	}
 }
 
-bool word_is(const struct like_word *w, const char *text)
+bool word_is(const struct wire_text *w, const char *text)
 {
-	return strlen(text) == w->len && !memcmp(w->p, text, w->len);
+	return wire_text_is(*w, text);
 }
 
-bool word_among(const struct like_word *w, const char *list)
+struct wire_text word_before(const struct wire_text *w, char c)
+{
+	const char *found = memchr(w->p, c, w->len);
+
+	return (struct wire_text){ w->p, found ? (size_t)(found - w->p) : w->len };
+}
+
+bool word_among(const struct wire_text *w, const char *list)
 {
 	for (size_t len; *list; list += len + (list[len] == ' ')) {
 		len = strcspn(list, " ");
-		if (len == w->len && !memcmp(list, w->p, len))
+		if (wire_text_equal(*w, (struct wire_text){ list, len }))
 			return true;
 	}
 	return false;
 }
 
-int64_t word_number(const struct like_word *w, int64_t most)
+int64_t word_number(const struct wire_text *w, int64_t most)
 {
-	int64_t n = 0;
+	const char *end = w->p + w->len;
+	uint64_t n;
 
-	for (size_t i = 0; i < w->len; i++) {
-		if (w->p[i] < '0' || w->p[i] > '9' || n > most)
-			return -1;
-		n = 10 * n + (w->p[i] - '0');
-	}
-	return w->len && n <= most ? n : -1;
+	return digits_read(w->p, end, &n) == end && n <= (uint64_t)most ? (int64_t)n : -1;
 }
 
 struct ring_key like_tag(struct ring_key key, char open, char close)
@@ -101,7 +105,7 @@ struct ring_key like_address_part(const struct ring_settings *set, struct ring_k
 	return (struct ring_key){ room, like_address(key.p, key.len, room) };
 }
 
-void like_section(struct like_sections *s, const struct like_word *name)
+void like_section(struct like_sections *s, const struct wire_text *name)
 {
 	size_t len = strlen(s->names);
 
@@ -110,7 +114,7 @@ void like_section(struct like_sections *s, const struct like_word *name)
 		snprintf(s->names + len, sizeof s->names - len, "%s%.*s", len ? ", " : "", (int)name->len, name->p);
 }
 
-void like_near(struct like_sections *s, const struct like_word *name, size_t line)
+void like_near(struct like_sections *s, const struct wire_text *name, size_t line)
 {
 	s->near = *name;
 	s->near_line = line;

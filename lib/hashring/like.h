@@ -18,17 +18,12 @@ struct like {
 	uint32_t *seed;
 	uint8_t *named;
 	struct ring_token *token;
+	uint32_t named_room, token_room;
 	struct ring_region *region;
 	uint16_t *region_of;
 	char said[400];                 /* what was understood, a clause; the caller adds how many servers there are */
 	bool addresses;                 /* the bytes of addresses are hashed: another key is refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */
-};
-
-/* A word of a line, its quotes taken off. */
-struct like_word {
-	const char *p;
-	size_t len;
 };
 
 /*
@@ -77,21 +72,23 @@ void like_say(struct like *, const char *fmt, ...);
  * The words from `at` to `end`, parted by white space, up to one that begins with `comment` (0: there are none).  Returns how
  * many, at most the limit.
  */
-size_t like_words(const char *at, const char *end, char comment, struct like_word word[LIKE_WORDS_MAX]);
-bool word_is(const struct like_word *, const char *text);
-bool word_among(const struct like_word *, const char *list);     /* words parted by a space */
+size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX]);
+bool word_is(const struct wire_text *, const char *text);
+/* Returns the part of the word before the first `c`, or the whole word. */
+struct wire_text word_before(const struct wire_text *, char c);
+bool word_among(const struct wire_text *, const char *list);     /* words parted by a space */
 /* A whole number up to `most`, or -1. */
-int64_t word_number(const struct like_word *, int64_t most);
+int64_t word_number(const struct wire_text *, int64_t most);
 
 /* Which of several sections: a list of their names for the message, and how many there are. */
 struct like_sections {
 	char names[200];
 	size_t n;
-	struct like_word near;          /* the last that lacks something, and its line */
+	struct wire_text near;          /* the last that lacks something, and its line */
 	size_t near_line;
 };
-void like_section(struct like_sections *, const struct like_word *name);
-void like_near(struct like_sections *, const struct like_word *name, size_t line);
+void like_section(struct like_sections *, const struct wire_text *name);
+void like_near(struct like_sections *, const struct wire_text *name, size_t line);
 /* -1 with the fault set: there is none, or more than one and none was asked for.  `which`: what a section has to have, or "". */
 int like_sections_end(const struct like_sections *, const struct like *, const char *what, const char *which,
 		      struct nodes_fault *);

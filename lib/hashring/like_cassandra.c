@@ -6,34 +6,27 @@
 #include <string.h>
 
 #include "lib/base/err.h"
+#include "lib/core/kit/digits.h"
 
 static void add_token(struct like *like, int64_t token, uint32_t node)
 {
-	uint32_t n = like->set.tokens++;
-
-	if (!(n & (n - 1)))     /* a power of two: full */
-		like->token = must_realloc(like->token, (n ? 2 * (size_t)n : 1) * sizeof *like->token);
+	MUST_RESERVE(like->token, like->token_room, like->set.tokens + 1);
 	like->set.token = like->token;
-	like->token[n] = (struct ring_token){ token, node };
+	like->token[like->set.tokens++] = (struct ring_token){ token, node };
 }
 
 /* A decimal number of 64 bits at *at, which goes behind it; false if there is none. */
 static bool read_token(const char **at, const char *end, int64_t *token)
 {
-	const char *p = *at + (*at < end && **at == '-'), *digits = p;
-	const uint64_t sign = UINT64_C(1) << 63, most = p > *at ? sign : sign - 1;
-	uint64_t n = 0;
+	const bool negative = *at < end && **at == '-';
+	uint64_t n;
+	const char *after = digits_read(*at + negative, end, &n);
 
-	for (; p < end && *p >= '0' && *p <= '9'; p++) {
-		unsigned digit = (unsigned)(*p - '0');
-
-		if (n > (most - digit) / 10)
-			return false;
-		n = n * 10 + digit;
-	}
-	*token = (int64_t)(digits > *at ? UINT64_C(0) - n : n);
-	*at = p;
-	return p > digits;
+	if (!after || n > (uint64_t)INT64_MAX + negative)
+		return false;
+	*token = (int64_t)(negative ? UINT64_C(0) - n : n);
+	*at = after;
+	return true;
 }
 
 uint32_t like_tokens(struct like *like, struct nodes *nodes)
@@ -71,8 +64,8 @@ uint32_t like_tokens(struct like *like, struct nodes *nodes)
 
 /* What `nodetool ring` said of a data centre so far. */
 struct centre {
-	struct like_word name;
-	struct like_word last;          /* the greatest token, which stands before the others */
+	struct wire_text name;
+	struct wire_text last;          /* the greatest token, which stands before the others */
 	int64_t seen;                   /* in the latest line */
 	unsigned n;                     /* which it is, from 1 */
 };
@@ -84,7 +77,7 @@ char like_zone_char(char c)
 	return c;
 }
 
-static size_t put_zone(char *to, size_t room, const struct like_word *centre, const char *rack, const char *end)
+static size_t put_zone(char *to, size_t room, const struct wire_text *centre, const char *rack, const char *end)
 {
 	size_t n = 0;
 
@@ -97,7 +90,7 @@ static size_t put_zone(char *to, size_t room, const struct like_word *centre, co
 }
 
 /* The end of the rack, behind which the status stands, perhaps without a space; NULL: there is no status. */
-static const char *rack_end(const struct like_word *status)
+static const char *rack_end(const struct wire_text *status)
 {
 	static const char *const known[] = { "Up", "Down", "?" };
 	const char *end = status->p + status->len;
@@ -109,7 +102,7 @@ static const char *rack_end(const struct like_word *status)
 }
 
 /* ADDRESS RACK STATUS STATE LOAD OWNS TOKEN: a rack is any words, a load one or two.  Returns 1 if the line is none of these. */
-static int take_line(struct like *like, struct nodes *nodes, const struct like_word *w, size_t n, struct centre *centre,
+static int take_line(struct like *like, struct nodes *nodes, const struct wire_text *w, size_t n, struct centre *centre,
 		     struct nodes_fault *f)
 {
 	const size_t load = n > 5 && word_among(&w[n - 3], "bytes KB MB GB TB KiB MiB GiB TiB") ? n - 4 : n - 3;
@@ -154,7 +147,7 @@ static int end_centre(const struct like *like, const struct centre *centre, stru
 
 int like_cassandra(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
-	struct like_word w[LIKE_WORDS_MAX];
+	struct wire_text w[LIKE_WORDS_MAX];
 	struct centre centre = { .name = { "", 0 }, .last = { "", 0 } };
 
 	if (!memmem(text, len, "Datacenter:", 11))

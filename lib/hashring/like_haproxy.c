@@ -28,7 +28,7 @@ static const char idle[] =
 
 /* What a section says, on top of the `defaults` that it begins with. */
 struct backend {
-	struct like_word name, type;            /* type: all that follows hash-type */
+	struct wire_text name, type;            /* type: all that follows hash-type */
 	struct haproxy_balance balance;
 	struct haproxy_server server;           /* default-server, as it stands where the section begins */
 	ring_key_hash *hash;
@@ -43,10 +43,10 @@ struct backend {
 /* Every `defaults` so far. */
 struct defaults {
 	struct backend *at;
-	size_t n;
+	size_t n, room;
 };
 
-static int take_hash_type(struct backend *b, const struct like_word *w, size_t n, struct nodes_fault *f)
+static int take_hash_type(struct backend *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	static const struct { const char *name; ring_key_hash *hash; } functions[] = {
 		{ "sdbm", sdbm }, { "djb2", djb2 }, { "wt6", wt6 }, { "crc32", crc32_key },
@@ -55,7 +55,7 @@ static int take_hash_type(struct backend *b, const struct like_word *w, size_t n
 
 	b->consistent = n > 1 && word_is(&w[1], "consistent");
 	if (n > 1)
-		b->type = (struct like_word){ w[1].p, (size_t)(w[n - 1].p + w[n - 1].len - w[1].p) };
+		b->type = (struct wire_text){ w[1].p, (size_t)(w[n - 1].p + w[n - 1].len - w[1].p) };
 	b->hash = sdbm;
 	b->avalanche = n < 3 || (n > 3 && word_is(&w[3], "avalanche"));
 	while (n > 2 && i < 4 && !word_is(&w[2], functions[i].name))
@@ -67,7 +67,7 @@ static int take_hash_type(struct backend *b, const struct like_word *w, size_t n
 	return 0;
 }
 
-static bool next_line(const char **at, const char *end, struct like_word word[LIKE_WORDS_MAX], size_t *n)
+static bool next_line(const char **at, const char *end, struct wire_text word[LIKE_WORDS_MAX], size_t *n)
 {
 	const char *stop = *at < end ? memchr(*at, '\n', (size_t)(end - *at)) : NULL;
 
@@ -79,14 +79,14 @@ static bool next_line(const char **at, const char *end, struct like_word word[LI
 }
 
 /* The last such line counts, faults and all. */
-static void take_balance(struct backend *b, const struct like_word *w, size_t n, struct nodes_fault *f)
+static void take_balance(struct backend *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	b->balance_fault = haproxy_balance(&b->balance, w, n, f) ? *f : (struct nodes_fault){ 0 };
 	if (!b->name.len && !b->type.len)
 		b->consistent = false;  /* lines of a whole backend: without a hash-type it is map-based */
 }
 
-static bool is_disabled(const struct like_word *w, size_t n)
+static bool is_disabled(const struct wire_text *w, size_t n)
 {
 	while (n && !word_is(&w[n - 1], "disabled"))
 		n--;
@@ -94,7 +94,7 @@ static bool is_disabled(const struct like_word *w, size_t n)
 }
 
 /* A line of a backend or of `defaults`.  In a backend a default-server is for the servers behind it: take_servers has it. */
-static void take_setting(struct backend *b, const struct like_word *w, size_t n, bool defaults, size_t line)
+static void take_setting(struct backend *b, const struct wire_text *w, size_t n, bool defaults, size_t line)
 {
 	struct nodes_fault f = { .line = line };
 	int rc = 0;
@@ -120,13 +120,13 @@ static void take_setting(struct backend *b, const struct like_word *w, size_t n,
 }
 
 /* A section begins with the `defaults` that it names, or the last; `defaults` themselves with those that they name, or none. */
-static void begin_section(struct backend *b, const struct defaults *d, const struct like_word *w, size_t n, size_t line)
+static void begin_section(struct backend *b, const struct defaults *d, const struct wire_text *w, size_t n, size_t line)
 {
 	const bool named = n > 3 && word_is(&w[2], "from");
 	size_t i = d->n;
 
 	*b = (struct backend){ .server = { .weight = 1 }, .hash = sdbm };
-	while (named && i && (d->at[i - 1].name.len != w[3].len || memcmp(d->at[i - 1].name.p, w[3].p, w[3].len) != 0))
+	while (named && i && !wire_text_equal(d->at[i - 1].name, w[3]))
 		i--;
 	if (i && (named || !word_is(w, "defaults")))
 		*b = d->at[i - 1];
@@ -135,7 +135,7 @@ static void begin_section(struct backend *b, const struct defaults *d, const str
 		b->fault.line = line;
 		nodes_fail(&b->fault, "there are no defaults '%.*s' before it", (int)w[3].len, w[3].p);
 	}
-	b->name = n > 1 ? w[1] : (struct like_word){ "", 0 };
+	b->name = n > 1 ? w[1] : (struct wire_text){ "", 0 };
 	b->line = line + 1;
 	b->servers = 0;
 }
@@ -145,7 +145,7 @@ static void end_section(const struct like *like, struct like_sections *sum, stru
 			bool defaults, struct backend *found)
 {
 	if (defaults) {
-		d->at = must_realloc(d->at, (d->n + 1) * sizeof *d->at);
+		MUST_RESERVE(d->at, d->room, d->n + 1);
 		d->at[d->n++] = *b;
 		return;
 	}
@@ -168,7 +168,7 @@ static int find_backend(const struct like *like, const char *text, size_t len, s
 			       .avalanche = true, .balance.hashes = true, .http = true };
 	struct like_sections sum = { 0 };
 	struct defaults d = { 0 };
-	struct like_word w[LIKE_WORDS_MAX];
+	struct wire_text w[LIKE_WORDS_MAX];
 	const char *at = text, *begin = text;
 	bool defaults = false;
 	size_t n = 0;
@@ -199,7 +199,7 @@ static int find_backend(const struct like *like, const char *text, size_t len, s
 static int take_servers(struct haproxy_servers *all, struct nodes *nodes, const struct backend *b, struct nodes_fault *f)
 {
 	struct haproxy_server defaults = b->server;
-	struct like_word w[LIKE_WORDS_MAX];
+	struct wire_text w[LIKE_WORDS_MAX];
 	const char *at = b->from;
 	size_t n;
 	int rc = 0;

@@ -79,12 +79,12 @@ static struct ring_key last_value(const struct ring_settings *set, struct ring_k
 }
 
 /* FETCH(ARGUMENTS),CONVERTER(ARGUMENTS),...: the next name of it. */
-static bool next_name(const char **at, const char *end, struct like_word *name)
+static bool next_name(const char **at, const char *end, struct wire_text *name)
 {
 	const char *p = *at;
 	int depth = 0;
 
-	*name = (struct like_word){ p, 0 };
+	*name = (struct wire_text){ p, 0 };
 	while (p < end && *p != '(' && *p != ',')
 		p++;
 	name->len = (size_t)(p - name->p);
@@ -94,10 +94,10 @@ static bool next_name(const char **at, const char *end, struct like_word *name)
 	return name->len;
 }
 
-static int take_expression(struct haproxy_balance *b, const struct like_word *w, struct nodes_fault *f)
+static int take_expression(struct haproxy_balance *b, const struct wire_text *w, struct nodes_fault *f)
 {
 	const char *at = w->p, *end = at + w->len;
-	struct like_word name;
+	struct wire_text name;
 	const char *converters;
 
 	next_name(&at, end, &name);
@@ -115,7 +115,7 @@ static int take_expression(struct haproxy_balance *b, const struct like_word *w,
 	return 0;
 }
 
-static int take_uri(struct haproxy_balance *b, const struct like_word *w, size_t n, struct nodes_fault *f)
+static int take_uri(struct haproxy_balance *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	b->part = uri_part;
 	for (size_t i = 0; i < n; i++) {
@@ -135,13 +135,10 @@ static int take_uri(struct haproxy_balance *b, const struct like_word *w, size_t
 	return 0;
 }
 
-int haproxy_balance(struct haproxy_balance *b, const struct like_word *w, size_t n, struct nodes_fault *f)
+int haproxy_balance(struct haproxy_balance *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
-	const char *bracket = n > 1 ? memchr(w[1].p, '(', w[1].len) : NULL;
-	struct like_word by = { "roundrobin", 10 };
+	struct wire_text by = n > 1 ? word_before(&w[1], '(') : (struct wire_text){ "roundrobin", 10 };
 
-	if (n > 1)
-		by = (struct like_word){ w[1].p, bracket ? (size_t)(bracket - w[1].p) : w[1].len };
 	*b = (struct haproxy_balance){ .name = by, .hashes = word_among(&by, "source uri url_param hdr hash") };
 	if (word_is(&by, "source")) {
 		b->addresses = true;

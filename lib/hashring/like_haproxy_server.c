@@ -31,7 +31,7 @@ static const char idle_values[] =
 	"resolve-prefer resolvers rise set-proxy-v2-tlv-fmt shard sigalgs slowstart sni socks4 source ssl-max-ver "
 	"ssl-min-ver tcp-md5sig tcp-ut track usesrc verify verifyhost ws";
 
-static int take_key(struct haproxy_server *s, const struct like_word *w, struct nodes_fault *f)
+static int take_key(struct haproxy_server *s, const struct wire_text *w, struct nodes_fault *f)
 {
 	static const char *const keys[] = { "id", "id32", "addr", "addr-port", "guid" };
 
@@ -42,7 +42,7 @@ static int take_key(struct haproxy_server *s, const struct like_word *w, struct 
 }
 
 /* A number behind `id` or `weight`. */
-static int take_number(uint32_t *to, const struct like_word *name, const struct like_word *value, int64_t most,
+static int take_number(uint32_t *to, const struct wire_text *name, const struct wire_text *value, int64_t most,
 		       struct nodes_fault *f)
 {
 	int64_t number = word_number(value, most);
@@ -53,12 +53,11 @@ static int take_number(uint32_t *to, const struct like_word *name, const struct 
 	return 0;
 }
 
-int haproxy_parameters(struct haproxy_server *s, const struct like_word *w, size_t n, struct nodes_fault *f)
+int haproxy_parameters(struct haproxy_server *s, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	for (size_t i = 0; i < n; i++) {
-		const char *bracket = memchr(w[i].p, '(', w[i].len);
-		const struct like_word name = { w[i].p, bracket ? (size_t)(bracket - w[i].p) : w[i].len };
-		const struct like_word value = i + 1 < n ? w[i + 1] : (struct like_word){ "", 0 };
+		const struct wire_text name = word_before(&w[i], '(');
+		const struct wire_text value = i + 1 < n ? w[i + 1] : (struct wire_text){ "", 0 };
 		int rc = 0;
 
 		if (word_among(&name, "backup no-backup"))
@@ -85,11 +84,12 @@ int haproxy_parameters(struct haproxy_server *s, const struct like_word *w, size
 }
 
 /* What the points of a server are made of; 0 where that is its id. */
-static int take_seed(const struct haproxy_server *s, const struct like_word *address, uint32_t *seed, struct nodes_fault *f)
+static int take_seed(const struct haproxy_server *s, const struct wire_text *address, uint32_t *seed,
+		     struct nodes_fault *f)
 {
 	const char *colon = memrchr(address->p, ':', address->len);
-	struct like_word port = { colon ? colon + 1 : "0", colon ? address->len - (size_t)(colon + 1 - address->p) : 1 };
-	struct like_word host = { address->p, colon ? (size_t)(colon - address->p) : address->len };
+	struct wire_text host = { address->p, colon ? (size_t)(colon - address->p) : address->len };
+	struct wire_text port = { colon ? colon + 1 : "0", colon ? address->len - host.len - 1 : 1 };
 	uint32_t word, key = 0;
 	uint8_t place[16];
 	size_t bytes;
@@ -98,7 +98,7 @@ static int take_seed(const struct haproxy_server *s, const struct like_word *add
 	if ((s->key != KEY_ADDR && s->key != KEY_ADDR_PORT) || *host.p == '/' || (host.len > 4 && !memcmp(host.p, "unix", 4)))
 		return 0;
 	if (*host.p == '[' && host.len > 2)
-		host = (struct like_word){ host.p + 1, host.len - 2 };
+		host = (struct wire_text){ host.p + 1, host.len - 2 };
 	bytes = like_address(host.p, host.len, place);
 	if (!bytes || word_number(&port, 65535) < 0)
 		return nodes_fail(f, "hash-key addr needs an address, and '%.*s' is none", (int)address->len, address->p);
@@ -109,18 +109,15 @@ static int take_seed(const struct haproxy_server *s, const struct like_word *add
 	return 0;
 }
 
-static int add_server(struct haproxy_servers *all, struct nodes *nodes, const struct like_word *name,
+static int add_server(struct haproxy_servers *all, struct nodes *nodes, const struct wire_text *name,
 		      const struct haproxy_server *s, uint32_t seed, struct nodes_fault *f)
 {
 	const bool out = s->disabled || s->backup;
 
 	if (nodes_add(nodes, name->p, name->len, out ? 0 : s->weight, NULL, 0, f))
 		return -1;
-	if (all->n == all->cap) {
-		all->cap = all->cap ? 2 * all->cap : 64;
-		all->at = must_realloc(all->at, all->cap * sizeof *all->at);
-		all->seed = must_realloc(all->seed, all->cap * sizeof *all->seed);
-	}
+	MUST_RESERVE(all->at, all->room, all->n + 1);
+	MUST_RESERVE(all->seed, all->seed_room, all->n + 1);
 	all->at[all->n] = *s;
 	all->seed[all->n++] = seed;
 	all->out += out;
@@ -128,12 +125,12 @@ static int add_server(struct haproxy_servers *all, struct nodes *nodes, const st
 }
 
 /* server-template PREFIX FIRST-LAST or PREFIX NUMBER */
-static int add_template(struct haproxy_servers *all, struct nodes *nodes, const struct like_word *w, struct haproxy_server *s,
-			uint32_t seed, struct nodes_fault *f)
+static int add_template(struct haproxy_servers *all, struct nodes *nodes, const struct wire_text *w,
+			struct haproxy_server *s, uint32_t seed, struct nodes_fault *f)
 {
 	const char *dash = memchr(w[2].p, '-', w[2].len);
-	const struct like_word from = { w[2].p, dash ? (size_t)(dash - w[2].p) : 0 };
-	const struct like_word to = dash ? (struct like_word){ dash + 1, w[2].len - from.len - 1 } : w[2];
+	const struct wire_text from = { w[2].p, dash ? (size_t)(dash - w[2].p) : 0 };
+	const struct wire_text to = dash ? (struct wire_text){ dash + 1, w[2].len - from.len - 1 } : w[2];
 	int64_t i = dash ? word_number(&from, TEMPLATE_MAX) : 1, last = word_number(&to, TEMPLATE_MAX);
 
 	if (i < 0 || last < i)
@@ -141,8 +138,9 @@ static int add_template(struct haproxy_servers *all, struct nodes *nodes, const 
 	for (; i <= last; i++) {
 		char name[RING_NAME_BYTES_MAX + 1];
 		int len = snprintf(name, sizeof name, "%.*s%lld", (int)(w[1].len < 200 ? w[1].len : 200), w[1].p, (long long)i);
+		struct wire_text kept = { nodes_keep(nodes, name, (size_t)len), (size_t)len };
 
-		if (add_server(all, nodes, &(struct like_word){ nodes_keep(nodes, name, (size_t)len), (size_t)len }, s, seed, f))
+		if (add_server(all, nodes, &kept, s, seed, f))
 			return -1;
 		s->id = 0;      /* it is the first one's */
 	}
@@ -150,7 +148,7 @@ static int add_template(struct haproxy_servers *all, struct nodes *nodes, const 
 }
 
 int haproxy_take_server(struct haproxy_servers *all, struct nodes *nodes, const struct haproxy_server *defaults,
-			const struct like_word *w, size_t n, struct nodes_fault *f)
+			const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	const size_t fixed = word_is(w, "server-template") ? 4 : 3;
 	struct haproxy_server s = *defaults;

@@ -5,13 +5,12 @@
  */
 #include "lib/hashring/like.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/err.h"
+#include "lib/base/buf.h"
 
 struct statement {
-	struct like_word word[LIKE_WORDS_MAX];
+	struct wire_text word[LIKE_WORDS_MAX];
 	size_t n, line;
 	char ending;                    /* ; { } or 0 at the end of the text */
 };
@@ -33,9 +32,9 @@ static void skip_space(struct cursor *c)
 }
 
 /* Inside a word only white space and these two end it, and not the brace of a ${variable}. */
-static struct like_word take_word(struct cursor *c)
+static struct wire_text take_word(struct cursor *c)
 {
-	struct like_word w = { c->at, 0 };
+	struct wire_text w = { c->at, 0 };
 	char quote = *c->at;
 
 	if (quote == '"' || quote == '\'')
@@ -60,7 +59,7 @@ static void take_statement(struct cursor *c, struct statement *s)
 	skip_space(c);
 	s->line = c->line;
 	for (; c->at < c->end; skip_space(c)) {
-		struct like_word w;
+		struct wire_text w;
 
 		if (*c->at == ';' || *c->at == '{' || *c->at == '}') {
 			s->ending = *c->at++;
@@ -77,7 +76,7 @@ static void take_statement(struct cursor *c, struct statement *s)
  * `down` keeps a server out, and `backup` too while others are there.  The points of a server that is there twice are those of
  * the greater weight, even if that one is down.
  */
-static int take_server(struct nodes *nodes, bool **up, const struct statement *s, struct nodes_fault *f)
+static int take_server(struct nodes *nodes, struct buf *up, const struct statement *s, struct nodes_fault *f)
 {
 	int64_t weight = 1;
 	uint32_t i;
@@ -86,12 +85,12 @@ static int take_server(struct nodes *nodes, bool **up, const struct statement *s
 	if (s->n == LIKE_WORDS_MAX)
 		return nodes_fail(f, "more than %d words", LIKE_WORDS_MAX - 1);
 	for (i = 2; i < s->n; i++) {
-		const struct like_word *w = &s->word[i];
-		const char *equals = memchr(w->p, '=', w->len);
-		struct like_word name = { w->p, equals ? (size_t)(equals - w->p) : w->len };
+		const struct wire_text *w = &s->word[i];
+		struct wire_text name = word_before(w, '=');
 
-		if (equals && word_is(&name, "weight"))
-			weight = word_number(&(struct like_word){ equals + 1, w->len - name.len - 1 }, RING_WEIGHT_MAX);
+		if (name.len < w->len && word_is(&name, "weight"))
+			weight = word_number(&(struct wire_text){ w->p + name.len + 1, w->len - name.len - 1 },
+					     RING_WEIGHT_MAX);
 		else if (word_among(w, "down drain"))
 			down = true;
 		else if (word_is(w, "backup"))
@@ -101,18 +100,18 @@ static int take_server(struct nodes *nodes, bool **up, const struct statement *s
 	}
 	if (s->n < 2 || weight <= 0)
 		return nodes_fail(f, s->n < 2 ? "a server without address" : "a weight is a whole number from 1 on");
-	i = *up ? nodes_find(nodes, s->word[1].p, s->word[1].len) : RING_NONE;
+	i = up->len ? nodes_find(nodes, s->word[1].p, s->word[1].len) : RING_NONE;
 	if (i == RING_NONE) {
 		i = nodes->n;
 		if (nodes_add(nodes, s->word[1].p, s->word[1].len, (uint64_t)weight, NULL, 0, f))
 			return -1;
 		nodes->at[i].weight = 0;
-		*up = must_realloc(*up, nodes->n * sizeof **up);
-		(*up)[i] = false;
+		buf_putc(up, false);
 	}
 	if (!backup && nodes->at[i].weight < weight)
 		nodes->at[i].weight = (uint32_t)weight;
-	(*up)[i] |= !down && !backup;
+	if (!down && !backup)
+		up->at[i] = true;
 	return 0;
 }
 
@@ -125,7 +124,7 @@ static bool is_consistent(const struct statement *s)
 static int take_servers(struct nodes *nodes, struct cursor at, bool block, uint32_t *out, struct nodes_fault *f)
 {
 	struct statement s;
-	bool *up = NULL;
+	struct buf up = { 0 };          /* a flag for each node */
 	int rc = 0;
 
 	for (take_statement(&at, &s); !rc && s.ending == ';'; take_statement(&at, &s)) {
@@ -137,13 +136,13 @@ static int take_servers(struct nodes *nodes, struct cursor at, bool block, uint3
 		rc = word_is(s.word, "server") ? take_server(nodes, &up, &s, f)
 			: nodes_fail(f, "'%.*s' in an upstream is not understood", (int)s.word->len, s.word->p);
 	}
-	for (uint32_t i = 0; up && i < nodes->n && !rc; i++) {
-		if (up[i])
+	for (uint32_t i = 0; i < up.len && !rc; i++) {
+		if (up.at[i])
 			continue;
 		nodes->at[i].weight = 0;
 		++*out;
 	}
-	free(up);
+	buf_release(&up);
 	if (rc)
 		return rc;
 	f->line = s.line;
@@ -151,7 +150,7 @@ static int take_servers(struct nodes *nodes, struct cursor at, bool block, uint3
 }
 
 /* Is an upstream one with `hash KEY consistent`?  Goes to its end. */
-static bool take_upstream(struct cursor *c, struct like_word *key)
+static bool take_upstream(struct cursor *c, struct wire_text *key)
 {
 	struct statement s;
 	bool consistent = false;
@@ -169,14 +168,14 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 {
 	struct cursor c = { text, text + len, 1 }, from = c;
 	struct like_sections found = { 0 };
-	struct like_word name = { "", 0 }, key = { "", 0 };
+	struct wire_text name = { "", 0 }, key = { "", 0 };
 	struct statement s;
 	bool bare = false;
 	int depth = 0;
 
 	for (take_statement(&c, &s); s.ending; take_statement(&c, &s)) {
 		struct cursor begin = c;
-		struct like_word by;
+		struct wire_text by;
 
 		bare |= !depth && s.ending == ';' && s.n > 1 && word_is(s.word, "server");
 		depth += (s.ending == '{') - (s.ending == '}');

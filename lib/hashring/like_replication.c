@@ -6,12 +6,10 @@
 
 #include "lib/base/err.h"
 
-/* The length of a zone's data centre. */
-static size_t centre_len(const struct ring_node *zone)
+/* A zone's data centre. */
+static struct wire_text centre_of(const struct ring_node *zone)
 {
-	const char *slash = memchr(zone->name, '/', zone->name_len);
-
-	return slash ? (size_t)(slash - zone->name) : zone->name_len;
+	return word_before(&(struct wire_text){ zone->name, zone->name_len }, '/');
 }
 
 /* Every zone's region: that of the first zone of its data centre; 0 is of the nodes without a zone. */
@@ -25,8 +23,7 @@ static void make_regions(struct like *like, const struct nodes *nodes)
 		const struct ring_node *zone = &nodes->zone[z - 1];
 		uint32_t same = 1;
 
-		while (centre_len(&nodes->zone[same - 1]) != centre_len(zone) ||
-		       memcmp(nodes->zone[same - 1].name, zone->name, centre_len(zone)) != 0)
+		while (!wire_text_equal(centre_of(&nodes->zone[same - 1]), centre_of(zone)))
 			same++;
 		like->region_of[z] = (uint16_t)same;
 	}
@@ -41,17 +38,17 @@ static void make_regions(struct like *like, const struct nodes *nodes)
 	like->set.region_of = like->region_of;
 }
 
-static bool is_centre(const struct ring_node *zone, const struct like_word *name)
+static bool is_centre(const struct ring_node *zone, const struct wire_text *name)
 {
 	size_t i = 0;
 
 	while (i < name->len && i < zone->name_len && like_zone_char(name->p[i]) == zone->name[i])
 		i++;
-	return i == name->len && i == centre_len(zone);
+	return i == name->len && i == centre_of(zone).len;
 }
 
 /* Sets what is wanted of the data centre by that name, or of all where it is NULL; false if there is none. */
-static bool want(struct like *like, const struct nodes *nodes, const struct like_word *centre, uint32_t copies)
+static bool want(struct like *like, const struct nodes *nodes, const struct wire_text *centre, uint32_t copies)
 {
 	bool found = false;
 
@@ -84,7 +81,7 @@ static int count_copies(struct like *like, const struct nodes *nodes, const char
 }
 
 /* The words between the braces, where there are some, parted by anything else than quotes: a key and its value in turn. */
-static size_t take_map(const char *text, struct like_word word[LIKE_WORDS_MAX])
+static size_t take_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 {
 	static const char between[] = " \t\n,:=";
 	const char *brace = strchr(text, '{');
@@ -96,7 +93,7 @@ static size_t take_map(const char *text, struct like_word word[LIKE_WORDS_MAX])
 		const char quotes[] = { *text, '\0' };
 
 		text += quoted;
-		word[n] = (struct like_word){ text, strcspn(text, quoted ? quotes : " \t\n,:=}") };
+		word[n] = (struct wire_text){ text, strcspn(text, quoted ? quotes : " \t\n,:=}") };
 		text += word[n].len;
 		text += quoted && *text;
 		n++;
@@ -105,11 +102,11 @@ static size_t take_map(const char *text, struct like_word word[LIKE_WORDS_MAX])
 }
 
 /* 1 for SimpleStrategy, 0 for NetworkTopologyStrategy, which is meant where no class is named; -1 for another. */
-static int strategy(const struct like_word *w, size_t n)
+static int strategy(const struct wire_text *w, size_t n)
 {
 	for (size_t i = 0; i + 1 < n; i += 2) {
-		const char *dot = memrchr(w[i + 1].p, '.', w[i + 1].len);
-		struct like_word name = dot ? (struct like_word){ dot + 1, w[i + 1].len - (size_t)(dot + 1 - w[i + 1].p) } : w[i + 1];
+		const char *dot = memrchr(w[i + 1].p, '.', w[i + 1].len), *from = dot ? dot + 1 : w[i + 1].p;
+		struct wire_text name = { from, w[i + 1].len - (size_t)(from - w[i + 1].p) };
 
 		if (word_is(&w[i], "class"))
 			return word_is(&name, "SimpleStrategy") ? 1 : word_is(&name, "NetworkTopologyStrategy") ? 0 : -1;
@@ -119,8 +116,8 @@ static int strategy(const struct like_word *w, size_t n)
 
 int like_replication(struct like *like, const struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
-	static const struct like_word factor = { "replication_factor", 18 };
-	struct like_word w[LIKE_WORDS_MAX];
+	static const struct wire_text factor = { "replication_factor", 18 };
+	struct wire_text w[LIKE_WORDS_MAX];
 	size_t n = take_map(text, w);
 	const int simple = strategy(w, n);
 
@@ -147,7 +144,7 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 		if (copies < 0)
 			return nodes_fail(f, "'%.*s' is no number of replicas", (int)w[i + 1].len, w[i + 1].p);
 		for (size_t j = 0; j < i; j += 2)
-			if (w[j].len == w[i].len && !memcmp(w[j].p, w[i].p, w[i].len))
+			if (wire_text_equal(w[j], w[i]))
 				return nodes_fail(f, "'%.*s' is there twice", (int)w[i].len, w[i].p);
 		if (simple && all)
 			like->region[0].copies = (uint32_t)copies;

@@ -38,25 +38,25 @@ static bool next_line(struct cursor *c, struct line *l)
 		while (p > l->p && strchr(" \t\r", p[-1]) && p[-1])
 			p--;
 		l->len = (size_t)(p - l->p);
-		if (l->len && !(l->len == 3 && !memcmp(l->p, "---", 3)))
+		if (l->len && !wire_text_is((struct wire_text){ l->p, l->len }, "---"))
 			return true;
 	}
 	return false;
 }
 
 /* KEY: VALUE; false if that is not what it is. */
-static bool take_pair(const struct line *l, struct like_word *key, struct like_word *value)
+static bool take_pair(const struct line *l, struct wire_text *key, struct wire_text *value)
 {
 	const char *colon = memchr(l->p, ':', l->len), *end = l->p + l->len;
 
 	if (!colon || (colon + 1 < end && colon[1] != ' '))
 		return false;
-	*key = (struct like_word){ l->p, (size_t)(colon - l->p) };
+	*key = (struct wire_text){ l->p, (size_t)(colon - l->p) };
 	for (colon++; colon < end && *colon == ' '; colon++)
 		;
-	*value = (struct like_word){ colon, (size_t)(end - colon) };
+	*value = (struct wire_text){ colon, (size_t)(end - colon) };
 	if (value->len >= 2 && (*colon == '"' || *colon == '\'') && end[-1] == *colon)
-		*value = (struct like_word){ colon + 1, value->len - 2 };
+		*value = (struct wire_text){ colon + 1, value->len - 2 };
 	return true;
 }
 
@@ -67,7 +67,7 @@ static struct ring_key tagged(const struct ring_settings *set, struct ring_key k
 	return like_tag(key, set->tag[0], set->tag[1]);
 }
 
-static int take_hash(struct like *like, const struct like_word *value, struct nodes_fault *f)
+static int take_hash(struct like *like, const struct wire_text *value, struct nodes_fault *f)
 {
 	static const struct { const char *name; ring_key_hash *hash; } hashes[] = {
 		{ "one_at_a_time", one_at_a_time }, { "md5", md5_word }, { "crc16", crc16_wide }, { "crc32", crc32_part },
@@ -84,7 +84,8 @@ static int take_hash(struct like *like, const struct like_word *value, struct no
 	return nodes_fail(f, "hash '%.*s' is none of twemproxy's", (int)value->len, value->p);
 }
 
-static int take_setting(struct like *like, const struct like_word *key, const struct like_word *value, struct nodes_fault *f)
+static int take_setting(struct like *like, const struct wire_text *key, const struct wire_text *value,
+			struct nodes_fault *f)
 {
 	if (word_among(key, "hash hash_tag distribution"))
 		like_say(like, "%s%.*s %.*s", *like->said ? ", " : "", (int)key->len, key->p, (int)value->len, value->p);
@@ -114,19 +115,21 @@ static int take_setting(struct like *like, const struct like_word *key, const st
 static int take_server(struct like *like, struct nodes *nodes, const struct line *l, struct nodes_fault *f)
 {
 	const char *space = memrchr(l->p, ' ', l->len);
-	struct like_word server = { l->p, space ? (size_t)(space - l->p) : l->len };
+	struct wire_text server = { l->p, space ? (size_t)(space - l->p) : l->len };
 	const char *colon = memrchr(server.p, ':', server.len), *port;
 	int64_t weight;
 	bool placed;
 
 	if (!colon)
 		return nodes_fail(f, "'%.*s' is no HOST:PORT:WEIGHT and name", (int)l->len, l->p);
-	weight = word_number(&(struct like_word){ colon + 1, server.len - (size_t)(colon + 1 - server.p) }, RING_WEIGHT_MAX);
+	weight = word_number(&(struct wire_text){ colon + 1, server.len - (size_t)(colon + 1 - server.p) },
+			     RING_WEIGHT_MAX);
 	port = memrchr(server.p, ':', (size_t)(colon - server.p));
-	placed = *server.p == '/' || (port && word_number(&(struct like_word){ port + 1, (size_t)(colon - port - 1) }, 65535) >= 0);
+	placed = *server.p == '/' ||
+		 (port && word_number(&(struct wire_text){ port + 1, (size_t)(colon - port - 1) }, 65535) >= 0);
 	if (weight <= 0 || !placed)
 		return nodes_fail(f, "'%.*s' is no HOST:PORT:WEIGHT with a weight from 1 on", (int)server.len, server.p);
-	like->named = must_realloc(like->named, nodes->n + (size_t)1);
+	MUST_RESERVE(like->named, like->named_room, nodes->n + 1);
 	like->named[nodes->n] = space != NULL;
 	like->set.named = like->named;
 	if (space)
@@ -137,7 +140,7 @@ static int take_server(struct like *like, struct nodes *nodes, const struct line
 /* A pool from its first line on, or the lines of servers alone. */
 static int take_pool(struct like *like, struct nodes *nodes, struct cursor c, struct nodes_fault *f)
 {
-	struct like_word key, value;
+	struct wire_text key, value;
 	struct line l;
 
 	while (next_line(&c, &l)) {
@@ -168,12 +171,12 @@ int like_twemproxy(struct like *like, struct nodes *nodes, const char *text, siz
 {
 	struct cursor c = { text, text + len, 0 }, from = c;
 	struct like_sections pools = { 0 };
-	struct like_word name = { "", 0 }, value;
+	struct wire_text name = { "", 0 }, value;
 	struct line l;
 	bool bare = false;
 
 	while (next_line(&c, &l)) {
-		struct like_word key;
+		struct wire_text key;
 
 		if (l.indent || *l.p == '-' || !take_pair(&l, &key, &value)) {
 			bare |= !pools.n;

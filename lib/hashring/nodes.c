@@ -31,60 +31,41 @@ static uint64_t name_hash(const char *name, size_t len)
 	return siphash(key, name, len);
 }
 
-/* Takes the first free place at or after the one that the slot's hash says. */
-static void index_put(struct nodes_index *x, uint64_t slot)
+static bool has_name(const struct ring_node *node, const char *name, size_t len)
 {
-	uint64_t i = slot >> 32 & x->mask;
-
-	while (x->slot[i])
-		i = (i + 1) & x->mask;
-	x->slot[i] = slot;
-}
-
-/* Room for n; places follow from the slots, so no name is read again. */
-static void index_reserve(struct nodes_index *x, uint32_t n)
-{
-	struct nodes_index grown = { .mask = x->slot ? x->mask : 15 };
-
-	if (x->slot && x->mask >= 2 * (uint64_t)n)
-		return;
-	while (grown.mask < 2 * (uint64_t)n)
-		grown.mask = 2 * grown.mask + 1;
-	grown.slot = must_calloc(grown.mask + 1, sizeof *grown.slot);
-	for (uint64_t i = 0; x->slot && i <= x->mask; i++)
-		if (x->slot[i])
-			index_put(&grown, x->slot[i]);
-	free(x->slot);
-	*x = grown;
+	return wire_text_equal((struct wire_text){ node->name, node->name_len }, (struct wire_text){ name, len });
 }
 
 /* The position of the node with that name and that hash, or RING_NONE. */
-static uint32_t index_find(const struct nodes_index *x, const struct ring_node *nodes, const char *name, size_t len,
-			   uint64_t hash)
+static uint32_t find_name(const struct index *x, const struct ring_node *nodes, const char *name, size_t len,
+			  uint64_t hash)
 {
-	for (uint64_t i = hash >> 32 & x->mask; x->slot[i]; i = (i + 1) & x->mask) {
-		uint32_t at = (uint32_t)x->slot[i] - 1;
+	uint32_t at;
 
-		if (x->slot[i] >> 32 == hash >> 32 && nodes[at].name_len == len && !memcmp(nodes[at].name, name, len))
+	for (struct index_probe p = index_probe(x, hash); index_next(&p, &at); )
+		if (has_name(&nodes[at], name, len))
 			return at;
-	}
 	return RING_NONE;
 }
 
-static uint64_t index_slot(uint64_t hash, uint32_t at)
+static void add_name(struct index *x, struct memory *memory, uint64_t hash, uint32_t at)
 {
-	return (hash >> 32 << 32) | (at + (uint64_t)1);
+	if (!index_add(x, memory, hash, at))
+		die_of_memory(2 * sizeof *x->slots * x->room);
+}
+
+char *nodes_room(struct nodes *nodes, size_t len)
+{
+	char *room;
+
+	if (!MEMORY_NEW(&nodes->memory, room, len + NODES_SLACK))
+		die_of_memory(len + NODES_SLACK);
+	return room;
 }
 
 char *nodes_keep(struct nodes *nodes, const char *text, size_t len)
 {
-	char *copy = must_malloc(len + NODES_SLACK);
-
-	memcpy(copy, text, len);
-	memset(copy + len, 0, NODES_SLACK);
-	nodes->text = must_realloc(nodes->text, (nodes->texts + 1) * sizeof *nodes->text);
-	nodes->text[nodes->texts++] = copy;
-	return copy;
+	return memcpy(nodes_room(nodes, len), text, len);
 }
 
 static int zone_id(struct nodes *nodes, const char *zone, size_t len, uint16_t *id, struct nodes_fault *f)
@@ -95,17 +76,13 @@ static int zone_id(struct nodes *nodes, const char *zone, size_t len, uint16_t *
 	*id = 0;
 	if (!zone)
 		return 0;
-	index_reserve(&nodes->zone_index, nodes->zones + 1);
-	at = index_find(&nodes->zone_index, nodes->zone, zone, len, hash);
+	at = find_name(&nodes->zone_index, nodes->zone, zone, len, hash);
 	if (at == RING_NONE) {
 		if (nodes->zones == RING_ZONES_MAX)
 			return nodes_fail(f, "more than %d zones", RING_ZONES_MAX);
-		if (nodes->zones == nodes->zones_cap) {
-			nodes->zones_cap = nodes->zones_cap ? 2 * nodes->zones_cap : 16;
-			nodes->zone = must_realloc(nodes->zone, nodes->zones_cap * sizeof *nodes->zone);
-		}
+		MUST_RESERVE(nodes->zone, nodes->zones_cap, nodes->zones + 1);
 		at = nodes->zones++;
-		index_put(&nodes->zone_index, index_slot(hash, at));
+		add_name(&nodes->zone_index, &nodes->memory, hash, at);
 		nodes->zone[at] = (struct ring_node){ .name = nodes_keep(nodes, zone, len), .name_len = (uint16_t)len };
 	}
 	*id = (uint16_t)(at + 1);
@@ -174,14 +151,10 @@ int nodes_add(struct nodes *nodes, const char *name, size_t name_len, uint64_t w
 		return nodes_fail(f, "more than %d nodes", RING_NODES_MAX);
 	if (zone_id(nodes, zone, zone_len, &id, f))
 		return -1;
-	if (nodes->n == nodes->cap) {
-		nodes->cap = nodes->cap ? nodes->cap + nodes->cap / 2 : 16;
-		nodes->at = must_realloc(nodes->at, nodes->cap * sizeof *nodes->at);
-	}
-	index_reserve(&nodes->index, nodes->n + 1);
-	if (index_find(&nodes->index, nodes->at, name, name_len, hash) != RING_NONE)
+	MUST_RESERVE(nodes->at, nodes->cap, nodes->n + 1);
+	if (find_name(&nodes->index, nodes->at, name, name_len, hash) != RING_NONE)
 		return nodes_fail(f, "node '%.*s' is listed twice", (int)name_len, name);
-	index_put(&nodes->index, index_slot(hash, nodes->n));
+	add_name(&nodes->index, &nodes->memory, hash, nodes->n);
 	nodes->at[nodes->n++] = (struct ring_node){
 		.name = name, .weight = (uint32_t)weight, .name_len = (uint16_t)name_len, .zone = id,
 	};
@@ -244,7 +217,7 @@ static bool is_state_head(const char *name, size_t len)
 
 static bool is_one_of(const char *name, size_t len, const char *const *words)
 {
-	while (*words && (strlen(*words) != len || memcmp(*words, name, len) != 0))
+	while (*words && !wire_text_is((struct wire_text){ name, len }, *words))
 		words++;
 	return *words;
 }
@@ -369,10 +342,10 @@ int nodes_parse_file(struct nodes *nodes, const char *text, size_t len, struct n
 int nodes_end(struct nodes *nodes, struct nodes_fault *f)
 {
 	f->line = 0;
-	free(nodes->index.slot);
-	free(nodes->zone_index.slot);
-	nodes->index = nodes->zone_index = (struct nodes_index){ 0 };
-	nodes->at = must_realloc(nodes->at, (nodes->n + (size_t)1) * sizeof *nodes->at);
+	index_release(&nodes->index, &nodes->memory);
+	index_release(&nodes->zone_index, &nodes->memory);
+	nodes->cap = nodes->n + 1;
+	nodes->at = must_realloc(nodes->at, nodes->cap * sizeof *nodes->at);
 	return nodes->n ? 0 : nodes_fail(f, "no nodes");
 }
 
@@ -404,26 +377,26 @@ void nodes_sort(struct nodes *nodes)
 
 uint32_t nodes_find(const struct nodes *nodes, const char *name, size_t len)
 {
-	if (nodes->index.slot)
-		return index_find(&nodes->index, nodes->at, name, len, name_hash(name, len));
+	if (nodes->index.count)
+		return find_name(&nodes->index, nodes->at, name, len, name_hash(name, len));
 	for (uint32_t i = 0; i < nodes->n; i++)
-		if (nodes->at[i].name_len == len && !memcmp(nodes->at[i].name, name, len))
+		if (has_name(&nodes->at[i], name, len))
 			return i;
 	return RING_NONE;
 }
 
 uint32_t *nodes_kept(const struct nodes *was, const struct nodes *is)
 {
-	struct nodes_index x = { 0 };
+	struct memory scratch = { 0 };
+	struct index x = { 0 };
 	uint32_t *kept = must_malloc((was->n + (size_t)1) * sizeof *kept);
 
-	index_reserve(&x, is->n + 1);
 	for (uint32_t i = 0; i < is->n; i++)
-		index_put(&x, index_slot(name_hash(is->at[i].name, is->at[i].name_len), i));
+		add_name(&x, &scratch, name_hash(is->at[i].name, is->at[i].name_len), i);
 	for (uint32_t i = 0; i < was->n; i++)
-		kept[i] = index_find(&x, is->at, was->at[i].name, was->at[i].name_len,
-				     name_hash(was->at[i].name, was->at[i].name_len));
-	free(x.slot);
+		kept[i] = find_name(&x, is->at, was->at[i].name, was->at[i].name_len,
+				    name_hash(was->at[i].name, was->at[i].name_len));
+	memory_release(&scratch);
 	return kept;
 }
 
@@ -442,6 +415,22 @@ bool nodes_equal(const struct nodes *a, const struct nodes *b)
 	return equal;
 }
 
+uint64_t nodes_weight(const struct nodes *nodes)
+{
+	uint64_t weight = 0;
+
+	for (uint32_t i = 0; i < nodes->n; i++)
+		weight += nodes->at[i].weight;
+	return weight;
+}
+
+int nodes_name_width(const struct nodes *nodes, int least)
+{
+	for (uint32_t i = 0; i < nodes->n; i++)
+		least = nodes->at[i].name_len > least ? nodes->at[i].name_len : least;
+	return least;
+}
+
 const char *nodes_zone(const struct nodes *nodes, uint32_t node)
 {
 	return nodes->at[node].zone ? nodes->zone[nodes->at[node].zone - 1].name : "";
@@ -449,12 +438,8 @@ const char *nodes_zone(const struct nodes *nodes, uint32_t node)
 
 void nodes_release(struct nodes *nodes)
 {
-	for (size_t i = 0; i < nodes->texts; i++)
-		free(nodes->text[i]);
-	free(nodes->index.slot);
-	free(nodes->zone_index.slot);
+	memory_release(&nodes->memory);
 	free(nodes->zone);
-	free(nodes->text);
 	free(nodes->at);
 	*nodes = (struct nodes){ 0 };
 }

@@ -7,15 +7,11 @@
 #ifndef HASHRING_NODES_H
 #define HASHRING_NODES_H
 
+#include "lib/base/json/value.h"
+#include "lib/core/kit/index.h"
 #include "lib/core/ring/ring.h"
 
 enum { NODES_SLACK = 16 };
-
-/* Positions by name, an open hash table; nodes.c's. */
-struct nodes_index {
-	uint64_t *slot;         /* 32 bits of the name's hash, then position + 1; 0: free */
-	uint64_t mask;
-};
 
 struct nodes {
 	const struct ring_algo *algo;   /* set by the caller: whose servers these are; NULL: not known yet */
@@ -25,9 +21,8 @@ struct nodes {
 	uint32_t n, cap;
 	struct ring_node *zone; /* names of zones 1 .. zones; a node of zone 0 gave none */
 	uint32_t zones, zones_cap;
-	char **text;            /* what the names point into; NODES_SLACK bytes more may be read */
-	size_t texts;
-	struct nodes_index index, zone_index;   /* while nodes are added */
+	struct memory memory;   /* owns the indexes, and the texts that the names point into */
+	struct index index, zone_index; /* positions by name, while nodes are added */
 	size_t doubt_line;              /* of the first name that may be meant otherwise; 0: none */
 	char doubt[300];                /* how */
 };
@@ -53,6 +48,8 @@ int nodes_add(struct nodes *, const char *name, size_t name_len, uint64_t weight
 
 /* A copy that lives as long as the list, NODES_SLACK bytes behind it. */
 char *nodes_keep(struct nodes *, const char *text, size_t len);
+/* The same, zeroed, for the caller to fill. */
+char *nodes_room(struct nodes *, size_t len);
 
 /* `fault` says so; -1. */
 __attribute__((format(printf, 2, 3)))
@@ -80,6 +77,10 @@ uint32_t *nodes_kept(const struct nodes *was, const struct nodes *is);
 
 /* Same names, weights and zones, whatever the order? */
 bool nodes_equal(const struct nodes *, const struct nodes *);
+
+uint64_t nodes_weight(const struct nodes *);
+/* Returns the length of the longest name, or `least` if that is greater. */
+int nodes_name_width(const struct nodes *, int least);
 
 /* "" for zone 0 */
 const char *nodes_zone(const struct nodes *, uint32_t node);

@@ -1,5 +1,6 @@
 /* picture: the rows and what is counted over them; see picture.h. */
 #include "lib/hashring/picture.h"
+#include "lib/base/err.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -20,15 +21,13 @@ static double weight_of(const struct draw_fleet *f)
 	return sum > 0 ? sum : 1;
 }
 
-static int make_rows(struct picture *p)
+static void make_rows(struct picture *p)
 {
 	const struct draw_fleet *is = p->fleet[IS], *was = p->of->was;
 	uint32_t gone = 0, was_n = p->plan ? was->n : 0;
 
-	p->row = calloc((size_t)is->n + was_n, sizeof *p->row);
-	p->was_row = calloc((size_t)was_n + 1, sizeof *p->was_row);
-	if (!p->row || !p->was_row)
-		return RING_ENOMEM;
+	p->row = must_calloc((size_t)is->n + was_n, sizeof *p->row);
+	p->was_row = must_calloc((size_t)was_n + 1, sizeof *p->was_row);
 	for (uint32_t i = 0; i < is->n; i++) {
 		p->row[i].node = &is->nodes[i];
 		p->row[i].in[IS] = true;
@@ -44,7 +43,6 @@ static int make_rows(struct picture *p)
 		p->row[row].weight[WAS] = was->nodes[i].weight;
 	}
 	p->rows = is->n + gone;
-	return RING_OK;
 }
 
 static int by_name(const void *a, const void *b)
@@ -64,12 +62,10 @@ static uint16_t common(const struct ring_node *a, const struct ring_node *b)
 }
 
 /* Among names in order, the most similar one is a neighbour. */
-static int find_telling(struct picture *p)
+static void find_telling(struct picture *p)
 {
-	struct row **sorted = calloc(p->rows, sizeof(*sorted));
+	struct row **sorted = must_calloc(p->rows, sizeof(*sorted));
 
-	if (!sorted)
-		return RING_ENOMEM;
 	for (uint32_t i = 0; i < p->rows; i++)
 		sorted[i] = &p->row[i];
 	qsort(sorted, p->rows, sizeof(*sorted), by_name);
@@ -81,18 +77,15 @@ static int find_telling(struct picture *p)
 			sorted[i - 1]->telling = n;
 	}
 	free(sorted);
-	return RING_OK;
 }
 
 /* Shares of the fleet of one time; where the layout has none, what the weights say. */
-static int fill_shares(struct picture *p, enum when t)
+static void fill_shares(struct picture *p, enum when t)
 {
 	const struct draw_fleet *f = p->fleet[t];
 	double weight = weight_of(f);
-	uint64_t *share = calloc(f->n, sizeof *share);
+	uint64_t *share = must_calloc(f->n, sizeof *share);
 
-	if (!share)
-		return RING_ENOMEM;
 	p->circle &= ring_shares(f->ring, share);
 	for (uint32_t i = 0; i < f->n; i++) {
 		struct row *r = &p->row[t == IS ? i : p->was_row[i]];
@@ -101,7 +94,6 @@ static int fill_shares(struct picture *p, enum when t)
 		r->share[t] = ldexp((double)share[i], -64);
 	}
 	free(share);
-	return RING_OK;
 }
 
 static void expect_shares(struct picture *p)
@@ -177,20 +169,14 @@ static void count_moves(struct picture *p)
 	p->excess = (double)excess / p->samples;
 }
 
-int picture_init(struct picture *p, const struct draw_circle *of)
+void picture_init(struct picture *p, const struct draw_circle *of)
 {
-	int rc;
-
 	*p = (struct picture){ .of = of, .fleet = { of->was ? of->was : &of->is, &of->is }, .plan = of->was, .circle = true };
-	rc = make_rows(p);
-	if (rc == RING_OK)
-		rc = find_telling(p);
-	if (rc == RING_OK)
-		rc = fill_shares(p, IS);
-	if (rc == RING_OK && p->plan)
-		rc = fill_shares(p, WAS);
-	if (rc != RING_OK)
-		return rc;
+	make_rows(p);
+	find_telling(p);
+	fill_shares(p, IS);
+	if (p->plan)
+		fill_shares(p, WAS);
 	if (!p->circle)
 		expect_shares(p);
 	weigh(p);
@@ -198,7 +184,6 @@ int picture_init(struct picture *p, const struct draw_circle *of)
 		count_moves(p);
 	if (p->circle)
 		picture_scan(p);
-	return RING_OK;
 }
 
 void picture_release(struct picture *p)

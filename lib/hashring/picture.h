@@ -64,9 +64,7 @@ struct picture {
 	uint32_t ticks;
 };
 
-/* RING_OK or RING_ENOMEM; picture_release in either case. */
-__attribute__((warn_unused_result))
-int picture_init(struct picture *, const struct draw_circle *);
+void picture_init(struct picture *, const struct draw_circle *);
 void picture_release(struct picture *);
 
 /* share / ideal at that time; 0 where nothing is due. */
@@ -120,11 +118,9 @@ struct bars;
 struct size {
 	double width, height;
 };
-__attribute__((warn_unused_result))
-int bars_new(struct bars **, const struct picture *);
+struct bars *bars_new(const struct picture *);  /* the caller frees it */
 struct size bars_size(const struct bars *);
 void bars_draw(FILE *, const struct bars *);     /* its corner at the origin */
-void bars_free(struct bars *);
 
 /* histogram.c: in so much width, its corner at the origin */
 enum { HISTOGRAM_GAP = 28, HISTOGRAM_HEIGHT = 176 };

@@ -76,7 +76,7 @@ static bool is_placed(const struct wire_value *key)
 	for (size_t i = 0; i < key->json.len; i++)
 		if (key->json.p[i] != '-' && (key->json.p[i] < '0' || key->json.p[i] > '9'))
 			return false;
-	return key->json.len != 2 || memcmp(key->json.p, "-0", 2) != 0;
+	return !wire_text_is(key->json, "-0");
 }
 
 /* As hashring takes it from an operand, or by --json-key. */
@@ -99,7 +99,7 @@ static void add_slot(struct place *p, uint64_t hash)
 	struct ring_why why;
 
 	ring_explain(p->fleet->ring, hash, &why);
-	p->slot = must_grow(p->slot, &p->slots_room, p->slots, sizeof *p->slot);
+	MUST_RESERVE(p->slot, p->slots_room, p->slots + 1);
 	p->slot[p->slots++] = why.slot;
 }
 

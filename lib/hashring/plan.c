@@ -5,19 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/core/kit/sort.h"
 #include "lib/hashring/emit.h"
 
 enum { MATRIX_NODES_MAX = 12 };
 
 struct move {
 	uint32_t from, to;              /* positions in the old and in the new list */
-	uint64_t keys;                  /* 0: a free place */
+	uint64_t keys;
 };
 
-/* Moves counted by (from, to), an open hash table, and the totals. */
+/* Moves counted by (from, to), and the totals. */
 struct moves {
-	struct move *at;
-	uint64_t mask, used;
+	struct memory memory;
+	struct numbering pairs;
+	struct move *at;                /* by the number of its pair */
+	uint32_t room;
 	uint64_t owned, moved;          /* owners in the old fleet, and how many of them are others now */
 };
 
@@ -26,36 +29,18 @@ struct planning {
 	struct moves moves;
 };
 
-static struct move *find(const struct moves *m, uint32_t from, uint32_t to)
+static uint64_t pair(uint32_t from, uint32_t to)
 {
-	uint64_t i = ((uint64_t)from << 32 | to) * UINT64_C(0x9e3779b97f4a7c15) >> 20;
-
-	for (i &= m->mask; m->at[i].keys; i = (i + 1) & m->mask)
-		if (m->at[i].from == from && m->at[i].to == to)
-			break;
-	return &m->at[i];
+	return (uint64_t)from << 32 | to;
 }
 
 static void count(struct moves *m, uint32_t from, uint32_t to, uint64_t keys)
 {
-	struct move *move;
+	uint32_t known = m->pairs.count, i = numbering_add(&m->pairs, &m->memory, pair(from, to));
 
-	if (2 * m->used >= m->mask) {
-		struct moves grown = { .mask = 2 * m->mask + 1023 };
-
-		grown.at = must_calloc(grown.mask + 1, sizeof *grown.at);
-		for (uint64_t i = 0; m->at && i <= m->mask; i++)
-			if (m->at[i].keys)
-				*find(&grown, m->at[i].from, m->at[i].to) = m->at[i];
-		free(m->at);
-		m->at = grown.at;
-		m->mask = grown.mask;
-	}
-	move = find(m, from, to);
-	m->used += !move->keys;
-	move->from = from;
-	move->to = to;
-	move->keys += keys;
+	if (i == INDEX_NONE || !MEMORY_RESERVE(&m->memory, m->at, m->room, i + 1))
+		die(EXIT_SYSTEM, "cannot allocate the counts of %u moves", known + 1);
+	m->at[i] = (struct move){ from, to, keys + (i < known ? m->at[i].keys : 0) };
 	m->moved += keys;
 }
 
@@ -70,7 +55,7 @@ void plan_release(struct plan *p)
 {
 	free(p->kept);
 	free(p->back);
-	free(p->moves->at);
+	memory_release(&p->moves->memory);
 	free(p->moves);
 }
 
@@ -89,11 +74,10 @@ static void plan_close(void *self, void *scratch)
 	struct plan *p = self;
 	struct planning *x = scratch;
 
-	for (uint64_t i = 0; x->moves.at && i <= x->moves.mask; i++)
-		if (x->moves.at[i].keys)
-			count(p->moves, x->moves.at[i].from, x->moves.at[i].to, x->moves.at[i].keys);
+	for (uint32_t i = 0; i < x->moves.pairs.count; i++)
+		count(p->moves, x->moves.at[i].from, x->moves.at[i].to, x->moves.at[i].keys);
 	p->moves->owned += x->moves.owned;
-	free(x->moves.at);
+	memory_release(&x->moves.memory);
 	route_close(x->was);
 	route_close(x->is);
 	free(x);
@@ -142,14 +126,6 @@ static void compare(const struct plan *p, struct change *c)
 		c->to[c->moves++] = c->is[i];
 		gone++;
 	}
-}
-
-static bool among(uint32_t node, const uint32_t *list, uint32_t n)
-{
-	for (uint32_t i = 0; i < n; i++)
-		if (list[i] == node)
-			return true;
-	return node == RING_NONE;
 }
 
 /* {"key":"k","from":"a","to":"b"}; with replicas, lists of names */
@@ -229,7 +205,8 @@ static size_t plan_batch(void *self, struct flow_work *w, const struct ring_key 
 		compare(p, &c);
 		for (uint32_t k = 0; k < c.moves && p->summary; k++)
 			count(&x->moves, c.from[k], c.to[k], 1);
-		if (!c.moves || p->summary || !among(p->from, c.from, c.moves) || !among(p->to, c.to, c.moves))
+		if (!c.moves || p->summary || !route_among(p->from, c.from, c.moves) ||
+		    !route_among(p->to, c.to, c.moves))
 			continue;
 		if (p->split)
 			put_files(p, w, &record[i], &c);
@@ -263,38 +240,12 @@ static bool has_cause(const struct plan *p, const struct move *m)
 	return was_to == RING_NONE || p->was->nodes->at[was_to].weight < new->weight;
 }
 
-static int by_position(const void *a, const void *b)
-{
-	const struct move *x = a, *y = b;
-
-	if (x->from != y->from)
-		return x->from < y->from ? -1 : 1;
-	return (x->to > y->to) - (x->to < y->to);
-}
-
-/* The moves in order; the caller frees them. */
-static struct move *sorted_moves(const struct moves *m)
-{
-	struct move *list = must_malloc((m->used + 1) * sizeof *list);
-	uint64_t n = 0;
-
-	for (uint64_t i = 0; m->at && i <= m->mask; i++)
-		if (m->at[i].keys)
-			list[n++] = m->at[i];
-	qsort(list, n, sizeof *list, by_position);
-	return list;
-}
-
 /* The least share that must move: what each node gains in its share of the weight. */
 static double ideal_share(const struct plan *p)
 {
 	const struct nodes *was = p->was->nodes, *is = p->is->nodes;
-	double was_weight = 0, is_weight = 0, gain = 0;
+	double was_weight = (double)nodes_weight(was), is_weight = (double)nodes_weight(is), gain = 0;
 
-	for (uint32_t i = 0; i < was->n; i++)
-		was_weight += was->at[i].weight;
-	for (uint32_t i = 0; i < is->n; i++)
-		is_weight += is->at[i].weight;
 	for (uint32_t i = 0; i < is->n; i++) {
 		double before = p->back[i] == RING_NONE ? 0 : was->at[p->back[i]].weight / was_weight;
 		double after = is->at[i].weight / is_weight;
@@ -306,23 +257,13 @@ static double ideal_share(const struct plan *p)
 
 static void print_pair_json(FILE *out, const struct plan *p, const struct move *m, bool excess)
 {
-	char text[12 * RING_NAME_BYTES_MAX + 80], *o = text;
+	const struct ring_node *from = &p->was->nodes->at[m->from], *to = &p->is->nodes->at[m->to];
 
-	memcpy(o, "{\"from\":", 8);
-	o = emit_json_name(o + 8, &p->was->nodes->at[m->from]);
-	memcpy(o, ",\"to\":", 6);
-	o = emit_json_name(o + 6, &p->is->nodes->at[m->to]);
-	fwrite(text, 1, (size_t)(o - text), out);
+	fputs("{\"from\":", out);
+	emit_json_string(out, from->name, from->name_len);
+	fputs(",\"to\":", out);
+	emit_json_string(out, to->name, to->name_len);
 	fprintf(out, ",\"keys\":%llu,\"excess\":%s}\n", (unsigned long long)m->keys, excess ? "true" : "false");
-}
-
-static int name_width(const struct nodes *nodes)
-{
-	int width = 8;
-
-	for (uint32_t i = 0; i < nodes->n; i++)
-		width = nodes->at[i].name_len > width ? nodes->at[i].name_len : width;
-	return width;
 }
 
 /* Rows are the old nodes, columns the new ones. */
@@ -337,10 +278,10 @@ static void print_matrix(FILE *out, const struct plan *p, int width)
 	for (uint32_t r = 0; r < was->n; r++) {
 		fprintf(out, "%*.*s", width, (int)was->at[r].name_len, was->at[r].name);
 		for (uint32_t c = 0; c < is->n; c++) {
-			const struct move *m = p->moves->at ? find(p->moves, r, c) : NULL;
+			uint32_t i = numbering_find(&p->moves->pairs, pair(r, c));
 
-			if (m && m->keys)
-				fprintf(out, " %*llu", width, (unsigned long long)m->keys);
+			if (i != INDEX_NONE)
+				fprintf(out, " %*llu", width, (unsigned long long)p->moves->at[i].keys);
 			else
 				fprintf(out, " %*s", width, p->kept[r] == c ? "-" : "0");
 		}
@@ -359,26 +300,29 @@ static void print_pair(FILE *out, const struct plan *p, const struct move *m, in
 uint64_t plan_report(FILE *out, const struct plan *p, unsigned columns)
 {
 	const struct moves *m = p->moves;
-	struct move *list = sorted_moves(m);
+	uint32_t n = m->pairs.count, *order = must_calloc(n, 2 * sizeof *order);
 	double owned = m->owned ? (double)m->owned : 1;
-	int width = name_width(p->is->nodes), old_width = name_width(p->was->nodes);
+	int width = nodes_name_width(p->is->nodes, nodes_name_width(p->was->nodes, 8));
 	bool matrix;
 	uint64_t excess = 0;
 
-	width = old_width > width ? old_width : width;
+	for (uint32_t i = 0; i < n; i++)
+		order[i] = i;
+	sort_by_key(m->pairs.keys, sizeof *m->pairs.keys, order, order + n, n);
 	matrix = columns && p->is->nodes->n <= MATRIX_NODES_MAX && (p->is->nodes->n + 1) * (unsigned)(width + 1) <= columns;
 	if (matrix)
 		print_matrix(out, p, width);
-	for (uint64_t i = 0; i < m->used; i++) {
-		bool more = !has_cause(p, &list[i]);
+	for (uint32_t i = 0; i < n; i++) {
+		const struct move *move = &m->at[order[i]];
+		bool more = !has_cause(p, move);
 
-		excess += more ? list[i].keys : 0;
+		excess += more ? move->keys : 0;
 		if (!columns)
-			print_pair_json(out, p, &list[i], more);
+			print_pair_json(out, p, move, more);
 		else if (!matrix)
-			print_pair(out, p, &list[i], width, more);
+			print_pair(out, p, move, width, more);
 	}
-	free(list);
+	free(order);
 	if (columns)
 		fprintf(out, "\n%llu of %llu moved: %.4f %%, ideal %.4f %%; excess %llu (%.4f %%)\n", (unsigned long long)m->moved,
 		       (unsigned long long)m->owned, 100 * (double)m->moved / owned, 100 * ideal_share(p),

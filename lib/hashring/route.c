@@ -5,10 +5,7 @@
 
 void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths, uint64_t total)
 {
-	uint64_t weight = 0;
-
-	for (uint32_t i = 0; i < nodes->n; i++)
-		weight += nodes->at[i].weight;
+	b->weight = nodes_weight(nodes);
 	b->fewer = b->taken = 0;
 	b->percent = total ? 0 : millionths / 10000;
 	b->load = must_calloc(nodes->n, sizeof *b->load);
@@ -16,7 +13,7 @@ void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths,
 	b->full = must_calloc(nodes->n, 1);
 	for (uint32_t i = 0; i < nodes->n; i++) {
 		unsigned __int128 part = (unsigned __int128)total * millionths * nodes->at[i].weight;
-		unsigned __int128 whole = (unsigned __int128)weight * 1000000;
+		unsigned __int128 whole = (unsigned __int128)b->weight * 1000000;
 
 		b->cap[i] = (uint64_t)((part + whole - 1) / whole);
 		b->full[i] = !b->cap[i];
@@ -29,10 +26,8 @@ void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths,
  */
 static void deal_places(struct bound *b, const struct nodes *nodes)
 {
-	uint64_t all = (++b->taken * b->percent + 99) / 100, before = 0, weight = 0;
+	uint64_t all = (++b->taken * b->percent + 99) / 100, before = 0, weight = b->weight;
 
-	for (uint32_t i = 0; i < nodes->n; i++)
-		weight += nodes->at[i].weight;
 	for (uint32_t i = 0; i < nodes->n; i++) {
 		uint64_t mine = nodes->at[i].weight, rest = all % (16 * weight);        /* 16 a unit, as its points */
 		uint64_t places = 16 * mine * (all / (16 * weight)) + (before + mine) * rest / weight - before * rest / weight;
@@ -66,6 +61,12 @@ void route_close(struct route_work *w)
 	keys_release(&w->keys);
 	free(w->owner);
 	free(w);
+}
+
+void route_close_scratch(void *sink, void *scratch)
+{
+	(void)sink;
+	route_close(scratch);
 }
 
 static bool take_place(struct bound *b, const uint32_t *owner, uint32_t n)

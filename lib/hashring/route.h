@@ -16,6 +16,7 @@
 struct bound {
 	uint64_t *load, *cap;           /* a node each */
 	uint8_t *full;
+	uint64_t weight;                /* of all nodes */
 	uint64_t fewer;                 /* records for which there were fewer owners than replicas */
 	uint64_t percent, taken;        /* HAProxy's rule: its hash-balance-factor, and the owners so far; 0: the one above */
 };
@@ -48,6 +49,17 @@ void bound_release(struct bound *);
 
 struct route_work *route_open(const struct route *);
 void route_close(struct route_work *);
+/* The `close` of a flow_sink whose scratch is a route_work. */
+void route_close_scratch(void *sink, void *scratch);
+
+/* True if the node is in the list, or is RING_NONE, which stands for any node. */
+static inline bool route_among(uint32_t node, const uint32_t *list, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (list[i] == node)
+			return true;
+	return node == RING_NONE;
+}
 
 /* The owners of n records; returns how many records were done, as flow_sink's batch does. */
 size_t route_batch(const struct route *, struct route_work *, struct flow_work *, const struct ring_key *record,

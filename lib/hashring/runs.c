@@ -10,20 +10,17 @@
  * Within its step a place is drawn at random (the same in every run): even steps
  * would beat with a table that repeats, and see one node where there are four.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/hashring/picture.h"
 
 #include <math.h>
 
 enum { SCAN_BITS = 16, LENS_SCAN_BITS = 12, LENS_BITS_MAX = 44, LENS_WINDOWS = 256 };
 
-/* The finalizer of MurmurHash3 over a Weyl sequence: splitmix64. */
+/* Output i of splitmix64 with the seed 0. */
 static uint64_t noise(uint64_t i)
 {
-	uint64_t z = (i + 1) * UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return z ^ z >> 31;
+	return splitmix_mix((i + 1) * SPLITMIX_GAMMA);
 }
 
 uint64_t picture_place(uint32_t i, unsigned bits)

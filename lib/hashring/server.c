@@ -4,18 +4,13 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#include "lib/core/kit/digits.h"
+
 uint64_t server_number(const char *s, size_t len)
 {
-	uint64_t v = 0;
+	uint64_t v;
 
-	if (!len || len > 18)
-		return UINT64_MAX;
-	for (size_t i = 0; i < len; i++) {
-		if (s[i] < '0' || s[i] > '9')
-			return UINT64_MAX;
-		v = 10 * v + (uint64_t)(s[i] - '0');
-	}
-	return v;
+	return len <= 18 && digits_read(s, s + len, &v) == s + len ? v : UINT64_MAX;
 }
 
 static const char *behind_host(const char *name, const char *end)

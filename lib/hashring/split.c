@@ -170,16 +170,10 @@ static void *split_open(void *self)
 	return route_open(((struct split *)self)->route);
 }
 
-static void split_close(void *self, void *scratch)
-{
-	(void)self;
-	route_close(scratch);
-}
-
 struct flow_sink split_sink(struct split *s)
 {
 	return (struct flow_sink){
-		.self = s, .open = split_open, .close = split_close, .batch = split_batch, .commit = commit,
+		.self = s, .open = split_open, .close = route_close_scratch, .batch = split_batch, .commit = commit,
 	};
 }
 

@@ -16,7 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdarg.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +27,8 @@
 #include <sodium.h>
 
 #include "lib/base/err.h"
+#include "lib/base/write.h"
+#include "lib/core/kit/digits.h"
 
 enum { SUM_BYTES = 32, SUM_LINE = 8 + 2 * SUM_BYTES + 1 };
 
@@ -37,18 +39,6 @@ struct reader {
 	char *name;                     /* where the next node's name is kept */
 	struct nodes_fault *fault;
 };
-
-static int fault(struct reader *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static int fault(struct reader *r, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(r->fault->why, sizeof r->fault->why, fmt, ap);
-	va_end(ap);
-	return -1;
-}
 
 bool state_is(const char *text, size_t len)
 {
@@ -78,20 +68,16 @@ static void sum_of(const char *text, size_t len, char hex[2 * SUM_BYTES + 1])
 
 static int take_number(struct reader *r, uint64_t max, uint64_t *v)
 {
-	const char *begin = r->at;
-
-	for (*v = 0; r->at < r->end && *r->at >= '0' && *r->at <= '9'; r->at++) {
-		*v = 10 * *v + (uint64_t)(*r->at - '0');
-		if (*v > max)
-			return fault(r, "a number is over %" PRIu64, max);
-	}
-	return r->at > begin ? 0 : fault(r, "a number is missing");
+	if (r->at == r->end || *r->at < '0' || *r->at > '9')
+		return nodes_fail(r->fault, "a number is missing");
+	r->at = digits_read(r->at, r->end, v);
+	return r->at && *v <= max ? 0 : nodes_fail(r->fault, "a number is over %" PRIu64, max);
 }
 
 static int take_space(struct reader *r)
 {
 	if (r->at == r->end || *r->at != ' ')
-		return fault(r, "a space is missing");
+		return nodes_fail(r->fault, "a space is missing");
 	r->at++;
 	return 0;
 }
@@ -126,14 +112,14 @@ static int take_runs(struct reader *r, uint32_t limit, int (*each)(void *, uint3
 		}
 		for (uint64_t i = a;; i += a < b ? 1 : (uint64_t)-1) {
 			if (each(arg, (uint32_t)i))
-				return fault(r, "bucket %" PRIu64 " is there twice", i);
+				return nodes_fail(r->fault, "bucket %" PRIu64 " is there twice", i);
 			if (i == b)
 				break;
 		}
 		if (r->at == r->end)
 			return 0;
 		if (*r->at != ',')
-			return fault(r, "a list of buckets has '%c' in it", *r->at);
+			return nodes_fail(r->fault, "a list of buckets has '%c' in it", *r->at);
 	}
 }
 
@@ -174,27 +160,27 @@ static int parse_head(struct state *s, struct reader *r)
 	if (take_number(r, UINT32_MAX, &v) || take_space(r))
 		return -1;
 	if (v != 1)
-		return fault(r, "version %" PRIu64 ": this hashring reads version 1", v);
+		return nodes_fail(r->fault, "version %" PRIu64 ": this hashring reads version 1", v);
 	len = take_word(r, &word);
 	snprintf(name, sizeof name, "%.*s", (int)(len < 63 ? len : 63), word);
 	s->algo = ring_algo_find(name);
 	if (!s->algo || !(ring_algo_traits(s->algo) & RING_NUMBERED))
-		return fault(r, "'%s' is no algorithm that numbers its nodes", name);
+		return nodes_fail(r->fault, "'%s' is no algorithm that numbers its nodes", name);
 	if (take_space(r) || take_number(r, RING_BUCKETS_MAX, &v) || take_space(r))
 		return -1;
 	if (!v)
-		return fault(r, "no buckets");
+		return nodes_fail(r->fault, "no buckets");
 	if (r->end - r->at != 16)
-		return fault(r, "the key's print is not 16 hexadecimal digits");
+		return nodes_fail(r->fault, "the key's print is not 16 hexadecimal digits");
 	snprintf(name, sizeof name, "%.16s", r->at);
 	s->key_print = strtoull(name, &stop, 16);
 	if (*stop)
-		return fault(r, "the key's print is not 16 hexadecimal digits");
+		return nodes_fail(r->fault, "the key's print is not 16 hexadecimal digits");
 	n->buckets = (uint32_t)v;
 	n->bucket = malloc(v * sizeof *n->bucket);
 	n->removed = malloc(v * sizeof *n->removed);
 	if (!n->bucket || !n->removed)
-		return fault(r, "no memory for %" PRIu64 " buckets", v);
+		return nodes_fail(r->fault, "no memory for %" PRIu64 " buckets", v);
 	memset(n->bucket, 0xff, v * sizeof *n->bucket);
 	return 0;
 }
@@ -218,33 +204,32 @@ static int parse_node(struct state *s, struct reader *r)
 
 static int parse_line(struct state *s, struct reader *r)
 {
-	const char *word;
-	size_t len;
+	struct wire_text word;
 
 	if (r->fault->line == 1)
 		return parse_head(s, r);
-	len = take_word(r, &word);
+	word.len = take_word(r, &word.p);
 	if (take_space(r))
 		return -1;
-	if (len == 4 && !memcmp(word, "node", 4))
+	if (wire_text_is(word, "node"))
 		return parse_node(s, r);
-	if (len == 7 && !memcmp(word, "removed", 7))
+	if (wire_text_is(word, "removed"))
 		return take_runs(r, s->numbering.buckets, remove_bucket, &s->numbering);
-	return fault(r, "neither a node nor the removed buckets");
+	return nodes_fail(r->fault, "neither a node nor the removed buckets");
 }
 
 static int parse_all(struct state *s, const char *text, size_t len, struct nodes_fault *f)
 {
-	struct reader r = { .name = s->nodes.text[0], .fault = f };
+	struct reader r = { .name = nodes_room(&s->nodes, len), .fault = f };  /* one block holds all names */
 	const char *end = text + len - SUM_LINE, *why;
 	char hex[2 * SUM_BYTES + 1];
 
 	f->line = 0;
 	if (len < sizeof magic + SUM_LINE || memcmp(end, "blake2b ", 8) || end[-1] != '\n' || text[len - 1] != '\n')
-		return fault(&r, "the last line is no checksum: the file is cut off, or an editor saved it");
+		return nodes_fail(f, "the last line is no checksum: the file is cut off, or an editor saved it");
 	sum_of(text, (size_t)(end - text), hex);
 	if (memcmp(end + 8, hex, 2 * SUM_BYTES))
-		return fault(&r, "the checksum does not match: the file was changed");
+		return nodes_fail(f, "the checksum does not match: the file was changed");
 	for (f->line = 1; text < end; f->line++) {
 		r.at = text;
 		r.end = memchr(text, '\n', (size_t)(end - text));
@@ -256,59 +241,36 @@ static int parse_all(struct state *s, const char *text, size_t len, struct nodes
 		return -1;
 	s->numbering.removed = must_realloc(s->numbering.removed, (s->numbering.removed_n + (size_t)1) * sizeof(uint32_t));
 	why = ring_state_fault(&s->numbering, s->algo, s->nodes.at, s->nodes.n);
-	return why ? fault(&r, "%s", why) : 0;
+	return why ? nodes_fail(f, "%s", why) : 0;
 }
 
 int state_parse(struct state *s, const char *text, size_t len, struct nodes_fault *f)
 {
 	*s = (struct state){ 0 };
-	s->nodes.text = must_malloc(sizeof *s->nodes.text);
-	s->nodes.text[s->nodes.texts++] = must_malloc(len + NODES_SLACK);   /* all names; what they do not fill is not touched */
 	if (!parse_all(s, text, len, f))
 		return 0;
 	state_release(s);
 	return -1;
 }
 
-/* Appends to a string that grows. */
-struct text {
-	char *at;
-	size_t len, cap;
-};
-
-static void add(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static void add(struct text *t, const char *fmt, ...)
-{
-	va_list ap;
-
-	if (t->cap - t->len < 1024) {
-		t->cap = 2 * t->cap + 4096;
-		t->at = must_realloc(t->at, t->cap);
-	}
-	va_start(ap, fmt);
-	t->len += (size_t)vsnprintf(t->at + t->len, t->cap - t->len, fmt, ap);
-	va_end(ap);
-}
-
 /* Runs that rise or fall by one; next(arg) ends with RING_NONE. */
-static void add_runs(struct text *t, const uint32_t *v, size_t n)
+static void add_runs(struct buf *t, const uint32_t *v, size_t n)
 {
 	if (!n)
-		add(t, " -");
+		buf_puts(t, " -");
 	for (size_t i = 0; i < n;) {
 		size_t j = i;
 		uint32_t step = i + 1 < n && v[i + 1] == v[i] - 1 ? (uint32_t)-1 : 1;
 
 		while (j + 1 < n && v[j + 1] == v[j] + step)
 			j++;
+		buf_putc(t, i ? ',' : ' ');
+		buf_u64(t, v[i]);
 		if (j > i)
-			add(t, "%c%u-%u", i ? ',' : ' ', v[i], v[j]);
-		else
-			add(t, "%c%u", i ? ',' : ' ', v[i]);
+			buf_printf(t, "-%u", v[j]);
 		i = j + 1;
 	}
-	add(t, "\n");
+	buf_puts(t, "\n");
 }
 
 /* The buckets grouped by node, ascending: those of node i are list[start[i] .. start[i + 1]). */
@@ -328,57 +290,37 @@ static uint32_t *group_buckets(const struct state *s, uint32_t *start)
 	return list;
 }
 
-static void format_state(const struct state *s, struct text *t)
+static void format_state(const struct state *s, struct buf *t)
 {
 	uint32_t *start = must_calloc(s->nodes.n + (size_t)2, sizeof *start), *list = group_buckets(s, start);
 	char hex[2 * SUM_BYTES + 1];
 
-	add(t, "%s1 %s %u %016" PRIx64 "\n", magic, ring_algo_name(s->algo), s->numbering.buckets, s->key_print);
+	buf_printf(t, "%s1 %s %u %016" PRIx64 "\n", magic, ring_algo_name(s->algo), s->numbering.buckets, s->key_print);
 	for (uint32_t i = 0; i < s->nodes.n; i++) {
 		const struct ring_node *node = &s->nodes.at[i];
 		const char *zone = nodes_zone(&s->nodes, i);
 
-		add(t, "node %.*s %u %s", (int)node->name_len, node->name, node->weight, *zone ? zone : "-");
+		buf_printf(t, "node %.*s %u %s", (int)node->name_len, node->name, node->weight, *zone ? zone : "-");
 		add_runs(t, list + start[i], start[i + 1] - start[i]);
 	}
 	if (s->numbering.removed_n) {
-		add(t, "removed");
+		buf_puts(t, "removed");
 		add_runs(t, s->numbering.removed, s->numbering.removed_n);
 	}
 	sum_of(t->at, t->len, hex);
-	add(t, "blake2b %s\n", hex);
+	buf_printf(t, "blake2b %s\n", hex);
 	free(start);
 	free(list);
 }
 
-static void write_whole(int fd, const char *path, const struct text *t)
-{
-	for (size_t done = 0; done < t->len;) {
-		ssize_t n = write(fd, t->at + done, t->len - done);
-
-		if (n < 0 && errno != EINTR)
-			die(EXIT_SYSTEM, "cannot write '%s': %s", path, strerror(errno));
-		done += n > 0 ? (size_t)n : 0;
-	}
-	if (fsync(fd))
-		die(EXIT_SYSTEM, "cannot flush '%s': %s", path, strerror(errno));
-}
-
 /* A rename is on the disk when its directory is. */
-static void flush_directory(const char *path)
+static void flush_directory(const char *dir)
 {
-	const char *slash = strrchr(path, '/');
-	size_t len = slash == path ? 1 : slash ? (size_t)(slash - path) : 1;
-	char *dir = must_malloc(len + 1);
-	int fd;
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	memcpy(dir, slash ? path : ".", len);
-	dir[len] = '\0';
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || (fsync(fd) && errno != EINVAL))
 		die(EXIT_SYSTEM, "cannot flush the directory '%s': %s", dir, strerror(errno));
 	close(fd);
-	free(dir);
 }
 
 /* The state file itself, links followed, and the file beside it while that is ours. */
@@ -431,7 +373,7 @@ int state_begin(const char *path)
 
 void state_save(const struct state *s, int fd)
 {
-	struct text t = { 0 };
+	struct buf t = { 0 };
 	struct stat old;
 
 	format_state(s, &t);
@@ -439,15 +381,18 @@ void state_save(const struct state *s, int fd)
 		die(EXIT_SYSTEM, "cannot write '%s': %s", aside, strerror(errno));
 	if (!stat(target, &old) && fchmod(fd, old.st_mode & 07777))
 		die(EXIT_SYSTEM, "cannot give '%s' the mode of '%s': %s", aside, target, strerror(errno));
-	write_whole(fd, aside, &t);
+	if (!write_all(fd, t.at, t.len))
+		die(EXIT_SYSTEM, "cannot write '%s': %s", aside, strerror(errno));
+	if (fsync(fd))
+		die(EXIT_SYSTEM, "cannot flush '%s': %s", aside, strerror(errno));
 	if (rename(aside, target))
 		die(EXIT_SYSTEM, "cannot rename '%s' to '%s': %s", aside, target, strerror(errno));
 	free(aside);
 	aside = NULL;
-	flush_directory(target);
+	flush_directory(dirname(target));
 	free(target);
 	close(fd);
-	free(t.at);
+	buf_release(&t);
 }
 
 void state_release(struct state *s)

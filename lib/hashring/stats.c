@@ -132,15 +132,6 @@ static struct share share_of(const struct stats *s, uint32_t i, double owned, do
 	return x;
 }
 
-static double total_weight(const struct nodes *nodes)
-{
-	double sum = 0;
-
-	for (uint32_t i = 0; i < nodes->n; i++)
-		sum += nodes->at[i].weight;
-	return sum;
-}
-
 static struct balance balance_of(const struct stats *s, double owned, double weight)
 {
 	const struct nodes *nodes = s->route->nodes;
@@ -187,13 +178,6 @@ static double placement_max(const struct stats *s, double weight)
 	return max;
 }
 
-static void print_name(FILE *out, const struct ring_node *node)
-{
-	char text[6 * RING_NAME_BYTES_MAX + 2];
-
-	fwrite(text, 1, (size_t)(emit_json_name(text, node) - text), out);
-}
-
 static void report_json(FILE *out, const struct stats *s, double owned, double weight, const struct balance *b)
 {
 	const struct nodes *nodes = s->route->nodes;
@@ -203,7 +187,7 @@ static void report_json(FILE *out, const struct stats *s, double owned, double w
 		struct share x = share_of(s, i, owned, weight);
 
 		fprintf(out, "{\"node\":");
-		print_name(out, &nodes->at[i]);
+		emit_json_string(out, nodes->at[i].name, nodes->at[i].name_len);
 		fprintf(out, ",\"weight\":%u,\"keys\":%llu,\"share\":%.6f,\"ideal\":%.6f,\"ratio\":%.4f}\n", nodes->at[i].weight,
 		       (unsigned long long)s->count[i], x.share, x.ideal, x.ratio);
 	}
@@ -212,7 +196,7 @@ static void report_json(FILE *out, const struct stats *s, double owned, double w
 	fprintf(out, "{\"summary\":true,\"algorithm\":\"%s\",\"nodes\":%u,\"keys\":%llu,\"replicas\":%u,"
 	       "\"max_over_mean\":%.4f,\"min_over_mean\":%.4f,\"sd_over_mean\":%.6f,\"floor\":%.6f,\"worst\":",
 	       s->algorithm, nodes->n, (unsigned long long)s->records, s->route->replicas, b->max, b->min, b->sd, b->floor);
-	print_name(out, &nodes->at[b->worst]);
+	emit_json_string(out, nodes->at[b->worst].name, nodes->at[b->worst].name_len);
 	if (placed > 0)
 		fprintf(out, ",\"placement_max_over_mean\":%.4f", placed);
 	if (s->top)
@@ -223,11 +207,8 @@ static void report_json(FILE *out, const struct stats *s, double owned, double w
 static void report_table(FILE *out, const struct stats *s, double owned, double weight, const struct balance *b, unsigned columns)
 {
 	const struct nodes *nodes = s->route->nodes;
-	int name = 4, room;
+	int name = nodes_name_width(nodes, 4), room = (int)columns - name - 42;
 
-	for (uint32_t i = 0; i < nodes->n; i++)
-		name = nodes->at[i].name_len > name ? nodes->at[i].name_len : name;
-	room = (int)columns - name - 42;
 	room = room < 0 ? 0 : room;
 	fprintf(out, "%-*s %12s %8s %8s %7s\n", name, "node", "keys", "share", "ideal", "ratio");
 	for (uint32_t i = 0; i < nodes->n; i++) {
@@ -249,7 +230,7 @@ static void report_table(FILE *out, const struct stats *s, double owned, double 
 
 void stats_report(FILE *out, struct stats *s, unsigned columns)
 {
-	double owned = total_owned(s), weight = total_weight(s->route->nodes);
+	double owned = total_owned(s), weight = (double)nodes_weight(s->route->nodes);
 	struct balance b = balance_of(s, owned, weight);
 
 	if (s->top)

@@ -43,7 +43,7 @@ static uint32_t rows(const struct stats *s)
 /* A key that is not UTF-8 is told all the same: as on a terminal. */
 static void print_json(FILE *out, const struct ring_key *key)
 {
-	char *shown = must_malloc(6 * key->len + 1), *quoted;
+	char *shown = must_malloc(6 * key->len + 1);
 	const char *text = (const char *)key->p;
 	size_t len = key->len;
 
@@ -51,9 +51,7 @@ static void print_json(FILE *out, const struct ring_key *key)
 		len = visible_text(text, len, "", shown);
 		text = shown;
 	}
-	quoted = must_malloc(6 * len + 2);
-	fwrite(quoted, 1, json_escape(text, len, quoted), out);
-	free(quoted);
+	emit_json_string(out, text, len);
 	free(shown);
 }
 

@@ -246,3 +246,12 @@ lines_and_moves() {
 	assert_failure 2
 	assert_regex "$stderr" "^hashring: --slots: './old' has 8, and './new' 16"
 }
+
+@test "--diff --summary counts the moves between 1600 pairs of nodes" {
+	seq 20000 >many-keys
+	hashring --diff "$(seq -s, -f a%g 40)" "$(seq -s, -f b%g 40)" <many-keys | cut -f 2,3 | sort | uniq -c |
+		awk '{ printf "{\"from\":\"%s\",\"to\":\"%s\",\"keys\":%d,\"excess\":false}\n", $2, $3, $1 }' >expected
+	assert [ "$(wc -l <expected)" -gt 1500 ]
+	run -0 timeout 120 hashring --diff "$(seq -s, -f a%g 40)" "$(seq -s, -f b%g 40)" --summary <many-keys
+	assert_equal "$(head -n -1 <<<"$output")" "$(<expected)"
+}

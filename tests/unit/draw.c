@@ -243,7 +243,7 @@ static void a_full_disk_shows_on_the_stream(void **state)
 	add_many(&two, "n", 3);
 	build(&two, "ring", 0, NULL);
 	of = (struct draw_circle){ .is = fleet_of(&two), .caption = "" };
-	assert_int_equal(draw_circle(out, &of), RING_OK);
+	draw_circle(out, &of);
 	assert_true(ferror(out) || fflush(out) != 0);
 	fclose(out);
 	release(&two);

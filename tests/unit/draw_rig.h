@@ -102,7 +102,7 @@ static inline char *draw(bool plan, const char *caption)
 	static size_t size;
 	FILE *out = open_memstream(&text, &size);
 
-	assert_int_equal(draw_circle(out, &of), RING_OK);
+	draw_circle(out, &of);
 	assert_int_equal(fclose(out), 0);
 	assert_int_equal(strlen(text), size);
 	return text;
@@ -114,7 +114,7 @@ static inline struct picture *picture(bool plan, struct draw_fleet *was, struct 
 
 	*was = fleet_of(&one);
 	*of = (struct draw_circle){ .is = fleet_of(&two), .was = plan ? was : NULL, .kept = kept, .caption = "" };
-	assert_int_equal(picture_init(&p, of), RING_OK);
+	picture_init(&p, of);
 	return &p;
 }
 
