@@ -208,9 +208,9 @@ static void put_hover(const struct page *p, const struct message *m)
 
 	time_text(at, sizeof at, m->sent);
 	fputs("<title>", out);
-	svg_text(out, m->src, m->src_len);
+	svg_text(out, m->src.p, m->src.len);
 	fputs(" \xe2\x86\x92 ", out);
-	svg_text(out, m->dest, m->dest_len);
+	svg_text(out, m->dest.p, m->dest.len);
 	fprintf(out, " #%ju: sent %s ms", (uintmax_t)m->seq, at);
 	for (unsigned i = 0; i < m->copies; i++)
 		if (i == 0 || m->copy[i].fate != UNDER_WAY)

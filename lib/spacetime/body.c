@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "lib/core/kit/digits.h"
 #include "lib/spacetime/inside.h"
 
 enum { WORD_BYTES = 24, SHORT_BYTES = 14 };
@@ -22,23 +23,11 @@ static bool next_member(struct wire_walk *walk, struct member *m)
 	return true;
 }
 
-static bool is(struct wire_text t, const char *s)
-{
-	return t.len == strlen(s) && !memcmp(t.p, s, t.len);
-}
-
 static uint64_t number(struct wire_text t)
 {
-	uint64_t n = 0;
+	uint64_t n;
 
-	if (!t.len)
-		return 0;
-	for (size_t i = 0; i < t.len; i++) {
-		if (t.p[i] < '0' || t.p[i] > '9' || n > WIRE_NUMBER_MAX)
-			return 0;
-		n = 10 * n + (uint64_t)(t.p[i] - '0');
-	}
-	return n;
+	return t.len && digits_read(t.p, t.p + t.len, &n) == t.p + t.len && n / 10 <= WIRE_NUMBER_MAX ? n : 0;
 }
 
 static uint64_t count(struct wire_text array)
@@ -144,9 +133,9 @@ static void put_brief(char *out, size_t room, const struct member *m)
 	char text[32];
 
 	for (size_t i = 0; i < sizeof words / sizeof *words && !w; i++)
-		if (is(m->name, words[i].name))
+		if (wire_text_is(m->name, words[i].name))
 			w = &words[i];
-	if (w && (w->how == LEFT_OUT || (w->how == IF_TRUE && !is(value, "true"))))
+	if (w && (w->how == LEFT_OUT || (w->how == IF_TRUE && !wire_text_is(value, "true"))))
 		return;
 	if (*out && !(w && w->how == BEHIND && !*w->as))
 		put_text(out, room, " ");
@@ -162,7 +151,7 @@ static void put_brief(char *out, size_t room, const struct member *m)
 		put(out, room, value.p, value.len, WORD_BYTES);
 		break;
 	case YES_NO:
-		put_text(out, room, is(value, "true") ? w->as : "refused");
+		put_text(out, room, wire_text_is(value, "true") ? w->as : "refused");
 		break;
 	case BALLOT:
 		put_ballot(out, room, w->as, m->value);
@@ -186,29 +175,28 @@ static void read_member(struct body *b, const struct member *m)
 {
 	struct wire_text node;
 
-	if (is(m->name, "term")) {
+	if (wire_text_is(m->name, "term")) {
 		b->term = number(m->value);
 		snprintf(b->reign, sizeof b->reign, "term %ju", (uintmax_t)b->term);
-	} else if (is(m->name, "ballot") && read_ballot(m->value, &b->term, &node)) {
+	} else if (wire_text_is(m->name, "ballot") && read_ballot(m->value, &b->term, &node)) {
 		snprintf(b->reign, sizeof b->reign, "ballot %ju.", (uintmax_t)b->term);
 		put(b->reign, sizeof b->reign, node.p, node.len, WORD_BYTES);
 		copy_text(b->holder, sizeof b->holder, node);
-	} else if (is(m->name, "leader_id") || is(m->name, "candidate_id")) {
+	} else if (wire_text_is(m->name, "leader_id") || wire_text_is(m->name, "candidate_id")) {
 		copy_text(b->holder, sizeof b->holder, bare(m->value));
-	} else if (is(m->name, "entries") || is(m->name, "values")) {
+	} else if (wire_text_is(m->name, "entries") || wire_text_is(m->name, "values")) {
 		b->entries = count(m->value);
-		b->has_entries = true;
-	} else if (is(m->name, "pre_vote")) {
-		b->pre_vote = is(m->value, "true");
-	} else if (is(m->name, "success") || is(m->name, "vote_granted")) {
-		b->refused = is(m->value, "false");
-	} else if (is(m->name, "upto")) {
+	} else if (wire_text_is(m->name, "pre_vote")) {
+		b->pre_vote = wire_text_is(m->value, "true");
+	} else if (wire_text_is(m->name, "success") || wire_text_is(m->name, "vote_granted")) {
+		b->refused = wire_text_is(m->value, "false");
+	} else if (wire_text_is(m->name, "upto")) {
 		b->upto = number(m->value);
 		b->has_upto = true;
-	} else if (is(m->name, "msg_id")) {
+	} else if (wire_text_is(m->name, "msg_id")) {
 		b->msg_id = number(m->value);
 		b->has_msg_id = true;
-	} else if (is(m->name, "in_reply_to")) {
+	} else if (wire_text_is(m->name, "in_reply_to")) {
 		b->in_reply_to = number(m->value);
 		b->is_reply = true;
 	}
@@ -260,15 +248,15 @@ void body_read(struct body *b, struct wire_text message)
 	for (wire_walk_object(&walk, line.body); next_member(&walk, &m); ) {
 		read_member(b, &m);
 		put_brief(b->brief, sizeof b->brief, &m);
-		if (is(m.name, "key"))
+		if (wire_text_is(m.name, "key"))
 			key = bare(m.value);
-		else if (is(m.name, "value"))
+		else if (wire_text_is(m.name, "value"))
 			value = bare(m.value);
-		else if (is(m.name, "from"))
+		else if (wire_text_is(m.name, "from"))
 			from = bare(m.value);
-		else if (is(m.name, "to"))
+		else if (wire_text_is(m.name, "to"))
 			to = bare(m.value);
-		else if (is(m.name, "code"))
+		else if (wire_text_is(m.name, "code"))
 			code = m.value;
 	}
 	tell_operation(b, key, value, from, to, code);

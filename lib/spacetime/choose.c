@@ -50,7 +50,7 @@ int list_find(const char *list, const char *s, size_t len)
 
 static bool names_heartbeats(const char *item, size_t len)
 {
-	return len == strlen("heartbeats") && !memcmp(item, "heartbeats", len);
+	return wire_text_is((struct wire_text){ item, len }, "heartbeats");
 }
 
 /* Each item says yes or no to what it fits, the last one that fits counts; one with '!' at the front begins with all. */

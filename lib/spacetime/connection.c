@@ -34,14 +34,6 @@ static bool by_client(const struct trace_event *e)
 	return e->src.len > e->dest.len;
 }
 
-static void close_life(struct spacetime *s, struct lane *lane, uint64_t at)
-{
-	if (lane->life >= 0)
-		s->span[lane->life].to = at;
-	lane->life = -1;
-	lane->ended = true;
-}
-
 static void connected(struct spacetime *s, struct wire_text client, uint64_t at)
 {
 	int i = names_shown(s, client) ? names_lane_connected(s, client) : LANE_NONE;
@@ -73,7 +65,8 @@ void connection_event(struct spacetime *s, const struct trace_event *e)
 	lane->closed |= by_client(e) ? BY_CLIENT : BY_SERVER;
 	if (e->kind == TRACE_CLOSE && lane->closed != (BY_CLIENT | BY_SERVER))
 		return;
-	close_life(s, lane, e->at);
+	lives_close_span(s, &lane->life, e->at);
+	lane->ended = true;
 	if (e->why.len)
 		snprintf(label, sizeof label, "%.*s", (int)e->why.len, e->why.p);
 	else

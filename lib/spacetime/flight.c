@@ -20,30 +20,31 @@ struct flights {
 	struct link_memory *link;
 };
 
-static uint64_t hash(uint64_t h, const char *s, size_t len)
+uint64_t text_hash(uint64_t h, struct wire_text t)
 {
-	for (size_t i = 0; i < len; i++)
-		h = (h ^ (unsigned char)s[i]) * UINT64_C(0x100000001b3);
-	return (h ^ len) * UINT64_C(0x9e3779b97f4a7c15);
+	for (size_t i = 0; i < t.len; i++)
+		h = (h ^ (unsigned char)t.p[i]) * UINT64_C(0x100000001b3);
+	return (h ^ t.len) * SPLITMIX_GAMMA;
 }
 
-static uint64_t link_key(const char *src, size_t src_len, const char *dest, size_t dest_len)
+static uint64_t link_key(struct wire_text src, struct wire_text dest)
 {
-	uint64_t h = hash(hash(UINT64_C(0xcbf29ce484222325), src, src_len), dest, dest_len);
+	uint64_t h = text_hash(text_hash(UINT64_C(0xcbf29ce484222325), src), dest);
 
 	return h ^ h >> 29;
 }
 
-static size_t place(const struct flights *f, uint64_t key, uint64_t seq)
+static struct message **bucket_of(const struct flights *f, struct wire_text src, struct wire_text dest, uint64_t seq)
 {
-	uint64_t h = (key + seq) * UINT64_C(0x9e3779b97f4a7c15);
-
-	return (size_t)(h >> 20) & (f->buckets - 1);
+	return &f->bucket[splitmix_mix(link_key(src, dest) + seq) & (f->buckets - 1)];
 }
 
-static size_t place_of(const struct flights *f, const struct message *m)
+static void insert(struct flights *f, struct message *m)
 {
-	return place(f, link_key(m->src, m->src_len, m->dest, m->dest_len), m->seq);
+	struct message **first = bucket_of(f, m->src, m->dest, m->seq);
+
+	m->next = *first;
+	*first = m;
 }
 
 struct flights *flights_new(void)
@@ -58,9 +59,6 @@ struct flights *flights_new(void)
 
 void message_free(struct message *m)
 {
-	if (!m)
-		return;
-	free(m->src);
 	free(m->hover);
 	free(m->damage);
 	free(m);
@@ -68,8 +66,6 @@ void message_free(struct message *m)
 
 void flights_free(struct flights *f)
 {
-	if (!f)
-		return;
 	for (size_t i = 0; i < f->buckets; i++)
 		for (struct message *m = f->bucket[i], *next; m; m = next) {
 			next = m->next;
@@ -90,42 +86,31 @@ static void grow(struct flights *f)
 	f->bucket = must_calloc(f->buckets, sizeof *f->bucket);
 	for (size_t i = 0; i < buckets; i++)
 		for (struct message *m = old[i], *next; m; m = next) {
-			struct message **to = &f->bucket[place_of(f, m)];
-
 			next = m->next;
-			m->next = *to;
-			*to = m;
+			insert(f, m);
 		}
 	free(old);
 }
 
 struct message *flights_find(const struct flights *f, const struct trace_event *e)
 {
-	struct message *m = f->bucket[place(f, link_key(e->src.p, e->src.len, e->dest.p, e->dest.len), e->seq)];
-
-	for (; m; m = m->next)
-		if (m->seq == e->seq && m->src_len == e->src.len && m->dest_len == e->dest.len &&
-		    !memcmp(m->src, e->src.p, e->src.len) && !memcmp(m->dest, e->dest.p, e->dest.len))
+	for (struct message *m = *bucket_of(f, e->src, e->dest, e->seq); m; m = m->next)
+		if (m->seq == e->seq && wire_text_equal(m->src, e->src) && wire_text_equal(m->dest, e->dest))
 			return m;
 	return NULL;
 }
 
 struct message *flights_add(struct flights *f, const struct trace_event *e)
 {
-	struct message *m, **to;
+	struct message *m;
 
 	if (f->n >= SPACETIME_FLIGHTS_MAX || flights_find(f, e))
 		return NULL;
 	if (f->n >= 2 * f->buckets)
 		grow(f);
-	m = must_calloc(1, sizeof *m);
-	m->src = must_malloc(e->src.len + e->dest.len + 2);
-	m->dest = m->src + e->src.len + 1;
-	memcpy(m->src, e->src.p, e->src.len);
-	memcpy(m->dest, e->dest.p, e->dest.len);
-	m->src[e->src.len] = m->dest[e->dest.len] = '\0';
-	m->src_len = e->src.len;
-	m->dest_len = e->dest.len;
+	m = must_calloc(1, sizeof *m + e->src.len + e->dest.len + 2);
+	m->src = (struct wire_text){ memcpy(m->names, e->src.p, e->src.len), e->src.len };
+	m->dest = (struct wire_text){ memcpy(m->names + e->src.len + 1, e->dest.p, e->dest.len), e->dest.len };
 	m->seq = e->seq;
 	m->sent = e->at;
 	m->from = m->to = LANE_NONE;
@@ -133,9 +118,7 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 	body_read(&m->body, e->message);
 	if (!e->message.len)
 		text_type(m->body.type, e->text);
-	to = &f->bucket[place_of(f, m)];
-	m->next = *to;
-	*to = m;
+	insert(f, m);
 	f->n++;
 	return m;
 }
@@ -147,7 +130,7 @@ void flights_settle(struct flights *f, struct message *m)
 	for (unsigned i = 0; i < m->copies; i++)
 		if (m->copy[i].fate == UNDER_WAY)
 			return;
-	for (p = &f->bucket[place_of(f, m)]; *p && *p != m; p = &(*p)->next)
+	for (p = bucket_of(f, m->src, m->dest, m->seq); *p && *p != m; p = &(*p)->next)
 		;
 	if (*p) {
 		*p = m->next;
@@ -199,8 +182,8 @@ bool flights_heartbeat(struct flights *f, struct message *m)
 	static const char ok[] = "append_entries_ok";
 
 	if (!strcmp(m->body.type, ok))
-		return !m->body.refused && memory_of(f, link_key(m->dest, m->dest_len, m->src, m->src_len))->idle;
-	struct link_memory *l = memory_of(f, link_key(m->src, m->src_len, m->dest, m->dest_len));
+		return !m->body.refused && memory_of(f, link_key(m->dest, m->src))->idle;
+	struct link_memory *l = memory_of(f, link_key(m->src, m->dest));
 	bool idle = body_idle_lead(&m->body, &l->upto);
 
 	if (!strcmp(m->body.type, "append_entries"))
@@ -210,7 +193,7 @@ bool flights_heartbeat(struct flights *f, struct message *m)
 
 bool flights_first_loss(struct flights *f, const struct message *m, bool lost)
 {
-	struct link_memory *l = memory_of(f, link_key(m->src, m->src_len, m->dest, m->dest_len));
+	struct link_memory *l = memory_of(f, link_key(m->src, m->dest));
 	bool before = l->lost;
 
 	l->lost = lost;

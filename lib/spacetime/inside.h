@@ -9,6 +9,7 @@
 #define SPACETIME_INSIDE_H
 
 #include "lib/base/buf.h"
+#include "lib/core/kit/index.h"
 #include "lib/spacetime/spacetime.h"
 
 enum {
@@ -30,7 +31,7 @@ struct body {
 	uint64_t term;                  /* or the ballot's round */
 	char holder[WIRE_NAME_BYTES_MAX + 1];   /* leader_id, candidate_id or the ballot's node */
 	uint64_t entries, msg_id, in_reply_to;
-	bool has_msg_id, is_reply, pre_vote, refused, has_entries;
+	bool has_msg_id, is_reply, pre_vote, refused;
 	uint64_t upto;                  /* of a "chosen" */
 	bool has_upto;
 };
@@ -66,8 +67,7 @@ struct copy {
 
 struct message {
 	struct body body;
-	char *src, *dest;
-	size_t src_len, dest_len;
+	struct wire_text src, dest;     /* in `names`, each with a NUL after it */
 	uint64_t seq, sent;
 	int from, to;                   /* lanes, or LANE_NONE */
 	struct copy copy[2];
@@ -79,7 +79,11 @@ struct message {
 	char *hover;                    /* what the pointer reads; NULL for text */
 	char *damage;                   /* what arrived in its place */
 	struct message *next;           /* in the table */
+	char names[];
 };
+
+/* Adds a text to the hash `h`. */
+uint64_t text_hash(uint64_t h, struct wire_text);
 
 struct flights;
 struct flights *flights_new(void);
@@ -125,7 +129,7 @@ enum span_kind {
 
 struct span {
 	enum span_kind kind;
-	int lane, lane_to;
+	int lane;
 	uint64_t from, to;              /* to UINT64_MAX: open */
 	uint64_t id;                    /* of the fault; of an operation its msg_id */
 	unsigned group;                 /* of a partition; of operations at once, which, when they are drawn */
@@ -137,7 +141,16 @@ struct mark { enum mark_kind kind; int lane; uint64_t at; char label[OPERATION_B
 
 struct counts { uint64_t sent, delivered, lost, duplicated, corrupted; };
 
+/* The names that are remembered, with their lanes. */
+struct known_names {
+	struct known_name { struct wire_text text; int lane; } *at;
+	uint32_t room;
+	struct index index;
+	int others;                     /* the lane that further clients share, or LANE_NONE */
+};
+
 struct spacetime {
+	struct memory memory;           /* owns the names, the command and the arrays below, but not the messages */
 	struct spacetime_options o;
 	uint64_t seed;
 	bool lockstep, has_end;
@@ -145,7 +158,7 @@ struct spacetime {
 	char *command;
 	struct lane lane[SPACETIME_LANES_MAX];
 	int lanes;
-	struct names *names;
+	struct known_names names;
 	uint64_t lanes_left_out, clients;
 	bool *item_found;               /* of options.nodes */
 	size_t items;
@@ -156,18 +169,19 @@ struct spacetime {
 	size_t spans, span_room;
 	struct mark *mark;
 	size_t marks, mark_room;
-	uint64_t last_at, end;          /* of the trace so far; of what is shown */
+	uint64_t last_at;               /* of the trace so far */
 	uint64_t drawn, excess;         /* events */
 	bool full;
 	uint64_t full_at;
-	struct counts shown, all;
+	struct counts all;
 	uint64_t hidden;                /* messages left out by the options */
 	uint64_t of_net;
 	char family[FAMILIES][TYPE_BYTES];
 	unsigned families;
-	struct timeline *timeline;
 };
 
+/* Returns a copy with a NUL after it, which lives as long as the picture. */
+char *spacetime_copy(struct spacetime *, struct wire_text);
 /* A new one, valid until the next is made. */
 struct span *spacetime_span(struct spacetime *, enum span_kind, int lane, uint64_t from);
 void spacetime_mark(struct spacetime *, enum mark_kind, int lane, uint64_t at, const char *label);
@@ -177,8 +191,6 @@ uint64_t spacetime_end(const struct spacetime *);
 bool spacetime_takes(struct spacetime *, uint64_t at);
 
 /* spacetime_names.c */
-struct names *names_new(void);
-void names_free(struct names *);
 void names_node(struct spacetime *, struct wire_text);
 /* The lane of a process, or LANE_NONE; and the same, made where there is none yet and one is to be seen. */
 int names_lane(struct spacetime *, struct wire_text);
@@ -191,6 +203,8 @@ bool names_known(struct spacetime *, struct wire_text);
 
 /* spacetime_lives.c: what an event says of the processes, of faults and of who leads */
 void lives_event(struct spacetime *, const struct trace_event *);
+/* Ends the span whose index is *open, if there is one. */
+void lives_close_span(struct spacetime *, int *open, uint64_t at);
 void lives_sent(struct spacetime *, const struct message *);
 void lives_delivered(struct spacetime *, const struct message *, uint64_t at);
 /* At the end: the lives that no event told of. */

@@ -19,7 +19,7 @@ static void open_span(struct spacetime *s, int *open, enum span_kind kind, int l
 		*open = (int)(spacetime_span(s, kind, lane, at) - s->span);
 }
 
-static void close_span(struct spacetime *s, int *open, uint64_t at)
+void lives_close_span(struct spacetime *s, int *open, uint64_t at)
 {
 	if (*open >= 0)
 		s->span[*open].to = at;
@@ -44,7 +44,7 @@ static bool leads_by(const struct message *m)
 {
 	const struct body *b = &m->body;
 
-	if (!b->reign[0] || strlen(b->holder) != m->src_len || memcmp(b->holder, m->src, m->src_len))
+	if (!b->reign[0] || !wire_text_is(m->src, b->holder))
 		return false;
 	return !strcmp(b->type, "append_entries") || !strcmp(b->type, "install_snapshot") || !strcmp(b->type, "accept") ||
 	       !strcmp(b->type, "chosen");
@@ -62,13 +62,13 @@ static bool follows_by(const struct message *m, const struct lane *lane)
 
 void lives_sent(struct spacetime *s, const struct message *m)
 {
-	int at = names_lane(s, (struct wire_text){ m->src, m->src_len });
+	int at = names_lane(s, m->src);
 	struct lane *lane = at == LANE_NONE ? NULL : &s->lane[at];
 
 	if (!lane || lane->kind != LANE_NODE)
 		return;
 	if (lane->lead >= 0 && (leads_by(m) ? m->body.term != lane->lead_term : follows_by(m, lane)))
-		close_span(s, &lane->lead, m->sent);
+		lives_close_span(s, &lane->lead, m->sent);
 	if (lane->lead >= 0 || !leads_by(m))
 		return;
 	lane->lead_term = m->body.term;
@@ -79,11 +79,11 @@ void lives_sent(struct spacetime *s, const struct message *m)
 /* Raft 5.1: who hears of a later term is a follower.  A pre-vote tells of a term that nobody has yet. */
 void lives_delivered(struct spacetime *s, const struct message *m, uint64_t at)
 {
-	int to = names_lane(s, (struct wire_text){ m->dest, m->dest_len });
+	int to = names_lane(s, m->dest);
 	struct lane *lane = to == LANE_NONE ? NULL : &s->lane[to];
 
 	if (lane && lane->lead >= 0 && m->body.reign[0] && m->body.term > lane->lead_term && !m->body.pre_vote)
-		close_span(s, &lane->lead, at);
+		lives_close_span(s, &lane->lead, at);
 }
 
 /* --- Processes --- */
@@ -95,8 +95,8 @@ static void died(struct spacetime *s, const struct trace_event *e, int at)
 
 	if (!lane->ended)
 		open_span(s, &lane->life, SPAN_LIFE, at, 0);
-	close_span(s, &lane->life, e->at);
-	close_span(s, &lane->lead, e->at);
+	lives_close_span(s, &lane->life, e->at);
+	lives_close_span(s, &lane->lead, e->at);
 	close_kinds(s, 1U << SPAN_PAUSE, at, 0, e->at);
 	lane->ended = true;
 	if (e->signal)
@@ -150,7 +150,7 @@ static void spans_of_nodes(struct spacetime *s, const struct fault_order *o, enu
 	unsigned group = 0;
 
 	while (next_name(&rest, &group, &name)) {
-		bool clients = name.len == 6 && !memcmp(name.p, "client", 6);
+		bool clients = wire_text_is(name, "client");
 		int lane = clients ? LANE_NONE : names_lane(s, name);
 
 		if (lane != LANE_NONE)

@@ -4,54 +4,40 @@
  * The nodes are known from the header on.  Whoever else sends something that is shown is a client; `net` is neither.
  * The first clients have lines of their own, the rest share one, and names that have no line are not remembered.
  */
-#include <stdlib.h>
 
 #include "lib/base/err.h"
 #include "lib/format/names.h"
 #include "lib/spacetime/inside.h"
 
-enum { SLOTS = 1 << 13 };
+enum { NAMES_MAX = 1 << 12 };
 
-struct name { char *s; size_t len; int lane; };
-struct names { struct name slot[SLOTS]; size_t n; int others; };
-
-struct names *names_new(void)
+static uint64_t name_hash(struct wire_text t)
 {
-	struct names *names = must_calloc(1, sizeof *names);
-
-	names->others = LANE_NONE;
-	return names;
+	return splitmix_mix(text_hash(0, t));
 }
 
-void names_free(struct names *names)
+/* Returns NULL if the name is not remembered. */
+static const struct known_name *find(const struct known_names *names, struct wire_text t)
 {
-	for (size_t i = 0; names && i < SLOTS; i++)
-		free(names->slot[i].s);
-	free(names);
+	uint32_t i;
+
+	for (struct index_probe p = index_probe(&names->index, name_hash(t)); index_next(&p, &i); )
+		if (wire_text_equal(names->at[i].text, t))
+			return &names->at[i];
+	return NULL;
 }
 
-static struct name *find(struct names *names, struct wire_text t)
+static void remember(struct spacetime *s, struct wire_text t, int lane)
 {
-	uint64_t h = UINT64_C(0xcbf29ce484222325);
-	size_t i;
+	struct known_names *names = &s->names;
+	uint32_t i = names->index.count;
 
-	for (i = 0; i < t.len; i++)
-		h = (h ^ (unsigned char)t.p[i]) * UINT64_C(0x100000001b3);
-	for (i = (size_t)(h >> 32) % SLOTS; names->slot[i].s; i = (i + 1) % SLOTS)
-		if (names->slot[i].len == t.len && !memcmp(names->slot[i].s, t.p, t.len))
-			break;
-	return &names->slot[i];
-}
-
-static void remember(struct names *names, struct wire_text t, int lane)
-{
-	struct name *name = find(names, t);
-
-	if (name->s || names->n >= SLOTS / 2)
+	if (find(names, t) || i == NAMES_MAX)
 		return;
-	names->n++;
-	*name = (struct name){ .s = must_malloc(t.len + 1), .len = t.len, .lane = lane };
-	memcpy(name->s, t.p, t.len);
+	if (!MEMORY_RESERVE(&s->memory, names->at, names->room, i + 1) ||
+	    !index_add(&names->index, &s->memory, name_hash(t), i))
+		die_of_memory((i + 1) * sizeof *names->at);
+	names->at[i] = (struct known_name){ { spacetime_copy(s, t), t.len }, lane };
 }
 
 static int new_lane(struct spacetime *s, struct wire_text t, enum lane_kind kind, int order)
@@ -62,10 +48,8 @@ static int new_lane(struct spacetime *s, struct wire_text t, enum lane_kind kind
 		s->lanes_left_out++;
 		return LANE_NONE;
 	}
-	*lane = (struct lane){ .name = must_malloc(t.len + 1), .name_len = t.len, .kind = kind, .order = order,
+	*lane = (struct lane){ .name = spacetime_copy(s, t), .name_len = t.len, .kind = kind, .order = order,
 			       .life = -1, .lead = -1 };
-	memcpy(lane->name, t.p, t.len);
-	lane->name[t.len] = '\0';
 	return s->lanes++;
 }
 
@@ -83,13 +67,8 @@ void names_node(struct spacetime *s, struct wire_text t)
 {
 	int order = order_of(s, t);
 
-	if (!find(s->names, t)->s)
-		remember(s->names, t, order < 0 ? LANE_NONE : new_lane(s, t, LANE_NODE, order));
-}
-
-static bool is_net(struct wire_text t)
-{
-	return t.len == 3 && !memcmp(t.p, "net", 3);
+	if (!find(&s->names, t))
+		remember(s, t, order < 0 ? LANE_NONE : new_lane(s, t, LANE_NODE, order));
 }
 
 /* Maelstrom's services: they stand behind the nodes, which ask them. */
@@ -104,7 +83,7 @@ static bool is_service(struct wire_text t)
 /* Of a name without a line so far. */
 static bool client_shown(const struct spacetime *s, struct wire_text t)
 {
-	if ((s->o.no_clients && !is_service(t)) || (is_net(t) && !s->o.nodes))
+	if ((s->o.no_clients && !is_service(t)) || (wire_text_is(t, "net") && !s->o.nodes))
 		return false;
 	return !s->o.nodes || list_find(s->o.nodes, t.p, t.len) >= 0;
 }
@@ -120,35 +99,35 @@ static int client_lane(struct spacetime *s, struct wire_text t)
 	if (s->o.nodes || s->clients < SPACETIME_CLIENTS_MAX || is_service(t)) {
 		s->clients += !is_service(t);
 		lane = new_lane(s, t, is_service(t) ? LANE_NODE : LANE_CLIENT, order);
-		remember(s->names, t, lane);
+		remember(s, t, lane);
 		return lane;
 	}
-	if (s->names->others == LANE_NONE)
-		s->names->others = new_lane(s, others, LANE_OTHERS, order);
-	return s->names->others;
+	if (s->names.others == LANE_NONE)
+		s->names.others = new_lane(s, others, LANE_OTHERS, order);
+	return s->names.others;
 }
 
 int names_lane(struct spacetime *s, struct wire_text t)
 {
-	const struct name *name = find(s->names, t);
+	const struct known_name *name = find(&s->names, t);
 
-	return name->s ? name->lane : is_net(t) ? LANE_NONE : s->names->others;
+	return name ? name->lane : wire_text_is(t, "net") ? LANE_NONE : s->names.others;
 }
 
 int names_lane_made(struct spacetime *s, struct wire_text t)
 {
-	const struct name *name = find(s->names, t);
+	const struct known_name *name = find(&s->names, t);
 
-	return name->s ? name->lane : client_lane(s, t);
+	return name ? name->lane : client_lane(s, t);
 }
 
 int names_lane_connected(struct spacetime *s, struct wire_text t)
 {
-	bool room = s->o.nodes || s->clients < SPACETIME_CLIENTS_MAX || s->names->n >= SLOTS / 2;
+	bool room = s->o.nodes || s->clients < SPACETIME_CLIENTS_MAX || s->names.index.count == NAMES_MAX;
 
 	for (int i = 0; i < s->lanes && !room; i++)
 		if (s->lane[i].kind == LANE_CLIENT && s->lane[i].ended) {
-			remember(s->names, t, i);
+			remember(s, t, i);
 			return i;
 		}
 	return names_lane_made(s, t);
@@ -156,14 +135,14 @@ int names_lane_connected(struct spacetime *s, struct wire_text t)
 
 bool names_known(struct spacetime *s, struct wire_text t)
 {
-	return is_net(t) || find(s->names, t)->s;
+	return wire_text_is(t, "net") || find(&s->names, t);
 }
 
 bool names_shown(struct spacetime *s, struct wire_text t)
 {
-	const struct name *name = find(s->names, t);
+	const struct known_name *name = find(&s->names, t);
 
-	return name->s ? name->lane != LANE_NONE : client_shown(s, t);
+	return name ? name->lane != LANE_NONE : client_shown(s, t);
 }
 
 const char *spacetime_nobody(const struct spacetime *s, size_t *len)

@@ -17,11 +17,12 @@ struct entry { bool is_line; struct box box; struct line line; };
 struct strip { size_t *entry; size_t n, room; };
 
 struct places {
+	struct memory memory;
 	bool across;
 	struct entry *entry;
 	size_t n, room;
 	struct strip *strip;
-	size_t strips;
+	size_t strips, strip_room;
 };
 
 struct places *places_new(bool across)
@@ -34,12 +35,7 @@ struct places *places_new(bool across)
 
 void places_free(struct places *p)
 {
-	if (!p)
-		return;
-	for (size_t i = 0; i < p->strips; i++)
-		free(p->strip[i].entry);
-	free(p->strip);
-	free(p->entry);
+	memory_release(&p->memory);
 	free(p);
 }
 
@@ -48,37 +44,21 @@ static size_t strip_at(double v)
 	return v > 0 ? (size_t)(v / STRIP_PX) : 0;
 }
 
-static void grow_strips(struct places *p, size_t to)
-{
-	size_t strips = p->strips ? p->strips : 64;
-
-	if (to < p->strips)
-		return;
-	while (strips <= to)
-		strips *= 2;
-	p->strip = must_realloc(p->strip, strips * sizeof *p->strip);
-	for (size_t i = p->strips; i < strips; i++)
-		p->strip[i] = (struct strip){ NULL, 0, 0 };
-	p->strips = strips;
-}
-
 static void add(struct places *p, const struct entry *e, double v0, double v1)
 {
 	size_t to = strip_at(v1);
 
-	if (p->n == p->room) {
-		p->room = p->room ? 2 * p->room : 256;
-		p->entry = must_realloc(p->entry, p->room * sizeof *p->entry);
-	}
+	if (!MEMORY_RESERVE(&p->memory, p->entry, p->room, p->n + 1) ||
+	    !MEMORY_RESERVE(&p->memory, p->strip, p->strip_room, to + 1))
+		die(EXIT_SYSTEM, "out of memory");
 	p->entry[p->n] = *e;
-	grow_strips(p, to);
+	while (p->strips <= to)
+		p->strip[p->strips++] = (struct strip){ 0 };
 	for (size_t i = strip_at(v0); i <= to; i++) {
 		struct strip *s = &p->strip[i];
 
-		if (s->n == s->room) {
-			s->room = s->room ? 2 * s->room : 8;
-			s->entry = must_realloc(s->entry, s->room * sizeof *s->entry);
-		}
+		if (!MEMORY_RESERVE(&p->memory, s->entry, s->room, s->n + 1))
+			die(EXIT_SYSTEM, "out of memory");
 		s->entry[s->n++] = p->n;
 	}
 	p->n++;

@@ -24,8 +24,9 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 		s->o.events_max = SPACETIME_EVENTS_DEFAULT;
 	while (o->nodes && list_item(o->nodes, s->items, &item, &len))
 		s->items++;
-	s->item_found = must_calloc(s->items + 1, sizeof *s->item_found);
-	s->names = names_new();
+	if (!MEMORY_NEW(&s->memory, s->item_found, s->items))
+		die_of_memory(s->items);
+	s->names.others = LANE_NONE;
 	s->flights = flights_new();
 	return s;
 }
@@ -37,32 +38,29 @@ void spacetime_free(struct spacetime *s)
 	flights_free(s->flights);
 	for (size_t i = 0; i < s->messages; i++)
 		message_free(s->message[i]);
-	for (int i = 0; i < s->lanes; i++)
-		free(s->lane[i].name);
-	names_free(s->names);
-	free(s->message);
-	free(s->span);
-	free(s->mark);
-	free(s->item_found);
-	free(s->command);
+	memory_release(&s->memory);
 	free(s);
 }
 
 /* --- What is kept --- */
 
-/* Room for one more; doubled. */
-static void *grown(void *at, size_t n, size_t *room, size_t size)
+/* Makes room for one more element in an array of the picture. */
+#define ROOM_FOR_ONE(s, array, room, count) \
+	(MEMORY_RESERVE(&(s)->memory, array, room, (count) + 1) ? (void)0 : die_of_memory((count) * sizeof *(array)))
+
+char *spacetime_copy(struct spacetime *s, struct wire_text t)
 {
-	if (n < *room)
-		return at;
-	*room = *room ? 2 * *room : 64;
-	return must_realloc(at, *room * size);
+	char *copy;
+
+	if (!MEMORY_NEW(&s->memory, copy, t.len + 1))
+		die_of_memory(t.len + 1);
+	return memcpy(copy, t.p, t.len);
 }
 
 struct span *spacetime_span(struct spacetime *s, enum span_kind kind, int lane, uint64_t from)
 {
-	s->span = grown(s->span, s->spans, &s->span_room, sizeof *s->span);
-	s->span[s->spans] = (struct span){ .kind = kind, .lane = lane, .lane_to = lane, .from = from, .to = UINT64_MAX };
+	ROOM_FOR_ONE(s, s->span, s->span_room, s->spans);
+	s->span[s->spans] = (struct span){ .kind = kind, .lane = lane, .from = from, .to = UINT64_MAX };
 	return &s->span[s->spans++];
 }
 
@@ -70,7 +68,7 @@ void spacetime_mark(struct spacetime *s, enum mark_kind kind, int lane, uint64_t
 {
 	if (at < s->o.from_ns || !spacetime_takes(s, at))
 		return;
-	s->mark = grown(s->mark, s->marks, &s->mark_room, sizeof *s->mark);
+	ROOM_FOR_ONE(s, s->mark, s->mark_room, s->marks);
 	s->mark[s->marks] = (struct mark){ .kind = kind, .lane = lane, .at = at };
 	snprintf(s->mark[s->marks++].label, sizeof s->mark->label, "%s", label);
 }
@@ -99,34 +97,20 @@ bool spacetime_takes(struct spacetime *s, uint64_t at)
 
 /* --- Messages --- */
 
-static bool ends_in_ok(const char *type, size_t *len)
-{
-	*len = strlen(type);
-	if (*len <= 3 || strcmp(type + *len - 3, "_ok") != 0)
-		return false;
-	*len -= 3;
-	return true;
-}
-
 /* Types between nodes have a colour each, an answer its request's; the last is shared by all further ones. */
 static uint8_t family_of(struct spacetime *s, const char *type)
 {
-	size_t len;
-	unsigned i;
+	size_t len = strlen(type);
 
-	ends_in_ok(type, &len);
-	for (i = 0; i < s->families; i++)
-		if (strlen(s->family[i]) == len && !memcmp(s->family[i], type, len))
+	if (len > 3 && !strcmp(type + len - 3, "_ok"))
+		len -= 3;
+	for (unsigned i = 0; i < s->families; i++)
+		if (wire_text_is((struct wire_text){ type, len }, s->family[i]))
 			return (uint8_t)i;
 	if (s->families == FAMILIES)
 		return FAMILIES - 1;
 	memcpy(s->family[s->families], type, len);
 	return (uint8_t)s->families++;
-}
-
-static struct wire_text text_of(const char *s, size_t len)
-{
-	return (struct wire_text){ s, len };
 }
 
 /* Of a client's request that has no answer yet, among the latest; NULL: there is none. */
@@ -170,29 +154,28 @@ static void close_operation(struct spacetime *s, const struct message *m, uint64
 /* From now on the picture's, if the options show it; makes the lines of its two ends. */
 static void keep(struct spacetime *s, struct message *m, uint64_t at)
 {
-	const struct wire_text src = text_of(m->src, m->src_len), dest = text_of(m->dest, m->dest_len);
 	bool between_nodes;
 
 	if (!types_show(s->o.types, m->body.type, m->heartbeat)) {
 		s->hidden++;
 		return;
 	}
-	if (!names_shown(s, src) || !names_shown(s, dest)) {
-		if (!strcmp(m->src, "net") || !strcmp(m->dest, "net"))
+	if (!names_shown(s, m->src) || !names_shown(s, m->dest)) {
+		if (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net"))
 			s->of_net++;
 		else
 			s->hidden++;
 		return;
 	}
-	m->from = names_lane_made(s, src);
-	m->to = names_lane_made(s, dest);
+	m->from = names_lane_made(s, m->src);
+	m->to = names_lane_made(s, m->dest);
 	if (m->from == LANE_NONE || m->to == LANE_NONE) {
 		s->hidden++;
 		return;
 	}
 	if (!spacetime_takes(s, at))
 		return;
-	s->message = grown(s->message, s->messages, &s->message_room, sizeof(struct message *));
+	ROOM_FOR_ONE(s, s->message, s->message_room, s->messages);
 	s->message[s->messages++] = m;
 	m->kept = true;
 	m->plain = m->heartbeat && !types_want_heartbeats(s->o.types);
@@ -263,11 +246,8 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 	if (!m)
 		return;
 	c = message_fate(m, e);
-	if (c && e->kind == TRACE_CORRUPT && !m->damage) {
-		m->damage = must_malloc(e->text.len + 1);
-		memcpy(m->damage, e->text.p, e->text.len);
-		m->damage[e->text.len] = '\0';
-	}
+	if (c && e->kind == TRACE_CORRUPT && !m->damage)
+		m->damage = memcpy(must_calloc(e->text.len + 1, 1), e->text.p, e->text.len);
 	if (c && c->fate != UNDER_WAY) {
 		if (flights_first_loss(s->flights, m, cut_off(c)))
 			m->plain = false;
@@ -291,7 +271,7 @@ static void header(struct spacetime *s, const struct trace_event *e)
 	s->seed = e->seed;
 	s->lockstep = e->lockstep;
 	for (size_t i = 0; trace_header_string(e, "nodes", i, text, sizeof text); i++)
-		names_node(s, text_of(text, strlen(text)));
+		names_node(s, (struct wire_text){ text, strlen(text) });
 	buf_puts(&b, "netfault");
 	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "options", i, text, sizeof text); i++) {
 		buf_putc(&b, ' ');
@@ -301,8 +281,7 @@ static void header(struct spacetime *s, const struct trace_event *e)
 		buf_puts(&b, i ? " " : " -- ");
 		buf_puts(&b, text);
 	}
-	buf_putc(&b, '\0');
-	s->command = must_strdup(b.at);
+	s->command = spacetime_copy(s, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }
 

@@ -16,8 +16,7 @@ enum { TIME_COLUMNS = 12, NAME_COLUMNS = 8, ARROW_COLUMNS = 3, WHAT_COLUMNS = 20
 
 struct spacetime_text {
 	struct spacetime_options o;
-	struct spacetime *known;        /* has read the header, and nothing else: its nodes */
-	struct flights *flights;
+	struct spacetime *known;        /* holds only the nodes of the header and the messages in flight */
 	unsigned columns;
 };
 
@@ -27,7 +26,6 @@ struct spacetime_text *spacetime_text_new(const struct spacetime_options *o)
 
 	t->o = *o;
 	t->columns = o->columns ? o->columns : SPACETIME_COLUMNS;
-	t->flights = flights_new();
 	t->known = spacetime_new(&(struct spacetime_options){ .events_max = 1 });
 	return t;
 }
@@ -36,7 +34,6 @@ void spacetime_text_free(struct spacetime_text *t)
 {
 	if (!t)
 		return;
-	flights_free(t->flights);
 	spacetime_free(t->known);
 	free(t);
 }
@@ -151,12 +148,12 @@ static bool message_shown(const struct spacetime_text *t, const struct trace_eve
 
 static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_add(t->flights, e);
+	struct message *m = flights_add(t->known->flights, e);
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest, .arrow = ">--" };
 	struct body body;
 
 	if (m)
-		m->heartbeat = flights_heartbeat(t->flights, m);
+		m->heartbeat = flights_heartbeat(t->known->flights, m);
 	else
 		body_read(&body, e->message);
 	const struct body *b = m ? &m->body : &body;
@@ -169,7 +166,7 @@ static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE
 
 static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_find(t->flights, e);
+	struct message *m = flights_find(t->known->flights, e);
 	const struct copy *c = m ? message_fate(m, e) : NULL;
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest };
 	uint64_t way_ns = m && e->at > m->sent ? e->at - m->sent : 0;
@@ -202,7 +199,7 @@ static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE
 	if (message_shown(t, e, m ? m->body.type : "?", m && m->heartbeat))
 		put_line(t, out, &l);
 	if (m)
-		flights_settle(t->flights, m);
+		flights_settle(t->known->flights, m);
 }
 
 static void put_fault(const struct spacetime_text *t, const struct trace_event *e, FILE *out)

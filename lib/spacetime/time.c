@@ -21,10 +21,7 @@ enum {
 
 void moments_add(struct moments *m, uint64_t at)
 {
-	if (m->n == m->room) {
-		m->room = m->room ? 2 * m->room : 256;
-		m->at = must_realloc(m->at, m->room * sizeof *m->at);
-	}
+	MUST_RESERVE(m->at, m->room, m->n + 1);
 	m->at[m->n++] = at;
 }
 
