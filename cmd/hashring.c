@@ -181,6 +181,7 @@ static const struct { int option, others[20]; } exclusive[] = {
 	{ OPT_JSON_SET, { OPT_JSON } },
 	{ OPT_JSON_KEY, { 'k' } },
 	{ OPT_TOP, { OPT_BOUND } },
+	{ OPT_SUMMARY, { OPT_DRAW } },
 	{ OPT_ELSE, { OPT_DIFF, OPT_SLOTS, OPT_TOP, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
 	/* Slots are the keys then. */
 	{ OPT_SLOTS, { OPT_JSON_KEY, 'k', OPT_JSON, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE, OPT_BOUND, OPT_TOP, 'r', OPT_LINES } },
@@ -203,6 +204,7 @@ static void check_nodes(const struct job *j)
 {
 	const struct fleet_conf *f = &j->fleet;
 	unsigned traits = f->algo ? ring_algo_traits(f->algo) : 0;
+	bool reads_keys = j->operands <= (j->diff ? 2 : 0) && !j->explain && !j->draw && !j->update && !j->slots;
 
 	if (f->section && (!f->like || f->list || !(traits & RING_SECTIONED)))
 		die_usage("--section is for --like nginx, haproxy or twemproxy, and its --file");
@@ -214,6 +216,8 @@ static void check_nodes(const struct job *j)
 		die_usage("--diff takes its nodes from OLD and NEW, not from --nodes, --file or --state");
 	if (f->file && !strcmp(f->file, "-") && !j->operands && !j->explain && !j->draw && !j->update)
 		die_usage("--file -: standard input has the nodes, so the keys must be operands");
+	if (j->key_file && !strcmp(j->key_file, "-") && reads_keys)
+		die_usage("--key-file -: standard input has the secret, so the keys must be operands");
 	if (f->state && !strcmp(f->state, "-"))
 		die_usage("--state -: a state is a file of its own");
 	if (j->diff && j->operands < 2)
@@ -229,8 +233,10 @@ static void check_nodes(const struct job *j)
 		die_usage("--capacity is for anchor and slots");
 	if (f->numbered && !(traits & RING_NUMBERED))
 		die_usage("--numbered is for anchor, jump and slots");
-	if (f->ring.points && f->algo && strcmp(ring_algo_name(f->algo), "ring") != 0)
+	if (f->ring.points && (f->algo ? strcmp(ring_algo_name(f->algo), "ring") != 0 : f->state != NULL))
 		die_usage("--points is for ring");
+	if (f->ring.points && j->bound && !f->algo)
+		die_usage("--points is for ring, and --bound uses hrw unless -a is given");
 	if (f->ring.table && (!(traits & RING_TABLE) || (traits & RING_NUMBERED)))
 		die_usage("--table is for maglev and envoy-maglev");
 	if (j->key_file && (traits & RING_COMPAT))
@@ -285,6 +291,8 @@ static void check_outputs(const struct job *j)
 		die_usage("--total is for --bound");
 	if (j->bound && (j->diff || j->explain || j->draw))
 		die_usage("--bound counts the keys as they come: it does not go with --diff, --explain or --draw");
+	if (j->draw && (j->replicas > 1 || j->fleet.replication))
+		die_usage("--draw shows first owners only: it does not go with --replicas or --replication");
 	if (j->top && !j->stats)
 		die_usage("--top is for --stats");
 	if (j->json && (j->split || j->draw))
