@@ -10,6 +10,7 @@
  */
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 #include "lib/node/inside.h"
 
 #include <dirent.h>
@@ -47,11 +48,8 @@ static void copy_file(int from_dir, int to_dir, const char *name)
 	ssize_t n;
 
 	while ((n = read(from, bytes, COPY_BYTES)) > 0)
-		for (ssize_t at = 0, wrote; at < n; at += wrote) {
-			wrote = write(to, bytes + at, (size_t)(n - at));
-			if (wrote < 0)
-				cannot("write a copy of", name);
-		}
+		if (!write_all(to, bytes, (size_t)n))
+			cannot("write a copy of", name);
 	if (n < 0)
 		cannot("read", name);
 	if (fsync(to))

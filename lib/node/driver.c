@@ -1,6 +1,7 @@
 /*
  * driver: a protocol as the runtime sees it: events go in, and what both cores say alike is done with here.
  */
+#include "lib/core/kit/splitmix.h"
 #include "lib/node/inside.h"
 
 /* Those that say no for good; any other refusal is a matter of who leads, or of time. */
@@ -97,12 +98,7 @@ uint64_t node_seed(const struct node *n)
 	return seed;
 }
 
-/* The end of splitmix64. */
 uint64_t node_directory_seed(const struct node *n)
 {
-	uint64_t x = node_seed(n) ^ (n->now_ns * UINT64_C(0x9e3779b97f4a7c15));
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
+	return splitmix_mix(node_seed(n) ^ (n->now_ns * SPLITMIX_GAMMA));
 }

@@ -169,7 +169,7 @@ static struct seen *seen_of(struct node *n, struct wire_text src, uint64_t proce
 	for (size_t i = 0; i < n->seen_count; i++)
 		if (wire_text_is(src, n->seen[i].name) && n->seen[i].forgotten > forgotten)
 			forgotten = n->seen[i].forgotten;
-	n->seen = must_realloc(n->seen, (n->seen_count + 1) * sizeof(*n->seen));
+	MUST_RESERVE(n->seen, n->seen_room, n->seen_count + 1);
 	s = &n->seen[n->seen_count++];
 	memset(s, 0, sizeof(*s));
 	memcpy(s->name, src.p, src.len);
@@ -200,9 +200,11 @@ static bool is_first(struct seen *s, uint64_t number)
 
 void forward_open(struct node *n)
 {
-	n->forward_next = n->options->lockstep ? 1 : realtime_us();
-	if (n->options->lockstep)
+	if (n->options->lockstep) {
+		n->forward_next = 1;
 		return;
+	}
+	n->forward_next = realtime_us();
 	randombytes_buf(&n->process, sizeof(n->process));
 	n->process = n->process % (WIRE_NUMBER_MAX - 1) + 1;
 }

@@ -120,7 +120,7 @@ struct node {
 	uint64_t process;               /* who we are to those that we forward to */
 	uint64_t led_epoch;             /* the last in which this process led */
 	struct seen *seen;              /* of each process that forwards */
-	size_t seen_count;
+	size_t seen_count, seen_room;
 
 	/* read.c */
 	struct queue reads;
@@ -135,7 +135,7 @@ struct node {
 
 	/* watch.c: the oldest first */
 	struct watch *watch;
-	size_t watches;
+	size_t watches, watch_room;
 
 	/* apply.c */
 	struct log log;
@@ -152,7 +152,7 @@ struct node {
 	uint64_t last_command;          /* of these */
 	uint64_t answered;              /* what they say: commands up to here stay */
 	uint64_t *passed;               /* commands after the newest snapshot that are passed over */
-	size_t passed_count;
+	size_t passed_count, passed_room;
 	uint64_t undecided;             /* the last command before all that was ever decided */
 	uint64_t decided;               /* the last entry that decided something, or 0 */
 	uint64_t stuck;                 /* a command that the program does not answer, or 0 */

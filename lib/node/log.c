@@ -95,7 +95,7 @@ void log_mark(struct log *l, uint64_t index, struct store_pos pos)
 	    pos.segment == l->mark[l->marks - 1].pos.segment)
 		return;
 	l->mark_next = false;
-	l->mark = must_grow(l->mark, &l->mark_room, l->marks, sizeof(*l->mark));
+	MUST_RESERVE(l->mark, l->mark_room, l->marks + 1);
 	l->mark[l->marks++] = (struct log_mark){ .index = index, .pos = pos };
 }
 
@@ -154,7 +154,7 @@ void log_place(struct log *l, uint64_t index, struct wire_text text, struct stor
 
 	assert(index >= l->first && index <= l->last + 1);
 	if (at == l->placed_count || l->placed[at].index != index) {
-		l->placed = must_grow(l->placed, &l->placed_room, l->placed_count, sizeof(*l->placed));
+		MUST_RESERVE(l->placed, l->placed_room, l->placed_count + 1);
 		memmove(l->placed + at + 1, l->placed + at, (l->placed_count++ - at) * sizeof(*l->placed));
 		l->placed[at] = (struct log_mark){ .index = index, .origin = pos };
 	}

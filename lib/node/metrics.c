@@ -1,6 +1,7 @@
 /* metrics: see metrics.h */
 #include "lib/node/metrics.h"
 #include "lib/base/buf.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -229,28 +230,13 @@ static void put_status(struct text *t, json_t *status)
 
 /* --- The file --- */
 
-static int write_all(int fd, const struct buf *b)
-{
-	size_t done = 0;
-	ssize_t n;
-
-	while (done < b->len) {
-		n = write(fd, b->at + done, b->len - done);
-		if (n < 0 && errno != EINTR)
-			return -1;
-		if (n > 0)
-			done += (size_t)n;
-	}
-	return 0;
-}
-
 static int write_file(const char *path, const struct buf *b)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666), rc;
 
 	if (fd < 0)
 		return -1;
-	rc = write_all(fd, b);
+	rc = write_all(fd, b->at, b->len) ? 0 : -1;
 	if (close(fd) < 0)
 		rc = -1;
 	return rc;

@@ -5,6 +5,7 @@
  * counted, as on a network.
  */
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 #include "lib/node/inside.h"
 
 #include <errno.h>
@@ -68,23 +69,16 @@ static void die_of_pipe(struct node *n)
 
 bool output_write(struct node *n)
 {
-	int failed;
+	size_t waiting = n->out.len;
+	int failed = write_buf(STDOUT_FILENO, &n->out) ? 0 : errno;
 
-	while (n->out.len) {
-		ssize_t w = write(STDOUT_FILENO, n->out.at, n->out.len);
-
-		if (w < 0 && errno == EINTR)
-			continue;
-		if (w < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
-			return false;
-		failed = errno;
-		if (w < 0 && failed == EPIPE)
-			die_of_pipe(n);
-		if (w < 0)
-			die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(failed));
-		n->count.bytes_out += (uint64_t)w;
-		buf_drop(&n->out, (size_t)w);
-	}
+	n->count.bytes_out += waiting - n->out.len;
+	if (failed == EAGAIN)
+		return false;
+	if (failed == EPIPE)
+		die_of_pipe(n);
+	if (failed)
+		die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(failed));
 	buf_clear(&n->out, KEEP_BYTES);
 	return true;
 }

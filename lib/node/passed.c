@@ -68,7 +68,7 @@ static void pass_over(struct node *n, uint64_t index)
 	for (size_t i = 0; i < n->passed_count; i++)
 		if (n->passed[i] > n->snapshot_index)
 			n->passed[kept++] = n->passed[i];
-	n->passed = must_realloc(n->passed, (kept + 1) * sizeof(*n->passed));
+	MUST_RESERVE(n->passed, n->passed_room, kept + 1);
 	n->passed[kept] = index;
 	n->passed_count = kept + 1;
 	request_passed_over(n, index);

@@ -44,7 +44,7 @@ static void new_batch(struct node *n)
 {
 	struct read_batch *b;
 
-	n->read_batch = must_grow(n->read_batch, &n->read_room, n->read_batches, sizeof(*n->read_batch));
+	MUST_RESERVE(n->read_batch, n->read_room, n->read_batches + 1);
 	b = &n->read_batch[n->read_batches++];
 	*b = (struct read_batch){ .state = READ_ASK, .count = n->reads_new };
 	memcpy(b->senders, n->reads_new_senders, sizeof(b->senders));

@@ -97,7 +97,7 @@ static void propose_with_the_turn(struct node *n, const struct origin *o, struct
 {
 	struct wire_text found = { (const char *)places, places->key_len ? sizeof(*places) : 0 };
 
-	n->batch = must_grow(n->batch, &n->batch_room, n->batch_count, sizeof(*n->batch));
+	MUST_RESERVE(n->batch, n->batch_room, n->batch_count + 1);
 	if (!n->batch_count)
 		n->batch_start = n->pending.bytes.len;
 	n->batch[n->batch_count++] = body;

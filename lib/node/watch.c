@@ -160,7 +160,7 @@ static struct watch *add_watch(struct node *n, const struct origin *o, struct wi
 		waiting_refuse(n, queue_front(&n->watch[0].who), WIRE_UNAVAILABLE, "too many watches on this node: this one ends");
 		remove_watch(n, 0);
 	}
-	n->watch = must_realloc(n->watch, (n->watches + 1) * sizeof(*n->watch));
+	MUST_RESERVE(n->watch, n->watch_room, n->watches + 1);
 	w = &n->watch[n->watches++];
 	*w = (struct watch){ .ends_ns = UINT64_MAX, .behind = true };
 	queue_push(&w->who, 0, o, body);

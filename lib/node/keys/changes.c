@@ -88,7 +88,7 @@ static bool same(const void *item, const void *key)
 	const struct item *i = item;
 	const struct wire_text *text = key;
 
-	return i->key_len == text->len && !memcmp(i->text, text->p, text->len);
+	return wire_text_equal((struct wire_text){ i->text, i->key_len }, *text);
 }
 
 /* --- Making room --- */

@@ -26,7 +26,7 @@ void kv_filter_release(struct kv_filter *f)
 
 static bool is(const struct buf *canonical, struct wire_text text)
 {
-	return canonical->len == text.len && !memcmp(canonical->at, text.p, text.len);
+	return wire_text_equal((struct wire_text){ canonical->at, canonical->len }, text);
 }
 
 /* Does the value, in two pieces, mean the same? */

@@ -69,7 +69,7 @@ static bool kind_of(const struct wire_value *name, enum op_kind *kind)
 	if (name->escaped)
 		text = (struct wire_text){ .p = decoded, .len = strlen(decoded) };
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (text.len == kinds[i].len && !memcmp(text.p, kinds[i].p, text.len)) {
+		if (wire_text_equal(text, kinds[i])) {
 			*kind = (enum op_kind)i;
 			return true;
 		}

@@ -7,6 +7,7 @@
  */
 #include "lib/node/keys/records.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -20,7 +21,7 @@ enum {
 
 void records_init(struct records *records, uint64_t seed)
 {
-	uint64_t words[2] = { seed, seed ^ UINT64_C(0x9e3779b97f4a7c15) };
+	uint64_t words[2] = { seed, seed ^ SPLITMIX_GAMMA };
 
 	_Static_assert(sizeof(words) == sizeof(records->seed), "two words");
 	memcpy(records->seed, words, sizeof(words));

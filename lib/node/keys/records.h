@@ -53,7 +53,7 @@ static inline bool records_same(const void *record, const void *key)
 	const struct wire_text *text = key;
 	const struct record *r = record;
 
-	return r->key_len == text->len && !memcmp(r->text, text->p, text->len);
+	return wire_text_equal((struct wire_text){ r->text, r->key_len }, *text);
 }
 
 /* The key of this hash will be looked for soon: each step brings near what the next one needs. */

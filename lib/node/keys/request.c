@@ -301,7 +301,7 @@ static const char *take(struct request *q, struct wire_text text, const struct w
 	q->needs = field[NEEDS].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[NEEDS].json;
 	q->stamp = field[STAMP];
 	if (*text.p != '{')
-		q->second = text.len == sizeof(KV_COMMAND_VERSION) - 1 && !memcmp(text.p, KV_COMMAND_VERSION, text.len);
+		q->second = wire_text_is(text, KV_COMMAND_VERSION);
 	fault = session_of(&field[SESSION], &field[SEQ], q->session, &q->seq);
 	if (fault || q->type == REQUEST_UNKNOWN)
 		return fault;

@@ -83,7 +83,7 @@ static void txn_release(struct txn *txn)
 
 static bool same_key(const struct key *a, const struct key *b)
 {
-	return a->hash == b->hash && a->text.len == b->text.len && !memcmp(a->text.p, b->text.p, a->text.len);
+	return a->hash == b->hash && wire_text_equal(a->text, b->text);
 }
 
 static struct entry *entry_of(struct txn *txn, struct soon *soon)

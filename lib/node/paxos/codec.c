@@ -89,9 +89,8 @@ static const struct kind kinds[TYPES] = {
 };
 
 struct paxos_names {
-	struct wire_names *kind[TYPES], *found, *accepted, *reg;
+	struct wire_names *kind[TYPES];
 	uint8_t place[TYPES][WIRE_FIELDS_MAX];  /* of a field's name among the names asked for: two may share one */
-	size_t type_len[TYPES];
 };
 
 static void add_names(struct paxos_names *names, int type)
@@ -110,7 +109,6 @@ static void add_names(struct paxos_names *names, int type)
 	}
 	list[count] = NULL;
 	names->kind[type] = wire_names_new(list);
-	names->type_len[type] = strlen(kinds[type].type);
 }
 
 const char *paxos_type(unsigned i)
@@ -120,16 +118,10 @@ const char *paxos_type(unsigned i)
 
 struct paxos_names *paxos_names_new(void)
 {
-	static const char *const found[] = { "slot", "ballot", "value", NULL };
-	static const char *const accepted[] = { "ballot", "value", "change", NULL };
-	static const char *const reg[] = { "instance", "promised", "accepted", "chosen", NULL };
 	struct paxos_names *names = must_calloc(1, sizeof(*names));
 
 	for (int i = 0; i < TYPES; i++)
 		add_names(names, i);
-	names->found = wire_names_new(found);
-	names->accepted = wire_names_new(accepted);
-	names->reg = wire_names_new(reg);
 	return names;
 }
 
@@ -137,9 +129,6 @@ void paxos_names_free(struct paxos_names *names)
 {
 	for (int i = 0; i < TYPES; i++)
 		wire_names_free(names->kind[i]);
-	wire_names_free(names->found);
-	wire_names_free(names->accepted);
-	wire_names_free(names->reg);
 	free(names);
 }
 
@@ -196,14 +185,14 @@ static bool read_values(const struct wire_value *list, struct paxos_texts *out)
 	return true;
 }
 
-static bool read_found(const struct paxos_names *names, const struct wire_value *list, struct paxos_texts *out)
+static bool read_found(const struct wire_value *list, struct paxos_texts *out)
 {
 	struct wire_value field[3];
 	struct wire_walk walk;
 
 	if (!open_list(list, &walk))
 		return false;
-	while (wire_walk_body(&walk, names->found, field)) {
+	while (wire_walk_body(&walk, WIRE_NAMES("slot", "ballot", "value"), field)) {
 		struct paxos_ballot ballot;
 		struct paxos_value *v;
 		uint64_t slot;
@@ -218,8 +207,7 @@ static bool read_found(const struct paxos_names *names, const struct wire_value 
 }
 
 /* null, or what a register's acceptor has accepted last. */
-static bool read_accepted(const struct paxos_names *names, const struct wire_value *v, struct paxos_register *r,
-			  struct wire_text *text)
+static bool read_accepted(const struct wire_value *v, struct paxos_register *r, struct wire_text *text)
 {
 	struct wire_value field[3];
 
@@ -228,7 +216,7 @@ static bool read_accepted(const struct paxos_names *names, const struct wire_val
 		return true;
 	if (!is_command(v))
 		return false;
-	wire_body(names->accepted, v->json, field);
+	wire_body(WIRE_NAMES("ballot", "value", "change"), v->json, field);
 	*text = field[1].json;
 	r->change = wire_true(&field[2]);
 	/* null: it was told what is chosen, and has accepted nothing. */
@@ -236,18 +224,19 @@ static bool read_accepted(const struct paxos_names *names, const struct wire_val
 								     r->accepted.round));
 }
 
-static bool read_register(const struct paxos_names *names, const struct wire_value *v, struct paxos_texts *out)
+static bool read_register(const struct wire_value *v, struct paxos_texts *out)
 {
 	struct wire_value field[4];
 	struct wire_text text;
 	struct paxos_reg *r;
 
-	out->reg = must_grow(out->reg, &out->reg_room, out->regs, sizeof(*out->reg));
+	MUST_RESERVE(out->reg, out->reg_room, out->regs + 1);
 	r = &out->reg[out->regs];
 	*r = (struct paxos_reg){ 0 };
-	wire_body(names->reg, v->json, field);
+	wire_body(WIRE_NAMES("instance", "promised", "accepted", "chosen"), v->json, field);
 	if (!wire_string(&field[0], r->instance, PAXOS_INSTANCE_BYTES_MAX) || !*r->instance ||
-	    (!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->is.promised)) || !read_accepted(names, &field[2], &r->is, &text))
+	    (!wire_null(&field[1]) && !paxos_ballot_read(&field[1], &r->is.promised)) ||
+	    !read_accepted(&field[2], &r->is, &text))
 		return false;
 	r->is.chosen = wire_true(&field[3]);
 	out->regs++;
@@ -255,7 +244,7 @@ static bool read_register(const struct paxos_names *names, const struct wire_val
 	return true;
 }
 
-static bool read_registers(const struct paxos_names *names, const struct wire_value *list, struct paxos_texts *out)
+static bool read_registers(const struct wire_value *list, struct paxos_texts *out)
 {
 	struct wire_value item;
 	struct wire_walk walk;
@@ -263,10 +252,10 @@ static bool read_registers(const struct paxos_names *names, const struct wire_va
 	if (!open_list(list, &walk))
 		return false;
 	while (wire_walk_next(&walk, &item))
-		if (!is_command(&item) || !read_register(names, &item, out))
+		if (!is_command(&item) || !read_register(&item, out))
 			return false;
 	/* The core's view of them. */
-	out->registers = must_realloc(out->registers, (out->regs + 1) * sizeof(*out->registers));
+	MUST_RESERVE(out->registers, out->register_room, out->regs + 1);
 	for (size_t i = 0; i < out->regs; i++) {
 		out->registers[i] = out->reg[i].is;
 		out->registers[i].instance = out->reg[i].instance;
@@ -276,7 +265,7 @@ static bool read_registers(const struct paxos_names *names, const struct wire_va
 
 /* --- Bodies --- */
 
-static bool read_field(const struct paxos_names *names, const struct field *f, const struct wire_value *v,
+static bool read_field(const struct field *f, const struct wire_value *v,
 		       struct paxos_message *m, struct paxos_texts *texts, struct wire_value *data)
 {
 	char *at = (char *)m + f->at, *name = f->at == AT(after) ? texts->after : texts->instance;
@@ -308,19 +297,19 @@ static bool read_field(const struct paxos_names *names, const struct field *f, c
 	case VALUES:
 		return read_values(v, texts);
 	case FOUND:
-		return read_found(names, v, texts);
+		return read_found(v, texts);
 	case VALUE:
 		if (v->kind != WIRE_ABSENT)
 			paxos_texts_add_command(texts, v->json);
 		return v->kind != WIRE_ABSENT;
 	case ACCEPTED:
-		if (!read_accepted(names, v, &m->accepted, &text))
+		if (!read_accepted(v, &m->accepted, &text))
 			return false;
 		if (text.p)
 			paxos_texts_add_command(texts, text);
 		return true;
 	case REGISTERS:
-		return read_registers(names, v, texts);
+		return read_registers(v, texts);
 	case DATA:
 		*data = *v;
 		return v->kind == WIRE_STRING;
@@ -340,7 +329,7 @@ static bool read_fields(const struct paxos_names *names, const struct wire_value
 		if (field[i].at == AT(instance) && found[names->place[m->type][i]].kind != WIRE_ABSENT)
 			of = REGISTER;
 	for (size_t i = 0; field[i].kind; i++)
-		if (field[i].of & of && !read_field(names, &field[i], &found[names->place[m->type][i]], m, texts, data))
+		if (field[i].of & of && !read_field(&field[i], &found[names->place[m->type][i]], m, texts, data))
 			return false;
 	/* `count` is of what is in the message, but where it is a field of its own. */
 	if (m->type != PAXOS_ACCEPTED)
@@ -356,8 +345,7 @@ bool paxos_body_read(const struct paxos_names *names, const struct wire_line *li
 	struct wire_value field[WIRE_FIELDS_MAX];
 	int type = 0;
 
-	while (type < TYPES && !(names->type_len[type] == line->type.len &&
-				 !memcmp(kinds[type].type, line->type.p, line->type.len)))
+	while (type < TYPES && !wire_text_is(line->type, kinds[type].type))
 		type++;
 	if (type == TYPES)
 		return false;

@@ -7,6 +7,7 @@
 #define NODE_PAXOS_CODEC_H
 
 #include "lib/base/json/wire.h"
+#include "lib/core/kit/memory.h"
 #include "lib/core/paxos/paxos.h"
 
 #include <jansson.h>
@@ -22,11 +23,11 @@ struct paxos_texts {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1], after[PAXOS_INSTANCE_BYTES_MAX + 1];
 	struct paxos_reg *reg;          /* register i has text i */
 	struct paxos_register *registers;
-	size_t regs, reg_room;
+	size_t regs, reg_room, register_room;
 	struct paxos_value *value;
 	struct wire_text *text;
-	size_t count, room;
-	struct paxos_kept { struct paxos_kept *next; struct paxos_config config; } *configs;    /* that values point to */
+	size_t count, room, text_room;
+	struct memory configs;          /* that values point to */
 };
 
 void paxos_texts_release(struct paxos_texts *);

@@ -49,7 +49,7 @@ void gaps_put(struct gaps *g, paxos_slot slot, struct wire_text text, struct sto
 		*was = g->gap[at].pos;
 		free(g->gap[at].text);
 	} else {
-		g->gap = must_grow(g->gap, &g->room, g->count, sizeof(*g->gap));
+		MUST_RESERVE(g->gap, g->room, g->count + 1);
 		memmove(g->gap + at + 1, g->gap + at, (g->count++ - at) * sizeof(*g->gap));
 	}
 	g->gap[at] = (struct gap){ slot, copy, text.len, pos };

@@ -165,7 +165,7 @@ void paxos_driver_request(struct paxos_driver *d, const struct event *e)
 		refuse(d, &p, WIRE_MALFORMED, why);
 		return;
 	}
-	all->at = must_grow(all->at, &all->room, all->count, sizeof(*all->at));
+	MUST_RESERVE(all->at, all->room, all->count + 1);
 	all->at[all->count++] = p;
 	all->bytes += p.bytes;
 	paxos_driver_step(d, &(struct paxos_in){
@@ -215,7 +215,7 @@ void paxos_driver_propose_told(struct paxos_driver *d, const struct paxos_in *in
 		adopt(d, in, o);
 		return;
 	case PAXOS_REGISTER_DECIDE:
-		d->decide = must_grow(d->decide, &d->decide_room, d->decide_count, sizeof(*d->decide));
+		MUST_RESERVE(d->decide, d->decide_room, d->decide_count + 1);
 		d->decide[d->decide_count++] = *o;
 		return;
 	case PAXOS_REGISTER_CHOSEN:

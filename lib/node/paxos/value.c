@@ -137,12 +137,7 @@ bool paxos_config_read(struct wire_text value, struct paxos_config *c)
 
 void paxos_texts_clear(struct paxos_texts *t)
 {
-	struct paxos_kept *next;
-
-	for (; t->configs; t->configs = next) {
-		next = t->configs->next;
-		free(t->configs);
-	}
+	memory_release(&t->configs);
 	t->count = t->regs = 0;
 }
 
@@ -158,11 +153,8 @@ void paxos_texts_release(struct paxos_texts *t)
 
 struct paxos_value *paxos_texts_add_command(struct paxos_texts *t, struct wire_text text)
 {
-	if (t->count == t->room) {
-		t->room = t->room ? 2 * t->room : 256;
-		t->value = must_realloc(t->value, t->room * sizeof(*t->value));
-		t->text = must_realloc(t->text, t->room * sizeof(*t->text));
-	}
+	MUST_RESERVE(t->value, t->room, t->count + 1);
+	MUST_RESERVE(t->text, t->text_room, t->count + 1);
 	t->text[t->count] = text;
 	t->value[t->count] = (struct paxos_value){ .bytes = (uint32_t)text.len };
 	return &t->value[t->count++];
@@ -171,14 +163,13 @@ struct paxos_value *paxos_texts_add_command(struct paxos_texts *t, struct wire_t
 struct paxos_value *paxos_texts_add(struct paxos_texts *t, struct wire_text text)
 {
 	struct paxos_value *v = paxos_texts_add_command(t, text);
-	struct paxos_kept *kept;
+	struct paxos_config *config;
 
 	if (!members_are_in(text))
 		return v;
-	kept = must_malloc(sizeof(*kept));
-	kept->next = t->configs;
-	t->configs = kept;
-	if (paxos_config_read(text, &kept->config) && kept->config.count)
-		v->config = &kept->config;
+	if (!MEMORY_NEW(&t->configs, config, 1))
+		die_of_memory(sizeof(*config));
+	if (paxos_config_read(text, config) && config->count)
+		v->config = config;
 	return v;
 }

@@ -37,8 +37,7 @@ static const struct kind kinds[TYPES] = {
 };
 
 struct raft_names {
-	struct wire_names *kind[TYPES], *entry;
-	size_t type_len[TYPES];
+	struct wire_names *kind[TYPES];
 };
 
 const char *raft_type(unsigned i)
@@ -48,14 +47,10 @@ const char *raft_type(unsigned i)
 
 struct raft_names *raft_names_new(void)
 {
-	static const char *const entry[] = { "term", "command", NULL };
 	struct raft_names *names = must_calloc(1, sizeof(*names));
 
-	for (int i = 0; i < TYPES; i++) {
+	for (int i = 0; i < TYPES; i++)
 		names->kind[i] = wire_names_new(kinds[i].fields);
-		names->type_len[i] = strlen(kinds[i].type);
-	}
-	names->entry = wire_names_new(entry);
 	return names;
 }
 
@@ -63,7 +58,6 @@ void raft_names_free(struct raft_names *names)
 {
 	for (int i = 0; i < TYPES; i++)
 		wire_names_free(names->kind[i]);
-	wire_names_free(names->entry);
 	free(names);
 }
 
@@ -100,12 +94,7 @@ bool raft_config_read(struct wire_text command, struct raft_config *c)
 
 void raft_texts_clear(struct raft_texts *t)
 {
-	struct raft_kept *next;
-
-	for (; t->configs; t->configs = next) {
-		next = t->configs->next;
-		free(t->configs);
-	}
+	memory_release(&t->configs);
 	t->count = 0;
 }
 
@@ -119,11 +108,8 @@ void raft_texts_release(struct raft_texts *t)
 
 static struct raft_entry *add(struct raft_texts *t, uint64_t term, struct wire_text command)
 {
-	if (t->count == t->room) {
-		t->room = t->room ? 2 * t->room : 256;
-		t->entry = must_realloc(t->entry, t->room * sizeof(*t->entry));
-		t->text = must_realloc(t->text, t->room * sizeof(*t->text));
-	}
+	MUST_RESERVE(t->entry, t->room, t->count + 1);
+	MUST_RESERVE(t->text, t->text_room, t->count + 1);
 	t->entry[t->count] = (struct raft_entry){ .term = term, .bytes = (uint32_t)command.len };
 	t->text[t->count] = command;
 	return &t->entry[t->count++];
@@ -137,18 +123,17 @@ void raft_texts_add_command(struct raft_texts *t, struct wire_text command)
 void raft_texts_add(struct raft_texts *t, uint64_t term, struct wire_text command)
 {
 	struct raft_entry *e = add(t, term, command);
-	struct raft_kept *kept;
+	struct raft_config *config;
 
 	if (!members_are_in(command))
 		return;
-	kept = must_malloc(sizeof(*kept));
-	kept->next = t->configs;
-	t->configs = kept;
-	if (raft_config_read(command, &kept->config) && kept->config.count)
-		e->config = &kept->config;
+	if (!MEMORY_NEW(&t->configs, config, 1))
+		die_of_memory(sizeof(*config));
+	if (raft_config_read(command, config) && config->count)
+		e->config = config;
 }
 
-static bool read_entries(const struct raft_names *names, const struct wire_value *list, struct raft_texts *out)
+static bool read_entries(const struct wire_value *list, struct raft_texts *out)
 {
 	struct wire_value field[2];
 	struct wire_walk walk;
@@ -158,7 +143,7 @@ static bool read_entries(const struct raft_names *names, const struct wire_value
 		return true;
 	if (list->kind != WIRE_OTHER || *list->json.p != '[' || !wire_walk_init(&walk, list->json))
 		return false;
-	while (wire_walk_body(&walk, names->entry, field)) {
+	while (wire_walk_body(&walk, WIRE_NAMES("term", "command"), field)) {
 		if (!wire_u64(&field[0], &term) || !command_is_one(&field[1]))
 			return false;
 		raft_texts_add(out, term, field[1].json);
@@ -167,11 +152,6 @@ static bool read_entries(const struct raft_names *names, const struct wire_value
 }
 
 /* --- Bodies --- */
-
-static bool number(const struct wire_value *v, uint64_t *to)
-{
-	return wire_u64(v, to);
-}
 
 static bool optional(const struct wire_value *v, uint64_t *to)
 {
@@ -185,22 +165,22 @@ static bool flag(const struct wire_value *v, bool *to)
 	return *to || v->kind == WIRE_ABSENT || v->kind == WIRE_OTHER;
 }
 
-static bool read_fields(const struct raft_names *names, const struct wire_value *f, struct raft_message *m,
-			struct raft_texts *texts, struct wire_value *data)
+static bool read_fields(const struct wire_value *f, struct raft_message *m, struct raft_texts *texts,
+			struct wire_value *data)
 {
-	if (m->type < RAFT_HELLO && !number(&f[0], &m->term))
+	if (m->type < RAFT_HELLO && !wire_u64(&f[0], &m->term))
 		return false;
 	switch (m->type) {
 	case RAFT_REQUEST_VOTE:
-		return number(&f[1], &m->last_log_index) && number(&f[2], &m->last_log_term) &&
+		return wire_u64(&f[1], &m->last_log_index) && wire_u64(&f[2], &m->last_log_term) &&
 		       flag(&f[3], &m->pre_vote) && flag(&f[4], &m->transfer);
 	case RAFT_REQUEST_VOTE_OK:
 		return flag(&f[1], &m->vote_granted) && f[1].kind != WIRE_ABSENT && flag(&f[2], &m->pre_vote) &&
 		       optional(&f[3], &m->incarnation) && flag(&f[4], &m->votes);
 	case RAFT_APPEND_ENTRIES:
-		if (!number(&f[1], &m->prev_log_index) || !number(&f[2], &m->prev_log_term) ||
-		    !number(&f[3], &m->leader_commit) || !optional(&f[4], &m->round) ||
-		    !read_entries(names, &f[5], texts))
+		if (!wire_u64(&f[1], &m->prev_log_index) || !wire_u64(&f[2], &m->prev_log_term) ||
+		    !wire_u64(&f[3], &m->leader_commit) || !optional(&f[4], &m->round) ||
+		    !read_entries(&f[5], texts))
 			return false;
 		m->entries = texts->entry;
 		m->count = (uint32_t)texts->count;
@@ -211,14 +191,14 @@ static bool read_fields(const struct raft_names *names, const struct wire_value 
 		       optional(&f[5], &m->round) && optional(&f[6], &m->incarnation);
 	case RAFT_INSTALL_SNAPSHOT:
 		*data = f[4];
-		return number(&f[1], &m->last_included_index) && number(&f[2], &m->last_included_term) &&
-		       number(&f[3], &m->offset) && data->kind == WIRE_STRING && flag(&f[5], &m->done);
+		return wire_u64(&f[1], &m->last_included_index) && wire_u64(&f[2], &m->last_included_term) &&
+		       wire_u64(&f[3], &m->offset) && data->kind == WIRE_STRING && flag(&f[5], &m->done);
 	case RAFT_INSTALL_SNAPSHOT_OK:
-		return number(&f[1], &m->offset);
+		return wire_u64(&f[1], &m->offset);
 	case RAFT_TIMEOUT_NOW:
 		return true;
 	case RAFT_HELLO:
-		return number(&f[0], &m->incarnation) && flag(&f[1], &m->forgot);
+		return wire_u64(&f[0], &m->incarnation) && flag(&f[1], &m->forgot);
 	case RAFT_HELLO_OK:
 		return optional(&f[0], &m->incarnation) && flag(&f[1], &m->known);
 	}
@@ -244,8 +224,7 @@ bool raft_body_read(const struct raft_names *names, const struct wire_line *line
 	struct wire_value field[FIELDS_MAX];
 	int type = 0;
 
-	while (type < TYPES && !(names->type_len[type] == line->type.len &&
-				 !memcmp(kinds[type].type, line->type.p, line->type.len)))
+	while (type < TYPES && !wire_text_is(line->type, kinds[type].type))
 		type++;
 	if (type == TYPES)
 		return false;
@@ -255,7 +234,7 @@ bool raft_body_read(const struct raft_names *names, const struct wire_line *line
 	wire_line_body(names->kind[type], line, field);
 	if (!is_ours(type, line, field, m))
 		return false;
-	if (type != NO_HELLO && !read_fields(names, field, m, texts, data))
+	if (type != NO_HELLO && !read_fields(field, m, texts, data))
 		*why = "a field of this message is missing or is not what it should be";
 	return true;
 }

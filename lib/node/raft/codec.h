@@ -7,14 +7,15 @@
 #define NODE_RAFT_CODEC_H
 
 #include "lib/base/json/wire.h"
+#include "lib/core/kit/memory.h"
 #include "lib/core/raft/raft.h"
 
 /* The entries of one append, in two arrays that grow. */
 struct raft_texts {
 	struct raft_entry *entry;
 	struct wire_text *text;
-	size_t count, room;
-	struct raft_kept { struct raft_kept *next; struct raft_config config; } *configs;       /* that entries point to */
+	size_t count, room, text_room;
+	struct memory configs;          /* that entries point to */
 };
 
 void raft_texts_release(struct raft_texts *);
