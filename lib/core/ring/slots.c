@@ -37,7 +37,7 @@ struct queue {
 	bool giving;
 };
 
-static bool goes_first(const void *queue, const void *node_a, const void *node_b)
+static inline bool goes_first(const void *queue, const void *node_a, const void *node_b)
 {
 	const struct queue *q = queue;
 	uint32_t a = *(const uint32_t *)node_a, b = *(const uint32_t *)node_b;
