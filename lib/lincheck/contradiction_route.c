@@ -1,7 +1,7 @@
 /*
- * An arrow may take a few ways: it leaves and enters at some places of the bars' sides, and crosses over at some height between two
- * rows; and its name may stand at a few places beside it.  All are tried, one arrow after the other, and the one is taken that is the
- * least in the way of what is there; and once more, now that all are there.
+ * An arrow has a few candidate routes: several ports on each bar, several tracks between two rows, and several
+ * positions for its label.  The arrows are placed one after the other, each on the candidate that collides least with
+ * what is placed already.  Further rounds place each arrow again, with all others present.
  */
 #include "lib/lincheck/contradiction_route.h"
 
@@ -20,7 +20,7 @@ enum {
 	TOUCHES_TEXT = 1000, TOUCHES = 400, CROSSES = 40, GOES_BEHIND = 200, BENDS = 4,
 };
 
-/* Of a bar's side, or of what two bars have in common. */
+/* Positions along a bar's edge, or along the overlap of two bars. */
 static const double port[] = { 0.5, 0.28, 0.72, 0.14, 0.86 };
 enum { PORTS = sizeof(port) / sizeof(port[0]) };
 
@@ -29,7 +29,7 @@ struct map {
 	const struct contradiction *c;
 	const struct route *placed;
 	uint32_t count;                 /* of them */
-	uint32_t tried;                 /* the arrow that is: not among them */
+	uint32_t tried;                 /* the arrow that is being placed */
 	double name_width;
 };
 
@@ -91,7 +91,7 @@ static double cost_of(const struct map *m, const struct route *r)
 	return cost;
 }
 
-/* Over the line across, or at one side of where it leaves or enters. */
+/* Places the label above the horizontal segment, or beside one end of the arrow. */
 static struct box place_name(const struct map *m, const struct route *r, unsigned place)
 {
 	double width = m->name_width, x, y;
@@ -123,7 +123,7 @@ static void try_names(const struct map *m, struct route *r, struct route *best, 
 	}
 }
 
-/* Across in the gap above that row, or (the number of rows) below the last. */
+/* Returns the top of the gap above row `gap`; the number of rows means the gap below the last row. */
 static double gap_y(const struct layout *l, uint32_t gap)
 {
 	return gap < l->rows ? l->row[gap].y - ROW_GAP_ROUTES : l->row[gap - 1].y + l->row[gap - 1].height;

@@ -1,7 +1,4 @@
-/*
- * contradiction_route: inside the picture of a contradiction, the way that an arrow with a name takes from bar to bar, and where its
- * name stands.
- */
+/* contradiction_route: the path of each labelled arrow in a diagram, and the position of its label. */
 #ifndef LINCHECK_CONTRADICTION_ROUTE_H
 #define LINCHECK_CONTRADICTION_ROUTE_H
 
@@ -13,13 +10,13 @@ struct box {
 	double x0, y0, x1, y1;
 };
 
-/* Out of a bar's lower or upper side, across between two rows, and on into the other's. */
+/* An arrow leaves the top or bottom of a bar, runs horizontally between two rows, and enters the other bar. */
 struct route {
 	double x0, y0, across, x1, y1;
 	struct box name;
 };
 
-/* One for each arrow of the picture. */
+/* Fills one route for each arrow of the diagram. */
 void route_all(struct route *, const struct layout *, const struct contradiction *);
 
 #endif

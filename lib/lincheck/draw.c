@@ -1,4 +1,4 @@
-/* A contradiction as a picture: its members, what stands beside them (scene_of_...), and what is said of them. */
+/* Draws a contradiction: its members, the details of its kind of history (scene_of_...), and the explanation. */
 #include "lib/base/err.h"
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
@@ -13,12 +13,12 @@ enum { TITLE_BYTES = 160 };
 bool scene_add(struct scene *s, uint32_t index)
 {
 	uint32_t i = s->picture.bars;
-	struct deed *d = &s->deed[i];
+	struct operation *d = &s->operation[i];
 
 	if (i == CONTRADICTION_BARS_MAX)
 		return false;
 	s->picture.bars++;
-	kind_of(s->h)->deed(d, s->h, s->c->key, index);
+	kind_of(s->h)->operation(d, s->h, s->c->key, index);
 	s->index[i] = index;
 	s->picture.bar[i] = (struct contradiction_bar){
 		.process = d->process, .words = d->words.at, .from = d->called,
@@ -30,8 +30,8 @@ bool scene_add(struct scene *s, uint32_t index)
 uint32_t scene_add_failed(struct scene *s, uint32_t key, uint32_t value)
 {
 	uint32_t i = s->picture.bars;
-	struct buf *words = &s->deed[i].words;
-	bool missing = deed_is_missing(s->h, value);
+	struct buf *words = &s->operation[i].words;
+	bool missing = operation_is_missing(s->h, value);
 	struct history_failure f;
 
 	if (i == CONTRADICTION_BARS_MAX || !history_find_failure(s->h, key, value, &f))
@@ -40,9 +40,9 @@ uint32_t scene_add_failed(struct scene *s, uint32_t key, uint32_t value)
 	s->index[i] = SCENE_FAILED;
 	buf_puts(words, missing ? "deleted" : "wrote ");
 	if (!missing)
-		deed_put_value(words, history_value(s->h, value));
+		operation_put_value(words, history_value(s->h, value));
 	if (!kind_of(s->h)->by_key)
-		deed_put_key(words, s->h, key, missing ? " " : " to ");
+		operation_put_key(words, s->h, key, missing ? " " : " to ");
 	buf_puts(words, "\nanswer: failed");
 	buf_putc(words, '\0');
 	s->picture.bar[i] = (struct contradiction_bar){ .process = f.process, .words = words->at, .from = f.called, .to = f.returned };
@@ -85,7 +85,7 @@ unsigned scene_colour(struct scene *s, uint32_t value)
 	return k + 1;
 }
 
-void scene_mark_worst(struct scene *s, uint32_t index)
+void scene_mark_culprit(struct scene *s, uint32_t index)
 {
 	for (uint32_t i = 0; i < s->members; i++)
 		if (s->index[i] == index)
@@ -100,7 +100,7 @@ void scene_of_object(struct scene *s)
 		s->picture.bar[i].colour = value ? scene_colour(s, value) : 0;
 	}
 	if (s->members)
-		scene_mark_worst(s, s->c->member[objects_worst(s->h, s->c)]);
+		scene_mark_culprit(s, s->c->member[objects_culprit(s->h, s->c)]);
 	scene_add_times(s);
 }
 
@@ -113,7 +113,7 @@ static void set_title(char title[TITLE_BYTES], const struct scene *s)
 	struct buf key = { 0 };
 
 	if (kind->by_key)
-		deed_put_key(&key, s->h, s->c->key, ": key ");
+		operation_put_key(&key, s->h, s->c->key, ": key ");
 	snprintf(title, TITLE_BYTES, "Not %s%.*s%s%s", kind->property[s->c->level], (int)key.len, key.len ? key.at : "",
 		 name ? ": " : "", name ? name : "");
 	buf_release(&key);
@@ -124,7 +124,7 @@ void judge_draw(FILE *out, const struct history *h, const struct judge_contradic
 	struct scene *s = must_calloc(1, sizeof(*s));
 	char title[TITLE_BYTES];
 	struct buf why = { 0 };
-	const uint32_t *told;
+	const uint32_t *listed;
 	uint32_t count;
 
 	s->h = h;
@@ -134,14 +134,14 @@ void judge_draw(FILE *out, const struct history *h, const struct judge_contradic
 	buf_putc(&why, '\0');
 	s->picture.title = title;
 	s->picture.sentence = why.at;
-	told = why_told(c, &count);
-	while (s->members < count && scene_add(s, told[s->members]))
+	listed = why_listed(c, &count);
+	while (s->members < count && scene_add(s, listed[s->members]))
 		s->members++;
 	s->picture.left_out = c->members - s->members;
 	kind_of(h)->draw(s);
 	contradiction_draw(out, &s->picture);
 	for (uint32_t i = 0; i < s->picture.bars; i++)
-		deed_release(&s->deed[i]);
+		operation_release(&s->operation[i]);
 	free(s);
 	buf_release(&why);
 }

@@ -1,4 +1,4 @@
-/* inside: what the files of the judge module share. */
+/* inside: declarations shared by the files that run the checkers. */
 #ifndef LINCHECK_INSIDE_H
 #define LINCHECK_INSIDE_H
 
@@ -10,16 +10,16 @@
 
 #define NS_PER_S UINT64_C(1000000000)
 
-/* While it is judged. */
-struct court {
+/* The state of one run of judge(), shared by its threads. */
+struct check {
 	struct judgement *judgement;
 	const struct history *history;
 	const struct judge_options *options;
 	unsigned jobs;
-	pthread_t main;                 /* which alone tells of progress */
+	pthread_t main;                 /* only this thread reports progress */
 	pthread_mutex_t lock;           /* of `judgement` and checker_bytes_max */
-	uint32_t *turn;                 /* keys in their order */
-	uint32_t *place;                /* of a key in it */
+	uint32_t *turn;                 /* the keys, in the order in which they are checked */
+	uint32_t *place;                /* by key: its index in `turn` */
 	_Atomic uint32_t next, done, first_wrong;
 	atomic_size_t order_bytes;
 	size_t checker_bytes_max;
@@ -27,25 +27,25 @@ struct court {
 };
 
 /* judge.c */
-bool judge_is_late(const struct court *);
+bool judge_is_late(const struct check *);
 /* Reports progress.  True if time is up, or if a key of an earlier turn was found wrong. */
-bool judge_must_stop(struct court *, uint32_t turn);
-/* The memory that a checker may have, 0 for no limit; false: there is none left. */
-bool judge_share(const struct court *, size_t *bytes);
+bool judge_must_stop(struct check *, uint32_t turn);
+/* Sets `bytes` to one checker's memory limit (0: no limit).  Returns false if no memory is left. */
+bool judge_share(const struct check *, size_t *bytes);
 /* Returns the time at which the search for a minimal contradiction, or for a weaker level, gives up. */
-uint64_t judge_patience_ns(const struct court *);
-/* How a key was decided.  by_values: not by search. */
-void judge_count(struct court *, uint64_t steps, uint64_t configurations_max, size_t bytes_max, bool by_values);
+uint64_t judge_give_up_ns(const struct check *);
+/* Adds one checker's statistics.  `by_values` is true if the key was decided without a search. */
+void judge_count(struct check *, uint64_t steps, uint64_t configurations_max, size_t bytes_max, bool by_values);
 /* Copies `*count` elements into the judgement's memory.  On failure returns NULL and sets `*count` to 0. */
-void *judge_keep(struct court *, const void *from, uint32_t *count, size_t size);
-#define JUDGE_KEEP(court, from, count) judge_keep(court, from, &(count), sizeof(*(from)))
-/* Copies it; what there was not enough of. */
-enum judge_lack judge_keep_order(struct court *, uint32_t turn, const uint32_t *order, uint32_t count);
+void *judge_keep(struct check *, const void *from, uint32_t *count, size_t size);
+#define JUDGE_KEEP(check, from, count) judge_keep(check, from, &(count), sizeof(*(from)))
+/* Copies a key's order into the judgement.  Returns JUDGE_MEMORY on failure. */
+enum judge_lack judge_keep_order(struct check *, uint32_t turn, const uint32_t *order, uint32_t count);
 enum { JUDGE_STEPS = 20000 };           /* between two looks at the clock: some milliseconds */
-void judge_progress(struct court *);
+void judge_progress(struct check *);
 
 /* transactions.c */
-void judge_transactions(struct court *);
+void judge_transactions(struct check *);
 
 /* order.c: the first fields of an operation's JSON object; and whole objects. */
 void judge_put_begin(FILE *, uint64_t called, uint64_t returned, const char *process);

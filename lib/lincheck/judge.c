@@ -17,31 +17,31 @@ enum { CONTRADICT_S = 30 };             /* for the least contradiction, where no
 
 /* --- One checker --- */
 
-bool judge_is_late(const struct court *c)
+bool judge_is_late(const struct check *c)
 {
 	return c->options->deadline_ns && monotonic_ns() >= c->options->deadline_ns;
 }
 
 /* True if a key of an earlier turn was found wrong, and later keys are not wanted. */
-static bool is_off(struct court *c, uint32_t turn)
+static bool is_off(struct check *c, uint32_t turn)
 {
 	return !c->options->all && atomic_load(&c->first_wrong) < turn;
 }
 
-bool judge_must_stop(struct court *c, uint32_t turn)
+bool judge_must_stop(struct check *c, uint32_t turn)
 {
 	judge_progress(c);
 	return judge_is_late(c) || is_off(c, turn);
 }
 
-uint64_t judge_patience_ns(const struct court *c)
+uint64_t judge_give_up_ns(const struct check *c)
 {
 	uint64_t until = monotonic_ns() + CONTRADICT_S * NS_PER_S, deadline = c->options->deadline_ns;
 
 	return deadline && deadline < until ? deadline : until;
 }
 
-void *judge_keep(struct court *c, const void *from, uint32_t *count, size_t size)
+void *judge_keep(struct check *c, const void *from, uint32_t *count, size_t size)
 {
 	void *to;
 
@@ -54,7 +54,7 @@ void *judge_keep(struct court *c, const void *from, uint32_t *count, size_t size
 }
 
 /* Keeps the reason that counting found, if any.  Without memory for it, the members alone explain the contradiction. */
-static void keep_count(struct court *c, const struct lin *lin, struct judge_contradiction *to)
+static void keep_count(struct check *c, const struct lin *lin, struct judge_contradiction *to)
 {
 	struct lin_count n;
 
@@ -70,15 +70,15 @@ static void keep_count(struct court *c, const struct lin *lin, struct judge_cont
 }
 
 /* Until it is the least, or time is up. */
-static void contradict_key(struct court *c, struct lin *lin, struct judge_contradiction *to)
+static void contradict_key(struct check *c, struct lin *lin, struct judge_contradiction *to)
 {
-	uint64_t patience = judge_patience_ns(c);
+	uint64_t give_up_ns = judge_give_up_ns(c);
 	enum lin_state state;
 	const uint32_t *member;
 
 	do
 		state = lin_contradict(lin, JUDGE_STEPS);
-	while (state == LIN_AGAIN && monotonic_ns() < patience);
+	while (state == LIN_AGAIN && monotonic_ns() < give_up_ns);
 	to->least = state == LIN_NO;
 	to->any_time = lin_figures(lin).unique;
 	member = lin_contradiction(lin, &to->members);
@@ -86,7 +86,7 @@ static void contradict_key(struct court *c, struct lin *lin, struct judge_contra
 	keep_count(c, lin, to);
 }
 
-bool judge_share(const struct court *c, size_t *bytes)
+bool judge_share(const struct check *c, size_t *bytes)
 {
 	size_t max = c->options->memory_max, used = history_bytes(c->history) + atomic_load(&c->order_bytes);
 
@@ -99,7 +99,7 @@ bool judge_share(const struct court *c, size_t *bytes)
 	return *bytes > 0;
 }
 
-void judge_count(struct court *c, uint64_t steps, uint64_t configurations_max, size_t bytes_max, bool by_values)
+void judge_count(struct check *c, uint64_t steps, uint64_t configurations_max, size_t bytes_max, bool by_values)
 {
 	struct judge_figures *all = &c->judgement->figures;
 
@@ -114,7 +114,7 @@ void judge_count(struct court *c, uint64_t steps, uint64_t configurations_max, s
 	pthread_mutex_unlock(&c->lock);
 }
 
-enum judge_lack judge_keep_order(struct court *c, uint32_t turn, const uint32_t *order, uint32_t count)
+enum judge_lack judge_keep_order(struct check *c, uint32_t turn, const uint32_t *order, uint32_t count)
 {
 	struct judge_order *to = &c->judgement->order[turn];
 
@@ -125,7 +125,7 @@ enum judge_lack judge_keep_order(struct court *c, uint32_t turn, const uint32_t 
 }
 
 /* What there was not enough of to decide; `wrong` is filled where the answer is no. */
-static enum judge_lack try_key(struct court *c, uint32_t turn, struct judge_contradiction *wrong)
+static enum judge_lack try_key(struct check *c, uint32_t turn, struct judge_contradiction *wrong)
 {
 	struct lin_options o = { .want_order = c->options->want_order };
 	enum lin_state state = LIN_AGAIN;
@@ -164,13 +164,13 @@ static enum judge_lack try_key(struct court *c, uint32_t turn, struct judge_cont
 
 /* --- Keys --- */
 
-void judge_progress(struct court *c)
+void judge_progress(struct check *c)
 {
 	if (c->options->progress && pthread_equal(pthread_self(), c->main))
 		c->options->progress(atomic_load(&c->done), c->judgement->keys);
 }
 
-static void add_wrong(struct court *c, struct judge_contradiction *wrong, uint32_t turn)
+static void add_wrong(struct check *c, struct judge_contradiction *wrong, uint32_t turn)
 {
 	struct judgement *j = c->judgement;
 	uint32_t at = j->contradictions;
@@ -186,7 +186,7 @@ static void add_wrong(struct court *c, struct judge_contradiction *wrong, uint32
 	j->contradictions++;
 }
 
-static void judge_turn(struct court *c, uint32_t turn)
+static void judge_turn(struct check *c, uint32_t turn)
 {
 	struct judge_contradiction wrong = { .key = UINT32_MAX };
 	enum judge_lack lack = JUDGE_TIME;
@@ -206,9 +206,9 @@ static void judge_turn(struct court *c, uint32_t turn)
 	judge_progress(c);
 }
 
-static void *work(void *court)
+static void *work(void *check)
 {
-	struct court *c = court;
+	struct check *c = check;
 
 	for (;;) {
 		uint32_t turn = atomic_fetch_add(&c->next, 1);
@@ -219,7 +219,7 @@ static void *work(void *court)
 	}
 }
 
-static void work_together(struct court *c)
+static void work_together(struct check *c)
 {
 	pthread_t thread[JUDGE_JOBS_MAX];
 	unsigned n = 0;
@@ -244,7 +244,7 @@ static uint32_t operations_of(const struct history *h, uint32_t key)
 }
 
 /* False: memory. */
-static bool make_turns(struct court *c)
+static bool make_turns(struct check *c)
 {
 	const struct judge_options *o = c->options;
 	struct judgement *j = c->judgement;
@@ -270,7 +270,7 @@ static bool make_turns(struct court *c)
 	return true;
 }
 
-static void judge_keys(struct court *c)
+static void judge_keys(struct check *c)
 {
 	struct judgement *j = c->judgement;
 
@@ -289,7 +289,7 @@ static void judge_keys(struct court *c)
 
 void judge(struct judgement *j, const struct history *h, const struct judge_options *o)
 {
-	struct court c = { .judgement = j, .history = h, .options = o, .jobs = 1, .lock = PTHREAD_MUTEX_INITIALIZER };
+	struct check c = { .judgement = j, .history = h, .options = o, .jobs = 1, .lock = PTHREAD_MUTEX_INITIALIZER };
 
 	assert(o->jobs >= 1 && o->jobs <= JUDGE_JOBS_MAX);
 	*j = (struct judgement){ .verdict = JUDGE_YES, .weaker = JUDGE_UNKNOWN };

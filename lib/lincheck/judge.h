@@ -69,7 +69,7 @@ struct judgement {
 	enum judge_verdict verdict;
 	enum judge_level level;         /* what was asked of transactions */
 	enum judge_lack lack;           /* of JUDGE_UNKNOWN */
-	char problem[HISTORY_PROBLEM_BYTES];    /* if not empty: why the model refuses the history; nothing else is set */
+	char problem[HISTORY_PROBLEM_BYTES]; /* if not empty: why the model refuses the history; nothing else is set */
 	uint64_t problem_line;          /* 0: `initial` is not what the model wants */
 	enum judge_verdict weaker;      /* after a no to JUDGE_STRICT: are the transactions serializable? */
 	uint32_t keys, keys_unknown;    /* that were to be judged; of them, those that were not decided */

@@ -10,16 +10,17 @@
 
 static const struct kind of_keys = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
-	.deed = deed_of_key, .put_json = judge_put_operation, .why = why_of_key, .draw = scene_of_key,
+	.operation = operation_of_key, .put_json = judge_put_operation, .why = why_of_key, .draw = scene_of_key,
 };
 static const struct kind of_transactions = {
 	.noun = "transaction",
 	.property = { "strictly serializable", "serializable", "snapshot isolated", "read committed", "read uncommitted" },
-	.deed = deed_of_transaction, .put_json = judge_put_transaction, .why = why_of_transactions, .draw = scene_of_transactions,
+	.operation = operation_of_transaction, .put_json = judge_put_transaction, .why = why_of_transactions,
+	.draw = scene_of_transactions,
 };
 static const struct kind of_objects = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
-	.deed = objects_deed, .put_json = objects_put_json, .why = objects_why, .draw = scene_of_object,
+	.operation = objects_operation, .put_json = objects_put_json, .why = objects_why, .draw = scene_of_object,
 };
 
 const struct kind *kind_of(const struct history *h)
@@ -35,19 +36,19 @@ void kind_put_why(struct buf *out, const struct history *h, const struct judge_c
 		buf_puts(out, "there was not enough time or memory to say which of them contradict each other");
 }
 
-void kind_put_others(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t told)
+void kind_put_others(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t culprit)
 {
 	uint32_t put = 0, others = c->members - 1;
 
 	for (uint32_t i = 0; i < c->members && put < WHY_NAMED; i++) {
-		struct deed d;
+		struct operation d;
 
-		if (c->member[i] == told)
+		if (c->member[i] == culprit)
 			continue;
-		kind_of(h)->deed(&d, h, c->key, c->member[i]);
+		kind_of(h)->operation(&d, h, c->key, c->member[i]);
 		buf_puts(out, !put ? "" : put + 1 == others ? " and " : ", ");
-		buf_printf(out, "line %ju (process %s %s)", (uintmax_t)deed_line(&d), d.process, d.words.at);
-		deed_release(&d);
+		buf_printf(out, "line %ju (process %s %s)", (uintmax_t)operation_line(&d), d.process, d.words.at);
+		operation_release(&d);
 		put++;
 	}
 	if (put < others)

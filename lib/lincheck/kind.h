@@ -1,31 +1,31 @@
 /*
- * kind: inside the judge module, how a history is told by what it is of: registers, transactions, or other objects.
+ * kind: the functions that report on each kind of history: registers, transactions, or other objects.
  *
- * A member is what a contradiction has: a place among the key's operations, or the transactions.
+ * A member of a contradiction is an index into the key's operations, or into the transactions.
  */
 #ifndef LINCHECK_KIND_H
 #define LINCHECK_KIND_H
 
-#include "lib/lincheck/deed.h"
+#include "lib/lincheck/operation.h"
 #include "lib/lincheck/scene.h"
 
 struct kind {
 	const char *noun;               /* "operation" */
-	const char *property[JUDGE_LEVELS];     /* that it should have */
+	const char *property[JUDGE_LEVELS];     /* the name of each level */
 	bool by_key;                    /* each key is judged by itself */
-	void (*deed)(struct deed *, const struct history *, uint32_t key, uint32_t member);
+	void (*operation)(struct operation *, const struct history *, uint32_t key, uint32_t member);
 	void (*put_json)(FILE *, const struct history *, uint32_t key, uint32_t member);
-	/* One sentence, in lines where it has parts. */
+	/* Appends the explanation: one sentence, with a newline between its parts. */
 	void (*why)(struct buf *, const struct history *, const struct judge_contradiction *);
-	/* What the picture has beside the members. */
+	/* Adds what the diagram shows besides the members. */
 	void (*draw)(struct scene *);
 };
 
 const struct kind *kind_of(const struct history *);
 
-/* The sentence, or that time or memory did not do for one. */
+/* Appends the explanation, or a note that time or memory ran out before one was found. */
 void kind_put_why(struct buf *, const struct history *, const struct judge_contradiction *);
-/* The other members than that one: "line 4 (process 1 wrote 1) and line 6 (...)". */
-void kind_put_others(struct buf *, const struct history *, const struct judge_contradiction *, uint32_t told);
+/* Appends the members other than the culprit: "line 4 (process 1 wrote 1) and line 6 (...)". */
+void kind_put_others(struct buf *, const struct history *, const struct judge_contradiction *, uint32_t culprit);
 
 #endif

@@ -1,45 +1,45 @@
-/* objects: a key through its model and the checkers for objects: by its values where that decides, else by search. */
+/* objects: checks one key against its model, by its values where they decide, otherwise by search. */
 #include "lib/lincheck/objects.h"
 #include "lib/lincheck/model/model.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define WHICHEVER UINT32_MAX
+#define ANY_CALL UINT32_MAX
 
 enum {
-	LITTLE = 64,                    /* operations of a history that is searched for a contradiction though its verdict is known */
-	LITTLE_STEPS = 200000,
+	SMALL = 64,                    /* at most so many operations: the contradiction is minimized by search */
+	SMALL_STEPS = 200000,
 	SINCE_STEPS = 1 << 20,
 };
 
-/* A key as it is judged. */
-struct trial {
-	struct court *court;
+/* The state of the check of one key. */
+struct key_check {
+	struct check *check;
 	uint32_t turn;
 	size_t bytes;                   /* for the model and its checker */
 	struct model_case c;
 	struct judge_contradiction *wrong;
 };
 
-/* The line that comes first is told. */
-static void refuse(struct trial *t)
+/* Records that the model refuses the history.  Of several keys, the one with the earliest line is reported. */
+static void refuse(struct key_check *t)
 {
-	struct judgement *j = t->court->judgement;
+	struct judgement *j = t->check->judgement;
 
-	pthread_mutex_lock(&t->court->lock);
+	pthread_mutex_lock(&t->check->lock);
 	if (!*j->problem || t->c.problem_line < j->problem_line) {
 		memcpy(j->problem, t->c.problem, sizeof(j->problem));
 		j->problem_line = t->c.problem_line;
 	}
-	pthread_mutex_unlock(&t->court->lock);
+	pthread_mutex_unlock(&t->check->lock);
 }
 
 /* Keeps an order of operations as calls.  A call that consists of several operations appears once, at its last. */
-static enum judge_lack keep_order(const struct trial *t, const uint32_t *op, uint32_t count)
+static enum judge_lack keep_order(const struct key_check *t, const uint32_t *op, uint32_t count)
 {
-	struct judge_order *order = &t->court->judgement->order[t->turn];
-	enum judge_lack lack = judge_keep_order(t->court, t->turn, op, count);
+	struct judge_order *order = &t->check->judgement->order[t->turn];
+	enum judge_lack lack = judge_keep_order(t->check, t->turn, op, count);
 
 	order->count = 0;
 	for (uint32_t i = 0; i < count && !lack; i++)
@@ -55,20 +55,21 @@ static int by_number(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* What a sentence ends with, if it is about that call, or WHICHEVER. */
+/* The last clause of an explanation.  It applies if the culprit is `call`, or if `call` is ANY_CALL. */
 struct clause { uint32_t call; const char *text; };
 
-/* Calls, in their order and each once.  but: NULL where it is not known. */
-static enum judge_lack keep_calls(const struct trial *t, const uint32_t *call, uint32_t count, bool least, const struct clause *but)
+/* Keeps the calls, sorted and without duplicates, as the contradiction.  `but` may be NULL. */
+static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *call, uint32_t count, bool least,
+				  const struct clause *but)
 {
 	struct judge_contradiction *w = t->wrong;
 	uint32_t kept = 0, about, bytes;
 	struct buf why = { 0 };
 
-	w->key = t->court->turn[t->turn];
+	w->key = t->check->turn[t->turn];
 	w->least = least;
 	w->any_time = true;
-	w->member = JUDGE_KEEP(t->court, call, count);
+	w->member = JUDGE_KEEP(t->check, call, count);
 	if (!w->member)
 		return JUDGE_MEMORY;
 	qsort(w->member, count, sizeof(*w->member), by_number);
@@ -76,17 +77,17 @@ static enum judge_lack keep_calls(const struct trial *t, const uint32_t *call, u
 		if (!kept || w->member[kept - 1] != w->member[i])
 			w->member[kept++] = w->member[i];
 	w->members = kept;
-	about = kept ? w->member[objects_worst(t->court->history, w)] : 0;
-	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == WHICHEVER) ? but->text : NULL);
+	about = kept ? w->member[objects_culprit(t->check->history, w)] : 0;
+	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == ANY_CALL) ? but->text : NULL);
 	bytes = (uint32_t)why.len;
-	w->why = JUDGE_KEEP(t->court, why.at, bytes);
+	w->why = JUDGE_KEEP(t->check, why.at, bytes);
 	w->members = w->why ? kept : 0;
 	buf_release(&why);
 	return w->why ? JUDGE_NOTHING : JUDGE_MEMORY;
 }
 
-static enum judge_lack keep_contradiction(const struct trial *t, const uint32_t *op, const uint32_t *of, uint32_t count, bool least,
-					  const struct clause *but)
+static enum judge_lack keep_contradiction(const struct key_check *t, const uint32_t *op, const uint32_t *of,
+					  uint32_t count, bool least, const struct clause *but)
 {
 	uint32_t *call = malloc((count + !count) * sizeof(*call));
 	enum judge_lack lack = JUDGE_MEMORY;
@@ -99,25 +100,29 @@ static enum judge_lack keep_contradiction(const struct trial *t, const uint32_t 
 	return lack;
 }
 
-/* Until it is the least, or time is up.  of: the object's operations among the case's; NULL: it has all. */
-static enum judge_lack contradict(struct trial *t, struct object *object, const uint32_t *of, const struct clause *but)
+/*
+ * Minimizes the contradiction until time is up.  `of` maps the object's operations to the case's; NULL if they are the
+ * same.
+ */
+static enum judge_lack contradict(struct key_check *t, struct object *object, const uint32_t *of,
+				  const struct clause *but)
 {
-	uint64_t patience = judge_patience_ns(t->court);
+	uint64_t give_up_ns = judge_give_up_ns(t->check);
 	enum object_verdict verdict;
 	const uint32_t *op;
 	uint32_t count;
 
 	do
 		verdict = object_contradict(object, JUDGE_STEPS);
-	while (verdict == OBJECT_AGAIN && monotonic_ns() < patience);
+	while (verdict == OBJECT_AGAIN && monotonic_ns() < give_up_ns);
 	op = object_contradiction(object, &count);
 	return keep_contradiction(t, op, of, count, verdict == OBJECT_NO, but);
 }
 
 /* --- By values --- */
 
-/* One got what it could not: what could it have got? */
-static void put_instead(const struct trial *t, const struct distinct_result *r, struct buf *out)
+/* An operation got an impossible result: appends the results that were possible. */
+static void put_instead(const struct key_check *t, const struct distinct_result *r, struct buf *out)
 {
 	bool named = r->could_count && r->could_count <= DISTINCT_COULD_MAX;
 
@@ -127,24 +132,24 @@ static void put_instead(const struct trial *t, const struct distinct_result *r, 
 		buf_puts(out, named ? ", but only " : ", but others had to come out before that");
 	for (uint32_t i = 0; i < r->could_count && named; i++) {
 		buf_puts(out, !i ? "" : i + 1 == r->could_count ? " or " : ", ");
-		deed_put_value(out, model_distinct_value(&t->c, r->could[i]));
+		operation_put_value(out, model_distinct_value(&t->c, r->could[i]));
 	}
 	buf_puts(out, named ? " could come out then" : "");
 	buf_putc(out, '\0');
 }
 
-/* In a small history also those that contradict it are found. */
-static enum judge_lack keep_instead(struct trial *t, const struct distinct_result *r)
+/* Keeps that operation as the contradiction.  In a small history, a search adds the operations that contradict it. */
+static enum judge_lack keep_instead(struct key_check *t, const struct distinct_result *r)
 {
 	struct object_options o = { .memory_max = t->bytes };
-	struct object *object = t->c.ops <= LITTLE ? object_new(t->c.op, t->c.ops, &t->c.object, &o) : NULL;
+	struct object *object = t->c.ops <= SMALL ? object_new(t->c.op, t->c.ops, &t->c.object, &o) : NULL;
 	struct buf text = { 0 };
 	struct clause but = { t->c.call[r->at[0]], NULL };
 	enum judge_lack lack;
 
 	put_instead(t, r, &text);
 	but.text = text.at;
-	if (object && object_run(object, LITTLE_STEPS) == OBJECT_NO)
+	if (object && object_run(object, SMALL_STEPS) == OBJECT_NO)
 		lack = contradict(t, object, NULL, &but);
 	else
 		lack = keep_calls(t, &but.call, 1, true, &but);
@@ -154,24 +159,24 @@ static enum judge_lack keep_instead(struct trial *t, const struct distinct_resul
 	return lack;
 }
 
-static bool is_over(void *trial)
+static bool is_over(void *key_check)
 {
-	const struct trial *t = trial;
+	const struct key_check *t = key_check;
 
-	return judge_must_stop(t->court, t->turn);
+	return judge_must_stop(t->check, t->turn);
 }
 
-static bool try_values(struct trial *t, enum judge_lack *lack)
+static bool try_values(struct key_check *t, enum judge_lack *lack)
 {
 	struct plain_wrong wrong;
-	struct clause but = { WHICHEVER, wrong.but };
-	struct distinct_options o = { .memory_max = t->bytes, .want_order = t->court->options->want_order,
+	struct clause but = { ANY_CALL, wrong.but };
+	struct distinct_options o = { .memory_max = t->bytes, .want_order = t->check->options->want_order,
 				      .stop = is_over, .stop_self = t };
 	struct distinct_result r;
 	enum distinct_verdict verdict;
 
 	if (objects_plain(&t->c, &wrong)) {
-		judge_count(t->court, t->c.ops, 0, t->c.memory.used, true);
+		judge_count(t->check, t->c.ops, 0, t->c.memory.used, true);
 		*lack = keep_calls(t, wrong.member, wrong.members, true, wrong.but[0] ? &but : NULL);
 		return true;
 	}
@@ -184,18 +189,18 @@ static bool try_values(struct trial *t, enum judge_lack *lack)
 	else if (verdict == DISTINCT_NO)
 		*lack = keep_contradiction(t, r.at, NULL, r.count, true, NULL);
 	if (verdict != DISTINCT_NOT)
-		judge_count(t->court, t->c.ops, 0, t->c.memory.used + r.bytes_max, true);
+		judge_count(t->check, t->c.ops, 0, t->c.memory.used + r.bytes_max, true);
 	distinct_release(&r);
 	return verdict != DISTINCT_NOT;
 }
 
 /* --- By search --- */
 
-/* The operations from a read on: what ended before it is in what it saw. */
+/* The operations from a read on.  The read's result accounts for those that ended before it. */
 struct since { struct object_op *op; uint32_t *of, count; };
 
-/* The read that is `back` before the last; UINT32_MAX: there are not so many. */
-static uint32_t read_before(const struct trial *t, uint32_t count, uint32_t back)
+/* Returns the read that is `back` reads before the last one, or UINT32_MAX if there are too few. */
+static uint32_t read_before(const struct key_check *t, uint32_t count, uint32_t back)
 {
 	while (count--)
 		if (t->c.op[count].sees && !back--)
@@ -203,7 +208,7 @@ static uint32_t read_before(const struct trial *t, uint32_t count, uint32_t back
 	return UINT32_MAX;
 }
 
-static void take_since(const struct trial *t, uint32_t count, uint32_t read, struct since *s)
+static void take_since(const struct key_check *t, uint32_t count, uint32_t read, struct since *s)
 {
 	uint64_t begin = t->c.op[read].called, ended = OBJECT_NEVER;
 
@@ -211,7 +216,7 @@ static void take_since(const struct trial *t, uint32_t count, uint32_t read, str
 	for (uint32_t i = 0; i < count; i++) {
 		const struct object_op *o = &t->c.op[i];
 
-		/* Other reads that began earlier may have seen what was before that. */
+		/* Reads that started earlier may have seen an older state. */
 		if (o->returned < begin || (o->called < begin && t->c.op[i].lost == OBJECT_IDLE))
 			continue;
 		s->of[s->count] = i;
@@ -223,8 +228,8 @@ static void take_since(const struct trial *t, uint32_t count, uint32_t read, str
 		s->op[i].sees &= s->op[i].called > ended;
 }
 
-/* A contradiction that needs nothing from before a read; false: there is none, or none that is found soon. */
-static bool contradict_since(struct trial *t, struct object *whole, enum judge_lack *lack)
+/* Looks for a contradiction that needs no operation from before some read.  False if none is found quickly. */
+static bool contradict_since(struct key_check *t, struct object *whole, enum judge_lack *lack)
 {
 	struct object_options o = { .memory_max = t->bytes };
 	struct object_model model = t->c.object;
@@ -235,7 +240,7 @@ static bool contradict_since(struct trial *t, struct object *whole, enum judge_l
 	model.initial = 0;
 	object_contradict(whole, 1);
 	object_contradiction(whole, &count);
-	for (uint32_t back = 1; s.op && s.of && !found && !judge_is_late(t->court); back *= 2) {
+	for (uint32_t back = 1; s.op && s.of && !found && !judge_is_late(t->check); back *= 2) {
 		struct object *object;
 
 		read = read_before(t, count, back);
@@ -254,9 +259,9 @@ static bool contradict_since(struct trial *t, struct object *whole, enum judge_l
 	return found;
 }
 
-static enum judge_lack search(struct trial *t)
+static enum judge_lack search(struct key_check *t)
 {
-	struct object_options o = { .memory_max = t->bytes, .want_order = t->court->options->want_order };
+	struct object_options o = { .memory_max = t->bytes, .want_order = t->check->options->want_order };
 	struct object *object = object_new(t->c.op, t->c.ops, &t->c.object, &o);
 	enum object_verdict verdict = OBJECT_AGAIN;
 	enum judge_lack lack = JUDGE_NOTHING;
@@ -266,11 +271,11 @@ static enum judge_lack search(struct trial *t)
 		return JUDGE_MEMORY;
 	while (verdict == OBJECT_AGAIN && !lack) {
 		verdict = object_run(object, JUDGE_STEPS);
-		if (verdict == OBJECT_AGAIN && judge_must_stop(t->court, t->turn))
+		if (verdict == OBJECT_AGAIN && judge_must_stop(t->check, t->turn))
 			lack = JUDGE_TIME;
 	}
 	if (verdict == OBJECT_NO_MEMORY)
-		lack = judge_is_late(t->court) ? JUDGE_TIME : JUDGE_MEMORY;
+		lack = judge_is_late(t->check) ? JUDGE_TIME : JUDGE_MEMORY;
 	if (verdict == OBJECT_YES && o.want_order) {
 		uint32_t count;
 		const uint32_t *order = object_order(object, &count);
@@ -280,14 +285,14 @@ static enum judge_lack search(struct trial *t)
 	if (verdict == OBJECT_NO && !(t->c.begins_anew && contradict_since(t, object, &lack)))
 		lack = contradict(t, object, NULL, NULL);
 	f = object_figures(object);
-	judge_count(t->court, f.steps, f.configurations_max, f.bytes_max, false);
+	judge_count(t->check, f.steps, f.configurations_max, f.bytes_max, false);
 	object_free(object);
 	return lack;
 }
 
-enum judge_lack objects_try(struct court *c, uint32_t turn, struct judge_contradiction *wrong)
+enum judge_lack objects_try(struct check *c, uint32_t turn, struct judge_contradiction *wrong)
 {
-	struct trial t = { .court = c, .turn = turn, .wrong = wrong };
+	struct key_check t = { .check = c, .turn = turn, .wrong = wrong };
 	struct model_question q = { .name = c->options->model, .initial = c->options->initial, .history = c->history,
 				    .key = c->turn[turn], .deadline_ns = c->options->deadline_ns };
 	enum judge_lack lack = JUDGE_MEMORY;

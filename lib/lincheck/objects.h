@@ -1,41 +1,40 @@
 /*
- * objects: inside the judge module, keys that are no registers but sets, queues, locks and so on (lib/lincheck/model): how they are judged
- * and told.
+ * objects: checks and reports on keys that hold sets, queues, locks and other objects (lib/lincheck/model).
  *
- * A contradiction's members are places in history_calls(history, key), and so are those of an order.
+ * The members of a contradiction and the entries of an order are indexes into history_calls(history, key).
  */
 #ifndef LINCHECK_OBJECTS_H
 #define LINCHECK_OBJECTS_H
 
-#include "lib/lincheck/deed.h"
+#include "lib/lincheck/operation.h"
 #include "lib/lincheck/inside.h"
 #include "lib/lincheck/model/model.h"
 
-/* What there was not enough of to decide the key; `wrong` is filled where the answer is no. */
-enum judge_lack objects_try(struct court *, uint32_t turn, struct judge_contradiction *wrong);
+/* Checks one key.  Returns the resource that ran out, if any.  Fills `wrong` if the key is not linearizable. */
+enum judge_lack objects_try(struct check *, uint32_t turn, struct judge_contradiction *wrong);
 
-/* In words, as deed_of_op: "enqueued 3", "dequeued 3", "perhaps added 4", "found it empty". */
-void objects_deed(struct deed *, const struct history *, uint32_t key, uint32_t call);
-/* As judge_put_operation: {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
+/* Describes a call, as operation_of_op does: "enqueued 3", "perhaps added 4", "found the queue empty". */
+void objects_operation(struct operation *, const struct history *, uint32_t key, uint32_t call);
+/* Writes {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
 void objects_put_json(FILE *, const struct history *, uint32_t key, uint32_t call);
-/* Appends the sentence that explains a contradiction, and a NUL.  but: what the sentence ends with, where that is known, or NULL. */
+/* Appends the explanation of a contradiction, and a NUL.  `but` is its last clause if that is known, or NULL. */
 void objects_reason(struct buf *, const struct model_case *, const struct judge_contradiction *, const char *but);
 
-/* objects_plain.c: one operation, or two, that plainly cannot be.  False: there are none. */
+/* objects_plain.c: finds one or two operations that are impossible by a simple argument.  False if there are none. */
 struct plain_wrong {
 	uint32_t member[2], members;    /* calls */
 	char but[120];                  /* for objects_reason; may be empty */
 };
 bool objects_plain(const struct model_case *, struct plain_wrong *);
 
-/* The whole sentence, from "line 8: process 2 dequeued 3" on. */
+/* Appends the explanation that objects_reason made. */
 void objects_why(struct buf *, const struct history *, const struct judge_contradiction *);
 
 /*
- * For the picture: the member that the sentence is about; and by which number two members have the same colour: that of the
- * value that they put in, took out or hold; 0: none.
+ * For the diagram.  The culprit is the member that the explanation is about.  A call's colour is the number of the
+ * value that it put, took or holds, or 0.
  */
-uint32_t objects_worst(const struct history *, const struct judge_contradiction *);
+uint32_t objects_culprit(const struct history *, const struct judge_contradiction *);
 uint32_t objects_colour(const struct history *, uint32_t key, uint32_t call);
 
 #endif

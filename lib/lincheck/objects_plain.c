@@ -1,6 +1,6 @@
 /*
- * What can be told without a search, and by one operation or two where that would name very many: a counter that was read as no sum
- * of what was added can be, a bank whose balances are not the same in all, and a lock that two surely had at one moment.
+ * Contradictions of one or two operations that need no search, and for which a search would list very many: a counter
+ * read outside the possible sums, a bank whose total changes, and a lock with two certain holders at one moment.
  */
 #include "lib/lincheck/objects.h"
 #include "lib/base/json/cursor.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What was added, by place in the history: up to it, what is less than nothing apart. */
+/* The positive and the negative amounts that were added up to a place in the history. */
 struct sum { uint64_t place; int64_t more, less; };
 
 static int64_t amount_of(const struct history *h, uint32_t value)
@@ -34,7 +34,7 @@ static void add_up(struct sum *s, uint32_t count)
 	}
 }
 
-/* The last before the place. */
+/* Returns the last sum before the place. */
 static struct sum sum_before(const struct sum *s, uint32_t count, uint64_t place)
 {
 	uint32_t low = 0, high = count;
@@ -50,7 +50,7 @@ static struct sum sum_before(const struct sum *s, uint32_t count, uint64_t place
 	return low ? s[low - 1] : (struct sum){ 0 };
 }
 
-/* called: all that may have been added by then; returned: all that surely was. */
+/* `called` sums what may have been added by each place, `returned` what surely was. */
 static bool find_read(const struct history *h, const struct model_case *m, struct sum *called, struct sum *returned,
 		      struct plain_wrong *w)
 {
@@ -91,7 +91,8 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 	return false;
 }
 
-static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch, struct plain_wrong *w)
+static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch,
+			 struct plain_wrong *w)
 {
 	struct sum *called, *returned;
 
@@ -132,7 +133,7 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 		if (first != UINT32_MAX)
 			w->member[w->members++] = first;
 		w->member[w->members++] = i;
-		/* The sentence is about the one that ended last. */
+		/* The explanation is about the read that ended last. */
 		if (first != UINT32_MAX && m->calls[first].returned > c->returned) {
 			int64_t turn = sum;
 
@@ -150,15 +151,18 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 	return false;
 }
 
-/* From the end of its acquire to the begin of its release a process surely has the lock, unless its lease may have ended. */
+/*
+ * A process surely holds the lock from the end of its acquire to the start of its release, unless its lease may expire.
+ */
 struct hold { uint64_t from, to; uint32_t process, call; };
 
 static bool is_token(const struct history *h, const struct history_call *c)
 {
-	return history_call_is(h, c, "acquire") && c->outcome == HISTORY_OK && strspn(history_value(h, c->answer), "0123456789-");
+	return history_call_is(h, c, "acquire") && c->outcome == HISTORY_OK &&
+	       strspn(history_value(h, c->answer), "0123456789-");
 }
 
-/* By process, where its next release begins; by the number of the token, whether that may have expired. */
+/* By process: where its next release starts.  By token: whether its lease may have expired. */
 struct stops { uint64_t *release; bool *expire; };
 
 static bool find_holders(const struct history *h, const struct model_case *m, struct hold *hold, const struct stops *s,
@@ -189,7 +193,7 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 	return false;
 }
 
-/* A token that is not greater than one that somebody had got before. */
+/* Finds a fencing token that is not greater than one that was issued earlier. */
 static bool find_token(const struct history *h, const struct model_case *m, struct hold *got, struct plain_wrong *w)
 {
 	uint32_t count = 0, before = 0, most = UINT32_MAX;
@@ -217,7 +221,8 @@ static bool find_token(const struct history *h, const struct model_case *m, stru
 	return false;
 }
 
-static bool find_lock(const struct history *h, const struct model_case *m, struct memory *scratch, struct plain_wrong *w)
+static bool find_lock(const struct history *h, const struct model_case *m, struct memory *scratch,
+		      struct plain_wrong *w)
 {
 	uint32_t processes = 0, values = 0;
 	struct hold *hold;

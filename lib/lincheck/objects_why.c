@@ -1,7 +1,7 @@
 /*
- * Why an object cannot have done what it did, in one sentence and in its own words.
+ * Explains a contradiction of an object in one sentence, in the terms of that object.
  *
- * None of the members of a contradiction can be left out, so what a few of them are tells what is wrong.
+ * The contradiction is minimal, so the kinds of its few members identify the anomaly.
  */
 #include "lib/lincheck/history/texts.h"
 #include "lib/lincheck/kind.h"
@@ -13,24 +13,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct plaint {
+struct explanation {
 	const struct history *h;
 	const struct judge_contradiction *c;
 	const struct history_call *call;        /* of the key */
-	const struct history_call *worst;       /* what it is about */
+	const struct history_call *culprit;       /* the call that the sentence is about */
 	uint32_t calls;
 	const char *initial;                    /* JSON, or NULL */
 	struct buf *out;
 };
 
-static const struct history_call *member(const struct plaint *p, uint32_t i)
+static const struct history_call *member(const struct explanation *e, uint32_t i)
 {
-	return &p->call[p->c->member[i]];
+	return &e->call[e->c->member[i]];
 }
 
-static bool is(const struct plaint *p, const struct history_call *c, const char *f)
+static bool is(const struct explanation *e, const struct history_call *c, const char *f)
 {
-	return history_call_is(p->h, c, f);
+	return history_call_is(e->h, c, f);
 }
 
 static uintmax_t line_of(const struct history_call *c)
@@ -38,42 +38,42 @@ static uintmax_t line_of(const struct history_call *c)
 	return c->outcome == HISTORY_UNKNOWN ? c->called : c->returned;
 }
 
-/* It was answered something that it could not know. */
+/* True if the call's result depends on the object's state. */
 static bool saw(const struct history_call *c)
 {
 	return c->outcome == HISTORY_FAIL || (c->outcome == HISTORY_OK && c->answer != c->argument && c->answer != LIN_MISSING);
 }
 
-/* The last to end of those that saw something; else of all. */
-uint32_t objects_worst(const struct history *h, const struct judge_contradiction *c)
+/* The culprit is the last member to end among those that observed the state, or else among all. */
+uint32_t objects_culprit(const struct history *h, const struct judge_contradiction *c)
 {
-	uint32_t count, worst = 0;
+	uint32_t count, culprit = 0;
 	const struct history_call *call = history_calls(h, c->key, &count);
 
 	for (uint32_t i = 1; i < c->members; i++) {
-		const struct history_call *a = &call[c->member[worst]], *b = &call[c->member[i]];
+		const struct history_call *a = &call[c->member[culprit]], *b = &call[c->member[i]];
 
 		if (a->outcome == HISTORY_UNKNOWN || saw(b) > saw(a) ||
 		    (saw(b) == saw(a) && b->outcome != HISTORY_UNKNOWN && b->returned > a->returned))
-			worst = i;
+			culprit = i;
 	}
-	return worst;
+	return culprit;
 }
 
-static void put_value(const struct plaint *p, const char *before, uint32_t value, const char *after)
+static void put_value(const struct explanation *e, const char *before, uint32_t value, const char *after)
 {
-	buf_puts(p->out, before);
-	deed_put_value(p->out, history_value(p->h, value));
-	buf_puts(p->out, after);
+	buf_puts(e->out, before);
+	operation_put_value(e->out, history_value(e->h, value));
+	buf_puts(e->out, after);
 }
 
 /* Is the value in the list that was read? */
-static bool has(const struct plaint *p, const struct history_call *read, uint32_t value)
+static bool has(const struct explanation *e, const struct history_call *read, uint32_t value)
 {
-	struct wire_text wanted = history_text(p->h, value);
+	struct wire_text wanted = history_text(e->h, value);
 	struct wire_value element;
 	struct wire_walk walk;
-	bool more = wire_walk_init(&walk, history_text(p->h, read->answer));
+	bool more = wire_walk_init(&walk, history_text(e->h, read->answer));
 
 	while (more && wire_walk_next(&walk, &element))
 		if (wire_text_equal(element.json, wanted))
@@ -83,121 +83,125 @@ static bool has(const struct plaint *p, const struct history_call *read, uint32_
 
 /* --- Objects --- */
 
-/* What goes in and comes out: the names of that, and their pasts. */
-struct passage { const char *put, *take, *was_put, *was_taken; };
+/* The f that puts an element, the f that takes one, and their past participles. */
+struct verbs { const char *put, *take, *was_put, *was_taken; };
 
-/* One element alone: it did not go in, or not so often; or it was there, and was not found. */
-static bool tell_element(const struct plaint *p, const struct passage *of)
+/* Explains one element: it was never put, or was taken too often, or was present but not found. */
+static bool explain_element(const struct explanation *e, const struct verbs *of)
 {
-	const struct history_call *w = p->worst, *put = NULL, *take = NULL;
+	const struct history_call *w = e->culprit, *put = NULL, *take = NULL;
 	bool empty = w->outcome == HISTORY_FAIL || w->answer == LIN_MISSING;
 
-	for (uint32_t i = 0; i < p->c->members; i++) {
-		const struct history_call *m = member(p, i);
+	for (uint32_t i = 0; i < e->c->members; i++) {
+		const struct history_call *m = member(e, i);
 
 		if (m == w)
 			continue;
-		if (is(p, m, of->put) && (empty ? !put : m->argument == w->answer))
+		if (is(e, m, of->put) && (empty ? !put : m->argument == w->answer))
 			put = m;
-		else if (is(p, m, of->take) && !empty && m->answer == w->answer)
+		else if (is(e, m, of->take) && !empty && m->answer == w->answer)
 			take = m;
 		else
 			return false;
 	}
 	if (empty && put) {
-		buf_printf(p->out, ", but line %ju had %s ", line_of(put), of->was_put);
-		put_value(p, "", put->argument, ", and nobody took it since");
+		buf_printf(e->out, ", but line %ju had %s ", line_of(put), of->was_put);
+		put_value(e, "", put->argument, ", and nobody took it since");
 	} else if (take) {
-		buf_printf(p->out, ", but line %ju %s it, too, and it was not %s so often", line_of(take), of->was_taken, of->was_put);
+		buf_printf(e->out, ", but line %ju %s it, too, and it was not %s so often", line_of(take),
+			   of->was_taken, of->was_put);
 	} else if (put) {
-		buf_printf(p->out, ", but it was %s only from line %ju on", of->was_put, (uintmax_t)put->called);
+		buf_printf(e->out, ", but it was %s only from line %ju on", of->was_put, (uintmax_t)put->called);
 	} else {
-		buf_printf(p->out, ", but nobody had %s that", of->was_put);
+		buf_printf(e->out, ", but nobody had %s that", of->was_put);
 	}
 	return true;
 }
 
-/* Two that went in one after the other; which of them comes out first is wrong: the second of a queue, the first of a stack. */
-static bool tell_order(struct plaint *p, const struct passage *of, bool stack)
+/* Explains two elements that were put one after the other and taken in the wrong order. */
+static bool explain_order(struct explanation *e, const struct verbs *of, bool stack)
 {
 	const struct history_call *in[2] = { NULL }, *out[2] = { NULL };
 	const struct history_call *early, *late, *other;
 
-	for (uint32_t i = 0, n = 0; i < p->c->members; i++)
-		if (is(p, member(p, i), of->put) && n < 2)
-			in[n++] = member(p, i);
-	if (!in[1] || p->c->members > 4 || in[0]->returned > in[1]->called)
+	for (uint32_t i = 0, n = 0; i < e->c->members; i++)
+		if (is(e, member(e, i), of->put) && n < 2)
+			in[n++] = member(e, i);
+	if (!in[1] || e->c->members > 4 || in[0]->returned > in[1]->called)
 		return false;
-	for (uint32_t i = 0; i < p->c->members; i++)
-		if (is(p, member(p, i), of->take))
-			out[member(p, i)->answer == in[1]->argument] = member(p, i);
+	for (uint32_t i = 0; i < e->c->members; i++)
+		if (is(e, member(e, i), of->take))
+			out[member(e, i)->answer == in[1]->argument] = member(e, i);
 	early = out[!stack];
 	late = out[stack];
 	other = in[stack];
 	if (!early || early->answer != in[!stack]->argument || (late && late->answer != other->argument))
 		return false;
-	p->worst = early;
-	put_value(p, ", but ", other->argument, "");
-	buf_printf(p->out, " had been %s %s (lines %ju and %ju), and ", of->was_put, stack ? "on it" : "before it", line_of(in[0]),
-		   line_of(in[1]));
+	e->culprit = early;
+	put_value(e, ", but ", other->argument, "");
+	buf_printf(e->out, " had been %s %s (lines %ju and %ju), and ", of->was_put, stack ? "on it" : "before it",
+		   line_of(in[0]), line_of(in[1]));
 	if (late)
-		buf_printf(p->out, "was %s only by line %ju", of->was_taken, line_of(late));
+		buf_printf(e->out, "was %s only by line %ju", of->was_taken, line_of(late));
 	else
-		buf_printf(p->out, "nobody had %s that", of->was_taken);
+		buf_printf(e->out, "nobody had %s that", of->was_taken);
 	return true;
 }
 
-/* More was left than those of unknown outcome can have taken. */
-static bool tell_left(const struct plaint *p, const struct passage *of)
+/* Explains that more elements remained than the takes of unknown outcome can have removed. */
+static bool explain_left(const struct explanation *e, const struct verbs *of)
 {
 	uint32_t left = 0, perhaps = 0;
 
-	for (uint32_t i = 0; i < p->c->members; i++) {
-		const struct history_call *m = member(p, i);
+	for (uint32_t i = 0; i < e->c->members; i++) {
+		const struct history_call *m = member(e, i);
 
-		left += is(p, m, of->put);
-		perhaps += m->outcome == HISTORY_UNKNOWN && is(p, m, of->take);
-		if (m != p->worst && !is(p, m, of->put) && m->outcome != HISTORY_UNKNOWN)
+		left += is(e, m, of->put);
+		perhaps += m->outcome == HISTORY_UNKNOWN && is(e, m, of->take);
+		if (m != e->culprit && !is(e, m, of->put) && m->outcome != HISTORY_UNKNOWN)
 			return false;
 	}
 	if (!perhaps || left != perhaps + 1)
 		return false;
-	buf_printf(p->out, ", but %ju that had been %s by then were not known to be %s, and no more than %ju can have been, by those "
-		   "of unknown outcome", (uintmax_t)left, of->was_put, of->was_taken, (uintmax_t)perhaps);
+	buf_printf(e->out, ", but %ju that had been %s by then were not known to be %s, and no more than %ju can have "
+		   "been, by those of unknown outcome",
+		   (uintmax_t)left, of->was_put, of->was_taken, (uintmax_t)perhaps);
 	return true;
 }
 
-static bool tell_passage(struct plaint *p, const struct passage *of, bool stack)
+static bool explain_sequence(struct explanation *e, const struct verbs *of, bool stack)
 {
-	return tell_left(p, of) || (is(p, p->worst, of->take) && tell_element(p, of)) || tell_order(p, of, stack);
+	return explain_left(e, of) || (is(e, e->culprit, of->take) && explain_element(e, of)) ||
+	       explain_order(e, of, stack);
 }
 
-static void put_element(const struct plaint *p, struct wire_text json)
+static void put_element(const struct explanation *e, struct wire_text json)
 {
 	struct buf text = { 0 };
 
 	buf_add(&text, json.p, json.len);
 	buf_putc(&text, '\0');
-	deed_put_value(p->out, text.at);
+	operation_put_value(e->out, text.at);
 	buf_release(&text);
 }
 
-/* Where two lists have different elements; false: one is the beginning of the other. */
-static bool tell_difference(const struct plaint *p, const struct history_call *a, const struct history_call *b)
+/* Explains the first position at which two lists differ.  False if one is a prefix of the other. */
+static bool explain_difference(const struct explanation *e, const struct history_call *a, const struct history_call *b)
 {
 	struct wire_value x, y;
 	struct wire_walk of_a, of_b;
 	uint64_t place = 1;
 
-	if (!wire_walk_init(&of_a, history_text(p->h, a->answer)) ||
-	    !wire_walk_init(&of_b, history_text(p->h, b->answer)))
+	if (!wire_walk_init(&of_a, history_text(e->h, a->answer)) ||
+	    !wire_walk_init(&of_b, history_text(e->h, b->answer)))
 		return false;
 	for (; wire_walk_next(&of_a, &x) && wire_walk_next(&of_b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
-			buf_printf(p->out, ", but line %ju read another element in place %ju: ", line_of(b), (uintmax_t)place);
-			put_element(p, y.json);
-			buf_puts(p->out, ", and not ");
-			put_element(p, x.json);
+			buf_printf(e->out, ", but line %ju read another element in place %ju: ", line_of(b),
+				   (uintmax_t)place);
+			put_element(e, y.json);
+			buf_puts(e->out, ", and not ");
+			put_element(e, x.json);
 			return true;
 		}
 	return false;
@@ -215,7 +219,7 @@ static uint32_t add_elements(struct wire_text *to, const char *list)
 	return n;
 }
 
-/* The first that is not among the known, which are sorted; `count` if there is none. */
+/* Returns the index of the first text that is not in the sorted array `known`, or `count`. */
 static uint32_t first_unknown(const struct wire_text *of, uint32_t count, const struct wire_text *known, uint32_t knowns)
 {
 	uint32_t i = 0;
@@ -225,33 +229,33 @@ static uint32_t first_unknown(const struct wire_text *of, uint32_t count, const 
 	return i;
 }
 
-/* An element of what was read that nobody had put there; false: each had been. */
-static bool tell_stranger(const struct plaint *p, const char *put, const char *did)
+/* Explains an element that was read but never put.  False if there is none. */
+static bool explain_phantom(const struct explanation *e, const char *put, const char *did)
 {
-	const char *read = history_value(p->h, p->worst->answer);
-	size_t most = p->calls + (p->initial ? strlen(p->initial) : 0) + 1;     /* no list has more elements than bytes */
+	const char *read = history_value(e->h, e->culprit->answer);
+	size_t most = e->calls + (e->initial ? strlen(e->initial) : 0) + 1; /* no list has more elements than bytes */
 	struct wire_text *known = must_calloc(most, sizeof(*known)), *seen = must_calloc(strlen(read) + 1, sizeof(*seen));
-	uint32_t count = add_elements(known, p->initial), n = add_elements(seen, read), i;
+	uint32_t count = add_elements(known, e->initial), n = add_elements(seen, read), i;
 
-	for (const struct history_call *c = p->call; c < p->call + p->calls && c->called < p->worst->returned; c++)
-		if (is(p, c, put) && c->outcome != HISTORY_FAIL)
-			known[count++] = history_text(p->h, c->argument);
+	for (const struct history_call *c = e->call; c < e->call + e->calls && c->called < e->culprit->returned; c++)
+		if (is(e, c, put) && c->outcome != HISTORY_FAIL)
+			known[count++] = history_text(e->h, c->argument);
 	qsort(known, count, sizeof(*known), texts_compare);
 	i = first_unknown(seen, n, known, count);
 	if (i < n) {
-		buf_printf(p->out, ", but nobody had %s ", did);
-		put_element(p, seen[i]);
+		buf_printf(e->out, ", but nobody had %s ", did);
+		put_element(e, seen[i]);
 	}
 	free(known);
 	free(seen);
 	return i < n;
 }
 
-/* Two reads of a set: what one has and the other has not. */
-static bool tell_difference_of_sets(const struct plaint *p, const struct history_call *read)
+/* Explains two reads of a set by an element that only one of them has. */
+static bool explain_difference_of_sets(const struct explanation *e, const struct history_call *read)
 {
-	const struct history_call *w = p->worst;
-	const char *late = history_value(p->h, w->answer), *early = history_value(p->h, read->answer);
+	const struct history_call *w = e->culprit;
+	const char *late = history_value(e->h, w->answer), *early = history_value(e->h, read->answer);
 	struct wire_text *in_late = must_calloc(strlen(late) + 1, sizeof(*in_late));
 	struct wire_text *in_early = must_calloc(strlen(early) + 1, sizeof(*in_early));
 	uint32_t lates = add_elements(in_late, late), earlies = add_elements(in_early, early);
@@ -264,130 +268,136 @@ static bool tell_difference_of_sets(const struct plaint *p, const struct history
 	less = first_unknown(in_early, earlies, in_late, lates);
 	found = less < earlies && (read->returned < w->called || more < lates);
 	if (found && read->returned < w->called) {
-		buf_puts(p->out, ", without ");
-		put_element(p, in_early[less]);
-		buf_printf(p->out, ", which line %ju had read", line_of(read));
+		buf_puts(e->out, ", without ");
+		put_element(e, in_early[less]);
+		buf_printf(e->out, ", which line %ju had read", line_of(read));
 	} else if (found) {
-		buf_puts(p->out, ", with ");
-		put_element(p, in_late[more]);
-		buf_puts(p->out, " and without ");
-		put_element(p, in_early[less]);
-		buf_printf(p->out, ", but line %ju read it the other way round", line_of(read));
+		buf_puts(e->out, ", with ");
+		put_element(e, in_late[more]);
+		buf_puts(e->out, " and without ");
+		put_element(e, in_early[less]);
+		buf_printf(e->out, ", but line %ju read it the other way round", line_of(read));
 	}
 	free(in_late);
 	free(in_early);
 	return found;
 }
 
-/* What is read as a list: one element is there, or is not, after what was done with it last. */
-static bool tell_list(const struct plaint *p, const char *put, const char *did)
+/* Explains a read of a set or log that has, or lacks, an element despite the last operation on that element. */
+static bool explain_list(const struct explanation *e, const char *put, const char *did)
 {
-	const struct history_call *w = p->worst, *last = NULL, *read = NULL;
+	const struct history_call *w = e->culprit, *last = NULL, *read = NULL;
 	bool there;
 
-	if (!is(p, w, "read"))
+	if (!is(e, w, "read"))
 		return false;
-	if (p->c->members == 1) {
-		if (!tell_stranger(p, put, did))
-			buf_printf(p->out, ", but not all of that had been %s so often", did);
+	if (e->c->members == 1) {
+		if (!explain_phantom(e, put, did))
+			buf_printf(e->out, ", but not all of that had been %s so often", did);
 		return true;
 	}
-	for (uint32_t i = 0; i < p->c->members; i++) {
-		const struct history_call *m = member(p, i);
+	for (uint32_t i = 0; i < e->c->members; i++) {
+		const struct history_call *m = member(e, i);
 
-		if (m != w && is(p, m, "read"))
+		if (m != w && is(e, m, "read"))
 			read = m;
 		else if (m != w && (!last || m->returned > last->returned))
 			last = m;
 	}
-	if (read && p->c->members == 2 && !strcmp(put, "append") && tell_difference(p, w, read))
+	if (read && e->c->members == 2 && !strcmp(put, "append") && explain_difference(e, w, read))
 		return true;
-	if (read && p->c->members == 2 && !strcmp(put, "add") && tell_difference_of_sets(p, read))
+	if (read && e->c->members == 2 && !strcmp(put, "add") && explain_difference_of_sets(e, read))
 		return true;
-	if (read && p->c->members == 2) {
-		put_value(p, ", but ", read->answer, "");
-		buf_printf(p->out, " was read by line %ju, and no order of what was %s has both", line_of(read), did);
+	if (read && e->c->members == 2) {
+		put_value(e, ", but ", read->answer, "");
+		buf_printf(e->out, " was read by line %ju, and no order of what was %s has both", line_of(read), did);
 		return true;
 	}
-	if (p->c->members == 2 && last && last->called > w->returned && is(p, last, put)) {
-		put_value(p, ", with ", last->argument, "");
-		buf_printf(p->out, ", which was %s only from line %ju on", did, (uintmax_t)last->called);
+	if (e->c->members == 2 && last && last->called > w->returned && is(e, last, put)) {
+		put_value(e, ", with ", last->argument, "");
+		buf_printf(e->out, ", which was %s only from line %ju on", did, (uintmax_t)last->called);
 		return true;
 	}
 	if (read || !last || last->returned > w->called)
 		return false;
-	there = has(p, w, last->argument);
-	if (there == is(p, last, put) && (!there || strcmp(put, "append") != 0 || p->c->members > 2))
+	there = has(e, w, last->argument);
+	if (there == is(e, last, put) && (!there || strcmp(put, "append") != 0 || e->c->members > 2))
 		return false;
-	put_value(p, there ? is(p, last, put) ? ", where what was appended after " : ", with " : ", without ", last->argument, "");
-	buf_printf(p->out, there && is(p, last, put) ? " (line %ju) comes before it" : there ? ", which line %ju had removed" :
-		   ", which line %ju had %s", line_of(last), did);
+	put_value(e, there ? is(e, last, put) ? ", where what was appended after " : ", with " : ", without ",
+		  last->argument, "");
+	buf_printf(e->out,
+		   there && is(e, last, put) ? " (line %ju) comes before it" :
+		   there		     ? ", which line %ju had removed" :
+					       ", which line %ju had %s",
+		   line_of(last), did);
 	return true;
 }
 
-/* Two who have it. */
-static bool tell_lock(const struct plaint *p)
+/* Explains two holders of a lock. */
+static bool explain_lock(const struct explanation *e)
 {
-	const struct history_call *w = p->worst, *other = NULL;
+	const struct history_call *w = e->culprit, *other = NULL;
 
-	if (p->c->members == 1 && is(p, w, "release")) {
-		buf_puts(p->out, ", but it had not acquired it");
+	if (e->c->members == 1 && is(e, w, "release")) {
+		buf_puts(e->out, ", but it had not acquired it");
 		return true;
 	}
-	for (uint32_t i = 0; i < p->c->members; i++)
-		if (member(p, i) != w && is(p, member(p, i), "acquire"))
-			other = member(p, i);
-	if (!other || !is(p, w, "acquire") || p->c->members > 3)
+	for (uint32_t i = 0; i < e->c->members; i++)
+		if (member(e, i) != w && is(e, member(e, i), "acquire"))
+			other = member(e, i);
+	if (!other || !is(e, w, "acquire") || e->c->members > 3)
 		return false;
 	if (other->process == w->process)
-		buf_printf(p->out, ", but it had it already, since line %ju", line_of(other));
+		buf_printf(e->out, ", but it had it already, since line %ju", line_of(other));
 	else
-		buf_printf(p->out, ", but process %s had it, since line %ju", history_call_process(p->h, other), line_of(other));
+		buf_printf(e->out, ", but process %s had it, since line %ju", history_call_process(e->h, other),
+			   line_of(other));
 	return true;
 }
 
-static bool tell_shape(struct plaint *p, const char *model)
+static bool explain_shape(struct explanation *e, const char *model)
 {
-	static const struct passage queue = { "enqueue", "dequeue", "enqueued", "dequeued" };
-	static const struct passage stack = { "push", "pop", "pushed", "popped" };
+	static const struct verbs queue = { "enqueue", "dequeue", "enqueued", "dequeued" };
+	static const struct verbs stack = { "push", "pop", "pushed", "popped" };
 
 	if (!strcmp(model, "queue"))
-		return tell_passage(p, &queue, false);
+		return explain_sequence(e, &queue, false);
 	if (!strcmp(model, "stack"))
-		return tell_passage(p, &stack, true);
+		return explain_sequence(e, &stack, true);
 	if (!strcmp(model, "set"))
-		return tell_list(p, "add", "added");
+		return explain_list(e, "add", "added");
 	if (!strcmp(model, "log"))
-		return tell_list(p, "append", "appended");
-	return !strcmp(model, "lock") && tell_lock(p);
+		return explain_list(e, "append", "appended");
+	return !strcmp(model, "lock") && explain_lock(e);
 }
 
-/* --- Any of them --- */
+/* --- The whole sentence --- */
 
 void objects_reason(struct buf *out, const struct model_case *m, const struct judge_contradiction *c, const char *but)
 {
 	const struct history *h = m->history;
 	struct buf shape = { 0 };
-	struct plaint p = { .h = h, .c = c, .out = &shape, .initial = m->initial };
-	struct deed d;
+	struct explanation e = { .h = h, .c = c, .out = &shape, .initial = m->initial };
+	struct operation d;
 
-	p.call = history_calls(h, c->key, &p.calls);
+	e.call = history_calls(h, c->key, &e.calls);
 	if (c->members) {
-		p.worst = member(&p, objects_worst(h, c));
+		e.culprit = member(&e, objects_culprit(h, c));
 		if (but) {
 			buf_puts(&shape, but);
-		} else if (!tell_shape(&p, m->model->name)) {
+		} else if (!explain_shape(&e, m->model->name)) {
 			buf_clear(&shape, 0);
 			buf_puts(&shape, c->members > 1 ? ", which no order fits with " : ", which no order fits");
-			kind_put_others(&shape, h, c, (uint32_t)(p.worst - p.call));
+			kind_put_others(&shape, h, c, (uint32_t)(e.culprit - e.call));
 		}
-		objects_deed(&d, h, c->key, (uint32_t)(p.worst - p.call));
-		buf_printf(out, "line %ju: process %s %s", (uintmax_t)deed_line(&d), d.process, d.words.at);
-		deed_put_key(out, h, c->key, " of key ");
-		deed_release(&d);
+		objects_operation(&d, h, c->key, (uint32_t)(e.culprit - e.call));
+		buf_printf(out, "line %ju: process %s %s", (uintmax_t)operation_line(&d), d.process, d.words.at);
+		operation_put_key(out, h, c->key, " of key ");
+		operation_release(&d);
 		buf_add(out, shape.at, shape.len);
 	} else {
-		buf_puts(out, "no order fits, but there was not enough time or memory to say which operations contradict each other");
+		buf_puts(out, "no order fits, but there was not enough time or memory to say which operations "
+			 "contradict each other");
 	}
 	buf_putc(out, '\0');
 	buf_release(&shape);

@@ -18,11 +18,11 @@ struct reader {
 	struct history *history;
 	struct line_reader lines;
 	struct foreign foreign;
-	size_t want;                    /* bytes that there should be before an operation that went on is looked at again */
+	size_t want;                    /* bytes to buffer before an incomplete operation is parsed again */
 	char wrong[HISTORY_PROBLEM_BYTES + 64];
 };
 
-/* False: there was nothing to read until time was up. */
+/* Returns false if the deadline passed without input. */
 static bool wait_for_input(const struct read_options *o, int fd)
 {
 	struct pollfd in = { .fd = fd, .events = POLLIN };
@@ -111,7 +111,7 @@ static enum reading take_operations(struct reader *r)
 		l->start += used;
 	}
 	l->seen = l->start;
-	/* So that a long one is not looked at too often. */
+	/* Doubling keeps a long operation from being parsed too often. */
 	r->want = 2 * (l->end - l->start) < l->line_max ? 2 * (l->end - l->start) : l->line_max + 1;
 	return l->end - l->start > l->line_max ? too_long(r, f->line + 1) : reading;
 }
@@ -130,7 +130,7 @@ static enum reading take(struct reader *r)
 	return f->format == FOREIGN_OURS ? take_lines(r) : take_operations(r);
 }
 
-/* What it is taken for, and how what nothing decides is understood: one line. */
+/* Reports in one line the format that was detected and the assumptions that were made. */
 static void tell_assumed(const struct reader *r, const char *name)
 {
 	static const char *const format[] = { [FOREIGN_OURS] = "Jepsen's JSON", [FOREIGN_JSON] = "JSON of another program",

@@ -1,6 +1,4 @@
-/*
- * read: a history out of a file or a pipe, until it ends or time is up.  What is wrong with it is told on standard error.
- */
+/* read: reads a history from a file or a pipe until it ends or time is up.  Errors are reported on standard error. */
 #ifndef LINCHECK_READ_H
 #define LINCHECK_READ_H
 
@@ -10,11 +8,11 @@ enum reading { READ_WELL, READ_BAD, READ_LATE, READ_NO_MEMORY };
 
 struct read_options {
 	uint64_t deadline_ns;           /* of the monotonic clock; 0: none */
-	size_t line_max;                /* bytes there is memory for */
-	void (*progress)(uint64_t lines);       /* now and then; NULL: nobody wants to know */
+	size_t line_max;                /* the longest line that fits in memory, in bytes */
+	void (*progress)(uint64_t lines);       /* called periodically; may be NULL */
 };
 
-/* name: of the file, for messages. */
+/* `name` is the file's name, for messages. */
 enum reading read_history(struct history *, const char *name, int fd, const struct read_options *);
 
 #endif

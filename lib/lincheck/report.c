@@ -63,9 +63,9 @@ static void put_words(FILE *out, const char *words)
 static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, uint32_t member)
 {
 	char lines[LINES_BYTES];
-	struct deed d;
+	struct operation d;
 
-	kind_of(s->history)->deed(&d, s->history, key, member);
+	kind_of(s->history)->operation(&d, s->history, key, member);
 	if (d.returned == LIN_NEVER)
 		snprintf(lines, sizeof(lines), "%ju-", (uintmax_t)d.called);
 	else
@@ -73,20 +73,20 @@ static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, u
 	fprintf(out, "  %-12s process %-4s ", lines, d.process);
 	put_words(out, d.words.at);
 	putc('\n', out);
-	deed_release(&d);
+	operation_release(&d);
 }
 
 static void tell_contradiction(FILE *out, const struct judge_source *s, const struct judgement *j, const struct judge_contradiction *c)
 {
 	const struct kind *kind = kind_of(s->history);
 	uint32_t count;
-	const uint32_t *told = why_told(c, &count);
+	const uint32_t *told = why_listed(c, &count);
 	struct buf key = { 0 };
 
 	tell_source(out, s);
 	fprintf(out, "not %s: ", property(s, j));
 	if (kind->by_key) {
-		deed_put_key(&key, s->history, c->key, "key ");
+		operation_put_key(&key, s->history, c->key, "key ");
 		if (key.len)
 			fprintf(out, "%.*s: ", (int)key.len, key.at);
 		buf_release(&key);

@@ -1,10 +1,10 @@
-/* What a picture shows beside the members of a key's contradiction: who wrote what they saw. */
+/* Adds to the diagram of a register's contradiction the writers of the values that the members saw. */
 #include "lib/lincheck/scene.h"
 #include "lib/lincheck/why.h"
 
 /* --- Colours --- */
 
-/* What it wrote or saw; a value of its own for that the key is missing. */
+/* Gets the value that the operation wrote or saw; LIN_MISSING for a missing key.  False if the value is unknown. */
 static bool value_of(const struct lin_op *op, uint32_t *value)
 {
 	*value = op->kind == LIN_DELETE || op->outcome == LIN_NO_KEY ? LIN_MISSING : op->value;
@@ -21,39 +21,40 @@ static void colour_bar(struct scene *s, struct contradiction_bar *b, const struc
 		b->colour = scene_colour(s, value);
 }
 
-/* --- Who is there --- */
+/* --- Writers --- */
 
-/* Is somebody drawn who may have left the value for it? */
+/* True if the diagram has an operation that may have written the value that `of` saw. */
 static bool has_writer(const struct scene *s, const struct lin_op *op, const struct lin_op *of, uint32_t value)
 {
 	for (uint32_t i = 0; i < s->picture.bars; i++)
-		if (op[s->index[i]].called < of->returned && deed_leaves(&op[s->index[i]], value))
+		if (op[s->index[i]].called < of->returned && operation_leaves(&op[s->index[i]], value))
 			return true;
 	return false;
 }
 
-/* Who left, last before its end, what it found. */
+/* Adds the last writer of the value that `of` saw, among those that started before `of` ended. */
 static void add_writer(struct scene *s, const struct lin_op *of)
 {
 	uint32_t value, i, count;
 	const struct lin_op *op = history_ops(s->h, s->c->key, &count);
 
-	if (!deed_needs(of, &value) || deed_is_missing(s->h, value) || has_writer(s, op, of, value))
+	if (!operation_needs(of, &value) || operation_is_missing(s->h, value) || has_writer(s, op, of, value))
 		return;
 	for (i = count; i-- > 0;)
-		if (op[i].called < of->returned && deed_leaves(&op[i], value))
+		if (op[i].called < of->returned && operation_leaves(&op[i], value))
 			break;
 	if (i < count)
 		scene_add(s, i);
 }
 
-/* Who surely failed to write what was seen. */
-static void add_failed(struct scene *s, const struct lin_op *worst)
+/* Adds the failed write of the value that the culprit saw. */
+static void add_failed(struct scene *s, const struct lin_op *culprit)
 {
 	struct history_failure f;
 	uint32_t value, failed;
 
-	if (!deed_needs(worst, &value) || !history_find_failure(s->h, s->c->key, value, &f) || f.called > worst->returned)
+	if (!operation_needs(culprit, &value) || !history_find_failure(s->h, s->c->key, value, &f) ||
+	    f.called > culprit->returned)
 		return;
 	failed = scene_add_failed(s, s->c->key, value);
 	if (failed == CONTRADICTION_BARS_MAX)
@@ -65,17 +66,17 @@ static void add_failed(struct scene *s, const struct lin_op *worst)
 void scene_of_key(struct scene *s)
 {
 	uint32_t count;
-	const struct lin_op *op = history_ops(s->h, s->c->key, &count), *worst;
+	const struct lin_op *op = history_ops(s->h, s->c->key, &count), *culprit;
 
 	if (!s->members)
 		return;
-	worst = s->c->count.held_count ? &op[s->index[s->members - 1]] : why_worst(s->h, s->c);
-	scene_mark_worst(s, (uint32_t)(worst - op));
+	culprit = s->c->count.held_count ? &op[s->index[s->members - 1]] : why_culprit(s->h, s->c);
+	scene_mark_culprit(s, (uint32_t)(culprit - op));
 	scene_add_times(s);
 	for (uint32_t m = 0; m < s->members && !s->c->count.values; m++)
 		add_writer(s, &op[s->index[m]]);
 	for (uint32_t i = 0; i < s->picture.bars; i++)
 		colour_bar(s, &s->picture.bar[i], &op[s->index[i]]);
 	if (s->c->members == 1)
-		add_failed(s, worst);
+		add_failed(s, culprit);
 }

@@ -1,4 +1,4 @@
-/* What a picture shows beside the transactions of a contradiction: the circle in which each has to come before the next. */
+/* Adds the cycle of dependencies to the diagram of a contradiction of transactions. */
 #include "lib/lincheck/scene.h"
 #include "lib/lincheck/why.h"
 
@@ -11,23 +11,23 @@ static uint32_t bar_of(const struct scene *s, uint32_t index)
 	return i;
 }
 
-/* In the direction of the arrow: the one, the label, the other. */
+/* The label reads in the direction of the arrow: source, label, target. */
 static void put_label(struct buf *b, const struct history *h, const struct serial_step *step)
 {
 	switch (step->why) {
 	case SERIAL_WR:
 		buf_puts(b, "wr:");
-		deed_put_key(b, h, step->key, " ");
+		operation_put_key(b, h, step->key, " ");
 		buf_puts(b, " was read by");
 		break;
 	case SERIAL_WW:
 		buf_puts(b, "ww:");
-		deed_put_key(b, h, step->key, " ");
+		operation_put_key(b, h, step->key, " ");
 		buf_puts(b, " was then written by");
 		break;
 	case SERIAL_RW:
 		buf_puts(b, "rw: did not see");
-		deed_put_key(b, h, step->key, " ");
+		operation_put_key(b, h, step->key, " ");
 		buf_puts(b, " of");
 		break;
 	default:
@@ -50,7 +50,7 @@ static void add_step(struct scene *s, uint32_t i)
 	scene_add_arrow(s, from, to, s->label[i]);
 }
 
-/* Is that what the steps are about? */
+/* True if a step of the contradiction concerns the key. */
 static bool is_key_of_steps(const struct scene *s, uint32_t key)
 {
 	for (uint32_t i = 0; i < s->c->steps; i++)
@@ -73,13 +73,13 @@ static void mark_minor(struct scene *s)
 	}
 }
 
-/* What one saw that it should not have, and who wrote it. */
+/* Marks the transaction with an impossible read, and draws an arrow from the writer. */
 static void add_sight(struct scene *s)
 {
 	const struct serial_step *step = s->c->step;
 	uint32_t writer = s->picture.bars;
 
-	scene_mark_worst(s, step->txn);
+	scene_mark_culprit(s, step->txn);
 	if (step->why == SERIAL_SAW_NOTHING_WRITTEN)
 		writer = scene_add_failed(s, step->key, step->value);
 	else if (step->why == SERIAL_SAW_MIDST)
@@ -93,7 +93,7 @@ void scene_of_transactions(struct scene *s)
 	mark_minor(s);
 	for (uint32_t i = 0; why_is_cycle(s->c) && i < s->c->steps; i++) {
 		add_step(s, i);
-		scene_mark_worst(s, s->c->step[i].txn);
+		scene_mark_culprit(s, s->c->step[i].txn);
 	}
 	if (!why_is_cycle(s->c) && s->c->steps && s->c->step->why != SERIAL_NO_ORDER)
 		add_sight(s);

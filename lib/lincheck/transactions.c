@@ -1,9 +1,9 @@
-/* The transactions of a history, all of them in one checker. */
+/* Checks all transactions of a history in one checker. */
 #include "lib/lincheck/inside.h"
 
 #include <stdlib.h>
 
-static bool keep_order(struct court *c, const struct serial *s)
+static bool keep_order(struct check *c, const struct serial *s)
 {
 	struct judgement *j = c->judgement;
 	const uint32_t *order;
@@ -16,9 +16,9 @@ static bool keep_order(struct court *c, const struct serial *s)
 	return j->order->at;
 }
 
-static bool keep_contradiction(struct court *c, struct serial *s)
+static bool keep_contradiction(struct check *c, struct serial *s)
 {
-	uint64_t patience = judge_patience_ns(c);
+	uint64_t give_up_ns = judge_give_up_ns(c);
 	struct judgement *j = c->judgement;
 	struct judge_contradiction *to;
 	const struct serial_step *step;
@@ -27,7 +27,7 @@ static bool keep_contradiction(struct court *c, struct serial *s)
 
 	do
 		state = serial_contradict(s, JUDGE_STEPS);
-	while (state == SERIAL_AGAIN && monotonic_ns() < patience);
+	while (state == SERIAL_AGAIN && monotonic_ns() < give_up_ns);
 	if (!MEMORY_NEW(&j->memory, to, 1))
 		return false;
 	j->contradiction = to;
@@ -43,10 +43,12 @@ static bool keep_contradiction(struct court *c, struct serial *s)
 	return to->step && to->member;
 }
 
-/* Until it is decided, or time is up: that of patience, if the verdict is known and this is about the weaker level. */
-static enum judge_lack run(struct court *c, struct serial *s, bool *fits)
+/*
+ * Runs the checker until it decides or time is up.  The check of a weaker level after a no has a time limit of its own.
+ */
+static enum judge_lack run(struct check *c, struct serial *s, bool *fits)
 {
-	uint64_t until = c->wrong ? judge_patience_ns(c) : UINT64_MAX;
+	uint64_t until = c->wrong ? judge_give_up_ns(c) : UINT64_MAX;
 	enum serial_state state;
 
 	do {
@@ -67,7 +69,7 @@ static enum judge_lack run(struct court *c, struct serial *s, bool *fits)
 	}
 }
 
-/* What read uncommitted may see beside all that happened; NULL: no memory. */
+/* Returns the failed writes, which read uncommitted may observe; NULL if memory runs out. */
 static struct serial_micro *find_failed(const struct history *h, uint32_t *count)
 {
 	struct serial_micro m = { .kind = SERIAL_WRITE };
@@ -84,8 +86,9 @@ static struct serial_micro *find_failed(const struct history *h, uint32_t *count
 	return failed;
 }
 
-/* NULL: there is not enough memory to begin. */
-static struct serial *begin(struct court *c, enum judge_level level, bool any_time, const struct serial_micro *failed, uint32_t failures)
+/* Returns NULL if there is not enough memory to start. */
+static struct serial *begin(struct check *c, enum judge_level level, bool any_time, const struct serial_micro *failed,
+			    uint32_t failures)
 {
 	static const enum serial_level as[] = {
 		[JUDGE_STRICT] = SERIAL_SERIALIZABLE, [JUDGE_SERIALIZABLE] = SERIAL_SERIALIZABLE, [JUDGE_SNAPSHOT] = SERIAL_SNAPSHOT,
@@ -104,7 +107,7 @@ static struct serial *begin(struct court *c, enum judge_level level, bool any_ti
 	return serial_new(txn, count, &o);
 }
 
-static void end(struct court *c, struct serial *s)
+static void end(struct check *c, struct serial *s)
 {
 	struct serial_figures figures = serial_figures(s);
 
@@ -112,8 +115,8 @@ static void end(struct court *c, struct serial *s)
 	serial_free(s);
 }
 
-/* Keeps the order, if one is wanted, and the contradiction of the level that was asked for. */
-static enum judge_lack judge_level(struct court *c, enum judge_level level, bool any_time, bool *fits)
+/* Checks one level.  Keeps the order if it is wanted, and the contradiction if this is the requested level. */
+static enum judge_lack judge_level(struct check *c, enum judge_level level, bool any_time, bool *fits)
 {
 	uint32_t failures = 0;
 	struct serial_micro *failed = level == JUDGE_READ_UNCOMMITTED ? find_failed(c->history, &failures) : NULL;
@@ -138,8 +141,10 @@ static enum judge_lack judge_level(struct court *c, enum judge_level level, bool
 	return kept ? lack : JUDGE_MEMORY;
 }
 
-/* An order in real time is one at any time, too, and the quickest to find: so that is looked for first, where orders are. */
-void judge_transactions(struct court *c)
+/*
+ * An order that respects real time is valid at the weaker levels too and is the quickest to find, so it is tried first.
+ */
+void judge_transactions(struct check *c)
 {
 	struct judgement *j = c->judgement;
 	uint32_t count;

@@ -1,22 +1,23 @@
-/*
- * why: inside the judge module, the sentences that say why something cannot be.  A line each where it has parts.
- */
+/* why: the sentences that explain a contradiction.  A newline separates the parts of a sentence. */
 #ifndef LINCHECK_WHY_H
 #define LINCHECK_WHY_H
 
-#include "lib/lincheck/deed.h"
+#include "lib/lincheck/operation.h"
 
-enum { WHY_NAMED = 4 };                 /* members that are told; of more the number */
+enum { WHY_NAMED = 4 };                 /* members that a sentence lists; it counts the rest */
 
-/* Of a key's contradiction; and the operation that it is about. */
+/* Returns the line by which a sentence refers to the operation: its end, or its start if the outcome is unknown. */
+uintmax_t why_line(const struct lin_op *);
+
+/* Explains a register's contradiction.  The culprit is the operation that the sentence is about. */
 void why_of_key(struct buf *, const struct history *, const struct judge_contradiction *);
-const struct lin_op *why_worst(const struct history *, const struct judge_contradiction *);
+const struct lin_op *why_culprit(const struct history *, const struct judge_contradiction *);
 
-/* The same where counting told it; and the members that are told then, or else all. */
+/* Explains a contradiction that counting found.  why_listed returns the members to show: the holders, or else all. */
 void why_by_count(struct buf *, const struct history *, const struct judge_contradiction *);
-const uint32_t *why_told(const struct judge_contradiction *, uint32_t *count);
+const uint32_t *why_listed(const struct judge_contradiction *, uint32_t *count);
 
-/* Of transactions; whether each would have to come before the next; and the plain name of what is wrong, NULL: it has none. */
+/* Explains a contradiction of transactions.  why_anomaly returns the anomaly's common name, or NULL. */
 void why_of_transactions(struct buf *, const struct history *, const struct judge_contradiction *);
 bool why_is_cycle(const struct judge_contradiction *);
 const char *why_anomaly(const struct history *, const struct judge_contradiction *);

@@ -1,6 +1,4 @@
-/*
- * Why transactions cannot be: what one saw that no order explains, or the circle in which each would have to come before the next.
- */
+/* Explains a contradiction of transactions: a read that no order explains, or a cycle of dependencies. */
 #include "lib/lincheck/why.h"
 
 static const struct serial_txn *transaction(const struct history *h, uint32_t i)
@@ -17,7 +15,7 @@ static uint64_t line_of(const struct history *h, uint32_t i)
 	return t->certain && t->returned != SERIAL_NEVER ? t->returned : t->called;
 }
 
-/* What the transaction did with the key, if it did that. */
+/* Returns the transaction's first micro-operation of that kind on the key, or NULL. */
 static const struct serial_micro *find_micro(const struct history *h, uint32_t i, enum serial_kind kind, uint32_t key)
 {
 	const struct serial_txn *t = transaction(h, i);
@@ -28,16 +26,16 @@ static const struct serial_micro *find_micro(const struct history *h, uint32_t i
 	return NULL;
 }
 
-/* --- What one saw --- */
+/* --- Impossible reads --- */
 
 static void put_saw(struct buf *out, const struct history *h, const struct serial_step *s)
 {
-	bool missing = deed_is_missing(h, s->value);
+	bool missing = operation_is_missing(h, s->value);
 
 	buf_puts(out, missing ? "found no key" : "saw ");
 	if (!missing)
-		deed_put_value(out, history_value(h, s->value));
-	deed_put_key(out, h, s->key, missing ? " " : " of ");
+		operation_put_value(out, history_value(h, s->value));
+	operation_put_key(out, h, s->key, missing ? " " : " of ");
 }
 
 static void put_nothing_written(struct buf *out, const struct history *h, const struct serial_step *s)
@@ -46,7 +44,7 @@ static void put_nothing_written(struct buf *out, const struct history *h, const 
 
 	if (find_micro(h, s->txn, SERIAL_READ_OTHER, s->key) || find_micro(h, s->txn, SERIAL_READ_NOT, s->key)) {
 		buf_puts(out, "found another value");
-		deed_put_key(out, h, s->key, " of ");
+		operation_put_key(out, h, s->key, " of ");
 		buf_puts(out, ", but nothing writes another");
 		return;
 	}
@@ -57,7 +55,7 @@ static void put_nothing_written(struct buf *out, const struct history *h, const 
 		buf_puts(out, ", which nothing writes");
 }
 
-/* What cannot be, whatever the others did. */
+/* Explains a read that is impossible in any order. */
 static void put_sight(struct buf *out, const struct history *h, const struct serial_step *s, uintmax_t other)
 {
 	buf_printf(out, "line %ju: process %s ", (uintmax_t)line_of(h, s->txn), history_transaction_process(h, s->txn));
@@ -67,8 +65,8 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 	}
 	if (s->why == SERIAL_MISSED_ITS_OWN && find_micro(h, s->txn, SERIAL_APPEND, s->key)) {
 		buf_puts(out, "did not see ");
-		deed_put_value(out, history_value(h, s->value));
-		deed_put_key(out, h, s->key, " in ");
+		operation_put_value(out, history_value(h, s->value));
+		operation_put_key(out, h, s->key, " in ");
 		buf_puts(out, ", which it had appended itself");
 		return;
 	}
@@ -83,7 +81,7 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 	}
 }
 
-/* --- Circles --- */
+/* --- Cycles --- */
 
 bool why_is_cycle(const struct judge_contradiction *c)
 {
@@ -95,15 +93,15 @@ bool why_is_cycle(const struct judge_contradiction *c)
 
 static void put_wrote(struct buf *out, const struct history *h, const struct serial_step *s, bool list)
 {
-	bool deleted = !list && deed_is_missing(h, s->value);
+	bool deleted = !list && operation_is_missing(h, s->value);
 
 	buf_puts(out, deleted ? "deleted" : list ? "appended " : "wrote ");
 	if (!deleted)
-		deed_put_value(out, history_value(h, s->value));
-	deed_put_key(out, h, s->key, deleted ? " " : " to ");
+		operation_put_value(out, history_value(h, s->value));
+	operation_put_key(out, h, s->key, deleted ? " " : " to ");
 }
 
-/* Who read the list that tells which of two appended first. */
+/* Names the member whose read of the list shows the order of two appends. */
 static void put_witness(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t key)
 {
 	for (uint32_t i = 0; i < c->members; i++) {
@@ -116,14 +114,14 @@ static void put_witness(struct buf *out, const struct history *h, const struct j
 	}
 }
 
-/* Why `next` must come after the step's transaction. */
+/* Explains why the next step's transaction must follow this step's. */
 static void put_edge(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t step)
 {
 	const struct serial_step *s = &c->step[step];
 	uint32_t next = c->step[(step + 1) % c->steps].txn;
 	uintmax_t a = line_of(h, s->txn), b = line_of(h, next);
 	bool list = find_micro(h, next, SERIAL_APPEND, s->key);
-	/* Of two that replaced the same value, each missed what the other one wrote: a reader can check that. */
+	/* Two transactions that replaced the same value each missed the other's write, which is easy to verify. */
 	bool unseen = s->why == SERIAL_RW || find_micro(h, s->txn, list ? SERIAL_READ_LIST : SERIAL_READ, s->key);
 
 	switch (s->why) {
@@ -133,7 +131,7 @@ static void put_edge(struct buf *out, const struct history *h, const struct judg
 	case SERIAL_WR:
 		buf_printf(out, "line %ju ", b);
 		put_saw(out, h, s);
-		buf_printf(out, ", which line %ju %s", a, deed_is_missing(h, s->value) ? "deleted" : "wrote");
+		buf_printf(out, ", which line %ju %s", a, operation_is_missing(h, s->value) ? "deleted" : "wrote");
 		return;
 	default:
 		buf_printf(out, "line %ju ", b);
@@ -145,7 +143,7 @@ static void put_edge(struct buf *out, const struct history *h, const struct judg
 	}
 }
 
-/* The names that people know for the usual ones (Berenson et al., 1995; Adya, 1999). */
+/* The common names of the usual anomalies (Berenson et al., 1995; Adya, 1999). */
 static const char *name_of_cycle(const struct judge_contradiction *c)
 {
 	uint32_t n[SERIAL_RT + 1] = { 0 };
@@ -198,7 +196,7 @@ static void put_anomaly(struct buf *out, const struct history *h, const struct j
 	buf_printf(out, "(%s%s%s)", serial_anomaly(c->step, c->steps), name ? ", " : "", name ? name : "");
 }
 
-/* The first line in which somebody begins to write what it saw; 0: nobody does. */
+/* Returns the line on which the first writer of the value starts, or 0 if there is none. */
 static uint64_t first_written(const struct history *h, const struct serial_micro *seen)
 {
 	uint32_t count;
@@ -211,7 +209,7 @@ static uint64_t first_written(const struct history *h, const struct serial_micro
 	return 0;
 }
 
-/* One alone that no order fits: it saw what was written only later, if that can be said. */
+/* Explains a contradiction of one transaction, if possible as a read of a value that was written only later. */
 static void put_alone(struct buf *out, const struct history *h, uint32_t i)
 {
 	const struct serial_txn *t = transaction(h, i);

@@ -10,9 +10,9 @@
  * then wrote the same key is the next version: no other block is between, so any that is behind the one is behind the other.
  *
  * Most of this is never asked.  Orders, and what is between, get variables where the order that was found has versions
- * interleaved (weave.c); of a small part, to explain it, all do.  What is not certain would be a candidate of most that comes
- * after it, and is needed by few.  So it sleeps, with no variables, until all is assigned and a read asks for more: then some
- * that it may be of wake, and the search goes on.
+ * interleaved (interleave.c); of a small part, to explain it, all do.  What is not certain would be a candidate
+ * of most that comes after it, and is needed by few.  So it sleeps, with no variables, until all is assigned and a
+ * read asks for more: then some that it may be of wake, and the search goes on.
  */
 #include "lib/core/serial/inside.h"
 

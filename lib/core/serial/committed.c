@@ -1,12 +1,12 @@
 /*
  * committed: read committed and read uncommitted (Adya's PL-2 and PL-1, 1999).
  *
- * Read committed: no transaction depends on itself by wr and ww.  Of lists the graph has all these edges.  Of a register any order of
- * versions will do, so it is that in which they are committed, and nothing is left but that each read comes after one of those who
- * wrote what it saw.  So whoever has all that he needs is next: that takes nothing from the others, and who waits at the end waits in
- * vain.
+ * Read committed: no transaction depends on itself through wr and ww edges.  For lists, the graph has all these edges.
+ * For a register any version order is allowed, so the commit order serves, and the only constraint is that each read
+ * follows some writer of the value that it saw.  The check commits any transaction whose constraints are met, because a
+ * commit never blocks another transaction.  A transaction that still waits at the end can never commit.
  *
- * Read uncommitted: writes alone count, and what is read must have been written by somebody, be it one who failed.
+ * Read uncommitted: only writes are ordered.  Each value that was read must have a writer, which may have failed.
  */
 #include "lib/core/serial/inside.h"
 
@@ -57,7 +57,7 @@ bool committed_edges(struct serial *s, uint32_t key)
 	return true;
 }
 
-/* --- Who is next --- */
+/* --- The commit order --- */
 
 struct commits {
 	uint32_t *needs;                        /* by node: edges and reads that it waits for */
@@ -106,7 +106,10 @@ static void prepare(struct serial *s, struct commits *c)
 			c->queue[c->queued++] = n;
 }
 
-/* Those who wait for another value than they name.  After the first value all that are left name that one. */
+/*
+ * Wakes the reads that wait for any value but the one they name.  After the key's first value, all remaining reads name
+ * that value.
+ */
 static void wake_others(struct serial *s, struct commits *c, const struct write *w)
 {
 	uint32_t r = c->of_others[w->key], left = NONE;
@@ -153,7 +156,10 @@ static void commit(struct serial *s, struct commits *c, uint32_t node)
 			commit_write(s, c, &s->writes[w]);
 }
 
-/* No cycle says why somebody waits if he may have read of several who wait, too: then shrink.c looks for them around him. */
+/*
+ * If a transaction waits for any of several waiting writers, no cycle explains it; shrink.c then searches its
+ * neighbours.
+ */
 static void find_waiting(struct serial *s, const struct commits *c)
 {
 	for (uint32_t t = 0; t < s->txns; t++) {

@@ -10,7 +10,7 @@
  *     cycle.c       the shortest cycle of the plainest kind
  *     order.c       the order, kept topological while edges come and go (Marchetti-Spaccamela, Nanni and Rohnert, 1996)
  *     clauses.c, solve.c      the search for the open choices: conflict-driven clause learning, modulo acyclicity
- *     weave.c       versions that the order found has interleaved                           -> more of them
+ *     interleave.c  versions that the order found has interleaved                           -> more of them
  *     shrink.c      a contradiction -> the least one
  *     committed.c   the levels below serializable, in place of all from blocks.c on but the graph and its cycles
  *     snapshot.c    snapshot isolation as the serializability of other transactions
@@ -104,8 +104,8 @@ struct list {
 /* Versions of a register that surely follow each other at once, and who surely read them. */
 struct block {
 	uint32_t key, first, last;              /* first NONE: it begins with the missing value of the beginning */
-	uint32_t look, place;                   /* weave.c: the last look that found it, and where among its key's */
-	uint64_t sort_key;                      /* weave.c: the rank of its first write, or its key during a sort */
+	uint32_t look, place;                   /* interleave.c: the last look that found it; its place in its key */
+	uint64_t sort_key;                      /* interleave.c: the rank of its first write, or its key in a sort */
 	uint64_t end, start;                    /* the earliest return, the latest call of those in it */
 	uint32_t end_txn, start_txn;            /* whose they are */
 	uint32_t node;                          /* after the last one and who read it */
@@ -161,7 +161,7 @@ struct solver {
 	struct index pair;                      /* of two blocks -> variable */
 	bool *awake;                            /* by transaction: it matters to the choices */
 	uint32_t *absent;                       /* by transaction: variable, or NONE */
-	uint64_t *read_at;                      /* by transaction: when the last was called that weave.c found to read of it */
+	uint64_t *read_at;                      /* by transaction: the call of its latest reader (interleave.c) */
 
 	uint32_t *word;                         /* clauses: length, next of the same watch (two), literals */
 	uint32_t words, word_room;
@@ -195,10 +195,10 @@ struct solver {
 	uint32_t meet_ahead, meet_behind, meet_by;
 	uint32_t *spare;                        /* for sorting nodes or blocks */
 
-	uint32_t *look, looks;                  /* weave.c: by transaction the last look that found it; how many there were */
+	uint32_t *look, looks;                  /* interleave.c: by transaction, the last look that found it */
 	uint32_t looked_at;                     /* turns */
 	uint32_t *found, founds;                /* transactions */
-	uint32_t *woven, wovens;                /* blocks */
+	uint32_t *found_block, found_blocks;    /* blocks */
 };
 
 enum stage {
@@ -354,7 +354,7 @@ CHECKED bool committed_order(struct serial *);
 enum { SNAPSHOT_TIMES = 4 };                    /* as many micro-operations, at most */
 CHECKED bool snapshot_split(struct serial *);
 void snapshot_order(struct serial *);
-CHECKED bool snapshot_tell(struct serial *);
+CHECKED bool snapshot_translate(struct serial *);
 const struct serial_step *snapshot_steps(const struct serial *, uint32_t *count);
 const uint32_t *snapshot_members(const struct serial *, uint32_t *count);
 
@@ -425,8 +425,8 @@ CHECKED bool solver_propagate(struct serial *, bool *fits);
 /* Of a small part: what single choices that make a cycle say of the others; an explanation if that contradicts. */
 CHECKED bool solver_infer(struct serial *);
 
-/* weave.c: along the order, from a node to another: is there more to be decided?  Nodes `nodes` are its ends. */
-CHECKED bool weave_look(struct serial *, uint32_t from, uint32_t to, bool *more);
+/* interleave.c: along the order, from a node to another: is there more to be decided?  Nodes `nodes` are its ends. */
+CHECKED bool interleave_look(struct serial *, uint32_t from, uint32_t to, bool *more);
 
 /* result.c: who took effect, in the graph's order. */
 CHECKED bool order_make(struct serial *);

@@ -346,11 +346,11 @@ enum serial_state serial_contradict(struct serial *s, uint64_t steps)
 		return SERIAL_NO_MEMORY;
 	while (s->shrink->stage != SHRINK_DONE) {
 		if (!steps)
-			return snapshot_tell(s) ? SERIAL_AGAIN : SERIAL_NO_MEMORY;
+			return snapshot_translate(s) ? SERIAL_AGAIN : SERIAL_NO_MEMORY;
 		if (!shrink_run(s, &steps))
 			return SERIAL_NO_MEMORY;
 	}
 	s->members = s->shrink->set;
 	s->member_count = s->shrink->set_count;
-	return snapshot_tell(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
+	return snapshot_translate(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
 }

@@ -1,14 +1,16 @@
 /*
- * snapshot: snapshot isolation as serializability (Biswas and Enea, 2019).
+ * snapshot: reduces snapshot isolation to serializability (Biswas and Enea, 2019).
  *
- * A transaction sees what had been committed when it began, and of two that write the same key one has ended before the other begins.
- * So one that reads and writes is taken for two, its beginning with all that it read of others and its end with all that it wrote;
- * and where these have an order, it is one of snapshots and commits.  That nobody writes the same key in between, a lock of the key
- * sees to: a register that the beginning writes and the end reads, with a value of this transaction's own.
+ * A transaction sees what was committed when it started, and two writers of one key never overlap.  A transaction that
+ * reads and writes is therefore split into two halves: the start, with its reads of other transactions' values, and the
+ * commit, with its writes.  A serial order of the halves is an order of snapshots and commits.  A lock per key keeps
+ * other writers out between the halves: the lock is a register that the start writes and the commit reads, with a value
+ * unique to the transaction.
  *
- * Lists tell more: who appended what somebody saw began when all was there that stands before it, as if he had read that.
+ * Lists give more information.  If an append was observed, its transaction started after all earlier elements were
+ * committed, as if it had read them.
  *
- * What comes out is told in the transactions that were given.
+ * The results are translated back into the original transactions.
  */
 #include "lib/core/serial/inside.h"
 
@@ -78,7 +80,7 @@ static bool find_lists(struct snapshot *p, struct memory *memory, uint32_t txns)
 	return true;
 }
 
-/* --- Two of one --- */
+/* --- Splitting a transaction --- */
 
 static void put(struct snapshot *p, struct serial_micro m)
 {
@@ -95,7 +97,7 @@ static void put_locks(struct snapshot *p, uint32_t txn, enum serial_kind kind)
 			put(p, (struct serial_micro){ .kind = kind, .key = m->key | LOCK, .value = txn + 1 });
 }
 
-/* What was there when the transaction appended to a list, as far as somebody saw that. */
+/* Adds a read of the elements that precede each observed append of the transaction. */
 static void put_seen(struct snapshot *p, const struct serial_txn *t)
 {
 	for (const struct serial_micro *m = t->micro; m < t->micro + t->count && t->certain; m++) {
@@ -107,7 +109,7 @@ static void put_seen(struct snapshot *p, const struct serial_txn *t)
 	}
 }
 
-/* What was put since is one. */
+/* Makes one half of the micro-operations from `since` on. */
 static void end_half(struct snapshot *p, uint32_t txn, uint32_t since)
 {
 	p->half[p->halves] = p->given[txn];
@@ -164,9 +166,9 @@ bool snapshot_split(struct serial *s)
 	return true;
 }
 
-/* --- What came out --- */
+/* --- Translating the results --- */
 
-/* Where they end. */
+/* Reduces the order of halves to the order of commits. */
 void snapshot_order(struct serial *s)
 {
 	const struct snapshot *p = s->snapshot;
@@ -204,8 +206,8 @@ static bool saw(const struct serial_txn *t, uint32_t key, uint32_t value)
 	return false;
 }
 
-/* What a transaction did not read is there as it wrote the key. */
-static struct serial_step told(const struct snapshot *p, struct serial_step step, uint32_t next)
+/* A dependency on a read that the split added becomes ww, because the transaction only wrote that key. */
+static struct serial_step translate_step(const struct snapshot *p, struct serial_step step, uint32_t next)
 {
 	const struct serial_txn *to = &p->given[p->origin[next]];
 
@@ -220,7 +222,7 @@ static struct serial_step told(const struct snapshot *p, struct serial_step step
 	return step;
 }
 
-/* A key that both write, if there is one the one that is named; or NULL. */
+/* Returns a's write of a key that both transactions write, preferably the key `named`; or NULL. */
 static const struct serial_micro *find_common(const struct serial_txn *a, const struct serial_txn *b, uint32_t named)
 {
 	const struct serial_micro *found = find_write(a, named, a->micro + a->count);
@@ -233,8 +235,8 @@ static const struct serial_micro *find_common(const struct serial_txn *a, const 
 	return NULL;
 }
 
-/* Two that write the same key, though the first did not see what the other wrote: it began before that had ended. */
-static bool tell_pair(struct snapshot *p, uint32_t first, uint32_t other)
+/* Makes the cycle of two writers of one key, where `first` missed a write of `other` and so overlapped it. */
+static bool translate_pair(struct snapshot *p, uint32_t first, uint32_t other)
 {
 	const struct serial_txn *a = &p->given[first], *b = &p->given[other];
 
@@ -251,20 +253,21 @@ static bool tell_pair(struct snapshot *p, uint32_t first, uint32_t other)
 	return false;
 }
 
-/* What rests on locks is no plain cycle. */
-static void tell_locks(struct snapshot *p)
+/* A cycle through a lock is not a cycle of the original transactions. */
+static void translate_locks(struct snapshot *p)
 {
 	bool locked = false;
 
 	for (uint32_t i = 0; i < p->steps; i++)
 		locked |= p->step[i].why <= SERIAL_RW && p->step[i].key & LOCK;
-	if (!locked || (p->members == 2 && (tell_pair(p, p->member[0], p->member[1]) || tell_pair(p, p->member[1], p->member[0]))))
+	if (!locked || (p->members == 2 && (translate_pair(p, p->member[0], p->member[1]) ||
+					    translate_pair(p, p->member[1], p->member[0]))))
 		return;
 	for (uint32_t i = 0; i < p->steps; i++)
 		p->step[i] = (struct serial_step){ .txn = p->step[i].txn, .why = SERIAL_NO_ORDER };
 }
 
-static void tell_steps(struct serial *s)
+static void translate_steps(struct serial *s)
 {
 	struct snapshot *p = s->snapshot;
 
@@ -272,18 +275,18 @@ static void tell_steps(struct serial *s)
 	for (uint32_t i = 0; i < s->step_count; i++) {
 		uint32_t next = s->steps[(i + 1) % s->step_count].txn;
 
-		/* From its beginning to its own end. */
+		/* Skip the step from a transaction's start to its own commit. */
 		if (s->steps[i].why <= SERIAL_RT && p->origin[s->steps[i].txn] == p->origin[next] && next > s->steps[i].txn)
 			continue;
-		p->step[p->steps++] = told(p, s->steps[i], next);
+		p->step[p->steps++] = translate_step(p, s->steps[i], next);
 	}
 	if (p->steps == 1 && p->step->why <= SERIAL_RT)
 		p->step->why = SERIAL_SAW_ITS_FUTURE;
-	tell_locks(p);
+	translate_locks(p);
 }
 
-/* Halves of one follow each other wherever members do. */
-static void tell_members(struct serial *s)
+/* The two halves of a transaction are adjacent among the members. */
+static void translate_members(struct serial *s)
 {
 	struct snapshot *p = s->snapshot;
 
@@ -305,7 +308,7 @@ const uint32_t *snapshot_members(const struct serial *s, uint32_t *count)
 	return s->snapshot->member;
 }
 
-bool snapshot_tell(struct serial *s)
+bool snapshot_translate(struct serial *s)
 {
 	struct snapshot *p = s->snapshot;
 
@@ -316,7 +319,7 @@ bool snapshot_tell(struct serial *s)
 		p->steps = p->members = 0;
 		return false;
 	}
-	tell_members(s);
-	tell_steps(s);
+	translate_members(s);
+	translate_steps(s);
 	return true;
 }

@@ -252,7 +252,7 @@ static bool look_back(struct serial *s, bool *more)
 		from = node_of(s, v->turn[back]);
 		to = node_of(s, v->turn[v->turned]);
 	}
-	if (!weave_look(s, from, to, more))
+	if (!interleave_look(s, from, to, more))
 		return false;
 	if (!*more)
 		v->looked_at = v->turned;

@@ -45,7 +45,7 @@ bool solver_arrays(struct serial *s)
 	v->empty_txn = NONE;
 	if (!MEMORY_NEW(m, v->awake, s->txns) || !MEMORY_NEW(m, v->look, s->txns) ||
 	    !MEMORY_NEW(m, v->absent, s->txns) || !MEMORY_NEW(m, v->read_at, s->txns) ||
-	    !MEMORY_NEW(m, v->found, s->txns) || !MEMORY_NEW(m, v->woven, s->block_count))
+	    !MEMORY_NEW(m, v->found, s->txns) || !MEMORY_NEW(m, v->found_block, s->block_count))
 		return false;
 	if (!MEMORY_NEW(m, v->added_first, nodes) || !MEMORY_NEW(m, v->added_in, nodes) ||
 	    !MEMORY_NEW(m, v->in_start, nodes + 2) || !MEMORY_NEW(m, v->in_from, s->graph.edges))

@@ -9,9 +9,12 @@ void *arena_take(struct arena *a, struct memory *m, size_t bytes, size_t align)
 	size_t at = (a->used + align - 1) & ~(align - 1);
 
 	if (!a->block || at + bytes > a->bytes) {
-		size_t room = !a->block ? BLOCK_BYTES_MIN : a->bytes < BLOCK_BYTES_MAX / 2 ? 2 * a->bytes : BLOCK_BYTES_MAX;
-		struct arena next = { .bytes = room < bytes ? bytes : room };
+		struct arena next = { .bytes = a->block ? 2 * a->bytes : BLOCK_BYTES_MIN };
 
+		if (next.bytes > BLOCK_BYTES_MAX)
+			next.bytes = BLOCK_BYTES_MAX;
+		if (next.bytes < bytes)
+			next.bytes = bytes;
 		next.block = memory_resize(m, NULL, next.bytes, 1);
 		if (!next.block)
 			return NULL;

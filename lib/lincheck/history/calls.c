@@ -1,7 +1,8 @@
 /*
  * calls: operations of objects other than registers, with any f, argument and reply.
  *
- * While lines are read, a call is a record: `call_f` indexes history.call_f, `value` is the argument and `from` the reply.
+ * While lines are read, a call is a record: `call_f` indexes history.call_f, `value` is the argument
+ * and `from` the reply.
  */
 #include "lib/lincheck/history/inside.h"
 
@@ -47,8 +48,9 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 	if (rc)
 		return rc;
 	if (f != r->call_f)
-		return history_refuse(h, "f is %.40s, but line %ju, where it begins, says %.40s", history_value(h, h->call_f[f]),
-				      (uintmax_t)r->called, history_value(h, h->call_f[r->call_f]));
+		return history_refuse(h, "f is %.40s, but line %ju, where it begins, says %.40s",
+				      history_value(h, h->call_f[f]), (uintmax_t)r->called,
+				      history_value(h, h->call_f[r->call_f]));
 	r->fate = ok ? FATE_OK : code == WIRE_NO_KEY ? FATE_NO_KEY : code ? FATE_OTHER_VALUE : FATE_GONE;
 	return number_member(h, &m[M_VALUE], &r->from);
 }

@@ -145,7 +145,7 @@ static size_t blank(const struct foreign *f, const char *text, size_t len, bool 
 	return n;
 }
 
-/* Into and out of what the operations are in, which is the first thing; after it another may come. */
+/* Consumes the bracket that opens or closes a list of operations.  Another list may follow. */
 static bool take_bracket(struct foreign *f, char c)
 {
 	char closing = '\0';

@@ -65,7 +65,7 @@ static int number_of_sum(struct history *h, int64_t sum, uint32_t *number)
 	return history_value_number(h, (struct wire_text){ .p = text, .len = (size_t)len }, number);
 }
 
-/* --- What is asked --- */
+/* --- The invocation --- */
 
 /* In a list null, and what registers begin with, are values like any other. */
 static int written(struct history *h, const struct micro *m, uint32_t *number)
@@ -73,7 +73,7 @@ static int written(struct history *h, const struct micro *m, uint32_t *number)
 	return m->f == MICRO_APPEND ? history_any_number(h, m->value.json, number) : history_value_number(h, m->value.json, number);
 }
 
-/* What is added stands as the value that was read until the sum is known. */
+/* Until the sum is known, the read holds the amount that is added. */
 static int ask_add(struct history *h, const struct micro *m, struct serial_micro to[2])
 {
 	int64_t n;
@@ -125,7 +125,7 @@ int micro_note(struct history *h, const struct micro *m, uint32_t key)
 	return m->f == MICRO_WRITE || m->f == MICRO_DELETE || m->f == MICRO_ADD ? history_note_written(h, key) : 0;
 }
 
-/* --- What is answered --- */
+/* --- The reply --- */
 
 static int answer_add(struct history *h, const struct micro *m, struct serial_micro to[2])
 {

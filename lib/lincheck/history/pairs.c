@@ -1,8 +1,8 @@
 /*
- * Is [a,b] a key and its value, as jepsen.independent writes them where a history has several keys, or a value?
+ * Decides whether [a,b] is a key and its value, as jepsen.independent writes them, or a plain value.
  *
- * What is asked decides: a read of [1,null] asks for a key; a read of null, or a write of 7, has none.  Until there is such a line
- * those before it wait; they are few, as reads are among the first.
+ * The invocations decide: a read of [1,null] names a key, while a read of null or a write of 7 names none.  Lines are
+ * buffered until such an invocation arrives.  Few are, because reads come early.
  */
 #include "lib/lincheck/history/inside.h"
 
@@ -24,7 +24,7 @@ static bool is_pair(const struct wire_value *value, struct wire_value element[2]
 	       wire_walk_next(&walk, &element[1]) && !wire_walk_next(&walk, &more);
 }
 
-/* What a line says of it; `matters` if the operation has an answer that depends on it. */
+/* Returns what the line shows about [a,b].  Sets `matters` if the operation's result depends on the answer. */
 static enum history_pairs judge(const struct wire_value *m, bool *matters)
 {
 	struct wire_value element[2], inner[2];
@@ -56,7 +56,7 @@ static int keep(struct history *h, struct wire_text line)
 	return 0;
 }
 
-/* Those that waited, with their own numbers of lines. */
+/* Takes the buffered lines, each with its own line number. */
 static int go_on(struct history *h)
 {
 	uint32_t line = h->line;
@@ -88,7 +88,7 @@ int pairs_wait(struct history *h, struct wire_text line, const struct wire_value
 		h->pairs = HISTORY_PAIRS_VALUE;
 	if (h->pairs != HISTORY_PAIRS_UNSAID)
 		return h->wait_len ? go_on(h) : 0;
-	/* The lines of others decide nothing, and nothing hangs on them. */
+	/* Lines before the first invocation neither decide the question nor depend on it. */
 	if (!h->wait_len && !wire_is(&m[M_TYPE], "invoke"))
 		return 0;
 	rc = keep(h, line);

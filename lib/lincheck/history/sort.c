@@ -33,12 +33,11 @@ static struct lin_op op_of(const struct record *r)
 static int make_room(struct history *h)
 {
 	struct memory *m = &h->memory;
-	size_t n = h->counts.kept;
+	size_t calls = h->options.objects ? h->counts.kept : 0, ops = h->counts.kept - calls;
 	uint32_t at = 0;
 
-	if (!MEMORY_NEW(m, h->first, h->keys.count + 1))
-		return -2;
-	if (h->options.objects ? !MEMORY_NEW(m, h->call, n) : !MEMORY_NEW(m, h->op, n) || !MEMORY_NEW(m, h->op_process, n))
+	if (!MEMORY_NEW(m, h->first, h->keys.count + 1) || !MEMORY_NEW(m, h->call, calls) ||
+	    !MEMORY_NEW(m, h->op, ops) || !MEMORY_NEW(m, h->op_process, ops))
 		return -2;
 	for (uint32_t key = 0; key < h->keys.count; key++) {
 		h->first[key + 1] = at;

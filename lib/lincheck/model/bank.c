@@ -1,8 +1,9 @@
 /*
  * bank: transfer {"from":A,"to":B,"amount":N}, read -> {"A":N,...}.
  *
- * Accounts that are not told of have 0, and may have less.  Without --initial the balances are not known before the first read, and
- * follow from it.  A state is a shelf of balances; in its upper half, whether they are known.
+ * An account that is not listed has the balance 0, and a balance may be negative.  Without --initial the first read
+ * defines the balances.  The lower half of a state is a persistent array of balances; the upper half is 1 once they are
+ * known.
  */
 #include "lib/lincheck/model/inside.h"
 #include "lib/base/json/cursor.h"
@@ -14,7 +15,7 @@ enum { TRANSFER = 1, READ };
 
 static const struct named_word words[] = { { "transfer", TRANSFER }, { "read", READ }, { 0 } };
 
-/* An account is a name, and may be a number elsewhere: 1 is "1". */
+/* An account is a field name in a read and may be a number in a transfer: 1 is "1". */
 static uint32_t account(struct named *n, struct wire_text json)
 {
 	bool string = json.len > 1 && *json.p == '"';
@@ -24,7 +25,7 @@ static uint32_t account(struct named *n, struct wire_text json)
 
 /* --- Balances --- */
 
-/* Modulo 2^62, as an element of a shelf: a number, or a pair of its lower and its upper half. */
+/* A balance is stored modulo 2^62 in a persistent array: as a number, or as the pair of its lower and upper half. */
 #define HALF (PAIR - 1)
 
 static uint32_t leaf_of(struct named *n, uint64_t balance)
@@ -41,7 +42,7 @@ static uint64_t balance_of(const struct named *n, uint32_t leaf)
 	return (uint64_t)pair.b << 31 | pair.a;
 }
 
-/* Into n->list: an account, and the two halves of its balance; and so on.  0, -1, -2. */
+/* Appends to n->list, for each account, its number and the two halves of its balance; 0, -1, -2. */
 static int read_balances(struct named *n, struct wire_text json, uint32_t *from, uint32_t *to)
 {
 	struct wire_value value;
@@ -65,12 +66,12 @@ static int read_balances(struct named *n, struct wire_text json, uint32_t *from,
 	return 0;
 }
 
-static uint32_t shelf_of(struct named *n, uint32_t from, uint32_t to)
+static uint32_t array_of(struct named *n, uint32_t from, uint32_t to)
 {
 	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
 	for (uint32_t i = from; i < to; i += 3)
 		n->leaf[n->list[i]] = leaf_of(n, (uint64_t)n->list[i + 2] << 31 | n->list[i + 1]);
-	return named_shelf(n);
+	return named_array(n);
 }
 
 /* --- Calls --- */
@@ -85,7 +86,7 @@ static int begin(struct named *n, struct wire_text initial)
 
 static int read_transfer(struct named *n, const struct history_call *call)
 {
-	struct thing t = { .kind = TRANSFER, .amount = INT64_MIN };
+	struct action t = { .kind = TRANSFER, .amount = INT64_MIN };
 	struct wire_value value;
 	struct wire_walk walk;
 	struct wire_text name;
@@ -103,7 +104,7 @@ static int read_transfer(struct named *n, const struct history_call *call)
 	}
 	if (!t.value || !t.other || t.amount == INT64_MIN)
 		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
-	what = named_thing(n, &t);
+	what = named_action(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;
 	model_add(n->c, call, what, what);
@@ -112,26 +113,27 @@ static int read_transfer(struct named *n, const struct history_call *call)
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	struct thing t = { .kind = READ, .value = call->answer };
-	uint32_t what, before = n->things;
+	struct action t = { .kind = READ, .value = call->answer };
+	uint32_t what, before = n->actions;
 	int rc = 0;
 
 	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
 		return 0;
 	if (kind == TRANSFER)
 		return read_transfer(n, call);
-	what = named_thing(n, &t);
+	what = named_action(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;
-	if (n->things > before)
-		rc = read_balances(n, history_text(n->c->history, call->answer), &n->thing[what].from, &n->thing[what].to);
+	if (n->actions > before)
+		rc = read_balances(n, history_text(n->c->history, call->answer), &n->action[what].from,
+				   &n->action[what].to);
 	if (rc)
 		return rc == -1 ? named_refuse(n, call, "what was read is not {\"ACCOUNT\":BALANCE,...}") : rc;
 	model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
 	return 0;
 }
 
-/* One of the reads that may be the first tells what there is: that changes the state. */
+/* A read that may be the first one defines the balances, so it counts as changing the state. */
 static void find_first(struct named *n)
 {
 	uint64_t ended = OBJECT_NEVER;
@@ -146,7 +148,7 @@ static void find_first(struct named *n)
 
 static int end(struct named *n)
 {
-	if (named_shelve(n, n->elements.count + (uint64_t)1) || named_read_states(n, READ, shelf_of))
+	if (named_size_arrays(n, n->elements.count + (uint64_t)1) || named_read_states(n, READ, array_of))
 		return -2;
 	find_first(n);
 	n->c->begins_anew = true;
@@ -155,56 +157,57 @@ static int end(struct named *n)
 
 static uint64_t initial_state(struct named *n)
 {
-	return n->known ? shelf_of(n, n->initial_from, n->initial_to) | KNOWN : 0;
+	return n->known ? array_of(n, n->initial_from, n->initial_to) | KNOWN : 0;
 }
 
-/* --- What follows --- */
+/* --- Transitions --- */
 
-static uint32_t moved(struct named *n, uint32_t shelf, uint32_t to, uint64_t amount)
+static uint32_t moved(struct named *n, uint32_t array, uint32_t to, uint64_t amount)
 {
-	return shelf_put(&n->pairs, shelf, n->height, to, leaf_of(n, balance_of(n, shelf_get(&n->pairs, shelf, n->height, to)) + amount));
+	return parray_put(&n->pairs, array, n->height, to,
+			  leaf_of(n, balance_of(n, parray_get(&n->pairs, array, n->height, to)) + amount));
 }
 
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
-	const struct thing *t = &n->thing[what];
-	uint32_t shelf = (uint32_t)state;
+	const struct action *t = &n->action[what];
+	uint32_t array = (uint32_t)state;
 
 	next[0] = t->kind == READ ? t->state | KNOWN : state;
 	if (!(state & KNOWN))
 		return 1;
 	if (t->kind == READ)
-		return shelf == t->state;
-	shelf = moved(n, shelf, t->value, -(uint64_t)t->amount);
-	if (shelf != PAIRS_FULL)
-		shelf = moved(n, shelf, t->other, (uint64_t)t->amount);
-	return shelf == PAIRS_FULL ? OBJECT_STUCK : named_next(shelf | KNOWN, next);
+		return array == t->state;
+	array = moved(n, array, t->value, -(uint64_t)t->amount);
+	if (array != PAIRS_FULL)
+		array = moved(n, array, t->other, (uint64_t)t->amount);
+	return array == PAIRS_FULL ? OBJECT_STUCK : named_next(array | KNOWN, next);
 }
 
-/* But for a read that tells what there is. */
+/* Transfers commute.  A read that defines the balances does not. */
 static bool commute(const void *self, uint32_t what, uint32_t other)
 {
 	const struct named *n = self;
 
-	return n->thing[what].kind == TRANSFER && n->thing[other].kind == TRANSFER;
+	return n->action[what].kind == TRANSFER && n->action[other].kind == TRANSFER;
 }
 
 static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
 {
 	const struct named *n = self;
-	uint32_t has = (uint32_t)state, wants = n->thing[seen].state;
-	struct thing t = { .kind = TRANSFER };
+	uint32_t has = (uint32_t)state, wants = n->action[seen].state;
+	struct action t = { .kind = TRANSFER };
 
 	if (!(state & KNOWN) || has == wants)
 		return OBJECT_IDLE;
-	t.value = shelf_difference(&n->pairs, has, wants, n->height, false);
-	t.other = shelf_difference(&n->pairs, has, wants, n->height, true);
-	t.amount = (int64_t)(balance_of(n, shelf_get(&n->pairs, has, n->height, t.value)) -
-			     balance_of(n, shelf_get(&n->pairs, wants, n->height, t.value)));
+	t.value = parray_difference(&n->pairs, has, wants, n->height, false);
+	t.other = parray_difference(&n->pairs, has, wants, n->height, true);
+	t.amount = (int64_t)(balance_of(n, parray_get(&n->pairs, has, n->height, t.value)) -
+			     balance_of(n, parray_get(&n->pairs, wants, n->height, t.value)));
 	if (t.amount < 0)
-		t = (struct thing){ .kind = TRANSFER, .value = t.other, .other = t.value, .amount = -t.amount };
-	return named_find_thing(n, &t);
+		t = (struct action){ .kind = TRANSFER, .value = t.other, .other = t.value, .amount = -t.amount };
+	return named_find_action(n, &t);
 }
 
 const struct named_model model_bank = {

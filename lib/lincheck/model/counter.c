@@ -13,14 +13,14 @@ static int begin(struct named *n, struct wire_text initial)
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	struct thing t = { .kind = kind };
+	struct action t = { .kind = kind };
 	uint32_t what;
 
 	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
 		return 0;
 	if (!named_amount(history_text(n->c->history, kind == ADD ? call->argument : call->answer), &t.amount))
 		return named_refuse(n, call, "what was %s is not a whole number", kind == ADD ? "added" : "read");
-	what = named_thing(n, &t);
+	what = named_action(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;
 	model_add(n->c, call, what, kind == READ ? OBJECT_IDLE : what)->sees = kind == READ;
@@ -34,7 +34,7 @@ static uint64_t initial_state(struct named *n)
 
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
-	const struct thing *t = &((const struct named *)self)->thing[what];
+	const struct action *t = &((const struct named *)self)->action[what];
 
 	next[0] = t->kind == ADD ? state + (uint64_t)t->amount : state;
 	return t->kind == ADD || state == (uint64_t)t->amount;

@@ -16,11 +16,11 @@ static bool put_calls(const struct named *n, struct distinct_op *ops, uint32_t *
 
 	for (uint32_t i = 0; i < n->c->ops; i++) {
 		const struct object_op *o = &n->c->op[i];
-		const struct thing *t;
+		const struct action *t;
 
 		if (o->what == OBJECT_IDLE)
 			continue;
-		t = &n->thing[o->what];
+		t = &n->action[o->what];
 		if (t->kind == n->model->not_distinct)
 			return false;
 		op[*count] = i;

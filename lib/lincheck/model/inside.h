@@ -1,6 +1,6 @@
 /*
- * inside: what the models by name share.  Each reads the calls of its object, one by one, into things that happened: these are what
- * lib/core/object knows by their numbers.
+ * inside: declarations shared by the built-in models.  Each model turns the calls on its object into actions.  Equal
+ * actions share one number, by which lib/core/object refers to them.
  */
 #ifndef MODEL_INSIDE_H
 #define MODEL_INSIDE_H
@@ -13,26 +13,26 @@
 /* An operation by its name. */
 struct named_word { const char *f; int kind; };
 
-struct thing {
+struct action {
 	int32_t kind;                   /* the model's; not 0 */
 	uint32_t value, other;          /* numbers of elements, of a process, of a text */
 	int64_t amount;
-	/* Not compared: things that are alike in the above are one. */
+	/* The fields above identify the action; the fields below do not. */
 	uint32_t from, to;              /* in named.list: what was read */
-	uint32_t state;                 /* the pair that this makes */
-	bool phantom;                   /* it has what nobody put in, or something twice that is there but once */
+	uint32_t state;                 /* the state that a read saw */
+	bool phantom;                   /* a read of an element that was never put, or of a duplicate */
 };
 
 struct named;
 struct named_model {
 	struct model model;
 	const struct named_word *words; /* up to one without f */
-	/* Notes what --initial says; 0, -1, -2.  NULL: it is a list of elements, and `not_a_list` is the error message. */
+	/* Notes what --initial says; 0, -1, -2.  NULL: it must be a list, else `not_a_list` is the error. */
 	int (*begin)(struct named *, struct wire_text initial);
 	const char *not_a_list;
 	/* Adds the operations of a call; 0, -1, -2. */
 	int (*read)(struct named *, const struct history_call *, int kind);
-	/* NULL, or what is seen only once all are there; 0 or -2. */
+	/* Optional: runs after all calls were read; 0 or -2. */
 	int (*end)(struct named *);
 	/* The state at the beginning. */
 	uint64_t (*initial)(struct named *);
@@ -41,33 +41,33 @@ struct named_model {
 	bool (*commute)(const void *self, uint32_t what, uint32_t other);
 	uint32_t (*missing)(const void *self, uint64_t state, uint32_t seen);
 	uint32_t width;
-	/* NULL, or: what the kinds of things are to lib/core/object/distinct.h, and which of its functions decides. */
+	/* Optional: the kind in lib/core/object/distinct.h of each kind of action, and the function that decides. */
 	const enum distinct_kind *distinct;
-	int not_distinct;               /* a kind that these do not know; 0: none */
+	int not_distinct;               /* a kind that `decide` cannot handle; 0: none */
 	enum distinct_verdict (*decide)(const struct distinct_op *, uint32_t count, const struct distinct_options *,
 					struct distinct_result *);
-	/* NULL, or which of lib/core/object/repeated.h does where that one cannot. */
+	/* Optional: the function of lib/core/object/repeated.h that is tried where `decide` cannot decide. */
 	enum distinct_verdict (*decide_repeated)(const struct distinct_op *, uint32_t count, const struct distinct_options *,
 						 struct distinct_result *);
 	bool of_pairs;                  /* the lower half of a state is a pair */
-	bool of_elements;               /* which are its parts: see object_model.focus */
+	bool of_elements;               /* the elements are the object's parts: see object_model.focus */
 };
 
 struct named {
 	struct model_case *c;
 	const struct named_model *model;
 	struct texts elements;          /* numbers from 1 */
-	struct thing *thing;
-	uint32_t things, thing_room;
-	struct index thing_index;
+	struct action *action;
+	uint32_t actions, action_room;
+	struct index action_index;
 	uint32_t *list, listed;         /* elements that were read, one list after the other */
 	size_t list_room;
 	uint32_t initial_from, initial_to;      /* in list */
 	int64_t amount;                 /* what a counter begins with */
-	bool known;                     /* what a bank begins with is */
+	bool known;                     /* a bank's initial balances are known */
 	struct pairs pairs;
-	unsigned height;                /* of shelves */
-	uint32_t *leaf;                 /* scratch of one shelf */
+	unsigned height;                /* of the persistent arrays */
+	uint32_t *leaf;                 /* scratch: the elements of one persistent array */
 	uint32_t *focus, focused;       /* the only elements that are looked at; NULL: all */
 	bool *in_focus;                 /* by element */
 	uint32_t *roots;                /* scratch of keep */
@@ -77,7 +77,7 @@ struct named {
 int named_take(struct model_case *);
 #define NAMED(n) { .name = (n), .take = named_take }
 
-/* Says what is wrong with the line, or (call NULL) with --initial; returns -1. */
+/* Records an error in the call's line, or in --initial if the call is NULL.  Returns -1. */
 __attribute__((format(printf, 3, 4)))
 int named_refuse(struct named *, const struct history_call *, const char *fmt, ...);
 
@@ -96,13 +96,13 @@ bool named_note(struct named *, uint64_t number);
 /* The elements of a list into n->list; 0, -1: it is none, -2. */
 int named_list(struct named *, struct wire_text json, uint32_t *from, uint32_t *to);
 
-/* The number of a thing; OBJECT_IDLE: memory. */
-uint32_t named_thing(struct named *, const struct thing *);
-/* The same of one that there is already; OBJECT_IDLE: there is none. */
-uint32_t named_find_thing(const struct named *, const struct thing *);
-/* Adds a read that returned a list, as a thing of that kind; 0, -1, -2. */
+/* Returns the number of an action, which is added if it is new; OBJECT_IDLE if memory runs out. */
+uint32_t named_action(struct named *, const struct action *);
+/* Returns the number of an existing action, or OBJECT_IDLE. */
+uint32_t named_find_action(const struct named *, const struct action *);
+/* Adds a read that returned a list, as an action of that kind; 0, -1, -2. */
 int named_read(struct named *, const struct history_call *, int kind);
-/* Gives each thing of that kind the state that `state_of` makes of its part of n->list; 0 or -2. */
+/* Gives each action of that kind the state that `state_of` makes of its part of n->list; 0 or -2. */
 int named_read_states(struct named *, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to));
 /* Returns the elements in focus of a part of n->list as a linked list of pairs, the last element first. */
 uint32_t named_chain(struct named *, uint32_t from, uint32_t to);
@@ -111,31 +111,31 @@ uint32_t named_chain(struct named *, uint32_t from, uint32_t to);
 int named_reserve(struct named *, uint32_t more);
 /* Adds an operation on an element, which is its part; 0 or -2. */
 int named_add_element(struct named *, const struct history_call *, int kind, uint32_t element, int lost_kind);
-/* One that is about no element. */
+/* Adds an operation that concerns no element; 0 or -2. */
 int named_add_plain(struct named *, const struct history_call *, int kind, int lost_kind, bool sees);
 
-/* Shelves have room for so many elements; 0 or -2. */
-int named_shelve(struct named *, uint64_t elements);
-/* That of n->leaf, which is lost. */
-uint32_t named_shelf(struct named *);
+/* Sets the height of the persistent arrays so that they hold that many elements; 0 or -2. */
+int named_size_arrays(struct named *, uint64_t elements);
+/* Returns the persistent array with the elements of n->leaf, which is overwritten. */
+uint32_t named_array(struct named *);
 
-/* Is it looked at? */
+/* True if the element is in focus. */
 static inline bool named_sees(const struct named *n, uint32_t element)
 {
 	return !n->focus || n->in_focus[element];
 }
 
-/* Finds the phantoms among what was read of elements that are put in so; 0 or -2. */
+/* Marks the reads that contain an element that no `put` added, or, with `once`, an element twice; 0 or -2. */
 int named_find_phantoms(struct named *, int put, int read, bool once);
 
-/* One state follows; or memory did not do for its pair. */
+/* Returns the single next state, or OBJECT_STUCK if memory ran out for its pair. */
 static inline uint32_t named_next(uint64_t state, uint64_t next[OBJECT_NEXT_MAX])
 {
 	next[0] = state;
 	return (uint32_t)state == PAIRS_FULL ? OBJECT_STUCK : 1;
 }
 
-/* sequence.c: the kinds of things of a queue and a stack.  ANY is a take whose result is unknown. */
+/* sequence.c: the kinds of actions of a queue and a stack.  ANY is a take whose result is unknown. */
 enum { SEQUENCE_PUT = 1, SEQUENCE_TAKE, SEQUENCE_EMPTY, SEQUENCE_ANY, SEQUENCE_KINDS };
 extern const enum distinct_kind sequence_distinct[SEQUENCE_KINDS];
 int sequence_read(struct named *, const struct history_call *, int kind);

@@ -1,12 +1,12 @@
 /*
- * lock: acquire, release, by the process that has it; nobody has it at the beginning.
+ * lock: acquire, and release by the holder.  The lock starts free.
  *
- * An acquire that is answered with a number got a fencing token: each is greater than those before it.  A release that failed with
- * code 20 saw that nobody had the lock.  Where a lock goes with a lease, `expire` of a token is its end: it takes the lock from whoever
- * got that token.  A state is who has it, and in its upper half the thing that got the last token.
+ * An acquire that returns a number got a fencing token, which must exceed all earlier tokens.  A release that failed
+ * with code 20 observed a free lock.  For a lock with a lease, `expire` of a token takes the lock from the holder of
+ * that token.  The lower half of a state is the holder; the upper half is the action that got the last token.
  *
- * A lease can end before its holder hears of the lock.  Who writes the history knows the token only then; so an expire may happen from
- * the call of its acquire on, and stands behind that.
+ * A lease can expire before its holder receives the reply, and the recorder learns the token only from that reply.  An
+ * expire may therefore take effect from the call of its acquire on, and is placed directly after that acquire.
  */
 #include "lib/lincheck/model/inside.h"
 
@@ -14,9 +14,9 @@ enum { ACQUIRE = 1, RELEASE, NOBODY, EXPIRE };
 
 static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", RELEASE }, { "expire", EXPIRE }, { 0 } };
 
-static bool may_expire(const struct named *n, const struct history_call *call, struct thing *t)
+static bool may_expire(const struct named *n, const struct history_call *call, struct action *t)
 {
-	*t = (struct thing){ .kind = EXPIRE };
+	*t = (struct action){ .kind = EXPIRE };
 	return call->outcome != HISTORY_FAIL && history_call_is(n->c->history, call, "expire") &&
 	       named_amount(history_text(n->c->history, call->argument), &t->amount);
 }
@@ -24,7 +24,7 @@ static bool may_expire(const struct named *n, const struct history_call *call, s
 /* Notes where the expire of each token is. */
 static int begin(struct named *n, struct wire_text initial)
 {
-	struct thing t;
+	struct action t;
 
 	if (initial.len)
 		return named_refuse(n, NULL, "nobody has a lock at the beginning");
@@ -32,22 +32,22 @@ static int begin(struct named *n, struct wire_text initial)
 		if (!may_expire(n, &n->c->calls[i], &t))
 			continue;
 		t.from = i;
-		if (named_thing(n, &t) == OBJECT_IDLE)
+		if (named_action(n, &t) == OBJECT_IDLE)
 			return -2;
 	}
 	return 0;
 }
 
-/* Who says so is not the holder. */
+/* The process that records an expire is not the holder. */
 static int read_expire(struct named *n, const struct history_call *call)
 {
 	uint32_t what;
-	struct thing t;
+	struct action t;
 
 	if (!may_expire(n, call, &t))
 		return named_refuse(n, call, "the value of an expire is not a token, a whole number");
-	what = named_find_thing(n, &t);
-	if (!n->thing[what].to || &n->c->calls[n->thing[what].from] != call)
+	what = named_find_action(n, &t);
+	if (!n->action[what].to || &n->c->calls[n->action[what].from] != call)
 		model_add(n->c, call, what, what);
 	return 0;
 }
@@ -55,18 +55,18 @@ static int read_expire(struct named *n, const struct history_call *call)
 /* The expire of the token that this acquire got, if there is one that is not placed yet. */
 static void add_expire(struct named *n, const struct history_call *acquire, int64_t token)
 {
-	uint32_t what = named_find_thing(n, &(struct thing){ .kind = EXPIRE, .amount = token });
-	const struct history_call *call = what == OBJECT_IDLE ? NULL : &n->c->calls[n->thing[what].from];
+	uint32_t what = named_find_action(n, &(struct action){ .kind = EXPIRE, .amount = token });
+	const struct history_call *call = what == OBJECT_IDLE ? NULL : &n->c->calls[n->action[what].from];
 
-	if (!call || n->thing[what].to || call->called < acquire->called)
+	if (!call || n->action[what].to || call->called < acquire->called)
 		return;
-	n->thing[what].to = 1;
+	n->action[what].to = 1;
 	model_add(n->c, call, what, what)->called = acquire->called;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	struct thing t = { .kind = kind, .value = call->process }, lost = t;
+	struct action t = { .kind = kind, .value = call->process }, lost = t;
 	bool nobody = kind == RELEASE && call->outcome == HISTORY_FAIL;
 	uint32_t what, without;
 
@@ -77,9 +77,9 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	if (kind == ACQUIRE && call->outcome == HISTORY_OK)
 		t.other = named_amount(history_text(n->c->history, call->answer), &t.amount);
 	if (nobody)
-		t = (struct thing){ .kind = NOBODY };
-	what = named_thing(n, &t);
-	without = named_thing(n, &lost);
+		t = (struct action){ .kind = NOBODY };
+	what = named_action(n, &t);
+	without = named_action(n, &lost);
 	if (what == OBJECT_IDLE || without == OBJECT_IDLE)
 		return -2;
 	model_add(n->c, call, what, without)->sees = nobody;
@@ -97,7 +97,7 @@ static uint64_t initial_state(struct named *n)
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	const struct named *n = self;
-	const struct thing *t = &n->thing[what];
+	const struct action *t = &n->action[what];
 	uint32_t holder = (uint32_t)state, last = state >> 32;
 
 	next[0] = state;
@@ -109,10 +109,10 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 	}
 	if (t->kind == EXPIRE) {
 		next[0] = state - holder;
-		return holder && last && n->thing[last - 1].amount == t->amount;
+		return holder && last && n->action[last - 1].amount == t->amount;
 	}
 	/* t->other: it got a token. */
-	if (holder || (t->other && last && n->thing[last - 1].amount >= t->amount))
+	if (holder || (t->other && last && n->action[last - 1].amount >= t->amount))
 		return 0;
 	next[0] = (uint64_t)(t->other ? what + 1 : last) << 32 | t->value;
 	return 1;

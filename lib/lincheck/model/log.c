@@ -1,8 +1,8 @@
 /*
  * log: append V, read -> the whole list.
  *
- * An append may be answered with [PLACE,V]: places grow, and may leave some out.  A state is the pair of the last element and those
- * before it; in its upper half the thing that got the last place.
+ * An append may return [PLACE,V].  Places increase and may have gaps.  The lower half of a state is the pair of the
+ * last element and the earlier ones; the upper half is the action that got the last place.
  */
 #include "lib/lincheck/model/inside.h"
 #include "lib/base/json/cursor.h"
@@ -24,12 +24,12 @@ static bool has_place(struct named *n, const struct history_call *call, uint32_t
 
 static int read_append(struct named *n, const struct history_call *call)
 {
-	struct thing t = { .kind = APPEND, .value = named_value(n, call->argument) };
-	uint32_t lost = named_thing(n, &t), what;
+	struct action t = { .kind = APPEND, .value = named_value(n, call->argument) };
+	uint32_t lost = named_action(n, &t), what;
 
 	if (call->outcome == HISTORY_OK && call->answer != call->argument && has_place(n, call, t.value, &t.amount))
 		t.kind = PLACED;
-	what = named_thing(n, &t);
+	what = named_action(n, &t);
 	if (!t.value || lost == OBJECT_IDLE || what == OBJECT_IDLE)
 		return -2;
 	model_add(n->c, call, what, lost)->part = t.value;
@@ -43,7 +43,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	return kind == APPEND ? read_append(n, call) : named_read(n, call, READ);
 }
 
-/* The longest read tells in which order elements came. */
+/* The order of the elements, as the longest read shows it. */
 struct order {
 	uint32_t *place;                /* by element: its place there from 1, 0: nobody saw it, ELSEWHERE */
 	uint32_t *appends;              /* by element: how often it was appended */
@@ -52,19 +52,19 @@ struct order {
 };
 #define ELSEWHERE UINT32_MAX            /* in a read that does not agree */
 
-static void find_places(struct named *n, struct order *o, const struct thing *longest)
+static void find_places(struct named *n, struct order *o, const struct action *longest)
 {
 	for (uint32_t i = n->initial_to; i < n->listed; i++)
 		o->place[n->list[i]] = ELSEWHERE;
 	for (uint32_t i = longest->to; i-- > longest->from; )
 		o->place[n->list[i]] = i - longest->from + 1;
 	for (uint32_t i = 0; i < n->c->ops; i++)
-		if (n->thing[n->c->op[i].what].kind != READ)
-			o->appends[n->thing[n->c->op[i].what].value]++;
+		if (n->action[n->c->op[i].what].kind != READ)
+			o->appends[n->action[n->c->op[i].what].value]++;
 }
 
 /* The place of what is appended once. */
-static uint32_t place_of(const struct order *o, const struct thing *t)
+static uint32_t place_of(const struct order *o, const struct action *t)
 {
 	uint32_t place = t->kind == READ ? t->to - t->from : o->place[t->value];
 
@@ -77,7 +77,7 @@ static void find_ends(struct named *n, struct order *o)
 		o->by[i] = OBJECT_NEVER;
 	for (uint32_t i = 0; i < n->c->ops; i++) {
 		const struct object_op *op = &n->c->op[i];
-		uint32_t place = place_of(o, &n->thing[op->what]);
+		uint32_t place = place_of(o, &n->action[op->what]);
 
 		if (!op->maybe && op->returned < o->by[place])
 			o->by[place] = op->returned;
@@ -87,14 +87,14 @@ static void find_ends(struct named *n, struct order *o)
 }
 
 /*
- * An append is due at its place, a read between those that it saw and the others.  An element that no read has, and may not have been
- * appended, was not; one that is appended once, and was read, was.
+ * An append is due at its place; a read is due after the last element that it saw.  An uncertain append did not happen
+ * if no read saw its element.  It did happen if a read saw the element and no other call appended it.
  */
 static void guess(struct named *n, const struct order *o)
 {
 	for (uint32_t i = 0; i < n->c->ops; i++) {
 		struct object_op *op = &n->c->op[i];
-		const struct thing *t = &n->thing[op->what];
+		const struct action *t = &n->action[op->what];
 		uint32_t place = place_of(o, t);
 
 		op->due_from = op->due_to = t->kind == READ ? 2 * (uint64_t)place + 1 : place ? 2 * (uint64_t)place : OBJECT_NEVER;
@@ -113,16 +113,17 @@ static void guess(struct named *n, const struct order *o)
 static int find_order(struct named *n)
 {
 	struct memory scratch = { .parent = &n->c->memory };
-	struct thing none = { .from = 0 }, *longest = &none;
+	struct action none = { .from = 0 }, *longest = &none;
 	struct order o;
 	bool fits;
 
-	for (uint32_t i = 0; i < n->things; i++)
-		if (n->thing[i].kind == READ && n->thing[i].to - n->thing[i].from > longest->to - longest->from)
-			longest = &n->thing[i];
+	for (uint32_t i = 0; i < n->actions; i++)
+		if (n->action[i].kind == READ && n->action[i].to - n->action[i].from > longest->to - longest->from)
+			longest = &n->action[i];
 	o.places = longest->to - longest->from;
 	fits = MEMORY_NEW(&scratch, o.place, n->elements.count + 1) &&
-	       MEMORY_NEW(&scratch, o.appends, n->elements.count + 1) && MEMORY_NEW(&scratch, o.by, o.places + (size_t)1);
+	       MEMORY_NEW(&scratch, o.appends, n->elements.count + 1) &&
+	       MEMORY_NEW(&scratch, o.by, o.places + (size_t)1);
 	if (fits) {
 		find_places(n, &o, longest);
 		find_ends(n, &o);
@@ -147,13 +148,13 @@ static uint64_t initial_state(struct named *n)
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
-	const struct thing *t = &n->thing[what];
+	const struct action *t = &n->action[what];
 	uint32_t log = (uint32_t)state, last = state >> 32;
 
 	next[0] = state;
 	if (t->kind == READ)
 		return !t->phantom && log == (n->focus ? named_chain(n, t->from, t->to) : t->state);
-	if (t->kind == PLACED && last && n->thing[last - 1].amount >= t->amount)
+	if (t->kind == PLACED && last && n->action[last - 1].amount >= t->amount)
 		return 0;
 	log = pair_of(&n->pairs, t->value, log);
 	return log == PAIRS_FULL ? OBJECT_STUCK : named_next((uint64_t)(t->kind == PLACED ? what + 1 : last) << 32 | log, next);

@@ -1,10 +1,11 @@
 /*
- * model: objects by their names, and by a program that knows them: the calls of a history's key as lib/core/object wants them.
+ * model: turns the calls on one key into the operations that lib/core/object checks.  A model is built in or is a
+ * program.
  *
- * A model says which operations its object has, reads their JSON once, and gives each a number (object_op.what); then lib/core/object
- * asks it what follows from what.
+ * A model defines the operations of its object, parses their JSON once, and numbers them (object_op.what).
+ * lib/core/object then asks the model which states follow a state and an operation.
  *
- * Ownership: the history is the caller's and is needed until model_release; the case is not moved, and is for one thread.
+ * Ownership: the caller keeps the history until model_release.  A case must not be moved, and belongs to one thread.
  */
 #ifndef MODEL_MODEL_H
 #define MODEL_MODEL_H
@@ -14,7 +15,7 @@
 #include "lib/core/object/distinct.h"
 #include "lib/core/object/object.h"
 
-/* An operation of a key, with what the model makes of it. */
+/* The calls on one key, and what the model makes of them. */
 struct model_case {
 	const struct model *model;
 	const char *name;               /* as the user gave it: the command of a program */
@@ -29,7 +30,7 @@ struct model_case {
 	uint32_t *call;                 /* by op: its place in `calls` */
 	uint32_t ops, room;
 	struct object_model object;
-	bool begins_anew;               /* from state 0 the first that sees all tells what there is, whatever was before */
+	bool begins_anew;               /* from state 0, the first complete read defines the state */
 	/* After -1: what is wrong, and with which line; 0: with --initial. */
 	char problem[HISTORY_PROBLEM_BYTES];
 	uint64_t problem_line;
@@ -53,7 +54,7 @@ extern const struct model model_program;
 /* The model that has an operation of that name, and is the only one; NULL: none or several. */
 const char *model_of_function(const char *f);
 
-/* What a case is made of: each as in struct model_case. */
+/* The parameters of a case: see struct model_case. */
 struct model_question {
 	const char *name, *initial;
 	const struct history *history;
@@ -62,7 +63,7 @@ struct model_question {
 	uint64_t deadline_ns;
 };
 
-/* Fills all of it; as take. */
+/* Fills the whole case and returns as `take` does.  Call model_release after a failure too. */
 __attribute__((warn_unused_result))
 int model_take(struct model_case *, const struct model_question *);
 void model_release(struct model_case *);
@@ -71,8 +72,8 @@ void model_release(struct model_case *);
 struct object_op *model_add(struct model_case *, const struct history_call *, uint32_t what, uint32_t lost);
 
 /*
- * Decides by the values alone, where that is known to do (lib/core/object/distinct.h, repeated.h); else DISTINCT_NOT.  The result's
- * indexes are those of c->op.
+ * Decides by the values alone where that is possible (lib/core/object/distinct.h, repeated.h), and otherwise returns
+ * DISTINCT_NOT.  The result's indexes refer to c->op.
  */
 enum distinct_verdict model_distinct(struct model_case *, const struct distinct_options *, struct distinct_result *);
 /* The JSON text of a value in that result; the case's. */

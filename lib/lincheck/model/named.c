@@ -1,4 +1,4 @@
-/* named: what the models by name share; see inside.h */
+/* named: the code shared by the built-in models; see inside.h */
 #include "lib/lincheck/model/inside.h"
 #include "lib/base/json/cursor.h"
 #include "lib/base/json/canon.h"
@@ -60,21 +60,21 @@ int named_list(struct named *n, struct wire_text json, uint32_t *from, uint32_t 
 	return 0;
 }
 
-/* --- Things --- */
+/* --- Actions --- */
 
-static uint64_t hash_of(const struct thing *t)
+static uint64_t hash_of(const struct action *t)
 {
 	uint64_t hash = splitmix_mix((uint64_t)t->kind << 56 ^ (uint64_t)t->value << 24 ^ t->other);
 
 	return splitmix_mix(hash ^ (uint64_t)t->amount);
 }
 
-uint32_t named_find_thing(const struct named *n, const struct thing *t)
+uint32_t named_find_action(const struct named *n, const struct action *t)
 {
 	uint32_t id;
 
-	for (struct index_probe p = index_probe(&n->thing_index, hash_of(t)); index_next(&p, &id); ) {
-		const struct thing *o = &n->thing[id];
+	for (struct index_probe p = index_probe(&n->action_index, hash_of(t)); index_next(&p, &id); ) {
+		const struct action *o = &n->action[id];
 
 		if (o->kind == t->kind && o->value == t->value && o->other == t->other && o->amount == t->amount)
 			return id;
@@ -82,28 +82,29 @@ uint32_t named_find_thing(const struct named *n, const struct thing *t)
 	return OBJECT_IDLE;
 }
 
-uint32_t named_thing(struct named *n, const struct thing *t)
+uint32_t named_action(struct named *n, const struct action *t)
 {
-	uint32_t id = named_find_thing(n, t);
+	uint32_t id = named_find_action(n, t);
 
 	if (id != OBJECT_IDLE)
 		return id;
-	if (!MEMORY_RESERVE(&n->c->memory, n->thing, n->thing_room, n->things + 1) ||
-	    !index_add(&n->thing_index, &n->c->memory, hash_of(t), n->things))
+	if (!MEMORY_RESERVE(&n->c->memory, n->action, n->action_room, n->actions + 1) ||
+	    !index_add(&n->action_index, &n->c->memory, hash_of(t), n->actions))
 		return OBJECT_IDLE;
-	n->thing[n->things] = *t;
-	return n->things++;
+	n->action[n->actions] = *t;
+	return n->actions++;
 }
 
 int named_read(struct named *n, const struct history_call *call, int kind)
 {
-	uint32_t before = n->things, what = named_thing(n, &(struct thing){ .kind = kind, .value = call->answer });
+	uint32_t before = n->actions, what = named_action(n, &(struct action){ .kind = kind, .value = call->answer });
 	int rc = 0;
 
 	if (what == OBJECT_IDLE)
 		return -2;
-	if (n->things > before)
-		rc = named_list(n, history_text(n->c->history, call->answer), &n->thing[what].from, &n->thing[what].to);
+	if (n->actions > before)
+		rc = named_list(n, history_text(n->c->history, call->answer), &n->action[what].from,
+				&n->action[what].to);
 	if (!rc)
 		model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
 	return rc == -1 ? named_refuse(n, call, "what was read is no list") : rc;
@@ -111,8 +112,8 @@ int named_read(struct named *n, const struct history_call *call, int kind)
 
 int named_read_states(struct named *n, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to))
 {
-	for (uint32_t i = 0; i < n->things; i++) {
-		struct thing *t = &n->thing[i];
+	for (uint32_t i = 0; i < n->actions; i++) {
+		struct action *t = &n->action[i];
 
 		if (t->kind == kind)
 			t->state = state_of(n, t->from, t->to);
@@ -149,8 +150,8 @@ int named_reserve(struct named *n, uint32_t more)
 
 int named_add_element(struct named *n, const struct history_call *call, int kind, uint32_t element, int lost_kind)
 {
-	uint32_t what = named_thing(n, &(struct thing){ .kind = kind, .value = element });
-	uint32_t lost = named_thing(n, &(struct thing){ .kind = lost_kind, .value = element });
+	uint32_t what = named_action(n, &(struct action){ .kind = kind, .value = element });
+	uint32_t lost = named_action(n, &(struct action){ .kind = lost_kind, .value = element });
 
 	if (!element || what == OBJECT_IDLE || lost == OBJECT_IDLE)
 		return -2;
@@ -160,8 +161,8 @@ int named_add_element(struct named *n, const struct history_call *call, int kind
 
 int named_add_plain(struct named *n, const struct history_call *call, int kind, int lost_kind, bool sees)
 {
-	uint32_t what = named_thing(n, &(struct thing){ .kind = kind });
-	uint32_t lost = named_thing(n, &(struct thing){ .kind = lost_kind });
+	uint32_t what = named_action(n, &(struct action){ .kind = kind });
+	uint32_t lost = named_action(n, &(struct action){ .kind = lost_kind });
 
 	if (what == OBJECT_IDLE || lost == OBJECT_IDLE)
 		return -2;
@@ -171,17 +172,17 @@ int named_add_plain(struct named *n, const struct history_call *call, int kind, 
 
 int named_find_phantoms(struct named *n, int put, int read, bool once)
 {
-	uint32_t *there;                /* by element: 1, or 2 + the thing that had it last */
+	uint32_t *there;                /* by element: 1, or 2 + the action that had it last */
 
 	if (!MEMORY_NEW(&n->c->memory, there, n->elements.count + 1))
 		return -2;
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		there[n->list[i]] = 1;
-	for (uint32_t i = 0; i < n->things; i++)
-		if (n->thing[i].kind == put)
-			there[n->thing[i].value] = 1;
-	for (uint32_t i = 0; i < n->things; i++) {
-		struct thing *t = &n->thing[i];
+	for (uint32_t i = 0; i < n->actions; i++)
+		if (n->action[i].kind == put)
+			there[n->action[i].value] = 1;
+	for (uint32_t i = 0; i < n->actions; i++) {
+		struct action *t = &n->action[i];
 
 		for (uint32_t at = t->from; t->kind == read && at < t->to; at++) {
 			uint32_t *had = &there[n->list[at]];
@@ -194,14 +195,14 @@ int named_find_phantoms(struct named *n, int put, int read, bool once)
 	return 0;
 }
 
-int named_shelve(struct named *n, uint64_t elements)
+int named_size_arrays(struct named *n, uint64_t elements)
 {
 	while (UINT64_C(1) << n->height < elements)
 		n->height++;
 	return MEMORY_NEW(&n->c->memory, n->leaf, (size_t)1 << n->height) ? 0 : -2;
 }
 
-uint32_t named_shelf(struct named *n)
+uint32_t named_array(struct named *n)
 {
 	for (size_t leaves = (size_t)1 << n->height; leaves > 1; leaves /= 2)
 		for (size_t i = 0; i < leaves / 2; i++)
@@ -209,26 +210,26 @@ uint32_t named_shelf(struct named *n)
 	return n->leaf[0];
 }
 
-/* --- What lib/core/object asks --- */
+/* --- Callbacks of lib/core/object --- */
 
 static size_t bytes(const void *self)
 {
 	return ((const struct named *)self)->c->memory.used;
 }
 
-/* What was read stays, and the beginning. */
+/* Frees all pairs except those of the given states, of the reads, and of the initial state. */
 static void keep(void *self, const uint64_t *states, uint32_t count)
 {
 	struct named *n = self;
 	uint32_t roots = 0;
 
-	if (!MEMORY_RESERVE(&n->c->memory, n->roots, n->roots_room, count + (size_t)n->things + 1))
+	if (!MEMORY_RESERVE(&n->c->memory, n->roots, n->roots_room, count + (size_t)n->actions + 1))
 		return;
 	for (uint32_t i = 0; i < count; i++)
 		n->roots[roots++] = (uint32_t)states[i];
-	for (uint32_t i = 0; i < n->things; i++)
-		if (n->thing[i].state)
-			n->roots[roots++] = n->thing[i].state;
+	for (uint32_t i = 0; i < n->actions; i++)
+		if (n->action[i].state)
+			n->roots[roots++] = n->action[i].state;
 	n->roots[roots++] = (uint32_t)n->c->object.initial;
 	pairs_keep(&n->pairs, n->roots, roots);
 }
@@ -253,7 +254,7 @@ static bool focus(void *self, const uint32_t *parts, uint32_t count)
 	return (uint32_t)n->c->object.initial != PAIRS_FULL;
 }
 
-/* --- To begin and end with --- */
+/* --- Building a case --- */
 
 static const struct named_word *word_of(const struct named *n, const struct history_call *call)
 {

@@ -34,9 +34,9 @@ uint32_t pair_of(struct pairs *p, uint32_t a, uint32_t b)
 	return PAIR + i;
 }
 
-/* --- What is still wanted --- */
+/* --- Garbage collection --- */
 
-/* Marks what belongs to it.  ahead: scratch, for as many as there are and one more. */
+/* Marks the pairs that the root reaches.  `ahead` is a stack with room for all pairs and two more. */
 static void mark(const struct pairs *p, uint64_t *marked, uint32_t *ahead, uint32_t root)
 {
 	uint32_t n = 0;
@@ -84,35 +84,35 @@ void pairs_keep(struct pairs *p, const uint32_t *roots, uint32_t count)
 	memory_release(&scratch);
 }
 
-/* --- Shelves --- */
+/* --- Persistent arrays --- */
 
-uint32_t shelf_get(const struct pairs *p, uint32_t shelf, unsigned height, uint32_t i)
+uint32_t parray_get(const struct pairs *p, uint32_t array, unsigned height, uint32_t i)
 {
-	while (height-- && shelf) {
-		struct pair pair = pair_at(p, shelf);
+	while (height-- && array) {
+		struct pair pair = pair_at(p, array);
 
-		shelf = i >> height & 1 ? pair.b : pair.a;
+		array = i >> height & 1 ? pair.b : pair.a;
 	}
-	return shelf;
+	return array;
 }
 
-uint32_t shelf_put(struct pairs *p, uint32_t shelf, unsigned height, uint32_t i, uint32_t element)
+uint32_t parray_put(struct pairs *p, uint32_t array, unsigned height, uint32_t i, uint32_t element)
 {
 	uint32_t beside[HEIGHT_MAX];
 
 	assert(height <= HEIGHT_MAX);
 	for (unsigned h = height; h--; ) {
-		struct pair pair = pair_at(p, shelf);
+		struct pair pair = pair_at(p, array);
 
 		beside[h] = i >> h & 1 ? pair.a : pair.b;
-		shelf = i >> h & 1 ? pair.b : pair.a;
+		array = i >> h & 1 ? pair.b : pair.a;
 	}
 	for (unsigned h = 0; h < height; h++)
 		element = i >> h & 1 ? pair_of(p, beside[h], element) : pair_of(p, element, beside[h]);
 	return element;
 }
 
-uint32_t shelf_difference(const struct pairs *p, uint32_t a, uint32_t b, unsigned height, bool last)
+uint32_t parray_difference(const struct pairs *p, uint32_t a, uint32_t b, unsigned height, bool last)
 {
 	uint32_t place = 0;
 
@@ -127,16 +127,16 @@ uint32_t shelf_difference(const struct pairs *p, uint32_t a, uint32_t b, unsigne
 	return place;
 }
 
-uint32_t shelf_end(const struct pairs *p, uint32_t shelf, unsigned height, bool last)
+uint32_t parray_end(const struct pairs *p, uint32_t array, unsigned height, bool last)
 {
 	uint32_t place = 0;
 
 	while (height--) {
-		struct pair pair = pair_at(p, shelf);
+		struct pair pair = pair_at(p, array);
 		bool right = last ? pair.b : !pair.a;
 
 		place |= (uint32_t)right << height;
-		shelf = right ? pair.b : pair.a;
+		array = right ? pair.b : pair.a;
 	}
 	return place;
 }

@@ -1,11 +1,11 @@
 /*
- * pairs: inside lib/lincheck/model, what states are made of: pairs of numbers, each kept once, so that equal structures have equal numbers
- * and what two states have in common is there once.
+ * pairs: hash-consed pairs of numbers, from which the models build their states.  Each pair is stored once, so equal
+ * structures have equal numbers, and states share their common parts.
  *
- * A number is less than PAIR; a pair's own is PAIR and more.  0 is nothing, and the pair of nothing with nothing.
+ * A plain number is less than PAIR; the number of a pair is at least PAIR.  0 is empty, and is also the pair (0, 0).
  *
- *     stack       (top, the rest)
- *     shelf       an array as a tree of pairs with its elements as the leaves
+ *     stack               (top, the rest)
+ *     persistent array    a complete binary tree of pairs whose leaves are the elements
  */
 #ifndef MODEL_PAIRS_H
 #define MODEL_PAIRS_H
@@ -31,15 +31,15 @@ static inline struct pair pair_at(const struct pairs *p, uint32_t number)
 	return number ? p->pair[number - PAIR] : (struct pair){ 0 };
 }
 
-/* Gives back all that does not belong to these; where memory does not do, nothing. */
+/* Frees the pairs that the roots do not reach.  Does nothing if there is no memory for the marking. */
 void pairs_keep(struct pairs *, const uint32_t *roots, uint32_t count);
 
-/* An array of 2^height elements: an element, and the array with another in its place. */
-uint32_t shelf_get(const struct pairs *, uint32_t shelf, unsigned height, uint32_t i);
-uint32_t shelf_put(struct pairs *, uint32_t shelf, unsigned height, uint32_t i, uint32_t element);
-/* Where two that are not the same differ first, or last. */
-uint32_t shelf_difference(const struct pairs *, uint32_t a, uint32_t b, unsigned height, bool last);
-/* Where the first, or the last element is that is not 0; the shelf has one. */
-uint32_t shelf_end(const struct pairs *, uint32_t shelf, unsigned height, bool last);
+/* A persistent array has 2^height elements.  parray_put returns a new array and leaves the old one unchanged. */
+uint32_t parray_get(const struct pairs *, uint32_t array, unsigned height, uint32_t i);
+uint32_t parray_put(struct pairs *, uint32_t array, unsigned height, uint32_t i, uint32_t element);
+/* Returns the first, or the last, index at which two unequal arrays differ. */
+uint32_t parray_difference(const struct pairs *, uint32_t a, uint32_t b, unsigned height, bool last);
+/* Returns the index of the first, or the last, element that is not 0.  The array must have one. */
+uint32_t parray_end(const struct pairs *, uint32_t array, unsigned height, bool last);
 
 #endif

@@ -1,19 +1,20 @@
 /*
- * program: an object that a program knows (faultline-models(7)).
+ * program: a model that a user's program implements (faultline-models(7)).
  *
  *     {"state":"xy","f":"append","value":"z","answer":"z","process":3}         to its stdin
- *     ["xyz"]                                                                  the states that may follow
+ *     ["xyz"]                                                                  the possible next states
  *
- * or true or false, for an f that never changes the state: which these are is found by a first question about each f.
+ * For an f that never changes the state, the program replies true or false.  A first question about each f finds out
+ * which kind of reply it gets.
  *
- * What it answered is kept: the same is asked once, and what will be asked soon is sent before the answer is waited for.  Now and then
- * an old question is asked again, as a program that remembers what it was asked before is no model.
+ * Replies are cached, and questions that the search will need soon are sent ahead.  An old question is repeated
+ * periodically, to detect a program whose replies depend on earlier questions.
  */
 #include "lib/base/clock.h"
 #include "lib/lincheck/history/texts.h"
 #include "lib/base/json/canon.h"
 #include "lib/lincheck/model/model.h"
-#include "lib/lincheck/model/program_talk.h"
+#include "lib/lincheck/model/coprocess.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -27,23 +28,23 @@ enum {
 	COMMAND_SHOWN_MAX = 40,
 };
 
-/* What an f is answered with; UNTOLD before the first time. */
-enum manner { UNTOLD, STATES, TRUTH };
+/* The kind of reply that an f gets. */
+enum reply_kind { REPLY_UNKNOWN, REPLY_STATES, REPLY_BOOLEAN };
 
 struct question {
 	uint32_t state, what;
 	uint32_t before;                /* the one asked about this state before it, + 1 */
-	bool wanted;                    /* its answer was waited for; else it was only expected to be */
+	bool wanted;                    /* the search needed the reply; otherwise it was sent ahead */
 	size_t answer;                  /* in p->answer: how many states, and these; 0: it is not there yet */
 };
 
 struct program {
 	struct model_case *c;
-	struct talk *talk;
+	struct coprocess *coprocess;
 	struct texts states;
 	struct texts whats;             /* the second half of a question, from `"f":` on */
 	uint8_t *f_of;                  /* by what: its place in `f` */
-	struct { uint32_t f; enum manner manner; } f[UINT8_MAX + 1];
+	struct { uint32_t f; enum reply_kind reply; } f[UINT8_MAX + 1];
 	uint32_t fs;
 	struct buf line, canon;         /* scratch */
 	struct question *question;
@@ -52,10 +53,10 @@ struct program {
 	uint32_t *last;                 /* by state: the last question about it, + 1 */
 	uint32_t *sent;                 /* questions as they were sent */
 	uint32_t *answer;
-	size_t f_room, last_room, question_room, sent_count, heard, sent_room, answer_count, answer_room;
+	size_t f_room, last_room, question_room, sent_count, received, sent_room, answer_count, answer_room;
 };
 
-/* --- What is wrong --- */
+/* --- Errors --- */
 
 __attribute__((format(printf, 2, 3)))
 static int refuse(struct model_case *c, const char *fmt, ...)
@@ -77,7 +78,7 @@ static int refuse(struct model_case *c, const char *fmt, ...)
 
 static bool send(struct program *p, uint32_t i)
 {
-	struct buf *out = talk_out(p->talk);
+	struct buf *out = coprocess_out(p->coprocess);
 
 	if (!MEMORY_RESERVE(&p->c->memory, p->sent, p->sent_room, p->sent_count + 1))
 		return false;
@@ -87,7 +88,7 @@ static bool send(struct program *p, uint32_t i)
 	buf_putc(out, ',');
 	buf_puts(out, texts_text(&p->whats, p->question[i].what));
 	buf_putc(out, '\n');
-	talk_asked(p->talk);
+	coprocess_asked(p->coprocess);
 	return true;
 }
 
@@ -135,7 +136,7 @@ static uint32_t number_state(struct program *p, struct wire_text json)
 	return number;
 }
 
-/* Behind those that are there: how many states, and each once; 0, -1, or -2. */
+/* Appends to p->answer the number of distinct states in the list, and then those states; 0, -1 or -2. */
 static int read_states(struct program *p, struct wire_text list)
 {
 	size_t begin = p->answer_count;
@@ -186,21 +187,21 @@ static bool is_same(const uint32_t *a, const uint32_t *b)
 	return *a == *b;
 }
 
-/* An f is answered in one manner. */
-static int take_manner(struct program *p, uint32_t what, enum manner manner)
+/* All replies for one f must be of one kind. */
+static int take_reply_kind(struct program *p, uint32_t what, enum reply_kind reply)
 {
 	uint8_t f = p->f_of[what];
 
-	if (p->f[f].manner && p->f[f].manner != manner)
+	if (p->f[f].reply && p->f[f].reply != reply)
 		return refuse(p->c, "%s is answered with true or false once, and with a list once",
 			      history_value(p->c->history, p->f[f].f));
-	p->f[f].manner = manner;
+	p->f[f].reply = reply;
 	return 0;
 }
 
-static int read_truth(struct program *p, const struct question *q, bool can_be)
+static int read_boolean(struct program *p, const struct question *q, bool can_be)
 {
-	int rc = take_manner(p, q->what, TRUTH);
+	int rc = take_reply_kind(p, q->what, REPLY_BOOLEAN);
 
 	return rc ? rc : note(p, can_be) && (!can_be || note(p, q->state)) ? 0 : -2;
 }
@@ -212,17 +213,17 @@ static int read_list(struct program *p, const struct question *q, struct wire_te
 
 	if (!text.len || *text.p != '[' || !wire_alone(text.p, text.len, &why).kind)
 		return refuse(p->c, "an answer is no JSON list of states: %.*s", text.len < 60 ? (int)text.len : 60, text.p);
-	rc = take_manner(p, q->what, STATES);
+	rc = take_reply_kind(p, q->what, REPLY_STATES);
 	return rc ? rc : read_states(p, text);
 }
 
 static int take_answer(struct program *p, const char *line, size_t len)
 {
-	struct question *q = &p->question[p->sent[p->heard++]];
+	struct question *q = &p->question[p->sent[p->received++]];
 	struct wire_text text = trimmed(line, len);
 	size_t begin = p->answer_count;
 	bool can_be = wire_text_is(text, "true");
-	int rc = can_be || wire_text_is(text, "false") ? read_truth(p, q, can_be) : read_list(p, q, text);
+	int rc = can_be || wire_text_is(text, "false") ? read_boolean(p, q, can_be) : read_list(p, q, text);
 
 	if (rc || !q->answer) {
 		q->answer = begin;
@@ -234,23 +235,23 @@ static int take_answer(struct program *p, const char *line, size_t len)
 	return 0;
 }
 
-/* The next answer; 0, -1 (or time is up), -2. */
-static int hear(struct program *p)
+/* Receives the next reply; 0, -1 (also if time is up) or -2. */
+static int receive(struct program *p)
 {
-	char problem[TALK_PROBLEM_BYTES], *line;
+	char problem[COPROCESS_PROBLEM_BYTES], *line;
 	size_t len;
 
-	switch (talk_answer(p->talk, p->c->deadline_ns, &line, &len, problem)) {
-	case TALK_ANSWER:
+	switch (coprocess_answer(p->coprocess, p->c->deadline_ns, &line, &len, problem)) {
+	case COPROCESS_ANSWER:
 		return take_answer(p, line, len);
-	case TALK_WRONG:
+	case COPROCESS_WRONG:
 		return refuse(p->c, "%s", problem);
 	default:
 		return -1;
 	}
 }
 
-/* What only sees a state and was asked about it will be asked about those that follow. */
+/* The read-only operations that were tried on a state will be tried on its successors: sends those questions ahead. */
 static bool look_ahead(struct program *p, const struct question *q)
 {
 	size_t at = q->answer;
@@ -258,7 +259,7 @@ static bool look_ahead(struct program *p, const struct question *q)
 	for (uint32_t i = p->last[q->state]; i; i = p->question[i - 1].before) {
 		uint32_t what = p->question[i - 1].what;
 
-		if (!p->question[i - 1].wanted || p->f[p->f_of[what]].manner != TRUTH)
+		if (!p->question[i - 1].wanted || p->f[p->f_of[what]].reply != REPLY_BOOLEAN)
 			continue;
 		for (uint32_t next = 1; next <= p->answer[at]; next++)
 			if (ask(p, p->answer[at + next], what) == NO_QUESTION)
@@ -277,7 +278,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 	if (at == NO_QUESTION)
 		return OBJECT_STUCK;
 	while (!p->question[at].answer)
-		if (hear(p))
+		if (receive(p))
 			return OBJECT_STUCK;
 	wanted = p->question[at].wanted;
 	p->question[at].wanted = true;
@@ -291,7 +292,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 
 static void expect(void *self, uint64_t state, uint32_t what)
 {
-	ask(self, state, what);         /* if memory does not do, this is found when it is asked for */
+	ask(self, state, what);         /* step reports a lack of memory later */
 }
 
 static size_t bytes(const void *self)
@@ -301,7 +302,7 @@ static size_t bytes(const void *self)
 
 /* --- Operations --- */
 
-/* As it was asked and, if it is known, answered. */
+/* Numbers the text of a call, with its result if `outcome` has one.  Returns 0 if memory runs out. */
 static uint32_t number_what(struct program *p, const struct history_call *call, enum history_outcome outcome)
 {
 	const struct history *h = p->c->history;
@@ -344,33 +345,33 @@ static int take_calls(struct program *p)
 	return 0;
 }
 
-/* Asks once about each f, of an operation whose answer is known if there is one.  If time is up the search finds that, too. */
-static int find_manners(struct program *p, bool known)
+/* Asks one question about each f, with `known` only about calls of known outcome.  The search reports a timeout. */
+static int find_reply_kinds(struct program *p, bool known)
 {
 	struct model_case *c = p->c;
 	uint64_t next[OBJECT_NEXT_MAX];
 
 	for (uint32_t i = 0; i < c->ops; i++)
-		if (!(known && c->op[i].maybe) && !p->f[p->f_of[c->op[i].what]].manner &&
+		if (!(known && c->op[i].maybe) && !p->f[p->f_of[c->op[i].what]].reply &&
 		    step(p, c->object.initial, c->op[i].what, next) == OBJECT_STUCK)
 			return c->problem[0] ? -1 : c->deadline_ns && monotonic_ns() >= c->deadline_ns ? 0 : -2;
 	return 0;
 }
 
-/* What only sees the state, and nobody knows what it saw, is left out. */
+/* Marks the read-only operations, and drops those of unknown outcome. */
 static int find_readers(struct program *p)
 {
 	struct model_case *c = p->c;
-	int rc = find_manners(p, true);
+	int rc = find_reply_kinds(p, true);
 	uint32_t kept = 0;
 
-	rc = rc ? rc : find_manners(p, false);
+	rc = rc ? rc : find_reply_kinds(p, false);
 	if (rc)
 		return rc;
 	for (uint32_t i = 0; i < c->ops; i++) {
 		struct object_op *op = &c->op[i];
 
-		op->sees = p->f[p->f_of[op->what]].manner == TRUTH;
+		op->sees = p->f[p->f_of[op->what]].reply == REPLY_BOOLEAN;
 		if (op->sees && op->maybe)
 			continue;
 		op->lost = op->sees ? OBJECT_IDLE : op->lost;
@@ -398,7 +399,7 @@ static int take_initial(struct program *p)
 
 static int take(struct model_case *c)
 {
-	char problem[TALK_PROBLEM_BYTES];
+	char problem[COPROCESS_PROBLEM_BYTES];
 	struct program *p = memory_array(&c->memory, 1, sizeof(*p));
 	int rc;
 
@@ -414,8 +415,8 @@ static int take(struct model_case *c)
 	rc = rc ? rc : take_calls(p);
 	if (rc)
 		return rc;
-	p->talk = talk_begin(c->name, problem);
-	return p->talk ? find_readers(p) : refuse(c, "%s", problem);
+	p->coprocess = coprocess_begin(c->name, problem);
+	return p->coprocess ? find_readers(p) : refuse(c, "%s", problem);
 }
 
 static void release(struct model_case *c)
@@ -424,8 +425,8 @@ static void release(struct model_case *c)
 
 	if (!p)
 		return;
-	if (p->talk)
-		talk_end(p->talk);
+	if (p->coprocess)
+		coprocess_end(p->coprocess);
 	buf_release(&p->line);
 	buf_release(&p->canon);
 }

@@ -27,7 +27,7 @@ bool program_is_there(const char *command)
 	if (!command[strspn(command, " \t\n")])
 		return false;
 	if (command[strspn(command, word)] || !path)
-		return true;            /* the shell knows more about it than we do */
+		return true;            /* only the shell can tell */
 	if (strchr(command, '/'))
 		return !access(command, X_OK);
 	for (;;) {

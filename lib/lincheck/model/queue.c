@@ -1,8 +1,8 @@
 /*
- * queue: enqueue V, dequeue -> V, first in, first out; drain -> a list: dequeues one after the other until it was empty.
+ * queue: enqueue V, dequeue -> V, first in, first out; drain -> a list, which dequeues until the queue is empty.
  *
- * A dequeue that was answered null, or failed with code 20, found the queue empty.  A state is a shelf of elements: the first and
- * the last that are there are its ends.
+ * A dequeue that returned null, or failed with code 20, found the queue empty.  A state is a persistent array whose
+ * first and last nonzero elements are the ends of the queue.
  */
 #include "lib/lincheck/model/inside.h"
 
@@ -40,42 +40,44 @@ static int end(struct named *n)
 	int rc = sequence_end(n, false);
 
 	for (uint32_t i = 0; i < n->c->ops; i++)
-		elements += n->c->op[i].what != OBJECT_IDLE && n->thing[n->c->op[i].what].kind == SEQUENCE_PUT;
-	return rc ? rc : named_shelve(n, elements + 1);
+		elements += n->c->op[i].what != OBJECT_IDLE && n->action[n->c->op[i].what].kind == SEQUENCE_PUT;
+	return rc ? rc : named_size_arrays(n, elements + 1);
 }
 
 static uint64_t initial_state(struct named *n)
 {
-	uint32_t shelf = 0, place = 0;
+	uint32_t array = 0, place = 0;
 
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		if (named_sees(n, n->list[i]))
-			shelf = shelf_put(&n->pairs, shelf, n->height, place++, n->list[i]);
-	return shelf;
+			array = parray_put(&n->pairs, array, n->height, place++, n->list[i]);
+	return array;
 }
 
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
-	const struct thing *t = &n->thing[what];
-	uint32_t shelf = (uint32_t)state, place = 0;
+	const struct action *t = &n->action[what];
+	uint32_t array = (uint32_t)state, place = 0;
 
 	next[0] = state;
 	if (t->kind == SEQUENCE_PUT) {
-		if (shelf)
-			place = shelf_end(&n->pairs, shelf, n->height, true) + 1;
-		return named_next(shelf_put(&n->pairs, shelf, n->height, place, t->value), next);
+		if (array)
+			place = parray_end(&n->pairs, array, n->height, true) + 1;
+		return named_next(parray_put(&n->pairs, array, n->height, place, t->value), next);
 	}
-	if (t->kind == SEQUENCE_EMPTY || !shelf)
-		return !shelf && t->kind != SEQUENCE_TAKE;
-	place = shelf_end(&n->pairs, shelf, n->height, false);
-	if (t->kind == SEQUENCE_TAKE && shelf_get(&n->pairs, shelf, n->height, place) != t->value)
+	if (t->kind == SEQUENCE_EMPTY || !array)
+		return !array && t->kind != SEQUENCE_TAKE;
+	place = parray_end(&n->pairs, array, n->height, false);
+	if (t->kind == SEQUENCE_TAKE && parray_get(&n->pairs, array, n->height, place) != t->value)
 		return 0;
-	return named_next(shelf_put(&n->pairs, shelf, n->height, place, 0), next);
+	return named_next(parray_put(&n->pairs, array, n->height, place, 0), next);
 }
 
 const struct named_model model_queue = {
-	.model = NAMED("queue"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.model = NAMED("queue"), .words = words, .read = read_call, .end = end,
+	.initial = initial_state, .step = step,
 	.not_a_list = "a queue begins with a list, the first to leave it first",
-	.distinct = sequence_distinct, .decide = distinct_queue, .decide_repeated = repeated_queue, .of_pairs = true, .of_elements = true,
+	.distinct = sequence_distinct, .decide = distinct_queue, .decide_repeated = repeated_queue,
+	.of_pairs = true, .of_elements = true,
 };

@@ -1,8 +1,8 @@
 /*
- * sequence: what a queue and a stack have in common: an element goes in, and comes out again.
+ * sequence: the code shared by the queue and the stack, in which an element is put and later taken.
  *
- * The n-th time that an element goes in is taken for the n-th time that it comes out.  That is right where it goes in once, and a
- * guess that helps the search where it does not.  What never comes out again, and may not have gone in, did not.
+ * The n-th put of an element is matched with its n-th take.  That is exact for an element that is put once, and
+ * otherwise a hint for the search.  An uncertain put of an element that is never taken is dropped.
  */
 #include "lib/lincheck/model/inside.h"
 
@@ -37,7 +37,7 @@ static void link_takes(struct named *n, struct element *e, uint32_t *next)
 		e[n->list[i]].put++;
 	for (uint32_t i = n->c->ops; i--; ) {
 		const struct object_op *op = &n->c->op[i];
-		const struct thing *t = &n->thing[op->what];
+		const struct action *t = &n->action[op->what];
 
 		if (t->kind == SEQUENCE_PUT)
 			e[t->value].put++;
@@ -85,7 +85,7 @@ int sequence_end(struct named *n, bool last_first)
 	link_takes(n, e, next);
 	for (uint32_t i = 0; i < n->c->ops; i++) {
 		struct object_op *op = &n->c->op[i];
-		const struct thing *t = &n->thing[op->what];
+		const struct action *t = &n->action[op->what];
 		uint32_t with;
 
 		if (t->kind != SEQUENCE_PUT)

@@ -1,8 +1,8 @@
 /*
  * set: add V, remove V, read -> a list in any order.
  *
- * To add what is there, or to remove what is not, changes nothing; a remove that fails with code 20 saw that it was not there.
- * A state is a shelf whose leaves have a bit for each of 31 elements.
+ * Adding a present element or removing an absent one changes nothing.  A remove that fails with code 20 observed that
+ * the element was absent.  A state is a persistent array of bit masks, 31 elements to a mask.
  */
 #include "lib/lincheck/model/inside.h"
 
@@ -28,28 +28,29 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	return rc;
 }
 
-/* The shelf of what is listed, as far as it is looked at. */
-static uint32_t shelf_of(struct named *n, uint32_t from, uint32_t to)
+/* Returns the state with the elements in focus of a part of n->list. */
+static uint32_t array_of(struct named *n, uint32_t from, uint32_t to)
 {
 	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
 	for (uint32_t i = from; i < to; i++)
 		if (named_sees(n, n->list[i]))
 			n->leaf[n->list[i] / BITS] |= UINT32_C(1) << n->list[i] % BITS;
-	return named_shelf(n);
+	return named_array(n);
 }
 
-/* The first read that saw an element tells when it had been added by; what nobody saw need not have been. */
+/* An element was added by the end of the first read that saw it.  An uncertain add that no read saw is dropped. */
 static int guess(struct named *n)
 {
 	struct model_case *c = n->c;
 	uint32_t *seen, *adds;          /* by element: the first read of it + 1; how often it was added */
 
-	if (!MEMORY_NEW(&c->memory, seen, n->elements.count + 1) || !MEMORY_NEW(&c->memory, adds, n->elements.count + 1))
+	if (!MEMORY_NEW(&c->memory, seen, n->elements.count + 1) ||
+	    !MEMORY_NEW(&c->memory, adds, n->elements.count + 1))
 		return -2;
 	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
 		adds[n->list[i]]++;
 	for (uint32_t i = 0; i < c->ops; i++) {
-		const struct thing *t = &n->thing[c->op[i].what];
+		const struct action *t = &n->action[c->op[i].what];
 
 		if (t->kind == ADD)
 			adds[t->value]++;
@@ -59,7 +60,7 @@ static int guess(struct named *n)
 	}
 	for (uint32_t i = 0; i < c->ops; i++) {
 		struct object_op *op = &c->op[i];
-		const struct thing *t = &n->thing[op->what];
+		const struct action *t = &n->action[op->what];
 		const struct object_op *read = t->kind == ADD && seen[t->value] ? &c->op[seen[t->value] - 1] : op;
 
 		if (read != op && read->returned > op->called) {
@@ -86,7 +87,7 @@ static int guess(struct named *n)
 
 static int end(struct named *n)
 {
-	if (named_shelve(n, n->elements.count / BITS + 1) || named_read_states(n, READ, shelf_of) ||
+	if (named_size_arrays(n, n->elements.count / BITS + 1) || named_read_states(n, READ, array_of) ||
 	    named_find_phantoms(n, ADD, READ, true))
 		return -2;
 	return guess(n);
@@ -94,16 +95,16 @@ static int end(struct named *n)
 
 static uint64_t initial_state(struct named *n)
 {
-	return shelf_of(n, n->initial_from, n->initial_to);
+	return array_of(n, n->initial_from, n->initial_to);
 }
 
-static bool has(const struct named *n, uint32_t shelf, uint32_t element)
+static bool has(const struct named *n, uint32_t array, uint32_t element)
 {
-	return shelf_get(&n->pairs, shelf, n->height, element / BITS) >> element % BITS & 1;
+	return parray_get(&n->pairs, array, n->height, element / BITS) >> element % BITS & 1;
 }
 
-/* Is it what was read, as far as it is looked at? */
-static bool is_read(const struct named *n, uint32_t state, const struct thing *t)
+/* True if the state equals the read's result on the elements in focus. */
+static bool is_read(const struct named *n, uint32_t state, const struct action *t)
 {
 	if (t->phantom || !n->focus)
 		return !t->phantom && state == t->state;
@@ -116,37 +117,39 @@ static bool is_read(const struct named *n, uint32_t state, const struct thing *t
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
-	const struct thing *t = &n->thing[what];
+	const struct action *t = &n->action[what];
 	uint32_t place = t->value / BITS, bit = UINT32_C(1) << t->value % BITS, leaf;
 
 	next[0] = state;
 	if (t->kind == READ)
 		return is_read(n, (uint32_t)state, t);
-	leaf = shelf_get(&n->pairs, (uint32_t)state, n->height, place);
+	leaf = parray_get(&n->pairs, (uint32_t)state, n->height, place);
 	if (t->kind == ABSENT)
 		return !(leaf & bit);
-	return named_next(shelf_put(&n->pairs, (uint32_t)state, n->height, place, t->kind == ADD ? leaf | bit : leaf & ~bit), next);
+	leaf = t->kind == ADD ? leaf | bit : leaf & ~bit;
+	return named_next(parray_put(&n->pairs, (uint32_t)state, n->height, place, leaf), next);
 }
 
 static bool commute(const void *self, uint32_t what, uint32_t other)
 {
-	const struct thing *a = &((const struct named *)self)->thing[what], *b = &((const struct named *)self)->thing[other];
+	const struct named *n = self;
+	const struct action *a = &n->action[what], *b = &n->action[other];
 
 	return a->value != b->value || a->kind == b->kind;
 }
 
-/* The only element that has to come or go. */
+/* Returns the add or remove of the first element in which the state differs from the read's result. */
 static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
 {
 	const struct named *n = self;
-	uint32_t has = (uint32_t)state, wants = n->thing[seen].state, place, bits;
+	uint32_t has = (uint32_t)state, wants = n->action[seen].state, place, bits;
 
-	if (n->thing[seen].kind != READ || has == wants || n->focus)
+	if (n->action[seen].kind != READ || has == wants || n->focus)
 		return OBJECT_IDLE;
-	place = shelf_difference(&n->pairs, has, wants, n->height, false);
-	wants = shelf_get(&n->pairs, wants, n->height, place);
-	bits = shelf_get(&n->pairs, has, n->height, place) ^ wants;
-	return named_find_thing(n, &(struct thing){ .kind = wants & bits ? ADD : REMOVE,
+	place = parray_difference(&n->pairs, has, wants, n->height, false);
+	wants = parray_get(&n->pairs, wants, n->height, place);
+	bits = parray_get(&n->pairs, has, n->height, place) ^ wants;
+	return named_find_action(n, &(struct action){ .kind = wants & bits ? ADD : REMOVE,
 						    .value = place * BITS + (uint32_t)__builtin_ctz(bits) });
 }
 

@@ -20,7 +20,7 @@ static uint64_t initial_state(struct named *n)
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
-	const struct thing *t = &n->thing[what];
+	const struct action *t = &n->action[what];
 	struct pair stack = pair_at(&n->pairs, (uint32_t)state);
 
 	next[0] = state;
@@ -33,7 +33,9 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 }
 
 const struct named_model model_stack = {
-	.model = NAMED("stack"), .words = words, .read = sequence_read, .end = end, .initial = initial_state, .step = step,
+	.model = NAMED("stack"), .words = words, .read = sequence_read, .end = end,
+	.initial = initial_state, .step = step,
 	.not_a_list = "a stack begins with a list, the top last",
-	.distinct = sequence_distinct, .decide = distinct_stack, .decide_repeated = repeated_stack, .of_pairs = true, .of_elements = true,
+	.distinct = sequence_distinct, .decide = distinct_stack, .decide_repeated = repeated_stack,
+	.of_pairs = true, .of_elements = true,
 };

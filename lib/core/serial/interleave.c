@@ -1,19 +1,19 @@
 /*
- * weave: does the order that was found keep the versions of each key apart?
+ * interleave: checks that the current order keeps the versions of each key apart.
  *
- * All is assigned, and the order is one of the edges; but of two blocks nobody may have asked yet which is first.  Along the
- * order each block reaches from its first write to who read its last one.  Where the next block begins before that, there is a
- * choice to be made; where one stands between a version and the one that its reader wrote, there are clauses to be kept.
- * Once nothing is interleaved it is an order of the transactions.
+ * The order is topological for all assigned edges, but two blocks may still have no variable that orders them.  In the
+ * order, a block extends from its first write to the last reader of its last write.  If the next block starts inside
+ * that range, the two blocks get a variable.  If a block lies between a version and the version that its reader wrote,
+ * clauses forbid that.  An order without interleaved blocks is a serial order of the transactions.
  *
- * That is looked at piece by piece, while the search goes along the order, so that what does not fit is found near to where it
- * was decided; and at the end as a whole.
+ * The solver checks one stretch of the order at a time, so that it finds a conflict near the decision that caused it.
+ * It checks the whole order at the end.
  */
 #include "lib/core/serial/inside.h"
 
-enum { NEAR = 4 };                              /* blocks behind one that are looked at, if it reaches so far */
+enum { NEAR = 4 };                              /* how many overlapping blocks are examined at each end */
 
-/* --- Who matters: what surely happened, and who is read of --- */
+/* --- The transactions that surely happened, and the writers that they read from --- */
 
 static void find_block(struct serial *s, uint32_t block)
 {
@@ -24,7 +24,7 @@ static void find_block(struct serial *s, uint32_t block)
 		return;
 	b->look = v->looks;
 	b->sort_key = v->rank[block_begin(s, block)];
-	v->woven[v->wovens++] = block;
+	v->found_block[v->found_blocks++] = block;
 }
 
 static void find_txn(struct solver *v, uint32_t txn)
@@ -35,7 +35,7 @@ static void find_txn(struct solver *v, uint32_t txn)
 	v->found[v->founds++] = txn;
 }
 
-/* The write that an open read is of: its variable. */
+/* Returns the variable of the write that an open read is assigned to, or NONE. */
 static uint32_t chosen(const struct serial *s, const struct read *r)
 {
 	uint32_t x = r->first_choice;
@@ -45,7 +45,7 @@ static uint32_t chosen(const struct serial *s, const struct read *r)
 	return x;
 }
 
-/* The blocks that a transaction wrote, and read of. */
+/* Collects the blocks that a transaction wrote or read from. */
 static bool find_blocks(struct serial *s, uint32_t txn, bool *asked)
 {
 	struct solver *v = &s->solver;
@@ -76,7 +76,7 @@ static bool find(struct serial *s, uint32_t from, uint32_t to, bool *asked)
 	uint32_t end = s->graph.nodes;
 
 	v->looks++;
-	v->founds = v->wovens = 0;
+	v->founds = v->found_blocks = 0;
 	for (uint32_t n = from == end ? v->after[end] : from; n != end && (to == end || v->rank[n] < v->rank[to]); n = v->after[n])
 		if (n < s->txns && s->life[n] == LIFE_CERTAIN)
 			find_txn(v, n);
@@ -87,9 +87,9 @@ static bool find(struct serial *s, uint32_t from, uint32_t to, bool *asked)
 	return true;
 }
 
-/* --- What is interleaved --- */
+/* --- Interleaved blocks --- */
 
-/* The last of those that lead to its node. */
+/* Returns the greatest rank among the predecessors of the block's node. */
 static uint64_t reach(const struct serial *s, uint32_t block)
 {
 	const struct solver *v = &s->solver;
@@ -132,7 +132,7 @@ static bool ask(struct serial *s, const struct pairs *p)
 	return true;
 }
 
-/* Of many that one reaches over, the first and the last: if it goes before that one or behind this one, it is past them all. */
+/* If a block overlaps many, only the first and last few are paired with it: to pass those is to pass them all. */
 static bool find_pairs(struct serial *s, const uint32_t *block, uint32_t count, struct pairs *p)
 {
 	for (uint32_t i = 0; i < count; i++) {
@@ -149,7 +149,9 @@ static bool find_pairs(struct serial *s, const uint32_t *block, uint32_t count, 
 	return true;
 }
 
-/* What stands between the version that an open read is of and the one that its transaction wrote. */
+/*
+ * Adds clauses against the blocks between the version that an open read saw and the version that its transaction wrote.
+ */
 static bool clear(struct serial *s, const struct read *r, const uint32_t *block)
 {
 	uint32_t x = r->of == READ_OPEN && r->write != NONE ? chosen(s, r) : NONE, write, from = 0, to;
@@ -157,7 +159,7 @@ static bool clear(struct serial *s, const struct read *r, const uint32_t *block)
 	if (x == NONE)
 		return true;
 	write = s->solver.choice[x].b;
-	/* The block of the beginning is not among them. */
+	/* The key's initial block is not in `block`. */
 	if (write != READ_OF_INIT && s->blocks[s->writes[write].block].first != NONE)
 		from = s->blocks[s->writes[write].block].place + 1;
 	to = s->blocks[s->writes[r->write].block].place;
@@ -182,21 +184,21 @@ static bool take_apart(struct serial *s, const uint32_t *block, uint32_t count, 
 }
 
 /* Sorts the blocks that were found by key, and those of a key by rank.  Each block's sort_key ends as its rank. */
-static void line_up(struct serial *s)
+static void sort_found_blocks(struct serial *s)
 {
 	struct solver *v = &s->solver;
 
-	if (!v->wovens)
+	if (!v->found_blocks)
 		return;
-	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->woven, v->spare, v->wovens);
-	for (uint32_t i = 0; i < v->wovens; i++)
-		s->blocks[v->woven[i]].sort_key = s->blocks[v->woven[i]].key;
-	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->woven, v->spare, v->wovens);
-	for (uint32_t i = 0; i < v->wovens; i++)
-		s->blocks[v->woven[i]].sort_key = v->rank[block_begin(s, v->woven[i])];
+	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->found_block, v->spare, v->found_blocks);
+	for (uint32_t i = 0; i < v->found_blocks; i++)
+		s->blocks[v->found_block[i]].sort_key = s->blocks[v->found_block[i]].key;
+	sort_by_key(&s->blocks->sort_key, sizeof(*s->blocks), v->found_block, v->spare, v->found_blocks);
+	for (uint32_t i = 0; i < v->found_blocks; i++)
+		s->blocks[v->found_block[i]].sort_key = v->rank[block_begin(s, v->found_block[i])];
 }
 
-bool weave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
+bool interleave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
 {
 	struct solver *v = &s->solver;
 	uint32_t before = v->choice_count;
@@ -208,11 +210,13 @@ bool weave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
 		return false;
 	if (*more)
 		return true;
-	line_up(s);
-	for (uint32_t i = 0, end; done && i < v->wovens; i = end) {
-		for (end = i + 1; end < v->wovens && s->blocks[v->woven[end]].key == s->blocks[v->woven[i]].key; )
+	sort_found_blocks(s);
+	for (uint32_t i = 0, end; done && i < v->found_blocks; i = end) {
+		uint32_t key = s->blocks[v->found_block[i]].key;
+
+		for (end = i + 1; end < v->found_blocks && s->blocks[v->found_block[end]].key == key; )
 			end++;
-		done = take_apart(s, v->woven + i, end - i, &pairs);
+		done = take_apart(s, v->found_block + i, end - i, &pairs);
 	}
 	done = done && ask(s, &pairs);
 	memory_release(&s->scratch);

@@ -1,15 +1,15 @@
-/* What an operation of an object did, in words and as JSON. */
+/* Describes an operation of an object, in words and as JSON. */
 #include "lib/lincheck/objects.h"
 #include "lib/base/json/cursor.h"
 
 #include <string.h>
 
-/* How operations are told: with what they were asked, or what they were answered. */
-static const struct telling {
+/* The phrase for each f, and whether the argument or the result follows it. */
+static const struct phrase {
 	const char *f, *did;
 	enum { ASKED, ANSWERED, NEITHER } what;
-	const char *nothing;            /* answered null, or failed with code 20 */
-} tellings[] = {
+	const char *nothing;            /* for a null result, or a failure with code 20 */
+} phrases[] = {
 	{ "add", "added ", ASKED, NULL },
 	{ "remove", "removed ", ASKED, "wanted to remove and did not find " },
 	{ "read", "read ", ANSWERED, "read null" },
@@ -24,12 +24,12 @@ static const struct telling {
 	{ "append", "appended ", ASKED, NULL },
 };
 
-/* NULL: it is a program's. */
-static const struct telling *telling_of(const struct history *h, const struct history_call *c)
+/* Returns NULL if only a model program knows the f. */
+static const struct phrase *phrase_of(const struct history *h, const struct history_call *c)
 {
-	for (size_t i = 0; i < sizeof(tellings) / sizeof(*tellings) && !history_is_nameless(h); i++)
-		if (history_call_is(h, c, tellings[i].f))
-			return &tellings[i];
+	for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases) && !history_is_nameless(h); i++)
+		if (history_call_is(h, c, phrases[i].f))
+			return &phrases[i];
 	return NULL;
 }
 
@@ -61,29 +61,30 @@ static bool put_transfer(struct buf *b, struct wire_text argument)
 	return true;
 }
 
-/* What a program knows: f(argument) = answer. */
+/* Describes an operation without a phrase as f(argument) = result. */
 static void put_plain(struct buf *b, const char *f, const char *argument, const char *answer)
 {
 	buf_add(b, f + 1, strlen(f) - 2);
 	buf_putc(b, '(');
 	if (strcmp(argument, "null") != 0)
-		deed_put_value(b, argument);
+		operation_put_value(b, argument);
 	buf_putc(b, ')');
 	if (answer) {
 		buf_puts(b, " = ");
-		deed_put_value(b, answer);
+		operation_put_value(b, answer);
 	}
 }
 
 static void put_words(struct buf *b, const struct history *h, const struct history_call *c)
 {
 	const char *f = history_value(h, c->f), *argument = history_value(h, c->argument), *answer = history_value(h, c->answer);
-	const struct telling *t = telling_of(h, c);
+	const struct phrase *t = phrase_of(h, c);
 	bool nothing = c->outcome == HISTORY_FAIL || (t && t->what == ANSWERED && c->answer == LIN_MISSING);
 
 	if (c->outcome == HISTORY_UNKNOWN)
 		buf_puts(b, "perhaps ");
-	if (history_call_is(h, c, "transfer") && !history_is_nameless(h) && put_transfer(b, history_text(h, c->argument)))
+	if (history_call_is(h, c, "transfer") && !history_is_nameless(h) &&
+	    put_transfer(b, history_text(h, c->argument)))
 		return;
 	if (!t || (nothing && !t->nothing)) {
 		put_plain(b, f, argument, c->outcome == HISTORY_OK ? answer : NULL);
@@ -96,18 +97,18 @@ static void put_words(struct buf *b, const struct history *h, const struct histo
 	}
 	buf_puts(b, nothing ? t->nothing : t->did);
 	if (t->what == ASKED || (t->what == ANSWERED && !nothing))
-		deed_put_value(b, t->what == ASKED ? argument : answer);
+		operation_put_value(b, t->what == ASKED ? argument : answer);
 	if (t->what != ANSWERED && c->outcome == HISTORY_OK && c->answer != LIN_MISSING && c->answer != c->argument) {
 		buf_puts(b, t->what == NEITHER ? " with token " : " and got ");
-		deed_put_value(b, answer);
+		operation_put_value(b, answer);
 	}
 }
 
-void objects_deed(struct deed *d, const struct history *h, uint32_t key, uint32_t call)
+void objects_operation(struct operation *d, const struct history *h, uint32_t key, uint32_t call)
 {
 	const struct history_call *c = call_of(h, key, call);
 
-	*d = (struct deed){ .process = history_call_process(h, c), .called = c->called, .returned = c->returned,
+	*d = (struct operation){ .process = history_call_process(h, c), .called = c->called, .returned = c->returned,
 			    .certain = c->outcome != HISTORY_UNKNOWN };
 	put_words(&d->words, h, c);
 	buf_putc(&d->words, '\0');
@@ -131,7 +132,7 @@ void objects_put_json(FILE *out, const struct history *h, uint32_t key, uint32_t
 uint32_t objects_colour(const struct history *h, uint32_t key, uint32_t call)
 {
 	const struct history_call *c = call_of(h, key, call);
-	const struct telling *t = telling_of(h, c);
+	const struct phrase *t = phrase_of(h, c);
 
 	return !t || t->what == NEITHER ? c->process : t->what == ASKED ? c->argument : c->answer;
 }

@@ -1,5 +1,5 @@
-/* deed: see deed.h */
-#include "lib/lincheck/deed.h"
+/* operation: see operation.h */
+#include "lib/lincheck/operation.h"
 
 #include <string.h>
 
@@ -11,11 +11,11 @@ static bool is_inside(char c)
 	return ((unsigned char)c & 0xc0) == 0x80;
 }
 
-void deed_put_value(struct buf *b, const char *json)
+void operation_put_value(struct buf *b, const char *json)
 {
-	size_t len = strlen(json), front = DEED_VALUE_BYTES * 2 / 3, back = DEED_VALUE_BYTES / 3;
+	size_t len = strlen(json), front = OPERATION_VALUE_BYTES * 2 / 3, back = OPERATION_VALUE_BYTES / 3;
 
-	if (len <= DEED_VALUE_BYTES) {
+	if (len <= OPERATION_VALUE_BYTES) {
 		buf_add(b, json, len);
 		return;
 	}
@@ -28,17 +28,17 @@ void deed_put_value(struct buf *b, const char *json)
 	buf_add(b, json + len - back, back);
 }
 
-void deed_put_key(struct buf *b, const struct history *h, uint32_t key, const char *before)
+void operation_put_key(struct buf *b, const struct history *h, uint32_t key, const char *before)
 {
 	const char *text = history_key(h, key);
 
 	if (!strcmp(text, "null"))
 		return;
 	buf_puts(b, before);
-	deed_put_value(b, text);
+	operation_put_value(b, text);
 }
 
-bool deed_is_missing(const struct history *h, uint32_t value)
+bool operation_is_missing(const struct history *h, uint32_t value)
 {
 	return value == LIN_MISSING && !history_keys_begin(h);
 }
@@ -49,7 +49,7 @@ static void put_words(struct buf *b, const char *before, const char *value, cons
 {
 	buf_puts(b, before);
 	if (value)
-		deed_put_value(b, value);
+		operation_put_value(b, value);
 	buf_puts(b, after);
 }
 
@@ -71,7 +71,7 @@ static void words_of_cas(struct buf *b, const char *from, const char *to, const 
 static const char *words_of_op(struct buf *b, const struct history *h, const struct lin_op *op)
 {
 	const char *value = history_value(h, op->value);
-	bool missing = deed_is_missing(h, op->value);
+	bool missing = operation_is_missing(h, op->value);
 
 	if (op->outcome == LIN_UNKNOWN)
 		buf_puts(b, "perhaps ");
@@ -91,26 +91,26 @@ static const char *words_of_op(struct buf *b, const struct history *h, const str
 	}
 }
 
-void deed_of_op(struct deed *d, const struct history *h, const struct lin_op *op, uint32_t key)
+void operation_of_op(struct operation *d, const struct history *h, const struct lin_op *op, uint32_t key)
 {
 	const char *before;
 
-	*d = (struct deed){ .process = history_process(h, op), .called = op->called, .returned = op->returned,
+	*d = (struct operation){ .process = history_process(h, op), .called = op->called, .returned = op->returned,
 			    .certain = op->outcome != LIN_UNKNOWN };
 	before = words_of_op(&d->words, h, op);
-	if (key != DEED_NO_KEY)
-		deed_put_key(&d->words, h, key, before);
+	if (key != OPERATION_NO_KEY)
+		operation_put_key(&d->words, h, key, before);
 	buf_putc(&d->words, '\0');
 }
 
-void deed_of_key(struct deed *d, const struct history *h, uint32_t key, uint32_t i)
+void operation_of_key(struct operation *d, const struct history *h, uint32_t key, uint32_t i)
 {
 	uint32_t count;
 
-	deed_of_op(d, h, &history_ops(h, key, &count)[i], DEED_NO_KEY);
+	operation_of_op(d, h, &history_ops(h, key, &count)[i], OPERATION_NO_KEY);
 }
 
-bool deed_needs(const struct lin_op *op, uint32_t *value)
+bool operation_needs(const struct lin_op *op, uint32_t *value)
 {
 	*value = op->kind == LIN_READ ? op->value : op->outcome == LIN_NO_KEY ? LIN_MISSING : op->from;
 	if (op->outcome == LIN_OK)
@@ -118,7 +118,7 @@ bool deed_needs(const struct lin_op *op, uint32_t *value)
 	return op->outcome == LIN_NO_KEY;
 }
 
-bool deed_leaves(const struct lin_op *op, uint32_t value)
+bool operation_leaves(const struct lin_op *op, uint32_t value)
 {
 	if (op->kind == LIN_READ || op->outcome == LIN_NO_KEY || op->outcome == LIN_OTHER_VALUE ||
 	    op->outcome == LIN_NOT_FROM)
@@ -138,7 +138,7 @@ static void put_list(struct buf *b, const struct history *h, const struct serial
 			buf_puts(b, "...");
 		else if (i)
 			buf_putc(b, ',');
-		deed_put_value(b, history_value(h, m->list[i]));
+		operation_put_value(b, history_value(h, m->list[i]));
 	}
 	buf_putc(b, ']');
 }
@@ -146,7 +146,7 @@ static void put_list(struct buf *b, const struct history *h, const struct serial
 static void words_of_micro(struct buf *b, const struct history *h, const struct serial_micro *m)
 {
 	const char *value = history_value(h, m->value);
-	bool missing = deed_is_missing(h, m->value);
+	bool missing = operation_is_missing(h, m->value);
 
 	switch (m->kind) {
 	case SERIAL_READ:
@@ -175,19 +175,19 @@ static void words_of_micro(struct buf *b, const struct history *h, const struct 
 		break;
 	}
 	if (missing && !m->unknown && (m->kind == SERIAL_WRITE || m->kind == SERIAL_READ))
-		deed_put_key(b, h, m->key, " ");
+		operation_put_key(b, h, m->key, " ");
 	else
-		deed_put_key(b, h, m->key, m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND ? " to " : " of ");
+		operation_put_key(b, h, m->key, m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND ? " to " : " of ");
 }
 
-void deed_of_transaction(struct deed *d, const struct history *h, uint32_t key, uint32_t transaction)
+void operation_of_transaction(struct operation *d, const struct history *h, uint32_t key, uint32_t transaction)
 {
 	uint32_t count;
 	const struct serial_txn *t = &history_transactions(h, &count)[transaction];
 
 	(void)key;                      /* it has several */
-	*d = (struct deed){ .process = history_transaction_process(h, transaction), .called = t->called, .returned = t->returned,
-			    .certain = t->certain };
+	*d = (struct operation){ .process = history_transaction_process(h, transaction), .called = t->called,
+				 .returned = t->returned, .certain = t->certain };
 	if (!t->certain)
 		buf_puts(&d->words, "perhaps ");
 	for (uint32_t i = 0; i < t->count; i++) {
@@ -199,12 +199,12 @@ void deed_of_transaction(struct deed *d, const struct history *h, uint32_t key, 
 
 /* --- Both --- */
 
-void deed_release(struct deed *d)
+void operation_release(struct operation *d)
 {
 	buf_release(&d->words);
 }
 
-uint64_t deed_line(const struct deed *d)
+uint64_t operation_line(const struct operation *d)
 {
 	return d->certain && d->returned != LIN_NEVER ? d->returned : d->called;
 }
