@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kvload and simtime refuse options that cannot work together.
+# shellcheck disable=SC2154  # bats sets $stderr
 
 load netfault
 
