@@ -57,7 +57,7 @@ crash() {
 	assert_success
 	assert_equal "${#lines[@]}" 60
 	# Without --maelstrom the requests arrive while the init is unanswered, and this node loses them.
-	run --separate-stderr netfault -n 1 --drain 100ms -- sh -c 'head -n 61 >early; exec perl strange n1 <early' \
+	run --separate-stderr netfault -n 1 --drain 100ms -- sh -c 'head -n 61 >early; perl strange n1 <early; cat' \
 		< <(echoes n1 60; eventually have 61 early)
 	assert_success
 	have 61 early

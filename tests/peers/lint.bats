@@ -26,7 +26,7 @@ setup() {
 	echo true >tests/old.bats
 	git init -q .
 	commit
-	sed "s/^since=.*/since=$(git rev-parse HEAD)/" "$top/tests/tools/lint" >tests/tools/lint
+	sed -E "s/^(since|follow)=.*/\1=$(git rev-parse HEAD)/" "$top/tests/tools/lint" >tests/tools/lint
 	chmod +x tests/tools/lint
 	echo /tests/tools/lint >.git/info/exclude
 }
