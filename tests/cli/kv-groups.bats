@@ -34,12 +34,13 @@ setup() {
 }
 
 # ring NAME JQ [CODES]: a fake ring at unix:NAME.  JQ maps the msg_ids so far to the error code of a txn, or to null.
+# The read that waits for the ring is not counted, because kv repeats it when the machine is slow.
 # CODES is an object with the error codes of other types.
 ring() {
 	local codes=${3:-'{status: 10, read: 20}'}
 	cat >"$1.jq" <<-.
-		foreach inputs as \$in ([]; . + [\$in.body.msg_id]; (${codes}[\$in.body.type] // $2) as \$code |
-		{src: \$in.dest, dest: \$in.src, body: ({in_reply_to: .[-1]} + if \$in.body.type == "init" then {type: "init_ok"}
+		foreach inputs as \$in ([]; . + [\$in.body | select(.key != "started").msg_id]; (${codes}[\$in.body.type] // $2) as \$code |
+		{src: \$in.dest, dest: \$in.src, body: ({in_reply_to: \$in.body.msg_id} + if \$in.body.type == "init" then {type: "init_ok"}
 		 elif \$code then {type: "error", code: \$code, text: "refused"} else {type: "txn_ok"} end)})
 	.
 	netfault -n 1 --listen "unix:$1" -- jq -nc --unbuffered -f "$1.jq" 2>"$1.err" 3>&- &

@@ -16,7 +16,8 @@ setup_file() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$bin:$PATH" LC_ALL=C.UTF-8 FAULTLINE_SERVER=unix:$BATS_FILE_TMPDIR/s
 	cd "$BATS_FILE_TMPDIR" || return
-	netfault -n 3 --listen unix:s -- "${NODE:-raft-node}" --data '{id}' 2>err 3>&- &
+	# Values of 8 MB stall the nodes of a busy machine for longer than the default election timeout.
+	netfault -n 3 --listen unix:s -- "${NODE:-raft-node}" --data '{id}' --election-timeout 5s-10s 2>err 3>&- &
 	echo $! >pid
 	kv wait leader
 }

@@ -118,7 +118,7 @@ fails_with() {
 	two_lives count:counts 0 "${member[@]}" >lives
 	read -r calls _ <counts
 	for how in kill kill-after power; do
-		for n in $(kill_points $how "$calls"); do two_lives "$how:$n:7" 137 "${member[@]}"; done
+		for ((n = 1; n <= calls; n++)); do two_lives "$how:$n:7" 137 "${member[@]}"; done
 	done >>lives
 	grep -q '^\["kill.*,1,.*"incarnation"' lives
 	judge '$one + $two | map(.incarnation // empty) | unique | select(length != 1)' <lives
