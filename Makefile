@@ -12,7 +12,7 @@ ifeq ($(CC),clang)
 PACKAGES += clang
 endif
 # What the other targets need besides. The examples of the manual, which `make check` runs, use parallel and openssl.
-CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc groff-base libxml2-utils \
+CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
 	procps iproute2 netbase bsdextrautils openssl parallel patch
 PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
@@ -278,7 +278,7 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
 html:  ## render the manual into build/html
-	@tests/tools/packages mandoc
+	@tests/tools/packages mandoc cmark-gfm
 	@BUILD=$(BUILD) tests/tools/html
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
