@@ -255,7 +255,7 @@ CAMPAIGN_SEEDS = $(or $(SEEDS),200)
 check: compile  ## install the test tools, build, test every tool and run a bounded search (4 minutes)
 	@$(CHECK) quick $(notdir $(UNITS))
 
-check-peers: peers-deps  ## test with other projects' servers and languages; test hosts, installation and upgrades
+check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
 	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(notdir $(PEER_UNITS))
 

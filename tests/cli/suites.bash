@@ -3,7 +3,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
+load ../cli/eventually.bash
 patience=30
 
 # For setup() and teardown().
@@ -40,14 +40,9 @@ assert_nothing_left() {
 	eventually nothing_left || fail "still there: $(left_pids | xargs ps -o pid,args -p)"
 }
 
-# Prints the command that makes an inner suite cheaper in `make check`. `make check-long` runs it with bats unchanged.
-cheap_tracing() {
-	((!CHECK_QUICK)) || printf 'source %q; ' "$top/tests/tools/bats/tracing.bash"
-}
-
 # suite NAME <TESTS: `@ test` for what bats is not to take for a test of this file.
 suite() {
-	{ echo "$(cheap_tracing)load faultline" && sed 's/^@ test/@test/'; } >"$1.bats"
+	{ echo 'load faultline' && sed 's/^@ test/@test/'; } >"$1.bats"
 }
 
 # With none of the variables of this bats.  Assignments may come first.

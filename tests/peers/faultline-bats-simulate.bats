@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): clusters in virtual time, as suites of others would run them.
 
-load suites.bash
+load ../cli/suites.bash
 
 setup() {
 	suites_setup

@@ -4,7 +4,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
+load ../cli/eventually.bash
 
 # One cluster serves all tests, in their order.
 setup_file() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): suites as others would write them, run by a bats of their own.
 
-load suites.bash
+load ../cli/suites.bash
 
 setup() {
 	suites_setup
@@ -25,7 +25,6 @@ examples() {
 @test "the suites of the page pass as they stand there" {
 	examples beginning store
 	for suite in beginning store; do
-		{ cheap_tracing && echo; } >>$suite.bats
 		suites $suite
 		assert_all_passed
 		assert_line "1..$(grep -c '^@test' $suite.bats)"
