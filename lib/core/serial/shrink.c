@@ -10,6 +10,7 @@
  */
 #include "lib/core/serial/inside.h"
 
+#include <assert.h>
 #include <string.h>
 
 enum {
@@ -53,6 +54,7 @@ static bool seed_add(struct serial *s, uint32_t txn)
 {
 	struct shrink *k = s->shrink;
 
+	assert(txn == NONE || txn < s->txns);
 	if (txn == NONE || s->life[txn] < LIFE_OPTIONAL)
 		return true;
 	if (!MEMORY_RESERVE(&s->memory, k->seed, k->seed_room, k->seeds + 1))
@@ -128,6 +130,8 @@ static bool seed_choice(struct serial *s, const struct choice *c)
 		return seed_block(s, c->a) && seed_block(s, c->b);
 	case CHOICE_READ:
 		return seed_add(s, s->reads[c->a].txn) && (c->b == READ_OF_INIT || seed_write(s, c->b));
+	case CHOICE_MORE:
+		return seed_add(s, s->reads[c->a].txn);
 	default:
 		return seed_add(s, c->a);
 	}
