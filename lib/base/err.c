@@ -191,14 +191,6 @@ void *must_realloc(void *old, size_t bytes)
 	return memory;
 }
 
-void *must_grow(void *old, size_t *room, size_t count, size_t size)
-{
-	if (count < *room)
-		return old;
-	*room = *room ? 2 * *room : 16;
-	return must_realloc(old, *room * size);
-}
-
 char *must_strdup(const char *s)
 {
 	size_t bytes = strlen(s) + 1;

@@ -66,8 +66,6 @@ __attribute__((warn_unused_result)) void *must_malloc(size_t bytes);
 __attribute__((warn_unused_result)) void *must_calloc(size_t count, size_t size);
 __attribute__((warn_unused_result)) void *must_realloc(void *, size_t bytes);
 __attribute__((warn_unused_result)) char *must_strdup(const char *);
-/* An array that has room for one more behind `count`: *room, in elements of `size` bytes, doubles where all of it is taken. */
-__attribute__((warn_unused_result)) void *must_grow(void *, size_t *room, size_t count, size_t size);
 
 /* MEMORY_RESERVE for an array from malloc: makes room for `need` elements, or exits as must_malloc does. */
 #define MUST_RESERVE(array, room, need) \

@@ -46,7 +46,7 @@ struct call *call(const char *client, struct node *n, const char *body)
 	c->meaning = hash_bytes(canonical, strlen(canonical));
 	c->writes = field(c->request, "session") || is_one_of(c->request, "write cas delete lease release apply") ||
 		    !model_only_reads(c->request);
-	calls = must_grow(calls, &call_room, call_count, sizeof(*calls));
+	MUST_RESERVE(calls, call_room, call_count + 1);
 	calls[call_count++] = c;
 	line = text_of("{\"src\":\"%s\",\"dest\":\"%s\",\"body\":%s}", client, n->name, body);
 	c->too_long = set.small && strlen(line) > SMALL_LINE_BYTES;

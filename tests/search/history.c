@@ -99,7 +99,7 @@ static void append(struct entry new)
 	uint64_t at = history->top + 1;
 	struct entry *e;
 
-	history->entry = must_grow(history->entry, &history->room, at, sizeof(*e));
+	MUST_RESERVE(history->entry, history->room, at + 1);
 	e = &history->entry[at];
 	*e = new;
 	e->voters = e[-1].voters;
@@ -132,7 +132,7 @@ void history_begin(const struct history *from, uint64_t base, uint64_t inherited
 	};
 	if (history && !set.machine)
 		h->floor = visible(history->top) > history->floor ? visible(history->top) : history->floor;
-	h->entry = must_grow(NULL, &h->room, 0, sizeof(*h->entry));
+	MUST_RESERVE(h->entry, h->room, 1);
 	/* The entries that decide the commands of a snapshot can come after it. */
 	if (from && world.began_anew && from->answered < base)
 		h->answered = from->answered;

@@ -25,7 +25,7 @@ void machine_decide(struct history *h, const json_t *command)
 
 void machine_restored(uint64_t at, uint64_t sum)
 {
-	restored = must_grow(restored, &restored_room, restored_count, sizeof(*restored));
+	MUST_RESERVE(restored, restored_room, restored_count + 1);
 	restored[restored_count++] = (struct restored){ history, at, sum };
 }
 

@@ -26,7 +26,7 @@ void judge_transfer(const struct call *c)
 
 void members_hand_over(const char *to)
 {
-	hand_overs = must_grow(hand_overs, &hand_over_room, hand_over_count, sizeof(*hand_overs));
+	MUST_RESERVE(hand_overs, hand_over_room, hand_over_count + 1);
 	hand_overs[hand_over_count++] = (struct hand_over){ text_of("%s", to), world.now_ns };
 }
 

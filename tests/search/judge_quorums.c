@@ -54,8 +54,7 @@ void quorums_note(struct node *n, const struct report *report)
 		holders = 0;
 		EACH_NODE(other, world.all)
 			holders |= h->persisted[other - world.node] >= h->commit ? other->bit : 0;
-		while (h->holders_room <= h->commit)
-			h->holders = must_grow(h->holders, &h->holders_room, h->holders_room, sizeof(*h->holders));
+		MUST_RESERVE(h->holders, h->holders_room, h->commit + 1);
 		h->holders[h->commit] = holders;
 	}
 }

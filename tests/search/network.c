@@ -42,7 +42,8 @@ void after(uint64_t delay_ns, timer_fn *fn, void *arg)
 	struct timer timer = { world.now_ns + delay_ns, number++, fn, arg };
 	size_t i = timers;
 
-	heap = must_grow(heap, &timer_room, timers++, sizeof(*heap));
+	timers++;
+	MUST_RESERVE(heap, timer_room, timers);
 	for (; i && is_earlier(&timer, &heap[(i - 1) / 2]); i = (i - 1) / 2)
 		heap[i] = heap[(i - 1) / 2];
 	heap[i] = timer;

@@ -84,7 +84,7 @@ static bool take_line(const char *line)
 	}
 	if (sscanf(line, "%" SCNu64 " %n", &value, &used) != 1)
 		return *line == '#';
-	actions = must_grow(actions, &action_room, action_count, sizeof(*actions));
+	MUST_RESERVE(actions, action_room, action_count + 1);
 	actions[action_count++] = (struct action){ value * 1000, line + used };
 	return true;
 }

@@ -133,7 +133,7 @@ char *trial_shrink(const char *plan, const char *kind, double seconds)
 	size_t room = 0;
 
 	for (char *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
-		all.line = must_grow(all.line, &room, all.count, sizeof(*all.line));
+		MUST_RESERVE(all.line, room, all.count + 1);
 		all.line[all.count] = line;
 		all.count += *line != '#';
 	}
