@@ -1,11 +1,11 @@
-# shellcheck shell=sh disable=SC2016,SC2154  # whoever reads this file has set tool and help
-# tool: what faultline-certs and faultline-host have in common with the tools in C: how they refuse, help and complete.
+# shellcheck shell=sh disable=SC2016,SC2154  # the script that sources this file sets $tool and $help
+# tool.sh: gives faultline-certs and faultline-host the same usage errors, help and shell completion as the C tools.
 #
-# $tool is the name, and $help the text of --help, from which the options are taken.
+# $tool is the script's name.  $help is the text of --help, from which the list of options is parsed.
 
 say() { printf '%s: %s\n' "$tool" "$*" >&2; }
 
-# die STATUS WHY
+# die STATUS MESSAGE
 die() {
 	status=$1
 	shift
@@ -19,17 +19,17 @@ refuse() {
 	exit 2
 }
 
-# Standard input to standard output, or an end that says why not.
+# Copies standard input to standard output.  If the write fails, reports the cause and exits with status 4.
 out() {
 	why=$(cat 2>&1 >&3) 3>&1 || die 4 "cannot write 'stdout': ${why##*: }"
 }
 
-# `SHORT LONG WHAT-IT-DOES` of each option, with - for a missing one.
+# Prints `SHORT LONG DESCRIPTION` for each option.  SHORT is - if the option has no short form.
 options() {
 	printf '%s\n' "$help" | sed -n 's/^  \(-.\), --\([a-z-]*\)\( [A-Z]*\)\?  */\1 \2 /p; s/^      --\([a-z-]*\)\( [A-Z]*\)\?  */- \1 /p'
 }
 
-# The option that was meant: the one that the fewest letters are away.
+# Prints the long option with the smallest edit distance from a mistyped one, if any is close enough.
 near() {
 	options | awk -v typed="$1" '
 		function distance(a, b,    i, j, d, least) {
@@ -77,7 +77,7 @@ completion() {
 	esac
 }
 
-# manners WORD...: the options that every tool has.
+# manners WORD...: handles the options that every tool has, rejects any other option, and exits.
 manners() {
 	case $1 in
 	-h | --help) printf '%s\n' "$help" | out ;;
@@ -90,7 +90,7 @@ manners() {
 	exit
 }
 
-# check_name NAME, check_address ADDRESS: $wrong has the reason if it is none.
+# check_name NAME, check_address ADDRESS: if the argument is invalid, they fail and set $wrong to the reason.
 check_name() {
 	wrong=
 	case $1 in
