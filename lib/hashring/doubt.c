@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 /*
- * The ketama layouts count a server's points in floating point, and at some
- * sizes a rounding deals equal servers 156 points and not 160.
+ * The ketama layouts compute a server's number of points in floating point.  At some cluster sizes, rounding gives
+ * equal servers 156 points instead of 160.
  */
 void doubt_size(const struct fleet *fl)
 {
@@ -30,7 +30,7 @@ void doubt_size(const struct fleet *fl)
 	for (uint32_t i = 0; i < nodes->n; i++)
 		most = points[i] > most ? points[i] : most;
 	for (uint32_t i = 0; i < nodes->n; i++)
-		fewer += nodes->at[i].weight && points[i] < 160 - 3;    /* one less may be a tie */
+		fewer += nodes->at[i].weight && points[i] < 160 - 3;    /* a few may be lost to ties */
 	free(points);
 	if (fewer)
 		warn("%s deals %u of these %u equal servers fewer than 160 points (%u at most): a change from or to "
@@ -65,7 +65,7 @@ void doubt_layout(const struct state *s, bool like)
 		warn("haproxy is `hash-type consistent sdbm`, haproxy-avalanche `hash-type consistent`; --like haproxy reads the line");
 }
 
-/* What a numbering cannot do well: slots for every node, and jumps that mostly meet live buckets. */
+/* Warns if a node has no slot, or if so many buckets are empty that look-ups become slow. */
 void doubt_numbering(const struct state *s)
 {
 	enum { DRAWS_MAX = 16 };

@@ -1,13 +1,13 @@
-/* doubt: what a layout does with these nodes that their user may not expect, told on stderr. */
+/* doubt: warnings on stderr about placements that the user may not expect. */
 #ifndef HASHRING_DOUBT_H
 #define HASHRING_DOUBT_H
 
 #include "lib/hashring/fleet.h"
 
-/* --warn-size */
+/* For --warn-size: warns if rounding gives equal ketama servers fewer points than usual. */
 void doubt_size(const struct fleet *);
 
-/* Where the program whose layout it is may do something else, once.  like: its nodes are as that program has them. */
+/* Warns once where the imitated program may place keys differently.  `like`: the nodes came from --like. */
 void doubt_layout(const struct state *, bool like);
 
 void doubt_numbering(const struct state *);

@@ -37,7 +37,7 @@ unsigned fleet_cpu(void)
 	return cpu;
 }
 
-/* Says why; -1. */
+/* Fills in the fault and returns -1. */
 __attribute__((format(printf, 3, 4)))
 static int fail(struct fleet_fault *f, enum exit_status status, const char *fmt, ...)
 {
@@ -51,10 +51,10 @@ static int fail(struct fleet_fault *f, enum exit_status status, const char *fmt,
 	return -1;
 }
 
-/* The same where the options are to blame. */
+/* The same for a usage error. */
 #define FAIL_USAGE(f, ...) (fail(f, EXIT_USAGE, __VA_ARGS__), (f)->usage = true, -1)
 
-/* For who cannot go on without. */
+/* Exits with the fault's message if rc is not 0. */
 static void insist(int rc, const struct fleet_fault *f)
 {
 	if (!rc)
@@ -64,7 +64,7 @@ static void insist(int rc, const struct fleet_fault *f)
 	die(f->status, "%s", f->why);
 }
 
-/* The whole file in memory; the caller frees it.  Over the limit: one byte more than that.  -1: it cannot be read. */
+/* Reads a file into memory that the caller frees.  Stops once *len exceeds the limit.  Returns -1 on an error. */
 static int read_file(const char *path, char **text, size_t *len, size_t limit, struct fleet_fault *f)
 {
 	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
@@ -108,7 +108,7 @@ void fleet_key(const char *path, uint8_t key[16])
 	free(text);
 }
 
-/* name: a file's, or what the list was given by; its faults are of configuration or of data. */
+/* `name` is the file or option that gave the nodes.  A bad file is a data error, and a bad list a usage error. */
 static int fail_nodes(struct fleet_fault *f, const char *name, bool file, const struct nodes_fault *nodes)
 {
 	if (file && nodes->line)
@@ -123,7 +123,7 @@ static int load_list(struct nodes *nodes, const char *given, const char *list, s
 	return nodes_parse_list(nodes, list, &fault) || nodes_end(nodes, &fault) ? fail_nodes(f, given, false, &fault) : 0;
 }
 
-/* A file of nodes, or a state file, which sets the algorithm and the numbering too. */
+/* Loads a file of nodes, or a state file, which also sets the algorithm and the numbering. */
 static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 {
 	struct nodes_fault fault = { 0 };
@@ -152,7 +152,7 @@ static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 	return 0;
 }
 
-/* After an error of the ring module. */
+/* Turns an error of the ring module into a message. */
 static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo, const struct fleet_conf *conf,
 		     const struct nodes *nodes)
 {
@@ -191,7 +191,7 @@ static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo
 	}
 }
 
-/* Tokens behind the names, and copies by data centres. */
+/* Reads the tokens that follow the node names, and the replication factors of the data centres. */
 static int set_cassandra(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fault *fault)
 {
 	struct state *s = &fl->state;
@@ -256,7 +256,7 @@ static const struct ring_algo *algo_of(const struct fleet_conf *conf)
 	return conf->algo ? conf->algo : ring_algo_at(0);
 }
 
-/* The numbering of `is` that follows from `was`. */
+/* Derives the numbering of `is` from that of `was`. */
 static int change(const struct state *was, struct state *is, const struct fleet_conf *conf, struct fleet_fault *f)
 {
 	uint32_t *kept = nodes_kept(&was->nodes, &is->nodes);
@@ -308,7 +308,7 @@ static int load_state(struct state *s, const struct fleet_conf *conf, struct fle
 	return check_algo(conf, s, conf->state, f);
 }
 
-/* A list beside a state file says what the user believes: it has to be true. */
+/* A node list given together with a state file must match that file. */
 static int check_list(const struct state *s, const struct state *listed, const struct fleet_conf *conf, struct fleet_fault *f)
 {
 	uint32_t *kept = nodes_kept(&listed->nodes, &s->nodes), i = 0;
@@ -368,7 +368,7 @@ static void load_either(struct state *s, const char *which, const char *text, st
 	struct fleet_fault f;
 	struct stat st;
 	bool there = !stat(text, &st) && !S_ISDIR(st.st_mode);
-	/* The name of a server may be that of its socket, and a list have several. */
+	/* A server's name may be the path of its socket, and a list may have several such paths. */
 	bool file = there ? !S_ISSOCK(st.st_mode) : strchr(text, '/') && !strpbrk(text, ",=");
 
 	conf->list = file ? NULL : text;

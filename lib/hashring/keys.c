@@ -67,7 +67,7 @@ static bool take_json(const struct keys_conf *conf, struct keys *k, size_t *text
 	return true;
 }
 
-/* Decoded strings are no longer than the records, and are read a little beyond. */
+/* Decoded strings are no longer than their records.  Readers may read FLOW_SLACK bytes past the end. */
 static void reserve_text(struct keys *k, const struct ring_key *record, size_t n)
 {
 	size_t want = FLOW_SLACK;
@@ -104,7 +104,7 @@ static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flo
 	return i;
 }
 
-/* A key is its bytes, wherever in a stream it stands: what an editor added is told, once, and not taken off. */
+/* A key is hashed the same anywhere in a stream, so bytes that an editor added are reported once, not removed. */
 static void warn_of_editor(const struct ring_key *key)
 {
 	const uint8_t *p = key->p;

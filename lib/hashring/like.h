@@ -1,7 +1,6 @@
 /*
- * like: the nodes as another program's configuration has them, and what that configuration says of placing keys.
- *
- * What decides who owns a key is understood, or refused with its line; the rest is passed by.
+ * like: reads the nodes and the placement settings from another program's configuration.  A setting that affects
+ * placement is either supported or refused with its line number.  Other settings are ignored.
  */
 #ifndef HASHRING_LIKE_H
 #define HASHRING_LIKE_H
@@ -12,8 +11,8 @@
 enum { LIKE_WORDS_MAX = 128 };
 
 struct like {
-	const struct ring_algo *algo;   /* in: whose configuration it is; out: what it places by */
-	const char *section;            /* in: which upstream, backend or pool; NULL: the one that there is */
+	const struct ring_algo *algo;   /* in: the program to read; out: the layout that it configures */
+	const char *section;            /* in: the upstream, backend or pool; NULL: the only one */
 	struct ring_settings set;       /* its arrays are the ones below, or NULL */
 	uint32_t *seed;
 	uint8_t *named;
@@ -21,75 +20,75 @@ struct like {
 	uint32_t named_room, token_room;
 	struct ring_region *region;
 	uint16_t *region_of;
-	char said[400];                 /* what was understood, a clause; the caller adds how many servers there are */
-	bool addresses;                 /* the bytes of addresses are hashed: another key is refused */
+	char said[400];                 /* a summary of the settings; the caller adds the server count */
+	bool addresses;                 /* binary addresses are hashed, so other keys are refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */
 };
 
 /*
- * Adds the servers of a configuration to the nodes, whose text it is (nodes_keep).  0, or -1 with the fault set.  A program
- * without a reader of its own has its nodes as hashring-nodes(5) says.
+ * Adds a configuration's servers to the nodes, which keep the text (nodes_keep).  Returns 0, or -1 with the fault set.
+ * For a program without its own reader, the text has the format of hashring-nodes(5).
  */
 __attribute__((warn_unused_result))
 int like_read(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 void like_release(struct like *);
 
 /*
- * NAME@TOKEN+TOKEN: takes the tokens of all names, and from names over RING_NAME_BYTES_MAX their end.  Returns the node that
- * has none where others have some, or one that is no number of 64 bits; RING_NONE: all is well.
+ * Reads the tokens of names of the form NAME@TOKEN+TOKEN, and cuts them off names longer than RING_NAME_BYTES_MAX.
+ * Returns RING_NONE, or a node with an invalid name or 64-bit token, or without tokens although others have some.
  */
 __attribute__((warn_unused_result))
 uint32_t like_tokens(struct like *, struct nodes *);
 
 /*
- * Cassandra's replication as DESCRIBE KEYSPACE prints it, {'class': 'NetworkTopologyStrategy', 'dc1': 3}, or dc1:3,dc2:2.
- * A node's data centre is what stands before the slash of its zone.  Returns how many replicas there are, or -1.
+ * Parses Cassandra's replication as DESCRIBE KEYSPACE prints it, {'class': 'NetworkTopologyStrategy', 'dc1': 3}, or as
+ * dc1:3,dc2:2.  A node's data centre is its zone up to the slash.  Returns the number of replicas, or -1.
  */
 __attribute__((warn_unused_result))
 int like_replication(struct like *, const struct nodes *, const char *text, struct nodes_fault *);
 
-/* What a zone has in place of a character of a data centre or a rack: white space and commas have none there. */
+/* Maps a character of a data centre or rack to that of a zone name, which cannot have white space or commas. */
 char like_zone_char(char);
 
-/* The bytes of an address: 4, 16, or 0 if it is none; and those as what is hashed of a key. */
+/* Parses an IP address and returns its size: 4, 16, or 0 if invalid. like_address_part selects those bytes to hash. */
 size_t like_address(const void *text, size_t len, uint8_t address[16]);
 ring_key_part like_address_part;
 
-/* What stands in a key between `open` and the next `close`, if that is there and not empty; else the key. */
+/* Returns the hash tag between `open` and the next `close`, or the whole key if the tag is missing or empty. */
 struct ring_key like_tag(struct ring_key, char open, char close);
 
-/* The readers' own. */
+/* The readers of the single programs, and below them their helpers. */
 int like_nginx(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_haproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_twemproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_cassandra(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 
-/* Adds to what is said. */
+/* Appends to like->said. */
 __attribute__((format(printf, 2, 3)))
 void like_say(struct like *, const char *fmt, ...);
 
 /*
- * The words from `at` to `end`, parted by white space, up to one that begins with `comment` (0: there are none).  Returns how
- * many, at most the limit.
+ * Splits the text at white space, up to the `comment` character (0: none).  Returns the number of words, at most
+ * LIKE_WORDS_MAX.
  */
 size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX]);
 bool word_is(const struct wire_text *, const char *text);
 /* Returns the part of the word before the first `c`, or the whole word. */
 struct wire_text word_before(const struct wire_text *, char c);
-bool word_among(const struct wire_text *, const char *list);     /* words parted by a space */
-/* A whole number up to `most`, or -1. */
+bool word_among(const struct wire_text *, const char *list);     /* a space-separated list */
+/* Parses a whole number of at most `most`.  Returns -1 for anything else. */
 int64_t word_number(const struct wire_text *, int64_t most);
 
-/* Which of several sections: a list of their names for the message, and how many there are. */
+/* The candidate sections found so far: their names, for error messages, and their number. */
 struct like_sections {
 	char names[200];
 	size_t n;
-	struct wire_text near;          /* the last that lacks something, and its line */
+	struct wire_text near;          /* the last section that did not qualify, and its line */
 	size_t near_line;
 };
 void like_section(struct like_sections *, const struct wire_text *name);
 void like_near(struct like_sections *, const struct wire_text *name, size_t line);
-/* -1 with the fault set: there is none, or more than one and none was asked for.  `which`: what a section has to have, or "". */
+/* Returns 0 if exactly one section qualifies, else -1 with the fault set.  `which` states the requirement, or is "". */
 int like_sections_end(const struct like_sections *, const struct like *, const char *what, const char *which,
 		      struct nodes_fault *);
 

@@ -1,4 +1,4 @@
-/* like_cassandra: the tokens of a cluster's nodes, out of what `nodetool ring` prints or behind the names. */
+/* like_cassandra: reads the nodes' tokens from the output of `nodetool ring`, or from suffixes of their names. */
 #include "lib/hashring/like.h"
 
 #include <stdio.h>
@@ -15,7 +15,7 @@ static void add_token(struct like *like, int64_t token, uint32_t node)
 	like->token[like->set.tokens++] = (struct ring_token){ token, node };
 }
 
-/* A decimal number of 64 bits at *at, which goes behind it; false if there is none. */
+/* Parses a signed 64-bit decimal number and advances *at past it.  Returns false if there is none. */
 static bool read_token(const char **at, const char *end, int64_t *token)
 {
 	const bool negative = *at < end && **at == '-';
@@ -62,12 +62,12 @@ uint32_t like_tokens(struct like *like, struct nodes *nodes)
 	return with && with < live ? without : RING_NONE;
 }
 
-/* What `nodetool ring` said of a data centre so far. */
+/* The data centre that is being read from the output of `nodetool ring`. */
 struct centre {
 	struct wire_text name;
-	struct wire_text last;          /* the greatest token, which stands before the others */
-	int64_t seen;                   /* in the latest line */
-	unsigned n;                     /* which it is, from 1 */
+	struct wire_text last;          /* the greatest token, which is printed above the table */
+	int64_t seen;                   /* the token of the latest line */
+	unsigned n;                     /* its position, from 1 */
 };
 
 char like_zone_char(char c)
@@ -89,7 +89,7 @@ static size_t put_zone(char *to, size_t room, const struct wire_text *centre, co
 	return n;
 }
 
-/* The end of the rack, behind which the status stands, perhaps without a space; NULL: there is no status. */
+/* Returns the end of the rack, which the status may follow without a space.  NULL: there is no status. */
 static const char *rack_end(const struct wire_text *status)
 {
 	static const char *const known[] = { "Up", "Down", "?" };
@@ -101,7 +101,7 @@ static const char *rack_end(const struct wire_text *status)
 	return NULL;
 }
 
-/* ADDRESS RACK STATUS STATE LOAD OWNS TOKEN: a rack is any words, a load one or two.  Returns 1 if the line is none of these. */
+/* Parses ADDRESS RACK STATUS STATE LOAD OWNS TOKEN; RACK is any words, LOAD one or two.  Returns 1 for other lines. */
 static int take_line(struct like *like, struct nodes *nodes, const struct wire_text *w, size_t n, struct centre *centre,
 		     struct nodes_fault *f)
 {
@@ -133,7 +133,7 @@ static int take_line(struct like *like, struct nodes *nodes, const struct wire_t
 	return 0;
 }
 
-/* The last line of a data centre has the token that stands above the first. */
+/* Detects truncated output: a data centre's last line must have the token that is printed above its table. */
 static int end_centre(const struct like *like, const struct centre *centre, struct nodes_fault *f)
 {
 	const char *p = centre->last.p;

@@ -1,6 +1,6 @@
 /*
- * like_haproxy: the backend (or listen) with `hash-type consistent`, out of a whole haproxy.cfg or its lines alone, and how it
- * hashes.
+ * like_haproxy: finds the backend (or listen) section with `hash-type consistent`, and reads how it hashes.  The input
+ * is a whole haproxy.cfg, or only the lines of that section.
  */
 #include "lib/hashring/like_haproxy.h"
 
@@ -14,7 +14,7 @@ static const char sections[] =
 	"global defaults frontend backend listen userlist peers resolvers mailers cache program http-errors ring log-forward "
 	"log-profile fcgi-app crt-store traces healthcheck acme";
 
-/* Lines of a backend that have no part in who owns a key, as of version 3.4. */
+/* Backend keywords that do not affect placement, as of HAProxy 3.4. */
 static const char idle[] =
 	"acl backlog bind capture clitcpka-cnt clitcpka-idle clitcpka-intvl compression cookie declare default_backend "
 	"description disabled dispatch email-alert enabled error-log-format errorfile errorfiles errorloc errorloc302 "
@@ -26,18 +26,18 @@ static const char idle[] =
 	"srvtcpka-intvl stats stick stick-table tcp-check tcp-request tcp-response timeout transparent unique-id-format "
 	"unique-id-header use-fcgi-app use_backend";
 
-/* What a section says, on top of the `defaults` that it begins with. */
+/* The settings of a section, including those inherited from `defaults`. */
 struct backend {
 	struct wire_text name, type;            /* type: all that follows hash-type */
 	struct haproxy_balance balance;
-	struct haproxy_server server;           /* default-server, as it stands where the section begins */
+	struct haproxy_server server;           /* default-server as of the start of the section */
 	ring_key_hash *hash;
 	const char *from, *to;                  /* its lines; NULL: neither a backend nor `defaults` */
-	size_t line, servers;                   /* of its first line; lines of servers */
+	size_t line, servers;                   /* the number of its first line; how many server lines it has */
 	bool consistent, avalanche, http;
 	int64_t factor;                         /* hash-balance-factor, or 0 */
-	struct nodes_fault balance_fault;       /* where its line is not 0: told if this is the backend that is read */
-	struct nodes_fault fault;               /* the first of others */
+	struct nodes_fault balance_fault;       /* reported if its line is not 0 and this backend is selected */
+	struct nodes_fault fault;               /* the first fault of any other line */
 };
 
 /* Every `defaults` so far. */
@@ -78,12 +78,12 @@ static bool next_line(const char **at, const char *end, struct wire_text word[LI
 	return true;
 }
 
-/* The last such line counts, faults and all. */
+/* The last `balance` line replaces earlier ones, including their faults. */
 static void take_balance(struct backend *b, const struct wire_text *w, size_t n, struct nodes_fault *f)
 {
 	b->balance_fault = haproxy_balance(&b->balance, w, n, f) ? *f : (struct nodes_fault){ 0 };
 	if (!b->name.len && !b->type.len)
-		b->consistent = false;  /* lines of a whole backend: without a hash-type it is map-based */
+		b->consistent = false;  /* bare lines with `balance` but no hash-type are map-based */
 }
 
 static bool is_disabled(const struct wire_text *w, size_t n)
@@ -93,7 +93,7 @@ static bool is_disabled(const struct wire_text *w, size_t n)
 	return n;
 }
 
-/* A line of a backend or of `defaults`.  In a backend a default-server is for the servers behind it: take_servers has it. */
+/* Parses a line of a backend or `defaults`. take_servers applies a backend's default-server to the later servers. */
 static void take_setting(struct backend *b, const struct wire_text *w, size_t n, bool defaults, size_t line)
 {
 	struct nodes_fault f = { .line = line };
@@ -119,7 +119,7 @@ static void take_setting(struct backend *b, const struct wire_text *w, size_t n,
 		b->fault = f;
 }
 
-/* A section begins with the `defaults` that it names, or the last; `defaults` themselves with those that they name, or none. */
+/* A section inherits the `defaults` that it names, or else the last.  A `defaults` section inherits only by name. */
 static void begin_section(struct backend *b, const struct defaults *d, const struct wire_text *w, size_t n, size_t line)
 {
 	const bool named = n > 3 && word_is(&w[2], "from");
@@ -131,7 +131,7 @@ static void begin_section(struct backend *b, const struct defaults *d, const str
 	if (i && (named || !word_is(w, "defaults")))
 		*b = d->at[i - 1];
 	if (named && !i) {
-		b->consistent = b->balance.hashes = true;  /* as they may have said */
+		b->consistent = b->balance.hashes = true;  /* assume so, to get the fault reported */
 		b->fault.line = line;
 		nodes_fail(&b->fault, "there are no defaults '%.*s' before it", (int)w[3].len, w[3].p);
 	}
@@ -140,7 +140,7 @@ static void begin_section(struct backend *b, const struct defaults *d, const str
 	b->servers = 0;
 }
 
-/* Takes the section that ended into account: as the backend, if it is one that hashes consistently, or as defaults. */
+/* Stores the finished section as defaults, or as a candidate if it is a backend that hashes consistently. */
 static void end_section(const struct like *like, struct like_sections *sum, struct defaults *d, const struct backend *b,
 			bool defaults, struct backend *found)
 {
@@ -159,7 +159,7 @@ static void end_section(const struct like *like, struct like_sections *sum, stru
 	*found = *b;
 }
 
-/* disabled: some server is, of whatever backend. */
+/* Sets *disabled if a server of any backend is disabled. */
 static int find_backend(const struct like *like, const char *text, size_t len, struct backend *found, bool *disabled,
 			struct nodes_fault *f)
 {

@@ -1,4 +1,4 @@
-/* like_haproxy: between its three files, the sections of a configuration, what is hashed, and the servers of a backend. */
+/* like_haproxy: declarations shared by the three files that read HAProxy's sections, `balance` lines and servers. */
 #ifndef HASHRING_LIKE_HAPROXY_H
 #define HASHRING_LIKE_HAPROXY_H
 
@@ -15,15 +15,15 @@ struct haproxy_server {
 /* The servers of a backend, by the position of their nodes. */
 struct haproxy_servers {
 	struct haproxy_server *at;
-	uint32_t *seed;                 /* what their points are made of; 0: of the id, once all are there */
+	uint32_t *seed;                 /* the seed of each one's points; 0: haproxy_number uses the id */
 	uint32_t n, room, seed_room, out;
-	bool disabled;                  /* some server of the whole configuration is */
+	bool disabled;                  /* some server in the whole configuration is disabled */
 };
 
-/* A line `balance`. */
+/* A `balance` line. */
 struct haproxy_balance {
 	struct wire_text name;
-	bool hashes, addresses;         /* addresses: the keys are */
+	bool hashes, addresses;         /* it hashes requests; the keys are IP addresses */
 	ring_key_hash *hash;            /* in place of the one that hash-type names, or NULL */
 	ring_key_part *part;
 	struct ring_uri uri;
@@ -32,7 +32,7 @@ struct haproxy_balance {
 int haproxy_balance(struct haproxy_balance *, const struct wire_text *, size_t n, struct nodes_fault *);
 
 int haproxy_parameters(struct haproxy_server *, const struct wire_text *, size_t n, struct nodes_fault *);
-/* A line `server` or `server-template`. */
+/* Adds the servers of a `server` or `server-template` line. */
 int haproxy_take_server(struct haproxy_servers *, struct nodes *, const struct haproxy_server *defaults,
 			const struct wire_text *, size_t n, struct nodes_fault *);
 void haproxy_number(struct haproxy_servers *);

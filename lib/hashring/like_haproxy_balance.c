@@ -1,10 +1,10 @@
-/* like_haproxy_balance: what of a request HAProxy hashes, by the line `balance`. */
+/* like_haproxy_balance: reads the `balance` line, which selects the part of a request that HAProxy hashes. */
 #include "lib/hashring/like_haproxy.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-/* What an expression may fetch and make of it, if that is text; the rest is hashed as numbers or as other bytes. */
+/* The sample fetches and converters that yield text.  HAProxy hashes other results as numbers or other bytes. */
 static const char texts[] =
 	"base capture.req.hdr capture.req.method capture.req.uri cook cookie hdr method path pathq query rdp_cookie req.cook "
 	"req.fhdr req.hdr req.rdp_cookie req.ssl_sni ssl_fc_sni unique-id url url_param urlp";
@@ -43,7 +43,7 @@ static struct ring_key uri_part(const struct ring_settings *set, struct ring_key
 	return (struct ring_key){ key.p, len };
 }
 
-/* A header is a list: commas part its values, unless they are quoted. */
+/* Returns the first or last value of a header.  Commas separate the values, except inside quotes. */
 static struct ring_key value_of(struct ring_key key, bool last)
 {
 	const uint8_t *p = key.p, *end = p + key.len, *begin = p;
@@ -78,7 +78,7 @@ static struct ring_key last_value(const struct ring_settings *set, struct ring_k
 	return value_of(key, true);
 }
 
-/* FETCH(ARGUMENTS),CONVERTER(ARGUMENTS),...: the next name of it. */
+/* Reads the next name from FETCH(ARGUMENTS),CONVERTER(ARGUMENTS),... */
 static bool next_name(const char **at, const char *end, struct wire_text *name)
 {
 	const char *p = *at;

@@ -1,6 +1,4 @@
-/*
- * like_haproxy_server: a server of HAProxy: its parameters, and the number that its points are made of.
- */
+/* like_haproxy_server: reads an HAProxy server's parameters, and computes the seed of its points. */
 #include "lib/hashring/like_haproxy.h"
 
 #include <arpa/inet.h>
@@ -13,7 +11,7 @@
 
 enum { ID_STRIDE = 4096, TEMPLATE_MAX = 65535 };
 
-/* Parameters that have no part in who owns a key, as of version 3.4: alone, and with a value behind them. */
+/* Server parameters that are skipped, as of HAProxy 3.4: first those without a value, then those with one. */
 static const char idle[] =
 	"agent-check allow-0rtt backup check check-reuse-pool check-send-proxy check-sni-auto check-ssl check-via-socks4 "
 	"disabled enabled force-sslv3 force-tlsv10 force-tlsv11 force-tlsv12 force-tlsv13 no-agent-check no-backup no-check "
@@ -41,7 +39,7 @@ static int take_key(struct haproxy_server *s, const struct wire_text *w, struct 
 	return nodes_fail(f, "hash-key '%.*s' is not understood", (int)w->len, w->p);
 }
 
-/* A number behind `id` or `weight`. */
+/* Parses the value of `id` or `weight`. */
 static int take_number(uint32_t *to, const struct wire_text *name, const struct wire_text *value, int64_t most,
 		       struct nodes_fault *f)
 {
@@ -83,7 +81,7 @@ int haproxy_parameters(struct haproxy_server *s, const struct wire_text *w, size
 	return 0;
 }
 
-/* What the points of a server are made of; 0 where that is its id. */
+/* Computes the seed of a server's points. 0 means that the seed comes from the server's id. */
 static int take_seed(const struct haproxy_server *s, const struct wire_text *address, uint32_t *seed,
 		     struct nodes_fault *f)
 {
@@ -142,7 +140,7 @@ static int add_template(struct haproxy_servers *all, struct nodes *nodes, const 
 
 		if (add_server(all, nodes, &kept, s, seed, f))
 			return -1;
-		s->id = 0;      /* it is the first one's */
+		s->id = 0;      /* an explicit id applies only to the first server */
 	}
 	return 0;
 }
@@ -174,7 +172,7 @@ static bool among(const uint32_t *ids, uint32_t n, uint32_t id)
 	return n > 0;
 }
 
-/* A server without id gets the next free number from its place on. */
+/* A server without an id gets the first free number at or after its position. */
 void haproxy_number(struct haproxy_servers *all)
 {
 	uint32_t *ids = must_malloc((all->n + (size_t)1) * sizeof *ids), given = 0, next = 1;

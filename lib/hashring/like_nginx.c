@@ -1,7 +1,7 @@
 /*
- * like_nginx: the servers of an upstream, out of a whole nginx.conf or the lines alone.
+ * like_nginx: reads the servers of an upstream from a whole nginx.conf, or from the upstream's lines alone.
  *
- * A configuration is statements of words that end with ';', or with a block in braces.
+ * A configuration is a sequence of statements: words followed by ';' or by a block in braces.
  */
 #include "lib/hashring/like.h"
 
@@ -31,7 +31,7 @@ static void skip_space(struct cursor *c)
 	}
 }
 
-/* Inside a word only white space and these two end it, and not the brace of a ${variable}. */
+/* Only white space, ';' and '{' end an unquoted word, and the brace of a ${variable} does not. */
 static struct wire_text take_word(struct cursor *c)
 {
 	struct wire_text w = { c->at, 0 };
@@ -45,7 +45,7 @@ static struct wire_text take_word(struct cursor *c)
 		if (quote ? *c->at == quote : strchr(" \t\r\n;{", *c->at) != NULL)
 			break;
 		if (c->at + 1 < c->end && (*c->at == '\\' || (*c->at == '$' && c->at[1] == '{')))
-			c->at++;        /* the next is no end */
+			c->at++;        /* the next character does not end the word */
 		c->line += *c->at == '\n';
 	}
 	w.len = (size_t)(c->at - w.p);
@@ -73,8 +73,8 @@ static void take_statement(struct cursor *c, struct statement *s)
 }
 
 /*
- * `down` keeps a server out, and `backup` too while others are there.  The points of a server that is there twice are those of
- * the greater weight, even if that one is down.
+ * `down` excludes a server, and so does `backup`, which only applies when the others fail.  A server that is listed
+ * twice gets the points of the greater weight, even if that line is `down`.
  */
 static int take_server(struct nodes *nodes, struct buf *up, const struct statement *s, struct nodes_fault *f)
 {
@@ -120,7 +120,7 @@ static bool is_consistent(const struct statement *s)
 	return s->n == 3 && word_is(s->word, "hash") && word_is(&s->word[2], "consistent");
 }
 
-/* Of an upstream, to its '}' or the end of the text. */
+/* Reads the servers of an upstream, up to its '}' or the end of the text. */
 static int take_servers(struct nodes *nodes, struct cursor at, bool block, uint32_t *out, struct nodes_fault *f)
 {
 	struct statement s;
@@ -149,7 +149,7 @@ static int take_servers(struct nodes *nodes, struct cursor at, bool block, uint3
 	return s.n || s.ending != (block ? '}' : '\0') ? nodes_fail(f, "a statement without its ';'") : 0;
 }
 
-/* Is an upstream one with `hash KEY consistent`?  Goes to its end. */
+/* Advances to the end of an upstream.  Returns true if it has `hash KEY consistent`. */
 static bool take_upstream(struct cursor *c, struct wire_text *key)
 {
 	struct statement s;

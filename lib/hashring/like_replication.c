@@ -1,4 +1,4 @@
-/* like_replication: how many copies a keyspace of Cassandra has, and in which data centres. */
+/* like_replication: reads a Cassandra keyspace's replication factors, by data centre. */
 #include "lib/hashring/like.h"
 
 #include <stdlib.h>
@@ -12,7 +12,7 @@ static struct wire_text centre_of(const struct ring_node *zone)
 	return word_before(&(struct wire_text){ zone->name, zone->name_len }, '/');
 }
 
-/* Every zone's region: that of the first zone of its data centre; 0 is of the nodes without a zone. */
+/* Numbers each zone's region after the first zone of its data centre.  Region 0 holds the nodes without a zone. */
 static void make_regions(struct like *like, const struct nodes *nodes)
 {
 	uint8_t *racks = must_calloc(nodes->zones + (size_t)1, 1);
@@ -47,7 +47,7 @@ static bool is_centre(const struct ring_node *zone, const struct wire_text *name
 	return i == name->len && i == centre_of(zone).len;
 }
 
-/* Sets what is wanted of the data centre by that name, or of all where it is NULL; false if there is none. */
+/* Sets the replication factor of the named data centre, or of all if `centre` is NULL. False: none matches. */
 static bool want(struct like *like, const struct nodes *nodes, const struct wire_text *centre, uint32_t copies)
 {
 	bool found = false;
@@ -61,7 +61,7 @@ static bool want(struct like *like, const struct nodes *nodes, const struct wire
 	return found;
 }
 
-/* How many replicas are wanted, and how many of them there can be. */
+/* Returns the number of replicas requested, and sets set.copies to the number that the nodes can hold. */
 static int count_copies(struct like *like, const struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
 	uint32_t *live = must_calloc(nodes->zones + (size_t)1, sizeof *live), wanted = 0;
@@ -80,7 +80,7 @@ static int count_copies(struct like *like, const struct nodes *nodes, const char
 	return (int)wanted;
 }
 
-/* The words between the braces, where there are some, parted by anything else than quotes: a key and its value in turn. */
+/* Splits the text, or its part in braces, into alternating keys and values, which may be quoted. */
 static size_t take_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 {
 	static const char between[] = " \t\n,:=";
@@ -101,7 +101,7 @@ static size_t take_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 	return n;
 }
 
-/* 1 for SimpleStrategy, 0 for NetworkTopologyStrategy, which is meant where no class is named; -1 for another. */
+/* Returns 1 for SimpleStrategy, 0 for NetworkTopologyStrategy, else -1.  Without a class, a bare number gives 1. */
 static int strategy(const struct wire_text *w, size_t n)
 {
 	for (size_t i = 0; i + 1 < n; i += 2) {
@@ -133,7 +133,7 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 		return nodes_fail(f, "'%s' is no map of data centres and numbers", text);
 	if (simple) {
 		memset(like->region_of, 0, (nodes->zones + (size_t)1) * sizeof *like->region_of);
-		like->region[0].racks = 0;      /* so no rack is one too many */
+		like->region[0].racks = 0;      /* so that replicas may share a rack */
 	}
 	for (size_t i = 0; i < n; i += 2) {
 		const bool all = word_is(&w[i], factor.p);

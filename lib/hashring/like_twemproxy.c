@@ -1,7 +1,7 @@
 /*
- * like_twemproxy: the servers of a pool, out of a whole nutcracker.yml or their lines alone, HOST:PORT:WEIGHT and perhaps a name.
+ * like_twemproxy: reads a pool's servers from a whole nutcracker.yml, or from bare HOST:PORT:WEIGHT [NAME] lines.
  *
- * Of YAML twemproxy has use for a map of maps, a value a line, and one list of texts.
+ * Only the YAML that twemproxy uses is parsed: a map of maps, with one value per line and one list of strings.
  */
 #include "lib/hashring/like.h"
 
@@ -12,7 +12,7 @@
 #include "lib/core/ring/hash.h"
 
 struct line {
-	const char *p;                  /* less white space and comment at both ends */
+	const char *p;                  /* without the comment and the surrounding white space */
 	size_t len, indent, number;
 };
 
@@ -21,7 +21,7 @@ struct cursor {
 	size_t number;
 };
 
-/* The next line with something in it; false at the end. */
+/* Reads the next line that is not blank.  Returns false at the end. */
 static bool next_line(struct cursor *c, struct line *l)
 {
 	while (c->at < c->end) {
@@ -44,7 +44,7 @@ static bool next_line(struct cursor *c, struct line *l)
 	return false;
 }
 
-/* KEY: VALUE; false if that is not what it is. */
+/* Splits a line of the form KEY: VALUE. Returns false for any other line. */
 static bool take_pair(const struct line *l, struct wire_text *key, struct wire_text *value)
 {
 	const char *colon = memchr(l->p, ':', l->len), *end = l->p + l->len;
@@ -60,7 +60,7 @@ static bool take_pair(const struct line *l, struct wire_text *key, struct wire_t
 	return true;
 }
 
-/* Of a key with a tag only that is hashed. */
+/* If a key has a hash tag, only the tag is hashed. */
 static struct ring_key tagged(const struct ring_settings *set, struct ring_key key, uint8_t room[16])
 {
 	(void)room;
@@ -111,7 +111,7 @@ static int take_setting(struct like *like, const struct wire_text *key, const st
 	return 0;
 }
 
-/* HOST:PORT:WEIGHT or PATH:WEIGHT, and perhaps a name. */
+/* Parses HOST:PORT:WEIGHT or PATH:WEIGHT, with an optional name. */
 static int take_server(struct like *like, struct nodes *nodes, const struct line *l, struct nodes_fault *f)
 {
 	const char *space = memrchr(l->p, ' ', l->len);
@@ -137,7 +137,7 @@ static int take_server(struct like *like, struct nodes *nodes, const struct line
 	return nodes_add(nodes, server.p, (size_t)(colon - server.p), (uint64_t)weight, NULL, 0, f);
 }
 
-/* A pool from its first line on, or the lines of servers alone. */
+/* Reads a pool from its first line on, or bare server lines. */
 static int take_pool(struct like *like, struct nodes *nodes, struct cursor c, struct nodes_fault *f)
 {
 	struct wire_text key, value;

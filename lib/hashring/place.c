@@ -8,7 +8,7 @@
 
 enum {
 	KEEP_BYTES = 1 << 16, EXCERPT_BYTES = 64,
-	NEEDS_MAX = 1000,               /* that a node takes */
+	NEEDS_MAX = 1000,               /* the most that a node accepts */
 };
 
 void place_init(struct place *p)
@@ -68,7 +68,7 @@ static enum wire_code refuse_owners(struct place *p, struct wire_text first, str
 	return WIRE_ABORT;
 }
 
-/* The store has one key in all ways to write a real number, and 0 and -0 are one too: their texts would have several owners. */
+/* The store treats all spellings of a real number as one key, and 0 and -0 too, but they would hash differently. */
 static bool is_placed(const struct wire_value *key)
 {
 	if (key->kind != WIRE_NUMBER)
@@ -79,7 +79,7 @@ static bool is_placed(const struct wire_value *key)
 	return !wire_text_is(key->json, "-0");
 }
 
-/* As hashring takes it from an operand, or by --json-key. */
+/* Decodes the key to the bytes that hashring would take from an operand or through --json-key. */
 static struct ring_key key_of(struct place *p, const struct wire_value *value)
 {
 	char *text;
@@ -110,7 +110,7 @@ static int slot_order(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Each stays once. */
+/* Sorts the slots and removes duplicates. */
 static void sort_slots(struct place *p)
 {
 	size_t n = 0;
@@ -124,7 +124,7 @@ static void sort_slots(struct place *p)
 	p->slots = n + 1;
 }
 
-/* first: the key whose owner is p->owner, or the same one. */
+/* `first` is the request's first key, which set p->owner.  It may be `value` itself. */
 static enum wire_code add_key(struct place *p, const struct wire_value *value, const struct wire_value *first)
 {
 	uint8_t address[16];
@@ -194,7 +194,7 @@ enum wire_code place_find(const struct request *r, struct place *p)
 
 /* --- Writing --- */
 
-/* [["slot",17],...]; [] says that the request came through a ring, and its session may be in other groups too. */
+/* Writes [["slot",17],...]. Even [] tells the node that the request was routed, so its session may span groups. */
 static void put_needs(struct place *p, struct buf *out)
 {
 	buf_putc(out, '[');
@@ -206,7 +206,7 @@ static void put_needs(struct place *p, struct buf *out)
 	buf_putc(out, ']');
 }
 
-/* The text up to `cut`, and `with` in place of that. */
+/* Copies the text up to `cut`, then `with` in place of `cut`. */
 static void put_edited(struct buf *out, const char **at, struct wire_text cut, const struct buf *with)
 {
 	buf_add(out, *at, (size_t)(cut.p - *at));
@@ -224,7 +224,7 @@ void place_send(const struct request *r, struct place *p, struct wire_text node,
 	buf_clear(&p->text, KEEP_BYTES);
 	buf_clear(&p->key, KEEP_BYTES);
 	wire_put_string(&p->key, node.p, node.len);
-	/* What a client says of `needs` is not taken: it is the ring's. */
+	/* A client's own `needs` is overwritten: only the router sets that field. */
 	if (there || p->slots || r->part[REQUEST_SESSION].value.kind != WIRE_ABSENT) {
 		if (!there) {
 			cut = (struct wire_text){ needs->object_end, 0 };

@@ -1,6 +1,6 @@
 /*
- * place: where one request of a client (faultline-protocol(7)) goes: which keys it is about, who owns them, and where
- * in its text that is written.  All other bytes stay as they came.
+ * place: routes one client request (faultline-protocol(7)).  It finds the request's keys and their owner, and rewrites
+ * `dest` and `needs`.  All other bytes stay unchanged.
  */
 #ifndef HASHRING_PLACE_H
 #define HASHRING_PLACE_H
@@ -13,18 +13,18 @@ enum request_part {
 	REQUEST_PARTS,
 };
 
-/* Of the line's text, which has to stay. */
+/* A parsed request.  It points into the line, which must outlive it. */
 struct request {
 	struct wire_text line;
 	struct json_found part[REQUEST_PARTS];
 };
 
-/* Where each request goes, one after the other.  Zeroed, with the first members set by the caller. */
+/* The state for routing one request at a time.  The caller zeroes it, and sets fleet, needs and hash_tag. */
 struct place {
 	const struct fleet *fleet;
 	bool needs, hash_tag;           /* --needs, --hash-tag */
-	uint32_t owner;                 /* the node that has all keys; RING_NONE: there are none */
-	struct buf why;                 /* of a refusal: a clause and a NUL */
+	uint32_t owner;                 /* the owner of all keys; RING_NONE: the request has no keys */
+	struct buf why;                 /* the reason for a refusal, NUL-terminated */
 	struct buf key, text;           /* scratch */
 	struct json_path path[REQUEST_PARTS];
 	uint32_t *slot;                 /* of each key, with `needs` */
@@ -34,13 +34,13 @@ struct place {
 void place_init(struct place *);
 void place_release(struct place *);
 
-/* false where the line is no message; then wire_parse says why. */
+/* Returns false if the line is not a message; wire_parse then gives the reason. */
 bool place_read(struct request *, const struct place *, const char *line, size_t len);
 
-/* 0 and place->owner; or the code of a refusal, and place->why. */
+/* Returns 0 and sets place->owner, or returns an error code and sets place->why. */
 enum wire_code place_find(const struct request *, struct place *);
 
-/* The line for this node, after place_find. */
+/* Appends the request, addressed to this node.  Call it after place_find. */
 void place_send(const struct request *, struct place *, struct wire_text node, struct buf *out);
 
 #endif

@@ -12,7 +12,7 @@
 #include "lib/hashring/emit.h"
 
 enum {
-	YOUNG_NS = 50 * 1000000,        /* the clock by which file systems date a change may stand still for 10 ms */
+	YOUNG_NS = 50 * 1000000,        /* file timestamps may advance only every 10 ms */
 	READ_BYTES = 1 << 16,
 };
 
@@ -39,11 +39,11 @@ static bool is_young(const struct stat *st)
 	return age_ns >= 0 && age_ns < YOUNG_NS;
 }
 
-/* Zeros where it cannot be read, or is no file: who loads it says why. */
+/* The digest is all zeros for an unreadable or non-regular file.  Loading the file reports the error. */
 static void digest_of(const char *path, bool file, uint8_t digest[32])
 {
 	crypto_generichash_state state;
-	int fd = file ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;     /* it may be a fifo by now */
+	int fd = file ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;     /* it may be a FIFO by now */
 	uint8_t block[READ_BYTES];
 	ssize_t n = -1;
 
@@ -57,7 +57,7 @@ static void digest_of(const char *path, bool file, uint8_t digest[32])
 		close(fd);
 }
 
-/* Has the text of the file changed since the last call?  What is read after it is as new as that, or newer. */
+/* True if the file's content has changed since the last call.  A later read sees at least that version. */
 static bool has_changed(struct reload *r)
 {
 	uint8_t was[sizeof r->digest];
@@ -88,7 +88,7 @@ void reload_begin(struct reload *r, const struct job *j)
 	fleet_load(r->fleet, &j->fleet);
 }
 
-/* Keys stay where they are, but for those of a node that comes or goes: so the layout does. */
+/* Refuses another layout or number of slots: a reload may move only the keys of nodes that join or leave. */
 static int check_layout(const struct reload *r, const struct state *is, struct fleet_fault *f)
 {
 	const struct state *was = &r->fleet->state;
@@ -104,7 +104,7 @@ static int check_layout(const struct reload *r, const struct state *is, struct f
 	return -1;
 }
 
-/* As fleet_try, of a file that does not make who opens it wait. */
+/* Like fleet_try, but refuses non-regular files, which could block on open, and changes of layout. */
 static int load(const struct reload *r, struct fleet *next, struct fleet_fault *f)
 {
 	if (r->seen.st_ino && !S_ISREG(r->seen.st_mode)) {
@@ -124,7 +124,7 @@ bool reload_look(struct reload *r)
 	struct fleet *next = &r->room[r->fleet == r->room];
 	struct fleet_fault fault;
 
-	fleet_release(next);    /* until now, what was made of it might be in use */
+	fleet_release(next);    /* the previous nodes may have been in use until this call */
 	if (!r->path || !has_changed(r))
 		return false;
 	if (load(r, next, &fault)) {
@@ -147,14 +147,14 @@ void reload_end(struct reload *r)
 
 /* --- Lines with their owners --- */
 
-/* All that is made of the nodes, and made anew with them. */
+/* Everything that is derived from the nodes, and rebuilt after a reload. */
 struct lines {
 	const struct job *job;
 	struct reload reload;
 	struct route route;
 	struct emit emit;
 	struct flow_sink sink;          /* emit's */
-	void *scratch;                  /* of that */
+	void *scratch;                  /* the sink's */
 };
 
 static void lines_begin(struct lines *l)
@@ -174,7 +174,7 @@ static void lines_end(struct lines *l)
 	emit_release(&l->emit);
 }
 
-/* The first records of a block have just been read, perhaps after hours: they go by the nodes of this moment. */
+/* Checks for new nodes at the start of each block, because the read of the block may have waited for hours. */
 static size_t lines_batch(void *self, struct flow_work *w, const struct ring_key *record, size_t n)
 {
 	struct lines *l = self;

@@ -1,8 +1,6 @@
 /*
- * reload: nodes that change while a stream runs (--reload).
- *
- * Their file is looked at whenever lines have come, before these are worked on, and read again if it has changed.  Nodes that
- * cannot be had are told once, and the old ones stay.
+ * reload: reloads the nodes while a stream runs (--reload).  The file is checked before each block of lines is
+ * processed, and is read again if it has changed.  A failed reload is reported once, and the old nodes stay in use.
  */
 #ifndef HASHRING_RELOAD_H
 #define HASHRING_RELOAD_H
@@ -13,23 +11,23 @@
 
 struct reload {
 	const struct fleet_conf *conf;
-	struct fleet *fleet;            /* the nodes that hold: one of these two */
+	struct fleet *fleet;            /* the current nodes: one of room[] */
 	struct fleet room[2];
-	const char *path;               /* of the state, or else of the nodes; NULL: they never change */
-	struct stat seen;               /* all zero: there was none */
-	bool young;                     /* it had changed so shortly before that another change need not show there */
+	const char *path;               /* the state file, or else the node file; NULL: no reloading */
+	struct stat seen;               /* the file at the last check; all zero if it was missing */
+	bool young;                     /* changed so recently that `seen` could miss another change */
 	uint8_t digest[32];             /* of its text */
-	struct fleet_fault told;        /* why the newest nodes cannot be had; "": they can */
+	struct fleet_fault told;        /* why the last reload failed, or "" */
 };
 
-/* Loads the nodes, and remembers their file where the job has --reload.  Ends the process as fleet_load does. */
+/* Loads the nodes, and remembers their file if the job has --reload.  Exits on failure, as fleet_load does. */
 void reload_begin(struct reload *, const struct job *);
 
-/* Are there other nodes?  Then reload->fleet has them, and what was made of the old ones has to go before the next call. */
+/* True if reload->fleet has new nodes.  Release everything derived from the old nodes before the next call. */
 bool reload_look(struct reload *);
 void reload_end(struct reload *);
 
-/* Lines with their owners, from standard input. */
+/* Prints the lines of standard input with their owners. */
 enum exit_status reload_run(const struct job *);
 
 #endif

@@ -1,4 +1,4 @@
-/* requests: see requests.h.  Where one request goes is in place.h. */
+/* requests: see requests.h. place.h routes a single request. */
 #include "lib/hashring/requests.h"
 
 #include <errno.h>
@@ -14,10 +14,10 @@
 #include "lib/hashring/reload.h"
 
 enum {
-	READ_BYTES = 1 << 16,           /* a pipe's */
+	READ_BYTES = 1 << 16,           /* the capacity of a pipe */
 	KEEP_BYTES = 1 << 20,
-	TELL_SECONDS = 60,              /* between two lines about bad input */
-	NAMED_MAX = 10,                 /* nodes in an answer */
+	TELL_SECONDS = 60,              /* between two warnings about bad input */
+	NAMED_MAX = 10,                 /* nodes named in an error reply */
 };
 
 struct front {
@@ -25,13 +25,13 @@ struct front {
 	struct reload reload;
 	struct place place;
 	struct buf out;
-	char id[WIRE_NAME_BYTES_MAX + 1];       /* as the network calls this process */
+	char id[WIRE_NAME_BYTES_MAX + 1];       /* this process's name on the network */
 	uint64_t lines;
-	time_t told;                    /* when a bad line was told last; 0: never */
-	uint64_t untold;                /* those since */
+	time_t told;                    /* when a bad line was last logged; 0: never */
+	uint64_t untold;                /* bad lines since then */
 };
 
-/* --- What cannot be sent on --- */
+/* --- Requests that cannot be forwarded --- */
 
 static void tell_rest(struct front *f)
 {
@@ -40,7 +40,7 @@ static void tell_rest(struct front *f)
 	f->untold = 0;
 }
 
-/* For people: one of many, as a client can send what it likes. */
+/* Logs a bad line, with a rate limit, because a client can send any number of them. */
 static void tell(struct front *f, const char *why)
 {
 	struct timespec now;
@@ -55,21 +55,21 @@ static void tell(struct front *f, const char *why)
 	f->told = now.tv_sec ? now.tv_sec : 1;
 }
 
-/* To the client, where it wants an answer. */
+/* Sends an error to the client if its request has a msg_id. */
 static void answer(struct front *f, struct wire_text src, struct wire_text msg_id, enum wire_code code, const char *why)
 {
 	if (src.p && msg_id.p)
 		wire_error(&f->out, f->id, src, msg_id, code, why);
 }
 
-/* No message (why: NULL), or the beginning of one that is too long: it may say all the same who asks. */
+/* Refuses an invalid line (`why` is NULL) or the start of an overlong one.  Either may still name its sender. */
 static void refuse_line(struct front *f, const char *text, size_t len, const char *why)
 {
 	struct wire_line line;
 	int bad = wire_parse(&line, text, len);
 
 	if (!why)
-		why = bad ? line.error : "out of memory";       /* a moment ago */
+		why = bad ? line.error : "out of memory";       /* place_read failed on a valid line */
 	tell(f, why);
 	if (line.in_reply_to.kind == WIRE_ABSENT)
 		answer(f, line.src, line.msg_id.json, WIRE_MALFORMED, why);
@@ -85,7 +85,7 @@ static void refuse_request(struct front *f, const struct request *r, enum wire_c
 		answer(f, (struct wire_text){ src, strlen(src) }, r->part[REQUEST_MSG_ID].value.json, code, why);
 }
 
-/* What a ring cannot do, one of its nodes can. */
+/* Refuses a request type without a key, and names the nodes that could handle it. */
 static void refuse_type(struct front *f, const struct request *r)
 {
 	const struct nodes *nodes = &f->reload.fleet->state.nodes;
@@ -105,7 +105,7 @@ static void refuse_type(struct front *f, const struct request *r)
 
 /* --- Lines --- */
 
-/* What the network says: the name of this process; who else comes and goes is nothing to a ring. */
+/* Handles a message from the network.  `init` names this process; a router ignores the others. */
 static void take_network(struct front *f, const struct request *r)
 {
 	struct wire_text msg_id = r->part[REQUEST_MSG_ID].value.json;

@@ -1,8 +1,7 @@
 /*
- * requests: a stream of clients' requests (faultline-protocol(7)), each sent on to the node, or the group of nodes, that owns
- * its keys.  What cannot be sent on is answered here, and no line of a client ends the stream.
- *
- * It runs as a node of netfault(1), which brings the lines and the answers.
+ * requests: forwards each client request (faultline-protocol(7)) of a stream to the node or group that owns its keys.
+ * A request that cannot be forwarded is answered here, and no client input ends the stream.  The router runs as a node
+ * of netfault(1), which carries the requests and the replies.
  */
 #ifndef HASHRING_REQUESTS_H
 #define HASHRING_REQUESTS_H

@@ -35,7 +35,7 @@ size_t server_weight(const struct ring_algo *algo, const char *name, size_t len,
 	*weight = server_number(last + 1, (size_t)(end - last - 1));
 	if (*weight == UINT64_MAX)
 		return 0;
-	/* Of a path the last number is the weight; of a host it follows a port, and a host with colons stands in brackets. */
+	/* After a path, the last number is the weight.  A host needs a port first, and brackets if it has colons. */
 	if (!path && (!port || port == last || server_number(port + 1, (size_t)(last - port - 1)) == UINT64_MAX))
 		return 0;
 	return (size_t)(last - name);

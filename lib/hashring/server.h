@@ -1,4 +1,4 @@
-/* server: HOST, HOST:PORT or the path of a socket, as clients of memcached and proxies have their servers. */
+/* server: parses server names as memcached clients and proxies write them: HOST, HOST:PORT or a socket path. */
 #ifndef HASHRING_SERVER_H
 #define HASHRING_SERVER_H
 
@@ -8,13 +8,13 @@
 
 #include "lib/core/ring/ring.h"
 
-/* A whole number without sign; UINT64_MAX for anything else. */
+/* Parses an unsigned whole number.  Returns UINT64_MAX for anything else. */
 uint64_t server_number(const char *text, size_t len);
 
-/* HOST:PORT:WEIGHT, PATH:WEIGHT or SERVER/?WEIGHT: the length before the weight; 0: there is none. */
+/* Parses HOST:PORT:WEIGHT, PATH:WEIGHT or SERVER/?WEIGHT. Returns the length of the server part; 0: no weight. */
 size_t server_weight(const struct ring_algo *, const char *name, size_t len, uint64_t *weight);
 
-/* Is it a server at all?  `unix:PATH` is one of nginx, HOST/ADDRESS:PORT one of spymemcached. */
+/* True if the name is a valid server. nginx also accepts `unix:PATH`, and spymemcached HOST/ADDRESS:PORT. */
 bool server_is(const struct ring_algo *, const char *name, size_t len);
 
 #endif

@@ -1,4 +1,4 @@
-/* stats: how many records each node owns, against its weight, and the keys that occur most; a table with bars or JSON lines. */
+/* stats: reports each node's records relative to its weight, and the most frequent keys, as a table or JSON lines. */
 #ifndef HASHRING_STATS_H
 #define HASHRING_STATS_H
 
@@ -10,20 +10,20 @@
 struct stats {
 	const struct route *route;
 	const char *algorithm;
-	uint32_t top;                   /* how many of the keys that occur most are told; 0: none */
-	uint64_t *count;                /* owners a node, all threads' together */
+	uint32_t top;                   /* how many of the most frequent keys to report; 0: none */
+	uint64_t *count;                /* records per node, summed over all threads */
 	uint64_t records;
-	struct top keys;                /* where `top` is set; likewise */
+	struct top keys;                /* used if `top` is set; merged from all threads */
 };
 
-/* Prepares; route, algorithm and top are set by the caller. */
+/* The caller sets route, algorithm and top first. */
 void stats_init(struct stats *);
 struct flow_sink stats_sink(struct stats *);
-/* The report: JSON lines, or a table of `columns` columns where that is not 0. */
+/* Prints a table that is `columns` wide, or JSON lines if `columns` is 0. */
 void stats_report(FILE *out, struct stats *, unsigned columns);
 void stats_release(struct stats *);
 
-/* Of stats_report, the keys that occur most: the first column of the table is that wide.  In stats_keys.c. */
+/* Print the most frequent keys for stats_report (stats_keys.c).  `width` is that of one node name. */
 void stats_keys_json(FILE *out, const struct stats *);
 void stats_keys_table(FILE *out, const struct stats *, int width);
 

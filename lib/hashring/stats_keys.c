@@ -1,4 +1,4 @@
-/* The part of stats that tells the keys that occur most: see stats.h */
+/* The part of stats that reports the most frequent keys: see stats.h. */
 #include "lib/hashring/stats.h"
 
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "lib/base/visible.h"
 #include "lib/hashring/emit.h"
 
-/* What is told of one key. */
+/* One key's row of the report. */
 struct row {
 	struct ring_key key;
 	uint64_t count;
@@ -40,7 +40,7 @@ static uint32_t rows(const struct stats *s)
 	return s->top < s->keys.keys ? s->top : s->keys.keys;
 }
 
-/* A key that is not UTF-8 is told all the same: as on a terminal. */
+/* A key that is not UTF-8 is escaped as for a terminal. */
 static void print_json(FILE *out, const struct ring_key *key)
 {
 	char *shown = must_malloc(6 * key->len + 1);

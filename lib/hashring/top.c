@@ -10,7 +10,7 @@
 
 enum { ROOM_FIRST = 1 << 10, TEXT_FIRST = 1 << 14 };
 
-/* `slot` anew, for `room` keys. */
+/* Rebuilds the hash table for `room` keys. */
 static void place_keys(struct top *t)
 {
 	uint32_t mask = 2 * t->room - 1;
@@ -42,7 +42,7 @@ void top_release(struct top *t)
 	free(t->text);
 }
 
-/* The middle one of n > 0 values, which are reordered: Hoare's selection. */
+/* Returns the median of n > 0 values by Hoare's selection, which reorders them. */
 static uint64_t median(uint64_t *value, size_t n)
 {
 	size_t first = 0, last = n - 1, middle = n / 2;
@@ -71,7 +71,7 @@ static uint64_t median(uint64_t *value, size_t n)
 	return value[middle];
 }
 
-/* Half of the keys go at least.  Those that stay keep their order, so that their text moves to the front only. */
+/* Drops at least half of the keys.  The others keep their order, so their text can be compacted in place. */
 static void make_room(struct top *t)
 {
 	uint64_t *count = must_calloc(t->keys, sizeof *count), less;

@@ -1,12 +1,12 @@
 /*
- * anew: a cluster of what one node has, after a majority was lost (--new-cluster-may-lose-writes).
+ * anew: makes a new cluster from one node's data after the loss of a majority (--new-cluster-may-lose-writes).
  *
- * Nobody is left who could say which entries of its log are committed.  So all of them become so, by one more that makes this node
- * the only member; what others had acknowledged behind them is lost.  The log stays as it is otherwise, and nothing is applied here:
- * the next start does that, with whatever machine it has.
+ * No quorum is left to decide which entries are committed.  One more entry makes this node the only member and so
+ * commits them all; later writes that other nodes acknowledged are lost.  Nothing is applied here: the next start does
+ * that.
  *
- * The directory is copied before the log changes.  Then one flush adds the number of the new cluster (cluster.c), and last the
- * entry.  A crash in between leaves an old member, which talks to nobody once it has the number, and the same command ends it.
+ * The directory is copied first.  Then one flush appends the new cluster number (cluster.c) and, last, the entry.  A
+ * crash in between leaves an old member that the new number isolates.  Running the command again completes the job.
  */
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
@@ -59,7 +59,7 @@ static void copy_file(int from_dir, int to_dir, const char *name)
 	close(to);
 }
 
-/* Of a copy that was killed: the node may have run since, and have other files. */
+/* Empties a directory left by an interrupted copy: the node may have run since, and have different files. */
 static void remove_files(const char *dir)
 {
 	DIR *d = opendir(dir);
@@ -72,7 +72,7 @@ static void remove_files(const char *dir)
 		cannot("read", dir);
 }
 
-/* But the lock: to close any descriptor of it would give it up. */
+/* Skips the lock file: closing any descriptor of that file would release the lock. */
 static void copy_files(const char *from, const char *to)
 {
 	DIR *source = opendir(from);
@@ -135,7 +135,7 @@ static void loaded(void *m, uint64_t index)
 	(void)m, (void)index;
 }
 
-/* The state is none of our business. */
+/* A state machine that discards the snapshot: only the log matters here. */
 static const struct machine nothing = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
 
 void node_begin_anew(struct node *n)
@@ -157,7 +157,7 @@ void node_begin_anew(struct node *n)
 	load_begin(n);
 	while (!load_some(n, true))
 		;
-	/* One that has things beside the log may have them alone. */
+	/* A protocol that keeps data beside the log (Paxos registers) may have such data and no entries. */
 	if (!n->log.last && !n->protocol->beside)
 		die(EXIT_USAGE, "the log of node '%s' has no entries to begin a cluster with", n->id);
 	kept = n->log.last;

@@ -1,13 +1,13 @@
 /*
- * backup: the state as a file for somebody who keeps it (lib/format/log/backup.h), in pieces, while the node goes on.
+ * backup: serves the state as a backup file (lib/format/log/backup.h), in chunks, while the node keeps running.
  *
- * It is a snapshot, with a header of its own in place of the first record, and before the last one what the protocol keeps
- * beside the log.  Whoever asks for one waits until all is applied that was committed when the request came ("stale":true: not
- * even that), and for a snapshot of at least that much.  From the first answer on the file has a number, under which the rest is
- * asked for.  The descriptor keeps it, whatever snapshots come and go.
+ * The file is a snapshot with a backup header in place of its first record.  The data that the protocol keeps beside
+ * the log precedes the last record.  A request waits until everything committed at its arrival is applied (unless it
+ * has "stale":true), and then for a snapshot that includes the applied entries.
  *
- * One that nobody reads from for a while goes, and so does the one unread for longest where there are too many; the next request
- * for it is refused, and its reader begins a new one.
+ * The first reply gives the file a number, by which the client requests the other chunks.  An open descriptor keeps the
+ * data when the snapshot is replaced.  A backup is dropped when it goes unread for KEPT_NS, or when it is the least
+ * recently read of too many.  The next request for it is refused, and the client starts a new backup.
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/clock.h"
@@ -19,9 +19,9 @@
 #include <unistd.h>
 
 enum {
-	FIRST_BYTES = 1 << 16,          /* more than the first record of a snapshot takes */
-	LAST_BYTES = 64,                /* and the last */
-	PATIENCE = 12,                  /* request timeouts, as for changes of members */
+	FIRST_BYTES = 1 << 16,          /* an upper bound on a snapshot's first record */
+	LAST_BYTES = 64,                /* the same for its last record */
+	PATIENCE = 12,                  /* in request timeouts, as for membership changes */
 };
 #define CHUNK_BYTES KNOB(BACKUP_CHUNK_BYTES, 1 << 18)
 static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
@@ -51,7 +51,7 @@ static void put_head(struct node *n, struct backup *b)
 	buf_release(&json);
 }
 
-/* Its first and its last record stay out: the file's own come in their place.  False: the disk does not give them. */
+/* Finds the part of the snapshot between its first and last records, which the backup replaces.  False: unreadable. */
 static bool cut(struct backup *b, uint64_t index)
 {
 	char first[FIRST_BYTES], last[LAST_BYTES] = "", *json = first + SNAPSHOT_CHECKSUM_BYTES;
@@ -71,7 +71,7 @@ static bool cut(struct backup *b, uint64_t index)
 	return b->from <= b->upto;
 }
 
-/* What the protocol keeps beside the log, and the last record. */
+/* Writes the data that the protocol keeps beside the log, and the last record. */
 static void put_tail(struct backup *b, const struct buf *beside)
 {
 	struct buf json = { 0 };
@@ -102,7 +102,7 @@ static struct backup *least_read(struct node *n)
 	return least;
 }
 
-/* Where nothing happened yet there is no snapshot, and the state is none.  NULL: the disk does not give it. */
+/* A node that has applied nothing has no snapshot, and its backup is empty.  NULL: the snapshot is unreadable. */
 static struct backup *make(struct node *n, const struct buf *beside)
 {
 	struct store_report report;
@@ -124,9 +124,9 @@ static struct backup *make(struct node *n, const struct buf *beside)
 	return b;
 }
 
-/* --- Handing out --- */
+/* --- Serving chunks --- */
 
-/* Bytes of the file from offset on, one piece of it after the other; -1 where the disk does not give them. */
+/* Reads from the concatenation of head, snapshot and tail.  Returns the number of bytes, or -1 on a read error. */
 static ssize_t read_at(const struct backup *b, uint64_t offset, char *out, size_t cap)
 {
 	uint64_t middle = b->upto - b->from, tail = b->head.len + middle;
@@ -151,7 +151,7 @@ static ssize_t read_at(const struct backup *b, uint64_t offset, char *out, size_
 	return (ssize_t)got;
 }
 
-/* Who asks for another one gets one of a new snapshot. */
+/* Also requests a new snapshot, so that the client's retry can succeed. */
 static void refuse_unreadable(struct node *n, const struct origin *o)
 {
 	node_snapshot_want(n);
@@ -232,7 +232,7 @@ void backup_take(struct node *n, const struct origin *o, struct wire_text body)
 		     "more than 4 are read");
 }
 
-/* The snapshot is there: is all else? */
+/* Fetches the data that the protocol keeps beside the log.  False: it is not complete yet. */
 static bool has_beside(struct node *n, struct waiting *w, struct buf *beside)
 {
 	uint64_t since;

@@ -1,17 +1,17 @@
 /*
- * cluster: the number of a cluster that did not begin with nothing.
+ * cluster: the number that identifies a cluster created from existing data.
  *
- * One that begins from a backup, or from what a single node has, may meet nodes of the cluster before it: they have the same names, a
- * majority of the old members and perhaps a higher term, and would overwrite it.  So it has a number, that of the backup or one
- * drawn anew.  Its nodes put it into all that they say to each other:
+ * A cluster created from a backup or from a single node may meet nodes of the former cluster.  Those have the same
+ * names, an old majority and perhaps a higher term, so they would overwrite it.  The new cluster therefore has a
+ * number, the backup's or a random one, which its nodes put into every message between them:
  *
  *     {"src":"n1","dest":"n2","body":{"type":"append_entries",...,"cluster":72}}
  *
- * Invariants: a node takes nothing from one with another number.  A cluster that began with nothing has none, and a message
- * without one is of such a cluster.  The number is in the log before all that is acknowledged under it, and in each segment.
+ * Invariants: a node accepts no message with another number.  A cluster that started empty has no number, nor do its
+ * messages.  The number is in each segment, and is logged before anything that is acknowledged under it.
  *
- * A blank node has neither an entry nor a vote: it is a joiner, or it lost its directory.  It takes the number of whichever leader
- * sends it the log, so a late message from a former cluster does it no harm.
+ * A blank node has neither an entry nor a vote: it is a joiner, or it lost its directory.  It adopts the number of
+ * whichever leader sends it the log, so a late message from a former cluster does it no harm.
  *
  * Two restores of one backup have the same number.  The cluster id (identity.c) tells those apart.
  */

@@ -1,4 +1,4 @@
-/* command: what an entry of the log can be: an object, or the mark that older nodes do not take (version.c). */
+/* command: the valid forms of a log entry: a JSON object, or a version mark, which older nodes reject (version.c). */
 #ifndef NODE_COMMAND_H
 #define NODE_COMMAND_H
 

@@ -1,10 +1,8 @@
-/*
- * driver: a protocol as the runtime sees it: events go in, and what both cores say alike is done with here.
- */
+/* driver: the runtime's side of a protocol.  It passes events in, and handles the outputs common to both cores. */
 #include "lib/core/kit/splitmix.h"
 #include "lib/node/inside.h"
 
-/* Those that say no for good; any other refusal is a matter of who leads, or of time. */
+/* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
 static const char *const for_good[REFUSALS] = {
 	[REFUSED_NO_SUCH_MEMBER] = "no such voter",
 	[REFUSED_LAST_VOTER] = "the last voter cannot leave",
@@ -41,7 +39,7 @@ void node_stepped(struct node *n, const struct stepped *s)
 {
 	if (s->commit > n->commit)
 		n->commit = s->commit;
-	/* The answer may come within the question: the batch that asked is still READ_ASK then. */
+	/* A read can be confirmed in the step that requests it, while its batch is still READ_ASK. */
 	if (s->reads_confirmed) {
 		n->read_confirmed = s->reads_confirmed;
 		n->read_confirmed_index = s->read_index;
@@ -66,7 +64,7 @@ void node_stepped(struct node *n, const struct stepped *s)
 	n->deadline_ns = s->deadline_ns;
 }
 
-/* --- What is so --- */
+/* --- Status --- */
 
 void driver_standing(struct node *n, struct standing *is)
 {

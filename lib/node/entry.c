@@ -1,8 +1,8 @@
 /*
- * entry: entries by index, from memory or the disk.
+ * entry: looks up log entries by index, in memory or on disk.
  *
- * From the disk a window of them is read at once, for who asks for one mostly asks for the next: a new leader, a follower
- * that catches up, the machine after a start.
+ * Disk reads fetch a window of entries, because most readers are sequential: a new leader, a follower that catches up,
+ * the state machine after a start.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -14,8 +14,8 @@ enum { WINDOW_ENTRIES = 1024 };
 
 struct window {
 	struct node *n;
-	const struct log_mark *placed, *placed_end;     /* the first that is placed, and so may be elsewhere */
-	size_t mark;                    /* the last one at or before the record read */
+	const struct log_mark *placed, *placed_end;     /* the remaining entries that are stored out of log order */
+	size_t mark;                    /* the last mark at or before the current record */
 	size_t offset[WINDOW_ENTRIES];  /* of the texts in n->cold */
 };
 
@@ -27,11 +27,11 @@ static bool is_stale(struct window *w, uint64_t index, struct store_pos pos)
 	       (pos.segment > l->mark[w->mark + 1].pos.segment ||
 		(pos.segment == l->mark[w->mark + 1].pos.segment && pos.offset >= l->mark[w->mark + 1].pos.offset)))
 		w->mark++;
-	/* It was truncated: where the next mark stands its index was written anew. */
+	/* The record was truncated if its index was written again from the next mark on. */
 	return w->mark + 1 < l->marks && index >= l->mark[w->mark + 1].index;
 }
 
-/* Keeps its text; true: there is room for more. */
+/* Copies the command into the window.  Returns true if the window has room for more. */
 static bool keep(struct window *w, struct wire_text command)
 {
 	struct node *n = w->n;
@@ -58,14 +58,14 @@ static int take_record(void *ctx, const char *json, size_t len, struct store_pos
 	return !keep(w, command) || index == n->log.last || (w->placed && index + 1 == w->placed->index);
 }
 
-/* Is the next one a little behind this in the file? */
+/* True if b is the entry after a, and lies less than a window after it in the same segment. */
 static bool follows(const struct log_mark *a, const struct log_mark *b)
 {
 	return b->index == a->index + 1 && b->pos.segment == a->pos.segment && b->pos.offset > a->pos.offset &&
 		b->pos.offset - a->pos.offset < WINDOW_BYTES;
 }
 
-/* The records at the positions themselves. */
+/* Reads entries that are stored out of log order, each from its recorded position. */
 static int take_placed(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	struct window *w = ctx;

@@ -1,9 +1,9 @@
 /*
- * heap: large pages for a large state.
+ * heap: huge pages for a large state.
  *
- * Millions of keys are as many places in memory: with large pages they are read in in two thirds of the time.  Such pages have to
- * be asked for before the heap is used, so it grows in large steps while much is read.  A small node keeps small pages.  The
- * kernel clears a page when it is first touched: another thread does that ahead of us.
+ * Millions of keys are scattered over memory, and huge pages cut the time to load them by a third.  Huge pages must be
+ * requested before the memory is used, so the heap grows in large steps during a long load.  A small node keeps small
+ * pages.  The kernel clears a page on first use, so another thread touches the pages in advance.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -27,7 +27,7 @@ static void *touch(void *arg)
 	return NULL;
 }
 
-/* `large`: all of it will be used. */
+/* Requests huge pages for the range.  `large`: the whole range will be used, so it is populated in advance. */
 static void grown(char *at, size_t len, bool large)
 {
 	struct step *step;

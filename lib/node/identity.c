@@ -115,13 +115,13 @@ void identity_turn(struct node *n)
 	/* A --machine program can be stuck on an inherited command, which only a cluster with an id can skip. */
 	while (n->options->machine && i->id == IDENTITY_FOUNDING && seen < n->commit)
 		identity_apply(n, ++seen);
-	/* An earlier leader's proposal is seen first. */
+	/* Wait until the entries of earlier leaders are applied: one of them may have proposed an id. */
 	if (identity_is_id(i->id) || !n->leads || i->epoch == n->epoch ||
 	    (n->options->machine ? seen : n->given) < n->led_after)
 		return;
 	if (!founding && !version_all_upgraded(n))
 		return;
-	/* All ids have 16 digits, so the sizes of messages do not depend on the draw. */
+	/* All ids have 16 digits, so message sizes do not depend on the random number. */
 	id = (WIRE_NUMBER_MAX / 4 + cluster_draw(n) % (WIRE_NUMBER_MAX / 4)) * 2 + founding;
 	len = snprintf(text, sizeof(text), ENTRY_BEGIN "%" PRIu64 ",%" PRIu64 "]", id,
 		       founding && i->after ? jump_target(n) : 0);
@@ -193,7 +193,7 @@ static bool is_ours(struct node *n, const struct wire_line *line, uint64_t id, b
 		return id % 2 == 0;
 	if (log_has(n, id))
 		return true;
-	/* The message may be a late one from a cluster that is gone.  The echo of a random number is not. */
+	/* The message may be a late one from a former cluster.  An echoed nonce proves that the sender is alive. */
 	if (id != n->identity.live) {
 		n->identity.nonce = n->identity.nonce ? n->identity.nonce : cluster_draw(n);
 		send_identity(n, line, "nonce", n->identity.nonce);
@@ -246,12 +246,12 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 			set_id(n, theirs);
 		return n->identity.id == theirs || greeting;
 	}
-	/* A blank node must not bring an emptied cluster's id into a new one.  While it hears a leader, the id is live. */
+	/* A blank node must not carry an emptied cluster's id into a new one. It keeps its id while it has a leader. */
 	if (theirs == IDENTITY_FOUNDING && greeting && blank && *n->leader)
 		return false;
 	if (theirs == IDENTITY_FOUNDING && greeting && blank)
 		set_id(n, theirs);
-	/* A forwarded request does no more than a client's. */
+	/* A forwarded request can do nothing that a client's own request could not. */
 	if (theirs == IDENTITY_LEGACY &&
 	    (wire_text_is(line->type, "forward") || wire_text_is(line->type, "forward_ok")))
 		return true;

@@ -19,7 +19,7 @@ struct identity {
 	uint64_t epoch;                 /* the last epoch in which this node proposed an id */
 	uint64_t doubt_ends_ns;         /* see DOUBT_NS */
 	uint64_t nonce, live;           /* a number that this node has sent, and the id in its last echo */
-	bool recorded;                  /* the log has a record of all this */
+	bool recorded;                  /* the log has a record of `id` and `after` */
 };
 
 static inline bool identity_is_id(uint64_t id)
@@ -29,14 +29,14 @@ static inline bool identity_is_id(uint64_t id)
 
 /* Makes the directory that of a new cluster, which inherits the entries up to `after`. */
 void identity_found(struct node *, uint64_t after);
-/* Takes a record of the log.  Returns false for a record of another kind. */
+/* Loads a record of the log.  Returns false for a record of another kind. */
 bool identity_load(struct identity *, struct wire_text json);
 /* Repeats the record in a new segment. */
 void identity_record(struct node *);
 
 /* True if the message may be handled; this node may adopt its id.  The arguments are those of node_knows. */
 bool identity_admits(struct node *, const struct wire_line *, bool blank, bool from_leader);
-/* Takes a message of the type `identity`. */
+/* Handles a message of the type `identity`. */
 void identity_message(struct node *, const struct wire_line *);
 
 /* A leader without an id proposes one. */

@@ -1,11 +1,9 @@
 /*
- * joiner: is the node there that is to join?
+ * joiner: checks that a joining node is reachable and fit to join.
  *
- * While a join waits at the leader, it asks that node for its status, which nodes of every release tell to whoever asks.  It is
- * taken in once it has answered.  One that then falls silent before it votes is given up, and so is one that belongs elsewhere:
- * it would take our log in place of its own.
- *
- * A member that lost its directory is none of them: the protocol takes it in anew, however long it is away.
+ * While a join waits, the leader sends the node `status`, which every release answers, and adds it after a reply.  The
+ * join fails if the node falls silent before it becomes a voter, or if it belongs to another cluster, whose log ours
+ * would overwrite.  A member that lost its directory is exempt: the protocol re-admits it after any absence.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -20,10 +18,10 @@ static const uint64_t SILENCE_NS = 5 * UINT64_C(1000000000);
 
 struct joiner {
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t asked_ns;              /* the last time */
-	uint64_t heard_ns;              /* its last answer; before the first, when it was first asked */
-	bool is_there;                  /* it has told its status */
-	char why[WHY_BYTES];            /* it is given up; "": it is not */
+	uint64_t asked_ns;              /* time of the last status request */
+	uint64_t heard_ns;              /* time of the last reply, or else of the first request */
+	bool is_there;                  /* it has sent an acceptable status */
+	char why[WHY_BYTES];            /* why the join fails, or "" */
 };
 
 static struct joiner *find(struct node *n, const char *name)
@@ -69,7 +67,7 @@ bool joiner_is_there(struct node *n, const char *name, uint64_t deadline_ns, con
 		version_ask(n, name);
 		j->asked_ns = n->now_ns;
 	}
-	/* One that loads a large snapshot says nothing meanwhile. */
+	/* A node is silent while it loads a large snapshot, so allow it more time. */
 	if ((j->is_there || m) && silence < left / 2)
 		silence = left / 2;
 	if (!*j->why && n->now_ns - j->heard_ns >= silence)
@@ -81,7 +79,7 @@ bool joiner_is_there(struct node *n, const char *name, uint64_t deadline_ns, con
 	return j->is_there && !*why;
 }
 
-/* --- Its answer --- */
+/* --- The joiner's reply --- */
 
 static bool knows_voters(const struct wire_value *voters, const struct members *ours, bool *any)
 {
@@ -149,7 +147,7 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 	struct joiner *j;
 	bool status = wire_text_is(line->type, "status_ok");
 
-	/* One that is still loading says so by an error. */
+	/* A node that is still loading replies with an error. */
 	if (line->in_reply_to.kind == WIRE_ABSENT || (!status && !wire_text_is(line->type, "error")))
 		return false;
 	if (status)
@@ -160,7 +158,7 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 		return true;
 	j->heard_ns = n->now_ns;
 	*j->why = '\0';
-	/* A learner may have read no further than to members of long ago. */
+	/* Do not check a learner: its log may so far reach only to an old configuration. */
 	if (status && !j->is_there && !driver_member(n, name))
 		look_at(n, j, line);
 	if (status && !*j->why && version_says(line) < needed_version(n))
@@ -171,7 +169,7 @@ bool joiner_heard(struct node *n, const struct wire_line *line)
 	return true;
 }
 
-/* --- The end --- */
+/* --- Cleanup --- */
 
 void joiner_forget(struct node *n)
 {

@@ -1,43 +1,39 @@
 /*
- * lease: the time of leases, which the leader alone counts, and `keep`, which gives one its full time anew.
+ * lease: lease timers, which only the leader runs, and `keep`, which renews a lease for its full TTL.
  *
- * A lease ends by an entry of the log, as everything else; when to propose it is a matter of the leader's clock (node_clock), and of no
- * other.  `keep` is no entry: the leader answers it as it answers a read, once a majority has confirmed that it leads, in one
- * question for all that came in a moment.
+ * A log entry ends a lease, and only the leader's clock (node_clock) decides when to propose it.  A `keep` is not
+ * logged: the leader answers it like a read, once a majority has confirmed its leadership.  Keeps are batched.
  *
- * A holder may believe that it has its lease for the lease's time from when it sent the request that was answered with lease_ok or
- * keep_ok (from the first time, if it sent that one again).  Say that it sent it at S, and that leader A answered.  No leader ends the
- * lease before S and its time:
+ * A holder may rely on its lease for one TTL from S, the time when it first sent the request that got lease_ok or
+ * keep_ok.  Suppose that leader A replied.  No leader ends the lease before S + TTL:
+ * - A restarted the timer when it replied, after S.  It refuses to renew a lease whose expiry it has already proposed.
+ * - A later leader B counts from its takeover.  B was elected after S.  Otherwise its voters would share a node with
+ *   the majority that confirmed A after S, or that accepted the lease's entry from A, and that node would have refused
+ *   A.  So a deposed leader answers no keep, and passes its keeps to the current leader.
+ * - With --lease-reads, A is confirmed by a majority's promise not to elect another node yet.  As for reads, that holds
+ *   while clocks run at about the same rate.  A does not rely on it once it has started a leadership transfer.
+ * - An earlier leader's proposal can still be committed: in Paxos a later leader may find a value that a minority
+ *   accepted, and have it chosen.  So a leader that finds leases first logs a takeover, `{"type":"expire"}`, after
+ *   which the state ignores expiries that earlier leaders proposed.  It answers keeps once that entry is applied.
  *
- * - A gave the lease its full time when it answered, after S.  A keep of a lease whose end A has proposed already is refused.
- * - A leader B after A counts time from when it begins.  It was elected after S: else the majority that voted for B
- *   would have had a node in common with the one that confirmed A after S, or that took the lease's entry from A, and that node would have
- *   refused A.  So a deposed leader answers nothing, and its keeps go to who leads.
- * - With --lease-reads A is confirmed by the word of a majority that it elects nobody yet.  That holds while clocks run alike,
- *   as it does for reads, and A does not rely on it once it has begun to hand over.
- * - What a leader before A had proposed can still become part of the log: with Paxos a value that only few have accepted may be found by a
- *   later leader, and be chosen long after.  So a leader that finds leases begins with an entry, `{"type":"expire"}`, behind which the
- *   state passes over the ends that leaders before it proposed.  It answers a keep when that one is applied.
- *
- * If each leader counted the full time again, frequent changes of leader would keep a lease for ever.  So from
- * version 3 on, when no older node can lead, leaders add up their time in the log (lib/node/keys/lease_idle.c):
- *
- * - The takeover entry marks all leases idle.  While any is, the leader logs how long ago it applied that entry.  The
- *   next leader deducts this time from the leases that are still idle.
+ * If each leader counted the full TTL again, frequent elections would keep a lease alive forever.  So from version 3
+ * on, when no older node can lead, leaders add up their time in the log (lib/node/keys/lease_idle.c):
+ * - The takeover entry marks all leases idle.  While any is idle, the leader logs how long ago it applied that entry.
+ *   The next leader deducts this time from the leases that are still idle.
  * - A keep of an idle lease succeeds only after an entry has cleared the mark.  So the last keep of an idle lease was
  *   answered by a leader that had not applied the takeover which marked it, and S precedes all the time that counts.
  * - No time counts twice.  A report counts only if it precedes the next takeover in the log.  It was then proposed
  *   before that takeover could be applied anywhere, which is when the next leader starts to count.
  *
- * The clock goes on while the machine sleeps and is never set.  The time without a leader does not count, nor does
- * the time between a lease's last keep and the next takeover.
+ * The clock keeps running while the host is suspended, and is never set.  The time without a leader does not count, nor
+ * does the time between a lease's last keep and the next takeover.
  */
 #include "lib/node/keys/lease.h"
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
 static const uint64_t MS = 1000000;
-#define ASK_NS (20 * MS)        /* between two questions: a keep can wait so long, and shares the messages with others */
+#define ASK_NS (20 * MS)        /* between batches: keeps wait up to this long to share one round of messages */
 #define LATE_NS (250 * MS)
 
 /* --- Keep --- */
@@ -112,7 +108,7 @@ void lease_expire(struct node *n)
 	}
 }
 
-/* --- The end of leases --- */
+/* --- Expiry --- */
 
 static void end_those_over(struct node *n)
 {
@@ -127,7 +123,7 @@ static void end_those_over(struct node *n)
 	n->again |= count == ENDS_A_TURN;
 	if (!count)
 		return;
-	/* The text moves while it grows, so up to here only the end of each is known. */
+	/* The buffer moves as it grows, so until here `len` holds the offset of each command's end. */
 	p = texts.at;
 	for (size_t i = 0; i < count; i++) {
 		command[i].len -= (size_t)(p - texts.at);
@@ -140,7 +136,7 @@ static void end_those_over(struct node *n)
 
 /* --- A turn --- */
 
-/* True: all that was committed before we led is applied, and nothing that others proposed ends a lease any more. */
+/* True once the entries of earlier leaders are applied, and their expiry proposals can no longer take effect. */
 static bool take_over(struct node *n)
 {
 	struct lease_time *l = &n->lease;
@@ -185,7 +181,7 @@ void lease_turn(struct node *n)
 	}
 	answer_keeps(n);
 	ask(n);
-	answer_keeps(n);                /* a node that is alone has its answer at once */
+	answer_keeps(n);                /* a single-node cluster confirms the read immediately */
 	end_those_over(n);
 }
 

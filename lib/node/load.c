@@ -1,8 +1,9 @@
 /*
- * load: what the directory has, into the machine and the protocol: the newest snapshot, then the log.
+ * load: loads the newest snapshot, then the log, into the state machine and the protocol.
  *
- * Much of it is read a little at a time, between turns, so that a node which takes long says so to those who ask it and ends
- * when it is told to.  In lockstep all is read at once: how much comes before a line would be a matter of pace.
+ * A long load proceeds in slices between turns, so that the node can report its progress and can be stopped.  In
+ * lockstep everything is loaded in one call: otherwise the progress at each input line would depend on the host's
+ * speed.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -12,16 +13,16 @@
 #include <stdlib.h>
 
 enum {
-	SLICE_BYTES = 2 << 20,          /* read in a turn */
-	FIRST_SLICES = 24,              /* before anything else: who has no more needs to hear of no loading */
+	SLICE_BYTES = 2 << 20,          /* read per turn */
+	FIRST_SLICES = 24,              /* read before the first turn, so that a small node never reports loading */
 };
 static const uint64_t TELL_NS = UINT64_C(1000000000);
 
 struct loading {
 	struct node *node;
-	uint64_t snapshot, bytes;       /* its index while it is read, and its size */
-	struct buf header;              /* its first record */
-	uint64_t left;                  /* to read in this turn */
+	uint64_t snapshot, bytes;       /* the snapshot's index until it is loaded; its size */
+	struct buf header;              /* the snapshot's first record */
+	uint64_t left;                  /* bytes still to read in this turn */
 	uint64_t told_ns;
 	bool promised;                  /* a Paxos acceptor can have taken part without any entry */
 };
@@ -116,7 +117,7 @@ void load_release(struct node *n)
 	n->loading = NULL;
 }
 
-/* False: there is more of it. */
+/* Loads a slice of the snapshot.  Returns false if more remains. */
 static bool read_snapshot(struct loading *l)
 {
 	struct node *n = l->node;

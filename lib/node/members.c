@@ -11,7 +11,7 @@ const struct member *members_find(const struct members *all, const char *name)
 	return NULL;
 }
 
-/* --- Written --- */
+/* --- Writing --- */
 
 static void put_list(struct buf *b, const char *begin, const struct members *all, bool voters)
 {
@@ -64,7 +64,7 @@ json_t *members_names(const struct members *all, bool voters)
 	return list;
 }
 
-/* --- Read --- */
+/* --- Reading --- */
 
 static bool read_list(const json_t *list, bool voters, struct members *all)
 {
@@ -101,7 +101,7 @@ bool members_are_in(struct wire_text text)
 	struct wire_value type;
 	size_t same = 0;
 
-	/* Nearly all begin with their type, without an escape. */
+	/* Fast path: nearly all entries start with their type, written without escapes. */
 	while (same < sizeof(begin) - 1 && same < text.len && text.p[same] == begin[same])
 		same++;
 	if (same >= TYPE_AT && same < text.len && text.p[same] != '\\')

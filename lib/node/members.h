@@ -1,7 +1,7 @@
 /*
- * members: who takes part in a cluster, as both protocols have it.
+ * members: a cluster's membership, in a form common to both protocols.
  *
- * struct members is laid out as struct raft_config, and as what struct paxos_config begins with, and is copied from and to them.
+ * struct members has the layout of struct raft_config and of the start of struct paxos_config, for use with memcpy.
  */
 #ifndef NODE_MEMBERS_H
 #define NODE_MEMBERS_H
@@ -15,7 +15,7 @@ enum { MEMBERS_MAX = 64 };
 struct member {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	bool voter;                     /* else a learner */
-	uint64_t incarnation;           /* of its directory; 0: it names none */
+	uint64_t incarnation;           /* identifies its directory; 0: not recorded */
 };
 
 struct members {
@@ -23,17 +23,17 @@ struct members {
 	struct member member[MEMBERS_MAX];
 };
 
-/* NULL: it is none. */
+/* Returns NULL if no member has this name. */
 const struct member *members_find(const struct members *, const char *name);
 
-/* `"voters":[...],"learners":[...]`, and `,"incarnations":{...}` of those that have one. */
+/* The first appends `"voters":[...],"learners":[...]`; the second `,"incarnations":{...}` if any member has one. */
 void members_write(struct buf *, const struct members *);
 void members_write_incarnations(struct buf *, const struct members *);
-/* All three of a configuration; false: it is none. */
+/* Reads a configuration's voters, learners and incarnations.  Returns false if they are invalid. */
 bool members_read(const json_t *config, struct members *);
 json_t *members_names(const struct members *, bool voters);
 
-/* Is the text of an entry a configuration, `{"type":"config",...}`? */
+/* True if the entry is a configuration, `{"type":"config",...}`. */
 bool members_are_in(struct wire_text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * notify: who started the node hears when it takes requests: by a newline to --notify-fd, and as sd_notify(3) has it, by a
- * datagram to the Unix socket that $NOTIFY_SOCKET names.
+ * notify: tells the node's supervisor when the node is ready for requests.  It writes a newline to --notify-fd, and
+ * sends a datagram to the Unix socket named by $NOTIFY_SOCKET, as sd_notify(3) does.
  */
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
@@ -11,10 +11,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* A log that is long to read is no start that failed: until the next word comes it may take so long. */
+/* A long load is not a failed start: each progress report extends the supervisor's timeout. */
 #define READING "EXTEND_TIMEOUT_USEC=60000000\n"
 
-/* `BEGIN`STATUS=node 'ID' `WHAT`. */
+/* Sends `begin`, followed by "STATUS=node 'ID' " and `what`. */
 static void tell(const struct node *n, const char *begin, const char *what)
 {
 	const char *name = n->options->lockstep ? NULL : getenv("NOTIFY_SOCKET");
@@ -30,7 +30,7 @@ static void tell(const struct node *n, const char *begin, const char *what)
 		return;
 	}
 	memcpy(to.sun_path, name, len);
-	if (*name == '@')       /* an abstract one */
+	if (*name == '@')       /* an abstract socket */
 		to.sun_path[0] = '\0';
 	id[visible_text(n->id, n->id_len, "", id)] = '\0';
 	size = snprintf(text, sizeof(text), "%sSTATUS=node '%s' %s", begin, id, what);

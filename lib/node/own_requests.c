@@ -1,8 +1,8 @@
 /*
- * own_requests: those that the protocol answers itself, at the node they came to, as those on a register.
+ * own_requests: requests that the protocol answers itself, at the node that received them, such as register operations.
  *
- * Each waits under a number, which the protocol gives back with the answer: it says where in the queue the request is.  One that it does not answer in time has an
- * open outcome.
+ * Each request has a number that encodes its position in the queue, and the protocol returns that number with the
+ * reply.  The outcome of a request that times out is indeterminate.
  */
 #include "lib/node/inside.h"
 
@@ -32,7 +32,7 @@ bool own_request_take(struct node *n, const struct origin *o, struct wire_text t
 	return true;
 }
 
-/* NULL: it has its answer, or was told that there is none in time. */
+/* Returns NULL if the request was already answered or has timed out. */
 static struct waiting *find(struct node *n, uint64_t number)
 {
 	struct queue *q = &n->own_requests;

@@ -1,29 +1,33 @@
 /*
- * passed: a command that the program never answers is passed over, by all nodes alike (--machine).
+ * passed: all nodes alike skip ("pass over") a command that the --machine program never answers.
  *
- * A program that hangs or crashes on a command does so at every node, and at every start.  Two entries of the log,
- * which only the leader's runtime proposes, decide what becomes of commands:
+ * A program that hangs or crashes on a command does so on every node and at every start.  Two kinds of log entry, which
+ * only the leader's runtime proposes, decide the fate of commands:
  *
- *     {"type":"answered","upto":7}             the program answered all up to 7: they stay
- *     {"type":"passed_over","index":8}         it does not answer 8, which did not happen, anywhere
+ *     {"type":"answered","upto":7}         the program answered all commands up to 7: they are final
+ *     {"type":"passed_over","index":8}     the program does not answer command 8: it takes effect on no node
  *
  * Rules:
- * 1. The first that the log says of a command counts: what is `answered` is never passed over.  A program that fails on
- *    such a command is slow or broken here alone, and ends its node.
- * 2. A client hears an answer once it is `answered`.  So of a command that is passed over, and of those after it, nobody was
- *    told anything, whoever led before and died: they can be taken back.
- * 3. A node that ran it, with or without an answer, starts its program anew from the newest snapshot and gives it the log
- *    without that command.  A snapshot is taken only where all commands before it are `answered`.
- * 4. A leader decides nothing before it has seen all that leaders before it decided: it begins with an `answered` that says
- *    nothing new, and goes on when that is committed.  After a `passed_over` it waits for that one in the same way.
+ * 1. The first decision on a command counts: an `answered` command is never skipped.  A program that fails on such a
+ *    command is slow or broken on this node alone, and the node exits.
+ * 2. A client gets its reply only once the command is `answered`.  So no leader, past or present, has replied to a
+ *    skipped command or to those after it, and they can be rolled back.
+ * 3. A node that ran a skipped command, with or without an answer, restarts its program from the newest snapshot and
+ *    replays the log without it.  A snapshot is taken only where all earlier commands are `answered`.
+ * 4. A leader decides nothing until it has seen all decisions of earlier leaders: it first logs an `answered` that adds
+ *    nothing, and waits for that to commit.  It waits in the same way after a `passed_over`.
  *
- * Nothing of it is kept but the log.  Entries are looked at when they are committed, ahead of their turn at the program: after a
- * restart the command is left out without being tried.
+ * Only the log stores these decisions.  Entries are scanned when they commit, ahead of the program, so after a restart
+ * a skipped command is not tried again.
  *
- * A log of release 0.1.0 has neither entry, yet clients got replies.  So a command that neither such an entry nor that
- * of version 3 precedes, and that nobody waits for here, needs more evidence.  It gets several times as long, or a
- * second try after a crash.  Then the leader logs {"type":"stuck","index":8,"node":"n1"} and transfers its leadership.
- * The next leader has an answer, or passes the command over because it has failed on two nodes.
+ * A log of release 0.1.0 has neither entry, yet clients got replies.  So skipping needs more evidence if neither such
+ * an entry nor the version 3 mark precedes the command, and no client waits for it here.  The command gets several
+ * timeouts, or a second try after a crash.  Then the leader logs
+ *
+ *     {"type":"stuck","index":8,"node":"n1"}
+ *
+ * and transfers its leadership.  The next leader has an answer, or skips the command because it has failed on two
+ * nodes.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -32,15 +36,15 @@
 #include <stdlib.h>
 
 enum {
-	LOOKS_A_TURN = 8192,            /* entries */
+	LOOKS_A_TURN = 8192,            /* entries scanned per turn */
 	OLD_PATIENCE = 4,               /* times --machine-timeout */
-	HAND_OVER_ATTEMPTS = 8,         /* then no other voter seems able to lead */
-	SILENT_ENTRIES_MAX = 4096,      /* without a decision: then the leader may be of a release that decides nothing */
+	HAND_OVER_ATTEMPTS = 8,         /* after these, assume that no other voter can lead */
+	SILENT_ENTRIES_MAX = 4096,      /* without a decision; beyond that, assume that an older release leads */
 };
 
 enum { TYPE, UPTO, INDEX, NODE };       /* fields of an entry */
 
-/* --- What the log says --- */
+/* --- Decisions in the log --- */
 
 static bool is_passed(const struct node *n, uint64_t index)
 {
@@ -50,7 +54,7 @@ static bool is_passed(const struct node *n, uint64_t index)
 	return false;
 }
 
-/* The program is at the newest snapshot again, and gets the log from there. */
+/* Rolls back: the program restarts from the newest snapshot and replays the log from there. */
 static void take_back(struct node *n)
 {
 	queue_release(&n->untold);
@@ -144,7 +148,7 @@ void passed_look(struct node *n)
 		take_back(n);
 	tell(n);
 	if (n->commit)
-		node_snapshot_turn(n);  /* before more is given, which would be decided later */
+		node_snapshot_turn(n);  /* before the program gets more commands, which would be undecided */
 }
 
 void passed_loaded(struct node *n, uint64_t index)
@@ -152,7 +156,7 @@ void passed_loaded(struct node *n, uint64_t index)
 	queue_release(&n->untold);
 	n->passed_count = 0;
 	n->stuck = 0;
-	n->looked = n->last_command = n->answered = index;      /* what comes after is looked at again, from there */
+	n->looked = n->last_command = n->answered = index;      /* later entries are scanned again */
 	n->decided = n->machine == &external_machine && external_machine_has_version_3(n->m) ? index : 0;
 	n->undecided = 0;
 	n->failure = (struct machine_failure){ 0 };
@@ -169,7 +173,7 @@ void passed_applied(struct node *n, uint64_t index, struct wire_text inside)
 		queue_push(&n->untold, index, &(struct origin){ .src = TEXT("") }, inside);
 }
 
-/* May a client have a reply to this command although the log does not say so? */
+/* True if a client may have a reply to this command although the log does not record that. */
 static bool may_be_told(struct node *n, uint64_t index)
 {
 	return index <= n->undecided && !request_waits(n, index);
@@ -211,7 +215,7 @@ enum machine_verdict node_failed(struct node *n, uint64_t index)
 
 /* --- Deciding --- */
 
-/* Its index; 0: it was not taken, and is said again. */
+/* Closes the object and proposes it.  Returns its index, or 0 if it was refused and must be proposed again. */
 static uint64_t propose(struct node *n, struct buf *text)
 {
 	uint64_t index;
@@ -222,7 +226,7 @@ static uint64_t propose(struct node *n, struct buf *text)
 	return index;
 }
 
-/* Those after `after` are said for the first time. */
+/* Proposes `answered`, with checks for the newly answered commands: those from after + 1 to `upto`. */
 static uint64_t say_answered(struct node *n, uint64_t after, uint64_t upto)
 {
 	struct buf text = { 0 };
@@ -259,7 +263,7 @@ static bool has_other_voters(struct node *n)
 	return false;
 }
 
-/* Passes the command over, unless a client may have its reply and the program of another node may still answer it. */
+/* Skips the command, unless a client may have its reply and another node's program may still answer it. */
 static void decide_stuck(struct node *n)
 {
 	struct machine_failure *f = &n->failure;
@@ -309,7 +313,7 @@ void passed_turn(struct node *n)
 
 bool passed_settled(const struct node *n)
 {
-	/* A program that hangs in lockstep has been given more than n->given says, and may do it yet. */
+	/* In lockstep, a hung program has received more than n->given shows, and may still execute it. */
 	return !n->options->machine || (!n->stuck && n->answered >= (n->given < n->last_command ? n->given : n->last_command));
 }
 
@@ -320,7 +324,7 @@ uint64_t passed_limit(const struct node *n)
 
 	if (waits)
 		return n->given;
-	/* A program that reads ahead could crash on a new command while it owes a decided one, which is fatal. */
+	/* A program that reads ahead could crash on a new command before it answers a decided one, which is fatal. */
 	return n->applied < n->answered ? n->answered : n->looked;
 }
 

@@ -22,7 +22,7 @@ void repair_set_directory(const char *dir)
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
 }
 
-/* Could mv rename the directory, and could the node then create it again in the same place? */
+/* True if mv can rename the directory, and the node can then create it again in the same place. */
 static bool is_movable(void)
 {
 	char parent[PATH_MAX + 32];

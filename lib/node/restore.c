@@ -1,12 +1,12 @@
 /*
- * restore: a directory that begins with a backup (--restore).
+ * restore: creates a data directory from a backup (--restore).
  *
- * The file is read twice: whole before anything is written, and again to write it.  In the directory it becomes a log that has the
- * number of the new cluster (cluster.c) and what was kept beside the old one, and a snapshot of the state whose members are the
- * first ones of the new cluster.  All of them begin alike, and so as if a leader had sent each the same snapshot.
+ * The file is read twice: once to verify it before anything is written, and once to copy it.  The log gets the new
+ * cluster's number (cluster.c) and the data kept beside the old log.  The snapshot gets the state, with the new
+ * cluster's initial members.  So all nodes start alike, as if a leader had sent each the same snapshot.
  *
- * The snapshot gets its name last, when the log is durable.  So a directory with the number and without a snapshot is one that a
- * crash left unfinished: it is written anew.  One with both began from this file and goes on by itself.
+ * The snapshot gets its name last, once the log is durable.  So a directory with the number but no snapshot is an
+ * interrupted restore, and is written again.  A directory with both is complete, and the node starts from it.
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -44,7 +44,7 @@ static void close_file(struct file *f)
 	close(f->fd);
 }
 
-/* The next record behind the header; false: that was the last.  What is wrong ends the process. */
+/* Reads the next record after the header.  Returns false at the end of the file, and exits on any error. */
 static bool next_record(struct file *f, struct wire_text *json)
 {
 	static char bytes[READ_BYTES];
@@ -67,13 +67,13 @@ static bool next_record(struct file *f, struct wire_text *json)
 	return true;
 }
 
-/* What a log of Paxos has of registers. */
+/* True for the Paxos log records that describe registers. */
 static bool is_register(struct wire_text json)
 {
 	return json.len > 12 && (!memcmp(json.p, "{\"instance\":", 12) || !memcmp(json.p, "{\"reserved\":", 12));
 }
 
-/* All of it is there, and this node can use it.  Its header. */
+/* Returns the backup's header.  Exits unless the file is complete and this node can use it. */
 static struct backup_head check(const struct node *n, struct file *f, const char *path)
 {
 	bool registers = false;
@@ -95,7 +95,7 @@ static struct backup_head check(const struct node *n, struct file *f, const char
 
 /* --- The directory --- */
 
-/* cluster: the last that the log says, as for the node; others: records of a node that has begun. */
+/* cluster: the last cluster number in the log. others: the log has records that a restore does not write. */
 struct found { uint64_t cluster; bool others; };
 
 static int look(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
@@ -110,7 +110,7 @@ static int look(void *ctx, const char *json, size_t len, struct store_pos pos, c
 	return 0;
 }
 
-/* What the log says; and whether there is a snapshot. */
+/* Scans the log into *found.  Returns true if the directory has a snapshot. */
 static bool look_around(struct node *n, struct found *found)
 {
 	struct store_report torn, report;
@@ -129,7 +129,7 @@ static void write_lines(struct store_writer *w, struct buf *lines)
 	lines->len = 0;
 }
 
-/* Both protocols read this one. */
+/* Writes a snapshot header that both protocols can read. */
 static void add_header(struct node *n, struct buf *lines, uint64_t index)
 {
 	struct members first = { 0 };
@@ -173,9 +173,9 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	node_check(store_writer_finish(w, &bytes, &report), &report);
 }
 
-/* --- Both --- */
+/* --- Restoring --- */
 
-/* Has it begun from this very file?  A file that is gone since is not needed any more. */
+/* True if the directory was restored from this file.  After a complete restore the file need not exist. */
 static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool whole)
 {
 	struct wire_text json;
@@ -203,7 +203,7 @@ static bool has_begun(struct node *n, struct file *f, const char *cluster)
 	snapshot = look_around(n, &found);
 	store_close(n->store);
 	if (!found.cluster && !found.others && !snapshot)
-		return false;           /* it was killed in its first moment */
+		return false;           /* the node was killed before it wrote a record */
 	if (!is_of(n, f, found.cluster, snapshot))
 		die(EXIT_USAGE, "the directory of '%s' did not begin with '%s', which needs an empty one", n->id, n->options->restore);
 	return snapshot;

@@ -6,10 +6,10 @@
 
 struct slow_disk {
 	uint64_t began_ns;              /* of the flush or preparation in progress */
-	uint64_t took_ns;               /* the previous flush */
+	uint64_t took_ns;               /* duration of the previous flush */
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
-	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* whose message caused it; perhaps not a member here */
-	uint64_t notice_ns, hand_over_ns;       /* when the next one is due */
+	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* the sender that caused the vote; may be a non-member */
+	uint64_t notice_ns, hand_over_ns;       /* when the next notice and the next transfer are due */
 	uint64_t warned_of_ns;          /* began_ns of the hung flush that was logged */
 };
 
@@ -17,7 +17,7 @@ void slow_disk_turn(struct node *);
 uint64_t slow_disk_deadline(const struct node *);
 /* A vote is being flushed, here or at a peer: postpones the next election. */
 void slow_disk_wait(struct node *);
-/* So much waits for the disk that writes are held back; that the protocol's messages are dropped, too. */
+/* backlog: so much waits for the disk that writes are held back. overrun: protocol messages are dropped too. */
 bool slow_disk_backlog(const struct node *);
 bool slow_disk_overrun(const struct node *);
 /* The disk is hung or overrun: this node must not start an election. */

@@ -14,13 +14,13 @@ struct snapshot_hold {
 
 /* --- snapshot.c --- */
 void node_snapshot_turn(struct node *);
-/* Another thread has a part of it. */
+/* True while another thread works on a snapshot. */
 bool node_snapshot_working(const struct node *);
 void node_snapshot_want(struct node *);
 bool node_snapshot_due(const struct node *);
-/* The machine's state is that of the newest one again, or as new, and the log is applied from there. */
+/* Resets the state machine to the newest snapshot, or to empty without one, and replays the log from there. */
 void node_snapshot_again(struct node *);
-/* The machine has loaded a snapshot that is newer than all that the node had. */
+/* Call after the state machine has loaded a snapshot that is newer than all of the node's data. */
 void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
 void node_snapshot_release(struct node *);
 
@@ -28,7 +28,7 @@ void node_snapshot_release(struct node *);
 void snapshot_put_line(struct buf *, const char *json, size_t len);
 /* The same for each line of the text. Returns their number. */
 uint64_t snapshot_put_lines(struct buf *, const struct buf *text);
-/* NULL, or why this line shows that the file is not the snapshot of that index. */
+/* Returns NULL, or the reason why this line cannot belong to the snapshot of that index. */
 const char *snapshot_misnamed(struct wire_text line, uint64_t index);
 /*
  * Ends a message with at most `most` of these bytes, in whole characters: `,"data":"..","done":true`.
@@ -38,13 +38,13 @@ ssize_t node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most)
 
 /* --- snapshot_send.c --- */
 void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);
-/* A follower needs the snapshots and the log as they are. */
+/* True while a follower needs the current snapshot and log, which must then be kept. */
 bool snapshot_held(const struct node *);
-/* Starts to read the file back.  The check has to be stopped before another snapshot is loaded. */
+/* Starts to verify the snapshot file.  Stop the check before loading another snapshot. */
 void snapshot_check(struct node *, uint64_t index);
 void snapshot_check_turn(struct node *);
 void snapshot_check_stop(struct node *);
-/* After node_snapshot_want: the newest snapshot includes the index, and is intact. */
+/* Poll after node_snapshot_want: true once the newest snapshot includes the index and is intact. */
 bool node_snapshot_ready(const struct node *, uint64_t index);
 
 #endif

@@ -1,20 +1,19 @@
 /*
- * version: commands that nodes of release 0.1.0 do not understand (MACHINE_WRITE_2), while some of the members may be such nodes.
+ * version: guards commands that release 0.1.0 does not understand (MACHINE_WRITE_2) while members may run that release.
  *
- * One that applied such a command would have another state than the rest, and nobody would notice.  So there are two things before
- * the first of them:
+ * An old node that applied such a command would diverge unnoticed.  So two conditions precede the first such command:
+ * - The leader knows that every member understands it.  Nodes state their version in a field of `hello`, `hello_ok` and
+ *   `status_ok`, which old nodes ignore.  Nodes that started together thus know each other's version, even after one
+ *   has crashed.  Other members are sent `status`.  Commands wait, and are then refused with the node to upgrade.
+ * - The log has the mark `["version",2]`, an entry that is not an object.  An old node rejects any message with the
+ *   mark, and cannot accept later entries without it, so a downgraded node falls behind instead of diverging.  A record
+ *   in every segment stops an old node that is started on such a directory: it does not know the record, and exits.
  *
- * - The leader knows that every member understands them.  Nodes say it in a member of `hello`, `hello_ok` and `status_ok`, which older
- *   ones ignore: those that began together know it of each other from the start, also of one that has crashed since.  Who is not
- *   known is asked for its status.  Until then commands wait, and then they are refused, naming who is to be upgraded.
- * - The log has an entry that is no object, `["version",2]`.  An older node takes no message that has it, nor any later entry without
- *   it: so it stays behind instead of going wrong where a host went back to it unnoticed.  A record says the same to
- *   one that is started on such a directory, in every segment: it finds that this is no record of its protocol, and ends.
+ * Once the state machine has applied the mark, these checks stop.
  *
- * Once the state has seen that entry, nothing of this is looked at any more.
- *
- * Version 3 does not wait for a command that needs it.  A new cluster starts with it, and the leader of an older cluster polls the
- * members until all understand it.  Its entry, which implies version 2, carries the cluster id (identity.c).
+ * Version 3 does not wait for a command that needs it.  A new cluster starts with it, and the leader of an older
+ * cluster polls the members until all understand it.  Its entry, which implies version 2, carries the cluster id
+ * (identity.c).
  */
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
@@ -29,10 +28,10 @@ static const uint64_t POLL_NS = UINT64_C(1000000000);
 struct peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t understands;           /* its version, or 0 */
-	uint64_t asked_ns, told_ns;     /* told_ns: its status, which did not say so */
+	uint64_t asked_ns, told_ns;     /* when it was last asked for its version; when it last replied */
 };
 
-/* --- What nodes say --- */
+/* --- Versions of peers --- */
 
 void node_put_version(struct buf *b)
 {
@@ -48,7 +47,7 @@ static struct peer *peer_of(struct node *n, const char *name, size_t len)
 			return &v->peer[i];
 	if (!v->peer)
 		v->peer = must_calloc(PEERS_MAX, sizeof(*v->peer));
-	/* Members come and go: one that is forgotten is asked again. */
+	/* When the table is full, drop the oldest peer.  It is asked again if it is still a member. */
 	if (v->peers == PEERS_MAX)
 		memmove(v->peer, v->peer + 1, --v->peers * sizeof(*v->peer));
 	v->peer[v->peers] = (struct peer){ 0 };
@@ -115,7 +114,7 @@ void version_ask(struct node *n, const char *name)
 	node_send_end(n, b);
 }
 
-/* A member that is not known to understand them, at best one whose status says that it does not.  False: all do. */
+/* Finds a member not known to understand version 2, preferably one that has replied.  False: there is none. */
 static bool who_lacks(struct node *n, struct peer *lacks)
 {
 	struct standing is;
@@ -171,7 +170,7 @@ static void refuse(struct node *n, const struct origin *o, struct wire_text body
 	answer_error(n, o, WIRE_UNAVAILABLE, why);
 }
 
-/* Does a leader say that it knows no such request, or that it is malformed?  Here it was found to be none of that. */
+/* This node found the request valid, so "not supported" (10) or "malformed" (12) means an older leader. */
 bool version_refused(struct node *n, const struct origin *o, struct wire_text request, struct wire_text said)
 {
 	static const char error[] = "{\"type\":\"error\",\"code\":1";

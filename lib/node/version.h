@@ -1,4 +1,4 @@
-/* version: inside the runtime, commands that older nodes do not understand: see version.c. */
+/* version: holds back commands that older nodes do not understand. version.c has the rules. */
 #ifndef NODE_VERSION_H
 #define NODE_VERSION_H
 
@@ -6,22 +6,22 @@
 
 enum { NODE_VERSION = 3 };      /* the newest commands that this node understands */
 
-/* Commands that older nodes do not understand. */
+/* The state of an upgrade to newer commands. */
 struct newer {
-	struct queue waiting;           /* for all members to be upgraded; key: since when */
-	struct peer *peer;              /* what is known of them */
+	struct queue waiting;           /* commands that wait for all members to be upgraded; key: arrival time */
+	struct peer *peer;              /* the known versions of other nodes */
 	size_t peers;
-	uint64_t epoch;                 /* in which the log was given its mark */
-	bool recorded;                  /* the mark, in this segment */
+	uint64_t epoch;                 /* the epoch in which this node proposed the version mark */
+	bool recorded;                  /* the log has the version record */
 	uint64_t poll_due_ns;           /* when the members' versions are checked next */
 	bool heard;                     /* a version has arrived since the last check */
 };
 
-/* Has the log one of these commands, or its mark? */
+/* True if the state machine has reached version 2, or has no versions. */
 bool version_is_there(const struct node *);
-/* One waits at the leader until all understand it, or is refused. */
+/* Queues a command at the leader until all members understand it, or until it is refused. */
 void version_hold(struct node *, const struct origin *, struct wire_text body);
-/* A forwarded request came back with this answer.  True: an older leader did not understand it, and who asked was told so. */
+/* Examines the reply to a forwarded request.  True: an older leader rejected it, and the client has been told so. */
 bool version_refused(struct node *, const struct origin *, struct wire_text request, struct wire_text answer);
 void version_turn(struct node *);
 uint64_t version_deadline(const struct node *);
@@ -31,7 +31,7 @@ void version_ask(struct node *, const char *name);
 bool version_all_upgraded(struct node *);
 /* The version that the sender understands, or 0. */
 uint64_t version_says(const struct wire_line *);
-/* Again, in a new segment. */
+/* Repeats the version record in a new segment. */
 void version_record(struct node *);
 bool version_is_record(struct wire_text json);
 void version_release(struct node *);

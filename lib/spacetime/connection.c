@@ -1,8 +1,8 @@
 /*
- * spacetime_connection: connections to servers (netfault --tcp): their lives, and a name for what has no type.
+ * spacetime_connection: draws connections to servers (netfault --tcp), and labels data that has no message type.
  *
- * A client of the server db is called db.1, db.2 and so on; its line is its connection.  It begins where it connects, and ends where
- * both sides have closed, or with a cross where it is reset or cut.
+ * The clients of a server db are called db.1, db.2 and so on, and each one's line shows its connection.  The line
+ * starts at the connect.  It ends when both sides have closed, or with a cross when the connection is reset or cut.
  */
 #include "lib/spacetime/inside.h"
 
@@ -28,7 +28,7 @@ void text_type(char *type, struct wire_text text)
 		snprintf(type, TYPE_BYTES, "%zu bytes", text.len);
 }
 
-/* Its name is the server's and a number, so it is the longer one. */
+/* A client's name is the server's name plus a number, so the longer name is the client's. */
 static bool by_client(const struct trace_event *e)
 {
 	return e->src.len > e->dest.len;
@@ -42,7 +42,7 @@ static void connected(struct spacetime *s, struct wire_text client, uint64_t at)
 
 	if (!lane || lane->kind != LANE_CLIENT)
 		return;
-	/* On the line of one that has ended. */
+	/* A connection that reuses the lane of an ended one is labelled with its name. */
 	snprintf(label, sizeof label, "%.*s", lane->ended ? (int)client.len : 0, client.p);
 	lane->ended = false;
 	lane->closed = 0;

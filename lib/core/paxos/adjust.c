@@ -1,12 +1,13 @@
 /*
  * adjust: how the quorum options and the roles of single nodes become part of the configuration.
  *
- * Quorums.  Nodes that use different quorums can choose different values, so a node never decides by its options
- * alone.  A configuration can state its quorums.  If it does not, a node uses its base: the options with which its
- * directory began.  The initial members verify that their bases are equal before they vote (fresh.c).  The leader
- * states the quorums as soon as the options of the members differ, and in each change unless all have majorities.
- * The options of a node are only a request.  When all members request the same quorums, the leader
- * changes the configuration.  That is safe like any other change (config.c), and it begins an epoch (sync.c).
+ * Quorums.  Nodes that use different quorums can choose different values, so a node never decides by its options alone.
+ * A configuration can state its quorums.  If it does not, a node uses its base: the options with which its directory
+ * began.  The initial members verify that their bases are equal before they vote (fresh.c).  The leader states the
+ * quorums as soon as the options of the members differ, and in each change unless all use majorities.
+ *
+ * The options of a node are only a request.  When all members request the same quorums, the leader changes the
+ * configuration.  That is safe like any other change (config.c), and it begins an epoch (sync.c).
  *
  * Roles.  The initial configuration lists all initial members as voters, since their roles are not known.  A voter
  * without the acceptor role abstains.  The leader makes such voters learners if that makes a quorum smaller.  The
@@ -129,7 +130,7 @@ void paxos_note_role(struct paxos *c, struct paxos_peer *p, bool abstains)
 	paxos_adjust_self(c);
 }
 
-/* Voters do not store each other's roles, and an election may fail for lack of them. */
+/* Repeats that this node abstains: voters do not persist each other's roles, and an election may fail without them. */
 void paxos_announce_role(struct paxos *c)
 {
 	for (uint32_t i = 0; i < c->peers && (c->born || c->forgot) && paxos_abstains(c); i++)
@@ -142,7 +143,7 @@ static uint32_t both_sizes(const struct paxos_quorums *q, uint32_t voters)
 	return paxos_quorum_size(q, voters, PAXOS_PHASE_1) + paxos_quorum_size(q, voters, PAXOS_PHASE_2);
 }
 
-/* then: the quorums for the remaining voters. */
+/* Makes one abstaining voter a learner if that shrinks the quorums.  `then`: the quorums for the remaining voters. */
 static void dismiss_abstainer(struct paxos *c, struct paxos_config *config, struct paxos_quorums then)
 {
 	const struct paxos_quorums *now = paxos_quorums_of(c, config);
@@ -180,7 +181,7 @@ void paxos_adjust(struct paxos *c)
 	if (!(any || differ) || paxos_may_change(c) != PAXOS_TAKEN)
 		return;
 	config = paxos_next_config(c);
-	/* A joiner that was given one count does not know the other.  It leaves the statement to an initial member. */
+	/* A joiner given only one quorum size lacks the other, so it lets an initial member state the quorums. */
 	if (differ && !paxos_config_latest(c)->stated && !c->base.least) {
 		paxos_change(c, &config, NULL);
 	} else if (agree && !options_hold(c) && !paxos_quorums_wrong(&c->options.quorums, &config)) {

@@ -1,18 +1,18 @@
 /*
- * rounds: which ballots a node may use, none of them twice ("Paxos made simple" 3: "Each proposer remembers (in stable
- * storage) the highest-numbered proposal it has tried to issue").
+ * rounds: chooses a node's ballots so that none is used twice ("Paxos made simple" 3: "Each proposer remembers (in
+ * stable storage) the highest-numbered proposal it has tried to issue").
  *
- * Rounds are reserved on the disk, many at once, before one of them leaves; a start goes on behind them.  Where that disk is
- * lost the new life of the node knows nothing of them.  So who is not born (fresh.c) has no round before a configuration that
- * is chosen names it, and no value is ever proposed in one ballot by two lives:
+ * Rounds are reserved on disk in batches before any of them is sent, and a restart continues above the reservation.  A
+ * node that loses its disk loses the reservation too.  So a node that is not born (fresh.c) gets no round until a
+ * chosen configuration names its incarnation.  Then two incarnations never propose values in the same ballot:
  *
- *	the log         Let the old life have proposed in ballot a: before its disk was lost a quorum had promised a.  The
- *			configuration that names the new one was chosen later, so in a higher ballot b; who knows it as chosen
- *			has promised b (learn.c), and goes on behind that.  A ballot that fewer had promised has no values, and
- *			those promises are as good for the new life
- *	registers       have ballots of their own, which no configuration knows of.  Those of a life that was let in begin at
- *			PAXOS_VERSION_ROUNDS for each version of the configuration: more than are used between two changes.
- *			The rounds from there on are apart, so that the log's stay small
+ * - The log.  Suppose the old incarnation proposed in ballot a.  A quorum had promised a before the disk was lost.  The
+ *   configuration that names the new incarnation was chosen later, so in a higher ballot b.  A node that knows it is
+ *   chosen has promised b (learn.c), and continues above b.  A ballot that less than a quorum promised has no values,
+ *   and those promises are just as valid for the new incarnation.
+ * - Registers have their own ballots, which no configuration reflects.  A re-admitted incarnation starts at
+ *   PAXOS_VERSION_ROUNDS times the configuration's version; fewer rounds than that are used between two changes.
+ *   Rounds from PAXOS_VERSION_ROUNDS on are tracked separately, so that the log's rounds stay small.
  */
 #include "lib/core/kit/knob.h"
 #include "lib/core/paxos/core.h"
@@ -29,7 +29,7 @@ static struct paxos_rounds *rounds_of(struct paxos *c, uint64_t round)
 	return round < PAXOS_VERSION_ROUNDS ? &c->rounds : &c->register_rounds;
 }
 
-/* Up to that one and some more. */
+/* Reserves a batch of rounds that starts at `round`. */
 static void reserve(struct paxos *c, uint64_t round)
 {
 	struct paxos_rounds *r = rounds_of(c, round);
@@ -48,7 +48,7 @@ bool paxos_is_named(const struct paxos *c)
 	return self && self->incarnation == c->options.incarnation;
 }
 
-/* Behind `above` and all that is known.  Of the log, who has reserved some was named before. */
+/* Returns a round above `above` and all known rounds, or 0.  Reserved log rounds prove that the node was once named. */
 static uint64_t next_round(const struct paxos *c, bool of_register, uint64_t above)
 {
 	uint64_t round = greater(greater(above, c->rounds.used), greater(c->seen_round, c->promised.round));
@@ -91,7 +91,7 @@ bool paxos_next_register_ballot(struct paxos *c, uint64_t above, struct paxos_ba
 	return use(c, next_round(c, true, above), ballot);
 }
 
-/* Whose own next round is not reserved does that now, with a flush that there is anyway: no take-over waits for it then. */
+/* Reserves the next round early, in a flush that happens anyway, so that a takeover need not wait for the disk. */
 void paxos_reserve_ahead(struct paxos *c)
 {
 	uint64_t next = paxos_next_round(c);

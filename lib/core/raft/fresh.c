@@ -1,42 +1,41 @@
 /*
- * fresh: whose word counts, and what a node does that has lost its directory.
+ * fresh: decides whose votes and acknowledgements count, and re-admits a node that has lost its directory.
  *
- * It has forgotten its vote and what it acknowledged, and so it is another server to Raft, which happens to have the name of
- * one that is gone.  So a directory has an incarnation, and a server is a name and an incarnation: an answer counts where it
- * names the one that the configuration names.  The directories of the first members have it too, but neither name it: their
- * answers, and those of nodes that know no incarnations, are as they always were.
+ * Such a node has forgotten its vote and its acknowledgements.  To Raft it is a new server with the name of an old one.
+ * So each directory has an incarnation, and a server is a name plus an incarnation.  A reply counts only if it carries
+ * the incarnation that the configuration records.  The initial members' directories have incarnations too, but replies
+ * and configurations omit them, so they look like nodes of a release without incarnations.
  *
- *	a joiner        names its own in each answer; the entry that makes it a voter names that
- *	a new directory of a first member       does not vote, nor does what it acknowledges count, before it knows that it is
- *	                the first of its name: it asks all voters (hello).  Who is asked notes the incarnation, for good, and then
- *	                answers whether it knows another.  A majority that knows none, itself counted, lets it vote, for good,
- *	                and so do all voters of a later configuration; it goes on saying hello to those who have not answered yet
- *	one that forgot, as somebody knows another, or as the configuration names another      waits to be let in anew: the
- *	                leader makes it a learner, by an entry that names its new incarnation and that a majority of the others
- *	                commits, and a voter once it has caught up
+ * - A joiner states its incarnation in each reply, and the entry that makes it a voter records it.
+ * - An initial member with a new directory neither votes nor counts for commitment until it knows that it is the first
+ *   of its name.  It sends hello to all voters.  Each stores the incarnation durably, then replies whether it knows
+ *   another.  The node becomes a voter for good once a majority, counting itself, or all voters of a later
+ *   configuration know no other.  It keeps sending hello to the voters that have not replied.
+ * - A node "forgot" if a peer or the configuration has another incarnation for its name.  It waits for re-admission:
+ *   the leader makes it a learner, by an entry that records the new incarnation and that a majority of the others
+ *   commits, and makes it a voter once it has caught up.
  *
- * To Raft that is one server that leaves, for good, and one that joins, one at a time (dissertation 4.1).  It would not do to
- * count it as soon as it has caught up: the vote that the one before it gave in a later term may be on its way still, and
- * makes a leader that does not know what the new one helped to commit.  Now who has the entry does not count that vote, and
- * who has it not finds no majority: of those who committed it one would have to vote for a shorter log.
+ * To Raft, one server leaves for good and another joins, one at a time (dissertation 4.1).  Counting the node as soon
+ * as it has caught up would be unsafe: its predecessor's vote in a later term may still be in flight, and could elect a
+ * leader that lacks what the new incarnation helped to commit.  With the entry, a candidate that has it ignores that
+ * vote.  A candidate without it finds no majority, because a node that committed the entry would have to vote for a
+ * shorter log.  Re-admission needs a majority without the node, so neither of two voters can re-admit the other.
  *
- * Those who let it in are a majority: of two voters neither can be let in by the other.
+ * With founding_wait_ns a majority is not enough, because two empty directories would confirm each other.  The node
+ * votes when all initial members have replied.  If some stay silent for the whole wait, it asks for re-admission if it
+ * has seen a running cluster.  Otherwise it votes with the majority, unless wait_for_all is set.
  *
- * With founding_wait_ns a majority is not enough, because two empty directories would confirm each other.  The node votes when all
- * initial members have replied.  If some stay silent for the whole wait, it asks to be let in where it has seen a running cluster.
- * Otherwise it votes with the majority, unless wait_for_all is set.
- *
- * What a majority cannot know: that a member took part that none of them ever heard of.  So without the wait, where one of three
- * begins with the second, loses its directory before the third was ever there, and comes back while the second is away, it votes, and
- * what the two had acknowledged may be lost.  Who was let in itself has lost what it noted, but it knows that there is a cluster: it
- * says of each first member that it knows it.  The only first member has nobody to ask: if others have joined it since, it
- * has to come back as one that joins.
+ * Limits: a majority cannot know of a member that none of its nodes has met.  Without the wait, suppose that n1 and n2
+ * start, n1 loses its directory before n3 ever runs, and n1 returns while n2 is down.  Then n1 votes, and writes that
+ * n1 and n2 acknowledged may be lost.  A re-admitted node has lost its list of incarnations, but knows that the cluster
+ * exists, so it reports every initial member as known.  A sole initial member has nobody to ask: if others have joined
+ * since, it must return as a joiner.
  */
 #include "lib/core/raft/core.h"
 
 #include <assert.h>
 
-/* --- Whom we have met --- */
+/* --- Known incarnations of peers --- */
 
 static struct raft_member *find_met(struct raft *r, const char *name)
 {
@@ -46,7 +45,7 @@ static struct raft_member *find_met(struct raft *r, const char *name)
 	return NULL;
 }
 
-/* Where there is no room one that is a member no more gives way. */
+/* When the table is full, the entry of a former member is replaced. */
 void raft_load_met(struct raft *r, const char *name, uint64_t incarnation)
 {
 	struct raft_member *met = find_met(r, name);
@@ -74,7 +73,7 @@ const struct raft_member *raft_met_at(const struct raft *r, size_t at)
 	return at < r->mets ? &r->met[at] : NULL;
 }
 
-/* --- What we are --- */
+/* --- This node's own status --- */
 
 void raft_load_incarnation(struct raft *r, uint64_t incarnation)
 {
@@ -122,9 +121,10 @@ static void found_out(struct raft *r, bool votes)
 }
 
 /*
- * Who was a voter by its incarnation stays one where a later configuration names none: the leader of that knew none.  What is
- * not committed may be undone, and then it is a stranger again.  It notes its own name: it never vouches for an unknown
- * directory, even after it has left and joined again without being named.
+ * A node that a committed configuration made a voter by incarnation stays one if a later configuration records no
+ * incarnations, because that leader did not support them.  An uncommitted configuration may be undone, so it does not
+ * count.  The node also records its own name as met: it then never vouches for an unknown directory, even after it has
+ * left and joined again without being named.
  */
 void raft_fresh_committed(struct raft *r)
 {
@@ -138,7 +138,7 @@ void raft_fresh_committed(struct raft *r)
 	note(r, r->id, r->incarnation);
 }
 
-/* All other voters of now, if there are any: most of the first members may have left. */
+/* True if there are other current voters and all have vouched for this node.  Most initial members may have left. */
 static bool all_told(const struct raft *r)
 {
 	bool any = false;
@@ -169,7 +169,7 @@ void raft_fresh_established(struct raft *r, const char *peer)
 
 static void judge_with_wait(struct raft *r, bool all, bool majority)
 {
-	/* Where all initial members lost their directories, later members need a moment to make themselves heard. */
+	/* If all initial members lost their directories, later members need a moment to make contact. */
 	bool listens = r->options.wait_for_all && r->peers > 0 && !r->established;
 
 	if (all) {
@@ -192,9 +192,10 @@ const char *raft_unheard(const struct raft *r, size_t at)
 }
 
 /*
- * The majority is one of the first members; of a joiner that was made a voter without its incarnation, of those now.  If the
- * others have left since, it is the only one.  But the leader of an established cluster names each joiner: a configuration
- * that does not is an old one, which has an earlier directory as its voter.
+ * Decides whether a new directory may vote.  It needs a majority of the initial members or, for a joiner that became a
+ * voter without its incarnation, of the current voters, of which it may be the only one left.  But the leader of an
+ * established cluster records each joiner's incarnation: a configuration without it is old, and means an earlier
+ * directory.
  */
 void raft_fresh_judge(struct raft *r)
 {
@@ -252,8 +253,8 @@ void raft_fresh_tick(struct raft *r)
 }
 
 /*
- * Who asks for our vote may have joined since the configuration that we know; it asks again when we say hello.  And who has not
- * even one forgot: a joiner is given one before it is a voter.
+ * Handles a vote request that this node may not answer.  The candidate may be missing from the configuration known
+ * here; hello makes it ask again.  A node without any configuration forgot: a joiner gets one before it is a voter.
  */
 void raft_asked_in_vain(struct raft *r, const char *peer)
 {
@@ -270,7 +271,7 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 	struct raft_peer *p = raft_peer_find(r, m->peer);
 	const struct raft_member *met = find_met(r, m->peer);
 	struct raft_message *reply;
-	/* A named directory has not seen the first start, so the one that it met may already have been a replacement. */
+	/* A named directory missed the cluster's first start, so the incarnation that it met may be a replacement. */
 	bool late = r->named != 0 || find_met(r, r->id);
 
 	if (!p || !p->member || m->incarnation == 0)
@@ -280,7 +281,7 @@ void raft_recv_hello(struct raft *r, const struct raft_message *m)
 		raft_promote(r);
 		return;
 	}
-	/* Who forgot itself cannot tell, nor who has left: nobody told it of those who came since. */
+	/* A node that forgot cannot vouch for others.  Nor can one that has left, which knows no later members. */
 	if ((r->stranger && r->forgot) || !raft_config_find(raft_config_latest(r), r->id))
 		return;
 	reply = raft_send(r, m->peer, RAFT_HELLO_OK);
@@ -309,9 +310,9 @@ void raft_recv_hello_ok(struct raft *r, const struct raft_message *m)
 	raft_fresh_judge(r);
 }
 
-/* --- Answers --- */
+/* --- Replies --- */
 
-/* What another directory of it acknowledged says nothing of this one. */
+/* Resets a peer's progress when its incarnation changes: the old directory's acknowledgements no longer count. */
 void raft_take_word(struct raft *r, struct raft_peer *p, uint64_t incarnation)
 {
 	if (incarnation == p->incarnation)

@@ -1,6 +1,6 @@
 /*
- * The hash functions of 32 bits with which other programs place their keys: those of libhashkit, which twemproxy took over
- * with its slips, those of HAProxy, and what clients of memcached use.
+ * The 32-bit hash functions with which other programs place keys: those of libhashkit (which twemproxy copied, quirks
+ * included), of HAProxy, and of memcached clients.
  */
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/load.h"
@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * libhashkit and twemproxy take a key's bytes as plain `char`, which has a sign
- * on the machines they are used on: a byte from 0x80 on fills the upper 24 bits.
+ * libhashkit and twemproxy read a key's bytes as plain `char`, which is signed on their usual platforms: a byte of 0x80
+ * or more is sign-extended into the upper 24 bits.
  */
 static inline uint32_t signed_byte(uint8_t c)
 {
@@ -30,7 +30,7 @@ static inline uint32_t fnv1(const uint8_t *p, size_t len, uint32_t h, uint32_t p
 	return h;
 }
 
-/* Of the 64-bit basis and prime only the lower halves are left in 32 bits. */
+/* FNV_64 and FNV_64_PRIME are the lower 32 bits of the 64-bit basis and prime. */
 static const uint32_t FNV_32 = 2166136261, FNV_32_PRIME = 16777619, FNV_64 = 0x84222325, FNV_64_PRIME = 0x1b3;
 
 uint32_t fnv1a_32(const void *p, size_t len)
@@ -68,7 +68,7 @@ uint32_t one_at_a_time(const void *data, size_t len)
 	return h + (h << 15);
 }
 
-/* Hsieh's SuperFastHash, of which the last byte of three alone has a sign. */
+/* Hsieh's SuperFastHash.  Only the last byte of a three-byte tail is sign-extended. */
 uint32_t hsieh(const void *data, size_t len)
 {
 	const uint8_t *p = data;
@@ -100,7 +100,7 @@ uint32_t hsieh(const void *data, size_t len)
 	return h + (h >> 6);
 }
 
-/* Jenkins' lookup3 (2006), begun with 13. */
+/* Jenkins' lookup3 (2006), with the initial value 13. */
 uint32_t jenkins(const void *data, size_t len)
 {
 	static const uint8_t mix[6] = { 4, 6, 8, 16, 19, 4 }, last[7] = { 14, 11, 25, 16, 4, 14, 24 };
@@ -131,7 +131,7 @@ uint32_t jenkins(const void *data, size_t len)
 	return x[2];
 }
 
-/* MurmurHash2 (Appleby 2008), its seed made of the length. */
+/* MurmurHash2 (Appleby 2008), with a seed derived from the length. */
 uint32_t murmur2(const void *data, size_t len)
 {
 	const uint32_t m = 0x5bd1e995;
@@ -170,7 +170,7 @@ uint32_t crc32_part(const void *p, size_t len)
 	return crc32_ieee(0, p, len) >> 16 & 0x7fff;
 }
 
-/* Never cut to 16 bits: above them stand the upper bytes of the remainders before. */
+/* CRC-16 without truncation to 16 bits: the upper half holds the high bytes of the two previous remainders. */
 uint32_t crc16_wide(const void *p, size_t len)
 {
 	uint32_t before = len > 0 ? crc16_xmodem(p, len - 1) : 0, earlier = len > 1 ? crc16_xmodem(p, len - 2) : 0;
@@ -198,7 +198,7 @@ uint32_t djb2(const void *data, size_t len)
 	return h;
 }
 
-/* HAProxy's own, made for sequences of numbers. */
+/* HAProxy's own hash, designed for sequences of numbers. */
 uint32_t wt6(const void *data, size_t len)
 {
 	const uint8_t *p = data;

@@ -1,4 +1,4 @@
-/* ketama_family: the programs of the family, what sets each apart, and how each hashes a key; see ketama.h */
+/* ketama_family: the programs that use ketama, how they differ, and how each hashes a key.  See ketama.h. */
 #include "lib/core/ring/compat.h"
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/ketama.h"
@@ -14,7 +14,7 @@ static void words_of_md5(const char *label, size_t len, uint64_t point[KETAMA_WO
 		point[i] = (uint64_t)word[i] << 32;
 }
 
-/* The digest as one number, of which the upper 64 bits do. */
+/* Reads the digest as one big-endian number.  Its upper 64 bits suffice. */
 static void md5_as_number(const char *label, size_t len, uint64_t point[KETAMA_WORDS])
 {
 	uint32_t word[KETAMA_WORDS];
@@ -28,7 +28,7 @@ static void by_one_at_a_time(const char *label, size_t len, uint64_t point[KETAM
 	*point = (uint64_t)one_at_a_time(label, len) << 32;
 }
 
-/* A key of Dalli belongs to the last point at or before it: the circle is turned round, and so are its keys. */
+/* Dalli assigns a key to the last point at or before it, so both points and key hashes are inverted. */
 static void sha1_downwards(const char *label, size_t len, uint64_t point[KETAMA_WORDS])
 {
 	*point = (uint64_t)~sha1_word(label, len) << 32;
@@ -43,12 +43,12 @@ static const struct ketama rows[] = {
 	  .port = ":11211", .socket = ":0", .bare = true },
 	{ .algo = &ring_algo_libmemcached_plain, .label = LABEL_SHORT, .count = COUNT_FLOAT, .digest = words_of_md5, .points = 4,
 	  .port = ":11211", .socket = ":0", .bare = true },
-	/* It sorts its servers, shorter names first, and its sort of the points is stable with glibc. */
+	/* twemproxy sorts its servers, shorter names first, and its sort of the points is stable with glibc. */
 	{ .algo = &ring_algo_twemproxy, .label = LABEL_SHORT, .count = COUNT_FLOAT_EPSILON, .digest = words_of_md5, .points = 4,
 	  .port = ":11211", .socket = ":", .tie = TIE_SHORTEST, .weight_max = UINT32_MAX },
 	{ .algo = &ring_algo_ketama, .label = LABEL_PORT, .count = COUNT_FLOAT_DOUBLE, .digest = words_of_md5, .points = 4,
 	  .port = ":11211" },
-	/* Its sum of weights is a Java int. */
+	/* spymemcached sums the weights in a Java int. */
 	{ .algo = &ring_algo_spymemcached, .label = LABEL_STRIPPED_PORT, .count = COUNT_40, .digest = words_of_md5, .points = 4,
 	  .port = ":11211", .tie = TIE_LAST },
 	{ .algo = &ring_algo_spymemcached, .label = LABEL_STRIPPED_PORT, .count = COUNT_FLOAT_EPSILON, .digest = words_of_md5,
@@ -79,7 +79,7 @@ static void hash_md5(const struct ring *r, const struct ring_key *keys, size_t n
 	md5_batch(keys, n, hash, r->conf.cpu);
 }
 
-/* Python's bisect() passes by the points that equal the key. */
+/* Python's bisect() skips the points that equal the key's hash. */
 static void hash_md5_beyond(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)
 {
 	md5_batch(keys, n, hash, r->conf.cpu);
@@ -111,7 +111,7 @@ static void hash_twemproxy(const struct ring *r, const struct ring_key *keys, si
 		hash[i] = (uint64_t)settled_hash(r->set, keys[i], fnv1a_64_low) << 32;
 }
 
-/* How many bytes the first characters have. */
+/* Returns the length in bytes of the key's first `characters` UTF-8 characters. */
 static size_t beginning(const struct ring_key *key, size_t characters)
 {
 	size_t i = 0;
@@ -121,7 +121,7 @@ static size_t beginning(const struct ring_key *key, size_t characters)
 	return i;
 }
 
-/* Of a key over 250 characters Dalli sends the beginning and its MD5, and places that. */
+/* Dalli shortens a key of over 250 characters to a prefix plus its MD5, and hashes the result. */
 static uint32_t dalli_hash(const struct ring_key *key)
 {
 	static const char digits[] = "0123456789abcdef", between[] = ":md5:";
@@ -212,7 +212,7 @@ const struct ring_algo ring_algo_spymemcached =
 	KETAMA("spymemcached", "spymemcached's ketama, names as host/ip:port", ROUNDED | RING_ADDRESSED,
 	       RING_ZERO_COUNTS, hash_md5, points_algo_explain32);
 
-/* Always 40 labels: no node's depend on another's, so no change re-deals them. */
+/* Each node always has 40 labels, so a change of nodes never alters the points of the others. */
 const struct ring_algo ring_algo_couchbase =
 	KETAMA("couchbase", "Couchbase's clients on a memcached bucket (RFC 26)", RING_UNWEIGHTED | RING_ADDRESSED,
 	       RING_ZERO_DRAINS, hash_md5, points_algo_explain32);

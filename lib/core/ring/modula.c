@@ -1,9 +1,8 @@
 /*
- * modula: a key's hash modulo the number of servers, one of weight w listed w times.  Nothing about it is consistent: one
- * server more moves nearly every key.
+ * modula: a key's hash modulo the number of servers, where a server of weight w is listed w times.
  *
- * Go's gomemcache takes the servers in the order of the list, and CRC-32.  twemproxy's `distribution: modula` sorts them,
- * shorter names first.
+ * This is not consistent hashing: adding a server moves nearly every key.  Go's gomemcache uses CRC-32 and keeps the
+ * servers in list order. twemproxy's `distribution: modula` sorts them, shorter names first.
  */
 #include "lib/core/ring/compat.h"
 #include "lib/core/ring/hash.h"

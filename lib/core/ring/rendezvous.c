@@ -1,8 +1,8 @@
 /*
- * rendezvous: pymemcache's RendezvousHash: the node whose MurmurHash3 of "NODE-KEY" is the greatest has the key; of two the
- * one with the greater name.
+ * rendezvous: pymemcache's RendezvousHash.  The node with the greatest MurmurHash3 of "NODE-KEY" owns the key, and the
+ * greater name wins a tie.
  *
- * Python hashes a text: of each character the lower 8 bits, and their number as the length.
+ * pymemcache hashes a Python string: the lower 8 bits of each character, with the number of characters as the length.
  */
 #include "lib/core/ring/compat.h"
 #include "lib/core/ring/hash.h"
@@ -29,7 +29,7 @@ static inline void feed_byte(struct label_hash *m, uint32_t c)
 	m->k = 0;
 }
 
-/* A character of several bytes has its lower 8 bits in the last two. */
+/* Feeds the lower 8 bits of each character.  In UTF-8 they are in the last two bytes of a multi-byte character. */
 static void feed(struct label_hash *m, const uint8_t *p, size_t len)
 {
 	for (size_t i = 0; i < len; i++) {
@@ -48,7 +48,7 @@ static uint32_t ended(const struct label_hash *m)
 	return h ^ h >> 16;
 }
 
-/* The client's name of a server: its brackets taken off, and port 11211 where there is none. */
+/* Feeds the server's name as pymemcache forms it: without brackets, and with port 11211 if it has no port. */
 static void feed_server(struct label_hash *m, const struct ring_node *node)
 {
 	const uint8_t *name = (const uint8_t *)node->name;
@@ -84,7 +84,7 @@ static void rendezvous_release(struct ring *r)
 	free(r->label);
 }
 
-/* The owner depends on all of the key, so it is found here: 24 bits of the hash are the node, the next 32 its score. */
+/* The owner depends on the whole key, so the hash carries it: the top 24 bits are the node, the next 32 its score. */
 static uint64_t best(const struct ring *r, const struct ring_key *key)
 {
 	uint32_t node = RING_NONE, most = 0;

@@ -1,47 +1,45 @@
-/*
- * settings: what other programs' configurations say of their layouts beside the nodes.  hashring reads them.
- */
+/* settings: the placement settings, other than nodes, that hashring reads from other programs' configurations. */
 #ifndef RING_SETTINGS_H
 #define RING_SETTINGS_H
 
 #include "lib/core/ring/ring.h"
 
-/* A key as 32 bits; those of other programs are in hash.h. */
+/* Hashes a key to 32 bits. hash.h has the functions of other programs. */
 typedef uint32_t ring_key_hash(const void *p, size_t len);
 
-/* Which bytes are hashed for a key: some of its own, or some in the room. */
+/* Selects the bytes to hash for a key: a slice of the key, or bytes written to `room`. */
 struct ring_settings;
 typedef struct ring_key ring_key_part(const struct ring_settings *, struct ring_key, uint8_t room[16]);
 
-/* NetworkTopologyStrategy: what a data centre keeps. */
+/* NetworkTopologyStrategy: the replication settings of one data centre. */
 struct ring_region {
-	uint32_t copies;                /* wanted there */
-	uint32_t racks;                 /* distinct zones of its nodes with weight */
+	uint32_t copies;                /* its replication factor */
+	uint32_t racks;                 /* distinct zones among its nodes of non-zero weight */
 };
 
 /*
- * What another program's configuration says beside its nodes.  Zeros are that program's defaults.  Its arrays are the
- * caller's and outlive the ring; those of nodes go by their position.
+ * The placement settings of another program.  Zero values select that program's defaults.  The caller owns the arrays,
+ * which must outlive the ring.  Per-node arrays are indexed by the node's position.
  */
 struct ring_settings {
 	ring_key_hash *key_hash;        /* haproxy, twemproxy */
-	ring_key_part *part;            /* haproxy, nginx, twemproxy; NULL: all of a key */
-	char tag[2];                    /* for a part: what stands between the two */
-	struct ring_uri {               /* for a part: at most so many bytes, or slashes; 0: any */
+	ring_key_part *part;            /* haproxy, nginx, twemproxy; NULL: the whole key */
+	char tag[2];                    /* for `part`: the delimiters of a hash tag */
+	struct ring_uri {               /* for `part`: limits on bytes and slashes; 0: none */
 		uint32_t len, depth;
-		bool path, query;       /* without scheme and host; with what follows the question mark */
+		bool path, query;       /* omit scheme and host; include the query string */
 	} uri;
-	bool avalanche;                 /* haproxy, where there is a key_hash */
-	bool passes_full;               /* haproxy: from a full node on to the next one on the circle */
-	const uint8_t *named;           /* twemproxy: has the node a name of its own? */
-	bool weighed;                   /* spymemcached: it was given weights, be they all 1 */
-	bool zeros_count;               /* ketama: a node of weight 0 is one of the servers */
-	const uint32_t *seed;           /* haproxy: what a node's points are made of; NULL: its place in the list */
+	bool avalanche;                 /* haproxy, if key_hash is set */
+	bool passes_full;               /* haproxy: skip a full node for the next one on the ring */
+	const uint8_t *named;           /* twemproxy: per node, whether it has an explicit name */
+	bool weighed;                   /* spymemcached: weights were given, even if all are 1 */
+	bool zeros_count;               /* ketama: a node of weight 0 counts as a server */
+	const uint32_t *seed;           /* haproxy: the seed of each node's points; NULL: its position */
 	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; NULL: evenly spaced */
 	uint32_t tokens;
-	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones where there are some */
-	const uint16_t *region_of;              /* a zone's */
-	uint32_t copies;                        /* of all regions, as far as there are nodes; at most RING_REPLICAS_MAX */
+	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones if any */
+	const uint16_t *region_of;              /* the region of each zone */
+	uint32_t copies;                        /* total over regions, limited by their nodes; <= RING_REPLICAS_MAX */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* sha1: the first word of SHA-1 (FIPS 180-4), which some rings are made of. */
+/* sha1: the first word of SHA-1 (FIPS 180-4), from which Dalli derives its points. */
 #include "lib/core/ring/hash.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /*
- * topology: which nodes keep a key by Cassandra's NetworkTopologyStrategy, as version 4 has it.
+ * topology: chooses a key's replicas as the NetworkTopologyStrategy of Cassandra 4 does.
  *
- * Once around the circle from the key's token: a node is taken if its data centre still wants a copy, and its rack has none
- * yet.  Where a data centre has fewer racks than copies, as many nodes as are then missing may repeat a rack, the first ones
- * met.  Owners are told in the order in which they are met.
+ * Walk the ring once from the key's token.  Take a node if its data centre still needs a replica and its rack has none
+ * yet.  If a data centre has fewer racks than replicas, the first nodes that repeat a rack make up the difference.
+ * Owners are returned in the order of the walk.
  */
 #include "lib/core/ring/algo.h"
 
@@ -15,7 +15,7 @@ static bool among(const uint32_t *list, uint32_t n, uint32_t node)
 	return false;
 }
 
-/* How many of the owners are in the region, and whether one of them is in the zone. */
+/* Counts the owners in the region. *repeats: how many of them repeat a zone. *taken: one of them is in `zone`. */
 static uint32_t placed(const struct ring *r, const uint32_t *owners, uint32_t n, uint16_t region, uint16_t zone,
 		       uint32_t *repeats, bool *taken)
 {

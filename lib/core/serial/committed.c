@@ -60,11 +60,11 @@ bool committed_edges(struct serial *s, uint32_t key)
 /* --- The commit order --- */
 
 struct commits {
-	uint32_t *needs;                        /* by node: edges and reads that it waits for */
-	uint32_t *of_value, *of_others;         /* first read that waits for a value; of a key, for another than it names */
-	uint32_t *other;                        /* of a key: the first value that was there; or SERIAL_MISSING */
-	uint32_t *next;                         /* by read: that waits for the same */
-	uint32_t *queue, queued;                /* nodes that need nothing more */
+	uint32_t *needs;                        /* by node: how many edges and reads it waits for */
+	uint32_t *of_value, *of_others;         /* lists of waiting reads: by value; by key, for any other value */
+	uint32_t *other;                        /* by key: the first value written, or SERIAL_MISSING */
+	uint32_t *next;                         /* by read: the next read in the same list */
+	uint32_t *queue, queued;                /* nodes that are ready to commit */
 };
 
 static void satisfy(struct commits *c, uint32_t node)

@@ -14,16 +14,16 @@
  */
 #include "lib/core/serial/inside.h"
 
-#define LOCK (UINT32_C(1) << 31)                /* of a key: with this bit */
+#define LOCK (UINT32_C(1) << 31)                /* set in a key, this bit selects the key's lock */
 
 struct snapshot {
 	const struct serial_txn *given;
 	struct serial_txn *half;
 	uint32_t halves;
-	uint32_t *origin;                       /* by half */
+	uint32_t *origin;                       /* by half: the original transaction */
 	struct serial_micro *micro;
 	uint32_t micros, micro_room;
-	struct serial_step *step;               /* the contradiction in the transactions that were given */
+	struct serial_step *step;               /* the contradiction, in terms of the original transactions */
 	uint32_t steps, step_room;
 	uint32_t *member, members, member_room;
 	struct numbering keys;                  /* of the lists that were read */
@@ -33,7 +33,7 @@ struct snapshot {
 	uint32_t longest_room, place_room;
 };
 
-/* The transaction's first write of the key, before the end; or NULL. */
+/* Returns the transaction's first write of the key before `end`, or NULL. */
 static const struct serial_micro *find_write(const struct serial_txn *t, uint32_t key, const struct serial_micro *end)
 {
 	for (const struct serial_micro *m = t->micro; m < end; m++)

@@ -1,12 +1,12 @@
 /*
- * Changes lie one behind the other in pieces of memory, the oldest of which goes where there are too many.  A place counts the bytes of
- * all changes before it, ever.
+ * Changes are stored consecutively in blocks (struct piece), and the oldest block is dropped at the memory limit.  The
+ * place of a change is the total size of all changes ever stored before it.
  *
- * An append to a long list keeps no text: what the list was is the beginning of what it is, or of what it was when something else was done
- * to it.  So the appends to a key form a chain that ends in the last of them.  `appended` has that one, and it leads to the change that
- * came next, if there is one.
+ * An append to a long list stores no value: the list at that time is a prefix of the current list, or of the `before`
+ * value of the key's next other change.  So the appends to a key form a chain.  The last append points to that other
+ * change, or is in the table `appended` while there is none.
  *
- * Invariant: all changes from the index `first` on are there.
+ * Invariant: all changes from the index `first` on are stored.
  */
 #include "lib/node/keys/changes.h"
 #include "lib/base/err.h"
@@ -20,17 +20,17 @@ enum {
 	AHEAD_BYTES = 256,
 };
 #define PIECE_BYTES KNOB(CHANGES_PIECE_BYTES, 1 << 20)
-/* a list from so many on is not copied: below, that is quicker than a chain */
+/* appends to lists of this size or more are chained; shorter lists are faster to copy */
 #define LONG_BYTES KNOB(CHANGES_LONG_BYTES, 512)
 
 struct item {
 	uint64_t index;
 	uint64_t hash;                  /* of the key */
-	struct item *next;              /* of an append: a later one, or from the last one on the next change; NULL: none */
+	struct item *next;              /* APPEND: a later append, or the change that ended the chain, or NULL */
 	uint32_t key_len;
-	uint32_t before_len, value_len; /* of an append: that of the list without its end, and with it */
+	uint32_t before_len, value_len; /* APPEND: the old list without its closing bracket; the new list */
 	enum { PUT, CREATE, DELETE, APPEND } kind;
-	char text[];                    /* the key; unless it is an append the value before, and the value */
+	char text[];                    /* the key, then (except for APPEND) the old and the new value */
 };
 
 struct piece {
@@ -43,11 +43,11 @@ struct piece {
 
 struct changes {
 	struct piece piece[PIECES_MAX]; /* the oldest first; none is empty */
-	size_t pieces, bytes;           /* bytes: their rooms */
+	size_t pieces, bytes;           /* bytes: the sum of their capacities */
 	uint64_t first;
 	uint64_t end;                   /* the place of the next change */
 	struct table appended;
-	size_t chains;                  /* that are in it */
+	size_t chains;                  /* the number of items in `appended` */
 };
 
 struct changes *changes_new(void)
@@ -93,7 +93,7 @@ static bool same(const void *item, const void *key)
 
 /* --- Making room --- */
 
-/* The end of a chain goes: no later append will follow. */
+/* Removes from `appended` the chains whose last append is in this piece, which is being dropped. */
 static void forget_chains(struct changes *c, const struct piece *p)
 {
 	for (size_t at = 0; at < p->len; at += size_of(item_at(p, at))) {
@@ -106,7 +106,7 @@ static void forget_chains(struct changes *c, const struct piece *p)
 	}
 }
 
-/* Its memory is the caller's. */
+/* The caller owns the memory of the returned piece. */
 static struct piece forget_oldest(struct changes *c)
 {
 	struct piece oldest = c->piece[0];
@@ -130,7 +130,7 @@ static struct piece *piece_with_room(struct changes *c, size_t bytes)
 		free(old.at);
 		old = forget_oldest(c);
 	}
-	/* Memory that was used is quicker than new one. */
+	/* Reusing the dropped block is faster than allocating a new one. */
 	if (old.room != room) {
 		free(old.at);
 		old.at = must_malloc(room);
@@ -141,7 +141,7 @@ static struct piece *piece_with_room(struct changes *c, size_t bytes)
 	return p;
 }
 
-/* What one command changed is more than there is room for: who has not heard of all of it never will. */
+/* One command's changes exceed the limit.  Drops the history, so that every watch that lags gets KV_FORGOTTEN. */
 static void give_up(struct changes *c, uint64_t index)
 {
 	while (c->pieces)
@@ -242,7 +242,7 @@ bool kv_changes_from(const struct kv *kv, uint64_t *index, uint64_t *place)
 	return true;
 }
 
-/* The last append of the chain; those before it lead there from now on. */
+/* Returns the last append of the chain, and points the appends on the way directly to it (path compression). */
 static struct item *chain_end(struct item *item)
 {
 	struct item *end = item, *next;
@@ -256,7 +256,7 @@ static struct item *chain_end(struct item *item)
 	return end;
 }
 
-/* What the list has become: it begins with what it was. */
+/* Returns the list as of the end of the item's chain.  The list as of the item is a prefix of it. */
 static struct wire_text list_of(const struct kv *kv, struct item *item)
 {
 	const struct item *end = chain_end(item), *then = end->next;

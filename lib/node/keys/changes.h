@@ -1,8 +1,8 @@
 /*
- * changes: the last changes of keys, in memory, for watches that begin in the past or are behind.
+ * changes: an in-memory history of recent key changes, for watches that start in the past or lag behind.
  *
- * They are what the log had from some index on, in its order, and so the same on every node; how far back it goes differs.  Memory
- * is bounded by KV_CHANGES_BYTES_MAX, where the oldest go first.
+ * The history has all changes from some index on, in log order.  It is the same on every node, except for how far back
+ * it reaches.  It takes at most KV_CHANGES_BYTES_MAX; the oldest changes are dropped first.
  */
 #ifndef KEYS_CHANGES_H
 #define KEYS_CHANGES_H
@@ -17,7 +17,7 @@
 
 struct kv;
 
-/* A value is in two pieces, of which the second may be empty; where the first has no p the key is not there. */
+/* Each value is the concatenation of two pieces; the second may be empty. [0].p is NULL if the key is absent. */
 struct kv_change {
 	uint64_t index;                 /* of the command */
 	struct wire_text key;           /* in canonical form */
@@ -25,17 +25,17 @@ struct kv_change {
 };
 
 /*
- * The place of the first change of this index of the log or a later one.  False: not all from there on are remembered, and *index is
- * the first from which they are.
+ * Sets *place to the position of the first change at or after the log index *index.  Returns false if the history does
+ * not reach back that far, and sets *index to the first index that it covers.
  */
 __attribute__((warn_unused_result))
 bool kv_changes_from(const struct kv *, uint64_t *index, uint64_t *place);
 
-/* The change at the place, which moves on; its texts are valid until the kv changes.  KV_FORGOTTEN: it is not remembered any more. */
+/* Reads the change at *place and advances.  The texts are valid until the kv changes.  KV_FORGOTTEN: it was dropped. */
 enum kv_next { KV_CHANGE, KV_NO_MORE, KV_FORGOTTEN };
 enum kv_next kv_change_next(const struct kv *, uint64_t *place, struct kv_change *);
 
-/* The state has come from a snapshot that has all before this index, and is whole: what led to it is not known. */
+/* Call after loading a complete snapshot of all entries before `index`.  The history starts at that index. */
 void kv_changes_begin(struct kv *, uint64_t index);
 
 /* --- Inside the kv module --- */
@@ -49,8 +49,8 @@ struct changes *changes_new(void);
 void changes_free(struct changes *);
 
 /*
- * Before a key changes: `r` is its record, or NULL; `value` is what state_put stores, or {0} where the key is deleted.  A list that is
- * appended to is not copied.
+ * Call before a key changes.  `r` is its record, or NULL. `value` is what state_put will store, or {0} for a deletion.
+ * An append to a long list does not copy the list.
  */
 void changes_add(struct changes *, uint64_t index, const struct key *, const struct record *r, struct value);
 

@@ -29,7 +29,7 @@ static bool is(const struct buf *canonical, struct wire_text text)
 	return wire_text_equal((struct wire_text){ canonical->at, canonical->len }, text);
 }
 
-/* Does the value, in two pieces, mean the same? */
+/* True if the two pieces together form a value with this canonical form. */
 static bool has_value(const struct buf *canonical, const struct wire_text value[2])
 {
 	struct buf whole = { 0 }, scratch = { 0 };

@@ -1,16 +1,14 @@
-/*
- * filter: which changes a watch is about: those that fit all that its request names, a prefix, a key, a value.
- */
+/* filter: selects the changes for a watch. A change must match each of prefix, key and value that the request gives. */
 #ifndef KEYS_FILTER_H
 #define KEYS_FILTER_H
 
 #include "lib/base/buf.h"
 #include "lib/node/keys/changes.h"
 
-/* In canonical form; empty: any. */
+/* Each is in canonical form.  An empty one matches anything. */
 struct kv_filter { struct buf prefix, key, value; };
 
-/* Of the body of a watch.  NULL, or a clause for error 12.  To be released in any case. */
+/* Parses a watch request.  Returns NULL, or the text for error 12.  Release the filter in either case. */
 __attribute__((warn_unused_result))
 const char *kv_filter_read(struct kv_filter *, struct wire_text body);
 void kv_filter_release(struct kv_filter *);

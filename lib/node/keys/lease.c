@@ -1,6 +1,6 @@
 /*
- * Invariants: a record is marked `lock` as long as it has a struct lock, and `bound` as long as it has a struct bound; none is both.  What
- * ends a lease changes keys by state_put and state_delete, as any command does.
+ * Invariants: a record is marked `lock` while it has a struct lock, and `bound` while it has a struct bound, never
+ * both.  Ending a lease changes keys through state_put and state_delete, as any command does.
  */
 #include "lib/node/keys/state.h"
 #include "lib/base/err.h"
@@ -114,7 +114,7 @@ bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answe
 	return false;
 }
 
-/* --- Keys that go with a lease --- */
+/* --- Bound keys --- */
 
 static bool same_record(const void *item, const void *key)
 {
@@ -163,7 +163,7 @@ static int key_order(const void *va, const void *vb)
 	return canon_order(record_key((*a)->record), record_key((*b)->record));
 }
 
-/* In the order of keys, which is the same on all nodes. */
+/* Deletes in key order, so that all nodes record the changes in the same order. */
 static void delete_bound(struct kv *kv, uint64_t index, const struct lease *lease)
 {
 	uint32_t count = lease->bound_count, n = 0;
@@ -180,7 +180,7 @@ static void delete_bound(struct kv *kv, uint64_t index, const struct lease *leas
 
 /* --- Locks --- */
 
-/* The lease holds the lock of this key from now on. */
+/* Stores the lease's name in the lock's key, which makes the lease the holder. */
 static struct record *put_holder(struct kv *kv, uint64_t index, const struct key *key, struct record *r, const struct lease *lease)
 {
 	struct buf name = { 0 };
@@ -218,7 +218,7 @@ bool lease_join(const struct kv *kv, struct lease *lease, uint64_t hash, struct 
 	return true;
 }
 
-/* Out of the queue; the lock goes to the next where it was held. */
+/* Removes the lease from its lock's queue.  If it held the lock, the next lease gets the lock. */
 static void leave(struct kv *kv, uint64_t index, struct lease *lease)
 {
 	struct lock *lock = lease->lock;
@@ -319,7 +319,7 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 		if (key.text.p && !r)
 			r = put_holder(kv, index, &key, NULL, lease);
 		if (r)
-			(void)lease_join(kv, lease, key.hash, r);       /* it is the youngest of all */
+			(void)lease_join(kv, lease, key.hash, r);       /* cannot fail: this lease is the newest */
 	}
 	answer_lease(lease, answer);
 }
@@ -336,7 +336,7 @@ void release_apply(struct kv *kv, uint64_t index, const struct request *q, struc
 	answer_constant(answer, "\"type\":\"release_ok\"");
 }
 
-/* A leader decides that a lease is over; the entry may be chosen when others lead, and the lease is kept again. */
+/* An expiry may commit after another leader has taken over or the lease was requested again.  It is then ignored. */
 void expire_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
 	struct lease *lease = lease_find(kv, (struct wire_text){ .p = q->lease, .len = strlen(q->lease) });

@@ -1,11 +1,11 @@
 /*
- * lease: inside the kv module, the leases, the keys that go with them, and locks.
+ * lease: leases, the keys bound to them, and locks.  Internal to the key-value store.
  *
- * A lock is an ordinary key whose value is the name of the lease that holds it.  The leases that wait for it stand behind the holder in the
- * order in which they began, so the holder is the oldest of them.
+ * A lock is an ordinary key whose value is the name of the lease that holds it.  Waiting leases queue after the holder
+ * in order of creation, so the holder is the oldest.
  *
- * All leases are in the order of the commands that began them, and no two have the same.  The index of that command is
- * the lease's id: a name can be used again, an id cannot.
+ * Leases are listed in the order of the commands that created them, and each command creates at most one.  The index of
+ * that command is the lease's id: a name can be reused, an id cannot.
  */
 #ifndef KEYS_LEASE_H
 #define KEYS_LEASE_H
@@ -18,31 +18,31 @@
 struct lock {
 	struct record *record;
 	uint64_t hash;                          /* of its key */
-	struct lease *holder, *last;            /* the queue */
+	struct lease *holder, *last;            /* the head and the tail of the queue */
 };
 
-/* A key that goes with a lease.  Its record stays in its place: whatever changes it ends this. */
+/* A key bound to a lease.  The record pointer stays valid, because any change of the key ends the binding. */
 struct bound {
 	struct record *record;
 	uint64_t hash;                          /* of its key */
 	struct lease *lease;
-	struct bound *previous, *next;          /* of the lease */
+	struct bound *previous, *next;          /* the other keys of the lease */
 };
 
 struct lease {
 	struct lease *older, *newer;
-	struct lock *lock;                      /* in whose queue it is, or NULL */
+	struct lock *lock;                      /* the lock that it holds or waits for, or NULL */
 	struct lease *ahead, *behind;           /* in the queue */
 	struct bound *bound;
-	uint64_t index;                         /* of the command that began it */
-	uint64_t last;                          /* of the one that asked for it last */
+	uint64_t index;                         /* of the command that created it */
+	uint64_t last;                          /* the index of the last `lease` command for it */
 	uint32_t bound_count;
 	uint32_t ttl_ms;
 	bool idle;                              /* no renewal was acknowledged since a takeover: lease_idle.c */
-	uint32_t idle_ms, counted_ms;           /* for at least so long; the part of it since the last takeover */
-	/* No part of the state: lease_time.c. */
-	uint64_t due_ns;                        /* 0: it has its full time from the next look at the clock on */
-	bool over;                              /* the command that ends it was given */
+	uint32_t idle_ms, counted_ms;           /* the minimum idle time; its part since the last takeover */
+	/* Not replicated: see lease_time.c. */
+	uint64_t due_ns;                        /* expiry time; 0: the timer starts at the next clock reading */
+	bool over;                              /* its expiry was proposed */
 	uint32_t name_len;
 	char name[];
 };
@@ -52,12 +52,12 @@ struct leases {
 	struct table bound;                     /* by the key's hash */
 	struct lease *oldest, *newest;
 	uint64_t count, idle;                   /* all leases; the idle ones */
-	uint64_t since;                         /* the index at which the last leader began that found leases; 0: none did */
-	/* No part of the state: lease_time.c. */
-	uint64_t soonest_ns;                    /* before that no lease is over, but those the search has not passed */
+	uint64_t since;                         /* the index of the last takeover entry, or 0 */
+	/* Not replicated: see lease_time.c. */
+	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */
 	uint64_t begun_ns, begun_since;         /* kv_leases_begin: when it was called, and `since` at that time */
 	uint64_t report_ns;                     /* when the next `elapsed` entry is due */
-	struct lease *search;                   /* where it goes on; NULL: none is under way */
+	struct lease *search;                   /* the next lease to check for expiry; NULL: no search is running */
 };
 
 void leases_init(struct leases *);
@@ -73,18 +73,18 @@ static inline struct wire_text lease_name(const struct lease *lease)
 	return (struct wire_text){ .p = lease->name, .len = lease->name_len };
 }
 
-/* A new one, younger than all.  Its name is free, and there are not too many. */
+/* Creates the newest lease.  The caller has checked that the name is free and the limit is not reached. */
 struct lease *lease_new(struct kv *, struct wire_text name, uint64_t ttl_ms, uint64_t index);
 /*
- * Puts the lease at the end of the queue for this key.  A key that was no lock becomes one, which the lease holds: its value is the name
- * of the lease already.  False: a younger lease is in the queue.
+ * Appends the lease to the key's lock queue.  If the key is not a lock yet, it becomes one, held by this lease; its
+ * value must already be the lease's name.  Returns false if a newer lease is in the queue.
  */
 bool lease_join(const struct kv *, struct lease *, uint64_t hash, struct record *);
 
-/* The lease that a key goes with. */
+/* Returns the lease of a key, which must be bound. */
 struct lease *lease_of(const struct kv *, const struct record *);
 
-/* From then on the key, which no lease has, is deleted with this one.  lease_unbind ends that, before the key changes. */
+/* Binds an unbound key, so that it is deleted with the lease.  Call lease_unbind before a bound key changes. */
 void lease_bind(struct kv *, struct lease *, uint64_t hash, struct record *);
 void lease_unbind(struct kv *, uint64_t hash, struct record *);
 
@@ -103,13 +103,13 @@ bool leases_idle_apply(struct kv *, struct wire_text command);
 /* Appends the `renewed` command that has to be applied before this keep can succeed, if any. */
 void kv_keep_prepare(const struct kv *, struct wire_text keep, struct buf *command);
 
-/* The member `token` of an answer about a lease with a lock: null while it waits for that. */
+/* Appends the reply's `token` field if the lease has a lock: the fencing token, or null while the lease waits. */
 void lease_answer_token(const struct lease *, struct buf *answer);
 
-/* In a snapshot: the lines of a state of version 2 before all others, and those behind all others. */
+/* Writes the snapshot lines of version 2: `lines` go before the keys, and `last` after them. */
 void leases_write(const struct kv *, struct buf *lines, struct buf *last);
 
-/* The fields of a line: a lease or, with `lock`, its place in a queue.  False: invalid, and nothing has changed. */
+/* A snapshot line: a lease or, with `lock`, its place in a queue.  If it is invalid, lease_load changes nothing. */
 struct lease_line { struct wire_value lease, ttl, index, last, lock, token, idle, counted; };
 __attribute__((warn_unused_result))
 bool lease_load(struct kv *, const struct lease_line *, uint64_t *newest);

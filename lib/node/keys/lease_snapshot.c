@@ -1,12 +1,12 @@
 /*
- * Leases in a snapshot.  All are written when it begins, in the order in which they began:
+ * Leases in a snapshot.  All are written when the snapshot starts, in order of creation:
  *
  *     {"version":2,"last":SINCE}
  *     {"lease":"a","ttl":10000,"index":5,"last":5}
  *     {"lease":"b","ttl":10000,"index":7,"last":9,"idle":2500,"counted":400}
  *
- * The first line makes release 0.1.0 refuse the snapshot; a state that it can have has none of them.  A key that goes with a
- * lease names it in its own line.  Locks, which have no other line, come behind all keys, so that those are loaded in order:
+ * The first line makes release 0.1.0 refuse the snapshot; a state of version 1 has none of these lines.  A bound key
+ * names its lease in its own line.  Locks have no key line, and follow all keys so that those load in order:
  *
  *     {"lock":"job","lease":"a","token":5}
  *     {"lock":"job","lease":"b"}
@@ -61,9 +61,9 @@ void leases_write(const struct kv *kv, struct buf *lines, struct buf *last)
 	}
 }
 
-/* --- Lines taken in --- */
+/* --- Loading --- */
 
-/* The first in a queue brings the key, the others find it. */
+/* The holder's line creates the key.  The lines of waiting leases look it up. */
 static bool load_lock(struct kv *kv, const struct lease_line *line, struct lease *lease, uint64_t *token)
 {
 	struct wire_text text = line->lock.json;

@@ -1,17 +1,17 @@
 /*
- * The time of leases, which only a leader counts, and which is no part of the state.
+ * Lease timers.  Only the leader runs them, and they are not part of the replicated state.
  *
- * Keeping a lease sets its time and nothing else.  All are looked at only when the soonest that was found the last time
- * could be over, and that search stops at each that is, to go on from there.
+ * A renewal only sets the lease's expiry time.  All leases are scanned only when the earliest expiry of the previous
+ * scan is due.  The scan pauses at each expired lease and resumes from there.
  *
- * Commands know no clock.  Leases that they began have no time yet: they are the newest, so they are found from that end.
+ * Commands have no clock, so a new lease has no expiry time yet.  Such leases are found at the newest end of the list.
  */
 #include "lib/base/clock.h"
 #include "lib/node/keys/state.h"
 
 enum { MS = 1000 * 1000, AGAIN_NS = 1000 * MS, REPORT_NS = 100 * MS };
 
-/* The full time, less what earlier leaders have counted. */
+/* Starts the timer with the TTL, less the idle time that leaders have counted. */
 static void give_time(struct leases *leases, struct lease *lease, uint64_t now_ns)
 {
 	lease->due_ns = now_ns + (uint64_t)(lease->ttl_ms - lease->idle_ms) * MS;
@@ -44,7 +44,7 @@ struct keep {
 	const char *fault;                      /* NULL, or why it is malformed */
 	bool many, has_ids, started;
 	struct wire_text needs;
-	struct wire_walk names, ids;            /* of many */
+	struct wire_walk names, ids;            /* used if `many` */
 	struct wire_value name, id;             /* of the current lease */
 	struct lease *lease;                    /* NULL: it has ended */
 };
@@ -99,7 +99,7 @@ void kv_keep_prepare(const struct kv *kv, struct wire_text keep, struct buf *com
 		answer_constant(command, "]}");
 }
 
-/* Tells those that were not there to be kept. */
+/* Renews each named lease.  The reply lists those that have ended or are expiring. */
 static void keep_many(struct kv *kv, struct keep *k, uint64_t now_ns, struct buf *answer)
 {
 	const char *comma = "";
@@ -184,7 +184,7 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 		bool over = lease->due_ns && lease->due_ns <= now_ns;
 
 		leases->search = lease->newer;
-		if (!lease->due_ns)             /* it was asked for again */
+		if (!lease->due_ns)             /* a `lease` command renewed it */
 			give_time(leases, lease, now_ns);
 		if (over)
 			lease->due_ns = now_ns + AGAIN_NS;

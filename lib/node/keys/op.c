@@ -1,6 +1,4 @@
-/*
- * A long txn is read three times on its way, so each operation is walked through once: its end is found by its elements.
- */
+/* A txn is parsed three times, so each pass scans an operation only once: reading its elements finds its end. */
 #include "lib/node/keys/op.h"
 #include "lib/base/json/canon.h"
 #include "lib/node/keys/request.h"
@@ -18,14 +16,14 @@ static const char *after_space(const char *p)
 	return p;
 }
 
-/* The walk goes on behind `end`, the last byte of its element. */
+/* Advances the walk past `end`, the last byte of the current element. */
 static void go_on(struct wire_walk *walk, const char *end)
 {
 	end = after_space(end + 1);
 	walk->p = *end == ',' ? after_space(end + 1) : walk->end;
 }
 
-/* Takes the array that comes next, `json`.  Returns how many elements it has, ELEMENTS_MAX + 1 for more; 0 if it is no array. */
+/* Consumes the next value.  Returns its number of elements, capped at ELEMENTS_MAX + 1, or 0 if it is not an array. */
 static int elements_of(struct wire_walk *walk, struct wire_value element[ELEMENTS_MAX + 1], struct wire_text *json)
 {
 	const char *start = walk->p, *end = after_space(start + 1);

@@ -1,12 +1,10 @@
-/*
- * session_inside: what session.c, the table of sessions, offers to session_text.c, which writes and reads it as JSON.
- */
+/* session_inside: the interface between session.c (the session table) and session_text.c (its JSON form). */
 #ifndef KEYS_SESSION_INSIDE_H
 #define KEYS_SESSION_INSIDE_H
 
 #include "lib/node/keys/session.h"
 
-enum { WORD_TEXT, WORD_TOO_LONG };      /* places in `words` */
+enum { WORD_TEXT, WORD_TOO_LONG };      /* indexes into `words` */
 
 /* The operation of this name carries stamps.  It has the form of a session, so older clients and nodes pass it on. */
 #define SESSION_STAMPS "faultline:stamps"

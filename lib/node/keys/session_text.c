@@ -54,7 +54,7 @@ void session_write(const struct sessions *sessions, const struct session *s, str
 	buf_puts(lines, "}\n");
 }
 
-/* Those up to seq, one for each that is kept, or null; what the session has stays. */
+/* Merges an array with an answer or null for each kept number up to `seq`.  Existing answers are not replaced. */
 static bool take_answers(struct sessions *sessions, struct session *s, uint64_t seq, struct wire_text answers)
 {
 	uint64_t number = session_first_kept(seq);
@@ -77,7 +77,7 @@ static bool take_answers(struct sessions *sessions, struct session *s, uint64_t 
 	return number == seq + 1;
 }
 
-/* It will be the body of an answer, in which `in_reply_to` is added. */
+/* True if the value can be the body of a reply, to which `in_reply_to` will be added. */
 static bool is_answer(const struct wire_value *answer)
 {
 	struct wire_value field[2];
@@ -129,7 +129,7 @@ void session_merge(struct sessions *sessions, uint64_t index, const char *id, ui
 		return;
 	}
 	s = session_use(sessions, index, id, session_find(sessions, id));
-	s->stamp = sessions->stamp;     /* it covers the other group's, which came first */
+	s->stamp = sessions->stamp;     /* includes the other group's stamp, which was merged first */
 	if (seq > s->seq)
 		session_go_on_to(sessions, s, seq);
 	good = take_answers(sessions, s, seq, answers);

@@ -1,25 +1,23 @@
 /*
- * What this group knows of sessions, for another one that gets some of its keys: `sessions` has operations for a txn there, in the order of
- * the sessions' names.
+ * Exports this group's sessions to a group that takes over some of its keys.  The reply to `sessions` lists operations
+ * for a txn in that group, ordered by session name.
  *
- * Why a change happens once, though its key moves between two attempts of a request:
- *
- * - The request needs a key, say S, that one group at most has, and the log decides it.  Before S is written in the new group, it is
- *   deleted in the old one, and then what that one knows of sessions is copied.  So when the new group may do the request, either the old
- *   one did it before and the copy says so, or it never will: a group that has no S does it no more.
- * - Of the last KV_ANSWERS_KEPT numbers of a session a group knows which came here.  The merge of two such windows ends with the later of
- *   them and begins no earlier than either: each number in it was done in one of the two groups and has its answer, or in neither.
- *   What is older is refused as forgotten, which leaves open whether it was done, and it is not done again.
- * - The copy may be as new as it likes, and be taken twice or half and then again: answers that are here stay.
- * - Where S comes back, so does what was done meanwhile.
- *
+ * A write takes effect once, even if its key moves between two attempts of the request:
+ * - The request needs a key S that at most one group has, as decided by its log.  S is deleted in the old group, then
+ *   the sessions are copied, and then S is written in the new group.  So when the new group may execute the request,
+ *   either the copy shows that the old group executed it, or the old group never will, because it lacks S.
+ * - A group knows which of a session's last KV_ANSWERS_KEPT numbers it received.  The merge of two such windows ends
+ *   with the later one and starts no earlier than either.  So each number in it has its answer, or was executed in
+ *   neither group.  An older number is refused as forgotten: its outcome is indeterminate, and it is not executed
+ *   again.
+ * - The copy may be arbitrarily recent, and may be repeated in whole or in part: existing answers are never replaced.
+ * - If S moves back, the sessions come back with the requests executed in the meantime.
  * - Each page starts with the greatest stamp of the sessions that are forgotten or left out.  The new group refuses
  *   requests up to that stamp unless it has their answers.
  *
- * A forgotten request without a stamp can be done again: a session begins with any number here, as another group may
- * have those before.  A client may send a request again that was done not long ago, so the sessions that were used last
- * are told, and no others: where the other group has no room for more, it forgets those for them that have been unused
- * for longer.
+ * A forgotten request without a stamp can be executed again: a session may start at any number here, because another
+ * group may have the earlier numbers.  Clients retry recent requests, so only the most recently used sessions are
+ * exported.  If the other group is full, it evicts its least recently used sessions for them.
  */
 #include "lib/base/err.h"
 #include "lib/node/keys/session_inside.h"
@@ -34,7 +32,7 @@ static int name_order(const void *va, const void *vb)
 	return strcmp((*a)->id, (*b)->id);
 }
 
-/* Those used last whose names come after this one, by name; returns how many.  *forgotten covers the older ones. */
+/* Picks the recently used sessions named after `after`, sorted; returns how many. *forgotten covers older ones. */
 static size_t choose(const struct sessions *sessions, const char *after, const struct session **chosen,
 		     uint64_t *forgotten)
 {

@@ -1,17 +1,17 @@
 /*
- * paxos_accept: what slots accept, to the log.
+ * paxos_accept: writes accepted values to the log.
  *
- * A new leader proposes all that it found, and that may be the whole log.  So a slot that accepts again what it has gets no
- * record of its text: one record says from where to where, and in which ballot.
+ * A new leader re-proposes every value that it found, which may be the whole log.  So a slot that accepts its current
+ * value again gets no copy of it: one record gives the range of such slots and the ballot.
  *
- * Now and then a record says what is chosen.  A restart goes on behind it and has next to nothing to propose anew.
+ * An occasional record states up to which slot all is chosen, so that a restarted node has little to re-propose.
  */
 #include "lib/node/command.h"
 #include "lib/node/paxos/inside.h"
 
 #include <assert.h>
 
-enum { ENTRY_BYTES = 64 };       /* of accepted texts; what an entry takes besides */
+enum { ENTRY_BYTES = 64 };       /* the overhead per entry that counts toward CHOSEN_EVERY_BYTES */
 #define CHOSEN_EVERY_BYTES KNOB(CHOSEN_EVERY_BYTES, 64 << 10)
 
 void paxos_driver_fill(struct paxos_driver *d)
@@ -45,7 +45,7 @@ static struct wire_text text_of(struct paxos_driver *d, const struct paxos_in *i
 	return (struct wire_text){ 0 };
 }
 
-/* --- What is there already --- */
+/* --- Values accepted again --- */
 
 static void end_again(struct paxos_driver *d)
 {
@@ -121,7 +121,7 @@ static void accept(struct paxos_driver *d, const struct paxos_in *in, const stru
 		put_slot(d, slot, &a->ballot, text);
 		paxos_driver_fill(d);
 	}
-	/* Another text may be where the last message took its own from. */
+	/* The cached list of the last message may include a slot whose value has just changed. */
 	if (a->slot < d->values_slot + d->values_count)
 		d->values_count = 0;
 }
@@ -132,7 +132,7 @@ void paxos_driver_accept(struct paxos_driver *d, const struct paxos_in *in, cons
 		accept(d, in, &out->accepted[i]);
 	end_again(d);
 	assert(d->last == paxos_last_slot(d->core));
-	/* With a flush that there is anyway. */
+	/* Record the chosen slot only when this step needs a flush anyway. */
 	if (!out->epoch && (!out->accepted_count || d->accepted_bytes < CHOSEN_EVERY_BYTES))
 		return;
 	if (out->chosen_upto == d->chosen_recorded)

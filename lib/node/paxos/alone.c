@@ -1,8 +1,9 @@
 /*
- * paxos_alone: all that this acceptor has accepted becomes chosen, and it the only one (--new-cluster-may-lose-writes).
+ * paxos_alone: makes this acceptor the only one, and its accepted values chosen (--new-cluster-may-lose-writes).
  *
- * A missing slot may have been chosen, so it and all later slots become no-ops.  Then a record says that all is chosen.  The
- * configuration that follows has the next version and epoch, as if a leader had made it, and the registers are those that are here.
+ * A missing slot may have been chosen, so it and all later slots become no-ops.  A configuration with the next version
+ * and epoch follows, as if a leader had proposed it.  Then a record marks all slots as chosen.  The local registers are
+ * kept.
  */
 #include "lib/node/paxos/inside.h"
 
@@ -33,7 +34,7 @@ static void fill_gaps(struct paxos_driver *d)
 	}
 }
 
-/* One that is accepted and not known to be chosen may never come into force. */
+/* A configuration that is accepted but not known to be chosen may never take effect, so it does not count. */
 static bool is_alone(const struct paxos_driver *d)
 {
 	const struct paxos_config *latest = paxos_config_latest(d->core);
@@ -53,7 +54,7 @@ uint64_t paxos_driver_alone(void *p)
 	node_new_cluster(d->node);
 	fill_gaps(d);
 	last = d->last;
-	/* The core says which configuration is in force where all is chosen. */
+	/* Let the core work out which configuration is in force once all slots are chosen. */
 	paxos_load_chosen(d->core, last);
 	paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_TICK }, &out);
 	config = *paxos_config_chosen(d->core);

@@ -1,6 +1,4 @@
-/*
- * paxos_driver: see protocol.h.  An event is a step of the core; what comes out is handed on in its order.
- */
+/* paxos_driver: implements protocol.h for Paxos.  Each event is one step of the core, whose outputs run in order. */
 #include "lib/node/paxos/driver.h"
 #include "lib/base/err.h"
 #include "lib/node/identity.h"
@@ -13,7 +11,7 @@ _Static_assert((int)EVENT_PEER_DOWN == (int)PAXOS_PEER_DOWN && (int)EVENT_PERSIS
 _Static_assert((int)IS_LEARNER == (int)PAXOS_IS_LEARNER && (int)IS_LEADER == (int)PAXOS_IS_LEADER, "and roles its roles");
 _Static_assert((int)REFUSED_LAST_PROPOSER == (int)PAXOS_LAST_PROPOSER, "and refusals its refusals");
 
-static const uint64_t WAITING_NS = 3 * UINT64_C(1000000000);    /* of a new node, before it says whom it waits for */
+static const uint64_t WAITING_NS = 3 * UINT64_C(1000000000);    /* before a new node logs whom it waits for */
 static const uint64_t HELLO_EVERY_NS = 20 * UINT64_C(1000000);
 
 /* --- Persist --- */
@@ -43,7 +41,7 @@ struct wire_text paxos_driver_text(struct paxos_driver *d, paxos_slot slot)
 
 static void persist(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)
 {
-	/* From now on other options at a start are only a request: see lib/core/paxos/adjust.c. */
+	/* Once the quorums are recorded, different options only request a change: see lib/core/paxos/adjust.c. */
 	if (!d->has_base && (d->votes || out->votes || (paxos_last_slot(d->core) && (d->joins || d->forgot)))) {
 		d->has_base = true;
 		paxos_record_incarnation(d);
@@ -65,7 +63,7 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 	for (size_t i = 0; i < out->register_count; i++)
 		if (out->registers[i].kind == PAXOS_REGISTER_PERSIST)
 			paxos_driver_register_persist(d, in, &out->registers[i]);
-	/* Behind them: a disk that lost the end of this must not have it alone. */
+	/* This record follows the registers, so that a torn write cannot leave it without them. */
 	if (out->synced) {
 		paxos_record_synced(d);
 		d->synced_records = node_records(d->node);
@@ -76,7 +74,7 @@ static void persist(struct paxos_driver *d, const struct paxos_in *in, const str
 
 /* --- A step --- */
 
-/* Said once: whoever starts some of the first members only wants to know what they wait for. */
+/* Logs once which nodes a new node waits for, to help an operator who has started only some initial members. */
 static void tell_of_waiting(struct paxos_driver *d)
 {
 	const char *name = paxos_unheard(d->core, 0);
@@ -106,7 +104,7 @@ static void tell_of_conflict(struct paxos_driver *d)
 	}
 }
 
-/* Said once: an operator who lost a disk wants to know why the node only listens.  Who joins expects that. */
+/* Logs once why a node that lost its disk does not vote.  That is normal for a joiner, which logs nothing. */
 static void tell_of_votes(struct paxos_driver *d)
 {
 	bool forgot = paxos_forgot(d->core);
@@ -120,7 +118,7 @@ static void tell_of_votes(struct paxos_driver *d)
 		tell_of_waiting(d);
 }
 
-/* A new directory's number is on the disk before others hear it: else who crashes in its first moment has lost its disk. */
+/* A new incarnation must be durable before peers see it, or an early crash would look like a lost disk. */
 static void begin(struct paxos_driver *d)
 {
 	if (!d->named) {
@@ -154,7 +152,7 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 		if (out->registers[i].kind != PAXOS_REGISTER_PERSIST)
 			paxos_driver_propose_told(d, in, &out->registers[i]);
 	tell_of_votes(d);
-	/* These make steps of their own: what of `out` the caller looks at is in it by value. */
+	/* This runs nested steps, which is safe because the caller reads only by-value fields of `out`. */
 	paxos_driver_propose_decide(d);
 }
 
@@ -170,7 +168,7 @@ static bool header_fits(const struct paxos_driver *d, const struct paxos_message
 	       config.count > 0;
 }
 
-/* It has accepted nothing, and what it promised did not count: it can go over to any cluster. */
+/* True if the node has accepted nothing and none of its promises has counted, so it may join any cluster. */
 static bool is_blank(const struct paxos_driver *d)
 {
 	return !paxos_last_slot(d->core) && !d->gaps.count && !d->regs.count && !d->installing && !paxos_votes(d->core);
@@ -277,7 +275,7 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 		paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_INSTALL_FAILED }, &out);
 }
 
-/* The last step whose records are durable, or 0.  Slots are accepted in any order, and again, so an index would not say it. */
+/* Returns the last step whose records are durable, or 0. A slot number would not do: slots are written in any order. */
 static uint64_t durable_step(struct paxos_driver *d)
 {
 	struct pending_step step;
@@ -314,7 +312,7 @@ static void installed(struct paxos_driver *d, const struct event *e)
 	paxos_driver_step(d, &in, &out);
 }
 
-/* Texts that only Paxos has. */
+/* Sets the text of the refusals that only Paxos has. */
 static void refuse(struct outcome *o, const struct paxos_out *out, const char *name)
 {
 	if (out->refused == PAXOS_MISSING)
@@ -337,7 +335,9 @@ static void event(void *p, const struct event *e, struct outcome *o)
 
 	switch (e->kind) {
 	case EVENT_START:
-		/* In lockstep the time, from which a new directory's number is drawn, comes with the first line; founding has none. */
+		/*
+		 * An incarnation needs the time, which lockstep gets from the first line. --founding has no such line.
+		 */
 		if (!d->founding && !node_now(d->node))
 			return;
 		in.kind = PAXOS_TICK;
@@ -390,7 +390,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	refuse(o, &out, in.name);
 }
 
-/* --- What is so --- */
+/* --- Status --- */
 
 static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 {
@@ -438,7 +438,7 @@ static void standing(void *p, struct standing *s)
 
 	memcpy(&s->members, paxos_config_latest(core), sizeof(s->members));
 	s->role = (enum role)paxos_role(core);
-	/* Who is no voter of the newest configuration is a learner, whatever it does. */
+	/* A follower that is not a voter of the newest configuration is reported as a learner. */
 	self = members_find(&s->members, node_id(d->node));
 	if (s->role == IS_FOLLOWER && !(self && self->voter))
 		s->role = IS_LEARNER;

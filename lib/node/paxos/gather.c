@@ -1,20 +1,20 @@
 /*
- * paxos_gather: the registers for a backup: of each what a quorum of phase 1 has accepted in the highest ballot.
+ * paxos_gather: collects the registers for a backup: for each, the highest-ballot value in a phase 1 quorum.
  *
- * Whatever was chosen before the question, one of them has accepted it, and every value of a higher ballot was proposed by somebody
- * who knew it.  So the highest is what was chosen, or a change of it that may yet be.  They are asked as one that was taken in asks
- * (`sync`); our own acceptor learns nothing from the answers.
+ * The quorum includes an acceptor of any value chosen before the request, and every proposer with a higher ballot knew
+ * that value.  So the highest-ballot value is the chosen one, or a change of it that may still be chosen.  The requests
+ * are `sync` messages, as a newly added member sends, but the local acceptor learns nothing from the replies.
  *
- * In a new cluster all acceptors begin with the same value in the same ballot, which is below all that its members use.
+ * In the restored cluster all acceptors start with the same value and ballot, which is below any ballot of its members.
  */
 #include "lib/base/err.h"
 #include "lib/node/paxos/inside.h"
 
-static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* until who is silent is asked again */
+static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* the retry interval for silent acceptors */
 
 static const struct paxos_ballot alike = { .round = 1, .node = "backup" };
 
-/* The one that counts of two; text: of `is`. */
+/* Stores `is`, with its value `text`, unless `found` has a chosen value or an equal or higher ballot. */
 static void keep(struct regs *found, const char *instance, const struct paxos_register *is, struct wire_text text)
 {
 	struct reg *r = regs_find(found, instance);
@@ -39,7 +39,7 @@ static void keep_own(const struct paxos_driver *d, struct regs *found)
 
 /* --- Asking --- */
 
-/* Of a member, or where the configuration ends. */
+/* Returns the member's position in the configuration, or config->count if it is not a member. */
 static uint32_t place_of(const struct paxos_config *config, const char *name)
 {
 	uint32_t at = 0;
@@ -143,7 +143,7 @@ void paxos_driver_gathered(struct paxos_driver *d, const struct paxos_message *m
 
 static void write_records(struct paxos_driver *d, const struct regs *found, struct buf *records)
 {
-	/* So that nobody's first ballot is the one of these. */
+	/* Reserve round 1, so that no member's first ballot has the round of the restored registers. */
 	if (found->count)
 		buf_puts(records, "{\"reserved\":1}\n");
 	for (struct reg *r = found->oldest; r; r = r->newer) {

@@ -1,10 +1,9 @@
 /*
- * paxos_inside: what the files of Paxos's driver share.
+ * paxos_inside: declarations shared by the files of the Paxos driver.
  *
- * paxos/driver.c makes the steps, paxos/send.c sends, paxos/accept.c keeps what slots accept, paxos/record.c writes and reads
- * records, paxos/gap.c has the slots that came before one that is missing, paxos/register.c the texts of registers and
- * paxos/propose.c who asked for one, paxos/load.c what the disk held, paxos/alone.c what becomes of it without the others, paxos/gather.c
- * the registers of all for a backup.
+ * driver.c steps the core, send.c sends messages, accept.c stores accepted values, and record.c formats log records.
+ * gap.c holds slots that follow a missing slot, register.c the values of registers, and propose.c the requests on them.
+ * load.c loads the directory, alone.c makes it a single-node cluster, and gather.c collects registers for a backup.
  */
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H
@@ -14,7 +13,7 @@
 #include "lib/node/paxos/codec.h"
 #include "lib/core/paxos/pages.h"
 
-/* --- Slots beyond one that is missing, by slot --- */
+/* --- Slots accepted after a missing slot, in slot order --- */
 
 struct gap {
 	paxos_slot slot;
@@ -22,21 +21,21 @@ struct gap {
 	size_t len;
 	struct store_pos pos;           /* of its record */
 };
-struct gaps { struct gap *gap; size_t first, count, room; };    /* those before `first` are gone */
+struct gaps { struct gap *gap; size_t first, count, room; };    /* items before `first` were popped */
 
 void gaps_release(struct gaps *);
-/* One that was there is replaced; what it was is in *was. */
+/* Replaces any value that the slot has, and sets *was to the position of the replaced record. */
 void gaps_put(struct gaps *, paxos_slot, struct wire_text, struct store_pos, struct store_pos *was);
 struct gap *gaps_find(struct gaps *, paxos_slot);
-/* That of the least slot, or NULL; and it goes. */
+/* gaps_front returns the lowest slot, or NULL. gaps_pop removes it. */
 struct gap *gaps_front(struct gaps *);
 void gaps_pop(struct gaps *);
 struct store_pos gaps_oldest(const struct gaps *);
 
-/* --- Registers, as their records have them --- */
+/* --- Registers, as stored in the log --- */
 
 struct reg {
-	struct reg *older, *newer;      /* by where its record is */
+	struct reg *older, *newer;      /* ordered by the position of their records */
 	struct store_pos pos;
 	struct paxos_ballot promised, accepted;
 	bool change, chosen;
@@ -49,7 +48,7 @@ struct regs { struct table table; struct reg *oldest, *newest; size_t count; uin
 void regs_init(struct regs *, uint64_t seed);
 void regs_release(struct regs *);
 struct reg *regs_find(const struct regs *, const char *instance);
-/* Makes it where it is new.  Its record is at pos: the newest. */
+/* Finds or creates the register, and makes it the newest, with its record at the given position. */
 struct reg *regs_put(struct regs *, const char *instance, struct store_pos);
 void reg_text(struct reg *, struct wire_text);
 
@@ -60,11 +59,11 @@ struct proposal {
 	size_t bytes;                   /* of the request */
 	bool change;
 	bool read;                      /* a change without from and to */
-	enum { WILL_BE_CHOSEN, WILL_BE_REFUSED } outcome;       /* once what is proposed now is chosen */
-	bool ours;                      /* now `value` is what is proposed */
+	enum { WILL_BE_CHOSEN, WILL_BE_REFUSED } outcome;       /* once the current value is chosen */
+	bool ours;                      /* the value being proposed is `value` */
 	enum wire_code code;            /* REFUSED: why */
 	const char *why;
-	char *instance, *from, *value, *found;  /* JSON texts but the first; from NULL: none; found: adopted */
+	char *instance, *from, *value, *found;  /* JSON, except `instance`; from: or NULL; found: the adopted value */
 };
 struct proposals { struct proposal *at; size_t count, room, bytes; };
 
@@ -72,9 +71,9 @@ struct proposals { struct proposal *at; size_t count, room, bytes; };
 
 struct gather {
 	bool running;
-	uint64_t began;                 /* ns + 1; 0: never */
+	uint64_t began;                 /* start time in ns, plus 1; 0: never */
 	uint64_t again_ns, epoch, version;      /* version: of the configuration whose members are asked */
-	uint64_t told;                  /* a bit each that has told all */
+	uint64_t told;                  /* a bit for each member that has sent all its registers */
 	uint64_t nonce;                 /* replies repeat it: a reply to an earlier backup is stale */
 	struct paxos_pages from[PAXOS_MEMBERS_MAX];
 	struct regs found;
@@ -82,16 +81,16 @@ struct gather {
 
 /* --- The driver --- */
 
-struct pending_step { uint64_t record, count; };        /* out.record is durable once so many records are */
+struct pending_step { uint64_t record, count; };        /* out.record is durable once `count` records are */
 
 struct paxos_driver {
 	struct node *node;
 	struct paxos *core;
 	struct paxos_names *names;
-	struct paxos_texts in, own;     /* of a message; of proposals and what is loaded */
+	struct paxos_texts in, own;     /* values of a message; values proposed or loaded here */
 	struct gaps gaps;
 	struct regs regs;
-	size_t move_bytes;              /* so much of them may be written anew, for their age alone */
+	size_t move_bytes;              /* the budget for rewriting register records only because they are old */
 	struct proposals proposals;
 	struct gather gather;
 	uint64_t request_timeout_ns;
@@ -99,8 +98,8 @@ struct paxos_driver {
 	uint64_t named_records;         /* the incarnation is durable once so many records are */
 	uint64_t synced_records;        /* the synced epoch is durable once so many records are */
 	paxos_slot last;                /* the last entry the runtime has */
-	paxos_slot loaded_config, loaded_chosen;        /* of the log: the last configuration, and up to where all is chosen */
-	/* Slots accepted again, whose record is not written yet; from 0: none. */
+	paxos_slot loaded_config, loaded_chosen; /* from the log: the last configuration's slot; the chosen prefix */
+	/* The range of slots accepted again whose record is not written yet. from == 0: none. */
 	struct { paxos_slot from, upto; struct paxos_ballot ballot; } again;
 	paxos_slot chosen_recorded;
 	uint64_t accepted_bytes;        /* since that record */
@@ -108,20 +107,20 @@ struct paxos_driver {
 	uint32_t segment;               /* the newest one, as of the last paxos_record_state */
 	bool votes, forgot, founding, joins;
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
-	uint64_t begun_ns, hello_ns;    /* hello_ns: same_cluster may ask again */
+	uint64_t begun_ns, hello_ns;    /* hello_ns: when same_cluster may ask again */
 	const struct paxos_message *message;    /* while node_knows examines it */
 	bool told_waiting, told_conflict;
 	bool has_base;                  /* the directory has recorded its quorums */
 	bool installing;                /* the last chunk of a snapshot has arrived */
-	/* Steps not durable yet, the oldest first. */
+	/* The steps that are not durable yet (struct pending_step), oldest first. */
 	struct buf pending;
 	/* The oldest record replaced since the last flush ended, and in the interval before: both are still needed. */
 	struct store_pos held, held_before;
-	struct paxos_register_out *decide;      /* when the step is over; their names are not looked at */
+	struct paxos_register_out *decide;      /* handled after the step; their instance names are not used */
 	size_t decide_count, decide_room;
 	bool decides;
 	struct buf text, answer;
-	/* The list of the last message that had one: the next acceptor mostly gets the same values. */
+	/* The list of the last message that had one, cached because the next acceptor usually gets the same values. */
 	struct buf values;
 	paxos_slot values_slot;
 	uint32_t values_count;
@@ -129,15 +128,15 @@ struct paxos_driver {
 
 /* --- paxos/driver.c --- */
 void paxos_driver_step(struct paxos_driver *, struct paxos_in *, struct paxos_out *);
-/* The text of a slot that was accepted, in order or not. */
+/* Returns the value of an accepted slot, even one that follows a gap. */
 struct wire_text paxos_driver_text(struct paxos_driver *, paxos_slot);
-/* A record, in pieces of which the last two are a text and what closes it. */
+/* Appends a record made of `begin`, the text and a closing brace. */
 struct store_pos paxos_driver_record(struct paxos_driver *, struct buf *begin, struct wire_text text);
-/* The record at pos is needed until all appended so far is durable. */
+/* Keeps the record at `pos` until everything appended so far is durable. */
 void paxos_driver_hold(struct paxos_driver *, struct store_pos pos);
 
 /* --- paxos/accept.c --- */
-/* Slots whose gap was filled are entries. */
+/* Moves slots that no longer follow a gap into the runtime's log. */
 void paxos_driver_fill(struct paxos_driver *);
 void paxos_driver_accept(struct paxos_driver *, const struct paxos_in *, const struct paxos_out *);
 
@@ -150,7 +149,7 @@ bool paxos_record_is_entry(struct wire_text json, paxos_slot *, struct paxos_bal
 void paxos_record_again(struct paxos_driver *, paxos_slot from, paxos_slot upto, const struct paxos_ballot *);
 void paxos_record_chosen(struct paxos_driver *, paxos_slot upto);
 void paxos_record_register(struct buf *begin, const struct reg *);
-/* All else that a segment has to say. */
+/* Repeats in a new segment all state other than slots and registers. */
 void paxos_record_state(struct paxos_driver *);
 void paxos_record_incarnation(struct paxos_driver *);
 void paxos_record_promised(struct paxos_driver *);
@@ -161,9 +160,9 @@ void paxos_record_synced(struct paxos_driver *);
 
 /* --- paxos/register.c --- */
 void paxos_driver_register_persist(struct paxos_driver *, const struct paxos_in *, const struct paxos_register_out *);
-/* Rotation: the oldest are written anew, so that old segments can go. */
+/* Called on rotation: rewrites the oldest register records, so that old segments can be deleted. */
 void paxos_driver_register_move(struct paxos_driver *);
-/* What an acceptor has accepted, as promises and sync_ok tell of it. */
+/* Writes a register's accepted value in the form used by promises and sync_ok. */
 void paxos_driver_register_write(struct paxos_driver *, struct buf *, const char *instance, const struct paxos_register *);
 
 /* --- paxos/propose.c --- */
@@ -172,7 +171,7 @@ void paxos_driver_propose_told(struct paxos_driver *, const struct paxos_in *, c
 void paxos_driver_propose_decide(struct paxos_driver *);
 void paxos_driver_propose_expire(struct paxos_driver *);
 struct proposal *paxos_driver_proposal(struct paxos_driver *, uint64_t number);
-/* What it proposes now. */
+/* Returns the value that is currently proposed. */
 struct wire_text paxos_driver_proposal_text(const struct proposal *);
 void paxos_driver_proposals_release(struct paxos_driver *);
 
@@ -180,9 +179,9 @@ void paxos_driver_proposals_release(struct paxos_driver *);
 void paxos_driver_gathered(struct paxos_driver *, const struct paxos_message *sync_ok);
 
 /* --- paxos/load.c --- */
-/* The first record of a snapshot; false: it is none of Paxos's. */
+/* Parses the first record of a snapshot.  Returns false if it is not a Paxos header. */
 bool paxos_header_read(struct wire_text header, struct paxos_snapshot *, struct paxos_config *);
-/* For a new directory. */
+/* Chooses the incarnation of a new directory. */
 uint64_t paxos_new_incarnation(const struct node *);
 
 /* --- For struct protocol --- */

@@ -1,8 +1,8 @@
 /*
- * paxos_load: a Paxos node as its options and its disk make it.
+ * paxos_load: builds a Paxos node from its options and its directory.
  *
- * The snapshot comes first; of the log only the slots behind it count.  Of a slot's records the one of the highest ballot
- * does, wherever it is.
+ * The snapshot is loaded first, and only later slots of the log count.  For each slot, the record with the highest
+ * ballot wins, wherever it is in the log.
  */
 #include "lib/base/err.h"
 #include "lib/node/paxos/driver.h"
@@ -124,7 +124,7 @@ static const char *load_slot(struct paxos_driver *d, paxos_slot slot, const stru
 	return NULL;
 }
 
-/* A register's; the newest record is the last. */
+/* Loads a register's record.  A later record replaces an earlier one. */
 static const char *load_register(struct paxos_driver *d, struct wire_text json, struct store_pos pos)
 {
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];

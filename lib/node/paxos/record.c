@@ -1,17 +1,17 @@
 /*
  * paxos_record: the records of Paxos in the log (faultline-log(5)).
  *
- *     {"slot":7,"ballot":[2,"n1"],"value":{...}}      accepted; the last one of a slot counts
- *     {"from":7,"upto":90,"ballot":[3,"n1"]}          what these slots have is accepted in this ballot, too
- *     {"chosen":90}                                   up to there all is chosen: what the slots had accepted when this came
- *     {"promised":[2,"n1"]}                           nothing is accepted below; an acceptance promises its ballot as well
- *     {"reserved":1000}                               ballots of ours up to this round may have been used
- *     {"counted":"n2","incarnation":5}                its votes are counted, as the one whose directory has this number
- *     {"incarnation":5}                               this directory's own number
- *     {"incarnation":5,"quorums":{}}                  the same, and the quorum options with which it began to take part
- *     {"votes":true}                                  this directory votes
- *     {"last":7}                                      slots up to this one come before: one that is missing is damage
- *     {"synced":1}                                    registers were fetched from a quorum, for this epoch of the configuration
+ *     {"slot":7,"ballot":[2,"n1"],"value":{...}}   an accepted value; a slot's last record counts
+ *     {"from":7,"upto":90,"ballot":[3,"n1"]}       the values of these slots are accepted again in this ballot
+ *     {"chosen":90}                                the values accepted so far in the slots up to 90 are chosen
+ *     {"promised":[2,"n1"]}                        no lower ballot is accepted; an acceptance also promises its ballot
+ *     {"reserved":1000}                            this node may have used ballots up to this round
+ *     {"counted":"n2","incarnation":5}             the votes of n2 count only from this incarnation
+ *     {"incarnation":5}                            this directory's own incarnation
+ *     {"incarnation":5,"quorums":{}}               the same, with the quorum options that it first took part with
+ *     {"votes":true}                               this directory votes
+ *     {"last":7}                                   the slots up to 7 precede this record; a missing one means damage
+ *     {"synced":1}                                 registers were fetched from a quorum for this configuration epoch
  *     {"instance":"x","promised":[3,"n2"],"accepted":[2,"n1"],"change":true,"chosen":true,"value":...}
  */
 #include "lib/node/paxos/inside.h"
@@ -62,7 +62,7 @@ void paxos_record_register(struct buf *b, const struct reg *r)
 	buf_puts(b, r->text ? ",\"value\":" : "");
 }
 
-/* --- All else --- */
+/* --- Other records --- */
 
 /* Closes the object in d->text and appends it to the log. */
 static void put_text(struct paxos_driver *d)

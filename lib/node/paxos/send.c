@@ -1,10 +1,10 @@
 /*
- * paxos_send: messages as lines: what the core says of one, and the texts that go with it.
+ * paxos_send: writes the core's messages as lines, adding the values that the core does not hold.
  *
- * The core knows the sizes of slots only roughly, and those of registers not at all.  The limit is enforced here.  A
- * message has fields of bounded size, and at most one text, chunk or list.  A list has a single item, or at most
- * PAXOS_TEXT_BYTES_MAX as it is written.  An accept with more is sent as several messages.  Any other list is
- * shortened, and its receiver requests the rest.
+ * The core knows the sizes of slots only roughly, and those of registers not at all, so the size limit is enforced
+ * here.  A message has fields of bounded size, and at most one text, chunk or list.  A list has a single item, or at
+ * most PAXOS_TEXT_BYTES_MAX bytes.  A longer accept is sent as several messages.  Any other list is shortened, and its
+ * receiver requests the rest.
  */
 #include "lib/core/kit/knob.h"
 #include "lib/node/paxos/inside.h"
@@ -84,7 +84,7 @@ static uint32_t write_list(struct paxos_driver *d, const struct paxos_message *m
 
 /* --- Lines --- */
 
-/* What `request` proposes; one that is over proposed what the register has. */
+/* Appends the value of the proposal m->request or, if that proposal has finished, the register's value. */
 static void add_value(struct paxos_driver *d, struct buf *b, const struct paxos_message *m)
 {
 	const struct proposal *p = paxos_driver_proposal(d, m->request);

@@ -1,6 +1,4 @@
-/*
- * paxos_value: values with their texts, and the configurations among them: see paxos/codec.h
- */
+/* paxos_value: converts values, configurations and quorums to and from JSON. See paxos/codec.h. */
 #include "lib/base/err.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/node/members.h"

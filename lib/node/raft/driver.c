@@ -1,14 +1,13 @@
 /*
- * raft_driver: see protocol.h.  An event is a step of the core; what comes out is handed on in its order.
+ * raft_driver: implements protocol.h for Raft.  Each event is one step of the core, whose outputs run in order.
  *
  * Records in the log:
- *
- *     {"index":7,"term":2,"command":{...}}            an entry; one at an index that was there replaces it and all after it
- *     {"term":2,"voted_for":"n1"}                     the hard state; voted_for null: for none
- *     {"truncate":8}                                  entries from there on are gone: a snapshot took their place
- *     {"incarnation":5}                               this directory's own number; it comes before all others
- *     {"votes":true}                                  this directory votes; false: one before it did, and it waits to be let in
- *     {"met":"n2","incarnation":5}                    that directory of n2 takes part, or may have
+ *     {"index":7,"term":2,"command":{...}}   an entry; it replaces any earlier entries from its index on
+ *     {"term":2,"voted_for":"n1"}            the hard state; voted_for is null if there is no vote
+ *     {"truncate":8}                         removes the entries from index 8 on, which a snapshot contradicts
+ *     {"incarnation":5}                      this directory's own incarnation; it precedes the other records
+ *     {"votes":true}                         this directory votes; false: it replaces one that did, and awaits admission
+ *     {"met":"n2","incarnation":5}           that incarnation of n2 takes part, or may have
  *
  * The last three end in "truncate":0, so that release 0.1.0 opens the directory.
  */
@@ -48,7 +47,7 @@ static void put_state(struct raft_driver *d)
 	put_text(d);
 }
 
-/* What release 0.1.0 does not know it reads as a truncation of nothing. */
+/* Release 0.1.0 ignores the fields that it does not know, and reads such a record as a truncation of nothing. */
 #define OLD_END ",\"truncate\":0}"
 
 static void put_incarnation(struct raft_driver *d)
@@ -105,7 +104,7 @@ static void persist(struct raft_driver *d, const struct raft_in *in, const struc
 		put_state(d);
 		node_vote_recorded(d->node);
 	}
-	/* After a snapshot was installed the whole log is another one: installed() says so. */
+	/* After a snapshot is installed, installed() resets the whole log instead. */
 	if (out->truncate_from && in->kind != RAFT_INSTALLED) {
 		node_truncate(d->node, out->truncate_from);
 		d->entries_count = 0;
@@ -177,7 +176,7 @@ static void check_loaded(const struct raft_driver *d)
 		node_die(STORE_ECORRUPT, "entry %ju is missing in the log", (uintmax_t)d->loaded_last + 1);
 }
 
-/* The directory of a version that knew no incarnations votes, as it did. */
+/* A directory from a release without incarnations gets one here, and keeps its vote. */
 static void begin(struct raft_driver *d)
 {
 	check_loaded(d);
@@ -235,7 +234,7 @@ static void take_chunk(struct raft_driver *d, const struct raft_message *m)
 
 	bool fits = m->offset || header_fits(d, m);
 
-	/* The log makes room for the snapshot before it has its name: entries behind one that it contradicts. */
+	/* Truncate the entries that contradict the snapshot before the snapshot gets its final name. */
 	if (fits && m->done && raft_last_index(d->core) > m->last_included_index &&
 	    raft_term_at(d->core, m->last_included_index) != m->last_included_term)
 		node_record_number(d->node, "{\"truncate\":", m->last_included_index + 1, "}");
@@ -261,7 +260,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 		take_chunk(d, &m);
 }
 
-/* The snapshot's log begins behind it, or goes on with the entries that were there. */
+/* After the snapshot, the log either restarts empty or keeps the existing entries that follow the snapshot. */
 static void installed(struct raft_driver *d, const struct event *e)
 {
 	struct raft_config config;
@@ -278,7 +277,7 @@ static void installed(struct raft_driver *d, const struct event *e)
 		node_reset(d->node, raft_last_index(d->core));
 }
 
-/* What a log has to say that has no older segments. */
+/* Repeats in a new segment all state other than entries, so that older segments can be deleted. */
 static void put_all(struct raft_driver *d)
 {
 	const struct raft_member *met;
@@ -300,7 +299,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 
 	switch (e->kind) {
 	case EVENT_START:
-		/* In lockstep the time, by which a new directory's number differs from those before, comes with the first line. */
+		/* A new incarnation depends on the time, which in lockstep comes with the first line. */
 		if (!d->named && !d->is_volatile && !node_now(d->node))
 			return;
 		in.kind = RAFT_TICK;
@@ -339,7 +338,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	case EVENT_TICK:
 	case EVENT_READ:
 	case EVENT_INSTALL_FAILED:
-	case EVENT_REQUEST:             /* it has none */
+	case EVENT_REQUEST:             /* Raft has no requests of its own */
 		break;
 	}
 	step(d, &in, &out);
@@ -353,7 +352,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	}
 }
 
-/* A leader of a term that nobody voted in could have appended it. */
+/* Appends a configuration with this node as the only voter, as the leader of a new term could have done. */
 static uint64_t alone(void *p)
 {
 	struct raft_driver *d = p;
@@ -373,7 +372,7 @@ static uint64_t alone(void *p)
 	return last + 1;
 }
 
-/* --- What is so --- */
+/* --- Status --- */
 
 static bool snapshot_header(void *p, uint64_t index, struct buf *b)
 {

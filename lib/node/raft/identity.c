@@ -50,7 +50,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
 
 	(void)from_member, (void)from_leader;
-	/* Only a message that reaches the core keeps it from founding a cluster, which would then have the adopted id. */
+	/* Only a message that reaches the core stops it from founding another cluster under the adopted id. */
 	if (!raft_votes(d->core))
 		return m != NULL;
 	if (!config->count || !d->incarnation)
@@ -68,7 +68,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 	return false;
 }
 
-/* Until the cluster has an id, a message names its receiver's directory: a late one from an earlier cluster names another. */
+/* Until the cluster has an id, messages echo the receiver's incarnation, which exposes those of a former cluster. */
 void raft_driver_put_echo(const struct raft_driver *d, struct buf *b, const char *peer)
 {
 	const struct raft_member *met;
@@ -86,7 +86,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	bool awaits_admission = !blank && raft_forgot(d->core) && identity_is_id(node_cluster_id(d->node));
 	uint64_t sender = node_sender(line);
 
-	/* A node without a vote cannot help to found a cluster, and with an empty log it can adopt whichever id comes. */
+	/* A node that does not vote cannot help to found a cluster, and with an empty log it can adopt any id later. */
 	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&
 	    ((from_leader && !votes) ||
 	     (founds && d->incarnation && wire_line_number(WIRE_NAMES("echo"), line) != d->incarnation)))
@@ -98,7 +98,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = NULL;
-	/* Without a reply, empty directories found another cluster.  They lack the number of a restored one. */
+	/* Without a reply, empty directories would found another cluster.  They lack a restored cluster's number. */
 	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING &&
 	    (admitted ? awaits_admission : !wire_line_number(WIRE_NAMES("cluster"), line))) {
 		struct raft_message reply = { .type = RAFT_HELLO_OK, .asked = m->incarnation, .known = true };

@@ -1,6 +1,6 @@
 /*
- * raft_inside: what the files of Raft's driver share: raft/driver.c makes the steps, raft/load.c what the disk held,
- * and raft/identity.c screens the messages.
+ * raft_inside: declarations shared by the files of the Raft driver. driver.c steps the core, load.c loads the
+ * directory, and identity.c screens the messages.
  */
 #ifndef NODE_RAFT_INSIDE_H
 #define NODE_RAFT_INSIDE_H
@@ -15,9 +15,9 @@ struct raft_driver {
 	struct node *node;
 	struct raft *core;
 	struct raft_names *names;
-	struct raft_texts in, own;      /* of a message; of proposals and what is loaded */
-	bool stored;                    /* the directory had records of ours: a backup alone has none */
-	bool named;                     /* and one with its incarnation */
+	struct raft_texts in, own;      /* entries of a message; entries proposed or loaded here */
+	bool stored;                    /* the log had Raft records; a newly restored one has none */
+	bool named;                     /* the log had an incarnation record */
 	bool begun;                     /* the first step was made */
 	bool forgot;                    /* as last logged */
 	bool is_volatile;               /* it has no directory, and no incarnation */
@@ -30,23 +30,23 @@ struct raft_driver {
 	uint64_t incarnation;
 	raft_index loaded_last;         /* while the log is loaded */
 	bool gap;                       /* entries are missing, unless a later record replaces those after them */
-	struct buf text;                /* of a record, or an entry of the core's making */
-	/* The entries of the last append that was written: the next follower mostly gets the same. */
+	struct buf text;                /* scratch for a record, or for an entry that the core creates */
+	/* The entries of the last append_entries, cached because the next follower usually gets the same ones. */
 	struct buf entries;
 	raft_index entries_prev;
 	uint32_t entries_count;
 };
 
-/* The first record of a snapshot; false: it is none of Raft's. */
+/* Parses the first record of a snapshot.  Returns false if it is not a Raft header. */
 bool raft_header_read(struct wire_text header, struct raft_snapshot *, struct raft_config *);
 
-/* For a new directory. */
+/* Chooses the incarnation of a new directory. */
 uint64_t raft_new_incarnation(const struct node *);
 
 void raft_driver_send(struct raft_driver *, const struct raft_message *);
 void raft_driver_put_echo(const struct raft_driver *, struct buf *, const char *peer);
 bool raft_driver_admits(struct raft_driver *, const struct wire_line *, struct raft_message *);
-/* Logs each reason once. */
+/* Logs why the node does not vote, once for each reason. */
 void raft_driver_report(struct raft_driver *);
 
 /* --- For struct protocol --- */

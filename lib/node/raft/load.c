@@ -1,8 +1,8 @@
 /*
- * raft_load: a Raft node as its options and its disk make it.
+ * raft_load: builds a Raft node from its options and its directory.
  *
- * The snapshot comes first; of the log only what is behind it counts.  An entry at an index that is there already was written
- * by a later leader: it and what follows take the place of what was there.
+ * The snapshot is loaded first, and only later entries of the log count.  An entry at an index that is already loaded
+ * was written by a later leader, and replaces the entries from that index on.
  */
 #include "lib/base/err.h"
 #include "lib/node/raft/inside.h"
@@ -80,8 +80,8 @@ const char *raft_driver_load_snapshot(void *p, struct wire_text header, uint64_t
 }
 
 /*
- * Terms do not fall along a log, so an entry behind the snapshot that is of an older term than its last one was replaced: by
- * what the snapshot includes, whose own records come later in the log or were not flushed when the snapshot was.
+ * Terms never decrease along a log.  So an entry after the snapshot with a term below the snapshot's last term was
+ * replaced by entries that the snapshot includes.  Their records come later in the log, or were never flushed.
  */
 static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term term)
 {
@@ -90,7 +90,7 @@ static bool is_replaced(const struct raft_driver *d, raft_index index, raft_term
 	return index <= included || (included && term < raft_term_at(d->core, included));
 }
 
-/* A record that the snapshot makes needless has still removed the entries from its index on. */
+/* A record whose index the snapshot covers still removes the entries after the snapshot. */
 static void load_truncate(struct raft_driver *d, raft_index from)
 {
 	from = from > raft_snapshot_index(d->core) ? from : raft_snapshot_index(d->core) + 1;
@@ -120,7 +120,7 @@ static const char *load_entry(struct raft_driver *d, raft_index index, raft_term
 	return NULL;
 }
 
-/* What says who votes; false: it says something else. */
+/* Loads a `votes`, `met` or `incarnation` record.  Returns false for a record of another kind. */
 static bool load_incarnation(struct raft_driver *d, const struct wire_value *incarnation, const struct wire_value *met,
 			     const struct wire_value *votes)
 {
