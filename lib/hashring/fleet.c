@@ -55,7 +55,7 @@ static int fail(struct fleet_fault *f, enum exit_status status, const char *fmt,
 #define FAIL_USAGE(f, ...) (fail(f, EXIT_USAGE, __VA_ARGS__), (f)->usage = true, -1)
 
 /* Exits with the fault's message if rc is not 0. */
-static void insist(int rc, const struct fleet_fault *f)
+static void or_die(int rc, const struct fleet_fault *f)
 {
 	if (!rc)
 		return;
@@ -100,7 +100,7 @@ void fleet_key(const char *path, uint8_t key[16])
 	size_t len;
 	char *text;
 
-	insist(read_file(path, &text, &len, KEY_BYTES_MAX, &f), &f);
+	or_die(read_file(path, &text, &len, KEY_BYTES_MAX, &f), &f);
 	if (len < KEY_BYTES_MIN || len > KEY_BYTES_MAX)
 		die(EXIT_DATA, "%s: a key has %d to %d bytes", path, KEY_BYTES_MIN, KEY_BYTES_MAX);
 	crypto_generichash(key, 16, (const uint8_t *)text, len, NULL, 0);
@@ -360,7 +360,7 @@ void fleet_load(struct fleet *fl, const struct fleet_conf *conf)
 {
 	struct fleet_fault f;
 
-	insist(fleet_try(fl, conf, &f), &f);
+	or_die(fleet_try(fl, conf, &f), &f);
 }
 
 static void load_either(struct state *s, const char *which, const char *text, struct fleet_conf *conf)
@@ -374,9 +374,9 @@ static void load_either(struct state *s, const char *which, const char *text, st
 	conf->list = file ? NULL : text;
 	conf->list_name = which;
 	conf->file = file ? text : NULL;
-	insist(load_nodes(s, conf, &f), &f);
+	or_die(load_nodes(s, conf, &f), &f);
 	if (s->algo)
-		insist(check_algo(conf, s, text, &f), &f);
+		or_die(check_algo(conf, s, text, &f), &f);
 }
 
 void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf *given, const char *was_text,
@@ -390,19 +390,19 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 	load_either(&was->state, "OLD", was_text, &conf);
 	if (!was->state.algo)
 		was->state.algo = algo_of(&conf);
-	insist(build(was, &conf, &f), &f);
+	or_die(build(was, &conf, &f), &f);
 	file = conf.file;
 	load_either(&is->state, "NEW", is_text, &conf);
 	if (!file != !conf.file && !strpbrk(file ? is_text : was_text, ",="))
 		warn("there is no file '%s' here, so it is a node", file ? is_text : was_text);
 	if (!is->state.algo && was->state.numbering.bucket)
-		insist(change(&was->state, &is->state, &conf, &f), &f);
+		or_die(change(&was->state, &is->state, &conf, &f), &f);
 	else if (!is->state.algo)
 		is->state.algo = was->state.algo;
 	if (is->state.algo != was->state.algo && !conf.like)
 		die(EXIT_USAGE, "'%s' is of %s and '%s' of %s", was_text, ring_algo_name(was->state.algo), is_text,
 		    ring_algo_name(is->state.algo));
-	insist(build(is, &conf, &f), &f);
+	or_die(build(is, &conf, &f), &f);
 }
 
 /* How many buckets have another owner. */
@@ -429,23 +429,23 @@ void fleet_update(const struct fleet_conf *conf)
 	const char *what;
 	int begun;
 
-	insist(load_nodes(&fl.state, conf, &f), &f);
+	or_die(load_nodes(&fl.state, conf, &f), &f);
 	begun = state_begin(conf->state);
 	if (fl.state.algo)
 		die(EXIT_USAGE, "'%s' is a state file: --update takes a list of nodes", conf->file);
 	if (!access(conf->state, F_OK)) {
-		insist(load_state(&was, conf, &f), &f);
+		or_die(load_state(&was, conf, &f), &f);
 		if (conf->capacity && conf->capacity != was.numbering.buckets)
 			die_usage("--capacity is for a new state file, and '%s' is there, with %u", conf->state,
 				  was.numbering.buckets);
-		insist(change(&was, &fl.state, conf, &f), &f);
+		or_die(change(&was, &fl.state, conf, &f), &f);
 	} else {
 		fl.state.algo = algo_of(conf);
 		if (!(ring_algo_traits(fl.state.algo) & RING_NUMBERED))
 			die_usage("%s needs no --state: only anchor, jump and slots number their nodes",
 				  ring_algo_name(fl.state.algo));
 	}
-	insist(build(&fl, conf, &f), &f);
+	or_die(build(&fl, conf, &f), &f);
 	state_save(&fl.state, begun);
 	what = ring_algo_traits(fl.state.algo) & RING_TABLE ? "slots" : "buckets";
 	doubt_numbering(&fl.state);

@@ -15,7 +15,7 @@ static const char sections[] =
 	"log-profile fcgi-app crt-store traces healthcheck acme";
 
 /* Backend keywords that do not affect placement, as of HAProxy 3.4. */
-static const char idle[] =
+static const char ignored[] =
 	"acl backlog bind capture clitcpka-cnt clitcpka-idle clitcpka-intvl compression cookie declare default_backend "
 	"description disabled dispatch email-alert enabled error-log-format errorfile errorfiles errorloc errorloc302 "
 	"errorloc303 external-check filter filter-sequence force-be-switch force-persist fullconn guid "
@@ -113,7 +113,7 @@ static void take_setting(struct backend *b, const struct wire_text *w, size_t n,
 		rc = nodes_fail(&f, "use-server sends requests by other rules than their hash");
 	else if (word_among(w, "server server-template"))
 		b->servers++;
-	else if (!word_among(w, idle))
+	else if (!word_among(w, ignored))
 		rc = nodes_fail(&f, "'%.*s' is not understood", (int)w->len, w->p);
 	if (rc && !b->fault.line)
 		b->fault = f;

@@ -12,7 +12,7 @@
 enum { ID_STRIDE = 4096, TEMPLATE_MAX = 65535 };
 
 /* Server parameters that are skipped, as of HAProxy 3.4: first those without a value, then those with one. */
-static const char idle[] =
+static const char ignored[] =
 	"agent-check allow-0rtt backup check check-reuse-pool check-send-proxy check-sni-auto check-ssl check-via-socks4 "
 	"disabled enabled force-sslv3 force-tlsv10 force-tlsv11 force-tlsv12 force-tlsv13 no-agent-check no-backup no-check "
 	"no-check-reuse-pool "
@@ -20,7 +20,7 @@ static const char idle[] =
 	"no-send-proxy-v2-ssl no-send-proxy-v2-ssl-cn no-sni-auto no-ssl no-ssl-reuse no-sslv3 no-tfo no-tls-tickets "
 	"no-tlsv10 no-tlsv11 no-tlsv12 no-tlsv13 non-stick renegotiate send-proxy send-proxy-v2 send-proxy-v2-ssl "
 	"send-proxy-v2-ssl-cn sni-auto ssl ssl-reuse stick strict-maxconn tfo tls-tickets";
-static const char idle_values[] =
+static const char ignored_values[] =
 	"addr agent-addr agent-inter agent-port agent-send alpn ca-file cc check-alpn check-pool-conn-name check-proto "
 	"check-sni ciphers ciphersuites client-sigalgs cookie crl-file crt curves downinter error-limit fall fastinter "
 	"healthcheck idle-ping init-addr init-state inter interface ktls log-bufsize log-proto max-reuse maxconn "
@@ -62,7 +62,7 @@ int haproxy_parameters(struct haproxy_server *s, const struct wire_text *w, size
 			s->backup = word_is(&name, "backup");
 		if (word_among(&name, "disabled enabled"))
 			s->disabled = word_is(&name, "disabled");
-		if (word_among(&name, idle))
+		if (word_among(&name, ignored))
 			continue;
 		if (word_is(&name, "id"))
 			rc = take_number(&s->id, &name, &value, INT32_MAX, f);
@@ -72,7 +72,7 @@ int haproxy_parameters(struct haproxy_server *s, const struct wire_text *w, size
 			rc = take_key(s, &value, f);
 		else if (word_is(&name, "guid"))
 			s->guid = value;
-		else if (!word_among(&name, idle_values))
+		else if (!word_among(&name, ignored_values))
 			rc = nodes_fail(f, "'%.*s' is not understood", (int)w[i].len, w[i].p);
 		if (rc)
 			return rc;

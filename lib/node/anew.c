@@ -136,7 +136,7 @@ static void loaded(void *m, uint64_t index)
 }
 
 /* A state machine that discards the snapshot: only the log matters here. */
-static const struct machine nothing = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
+static const struct machine null_machine = { .reset = reset, .load = load, .loaded = loaded, .close = reset };
 
 void node_begin_anew(struct node *n)
 {
@@ -153,7 +153,7 @@ void node_begin_anew(struct node *n)
 	n->id_len = strlen(n->id);
 	n->now_ns = node_clock();
 	node_open_store(n, NULL);
-	n->machine = &nothing;
+	n->machine = &null_machine;
 	load_begin(n);
 	while (!load_some(n, true))
 		;

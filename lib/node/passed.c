@@ -55,7 +55,7 @@ static bool is_passed(const struct node *n, uint64_t index)
 }
 
 /* Rolls back: the program restarts from the newest snapshot and replays the log from there. */
-static void take_back(struct node *n)
+static void roll_back(struct node *n)
 {
 	queue_release(&n->untold);
 	n->stuck = n->hangs = 0;
@@ -79,7 +79,7 @@ static void pass_over(struct node *n, uint64_t index)
 	if (n->given < index && !n->stuck)
 		return;                 /* not tried here, as after a restart */
 	warn("the machine does not answer command %" PRIu64 ": it is passed over", index);
-	take_back(n);
+	roll_back(n);
 }
 
 static void tell(struct node *n)
@@ -145,7 +145,7 @@ void passed_look(struct node *n)
 	}
 	/* A program that has failed, or hangs in lockstep, gets one more try if others have the answer. */
 	if (n->failure.retry || ((n->options->lockstep || n->failure.failed) && n->stuck && n->stuck <= n->answered))
-		take_back(n);
+		roll_back(n);
 	tell(n);
 	if (n->commit)
 		node_snapshot_turn(n);  /* before the program gets more commands, which would be undecided */
@@ -174,7 +174,7 @@ void passed_applied(struct node *n, uint64_t index, struct wire_text inside)
 }
 
 /* True if a client may have a reply to this command although the log does not record that. */
-static bool may_be_told(struct node *n, uint64_t index)
+static bool may_have_reply(struct node *n, uint64_t index)
 {
 	return index <= n->undecided && !request_waits(n, index);
 }
@@ -183,7 +183,7 @@ bool node_hangs(struct node *n, uint64_t index)
 {
 	if (index <= n->answered)
 		return false;
-	if (n->loop && may_be_told(n, index) && ++n->hangs < OLD_PATIENCE)
+	if (n->loop && may_have_reply(n, index) && ++n->hangs < OLD_PATIENCE)
 		return true;
 	n->stuck = index;
 	if (n->loop)
@@ -204,7 +204,7 @@ enum machine_verdict node_failed(struct node *n, uint64_t index)
 	n->stuck = index;
 	n->given = n->applied;
 	f->failed = true;
-	f->retry = may_be_told(n, index) && f->retried != index;
+	f->retry = may_have_reply(n, index) && f->retried != index;
 	if (f->retry)
 		f->retried = index;
 	n->again = true;
@@ -267,7 +267,7 @@ static bool has_other_voters(struct node *n)
 static void decide_stuck(struct node *n)
 {
 	struct machine_failure *f = &n->failure;
-	bool is_final = !may_be_told(n, n->stuck) || f->other == n->stuck || !has_other_voters(n);
+	bool is_final = !may_have_reply(n, n->stuck) || f->other == n->stuck || !has_other_voters(n);
 
 	if (is_final || f->own != n->stuck) {
 		say_verdict(n, is_final);

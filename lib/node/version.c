@@ -115,7 +115,7 @@ void version_ask(struct node *n, const char *name)
 }
 
 /* Finds a member not known to understand version 2, preferably one that has replied.  False: there is none. */
-static bool who_lacks(struct node *n, struct peer *lacks)
+static bool find_outdated(struct node *n, struct peer *lacks)
 {
 	struct standing is;
 
@@ -200,7 +200,7 @@ void version_turn(struct node *n)
 		request_take_again(n, &v->waiting);
 		return;
 	}
-	if (!who_lacks(n, &lacks)) {
+	if (!find_outdated(n, &lacks)) {
 		if (v->epoch != n->epoch && driver_propose(n, &TEXT(KV_COMMAND_VERSION), 1))
 			v->epoch = n->epoch;
 		return;

@@ -112,7 +112,7 @@ static void hash_twemproxy(const struct ring *r, const struct ring_key *keys, si
 }
 
 /* Returns the length in bytes of the key's first `characters` UTF-8 characters. */
-static size_t beginning(const struct ring_key *key, size_t characters)
+static size_t prefix_bytes(const struct ring_key *key, size_t characters)
 {
 	size_t i = 0;
 
@@ -129,12 +129,12 @@ static uint32_t dalli_hash(const struct ring_key *key)
 	char hex[32];
 	uint32_t word[KETAMA_WORDS], crc;
 
-	if (key->len <= KEY_MAX || beginning(key, KEY_MAX) == key->len)
+	if (key->len <= KEY_MAX || prefix_bytes(key, KEY_MAX) == key->len)
 		return crc32_key(key->p, key->len);
 	md5(key->p, key->len, word);
 	for (int i = 0; i < 32; i++)
 		hex[i] = digits[word[i / 8] >> (i % 8 / 2 * 8 + (i % 2 ? 0 : 4)) & 15];
-	crc = crc32_ieee(0, key->p, beginning(key, KEPT));
+	crc = crc32_ieee(0, key->p, prefix_bytes(key, KEPT));
 	crc = crc32_ieee(crc, between, sizeof between - 1);
 	return crc32_ieee(crc, hex, sizeof hex);
 }

@@ -335,9 +335,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 
 	switch (e->kind) {
 	case EVENT_START:
-		/*
-		 * An incarnation needs the time, which lockstep gets from the first line. --founding has no such line.
-		 */
+		/* An incarnation needs the time, which lockstep gets from the first line; --founding reads none. */
 		if (!d->founding && !node_now(d->node))
 			return;
 		in.kind = PAXOS_TICK;

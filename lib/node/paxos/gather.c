@@ -12,7 +12,7 @@
 
 static const uint64_t AGAIN_NS = 200 * UINT64_C(1000000);       /* the retry interval for silent acceptors */
 
-static const struct paxos_ballot alike = { .round = 1, .node = "backup" };
+static const struct paxos_ballot restored_ballot = { .round = 1, .node = "backup" };
 
 /* Stores `is`, with its value `text`, unless `found` has a chosen value or an equal or higher ballot. */
 static void keep(struct regs *found, const char *instance, const struct paxos_register *is, struct wire_text text)
@@ -147,7 +147,7 @@ static void write_records(struct paxos_driver *d, const struct regs *found, stru
 	if (found->count)
 		buf_puts(records, "{\"reserved\":1}\n");
 	for (struct reg *r = found->oldest; r; r = r->newer) {
-		r->promised = r->accepted = alike;
+		r->promised = r->accepted = restored_ballot;
 		paxos_record_register(&d->text, r);
 		buf_add(records, d->text.at, d->text.len);
 		buf_add(records, r->text, r->len);

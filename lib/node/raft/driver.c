@@ -6,7 +6,7 @@
  *     {"term":2,"voted_for":"n1"}            the hard state; voted_for is null if there is no vote
  *     {"truncate":8}                         removes the entries from index 8 on, which a snapshot contradicts
  *     {"incarnation":5}                      this directory's own incarnation; it precedes the other records
- *     {"votes":true}                         this directory votes; false: it replaces one that did, and awaits admission
+ *     {"votes":true}                         this directory votes; false: a former one did; it awaits re-admission
  *     {"met":"n2","incarnation":5}           that incarnation of n2 takes part, or may have
  *
  * The last three end in "truncate":0, so that release 0.1.0 opens the directory.
