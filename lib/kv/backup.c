@@ -1,9 +1,9 @@
 /*
- * backup: the state of one node into a file.
+ * backup: saves the state of one node to a file.
  *
- * Each piece is asked for until it comes; a node that has the file no more, as it started again, is asked for another one, and so
- * is any other where it stays silent.  Every record is checked on its way.  FILE gets its name when all of it is on the disk: until
- * then it is FILE.part, and an older FILE is untouched.
+ * Each piece is retried until it arrives.  The backup starts over if the node has restarted and lost its file, or at
+ * another node if it stays silent.  Every record is checked on arrival.  The data goes to FILE.part, which is renamed
+ * once it is complete and durable, so an older FILE stays intact until then.
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/durable.h"
@@ -19,18 +19,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A new one costs the node a snapshot, so the first answer is waited for.  A piece is there at once. */
+/* The first reply may be slow, because the node has to take a snapshot.  Later pieces are ready immediately. */
 static const uint64_t FIRST_NS = 20 * SECOND_NS, PIECE_NS = 10 * SECOND_NS;
 
 enum { BEGINNINGS_MAX = 5 };
 
-/* Where it goes; path NULL: standard output. */
+/* The output file; path NULL: standard output. */
 struct target { const char *path; char *part; int fd; };
 
-/* While it is ours and not whole. */
+/* The incomplete file to remove at exit, or NULL. */
 static const char *leftover;
 
-/* why: the node gives no more of it. */
+/* why: the reason if the node stops sending pieces. */
 struct piece { uint64_t number, offset; struct buf data; bool done; char *why; };
 
 /* --- The file --- */
@@ -47,7 +47,7 @@ static void remove_leftover(void)
 		unlink(leftover);
 }
 
-/* Another one may have finished meanwhile, and given the file that we have opened its name. */
+/* True if the path still names fd.  Another backup may have finished and renamed the file since it was opened. */
 static bool is_there(int fd, const char *path)
 {
 	struct stat ours, named;
@@ -115,7 +115,7 @@ static void take(const struct command *c, const struct wire_line *answer, struct
 		command_strange(c, answer);
 }
 
-/* The next one, the first of a new backup where the number is 0.  False: it has to begin anew. */
+/* Fetches the next piece, or the first of a new backup if the number is 0.  False: the backup must start over. */
 static bool ask(struct command *c, struct piece *p)
 {
 	struct request r = { .type = "backup" };
@@ -138,7 +138,7 @@ static bool ask(struct command *c, struct piece *p)
 		return false;
 	command_require(c, answer, r.type);
 	if (!p->number) {
-		/* The others have not this file. */
+		/* Only this node has the file. */
 		snprintf(c->node, sizeof(c->node), "%.*s", (int)answer->src.len, answer->src.p);
 		c->client.to = c->node;
 	}
@@ -146,7 +146,7 @@ static bool ask(struct command *c, struct piece *p)
 	return true;
 }
 
-/* False: it has to begin anew. */
+/* Fetches a whole backup.  Returns false if it must start over. */
 static bool fetch(struct command *c, const struct target *t, char why[static CLIENT_TEXT_BYTES])
 {
 	struct backup_reader *reader = backup_new();

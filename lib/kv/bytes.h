@@ -1,6 +1,4 @@
-/*
- * bytes: any bytes as a value of JSON: `{"base64":"AAH/"}`, with the alphabet of RFC 4648, section 4, padding included.
- */
+/* bytes: binary data as a JSON value, `{"base64":"AAH/"}`, with the alphabet and padding of RFC 4648, section 4. */
 #ifndef KV_BYTES_H
 #define KV_BYTES_H
 
@@ -11,7 +9,7 @@
 
 void bytes_put(struct buf *, const char *bytes, size_t len);
 
-/* Appends the bytes that the value stands for; false, and nothing is appended, if it is another value than bytes_put writes. */
+/* Appends the decoded bytes.  Returns false and appends nothing unless the value has the form that bytes_put writes. */
 bool bytes_take(struct buf *, const struct wire_value *);
 
 #endif

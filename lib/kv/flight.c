@@ -5,23 +5,23 @@
 
 enum {
 	BYTES_MOST = 1 << 20,
-	TRIES = 1 << 10,                /* msg_id is TRIES * the number of the request + that of the try */
+	TRIES = 1 << 10,                /* msg_id = TRIES * request number + try number */
 };
 
-/* After such a pause the nodes may have forgotten the session, so a new one begins. */
+/* After this idle time the nodes may have forgotten the session, so a new one is started. */
 static const uint64_t IDLE_NS = SECOND_NS;
 
 struct pending {
 	struct request request;
 	uint64_t tries;
-	uint64_t first_in_turn;         /* the msg_id of the first try that was sent when no earlier request was open */
-	bool answered, again;           /* again: its answer left open what happened */
+	uint64_t first_in_turn;         /* msg_id of the first try sent with no earlier request open */
+	bool answered, again;           /* again: the reply was inconclusive */
 	bool repeated;                  /* it is a change that was sent more than once */
-	struct buf text;                /* of the answer, which leads into it */
+	struct buf text;                /* the storage that `answer` points into */
 	struct wire_line answer;
 };
 
-/* Requests first .. next - 1 are under way; the answer to the one before them may still be in use. */
+/* Requests first ..  next - 1 are in flight.  The reply to the previous request may still be in use. */
 struct flight {
 	struct command *command;
 	struct client *client;
@@ -29,7 +29,7 @@ struct flight {
 	uint64_t first, next;
 	size_t bytes;
 	uint64_t progress_ns;
-	struct retry retry;             /* of all requests; after a failure none is sent until send_again */
+	struct retry retry;             /* shared; after a failure, only send_again sends */
 };
 
 static struct pending *pending(struct flight *f, uint64_t number)
@@ -119,11 +119,11 @@ static void send_again(struct flight *f)
 			post(f, i);
 }
 
-/* --- Hearing --- */
+/* --- Receiving --- */
 
 /*
- * Does it leave open what happened?  A change that came before its turn was not done, and does not know the session perhaps.  In its
- * turn it is answered for good, also by error 13: the answer is not kept, and no repeat brings it back.
+ * True if the reply is inconclusive.  A change that arrived out of turn was not applied, and its session may not exist
+ * yet.  In its turn, even error 13 is final: the node has not kept the reply, and no retry can recover it.
  */
 static bool is_open(struct client *client, const struct pending *q, uint64_t id, const struct wire_line *answer)
 {

@@ -1,15 +1,15 @@
 /*
- * flight: several requests under way at once over the client's connection, with their answers in the order of the requests.
+ * flight: pipelines several requests over the client's connection, and returns the replies in request order.
  *
- * Changes are done in that order, too, and once: their numbers in the session grow by one, and a node takes none before its turn.
- * Where an answer does not come, or leaves open what happened, all that have none are sent again.
+ * Changes are applied in that order too, and only once: their sequence numbers are consecutive, and a node accepts none
+ * out of turn.  If a reply is missing or inconclusive, all requests without a final reply are retried.
  */
 #ifndef KV_FLIGHT_H
 #define KV_FLIGHT_H
 
 #include "lib/kv/command.h"
 
-/* Under way at most: fewer than the 16 answers that a session keeps. */
+/* The limit of requests in flight: fewer than the 16 replies that a session keeps. */
 enum { FLIGHT_MOST = 8 };
 
 struct flight;
@@ -18,16 +18,16 @@ struct flight *flight_new(struct command *);
 void flight_free(struct flight *);
 
 bool flight_empty(const struct flight *);
-/* There are as many under way as may be, or as many bytes: first take an answer. */
+/* True at the limit of requests or bytes in flight.  The caller must then take a reply before it sends. */
 bool flight_full(const struct flight *);
 
-/* Takes the request and its members. */
+/* Sends the request, and takes ownership of its members. */
 void flight_send(struct flight *, struct request);
 
-/* Waits for the answer to the oldest: valid until the next one is taken.  NULL: nothing answers for as long as -t says. */
+/* Waits for the reply to the oldest request, valid until the next call.  NULL: no reply within the time of -t. */
 const struct wire_line *flight_hear(struct flight *);
 
-/* The same, but it exits with status 4 if there is no answer. */
+/* The same, but exits with status 4 if there is no reply. */
 const struct wire_line *flight_take(struct flight *);
 
 #endif

@@ -9,12 +9,12 @@
 #include <string.h>
 
 enum {
-	FOR_MS = 10000,                 /* a node forgets a watch that is not asked for so long */
-	PIECE_BYTES = 256 << 10,        /* of events, after which it is asked for again: the node sends no more than 1 MiB ahead */
+	FOR_MS = 10000,                 /* a node forgets a watch that is not renewed for this long */
+	PIECE_BYTES = 256 << 10,        /* renew after this many bytes: a node sends at most 1 MiB ahead */
 	REPEATS_MAX = 4,                /* by then a node has replied with an error: --request-timeout */
 };
 
-/* Between questions; for an answer; between tries. */
+/* The interval between renewals, the wait for a reply, and the pause between tries. */
 static const uint64_t ASK_NS = 500 * MS_NS, PATIENCE_NS = 1000 * MS_NS, PAUSE_NS = 50 * MS_NS;
 
 void follow_init(struct follow *f, struct command *c, uint64_t from)
@@ -46,9 +46,9 @@ static uint64_t post(struct follow *f, struct request *r, uint64_t msg_id, uint6
 	return msg_id;
 }
 
-/* --- Hearing --- */
+/* --- Receiving --- */
 
-/* Until there is something to read, or the time is over. */
+/* Waits briefly for input on fd, at most until until_ns.  Exits if the output has lost its reader. */
 static void await(struct follow *f, int fd, uint64_t until_ns)
 {
 	struct pollfd p[2] = { { .fd = fd, .events = POLLIN }, { .fd = f->reader } };
@@ -117,7 +117,7 @@ static void check_alive(struct follow *f, const struct wire_line *status)
 	f->lines = lines;
 }
 
-/* why: the connection is lost; NULL: it is silent. */
+/* why: the reason that the connection was lost, or NULL if the node is silent. */
 __attribute__((noreturn))
 static void die_of_old(const struct follow *f, const char *why)
 {
@@ -127,7 +127,7 @@ static void die_of_old(const struct follow *f, const char *why)
 	    f->command->timeout);
 }
 
-/* --- The beginning of a watch --- */
+/* --- Starting a watch --- */
 
 enum begun { BEGUN, REFUSED, UNHEARD };
 
@@ -205,7 +205,7 @@ static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_n
 	return begun;
 }
 
-/* The members, as some node names them: a copy of its status, to be released. */
+/* Returns a copy of any node's status, which lists the members.  The caller releases it. */
 static struct buf ask_members(struct follow *f, uint64_t deadline_ns)
 {
 	uint64_t id = post(f, &(struct request){ .type = "status" }, 0, deadline_ns);
@@ -218,7 +218,7 @@ static struct buf ask_members(struct follow *f, uint64_t deadline_ns)
 	return copy;
 }
 
-/* One node does not go back so far: another may.  UNHEARD: there are some who have not said. */
+/* Tries each member, because another one may keep older changes.  UNHEARD: some members did not reply. */
 static enum begun begin_elsewhere(struct follow *f, uint64_t deadline_ns)
 {
 	static const char *const names[] = { "voters", "learners", NULL };
@@ -255,7 +255,7 @@ static void die_refused(const struct follow *f)
 	    (uintmax_t)f->index);
 }
 
-/* Nobody answers.  One that had begun waits for as long as it takes. */
+/* Pauses after no node has replied.  A watch that has started once waits indefinitely, with one warning. */
 static void bear(struct follow *f)
 {
 	struct command *c = f->command;
@@ -269,7 +269,7 @@ static void bear(struct follow *f)
 		f->since_ns = now;
 	if (f->node[0] && f->since_ns != UINT64_MAX && now - f->since_ns >= c->timeout_ns) {
 		warn("no answer from %s within %s: %s goes on once there is one", c->servers, c->timeout, c->name);
-		f->since_ns = UINT64_MAX;       /* told */
+		f->since_ns = UINT64_MAX;       /* the warning is printed */
 	}
 	await(f, -1, f->retry.due_ns);
 }
@@ -328,7 +328,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	f->events++;
 	if (!f->old && (!wire_u64(&field[5], &number) || number != f->events || event->index < f->index ||
 			(wire_u64(&field[6], &start) && start != f->start))) {
-		f->id = 0;      /* another watch goes on */
+		f->id = 0;      /* a new watch resumes */
 		return false;
 	}
 	advance(f, event->index);
@@ -339,7 +339,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	return true;
 }
 
-/* The node still has the watch, and has sent all before this index. */
+/* Handles the reply to a renewal, which confirms that the node has sent all events before its index. */
 static void take_answer(struct follow *f, const struct wire_line *answer)
 {
 	uint64_t index, events, start;

@@ -1,13 +1,13 @@
 /*
- * follow: the changes of keys, each once and in the order of the log, whichever nodes are there to tell them.
+ * follow: delivers the changes of keys exactly once and in log order, from whichever nodes are available.
  *
- * A watch lives in one process of one node.  It has to be asked for again all the while, which the node answers once a majority has
- * confirmed that it missed nothing.  Where no answer comes, or one is not what it should be, another watch goes on from the last event,
- * at any node.  Events have numbers, so that a line which was lost on the way is noticed.  The numbers count from the
- * index at which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives
- * the same events the same numbers.
+ * A watch exists in one process of one node, and must be renewed continually.  The node replies to a renewal once a
+ * majority has confirmed that the node missed nothing.  If the reply is missing or wrong, a new watch resumes after the
+ * last event, at any node.  Events are numbered, so that a lost line is noticed.  The numbers count from the index at
+ * which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives the same
+ * events the same numbers.
  *
- * Nodes of release 0.1.0 cannot go on from anywhere: there the process ends when events may be missing, and says so.
+ * Nodes of release 0.1.0 cannot resume a watch.  With them, the process exits with an error if events may be missing.
  */
 #ifndef KV_FOLLOW_H
 #define KV_FOLLOW_H
@@ -20,16 +20,16 @@ struct follow_event {
 	uint64_t index;
 	struct wire_value key;
 	struct wire_value value;        /* absent: the key was deleted */
-	struct wire_value before;       /* absent: it was not there, or the node is of release 0.1.0 */
+	struct wire_value before;       /* absent: a new key, or a node of release 0.1.0 */
 };
 
 struct follow {
 	struct command *command;
 	struct request filter;          /* the caller adds the fields that select the changes */
-	int reader;                     /* a descriptor: the process ends when nobody reads it any more; or -1 */
-	uint64_t index, told;           /* all before this index was told, and so many events of it; 0: from now on */
-	uint64_t since_ns;              /* nobody answers; 0: there is a watch, or never was one */
-	uint64_t forgotten;             /* the nodes go back to this index only; 0: none has said so */
+	int reader;                     /* exit when this descriptor loses its reader; or -1 */
+	uint64_t index, told;           /* resume at this index (0: now), after `told` of its events */
+	uint64_t since_ns;              /* when the nodes fell silent; 0: not silent, or not started */
+	uint64_t forgotten;             /* the oldest index that the nodes keep; 0: unknown */
 	uint64_t cluster_id;            /* of the cluster that `index` belongs to; 0: not known */
 	unsigned repeats;               /* of the request for a new watch, at a node that is silent */
 
@@ -41,17 +41,17 @@ struct follow {
 	struct retry retry;             /* of its renewals */
 	size_t bytes;                   /* of events since the last renewal */
 	bool old;                       /* its node is of release 0.1.0 */
-	uint64_t lines;                 /* which had taken so many */
+	uint64_t lines;                 /* that node's count of lines, to detect a restart */
 
-	/* Lines can be reordered.  An event that is ahead of its turn waits here, at its number. */
+	/* Lines can be reordered.  An early event waits here, indexed by its number. */
 	struct buf early[FOLLOW_EARLY_MAX], taken;
 };
 
-/* from: an index, or 0. */
+/* from: the index to start at, or 0 for the present. */
 void follow_init(struct follow *, struct command *, uint64_t from);
 void follow_release(struct follow *);
 
-/* False after the deadline.  It has begun then: no later change is missed. */
+/* Starts the watch, after which no change is missed.  Returns false if the deadline passes first. */
 __attribute__((warn_unused_result))
 bool follow_begin(struct follow *, uint64_t deadline_ns);
 
@@ -59,7 +59,7 @@ bool follow_begin(struct follow *, uint64_t deadline_ns);
 __attribute__((warn_unused_result))
 bool follow_next(struct follow *, struct follow_event *, uint64_t deadline_ns);
 
-/* The client is used for something else: what is heard meanwhile is told by the next follow_next. */
+/* Ends the watch, so that the client can send other requests.  The next follow_next resumes without a gap. */
 void follow_leave(struct follow *);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * import: lines as `list --json` prints them, or operations, a thousand an entry of the log, several entries under way at once.
+ * import: stores lines as `list --json` prints them, or operations.  Each log entry holds up to a thousand lines, and
+ * several entries are in flight.
  *
- * The entries are done in their order, so a key that comes twice has its last value, and where it ends early all is stored up to some
- * line, which the message says.  A condition is part of each of them.
+ * Entries are applied in order, so a repeated key gets its last value.  If the import ends early, all lines up to the
+ * one named in the error message are stored.  A condition is repeated in each entry.
  */
 #include "lib/base/line.h"
 #include "lib/kv/data.h"
@@ -18,8 +19,8 @@
 #include <unistd.h>
 
 enum {
-	OPERATIONS_MOST = 1000,         /* of a txn, with the condition */
-	BYTES_MOST = 256 << 10,         /* of a txn, whose answer repeats it; a longer value is written by itself */
+	OPERATIONS_MOST = 1000,         /* per txn, including the condition */
+	BYTES_MOST = 256 << 10,         /* per txn, whose reply repeats it; a longer value goes alone */
 };
 
 static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
@@ -28,18 +29,18 @@ struct import {
 	struct command *command;
 	struct flight *flight;
 	const char *name;               /* of the input */
-	struct request request;         /* the next one: a txn, not closed yet */
-	size_t operations;              /* in it, and the condition */
-	uint64_t line;                  /* read last */
-	uint64_t last[FLIGHT_MOST];     /* line of each request in flight */
-	uint64_t sent, heard;           /* requests */
+	struct request request;         /* the txn being built */
+	size_t operations;              /* in that txn, including the condition */
+	uint64_t line;                  /* the number of the last line read */
+	uint64_t last[FLIGHT_MOST];     /* the last line of each request in flight */
+	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
-	bool refused;                   /* a request was */
+	bool refused;                   /* a request was refused */
 	bool direct;                    /* no ring is in the way, so several requests may be in flight */
-	uint64_t shown_ns;              /* 0: there is no terminal */
+	uint64_t shown_ns;              /* when progress was last shown; 0: no terminal */
 };
 
-/* --- Answers --- */
+/* --- Replies --- */
 
 static void end_show(const struct import *im)
 {
@@ -73,7 +74,7 @@ static bool is_stored(const struct wire_line *answer)
 	return client_is(answer, "txn_ok") || client_is(answer, "write_ok") || client_field(answer, "done").kind;
 }
 
-/* Of the oldest request; one that was refused is reported. */
+/* Takes the reply to the oldest request, and reports a refusal. */
 static void hear_one(struct import *im)
 {
 	const struct wire_line *answer = flight_hear(im->flight);
@@ -93,7 +94,7 @@ static void hear_one(struct import *im)
 		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last, why);
 }
 
-/* A request that was refused is the end, when those behind it are done. */
+/* Takes a reply.  After a refusal, waits for the remaining replies and exits. */
 static void hear(struct import *im)
 {
 	do
@@ -151,7 +152,7 @@ static void refuse(struct import *im, const char *why)
 	    im->command->operations ? "an operation of txn" : "[KEY,VALUE]", why ? ": " : "", why ? why : "");
 }
 
-/* A line: an operation, of which a write has a key and a value; or these alone, and `all` is empty. */
+/* An input line.  An operation is in `all`, and a write also sets key and value.  A pair leaves `all` empty. */
 struct operation { struct wire_text all, key, value; };
 
 static void put(struct import *im, const struct operation *op)
@@ -197,7 +198,7 @@ static void add(struct import *im, const struct operation *op)
 		send_txn(im);
 }
 
-/* What is no operation, though it looks like one, the node refuses. */
+/* Checks only the shape of the line.  The node refuses an invalid operation. */
 static bool is_operation(struct operation *op, struct wire_value line)
 {
 	struct wire_value word[4];
@@ -249,7 +250,7 @@ static void check_condition(const char *text)
 		die_usage("--if '%s': not a condition, as [\"is\",\"KEY\",\"VALUE\"]", text);
 }
 
-/* Before a read that may block, what was read is sent: at once if nothing is under way, else when that is done. */
+/* Before a read that may block, sends the lines read so far, as soon as no other request is in flight. */
 static bool read_more(struct import *im, struct line_reader *lines, int fd)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };

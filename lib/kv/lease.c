@@ -9,12 +9,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { HOST_BYTES = 32 };       /* of its name that are shown */
+enum { HOST_BYTES = 32 };       /* of the host name in a lease's name */
 
 static const uint64_t PATIENCE_NS = 500 * MS_NS, PATIENCE_MIN_NS = 50 * MS_NS, PATIENCE_MAX_NS = 2000 * MS_NS;
 static const uint64_t PAUSE_NS = 10 * MS_NS, CONNECT_NS = 500 * MS_NS;
 
-/* --- Its name, and what is said about it --- */
+/* --- Names and request fields --- */
 
 void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 {
@@ -24,7 +24,7 @@ void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 	gethostname(host, HOST_BYTES);
 	for (char *p = host; *p; p++)
 		if (*p <= ' ' || *p > '~')
-			*p = '-';       /* the system takes any bytes */
+			*p = '-';       /* a host name may contain any bytes */
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
 		die(EXIT_SYSTEM, "no random bytes: %s", strerror(errno));
 	snprintf(name, LEASE_NAME_BYTES_MAX + 1, "%s.%jd.%012jx", host, (intmax_t)getpid(), (uintmax_t)(random >> 16));
@@ -42,7 +42,7 @@ void lease_put_begin(struct request *r, const char *name, const char *lock, uint
 	request_number(r, "ttl", ttl_ns / MS_NS);
 	if (lock)
 		request_string(r, "lock", lock);
-	request_flag(r, "new", !lock);  /* users choose the name of such a lease, and two may choose the same */
+	request_flag(r, "new", !lock);  /* two users may choose the same name */
 }
 
 uint64_t lease_given_id(const struct command *c, const char *name)
@@ -83,7 +83,7 @@ void lease_put_guard(struct request *txn, const struct command *c)
 
 /* --- Time --- */
 
-/* Three tries are sent in its time, and more where one is not answered. */
+/* A lease is renewed three times per TTL, not counting retries. */
 static uint64_t interval(const struct lease *l)
 {
 	return l->ttl_ns / 3;
@@ -95,8 +95,8 @@ bool lease_is_sure(const struct lease *l)
 }
 
 /*
- * SIGKILL comes before the nodes can give the lock to another: by what clocks differ in speed (a thousandth is more than they
- * may), and by what a busy machine needs to act.
+ * SIGKILL must come before the nodes can give the lock to another client.  The margin allows for clock drift (a
+ * thousandth, which is more than clocks may differ) and for scheduling delays on a busy machine.
  */
 struct run_limit lease_limit(const struct lease *l)
 {
@@ -106,7 +106,7 @@ struct run_limit lease_limit(const struct lease *l)
 	return (struct run_limit){ .term_ns = kill_ns - grace, .kill_ns = kill_ns };
 }
 
-/* --- Asking --- */
+/* --- Requests --- */
 
 /* Ends the pending request.  The next one starts with the shortest patience and pause. */
 static void rest(struct lease *l, uint64_t due_ns)
@@ -135,7 +135,7 @@ void lease_begin(struct lease *l, struct client *client)
 	l->doubtful = false;
 	l->id = l->from = l->token = l->watch_id = 0;
 	rest(l, 0);
-	client_new_session(client);     /* keeps do not use the last one: the nodes may have forgotten it */
+	client_new_session(client);     /* keeps use no session, so the last one may be forgotten */
 }
 
 /* Starts or renews the watch for the lock.  A renewal has the same msg_id. */
@@ -173,7 +173,7 @@ static void ask(struct lease *l)
 	buf_release(&r->members);
 }
 
-/* --- Answers --- */
+/* --- Replies --- */
 
 static void take_token(struct lease *l, const struct wire_value *token)
 {
@@ -231,8 +231,8 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 }
 
 /*
- * The change that gives us the lock; or the node does not remember as far back as we ask.  A node of release 0.1.0 tells of every
- * change.
+ * Handles the event that grants the lock, or the error that the node's history does not reach back far enough.  A node
+ * of release 0.1.0 reports every change, so the value is checked.
  */
 static void take_watched(struct lease *l, const struct wire_line *line)
 {
@@ -264,7 +264,7 @@ void lease_go_on(struct lease *l, const struct command *c)
 	while (l->state != LEASE_REFUSED && link->in >= 0 && (rc = client_hear(l->client, &line, 0)) == 1)
 		take(l, c, &line);
 	if (rc < 0)
-		fail(l);                /* a watch is lost, too */
+		fail(l);                /* the watch is lost with the connection */
 	if (l->state == LEASE_REFUSED || run_now_ns() < l->retry.due_ns)
 		return;
 	if (l->request.first_id)

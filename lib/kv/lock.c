@@ -1,6 +1,4 @@
-/*
- * lock: commands that run while a lock or a lease is held, and what else there is to do with leases.
- */
+/* lock: runs commands while a lock or a lease is held, and implements the other commands on leases. */
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/command.h"
@@ -18,7 +16,7 @@
 __attribute__((noreturn))
 static void refuse(const struct command *c, uint64_t code, const char *text)
 {
-	/* What a node of an older release says.  Others have their reasons. */
+	/* Only a node of an older release replies with this text. */
 	const char *hint = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request") ? ": all nodes have to be upgraded first" : "";
 
 	warn("cannot %s '%s': %s%s", c->name, c->about, text, hint);
@@ -55,7 +53,7 @@ void command_release(struct command *c)
 	ask_about(c, (struct request){ .type = "release", .once = true });
 }
 
-/* The value of a lock's key, which is the name of the lease that holds it; false if nobody does. */
+/* Reads the lock's key, whose value is the name of the holder's lease.  Returns false if the lock is free. */
 static bool read_holder(struct command *c, const char *lock, char name[static LEASE_NAME_BYTES_MAX + 1])
 {
 	struct request r = { .type = "read" };
@@ -82,13 +80,13 @@ void command_leader(struct command *c)
 	puts(name);
 }
 
-/* --- To have it --- */
+/* --- Acquiring and releasing --- */
 
 /* What is held while a command runs. */
 struct holding {
 	struct command *c;
 	struct lease lease;
-	bool elect;                     /* what fails is tried again */
+	bool elect;                     /* acquire the lock again after losing it */
 
 	/* While the lease is acquired */
 	uint64_t limit_ns;              /* the end of --wait */
@@ -201,13 +199,13 @@ static void check_slow_replies(struct holding *h)
 	l->state = LEASE_REFUSED;
 }
 
-/* Each lease of a lock has a name of its own. */
+/* Requests a new lease.  For a lock, each lease gets a new name. */
 static void begin(struct holding *h)
 {
 	struct lease *l = &h->lease;
 
 	if (l->state == LEASE_REFUSED && l->code == WIRE_PRECONDITION)
-		release(h);             /* the lease before: the next holder need not wait until it expires */
+		release(h);             /* the old lease, so that the next holder need not wait */
 	if (l->lock)
 		lease_make_name(l->name);
 	else
@@ -226,7 +224,7 @@ static void acquire(struct holding *h)
 	begin(h);
 	for (lease_go_on(l, h->c); !lease_is_sure(l); lease_go_on(l, h->c)) {
 		if (run_signal()) {
-			run_leave_signals();    /* a second one ends us at once */
+			run_leave_signals();    /* a second signal kills kv immediately */
 			if (l->client->link.in >= 0)
 				release(h);
 			run_exit_alike(run_signal());
@@ -270,7 +268,7 @@ static void tell_loss(const struct holding *h)
 		warn("'%s' is lost: it was not kept in time", h->c->about);
 }
 
-/* Runs it while the lease is held.  False: that was lost, and the command is dead. */
+/* Runs the command while the lease is held.  False: the lease was lost, and the command is dead. */
 static bool run(struct holding *h, char **argv, int *status)
 {
 	struct lease *l = &h->lease;
@@ -297,7 +295,7 @@ static bool run(struct holding *h, char **argv, int *status)
 		return true;
 	tell_loss(h);
 	if (run.cut && (l->state == LEASE_HELD ? !l->first_ns : l->code == WIRE_PRECONDITION))
-		release(h);             /* the nodes may have it yet: the next need not wait for the end of its time */
+		release(h);             /* the lease may still exist; spare the next holder the wait */
 	return false;
 }
 

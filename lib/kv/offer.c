@@ -1,6 +1,4 @@
-/*
- * offer: what TAB offers for keys and nodes: those of the store, if it answers quickly, else nothing.
- */
+/* offer: shell completion of keys and nodes.  It offers nothing unless the store replies quickly. */
 #include "lib/base/opt.h"
 #include "lib/kv/command.h"
 #include "lib/base/value.h"
@@ -12,7 +10,7 @@
 
 static const uint64_t PATIENCE_NS = 250 * MS_NS;
 
-/* To look up the name of a host may take longer than anybody waits at a keyboard. */
+/* A hard limit, because a host name lookup may take longer than a user will wait. */
 enum { LIMIT_S = 1 };
 
 __attribute__((noreturn))
@@ -27,7 +25,7 @@ static void offer_word(const char *word)
 	opt_offer(word, NULL);
 }
 
-/* The links of a node or a server with all who are none. */
+/* Offers the links between a node or server and the clients. */
 static void offer_links(const char *node)
 {
 	char link[WIRE_NAME_BYTES_MAX + sizeof("client<>")];
@@ -38,7 +36,7 @@ static void offer_links(const char *node)
 	opt_offer(link, NULL);
 }
 
-/* The strings of an array; of one of pairs, the first of each. */
+/* Offers the strings of an array, or the first string of each pair in it. */
 static void offer_all(struct wire_value array, void (*offer)(const char *))
 {
 	struct wire_walk walk;
@@ -86,7 +84,7 @@ static void offer_keys(struct command *c, const char *begun)
 	buf_release(&r.members);
 }
 
-/* The network knows those that are no members yet, too; but not every address leads to it. */
+/* The router also knows nodes that are not members yet, but not every address leads to a router. */
 static void offer_nodes(struct command *c, void (*offer)(const char *))
 {
 	static const char *const nodes[] = { "nodes", NULL }, *const members[] = { "voters", "learners", NULL };
@@ -112,7 +110,7 @@ static bool is_one(const char *what, const char *const *words)
 	return *words;
 }
 
-/* A name is that of a lock, which is a key, or of a lease, which is none. */
+/* NAME is a key if it names a lock, but not if it names a lease. */
 static bool is_key(const struct opt_asked *asked)
 {
 	static const char *const keys[] = { "K", "P", "PREFIX", NULL }, *const of_locks[] = { "lock", "elect", "leader", NULL };

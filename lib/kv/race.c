@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* As many tries at once; and how long all have to answer before one that is connected will do. */
+/* The limit of concurrent attempts, and how long to wait for a reply before any connection will do. */
 enum { TRIES_MAX = 64, SILENCE_MS = 250 };
 
 struct try { size_t address; bool greeted; };
@@ -17,8 +17,8 @@ struct tries {
 	struct link *link;
 	const char *greeting;
 	size_t greeting_len;
-	size_t begun;                   /* addresses */
-	struct addrinfo *hosts, *host;  /* of the last of them: all, and the next */
+	size_t begun;                   /* addresses started */
+	struct addrinfo *hosts, *host;  /* of the last address: all its hosts, and the next */
 	struct pollfd fd[TRIES_MAX];
 	struct try try[TRIES_MAX];
 	size_t count;
@@ -29,7 +29,7 @@ static bool has_more(const struct tries *t)
 	return (t->host || t->begun < t->link->addresses) && t->count < TRIES_MAX;
 }
 
-/* The next address's turn: false where that is known to fail. */
+/* Resolves the next address.  Returns false if that fails. */
 static bool look_up(struct tries *t, const struct address *a)
 {
 	const struct addrinfo want = { .ai_socktype = SOCK_STREAM };
@@ -48,7 +48,7 @@ static bool look_up(struct tries *t, const struct address *a)
 	return !rc;
 }
 
-/* Begins to connect to the next host there is; false: to none. */
+/* Starts to connect to the next host.  Returns false if that fails immediately. */
 static bool begin(struct tries *t)
 {
 	struct link *l = t->link;
@@ -78,7 +78,7 @@ static void drop(struct tries *t, size_t i, int error)
 	t->try[i] = t->try[t->count];
 }
 
-/* Something has happened to a try: 0, or errno where it has failed; *won: it is the first to be answered. */
+/* Handles an event of attempt i.  Returns 0, or errno if the attempt has failed.  *won: it is the winner. */
 static int look(struct tries *t, size_t i, bool *won)
 {
 	char byte;
@@ -99,7 +99,7 @@ static int look(struct tries *t, size_t i, bool *won)
 	return n > 0 ? 0 : n ? errno : ECONNRESET;
 }
 
-/* The connection that is to be taken where nobody answers, or `count`. */
+/* Returns the connection to use if no server replies, or `count` if there is none. */
 static size_t first_greeted(const struct tries *t)
 {
 	size_t i = 0;
@@ -109,7 +109,7 @@ static size_t first_greeted(const struct tries *t)
 	return i;
 }
 
-/* Until one has won, or all have failed, or it is too late; the one, or `count`. */
+/* Returns the winning attempt, or `count` if all have failed or the deadline has passed. */
 static size_t run(struct tries *t, uint64_t deadline_ns)
 {
 	uint64_t now = monotonic_ns(), next_ns = now, silence_ns = now + SILENCE_MS * MS_NS, until_ns;
@@ -139,7 +139,7 @@ static size_t run(struct tries *t, uint64_t deadline_ns)
 			if (!error)
 				continue;
 			drop(t, i, error);
-			next_ns = 0;            /* the next need not wait */
+			next_ns = 0;            /* start the next attempt now */
 		}
 	}
 }

@@ -1,9 +1,9 @@
 /*
- * race: which of several addresses leads to somebody who answers.
+ * race: connects to the first of several addresses that responds.
  *
- * They are tried in turn: the next one as soon as the last has failed, or after RACE_STEP_MS beside it.  The first that
- * answers is taken, so one that is down costs that much at the most, in whatever way it is down, and nothing that was
- * asked for is sent twice.  Where none answers the first connection is taken: perhaps all are slow.
+ * The addresses are tried in order.  The next attempt starts when the last one fails, or concurrently after
+ * RACE_STEP_MS.  So an address that is down, in whatever way, costs at most that long, and no request is sent twice.
+ * If none responds, the first connection is used, because all servers may just be slow.
  */
 #ifndef KV_RACE_H
 #define KV_RACE_H

@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* as shells say it */
-/* What the command leaves behind has so long to end by itself; and how often we look whether it is gone. */
+enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* exit statuses, as in shells */
+/* How long the command's leftover processes have to exit, and how often kv checks after killing them. */
 static const uint64_t REST_NS = SECOND_NS, PAUSE_NS = SECOND_NS / 100;
 
 uint64_t run_now_ns(void)
@@ -36,7 +36,7 @@ enum { SENT_BY_PEOPLE = sizeof sent_by_people / sizeof *sent_by_people };
 
 static volatile sig_atomic_t command, news, last, continued;
 
-/* Here, and not in a loop: that may be waiting for a name server. */
+/* Signals are forwarded in the handler, because the main loop may be blocked on a name server. */
 static void on_signal(int sig)
 {
 	int saved = errno;
@@ -79,7 +79,7 @@ int run_signal(void)
 	return last;
 }
 
-/* All are blocked; returns what was. */
+/* Blocks all signals, and returns the previous mask. */
 static sigset_t block_signals(void)
 {
 	sigset_t all, old;
@@ -125,7 +125,7 @@ static void guard(void *unused)
 	while (fd[1].fd >= 0 && poll(fd, 2, -1) >= 0) {
 		if (fd[0].revents) {
 			if (read(fd[0].fd, &next, sizeof next) != sizeof next)
-				break;          /* nobody is there who would tell more */
+				break;          /* kv has exited */
 			if (!ending)
 				now = next;
 			set_timer(fd[1].fd, ending ? now.limit.kill_ns : now.limit.term_ns);
@@ -133,9 +133,9 @@ static void guard(void *unused)
 			break;
 		} else {
 			ending = true;
-			(void)!write(fd[0].fd, "", 1);          /* it is not the command's own end */
+			(void)!write(fd[0].fd, "", 1);          /* tells kv that the deadline has passed */
 			kill(-now.group, SIGTERM);
-			kill(-now.group, SIGCONT);      /* one that is stopped would not hear it */
+			kill(-now.group, SIGCONT);      /* a stopped process cannot handle SIGTERM */
 			set_timer(fd[1].fd, now.limit.kill_ns);
 		}
 	}
@@ -147,7 +147,7 @@ static void tell_guard(const struct run *r, pid_t group, struct run_limit limit)
 {
 	const struct order order = { group, limit };
 
-	/* If it is gone, run_has_ended sees it. */
+	/* If the guard has died, run_has_ended notices. */
 	(void)!send(r->to_guard, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
@@ -163,7 +163,7 @@ static bool are_in_front(const struct run *r)
 	return r->terminal >= 0 && tcgetpgrp(r->terminal) == getpgrp();
 }
 
-/* Signals are blocked, or this would stop who is not in front. */
+/* Signals are blocked, because tcsetpgrp would stop a background process with SIGTTOU. */
 static void put_in_front(const struct run *r, pid_t group)
 {
 	sigset_t old = block_signals();
@@ -180,8 +180,8 @@ static bool is_pipe(int fd)
 }
 
 /*
- * The command has stopped.  It gets the terminal if that is what it wants and we have it; else we stop as it did, so that the
- * shell goes on, and both continue when the shell says so.
+ * Handles a stop of the command.  If it needs the terminal and kv has it, the command gets it.  Otherwise kv stops too,
+ * so that the shell regains control, and both continue when the shell resumes kv.
  */
 static void follow_stop(struct run *r, int sig)
 {
@@ -194,7 +194,7 @@ static void follow_stop(struct run *r, int sig)
 			put_in_front(r, getpgrp());
 		continued = 0;
 		kill(0, wants ? sig : SIGTSTP);
-		/* Nobody could continue us, so we were not stopped: the command hears what the system tells in that case. */
+		/* kv's group is orphaned, so it did not stop.  The command gets SIGHUP, as it would from the kernel. */
 		if (wants && !continued)
 			kill(-r->pid, SIGHUP);
 	}
@@ -213,7 +213,7 @@ static void become(void *with)
 	const struct start *s = with;
 	int error;
 
-	/* Not before a pipe: whoever reads there may want the terminal, as a pager does.  Then it is given when it is asked for. */
+	/* A pipe's reader, such as a pager, may need the terminal.  The command then gets it only on demand. */
 	if (are_in_front(s->run) && !is_pipe(STDOUT_FILENO))
 		tcsetpgrp(s->run->terminal, getpid());
 	tell_guard(s->run, getpid(), s->limit);
@@ -237,12 +237,12 @@ void run_start(struct run *r, char **argv, struct run_limit limit)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		die(EXIT_SYSTEM, "cannot %s: %s", what, strerror(errno));
 	r->to_guard = pair[0];
-	prctl(PR_SET_CHILD_SUBREAPER, 1);       /* so that we see when all of the group is gone */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);       /* so that kv can reap the whole group */
 	r->guard = spawn_must_start(&(struct spawn){ .function = guard, .in = pair[1], .keep_signals = true }, what);
 	close(pair[1]);
 	command = r->pid = spawn_must_start(&child, what);
 	if (last)
-		kill(r->pid, last);     /* it came when we did not ask any more */
+		kill(r->pid, last);     /* it arrived after the caller's last check */
 	sigprocmask(SIG_SETMASK, &start.mask, NULL);
 }
 
@@ -252,17 +252,17 @@ void run_kill(struct run *r)
 	kill(-r->pid, SIGKILL);
 }
 
-/* The command is dead, its number not yet another's. */
+/* Reaps the command.  Forwarding stops first, because the pid can be reused after waitpid. */
 static void reap(struct run *r)
 {
 	command = 0;
 	waitpid(r->pid, &r->status, 0);
 	r->next_ns = run_now_ns() + REST_NS;
 	if (WIFSIGNALED(r->status))
-		kill(-r->pid, SIGTERM);         /* as a shell that is told to stop does not tell what it runs */
+		kill(-r->pid, SIGTERM);         /* a killed shell does not signal its children */
 }
 
-/* All children that are dead: orphans of the command are ours, so that none of them counts as there for long. */
+/* Reaps all dead children, including the command's orphans, whose zombies would keep the group alive. */
 static void reap_all(struct run *r)
 {
 	siginfo_t dead = { 0 };
@@ -274,20 +274,20 @@ static void reap_all(struct run *r)
 			waitpid(dead.si_pid, NULL, 0);
 		if (dead.si_pid == r->guard) {
 			r->guard = 0;
-			run_kill(r);            /* nothing runs without it */
+			run_kill(r);            /* the command must not run unguarded */
 		}
 		dead.si_pid = 0;
 	}
 }
 
-/* The guard goes last. */
+/* Cleans up after the whole group has exited.  The guard is killed last. */
 static void end(struct run *r)
 {
 	char told;
 
 	r->cut = r->cut || recv(r->to_guard, &told, 1, MSG_DONTWAIT) == 1;
 	if (r->guard)
-		kill(r->guard, SIGKILL);        /* reap_all of the next command finds it: the next holder waits for us */
+		kill(r->guard, SIGKILL);        /* reaped later, so as not to delay the next holder */
 	close(r->to_guard);
 	if (r->terminal >= 0) {
 		if (tcgetpgrp(r->terminal) == r->pid)

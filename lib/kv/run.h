@@ -1,13 +1,13 @@
 /*
- * run: a command with a time limit that is put off again and again, as long as a lock is kept; if it is not, the command is killed
- * in time, with all that it started.
+ * run: runs a command under a deadline that is extended while a lock is renewed.  If the deadline passes, the command
+ * is killed with all that it started.
  *
- * The command leads a process group.  A guard, a process of its own, is told the limit by a pipe and kills the group: SIGTERM at
- * the first moment, SIGKILL at the second, and SIGKILL at once when we are gone.  So it also happens when we are stopped or
- * killed, or wait for a name server.  What leaves the group (setsid, the jobs of an interactive shell) is on its own.  What is
- * still there when the command has ended has a second to end too.
+ * The command leads a process group.  A separate guard process receives the deadline over a socket and signals the
+ * group: SIGTERM at term_ns, SIGKILL at kill_ns, and SIGKILL immediately if kv exits.  So the deadline holds even if kv
+ * is stopped, killed or blocked on a name server.  Processes that leave the group (setsid, the jobs of an interactive
+ * shell) are not covered.  Processes that outlive the command get one second to exit.
  *
- * Moments are nanoseconds of CLOCK_BOOTTIME, which goes on while the machine sleeps.
+ * Times are nanoseconds of CLOCK_BOOTTIME, which keeps counting while the machine is suspended.
  */
 #ifndef KV_RUN_H
 #define KV_RUN_H
@@ -25,32 +25,32 @@ struct run {
 	pid_t guard;
 	int to_guard;
 	int terminal;                   /* -1: there is none */
-	bool cut;                       /* it was killed, as its time was over or by run_kill */
-	int status;                     /* once it has ended, as waitpid gives it */
-	uint64_t next_ns;               /* when run_has_ended has something to do, whatever comes */
+	bool cut;                       /* it was killed at its deadline or by run_kill */
+	int status;                     /* its waitpid status, once it has exited */
+	uint64_t next_ns;               /* call run_has_ended by this time at the latest */
 };
 
 /* --- Signals --- */
 
-/* From then on those that people send (TERM, INT, HUP, QUIT, USR1, USR2) go to the command.  One that was ignored stays so. */
+/* Starts to forward TERM, INT, HUP, QUIT, USR1 and USR2 to the command.  An ignored signal stays ignored. */
 void run_catch_signals(void);
-/* They do what they do by themselves. */
+/* Restores the default actions of these signals. */
 void run_leave_signals(void);
-/* The last one that came while no command ran, or TERM whenever it came; or 0. */
+/* Returns the last signal that arrived while no command ran, or TERM whenever it arrived; or 0. */
 int run_signal(void);
-/* Waits until fd is readable (-1: nothing is asked), the moment has come, a signal, or an end of a process. */
+/* Waits until fd (-1: none) is readable, until_ns is reached, a signal arrives or a child exits. */
 void run_wait(int fd, uint64_t until_ns);
 
 uint64_t run_now_ns(void);
 
 /* --- The command --- */
 
-/* Starts it, in the foreground where we are; the environment is ours.  The end, exit 4, where there can be no process. */
+/* Starts the command with kv's environment, in the foreground if kv is.  Exits with status 4 if fork fails. */
 void run_start(struct run *, char **argv, struct run_limit);
 void run_extend(struct run *, struct run_limit);
-/* Has it ended, and all of its group? */
+/* True if the command and all of its process group have exited. */
 bool run_has_ended(struct run *);
-/* At once, with all that it started. */
+/* Kills the command's process group immediately. */
 void run_kill(struct run *);
 
 /* Exits as the command did: with its status, with 128 + N, or by the same signal if that is TERM, INT or HUP. */

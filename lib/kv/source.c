@@ -50,13 +50,13 @@ void source_read_text(struct buf *b, int fd, const char *path, struct text_decod
 	struct buf raw = { 0 };
 
 	source_read(&raw, fd, path);
-	if (raw.len)    /* no bytes are the end */
+	if (raw.len)    /* an empty piece would mean the end */
 		b->len += text_decode(decoder, buf_room(b, text_room(raw.len)), raw.at, raw.len);
 	b->len += text_decode(decoder, buf_room(b, text_room(0)), NULL, 0);
 	buf_release(&raw);
 }
 
-/* Bytes that were taken for UTF-16 give control characters that no text has, and halves of pairs. */
+/* Binary data mistaken for UTF-16 decodes to control characters and unpaired surrogates. */
 static bool is_guessed_wrong(const char *text, size_t len)
 {
 	for (size_t i = 0; i < len; i++)

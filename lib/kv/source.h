@@ -1,25 +1,23 @@
-/*
- * source: what a command takes from a file, or from standard input where the path is `-`.
- */
+/* source: reads a command's input from a file, or from standard input if the path is `-`. */
 #ifndef KV_SOURCE_H
 #define KV_SOURCE_H
 
 #include "lib/base/text.h"
 #include "lib/kv/command.h"
 
-/* For messages: `<stdin>` for `-`. */
+/* Returns the name to use in messages: `<stdin>` for `-`. */
 const char *source_name(const char *path);
 
-/* To read; what cannot be opened ends the tool.  `what` is it that a terminal is asked for. */
+/* Opens the input, or exits.  If the input is a terminal, a prompt asks for `what`. */
 int source_open(const struct command *, const char *path, const char *what);
 
-/* All of it, and closes it. */
+/* Reads the whole input, and closes fd unless it is standard input. */
 void source_read(struct buf *, int fd, const char *path);
 
-/* The same as the text that it is, see base/text.h.  The decoder is zeroed, or says how lines end. */
+/* The same, but decodes the input as text (lib/base/text.h).  The decoder is zeroed, or specifies the line ends. */
 void source_read_text(struct buf *, int fd, const char *path, struct text_decoder *);
 
-/* Was it text?  Not if there is a NUL, or what is no character, in what came out. */
+/* True if the decoded input is text, without a NUL or an invalid character. */
 bool source_was_text(const struct text_decoder *, const char *text, size_t len);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * wait_for: until a key is there, has a value, or has changed since an index.
+ * wait_for: waits until a key exists, has a value, or has changed since an index.
  *
- * A watch begins first, and then the nodes are asked whether it is so already: nothing that happens in between is missed, and nobody has
- * to ask again and again.
+ * A watch starts first, and then a request tests whether the condition holds already.  So no change in between is
+ * missed, and no polling is needed.
  */
 #include "lib/base/err.h"
 #include "lib/kv/data.h"
@@ -16,7 +16,7 @@ static enum what what_of(const struct command *c)
 	return c->since ? HAS_CHANGED : c->operands > 1 ? HAS_VALUE : IS_THERE;
 }
 
-/* With a value given there is nothing to say; nor is there of a key that was deleted. */
+/* Prints the value, unless the user supplied it or the key was deleted. */
 static void print(const struct command *c, const struct wire_value *value)
 {
 	if (what_of(c) != HAS_VALUE && value->kind)
@@ -65,7 +65,7 @@ static bool is_so(struct command *c, uint64_t since, uint64_t deadline_ns)
 	return true;
 }
 
-/* Does this change end it?  The watch has left out what is of another key or value. */
+/* True if this change ends the wait.  The watch has already filtered out other keys and values. */
 static bool ends(const struct command *c, const struct follow_event *event)
 {
 	return event->value.kind || what_of(c) == HAS_CHANGED;
@@ -83,7 +83,7 @@ static void die_too_late(const struct command *c, const struct follow *f)
 	die(EXIT_SYSTEM, "'%s' %s after %s", c->about, not_so[what_of(c)], c->timeout);
 }
 
-/* The change that ends it says what there is to say. */
+/* Waits for the change that satisfies the condition, and prints its value. */
 static void await_change(const struct command *c, struct follow *f, uint64_t deadline_ns)
 {
 	struct follow_event event;

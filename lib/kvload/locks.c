@@ -1,10 +1,11 @@
 /*
- * locks: a client takes a lock, holds it as long as it thinks, and gives it back.
+ * locks: the lock workload.  A client acquires a lock, holds it for its think time, and releases it.
  *
  *     lease {lock} --> has it ----------------------------------> release --> it is over
  *                  \-> stands in the queue --> watch --> event -/
  *
- * To ask for a lease again does no harm: the answer is what is so.  Who gives up says nothing, and its lease ends by itself.
+ * A lease request can be repeated safely, because the reply reports the current state.  A client that gives up sends
+ * nothing, and its lease expires.
  */
 #include "lib/kvload/inside.h"
 
@@ -12,7 +13,7 @@
 
 enum { TTL_MIN_MS = 100 };
 
-/* As long as an operation may take: who waits keeps its place, but for the moments in which that ends late. */
+/* The TTL is the operation timeout, so a waiting client keeps its place unless its timeout fires late. */
 static uint64_t ttl_ms(const struct load *l)
 {
 	uint64_t ms = l->options->timeout_ns / LOAD_MS;
@@ -39,9 +40,9 @@ void lock_put(struct load *l, uint32_t i)
 		buf_printf(&l->out, ",\"from\":%ju,\"for\":%ju", (uintmax_t)c->op.from, (uintmax_t)ttl_ms(l));
 }
 
-/* --- It has the lock --- */
+/* --- Holding the lock --- */
 
-/* Nobody answers this: it has no number. */
+/* The request has no msg_id, so it gets no reply. */
 static void end_watch(struct load *l, uint32_t i)
 {
 	operation_address(l, i, l->client[i].dest);
@@ -58,7 +59,7 @@ static void give_back(struct load *l, uint32_t i)
 	operation_ask(l, i);
 }
 
-/* From now on its lease may end without it: see faultline-models(7). */
+/* Records that the lease may expire from here on, as an operation of a second process: see faultline-models(7). */
 static void begin_witness(struct load *l, struct client *c)
 {
 	c->op.stage = LOCK_EXPIRED;
@@ -93,14 +94,14 @@ static void take(struct load *l, uint32_t i, uint64_t token)
 void lock_release(struct load *l, uint32_t i)
 {
 	l->holders--;
-	/* What it thought is no time that the store took. */
+	/* The time for which the lock was held does not count as latency. */
 	l->client[i].began_ns += l->now - l->client[i].held_ns;
 	give_back(l, i);
 }
 
-/* --- Answers --- */
+/* --- Replies --- */
 
-/* Its lease is in the queue, and gets the lock in its turn, whether or not anybody waits for it. */
+/* The lease is queued, and gets the lock in its turn even if the client has stopped waiting. */
 static void queue(struct load *l, uint32_t i, uint64_t index)
 {
 	struct client *c = &l->client[i];
@@ -118,7 +119,7 @@ bool lock_answer(struct load *l, uint32_t i, struct answer *a)
 	if (c->op.stage == LOCK_HELD)
 		return false;
 	if (a->code != ANSWER_OK) {
-		if (c->op.stage == LOCK_QUEUED)         /* nobody watches: it asks again how things are */
+		if (c->op.stage == LOCK_QUEUED)         /* the watch failed: repeat the lease request */
 			a->code = WIRE_UNAVAILABLE;
 		return false;
 	}

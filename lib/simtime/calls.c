@@ -1,4 +1,4 @@
-/* calls: the system calls that stop.  All others are the kernel's alone. */
+/* calls: selects the system calls to trap, and dispatches them.  All other calls go straight to the kernel. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 
@@ -17,7 +17,7 @@
 enum { CALLS_MAX = 512 };               /* above the number of any call */
 
 static void (*takes[CALLS_MAX])(struct thread *), (*journals[CALLS_MAX])(struct thread *);
-static bool later[CALLS_MAX], watching;         /* they stop once calls_watch was called */
+static bool later[CALLS_MAX], watching;         /* trapped only after calls_watch */
 
 static void enter(void (*into[])(struct thread *), const struct handler *h)
 {
@@ -40,7 +40,7 @@ void calls_open(void)
 			later[h->nr] = true;
 	if (sim.journal)
 		enter(journals, journal_calls);
-	/* That is all there is to do then: no clock, no schedule.  Without options a test has its own program. */
+	/* Following needs no clock and no scheduler.  A test passes no options, and runs its own program. */
 	if (sim.follows && sim.options)
 		simtime_exit(follow_program(run_words, sim.options->argv));
 	files_open();
@@ -48,8 +48,8 @@ void calls_open(void)
 }
 
 /*
- * As long as the program has changed nothing, has no children, pipes or sockets and does not know its id, the kernel says the
- * same of files each time: so programs start without a stop at each file that they look for.
+ * File lookups give the same results in each run until the program changes a file, creates a child, pipe or socket, or
+ * learns its id.  They are not trapped before then, so that a program starts without a stop at each lookup.
  */
 static bool knows_more(const struct thread *t)
 {
@@ -115,7 +115,7 @@ static void add(struct sock_fprog *program, struct sock_filter code)
 	program->filter[program->len++] = code;
 }
 
-/* One comparison a call: a jump in a filter is short, so each has its own end. */
+/* BPF jumps are short, so each call has its own comparison and its own return. */
 static void add_stop(struct sock_fprog *program, uint32_t nr)
 {
 	const uint32_t at = offsetof(struct seccomp_data, instruction_pointer), from = spared_from(nr);
@@ -132,8 +132,8 @@ static void add_stop(struct sock_fprog *program, uint32_t nr)
 }
 
 /*
- * Calls that stop only where the low half of an argument says so: mmap of code; of those that stop later who makes a file, and
- * who asks about stdin, stdout or stderr; of those that the journal wants in real time, all but writes to stdout and stderr.
+ * Calls that are trapped only if the low half of an argument passes a test: mmap of code, an open that may create or
+ * truncate, and stat of stdin, stdout or stderr.  In real time, the journal skips writes to stdout and stderr.
  */
 enum { PLAIN = 1, JOURNAL = 2, FOLLOWS = 4 };
 static const struct partly { uint32_t nr; int argument; struct sock_filter test; unsigned where; } partly[] = {
@@ -144,7 +144,7 @@ static const struct partly { uint32_t nr; int argument; struct sock_filter test;
 	{ SYS_openat, 2, HAS(O_CREAT | O_TRUNC), PLAIN | JOURNAL | FOLLOWS }, { SYS_write, 0, ABOVE(STDERR_FILENO), FOLLOWS },
 	{ SYS_writev, 0, ABOVE(STDERR_FILENO), FOLLOWS }, { SYS_newfstatat, 0, UP_TO(STDERR_FILENO), PLAIN | JOURNAL },
 	{ SYS_statx, 0, UP_TO(STDERR_FILENO), PLAIN | JOURNAL }, { SYS_fstat, 0, UP_TO(STDERR_FILENO), PLAIN | JOURNAL },
-	/* All that asks for ids is above the question whether it is a terminal, which is asked of each file. */
+	/* All requests that involve ids are above TCGETS, which programs try on every file. */
 	{ SYS_ioctl, 1, ABOVE(TCGETS), PLAIN | JOURNAL },
 #ifdef SYS_open
 	{ SYS_open, 1, HAS(O_CREAT | O_TRUNC), PLAIN | JOURNAL | FOLLOWS },
@@ -180,7 +180,7 @@ void calls_filter(void)
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, MACHINE_X32, 0, 2),
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 2 * MACHINE_X32, 1, 0),
-		/* Where numbers mean other calls: machine_is_foreign. */
+		/* Another ABI, with other call numbers: see machine_is_foreign. */
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_TRAP),
 	};
 	struct sock_fprog program = { .len = 6, .filter = code };
@@ -198,7 +198,7 @@ void calls_filter(void)
 		die(EXIT_SYSTEM, "cannot filter system calls: %s", strerror(errno));
 }
 
-/* The thread itself sets another filter, which is in its memory for so long: where its stack is, which is there for sure. */
+/* Makes the thread install a second filter.  The filter borrows the top of its stack, which is sure to be mapped. */
 void calls_watch(struct thread *t)
 {
 	struct { struct sock_fprog program; struct sock_filter code[64]; } filter = { .program.len = 0 }, before;

@@ -1,4 +1,4 @@
-/* children: what a process is told of those that it started: that they have ended, were stopped, or go on. */
+/* children: emulates wait4 and waitid, which report that a child has exited, stopped or continued. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
@@ -7,7 +7,7 @@
 #ifndef P_PIDFD
 #define P_PIDFD 3
 #endif
-enum { CONTINUED = 0xffff };            /* as wait has it */
+enum { CONTINUED = 0xffff };            /* the wait status for SIGCONT */
 
 static bool is_waitid(const struct thread *t)
 {
@@ -19,7 +19,7 @@ static uint64_t flags_of(const struct thread *t)
 	return is_waitid(t) ? t->call.a[3] : t->call.a[2] | WEXITED;
 }
 
-/* Whom it waits for: as waitid has it. */
+/* True if the thread's call selects this child.  The argument of wait4 is mapped to an idtype of waitid. */
 static bool is_waited_for(const struct thread *t, const struct process *child)
 {
 	int id = (int)t->call.a[is_waitid(t) ? 1 : 0];
@@ -42,7 +42,7 @@ static bool has_news(const struct thread *t, const struct process *child)
 	return child->ended ? flags & WEXITED : child->news && flags & (child->news == SIGCONT ? WCONTINUED : WUNTRACED);
 }
 
-/* The eldest with news; `any`: there is one that may have some later. */
+/* Returns the oldest child with a state change, or NULL.  *any: the call selects at least one child. */
 static struct process *child_with_news(const struct thread *t, bool *any)
 {
 	struct process *first = NULL;
@@ -65,7 +65,7 @@ bool child_ready(const struct thread *t)
 	return child_with_news(t, &any) || !any;
 }
 
-/* What it cost is the real processor's time. */
+/* Resource usage would reveal real CPU time. */
 static void clear_usage(const struct thread *t)
 {
 	static const char none[144];
@@ -85,7 +85,7 @@ static void put_siginfo(const struct thread *t, int code, int id, int status)
 		tracee_put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
 }
 
-/* Of its end the kernel tells.  False: its parent did not want to know, and it is gone. */
+/* Lets the kernel report an exit.  False: the child is already reaped, because its parent ignores SIGCHLD. */
 static bool take_end(struct thread *t, struct process *child)
 {
 	struct call c = t->call;

@@ -1,10 +1,10 @@
-/* clocks: what the program sees of time, and sleeps. */
+/* clocks: the program's virtual clocks, and its sleeps. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
 #include <time.h>
 
-/* The processor's time, of this process or a certain one: what has passed while any of them ran. */
+/* All CPU-time clocks show the same value: the virtual time that has passed while any thread ran. */
 static bool is_of_processor(int clock)
 {
 	return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
@@ -24,7 +24,7 @@ uint64_t clock_base(int clock)
 	case CLOCK_BOOTTIME_ALARM:
 		return BOOT_NS;
 	default:
-		return NEVER;                           /* or of the processor's time */
+		return NEVER;                           /* unknown, or a CPU-time clock */
 	}
 }
 
@@ -76,7 +76,7 @@ void clock_put_timeval(const struct thread *t, uint64_t at, uint64_t ns)
 		tracee_put(t, at, tv, sizeof(tv));
 }
 
-/* Time goes on only with netfault's leave: what was written is heard first. */
+/* Reading a clock takes time.  netfault must see any output before time advances, and must permit the advance. */
 void clock_look(void)
 {
 	sim.now_ns += sim.look_ns;
@@ -146,7 +146,7 @@ static void on_getrusage(struct thread *t)
 	call_answer(t, 0);
 }
 
-/* Nobody sets the clock of this machine. */
+/* The program may not set the clock. */
 static void on_settime(struct thread *t)
 {
 	call_answer(t, -EPERM);
@@ -176,7 +176,7 @@ static void on_clock_nanosleep(struct thread *t)
 	wait_begin(t, WAIT_TIME, t->call.a[1] & TIMER_ABSTIME ? clock_when((int)t->call.a[0], ns) : clock_after(ns));
 }
 
-/* It lets time pass, too: others may have to wake first. */
+/* A yield lets time pass too, because the caller may be waiting for a sleeping thread. */
 static void on_yield(struct thread *t)
 {
 	wait_begin(t, WAIT_TIME, clock_after(sim.look_ns));

@@ -1,4 +1,4 @@
-/* control: under netfault --virtual: when time passes, and what comes on stdin (lib/format/virtual.h). */
+/* control: the protocol with netfault --virtual, which controls time and stdin (lib/format/virtual.h). */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 #include "lib/format/virtual.h"
@@ -29,7 +29,7 @@ void control_open(void)
 	unsetenv(VIRTUAL_ENV);
 }
 
-/* netfault is gone: so is everything that it started. */
+/* netfault has exited, so the processes that it started exit too. */
 __attribute__((noreturn))
 static void end(void)
 {
@@ -78,7 +78,7 @@ void control_idle(uint64_t wake_ns)
 	receive();
 }
 
-/* What was told of is read to the last byte, however long its way through the pipe is. */
+/* Announced input is read in full, however long it takes to come through the pipe. */
 long stdin_read(struct thread *t, uint64_t at, size_t n)
 {
 	char some[1 << 16];

@@ -1,8 +1,8 @@
 /*
- * copies: the program's descriptors, seen from outside: whether they are ready, and whether they block.
+ * copies: inspects the program's descriptors from the tracer: whether they are ready, and whether they block.
  *
- * We look at a copy.  Where the kernel gives us none (Docker denies it), or where a copy would tell of our own signals, a
- * thread that waits looks itself, in place of its call.
+ * The tracer normally uses a copy of the descriptor.  Docker denies such copies, and a copy of a signalfd would report
+ * the tracer's own signals.  In these cases a waiting thread makes the call for the tracer.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 enum {
-	STACK_SPARE = 256,              /* what a thread may use of its stack without moving its pointer */
+	STACK_SPARE = 256,              /* skips the red zone below the stack pointer */
 	LENT_BYTES_MAX = (POLLED_MAX + 2) * sizeof(struct pollfd),
 };
 
-/* --- By the thread itself --- */
+/* --- Calls in the thread --- */
 
-/* Memory of a thread below its stack, for a call of ours. */
+/* Memory below a thread's stack pointer, borrowed for a call of the tracer. */
 struct lent { uint64_t at; size_t bytes; char before[LENT_BYTES_MAX]; };
 
 static void lend(struct thread *t, struct lent *l, const void *from, size_t bytes)
@@ -35,7 +35,7 @@ static void give_back(struct thread *t, const struct lent *l, void *to)
 	tracee_put(t, l->at, l->before, l->bytes);
 }
 
-/* Bits of `pointers` are arguments that lead into `memory`: they say how far. */
+/* Each bit of `pointers` marks an argument that is an offset into `memory`. */
 static long ask_itself(struct thread *t, struct call c, unsigned pointers, void *memory, size_t bytes)
 {
 	struct lent l = { .at = 0 };
@@ -59,13 +59,13 @@ static int poll_itself(struct thread *t, struct pollfd *fds, size_t n)
 	long ready;
 
 	memcpy(asked, fds, bytes);
-	memset(asked + n, 0, 2 * sizeof(*fds));                 /* a timespec: no time to wait */
+	memset(asked + n, 0, 2 * sizeof(*fds));                 /* a timeout of 0 */
 	ready = ask_itself(t, poll, 1U << 0 | 1U << 2, asked, bytes + 2 * sizeof(*fds));
 	memcpy(fds, asked, bytes);
 	return ready < 0 ? 0 : (int)ready;
 }
 
-/* --- By a copy --- */
+/* --- Calls on a copy --- */
 
 int descriptor_copy(const struct process *p, int fd)
 {
@@ -87,7 +87,7 @@ long descriptor_ask(struct thread *t, struct call c, unsigned pointers, void *me
 	return result;
 }
 
-/* Copies of them all, or none: false. */
+/* Copies all descriptors, or none and returns false. */
 static bool copy_all(const struct process *p, const struct pollfd *fds, struct pollfd *own, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
@@ -107,7 +107,7 @@ int descriptors_poll(struct thread *t, struct pollfd *fds, size_t n)
 	struct pollfd own[POLLED_MAX];
 	int ready;
 
-	/* What there is of netfault's input was told: most waits are for that alone. */
+	/* Most waits are for netfault's input alone.  That input is announced, so no poll is needed. */
 	if (n == 1 && sim.control >= 0 && fds->fd >= 0 && descriptor_kind(t, fds->fd) == KIND_STDIN) {
 		fds->revents = (short)((sim.told ? fds->events & POLLIN : 0) | (sim.closed ? POLLHUP : 0));
 		return fds->revents != 0;
@@ -116,7 +116,7 @@ int descriptors_poll(struct thread *t, struct pollfd *fds, size_t n)
 		t->process->asks_itself = true;
 		return poll_itself(t, fds, n);
 	}
-	/* Ticks of the real clock interrupt it, too. */
+	/* The tracer's real-time tick can interrupt even this poll. */
 	do
 		ready = poll(own, n, 0);
 	while (ready < 0 && errno == EINTR);
@@ -142,9 +142,9 @@ bool descriptor_blocks(struct thread *t, int fd)
 	return !(descriptor_ask(t, (struct call){ SYS_fcntl, { (uint64_t)fd, F_GETFL } }, 0, NULL, 0) & O_NONBLOCK);
 }
 
-/* --- Counters: eventfds, which timers are --- */
+/* --- Counters: the eventfds that emulate timerfds --- */
 
-/* Does it stand before a call of its own, so that it can make one of ours? */
+/* True if the thread is stopped before its own call, so that it can make one for the tracer. */
 static bool can_be_asked(const struct thread *t)
 {
 	return t->wait.kind > WAIT_NONE && t->wait.kind < WAIT_VFORK && !t->written;
@@ -157,7 +157,7 @@ bool counter_add(const struct process *p, int fd, uint64_t count)
 	struct thread *t = sim.threads;
 
 	if (copy >= 0) {
-		/* One that is full is ready, too. */
+		/* The write can fail only if the counter is full, and then it is readable anyway. */
 		(void)!write(copy, &count, sizeof(count));
 		close(copy);
 		return true;

@@ -1,11 +1,11 @@
-/* descriptors: what they are, whether they are ready, and calls that read and write. */
+/* descriptors: classifies the program's descriptors, and handles read, write, close and dup. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-/* --- What they are --- */
+/* --- Kinds --- */
 
 static bool is_same(const struct stat *a, int fd)
 {
@@ -112,7 +112,7 @@ static void on_write(struct thread *t)
 	}
 }
 
-/* --- Numbers that get another meaning --- */
+/* --- Calls that free or reuse a descriptor number --- */
 
 static void on_close(struct thread *t)
 {

@@ -1,9 +1,9 @@
 /*
- * files: what differs from run to run in what the kernel tells of files: their times and numbers, and free space.
+ * files: virtualizes the file metadata that differs from run to run: timestamps, inode numbers and free space.
  *
- * A time that the real clock gave since the run began is shown as the virtual time of the call that changed the file; a file
- * that is new since then has a number of ours.  All others stay as they are.  Who changes a file is seen as it stops; what
- * changes without a stop (memory that is mapped, another node) gets the time at which it is looked at first.
+ * A timestamp set since the run began is shown as the virtual time of the call that changed the file.  A file created
+ * since then has a virtual inode number.  Other metadata is left as it is.  A change without a trapped call (through
+ * mapped memory, or by another node) gets the time at which the program first observes it.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
@@ -21,23 +21,23 @@
 #include <sys/sysmacros.h>
 #include <time.h>
 
-/* Above the numbers of any file system that counts with 32 bits. */
+/* Virtual inode numbers are above those of any file system with 32-bit inodes. */
 #define NUMBER_MIN (UINT64_C(1) << 40)
 
 struct file {
 	uint64_t dev, ino;
-	uint64_t number;                /* shown; 0: the kernel's */
+	uint64_t number;                /* the virtual inode number; 0: show the kernel's */
 	uint64_t born_ns, written_ns, changed_ns;
-	uint64_t seen;                  /* the real time of its last change, as of the last look */
-	bool noted;                     /* changed since, and we know when */
-	bool gone;                      /* its last name is: the kernel may give its number to another one */
+	uint64_t seen;                  /* its real ctime at the last stat */
+	bool noted;                     /* it has changed since, at a known virtual time */
+	bool gone;                      /* its last link is removed, so the kernel may reuse the inode */
 };
 
-static void *files;                     /* of tsearch */
+static void *files;                     /* a tsearch tree */
 static uint64_t began;                  /* real time */
 static bool ticked;
-static struct { struct file *file; int pid, fd; } written;      /* last; until a call that could give the number to another */
-static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* by the last call: no file is there before it is over */
+static struct { struct file *file; int pid, fd; } written;      /* the last file written, while fd stays open */
+static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* what the last call creates; absent until it ends */
 
 void files_open(void)
 {
@@ -48,7 +48,7 @@ void files_open(void)
 	unsetenv(VIRTUAL_BEGAN_ENV);
 }
 
-/* The thread stands before a call that changes files: their clock, which moves every few milliseconds, has to be past `began`. */
+/* Before a file changes, the kernel's coarse file clock (a tick every few milliseconds) must be past `began`. */
 static void before_change(struct thread *t)
 {
 	const struct timespec some = { 0, 500000 };
@@ -62,7 +62,7 @@ static void before_change(struct thread *t)
 	ticked = true;
 }
 
-/* Of those that programs make between two writes. */
+/* True for the calls that are common between two writes and cannot close a descriptor. */
 static bool keeps_descriptors(long nr)
 {
 	return nr == SYS_write || nr == SYS_pwrite64 || nr == SYS_read || nr == SYS_clock_gettime || nr == SYS_futex ||
@@ -90,7 +90,7 @@ static bool look_at(const char *path, int flags, struct statx *x)
 	return !statx(AT_FDCWD, path, flags | AT_NO_AUTOMOUNT, STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID, x);
 }
 
-/* --- What we know of them --- */
+/* --- Known files --- */
 
 static uint64_t ns_of(struct statx_timestamp t)
 {
@@ -102,7 +102,7 @@ static uint64_t dev_of(const struct statx *x)
 	return makedev(x->stx_dev_major, x->stx_dev_minor);
 }
 
-/* A pipe, a socket and the like, and what is in /proc: always of the run. */
+/* Pipes, sockets, anonymous inodes and files in /proc always count as created by the run. */
 static bool is_on_no_disk(const struct statx *x)
 {
 	return S_ISFIFO(x->stx_mode) || S_ISSOCK(x->stx_mode) || !(x->stx_mode & S_IFMT) || proc_has(dev_of(x));
@@ -161,7 +161,7 @@ uint64_t file_number(const char *path)
 	return look_at(path, 0, &x) ? file_of(&x, false)->number : 0;
 }
 
-/* The last call is over: what it made is there. */
+/* The previous call has finished, so the file that it created exists. */
 void files_settle(const struct thread *t)
 {
 	struct statx x;
@@ -241,7 +241,7 @@ static void change(char *path, enum effect effect)
 		note_parent(path);
 }
 
-/* Where a call has the directory (-1: it is the thread's) and the path. */
+/* The arguments that hold each call's directory (-1: the working directory) and path. */
 static const struct change { long nr; int dir, path; enum effect effect; } changes[] = {
 	{ SYS_mkdirat, 0, 1, MAKES }, { SYS_mknodat, 0, 1, MAKES }, { SYS_symlinkat, 1, 2, MAKES },
 	{ SYS_linkat, 0, 1, MOVES }, { SYS_linkat, 2, 3, MAKES }, { SYS_unlinkat, 0, 1, REMOVES },
@@ -257,7 +257,7 @@ static const struct change { long nr; int dir, path; enum effect effect; } chang
 #endif
 };
 
-/* Java machines leave files there that the next ones look at; they do without. */
+/* A JVM reads the files that earlier JVMs left there.  It also works without them. */
 static bool hides(struct thread *t, const char *path, long error)
 {
 	static const char java[] = "/tmp/hsperfdata_";
@@ -314,9 +314,9 @@ static void on_open(struct thread *t)
 		change(path, MAKES);
 }
 
-/* --- Calls that tell of them --- */
+/* --- Calls that report metadata --- */
 
-/* Where a call has the directory or descriptor, the path, its flags, and room for the answer; -1: nowhere. */
+/* The arguments that hold each call's directory or descriptor, path, flags and result buffer; -1: none. */
 static const struct form { long nr; int dir, path, flags, answer; } forms[] = {
 	{ SYS_newfstatat, 0, 1, 3, 2 }, { SYS_statx, 0, 1, 2, 4 }, { SYS_fstat, 0, -1, -1, 1 },
 #ifdef __x86_64__
@@ -333,7 +333,7 @@ static int flags_of(const struct thread *t, const struct form *f)
 	return f->flags < 0 ? 0 : (int)t->call.a[f->flags] & AT_SYMLINK_NOFOLLOW;
 }
 
-/* In place of a time that the real clock gave. */
+/* Replaces a timestamp that the real clock set during the run. */
 static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_t ns)
 {
 	const uint64_t unix_ns = sim.start_unix_ns + ns;
@@ -397,7 +397,7 @@ static void on_stat(struct thread *t)
 		proc_call(t, dir, name);
 		return;
 	}
-	/* Whether it may see what has that name, the kernel knows. */
+	/* The call still runs, so that the kernel checks the program's permissions on the path. */
 	if (by == BY_PATH)
 		result = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
 	if (result)
@@ -406,7 +406,7 @@ static void on_stat(struct thread *t)
 	call_answer(t, put_stat(t, t->call.a[f->answer], &x) ? 0 : -EFAULT);
 }
 
-/* Half of it is free, whatever others store meanwhile. */
+/* Half of the file system is always free, whatever other processes store. */
 static void on_statfs(struct thread *t)
 {
 	struct statfs s;
@@ -418,7 +418,7 @@ static void on_statfs(struct thread *t)
 	tracee_put(t, t->call.a[1], &s, sizeof(s));
 }
 
-/* Numbers stand in directories, too. */
+/* Directory entries contain inode numbers too. */
 static void on_getdents(struct thread *t)
 {
 	char path[FILE_PATH], list[1 << 16];
@@ -446,7 +446,7 @@ static void on_getdents(struct thread *t)
 	tracee_put(t, t->call.a[1], list, (size_t)bytes);
 }
 
-/* What a program gets a number by that we have to know of: files_settle has seen it. */
+/* These calls allocate a descriptor number.  They are trapped only so that files_settle sees them. */
 static void on_nothing(struct thread *t)
 {
 	(void)t;

@@ -1,6 +1,6 @@
 /*
- * follow: a program in real time, of which only those calls stop that change files: for netfault --lose-unsynced without
- * --virtual.  Its threads run freely, side by side; each that stops is taken for itself.
+ * follow: runs a program in real time and traps only the calls that change files, for netfault --lose-unsynced without
+ * --virtual.  Threads run concurrently, and each stop is handled on its own.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Whose memory is open: mostly one thread is behind most of the stops.  pid 0: nobody's. */
+/* The thread whose memory is open (pid 0: none).  One is enough, as one thread usually causes most stops. */
 static struct process open_one = { .memory = -1 };
 
 static void open_memory(int tid)
@@ -33,7 +33,7 @@ static void note_call(struct thread *t)
 	t->process = NULL;
 }
 
-/* It called as 32-bit programs do, whose calls have other numbers. */
+/* Exits if the thread made a 32-bit call, because such calls have other numbers. */
 static void refuse_foreign(struct thread *t)
 {
 	siginfo_t info;
@@ -59,7 +59,7 @@ static void go_on(struct thread *t, int status)
 			return;
 		}
 	} else if (what == PTRACE_EVENT_EXEC) {
-		open_one.pid = 0;       /* its memory is another one */
+		open_one.pid = 0;       /* exec has replaced the memory */
 	} else if (what == PTRACE_EVENT_STOP && signal != SIGTRAP) {
 		ptrace(PTRACE_LISTEN, t->tid, NULL, NULL);      /* stopped until SIGCONT */
 		return;
@@ -81,7 +81,7 @@ static void forget(int tid, int status)
 	threads_bury();
 }
 
-/* What asks the program to end is the program's to hear; we end with it.  Its stdin and stdout are its own. */
+/* Leaves termination signals, stdin and stdout to the program.  The tracer exits when the program does. */
 static void step_back(void)
 {
 	static const int asks[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGTSTP };

@@ -1,4 +1,4 @@
-/* futex: threads that wait for a word in memory, woken in the order in which they began to wait. */
+/* futex: emulates futexes.  Waiters are woken in the order in which they began to wait. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
@@ -7,10 +7,10 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Of the bits of one that waits for a lock (FUTEX_LOCK_PI): nobody wakes it but who unlocks. */
+/* The bitset of a thread in FUTEX_LOCK_PI.  It matches no wake, so only an unlock wakes the thread. */
 enum { LOCKS = 0 };
 
-/* Memory that processes share is the same word in each of them: it is known by its file and the place in it. */
+/* A word in shared memory is identified by its file and offset, which are the same in all processes. */
 static struct futex_word shared_word(const struct thread *t, uint64_t at)
 {
 	struct futex_word word = { (uint64_t)t->process->pid, at };
@@ -41,7 +41,7 @@ static struct futex_word word_of(const struct thread *t, uint64_t at)
 	return shared_word(t, at);
 }
 
-/* One that is stopped can be woken, too. */
+/* A thread that a signal has stopped can be woken too. */
 static struct wait *wait_of(struct thread *t)
 {
 	return t->wait.kind == WAIT_STOPPED ? &t->held : &t->wait;
@@ -82,7 +82,7 @@ static long wake(struct futex_word word, uint64_t most, uint64_t bits)
 	return woken;
 }
 
-/* The kernel has cleared it, or would have. */
+/* Emulates CLONE_CHILD_CLEARTID.  The kernel may have cleared the word already. */
 void futex_clear(const struct thread *t)
 {
 	static const uint32_t zero;
@@ -93,11 +93,11 @@ void futex_clear(const struct thread *t)
 	wake((struct futex_word){ (uint64_t)t->process->pid, t->clear_at }, 1, UINT32_MAX);
 }
 
-/* --- Locks of one that ends --- */
+/* --- Robust locks of an exiting thread --- */
 
-enum { LOCKS_MAX = 2048 };              /* as many does the kernel look at */
+enum { LOCKS_MAX = 2048 };              /* the kernel's limit for a robust list */
 
-/* The lock, if it is his, goes to whoever waits for it, who is told. */
+/* If the thread owns the lock, marks the owner as dead and wakes a waiter. */
 static void hand_over(const struct thread *t, uint64_t at, bool inherits)
 {
 	const struct futex_word word = shared_word(t, at);
@@ -114,7 +114,7 @@ static void hand_over(const struct thread *t, uint64_t at, bool inherits)
 		wake(word, 1, UINT32_MAX);
 }
 
-/* The kernel would do it, but the locks have our ids. */
+/* The kernel cannot do this, because the locks hold virtual ids. */
 void futex_abandon(const struct thread *t)
 {
 	struct { uint64_t next, offset, pending; } head;
@@ -184,7 +184,7 @@ static void requeue(struct thread *t, bool compares)
 	call_answer(t, count);
 }
 
-/* FUTEX_WAKE_OP: changes the second word, and wakes who waits for it, if it was as a[5] says. */
+/* FUTEX_WAKE_OP: changes the second word, and also wakes its waiters if the old value passes the test in a[5]. */
 static void wake_op(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
@@ -218,7 +218,7 @@ static void wake_op(struct thread *t)
 	call_answer(t, count);
 }
 
-/* --- Locks that the kernel hands over: the word has the owner's id --- */
+/* --- Priority-inheritance locks: the word holds the owner's id --- */
 
 static void lock(struct thread *t, bool tries)
 {

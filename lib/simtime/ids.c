@@ -1,8 +1,8 @@
 /*
- * ids: numbers of processes and threads, as the program sees them.
+ * ids: the virtual process and thread ids that the program sees.
  *
- * They are counted from one that the seed draws, above all that the kernel gives: so they are the same in each run, and
- * one that we overlook names nobody.  Whoever is no part of the run is 1.
+ * Ids count up from a number derived from the seed, so they are the same in each run.  They are above all kernel ids,
+ * so an untranslated id names no process.  Any process outside the run has id 1.
  */
 #include "lib/simtime/inside.h"
 
@@ -12,7 +12,7 @@
 
 enum {
 	OUTSIDE = 1,
-	KERNEL_MAX = 1 << 22,           /* above all of its numbers */
+	KERNEL_MAX = 1 << 22,           /* above all kernel ids */
 };
 
 int id_of(int tid)
@@ -69,9 +69,9 @@ static int parent_id(const struct process *p)
 	return p == sim.root ? p->id - 1 : p->parent ? p->parent->id : OUTSIDE;
 }
 
-/* --- Groups and sessions: they outlive the process whose id they have --- */
+/* --- Groups and sessions, which can outlive their leader --- */
 
-/* The kernel's number of a group: by one that is in it. */
+/* Returns the kernel's id of a group, found through one of its members. */
 static int group_of(int id)
 {
 	for (const struct process *p = sim.processes; p; p = p->next)
@@ -122,7 +122,7 @@ static void on_setpgid(struct thread *t)
 		p->group = group;
 }
 
-/* The group that a terminal listens to. */
+/* Translates the ids of a terminal's foreground group and session. */
 static void on_ioctl(struct thread *t)
 {
 	uint64_t what = t->call.a[1], at = t->call.a[2];
@@ -141,9 +141,9 @@ static void on_ioctl(struct thread *t)
 	}
 }
 
-/* --- Numbers in memory --- */
+/* --- Ids in memory --- */
 
-/* Whose capabilities: behind a version. */
+/* The header of capget and capset has the id after a version. */
 static void on_capabilities(struct thread *t)
 {
 	const uint64_t at = t->call.a[0] + sizeof(uint32_t);
@@ -157,7 +157,7 @@ static void on_capabilities(struct thread *t)
 	tracee_put(t, at, &id, sizeof(id));
 }
 
-/* Who is at the other end of a socket. */
+/* Translates the peer's pid in SO_PEERCRED. */
 static void on_getsockopt(struct thread *t)
 {
 	uint64_t at = t->call.a[3];

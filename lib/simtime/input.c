@@ -1,9 +1,9 @@
 /*
- * input: what comes from outside while time would pass.
+ * input: input from outside the run, which is checked before time advances.
  *
- * Where stdin is a pipe, the program reads another one, into which its lines go one by one, each when all wait and somebody
- * for it: so the run is a function of its input, however quickly that comes.  Where a thread waits for anything else that is
- * outside, time passes as it really does.
+ * If stdin is a pipe, the program reads from a second pipe.  The tracer feeds that pipe one line at a time, when all
+ * threads wait and one waits for stdin.  The run thus depends on the input, but not on its timing.  While a thread
+ * waits for anything else outside the run, virtual time follows real time.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/buf.h"
@@ -20,14 +20,14 @@
 #include <unistd.h>
 
 enum {
-	SILENT_TICKS = 50,              /* of real time: who sends nothing for so long may wait for us */
-	LINE_BYTES_MAX = 1 << 16,       /* a longer one comes in parts, as a pipe has no room for more */
+	SILENT_TICKS = 50,              /* of real time; a writer this silent may be waiting for output */
+	LINE_BYTES_MAX = 1 << 16,       /* the capacity of a pipe; a longer line is fed in parts */
 	NAP_MS = 100,
 };
 
 static struct {
-	int from, to;                   /* -1: stdin is no pipe, or has ended */
-	bool silent;                    /* nothing came for long: it is outside as all else */
+	int from, to;                   /* -1: stdin is not a pipe, or has ended */
+	bool silent;                    /* after a long silence, stdin counts as outside */
 	size_t begin, end;
 	char at[LINE_BYTES_MAX];
 } input = { .from = -1, .to = -1 };
@@ -52,7 +52,7 @@ void stdin_open(void)
 
 /* --- Lines --- */
 
-/* Bytes of the next line, or of all that is left; 0: it has not come yet. */
+/* Returns the length of the next line, or of the rest if no more can come or fit; 0: no line yet. */
 static size_t line(bool ended)
 {
 	const char *from = input.at + input.begin, *newline = memchr(from, '\n', input.end - input.begin);
@@ -60,7 +60,7 @@ static size_t line(bool ended)
 	return newline ? (size_t)(newline - from) + 1 : ended || input.end - input.begin == sizeof(input.at) ? input.end - input.begin : 0;
 }
 
-/* Reads on, waiting for so long at most.  False: nothing came. */
+/* Reads more input, waiting up to SILENT_TICKS unless wait_ms is 0.  Returns false if nothing arrived. */
 static bool read_on(int wait_ms)
 {
 	struct pollfd f = { .fd = input.from, .events = POLLIN };
@@ -82,7 +82,7 @@ static bool read_on(int wait_ms)
 	return true;
 }
 
-/* The next line, to whoever waits for it.  False: there is none yet. */
+/* Feeds the next line to the program.  Returns false if there is none yet, or the last one is unread. */
 static bool feed(void)
 {
 	int left = 0;
@@ -108,7 +108,7 @@ static bool feed(void)
 	return sim.changed = true;
 }
 
-/* --- Who waits for what --- */
+/* --- What the threads wait for --- */
 
 struct waits { bool input, outside, others; };
 
@@ -118,7 +118,7 @@ static void add(struct waits *w, enum kind kind)
 	w->outside = w->outside || kind == KIND_OUTSIDE;
 }
 
-/* The kernel tells which descriptors one of epoll watches. */
+/* Adds the descriptors that an epoll instance watches, as listed in /proc. */
 static void add_watched(struct thread *t, int fd, struct waits *w)
 {
 	FILE *info = fopen(KERNEL_PATH("/proc/%d/fdinfo/%d", t->process->pid, fd), "re");
@@ -133,7 +133,7 @@ static void add_watched(struct thread *t, int fd, struct waits *w)
 		fclose(info);
 }
 
-/* others: all wait for other threads alone. */
+/* In the result, `others` means that all threads wait only for other threads. */
 static struct waits look_at_waits(void)
 {
 	static struct pollfd polled[POLLED_MAX];
@@ -156,7 +156,7 @@ static struct waits look_at_waits(void)
 	return w;
 }
 
-/* Threads that wait for each other alone, with no end to it. */
+/* Reports threads that wait only for each other, without a timeout, and exits. */
 __attribute__((noreturn))
 static void refuse_deadlock(void)
 {
@@ -174,7 +174,7 @@ static void refuse_deadlock(void)
 
 /* --- Real time --- */
 
-/* Until something comes that is waited for, or `due`; but not for long, as signals may come, too. */
+/* Sleeps until an awaited descriptor is ready or until `due`, but only briefly, because signals may arrive. */
 static void pass_really(uint64_t due)
 {
 	static struct pollfd polled[POLLED_MAX], all[POLLED_MAX];
@@ -199,7 +199,7 @@ static void pass_really(uint64_t due)
 	began = monotonic_ns() - began;
 	sim.now_ns += began < left ? began : left;
 	sim.changed = true;
-	sim.taken++;                    /* locks are tried again */
+	sim.taken++;                    /* so that locks are retried */
 }
 
 void outside_heard(void)

@@ -1,8 +1,8 @@
 /*
- * journal: --lose-unsynced: what the program does to files is noted in the journal of lib/format/unsynced: data, lengths and flushes
- * before the call, names behind it.
+ * journal: records the program's file changes for --lose-unsynced, in the journal of lib/format/unsynced.  Writes,
+ * truncations and flushes are recorded before the call, and directory changes after it.
  *
- * A flush is noted and not made: only a crash of the process is to be survived, which the kernel's memory does anyway.
+ * A flush is recorded but not executed.  Only the process crashes, and the kernel's cache survives that.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
@@ -22,10 +22,10 @@
 
 enum {
 	PIECES_MAX = 1024,
-	SPLICE_BYTES_MAX = 1 << 20,             /* what is in a pipe */
+	SPLICE_BYTES_MAX = 1 << 20,             /* the most that a pipe holds */
 };
 
-/* A call that changes names, until it is made. */
+/* A directory change whose call has not finished yet. */
 struct change {
 	enum { MADE, GONE, RENAMED } kind;
 	struct place place, to;
@@ -51,7 +51,7 @@ static bool stat_file(const struct thread *t, uint64_t fd, struct stat *st)
 	return !stat(KERNEL_PATH("/proc/%d/fd/%d", t->tid, (int)fd), st);
 }
 
-/* Opened anew for ourselves, to read it; -1 where it is no regular file with a name. */
+/* Opens the descriptor's file for the tracer to read.  Returns -1 unless it is a regular file with a name. */
 static int open_file(const struct thread *t, uint64_t fd, struct stat *st)
 {
 	if (!stat_file(t, fd, st) || !S_ISREG(st->st_mode) || !st->st_nlink)
@@ -59,7 +59,7 @@ static int open_file(const struct thread *t, uint64_t fd, struct stat *st)
 	return open(KERNEL_PATH("/proc/%d/fd/%d", t->tid, (int)fd), O_RDONLY | O_CLOEXEC);
 }
 
-/* Where it stands, and how it was opened. */
+/* Returns the descriptor's open flags, and stores its offset in *at. */
 static int flags_of(const struct thread *t, uint64_t fd, off_t *at)
 {
 	char text[256];
@@ -71,7 +71,7 @@ static int flags_of(const struct thread *t, uint64_t fd, off_t *at)
 
 /* --- Writes --- */
 
-/* at -1: where the descriptor stands.  A write that flushes itself is for good, and all before it. */
+/* at -1: the descriptor's offset.  A synchronous write makes itself and the file's earlier writes durable. */
 static void note_write(const struct thread *t, uint64_t fd, int64_t at, size_t n, bool flushes)
 {
 	struct stat st;
@@ -117,7 +117,7 @@ static void on_writev(struct thread *t)
 		   t->call.nr == SYS_pwritev2 && a[5] & (RWF_DSYNC | RWF_SYNC));
 }
 
-/* From a descriptor to another: no more than there is. */
+/* A copy between descriptors writes no more than the source holds. */
 static void on_copy(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
@@ -146,7 +146,7 @@ static void on_ftruncate(struct thread *t)
 	close(own);
 }
 
-/* Those that shift the file are for few; they are not undone. */
+/* The modes that shift the file's contents are rarely used, and are not undone. */
 static void on_fallocate(struct thread *t)
 {
 	uint64_t mode = t->call.a[1];
@@ -163,7 +163,7 @@ static void on_fallocate(struct thread *t)
 	close(own);
 }
 
-/* The file that a path leads to, through links too. */
+/* Records a truncation by path, following symbolic links. */
 static void cut_path(const char *path, off_t size)
 {
 	struct stat st;
@@ -197,7 +197,7 @@ static void on_sync(struct thread *t)
 	call_answer(t, 0);
 }
 
-/* --- Written to unseen --- */
+/* --- Writes that the tracer cannot see --- */
 
 static void note_blind(const struct thread *t, uint64_t fd)
 {
@@ -216,7 +216,7 @@ static void on_mmap(struct thread *t)
 		note_blind(t, t->call.a[4]);
 }
 
-/* The files that are mapped there. */
+/* Records a flush of each file that is mapped in the range. */
 static void on_msync(struct thread *t)
 {
 	uint64_t first = t->call.a[0], end = first + t->call.a[1], from, to;
@@ -235,7 +235,7 @@ static void on_msync(struct thread *t)
 		fclose(maps);
 }
 
-/* Writes to stdout and stderr do not stop where the program is only followed. */
+/* In real time, writes to stdout and stderr are not trapped. */
 static void on_dup(struct thread *t)
 {
 	if (sim.follows && (t->call.a[1] == STDOUT_FILENO || t->call.a[1] == STDERR_FILENO))
@@ -244,7 +244,7 @@ static void on_dup(struct thread *t)
 
 /* --- Names --- */
 
-/* Old calls as the ones that took their place. */
+/* Converts a legacy call to its *at form. */
 static struct call with_directories(const struct call *c)
 {
 #ifdef __x86_64__

@@ -1,4 +1,4 @@
-/* locks: those of files, queues of System V and FIFOs: a call that would wait is tried again when other threads have acted. */
+/* locks: file locks, System V IPC and FIFOs.  A call that would block is retried after other threads have run. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
@@ -10,7 +10,7 @@
 #include <sys/sem.h>
 #include <sys/sysmacros.h>
 
-enum { OPERATIONS_MAX = 500 };          /* as the kernel has it */
+enum { OPERATIONS_MAX = 500 };          /* the kernel's default limit per semop */
 
 static void try(struct thread *t, struct call c)
 {
@@ -22,7 +22,7 @@ static void try(struct thread *t, struct call c)
 		call_answer(t, result);
 }
 
-/* Whoever holds a lock of this file is no part of the run: so it is waited for in real time. */
+/* If a process outside the run holds a lock on the file, the thread has to wait in real time. */
 static void look_outside(struct thread *t)
 {
 	char file[64], text[256];
@@ -80,7 +80,7 @@ static void on_message(struct thread *t)
 	try(t, c);
 }
 
-/* Each operation of a semaphore's says in memory whether it may wait. */
+/* Each semaphore operation has its own IPC_NOWAIT flag, in the thread's memory. */
 static void on_semaphore(struct thread *t)
 {
 	struct sembuf own[OPERATIONS_MAX], tried[OPERATIONS_MAX];
@@ -103,7 +103,7 @@ static void on_semaphore(struct thread *t)
 
 /* --- FIFOs --- */
 
-/* Its end for reading can be opened before anybody writes.  A read of nothing says whether somebody could. */
+/* The read end can be opened without a writer.  A read of an empty FIFO returns 0 only if there is no writer. */
 static bool has_writer(struct thread *t, int fd)
 {
 	const struct call read_it = { SYS_read, { (uint64_t)fd, machine_stack(&t->machine), 1 } };

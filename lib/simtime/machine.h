@@ -16,11 +16,11 @@
 
 struct call { long nr; uint64_t a[6]; };        /* nr -1: none */
 
-#define MACHINE_X32 UINT32_C(0x40000000)        /* a bit of the numbers of x32 */
+#define MACHINE_X32 UINT32_C(0x40000000)        /* set in x32's call numbers */
 
 struct machine {
 	struct user_regs_struct r;
-	long nr;                /* arm64: the number stands elsewhere */
+	long nr;                /* arm64 keeps the call number in another register set */
 };
 
 static inline bool machine_regset(enum __ptrace_request request, int tid, uintptr_t set, void *at, size_t bytes)
@@ -74,7 +74,7 @@ static inline void machine_set_result(struct machine *m, long result)
 	m->r.rax = (uint64_t)result;
 }
 
-/* Behind the call: before the instruction that makes it again. */
+/* After a call: rewinds the thread to the call instruction, so that it makes call `c` next. */
 static inline void machine_repeat(struct machine *m, const struct call *c)
 {
 	machine_set_arguments(m, c);
@@ -88,7 +88,7 @@ static inline uint64_t machine_stack(const struct machine *m)
 	return m->r.rsp;
 }
 
-/* The instruction that comes next. */
+/* Returns the address of the next instruction. */
 static inline uint64_t machine_at(const struct machine *m)
 {
 	return m->r.rip;
@@ -101,7 +101,7 @@ static inline uint64_t machine_at(const struct machine *m)
 #endif
 #define MACHINE_AUDIT AUDIT_ARCH_AARCH64
 
-/* Handlers of calls that it has not, such as alarm. */
+/* The handlers of calls that arm64 lacks, such as alarm, are unused. */
 #pragma GCC diagnostic ignored "-Wunused-function"
 
 static inline bool machine_read(int tid, struct machine *m)
@@ -168,7 +168,7 @@ static inline uint64_t machine_stack(const struct machine *m)
 #error "simtime knows the registers of x86-64 and arm64"
 #endif
 
-/* Does the signal come from a call as 32-bit programs make them?  The filter sends it. */
+/* True if the seccomp filter raised this signal for a 32-bit call. */
 static inline bool machine_is_foreign(const siginfo_t *info)
 {
 	return info->si_signo == SIGSYS && info->si_code > 0 &&

@@ -1,4 +1,4 @@
-/* obstacles: why the kernel does not let us trace a program, and what to do. */
+/* obstacles: explains why the kernel does not allow tracing, and what the user can do. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* What stands behind `key` on its line in a file of the kernel's; "" where there is none. */
+/* Returns the rest of the line after `key` in a kernel file, or "" if the key is missing. */
 static const char *value_in(const char *path, const char *key)
 {
 	static char text[4096];
@@ -23,7 +23,7 @@ static const char *value_in(const char *path, const char *key)
 
 void obstacle_report(const struct process *p, const char *why)
 {
-	/* A simtime around us gives our child a number that is not the kernel's. */
+	/* Under another simtime, the child's pid is virtual and unknown to the kernel. */
 	const bool unknown = errno == ESRCH;
 	int scope = atoi(value_in("/proc/sys/kernel/yama/ptrace_scope", ""));
 

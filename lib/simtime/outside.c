@@ -1,6 +1,6 @@
 /*
- * outside: which descriptors lead out of the run: those that it was given, terminals, and sockets whose other end no process
- * of the run has opened.
+ * outside: finds the descriptors that lead out of the run: inherited ones, terminals, and sockets whose other end no
+ * process of the run has opened.
  */
 #include "lib/simtime/inside.h"
 
@@ -11,14 +11,14 @@
 
 enum {
 	GIVEN_MAX = 64,
-	PORTS = 1 << 16, PIDS = 1 << 22,        /* the most that Linux has */
+	PORTS = 1 << 16, PIDS = 1 << 22,        /* Linux's limit */
 	TERMINAL_MAJOR = 5,                     /* /dev/tty */
 };
 
 static struct { dev_t dev; ino_t ino; } given[GIVEN_MAX];
 static size_t given_count;
 
-/* What was ever ours, a bit each: a connection may be taken when the process that made it has ended. */
+/* Bitmaps of all ports and pids that the run ever had: a connection may be accepted after its client has exited. */
 static uint8_t ports[PORTS / 8], pids[PIDS / 8];
 
 static void add(uint8_t *set, unsigned i)
@@ -68,7 +68,7 @@ bool outside_knows(int pid)
 
 struct address { unsigned port; struct in6_addr ip; };
 
-/* False: it is none of the internet. */
+/* Returns false if the address is neither IPv4 nor IPv6. */
 static bool address_of(const struct sockaddr_storage *from, struct address *a)
 {
 	const struct sockaddr_in *v4 = (const void *)from;
@@ -93,7 +93,7 @@ static bool is_loopback(const struct in6_addr *ip)
 	return IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == 127);
 }
 
-/* getsockname or getpeername.  False: it has none. */
+/* Calls getsockname or getpeername.  Returns false if the socket has no such address. */
 static bool get_name(struct thread *t, int fd, long nr, struct sockaddr_storage *name)
 {
 	struct { struct sockaddr_storage name; socklen_t len; } n = { { 0 }, sizeof(*name) };
@@ -116,8 +116,8 @@ void outside_bound(struct thread *t, int fd)
 }
 
 /*
- * A busy kernel may deliver packets late.  The processor's queue is in order: so what the run has sent has arrived when a
- * packet of ours has, from us to ourselves.
+ * A busy kernel may deliver packets late.  A CPU's packet queue is ordered, so all packets of the run have arrived once
+ * a packet that the tracer sends to itself has.
  */
 void outside_settle(void)
 {
@@ -137,7 +137,7 @@ void outside_settle(void)
 		(void)!recv(own, &byte, 1, 0);
 }
 
-/* The process that has, or had, the other end of a Unix socket; 0: it has none. */
+/* Returns the pid of the process that has or had the other end of a Unix socket, or 0. */
 static int peer_process(struct thread *t, int fd)
 {
 	struct { struct ucred who; socklen_t len; } p = { { 0 }, sizeof(p.who) };
@@ -146,7 +146,7 @@ static int peer_process(struct thread *t, int fd)
 	return descriptor_ask(t, c, 1U << 3 | 1U << 4, &p, sizeof(p)) ? 0 : p.who.pid;
 }
 
-/* Who was asked from outside waits for more of that. */
+/* A listener that has accepted a connection from outside will wait for more, so it counts as outside too. */
 static void mark_listener(struct process *p)
 {
 	int fd = p->listener;

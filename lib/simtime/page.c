@@ -1,9 +1,9 @@
 /*
- * page: memory at PAGE_AT in each process that it shares with us, so that its clock is read without a stop.
+ * page: memory at PAGE_AT that each process shares with the tracer, so that reading the clock needs no stop.
  *
- * The kernel maps functions for the clocks into every program (the vDSO).  At exec each of them becomes the system call that
- * it spares, which stops.  At the program's first call the page is mapped, and clock_gettime leads to our function in it: that
- * adds the price of a look to the time, up to a limit, beyond which it is the system call again.
+ * The kernel maps clock functions into every program (the vDSO).  At exec, each is patched to make its system call,
+ * which is trapped.  At the program's first call the page is mapped, and clock_gettime is redirected to code in it.
+ * That code advances the time by look_ns per reading.  At limit_ns it falls back to the system call.
  */
 #include "lib/simtime/page.h"
 #include "lib/base/err.h"
@@ -136,7 +136,7 @@ enum { GETTIME, FUNCTIONS = 6 };
 static struct function { const char *name; uint32_t nr; uint64_t at; } functions[FUNCTIONS] = {
 	[GETTIME] = { VDSO("clock_gettime"), SYS_clock_gettime, 0 }, { VDSO("gettimeofday"), SYS_gettimeofday, 0 },
 	{ VDSO("clock_getres"), SYS_clock_getres, 0 }, { VDSO("getcpu"), SYS_getcpu, 0 },
-	/* It keeps a state of its own; the call that it becomes does not exist. */
+	/* getrandom keeps state of its own, so it becomes a call that fails with ENOSYS. */
 	{ VDSO("getrandom"), SYS_io_uring_setup, 0 },
 #ifdef SYS_time
 	{ VDSO("time"), SYS_time, 0 },
@@ -164,7 +164,7 @@ static void find_functions(const unsigned char *image, size_t bytes)
 	}
 }
 
-/* The words above its stack's pointer: arguments and environment, each behind them a zero, then pairs of kind and value. */
+/* Reads the initial stack: arguments and environment, each ended by a zero, and then the auxiliary vector. */
 struct words { const struct thread *t; uint64_t at, block[512]; bool here; };
 
 static uint64_t next_word(struct words *w)
@@ -177,7 +177,7 @@ static uint64_t next_word(struct words *w)
 	return w->here ? w->block[i] : 0;
 }
 
-/* Where the program's vDSO is, and the kernel's random bytes for it, which become ours. */
+/* Returns the address of the vDSO, and replaces the AT_RANDOM bytes with seeded ones. */
 static uint64_t read_auxiliary(struct thread *t)
 {
 	struct words w = { .t = t };
@@ -240,7 +240,7 @@ static struct page *map(const struct thread *t, int fd)
 
 void page_open(struct thread *t)
 {
-	const uint64_t name = t->process->vdso;         /* any text will do */
+	const uint64_t name = t->process->vdso;         /* any string will do */
 	struct process *p = t->process;
 	unsigned char code[16];
 	long fd, at;
@@ -278,9 +278,9 @@ void page_close(struct process *p)
 	p->page = NULL;
 }
 
-/* --- What it may do until its next stop --- */
+/* --- What a thread may do until its next stop --- */
 
-/* Input that is there to the last byte, so that a read finds the same in each run. */
+/* Returns the announced bytes only if all have arrived, so that a read gives the same result in each run. */
 static uint64_t input_there(void)
 {
 	int there = 0;
@@ -297,7 +297,7 @@ void page_lend(const struct thread *t)
 	if (!page)
 		return;
 	due = stand_due(schedule_due(t));
-	/* Others that could go on do, before long: each call is a place for that. */
+	/* If other threads are runnable, they must get a turn soon, so no call may skip its stop. */
 	alone = due != sim.now_ns;
 	if (!alone)
 		due += 20 * sim.look_ns;

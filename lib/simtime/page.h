@@ -1,30 +1,30 @@
-/* page: the memory that each process shares with us, at the same place in all of them. */
+/* page: the memory that each process shares with the tracer, at the same address in all processes. */
 #ifndef SIMTIME_PAGE_H
 #define SIMTIME_PAGE_H
 
 #include "lib/simtime/inside.h"
 
-#define PAGE_AT 0x10000                 /* the lowest address that the kernel gives, also with pages of 64 KiB */
+#define PAGE_AT 0x10000                 /* the lowest mappable address, even with 64 KiB pages */
 
 enum {
 	PAGE_BYTES = 1 << 16,
 	CLOCK_CODE_AT = 1 << 12,
 	SPARED_CODE_AT = CLOCK_CODE_AT + 256,
-	SPARED_MAX = 256,               /* calls one after the other; then others have a turn */
+	SPARED_MAX = 256,               /* calls in a row without a stop; then other threads get a turn */
 	SPARED = 3,                     /* functions of the C library: read, write, close */
 };
 
-/* The code in page.c and spared.c knows the members by their places. */
+/* The assembly code in page.c and spared.c depends on the offsets of these fields. */
 struct page {
 	uint64_t now_ns, look_ns, limit_ns;
-	uint64_t base_ns[CLOCKS];       /* what a clock shows at time 0; NEVER: not known here */
-	uint64_t told;                  /* bytes of netfault's input that are there to read */
-	uint32_t spared, spoke;         /* calls that need not stop before the next one does; stdout was written to */
-	struct { uint64_t flag, rest; } function[SPARED];       /* what its first instruction looks at, and where the next is */
+	uint64_t base_ns[CLOCKS];       /* each clock's reading at time 0; NEVER: make the call */
+	uint64_t told;                  /* bytes of netfault's input that are ready to read */
+	uint32_t spared, spoke;         /* calls left before a stop; whether stdout was written to */
+	struct { uint64_t flag, rest; } function[SPARED];       /* the prologue's flag, and its second instruction */
 	uint8_t kind[KINDS_MAX];
-	unsigned sharers;               /* processes */
-	unsigned sought;                /* calls whose function was looked for */
-	bool there;                     /* it is in the program, too */
+	unsigned sharers;               /* processes that share the page */
+	unsigned sought;                /* attempts to find a function to patch */
+	bool there;                     /* the page is mapped in the program too */
 };
 _Static_assert(offsetof(struct page, base_ns) == 24 && CLOCKS == 12 && offsetof(struct page, told) == 120 &&
 	       offsetof(struct page, spared) == 128 && offsetof(struct page, spoke) == 132 &&

@@ -10,7 +10,7 @@ enum { SELECTED_MAX = 1024, SETS = 3 };
 
 static const short events_of[SETS] = { POLLIN, POLLOUT, POLLPRI };
 
-/* A deadline: one that does not wait has looked, which costs. */
+/* Even a poll with a timeout of 0 takes look_ns, so that a busy loop lets time pass. */
 static uint64_t deadline(uint64_t ns)
 {
 	return clock_after(ns > sim.look_ns ? ns : sim.look_ns);
@@ -33,7 +33,7 @@ static size_t get_polled(const struct thread *t, struct pollfd polled[POLLED_MAX
 	return tracee_get(t, t->call.a[0], polled, n * sizeof(*polled)) ? n : 0;
 }
 
-/* What is ready, or `late`, that nothing is.  False: it waits on. */
+/* Returns the ready descriptors to the thread, or a timeout if `late`.  False: the thread keeps waiting. */
 static bool poll_now(struct thread *t, bool late)
 {
 	struct pollfd polled[POLLED_MAX];
@@ -56,7 +56,7 @@ static size_t set_bytes(const struct thread *t)
 	return (n + 63) / 64 * 8;
 }
 
-/* Linux says how much time was left. */
+/* Linux's select writes the remaining time back. */
 static void show_left(const struct thread *t)
 {
 #ifdef SYS_select
@@ -148,7 +148,7 @@ size_t polls_of(const struct thread *t, struct pollfd *polled)
 	}
 }
 
-/* It waits, where nothing is ready and no signal there that its mask lets through. */
+/* Makes the thread wait, unless a descriptor is ready or the call's mask unblocks a pending signal. */
 static void wait_polled(struct thread *t, enum wait_kind kind, uint64_t ns)
 {
 	t->wait.deadline_ns = deadline(ns);
@@ -190,7 +190,7 @@ static void on_select(struct thread *t)
 	wait_polled(t, WAIT_SELECT, ns);
 }
 
-/* An epoll descriptor is itself one that can be polled; the kernel knows the rest. */
+/* An epoll descriptor can itself be polled.  Once it is ready, the kernel runs the call. */
 static void on_epoll_wait(struct thread *t)
 {
 	const uint64_t *a = t->call.a;

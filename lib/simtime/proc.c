@@ -1,4 +1,4 @@
-/* proc: names in /proc: processes have the ids there that the program knows (ids.c), and no others are listed. */
+/* proc: paths in /proc.  Processes appear under their virtual ids (ids.c), and those outside the run are hidden. */
 #include "lib/simtime/inside.h"
 
 #include <ctype.h>
@@ -21,7 +21,7 @@ bool proc_has(uint64_t dev)
 	return proc.st_dev == dev;
 }
 
-/* Who has it among its arguments will ask about it; and who begins later may have lived before, and made files. */
+/* Traps lookups early if an argument names /proc, or after a late start: an earlier incarnation may have made files. */
 void proc_begin(struct thread *t)
 {
 	char arguments[4096];
@@ -40,7 +40,7 @@ struct kernel_path proc_directory(const struct thread *t, int dir)
 	return dir == AT_FDCWD ? kernel_path(PROC "%d/cwd", t->tid) : kernel_path(PROC "%d/fd/%d", t->tid, dir);
 }
 
-/* Our ids become the kernel's, in as many letters. */
+/* Replaces virtual ids with kernel ids in place.  Slashes pad the path to the same length. */
 static bool make_real(const struct thread *t, int dir, char *text)
 {
 	size_t from = strncmp(text, PROC, strlen(PROC)) ? 0 : strlen(PROC);
@@ -65,7 +65,7 @@ static bool make_real(const struct thread *t, int dir, char *text)
 	return any;
 }
 
-/* As we have to say it: `self` would be us. */
+/* Rewrites a path for the tracer, to which `self` would otherwise refer. */
 void proc_real(const struct thread *t, int dir, char *path, size_t n)
 {
 	static const struct { const char *name, *means; } names[] = {
@@ -101,7 +101,7 @@ bool proc_call(struct thread *t, int dir, uint64_t at)
 	return true;
 }
 
-/* Calls with a path that can have an id in it, and nothing else for us: it comes first, or behind a directory. */
+/* These calls need only their path translated.  The path is the first argument, or follows a directory. */
 static void on_path(struct thread *t)
 {
 	proc_call(t, AT_FDCWD, t->call.a[0]);
@@ -112,7 +112,7 @@ static void on_path_at(struct thread *t)
 	proc_call(t, (int)t->call.a[0], t->call.a[1]);
 }
 
-/* Where a link in /proc leads: to an id (self, or a path with one), or to a number (pipe:[1]). */
+/* Translates the target of a link in /proc: an id (self, or a path with one), or an inode number (pipe:[1]). */
 static void on_readlink(struct thread *t)
 {
 	bool at = t->call.nr == SYS_readlinkat;
@@ -169,7 +169,7 @@ bool proc_list(struct thread *t, const char *fd)
 	if (strcmp(name, "/proc") != 0 && (strncmp(name, PROC, strlen(PROC)) != 0 || !strstr(name, "/task")))
 		return false;
 
-	/* Our ids are longer: room for them. */
+	/* Virtual ids are longer, so the kernel may fill only three quarters of the buffer. */
 	calls_watch(t);
 	c.a[2] = (c.a[2] < sizeof(list) ? c.a[2] : sizeof(list)) / 4 * 3;
 	bytes = call_make(t, &c);
@@ -191,7 +191,7 @@ bool proc_list(struct thread *t, const char *fd)
 		}
 		used += add_entry(out + used, e, shown);
 	}
-	/* Nothing would be the end; this directory itself is skipped by all that read one. */
+	/* An empty result would mean the end of the directory, so return ".", which readers skip. */
 	if (!used)
 		used = add_entry(out, list, ".");
 	tracee_put(t, c.a[1], out, used);

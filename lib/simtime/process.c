@@ -1,4 +1,4 @@
-/* process: processes and threads: how they begin, run other programs, and end. */
+/* process: how processes and threads start, exec, stop and exit. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 
@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Threads that have ended, until threads_bury. */
+/* Threads that have exited, until threads_bury frees them. */
 static struct thread *graves;
 
 /* --- The tables --- */
@@ -80,7 +80,7 @@ void process_free(struct process *p)
 	free(p);
 }
 
-/* --- Beginnings --- */
+/* --- Creation --- */
 
 uint64_t process_clone_flags(const struct thread *t)
 {
@@ -95,7 +95,7 @@ uint64_t process_clone_flags(const struct thread *t)
 	return flags;
 }
 
-/* Where the program wants to know the number of a thread that it starts: in its memory and in the new one's. */
+/* The addresses at which clone stores the new thread's id, in the parent's memory and in the child's. */
 struct birth { bool thread; uint64_t parent_at, child_at, clear_at; };
 
 static struct birth birth_of(const struct thread *t)
@@ -152,7 +152,7 @@ void process_child(struct thread *t, int what)
 	}
 }
 
-/* Its result is the child's number.  One that waits for its child meanwhile is told as it goes on. */
+/* Returns the child's virtual id.  After vfork, wait_end does so when the parent resumes. */
 static void on_clone(struct thread *t)
 {
 	if (!(process_clone_flags(t) & CLONE_VFORK)) {
@@ -174,7 +174,7 @@ void process_exec(struct thread *t)
 {
 	struct process *p = t->process;
 
-	/* Of its other threads nothing is left, and the kernel does not tell of each. */
+	/* exec has destroyed the other threads, and the kernel does not report each of them. */
 	for (struct thread *o = sim.threads, *next; o; o = next) {
 		next = o->next;
 		o->clear_at = o->process == p ? 0 : o->clear_at;
@@ -192,9 +192,9 @@ void process_exec(struct thread *t)
 		p->group = p->session = p->id - 1;
 }
 
-/* --- Stopped ones: the kernel does not know of it, as it would wait for threads that never run --- */
+/* --- Job control: emulated, because the kernel would wait for threads that never run --- */
 
-/* Its parent is told by a signal, also where it asked not to be (SA_NOCLDSTOP): it finds nothing that it did not expect. */
+/* The parent gets SIGCHLD even with SA_NOCLDSTOP.  That is harmless: its wait finds only what it asks for. */
 static void tell(struct process *p, int signal)
 {
 	p->news = signal;
@@ -236,7 +236,7 @@ static void on_set_tid_address(struct thread *t)
 	call_answer(t, t->id);
 }
 
-/* --- Ends --- */
+/* --- Exits --- */
 
 static void process_ended(struct process *p, int status)
 {
@@ -273,7 +273,7 @@ void thread_ended(int tid, int status)
 		process_ended(t->process, status);
 	else if (t->process)
 		futex_clear(t);
-	/* Who waited for it may still look at it. */
+	/* A caller may still hold a pointer to the thread, so it is freed later. */
 	t->wait.kind = WAIT_END;
 	t->next = graves;
 	graves = t;
@@ -289,7 +289,7 @@ void threads_bury(void)
 		graves = t->next;
 		free(t);
 	}
-	/* Processes that nobody can ask about any more. */
+	/* Free the exited processes that have no parent to wait for them. */
 	for (struct process *p = sim.processes, *next; p; p = next) {
 		next = p->next;
 		if (p->ended && !p->parent && p != sim.root)
@@ -297,7 +297,7 @@ void threads_bury(void)
 	}
 }
 
-/* The end of one thread; with the last of them its process goes, too. */
+/* Handles exit and exit_group.  A process exits with its last thread. */
 static void on_end(struct thread *t)
 {
 	struct process *p = t->process;
@@ -309,7 +309,7 @@ static void on_end(struct thread *t)
 	for (const struct thread *o = sim.threads; o; o = o->next)
 		last = last && (o == t || o->process != p || o->wait.kind == WAIT_END);
 	if (t->call.nr == SYS_exit && t->tid == p->pid && !last) {
-		/* The kernel tells of it when the others have ended. */
+		/* The kernel reports the main thread's exit only after the other threads have exited. */
 		tracee_go(t);
 		t->wait.kind = WAIT_END;
 		futex_clear(t);

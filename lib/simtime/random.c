@@ -1,4 +1,4 @@
-/* random: what a program draws from the kernel, and what it asks of the machine. */
+/* random: seeded random bytes, and calls that would reveal the real machine. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
@@ -30,7 +30,7 @@ static void on_getrandom(struct thread *t)
 	call_answer(t, random_fill(t, t->call.a[0], t->call.a[1]));
 }
 
-/* One processor: threads do not wait for each other in a loop then. */
+/* The program sees one processor, so that its threads do not spin while they wait for each other. */
 static void on_getaffinity(struct thread *t)
 {
 	const uint64_t mask = 1;
@@ -59,14 +59,14 @@ void call_missing(struct thread *t)
 	call_answer(t, -ENOSYS);
 }
 
-/* Who hides its memory hides it from us, too, but for root: it stays as it is. */
+/* PR_SET_DUMPABLE is ignored, because it could hide the memory from a tracer that is not root. */
 static void on_prctl(struct thread *t)
 {
 	if (t->call.a[0] == PR_SET_DUMPABLE)
 		call_answer(t, 0);
 }
 
-/* The kernel refuses it, as a thread has one tracer.  gdb does not say why; who seizes a process, as we do, says it himself. */
+/* The kernel refuses, as a thread can have only one tracer.  gdb does not explain that; a nested simtime does. */
 static void on_ptrace(struct thread *t)
 {
 	static bool told;
@@ -76,7 +76,7 @@ static void on_ptrace(struct thread *t)
 	told = true;
 }
 
-/* A wait with the real clock, which the kernel begins again. */
+/* The kernel would restart a wait on the real clock. */
 static void on_restart(struct thread *t)
 {
 	call_answer(t, -EINTR);

@@ -1,4 +1,4 @@
-/* run: the program's start, and what its threads stop for. */
+/* run: starts the program, runs the main loop, and dispatches ptrace stops. */
 #include "lib/simtime/inside.h"
 #include "lib/base/addresses.h"
 #include "lib/base/spawn.h"
@@ -21,12 +21,12 @@
 enum {
 	YEAR_S = 365 * 24 * 3600,
 	TICK_US = 100000,               /* of real time */
-	ID_MIN = 5000000, IDS = 4000000,       /* as long as the greatest of the kernel, and above it */
+	ID_MIN = 5000000, IDS = 4000000,       /* virtual ids are above the kernel's, and have 7 digits too */
 };
 
 struct sim sim;
 
-/* --- What cannot be had --- */
+/* --- Unrepeatable runs --- */
 
 void run_unrepeatable(const char *fmt, ...)
 {
@@ -103,7 +103,7 @@ static void become_traced(void *start)
 		_exit(EXIT_SYSTEM);
 	close(s->gate[0]);
 	leave_leaks();
-	/* netfault has seen to the addresses. */
+	/* Under netfault, address randomization is already off. */
 	if (!sim.follows && sim.control < 0)
 		addresses_keep();
 	if (!sim.follows)
@@ -132,7 +132,7 @@ int run_traced(void (*program)(void *), void *with)
 	return pid;
 }
 
-/* On one processor: a switch between us and the program is quicker than a word to another one. */
+/* Pins the tracer and the program to one CPU: a context switch is faster than waking another CPU. */
 static void stay_here(void)
 {
 	int here = sched_getcpu();
@@ -167,7 +167,7 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 	sim = (struct sim){ .options = options, .draws = options->seed, .look_ns = 1000, .changed = true,
 			    .start_unix_ns = UINT64_C(1700000000) * SECOND_NS, .until_ns = NEVER };
 	control_open();
-	/* Many programs draw their random numbers from the time. */
+	/* Many programs seed their random numbers from the time, so the start time depends on the seed. */
 	if (options->start_s)
 		sim.start_unix_ns = options->start_s * SECOND_NS + random_draw() % SECOND_NS;
 	else if (sim.control < 0)

@@ -1,8 +1,8 @@
 /*
- * schedule: who goes on, and how time passes.
+ * schedule: chooses the next thread, and advances time.
  *
- * The thread that ran goes on at most stops; at one in switch_every, which the seed draws, another one does.  Time passes
- * where nobody can go on: to the next deadline, or for as long as netfault says.
+ * The last thread usually continues.  At one stop in switch_every, which depends on the seed, a thread is chosen at
+ * random.  When no thread is runnable, time advances to the next deadline, or as far as netfault allows.
  */
 #include "lib/simtime/inside.h"
 
@@ -21,7 +21,7 @@ uint64_t schedule_due(const struct thread *except)
 	return due;
 }
 
-/* Calls that did not stop may have changed something, too: so all are looked at before time passes. */
+/* Untrapped calls may also have made a wait ready, so all waits are checked before time advances. */
 static void look_at_waits(void)
 {
 	sim.changed = false;
@@ -55,7 +55,7 @@ static struct thread *choose(size_t able)
 			return t;
 }
 
-/* --- Nobody can go on --- */
+/* --- No thread is runnable --- */
 
 static void pass_time(void)
 {

@@ -1,11 +1,11 @@
-/* signals: who takes one that was sent, and what it says of its sender. */
+/* signals: decides which thread takes a signal, and translates the sender's id. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
 #include <unistd.h>
 
 #define BIT(signal) (UINT64_C(1) << ((signal) - 1))
-/* What does nothing where there is no handler. */
+/* The signals whose default action is to do nothing. */
 #define IGNORED (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
 #define STOPS (BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
 
@@ -22,7 +22,7 @@ static bool signals_of(const struct thread *t, struct signals *s)
 	return *text != '\0';
 }
 
-/* One of these signals that it takes, and that does something. */
+/* True if the thread would take one of the pending signals, and not ignore it. */
 static bool takes(const struct thread *t, const struct signals *s, uint64_t pending)
 {
 	uint64_t blocked = t->wait.mask ? *t->wait.mask : s->blocked;
@@ -39,7 +39,7 @@ bool signals_there(const struct thread *t)
 	return signals_of(t, &s) && takes(t, &s, s.own | s.shared);
 }
 
-/* The first that may take what was sent to the process does. */
+/* A signal for the whole process goes to the first thread that can take it. */
 static void look_at(const struct process *p)
 {
 	bool taken = false;
@@ -68,7 +68,7 @@ void signals_look(const struct process *p)
 
 static volatile sig_atomic_t came;
 
-/* A terminal, timeout(1) and netfault send to all in our group: it is the same signal then, as the first is still there. */
+/* Terminals, timeout(1) and netfault signal the whole group.  The program's copy is still pending, so the two merge. */
 static void pass_on(int signal)
 {
 	int saved = errno;
@@ -89,13 +89,13 @@ void signals_open(void)
 			sigaction(passed[i], &pass, NULL);
 }
 
-/* When they come is up to whoever sends them.  Under netfault it is the end, which is no part of the run: time passes freely. */
+/* Outside signals are unrepeatable.  Under netfault one marks the end of the run, so time then passes freely. */
 bool signals_arrived(void)
 {
 	static sig_atomic_t looked;
 	bool did = came;
 
-	/* A terminal sends to the program alone. */
+	/* A terminal may signal the program without the tracer. */
 	if (sim.unrepeatable && looked != sim.ticks)
 		signals_look(NULL);
 	looked = sim.ticks;
@@ -104,14 +104,14 @@ bool signals_arrived(void)
 		sim.unrepeatable = true;
 		sim.control = -1;
 		sim.until_ns = NEVER;
-		/* One that has stopped itself is to hear of it, too. */
+		/* A program that has stopped itself must get the signal too. */
 		process_continue(sim.root);
 		signals_look(NULL);
 	}
 	return did;
 }
 
-/* --- What it says of its sender --- */
+/* --- The sender in siginfo --- */
 
 static const struct process *child_with_news(const struct process *parent)
 {
@@ -122,7 +122,7 @@ static const struct process *child_with_news(const struct process *parent)
 	return p;
 }
 
-/* The sender's id; and of a child not what it cost, but whether it was stopped, as we have sent that ourselves. */
+/* Translates the sender's id, hides a child's CPU time, and fills in a SIGCHLD that the tracer sent for a stop. */
 static void translate(const struct process *p, siginfo_t *info)
 {
 	const struct process *child = info->si_signo == SIGCHLD && info->si_pid == getpid() ? child_with_news(p) : NULL;
@@ -138,7 +138,7 @@ static void translate(const struct process *p, siginfo_t *info)
 		info->si_utime = info->si_stime = 0;
 }
 
-/* It is about to be killed. */
+/* Releases the robust locks of a process that is about to be killed. */
 static void abandon_all(const struct process *p)
 {
 	for (const struct thread *t = sim.threads; t; t = t->next)
@@ -165,7 +165,7 @@ void signal_arrives(struct thread *t, int signal)
 		process_stop(t->process, signal);
 		return;
 	}
-	/* It is deadly, for all of its threads. */
+	/* The signal kills the whole process. */
 	abandon_all(t->process);
 	tracee_go(t);
 	tracee_end(t->process);
@@ -183,7 +183,7 @@ static bool stops(const struct process *p, int signal)
 	return signal == SIGSTOP || (BIT(signal) & STOPS & ~(s.blocked | s.caught | s.ignored));
 }
 
-/* Makes the call, which sends to this process; `at` is the signal's place in it. */
+/* Runs a call that signals process p.  `at` is the index of the signal among the arguments. */
 static long send_to(struct thread *t, struct process *p, struct call c, int at)
 {
 	int signal = (int)c.a[at];
@@ -202,13 +202,13 @@ static long send_to(struct thread *t, struct process *p, struct call c, int at)
 	else if (signal == SIGCONT)
 		process_continue(p);
 	if (signal == SIGKILL)
-		tracee_end(p);          /* it is gone when the call is over */
+		tracee_end(p);          /* so that it is dead when the call returns */
 	else if (signal && !stop)
 		signals_look(p);
 	return 0;
 }
 
-/* To a group, or (-1) to all but the caller: to those of the run alone.  The caller is the last. */
+/* Signals a group, or (-1) all but the caller.  Only processes of the run are signalled, and the caller last. */
 static long send_to_many(struct thread *t, int id)
 {
 	int group = id ? -id : t->process->group;
@@ -253,7 +253,7 @@ static void on_kill(struct thread *t)
 
 /* --- Calls that wait --- */
 
-/* Until a signal comes that the mask lets through: the kernel sets it, and gives it back. */
+/* Waits for a signal that the mask unblocks.  The kernel then runs the call, and sets and restores the mask. */
 static void on_sigsuspend(struct thread *t)
 {
 	t->wait.set = 0;

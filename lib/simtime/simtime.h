@@ -1,10 +1,11 @@
 /*
- * simtime: runs any program, its threads and its children in virtual time, as a function of a seed.
+ * simtime: runs any program, with its threads and children, deterministically in virtual time.
  *
- * One tracer (ptrace, and a seccomp filter by which only some system calls stop) lets one thread run at a time and answers
- * what the program asks about time, randomness and itself.  Time stands still while it computes, and jumps where all wait.
+ * One tracer lets one thread run at a time, and emulates the calls that reveal time, randomness and ids.  It uses
+ * ptrace, with a seccomp filter that traps only those system calls that need it.  Time stands still while the program
+ * computes, and jumps ahead when all threads wait.
  *
- * Under `netfault --virtual` (VIRTUAL_ENV is in the environment) seed, clock and input come from there.
+ * Under `netfault --virtual` (VIRTUAL_ENV is set), netfault supplies the seed, the clock and the input.
  */
 #ifndef SIMTIME_SIMTIME_H
 #define SIMTIME_SIMTIME_H
@@ -17,22 +18,22 @@
 struct simtime_options {
 	char **argv;
 	uint64_t seed;
-	uint64_t start_s;       /* the second since 1970 in which its clock starts; 0: the seed says when */
-	uint64_t until_ns;      /* leaves the program standing there; UINT64_MAX: it runs to its end */
+	uint64_t start_s;       /* Unix time at the start; 0: derived from the seed */
+	uint64_t until_ns;      /* stop the program at this time; UINT64_MAX: never */
 };
 
 struct simtime_result {
-	int status;             /* of the program, as waitpid has it */
-	bool repeatable;        /* false: the real clock had a say; it was told */
+	int status;             /* the program's waitpid status */
+	bool repeatable;        /* false: the real clock affected the run, as reported */
 };
 
-/* Runs it to its end.  What cannot be done ends the process with a message. */
+/* Runs the program until it exits.  Any failure prints a message and exits the process. */
 struct simtime_result simtime_run(const struct simtime_options *);
 
-/* The same twice: EXIT_DONE, or EXIT_NO where what it prints or its end differs, or the real clock had a say. */
+/* Runs the program twice.  Returns EXIT_NO if the outputs or statuses differ or a run was unrepeatable. */
 enum exit_status simtime_twice(const struct simtime_options *);
 
-/* Exits as a process with this status of waitpid did. */
+/* Exits in the same way as the process that had this waitpid status. */
 __attribute__((noreturn))
 void simtime_exit(int status);
 

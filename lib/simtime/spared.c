@@ -1,12 +1,12 @@
 /*
- * spared: calls that need not stop.
+ * spared: a fast path for calls that need not stop.
  *
- * Programs read, write and close by three functions of the C library.  Where one of them has made a call that stopped, its
- * first instruction becomes a jump to our code in the page (page.h).  That makes the call at once where the tracer would only
- * have let it pass: reads and closes of files, lines from and to netfault.  All else goes on in the function itself, so that
- * whoever stands in a call stands where debuggers expect him.
+ * Programs read, write and close through three functions of the C library.  After one of them has made a trapped call,
+ * its first instruction is patched to jump to code in the page (page.h).  That code makes the call directly if the
+ * tracer would only let it pass: reads and closes of files, and lines from and to netfault.  All other calls continue
+ * in the original function, so that a debugger finds a stopped thread where it expects to.
  *
- * A function that begins in another way stays as it is, and its calls stop.
+ * A function with another prologue is not patched, and its calls are trapped.
  */
 #include "lib/simtime/page.h"
 
@@ -18,7 +18,7 @@ _Static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1 && KIND_STDIN == 6 && KIND_ST
 
 extern const char spared_read[], spared_write[], spared_close[], spared_call[];
 
-/* A call that fails is made again by the function, which knows errno. */
+/* If a call fails, the original function repeats it and sets errno. */
 __asm__(
 	"	.pushsection .rodata\n"
 	"	.globl spared_code, spared_code_end\n"
@@ -81,7 +81,7 @@ __asm__(
 	"	cmpl $1024, %edi\n"
 	"	jae 9f\n"
 	"	movl %edi, %eax\n"
-	"	cmpb $1, 0x100b8(%rax)\n"        /* KIND_UNKNOWN: nobody has read it, and it is no timer */
+	"	cmpb $1, 0x100b8(%rax)\n"        /* or KIND_UNKNOWN: never read, and not a timer */
 	"	ja 9f\n"
 	"	decl 0x10080\n"
 	"	js 9f\n"
@@ -101,7 +101,7 @@ __asm__(
 	"spared_code_end:\n"
 	"	.popsection\n");
 
-/* cmpb $0, flag(%rip); je; then the number of the call, and the call. */
+/* The expected prologue: cmpb $0, flag(%rip); je; load the call number; syscall. */
 struct beginning { uint32_t nr; unsigned char number[5]; size_t bytes; const char *code; };
 
 static const struct beginning beginnings[SPARED] = {
@@ -117,7 +117,7 @@ static uint32_t address_of(const char *code)
 	return PAGE_AT + SPARED_CODE_AT + (uint32_t)(code - spared_code);
 }
 
-/* Where in `code`, which ends behind a call, its function begins; or NULL. */
+/* Returns the start of the function in `code`, which ends just after a call instruction; or NULL. */
 static const unsigned char *find(const unsigned char *code, const unsigned char *end, const struct beginning *b)
 {
 	for (const unsigned char *p = end - HEAD - b->bytes - 2; p >= code; p--)

@@ -1,8 +1,8 @@
 /*
- * stand: --until: all processes are left standing at a moment, so that debuggers can look into them.
+ * stand: --until leaves all processes stopped at a given time, so that a debugger can attach.
  *
- * A process has one tracer: so we let go of them, stopped.  They cannot go on, as nobody answers their calls any more, and
- * are killed when we end.
+ * A process can have only one tracer, so simtime detaches from the stopped processes.  They cannot continue, because
+ * nothing handles their trapped calls, and they are killed when simtime exits.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/duration.h"
@@ -19,7 +19,7 @@ uint64_t stand_due(uint64_t due)
 	return due < sim.options->until_ns ? due : sim.options->until_ns;
 }
 
-/* It waits, before a call that is not made yet and has no answer. */
+/* True if the thread is stopped before a call that has not run and has no result. */
 static bool has_call(const struct thread *t)
 {
 	struct ptrace_syscall_info info = { 0 };
@@ -28,14 +28,14 @@ static bool has_call(const struct thread *t)
 	return info.op == PTRACE_SYSCALL_INFO_SECCOMP && !t->written;
 }
 
-/* Its process is killed with its parent, so with us in the end, also where nobody asks us to end. */
+/* Makes the thread's process die with its parent, and so with simtime, even if simtime is killed. */
 static void tie(struct thread *t)
 {
 	if (has_call(t))
 		call_make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
 }
 
-/* Before the instruction that makes the call: so it is never made. */
+/* Detaches with the thread rewound to its call instruction, so that the call never runs. */
 static void let_go(struct thread *t)
 {
 	if (has_call(t) && machine_read(t->tid, &t->machine)) {
@@ -83,7 +83,7 @@ void stand_still(void)
 			kill(p->pid, SIGSTOP);
 	for (struct thread *t = sim.threads; t; t = t->next)
 		let_go(t);
-	/* In the order of their start. */
+	/* The processes are reported in order of creation. */
 	for (const struct thread *t = sim.threads; t; t = t->next)
 		if (t->process && t->process->pid == t->tid)
 			tell(t->process);
@@ -103,7 +103,7 @@ void stand_look(void)
 {
 	if (sim.now_ns < sim.options->until_ns)
 		return;
-	/* Who waits for its child within vfork cannot be stopped; that is soon over. */
+	/* A thread inside vfork cannot be stopped, but leaves it soon. */
 	for (const struct thread *t = sim.threads; t; t = t->next)
 		if (t->wait.kind == WAIT_VFORK)
 			return;

@@ -1,8 +1,8 @@
 /*
- * texts: what files in /proc say that differs from run to run.
+ * texts: emulates the files in /proc whose contents differ from run to run.
  *
- * As if the run were alone on a machine with one processor and 16 GiB, half of them free: other calls say the same (clocks.c).
- * A text is made anew for each read; how far it was read, the kernel counts.
+ * The run appears to be alone on a machine with one processor and 16 GiB, half of them free, as in sysinfo (clocks.c).
+ * A text is generated again for each read, and the kernel keeps the file offset.
  */
 #include "lib/simtime/inside.h"
 #include "lib/base/buf.h"
@@ -46,7 +46,7 @@ static void write_machine(struct text *x)
 		   "softirq 0 0 0 0 0 0 0 0 0 0 0\n", (sim.start_unix_ns - BOOT_NS) / SECOND_NS);
 }
 
-/* All that the kernel has a line for: the rest is 0. */
+/* Keeps the kernel's list of fields.  All but the total and the free memory are 0. */
 static void write_memory(struct text *x)
 {
 	for (char *line = strtok(x->real, "\n"); line; line = strtok(NULL, "\n")) {
@@ -58,7 +58,7 @@ static void write_memory(struct text *x)
 	}
 }
 
-/* The first processor, at a speed that does not change. */
+/* Shows only the first processor, with a constant speed. */
 static void write_processor(struct text *x)
 {
 	char *end = strstr(x->real, "\n\n"), *speed = strstr(x->real, "cpu MHz");
@@ -95,7 +95,7 @@ static void write_boot(struct text *x)
 	write_uuid(&x->out, a, b);
 }
 
-/* Who reads runs; all others sleep.  The kernel would say that they are traced. */
+/* The reading process is running, and all others sleep.  The kernel would show them as traced. */
 static const char *state(const struct text *x, const char *real)
 {
 	if (!strchr("tRSD", *real))
@@ -103,7 +103,7 @@ static const char *state(const struct text *x, const char *real)
 	return x->pid == x->t->process->pid ? "R (running)" : "S (sleeping)";
 }
 
-/* In place of the real memory, which depends on what others have read: what it has allocated. */
+/* Allocated data stands in for resident memory, which depends on what other processes have read. */
 static uint64_t data_pages(const struct text *x)
 {
 	unsigned long long pages = 0;
@@ -191,7 +191,7 @@ static void write_status(struct text *x)
 	}
 }
 
-/* What the machine and others have done so far: nothing. */
+/* Shows all counters as 0. */
 static void write_counters(struct text *x)
 {
 	for (const char *at = x->real, *end; *at; at = end) {
@@ -206,7 +206,7 @@ static void write_counters(struct text *x)
 	}
 }
 
-/* Memory that processes share has a number, too. */
+/* Hides the inode numbers of shared anonymous memory. */
 static void write_maps(struct text *x)
 {
 	for (char *line = x->real, *end; (end = strchr(line, '\n')); line = end + 1) {
@@ -230,7 +230,7 @@ static const struct { const char *name; bool of_process; void (*write)(struct te
 	{ "dev", true, write_counters },
 };
 
-/* The text that the kernel has, with a NUL. */
+/* Reads the kernel's text, and appends a NUL. */
 static void read_real(const char *path, struct buf *real)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -261,7 +261,7 @@ static void answer_text(struct thread *t, const struct buf *out)
 	size_t at;
 	long n;
 
-	/* Where it stands, as the kernel counts. */
+	/* The kernel keeps the file offset. */
 	kernel_text(text, sizeof(text), KERNEL_PATH(PROC "%d/fdinfo/%d", t->tid, (int)t->call.a[0]));
 	at = kernel_number(text, "pos:", 10);
 	at = at < out->len ? at : out->len;

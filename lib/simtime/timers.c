@@ -1,4 +1,4 @@
-/* timers: those that ring by a signal, and those that are a descriptor: an eventfd, written to when it is time. */
+/* timers: virtual timers.  A timer sends a signal, or is a timerfd, emulated by an eventfd that the tracer writes. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 
@@ -19,13 +19,13 @@ struct timer {
 	const struct process *process;
 	enum timer_kind kind;
 	int id;                         /* of a TIMER_FD, the descriptor */
-	int counter;                    /* the kernel's name of the file that a TIMER_FD is: others may have it, too */
+	int counter;                    /* TIMER_FD: the eventfd's id, to find other descriptors of it */
 	int clock;
-	int signal, thread;             /* thread: the id of the only one to get it; 0: any */
+	int signal, thread;             /* thread: the id of the only recipient; 0: any */
 	uint64_t value;                 /* comes with the signal */
 	uint64_t at_ns, every_ns;
-	uint64_t missed;                /* rings besides the last */
-	uint64_t owed;                  /* rings that its descriptor does not know of yet */
+	uint64_t missed;                /* expirations besides the last one */
+	uint64_t owed;                  /* expirations not yet written to the eventfd */
 };
 
 static struct timer *timers;
@@ -51,7 +51,7 @@ static struct timer *add(const struct process *p, enum timer_kind kind, int id)
 	return timers = m;
 }
 
-/* An eventfd's name; 0: it is none. */
+/* Returns the kernel's id of an eventfd, or 0 if the descriptor is not one. */
 static int counter_of(const struct process *p, int fd)
 {
 	char text[512];
@@ -71,7 +71,7 @@ static struct timer *find_fd(const struct process *p, int fd)
 	return m;
 }
 
-/* Its process has closed it, or ended: does another one have it, or the same twice?  Then that hears of it. */
+/* After a close or an exit, moves the timer to another descriptor of the same eventfd.  False: there is none. */
 static bool move(struct timer *m)
 {
 	const struct process *from = m->process;
@@ -116,7 +116,7 @@ void timers_forget(const struct process *p, int fd)
 	}
 }
 
-/* Alarms ring in the new program, too; descriptors, where they are still open. */
+/* Interval timers survive exec, and so do timerfds that are still open.  POSIX timers do not. */
 void timers_exec(const struct process *p)
 {
 	for (struct timer **at = &timers, *m; (m = *at);) {
@@ -138,7 +138,7 @@ uint64_t timers_due(void)
 	return due;
 }
 
-/* --- Rings --- */
+/* --- Expirations --- */
 
 static void ring(struct timer *m, uint64_t count)
 {
@@ -178,7 +178,7 @@ void timers_ring(void)
 	}
 }
 
-/* --- What timers of both kinds are set by: the time between two rings, and until the first --- */
+/* --- timerfds and POSIX timers: an itimerspec has the interval, then the first expiration --- */
 
 static void show(const struct thread *t, uint64_t at, const struct timer *m)
 {
@@ -196,7 +196,7 @@ static void set(const struct thread *t, struct timer *m, uint64_t from, bool abs
 	m->at_ns = !first ? NEVER : absolute ? clock_when(m->clock, first) : clock_after(first);
 }
 
-/* That its call is about; or NULL. */
+/* Returns the timer that the thread's call names, or NULL. */
 static struct timer *timer_of(const struct thread *t)
 {
 	bool is_fd = t->call.nr == SYS_timerfd_settime || t->call.nr == SYS_timerfd_gettime;
@@ -215,7 +215,7 @@ static void on_settime(struct thread *t)
 		return;
 	}
 	show(t, a[3], m);
-	/* What it has counted is gone. */
+	/* Setting a timerfd discards its unread expirations. */
 	if (m->kind == TIMER_FD) {
 		counter_clear(t, m->id);
 		m->owed = 0;

@@ -1,4 +1,4 @@
-/* tracee: threads by ptrace: how they go on, what they stopped for, their memory, and calls made in place of theirs. */
+/* tracee: ptrace operations: resuming threads, waiting for stops, accessing memory, and injecting calls. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 #include "lib/base/clock.h"
@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 enum {
-	SPINS_MS = 1000,                /* of the processor's time: who runs so long while others wait is interrupted */
-	BLOCKS_TICKS = 5,               /* of real time: so is one that sleeps so long in a call that we do not know */
+	SPINS_MS = 1000,                /* CPU time after which a thread is interrupted if others wait */
+	BLOCKS_TICKS = 5,               /* the same in real time, for a thread blocked in an unknown call */
 };
 
 bool tracee_get(const struct thread *t, uint64_t at, void *to, size_t n)
@@ -31,7 +31,7 @@ bool tracee_get_text(const struct thread *t, uint64_t at, char *to, size_t n)
 {
 	ssize_t got = pread(t->process->memory, to, n - 1, (off_t)at);
 
-	/* It may end just before memory that is not there. */
+	/* The string may end just before unmapped memory. */
 	for (size_t most = 4096 - at % 4096; got <= 0 && most < n; most = n)
 		got = pread(t->process->memory, to, most, (off_t)at);
 	to[got > 0 ? got : 0] = '\0';
@@ -74,7 +74,7 @@ uint64_t kernel_number(const char *text, const char *key, int base)
 	return at ? strtoull(at + strlen(key), NULL, base) : 0;
 }
 
-/* --- Going on and stopping --- */
+/* --- Resuming and stopping --- */
 
 static void resume(struct thread *t, enum __ptrace_request request)
 {
@@ -95,7 +95,7 @@ static double processor_ms(const struct process *p)
 	return (double)clock_read_ns((clockid_t)(~(unsigned)p->pid << 3 | 2)) / 1e6;
 }
 
-/* Does it wait in the kernel?  It may as well run, and have no processor. */
+/* True if the thread sleeps in the kernel.  Without CPU time, it could also just be waiting for a CPU. */
 static bool sleeps(const struct thread *t)
 {
 	char text[512];
@@ -106,14 +106,14 @@ static bool sleeps(const struct thread *t)
 	return name_end && !strncmp(name_end, ") S", 3);
 }
 
-/* The real clock has ticked while it runs: is it to be interrupted? */
+/* Called at a real-time tick while the thread runs.  True if the thread should be interrupted. */
 static bool runs_away(const struct thread *t, unsigned ticks, double began_ms)
 {
 	double ran_ms = processor_ms(t->process) - began_ms;
 
 	if (t->patient || schedule_due(t) == NEVER)
 		return false;
-	/* Once is enough to spoil the run: then it is to be quick at least. */
+	/* One interrupt makes the run unrepeatable, so later ones need not wait as long. */
 	if (ran_ms > (sim.unrepeatable ? SPINS_MS / 20 : SPINS_MS)) {
 		run_unrepeatable("thread %d computes for more than a second while others wait", t->id);
 		return true;
@@ -125,7 +125,7 @@ static bool runs_away(const struct thread *t, unsigned ticks, double began_ms)
 	return false;
 }
 
-/* One that calls exec goes on as the first thread of its process. */
+/* A thread that calls exec takes the id of its process's main thread. */
 static void take_first_place(struct thread *t, int tid)
 {
 	struct thread *first = thread_find(tid);
@@ -200,7 +200,7 @@ void call_answer(struct thread *t, long result)
 	t->written = true;
 }
 
-/* To the end of the call that it stands before.  False: it has ended. */
+/* Runs the thread to the exit of its current call.  Returns false if the thread has exited. */
 static bool run_call(struct thread *t)
 {
 	for (;;) {
@@ -251,7 +251,7 @@ long call_make_other(struct thread *t, struct call other)
 	uint64_t all = UINT64_MAX, mask = 0;
 	long result = -ESRCH;
 
-	/* No signal may come in between. */
+	/* Block signals, so that no handler runs between the two calls. */
 	ptrace(PTRACE_GETSIGMASK, t->tid, sizeof(mask), &mask);
 	ptrace(PTRACE_SETSIGMASK, t->tid, sizeof(all), &all);
 	machine_set_number(&t->machine, other.nr);

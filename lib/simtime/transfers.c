@@ -1,8 +1,8 @@
 /*
- * transfers: calls that move bytes to and from pipes and sockets of the run.
+ * transfers: calls that move bytes through the run's pipes and sockets.
  *
- * Whoever reads them may be one of ours, and stands still while a thread runs: so the kernel gets a call only where it will
- * not wait in the midst of it.  One that is to move more goes piece by piece, and waits in front of the next.
+ * The peer may be a thread of the run, which is stopped while the caller runs.  So the kernel gets a call only if the
+ * call will not block.  A larger transfer is split into pieces, and the thread waits between them.
  */
 #include "lib/simtime/inside.h"
 
@@ -24,7 +24,7 @@ static bool is_message(const struct thread *t)
 	return t->call.nr == SYS_sendmsg || t->call.nr == SYS_recvmsg;
 }
 
-/* The memory that a call is about, in pieces. */
+/* Lists the buffers of the thread's call, and returns their count. */
 static size_t pieces_of(const struct thread *t, struct iovec piece[PIECES_MAX])
 {
 	const uint64_t *a = t->call.a;
@@ -75,7 +75,7 @@ static size_t bytes_of(const struct thread *t)
 
 /* --- Waiting --- */
 
-/* So many bytes at most; none where it is no socket. */
+/* Reads a socket option of up to `bytes` bytes.  The value is zero if fd is not a socket. */
 static void get_option(struct thread *t, int fd, int name, void *to, size_t bytes)
 {
 	struct { char value[16]; socklen_t len; } o = { { 0 }, (socklen_t)bytes };
@@ -93,7 +93,7 @@ static uint64_t time_limit(struct thread *t, int fd, short events)
 	return limit[0] || limit[1] ? clock_after(limit[0] * SECOND_NS + limit[1] * 1000) : NEVER;
 }
 
-/* Until it is ready for `events`; where it seems to be, until another thread has done something. */
+/* Waits until fd is ready for `events`.  If it already appears ready, waits until another thread has made a call. */
 static void wait_again(struct thread *t, int fd, short events)
 {
 	t->wait.fd = fd;
@@ -127,7 +127,7 @@ void transfer_await(struct thread *t, short events)
 /* --- Piece by piece --- */
 
 /*
- * Will the kernel make a write of so many bytes without waiting?  A pipe that is ready has room for PIPE_BUF, and a socket for a
+ * True if a write of this size will not block.  A ready pipe has room for PIPE_BUF bytes, and a ready socket for a
  * third of its buffer.
  */
 static bool has_room(struct thread *t, int fd, bool socket, size_t bytes)
@@ -167,7 +167,7 @@ static long receive_some(struct thread *t, uint64_t at, size_t n)
 	return call_make_other(t, (struct call){ SYS_recvfrom, { t->call.a[0], at, n, flags | MSG_DONTWAIT } });
 }
 
-/* All of it, but for the `done` bytes of before. */
+/* Transfers the rest of the call's data, after the first `done` bytes. */
 static void go_through(struct thread *t, short events, long (*some)(struct thread *, uint64_t, size_t))
 {
 	struct iovec piece[PIECES_MAX];
@@ -205,12 +205,12 @@ void transfer_write(struct thread *t, bool socket)
 	if (type == SOCK_STREAM)
 		go_through(t, POLLOUT, socket ? send_some : write_some);
 	else
-		transfer_await(t, POLLOUT);              /* a message is whole */
+		transfer_await(t, POLLOUT);              /* a datagram cannot be split */
 }
 
 /* --- Sockets --- */
 
-/* To a receiver that may be full, though the socket is ready. */
+/* True if the call names a receiver, which may be full even though the socket is ready. */
 static bool is_addressed(const struct thread *t)
 {
 	struct msghdr m = { 0 };
@@ -220,7 +220,7 @@ static bool is_addressed(const struct thread *t)
 	return is_message(t) ? m.msg_name != NULL : t->call.a[4] != 0;
 }
 
-/* The whole call, for messages that are one; a stream goes on behind its first piece. */
+/* Tries the whole call first, because a datagram cannot be split.  A stream then continues piece by piece. */
 static void on_send(struct thread *t)
 {
 	struct call c = t->call;
@@ -268,7 +268,7 @@ static void on_accept(struct thread *t)
 	transfer_await(t, POLLIN);
 }
 
-/* --- Calls that may do less than they were asked to: they are made without waiting --- */
+/* --- Calls that may transfer less than requested: they run without blocking --- */
 
 void descriptor_block(struct thread *t, int fd, bool blocks)
 {
@@ -290,7 +290,7 @@ static long make_unblocked(struct thread *t, int fd, struct call c)
 	return result;
 }
 
-/* The kernel's way from one descriptor to another. */
+/* Handles a copy between descriptors inside the kernel: sendfile, splice or tee. */
 static void pass(struct thread *t, int in, int out, struct call c)
 {
 	long passed;
@@ -352,7 +352,7 @@ static void on_recvmmsg(struct thread *t)
 		call_make(t, &c);
 }
 
-/* TCP may hold back a small piece until the one before has been acknowledged, for up to 40 ms of the real clock. */
+/* Nagle's algorithm may delay a small segment until the previous one is acknowledged, for 40 ms of real time. */
 static void send_at_once(struct thread *t, int fd)
 {
 	const struct call c = { SYS_setsockopt, { (uint64_t)fd, IPPROTO_TCP, TCP_NODELAY, 0, sizeof(int) } };
@@ -361,7 +361,7 @@ static void send_at_once(struct thread *t, int fd)
 	descriptor_ask(t, c, 1U << 3, &yes, sizeof(yes));
 }
 
-/* A socket gets an address. */
+/* Handles bind and listen, either of which can assign a port to the socket. */
 static void on_bind(struct thread *t)
 {
 	long result;

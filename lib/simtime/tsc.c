@@ -1,9 +1,9 @@
 /*
- * tsc: what programs ask the processor itself, where nobody sees it: its clock, and random numbers.
+ * tsc: emulates the instructions that read the CPU's clock and random numbers without a system call.
  *
- * The kernel can make each look at the clock a fault (PR_SET_TSC), which comes to us as a signal.  Some hypervisors ignore
- * that, and there is nothing of the kind for random numbers.  So both are searched for in all code that a program maps, and
- * are replaced by instructions that do not exist, and that no compiler makes.
+ * The kernel can make each clock read fault (PR_SET_TSC), which the tracer sees as a signal.  Some hypervisors ignore
+ * that setting, and there is none for random numbers.  So all code that a program maps is scanned for both kinds of
+ * instruction, and they are replaced with invalid instructions that no compiler emits.
  */
 #include "lib/simtime/inside.h"
 
@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BLOCK = 64 };            /* bytes: code is looked at in blocks; one of zeros is before it, and behind it */
+enum { BLOCK = 64 };            /* bytes scanned at a time; zeros pad the code at both ends */
 
 static uint64_t read_clock(void)
 {
@@ -30,20 +30,20 @@ static uint64_t read_clock(void)
  *	rdtscp          0f 01 f9        0f ff f9
  *	rdrand, rdseed  0f c7 f0+r      0f c7 c0+r      r: the register
  *
- * Such bytes are also found within other instructions, and in tables.  So what is made of the result has to follow.
+ * These bytes also occur inside other instructions and in tables, so a match needs code nearby that uses the result.
  */
 
 enum { SOON = 20 };
 
-/* The two halves of the clock are put together, by shl $32, %rdx; or lfence is before it. */
+/* A real clock read is followed by shl $32, %rdx, which joins the two halves, or is preceded by lfence. */
 static bool is_clock(const unsigned char *at, size_t bytes)
 {
 	return memmem(at + bytes, SOON - bytes, "\x48\xc1\xe2\x20", 4) || (bytes == 2 && !memcmp(at - 3, "\x0f\xae\xe8", 3));
 }
 
 /*
- * The carry flag says whether there was a number: a jump by it comes next, or behind a mov that stores the number; or cmov
- * or set by it soon.  Nothing like that comes behind a call, whose distance may look like this instruction.
+ * A real rdrand is followed by a test of the carry flag: a jump, directly or after a mov that stores the number, or a
+ * cmov or set soon after.  No such test follows a call, whose displacement may look like rdrand.
  */
 static bool is_random(const unsigned char *at)
 {
@@ -66,7 +66,7 @@ static void replace_one(const struct thread *t, uint64_t address, const unsigned
 		tracee_put(t, address + 2, &(unsigned char){ at[2] & 0xc7 }, 1);
 }
 
-/* Most have none.  The compiler makes it of instructions that compare many bytes at once. */
+/* A quick test, because most blocks have no match.  The compiler vectorizes this loop. */
 static bool has_any(const unsigned char block[BLOCK + 1])
 {
 	unsigned char any = 0;
@@ -96,7 +96,7 @@ static void give_random(struct user_regs_struct *r, unsigned to, bool wide)
 	r->eflags = (r->eflags & ~flags) | carry;
 }
 
-/* Its length; 0: it is none of these. */
+/* Emulates the instruction at which the thread stopped.  Returns its length, or 0 for any other instruction. */
 static unsigned do_instruction(struct thread *t)
 {
 	struct user_regs_struct *r = &t->machine.r;
@@ -171,7 +171,7 @@ static void skip(struct machine *m, unsigned bytes)
 
 #endif
 
-/* Its file is read, as it may be large, and most of its pages are not in the program's memory yet. */
+/* Scans the file instead of the program's memory: it may be large, and most of its pages are not loaded yet. */
 static void replace_all(const struct thread *t, uint64_t address, const char *path, off_t offset, size_t bytes)
 {
 	const size_t page = 1 << 16;
@@ -204,7 +204,7 @@ void tsc_exec(struct thread *t)
 	while (maps && fgets(line, sizeof(line), maps)) {
 		const char *name = strchr(line, '/');
 
-		/* The dynamic linker's looks are for statistics of its own. */
+		/* The dynamic linker reads the clock only for its own statistics. */
 		if (!name || strstr(name, "/ld-linux") || sscanf(line, "%lx-%lx %7s %lx", &from, &to, may, &offset) != 4 || may[2] != 'x')
 			continue;
 		snprintf(path, sizeof(path), "/proc/%d/root%.*s", t->process->pid, (int)strcspn(name, "\n"), name);
@@ -214,7 +214,7 @@ void tsc_exec(struct thread *t)
 		fclose(maps);
 }
 
-/* A library, perhaps one that it loads later. */
+/* Patches a library when it is mapped, at startup or later. */
 static void on_mmap(struct thread *t)
 {
 	const uint64_t *a = t->call.a;

@@ -1,8 +1,8 @@
 /*
- * twice: is the program a function of the seed?
+ * twice: checks that the program is deterministic, by running it twice with the same seed.
  *
- * Each run has a process of its own, so that the second begins as the first did, and the same input.  What they print is
- * kept in files, and compared line by line.
+ * Each run has its own process, so that both start from the same state, and gets the same input.  The outputs are saved
+ * in files and compared line by line.
  */
 #include "lib/base/err.h"
 #include "lib/base/addresses.h"
@@ -91,7 +91,7 @@ static void show(const char *which, const struct side *s)
 		warn("  %s: %.*s", which, len > 0 && s->line[len - 1] == '\n' ? len - 1 : len, s->line);
 }
 
-/* Tells the first line in which they differ. */
+/* Compares two outputs, and reports the first line that differs. */
 static bool same(FILE *first, FILE *second, const char *what)
 {
 	struct side one = { 0 }, two = { 0 };
@@ -128,7 +128,7 @@ enum exit_status simtime_twice(const struct simtime_options *options)
 	run(&first, options, input);
 	copy(fileno(first.printed[STDOUT_FILENO]), STDOUT_FILENO, "its output");
 	copy(fileno(first.printed[STDERR_FILENO]), STDERR_FILENO, "its errors");
-	/* The reason has been told, also of a program that cannot be run. */
+	/* The cause of a failure has already been reported, also for a program that cannot be executed. */
 	if (first.status)
 		return WIFEXITED(first.status) ? (enum exit_status)WEXITSTATUS(first.status) : EXIT_SYSTEM;
 	if (WIFEXITED(first.result->status) && WEXITSTATUS(first.result->status) / 2 == 126 / 2)

@@ -1,4 +1,4 @@
-/* wait: threads that wait in front of a call, and how they go on. */
+/* wait: threads that wait before a call, and how their waits end. */
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
@@ -32,10 +32,10 @@ bool wait_ready(struct thread *t)
 
 /* --- Signals --- */
 
-/* What the kernel gives itself where a signal comes: whether the call begins again is then up to the handler. */
+/* The kernel's ERESTARTSYS, which restarts a call if the handler has SA_RESTART, and ERESTARTNOINTR. */
 enum { BEGINS_AGAIN = 512, ALWAYS_BEGINS_AGAIN = 513 };
 
-/* Only behind a call that was made does the kernel look at that. */
+/* The kernel acts on these codes only after a real call, so a harmless one runs first. */
 static void answer_kernel(struct thread *t, long result)
 {
 	struct call harmless = t->call;
@@ -65,7 +65,7 @@ static bool is_epoll(const struct thread *t)
 	return t->call.nr == SYS_epoll_pwait || t->call.nr == SYS_epoll_pwait2;
 }
 
-/* It goes on into the handler.  A call that never blocks now is made only where it brings a mask for that. */
+/* Ends a wait so that a signal handler can run.  The call itself runs only if it has a mask to install. */
 static void interrupt(struct thread *t)
 {
 	const struct wait w = t->wait;
@@ -77,7 +77,7 @@ static void interrupt(struct thread *t)
 		calls_again(t);
 		if (t->wait.kind == WAIT_NONE)
 			return;
-		/* It was none of those that it waits for. */
+		/* The signal is not one that the call waits for. */
 		go_on(t);
 		call_answer(t, -EINTR);
 	} else if (w.kind == WAIT_AGAIN && t->done && w.events)
@@ -109,13 +109,13 @@ bool wait_end(struct thread *t)
 
 	if (t->wait.signalled) {
 		t->wait.ready = t->wait.signalled = false;
-		/* Another thread may have taken it. */
+		/* Another thread may have taken the signal. */
 		if (!signals_there(t))
 			return false;
 		interrupt(t);
 		return t->wait.kind == WAIT_NONE;
 	}
-	/* Another thread may have taken what was there; what is answered already stays so. */
+	/* Another thread may have consumed what was ready.  A call that already has its result keeps it. */
 	if (kind == WAIT_DESCRIPTOR || kind == WAIT_AGAIN || kind == WAIT_INPUT || kind == WAIT_CHILD)
 		t->wait.ready = wait_ready(t);
 	if (kind != WAIT_NONE && !t->wait.ready)
@@ -125,7 +125,7 @@ bool wait_end(struct thread *t)
 		call_answer(t, call_end(t) > 0 ? (long)t->wait.set : -EAGAIN);
 	else if (kind == WAIT_CHILD || kind == WAIT_INPUT || kind == WAIT_AGAIN)
 		calls_again(t);
-	/* A wait that goes on ends no later. */
+	/* A retry does not extend the deadline. */
 	if (kind == WAIT_AGAIN && t->wait.kind == WAIT_AGAIN && deadline_ns < t->wait.deadline_ns)
 		t->wait.deadline_ns = deadline_ns;
 	return t->wait.kind == WAIT_NONE;

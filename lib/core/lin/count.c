@@ -1,21 +1,21 @@
 /*
- * count: what no order fits, told without looking for one.
+ * count: proves that no valid order exists, without searching for one.
  *
- * For a set of values tally.c says whether it had to be entered more often than anything can have done.  That the values of the set
- * are not told apart, nor those outside, makes more possible and never less; so what contradicts here does.  To leave a set is to
- * enter all other values.
+ * For a set of values, tally.c checks whether the key entered the set more often than the operations can explain.
+ * Merging the values inside the set, and those outside, only allows more orders.  So a contradiction found here holds
+ * for the real history.  Leaving a set is the same as entering its complement.
  *
- * The sets are each value alone, and then all sets of as many values as time allows: those first that the fewest operations are
- * left for.
+ * Each value is tried alone first.  Then come all sets of as many values as time allows, chosen from the values with
+ * the fewest spare operations.
  */
 #include "lib/core/lin/count.h"
 
 #include <string.h>
 
 enum {
-	VALUES_MAX = 12,                /* of which all sets are looked at; the others are as one */
+	VALUES_MAX = 12,                /* values whose subsets are all tried; the rest are merged */
 	SHORT = 1 << 22,
-	LESSEN_MAX = 1 << 26,           /* and so many to leave out what is not needed */
+	LESSEN_MAX = 1 << 26,           /* turns to examine while shrinking the evidence */
 };
 
 void lin_counter_init(struct lin_counter *c, const struct lin_plan *p)
@@ -27,8 +27,8 @@ void lin_counter_init(struct lin_counter *c, const struct lin_plan *p)
 /* --- Turns --- */
 
 /*
- * What is concluded in the plan rests on other operations, which would have to be named too.  So it is left out here: an
- * operation is certain if it was answered, and returned when it did.
+ * The plan's inferences are ignored here, because they rest on other operations that would have to be reported too.  An
+ * operation is certain only if it has a reply, and it keeps its recorded return.
  */
 static void list_turns(struct lin_counter *c)
 {
@@ -62,7 +62,7 @@ bool lin_counter_begin(struct lin_counter *c)
 	return true;
 }
 
-/* What may be there before it. */
+/* Returns the bits of the values that the operation may find. */
 static uint32_t before(const struct lin_counter *c, const struct lin_deed *d)
 {
 	switch (d->role) {
@@ -94,7 +94,7 @@ static struct lin_turn turn(const struct lin_counter *c, uint32_t op)
 	};
 }
 
-/* As the bits are dealt. */
+/* Rebuilds the turns for the current assignment of bits. */
 static void take_turns(struct lin_counter *c)
 {
 	for (uint32_t i = 0; i < c->certain_count; i++)
@@ -104,7 +104,7 @@ static void take_turns(struct lin_counter *c)
 	c->tally.beginning = c->bit[0];
 }
 
-/* --- What contradicts --- */
+/* --- The contradiction --- */
 
 bool lin_list_room(struct lin_counter *c, struct lin_list *l, uint32_t count)
 {
@@ -123,7 +123,7 @@ void lin_list_order(const struct lin_counter *c, struct lin_list *l)
 	l->count = kept;
 }
 
-/* Those that show the entries that there are too few for, by return. */
+/* Keeps only the operations that show the entries marked as needed, in order of return. */
 static bool take_few(struct lin_counter *c)
 {
 	const struct lin_tally *y = &c->tally;
@@ -143,7 +143,7 @@ static bool take_few(struct lin_counter *c)
 	return true;
 }
 
-/* Leaves out one after the other, if there are still too few for what the others show. */
+/* Shrinks the evidence: drops each operation in turn if the others still contradict. */
 static void lessen(struct lin_counter *c, uint64_t *steps)
 {
 	struct lin_tally *y = &c->tally;
@@ -176,7 +176,7 @@ static uint32_t values_of(uint32_t bits)
 	return count;
 }
 
-/* The caller's numbers of those in the set, or of those outside if they are fewer, or the set has those that are as one. */
+/* Lists the caller's numbers of the set's values, or of its complement's if that is smaller or the set has the rest. */
 static bool name_values(struct lin_counter *c)
 {
 	const struct lin_plan *p = c->plan;
@@ -209,7 +209,7 @@ static bool name_operations(struct lin_counter *c, uint32_t able)
 	return true;
 }
 
-/* There are too few for that set: keeps that, if it is the least. */
+/* Records the contradiction of the current set if it is the smallest so far.  False: no memory. */
 static bool keep(struct lin_counter *c, uint64_t *steps)
 {
 	struct lin_tally *y = &c->tally;
@@ -255,7 +255,7 @@ void lin_counter_deal(struct lin_counter *c, uint32_t value)
 	take_turns(c);
 }
 
-/* To enter it, and to leave it. */
+/* Checks both the entries into the value and the exits from it. */
 static bool look_at_value(struct lin_counter *c, uint32_t value, uint64_t *steps)
 {
 	lin_counter_deal(c, value);
@@ -281,7 +281,7 @@ static uint32_t next_best(const struct lin_counter *c)
 	return best;
 }
 
-/* Deals a bit each to those values that the fewest are left for. */
+/* Assigns a bit of its own to each of the values with the fewest spare operations. */
 static void choose_values(struct lin_counter *c)
 {
 	uint32_t bits = 0, most = VALUES_MAX, value;
@@ -321,7 +321,7 @@ enum lin_state lin_counter_go(struct lin_counter *c, uint64_t *steps)
 			return LIN_AGAIN;
 		choose_values(c);
 		c->stage = LIN_COUNT_SETS;
-		/* It is known: sets would only tell it with fewer operations. */
+		/* A contradiction is known, and sets could only shorten it.  Skip them if that is expensive. */
 		if (c->best.values && (uint64_t)c->plan->calls_count * c->end > SHORT)
 			c->next = c->end;
 		return LIN_AGAIN;

@@ -1,4 +1,4 @@
-/* count: that operations contradict, told by counting how often a set of values must have been entered. */
+/* count: finds a contradiction by counting how often the key must have entered a set of values. */
 #ifndef LIN_COUNT_H
 #define LIN_COUNT_H
 
@@ -6,77 +6,77 @@
 
 /* --- tally.c: one set --- */
 
-/* An operation as sets of values see it: bits of what may be there before it, and of what it leaves. */
+/* An operation in terms of value bits: the values that it may find, and those that it may leave. */
 struct lin_turn { uint64_t called, returned; uint16_t before, after; uint32_t op; };
 
-/* The key was outside the set, and then in it: at these two operations, or in the beginning (LIN_NO_OP). */
+/* An entry into the set: operation `out` (LIN_NO_OP: the initial state) shows the key outside, and `in` inside. */
 struct lin_entry { uint64_t from, to; uint32_t out, in; bool needed; };
 
 struct lin_tally {
-	uint32_t set, beginning;        /* bits: of its values, and of LIN_MISSING */
-	const struct lin_turn *certain; /* what must have happened, by return */
-	struct lin_turn *changes;       /* what may change the state, by call */
+	uint32_t set, beginning;        /* bits of the set's values, and of LIN_MISSING */
+	const struct lin_turn *certain; /* operations that must have happened, by return */
+	struct lin_turn *changes;       /* operations that may change the state, by call */
 	uint32_t certain_count, changes_count;
-	struct lin_entry *entries;      /* in order; room for one more than those certain */
+	struct lin_entry *entries;      /* in order; room for certain_count + 1 */
 	uint32_t entries_count;
-	uint32_t *doer;                 /* by change: the entry that it was spent on + 1; room for one more */
-	uint32_t *open;                 /* changes that could do the next entry; in the end, those needed; likewise */
-	uint32_t left;                  /* how many were not spent that can happen at any time */
+	uint32_t *doer;                 /* by change: 1 + its matched entry; one spare element */
+	uint32_t *open;                 /* candidates for the next entry, then the needed ones; likewise */
+	uint32_t left;                  /* unmatched changes that can happen at any time */
 };
 
-/* False: there are too few for the last of the entries. */
+/* Matches the entries with changes.  Returns false if no change is left for the last entry listed. */
 bool lin_tally_fits(struct lin_tally *);
-/* Then: marks the entries that there are too few for, and puts all that can do them into `open`.  Returns how many these are. */
+/* After a failed match: marks the entries that lack changes, and returns how many candidates it lists in `open`. */
 uint32_t lin_tally_needed(struct lin_tally *);
 
 /* --- count.c: all sets --- */
 
-enum { LIN_TURNS_MAX = 1 << 25 };       /* about so many are looked at for each value alone, and for sets: a second */
+enum { LIN_TURNS_MAX = 1 << 25 };       /* turns to examine for values, and for sets: about a second */
 
-/* Operations. */
+/* A list of operations. */
 struct lin_list { uint32_t *op, count, room; };
 
 struct lin_counter {
 	const struct lin_plan *plan;
 	struct memory memory;
 	enum { LIN_COUNT_BEGIN, LIN_COUNT_VALUES, LIN_COUNT_SETS } stage;
-	uint32_t next, end;             /* the value or set to look at, and the end of them */
+	uint32_t next, end;             /* the next value or set to examine, and the limit */
 	uint32_t *bit;                  /* by value */
-	uint32_t lone, all;             /* the bits that stand for one value; and with that for the rest */
+	uint32_t lone, all;             /* the bits of single values; `all` adds the bit for the rest */
 	bool has_rest;
-	uint32_t *slack;                /* by value: how many were left that could have entered or left it */
-	struct lin_turn *certain, *few; /* what must have happened, by return; and what of it shows the least */
+	uint32_t *slack;                /* by value: spare changes that could enter or leave it */
+	struct lin_turn *certain, *few; /* certain operations, by return; a small subset as evidence */
 	uint32_t certain_count, few_room;
 	struct lin_tally tally;
-	uint64_t effort;                /* so many turns were looked at to leave out what is not needed */
-	/* The least that contradicts. */
+	uint64_t effort;                /* turns examined so far to shrink the evidence */
+	/* The smallest contradiction so far. */
 	struct lin_count best;          /* no values: none */
 	struct lin_list value, shown, able, held, members;
-	uint64_t by;                    /* at the latest by that return */
+	uint64_t by;                    /* the return by which the contradiction shows */
 };
 
 /* Starts a counter that is zero, or frees and restarts a used one. */
 void lin_counter_init(struct lin_counter *, const struct lin_plan *);
-/* Looks at one set.  AGAIN; NO: `best` contradicts; YES: none does; NO_MEMORY: nor is it known. */
+/* Examines one set.  Returns AGAIN, NO (`best` is a contradiction), YES (none found) or NO_MEMORY (undecided). */
 enum lin_state lin_counter_go(struct lin_counter *, uint64_t *steps);
 
 
-/* What count.c has for holders.c: makes the turns; deals the first bit to a value, and the second to all others. */
+/* For holders.c: begin builds the turns; deal assigns the first bit to one value and the second to all others. */
 __attribute__((warn_unused_result))
 bool lin_counter_begin(struct lin_counter *);
 void lin_counter_deal(struct lin_counter *, uint32_t value);
-/* An empty list with room for so many; false: no memory. */
+/* Empties the list and reserves `count` elements.  False: no memory. */
 __attribute__((warn_unused_result))
 bool lin_list_room(struct lin_counter *, struct lin_list *, uint32_t count);
-/* By call, each once; there is room for twice as many. */
+/* Sorts the list by call and removes duplicates.  The list needs room for twice its count. */
 void lin_list_order(const struct lin_counter *, struct lin_list *);
 
 /* --- holders.c --- */
 
-/* Once the bits are dealt to that value: true if `best` tells that it was taken too often by that return. */
+/* After lin_counter_deal: true if the value was taken too often by return `by`.  `best` then describes that. */
 bool lin_counter_taken(struct lin_counter *, uint32_t value, uint64_t by);
 
-/* After init, and where a search has found that something contradicts by the return of that operation: true if `best` tells it. */
+/* After init, for a search that got stuck at the return of `taker`: true if `best` explains the contradiction. */
 bool lin_counter_holders(struct lin_counter *, uint32_t taker);
 
 #endif

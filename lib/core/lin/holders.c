@@ -1,13 +1,13 @@
 /*
- * holders: a value that was taken more often than it was given back, as a lock by cas from "free" to "held".
+ * holders: finds a value that was taken more often than it was restored, such as a lock's "free" by cas to "held".
  *
- * Between two certain swaps that take the value, whatever their order, something brought it back.  So of those swaps that were
- * called and returned within some stretch of time, all but one need an operation of their own which was under way in it and can do
- * that.  The shortest such stretch is told that ends with the taker where the contradiction shows.
+ * Between any two successful swaps that take the value, some operation must restore it.  So of the swaps that lie
+ * within an interval, all but one need their own restoring operation in flight during that interval.  The report uses
+ * the shortest such interval that ends with the swap at which the contradiction shows.
  */
 #include "lib/core/lin/count.h"
 
-/* Within the stretch from that call. */
+/* The counts for the interval that starts at call `from`. */
 struct stretch { uint32_t takers, givers; uint64_t from; };
 
 static bool takes(const struct lin_turn *t, uint64_t by)
@@ -20,7 +20,7 @@ static bool gives(const struct lin_turn *t, uint64_t by)
 	return t->after == 1 && t->before != 1 && t->called < by;
 }
 
-/* Goes back from one taker to the one before.  False: there are enough givers for any stretch. */
+/* Extends the interval backwards, one taker at a time.  False: every interval has enough givers. */
 static bool find(const struct lin_counter *c, uint64_t by, struct stretch *s)
 {
 	uint32_t certain = c->certain_count;

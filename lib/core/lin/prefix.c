@@ -1,7 +1,7 @@
 /* prefix: see prefix.h */
 #include "lib/core/lin/prefix.h"
 
-/* As it was known then; false: it had seen and done nothing. */
+/* Reduces the operation to what was known at `at`.  Returns false if it had no effect or result by then. */
 static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 {
 	if (op->called >= p->at)
@@ -15,7 +15,7 @@ static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 	return true;
 }
 
-/* What came before that place.  False: no memory. */
+/* Starts a check of the prefix up to position `at`.  False: no memory. */
 static bool try(struct lin_prefix *p, uint64_t at)
 {
 	lin_free(p->lin);
@@ -34,7 +34,7 @@ static bool try(struct lin_prefix *p, uint64_t at)
 	return p->lin;
 }
 
-/* First right before what is wrong: mostly nothing is there.  Then that and the middle in turn. */
+/* Alternates between bisection and the position just before the violation, where the prefix usually passes. */
 static bool try_next(struct lin_prefix *p, enum lin_state state)
 {
 	if (state == LIN_NO) {
@@ -49,9 +49,9 @@ static bool try_next(struct lin_prefix *p, enum lin_state state)
 	return try(p, p->is_last ? p->wrong : p->halves ? p->wrong - 1 : p->right + (p->wrong - p->right) / 2);
 }
 
-/* --- Does what came later matter all the same? --- */
+/* --- Could later operations resolve the contradiction? --- */
 
-/* Others may write at any time: what they write must not be what a member saw, nor anything where it saw something. */
+/* Operations outside the contradiction may write at any time.  True if `later` could explain the member's result. */
 static bool would_help(const struct lin_op *later, const struct lin_op *member)
 {
 	uint32_t value;
@@ -74,7 +74,7 @@ static bool is_alone(const struct lin_prefix *p)
 	return true;
 }
 
-/* --- The whole --- */
+/* --- The driver --- */
 
 static enum lin_state take_blamed(struct lin_prefix *p)
 {

@@ -1,14 +1,14 @@
 /*
- * tally: how often a set of values was entered at the least, and what can have done it.
+ * tally: counts how often the key must have entered a set of values, and matches the entries with operations.
  *
- * The key is in the set or outside.  What must have happened shows one or the other, at a moment between its call and its return;
- * so from one that shows `outside` to a later one that shows `in` the set was entered once more.  Each entry is done by an
- * operation of its own, that was under way then, leaves a value of the set, and can have found one outside of it.
+ * A certain operation shows the key inside or outside the set, at some time between its call and its return.  Between
+ * one that shows `outside` and a later one that shows `in`, the set was entered once more.  Each entry needs its own
+ * operation, which was in flight then, leaves a value in the set, and may have found one outside it.
  *
- * Entries come one after the other, and so each operation could do some of them that follow each other.  Hence the one that
- * returns first is spent first (Glover, "Maximum matching in a convex bipartite graph", 1967).  If none is left for an
- * entry, then by Hall's theorem there are too few for some of the entries: for that one, those that whatever could have done it
- * was spent on, and so on.
+ * Entries are ordered, so each operation can serve a consecutive range of them.  It is therefore optimal to use the one
+ * that returns first (Glover, "Maximum matching in a convex bipartite graph", 1967).  If none is left for an entry,
+ * Hall's theorem gives a group of entries with too few operations: that entry, the entries that its candidates were
+ * matched with, and so on.
  */
 #include "lib/core/lin/count.h"
 
@@ -16,7 +16,7 @@
 #include <string.h>
 
 enum { LOOK_BACK = 16 };
-#define NEEDED UINT32_MAX               /* in place of the entry that a change was spent on */
+#define NEEDED UINT32_MAX               /* in `doer`: the change is part of the contradiction */
 
 static bool is_in(const struct lin_tally *y, uint32_t there)
 {
@@ -30,11 +30,11 @@ static bool is_out(const struct lin_tally *y, uint32_t there)
 
 /* --- Entries --- */
 
-/* The sides that were shown last. */
+/* The most recent evidence for each side of the set. */
 struct sides {
 	bool in;
-	uint64_t last, before_last;     /* what comes after the last that showed a side is called from there on; and the other side */
-	uint64_t from, returned;        /* the last that showed `outside` */
+	uint64_t last, before_last;     /* the earliest call after the last evidence; after the one before */
+	uint64_t from, returned;        /* of the last operation that showed `outside` */
 	uint32_t out;
 };
 
@@ -52,7 +52,7 @@ static void enter(struct lin_tally *y, struct sides *s, const struct lin_turn *t
 	s->in = true;
 }
 
-/* One that was called later, but had returned as well when `in` was called, leaves less time for the entry. */
+/* Narrows the entry's interval, with later evidence for `outside` that also returned before `in` was called. */
 static void tighten(const struct lin_tally *y, struct sides *s, const struct lin_turn *in)
 {
 	for (uint32_t back = 1; back <= LOOK_BACK && y->certain + back <= in; back++) {
@@ -66,7 +66,7 @@ static void tighten(const struct lin_tally *y, struct sides *s, const struct lin
 	}
 }
 
-/* A swap shows both sides, so it need not come after the last, but only after the one before, and takes the place of the last. */
+/* A swap shows both sides.  So it need only follow the second-last evidence, and it replaces the last. */
 static void swap_sides(struct lin_tally *y, struct sides *s, const struct lin_turn *t, bool enters)
 {
 	if (!enters && s->in && t->called < s->last) {
@@ -95,7 +95,7 @@ static void show_side(struct lin_tally *y, struct sides *s, const struct lin_tur
 	s->last = t->returned + 1;
 }
 
-/* Goes along the returns and takes the first that shows the other side. */
+/* Scans the operations by return, and each time takes the first that shows the other side. */
 static void find_entries(struct lin_tally *y)
 {
 	struct sides s = { .in = is_in(y, y->beginning), .out = LIN_NO_OP };
@@ -115,14 +115,14 @@ static void find_entries(struct lin_tally *y)
 	}
 }
 
-/* --- What can have done them --- */
+/* --- Matching entries with changes --- */
 
 static bool can_enter(const struct lin_tally *y, const struct lin_turn *t)
 {
 	return is_in(y, t->after) && !is_in(y, t->before);
 }
 
-/* Changes that can do the next entry: those that return are in `open` from its beginning, the others from its end. */
+/* The candidates for the next entry.  Those that return fill `open` from its start, and the others from its end. */
 struct at_hand { uint32_t next, returning, lasting; };
 
 static void take_called(struct lin_tally *y, struct at_hand *h, const struct lin_entry *e)
@@ -143,7 +143,7 @@ static void take_called(struct lin_tally *y, struct at_hand *h, const struct lin
 	h->returning = kept;
 }
 
-/* The one that returns first; false: there is none. */
+/* Matches the entry with the candidate that returns first.  False: there is none. */
 static bool spend(struct lin_tally *y, struct at_hand *h, uint32_t entry)
 {
 	uint32_t first = 0;
@@ -179,7 +179,7 @@ bool lin_tally_fits(struct lin_tally *y)
 	return true;
 }
 
-/* --- What there is too little of --- */
+/* --- The entries that lack changes --- */
 
 static bool could_do_needed(const struct lin_tally *y, const struct lin_turn *t)
 {

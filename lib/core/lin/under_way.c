@@ -1,6 +1,4 @@
-/*
- * under_way: what is under way at a place of the history, in sets that the search asks; event by event, and back again.
- */
+/* under_way: maintains the search's sets of operations in flight, event by event, forwards and backwards. */
 #include "lib/core/lin/inside.h"
 
 #include <assert.h>
@@ -16,7 +14,7 @@ static uint32_t free_slot(const struct lin_search *s)
 	return 0;
 }
 
-/* Of those that are alike the one that returns first happens first. */
+/* Among identical operations, the one that returns first takes effect first. */
 static void find_twins(struct lin_search *s, uint32_t op, uint32_t slot)
 {
 	const struct lin_deed *d = &s->plan->deeds[op];
@@ -39,7 +37,7 @@ static void find_twins(struct lin_search *s, uint32_t op, uint32_t slot)
 	}
 }
 
-/* It is not to come any more, or (back) is again. */
+/* Removes the operation from the counts of future operations, or restores it if `back`. */
 static void foresee(struct lin_search *s, const struct lin_deed *d, bool back)
 {
 	uint32_t less = back ? 1 : UINT32_MAX, more = back ? UINT32_MAX : 1;

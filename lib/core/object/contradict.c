@@ -1,23 +1,23 @@
 /*
- * contradict: the least operations that contradict.
+ * contradict: finds a minimal set of operations that contradict each other.
  *
- * A bisection (kit/search/bisect.h) finds them.  What is near the culprit comes first, so the probes are short even if
- * the history is long.
+ * The method is bisection (kit/search/bisect.h).  Candidates near the culprit come first, so the probes are short even
+ * if the history is long.
  *
- * First this is done with the parts of the object, where it has any: all that is about other parts is left out.  Then with the
- * operations that are left: those that are not probed have lost their answers.
+ * If the object has parts, they are minimized first, by omitting all operations on other parts.  The remaining
+ * operations are minimized next: those outside a probe lose their results.
  *
- * Most contradictions are about one part or two.  So the culprit's is tried alone, and with each other; that also tells of a
- * contradiction before a search has proved that there is one.
+ * Most contradictions involve one or two parts.  So the culprit's part is tried alone, and then with each other part.
+ * This can also find a contradiction before a search has proved that one exists.
  */
 #include "lib/core/object/inside.h"
 
 enum {
-	PROBE_STEPS = 1 << 20,          /* then it counts as if it did not contradict */
-	PAIRS_STEPS = 64,               /* for each operation, of all pairs */
+	PROBE_STEPS = 1 << 20,          /* a longer probe counts as linearizable */
+	PAIRS_STEPS = 64,               /* per operation, for all pairs together */
 };
 
-/* --- To begin with --- */
+/* --- Setup --- */
 
 static uint32_t part_of(const struct object_contradict *c, uint32_t op)
 {
@@ -48,7 +48,7 @@ static bool add_candidate(struct object_contradict *c, uint32_t item)
 	return true;
 }
 
-/* Parts as they come, from the culprit back in time; then those that come only after it, which may have been seen too early. */
+/* Lists the parts from the culprit backwards, then those that occur only later and may have been seen too early. */
 static bool find_parts(struct object_contradict *c)
 {
 	uint64_t *seen = memory_array(&c->memory, c->parts / 64 + 1, sizeof(*seen));
@@ -72,7 +72,7 @@ static void begin_level(struct object_contradict *c, enum object_level level)
 	search_bisect_start(&c->bisect, 0, c->candidates_count);
 }
 
-/* All that is looked at, from the culprit back in time. */
+/* Makes the selected operations the candidates, from the culprit backwards. */
 static bool begin_members(struct object_contradict *c)
 {
 	c->candidates_count = 0;
@@ -115,7 +115,7 @@ void object_contradict_release(struct object_contradict *c)
 	*c = (struct object_contradict){ 0 };
 }
 
-/* --- What is probed --- */
+/* --- Probes --- */
 
 static void look_at_part(struct object_contradict *c, uint32_t part)
 {
@@ -132,7 +132,7 @@ static bool put(struct object_contradict *c, uint32_t op)
 		o.what = o.lost;
 		o.sees = false;
 	}
-	/* What ended later may have needed what is not looked at. */
+	/* An operation that returned after the culprit may depend on operations outside the probe. */
 	if (lost || o.inferred || o.returned > c->ops[c->culprit].returned) {
 		o.maybe = true;
 		o.returned = OBJECT_NEVER;
@@ -191,9 +191,9 @@ static bool begin(struct object_contradict *c)
 	return true;
 }
 
-/* --- What comes of it --- */
+/* --- Results of probes --- */
 
-/* The members contradict. */
+/* Records the current members as the smallest known contradiction. */
 static void keep(struct object_contradict *c)
 {
 	c->set_count = 0;

@@ -1,4 +1,4 @@
-/* distinct_inside: what the ways to decide histories of distinct values share. */
+/* distinct_inside: what the checkers for histories of distinct values share. */
 #ifndef OBJECT_DISTINCT_INSIDE_H
 #define OBJECT_DISTINCT_INSIDE_H
 
@@ -22,21 +22,21 @@ static inline bool distinct_sort(struct memory *m, const void *keys, size_t stri
 }
 
 /*
- * When an operation can take effect, in gaps: gap t is behind event t of the history.  It can from `from` to `to`, so that one comes
- * before another if its `to` is less than the other's `from`.
+ * Times are gaps: gap t follows event t of the history.  An operation can take effect in gaps `from` to `to`, so it
+ * must precede another if its `to` is less than the other's `from`.
  */
 static inline uint64_t distinct_to(const struct distinct_op *op)
 {
 	return op->unknown ? DISTINCT_NEVER : op->returned - 1;
 }
 
-/* --- distinct_spans.c: when each value comes and goes --- */
+/* --- distinct_spans.c: when each value is put and taken --- */
 
-/* A value, or a moment at which nothing was there.  Times are gaps. */
+/* The lifetime of a value, or a moment at which the object was empty.  Times are gaps. */
 struct distinct_span {
 	uint64_t put_from, put_to, take_from, take_to;
-	uint32_t put;                   /* DISTINCT_NONE: nothing was there, as `take` found */
-	uint32_t take;                  /* DISTINCT_NONE: it stays */
+	uint32_t put;                   /* DISTINCT_NONE: `take` found the object empty */
+	uint32_t take;                  /* DISTINCT_NONE: the value is never taken */
 };
 
 struct distinct_spans {
@@ -45,32 +45,32 @@ struct distinct_spans {
 	struct memory memory;
 	struct distinct_span *span;
 	uint32_t count;
-	uint32_t *left, left_count;     /* spans that nobody surely took, by the end of their puts; a queue's alone */
-	uint32_t *maybe, maybe_count;   /* takes of unknown outcome; a queue's by their calls */
+	uint32_t *left, left_count;     /* queue only: spans without a certain take, by put_to */
+	uint32_t *maybe, maybe_count;   /* takes of unknown outcome; for a queue, in call order */
 	uint32_t *empty, empty_count;   /* operations that found nothing */
-	uint64_t *from;                 /* by operation that takes or finds nothing: the first gap that it can be in */
-	uint32_t *span_of;              /* by the same: what it took */
-	uint32_t *chain, chain_count;   /* a queue's: spans in an order that fits */
+	uint64_t *from;                 /* by take or empty operation: its earliest gap */
+	uint32_t *span_of;              /* by take or empty operation: its span */
+	uint32_t *chain, chain_count;   /* queue only: the spans in a valid order */
 	bool *blamed;                   /* by operation */
 };
 
-/* Does it come after the one before it, in the same call? */
+/* True if operation i continues the same call as operation i - 1. */
 static inline bool distinct_goes_on(const struct distinct_op *ops, uint32_t i)
 {
 	return i && ops[i].called == ops[i - 1].called;
 }
 
-/* Finds who took what; without the puts that need not have been. */
+/* Matches takes with puts.  Puts of unknown outcome whose value was never taken are dropped. */
 enum distinct_verdict distinct_spans_init(struct distinct_spans *, const struct distinct_op *, uint32_t count, size_t memory_max);
-/* A value is taken after it is put, in any case, and of one call one thing comes after the other. */
+/* Raises the earliest times: a take follows its put, and the operations of one call keep their order. */
 void distinct_spans_tighten(struct distinct_spans *);
-/* Adds a span for the first moment for each that found nothing at which nothing had to be there. */
+/* Adds a span for each operation that found nothing, at the first moment at which the object can be empty. */
 enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *);
 void distinct_spans_blame(struct distinct_spans *, uint32_t span);
 
 /* --- distinct_result.c --- */
 
-/* Room for so many in a result; false: no memory. */
+/* Allocates room for this many operations in a result.  False: no memory. */
 __attribute__((warn_unused_result))
 bool distinct_result_new(struct distinct_result *, struct memory *, uint32_t room);
 /*

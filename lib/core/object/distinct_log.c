@@ -1,11 +1,10 @@
 /*
- * distinct_log: a log: values that are appended, the same ones too, and reads of the whole list.
+ * distinct_log: checks a log, with appends of values that may repeat, and reads of the whole list.
  *
- * Every read is the beginning of the longest one, which so tells the order of the values.  Appends of one value are alike but for
- * when they can take effect.  Each place is filled at the earliest moment that is known to be possible, and of the appends that were
- * called by then the one that had to happen first goes there.  If one is left that had to happen earlier, there were too many for
- * their places: then a place before them has to come later, as it could not do otherwise, and all are filled anew.
- * What surely was appended and no read has comes behind.
+ * Every read is a prefix of the longest read, which therefore gives the order of the values.  Appends of one value
+ * differ only in their intervals.  Each position is filled at the earliest time known to be possible, by the called
+ * append with the earliest deadline.  If an append misses its deadline, an earlier position must be filled later, and
+ * the filling starts over.  Certain appends that no read contains go at the end.
  */
 #include "lib/core/kit/heap.h"
 #include "lib/core/object/distinct_inside.h"
@@ -16,18 +15,18 @@ struct log {
 	const struct distinct_op *ops;
 	uint32_t count;
 	struct memory memory;
-	const uint32_t *list;           /* the longest */
-	uint32_t places, *value;        /* by place: the number of its value; DISTINCT_NONE: nobody appends it */
-	struct numbering names;    /* of what is appended */
-	uint32_t *first;                /* by value: where its appends begin in by_value; the next one's is the end */
-	uint32_t *by_value, appends;    /* appends of each value, by their calls */
-	uint32_t *heap;                 /* the same: before next[value], heaps of those that were called and have no place yet */
+	const uint32_t *list;           /* the longest read */
+	uint32_t places, *value;        /* by position: its value's number; DISTINCT_NONE: never appended */
+	struct numbering names;    /* numbers the appended values */
+	uint32_t *first;                /* by value: where its appends start in by_value */
+	uint32_t *by_value, appends;    /* the appends of each value, in call order */
+	uint32_t *heap;                 /* like by_value: per value, a heap of called, unplaced appends */
 	uint32_t *next, *waiting;       /* by value; waiting: how many are in its heap */
-	uint64_t *from, *to;            /* by place: when it can be filled, as far as reads tell */
-	uint32_t *put;                  /* by place */
-	uint32_t *last, *before;        /* by value and by place: the place of that value before it, from 1 */
+	uint64_t *from, *to;            /* by position: when the reads allow it to be filled */
+	uint32_t *put;                  /* by position: its append */
+	uint32_t *last, *before;        /* by value, by position: the value's previous position, from 1 */
 	bool *blamed;                   /* by operation */
-	uint32_t considered;            /* the answers of those behind are lost, but for the blamed */
+	uint32_t considered;            /* later operations lose their results, unless blamed */
 };
 
 static bool counts(const struct log *l, uint32_t op)
@@ -66,9 +65,9 @@ static void call_until(struct log *l, uint32_t value, uint64_t now)
 	}
 }
 
-/* --- Places --- */
+/* --- Positions --- */
 
-/* What reads tell, and that there is an append for each place; how many places there are, or DISTINCT_NONE: too few appends. */
+/* Bounds each position's time by the reads and appends.  Returns the count, or DISTINCT_NONE for too few appends. */
 static uint32_t set_times(struct log *l)
 {
 	uint32_t places = 0;
@@ -103,8 +102,8 @@ static uint32_t set_times(struct log *l)
 }
 
 /*
- * The append had to happen before now.  So had those that had the last places of its value and had to happen by then as well; and
- * the place before these, which went to one that could wait, comes later than that: after one of them was called.
+ * Handles an append that missed its deadline.  Skips the value's last positions, whose appends were due no later.  The
+ * position before them went to an append that could wait, so it is delayed until one of these was called.
  */
 static bool make_room(struct log *l, uint32_t value, uint32_t op)
 {
@@ -124,7 +123,7 @@ static bool make_room(struct log *l, uint32_t value, uint32_t op)
 
 enum filling { FILLED, MOVED, IMPOSSIBLE };
 
-/* What is left comes behind all places. */
+/* Places the remaining appends after all positions. */
 static enum filling fill_end(struct log *l, uint64_t now)
 {
 	enum filling filling = FILLED;
@@ -140,7 +139,7 @@ static enum filling fill_end(struct log *l, uint64_t now)
 	return filling;
 }
 
-/* Each place as early as is known to be possible.  MOVED: some have to come later. */
+/* Fills each position as early as possible.  MOVED: some positions were delayed, so the filling must be repeated. */
 static enum filling fill(struct log *l, uint32_t places)
 {
 	enum filling filling = FILLED, end;
@@ -185,7 +184,7 @@ static bool fits(struct log *l)
 	return filling == FILLED;
 }
 
-/* --- To begin with --- */
+/* --- Setup --- */
 
 static enum distinct_verdict find_longest(struct log *l)
 {
@@ -250,7 +249,7 @@ static enum distinct_verdict begin(struct log *l)
 
 /* --- Results --- */
 
-/* The last that is needed, then the last of those before it, and so on: none can be left out. */
+/* Finds a minimal contradiction: bisects for the last operation needed, then for the last before it, and so on. */
 static void blame(struct log *l)
 {
 	uint32_t high = l->count;
@@ -269,7 +268,7 @@ static void blame(struct log *l)
 	}
 }
 
-/* What is at a place, and before it the reads that saw as many. */
+/* Lists the append of each position, after the reads that end before that position. */
 static enum distinct_verdict make_order(struct log *l, struct distinct_result *r)
 {
 	uint32_t *reads = memory_array(&l->memory, l->count, sizeof(*reads)), count = 0, at = 0;

@@ -1,20 +1,20 @@
 /*
- * distinct_queue: a queue in which no value is put twice.
+ * distinct_queue: checks a queue in which no value is put twice.
  *
- * What can be wrong (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", 2013): a value is taken that nobody
- * put, or twice, or before it was put; two values are taken in another order than they were put in; or nothing was found while
- * something was inside all the time.  Where none of it is, there is an order of the values that both their puts and their takes
- * allow, and one after the other is found that no other has to come before (Lee and Mathur, "Efficient decrease-and-conquer
+ * The possible violations are (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", 2013): a
+ * value is taken without a put, twice, or before its put; two values are taken out of order; or the queue is found
+ * empty although it never was.  Without these, some order of the values suits both the puts and the takes.  It is built
+ * by repeatedly choosing a value that no other must precede (Lee and Mathur, "Efficient decrease-and-conquer
  * linearizability monitoring", 2025).
  *
- * A dequeue of unknown outcome may take any of the values that no other took.  Those leave in the order in which they came, so the
- * one whose put ended first goes with the dequeue that was called first, and so on: if any way fits, this does.
+ * A dequeue of unknown outcome may take any value that no other took.  Such values leave in FIFO order, so the one
+ * whose put returned first goes to the dequeue called first, and so on.  If any assignment is valid, this one is.
  */
 #include "lib/core/object/distinct_inside.h"
 
 #include <string.h>
 
-/* Gives what is left to the dequeues of unknown outcome; a put is before the take in any case.  False: no memory. */
+/* Assigns the untaken values to the dequeues of unknown outcome.  False: no memory. */
 static bool share_out(struct distinct_spans *all)
 {
 	for (uint32_t i = 0; i < all->count; i++)
@@ -33,10 +33,10 @@ static bool share_out(struct distinct_spans *all)
 
 /* --- The order of the values --- */
 
-/* Those that may be next as far as one of the two ends is concerned: no other has to come before. */
+/* One end of the queue, puts or takes.  It finds the spans that no other span must precede at this end. */
 struct end {
 	uint32_t *by_from, *by_to;
-	uint32_t from, to;              /* how far it went in each */
+	uint32_t from, to;              /* cursors in the two arrays */
 };
 
 static bool end_init(struct distinct_spans *all, struct end *e, const uint64_t *from, const uint64_t *to)
@@ -64,7 +64,7 @@ struct chain {
 	struct end put, take;
 };
 
-/* At one of its ends no other has to come before it; if at none, it is the next. */
+/* Marks one constraint on the span as met.  Once all are met, the span joins the chain. */
 static void set_free(struct chain *c, uint32_t span, uint8_t freed)
 {
 	c->state[span] |= freed;
@@ -82,7 +82,7 @@ static void advance(struct chain *c, struct end *e, const uint64_t *from, const 
 		set_free(c, e->by_from[e->from++], freed);
 }
 
-/* What comes before it and is not free, in the same call; or itself. */
+/* Returns the earlier span of the same call that blocks this one, or the span itself. */
 static uint32_t held_up(const struct chain *c, uint32_t span)
 {
 	while (c->state[span] == (FREE_PUT | FREE_TAKE))
@@ -91,8 +91,8 @@ static uint32_t held_up(const struct chain *c, uint32_t span)
 }
 
 /*
- * None can be next.  What is held up has to come after the first whose put ended, or the first whose take ended: so from one to the
- * next there is a ring of a few.
+ * No span can be next.  Each blocked span must follow the one with the earliest put deadline or the one with the
+ * earliest take deadline, so these dependencies lead into a short cycle.
  */
 static enum distinct_verdict blame_ring(struct chain *c)
 {
@@ -139,7 +139,7 @@ static enum distinct_verdict make_chain(struct distinct_spans *all)
 
 /* --- The order of the operations --- */
 
-/* The next take is done; false: the value stays, and with it all behind it. */
+/* Appends the next take.  Returns false if the value is never taken, and so blocks all later values. */
 static bool take_next(struct distinct_spans *all, uint32_t *taken, struct distinct_result *r)
 {
 	const struct distinct_span *s = &all->span[all->chain[*taken]];
@@ -151,7 +151,7 @@ static bool take_next(struct distinct_spans *all, uint32_t *taken, struct distin
 	return true;
 }
 
-/* Takes come as soon as they can where the next put can wait for them. */
+/* Each take comes as early as possible, provided that the next put can wait for it. */
 static enum distinct_verdict make_order(struct distinct_spans *all, struct distinct_result *r)
 {
 	uint64_t *put_by = memory_array(&all->memory, all->count + (size_t)1, sizeof(*put_by)), take_from = 0;

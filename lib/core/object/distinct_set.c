@@ -1,26 +1,26 @@
 /*
- * distinct_set: a set to which no value is added twice, and from which none is removed before it was surely added.
+ * distinct_set: checks a set to which no value is added twice, and in which each remove starts after its add returns.
  *
- * A read tells the whole set, so reads that differ have an order.  As long as nothing is removed each has all that those before
- * it had, and their sizes tell it.  A value that is not in a read though it was surely added before must have been removed: so
- * their ranks tell the order, which is how often the set had changed by then,
+ * A read returns the whole set, so reads that differ are ordered.  Without removes, each read contains all earlier
+ * ones, and the sizes give the order.  A value that was certainly added before a read but is missing from it must have
+ * been removed.  So reads are ordered by rank, the number of changes up to the read,
  *
  *     rank = values in it + 2 * values that are not, but had been added before
  *
- * where no value comes and goes all within one read.  Between two reads in this order come the adds and removes of that by which they
- * differ.  Then everything happens as soon as it can, and all fits if nothing is too late.
+ * provided that no value is added and removed within one read.  The adds and removes by which two consecutive reads
+ * differ go between them.  Each operation is then placed as early as possible, and the order is valid if none is late.
  *
- * If that does not fit, and values were removed, then a value that contradicts by itself is looked for, and an order of those that were
- * not removed; if these have one the history has to be searched.
+ * If that fails and values were removed, the checker looks for a contradiction in a single removed value, and then
+ * among the values that were never removed.  If it finds neither, the history has to be searched.
  */
 #include "lib/core/object/distinct_inside.h"
 
 #include <string.h>
 
-/* A value.  Reads that are alike are a class; from 1, in their order. */
+/* A value.  Identical reads form a class, and classes are numbered in order from 1. */
 struct item {
-	uint32_t put, take;             /* take: DISTINCT_NONE */
-	uint32_t first, last;           /* classes that have it; 0: none */
+	uint32_t put, take;             /* take: DISTINCT_NONE if never removed */
+	uint32_t first, last;           /* the range of classes that contain it; 0: none */
 };
 
 struct set {
@@ -31,20 +31,20 @@ struct set {
 	uint32_t items_count;
 	uint32_t **list;                /* by operation: the items of a read */
 	uint32_t *reads, reads_count;
-	uint32_t *gone, gone_count;     /* items that something removes, or may, by the end of their adds */
+	uint32_t *gone, gone_count;     /* items that are or may be removed, by the end of their adds */
 	uint64_t *gone_from;            /* those ends */
-	uint32_t *mark;                 /* by item: the read that had it last, + 1 */
+	uint32_t *mark;                 /* by item: 1 + the last read that contained it */
 	bool *blamed;                   /* by operation */
-	/* Of one arrangement: */
-	bool whole;                     /* else without what is removed */
+	/* The state of one call of arrange. */
+	bool whole;                     /* false: removed values are ignored */
 	uint64_t *rank;                 /* by operation */
 	uint32_t *head, classes;        /* the first read of each class, from 1 */
 	uint32_t class_size;            /* of the last one */
-	uint64_t now;                   /* so far have all come, because of: */
+	uint64_t now;                   /* the latest time of any placed operation */
 	uint32_t because;
-	uint32_t latest;                /* a read of the last class that came */
-	uint32_t next_hidden;           /* of `gone` */
-	uint64_t hidden_to;             /* until then something is in the set that no read has */
+	uint32_t latest;                /* a read of the last class placed */
+	uint32_t next_hidden;           /* a cursor in `gone` */
+	uint64_t hidden_to;             /* until then the set holds a value that no read contains */
 	uint32_t *placed, placed_count; /* operations, class after class */
 	uint64_t *key;                  /* by operation: when it happens */
 };
@@ -142,7 +142,7 @@ static bool is_in(const struct set *s, uint32_t item)
 	return s->whole || !is_removed(s, item);
 }
 
-/* Of those that are removed: how many had surely been added before. */
+/* Counts the removed values that were certainly added before `called`. */
 static uint32_t gone_before(const struct set *s, uint64_t called)
 {
 	uint32_t low = 0, high = s->gone_count;
@@ -172,7 +172,7 @@ static void rank_read(struct set *s, uint32_t read)
 	s->rank[read] = present + 2 * removed;
 }
 
-/* The first read of a class: of what the last one had nothing is missing, but what is removed. */
+/* Starts a class with this read, which must contain all values of the previous class that are never removed. */
 static enum distinct_verdict begin_class(struct set *s, uint32_t read)
 {
 	uint32_t before = s->head[s->classes], stay = 0, now = ++s->classes;
@@ -228,14 +228,14 @@ static enum distinct_verdict make_classes(struct set *s)
 	return verdict;
 }
 
-/* --- When everything happens --- */
+/* --- Placing operations in time --- */
 
-enum { EARLY, AMONG, LATE, PHASES };    /* of those that happen in one gap */
+enum { EARLY, AMONG, LATE, PHASES };    /* the order within one gap */
 
-/* All that came before had come by `start`, because of an operation. */
+/* The time by which all earlier operations have happened, and the operation that determines it. */
 struct start { uint64_t at; uint32_t because; };
 
-/* Two adds have an order only as a read has one of them alone. */
+/* Places an operation, or blames it if it is late.  Only a read can order two adds, so the read is blamed too. */
 static enum distinct_verdict place(struct set *s, uint32_t op, const struct start *start, uint64_t from)
 {
 	bool adds = s->ops[op].kind == DISTINCT_PUT && s->ops[start->because].kind == DISTINCT_PUT;
@@ -256,7 +256,7 @@ static enum distinct_verdict place_change(struct set *s, uint32_t op, const stru
 	return place(s, op, start, s->ops[op].called > start->at ? s->ops[op].called : start->at);
 }
 
-/* Not while something is there that no read has. */
+/* A read must wait while the set holds a value that no read contains. */
 static enum distinct_verdict place_read(struct set *s, uint32_t op, const struct start *start)
 {
 	uint64_t at = s->ops[op].called > start->at ? s->ops[op].called : start->at;
@@ -272,7 +272,7 @@ static enum distinct_verdict place_read(struct set *s, uint32_t op, const struct
 	return place(s, op, start, at);
 }
 
-/* What changed from one class to the next; behind the last one, what nobody saw. */
+/* Places the changes between two classes.  After the last class (next 0), places the changes that no read saw. */
 static enum distinct_verdict place_changes(struct set *s, uint32_t before, uint32_t next)
 {
 	const struct start start = { s->now, s->because };
@@ -316,7 +316,7 @@ static enum distinct_verdict arrange(struct set *s, bool whole)
 	return verdict == DISTINCT_YES ? place_changes(s, s->classes, 0) : verdict;
 }
 
-/* --- Values that are removed, each by itself --- */
+/* --- Checks of single removed values --- */
 
 static bool had_come(const struct set *s, uint32_t op, uint32_t read)
 {
@@ -328,7 +328,7 @@ static bool is_to_come(const struct set *s, uint32_t op, uint32_t read)
 	return distinct_to(&s->ops[read]) < s->ops[op].called;
 }
 
-/* It has what was not there yet, or no more. */
+/* Finds a value that the read contains before its add or after its remove. */
 static enum distinct_verdict check_present(struct set *s, uint32_t read)
 {
 	for (uint32_t e = 0; e < s->ops[read].list_count; e++) {
@@ -341,7 +341,7 @@ static enum distinct_verdict check_present(struct set *s, uint32_t read)
 	return DISTINCT_YES;
 }
 
-/* It lacks what had been added, and was removed later.  `gone` keeps what may be there, from the front. */
+/* Finds a value that the read lacks between its add and its remove.  The front of `gone` holds the candidates. */
 static enum distinct_verdict check_absent(struct set *s, uint32_t read, uint32_t *there, uint32_t *next)
 {
 	uint32_t kept = 0;
@@ -375,7 +375,7 @@ static enum distinct_verdict check_removed(struct set *s)
 	return verdict;
 }
 
-/* No order fits that went by the ranks: is it sure that none does? */
+/* The order by rank has failed.  Returns NO only if no other order can be valid either. */
 static enum distinct_verdict look_closer(struct set *s)
 {
 	enum distinct_verdict verdict;

@@ -1,13 +1,14 @@
 /*
- * distinct_spans: when each value can have come and gone, for objects that it leaves once: a queue or a stack.
+ * distinct_spans: the intervals in which each value of a queue or a stack can be put and taken.
  *
- * That nothing was found needs a moment at which no value was surely inside; that is as if one had been put and taken just then.
+ * An operation that found nothing needs a moment at which no value was certainly present.  It is treated as a value
+ * that is put and taken at that moment.
  */
 #include "lib/core/object/distinct_inside.h"
 
-/* --- Who is to blame --- */
+/* --- Blame --- */
 
-/* The value was put, and taken when it was.  One that is left was not taken by any of the dequeues that the others left need. */
+/* Blames the span's put and take.  Without a certain take, blames the values that use up the unknown dequeues. */
 void distinct_spans_blame(struct distinct_spans *all, uint32_t span)
 {
 	const struct distinct_span *s = &all->span[span];
@@ -76,7 +77,7 @@ static enum distinct_verdict match(struct distinct_spans *all)
 	return verdict;
 }
 
-/* Those that nobody took need not have been put, if that is not known. */
+/* Drops the puts of unknown outcome whose values were never taken, because they need not have happened. */
 static void forget_idle(struct distinct_spans *all)
 {
 	uint32_t kept = 0;
@@ -121,9 +122,9 @@ void distinct_spans_tighten(struct distinct_spans *all)
 			all->from[i] = all->from[i - 1];
 }
 
-/* --- Nothing was found --- */
+/* --- Operations that found nothing --- */
 
-/* What the end of a drain had to wait for, because it was put so late. */
+/* Blames the late put, and its take, that delayed the end of a drain. */
 static void blame_delay(struct distinct_spans *all, uint32_t op)
 {
 	uint32_t first = op;
@@ -136,7 +137,7 @@ static void blame_delay(struct distinct_spans *all, uint32_t op)
 	all->blamed[all->span[all->span_of[first]].put] = true;
 }
 
-/* Of the values that are surely inside at a time, as few as cover the time of the operation. */
+/* Blames the fewest values whose certain presence covers the whole interval of the operation. */
 static void blame_cover(struct distinct_spans *all, const uint32_t *by_put, uint32_t empty)
 {
 	uint64_t at = all->from[empty];
@@ -156,11 +157,11 @@ static void blame_cover(struct distinct_spans *all, const uint32_t *by_put, uint
 	}
 }
 
-/* Finds the first moment for each at which nothing had to be inside. */
+/* Finds for each operation the first moment at which the object can be empty. */
 enum distinct_verdict distinct_spans_place_empties(struct distinct_spans *all)
 {
 	uint32_t *by_put = memory_array(&all->memory, all->count, sizeof(*by_put)), next = 0, values = all->count;
-	uint64_t inside = 0;            /* until then something surely is */
+	uint64_t inside = 0;            /* a value is certainly present until then */
 
 	if (!by_put || !distinct_sort(&all->memory, all->from, sizeof(*all->from), all->empty, all->empty_count))
 		return DISTINCT_NO_MEMORY;

@@ -1,21 +1,22 @@
 /*
- * distinct_stack: a stack on which no value is pushed twice.
+ * distinct_stack: checks a stack on which no value is pushed twice.
  *
- * A value whose push had ended before its pop was called is surely there in between: that is its zone.  Any other can come and go in one
- * moment, and is in nobody's way.  Zones that overlap make a block, all of which long the stack is not empty: so some value lies at the
- * bottom from the first moment to the last, and its push and its pop allow it to.  Whichever can, may: whatever is pushed before
- * the block's first zone can wait for that.  Without it the block falls into smaller ones, and these are looked at in the
- * same way (Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring", 2025).
+ * A value is certainly present from the return of its push to the call of its pop: that interval is its zone.  A value
+ * without a zone can be pushed and popped in one moment, and constrains nothing.  Overlapping zones form a block,
+ * during which the stack is never empty.  So some value must lie at the bottom throughout, and its push and pop must
+ * allow that.  Any such value will do, because an earlier push can be delayed until the block starts.  Removing it
+ * splits the block into smaller ones, which are checked in the same way (Lee and Mathur, "Efficient
+ * decrease-and-conquer linearizability monitoring", 2025).
  *
- * A tree over the zones, in the order in which they begin, finds the values that can lie at the bottom, and where blocks begin.
+ * A segment tree over the zones, sorted by start, finds the candidates for the bottom and the starts of blocks.
  */
 #include "lib/core/object/distinct_inside.h"
 
 struct node {
-	uint64_t from;                  /* the first push of those not yet found to be early enough; NEVER */
-	uint64_t to;                    /* the last pop of those not yet found to be late enough; 0 */
-	uint64_t until;                 /* the last end of a zone; 0 */
-	uint32_t cover;                 /* the fewest zones that a zone's beginning is within, but for `less` further up */
+	uint64_t from;                  /* the earliest push not yet found early enough; or NEVER */
+	uint64_t to;                    /* the latest pop not yet found late enough; or 0 */
+	uint64_t until;                 /* the latest end of a zone; or 0 */
+	uint32_t cover;                 /* the fewest zones over any zone's start, before ancestors' `less` */
 	uint32_t less;
 };
 
@@ -23,15 +24,15 @@ struct block { uint32_t first, last; };
 
 struct stack {
 	struct distinct_spans all;
-	uint32_t values;                /* spans that are no empty moments */
-	uint32_t *zone, zones;          /* spans, by the beginning of their zones */
-	struct node *node;              /* node 1 is the top, 2i and 2i + 1 are below i, and zone k is node size + k */
+	uint32_t values;                /* the count of spans that are not empty moments */
+	uint32_t *zone, zones;          /* spans, by the start of their zones */
+	struct node *node;              /* 1 is the root, i has children 2i and 2i + 1, zone k is size + k */
 	uint32_t size;
-	uint8_t *fits;                  /* by zone: at how many ends it can lie at the bottom */
-	struct block *block;            /* to be looked at */
+	uint8_t *fits;                  /* by zone: how many of its push and pop suit the bottom */
+	struct block *block;            /* blocks still to check */
 	uint32_t blocks;
-	uint32_t *bottom, bottoms;      /* zones as they were found, the outer ones first */
-	uint64_t *pushed, *popped;      /* by zone: when */
+	uint32_t *bottom, bottoms;      /* zones placed at a bottom, outermost first */
+	uint64_t *pushed, *popped;      /* by zone: the chosen times */
 };
 
 #define GONE (UINT32_MAX / 2)
@@ -56,7 +57,7 @@ static void pull_up(struct stack *s, uint32_t node)
 	}
 }
 
-/* One zone less is over these. */
+/* Decrements the cover of zones first to last. */
 static void uncover(struct stack *s, uint32_t first, uint32_t last)
 {
 	uint32_t a = first + s->size, b = last + s->size + 1;
@@ -105,7 +106,7 @@ static bool has(const struct stack *s, uint32_t node, enum aim aim, uint64_t tim
 	return !cover;
 }
 
-/* The first zone from there on that is so; DISTINCT_NONE. */
+/* Returns the first zone from `zone` to `last` that meets the aim, or DISTINCT_NONE. */
 static uint32_t next(const struct stack *s, uint32_t zone, uint32_t last, enum aim aim, uint64_t time)
 {
 	uint32_t node = zone + s->size;
@@ -144,7 +145,7 @@ static void plant(struct stack *s)
 {
 	uint32_t cover = 0;
 
-	/* While it is made, `less` of a zone has how many end before it. */
+	/* During construction, a leaf's `less` counts the zones that end just before it. */
 	for (uint32_t k = 0; k < s->zones; k++) {
 		const struct distinct_span *v = span_of(s, k);
 		uint32_t under = last_under(s, k) + 1;
@@ -191,7 +192,7 @@ static void note_fit(struct stack *s, uint32_t zone)
 		s->bottom[s->bottoms++] = zone;
 }
 
-/* Few values whose zones make the block: none of them can lie at the bottom of it. */
+/* Blames a few values whose zones cover the block.  None of them can lie at its bottom. */
 static enum distinct_verdict blame_block(struct stack *s, const struct block *b, uint64_t end)
 {
 	uint32_t best = b->first;
@@ -209,7 +210,7 @@ static enum distinct_verdict blame_block(struct stack *s, const struct block *b,
 	return DISTINCT_NO;
 }
 
-/* Takes out all that can lie at the bottom of the first block. */
+/* Takes the next block, removes all values that can lie at its bottom, and splits the rest. */
 static enum distinct_verdict look_at_block(struct stack *s)
 {
 	struct block b = s->block[--s->blocks];
@@ -239,7 +240,7 @@ static enum distinct_verdict look_at_block(struct stack *s)
 
 /* --- The order --- */
 
-enum { FIRST, EMPTY, LAST, PHASES };    /* of what happens in one gap: what is popped, that nothing is there, what is pushed */
+enum { FIRST, EMPTY, LAST, PHASES };    /* the order within one gap: pops, empty moments, pushes */
 
 struct moment { uint64_t key; uint32_t op; };
 
@@ -328,7 +329,7 @@ enum distinct_verdict distinct_stack(const struct distinct_op *ops, uint32_t cou
 	*r = (struct distinct_result){ 0 };
 	if (verdict == DISTINCT_YES) {
 		verdict = decide(&s);
-		/* Pops of unknown outcome were left out: they may have taken what is in the way. */
+		/* Pops of unknown outcome were ignored, and they may have removed the obstacle. */
 		if (verdict == DISTINCT_NO && s.all.maybe_count)
 			verdict = DISTINCT_NOT;
 	}

@@ -1,14 +1,14 @@
 /*
- * expand: what can happen before an operation returns.
+ * expand: generates the configurations that can arise before an operation returns.
  *
- * Of those that are alike the one that returns first happens first, and one that must happen anyway before one that need not.
- * What only sees the state happens as soon as it can: that takes nothing away.
+ * Among identical operations, the one that returns first goes first, and a certain one precedes one of unknown outcome.
+ * An operation that only observes the state takes effect as early as possible, which excludes no order.
  */
 #include "lib/core/object/inside.h"
 
 #include <assert.h>
 
-enum { GENEROUS = 2 };                          /* slack with which what shows to nobody is tried */
+enum { GENEROUS = 2 };                          /* the slack at which unobserved operations are tried */
 
 /* Word w of the slots whose operations have not happened in the configuration. */
 static uint64_t pending(const struct object_search *s, const uint64_t *config, uint32_t w)
@@ -21,7 +21,7 @@ static bool note(struct object_search *s, uint64_t *config, uint32_t op)
 	return !s->aim.want_order || search_trail_add(&s->frame, config, (struct search_mark){ op, s->op });
 }
 
-/* Is the other to happen first, as both are of one call? */
+/* True if both operations belong to one call and `other` is the earlier. */
 static inline bool comes_first(const struct object_op *other, const struct object_op *op)
 {
 	return other->called == op->called && other < op;
@@ -64,7 +64,7 @@ bool object_pass_on(struct object_search *s, uint64_t *config)
 	return object_configs_add(s, &s->frame.then, config);
 }
 
-/* Do more see the state than before? */
+/* True if more observing operations have taken effect than in the parent configuration. */
 static bool is_seen(const struct object_search *s, const uint64_t *config)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
@@ -73,7 +73,7 @@ static bool is_seen(const struct object_search *s, const uint64_t *config)
 	return false;
 }
 
-/* Does it come to the same whether it happens before all of these, or after them? */
+/* True if the slot's operation commutes with all operations in `others`, which is word w of a set of slots. */
 static bool commutes(const struct object_search *s, uint32_t slot, uint64_t others, uint32_t w)
 {
 	for (; others; others &= others - 1) {
@@ -86,8 +86,8 @@ static bool commutes(const struct object_search *s, uint32_t slot, uint64_t othe
 }
 
 /*
- * Of those that commute, one order is enough: that in which they return, until somebody sees the state.  So the one that returns
- * now is the first, and the others happen only for somebody to see.
+ * Commuting operations need only one order, that of their returns, until an operation observes the state.  So the
+ * returning operation goes first, and the others take effect only if an observer is pending.
  */
 static bool is_out_of_turn(const struct object_search *s, uint32_t slot)
 {
@@ -122,7 +122,7 @@ static uint64_t spent_of(const struct object_search *s, const uint64_t *config, 
 	return search_pool_spent(&s->pools.pool[pool], config + s->shape.pools);
 }
 
-/* The pool that has left what the operation in a slot lacks to see the state, or INDEX_NONE. */
+/* Returns a pool with an unspent operation that the observer in this slot needs, or INDEX_NONE. */
 static uint32_t missing(const struct object_search *s, const uint64_t *config, uint32_t slot)
 {
 	uint32_t what = s->model->missing(s->model->self, config[CONFIG_STATE], s->ops[s->op_in[slot]].what);
@@ -131,7 +131,7 @@ static uint32_t missing(const struct object_search *s, const uint64_t *config, u
 	return pool != INDEX_NONE && spent_of(s, config, pool) < s->called[pool] ? pool : INDEX_NONE;
 }
 
-/* Would one more of unknown outcome show to somebody? */
+/* True if a pending observer needs one more operation of unknown outcome. */
 static bool is_promising(const struct object_search *s, const uint64_t *config, uint64_t *steps)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
@@ -143,9 +143,7 @@ static bool is_promising(const struct object_search *s, const uint64_t *config, 
 	return false;
 }
 
-/*
- * What need not happen, and shows to nobody, could happen later: a narrow search that wants something seen leaves it out at first.
- */
+/* An unobserved operation of unknown outcome can also happen later, so a narrow search skips it at first. */
 static bool is_idle(struct object_search *s, const uint64_t *config, uint32_t slot, uint64_t *steps)
 {
 	if (slot != SEARCH_NO_SLOT || !s->frame.width)
@@ -156,7 +154,7 @@ static bool is_idle(struct object_search *s, const uint64_t *config, uint32_t sl
 	return true;
 }
 
-/* A state that somebody saw is most likely one that there was: it is gone on from first. */
+/* A state that an operation has observed is probably a real one, so it is expanded first. */
 static bool add_to_mid(struct object_search *s, const uint64_t *config, bool seen)
 {
 	uint32_t count = s->frame.mid.count;
@@ -168,7 +166,7 @@ static bool add_to_mid(struct object_search *s, const uint64_t *config, bool see
 	return true;
 }
 
-/* What is in scratch, and the operation in a slot or of a pool (then slot is SEARCH_NO_SLOT). */
+/* Applies an operation to the configuration in scratch.  It comes from a slot, or (SEARCH_NO_SLOT) from a pool. */
 static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint32_t pool, uint64_t *steps)
 {
 	uint64_t next[OBJECT_NEXT_MAX], *config = s->frame.scratch + s->shape.stride;
@@ -199,7 +197,7 @@ static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint32_t
 	return true;
 }
 
-/* Is there one under way that has to happen before it, or had better? */
+/* True if another pending operation must, or by the guide should, take effect first. */
 static bool has_better(struct object_search *s, const struct object_op *op, uint32_t slot)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
@@ -219,7 +217,7 @@ static bool has_better(struct object_search *s, const struct object_op *op, uint
 	return false;
 }
 
-/* What is asked of the model next, for one that had better know. */
+/* Announces the next steps to a model that can prepare for them. */
 static void expect(const struct object_search *s)
 {
 	for (uint32_t w = 0; w < s->shape.words && s->model->expect; w++)
@@ -261,7 +259,7 @@ static bool try_pools(struct object_search *s, uint64_t *steps)
 	return true;
 }
 
-/* What those lack that see the state. */
+/* Tries only the pools that pending observers need. */
 static bool try_missing(struct object_search *s, uint64_t *steps)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)
@@ -278,7 +276,7 @@ static bool try_missing(struct object_search *s, uint64_t *steps)
 bool object_expand(struct object_search *s, uint32_t mid, uint64_t *steps)
 {
 	uint64_t *config = search_set_at(&s->frame.mid, mid);
-	bool again = mid < s->tried;            /* since the limit was raised */
+	bool again = mid < s->tried;            /* the limit was raised since */
 
 	if (config_dropped(config) || (!again && config[CONFIG_HEADER] & CONFIG_VISITED))
 		return true;

@@ -1,4 +1,4 @@
-/* inside: what the parts of the search over any object share. */
+/* inside: the types and functions that the parts of the generic search share. */
 #ifndef OBJECT_INSIDE_H
 #define OBJECT_INSIDE_H
 
@@ -30,7 +30,7 @@ static inline size_t object_budget_update(struct object_budget *b, const struct 
 
 struct object_aim {
 	bool want_order;
-	bool guided;                    /* by what is due first */
+	bool guided;                    /* prefer the operation that is due first */
 	uint32_t width;                 /* how many configurations are kept from one return to the next; 0: all */
 };
 
@@ -67,13 +67,13 @@ struct object_search {
 	char *saved_flights;            /* a copy of that block per checkpoint */
 	/* The current return. */
 	uint32_t slot, op;
-	uint32_t limit;                 /* the most that a configuration may spend; raised if none passes */
-	bool held;                      /* the limit has held one back */
-	uint32_t tried;                 /* so many of `mid` were expanded before the limit was raised */
-	uint32_t ahead[OBJECT_AHEAD], ahead_count;      /* of `mid`, to be expanded before their turn */
+	uint32_t limit;                 /* the most a configuration may spend; raised if none passes */
+	bool held;                      /* the limit has held a configuration back */
+	uint32_t tried;                 /* entries of `mid` expanded before the limit was raised */
+	uint32_t ahead[OBJECT_AHEAD], ahead_count;      /* entries of `mid` to expand first */
 	/* Retries: see checkpoints.c. */
-	uint32_t farthest, retries;     /* the return at which the search got stuck, and how often it has gone back */
-	uint32_t slack;                 /* how much more than the thriftiest a configuration may spend without need */
+	uint32_t farthest, retries;     /* the return where the search got stuck; retries there */
+	uint32_t slack;                 /* how far the limit starts above the lowest spending */
 	bool guides;                    /* aim.guided, except during some retries */
 	/* The last call of model->keep. */
 	size_t model_bytes;
@@ -85,7 +85,7 @@ struct object_search {
 __attribute__((warn_unused_result))
 bool object_search_init(struct object_search *, const struct object_op *, uint32_t count, const struct object_model *,
 			struct object_budget *, const struct object_aim *);
-/* NO: nothing fits once `op` returns. */
+/* Returns NO if no configuration survives the return of `op`. */
 enum object_verdict object_search_run(struct object_search *, uint64_t *steps);
 
 /* --- configs.c --- */
@@ -106,29 +106,29 @@ enum object_verdict object_retry(struct object_search *);
 
 /* --- expand.c --- */
 
-/* All that see the state and can, do; false: the model is stuck. */
+/* Applies each pending observing operation that matches the state.  False: the model is stuck, or no memory. */
 __attribute__((warn_unused_result))
 bool object_settle(struct object_search *, uint64_t *config, uint64_t *steps);
-/* Adds to the sets what can come of the configuration before the operation at work returns; false: no memory. */
+/* Adds the successors of a configuration in `mid` for the current return.  False: no memory. */
 __attribute__((warn_unused_result))
 bool object_expand(struct object_search *, uint32_t mid, uint64_t *steps);
-/* Hands it on to the next return. */
+/* Passes the configuration on to the next return.  False: no memory. */
 __attribute__((warn_unused_result))
 bool object_pass_on(struct object_search *, uint64_t *config);
 
-/* --- widen.c: a narrow search, and wider ones as long as nothing is found --- */
+/* --- widen.c: a narrow search, and wider ones until an order is found --- */
 
 struct object_widening {
 	struct object_search search;
-	bool in_vain;                   /* the last one found nothing, and the next is to be wider */
-	uint32_t culprit;               /* where it ended */
+	bool in_vain;                   /* the last search failed, and the next must be wider */
+	uint32_t culprit;               /* the operation at which it failed */
 	uint64_t configurations_max;
 };
 
 __attribute__((warn_unused_result))
 bool object_widening_init(struct object_widening *, const struct object_op *, uint32_t count, const struct object_model *,
 			  struct object_budget *, const struct object_options *);
-/* Also AGAIN where one was in vain. */
+/* Also returns AGAIN after a search that failed but was not exhaustive. */
 enum object_verdict object_widening_run(struct object_widening *, uint64_t *steps);
 
 /* --- contradict.c --- */
@@ -136,30 +136,30 @@ enum object_verdict object_widening_run(struct object_widening *, uint64_t *step
 /* The candidates are first the parts of the object, then operations. */
 struct object_contradict {
 	const struct object_op *ops;
-	uint32_t all, count;            /* count: that had been called when nothing fitted any more */
+	uint32_t all, count;            /* count: those called before the culprit returned */
 	uint32_t culprit;
 	const struct object_model *model;
 	struct object_budget *budget;
 	struct memory memory;
 	enum object_level { OBJECT_PAIRS, OBJECT_PARTS, OBJECT_MEMBERS } level;
 	uint32_t parts;                 /* 0: there are none */
-	uint32_t *first, *by_part;      /* a part's operations are first[part] .. first[part + 1]; then those about the whole */
-	uint32_t *candidates, candidates_count, candidates_room;        /* what is near the culprit first */
+	uint32_t *first, *by_part;      /* by_part[first[p] ..  first[p + 1]); OBJECT_WHOLE is last */
+	uint32_t *candidates, candidates_count, candidates_room;        /* nearest to the culprit first */
 	struct search_bisect bisect;
-	uint32_t partner;               /* of pairs: the candidate that is probed with the first; 0: none */
+	uint32_t partner;               /* OBJECT_PAIRS: probed with the first candidate; 0: none */
 	uint32_t *chosen, chosen_count, chosen_room;    /* the candidates of the probe */
-	bool known;                     /* that there is a contradiction: else this is to be found out */
-	bool gave_up;                   /* a probe took too long, and counts as if it did not contradict */
-	uint64_t *in, *member;          /* bits by operation: is looked at; is not lost */
+	bool known;                     /* a contradiction is known to exist */
+	bool gave_up;                   /* a probe took too long, and counted as linearizable */
+	uint64_t *in, *member;          /* bits by operation: is probed; keeps its result */
 	struct object_op *probed;
 	uint32_t probed_count, probed_room;
 	bool probing;
 	uint64_t patience;
 	struct object_widening widening;
-	uint32_t *set, set_count;       /* what is known to contradict, in the order of calls */
+	uint32_t *set, set_count;       /* the smallest known contradiction, in call order */
 };
 
-/* Not known: then OBJECT_YES may come of it, for: none was found. */
+/* Unless `known`, the run may return OBJECT_YES, which means only that it found no contradiction. */
 __attribute__((warn_unused_result))
 bool object_contradict_init(struct object_contradict *, const struct object_op *, uint32_t count, uint32_t culprit,
 			    const struct object_model *, struct object_budget *, bool known);

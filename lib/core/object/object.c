@@ -11,7 +11,7 @@ struct object {
 	struct object_widening widening;
 	struct object_contradict contradict;
 	enum { SEARCHING, REFUTING } doing;
-	bool refuted;                   /* that was tried */
+	bool refuted;                   /* REFUTING has been tried */
 	enum object_verdict verdict, contradicted;
 	uint64_t steps;
 	const uint32_t *order;
@@ -54,7 +54,7 @@ static enum object_verdict keep_order(struct object *o)
 	return OBJECT_YES;
 }
 
-/* Where a search ended that had left something out is mostly what contradicts, if anything does. */
+/* If a narrow search fails, any contradiction is usually near the failure, so that is checked before widening. */
 static enum object_verdict search(struct object *o, uint64_t *steps)
 {
 	enum object_verdict verdict = object_widening_run(&o->widening, steps);

@@ -1,9 +1,9 @@
 /*
- * repeated: the way through a history in which values are put again and again, and what it finds out: who took what.  The rules of a
- * queue and of a stack are in repeated_queue.c and repeated_stack.c.
+ * repeated: the search through a history with repeated values, which matches takes with puts.  The rules for a queue
+ * and a stack are in repeated_queue.c and repeated_stack.c.
  *
- * Few configurations are kept at first, those that need least of what has an unknown outcome.  A yes is said only by
- * distinct.h, which is asked with a value for each put; a no if nothing was left out.
+ * The first runs keep only the few configurations that use the fewest operations of unknown outcome.  YES comes only
+ * from distinct.h, which checks the matching with a unique value per put.  NO requires an exhaustive run.
  */
 #include "lib/core/object/repeated_inside.h"
 
@@ -79,8 +79,7 @@ static void swap_sets(struct repeated *s)
 }
 
 /*
- * Makes `next` the new `now`.  If it is too large, the configurations that spent least are copied, which leaves no
- * gaps.
+ * Makes `next` the new `now`.  If it is too large, only the configurations that spent least are copied, without gaps.
  */
 static void turn_over(struct repeated *s)
 {
@@ -160,7 +159,7 @@ void repeated_use(struct repeated_config *c, uint32_t perhaps)
 
 /* --- Events --- */
 
-/* Of a call that takes several, each begins when it ends: only what is done at the same time could need it sooner. */
+/* True for an operation of a drain.  It starts only at its return; just a concurrent one could need it sooner. */
 static bool is_drained(const struct repeated *s, uint32_t op)
 {
 	return distinct_goes_on(s->ops, op) || (op + 1 < s->ops_count && distinct_goes_on(s->ops, op + 1));
@@ -197,7 +196,7 @@ static void call_op(struct repeated *s, uint32_t op)
 		begin_op(s, op);
 }
 
-/* What could it have got?  Nobody got over it, and the configurations before it are in `next`. */
+/* Finds the values that a failed take could have returned.  The configurations before it are in `next`. */
 static void find_instead(struct repeated *s, uint32_t op, uint64_t bit)
 {
 	swap_sets(s);
@@ -269,10 +268,10 @@ static bool begin(struct repeated *s, uint32_t width)
 	return true;
 }
 
-/* The operation that no configuration gets over; DISTINCT_NONE. */
+/* Returns the operation that no configuration survives, or DISTINCT_NONE. */
 static uint32_t run(struct repeated *s)
 {
-	enum { EVENTS = 64 };           /* between two questions whether to stop */
+	enum { EVENTS = 64 };           /* between two calls of `stop` */
 
 	for (uint32_t i = 0; i < s->events; i++) {
 		const struct repeated_event *e = &s->event[s->order[i]];
@@ -335,7 +334,7 @@ static bool prepare(struct repeated *s)
 	       distinct_sort(m, &s->event->place, sizeof(*s->event), s->order, s->events);
 }
 
-/* Each put gets a value of its own, and each take that of its put. */
+/* Gives each put a unique value, and each take the value of its matched put. */
 static bool tell_apart(struct repeated *s, struct distinct_op *ops)
 {
 	uint32_t *left = memory_array(&s->memory, s->ops_count + (size_t)1, sizeof(*left)), count = 1;
@@ -359,7 +358,7 @@ static bool tell_apart(struct repeated *s, struct distinct_op *ops)
 			cell = c->pair.before;
 		}
 	}
-	/* Those of unknown outcome that happened did so by the end. */
+	/* Matched takes of unknown outcome become certain, and return after the end of the history. */
 	for (uint32_t i = 0; i < s->ops_count; i++)
 		if (ops[i].kind == DISTINCT_TAKE && ops[i].unknown && ops[i].value != i) {
 			ops[i].unknown = false;

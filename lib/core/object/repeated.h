@@ -1,10 +1,10 @@
 /*
- * repeated: is a history of a queue or a stack linearizable, into which the same values are put again and again?  Pure.
+ * repeated: checks a queue or stack history with repeated values for linearizability.  Pure.
  *
- * Once it is known which take got which put, the values are as good as distinct, and lib/core/object/distinct.h decides.  So that is what
- * is searched for here: an order of puts is not chosen before somebody sees it.
+ * Once each take is matched with a put, the values are effectively distinct, and distinct.h can decide.  This module
+ * searches for that matching.  It does not choose an order of puts until an operation observes it.
  *
- * Ownership, options and results are those of distinct.h.
+ * Ownership, options and results are as in distinct.h.
  */
 #ifndef OBJECT_REPEATED_H
 #define OBJECT_REPEATED_H

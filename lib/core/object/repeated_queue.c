@@ -1,29 +1,29 @@
 /*
- * repeated_queue: a queue into which the same values are put again and again.
+ * repeated_queue: the search rules for a queue with repeated values.
  *
- * The history is gone through from one end of a take to the next.  A configuration knows which puts were taken so far; those that are
- * left have no order but that of their times, so that concurrent puts cost nothing.  A take can get a put when all that surely came
- * before it are gone.  The rest follows from what can be exchanged in any order that fits:
+ * The search goes from the return of one take to the next.  A configuration records which puts have been taken.  The
+ * remaining puts are ordered only by their intervals, so concurrent puts cost nothing.  A take can get a put once all
+ * puts that certainly preceded it are gone.  The other rules follow from exchanges that keep any valid order valid:
  *
- * - A take waits until it ends, or until another needs what it takes away.
- * - Of two puts of one value, both of which it could get, a take gets the one that ended first: the other can be put later.
- * - Takes of unknown outcome, which may get anything and come at any time, wait until something is in the way, and only those takes
- *   are asked to remove it that do not have to.
- * - Who found nothing did so when nothing had to be inside, as soon as that is so; or something was taken away before the next put
- *   ended, for that.
+ * - A take is delayed until it returns, or until another take needs its value removed.
+ * - Of two available puts of one value, a take gets the one that returned first, as the other can happen later.
+ * - Takes of unknown outcome can get any value at any time.  They are delayed until a value is in the way, and are used
+ *   only if no certain take can remove it.
+ * - An operation that found nothing takes effect as soon as the queue can be empty.  Alternatively, values are removed
+ *   for it before the next put returns.
  *
- * What is left to choose is between puts within another one's time, and what did happen of what has an unknown outcome: few
- * configurations, those that need least of the latter first.  A yes is said only by distinct_queue.
+ * The remaining choices are between nested puts, and between operations of unknown outcome.  They need few
+ * configurations, and those with the fewest unknown outcomes come first.  YES comes only from distinct_queue.
  */
 #include "lib/core/object/repeated_inside.h"
 
 enum {
-	WINDOW = REPEATED_STATE - 1,    /* words of puts that are looked at beyond the first that is left */
+	WINDOW = REPEATED_STATE - 1,    /* words of the bitmap of puts after the first remaining one */
 	WINDOW_BITS = 64 * WINDOW,
 	OPTIONS = 32,
 };
 
-/* The first put that is left; and those that were taken, from there on. */
+/* The state is the index of the first remaining put, and a bitmap of the taken puts from there on. */
 static uint64_t *base(struct repeated_config *c)
 {
 	return &c->state[WINDOW];
@@ -41,7 +41,7 @@ static bool is_taken(const struct repeated_config *c, uint64_t put)
 	return put < first || (i < WINDOW_BITS && c->state[i / 64] >> (i % 64) & 1);
 }
 
-/* False: it is too far from the first. */
+/* Marks a put as taken.  Returns false if it is beyond the window. */
 static bool remove_put(struct repeated *s, struct repeated_config *c, uint64_t put)
 {
 	uint64_t i = put - *base(c);
@@ -61,7 +61,7 @@ static bool remove_put(struct repeated *s, struct repeated_config *c, uint64_t p
 	return true;
 }
 
-/* Everything that surely was put before that time is taken by others. */
+/* Lets other takes remove all values that were certainly put before `time`.  False: they cannot. */
 static bool clear_before(struct repeated *s, struct repeated_config *c, uint64_t time, uint32_t but)
 {
 	for (uint64_t i = c->state[WINDOW]; i < s->puts && put_at(s, i)->called < time; i++) {
@@ -73,7 +73,7 @@ static bool clear_before(struct repeated *s, struct repeated_config *c, uint64_t
 	return true;
 }
 
-/* How many are left that surely were put before that time; no more than so many are counted. */
+/* Counts the remaining values that were certainly put before `time`, up to `enough`. */
 static uint32_t left_before(const struct repeated *s, const struct repeated_config *c, uint64_t time, uint32_t enough)
 {
 	uint32_t n = 0;
@@ -85,7 +85,7 @@ static uint32_t left_before(const struct repeated *s, const struct repeated_conf
 
 struct option { uint32_t put, left; uint64_t returned; bool perhaps; };
 
-/* Is there one that needs no more to be cleared away, and ended no later? */
+/* Adds an option, unless another needs no more values removed and returned no later. */
 static void add_option(struct option *o, uint32_t *count, struct option new)
 {
 	for (uint32_t i = 0; i < *count; i++)
@@ -149,7 +149,7 @@ static void take(struct repeated *s, uint32_t op, uint64_t bit, uint32_t value)
 			take_from(s, repeated_at(&s->now, i), op, value);
 }
 
-/* Those that found nothing may do so before something more is surely there; `must`: this one has to. */
+/* Lets pending operations find the queue empty before it gains a value.  The one in `must` has to do so. */
 static void find_nothing(struct repeated *s, uint64_t must)
 {
 	uint32_t enough = s->unsures + REPEATED_SLOTS;
@@ -174,7 +174,7 @@ static void find_nothing(struct repeated *s, uint64_t must)
 	}
 }
 
-/* It is surely there from then on. */
+/* After a put returns its value is certainly present, so this is the last chance to find the queue empty. */
 static void put(struct repeated *s, uint32_t op, uint64_t bit)
 {
 	(void)op;

@@ -1,23 +1,23 @@
 /*
- * repeated_stack: a stack onto which the same values are pushed again and again.
+ * repeated_stack: the search rules for a stack with repeated values.
  *
- * Configurations share what lies below: a node is a value that was pushed at one moment, with all that could be under it then.  Once
- * it is popped each of those is a configuration again.  So what was not known of the order of concurrent pushes costs nothing until
- * somebody gets down to it.
+ * Configurations share the lower parts of their stacks.  A node is a value pushed at one moment, with an edge to each
+ * stack that could be below it.  Popping the node turns each edge into a configuration again.  So the unknown order of
+ * concurrent pushes costs nothing until a pop reaches them.
  *
- * What waits until it ends, or until another needs it (see repeated_queue.c):
+ * As in repeated_queue.c, operations are delayed until they return or another operation needs them:
  *
- * - A push, unless another comes to lie on it; or a pop gets it at once, which leaves no trace.
- * - A pop, unless another push comes to lie where it was, or another pop needs what is below.
- * - Pops of unknown outcome, until they remove what is in another's way; pushes of unknown outcome, until a pop gets them at once.
+ * - A push is needed when another push lands on it, or when a pop takes its value immediately, which leaves no trace.
+ * - A pop is needed when a push takes its value's place, or when another pop needs the value below.
+ * - A pop of unknown outcome is needed to remove an obstacle, and such a push when a pop takes its value immediately.
  */
 #include "lib/core/object/repeated_inside.h"
 
 /* Words of the state. */
 enum { TOP, PHASE, SPENT, USED };
 /*
- * At the end of a push some are popped, then some are pushed.  DEEPER, and one more for each: pops of unknown outcome, to get to what
- * another needs.  More than two, one right after the other, are tried last.
+ * When a push returns, some pops happen and then some pushes.  DEEPER and above count consecutive pops of unknown
+ * outcome that uncover a needed value.  More than two in a row are tried only in the last run.
  */
 enum { POPS, PUSHES, DEEPER, DEEPEST = DEEPER + 1 };
 
@@ -28,7 +28,7 @@ static const union repeated_cell *top_of(const struct repeated *s, const struct 
 
 /* --- Nodes --- */
 
-/* The node of a push in such a configuration; 0: no room. */
+/* Returns the shared node for this push in such a configuration, or 0 if there is no room. */
 static uint32_t node_of(struct repeated *s, const struct repeated_config *c, uint32_t put)
 {
 	struct repeated_config *key = repeated_draft(s, &s->pushed, c);
@@ -70,7 +70,7 @@ static bool push(struct repeated *s, struct repeated_config *c, uint32_t put)
 	return true;
 }
 
-/* What is below is the top, along that edge; false: no room. */
+/* Pops the top node along this edge.  False: no room. */
 static bool pop(struct repeated *s, struct repeated_config *c, uint32_t edge)
 {
 	const union repeated_cell *e = repeated_cell_at(s, edge);
@@ -84,13 +84,13 @@ static bool pop(struct repeated *s, struct repeated_config *c, uint32_t edge)
 	return c->pairs;
 }
 
-/* Did one of those under way get what is there? */
+/* True if a pending pop returns the node's value. */
 static bool is_wanted(const struct repeated *s, const struct repeated_config *c, uint32_t node)
 {
 	return repeated_taker(s, c, s->ops[repeated_cell_at(s, node)->node.put].value, DISTINCT_NONE) != DISTINCT_NONE;
 }
 
-/* Goes on without the top, which others took.  greedy: they need not have done so, and gain what is below. */
+/* Adds the configurations in which another pop has removed the top.  greedy: that pop is optional here. */
 static void clear_top(struct repeated *s, const struct repeated_config *c, uint32_t but, bool greedy)
 {
 	bool blind = greedy && !s->last && !is_wanted(s, c, (uint32_t)c->state[TOP]);
@@ -122,7 +122,7 @@ static void clear_top(struct repeated *s, const struct repeated_config *c, uint3
 
 /* --- Pops --- */
 
-/* The push under way that ends first, of those with that value; DISTINCT_NONE. */
+/* Returns the slot of the pending push of `value` that returns first, or DISTINCT_NONE. */
 static uint32_t waiting(const struct repeated *s, const struct repeated_config *c, uint32_t value)
 {
 	uint32_t best = DISTINCT_NONE;
@@ -137,7 +137,7 @@ static uint32_t waiting(const struct repeated *s, const struct repeated_config *
 	return best;
 }
 
-/* It gets what is pushed just then. */
+/* Matches the pop with a push that takes effect immediately before it. */
 static void take_at_once(struct repeated *s, const struct repeated_config *c, uint32_t op, uint32_t value)
 {
 	struct repeated_config *next = repeated_draft(s, &s->next, c);
@@ -195,13 +195,13 @@ static void take(struct repeated *s, uint32_t op, uint64_t bit, uint32_t value)
 
 /* --- Pushes --- */
 
-/* All that is there can have been popped. */
+/* True if enough pops may be available to empty the stack. */
 static bool can_be_empty(const struct repeated *s, const struct repeated_config *c)
 {
 	return top_of(s, c)->node.height <= s->unsures - c->spent + REPEATED_SLOTS;
 }
 
-/* What ends comes to lie on the top, or others on that before. */
+/* Pushes the returning operation, or first pushes another pending one below it. */
 static void push_on(struct repeated *s, const struct repeated_config *c, uint32_t op, uint64_t bit)
 {
 	struct repeated_config *next;

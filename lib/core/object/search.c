@@ -1,9 +1,9 @@
 /*
  * search: just-in-time linearization (Lowe 2017).
  *
- * Configurations exist between two events.  When an operation returns it must have happened: in those in which it has not yet,
- * what is under way happens, in all orders that end with it.  Nothing happens sooner than some return needs it, but for what only
- * sees the state.
+ * Configurations exist between two events.  When an operation returns, it must have taken effect.  Where it has not,
+ * the operations in flight are applied in all orders that end with it.  No operation takes effect before a return needs
+ * it, except one that only observes the state.
  */
 #include "lib/core/object/inside.h"
 
@@ -18,7 +18,7 @@ enum {
 	MISSING_ROOM = 1024,            /* of `mid`, with model->missing: few pass, and the right one may be last */
 };
 
-/* --- To begin with --- */
+/* --- Setup --- */
 
 static bool takes_slot(const struct object_op *op)
 {
@@ -30,7 +30,7 @@ static bool is_pooled(const struct object_op *op)
 	return op->maybe && op->what != OBJECT_IDLE && !op->sees;
 }
 
-/* How many are under way at once; 0: no memory. */
+/* Returns the most operations in flight at one time, at least 1; or 0 if there is no memory. */
 static uint32_t most_under_way(struct object_search *s)
 {
 	uint64_t *returns = NULL;
@@ -96,7 +96,7 @@ bool object_search_init(struct object_search *s, const struct object_op *ops, ui
 
 /* --- Calls --- */
 
-/* The configurations that there are: does it fit there? */
+/* Lets a newly called observer take effect in each current configuration that it matches. */
 static bool settle_all(struct object_search *s, uint64_t *steps)
 {
 	uint64_t *config;
@@ -176,7 +176,7 @@ static enum object_verdict next_event(struct object_search *s, uint64_t *steps)
 	return OBJECT_AGAIN;
 }
 
-/* Those in which it has happened pass on; the others are worked on. */
+/* Passes a configuration on if the returning operation has taken effect in it, and else queues it for expansion. */
 static bool carry(struct object_search *s, uint64_t *config)
 {
 	if (config_dropped(config))
@@ -186,7 +186,7 @@ static bool carry(struct object_search *s, uint64_t *config)
 	return object_configs_add(s, &s->frame.mid, config);
 }
 
-/* Models forget what nobody has any more, once they have grown enough to make it worth their while. */
+/* Lets the model forget unused states, once its memory has grown enough to justify the work. */
 static bool tell_model(struct object_search *s)
 {
 	enum { WORTH = 1 << 20 };

@@ -1,6 +1,6 @@
 /*
- * widen: a narrow search that is led by what is due first; then, as long as nothing is found but something was left out, the same
- * without that, and wider and wider ones, up to one that leaves nothing out.
+ * widen: runs a narrow search first, guided by what is due first.  While a search fails without being exhaustive, the
+ * next one runs: first the same without the guide, then ever wider ones, up to an exhaustive search.
  */
 #include "lib/core/object/inside.h"
 

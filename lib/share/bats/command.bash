@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# command: what `faultline` does when it is called and not loaded.
+# command: what `faultline` does when it is run as a command instead of being loaded by bats.
 #
-# In a script it says where faultline.bash is, as in `ln -s "$(faultline)" test/faultline.bash`; to people it says what there is.
+# Without arguments it prints the path of faultline.bash, as in `ln -s "$(faultline)" test/faultline.bash`.
+# If stdout is a terminal, it lists the tools instead.
 
 faultline_help() {
 	cat <<-'.'
