@@ -256,7 +256,7 @@ static void die_refused(const struct follow *f)
 }
 
 /* Pauses after no node has replied.  A watch that has started once waits indefinitely, with one warning. */
-static void bear(struct follow *f)
+static void back_off(struct follow *f)
 {
 	struct command *c = f->command;
 	uint64_t now = monotonic_ns();
@@ -288,7 +288,7 @@ bool follow_begin(struct follow *f, uint64_t deadline_ns)
 		if (begun == REFUSED || (begun == UNHEARD && refused_ns && monotonic_ns() - refused_ns >= f->command->timeout_ns))
 			die_refused(f);
 		if (begun == UNHEARD)
-			bear(f);
+			back_off(f);
 	}
 	return f->id;
 }

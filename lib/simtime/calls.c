@@ -51,7 +51,7 @@ void calls_open(void)
  * File lookups give the same results in each run until the program changes a file, creates a child, pipe or socket, or
  * learns its id.  They are not trapped before then, so that a program starts without a stop at each lookup.
  */
-static bool knows_more(const struct thread *t)
+static bool affects_lookups(const struct thread *t)
 {
 	switch (t->call.nr) {
 	case SYS_clone: case SYS_clone3: return !(process_clone_flags(t) & CLONE_THREAD);
@@ -84,7 +84,7 @@ void calls_take(struct thread *t)
 		proc_begin(t);
 	}
 	files_settle(t);
-	if (knows_more(t))
+	if (affects_lookups(t))
 		calls_watch(t);
 	if (journals[nr])
 		journals[nr](t);

@@ -175,7 +175,7 @@ static void refuse_deadlock(void)
 /* --- Real time --- */
 
 /* Sleeps until an awaited descriptor is ready or until `due`, but only briefly, because signals may arrive. */
-static void pass_really(uint64_t due)
+static void pass_real_time(uint64_t due)
 {
 	static struct pollfd polled[POLLED_MAX], all[POLLED_MAX];
 	uint64_t began = monotonic_ns(), left = due - sim.now_ns, most = NAP_MS * UINT64_C(1000000);
@@ -228,6 +228,6 @@ bool outside_wait(uint64_t due)
 		return false;
 	if (w.outside)
 		outside_heard();
-	pass_really(due);
+	pass_real_time(due);
 	return true;
 }

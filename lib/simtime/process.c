@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 /* Threads that have exited, until threads_bury frees them. */
-static struct thread *graves;
+static struct thread *exited;
 
 /* --- The tables --- */
 
@@ -275,18 +275,18 @@ void thread_ended(int tid, int status)
 		futex_clear(t);
 	/* A caller may still hold a pointer to the thread, so it is freed later. */
 	t->wait.kind = WAIT_END;
-	t->next = graves;
-	graves = t;
+	t->next = exited;
+	exited = t;
 }
 
 void threads_bury(void)
 {
-	if (!graves)
+	if (!exited)
 		return;
-	while (graves) {
-		struct thread *t = graves;
+	while (exited) {
+		struct thread *t = exited;
 
-		graves = t->next;
+		exited = t->next;
 		free(t);
 	}
 	/* Free the exited processes that have no parent to wait for them. */

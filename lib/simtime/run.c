@@ -68,7 +68,7 @@ static void tick(int signal)
 }
 
 /* LeakSanitizer traces its own process, which has a tracer already. */
-static void leave_leaks(void)
+static void disable_leak_check(void)
 {
 	const char *given = getenv("LSAN_OPTIONS");
 	struct buf all = { 0 };
@@ -102,7 +102,7 @@ static void become_traced(void *start)
 	if (read(s->gate[0], &go, 1) != 1)
 		_exit(EXIT_SYSTEM);
 	close(s->gate[0]);
-	leave_leaks();
+	disable_leak_check();
 	/* Under netfault, address randomization is already off. */
 	if (!sim.follows && sim.control < 0)
 		addresses_keep();
@@ -133,7 +133,7 @@ int run_traced(void (*program)(void *), void *with)
 }
 
 /* Pins the tracer and the program to one CPU: a context switch is faster than waking another CPU. */
-static void stay_here(void)
+static void pin_to_cpu(void)
 {
 	int here = sched_getcpu();
 	cpu_set_t set;
@@ -174,7 +174,7 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 		sim.start_unix_ns += random_draw() % YEAR_S * SECOND_NS;
 	sim.switch_every = 2U << random_draw() % 5;
 	calls_open();
-	stay_here();
+	pin_to_cpu();
 	start(options->argv);
 	sigaction(SIGALRM, &ticks, NULL);
 	setitimer(ITIMER_REAL, &every, NULL);

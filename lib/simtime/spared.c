@@ -127,7 +127,7 @@ static const unsigned char *find(const unsigned char *code, const unsigned char 
 	return NULL;
 }
 
-static void lead(const struct thread *t, struct page *page, int i)
+static void patch_function(const struct thread *t, struct page *page, int i)
 {
 	uint64_t end = machine_at(&t->machine), begin;
 	unsigned char code[FUNCTION_BYTES], jump[COMPARED] = { 0xb8, 0, 0, 0, 0, 0xff, 0xe0 };   /* mov $to, %eax; jmp *%rax */
@@ -156,7 +156,7 @@ void spared_look(const struct thread *t)
 	for (int i = 0; i < SPARED; i++)
 		if (t->call.nr == (long)beginnings[i].nr && page && page->there && !page->function[i].rest && page->sought < SOUGHT_MAX) {
 			page->sought++;
-			lead(t, page, i);
+			patch_function(t, page, i);
 		}
 }
 

@@ -29,7 +29,7 @@ static bool has_call(const struct thread *t)
 }
 
 /* Makes the thread's process die with its parent, and so with simtime, even if simtime is killed. */
-static void tie(struct thread *t)
+static void die_with_parent(struct thread *t)
 {
 	if (has_call(t))
 		call_make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
@@ -77,7 +77,7 @@ void stand_still(void)
 	if (sim.control >= 0)
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
 	for (struct thread *t = sim.threads; t; t = t->next)
-		tie(t);
+		die_with_parent(t);
 	for (const struct process *p = sim.processes; p; p = p->next)
 		if (!p->ended)
 			kill(p->pid, SIGSTOP);

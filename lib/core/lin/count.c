@@ -144,7 +144,7 @@ static bool take_few(struct lin_counter *c)
 }
 
 /* Shrinks the evidence: drops each operation in turn if the others still contradict. */
-static void lessen(struct lin_counter *c, uint64_t *steps)
+static void shrink(struct lin_counter *c, uint64_t *steps)
 {
 	struct lin_tally *y = &c->tally;
 
@@ -219,7 +219,7 @@ static bool keep(struct lin_counter *c, uint64_t *steps)
 		return true;
 	if (!take_few(c))
 		return false;
-	lessen(c, steps);
+	shrink(c, steps);
 	if (lin_tally_fits(y))
 		return true;
 	able = lin_tally_needed(y);

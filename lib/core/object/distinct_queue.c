@@ -94,7 +94,7 @@ static uint32_t held_up(const struct chain *c, uint32_t span)
  * No span can be next.  Each blocked span must follow the one with the earliest put deadline or the one with the
  * earliest take deadline, so these dependencies lead into a short cycle.
  */
-static enum distinct_verdict blame_ring(struct chain *c)
+static enum distinct_verdict blame_cycle(struct chain *c)
 {
 	enum { ENOUGH = 4 };
 	uint32_t span = c->put.by_to[c->put.to];
@@ -128,7 +128,7 @@ static enum distinct_verdict make_chain(struct distinct_spans *all)
 		advance(&c, &c.put, &s->put_from, &s->put_to, FREE_PUT);
 		advance(&c, &c.take, &s->take_from, &s->take_to, FREE_TAKE);
 		if (next == all->chain_count)
-			return blame_ring(&c);
+			return blame_cycle(&c);
 		c.state[all->chain[next]] |= GONE;
 		take = s[all->chain[next]].take;
 		if (take != DISTINCT_NONE && take + 1 < all->ops_count && distinct_goes_on(all->ops, take + 1))

@@ -141,7 +141,7 @@ static uint32_t last_under(const struct stack *s, uint32_t zone)
 	return low;
 }
 
-static void plant(struct stack *s)
+static void build_tree(struct stack *s)
 {
 	uint32_t cover = 0;
 
@@ -312,7 +312,7 @@ static enum distinct_verdict decide(struct stack *s)
 		return verdict;
 	if (!find_zones(s))
 		return DISTINCT_NO_MEMORY;
-	plant(s);
+	build_tree(s);
 	if (s->zones)
 		add_blocks(s, 0, s->zones - 1);
 	while (s->blocks && verdict == DISTINCT_YES)
