@@ -146,7 +146,7 @@ static bool ask(struct command *c, struct piece *p)
 	return true;
 }
 
-/* Fetches a whole backup.  Returns false if it must start over. */
+/* Returns false if the backup must start over. */
 static bool fetch(struct command *c, const struct target *t, char why[static CLIENT_TEXT_BYTES])
 {
 	struct backup_reader *reader = backup_new();

@@ -18,7 +18,7 @@ void bytes_put(struct buf *b, const char *bytes, size_t len)
 	buf_puts(b, "\"}");
 }
 
-/* Returns the base64 text without its quotes; p is NULL if the value has another form. */
+/* Returns the base64 text without its quotes, or p NULL. */
 static struct wire_text text_of(const struct wire_value *value)
 {
 	struct wire_text name, none = { 0 };

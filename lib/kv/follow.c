@@ -48,7 +48,7 @@ static uint64_t post(struct follow *f, struct request *r, uint64_t msg_id, uint6
 
 /* --- Receiving --- */
 
-/* Waits briefly for input on fd, at most until until_ns.  Exits if the output has lost its reader. */
+/* Waits briefly for input, and exits if stdout has lost its reader. */
 static void await(struct follow *f, int fd, uint64_t until_ns)
 {
 	struct pollfd p[2] = { { .fd = fd, .events = POLLIN }, { .fd = f->reader } };
@@ -255,7 +255,7 @@ static void die_refused(const struct follow *f)
 	    (uintmax_t)f->index);
 }
 
-/* Pauses after no node has replied.  A watch that has started once waits indefinitely, with one warning. */
+/* Pauses after a silence.  A watch that has started once waits indefinitely. */
 static void back_off(struct follow *f)
 {
 	struct command *c = f->command;
@@ -339,7 +339,7 @@ static bool take_event(struct follow *f, const struct wire_line *line, struct fo
 	return true;
 }
 
-/* Handles the reply to a renewal, which confirms that the node has sent all events before its index. */
+/* A renewal's reply confirms that the node has sent all events before its index. */
 static void take_answer(struct follow *f, const struct wire_line *answer)
 {
 	uint64_t index, events, start;

@@ -42,7 +42,7 @@ struct lease {
 /* Makes a unique name that identifies the holder to people: HOST.PID.RANDOM. */
 void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1]);
 
-/* The caller sets name, lock and ttl_ns.  This function initializes the rest. */
+/* The caller sets only name, lock and ttl_ns. */
 void lease_begin(struct lease *, struct client *);
 /* Processes the replies that have arrived, and sends any request that is due. */
 void lease_go_on(struct lease *, const struct command *);

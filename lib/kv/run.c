@@ -252,7 +252,7 @@ void run_kill(struct run *r)
 	kill(-r->pid, SIGKILL);
 }
 
-/* Reaps the command.  Forwarding stops first, because the pid can be reused after waitpid. */
+/* Forwarding stops before waitpid frees the pid for reuse. */
 static void reap(struct run *r)
 {
 	command = 0;
@@ -280,7 +280,7 @@ static void reap_all(struct run *r)
 	}
 }
 
-/* Cleans up after the whole group has exited.  The guard is killed last. */
+/* Cleans up after the group has exited, the guard last. */
 static void end(struct run *r)
 {
 	char told;

@@ -11,7 +11,7 @@ const char *source_name(const char *path);
 /* Opens the input, or exits.  If the input is a terminal, a prompt asks for `what`. */
 int source_open(const struct command *, const char *path, const char *what);
 
-/* Reads the whole input, and closes fd unless it is standard input. */
+/* Reads the whole input, and closes a file. */
 void source_read(struct buf *, int fd, const char *path);
 
 /* The same, but decodes the input as text (lib/base/text.h).  The decoder is zeroed, or specifies the line ends. */

@@ -1,4 +1,4 @@
-/* calls: selects the system calls to trap, and dispatches them.  All other calls go straight to the kernel. */
+/* calls: traps and dispatches system calls.  All others go straight to the kernel. */
 #include "lib/simtime/inside.h"
 #include "lib/base/err.h"
 

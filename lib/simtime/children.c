@@ -19,7 +19,7 @@ static uint64_t flags_of(const struct thread *t)
 	return is_waitid(t) ? t->call.a[3] : t->call.a[2] | WEXITED;
 }
 
-/* True if the thread's call selects this child.  The argument of wait4 is mapped to an idtype of waitid. */
+/* True if the thread's wait4 or waitid selects this child. */
 static bool is_waited_for(const struct thread *t, const struct process *child)
 {
 	int id = (int)t->call.a[is_waitid(t) ? 1 : 0];

@@ -157,7 +157,7 @@ bool counter_add(const struct process *p, int fd, uint64_t count)
 	struct thread *t = sim.threads;
 
 	if (copy >= 0) {
-		/* The write can fail only if the counter is full, and then it is readable anyway. */
+		/* A full counter is readable anyway. */
 		(void)!write(copy, &count, sizeof(count));
 		close(copy);
 		return true;

@@ -62,7 +62,7 @@ static void before_change(struct thread *t)
 	ticked = true;
 }
 
-/* True for the calls that are common between two writes and cannot close a descriptor. */
+/* These calls are common between writes, and close no descriptor. */
 static bool keeps_descriptors(long nr)
 {
 	return nr == SYS_write || nr == SYS_pwrite64 || nr == SYS_read || nr == SYS_clock_gettime || nr == SYS_futex ||

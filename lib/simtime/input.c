@@ -60,7 +60,7 @@ static size_t line(bool ended)
 	return newline ? (size_t)(newline - from) + 1 : ended || input.end - input.begin == sizeof(input.at) ? input.end - input.begin : 0;
 }
 
-/* Reads more input, waiting up to SILENT_TICKS unless wait_ms is 0.  Returns false if nothing arrived. */
+/* Reads more input, waiting up to SILENT_TICKS if wait_ms is set.  False: none came. */
 static bool read_on(int wait_ms)
 {
 	struct pollfd f = { .fd = input.from, .events = POLLIN };
@@ -133,7 +133,7 @@ static void add_watched(struct thread *t, int fd, struct waits *w)
 		fclose(info);
 }
 
-/* In the result, `others` means that all threads wait only for other threads. */
+/* `others`: all threads wait only for other threads. */
 static struct waits look_at_waits(void)
 {
 	static struct pollfd polled[POLLED_MAX];

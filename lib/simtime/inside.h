@@ -163,11 +163,11 @@ bool tracee_put(const struct thread *, uint64_t at, const void *from, size_t n);
 /* Reads a NUL-terminated string, truncated to fit. */
 bool tracee_get_text(const struct thread *, uint64_t at, char *to, size_t n);
 void tracee_go(struct thread *);
-/* Returns the waitpid status of the thread's next stop, or -1 if the thread has exited. */
+/* Returns the waitpid status of the next stop; -1: the thread has exited. */
 int tracee_wait(struct thread *);
 /* Sets the result of the thread's call.  If the call has not run yet, it is skipped. */
 void call_answer(struct thread *, long result);
-/* Runs `as` instead of the thread's call, and returns the result.  The thread is then stopped after the call. */
+/* Runs `as` instead of the thread's call, stops after it, and returns the result. */
 long call_make(struct thread *, const struct call *as);
 /* The same for a call that has already started, such as vfork. */
 long call_end(struct thread *);
@@ -208,7 +208,7 @@ bool child_ready(const struct thread *);
 
 /* --- schedule.c --- */
 
-/* Returns the thread to run next, or NULL after the program's exit.  Time advances while no thread is runnable. */
+/* Returns the next thread to run, advancing time if none is runnable. */
 struct thread *schedule_next(void);
 /* Returns the earliest time at which a timer or another thread is due. */
 uint64_t schedule_due(const struct thread *except);
@@ -235,7 +235,7 @@ extern const struct handler clock_calls[], timer_calls[], futex_calls[], random_
 extern const struct handler name_calls[], proc_calls[];
 /* With --lose-unsynced, these run before the other handlers. */
 extern const struct handler journal_calls[];
-/* Builds the dispatch tables.  Call it once the options are known. */
+/* Call this once the options are known. */
 void calls_open(void);
 void calls_take(struct thread *);
 /* Runs the handler again after the thread's wait has ended. */
@@ -382,7 +382,7 @@ bool tsc_read(struct thread *, int signal);
 
 /* Returns the ready descriptors to the thread, or a timeout if `late`.  False: the thread keeps waiting. */
 bool poll_end(struct thread *, bool late);
-/* Lists the descriptors that the thread waits for, at most POLLED_MAX, and returns their count. */
+/* Lists the descriptors that the thread waits for, at most POLLED_MAX. */
 size_t polls_of(const struct thread *, struct pollfd *);
 
 /* --- ids.c --- */
@@ -396,7 +396,7 @@ struct process *process_of_pidfd(const struct thread *, int fd);
 
 /* Forwards the signals that the tracer receives to the program. */
 void signals_open(void);
-/* True if a signal was forwarded since the last call.  The thread that takes it stops waiting. */
+/* True if a signal was forwarded.  Its recipient stops waiting. */
 bool signals_arrived(void);
 /* Interrupts the waits of threads that have a signal to take.  NULL: in all processes. */
 void signals_look(const struct process *);
@@ -423,7 +423,7 @@ void stand_still(void);
 
 /* --- spared.c --- */
 
-/* After a trapped call: patches the C library's function, if possible, so that later calls need not stop. */
+/* After a trapped call: tries to patch its C function, so that later calls need not stop. */
 void spared_look(const struct thread *);
 /* Returns the address from which the filter lets this call pass, or 0 if there is none. */
 uint32_t spared_from(uint32_t nr);

@@ -93,7 +93,7 @@ static bool is_loopback(const struct in6_addr *ip)
 	return IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == 127);
 }
 
-/* Calls getsockname or getpeername.  Returns false if the socket has no such address. */
+/* Calls getsockname or getpeername.  False: no address. */
 static bool get_name(struct thread *t, int fd, long nr, struct sockaddr_storage *name)
 {
 	struct { struct sockaddr_storage name; socklen_t len; } n = { { 0 }, sizeof(*name) };
@@ -146,7 +146,7 @@ static int peer_process(struct thread *t, int fd)
 	return descriptor_ask(t, c, 1U << 3 | 1U << 4, &p, sizeof(p)) ? 0 : p.who.pid;
 }
 
-/* A listener that has accepted a connection from outside will wait for more, so it counts as outside too. */
+/* A listener that accepted an outside connection counts as outside too. */
 static void mark_listener(struct process *p)
 {
 	int fd = p->listener;

@@ -33,7 +33,7 @@ static size_t get_polled(const struct thread *t, struct pollfd polled[POLLED_MAX
 	return tracee_get(t, t->call.a[0], polled, n * sizeof(*polled)) ? n : 0;
 }
 
-/* Returns the ready descriptors to the thread, or a timeout if `late`.  False: the thread keeps waiting. */
+/* Implements poll_end for poll and ppoll. */
 static bool poll_now(struct thread *t, bool late)
 {
 	struct pollfd polled[POLLED_MAX];

@@ -169,7 +169,7 @@ bool proc_list(struct thread *t, const char *fd)
 	if (strcmp(name, "/proc") != 0 && (strncmp(name, PROC, strlen(PROC)) != 0 || !strstr(name, "/task")))
 		return false;
 
-	/* Virtual ids are longer, so the kernel may fill only three quarters of the buffer. */
+	/* Leave room, because virtual ids are longer. */
 	calls_watch(t);
 	c.a[2] = (c.a[2] < sizeof(list) ? c.a[2] : sizeof(list)) / 4 * 3;
 	bytes = call_make(t, &c);

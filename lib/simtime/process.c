@@ -309,7 +309,7 @@ static void on_end(struct thread *t)
 	for (const struct thread *o = sim.threads; o; o = o->next)
 		last = last && (o == t || o->process != p || o->wait.kind == WAIT_END);
 	if (t->call.nr == SYS_exit && t->tid == p->pid && !last) {
-		/* The kernel reports the main thread's exit only after the other threads have exited. */
+		/* The kernel reports the main thread's exit after the others' exits. */
 		tracee_go(t);
 		t->wait.kind = WAIT_END;
 		futex_clear(t);

@@ -167,7 +167,7 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 	sim = (struct sim){ .options = options, .draws = options->seed, .look_ns = 1000, .changed = true,
 			    .start_unix_ns = UINT64_C(1700000000) * SECOND_NS, .until_ns = NEVER };
 	control_open();
-	/* Many programs seed their random numbers from the time, so the start time depends on the seed. */
+	/* Many programs seed their random numbers from the time. */
 	if (options->start_s)
 		sim.start_unix_ns = options->start_s * SECOND_NS + random_draw() % SECOND_NS;
 	else if (sim.control < 0)

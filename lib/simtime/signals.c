@@ -138,7 +138,7 @@ static void translate(const struct process *p, siginfo_t *info)
 		info->si_utime = info->si_stime = 0;
 }
 
-/* Releases the robust locks of a process that is about to be killed. */
+/* Call this before a process is killed. */
 static void abandon_all(const struct process *p)
 {
 	for (const struct thread *t = sim.threads; t; t = t->next)

@@ -51,7 +51,7 @@ static struct timer *add(const struct process *p, enum timer_kind kind, int id)
 	return timers = m;
 }
 
-/* Returns the kernel's id of an eventfd, or 0 if the descriptor is not one. */
+/* Returns the kernel's id of an eventfd; 0: not an eventfd. */
 static int counter_of(const struct process *p, int fd)
 {
 	char text[512];

@@ -75,7 +75,7 @@ static size_t bytes_of(const struct thread *t)
 
 /* --- Waiting --- */
 
-/* Reads a socket option of up to `bytes` bytes.  The value is zero if fd is not a socket. */
+/* Reads a socket option, which is zero if fd is not a socket. */
 static void get_option(struct thread *t, int fd, int name, void *to, size_t bytes)
 {
 	struct { char value[16]; socklen_t len; } o = { { 0 }, (socklen_t)bytes };
@@ -361,7 +361,7 @@ static void send_at_once(struct thread *t, int fd)
 	descriptor_ask(t, c, 1U << 3, &yes, sizeof(yes));
 }
 
-/* Handles bind and listen, either of which can assign a port to the socket. */
+/* Both bind and listen can assign a port. */
 static void on_bind(struct thread *t)
 {
 	long result;

@@ -96,7 +96,7 @@ static void give_random(struct user_regs_struct *r, unsigned to, bool wide)
 	r->eflags = (r->eflags & ~flags) | carry;
 }
 
-/* Emulates the instruction at which the thread stopped.  Returns its length, or 0 for any other instruction. */
+/* Emulates the faulting instruction.  Returns its length; 0: it is not one of these. */
 static unsigned do_instruction(struct thread *t)
 {
 	struct user_regs_struct *r = &t->machine.r;

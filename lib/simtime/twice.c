@@ -128,7 +128,7 @@ enum exit_status simtime_twice(const struct simtime_options *options)
 	run(&first, options, input);
 	copy(fileno(first.printed[STDOUT_FILENO]), STDOUT_FILENO, "its output");
 	copy(fileno(first.printed[STDERR_FILENO]), STDERR_FILENO, "its errors");
-	/* The cause of a failure has already been reported, also for a program that cannot be executed. */
+	/* A failure has already been reported, also that of exec. */
 	if (first.status)
 		return WIFEXITED(first.status) ? (enum exit_status)WEXITSTATUS(first.status) : EXIT_SYSTEM;
 	if (WIFEXITED(first.result->status) && WEXITSTATUS(first.result->status) / 2 == 126 / 2)

@@ -24,7 +24,7 @@ struct lin_tally {
 	uint32_t left;                  /* unmatched changes that can happen at any time */
 };
 
-/* Matches the entries with changes.  Returns false if no change is left for the last entry listed. */
+/* Matches entries with changes.  False: none is left for the last entry. */
 bool lin_tally_fits(struct lin_tally *);
 /* After a failed match: marks the entries that lack changes, and returns how many candidates it lists in `open`. */
 uint32_t lin_tally_needed(struct lin_tally *);
@@ -68,7 +68,7 @@ void lin_counter_deal(struct lin_counter *, uint32_t value);
 /* Empties the list and reserves `count` elements.  False: no memory. */
 __attribute__((warn_unused_result))
 bool lin_list_room(struct lin_counter *, struct lin_list *, uint32_t count);
-/* Sorts the list by call and removes duplicates.  The list needs room for twice its count. */
+/* Sorts by call and removes duplicates; needs room for twice the count. */
 void lin_list_order(const struct lin_counter *, struct lin_list *);
 
 /* --- holders.c --- */

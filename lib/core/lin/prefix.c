@@ -1,7 +1,7 @@
 /* prefix: see prefix.h */
 #include "lib/core/lin/prefix.h"
 
-/* Reduces the operation to what was known at `at`.  Returns false if it had no effect or result by then. */
+/* Reduces the operation to what was known at `at`.  False: no effect or result yet. */
 static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 {
 	if (op->called >= p->at)

@@ -37,7 +37,7 @@ static void find_twins(struct lin_search *s, uint32_t op, uint32_t slot)
 	}
 }
 
-/* Removes the operation from the counts of future operations, or restores it if `back`. */
+/* Removes the operation from the prospects, or restores it if `back`. */
 static void foresee(struct lin_search *s, const struct lin_deed *d, bool back)
 {
 	uint32_t less = back ? 1 : UINT32_MAX, more = back ? UINT32_MAX : 1;

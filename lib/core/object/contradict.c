@@ -193,7 +193,7 @@ static bool begin(struct object_contradict *c)
 
 /* --- Results of probes --- */
 
-/* Records the current members as the smallest known contradiction. */
+/* Records the members as the contradiction. */
 static void keep(struct object_contradict *c)
 {
 	c->set_count = 0;

@@ -139,7 +139,7 @@ static enum filling fill_end(struct log *l, uint64_t now)
 	return filling;
 }
 
-/* Fills each position as early as possible.  MOVED: some positions were delayed, so the filling must be repeated. */
+/* Fills each position as early as possible.  MOVED: some were delayed. */
 static enum filling fill(struct log *l, uint32_t places)
 {
 	enum filling filling = FILLED, end;

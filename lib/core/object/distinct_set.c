@@ -235,7 +235,7 @@ enum { EARLY, AMONG, LATE, PHASES };    /* the order within one gap */
 /* The time by which all earlier operations have happened, and the operation that determines it. */
 struct start { uint64_t at; uint32_t because; };
 
-/* Places an operation, or blames it if it is late.  Only a read can order two adds, so the read is blamed too. */
+/* Only a read can order two adds, so a late add blames that read too. */
 static enum distinct_verdict place(struct set *s, uint32_t op, const struct start *start, uint64_t from)
 {
 	bool adds = s->ops[op].kind == DISTINCT_PUT && s->ops[start->because].kind == DISTINCT_PUT;

@@ -77,7 +77,7 @@ static enum distinct_verdict match(struct distinct_spans *all)
 	return verdict;
 }
 
-/* Drops the puts of unknown outcome whose values were never taken, because they need not have happened. */
+/* Drops the untaken puts of unknown outcome, which need not have happened. */
 static void forget_idle(struct distinct_spans *all)
 {
 	uint32_t kept = 0;

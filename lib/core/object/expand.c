@@ -64,7 +64,7 @@ bool object_pass_on(struct object_search *s, uint64_t *config)
 	return object_configs_add(s, &s->frame.then, config);
 }
 
-/* True if more observing operations have taken effect than in the parent configuration. */
+/* True if more observers have taken effect than in the parent. */
 static bool is_seen(const struct object_search *s, const uint64_t *config)
 {
 	for (uint32_t w = 0; w < s->shape.words; w++)

@@ -128,7 +128,7 @@ struct object_widening {
 __attribute__((warn_unused_result))
 bool object_widening_init(struct object_widening *, const struct object_op *, uint32_t count, const struct object_model *,
 			  struct object_budget *, const struct object_options *);
-/* Also returns AGAIN after a search that failed but was not exhaustive. */
+/* Also returns AGAIN after a narrow search has failed. */
 enum object_verdict object_widening_run(struct object_widening *, uint64_t *steps);
 
 /* --- contradict.c --- */
@@ -159,7 +159,7 @@ struct object_contradict {
 	uint32_t *set, set_count;       /* the smallest known contradiction, in call order */
 };
 
-/* Unless `known`, the run may return OBJECT_YES, which means only that it found no contradiction. */
+/* Unless `known`, the run may return OBJECT_YES: no contradiction was found. */
 __attribute__((warn_unused_result))
 bool object_contradict_init(struct object_contradict *, const struct object_op *, uint32_t count, uint32_t culprit,
 			    const struct object_model *, struct object_budget *, bool known);

@@ -47,7 +47,7 @@ struct repeated_kind {
 	void (*empty)(struct repeated *, uint64_t bit);
 	/* Optional: collects all matches of the final configuration in its `pairs`.  False: no room. */
 	bool (*finish)(struct repeated *, struct repeated_config *);
-	/* The checker from distinct.h that confirms a matching. */
+	/* Confirms a matching; from distinct.h. */
 	enum distinct_verdict (*confirm)(const struct distinct_op *, uint32_t count, const struct distinct_options *,
 					 struct distinct_result *);
 };

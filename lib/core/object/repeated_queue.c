@@ -174,7 +174,7 @@ static void find_nothing(struct repeated *s, uint64_t must)
 	}
 }
 
-/* After a put returns its value is certainly present, so this is the last chance to find the queue empty. */
+/* A put's return is the last chance to find the queue empty. */
 static void put(struct repeated *s, uint32_t op, uint64_t bit)
 {
 	(void)op;

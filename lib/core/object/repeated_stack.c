@@ -137,7 +137,7 @@ static uint32_t waiting(const struct repeated *s, const struct repeated_config *
 	return best;
 }
 
-/* Matches the pop with a push that takes effect immediately before it. */
+/* Matches the pop with a push immediately before it. */
 static void take_at_once(struct repeated *s, const struct repeated_config *c, uint32_t op, uint32_t value)
 {
 	struct repeated_config *next = repeated_draft(s, &s->next, c);

@@ -30,7 +30,7 @@ static bool is_pooled(const struct object_op *op)
 	return op->maybe && op->what != OBJECT_IDLE && !op->sees;
 }
 
-/* Returns the most operations in flight at one time, at least 1; or 0 if there is no memory. */
+/* Returns the most operations in flight at once; 0: no memory. */
 static uint32_t most_under_way(struct object_search *s)
 {
 	uint64_t *returns = NULL;
@@ -96,7 +96,7 @@ bool object_search_init(struct object_search *s, const struct object_op *ops, ui
 
 /* --- Calls --- */
 
-/* Lets a newly called observer take effect in each current configuration that it matches. */
+/* Applies a new observer to each configuration that it matches. */
 static bool settle_all(struct object_search *s, uint64_t *steps)
 {
 	uint64_t *config;
@@ -176,7 +176,7 @@ static enum object_verdict next_event(struct object_search *s, uint64_t *steps)
 	return OBJECT_AGAIN;
 }
 
-/* Passes a configuration on if the returning operation has taken effect in it, and else queues it for expansion. */
+/* Passes a configuration on if the operation has taken effect, or queues it for expansion. */
 static bool carry(struct object_search *s, uint64_t *config)
 {
 	if (config_dropped(config))
