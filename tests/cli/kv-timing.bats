@@ -208,3 +208,38 @@ load timing.bash
 		for round in 1 2 3; do echo "[\"big\",\"$(cat value)\"]" | kv -t 20s import; done
 	END
 }
+
+# The node ignores renewals until kv, at the end of --wait, has read that it holds the lock.
+@test "lock: a late reply to the read at the end of --wait is not taken for the reply to a renewal" {
+	cat >node.py <<'END'
+import json, socket, subprocess, sys
+listener = socket.socket(socket.AF_UNIX)
+listener.bind("s")
+listener.listen()
+kv = subprocess.Popen("kv -s unix:s lock --ttl 3s --wait 1200ms x -- echo ran".split())
+listener.settimeout(10)
+read = holder = None
+
+def reply(kind, to, **fields):
+    body = dict(type=kind + "_ok", in_reply_to=to, **fields)
+    print(json.dumps(dict(src="n1", dest=line["src"], body=body)), file=connection.makefile("w"), flush=True)
+
+while kv.poll() is None:
+    try:
+        connection = listener.accept()[0]
+        for line in map(json.loads, connection.makefile()):
+            kind, msg_id = line["body"]["type"], line["body"]["msg_id"]
+            holder = line["body"].get("lease") or holder
+            read = msg_id if kind == "read" else read
+            if kind != "keep":
+                reply(kind, msg_id, index=7, value=holder)
+            elif read:
+                reply("read", read, value=holder)
+                reply("keep", msg_id, token=9)
+    except OSError:
+        pass
+sys.exit(kv.returncode)
+END
+	run -0 simtime --seed 1 -- python3 node.py
+	assert_output ran
+}
