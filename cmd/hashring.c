@@ -204,7 +204,7 @@ static void check_nodes(const struct job *j)
 {
 	const struct fleet_conf *f = &j->fleet;
 	unsigned traits = f->algo ? ring_algo_traits(f->algo) : 0;
-	bool reads_keys = j->operands <= (j->diff ? 2 : 0) && !j->explain && !j->draw && !j->update && !j->slots;
+	bool needs_keys = j->operands <= (j->diff ? 2 : 0) && !(j->explain || j->draw || j->update || j->slots || j->stats);
 
 	if (f->section && (!f->like || f->list || !(traits & RING_SECTIONED)))
 		die_usage("--section is for --like nginx, haproxy or twemproxy, and its --file");
@@ -216,7 +216,7 @@ static void check_nodes(const struct job *j)
 		die_usage("--diff takes its nodes from OLD and NEW, not from --nodes, --file or --state");
 	if (f->file && !strcmp(f->file, "-") && !j->operands && !j->explain && !j->draw && !j->update)
 		die_usage("--file -: standard input has the nodes, so the keys must be operands");
-	if (j->key_file && !strcmp(j->key_file, "-") && reads_keys)
+	if (j->key_file && !strcmp(j->key_file, "-") && needs_keys)
 		die_usage("--key-file -: standard input has the secret, so the keys must be operands");
 	if (f->state && !strcmp(f->state, "-"))
 		die_usage("--state -: a state is a file of its own");

@@ -45,8 +45,7 @@ static const struct { const char *option, *others; } conflicts[] = {
 	{ "twice", "judge keep" },
 	{ "seeds", "seed trace replay twice" },
 	{ "stop", "twice seeds judge keep" },
-	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate client-links "
-		    "heal-after calm" },
+	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate heal-after calm" },
 };
 
 static bool lists(const char *list, const char *name)

@@ -54,7 +54,6 @@ struct node_options {
 	uint64_t snapshot_entries, snapshot_bytes;      /* of the log since the last; 0: that is no reason */
 	size_t line_max;                /* of a client's line */
 	bool lockstep;
-	bool lockstep_given;            /* by --lockstep, not by the environment */
 	bool lease_reads;
 	uint64_t seed;
 	bool seeded;                    /* else one is drawn */

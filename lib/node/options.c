@@ -154,7 +154,7 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 		o->lease_reads = true;
 		return true;
 	case NODE_OPT_LOCKSTEP:
-		o->lockstep = o->lockstep_given = true;
+		o->lockstep = true;
 		return true;
 	case NODE_OPT_SEED:
 		o->seed = opt_number(state, 0, UINT64_MAX);
@@ -183,9 +183,6 @@ void node_options_end(struct node_options *o)
 		die_usage("--restore and --volatile exclude each other");
 	if (o->is_volatile && o->data)
 		die_usage("--volatile and --data exclude each other");
-	/* FAULTLINE_LOCKSTEP is accepted with --metrics, so that a production command line can be simulated. */
-	if (o->lockstep_given && o->metrics)
-		die_usage("--lockstep and --metrics exclude each other: a node in lockstep writes no metrics");
 	if (o->notify_fd >= 0 && fcntl(o->notify_fd, F_GETFD) < 0)
 		die_usage("--notify-fd %d: %s", o->notify_fd, strerror(errno));
 	/*

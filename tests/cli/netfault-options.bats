@@ -96,7 +96,6 @@ each_is_a_usage_error() {
 		--maelstrom has no effect with --tcp and without --listen : --maelstrom --tcp 0=unix:x
 		--members needs nodes : --members n1 --peer n1=unix:x
 		--nemesis: crash, crash-all and pause need nodes here, not those of --peer : --peer n1=unix:x --nemesis pause
-		--replay and --client-links do not go together : -n n1=cat --replay t --client-links
 		--replay '-': without nodes, standard input is what goes through : --replay -
 	END
 }

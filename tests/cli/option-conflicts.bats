@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# hashring, raft-node and paxos-node refuse options that cannot work together.
+# hashring refuses options that cannot work together.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -45,15 +45,7 @@ refused() {
 	echo 0123456789abcdef >secret
 	refused "$message" hashring -n a,b --key-file - <secret
 	refused "$message" hashring --diff a,b a,b,c --key-file - <secret
+	run -0 hashring -n a,b --key-file - --stats <secret
 	run -0 hashring -n a,b --key-file - k1 k2 k3 <secret
 	assert_output "$(hashring -n a,b --key-file secret k1 k2 k3)"
-}
-
-@test "a node refuses --metrics with --lockstep, and ignores it with FAULTLINE_LOCKSTEP" {
-	for node in raft-node paxos-node; do
-		refused "--lockstep and --metrics exclude each other: a node in lockstep writes no metrics" \
-			"$node" --id n1 --nodes n1 --volatile --lockstep --metrics metrics </dev/null
-		FAULTLINE_LOCKSTEP=1 run -0 "$node" --id n1 --nodes n1 --volatile --metrics metrics </dev/null
-		assert [ ! -e metrics ]
-	done
 }
