@@ -301,7 +301,7 @@ peers-deps:
 lint-deps:
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
 
-bench:  ## run the benchmarks, or those named in BENCH; install and build what they need
+bench:  ## run all benchmarks and write tests/bench/RESULTS.md (half an hour); BENCH=--quick for a trial
 	@BUILD=$(BUILD) tests/bench/all $(BENCH)
 
 bench-build:  ## build the tools and the programs that the benchmarks run

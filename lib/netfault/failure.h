@@ -7,17 +7,20 @@
 #ifndef NETFAULT_FAILURE_H
 #define NETFAULT_FAILURE_H
 
+#include <limits.h>
 #include <sys/types.h>
 
 #define FAILURE_ENV "NETFAULT_FAILURE"
 
 /* A run records its first failure.  Until there is one, it records its last warning. */
-enum failure_source { FAILURE_NONE, FAILURE_WARNING, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD };
+enum failure_source {
+	FAILURE_NONE, FAILURE_WARNING, FAILURE_SYSTEM, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+};
 
 struct failure {
 	enum failure_source source;
 	char kind[256];                 /* equal in two runs that fail in the same way */
-	char message[1024];
+	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
 };
 

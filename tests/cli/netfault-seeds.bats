@@ -95,3 +95,39 @@ beats() {
 	assert_line --partial " fails: n2: no beat for 0.3 s"
 	refute_line --partial "has trace"
 }
+
+# The node is unavailable for its first six requests, and never implements cas.
+@test "shrinking a workload keeps the operation that failed" {
+	cat >node.py <<'END'
+import json, sys
+for count, line in enumerate(map(json.loads, sys.stdin)):
+    kind = line["body"]["type"]
+    body = dict(type=kind + "_ok", value=1, in_reply_to=line["body"].get("msg_id"))
+    if kind == "cas" or 0 < count <= 6:
+        body.update(type="error", code=11 if count <= 6 else 10)
+    if body["in_reply_to"] is not None:
+        print(json.dumps(dict(src="n1", dest=line["src"], body=body)))
+    print('{"src":"n1","dest":"net","body":{"type":"idle"}}', flush=True)
+END
+	run -1 netfault --lockstep --seeds 1 --workload lin-kv:time=2s -n 1 -- "$python" "$PWD/node.py" </dev/null
+	assert_line --regexp "^seed 1 fails: .*none of [0-9]+ 'cas' succeeded"
+}
+
+@test "a trace that cannot be written is the reason, not an earlier warning" {
+	run bash -c 'trap "" XFSZ; ulimit -f 8; netfault --lockstep --seeds 1 --shrink 0s --judge true --until 5s -n 3 \
+		-- sh -c "echo starting; exec raft-node --volatile" </dev/null'
+	assert_failure
+	assert_line --regexp "^seed 1 fails: .*cannot write '.*/trace': File too large"
+}
+
+@test "a run that is killed reports the signal, not its last warning" {
+	# shellcheck disable=SC2016     # the judge's shell expands it
+	run netfault --lockstep --seeds 1 --shrink 0s --judge 'kill -KILL $PPID' --until 1s -n 1 \
+		-- sh -c 'echo starting; exec raft-node --volatile' </dev/null
+	assert_line "seed 1 fails: killed by signal 9"
+}
+
+@test "--jobs is not bounded by the soft limit of descriptors" {
+	run -0 bash -c 'ulimit -Sn 32; netfault --lockstep --seeds 1-12 --jobs 12 -n 1 -- raft-node </dev/null'
+	assert_output "12 seeds, none fails"
+}

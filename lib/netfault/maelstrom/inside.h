@@ -65,7 +65,7 @@ struct maelstrom {
 	struct histogram latency;
 	char wrong[MAELSTROM_WHY_BYTES];        /* the first thing that cannot be, whatever follows: it ends the run; empty: none */
 	uint64_t wrong_ns;              /* when */
-	const char *check;              /* see maelstrom_check */
+	char check[ERROR_BYTES];        /* see maelstrom_check */
 };
 
 struct maelstrom_workload {

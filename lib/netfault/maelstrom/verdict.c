@@ -9,6 +9,12 @@ enum { EXCERPT_BYTES = 100 };
 
 /* --- While it runs --- */
 
+/* Names the check that fails, so that shrinking keeps the same failure.  The subject is an operation or a reason. */
+static void name_check(struct maelstrom *m, const char *check, const char *subject)
+{
+	snprintf(m->check, sizeof(m->check), "%s %s", check, subject);
+}
+
 void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
 {
 	va_list args;
@@ -16,7 +22,7 @@ void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
 	if (*m->wrong)
 		return;
 	m->wrong_ns = m->now_ns;
-	m->check = fmt;
+	name_check(m, fmt, "");
 	va_start(args, fmt);
 	vsnprintf(m->wrong, sizeof(m->wrong), fmt, args);
 	va_end(args);
@@ -39,10 +45,14 @@ static struct buf excerpt(const struct wire_line *line)
 
 void maelstrom_complain(struct maelstrom *m, const struct op *op, const struct wire_line *line, const char *why)
 {
-	struct buf body = excerpt(line);
+	struct buf body;
 
+	if (*m->wrong)
+		return;
+	body = excerpt(line);
 	maelstrom_wrong(m, "%s answers '%.*s' with %.*s: %s%s", m->options.node[op->node], (int)strlen(op->expects) - 3, op->expects,
 			(int)body.len, body.at, why ? why : "type has to be ", why ? "" : op->expects);
+	name_check(m, op->expects, why ? why : "type");
 	buf_release(&body);
 }
 
@@ -101,7 +111,7 @@ bool maelstrom_delay(const struct maelstrom *m, uint32_t millionths, uint64_t *n
 /* --- The verdict --- */
 
 /* What never worked was not tested. */
-static bool has_failed(const struct maelstrom *m, struct buf *why)
+static bool has_failed(struct maelstrom *m, struct buf *why)
 {
 	if (!m->count.ops) {
 		buf_puts(why, "no operation began");
@@ -110,6 +120,7 @@ static bool has_failed(const struct maelstrom *m, struct buf *why)
 	for (const struct kind *k = m->kind; k->f; k++) {
 		if (k->served)
 			continue;
+		name_check(m, "served", k->f);
 		buf_printf(why, "none of %ju '%s' succeeded: %s", (uintmax_t)k->begun, k->f, *k->error ? k->error : "it was ended before");
 		return true;
 	}
@@ -139,18 +150,18 @@ enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 		buf_puts(why, m->wrong);
 		return MAELSTROM_NO;
 	}
-	m->check = "complete";
+	name_check(m, "complete", "");
 	if (m->phase != PHASE_OVER) {
 		buf_puts(why, "it was ended before it was over");
 		return MAELSTROM_NO;
 	}
-	m->check = "served";
+	name_check(m, "begun", "");
 	if (has_failed(m, why))
 		return MAELSTROM_NO;
-	m->check = "read";
+	name_check(m, "read", "");
 	if (is_unread(m, why))
 		return MAELSTROM_NO;
-	m->check = "result";
+	name_check(m, "result", "");
 	return m->workload->judge(m, why);
 }
 

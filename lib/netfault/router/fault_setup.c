@@ -1,5 +1,6 @@
 /* fault_setup: see fault_setup.h */
 #include "lib/netfault/router/fault_setup.h"
+#include "lib/netfault/failure.h"
 #include "lib/netfault/options.h"
 #include "lib/netfault/maelstrom/service/service.h"
 
@@ -154,7 +155,7 @@ static void tell_failure(struct fault_setup *r, int failed)
 	if (!failed || r->failed)
 		return;
 	r->failed = true;
-	warn("cannot write '%s': %s", r->options->trace, strerror(errno));
+	failure_warn(FAILURE_SYSTEM, "", "cannot write '%s': %s", r->options->trace, strerror(errno));
 }
 
 void fault_setup_flush(struct fault_setup *r)

@@ -50,6 +50,7 @@ void pool_open(struct pool *p, unsigned jobs)
 		CPU_ZERO(&p->cpus);
 	if (!p->jobs)
 		p->jobs = CPU_COUNT(&p->cpus) ? (unsigned)CPU_COUNT(&p->cpus) : 1;
+	router_raise_limit();           /* each job holds three descriptors */
 	signal(SIGCHLD, SIG_DFL);
 	waited_for(&set);
 	sigprocmask(SIG_BLOCK, &set, NULL);

@@ -35,10 +35,10 @@ void verdict_reason(const struct verdict *v, struct buf *b)
 		buf_printf(b, "%.*s; ", (int)line.len, line.p);
 	if (f->source)
 		buf_puts(b, f->message);
-	else if (line.len)
-		buf_add(b, line.p + prefix, line.len - prefix);
 	else if (v->status > 128)
 		buf_printf(b, "killed by signal %d", v->status - 128);
+	else if (line.len)
+		buf_add(b, line.p + prefix, line.len - prefix);
 	else
 		buf_printf(b, "status %d", v->status);
 }
