@@ -1,13 +1,13 @@
-/* addresses: memory that is laid out in the same way in each run. */
+/* addresses: turns off address space randomization, so that runs are reproducible. */
 #ifndef BASE_ADDRESSES_H
 #define BASE_ADDRESSES_H
 
 #include <stdbool.h>
 
-/* So it is for the programs that this process starts.  False: the system does not let us. */
+/* Applies to the programs that this process starts. Returns false if the system forbids it. */
 bool addresses_keep(void);
 
-/* Where two runs differ: tells that this may be why, if it is so. */
+/* Call when two runs differ. Warns if address randomization could be the cause. */
 void addresses_tell(void);
 
 #endif

@@ -7,7 +7,7 @@
 
 /* Returns 0 if there is no such clock. */
 uint64_t clock_read_ns(clockid_t);
-/* Nanoseconds since some moment before the process began; not while the machine sleeps. */
+/* Nanoseconds since an arbitrary point before the process started. Stops while the machine is suspended. */
 uint64_t monotonic_ns(void);
 /* Microseconds since 1970.  This clock can be set back. */
 uint64_t realtime_us(void);

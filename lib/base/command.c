@@ -1,11 +1,11 @@
-/* command: the commands of a tool that has several: see opt.h */
+/* command: looks up the subcommands of a tool: see opt.h */
 #include "lib/base/opt.h"
 
 #include <string.h>
 
 #include "lib/base/err.h"
 
-/* Is it one of the words, which are parted by a space?  Some write commands in capitals. */
+/* True if `word` is in the space-separated list. Ignores case, because some users type commands in capitals. */
 static bool is_among(const char *words, const char *word)
 {
 	size_t len = strlen(word);

@@ -14,7 +14,7 @@ int durable_name(const char *path)
 	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC), why = 0;
 
 	free(copy);
-	if (fd < 0)     /* one that may be entered but not read cannot be flushed */
+	if (fd < 0)     /* a directory without read permission cannot be flushed */
 		return errno == EACCES ? 0 : -1;
 	if (fsync(fd))
 		why = errno;

@@ -1,10 +1,10 @@
 /*
- * durable: what a flush of a file leaves out: its name, which is in the folder that holds it.
+ * durable: makes a file's name durable. An fsync of the file does not cover its directory entry.
  */
 #ifndef BASE_DURABLE_H
 #define BASE_DURABLE_H
 
-/* Flushes the folder that has the file, or folder, of this path: 0, or -1 and errno. */
+/* Flushes the parent directory of `path`. Returns 0, or -1 with errno set. */
 __attribute__((warn_unused_result))
 int durable_name(const char *path);
 

@@ -1,4 +1,4 @@
-/* help: what --help shows of the options and commands of a tool: see opt.h */
+/* help: prints a tool's options and commands for --help: see opt.h */
 #include "lib/base/opt.h"
 
 #include <assert.h>
@@ -30,7 +30,7 @@ static size_t put_line_start(size_t indent)
 	return indent;
 }
 
-/* Text at column `at`, on further lines from `indent`; the column where it ended. */
+/* Prints text from column `at`, and wraps it to column `indent`. Returns the final column. */
 static size_t put_wrapped(const char *text, size_t at, size_t indent)
 {
 	while (*text) {
@@ -68,7 +68,7 @@ static void put_choices(const char *choices, size_t at, size_t indent)
 	}
 }
 
-/* What a line is about, and from column `indent` on what there is to say; the column where it ended. */
+/* Prints a label of width `at`, and its help from column `indent`. Returns the final column. */
 static size_t put_row(const char *text, size_t at, const char *help, size_t indent)
 {
 	fputs(text, stdout);
@@ -97,7 +97,7 @@ static size_t label(char *text, const struct opt *o)
 	return columns(text, (size_t)length);
 }
 
-/* Those of the command; NULL: all. */
+/* Prints the command's options, or all options if `command` is NULL. */
 static void put_options(const struct opt_tool *tool, const struct opt_command *command)
 {
 	char text[LABEL_BYTES_MAX];
@@ -150,7 +150,7 @@ static void put_commands(const struct opt_tool *tool)
 	}
 }
 
-/* --- All --- */
+/* --- The whole page --- */
 
 static void put_usage(const char *usage)
 {

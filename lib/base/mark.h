@@ -1,4 +1,4 @@
-/* mark: the byte order marks that editors put before a text (Unicode 15, 23.8), and what follows from them. */
+/* mark: detects the byte order marks that editors put before a text (Unicode 15, 23.8). */
 #ifndef BASE_MARK_H
 #define BASE_MARK_H
 
@@ -12,7 +12,7 @@ static inline size_t mark_utf8(const void *text, size_t len)
 	return len >= 3 && !memcmp(text, "\xef\xbb\xbf", 3) ? 3 : 0;
 }
 
-/* No text in UTF-8 begins so. */
+/* True if the text starts with a UTF-16 mark, which is never valid UTF-8. */
 static inline bool mark_utf16(const void *text, size_t len)
 {
 	return len >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2));

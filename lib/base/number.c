@@ -1,4 +1,4 @@
-/* number: the arguments of options that are numbers: see opt.h */
+/* number: parses numeric option arguments: see opt.h */
 #include "lib/base/opt.h"
 
 #include <ctype.h>
@@ -45,7 +45,7 @@ uint64_t opt_size(const struct opt_state *s, uint64_t min, uint64_t max)
 	die_usage("%s '%s': must be a size from %.*s", s->given, s->argument, (int)range.len, range.at);
 }
 
-/* Digits with a point anywhere; after the sixth place only zeros, which say nothing. */
+/* Parses a decimal number. Only zeros may follow the sixth decimal place. */
 static bool read_millionths(const char *text, uint64_t *value)
 {
 	const char *c = digits_read(text, NULL, value);

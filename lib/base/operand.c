@@ -1,15 +1,15 @@
 /*
- * operand: which words of a command line are options, their arguments, and operands.
+ * operand: classifies the words of a command line as options, option arguments and operands.
  *
- * The rules are those of getopt_long, and two more: a negative number is an operand where no option is a digit, and
- * of a command that is to be run all words are operands, its options too, even if no `--` is before it.
+ * The rules are those of getopt_long, plus two. A negative number is an operand unless some option is a digit. All
+ * words of a command to be run are operands, including its options, even without a preceding `--`.
  */
 #include "lib/base/opt.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* By its long name, or the beginning of it: an ambiguous one is an error, whatever it is. */
+/* Finds an option by its long name or a prefix. Any match will do for an ambiguous prefix, which is an error. */
 static const struct opt *by_name(const struct opt_tool *tool, const char *name, size_t len)
 {
 	const struct opt *begun = NULL;
@@ -67,7 +67,7 @@ static const struct opt *wanting(const struct opt_tool *tool, const char *word)
 	return NULL;
 }
 
-/* `lock NAME -- COMMAND`: 2. */
+/* Counts the operands before the command to be run: 2 for `lock NAME -- COMMAND`. SIZE_MAX if it takes none. */
 static size_t own_operands(const struct opt_tool *tool, const char *first)
 {
 	const struct opt_command *c = NULL;

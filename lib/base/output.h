@@ -1,5 +1,5 @@
 /*
- * output: a file to write, or with "-" standard output, where a terminal is shown nothing that would steer it.
+ * output: writes to a file, or to stdout for "-". Control characters are escaped if stdout is a terminal.
  */
 #ifndef BASE_OUTPUT_H
 #define BASE_OUTPUT_H
@@ -11,13 +11,13 @@
 struct output {
 	const char *path;
 	FILE *file;
-	char *text;             /* for a terminal, made in memory first */
+	char *text;             /* the output for a terminal, collected in memory */
 	size_t len;
 };
 
 bool output_is_stdout(const char *path);
 
-/* What cannot be opened or written ends the tool with a message. */
+/* These exit with a message if the file cannot be opened or written. */
 FILE *output_open(struct output *, const char *path);
 void output_close(struct output *);
 

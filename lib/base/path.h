@@ -1,17 +1,20 @@
-/* path: files and directories by their names. */
+/* path: builds paths, and creates files and directories. */
 #ifndef BASE_PATH_H
 #define BASE_PATH_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* DIRECTORY/NAME, for the caller to free. */
+/* Returns DIRECTORY/NAME. The caller frees it. */
 char *path_of(const char *directory, const char *name);
 
-/* A file of these bytes; false: it cannot be written, which has been told. */
+/* Writes a whole file. On failure, prints a warning and returns false. */
 bool path_write(const char *directory, const char *name, const char *bytes, size_t len);
 
-/* Makes NAME; where that is there already NAME.2, NAME.3 and so on.  For the caller to free; NULL: errno says why not. */
+/*
+ * Creates the directory NAME or, if it exists, NAME.2, NAME.3 and so on. Returns the name, which the caller frees, or
+ * NULL with errno set.
+ */
 char *path_make_new(const char *name);
 
 #endif

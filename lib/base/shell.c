@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 enum { READ_BYTES = 1 << 16 };
-enum { EXIT_PATIENCE_MS = 1000 };       /* between the end of its stdout and its own */
+enum { EXIT_PATIENCE_MS = 1000 };       /* from EOF on its stdout to its exit */
 
 /*
- * A shell need not become the program that it runs, and the kernel tells none but its own child of our death.  So that
- * child stands between: it hears of it as SIGHUP, and kills all that the command has started.
+ * A shell may fork the command instead of executing it, and the parent-death signal reaches only the direct child. That
+ * child is therefore a supervisor: on SIGHUP it kills the whole process group.
  */
 static const char keeper[] =
 	"trap 'kill -KILL 0' HUP\n"
@@ -86,7 +86,7 @@ void shell_stop(struct shell *s)
 	close_all((const int[]){ s->to, s->to_far, s->from, s->ended }, 4);
 }
 
-/* --- Its end --- */
+/* --- Exit --- */
 
 int shell_has_ended(const struct shell *s, int patience_ms)
 {
@@ -104,10 +104,10 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 		snprintf(why, room, "closed its stdout");
 		return;
 	}
-	/* Its number stays taken, for shell_stop. */
+	/* WNOWAIT keeps the pid reserved for shell_stop. */
 	while (waitid(P_PID, (id_t)s->pid, &end, WEXITED | WNOWAIT) && errno == EINTR)
 		;
-	/* A shell says 128 + N of a program that signal N killed. */
+	/* A shell exits with 128 + N if signal N killed its program. */
 	if (end.si_code != CLD_EXITED)
 		sig = end.si_status;
 	else if (end.si_status > 128 && end.si_status - 128 < NSIG)
@@ -118,9 +118,9 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 		snprintf(why, room, "ended with status %d", end.si_status);
 }
 
-/* --- A command that is waited for --- */
+/* --- Running a command to completion --- */
 
-/* Where we were started from comes first in PATH. */
+/* Puts this program's directory first in PATH. */
 static void find_own_tools(void *unused)
 {
 	const char *path = getenv("PATH");

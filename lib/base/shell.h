@@ -1,6 +1,6 @@
 /*
- * shell: a command of the shell that reads what we write and answers; it does not outlive us, however we end, and neither does what
- * it started.
+ * shell: runs a shell command as a coprocess, connected by pipes. The command and its children are killed when this
+ * process exits, however it exits.
  */
 #ifndef BASE_SHELL_H
 #define BASE_SHELL_H
@@ -13,30 +13,30 @@
 
 struct shell {
 	pid_t pid;                      /* it leads a process group */
-	int ended;                      /* readable once it has ended */
-	int to, from;                   /* its stdin and stdout; they do not block */
-	int to_far;                     /* its end of `to`: held, so that a write to a dead program is no SIGPIPE */
+	int ended;                      /* a pidfd, readable once it has exited */
+	int to, from;                   /* its stdin and stdout; nonblocking */
+	int to_far;                     /* the read end of `to`, held open to prevent SIGPIPE */
 };
 
-/* 0, or errno.  It ends with the thread that started it. */
+/* Returns 0 or an errno value. The command is killed when the calling thread exits. */
 __attribute__((warn_unused_result))
 int shell_start(struct shell *, const char *command);
 
-/* Its stdin ends. */
+/* Closes the command's stdin. */
 void shell_hang_up(struct shell *);
-/* Kills it, if it runs yet, with all that it started, and lets go of it. */
+/* Kills the command's process group, reaps the command, and closes the descriptors. */
 void shell_stop(struct shell *);
 
-/* Has it ended, or does so within this time?  -1: any time. */
+/* True if the command exits within this time. -1 waits indefinitely. */
 int shell_has_ended(const struct shell *, int patience_ms);
-/* Why it says no more, once its stdout has ended: `ended with status 3`. */
+/* Call after EOF on its stdout. Writes the reason, such as `ended with status 3`. */
 void shell_say_end(const struct shell *, char *why, size_t room);
 
-/* --- Or one that is waited for --- */
+/* --- Running a command to completion --- */
 
 /*
- * All that it prints, with $0 in the command.  In a directory stderr is printed too, and the tools that were installed with us are found;
- * NULL: here, as we are.  False: it fails.
+ * Runs the command with `argument` as $0, and appends its stdout to `printed`. Returns false if it fails. Unless
+ * `directory` is NULL, it runs there, stderr is captured too, and this program's directory is first in PATH.
  */
 bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed);
 

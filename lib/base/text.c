@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What the first bytes say, and takes off the mark; TEXT_UNKNOWN: more have to come. */
+/* Detects the encoding from the held bytes, and removes a mark. TEXT_UNKNOWN: more bytes are needed. */
 static enum text_kind recognise(struct text_decoder *t)
 {
 	const uint8_t *p = t->held;
@@ -28,7 +28,7 @@ static enum text_kind recognise(struct text_decoder *t)
 	return TEXT_UTF8;
 }
 
-/* The character that the held bytes are, once they are whole. */
+/* Writes the held UTF-16 character as UTF-8, once it is complete. */
 static char *take_unit(struct text_decoder *t, char *o)
 {
 	const unsigned low = t->kind == TEXT_UTF16BE;
@@ -37,7 +37,7 @@ static char *take_unit(struct text_decoder *t, char *o)
 	if (t->n < 2)
 		return o;
 	first = t->held[low] | (uint32_t)t->held[!low] << 8;
-	if (first >> 11 != 0x1b) {              /* no half of a pair */
+	if (first >> 11 != 0x1b) {              /* not a surrogate */
 		t->n = 0;
 		return o + utf8_put(o, first);
 	}
@@ -53,7 +53,7 @@ static char *take_unit(struct text_decoder *t, char *o)
 	return take_unit(t, o + utf8_put(o, 0xfffd));
 }
 
-/* Lines end with a newline. */
+/* Converts CR to newline if the first line ends in a lone CR. */
 static void settle_ends(struct text_decoder *t, char *p, size_t len)
 {
 	size_t i = 0;
@@ -104,7 +104,7 @@ char *text_whole(char *text, size_t *len)
 	size_t n;
 
 	memcpy(t.held, text, t.n);
-	if (recognise(&t) == TEXT_UTF8 && t.n) {        /* as nearly always: no copy */
+	if (recognise(&t) == TEXT_UTF8 && t.n) {        /* the usual case needs no copy */
 		settle_ends(&t, text, *len);
 		return text;
 	}

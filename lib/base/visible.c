@@ -42,7 +42,7 @@ bool visible_steers(uint32_t c)
 size_t visible_text(const char *text, size_t len, const char *keep, char *out)
 {
 	const char *end = text + len, *start = out;
-	size_t backslashes = 0;         /* just before, written once */
+	size_t backslashes = 0;         /* directly before this character; not doubled yet */
 
 	while (text != end) {
 		const char *at = text;

@@ -1,11 +1,10 @@
 /*
- * visible: text for a terminal and for messages: what would steer the terminal, or turn the order of what it shows, is
- * written as an escape.
+ * visible: escapes the characters that would control a terminal or reorder the displayed text.
  *
- *     \u{1B} \u{9B} \u{202E}     a control character, C0 or C1; one that turns the direction or ends the line
- *     \x{9B}                     a byte that is not UTF-8
+ *     \u{1B} \u{9B} \u{202E}   a C0 or C1 control, a bidirectional control, or a line separator
+ *     \x{9B}                   a byte that is not UTF-8
  *
- * Backslashes just before an escape, and before what reads as one, are doubled: two texts never look the same for it.
+ * Backslashes before an escape, or before text that looks like one, are doubled, so the output is unambiguous.
  */
 #ifndef BASE_VISIBLE_H
 #define BASE_VISIBLE_H
@@ -17,19 +16,19 @@
 
 #define VISIBLE_NONE UINT32_MAX
 
-/* The character at *s, before end; *s moves on.  VISIBLE_NONE for a byte that does not begin one. */
+/* Decodes the character at *s and advances *s. Returns VISIBLE_NONE for an invalid byte. */
 uint32_t visible_next(const char **s, const char *end);
 
-/* Is it one that is escaped? */
+/* True if the character must be escaped. */
 bool visible_steers(uint32_t character);
 
 /*
- * Writes the text; of the control characters those in `keep` stay as they are.  out has room for 6 * len + 1.  Returns the
- * length.
+ * Writes the escaped text to `out`, which needs 6 * len + 1 bytes, and returns its length. The control characters in
+ * `keep` are not escaped.
  */
 size_t visible_text(const char *text, size_t len, const char *keep, char *out);
 
-/* Prints the text: as it is, but on a terminal so, where newlines and tabs alone stay. */
+/* Prints the text. On a terminal it is escaped, except for newlines and tabs. */
 void visible_print(FILE *, const char *text, size_t len);
 
 #endif

@@ -1,40 +1,42 @@
 /*
- * virtual: how netfault --virtual and simtime speak, which runs a node or client, over one Unix stream socket pair (the
- * descriptor's number stands in FAULTLINE_VIRTUAL): records of fixed size, host byte order.
+ * virtual: the protocol between netfault --virtual and simtime, which runs a node or client. The records have a fixed
+ * size and host byte order. They use a Unix stream socket, whose descriptor is in FAULTLINE_VIRTUAL.
  *
- *   netfault -> simtime   struct virtual_go       time is at_ns; bytes of input are there to read, or none (a wake-up).
- *                                                 Nothing else will happen before until_ns: run on until then.
- *   simtime -> netfault   struct virtual_idle     all that follows was done and what it wrote is in its pipe; its time is
- *                                                 now_ns; it waits for input, or for wake_ns (UINT64_MAX: input alone).
+ *   netfault -> simtime  struct virtual_go    The time is at_ns, and `bytes` of input are ready (0: a wake-up).
+ *                                             Nothing else happens before until_ns, so run until then.
+ *   simtime -> netfault  struct virtual_idle  The program is idle at now_ns, and its output is in the pipe. It waits
+ *                                             for input or for wake_ns (UINT64_MAX: only for input).
  *
- * The program starts with the first `go`.  Its time stands still while it computes; each look at a clock, and each poll
- * that finds nothing, costs `look_ns`.  A program whose time has passed until_ns, or that looks at a clock after it has
- * written to stdout, is idle with wake_ns = now_ns.  One that sleeps no longer than until_ns, and has written nothing,
- * goes on without asking.  Input is line by line: stdin is never read beyond what a `go` told of.
+ * The program starts at the first `go`. Its time does not advance while it computes, but each clock read and each empty
+ * poll costs `look_ns`. The program becomes idle with wake_ns = now_ns if its time passes until_ns, or if it reads a
+ * clock after writing to stdout. A sleep that ends by until_ns needs no exchange if the program has written nothing.
+ * Input arrives line by line: stdin is never read beyond the bytes that a `go` announced.
  */
 #ifndef FORMAT_VIRTUAL_H
 #define FORMAT_VIRTUAL_H
 
 #include <stdint.h>
 
-/* As `bytes` of a `go`: the program is left standing, for debuggers, and the run is over. */
+/* As `bytes` of a `go`: the run is over, and the program is left stopped for a debugger. */
 #define VIRTUAL_STAND UINT64_MAX
 
-/* "FD:SEED:LOOK_NS:START_UNIX_NS"; FD -1: the program has real time, and its files alone are looked at (lib/format/unsynced). */
+/* "FD:SEED:LOOK_NS:START_UNIX_NS". With FD -1, time is real and only file changes are traced (lib/format/unsynced). */
 #define VIRTUAL_ENV "FAULTLINE_VIRTUAL"
 
-/* Nanoseconds of real time: files that are later belong to the run, though another life of the node may have made them. */
+/*
+ * The run's start in nanoseconds of real time. Newer files belong to the run, even if an earlier incarnation made them.
+ */
 #define VIRTUAL_BEGAN_ENV "FAULTLINE_BEGAN"
 
 struct virtual_go {
 	uint64_t at_ns, until_ns;
-	uint64_t bytes;                 /* newly in the pipe to stdin, beyond those told of before */
+	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
 	uint64_t closed;                /* stdin has ended */
 };
 
 struct virtual_idle {
 	uint64_t now_ns, wake_ns;
-	uint64_t refuse;                /* not 0: it ends, for what it does not support */
+	uint64_t refuse;                /* nonzero: simtime exits because of an unsupported operation */
 };
 
 #endif

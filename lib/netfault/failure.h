@@ -27,7 +27,9 @@ struct failure {
 /* Call this before any process starts. */
 void failure_init(void);
 
-/* As warn.  The kind consists of `fmt` and of `subject` without its digits, so nodes n1 and n2 count as the same. */
+/*
+ * Like warn, and records the failure. Its kind is `fmt` plus `subject` without digits, so n1 and n2 count as the same.
+ */
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 

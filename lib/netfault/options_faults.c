@@ -1,4 +1,4 @@
-/* options: see options.h.  The faults: what --link, --plan, --nemesis and --loss to --rate say, and whether it can be done here. */
+/* options: see options.h. Parses and checks the fault options: --link, --plan, --nemesis, and --loss to --rate. */
 #include "lib/netfault/options.h"
 #include "lib/netfault/router/fault_setup.h"
 #include "lib/format/plan/plan.h"
@@ -14,12 +14,12 @@ void net_setup_fault(struct net_setup *s, const struct opt_state *o, const char 
 {
 	struct plan_error error;
 
-	/* What is wrong begins with the name, and has the text. */
+	/* The error starts with the option's name and quotes the argument. */
 	if (plan_setting(&s->options.fault.settings, name, strlen(name), o->argument, strlen(o->argument), &error))
 		die_usage("--%s", error.why);
 }
 
-/* `count` more orders, taken over. */
+/* Appends `count` orders, and takes ownership of their contents. */
 static void add_orders(struct net_setup *s, const struct opt_state *o, const struct fault_order *order, size_t count,
 		       struct net_place place)
 {
@@ -45,13 +45,13 @@ void net_setup_link(struct net_setup *s, const struct opt_state *o)
 	add_orders(s, o, &order, 1, (struct net_place){ .text = o->argument });
 }
 
-/* A plan's file, as messages name it. */
+/* Returns the name of a plan file for messages. */
 static const char *shown(const char *file)
 {
 	return strcmp(file, "-") ? file : "<stdin>";
 }
 
-/* A plan that is not right ends the process. */
+/* Exits if the plan is invalid. */
 static struct fault_order *read_plan(const char *file, size_t *count)
 {
 	struct fault_order *order;
@@ -88,7 +88,7 @@ void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
 	s->options.fault.nemesis |= bits;
 }
 
-/* --- All together --- */
+/* --- Checks across options --- */
 
 void net_wrong_order(const struct net_place *p, const char *why)
 {
@@ -97,7 +97,7 @@ void net_wrong_order(const struct net_place *p, const char *why)
 	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
 }
 
-/* "all" is what can be done; a word that names what cannot is wrong. */
+/* "all" means the kinds that this run supports. Naming an unsupported kind is an error. */
 static void check_nemesis(struct net_setup *s)
 {
 	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
@@ -131,16 +131,16 @@ static void check_kinds(const struct net_setup *s)
 			net_wrong_order(&s->place[i], "clocks can be skewed with --lockstep alone");
 		if (!network && kind >= FAULT_ORDER_CRASH && kind != FAULT_ORDER_CALM)
 			net_wrong_order(&s->place[i], "there are no nodes that this could be done to");
-		/* A wire knows the names that its faults speak of, and draws none. */
+		/* A wire knows only the names that its faults mention, so it cannot choose nodes at random. */
 		if (!network && (s->order[i].shape || strpbrk(names, "*?")))
 			net_wrong_order(&s->place[i], "without nodes it has to name those that are meant");
-		/* There is no rest of the nodes that anybody could be cut off from. */
+		/* A wire has no list of nodes, so a partition must name both sides. */
 		if (!network && (kind == FAULT_ORDER_ISOLATE || (kind == FAULT_ORDER_PARTITION && !strchr(names, '|'))))
 			net_wrong_order(&s->place[i], "without nodes there have to be groups, to be cut off from each other");
 	}
 }
 
-/* Do they name nodes that there are?  The model is made once, as it will be for the run: that ends the process if not. */
+/* Checks that the orders name existing nodes by building the fault model once, which exits on an error. */
 static void check_orders(const struct net_setup *s)
 {
 	struct net_options o = s->options;
@@ -187,7 +187,7 @@ void net_setup_seed(struct net_setup *s)
 		read_replay(&s->options);
 		return;
 	}
-	/* Nobody's secret: one that could not be had is as good as none. */
+	/* The seed need not be secret, so the pid is an adequate fallback. */
 	if (getrandom(&seed, sizeof(seed), GRND_NONBLOCK) < 0)
 		seed = (uint32_t)getpid();
 	fault->seed = seed;

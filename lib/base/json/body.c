@@ -1,8 +1,8 @@
 /*
- * The members of a body by name, out of text that wire_parse has taken.
+ * body: finds the fields of a message body by name, in text that wire_parse has validated.
  *
- * Messages of one kind come with their members in one order, nearly always the one in which
- * they are asked for: so a name is looked for first behind the one found last.
+ * The fields of a message nearly always come in the order in which the caller lists them. The search for a name
+ * therefore starts after the previous match.
  */
 #include "lib/base/err.h"
 #include "lib/base/json/skip.h"
@@ -12,12 +12,12 @@
 
 enum { QUOTED_BYTES = 3, ENDS_BYTES = 16 };
 
-/* The bytes of a text at its two ends: with its length they say all of one that is no longer than ENDS_BYTES. */
+/* The first and last bytes of a text. With the length, they identify a text of up to ENDS_BYTES. */
 struct ends { uint64_t first, last; };
 
 struct wire_names {
 	size_t count;
-	uint64_t lengths;               /* a bit a length; the last for all from 63 on */
+	uint64_t lengths;               /* one bit per name length; bit 63 covers all longer names */
 	struct {
 		char *p;
 		size_t len;
@@ -98,7 +98,7 @@ static size_t place_decoded(const struct wire_names *names, const struct skip_na
 	return i;
 }
 
-/* Where among the names it is, `names->count` if nowhere; *next is where to begin. */
+/* Returns the index of the name, or names->count. The search starts at *next. */
 static inline size_t place(const struct wire_names *names, const struct skip_name *name, size_t *next)
 {
 	struct ends ends;
@@ -120,7 +120,7 @@ static inline size_t place(const struct wire_names *names, const struct skip_nam
 	return names->count;
 }
 
-/* Does the name that is looked for next stand at s->p, with its colon?  Then to its value. */
+/* The fast path: if name i and its colon are at s->p, advances to the value and returns true. */
 static inline bool meet(const struct wire_names *names, struct skip *s, size_t i)
 {
 	size_t len = names->name[i].len + QUOTED_BYTES;
@@ -135,7 +135,7 @@ static inline bool meet(const struct wire_names *names, struct skip *s, size_t i
 	return true;
 }
 
-/* The members of the object at s->p; moves to its closing brace. */
+/* Reads the fields of the object at s->p, and stops at its closing brace. */
 static inline void read_members(const struct wire_names *names, struct skip *s, struct wire_value *out)
 {
 	struct wire_value other;

@@ -7,7 +7,7 @@ static struct skip skip_of(const struct wire_walk *walk)
 	return (struct skip){ .start = walk->p, .end = walk->end, .p = walk->p, .checked = true };
 }
 
-/* Into the container, which opens with `open`. */
+/* Enters a container whose first character must be `open`. */
 static bool enter(struct wire_walk *walk, struct wire_text container, char open)
 {
 	struct skip s;
@@ -21,7 +21,7 @@ static bool enter(struct wire_walk *walk, struct wire_text container, char open)
 	return true;
 }
 
-/* The value at s->p, and to what follows its comma, or to the end. */
+/* Takes the value at s->p, and advances past its comma or to the end. */
 static bool take_value(struct wire_walk *walk, struct skip *s, struct wire_value *value)
 {
 	if (!skip_value(s, value))

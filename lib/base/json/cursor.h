@@ -1,13 +1,13 @@
 /*
- * cursor: a place in JSON text, and the steps onward from it.
+ * cursor: a position in JSON text, and two ways to advance it.
  *
- * Through a container that has been checked, element by element or member by member, whatever the text looks like:
+ * wire_walk_* iterates over the elements or fields of a validated container, in any formatting:
  *
  *     struct wire_walk walk;
  *     for (bool more = wire_walk_init(&walk, array); more && wire_walk_next(&walk, &element); )
  *
- * Through text that a program of ours wrote in one form alone, as a record of a log: each wire_take_* moves behind what it takes,
- * and says false, and stays, where something else stands.
+ * wire_take_* reads text with one fixed format, such as a log record. Each call advances past what it matches. On a
+ * mismatch it returns false and does not move.
  */
 #ifndef JSON_CURSOR_H
 #define JSON_CURSOR_H
@@ -19,17 +19,17 @@
 
 struct wire_walk { const char *p, *end; };
 
-/* Into an array; false if it is none. */
+/* Starts iterating over an array. Returns false if the text is not an array. */
 bool wire_walk_init(struct wire_walk *, struct wire_text array);
 /* The next element; false at the end. */
 bool wire_walk_next(struct wire_walk *, struct wire_value *element);
 bool wire_walk_ended(const struct wire_walk *);
 
-/* Into an object; its next member, the name as it stands and without quotes; false at the end, or if it is none. */
+/* The same for an object. A field's name comes without quotes, and its escapes are not decoded. */
 bool wire_walk_object(struct wire_walk *, struct wire_text object);
 bool wire_walk_member(struct wire_walk *, struct wire_text *name, struct wire_value *);
 
-/* How many containers are in each other, 0 for a scalar. */
+/* Returns the nesting depth, which is 0 for a scalar. */
 size_t wire_depth(struct wire_text json);
 
 static inline bool wire_take(struct wire_walk *walk, const char *text, size_t len)
@@ -55,9 +55,9 @@ static inline bool wire_take_u64(struct wire_walk *walk, uint64_t *number)
 	return true;
 }
 
-/* A string, number or word of checked text. */
+/* Takes a string, number, true, false or null from validated text. */
 bool wire_take_scalar(struct wire_walk *, struct wire_value *);
-/* Any string; or one that is printable ASCII without escapes, which is right as it stands. */
+/* Take any string, or only one of printable ASCII without escapes, which needs no validation. */
 bool wire_take_string(struct wire_walk *, struct wire_value *);
 bool wire_take_plain(struct wire_walk *, struct wire_value *);
 

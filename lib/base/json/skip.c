@@ -13,14 +13,14 @@ const char *skip_special(const char *p, const char *end, bool *escaped)
 	return p;
 }
 
-/* Where a walk through a container is. */
+/* The state of a scan through a container. */
 struct place {
-	unsigned depth;                 /* containers around it, the walked one counted */
+	unsigned depth;                 /* open containers, including the scanned one */
 	unsigned deepest;
 	bool quoted;
 };
 
-/* Beyond the bracket that closes the container, or `end`, or beyond it after an escape. */
+/* Returns the position after the closing bracket. Without one, returns `end`, or end + 1 after a final backslash. */
 static const char *walk_bytes(struct place *place, const char *p, const char *end)
 {
 	while (p < end) {
@@ -42,12 +42,12 @@ static const char *walk_bytes(struct place *place, const char *p, const char *en
 
 #ifdef __SSE2__
 
-/* 64 bytes at once, where none is a backslash: NULL, or beyond the bracket that closes the container. */
+/* Scans 64 bytes that contain no backslash. Returns the position after the closing bracket, or NULL. */
 static inline const char *walk_block(struct place *place, const char *p, const struct marks *marks)
 {
 	uint64_t quoted = marks->quotes, plain;
 
-	/* A bit is set if the quotes up to it are odd in number: in a string, the first quote with it. */
+	/* Prefix XOR: sets the bits inside strings, including each opening quote. */
 	for (int shift = 1; shift < 64; shift *= 2)
 		quoted ^= quoted << shift;
 	plain = place->quoted ? quoted : ~quoted;

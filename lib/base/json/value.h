@@ -1,8 +1,8 @@
 /*
- * value: a JSON value as the text that it stands as: what the scan and the cursor give, and what is asked of it.
+ * value: a JSON value as a slice of its source text, as the scanner and the cursor return it, and its accessors.
  *
- * A slice of a line that has been checked, valid as long as the line is; nothing is kept, copied or converted until
- * somebody asks.  For trees there is jansson.
+ * The slice points into a validated line, and is valid as long as that line. Nothing is copied or converted until an
+ * accessor is called. Use jansson for trees.
  */
 #ifndef JSON_VALUE_H
 #define JSON_VALUE_H
@@ -15,7 +15,7 @@
 #define WIRE_NUMBER_MAX (UINT64_C(1) << 53)
 
 struct wire_text {
-	const char *p;                  /* NULL: there was none */
+	const char *p;                  /* NULL: absent */
 	size_t len;
 };
 
@@ -33,21 +33,21 @@ enum wire_kind { WIRE_ABSENT, WIRE_STRING, WIRE_NUMBER, WIRE_OTHER };   /* OTHER
 
 struct wire_value {
 	enum wire_kind kind;
-	struct wire_text json;          /* as it stands, quotes included */
+	struct wire_text json;          /* the source text, including quotes */
 	bool escaped;                   /* a string with a backslash */
 };
 
-/* Is it a whole number 0 .. WIRE_NUMBER_MAX without sign, point or exponent?  If not, the number is unchanged. */
+/* Reads an integer up to WIRE_NUMBER_MAX without sign, point or exponent. On failure, the output is unchanged. */
 bool wire_u64(const struct wire_value *, uint64_t *);
 /* The same with a sign: -WIRE_NUMBER_MAX .. WIRE_NUMBER_MAX. */
 bool wire_i64(const struct wire_value *, int64_t *);
 bool wire_true(const struct wire_value *);
 bool wire_null(const struct wire_value *);
-/* A string's characters, at most max bytes and a NUL; false if it is no string, longer, or has a NUL in it. */
+/* Decodes at most `max` bytes and a NUL. Returns false for a non-string, a longer string, or one with a NUL. */
 bool wire_string(const struct wire_value *, char *out, size_t max);
-/* Is it the string `s`, however escaped? */
+/* True if the value decodes to the string `s`. */
 bool wire_is(const struct wire_value *, const char *s);
-/* A string's characters, NUL too, into out (room for json.len bytes).  Returns the length. */
+/* Decodes a string, which may contain NULs, into `out`, which needs json.len bytes. Returns the length. */
 size_t wire_decode(const struct wire_value *, char *out);
 
 #endif

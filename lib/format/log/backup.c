@@ -1,4 +1,4 @@
-/* backup: see backup.h.  The lines are those of a snapshot, read as it is. */
+/* backup: see backup.h. A backup has the line format of a snapshot, and uses the same reader. */
 #include "lib/format/log/backup.h"
 #include "lib/base/err.h"
 #include "lib/format/log/inside.h"
@@ -34,7 +34,7 @@ void backup_feed(struct backup_reader *b, const char *bytes, size_t len)
 	line_feed(&b->lines.reader, bytes, len);
 }
 
-/* NULL, or why it is none. */
+/* Returns NULL, or why the record is not a valid header. */
 static const char *read_head(struct backup_head *head, struct wire_text json)
 {
 	struct wire_value field[5];
@@ -80,7 +80,7 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 	const struct snapshot_lines *l = &b->lines;
 	const char *why = l->why;
 
-	/* Whatever is wrong with such a first line. */
+	/* Almost any error in the first line means that the file is not a backup. */
 	if (!b->head.version && (why || ended) && why != snapshot_crlf)
 		why = "this is no backup";
 	else if (!why && ended && !l->ended)

@@ -6,10 +6,11 @@
  *     CRC {"instance":"x","accepted":...}             registers, as in a log of Paxos
  *     CRC {"end":true,"lines":4}
  *
- * Invariants: a file is whole or refused, for the last record counts the others, and each has its checksum.  `number` is drawn
- * for each backup, and is that of every cluster that begins from it: whose nodes have another, or none, are strangers.
+ * Invariants: an incomplete file is refused, because each record has a checksum and the last one counts the others.
+ * `number` is random for each backup, and identifies every cluster restored from it. A node with another number, or
+ * none, belongs to a different cluster.
  *
- * Nothing here opens a file or prints; what is wrong is a clause with the place.
+ * This module does no I/O. An error is returned as a clause with its position.
  */
 #ifndef LOG_BACKUP_H
 #define LOG_BACKUP_H
@@ -23,7 +24,7 @@
 enum { BACKUP_VERSION = 1 };
 
 struct backup_head {
-	uint64_t version;               /* of another one only this is read */
+	uint64_t version;               /* for another version, no other field is read */
 	char protocol[16];              /* "raft", "paxos" */
 	bool program;                   /* the state is that of a program (--machine), not keys */
 	uint64_t number, index;         /* index: of the last entry that the state includes */
@@ -33,16 +34,16 @@ struct backup_reader;
 struct backup_reader *backup_new(void);
 void backup_free(struct backup_reader *);
 
-/* The next bytes of the file. */
+/* Supplies the next bytes of the file. */
 void backup_feed(struct backup_reader *, const char *, size_t);
 /*
- * The next record of the state; the header, which comes first, is in backup_head by then.  False: more has to be fed, or
- * something is wrong.  Valid until the next feed.
+ * Returns the next record after the header, which is valid until the next feed. backup_head is set by then. Returns
+ * false if more bytes are needed or there is an error.
  */
 bool backup_next(struct backup_reader *, struct wire_text *json);
 /* NULL until the header was read. */
 const struct backup_head *backup_head(const struct backup_reader *);
-/* NULL, or `line 17, byte 2043: the checksum does not match`; ended: no more bytes come. */
+/* Returns NULL, or an error such as `line 17, byte 2043: the checksum does not match`. `ended`: the file has ended. */
 const char *backup_wrong(struct backup_reader *, bool ended);
 /* Feeds the bytes, skips their records, and returns what backup_wrong does. */
 const char *backup_check(struct backup_reader *, const char *bytes, size_t len, bool ended);

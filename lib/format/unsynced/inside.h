@@ -1,18 +1,17 @@
 /*
- * unsynced, inside: the journal, which journal.c and names.c write and crash.c reads.
+ * unsynced, inside: the format of the undo journal, which journal.c and names.c write and crash.c reads.
  *
- * DIRECTORY/journal is a sparse file, mapped: a head, then records in the order in which things were done.
- * DIRECTORY/saved.N is what a name led to that was taken away: a link to the file, or its copy where the
- * directory is of another file system.
+ * DIRECTORY/journal is a mapped sparse file: a header, then records in the order of the changes. DIRECTORY/saved.N
+ * preserves a file that lost its name: a hard link, or a copy if DIRECTORY is on another file system.
  *
- *     DATA     before a write or a cut: the sectors at .. at + span of a file were `have` bytes, which follow, and zeros
- *     SIZE     before a change of it: the file was `at` bytes long
- *     PATH     where the file was when it was first written to
- *     MADE     a directory got a name: a file's, a link's or a directory's
- *     GONE     it lost one; what it led to is saved.N
- *     RENAMED  it was renamed; what the new name led to is saved.N
- *     FLUSHED  all that the records before it say of this file, or of names in this directory, is for good
- *     ALL      all of everything
+ *     DATA     before a write or truncation: the sectors from `at` to at + span held the next `have` bytes, then zeros
+ *     SIZE     before a change of length: the file had `at` bytes
+ *     PATH     the file's path at its first write
+ *     MADE     a file, link or directory was created
+ *     GONE     a name was removed; its file is saved.N
+ *     RENAMED  a name was changed; the file that it replaced is saved.N
+ *     FLUSHED  all earlier records of this file, or of names in this directory, are durable
+ *     ALL      all earlier records are durable
  */
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
@@ -26,9 +25,9 @@
 enum {
 	SECTOR_BYTES = 512,
 	DATA_BYTES_MAX = 1 << 16,       /* in one record */
-	BLIND_BYTES_MAX = 1 << 24,      /* a longer file that a mapping writes to is let be */
+	BLIND_BYTES_MAX = 1 << 24,      /* writes to a longer mapped file are not undone */
 };
-#define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* a sparse file, and of unflushed changes alone */
+#define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* sparse; only unflushed changes */
 
 struct journal_head { uint64_t tail; };         /* bytes of records */
 
@@ -37,11 +36,11 @@ enum record_kind {
 };
 
 struct record {
-	uint32_t kind, bytes;           /* with what follows it, a multiple of 8 */
+	uint32_t kind, bytes;           /* bytes: including the payload; a multiple of 8 */
 	uint64_t dev, ino;              /* of the file */
-	uint64_t dir, to_dir;           /* of names: inodes of their directories */
+	uint64_t dir, to_dir;           /* for a name: the inodes of its old and new directory */
 	uint64_t at, span, have;
-	uint64_t saved;                 /* a number, or 0 */
+	uint64_t saved;                 /* the N of saved.N, or 0 */
 	uint64_t mode;                  /* of a file whose name is gone */
 	/* DATA: `have` bytes.  PATH, MADE, GONE: a path.  RENAMED: two, each with its NUL. */
 };
@@ -66,9 +65,9 @@ extern const char *journal_directory;
 
 /* Appends a record with these fields, followed by the paths that are not NULL. */
 void journal_put(struct record, const char *path, const char *to);
-void journal_forget(dev_t, ino_t);      /* FLUSHED */
+void journal_forget(dev_t, ino_t);      /* appends a FLUSHED record */
 void journal_flush_names(dev_t, ino_t dir);
 void journal_forget_names(void);
-size_t journal_names(void);             /* that are not flushed */
+size_t journal_names(void);             /* counts unflushed name changes */
 
 #endif

@@ -1,4 +1,4 @@
-/* journal: the writer: data, lengths and flushes (names.c has the names). */
+/* journal: records data, lengths and flushes. names.c records the changes to names. */
 #include "lib/format/unsynced/inside.h"
 #include "lib/base/err.h"
 
@@ -13,16 +13,16 @@
 const char *journal_directory;
 static struct journal_head *journal;
 
-/* What is not flushed; once nothing is, the records begin anew. */
+/* The files with unflushed changes. When none is left, the journal restarts from its beginning. */
 static struct seen {
 	dev_t dev;
 	ino_t ino;
 	size_t records;                 /* of DATA and SIZE */
 	bool noted;                     /* its path is in the journal */
-	char *blind;                    /* its path, where it may be written to unseen; or NULL */
+	char *blind;                    /* its path, if it may get untraced writes; or NULL */
 } *seen;
 static size_t files, files_room;
-static size_t live;                     /* of seen[].records, in all */
+static size_t live;                     /* the sum of seen[].records */
 
 void journal_open(const char *directory)
 {
@@ -56,7 +56,7 @@ static struct record *append(struct record fields, size_t n)
 	return r;
 }
 
-/* We may be killed at any moment. */
+/* Publishes a record atomically, because the process can be killed at any moment. */
 static void commit(const struct record *r)
 {
 	__atomic_store_n(&journal->tail, journal->tail + r->bytes, __ATOMIC_RELEASE);
@@ -107,7 +107,7 @@ static void count(struct seen *f)
 	live++;
 }
 
-/* Where the descriptor's file is.  False: nowhere. */
+/* Finds the path of the descriptor's file. Returns false if that fails. */
 static bool path_of(int fd, char path[PATH_MAX])
 {
 	char link[64];
@@ -129,7 +129,7 @@ static void note_path(struct seen *f, int fd)
 	f->noted = true;
 }
 
-/* What the sectors from..to (multiples of a sector) hold. */
+/* Saves the contents of the sectors between these sector-aligned offsets. */
 static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
 {
 	while (from < to) {
@@ -139,7 +139,7 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
 		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
 
 		if (got < 0)
-			return;         /* it stays as it is written */
+			return;         /* this write cannot be undone */
 		r->at = (uint64_t)from;
 		r->span = (uint64_t)span;
 		r->have = (uint64_t)got;
@@ -191,7 +191,7 @@ void journal_cut(int fd, const struct stat *st, off_t size)
 	put_size(f, st->st_size);
 }
 
-/* --- Files written to unseen: as they are now --- */
+/* --- Files with untraced writes are saved whole --- */
 
 static void put_image(struct seen *f, int fd, const struct stat *st)
 {
@@ -214,7 +214,7 @@ void journal_blind(int fd, const struct stat *st)
 	put_image(f, fd, st);
 }
 
-/* What is written to it from now on is not flushed. */
+/* Saves the file again after a flush, because later writes are unflushed. */
 static void see_again(struct seen *f)
 {
 	int fd = open(f->blind, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -243,7 +243,7 @@ void journal_forget(dev_t dev, ino_t ino)
 	}
 }
 
-/* Nothing is left that a crash could undo, but for files written to unseen. */
+/* Empties the journal if a crash could undo nothing but untraced writes. */
 static void begin_anew(void)
 {
 	size_t blind = 0;

@@ -1,8 +1,8 @@
 /*
- * journal: what is written of a program's changes to files, before (writes, lengths) or after (names) they are made.
+ * journal: records a program's file changes: writes and lengths before the change, names after it.
  *
- * One process writes it, in the order in which things are done.  A descriptor is the writer's own, open for reading.
- * What cannot be noted, as more than 16 GiB are not flushed, ends the process with a message.
+ * One process writes the journal, in the order of the changes. Each `fd` is that process's own readable descriptor. The
+ * process exits with a message if a change cannot be recorded, as when more than 16 GiB are unflushed.
  */
 #ifndef UNSYNCED_JOURNAL_H
 #define UNSYNCED_JOURNAL_H
@@ -14,28 +14,28 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-/* A new one, in a directory that is empty. */
+/* Creates a journal in an empty directory. */
 void journal_open(const char *directory);
 
-void journal_write(int fd, const struct stat *, off_t at, size_t n);    /* before: n bytes from `at` on */
+void journal_write(int fd, const struct stat *, off_t at, size_t n);    /* before n bytes are written at `at` */
 void journal_cut(int fd, const struct stat *, off_t size);              /* before a change of length */
-void journal_blind(int fd, const struct stat *);                        /* it will be written to unseen */
+void journal_blind(int fd, const struct stat *);                        /* before untraced writes (mmap) */
 void journal_flush(const struct stat *);                                /* a file, or a directory */
 void journal_flush_all(void);
 
-/* Where a path leads, with its directory. */
+/* A resolved path and its parent directory. */
 struct place {
 	char path[PATH_MAX];
 	dev_t dev;
 	ino_t dir;
-	bool there, regular;            /* something is; `st` tells of it */
+	bool there, regular;            /* there: the file exists, and `st` describes it */
 	struct stat st;
 };
 
-/* `path`, seen from `base` where it is relative.  False: it leads nowhere. */
+/* Resolves `path`, relative to `base` unless it is absolute. Returns false if it cannot be resolved. */
 bool journal_place(struct place *, const char *base, const char *path);
 void journal_made(const struct place *);
-/* Before what `place` leads to loses its name: a number for journal_gone, renamed or `unsave`. */
+/* Saves a file before it loses its name. Returns a number for journal_gone, journal_renamed or journal_unsave. */
 uint64_t journal_save(const struct place *);
 void journal_gone(const struct place *, uint64_t saved);
 void journal_renamed(const struct place *from, const struct place *to, uint64_t saved);

@@ -1,20 +1,20 @@
 /*
- * unsynced: what a program has written to files and not flushed, so that a crash can take it back.
+ * unsynced: tracks a program's unflushed file changes, so that a simulated crash can undo them.
  *
- * simtime traces the program and notes, before each change of a regular file or a directory's names, what was there, in a
- * journal in the directory FAULTLINE_UNSYNCED (an absolute path), which survives SIGKILL.  A flush makes what it covers final:
- * fsync and fdatasync of a file its data and length, fsync of a directory the names in it, msync the files that are mapped there,
- * sync and syncfs everything, a write with O_SYNC or O_DSYNC its file; sync_file_range nothing.  None of them is made for real,
- * as only the process is killed: a node runs at memory's speed.
+ * simtime traces the program, and records the previous state for each change to a regular file or a directory entry.
+ * The journal is in the directory FAULTLINE_UNSYNCED (an absolute path), and survives SIGKILL. A flush makes changes
+ * durable. fsync and fdatasync cover a file's data and length, or a directory's entries. msync covers the mapped files,
+ * a write with O_SYNC or O_DSYNC its file, sync and syncfs everything, and sync_file_range nothing. No flush is really
+ * executed, because only the process is killed. A node therefore runs at the speed of memory.
  *
- * After the process is killed, unsynced_crash undoes a part, drawn from the seed: sectors of 512 bytes lost, so that
- * a write is torn, later ones kept while earlier ones are lost, lengths, renames, removals and new files taken back, as
- * a file system may that orders nothing without a flush.  A rename is one step, which a flush of either directory makes
- * final.
+ * After the kill, unsynced_crash undoes a subset that the seed chooses, like a file system that orders nothing without
+ * a flush. It drops 512-byte sectors, so a write can be torn, or survive while an earlier one is lost. It also undoes
+ * length changes, renames, removals and creations. A rename is atomic, and a flush of either directory makes it
+ * durable.
  *
- * Limits.  What mapped memory writes is not seen: such a file is journalled whole when it is mapped, and again after each
- * flush, up to 16 MiB of it; a longer one keeps what is written so.  Not undone: fallocate's shifts, RENAME_EXCHANGE, modes,
- * times and attributes.  At most 16 GiB are unflushed at once.
+ * Limits: writes through a mapping are not traced. A mapped file of up to 16 MiB is saved whole when it is mapped and
+ * after each flush. A longer file keeps such writes. fallocate's shifts, RENAME_EXCHANGE, modes, times and attributes
+ * are not undone. At most 16 GiB can be unflushed.
  */
 #ifndef UNSYNCED_UNSYNCED_H
 #define UNSYNCED_UNSYNCED_H
@@ -24,8 +24,8 @@
 #define UNSYNCED_ENV "FAULTLINE_UNSYNCED"
 
 /*
- * Undoes, by the journal in `directory`, what the dead processes had not flushed, and empties the directory.  `undone`
- * counts changes.  0 or errno.
+ * Undoes some unflushed changes of the dead processes, using the journal in `directory`, and empties the directory.
+ * `undone` counts the changes. Returns 0 or an errno value.
  */
 __attribute__((warn_unused_result))
 int unsynced_crash(const char *directory, uint64_t seed, uint64_t *undone);

@@ -1,7 +1,7 @@
 /*
- * judge: a run that is judged by a command, in the directory where its processes ran; and that directory kept.
+ * judge: runs the --judge command in the run's scratch directory, and copies that directory for --keep.
  *
- * The command finds there what nodes and clients have written, `trace`, and `output`, what was printed for clients of stdin.
+ * The directory has the files that nodes and clients wrote, `trace`, and `output` (netfault's stdout).
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/path.h"
@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* --- What stdout gets goes into a file, and then on --- */
+/* --- Capturing stdout in a file, and printing it afterwards --- */
 
 static int begin_output(const char *path)
 {
@@ -40,7 +40,7 @@ static void end_output(const char *path, int own)
 
 /* --- A command in the run's directory --- */
 
-/* As waitpid has it; what it prints is on stderr. */
+/* Returns the status of waitpid. The command's stdout goes to stderr. */
 static int run_there(const char *directory, const char *command, const char *name)
 {
 	struct spawn s = {
@@ -70,7 +70,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	return EXIT_NO;
 }
 
-/* False: cp has said why. */
+/* On failure, mkdir or cp has printed the reason. */
 static bool keep(const struct net_options *o, const char *directory)
 {
 	char *here = getcwd(NULL, 0), *to = *o->keep == '/' ? must_strdup(o->keep) : path_of(here ? here : ".", o->keep);
@@ -89,13 +89,13 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 		status = judge(o, directory);
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
-	/* What was interrupted is of use to who looks at what a workload did. */
+	/* A workload's files are useful even after an interrupt. */
 	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came()) && !keep(o, directory))
 		status = EXIT_SYSTEM;
 	return status;
 }
 
-/* --- All --- */
+/* --- The whole run --- */
 
 enum exit_status lockstep_judged(const struct net_options *options)
 {

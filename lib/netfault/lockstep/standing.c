@@ -1,7 +1,7 @@
 /*
- * standing: at the end of a run the processes are left standing, so that debuggers can look into them.
+ * standing: --stop leaves the processes stopped at the end of a run, so that a debugger can attach.
  *
- * simtime lets go of those that it runs, and says which they are; one that speaks lockstep itself is stopped here.
+ * simtime detaches from its processes and prints their ids. A process that implements lockstep itself gets SIGSTOP.
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/format/virtual.h"
@@ -16,7 +16,7 @@ static void stop(struct party *p)
 
 	if (!p->pid)
 		return;
-	/* Where that fails it has ended, which is told as it is buried. */
+	/* If the send fails, the process has exited. That is reported when it is reaped. */
 	if (p->talk >= 0) {
 		(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
 		return;

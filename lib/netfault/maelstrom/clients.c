@@ -1,4 +1,4 @@
-/* clients: see maelstrom.h.  Who asks what when, and how it ends. */
+/* clients: see maelstrom.h. Schedules the clients' requests, handles replies and timeouts, and records the history. */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
 #include "lib/format/history_line.h"
@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 static const char client_name[] = "c";
-static const uint64_t again_ns = 100000000;     /* before the same is asked of a node again */
-static const uint64_t tell_ns = 20000000000;    /* for all nodes to hear what they have to know first */
+static const uint64_t again_ns = 100000000;     /* delay before a retry */
+static const uint64_t tell_ns = 20000000000;    /* for all nodes to accept the setup */
 
 struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 {
@@ -65,7 +65,7 @@ struct wire_value maelstrom_member(const struct wire_line *line, const char *nam
 
 /* --- The history --- */
 
-/* A negative code stands for none. */
+/* A negative code is omitted. */
 static void record(struct maelstrom *m, const struct op *op, enum history_line_type type, const struct buf *members,
 		   int code)
 {
@@ -79,7 +79,7 @@ static void record(struct maelstrom *m, const struct op *op, enum history_line_t
 
 /* --- Requests --- */
 
-/* The answer's type follows from the request's, which is its first member. */
+/* Derives the reply's type from the request's type, which is its first field. */
 static void expect(struct op *op, const struct buf *body)
 {
 	struct wire_walk walk = { body->at, body->at + body->len };
@@ -90,7 +90,7 @@ static void expect(struct op *op, const struct buf *body)
 	snprintf(op->expects, sizeof(op->expects), "%.*s_ok", (int)type.json.len - 2, type.json.p + 1);
 }
 
-/* The operation's next request; or, with `telling`, what the node has to know first. */
+/* Sends the operation's next request or, with `telling`, the setup message. */
 static void ask(struct maelstrom *m, uint32_t client, bool telling)
 {
 	struct op *op = &m->client[client];
@@ -155,8 +155,8 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
 }
 
 /*
- * It failed, or nobody knows; then the client is another process from now on.  A read without an answer has failed: it changed
- * nothing.  What was to be the last of a node is asked again.
+ * Ends an operation that failed or has an unknown outcome. After an unknown outcome, the client continues as a new
+ * process. An unanswered read changed nothing, so it counts as failed. A final read is retried.
  */
 static void end_without(struct maelstrom *m, struct op *op, bool unknown, int code)
 {
@@ -172,7 +172,7 @@ static void end_without(struct maelstrom *m, struct op *op, bool unknown, int co
 	m->count.failed += !op->last && !unknown;
 }
 
-/* No answer comes any more; what a node has to know is told again. */
+/* Stops waiting for a reply. A setup message is sent again later. */
 static void give_up(struct maelstrom *m, struct op *op)
 {
 	if (op->telling) {
@@ -207,7 +207,7 @@ static void take_error(struct maelstrom *m, struct op *op, const struct wire_lin
 	end_without(m, op, leaves_open(code), (int)(code < INT32_MAX ? code : INT32_MAX));
 }
 
-/* Who cannot hear it yet is told again. */
+/* Handles the reply to a setup message. After error 11, the message is sent again. */
 static void take_told(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	struct wire_value code = maelstrom_member(line, "code");
@@ -251,7 +251,7 @@ static void take(struct maelstrom *m, uint32_t client, const struct wire_line *l
 	buf_release(&answered);
 }
 
-/* One that came too late, or twice, is nobody's. */
+/* Ignores a late or duplicate reply. */
 static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_line *line)
 {
 	const struct op *op = &m->client[client];
@@ -319,7 +319,7 @@ static void give_up_late(struct maelstrom *m)
 	}
 }
 
-/* Has its first client still something to say to it, beside the load? */
+/* True if the node still needs the setup message or its final read. Its first client sends both. */
 static bool wants(const struct maelstrom *m, size_t node)
 {
 	return !m->told[node] || (m->phase == PHASE_LAST && m->workload->last && !m->read[node]);
@@ -350,7 +350,7 @@ static bool load_is_over(const struct maelstrom *m)
 	return m->now_ns >= m->since_ns + m->options.time_ns || (m->options.ops && m->count.ops >= m->options.ops);
 }
 
-/* The next client that does nothing, and whose node knows what it has to; or as many as there are. */
+/* Returns the next idle client whose node has accepted the setup, or m->clients if there is none. */
 static uint32_t idle_client(const struct maelstrom *m)
 {
 	for (uint32_t i = 0; i < m->clients && m->asking < m->clients; i++) {
@@ -373,7 +373,7 @@ static void load(struct maelstrom *m)
 	}
 }
 
-/* Nodes that say nothing in the end have had as long as the rest. */
+/* Final reads are retried for the length of the rest phase plus one timeout. */
 static bool phase_is_over(const struct maelstrom *m)
 {
 	switch (m->phase) {

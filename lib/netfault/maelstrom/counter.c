@@ -1,8 +1,8 @@
 /*
- * counter: g-counter and pn-counter: in the end each node has the sum of all that was added.
+ * counter: the g-counter and pn-counter workloads. In the end, each node must have the sum of all additions.
  *
- * What was added for sure is one number.  Each addition of unknown outcome is in it or not, whatever became of the others.  Until then a
- * node may have any part of what was asked to be added so far, and nothing else.
+ * Acknowledged additions must be in the sum. Each addition with an unknown outcome may be in it, independently of the
+ * others. An earlier read need only lie within the range that the requested additions allow.
  */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
@@ -12,11 +12,11 @@
 enum { DELTA_MAX = 5, RANGES_TOLD = 4 };
 
 struct counter {
-	int64_t sum;                    /* of what is sure */
-	int64_t up, down;               /* of what was asked for and not refused: all that adds, and all that takes away */
-	uint64_t unknown[DELTA_MAX + 1];        /* so many additions, by their size */
-	int64_t unknown_down;           /* those of them that take away, all together */
-	int64_t *last;                  /* what each node had in the end */
+	int64_t sum;                    /* of the acknowledged additions */
+	int64_t up, down;               /* sums of the positive and the negative deltas not known to have failed */
+	uint64_t unknown[DELTA_MAX + 1];        /* additions with an unknown outcome, by absolute value */
+	int64_t unknown_down;           /* the sum of the negative ones among them */
+	int64_t *last;                  /* each node's final value */
 };
 
 static void *open_counter(struct maelstrom *m)
@@ -35,7 +35,7 @@ static void close_counter(void *self)
 	free(c);
 }
 
-/* Is asked for; or, with -1, was refused. */
+/* `sign` is 1 when the addition is requested, and -1 when it fails. */
 static void count(struct counter *c, int64_t delta, int sign)
 {
 	*(delta < 0 ? &c->down : &c->up) += sign * delta;
@@ -103,8 +103,8 @@ static void lose(struct maelstrom *m, const struct op *op, bool unknown)
 /* --- The sums that are possible --- */
 
 /*
- * Whether -3 was added or not is the same as whether 3 was, once -3 has been: so all can be taken to add something to the least sum.
- * sum[i]: can the least sum and i be it?
+ * `least` includes all negative unknown additions. Leaving out -3 is then the same as adding 3, so every unknown
+ * addition can be treated as positive. sum[i] is true if least + i is a possible sum.
  */
 struct sums { int64_t least; size_t count; bool *sum; };
 
@@ -118,7 +118,7 @@ static struct sums possible_sums(const struct counter *c)
 	*s.sum = true;
 	for (size_t by = 1; by <= DELTA_MAX; by++) {
 		for (size_t start = 0; start < by; start++) {
-			uint64_t left = 0;      /* of those of this size, since a sum that is possible without more of them */
+			uint64_t left = 0;      /* additions of this size left since the last reachable sum */
 
 			for (size_t i = start; i < s.count; i += by) {
 				if (s.sum[i])
@@ -136,7 +136,7 @@ static bool is_possible(const struct sums *s, int64_t sum)
 	return sum >= s->least && (uint64_t)(sum - s->least) < s->count && s->sum[sum - s->least];
 }
 
-/* As `7 or 9 to 12`. */
+/* Appends the sums in the form `7 or 9 to 12`. */
 static void put_sums(struct buf *b, const struct sums *s)
 {
 	int told = 0;

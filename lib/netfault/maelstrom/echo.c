@@ -1,4 +1,4 @@
-/* echo: what was said comes back. */
+/* echo: the echo workload. Each reply must repeat the request's text. */
 #include "lib/netfault/maelstrom/inside.h"
 
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /*
- * kafka: logs that clients append messages to, and read on from where they were.
+ * kafka: the clients of the kafka workload, which append messages to logs and poll the logs.
  *
- *     assign      takes up logs to read, from the offsets that are committed
- *     poll        reads on in them, and commits what it has read
- *     send        appends a message, and learns its offset
+ *     assign  subscribes to logs, starting at their committed offsets
+ *     poll    reads more messages, and commits their offsets
+ *     send    appends a message, and receives its offset
  *
- * Offsets may have gaps and new messages may come late; but whoever reads on in a log gets all that is ever in it, once and in order.
- * So gaps in what was read are kept, and in the end no message may be in one, whenever it got there.
+ * Offsets may have gaps, and new messages may appear late. But a reader must get every message of a log once and in
+ * order. The checker therefore records each gap in a poll, and in the end no message may lie in a gap.
  */
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
@@ -14,8 +14,8 @@
 #include <stdlib.h>
 
 enum {
-	MESSAGES_MAX = 64,              /* sent to a log, before a new one takes its place */
-	ASSIGNED_MAX = 4,               /* logs that a client reads in */
+	MESSAGES_MAX = 64,              /* per log; then a new log replaces it */
+	ASSIGNED_MAX = 4,               /* logs that a client subscribes to */
 };
 
 static void *open_kafka(struct maelstrom *m)
@@ -64,7 +64,7 @@ static struct place *place_in(struct reader *r, struct wire_text log)
 
 	if (!wire_take_u64(&name, &number) || !wire_walk_ended(&name))
 		return NULL;
-	/* Who reads all logs has each at its number. */
+	/* In a final read, each log's index is its number. */
 	if (number < r->places && r->place[number].log == (int64_t)number)
 		return &r->place[number];
 	for (size_t i = 0; i < r->places; i++)
@@ -107,7 +107,7 @@ static void draw_send(struct maelstrom *m, struct op *op)
 	buf_printf(&op->asked, "\"value\":[[\"send\",\"%jd\",%jd]]", (intmax_t)op->key, (intmax_t)op->value);
 }
 
-/* The last time all logs are read, from their beginnings. */
+/* A final read polls all logs from the start. */
 static void draw(struct maelstrom *m, struct op *op)
 {
 	struct reader *r = reader_of(m, op);
@@ -189,8 +189,8 @@ static const char *take_send(struct maelstrom *m, const struct op *op, const str
 }
 
 /*
- * Whoever goes on behind what was committed misses what nobody has read.  Where nothing is, nodes say so in many ways: without the
- * key, or by null, 0 or -1.
+ * A committed offset that is too high would make the client skip unread messages. Nodes report "no commit" in several
+ * ways: a missing key, null, 0 or -1.
  */
 static const char *take_assign(struct maelstrom *m, const struct op *op, const struct wire_line *line, struct buf *answered)
 {
@@ -267,7 +267,7 @@ static bool has_moved(const struct reader *r)
 	return false;
 }
 
-/* What was read stands in the history, whatever becomes of the commit.  The last time it goes on until nothing more comes. */
+/* The history records a poll even if its commit fails. A final read polls until nothing new arrives. */
 static const char *take_poll(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	struct wire_value msgs = maelstrom_member(line, "msgs");
@@ -306,7 +306,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	return wrong;
 }
 
-/* Whoever does not know what became of his request is somebody new, who has to take up logs again. */
+/* After an unknown outcome the client is a new process, and must assign again. So must one whose assign failed. */
 static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
 {
 	struct kafka *k = m->self;

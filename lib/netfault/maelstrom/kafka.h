@@ -1,7 +1,7 @@
 /*
- * kafka: what is known of the logs of the workload of that name, and what must not be.
+ * kafka: the checker's model of the logs in the kafka workload.
  *
- * Its clients (kafka.c) say what was sent and read; logs.c keeps it and judges.
+ * The clients (kafka.c) report what they sent and read. logs.c stores and checks it.
  */
 #ifndef MAELSTROM_KAFKA_H
 #define MAELSTROM_KAFKA_H
@@ -9,18 +9,18 @@
 #include "lib/netfault/maelstrom/inside.h"
 
 struct kafka_message {
-	int64_t log, value, offset;     /* offset: -1 while nobody knows it */
-	uint64_t process;               /* who sent it */
+	int64_t log, value, offset;     /* offset: -1 while unknown */
+	uint64_t process;               /* the sender */
 	bool acknowledged, failed, seen;
 };
 
-/* A node gave the message at `before` as the next after the offset `after`. */
+/* A gap in a poll: the node returned offset `before` as the next one after offset `after`. */
 struct kafka_gap {
 	int64_t log, after, before;
 	uint32_t node;
 };
 
-/* Where somebody reads on; moved: his last poll brought something. */
+/* A client's position in a log. moved: the last poll returned a message. */
 struct place {
 	int64_t log, next;
 	bool moved;
@@ -36,22 +36,22 @@ struct kafka {
 	size_t messages, message_room;
 	struct kafka_gap *gap;
 	size_t gaps, gap_room;
-	struct { int64_t sent, committed; } *log;       /* committed: the offset behind the highest that was to be */
+	struct { int64_t sent, committed; } *log;       /* committed: the highest requested commit, plus 1 */
 	size_t logs, log_room;
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
 	size_t readers;
 };
 
-/* A new log, or a message for one: its number. */
+/* Add a log, or a message for a log, and return its number. */
 int64_t kafka_log(struct kafka *);
 int64_t kafka_message(struct kafka *, int64_t log, uint64_t process);
 
 void kafka_acknowledge(struct maelstrom *, int64_t message, int64_t offset);
-/* A node gives this as the next at a place, which moves on. */
+/* Records a message that a poll returned, and advances the position. */
 void kafka_read(struct maelstrom *, uint32_t node, struct place *, int64_t offset, int64_t message);
 
-/* After the last reads, by the first client of each node, of all logs from their beginnings. */
+/* Call after the final reads, in which each node's first client reads all logs from the start. */
 enum maelstrom_verdict kafka_judge(struct maelstrom *, struct buf *why);
 
 #endif

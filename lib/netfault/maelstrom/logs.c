@@ -1,6 +1,6 @@
 /*
- * logs: see kafka.h.  What cannot be, in the words of jepsen's tests of Kafka: inconsistent offsets, duplicates, aborted reads, polls and
- * sends that are not monotonic, skipped, lost and unseen messages.
+ * logs: see kafka.h. Detects the anomalies of Jepsen's Kafka tests: inconsistent offsets, duplicates, aborted reads,
+ * nonmonotonic polls and sends, and skipped, lost and unseen messages.
  */
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
@@ -59,7 +59,7 @@ void kafka_read(struct maelstrom *m, uint32_t node, struct place *place, int64_t
 	place_message(m, &k->message[message], offset);
 }
 
-/* --- In the end --- */
+/* --- Final checks --- */
 
 static int compare(int64_t a, int64_t b)
 {
@@ -82,7 +82,7 @@ static int by_sender(const void *a, const void *b)
 	return x->log != y->log ? compare(x->log, y->log) : compare(x->value, y->value);
 }
 
-/* Those whose offsets are known. */
+/* The messages whose offsets are known. */
 struct known {
 	const struct kafka_message **message;
 	size_t count;
@@ -123,7 +123,7 @@ static void check_offsets(struct maelstrom *m, const struct known *all)
 	}
 }
 
-/* The first message of a log behind an offset; NULL: there is none. */
+/* Returns the first message of the log after this offset, or NULL. */
 static const struct kafka_message *next_known(const struct known *all, int64_t log, int64_t after)
 {
 	struct kafka_message want = { .log = log, .offset = after + 1 };
@@ -157,7 +157,7 @@ static void check_gaps(struct maelstrom *m, const struct known *all)
 	}
 }
 
-/* The first client of each node has read all that it gives. */
+/* Each node's first client has polled every log to its end, so no known message may lie beyond that. */
 static void check_ends(struct maelstrom *m, const struct known *all)
 {
 	const struct kafka *k = m->self;

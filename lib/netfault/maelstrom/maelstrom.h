@@ -1,13 +1,14 @@
 /*
- * maelstrom: Maelstrom's workloads: clients that ask the nodes of a system, what each was answered as a history, and a verdict.
+ * maelstrom: Maelstrom's workloads. Clients send requests to the nodes, record a history and return a verdict.
  *
- *     tell      each node hears what it has to know first, as its neighbours, and answers
- *     load      operations come at a steady rate; a client that is free does the next, at the node that is its own
- *     rest      the faults have ended, and nothing begins
- *     last      each node is asked once more for all that it has
+ *     tell    each node receives a setup message, such as the topology, and replies
+ *     load    operations arrive at a steady rate; an idle client sends the next one to its own node
+ *     rest    all faults have ended, and no operation starts
+ *     last    a final read fetches each node's state
  *     over
  *
- * No clock, no descriptors: whoever runs it (lib/netfault) says what time it is and carries the lines.  All is drawn from the seed.
+ * The module has no clock and no I/O: the router supplies the time and carries the lines. The seed decides all random
+ * choices.
  */
 #ifndef MAELSTROM_MAELSTROM_H
 #define MAELSTROM_MAELSTROM_H
@@ -23,90 +24,90 @@ enum { MAELSTROM_WHY_BYTES = 256, MAELSTROM_CLIENTS_MAX = 10000 };
 
 struct maelstrom_workload;
 
-/* As `topologies` in options.c. */
+/* In the order of `topologies` in options.c. */
 enum maelstrom_topology { TOPOLOGY_GRID, TOPOLOGY_LINE, TOPOLOGY_TOTAL, TOPOLOGY_TREE2, TOPOLOGY_TREE3, TOPOLOGY_TREE4 };
 
-/* The verdict is no where one of them is passed; 0: there is none. */
+/* The run fails if it violates one of these limits. 0 means no limit. */
 struct maelstrom_limits {
-	uint64_t messages;              /* between nodes, for an operation, in millionths */
-	uint64_t median_ns, max_ns;     /* see maelstrom_delays */
-	uint64_t availability;          /* least share of the operations that succeed, in millionths */
+	uint64_t messages;              /* messages between nodes per operation, in millionths */
+	uint64_t median_ns, max_ns;     /* of maelstrom_delay if there is one, else of the latency */
+	uint64_t availability;          /* minimum fraction of served operations, in millionths */
 };
 
 struct maelstrom_options {
 	const struct maelstrom_workload *workload;
-	const char *const *node;        /* kept */
+	const char *const *node;        /* not copied */
 	size_t nodes;
 	uint64_t seed;
-	uint64_t clients;               /* for each node */
-	uint64_t rate;                  /* operations a second, in millionths */
-	uint64_t time_ns, rest_ns;      /* of load and of rest */
+	uint64_t clients;               /* per node */
+	uint64_t rate;                  /* operations per second, in millionths */
+	uint64_t time_ns, rest_ns;      /* durations of the load and rest phases */
 	uint64_t timeout_ns;            /* of an operation */
-	uint64_t ops;                   /* at most; 0: any number */
-	uint64_t keys;                  /* at once */
-	uint64_t txn_ops;               /* of a transaction, at most */
+	uint64_t ops;                   /* maximum; 0: unlimited */
+	uint64_t keys;                  /* keys in use at one time */
+	uint64_t txn_ops;               /* maximum per transaction */
 	uint64_t topology;              /* enum maelstrom_topology */
 	uint64_t level;                 /* enum judge_level, for transactions */
 	struct maelstrom_limits limits;
 };
 
-/* --workload's argument, NAME[:SETTING=VALUE,...], over what is usual; what is not right ends the process. */
+/* Parses the argument of --workload, NAME[:SETTING=VALUE,...], and fills in the defaults. Exits on an error. */
 void maelstrom_read(struct maelstrom_options *, const struct opt_state *);
 const char *maelstrom_workload_name(const struct maelstrom_workload *);
 
 struct maelstrom;
 
-/* The options' texts are kept. */
+/* The strings in the options must outlive the result. */
 struct maelstrom *maelstrom_new(const struct maelstrom_options *);
 void maelstrom_free(struct maelstrom *);
 
-/* All that is due: adds the lines that clients send.  First called when the nodes are there. */
+/* Does all work that is due, and appends the clients' requests to `lines`. First call it when all nodes are ready. */
 void maelstrom_turn(struct maelstrom *, uint64_t now_ns, struct buf *lines);
-/* A line for one of the clients; what follows from it, the next turn says. */
+/* Handles a line for one of the clients. The next turn sends any resulting request. */
 void maelstrom_answer(struct maelstrom *, uint64_t now_ns, const char *line, size_t len);
-/* The node of that name has begun, again too: what it was asked before it does not answer, and it is told what it has to know. */
+/* Call when a node has started or restarted. Its pending requests are abandoned, and it gets the setup message. */
 void maelstrom_begun(struct maelstrom *, uint64_t now_ns, const char *node);
-/* A node failed, as `how` says: the run ends, and the verdict is no. */
+/* Ends the run with a negative verdict because a node failed. `how` is the reason. */
 void maelstrom_failed(struct maelstrom *, uint64_t now_ns, const char *node, const char *how);
-/* When the next turn is due; UINT64_MAX: it is over. */
+/* Returns the time of the next turn, or UINT64_MAX if the run is over. */
 uint64_t maelstrom_due(const struct maelstrom *);
-/* Has the load ended?  Then so have all faults. */
+/* True once the load phase has ended. The caller then ends all faults. */
 bool maelstrom_rests(const struct maelstrom *);
 bool maelstrom_over(const struct maelstrom *);
 
-/* Lines of the history (faultline-history(5)) that have come since it was emptied; the caller writes and empties it. */
+/* Returns the new lines of the history (faultline-history(5)). The caller writes them and empties the buffer. */
 struct buf *maelstrom_history(struct maelstrom *);
 
-/* --- Once it is over, or has been ended --- */
+/* --- After the run has finished or was stopped --- */
 
 struct maelstrom_count {
 	uint64_t ops, ok, failed, unknown;
-	uint64_t answered;              /* ok, or refused for what is stored, as a cas that finds another value */
+	uint64_t answered;              /* ok, or failed on the data, like a cas mismatch */
 	uint64_t messages;              /* between nodes, and with services */
-	uint64_t spent_ns;              /* of the load */
+	uint64_t spent_ns;              /* duration of the load phase */
 };
-/* Whoever ran it says how many there were. */
+/* Sets the number of messages, which the router counts. */
 void maelstrom_messages(struct maelstrom *, uint64_t count);
 struct maelstrom_count maelstrom_count(const struct maelstrom *);
 
-/* Of operations, from when each should have begun to its answer: the least time that `millionths` of them do not exceed. */
+/* Returns a quantile, in millionths, of the latency from an operation's scheduled start to its reply. */
 uint64_t maelstrom_latency(const struct maelstrom *, uint32_t millionths);
 
 /*
- * How long it took until what was acknowledged could be seen everywhere, as far as reads tell: of the element that `millionths` of
- * them do not exceed.  False: the workload has no such delay.
+ * Sets *ns to a quantile, in millionths, of the time until an acknowledged element was visible on all nodes, as far as
+ * the reads show. Returns false if the workload does not measure this delay.
  */
 bool maelstrom_delay(const struct maelstrom *, uint32_t millionths, uint64_t *ns);
 
 enum maelstrom_verdict {
 	MAELSTROM_YES, MAELSTROM_NO,
-	MAELSTROM_BY_HISTORY,           /* lincheck tells it from the history; `why` has its options */
+	MAELSTROM_BY_HISTORY,           /* lincheck must check the history; `why` has its options */
 };
-/* A sentence of what was found, or of what is wrong. */
+/* Returns the verdict, and appends its explanation to `why`. */
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
-/* After that: a constant that identifies the last check, which is the one that failed if any did. */
+/* After maelstrom_judge: returns the name of the last check, which is the one that failed if any did. */
 const char *maelstrom_check(const struct maelstrom *);
-/* After that: when what is wrong began, as far as it is known; 0: it is not. */
+/* After maelstrom_judge: returns when the violation started, or 0 if that is unknown. */
 uint64_t maelstrom_wrong_ns(const struct maelstrom *);
 
 #endif

@@ -1,4 +1,4 @@
-/* options: --workload: its name, and what is to be another than usual. */
+/* options: parses the argument of --workload: a name, and settings that override the defaults. */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
@@ -49,7 +49,7 @@ static uint64_t level(const struct opt_state *o, uint64_t min, uint64_t max)
 	return opt_choice(o, "level", o->argument, judge_level_name);
 }
 
-/* As 0.99 or 99%; and total, as Maelstrom calls 1. */
+/* Accepts 0.99, 99%, or "total", which is Maelstrom's word for 1. */
 static uint64_t share(const struct opt_state *o, uint64_t min, uint64_t max)
 {
 	struct opt_state number = *o;
@@ -70,7 +70,7 @@ static uint64_t share(const struct opt_state *o, uint64_t min, uint64_t max)
 
 static const struct setting {
 	const char *name;
-	size_t at;                      /* a uint64_t of the options */
+	size_t at;                      /* the offset of a uint64_t in the options */
 	uint64_t (*read)(const struct opt_state *, uint64_t min, uint64_t max);
 	uint64_t min, max;
 } settings[] = {

@@ -1,8 +1,8 @@
 /*
- * set: broadcast and g-set: elements that are added somewhere have to be everywhere in the end.
+ * set: the broadcast and g-set workloads. An element added on one node must be on all nodes in the end.
  *
- * Elements are 0, 1, 2 ...  One is known from its acknowledgement on, or from when it was read first.  Until it is everywhere, reads
- * that began since then may miss it; the last that did says how long that took.
+ * The elements are 0, 1, 2 and so on. An element is known from its acknowledgment or its first read. Later reads may
+ * miss it while it propagates, and the last read that misses it measures the delay.
  */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/duration.h"
@@ -12,11 +12,11 @@
 
 struct element {
 	uint64_t known_ns;              /* NEVER: not yet */
-	uint64_t missed_ns;             /* when the last read began that missed it then; 0: none did */
-	uint32_t seen;                  /* by the read of that number */
-	uint32_t known_by;              /* the node that acknowledged it, or had it when it was read first */
-	uint32_t missing, missing_on;   /* after the rest: on so many nodes, and on that one */
-	bool acknowledged, failed;      /* acknowledged: that is how it got known */
+	uint64_t missed_ns;             /* start of the last read that missed it once known; or 0 */
+	uint32_t seen;                  /* the number of the last read that returned it */
+	uint32_t known_by;              /* the node that acknowledged it or first returned it */
+	uint32_t missing, missing_on;   /* how many final reads missed it; the node of the last one */
+	bool acknowledged, failed;      /* acknowledged: it became known by its reply, not by a read */
 };
 
 struct set {
@@ -205,9 +205,9 @@ static bool delay(const struct maelstrom *m, uint32_t millionths, uint64_t *ns)
 	return true;
 }
 
-/* --- Who is told what by whom: broadcast --- */
+/* --- The broadcast topology --- */
 
-/* Are these neighbours?  Trees are as a heap has them, and a grid is as square as can be. */
+/* True if the nodes are neighbours. A tree is numbered like a heap, and a grid is as square as possible. */
 static bool near(const struct maelstrom *m, size_t a, size_t b)
 {
 	size_t side = 1, low = a < b ? a : b, high = a < b ? b : a, branches;

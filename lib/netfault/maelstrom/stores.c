@@ -1,9 +1,9 @@
 /*
- * stores: lin-kv, txn-list-append and txn-rw-register: requests for keys, whose history lincheck judges.
+ * stores: the lin-kv, txn-list-append and txn-rw-register workloads, whose histories lincheck checks.
  *
- * Each value is written once, so that who read it tells who wrote it.  Half of the operations are about one key, half of the others
- * about the next, and so on, as Maelstrom has it: clients meet, and there are some that are rarely asked for.  A key that was written
- * WRITES_MAX times is left, and a new one takes its place: so lists stay short.
+ * Each value is written once, so a read identifies its write. As in Maelstrom, half of the operations use the first
+ * key, a quarter the second, and so on: some keys are contended and others are rarely used. A key is replaced after
+ * WRITES_MAX writes, which keeps lists short.
  */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
@@ -15,7 +15,7 @@
 enum { WRITES_MAX = 16 };
 
 struct store {
-	/* The last two values that are known to have been there; 0: none. */
+	/* written, before: the last two acknowledged values, or 0. */
 	struct { int64_t key, writes, written, before; } *slot;
 	int64_t keys, values;
 };
@@ -38,7 +38,7 @@ static void close_store(void *self)
 	free(s);
 }
 
-/* One of the keys in use; one that is to be written has one more write. */
+/* Chooses one of the active keys, and counts the write if `writes`. */
 static size_t draw_slot(struct maelstrom *m, bool writes)
 {
 	struct store *s = m->self;
@@ -57,8 +57,8 @@ static size_t draw_slot(struct maelstrom *m, bool writes)
 /* --- lin-kv --- */
 
 /*
- * One cas in four is to fail, as it names a value that has gone.  None is of a key that may not be there: some programs answer that with
- * code 20 and some with 22, and Maelstrom takes both.
+ * One cas in four expects an old value, so that it fails. No cas uses a key that may not exist: some programs reply
+ * with code 20 and others with 22, and Maelstrom accepts both.
  */
 static void draw_lin_kv(struct maelstrom *m, struct op *op)
 {
@@ -147,7 +147,7 @@ static void ask_txn(struct maelstrom *m, const struct op *op, struct buf *body)
 	buf_add(body, op->asked.at + name, op->asked.len - name);
 }
 
-/* An operation [f, key, value]; false: it is none. */
+/* Splits an operation [f, key, value]. Returns false if it has another form. */
 static bool split(struct wire_text json, struct wire_text part[3])
 {
 	struct wire_value value;
@@ -161,8 +161,8 @@ static bool split(struct wire_text json, struct wire_text part[3])
 }
 
 /*
- * What was read of a register: one of the values that were asked for, or none.  Values begin with 1, and where a language has zeros for
- * what is not there, 0 is none, too: Maelstrom lets that pass.
+ * True if a register read returned null or a value that a client has requested. Values start at 1. Like Maelstrom, this
+ * treats 0 as null, because some languages return zero for a missing key.
  */
 static bool read_register(const struct store *s, struct wire_text *json)
 {
@@ -178,7 +178,7 @@ static bool read_register(const struct store *s, struct wire_text *json)
 	return true;
 }
 
-/* Nothing but what was read may be another than it was asked: it goes into the history. */
+/* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
 static const char *take_micro(const struct store *s, struct wire_text asked, struct wire_text answer, bool lists, struct buf *answered)
 {
 	struct wire_text a[3], b[3];

@@ -1,4 +1,4 @@
-/* unique-ids: no two answers are the same. */
+/* unique-ids: the unique-ids workload. No two replies may have the same id. */
 #include "lib/netfault/maelstrom/inside.h"
 
 #include <jansson.h>
@@ -29,7 +29,7 @@ static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
 	buf_puts(body, "\"type\":\"generate\"");
 }
 
-/* The same text for the same value, and a NUL.  A number that is too large for jansson stands as it is. */
+/* Appends the id in canonical form, and a NUL. A number that is too large for jansson is copied unchanged. */
 static void put_id(struct buf *b, struct wire_text id)
 {
 	json_t *parsed = json_loadb(id.p, id.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);

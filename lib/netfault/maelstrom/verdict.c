@@ -1,4 +1,4 @@
-/* verdict: see maelstrom.h.  What came of a run, and what was wrong with it. */
+/* verdict: see maelstrom.h. Records violations, and computes a run's measurements and verdict. */
 #include "lib/netfault/maelstrom/inside.h"
 
 #include <assert.h>
@@ -34,7 +34,7 @@ void maelstrom_failed(struct maelstrom *m, uint64_t now_ns, const char *node, co
 	maelstrom_wrong(m, "%s %s", node, how);
 }
 
-/* The body of an answer, or its beginning. */
+/* Returns the body of a reply, truncated if it is long. */
 static struct buf excerpt(const struct wire_line *line)
 {
 	struct buf b = { 0 };
@@ -86,7 +86,7 @@ void maelstrom_no_answer(struct maelstrom *m, const struct op *op, const struct 
 	buf_release(&body);
 }
 
-/* --- What came of it --- */
+/* --- Measurements --- */
 
 void maelstrom_messages(struct maelstrom *m, uint64_t count)
 {
@@ -110,7 +110,7 @@ bool maelstrom_delay(const struct maelstrom *m, uint32_t millionths, uint64_t *n
 
 /* --- The verdict --- */
 
-/* What never worked was not tested. */
+/* An operation that never succeeded was not tested, so the run fails. */
 static bool has_failed(struct maelstrom *m, struct buf *why)
 {
 	if (!m->count.ops) {

@@ -1,11 +1,12 @@
 /*
- * Bounds: what connections may take up of netfault: memory for lines that do not end, and places.
+ * bounds: limits what connections can use: memory for unfinished and unread lines, and connection slots.
  *
- * Nobody is closed for being quiet or slow alone.  Where there is too little for all, memory is taken from who has waited longest
- * for the next piece of its line, and a place from who came last and has said nothing, or not ended its line.  What strangers use up
- * at one kind of address is not missing at the others (door_share).
+ * No connection is closed only for being idle or slow. When memory is short, the connection that has waited longest for
+ * the next piece of its line is closed. When slots are short, the newest connection that has sent nothing, or only part
+ * of a line, is closed. Each kind of listener has its own limit (access_share).
  *
- * Invariant: unread_bytes is the sum of `weighed`, and unfinished_bytes that of `counted`; both are within their bound when a turn ends.
+ * Invariant: unread_bytes is the sum of `weighed`, and unfinished_bytes is the sum of `counted`. Both are within their
+ * limits at the end of a turn.
  */
 #include "lib/netfault/realtime/inside.h"
 
@@ -16,12 +17,12 @@
 #include <string.h>
 
 enum {
-	QUEUES = 4, LINES_BYTES_MIN = 64 << 20, /* for lines that have not ended: so many times --queue, at least that */
-	UNREAD_QUEUES = 16,                     /* for what waits to be read by connections: so many times --queue */
-	BUF_BYTES = 256,                        /* a buffer begins with that, and doubles */
-	PIECE_BYTES = 1 << 16,                  /* of a line, by which its pace is told */
-	SLOW_MS = 2000,                         /* for one, or for the first word */
-	FIRST_BYTES = 512,                      /* of a connection: they tell other protocols */
+	QUEUES = 4, LINES_BYTES_MIN = 64 << 20, /* unfinished lines: times --queue, and a minimum */
+	UNREAD_QUEUES = 16,                     /* unread output, in multiples of --queue */
+	BUF_BYTES = 256,                        /* a buffer's initial size, which doubles */
+	PIECE_BYTES = 1 << 16,                  /* a line's progress is measured in such pieces */
+	SLOW_MS = 2000,                         /* allowed for one piece, or for the first bytes */
+	FIRST_BYTES = 512,                      /* examined to detect other protocols */
 	OWN_DESCRIPTORS = 24,
 	LARGE_BYTES = 1 << 20,
 };
@@ -38,7 +39,7 @@ static void dismiss(struct port *p, enum closing kind, const char *why)
 
 /* --- Other protocols --- */
 
-/* What a first line is that may not have ended yet, or NULL. */
+/* Returns a reason if the first line, which may be incomplete, belongs to another protocol. Else returns NULL. */
 static const char *protocol(const char *line, size_t len)
 {
 	size_t word = 0;
@@ -75,7 +76,7 @@ bool bounds_foreign(struct port *p, const char *bytes, size_t len)
 	return why;
 }
 
-/* --- Lines that do not end --- */
+/* --- Unfinished lines --- */
 
 static void count(struct port *p)
 {
@@ -101,7 +102,7 @@ void bounds_drop(struct port *p, size_t keep)
 		bounds_give_back(had);
 }
 
-/* Does it hold `share` bytes, and has it waited longer than the one found before?  Memory that is just kept goes first. */
+/* True if `p` holds at least `share` bytes and has waited longer than `than`. Empty buffers are freed first. */
 static bool is_slower(const struct port *p, const struct port *than, size_t share)
 {
 	if (p->counted < share || !p->counted)
@@ -129,7 +130,7 @@ static void make_room(struct net *n, size_t bytes)
 
 	if (most < LINES_BYTES_MIN)
 		most = LINES_BYTES_MIN;
-	/* Who holds less than that cannot be the reason. */
+	/* A connection that holds less than an equal share is not the cause. */
 	share = (most - bytes) / (n->client_count + n->peers + 1);
 	while (n->unfinished_bytes + bytes > most && (p = slowest(n, share))) {
 		if (p->partial.len)
@@ -157,7 +158,7 @@ void bounds_keep(struct port *p, const char *bytes, size_t len)
 	count(p);
 }
 
-/* --- Lines that are not read --- */
+/* --- Unread output --- */
 
 static void weigh(struct port *p)
 {
@@ -190,13 +191,13 @@ void bounds_weigh(struct port *p)
 	}
 }
 
-/* --- Places --- */
+/* --- Connection slots --- */
 
 static bool is_full(const struct net *n, enum door door)
 {
 	static const size_t most[DOORS] = {
 		[DOOR_ALL] = NET_CLIENTS_MAX, [DOOR_CONTROL] = NET_CONTROLS_MAX, [DOOR_CLIENTS] = NET_CLIENTS_MAX,
-		[DOOR_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* one that is lost may be there for a while */
+		[DOOR_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* a dead connection may linger */
 	};
 	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
 

@@ -1,8 +1,8 @@
 /*
- * due: time, and what is due in it: messages under way arrive, faults begin and end, the run does.
+ * due: the real-time scheduler for message arrivals, the starts and ends of faults, and the end of the run.
  *
- * At the end of every turn all of that is done in the order of its times.  One descriptor of a timer wakes the loop for the
- * next of them: libuv's own timers know milliseconds alone.
+ * Due events run in time order at the end of each turn of the loop. One timerfd wakes the loop for the next event,
+ * because libuv's timers have only millisecond resolution.
  */
 #include "lib/base/clock.h"
 #include "lib/netfault/realtime/inside.h"
@@ -12,7 +12,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum { FLUSH_MS = 1000 };               /* between writes of a trace, if it is not long */
+enum { FLUSH_MS = 1000 };               /* between flushes of the trace */
 
 void due_look(struct router *r)
 {
@@ -27,12 +27,12 @@ static void on_due(void *owner)
 	struct net *n = owner;
 	uint64_t times;
 
-	/* What is due is done at the end of the turn. */
+	/* due_turn runs the events at the end of the turn. */
 	if (read(n->due->fd, &times, sizeof(times)) == sizeof(times))
 		n->due_ns = FAULT_NEVER;
 }
 
-/* The loop wakes then at the latest; once too often, where it was to wake before, does no harm. */
+/* Wakes the loop no later than `ns`. An earlier timer stays set, because an extra wake-up is harmless. */
 static void wake_at(struct net *n, uint64_t ns)
 {
 	uint64_t at = ns < FAULT_NEVER - n->started_ns ? n->started_ns + ns : FAULT_NEVER;
@@ -45,7 +45,7 @@ static void wake_at(struct net *n, uint64_t ns)
 	n->due_ns = ns;
 }
 
-/* Clients that the crowded network held back go on. */
+/* Resumes reading from clients once the congestion has cleared. */
 static void go_on(struct net *n)
 {
 	if (!n->crowded || traffic_bytes_under_way(n->router.faults.traffic) > n->options->queue_bytes_max / 4)
@@ -62,13 +62,13 @@ static void arrive(struct net *n)
 	bool of_clients = traffic_clients_under_way(t);
 
 	router_arrival(&n->router);
-	/* One that has ended may have waited for that. */
+	/* A client whose input has ended may have been waiting for this last message. */
 	if (of_clients && !traffic_clients_under_way(t))
 		for (struct port *p = n->clients; p; p = p->next)
 			port_touch(p);
 }
 
-/* A wire loses nothing: what has arrived waits under way while stdout takes no more. */
+/* A wire drops nothing: messages that are due stay in flight while stdout is full. */
 static bool takes(const struct net *n)
 {
 	if (!n->router.wire || !n->own)
@@ -90,7 +90,7 @@ void due_turn(struct net *n)
 	uint64_t clock = 0, next;
 
 	if (!n->due)
-		return;                 /* it ends before it began */
+		return;                 /* the run is ending before it started */
 	while ((next = next_of(n)) != FAULT_NEVER) {
 		if (next > clock)
 			clock = monotonic_ns() - n->started_ns;

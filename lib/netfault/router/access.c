@@ -1,4 +1,4 @@
-/* router: see router.h.  What may be said by the connection that a line came by (door.h). */
+/* router: see router.h. Applies the access rules (access.h) of the connection that a line arrived on. */
 #include "lib/netfault/router/net_message.h"
 #include "lib/netfault/router/router.h"
 
@@ -14,7 +14,7 @@ enum door_name router_speaker(const struct router_end *from, enum door_name src_
 	return from->group && dest_is == DOOR_CLIENT && src_is != DOOR_NET ? DOOR_PEER : src_is;
 }
 
-/* By its own connection, whatever name it has used. */
+/* Replies on the sender's own connection, whatever src the line has. */
 static void answer(struct router_end *from, const struct wire_line *line, enum wire_code code, const char *text)
 {
 	struct router *r = from->router;
@@ -33,7 +33,7 @@ static void refuse(struct router_end *from, const struct wire_line *line, enum d
 		answer(from, line, WIRE_NOT_SUPPORTED, door_text(why));
 	else
 		r->lost[LOSS_REFUSED]++;
-	/* A node does not read such an answer: somebody has given its host the wrong one of our addresses. */
+	/* A node ignores such a reply, so log it too: its host was configured with the wrong listener's address. */
 	if (answered && why != DOOR_OF_NODE)
 		return;
 	if (!r->told_refused[why])
@@ -41,7 +41,7 @@ static void refuse(struct router_end *from, const struct wire_line *line, enum d
 	r->told_refused[why] = true;
 }
 
-/* As many names as a line of a terminal has room for. */
+/* As many names as fit on a terminal line. */
 enum { NAMED_MAX = 8 };
 
 static void put_name(struct buf *b, size_t i, size_t count, const char *name)
@@ -57,7 +57,7 @@ static void put_nodes(struct buf *b, const struct router *r)
 		put_name(b, i, r->nodes, r->listed[i]->name);
 }
 
-/* Where "*" is unclear there is nothing else: those here, and those elsewhere. */
+/* Lists the local and the remote groups. When "*" is ambiguous, every node is in one of them. */
 static void put_groups(struct buf *b, const struct router *r)
 {
 	size_t here = r->options->groups, count = here + r->nodes - r->here;
@@ -67,7 +67,7 @@ static void put_groups(struct buf *b, const struct router *r)
 		put_name(b, i, count, i < here ? r->group[i].end.name : r->node[r->here + i - here]->name);
 }
 
-/* What is only late for a client that has left is no question; nor is stdin answered, whose lines are often made by a program. */
+/* A late line for a client that has left gets no reply. Nor does stdin, whose lines are often generated. */
 bool router_asks_nobody(struct router_end *from, const char *text, size_t len, struct wire_text dest)
 {
 	struct wire_line line;

@@ -19,7 +19,7 @@ bool router_learn(struct router_end *from, struct wire_text src, const struct ro
 	if (owner == from || from->group || router_whose(owner, src) != DOOR_CLIENT)
 		return true;
 	room = owner || names->owned < door_share(from->door, NAMES_MAX);
-	/* The clients of a front come by one connection, which stays. */
+	/* All clients of another netfault share one long-lived connection, so their names must expire. */
 	if (!room && from->kind == ROUTER_CLIENT)
 		room = names_drop_idle(names, from);
 	return room && names_put(names, src.p, src.len, from);
@@ -97,7 +97,7 @@ bool router_claim(struct router_end *from, const char **line, size_t len, struct
 	bool conflict = taken || aliased(r, from->tag, src) || (owner != from && names_owed(&r->names, src.p, src.len));
 	struct wire_line parsed;
 
-	/* A node that is not a peer here passes for a client, and keeps its name in messages to other nodes. */
+	/* A node that is not a configured peer looks like a client. It keeps its name in messages to other nodes. */
 	if (!conflict || from->kind != ROUTER_CLIENT || router_whose(owner, src) != DOOR_CLIENT ||
 	    names_is_unique(src.p, src.len) || wire_parse(&parsed, *line, len) || parsed.in_reply_to.kind ||
 	    (!parsed.msg_id.kind && door_type(parsed.type) == DOOR_BETWEEN))

@@ -1,7 +1,8 @@
 /*
- * router: see router.h.  Who takes what is for anyone: a line for "*", or for the name of a group.
+ * router: see router.h. Chooses the node for a line addressed to "*" or to a group.
  *
- * Somebody gets all of it as long as he runs and serves: for "*" each client has a node of its own, and a group has one for all.
+ * The choice is sticky while the node is up and serving. For "*" each client has its own node. A group has one node for
+ * all clients.
  */
 #include "lib/netfault/router/router.h"
 
@@ -9,7 +10,7 @@
 
 enum { KEEP_BYTES = 1 << 16 };
 
-/* Is it error 11: the node cannot serve now, and another one may? */
+/* True for error 11: the node cannot serve now, but another one may. */
 static bool declines(const struct router *r, const char *line, size_t len, const char *dest_end)
 {
 	const char *type = router_type_at(line, len, dest_end);
@@ -25,9 +26,9 @@ static bool declines(const struct router *r, const char *line, size_t len, const
 	return wire_u64(&value[0], &code) && code == WIRE_UNAVAILABLE;
 }
 
-/* --- Who --- */
+/* --- Choosing a node --- */
 
-/* `p`, or another node that runs; one that began outside of the cluster, and may not have joined it, where there is no other. */
+/* Returns `p` or another running node. A node outside --members may not have joined yet, so it is a last resort. */
 static struct router_end *one_of(struct router_group *g, struct router_end *p)
 {
 	size_t count = g->count;
@@ -55,7 +56,7 @@ struct router_end *router_anyone(struct router_end *client)
 		return client->preferred;
 	if (r->any && router_serving(r->any)->up)
 		return router_serving(r->any);
-	/* With nodes of our own it would come back from a host whose nodes are down, too. */
+	/* Forward only if there are no local nodes. Otherwise a host whose nodes are also down would send it back. */
 	for (size_t i = r->here; i < r->nodes && !r->single.count; i++)
 		if (r->node[i]->up && !r->node[i]->group)
 			return r->node[i];
@@ -69,12 +70,12 @@ void router_declined(struct router_end *client, struct router_end *by, const cha
 
 	if (!declines(client->router, line, len, dest_end))
 		return;
-	/* Where others ask too, the next may be the same. */
+	/* Clients share the cursor, so the first pick may be the same node again. */
 	for (int i = 0; i < 2 && *at == by; i++)
 		*at = one_of(by->in, NULL);
 }
 
-/* --- What --- */
+/* --- Rewriting the line --- */
 
 const char *router_for_any(struct router *r, const char *line, size_t *len, struct wire_text dest)
 {

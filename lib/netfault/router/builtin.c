@@ -1,7 +1,7 @@
 /*
- * router: see router.h.  Who lives in netfault itself: Maelstrom's services, and the clients of its workloads.
+ * router: see router.h. The built-in ends: Maelstrom's services, and the clients of a workload.
  *
- * What is said to them waits until the turn is over, so that nothing is sent while another line is on its way.
+ * Lines for them wait in an inbox until the turn ends, so that they never send while another line is being routed.
  */
 #include "lib/base/err.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
@@ -15,12 +15,12 @@
 enum { KEEP_BYTES = 1 << 16, HISTORY_BYTES = 1 << 16 };
 
 struct router_inside {
-	struct router_end end;          /* first: the router knows it by that */
+	struct router_end end;          /* must be first: the router casts it */
 	struct buf inbox;
 	struct service *service;        /* NULL: the clients of the workload */
 };
 
-/* --- Beginning and end --- */
+/* --- Opening and closing --- */
 
 static struct router_inside *add(struct router *r, enum router_kind kind, const char *label)
 {
@@ -53,7 +53,7 @@ void router_open_inside(struct router *r)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", o->history, strerror(errno));
 }
 
-/* What cannot be written is told in the end. */
+/* router_close_inside reports a write error. */
 static void write_history(struct router *r, size_t least)
 {
 	struct buf *b = r->history ? maelstrom_history(r->options->workload) : NULL;
@@ -95,7 +95,7 @@ static void serve(struct router_inside *i, const char *line, size_t len, struct 
 		service_answer(i->service, &request, answers);
 }
 
-/* All faults end with the load: what nodes have then they are to agree on. */
+/* All faults end with the load phase, so that the nodes can converge. */
 static void calm(struct router *r)
 {
 	const struct fault_order calm = { .kind = FAULT_ORDER_CALM };

@@ -1,5 +1,5 @@
 /*
- * router: see router.h.  What happens to processes, and the messages of `net`: what it tells nodes, and what clients ask of it
+ * router: see router.h. Process events and faults, notices from `net` to nodes, and clients' requests to `net`
  * (net_message.h).
  */
 #include "lib/base/err.h"
@@ -22,15 +22,15 @@ enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 10000 };
 
 /* A client that asked for a crash or a restart of one or more nodes. */
 struct router_asker {
-	struct buf src, msg_id;         /* msg_id: empty where it wants no answer */
-	size_t left;                    /* nodes that are not down, or up again, yet */
+	struct buf src, msg_id;         /* msg_id is empty if no reply is wanted */
+	size_t left;                    /* nodes that are not yet down, or not yet up again */
 	bool restart;
-	int why;                        /* errno of one that could not be started */
+	int why;                        /* errno of a node that could not be started */
 };
 
 /* --- To nodes --- */
 
-/* The line made. */
+/* Sends r->line. */
 static void say_from(struct router_end *to, struct wire_text src, struct wire_text dest)
 {
 	struct router *r = to->router;
@@ -121,7 +121,7 @@ void router_down(struct router_end *gone, bool everywhere)
 
 /* --- Faults --- */
 
-/* What befalls may lead to no further order: `out` stays valid. */
+/* The apply_fault callback must not issue another order, which would invalidate `out`. */
 static void carry_out(struct router *r, const struct fault_out *out)
 {
 	for (size_t i = 0; i < out->count; i++) {
@@ -130,7 +130,7 @@ static void carry_out(struct router *r, const struct fault_out *out)
 		size_t len;
 
 		if (o->kind < FAULT_ORDER_CRASH || o->kind > FAULT_ORDER_SKEW || !name)
-			continue;               /* the network's own, and done */
+			continue;               /* a network fault, already applied */
 		for (; *name; name += len + (name[len] != '\0')) {
 			struct router_end *e = names_find(&r->names, name, len = strcspn(name, ",|"));
 
@@ -143,7 +143,7 @@ static void carry_out(struct router *r, const struct fault_out *out)
 	}
 }
 
-/* As with Maelstrom, nodes are there before their faults begin. */
+/* As in Maelstrom, faults start only after all nodes are ready. */
 uint64_t router_faults_due(const struct router *r)
 {
 	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : traffic_deadline(r->faults.traffic);
@@ -157,7 +157,7 @@ void router_faults(struct router *r)
 	carry_out(r, &out);
 }
 
-/* NULL, and the id that the fault has got, or 0; or why it cannot be. */
+/* Applies a client's fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
 static const char *order_fault(struct router *r, const struct fault_order *o, uint64_t *id)
 {
 	struct fault_out out;
@@ -188,7 +188,7 @@ void router_order(struct router *r, const struct fault_order *o)
 
 /* --- To clients --- */
 
-/* The line made goes to where the name was used last. */
+/* Sends r->line to the client that used this name last. */
 static void answer(struct router *r, struct wire_text src)
 {
 	struct router_end *to = names_find(&r->names, src.p, src.len);
@@ -267,7 +267,7 @@ void router_waited(struct router *r, struct router_asker *a, int why)
 	free(a);
 }
 
-/* Answered when all the nodes are down, or up again; NULL, or why it cannot be. */
+/* The reply follows when all the nodes are down, or up again. Returns NULL, or why the order failed. */
 static const char *kill_nodes(struct router *r, const struct wire_line *line, const struct fault_order *o)
 {
 	struct router_asker *a = must_calloc(1, sizeof(*a));
@@ -275,21 +275,21 @@ static const char *kill_nodes(struct router *r, const struct wire_line *line, co
 	uint64_t id;
 
 	a->restart = o->kind == FAULT_ORDER_RESTART;
-	a->left = 1;                    /* until all were told */
+	a->left = 1;                    /* delays the reply until all nodes have the order */
 	buf_add(&a->src, line->src.p, line->src.len);
 	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);
 	r->asker = a;
 	why = order_fault(r, o, &id);
 	r->asker = NULL;
 	if (why)
-		buf_release(&a->msg_id);        /* it is answered with that instead */
+		buf_release(&a->msg_id);        /* the caller replies with the error instead */
 	router_waited(r, a, 0);
 	return why;
 }
 
-/* --- Nodes elsewhere, which come and go --- */
+/* --- Adding and removing peers --- */
 
-/* NULL, or why not. */
+/* Returns NULL, or why the request is refused. */
 static const char *set_peer(struct router *r, const struct net_peer *is, enum wire_code *code)
 {
 	const struct router_end *was = names_find(&r->names, is->name, strlen(is->name));
@@ -303,7 +303,7 @@ static const char *set_peer(struct router *r, const struct net_peer *is, enum wi
 	if (was && was->kind == ROUTER_SERVICE)
 		return "that service is here";
 	if (was && was->kind == ROUTER_CLIENT)
-		was = NULL;             /* it spoke before we were told of it */
+		was = NULL;             /* it sent lines before it was added as a peer */
 	why = r->calls->peer(r, is);
 	if (why || !r->faults.trace || !was == !is->address)
 		return why;
@@ -356,14 +356,14 @@ static void peer(struct router *r, const struct wire_line *line)
 	}
 }
 
-/* --- What clients ask --- */
+/* --- Clients' requests --- */
 
 static bool kills(const struct fault_order *o)
 {
 	return o->kind == FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_RESTART;
 }
 
-/* Of a crash or restart of a single node: why it is refused; NULL: it is not. */
+/* Returns why a crash or restart of a single node is refused, or NULL. */
 static const char *refused(const struct router *r, const struct fault_order *o)
 {
 	const struct router_end *e = names_find(&r->names, o->nodes, strlen(o->nodes));
@@ -390,7 +390,7 @@ static void order(struct router *r, const struct wire_line *line)
 	}
 	why = kills(&o) ? kill_nodes(r, line, &o) : order_fault(r, &o, &id);
 	if (why) {
-		/* A heal that was understood can fail only because its fault is over, or never was. */
+		/* A well-formed heal can fail only because its fault has ended or never existed. */
 		answer_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
 	} else if (!kills(&o) && msg_id.len) {
 		net_message_ok(&r->line, line->type, src, msg_id, id);
@@ -431,7 +431,7 @@ static void from_node(struct router_end *from, const struct wire_line *line)
 	if (!why)
 		return;
 	router_warn(from->router, "%s answers init with an error: %s", from->label, why);
-	from->router->told_maelstrom = true;    /* it would be no news */
+	from->router->told_maelstrom = true;    /* the hint would add nothing */
 	router_no_init(from, "answered its init with an error");
 }
 

@@ -11,7 +11,7 @@ struct type { const char *name; size_t len; enum door_type is; };
 
 #define TYPE(name, is) { name, sizeof(name) - 1, is }
 
-/* What is not in it is a request that some program may know. */
+/* Any type that is not listed counts as an ordinary request. */
 static const struct type types[] = {
 	TYPE("init", DOOR_INIT), TYPE("join", DOOR_CHANGE), TYPE("nack", DOOR_BETWEEN), TYPE("sync", DOOR_BETWEEN),
 	TYPE("tick", DOOR_BETWEEN),
@@ -35,7 +35,7 @@ static const struct type types[] = {
 
 enum { TYPES = sizeof(types) / sizeof(*types), LENGTHS = 32 };
 
-/* Of each length, the first letters of types that have it: most requests are none of these. */
+/* A filter: for each length, the first letters of the listed types. Most requests miss it. */
 static uint32_t first_letters[LENGTHS];
 
 static inline uint32_t letter_bit(char c)
@@ -60,14 +60,15 @@ enum door_type door_type(struct wire_text type)
 	return DOOR_REQUEST;
 }
 
-/* --- At a glance --- */
+/* --- The fast check --- */
 
-enum { BLOCK = 16, WORD = 4 };          /* bytes looked at together; the longest word that is looked for */
+enum { BLOCK = 16, WORD = 4 };          /* bytes per vector; the longest fragment searched for */
 
 typedef unsigned char block __attribute__((vector_size(BLOCK)));
 
-/* What could be read as a member src, type or in_reply_to, or as the type init: by a piece of it, in any case. */
-enum { SRC = 1, TYPE = 2, REPLY = 4, INIT = 8, PAIRS = 16 };   /* PAIRS: two letters of the first three, which is quicker */
+/* Case-insensitive fragments of the fields src, type and in_reply_to, and of the type init. */
+/* PAIRS: a faster two-letter filter for the first three */
+enum { SRC = 1, TYPE = 2, REPLY = 4, INIT = 8, PAIRS = 16 };
 
 static inline block load(const char *p)
 {
@@ -85,7 +86,7 @@ static inline block find(const char *p, unsigned words)
 		return ((block)(a == 'r') & (block)(b == 'c')) | ((block)(a == 'y') & (block)(b == 'p')) |
 		       ((block)(a == 'l') & (block)(b == 'y'));
 	c = load(p + 2);
-	/* Some take U+017F for an s: its last byte. */
+	/* Some parsers fold U+017F (long s) to s, so also match its last byte. */
 	if (words & SRC)
 		found |= (block)((a == 's') | (a == (0xbf | 0x20))) & (block)(b == 'r') & (block)(c == 'c');
 	if (words & TYPE)
@@ -97,7 +98,7 @@ static inline block find(const char *p, unsigned words)
 	return found;
 }
 
-/* Is one of the words in the text? */
+/* True if the text contains one of the fragments. */
 __attribute__((always_inline))
 static inline bool has_word(const char *p, const char *end, unsigned words)
 {
@@ -111,7 +112,7 @@ static inline bool has_word(const char *p, const char *end, unsigned words)
 		p = few;
 		end = few + STEP;
 	}
-	/* The last one overlaps: it ends where the text does. */
+	/* The last block overlaps the one before, so that it ends with the text. */
 	found = find(end - STEP, words);
 	for (; end - p > STEP; p += BLOCK)
 		found |= find(p, words);
@@ -119,7 +120,7 @@ static inline bool has_word(const char *p, const char *end, unsigned words)
 	return half[0] | half[1];
 }
 
-/* Could the escape behind the backslash be a letter of these words, for whoever takes more than JSON has, too? */
+/* True if the escape after a backslash could be a letter of these fragments, even for a lenient parser. */
 static bool is_letter(const char *p, const char *end)
 {
 	if (p == end || *p != 'u')
@@ -139,13 +140,13 @@ static bool has_letter(const char *p, const char *end)
 	return false;
 }
 
-/* A request as programs write it: `{"src":"S","dest":"D","body":{"type":"T",`; the text behind its type, or NULL. */
+/* If the line starts with `{"src":"S","dest":"D","body":{"type":"T"`, sets *type and returns its start. Else NULL. */
 static const char *behind_head(const struct door_line *l, struct wire_text *type)
 {
 	static const char body[] = "\",\"body\":{\"type\":\"";
 	const char *end = l->text + l->len, *p = l->dest.p + l->dest.len, *quote;
 
-	/* Where nothing but the names of the members has room, they are these. */
+	/* At these offsets there is room only for the expected field names. */
 	if (l->src.p != l->text + strlen("{\"src\":\"") || l->dest.p != l->src.p + l->src.len + strlen("\",\"dest\":\"") ||
 	    (size_t)(end - p) <= strlen(body) || memcmp(p, body, strlen(body)) != 0)
 		return NULL;
@@ -159,7 +160,7 @@ static const char *behind_head(const struct door_line *l, struct wire_text *type
 
 bool door_is_quiet(enum door door, const char *text, size_t len)
 {
-	/* A request is looked at for all that could be a type, and so needs no look for this one. */
+	/* is_sure_request examines everything that could be a type, so a client's line needs no search for init. */
 	return !has_letter(text, text + len) && (door == DOOR_CLIENTS || !has_word(text, text + len, INIT));
 }
 
@@ -193,9 +194,9 @@ bool door_is_sure(enum door door, const struct door_line *l)
 	return door == DOOR_ALL || (door == DOOR_CLIENTS && is_sure_request(l)) || (door == DOOR_PEERS && is_sure_of_peers(l));
 }
 
-/* --- Of a line that was parsed --- */
+/* --- The check of a parsed line --- */
 
-enum likeness { OTHER, ALIKE, SAME };   /* ALIKE: and yet some program would take it for that */
+enum likeness { OTHER, ALIKE, SAME };   /* ALIKE: different, but equal for some parsers */
 
 static enum likeness compare(struct wire_text name, const char *ours)
 {
@@ -215,7 +216,7 @@ static enum likeness compare(struct wire_text name, const char *ours)
 	return len == strlen(ours) && !strncasecmp(p, ours, len) ? ALIKE : OTHER;
 }
 
-/* Has it a member like one of the names? */
+/* True if the object has a field that a lenient parser could mistake for one of the names. */
 static bool is_unclear(struct wire_text object, const char *const names[2])
 {
 	struct wire_text name;
@@ -228,7 +229,7 @@ static bool is_unclear(struct wire_text object, const char *const names[2])
 	return false;
 }
 
-/* Is it an init, for anybody?  `inside`: of a body, else of a line. */
+/* True if any parser could read an init. `inside`: the object is a body, not a whole line. */
 static bool is_init(struct wire_text object, bool inside)
 {
 	struct wire_text name;
@@ -245,7 +246,7 @@ static enum door_why of_peers(const struct door_line *l, const struct wire_line 
 {
 	if (l->src_is == DOOR_NODE || l->src_is == DOOR_ANYONE)
 		return DOOR_OF_OURS;
-	/* It says which node is down there, and what was refused. */
+	/* A remote `net` may only report a node that is down, or an error. */
 	if (l->src_is == DOOR_NET && !wire_text_is(parsed->type, "peer_down") && !wire_text_is(parsed->type, "error"))
 		return DOOR_OF_NET;
 	return l->dest_is == DOOR_NET ? DOOR_TO_NET : DOOR_PASSES;

@@ -1,14 +1,14 @@
 /*
- * door: who may say what: a line that came by a connection, and whether it passes.
+ * access: the access rules of each kind of listener, which decide whether a line from a connection is accepted.
  *
- *     DOOR_ALL       --listen: everything, but for an init
- *     DOOR_CONTROL   --listen-control: requests about members, leadership and snapshots, status, and all that is for `net`
- *     DOOR_CLIENTS   --listen-clients: all other requests to nodes, those of programs that nobody here knows too
- *     DOOR_PEERS     --listen-peers, and every connection to a peer: what netfaults elsewhere pass on
+ *     ACCESS_ALL      --listen: everything except init
+ *     ACCESS_CONTROL  --listen-control: status, membership, leadership and snapshot requests, and requests to `net`
+ *     ACCESS_CLIENTS  --listen-clients: status and all other requests to nodes, including unknown types
+ *     ACCESS_PEERS    --listen-peers, and every connection to a peer: lines that another netfault forwards
  *
- * Whoever reads the line, this one or a node in any language, has to see the same in it.  What reads JSON strictly refuses a
- * member that is there twice; others take the last one, or do not tell `Type` from `type`.  So a line is either sure, because
- * nothing in it could be read as another sender, type or answer, or it is parsed, and refused where it is not clear.
+ * The router and a node in any language must interpret a line in the same way. Strict JSON parsers reject a duplicate
+ * field, but others use the last one, or treat `Type` as `type`. So the fast check accepts a line only if no part of it
+ * could be read as another src, type or in_reply_to. Any other line is parsed, and refused if it is ambiguous.
  */
 #ifndef ROUTER_DOOR_H
 #define ROUTER_DOOR_H
@@ -18,16 +18,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum door { DOOR_NONE, DOOR_ALL, DOOR_CONTROL, DOOR_CLIENTS, DOOR_PEERS, DOORS };     /* NONE: standard input, and nodes here */
+enum door { DOOR_NONE, DOOR_ALL, DOOR_CONTROL, DOOR_CLIENTS, DOOR_PEERS, DOORS };     /* NONE: stdin and local nodes */
 
-/* Whose a name is. */
-enum door_name { DOOR_CLIENT, DOOR_NODE, DOOR_PEER, DOOR_NET, DOOR_ANYONE };          /* NODE: here; ANYONE: "*" */
+/* What a name refers to. */
+enum door_name { DOOR_CLIENT, DOOR_NODE, DOOR_PEER, DOOR_NET, DOOR_ANYONE };          /* NODE: local; ANYONE: "*" */
 
-/* What a type is for nodes of ours. */
+/* The class of a message type for raft-node and paxos-node. */
 enum door_type {
-	DOOR_REQUEST,                   /* any that is none of these */
-	DOOR_STATUS, DOOR_CHANGE,       /* change: of members, leadership and snapshots */
-	DOOR_BETWEEN,                   /* what nodes say to each other, and `net` to them */
+	DOOR_REQUEST,                   /* any type that is in no other class */
+	DOOR_STATUS, DOOR_CHANGE,       /* CHANGE: membership, leadership and snapshots */
+	DOOR_BETWEEN,                   /* sent between nodes, or by `net` to a node */
 	DOOR_INIT,
 };
 
@@ -41,26 +41,26 @@ enum door_why {
 struct door_line {
 	const char *text;
 	size_t len;
-	struct wire_text src, dest;     /* as they stand in the text */
+	struct wire_text src, dest;     /* slices of `text` */
 	enum door_name src_is, dest_is;
-	bool quiet;                     /* known to be */
+	bool quiet;                     /* access_is_quiet is known to hold for the text */
 };
 
-/* Is there neither an init in the text, which may be many lines, nor an escape that could be a letter of anything? */
+/* True if the text, which may be many lines, cannot contain an init or an escape that hides a letter. */
 bool door_is_quiet(enum door, const char *text, size_t len);
-/* Does the line pass, whoever reads it?  False where only its parse can tell. */
+/* The fast check: true if the line is allowed however it is parsed. If false, only access_refuses can decide. */
 bool door_is_sure(enum door, const struct door_line *);
-/* Why it does not, as wire_parse has taken it; src and dest are not looked at. */
+/* Returns why a parsed line is refused, or ACCESS_PASSES. Ignores the src and dest of the access_line. */
 enum door_why door_refuses(enum door, const struct door_line *, const struct wire_line *parsed);
-/* For the client, and for stderr: a clause. */
+/* Returns the reason as a clause, for the client and for stderr. */
 const char *door_text(enum door_why);
 
 enum door_type door_type(struct wire_text type);
 
-/* How much of all that there is those who come by it may use up: strangers leave some for the others. */
+/* Returns how much of a resource this kind of connection may use. Less trusted kinds leave some for the others. */
 size_t door_share(enum door, size_t all);
 
-/* That of netfault which opens it. */
+/* Returns the netfault option that opens such a listener. */
 const char *door_option(enum door);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * router: see router.h.  How Maelstrom treats its nodes: nobody asks one that has not answered its init, and each line for one has an
- * "id".
+ * router: see router.h. Maelstrom's conventions: a node gets no request until it has replied to init, and each line for
+ * a node has an "id".
  */
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/router/router.h"
@@ -12,12 +12,12 @@
 enum { KEEP_BYTES = 1 << 16 };
 
 static const uint64_t second_ns = 1000000000;
-static const uint64_t init_s = 10;              /* as Maelstrom waits for an answer to init */
-static const uint64_t hint_s = 5;               /* so soon after a message a node may have ended of it */
+static const uint64_t init_s = 10;              /* Maelstrom's init timeout */
+static const uint64_t hint_s = 5;               /* peer_down may explain an exit within this time */
 
-/* --- Nodes that begin --- */
+/* --- Initialization --- */
 
-/* Who has not answered its init by now does not begin at all: the first such node is told. */
+/* Ends the run if a node has missed its init deadline, and logs the first such node. */
 void router_look_at_inits(struct router *r)
 {
 	for (size_t i = 0; i < r->here; i++) {
@@ -67,7 +67,7 @@ void router_hold_init(struct router_end *e, bool stands)
 	e->init_by_ns = stands ? FAULT_NEVER : e->router->now_ns + init_s * second_ns;
 }
 
-/* They are said again, as if they came now.  Who has gone meanwhile waits for no answer. */
+/* Routes the held requests again. Those of clients that have left are dropped. */
 static void release(struct router *r)
 {
 	struct buf held = r->held;
@@ -120,7 +120,7 @@ bool router_holds(struct router_end *from, const struct router_end *to, const ch
 void router_unanswered(struct router *r)
 {
 	router_look(r);
-	/* One may be slow to begin; but not in virtual time. */
+	/* In real time, a node may just be slow to start. */
 	if (r->options->maelstrom || (r->now_ns < second_ns && !r->options->lockstep))
 		return;
 	for (size_t i = 0; i < r->here && !r->told_maelstrom; i++) {
@@ -131,7 +131,7 @@ void router_unanswered(struct router *r)
 	}
 }
 
-/* Killed is what an operator does, or the system. */
+/* These signals come from an operator or the system, not from a bug in the node. */
 static bool killed(int status)
 {
 	return WIFSIGNALED(status) && (WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT);
@@ -147,7 +147,7 @@ void router_ended_itself(struct router_end *e, int status)
 	r->told_maelstrom = true;
 }
 
-/* --- Lines for them --- */
+/* --- Message ids --- */
 
 const char *router_number(struct router *r, const char *lines, size_t *len)
 {
@@ -158,7 +158,7 @@ const char *router_number(struct router *r, const char *lines, size_t *len)
 	while (lines < end) {
 		const char *next = (const char *)memchr(lines, '\n', (size_t)(end - lines)) + 1;
 
-		/* One that was damaged on its way stays as it is. */
+		/* A line whose start was corrupted in flight gets no id. */
 		if (next - lines > 3 && *lines == '{' && lines[1] == '"') {
 			buf_printf(b, "{\"id\":%ju,", (uintmax_t)r->numbers++);
 			lines++;

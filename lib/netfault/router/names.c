@@ -1,8 +1,8 @@
 /*
  * names: see names.h
  *
- * Invariant: at most three of four entries are used, so that every search ends.  A name without an owner
- * keeps its entry until the table is made anew, and then still if it is one of the last that lost theirs.
+ * Invariant: at most three quarters of the entries are used, so every probe ends. A name without an owner keeps its
+ * entry until the table is rebuilt, and survives that if it is one of the last NAMES_LEFT_MAX.
  */
 #include "lib/netfault/router/names.h"
 #include "lib/base/err.h"
@@ -16,8 +16,8 @@ enum { FIRST_ENTRIES = 64, AGE_BITS = 15, IDLE_AGES = 3, LOOKS_MAX = 1 << 12, OW
 
 struct names_entry {
 	union {
-		uint64_t asked;         /* with an owner: the age when it was asked for last */
-		uint64_t left;          /* without: the how manieth to lose it; 0: it was dropped */
+		uint64_t asked;         /* with an owner: the age at the last lookup */
+		uint64_t left;          /* without: names.left when it lost its owner; 0: dropped */
 	};
 	uint32_t len;
 	char name[WIRE_NAME_BYTES_MAX];
@@ -69,13 +69,13 @@ uint64_t names_hash(uint64_t h, const char *name, size_t len)
 	return h ^ h >> 32;
 }
 
-/* Never 0: that is an entry which was never used. */
+/* Never returns 0, which marks an unused entry. */
 static uint32_t hash(const struct names *n, const char *name, size_t len)
 {
 	return (uint32_t)names_hash(n->seed, name, len) | UINT32_C(1) << 31;
 }
 
-/* Of that name, or the free one that is for it. */
+/* Returns the index of the name's entry, or of the free entry where it belongs. */
 static size_t place(const struct names *b, const char *name, size_t len, uint32_t h)
 {
 	size_t i = h & b->mask;
@@ -85,7 +85,7 @@ static size_t place(const struct names *b, const char *name, size_t len, uint32_
 	return i;
 }
 
-/* Time is told by new names: nothing has to go where none come. */
+/* Age is measured in new names, because nothing needs to expire while none are added. */
 static uint64_t age(const struct names *b)
 {
 	return b->given >> AGE_BITS;
@@ -112,7 +112,7 @@ static bool stays(const struct names *b, size_t i)
 	return b->owner[i] || (b->hash[i] && b->left - b->entry[i].left < NAMES_LEFT_MAX);
 }
 
-/* Anew, with room for as many names again; most of those without an owner go. */
+/* Rebuilds the table at most half full, and drops most names that have no owner. */
 static void make_room(struct names *b)
 {
 	struct names old = *b;

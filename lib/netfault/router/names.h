@@ -1,8 +1,8 @@
 /*
- * names: whose a name is: a table of names and what each leads to.
+ * names: a hash table from names to their owners.
  *
- * Names are bytes, at most WIRE_NAME_BYTES_MAX.  An owner is forgotten with all its names at once; that they were
- * somebody's is known of the last NAMES_LEFT_MAX.
+ * A name has at most WIRE_NAME_BYTES_MAX bytes. names_forget removes all names of an owner together. The table
+ * remembers at least the last NAMES_LEFT_MAX names that lost their owner.
  */
 #ifndef ROUTER_NAMES_H
 #define ROUTER_NAMES_H
@@ -14,19 +14,19 @@
 enum { NAMES_MAX = 350000, NAMES_LEFT_MAX = 1 << 8 };
 
 struct names {
-	uint32_t *hash;                 /* open addressing: from hash on, to the first 0, an entry that was never used */
-	void **owner;                   /* of each entry; NULL: it has none */
-	struct names_entry *entry;      /* the rest, apart from what is looked through */
+	uint32_t *hash;                 /* linear probing; 0 marks an entry that was never used */
+	void **owner;                   /* per entry; NULL: no owner */
+	struct names_entry *entry;      /* the other fields, kept apart so that scans stay compact */
 	size_t mask;
-	size_t used, owned;             /* entries with a name; those whose name has an owner */
-	uint64_t left;                  /* names that have lost theirs, ever */
-	uint64_t given;                 /* names that have got one, ever */
-	size_t hand;                    /* of names_drop_idle: where it looks next */
-	uint64_t seed;                  /* so that nobody can choose names that fall on each other */
+	size_t used, owned;             /* entries with a name; entries with an owner */
+	uint64_t left;                  /* how often a name has lost its owner */
+	uint64_t given;                 /* how often a name has gained an owner */
+	size_t hand;                    /* the next entry that names_drop_idle examines */
+	uint64_t seed;                  /* random, so that clients cannot choose colliding names */
 	uint64_t *owed;                 /* by a name's hash: see names_owed */
 };
 
-/* Of a name, and of what was hashed before it. */
+/* Hashes a name. To chain hashes, pass the previous one as `seed`. */
 uint64_t names_hash(uint64_t seed, const char *name, size_t len);
 
 void names_init(struct names *, uint64_t seed);
@@ -35,28 +35,28 @@ void names_release(struct names *);
 /* The owner, or NULL. */
 void *names_find(const struct names *, const char *name, size_t len);
 
-/* Has the name no owner any more? */
+/* True if the name recently lost its owner. */
 bool names_has_left(const struct names *, const char *name, size_t len);
 
-/* The name is the owner's from now on; false where there are too many. */
+/* Gives the name to the owner. Returns false if the name is empty or too long, or the table is full. */
 __attribute__((warn_unused_result))
 bool names_put(struct names *, const char *name, size_t len, void *owner);
 
-/* Replies to msg_ids below `reach` can still come for each of the names. */
+/* Removes all names of the owner. Replies to msg_ids below `reach` can still arrive for each of them. */
 void names_forget(struct names *, const void *owner, uint64_t reach);
-/* At least the greatest `reach` with which the name was left.  Memory is bounded: names with equal hashes share it. */
+/* Returns at least the greatest `reach` that names_forget recorded for the name. Colliding names share a slot. */
 uint64_t names_owed(const struct names *, const char *name, size_t len);
-/* Is it a random name, as of kv, of kvload or of an alias?  Two connections with such a name are the same client. */
+/* True for a random name, as kv, kvload and aliases use. Two connections with such a name are the same client. */
 bool names_is_unique(const char *name, size_t len);
 
 /*
- * An owner who has used up his share loses one name that nobody has asked for in the time of the last 65536 new ones.  False:
- * none was found.
+ * Makes room for an owner that has used up its quota: removes one of its names that was not looked up while the last
+ * 65536 names were added. Returns false if it finds none.
  */
 __attribute__((warn_unused_result))
 bool names_drop_idle(struct names *, const void *owner);
 
-/* The name is as if it had never been anybody's. */
+/* Removes the name, and does not remember that it had an owner. */
 void names_drop(struct names *, const char *name, size_t len);
 
 #endif

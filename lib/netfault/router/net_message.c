@@ -71,7 +71,7 @@ const char *net_message_init_error(const struct wire_names *names, const struct 
 
 /* --- To a client --- */
 
-/* TYPE_ok: members may follow. */
+/* Starts a TYPE_ok reply. The caller may add fields. */
 static void begin_ok(struct buf *line, struct wire_text type, struct wire_text src, struct wire_text msg_id)
 {
 	begin(line, src.p, src.len);
@@ -95,7 +95,7 @@ void net_message_error(struct buf *line, struct wire_text src, struct wire_text 
 	wire_error(line, net_name, src, msg_id, code, text);
 }
 
-/* Those of --tcp: all, or those that refuse connections now. */
+/* Lists the servers of --tcp: all of them or, if `down`, those that refuse connections. */
 static void put_servers(struct buf *line, const struct router *r, bool down)
 {
 	for (size_t i = 0; i < r->options->tcps; i++) {

@@ -1,5 +1,5 @@
 /*
- * router: see router.h.  The beginning and the end: the ends in their order, their words, what was lost.
+ * router: see router.h. Setup and shutdown: registers the ends, builds their commands, and reports lost lines.
  */
 #include "lib/base/err.h"
 #include "lib/netfault/failure.h"
@@ -14,7 +14,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 
-enum { UNDER_WAY_QUEUES = 16 };         /* so many times --queue may be under way altogether */
+enum { UNDER_WAY_QUEUES = 16 };         /* the limit on bytes in flight, in multiples of --queue */
 
 void router_warn(const struct router *r, const char *fmt, ...)
 {
@@ -31,7 +31,7 @@ void router_warn(const struct router *r, const char *fmt, ...)
 
 /* --- Ends --- */
 
-/* n2 before n10: digits count as a number. */
+/* Natural order: n2 sorts before n10. */
 static int natural(const char *a, const char *b)
 {
 	static const char digits[] = "0123456789";
@@ -68,13 +68,13 @@ static int by_name(const void *a, const void *b)
 	return order ? order : strcmp(of_a, of_b);      /* n1 and n01 */
 }
 
-/* Hosts that name the same nodes in other orders all tell them in one. */
+/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
 static void sort_listed(struct router *r)
 {
 	qsort(r->listed, r->nodes, sizeof(struct router_end *), by_name);
 }
 
-/* Who is "*"?  A group, if all nodes are in that one. */
+/* Decides what "*" means. If all nodes are in one group, it means that group. */
 static void look_at_groups(struct router *r)
 {
 	size_t groups = r->options->groups;
@@ -105,7 +105,7 @@ static bool add(struct router *r, struct router_end *e)
 	return true;
 }
 
-/* Nodes here come in the order of their groups, those of none first. */
+/* Local nodes are added in the order of their groups, after those that are in no group. */
 static struct router_group *group_of(struct router *r, const struct router_end *e)
 {
 	struct router_end **at = &r->node[r->nodes];
@@ -120,7 +120,7 @@ static struct router_group *group_of(struct router *r, const struct router_end *
 	return i ? &r->group[i - 1] : &r->single;
 }
 
-/* As init lists them.  Of a group that --members does not speak of, these are all. */
+/* Builds the node_ids for init. If --members names no node of the group, all its nodes are members. */
 static void list_members(struct router *r, struct router_group *g)
 {
 	bool none = true;
@@ -158,7 +158,7 @@ bool router_add_peer(struct router *r, struct router_end *e)
 		return false;
 	sort_listed(r);
 	look_at_groups(r);
-	/* There is room: as many as NET_PEERS_MAX. */
+	/* The traffic has room for NET_PEERS_MAX peers. */
 	if (!traffic_add_node(r->faults.traffic, e->name))
 		assert(!"there was room for it");
 	return true;
@@ -230,7 +230,7 @@ void router_free_words(char **argv)
 	free(argv);
 }
 
-/* --- The beginning and the end --- */
+/* --- Opening and closing --- */
 
 size_t router_raise_limit(void)
 {
@@ -268,9 +268,9 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	uint64_t seed = o->fault.seed;
 
 	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->nodes };
-	/* A wire holds back who sends: nothing that is under way is lost. */
+	/* A wire applies backpressure instead of dropping lines, so it needs no limit. */
 	fault_setup_open(&r->faults, o, wire ? 0 : UNDER_WAY_QUEUES * o->queue_bytes_max);
-	/* So that nobody can choose names that fall on each other; one that could not be had is as good as none. */
+	/* A random seed keeps clients from choosing colliding names. If getrandom fails, the run's seed will do. */
 	(void)!getrandom(&seed, sizeof(seed), GRND_NONBLOCK);
 	names_init(&r->names, seed);
 	r->node = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));

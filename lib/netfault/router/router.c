@@ -1,13 +1,13 @@
-/* router: see router.h.  Lines: where they go, by their dest, as they came. */
+/* router: see router.h. Routes each line by its dest, in the order of arrival. */
 #include "lib/netfault/router/router.h"
 
 #include <string.h>
 
 enum { TOLD_MAX = 100, EXCERPT_BYTES = 60 };
 
-/* --- What a line is, at a glance: a value that looks like a member costs no more than a wait. --- */
+/* --- Finding a field without parsing: a false match only causes a needless wait --- */
 
-/* The member is usually the first behind the type, and may be anywhere. */
+/* The field usually follows the type directly, but may be anywhere. */
 static bool has_member(const char *line, size_t len, const char *dest_end, const char *name, size_t name_len)
 {
 	const char *p = router_type_at(line, len, dest_end), *end = line + len, *quote;
@@ -22,19 +22,19 @@ static bool has_member(const char *line, size_t len, const char *dest_end, const
 
 #define HAS_MEMBER(line, len, dest_end, name) has_member(line, len, dest_end, name, sizeof(name) - 1)
 
-/* --- What is lost --- */
+/* --- Lost lines --- */
 
 void router_wrong(struct router_end *from, const char *why)
 {
 	struct router *r = from->router;
 
 	r->lost[LOSS_NO_MESSAGE]++;
-	/* Whoever connects again and again does not fill the log. */
+	/* TOLD_MAX keeps a client that reconnects repeatedly from filling the log. */
 	if (!from->wrong++ && (from->kind != ROUTER_CLIENT || r->told_wrong++ < TOLD_MAX))
 		router_warn(r, "%s: line %ju is no message: %s", from->label, (uintmax_t)from->lines, why);
 }
 
-/* A line for a name that is nobody's; true: it is to be told.  One whose client has gone is ordinary: it is late. */
+/* Counts a line for an unknown name. Returns true to have it logged. A late line for a former client is normal. */
 static bool nobody(struct router *r, struct wire_text dest)
 {
 	bool left = names_has_left(&r->names, dest.p, dest.len), first = !r->told_nobody;
@@ -46,7 +46,7 @@ static bool nobody(struct router *r, struct wire_text dest)
 	return first && !left;
 }
 
-/* What is told of such a name. */
+/* Describes an unknown name for the warning. */
 static const char *who_is(const struct router *r, struct wire_text dest)
 {
 	return r->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
@@ -84,15 +84,15 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 	return why;
 }
 
-/* --- Who takes what is for anyone --- */
+/* --- Lines for "*" or a group --- */
 
-/* Where there are several groups and nothing else, "*" is nobody. */
+/* If there are only groups, and more than one, "*" is ambiguous and means no node. */
 static bool is_for_anyone(const struct router_end *from, struct wire_text dest)
 {
 	return from->kind == ROUTER_CLIENT && wire_text_is(dest, "*") && !from->router->unclear;
 }
 
-/* What the network tells a node is for that one: a filter passes it on with all else, and no group is to take it for its own. */
+/* A notice from `net` is for one node. A filter forwards it with all other lines, but no group may receive it. */
 static bool is_from_network(struct wire_text said)
 {
 	return wire_text_is(said, "net");
@@ -112,7 +112,7 @@ static struct traffic_link *link_of(struct router *r, struct wire_text src, stru
 	return traffic_link(r->faults.traffic, src.p, src.len, dest.p, dest.len);
 }
 
-/* Where the lines of a link go now: a node's name stays its own, a client is found each time. */
+/* Returns the link's destination. A node keeps its name and is cached. A client is looked up each time. */
 static struct router_end *end_of(struct router *r, struct traffic_link *link, struct wire_text dest)
 {
 	struct router_end *to = link ? *traffic_link_of(link) : NULL;
@@ -125,7 +125,7 @@ static struct router_end *end_of(struct router *r, struct traffic_link *link, st
 	return to;
 }
 
-/* The line has been sent, or has arrived, at this moment; now an answer to it can be expected, or it is one. */
+/* Delivers a line now, and counts it as a request or a reply of its client. */
 static void deliver(struct router *r, struct traffic_link *link, struct wire_text src, struct wire_text dest, const char *line,
 		    size_t len)
 {
@@ -194,8 +194,8 @@ struct traffic_link *router_trace(struct router *r, struct wire_text src, struct
 }
 
 /*
- * In real time a line may have had its faults elsewhere: where a client or a peer brings it from a node there.  And an answer
- * that is lost is not waited for at the end, as waiting costs somebody time.
+ * Real time only. A line that a client or peer forwards from a remote node may already have met its faults there. A
+ * reply is counted before the faults, so that shutdown does not spend real time waiting for one that was lost.
  */
 static void before_faults(struct router_end *from, struct traffic_link *link, struct wire_text dest, const char *line, size_t len)
 {
@@ -208,11 +208,11 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 		to->answered += HAS_MEMBER(line, len, NULL, "\"in_reply_to\"");
 }
 
-/* `said`: the src of the line. */
+/* `said` is the src field of the line. */
 static void send(struct router_end *from, struct wire_text said, struct wire_text dest, const char *line, size_t len)
 {
 	struct router *r = from->router;
-	/* A node has one name, whatever it writes, and the names of a group elsewhere mean nothing here. */
+	/* A node's src is its real name, whatever it writes. Names inside a remote group mean nothing here. */
 	struct wire_text src = from->kind == ROUTER_NODE || from->group ? router_text(from->name) : said;
 	struct traffic_link *link = NULL;
 	const struct wire_text came = { line, len };
@@ -259,13 +259,13 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	deliver(r, link, src, dest, line, len);
 }
 
-/* Can the names be told so?  One with an escape cannot. */
+/* Extracts src and dest without parsing. Fails if a name has an escape. */
 static bool quick(const char *line, size_t len, struct wire_text *src, struct wire_text *dest)
 {
 	return !wire_route(line, len, src, dest) && src->len <= WIRE_NAME_BYTES_MAX && dest->len <= WIRE_NAME_BYTES_MAX;
 }
 
-/* With --maelstrom it is told what the line was: who prints for people there learns where to. */
+/* With --maelstrom, the warning quotes the line and points out that debug output belongs on stderr. */
 static void no_message(struct router_end *from, const char *line, size_t len, const char *error)
 {
 	struct buf why = { 0 };
@@ -310,7 +310,7 @@ void router_line(struct router_end *from, const char *line, size_t len)
 		router_line(from, claimed, from->router->aliased.len - 1);
 }
 
-/* --- A wire: any line is a message, from "in" to "out" where it names nobody --- */
+/* --- A wire: every line is a message, from "in" to "out" unless it has src and dest --- */
 
 static struct traffic_link *link_on_wire(struct router *r, const char *line, size_t len)
 {
@@ -348,24 +348,24 @@ static void wire_lines(struct router_end *end, const char *lines, const char *st
 
 /* --- Many lines --- */
 
-/* Lines that follow each other and go to one end. */
+/* Consecutive lines for one end. */
 struct run {
 	const char *start;
 	struct router_end *to;
 	size_t lines;
 };
 
-/* What the last line named: the next one is likely to name the same. */
+/* A cache of the previous line's lookups. The next line probably has the same names. */
 struct last {
 	struct wire_text src, dest;
 	enum door_name src_is, dest_is;
-	bool quiet;                     /* all of the lines are (door.h) */
+	bool quiet;                     /* access_is_quiet holds for the whole batch */
 	struct router_end *to;
-	struct router_end *group;       /* that dest names, if it is one; `to` is who serves it, and may be down */
-	bool of_client;                 /* src is: what a node elsewhere says asks nothing, whatever commands are in it */
+	struct router_end *group;       /* the group that dest names, if any; `to` serves it, and may be down */
+	bool of_client;                 /* src is a client; a remote node's lines never count as requests */
 };
 
-/* Of a line that names another dest than the last one did; NULL: it is answered, or lost and counted. */
+/* Looks up a dest that is not cached. Returns NULL if the line got an error reply or was counted as lost. */
 static struct router_end *look_up(struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
 {
 	struct router *r = from->router;
@@ -386,7 +386,7 @@ static struct router_end *look_up(struct router_end *from, const char *line, siz
 	return NULL;
 }
 
-/* May it be said where it came in, as far as a glance can tell? */
+/* True if the fast access check accepts the line. */
 static bool may_say(const struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
 {
 	enum door_name src_is;
@@ -408,7 +408,10 @@ static void put_to_group(struct router_end *from, const char *line, size_t len, 
 		router_unserved(r, last->group->name, line, len);
 }
 
-/* While no fault is in force: who gets the line, NULL where it is lost or has gone already.  False: it has to go by router_line. */
+/*
+ * The fast path, while no fault is active. Sets *to to the recipient, or NULL if the line was lost or already
+ * delivered. Returns false if the line must go through router_line.
+ */
 static bool destination(struct router_end *from, const char *line, size_t len, struct last *last, struct router_end **to)
 {
 	const struct names *names = &from->router->names;
@@ -486,7 +489,7 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 		if (!goes) {
 			router_line(from, lines, len);
 			idle = traffic_idle(r->faults.traffic) && !r->unready;
-			last = none;            /* `net` may have been told who is who */
+			last = none;            /* the line may have changed the names */
 		}
 		lines = newline + 1;
 	}

@@ -1,12 +1,14 @@
 /*
- * router: what the network is, in real and in virtual time: whose a name is, who takes what is for anyone, which faults a
+ * router: the network logic that real and virtual time share. It maps names to endpoints, picks a node for lines to "*"
+ * or a group, applies faults, counts lost lines, and implements the pseudo-node `net`.
  * line meets, what is lost and why, and what `net` itself says and obeys.
  *
- * An end is a node here, a node elsewhere, or a client.  Real time (this folder) and virtual time (lib/netfault/lockstep) have the
- * clock, the processes and the bytes: they hand over what an end wrote and say what is due; the router calls them back
- * (struct router_calls) for what an end gets and for what happens to a process.
+ * An end (endpoint) is a local node, a peer (a remote node) or a client. lib/netfault/realtime and
+ * lib/netfault/lockstep own the clock, the processes and the I/O. They pass the router each line that an end writes,
+ * and call it when something is due. The router calls back (struct router_calls) to deliver lines and to apply faults
+ * to processes.
  *
- * Invariant: a line that an end wrote was delivered, or lost and counted, or is under way in the traffic.
+ * Invariant: each line that an end wrote was delivered, was counted as lost, or is in flight in the traffic.
  */
 #ifndef ROUTER_ROUTER_H
 #define ROUTER_ROUTER_H
@@ -24,147 +26,149 @@
 
 enum router_kind {
 	ROUTER_NODE,
-	ROUTER_PEER,                    /* a node elsewhere, or, with `group`, several */
-	ROUTER_GROUP,                   /* the name of nodes here */
+	ROUTER_PEER,                    /* a remote node or, with `group`, a remote group */
+	ROUTER_GROUP,                   /* the name of a group of local nodes */
 	ROUTER_CLIENT,
-	ROUTER_SERVICE,                 /* one of Maelstrom's, in netfault itself */
-	ROUTER_TCP,                     /* a server that connections pass through to: no line is for it */
+	ROUTER_SERVICE,                 /* a Maelstrom service, built into netfault */
+	ROUTER_TCP,                     /* a server behind the TCP proxy; it receives no lines */
 };
 
-/* Why a line was not carried. */
+/* Why a line was not delivered. */
 enum router_loss {
-	ROUTER_TAKEN,                   /* it was */
-	LOSS_NOBODY,                    /* its dest is no node, and no client has that name */
-	LOSS_LEFT,                      /* the client has gone: it did not wait for its answer */
+	ROUTER_TAKEN,                   /* not lost */
+	LOSS_NOBODY,                    /* its dest is neither a node nor a client */
+	LOSS_LEFT,                      /* the client disconnected before the reply */
 	LOSS_DOWN,                      /* the node does not run */
-	LOSS_QUEUE,                     /* too much waits already */
+	LOSS_QUEUE,                     /* the queue is full */
 	LOSS_NO_MESSAGE,                /* it has no src or no dest, or is too long */
-	LOSS_REFUSED,                   /* it may not be said where it came in (door.h), and was no request */
-	LOSS_TOLD,                      /* stdout failed: that was told, and its lines are not counted */
+	LOSS_REFUSED,                   /* it broke an access rule (access.h) and was not a request */
+	LOSS_TOLD,                      /* stdout failed; that was reported, so the lines are not */
 	LOSSES,
 };
 
-/* Part of what real or virtual time has of a node, a peer or a client. */
+/* The router's part of a node, peer or client. Real and virtual time embed it in their own structs. */
 struct router_end {
 	struct router *router;
 	enum router_kind kind;
-	enum door door;                 /* by which its lines come in */
+	enum door door;                 /* the rules that apply to its lines */
 	const char *name;               /* of a node or a peer */
-	bool group;                     /* the name is that of several nodes: one of them gets what is for it */
-	struct router_group *in;        /* of a node or a peer: those that it hears of; NULL: it is a group */
+	bool group;                     /* the name stands for several nodes; one gets each line */
+	struct router_group *in;        /* the group of a node or peer; NULL: the end is a group */
 	char *label;                    /* in messages: "node 'n1'", "stdin" */
-	bool up;                        /* lines are carried to it */
-	bool refuses;                   /* a server, which takes no connections now */
-	bool outside;                   /* a node that is none of --members */
-	bool begun;                     /* a node here that has taken an init, in this process or one before */
-	bool ready;                     /* and in this one */
-	uint64_t init_by_ns;            /* with --maelstrom: the run ends if it is not ready then */
-	uint64_t hinted_ns;             /* when this process was first told that another node is down; FAULT_NEVER */
-	uint64_t started_ns;            /* of this process */
+	bool up;                        /* lines can be delivered to it */
+	bool refuses;                   /* a TCP server that currently refuses connections */
+	bool outside;                   /* a node that --members does not list */
+	bool begun;                     /* a local node that has replied to init, in any incarnation */
+	bool ready;                     /* with --maelstrom: this incarnation has replied */
+	uint64_t init_by_ns;            /* with --maelstrom: the run ends if it is not ready by then */
+	uint64_t hinted_ns;             /* when this incarnation first got peer_down, or FAULT_NEVER */
+	uint64_t started_ns;            /* when this incarnation started */
 	uint64_t restart_ms;            /* --restart: the last delay */
-	bool unended;                   /* that a line of its has no newline has been told */
-	struct buf *inbox;              /* it is in netfault itself: lines for it wait there until the turn is over */
-	uint64_t lines, wrong;          /* written by it so far; of them, no messages */
+	bool unended;                   /* its missing final newline has been reported */
+	struct buf *inbox;              /* of a built-in end: its lines wait here until the turn ends */
+	uint64_t lines, wrong;          /* lines that it wrote; how many of them were malformed */
 
-	/* Of a client: */
+	/* Clients only: */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
-	uint64_t asked, answered;       /* requests that reached a node, and answers that reached the client */
+	uint64_t asked, answered;       /* requests that reached a node; replies that reached the client */
 	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
 	uint64_t tag;                   /* of its aliases; 0: none of its names was in conflict */
 	uint64_t rival;                 /* the tag of the last client that found one of its names taken */
 	char long_name[WIRE_NAME_BYTES_MAX + 1];        /* the one name that its alias does not contain */
 };
 
-/* Nodes here that know of each other: a group (--group), or those that are in none. */
+/* Local nodes that form one cluster: a --group, or all nodes that are in no group. */
 struct router_group {
-	struct router_end end;          /* first: the router knows a group by it */
-	struct router_end **node;       /* in router.node, where they follow each other */
+	struct router_end end;          /* must be first: the router casts it to the group */
+	struct router_end **node;       /* a slice of router.node */
 	size_t count;
-	size_t next;                    /* who is tried next for what is for anyone */
-	struct router_end *serves;      /* of a group: gets what is for its name */
-	struct buf members;             /* as init lists them: those of the beginning, whoever comes or goes */
+	size_t next;                    /* round-robin cursor for choosing a node */
+	struct router_end *serves;      /* the node that gets the lines for the group's name */
+	struct buf members;             /* node_ids for init: always the initial members */
 };
 
 struct router_calls {
-	/* Brings now_ns up to date; NULL: it always is. */
+	/* Updates now_ns. NULL if now_ns is always current. */
 	void (*look)(struct router *);
-	/* `count` lines, each with its newline, for an end that is up.  `from` wrote them, or is NULL: the router, or one that left. */
+	/*
+	 * Delivers `count` whole lines to an end that is up. `from` is NULL for the router or a sender that has left.
+	 */
 	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
-	/* A crash, a pause and the like of a node here. */
+	/* Applies a process fault, such as a crash or a pause, to a local node or a TCP server. */
 	void (*befall)(struct router_end *, const struct fault_order *);
-	/* Why a node cannot be crashed or started again as a client asks; NULL: it can. */
+	/* Returns why a client's request to crash or restart the node must be refused, or NULL. */
 	const char *(*refuse)(const struct router_end *, enum fault_kind);
 	/*
-	 * A node or a group elsewhere is reached at that address from now on; NULL: it is forgotten.  Name and address are right.  NULL,
-	 * or why it cannot be.  No such call: the network stays as it began.
+	 * Sets the address of a remote node or group; a NULL address removes it. The name and the address are already
+	 * validated. Returns NULL, or the reason for a refusal. The callback is NULL if peers cannot change.
 	 */
 	const char *(*peer)(struct router *, const struct net_peer *);
-	/* The run ends, with that status. */
+	/* Ends the run with this status. */
 	void (*end)(struct router *, enum exit_status);
-	/* In the repetition of a trace: the fault that a client asks for is in the trace, or not.  NULL: it is carried out. */
+	/* During a replay: true if the trace has the fault that a client requests. If NULL, the fault is applied. */
 	bool (*replayed)(struct router *, enum fault_kind, uint64_t *id);
 };
 
 struct router {
 	const struct net_options *options;
 	const struct router_calls *calls;
-	uint64_t now_ns;                /* since the start; never falls */
-	bool quiet;                     /* nothing is told: the second of two runs */
-	bool deaf;                      /* it ends: what nodes still say to clients is no loss */
+	uint64_t now_ns;                /* since the start; never decreases */
+	bool quiet;                     /* print no warnings: the second run of --twice */
+	bool deaf;                      /* shutting down: lines for unknown names do not count as lost */
 	struct fault_setup faults;
-	struct names names;             /* to ends; those of nodes and peers stay theirs */
-	struct router_end **node;       /* nodes here, then peers, as given */
-	struct router_end **listed;     /* the same in the order that init has: the names' where there are peers */
-	size_t nodes, here;             /* all; the first so many are here */
-	struct router_group single;     /* nodes here that are in no group, which come first */
+	struct names names;             /* maps names to ends; nodes and peers keep their names */
+	struct router_end **node;       /* local nodes, then peers, in the order given */
+	struct router_end **listed;     /* the same in init's order: sorted by name if there are peers */
+	size_t nodes, here;             /* all nodes; the local ones, which come first */
+	struct router_group single;     /* the local nodes in no group, which come first */
 	struct router_group *group;     /* as given */
-	struct router_end *any;         /* the group that "*" is, where all nodes are in one */
+	struct router_end *any;         /* the group that "*" means, if all nodes are in one */
 	bool unclear;                   /* "*" could be any of several groups */
-	struct router_end *wire;        /* without nodes: who gets everything */
-	struct traffic_link *unnamed;   /* of its lines that name nobody */
+	struct router_end *wire;        /* in a run without nodes: the end that gets every line */
+	struct traffic_link *unnamed;   /* the link of the wire's lines without src and dest */
 	uint64_t lost[LOSSES];
 	bool told_nobody;
-	bool told_maelstrom;            /* that there is an option for nodes like these */
-	uint64_t told_wrong;            /* clients that said what is no message */
+	bool told_maelstrom;            /* the hint about --maelstrom was printed or is not needed */
+	uint64_t told_wrong;            /* clients that have sent a malformed line */
 	bool told_refused[DOOR_WHYS];
-	struct router_asker *asker;     /* a client whose crash or restart is being carried out */
-	struct router_inside *inside;   /* services, and the clients of a workload */
+	struct router_asker *asker;     /* the client whose crash or restart is being applied */
+	struct router_inside *inside;   /* built-in ends: services, and the workload's clients */
 	size_t insides;
-	size_t unready;                 /* nodes here that run and have not answered their init */
-	bool all_ready;                 /* they had, once */
-	struct buf held;                /* requests that wait for that, each with its newline */
-	uint64_t numbers;               /* given to lines for nodes */
-	uint64_t between;               /* lines from nodes and services to others of them, while a workload asks */
+	size_t unready;                 /* running local nodes that have not replied to init */
+	bool all_ready;                 /* all nodes were ready at some point */
+	struct buf held;                /* requests that wait for a node to be ready, with newlines */
+	uint64_t numbers;               /* the next Maelstrom id */
+	uint64_t between;               /* lines between nodes and services since all were ready */
 	FILE *history;                  /* of the workload; or NULL */
-	struct buf numbered;            /* lines with theirs */
-	struct wire_names *error_names; /* of the members of an error: code, text */
-	struct buf line;                /* being made */
-	struct buf for_any;             /* a line for a group, as its nodes get it */
-	uint64_t tags;                  /* given to clients */
+	struct buf numbered;            /* outgoing lines, each with its Maelstrom id */
+	struct wire_names *error_names; /* the fields of an error: code, text */
+	struct buf line;                /* the line being built */
+	struct buf for_any;             /* a line for a group, rewritten for its nodes */
+	uint64_t tags;                  /* alias tags issued so far */
 	struct buf aliased, unaliased;  /* a request with an alias as its src; a reply with the client's own name */
 };
 
-/* Before anything is started: what is not right with options, plan or trace ends the process. */
+/* Call before any process starts. Exits if the options, the plan or the trace are invalid. */
 void router_open(struct router *, const struct net_options *, const struct router_calls *, bool quiet);
-/* Lines lost are told; the trace is closed.  `status`, or EXIT_SYSTEM where it could not be written. */
+/* Reports lost lines and closes the trace. Returns `status`, or EXIT_SYSTEM if the trace could not be written. */
 enum exit_status router_close(struct router *, enum exit_status);
 
-/* As warn, but where the router is quiet. */
+/* Like warn, but prints nothing if the router is quiet. */
 __attribute__((format(printf, 2, 3)))
 void router_warn(const struct router *, const char *fmt, ...);
 
-/* A node or a peer, `name` and `kind` set; those here come first.  Ends the process where its name cannot be had. */
+/* Adds a node or peer whose `name` and `kind` are set. Add local nodes first. Exits if the name is unusable. */
 void router_add(struct router *, struct router_end *);
 /*
- * A peer comes, or goes, while the run goes on.  False: there are too many names.  Of one that has gone the label is the caller's
- * to free, and what it still says has to end before it is freed: names_forget takes back what it has said by then.
+ * Add and remove a peer during the run. Adding returns false if there are too many names. The caller frees a removed
+ * peer's label. If the peer sends more lines, the caller must stop it and call names_forget before freeing it.
  */
 __attribute__((warn_unused_result))
 bool router_add_peer(struct router *, struct router_end *);
 void router_remove_peer(struct router *, struct router_end *);
-/* "node 'n1'", for the caller to free. */
+/* Returns a label such as "node 'n1'". The caller frees it. */
 char *router_label(const char *what, const char *name);
-/* The words of a node's command, NULL behind the last. */
+/* Returns the argv of a node's command, with {id} replaced. */
 char **router_words(const struct net_options *, const struct net_node *);
 void router_free_words(char **);
 /* Raises the limit on open descriptors as far as possible.  Returns the new limit. */
@@ -172,69 +176,71 @@ size_t router_raise_limit(void);
 
 /* --- router.c: lines --- */
 
-/* Whole lines that the end wrote; neighbours for one end go on as one piece. */
+/* Routes whole lines that the end wrote. Consecutive lines for the same end are delivered in one batch. */
 void router_lines(struct router_end *from, const char *lines, const char *end);
-/* One of them, its newline at line[len]. */
+/* Routes one line. line[len] is its newline. */
 void router_line(struct router_end *from, const char *line, size_t len);
-/* A line that is no message, and why. */
+/* Counts a malformed line, and logs why. */
 void router_wrong(struct router_end *from, const char *why);
 void router_too_long(struct router_end *from);
-/* The last thing that a node said has no newline behind it, and nothing more comes, or somebody waits for it in vain. */
+/* Logs that a node's last output lacks a newline. Called when the output ends or a reply is overdue. */
 void router_unended(struct router_end *from);
-/* The next message that has arrived by now. */
+/* Delivers the next message that is due. */
 void router_arrival(struct router *);
 
 /* --- router/alias.c: names of clients --- */
 
-/* The name, which is `owner`'s so far, leads to the end from now on, unless it is a node's.  False: too many names. */
+/*
+ * Maps `src`, now `owner`'s, to `from`, unless the name is not a client's. Returns false if there are too many names.
+ */
 bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner);
-/* Does the line of a client have a msg_id?  If so, the client's `reach` covers it from now on. */
+/* True if the client's line has a msg_id. Raises the client's `reach` to cover it. */
 bool router_asks(struct router_end *from, const char *line, size_t len, const char *dest_end);
 /* As router_learn.  If the name is in conflict, the line is replaced by `aliased`, valid until the next call. */
 bool router_claim(struct router_end *from, const char **line, size_t len, struct wire_text src);
-/* The recipient of a line for a name of `to`, which has a tag.  A line for a former client gets an end that is down. */
+/* Returns the recipient of a line for a name of `to`, which has a tag. For a former client, that end is down. */
 struct router_end *router_recipient(struct router_end *to, struct wire_text dest, const char *line, size_t len);
-/* The line as the client gets it; valid until the next call. */
+/* Returns the line with the client's own name as dest. It is valid until the next call. */
 const char *router_unalias(const struct router_end *to, const char *line, size_t *len);
 /* The client's `reach` if a reply or an event can still come for it, else 0. */
 uint64_t router_owed(const struct router_end *client);
 void router_readdress(struct buf *line, struct wire_text src, struct wire_text dest, struct wire_text body);
 
-/* --- router/any.c: who takes what is for anyone --- */
+/* --- router/any.c: lines for "*" or a group --- */
 
-/* Who gets what is for "*", for a client; NULL: nobody does, and the line is lost and counted. */
+/* Returns the node for a client's line to "*". If there is none, counts the line as lost and returns NULL. */
 struct router_end *router_anyone(struct router_end *client);
-/* Who gets what is for this name: of a group here a node, up if any of them is. */
+/* For a local group, returns the node that serves it, which is up if any is. Returns any other end itself. */
 struct router_end *router_serving(struct router_end *);
-/* A client got an answer from who serves it.  If that one cannot serve now, another one gets what comes next. */
+/* Examines a reply from the node that serves the client. After error 11, later requests go to another node. */
 void router_declined(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end);
 /*
- * A line for a group, as it goes there: with "*" as dest, so that a netfault which does not know the group's name takes it, and
- * any node.  Valid until the next one.
+ * Rewrites the dest of a line for a group to "*", which any node accepts, as does a netfault that does not know the
+ * group's name. The result is valid until the next call.
  */
 const char *router_for_any(struct router *, const char *line, size_t *len, struct wire_text dest);
 
-/* --- router/access.c: what may be said --- */
+/* --- router/admit.c: enforcing the access rules --- */
 
-/* Of a name that is `owner`'s, if anybody's. */
+/* Classifies a name. `owner` may be NULL. */
 enum door_name router_whose(const struct router_end *owner, struct wire_text name);
 /*
- * The same of who says something to whom, as far as it is about what may be said.  A group elsewhere has names of its own: what a
- * node there answers to a client passes, even if one here has that name.
+ * Returns the class of the sender for the access rules. A remote group has its own namespace, so a reply from one of
+ * its nodes to a client is accepted even if a local node has the same name.
  */
 enum door_name router_speaker(const struct router_end *from, enum door_name src_is, enum door_name dest_is);
-/* Does the line pass?  One that does not is answered, or lost and counted. */
+/* True if the line is accepted. A refused line gets an error reply, or is counted as lost. */
 bool router_lets_in(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest);
 
-/* A client's connection asks somebody who is not there: it is told so, and which nodes there are.  False: it asks nothing. */
+/* Replies to a connection's request for an unknown dest with the list of nodes. Returns false if it sent no reply. */
 bool router_asks_nobody(struct router_end *from, const char *line, size_t len, struct wire_text dest);
 
-/* --- router/control.c: faults, and what `net` says and obeys --- */
+/* --- router/control.c: faults, and messages from and to `net` --- */
 
-/* The faults that are due now, and when there are more; FAULT_NEVER. */
+/* Applies the faults that are due. router_faults_due returns the time of the next one, or FAULT_NEVER. */
 void router_faults(struct router *);
 uint64_t router_faults_due(const struct router *);
-/* A process of the node has been started: it gets its init.  It has ended, with that status of waitpid. */
+/* Call when a node's process has started, to send its init, and when it has exited, with the status of waitpid. */
 void router_started(struct router_end *);
 void router_ended(struct router_end *, int status, bool asked);
 /* Logs how a process ended.  `fails`: this fails the run.  `restarts`: also sets and logs the end's next restart_ms. */
@@ -243,23 +249,23 @@ void router_log_exit(struct router_end *, int status, bool fails, bool restarts)
 bool router_obeyed(int status);
 /* Logs the errno of a process that did not start.  Returns EXIT_SYSTEM if a retry may help, else EXIT_USAGE. */
 enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
-/* The other nodes are told that it is down: those here, and, where `everywhere`, those elsewhere too. */
+/* Sends peer_down to the other local nodes of its group and, if `everywhere`, to the peers. */
 void router_down(struct router_end *, bool everywhere);
-/* A fault that is not a client's.  What cannot be carried out is left out. */
+/* Applies a fault that no client requested. An invalid order is ignored. */
 void router_order(struct router *, const struct fault_order *);
-/* A line to `net`. */
+/* Handles a line addressed to `net`. */
 void router_obey(struct router_end *from, const char *line, size_t len);
 
 /*
- * A crash that a client asks for is answered when all the nodes that it names are down, and a restart when they are up: who
- * carries it out and needs time for that takes r->asker along, and says when that is done; why: 0 or errno.
+ * The reply to a client's crash or restart waits until all named nodes are down or up. A callback that finishes later
+ * calls router_wait, and passes the result to router_waited when it is done. `why` is 0 or an errno value.
  */
 struct router_asker *router_wait(struct router *);
 void router_waited(struct router *, struct router_asker *, int why);
 
 /*
- * No node of the group could be given the line.  A client that asks hears so at once, whoever passed its request on: it may ask
- * again, and knows that nothing has happened.
+ * Replies with error 11 to a request that no node of the group could be given, even if another netfault forwarded it.
+ * The client then knows that the request had no effect, and can retry.
  */
 void router_unserved(struct router *, const char *group, const char *line, size_t len);
 
@@ -267,45 +273,45 @@ void router_unserved(struct router *, const char *group, const char *line, size_
 
 void router_open_inside(struct router *);
 void router_close_inside(struct router *);
-/* What services and clients in here have to do now, and when there is more; FAULT_NEVER. */
+/* Runs the built-in services and clients. router_inside_due returns the time of their next turn, or FAULT_NEVER. */
 void router_inside_turn(struct router *);
 uint64_t router_inside_due(const struct router *);
 
 /* --- router/maelstrom.c: how Maelstrom treats its nodes --- */
 
-/* A node has been started; it has answered its init, or has ended before that. */
+/* Call when a node has started, and when it has replied to init or exited without a reply. */
 void router_await_init(struct router_end *);
 void router_is_ready(struct router_end *);
-/* It does not begin at all, as `how` says: without its answer the run ends. */
+/* With --maelstrom, ends the run because the node failed to initialize. `how` is the reason. */
 void router_no_init(struct router_end *, const char *how);
-/* It stands still, or goes on: only then does its time for the answer run. */
+/* Suspends the init timeout of a paused node, and restarts it when the node resumes. */
 void router_hold_init(struct router_end *, bool stands);
-/* When the time of the next node is over that has not answered, FAULT_NEVER; and then. */
+/* Returns the earliest init deadline, or FAULT_NEVER. Call router_look_at_inits when it has passed. */
 uint64_t router_next_init(const struct router *);
 void router_look_at_inits(struct router *);
-/* Is it a request that has to wait for a node's answer to its init?  Then it is kept. */
+/* Holds back a client's request until the nodes have replied to init. Returns false if it need not wait. */
 bool router_holds(struct router_end *from, const struct router_end *to, const char *line, size_t len);
 /*
- * Without --maelstrom: a client waits in vain for answers, or a node has ended by itself.  Where that may be as the node was written for
- * Maelstrom, the option is named, once.
+ * Call when a client's replies are overdue, or a node has exited by itself. If the cause may be a Maelstrom node that
+ * runs without --maelstrom, these suggest the option, once.
  */
 void router_unanswered(struct router *);
 void router_ended_itself(struct router_end *, int status);
-/* The lines with a number each, as "id"; valid until the next call. */
+/* Returns the lines, each with a Maelstrom "id" field. The result is valid until the next call. */
 const char *router_number(struct router *, const char *lines, size_t *len);
 
-/* --- Between the two --- */
+/* --- Shared by the router's files --- */
 
-/* Lines for an end that is up: into its inbox, or by the calls. */
+/* Delivers lines to an end that is up, through its inbox or the `put` callback. */
 enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
 
-/* A line that passes no faults is in the trace, if there is one; NULL: there is none. */
+/* Traces a line that bypasses the faults. Returns its link, or NULL if there is no trace. */
 struct traffic_link *router_trace(struct router *, struct wire_text src, struct wire_text dest, const char *line, size_t len);
-/* To an end; what was sent on the link could not be delivered where this is not taken. */
+/* Delivers one line. A loss is counted and, unless the link is NULL, traced. */
 enum router_loss router_put(struct router *, struct traffic_link *, struct router_end *to, struct router_end *from,
 			    const char *line, size_t len);
 
-/* Who sends a node its init. */
+/* Returns the src of init messages. */
 static inline const char *router_init_from(const struct router *r)
 {
 	return r->options->maelstrom ? "c0" : "net";
@@ -322,8 +328,8 @@ static inline struct wire_text router_text(const char *s)
 }
 
 /*
- * The type of a line where it usually is, right behind dest, which ends at dest_end or is not in the line (NULL); NULL: it is not
- * there.
+ * Returns the value of "type" if that field directly follows dest, as it usually does, else NULL. dest_end is the end
+ * of dest, or NULL if dest is not a slice of the line.
  */
 static inline const char *router_type_at(const char *line, size_t len, const char *dest_end)
 {

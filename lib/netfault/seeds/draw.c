@@ -1,8 +1,8 @@
 /*
- * draw: what a seed makes of the options.
+ * draw: derives a run's options from its seed.
  *
- * Of the kinds of --nemesis one seed in four has all, and each other one has some, as what needs a quiet network to go wrong is
- * not seen in a bad one; and they come more or less often.
+ * One seed in four uses all kinds of --nemesis. The others use a random subset, because some bugs appear only on a
+ * mostly quiet network. The interval between faults also varies.
  */
 #include "lib/base/duration.h"
 #include "lib/base/shell.h"
@@ -26,7 +26,7 @@ static unsigned draw_kinds(struct die *d, unsigned of)
 {
 	unsigned kinds = 0;
 
-	/* What "all" leaves out, as seeds of before would draw otherwise, is no loss here. */
+	/* "all" omits link faults, so that a plain --seed keeps its faults. A search can include them. */
 	if ((of & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
 		of |= FAULT_NEMESIS_LINKS;
 	if (!roll(d, ALL_OF))
@@ -49,12 +49,12 @@ static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct re
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);
 	buf_release(&kinds);
-	/* A quarter of it to twice as much. */
+	/* From a quarter of --every to twice --every. */
 	duration_write(every, (o->every_ns / 4) << roll(&d, 4));
 	recipe_add(r, "every", every);
 }
 
-/* --- A command that draws --- */
+/* --- The command of --draw --- */
 
 /* A line is an option, or a fault of a plan. */
 static void take_line(struct recipe *r, const char *line)
@@ -92,7 +92,7 @@ void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
 	recipe_add(r, "seed", number);
 	for (const struct seeds_word *w = o->given; w->name; w++)
 		recipe_add(r, w->name, w->argument);
-	/* What one run leaves on the disk is no other's. */
+	/* Runs must not see each other's files. */
 	if (recipe_find(r, "workload"))
 		recipe_add(r, "keep", "/dev/null");
 	else if (!recipe_find(r, "scratch") && !recipe_find(r, "judge"))

@@ -1,4 +1,6 @@
-/* What the files of lib/netfault/seeds share: a run as words, how it ended, and many of them at once. */
+/*
+ * Private to lib/netfault/seeds: a run's command line (recipe), its outcome (verdict), and the pool of parallel runs.
+ */
 #ifndef SEEDS_INSIDE_H
 #define SEEDS_INSIDE_H
 
@@ -14,27 +16,27 @@
 
 uint64_t seeds_range_at(const struct seeds_range *, uint64_t i);
 
-/* --- recipe.c: a run before it is run --- */
+/* --- recipe.c: the command line of a run --- */
 
 struct recipe {
 	uint64_t seed;
-	struct buf words;               /* options: NAME or NAME=ARGUMENT, a NUL behind each */
-	struct buf plan;                /* faults, a line each; none: no --plan */
-	char *const *argv;              /* behind `--`; or NULL */
+	struct buf words;               /* options: NAME or NAME=ARGUMENT, each followed by a NUL */
+	struct buf plan;                /* faults, one per line; empty: no --plan */
+	char *const *argv;              /* the words after `--`, or NULL */
 };
 
 void recipe_release(struct recipe *);
 void recipe_copy(struct recipe *to, const struct recipe *from);
 void recipe_add(struct recipe *, const char *name, const char *argument);
-/* Takes an option out, however often it is there. */
+/* Removes every occurrence of an option. */
 void recipe_remove(struct recipe *, const char *name);
-/* Its argument, where it is there; the last one. */
+/* Returns the argument of the option's last occurrence, or NULL if it is absent. */
 const char *recipe_find(const struct recipe *, const char *name);
-/* An option of the form NAME[:SETTING=VALUE,...] has this setting, whatever it had; where it is there. */
+/* Adds or replaces a setting in an option of the form NAME[:SETTING=VALUE,...], if the option is present. */
 void recipe_set(struct recipe *, const char *option, const char *setting, const char *value);
-/* All words, NULL at the end, for execv; `plan` names the file that has recipe.plan.  See router_free_words. */
+/* Returns an argv, to be freed by router_free_words. `plan` is the path of a file that contains recipe.plan. */
 char **recipe_words(const struct recipe *, const char *plan);
-/* The same for a shell, in one line. */
+/* Appends the same command as one line for a shell. */
 void recipe_print(struct buf *, const struct recipe *, const char *plan);
 
 /* --- verdict.c --- */
@@ -48,18 +50,18 @@ struct verdict {
 void verdict_release(struct verdict *);
 /* True if both runs ended in the same way. */
 bool verdict_same(const struct verdict *, const struct verdict *);
-/* Appends the failure for people, after the last line that a process printed before it. */
+/* Appends the last line that a process printed before the failure, and then the failure's message. */
 void verdict_reason(const struct verdict *, struct buf *);
 
-/* --- pool.c: runs side by side --- */
+/* --- pool.c: parallel runs --- */
 
 struct pool {
 	unsigned jobs;
-	cpu_set_t cpus;                 /* each job has one of them */
-	int input;                      /* what all read as stdin; -1: nothing */
-	uint64_t until_ns;              /* of monotonic_ns: then all are ended, as if none had failed; 0: never */
-	uint64_t runs;                  /* that have ended, ever */
-	void (*show)(void *, uint64_t done);    /* now and then */
+	cpu_set_t cpus;                 /* each job is pinned to one of them */
+	int input;                      /* the stdin of every run; -1: empty */
+	uint64_t until_ns;              /* monotonic deadline, which cancels all runs; 0: none */
+	uint64_t runs;                  /* finished runs, in total */
+	void (*show)(void *, uint64_t done);    /* reports progress periodically */
 	void *shown;
 };
 
@@ -71,40 +73,40 @@ const char *nameless_path(char path[NAMELESS_PATH_BYTES], int fd);
 
 void pool_open(struct pool *, unsigned jobs);
 void pool_close(struct pool *);
-/* The i-th run; made again from the same `what` whenever it is asked for. */
+/* Builds the recipe of run i. The same `what` and i must give the same recipe. */
 typedef void pool_make(void *what, uint64_t i, struct recipe *);
-/* Is this, of the i-th, what is looked for?  NULL stands for any failure. */
+/* True if the verdict of run i is a match. A NULL pool_is matches any failure. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
- * Of `count` runs the first that is what is looked for, and its verdict; or count.  Those behind it are ended as soon as that is
- * known, so that the answer does not depend on how many run at once.
+ * Returns the lowest matching run and its verdict, or `count` if none matches. A match cancels only the later runs, so
+ * the result does not depend on the number of jobs.
  */
 uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void *what, struct verdict *);
 
 /* --- draw.c --- */
 
-/* The run of a seed, as the options have it. */
+/* Builds the recipe of a seed from the options. */
 void draw_recipe(const struct seeds_options *, uint64_t seed, struct recipe *);
 
 /* --- shrink.c --- */
 
-/* What there was, and what is left of it. */
+/* The size of a run before and after shrinking. */
 struct shrunk {
-	uint64_t runs;                  /* that it took; 0: it was not tried */
+	uint64_t runs;                  /* runs used; 0: shrinking was not tried */
 	bool again;                     /* it failed a second time */
-	bool planned;                   /* and with its faults as a plan: if not, nothing has been left out */
-	bool late;                      /* nor was there the time to find out */
+	bool planned;                   /* it also failed with its faults as a plan; else nothing was removed */
+	bool late;                      /* time ran out before that was known */
 	size_t faults, faults_before;
-	uint64_t requests, requests_before;     /* of all clients, or of each where there are fewer */
+	uint64_t requests, requests_before;     /* the value for --requests, or a workload's ops */
 	uint64_t until_ns, until_before_ns;
 };
 
-/* *recipe, which failed with *verdict, becomes the smallest that was found to fail so too. */
+/* Replaces *recipe with the smallest one found that fails in the same way as *verdict. */
 void shrink(struct pool *, const struct seeds_options *, struct recipe *, const struct verdict *, struct shrunk *);
 
 /* --- report.c --- */
 
-/* Runs it once more, keeps all that there is of it, and tells how to have it again. */
+/* Repeats the run, keeps its files, and prints the command that reproduces it. */
 void report(struct pool *, const struct seeds_options *, const struct recipe *, const struct shrunk *);
 
 #endif

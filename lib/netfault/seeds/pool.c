@@ -1,8 +1,8 @@
 /*
- * pool: runs of netfault side by side, and the first of them that is what is looked for.
+ * pool: runs netfault processes in parallel, and finds the first run that matches.
  *
- * Each is a process of its own, on a processor of its own, as its nodes act one at a time.  Its stderr, plan, stdin and
- * failure record are files without a name, which it opens through /proc.  So nothing is left over after any exit.
+ * Each run is pinned to one processor, because its nodes act one at a time. Its stderr, plan, stdin and failure record
+ * are anonymous files, inherited or opened through /proc, so no exit leaves files behind.
  */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/write.h"
@@ -28,7 +28,7 @@ struct job {
 
 static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
 
-/* --- Signals: they are waited for, and interrupt nothing --- */
+/* --- Signals are blocked and waited for, so they interrupt nothing --- */
 
 static void waited_for(sigset_t *set)
 {
@@ -137,7 +137,7 @@ static void read_verdict(const struct job *j, struct verdict *v)
 		f->log_bytes = 0;
 }
 
-/* It has ended, or does so at once. */
+/* Reaps a run that has exited or is about to, and reads its verdict. */
 static void bury(struct job *j, struct verdict *v)
 {
 	int status = spawn_wait(j->pid);
@@ -150,7 +150,7 @@ static void bury(struct job *j, struct verdict *v)
 	j->pid = 0;
 }
 
-/* Those from that number on: they end their nodes themselves. */
+/* Cancels the runs from `number` on. Each run stops its own nodes. */
 static void end_from(struct pool *p, struct job *job, uint64_t number)
 {
 	struct verdict v;
@@ -172,9 +172,9 @@ static bool has_ended(const struct job *j)
 	return j->pid && !waitid(P_PID, (id_t)j->pid, &what, WEXITED | WNOHANG | WNOWAIT) && what.si_pid;
 }
 
-/* --- Many --- */
+/* --- Many runs --- */
 
-/* Until a run ends, or a moment; who asks us to end is obeyed. */
+/* Waits until a run exits, or for SHOW_MS. A stop signal cancels all runs and ends this process. */
 static void wait_for_some(struct pool *p, struct job *job)
 {
 	struct timespec moment = { .tv_nsec = SHOW_MS * 1000000L };
@@ -194,7 +194,7 @@ static void wait_for_some(struct pool *p, struct job *job)
 struct search {
 	struct pool *pool;
 	struct job *job;
-	uint64_t next, found, done;     /* `found`: the lowest so far that is looked for; or their count */
+	uint64_t next, found, done;     /* found: the lowest match so far, or the number of runs */
 	pool_is *is;
 	void *what;
 	struct verdict *first;

@@ -1,4 +1,4 @@
-/* range: seeds as text: numbers and ranges, with commas between them. */
+/* range: parses a list of seeds: numbers and ranges, separated by commas. */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/core/kit/digits.h"
 

@@ -1,4 +1,4 @@
-/* recipe: a run as the words of its command line, and its plan. */
+/* recipe: the command line and the plan of a run. */
 #include "lib/netfault/seeds/inside.h"
 
 void recipe_release(struct recipe *r)
@@ -24,7 +24,7 @@ void recipe_add(struct recipe *r, const char *name, const char *argument)
 	buf_putc(&r->words, '\0');
 }
 
-/* The first word from `at` on, NULL behind the last. */
+/* Returns the word at offset `at`, or NULL at the end. */
 static char *word_at(const struct recipe *r, size_t at)
 {
 	return at < r->words.len ? r->words.at + at : NULL;

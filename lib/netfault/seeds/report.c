@@ -1,6 +1,6 @@
 /*
- * report: the run that failed, once more, with all that there is of it kept: what its processes wrote, trace, output, log, and a
- * picture; and the command that repeats it.
+ * report: repeats the failing run and keeps its processes' files, trace, output, log and diagram. Then it prints the
+ * command that reproduces the run. A file that cannot be written does not prevent the report.
  */
 #include "lib/base/duration.h"
 #include "lib/base/path.h"
@@ -14,7 +14,6 @@
 
 enum { NAME_BYTES = 32, READ_BYTES = 1 << 16 };
 
-/* What cannot be written is told, and the failure all the same. */
 
 /* Runs a shell command, and discards what it prints. */
 static bool succeeds(const char *directory, const char *command, const char *argument)
@@ -57,7 +56,7 @@ static bool ended(void *what, uint64_t i, const struct verdict *v)
 	return true;
 }
 
-/* --- What there is of it --- */
+/* --- Parts of the report --- */
 
 static void print_part(struct buf *b, const char *what, uint64_t left, uint64_t before)
 {
@@ -102,7 +101,7 @@ static void write_input(struct pool *p, const char *directory)
 	buf_release(&b);
 }
 
-/* --- All --- */
+/* --- The report --- */
 
 void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
 {
@@ -121,7 +120,7 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	recipe_copy(&kept, &shown);
 	recipe_add(&kept, "keep", directory);
 	(void)pool_first(p, 1, make, ended, &kept, &v);
-	/* A workload has a log and a picture of its own. */
+	/* A workload writes its own log and diagram. */
 	written = recipe_find(r, "workload") || path_write(directory, "log", v.log.at, v.log.len);
 	drawn = written && (recipe_find(r, "workload") || succeeds(directory, draw, "sh"));
 	if (v.status)

@@ -1,4 +1,4 @@
-/* seeds: see seeds.h.  The search, and what it shows while it goes on. */
+/* seeds: see seeds.h. The search and its progress line. */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/write.h"
 
@@ -48,7 +48,7 @@ static void make(void *what, uint64_t i, struct recipe *r)
 	draw_recipe(o, seeds_range_at(&o->range, i), r);
 }
 
-/* stdin, for all runs; that of a terminal is nobody's. */
+/* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
 static int read_input(void)
 {
 	static char bytes[READ_BYTES];
@@ -94,7 +94,7 @@ enum exit_status seeds_run(const struct seeds_options *o)
 		show_nothing(&pool);
 		printf("%ju seed%s, none fails\n", (uintmax_t)first, first == 1 ? "" : "s");
 	} else if (verdict.status == EXIT_USAGE) {
-		/* Its options are ours. */
+		/* The run's options came from this command line, so its usage error is the user's. */
 		show_nothing(&pool);
 		fputs(verdict.log.at, stderr);
 		status = EXIT_USAGE;

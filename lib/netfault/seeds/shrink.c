@@ -1,13 +1,13 @@
 /*
- * shrink: a run that fails, made small while it fails of the same.
+ * shrink: minimizes a failing run while it still fails in the same way.
  *
- * Its trace tells which faults there were: they become a plan, in place of --nemesis.  Delta debugging (Zeller, Hildebrandt:
- * "Simplifying and Isolating Failure-Inducing Input", 2002) takes out what is not needed, of these faults and of the options for
- * links: all of it first, then halves, quarters, and one by one.  Then clients ask less, and the run ends sooner.
+ * The faults in the run's trace become a plan, which replaces --nemesis. Delta debugging (Zeller, Hildebrandt:
+ * "Simplifying and Isolating Failure-Inducing Input", 2002) removes the faults and link options that are not needed:
+ * first all, then halves, quarters, and single items. Bisection reduces the duration before that step, and the number
+ * of requests after it.
  *
- * A run that is too short to get anything done may fail its judge for that alone, or a client.  So what is shorter counts only if
- * another run, in which nothing goes wrong, still passes when it is as short: the control.  A node that dies needs none, nor does what a
- * workload found to be wrong.
+ * A judge or client may fail only because a run is too short. So a shorter run counts only if an equally short control
+ * run, which normally passes, still passes. A node's death or a workload's violation needs no control.
  */
 #include "lib/base/duration.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
@@ -24,7 +24,7 @@ enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3 };
 
 static const uint64_t MS = 1000000;
 
-/* What could be left out: a fault, as a line of a plan, or an option, as a word. */
+/* A candidate for removal: a fault (a line of a plan) or an option. */
 struct item { char *text; bool option, off; };
 
 struct shrinker {
@@ -34,10 +34,10 @@ struct shrinker {
 	size_t items, room;
 	const struct verdict *verdict;  /* of the original run */
 
-	/* What is tried now: pieces of `size` of those that are left, from the last. */
+	/* The current pass: pieces of `size` remaining items, starting from the end. */
 	size_t *live, lives, size, skipped;
 
-	/* How much there is of it, in the words of options; and the control. */
+	/* The size of the original run, and the control run. */
 	uint64_t requests, until_ns;
 	struct recipe control;
 	bool needs_control, controlled;
@@ -53,7 +53,7 @@ static bool is_same(void *what, uint64_t i, const struct verdict *v)
 	return verdict_same(v, s->verdict);
 }
 
-/* A run that is to fail, and one that is to pass at the same time; either may be NULL. */
+/* A run that must fail and a run that must pass, executed in parallel. Either may be NULL. */
 struct claim { struct shrinker *s; const struct recipe *fails, *passes; };
 
 static const struct recipe *of_claim(const struct claim *c, uint64_t i)
@@ -86,10 +86,10 @@ static bool holds(struct shrinker *s, const struct recipe *fails, const struct r
 	bool held = pool_first(s->pool, runs, copy, refutes, &c, &v) == runs;
 
 	verdict_release(&v);
-	return held && !over(s);        /* what was cut short proves nothing */
+	return held && !over(s);        /* a cancelled run proves nothing */
 }
 
-/* --- What there was --- */
+/* --- Reading the original run --- */
 
 static void add_item(struct shrinker *s, char *text, bool option)
 {
@@ -116,7 +116,7 @@ static void add_fault(struct shrinker *s, const struct trace_event *e)
 	fault_order_release(&order);
 }
 
-/* Names of nodes, a NUL behind each, and before the first. */
+/* Lists the node names, with a NUL before and after each. */
 static void list_nodes(const struct trace_event *header, struct buf *nodes)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -154,7 +154,7 @@ static void read_trace(struct shrinker *s, const char *path)
 	buf_release(&nodes);
 }
 
-/* Runs it again, for its trace: does it fail again? */
+/* Repeats the run and reads its trace. Returns true if it fails in the same way. */
 static bool record(struct shrinker *s, const struct recipe *r)
 {
 	int fd = nameless_new();
@@ -172,7 +172,7 @@ static bool record(struct shrinker *s, const struct recipe *r)
 	return again;
 }
 
-/* Options that only make faults. */
+/* Turns the options that only cause faults into items. */
 static void take_options(struct shrinker *s)
 {
 	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate" };
@@ -190,7 +190,7 @@ static void take_options(struct shrinker *s)
 	}
 }
 
-/* --- Fewer --- */
+/* --- Removing faults --- */
 
 static void put_items(const struct shrinker *s, struct recipe *r)
 {
@@ -235,7 +235,7 @@ static void list_live(struct shrinker *s)
 			s->live[s->lives++] = i;
 }
 
-/* Pieces of this size, one after the other; was any not needed? */
+/* Tries to remove each piece of this size. Returns true if any was removed. */
 static bool drop_pieces(struct shrinker *s, size_t size)
 {
 	bool any = false;
@@ -268,9 +268,9 @@ static void drop_items(struct shrinker *s)
 	free(s->live);
 }
 
-/* --- Less --- */
+/* --- Reducing duration and requests --- */
 
-/* Of a workload: its settings say how much there is of it. */
+/* The settings that determine the size of a workload. */
 static const char load_time[] = "time", load_ops[] = "ops";
 
 static void set_number(struct recipe *r, const char *option, uint64_t number, bool time)
@@ -289,7 +289,7 @@ static void set_number(struct recipe *r, const char *option, uint64_t number, bo
 	recipe_add(r, option, text);
 }
 
-/* The same run without its faults; or where it has none, another seed. */
+/* Finds a control that passes: the run without its faults or, if it has none or still fails, another seed. */
 static void find_control(struct shrinker *s)
 {
 	struct recipe full;
@@ -320,7 +320,7 @@ static bool enough(struct shrinker *s, const char *option, uint64_t number, bool
 	return is_enough;
 }
 
-/* The least that is enough, to an eighth. */
+/* Bisects for the smallest value that still fails, to within an eighth. */
 static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most, uint64_t unit, bool time)
 {
 	uint64_t found = most, too_few = 0;
@@ -340,7 +340,7 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 	return found;
 }
 
-/* --- All --- */
+/* --- The whole search --- */
 
 static size_t faults(const struct shrinker *s)
 {
@@ -365,7 +365,7 @@ static void plan_it(struct shrinker *s, struct shrunk *told)
 	recipe_release(&planned);
 }
 
-/* It has no end of its own that could come sooner, but that of its load. */
+/* A workload is shortened through its load phase, so its settings give the initial size. */
 static void measure_workload(struct shrinker *s, const char *workload)
 {
 	struct opt_state o = { .given = "--workload", .argument = workload };
@@ -397,7 +397,7 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	if (told->again)
 		plan_it(&s, told);
 	if (told->planned) {
-		/* What is shorter is sooner tried. */
+		/* Shorten the run first, which makes all later attempts faster. */
 		s.needs_control = v->failure.source != FAILURE_NODE && v->failure.source != FAILURE_WORKLOAD;
 		if (s.needs_control)
 			find_control(&s);

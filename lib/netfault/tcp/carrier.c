@@ -1,7 +1,7 @@
 /*
- * carrier: a process that carries connections: see tcp.h.
+ * carrier: a worker process that forwards connections: see tcp.h.
  *
- * Invariant: memory of a connection is freed when no piece of it is under way any more.
+ * Invariant: a connection is freed only when none of its pieces is queued.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { EVENTS = 256, PIPE_BYTES = 1 << 20 };    /* in a turn; of room */
+enum { EVENTS = 256, PIPE_BYTES = 1 << 20 };    /* events per turn; the pipe's capacity */
 
 struct tcp_process tcp_process;
 
@@ -31,7 +31,7 @@ static void give_up(struct connection *c, int why)
 	tcp_finish(c, true);
 }
 
-/* The next of the server's addresses is tried; there is none: the client is reset. */
+/* Tries the server's next address. If none is left, resets the client. */
 static void connect_next(struct connection *c)
 {
 	struct server *s = c->server;
@@ -111,7 +111,7 @@ static void take(const struct tcp_order *o, int fd)
 	if (fd >= 0)
 		connect_next(c);
 	else
-		give_up(c, EMFILE);     /* there was no room for it */
+		give_up(c, EMFILE);     /* no descriptor was free to receive it */
 	if (!c->over)
 		tcp_plan_reset(c);
 	tcp_watch_both(c);
@@ -133,7 +133,7 @@ static void change(struct server *s, const struct tcp_state *state)
 	}
 }
 
-/* The network has gone.  A client that was told of an end would take half an answer for a whole one. */
+/* The main process has gone. Reset all connections: after a normal close, a partial reply would look complete. */
 _Noreturn static void end(void)
 {
 	for (size_t i = 0; i < tcp_process.options->options->tcps; i++)
@@ -142,7 +142,7 @@ _Noreturn static void end(void)
 	_exit(EXIT_DONE);
 }
 
-/* False: there is none now. */
+/* Executes one order. Returns false if none is waiting. */
 static bool obey(void)
 {
 	struct tcp_order o;
@@ -191,7 +191,7 @@ static int await(struct epoll_event *events)
 	struct pollfd ready = { .fd = tcp_process.epoll, .events = POLLIN };
 	int got;
 
-	/* epoll_wait knows milliseconds alone. */
+	/* epoll_wait has only millisecond resolution. */
 	if (due != UINT64_MAX)
 		ppoll(&ready, 1, &timeout, NULL);
 	got = epoll_wait(tcp_process.epoll, events, EVENTS, due == UINT64_MAX ? -1 : 0);

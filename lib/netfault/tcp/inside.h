@@ -1,9 +1,9 @@
 /*
- * What a carrier's files share: see tcp.h.
+ * Private to a carrier process: see tcp.h.
  *
- *     tcp/carrier.c     the process: orders, connections that are made, the loop
- *     tcp/way.c         what befalls bytes between two sockets
- *     tcp/ends.c        the sockets: watched, closed, and what is told of them
+ *     carrier.c     the event loop, orders, and connecting to servers
+ *     direction.c   forwards bytes in one direction, and applies faults to them
+ *     ends.c        watches and closes sockets, and reports events
  */
 #ifndef TCP_INSIDE_H
 #define TCP_INSIDE_H
@@ -21,7 +21,7 @@ struct connection;
 struct end {
 	struct connection *c;
 	int fd;
-	uint32_t events;                /* asked of epoll; 0: it is not in there */
+	uint32_t events;                /* registered with epoll; 0: not registered */
 	bool connected;
 };
 
@@ -29,37 +29,37 @@ struct way {
 	struct connection *c;
 	struct end *from, *to;
 	struct buf out;                 /* due, and not written yet */
-	size_t under_way;               /* bytes of pieces */
+	size_t under_way;               /* bytes in its queued pieces */
 	size_t pieces;
-	uint64_t due_ns;                /* of the last one: nothing overtakes it */
-	uint64_t passed;                /* bytes, ever */
+	uint64_t due_ns;                /* of the last piece; no later piece overtakes it */
+	uint64_t passed;                /* total bytes read */
 	uint64_t seq;                   /* of the last piece, from 1 */
 	struct fault_link link;
-	bool looks;                     /* a piece of that kind is under way */
+	bool looks;                     /* a LOOK piece is queued */
 	bool in_bulk;                   /* the last read was large */
-	bool ended;                     /* the sender has said all */
-	enum tcp_by by;                 /* or a fault */
-	bool shut;                      /* and the receiver knows */
+	bool ended;                     /* nothing more is read from the sender */
+	enum tcp_by by;                 /* the cause of that: the sender or a fault */
+	bool shut;                      /* the end has been passed on to the receiver */
 };
 
 struct connection {
 	struct server *server;
 	struct connection *before, *next;
 	uint64_t number, began_ns;
-	double drawn;                   /* 0 .. 1: below a share, it is of those that faults are for */
-	struct end end[TCP_WAYS];       /* the client's, the server's: where a way begins */
+	double drawn;                   /* random, 0 to 1; faults apply if it is below their `share` */
+	struct end end[TCP_WAYS];       /* client, server; direction i reads from end i */
 	struct way way[TCP_WAYS];
-	const struct addrinfo *host;    /* tried last */
-	size_t held;                    /* bytes of memory, as the process counts them */
-	struct piece *reset;            /* by its age, if any, and when; it is no piece of a way */
+	const struct addrinfo *host;    /* the address tried last */
+	size_t held;                    /* its part of tcp_process.held */
+	struct piece *reset;            /* the timer of a reset by age, or NULL; not counted in `pieces` */
 	uint64_t reset_ns;
 	bool over;
-	bool listed;                    /* among those that ended in this turn */
+	bool listed;                    /* it is in tcp_process.over */
 };
 
-/* LEFT: its sender has reset it; LOOK: may it be read again? */
+/* A piece is queued data or a timer. LEFT: the sender reset the connection. LOOK: check whether to read again. */
 enum piece_kind { BYTES, END, LEFT, RESET, LOOK };
-/* way: NULL where it has nothing to do any more. */
+/* `dir` is NULL in a cancelled piece. */
 struct piece { struct way *way; enum piece_kind kind; uint64_t seq; size_t len; char bytes[]; };
 
 struct server {
@@ -67,7 +67,7 @@ struct server {
 	const struct addrinfo *hosts;
 	struct address address;
 	struct tcp_state state;
-	bool quiet[TCP_WAYS];           /* no fault is in force that way */
+	bool quiet[TCP_WAYS];           /* no fault setting is active in that direction */
 	struct connection *first;
 };
 
@@ -76,7 +76,7 @@ extern struct tcp_process {
 	struct server *server;
 	int epoll;
 	int pipe[2];                    /* empty between two reads */
-	size_t held;                    /* bytes of memory, by all connections */
+	size_t held;                    /* bytes buffered by all connections */
 	uint64_t now_ns;
 	struct traffic_queue queue;
 	struct connection *over;        /* closed in this turn */
@@ -85,31 +85,31 @@ extern struct tcp_process {
 
 /* --- Sockets --- */
 
-/* Of events: 0 is none. */
+/* Sets the epoll events of a socket. 0 removes it from epoll. */
 void tcp_watch(struct end *, uint32_t events);
 void tcp_close_end(struct end *, bool reset);
-/* Both ends are closed; memory goes at the end of a turn. */
+/* Closes both sockets. The memory is freed no earlier than the end of the turn. */
 void tcp_finish(struct connection *, bool reset);
-/* The same, told of: by who sends that way, or a fault. */
+/* Resets both sockets, and reports the cause: this direction's sender or a fault. */
 void tcp_reset(struct way *, enum tcp_by);
 void tcp_free_finished(void);
-/* Once no piece of it is under way. */
+/* Frees a finished connection once none of its pieces is queued. */
 void tcp_free_if_over(struct connection *);
 void tcp_forget_reset(struct connection *);
-/* To the network, which keeps the record; it hears of failures in any case. */
+/* Sends an event to the main process for the trace. Without a trace, only TCP_FAILED is sent. */
 void tcp_tell(const struct way *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len, int why);
 
 /* --- Bytes --- */
 
-/* Its sender has something, or has ended. */
+/* Call when the sender's socket is readable. */
 void tcp_read(struct way *);
-/* Its receiver takes more. */
+/* Call when the receiver's socket is writable. */
 void tcp_flush(struct way *);
-/* A piece under way is due. */
+/* Call when a queued piece is due. Frees the piece. */
 void tcp_arrive(struct piece *);
-/* By its age, where its settings say so. */
+/* Schedules or cancels the reset by age, according to the current settings. */
 void tcp_plan_reset(struct connection *);
-/* What each end is to be watched for: whenever anything of the connection has changed. */
+/* Updates the epoll events of both sockets. Call after every change to the connection. */
 void tcp_watch_both(struct connection *);
 
 #endif

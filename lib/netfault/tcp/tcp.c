@@ -1,4 +1,4 @@
-/* tcp: see tcp.h.  The network's part: it listens, hands connections out, says what befalls them, and keeps the record. */
+/* tcp: see tcp.h. The main process: accepts and distributes connections, sends out faults, and writes the trace. */
 #include "lib/base/clock.h"
 #include "lib/base/spawn.h"
 #include "lib/netfault/realtime/inside.h"
@@ -17,7 +17,7 @@
 
 enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, ACCEPTS_MAX = 64, END_MS = 1000 };
 enum { ORDERS_FD = 3 };         /* in a carrier */
-enum { DESCRIPTORS = 1024 };    /* more than are open at the beginning */
+enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
 struct carrier {
 	struct net *net;
@@ -25,10 +25,10 @@ struct carrier {
 };
 
 struct server {
-	struct router_end end;          /* first: the router knows it by that */
+	struct router_end end;          /* must be first: the router casts it */
 	struct net *net;
-	struct address at, door;        /* the server's, ours */
-	struct stat file;               /* of ours, if it is one */
+	struct address at, door;        /* the server's address; the listener's address */
+	struct stat file;               /* of the listener, if it is a Unix socket */
 	struct watch *listener;
 	uint64_t connections;
 	bool paused, told;
@@ -40,14 +40,14 @@ struct tcps {
 	struct addrinfo **hosts;
 	struct carrier carrier[CARRIERS_MAX];
 	size_t carriers, next;
-	uint64_t version;               /* of the faults, as the carriers know them */
+	uint64_t version;               /* of the fault settings last sent to the carriers */
 };
 
 /* --- To the carriers --- */
 
 static bool take_events(struct carrier *);
 
-/* One that tells much may have to be heard first. */
+/* Sends an order. Reads events while the socket is full, because the carrier may be blocked on sending them. */
 static void say(struct carrier *c, const struct tcp_order *o, int fd)
 {
 	struct iovec part = { (void *)(uintptr_t)o, sizeof(*o) };
@@ -85,7 +85,7 @@ static void on_connection(void *owner)
 	}
 }
 
-/* --- What they tell --- */
+/* --- Events from the carriers --- */
 
 static void record_end(struct net *n, const struct tcp_event *e, struct trace_link link)
 {
@@ -106,7 +106,7 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 	struct trace_link link = e->way == TCP_UP ? (struct trace_link){ client, server } : (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
 
-	/* Carriers tell one after the other, and time does not fall. */
+	/* Events of different carriers can arrive out of order, but the trace's time must not decrease. */
 	n->router.now_ns = later(n->router.now_ns, at);
 	if (e->kind == TCP_SENT)
 		trace_send(trace, n->router.now_ns, link, e->seq, bytes, e->len);
@@ -118,7 +118,7 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 		record_end(n, e, link);
 }
 
-/* False: it has gone. */
+/* Reads all waiting events. Returns false if the carrier has exited. */
 static bool take_events(struct carrier *c)
 {
 	struct net *n = c->net;
@@ -156,9 +156,9 @@ static void on_events(void *owner)
 
 /* --- Faults --- */
 
-static const char client[] = "client";          /* all who connect to servers, for faults */
+static const char client[] = "client";          /* in faults, the name of all TCP clients */
 
-/* What connections of a server meet now. */
+/* Returns the faults that currently apply to the server's connections. */
 static struct tcp_state state_of(const struct net *n, const struct server *s)
 {
 	const struct fault_net *faults = traffic_faults(n->router.faults.traffic);
@@ -175,7 +175,7 @@ static struct tcp_state state_of(const struct net *n, const struct server *s)
 	return state;
 }
 
-/* Partitions change no settings, and so no version. */
+/* Updates s->cut, and returns true if it changed. A partition does not change the version of the settings. */
 static bool cut_changes(struct server *s)
 {
 	const struct fault_net *faults = traffic_faults(s->net->router.faults.traffic);
@@ -210,7 +210,7 @@ void tcp_turn(struct net *n)
 		t->version = version;
 }
 
-/* A Unix socket cannot listen again: another one takes its place.  False: errno. */
+/* A Unix socket cannot listen again after shutdown, so this replaces it. Returns false with errno set. */
 static bool listen_anew(struct server *s)
 {
 	const char *why;
@@ -224,7 +224,7 @@ static bool listen_anew(struct server *s)
 	return true;
 }
 
-/* A socket that listens no more keeps its address, and connections to it are refused. */
+/* Stops or resumes listening. A socket that was shut down keeps its address, and refuses connections. */
 static void refuse(struct server *s, bool down)
 {
 	if (down == s->end.refuses)
@@ -243,7 +243,7 @@ static void refuse(struct server *s, bool down)
 		watch_for(s->listener, UV_READABLE);
 }
 
-/* As if its process had ended. */
+/* Simulates the death of the server's process. */
 static void crash(struct server *s)
 {
 	refuse(s, true);
@@ -256,7 +256,7 @@ void tcp_befall(struct router_end *e, const struct fault_order *o)
 
 	if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
 		s->paused = o->kind == FAULT_ORDER_PAUSE;
-	/* At the end of a crash: what has been started again in the meantime goes on. */
+	/* The restart that ends a timed crash must not crash a server that was restarted in the meantime. */
 	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !o->ends))
 		crash(s);
 	if (o->kind == FAULT_ORDER_RESTART)
@@ -264,9 +264,9 @@ void tcp_befall(struct router_end *e, const struct fault_order *o)
 	tell_state(s);
 }
 
-/* --- Beginning and end --- */
+/* --- Opening and closing --- */
 
-/* Its file goes too, unless another one has taken its place. */
+/* Also removes a Unix socket's file, unless another file has replaced it. */
 static void listen_no_more(struct server *s)
 {
 	struct stat now;
@@ -276,7 +276,7 @@ static void listen_no_more(struct server *s)
 		unlink(s->door.path);
 }
 
-/* A port that the system chose goes where the socket listens no more; one that was asked for stays. */
+/* Binds the free port again by number: shutdown releases a port that the kernel chose, but not an explicit one. */
 static int listen_at_free_port(struct server *s, const char **why)
 {
 	int fd = address_listen(&s->door, why);
@@ -288,7 +288,7 @@ static int listen_at_free_port(struct server *s, const char **why)
 	return address_listen(&s->door, why);
 }
 
-/* Each connection would make another one, without end. */
+/* A proxy to its own address would create connections endlessly. */
 static bool leads_to_itself(const struct server *s, int fd)
 {
 	struct sockaddr_storage own;
@@ -369,7 +369,7 @@ static void become_carrier(void *net)
 		.options = n->options, .hosts = n->tcp->hosts, .orders = ORDERS_FD, .tells = n->router.faults.trace,
 	};
 
-	/* No signal of a terminal is for it: it ends when it hears no more from us. */
+	/* A carrier ignores the terminal's signals. It exits when the main process closes the socket. */
 	prctl(PR_SET_NAME, "netfault-tcp");
 	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
 		signal(ignored[i], SIG_IGN);
@@ -394,7 +394,7 @@ static void start_carrier(struct net *n)
 	watch_for(c->events, UV_READABLE);
 }
 
-/* One for each processor; more where a process may have few descriptors, of which a connection takes two. */
+/* One carrier per processor, or more if the descriptor limit is low: each connection needs two descriptors. */
 static size_t carriers_wanted(const struct net *n)
 {
 	size_t cpus = (size_t)sysconf(_SC_NPROCESSORS_ONLN), full = CONNECTIONS / (n->descriptors / 2 + 1) + 1;
@@ -425,7 +425,7 @@ void tcp_open(struct net *n)
 		start_carrier(n);
 }
 
-/* It ends when it hears no more from us; what it has told by then is in the record. */
+/* Makes the carrier exit, and records its remaining events. */
 static void hear_out(struct carrier *c)
 {
 	struct pollfd ready = { .fd = c->events->fd, .events = POLLIN };

@@ -1,11 +1,12 @@
 /*
- * tcp: connections to servers that pass through here, with faults each way: `--tcp 6380=localhost:6379`.
+ * tcp: a TCP proxy that injects faults in each direction: `--tcp 6380=localhost:6379`.
  *
- * Processes of their own carry the bytes (tcp/carrier.c): so there are more connections than one process may have, on all
- * processors.  The network (tcp.c) takes the connections, hands them out in turn, and says what befalls them:
+ * Worker processes, the carriers (carrier.c), forward the bytes. The proxy can therefore use all processors and exceed
+ * one process's descriptor limit. The main process (tcp.c) accepts connections, distributes them round-robin, and sends
+ * the carriers the active faults:
  *
- *     network  -> carrier     struct tcp_order, with the connection's descriptor
- *     carrier  -> network     struct tcp_event, where there is a trace
+ *     main process -> carrier   struct tcp_order, with the connection's descriptor
+ *     carrier -> main process   struct tcp_event, for the trace
  */
 #ifndef TCP_TCP_H
 #define TCP_TCP_H
@@ -15,28 +16,28 @@
 
 #include <netdb.h>
 
-enum tcp_way { TCP_UP, TCP_DOWN, TCP_WAYS };    /* from the client to the server, and back */
+enum tcp_way { TCP_UP, TCP_DOWN, TCP_WAYS };    /* UP: from the client to the server */
 
-/* What befalls the connections of a server from now on. */
+/* The faults that currently apply to a server's connections. */
 struct tcp_state {
 	struct fault_settings way[TCP_WAYS];
-	bool silent[TCP_WAYS];          /* nothing passes: it waits */
-	bool down;                      /* those that there are are reset */
+	bool silent[TCP_WAYS];          /* no bytes pass; they wait */
+	bool down;                      /* existing connections are reset */
 };
 
 struct tcp_order {
 	enum { TCP_TAKE, TCP_STATE } what;
-	uint32_t server;                /* of the options */
+	uint32_t server;                /* an index in options->tcp */
 	uint64_t connection;            /* TAKE: from 1 */
 	struct tcp_state state;         /* STATE */
 };
 
 enum {
 	TCP_EVENT_BYTES_MAX = 1 << 15,
-	TCP_NAME_BYTES_MAX = 40,        /* of a server: its clients have a number behind it */
+	TCP_NAME_BYTES_MAX = 40,        /* of a server; its clients are named SERVER.NUMBER */
 };
 
-/* Who closes or resets: the sender of that way, or a fault. */
+/* The cause of a close or reset: the direction's sender, or a fault. */
 enum tcp_by { TCP_BY_SENDER, TCP_BY_LIMIT, TCP_BY_RESET, TCP_BY_CRASH };
 
 struct tcp_event {
@@ -48,15 +49,15 @@ struct tcp_event {
 	size_t len;                     /* SENT: bytes that follow */
 };
 
-/* What a carrier needs to know. */
+/* The configuration of a carrier. */
 struct tcp_carrier {
 	const struct net_options *options;
 	struct addrinfo **hosts;        /* of each server; NULL: a Unix socket */
-	int orders;                     /* a socket */
-	bool tells;                     /* events */
+	int orders;                     /* the socket to the main process */
+	bool tells;                     /* send events for the trace */
 };
 
-/* Of the process of its own: until the network has gone. */
+/* The main function of a carrier. It exits when the main process closes the socket. */
 _Noreturn void tcp_carry(const struct tcp_carrier *);
 
 #endif

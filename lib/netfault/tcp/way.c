@@ -1,9 +1,9 @@
 /*
- * way: what befalls bytes between two sockets: see tcp/inside.h.
+ * direction: forwards the bytes of one direction of a connection, and applies faults to them: see inside.h.
  *
- * What was read goes on at once, where no fault is in force and nothing is before it; else it is a piece under way, in the order of
- * its time.  A way whose reader is slow, or that has much under way, is not read: so TCP itself holds its sender back, and nothing is
- * lost.
+ * Bytes are forwarded immediately if no fault is active and nothing is queued. Otherwise they are queued as pieces,
+ * ordered by due time. A direction is not read while its receiver is slow or too much is queued. TCP's flow control
+ * then slows the sender, so nothing is lost.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -19,19 +19,19 @@
 #include <unistd.h>
 
 enum {
-	HELD_BYTES = 16 << 20,          /* of a way: under way at most */
-	HELD_ALL_BYTES = 512 << 20,     /* of a process; beyond it a way has one small read under way at most */
+	HELD_BYTES = 16 << 20,          /* the most that one direction queues */
+	HELD_ALL_BYTES = 512 << 20,     /* per process; above it, a direction queues one small read */
 	HELD_READ_BYTES = 16 << 10,
-	BULK_BYTES = 64 << 10,          /* reads of so much at once go on uncopied */
-	RATE_PIECES = 100,              /* a second */
+	BULK_BYTES = 64 << 10,          /* after a read this large, use splice */
+	RATE_PIECES = 100,              /* per second */
 	RATE_BYTES_MIN = 64,            /* of a piece */
 	RESENDS_MAX = 8,
 };
 
-static const uint64_t queue_ns = 40000000;      /* what may wait for a rate, at least: a short queue runs empty before we are awake */
-static const uint64_t resend_ns = 200000000;    /* before TCP sends again what was lost; doubled each time */
+static const uint64_t queue_ns = 40000000;      /* minimum rate queue: a shorter one drains between wake-ups */
+static const uint64_t resend_ns = 200000000;    /* retransmission timeout; doubles each time */
 
-/* What is in force that way, if the connection is of the share that it is for. */
+/* Returns the direction's fault settings, or none if the connection is outside their `share`. */
 static const struct fault_settings *settings_of(const struct way *w)
 {
 	static const struct fault_settings none;
@@ -40,7 +40,7 @@ static const struct fault_settings *settings_of(const struct way *w)
 	return s->set & FAULT_SET_SHARE && w->c->drawn >= s->share ? &none : s;
 }
 
-/* --- What a way waits for --- */
+/* --- Flow control --- */
 
 static bool is_silent(const struct way *w)
 {
@@ -49,7 +49,7 @@ static bool is_silent(const struct way *w)
 	return w->c->server->state.silent[w - w->c->way] || (s->set & FAULT_SET_LOSS && s->loss.p >= 1);
 }
 
-/* What may wait for the rate, as the time that it takes; 0: there is no rate. */
+/* Returns the capacity of the rate limiter's queue as a time, or 0 if there is no rate limit. */
 static uint64_t rate_queue_ns(const struct fault_settings *s)
 {
 	if (!(s->set & FAULT_SET_RATE) || !s->rate_bits)
@@ -57,7 +57,7 @@ static uint64_t rate_queue_ns(const struct fault_settings *s)
 	return later((uint64_t)((double)s->queue_bytes * 8e9 / (double)s->rate_bits), queue_ns);
 }
 
-/* Bytes that the rate has room for: none before half of its queue is free. */
+/* Returns how many bytes the rate limiter accepts: none until half of its queue is free. */
 static size_t rate_room(const struct way *w, const struct fault_settings *s)
 {
 	uint64_t may_ns = rate_queue_ns(s), waits_ns = w->link.free_ns > tcp_process.now_ns ? w->link.free_ns - tcp_process.now_ns : 0;
@@ -70,7 +70,7 @@ static size_t rate_room(const struct way *w, const struct fault_settings *s)
 	return bytes > RATE_BYTES_MIN ? (size_t)bytes : RATE_BYTES_MIN;
 }
 
-/* Bytes that may be read. */
+/* Returns how many bytes may be read now. */
 static size_t room(const struct way *w)
 {
 	const struct fault_settings *s = settings_of(w);
@@ -119,7 +119,7 @@ static bool write_some(struct way *w, const char *bytes, size_t len, size_t *put
 	return got >= 0 || errno == EAGAIN || errno == EINTR;
 }
 
-/* The receiver is told that no more will come, once it has all. */
+/* Passes the end of the stream on, once the receiver has all bytes. */
 static void shut_if_done(struct way *w)
 {
 	struct connection *c = w->c;
@@ -177,7 +177,7 @@ static struct piece *put_piece(struct way *w, enum piece_kind kind, uint64_t due
 	return p;
 }
 
-/* How long it takes; TCP sends again what is lost. */
+/* Returns the delay of a piece. A loss adds a retransmission timeout, as in TCP. */
 static uint64_t delay(struct way *w, const struct fault_settings *settings, size_t len, struct fault_copy *copy)
 {
 	struct fault_settings s = *settings;
@@ -185,7 +185,7 @@ static uint64_t delay(struct way *w, const struct fault_settings *settings, size
 	uint64_t lost_ns = 0;
 
 	s.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
-	s.queue_bytes = 0;              /* what waits holds its sender back, and is not lost */
+	s.queue_bytes = 0;              /* a full queue slows the sender and drops nothing */
 	for (int i = 0; i < RESENDS_MAX; i++) {
 		fault_fate(&w->link, &s, tcp_process.now_ns + lost_ns, len, &fate);
 		if (fate.why == FAULT_PASSES)
@@ -207,7 +207,7 @@ static size_t piece_bytes(const struct fault_settings *s)
 	return most;
 }
 
-/* Where the rate has no room, its way is read again once it has. */
+/* If the rate limiter is full, schedules a wake-up for when it has room. */
 static void look_later(struct way *w, const struct fault_settings *s)
 {
 	if (w->looks || rate_room(w, s))
@@ -236,7 +236,7 @@ static void send_on(struct way *w, const struct fault_settings *s, char *bytes, 
 		look_later(w, s);
 }
 
-/* Nothing more is to pass that way: its end, or that its sender has LEFT, goes behind what is under way. */
+/* Ends the direction. The close (END) or reset (LEFT) follows the queued pieces. */
 static void end_way(struct way *w, enum piece_kind kind, enum tcp_by by)
 {
 	const struct fault_settings *s = settings_of(w);
@@ -256,13 +256,13 @@ static void end_way(struct way *w, enum piece_kind kind, enum tcp_by by)
 		shut_if_done(w);
 }
 
-/* Nothing is to befall its bytes, and nobody is told of them. */
+/* True if bytes can bypass the queue: it is empty, no fault is active, and there is no trace. */
 static bool is_free(const struct way *w)
 {
 	return !w->pieces && w->c->server->quiet[w - w->c->way] && !tcp_process.options->tells;
 }
 
-/* Bytes that were read for the other end. */
+/* Forwards bytes that were just read. */
 static void pass(struct way *w, char *bytes, size_t len)
 {
 	const struct fault_settings *s = settings_of(w);
@@ -279,7 +279,7 @@ static void pass(struct way *w, char *bytes, size_t len)
 		end_way(&w->c->way[i], END, TCP_BY_LIMIT);
 }
 
-/* When a connection is to be reset by its age; UINT64_MAX: it is not. */
+/* Returns when the connection is to be reset because of its age, or UINT64_MAX. */
 static uint64_t reset_due(const struct way *w)
 {
 	const struct fault_settings *s = settings_of(w);
@@ -287,7 +287,7 @@ static uint64_t reset_due(const struct way *w)
 	return s->set & FAULT_SET_RESET && s->reset_ns ? w->c->began_ns + s->reset_ns : UINT64_MAX;
 }
 
-/* It may be that no such setting is in force any more. */
+/* Checks the settings again, because the fault may have ended. */
 static void reset_by_age(struct connection *c)
 {
 	c->reset = NULL;
@@ -340,8 +340,8 @@ void tcp_plan_reset(struct connection *c)
 }
 
 /*
- * What comes in bulk goes through a pipe, and is not copied but for what the receiver does not take at once.  False: nothing came; a read
- * tells why.
+ * Forwards bulk data through a pipe, and copies only what the receiver does not accept immediately. Returns false if
+ * nothing was read; the caller's recv then finds the reason.
  */
 static bool splice_on(struct way *w, size_t most)
 {
@@ -352,7 +352,7 @@ static bool splice_on(struct way *w, size_t most)
 	w->in_bulk = left >= BULK_BYTES;
 	while (left && (put = splice(tcp_process.pipe[0], NULL, w->to->fd, NULL, left, SPLICE_F_NONBLOCK)) > 0)
 		left -= (size_t)put;
-	/* Where the receiver has gone, this finds out. */
+	/* Drain the pipe. deliver detects a receiver that has gone. */
 	for (; left; left -= (size_t)put) {
 		put = read(tcp_process.pipe[0], tcp_process.chunk, left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
 		assert(put > 0);

@@ -1,4 +1,4 @@
-/* What the files of lib/netfault/maelstrom/service share: a request, and what it does to a key. */
+/* Private to lib/netfault/maelstrom/service: a service's state, a parsed request, and its effect on a key. */
 #ifndef SERVICE_INSIDE_H
 #define SERVICE_INSIDE_H
 
@@ -14,25 +14,26 @@ struct service {
 	void (*answer)(struct service *, const struct service_request *, struct buf *answer);
 	struct fault_stream draws;
 	uint64_t drawn;
-	struct wire_names *names;       /* of a request's members */
-	json_t *keys;                   /* by a key's canonical form; a value is a string, the text that it came as */
-	uint64_t count;                 /* of what the service counts: changes, requests, or numbers given */
+	struct wire_names *names;       /* the fields of a request */
+	json_t *keys;                   /* maps canonical keys to strings with the values' original JSON */
+	uint64_t count;                 /* changes, requests or timestamps, depending on the service */
 	struct states *states;          /* seq-kv */
 	uint64_t *clock;                /* lww-kv: of each replica */
 };
 
-/* Texts of the line; p is NULL where there is none. */
+/* Slices of the line. p is NULL for a missing field. */
 struct service_request {
 	struct wire_text src, type, value, from, to;
 	const char *key;                /* in canonical form, with a NUL */
 	bool create;
 };
 
-/* Evenly in 0 .. bound - 1. */
+/* Returns a uniform random number below `bound`. */
 uint64_t service_draw(struct service *, uint64_t bound);
 
 /*
- * Answers a request of a key that has `now`, NULL: it does not exist.  What it has from then on, for the caller to free; NULL: the same.
+ * Writes the reply to a request for a key whose value is `now`, or NULL if it does not exist. Returns the new value,
+ * which the caller owns, or NULL if the request writes nothing.
  */
 json_t *service_act(const struct service_request *, const json_t *now, struct buf *answer);
 

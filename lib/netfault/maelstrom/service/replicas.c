@@ -1,8 +1,9 @@
 /*
- * replicas: lww-kv: each request is one replica's, and each change has the time of that replica's own clock (Lamport's).  One
- * replica tells another what it has, at random, once a request; of two values that with the later time stays.
+ * replicas: lww-kv. A random replica serves each request, and stamps a write with its Lamport clock. Per request, one
+ * random replica gossips to another, and the value with the later timestamp wins.
  *
- * A key is told of only when it is asked for: as often as it would have been since then, up to TELLS_MAX, when all have heard of it.
+ * Gossip is lazy: a request for a key first runs the rounds that the key has missed. After TELLS_MAX rounds, the
+ * replicas have almost certainly converged.
  */
 #include "lib/netfault/maelstrom/service/inside.h"
 #include "lib/base/err.h"
@@ -11,14 +12,14 @@
 
 enum { REPLICAS = 5, TELLS_MAX = 64 };
 
-/* A key is [requests when it was asked for last, of each replica null or [time, value]]. */
+/* A key is stored as an array: the request count at its last access, then null or [time, value] per replica. */
 
 static json_int_t time_of(const json_t *version)
 {
 	return json_integer_value(json_array_get(version, 0));
 }
 
-/* Of two at one time any is right, as long as all replicas choose the same. */
+/* Any tie-break is correct, provided that all replicas use the same one. */
 static bool is_later(const json_t *a, const json_t *b)
 {
 	if (json_is_null(a) || json_is_null(b) || time_of(a) != time_of(b))
@@ -77,7 +78,7 @@ void service_lww_kv(struct service *s, const struct service_request *r, struct b
 	next = service_act(&asked, json_array_get(now, 1), answer);
 	if (!next)
 		return;
-	/* Later than what it replaces, whose time this replica may not have heard of. */
+	/* The write must be later than the value that it replaces, whose timestamp may be ahead of this clock. */
 	if (!json_is_null(now) && s->clock[replica] <= (uint64_t)time_of(now))
 		s->clock[replica] = (uint64_t)time_of(now) + 1;
 	json_array_set_new(k, replica + 1, json_pack("[I,o]", (json_int_t)s->clock[replica]++, next));

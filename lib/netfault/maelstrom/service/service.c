@@ -109,7 +109,7 @@ json_t *service_act(const struct service_request *r, const json_t *now, struct b
 
 /* --- Requests --- */
 
-/* NULL, or what a request of a key lacks. */
+/* Returns an error text if a required field is missing, else NULL. */
 static const char *missing(const struct service_request *r)
 {
 	if (!r->key)
@@ -157,6 +157,6 @@ void service_answer(struct service *s, const struct wire_line *line, struct buf 
 	buf_add(lines, line->msg_id.json.p, line->msg_id.json.len);
 	wire_end(lines);
 	if (line->msg_id.kind == WIRE_ABSENT)
-		lines->len = before;    /* nobody waits for it */
+		lines->len = before;    /* no reply is wanted */
 	buf_release(&key);
 }

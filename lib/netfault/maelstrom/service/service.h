@@ -1,19 +1,20 @@
 /*
- * service: Maelstrom's services, which nodes ask by their names: each as strong as its name says, and no stronger.
+ * service: Maelstrom's services, which nodes address by name. Each is only as consistent as its name promises.
  *
- *     lin-kv      keys and values; all see one order of all that happens
- *     seq-kv      the same, but what changes nothing happens in a state of up to 31 changes ago: never in one before the last that its
- *                 client knows of, and never in the newest while there is one between.  Who wants to read that writes something new first
- *     lww-kv      replicas that hear of each other by and by; of two writes the one with the later time stays, the other is gone
- *     lin-tso     numbers, each one more than the last
+ *     lin-kv   a linearizable key-value store
+ *     seq-kv   sequentially consistent: a request that changes nothing sees a state up to 31 changes old. That state is
+ *              never older than the last one its client saw, and is the newest only if the client already saw that.
+ *              To read the newest state, a client first writes a new value.
+ *     lww-kv   eventually consistent replicas; of two writes, the one with the later timestamp wins
+ *     lin-tso  a timestamp oracle: consecutive integers
  *
  *     read {key} -> read_ok {value} | 20
  *     write {key, value} -> write_ok
  *     cas {key, from, to, create_if_not_exists?} -> cas_ok | 20 | 22             lww-kv never creates
  *     ts -> ts_ok {ts}                                                           lin-tso alone
  *
- * Keys and values are any JSON, and mean what they mean to lib/node/keys.  No clock and no descriptors: what is seen is drawn from the seed,
- * request by request.
+ * Keys and values are any JSON, and compare as in lib/node/keys. The module has no clock and no I/O: the seed decides
+ * what each request sees.
  */
 #ifndef SERVICE_SERVICE_H
 #define SERVICE_SERVICE_H
@@ -25,11 +26,11 @@
 
 struct service;
 
-/* One of service_name. */
+/* `name` must be in service_name. */
 struct service *service_new(const char *name, uint64_t seed);
 void service_free(struct service *);
 
-/* Does the request, and adds the line that answers it; none where it wants no answer. */
+/* Executes the request and appends its reply to `lines`. A request without msg_id gets no reply. */
 void service_answer(struct service *, const struct wire_line *request, struct buf *lines);
 
 #endif

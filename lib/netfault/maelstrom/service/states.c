@@ -1,7 +1,7 @@
 /*
- * states: lin-kv, and seq-kv: the same changes in the same order, but what changes nothing happens in an older state.
+ * states: lin-kv and seq-kv. Both apply writes in one order, but seq-kv serves other requests from an older state.
  *
- * State n is what there is after n changes.  Of the last ones it is kept what each changed key had before.
+ * State n is the state after n changes. An undo log has the previous value for each of the last STATES changes.
  */
 #include "lib/netfault/maelstrom/service/inside.h"
 #include "lib/base/err.h"
@@ -12,8 +12,8 @@
 enum { STATES = 32 };
 
 struct states {
-	json_t *seen;                   /* by client: the newest state that it knows of */
-	struct { char *key; json_t *before; } change[STATES];   /* that led to state n, at n % STATES */
+	json_t *seen;                   /* per client: the newest state that it has seen */
+	struct { char *key; json_t *before; } change[STATES];   /* n % STATES led to state n */
 };
 
 static void set(struct service *s, const char *key, json_t *value)
@@ -39,7 +39,7 @@ void service_lin_kv(struct service *s, const struct service_request *r, struct b
 		set(s, r->key, next);
 }
 
-/* What the key had in that state. */
+/* Returns the key's value in that state. */
 static const json_t *value_in(const struct service *s, const char *key, uint64_t state)
 {
 	const json_t *value = json_object_get(s->keys, key);
@@ -50,7 +50,7 @@ static const json_t *value_in(const struct service *s, const char *key, uint64_t
 	return value;
 }
 
-/* One that the client may see: as far back as it can be, and the newest only if it knows of the one before. */
+/* Chooses a state that the client may see. It is the newest state only if the client has already seen that one. */
 static uint64_t draw_state(struct service *s, const char *client)
 {
 	uint64_t least = (uint64_t)json_integer_value(json_object_get(s->states->seen, client));
@@ -77,7 +77,7 @@ void service_seq_kv(struct service *s, const struct service_request *r, struct b
 	state = draw_state(s, client);
 	then = value_in(s, r->key, state);
 	next = service_act(r, then, answer);
-	/* What would change something happens now; to write what was there already is no change. */
+	/* A change is executed on the newest state. Writing the value that the old state has is not a change. */
 	if (next && !json_equal(next, then)) {
 		answer->len = begin;
 		json_decref(next);

@@ -1,4 +1,4 @@
-/* What the files of lib/netfault/maelstrom/trial share: a run with its folder, and what came of it. */
+/* Private to lib/netfault/maelstrom/trial: a run, its output directory and its results. */
 #ifndef TRIAL_INSIDE_H
 #define TRIAL_INSIDE_H
 
@@ -9,19 +9,19 @@ struct trial {
 	struct net_options net;
 	struct maelstrom_options asked;
 	struct maelstrom *workload;
-	const char *name;               /* the workload's */
-	char *folder;                   /* where all is in the end; NULL: nothing is kept */
-	char *trace, *history;          /* in real time: there, or in a directory that goes away */
-	bool began;                     /* else nothing is left of it */
-	bool unread;                    /* nobody reads our stdout any more */
-	bool made;                      /* the folder is ours, and was not there before */
+	const char *name;               /* of the workload */
+	char *folder;                   /* the output directory, or a temporary one; or NULL */
+	char *trace, *history;          /* real time only: their paths */
+	bool began;                     /* nodes have run; otherwise the directory is removed */
+	bool unread;                    /* the reader of stdout has closed it */
+	bool made;                      /* this run created the directory */
 };
 
 /* --- kept.c --- */
 
-/* Makes it, and what is written there while nodes run. */
+/* Creates the output directory, and sets up the files that are written while the nodes run. */
 void kept_open(struct trial *);
-/* Nothing has run, or nothing is kept: it goes away. */
+/* Removes a directory that this run created, if nothing ran or nothing is to be kept. */
 void kept_forget(struct trial *);
 bool kept_has(const char *directory, const char *name);
 
@@ -29,19 +29,19 @@ bool kept_has(const char *directory, const char *name);
 
 struct results {
 	struct maelstrom_count count;
-	double availability;            /* share of the operations that were done, or refused for what is there */
-	double messages;                /* an operation */
+	double availability;            /* fraction of operations that succeeded or failed on the data */
+	double messages;                /* per operation */
 	uint64_t p50_ns, p99_ns, max_ns;                /* latency */
-	bool delayed;                                   /* the workload knows when all nodes had what they were told */
+	bool delayed;                                   /* the workload measures propagation delay */
 	uint64_t delay_p50_ns, delay_p99_ns, delay_max_ns;
 };
 
 struct results results_of(const struct maelstrom *);
-/* Limits that were passed, with commas; none: nothing. */
+/* Appends the violated limits, separated by commas. */
 void results_passed(const struct results *, const struct maelstrom_limits *, struct buf *);
-/* For people, on stdout. */
+/* Prints a summary to stdout. */
 void results_print(const struct results *);
-/* For programs: one object.  `why` is the verdict's reason. */
+/* Appends the results as one JSON object. `why` is the reason for the verdict. */
 void results_json(const struct results *, const struct trial *, bool valid, const struct buf *why, struct buf *);
 
 #endif

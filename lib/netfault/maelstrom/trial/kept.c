@@ -1,8 +1,8 @@
 /*
- * kept: what is left of a run: log, trace, history, results.json and picture.svg.
+ * kept: the output directory of a run, with log, trace, history, results.json and picture.svg.
  *
- * In real time nodes run there; in virtual time they run in a directory of their own, which is copied there in the end.  So they find
- * nothing that others have left, which would be wrong answers.
+ * In real time the nodes run in this directory. In virtual time they run in a scratch directory, which is copied here
+ * at the end. In both cases they cannot find files of an earlier run, which would cause wrong replies.
  */
 #include "lib/base/err.h"
 #include "lib/base/path.h"
@@ -20,7 +20,7 @@
 
 static const char nothing[] = "/dev/null";
 
-/* As the workload is called, or with a number behind it: broadcast, broadcast.2. */
+/* Creates the directory of --keep, or one named after the workload: broadcast, broadcast.2 and so on. */
 static void make(struct trial *t)
 {
 	const char *keep = t->net.keep;
@@ -29,13 +29,13 @@ static void make(struct trial *t)
 	t->made = keep ? !mkdir(keep, 0777) || (errno == EEXIST && !rmdir(keep) && !mkdir(keep, 0777)) : t->folder != NULL;
 	if (t->made || (keep && t->net.lockstep && errno == ENOTEMPTY))
 		return;
-	/* Nodes would read what others have left there. */
+	/* The nodes would read the files of an earlier run. */
 	if (keep && errno == ENOTEMPTY)
 		die(EXIT_USAGE, "'%s' is not empty", keep);
 	die(EXIT_USAGE, "cannot make '%s': %s", keep ? keep : t->name, strerror(errno));
 }
 
-/* For a history that is judged, and then gone. */
+/* Creates a temporary directory, for a history that is checked but not kept. */
 static char *make_for_now(void)
 {
 	const char *parent = getenv("TMPDIR");
@@ -57,7 +57,7 @@ static void open_log(const char *folder)
 	free(path);
 }
 
-/* Nodes run there, with the words of their command as they are here. */
+/* Makes the nodes run in `folder`. Paths in their command still refer to the current directory. */
 static void run_in(struct net_options *o, const char *folder)
 {
 	size_t count = 0;
@@ -90,7 +90,7 @@ void kept_open(struct trial *t)
 		return;
 	run_in(&t->net, t->folder);
 	t->history = path_of(t->folder, "history");
-	/* One that nobody keeps is written all the same: the router counts messages then. */
+	/* Tracing stays on even if the trace is discarded, because the router then counts the messages. */
 	t->trace = kept ? path_of(t->folder, "trace") : must_strdup(nothing);
 }
 
@@ -98,7 +98,7 @@ void kept_forget(struct trial *t)
 {
 	struct stat st;
 
-	/* Where clients were answered, but not all of it could be written, the rest is of use. */
+	/* A partly written history is still useful, so keep it. */
 	if (!t->made || (t->net.keep && t->history && !stat(t->history, &st) && st.st_size))
 		return;
 	scratch_remove_tree(t->folder);

@@ -1,4 +1,4 @@
-/* results: what a workload measured: for people, for programs, and against its limits. */
+/* results: formats a workload's measurements as text and as JSON, and checks them against the limits. */
 #include "lib/base/json/wire.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
 
@@ -17,7 +17,7 @@ struct results results_of(const struct maelstrom *m)
 		.p50_ns = maelstrom_latency(m, P50), .p99_ns = maelstrom_latency(m, P99), .max_ns = maelstrom_latency(m, MOST),
 	};
 
-	/* What was under way in the end has no outcome either. */
+	/* Operations still in flight at the end also have an unknown outcome. */
 	r.count.unknown = c.ops - c.ok - c.failed;
 	r.delayed = maelstrom_delay(m, P50, &r.delay_p50_ns) && maelstrom_delay(m, P99, &r.delay_p99_ns) &&
 		    maelstrom_delay(m, MOST, &r.delay_max_ns);
@@ -58,14 +58,14 @@ void results_passed(const struct results *r, const struct maelstrom_limits *l, s
 {
 	if (l->messages && r->messages * million > (double)l->messages)
 		buf_printf(b, "%.2f messages an operation instead of %.6g", r->messages, (double)l->messages / million);
-	/* Where it is known how long all nodes took, that is what counts. */
+	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
 	check_time(b, "median", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
 	check_time(b, "max", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
 	if (r->availability * million < (double)l->availability)
 		buf_printf(b, "%savailability %.4g%% instead of %.6g%%", comma(b), 100 * r->availability, (double)l->availability / 1e4);
 }
 
-/* --- For people --- */
+/* --- Text --- */
 
 static void print_times(const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
 {
@@ -97,7 +97,7 @@ void results_print(const struct results *r)
 	printf("  %-13s %.2f an operation, between nodes\n", "messages", r->messages);
 }
 
-/* --- For programs --- */
+/* --- JSON --- */
 
 static void put_times(struct buf *b, const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
 {

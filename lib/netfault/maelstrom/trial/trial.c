@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PICTURE_EVENTS = 600 };          /* more than that is not looked at */
+enum { PICTURE_EVENTS = 600 };          /* a larger diagram is unreadable */
 
-/* For atexit: what ends the process before a node has run leaves nothing behind. */
+/* For atexit: an exit before any node has run removes the directory. */
 static struct trial *running;
 
 static void forget_all(void)
@@ -76,7 +76,7 @@ static bool tell(const struct trial *t, const struct results *r, bool right, str
 	return right;
 }
 
-/* What there is for who wants to know more. */
+/* Lists the files in the output directory. */
 static void print_files(const struct trial *t, const char *directory)
 {
 	static const char *const files[] = { "log", "trace", "history", "results.json", "picture.svg", "why.svg" };
@@ -84,7 +84,7 @@ static void print_files(const struct trial *t, const char *directory)
 
 	printf("  %-13s %s: ", "folder", t->folder);
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		/* The log is written where it stays. */
+		/* The log is written directly to the output directory. */
 		if (!kept_has(i ? directory : t->folder, files[i]))
 			continue;
 		printf("%s%s", comma, files[i]);
@@ -93,7 +93,7 @@ static void print_files(const struct trial *t, const char *directory)
 	putchar('\n');
 }
 
-/* Who reads no further, as head, still gets the folder. */
+/* Defers SIGPIPE, so that the directory is completed even if a reader such as head has closed stdout. */
 static void say_figures(struct trial *t)
 {
 	t->unread |= flush_answers() == EPIPE;
@@ -108,13 +108,13 @@ static bool keep_results(struct trial *t, const char *directory, const struct re
 
 	results_json(r, t, right, why, &text);
 	written = path_write(directory, "results.json", text.at, text.len);
-	/* What led to it is part of the picture. */
+	/* Start the diagram shortly before the violation, to show its cause. */
 	if (wrong_ns > before_ns)
 		from_ns = (wrong_ns - before_ns) / 1000000 * 1000000;
 	buf_printf(&command, "spacetime --max-events %d --from %juns trace >picture.svg || rm -f picture.svg", PICTURE_EVENTS,
 		   (uintmax_t)from_ns);
 	buf_putc(&command, '\0');
-	say_figures(t);                 /* nobody waits for the picture to read the figures; who has interrupted it, not for any */
+	say_figures(t);                 /* before the slow diagram, which an interrupted run skips */
 	if (maelstrom_over(t->workload))
 		(void)shell_reads(directory, command.at, "sh", &said);
 	print_files(t, directory);
@@ -124,7 +124,7 @@ static bool keep_results(struct trial *t, const char *directory, const struct re
 	return written;
 }
 
-/* On a terminal, in a line that the next one takes the place of. */
+/* Shows progress on a terminal, in a line that the next one overwrites. */
 static void show(void *what, uint64_t now_ns)
 {
 	const struct trial *t = what;
@@ -132,7 +132,7 @@ static void show(void *what, uint64_t now_ns)
 	fprintf(stderr, "%ju s, %ju operations\033[K\r", (uintmax_t)(now_ns / 1000000000), (uintmax_t)maelstrom_count(t->workload).ops);
 }
 
-/* The nodes have ended: net.h, lockstep.h. */
+/* Called after the nodes have exited: see struct net_over. */
 static enum exit_status judge(void *what, const char *directory, enum exit_status status)
 {
 	struct trial *t = what;
@@ -154,13 +154,13 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 	buf_release(&why);
 	if (!t->net.keep && !t->net.lockstep)
 		kept_forget(t);
-	say_figures(t);                 /* a signal may end us at once */
+	say_figures(t);                 /* a signal may end the process right after this */
 	return right || status != EXIT_DONE ? status : EXIT_NO;
 }
 
-/* --- All --- */
+/* --- The whole run --- */
 
-/* Virtual time begins once stdin has ended: nobody at a terminal is to end it for that. */
+/* Virtual time starts only at the end of stdin. A user at a terminal should not have to type EOF. */
 static void leave_terminal(void)
 {
 	int nothing = isatty(STDIN_FILENO) ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;

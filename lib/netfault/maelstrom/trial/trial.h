@@ -1,6 +1,6 @@
 /*
- * trial: a workload of Maelstrom as one command: its clients ask the nodes, in real or in virtual time; then there are a verdict, figures,
- * and a folder with all that there is of the run: log, trace, history, picture.svg and results.
+ * trial: runs a Maelstrom workload (--workload) in real or virtual time. It prints a verdict and measurements, and
+ * leaves a directory with the run's log, trace, history, picture.svg and results.json.
  */
 #ifndef TRIAL_TRIAL_H
 #define TRIAL_TRIAL_H
@@ -8,7 +8,7 @@
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/net.h"
 
-/* The nodes are those of the options.  0; 1: the verdict is no, or a node ended badly. */
+/* Uses the nodes of the options. Returns 0 on success, and 1 if the verdict is negative or a node failed. */
 enum exit_status trial_run(const struct net_options *, const struct maelstrom_options *);
 
 #endif
