@@ -158,10 +158,10 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case 'n': net_setup_nodes(setup, o); break;
 	case OPT_PEER: net_setup_peer(setup, o); break;
 	case OPT_GROUP: net_setup_group(setup, o); break;
-	case OPT_LISTEN: net_setup_listen(setup, o, DOOR_ALL); break;
-	case OPT_LISTEN_CONTROL: net_setup_listen(setup, o, DOOR_CONTROL); break;
-	case OPT_LISTEN_CLIENTS: net_setup_listen(setup, o, DOOR_CLIENTS); break;
-	case OPT_LISTEN_PEERS: net_setup_listen(setup, o, DOOR_PEERS); break;
+	case OPT_LISTEN: net_setup_listen(setup, o, ACCESS_ALL); break;
+	case OPT_LISTEN_CONTROL: net_setup_listen(setup, o, ACCESS_CONTROL); break;
+	case OPT_LISTEN_CLIENTS: net_setup_listen(setup, o, ACCESS_CLIENTS); break;
+	case OPT_LISTEN_PEERS: net_setup_listen(setup, o, ACCESS_PEERS); break;
 	case OPT_MEMBERS: net->members = o->argument; break;
 	case OPT_NO_HINTS: net->no_hints = true; break;
 	case OPT_RESTART: net->restart = true; break;

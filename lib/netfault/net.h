@@ -14,7 +14,7 @@
 
 #include "lib/base/err.h"
 #include "lib/core/fault/fault.h"
-#include "lib/netfault/router/door.h"
+#include "lib/netfault/router/access.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -58,7 +58,7 @@ struct net_tcp {
 /* An address that connections are taken at, and whose. */
 struct net_listen {
 	const char *address;            /* as address.h has them */
-	enum door door;
+	enum access access;
 };
 
 /*

@@ -243,11 +243,11 @@ void net_setup_service(struct net_setup *s, const struct opt_state *o)
 	free(list);
 }
 
-void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum door door)
+void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum access access)
 {
 	if (s->options.listens == NET_LISTENS_MAX)
 		die_usage("%s '%s': more than %d addresses", o->given, o->argument, NET_LISTENS_MAX);
-	s->listen[s->options.listens++] = (struct net_listen){ o->argument, door };
+	s->listen[s->options.listens++] = (struct net_listen){ o->argument, access };
 }
 
 /* --- All together --- */

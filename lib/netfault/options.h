@@ -38,7 +38,7 @@ void net_setup_group(struct net_setup *, const struct opt_state *);
 void net_setup_client(struct net_setup *, const struct opt_state *);
 void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
-void net_setup_listen(struct net_setup *, const struct opt_state *, enum door);
+void net_setup_listen(struct net_setup *, const struct opt_state *, enum access);
 /* --loss .. --rate, the name without its hyphens. */
 void net_setup_fault(struct net_setup *, const struct opt_state *, const char *name);
 void net_setup_link(struct net_setup *, const struct opt_state *);

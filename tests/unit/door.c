@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum { ALL = 1 << DOOR_ALL, CONTROL = 1 << DOOR_CONTROL, CLIENTS = 1 << DOOR_CLIENTS, PEERS = 1 << DOOR_PEERS };
+enum { ALL = 1 << ACCESS_ALL, CONTROL = 1 << ACCESS_CONTROL, CLIENTS = 1 << ACCESS_CLIENTS, PEERS = 1 << ACCESS_PEERS };
 
 static struct net_node node[2];
 static struct net_options options;
@@ -66,12 +66,12 @@ static int close_router(void **state)
 }
 
 /* Did it reach anybody?  Both ways that lines take say the same. */
-static bool passes(enum door door, const char *line)
+static bool passes(enum access access, const char *line)
 {
 	struct buf b = { 0 };
 	bool alone, among;
 
-	client.door = door;
+	client.access = access;
 	buf_printf(&b, "%s\n", line);
 	heard.len = answer.len = 0;
 	router_line(&client, b.at, b.len - 1);
@@ -80,7 +80,7 @@ static bool passes(enum door door, const char *line)
 	router_lines(&client, b.at, b.at + b.len);
 	among = heard.len == b.len && !memcmp(heard.at, b.at, b.len);
 	if (alone != among || (!alone && heard.len))
-		fail_msg("door %d: %d and %d: %s", door, alone, among, line);
+		fail_msg("door %d: %d and %d: %s", access, alone, among, line);
 	buf_release(&b);
 	return alone;
 }
@@ -90,9 +90,10 @@ struct line { int doors; const char *text; };
 static void check(const struct line *line, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		for (enum door d = DOOR_ALL; d < DOORS; d++)
+		for (enum access d = ACCESS_ALL; d < ACCESS_KINDS; d++)
 			if (passes(d, line[i].text) != (line[i].doors >> d & 1))
-				fail_msg("%s: %s %s", door_option(d), line[i].doors >> d & 1 ? "refused" : "passed", line[i].text);
+				fail_msg("%s: %s %s", access_option(d), line[i].doors >> d & 1 ? "refused" : "passed",
+					 line[i].text);
 }
 
 #define CHECK(lines) check(lines, sizeof(lines) / sizeof(*(lines)))
@@ -190,19 +191,19 @@ static void a_request_that_is_refused_is_answered_and_anything_else_is_counted(v
 	uint64_t lost = router.lost[LOSS_REFUSED];
 
 	(void)state;
-	assert_false(passes(DOOR_CLIENTS, FROM("n2", "{\"type\":\"join\",\"msg_id\":7}")));
+	assert_false(passes(ACCESS_CLIENTS, FROM("n2", "{\"type\":\"join\",\"msg_id\":7}")));
 	assert_answered("\"dest\":\"n2\",\"body\":{\"type\":\"error\",\"in_reply_to\":7,\"code\":10,\"text\":\"nobody speaks for a node");
-	assert_false(passes(DOOR_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":\"a\"}")));
+	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":\"a\"}")));
 	assert_answered("\"in_reply_to\":\"a\",\"code\":10,\"text\":\"this address does not take such a request; that of --listen-control does");
-	assert_false(passes(DOOR_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":1,}")));
+	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\",\"msg_id\":1,}")));
 	assert_answered("\"code\":12,");
 	assert_int_equal(router.lost[LOSS_REFUSED], lost);
-	assert_false(passes(DOOR_CLIENTS, TO("*", "{\"type\":\"join\"}")));
+	assert_false(passes(ACCESS_CLIENTS, TO("*", "{\"type\":\"join\"}")));
 	assert_int_equal(answer.len, 0);
 	assert_int_equal(router.lost[LOSS_REFUSED], lost + 2);
 	/* Whoever was refused has not got the name. */
 	assert_ptr_equal(names_find(&router.names, "c9", 2), &other);
-	assert_false(passes(DOOR_CLIENTS, "{\"src\":\"c9\",\"dest\":\"n1\",\"body\":{\"type\":\"join\"}}"));
+	assert_false(passes(ACCESS_CLIENTS, "{\"src\":\"c9\",\"dest\":\"n1\",\"body\":{\"type\":\"join\"}}"));
 	assert_ptr_equal(names_find(&router.names, "c9", 2), &other);
 }
 
@@ -239,16 +240,16 @@ static void what_nodes_say_to_each_other_is_known_here(void **state)
 
 	(void)state;
 	for (unsigned i = 0; (type = raft_type(i)); i++)
-		if (door_type(router_text(type)) != DOOR_BETWEEN)
-			fail_msg("lib/netfault/router/door.c does not know '%s' of Raft", type);
+		if (access_type(router_text(type)) != ACCESS_BETWEEN)
+			fail_msg("lib/netfault/router/access.c does not know '%s' of Raft", type);
 	for (unsigned i = 0; (type = paxos_type(i)); i++)
-		if (door_type(router_text(type)) != DOOR_BETWEEN)
-			fail_msg("lib/netfault/router/door.c does not know '%s' of Paxos", type);
+		if (access_type(router_text(type)) != ACCESS_BETWEEN)
+			fail_msg("lib/netfault/router/access.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
-		assert_int_equal(door_type(router_text(others[i])), DOOR_BETWEEN);
+		assert_int_equal(access_type(router_text(others[i])), ACCESS_BETWEEN);
 	/* `expire` too: it is an entry, no message, and a program of somebody else may have such a request. */
 	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++)
-		assert_int_equal(door_type(router_text(requests[i])), DOOR_REQUEST);
+		assert_int_equal(access_type(router_text(requests[i])), ACCESS_REQUEST);
 }
 
 /* --- Lines at random --- */
@@ -319,12 +320,12 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 
 		put_line(&b);
 		buf_putc(&b, '\0');
-		tree = passes(DOOR_CLIENTS, b.at) ? json_loads(b.at, 0, NULL) : NULL;
+		tree = passes(ACCESS_CLIENTS, b.at) ? json_loads(b.at, 0, NULL) : NULL;
 		if (tree) {
 			passed++;
 			assert_string_equal(last_of(tree, "src", &src), "c1");
 			last_of(tree, "body", &body);
-			if (door_type(router_text(last_of(body, "type", &type))) > DOOR_STATUS)
+			if (access_type(router_text(last_of(body, "type", &type))) > ACCESS_STATUS)
 				fail_msg("%s", b.at);
 			last_of(body, "in_reply_to", &reply);
 			assert_null(reply);

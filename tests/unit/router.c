@@ -28,7 +28,7 @@ static enum router_loss put(struct router_end *to, struct router_end *from, cons
 }
 
 /* A crash takes time: the end is heard of later. */
-static void befall(struct router_end *e, const struct fault_order *o)
+static void apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	if (o->kind != FAULT_ORDER_CRASH)
 		return;
@@ -43,7 +43,7 @@ static const char *refuse(const struct router_end *e, enum fault_kind kind)
 
 static int open_router(void **state)
 {
-	static const struct router_calls calls = { .put = put, .befall = befall, .refuse = refuse };
+	static const struct router_calls calls = { .put = put, .apply_fault = apply_fault, .refuse = refuse };
 	static char names[NODES][3] = { "n1", "n2", "n3" }, client_label[] = "client", other_label[] = "other";
 
 	(void)state;

@@ -80,7 +80,7 @@ bool bounds_foreign(struct port *p, const char *bytes, size_t len)
 
 static void count(struct port *p)
 {
-	size_t room = p->end.door ? p->partial.room : 0;
+	size_t room = p->end.access ? p->partial.room : 0;
 
 	p->net->unfinished_bytes += room - p->counted;
 	p->counted = room;
@@ -146,7 +146,7 @@ void bounds_keep(struct port *p, const char *bytes, size_t len)
 
 	while (room < all)
 		room *= 2;
-	if (p->end.door && room > p->partial.room)
+	if (p->end.access && room > p->partial.room)
 		make_room(p->net, room - p->partial.room);
 	if (p->dismissed)
 		return;
@@ -162,7 +162,7 @@ void bounds_keep(struct port *p, const char *bytes, size_t len)
 
 static void weigh(struct port *p)
 {
-	size_t waits = p->end.kind == ROUTER_CLIENT && p->end.door ? p->queue.len : 0;
+	size_t waits = p->end.kind == ROUTER_CLIENT && p->end.access ? p->queue.len : 0;
 
 	p->net->unread_bytes += waits - p->weighed;
 	p->weighed = waits;
@@ -193,15 +193,15 @@ void bounds_weigh(struct port *p)
 
 /* --- Connection slots --- */
 
-static bool is_full(const struct net *n, enum door door)
+static bool is_full(const struct net *n, enum access access)
 {
-	static const size_t most[DOORS] = {
-		[DOOR_ALL] = NET_CLIENTS_MAX, [DOOR_CONTROL] = NET_CONTROLS_MAX, [DOOR_CLIENTS] = NET_CLIENTS_MAX,
-		[DOOR_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* a dead connection may linger */
+	static const size_t most[ACCESS_KINDS] = {
+		[ACCESS_ALL] = NET_CLIENTS_MAX, [ACCESS_CONTROL] = NET_CONTROLS_MAX, [ACCESS_CLIENTS] = NET_CLIENTS_MAX,
+		[ACCESS_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* a dead connection may linger */
 	};
 	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
 
-	return n->connections[door] >= most[door] || descriptors >= door_share(door, n->descriptors);
+	return n->connections[access] >= most[access] || descriptors >= access_share(access, n->descriptors);
 }
 
 bool bounds_admit(struct net *n, const struct listener *l)
@@ -209,10 +209,11 @@ bool bounds_admit(struct net *n, const struct listener *l)
 	struct pollfd waiting = { .fd = l->watch->fd, .events = POLLIN };
 	uint64_t now = uv_now(&n->loop);
 
-	if (!is_full(n, l->door) || poll(&waiting, 1, 0) != 1)
+	if (!is_full(n, l->access) || poll(&waiting, 1, 0) != 1)
 		return true;
 	for (struct port *p = n->clients; p; p = p->next) {
-		if (p->end.door != l->door || p->gone || p->dismissed || (p->known && !p->partial.len && !p->skipping) ||
+		if (p->end.access != l->access || p->gone || p->dismissed ||
+		    (p->known && !p->partial.len && !p->skipping) ||
 		    now - p->pace_ms < SLOW_MS)
 			continue;
 		dismiss(p, CLOSED_SILENT, "others wait to be let in, and it has said nothing, or half a line");

@@ -24,16 +24,17 @@ enum {
 	ADMIT_MS = 500,                 /* between looks whether there is a place for one more */
 };
 
-static struct port *client_new(struct net *n, const char *label, enum door door, int in, int out)
+static struct port *client_new(struct net *n, const char *label, enum access access, int in, int out)
 {
 	struct port *p = must_calloc(1, sizeof(*p));
 
-	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .door = door, .label = must_strdup(label), .up = true };
+	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .access = access,
+				      .label = must_strdup(label), .up = true };
 	port_open(p, n, in, out);
 	p->next = n->clients;
 	n->clients = p;
 	n->client_count++;
-	n->connections[door]++;
+	n->connections[access]++;
 	return p;
 }
 
@@ -70,7 +71,7 @@ static void close_client(struct port *p)
 	port_close(p);
 	port_touch(p);
 	n->client_count--;
-	n->connections[p->end.door]--;
+	n->connections[p->end.access]--;
 	accept_more(n);
 	if (p != n->own)
 		return;
@@ -251,7 +252,7 @@ void client_own(struct net *n)
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (in < 0 || out < 0)
 		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
-	n->own = client_new(n, "stdin", DOOR_NONE, in, out);
+	n->own = client_new(n, "stdin", ACCESS_NONE, in, out);
 	if (isatty(STDIN_FILENO) && !client_is_behind(n->own))
 		warn("reading %slines from the terminal; ^D ends", n->peers || n->children ? "JSON " : "");
 	if (!n->peers && !n->children)
@@ -293,7 +294,7 @@ static void on_connection(void *owner)
 		bool admitted = bounds_admit(n, l);
 		int in, out;
 
-		if (!admitted && l->door == DOOR_ALL) {
+		if (!admitted && l->access == ACCESS_ALL) {
 			wait_for_place(l);
 			return;
 		}
@@ -314,8 +315,8 @@ static void on_connection(void *owner)
 			return;
 		}
 		address_no_delay(in);
-		address_keep_alive(in, l->door == DOOR_PEERS);  /* a netfault reads at any time; a client may not */
-		client_new(n, label, l->door, in, out);
+		address_keep_alive(in, l->access == ACCESS_PEERS);  /* a netfault reads at any time; a client may not */
+		client_new(n, label, l->access, in, out);
 	}
 }
 
@@ -330,8 +331,8 @@ static void listen_at(struct net *n, struct listener *l)
 	if (fd < 0) {
 		why = errno ? strerror(errno) : why;
 		listen_no_more(n);
-		if (l->door != DOOR_ALL)
-			die_usage("%s '%s': cannot listen there: %s", door_option(l->door), text, why);
+		if (l->access != ACCESS_ALL)
+			die_usage("%s '%s': cannot listen there: %s", access_option(l->access), text, why);
 		die(EXIT_USAGE, "cannot listen at '%s': %s", text, why);
 	}
 	if (l->address.is_unix && !lstat(l->address.path, &st)) {
@@ -341,7 +342,7 @@ static void listen_at(struct net *n, struct listener *l)
 	if (!l->address.is_unix && !strcmp(l->address.port, "0"))
 		warn(strchr(l->address.host, ':') ? "listening at 'tcp:[%s]:%u'" : "listening at 'tcp:%s:%u'", l->address.host,
 		     address_port(fd));
-	if (l->door == DOOR_ALL && !address_is_own(fd))
+	if (l->access == ACCESS_ALL && !address_is_own(fd))
 		warn("at '%s' whoever reaches it reads and writes all data, changes the members, speaks as any node and kills nodes; "
 		     "--listen-clients, --listen-control and --listen-peers each take a part of that", text);
 	l->net = n;
@@ -356,8 +357,8 @@ void client_listen(struct net *n)
 	n->listener = must_calloc(o->listens, sizeof(*n->listener));
 	for (size_t i = 0; i < o->listens; i++) {
 		if (address_parse(&n->listener[i].address, o->listen[i].address, &why))
-			die_usage("%s '%s': %s", door_option(o->listen[i].door), o->listen[i].address, why);
-		n->listener[i].door = o->listen[i].door;
+			die_usage("%s '%s': %s", access_option(o->listen[i].access), o->listen[i].address, why);
+		n->listener[i].access = o->listen[i].access;
 	}
 	for (; n->listeners < o->listens; n->listeners++)
 		listen_at(n, &n->listener[n->listeners]);

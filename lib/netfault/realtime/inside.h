@@ -106,7 +106,7 @@ enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED
 
 struct listener {
 	struct address address;
-	enum door door;
+	enum access access;
 	struct watch *watch;
 	struct net *net;
 	dev_t dev;                      /* of a Unix socket's file, which goes at the end */
@@ -129,7 +129,7 @@ struct net {
 	size_t listeners;
 	struct tcps *tcp;               /* NULL: there is no --tcp */
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
-	size_t client_count, connections[DOORS];
+	size_t client_count, connections[ACCESS_KINDS];
 	size_t descriptors;             /* that we may have */
 	size_t unread_bytes;            /* that wait for connections */
 	size_t unfinished_bytes;        /* memory of lines that came by connections and have not ended */
@@ -257,7 +257,7 @@ void tcp_close(struct net *);
 /* At the end of a turn: what befalls them now. */
 void tcp_turn(struct net *);
 /* Crash, restart, pause and resume of a server. */
-void tcp_befall(struct router_end *, const struct fault_order *);
+void tcp_apply_fault(struct router_end *, const struct fault_order *);
 
 /* --- net.c --- */
 

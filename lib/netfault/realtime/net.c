@@ -162,9 +162,9 @@ static void start_children(struct net *n)
 	}
 }
 
-static void befall(struct router_end *e, const struct fault_order *o)
+static void apply_fault(struct router_end *e, const struct fault_order *o)
 {
-	(e->kind == ROUTER_TCP ? tcp_befall : child_befall)(e, o);
+	(e->kind == ROUTER_TCP ? tcp_apply_fault : child_befall)(e, o);
 }
 
 static void end_run(struct router *r, enum exit_status status)
@@ -187,7 +187,8 @@ static void on_show(void *owner)
 static struct net *open_net(const struct net_options *options)
 {
 	static const struct router_calls calls = {
-		.look = due_look, .put = port_put, .befall = befall, .refuse = child_refuse, .peer = peer_set, .end = end_run,
+		.look = due_look, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse, .peer = peer_set,
+		.end = end_run,
 	};
 	struct net *n = must_calloc(1, sizeof(*n));
 

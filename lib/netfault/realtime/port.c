@@ -238,7 +238,7 @@ void port_flush(struct port *p, bool wait)
 	if (p->broken || !p->out)
 		buf_release(&p->queue);
 	else
-		buf_clear(&p->queue, p->end.door ? BURST_BYTES : KEEP_BYTES);
+		buf_clear(&p->queue, p->end.access ? BURST_BYTES : KEEP_BYTES);
 	bounds_weigh(p);
 	if (p->out)
 		watch_for(p->out, 0);
@@ -282,7 +282,7 @@ void port_open(struct port *p, struct net *n, int in, int out)
 	p->out = watch_new(&n->loop, out, on_writable, p);
 	p->broken = 0;
 	p->full = p->overflowed = p->skipping = p->dismissed = false;
-	p->known = p->end.kind != ROUTER_CLIENT || !p->end.door;
+	p->known = p->end.kind != ROUTER_CLIENT || !p->end.access;
 	p->pace_ms = uv_now(&n->loop);
 	watch_for(p->in, UV_READABLE);
 }

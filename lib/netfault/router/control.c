@@ -138,7 +138,7 @@ static void carry_out(struct router *r, const struct fault_out *out)
 				continue;
 			if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
 				router_hold_init(e, o->kind == FAULT_ORDER_PAUSE);
-			r->calls->befall(e, o);
+			r->calls->apply_fault(e, o);
 		}
 	}
 }

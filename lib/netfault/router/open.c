@@ -98,7 +98,7 @@ static bool add(struct router *r, struct router_end *e)
 	if (!names_put(&r->names, e->name, strlen(e->name), e))
 		return false;
 	e->router = r;
-	e->door = e->kind == ROUTER_PEER ? DOOR_PEERS : DOOR_NONE;
+	e->access = e->kind == ROUTER_PEER ? ACCESS_PEERS : ACCESS_NONE;
 	e->label = router_label(e->kind == ROUTER_NODE ? "node" : e->group ? "group" : "peer", e->name);
 	r->node[r->nodes] = r->listed[r->nodes] = e;
 	r->nodes++;

@@ -300,7 +300,7 @@ void router_line(struct router_end *from, const char *line, size_t len)
 		router_wrong(from, "src is empty");
 	else if (len > WIRE_LINE_BYTES_MAX)
 		router_wrong(from, "it is longer than 16 MiB");
-	else if (from->door && !router_lets_in(from, line, len, src, dest))
+	else if (from->access && !router_lets_in(from, line, len, src, dest))
 		return;
 	else if (from->kind != ROUTER_NODE && !router_claim(from, &claimed, len, src))
 		router_wrong(from, "there are too many names");
@@ -358,7 +358,7 @@ struct run {
 /* A cache of the previous line's lookups. The next line probably has the same names. */
 struct last {
 	struct wire_text src, dest;
-	enum door_name src_is, dest_is;
+	enum access_name src_is, dest_is;
 	bool quiet;                     /* access_is_quiet holds for the whole batch */
 	struct router_end *to;
 	struct router_end *group;       /* the group that dest names, if any; `to` serves it, and may be down */
@@ -389,14 +389,15 @@ static struct router_end *look_up(struct router_end *from, const char *line, siz
 /* True if the fast access check accepts the line. */
 static bool may_say(const struct router_end *from, const char *line, size_t len, struct wire_text dest, struct last *last)
 {
-	enum door_name src_is;
+	enum access_name src_is;
 
-	if (!from->door || (from->door == DOOR_ALL && last->quiet))
+	if (!from->access || (from->access == ACCESS_ALL && last->quiet))
 		return true;
 	if (!wire_text_equal(dest, last->dest))
 		last->dest_is = router_whose(names_find(&from->router->names, dest.p, dest.len), dest);
 	src_is = router_speaker(from, last->src_is, last->dest_is);
-	return door_is_sure(from->door, &(struct door_line){ line, len, last->src, dest, src_is, last->dest_is, last->quiet });
+	return access_is_sure(from->access, &(struct access_line){ line, len, last->src, dest,
+								  src_is, last->dest_is, last->quiet });
 }
 
 static void put_to_group(struct router_end *from, const char *line, size_t len, struct wire_text dest, const struct last *last)
@@ -424,7 +425,7 @@ static bool destination(struct router_end *from, const char *line, size_t len, s
 		owner = names_find(names, src.p, src.len);
 		last->src = src;
 		last->src_is = router_whose(owner, src);
-		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == DOOR_CLIENT;
+		last->of_client = from->kind == ROUTER_CLIENT && last->src_is == ACCESS_CLIENT;
 	}
 	if (last->of_client && (from->tag || (owner != from && (owner || names_owed(names, src.p, src.len)))))
 		return false;           /* it may need an alias */
@@ -465,7 +466,8 @@ void router_lines(struct router_end *from, const char *lines, const char *end)
 	struct run run = { .start = lines };
 	bool idle = traffic_idle(r->faults.traffic) && !r->unready;
 	const struct last none = {
-		.src = { .p = "" }, .dest = { .p = "" }, .quiet = from->door && idle && door_is_quiet(from->door, lines, (size_t)(end - lines)),
+		.src = { .p = "" }, .dest = { .p = "" },
+		.quiet = from->access && idle && access_is_quiet(from->access, lines, (size_t)(end - lines)),
 	};
 	struct last last = none;
 

@@ -15,7 +15,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
-#include "lib/netfault/router/door.h"
+#include "lib/netfault/router/access.h"
 #include "lib/netfault/router/fault_setup.h"
 #include "lib/netfault/router/names.h"
 
@@ -50,7 +50,7 @@ enum router_loss {
 struct router_end {
 	struct router *router;
 	enum router_kind kind;
-	enum door door;                 /* the rules that apply to its lines */
+	enum access access;             /* the rules that apply to its lines */
 	const char *name;               /* of a node or a peer */
 	bool group;                     /* the name stands for several nodes; one gets each line */
 	struct router_group *in;        /* the group of a node or peer; NULL: the end is a group */
@@ -95,7 +95,7 @@ struct router_calls {
 	 */
 	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
 	/* Applies a process fault, such as a crash or a pause, to a local node or a TCP server. */
-	void (*befall)(struct router_end *, const struct fault_order *);
+	void (*apply_fault)(struct router_end *, const struct fault_order *);
 	/* Returns why a client's request to crash or restart the node must be refused, or NULL. */
 	const char *(*refuse)(const struct router_end *, enum fault_kind);
 	/*
@@ -130,7 +130,7 @@ struct router {
 	bool told_nobody;
 	bool told_maelstrom;            /* the hint about --maelstrom was printed or is not needed */
 	uint64_t told_wrong;            /* clients that have sent a malformed line */
-	bool told_refused[DOOR_WHYS];
+	bool told_refused[ACCESS_WHYS];
 	struct router_asker *asker;     /* the client whose crash or restart is being applied */
 	struct router_inside *inside;   /* built-in ends: services, and the workload's clients */
 	size_t insides;
@@ -223,12 +223,12 @@ const char *router_for_any(struct router *, const char *line, size_t *len, struc
 /* --- router/admit.c: enforcing the access rules --- */
 
 /* Classifies a name. `owner` may be NULL. */
-enum door_name router_whose(const struct router_end *owner, struct wire_text name);
+enum access_name router_whose(const struct router_end *owner, struct wire_text name);
 /*
  * Returns the class of the sender for the access rules. A remote group has its own namespace, so a reply from one of
  * its nodes to a client is accepted even if a local node has the same name.
  */
-enum door_name router_speaker(const struct router_end *from, enum door_name src_is, enum door_name dest_is);
+enum access_name router_speaker(const struct router_end *from, enum access_name src_is, enum access_name dest_is);
 /* True if the line is accepted. A refused line gets an error reply, or is counted as lost. */
 bool router_lets_in(struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest);
 

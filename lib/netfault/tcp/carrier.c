@@ -27,7 +27,7 @@ struct tcp_process tcp_process;
 
 static void give_up(struct connection *c, int why)
 {
-	tcp_tell(&c->way[TCP_DOWN], TCP_FAILED, 0, NULL, 0, why);
+	tcp_tell(&c->dir[TCP_DOWN], TCP_FAILED, 0, NULL, 0, why);
 	tcp_finish(c, true);
 }
 
@@ -73,9 +73,9 @@ static void ready(struct end *e, uint32_t events)
 	if (!c->over && !e->connected)
 		is_connected(e);
 	else if (!c->over && events & EPOLLOUT)
-		tcp_flush(&c->way[!side]);
+		tcp_flush(&c->dir[!side]);
 	if (!c->over && e->connected && events & (EPOLLIN | EPOLLHUP | EPOLLERR))
-		tcp_read(&c->way[side]);
+		tcp_read(&c->dir[side]);
 	tcp_watch_both(c);
 }
 
@@ -91,15 +91,17 @@ static void take(const struct tcp_order *o, int fd)
 	c->server = &tcp_process.server[o->server];
 	c->number = o->connection;
 	c->began_ns = tcp_process.now_ns;
-	for (int i = 0; i < TCP_WAYS; i++) {
+	for (int i = 0; i < TCP_DIRS; i++) {
 		c->end[i] = (struct end){ .c = c, .fd = -1 };
-		c->way[i].c = c;
-		c->way[i].from = &c->end[i];
-		c->way[i].to = &c->end[!i];
+		c->dir[i].c = c;
+		c->dir[i].from = &c->end[i];
+		c->dir[i].to = &c->end[!i];
 	}
 	c->drawn = fault_unit(fault_stream(tcp_process.options->options->fault.seed, "share", name, len, server, strlen(server)), 0);
-	fault_link_init(&c->way[TCP_UP].link, tcp_process.options->options->fault.seed, name, len, server, strlen(server));
-	fault_link_init(&c->way[TCP_DOWN].link, tcp_process.options->options->fault.seed, server, strlen(server), name, len);
+	fault_link_init(&c->dir[TCP_UP].link, tcp_process.options->options->fault.seed,
+			name, len, server, strlen(server));
+	fault_link_init(&c->dir[TCP_DOWN].link, tcp_process.options->options->fault.seed,
+			server, strlen(server), name, len);
 	c->end[TCP_UP].fd = fd;
 	c->end[TCP_UP].connected = true;
 	c->next = c->server->first;
@@ -107,7 +109,7 @@ static void take(const struct tcp_order *o, int fd)
 		c->next->before = c;
 	c->server->first = c;
 	address_no_delay(fd);
-	tcp_tell(&c->way[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
+	tcp_tell(&c->dir[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
 	if (fd >= 0)
 		connect_next(c);
 	else
@@ -120,12 +122,12 @@ static void take(const struct tcp_order *o, int fd)
 static void change(struct server *s, const struct tcp_state *state)
 {
 	s->state = *state;
-	for (int i = 0; i < TCP_WAYS; i++)
-		s->quiet[i] = fault_settings_none(&state->way[i]);
+	for (int i = 0; i < TCP_DIRS; i++)
+		s->quiet[i] = fault_settings_none(&state->dir[i]);
 	for (struct connection *c = s->first, *next; c; c = next) {
 		next = c->next;
 		if (state->down) {
-			tcp_reset(&c->way[TCP_DOWN], TCP_BY_CRASH);
+			tcp_reset(&c->dir[TCP_DOWN], TCP_BY_CRASH);
 			continue;
 		}
 		tcp_plan_reset(c);

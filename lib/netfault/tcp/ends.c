@@ -9,11 +9,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-void tcp_tell(const struct way *w, enum tcp_event_kind kind, uint64_t seq, const char *bytes, size_t len, int why)
+void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq, const char *bytes, size_t len, int why)
 {
-	const struct connection *c = w->c;
+	const struct connection *c = d->c;
 	struct tcp_event event = {
-		.kind = kind, .way = (enum tcp_way)(w - c->way), .server = (uint32_t)(c->server - tcp_process.server), .connection = c->number,
+		.kind = kind, .dir = (enum tcp_direction)(d - c->dir),
+		.server = (uint32_t)(c->server - tcp_process.server),
+		.connection = c->number,
 		.seq = seq, .at_ns = tcp_process.now_ns, .why = why, .len = len,
 	};
 	struct iovec part[2] = { { &event, sizeof(event) }, { (void *)(uintptr_t)bytes, len } };
@@ -53,7 +55,7 @@ void tcp_close_end(struct end *e, bool reset)
 void tcp_forget_reset(struct connection *c)
 {
 	if (c->reset)
-		c->reset->way = NULL;
+		c->reset->dir = NULL;
 	c->reset = NULL;
 }
 
@@ -63,9 +65,9 @@ void tcp_finish(struct connection *c, bool reset)
 		return;
 	c->over = c->listed = true;
 	tcp_forget_reset(c);
-	for (int i = 0; i < TCP_WAYS; i++) {
+	for (int i = 0; i < TCP_DIRS; i++) {
 		tcp_close_end(&c->end[i], reset);
-		buf_release(&c->way[i].out);
+		buf_release(&c->dir[i].out);
 	}
 	*(c->before ? &c->before->next : &c->server->first) = c->next;
 	if (c->next)
@@ -74,17 +76,17 @@ void tcp_finish(struct connection *c, bool reset)
 	tcp_process.over = c;
 }
 
-void tcp_reset(struct way *w, enum tcp_by by)
+void tcp_reset(struct direction *d, enum tcp_by by)
 {
-	if (w->c->over)
+	if (d->c->over)
 		return;
-	tcp_tell(w, TCP_RESET, 0, NULL, 0, (int)by);
-	tcp_finish(w->c, true);
+	tcp_tell(d, TCP_RESET, 0, NULL, 0, (int)by);
+	tcp_finish(d->c, true);
 }
 
 void tcp_free_if_over(struct connection *c)
 {
-	if (!c->over || c->listed || c->way[TCP_UP].pieces || c->way[TCP_DOWN].pieces)
+	if (!c->over || c->listed || c->dir[TCP_UP].pieces || c->dir[TCP_DOWN].pieces)
 		return;
 	tcp_process.held -= c->held;
 	free(c);

@@ -25,11 +25,11 @@ struct end {
 	bool connected;
 };
 
-struct way {
+struct direction {
 	struct connection *c;
 	struct end *from, *to;
 	struct buf out;                 /* due, and not written yet */
-	size_t under_way;               /* bytes in its queued pieces */
+	size_t queued;                  /* bytes in its queued pieces */
 	size_t pieces;
 	uint64_t due_ns;                /* of the last piece; no later piece overtakes it */
 	uint64_t passed;                /* total bytes read */
@@ -47,8 +47,8 @@ struct connection {
 	struct connection *before, *next;
 	uint64_t number, began_ns;
 	double drawn;                   /* random, 0 to 1; faults apply if it is below their `share` */
-	struct end end[TCP_WAYS];       /* client, server; direction i reads from end i */
-	struct way way[TCP_WAYS];
+	struct end end[TCP_DIRS];       /* client, server; direction i reads from end i */
+	struct direction dir[TCP_DIRS];
 	const struct addrinfo *host;    /* the address tried last */
 	size_t held;                    /* its part of tcp_process.held */
 	struct piece *reset;            /* the timer of a reset by age, or NULL; not counted in `pieces` */
@@ -60,14 +60,14 @@ struct connection {
 /* A piece is queued data or a timer. LEFT: the sender reset the connection. LOOK: check whether to read again. */
 enum piece_kind { BYTES, END, LEFT, RESET, LOOK };
 /* `dir` is NULL in a cancelled piece. */
-struct piece { struct way *way; enum piece_kind kind; uint64_t seq; size_t len; char bytes[]; };
+struct piece { struct direction *dir; enum piece_kind kind; uint64_t seq; size_t len; char bytes[]; };
 
 struct server {
 	const struct net_tcp *options;
 	const struct addrinfo *hosts;
 	struct address address;
 	struct tcp_state state;
-	bool quiet[TCP_WAYS];           /* no fault setting is active in that direction */
+	bool quiet[TCP_DIRS];           /* no fault setting is active in that direction */
 	struct connection *first;
 };
 
@@ -91,20 +91,20 @@ void tcp_close_end(struct end *, bool reset);
 /* Closes both sockets. The memory is freed no earlier than the end of the turn. */
 void tcp_finish(struct connection *, bool reset);
 /* Resets both sockets, and reports the cause: this direction's sender or a fault. */
-void tcp_reset(struct way *, enum tcp_by);
+void tcp_reset(struct direction *, enum tcp_by);
 void tcp_free_finished(void);
 /* Frees a finished connection once none of its pieces is queued. */
 void tcp_free_if_over(struct connection *);
 void tcp_forget_reset(struct connection *);
 /* Sends an event to the main process for the trace. Without a trace, only TCP_FAILED is sent. */
-void tcp_tell(const struct way *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len, int why);
+void tcp_tell(const struct direction *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len, int why);
 
 /* --- Bytes --- */
 
 /* Call when the sender's socket is readable. */
-void tcp_read(struct way *);
+void tcp_read(struct direction *);
 /* Call when the receiver's socket is writable. */
-void tcp_flush(struct way *);
+void tcp_flush(struct direction *);
 /* Call when a queued piece is due. Frees the piece. */
 void tcp_arrive(struct piece *);
 /* Schedules or cancels the reset by age, according to the current settings. */

@@ -27,12 +27,12 @@ struct carrier {
 struct server {
 	struct router_end end;          /* must be first: the router casts it */
 	struct net *net;
-	struct address at, door;        /* the server's address; the listener's address */
+	struct address at, proxy;       /* the server's address; the listener's address */
 	struct stat file;               /* of the listener, if it is a Unix socket */
 	struct watch *listener;
 	uint64_t connections;
 	bool paused, told;
-	bool cut[TCP_WAYS];             /* by a partition */
+	bool cut[TCP_DIRS];             /* by a partition */
 };
 
 struct tcps {
@@ -103,7 +103,8 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 	char name[2 * WIRE_NAME_BYTES_MAX];
 	struct wire_text client = { name, (size_t)snprintf(name, sizeof(name), "%s.%ju", s->end.name, (uintmax_t)e->connection) };
 	struct wire_text server = router_text(s->end.name);
-	struct trace_link link = e->way == TCP_UP ? (struct trace_link){ client, server } : (struct trace_link){ server, client };
+	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
+						    (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
 
 	/* Events of different carriers can arrive out of order, but the trace's time must not decrease. */
@@ -167,9 +168,9 @@ static struct tcp_state state_of(const struct net *n, const struct server *s)
 	struct tcp_state state;
 
 	memset(&state, 0, sizeof(state));
-	fault_net_settings(faults, client, strlen(client), other, name, strlen(name), server, &state.way[TCP_UP]);
-	fault_net_settings(faults, name, strlen(name), server, client, strlen(client), other, &state.way[TCP_DOWN]);
-	for (int i = 0; i < TCP_WAYS; i++)
+	fault_net_settings(faults, client, strlen(client), other, name, strlen(name), server, &state.dir[TCP_UP]);
+	fault_net_settings(faults, name, strlen(name), server, client, strlen(client), other, &state.dir[TCP_DOWN]);
+	for (int i = 0; i < TCP_DIRS; i++)
 		state.silent[i] = s->paused || s->cut[i];
 	state.down = s->end.refuses;
 	return state;
@@ -214,13 +215,13 @@ void tcp_turn(struct net *n)
 static bool listen_anew(struct server *s)
 {
 	const char *why;
-	int fd = address_listen(&s->door, &why);
+	int fd = address_listen(&s->proxy, &why);
 
 	if (fd < 0)
 		return false;
 	watch_free(s->listener);
 	s->listener = watch_new(&s->net->loop, fd, on_connection, s);
-	lstat(s->door.path, &s->file);
+	lstat(s->proxy.path, &s->file);
 	return true;
 }
 
@@ -237,7 +238,7 @@ static void refuse(struct server *s, bool down)
 	watch_for(s->listener, 0);
 	if (down)
 		shutdown(s->listener->fd, SHUT_RD);
-	else if (s->door.is_unix ? !listen_anew(s) : listen(s->listener->fd, SOMAXCONN))
+	else if (s->proxy.is_unix ? !listen_anew(s) : listen(s->listener->fd, SOMAXCONN))
 		warn("cannot listen at '%s' again: %s", s->net->options->tcp[s - s->net->tcp->server].listen, strerror(errno));
 	if (!down)
 		watch_for(s->listener, UV_READABLE);
@@ -250,7 +251,7 @@ static void crash(struct server *s)
 	tell_state(s);
 }
 
-void tcp_befall(struct router_end *e, const struct fault_order *o)
+void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct server *s = (struct server *)e;
 
@@ -272,20 +273,21 @@ static void listen_no_more(struct server *s)
 	struct stat now;
 
 	watch_free(s->listener);
-	if (s->door.is_unix && !lstat(s->door.path, &now) && now.st_dev == s->file.st_dev && now.st_ino == s->file.st_ino)
-		unlink(s->door.path);
+	if (s->proxy.is_unix && !lstat(s->proxy.path, &now) && now.st_dev == s->file.st_dev &&
+	    now.st_ino == s->file.st_ino)
+		unlink(s->proxy.path);
 }
 
 /* Binds the free port again by number: shutdown releases a port that the kernel chose, but not an explicit one. */
 static int listen_at_free_port(struct server *s, const char **why)
 {
-	int fd = address_listen(&s->door, why);
+	int fd = address_listen(&s->proxy, why);
 
 	if (fd < 0)
 		return fd;
-	snprintf(s->door.port, sizeof(s->door.port), "%u", address_port(fd) & 0xffff);
+	snprintf(s->proxy.port, sizeof(s->proxy.port), "%u", address_port(fd) & 0xffff);
 	close(fd);
-	return address_listen(&s->door, why);
+	return address_listen(&s->proxy, why);
 }
 
 /* A proxy to its own address would create connections endlessly. */
@@ -308,11 +310,11 @@ static int listen_for(struct server *s, const char *text)
 	bool any;
 	int fd;
 
-	if (address_parse(&s->door, text, &why))
+	if (address_parse(&s->proxy, text, &why))
 		die_usage("--tcp '%s': must be a port, HOST:PORT or unix:PATH", text);
 	errno = 0;
-	any = !s->door.is_unix && !strcmp(s->door.port, "0");
-	fd = any ? listen_at_free_port(s, &why) : address_listen(&s->door, &why);
+	any = !s->proxy.is_unix && !strcmp(s->proxy.port, "0");
+	fd = any ? listen_at_free_port(s, &why) : address_listen(&s->proxy, &why);
 	if (fd >= 0 && leads_to_itself(s, fd)) {
 		close(fd);
 		fd = -1;
@@ -325,11 +327,11 @@ static int listen_for(struct server *s, const char *text)
 			listen_no_more(other);
 		die(EXIT_USAGE, "cannot listen at '%s': %s", text, why);
 	}
-	if (s->door.is_unix)
-		lstat(s->door.path, &s->file);
+	if (s->proxy.is_unix)
+		lstat(s->proxy.path, &s->file);
 	else if (any)
-		warn(strchr(s->door.host, ':') ? "%s: listening at 'tcp:[%s]:%s'" : "%s: listening at 'tcp:%s:%s'", s->end.label, s->door.host,
-		     s->door.port);
+		warn(strchr(s->proxy.host, ':') ? "%s: listening at 'tcp:[%s]:%s'" : "%s: listening at 'tcp:%s:%s'",
+		     s->end.label, s->proxy.host, s->proxy.port);
 	return fd;
 }
 

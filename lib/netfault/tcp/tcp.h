@@ -16,12 +16,12 @@
 
 #include <netdb.h>
 
-enum tcp_way { TCP_UP, TCP_DOWN, TCP_WAYS };    /* UP: from the client to the server */
+enum tcp_direction { TCP_UP, TCP_DOWN, TCP_DIRS };    /* UP: from the client to the server */
 
 /* The faults that currently apply to a server's connections. */
 struct tcp_state {
-	struct fault_settings way[TCP_WAYS];
-	bool silent[TCP_WAYS];          /* no bytes pass; they wait */
+	struct fault_settings dir[TCP_DIRS];
+	bool silent[TCP_DIRS];          /* no bytes pass; they wait */
 	bool down;                      /* existing connections are reset */
 };
 
@@ -42,7 +42,7 @@ enum tcp_by { TCP_BY_SENDER, TCP_BY_LIMIT, TCP_BY_RESET, TCP_BY_CRASH };
 
 struct tcp_event {
 	enum tcp_event_kind { TCP_SENT, TCP_DELIVERED, TCP_CONNECTED, TCP_CLOSED, TCP_RESET, TCP_FAILED } kind;
-	enum tcp_way way;
+	enum tcp_direction dir;
 	uint32_t server;
 	uint64_t connection, seq, at_ns;        /* at: monotonic_ns */
 	int why;                        /* FAILED: errno of the connection to the server; CLOSED, RESET: enum tcp_by */

@@ -10,57 +10,58 @@
  * field, but others use the last one, or treat `Type` as `type`. So the fast check accepts a line only if no part of it
  * could be read as another src, type or in_reply_to. Any other line is parsed, and refused if it is ambiguous.
  */
-#ifndef ROUTER_DOOR_H
-#define ROUTER_DOOR_H
+#ifndef ROUTER_ACCESS_H
+#define ROUTER_ACCESS_H
 
 #include "lib/base/json/wire.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-enum door { DOOR_NONE, DOOR_ALL, DOOR_CONTROL, DOOR_CLIENTS, DOOR_PEERS, DOORS };     /* NONE: stdin and local nodes */
+/* The kind of listener that a line came through. NONE: stdin and local nodes. */
+enum access { ACCESS_NONE, ACCESS_ALL, ACCESS_CONTROL, ACCESS_CLIENTS, ACCESS_PEERS, ACCESS_KINDS };
 
-/* What a name refers to. */
-enum door_name { DOOR_CLIENT, DOOR_NODE, DOOR_PEER, DOOR_NET, DOOR_ANYONE };          /* NODE: local; ANYONE: "*" */
+/* What a name refers to. NODE: local; ANYONE: "*". */
+enum access_name { ACCESS_CLIENT, ACCESS_NODE, ACCESS_PEER, ACCESS_NET, ACCESS_ANYONE };
 
 /* The class of a message type for raft-node and paxos-node. */
-enum door_type {
-	DOOR_REQUEST,                   /* any type that is in no other class */
-	DOOR_STATUS, DOOR_CHANGE,       /* CHANGE: membership, leadership and snapshots */
-	DOOR_BETWEEN,                   /* sent between nodes, or by `net` to a node */
-	DOOR_INIT,
+enum access_type {
+	ACCESS_REQUEST,                 /* any type that is in no other class */
+	ACCESS_STATUS, ACCESS_CHANGE,   /* CHANGE: membership, leadership and snapshots */
+	ACCESS_BETWEEN,                 /* sent between nodes, or by `net` to a node */
+	ACCESS_INIT,
 };
 
-enum door_why {
-	DOOR_PASSES,
-	DOOR_NO_INIT, DOOR_UNCLEAR, DOOR_OF_NODE, DOOR_OF_OURS, DOOR_OF_NET, DOOR_NO_REQUEST, DOOR_TO_NET, DOOR_TO_CLIENT, DOOR_IS_CHANGE,
-	DOOR_IS_REQUEST,
-	DOOR_WHYS,
+enum access_why {
+	ACCESS_PASSES,
+	ACCESS_NO_INIT, ACCESS_UNCLEAR, ACCESS_OF_NODE, ACCESS_OF_OURS, ACCESS_OF_NET, ACCESS_NO_REQUEST, ACCESS_TO_NET,
+	ACCESS_TO_CLIENT, ACCESS_IS_CHANGE, ACCESS_IS_REQUEST,
+	ACCESS_WHYS,
 };
 
-struct door_line {
+struct access_line {
 	const char *text;
 	size_t len;
 	struct wire_text src, dest;     /* slices of `text` */
-	enum door_name src_is, dest_is;
+	enum access_name src_is, dest_is;
 	bool quiet;                     /* access_is_quiet is known to hold for the text */
 };
 
 /* True if the text, which may be many lines, cannot contain an init or an escape that hides a letter. */
-bool door_is_quiet(enum door, const char *text, size_t len);
+bool access_is_quiet(enum access, const char *text, size_t len);
 /* The fast check: true if the line is allowed however it is parsed. If false, only access_refuses can decide. */
-bool door_is_sure(enum door, const struct door_line *);
+bool access_is_sure(enum access, const struct access_line *);
 /* Returns why a parsed line is refused, or ACCESS_PASSES. Ignores the src and dest of the access_line. */
-enum door_why door_refuses(enum door, const struct door_line *, const struct wire_line *parsed);
+enum access_why access_refuses(enum access, const struct access_line *, const struct wire_line *parsed);
 /* Returns the reason as a clause, for the client and for stderr. */
-const char *door_text(enum door_why);
+const char *access_text(enum access_why);
 
-enum door_type door_type(struct wire_text type);
+enum access_type access_type(struct wire_text type);
 
 /* Returns how much of a resource this kind of connection may use. Less trusted kinds leave some for the others. */
-size_t door_share(enum door, size_t all);
+size_t access_share(enum access, size_t all);
 
 /* Returns the netfault option that opens such a listener. */
-const char *door_option(enum door);
+const char *access_option(enum access);
 
 #endif

@@ -32,21 +32,21 @@ static const uint64_t queue_ns = 40000000;      /* minimum rate queue: a shorter
 static const uint64_t resend_ns = 200000000;    /* retransmission timeout; doubles each time */
 
 /* Returns the direction's fault settings, or none if the connection is outside their `share`. */
-static const struct fault_settings *settings_of(const struct way *w)
+static const struct fault_settings *settings_of(const struct direction *d)
 {
 	static const struct fault_settings none;
-	const struct fault_settings *s = &w->c->server->state.way[w - w->c->way];
+	const struct fault_settings *s = &d->c->server->state.dir[d - d->c->dir];
 
-	return s->set & FAULT_SET_SHARE && w->c->drawn >= s->share ? &none : s;
+	return s->set & FAULT_SET_SHARE && d->c->drawn >= s->share ? &none : s;
 }
 
 /* --- Flow control --- */
 
-static bool is_silent(const struct way *w)
+static bool is_silent(const struct direction *d)
 {
-	const struct fault_settings *s = settings_of(w);
+	const struct fault_settings *s = settings_of(d);
 
-	return w->c->server->state.silent[w - w->c->way] || (s->set & FAULT_SET_LOSS && s->loss.p >= 1);
+	return d->c->server->state.silent[d - d->c->dir] || (s->set & FAULT_SET_LOSS && s->loss.p >= 1);
 }
 
 /* Returns the capacity of the rate limiter's queue as a time, or 0 if there is no rate limit. */
@@ -58,9 +58,10 @@ static uint64_t rate_queue_ns(const struct fault_settings *s)
 }
 
 /* Returns how many bytes the rate limiter accepts: none until half of its queue is free. */
-static size_t rate_room(const struct way *w, const struct fault_settings *s)
+static size_t rate_room(const struct direction *d, const struct fault_settings *s)
 {
-	uint64_t may_ns = rate_queue_ns(s), waits_ns = w->link.free_ns > tcp_process.now_ns ? w->link.free_ns - tcp_process.now_ns : 0;
+	uint64_t may_ns = rate_queue_ns(s);
+	uint64_t waits_ns = d->link.free_ns > tcp_process.now_ns ? d->link.free_ns - tcp_process.now_ns : 0;
 	double bytes = (double)(may_ns - waits_ns) * (double)s->rate_bits / 8e9;
 
 	if (!may_ns)
@@ -71,15 +72,16 @@ static size_t rate_room(const struct way *w, const struct fault_settings *s)
 }
 
 /* Returns how many bytes may be read now. */
-static size_t room(const struct way *w)
+static size_t room(const struct direction *d)
 {
-	const struct fault_settings *s = settings_of(w);
+	const struct fault_settings *s = settings_of(d);
 	bool much = tcp_process.held >= HELD_ALL_BYTES;
 	size_t most = much ? HELD_READ_BYTES : sizeof(tcp_process.chunk), by_rate;
 
-	if (!w->to->connected || w->ended || is_silent(w) || w->out.len || w->under_way >= HELD_BYTES || (much && w->under_way))
+	if (!d->to->connected || d->ended || is_silent(d) || d->out.len || d->queued >= HELD_BYTES ||
+	    (much && d->queued))
 		return 0;
-	by_rate = rate_room(w, s);
+	by_rate = rate_room(d, s);
 	return by_rate < most ? by_rate : most;
 }
 
@@ -87,8 +89,8 @@ static void count_held(struct connection *c)
 {
 	size_t held = 0;
 
-	for (int i = 0; i < TCP_WAYS; i++)
-		held += c->way[i].out.len + c->way[i].under_way + c->way[i].pieces * sizeof(struct piece);
+	for (int i = 0; i < TCP_DIRS; i++)
+		held += c->dir[i].out.len + c->dir[i].queued + c->dir[i].pieces * sizeof(struct piece);
 	tcp_process.held += held - c->held;
 	c->held = held;
 }
@@ -96,8 +98,8 @@ static void count_held(struct connection *c)
 void tcp_watch_both(struct connection *c)
 {
 	count_held(c);
-	for (int i = 0; i < TCP_WAYS && !c->over; i++) {
-		const struct way *from = &c->way[i], *to = &c->way[!i];
+	for (int i = 0; i < TCP_DIRS && !c->over; i++) {
+		const struct direction *from = &c->dir[i], *to = &c->dir[!i];
 
 		tcp_watch(&c->end[i], (room(from) ? EPOLLIN : 0) | (to->out.len || !c->end[i].connected ? EPOLLOUT : 0));
 	}
@@ -105,80 +107,81 @@ void tcp_watch_both(struct connection *c)
 
 /* --- Bytes --- */
 
-static struct way *way_back(const struct way *w)
+static struct direction *opposite(const struct direction *d)
 {
-	return &w->c->way[w == &w->c->way[TCP_UP]];
+	return &d->c->dir[d == &d->c->dir[TCP_UP]];
 }
 
 /* False: the receiver has gone. */
-static bool write_some(struct way *w, const char *bytes, size_t len, size_t *put)
+static bool write_some(struct direction *d, const char *bytes, size_t len, size_t *put)
 {
-	ssize_t got = send(w->to->fd, bytes, len, MSG_NOSIGNAL);
+	ssize_t got = send(d->to->fd, bytes, len, MSG_NOSIGNAL);
 
 	*put = got > 0 ? (size_t)got : 0;
 	return got >= 0 || errno == EAGAIN || errno == EINTR;
 }
 
 /* Passes the end of the stream on, once the receiver has all bytes. */
-static void shut_if_done(struct way *w)
+static void shut_if_done(struct direction *d)
 {
-	struct connection *c = w->c;
+	struct connection *c = d->c;
 
-	if (!w->ended || w->shut || w->out.len || w->pieces || c->over)
+	if (!d->ended || d->shut || d->out.len || d->pieces || c->over)
 		return;
-	w->shut = true;
-	tcp_tell(w, TCP_CLOSED, 0, NULL, 0, (int)w->by);
-	if (c->way[TCP_UP].shut && c->way[TCP_DOWN].shut)
+	d->shut = true;
+	tcp_tell(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
+	if (c->dir[TCP_UP].shut && c->dir[TCP_DOWN].shut)
 		tcp_finish(c, false);
 	else
-		shutdown(w->to->fd, SHUT_WR);
+		shutdown(d->to->fd, SHUT_WR);
 }
 
-void tcp_flush(struct way *w)
+void tcp_flush(struct direction *d)
 {
 	size_t put;
 
-	if (!w->out.len)
+	if (!d->out.len)
 		return;
-	if (!write_some(w, w->out.at, w->out.len, &put)) {
-		tcp_reset(way_back(w), TCP_BY_SENDER);
+	if (!write_some(d, d->out.at, d->out.len, &put)) {
+		tcp_reset(opposite(d), TCP_BY_SENDER);
 		return;
 	}
-	buf_drop(&w->out, put);
-	if (!w->out.len)
-		buf_release(&w->out);
-	shut_if_done(w);
+	buf_drop(&d->out, put);
+	if (!d->out.len)
+		buf_release(&d->out);
+	shut_if_done(d);
 }
 
-static void deliver(struct way *w, const char *bytes, size_t len)
+static void deliver(struct direction *d, const char *bytes, size_t len)
 {
 	size_t put = 0;
 
-	if (!w->out.len && !write_some(w, bytes, len, &put)) {
-		tcp_reset(way_back(w), TCP_BY_SENDER);
+	if (!d->out.len && !write_some(d, bytes, len, &put)) {
+		tcp_reset(opposite(d), TCP_BY_SENDER);
 		return;
 	}
 	if (put < len)
-		buf_add(&w->out, bytes + put, len - put);
+		buf_add(&d->out, bytes + put, len - put);
 }
 
 /* --- Faults --- */
 
-static struct piece *put_piece(struct way *w, enum piece_kind kind, uint64_t due_ns, const char *bytes, size_t len)
+static struct piece *put_piece(struct direction *d, enum piece_kind kind, uint64_t due_ns, const char *bytes,
+			       size_t len)
 {
 	struct piece *p = must_malloc(sizeof(*p) + len);
 
-	*p = (struct piece){ .way = w, .kind = kind, .seq = w->seq, .len = len };
+	*p = (struct piece){ .dir = d, .kind = kind, .seq = d->seq, .len = len };
 	if (len)
 		memcpy(p->bytes, bytes, len);
-	w->pieces += kind != RESET;
-	w->under_way += len;
+	d->pieces += kind != RESET;
+	d->queued += len;
 	traffic_queue_put(&tcp_process.queue, due_ns, p);
 	return p;
 }
 
 /* Returns the delay of a piece. A loss adds a retransmission timeout, as in TCP. */
-static uint64_t delay(struct way *w, const struct fault_settings *settings, size_t len, struct fault_copy *copy)
+static uint64_t delay(struct direction *d, const struct fault_settings *settings, size_t len, struct fault_copy *copy)
 {
 	struct fault_settings s = *settings;
 	struct fault_fate fate;
@@ -187,7 +190,7 @@ static uint64_t delay(struct way *w, const struct fault_settings *settings, size
 	s.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
 	s.queue_bytes = 0;              /* a full queue slows the sender and drops nothing */
 	for (int i = 0; i < RESENDS_MAX; i++) {
-		fault_fate(&w->link, &s, tcp_process.now_ns + lost_ns, len, &fate);
+		fault_fate(&d->link, &s, tcp_process.now_ns + lost_ns, len, &fate);
 		if (fate.why == FAULT_PASSES)
 			break;
 		lost_ns += resend_ns << i;
@@ -208,118 +211,118 @@ static size_t piece_bytes(const struct fault_settings *s)
 }
 
 /* If the rate limiter is full, schedules a wake-up for when it has room. */
-static void look_later(struct way *w, const struct fault_settings *s)
+static void look_later(struct direction *d, const struct fault_settings *s)
 {
-	if (w->looks || rate_room(w, s))
+	if (d->looks || rate_room(d, s))
 		return;
-	w->looks = true;
-	put_piece(w, LOOK, w->link.free_ns - rate_queue_ns(s) / 2, NULL, 0);
+	d->looks = true;
+	put_piece(d, LOOK, d->link.free_ns - rate_queue_ns(s) / 2, NULL, 0);
 }
 
-static void send_on(struct way *w, const struct fault_settings *s, char *bytes, size_t len)
+static void send_on(struct direction *d, const struct fault_settings *s, char *bytes, size_t len)
 {
 	size_t most = piece_bytes(s);
 
-	for (size_t n; len && !w->c->over; bytes += n, len -= n) {
+	for (size_t n; len && !d->c->over; bytes += n, len -= n) {
 		struct fault_copy copy;
 		uint64_t due;
 
 		n = len < most ? len : most;
-		tcp_tell(w, TCP_SENT, ++w->seq, bytes, n, 0);
-		due = tcp_process.now_ns + delay(w, s, n, &copy);
-		w->due_ns = later(due, w->due_ns + (s->set & FAULT_SET_CHUNK ? s->chunk_ns : 0));
+		tcp_tell(d, TCP_SENT, ++d->seq, bytes, n, 0);
+		due = tcp_process.now_ns + delay(d, s, n, &copy);
+		d->due_ns = later(due, d->due_ns + (s->set & FAULT_SET_CHUNK ? s->chunk_ns : 0));
 		if (copy.corrupt)
 			fault_damage(&(struct fault_copy){ .corrupt = copy.corrupt }, bytes, n);
-		put_piece(w, BYTES, w->due_ns, bytes, n);
+		put_piece(d, BYTES, d->due_ns, bytes, n);
 	}
-	if (!w->c->over)
-		look_later(w, s);
+	if (!d->c->over)
+		look_later(d, s);
 }
 
 /* Ends the direction. The close (END) or reset (LEFT) follows the queued pieces. */
-static void end_way(struct way *w, enum piece_kind kind, enum tcp_by by)
+static void end_direction(struct direction *d, enum piece_kind kind, enum tcp_by by)
 {
-	const struct fault_settings *s = settings_of(w);
+	const struct fault_settings *s = settings_of(d);
 	struct fault_copy copy;
 	uint64_t after_ns;
 
-	if (w->ended)
+	if (d->ended)
 		return;
-	w->ended = true;
-	w->by = by;
-	after_ns = delay(w, s, 0, &copy) + (s->set & FAULT_SET_CLOSE && kind == END ? s->close_ns : 0);
-	if (after_ns || w->pieces)
-		put_piece(w, kind, later(w->due_ns, tcp_process.now_ns + after_ns), NULL, 0);
+	d->ended = true;
+	d->by = by;
+	after_ns = delay(d, s, 0, &copy) + (s->set & FAULT_SET_CLOSE && kind == END ? s->close_ns : 0);
+	if (after_ns || d->pieces)
+		put_piece(d, kind, later(d->due_ns, tcp_process.now_ns + after_ns), NULL, 0);
 	else if (kind == LEFT)
-		tcp_reset(w, by);
+		tcp_reset(d, by);
 	else
-		shut_if_done(w);
+		shut_if_done(d);
 }
 
 /* True if bytes can bypass the queue: it is empty, no fault is active, and there is no trace. */
-static bool is_free(const struct way *w)
+static bool is_free(const struct direction *d)
 {
-	return !w->pieces && w->c->server->quiet[w - w->c->way] && !tcp_process.options->tells;
+	return !d->pieces && d->c->server->quiet[d - d->c->dir] && !tcp_process.options->tells;
 }
 
 /* Forwards bytes that were just read. */
-static void pass(struct way *w, char *bytes, size_t len)
+static void pass(struct direction *d, char *bytes, size_t len)
 {
-	const struct fault_settings *s = settings_of(w);
-	bool last = s->set & FAULT_SET_LIMIT && s->limit_bytes && w->passed + len >= s->limit_bytes;
+	const struct fault_settings *s = settings_of(d);
+	bool last = s->set & FAULT_SET_LIMIT && s->limit_bytes && d->passed + len >= s->limit_bytes;
 
 	if (last)
-		len = w->passed < s->limit_bytes ? s->limit_bytes - w->passed : 0;
-	w->passed += len;
-	if (is_free(w))
-		deliver(w, bytes, len);
+		len = d->passed < s->limit_bytes ? s->limit_bytes - d->passed : 0;
+	d->passed += len;
+	if (is_free(d))
+		deliver(d, bytes, len);
 	else
-		send_on(w, s, bytes, len);
-	for (int i = 0; i < TCP_WAYS && last; i++)
-		end_way(&w->c->way[i], END, TCP_BY_LIMIT);
+		send_on(d, s, bytes, len);
+	for (int i = 0; i < TCP_DIRS && last; i++)
+		end_direction(&d->c->dir[i], END, TCP_BY_LIMIT);
 }
 
 /* Returns when the connection is to be reset because of its age, or UINT64_MAX. */
-static uint64_t reset_due(const struct way *w)
+static uint64_t reset_due(const struct direction *d)
 {
-	const struct fault_settings *s = settings_of(w);
+	const struct fault_settings *s = settings_of(d);
 
-	return s->set & FAULT_SET_RESET && s->reset_ns ? w->c->began_ns + s->reset_ns : UINT64_MAX;
+	return s->set & FAULT_SET_RESET && s->reset_ns ? d->c->began_ns + s->reset_ns : UINT64_MAX;
 }
 
 /* Checks the settings again, because the fault may have ended. */
 static void reset_by_age(struct connection *c)
 {
 	c->reset = NULL;
-	for (int i = 0; i < TCP_WAYS && !c->over; i++)
-		if (reset_due(&c->way[i]) <= tcp_process.now_ns)
-			tcp_reset(&c->way[i], TCP_BY_RESET);
+	for (int i = 0; i < TCP_DIRS && !c->over; i++)
+		if (reset_due(&c->dir[i]) <= tcp_process.now_ns)
+			tcp_reset(&c->dir[i], TCP_BY_RESET);
 }
 
-static void arrive(struct way *w, const struct piece *p)
+static void arrive(struct direction *d, const struct piece *p)
 {
-	w->pieces--;
-	w->under_way -= p->len;
-	w->looks &= p->kind != LOOK;
-	if (w->c->over)
+	d->pieces--;
+	d->queued -= p->len;
+	d->looks &= p->kind != LOOK;
+	if (d->c->over)
 		return;
 	if (p->kind == LEFT)
-		tcp_reset(w, w->by);
+		tcp_reset(d, d->by);
 	if (p->kind == BYTES) {
-		tcp_tell(w, TCP_DELIVERED, p->seq, NULL, 0, 0);
-		deliver(w, p->bytes, p->len);
+		tcp_tell(d, TCP_DELIVERED, p->seq, NULL, 0, 0);
+		deliver(d, p->bytes, p->len);
 	}
-	shut_if_done(w);
+	shut_if_done(d);
 }
 
 void tcp_arrive(struct piece *p)
 {
-	struct connection *c = p->way ? p->way->c : NULL;
+	struct connection *c = p->dir ? p->dir->c : NULL;
 
 	if (c && p->kind == RESET)
 		reset_by_age(c);
 	else if (c)
-		arrive(p->way, p);
+		arrive(p->dir, p);
 	if (c)
 		tcp_watch_both(c);
 	free(p);
@@ -329,54 +332,54 @@ void tcp_arrive(struct piece *p)
 
 void tcp_plan_reset(struct connection *c)
 {
-	uint64_t due_ns = earlier(reset_due(&c->way[TCP_UP]), reset_due(&c->way[TCP_DOWN]));
+	uint64_t due_ns = earlier(reset_due(&c->dir[TCP_UP]), reset_due(&c->dir[TCP_DOWN]));
 
 	if (c->reset && c->reset_ns == due_ns)
 		return;
 	tcp_forget_reset(c);
 	c->reset_ns = due_ns;
 	if (due_ns != UINT64_MAX)
-		c->reset = put_piece(&c->way[TCP_UP], RESET, later(due_ns, tcp_process.now_ns), NULL, 0);
+		c->reset = put_piece(&c->dir[TCP_UP], RESET, later(due_ns, tcp_process.now_ns), NULL, 0);
 }
 
 /*
  * Forwards bulk data through a pipe, and copies only what the receiver does not accept immediately. Returns false if
  * nothing was read; the caller's recv then finds the reason.
  */
-static bool splice_on(struct way *w, size_t most)
+static bool splice_on(struct direction *d, size_t most)
 {
-	ssize_t got = splice(w->from->fd, NULL, tcp_process.pipe[1], NULL, most, SPLICE_F_NONBLOCK), put = 0;
+	ssize_t got = splice(d->from->fd, NULL, tcp_process.pipe[1], NULL, most, SPLICE_F_NONBLOCK), put = 0;
 	size_t left = got > 0 ? (size_t)got : 0;
 
-	w->passed += left;
-	w->in_bulk = left >= BULK_BYTES;
-	while (left && (put = splice(tcp_process.pipe[0], NULL, w->to->fd, NULL, left, SPLICE_F_NONBLOCK)) > 0)
+	d->passed += left;
+	d->in_bulk = left >= BULK_BYTES;
+	while (left && (put = splice(tcp_process.pipe[0], NULL, d->to->fd, NULL, left, SPLICE_F_NONBLOCK)) > 0)
 		left -= (size_t)put;
 	/* Drain the pipe. deliver detects a receiver that has gone. */
 	for (; left; left -= (size_t)put) {
 		put = read(tcp_process.pipe[0], tcp_process.chunk, left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
 		assert(put > 0);
-		if (!w->c->over)
-			deliver(w, tcp_process.chunk, (size_t)put);
+		if (!d->c->over)
+			deliver(d, tcp_process.chunk, (size_t)put);
 	}
 	return got > 0;
 }
 
-void tcp_read(struct way *w)
+void tcp_read(struct direction *d)
 {
-	size_t most = room(w);
+	size_t most = room(d);
 	ssize_t got;
 
 	if (!most)
 		return;
-	if (w->in_bulk && is_free(w) && splice_on(w, most))
+	if (d->in_bulk && is_free(d) && splice_on(d, most))
 		return;
-	got = recv(w->from->fd, tcp_process.chunk, most, 0);
-	w->in_bulk = got >= BULK_BYTES;
+	got = recv(d->from->fd, tcp_process.chunk, most, 0);
+	d->in_bulk = got >= BULK_BYTES;
 	if (got > 0)
-		pass(w, tcp_process.chunk, (size_t)got);
+		pass(d, tcp_process.chunk, (size_t)got);
 	else if (!got)
-		end_way(w, END, TCP_BY_SENDER);
+		end_direction(d, END, TCP_BY_SENDER);
 	else if (errno != EAGAIN && errno != EINTR)
-		end_way(w, LEFT, TCP_BY_SENDER);
+		end_direction(d, LEFT, TCP_BY_SENDER);
 }
