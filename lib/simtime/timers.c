@@ -51,13 +51,13 @@ static struct timer *add(const struct process *p, enum timer_kind kind, int id)
 	return timers = m;
 }
 
-/* Returns the kernel's id of an eventfd; 0: not an eventfd. */
+/* Returns the kernel's id of an eventfd plus 1, because ids start at 0.  Returns 0 for any other descriptor. */
 static int counter_of(const struct process *p, int fd)
 {
 	char text[512];
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/fdinfo/%d", p->pid, fd));
-	return (int)kernel_number(text, "eventfd-id:", 10);
+	return strstr(text, "eventfd-id:") ? (int)kernel_number(text, "eventfd-id:", 10) + 1 : 0;
 }
 
 static struct timer *find_fd(const struct process *p, int fd)
