@@ -429,21 +429,25 @@ Try 'kv --help'.\$"
 	assert_equal "$stderr" "kv: <stdin>: more than 16777216 bytes"
 }
 
+# In virtual time, because `kv change` is not retried after a late reply.
 @test "a node that is loading is asked again until the time is over, and then what it said is told" {
-	local loading='{"type":"error","code":11,"text":"loading: 40 %"}' command
-	serve s "$loading" "$loading" '{"type":"change_ok","value":2}'
-	run --separate-stderr kv change i 1 2
-	assert_success
+	cat >script <<-'END'
+		loading='{"type":"error","code":11,"text":"loading: 40 %"}'
+		mapfile -t steps < <(yes "$loading" | head -n 2000)
+		kv-fake first "$loading" "$loading" '{"type":"change_ok","value":2}' &
+		kv-fake s "${steps[@]}" &
+		until [ -S first ] && [ -S s ]; do sleep 0.1; done
+		kv -s unix:first change i 1 2 || echo "status $?"
+		for command in 'get k' 'put k 1' 'watch' 'status' 'wait leader' 'wait caught-up' 'join n2' 'change i 1 2'; do
+			kv -s unix:s -t 5s $command 2>"$command.err" || echo "$?" >>"$command.err"
+		done
+		kill $(jobs -p)
+	END
+	run -0 simtime --seed 1 -- bash script </dev/null
 	assert_output 2
-	mapfile -t steps < <(yes "$loading" | head -n 2000)
-	serve s "${steps[@]}"
-	for command in 'get k' 'put k 1' 'watch' 'status' 'wait leader' 'wait caught-up' 'join n2' 'change i 1 2'; do
-		# shellcheck disable=SC2086
-		{ kv -t 5s $command 2>"$command.err" 3>&- || echo "$?" >>"$command.err"; } &
-		runs+=($!)
-	done
-	wait "${runs[@]}" || :        # each said its status
-	for command in *.err; do
+	set -- *.err
+	assert_equal $# 8
+	for command; do
 		assert_equal "$command: $(cat "$command")" "$command: kv: no answer from unix:s within 5s: loading: 40 %"$'\n4'
 	done
 }

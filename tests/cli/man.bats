@@ -18,7 +18,9 @@ write_page() {
 }
 
 @test "every example of every page prints what its page says" {
-	set -- "$top"/man/man[157]/*.[157]
+	# tests/peers/man.bats runs the page that needs memcached.
+	mapfile -t pages < <(find "$top"/man/man[157] -type f ! -name faultline-examples.7 | sort)
+	set -- "${pages[@]}"
 	[ $# -ge 5 ] || fail "no pages"
 	run "$examples" "$@"
 	assert_success
