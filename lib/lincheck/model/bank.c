@@ -95,11 +95,13 @@ static int read_transfer(struct named *n, const struct history_call *call)
 	if (!wire_walk_object(&walk, history_text(n->c->history, call->argument)))
 		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
 	while (wire_walk_member(&walk, &name, &value)) {
-		if (wire_text_is(name, "from"))
-			t.value = account(n, value.json);
-		else if (wire_text_is(name, "to"))
-			t.other = account(n, value.json);
-		else if (wire_text_is(name, "amount") && !named_amount(value.json, &t.amount))
+		uint32_t *side = wire_text_is(name, "from") ? &t.value : wire_text_is(name, "to") ? &t.other : NULL;
+
+		if (side)
+			*side = account(n, value.json);
+		if (side && !*side)
+			return -2;
+		if (wire_text_is(name, "amount") && !named_amount(value.json, &t.amount))
 			break;
 	}
 	if (!t.value || !t.other || t.amount == INT64_MIN)

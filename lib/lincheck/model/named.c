@@ -140,10 +140,10 @@ int named_reserve(struct named *n, uint32_t more)
 	void *op = memory_resize(&c->memory, c->op, room, sizeof(*c->op));
 	void *call = memory_resize(&c->memory, c->call, room, sizeof(*c->call));
 
+	c->op = op ? op : c->op;
+	c->call = call ? call : c->call;
 	if (!op || !call)
 		return -2;
-	c->op = op;
-	c->call = call;
 	c->room += more;
 	return 0;
 }

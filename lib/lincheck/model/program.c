@@ -76,12 +76,10 @@ static int refuse(struct model_case *c, const char *fmt, ...)
 
 /* --- Questions --- */
 
-static bool send(struct program *p, uint32_t i)
+static void send(struct program *p, uint32_t i)
 {
 	struct buf *out = coprocess_out(p->coprocess);
 
-	if (!MEMORY_RESERVE(&p->c->memory, p->sent, p->sent_room, p->sent_count + 1))
-		return false;
 	p->sent[p->sent_count++] = i;
 	buf_puts(out, "{\"state\":");
 	buf_puts(out, texts_text(&p->states, p->question[i].state));
@@ -89,7 +87,6 @@ static bool send(struct program *p, uint32_t i)
 	buf_puts(out, texts_text(&p->whats, p->question[i].what));
 	buf_putc(out, '\n');
 	coprocess_asked(p->coprocess);
-	return true;
 }
 
 /* The question's number, which is sent if it is new; NO_QUESTION: no memory. */
@@ -102,13 +99,16 @@ static uint32_t ask(struct program *p, uint64_t state, uint32_t what)
 		if (p->question[i].state == state && p->question[i].what == what)
 			return i;
 	i = p->questions;
+	/* The index comes last: `step` waits for the reply to any question that it finds there. */
 	if (!MEMORY_RESERVE(&p->c->memory, p->question, p->question_room, i + 1) ||
+	    !MEMORY_RESERVE(&p->c->memory, p->sent, p->sent_room, p->sent_count + 2) ||
 	    !index_add(&p->index, &p->c->memory, hash, i))
 		return NO_QUESTION;
 	p->question[i] = (struct question){ .state = (uint32_t)state, .what = what, .before = p->last[state] };
 	p->last[state] = ++p->questions;
-	if (!send(p, i) || (p->questions % AGAIN_EACH == 0 && !send(p, p->questions / 2)))
-		return NO_QUESTION;
+	send(p, i);
+	if (p->questions % AGAIN_EACH == 0)
+		send(p, p->questions / 2);
 	return i;
 }
 
