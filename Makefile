@@ -31,6 +31,7 @@ BASE_CFLAGS = -std=c11 -D_GNU_SOURCE -I. -DFAULTLINE_VERSION='"$(VERSION)"' -ffp
 	-ffile-prefix-map=$(call q,$(CURDIR))=. $(CPPFLAGS)
 ALL_CFLAGS  = $(BASE_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(CFLAGS)
 ALL_LDFLAGS = -pthread $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
+NM  ?= nm
 LIBS = -ljansson -lsodium -luv -lm
 
 TOOLS   = $(basename $(notdir $(wildcard cmd/*.c)))
@@ -88,7 +89,7 @@ all: $(TOOLS:%=$(BUILD)/bin/%) $(BATS_PARTS:%=$(BUILD)/%) $(BATS_LINKS:%=$(BUILD
 all: $(SCRIPTS_TO:%=$(BUILD)/%) $(HOST_FILES_TO:%=$(BUILD)/%)
 
 # The rule of lib/README.md: a tool uses its own folder, format, base and core, and each of these only the ones after it.
-# The linker refuses any other function, and `layers` refuses any other header.
+# `layers` refuses any other header before a tool is linked, and `symbols` any other function or variable.
 folder_of = $(if $(filter %-node,$(1)),node,$(1))
 .SECONDEXPANSION:
 $(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/$$(call folder_of,$$*).a $(addprefix $(BUILD)/lib/,format.a base.a core.a) \
@@ -100,6 +101,10 @@ $(BUILD)/lib/%.a: $$(call objects_of,$$*) Makefile
 
 $(BUILD)/layers: lib/layers.awk $(LIB_FILES) $(wildcard cmd/*.c)
 	@mkdir -p $(@D) && awk -f $^ >&2 && touch $@
+
+all: $(BUILD)/symbols
+$(BUILD)/symbols: lib/layers.awk $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%.o) $(if $(filter simtime,$(TOOLS)),$(call objects_of,simtime))
+	@(cd $(BUILD) && $(NM) -A -g $(patsubst $(BUILD)/%,%,$(filter %.o,$^))) >$@.new && awk -f $< $@.new >&2 && mv $@.new $@
 
 $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/unsynced*.c)): $(call objects_of,simtime)
 
@@ -250,7 +255,7 @@ demo: deps  ## install what is missing, build; kill the leader of three nodes, s
 	@BUILD=$(BUILD) tests/tools/demo
 
 CHECK = BUILD=$(BUILD) SAN=$(SAN) tests/tools/check
-CAMPAIGN_SEEDS = $(or $(SEEDS),200)
+CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
 check: compile  ## install the test tools, build, test every tool and run a bounded search (4 minutes)
 	@$(CHECK) quick $(notdir $(UNITS))

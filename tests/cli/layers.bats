@@ -1,0 +1,47 @@
+#!/usr/bin/env bats
+# lib/layers.awk refuses a header or a symbol from a folder that a file may not use.
+
+bats_require_minimum_version 1.5.0
+
+setup() {
+	layers=$BATS_TEST_DIRNAME/../../lib/layers.awk
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# includes FILE HEADER
+includes() {
+	mkdir -p "${1%/*}"
+	printf '#include <stdio.h>\n#include %s\n' "$2" >"$1"
+	awk -f "$layers" "$1"
+}
+
+# calls OBJECT DEFINING-OBJECT
+calls() {
+	printf '%s\n' "$1:  U f" "$1:  U malloc" "$2:0000 T f" | awk -f "$layers"
+}
+
+@test "a file may include from its own folder and from the layers below" {
+	includes cmd/raft-node.c '"lib/node/node.h"'
+	includes lib/netfault/tcp/a.c '"lib/format/plan/plan.h"'
+	includes lib/format/a.c '"lib/base/buf.h"'
+	includes lib/core/lin/a.c '"lib/core/kit/heap.h"'
+}
+
+@test "any other header is refused with its line" {
+	run -1 includes cmd/kv.c '"lib/node/node.h"'
+	[[ $output == 'cmd/kv.c:2: #include "lib/node/node.h": this file may use only lib/kv, lib/format, '* ]]
+	run -1 includes lib/base/a.c '"lib/format/names.h"'
+	run -1 includes lib/core/lin/a.c '"lib/core/ring/ring.h"'
+	for header in '<./lib/node/node.h>' MACRO '"lib/kv/../node/node.h"' '"lib/node/node.h" // not "lib/kv/a.h"'; do
+		run -1 includes lib/kv/a.c "$header"
+	done
+}
+
+@test "a function from a higher layer or another tool is refused" {
+	calls lib/kv/a.o lib/base/b.o
+	calls cmd/paxos-node.o lib/node/paxos/b.o
+	run -1 calls lib/format/a.o lib/netfault/b.o
+	[[ $output == 'lib/format/a.o: f of lib/netfault/b.o: this file may use only lib/format, lib/base, lib/core '* ]]
+	run -1 calls lib/kv/a.o lib/spacetime/b.o
+	run -1 calls lib/core/ring/a.o lib/base/b.o
+}
