@@ -14,7 +14,9 @@ check_body() {
 
 @test "a negation whose status is ignored is reported with its line" {
 	for body in '! a\nb' '! a; b' 'a; ! b\nc' 'a && ! b\nc' 'a || ! b\nc' '! a && b\nc' '! a |\nb\nc' '! a "x || y"\nb' \
-		'for i in 1 2; do ! a; done' 'if a; then ! b; fi; c' 'g() { ! a; b; }' '! X=1 a # || b\nc'; do
+		'for i in 1 2; do ! a; done' 'if a; then ! b; fi; c' 'g() { ! a; b; }' '! X=1 a # || b\nc' \
+		'{ ! a; }\nb' 'a || { ! b; }\nc' '! { a || b; }\nc' '!(a)\nb' 'time ! a\nb' '! a # b |\nc' \
+		'{ a; ! b\n\t}\nc'; do
 		check_body "$body"
 		assert_failure 1
 		assert_output --regexp '^[^ ]*/a.bats:2:1: bats ignores this '
