@@ -33,7 +33,7 @@ uint64_t clock_after(uint64_t ns)
 	return ns > NEVER - sim.now_ns ? NEVER : sim.now_ns + ns;
 }
 
-uint64_t clock_when(int clock, uint64_t shows_ns)
+uint64_t clock_deadline(int clock, uint64_t shows_ns)
 {
 	uint64_t base = clock_base(clock), ran = ran_ns();
 
@@ -173,7 +173,7 @@ static void on_clock_nanosleep(struct thread *t)
 {
 	uint64_t ns = clock_get_timespec(t, t->call.a[2]);
 
-	wait_begin(t, WAIT_TIME, t->call.a[1] & TIMER_ABSTIME ? clock_when((int)t->call.a[0], ns) : clock_after(ns));
+	wait_begin(t, WAIT_TIME, t->call.a[1] & TIMER_ABSTIME ? clock_deadline((int)t->call.a[0], ns) : clock_after(ns));
 }
 
 /* A yield lets time pass too, because the caller may be waiting for a sleeping thread. */

@@ -156,7 +156,7 @@ static void futex_wait(struct thread *t, bool of_bits)
 	if (a[3]) {
 		uint64_t ns = clock_get_timespec(t, a[3]);
 
-		deadline = of_bits ? clock_when(a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns) :
+		deadline = of_bits ? clock_deadline(a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns) :
 			   clock_after(ns);
 	}
 	t->wait.word = word_of(t, a[0]);
@@ -238,7 +238,7 @@ static void lock(struct thread *t, bool tries)
 		tracee_put(t, a[0], &value, sizeof(value));
 		t->wait.word = word_of(t, a[0]);
 		t->wait.set = LOCKS;
-		wait_begin(t, WAIT_FUTEX, a[3] ? clock_when(CLOCK_REALTIME, clock_get_timespec(t, a[3])) : NEVER);
+		wait_begin(t, WAIT_FUTEX, a[3] ? clock_deadline(CLOCK_REALTIME, clock_get_timespec(t, a[3])) : NEVER);
 	}
 }
 

@@ -170,7 +170,7 @@ void call_answer(struct thread *, long result);
 /* Runs `as` instead of the thread's call, stops after it, and returns the result. */
 long call_make(struct thread *, const struct call *as);
 /* The same for a call that has already started, such as vfork. */
-long call_end(struct thread *);
+long call_finish(struct thread *);
 /* Runs an extra call in the thread, which is then stopped before its own call again. */
 long call_make_other(struct thread *, struct call);
 /* Waits until a process that was killed has exited. */
@@ -264,7 +264,7 @@ int follow_program(void (*program)(void *), void *with);
 
 uint64_t clock_base(int clock);         /* its reading at time 0; NEVER: no such clock */
 uint64_t clock_after(uint64_t ns);      /* the time `ns` from now */
-uint64_t clock_when(int clock, uint64_t shows_ns);
+uint64_t clock_deadline(int clock, uint64_t shows_ns);
 uint64_t clock_get_timespec(const struct thread *, uint64_t at);      /* nanoseconds */
 void clock_put_timespec(const struct thread *, uint64_t at, uint64_t ns);
 uint64_t clock_get_timeval(const struct thread *, uint64_t at);

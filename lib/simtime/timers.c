@@ -193,7 +193,7 @@ static void set(const struct thread *t, struct timer *m, uint64_t from, bool abs
 	uint64_t first = clock_get_timespec(t, from + 16);
 
 	m->every_ns = clock_get_timespec(t, from);
-	m->at_ns = !first ? NEVER : absolute ? clock_when(m->clock, first) : clock_after(first);
+	m->at_ns = !first ? NEVER : absolute ? clock_deadline(m->clock, first) : clock_after(first);
 }
 
 /* Returns the timer that the thread's call names, or NULL. */

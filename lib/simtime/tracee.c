@@ -237,7 +237,7 @@ long call_make(struct thread *t, const struct call *as)
 	return result;
 }
 
-long call_end(struct thread *t)
+long call_finish(struct thread *t)
 {
 	if (!run_call(t))
 		return -ESRCH;

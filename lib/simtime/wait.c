@@ -122,7 +122,7 @@ bool wait_end(struct thread *t)
 		return false;
 	go_on(t);
 	if (kind == WAIT_VFORK)
-		call_answer(t, call_end(t) > 0 ? (long)t->wait.set : -EAGAIN);
+		call_answer(t, call_finish(t) > 0 ? (long)t->wait.set : -EAGAIN);
 	else if (kind == WAIT_CHILD || kind == WAIT_INPUT || kind == WAIT_AGAIN)
 		calls_again(t);
 	/* A retry does not extend the deadline. */
