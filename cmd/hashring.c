@@ -204,7 +204,8 @@ static void check_nodes(const struct job *j)
 {
 	const struct fleet_conf *f = &j->fleet;
 	unsigned traits = f->algo ? ring_algo_traits(f->algo) : 0;
-	bool needs_keys = j->operands <= (j->diff ? 2 : 0) && !(j->explain || j->draw || j->update || j->slots || j->stats);
+	bool needs_keys = j->operands <= (j->diff ? 2 : 0) &&
+			  !(j->explain || j->draw || j->update || j->slots || j->stats);
 
 	if (f->section && (!f->like || f->list || !(traits & RING_SECTIONED)))
 		die_usage("--section is for --like nginx, haproxy or twemproxy, and its --file");

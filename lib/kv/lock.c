@@ -155,7 +155,7 @@ static void give_up(struct holding *h)
 	bool held = read_holder(h->c, h->c->about, holder);
 
 	if (held && !strcmp(holder, h->lease.name)) {
-		/* The read may have discarded the watch's event, so renew now.  Its msg_id must not count as a renewal's. */
+		/* The read may have discarded the watch's event, so renew now, with a new range of msg_ids. */
 		request_restart(&h->lease.request);
 		h->lease.retry.due_ns = 0;
 		h->give_up_ns = run_now_ns() + h->c->timeout_ns;

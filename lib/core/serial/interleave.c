@@ -77,7 +77,8 @@ static bool find(struct serial *s, uint32_t from, uint32_t to, bool *asked)
 
 	v->looks++;
 	v->founds = v->found_blocks = 0;
-	for (uint32_t n = from == end ? v->after[end] : from; n != end && (to == end || v->rank[n] < v->rank[to]); n = v->after[n])
+	for (uint32_t n = from == end ? v->after[end] : from;
+	     n != end && (to == end || v->rank[n] < v->rank[to]); n = v->after[n])
 		if (n < s->txns && s->life[n] == LIFE_CERTAIN)
 			find_txn(v, n);
 	for (uint32_t i = 0; i < v->founds; i++)

@@ -99,7 +99,8 @@ void coprocess_asked(struct coprocess *t)
 /* Waits until the coprocess reads, writes or exits.  Returns false if the deadline has passed. */
 static bool wait_some(const struct coprocess *t, uint64_t deadline_ns)
 {
-	uint64_t now = deadline_ns ? monotonic_ns() : 0, left_ms = deadline_ns > now ? (deadline_ns - now) / NS_PER_MS + 1 : 0;
+	uint64_t now = deadline_ns ? monotonic_ns() : 0;
+	uint64_t left_ms = deadline_ns > now ? (deadline_ns - now) / NS_PER_MS + 1 : 0;
 	struct pollfd fds[] = {
 		{ .fd = t->shell.from, .events = POLLIN },
 		{ .fd = t->out.len ? t->shell.to : -1, .events = POLLOUT },
@@ -161,7 +162,8 @@ enum coprocess_result coprocess_answer(struct coprocess *t, uint64_t deadline_ns
 			shell_say_end(&t->shell, problem, COPROCESS_PROBLEM_BYTES);
 			return COPROCESS_WRONG;
 		}
-		if (line_read(&t->in, t->shell.from) >= 0 || wait_some(t, t->answered ? deadline_ns : first_by(t, deadline_ns)))
+		if (line_read(&t->in, t->shell.from) >= 0 ||
+		    wait_some(t, t->answered ? deadline_ns : first_by(t, deadline_ns)))
 			continue;
 		if (t->answered)
 			return COPROCESS_LATE;

@@ -150,7 +150,8 @@ static const char *behind_head(const struct access_line *l, struct wire_text *ty
 	const char *end = l->text + l->len, *p = l->dest.p + l->dest.len, *quote;
 
 	/* At these offsets there is room only for the expected field names. */
-	if (l->src.p != l->text + strlen("{\"src\":\"") || l->dest.p != l->src.p + l->src.len + strlen("\",\"dest\":\"") ||
+	if (l->src.p != l->text + strlen("{\"src\":\"") ||
+	    l->dest.p != l->src.p + l->src.len + strlen("\",\"dest\":\"") ||
 	    (size_t)(end - p) <= strlen(body) || memcmp(p, body, strlen(body)) != 0)
 		return NULL;
 	p += strlen(body);
@@ -241,7 +242,8 @@ static bool is_init(struct wire_text object, bool inside)
 	struct wire_walk walk;
 
 	for (bool more = wire_walk_object(&walk, object); more && wire_walk_member(&walk, &name, &value);)
-		if (compare(name, inside ? "type" : "body") && (inside ? wire_is(&value, "init") : is_init(value.json, true)))
+		if (compare(name, inside ? "type" : "body") &&
+		    (inside ? wire_is(&value, "init") : is_init(value.json, true)))
 			return true;
 	return false;
 }

@@ -357,7 +357,8 @@ static bool splice_on(struct direction *d, size_t most)
 		left -= (size_t)put;
 	/* Drain the pipe. deliver detects a receiver that has gone. */
 	for (; left; left -= (size_t)put) {
-		put = read(tcp_process.pipe[0], tcp_process.chunk, left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
+		put = read(tcp_process.pipe[0], tcp_process.chunk,
+			   left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
 		assert(put > 0);
 		if (!d->c->over)
 			deliver(d, tcp_process.chunk, (size_t)put);
