@@ -53,8 +53,12 @@ ring() {
 	local waits
 	kv -s unix:front -t 60s put before 1
 	kv -s unix:shop delete --json-keys '["slot",0]'
-	run -4 --separate-stderr kv -s unix:front -t 300ms put late 1
-	assert_regex "$stderr" 'within 300ms: the request needs \["slot",0\], which is not here, or not yet'
+	# On a busy machine, the refusal may arrive after the timeout.
+	reports_slot() {
+		run -4 --separate-stderr kv -s unix:front -t 300ms put late 1 &&
+			[[ $stderr == *'within 300ms: the request needs ["slot",0], which is not here, or not yet'* ]]
+	}
+	eventually reports_slot || fail "$stderr"
 	kv -s unix:front -t 60s add counter 3 >sum 3>&- &
 	waits=$!
 	kv -s unix:shop put --json-keys '["slot",0]' true

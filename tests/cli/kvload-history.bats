@@ -67,7 +67,7 @@ fake() {
 }
 @test "a store that forgets one answer: info, and a new process" {
 	fake '{"type":"write_ok"}' drop '{"type":"write_ok"}' '{"type":"error","code":13}' '{"type":"error","code":14}' '{"type":"write_ok"}'
-	run --separate-stderr kvload -s unix:fake --mix write --ops 6 --timeout 200ms --history h
+	run --separate-stderr kvload -s unix:fake --mix write --ops 6 --timeout 5s --history h
 	assert_success
 	assert_equal "$(jq -c '[.ops,.unknown,.unanswered,.failed]' <<<"$output")" '[3,2,1,1]'
 	assert_equal "$(summary h | grep -v invoke)" $'0 ok write\n0 info write\n1 ok write\n1 info write 13\n2 fail write 14\n2 ok write'

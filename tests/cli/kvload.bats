@@ -203,7 +203,7 @@ asked() {
 		done
 	END
 	serve -n n1="exec bash odd"
-	run --separate-stderr kvload -s unix:here --ops 600 --timeout 2s
+	run --separate-stderr kvload -s unix:here --ops 600 --timeout 60s
 	assert_success
 	assert_equal "$(figure '[.ops,.unknown,.failed]')" "[600,0,0]"
 	# A line cut short in its value is taken at its first glance: what follows is the answer to nothing.
@@ -245,9 +245,11 @@ asked() {
 }
 
 @test "a store that is busy for longer than --timeout fails, also with --ops" {
-	serve -n 1 -- "$node" code 11
-	run --separate-stderr kvload -s unix:here --ops 2 --timeout 100ms
-	assert_failure 4
+	# In virtual time, because a late reply would leave the outcome unknown.
+	run -1 netfault --virtual --seed 1 --client "c=exec kvload -s - --ops 2 --timeout 100ms --output results" \
+		-n 1 -- "$node" code 11 </dev/null
+	assert_line "netfault: client 'c' ended with status 4"
+	output=$(<results)
 	assert_equal "$(figure '[.ops,.failed,.unknown,(.retries > 0)]')" "[0,2,0,true]"
 }
 

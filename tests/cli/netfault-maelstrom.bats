@@ -135,7 +135,8 @@ netfault: node 'n1' has not answered its init: what is written for Maelstrom wan
 	local answer='read -r init; read -r line; printf "{\"src\":\"n1\",\"dest\":\"c1\",\"body\":{\"type\":\"echo_ok\",\"in_reply_to\":1}}"'
 	local told="netfault: node 'n1': its last line has no newline at its end"
 
-	run --separate-stderr netfault --drain 100ms -n n1="$answer; exec sleep 60" < <(echoes n1 1)
+	run --separate-stderr netfault --drain 100ms -n n1="$answer; touch printed; exec sleep 60" \
+		< <(echoes n1 1; eventually test -e printed)
 	assert_success
 	assert_equal "$stderr" "netfault: stdin: 1 of 1 requests have no answer after 100 ms
 $told"

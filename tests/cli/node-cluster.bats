@@ -143,14 +143,16 @@ steady=(--election-timeout 1s-2s --heartbeat 100ms)
 }
 
 @test "nobody leaves whom the others need while one of them is down: the error names that one" {
-	start 3
-	write n1 1
-	cluster_wait_leader n1 n2 n3
-	node_crash "${followers[0]}"
-	sleep 0.4       # for so long the leader may count on it
-	insist "$leader" "{\"type\":\"leave\",\"node\":\"${followers[1]}\"}"
+	# In virtual time, because the leader counts on a silent node for an election timeout.
+	run -0 --separate-stderr netfault --lockstep --scratch --no-hints --seed 1 --until 4s -n 3 -- "$NODE" <<-'END'
+		{"at":1000000000,"src":"c1","dest":"n1","body":{"type":"transfer","msg_id":1,"to":"n1"}}
+		{"at":1500000000,"src":"c1","dest":"n1","body":{"type":"write","msg_id":2,"key":"k1","value":1}}
+		{"at":2000000000,"src":"c1","dest":"net","body":{"type":"crash","node":"n2"}}
+		{"at":2400000000,"src":"c1","dest":"n1","body":{"type":"leave","msg_id":3,"node":"n3"}}
+	END
+	answer=$(jq -c '.body | select(.in_reply_to == 3)' <<<"$output")
 	assert_error 14
-	assert_regex "$answer" "'${followers[0]}', which is not heard.* is needed by those who are left"
+	assert_regex "$answer" "'n2', which is not heard.* is needed by those who are left"
 }
 
 @test "a node leaves and disturbs nobody after; the leader leaves and another takes over" {
