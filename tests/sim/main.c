@@ -14,6 +14,7 @@
  * The seed is told first and last, on stderr; a failure with what does not hold, when, and how the nodes stood, exit 1.
  */
 #include "tests/sim/shrink.h"
+#include "tests/unit/sample.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -25,13 +26,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SHRINK_RUNS = 3000, JOBS_MAX = 64 };
-/* Sanitizers look at memory, for which fewer will do. */
-#ifdef __SANITIZE_ADDRESS__
-enum { CHECK_SEEDS = 300 };
-#else
-enum { CHECK_SEEDS = 1500 };
-#endif
+enum { CHECK_SEEDS = SAMPLE(1500), SHRINK_RUNS = 3000, JOBS_MAX = 64 };
 
 struct asked {
 	bool protocol[SIM_PROTOCOLS];

@@ -1,7 +1,7 @@
 /* lib/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
 #include "tests/unit/distinct_rig.h"
 
-enum { SEEDS = 40000, MANY = 300000 };
+enum { SEEDS = SAMPLE(40000), MANY = 300000 };
 
 /* Only then is a set or a stack left to search. */
 static bool has_unsure_take(const struct history *h, enum object object)

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "lib/core/object/distinct.h"
+#include "tests/unit/sample.h"
 
 enum { OPS_MAX = 12, VALUES = 5, LIST_MAX = 8 };
 
@@ -333,7 +334,7 @@ static inline void check_contradiction(step *s, const struct history *h, const s
 /* Under a rising memory limit, a check is undecided until it gives the verdict that it gives without a limit. */
 static inline void check_limits(decide *d, enum object object, uint32_t values)
 {
-	for (uint32_t i = 1; i <= 20; i++) {
+	for (uint32_t i = 1; i <= SAMPLE(20); i++) {
 		struct distinct_options o = { .want_order = true };
 		enum distinct_verdict wanted, verdict;
 		struct distinct_result r;

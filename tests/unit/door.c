@@ -2,6 +2,7 @@
 #include "lib/netfault/router/router.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/node/raft/codec.h"
+#include "tests/unit/sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -313,7 +314,7 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 	size_t passed = 0;
 
 	(void)state;
-	for (int i = 0; i < 200000; i++) {
+	for (int i = 0; i < SAMPLE(200000); i++) {
 		const json_t *src = NULL, *body = NULL, *type = NULL, *reply = NULL;
 		struct buf b = { 0 };
 		json_t *tree;
@@ -333,7 +334,7 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 		json_decref(tree);
 		buf_release(&b);
 	}
-	assert_in_range(passed, 1000, 199000);
+	assert_in_range(passed, SAMPLE(1000), SAMPLE(199000));
 }
 
 int main(void)

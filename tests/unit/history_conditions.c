@@ -5,8 +5,9 @@
 #include "lib/core/kit/splitmix.h"
 #include "lib/base/buf.h"
 #include "tests/unit/history_rig.h"
+#include "tests/unit/sample.h"
 
-enum { TXNS = 5, ACTS = 3, KEYS = 2, VALUES = 3, NOTHING = -1000, TRIES = 20000 };
+enum { TXNS = 5, ACTS = 3, KEYS = 2, VALUES = 3, NOTHING = -1000, TRIES = SAMPLE(20000) };
 
 enum outcome { OK, REFUSED, OPEN };
 

@@ -6,6 +6,7 @@
  */
 #include "lib/node/keys/kv.h"
 #include "tests/unit/kv_draw.h"
+#include "tests/unit/sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -443,7 +444,7 @@ static void play(uint64_t seed, unsigned commands)
 static void random_commands_get_the_answers_of_a_naive_model(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 1; seed <= 10; seed++)
+	for (uint64_t seed = 1; seed <= SAMPLE(10); seed++)
 		play(seed * UINT64_C(0x9e3779b97f4a7c15), 10000);
 }
 

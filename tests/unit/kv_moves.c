@@ -6,11 +6,13 @@
  */
 #include "tests/unit/kv_draw.h"
 #include "tests/unit/kv_rig.h"
+#include "tests/unit/sample.h"
 
 #include "lib/base/err.h"
 #include "lib/node/keys/changes.h"
 
-enum { GROUPS = 3, SLOTS = 4, CLIENTS = 5, LATE_MOST = 30, REQUESTS_MOST = 4000, STEPS = 1500, SEEDS = 150, BODY_BYTES = 256 };
+enum { GROUPS = 3, SLOTS = 4, CLIENTS = 5, LATE_MOST = 30, REQUESTS_MOST = 4000, STEPS = 1500, BODY_BYTES = 256 };
+enum { SEEDS = SAMPLE(150) };
 
 struct client {
 	unsigned seq, number;                   /* of the request that has no answer yet; number 0: there is none */

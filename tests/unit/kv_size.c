@@ -4,6 +4,7 @@
  */
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/kv.h"
+#include "tests/unit/sample.h"
 
 #include <malloc.h>
 #include <setjmp.h>
@@ -13,17 +14,6 @@
 #include <string.h>
 #include <time.h>
 #include <cmocka.h>
-
-#if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SANITIZED 1
-#endif
-#endif
-#ifndef SANITIZED
-#define SANITIZED 0
-#endif
 
 /* `make check` sets CHECK_QUICK and uses fewer keys than `make check-long`. */
 #define MANY (SANITIZED ? 50000u : getenv("CHECK_QUICK") ? 200000u : 1000000u)

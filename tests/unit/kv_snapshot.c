@@ -3,6 +3,7 @@
  * while one is being taken.
  */
 #include "lib/node/keys/kv.h"
+#include "tests/unit/sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -242,7 +243,7 @@ static void play_snapshot(uint64_t seed, unsigned before, unsigned between, size
 static void a_snapshot_is_the_state_as_it_was_at_its_beginning(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 1; seed <= 30; seed++) {
+	for (uint64_t seed = 1; seed <= SAMPLE(30); seed++) {
 		play_snapshot(seed, 1000, 0, 1000);
 		play_snapshot(seed, 1000, 3, 1);
 		play_snapshot(seed, 1000, 30, 300);

@@ -1,6 +1,7 @@
 /* lib/core/lin: cases by hand; agreement with all orders, and its certificates checked; memory, steps. */
 #include "tests/unit/lin_make.h"
 #include "tests/unit/lin_rig.h"
+#include "tests/unit/sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -357,7 +358,7 @@ static void short_histories_are_judged_as_all_orders_are(void **state)
 	uint32_t yes = 0;
 
 	(void)state;
-	for (uint32_t i = 0; i < 100000; i++) {
+	for (uint32_t i = 0; i < SAMPLE(100000); i++) {
 		struct rig r;
 		bool linearizable;
 
@@ -369,10 +370,10 @@ static void short_histories_are_judged_as_all_orders_are(void **state)
 		for (uint32_t op = 0; op < r.count; op++)
 			of_kind[r.ops[op].kind][r.ops[op].outcome]++;
 	}
-	assert_in_range(yes, 50000, 95000);
+	assert_in_range(yes, SAMPLE(50000), SAMPLE(95000));
 	for (size_t k = 0; k < sizeof(of_kind) / sizeof(*of_kind); k++)
 		for (size_t o = 0; o < 4; o++)
-			assert_true(of_kind[k][o] > 5000 || !can_be[k][o]);
+			assert_true(of_kind[k][o] > SAMPLE(5000) || !can_be[k][o]);
 }
 
 /* Those are too long for all orders, but not their certificates. */
@@ -391,7 +392,7 @@ static void long_histories_have_certificates(void **state)
 	uint32_t refuted = 0;
 
 	(void)state;
-	for (uint32_t i = 0; i < 240; i++) {
+	for (uint32_t i = 0; i < SAMPLE(240); i++) {
 		struct make_settings set = kinds[i % 8];
 		struct make *m;
 		struct lin *l;
@@ -419,7 +420,7 @@ static void long_histories_have_certificates(void **state)
 		lin_free(l);
 		make_free(m);
 	}
-	assert_in_range(refuted, 40, 120);
+	assert_in_range(refuted, SAMPLE(40), SAMPLE(120));
 }
 
 /* --- Bounds --- */
@@ -503,7 +504,7 @@ static void what_can_be_ordered_in_many_ways_is_ordered_soon(void **state)
 	enum { STEPS_OF_EACH = 1000 };
 
 	(void)state;
-	for (uint32_t i = 0; i < 4 * sizeof(kinds) / sizeof(*kinds); i++) {
+	for (uint32_t i = 0; i < 4 * sizeof(kinds) / sizeof(*kinds); i += SAMPLE_STEP) {
 		struct make_settings set = kinds[i / 4];
 		struct make *m;
 		struct lin *l;

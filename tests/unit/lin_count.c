@@ -2,6 +2,7 @@
 #include "lib/core/lin/count.h"
 #include "tests/unit/lin_make.h"
 #include "tests/unit/lin_rig.h"
+#include "tests/unit/sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,7 +48,7 @@ static void what_has_an_order_is_never_refuted_by_counting(void **state)
 	uint64_t seed = 1;
 
 	(void)state;
-	for (uint32_t i = 0; i < 60000; i++) {
+	for (uint32_t i = 0; i < SAMPLE(60000); i++) {
 		struct memory memory = { 0 };
 		struct lin_plan p = { .memory.parent = &memory };
 		struct lin_counter c = { 0 };
@@ -72,7 +73,7 @@ static void what_has_an_order_is_never_refuted_by_counting(void **state)
 		memory_release(&p.memory);
 		assert_int_equal(memory.used, 0);
 	}
-	assert_true(orders > 40000 && refuted > 20 * missed);
+	assert_true(orders > SAMPLE(40000) && refuted > 20 * missed);
 }
 
 /* A full search never came to an end with most of these. */

@@ -3,6 +3,7 @@
  * every key that has moved must have had a reason to.
  */
 #include "tests/unit/numbered_rig.h"
+#include "tests/unit/sample.h"
 
 /* What a change of the list gives a key as a reason to move. */
 static bool may_move(const struct list *from, const struct list *to, uint32_t old_id, uint32_t new_id)
@@ -104,8 +105,8 @@ static void through_any_history_a_key_moves_only_from_who_shrank_or_to_who_grew(
 {
 	(void)unused;
 	for (size_t a = 0; a < 3; a++) {
-		live_through(numbered[a], 600, 1);
-		live_through(numbered[a], 400, 10);
+		live_through(numbered[a], SAMPLE(600), 1);
+		live_through(numbered[a], SAMPLE(400), 10);
 	}
 }
 
@@ -133,7 +134,7 @@ static void one_node_more_or_less_moves_its_share_at_every_size(void **unused)
 		double ideal = 0;
 
 		memset(was, 0, sizeof(was));
-		for (uint32_t n = 2; n <= 1000; n++) {
+		for (uint32_t n = 2; n <= SAMPLE(1000); n++) {
 			struct list more = list_copy(&l), less;
 			struct ring_state next, cut;
 			uint32_t middle = draw_below(n - 1), came = 0, went = 0;
@@ -263,7 +264,7 @@ static void anchor_finds_what_the_papers_whole_working_sets_would_say(void **unu
 	const struct ring_algo *anchor = ring_algo_find("anchor");
 
 	(void)unused;
-	for (unsigned trial = 0; trial < 100; trial++) {
+	for (unsigned trial = 0; trial < SAMPLE(100); trial++) {
 		struct list l = list_of(1);
 		struct ring_state s = fresh(anchor, &l, 64);
 		struct wrapper w = { .n = 64 };

@@ -6,8 +6,9 @@
 
 #include "lib/lincheck/model/model.h"
 #include "tests/unit/object_rig.h"
+#include "tests/unit/sample.h"
 
-enum { HISTORIES = 1000 };
+enum { HISTORIES = SAMPLE(1000) };
 
 static struct history *read_toy(const struct toy_history *toy)
 {
@@ -191,7 +192,7 @@ static void a_memory_limit_never_causes_a_wrong_verdict(void **unused)
 
 	(void)unused;
 	for (int kind = 0; kind < TOY_KINDS; kind++)
-		for (uint64_t seed = 0; seed < 6; seed++)
+		for (uint64_t seed = 0; seed < SAMPLE(6); seed++)
 			for (size_t max = 1000; !judge_one((enum toy_kind)kind, seed, seed % 3, max, seen); max += max / 64)
 				assert_true(max < 1 << 24);
 	assert_true(seen[0] && seen[1]);

@@ -3,7 +3,7 @@
 
 #include "lib/core/object/repeated.h"
 
-enum { SEEDS = 40000, FEW = 3, LONG = 5000, CLIENTS = 5, FEW_MORE = 5 };
+enum { SEEDS = SAMPLE(40000), FEW = 3, LONG = 5000, CLIENTS = 5, FEW_MORE = 5 };
 
 /* What is taken in one call, while others are under way, may be left to search. */
 static bool has_drain(const struct history *h)
@@ -122,7 +122,7 @@ static void check_long(decide *d, enum object object)
 {
 	const struct distinct_options o = { .memory_max = 1 << 30 };
 
-	for (uint32_t i = 1; i <= 5; i++) {
+	for (uint32_t i = 1; i <= SAMPLE(5); i++) {
 		struct object_at_work *w;
 		struct distinct_result r;
 		uint32_t first;

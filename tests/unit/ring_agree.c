@@ -3,6 +3,7 @@
  * Every algorithm, over lists drawn from a seed; the keys are random, and those around points that several nodes have.
  */
 #include "tests/unit/ring_rig.h"
+#include "tests/unit/sample.h"
 
 enum { NODES_MAX = 3000, KEYS_MAX = 4096, NAME_BYTES = 24 };
 
@@ -95,12 +96,14 @@ static size_t check(const struct ring_algo *algo, const struct fleet *f)
 
 static void every_way_to_ask_gives_one_owner(void **state)
 {
-	static const uint32_t sizes[] = { 1, 2, 7, 100, NODES_MAX };
 	static struct fleet f;
 	const struct ring_algo *algo;
 
 	(void)state;
 	for (size_t a = 0; (algo = ring_algo_at(a)); a++) {
+		/* A ketama layout has few points per node, and needs all nodes for two points to be equal. */
+		uint32_t most = ring_algo_traits(algo) & RING_KETAMA ? NODES_MAX : SAMPLE(NODES_MAX);
+		const uint32_t sizes[] = { 1, 2, 7, 100, most };
 		size_t equal = 0;
 
 		for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {

@@ -3,6 +3,7 @@
 #define TESTS_UNIT_SERIAL_DRAW_H
 
 #include "lib/core/kit/splitmix.h"
+#include "tests/unit/sample.h"
 #include "tests/unit/serial_model.h"
 
 struct dice {
@@ -247,7 +248,7 @@ static inline uint32_t rounds_of(uint32_t rounds)
 {
 	const char *times_more = getenv("SERIAL_TIMES");
 
-	return times_more ? rounds * (uint32_t)atoi(times_more) : rounds;
+	return times_more ? rounds * (uint32_t)atoi(times_more) : SAMPLE(rounds);
 }
 
 static inline uint64_t seed_of(uint64_t seed)

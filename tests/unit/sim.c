@@ -12,8 +12,9 @@
 #include <cmocka.h>
 
 #include "tests/sim/world.h"
+#include "tests/unit/sample.h"
 
-enum { SEEDS = 30, KILLS = 200, DUELS = 500, VALUE = 8 };
+enum { SEEDS = SAMPLE(30), KILLS = SAMPLE(200), DUELS = SAMPLE(500), VALUE = 8 };
 
 static struct sim_verdict verdict;
 

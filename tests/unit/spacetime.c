@@ -2,6 +2,7 @@
  * lib/spacetime: traces drawn at random are read by the trace's own reader and drawn; then the picture is read back, and
  * what it promises is looked for: no text lies on another one or on an arrow's head.
  */
+#include "tests/unit/sample.h"
 #include "tests/unit/spacetime_rig.h"
 
 #include "lib/base/svg.h"
@@ -282,7 +283,7 @@ static void no_text_lies_on_another_nor_on_a_head(void **unused)
 	size_t labels = 0, heads = 0;
 
 	(void)unused;
-	for (uint64_t seed = 1; seed <= 24; seed++) {
+	for (uint64_t seed = 1; seed <= SAMPLE(24); seed++) {
 		struct spacetime_options o = { .to_ns = UINT64_MAX, .across = seed % 2, .linear = seed % 5 == 0 };
 		char *svg;
 
@@ -295,8 +296,8 @@ static void no_text_lies_on_another_nor_on_a_head(void **unused)
 			labels += !strncmp(place[i].text, "append_entries", 14);
 		free(svg);
 	}
-	assert_true(heads > 2000);
-	assert_true(labels > 500);
+	assert_true(heads > SAMPLE(2000));
+	assert_true(labels > SAMPLE(500));
 }
 
 static void the_same_bytes_in_every_locale(void **unused)

@@ -3,6 +3,7 @@
  * lost, and a restart goes on.  The faults are those of tests/fixtures/kill/fault.c, compiled in.
  */
 #include "tests/fixtures/kill/fault.c"
+#include "tests/unit/sample.h"
 #include "tests/unit/store_log.h"
 
 #include <sys/mman.h>
@@ -118,19 +119,23 @@ static void start_anew(void)
 
 enum { RECORDS = 60 };
 
-/* The plan at the first call, the second, ... until it is never reached.  How many there were. */
+/*
+ * Applies the plan at the first call, the second, and so on, and returns the last call that was reached. Sanitizers get
+ * a sample of the kills, but every disk error, because an error runs cleanup code.
+ */
 static unsigned long at_every_call(const char *plan, int expected)
 {
+	unsigned long step = expected == 128 + SIGKILL ? SAMPLE_STEP : 1;
 	char text[64];
 
-	for (unsigned long n = 1;; n++) {
+	for (unsigned long n = step;; n += step) {
 		int status;
 
 		snprintf(text, sizeof(text), "%s:%lu:%lu", plan, n, n);
 		start_anew();
 		status = run(text, RECORDS);
 		if (status == 0)
-			return n - 1;
+			return n - step;
 		if (status != expected)
 			fail_msg("%s ended with %d: %s", text, status, report.text);
 		nothing_is_lost(text);
@@ -238,7 +243,7 @@ static void faults_on_faults_lose_nothing(void **state)
 
 	(void)state;
 	srand(7);
-	for (int round = 0; round < 12; round++) {
+	for (int round = 0; round < SAMPLE(12); round++) {
 		start_anew();
 		for (int i = 0; i < 25; i++) {
 			int n = 1 + rand() % (i % 2 ? 12 : 90);
@@ -256,13 +261,18 @@ static void a_kill_at_any_moment_loses_nothing(void **state)
 {
 	(void)state;
 	start_anew();
-	for (int i = 0; i < 60; i++) {
+	for (int left = SAMPLE(60); left > 0; left--) {
 		pid_t child = fork();
 		int status;
 
 		assert_true(child >= 0);
 		if (child == 0)
 			work(1000000);
+		/* The last child gets far enough on a machine of any speed. */
+		while (left == 1 && told->records <= 100) {
+			assert_int_equal(waitpid(child, &status, WNOHANG), 0);
+			nanosleep(&(struct timespec){ .tv_nsec = 1000000 }, NULL);
+		}
 		nanosleep(&(struct timespec){ .tv_nsec = 300000 + rand() % 4000000 }, NULL);
 		kill(child, SIGKILL);
 		assert_int_equal(waitpid(child, &status, 0), child);

@@ -2,6 +2,7 @@
  * lib/format/log: every file of a directory is truncated, zeroed or removed, at every position. The store must refuse the
  * directory or return every flushed record. Crashes that resemble such damage must still open.
  */
+#include "tests/unit/sample.h"
 #include "tests/unit/store_log.h"
 
 enum { SECTOR = 512, RECORDS = 70 };
@@ -122,7 +123,7 @@ static void damage_file(const char *name, bool old_release)
 	char path[128];
 
 	snprintf(path, sizeof(path), "%s", in_dir(name));
-	for (size_t at = 0; at <= used && at < b.len; at++) {
+	for (size_t at = 0; at <= used && at < b.len; at += SAMPLE_STEP) {
 		try_bytes("truncated", path, (struct bytes){ b.p, at }, at, kept);
 		memcpy(copy.p, b.p, b.len);
 		memset(copy.p + at, 0, b.len - at);
@@ -195,7 +196,7 @@ static void an_emptied_newest_segment_without_a_spare_is_refused(void **state)
 static void a_segment_truncated_while_it_is_written_is_refused(void **state)
 {
 	(void)state;
-	for (off_t len = 0; len < 1500; len += 7) {
+	for (off_t len = 0; len < 1500; len += SANITIZED ? 37 : 7) {
 		empty_dir(dir);
 		write_records(4);
 		assert_int_equal(truncate(segment_path(1), len), 0);

@@ -172,7 +172,7 @@ static void prints_and_flushes(void *with)
 static void what_stdio_wrote_after_a_flush_is_lost_alone(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 1; seed <= 20; seed++) {
+	for (uint64_t seed = 1; seed <= SAMPLE(20); seed++) {
 		char start[3] = "";
 		int fd;
 
@@ -251,7 +251,7 @@ static void the_same_seed_leaves_the_same(void **state)
 	char one[64];
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= 20; seed++) {
+	for (uint64_t seed = 1; seed <= SAMPLE(20); seed++) {
 		empty();
 		crash(overwrites, NULL, seed);
 		snprintf(one, sizeof(one), "%s", letters_of("f"));

@@ -72,7 +72,7 @@ static void an_earlier_rename_is_lost_while_a_later_one_is_kept(void **state)
 
 	(void)state;
 	EXPECT(replaces_twice, "f", "old", "new", "two");
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+	for (uint64_t seed = 1; seed <= SEEDS && (seed <= SAMPLE(SEEDS) || !found); seed++) {
 		empty();
 		crash(replaces_twice, NULL, seed);
 		found += !strcmp(letters_of("f"), "two") && !strcmp(letters_of("t"), "new");

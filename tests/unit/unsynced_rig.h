@@ -7,6 +7,7 @@
 
 #include "lib/simtime/inside.h"
 #include "lib/format/unsynced/inside.h"
+#include "tests/unit/sample.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -136,7 +137,7 @@ static inline const char *letters_of(const char *path)
 	return letters;
 }
 
-enum { SEEDS_MIN = 20 };
+enum { SEEDS_MIN = SAMPLE(20) };
 
 /* Counts which of `expected` is there after each seed's crash, until all were; anything else fails. */
 static inline void tally(void (*script)(void *), const char *path, const char *const *expected, size_t n, unsigned *seen)

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/unit/sample.h"
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 __attribute__((weak)) int LLVMFuzzerInitialize(int *argc, char ***argv);
 
@@ -75,7 +77,9 @@ static void try_file(const char *path)
 		memcpy(p, original, len);
 		for (uint32_t more = 1 + draw(4); more; more--)
 			now = change(p, now);
-		try(p, now);
+		/* Every change is generated, so that a sample consists of inputs of the whole series. */
+		if (i < SAMPLE(CHANGES))
+			try(p, now);
 	}
 }
 
@@ -104,7 +108,8 @@ int main(int argc, char **argv)
 		}
 		if (count >= 0)
 			free(entry);
-		printf("ok %d %s: %d files, each changed %d times\n", ++number, argv[i], count > 2 ? count - 2 : 0, CHANGES);
+		printf("ok %d %s: %d files, each changed %d times\n", ++number, argv[i], count > 2 ? count - 2 : 0,
+		       SAMPLE(CHANGES));
 	}
 	printf("1..%d\n", number);
 	return 0;

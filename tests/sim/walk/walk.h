@@ -22,7 +22,9 @@
 #include <string.h>
 #include <time.h>
 
-enum { LINES_MAX = 1000, LINE_BYTES = 48, STEPS_MAX = 200000, CHECK_SEEDS = 4000, SHRINK_RUNS = 5000 };
+#include "tests/unit/sample.h"
+
+enum { LINES_MAX = 1000, LINE_BYTES = 48, STEPS_MAX = 200000, CHECK_SEEDS = SAMPLE(4000), SHRINK_RUNS = 5000 };
 
 struct lines {
 	int count;
