@@ -5,6 +5,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load sample.bash
 
 # One start serves all tests but those that say otherwise.
 setup_file() {
@@ -61,7 +62,8 @@ $second"
 
 # Under /usr/include, which every machine has that builds this, are names of all kinds.
 @test "the sizes of real files: a group comes, one goes and comes again, and no key is lost or left behind" {
-	find -L /usr/include -type f -printf '%p\t%s\n' | LC_ALL=C sort | head -n 20000 | jq -Rc 'split("\t") | [.[0], (.[1] | tonumber)]' >files
+	find -L /usr/include -type f -printf '%p\t%s\n' | LC_ALL=C sort | head -n "$(scaled 20000 4000)" |
+		jq -Rc 'split("\t") | [.[0], (.[1] | tonumber)]' >files
 	kv -s "unix:$DIR/groups/meta/net" get ring >places
 	hashring --hash-tag --state places --json-key 0 --split parts <files
 	for group in a b; do kv -s "$front" --to "$group" import "parts/$group"; done

@@ -4,6 +4,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load sample.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -289,7 +290,7 @@ a	node1=2"
 }
 
 @test "garbage for a file of nodes is exit 3 with its name, never a crash" {
-	for ((i = 0; i < 15; i++)); do
+	for i in $(seq 0 "$(scaled 14 4)"); do
 		# the digits of a hash, and the bytes they stand for
 		printf '%b' "$(b2sum <<<"$i" | sed 's/ .*//; s/../\\x&/g')" >garbage
 		for prefix in '' '{"name":' 'hashring-state 1 jump 2 ' $'hashring-state 1 jump 2 0000000000000000\nnode a 1 - '; do
@@ -636,7 +637,7 @@ a	node1=2"
 	cp old new
 	hashring -f new_nodes --update --state new 2>/dev/null
 	refute cmp -s old new
-	for ((i = 0; i < 25; i++)); do
+	for i in $(seq 0 "$(scaled 1 2 6)" 24); do
 		cp old s
 		timeout -s KILL "0.0$(printf %02d $((i * 2)))1" hashring -f new_nodes --update --state s 2>/dev/null || true
 		cmp -s s old || cmp -s s new || fail "neither the old file nor the new one"

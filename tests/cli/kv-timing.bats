@@ -33,7 +33,7 @@ load timing.bash
 		for loss in 0% 100%; do
 			for command in lock lease; do
 				rm -f go
-				kv $command --ttl 1s $command$loss -- sh -c 'until [ -e go ]; do sleep 0.01; done' &
+				kv $command --ttl 1s $command$loss -- sh -c 'until [ -e go ]; do sleep 0.1; done' &
 				holder=$!
 				sleep 0.3
 				guard=$(pgrep -P $holder -x kv-guard)
@@ -56,7 +56,7 @@ load timing.bash
 	with_cluster <<-'END'
 		socat UNIX-LISTEN:older,fork 'SYSTEM:sh without-ids' 2>socat.log &
 		until [ -S older ]; do sleep 0.01; done
-		kv -s unix:older lease --ttl 1s a -- sh -c 'until [ -e go ]; do sleep 0.01; done' &
+		kv -s unix:older lease --ttl 1s a -- sh -c 'until [ -e go ]; do sleep 0.1; done' &
 		holder=$!
 		sleep 0.3
 		kill -STOP $holder $(pgrep -P $holder -x kv-guard)
@@ -85,10 +85,11 @@ load timing.bash
 			kv lock --ttl 5s $command -- sleep 100 2>/dev/null &
 			sleep 0.3
 			{ timeout -s KILL 60 kv $command --wait 8s $command -- true || echo $? >>statuses; } &
+			waiters+=($!)
 		done
 		sleep 0.3
 		kv net link 'client>*' loss=100% for 200s
-		sleep 70
+		wait "${waiters[@]}"
 	END
 	assert_equal "$(xargs <statuses)" '4 4'
 }

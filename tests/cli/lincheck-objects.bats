@@ -5,6 +5,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load sample.bash
 
 setup() {
 	PATH="$FAULTLINE_BIN:$PATH"
@@ -216,7 +217,7 @@ busy() {
 }
 
 @test "a busy bank is decided though some transfers have no answer" {
-	busy 5000 | is_right --model bank --timeout 60s
+	busy "$(scaled 5000 5000 1000)" | is_right --model bank --timeout 60s
 }
 
 @test "what cannot be decided in time is unknown" {

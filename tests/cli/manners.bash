@@ -3,6 +3,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../cli/sample.bash
 
 setup() {
 	top=$BATS_TEST_DIRNAME/../..

@@ -122,11 +122,12 @@ bash_offers() {
 		echo "$tool"
 		run bash_offers "$tool" --
 		assert_success
-		assert_output "$(long_names "$tool" | sort)"
-		for name in $(long_names "$tool"); do
+		names=$(long_names "$tool" | sort)
+		assert_output "$names"
+		for name in $(sed -n "1~$(scaled 1 5 10)p" <<<"$names"); do
 			begun=${name%??}
 			run bash_offers "$tool" "$begun"
-			assert_output "$(long_names "$tool" | grep -e "^$begun" | sort)"
+			assert_output "$(grep -e "^$begun" <<<"$names")"
 		done
 		run bash_offers "$tool" --xyzzy
 		assert_output ""

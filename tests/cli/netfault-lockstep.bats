@@ -5,12 +5,7 @@ load netfault
 
 setup_file() {
 	network_build
-	built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/steady
-	if [ -x "$built" ]; then
-		cp "$built" "$BATS_FILE_TMPDIR/bin/steady"
-	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/steady" "$BATS_TEST_DIRNAME/../fixtures/nodes/steady.c"
-	fi
+	install_node steady steady
 }
 
 setup() {
@@ -104,7 +99,7 @@ trouble() {
 # ---- one seed, one run ----
 
 @test "three raft-nodes under every fault: the same seed gives the same bytes, another seed others" {
-	count=$((CHECK_QUICK ? 5 : 20))
+	count=$(scaled 20 3 2)
 	for seed in $(seq $count); do
 		run --separate-stderr trouble $seed --twice --trace trace.$seed
 		[ "$status" -le 1 ] || fail "seed $seed: status $status, $stderr"

@@ -30,7 +30,8 @@ seeds() {
 
 @test "a bug that is planted in a Raft node in Python is found, and the command that is told repeats it" {
 	sed 's|len(names) // 2 + 1|len(names) // 2|' "$nodes/raft.py" >bad.py
-	run --separate-stderr seeds --seeds 1-10 --shrink 10s --nemesis partition,isolate --every 1s -- "$python" bad.py
+	run --separate-stderr seeds --seeds 1-10 --shrink "$(scaled 10s 1s)" --nemesis partition,isolate --every 1s \
+		-- "$python" bad.py
 	assert_failure 1
 	assert_line --index 0 --regexp "^seed [0-9]+ fails: lincheck: .*; the judge ended with status 1$"
 	reason=${lines[0]#seed * fails: lincheck: }

@@ -58,12 +58,13 @@ virtual() {
 	netfault --virtual --seed "${seed:-1}" --until 10s -n "n1=$1" <lines
 }
 
-# same COMMAND: its answers, which are the same three times.
+# same COMMAND: its answers, which are the same three times, or twice in `make check`.
 same() {
 	virtual "$1" >one
-	virtual "$1" >two
-	virtual "$1" >three
-	diff one two && diff one three
+	for _ in $(seq "$(scaled 2 1)"); do
+		virtual "$1" >again
+		diff one again
+	done
 	[ -s one ] || fail "no answer"
 	output=$(cat one)
 	mapfile -t lines <one
@@ -79,7 +80,7 @@ gossip() {
 # ---- polling nodes ----
 
 @test "polling Python nodes under faults: the same seed gives the same bytes, another one others" {
-	for seed in 1 2 3; do
+	for seed in $(seq "$(scaled 3 2)"); do
 		run -0 --separate-stderr gossip $seed --twice --trace "$PWD/trace.$seed"
 		[ "$(grep -c '"event":"deliver"' "trace.$seed")" -gt 200 ]
 	done

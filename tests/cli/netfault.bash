@@ -10,16 +10,22 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../cli/eventually.bash
+load ../cli/sample.bash
 
-# For setup_file(): the test node, built by make or here.
-network_build() {
-	local built=${BUILD:-$BATS_TEST_DIRNAME/../../build}/tests/fixtures/nodes/echo
+# install_node FIXTURE NAME: puts a program of tests/fixtures/nodes, built by make or here, into the suite's bin.
+install_node() {
+	local built target=$BATS_FILE_TMPDIR/bin/$2
 	mkdir -p "$BATS_FILE_TMPDIR/bin"
-	if [ -x "$built" ]; then
-		cp "$built" "$BATS_FILE_TMPDIR/bin/node"
+	if built=$(built_fixture "${BUILD:-$BATS_TEST_DIRNAME/../../build}" "fixtures/nodes/$1"); then
+		cp "$built" "$target"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$BATS_FILE_TMPDIR/bin/node" "$BATS_TEST_DIRNAME/../fixtures/nodes/echo.c"
+		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -o "$target" "$BATS_TEST_DIRNAME/../fixtures/nodes/$1.c"
 	fi
+}
+
+# For setup_file(): the test node.
+network_build() {
+	install_node echo node
 }
 
 # For setup(): an empty directory, which the command line of each node shows: `node` has its path.

@@ -169,7 +169,7 @@ begin_new() {
 	eventually status_of new n1 '.counters.strangers > 3'
 	status_of new n1 '.leader == null'
 	assert_equal "$(at_cluster new --to n1 --stale get new)" 1
-	run at_cluster new --to n1 -t 1s --stale get old
+	run at_cluster new --to n1 --stale get old
 	assert_equal "$status" 1
 	stop
 }
@@ -216,7 +216,7 @@ begin_new() {
 	} >input
 	# No disk is waited for in virtual time.
 	memory=$(mktemp -d "$([ -w /dev/shm ] && echo /dev/shm || echo .)/anew.XXXXXX")
-	for seed in $(seq $((CHECK_QUICK ? 2 : 5))); do
+	for seed in $(seq "$(scaled 5 2 1)"); do
 		m=$memory/$seed
 		cp -r c "$m"
 		ASAN_OPTIONS=verify_asan_link_order=0 timeout 120 netfault --lockstep --seed "$seed" --loss 5% --duplicate 5% --delay exponential:5ms --lose-unsynced --nemesis all --every 500ms --calm 4s --until 7s \

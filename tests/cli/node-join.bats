@@ -59,6 +59,9 @@ start_with_mute() {
 	insist "$leader" "{\"type\":\"transfer\",\"to\":\"${followers[0]}\"}"
 	rm "$cluster_dir/there"
 	cluster_wait_leader n1 n2 n3
+	# This takes seconds, for which node_wait would keep jq busy.
+	no_learner() { ask "$leader" '{"type":"status"}' >/dev/null && [[ $answer == *'"learners":[]'* ]]; }
+	eventually no_learner
 	node_wait "$leader" '.voters == ["n1","n2","n3"] and .learners == []'
 }
 

@@ -52,7 +52,7 @@ once='
 
 @test "power that fails again and again, each time later: still none is lost" {
 	appends 12
-	for seed in {1..8}; do
+	for seed in $(seq "$(scaled 8 4 2)"); do
 		rm -rf d
 		for call in 9 12 15 18 21; do
 			faulty "power:$call:$seed" "$NODE" "${single[@]}" <input 2>err | sed -n 's/.*}}$/["seed '"$seed"'",1,&]/p' || true
@@ -65,8 +65,10 @@ once='
 @test "a flood in a node of its own time, killed at call after call: no acknowledged write is lost" {
 	requests 1 300 '{"type":"write","key":"k@","value":@}' >input
 	requests 1 1 '{"type":"list","prefix":"k","limit":10000}' >list
+	calls=(1 2 3 5 7 8 9 10 11 12 13 14 16 18 20)
 	for how in kill kill-after power; do
-		for call in 1 2 3 5 7 8 9 10 11 12 13 14 16 18 20; do
+		for point in $(kill_points $how ${#calls[@]}); do
+			call=${calls[point - 1]}
 			rm -rf d
 			status=0
 			faulty "$how:$call:3" "$NODE" "${alone[@]}" --data d <input >out 2>err || status=$?
@@ -82,10 +84,10 @@ once='
 		| if $lost != [] then "lost \($lost)" else empty end' <lives
 }
 
-# fails_with MESSAGE KIND COUNT: the disk fails at the n-th call of the kind, for each n.
+# fails_with MESSAGE KIND COUNT: the disk fails at the n-th call of the kind, for each n. Sanitizers get a sample.
 fails_with() {
 	local n
-	for ((n = 1; n <= $3; n++)); do
+	for n in $(seq 1 "$(scaled 1 1 3)" "$3"); do
 		two_lives "$2:$n" 4 "${single[@]}"
 		assert_regex "$(cat err)" "^$NODE: .*'d.*': $1\$"
 		assert_equal "$(wc -l <err)" 1

@@ -33,8 +33,11 @@ client() {
 
 # Several histories with one clock as one; of the same moment what began comes first.
 merge() {
-	jq -c '.process = .process * 8 + (input_filename[-1:] | tonumber)' "$@" |
-		jq -s -c 'sort_by(.time, .type != "invoke")[]'
+	awk -F '[:,}]' '{
+		time = $(NF - 1); ends = $4 != "\"invoke\""
+		sub(/[0-9]+/, $2 * 8 + substr(FILENAME, length(FILENAME)))
+		print time, ends, $0
+	}' "$@" | LC_ALL=C sort -s -k 1,1n -k 2,2n | cut -d ' ' -f 3-
 }
 
 # run_apart SLOW FAST SEED: the history is in `history`.

@@ -119,7 +119,7 @@ wake_after() {
 
 @test "an election is due within the election timeout, at the very time that idle names and not before" {
 	local member=(--id n1 --nodes n1,n2,n3 --volatile --lockstep)
-	for seed in 1 2 3 4 5; do
+	for seed in $(seq "$(scaled 5 2 1)"); do
 		{ at 0 net '{"type":"tick"}' && born 0 n1 --id n1 --nodes n1,n2,n3 --seed $seed; } >input
 		wake=$("$NODE" "${member[@]}" --seed $seed <input 2>/dev/null | wake_after)
 		((wake > 0 && wake <= 300000000)) || fail "seed $seed: $wake"
@@ -216,7 +216,7 @@ assert_agreement() {
 }
 
 @test "whatever the seed and the losses, the three agree, and every append that was acknowledged is there once" {
-	for seed in $(seq 1 $((CHECK_QUICK ? 5 : 1)) 6); do
+	for seed in $(seq "$(scaled 1 1 6)" "$(scaled 1 5)" 6); do
 		echo "seed $seed"
 		network "$seed" $((seed * 5)) 0 "$seed"
 		assert_agreement "$seed"
@@ -224,7 +224,7 @@ assert_agreement() {
 }
 
 @test "a line that comes twice does no harm: a request that one node sent on to another is not applied twice" {
-	for seed in $(seq $((CHECK_QUICK ? 2 : 4))); do
+	for seed in $(seq "$(scaled 4 2 1)"); do
 		echo "seed $seed"
 		network "$seed" 0 25 "$seed"
 		assert_agreement "$seed"

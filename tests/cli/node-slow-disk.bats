@@ -32,6 +32,13 @@ start_one() {
 	eventually status_is '.role'
 }
 
+# tell_padded BYTES LINE: sends the line with that many zeros in place of PAD. bash is slow with strings of megabytes.
+tell_padded() {
+	printf '%s' "${2%PAD*}"
+	head -c "$1" /dev/zero | tr '\0' 0
+	printf '%s\n' "${2#*PAD}"
+} >&7
+
 @test "a leader is elected and commits when every flush takes a second" {
 	cluster late:.log
 	kv -t "${patience}s" put x 1
@@ -52,9 +59,8 @@ start_one() {
 	start_one --nodes n1 --request-timeout 1m
 	ask '{"type":"write","key":"x","value":0}'
 	touch hung-n1
-	value=$(printf '%01000000d' 0)
 	for i in {101..150}; do
-		tell "$(at 0 c1 '{"type":"write","msg_id":'"$i"',"key":"x","value":"'"$value"'"}')"
+		tell_padded 1000000 "$(at 0 c1 '{"type":"write","msg_id":'"$i"',"key":"x","value":"PAD"}')"
 	done
 	status_is '.last_index < 45 and .waiting == 50'
 	rm hung-n1
@@ -66,9 +72,9 @@ start_one() {
 	[ "$NODE" = raft-node ] || skip "the leader is scripted in Raft's messages"
 	start_one --join
 	touch hung-n1
-	entry="{\"term\":1,\"command\":{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%04000000d' 0)\"}}"
+	entry="{\"term\":1,\"command\":{\"type\":\"write\",\"key\":\"x\",\"value\":\"PAD\"}}"
 	for i in {0..24}; do
-		tell "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\
+		tell_padded 4000000 "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\
 \"leader_id\":\"n2\",\"prev_log_index\":$i,\"prev_log_term\":$((i > 0)),\"leader_commit\":0,\"entries\":[$entry]}}"
 	done
 	status_is '.last_index > 10 and .last_index < 20'

@@ -273,7 +273,7 @@ each_is_a_bad_line() {
 		printf '%b\n' "$line" >&7
 		overheard=()
 		ask '{"type":"read","key":"x"}'
-		assert_equal "$(jq .code <<<"$answer")" 20
+		assert_error 20
 		run jq -c '[.src, .dest, .body.type, .body.in_reply_to, .body.code]' <<<"${overheard[*]}"
 		if [ "$answered" = yes ]; then
 			assert_equal "$line: $output" "$line: [\"n1\",\"c1\",\"error\",900,12]"
@@ -395,7 +395,7 @@ garbage() {
 @test "a line without end takes no more memory the longer it is" {
 	start_node "${alone[@]}" --volatile --line-max 64K
 	ask '{"type":"write","key":"x","value":1}'
-	for megabytes in 10 80; do
+	for megabytes in 10 $(scaled 80 80 20); do
 		head -c "${megabytes}000000" /dev/zero | tr '\0' '[' >&7
 		echo >&7
 		{ printf '{"src":"c1","dest":"n1","body":{"type":"read","msg_id":901,"key":"' && head -c "${megabytes}000000" /dev/zero | tr '\0' k && echo '"}}'; } >&7

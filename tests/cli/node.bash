@@ -11,6 +11,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
+load sample.bash
 patience=${PATIENCE:-30}
 
 NODE=${NODE:-raft-node}
@@ -101,9 +102,11 @@ assert_error() {
 # requests FROM TO BODY: a line for n1 for each number, which takes the place of each @ in the body.
 requests() {
 	awk -v n="$1" -v last="$2" -v body="${3#\{}" 'BEGIN {
-		for (; n <= last; n++) {
-			text = body
-			gsub(/@/, n, text)
+		# Not gsub: mawk keeps a list of all replacements, and takes quadratic time.
+		for (parts = split(body, part, "@"); n <= last; n++) {
+			text = part[1]
+			for (i = 2; i <= parts; i++)
+				text = text n part[i]
 			printf "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"msg_id\":%d,%s}\n", n, text
 		}
 	}'
@@ -231,9 +234,7 @@ lockstep() {
 # helper NAME FLAG...: a program of tests/ that is not installed; make has built it, or it is compiled now.
 helper() {
 	local source=$top/tests/${1%.so}.c made=$BATS_FILE_TMPDIR/${1##*/}
-	if [ -x "$build/tests/$1" ]; then
-		echo "$build/tests/$1"
-	else
+	if ! built_fixture "$build" "$1"; then
 		[ -x "$made" ] || ${CC:-cc} -std=c11 -D_GNU_SOURCE -I"$top" -O1 -o "$made" "$source" "${@:2}" && echo "$made"
 	fi
 }
@@ -241,6 +242,11 @@ helper() {
 # at MS SRC BODY: the line for n1 at that time.
 at() {
 	printf '{"src":"%s","dest":"n1","at":%d,"body":%s}\n' "$2" "$(($1 * 1000000))" "$3"
+}
+
+# hello_field NAME: prints that number of the first hello on stdin. sed starts thirty times as fast as jq.
+hello_field() {
+	sed -n '0,/"type":"hello"/ { /"type":"hello"/ s/.*"'"$1"'":\([0-9]*\).*/\1/p }'
 }
 
 # born MS NAME OPTION...: the lines with which the others of n1, n2 and n3 tell it that they are as new as it is, before which a
@@ -252,7 +258,7 @@ born() {
 	# shellcheck disable=SC2086      # words
 	number=$({ at "$1" net '{"type":"tick"}' && at $(($1 + 1)) net '{"type":"tick"}'; } | sed "s/\"dest\":\"n1\"/\"dest\":\"$2\"/" |
 		"$NODE" --volatile --lockstep ${options/ --data d / } 2>/dev/null |
-		jq -n 'first(inputs | select(.body.type == "hello") | .body.incarnation)')
+		hello_field incarnation)
 	for peer in n1 n2 n3; do
 		[ $peer = "$2" ] || at "$1" $peer "{\"type\":\"hello_ok\",\"asked\":$number,\"fresh\":true,\"incarnation\":${peer#n}}" |
 			sed "s/\"dest\":\"n1\"/\"dest\":\"$2\"/"
@@ -263,7 +269,7 @@ born() {
 greetings() {
 	local number
 	number=$(at 0 net '{"type":"tick"}' | "$NODE" --lockstep --id n1 --nodes n1,n2,n3 --seed 1 --data greeted |
-		jq -n 'first(inputs | select(.body.type == "hello") | .body.msg_id)')
+		hello_field msg_id)
 	rm -r greeted
 	at 0 net '{"type":"tick"}'
 	at 0 n2 "{\"type\":\"hello_ok\",\"in_reply_to\":$number,\"incarnation\":2}"
@@ -289,14 +295,13 @@ faulty() {
 }
 
 # kill_points HOW LAST: prints the calls from 1 to LAST. `make check` cuts the power at every call, because that loses the most.
-# For each other way to die it takes every fourth call, and a different fourth under sanitizers.
+# It samples the calls for each other way to die. Under sanitizers it samples all ways, more sparsely.
 kill_points() {
-	local -A first=([kill]=1 [kill-after]=2 [short]=1)
-	if ((CHECK_QUICK)) && [ "$1" != power ]; then
-		seq $((${first[$1]} ${SAN:++ 2})) 4 "$2"
-	else
-		seq "$2"
-	fi
+	case $1 in
+	power) seq "$(scaled 1 1 2)" "$(scaled 1 1 5)" "$2" ;;
+	kill-after) seq "$(scaled 1 2 5)" "$(scaled 1 6 12)" "$2" ;;
+	*) seq "$(scaled 1 1 3)" "$(scaled 1 6 12)" "$2" ;;
+	esac
 }
 
 # at_every_call OPTION... -- FILTER: the node lives `input` under each plan there is, dying at each of its calls on the

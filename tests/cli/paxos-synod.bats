@@ -30,7 +30,7 @@ scene() {
 calm=(--election-timeout 1000s-2000s --heartbeat 1s)
 
 @test "all propose at once: one value is chosen, everybody is told the same, and it stays" {
-	for seed in 1 2 3 4 5; do
+	for seed in $(seq "$(scaled 5 3 1)"); do
 		lockstep --seed $seed n1 n2 n3 n4 n5 -- paxos-node --id '{id}' --nodes n1,n2,n3,n4,n5 --volatile >out 2>err <<-'END'
 			1000 send c1 n1 {"type":"propose","msg_id":1,"instance":"x","value":1}
 			1000 send c2 n2 {"type":"propose","msg_id":1,"instance":"x","value":2}
@@ -47,7 +47,7 @@ calm=(--election-timeout 1000s-2000s --heartbeat 1s)
 }
 
 @test "with losses and repeats still one value, and every proposer hears it" {
-	for seed in $(seq $((CHECK_QUICK ? 3 : 10))); do
+	for seed in $(seq "$(scaled 10 3 1)"); do
 		{
 			for i in {1..20}; do
 				for n in 1 2 3; do

@@ -167,7 +167,7 @@ big="{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%09000d' 0)\"}"
 	faulty count:counts "$NODE" "${member[@]}" <input >one 2>err
 	read -r calls _ _ <counts
 	ahead=0
-	for ((n = 1; n <= calls; n++)); do
+	for ((n = calls; n > 0 && !(CHECK_QUICK && ahead); n--)); do
 		rm -rf d
 		status=0
 		faulty "kill:$n" "$NODE" "${member[@]}" <input >one 2>err || status=$?
@@ -187,6 +187,7 @@ big="{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%09000d' 0)\"}"
 	tell "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"append_entries\",\"term\":1,\"leader_id\":\"n2\",\"prev_log_index\":0,\"prev_log_term\":0,\"entries\":[{\"term\":1,\"command\":$noop}],\"leader_commit\":1}}"
 	until there=$(ls d) && grep -q '"match_index":1' out; do
 		! grep -q "snapshot$" <<<"$there" || fail "there are: $there"
+		sleep 0.02      # the flush takes a second
 	done
 	eventually compgen -G 'd/*.snapshot'
 	exec 7>&-

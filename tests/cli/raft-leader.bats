@@ -509,9 +509,9 @@ hostile() {
 	survives follower 1 <messages
 	survives candidate 1001 <messages
 	survives leader 1003 <messages
-	# Each on its own, too: after some of them the node plays another role.
+	# Each on its own, too: after some of them the node plays another role. Sanitizers get all of them.
 	while IFS= read -r message; do
 		survives leader 1003 <<<"$message"
-	done <messages
+	done < <(sed -n "1~$(scaled 1 4 1)p" messages)
 }
 

@@ -121,7 +121,8 @@ teardown() {
 }
 
 @test "who heard from a leader waits for a time drawn from the range of --election-timeout" {
-	for seed in {1..20}; do
+	seeds=$(scaled 20 8 4)
+	for seed in $(seq "$seeds"); do
 		play --nodes n1,n2,n3 --volatile --seed $seed --election-timeout 1s-2s --heartbeat 100ms <<-'END'
 			10 n2 {"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0}
 			> n2 {"type":"append_entries_ok","term":1,"success":true,"match_index":0}
@@ -129,7 +130,7 @@ teardown() {
 		tail -n 1 scene.out | jq .body.wake
 	done >wakes
 	assert_equal "$(awk '$1 < 1010000000 || $1 > 2010000000' wakes)" ""
-	[ "$(sort -u wakes | wc -l)" -ge 15 ]
+	[ "$(sort -u wakes | wc -l)" -ge $((seeds * 3 / 4)) ]
 }
 
 # ---- a follower's log ----

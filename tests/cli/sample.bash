@@ -1,0 +1,21 @@
+# Keeps `make check` quick. `make check-long` and a plain `bats FILE` run everything at full size.
+
+# scaled FULL QUICK [SANITIZED]: prints the count, size or step for this run. `make check` uses QUICK. Under sanitizers
+# it uses SANITIZED, if that is given.
+scaled() {
+	if ((!CHECK_QUICK)); then
+		echo "$1"
+	elif [ -z "${SAN:-}" ]; then
+		echo "$2"
+	else
+		echo "${3:-$2}"
+	fi
+}
+
+# built_fixture BUILD NAME: prints the path of the program tests/NAME, and fails if make has not built it. A fixture is
+# not under test, so an up-to-date one without sanitizers is preferred.
+built_fixture() {
+	local path=${1%/san}/tests/$2
+	[ "$path" -nt "$BATS_TEST_DIRNAME/../${2%.so}.c" ] || path=$1/tests/$2
+	[ -x "$path" ] && echo "$path"
+}
