@@ -125,6 +125,7 @@ static void what_lacks_a_member_or_has_it_of_the_wrong_kind_is_malformed(void **
 		"{\"type\":\"install_snapshot\",\"last_included_index\":1,\"offset\":0,\"data\":5}",
 		"{\"type\":\"sync_ok\",\"after\":\"\",\"registers\":[{\"instance\":\"\",\"promised\":null,\"accepted\":null}]}",
 		"{\"type\":\"sync_ok\",\"after\":\"\",\"registers\":[7]}",
+		"{\"type\":\"sync_ok\",\"after\":\"\",\"registers\":[{\"instance\":\"a\",\"promised\":null,\"chosen\":true}]}",
 	};
 	char long_name[400];
 

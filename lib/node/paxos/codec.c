@@ -239,6 +239,8 @@ static bool read_register(const struct wire_value *v, struct paxos_texts *out)
 	    !read_accepted(&field[2], &r->is, &text))
 		return false;
 	r->is.chosen = wire_true(&field[3]);
+	if (r->is.chosen && !text.p)
+		return false;
 	out->regs++;
 	paxos_texts_add_command(out, text);
 	return true;
