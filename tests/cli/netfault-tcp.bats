@@ -19,10 +19,12 @@ teardown() {
 
 # wire SERVER OPTION...: a netfault before it; `port` leads there.
 wire() {
+	rm -f err               # find_port must not read the port of an earlier netfault
 	netfault --tcp "server=0=$1" "${@:2}" </dev/null 2>err 5>&- 3>&- &
 	pid=$!
 	pids+=("$pid")
 	find_port
+	eventually pgrep -P "$pid" >/dev/null   # the carriers start after the port is printed
 }
 
 # behind COMMAND: for each connection to unix:server, with the connection as its stdin and stdout.
