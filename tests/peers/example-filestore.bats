@@ -26,18 +26,23 @@ by_ssh() {
 }
 
 @test "a host that ssh reaches: chunks move to it alone, and back" {
-	local before
+	local before far
 	before=$(copies)
 	by_ssh
-	mkdir far
-	filestore add "far:$PWD/far" south
+	# Placement depends on the host's name, which contains a temporary directory. Find a name that gets a chunk.
+	for far in far{1..20}; do
+		mkdir "$far"
+		filestore add "far:$PWD/$far" south
+		filestore scrub >/dev/null 2>&1 || break
+		filestore remove "far:$PWD/$far"
+	done
 	run -1 filestore scrub
 	refute_line --regexp ' (east|west|north)'
 	filestore repair
 	filestore gc
-	assert_equal "$(($(copies) + $(find far -type f | wc -l)))" "$before"
+	assert_equal "$(($(copies) + $(find "$far" -type f | wc -l)))" "$before"
 	filestore get big | cmp - big
-	filestore remove "far:$PWD/far"
+	filestore remove "far:$PWD/$far"
 	filestore repair
 	whole
 }
