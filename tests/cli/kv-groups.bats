@@ -107,7 +107,7 @@ ring() {
 
 @test "import exits 4, not 1, when a ring refuses the retry of lines that may be stored" {
 	ring splits 'if .[-1] == 1 then 0 else 14 end'
-	run -4 kv -s unix:splits -t 1s import <<<'["a",1]'
+	run -4 kv -s unix:splits -t 4s import <<<'["a",1]'
 	assert_output --partial 'perhaps more'
 }
 

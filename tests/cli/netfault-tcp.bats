@@ -157,6 +157,7 @@ spent() {
 @test "what it hears at the end is told by the server's name" {
 	local carriers
 	wire unix:nothing --listen unix:net
+	kv -s unix:net net nodes >/dev/null     # netfault replies only after it has started all carriers
 	carriers=$(pgrep -P "$pid")
 	# shellcheck disable=SC2086 # words
 	kill -STOP $carriers

@@ -189,7 +189,8 @@ says_whom_it_waits_for() {
 	write n1 1
 	cluster_wait_leader n1 n2 n3
 	wipe "${followers[0]}"
-	# For so long the leader counts on it.
+	# The leader counts on a member for one election timeout after the member's last message, which precedes this reply.
+	ask "$leader" '{"type":"status"}'
 	sleep 0.3
 	ask "$leader" "{\"type\":\"leave\",\"node\":\"${followers[1]}\"}"
 	assert_error 14

@@ -243,11 +243,11 @@ more_holders_than() {
 	upgrade paxos-node
 }
 
-@test "raft-node: a cluster upgrades from 92190e2 under writes, sessions, locks and watches, and gets an id" {
+@test "raft-node: a cluster upgrades from 0.2.0 under writes, sessions, locks and watches, and gets an id" {
 	upgrade_with_locks raft-node
 }
 
-@test "paxos-node: a cluster upgrades from 92190e2 under writes, sessions, locks and watches, and gets an id" {
+@test "paxos-node: a cluster upgrades from 0.2.0 under writes, sessions, locks and watches, and gets an id" {
 	upgrade_with_locks paxos-node
 }
 
@@ -256,7 +256,7 @@ simulate() {
 	netfault --lockstep --seed 1 --until "$2s" --delay 1ms "${@:3}" -n 3 -- "$1" --data "$node-{id}" >replies 2>log
 }
 
-@test "the first add succeeds with a member down if all members have run for 2 s after an upgrade from 92190e2" {
+@test "the first add succeeds with a member down if all members have run for 2 s after an upgrade from 0.2.0" {
 	local request='{"at":1900000000,"src":"c","dest":"n1","body":{"msg_id":1,"type":"txn","txn":[[%s]]}}\n'
 	from 92190e2
 	echo '{"at":"0s","type":"isolate","node":"n3","for":"9s"}' >plan
