@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -177,8 +178,17 @@ static void report(const struct load_setup *s, FILE *out, const struct load_resu
 
 static void open_history(struct load_setup *s)
 {
+	struct stat history, output;
+	int created;
+
 	if (!s->history)
 		return;
+	/* Two names can be compared only once the file exists. A refusal must not truncate it. */
+	if ((created = open(s->history, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)) >= 0)
+		close(created);
+	if (s->output && !stat(s->output, &output) && !stat(s->history, &history) && S_ISREG(output.st_mode) &&
+	    output.st_dev == history.st_dev && output.st_ino == history.st_ino)
+		die_usage("--history and --output name the same file '%s'", s->output);
 	s->load.transcript = transcript_open(s->history);
 	if (!s->load.transcript)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", s->history, strerror(errno));

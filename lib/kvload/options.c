@@ -267,8 +267,6 @@ static void check(const struct load_setup *s)
 		die_usage("--resend needs --sessions");
 	if (l->workload.values && l->workload.first_value && !l->workload.weight[WORKLOAD_APPEND])
 		die_usage("--values and --first-value exclude each other, unless --mix has append");
-	if (s->history && s->output && !strcmp(s->history, s->output) && strncmp(s->output, "/dev/", 5) != 0)
-		die_usage("--history and --output name the same file '%s'", s->output);
 	if (s->plot_trace && !s->plot)
 		die_usage("--plot-trace needs --plot");
 	if (s->plot_trace && l->lockstep && !s->redraw)

@@ -35,6 +35,7 @@ accepted() {
 @test "kvload refuses one file for history and results, and leaves the file as it is" {
 	echo kept >both
 	refused "--history and --output name the same file 'both'" kvload -s - --history both -o both
+	refused "--history and --output name the same file './other'" kvload -s - --history other -o ./other
 	assert_equal "$(<both)" kept
 	accepted --history /dev/null -o /dev/null
 }
