@@ -130,6 +130,6 @@ void modes_check(const char *const *given, const struct net_options *o)
 		die_without_nodes("lockstep");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
-	if (find(given, "check-plan") && given[1])
+	if (find(given, "check-plan") && (given[1] || o->argv))
 		die_usage("--check-plan stands alone");
 }

@@ -72,6 +72,7 @@ each_is_a_usage_error() {
 		--replay and --link do not go together : -n 2 --replay t --link 'n1>n2:loss=1' -- cat
 		--replay and --loss do not go together : -n n1=cat --replay t --loss 1
 		--check-plan stands alone : --check-plan /dev/null --seed 1
+		--check-plan stands alone : --check-plan /dev/null second-plan
 		--nemesis skew: clocks can be skewed with --lockstep alone : -n n1=cat --nemesis crash,skew
 		--plan '-': standard input can be read once : -n n1=cat --plan - --plan -
 		--trace '-': standard output is a client's : -n n1=cat --trace -
