@@ -24,11 +24,11 @@ static const char *value_in(const char *path, const char *key)
 void obstacle_report(const struct process *p, const char *why)
 {
 	/* Under another simtime, the child's pid is virtual and unknown to the kernel. */
-	const bool unknown = errno == ESRCH;
+	const bool unknown = errno == ESRCH, read_only = errno == EROFS;
 	int scope = atoi(value_in("/proc/sys/kernel/yama/ptrace_scope", ""));
 
-	if (access("/proc/self/status", F_OK))
-		die(EXIT_SYSTEM, "virtual time needs /proc, which is not mounted here");
+	if (read_only || access("/proc/self/status", F_OK))
+		die(EXIT_SYSTEM, "virtual time needs /proc, which is %s here", read_only ? "read-only" : "not mounted");
 	if (unknown || atoi(value_in("/proc/self/status", "TracerPid:\t")))
 		die(EXIT_SYSTEM, "another tracer is here already, such as strace, gdb or simtime; "
 		    "a program can have only one");

@@ -109,6 +109,12 @@ waits() {
 	assert_output 'simtime: another tracer is here already, such as strace, gdb or simtime; a program can have only one'
 }
 
+@test "simtime reports a read-only /proc" {
+	unshare --mount true || skip "no mount namespace is available"
+	run -4 unshare --mount sh -c 'mount -o remount,bind,ro /proc && exec simtime -- true'
+	assert_output 'simtime: virtual time needs /proc, which is read-only here'
+}
+
 @test "a program that becomes another user needs a right that Docker does not give" {
 	[ "$(id -u)" = 0 ] || skip "only root can become another user"
 	local program='import os; os.setuid(65534); os.execvp("id", ["id", "-u"])'
