@@ -283,7 +283,7 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
 html:  ## render the manual into build/html
-	@tests/tools/packages mandoc cmark-gfm
+	@tests/tools/packages python3 mandoc cmark-gfm
 	@BUILD=$(BUILD) tests/tools/html
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
@@ -315,14 +315,14 @@ bench-build:  ## build the tools and the programs that the benchmarks run
 
 SIM_SEEDS = $(or $(FIRST),1)-$(shell echo $$(($(or $(FIRST),1) + $(or $(SEEDS),100000) - 1)))
 # Ten walks a seed: they are short.
-sim: search  ## simulate clusters of both protocols under faults, and walk over the words of scenarios: SEEDS (100000) of each from FIRST (1) on
+sim: search  ## simulate both protocols under faults and explore single messages, with SEEDS (100000) seeds starting at FIRST (1)
 	@$(MAKE) --no-print-directory $(JOBS) $(SIM) $(WALKERS)
 	@for w in $(WALKERS); do $$w --into $(BUILD) --seeds $(subst -,0-,$(SIM_SEEDS))0 || exit 1; done
 	@$(SIM) --jobs $(shell nproc) --seeds $(SIM_SEEDS)
 
 SEARCH_SECONDS = $(or $(SECONDS_EACH),120)
 SANITIZED      = $(if $(SAN),$(BUILD),$(BUILD)/san)/search/virtual
-search: check-deps  ## search for faults in whole nodes, then under ASan, then with the real kv: SECONDS_EACH (120) from seed FIRST (1) on
+search: check-deps  ## search for faults in whole nodes, then under ASan, then with the real kv: each for SECONDS_EACH (120), starting at seed FIRST (1)
 	@$(MAKE) --no-print-directory $(JOBS) all search-build
 	@$(MAKE) --no-print-directory $(JOBS) BUILD=$(SANITIZED:%/search/virtual=%) SAN=$(or $(SAN),address$(COMMA)undefined) \
 		$(SANITIZED)/raft-node $(SANITIZED)/paxos-node
@@ -330,7 +330,7 @@ search: check-deps  ## search for faults in whole nodes, then under ASan, then w
 	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $$(($(or $(FIRST),1) + 1000000))- --bin $(SANITIZED)
 	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
 
-mutants: check-deps  ## plant each of the bugs in tests/mutants and have it found; the table goes to tests/mutants/RESULTS.md
+mutants: check-deps  ## check that the tests find each planted bug, and write tests/mutants/RESULTS.md
 	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(SIM) $(WALKERS)
 	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
 	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)

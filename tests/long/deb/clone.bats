@@ -9,14 +9,16 @@
 	make demo
 	export PATH="$PWD/build/bin:$PATH"
 	[ "$(hashring -n a key)" = $'key\ta' ]
+	make html
+	[ -s build/html/index.html ]
 	# The inner bats must not inherit the variables of this one.
 	env -i HOME="$HOME" PATH=/usr/sbin:/usr/bin:/sbin:/bin make check >check.log 2>&1 3>&- || {
 		grep -a -A 12 '^not ok' check.log || tail check.log
 		false
 	}
 	tail -n 14 check.log | sed 's/^#* */# /' >&3
-	make html
-	[ -s build/html/index.html ]
 	make install
 	man kv | grep 'kv put'
+	tests/bench/cluster --quick failover >failover.log
+	grep -i median failover.log
 }
