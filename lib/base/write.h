@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-/* Writes until all bytes are written or a write fails.  Returns how many were written; if fewer than `len`, errno is set. */
+/* Writes until done or until a write fails.  Returns the bytes written; if fewer than `len`, errno is set. */
 size_t write_some(int fd, const void *bytes, size_t len);
 
 /* Returns false, with errno set, unless all bytes were written. */

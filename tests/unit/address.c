@@ -1,4 +1,4 @@
-/* lib/netfault/address: how addresses may be written. */
+/* lib/base/address: how addresses may be written. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

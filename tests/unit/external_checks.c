@@ -1,4 +1,4 @@
-/* lib/node/external_checks: answers that are not those that the clients got. */
+/* lib/node/external/checks: answers that are not those that the clients got. */
 #include "tests/unit/external_rig.h"
 
 static json_int_t differ(const struct rig *r)

@@ -1,5 +1,5 @@
 /*
- * lib/node/external_program: a program that fails ends the node, which says why; one that does not is not blamed; and
+ * lib/node/external/program: a program that fails ends the node, which says why; one that does not is not blamed; and
  * no program outlives its node.
  */
 #include "tests/unit/external_rig.h"

@@ -1,4 +1,4 @@
-/* lib/kvload/histogram against a sorted list of the values, which is what it stands for. */
+/* lib/base/histogram against a sorted list of the values, which is what it stands for. */
 #include "lib/base/histogram.h"
 #include "lib/kvload/workload.h"
 

@@ -1,5 +1,5 @@
 /*
- * lib/node/paxos_codec: the messages of Paxos as JSON, there and back; what is none; and the records of its log.
+ * lib/node/paxos/codec: the messages of Paxos as JSON, there and back; what is none; and the records of its log.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* lib/netfault/traffic: what is under way, in order, and each message its fate. */
+/* lib/netfault/router/traffic: what is under way, in order, and each message its fate. */
 #include "lib/netfault/router/queue.h"
 #include "tests/unit/traffic_net.h"
 

@@ -1,4 +1,4 @@
-/* What the tests of lib/netfault/traffic share: a network of four nodes, and draws of their own. */
+/* What the tests of lib/netfault/router/traffic share: a network of four nodes, and draws of their own. */
 #ifndef TESTS_TRAFFIC_NET_H
 #define TESTS_TRAFFIC_NET_H
 

@@ -1,4 +1,4 @@
-/* lib/netfault/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
+/* lib/netfault/router/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
 #include "tests/unit/traffic_net.h"
 
 /* --- Random runs --- */

@@ -44,7 +44,8 @@ static inline void heap_put(const struct heap_order *o, const void *context, voi
 	for (; place && o->before(context, item, items + (place - 1) / 2 * o->size); place = (place - 1) / 2)
 		heap_store(o, items, place, items + (place - 1) / 2 * o->size);
 	for (size_t child; (child = 2 * place + 1) < count; place = child) {
-		child += child + 1 < count && o->before(context, items + (child + 1) * o->size, items + child * o->size);
+		child += child + 1 < count &&
+			 o->before(context, items + (child + 1) * o->size, items + child * o->size);
 		if (!o->before(context, items + child * o->size, item))
 			break;
 		heap_store(o, items, place, items + child * o->size);

@@ -6,7 +6,8 @@
  *             if (equal(&items[id], wanted))
  *                     return id;
  *
- * The table uses linear probing and is at most half full.  It never shows its order, so results do not depend on the hashes.
+ * The table uses linear probing and is at most half full.  It never shows its order, so results do not depend on the
+ * hashes.
  */
 #ifndef KIT_INDEX_H
 #define KIT_INDEX_H

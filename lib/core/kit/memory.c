@@ -89,11 +89,11 @@ void memory_release(struct memory *m)
 	m->blocks = NULL;
 }
 
-bool memory_enlarge(struct memory *m, void *array_address, void *room_address, size_t room_bytes, size_t need, size_t size)
+bool memory_enlarge(struct memory *m, void *array_at, void *room_at, size_t room_bytes, size_t need, size_t size)
 {
 	bool narrow = room_bytes == sizeof(uint32_t);
 	size_t most = narrow ? UINT32_MAX : SIZE_MAX / 2;
-	size_t room = narrow ? *(uint32_t *)room_address : *(size_t *)room_address;
+	size_t room = narrow ? *(uint32_t *)room_at : *(size_t *)room_at;
 	void *array;
 
 	assert(narrow || room_bytes == sizeof(size_t));
@@ -101,14 +101,14 @@ bool memory_enlarge(struct memory *m, void *array_address, void *room_address, s
 	room = room < need ? need : room > most ? most : room;
 	if (need > most || !fits(NULL, 0, room, size))
 		return false;
-	memcpy(&array, array_address, sizeof(array));
+	memcpy(&array, array_at, sizeof(array));
 	array = m ? memory_resize(m, array, room, size) : realloc(array, room * size);
 	if (!array)
 		return false;
-	memcpy(array_address, &array, sizeof(array));
+	memcpy(array_at, &array, sizeof(array));
 	if (narrow)
-		*(uint32_t *)room_address = (uint32_t)room;
+		*(uint32_t *)room_at = (uint32_t)room;
 	else
-		*(size_t *)room_address = room;
+		*(size_t *)room_at = room;
 	return true;
 }

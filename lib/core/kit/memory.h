@@ -1,14 +1,15 @@
 /*
  * memory: allocation that is counted, has a limit, and is freed all at once; and arrays that grow.
  *
- * A `struct memory` owns each block that it allocates, so a user needs no cleanup path of its own.  A scope is a memory with a
- * parent: its blocks also count against the parent's limit, and it is released before the parent.
+ * A `struct memory` owns each block that it allocates, so a user needs no cleanup path of its own.  A scope is a memory
+ * with a parent: its blocks also count against the parent's limit, and it is released before the parent.
  *
  *     struct memory scratch = { .parent = memory };
  *     ...
  *     memory_release(&scratch);
  *
- * The count is of the bytes requested, without the allocator's overhead.  One thread at a time may use a memory and its scopes.
+ * The count is of the bytes requested, without the allocator's overhead.  One thread at a time may use a memory and its
+ * scopes.
  */
 #ifndef KIT_MEMORY_H
 #define KIT_MEMORY_H
@@ -42,14 +43,15 @@ void memory_release(struct memory *);
 #define MEMORY_NEW(memory, array, count) (((array) = memory_array(memory, count, sizeof(*(array)))) != NULL)
 
 /*
- * Makes room for `need` elements in `array`, whose capacity `room` is a uint32_t or a size_t.  New elements are not zeroed.  On
- * failure the result is false and nothing changes.  With a NULL memory the array is not counted, and its owner calls free.
+ * Makes room for `need` elements in `array`, whose capacity `room` is a uint32_t or a size_t.  New elements are not
+ * zeroed.  On failure the result is false and nothing changes.  With a NULL memory the array is not counted, and its
+ * owner calls free.
  */
 #define MEMORY_RESERVE(memory, array, room, need) MEMORY_RESERVE_SIZE(memory, array, room, need, sizeof(*(array)))
 #define MEMORY_RESERVE_SIZE(memory, array, room, need, size) \
 	((size_t)(need) <= (room) || memory_enlarge(memory, &(array), &(room), sizeof(room), need, size))
 
 __attribute__((warn_unused_result))
-bool memory_enlarge(struct memory *, void *array_address, void *room_address, size_t room_bytes, size_t need, size_t size);
+bool memory_enlarge(struct memory *, void *array_at, void *room_at, size_t room_bytes, size_t need, size_t size);
 
 #endif

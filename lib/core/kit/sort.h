@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 /*
- * Sorts `items` in ascending order of their keys.  The key of item i is the uint64_t at `keys` + i * `stride` bytes.  `spare` is
- * scratch space for `count` items.  Items that are sorted already cost one pass.
+ * Sorts `items` in ascending order of their keys.  The key of item i is the uint64_t at `keys` + i * `stride` bytes.
+ * `spare` is scratch space for `count` items.  Items that are sorted already cost one pass.
  */
 void sort_by_key(const void *keys, size_t stride, uint32_t *items, uint32_t *spare, uint32_t count);
 

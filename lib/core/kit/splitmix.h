@@ -1,5 +1,6 @@
 /*
- * splitmix: the seeded generator splitmix64 (Steele, Lea and Flood, 2014), and its mixing function as a hash of integers.
+ * splitmix: the seeded generator splitmix64 (Steele, Lea and Flood, 2014), and its mixing function as a hash of
+ * integers.
  *
  * Seeds and key placements depend on these exact bits.
  */

@@ -230,7 +230,7 @@ void party_take(struct party *, const char *line, size_t len);
 /* What it has to do next is due. */
 void party_due(struct party *);
 /* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
-void party_befall(struct router_end *, const struct fault_order *);
+void party_apply_fault(struct router_end *, const struct fault_order *);
 const char *party_refuse(const struct router_end *, enum fault_kind);
 /* Into the heap, by what it has to do next. */
 void party_schedule(struct party *);

@@ -183,7 +183,7 @@ static void set_clock(struct party *p, int64_t offset_ns, double drift)
 	party_schedule(p);
 }
 
-void party_befall(struct router_end *e, const struct fault_order *o)
+void party_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct party *p = (struct party *)e;
 

@@ -331,7 +331,7 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 {
 	static const char *const wake_name[] = { "wake", NULL };
 	static const struct router_calls calls = {
-		.put = post_put, .apply_fault = party_befall, .refuse = party_refuse, .replayed = replay_order,
+		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
 		.end = end_run,
 	};
 	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER, .wake_name = wire_names_new(wake_name) };

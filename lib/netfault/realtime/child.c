@@ -158,7 +158,7 @@ static void pause_or_resume(struct child *c, bool pause)
 		port_release_all(&c->port);
 }
 
-void child_befall(struct router_end *e, const struct fault_order *o)
+void child_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct child *c = (struct child *)e;
 

@@ -199,7 +199,7 @@ void child_closed(struct child *);
 /* To its whole process group.  One that waits to be started again is not. */
 void child_signal(struct child *, int sig);
 /* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
-void child_befall(struct router_end *, const struct fault_order *);
+void child_apply_fault(struct router_end *, const struct fault_order *);
 const char *child_refuse(const struct router_end *, enum fault_kind);
 
 /* --- peer.c --- */

@@ -164,7 +164,7 @@ static void start_children(struct net *n)
 
 static void apply_fault(struct router_end *e, const struct fault_order *o)
 {
-	(e->kind == ROUTER_TCP ? tcp_apply_fault : child_befall)(e, o);
+	(e->kind == ROUTER_TCP ? tcp_apply_fault : child_apply_fault)(e, o);
 }
 
 static void end_run(struct router *r, enum exit_status status)

@@ -2,7 +2,7 @@
  * traffic: messages under way on a faulty network: each gets its fate when it is sent, waits until its time, and is
  * handed over in the order of (time, number).  Faults begin and end beside them.
  *
- * No descriptors, no clock, no processes: whoever runs it (lib/netfault in real time, lib/netfault/lockstep in virtual time) says
+ * No descriptors, no clock, no processes: whoever runs it (lib/netfault/realtime, lib/netfault/lockstep in virtual time) says
  * what time it is, never an earlier one than before.  So it is a function of its seed and of what it is called with.
  *
  * Invariant: a message that was sent is told of in the trace and in the counts just once more for each copy:
