@@ -9,7 +9,8 @@ setup() {
 	PATH="$FAULTLINE_BIN:/usr/bin:$PATH"
 	mkdir "$BATS_TEST_TMPDIR/work"
 	cd "$BATS_TEST_TMPDIR/work" || return
-	export PYTHONDONTWRITEBYTECODE=1
+	# top creates a directory for its settings, which must be missing in both runs.
+	export PYTHONDONTWRITEBYTECODE=1 XDG_CONFIG_HOME=$PWD/config
 }
 
 # same COMMAND...: run twice, in a directory that is empty each time, it prints the same; the last output is kept.
