@@ -8,7 +8,7 @@ bats_load_library bats-assert
 load sample.bash
 
 setup() {
-	PATH="$FAULTLINE_BIN:$PATH"
+	PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH"
 	cd "$BATS_TEST_TMPDIR" || return
 }
 

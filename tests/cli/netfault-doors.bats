@@ -189,7 +189,7 @@ memory_kb() {
 @test "an address that cannot be had is told with its option" {
 	local option
 	for option in --listen-control --listen-clients --listen-peers; do
-		run -2 "$FAULTLINE_BIN/netfault" "$option" unix:no/such/folder -n 1 -- cat
+		run -2 netfault "$option" unix:no/such/folder -n 1 -- cat
 		assert_line --index 0 "netfault: $option 'unix:no/such/folder': cannot listen there: No such file or directory"
 	done
 }

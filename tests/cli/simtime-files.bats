@@ -6,7 +6,7 @@ bats_load_library bats-support
 bats_load_library bats-assert
 
 setup() {
-	PATH="$FAULTLINE_BIN:/usr/bin:$PATH"
+	PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:/usr/bin:$PATH"
 	mkdir "$BATS_TEST_TMPDIR/work"
 	cd "$BATS_TEST_TMPDIR/work" || return
 	# top creates a directory for its settings, which must be missing in both runs.

@@ -47,7 +47,7 @@ setup_file() {
 }
 
 setup() {
-	PATH="$FAULTLINE_BIN:$PATH"
+	PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH"
 	cd "$BATS_TEST_TMPDIR" || return
 	pids=()
 }

@@ -29,7 +29,7 @@ setup_file() {
 }
 
 setup() {
-	PATH="$FAULTLINE_BIN:$BATS_FILE_TMPDIR:$PATH"
+	PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$BATS_FILE_TMPDIR:$PATH"
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
