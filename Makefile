@@ -247,11 +247,11 @@ FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
 $(BUILD)/flags: FORCE
 	@mkdir -p $(@D); printf '%s\n' '$(subst ','\'',$(FLAGS))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 
-# As many compilers as processors, where the user did not say.
-JOBS = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
+# One compiler per processor, unless the user gave -j. -s omits a line for each target that is up to date.
+SUBMAKE = --no-print-directory $(if $(V),,-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
 
 demo: deps  ## install what is missing, build; kill the leader of three nodes, shard this machine's files
-	@$(MAKE) --no-print-directory $(JOBS) all
+	@$(MAKE) $(SUBMAKE) all
 	@BUILD=$(BUILD) tests/tools/demo
 
 CHECK = BUILD=$(BUILD) SAN=$(SAN) tests/tools/check
@@ -261,7 +261,7 @@ check: compile  ## install the test tools, build, test every tool and run a boun
 	@$(CHECK) quick $(notdir $(UNITS))
 
 check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
-	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(PEER_UNITS)
+	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(notdir $(PEER_UNITS))
 
 check-long: compile  ## run the suites of `make check` at full size with both protocols, then campaign, soak and mutants
@@ -271,15 +271,15 @@ check-long: compile  ## run the suites of `make check` at full size with both pr
 	@$(MAKE) --no-print-directory mutants
 
 compile: check-deps  ## install the test tools, and build everything that `make check` runs
-	@$(MAKE) --no-print-directory $(JOBS) all $(UNITS) $(SMOKES) $(FIXTURES) $(SIM) $(WALKERS) \
+	@$(MAKE) $(SUBMAKE) all $(UNITS) $(SMOKES) $(FIXTURES) $(SIM) $(WALKERS) \
 		check-pure $(if $(SAN),$(SEARCH_CONDUCTOR),search-build)
 
 # For tests/long/campaign.
 fixtures: deps
-	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES)
+	@$(MAKE) $(SUBMAKE) all $(FIXTURES)
 
 soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and partitions, each for TIME (10m)
-	@$(MAKE) --no-print-directory $(JOBS) all
+	@$(MAKE) $(SUBMAKE) all
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
 html:  ## render the manual into build/html
@@ -311,33 +311,33 @@ bench:  ## run all benchmarks and write tests/bench/RESULTS.md (half an hour); B
 
 bench-build:  ## build the tools and the programs that the benchmarks run
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS)
-	@$(MAKE) --no-print-directory $(JOBS) all $(DRIVERS) $(NODES) $(SIM)
+	@$(MAKE) $(SUBMAKE) all $(DRIVERS) $(NODES) $(SIM)
 
 SIM_SEEDS = $(or $(FIRST),1)-$(shell echo $$(($(or $(FIRST),1) + $(or $(SEEDS),100000) - 1)))
 # Ten walks a seed: they are short.
 sim: search  ## simulate both protocols under faults and explore single messages, with SEEDS (100000) seeds starting at FIRST (1)
-	@$(MAKE) --no-print-directory $(JOBS) $(SIM) $(WALKERS)
+	@$(MAKE) $(SUBMAKE) $(SIM) $(WALKERS)
 	@for w in $(WALKERS); do $$w --into $(BUILD) --seeds $(subst -,0-,$(SIM_SEEDS))0 || exit 1; done
 	@$(SIM) --jobs $(shell nproc) --seeds $(SIM_SEEDS)
 
 SEARCH_SECONDS = $(or $(SECONDS_EACH),120)
 SANITIZED      = $(if $(SAN),$(BUILD),$(BUILD)/san)/search/virtual
 search: check-deps  ## search for faults in whole nodes, then under ASan, then with the real kv: each for SECONDS_EACH (120), starting at seed FIRST (1)
-	@$(MAKE) --no-print-directory $(JOBS) all search-build
-	@$(MAKE) --no-print-directory $(JOBS) BUILD=$(SANITIZED:%/search/virtual=%) SAN=$(or $(SAN),address$(COMMA)undefined) \
+	@$(MAKE) $(SUBMAKE) all search-build
+	@$(MAKE) $(SUBMAKE) BUILD=$(SANITIZED:%/search/virtual=%) SAN=$(or $(SAN),address$(COMMA)undefined) \
 		$(SANITIZED)/raft-node $(SANITIZED)/paxos-node
 	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $(or $(FIRST),1)-
 	@$(SEARCH)/search --into $(BUILD) --time $(SEARCH_SECONDS) --seeds $$(($(or $(FIRST),1) + 1000000))- --bin $(SANITIZED)
 	@BUILD=$(BUILD) tests/search/commands --into $(BUILD) --time $(SEARCH_SECONDS)
 
 mutants: check-deps  ## check that the tests find each planted bug, and write tests/mutants/RESULTS.md
-	@$(MAKE) --no-print-directory $(JOBS) all $(FIXTURES) $(SIM) $(WALKERS)
+	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(SIM) $(WALKERS)
 	+@BUILD=$(BUILD) tests/mutants/run $(or $(MUTANTS),-o tests/mutants/RESULTS.md)
 	+@$(if $(MUTANTS),,BUILD=$(BUILD) tests/search/mutants/run -o tests/search/mutants/RESULTS.md)
 
 fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 	@tests/tools/packages $(FUZZ_PACKAGES)
-	@$(MAKE) --no-print-directory $(JOBS) $(FUZZERS)
+	@$(MAKE) $(SUBMAKE) $(FUZZERS)
 	@for f in $(FUZZERS); do name=$$(basename $$f); mkdir -p build/fuzz/corpus/$$name; echo "fuzz: $$name"; \
 		$$f -max_total_time=$(or $(FUZZ_SECONDS),60) -max_len=4096 -print_final_stats=1 -artifact_prefix=build/fuzz/$$name- \
 			build/fuzz/corpus/$$name $(wildcard tests/fuzz/corpus/$$name) >build/fuzz/$$name.log 2>&1 \
