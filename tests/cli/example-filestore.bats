@@ -120,7 +120,7 @@ load filestore.bash
 	before=$(copies)
 	setsid faultline filestore put - big <in 3>&- & pid=$!
 	exec 9>in
-	tail -c 8M big >&9
+	tail -c 7M big >&9     # one chunk, and a part of the next
 	eventually copies_are $((before + 3))
 	kill -KILL -- "-$pid"
 	exec 9>&-
