@@ -115,6 +115,28 @@ load filestore.bash
 	whole
 }
 
+@test "repair also restores the copies of a put that is in progress" {
+	local before put chunk
+	before=$(copies)
+	filestore put - late <in 3>&- & put=$!
+	exec 9>in
+	head -c 5M late >&9
+	eventually copies_are $((before + 3))
+	chunk=$(head -c 4M late | sha256sum | cut -c -64)
+	rm "$(find "$DIR" -name "$chunk" -print -quit)"
+	# Another put has marked a chunk that it has not stored yet.
+	at_store put held/other "[\"$(printf 'b%.0s' {1..64})\"]"
+	run -0 filestore repair
+	assert_output ''
+	at_store delete held/other
+	tail -c 1M late >&9
+	exec 9>&-
+	wait "$put"
+	whole
+	filestore delete late
+	filestore gc
+}
+
 @test "of a put that was killed nothing is seen, and gc clears it" {
 	local before pid
 	before=$(copies)
