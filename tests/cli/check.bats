@@ -111,12 +111,12 @@ runs() {
 	chmod +x bin/bats
 	PATH=$PWD/bin:$PATH
 	mv tests/cli/{options,node-kill}.bats
-	touch tests/{cli/node-timing,peers/a,long/b}.bats
+	touch tests/{cli/node-timing,cli/node-wire,peers/a,long/b}.bats
 	assert_equal "$(runs quick)" 'cli/node-kill.bats raft-node 1,cli/node-timing.bats raft-node 1'
-	assert_equal "$(san=address runs quick)" 'cli/node-kill.bats paxos-node 1'
-	assert_equal "$(runs rest)" 'cli/node-timing.bats paxos-node 1'
+	assert_equal "$(san=address runs quick)" 'cli/node-kill.bats paxos-node 1,cli/node-wire.bats paxos-node 1'
+	assert_equal "$(runs rest)" 'cli/node-timing.bats paxos-node 1,cli/node-wire.bats raft-node 1'
 	assert_equal "$(runs peers)" 'peers/a.bats'
-	assert_equal "$(runs long)" "$(printf '%s,' cli/node-{kill,timing}.bats\ {raft,paxos}-node)long/b.bats"
+	assert_equal "$(runs long)" "$(printf '%s,' cli/node-{kill,timing,wire}.bats\ {raft,paxos}-node)long/b.bats"
 }
 
 @test "a failed assertion is reported with its line and those of its callers" {
