@@ -18,7 +18,7 @@
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
-	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID,
+	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD,
 };
 
 static const struct opt options[] = {
@@ -43,6 +43,8 @@ static const struct opt options[] = {
 	{ OPT_LEASE_ID, "lease-id", "ID", "put, keep, release: only if the lease has this id", OPT_TEXT, NULL, NULL },
 	{ OPT_TTL, "ttl", "T", "lock, elect, lease: how long it outlives a holder that is gone (10s)", OPT_TEXT, NULL, "Locks and leases" },
 	{ OPT_WAIT, "wait", "T", "lock, elect: wait for it no longer than that; 0s: not at all (for ever)", OPT_TEXT, NULL, NULL },
+	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits sooner (0s)",
+	  OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print values, and status, as JSON", OPT_TEXT, NULL, "Output" },
 	{ OPT_INDEX, "index", NULL, "get: print the index of the last change before the value; lease: print its id", OPT_TEXT, NULL, NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run it for each change", OPT_TEXT, NULL, NULL },
@@ -78,7 +80,7 @@ static const struct verb {
 	  command_wait_for, 1, 2, "24h" },
 	{ { "apply", "COMMAND", "give a command to the program of --machine", "raw json from", NULL, NULL }, command_apply, 0, 1, "15s" },
 
-	{ { "lock", "NAME -- COMMAND", "run a command while the lock is held", "ttl wait", "mutex flock", "Locks and leases" },
+	{ { "lock", "NAME -- COMMAND", "run a command while the lock is held", "ttl wait min-hold", "mutex flock", "Locks and leases" },
 	  command_lock, 2, SIZE_MAX, NULL },
 	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait", "campaign election", NULL },
 	  command_elect, 2, SIZE_MAX, NULL },
@@ -245,6 +247,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_IF: s->command.condition = o->argument; break;
 	case OPT_EXEC: s->command.exec = o->argument; break;
 	case OPT_TTL: s->command.ttl_ns = duration_option(o, SECOND_NS / 10, UINT64_C(24) * 3600 * SECOND_NS); break;
+	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_WAIT: s->command.wait_ns = duration_option(o, 0, UINT64_C(365) * 24 * 3600 * SECOND_NS); break;
 	}
 	for (size_t i = 0; i < OPTIONS; i++)
