@@ -61,6 +61,7 @@ struct node_options {
 	uint64_t machine_timeout_ns;
 	const char *metrics;            /* a file, or NULL */
 	uint64_t metrics_every_ns;
+	bool quiet;                     /* log no state changes */
 	int notify_fd;                  /* -1: none */
 };
 

@@ -153,6 +153,9 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 	case NODE_OPT_LEASE:
 		o->lease_reads = true;
 		return true;
+	case NODE_OPT_QUIET:
+		o->quiet = true;
+		return true;
 	case NODE_OPT_LOCKSTEP:
 		o->lockstep = true;
 		return true;

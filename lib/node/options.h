@@ -11,7 +11,7 @@ enum node_option {
 	NODE_OPT_ID = 256, NODE_OPT_NODES, NODE_OPT_JOIN, NODE_OPT_DATA, NODE_OPT_VOLATILE, NODE_OPT_SEGMENT,
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
-	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT,
+	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT, NODE_OPT_QUIET,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -35,6 +35,7 @@ enum node_option {
 	{ NODE_OPT_MACHINE_TIMEOUT, "machine-timeout", "T", "how long the program may take for an answer (5s)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_METRICS, "metrics", "FILE", "write figures there, in Prometheus' text format", OPT_FILE, NULL, "Running" }, \
 	{ NODE_OPT_METRICS_EVERY, "metrics-every", "T", "how often (1s)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_QUIET, "quiet", NULL, "do not log state changes, such as elections", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_NOTIFY, "notify-fd", "N", "write a newline to descriptor N once the node serves", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "take the time from the lines, and say when idle", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEED, "seed", "N", "seed of everything random (chosen; printed with --lockstep)", OPT_TEXT, NULL, NULL }, \
