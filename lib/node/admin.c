@@ -11,7 +11,6 @@
  * majority confirmed it as for a read.  A node that loses leadership passes on to the next leader what is left to do.
  */
 #include "lib/node/inside.h"
-#include "lib/node/metrics.h"
 
 /* A joiner catches up first. */
 enum { PATIENCE = 12 };         /* request timeouts */
@@ -117,7 +116,7 @@ static json_t *counters(struct node *n)
 	return o;
 }
 
-static json_t *admin_status(struct node *n)
+json_t *admin_status(struct node *n)
 {
 	json_t *s = json_object(), *c = counters(n);
 
@@ -147,19 +146,6 @@ static void answer_status(struct node *n, const struct origin *o)
 	answer(n, o, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 	free(text);
-	json_decref(status);
-}
-
-void admin_metrics(struct node *n)
-{
-	struct store_report report;
-	json_t *status;
-
-	if (!n->options->metrics || !n->open)
-		return;
-	status = admin_status(n);
-	if (metrics_write(n->options->metrics, status, &report))
-		node_die(STORE_ESYSTEM, "%s", report.text);
 	json_decref(status);
 }
 

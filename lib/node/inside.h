@@ -17,6 +17,7 @@
 #include "lib/node/lease.h"
 #include "lib/node/log.h"
 #include "lib/node/machine.h"
+#include "lib/node/monitor.h"
 #include "lib/node/node.h"
 #include "lib/node/protocol.h"
 #include "lib/node/queue.h"
@@ -74,6 +75,7 @@ struct node {
 	void *m;
 	struct store *store;
 	struct counters count;
+	struct monitor monitor;
 	char id[WIRE_NAME_BYTES_MAX + 1];
 	size_t id_len;
 	bool open;                      /* knows who it is */
@@ -217,7 +219,6 @@ struct node {
 	char *named;                    /* by an init that came while the log was read: a list, to be judged then */
 	bool restarted;                 /* the list was taken by a process before this one, and may be old */
 	char known_leader[WIRE_NAME_BYTES_MAX + 1];     /* as of the last turn */
-	uint64_t metrics_due_ns;
 	bool again;                     /* another turn is due at once */
 
 	/* loop.c */
@@ -436,7 +437,7 @@ void admin_lost(struct node *, uint64_t from, uint64_t upto);
 bool admin_joins(struct node *, const char *name);
 /* Clients see the indexes of the log shifted by the jump of a restore (identity.c). */
 uint64_t node_visible(const struct node *, uint64_t index);
-void admin_metrics(struct node *);
+json_t *admin_status(struct node *);
 
 /* --- joiner.c --- */
 /*

@@ -13,22 +13,31 @@
  *     a list          a gauge: how many there are; of one that begins with a number (a ballot), that number
  *     role            a gauge for each, with its name in a label: 1 for what the node is, 0 for the others
  *     leader          a gauge that is 1 with the leader's name in a label, 0 and without one where it is null
+ *     an object       a gauge with one sample per field, whose name becomes the value of a label
  *     counters        counters, NAME_total
  *
- * A time in NAME_us or NAME_ns becomes NAME_seconds.  All else (other texts, null) is left out.
+ * A time in NAME_us or NAME_ns becomes NAME_seconds.  Other strings, null, and fields without a HELP text are left out.
  */
 #ifndef NODE_METRICS_H
 #define NODE_METRICS_H
 
 #include "lib/format/log/store.h"
+#include "lib/node/histogram.h"
 
 #include <jansson.h>
 
+enum { METRICS_INCLUDE_BYTES_MAX = 64 << 10 };
+
+struct metrics_latency { struct histogram request, flush; };
+
 /*
- * Writes PATH.new and renames it: a reader sees a whole file, the old one or the new.  It is not flushed to the disk.
- * The status is not changed.  0, or STORE_ESYSTEM; then the file that was there is there still.
+ * Writes PATH.new with mode 0644 and renames it, so a reader sees a complete file.  The file is not flushed to the disk.
+ * The text of the file `include`, unless that is NULL, is copied before # EOF.  An include that is missing is skipped.
+ * One that is unreadable or too large is skipped too, and logged once.
+ * The status is not changed.  Returns 0, or STORE_ESYSTEM and leaves the previous file in place.
  */
 __attribute__((warn_unused_result))
-int metrics_write(const char *path, json_t *status, struct store_report *);
+int metrics_write(const char *path, json_t *status, const struct metrics_latency *, const char *include,
+		  struct store_report *);
 
 #endif

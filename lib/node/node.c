@@ -297,10 +297,7 @@ void node_turn(struct node *n)
 		disk_turn(n);
 		if (request_deadline(n) <= n->now_ns)
 			request_expire(n, n->now_ns);
-		if (n->metrics_due_ns <= n->now_ns) {
-			admin_metrics(n);
-			n->metrics_due_ns = n->now_ns + n->options->metrics_every_ns;
-		}
+		monitor_turn(n);
 		n->again |= apply_behind(n) || n->changed;
 	}
 	if (output_write(n))
@@ -312,7 +309,7 @@ uint64_t node_deadline(struct node *n)
 	uint64_t least = n->stop_by_ns;
 	uint64_t due[] = {
 		n->open ? tick_deadline(n) : UINT64_MAX, request_deadline(n), n->changes_due_ns,
-		n->open ? n->metrics_due_ns : UINT64_MAX, lease_deadline(n), version_deadline(n),
+		n->open ? n->monitor.due_ns : UINT64_MAX, lease_deadline(n), version_deadline(n),
 		slow_disk_deadline(n),
 	};
 
@@ -370,7 +367,7 @@ int node_run(const struct node_options *options)
 	struct node n = {
 		.options = options, .protocol = options->protocol, .leader = "", .stop_by_ns = UINT64_MAX,
 		.changes_due_ns = UINT64_MAX,
-		.metrics_due_ns = options->metrics && !options->lockstep ? 0 : UINT64_MAX,
+		.monitor.due_ns = options->metrics && !options->lockstep ? 0 : UINT64_MAX,
 	};
 	int sig;
 

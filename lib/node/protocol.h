@@ -81,6 +81,8 @@ struct standing {
 	json_t *own, *more;
 	struct members members;         /* the newest configuration */
 	uint64_t match[MEMBERS_MAX];    /* of a leader's followers: what each has, plus 1; 0: it is none */
+	/* Where `match` is set: the follower has every entry up to `complete`, and last replied at `heard_ns`. */
+	uint64_t complete[MEMBERS_MAX], heard_ns[MEMBERS_MAX];
 };
 
 struct protocol {

@@ -16,6 +16,7 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 {
 	struct waiting w = {
 		.key = key, .deadline_ns = o->deadline_ns, .sent = o->sent, .forward = o->forward, .process = o->process,
+		.admin = o->admin,
 		.src_len = (uint32_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
 	};
 	size_t size = size_of(&w);
@@ -65,6 +66,7 @@ struct origin waiting_origin(struct waiting *w)
 		.src = { p, w->src_len },
 		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
+		.admin = w->admin,
 	};
 }
 

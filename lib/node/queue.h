@@ -19,6 +19,7 @@ struct origin {
 	uint64_t process;               /* identifies that node's process; 0: not stated */
 	uint64_t deadline_ns;           /* when the request times out */
 	bool sent;                      /* already sent to an earlier leader, which may have proposed it */
+	bool admin;                     /* not a read or write of data: left out of the latency histogram */
 };
 
 /*
@@ -30,7 +31,7 @@ struct waiting {
 	uint64_t deadline_ns;
 	uint64_t forward, process;
 	uint32_t src_len, msg_id_len, body_len;
-	bool sent;                      /* see struct origin */
+	bool sent, admin;               /* see struct origin */
 	bool done;                      /* answered or moved; stays queued until it reaches the front */
 };
 

@@ -41,6 +41,9 @@ void answer(struct node *n, const struct origin *o, struct wire_text inside)
 	}
 	if (!o->msg_id.len)
 		return;         /* wants none */
+	/* A request for data arrived one timeout before its deadline.  An init and a bad line have no deadline. */
+	if (!o->admin && o->deadline_ns)
+		histogram_add(&n->monitor.latency.request, n->now_ns + n->options->request_timeout_ns - o->deadline_ns);
 	b = output_begin(n, false);
 	wire_begin(b, n->id, n->id_len, o->src.p, o->src.len);
 	buf_add(b, inside.p, inside.len);
@@ -148,10 +151,12 @@ static void send_on(struct node *n, const struct origin *o, struct wire_text bod
 }
 
 /* A request that the machine does not know. */
-static void take_other(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body)
+static void take_other(struct node *n, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	enum admin_kind admin = admin_kind(type);
+	struct origin marked = *from, *o = &marked;
 
+	marked.admin = true;
 	if (admin)
 		admin_take(n, admin, o, body);
 	else if (wire_text_is(type, "backup"))
@@ -164,7 +169,7 @@ static void take_other(struct node *n, const struct origin *o, struct wire_text 
 		watch_take_end(n, o, body);
 	else if (wire_text_is(type, "init"))
 		answer_error(n, o, WIRE_MALFORMED, "this node has its init");
-	else if (!own_request_take(n, o, type, body))
+	else if (!own_request_take(n, from, type, body))
 		answer_error(n, o, WIRE_NOT_SUPPORTED, "no such request");
 }
 

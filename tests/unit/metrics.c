@@ -5,16 +5,19 @@
 #include "lib/node/metrics.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cmocka.h>
 
 static char dir[] = "/tmp/faultline-metrics-XXXXXX";
 static char path[64], aside[80];
+static struct metrics_latency latency;
 
 static int make_dir(void **state)
 {
@@ -60,7 +63,7 @@ static char *written(const char *status)
 	char command[128];
 
 	assert_non_null(json);
-	assert_int_equal(metrics_write(path, json, &report), 0);
+	assert_int_equal(metrics_write(path, json, &latency, NULL, &report), 0);
 	json_decref(json);
 	assert_int_equal(access(aside, F_OK), -1);
 	snprintf(command, sizeof(command), "tests/tools/exposition %s >&2", path);
@@ -145,15 +148,33 @@ static void names_from_outside_are_escaped(void **state)
 
 static void odd_members_do_no_harm(void **state)
 {
-	const char *text = written("{\"id\":7,\"bad name\":1,\"A\":1,\"x\":1.5,\"y\":-2,\"s\":\"t\",\"o\":{\"a\":1},\"n\":null,"
-				   "\"b\":true,\"lines\":5,\"counters\":{\"lines\":9007199254740992,\"text\":\"t\"}}");
+	const char *text = written("{\"id\":7,\"bad name\":1,\"A\":1,\"keys\":1.5,\"term\":-2,\"s\":\"t\",\"o\":{\"a\":1},"
+				   "\"n\":null,\"b\":true,\"lines\":5,\"counters\":{\"lines\":9007199254740992,\"text\":\"t\"}}");
 
 	(void)state;
-	assert_line(text, "faultline_x{id=\"\"} 1.5");
-	assert_line(text, "faultline_y{id=\"\"} -2");
+	assert_line(text, "faultline_keys{id=\"\"} 1.5");
+	assert_line(text, "faultline_term{id=\"\"} -2");
 	assert_line(text, "faultline_lines_total{id=\"\"} 9007199254740992");
 	assert_null(strstr(text, "faultline_lines{"));
-	assert_string_equal(written("{}"), "# EOF\n");
+	assert_string_equal(strtok(written("{\"no_help\":1}"), "\n"), "# TYPE faultline_request_duration_seconds histogram");
+}
+
+static void buckets_are_cumulative_and_include_their_bound(void **state)
+{
+	static const uint64_t ns[] = { 100001, 0, 10000000001, 100000, 250000000, 10000000000, 250000 };
+	const char *text;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(ns) / sizeof(*ns); i++)
+		histogram_add(&latency.flush, ns[i]);
+	text = written(status_text);
+	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"0.0001\"} 2");
+	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"0.1\"} 4");
+	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"0.25\"} 5");
+	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"10\"} 6");
+	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"+Inf\"} 7");
+	assert_line(text, "faultline_flush_duration_seconds_sum{id=\"n1\"} 20.250450002");
+	assert_line(text, "faultline_flush_duration_seconds_count{id=\"n1\"} 7");
 }
 
 static void a_file_is_replaced_as_a_whole(void **state)
@@ -179,7 +200,7 @@ static const char *failure(const char *to)
 	static struct store_report report;
 	json_t *status = json_loads(status_text, 0, NULL);
 
-	assert_int_equal(metrics_write(to, status, &report), STORE_ESYSTEM);
+	assert_int_equal(metrics_write(to, status, &latency, NULL, &report), STORE_ESYSTEM);
 	json_decref(status);
 	return report.text;
 }
@@ -203,13 +224,19 @@ static void what_cannot_be_written_is_told_and_leaves_nothing(void **state)
 
 static void a_full_disk_keeps_the_old_file(void **state)
 {
+	struct rlimit usual;
 	char expected[128];
+	const char *report;
 
 	(void)state;
 	written(status_text);
-	assert_int_equal(symlink("/dev/full", aside), 0);
-	snprintf(expected, sizeof(expected), "cannot write '%s': No space left on device", path);
-	assert_string_equal(failure(path), expected);
+	signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 100, usual.rlim_max }), 0);
+	report = failure(path);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+	snprintf(expected, sizeof(expected), "cannot write '%s': File too large", path);
+	assert_string_equal(report, expected);
 	assert_int_equal(access(aside, F_OK), -1);
 	assert_line(slurp(), "faultline_commit_index{id=\"n1\"} 7");
 }
@@ -253,6 +280,7 @@ int main(void)
 		cmocka_unit_test(lists_are_counted_and_a_ballot_is_its_round),
 		cmocka_unit_test(names_from_outside_are_escaped),
 		cmocka_unit_test(odd_members_do_no_harm),
+		cmocka_unit_test(buckets_are_cumulative_and_include_their_bound),
 		cmocka_unit_test(a_file_is_replaced_as_a_whole),
 		cmocka_unit_test(what_cannot_be_written_is_told_and_leaves_nothing),
 		cmocka_unit_test(a_full_disk_keeps_the_old_file),

@@ -434,6 +434,8 @@ struct paxos_progress {
 	paxos_slot accepted_upto, next;
 	uint32_t inflight;              /* messages */
 	bool votes, stays_learner;      /* stays_learner: it has caught up, but is not an acceptor */
+	paxos_slot chosen_upto;         /* as it last reported; 0 before its first reply */
+	uint64_t heard_ns;              /* time of its last reply, or of the election if it has not replied */
 };
 bool paxos_progress(const struct paxos *, const char *name, struct paxos_progress *);
 

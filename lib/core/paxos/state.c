@@ -130,7 +130,9 @@ bool paxos_progress(const struct paxos *c, const char *name, struct paxos_progre
 
 		if (!paxos_name_is(p->name, name) || !p->member)
 			continue;
-		*progress = (struct paxos_progress){ p->match, p->next, p->flights, p->voter, p->abstains && p->caught_up };
+		*progress = (struct paxos_progress){
+			p->match, p->next, p->flights, p->voter, p->abstains && p->caught_up, p->chosen, p->heard_ns,
+		};
 		return true;
 	}
 	return false;

@@ -286,6 +286,7 @@ struct raft_progress {
 	enum raft_progress_state state;
 	raft_index match_index, next_index;
 	uint32_t inflight;              /* messages */
+	uint64_t heard_ns;              /* time of its last reply, or of the election if it has not replied */
 };
 bool raft_progress(const struct raft *, const char *name, struct raft_progress *);
 

@@ -226,7 +226,7 @@ bool raft_progress(const struct raft *r, const char *name, struct raft_progress 
 
 		if (!raft_name_is(p->name, name) || !p->member)
 			continue;
-		*progress = (struct raft_progress){ p->state, p->match, p->next, p->flights };
+		*progress = (struct raft_progress){ p->state, p->match, p->next, p->flights, p->heard_ns };
 		return true;
 	}
 	return false;

@@ -457,8 +457,11 @@ static void standing(void *p, struct standing *s)
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		struct paxos_progress progress;
 
-		if (paxos_progress(core, s->members.member[i].name, &progress))
-			s->match[i] = progress.accepted_upto + 1;
+		if (!paxos_progress(core, s->members.member[i].name, &progress))
+			continue;
+		s->match[i] = progress.accepted_upto + 1;
+		s->complete[i] = progress.chosen_upto;  /* it may lack slots before those that it accepted */
+		s->heard_ns[i] = progress.heard_ns;
 	}
 }
 

@@ -409,8 +409,11 @@ static void standing(void *p, struct standing *s)
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		struct raft_progress progress;
 
-		if (raft_progress(r, s->members.member[i].name, &progress))
-			s->match[i] = progress.match_index + 1;
+		if (!raft_progress(r, s->members.member[i].name, &progress))
+			continue;
+		s->match[i] = progress.match_index + 1;
+		s->complete[i] = progress.match_index;
+		s->heard_ns[i] = progress.heard_ns;
 	}
 }
 

@@ -1,0 +1,71 @@
+/* monitor: see monitor.h. */
+#include "lib/base/clock.h"
+#include "lib/node/inside.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static void set(json_t *object, const char *name, uint64_t value)
+{
+	json_object_set_new(object, name, json_integer((json_int_t)value));
+}
+
+/* Adds a metric that has a label, and returns the object for its samples. */
+static json_t *add_family(json_t *status, const char *name)
+{
+	json_t *samples = json_object();
+
+	json_object_set_new(status, name, samples);
+	return samples;
+}
+
+static void add_members(struct node *n, json_t *status)
+{
+	json_t *voter = add_family(status, "member_voter"), *lag = add_family(status, "follower_lag_entries");
+	json_t *index = add_family(status, "follower_index"), *silence = add_family(status, "follower_silence_ns");
+	struct standing is;
+
+	driver_standing(n, &is);
+	for (uint32_t i = 0; i < is.members.count; i++) {
+		const char *name = is.members.member[i].name;
+
+		set(voter, name, is.members.member[i].voter);
+		if (!is.match[i] || !strcmp(name, n->id))
+			continue;
+		set(index, name, node_visible(n, is.complete[i]));
+		set(lag, name, is.commit - earlier(is.complete[i], is.commit));
+		set(silence, name, n->now_ns - earlier(is.heard_ns[i], n->now_ns));
+	}
+}
+
+static void write_metrics(struct node *n)
+{
+	json_t *status = admin_status(n);
+	struct store_report report;
+	char cluster_id[24] = "";
+
+	if (identity_is_id(n->identity.id))
+		snprintf(cluster_id, sizeof(cluster_id), "%" PRIu64, n->identity.id);
+	set(add_family(status, "metrics_timestamp_us"), cluster_id, realtime_us());
+	set(status, "flush_in_progress_ns", n->flushing || n->preparing ? n->now_ns - n->slow.began_ns : 0);
+	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
+	add_members(n, status);
+	if (metrics_write(n->options->metrics, status, &n->monitor.latency, getenv("FAULTLINE_METRICS_INCLUDE"), &report))
+		node_die(STORE_ESYSTEM, "%s", report.text);
+	json_decref(status);
+}
+
+void monitor_turn(struct node *n)
+{
+	struct monitor *m = &n->monitor;
+
+	/* The first leader does not count: it may have led long before this process started. */
+	if (n->epoch > m->elected_epoch && *n->leader) {
+		m->elections += m->elected_epoch != 0;
+		m->elected_epoch = n->epoch;
+	}
+	if (m->due_ns > n->now_ns)
+		return;
+	write_metrics(n);
+	m->due_ns = n->now_ns + n->options->metrics_every_ns;
+}

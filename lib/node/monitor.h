@@ -1,0 +1,19 @@
+/* monitor: writes the file of --metrics at intervals, from the node's status and the values that only this file has. */
+#ifndef NODE_MONITOR_H
+#define NODE_MONITOR_H
+
+#include "lib/node/metrics.h"
+
+struct node;
+
+struct monitor {
+	struct metrics_latency latency;
+	uint64_t due_ns;                /* of the next file; UINT64_MAX: none is written */
+	uint64_t elections;
+	uint64_t elected_epoch;         /* the last epoch whose leader this process knew, or 0 */
+};
+
+/* Exits if the file cannot be written. */
+void monitor_turn(struct node *);
+
+#endif
