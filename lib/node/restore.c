@@ -5,16 +5,23 @@
  * cluster's number (cluster.c) and the data kept beside the old log.  The snapshot gets the state, with the new
  * cluster's initial members.  So all nodes start alike, as if a leader had sent each the same snapshot.
  *
+ * A pipe can be read only once, so it is first copied to a nameless file on the data directory's file system.
+ *
  * The snapshot gets its name last, once the log is durable.  So a directory with the number but no snapshot is an
  * interrupted restore, and is written again.  A directory with both is complete, and the node starts from it.
  */
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 #include "lib/node/inside.h"
 #include "lib/format/log/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { READ_BYTES = 1 << 18 };
@@ -24,18 +31,19 @@ enum { READ_BYTES = 1 << 18 };
 struct file {
 	const char *path;
 	int fd;
+	int copy;                       /* receives each byte that is read; -1: none */
 	struct backup_reader *reader;
 };
 
-static void open_file(struct file *f, const char *path)
+/* The verified copy of a pipe, or -1.  It outlives a node_restore that has to wait for an init. */
+static int pipe_copy = -1;
+
+static void open_file(struct file *f, const char *path, int flags)
 {
-	f->path = path;
-	f->fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (f->fd < 0)
+	*f = (struct file){ .path = path, .copy = -1, .reader = backup_new() };
+	f->fd = pipe_copy < 0 ? open(path, O_RDONLY | O_CLOEXEC | flags) : dup(pipe_copy);
+	if (f->fd < 0 || (pipe_copy >= 0 && lseek(f->fd, 0, SEEK_SET) < 0))
 		die(EXIT_USAGE, "cannot open '%s': %s", path, strerror(errno));
-	if (lseek(f->fd, 0, SEEK_CUR) < 0)
-		die(EXIT_USAGE, "'%s' is not a regular file: --restore has to read it twice", path);
-	f->reader = backup_new();
 }
 
 static void close_file(struct file *f)
@@ -44,28 +52,91 @@ static void close_file(struct file *f)
 	close(f->fd);
 }
 
+/* Passes the next bytes to the reader.  Returns false at the end of the file. */
+static bool feed(struct file *f)
+{
+	static char bytes[READ_BYTES];
+	ssize_t n;
+
+	do
+		n = read(f->fd, bytes, READ_BYTES);
+	while (n < 0 && errno == EINTR);
+	if (n < 0)
+		die(EXIT_SYSTEM, "cannot read '%s': %s", f->path, strerror(errno));
+	if (f->copy >= 0 && !write_all(f->copy, bytes, (size_t)n))
+		die(EXIT_SYSTEM, "cannot write a temporary copy of '%s': %s", f->path, strerror(errno));
+	backup_feed(f->reader, bytes, (size_t)n);
+	return n > 0;
+}
+
 /* Reads the next record after the header.  Returns false at the end of the file, and exits on any error. */
 static bool next_record(struct file *f, struct wire_text *json)
 {
-	static char bytes[READ_BYTES];
-	ssize_t n = 1;
-
-	while (!backup_next(f->reader, json)) {
-		const char *wrong = backup_wrong(f->reader, !n);
+	for (bool ended = false; !backup_next(f->reader, json); ended = !feed(f)) {
+		const char *wrong = backup_wrong(f->reader, ended);
 
 		if (wrong)
 			die(EXIT_DATA, "'%s', %s", f->path, wrong);
-		if (!n)
+		if (ended)
 			return false;
-		do
-			n = read(f->fd, bytes, READ_BYTES);
-		while (n < 0 && errno == EINTR);
-		if (n < 0)
-			die(EXIT_SYSTEM, "cannot read '%s': %s", f->path, strerror(errno));
-		backup_feed(f->reader, bytes, (size_t)n);
 	}
 	return true;
 }
+
+/* --- Pipes --- */
+
+/* True for a file that can be read only once.  Exits if that file is standard input. */
+static bool is_pipe(const char *path)
+{
+	struct stat file, in;
+	bool exists = !stat(path, &file);
+	bool once = exists && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode) || S_ISCHR(file.st_mode));
+
+	if (once ? !fstat(STDIN_FILENO, &in) && in.st_dev == file.st_dev && in.st_ino == file.st_ino :
+		   !exists && !strcmp(path, "-"))
+		die(EXIT_USAGE, "cannot restore from '%s': standard input carries the node's messages "
+		    "(use --restore <(COMMAND) or a FIFO)", path);
+	return once;
+}
+
+/* The data directory is not created before the backup is verified.  /tmp may be in memory. */
+static int create_copy(const struct node *n)
+{
+	char *data = must_strdup(n->options->data ? n->options->data : ".");
+	const char *dir = access(data, F_OK) ? dirname(data) : data;
+	struct buf name = { 0 };
+	int fd;
+
+	buf_printf(&name, "%s/.restore-XXXXXX%c", dir, 0);
+	fd = mkostemp(name.at, O_CLOEXEC);
+	if (fd < 0 || unlink(name.at))
+		die(EXIT_SYSTEM, "cannot create a temporary file in '%s': %s", dir, strerror(errno));
+	buf_release(&name);
+	free(data);
+	return fd;
+}
+
+static void copy_pipe(const struct node *n)
+{
+	struct wire_text json;
+	struct file f;
+
+	if (pipe_copy >= 0 || !is_pipe(n->options->restore))
+		return;
+	open_file(&f, n->options->restore, 0);
+	/* If several nodes were given this pipe, one reads all of it, and the others can report the cause. */
+	(void)flock(f.fd, LOCK_EX);
+	f.copy = create_copy(n);
+	if (!feed(&f))
+		die(EXIT_DATA, "'%s' is empty: its writer failed, or the pipe was already read "
+		    "(each node needs its own pipe)", f.path);
+	while (next_record(&f, &json))
+		;
+	pipe_copy = f.copy;
+	close_file(&f);
+}
+
+/* --- Verifying --- */
 
 /* True for the Paxos log records that describe registers. */
 static bool is_register(struct wire_text json)
@@ -80,7 +151,7 @@ static struct backup_head check(const struct node *n, struct file *f, const char
 	struct backup_head head;
 	struct wire_text json;
 
-	open_file(f, path);
+	open_file(f, path, 0);
 	while (next_record(f, &json))
 		registers |= is_register(json);
 	head = *backup_head(f->reader);
@@ -143,7 +214,7 @@ static void add_header(struct node *n, struct buf *lines, uint64_t index)
 	buf_release(&json);
 }
 
-static void write_all(struct node *n, struct file *f, const struct backup_head *head)
+static void write_directory(struct node *n, struct file *f, const struct backup_head *head)
 {
 	struct store_writer *w;
 	struct store_report report;
@@ -155,7 +226,7 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	cluster_set(n, head->number);
 	identity_found(n, head->index);
 	add_header(n, &lines, head->index);
-	open_file(f, n->options->restore);
+	open_file(f, n->options->restore, 0);
 	while (next_record(f, &json)) {
 		if (is_register(json))
 			node_record(n, &(struct store_part){ json.p, json.len }, 1);
@@ -168,12 +239,36 @@ static void write_all(struct node *n, struct file *f, const struct backup_head *
 	if (backup_head(f->reader)->number != head->number)
 		die(EXIT_DATA, "'%s' is another one than a moment ago", f->path);
 	close_file(f);
+	if (pipe_copy >= 0)
+		close(pipe_copy);
+	pipe_copy = -1;
 	buf_release(&lines);
 	disk_flush_now(n);
 	node_check(store_writer_finish(w, &bytes, &report), &report);
 }
 
 /* --- Restoring --- */
+
+/*
+ * Returns the number in the pipe's header, or `otherwise` if there is none.  At a restart the pipe may be used up, or
+ * lack a writer.
+ */
+static uint64_t peek_pipe(const struct node *n, struct file *f, uint64_t otherwise)
+{
+	struct wire_text json;
+	uint64_t number = otherwise;
+
+	open_file(f, n->options->restore, O_NONBLOCK);
+	fcntl(f->fd, F_SETFL, 0);
+	while (!backup_head(f->reader) && !backup_wrong(f->reader, false) && feed(f))
+		backup_next(f->reader, &json);
+	if (backup_head(f->reader))
+		number = backup_head(f->reader)->number;
+	else
+		warn("'%s' supplies no backup header: node '%s' continues with its directory", f->path, n->id);
+	close_file(f);
+	return number;
+}
 
 /* True if the directory was restored from this file.  After a complete restore the file need not exist. */
 static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool whole)
@@ -185,7 +280,10 @@ static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool w
 		warn("'%s' is not there any more: node '%s' goes on with its directory", n->options->restore, n->id);
 		return true;
 	}
-	open_file(f, n->options->restore);
+	if (is_pipe(n->options->restore) && (whole || !cluster))
+		return cluster && peek_pipe(n, f, cluster) == cluster;
+	copy_pipe(n);
+	open_file(f, n->options->restore, 0);
 	next_record(f, &json);
 	number = backup_head(f->reader)->number;
 	close_file(f);
@@ -209,21 +307,35 @@ static bool has_begun(struct node *n, struct file *f, const char *cluster)
 	return snapshot;
 }
 
+/* The event loop cannot handle a signal while a pipe blocks.  A restore may be killed at any point. */
+static void allow_signal(int sig, struct sigaction *old)
+{
+	sigaction(sig, NULL, old);
+	if (old->sa_handler != SIG_IGN)
+		signal(sig, SIG_DFL);
+}
+
 void node_restore(struct node *n, const char *cluster)
 {
 	struct file f;
 	struct backup_head head;
 	struct found found = { 0 };
+	struct sigaction term, interrupt;
 
+	allow_signal(SIGTERM, &term);
+	allow_signal(SIGINT, &interrupt);
 	if (!has_begun(n, &f, cluster)) {
+		copy_pipe(n);
 		head = check(n, &f, n->options->restore);
 		node_open_store(n, cluster);
 		look_around(n, &found);
 		/* Otherwise the node waits for an init, which names the cluster. */
 		if (store_cluster(n->store))
-			write_all(n, &f, &head);
+			write_directory(n, &f, &head);
 		store_close(n->store);
 	}
+	sigaction(SIGTERM, &term, NULL);
+	sigaction(SIGINT, &interrupt, NULL);
 	n->cluster = 0;
 	n->rotated = false;
 	n->records = 0;

@@ -167,13 +167,11 @@ start_fails() {
 	done
 }
 
-@test "a restore that was interrupted is exit 2 without --restore, and a pipe is exit 2 with it" {
+@test "a restore that was interrupted is exit 2 without --restore, and a pipe can complete it" {
 	start_alone
 	write_snapshot value
 	begin_backup
 	end_node
-	start_fails 2 pipe --restore <(cat backup)
-	assert_regex "$stderr" "is not a regular file"
 	# Kills the restore at each call, until its log is durable and its snapshot still has no name.
 	find_fault
 	for call in {1..40}; do
@@ -184,7 +182,10 @@ start_fails() {
 	compgen -G 'new/*.snapshot.part'
 	start_fails 2 new
 	assert_regex "$stderr" "interrupted: start it with --restore again"
+	cp -r new piped
 	run "$NODE" "${alone[@]}" --data new --restore backup < <(requests 1 1 '{"type":"read","key":"x"}')
+	assert_output --partial '"value":"value"'
+	run "$NODE" "${alone[@]}" --data piped --restore <(cat backup) < <(requests 1 1 '{"type":"read","key":"x"}')
 	assert_output --partial '"value":"value"'
 }
 
