@@ -22,35 +22,44 @@ enum option {
 };
 
 static const struct opt options[] = {
-	{ 's', "server", "ADDR", "unix:PATH, tcp:HOST:PORT, or - for standard input and output; several with "
-	  "commas, or given several times, are tried in turn ($FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
-	{ OPT_TO, "to", "NODE", "ask this node (any)", OPT_TEXT, NULL, NULL },
-	{ 't', "timeout", "T", "how long to wait for an answer (5s; apply: 15s; wait and changes of members: 60s)", OPT_TEXT,
-	  NULL, NULL },
-	{ OPT_RAW, "raw", NULL, "values are strings, even where they are JSON", OPT_TEXT, NULL, "Keys and values" },
-	{ OPT_JSON_KEYS, "json-keys", NULL, "take keys as JSON: 1 is a number", OPT_TEXT, NULL, NULL },
+	{ 's', "server", "ADDR", "connect to unix:PATH or tcp:HOST:PORT, or use standard input and output for -; "
+	  "list several addresses with commas (default: $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
+	{ OPT_TO, "to", "NODE", "send requests to this node or group (default: any node)", OPT_TEXT, NULL, NULL },
+	{ 't', "timeout", "T", "give up after T (default: 5s; apply: 15s; wait, join, leave, transfer, snapshot, "
+	  "backup: 60s; wait-for: 24h)", OPT_TEXT, NULL, NULL },
+	{ OPT_RAW, "raw", NULL, "treat values as strings, even if they are valid JSON", OPT_TEXT, NULL,
+	  "Keys and values" },
+	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: accept any array or "
+	  "object as a key", OPT_TEXT, NULL, NULL },
 	{ OPT_CREATE, "create", NULL, "cas: create the key if it is missing", OPT_TEXT, NULL, NULL },
-	{ OPT_STALE, "stale", NULL, "get, list, backup: take what the node has, at once and perhaps old", OPT_TEXT, NULL, NULL },
-	{ OPT_FROM, "from", "FILE", "put, apply: the value is what the file has, - for standard input; watch: from this index of the log on",
-	  OPT_FILE, NULL, NULL },
-	{ OPT_BINARY, "binary", NULL, "put, get: the value is any bytes, not text", OPT_TEXT, NULL, NULL },
-	{ OPT_PREFIX, "prefix", "P", "delete: all keys that begin with P", OPT_TEXT, NULL, NULL },
-	{ OPT_ALL, "all", NULL, "delete: all keys", OPT_TEXT, NULL, NULL },
-	{ OPT_OPERATIONS, "operations", NULL, "import: the lines are operations of txn", OPT_TEXT, NULL, NULL },
-	{ OPT_IF, "if", "CONDITION", "import: as long as this operation of txn holds", OPT_TEXT, NULL, NULL },
-	{ OPT_SESSIONS, "sessions", NULL, "list: the last requests of clients, for import --operations in another group", OPT_TEXT, NULL, NULL },
-	{ OPT_LEASE, "lease", "NAME", "put: the key goes when this lease ends", OPT_TEXT, NULL, NULL },
-	{ OPT_LEASE_ID, "lease-id", "ID", "put, keep, release: only if the lease has this id", OPT_TEXT, NULL, NULL },
-	{ OPT_TTL, "ttl", "T", "lock, elect, lease: how long it outlives a holder that is gone (10s)", OPT_TEXT, NULL, "Locks and leases" },
-	{ OPT_WAIT, "wait", "T", "lock, elect: wait for it no longer than that; 0s: not at all (for ever)", OPT_TEXT, NULL, NULL },
-	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits sooner (0s)",
+	{ OPT_STALE, "stale", NULL, "get, list, backup: read one node's state, which may be out of date", OPT_TEXT,
+	  NULL, NULL },
+	{ OPT_FROM, "from", "FILE", "put, apply: read the value from FILE (- is standard input); watch: start at this "
+	  "log index", OPT_FILE, NULL, NULL },
+	{ OPT_BINARY, "binary", NULL, "put, get: treat the value as bytes, not as text", OPT_TEXT, NULL, NULL },
+	{ OPT_PREFIX, "prefix", "P", "delete: delete all keys that start with P", OPT_TEXT, NULL, NULL },
+	{ OPT_ALL, "all", NULL, "delete: delete all keys", OPT_TEXT, NULL, NULL },
+	{ OPT_OPERATIONS, "operations", NULL, "import: read one txn operation per line", OPT_TEXT, NULL, NULL },
+	{ OPT_IF, "if", "CONDITION", "import: store lines only while this txn condition holds", OPT_TEXT, NULL, NULL },
+	{ OPT_SESSIONS, "sessions", NULL, "list: print the client sessions, for import --operations in another group",
 	  OPT_TEXT, NULL, NULL },
-	{ OPT_JSON, "json", NULL, "print values, and status, as JSON", OPT_TEXT, NULL, "Output" },
-	{ OPT_INDEX, "index", NULL, "get: print the index of the last change before the value; lease: print its id", OPT_TEXT, NULL, NULL },
-	{ OPT_EXEC, "exec", "COMMAND", "watch: run it for each change", OPT_TEXT, NULL, NULL },
-	{ OPT_SINCE, "since", "INDEX", "wait-for: until the key has changed after this index of the log", OPT_TEXT, NULL, NULL },
-	{ OPT_WATCH, "watch", NULL, "status: again every second", OPT_TEXT, NULL, NULL },
-	{ 'o', "output", "FILE", "print answers into FILE; with -s - the default is standard error", OPT_FILE, NULL, NULL },
+	{ OPT_LEASE, "lease", "NAME", "put: delete the key when this lease ends", OPT_TEXT, NULL, NULL },
+	{ OPT_LEASE_ID, "lease-id", "ID", "put, keep, release: fail unless the lease has this id", OPT_TEXT, NULL,
+	  NULL },
+	{ OPT_TTL, "ttl", "T", "lock, elect, lease: expire T after the last renewal (default: 10s)", OPT_TEXT, NULL,
+	  "Locks and leases" },
+	{ OPT_WAIT, "wait", "T", "lock, elect: wait at most T for the lock, which may be 0s (default: no limit)",
+	  OPT_TEXT, NULL, NULL },
+	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
+	  "sooner (default: 0s)", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
+	{ OPT_INDEX, "index", NULL, "get: also print the log index of the key's last change; lease: print the lease id",
+	  OPT_TEXT, NULL, NULL },
+	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
+	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this log index", OPT_TEXT, NULL, NULL },
+	{ OPT_WATCH, "watch", NULL, "status: repeat every second", OPT_TEXT, NULL, NULL },
+	{ 'o', "output", "FILE", "write results to FILE (default: standard output; with -s -, standard error)",
+	  OPT_FILE, NULL, NULL },
 };
 enum { OPTIONS = sizeof options / sizeof *options };
 
@@ -60,52 +69,65 @@ static const struct verb {
 	size_t least, most;             /* operands */
 	const char *timeout;            /* NULL: 5s */
 } verbs[] = {
-	{ { "get", "K ...", "print values", "json json-keys stale binary index", "cat read show fetch mget", "Keys" },
-	  command_get, 1, SIZE_MAX, NULL },
-	{ { "put", "K V", "give the key this value", "raw json-keys from binary lease lease-id", "set write store update mset", NULL },
-	  command_put, 1, 2, NULL },
-	{ { "add", "K [N]", "add a whole number, 1 if none is given, and print the sum", "json-keys", "incr incrby increment decr", NULL },
-	  command_add, 1, 2, NULL },
-	{ { "cas", "K FROM TO", "if the value is FROM, change it to TO", "raw json-keys create", "swap compare-and-set", NULL },
-	  command_cas, 3, 3, NULL },
+	{ { "get", "K ...", "print the values of keys", "json json-keys stale binary index",
+	    "cat read show fetch mget", "Keys" }, command_get, 1, SIZE_MAX, NULL },
+	{ { "put", "K V", "set a key to a value", "raw json-keys from binary lease lease-id",
+	    "set write store update mset", NULL }, command_put, 1, 2, NULL },
+	{ { "add", "K [N]", "add the integer N (default: 1) to a key, and print the sum", "json-keys",
+	    "incr incrby increment decr", NULL }, command_add, 1, 2, NULL },
+	{ { "cas", "K FROM TO", "set a key to TO if its value is FROM", "raw json-keys create", "swap compare-and-set",
+	    NULL }, command_cas, 3, 3, NULL },
 	{ { "delete", "K ...", "delete keys", "json-keys prefix all", "del rm remove unset unlink", NULL },
 	  command_delete, 0, SIZE_MAX, NULL },
-	{ { "list", "[PREFIX]", "print the keys that begin so, or all, and their values", "json stale sessions", "ls keys scan range dump export", NULL },
-	  command_list, 0, 1, NULL },
-	{ { "import", "[FILE]", "put all that `list --json` printed", "operations if", "load", NULL }, command_import, 0, 1, NULL },
-	{ { "txn", "[OPERATIONS ...]", "do several operations together, all or none", NULL, "transaction multi", NULL },
-	  command_txn, 0, SIZE_MAX, NULL },
-	{ { "watch", "[PREFIX]", "print changes as they happen", "from exec", "subscribe follow tail", NULL }, command_watch, 0, 1, NULL },
-	{ { "wait-for", "K [V]", "wait until the key is there, has this value, or has changed", "raw json-keys since", "await", NULL },
-	  command_wait_for, 1, 2, "24h" },
-	{ { "apply", "COMMAND", "give a command to the program of --machine", "raw json from", NULL, NULL }, command_apply, 0, 1, "15s" },
+	{ { "list", "[PREFIX]", "print the keys that start with PREFIX, and their values", "json stale sessions",
+	    "ls keys scan range dump export", NULL }, command_list, 0, 1, NULL },
+	{ { "import", "[FILE]", "store [KEY,VALUE] lines, as printed by list --json", "operations if json-keys", "load",
+	    NULL }, command_import, 0, 1, NULL },
+	{ { "txn", "[OPERATIONS ...]", "run several operations as one atomic transaction", NULL, "transaction multi",
+	    NULL }, command_txn, 0, SIZE_MAX, NULL },
+	{ { "watch", "[PREFIX]", "print changes as they happen", "from exec", "subscribe follow tail", NULL },
+	  command_watch, 0, 1, NULL },
+	{ { "wait-for", "K [V]", "wait until a key exists, has the value V, or changes", "raw json-keys since", "await",
+	    NULL }, command_wait_for, 1, 2, "24h" },
+	{ { "apply", "COMMAND", "send a command to the nodes' --machine program", "raw json from", NULL, NULL },
+	  command_apply, 0, 1, "15s" },
 
-	{ { "lock", "NAME -- COMMAND", "run a command while the lock is held", "ttl wait min-hold", "mutex flock", "Locks and leases" },
-	  command_lock, 2, SIZE_MAX, NULL },
+	{ { "lock", "NAME -- COMMAND", "run a command while holding a lock", "ttl wait min-hold", "mutex flock",
+	    "Locks and leases" }, command_lock, 2, SIZE_MAX, NULL },
 	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait", "campaign election", NULL },
 	  command_elect, 2, SIZE_MAX, NULL },
-	{ { "leader", "NAME", "print who holds the lock, or was elected", NULL, "holder", NULL }, command_leader, 1, 1, NULL },
-	{ { "lease", "NAME [-- COMMAND]", "begin a lease, which keys can end with", "ttl index", "grant", NULL }, command_lease, 1, SIZE_MAX, NULL },
-	{ { "keep", "NAME", "renew a lease for its full time", "lease-id", "keep-alive keepalive renew", NULL }, command_keep, 1, 1, NULL },
-	{ { "release", "NAME", "end a lease", "lease-id", "revoke unlock", NULL }, command_release, 1, 1, NULL },
+	{ { "leader", "NAME", "print the holder of a lock, or the winner of an election", NULL, "holder", NULL },
+	  command_leader, 1, 1, NULL },
+	{ { "lease", "NAME [-- COMMAND]", "create a lease; keys bound to it are deleted when it ends", "ttl index",
+	    "grant", NULL }, command_lease, 1, SIZE_MAX, NULL },
+	{ { "keep", "NAME", "renew a lease", "lease-id", "keep-alive keepalive renew", NULL },
+	  command_keep, 1, 1, NULL },
+	{ { "release", "NAME", "revoke a lease", "lease-id", "revoke unlock", NULL }, command_release, 1, 1, NULL },
 
-	{ { "status", "", "show the state of each node", "json watch", "member members nodes info health endpoint cluster", "Nodes" },
-	  command_status, 0, 0, NULL },
-	{ { "wait", "leader | caught-up [NODE]", "wait until the nodes serve, or have applied everything", NULL, NULL, NULL },
-	  command_wait, 1, 2, "60s" },
-	{ { "join", "NODE", "take a node into the cluster", NULL, "member-add", NULL }, command_join, 1, 1, "60s" },
-	{ { "leave", "NODE", "remove a node from the cluster", NULL, "member-remove evict", NULL }, command_leave, 1, 1, "60s" },
-	{ { "transfer", "[NODE]", "make this node the leader, or the one that is best prepared", NULL, "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
-	{ { "snapshot", "", "let a node shorten its log", NULL, "compact compaction", NULL }, command_snapshot, 0, 0, "60s" },
-	{ { "backup", "FILE", "write a copy of the whole state", "stale", "save bgsave", NULL }, command_backup, 1, 1, "60s" },
+	{ { "health", "", "check that the cluster serves reads and writes; exit 1 if not", "json", "ping healthcheck",
+	    "Cluster" }, command_health, 0, 0, NULL },
+	{ { "status", "", "print the state of each node", "json watch", "member members nodes info endpoint cluster",
+	    NULL }, command_status, 0, 0, NULL },
+	{ { "wait", "leader | caught-up [NODE]", "wait for a leader, or until nodes have applied all committed entries",
+	    NULL, NULL, NULL }, command_wait, 1, 2, "60s" },
+	{ { "join", "NODE", "add a node to the cluster", NULL, "member-add", NULL }, command_join, 1, 1, "60s" },
+	{ { "leave", "NODE", "remove a node from the cluster", NULL, "member-remove evict", NULL },
+	  command_leave, 1, 1, "60s" },
+	{ { "transfer", "[NODE]", "transfer leadership to NODE, or to the most up-to-date voter", NULL,
+	    "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
+	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
+	  command_snapshot, 0, 0, "60s" },
+	{ { "backup", "FILE", "save the whole state to FILE (- is standard output)", "stale", "save bgsave", NULL },
+	  command_backup, 1, 1, "60s" },
 
-	{ { "propose", "INSTANCE V", "propose a value for a register, and print the one it has", "raw json", NULL, "Registers" },
-	  command_propose, 2, 2, NULL },
-	{ { "change", "INSTANCE [FROM TO]", "change the value of a register if it is FROM, and print it", "raw json", NULL, NULL },
-	  command_change, 1, 3, NULL },
+	{ { "propose", "INSTANCE V", "propose a value for a Paxos register, and print the chosen value", "raw json",
+	    NULL, "Registers" }, command_propose, 2, 2, NULL },
+	{ { "change", "INSTANCE [FROM TO]", "set a Paxos register to TO if its value is FROM, and print its value",
+	    "raw json", NULL, NULL }, command_change, 1, 3, NULL },
 
-	{ { "net", "FAULT ... | links | nodes | peer NODE=ADDR | group NAME=ADDR | forget NODE", "make and end faults; show them and the nodes; say where nodes are",
-	    NULL, "partition one-way isolate crash restart pause resume skew heal calm links peer forget", "Network" },
+	{ { "net", "FAULT ... | links | nodes | peer NODE=ADDR | group NAME=ADDR | forget NODE",
+	    "inject and heal faults, list faults or nodes, or set the address of a peer or group", NULL,
+	    "partition one-way isolate crash restart pause resume skew heal calm links peer forget", "Network" },
 	  command_net, 1, SIZE_MAX, NULL },
 };
 enum { VERBS = sizeof verbs / sizeof *verbs };
@@ -120,18 +142,19 @@ static void offer(const struct opt_asked *);
 static const struct opt_tool tool = {
 	.name = "kv",
 	.usage = "kv [options] COMMAND ...\nkv help COMMAND",
-	.purpose = "The client of raft-node and paxos-node: reads, changes and watches keys, manages the nodes, and makes "
-		   "faults on their network.",
+	.purpose = "The client of raft-node and paxos-node: reads, writes and watches keys, runs commands under "
+		   "locks, manages the cluster, and injects network faults.",
 	.options = options,
 	.count = OPTIONS,
-	.ending = "Exit status: 0 done, 1 no such key or another value, 2 usage, 3 bad input, 4 no answer.  See kv(1).",
+	.ending = "Exit status: 0 success; 1 missing key, failed condition or unhealthy cluster; 2 usage error; "
+		  "3 invalid input; 4 no reply or system error (a change may have taken effect).  See kv(1).",
 	.command = command_at,
 	.offer = offer,
 };
 
 /* For who types `kv` to see what it is. */
 static const char first_steps[] =
-	"kv reads and changes the keys of a replicated store.  Three nodes to try it with:\n"
+	"kv is the client of a replicated key-value store.  To try it with three nodes:\n"
 	"\n"
 	"  netfault -n 3 --listen unix:s -- raft-node --volatile 2>log &\n"
 	"  export FAULTLINE_SERVER=unix:s\n"
@@ -140,7 +163,7 @@ static const char first_steps[] =
 	"  kv list\n"
 	"  kv status\n"
 	"\n"
-	"'kv help' shows all commands, 'kv help lock' one of them, and 'man kv' the manual.\n";
+	"'kv help' lists the commands, 'kv help lock' explains one, and 'man kv' is the manual.\n";
 
 /* What the options fill, before they are looked at together. */
 struct setup {
@@ -171,7 +194,7 @@ static void parse_servers(struct setup *s)
 	if (!s->servers.len && environment)
 		buf_puts(&s->servers, environment);
 	if (!s->servers.len)
-		die_usage("no server: give --server ADDR, or set FAULTLINE_SERVER");
+		die_usage("no server: use --server ADDR, or set FAULTLINE_SERVER");
 	buf_putc(&s->servers, '\0');
 	s->command.servers = s->servers.at;
 	if (!strcmp(s->servers.at, "-"))
@@ -263,7 +286,7 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 		verb++;
 	for (size_t i = 0; i < OPTIONS; i++)
 		if (s->given[i] && !opt_command_takes(&tool, is, options[i].name))
-			die_usage("--%s is not for %s", options[i].name, name);
+			die_usage("--%s does not apply to %s", options[i].name, name);
 	return verb;
 }
 

@@ -65,12 +65,12 @@ static void open_target(struct target *t)
 		return;
 	}
 	if (!*t->path || (!stat(t->path, &st) && !S_ISREG(st.st_mode)))
-		die(EXIT_USAGE, "'%s' is no regular file ('-' is standard output)", t->path);
+		die(EXIT_USAGE, "'%s' is not a regular file (use '-' for standard output)", t->path);
 	t->part = must_malloc(room);
 	snprintf(t->part, room, "%s.part", t->path);
 	t->fd = open(t->part, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (t->fd < 0)
-		cannot("make", t->part);
+		cannot("create", t->part);
 	if (flock(t->fd, LOCK_EX | LOCK_NB) || !is_there(t->fd, t->part))
 		die(EXIT_SYSTEM, "'%s' is being written by another backup", t->part);
 	leftover = t->part;
@@ -93,7 +93,7 @@ static void finish_target(struct target *t)
 		cannot("rename", t->part);
 	leftover = NULL;
 	if (durable_name(t->path))
-		cannot("flush the name of", t->path);
+		cannot("flush the directory of", t->path);
 	close(t->fd);
 	free(t->part);
 }
@@ -133,7 +133,7 @@ static bool ask(struct command *c, struct piece *p)
 	if (!answer && (!p->number || !c->addresses))
 		command_no_answer(c, c->client.why);
 	if (!answer)
-		snprintf(p->why, CLIENT_TEXT_BYTES, "'%s' does not answer any more", c->client.to);
+		snprintf(p->why, CLIENT_TEXT_BYTES, "'%s' has stopped replying", c->client.to);
 	if (!answer || (p->number && !client_is_ok(answer, r.type) && command_code(c, answer, p->why) == WIRE_ABORT))
 		return false;
 	command_require(c, answer, r.type);
@@ -158,13 +158,13 @@ static bool fetch(struct command *c, const struct target *t, char why[static CLI
 		const char *wrong = backup_check(reader, p.data.at, p.data.len, p.done);
 
 		if (wrong)
-			die(EXIT_DATA, "the backup came damaged: %s", wrong);
+			die(EXIT_DATA, "the received backup is corrupt: %s", wrong);
 		if (!write_all(t->fd, p.data.at, p.data.len))
 			cannot("write", t->part ? t->part : "stdout");
 		p.offset += p.data.len;
 	}
 	if (!p.done && !t->part && p.offset)
-		die(EXIT_SYSTEM, "%s, and standard output has the beginning of the backup already", why);
+		die(EXIT_SYSTEM, "the backup on standard output is incomplete: %s", why);
 	buf_release(&p.data);
 	backup_free(reader);
 	return p.done;
@@ -179,6 +179,6 @@ void command_backup(struct command *c)
 	open_target(&t);
 	while (!fetch(c, &t, why))
 		if (beginnings++ == BEGINNINGS_MAX)
-			die(EXIT_SYSTEM, "no node gave a whole backup, in %d tries: %s", BEGINNINGS_MAX, why);
+			die(EXIT_SYSTEM, "no complete backup after %d attempts: %s", BEGINNINGS_MAX, why);
 	finish_target(&t);
 }

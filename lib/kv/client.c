@@ -86,8 +86,11 @@ bool client_is_forgotten(const struct wire_line *line)
 	return client_is_error(line, WIRE_CRASH) && client_field(line, "stamp").kind;
 }
 
-bool client_is_ring_error(const struct client *c, const struct wire_line *line)
+bool client_is_early_refusal(const struct client *c, const struct wire_line *line)
 {
+	/* Another address may have other access rules, or another --line-max. */
+	if (c->link.addresses > 1 && (client_is_error(line, WIRE_NOT_SUPPORTED) || client_is_error(line, WIRE_MALFORMED)))
+		return true;
 	return client_is_error(line, WIRE_NO_NODE) || (client_is(line, "error") && wire_text_is(line->src, c->ring));
 }
 
@@ -350,8 +353,8 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 
 		retry_start(&retry);
 		rc = try(c, r, earlier(retry.due_ns, deadline_ns), deadline_ns);
-		if (rc == 1 && maybe_applied && client_is_ring_error(c, &c->reply)) {
-			c->why = "the retry was refused before it reached a node: the outcome is unknown";
+		if (rc == 1 && maybe_applied && client_is_early_refusal(c, &c->reply)) {
+			c->why = "a retry was rejected, but an earlier attempt may have run: the outcome is unknown";
 			return NULL;
 		}
 		if (rc == 1)

@@ -40,8 +40,8 @@ void client_release(struct client *);
 void client_new_session(struct client *);
 /* Is it the error 13 that no retry cures, because the nodes may have forgotten the session? */
 bool client_is_forgotten(const struct wire_line *);
-/* Is it an error from the ring or the network?  They have no sessions, so an earlier try may still have run. */
-bool client_is_ring_error(const struct client *, const struct wire_line *);
+/* Was the request rejected before its session was looked up, as by a ring?  Then an earlier try may still have run. */
+bool client_is_early_refusal(const struct client *, const struct wire_line *);
 
 /*
  * Retries until there is a final reply: a success, a definite error, or client_is_forgotten.  The reply is valid until

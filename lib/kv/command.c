@@ -13,8 +13,8 @@ void command_no_answer(const struct command *c, const char *why)
 	const char *colon = why ? ": " : "";
 
 	if (!c->addresses)
-		die(EXIT_SYSTEM, "no answer from 'stdin'%s%s", colon, why ? why : "");
-	die(EXIT_SYSTEM, "no answer from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");
+		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", colon, why ? why : "");
+	die(EXIT_SYSTEM, "no reply from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");
 }
 
 void command_give_time(struct command *c, size_t request_bytes)
@@ -49,8 +49,8 @@ const struct wire_line *command_call(struct command *c, struct request *r)
 
 void command_strange(const struct command *c, const struct wire_line *answer)
 {
-	die(EXIT_SYSTEM, "cannot %s: %.*s gives a strange '%.*s'", c->name, (int)answer->src.len, answer->src.p,
-	    (int)answer->type.len, answer->type.p);
+	die(EXIT_SYSTEM, "%s: unexpected reply '%.*s' from %.*s", c->name, (int)answer->type.len, answer->type.p,
+	    (int)answer->src.len, answer->src.p);
 }
 
 enum exit_status command_exit(uint64_t code)
@@ -98,10 +98,13 @@ enum exit_status command_expect(const struct command *c, const struct wire_line 
 	code = command_code(c, answer, text);
 	/* Only nodes of release 0.1.0 send this text. */
 	if (code == WIRE_MALFORMED && strstr(text, "an operation of 'txn' is no"))
-		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is of release 0.1.0, which does not know this", c->name,
+		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is too old for this request: upgrade it", c->name,
 		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len,
 		    answer->src.p);
-	if (c->about)
+	if (code == WIRE_CRASH)
+		warn("%s%s%s%s may or may not have taken effect: %s", c->name, c->about ? " '" : "",
+		     c->about ? c->about : "", c->about ? "'" : "", text);
+	else if (c->about)
 		warn("cannot %s '%s': %s", c->name, c->about, text);
 	else
 		warn("cannot %s: %s", c->name, text);

@@ -111,7 +111,7 @@ static void put_index(struct buf *b, const struct command *c, const struct wire_
 	struct wire_value index = client_field(answer, "index");
 
 	if (!index.kind)
-		die(EXIT_USAGE, "cannot get '%s': node '%.*s' is of release 0.1.0, which does not know --index", c->about,
+		die(EXIT_USAGE, "cannot get '%s': node '%.*s' is too old for --index: upgrade it", c->about,
 		    (int)answer->src.len, answer->src.p);
 	value_write(b, &index, true, true);
 	buf_putc(b, '\t');
@@ -144,7 +144,7 @@ static void print_value(struct command *c, const struct wire_line *answer)
 void command_get(struct command *c)
 {
 	if (c->binary && (c->operands > 1 || c->json || c->index))
-		die_usage("get --binary takes one K, and neither --json nor --index");
+		die_usage("get --binary takes one K, and cannot be combined with --json or --index");
 	ask_each(c, "read", false, print_value);
 }
 
@@ -162,7 +162,7 @@ void data_put_file(struct buf *b, const struct command *c)
 	} else {
 		source_read_text(&text, fd, c->from, &decoder);
 		if (!source_was_text(&decoder, text.at, text.len))
-			die(EXIT_DATA, "'%s' is not text: to store it as it is, give --binary", source_name(c->from));
+			die(EXIT_DATA, "'%s' is not text: use --binary to store its bytes", source_name(c->from));
 		if (text.len && text.at[text.len - 1] == '\n')          /* get adds it */
 			text.len--;
 		value_put_text(b, text.at, text.len, !c->raw);
@@ -252,7 +252,7 @@ void command_add(struct command *c)
 	struct request r = { .type = "txn", .once = true };
 
 	if (!is_number(number))
-		die_usage("add: '%s' is no whole number from -2^53 to 2^53", number);
+		die_usage("add: '%s' is not an integer from -2^53 to 2^53", number);
 	buf_puts(request_field(&r, "txn"), "[[\"add\",");
 	data_put_key(&r.members, c, c->operand[0]);
 	buf_printf(&r.members, ",%s]]", number);
@@ -265,7 +265,7 @@ void command_delete(struct command *c)
 		die_usage("delete takes K ..., --prefix P or --all");
 	/* More likely a variable that is not set than what was meant. */
 	if (c->prefix && !*c->prefix)
-		die_usage("--prefix '' is every key: if all are to be deleted, give --all");
+		die_usage("--prefix '' matches every key: use --all to delete them all");
 	if (c->operands)
 		ask_each(c, "delete", true, NULL);
 	else

@@ -132,7 +132,7 @@ static bool is_open(struct client *client, const struct pending *q, uint64_t id,
 
 	if (!client_error(answer, &code, text) || client_is_forgotten(answer))
 		return false;
-	if (q->repeated && client_is_ring_error(client, answer))
+	if (q->repeated && client_is_early_refusal(client, answer))
 		code = WIRE_TIMEOUT;
 	if (q->request.once && (code == WIRE_ABORT || code == WIRE_CRASH) ? q->first_in_turn && id >= q->first_in_turn
 									  : !client_may_ask_again(code))

@@ -98,7 +98,7 @@ static void check_cluster(struct follow *f, const struct wire_line *answer)
 	uint64_t ours = f->cluster_id;
 
 	if (client_number(answer, "cluster_id", &f->cluster_id) && ours && f->cluster_id != ours)
-		die(EXIT_SYSTEM, "cannot %s any more: '%.*s' belongs to another cluster: events may be missing",
+		die(EXIT_SYSTEM, "cannot continue to %s: '%.*s' belongs to another cluster: events may be missing",
 		    f->command->name, (int)answer->src.len, answer->src.p);
 }
 
@@ -113,7 +113,8 @@ static void check_alive(struct follow *f, const struct wire_line *status)
 	    !client_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
 		return;
 	if (lines < f->lines)
-		die(EXIT_SYSTEM, "cannot %s any more: '%s' was restarted: events may be missing", f->command->name, f->node);
+		die(EXIT_SYSTEM, "cannot continue to %s: '%s' was restarted: events may be missing",
+		    f->command->name, f->node);
 	f->lines = lines;
 }
 
@@ -122,9 +123,9 @@ __attribute__((noreturn))
 static void die_of_old(const struct follow *f, const char *why)
 {
 	if (why)
-		die(EXIT_SYSTEM, "cannot %s any more: %s: events may be missing", f->command->name, why);
-	die(EXIT_SYSTEM, "cannot %s any more: no answer from '%s' within %s: events may be missing", f->command->name, f->node,
-	    f->command->timeout);
+		die(EXIT_SYSTEM, "cannot continue to %s: %s: events may be missing", f->command->name, why);
+	die(EXIT_SYSTEM, "cannot continue to %s: no reply from '%s' within %s: events may be missing",
+	    f->command->name, f->node, f->command->timeout);
 }
 
 /* --- Starting a watch --- */
@@ -140,7 +141,7 @@ static enum begun take_refusal(struct follow *f, const struct wire_line *answer)
 	if (!client_is_error(answer, WIRE_ABORT))
 		finish(command_expect(f->command, answer, "watch"));
 	if (client_number(answer, "next", &first))
-		die(EXIT_SYSTEM, "cannot %s from index %ju on: the cluster has not reached this index",
+		die(EXIT_SYSTEM, "cannot %s from index %ju: the cluster has not reached this index",
 		    f->command->name, (uintmax_t)f->index);
 	if (client_number(answer, "index", &first) && (!f->forgotten || first < f->forgotten))
 		f->forgotten = first;
@@ -249,9 +250,9 @@ __attribute__((noreturn))
 static void die_refused(const struct follow *f)
 {
 	if (f->forgotten)
-		die(EXIT_SYSTEM, "cannot %s from index %ju on: the nodes remember changes from %ju on", f->command->name,
+		die(EXIT_SYSTEM, "cannot %s from index %ju: the oldest available index is %ju", f->command->name,
 		    (uintmax_t)f->index, (uintmax_t)f->forgotten);
-	die(EXIT_SYSTEM, "cannot %s from index %ju on: the nodes are of release 0.1.0, which does not know this", f->command->name,
+	die(EXIT_SYSTEM, "cannot %s from index %ju: the nodes are too old for this: upgrade them", f->command->name,
 	    (uintmax_t)f->index);
 }
 
@@ -268,7 +269,7 @@ static void back_off(struct follow *f)
 	if (!f->since_ns)
 		f->since_ns = now;
 	if (f->node[0] && f->since_ns != UINT64_MAX && now - f->since_ns >= c->timeout_ns) {
-		warn("no answer from %s within %s: %s goes on once there is one", c->servers, c->timeout, c->name);
+		warn("no reply from %s within %s: %s keeps retrying", c->servers, c->timeout, c->name);
 		f->since_ns = UINT64_MAX;       /* the warning is printed */
 	}
 	await(f, -1, f->retry.due_ns);

@@ -23,6 +23,8 @@ enum {
 	BYTES_MOST = 256 << 10,         /* per txn, whose reply repeats it; a longer value goes alone */
 };
 
+#define SPLIT "jq -c '.[]'"
+
 static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
 
 struct import {
@@ -36,6 +38,7 @@ struct import {
 	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
 	bool refused;                   /* a request was refused */
+	bool paired, warned;            /* a pair was read; an ambiguous pair was reported */
 	bool direct;                    /* no ring is in the way, so several requests may be in flight */
 	uint64_t shown_ns;              /* when progress was last shown; 0: no terminal */
 };
@@ -61,10 +64,13 @@ __attribute__((noreturn))
 static void give_up(const struct import *im, const char *why)
 {
 	end_show(im);
-	warn("%s: %s lines up to %ju are stored, and perhaps more", im->name, im->refused ? "all other" : "the",
-	     (uintmax_t)im->stored);
+	if (im->stored)
+		warn("%s: all %slines up to %ju are stored", im->name, im->refused ? "other " : "",
+		     (uintmax_t)im->stored);
+	warn("%s: the outcome is unknown for lines %ju to %ju", im->name, (uintmax_t)im->stored + 1,
+	     (uintmax_t)im->last[(im->sent - 1) % FLIGHT_MOST]);
 	if (why)
-		die(EXIT_SYSTEM, "cannot import: %s", why);
+		die(EXIT_SYSTEM, "import stopped: %s", why);
 	command_no_answer(im->command, im->command->client.why);
 }
 
@@ -79,10 +85,14 @@ static void hear_one(struct import *im)
 {
 	const struct wire_line *answer = flight_hear(im->flight);
 	uint64_t before = im->stored, last = im->last[im->heard++ % FLIGHT_MOST];
-	char why[CLIENT_TEXT_BYTES];
+	char why[CLIENT_TEXT_BYTES] = "unexpected reply";
+	uint64_t code;
 
-	if (!answer || (!is_stored(answer) && command_code(im->command, answer, why) == WIRE_CRASH))
-		give_up(im, answer ? why : NULL);
+	if (!answer)
+		give_up(im, NULL);
+	/* Only the errors that the protocol calls definite prove that nothing was stored. */
+	if (!is_stored(answer) && (!client_error(answer, &code, why) || command_exit(code) == EXIT_SYSTEM))
+		give_up(im, why);
 	im->stored = last;
 	if (is_stored(answer))
 		return;
@@ -101,7 +111,7 @@ static void hear(struct import *im)
 		hear_one(im);
 	while (im->refused && !flight_empty(im->flight));
 	if (im->refused)
-		die(EXIT_NO, "%s: all others up to line %ju are stored", im->name, (uintmax_t)im->stored);
+		die(EXIT_NO, "%s: all other lines up to %ju are stored", im->name, (uintmax_t)im->stored);
 	show(im);
 }
 
@@ -148,8 +158,9 @@ static void refuse(struct import *im, const char *why)
 	send_txn(im);
 	hear_all(im);
 	end_show(im);
-	die(EXIT_DATA, "%s:%ju: not %s%s%s; all lines before it are stored", im->name, (uintmax_t)wrong,
-	    im->command->operations ? "an operation of txn" : "[KEY,VALUE]", why ? ": " : "", why ? why : "");
+	die(EXIT_DATA, "%s:%ju: not %s%s%s; %s", im->name, (uintmax_t)wrong,
+	    im->command->operations ? "a txn operation" : "[KEY,VALUE]", why ? ": " : "", why ? why : "",
+	    im->sent ? "all lines before it are stored" : "nothing is stored");
 }
 
 /* An input line.  An operation is in `all`, and a write also sets key and value.  A pair leaves `all` empty. */
@@ -223,6 +234,39 @@ static bool is_pair(struct operation *op, struct wire_value line)
 	return true;
 }
 
+static bool is_nested(struct wire_text json)
+{
+	return *json.p == '[' || *json.p == '{';
+}
+
+/* Returns advice for a line that has the wrong shape, or NULL. */
+static const char *advice(const struct import *im, struct wire_value line)
+{
+	struct operation op;
+	struct wire_value first;
+
+	if (*line.json.p == '[' && (!value_elements(line, &first, 1) || is_nested(first.json)))
+		return "split an array of lines with " SPLIT;
+	return !im->command->operations && is_operation(&op, line) ? "operations need --operations" : NULL;
+}
+
+/*
+ * [["a",1],["b",2]] is either one key with its value, or two lines that were collected into an array.  After other
+ * pairs it is most likely a key, because `list --json` prints such keys after the strings.
+ */
+static void check_ambiguous(struct import *im, const struct operation *op)
+{
+	if (im->command->json_keys || im->warned || !is_nested(op->key) || *op->key.p != *op->value.p)
+		return;
+	if (!im->paired)
+		die(EXIT_DATA, "%s:%ju: this looks like two lines in one array: split it with " SPLIT ", or use "
+		    "--json-keys if it is one key and its value; nothing is stored", im->name, (uintmax_t)im->line);
+	end_show(im);
+	warn("%s:%ju: reading this as one key and its value, not as two lines in one array; --json-keys turns this "
+	     "warning off", im->name, (uintmax_t)im->line);
+	im->warned = true;
+}
+
 static void take(struct import *im, const char *line, size_t len)
 {
 	struct operation op = { 0 };
@@ -233,10 +277,16 @@ static void take(struct import *im, const char *line, size_t len)
 	if (value_is_blank(line, len))
 		return;
 	value = value_read(line, len, &why);
+	/* A pretty-printed array is valid up to the end of its first line. */
+	if (!value.kind && *line == '[' && (why.at >= len || value_is_blank(line + why.at, len - why.at)))
+		refuse(im, "the line is incomplete (join pretty-printed JSON with jq -c ., or split it with " SPLIT ")");
 	if (!value.kind)
 		refuse(im, why.error);
 	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
-		refuse(im, !im->command->operations && is_operation(&op, value) ? "operations need --operations" : NULL);
+		refuse(im, advice(im, value));
+	if (!im->command->operations)
+		check_ambiguous(im, &op);
+	im->paired = true;
 	add(im, &op);
 }
 
@@ -247,7 +297,7 @@ static void check_condition(const char *text)
 
 	if (!value_elements(condition, &kind, 1) ||
 	    (!wire_is(&kind, "is") && !wire_is(&kind, "missing") && !wire_is(&kind, "unchanged")))
-		die_usage("--if '%s': not a condition, as [\"is\",\"KEY\",\"VALUE\"]", text);
+		die_usage("--if '%s': not a condition such as [\"is\",\"KEY\",\"VALUE\"]", text);
 }
 
 /* Before a read that may block, sends the lines read so far, as soon as no other request is in flight. */
@@ -269,7 +319,7 @@ static bool read_more(struct import *im, struct line_reader *lines, int fd)
 void command_import(struct command *c)
 {
 	const char *path = c->operands ? c->operand[0] : "-";
-	int fd = source_open(c, path, c->operations ? "operations" : "lines [KEY,VALUE]");
+	int fd = source_open(c, path, c->operations ? "operations" : "[KEY,VALUE] lines");
 	struct import im = { .command = c, .flight = flight_new(c), .name = source_name(path),
 			     .shown_ns = isatty(STDERR_FILENO) };
 	struct line_reader lines;

@@ -118,7 +118,7 @@ static void each_page(struct command *c, const char *prefix, bool deletes)
 void command_list(struct command *c)
 {
 	if (c->sessions && c->operands)
-		die_usage("list --sessions takes no PREFIX: sessions are those of all keys");
+		die_usage("list --sessions takes no PREFIX: sessions do not belong to keys");
 	each_page(c, c->operands ? c->operand[0] : "", false);
 }
 

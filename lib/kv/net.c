@@ -173,7 +173,7 @@ void command_net(struct command *c)
 	};
 
 	if (c->to)
-		die_usage("--to is not for net");
+		die_usage("--to does not apply to net");
 	c->client.to = "net";
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
 		if (strcmp(c->operand[0], others[i].word) != 0)

@@ -21,7 +21,7 @@ int source_open(const struct command *c, const char *path, const char *what)
 		if (fd < 0)
 			die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
 	} else if (!c->addresses) {
-		die_usage("%s: standard input is the connection", c->name);
+		die_usage("%s: cannot read standard input: '--server -' uses it", c->name);
 	}
 	if (isatty(fd))
 		warn("reading %s from the terminal; ^D ends", what);
@@ -39,7 +39,7 @@ void source_read(struct buf *b, int fd, const char *path)
 			die(EXIT_SYSTEM, "cannot read '%s': %s", source_name(path), strerror(errno));
 		b->len += n > 0 ? (size_t)n : 0;
 		if (b->len > WIRE_LINE_BYTES_MAX)
-			die(EXIT_DATA, "%s: more than %d bytes", source_name(path), WIRE_LINE_BYTES_MAX);
+			die(EXIT_DATA, "%s: the input is longer than %d bytes", source_name(path), WIRE_LINE_BYTES_MAX);
 	} while (n);
 	if (fd != STDIN_FILENO)
 		close(fd);

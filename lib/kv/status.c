@@ -21,7 +21,7 @@ static void print_object(json_t *object)
 	char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
 
 	if (!text)
-		die(EXIT_SYSTEM, "no memory");
+		die(EXIT_SYSTEM, "out of memory");
 	visible_print(stdout, text, strlen(text));
 	putchar('\n');
 	free(text);
@@ -75,7 +75,7 @@ static void print_row(const struct census_node *n, const char *round, json_int_t
 	char role[32], number[32], leader[32];
 
 	if (!n->status) {
-		print_line("%-12s no answer within %s", n->name, CENSUS_PATIENCE);
+		print_line("%-12s no reply within %s", n->name, CENSUS_PATIENCE);
 		return;
 	}
 	cell(role, n, "role");
@@ -110,7 +110,7 @@ static void print_table(const struct census *all)
 	for (size_t i = 0; i < all->nodes; i++)
 		print_row(&all->node[i], round, committed, width);
 	if (!all->nodes)
-		print_line("no answer%s%s", all->why ? ": " : "", all->why ? all->why : "");
+		print_line("no reply%s%s", all->why ? ": " : "", all->why ? all->why : "");
 }
 
 /* --- Both --- */

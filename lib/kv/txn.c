@@ -88,7 +88,7 @@ void command_txn(struct command *c)
 		if (!put_operations(&operations, c->operand[i], strlen(c->operand[i]), &why))
 			die_usage("'%s': not a JSON array", c->operand[i]);
 	if (!c->operands && !c->addresses)
-		die_usage("txn: standard input is the connection, so the operations must be operands");
+		die_usage("txn: '--server -' uses standard input, so pass the operations as operands");
 	if (!c->operands)
 		put_stdin(&operations, c);
 	buf_putc(request_field(&r, "txn"), '[');

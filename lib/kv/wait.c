@@ -92,10 +92,10 @@ static void wait_caught_up(struct command *c, const char *name)
 	}
 	while ((last = behind(&all, index, name))) {
 		if (!pause_before(deadline_ns) && last->status)
-			die(EXIT_SYSTEM, "'%s' has applied %jd of %jd entries within %s", last->name,
+			die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", last->name,
 			    (intmax_t)census_number(last, "last_applied"), (intmax_t)index, c->timeout);
 		if (monotonic_ns() >= deadline_ns)
-			die(EXIT_SYSTEM, "no answer from '%s' within %s", last->name, c->timeout);
+			die(EXIT_SYSTEM, "no reply from '%s' within %s", last->name, c->timeout);
 		census_ask_until(&all, deadline_ns);
 	}
 	census_release(&all);
@@ -110,5 +110,5 @@ void command_wait(struct command *c)
 	else if (!strcmp(what, "caught-up") && (c->operands == 1 || client_names_node(c->operand[1])))
 		wait_caught_up(c, c->operands == 1 ? NULL : c->operand[1]);
 	else
-		die_usage("wait '%s': must be leader, or caught-up and perhaps a node", what);
+		die_usage("wait '%s': expected 'leader' or 'caught-up [NODE]'", what);
 }

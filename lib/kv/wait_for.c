@@ -74,13 +74,13 @@ static bool ends(const struct command *c, const struct follow_event *event)
 __attribute__((noreturn))
 static void die_too_late(const struct command *c, const struct follow *f)
 {
-	static const char *const not_so[] = {
-		[IS_THERE] = "is not there", [HAS_VALUE] = "does not have this value", [HAS_CHANGED] = "has not changed",
+	static const char *const awaited[] = {
+		[IS_THERE] = "exist", [HAS_VALUE] = "have this value", [HAS_CHANGED] = "change",
 	};
 
 	if (!f->node[0])
 		command_no_answer(c, c->client.why);
-	die(EXIT_SYSTEM, "'%s' %s after %s", c->about, not_so[what_of(c)], c->timeout);
+	die(EXIT_SYSTEM, "timed out after %s waiting for '%s' to %s", c->timeout, c->about, awaited[what_of(c)]);
 }
 
 /* Waits for the change that satisfies the condition, and prints its value. */
@@ -107,11 +107,11 @@ void command_wait_for(struct command *c)
 	if (c->since && c->operands > 1)
 		die_usage("wait-for takes V or --since, not both");
 	if (c->since && !value_index(c->since, &since))
-		die_usage("--since '%s': must be an index, as 'get --index' prints it", c->since);
+		die_usage("--since '%s': must be a log index, as printed by 'get --index'", c->since);
 	if (!follow_begin(&f, deadline_ns))
 		die_too_late(c, &f);
 	if (f.old)
-		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is of release 0.1.0, which does not know this", c->about, f.node);
+		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is too old for this: upgrade it", c->about, f.node);
 	follow_leave(&f);
 	/* The watch starts at the cluster's next entry. */
 	if (c->since && since >= f.index)

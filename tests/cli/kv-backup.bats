@@ -58,13 +58,13 @@ gone='{"type":"error","code":14,"text":"gone"}'
 		"$(piece 9 0 50)" "$gone"
 	run --separate-stderr kv backup file
 	assert_equal "$status" 3
-	assert_regex "$stderr" '^kv: the backup came damaged: line [0-9]+, byte [0-9]+: the checksum does not match$'
+	assert_regex "$stderr" '^kv: the received backup is corrupt: line [0-9]+, byte [0-9]+: the checksum does not match$'
 	run --separate-stderr kv backup file
-	assert_equal "$status $stderr" "4 kv: no node gave a whole backup, in 5 tries: gone"
+	assert_equal "$status $stderr" "4 kv: no complete backup after 5 attempts: gone"
 	run --separate-stderr kv backup file
 	assert_equal "$status $stderr" "2 kv: cannot backup: this machine gives no snapshots"
 	run --separate-stderr kv backup -
-	assert_equal "$status $stderr" "4 kv: gone, and standard output has the beginning of the backup already"
+	assert_equal "$status $stderr" "4 kv: the backup on standard output is incomplete: gone"
 	assert_equal "$(cat file)" old
 	[ ! -e file.part ]
 }
@@ -78,9 +78,9 @@ gone='{"type":"error","code":14,"text":"gone"}'
 		run --separate-stderr kv backup "$file"
 		assert_equal "$status $stderr" "$status kv: $text"
 	done <<-'.'
-		dir|2|'dir' is no regular file ('-' is standard output)
-		link|2|'link' is no regular file ('-' is standard output)
-		none/file|4|cannot make 'none/file.part': No such file or directory
+		dir|2|'dir' is not a regular file (use '-' for standard output)
+		link|2|'link' is not a regular file (use '-' for standard output)
+		none/file|4|cannot create 'none/file.part': No such file or directory
 		busy|4|'busy.part' is being written by another backup
 	.
 	[ -e busy.part ]

@@ -92,7 +92,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	assert_output late
 }
 
-@test "what is not for us, or answers something else, is no answer" {
+@test "what does not apply to us, or answers something else, is no answer" {
 	serve s 'drop' 'also {"type":"read_ok","in_reply_to":99,"value":"wrong"}' \
 		'also {"type":"event","watch":1,"index":1,"key":"k","value":1}' 'also {"type":"read_ok","value":1}' \
 		'{"type":"read_ok","value":"right"}'
@@ -123,7 +123,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	for command in 'get k' 'get k' list list list 'get k' 'txn []'; do
 		run --separate-stderr kv $command
 		assert_failure 4
-		assert_regex "$stderr" "^kv: cannot ${command%% *}: n1 gives a strange '[a-z_]*'\$"
+		assert_regex "$stderr" "^kv: ${command%% *}: unexpected reply '[a-z_]*' from n1\$"
 	done
 }
 
@@ -131,23 +131,23 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	run --separate-stderr kv -s unix:nowhere -t 100ms get k
 	assert_failure 4
 	assert_output ""
-	assert_equal "$stderr" "kv: no answer from unix:nowhere within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory"
 	serve s gone
 	while kill -0 "${fakes[-1]}" 2>/dev/null; do kv -t 100ms get k 2>/dev/null || true; done
 	run --separate-stderr kv -t 100ms get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from unix:s within 100ms: Connection refused"
+	assert_equal "$stderr" "kv: no reply from unix:s within 100ms: Connection refused"
 	serve silent
 	run --separate-stderr kv -t 0.1s get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from unix:silent within 0.1s"
+	assert_equal "$stderr" "kv: no reply from unix:silent within 0.1s"
 	serve down '{"type":"error","code":11,"text":"no leader is known"}'
 	run --separate-stderr kv -t 2s put k 1
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from unix:down within 2s: no leader is known"
+	assert_equal "$stderr" "kv: no reply from unix:down within 2s: no leader is known"
 	run --separate-stderr kv -s tcp:127.0.0.1:1 -t 1s get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from tcp:127.0.0.1:1 within 1s: Connection refused"
+	assert_equal "$stderr" "kv: no reply from tcp:127.0.0.1:1 within 1s: Connection refused"
 }
 
 @test "a server that comes later is waited for" {
@@ -169,7 +169,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	assert_output 33
 	run --separate-stderr kv -s unix:first,unix:other -t 100ms get k
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from unix:first,unix:other within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:first,unix:other within 100ms: No such file or directory"
 }
 
 @test "where there are others, one that does not know better is left" {
@@ -210,17 +210,17 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	run --separate-stderr kv watch
 	assert_failure 4
 	assert_output '{"index":3,"key":"k","value":1}'
-	assert_equal "$stderr" "kv: cannot watch any more: the connection was closed: events may be missing"
+	assert_equal "$stderr" "kv: cannot continue to watch: the connection was closed: events may be missing"
 	serve silent '{"type":"watch_ok"}'
 	run --separate-stderr kv watch -t 2s p
 	assert_failure 4
-	assert_equal "$stderr" "kv: cannot watch any more: no answer from 'n1' within 2s: events may be missing"
+	assert_equal "$stderr" "kv: cannot continue to watch: no reply from 'n1' within 2s: events may be missing"
 	assert_equal "$(requests silent .prefix | head -n 1)" '"p"'
 	serve again '{"type":"watch_ok"}' '{"type":"status_ok","counters":{"lines":50}}' \
 		'{"type":"status_ok","counters":{"lines":51}}' '{"type":"status_ok","counters":{"lines":4}}'
 	run --separate-stderr kv watch
 	assert_failure 4
-	assert_equal "$stderr" "kv: cannot watch any more: 'n1' was restarted: events may be missing"
+	assert_equal "$stderr" "kv: cannot continue to watch: 'n1' was restarted: events may be missing"
 	run bash -c "jq -c '[.dest, .body.type]' again.log | sort -u"
 	assert_output '["*","watch"]
 ["n1","status"]'
@@ -230,7 +230,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	run --separate-stderr kv -s unix:nowhere -t 100ms status
 	assert_failure 4
 	assert_output ""
-	assert_equal "$stderr" "kv: no answer from unix:nowhere within 100ms: No such file or directory"
+	assert_equal "$stderr" "kv: no reply from unix:nowhere within 100ms: No such file or directory"
 	run bash -c 'kv -s unix:nowhere status --watch | head -n 2'
 	assert_output '{"error":"No such file or directory"}
 {"error":"No such file or directory"}'
@@ -254,7 +254,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 	assert_failure 4
 	assert_equal "$(sed 's/ \+/ /g; s/\r//' <<<"$output")" 'NODE ROLE BALLOT LEADER COMMITTED APPLIED LAG SNAPSHOT
 n2 follower - - 5 5 4 0
-n4 no answer within 1s
+n4 no reply within 1s
 n10 leader [3,"n10"] n10 9 7 2 0'
 }
 
@@ -271,7 +271,7 @@ n10 leader [3,"n10"] n10 9 7 2 0'
 	serve none '{"type":"error","code":11,"text":"no leader is known"}'
 	run --separate-stderr kv wait leader -t 2s
 	assert_failure 4
-	assert_equal "$stderr" "kv: no answer from unix:none within 2s: no leader is known"
+	assert_equal "$stderr" "kv: no reply from unix:none within 2s: no leader is known"
 }
 
 @test "wait caught-up: to what the leader had committed when it began" {
@@ -357,7 +357,7 @@ converse() {
 	status=0
 	wait "$client" || status=$?
 	assert_equal "$status" 4
-	assert_equal "$(cat err)" "kv: no answer from 'stdin': the connection was closed"
+	assert_equal "$(cat err)" "kv: no reply from 'stdin': the connection was closed"
 }
 
 @test "-s -: txn has its operations as operands" {
@@ -368,7 +368,7 @@ converse() {
 	assert_equal "$(cat err)" '["r","k",null]'
 	run --separate-stderr kv -s - txn </dev/null
 	assert_failure 2
-	assert_regex "$stderr" "^kv: txn: standard input is the connection, so the operations must be operands"
+	assert_regex "$stderr" "^kv: txn: '--server -' uses standard input, so pass the operations as operands"
 }
 
 # --- Usage ---
@@ -392,22 +392,22 @@ Try 'kv --help'.\$"
 		no command : -s unix:s
 		'gett': no such command: did you mean 'get'? : -s unix:s gett k
 		'xyzzy': no such command$ : -s unix:s xyzzy
-		no server: give --server ADDR, or set FAULTLINE_SERVER : get k
+		no server: use --server ADDR, or set FAULTLINE_SERVER : get k
 		get takes K : -s unix:s get
 		put takes K V : -s unix:s put k
 		cas takes K FROM TO : -s unix:s cas k 1
 		status takes no operands : -s unix:s status n1
-		wait 'x': must be leader, or caught-up and perhaps a node : -s unix:s wait x
-		wait 'leader': must be leader : -s unix:s wait leader n1
+		wait 'x': expected 'leader' or 'caught-up : -s unix:s wait x
+		wait 'leader': expected 'leader' : -s unix:s wait leader n1
 		server 'x': must be unix:PATH or tcp:HOST:PORT : -s x get k
 		server '': must be unix:PATH or tcp:HOST:PORT : -s unix:s, get k
 		server '-': must be unix:PATH or tcp:HOST:PORT : -s unix:s,- get k
 		server 'tcp:h': must be tcp:HOST:PORT : -s tcp:h get k
-		--stale is not for put : -s unix:s put --stale k v
-		--watch is not for watch : -s unix:s watch --watch
-		--raw is not for get : -s unix:s get --raw k
-		--create is not for put : -s unix:s put --create k 1
-		--json-keys is not for list : -s unix:s list --json-keys
+		--stale does not apply to put : -s unix:s put --stale k v
+		--watch does not apply to watch : -s unix:s watch --watch
+		--raw does not apply to get : -s unix:s get --raw k
+		--create does not apply to put : -s unix:s put --create k 1
+		--json-keys does not apply to list : -s unix:s list --json-keys
 		-t 'x': must be a time from 1ms to 24h : -s unix:s -t x get k
 		--timeout '0s': must be a time : -s unix:s --timeout 0s get k
 		--to '': must be the name of a node : -s unix:s --to '' get k
@@ -426,7 +426,7 @@ Try 'kv --help'.\$"
 	run --separate-stderr bash -c "yes '[\"r\",\"k\",null]' | kv -s unix:nowhere txn"
 	assert_failure 3
 	assert_output ""
-	assert_equal "$stderr" "kv: <stdin>: more than 16777216 bytes"
+	assert_equal "$stderr" "kv: <stdin>: the input is longer than 16777216 bytes"
 }
 
 # In virtual time, because `kv change` is not retried after a late reply.
@@ -448,7 +448,7 @@ Try 'kv --help'.\$"
 	set -- *.err
 	assert_equal $# 8
 	for command; do
-		assert_equal "$command: $(cat "$command")" "$command: kv: no answer from unix:s within 5s: loading: 40 %"$'\n4'
+		assert_equal "$command: $(cat "$command")" "$command: kv: no reply from unix:s within 5s: loading: 40 %"$'\n4'
 	done
 }
 
@@ -465,8 +465,9 @@ Try 'kv --help'.\$"
 	serve s '{"type":"txn_ok"}' "${steps[@]}"
 	run kv -t 2s import < <(echo '["a",1]' && until [ -s s.log ]; do sleep 0.02; done && echo '["b",2]')
 	assert_failure 4
-	assert_output 'kv: <stdin>: the lines up to 1 are stored, and perhaps more
-kv: cannot import: the session has expired, or never was'
+	assert_output 'kv: <stdin>: all lines up to 1 are stored
+kv: <stdin>: the outcome is unknown for lines 2 to 2
+kv: import stopped: the session has expired, or never was'
 }
 
 @test "kv repeats the stamp in a retry, and exits 4 without more retries when the session is forgotten" {
@@ -524,5 +525,32 @@ kv: cannot import: the session has expired, or never was'
 	# A file, because import sends a shorter request when a pipe is empty for a moment.
 	seq 3000 | sed 's/.*/[&,1]/' >lines
 	run -4 kv -t 5s import lines
-	assert_output --partial 'all other lines up to 2000 are stored, and perhaps more'
+	assert_output --partial 'all other lines up to 2000 are stored'
+	assert_output --partial 'the outcome is unknown for lines 2001 to 3000'
+}
+
+@test "import reports an unknown outcome for an error that is not definite, or an unexpected reply" {
+	local reply n=0
+	for reply in '{"type":"error","code":1000,"text":"own"}' '{"type":"error","code":13,"text":"lost"}' '{"type":"odd"}'; do
+		serve "s$((n += 1))" "$reply" "$reply" "$reply"
+		run -4 kv -t 60s import <<<'["a",1]'
+		assert_line --index 0 'kv: <stdin>: the outcome is unknown for lines 1 to 1'
+		refute_output --partial stored
+	done
+}
+
+@test "kv reports an unknown outcome when another address rejects the retry of a change" {
+	local command n=0 long='{"type":"error","code":12,"text":"the line is too long"}'
+	for command in import 'add n'; do
+		serve "s$((n += 1))" close "$long" "$long" "$long"
+		# shellcheck disable=SC2086 # words
+		run -4 kv -s "$FAULTLINE_SERVER,unix:nowhere" -t 1s $command <<<'["a",1]'
+		refute_output --regexp 'stored|cannot'
+	done
+}
+
+@test "kv does not claim that a change failed when its session is forgotten" {
+	serve s '{"type":"error","code":13,"text":"forgotten","stamp":5}'
+	run -4 kv -t 60s put k 1
+	assert_output "kv: put 'k' may or may not have taken effect: forgotten"
 }

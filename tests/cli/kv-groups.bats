@@ -108,7 +108,7 @@ ring() {
 @test "import exits 4, not 1, when a ring refuses the retry of lines that may be stored" {
 	ring splits 'if .[-1] == 1 then 0 else 14 end'
 	run -4 kv -s unix:splits -t 4s import <<<'["a",1]'
-	assert_output --partial 'perhaps more'
+	assert_output --partial 'the outcome is unknown for lines 1 to 1'
 }
 
 @test "import through a ring sends the next thousand lines only when the last are stored" {

@@ -75,7 +75,7 @@ lines() {
 	run kv import keys
 	assert_failure 1
 	assert_output "kv: keys: none of lines 1001 to 1999 is stored: the key is too long
-kv: keys: all others up to line 1999 are stored"
+kv: keys: all other lines up to 1999 are stored"
 	kv list --json refused/ | cmp - <(head -n 1000 keys)
 }
 
@@ -129,7 +129,7 @@ kv: keys: all others up to line 1999 are stored"
 		assert_regex "$stderr" 'not a condition'
 	done
 	run -3 --separate-stderr kv import --operations <<<$'["w","op/b",1]\n["op/c"'
-	assert_regex "$stderr" '<stdin>:2: not an operation of txn: .*; all lines before it are stored'
+	assert_regex "$stderr" '<stdin>:2: not a txn operation: .*; all lines before it are stored'
 	assert_equal "$(kv get op/b)" 1
 }
 
@@ -173,4 +173,29 @@ kv: keys: all others up to line 1999 are stored"
 	run -1 kv import --operations operations
 	assert_line --index 0 --partial 'none of lines 1 to 1000 is stored'
 	assert_equal "$(kv list malformed/)" ''
+}
+
+@test "import refuses lines that jq -s has collected into one array, and stores nothing" {
+	local count style
+	for count in 0 1 2 3; do
+		for style in -c -M; do
+			run -3 kv import < <(lines slurped/ "$count" | jq -s "$style" .)
+			assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
+			run -3 kv import --operations < <(lines slurped/ "$count" | jq -s "$style" 'map(["w"] + .)')
+			assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
+		done
+	done
+	run -3 kv import <<<'[{"key":"slurped/a","value":1},{"key":"slurped/b","value":2}]'
+	run -3 kv import <<<'[["w","slurped/a",1],["w","slurped/b",2]]'
+	run -1 grep -c slurped/ < <(kv list --json)
+}
+
+@test "import stores keys that are arrays, and asks for --json-keys only where a line is ambiguous" {
+	run -0 kv import <<<'[["slot",1],true]'
+	assert_output ''
+	run -0 kv import --json-keys <<<'[["slot",2],["a","b"]]'
+	assert_output ''
+	run -0 kv import <<<$'["before",1]\n[["slot",3],["c","d"]]\n[["slot",4],[]]'
+	assert_output --regexp '^kv: <stdin>:2: reading this as one key and its value[^:]*$'
+	assert_equal "$(kv get --json-keys '["slot",'{1..4}']')" $'true\n["a","b"]\n["c","d"]\n[]'
 }

@@ -112,7 +112,7 @@ quick() {
 	eventually test -S own
 	run kv -s unix:own -t 200ms --to n2 get x
 	assert_failure 4
-	assert_output 'kv: no answer from unix:own within 200ms'
+	assert_output 'kv: no reply from unix:own within 200ms'
 	for address in unix:own unix:control; do
 		run kv -s "$address" --to n3 status
 		assert_failure 2

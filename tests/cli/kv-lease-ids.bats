@@ -115,7 +115,7 @@ requests_are() {
 		'{"type":"error","code":14,"text":"the index is in the future","next":3}'
 	run -4 --separate-stderr kv watch
 	assert_output '{"index":8,"key":"k","value":1}'
-	assert_equal "$stderr" "kv: cannot watch from index 8 on: the cluster has not reached this index"
+	assert_equal "$stderr" "kv: cannot watch from index 8: the cluster has not reached this index"
 	requests_are 'map(.from)' '[null,5,8]'
 }
 
@@ -123,7 +123,7 @@ requests_are() {
 	fake '{"type":"watch_ok","index":5,"events":0,"cluster_id":3}' close \
 		'{"type":"watch_ok","index":5,"events":0,"cluster_id":7}'
 	run -4 kv watch
-	assert_output "kv: cannot watch any more: 'n1' belongs to another cluster: events may be missing"
+	assert_output "kv: cannot continue to watch: 'n1' belongs to another cluster: events may be missing"
 }
 
 @test "kv watch and wait-for: an index from the future is status 4" {

@@ -73,13 +73,13 @@ bodies() {
 	serve drop '{"type":"error","code":13,"text":"who knows"}' close '{"type":"crash_ok","id":1}'
 	run kv -t 2s net crash n1
 	assert_failure 4
-	assert_output "kv: no answer from unix:s within 2s"
+	assert_output "kv: no reply from unix:s within 2s"
 	run kv net crash n2
 	assert_failure 4
-	assert_output "kv: no answer from unix:s within 5s: who knows"
+	assert_output "kv: no reply from unix:s within 5s: who knows"
 	run kv net crash n3
 	assert_failure 4
-	assert_output "kv: no answer from unix:s within 5s: the connection was closed"
+	assert_output "kv: no reply from unix:s within 5s: the connection was closed"
 	run bodies
 	assert_output '{"type":"crash","node":"n1"}
 {"type":"crash","node":"n2"}
@@ -101,7 +101,7 @@ bodies() {
 	assert_output '{"type":"heal"}'
 	run kv -s unix:nowhere -t 100ms net heal
 	assert_failure 4
-	assert_output "kv: no answer from unix:nowhere within 100ms: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory"
 }
 
 @test "an error of net is its text, and the exit status says whose fault it is" {
@@ -144,8 +144,8 @@ bodies() {
 		forget	net forget takes NODE
 		forget n4 n5	net forget takes NODE
 		forget 'n4,n5'	net forget 'n4,n5': a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'
-		heal --to n1	--to is not for net
-		heal --json	--json is not for net
+		heal --to n1	--to does not apply to net
+		heal --json	--json does not apply to net
 	END
 	run kv net
 	assert_failure 2
@@ -174,7 +174,7 @@ bodies() {
 	for words in links links nodes "crash n1"; do
 		run kv net $words
 		assert_failure 4
-		assert_output --regexp "^kv: cannot net: n1 gives a strange '"
+		assert_output --regexp "^kv: net: unexpected reply '"
 	done
 }
 

@@ -69,7 +69,7 @@ gives_back() {
 		printf '%b' "$bytes" >picture
 		run kv put none --from picture
 		assert_failure 3
-		assert_output "kv: 'picture' is not text: to store it as it is, give --binary"
+		assert_output "kv: 'picture' is not text: use --binary to store its bytes"
 	done
 	run kv put none --from nowhere
 	assert_failure 4
@@ -129,7 +129,7 @@ gives_back() {
 	assert_output "kv: cannot put 'large': a line of more than 12582912 bytes"
 	run kv put large --from /dev/zero
 	assert_failure 3
-	assert_output "kv: /dev/zero: more than 16777216 bytes"
+	assert_output "kv: /dev/zero: the input is longer than 16777216 bytes"
 	gives_back large quotes
 	kv delete large
 }
@@ -220,5 +220,5 @@ gives_back() {
 	head -c 600000 /dev/zero | tr '\0' x >long
 	run command kv -s unix:nowhere put long --from long
 	assert_failure 4
-	assert_output "kv: no answer from unix:nowhere within 6s: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 6s: No such file or directory"
 }

@@ -131,7 +131,7 @@ assert_whole() {
 	client put end 1
 	run --separate-stderr client --to n1 watch --from "$first"
 	assert_failure 4
-	[[ $stderr =~ ^"kv: cannot watch from index $first on: the nodes remember changes from "([0-9]+)" on"$ ]]
+	[[ $stderr =~ ^"kv: cannot watch from index $first: the oldest available index is "([0-9]+)$ ]]
 	until_end client --to n1 watch --from "${BASH_REMATCH[1]}" | grep -q end
 	for ((i = 0; i < 3; i++)); do
 		run until_end client watch --from "$first"
@@ -177,7 +177,7 @@ end=1, deleted 0'
 	cluster_wait_leader
 	run --separate-stderr client -t 300ms wait-for k
 	assert_failure 4
-	assert_equal "$stderr" "kv: 'k' is not there after 300ms"
+	assert_equal "$stderr" "kv: timed out after 300ms waiting for 'k' to exist"
 	spawn there client wait-for k
 	spawn two client wait-for k 2
 	client put k 1
@@ -194,7 +194,7 @@ end=1, deleted 0'
 	index=$(client get --index k | cut -f 1)
 	run --separate-stderr client -t 300ms wait-for k --since "$index"
 	assert_failure 4
-	assert_equal "$stderr" "kv: 'k' has not changed after 300ms"
+	assert_equal "$stderr" "kv: timed out after 300ms waiting for 'k' to change"
 	spawn since client wait-for k --since "$index"
 	kill -0 "${children[1]}"
 	node_crash "$leader"

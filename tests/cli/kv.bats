@@ -300,7 +300,7 @@ lines_come() {
 	assert_line '{"id":"n2","error":"no answer within 1s"}'
 	assert_equal "${#lines[@]}" 3
 	run "$BATS_TEST_DIRNAME/terminal" 'kv status'
-	assert_line --regexp '^n2 +no answer within 1s'
+	assert_line --regexp '^n2 +no reply within 1s'
 }
 
 @test "wait caught-up: until all, or one, have applied what the leader had committed" {

@@ -152,7 +152,7 @@ class Judge:
             begun = client["after"] >= 500 and not self.faults(client["at"], client["at"] + 500, client["id"])
             if client["status"] == 0 and client["end"] < write["at"]:
                 yield "kv wait-for returns too early", self.told(client)
-            timed_out = "does not have this value" in self.text(client["id"] + ".err")
+            timed_out = "to have this value" in self.text(client["id"] + ".err")
             calm = not self.faults(client["end"] - 1000, client["end"], client["id"])
             if timed_out and calm and (begun or not client["brief"]) and not self.restores:
                 yield "kv wait-for misses its value", self.told(client)
