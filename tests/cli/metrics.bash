@@ -1,4 +1,5 @@
 # metrics: starts nodes that write NODE.prom, and reads those files. Load node.bash first.
+# shellcheck disable=SC2153     # node.bash sets NODE
 
 # metric NODE NAME[{LABEL="VALUE"}]: prints the value of a sample. NAME has no faultline_ prefix.
 metric() {

@@ -81,8 +81,8 @@ assert_covers_status() {
 
 @test "a hung flush is visible while it lasts, and enters both histograms when it ends" {
 	find_fault
-	ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 FAULTLINE_FAULT=hang:hung NODE=env \
-		start_node LD_PRELOAD="$fault" "$NODE" "${alone[@]}" "${often[@]}" --request-timeout 1m
+	ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 FAULTLINE_FAULT=hang:hung NODE=/usr/bin/env \
+		start_node LD_PRELOAD="$fault" "$protocol-node" "${alone[@]}" "${often[@]}" --request-timeout 1m
 	ask '{"type":"write","key":"x","value":1}'
 	touch hung
 	tell '{"src":"c1","dest":"n1","body":{"type":"write","msg_id":99,"key":"x","value":2}}'
@@ -98,18 +98,18 @@ assert_covers_status() {
 }
 
 @test "FAULTLINE_METRICS_INCLUDE is copied before # EOF, and an unusable file is skipped and logged once" {
-	FAULTLINE_METRICS_INCLUDE=more start_node "${alone[@]}" "${often[@]}"
+	FAULTLINE_METRICS_INCLUDE=extra start_node "${alone[@]}" "${often[@]}"
 	rewritten
-	printf '# HELP extra Text.\n# TYPE extra gauge\nextra 7' >more
+	printf '# HELP extra Text.\n# TYPE extra gauge\nextra 7' >extra
 	rewritten
 	assert_equal "$(tail -n 2 n1.prom)" $'extra 7\n# EOF'
-	truncate -s 65537 more
+	truncate -s 65537 extra
 	rewritten
 	rewritten
 	run -0 "$top/tests/tools/exposition" n1.prom
-	assert_equal "$(grep include err)" "$NODE: cannot include 'more' in the metrics: the file is larger than 64 KiB"
-	rm more
-	mkfifo more
+	assert_equal "$(grep include err)" "$NODE: cannot include 'extra' in the metrics: the file is larger than 64 KiB"
+	rm extra
+	mkfifo extra
 	rewritten
 	run -0 "$top/tests/tools/exposition" n1.prom
 }

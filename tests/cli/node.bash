@@ -10,8 +10,8 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
-load sample.bash
+load ../cli/eventually.bash
+load ../cli/sample.bash
 patience=${PATIENCE:-30}
 
 NODE=${NODE:-raft-node}

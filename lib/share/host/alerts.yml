@@ -1,0 +1,188 @@
+# Prometheus alerting rules for raft-node and paxos-node. List this file under rule_files in prometheus.yml.
+#
+# The rules read the file that each node writes with --metrics, through node_exporter's textfile collector. They assume a
+# scrape interval of at most 1m, a --metrics-every of at most 15s, and a --heartbeat of at most 5s.
+#
+# A dead node's file keeps its last values, so the rules trust only files that are still being rewritten. They tell clusters
+# apart by the cluster_id label of faultline_metrics_timestamp_seconds, so no target labels are needed.
+groups:
+  - name: faultline
+    # The rules of a group run in order, and each may use those above it.
+    rules:
+      # Each node that has a file. The newest series wins if the node's cluster id has just changed.
+      - record: faultline:node:known
+        expr: topk without (cluster_id) (1, faultline_metrics_timestamp_seconds) * 0 + 1
+
+      # Each node whose file is less than a minute old. changes() covers a node whose clock is wrong.
+      - record: faultline:node:fresh
+        expr: |
+          faultline:node:known and (
+            abs(timestamp(faultline_metrics_timestamp_seconds) - faultline_metrics_timestamp_seconds) < 60
+            or changes(faultline_metrics_timestamp_seconds[1m]) > 0
+          )
+
+      # Each running node that leads or hears from a leader. The leader label names that leader.
+      - record: faultline:node:led
+        expr: (faultline_leader == 1) * ignoring (cluster_id, leader) group_left (cluster_id) faultline:node:fresh
+
+      # The members of each cluster, from the best source: nodes with a leader, else running nodes, else stale files.
+      - record: faultline:member:expected
+        expr: |
+          group by (cluster_id, id) (label_replace(group by (cluster_id, member) (
+            faultline_member_voter * ignoring (cluster_id, member) group_left (cluster_id)
+              group without (leader) (faultline:node:led{cluster_id!=""})
+            or on (cluster_id)
+            faultline_member_voter * ignoring (cluster_id, member) group_left (cluster_id)
+              faultline:node:fresh{cluster_id!=""}
+            or on (cluster_id)
+            faultline_member_voter * ignoring (cluster_id, member) group_left (cluster_id)
+              faultline:node:known{cluster_id!=""}
+          ), "id", "$1", "member", "(.*)"))
+
+      # Seconds since a running leader heard from the member. This does not depend on the member's own node_exporter.
+      - record: faultline:member:silence_seconds
+        expr: |
+          min by (cluster_id, id) (label_replace(min by (cluster_id, follower) (
+            faultline_follower_silence_seconds * ignoring (cluster_id, follower) group_left (cluster_id)
+              faultline:node:fresh
+          ), "id", "$1", "follower", "(.*)"))
+
+      # The newest backup on any host of the cluster. A backup still counts when its node is down.
+      - record: faultline:cluster:backup_timestamp_seconds
+        expr: |
+          max by (cluster_id) (
+            faultline_backup_timestamp_seconds * ignoring (cluster_id) group_left (cluster_id)
+              faultline:node:known{cluster_id!=""}
+          )
+
+      # Nodes that have no cluster id yet are reported one by one. A node that waits for `kv join` has no voters.
+      - alert: FaultlineNoLeader
+        expr: |
+          (group by (cluster_id) (faultline:node:known{cluster_id!=""}) unless on (cluster_id) faultline:node:led)
+          or (
+            faultline:node:fresh{cluster_id=""} and ignoring (cluster_id) (faultline_voters > 0)
+            unless ignoring (leader) faultline:node:led
+          )
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ or $labels.cluster_id (print "of node " $labels.id) }} has no leader'
+          description: No running node knows a leader, so reads and writes fail.
+          runbook: man/guide/operations.md#FaultlineNoLeader
+
+      # A rolling restart of three nodes causes at most three elections.
+      - alert: FaultlineFrequentElections
+        expr: |
+          max by (cluster_id) (
+            increase(faultline_leader_elections_total[10m]) * ignoring (cluster_id) group_left (cluster_id)
+              faultline:node:fresh
+          ) >= 5
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster_id }} elects leaders too often
+          description: At least 5 leaders were elected in 10 minutes. Requests wait during each election.
+          runbook: man/guide/operations.md#FaultlineFrequentElections
+
+      # The leader's report decides. Without one, a member is up if it is the leader, if it hears from the leader, or
+      # if it runs while the cluster has no leader.
+      - alert: FaultlineMemberDown
+        expr: |
+          faultline:member:silence_seconds > 10
+          or (
+            faultline:member:expected
+            unless on (cluster_id, id) faultline:member:silence_seconds
+            unless on (cluster_id, id) label_replace(
+              group by (cluster_id, leader) (faultline:node:led), "id", "$1", "leader", "(.*)"
+            )
+            unless on (cluster_id, id) faultline:node:led
+            unless on (cluster_id, id) (faultline:node:fresh unless on (cluster_id) faultline:node:led)
+          )
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.id }} of cluster {{ $labels.cluster_id }} is down
+          description: The member has stopped or cannot reach the leader, so the cluster tolerates one failure fewer.
+          runbook: man/guide/operations.md#FaultlineMemberDown
+
+      # The second condition finds a stuck follower in a cluster that writes little. A member that is down is left out.
+      - alert: FaultlineFollowerLag
+        expr: |
+          max by (cluster_id, id) (label_replace(max by (cluster_id, follower) (
+            (
+              faultline_follower_lag_entries > 10000
+              or faultline_follower_lag_entries > 0 and changes(faultline_follower_index[2m]) == 0
+            ) * ignoring (cluster_id, follower) group_left (cluster_id) faultline:node:fresh
+          ), "id", "$1", "follower", "(.*)"))
+          unless faultline:member:silence_seconds > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Member {{ $labels.id }} of cluster {{ $labels.cluster_id }} lags behind the leader
+          description: The member replies, but lacks more than 10,000 committed entries or makes no progress.
+          runbook: man/guide/operations.md#FaultlineFollowerLag
+
+      # A flush enters the histogram only when it ends, so a hung flush needs the first condition.
+      - alert: FaultlineSlowDisk
+        expr: |
+          faultline:node:fresh and ignoring (cluster_id) (
+            faultline_flush_in_progress_seconds > 5
+            or increase(faultline_flush_duration_seconds_count[5m])
+              - ignoring (le) increase(faultline_flush_duration_seconds_bucket{le="0.25"}[5m]) >= 5
+          )
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of node {{ $labels.id }} on {{ $labels.instance }} is slow
+          description: A log flush has hung for 5 seconds, or at least 5 flushes in 5 minutes took more than 250 ms.
+          runbook: man/guide/operations.md#FaultlineSlowDisk
+
+      # In order: an old file; a member without a file; a cluster whose files all vanished within a day; no file at all.
+      - alert: FaultlineStaleMetrics
+        expr: |
+          (faultline:node:known unless faultline:node:fresh)
+          or (faultline:member:expected unless on (cluster_id, id) faultline:node:known)
+          or (
+            max_over_time(faultline:node:known{cluster_id!=""}[1d])
+            unless ignoring (cluster_id) faultline:node:known
+            unless on (cluster_id) faultline:node:known
+          )
+          or absent(faultline:node:known)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The metrics of {{ if $labels.id }}node {{ $labels.id }} in cluster {{ $labels.cluster_id }}
+            {{- else }}all nodes{{ end }} are stale or missing
+          description: The node has stopped writing its metrics, or node_exporter does not deliver them.
+          runbook: man/guide/operations.md#FaultlineStaleMetrics
+
+      - alert: FaultlineCertificateExpiring
+        expr: |
+          faultline:node:fresh
+          and ignoring (cluster_id) (faultline_certificate_expiry_timestamp_seconds - time() < 30 * 86400)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of node {{ $labels.id }} on {{ $labels.instance }} must be renewed
+          description: The certificate expires within 30 days or has expired. Peers and clients reject an expired one.
+          runbook: man/guide/operations.md#FaultlineCertificateExpiring
+
+      # The daily timer leaves up to 25 hours between backups. max_over_time() bridges a dead node_exporter.
+      - alert: FaultlineBackupTooOld
+        expr: |
+          time() - max_over_time(faultline:cluster:backup_timestamp_seconds[1d]) > 26 * 3600
+          and on (cluster_id) faultline:node:known
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster_id }} has no recent backup
+          description: No host of the cluster has a backup from the last 26 hours.
+          runbook: man/guide/operations.md#FaultlineBackupTooOld
