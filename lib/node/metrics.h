@@ -31,7 +31,7 @@ enum { METRICS_INCLUDE_BYTES_MAX = 64 << 10 };
 struct metrics_latency { struct histogram request, flush; };
 
 /*
- * Writes PATH.new with mode 0644 and renames it, so a reader sees a complete file.  The file is not flushed to the disk.
+ * Writes PATH.new with mode 0644 and renames it, so a reader sees a complete file.  Nothing is flushed to the disk.
  * The text of the file `include`, unless that is NULL, is copied before # EOF.  An include that is missing is skipped.
  * One that is unreadable or too large is skipped too, and logged once.
  * The status is not changed.  Returns 0, or STORE_ESYSTEM and leaves the previous file in place.

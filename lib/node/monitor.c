@@ -40,6 +40,7 @@ static void add_members(struct node *n, json_t *status)
 
 static void write_metrics(struct node *n)
 {
+	const char *include = getenv("FAULTLINE_METRICS_INCLUDE");
 	json_t *status = admin_status(n);
 	struct store_report report;
 	char cluster_id[24] = "";
@@ -50,7 +51,7 @@ static void write_metrics(struct node *n)
 	set(status, "flush_in_progress_ns", n->flushing || n->preparing ? n->now_ns - n->slow.began_ns : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
 	add_members(n, status);
-	if (metrics_write(n->options->metrics, status, &n->monitor.latency, getenv("FAULTLINE_METRICS_INCLUDE"), &report))
+	if (metrics_write(n->options->metrics, status, &n->monitor.latency, include, &report))
 		node_die(STORE_ESYSTEM, "%s", report.text);
 	json_decref(status);
 }

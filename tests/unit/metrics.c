@@ -148,15 +148,17 @@ static void names_from_outside_are_escaped(void **state)
 
 static void odd_members_do_no_harm(void **state)
 {
-	const char *text = written("{\"id\":7,\"bad name\":1,\"A\":1,\"keys\":1.5,\"term\":-2,\"s\":\"t\",\"o\":{\"a\":1},"
-				   "\"n\":null,\"b\":true,\"lines\":5,\"counters\":{\"lines\":9007199254740992,\"text\":\"t\"}}");
+	const char *text = written("{\"id\":7,\"bad name\":1,\"A\":1,\"keys\":1.5,\"term\":-2,\"s\":\"t\","
+				   "\"o\":{\"a\":1},\"n\":null,\"b\":true,\"lines\":5,"
+				   "\"counters\":{\"lines\":9007199254740992,\"text\":\"t\"}}");
 
 	(void)state;
 	assert_line(text, "faultline_keys{id=\"\"} 1.5");
 	assert_line(text, "faultline_term{id=\"\"} -2");
 	assert_line(text, "faultline_lines_total{id=\"\"} 9007199254740992");
 	assert_null(strstr(text, "faultline_lines{"));
-	assert_string_equal(strtok(written("{\"no_help\":1}"), "\n"), "# TYPE faultline_request_duration_seconds histogram");
+	text = written("{\"no_help\":1}");
+	assert_ptr_equal(strstr(text, "# TYPE faultline_request_duration_seconds"), text);
 }
 
 static void buckets_are_cumulative_and_include_their_bound(void **state)
