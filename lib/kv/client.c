@@ -89,7 +89,8 @@ bool client_is_forgotten(const struct wire_line *line)
 bool client_is_early_refusal(const struct client *c, const struct wire_line *line)
 {
 	/* Another address may have other access rules, or another --line-max. */
-	if (c->link.addresses > 1 && (client_is_error(line, WIRE_NOT_SUPPORTED) || client_is_error(line, WIRE_MALFORMED)))
+	if (c->link.addresses > 1 &&
+	    (client_is_error(line, WIRE_NOT_SUPPORTED) || client_is_error(line, WIRE_MALFORMED)))
 		return true;
 	return client_is_error(line, WIRE_NO_NODE) || (client_is(line, "error") && wire_text_is(line->src, c->ring));
 }

@@ -16,7 +16,7 @@
 
 enum { GROUPS_MAX = 1024, CONNECTIONS_MAX = 32, SAMPLE_KEYS = 2048 };
 /* A msg_id is 1 + the group's number * KINDS + its kind. */
-enum kind { STATUS, MEMBER_STATUS, WRITE, READ, NULL_KEY, SAMPLE, KINDS };
+enum kind { STATUS, MEMBER_STATUS, WRITE, READ, NULL_KEY, SAMPLE, LAST_SAMPLE, KINDS };
 
 static const uint64_t RETRY_NS = 500 * MS_NS, TICK_MAX_NS = 100 * MS_NS;
 static const json_int_t PROVEN = INT64_MAX;     /* see authority */
@@ -38,7 +38,7 @@ struct health {
 	struct client client[CONNECTIONS_MAX], *newest;
 	struct group group[GROUPS_MAX];         /* 0: the address itself; the others are behind a router */
 	size_t clients, groups;
-	bool listed;                    /* all groups have been asked for */
+	bool listed, partial;           /* all groups are known; some may still be missing */
 	uint64_t retried_ns, open_until_ns;
 };
 
@@ -114,6 +114,15 @@ static void post(struct health *h, const struct group *g, enum kind kind, const 
 	buf_release(&r.members);
 }
 
+/* A router rejects this key, even if it passes a status request on to a group. */
+static void post_null_key(struct health *h, enum kind kind)
+{
+	struct request r = { .type = "read" };
+
+	buf_puts(&r.members, "\"key\":null,\"stale\":true");
+	post(h, h->group, kind, "*", r);
+}
+
 static void probe(struct health *h, struct group *g, const char *to)
 {
 	bool machine = json_object_get(g->view, "machine_commands");
@@ -157,7 +166,6 @@ static void ask(struct health *h, struct group *g, uint64_t now)
 static void retry(struct health *h, uint64_t now)
 {
 	struct command *c = h->command;
-	struct request null_key = { .type = "read" };
 
 	h->retried_ns = now;
 	if (!h->clients || (c->addresses && h->clients < CONNECTIONS_MAX)) {
@@ -170,10 +178,8 @@ static void retry(struct health *h, uint64_t now)
 	}
 	if (c->to || h->listed)
 		return;
-	/* A router rejects this key, even if it passes a status request on to a group. */
-	buf_puts(&null_key.members, "\"key\":null,\"stale\":true");
 	post(h, h->group, STATUS, "*", (struct request){ .type = "status" });
-	post(h, h->group, NULL_KEY, "*", null_key);
+	post_null_key(h, NULL_KEY);
 }
 
 /* --- Groups --- */
@@ -199,6 +205,7 @@ static bool take_groups(struct health *h, const struct wire_line *reply)
 	if (!wire_string(&field, text, sizeof(text) - 1) || !(list = strstr(text, net ? "none: " : "(--to): ")))
 		return false;
 	h->listed |= !strstr(list, "...");
+	h->partial = !h->listed;
 	for (list = strchr(list, ' '); (name = strsep(&list, ", "));)
 		if (*name && strcmp(name, "...") != 0 && !(net && !strcmp(name, "and")))
 			add_group(h, name);
@@ -208,13 +215,15 @@ static bool take_groups(struct health *h, const struct wire_line *reply)
 /* Where the list is cut short or missing, the router names the owners when it rejects a txn that spans two groups. */
 static void sample_groups(struct health *h)
 {
-	for (int key = 1; key <= SAMPLE_KEYS && !h->listed; key++) {
+	h->partial = true;
+	for (int key = 1; key <= SAMPLE_KEYS; key++) {
 		struct request r = { .type = "txn" };
 
 		buf_printf(&r.members, "\"stale\":true,\"txn\":[[\"r\",0,null],[\"r\",%d,null]]", key);
 		post(h, h->group, SAMPLE, "*", r);
 	}
-	h->listed = true;
+	/* The router rejects this request itself, after it has handled the samples. */
+	post_null_key(h, LAST_SAMPLE);
 }
 
 /* --- Replies --- */
@@ -235,7 +244,7 @@ static void take_status(struct group *g, const struct wire_line *reply)
 
 static void take(struct health *h, struct client *via, const struct wire_line *reply)
 {
-	char text[CLIENT_TEXT_BYTES] = "unexpected reply", owner[2][WIRE_NAME_BYTES_MAX + 1];
+	char text[CLIENT_TEXT_BYTES] = "unexpected reply", first[WIRE_NAME_BYTES_MAX + 1], second[sizeof(first)];
 	uint64_t id, code = UINT64_MAX;
 	struct group *g;
 	enum kind kind;
@@ -249,11 +258,14 @@ static void take(struct health *h, struct client *via, const struct wire_line *r
 		*(client_is(reply, "status_ok") ? &g->named : &g->unnamed) = true;
 	if (client_is(reply, "status_ok")) {
 		take_status(g, reply);
-	} else if (kind == NULL_KEY && code == WIRE_ABORT) {
+	} else if (kind == NULL_KEY && code == WIRE_ABORT && !h->listed) {
 		sample_groups(h);
-	} else if (kind == SAMPLE && sscanf(text, "%*[^:]: 0 belongs to %64[^,], %*d to %64s", owner[0], owner[1]) == 2) {
-		add_group(h, owner[0]);
-		add_group(h, owner[1]);
+	} else if (kind == SAMPLE && sscanf(text, "%*[^:]: 0 belongs to %64[^,], %*d to %64s", first, second) == 2) {
+		add_group(h, first);
+		add_group(h, second);
+	} else if (kind == LAST_SAMPLE) {
+		h->listed = true;
+		h->partial = false;
 	} else if ((kind == WRITE || kind == READ) && (code == WIRE_NO_KEY || (code == WIRE_CRASH && g->read))) {
 		*(kind == WRITE ? &g->written : &g->read) = true;
 		g->via = g->written && g->read && !g->via ? via : g->via;
@@ -313,7 +325,7 @@ static bool report(const struct health *h)
 {
 	json_t *groups = json_object(), *all;
 	struct buf line = { 0 };
-	bool healthy = true;
+	bool healthy = !h->partial;
 	char *text, *shown;
 
 	for (size_t i = h->groups > 1; i < h->groups; i++)
@@ -324,7 +336,10 @@ static bool report(const struct health *h)
 		json_object_set_new(groups, h->group[i].name, report_group(h, &h->group[i], &line));
 		buf_putc(&line, ')');
 	}
-	all = h->groups > 1 ? json_pack("{s:b, s:O}", "healthy", healthy, "groups", groups) : report_group(h, h->group, &line);
+	if (h->partial && h->groups > 1)
+		buf_puts(&line, "; the router has not listed all groups");
+	all = h->groups > 1 ? json_pack("{s:b, s:O}", "healthy", healthy, "groups", groups) :
+			      report_group(h, h->group, &line);
 	text = json_dumps(all, JSON_COMPACT | JSON_ENSURE_ASCII);
 	shown = must_malloc(6 * line.len + 1);
 	shown[visible_text(line.at, line.len, "", shown)] = '\0';
@@ -360,8 +375,8 @@ void command_health(struct command *c)
 		for (struct client *via = h.client; via < h.client + h.clients; via++)
 			while (via->link.in >= 0 && client_hear(via, &reply, 0) == 1)
 				take(&h, via, &reply);
-		waiting = false;
-		served = true;
+		waiting = h.partial;
+		served = !h.partial;
 		for (size_t i = h.groups > 1; i < h.groups; i++) {
 			waiting |= !is_done(&h.group[i], monotonic_ns());
 			served &= h.group[i].served_ns != 0;

@@ -101,7 +101,8 @@ static void hear_one(struct import *im)
 	if (last == before + 1)
 		warn("%s:%ju: not stored: %s", im->name, (uintmax_t)last, why);
 	else
-		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last, why);
+		warn("%s: none of lines %ju to %ju is stored: %s", im->name, (uintmax_t)before + 1, (uintmax_t)last,
+		     why);
 }
 
 /* Takes a reply.  After a refusal, waits for the remaining replies and exits. */
@@ -279,7 +280,7 @@ static void take(struct import *im, const char *line, size_t len)
 	value = value_read(line, len, &why);
 	/* A pretty-printed array is valid up to the end of its first line. */
 	if (!value.kind && *line == '[' && (why.at >= len || value_is_blank(line + why.at, len - why.at)))
-		refuse(im, "the line is incomplete (join pretty-printed JSON with jq -c ., or split it with " SPLIT ")");
+		refuse(im, "the line is incomplete (for pretty-printed JSON, use jq -c . or " SPLIT ")");
 	if (!value.kind)
 		refuse(im, why.error);
 	if (!(im->command->operations ? is_operation : is_pair)(&op, value))

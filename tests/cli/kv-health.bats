@@ -48,7 +48,8 @@ fake() {
 	cat >fake.jq <<-.
 		.body as \$in | {src: "n1", dest: .src, body: ({in_reply_to: \$in.msg_id} +
 		  if \$in.type == "init" then {type: "init_ok"}
-		  elif \$in.type == "status" then {type: "status_ok", id: "n1", role: "leader", leader: "n1", voters: ["n1"]}
+		  elif \$in.type == "status"
+		  then {type: "status_ok", id: "n1", role: "leader", leader: "n1", voters: ["n1"]}
 		  else $1 end)}
 	.
 	network s -n 1 -- jq -c --unbuffered -f fake.jq
@@ -91,7 +92,8 @@ fake() {
 
 @test "health does not trust a leader that confirms reads but commits no write, and tries the next address" {
 	# shellcheck disable=SC2016 # a variable of jq
-	fake 'if $in.type == "read" then {type: "error", code: 20} else {type: "error", code: 0, text: "slow\ndisk"} end'
+	fake 'if $in.type == "read" then {type: "error", code: 20}
+		else {type: "error", code: 0, text: "slow\ndisk"} end'
 	expect 1 'unhealthy: no write committed within 300ms: slow.*disk' -t 300ms
 	network other -n 1 -- "$node" --volatile
 	expect 0 'healthy: leader n1' -s unix:s,unix:other
@@ -123,6 +125,13 @@ fake() {
 	kv net crash l.1
 	expect 1 'unhealthy: .*group l \(no reply from l within 500ms.*' -t 500ms
 	expect 0 'healthy: leader a.1' --to a
+}
+
+@test "health checks the groups behind a router that passes status on to one of them" {
+	network s -n ring='hashring -n a,b --requests --else a' --group a=1 --group b=1 -- "$node" --volatile
+	expect 0 'healthy: (group [ab] \(leader [ab].1\)(, )?){2}'
+	kv net crash b.1
+	expect 1 'unhealthy: .*group b \(no reply from b within 500ms.*' -t 500ms
 }
 
 @test "health checks groups on other hosts, with a router and without" {
