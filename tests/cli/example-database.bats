@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The example `database`: one store over groups of nodes.  What clients see, what is refused, and that no key is lost when groups come
 # and go; tests/long/database does that under load and faults.
+# shellcheck disable=SC2016 # other shells expand the quoted commands
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -25,6 +26,57 @@ teardown_file() {
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
+
+teardown() {
+	[ -z "${own-}" ] || faultline database stop
+}
+
+# Starts a database for this test alone.
+start_own() {
+	own=yes
+	export DIR=${1:-$BATS_TEST_TMPDIR/db}
+	FAULTLINE_SERVER=$(faultline database start)
+	export FAULTLINE_SERVER
+}
+
+# key_of GROUP [NUMBER]: prints a key that the ring assigns to the group.
+key_of() {
+	kv --to meta get ring >places
+	seq -f 'key%g' 100 | hashring --state places --only "$1" | sed -n "${2:-1}p"
+}
+
+# Stores small keys in all groups.  assert_served reads them through the router.
+put_small_keys() {
+	for i in {1..20}; do kv put "small$i" "$i"; done
+}
+
+assert_served() {
+	assert_equal "$(kv -t 60s get small{1..20})" "$(seq 20)"
+}
+
+# repeat TEXT COUNT
+repeat() {
+	yes "$1" | head -n "$2" | tr -d '\n'
+}
+
+# intercept PATTERN ACTION ARGUMENT...: runs `database ARGUMENT...`.  Before the mover's first kv command that matches
+# the pattern, a shell runs the action.
+intercept() {
+	mkdir -p bin
+	cat >bin/kv <<-'.'
+		#!/bin/bash
+		if [[ ${FAULTLINE_TOKEN-} && $* == $PATTERN ]] && rm "$ARMED" 2>/dev/null; then
+			eval "$ACTION"
+		fi
+		exec "$BUILD/bin/kv" "$@"
+	.
+	chmod +x bin/kv
+	touch armed
+	PATTERN=$1 ACTION=$2 ARMED=$PWD/armed PATH=$PWD/bin:$PATH "$BUILD/share/faultline/examples/database" "${@:3}"
+}
+
+# Patterns for intercept: the end of step 1, the copy of the keys, the end of step 3, and the end of step 4.
+step_1='*missing*ring/last*' copy='*import --if*[0-9]]' step_3='*"w","ring/copied"*' step_4='*"d","ring/last"*'
 
 @test "start and front print the address; what one front takes, the other one gives" {
 	run -0 cat "$BATS_FILE_TMPDIR/told"
@@ -87,7 +139,7 @@ $second"
 	kill -KILL "$(<"$DIR/groups/a/pid")"
 	flock "$DIR/groups/a/pid" true
 	run -4 faultline database list
-	assert_output "database: the group 'a' does not run: database start"
+	assert_output "database: the group 'a' is not running: run 'faultline database start'"
 	NODE=another faultline database start
 	faultline database add c
 	assert_equal "$(kv -s "$front" get before)" 1
@@ -99,7 +151,7 @@ $second"
 	DIR=/dev/null/x run -1 faultline database start
 	assert_equal "$(ls)" ''
 	DIR=$(printf 'x%.0s' {1..100}) run -2 faultline database start
-	assert_output --partial 'choose another folder as DIR'
+	assert_output --partial 'as DIR: the path of a socket has at most 107 bytes'
 	run -0 faultline database --help
 	assert_output --partial 'database start'
 	run -2 faultline database
@@ -108,7 +160,7 @@ $second"
 	for name in '' . .. a/b 'a b' meta; do
 		run -2 faultline database add "$name"
 		run -2 faultline database remove "$name"
-		assert_output "database: '$name' cannot be the name of a group"
+		assert_output --partial "database: '$name' cannot be the name of a group: "
 	done
 	run -2 faultline database remove nobody
 	assert_output "database: there is no group 'nobody'"
@@ -119,7 +171,185 @@ $second"
 	run -4 faultline database front nowhere
 	assert_output "database: netfault: --listen 'nowhere': must be unix:PATH or tcp:HOST:PORT"
 	DIR=$PWD/empty run -4 faultline database list
-	assert_output "database: the group 'meta' does not run: database start"
+	assert_output "database: the group 'meta' is not running: run 'faultline database start'"
+}
+
+@test "names that a router cannot reach are refused before a group starts" {
+	before=$(ls "$DIR/groups" && kv -s "$front" --to meta get --index ring)
+	ln -s b "$DIR/groups/B" # as on a file system that ignores case
+	for name in client net n1 -x --help - B a,b a=2 '*' '{id}' ü $'a\nb' "$(repeat x 61)"; do
+		run -2 faultline database add "$name"
+		assert_output --partial 'cannot be the name of a group: '
+	done
+	rm "$DIR/groups/B"
+	assert_equal "$(ls "$DIR/groups" && kv -s "$front" --to meta get --index ring)" "$before"
+}
+
+@test "start and front refuse a DIR, NODE or address that cannot work, and record nothing" {
+	for name in a,b '{id}'; do
+		DIR=$PWD/$name run -2 faultline database start
+		assert_output --partial "cannot use '$PWD/$name' as DIR"
+		run -2 faultline database front "unix:$name"
+	done
+	assert_equal "$(ls)" ''
+	DIR=new NODE=raft run -2 faultline database start
+	assert_output --partial "cannot find the program 'raft'"
+	assert_equal "$(ls new)" ''
+}
+
+@test "unusual names work in the longest DIR: a node's name, a number, 60 bytes" {
+	start_own "$PWD/$(repeat d $((100 - ${#PWD})))"
+	put_small_keys
+	for name in n2 0 "$(repeat x 60)"; do
+		faultline database add "$name"
+	done
+	assert_served
+	run -0 faultline database add n2
+	assert_output ''
+	faultline database remove 0
+	assert_served
+}
+
+@test "start moves the keys out of groups with unreachable names, and serves a group named like an option" {
+	start_own
+	put_small_keys
+	cp "$BUILD"/share/faultline/examples/database* .
+	sed -i 's/check_new_name "$2"/:/' database
+	./database add -n
+	assert_served
+	./database add client
+	./database add n1
+	for name in a b -n; do faultline database remove "$name"; done
+	faultline database stop
+	run -0 faultline database start
+	assert_line --partial "removing the group 'client'"
+	assert_served
+	assert_equal "$(faultline database status | grep ':$')" $'meta:\na:'
+}
+
+@test "the largest values and keys move intact, also when the mover is killed" {
+	start_own
+	put_small_keys
+	# All keys with this tag are in one slot.
+	tag="{$(key_of a)}" limit=$((12 << 20))
+	longest=\"$tag$(repeat '\",' 21000)$(repeat k $((65536 - 63002 - ${#tag})))\"
+	{
+		echo "[$longest,\"$(repeat '\u0001' $((limit / 6 - 1)))1234\"]"
+		echo "[\"${tag}list\",[\"$(repeat x $((limit - 7)))\"]]"
+		for i in 1 2 3; do echo "[\"$tag$i\",\"$(repeat ü 800000)\"]"; done
+		echo "[\"${tag}deep\",$(repeat '[' 96)$(repeat ']' 96)]"
+		printf '["%s%s",[[1,2],[1e999,12345678901234567890123]]]\n' "$tag" '\u0000\n],'
+	} | kv -t 60s import
+	kv -t 60s txn "[\"append\",\"${tag}list\",1]"
+	run -1 kv -t 60s txn "[\"append\",\"${tag}list\",1]"
+	for key in '""' 0 -7 9007199254740993 "$(repeat 9 400)"; do kv --json-keys put -- "$key" null; done
+	faultline database list >before
+	assert_equal "$(wc -l <before)" 32
+
+	run intercept "$copy" 'head -c 13000000 | "$BUILD/bin/kv" "$@"; kill -KILL 0' remove a
+	assert_failure 137
+	run intercept "$step_4" 'kill -KILL 0' remove a
+	assert_failure 137
+	faultline database remove a
+	faultline database list | cmp - before
+	assert_served
+	assert_equal "$(kv -t 60s get "${tag}list" | wc -c)" $limit
+}
+
+@test "start completes an interrupted removal, and does not depend on the size of any value" {
+	start_own
+	put_small_keys
+	repeat x 5000000 | kv -t 60s put x --from -
+	run intercept "$step_3" 'kill -KILL 0' remove a
+	assert_failure 137
+	faultline database stop
+	run -0 faultline database start
+	assert_output "$FAULTLINE_SERVER"
+	assert_served
+	assert_equal "$(faultline database status | grep ':$')" $'meta:\nb:'
+	flock -n "$DIR/groups/a/pid" true
+}
+
+@test "a move of locks or leased keys is refused before the ring changes" {
+	start_own
+	key=$(key_of a) ring=$(kv --to meta get --index ring)
+	kv --to a lease mine --ttl 1h
+	kv put --lease mine "$key" 1
+	kv put "$(key_of a 2)" '{"index":1,"lease":"mine"}'
+	run -1 faultline database remove a
+	assert_line "database: cannot move: the group 'a' has keys that are locks or have a lease (1 in all), such as [\"$key\"]"
+	kv --to a release mine
+	run -1 kv --to a lock "$key" -- faultline database remove a
+	assert_line --partial 'are locks or have a lease (1 in all)'
+	assert_equal "$(kv --to meta get --index ring)" "$ring"
+	faultline database remove a
+}
+
+@test "keys outside a group's slots stay in it, and are never dropped or overwritten" {
+	start_own
+	put_small_keys
+	for key in '{"a":1}' '[1,2]' '[[1,2],[3,4]]' 1.5 null; do kv --to a --json-keys put "$key" 1; done
+	stray=$(key_of b)
+	kv put "$stray" right
+	kv --to a put "$stray" wrong
+	faultline database list >before
+	assert_equal "$(wc -l <before)" 27
+	ring=$(kv --to meta get --index ring)
+	run -1 faultline database remove a
+	assert_line --partial "the group 'a' has keys that are outside its slots (6 in all)"
+	run -1 faultline database remove b
+	assert_line --partial "the group 'a' has keys that are outside its slots (1 in all)"
+	assert_equal "$(kv --to meta get --index ring)" "$ring"
+	faultline database add c
+	faultline database list | cmp - before
+	assert_equal "$(kv get "$stray")" right
+	assert_equal "$(kv --to a --json-keys get '[1,2]')" 1
+}
+
+@test "a move that fails after its check is cancelled, and all keys are served from their old groups" {
+	start_own
+	put_small_keys
+	faultline database list >before
+	ring=$(kv --to meta get ring)
+	# The copy from group a succeeds, and the copy from group b fails.
+	run -1 intercept '*groups/b/net list --sessions' 'exit 4' add c
+	assert_line 'database: the move is cancelled, and the keys stay in their groups'
+	assert_equal "$(kv --to meta get ring)" "$ring"
+	flock -n "$DIR/groups/c/pid" true
+	assert_served
+
+	# A client binds a key to a lease just after the check.
+	kv --to a lease mine --ttl 1h
+	run -1 intercept "$step_1" "kv -s $FAULTLINE_SERVER put --lease mine $(key_of a) 1" remove a
+	assert_line --partial 'are locks or have a lease'
+	assert_served
+	kv --to a release mine
+	faultline database list | cmp - before
+
+	# No partial copy is left in group c to bring a deleted key back.
+	kv delete small{1..20}
+	faultline database add c
+	assert_equal "$(faultline database list)" ''
+}
+
+@test "start recovers from a stuck move: it cancels one that cannot finish, and leaves a late lock to its holder" {
+	start_own
+	put_small_keys
+	key=$(key_of a)
+	run intercept "$copy" 'kill -KILL 0' remove a
+	assert_failure 137
+	kv --to a --json-keys put true 1
+	faultline database stop
+	run -0 faultline database start
+	assert_line --partial 'the move is cancelled'
+	assert_served
+
+	kv --to a --json-keys delete true
+	run intercept "$step_3" '"$BUILD/bin/kv" "$@"; kill -KILL 0' remove a
+	assert_failure 137
+	kv --to a lock "$key" -- faultline database list >listed
+	assert_equal "$(wc -l <listed)" 20
+	assert_served
 }
 
 @test "2000 operations a second go on while groups come and go; a key that stays does not wait" {
