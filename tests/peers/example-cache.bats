@@ -75,7 +75,7 @@ pid_of() {
 	assert_output "$(printf 'value %d\n' {0..19})"
 	run -1 --separate-stderr cache get key1 none key2
 	assert_output $'value 1\nvalue 2'
-	assert_regex "$stderr" "^cache: no 'none' at $DIR/[123].sock\$"
+	assert_regex "$stderr" "^cache: cannot get 'none' from $DIR/[123].sock\$"
 }
 
 @test "a server comes: what --diff foretold misses and is moved, and nothing else, whole as it was" {
@@ -125,7 +125,7 @@ for n in range(30):
 	hashring -a libmemcached -n "$servers" -k 1 --only "$DIR/2.sock" <files >lost
 	missing "$servers" <files | same lost
 	run -1 --separate-stderr cache put <files
-	assert_equal "$stderr" "cache: $DIR/2.sock does not answer"
+	assert_equal "$stderr" "cache: $DIR/2.sock does not respond"
 	same <(sed 's/\t.*/\tno answer/' lost) <<<"$output"
 	run -0 cache start
 	assert_output "$servers"
@@ -164,11 +164,11 @@ look_on() {
 	run -1 --separate-stderr cache put <input
 	assert_output $'large\tSERVER_ERROR object too large for cache'
 	assert_equal "${#stderr_lines[@]}" 4
-	assert_equal "${stderr_lines[2]}" 'cache: line 3: not KEY<tab>VALUE with a key of 1 to 250 bytes without spaces'
+	assert_equal "${stderr_lines[2]}" 'cache: line 3: expected KEY<tab>VALUE, with a key of 1 to 250 bytes and no spaces'
 	run -0 cache get good "$(printf %0250d 2)"
 	assert_output $'yes\nlong'
 	run -2 cache get 'good x'
-	assert_output "cache: 'good x': keys have no spaces"
+	assert_output "cache: invalid key 'good x': it has a space or a control character"
 	cache put 1 <<<$'short\tlife'
 	eventually sh -c '! faultline cache get short'
 }
@@ -176,7 +176,7 @@ look_on() {
 @test "servers elsewhere have ports and weights, and none is an error" {
 	local n servers
 	run -2 cache get x
-	assert_output "cache: no servers: 'cache start' starts some, or SERVERS names them"
+	assert_output "cache: no servers: run 'cache start', or set SERVERS"
 	run -2 env DIR='a b' faultline cache start
 	assert_output --partial "has a space"
 	run -2 cache get
@@ -190,4 +190,21 @@ look_on() {
 	SERVERS=$servers=3 cache put <files
 	run -0 env SERVERS="$servers=3" faultline cache get stdio.h
 	assert_output "$(stat -c %s /usr/include/stdio.h)"
+}
+
+@test "a missing program is named, with status 2, before anything is done" {
+	local case program
+	cache start 1 >/dev/null
+	mkdir path
+	ln -s /usr/bin/* path/
+	for case in 'memcached start' 'socat start' 'flock start' 'socat put' 'awk put' 'memccat get x' 'socat move a:1' \
+		'socat hot' 'socat stop' 'find stop'; do
+		program=${case%% *}
+		mv "path/$program" hidden
+		# shellcheck disable=SC2086 # the command has arguments
+		PATH=$PWD/path run -2 "$bin/faultline" cache ${case#* } <<<$'x\t1'
+		assert_output "cache: cannot find '$program': install it, or add it to PATH"
+		mv hidden "path/$program"
+	done
+	assert_equal "$(ls "$DIR")" 1.sock
 }
