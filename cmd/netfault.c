@@ -19,6 +19,7 @@
 
 enum option {
 	OPT_LISTEN = 256, OPT_LISTEN_CONTROL, OPT_LISTEN_CLIENTS, OPT_LISTEN_PEERS, OPT_PEER, OPT_GROUP, OPT_MEMBERS, OPT_NO_HINTS, OPT_RESTART, OPT_DRAIN, OPT_QUEUE, OPT_UNTIL,
+	OPT_SUPERVISE,
 	OPT_LOSS, OPT_DELAY, OPT_DUPLICATE, OPT_REORDER, OPT_CORRUPT, OPT_TRUNCATE, OPT_RATE, OPT_LINK, OPT_CLIENT_LINKS,
 	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
 	OPT_LOCKSTEP, OPT_TWICE, OPT_VIRTUAL, OPT_LOOK, OPT_CLIENT, OPT_SCRATCH, OPT_LOSE_UNSYNCED,
@@ -44,6 +45,7 @@ static const struct opt options[] = {
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_NO_HINTS, "no-hints", NULL, "do not tell the nodes when another one is down", OPT_TEXT, NULL, NULL },
 	{ OPT_RESTART, "restart", NULL, "start a node again if it ends by itself", OPT_TEXT, NULL, NULL },
+	{ OPT_SUPERVISE, "supervise", NULL, "like --restart, but exit if a node cannot start", OPT_TEXT, NULL, NULL },
 	{ OPT_DRAIN, "drain", "T", "how long to wait for answers at the end (5s)", OPT_TEXT, NULL, NULL },
 	{ OPT_QUEUE, "queue", "SIZE", "how much may wait for a process that does not read (64M)", OPT_TEXT, NULL, NULL },
 	{ OPT_UNTIL, "until", "T", "end the run at this time", OPT_TEXT, NULL, NULL },
@@ -165,6 +167,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_MEMBERS: net->members = o->argument; break;
 	case OPT_NO_HINTS: net->no_hints = true; break;
 	case OPT_RESTART: net->restart = true; break;
+	case OPT_SUPERVISE: net->restart = net->supervise = true; break;
 	case OPT_DRAIN: net->drain_ms = duration_option(o, 0, DAY_NS) / 1000000; break;
 	case OPT_QUEUE: net->queue_bytes_max = opt_size(o, 1, (uint64_t)1 << 32); break;
 	case OPT_UNTIL: net->until_ns = duration_option(o, 1, 365 * DAY_NS); break;

@@ -30,6 +30,7 @@ static const struct use { const char *options; unsigned modes; } uses[] = {
 	{ "drain", RELAY | REAL | LOCKSTEP | LISTENING },
 	{ "peer tcp listen listen-control listen-clients listen-peers", SOCKETS },
 	{ "members no-hints restart workload", NODES },
+	{ "supervise", REAL },
 	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
 	{ "lockstep virtual look-cost twice client requests scratch lose-unsynced stop judge", VIRTUAL_TIME },
 	{ "seeds jobs draw shrink", VIRTUAL_TIME },

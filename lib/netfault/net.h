@@ -89,6 +89,7 @@ struct net_options {
 					   group of which it names none has all, too */
 	bool no_hints;                  /* nodes are not told when another one is down */
 	bool restart;                   /* a node that ends of itself is started again, each time later, 100 ms to 10 s */
+	bool supervise;                 /* with `restart`: the run ends if a node cannot start */
 	char **argv;                    /* NULL at the end; {id} in a word becomes the node's name */
 	const struct net_listen *listen;
 	size_t listens;

@@ -268,7 +268,8 @@ resident_below() {
 	kv -s unix:all -t "${patience}s" put x 1
 	kill -TERM "$pid"
 	end
-	assert_equal "$(grep -c 'too many connections at' err)" 1
+	assert_regex "$(grep 'too many connections at' err)" "^netfault: too many connections at 'unix:clients': refused one \(1 so far\)"
+	(($(grep -c 'too many connections at' err) < 10))
 	assert_regex "$(cat err)" 'connections closed: [0-9]+ that said nothing while others waited, [0-9]+ that were too many'
 }
 

@@ -23,6 +23,7 @@ enum {
 	PIECE_BYTES = 1 << 16,                  /* a line's progress is measured in such pieces */
 	SLOW_MS = 2000,                         /* allowed for one piece, or for the first bytes */
 	FIRST_BYTES = 512,                      /* examined to detect other protocols */
+	WARN_EVERY_MS = 60000,                  /* about refused connections, per listener */
 	OWN_DESCRIPTORS = 24,
 	LARGE_BYTES = 1 << 20,
 };
@@ -193,15 +194,21 @@ void bounds_weigh(struct port *p)
 
 /* --- Connection slots --- */
 
-static bool is_full(const struct net *n, enum access access)
+static bool is_full(const struct listener *l)
 {
 	static const size_t most[ACCESS_KINDS] = {
 		[ACCESS_ALL] = NET_CLIENTS_MAX, [ACCESS_CONTROL] = NET_CONTROLS_MAX, [ACCESS_CLIENTS] = NET_CLIENTS_MAX,
 		[ACCESS_PEERS] = NET_PEERS_MAX + NET_PEERS_MAX,   /* a dead connection may linger */
 	};
+
+	return l->connections >= most[l->access];
+}
+
+static bool lacks_descriptors(const struct net *n, enum access access)
+{
 	size_t descriptors = 3 * n->children + 2 * (n->peers + n->client_count) + OWN_DESCRIPTORS;
 
-	return n->connections[access] >= most[access] || descriptors >= access_share(access, n->descriptors);
+	return descriptors >= access_share(access, n->descriptors);
 }
 
 bool bounds_admit(struct net *n, const struct listener *l)
@@ -209,10 +216,10 @@ bool bounds_admit(struct net *n, const struct listener *l)
 	struct pollfd waiting = { .fd = l->watch->fd, .events = POLLIN };
 	uint64_t now = uv_now(&n->loop);
 
-	if (!is_full(n, l->access) || poll(&waiting, 1, 0) != 1)
+	if (!(is_full(l) || lacks_descriptors(n, l->access)) || poll(&waiting, 1, 0) != 1)
 		return true;
 	for (struct port *p = n->clients; p; p = p->next) {
-		if (p->end.access != l->access || p->gone || p->dismissed ||
+		if (p->end.access != l->access || (p->listener != l && is_full(l)) || p->gone || p->dismissed ||
 		    (p->known && !p->partial.len && !p->skipping) ||
 		    now - p->pace_ms < SLOW_MS)
 			continue;
@@ -222,10 +229,17 @@ bool bounds_admit(struct net *n, const struct listener *l)
 	return false;
 }
 
-void bounds_refused(const struct listener *l)
+void bounds_refused(struct listener *l)
 {
-	if (!l->net->closings[CLOSED_MANY]++)
-		warn("there are too many connections at '%s': another one is closed", l->address.text);
+	uint64_t now = uv_now(&l->net->loop);
+
+	l->net->closings[CLOSED_MANY]++;
+	l->refused++;
+	if (now < l->warn_ms)
+		return;
+	l->warn_ms = now + WARN_EVERY_MS;
+	warn("too many connections at '%s': refused one (%ju so far), because %zu are open and %s", l->address.text,
+	     (uintmax_t)l->refused, l->connections, is_full(l) ? "that is the limit" : "`ulimit -Hn` allows no more");
 }
 
 void bounds_tell(const struct net *n)

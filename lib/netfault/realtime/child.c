@@ -16,6 +16,8 @@
 enum {
 	PIPE_BYTES = 1 << 16,           /* Linux's, where nothing else was asked for */
 	PIPES_BYTES_MAX = 1 << 25,      /* of all to and from nodes */
+	START_MS = 10000,               /* a node that fails sooner has failed to start */
+	FAILED_STARTS_MAX = 5,
 };
 
 /* --- Start --- */
@@ -36,6 +38,7 @@ static void begin(struct child *c, const struct spawned *s)
 	struct net *n = c->port.net;
 
 	c->pid = s->pid;
+	c->lines_before = c->port.end.lines;
 	c->asked_to_end = c->by_fault = false;
 	timer_free(c->again);
 	c->again = NULL;
@@ -231,6 +234,24 @@ static void start_later(struct child *c)
 	c->again = timer_new(&c->port.net->loop, c->port.end.restart_ms, 0, on_again, c);
 }
 
+/*
+ * Counts the failed starts in a row. A process that wrote no line has failed to start, however long it was loading.
+ * Once the node has served, a system failure such as a full disk does not count, because it may pass.
+ */
+static bool cannot_start(struct child *c, int status)
+{
+	const struct router_end *e = &c->port.end;
+	bool wrote = e->lines > c->lines_before, lasted = (e->router->now_ns - e->started_ns) / 1000000 >= START_MS;
+	bool killed = WIFSIGNALED(status) && router_obeyed(status);
+
+	c->has_served |= wrote && lasted;
+	if ((wrote && (lasted || killed)) || (c->has_served && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SYSTEM))
+		c->failed_starts = 0;
+	else
+		c->failed_starts++;
+	return c->failed_starts >= FAILED_STARTS_MAX;
+}
+
 /* Says how it ended, where that is not just as it should be. */
 static void judge(struct child *c, int status)
 {
@@ -240,6 +261,13 @@ static void judge(struct child *c, int status)
 	bool fails = !again && !as_asked && !(n->ending && n->options->workload);
 
 	router_ended(&c->port.end, status, c->asked_to_end);
+	if (again && n->options->supervise && cannot_start(c, status)) {
+		router_log_exit(&c->port.end, status, true, false);
+		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
+		n->status = EXIT_NO;
+		net_end(n);
+		return;
+	}
 	if (as_asked && (n->ending || c->by_fault))
 		return;
 	if (!as_asked)

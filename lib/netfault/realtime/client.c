@@ -24,9 +24,10 @@ enum {
 	ADMIT_MS = 500,                 /* between looks whether there is a place for one more */
 };
 
-static struct port *client_new(struct net *n, const char *label, enum access access, int in, int out)
+static struct port *client_new(struct net *n, const char *label, struct listener *l, int in, int out)
 {
 	struct port *p = must_calloc(1, sizeof(*p));
+	enum access access = l ? l->access : ACCESS_NONE;
 
 	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .access = access,
 				      .label = must_strdup(label), .up = true };
@@ -34,7 +35,9 @@ static struct port *client_new(struct net *n, const char *label, enum access acc
 	p->next = n->clients;
 	n->clients = p;
 	n->client_count++;
-	n->connections[access]++;
+	p->listener = l;
+	if (l)
+		l->connections++;
 	return p;
 }
 
@@ -71,7 +74,8 @@ static void close_client(struct port *p)
 	port_close(p);
 	port_touch(p);
 	n->client_count--;
-	n->connections[p->end.access]--;
+	if (p->listener)
+		p->listener->connections--;
 	accept_more(n);
 	if (p != n->own)
 		return;
@@ -252,7 +256,7 @@ void client_own(struct net *n)
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (in < 0 || out < 0)
 		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
-	n->own = client_new(n, "stdin", ACCESS_NONE, in, out);
+	n->own = client_new(n, "stdin", NULL, in, out);
 	if (isatty(STDIN_FILENO) && !client_is_behind(n->own))
 		warn("reading %slines from the terminal; ^D ends", n->peers || n->children ? "JSON " : "");
 	if (!n->peers && !n->children)
@@ -316,7 +320,7 @@ static void on_connection(void *owner)
 		}
 		address_no_delay(in);
 		address_keep_alive(in, l->access == ACCESS_PEERS);  /* a netfault reads at any time; a client may not */
-		client_new(n, label, l->access, in, out);
+		client_new(n, label, l, in, out);
 	}
 }
 

@@ -54,6 +54,7 @@ struct port {
 
 	/* Of a client: */
 	struct port *next;              /* in net->clients */
+	struct listener *listener;      /* that accepted it; NULL for stdin */
 	struct port *held_by;           /* for whom too much waits to read on: a node it has sent to, or itself */
 	struct timer *drain;            /* its input has ended, answers are waited for */
 	bool drain_late;                /* the time for that was over at the last look */
@@ -79,6 +80,9 @@ struct child {
 	struct ask *asks;
 	size_t ask_count;
 	struct timer *again;            /* --restart: it is started then */
+	uint64_t lines_before;          /* that its earlier processes wrote */
+	unsigned failed_starts;         /* --supervise: in a row */
+	bool has_served;                /* --supervise: one of its processes started well */
 };
 
 /* A node elsewhere, and the connection to it.  At another address it is another peer. */
@@ -109,6 +113,8 @@ struct listener {
 	enum access access;
 	struct watch *watch;
 	struct net *net;
+	size_t connections;
+	uint64_t refused, warn_ms;      /* connections refused so far; the earliest time for the next warning */
 	dev_t dev;                      /* of a Unix socket's file, which goes at the end */
 	ino_t ino;
 };
@@ -129,7 +135,7 @@ struct net {
 	size_t listeners;
 	struct tcps *tcp;               /* NULL: there is no --tcp */
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
-	size_t client_count, connections[ACCESS_KINDS];
+	size_t client_count;
 	size_t descriptors;             /* that we may have */
 	size_t unread_bytes;            /* that wait for connections */
 	size_t unfinished_bytes;        /* memory of lines that came by connections and have not ended */
@@ -230,7 +236,7 @@ void bounds_weigh(struct port *);
 /* Is there room for one more connection?  One that has said nothing makes some. */
 bool bounds_admit(struct net *, const struct listener *);
 /* One that was not let in. */
-void bounds_refused(const struct listener *);
+void bounds_refused(struct listener *);
 /* At the end: how many were closed. */
 void bounds_tell(const struct net *);
 
