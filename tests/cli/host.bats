@@ -5,12 +5,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load eventually.bash
-
-setup() {
-	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
-	cd "$BATS_TEST_TMPDIR" || return
-}
+load host.bash
 
 # wrong REASON LINE...: settings that check refuses.
 wrong() {
@@ -24,15 +19,15 @@ wrong() {
 }
 
 @test "a setting that is wrong is told with file, line and reason, and nothing starts" {
-	wrong ":2: there is no setting 'nmae'" '# a comment' 'nmae n1'
-	wrong ":1: name 'n/1': a name consists of letters, digits and the characters . _ - and begins with one of the first two" 'name n/1'
-	wrong ":2: host 'n2': '10.0.0' is no address: write 10.0.0.1, [2001:db8::1] or a name such as one.example.org" 'name n1' 'host n2 10.0.0'
+	wrong ":2: unknown setting 'nmae'" '# a comment' 'nmae n1'
+	wrong ":1: name 'n/1': a name must start with a letter or digit, and may also contain . _ and -" 'name n/1'
+	wrong ":2: host 'n2': '10.0.0' is not an address such as 10.0.0.1, [2001:db8::1] or one.example.org" 'name n1' 'host n2 10.0.0'
 	wrong ":2: host 'n1' has another address above" 'host n1 10.0.0.1' 'host n1 10.0.0.2'
 	wrong ":1: clients-port '70000': must be a number from 1 to 65535" 'clients-port 70000'
 	wrong ":1: network 'open': must be 'trusted', or left out" 'network open'
-	wrong ": no host is named: write 'host n1 10.0.0.1', a line for each" 'name n1'
-	wrong ": which host is this? Write 'name n1'" 'host n1 10.0.0.1'
-	wrong ": 'n2' is the name of this host, and no line 'host n2 ADDRESS' says where it is" 'name n2' 'host n1 10.0.0.1'
+	wrong ": no host is listed: add a line such as 'host n1 10.0.0.1' for each host" 'name n1'
+	wrong ": this host has no name: add a line such as 'name n1'" 'host n1 10.0.0.1'
+	wrong ": this host has no address: add a line 'host n2 ADDRESS'" 'name n2' 'host n1 10.0.0.1'
 	wrong ": option: raft-node: unknown option '--bogus'" 'name n1' 'host n1 10.0.0.1' 'option --bogus'
 	wrong ": option: raft-node: --snapshot-every '\$(touch ran) \`touch ran\`': must be a size from 1 to 1024T" 'name n1' 'host n1 10.0.0.1' \
 		'option --snapshot-every=$(touch ran) `touch ran`'
@@ -44,6 +39,26 @@ wrong() {
 	faultline-host -f settings check
 	printf 'name n1\r\nhost n1 10.0.0.1\r\n' | iconv -t UTF-16 >settings
 	faultline-host -f settings check
+}
+
+@test "settings may be aligned with spaces and tabs, and a comment may follow a value that cannot contain one" {
+	printf '%b\n' '  name\t\tn1  # this host' 'host   n1 \t 10.0.0.1\t# rack 1' 'host\tn10\t[::1]  ' 'join  # later' \
+		'keep   7 #days' 'option  --snapshot-every   64M' 'option\t--machine' 'option\tcat  -u' >settings
+	run faultline-host -f settings check
+	assert_success
+	assert_output ''
+	wrong ":1: host 'n1': the address is missing" 'host n1  # 10.0.0.1'
+}
+
+@test "check warns of a comment that becomes part of a path or an option" {
+	local key
+	for key in data run backups option; do
+		printf '%s\n' 'name n1' 'host n1 10.0.0.1' 'data /a#b' 'option --metrics' "$key /big	# the large disk" >settings
+		[ $key = option ] || echo 'option /m' >>settings
+		run faultline-host -f settings check
+		assert_success
+		assert_output "faultline-host: settings:5: $key '/big	# the large disk': the text from '#' on is part of the value: put a comment on its own line"
+	done
 }
 
 @test "a certificate that is missing, another's, another cluster's or expired is told" {
@@ -58,16 +73,16 @@ wrong() {
 	faultline-certs -d other host n1=10.0.0.1
 	faultline-host -f cluster/hosts/n1/host check
 	cp cluster/hosts/n2/certs/own.pem $own
-	refused "$why: it is not that of 'n1'"
+	refused "$why: it was not issued to 'n1'"
 	cp cluster/clients/alice/certs/own.pem $own
-	refused "$why: another authority than that in 'cluster/hosts/n1/certs/hosts.pem' has signed it"
+	refused "$why: it was not signed by the authority in 'cluster/hosts/n1/certs/hosts.pem'"
 	cp other/hosts/n1/certs/own.pem $own
-	refused "$why: another authority than that in 'cluster/hosts/n1/certs/hosts.pem' has signed it"
-	printf '%s\n' '[ca]' 'default_ca=a' '[a]' 'database=index' 'new_certs_dir=.' 'rand_serial=yes' 'default_md=sha256' 'policy=p' '[p]' 'commonName=supplied' >ca
-	: >index
-	openssl req -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -subj /CN=n1 -out request
-	openssl ca -batch -config ca -cert cluster/hosts.pem -keyfile cluster/hosts.key -in request -out $own -notext \
-		-startdate 20200101000000Z -enddate 20200102000000Z
+	refused "$why: it was not signed by the authority in 'cluster/hosts/n1/certs/hosts.pem'"
+	faultline-certs host n1=10.0.0.1
+	openssl x509 -in $own >certificate
+	openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | cat - certificate >$own
+	refused "'$own' does not contain the private key of its certificate"
+	expire_certificate n1
 	refused "$why: certificate has expired"
 	rm $own cluster/hosts/n1/certs/hosts.pem
 	echo 'network trusted' >>cluster/hosts/n1/host
@@ -100,7 +115,7 @@ wrong() {
 	key=$(openssl pkey -in cluster/clients/bob/certs/own.pem)
 	run faultline-certs shut-out alice
 	assert_success
-	assert_line '    scp -r cluster/hosts/n1/. root@10.0.0.1:/etc/faultline/'
+	assert_line '    scp -r cluster/hosts/n1/certs root@10.0.0.1:/etc/faultline/'
 	run ! openssl verify -CAfile cluster/hosts/n1/certs/clients.pem alice/certs/own.pem
 	run openssl verify -CAfile cluster/hosts/n1/certs/clients.pem cluster/clients/bob/certs/own.pem
 	assert_success
@@ -124,9 +139,70 @@ nothing_runs() { ! running; }
 		assert_equal "$(ss -Hltnp | grep -F -f <(running | sed 's/.*/pid=&,/'))" ''
 		run faultline-host -f host run
 		assert_failure 4
-		assert_output --partial "this host's part runs already"
+		assert_output --partial "this host is already running"
 		kill -s $signal $host
 		wait $host || true
 		eventually nothing_runs
 	done
+}
+
+@test "a renewal copies only certificates, and keeps the settings and the order of the hosts" {
+	faultline-certs host n1=10.0.0.1 n2=10.0.0.2
+	faultline-certs client alice
+	echo 'node paxos-node' >>cluster/hosts/n1/host
+	run faultline-certs host n1=10.0.0.1
+	assert_equal "$(grep scp <<<"$output")" '    scp -r cluster/hosts/n1/certs root@10.0.0.1:/etc/faultline/'
+	run faultline-certs client alice
+	assert_line --partial 'copy cluster/clients/alice/certs over alice/certs'
+	assert_equal "$(cat cluster/hosts/n1/host)" $'name n1\noption --wait-for-all\nnode paxos-node\nhost n1 10.0.0.1\nhost n2 10.0.0.2'
+	run faultline-certs -d "it's here" host n1=10.0.0.1
+	assert_line "    scp -r 'it'\\''s here'/hosts/n1/. root@10.0.0.1:/etc/faultline/"
+}
+
+@test "after two revocations, the first authority accepts the remaining certificates and the last one no others" {
+	local own=cluster/hosts/n1/certs/own.pem
+	faultline-certs host n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
+	cp -r cluster first
+	faultline-certs shut-out n2
+	cp -r cluster second
+	faultline-certs shut-out n3
+	openssl verify -CAfile first/hosts.pem -untrusted $own $own
+	openssl verify -CAfile second/hosts.pem -untrusted $own $own
+	run ! openssl verify -CAfile cluster/hosts.pem -untrusted $own first/hosts/n2/certs/own.pem
+	run ! openssl verify -CAfile cluster/hosts.pem -untrusted $own second/hosts/n3/certs/own.pem
+}
+
+@test "a node that cannot start ends the host with status 3 and the reason" {
+	printf '%s\n' 'name n1' 'host n1 127.0.0.1' "data $PWD/d1" "run $PWD/run1" >host
+	raft-node --id n1 --nodes n1 --data "$(mkdir d1 && echo d1/n1)" </dev/null
+	echo 'node paxos-node' | cat host - >other-protocol
+	echo 'option --machine=./missing' | sed 's/d1/d2/; s/run1/run2/' host - >no-machine
+	sed 's|/d1|/host/d3|; s/run1/run3/' host >no-directory
+	local settings pids=() status
+	for settings in other-protocol no-machine no-directory; do
+		faultline-host -f $settings run 2>$settings.log 3>&- &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do
+		status=0
+		wait "$pid" || status=$?
+		assert_equal $status 3
+	done
+	assert_regex "$(tail -n 5 other-protocol.log)" "n1: paxos-node: .*raft.*node 'n1' cannot start"
+	assert_regex "$(tail -n 5 no-machine.log)" 'missing: not found'
+	assert_regex "$(cat no-directory.log)" 'Not a directory'
+}
+
+@test "a host with an expired certificate starts, takes backups, and shows both times in a readable metrics file" {
+	make_cluster n1
+	expire_certificate n1
+	echo "option --metrics=$PWD/metrics.prom" >>n1/host
+	start_host n1
+	on_host n1 put a 1
+	assert_regex "$(cat n1.log)" 'certificate has expired'
+	eventually grep -qx 'faultline_backup_timestamp_seconds{id="n1"} 0' metrics.prom
+	grep -qx 'faultline_certificate_expiry_timestamp_seconds{id="n1"} 1577923200' metrics.prom
+	assert_equal "$(stat -c %a metrics.prom n1/data/n1)" $'644\n700'
+	faultline-host -f n1/host backup
+	eventually grep -qx "faultline_backup_timestamp_seconds{id=\"n1\"} $(stat -c %Y n1/backups/n1-*Z)" metrics.prom
 }

@@ -260,6 +260,23 @@ netfault: node 'n1' ended with status 3; it is started again in 400 ms"
 	assert_equal "$(grep -c '"peer_down","node":"n1"' seen)" 3
 }
 
+@test "--supervise: netfault gives up on the fifth failed start in a row, with status 1" {
+	start --supervise --listen unix:net -n n1='echo x >>runs; echo broken >&2; exit 2'
+	reap "$pid"
+	assert_equal "$status $(wc -l <runs)" '1 5'
+	assert_equal "$(grep -v 'in [0-9]* ms$' err | tail -n 3)" "n1: broken
+netfault: node 'n1' ended with status 2
+netfault: node 'n1' failed to start 5 times in a row: giving up"
+}
+
+@test "--supervise: a node that is killed after it has written a line has not failed to start" {
+	start --supervise -n n1='echo x >>runs; [ "$(wc -l <runs)" -le 5 ] || exec '"$node"'; echo hello; kill -KILL $$'
+	sixth_run() { [ "$(wc -l <runs)" = 6 ]; }
+	eventually sixth_run
+	end
+	assert_equal "$status" 0
+}
+
 @test "--restart: each run is given its own init, and one that was killed is started again" {
 	touch seen
 	start --restart -n n1='echo $$ >pid; exec cat 3>&1 >>seen'

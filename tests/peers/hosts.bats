@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Three hosts on a network of their own, brought up by the commands of faultline-hosts(7) itself.  What is not there is replaced by
 # what it does: `apt install` copies the files of the package, and systemctl does what the units say (hosts/apt, hosts/systemctl).
+# `tests/long/deb/run hosts` runs the same tests with the real package under systemd.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -11,7 +12,7 @@ setup_file() {
 	local why n
 	why=$(hosts_missing)
 	[ -z "$why" ] || skip "$why"
-	hosts_prepare "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}"
+	hosts_prepare
 	host_boot admin 10.0.0.254
 	for n in 1 2 3 4; do host_boot "n$n" "10.0.0.$n"; done
 	on admin 'apt install ./faultline_*.deb'
@@ -26,8 +27,8 @@ setup() {
 }
 
 @test "ten commands make three bare hosts a running store, for clients elsewhere, too" {
-	as_the_page_says 'From three bare hosts to a running store'
-	as_the_page_says 'Watch it'
+	as_the_page_says 'Set up the cluster'
+	as_the_page_says 'Check the cluster'
 }
 
 # nothing COMMAND: it gets no line from a port, whatever it says there.
@@ -79,14 +80,15 @@ nothing() {
 	assert_output --partial 'linearizable: '
 }
 
-@test "backups, a host replaced, added and removed, an upgrade: the commands of the page" {
-	as_the_page_says 'Back it up'
+@test "backups, a renewal, a host replaced, added and removed, an upgrade: the commands of the page" {
+	as_the_page_says 'Take backups'
+	as_the_page_says 'Renew certificates'
 	on n2 'systemctl stop faultline; rm -r /var/lib/faultline/n2'
 	as_the_page_says 'Replace a host'
 	as_the_page_says 'Add a host'
 	as_the_page_says 'Upgrade'
 	as_the_page_says 'Remove a host'
-	as_the_page_says 'Begin again from a backup'
+	as_the_page_says 'Restore a backup'
 }
 
 @test "two of three hosts are lost: the page makes a new cluster of the third" {

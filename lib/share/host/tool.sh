@@ -94,8 +94,8 @@ manners() {
 check_name() {
 	wrong=
 	case $1 in
-	'' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*) wrong="a name consists of letters, digits and the characters . _ - and begins with one of the first two" ;;
-	net | client) wrong="'$1' is the network's own name" ;;
+	'' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*) wrong="a name must start with a letter or digit, and may also contain . _ and -" ;;
+	net | client) wrong="netfault reserves the name '$1'" ;;
 	esac
 	[ ${#1} -le 64 ] || wrong="a name has at most 64 characters"
 	[ -z "$wrong" ]
@@ -103,7 +103,7 @@ check_name() {
 
 check_address() {
 	byte='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])'
-	wrong="'$1' is no address: write 10.0.0.1, [2001:db8::1] or a name such as one.example.org"
+	wrong="'$1' is not an address such as 10.0.0.1, [2001:db8::1] or one.example.org"
 	case $1 in
 	*[!][A-Za-z0-9.:_-]*) return 1 ;;
 	esac

@@ -8,7 +8,7 @@ bats_require_minimum_version 1.5.0
 	run ! command -v kv
 	apt-get install -q -y --no-install-recommends "$BATS_TEST_DIRNAME"/*.deb
 	[ "$(installed faultline)" = "$(installed libfaultline-dev)" ]
-	[ "$(stat -c '%U:%G %a' /etc/faultline /var/lib/faultline)" = $'root:faultline 750\nfaultline:faultline 700' ]
+	[ "$(stat -c '%U:%G %a' /etc/faultline /var/lib/faultline)" = $'root:faultline 750\nfaultline:faultline 711' ]
 	# Nothing starts at the next boot before there are settings.
 	[ -z "$(find /etc/systemd -name 'faultline*')" ]
 }

@@ -1,0 +1,181 @@
+# shellcheck shell=sh disable=SC2015,SC2034,SC2154  # faultline-host sets $settings and $certs, and uses what is set here
+# host-settings.sh: reads and checks the settings file and the certificates of faultline-host.
+
+wrong_line() { die 2 "$settings:$line_number: $*"; }
+
+whole_number() {
+	case $2 in '' | *[!0-9]* | ??????*) wrong_line "$1 '$2': must be a number from 1 to $3" ;; esac
+	[ "$2" -ge 1 ] && [ "$2" -le "$3" ] || wrong_line "$1 '$2': must be a number from 1 to $3"
+}
+
+# Quotes any string as one word for sh.
+quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
+
+# split TEXT: sets $first to the first word, and $rest to what follows the spaces and tabs after it.
+split() {
+	IFS='	 ' read -r first rest <<.
+$1
+.
+}
+
+# Adds a host to $hosts, a space-separated list of NAME=ADDRESS.  Names and addresses cannot contain spaces.
+add_host() {
+	split "$1"
+	check_name "$first" || wrong_line "host '$first': $wrong"
+	[ -n "$rest" ] || wrong_line "host '$first': the address is missing"
+	check_address "$rest" || wrong_line "host '$first': $wrong"
+	case " $hosts " in
+	*" $first=$rest "*) ;;
+	*" $first="*) wrong_line "host '$first' has another address above" ;;
+	*) hosts="$hosts $first=$rest" ;;
+	esac
+}
+
+# Adds one word to the node's command.  `--name value` means `--name=value`, so that the values can form a column.
+add_option() {
+	split "$1"
+	case $first in
+	*=*) ;;
+	--?*) set -- "$first${rest:+=$rest}" ;;
+	esac
+	node_options="$node_options $(quoted "$1")"
+}
+
+# set_literal KEY VALUE: applies a setting whose value is the whole rest of its line, because it may contain a #.
+set_literal() {
+	case $2 in
+	*[\ \	]'#'*) warnings="$warnings$settings:$line_number: $1 '$2': the text from '#' on is part of the value: put a comment on its own line
+" ;;
+	esac
+	case $1:$2 in
+	option:*) add_option "$2" ;;
+	data:/*) data=$2 ;;
+	run:/*) run=$2 ;;
+	backups:/*) backups=$2 ;;
+	*) wrong_line "$1 '$2': must begin with /" ;;
+	esac
+}
+
+# set_plain KEY VALUE: applies any other setting.  A comment may follow the value.
+set_plain() {
+	set -- "$1" "$(printf ' %s\n' "$2" | sed 's/[[:blank:]][[:blank:]]*#.*//; s/^ //')"
+	case $1 in
+	name)
+		check_name "$2" || wrong_line "name '$2': $wrong"
+		name=$2 ;;
+	host) add_host "$2" ;;
+	node)
+		[ "$2" = raft-node ] || [ "$2" = paxos-node ] || wrong_line "node '$2': must be raft-node or paxos-node"
+		node=$2 ;;
+	join)
+		[ -z "$2" ] || wrong_line "join takes no value"
+		join=--join ;;
+	network)
+		[ "$2" = trusted ] || wrong_line "network '$2': must be 'trusted', or left out"
+		trusted=trusted ;;
+	listen)
+		check_address "$2" || wrong_line "listen: $wrong"
+		listen=$2 ;;
+	clients-port) whole_number "$1" "$2" 65535 && clients_port=$2 ;;
+	peers-port) whole_number "$1" "$2" 65535 && peers_port=$2 ;;
+	keep) whole_number "$1" "$2" 10000 && keep=$2 ;;
+	*) wrong_line "unknown setting '$1'" ;;
+	esac
+}
+
+# Prints the settings file.  Accepts what editors write: UTF-16, a byte order mark, and CRLF or CR line ends.
+settings_text() {
+	case $(head -c 2 -- "$settings" | od -An -t x1) in
+	' ff fe' | ' fe ff') iconv -f UTF-16 -t UTF-8 -- "$settings" ;;
+	*) cat -- "$settings" ;;
+	esac | sed '1s/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g'
+}
+
+# Sets a variable for each setting, and $warnings to the doubtful lines.  No value is ever evaluated.
+read_settings() {
+	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
+	data=/var/lib/faultline backups=/var/backups/faultline line_number=0 warnings=''
+	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
+	while IFS='	 ' read -r key value; do
+		line_number=$((line_number + 1))
+		case $key in
+		'' | '#'*) ;;
+		option | data | run | backups) set_literal "$key" "$value" ;;
+		*) set_plain "$key" "$value" ;;
+		esac
+	done <<.
+$(settings_text)
+.
+	[ -n "$hosts" ] || die 2 "$settings: no host is listed: add a line such as 'host n1 10.0.0.1' for each host"
+}
+
+address_of() {
+	for host in $hosts; do [ "${host%%=*}" != "$1" ] || echo "${host#*=}"; done
+}
+
+# Reads the settings, and determines what a host needs but a client does not: its own name and listening address.
+# Sets $mode to tls, trusted (plain TCP) or closed (no ports).
+read_host() {
+	run=/run/faultline
+	read_settings
+	[ -n "$name" ] || die 2 "$settings: this host has no name: add a line such as 'name n1'"
+	address=$(address_of "$name")
+	[ -n "$address" ] || die 2 "$settings: this host has no address: add a line 'host $name ADDRESS'"
+	# A host may resolve its own name to 127.0.1.1, so a host with a DNS name listens on all addresses.
+	case $address in \[*) ;; *[!0-9.]*) : "${listen:=0.0.0.0}" ;; esac
+	: "${listen:=$address}"
+	mode=${trusted:-closed}
+	[ ! -e "$certs/own.pem" ] || mode=tls
+	[ "$mode$trusted" != tlstrusted ] ||
+		die 2 "$settings: the network is trusted, but there are certificates in '$certs': remove one of the two"
+	[ "$mode" = closed ] || [ "$clients_port" -ne "$peers_port" ] || die 2 "$settings: clients-port and peers-port must differ"
+}
+
+# Prints the warnings, and runs the checks that need other programs: openssl for the certificate, and the node for its
+# options.  If the certificate is outside its validity period, calls the command "$@" with a message.
+check_host() {
+	printf %s "$warnings" | while IFS= read -r warning; do say "$warning"; done
+	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
+	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
+}
+
+# verify ROLE OPTION...: verifies own.pem against the role's CA.  Fails and sets $invalid to a message if it is invalid.
+verify() {
+	authority=$certs/$1.pem
+	shift
+	said=$(openssl verify -CAfile "$authority" "$@" "$certs/own.pem" 2>&1) && return
+	said=$(printf '%s\n' "$said" | sed -n 's/^error [0-9]* at.*lookup: *//p; s/^Could not/could not/p' | head -n 1)
+	case $said in
+	'hostname mismatch') said="it was not issued to '$name'" ;;
+	*issuer* | *signature*) said="it was not signed by the authority in '$authority'" ;;
+	esac
+	invalid="the certificate in '$certs/own.pem' is not valid here: $said"
+	return 1
+}
+
+# check_certificate ROLE [NAME]: checks all but the dates in advance, because socat would report only a failed handshake.
+check_certificate() {
+	for program in socat openssl; do
+		command -v $program >/dev/null || die 4 "cannot use TLS: $program is not installed"
+	done
+	for file in own hosts clients; do
+		[ -r "$certs/$file.pem" ] || die 2 "cannot read '$certs/$file.pem': it is missing or unreadable"
+	done
+	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
+	[ "$(openssl pkey -in "$certs/own.pem" -passin pass: -pubout 2>&1)" = "$(openssl x509 -in "$certs/own.pem" -noout -pubkey)" ] ||
+		die 2 "'$certs/own.pem' does not contain the private key of its certificate"
+}
+
+# Prints the time at which own.pem expires, in seconds since 1970.
+expiry() { date -d "$(openssl x509 -noout -enddate -in "$certs/own.pem" | cut -d = -f 2)" +%s; }
+
+# check_dates ROLE COMMAND...: calls the command with a message if the certificate has expired or is not valid yet.
+check_dates() {
+	role=$1
+	shift
+	if ! verify "$role"; then
+		"$@" "$invalid"
+	elif [ "$(expiry)" -lt $(($(date +%s) + 30 * 86400)) ]; then
+		say "the certificate in '$certs/own.pem' expires within 30 days: see faultline-certs(1)"
+	fi
+}

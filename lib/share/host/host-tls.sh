@@ -1,0 +1,161 @@
+# shellcheck shell=sh disable=SC2015,SC2016,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
+# host-tls.sh: the mutual TLS connections of faultline-host, which socat carries.
+#
+#     port for clients --> listener --------------> $run/tls   \
+#     port for peers ----> listener --> accept ---> $run/peers  > netfault
+#     n2's peers port <--- link <------------------ $run/to-n2 /
+#
+# Each listener and each link is a process group that runs an internal command of faultline-host.  The link to a host
+# holds a lock on $run/host-NAME for as long as the settings list that host, and `accept` admits only such hosts.
+
+# --- socat's addresses ----------------------------------------------------------------
+
+# Escapes the characters of a path that are special in a socat address.
+path() { printf %s "$1" | sed 's/[][\\,:!"'\''(){}]/\\&/g'; }
+
+family() { case $1 in \[*) echo ,pf=ip6 ;; esac }
+
+# An idle connection ends after 11 s without a reply to keepalive probes.
+client_tcp=nodelay,keepalive,keepidle=5,keepintvl=2,keepcnt=3
+# Between hosts it also ends when data stays unacknowledged for 5 s (TCP_USER_TIMEOUT).  A client's connection must not
+# have this timeout, because it also expires while the receiver has paused reading.
+peer_tcp=$client_tcp,setsockopt-int=6:18:5000
+# A caller that stays silent for 10 s (SO_RCVTIMEO) during the TLS handshake is disconnected.
+handshake_timeout=setsockopt=1:20:x0a000000000000000000000000000000
+
+# keys ROLE: prints the socat options that present own.pem and trust the role's certificate authority.
+keys() { printf %s ",cert=$(path "$certs/own.pem"),cafile=$(path "$certs/$1.pem")"; }
+
+# tls_to NAME ADDRESS PORT TCP_OPTIONS: prints the socat address of a TLS connection to that host.
+tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys hosts)"; }
+
+# tls_at PORT ROLE TCP_OPTIONS MOST: prints the socat address that accepts MOST connections with a certificate of ROLE.
+tls_at() {
+	printf %s "OPENSSL-LISTEN:$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096"
+	printf %s ",max-children=$4,$3,$handshake_timeout$(keys "$2")"
+}
+
+# --- Internal commands ----------------------------------------------------------------
+
+# listener PARENT FLAG COMMAND...: keeps the listening socat running.  On SIGHUP it starts another one, which reads the
+# certificates again, and then removes the file FLAG.  The two overlap, so that the port never closes.  The established
+# connections are separate processes, and continue.
+listener() {
+	trap 'renew=1' HUP
+	trap 'trap - TERM; kill 0' TERM
+	[ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
+	flag=$2 current=''
+	shift 2
+	while :; do
+		renew=''
+		setpriv --pdeathsig TERM "$@" &
+		next=$!
+		sleep 1
+		if kill -0 $next 2>/dev/null; then
+			[ -z "$current" ] || kill $current
+			current=$next
+		fi
+		[ -n "$renew" ] || rm -f "$flag"
+		[ -n "$renew" ] || [ -z "$current" ] || wait $current
+		kill -0 "$current" 2>/dev/null || current=''
+	done
+}
+
+# Runs for each connection at the port for peers, after socat has verified the certificate.  If the settings list the
+# certificate's holder, relays the connection until they no longer do.
+accept() {
+	run=$FAULTLINE_RUN
+	holder=${FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME-}
+	set -f
+	for peer in $holder ${FAULTLINE_PEERS_OPENSSL_X509V3_SUBJECTALTNAME_DNS-}; do
+		lock=$run/host-$peer
+		check_name "$peer" && [ -e "$lock" ] && ! flock --shared --nonblock "$lock" true || continue
+		setpriv --pdeathsig TERM flock --shared --no-fork "$lock" sh -c '[ "$PPID" != "$0" ] || kill "$0"' $$ </dev/null >/dev/null &
+		exec socat -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
+	done
+	check_name "$holder" || holder='?'
+	# A refused host retries continually, so it is logged once until the next reload.
+	[ -e "$run/refused-$holder" ] ||
+		say "refused '$holder' from $FAULTLINE_PEERS_PEERADDR at the port for peers: the settings list no other host of that name"
+	: >"$run/refused-$holder"
+}
+
+# link NAME ADDRESS PARENT [PORT]: provides the socket to-NAME while that host is reachable, and reconnects after a
+# failure.  A repeated error is logged only once.
+link() {
+	[ "$PPID" = "$3" ] || exit # the parent exited before --pdeathsig took effect
+	logged=''
+	while :; do
+		said=$(exec setpriv --pdeathsig TERM socat -b 65536 "$(tls_to "$1" "$2" "${4:-$peers_port}" "$peer_tcp")" \
+			"UNIX-LISTEN:$(path "$run/to-$1"),unlink-early" 2>&1)
+		said=$(printf '%s\n' "$said" | sed -n 's/.*\] E //p')
+		case $logged in
+		*"$said"*) ;;
+		*) say "connection to $1: $said"
+			case $said in connect*) logged="$logged $said" ;; *) logged=$said ;; esac ;;
+		esac
+		# The other host logs each failed handshake.
+		case $said in *certificate* | *alert*) sleep 2 ;; *) sleep 0.2 ;; esac
+	done
+}
+
+# --- Starting and stopping them -------------------------------------------------------
+
+# end PID...: terminates process groups that setsid started.  --pdeathsig also terminates them when this script exits.
+# A process that has not called setsid yet has no group, so the signal goes to the process too.
+end() {
+	for pid; do kill -s TERM -- "-$pid" "$pid" 2>/dev/null; done
+}
+
+# Starts and stops links until they match the hosts in the settings.  $links is a list of NAME=ADDRESS=PID.
+set_links() {
+	kept=''
+	for link in $links; do
+		case " $hosts " in *" ${link%=*} "*) kept="$kept $link" ;; *) end "${link##*=}" ;; esac
+	done
+	links=$kept
+	for host in $hosts; do
+		peer=${host%%=*}
+		case "$host $links" in "$name="* | *" $host="*) continue ;; esac
+		rm -f "$run/host-$peer" # a former link may still hold the lock
+		{
+			flock 9
+			setsid setpriv --pdeathsig TERM "$0" -f "$settings" link "$peer" "${host#*=}" $$ "$peers_port" &
+		} 9>"$run/host-$peer"
+		links="$links $host=$!"
+	done
+	rm -f "$run"/refused-*
+}
+
+# start_listener WHO FROM TO.  socat derives the names of the variables that `accept` reads from its -lp option.
+start_listener() {
+	FAULTLINE_RUN=$run setsid setpriv --pdeathsig TERM "$0" listener $$ "$run/reloading-$1" \
+		socat -b 65536 -lp "faultline_$1" "$2" "$3" &
+	listeners="$listeners $!"
+}
+
+certificates_sum() { cat "$certs/own.pem" "$certs/hosts.pem" "$certs/clients.pem" | cksum; }
+
+# socat allows more connections than netfault, which refuses and logs the excess.  socat would leave it waiting.
+start_listeners() {
+	loaded=$(certificates_sum)
+	start_listener clients "$(tls_at "$clients_port" clients "$client_tcp" 5000)" "UNIX-CONNECT:$(path "$run/tls")"
+	start_listener peers "$(tls_at "$peers_port" hosts "$peer_tcp" 500)" 'EXEC:faultline-host accept'
+}
+
+renew_listeners() {
+	[ "$loaded" != "$(certificates_sum)" ] || return 0
+	loaded=$(certificates_sum)
+	touch "$run/reloading-clients" "$run/reloading-peers"
+	kill -s HUP $listeners
+}
+
+# check_port PORT: exits if the port is taken or needs privileges.  The former listener has 3 s to exit.  A missing
+# address is not an error here, because it may be configured later.
+check_port() {
+	for _ in 1 2 3 4 5 6 7 8 9 10; do
+		said=$(socat -u OPEN:/dev/null "TCP-LISTEN:$1,bind=$listen$(family "$listen"),reuseaddr,accept-timeout=0.001" 2>&1)
+		case $said in *'Address already in use' | *'Permission denied') sleep 0.3 ;; *) return 0 ;; esac
+	done
+	die 2 "cannot listen at $listen:$1: ${said##*: }"
+}
