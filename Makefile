@@ -21,7 +21,7 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 # The headers that the C files under tests include.
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
-DEB_PACKAGES   = dpkg-dev debhelper
+DEB_PACKAGES   = build-essential debhelper
 LINT_PACKAGES  = git shellcheck flake8 mypy clang-tidy
 
 WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wcast-qual \
