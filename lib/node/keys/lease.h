@@ -57,6 +57,8 @@ struct leases {
 	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */
 	uint64_t begun_ns, begun_since;         /* kv_leases_begin: when it was called, and `since` at that time */
 	uint64_t report_ns;                     /* when the next `elapsed` entry is due */
+	bool uncounted;                         /* a hold is not idle, so the log does not count its time */
+	uint64_t takeover_ns;                   /* the earliest time for a takeover that makes it idle */
 	struct lease *search;                   /* the next lease to check for expiry; NULL: no search is running */
 };
 

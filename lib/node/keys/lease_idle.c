@@ -25,6 +25,7 @@ void leases_take_over(struct kv *kv, uint64_t index)
 	bool restored = kv->jumped > kv->leases.since;
 
 	kv->leases.since = index;
+	kv->leases.uncounted = false;
 	for (struct lease *lease = kv->leases.oldest; lease && kv->version >= 3; lease = lease->newer) {
 		if (restored)
 			lease_set_idle(&kv->leases, lease, false);

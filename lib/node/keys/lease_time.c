@@ -5,11 +5,23 @@
  * scan is due.  The scan pauses at each expired lease and resumes from there.
  *
  * Commands have no clock, so a new lease has no expiry time yet.  Such leases are found at the newest end of the list.
+ *
+ * A hold is a lease whose name ends in ".hold" (lib/kv/min_hold.h).  Nobody renews a hold, and the next leader must not
+ * restart its time.  The log counts only the time of idle leases, so the leader logs a takeover of its own when it finds
+ * a new hold, at most once per second.  Its timers stay valid, because it has missed no renewal.
  */
 #include "lib/base/clock.h"
 #include "lib/node/keys/state.h"
 
 enum { MS = 1000 * 1000, AGAIN_NS = 1000 * MS, REPORT_NS = 100 * MS };
+static const uint64_t REPORT_MAX_NS = 10000 * (uint64_t)MS;
+
+static bool is_hold(const struct lease *lease)
+{
+	static const char suffix[] = ".hold";
+
+	return lease->name_len >= strlen(suffix) && !memcmp(lease->name + lease->name_len - strlen(suffix), suffix, strlen(suffix));
+}
 
 /* Starts the timer with the TTL, less the idle time that leaders have counted. */
 static void give_time(struct leases *leases, struct lease *lease, uint64_t now_ns)
@@ -17,6 +29,19 @@ static void give_time(struct leases *leases, struct lease *lease, uint64_t now_n
 	lease->due_ns = now_ns + (uint64_t)(lease->ttl_ms - lease->idle_ms) * MS;
 	lease->over = false;
 	leases->soonest_ns = earlier(leases->soonest_ns, lease->due_ns);
+	if (!lease->idle && is_hold(lease)) {
+		leases->uncounted = true;
+		/* A takeover discards the time since the last report. */
+		leases->report_ns = earlier(leases->report_ns, leases->takeover_ns);
+	}
+}
+
+/* Elapsed time counts only from a moment at which the last takeover was applied here. */
+static void start_counting(struct leases *leases, uint64_t now_ns, uint64_t first_report_ns)
+{
+	leases->begun_ns = now_ns;
+	leases->begun_since = leases->since;
+	leases->report_ns = now_ns + first_report_ns;
 }
 
 static void give_new_time(struct leases *leases, uint64_t now_ns)
@@ -31,9 +56,7 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 
 	leases->search = NULL;
 	leases->soonest_ns = UINT64_MAX;
-	leases->begun_ns = now_ns;
-	leases->begun_since = leases->since;
-	leases->report_ns = now_ns + MS;
+	start_counting(leases, now_ns, MS);
 	for (struct lease *lease = leases->oldest; lease; lease = lease->newer)
 		give_time(leases, lease, now_ns);
 }
@@ -143,14 +166,15 @@ void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struc
 
 /* --- Commands of the leader --- */
 
-/* Intervals double from 1 ms, so that brief leaders count.  Later each is a quarter of the time so far. */
+/* Intervals double from 1 ms, so that brief leaders count.  Later each is a quarter of the time so far, up to 10 s. */
 static bool report_elapsed(struct leases *leases, uint64_t now_ns, struct buf *command)
 {
 	uint64_t elapsed_ns = now_ns - leases->begun_ns;
 
 	if (!leases->idle || now_ns < leases->report_ns)
 		return false;
-	leases->report_ns = now_ns + (elapsed_ns / 4 > REPORT_NS ? elapsed_ns / 4 : earlier(elapsed_ns, REPORT_NS));
+	leases->report_ns = now_ns + (elapsed_ns / 4 > REPORT_NS ? earlier(elapsed_ns / 4, REPORT_MAX_NS) :
+								   earlier(elapsed_ns, REPORT_NS));
 	buf_printf(command, "{\"type\":\"expire\",\"since\":%ju,\"elapsed\":%ju}", (uintmax_t)leases->since,
 		   (uintmax_t)(elapsed_ns / MS));
 	return true;
@@ -172,9 +196,8 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 	struct leases *leases = &kv->leases;
 	struct lease *lease;
 
-	/* Elapsed time counts only from a moment at which the last takeover was applied here. */
 	if (leases->idle && leases->begun_since != leases->since)
-		kv_leases_begin(kv, now_ns);
+		start_counting(leases, now_ns, REPORT_NS);
 	give_new_time(leases, now_ns);
 	if (!leases->search && now_ns >= leases->soonest_ns) {
 		leases->search = leases->oldest;
@@ -198,5 +221,13 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 	if (report_elapsed(leases, now_ns, command))
 		return true;
 	*next_ns = leases->idle && leases->report_ns < leases->soonest_ns ? leases->report_ns : leases->soonest_ns;
-	return false;
+	if (!leases->uncounted || kv->version < 3)
+		return false;
+	if (now_ns < leases->takeover_ns) {
+		*next_ns = earlier(*next_ns, leases->takeover_ns);
+		return false;
+	}
+	leases->takeover_ns = now_ns + AGAIN_NS;
+	answer_constant(command, "{\"type\":\"expire\"}");
+	return true;
 }
