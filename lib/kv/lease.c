@@ -26,7 +26,7 @@ void lease_make_name(char name[static LEASE_NAME_BYTES_MAX + 1])
 		if (*p <= ' ' || *p > '~')
 			*p = '-';       /* a host name may contain any bytes */
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		die(EXIT_SYSTEM, "no random bytes: %s", strerror(errno));
+		die(EXIT_SYSTEM, "cannot get random bytes: %s", strerror(errno));
 	snprintf(name, LEASE_NAME_BYTES_MAX + 1, "%s.%jd.%012jx", host, (intmax_t)getpid(), (uintmax_t)(random >> 16));
 }
 
@@ -53,7 +53,7 @@ uint64_t lease_given_id(const struct command *c, const char *name)
 	if (!text && ours && !strcmp(ours, name))
 		text = getenv("FAULTLINE_LEASE_ID");
 	if (text && (!value_index(text, &id) || !id))
-		die_usage("%s '%s': must be an id, as 'lease --index' prints it",
+		die_usage("%s '%s': must be a lease id, as printed by 'lease --index'",
 			  c->lease_id ? "--lease-id" : "FAULTLINE_LEASE_ID", text);
 	return id;
 }
@@ -201,7 +201,7 @@ static void take_error(struct lease *l, const struct command *c, const struct wi
 	if (client_may_ask_again(l->code))
 		fail(l);
 	else if (l->state == LEASE_ASKED && l->doubtful && l->code == WIRE_ABORT)
-		refuse(l, WIRE_CRASH, "the nodes have forgotten whether an earlier try created the lease");
+		refuse(l, WIRE_CRASH, "the session has expired, and an earlier attempt may have created the lease");
 	else
 		l->state = LEASE_REFUSED;
 }

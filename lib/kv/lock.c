@@ -17,7 +17,7 @@ __attribute__((noreturn))
 static void refuse(const struct command *c, uint64_t code, const char *text)
 {
 	/* Only a node of an older release replies with this text. */
-	const char *hint = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request") ? ": all nodes have to be upgraded first" : "";
+	const char *hint = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request") ? ": upgrade all nodes first" : "";
 
 	warn("cannot %s '%s': %s%s", c->name, c->about, text, hint);
 	finish(command_exit(code));
@@ -76,7 +76,7 @@ void command_leader(struct command *c)
 
 	c->about = c->operand[0];
 	if (!read_holder(c, c->about, name))
-		die(EXIT_NO, "nobody leads '%s'", c->about);
+		die(EXIT_NO, "'%s' has no holder", c->about);
 	puts(name);
 }
 
@@ -179,7 +179,7 @@ static void check_silence(struct holding *h)
 	if ((l->state == LEASE_ASKED && !h->elect) || (l->state != LEASE_WAITS && now >= h->limit_ns))
 		command_no_answer(h->c, why);
 	if (l->first_ns != h->told_ns)
-		warn("no answer from %s within %s%s%s: trying on", h->c->servers, h->c->timeout, why ? ": " : "",
+		warn("no reply from %s within %s%s%s; retrying", h->c->servers, h->c->timeout, why ? ": " : "",
 		     why ? why : "");
 	h->told_ns = l->first_ns;
 }
@@ -258,16 +258,18 @@ static void set_environment(const struct holding *h)
 		die(EXIT_SYSTEM, "cannot set the environment: %s", strerror(errno));
 }
 
-static void tell_loss(const struct holding *h)
+static void tell_loss(const struct holding *h, const struct run *run)
 {
 	const struct lease *l = &h->lease;
 
-	if (l->state == LEASE_REFUSED)
-		warn("'%s' is lost: %s", h->c->about, l->code == WIRE_NO_KEY ? "somebody else has ended its lease" : l->text);
+	if (run->unguarded)
+		warn("'%s' is lost: the process kv-guard has died", h->c->about);
+	else if (l->state == LEASE_REFUSED)
+		warn("'%s' is lost: %s", h->c->about, l->code == WIRE_NO_KEY ? "another client has released its lease" : l->text);
 	else if (l->first_ns)
-		warn("'%s' is lost: no answer from %s", h->c->about, h->c->servers);
+		warn("'%s' is lost: no reply from %s", h->c->about, h->c->servers);
 	else
-		warn("'%s' is lost: it was not kept in time", h->c->about);
+		warn("'%s' is lost: its lease was not renewed in time", h->c->about);
 }
 
 /* Runs the command while the lease is held.  False: the lease was lost, and the command is dead. */
@@ -280,22 +282,23 @@ static bool run(struct holding *h, char **argv, int *status)
 	set_environment(h);
 	run_start(&run, argv, lease_limit(l));
 	for (;;) {
-		run_wait(l->client->link.in,
-			 earlier(run.next_ns, l->state == LEASE_HELD ? l->retry.due_ns : UINT64_MAX));
+		bool held = l->state == LEASE_HELD;
+
+		run_wait(held ? l->client->link.in : -1, held ? l->retry.due_ns : UINT64_MAX);
 		if (run_has_ended(&run))
 			break;
-		if (l->state == LEASE_HELD)
+		if (held)
 			lease_go_on(l, h->c);
 		if (l->state == LEASE_REFUSED && !run.cut)
 			run_kill(&run);
 		if (l->sure_ns != told_ns)
-			run_extend(&run, lease_limit(l));
+			run_extend(lease_limit(l));
 		told_ns = l->sure_ns;
 	}
 	*status = run.status;
 	if (!run.cut && release_after_command(h))
 		return true;
-	tell_loss(h);
+	tell_loss(h, &run);
 	if (run.cut && (l->state == LEASE_HELD ? !l->first_ns : l->code == WIRE_PRECONDITION))
 		release(h);             /* the lease may still exist; spare the next holder the wait */
 	return false;

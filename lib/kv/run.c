@@ -1,25 +1,20 @@
 /* run: see run.h */
 #include "lib/kv/run.h"
-#include "lib/base/spawn.h"
+#include "lib/kv/descendants.h"
+#include "lib/kv/guard.h"
 #include "lib/kv/link.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
-#include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* exit statuses, as in shells */
-/* How long the command's leftover processes have to exit, and how often kv checks after killing them. */
-static const uint64_t REST_NS = SECOND_NS, PAUSE_NS = SECOND_NS / 100;
 
 uint64_t run_now_ns(void)
 {
@@ -34,28 +29,46 @@ uint64_t run_now_ns(void)
 static const int sent_by_people[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 };
 enum { SENT_BY_PEOPLE = sizeof sent_by_people / sizeof *sent_by_people };
 
-static volatile sig_atomic_t command, news, last, continued;
+static volatile sig_atomic_t to_guard = -1, leased, news, last, continued;
+
+/* If the guard has died, run_has_ended notices. */
+static void tell_guard(struct guard_order order)
+{
+	(void)!send(to_guard, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
 
 /* Signals are forwarded in the handler, because the main loop may be blocked on a name server. */
-static void on_signal(int sig)
+static void on_signal(int sig, siginfo_t *info, void *context)
 {
+	bool typed = info->si_code == SI_KERNEL && (sig == SIGINT || sig == SIGQUIT);
 	int saved = errno;
 
+	(void)context;
 	news = 1;
 	if (sig == SIGCONT)
 		continued = 1;
 	if (sig != SIGCONT && sig != SIGCHLD) {
-		if (command)
-			kill(command, sig);
-		if (!command || sig == SIGTERM)
+		if (to_guard >= 0)
+			tell_guard((struct guard_order){ .signal = sig, .delivered = typed });
+		if (!leased || sig == SIGTERM)
 			last = sig;
 	}
 	errno = saved;
 }
 
+sigset_t run_forwarded_signals(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
+		sigaddset(&set, sent_by_people[i]);
+	return set;
+}
+
 void run_catch_signals(void)
 {
-	struct sigaction action = { .sa_handler = on_signal, .sa_flags = SA_RESTART }, old;
+	struct sigaction action = { .sa_sigaction = on_signal, .sa_flags = SA_RESTART | SA_SIGINFO }, old;
 
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGCHLD, &action, NULL);
@@ -70,7 +83,7 @@ void run_leave_signals(void)
 	struct sigaction old;
 
 	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
-		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_handler == on_signal)
+		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_sigaction == on_signal)
 			signal(sent_by_people[i], SIG_DFL);
 }
 
@@ -94,66 +107,12 @@ void run_wait(int fd, uint64_t until_ns)
 	sigset_t old = block_signals();
 	uint64_t now = run_now_ns();
 	struct timespec left = link_timespec(until_ns > now ? until_ns - now : 0);
+	struct pollfd fds[2] = { { .fd = fd, .events = POLLIN }, { .fd = to_guard, .events = POLLIN } };
 
 	if (!news)
-		ppoll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, &left, &old);
+		ppoll(fds, 2, until_ns == UINT64_MAX ? NULL : &left, &old);
 	news = 0;
 	sigprocmask(SIG_SETMASK, &old, NULL);
-}
-
-/* --- The guard --- */
-
-struct order { pid_t group; struct run_limit limit; };
-
-static void set_timer(int timer, uint64_t ns)
-{
-	timerfd_settime(timer, TFD_TIMER_ABSTIME, &(struct itimerspec){ .it_value = link_timespec(ns) }, NULL);
-}
-
-/* Runs in a process of its own, with all signals blocked, and reads orders from standard input. */
-static void guard(void *unused)
-{
-	struct order now = { 0 }, next;
-	struct pollfd fd[2] = { { .fd = STDIN_FILENO, .events = POLLIN }, { .events = POLLIN } };
-	bool ending = false;
-
-	(void)unused;
-	prctl(PR_SET_NAME, "kv-guard");
-	setsid();
-	close_range(STDOUT_FILENO, ~0u, 0);
-	fd[1].fd = timerfd_create(CLOCK_BOOTTIME, 0);
-	while (fd[1].fd >= 0 && poll(fd, 2, -1) >= 0) {
-		if (fd[0].revents) {
-			if (read(fd[0].fd, &next, sizeof next) != sizeof next)
-				break;          /* kv has exited */
-			if (!ending)
-				now = next;
-			set_timer(fd[1].fd, ending ? now.limit.kill_ns : now.limit.term_ns);
-		} else if (ending) {
-			break;
-		} else {
-			ending = true;
-			(void)!write(fd[0].fd, "", 1);          /* tells kv that the deadline has passed */
-			kill(-now.group, SIGTERM);
-			kill(-now.group, SIGCONT);      /* a stopped process cannot handle SIGTERM */
-			set_timer(fd[1].fd, now.limit.kill_ns);
-		}
-	}
-	if (now.group)
-		kill(-now.group, SIGKILL);
-}
-
-static void tell_guard(const struct run *r, pid_t group, struct run_limit limit)
-{
-	const struct order order = { group, limit };
-
-	/* If the guard has died, run_has_ended notices. */
-	(void)!send(r->to_guard, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
-}
-
-void run_extend(struct run *r, struct run_limit limit)
-{
-	tell_guard(r, r->pid, limit);
 }
 
 /* --- The terminal --- */
@@ -196,99 +155,104 @@ static void follow_stop(struct run *r, int sig)
 		kill(0, wants ? sig : SIGTSTP);
 		/* kv's group is orphaned, so it did not stop.  The command gets SIGHUP, as it would from the kernel. */
 		if (wants && !continued)
-			kill(-r->pid, SIGHUP);
+			tell_guard((struct guard_order){ .signal = SIGHUP, .job_control = true });
 	}
 	if (are_in_front(r))
 		put_in_front(r, r->pid);
-	kill(-r->pid, SIGCONT);
+	tell_guard((struct guard_order){ .signal = SIGCONT, .job_control = true });
 }
 
 /* --- The command --- */
 
-struct start { const struct run *run; char **argv; struct run_limit limit; sigset_t mask; };
+struct start { char *const *argv; const char *program; int terminal; sigset_t mask; };
 
-/* Runs in the child.  It calls exec itself, so that a command which cannot be run exits as it does in a shell. */
+/* Runs in the command's process.  It calls exec itself, so that a command which cannot be run exits as in a shell. */
 static void become(void *with)
 {
 	const struct start *s = with;
 	int error;
 
-	/* A pipe's reader, such as a pager, may need the terminal.  The command then gets it only on demand. */
-	if (are_in_front(s->run) && !is_pipe(STDOUT_FILENO))
-		tcsetpgrp(s->run->terminal, getpid());
-	tell_guard(s->run, getpid(), s->limit);
+	if (s->terminal >= 0)
+		tcsetpgrp(s->terminal, getpid());
 	run_leave_signals();
 	sigprocmask(SIG_SETMASK, &s->mask, NULL);
-	execvp(*s->argv, s->argv);
+	execvp(s->program, s->argv);
 	error = errno;
-	warn("cannot run '%s': %s", *s->argv, strerror(error));
+	warn("cannot run '%s': %s", s->program, strerror(error));
 	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
+}
+
+/* Reaps the children that have exited.  Returns true if kv has children left, or adopts strangers as process 1. */
+static bool reap(struct run *r)
+{
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
+		if (pid == r->guard && WIFSTOPPED(status))
+			kill(pid, SIGCONT);     /* a stopped guard reports nothing and enforces nothing */
+		else if (pid == r->guard)
+			r->guard = 0;
+	}
+	return !pid || getpid() == 1;
+}
+
+/* `command` gives the program, its arguments, its input and its process group. */
+static void start_guard(struct run *r, const struct spawn *command, struct run_limit limit)
+{
+	/* A pipe's reader, such as a pager, may need the terminal.  The command then gets it only on demand. */
+	struct start start = { command->argv, command->program, are_in_front(r) && !is_pipe(STDOUT_FILENO) ? r->terminal : -1,
+			       block_signals() };
+	struct guard_setup setup = { .limit = limit, .keeper = r->keeper = reap(r) };
+	struct spawn guard = { .function = guard_main, .with = &setup, .own_group = command->own_group, .keep_signals = true };
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+		die(EXIT_SYSTEM, "cannot run '%s': %s", command->program, strerror(errno));
+	setup.socket = pair[1];
+	setup.command = (struct spawn){ .function = become, .with = &start, .in = command->in, .death_signal = SIGKILL,
+					.own_group = command->own_group, .keep_signals = true };
+	prctl(PR_SET_CHILD_SUBREAPER, !r->keeper);
+	r->guard = spawn_must_start(&guard, "start the command");
+	close(pair[1]);
+	to_guard = pair[0];
+	leased = command->own_group;
+	if (last)
+		tell_guard((struct guard_order){ .signal = last });     /* it arrived after the caller's last check */
+	sigprocmask(SIG_SETMASK, &start.mask, NULL);
 }
 
 void run_start(struct run *r, char **argv, struct run_limit limit)
 {
-	struct start start = { r, argv, limit, block_signals() };
-	struct spawn child = { .function = become, .with = &start, .own_group = true, .keep_signals = true };
-	char what[PIPE_BUF];
-	int pair[2];
+	*r = (struct run){ .terminal = open("/dev/tty", O_RDWR | O_CLOEXEC) };
+	start_guard(r, &(struct spawn){ .argv = argv, .program = *argv, .own_group = true }, limit);
+}
 
-	*r = (struct run){ .terminal = open("/dev/tty", O_RDWR | O_CLOEXEC), .next_ns = UINT64_MAX };
-	snprintf(what, sizeof(what), "run '%s'", *argv);
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
-		die(EXIT_SYSTEM, "cannot %s: %s", what, strerror(errno));
-	r->to_guard = pair[0];
-	prctl(PR_SET_CHILD_SUBREAPER, 1);       /* so that kv can reap the whole group */
-	r->guard = spawn_must_start(&(struct spawn){ .function = guard, .in = pair[1], .keep_signals = true }, what);
-	close(pair[1]);
-	command = r->pid = spawn_must_start(&child, what);
-	if (last)
-		kill(r->pid, last);     /* it arrived after the caller's last check */
-	sigprocmask(SIG_SETMASK, &start.mask, NULL);
+void run_extend(struct run_limit limit)
+{
+	tell_guard((struct guard_order){ .limit = limit });
 }
 
 void run_kill(struct run *r)
 {
 	r->cut = true;
-	kill(-r->pid, SIGKILL);
+	shutdown(to_guard, SHUT_WR);
 }
 
-/* Forwarding stops before waitpid frees the pid for reuse. */
-static void reap(struct run *r)
-{
-	command = 0;
-	waitpid(r->pid, &r->status, 0);
-	r->next_ns = run_now_ns() + REST_NS;
-	if (WIFSIGNALED(r->status))
-		kill(-r->pid, SIGTERM);         /* a killed shell does not signal its children */
-}
-
-/* Reaps all dead children, including the command's orphans, whose zombies would keep the group alive. */
-static void reap_all(struct run *r)
-{
-	siginfo_t dead = { 0 };
-
-	while (!waitid(P_ALL, 0, &dead, WEXITED | WNOHANG | WNOWAIT) && dead.si_pid) {
-		if (dead.si_pid == r->pid)
-			reap(r);
-		else
-			waitpid(dead.si_pid, NULL, 0);
-		if (dead.si_pid == r->guard) {
-			r->guard = 0;
-			run_kill(r);            /* the command must not run unguarded */
-		}
-		dead.si_pid = 0;
-	}
-}
-
-/* Cleans up after the group has exited, the guard last. */
+/* Lets the guard exit, or takes over if it has died.  kv does not adopt the processes that may outlive the command. */
 static void end(struct run *r)
 {
-	char told;
+	int socket = to_guard;
 
-	r->cut = r->cut || recv(r->to_guard, &told, 1, MSG_DONTWAIT) == 1;
+	to_guard = -1;
+	leased = false;
+	if (!r->unguarded)
+		prctl(PR_SET_CHILD_SUBREAPER, 0);
+	close(socket);
 	if (r->guard)
-		kill(r->guard, SIGKILL);        /* reaped later, so as not to delay the next holder */
-	close(r->to_guard);
+		spawn_wait(r->guard);
+	if (r->unguarded && !r->keeper)
+		descendants_kill();
 	if (r->terminal >= 0) {
 		if (tcgetpgrp(r->terminal) == r->pid)
 			put_in_front(r, getpgrp());
@@ -298,24 +262,39 @@ static void end(struct run *r)
 
 bool run_has_ended(struct run *r)
 {
-	siginfo_t stopped = { 0 };
+	struct guard_report report = { .kind = GUARD_STARTED };
+	ssize_t got;
 
-	while (command && !waitid(P_PID, (id_t)r->pid, &stopped, WSTOPPED | WNOHANG) && stopped.si_pid) {
-		follow_stop(r, stopped.si_status);
-		stopped.si_pid = 0;
-	}
-	reap_all(r);
-	if (command)
-		return false;
-	if (!kill(-r->pid, 0)) {
-		if (run_now_ns() >= r->next_ns) {
-			kill(-r->pid, SIGKILL);
-			r->next_ns = run_now_ns() + PAUSE_NS;
+	reap(r);
+	while (report.kind != GUARD_ENDED && (got = recv(to_guard, &report, sizeof report, MSG_DONTWAIT)) == sizeof report) {
+		switch (report.kind) {
+		case GUARD_STARTED: r->pid = report.value; break;
+		case GUARD_STOPPED: follow_stop(r, report.value); break;
+		case GUARD_SIGNALLED: raise(report.value); break;
+		case GUARD_CUT: r->cut = true; break;
+		case GUARD_ENDED: r->status = report.value; break;
 		}
+	}
+	if (got < 0 && errno == EAGAIN)
 		return false;
+	if (report.kind != GUARD_ENDED) {
+		r->cut = r->unguarded = true;
+		r->status = SIGKILL;
 	}
 	end(r);
 	return true;
+}
+
+int run_shell(const char *line, int in)
+{
+	struct run r = { .terminal = -1 };
+
+	run_catch_signals();
+	start_guard(&r, &(struct spawn){ SPAWN_SHELL(line), .in = in }, (struct run_limit){ UINT64_MAX, UINT64_MAX });
+	while (!run_has_ended(&r))
+		run_wait(-1, UINT64_MAX);
+	run_leave_signals();
+	return r.status;
 }
 
 void run_exit_alike(int status)

@@ -2,11 +2,11 @@
  * watch: the changes of a prefix, printed as they happen, or a command run for each.
  */
 #include "lib/base/err.h"
-#include "lib/base/spawn.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "lib/kv/bytes.h"
 #include "lib/kv/follow.h"
+#include "lib/kv/run.h"
 #include "lib/base/value.h"
 
 #include <errno.h>
@@ -77,19 +77,16 @@ static void tell_status(const char *command, uint64_t index, int status)
 /* The line is the standard input of the command, in a file because the command need not read it. */
 static void run(const char *command, const struct follow_event *event, const struct buf *line)
 {
-	struct spawn shell = { SPAWN_SHELL(command), .in = memfd_create("event", MFD_CLOEXEC), .keep_signals = true };
-	struct spawned child;
-	int error;
+	int in = memfd_create("event", MFD_CLOEXEC);
 
-	if (shell.in < 0 || !write_all(shell.in, line->at, line->len) || lseek(shell.in, 0, SEEK_SET))
+	if (in < 0 || !write_all(in, line->at, line->len) || lseek(in, 0, SEEK_SET))
 		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(errno));
 	set_environment(event);
 	flush_output();
-	error = spawn_start(&shell, &child);
-	if (error)
-		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(error));
-	close(shell.in);
-	tell_status(command, event->index, spawn_wait(child.pid));
+	tell_status(command, event->index, run_shell(command, in));
+	close(in);
+	if (run_signal())
+		raise(run_signal());
 }
 
 /* --- The command --- */
@@ -101,7 +98,7 @@ static uint64_t read_from(const struct command *c)
 	if (!c->from)
 		return 0;
 	if (!value_index(c->from, &from))
-		die_usage("--from '%s': must be an index of the log", c->from);
+		die_usage("--from '%s': must be a log index", c->from);
 	return from ? from : 1;
 }
 
@@ -114,7 +111,6 @@ void command_watch(struct command *c)
 	follow_init(&f, c, read_from(c));
 	request_string(&f.filter, "prefix", c->operands ? c->operand[0] : "");
 	f.reader = STDOUT_FILENO;
-	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, the status of a command is lost */
 	if (!follow_begin(&f, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
 	while (follow_next(&f, &event, UINT64_MAX)) {

@@ -66,7 +66,7 @@ requests_are() {
 @test "kv lease: a former holder stops its command at the next renewal" {
 	one_node
 	run -4 kv lease --ttl 3s job -- sh -c 'kv release job && kv lease --ttl 1m job && exec sleep 20'
-	assert_output --partial "somebody else has ended its lease"
+	assert_output --partial "another client has released its lease"
 	kv keep job
 }
 

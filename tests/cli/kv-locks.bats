@@ -114,7 +114,7 @@ assert_alone() {
 	assert_equal "$(grep -x '[1-4]' log | tr '\n' ' ')" "1 2 3 4 "
 	run --separate-stderr kv leader one
 	assert_failure 1
-	assert_equal "$stderr" "kv: nobody leads 'one'"
+	assert_equal "$stderr" "kv: 'one' has no holder"
 }
 
 @test "a lock that another has is waited for no longer than --wait says" {
@@ -314,10 +314,10 @@ family() {
 	kill "$child"
 	reap "$child"
 	assert_equal "$status" 143
-	assert_equal "$(cat told)" "kv: no answer from unix:nowhere within 100ms: No such file or directory: trying on"
+	assert_equal "$(cat told)" "kv: no reply from unix:nowhere within 100ms: No such file or directory; retrying"
 	run kv -s unix:nowhere -t 100ms lock late -- ./work true
 	assert_failure 4
-	assert_output "kv: no answer from unix:nowhere within 100ms: No such file or directory"
+	assert_output "kv: no reply from unix:nowhere within 100ms: No such file or directory"
 }
 
 @test "a lease has keys that go with it, with a command or without one" {
@@ -367,7 +367,7 @@ family() {
 	kv release "$(kv leader ended)"
 	reap "$child"
 	assert_equal "$status" 4
-	assert_equal "$(cat told)" "kv: 'ended' is lost: somebody else has ended its lease"
+	assert_equal "$(cat told)" "kv: 'ended' is lost: another client has released its lease"
 }
 
 @test "a key that is no lock is none, and nodes that know no leases have to be upgraded" {
@@ -379,7 +379,7 @@ family() {
 	eventually test -S fake
 	run kv -s unix:fake lock x -- ./work true
 	assert_failure 2
-	assert_output "kv: cannot lock 'x': no such request: all nodes have to be upgraded first"
+	assert_output "kv: cannot lock 'x': no such request: upgrade all nodes first"
 	assert_equal "$(cat log)" ""
 }
 
