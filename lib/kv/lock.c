@@ -2,13 +2,17 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/kv/command.h"
-#include "lib/kv/lease.h"
+#include "lib/kv/min_hold.h"
 #include "lib/kv/run.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static const uint64_t HOLD_POLL_NS = 100 * MS_NS;        /* how often a waiter checks whether a minimum hold has ended */
 
 /* --- One request --- */
 
@@ -66,7 +70,7 @@ static bool read_holder(struct command *c, const char *lock, char name[static LE
 		return false;
 	value = client_field(command_require(c, answer, r.type), "value");
 	if (!wire_string(&value, name, LEASE_NAME_BYTES_MAX))
-		die(EXIT_NO, "'%s' is no lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
+		die(EXIT_NO, "'%s' is not a lock: its value is %.*s", lock, (int)value.json.len, value.json.p);
 	return true;
 }
 
@@ -77,6 +81,7 @@ void command_leader(struct command *c)
 	c->about = c->operand[0];
 	if (!read_holder(c, c->about, name))
 		die(EXIT_NO, "'%s' has no holder", c->about);
+	min_hold_resolve(c, c->about, name);
 	puts(name);
 }
 
@@ -86,6 +91,8 @@ void command_leader(struct command *c)
 struct holding {
 	struct command *c;
 	struct lease lease;
+	struct min_hold min_hold;
+	bool started;                   /* the command was started under this lease */
 	bool elect;                     /* acquire the lock again after losing it */
 
 	/* While the lease is acquired */
@@ -109,7 +116,7 @@ static bool release(struct holding *h)
 	uint64_t deadline_ns = monotonic_ns() + earlier(h->c->timeout_ns, l->ttl_ns);
 	const struct wire_line *answer;
 	char ttl[DURATION_BYTES];
-	bool forgotten;
+	bool forgotten, confirmed;
 
 	/* A name that a user has chosen may be that of another holder's lease by now, and older nodes ignore the id. */
 	if (!l->lock && (!l->id || !is_in_time(l)))
@@ -123,11 +130,13 @@ static bool release(struct holding *h)
 	buf_release(&r.members);
 	if (!answer) {
 		duration_write(ttl, l->ttl_ns);
-		warn("no answer from %s: '%s' is free in %s", h->c->servers, h->c->about, ttl);
+		warn("cannot release '%s': no reply from %s; the lease expires in %s", h->c->about, h->c->servers, ttl);
 		return false;
 	}
-	l->code = forgotten || client_is_ok(answer, r.type) ? 0 : command_code(h->c, answer, l->text);
-	return client_is_ok(answer, r.type);
+	confirmed = client_is_ok(answer, r.type);
+	l->code = forgotten || confirmed ? 0 : command_code(h->c, answer, l->text);
+	min_hold_end(&h->min_hold, h->c, h->started);
+	return confirmed;
 }
 
 /*
@@ -148,6 +157,15 @@ static bool release_after_command(struct holding *h)
 	return in_time && l->state != LEASE_REFUSED;
 }
 
+/* With --min-hold, most hosts are expected not to get the lock, and cron would mail the message. */
+__attribute__((noreturn))
+static void exit_held(const struct command *c, const char *holder)
+{
+	if (c->min_hold_ns && !isatty(STDERR_FILENO))
+		finish(EXIT_NO);
+	die(EXIT_NO, "'%s' is held by '%s'", c->about, holder);
+}
+
 /* --wait is over: leaves the queue and exits with status 1, unless the lock has just become ours. */
 static void give_up(struct holding *h)
 {
@@ -163,8 +181,8 @@ static void give_up(struct holding *h)
 	}
 	release(h);
 	if (held)
-		die(EXIT_NO, "'%s' is held by '%s'", h->c->about, holder);
-	die(EXIT_NO, "'%s' was held until a moment ago", h->c->about);
+		exit_held(h->c, holder);
+	die(EXIT_NO, "'%s' was held by another client", h->c->about);
 }
 
 /* Reports a request without a reply within -t.  That is fatal, except in the queue or in an election within --wait. */
@@ -193,7 +211,7 @@ static void check_slow_replies(struct holding *h)
 		h->held_ns = l->state == LEASE_HELD ? earlier(h->held_ns, run_now_ns()) : UINT64_MAX;
 	if (l->state != LEASE_HELD || l->sure_ns <= h->held_ns || l->sure_ns - h->held_ns < h->c->timeout_ns)
 		return;
-	warn("cannot keep '%s': replies take longer than a third of --ttl", h->c->about);
+	warn("cannot renew '%s': replies take longer than a third of --ttl", h->c->about);
 	release(h);
 	if (!l->lock || run_now_ns() >= h->limit_ns)
 		finish(EXIT_SYSTEM);
@@ -208,6 +226,10 @@ static void begin(struct holding *h)
 
 	if (l->state == LEASE_REFUSED && l->code == WIRE_PRECONDITION)
 		release(h);             /* the old lease, so that the next holder need not wait */
+	else
+		min_hold_end(&h->min_hold, h->c, h->started);
+	h->min_hold = (struct min_hold){ 0 };
+	h->started = false;
 	if (l->lock)
 		lease_make_name(l->name);
 	else
@@ -216,7 +238,31 @@ static void begin(struct holding *h)
 	h->give_up_ns = h->limit_ns;
 }
 
-/* Returns when the lease is held and sure, or exits. */
+/* Takes one step from a sure lease to the command: waits for an earlier holder's --min-hold, or places its own. */
+static void prepare(struct holding *h)
+{
+	struct lease *l = &h->lease;
+	bool replied = min_hold_step(&h->min_hold, h->c, l);
+	const char *why = l->client->why;
+	struct lease refused = *l;
+
+	h->held_ns = UINT64_MAX;
+	if (l->state == LEASE_REFUSED && l->code != WIRE_PRECONDITION) {
+		release(h);
+		refuse(h->c, refused.code, refused.text);
+	}
+	if (replied && !*h->min_hold.blocker)
+		return;
+	if (run_now_ns() >= h->limit_ns) {
+		release(h);
+		if (!replied)
+			command_no_answer(h->c, why);
+		exit_held(h->c, h->min_hold.blocker);
+	}
+	run_wait(-1, earlier(earlier(run_now_ns() + HOLD_POLL_NS, h->limit_ns), l->retry.due_ns));
+}
+
+/* Returns when the lease is held and sure and the command may start, or exits. */
 static void acquire(struct holding *h)
 {
 	struct lease *l = &h->lease;
@@ -224,12 +270,19 @@ static void acquire(struct holding *h)
 	h->limit_ns = h->c->wait_ns == UINT64_MAX ? UINT64_MAX : run_now_ns() + h->c->wait_ns;
 	h->held_ns = UINT64_MAX;
 	begin(h);
-	for (lease_go_on(l, h->c); !lease_is_sure(l); lease_go_on(l, h->c)) {
+	for (;;) {
+		lease_go_on(l, h->c);
 		if (run_signal()) {
 			run_leave_signals();    /* a second signal kills kv immediately */
 			if (l->client->link.in >= 0)
 				release(h);
 			run_exit_alike(run_signal());
+		}
+		if (lease_is_sure(l) && h->min_hold.next == MIN_HOLD_READY)
+			return;
+		if (lease_is_sure(l) && !l->first_ns) {         /* a step would discard the reply to a renewal */
+			prepare(h);
+			continue;
 		}
 		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION)
 			refuse(h->c, l->code, l->text);
@@ -272,6 +325,15 @@ static void tell_loss(const struct holding *h, const struct run *run)
 		warn("'%s' is lost: its lease was not renewed in time", h->c->about);
 }
 
+/* cron mails output, but not an exit status. */
+static void tell_failure(const char *program, int status)
+{
+	if (WIFSIGNALED(status))
+		warn("'%s' was killed by signal %d", program, WTERMSIG(status));
+	else if (WEXITSTATUS(status))
+		warn("'%s' exited with status %d", program, WEXITSTATUS(status));
+}
+
 /* Runs the command while the lease is held.  False: the lease was lost, and the command is dead. */
 static bool run(struct holding *h, char **argv, int *status)
 {
@@ -280,6 +342,7 @@ static bool run(struct holding *h, char **argv, int *status)
 	uint64_t told_ns = l->sure_ns;
 
 	set_environment(h);
+	h->started = true;
 	run_start(&run, argv, lease_limit(l));
 	for (;;) {
 		bool held = l->state == LEASE_HELD;
@@ -296,6 +359,8 @@ static bool run(struct holding *h, char **argv, int *status)
 		told_ns = l->sure_ns;
 	}
 	*status = run.status;
+	if (h->c->min_hold_ns && !run.cut)
+		tell_failure(*argv, run.status);
 	if (!run.cut && release_after_command(h))
 		return true;
 	tell_loss(h, &run);
@@ -338,7 +403,7 @@ void command_lease(struct command *c)
 	if (strlen(c->about) > LEASE_NAME_BYTES_MAX)
 		die_usage("lease '%s': a name has at most %d bytes", c->about, LEASE_NAME_BYTES_MAX);
 	if (c->operands > 1 && c->index)
-		die_usage("lease takes --index or a command, not both: the command has the id in FAULTLINE_LEASE_ID");
+		die_usage("lease takes --index or a command, not both: a command gets the id in FAULTLINE_LEASE_ID");
 	if (c->operands > 1)
 		hold(c, NULL, false);
 	lease_put_begin(&r, c->about, NULL, c->ttl_ns);

@@ -92,6 +92,17 @@ ring() {
 	run -0 kv -s unix:shop -t 60s put direct 1
 }
 
+@test "lock --min-hold works behind a ring with --to, and asks for --to if the ring only passes leases on" {
+	netfault -n ring='hashring -n shop,users --requests --else users' --group shop=unix:shop --group users=unix:users \
+		--listen unix:else 2>else.err 3>&- &
+	echo $! >>pids
+	run -1 kv -s unix:else -t 60s lock period --min-hold 1h -- true
+	assert_output "kv: cannot lock 'period': behind a shard router, --min-hold needs --to GROUP"
+	run -0 kv -s unix:else -t 60s --to users lock period --wait 0s --min-hold 1h -- true
+	run -1 kv -s unix:else -t 60s --to users lock period --wait 0s --min-hold 1h -- true
+	kv -s unix:users release "$(kv -s unix:users leader period)"
+}
+
 @test "kv exits 4, not 1, when a ring refuses the retry of a request that may have run" {
 	ring refuses 'if .[-1] == 1 then 0 else 14 end'
 	run -4 kv -s unix:refuses -t 60s txn '["add","a",1]' '["add","b",1]'

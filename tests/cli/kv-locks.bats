@@ -135,6 +135,31 @@ assert_alone() {
 	assert_alone
 }
 
+@test "--min-hold reports a failed command, and names the holder only on a terminal" {
+	run -137 kv lock period --min-hold 1h -- sh -c 'kill -KILL $$'
+	assert_output "kv: 'sh' was killed by signal 9"
+	run -1 kv lock period --wait 0s --min-hold 1h -- ./work true
+	assert_output ""
+	run -1 terminal 'kv lock period --wait 0s --min-hold 1h -- ./work true'
+	assert_output "kv: 'period' is held by '$(kv leader period)'"
+	kv release "$(kv leader period)"
+	run -0 kv lock period --wait 0s -- ./work true
+	assert_equal "$(grep -c begin log)" 1
+}
+
+@test "--min-hold leaves the lock free if the hold cannot be stored, and a copy of its key delays nobody" {
+	local long
+	long=$(printf '%065530d' 0)
+	run -2 kv lock "$long" --min-hold 1h -- ./work true
+	run -1 kv get "$long"
+	kv put --json-keys '["hold","copied"]' former.hold
+	start kv lock copied -- ./work sleep 60
+	eventually log_has begin
+	queue kv lock copied -- ./work true
+	kill "${children[0]}"
+	eventually have_begun 2
+}
+
 @test "status, signals, descriptors and the environment are the command's" {
 	echo "exit 3" >script
 	chmod +x script
