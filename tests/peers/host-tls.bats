@@ -1,13 +1,11 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`; `run` sets stderr
-# faultline-host with TLS, on loopback: reloads, revocations, who gets in, and many or slow clients.
+# faultline-host with TLS, on loopback: reloads, revocations, access and backups.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../cli/host.bash
-
-tls_clients() { python3 "$BATS_TEST_DIRNAME/tls_clients.py" "$(address_of n1)" "$clients_port" "$@"; }
 
 # tls_address CERTS PORT: prints the socat address of n1's port.
 tls_address() { echo "OPENSSL:$(address_of n1):$2,commonname=n1,cafile=$1/hosts.pem,cert=$1/own.pem"; }
@@ -158,30 +156,4 @@ served_serial() {
 	run faultline-host -f n2/host backup
 	assert_failure 4
 	assert_regex "$(echo n2/backups/*)" '^n2/backups/n2-[-0-9T:]*Z n2/backups/n2-stale$'
-}
-
-@test "a client that pauses reading for a minute stays connected" {
-	make_cluster n1
-	start_host n1
-	head -c 200000 /dev/zero | tr '\0' x | as_client alice put big --from -
-	run tls_clients pause 62
-	assert_output 'replies 60'
-}
-
-@test "4096 clients connect over TLS; the next one is refused and logged, and local clients are still served" {
-	[ "$(ulimit -Hn)" -ge 14000 ] || skip 'ulimit -Hn is too low'
-	make_cluster n1
-	start_host n1
-	on_host n1 put a 1
-	eventually socat -u /dev/null "TCP:$(address_of n1):$clients_port"
-	mkfifo finish
-	tls_clients crowd 4096 <finish >served 3>&- &
-	exec 5>finish
-	patience=600 eventually test -s served
-	assert_equal "$(cat served)" 'served 4096'
-	eventually grep -q "too many connections at .*: refused one (1 so far), because 4096 are open and that is the limit" n1.log
-	on_host n1 put a 2
-	exec 5>&-
-	wait $!
-	as_client alice put a 3
 }

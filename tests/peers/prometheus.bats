@@ -122,6 +122,7 @@ alerts_are() {
 	run -0 jq -r '.data.groups[].rules[] | select(.health != "ok") | .name' rules.json
 	assert_output ''
 	run -0 jq '[.data.groups[].rules[] | select(.labels.severity and .annotations.summary and .annotations.description
-		and .annotations.runbook == "man/guide/operations.md#" + .name)] | length' rules.json
+		and .annotations.runbook == "man/guide/operations.md#" + (.name | ascii_downcase))] | length' rules.json
 	assert_output 8
+	assert_equal "$(sed -n 's/^### Faultline/Faultline/p' "$top/man/guide/operations.md")" "$(sed -n 's/^ *- alert: //p' "$rules")"
 }

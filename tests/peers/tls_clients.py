@@ -1,4 +1,4 @@
-"""TLS clients of host n1 for host-tls.bats. They use the certificate in ./alice.
+"""TLS clients of host n1 for host-clients.bats. They use the certificate in ./alice.
 
     tls_clients.py ADDRESS PORT crowd COUNT    holds COUNT connections, tries one more, and waits for stdin to end
     tls_clients.py ADDRESS PORT pause SECONDS  requests the key `big` 60 times, and pauses before it reads the replies

@@ -69,7 +69,7 @@ groups:
         annotations:
           summary: 'Cluster {{ or $labels.cluster_id (print "of node " $labels.id) }} has no leader'
           description: No running node knows a leader, so reads and writes fail.
-          runbook: man/guide/operations.md#FaultlineNoLeader
+          runbook: man/guide/operations.md#faultlinenoleader
 
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
@@ -83,7 +83,7 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster_id }} elects leaders too often
           description: At least 5 leaders were elected in 10 minutes. Requests wait during each election.
-          runbook: man/guide/operations.md#FaultlineFrequentElections
+          runbook: man/guide/operations.md#faultlinefrequentelections
 
       # The leader's report decides. Without one, a member is up if it is the leader, if it hears from the leader, or
       # if it runs while the cluster has no leader.
@@ -105,7 +105,7 @@ groups:
         annotations:
           summary: Member {{ $labels.id }} of cluster {{ $labels.cluster_id }} is down
           description: The member has stopped or cannot reach the leader, so the cluster tolerates one failure fewer.
-          runbook: man/guide/operations.md#FaultlineMemberDown
+          runbook: man/guide/operations.md#faultlinememberdown
 
       # The second condition finds a stuck follower in a cluster that writes little. A member that is down is left out.
       - alert: FaultlineFollowerLag
@@ -123,7 +123,7 @@ groups:
         annotations:
           summary: Member {{ $labels.id }} of cluster {{ $labels.cluster_id }} lags behind the leader
           description: The member replies, but lacks more than 10,000 committed entries or makes no progress.
-          runbook: man/guide/operations.md#FaultlineFollowerLag
+          runbook: man/guide/operations.md#faultlinefollowerlag
 
       # A flush enters the histogram only when it ends, so a hung flush needs the first condition.
       - alert: FaultlineSlowDisk
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: The disk of node {{ $labels.id }} on {{ $labels.instance }} is slow
           description: A log flush has hung for 5 seconds, or at least 5 flushes in 5 minutes took more than 250 ms.
-          runbook: man/guide/operations.md#FaultlineSlowDisk
+          runbook: man/guide/operations.md#faultlineslowdisk
 
       # In order: an old file; a member without a file; a cluster whose files all vanished within a day; no file at all.
       - alert: FaultlineStaleMetrics
@@ -160,7 +160,7 @@ groups:
             The metrics of {{ if $labels.id }}node {{ $labels.id }} in cluster {{ $labels.cluster_id }}
             {{- else }}all nodes{{ end }} are stale or missing
           description: The node has stopped writing its metrics, or node_exporter does not deliver them.
-          runbook: man/guide/operations.md#FaultlineStaleMetrics
+          runbook: man/guide/operations.md#faultlinestalemetrics
 
       - alert: FaultlineCertificateExpiring
         expr: |
@@ -172,7 +172,7 @@ groups:
         annotations:
           summary: The certificate of node {{ $labels.id }} on {{ $labels.instance }} must be renewed
           description: The certificate expires within 30 days or has expired. Peers and clients reject an expired one.
-          runbook: man/guide/operations.md#FaultlineCertificateExpiring
+          runbook: man/guide/operations.md#faultlinecertificateexpiring
 
       # The daily timer leaves up to 25 hours between backups. max_over_time() bridges a dead node_exporter.
       - alert: FaultlineBackupTooOld
@@ -185,4 +185,4 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster_id }} has no recent backup
           description: No host of the cluster has a backup from the last 26 hours.
-          runbook: man/guide/operations.md#FaultlineBackupTooOld
+          runbook: man/guide/operations.md#faultlinebackuptooold
