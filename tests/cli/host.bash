@@ -1,7 +1,6 @@
-# shellcheck shell=bash disable=SC2154  # eventually.bash sets patience
+# shellcheck shell=bash disable=SC1091,SC2154  # eventually.bash sets patience
 # host: runs faultline-host with TLS on loopback addresses. Host nN has the directory nN and the log nN.log.
 
-# shellcheck source=tests/cli/eventually.bash
 . "${BASH_SOURCE[0]%/*}/eventually.bash"
 
 clients_port=24500 peers_port=24501

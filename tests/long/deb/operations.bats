@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The commands of man/guide/operations.md, on bare Debian hosts under systemd. tests/long/deb/run sets HOSTS_ROOT.
+# shellcheck disable=SC2154  # hosts.bash sets guide
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
