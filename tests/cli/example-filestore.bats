@@ -29,15 +29,15 @@ load filestore.bash
 	(cd here && DIR=/dev/null/x run -1 filestore start)
 	assert_equal "$(ls here)" ''
 	DIR=$PWD/here run -4 filestore list
-	assert_output "filestore: the nodes do not run: start them with 'filestore start'"
+	assert_output "filestore: the nodes are not running: start them with 'filestore start'"
 	run -4 filestore put nothing
 	assert_output --partial 'nothing: No such file'
 	run -4 filestore put /usr
 	assert_output --partial 'Is a directory'
 	run -2 filestore put big $'caf\xe9'
-	assert_output --partial 'not UTF-8'
+	assert_output --regexp '^kv: '
 	run -1 filestore get nothing
-	assert_output --partial 'key does not exist'
+	assert_output --partial file/nothing
 	run -1 filestore delete nothing
 	run -1 filestore add nothing east
 	run -2 filestore add big 'a zone'
@@ -50,7 +50,7 @@ load filestore.bash
 @test "a file is read and another one written while a host and a node are lost" {
 	local last host
 	last=$(chunks_of big | tail -n 1)
-	host=$(find "$DIR" -name "$last" -printf '%P\n' | head -n 1)
+	host=$(find "$DIR" -maxdepth 2 -name "$last" -printf '%P\n' | head -n 1)
 	host=${host%/*}
 	filestore get big | { head -c 1M && rm -r "$DIR/${host:?}" && at_store net crash n1 && cat; } | cmp - big
 	filestore put /etc/group 2>said
@@ -59,7 +59,7 @@ load filestore.bash
 	run -1 filestore scrub
 	assert_line "$last $host"
 	run -4 filestore repair
-	assert_line --partial "$last at $host: if this host is lost, say 'filestore remove $host'"
+	assert_line --partial "$last to $host: if this host is lost, run 'filestore remove'"
 	filestore remove "$host"
 	filestore repair
 	whole
@@ -83,7 +83,7 @@ load filestore.bash
 	run -1 filestore scrub
 	assert_equal "$(cut -d ' ' -f 1 <<<"$output" | uniq -c | xargs)" "3 $second"
 	filestore get big >got 2>said && fail "it was given out"
-	assert_equal "$(cat said)" "filestore: chunk $second of 'big' is lost: no host has it whole"
+	assert_equal "$(cat said)" "filestore: cannot get 'big': no host has an intact copy of chunk $second"
 	head -c 4M big | cmp - got
 	run -4 filestore repair
 	# One whole copy is enough.
@@ -172,9 +172,72 @@ load filestore.bash
 	head -c 3M /usr/bin/bash /usr/bin/openssl -q >three
 	# shellcheck disable=SC2016     # for the sh that is started
 	unshare --mount sh -c 'for host in "$DIR"/*1; do mount -t tmpfs -o size=64K tmpfs "$host"; done; faultline filestore put three' 2>said
-	grep -q 'No space left' said
+	grep -q 'cannot write to .*1, which may be down or full' said
 	filestore get three | cmp - three
 	filestore repair
 	filestore gc
 	whole
+}
+
+@test "put does not need one key of its lease per chunk" {
+	local put
+	seq 1000001 1000030 >numbers
+	CHUNK=8 filestore put - numbers <in 3>&- & put=$!
+	exec 9>in
+	head -c 20 numbers >&9
+	eventually has_holds
+	fill_lease "$(first_lease)" 9995
+	tail -c +21 numbers >&9
+	exec 9>&-
+	wait "$put"
+	filestore get numbers | cmp - numbers
+	forget numbers
+}
+
+@test "put refuses a file with one chunk too many, and an invalid CHUNK, before it stores anything" {
+	local before size
+	before=$(copies)
+	head -c 180001 big >long
+	CHUNK=1 run -2 filestore put long
+	assert_output --partial "cannot put 'long': a file has at most 180000 chunks"
+	# shellcheck disable=SC2016 # the script must not expand it either
+	for size in 0 -5 1.5M 99999999999999T 'x[$(touch injected)]'; do
+		CHUNK=$size run -2 filestore put long
+		assert_output --partial 'invalid CHUNK'
+	done
+	assert_equal "$(copies)" "$before"
+}
+
+@test "gc keeps the chunks of a get that starts while gc reads the keys" {
+	local gc get
+	filestore put late
+	paused gc 'list*file/' 1 gc 3>&- & gc=$!
+	eventually test -e gc.paused
+	filestore get late >out 3>&- & get=$!
+	{
+		head -c 1
+		filestore delete late
+		touch gc.resume
+		wait "$gc"
+		cat
+	} <out >got
+	wait "$get"
+	cmp got late
+	filestore gc
+}
+
+@test "add refuses a host that ssh could take for an option, and put ignores one that is already stored" {
+	local host
+	mock_ssh
+	for host in -oProxyCommand=x:dir user@-oProxyCommand=x:dir -l@server:dir :dir "server:$(printf %0250d 0)"; do
+		run -2 filestore add "$host" south
+		assert_output --partial 'invalid host'
+	done
+	run -2 filestore add "$DIR/east1" south
+	assert_output --partial "already the host 'east1'"
+	at_store put host/-oProxyCommand=x:dir '1 south'
+	run -0 filestore put /etc/passwd
+	assert_output "filestore: ignoring the invalid host '-oProxyCommand=x:dir': remove it with 'filestore remove'"
+	filestore remove -oProxyCommand=x:dir
+	assert_equal "$(cat ssh.log)" ''
 }
