@@ -5,12 +5,13 @@
  * cluster's number (cluster.c) and the data kept beside the old log.  The snapshot gets the state, with the new
  * cluster's initial members.  So all nodes start alike, as if a leader had sent each the same snapshot.
  *
- * A pipe can be read only once, so it is first copied to a nameless file on the data directory's file system.
+ * A pipe can be read only once, so the first pass copies it to a nameless file on the data directory's file system.
  *
  * The snapshot gets its name last, once the log is durable.  So a directory with the number but no snapshot is an
  * interrupted restore, and is written again.  A directory with both is complete, and the node starts from it.
  */
 #include "lib/base/err.h"
+#include "lib/base/path.h"
 #include "lib/base/write.h"
 #include "lib/node/inside.h"
 #include "lib/format/log/backup.h"
@@ -19,31 +20,68 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { READ_BYTES = 1 << 18 };
+enum { READ_BYTES = 1 << 18, PEEK_MS = 2000 };
 
 /* --- The file --- */
 
 struct file {
 	const char *path;
 	int fd;
-	int copy;                       /* receives each byte that is read; -1: none */
+	bool copying;                   /* fd is a pipe, and each byte that is read goes to pipe_copy */
 	struct backup_reader *reader;
 };
 
-/* The verified copy of a pipe, or -1.  It outlives a node_restore that has to wait for an init. */
+/* The copy of a pipe, or -1.  It outlives a node_restore that has to wait for an init. */
 static int pipe_copy = -1;
 
-static void open_file(struct file *f, const char *path, int flags)
+/* True for a file that can be read only once.  Exits if that file is standard input. */
+static bool is_pipe(const char *path)
 {
-	*f = (struct file){ .path = path, .copy = -1, .reader = backup_new() };
-	f->fd = pipe_copy < 0 ? open(path, O_RDONLY | O_CLOEXEC | flags) : dup(pipe_copy);
-	if (f->fd < 0 || (pipe_copy >= 0 && lseek(f->fd, 0, SEEK_SET) < 0))
-		die(EXIT_USAGE, "cannot open '%s': %s", path, strerror(errno));
+	struct stat file, in;
+	bool exists = !stat(path, &file);
+	bool once = exists && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode);
+	bool is_input = once && !fstat(STDIN_FILENO, &in) && in.st_dev == file.st_dev && in.st_ino == file.st_ino;
+
+	if (is_input || (!exists && !strcmp(path, "-")))
+		die(EXIT_USAGE, "cannot restore from '%s': standard input carries the node's messages "
+		    "(use --restore <(COMMAND) or a FIFO)", path);
+	return once;
+}
+
+/* The data directory is not created before the backup is verified.  /tmp may be in memory. */
+static void create_copy(const struct node *n)
+{
+	char *data = must_strdup(n->options->data ? n->options->data : ".");
+	const char *dir = access(data, F_OK) ? dirname(data) : data;
+	char *name = path_of(dir, ".restore-XXXXXX");
+
+	pipe_copy = mkostemp(name, O_CLOEXEC);
+	if (pipe_copy < 0 || unlink(name))
+		die(EXIT_SYSTEM, "cannot create a temporary file in '%s': %s", dir, strerror(errno));
+	free(name);
+	free(data);
+}
+
+/* Opens the backup at its start.  A pipe must be read to its end before the next call. */
+static void open_file(const struct node *n, struct file *f)
+{
+	f->path = n->options->restore;
+	f->copying = pipe_copy < 0 && is_pipe(f->path);
+	f->fd = pipe_copy < 0 ? open(f->path, O_RDONLY | O_CLOEXEC) : dup(pipe_copy);
+	if (f->fd < 0 || (!f->copying && lseek(f->fd, 0, SEEK_SET) < 0))
+		die(EXIT_USAGE, "cannot open '%s': %s", f->path, strerror(errno));
+	if (f->copying) {
+		/* If several nodes were given this pipe, one reads all of it, and the others can report the cause. */
+		(void)flock(f->fd, LOCK_EX);
+		create_copy(n);
+	}
+	f->reader = backup_new();
 }
 
 static void close_file(struct file *f)
@@ -52,91 +90,33 @@ static void close_file(struct file *f)
 	close(f->fd);
 }
 
-/* Passes the next bytes to the reader.  Returns false at the end of the file. */
-static bool feed(struct file *f)
-{
-	static char bytes[READ_BYTES];
-	ssize_t n;
-
-	do
-		n = read(f->fd, bytes, READ_BYTES);
-	while (n < 0 && errno == EINTR);
-	if (n < 0)
-		die(EXIT_SYSTEM, "cannot read '%s': %s", f->path, strerror(errno));
-	if (f->copy >= 0 && !write_all(f->copy, bytes, (size_t)n))
-		die(EXIT_SYSTEM, "cannot write a temporary copy of '%s': %s", f->path, strerror(errno));
-	backup_feed(f->reader, bytes, (size_t)n);
-	return n > 0;
-}
-
 /* Reads the next record after the header.  Returns false at the end of the file, and exits on any error. */
 static bool next_record(struct file *f, struct wire_text *json)
 {
-	for (bool ended = false; !backup_next(f->reader, json); ended = !feed(f)) {
-		const char *wrong = backup_wrong(f->reader, ended);
+	static char bytes[READ_BYTES];
+	ssize_t n = 1;
+
+	while (!backup_next(f->reader, json)) {
+		const char *wrong = backup_wrong(f->reader, !n);
 
 		if (wrong)
 			die(EXIT_DATA, "'%s', %s", f->path, wrong);
-		if (ended)
+		if (!n)
 			return false;
+		do
+			n = read(f->fd, bytes, READ_BYTES);
+		while (n < 0 && errno == EINTR);
+		if (n < 0)
+			die(EXIT_SYSTEM, "cannot read '%s': %s", f->path, strerror(errno));
+		if (f->copying && !write_all(pipe_copy, bytes, (size_t)n))
+			die(EXIT_SYSTEM, "cannot write a temporary copy of '%s': %s", f->path, strerror(errno));
+		if (f->copying && lseek(pipe_copy, 0, SEEK_CUR) == 0)
+			die(EXIT_DATA, "'%s' is empty: its writer failed, or the pipe was already read "
+			    "(each node needs its own pipe)", f->path);
+		backup_feed(f->reader, bytes, (size_t)n);
 	}
 	return true;
 }
-
-/* --- Pipes --- */
-
-/* True for a file that can be read only once.  Exits if that file is standard input. */
-static bool is_pipe(const char *path)
-{
-	struct stat file, in;
-	bool exists = !stat(path, &file);
-	bool once = exists && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode) || S_ISCHR(file.st_mode));
-
-	if (once ? !fstat(STDIN_FILENO, &in) && in.st_dev == file.st_dev && in.st_ino == file.st_ino :
-		   !exists && !strcmp(path, "-"))
-		die(EXIT_USAGE, "cannot restore from '%s': standard input carries the node's messages "
-		    "(use --restore <(COMMAND) or a FIFO)", path);
-	return once;
-}
-
-/* The data directory is not created before the backup is verified.  /tmp may be in memory. */
-static int create_copy(const struct node *n)
-{
-	char *data = must_strdup(n->options->data ? n->options->data : ".");
-	const char *dir = access(data, F_OK) ? dirname(data) : data;
-	struct buf name = { 0 };
-	int fd;
-
-	buf_printf(&name, "%s/.restore-XXXXXX%c", dir, 0);
-	fd = mkostemp(name.at, O_CLOEXEC);
-	if (fd < 0 || unlink(name.at))
-		die(EXIT_SYSTEM, "cannot create a temporary file in '%s': %s", dir, strerror(errno));
-	buf_release(&name);
-	free(data);
-	return fd;
-}
-
-static void copy_pipe(const struct node *n)
-{
-	struct wire_text json;
-	struct file f;
-
-	if (pipe_copy >= 0 || !is_pipe(n->options->restore))
-		return;
-	open_file(&f, n->options->restore, 0);
-	/* If several nodes were given this pipe, one reads all of it, and the others can report the cause. */
-	(void)flock(f.fd, LOCK_EX);
-	f.copy = create_copy(n);
-	if (!feed(&f))
-		die(EXIT_DATA, "'%s' is empty: its writer failed, or the pipe was already read "
-		    "(each node needs its own pipe)", f.path);
-	while (next_record(&f, &json))
-		;
-	pipe_copy = f.copy;
-	close_file(&f);
-}
-
-/* --- Verifying --- */
 
 /* True for the Paxos log records that describe registers. */
 static bool is_register(struct wire_text json)
@@ -145,22 +125,22 @@ static bool is_register(struct wire_text json)
 }
 
 /* Returns the backup's header.  Exits unless the file is complete and this node can use it. */
-static struct backup_head check(const struct node *n, struct file *f, const char *path)
+static struct backup_head check(const struct node *n, struct file *f)
 {
 	bool registers = false;
 	struct backup_head head;
 	struct wire_text json;
 
-	open_file(f, path, 0);
+	open_file(n, f);
 	while (next_record(f, &json))
 		registers |= is_register(json);
 	head = *backup_head(f->reader);
 	close_file(f);
 	if (head.program != !!n->options->machine)
-		die(EXIT_USAGE, "'%s' has %s", path, head.program ? "the state of a program, which needs --machine" :
+		die(EXIT_USAGE, "'%s' has %s", f->path, head.program ? "the state of a program, which needs --machine" :
 		    "keys and values, and --machine replicates a program");
 	if (registers && !n->protocol->beside)
-		die(EXIT_USAGE, "'%s' has registers of paxos-node, which this protocol has not", path);
+		die(EXIT_USAGE, "'%s' has registers of paxos-node, which this protocol has not", f->path);
 	return head;
 }
 
@@ -226,7 +206,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 	cluster_set(n, head->number);
 	identity_found(n, head->index);
 	add_header(n, &lines, head->index);
-	open_file(f, n->options->restore, 0);
+	open_file(n, f);
 	while (next_record(f, &json)) {
 		if (is_register(json))
 			node_record(n, &(struct store_part){ json.p, json.len }, 1);
@@ -241,7 +221,6 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 	close_file(f);
 	if (pipe_copy >= 0)
 		close(pipe_copy);
-	pipe_copy = -1;
 	buf_release(&lines);
 	disk_flush_now(n);
 	node_check(store_writer_finish(w, &bytes, &report), &report);
@@ -249,25 +228,26 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 
 /* --- Restoring --- */
 
-/*
- * Returns the number in the pipe's header, or `otherwise` if there is none.  At a restart the pipe may be used up, or
- * lack a writer.
- */
-static uint64_t peek_pipe(const struct node *n, struct file *f, uint64_t otherwise)
+/* True unless the pipe has another backup's header.  At a restart the pipe may be used up, or its writer silent. */
+static bool pipe_agrees(const struct node *n, uint64_t cluster)
 {
-	struct wire_text json;
-	uint64_t number = otherwise;
+	struct pollfd in = { .fd = open(n->options->restore, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };
+	struct backup_reader *reader = backup_new();
+	char bytes[PIPE_BUF];
+	bool agrees;
 
-	open_file(f, n->options->restore, O_NONBLOCK);
-	fcntl(f->fd, F_SETFL, 0);
-	while (!backup_head(f->reader) && !backup_wrong(f->reader, false) && feed(f))
-		backup_next(f->reader, &json);
-	if (backup_head(f->reader))
-		number = backup_head(f->reader)->number;
-	else
-		warn("'%s' supplies no backup header: node '%s' continues with its directory", f->path, n->id);
-	close_file(f);
-	return number;
+	while (!backup_head(reader) && poll(&in, 1, PEEK_MS) > 0) {
+		ssize_t len = read(in.fd, bytes, sizeof(bytes));
+
+		if (len <= 0 || backup_check(reader, bytes, (size_t)len, false))
+			break;
+	}
+	if (!backup_head(reader))
+		warn("'%s' supplies no backup header: node '%s' continues with its directory",
+		     n->options->restore, n->id);
+	agrees = !backup_head(reader) || backup_head(reader)->number == cluster;
+	close_file(&(struct file){ .fd = in.fd, .reader = reader });
+	return agrees;
 }
 
 /* True if the directory was restored from this file.  After a complete restore the file need not exist. */
@@ -280,10 +260,9 @@ static bool is_of(const struct node *n, struct file *f, uint64_t cluster, bool w
 		warn("'%s' is not there any more: node '%s' goes on with its directory", n->options->restore, n->id);
 		return true;
 	}
-	if (is_pipe(n->options->restore) && (whole || !cluster))
-		return cluster && peek_pipe(n, f, cluster) == cluster;
-	copy_pipe(n);
-	open_file(f, n->options->restore, 0);
+	if (is_pipe(n->options->restore))
+		return cluster && (whole ? pipe_agrees(n, cluster) : check(n, f).number == cluster);
+	open_file(n, f);
 	next_record(f, &json);
 	number = backup_head(f->reader)->number;
 	close_file(f);
@@ -325,8 +304,7 @@ void node_restore(struct node *n, const char *cluster)
 	allow_signal(SIGTERM, &term);
 	allow_signal(SIGINT, &interrupt);
 	if (!has_begun(n, &f, cluster)) {
-		copy_pipe(n);
-		head = check(n, &f, n->options->restore);
+		head = check(n, &f);
 		node_open_store(n, cluster);
 		look_around(n, &found);
 		/* Otherwise the node waits for an init, which names the cluster. */

@@ -66,11 +66,11 @@ refused() {
 	sed 4d whole >fewer
 	refused 3 fewer "'fewer', line $((last - 1)), byte $(head -n -1 fewer | wc -c): the number of lines is another"
 	: >empty
-	refused 3 empty "'empty', line 1, byte 0: this is no backup"
+	refused 3 empty "'empty', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
 	head -c 100000 /dev/urandom >noise
-	refused 3 noise "'noise', line 1, byte 0: this is no backup"
+	refused 3 noise "'noise', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
 	head -n 1 n1."${NODE%-node}"/*.snapshot >snapshot
-	refused 3 snapshot "'snapshot', line 1, byte 0: this is no backup"
+	refused 3 snapshot "'snapshot', line 1, byte 0: this is no backup, or it is compressed or cut off in its header"
 	refused 2 nothing "cannot open 'nothing': No such file or directory"
 	refused 2 whole "'whole' has keys and values, and --machine replicates a program" --machine cat
 }

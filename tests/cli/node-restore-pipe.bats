@@ -49,9 +49,9 @@ assert_refused() {
 	restore <(head -c -3 backup)
 	assert_refused 3 'the file ends here, and its last record is missing'
 	restore <(head -c 40 backup)
-	assert_refused 3 'line 1, byte 0: the file ends inside its header'
+	assert_refused 3 'cut off in its header'
 	restore <(gzip <backup)
-	assert_refused 3 'the data is compressed: decompress it with gunzip'
+	assert_refused 3 'it is compressed'
 	restore <(cat backup backup)
 	assert_refused 3 'something follows the last record'
 	restore <(yes)
@@ -60,7 +60,7 @@ assert_refused() {
 	assert_refused 3 'is empty: its writer failed, or the pipe was already read'
 	printf '\xfd7zXZ\0\0\4' >backup.xz
 	restore backup.xz
-	assert_refused 3 'decompress it with unxz'
+	assert_refused 3 'it is compressed'
 }
 
 @test "a temporary copy that cannot be created or written is exit 4 and leaves nothing" {
@@ -83,23 +83,36 @@ assert_refused() {
 	assert_restored
 }
 
-@test "a restart accepts the same backup, a used pipe or a FIFO without a writer, but not another backup" {
+@test "a restart accepts the same backup, a used pipe or a silent FIFO, but not another backup" {
 	make_backup backup
 	make_backup other
 	restore <(cat backup)
 	restore <(cat backup)
 	assert_restored
+	restore <(true)
+	assert_restored
 	mkfifo fifo
+	exec 5<>fifo
 	restore fifo
 	assert_restored
 	assert_regex "$stderr" "'fifo' supplies no backup header: node 'n1' continues with its directory"
 	restore <(tail -c +30 backup)
 	assert_restored
-	restore <(cat other)
+	cat other >&5
+	restore fifo
+	exec 5>&-
 	assert_failure 2
 	assert_regex "$stderr" 'did not begin with .*, which needs an empty one'
 	restore fifo other.data
 	assert_failure 2
+}
+
+@test "a restart does not hang on a FIFO that has no writer" {
+	make_backup backup
+	restore backup
+	mkfifo fifo
+	restore fifo
+	assert_restored
 }
 
 @test "SIGTERM ends a node that waits for the rest of its pipe" {

@@ -105,11 +105,13 @@ static void nothing_may_be_missing_or_follow(void **state)
 
 static void another_version_is_told_from_garbage(void **state)
 {
+	static const char no_header[] =
+		"line 1, byte 0: this is no backup, or it is compressed or cut off in its header";
 	static const struct { const char *head, *why; } known[] = {
 		{ "{\"backup\":2,\"number\":{}}", "line 1, byte 0: a backup of a later version of this program" },
 		{ "{\"backup\":1,\"protocol\":\"raft\"}", "line 1, byte 0: the header of this backup makes no sense" },
-		{ "{\"last_included_index\":7}", "line 1, byte 0: this is no backup" },
-		{ "{\"backup\":", "line 1, byte 0: this is no backup" },
+		{ "{\"last_included_index\":7}", no_header },
+		{ "{\"backup\":", no_header },
 	};
 
 	(void)state;

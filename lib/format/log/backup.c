@@ -8,14 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HEADER_START "{\"backup\":"
-
 struct backup_reader {
 	struct snapshot_lines lines;
 	struct backup_head head;
 	bool begun;                     /* the header was read */
-	char start[sizeof(HEADER_START) - 1 + RECORD_HEAD_BYTES];       /* the first bytes of the file */
-	size_t start_len;
 	char wrong[256];
 };
 
@@ -35,8 +31,6 @@ void backup_free(struct backup_reader *b)
 
 void backup_feed(struct backup_reader *b, const char *bytes, size_t len)
 {
-	for (size_t i = 0; i < len && b->start_len < sizeof(b->start); i++)
-		b->start[b->start_len++] = bytes[i];
 	line_feed(&b->lines.reader, bytes, len);
 }
 
@@ -81,24 +75,6 @@ const struct backup_head *backup_head(const struct backup_reader *b)
 	return b->begun ? &b->head : NULL;
 }
 
-/* Explains an error in the first line.  `why` is NULL if the file ends in that line. */
-static const char *why_no_header(const struct backup_reader *b, const char *why)
-{
-	static const struct { const char *magic, *why; } formats[] = {
-		{ "\x1f\x8b\x08", "the data is compressed: decompress it with gunzip" },
-		{ "\x28\xb5\x2f\xfd", "the data is compressed: decompress it with unzstd" },
-		{ "\xfd" "7zXZ", "the data is compressed: decompress it with unxz" },
-		{ "BZh", "the data is compressed: decompress it with bunzip2" },
-	};
-
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++)
-		if (!strncmp(b->start, formats[i].magic, strlen(formats[i].magic)))
-			return formats[i].why;
-	if (!why && !memcmp(b->start + RECORD_HEAD_BYTES, HEADER_START, sizeof(HEADER_START) - 1))
-		return "the file ends inside its header";
-	return "this is no backup";
-}
-
 const char *backup_wrong(struct backup_reader *b, bool ended)
 {
 	const struct snapshot_lines *l = &b->lines;
@@ -106,7 +82,7 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 
 	/* Almost any error in the first line means that the file is not a backup. */
 	if (!b->head.version && (why || ended) && why != snapshot_crlf)
-		why = why_no_header(b, why);
+		why = "this is no backup, or it is compressed or cut off in its header";
 	else if (!why && ended && !l->ended)
 		why = "the file ends here, and its last record is missing";
 	if (!why)
