@@ -24,7 +24,7 @@ static void disk_done(void *arg)
 	n->flushing = false;
 	n->slow.took_ns = n->now_ns - n->slow.began_ns;
 	n->count.flushes++;
-	histogram_add(&n->monitor.latency.flush, n->slow.took_ns);
+	metrics_observe(&n->monitor.latency.flush, n->slow.took_ns);
 	n->count.flush_ns += n->slow.took_ns;
 	if (n->slow.took_ns > n->count.flush_max_ns)
 		n->count.flush_max_ns = n->slow.took_ns;

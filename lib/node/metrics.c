@@ -12,7 +12,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { METRIC_BYTES = 64 };
+enum { METRIC_BYTES = 64, INCLUDE_BYTES_MAX = 64 << 10 };
+
+/* --- Histograms --- */
+
+/* Each bucket's inclusive upper bound, from 100 microseconds to 10 seconds. */
+static const uint64_t bound_ns[METRICS_BUCKETS] = {
+	100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000, 25000000, 50000000, 100000000, 250000000,
+	500000000, 1000000000, 2500000000, 5000000000, 10000000000, UINT64_MAX,
+};
+
+void metrics_observe(struct metrics_histogram *h, uint64_t ns)
+{
+	size_t i = 0;
+
+	while (ns > bound_ns[i])
+		i++;
+	h->count[i]++;
+	h->sum_ns += (double)ns;
+}
 
 /* --- Words --- */
 
@@ -85,31 +103,13 @@ static const char *help_of(const char *name)
 	return NULL;
 }
 
-/* A name's end, the unit it stands for in a metric's name, and how many make one of those. */
-struct unit { const char *end, *unit; double parts; };
-
-static const struct unit units[] = {
-	{ "_us", "seconds", 1e6 }, { "_ns", "seconds", 1e9 }, { "_seconds", "seconds", 1 }, { "_bytes", "bytes", 1 },
-};
-
-static const struct unit *unit_of(const char *name)
-{
-	size_t len = strlen(name);
-
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		size_t end = strlen(units[i].end);
-
-		if (len > end && !strcmp(name + len - end, units[i].end))
-			return &units[i];
-	}
-	return NULL;
-}
-
 /* --- Lines --- */
 
 struct text {
 	struct buf b;
 	const char *id;
+	char metric[METRIC_BYTES];      /* the name of the current metric */
+	double divisor;                 /* converts its values to seconds, or is 1 */
 };
 
 static void put_escaped(struct buf *b, const char *s)
@@ -124,134 +124,91 @@ static void put_escaped(struct buf *b, const char *s)
 	}
 }
 
-/* The lines before a metric's samples; out: its name, which ends in _total where it is a counter. */
-static void begin_metric(struct text *t, const char *name, const char *type, char metric[METRIC_BYTES])
+/* Writes the TYPE and HELP lines, and makes the metric the current one. */
+static void begin_metric(struct text *t, const char *name, const char *type)
 {
-	const struct unit *unit = unit_of(name);
-	size_t stem = strlen(name) - (unit ? strlen(unit->end) : 0);
+	const char *unit = strrchr(name, '_');
+	bool is_time = unit && (!strcmp(unit, "_us") || !strcmp(unit, "_ns"));
+	size_t stem = is_time ? (size_t)(unit - name) : strlen(name);
 
-	snprintf(metric, METRIC_BYTES, "faultline_%.*s%s%s%s", (int)stem, name, unit ? "_" : "", unit ? unit->unit : "",
-		 *type == 'c' ? "_total" : "");
-	buf_printf(&t->b, "# TYPE %s %s\n# HELP %s %s\n", metric, type, metric, help_of(name));
+	t->divisor = !is_time ? 1 : !strcmp(unit, "_us") ? 1e6 : 1e9;
+	snprintf(t->metric, METRIC_BYTES, "faultline_%.*s%s%s", (int)stem, name, is_time ? "_seconds" : "",
+		 !strcmp(type, "counter") ? "_total" : "");
+	buf_printf(&t->b, "# TYPE %s %s\n# HELP %s %s\n", t->metric, type, t->metric, help_of(name));
 }
 
-/* `NAME{id="ID"`, to be followed by more labels and the sample's end. */
-static void begin_sample(struct text *t, const char *metric, const char *suffix)
+/* Writes a sample of the current metric.  The label is left out if `text` is NULL. */
+static void put_sample(struct text *t, const char *suffix, const char *label, const char *text, double value)
 {
-	buf_printf(&t->b, "%s%s{id=\"", metric, suffix);
+	buf_printf(&t->b, "%s%s{id=\"", t->metric, suffix);
 	put_escaped(&t->b, t->id);
-	buf_putc(&t->b, '"');
+	if (text) {
+		buf_printf(&t->b, "\",%s=\"", label);
+		put_escaped(&t->b, text);
+	}
+	buf_printf(&t->b, "\"} %.16g\n", value);        /* exact for integers up to 2^53 */
 }
 
-static void put_label(struct text *t, const char *label, const char *value)
+static void put_number(struct text *t, const char *name, const char *type, double value)
 {
-	buf_printf(&t->b, ",%s=\"", label);
-	put_escaped(&t->b, value);
-	buf_putc(&t->b, '"');
-}
-
-static void end_sample(struct text *t, const char *name, const json_t *number)
-{
-	const struct unit *unit = unit_of(name);
-	double parts = unit ? unit->parts : 1;
-
-	if (json_is_integer(number) && parts == 1)
-		buf_printf(&t->b, "} %lld\n", (long long)json_integer_value(number));
-	else
-		buf_printf(&t->b, "} %.15g\n", json_number_value(number) / parts);
-}
-
-static void put_number(struct text *t, const char *name, const char *type, const json_t *number)
-{
-	char metric[METRIC_BYTES];
-
-	begin_metric(t, name, type, metric);
-	begin_sample(t, metric, "");
-	end_sample(t, name, number);
+	begin_metric(t, name, type);
+	put_sample(t, "", NULL, NULL, value / t->divisor);
 }
 
 /* The label is the first word of the name, as in follower_index.  The timestamp carries the cluster's id. */
 static void put_family(struct text *t, const char *name, json_t *samples)
 {
-	char metric[METRIC_BYTES], label[METRIC_BYTES] = "cluster_id";
+	char label[METRIC_BYTES] = "cluster_id";
 	const char *key;
 	json_t *number;
 
 	if (strcmp(name, "metrics_timestamp_us") != 0)
 		snprintf(label, sizeof(label), "%.*s", (int)strcspn(name, "_"), name);
-	begin_metric(t, name, "gauge", metric);
-	json_object_foreach(samples, key, number) {
-		begin_sample(t, metric, "");
-		put_label(t, label, key);
-		end_sample(t, name, number);
-	}
+	begin_metric(t, name, "gauge");
+	json_object_foreach(samples, key, number)
+		put_sample(t, "", label, key, json_number_value(number) / t->divisor);
 }
 
-static void put_histogram(struct text *t, const char *name, const struct histogram *h)
+static void put_histogram(struct text *t, const char *name, const struct metrics_histogram *h)
 {
-	char metric[METRIC_BYTES];
-	unsigned long long count = 0;
+	double count = 0;
+	char bound[16];
 
-	begin_metric(t, name, "histogram", metric);
-	for (size_t i = 0; i < HISTOGRAM_BUCKETS; i++) {
-		count += h->count[i];
-		begin_sample(t, metric, "_bucket");
-		if (i < HISTOGRAM_BUCKETS - 1)
-			buf_printf(&t->b, ",le=\"%g\"} %llu\n", (double)histogram_bound_ns[i] / 1e9, count);
-		else
-			buf_printf(&t->b, ",le=\"+Inf\"} %llu\n", count);
+	begin_metric(t, name, "histogram");
+	for (size_t i = 0; i < METRICS_BUCKETS; i++) {
+		count += (double)h->count[i];
+		snprintf(bound, sizeof(bound), "%g", (double)bound_ns[i] / t->divisor);
+		put_sample(t, "_bucket", "le", bound_ns[i] == UINT64_MAX ? "+Inf" : bound, count);
 	}
-	begin_sample(t, metric, "_sum");
-	buf_printf(&t->b, "} %.15g\n", h->sum_ns / 1e9);
-	begin_sample(t, metric, "_count");
-	buf_printf(&t->b, "} %llu\n", count);
-}
-
-static void put_state(struct text *t, const char *metric, const char *state, bool is_so)
-{
-	begin_sample(t, metric, "");
-	put_label(t, metric, state);
-	buf_printf(&t->b, "} %d\n", is_so);
+	put_sample(t, "_sum", NULL, NULL, h->sum_ns / t->divisor);
+	put_sample(t, "_count", NULL, NULL, count);
 }
 
 static void put_role(struct text *t, const char *role)
 {
 	static const char *const roles[] = { "follower", "candidate", "leader", "learner" };
-	char metric[METRIC_BYTES];
 	bool known = false;
 
-	begin_metric(t, "role", "gauge", metric);
+	begin_metric(t, "role", "gauge");
 	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles); i++) {
 		known |= !strcmp(roles[i], role);
-		put_state(t, metric, roles[i], !strcmp(roles[i], role));
+		put_sample(t, "", t->metric, roles[i], !strcmp(roles[i], role));
 	}
 	if (!known)
-		put_state(t, metric, role, true);
+		put_sample(t, "", t->metric, role, 1);
 }
 
-static void put_leader(struct text *t, const json_t *leader)
+static void put_leader(struct text *t, const char *leader)
 {
-	char metric[METRIC_BYTES];
-
-	begin_metric(t, "leader", "gauge", metric);
-	begin_sample(t, metric, "");
-	if (json_is_string(leader))
-		put_label(t, "leader", json_string_value(leader));
-	buf_printf(&t->b, "} %d\n", json_is_string(leader));
+	begin_metric(t, "leader", "gauge");
+	put_sample(t, "", "leader", leader, leader != NULL);
 }
 
 static void put_list(struct text *t, const char *name, const json_t *list)
 {
 	const json_t *first = json_array_get(list, 0);
-	json_t *count;
 
-	if (json_is_number(first)) {
-		put_number(t, name, "gauge", first);
-		return;
-	}
-	count = json_integer((json_int_t)json_array_size(list));
-	put_number(t, name, "gauge", count);
-	json_decref(count);
+	put_number(t, name, "gauge", json_is_number(first) ? json_number_value(first) : (double)json_array_size(list));
 }
 
 static void put_member(struct text *t, const char *name, json_t *value)
@@ -259,9 +216,9 @@ static void put_member(struct text *t, const char *name, json_t *value)
 	if (!strcmp(name, "role") && json_is_string(value))
 		put_role(t, json_string_value(value));
 	else if (!strcmp(name, "leader"))
-		put_leader(t, value);
+		put_leader(t, json_string_value(value));
 	else if (json_is_number(value))
-		put_number(t, name, "gauge", value);
+		put_number(t, name, "gauge", json_number_value(value));
 	else if (json_is_array(value))
 		put_list(t, name, value);
 	else if (json_object_size(value))
@@ -278,38 +235,31 @@ static void put_status(struct text *t, json_t *status)
 			put_member(t, name, value);
 	json_object_foreach(counters, name, value)
 		if (help_of(name) && json_is_number(value))
-			put_number(t, name, "counter", value);
+			put_number(t, name, "counter", json_number_value(value));
 }
 
 /* --- The file --- */
 
-/* Appends the whole text of the file, or nothing.  Returns NULL or the reason. */
-static const char *include_file(struct buf *b, int fd)
-{
-	char *text = buf_room(b, METRICS_INCLUDE_BYTES_MAX + 1);
-	ssize_t len = pread(fd, text, METRICS_INCLUDE_BYTES_MAX + 1, 0);
-
-	if (len < 0)
-		return strerror(errno);
-	if (len > METRICS_INCLUDE_BYTES_MAX)
-		return "the file is larger than 64 KiB";
-	b->len += (size_t)len;
-	if (len && text[len - 1] != '\n')
-		buf_putc(b, '\n');
-	return NULL;
-}
-
+/* Appends the whole text of the file, or nothing. */
 static void put_include(struct buf *b, const char *path)
 {
 	static bool logged;
+	char *text = buf_room(b, INCLUDE_BYTES_MAX + 1);
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);         /* a FIFO must not block the node */
-	const char *why = fd >= 0 ? include_file(b, fd) : errno == ENOENT ? NULL : strerror(errno);
+	ssize_t len = fd < 0 ? -1 : pread(fd, text, INCLUDE_BYTES_MAX + 1, 0);
+	bool unusable = len < 0 ? errno != ENOENT : len > INCLUDE_BYTES_MAX;
 
-	if (why && !logged)
-		warn("cannot include '%s' in the metrics: %s", path, why);
-	logged = why != NULL;
+	if (unusable && !logged)
+		warn("cannot include '%s' in the metrics: %s", path,
+		     len < 0 ? strerror(errno) : "the file is larger than 64 KiB");
+	logged = unusable;
 	if (fd >= 0)
 		close(fd);
+	if (unusable || len <= 0)
+		return;
+	b->len += (size_t)len;
+	if (text[len - 1] != '\n')
+		buf_putc(b, '\n');
 }
 
 /* The directory may be shared with other users, so a leftover file or symbolic link is replaced, never opened. */

@@ -22,18 +22,24 @@
 #define NODE_METRICS_H
 
 #include "lib/format/log/store.h"
-#include "lib/node/histogram.h"
 
 #include <jansson.h>
 
-enum { METRICS_INCLUDE_BYTES_MAX = 64 << 10 };
+enum { METRICS_BUCKETS = 17 };
 
-struct metrics_latency { struct histogram request, flush; };
+struct metrics_histogram {
+	uint64_t count[METRICS_BUCKETS];        /* not cumulative */
+	double sum_ns;                          /* an integer would wrap within days if many requests wait */
+};
+
+struct metrics_latency { struct metrics_histogram request, flush; };
+
+void metrics_observe(struct metrics_histogram *, uint64_t ns);
 
 /*
  * Writes PATH.new with mode 0644 and renames it, so a reader sees a complete file.  Nothing is flushed to the disk.
  * The text of the file `include`, unless that is NULL, is copied before # EOF.  An include that is missing is skipped.
- * One that is unreadable or too large is skipped too, and logged once.
+ * One that is unreadable or larger than 64 KiB is skipped too, and logged once.
  * The status is not changed.  Returns 0, or STORE_ESYSTEM and leaves the previous file in place.
  */
 __attribute__((warn_unused_result))

@@ -43,7 +43,8 @@ void answer(struct node *n, const struct origin *o, struct wire_text inside)
 		return;         /* wants none */
 	/* A request for data arrived one timeout before its deadline.  An init and a bad line have no deadline. */
 	if (!o->admin && o->deadline_ns)
-		histogram_add(&n->monitor.latency.request, n->now_ns + n->options->request_timeout_ns - o->deadline_ns);
+		metrics_observe(&n->monitor.latency.request,
+				n->now_ns + n->options->request_timeout_ns - o->deadline_ns);
 	b = output_begin(n, false);
 	wire_begin(b, n->id, n->id_len, o->src.p, o->src.len);
 	buf_add(b, inside.p, inside.len);

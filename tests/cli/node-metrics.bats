@@ -56,6 +56,18 @@ assert_covers_status() {
 	done
 }
 
+@test "a file that cannot be rewritten is exit 4, and the previous file stays complete" {
+	NODE=/usr/bin/env start_node --ignore-signal=XFSZ "$protocol-node" "${alone[@]}" --volatile "${often[@]}"
+	ask '{"type":"write","key":"x","value":1}'
+	rewritten
+	prlimit --pid "$pid" --fsize=2000
+	reap "$pid"
+	assert_equal "$status $(tail -n 1 err)" "4 $NODE: cannot write 'n1.prom': File too large"
+	assert_equal "$(echo n1.prom*)" n1.prom
+	run -0 "$top/tests/tools/exposition" n1.prom
+	metric_is n1 keys '== 1'
+}
+
 @test "an idle node without a leader keeps rewriting the file" {
 	start_node --id n1 --nodes n1,n2,n3 --volatile "${often[@]}"
 	rewritten

@@ -5,12 +5,10 @@
 #include "lib/node/metrics.h"
 
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cmocka.h>
@@ -168,7 +166,7 @@ static void buckets_are_cumulative_and_include_their_bound(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(ns) / sizeof(*ns); i++)
-		histogram_add(&latency.flush, ns[i]);
+		metrics_observe(&latency.flush, ns[i]);
 	text = written(status_text);
 	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"0.0001\"} 2");
 	assert_line(text, "faultline_flush_duration_seconds_bucket{id=\"n1\",le=\"0.1\"} 4");
@@ -224,25 +222,6 @@ static void what_cannot_be_written_is_told_and_leaves_nothing(void **state)
 	assert_non_null(strstr(slurp(), "# EOF\n"));
 }
 
-static void a_full_disk_keeps_the_old_file(void **state)
-{
-	struct rlimit usual;
-	char expected[128];
-	const char *report;
-
-	(void)state;
-	written(status_text);
-	signal(SIGXFSZ, SIG_IGN);
-	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
-	assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 100, usual.rlim_max }), 0);
-	report = failure(path);
-	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
-	snprintf(expected, sizeof(expected), "cannot write '%s': File too large", path);
-	assert_string_equal(report, expected);
-	assert_int_equal(access(aside, F_OK), -1);
-	assert_line(slurp(), "faultline_commit_index{id=\"n1\"} 7");
-}
-
 /* --- The judge --- */
 
 #define A "# TYPE a gauge\n# HELP a b\n"
@@ -285,7 +264,6 @@ int main(void)
 		cmocka_unit_test(buckets_are_cumulative_and_include_their_bound),
 		cmocka_unit_test(a_file_is_replaced_as_a_whole),
 		cmocka_unit_test(what_cannot_be_written_is_told_and_leaves_nothing),
-		cmocka_unit_test(a_full_disk_keeps_the_old_file),
 		cmocka_unit_test(the_checker_refuses_what_is_wrong),
 	};
 
