@@ -260,3 +260,23 @@ by_ssh() {
 	filestore remove absent
 	assert_equal "$(copies)" "$before"
 }
+
+@test "a file or stream with the greatest number of chunks is stored, and one more chunk is refused" {
+	# The real limit takes minutes to reach, so a copy of the scripts gets a lower one.
+	mkdir lowered
+	cp "$BATS_TEST_DIRNAME"/../../lib/share/examples/filestore* lowered
+	sed -i 's/FILE_CHUNKS_MAX=180000$/FILE_CHUNKS_MAX=400/' lowered/filestore-file
+	head -c 800 /dev/zero >largest
+	head -c 801 /dev/zero >larger
+	export CHUNK=2
+	lowered/filestore put largest file
+	lowered/filestore put <(cat largest) file
+	run -2 lowered/filestore put larger file
+	assert_output --partial 'at most 400 chunks'
+	run -2 lowered/filestore put <(cat larger) file
+	assert_output --partial 'at most 400 chunks'
+	# Only the unread part of standard input counts.
+	{ head -c 1 >/dev/null && lowered/filestore put - file; } <larger
+	filestore get file | cmp - largest
+	forget file
+}
