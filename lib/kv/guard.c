@@ -1,206 +1,239 @@
 /* guard: see guard.h */
 #include "lib/kv/guard.h"
-#include "lib/kv/descendants.h"
+#include "lib/base/buf.h"
 #include "lib/kv/link.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ORDERS, SIGNALS, TIMER, INPUTS };
-enum { REAP_BATCH = 100 };
-static const uint64_t LEFTOVER_NS = SECOND_NS, GRACE_NS = 5 * SECOND_NS, POLL_NS = 10 * MS_NS;
+enum { TEXT_BYTES = 128, REAP_BATCH = 100 };
+static const uint64_t NEVER = UINT64_MAX, LEFTOVER_NS = SECOND_NS, GRACE_NS = 5 * SECOND_NS, POLL_NS = 10 * MS_NS;
+
+/* --- Descendants --- */
+
+struct child { pid_t pid, parent; };
+
+/* Returns 0 if the process is gone. */
+static pid_t parent_of(pid_t pid)
+{
+	char text[TEXT_BYTES] = "";
+	const char *name_end;
+	FILE *file;
+
+	snprintf(text, sizeof(text), "/proc/%d/stat", pid);
+	file = fopen(text, "re");
+	if (!file)
+		return 0;
+	name_end = memrchr(text, ')', fread(text, 1, sizeof(text) - 1, file));
+	fclose(file);
+	return name_end ? (pid_t)strtol(name_end + strlen(") S"), NULL, 10) : 0;
+}
+
+static void add_children(struct buf *queue, pid_t parent)
+{
+	char text[TEXT_BYTES];
+	glob_t lists = { 0 };
+
+	snprintf(text, sizeof(text), "/proc/%d/task/*/children", parent);
+	glob(text, GLOB_NOSORT, NULL, &lists);
+	for (size_t i = 0; i < lists.gl_pathc; i++) {
+		FILE *file = fopen(lists.gl_pathv[i], "re");
+
+		while (file && fscanf(file, "%20s", text) == 1)
+			buf_add(queue, &(struct child){ (pid_t)strtol(text, NULL, 10), parent }, sizeof(struct child));
+		if (file)
+			fclose(file);
+	}
+	globfree(&lists);
+}
+
+/*
+ * Signals all descendants outside a process group (0: none), and continues them so that they can handle the signal.
+ * A pid may be reused at any time, so a pidfd pins each process before its parent is verified.
+ */
+static void signal_descendants(int sig, pid_t except_group)
+{
+	char self[TEXT_BYTES] = "";
+	struct buf queue = { 0 };
+
+	/* The /proc of another pid namespace has the same numbers for other processes. */
+	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && strtol(self, NULL, 10) == getpid())
+		add_children(&queue, getpid());
+	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
+		struct child c = *(const struct child *)(void *)(queue.at + at);
+		int fd = (int)syscall(SYS_pidfd_open, c.pid, 0);
+		pid_t parent = parent_of(c.pid);
+
+		if (fd >= 0 && (parent == c.parent || parent == getpid())) {
+			add_children(&queue, c.pid);    /* before the signal orphans them */
+			if (!except_group || getpgid(c.pid) != except_group)
+				syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0);
+			syscall(SYS_pidfd_send_signal, fd, SIGCONT, NULL, 0);
+		}
+		close(fd);
+	}
+	buf_release(&queue);
+}
+
+/* A pass can miss a process that is forked meanwhile, but the caller then adopts it. */
+void guard_kill_descendants(void)
+{
+	pid_t pid = 0;
+
+	for (uint64_t pause_ns = MS_NS / 10; !pid; pause_ns = earlier(pause_ns + pause_ns / 16, SECOND_NS)) {
+		signal_descendants(SIGKILL, 0);
+		link_sleep_until(monotonic_ns() + pause_ns);
+		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+			;
+	}
+}
+
+/* --- The guard --- */
 
 struct guard {
-	struct pollfd input[INPUTS];
 	struct run_limit limit;
-	bool leased;
-	pid_t command, group;
-	bool running;                   /* the command is not reaped, so its pid and process group are its own */
+	pid_t command;                  /* 0: reaped */
+	pid_t group;                    /* the command's own process group; 0: it has none, or the group is empty */
 	int status;
+	bool leased, cut;
 	bool interrupted;               /* the command did not end on its own, so no descendant may outlive it */
 	bool terminated;                /* all descendants got SIGTERM */
 	uint64_t kill_ns;               /* when the remaining processes are killed, if that is before the limit */
 };
 
-static void report(const struct guard *g, struct guard_report r)
+/* A stopped kv must not block the guard while the command runs, but kv needs the last report. */
+static void report(struct guard_report r)
 {
-	(void)!send(g->input[ORDERS].fd, &r, sizeof(r), MSG_NOSIGNAL | MSG_DONTWAIT);
+	(void)!send(STDIN_FILENO, &r, sizeof(r), MSG_NOSIGNAL | (r.kind == GUARD_ENDED ? 0 : MSG_DONTWAIT));
 }
 
-/* Without /proc, only the command and its process group can be found. */
 static void signal_all(struct guard *g, int sig)
 {
-	if (!descendants_signal(sig) && g->running)
-		kill(g->leased ? -g->command : g->command, sig);
+	if (g->group)
+		kill(-g->group, sig);   /* no fork escapes this, and it needs no /proc */
+	signal_descendants(sig, g->group);
 	g->terminated |= sig == SIGTERM;
 }
 
-static void take_signal(struct guard *g, const struct guard_order *order)
+static void take_order(struct guard *g, struct guard_order order)
 {
-	int sig = order->signal;
-
-	g->interrupted |= !g->leased || sig == SIGTERM || sig == SIGINT || sig == SIGQUIT;
+	g->interrupted |= !g->leased || order.signal == SIGTERM || order.signal == SIGINT || order.signal == SIGQUIT;
 	if (!g->leased) {
 		g->kill_ns = earlier(g->kill_ns, run_now_ns() + GRACE_NS);
-		if (!order->delivered)
-			signal_all(g, sig);
-	} else if (g->running) {
-		kill(order->job_control ? -g->command : g->command, sig);
+		signal_all(g, order.signal);
+	} else if (order.signal && g->command) {
+		kill(order.job_control ? -g->command : g->command, order.signal);
+	} else if (!order.signal && !g->cut) {
+		g->limit = order.limit;
 	}
-}
-
-static void take_orders(struct guard *g)
-{
-	struct guard_order order;
-	ssize_t got;
-
-	while ((got = recv(g->input[ORDERS].fd, &order, sizeof(order), MSG_DONTWAIT)) == sizeof(order)) {
-		if (order.signal)
-			take_signal(g, &order);
-		else if (g->limit.term_ns != UINT64_MAX)
-			g->limit = order.limit;
-	}
-	if (got >= 0 || errno != EAGAIN)
-		g->limit.kill_ns = 0;
 }
 
 /* Passes on the signals of the command, as in `kill $PPID`.  Another sender, such as systemd, signals kv as well. */
-static void relay_signals(const struct guard *g)
+static void relay_signals(const struct guard *g, int signals)
 {
-	struct signalfd_siginfo info;
-
-	while (read(g->input[SIGNALS].fd, &info, sizeof(info)) == sizeof(info)) {
+	for (struct signalfd_siginfo info; read(signals, &info, sizeof(info)) > 0;) {
 		pid_t group = getpgid((pid_t)info.ssi_pid);     /* -1: the sender has exited */
 
-		if (info.ssi_signo != SIGCHLD && (group < 0 || group == g->group))
-			report(g, (struct guard_report){ GUARD_SIGNALLED, (int)info.ssi_signo });
+		if (info.ssi_signo != SIGCHLD && (group < 0 || group == getpgid(g->command)))
+			report((struct guard_report){ .kind = GUARD_SIGNALLED, .value = (int)info.ssi_signo });
 	}
 }
 
-/* Returns true if a descendant remains. */
+/* Returns true if a child remains. */
 static bool reap(struct guard *g)
 {
 	for (int i = 0, status; i < REAP_BATCH; i++) {
 		pid_t pid = waitpid(-1, &status, WNOHANG | WUNTRACED);
 
 		if (pid <= 0)
-			return descendants_exist();
-		if (pid != g->command || !g->running)
-			continue;
-		if (WIFSTOPPED(status)) {
-			report(g, (struct guard_report){ GUARD_STOPPED, WSTOPSIG(status) });
-			continue;
+			return !pid;
+		if (pid == g->command && WIFSTOPPED(status)) {
+			report((struct guard_report){ .kind = GUARD_STOPPED, .value = WSTOPSIG(status) });
+		} else if (pid == g->command) {
+			g->command = 0;
+			g->status = status;
+			g->interrupted |= WIFSIGNALED(status);
+			g->kill_ns = earlier(g->kill_ns, run_now_ns() + LEFTOVER_NS);
 		}
-		g->running = false;
-		g->status = status;
-		g->interrupted |= WIFSIGNALED(status);
-		g->kill_ns = earlier(g->kill_ns, run_now_ns() + LEFTOVER_NS);
 	}
 	raise(SIGCHLD);         /* continue after a look at the deadline */
 	return true;
 }
 
-/* Sends the signals that are due.  Returns when to look again, or 0 if the guard's work is done. */
+/* Returns when to look again, or 0 if it is time to kill what may not outlive the command. */
 static uint64_t enforce(struct guard *g)
 {
+	bool children = reap(g);
 	uint64_t now = run_now_ns(), kill_ns = earlier(g->kill_ns, g->limit.kill_ns);
 
-	if (!g->running && !g->interrupted && (!g->leased || kill(-g->command, 0)))
+	if (!g->command && g->group && kill(-g->group, 0))
+		g->group = 0;
+	if (!g->command && !g->group && !(g->interrupted && children))
 		return 0;
-	if (now >= earlier(g->limit.term_ns, g->limit.kill_ns)) {
-		report(g, (struct guard_report){ .kind = GUARD_CUT });
-		g->limit.term_ns = UINT64_MAX;          /* a late renewal cannot undo this */
-		g->interrupted = true;
-	}
-	if (now >= kill_ns) {
-		/* No fork escapes a signal to a group.  The checks above have just shown that the group exists. */
-		if (g->running || !g->interrupted)
-			kill(g->leased ? -g->command : g->command, SIGKILL);
-		if (!g->interrupted)
-			return now < kill_ns + LEFTOVER_NS ? now + POLL_NS : 0;
-		descendants_kill();
+	g->cut |= now >= g->limit.term_ns;
+	g->interrupted |= g->cut;
+	if (now >= kill_ns)
 		return 0;
-	}
-	if (g->interrupted && !g->terminated && (!g->running || (g->leased && g->limit.term_ns == UINT64_MAX)))
+	if (g->interrupted && !g->terminated && (g->cut || !g->command))
 		signal_all(g, SIGTERM);
 	/* The last member of the command's group need not be the guard's child, so its exit may bring no SIGCHLD. */
-	return earlier(earlier(kill_ns, g->limit.term_ns), g->running ? UINT64_MAX : now + POLL_NS);
+	return earlier(g->cut ? kill_ns : g->limit.term_ns, g->command ? kill_ns : now + POLL_NS);
 }
 
-/* Starts the command, and then closes all that the guard has inherited, so that it keeps no pipe or connection open. */
-static void start(struct guard *g, const struct guard_setup *s)
+static void supervise(struct guard *g, int signals, int timer)
 {
-	sigset_t signals = run_forwarded_signals();
+	struct pollfd input[] = { { STDIN_FILENO, POLLIN, 0 }, { signals, POLLIN, 0 }, { timer, POLLIN, 0 } };
+	struct guard_order order;
+	ssize_t got;
 
-	prctl(PR_SET_NAME, "kv-guard");
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	g->command = spawn_must_start(&s->command, "start the command");
-	g->group = getpgid(g->command);
-	setpgid(0, 0);          /* in kv's session: the command's group must not be orphaned, or it could not stop */
-	dup2(s->socket, STDIN_FILENO);
-	close_range(STDOUT_FILENO, ~0u, 0);
-	sigaddset(&signals, SIGCHLD);
-	g->input[ORDERS] = (struct pollfd){ .fd = STDIN_FILENO, .events = POLLIN };
-	g->input[SIGNALS] = (struct pollfd){ .fd = signalfd(-1, &signals, SFD_NONBLOCK), .events = POLLIN };
-	g->input[TIMER] = (struct pollfd){ .fd = timerfd_create(CLOCK_BOOTTIME, 0), .events = POLLIN };
-	if (g->input[SIGNALS].fd < 0 || g->input[TIMER].fd < 0)
-		g->limit.kill_ns = 0;
-	report(g, (struct guard_report){ GUARD_STARTED, g->command });
-}
+	for (uint64_t due_ns; (due_ns = enforce(g)); relay_signals(g, signals)) {
+		struct itimerspec due = { .it_value = link_timespec(due_ns == NEVER ? 0 : due_ns) };
+		bool failed = signals < 0 || timerfd_settime(timer, TFD_TIMER_ABSTIME, &due, NULL) ||
+			      poll(input, 3, -1) < 0;
 
-static void guard(void *setup)
-{
-	const struct guard_setup *s = setup;
-	struct guard g = { .limit = s->limit, .leased = s->command.own_group, .running = true, .status = SIGKILL,
-			   .kill_ns = UINT64_MAX };
-	struct guard_order ignored;
-	uint64_t due_ns;
-
-	start(&g, s);
-	for (take_orders(&g); reap(&g) && (due_ns = enforce(&g)); take_orders(&g)) {
-		timerfd_settime(g.input[TIMER].fd, TFD_TIMER_ABSTIME,
-				&(struct itimerspec){ .it_value = link_timespec(due_ns == UINT64_MAX ? 0 : due_ns) }, NULL);
-		poll(g.input, INPUTS, -1);
-		relay_signals(&g);
+		while ((got = recv(STDIN_FILENO, &order, sizeof(order), MSG_DONTWAIT)) > 0)
+			take_order(g, order);
+		if (failed || !got || errno != EAGAIN)
+			g->limit = (struct run_limit){ 0, 0 };
 	}
-	relay_signals(&g);
-	report(&g, (struct guard_report){ GUARD_ENDED, g.status });
-	while (recv(g.input[ORDERS].fd, &ignored, sizeof(ignored), 0) > 0)
-		;
-}
-
-/* Waits for the guard, and kills its descendants if it is killed.  kv sees the end of the socket only after that. */
-static void keep(struct guard_setup *s)
-{
-	struct spawn child = { .function = guard, .with = s, .own_group = s->command.own_group, .keep_signals = true };
-	int status = 0;
-	pid_t pid;
-
-	prctl(PR_SET_NAME, "kv-keeper");
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	pid = spawn_must_start(&child, "start the command");
-	setpgid(0, 0);
-	dup2(s->socket, STDIN_FILENO);
-	close_range(STDOUT_FILENO, ~0u, 0);
-	while (waitpid(pid, &status, WUNTRACED) == pid && WIFSTOPPED(status))
-		kill(pid, SIGCONT);
-	if (status)
-		descendants_kill();
+	relay_signals(g, signals);
 }
 
 void guard_main(void *setup)
 {
-	struct guard_setup *s = setup;
+	const struct guard_setup *s = setup;
+	struct guard g = { .limit = s->limit, .leased = s->command.own_group, .status = SIGKILL, .kill_ns = NEVER };
+	sigset_t all;
 
-	if (s->keeper)
-		keep(s);
-	else
-		guard(s);
+	prctl(PR_SET_NAME, "kv-guard");
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	g.command = spawn_must_start(&s->command, "start the command");
+	g.group = g.leased ? g.command : 0;
+	setpgid(0, 0);          /* in kv's session: the command's group must not be orphaned, or it could not stop */
+	dup2(s->socket, STDIN_FILENO);
+	close_range(STDOUT_FILENO, ~0u, 0);
+	report((struct guard_report){ .kind = GUARD_STARTED, .value = g.command });
+	sigfillset(&all);
+	supervise(&g, signalfd(-1, &all, SFD_NONBLOCK), timerfd_create(CLOCK_BOOTTIME, 0));
+	if (g.group || g.command)
+		kill(g.group ? -g.group : g.command, SIGKILL);
+	if (g.interrupted)
+		guard_kill_descendants();
+	while (g.group && waitpid(-g.group, NULL, 0) > 0)
+		;
+	report((struct guard_report){ GUARD_ENDED, g.status, g.cut });
+	/* kv first stops being a subreaper, so that it does not adopt the daemons that the command has left. */
+	for (struct guard_order order; recv(STDIN_FILENO, &order, sizeof(order), 0) > 0;)
+		;
 }

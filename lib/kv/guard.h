@@ -1,20 +1,7 @@
 /*
  * guard: the process between kv and its command.  It enforces the command's deadline even if kv is stopped, killed or
- * blocked on a name server.  Internal to run.c.
- *
- *     kv --- guard --- command --- ...
- *
- * The guard is a child subreaper and starts nothing but the command, so its descendants are exactly the command and the
- * command's descendants.  If the guard is killed, the process above it adopts and kills them.  That process is kv,
- * unless kv has other children, whose orphans it could not tell from the command's.  A keeper then stands in between.
- *
- *     event                                         signalled            SIGKILL follows
- *     term_ns is reached                            all, with SIGTERM    at kill_ns
- *     kv closes its end of the socket               -                    immediately
- *     the command dies of a signal, or exits        all, with SIGTERM    after one second
- *         after kv has sent TERM, INT or QUIT
- *     the command exits otherwise                   -                    after one second, to its own group only
- *     kv sends a signal, and has no lease           all                  after five seconds
+ * blocked on a name server.  It is a child subreaper and starts only the command, so all its descendants are the
+ * command's.  Internal to run.c; kv(1) says which processes get which signal, and when.
  */
 #ifndef KV_GUARD_H
 #define KV_GUARD_H
@@ -25,29 +12,25 @@
 struct guard_setup {
 	struct spawn command;           /* with own_group if and only if it runs under a lease */
 	struct run_limit limit;
-	int socket;                     /* SOCK_SEQPACKET: carries orders from kv, and reports to kv */
-	bool keeper;
+	int socket;                     /* carries orders and reports; when kv closes it, the guard kills everything */
 };
 
 struct guard_order {
 	int signal;                     /* to forward; 0: the order is a new limit */
 	bool job_control;               /* the signal is for the command's process group */
-	bool delivered;                 /* the terminal has sent the signal to kv's whole process group */
 	struct run_limit limit;
 };
 
+/* The value is the command's pid, the signal that stopped it, a signal that it sent to its parent, or its status. */
 struct guard_report {
-	enum {
-		GUARD_STARTED,          /* value: the command's pid */
-		GUARD_STOPPED,          /* value: the signal that stopped the command */
-		GUARD_SIGNALLED,        /* value: a signal to the guard, which the command may have meant for its parent, kv */
-		GUARD_CUT,              /* the deadline has passed */
-		GUARD_ENDED,            /* value: the command's waitpid status.  The guard exits when kv closes the socket. */
-	} kind;
+	enum { GUARD_STARTED, GUARD_STOPPED, GUARD_SIGNALLED, GUARD_ENDED } kind;
 	int value;
+	bool cut;                       /* the deadline has passed */
 };
 
 /* The function of the new process, for struct spawn.  All signals must be blocked. */
 void guard_main(void *setup);
+/* Kills and reaps all descendants of the caller, a child subreaper.  It waits for those that it may not kill. */
+void guard_kill_descendants(void);
 
 #endif

@@ -12,8 +12,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const uint64_t HOLD_POLL_NS = 100 * MS_NS;        /* how often a waiter checks whether a minimum hold has ended */
-
 /* --- One request --- */
 
 /* Prints the error and exits. */
@@ -21,9 +19,9 @@ __attribute__((noreturn))
 static void refuse(const struct command *c, uint64_t code, const char *text)
 {
 	/* Only a node of an older release replies with this text. */
-	const char *hint = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request") ? ": upgrade all nodes first" : "";
+	bool too_old = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request");
 
-	warn("cannot %s '%s': %s%s", c->name, c->about, text, hint);
+	warn("cannot %s '%s': %s%s", c->name, c->about, text, too_old ? ": upgrade all nodes first" : "");
 	finish(command_exit(code));
 }
 
@@ -244,6 +242,7 @@ static void prepare(struct holding *h)
 	struct lease *l = &h->lease;
 	bool replied = min_hold_step(&h->min_hold, h->c, l);
 	const char *why = l->client->why;
+	const uint64_t poll_ns = 100 * MS_NS;
 	struct lease refused = *l;
 
 	h->held_ns = UINT64_MAX;
@@ -259,7 +258,7 @@ static void prepare(struct holding *h)
 			command_no_answer(h->c, why);
 		exit_held(h->c, h->min_hold.blocker);
 	}
-	run_wait(-1, earlier(earlier(run_now_ns() + HOLD_POLL_NS, h->limit_ns), l->retry.due_ns));
+	run_wait(-1, earlier(earlier(run_now_ns() + poll_ns, h->limit_ns), l->retry.due_ns));
 }
 
 /* Returns when the lease is held and sure and the command may start, or exits. */
@@ -318,7 +317,8 @@ static void tell_loss(const struct holding *h, const struct run *run)
 	if (run->unguarded)
 		warn("'%s' is lost: the process kv-guard has died", h->c->about);
 	else if (l->state == LEASE_REFUSED)
-		warn("'%s' is lost: %s", h->c->about, l->code == WIRE_NO_KEY ? "another client has released its lease" : l->text);
+		warn("'%s' is lost: %s", h->c->about,
+		     l->code == WIRE_NO_KEY ? "another client has released its lease" : l->text);
 	else if (l->first_ns)
 		warn("'%s' is lost: no reply from %s", h->c->about, h->c->servers);
 	else

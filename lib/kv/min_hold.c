@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#define SUFFIX ".hold"
 static const uint64_t TTL_MIN_NS = 100 * MS_NS;
 
 static void put_key(struct buf *b, const char *lock)
@@ -73,7 +72,7 @@ static bool place(struct min_hold *m, struct command *c, struct lease *l)
 	const struct wire_line *reply;
 
 	if (queues) {
-		snprintf(m->name, sizeof(m->name), "%.*s" SUFFIX, LEASE_NAME_BYTES_MAX - (int)strlen(SUFFIX), l->name);
+		snprintf(m->name, sizeof(m->name), "%.*s.hold", LEASE_NAME_BYTES_MAX - (int)strlen(".hold"), l->name);
 		lease_put_begin(&r, m->name, l->lock, ttl_ns + MS_NS - 1);
 		m->asked_ns = run_now_ns();
 	} else {
@@ -102,7 +101,7 @@ bool min_hold_step(struct min_hold *m, struct command *c, struct lease *l)
 {
 	if (m->next != MIN_HOLD_CHECK)
 		return place(m, c, l);
-	/* The token is the lease's id if the lock was free.  A key older than the lease is a copy made by `kv import`. */
+	/* The token is the lease's id if the lock was free.  A key older than the lease is an imported copy. */
 	if (l->lock && l->token != l->id && !find(c, l->lock, l->id, m->blocker))
 		return false;
 	if (!*m->blocker)

@@ -5,14 +5,9 @@
  * of the holder's lease with ".hold", and its TTL is the minimum time.  Nobody renews it.  The holder's own lease keeps
  * its usual TTL and fencing token, and passes the lock on when it ends.
  *
- *     queue of the lock:   holder, earlier waiters, hold, later waiters
- *
- * An earlier waiter gets the lock before the hold.  So the holder also binds the key ["hold",LOCK] to the hold.  A client
- * that had to wait reads this key when it gets the lock, and delays its command until the key is gone.  It keeps the lock
- * meanwhile, which preserves the order of the queue.  A client that found the lock free need not read the key.
- *
- * All of this uses requests that every node with leases understands.  lib/node/keys/lease_time.c recognizes the name of
- * a hold, so that a change of leader does not restart its time.
+ * Clients that are already waiting get the lock before the hold.  So the holder also binds the key ["hold",LOCK] to
+ * the hold.  A client that had to wait reads this key when it gets the lock, and delays its command until the key is
+ * gone.  It keeps the lock meanwhile, which preserves the order of the queue.
  */
 #ifndef KV_MIN_HOLD_H
 #define KV_MIN_HOLD_H
@@ -36,7 +31,7 @@ bool min_hold_step(struct min_hold *, struct command *, struct lease *);
 /* Releases the hold if its command never started or its time is over.  If that fails, the hold expires. */
 void min_hold_end(struct min_hold *, struct command *, bool started);
 
-/* Replaces the name of a lock's holder with that of an earlier holder's hold, if the holder is waiting for that hold. */
+/* If the lock's holder is waiting for an earlier holder's hold, replaces its name with the name of that hold. */
 void min_hold_resolve(struct command *, const char *lock, char holder[static LEASE_NAME_BYTES_MAX + 1]);
 
 #endif

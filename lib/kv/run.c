@@ -1,12 +1,12 @@
 /* run: see run.h */
 #include "lib/kv/run.h"
-#include "lib/kv/descendants.h"
 #include "lib/kv/guard.h"
 #include "lib/kv/link.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -48,22 +48,12 @@ static void on_signal(int sig, siginfo_t *info, void *context)
 	if (sig == SIGCONT)
 		continued = 1;
 	if (sig != SIGCONT && sig != SIGCHLD) {
-		if (to_guard >= 0)
-			tell_guard((struct guard_order){ .signal = sig, .delivered = typed });
+		if (leased || !typed)   /* the terminal itself signals a command in kv's process group */
+			tell_guard((struct guard_order){ .signal = sig });
 		if (!leased || sig == SIGTERM)
 			last = sig;
 	}
 	errno = saved;
-}
-
-sigset_t run_forwarded_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
-		sigaddset(&set, sent_by_people[i]);
-	return set;
 }
 
 void run_catch_signals(void)
@@ -201,10 +191,11 @@ static bool reap(struct run *r)
 static void start_guard(struct run *r, const struct spawn *command, struct run_limit limit)
 {
 	/* A pipe's reader, such as a pager, may need the terminal.  The command then gets it only on demand. */
-	struct start start = { command->argv, command->program, are_in_front(r) && !is_pipe(STDOUT_FILENO) ? r->terminal : -1,
-			       block_signals() };
-	struct guard_setup setup = { .limit = limit, .keeper = r->keeper = reap(r) };
-	struct spawn guard = { .function = guard_main, .with = &setup, .own_group = command->own_group, .keep_signals = true };
+	int terminal = are_in_front(r) && !is_pipe(STDOUT_FILENO) ? r->terminal : -1;
+	struct start start = { command->argv, command->program, terminal, block_signals() };
+	struct guard_setup setup = { .limit = limit };
+	struct spawn guard = { .function = guard_main, .with = &setup, .own_group = command->own_group,
+			       .keep_signals = true };
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
@@ -212,7 +203,8 @@ static void start_guard(struct run *r, const struct spawn *command, struct run_l
 	setup.socket = pair[1];
 	setup.command = (struct spawn){ .function = become, .with = &start, .in = command->in, .death_signal = SIGKILL,
 					.own_group = command->own_group, .keep_signals = true };
-	prctl(PR_SET_CHILD_SUBREAPER, !r->keeper);
+	r->alone = !reap(r);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	r->guard = spawn_must_start(&guard, "start the command");
 	close(pair[1]);
 	to_guard = pair[0];
@@ -239,20 +231,19 @@ void run_kill(struct run *r)
 	shutdown(to_guard, SHUT_WR);
 }
 
-/* Lets the guard exit, or takes over if it has died.  kv does not adopt the processes that may outlive the command. */
+/* Lets the guard exit, or takes over if it has died. */
 static void end(struct run *r)
 {
-	int socket = to_guard;
-
-	to_guard = -1;
 	leased = false;
-	if (!r->unguarded)
-		prctl(PR_SET_CHILD_SUBREAPER, 0);
-	close(socket);
+	prctl(PR_SET_CHILD_SUBREAPER, r->unguarded);
+	close(to_guard);
+	to_guard = -1;
 	if (r->guard)
 		spawn_wait(r->guard);
-	if (r->unguarded && !r->keeper)
-		descendants_kill();
+	if (r->unguarded && r->pid)
+		kill(-r->pid, SIGKILL);
+	if (r->unguarded && r->alone)
+		guard_kill_descendants();
 	if (r->terminal >= 0) {
 		if (tcgetpgrp(r->terminal) == r->pid)
 			put_in_front(r, getpgrp());
@@ -266,21 +257,20 @@ bool run_has_ended(struct run *r)
 	ssize_t got;
 
 	reap(r);
-	while (report.kind != GUARD_ENDED && (got = recv(to_guard, &report, sizeof report, MSG_DONTWAIT)) == sizeof report) {
+	while (report.kind != GUARD_ENDED &&
+	       (got = recv(to_guard, &report, sizeof report, MSG_DONTWAIT)) == sizeof report) {
 		switch (report.kind) {
 		case GUARD_STARTED: r->pid = report.value; break;
 		case GUARD_STOPPED: follow_stop(r, report.value); break;
 		case GUARD_SIGNALLED: raise(report.value); break;
-		case GUARD_CUT: r->cut = true; break;
-		case GUARD_ENDED: r->status = report.value; break;
+		case GUARD_ENDED: break;
 		}
 	}
 	if (got < 0 && errno == EAGAIN)
 		return false;
-	if (report.kind != GUARD_ENDED) {
-		r->cut = r->unguarded = true;
-		r->status = SIGKILL;
-	}
+	r->unguarded = report.kind != GUARD_ENDED;
+	r->status = r->unguarded ? SIGKILL : report.value;
+	r->cut |= r->unguarded || report.cut;
 	end(r);
 	return true;
 }

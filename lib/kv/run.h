@@ -12,7 +12,6 @@
 
 #include "lib/base/err.h"
 
-#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -21,8 +20,8 @@ struct run_limit { uint64_t term_ns, kill_ns; };
 
 struct run {
 	pid_t pid;                      /* of the command; 0: not reported yet */
-	pid_t guard;                    /* kv's child: the guard or its keeper; 0: reaped */
-	bool keeper;
+	pid_t guard;                    /* 0: reaped */
+	bool alone;                     /* kv has no children but the guard, so all its descendants are the command's */
 	int terminal;                   /* -1: there is none, or the command is in kv's process group */
 	bool cut;                       /* it was killed at its deadline, by run_kill, or because its guard died */
 	bool unguarded;                 /* its guard died */
@@ -31,9 +30,7 @@ struct run {
 
 /* --- Signals --- */
 
-/* Returns TERM, INT, HUP, QUIT, USR1 and USR2. */
-sigset_t run_forwarded_signals(void);
-/* Starts to forward these signals to the command.  An ignored signal stays ignored. */
+/* Starts to forward TERM, INT, HUP, QUIT, USR1 and USR2 to the command.  An ignored signal stays ignored. */
 void run_catch_signals(void);
 /* Restores the default actions of these signals. */
 void run_leave_signals(void);
@@ -54,10 +51,7 @@ bool run_has_ended(struct run *);
 /* Kills the command and all its descendants immediately. */
 void run_kill(struct run *);
 
-/*
- * Runs a line of sh without a lease, with `in` as its standard input, and returns its waitpid status.  Signals go to all
- * its descendants.  The caller should then exit by run_signal.
- */
+/* Runs a line of sh without a lease, and returns its waitpid status.  The caller then checks run_signal. */
 int run_shell(const char *line, int in);
 
 /* Exits as the command did: with its status, with 128 + N, or by the same signal if that is TERM, INT or HUP. */

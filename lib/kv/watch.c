@@ -69,9 +69,11 @@ static void set_environment(const struct follow_event *event)
 static void tell_status(const char *command, uint64_t index, int status)
 {
 	if (WIFSIGNALED(status))
-		warn("'%s': killed by signal %d, for the change at index %ju", command, WTERMSIG(status), (uintmax_t)index);
+		warn("'%s': killed by signal %d, for the change at index %ju", command, WTERMSIG(status),
+		     (uintmax_t)index);
 	else if (WEXITSTATUS(status))
-		warn("'%s': exit status %d, for the change at index %ju", command, WEXITSTATUS(status), (uintmax_t)index);
+		warn("'%s': exit status %d, for the change at index %ju", command, WEXITSTATUS(status),
+		     (uintmax_t)index);
 }
 
 /* The line is the standard input of the command, in a file because the command need not read it. */

@@ -87,14 +87,16 @@ all_dead() {
 	cat >wrapper <<-'END'
 		sleep 100 & echo $! >>others.pid
 		{ until [ -e ready ]; do sleep 0.01; done; (sleep 100 & echo $! >>others.pid); touch ready.orphan; } &
-		exec kv lock --ttl 2s "$1" -- sh family
+		exec kv lock --ttl 2s "$1" -- sh "$1"
 	END
-	for victim in lease guard; do
+	cp family lease
+	echo 'exec 9>busy; flock 9; sleep 100 & echo $PPID >guard; touch ready; wait' >unguarded
+	for victim in lease unguarded; do
 		start sh wrapper $victim
 		eventually test -e ready.orphan
 		if [ $victim = lease ]; then kv release "$(kv leader lease)"; else kill -KILL "$(cat guard)"; fi
 		assert_exit 4
-		all_dead
+		eventually all_dead
 	done
 	assert_equal "$(ps -o stat= -p "$(paste -s -d , others.pid)" | grep -c '^[SR]')" 4
 }

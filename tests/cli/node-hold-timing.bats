@@ -5,12 +5,12 @@
 load timing.bash
 
 # timed [NETFAULT-ARGUMENT...] <SCRIPT: in the script, `mark` starts a stopwatch and `free LOCK` waits for the lock.
-# `lap` and `free` append the stopwatch's whole seconds to the file `times`.
+# `lap` and `free` append the stopwatch's whole seconds to the file `laps`.
 timed() {
 	{
 		cat <<-'END'
 			mark() { start=${EPOCHREALTIME/./}; }
-			lap() { echo $(((${EPOCHREALTIME/./} - start) / 1000000)) >>times; }
+			lap() { echo $(((${EPOCHREALTIME/./} - start) / 1000000)) >>laps; }
 			free() { kv -t 60s lock "$1" -- true; lap; }
 			leader() { kv status 2>/dev/null | grep '"role":"leader"' | grep -o '"n[0-9]"' | head -n 1 | tr -d '"'; }
 		END
@@ -28,7 +28,7 @@ timed() {
 		mark; kv lock d --min-hold 1ns -- true; free d
 		test -z "$(kv list)"
 	END
-	assert_equal "$(xargs <times)" '0 2 3 8 4 4 0'
+	assert_equal "$(xargs <laps)" '0 2 3 8 4 4 0'
 }
 
 @test "--min-hold: the hold outlives a failed command and a killed kv; after T only --ttl counts" {
@@ -39,7 +39,7 @@ timed() {
 		done
 		mark; timeout --foreground -s KILL 5.2 kv lock c --min-hold 5s --ttl 1s -- sleep 60 || true; free c
 	END
-	assert_equal "$(xargs <times)" '3 4 4 6'
+	assert_equal "$(xargs <laps)" '3 4 4 6'
 }
 
 @test "--min-hold: waiters keep their order, and each hold counts from when its lock is acquired" {
@@ -55,7 +55,7 @@ timed() {
 		sleep 0.1
 		free a
 	END
-	assert_equal "$(xargs <times)" '2 5 8'
+	assert_equal "$(xargs <laps)" '2 5 8'
 	assert_equal "$(sort -k 2,2n order | cut -d ' ' -f 1 | xargs)" 'first second'
 	assert_regex "$(cat gave-up)" $'^kv: \'a\' is held by .*\n1$'
 	assert [ ! -e ran ]
@@ -74,7 +74,7 @@ timed() {
 		kv release "$(kv leader a)"
 		wait $!
 	END
-	assert_equal "$(cat times)" 3
+	assert_equal "$(cat laps)" 3
 	assert_equal "$(xargs <names)" "$(sed -n '1s/.*/& & &.hold/p' names)"
 }
 
@@ -98,7 +98,7 @@ timed() {
 		mark; kv lock a --min-hold 20s -- true; sleep 16; kv net crash "$(leader)" for 2s; free a
 		mark; kv lock b --min-hold 20s -- true; sleep 16; kv net crash '*' for 1s; free b
 	END
-	assert_regex "$(xargs <times)" '^2[0-6] 2[1-7]$'
+	assert_regex "$(xargs <laps)" '^2[0-6] 2[1-7]$'
 }
 
 @test "--min-hold: new holds delay the expiry of neither a dead holder's lease nor another hold" {
@@ -115,7 +115,15 @@ timed() {
 		kv transfer
 		free a
 	END
-	assert_regex "$(xargs <times)" '^6 1[2-4]$'
+	assert_regex "$(xargs <laps)" '^6 1[2-4]$'
+}
+
+@test "--min-hold: holds make the leader log at most one takeover per second" {
+	timed -n 1 -- "$NODE" --data '{id}' <<-'END'
+		for i in $(seq 15); do kv lock $i --min-hold 1m -- true; sleep 0.1; done
+		sleep 1
+	END
+	assert_regex "$(cat n1/*.log | grep -cF '{"type":"expire"}')" '^[23]$'
 }
 
 @test "--min-hold: if the store is unreachable at the release, kv returns the command's status and the hold lasts" {
@@ -124,7 +132,7 @@ timed() {
 		kv -t 1s lock a --min-hold 8s --ttl 3s -- sh -c 'kv net link "client>*" loss=100% for 4s; exit 3' 2>errors || echo $? >status
 		free a
 	END
-	assert_equal "$(cat status times | xargs)" '3 8'
+	assert_equal "$(cat status laps | xargs)" '3 8'
 	assert_regex "$(cat errors)" "kv: cannot release 'a': no reply from "
 }
 
@@ -140,5 +148,5 @@ timed() {
 		sleep 1
 		mark; kill $!; wait $! || test $? = 143; lap
 	END
-	assert_equal "$(cat times)" 5
+	assert_equal "$(cat laps)" 5
 }

@@ -395,30 +395,6 @@ static void the_keep_of_an_idle_lease_succeeds_only_after_its_entry(void **state
 	machine_release(&m);
 }
 
-static void a_new_hold_causes_one_takeover_per_second_and_the_timers_keep_running(void **state)
-{
-	static const char takeover[] = "{\"type\":\"expire\"}";
-	struct machine m;
-	uint64_t next;
-
-	(void)state;
-	init_idle(&m);
-	take_over(&m, 5000);
-	apply(&m, LEASE("b.hold"));
-	assert_non_null(strstr(over(&m, 5100, &next), "\"elapsed\":100"));
-	assert_string_equal(over(&m, 5100, &next), takeover);
-	apply(&m, takeover);
-	apply(&m, LEASE("c.hold"));
-	assert_string_equal(over(&m, 5100, &next), "");
-	assert_non_null(strstr(over(&m, 5400, &next), "\"lease\":\"a\""));
-	for (const char *command; *(command = over(&m, 6099, &next));)
-		assert_string_not_equal(command, takeover);
-	assert_non_null(strstr(over(&m, 6100, &next), "\"lease\":\"b.hold\""));
-	assert_non_null(strstr(over(&m, 6100, &next), "\"lease\":\"c.hold\""));
-	assert_string_equal(over(&m, 6100, &next), takeover);
-	machine_release(&m);
-}
-
 static void a_repeated_lease_request_or_a_restore_resets_idle_time(void **state)
 {
 	static const char *const entries[] = { LEASE("a"), "[\"version\",3,8,1000000]" };
@@ -475,7 +451,6 @@ int main(void)
 		cmocka_unit_test(a_keep_that_lacks_a_needed_key_gives_no_time),
 		cmocka_unit_test(idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twice),
 		cmocka_unit_test(the_keep_of_an_idle_lease_succeeds_only_after_its_entry),
-		cmocka_unit_test(a_new_hold_causes_one_takeover_per_second_and_the_timers_keep_running),
 		cmocka_unit_test(a_repeated_lease_request_or_a_restore_resets_idle_time),
 		cmocka_unit_test(the_state_knows_which_commands_it_has_seen),
 	};

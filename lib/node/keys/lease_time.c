@@ -7,8 +7,8 @@
  * Commands have no clock, so a new lease has no expiry time yet.  Such leases are found at the newest end of the list.
  *
  * A hold is a lease whose name ends in ".hold" (lib/kv/min_hold.h).  Nobody renews a hold, and the next leader must not
- * restart its time.  The log counts only the time of idle leases, so the leader logs a takeover of its own when it finds
- * a new hold, at most once per second.  Its timers stay valid, because it has missed no renewal.
+ * restart its time.  The log counts only the time of idle leases, so the leader logs a takeover of its own when it
+ * finds a new hold, at most once per second.  Its timers stay valid, because it has missed no renewal.
  */
 #include "lib/base/clock.h"
 #include "lib/node/keys/state.h"
@@ -19,8 +19,9 @@ static const uint64_t REPORT_MAX_NS = 10000 * (uint64_t)MS;
 static bool is_hold(const struct lease *lease)
 {
 	static const char suffix[] = ".hold";
+	size_t len = strlen(suffix);
 
-	return lease->name_len >= strlen(suffix) && !memcmp(lease->name + lease->name_len - strlen(suffix), suffix, strlen(suffix));
+	return lease->name_len >= len && !memcmp(lease->name + lease->name_len - len, suffix, len);
 }
 
 /* Starts the timer with the TTL, less the idle time that leaders have counted. */
@@ -36,14 +37,6 @@ static void give_time(struct leases *leases, struct lease *lease, uint64_t now_n
 	}
 }
 
-/* Elapsed time counts only from a moment at which the last takeover was applied here. */
-static void start_counting(struct leases *leases, uint64_t now_ns, uint64_t first_report_ns)
-{
-	leases->begun_ns = now_ns;
-	leases->begun_since = leases->since;
-	leases->report_ns = now_ns + first_report_ns;
-}
-
 static void give_new_time(struct leases *leases, uint64_t now_ns)
 {
 	for (struct lease *lease = leases->newest; lease && !lease->due_ns; lease = lease->older)
@@ -56,7 +49,9 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 
 	leases->search = NULL;
 	leases->soonest_ns = UINT64_MAX;
-	start_counting(leases, now_ns, MS);
+	leases->begun_ns = now_ns;
+	leases->begun_since = leases->since;
+	leases->report_ns = now_ns + MS;
 	for (struct lease *lease = leases->oldest; lease; lease = lease->newer)
 		give_time(leases, lease, now_ns);
 }
@@ -196,8 +191,12 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 	struct leases *leases = &kv->leases;
 	struct lease *lease;
 
-	if (leases->idle && leases->begun_since != leases->since)
-		start_counting(leases, now_ns, REPORT_NS);
+	/* Elapsed time counts only from a moment at which the last takeover was applied here. */
+	if (leases->idle && leases->begun_since != leases->since) {
+		leases->begun_ns = now_ns;
+		leases->begun_since = leases->since;
+		leases->report_ns = now_ns + REPORT_NS;
+	}
 	give_new_time(leases, now_ns);
 	if (!leases->search && now_ns >= leases->soonest_ns) {
 		leases->search = leases->oldest;
