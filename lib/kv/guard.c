@@ -24,20 +24,23 @@ static const uint64_t NEVER = UINT64_MAX, LEFTOVER_NS = SECOND_NS, GRACE_NS = 5 
 
 struct child { pid_t pid, parent; };
 
-/* Returns 0 if the process is gone. */
-static pid_t parent_of(pid_t pid)
+/* True if the process still has that parent, or the caller has adopted it. */
+static bool is_ours(struct child *c)
 {
 	char text[TEXT_BYTES] = "";
 	const char *name_end;
 	FILE *file;
+	long parent;
 
-	snprintf(text, sizeof(text), "/proc/%d/stat", pid);
+	snprintf(text, sizeof(text), "/proc/%d/stat", c->pid);
 	file = fopen(text, "re");
 	if (!file)
-		return 0;
+		return false;
 	name_end = memrchr(text, ')', fread(text, 1, sizeof(text) - 1, file));
 	fclose(file);
-	return name_end ? (pid_t)strtol(name_end + strlen(") S"), NULL, 10) : 0;
+	parent = name_end ? strtol(name_end + strlen(") S"), NULL, 10) : 0;
+	c->pid = (pid_t)strtol(text, NULL, 10);         /* simtime translates pids here, but not in the lists */
+	return parent == c->parent || parent == getpid();
 }
 
 static void add_children(struct buf *queue, pid_t parent)
@@ -58,11 +61,8 @@ static void add_children(struct buf *queue, pid_t parent)
 	globfree(&lists);
 }
 
-/*
- * Signals all descendants outside a process group (0: none), and continues them so that they can handle the signal.
- * A pid may be reused at any time, so a pidfd pins each process before its parent is verified.
- */
-static void signal_descendants(int sig, pid_t except_group)
+/* Signals and continues all descendants, and the command's process group (0: none), which needs no /proc. */
+static void signal_descendants(int sig, pid_t group)
 {
 	char self[TEXT_BYTES] = "";
 	struct buf queue = { 0 };
@@ -70,17 +70,23 @@ static void signal_descendants(int sig, pid_t except_group)
 	/* The /proc of another pid namespace has the same numbers for other processes. */
 	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && strtol(self, NULL, 10) == getpid())
 		add_children(&queue, getpid());
+	/* The list is completed first, because a signal can orphan a process before it is found. */
 	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
-		struct child c = *(const struct child *)(void *)(queue.at + at);
-		int fd = (int)syscall(SYS_pidfd_open, c.pid, 0);
-		pid_t parent = parent_of(c.pid);
+		struct child *c = (void *)(queue.at + at);
 
-		if (fd >= 0 && (parent == c.parent || parent == getpid())) {
-			add_children(&queue, c.pid);    /* before the signal orphans them */
-			if (!except_group || getpgid(c.pid) != except_group)
-				syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0);
+		if (is_ours(c))
+			add_children(&queue, c->pid);
+	}
+	if (group && !kill(-group, sig))
+		kill(-group, SIGCONT);
+	/* A pid may be reused at any time, so a pidfd pins each process before its parent is verified. */
+	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
+		struct child *c = (void *)(queue.at + at);
+		int fd = (int)syscall(SYS_pidfd_open, c->pid, 0);
+
+		if (is_ours(c) && (!group || getpgid(c->pid) != group) &&
+		    !syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0))
 			syscall(SYS_pidfd_send_signal, fd, SIGCONT, NULL, 0);
-		}
 		close(fd);
 	}
 	buf_release(&queue);
@@ -118,20 +124,13 @@ static void report(struct guard_report r)
 	(void)!send(STDIN_FILENO, &r, sizeof(r), MSG_NOSIGNAL | (r.kind == GUARD_ENDED ? 0 : MSG_DONTWAIT));
 }
 
-static void signal_all(struct guard *g, int sig)
-{
-	if (g->group)
-		kill(-g->group, sig);   /* no fork escapes this, and it needs no /proc */
-	signal_descendants(sig, g->group);
-	g->terminated |= sig == SIGTERM;
-}
-
 static void take_order(struct guard *g, struct guard_order order)
 {
 	g->interrupted |= !g->leased || order.signal == SIGTERM || order.signal == SIGINT || order.signal == SIGQUIT;
 	if (!g->leased) {
 		g->kill_ns = earlier(g->kill_ns, run_now_ns() + GRACE_NS);
-		signal_all(g, order.signal);
+		g->terminated |= order.signal == SIGTERM;
+		signal_descendants(order.signal, 0);
 	} else if (order.signal && g->command) {
 		kill(order.job_control ? -g->command : g->command, order.signal);
 	} else if (!order.signal && !g->cut) {
@@ -185,8 +184,10 @@ static uint64_t enforce(struct guard *g)
 	g->interrupted |= g->cut;
 	if (now >= kill_ns)
 		return 0;
-	if (g->interrupted && !g->terminated && (g->cut || !g->command))
-		signal_all(g, SIGTERM);
+	if (g->interrupted && !g->terminated && (g->cut || !g->command)) {
+		g->terminated = true;
+		signal_descendants(SIGTERM, g->group);
+	}
 	/* The last member of the command's group need not be the guard's child, so its exit may bring no SIGCHLD. */
 	return earlier(g->cut ? kill_ns : g->limit.term_ns, g->command ? kill_ns : now + POLL_NS);
 }

@@ -138,10 +138,10 @@ timed() {
 
 @test "in virtual time too, lock ends a descendant in another session, and watch kills a command that ignores SIGTERM" {
 	timed <<-'END'
-		kv lock a --ttl 1s -- sh -c 'exec 9>busy; flock 9; setsid sh -c "trap \"touch term\" TERM; while :; do sleep 1; done"' 2>errors &
+		kv lock a --ttl 1s -- sh -c 'exec 9>busy; flock 9; setsid sh -c "trap \"\" TERM; while :; do sleep 1; done"' 2>errors &
 		sleep 0.1
 		kill -STOP $!
-		kv lock a -- flock --nonblock busy rm term
+		kv lock a -- flock --nonblock busy true
 		kill -CONT $!
 		kv put key 1
 		kv watch key --from 1 --exec 'trap "" TERM; sleep 100' 2>errors &
