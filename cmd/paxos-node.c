@@ -159,6 +159,7 @@ static void found(struct node_options *o)
 	close(nothing);
 	o->machine = o->metrics = NULL;
 	o->lockstep = false;
+	o->quiet = true;
 	o->notify_fd = -1;
 }
 

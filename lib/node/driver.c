@@ -1,6 +1,7 @@
 /* driver: the runtime's side of a protocol.  It passes events in, and handles the outputs common to both cores. */
 #include "lib/core/kit/splitmix.h"
 #include "lib/node/inside.h"
+#include "lib/node/state_log.h"
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
 static const char *const for_good[REFUSALS] = {
@@ -37,6 +38,7 @@ uint64_t driver_propose(struct node *n, const struct wire_text *command, size_t 
 
 void node_stepped(struct node *n, const struct stepped *s)
 {
+	state_log_step(n, s);
 	if (s->commit > n->commit)
 		n->commit = s->commit;
 	/* A read can be confirmed in the step that requests it, while its batch is still READ_ASK. */

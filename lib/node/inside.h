@@ -182,6 +182,8 @@ struct node {
 	struct store_report disk_report;
 	int disk_rc;
 	struct slow_disk slow;          /* slow_disk.c */
+	struct state_log *state_log;    /* state_log.c; NULL with --quiet */
+	uint64_t log_due_ns;            /* when it looks at its held lines again */
 
 	/* load.c */
 	struct loading *loading;        /* NULL: all is read */

@@ -6,6 +6,7 @@
 #include "lib/node/inside.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <unistd.h>
 
 /* Where nothing is due, a wake-up now and then does no harm. */
@@ -39,8 +40,8 @@ int node_lockstep(struct node *n)
 {
 	ssize_t got;
 
-	/* A write only comes back from a closed pipe where the signal is ignored. */
-	n->sigpipe_ignored = true;
+	/* A closed stderr must not end the node.  For a closed stdout, output.c raises the signal. */
+	n->sigpipe_ignored = signal(SIGPIPE, SIG_IGN) == SIG_IGN;
 	node_begin(n);
 	do {
 		got = line_read(&n->in, STDIN_FILENO);

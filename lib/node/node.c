@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/node/inside.h"
 #include "lib/node/repair.h"
+#include "lib/node/state_log.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -294,6 +295,8 @@ void node_turn(struct node *n)
 		}
 		node_snapshot_turn(n);
 		forward_turn(n);
+		if (n->state_log)
+			state_log_turn(n);
 		disk_turn(n);
 		if (request_deadline(n) <= n->now_ns)
 			request_expire(n, n->now_ns);
@@ -311,6 +314,8 @@ uint64_t node_deadline(struct node *n)
 		n->open ? tick_deadline(n) : UINT64_MAX, request_deadline(n), n->changes_due_ns,
 		n->open ? n->monitor.due_ns : UINT64_MAX, lease_deadline(n), version_deadline(n),
 		slow_disk_deadline(n),
+		/* Held log lines wait for the next tick, if one is due, so that they change no timing. */
+		n->state_log && n->loop && tick_deadline(n) == UINT64_MAX ? n->log_due_ns : UINT64_MAX,
 	};
 
 	for (size_t i = 0; i < sizeof(due) / sizeof(*due); i++)
@@ -346,6 +351,7 @@ static void release(struct node *n)
 		store_close(n->store);
 		log_release(&n->log);
 	}
+	state_log_close(n);
 	joiner_release(n);
 	watch_release(n);
 	passed_release(n);

@@ -26,15 +26,15 @@ enum node_option {
 	{ NODE_OPT_REQUEST, "request-timeout", "T", "how long a request waits before the client gets an error (4s)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_LEASE, "lease-reads", NULL, "let reads rely on the clocks instead of a round of heartbeats", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_DATA, "data", "DIR", "where the log is (ID." suffix ")", OPT_DIRECTORY, NULL, "Disk" }, \
-	{ NODE_OPT_RESTORE, "restore", "FILE", "begin the cluster with this backup; each first member gets the same one", OPT_FILE, NULL, NULL }, \
+	{ NODE_OPT_RESTORE, "restore", "FILE", "create the cluster from this backup (a file or a pipe)", OPT_FILE, NULL, NULL }, \
 	{ NODE_OPT_ANEW, "new-cluster-may-lose-writes", NULL, "after a lost majority: make a cluster of this node alone, and end", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_VOLATILE, "volatile", NULL, "keep everything in memory", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SNAPSHOT, "snapshot-every", "N|SIZE", "entries, or bytes of the log as 16M, from one snapshot to the next (16M)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEGMENT, "segment-size", "SIZE", "size of a file of the log (8M)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_MACHINE, "machine", "COMMAND", "replicate a program, in place of keys and values", OPT_TEXT, NULL, "Machine" }, \
 	{ NODE_OPT_MACHINE_TIMEOUT, "machine-timeout", "T", "how long the program may take for an answer (5s)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_METRICS, "metrics", "FILE", "write figures there, in Prometheus' text format", OPT_FILE, NULL, "Running" }, \
-	{ NODE_OPT_METRICS_EVERY, "metrics-every", "T", "how often (1s)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_METRICS, "metrics", "FILE", "write metrics to FILE in the Prometheus text format", OPT_FILE, NULL, "Running" }, \
+	{ NODE_OPT_METRICS_EVERY, "metrics-every", "T", "rewrite the metrics at this interval (1s)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_QUIET, "quiet", NULL, "do not log state changes, such as elections", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_NOTIFY, "notify-fd", "N", "write a newline to descriptor N once the node serves", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "take the time from the lines, and say when idle", OPT_TEXT, NULL, NULL }, \

@@ -87,6 +87,7 @@ struct standing {
 
 struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
+	const char *term_name;          /* "term" or "ballot" */
 	/*
 	 * Types of requests that the protocol answers itself, at whatever node they came to: node_answer or node_refuse with the
 	 * request's number, now or later.  The last is NULL.
@@ -131,6 +132,8 @@ struct protocol {
 	bool (*may_retire)(void *, const char *name);
 	/* NULL, or at a leader: has this learner caught up, but lacks the role to become a voter? */
 	bool (*stays_learner)(void *, const char *name);
+	/* NULL for majorities, or: can these members, one bit per position, elect a leader? */
+	bool (*can_elect)(void *, uint64_t members);
 	/* The committed configuration. */
 	void (*members)(void *, struct members *);
 	void (*standing)(void *, struct standing *);
@@ -150,6 +153,11 @@ struct stepped {
 	const char *leader;             /* "" while unknown; valid as long as the core */
 	uint64_t epoch;                 /* grows with every leader: Raft's term, a ballot's round */
 	uint64_t deadline_ns;           /* of the next tick; UINT64_MAX: none */
+	/* The rest is for state_log.c. */
+	enum event_kind cause;
+	const char *peer;               /* the sender of the message, or "" */
+	uint64_t term;                  /* Raft's term, or the promised round */
+	bool is_reply, candidate, config_pending, flexible;     /* flexible: the quorums are not majorities */
 };
 void node_stepped(struct node *, const struct stepped *);
 

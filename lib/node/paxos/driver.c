@@ -133,6 +133,8 @@ static void begin(struct paxos_driver *d)
 
 void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos_out *out)
 {
+	const struct paxos_message *m = in->message;
+
 	if (!d->begun)
 		begin(d);
 	if (in->kind == PAXOS_INSTALLED || in->kind == PAXOS_INSTALL_FAILED)
@@ -147,6 +149,11 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = paxos_role(d->core) == PAXOS_IS_LEADER, .leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round, .deadline_ns = out->deadline_ns,
+		.cause = (enum event_kind)in->kind, .peer = m ? m->peer : "",
+		.is_reply = m && (m->type == PAXOS_ACCEPTED || m->type == PAXOS_PROMISE || m->type == PAXOS_NACK),
+		.term = paxos_promised(d->core).round, .candidate = paxos_role(d->core) == PAXOS_IS_CANDIDATE,
+		.config_pending = paxos_config_latest(d->core) != paxos_config_chosen(d->core),
+		.flexible = !paxos_quorums_are_majorities(paxos_quorums_now(d->core)),
 	});
 	for (size_t i = 0; i < out->register_count; i++)
 		if (out->registers[i].kind != PAXOS_REGISTER_PERSIST)
@@ -422,6 +429,11 @@ static bool stays_learner(void *p, const char *name)
 	return paxos_progress(d->core, name, &is) ? is.stays_learner : !strcmp(paxos_leader(d->core), name);
 }
 
+static bool can_elect(void *p, uint64_t set)
+{
+	return paxos_suffices(((struct paxos_driver *)p)->core, set);
+}
+
 static json_t *ballot_or_null(struct paxos_ballot b)
 {
 	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
@@ -466,7 +478,7 @@ static void standing(void *p, struct standing *s)
 }
 
 const struct protocol paxos_protocol = {
-	.name = "paxos", .own_requests = { "propose", "change" },
+	.name = "paxos", .term_name = "ballot", .can_elect = can_elect, .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
 	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,

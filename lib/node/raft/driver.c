@@ -198,6 +198,8 @@ static void begin(struct raft_driver *d)
 
 static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out)
 {
+	const struct raft_message *m = in->message;
+
 	if (!d->begun)
 		begin(d);
 	in->now_ns = node_now(d->node);
@@ -209,7 +211,11 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.commit = out->commit_index, .reads_confirmed = out->reads_confirmed, .read_index = out->read_index,
 		.reads_lost = out->reads_lost, .config_changed = out->config_changed, .transfer_failed = out->transfer_failed,
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
-		.deadline_ns = out->deadline_ns,
+		.deadline_ns = out->deadline_ns, .cause = (enum event_kind)in->kind, .peer = m ? m->peer : "",
+		.is_reply = m && (m->type == RAFT_APPEND_ENTRIES_OK || m->type == RAFT_REQUEST_VOTE_OK ||
+				  m->type == RAFT_INSTALL_SNAPSHOT_OK),
+		.term = raft_current_term(d->core), .candidate = raft_role(d->core) == RAFT_CANDIDATE,
+		.config_pending = raft_config_latest(d->core) != raft_config_committed(d->core),
 	});
 	raft_driver_report(d);
 	if (out->lost)
@@ -418,7 +424,7 @@ static void standing(void *p, struct standing *s)
 }
 
 const struct protocol raft_protocol = {
-	.name = "raft",
+	.name = "raft", .term_name = "term",
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
 	.alone = alone, .same_cluster = raft_driver_same_cluster,
