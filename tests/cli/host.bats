@@ -189,7 +189,7 @@ nothing_runs() { ! running; }
 		assert_equal $status 3
 	done
 	assert_regex "$(tail -n 5 other-protocol.log)" "n1: paxos-node: .*raft.*node 'n1' cannot start"
-	assert_regex "$(tail -n 5 no-machine.log)" 'missing: not found'
+	assert_regex "$(tail -n 7 no-machine.log)" 'missing: not found'
 	assert_regex "$(cat no-directory.log)" 'Not a directory'
 }
 

@@ -102,7 +102,7 @@ snapshot_is_after() {
 }
 
 @test "--volatile leaves nothing on the disk and says so" {
-	start_node "${alone[@]}" --volatile
+	start_node "${alone[@]}" --quiet --volatile
 	write 1
 	end_node
 	assert_equal $status 0
@@ -112,11 +112,11 @@ snapshot_is_after() {
 }
 
 @test "what was acknowledged is there after SIGKILL, every time" {
-	start_node "${alone[@]}" --data d
+	start_node "${alone[@]}" --quiet --data d
 	for round in {1..5}; do
 		write "$round"
 		crash
-		start_node "${alone[@]}" --data d
+		start_node "${alone[@]}" --quiet --data d
 		assert_has $(seq "$round")
 	done
 	assert_equal "$(cat err)" ""
@@ -153,7 +153,7 @@ snapshot_is_after() {
 }
 
 @test "with snapshots the log stays short, and a restart reads snapshot and log" {
-	start_node "${alone[@]}" --data d --snapshot-every 100 --segment-size 64K
+	start_node "${alone[@]}" --quiet --data d --snapshot-every 100 --segment-size 64K
 	pad=$(printf '%01000d' 0)
 	for ((msg_id = 0; msg_id < 1500; msg_id += 500)); do
 		requests $((msg_id + 1)) $((msg_id + 500)) "{\"type\":\"write\",\"key\":\"p@\",\"value\":\"@ $pad\"}" | sed 's/"p[0-9]*\([0-9]\)"/"p\1"/' >&7
@@ -163,7 +163,7 @@ snapshot_is_after() {
 	eventually status_is '.first_index > 900'
 	crash
 	[ "$(cat d/*.log | wc -c)" -lt 1000000 ] || fail "$(ls -l d)"
-	start_node "${alone[@]}" --data d --snapshot-every 100 --segment-size 64K
+	start_node "${alone[@]}" --quiet --data d --snapshot-every 100 --segment-size 64K
 	for i in {1491..1500}; do
 		ask "{\"type\":\"read\",\"key\":\"p$((i % 10))\"}"
 		assert_equal "$answer" "{\"type\":\"read_ok\",\"value\":\"$i $pad\"}"
@@ -174,7 +174,7 @@ snapshot_is_after() {
 # ---- damage ----
 
 @test "a torn last record is cut off with a note, wherever it was torn" {
-	start_node "${alone[@]}" --data d
+	start_node "${alone[@]}" --quiet --data d
 	write 1 2 3
 	crash
 	newest_log d
@@ -186,14 +186,14 @@ snapshot_is_after() {
 		cp -a good d
 		: >err
 		head -c $((bytes - cut)) /dev/zero | tr '\0' '\n' | overwrite "$log" $((offset + cut))
-		start_node "${alone[@]}" --data d
+		start_node "${alone[@]}" --quiet --data d
 		assert_has 1 2
 		assert_equal "$(wc -l <err)" 1
 		assert_regex "$(cat err)" "^$NODE: .*$log"
 		write 4
 		crash
 		: >err
-		start_node "${alone[@]}" --data d
+		start_node "${alone[@]}" --quiet --data d
 		assert_has 1 2 4
 		assert_equal "$(cat err)" ""
 		crash

@@ -7,7 +7,7 @@ load node.bash
 setup() {
 	node_setup
 	find_fault
-	single=("${alone[@]}" --data d --lockstep --seed 1 --segment-size 64K)
+	single=("${alone[@]}" --data d --lockstep --seed 1 --segment-size 64K --quiet)
 }
 
 teardown() {

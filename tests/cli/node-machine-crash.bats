@@ -43,7 +43,7 @@ cluster() {
 
 # single PROGRAM [OPTION...] <REQUESTS
 single() {
-	timeout 100 "$NODE" --id n1 --nodes n1 --data n1 --machine "$@" >out 2>err
+	timeout 100 "$NODE" --id n1 --nodes n1 --data n1 --quiet --machine "$@" >out 2>err
 }
 
 # old_logs NODES WORD...: logs as release 0.1.0 wrote them, which do not say whether a client has the reply to a command.

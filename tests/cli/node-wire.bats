@@ -117,7 +117,7 @@ second_start() {
 }
 
 @test "a malformed init is a line on stderr, and the node waits on" {
-	start_node --volatile
+	start_node --quiet --volatile
 	while IFS= read -r body; do
 		tell "{\"src\":\"c0\",\"dest\":\"n1\",\"body\":{\"type\":\"init\",\"msg_id\":77$body}}"
 	done <<-'END'
@@ -460,13 +460,13 @@ garbage() {
 }
 
 @test "a full disk behind stdout is exit 4, never 0" {
-	run --separate-stderr bash -c "echo '{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"status\",\"msg_id\":1}}' | $NODE --id n1 --nodes n1 --data d >/dev/full"
+	run --separate-stderr bash -c "echo '{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"status\",\"msg_id\":1}}' | $NODE --quiet --id n1 --nodes n1 --data d >/dev/full"
 	assert_failure 4
 	assert_equal "$stderr" "$NODE: cannot write 'stdout': No space left on device"
 }
 
 @test "a closed stdout is exit 4 where there is something to say" {
-	run --separate-stderr bash -c "echo '{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"status\",\"msg_id\":1}}' | $NODE --id n1 --nodes n1 --data d >&-"
+	run --separate-stderr bash -c "echo '{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"status\",\"msg_id\":1}}' | $NODE --quiet --id n1 --nodes n1 --data d >&-"
 	assert_failure 4
 	assert_equal "$stderr" "$NODE: cannot write 'stdout': Bad file descriptor"
 }
@@ -474,10 +474,10 @@ garbage() {
 @test "a closed pipe ends it quietly, as SIGPIPE does: 141; where that is ignored it is exit 4" {
 	requests 1 20000 '{"type":"status"}' >input
 	# shellcheck disable=SC2016
-	run --separate-stderr env --default-signal=PIPE bash -c "$NODE --id n1 --nodes n1 --data d <input | head -n 1 >out; echo \${PIPESTATUS[0]}"
+	run --separate-stderr env --default-signal=PIPE bash -c "$NODE --quiet --id n1 --nodes n1 --data d <input | head -n 1 >out; echo \${PIPESTATUS[0]}"
 	assert_output 141
 	assert_equal "$stderr" ""
-	run --separate-stderr env --ignore-signal=PIPE bash -c "$NODE --id n1 --nodes n1 --data d <input | head -n 1 >out; exit \${PIPESTATUS[0]}"
+	run --separate-stderr env --ignore-signal=PIPE bash -c "$NODE --quiet --id n1 --nodes n1 --data d <input | head -n 1 >out; exit \${PIPESTATUS[0]}"
 	assert_failure 4
 	assert_equal "$stderr" "$NODE: cannot write 'stdout': Broken pipe"
 }

@@ -24,7 +24,7 @@ proposals() {
 }
 
 @test "registers as large as a segment do not keep the node writing them anew" {
-	local value options=("${alone[@]}" --lockstep --seed 1 --segment-size 64K --data d)
+	local value options=("${alone[@]}" --lockstep --seed 1 --segment-size 64K --data d --quiet)
 	value=$(printf '%060000d' 0)
 	proposals 1 a"$value" b"$value" c"$value" >in
 	run -0 timeout 120 "$NODE" "${options[@]}" <in

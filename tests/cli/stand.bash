@@ -21,7 +21,7 @@ standing() {
 	"${@:2}" </dev/null >/dev/null 2>said &
 	child=$!
 	eventually have "$1" said || fail "$(cat said)"
-	mapfile -t pids < <(sed 's/.* //' said)
+	mapfile -t pids < <(sed -n 's/.*gdb -p //p' said)
 }
 
 have() {

@@ -209,7 +209,7 @@ examples() {
 		cluster_start 1 raft-node
 	}
 	@ test "fails. (it's [x])" {
-		cluster_start 3 sh -c 'echo "I am {id}" >&2; exec raft-node'
+		cluster_start 3 sh -c 'echo "I am {id}" >&2; exec raft-node --quiet'
 		cluster_wait_leader
 		client put x 1
 		run client get x
