@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The lines that a node logs when its state changes. All but the disk's run in virtual time.
 
-# shellcheck disable=SC2154     # set by node.bash
+# shellcheck disable=SC2154,SC2030,SC2031     # node.bash sets variables, and each test has its own NODE
 load node.bash
 
 setup() {
@@ -179,11 +179,11 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	# The last line must not wait for the exit, at which a node prints what it has held back.
 	fault 18s crash '"node":"n3"'
 	simulate 20s -n 4 -- "$NODE"
-	lines_of n3 >n3
-	[ "$(wc -l <n3)" -le 15 ]
-	grep -q "^member removed: 'n4'" n3
-	assert_regex "$(tail -n 1 n3)" "^leader elected: 'n1' won .* \(T ago; [0-9]+ similar lines suppressed\)"
-	assert_equal "$(awk -F '; ' '/^leader elected/ { n += 1 + $2 } END { print n }' n3)" 100
+	lines_of n3 >limited
+	[ "$(wc -l <limited)" -le 15 ]
+	grep -q "^member removed: 'n4'" limited
+	assert_regex "$(tail -n 1 limited)" "^leader elected: 'n1' won .* \(T ago; [0-9]+ similar lines suppressed\)"
+	assert_equal "$(awk -F '; ' '/^leader elected/ { n += 1 + $2 } END { print n }' limited)" 100
 }
 
 @test "with flexible quorums, an election that allows no writes does not end the outage" {
@@ -211,6 +211,21 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	logged n2 <<-.
 		no leader: no heartbeat from leader 'n1'
 		no leader: this node has not heard a leader yet
+	.
+}
+
+@test "a voter that is not an acceptor is logged as demoted" {
+	NODE=paxos-node term=ballot
+	simulate 3s -n 3 -n 'n4=paxos-node --roles learner' -- paxos-node
+	[ "$(grep -c "member demoted: 'n4' is not an acceptor; voters: 'n1', 'n2', 'n3'" all)" = 4 ]
+}
+
+@test "a voter that lost its directory is logged as demoted, and then as promoted" {
+	fault 2s crash '"node":"n3","for":"1s"'
+	simulate 9s -n 2 -n "n3=rm -rf n3.$protocol; exec $NODE" -- "$NODE"
+	logged n2 <<-.
+		member demoted: 'n3' has a new directory; voters: 'n1', 'n2'
+		member promoted: 'n3' has caught up; voters: 'n1', 'n2', 'n3'
 	.
 }
 
