@@ -94,12 +94,12 @@ ring() {
 
 @test "lock --min-hold works behind a ring with --to, and asks for --to if the ring only passes leases on" {
 	netfault -n ring='hashring -n shop,users --requests --else users' --group shop=unix:shop --group users=unix:users \
-		--listen unix:else 2>else.err 3>&- &
+		--listen unix:passes 2>passes.err 3>&- &
 	echo $! >>pids
-	run -1 kv -s unix:else -t 60s lock period --min-hold 1h -- true
+	run -1 kv -s unix:passes -t 60s lock period --min-hold 1h -- true
 	assert_output "kv: cannot lock 'period': behind a shard router, --min-hold needs --to GROUP"
-	run -0 kv -s unix:else -t 60s --to users lock period --wait 0s --min-hold 1h -- true
-	run -1 kv -s unix:else -t 60s --to users lock period --wait 0s --min-hold 1h -- true
+	run -0 kv -s unix:passes -t 60s --to users lock period --wait 0s --min-hold 1h -- true
+	run -1 kv -s unix:passes -t 60s --to users lock period --wait 0s --min-hold 1h -- true
 	kv -s unix:users release "$(kv -s unix:users leader period)"
 }
 

@@ -63,10 +63,11 @@ hosts_missing() {
 
 # host_boot NAME ADDRESS
 host_boot() {
-	local dir=$BATS_FILE_TMPDIR/hosts holder cgroup first=''
+	local dir=$BATS_FILE_TMPDIR/hosts holder cgroup own=() first=''
 	mkdir -p "$dir/$1"
+	for cgroup in ${HOSTS_ROOT:+$(cgroups)}; do mkdir -p "$cgroup/$1" && own+=("$cgroup/$1"); done
 	{
-		for cgroup in ${HOSTS_ROOT:+$(cgroups)}; do mkdir -p "$cgroup/$1" && echo 0 >"$cgroup/$1/cgroup.procs"; done
+		for cgroup in "${own[@]}"; do echo 0 >"$cgroup/cgroup.procs"; done
 		exec unshare --net --mount-proc --pid --uts --fork --kill-child "$here/boot" "$dir" "$1" "$2"
 	} </dev/null >"$dir/$1.log" 2>&1 3>&- &
 	holder=$!
