@@ -29,8 +29,8 @@ static const struct opt options[] = {
 	  "backup: 60s; wait-for: 24h)", OPT_TEXT, NULL, NULL },
 	{ OPT_RAW, "raw", NULL, "treat values as strings, even if they are valid JSON", OPT_TEXT, NULL,
 	  "Keys and values" },
-	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: accept any array or "
-	  "object as a key", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: read a pair of "
+	  "pairs as a key and its value", OPT_TEXT, NULL, NULL },
 	{ OPT_CREATE, "create", NULL, "cas: create the key if it is missing", OPT_TEXT, NULL, NULL },
 	{ OPT_STALE, "stale", NULL, "get, list, backup: read one node's state, which may be out of date", OPT_TEXT,
 	  NULL, NULL },

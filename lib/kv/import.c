@@ -23,7 +23,7 @@ enum {
 	BYTES_MOST = 256 << 10,         /* per txn, whose reply repeats it; a longer value goes alone */
 };
 
-#define SPLIT "jq -c '.[]'"
+#define SPLIT "split an array of lines with jq -c '.[]'"
 
 static const uint64_t SHOW_NS = UINT64_C(200) * 1000000;
 
@@ -38,7 +38,7 @@ struct import {
 	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
 	bool refused;                   /* a request was refused */
-	bool paired, warned;            /* a pair was read; an ambiguous pair was reported */
+	bool warned;                    /* an ambiguous pair was reported */
 	bool direct;                    /* no ring is in the way, so several requests may be in flight */
 	uint64_t shown_ns;              /* when progress was last shown; 0: no terminal */
 };
@@ -235,33 +235,16 @@ static bool is_pair(struct operation *op, struct wire_value line)
 	return true;
 }
 
-static bool is_nested(struct wire_text json)
+/* [["a",1],["b",2]] is either a key and its value, or two lines that `jq -s` has made into a file's only line. */
+static void check_ambiguous(struct import *im, struct wire_value line)
 {
-	return *json.p == '[' || *json.p == '{';
-}
-
-/* Returns advice for a line that has the wrong shape, or NULL. */
-static const char *advice(const struct import *im, struct wire_value line)
-{
+	struct wire_value half[2];
 	struct operation op;
-	struct wire_value first;
 
-	if (*line.json.p == '[' && (!value_elements(line, &first, 1) || is_nested(first.json)))
-		return "split an array of lines with " SPLIT;
-	return !im->command->operations && is_operation(&op, line) ? "operations need --operations" : NULL;
-}
-
-/*
- * [["a",1],["b",2]] is either one key with its value, or two lines that were collected into an array.  After other
- * pairs it is most likely a key, because `list --json` prints such keys after the strings.
- */
-static void check_ambiguous(struct import *im, const struct operation *op)
-{
-	if (im->command->json_keys || im->warned || !is_nested(op->key) || *op->key.p != *op->value.p)
+	if (value_elements(line, half, 2) != 2 || !is_pair(&op, half[0]) || !is_pair(&op, half[1]))
 		return;
-	if (!im->paired)
-		die(EXIT_DATA, "%s:%ju: this looks like two lines in one array: split it with " SPLIT ", or use "
-		    "--json-keys if it is one key and its value; nothing is stored", im->name, (uintmax_t)im->line);
+	if (!im->sent && !im->operations)
+		refuse(im, "this looks like two lines: " SPLIT ", or use --json-keys if it is one key and its value");
 	end_show(im);
 	warn("%s:%ju: reading this as one key and its value, not as two lines in one array; --json-keys turns this "
 	     "warning off", im->name, (uintmax_t)im->line);
@@ -278,16 +261,14 @@ static void take(struct import *im, const char *line, size_t len)
 	if (value_is_blank(line, len))
 		return;
 	value = value_read(line, len, &why);
-	/* A pretty-printed array is valid up to the end of its first line. */
-	if (!value.kind && *line == '[' && (why.at >= len || value_is_blank(line + why.at, len - why.at)))
-		refuse(im, "the line is incomplete (for pretty-printed JSON, use jq -c . or " SPLIT ")");
+	if (*line == '[' && value_is_blank(line + 1, len - 1))
+		refuse(im, "join pretty-printed JSON with jq -c ., or " SPLIT);
 	if (!value.kind)
 		refuse(im, why.error);
 	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
-		refuse(im, advice(im, value));
-	if (!im->command->operations)
-		check_ambiguous(im, &op);
-	im->paired = true;
+		refuse(im, is_operation(&op, value) ? "operations need --operations" : *line == '[' ? SPLIT : NULL);
+	if (!im->command->operations && !im->command->json_keys && !im->warned)
+		check_ambiguous(im, value);
 	add(im, &op);
 }
 

@@ -185,17 +185,20 @@ kv: keys: all other lines up to 1999 are stored"
 			assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
 		done
 	done
-	run -3 kv import <<<'[{"key":"slurped/a","value":1},{"key":"slurped/b","value":2}]'
-	run -3 kv import <<<'[["w","slurped/a",1],["w","slurped/b",2]]'
+	run -3 kv import <<<$'\n [["slurped/a",[1,2]],[["slurped/",2],{}]]'
 	run -1 grep -c slurped/ < <(kv list --json)
 }
 
 @test "import stores keys that are arrays, and asks for --json-keys only where a line is ambiguous" {
-	run -0 kv import <<<'[["slot",1],true]'
-	assert_output ''
+	local line
+	for line in '[["slot",1],true]' '[["slot",0],[]]' '[["slot",0],[1,2,3]]' '[["slot"],[1,2]]' '[{},{}]'; do
+		run -0 kv import <<<"$line"
+		assert_output ''
+		kv list --json | grep -qxF "$line"
+	done
 	run -0 kv import --json-keys <<<'[["slot",2],["a","b"]]'
 	assert_output ''
-	run -0 kv import <<<$'["before",1]\n[["slot",3],["c","d"]]\n[["slot",4],[]]'
+	run -0 kv import <<<$'["before",1]\n[["slot",3],["c","d"]]\n[["slot",4],[5,6]]'
 	assert_output --regexp '^kv: <stdin>:2: reading this as one key and its value[^:]*$'
-	assert_equal "$(kv get --json-keys '["slot",'{1..4}']')" $'true\n["a","b"]\n["c","d"]\n[]'
+	assert_equal "$(kv get --json-keys '["slot",'{1..4}']')" $'true\n["a","b"]\n["c","d"]\n[5,6]'
 }
