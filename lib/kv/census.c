@@ -37,7 +37,7 @@ void census_release(struct census *c)
 	free(c->client);
 }
 
-static struct census_node *find(struct census *c, const char *name)
+const struct census_node *census_find(const struct census *c, const char *name)
 {
 	for (size_t i = 0; i < c->nodes; i++)
 		if (!strcmp(c->node[i].name, name))
@@ -57,53 +57,60 @@ bool census_leads(const struct census_node *n)
 	return role && !strcmp(role, "leader");
 }
 
+bool census_outranks(const struct census_node *a, const struct census_node *b)
+{
+	if (census_leads(a) != census_leads(b))
+		return census_leads(a);
+	return census_number(a, "commit_index") > census_number(b, "commit_index");
+}
+
+const char *census_member(const struct census_node *n, size_t i)
+{
+	const json_t *voters = json_object_get(n->status, "voters"), *learners = json_object_get(n->status, "learners");
+	size_t count = json_array_size(voters);
+
+	return json_string_value(i < count ? json_array_get(voters, i) : json_array_get(learners, i - count));
+}
+
 /* The node of that name, new if need be; NULL if there is no room. */
 static struct census_node *add(struct census *c, const char *name)
 {
-	struct census_node *n = find(c, name);
+	const struct census_node *known = census_find(c, name);
+	struct census_node *n;
 
-	if (n || c->nodes == CENSUS_NODES_MAX || strlen(name) > WIRE_NAME_BYTES_MAX)
-		return n;
+	if (known)
+		return &c->node[known - c->node];
+	if (c->nodes == CENSUS_NODES_MAX || strlen(name) > WIRE_NAME_BYTES_MAX)
+		return NULL;
 	n = &c->node[c->nodes++];
 	n->status = NULL;
 	memcpy(n->name, name, strlen(name) + 1);
 	return n;
 }
 
-static void add_names(struct census *c, const json_t *names)
-{
-	json_t *name;
-	size_t i;
-
-	json_array_foreach(names, i, name)
-		if (json_is_string(name))
-			add(c, json_string_value(name));
-}
-
-/* The answer of a node, and whom it names. */
-static void take(struct census *c, const struct wire_line *answer)
+const struct census_node *census_take(struct census *c, const struct wire_line *answer)
 {
 	json_t *status;
 	const char *id;
 	struct census_node *n;
 
 	if (!client_is(answer, "status_ok"))
-		return;
+		return NULL;
 	status = json_loadb(answer->body.p, answer->body.len, JSON_REJECT_DUPLICATES, NULL);
 	id = json_string_value(json_object_get(status, "id"));
 	n = id ? add(c, id) : NULL;
 	if (!n) {
 		json_decref(status);
-		return;
+		return NULL;
 	}
 	json_object_del(status, "type");
 	json_object_del(status, "in_reply_to");
 	json_decref(n->status);
 	n->status = status;
-	if (c->alone)
-		return;
-	add_names(c, json_object_get(status, "voters"));
-	add_names(c, json_object_get(status, "learners"));
+	n->heard_ns = monotonic_ns();
+	for (size_t i = 0; !c->alone && census_member(n, i); i++)
+		add(c, census_member(n, i));
+	return n;
 }
 
 static size_t answered(const struct census *c)
@@ -138,7 +145,7 @@ static void ask_others(struct census *c, struct client *by)
 			continue;
 		if (id == also_id)
 			command_need_node(c->command, &answer);
-		take(c, &answer);
+		census_take(c, &answer);
 		missing -= answered(c) > before;
 	}
 }
@@ -163,7 +170,7 @@ size_t census_ask(struct census *c)
 		if (answer) {
 			if (client_is(answer, "error") && !answered(c))
 				command_require(c->command, answer, status.type);
-			take(c, answer);
+			census_take(c, answer);
 			by = by ? by : to;
 			continue;
 		}

@@ -13,6 +13,7 @@ enum { CENSUS_NODES_MAX = 128 };
 struct census_node {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	json_t *status;                 /* what is in status_ok, but type and in_reply_to; NULL: it did not answer */
+	uint64_t heard_ns;              /* when the status arrived */
 };
 
 struct census {
@@ -39,6 +40,15 @@ size_t census_ask(struct census *);
 
 /* The same until one has answered; where none does within the timeout, the end: exit 4. */
 void census_ask_until(struct census *, uint64_t deadline_ns);
+
+/* Stores a reply to a status request.  Returns its node, or NULL for any other message.  A zeroed census will do. */
+const struct census_node *census_take(struct census *, const struct wire_line *);
+/* Returns the node with this name, or NULL. */
+const struct census_node *census_find(const struct census *, const char *name);
+/* Returns the i-th of the voters and learners that the node lists, or NULL. */
+const char *census_member(const struct census_node *, size_t i);
+/* A leader outranks the other nodes.  Otherwise, as between a leader and a deposed one, the commit index decides. */
+bool census_outranks(const struct census_node *, const struct census_node *);
 
 /* A number of the status: 0 where there is none. */
 json_int_t census_number(const struct census_node *, const char *name);

@@ -1,12 +1,39 @@
 /* command: see command.h */
 #include "lib/kv/command.h"
+#include "lib/base/visible.h"
 
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum {
 	ENVELOPE_BYTES = 1024,          /* more than all of a line but its members takes */
 	LEAST_S = 5, BYTES_A_SECOND = 500000,   /* on machines that are busy */
 };
+
+void command_print_object(json_t *object)
+{
+	char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
+
+	if (!text)
+		die(EXIT_SYSTEM, "out of memory");
+	visible_print(stdout, text, strlen(text));
+	putchar('\n');
+	free(text);
+	json_decref(object);
+}
+
+void command_print_line(const char *fmt, ...)
+{
+	char line[8192], shown[6 * sizeof(line) + 1];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(line, sizeof(line), fmt, args);
+	va_end(args);
+	printf("%.*s\n", (int)visible_text(line, strlen(line), "", shown), shown);
+}
 
 void command_no_answer(const struct command *c, const char *why)
 {

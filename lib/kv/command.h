@@ -51,6 +51,13 @@ void command_offer(struct command *, const struct opt_asked *);
 
 /* --- For the commands --- */
 
+/* Prints a line of JSON.  Takes the reference. */
+struct json_t;
+void command_print_object(struct json_t *);
+/* Prints one line of at most 8 KiB, with control characters escaped, whatever the nodes have sent. */
+__attribute__((format(printf, 1, 2)))
+void command_print_line(const char *fmt, ...);
+
 /* Where nobody gave a time, a request of many megabytes has more: it is written to the disks of a majority. */
 void command_give_time(struct command *, size_t request_bytes);
 

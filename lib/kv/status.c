@@ -2,10 +2,8 @@
  * status: where every node is: an object a node, or a table.
  */
 #include "lib/base/err.h"
-#include "lib/base/visible.h"
 #include "lib/kv/census.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,19 +13,6 @@ static const uint64_t WATCH_NS = UINT64_C(1000000000);
 
 /* --- JSON lines --- */
 
-/* Takes the reference. */
-static void print_object(json_t *object)
-{
-	char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
-
-	if (!text)
-		die(EXIT_SYSTEM, "out of memory");
-	visible_print(stdout, text, strlen(text));
-	putchar('\n');
-	free(text);
-	json_decref(object);
-}
-
 static void print_lines(const struct census *all)
 {
 	static const char silent[] = "no answer within " CENSUS_PATIENCE;
@@ -35,11 +20,11 @@ static void print_lines(const struct census *all)
 	for (size_t i = 0; i < all->nodes; i++) {
 		const struct census_node *n = &all->node[i];
 
-		print_object(n->status ? json_incref(n->status) :
-					 json_pack("{s:s, s:s}", "id", n->name, "error", silent));
+		command_print_object(n->status ? json_incref(n->status) :
+						 json_pack("{s:s, s:s}", "id", n->name, "error", silent));
 	}
 	if (!all->nodes)
-		print_object(json_pack("{s:s}", "error", all->why ? all->why : silent));
+		command_print_object(json_pack("{s:s}", "error", all->why ? all->why : silent));
 }
 
 /* --- A table --- */
@@ -56,34 +41,21 @@ static void cell(char out[static 32], const struct census_node *n, const char *n
 	free(text);
 }
 
-/* A line of the table, whatever the nodes say of themselves. */
-__attribute__((format(printf, 1, 2)))
-static void print_line(const char *fmt, ...)
-{
-	char line[512], shown[6 * sizeof(line) + 1];
-	va_list args;
-
-	va_start(args, fmt);
-	vsnprintf(line, sizeof(line), fmt, args);
-	va_end(args);
-	printf("%.*s\n", (int)visible_text(line, strlen(line), "", shown), shown);
-}
-
 static void print_row(const struct census_node *n, const char *round, json_int_t committed, int width)
 {
 	intmax_t applied = census_number(n, "last_applied");
 	char role[32], number[32], leader[32];
 
 	if (!n->status) {
-		print_line("%-12s no reply within %s", n->name, CENSUS_PATIENCE);
+		command_print_line("%-12s no reply within %s", n->name, CENSUS_PATIENCE);
 		return;
 	}
 	cell(role, n, "role");
 	cell(number, n, round);
 	cell(leader, n, "leader");
-	print_line("%-12s %-10s %10s %-12s %*jd %*jd %8jd %*jd", n->name, role, number, leader,
-		   width, (intmax_t)census_number(n, "commit_index"), width, applied, (intmax_t)committed - applied,
-		   width, (intmax_t)census_number(n, "snapshot_index"));
+	command_print_line("%-12s %-10s %10s %-12s %*jd %*jd %8jd %*jd", n->name, role, number, leader,
+			   width, (intmax_t)census_number(n, "commit_index"), width, applied,
+			   (intmax_t)committed - applied, width, (intmax_t)census_number(n, "snapshot_index"));
 }
 
 /* What counts the leaders' times in this protocol: term or ballot. */
@@ -105,12 +77,13 @@ static void print_table(const struct census *all)
 		if (census_number(&all->node[i], "commit_index") > committed)
 			committed = census_number(&all->node[i], "commit_index");
 	width = committed > 9999999999 ? 16 : 10;       /* indexes have 16 digits after a restore */
-	print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s", "NODE", "ROLE", strcmp(round, "term") ? "BALLOT" : "TERM",
-		   "LEADER", width, "COMMITTED", width, "APPLIED", "LAG", width, "SNAPSHOT");
+	command_print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s", "NODE", "ROLE",
+			   strcmp(round, "term") ? "BALLOT" : "TERM", "LEADER", width, "COMMITTED", width, "APPLIED",
+			   "LAG", width, "SNAPSHOT");
 	for (size_t i = 0; i < all->nodes; i++)
 		print_row(&all->node[i], round, committed, width);
 	if (!all->nodes)
-		print_line("no reply%s%s", all->why ? ": " : "", all->why ? all->why : "");
+		command_print_line("no reply%s%s", all->why ? ": " : "", all->why ? all->why : "");
 }
 
 /* --- Both --- */

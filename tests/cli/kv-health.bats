@@ -115,32 +115,38 @@ fake() {
 	assert_equal "$(wc -l <commands)" 1
 }
 
-@test "health checks every group behind a router, including those that its error does not list" {
-	local groups=() name
-	for name in {a..l}; do
-		groups+=(--group "$name=1")
-	done
-	network s -n ring='hashring -n a,b,c,d,e,f,g,h,i,j,k,l --requests' "${groups[@]}" -- "$node" --volatile
-	expect 0 'healthy: (group [a-l] \(leader [a-l].1\)(, )?){12}'
-	kv net crash l.1
-	expect 1 'unhealthy: .*group l \(no reply from l within 500ms.*' -t 500ms
-	expect 0 'healthy: leader a.1' --to a
-}
-
-@test "health checks the groups behind a router that passes status on to one of them" {
-	network s -n ring='hashring -n a,b --requests --else a' --group a=1 --group b=1 -- "$node" --volatile
-	expect 0 'healthy: (group [ab] \(leader [ab].1\)(, )?){2}'
+@test "health needs --to behind a router, even if the router passes status requests on to a group" {
+	network s -n ring='hashring -n a,b --requests' --group a=3 --group b=1 -- "$node" --volatile
+	network else -n ring='hashring -n a,b --requests --else a' --group a=1 --group b=1 -- "$node" --volatile
+	expect 2 'kv: cannot check health: .*a, b; check each group with --to GROUP'
+	expect 2 'kv: cannot check health: .*--to GROUP' -s unix:nowhere,unix:else
+	kv net crash a.3
 	kv net crash b.1
-	expect 1 'unhealthy: .*group b \(no reply from b within 500ms.*' -t 500ms
+	expect 0 'healthy: leader a.[12]; down: a.3' --to a
+	expect 1 'unhealthy: no reply from unix:s within 300ms.*' -t 300ms --to b
 }
 
-@test "health checks groups on other hosts, with a router and without" {
+@test "health checks a group on another host, with a router and without" {
 	network a -n 1 -- "$node" --volatile
 	network b -n 1 -- "$node" --volatile
 	network s -n 1 --group a=unix:a --group b=unix:b -- hashring -n a,b --requests
 	network bare --group a=unix:a --group b=unix:b
-	expect 0 'healthy: group a \(leader n1\), group b \(leader n1\)'
-	expect 0 'healthy: group a \(leader n1\), group b \(leader n1\)' -s unix:bare
+	expect 0 'healthy: leader n1' --to b
+	expect 0 'healthy: leader n1' -s unix:bare --to b
+	expect 2 'kv: cannot check health: .*several groups.*--to GROUP' -s unix:bare
 	kv -s unix:b net crash n1
-	expect 1 '\{"healthy":false,"groups":\{"a":\{"healthy":true,.*"b":\{"healthy":false,.*' -t 300ms --json
+	expect 1 '\{"healthy":false,"leader":null,"error":.*' -t 300ms --json --to b
+	expect 0 'healthy: leader n1' --to a
+}
+
+@test "health passes if the null key has a value, and leaves it alone" {
+	network s -n 1 -- "$node" --volatile
+	kv -t 60s put --json-keys null 0
+	expect 0 'healthy: leader n1'
+	assert_equal "$(kv list --json)" '[null,0]'
+}
+
+@test "health stops waiting when its server on standard input is closed" {
+	run -1 timeout 60 kv -s - -t 1h health </dev/null
+	assert_line --regexp '^unhealthy: no reply .*: the connection was closed$'
 }
