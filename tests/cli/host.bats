@@ -24,6 +24,7 @@ wrong() {
 	wrong ":2: host 'n2': '10.0.0' is not an address such as 10.0.0.1, [2001:db8::1] or one.example.org" 'name n1' 'host n2 10.0.0'
 	wrong ":2: host 'n1' has another address above" 'host n1 10.0.0.1' 'host n1 10.0.0.2'
 	wrong ":1: clients-port '70000': must be a number from 1 to 65535" 'clients-port 70000'
+	wrong ": run: the socket's path '/$(printf %099d 0)/control' is longer than 107 bytes" 'name n1' 'host n1 10.0.0.1' "run /$(printf %099d 0)"
 	wrong ":1: network 'open': must be 'trusted', or left out" 'network open'
 	wrong ": no host is listed: add a line such as 'host n1 10.0.0.1' for each host" 'name n1'
 	wrong ": this host has no name: add a line such as 'name n1'" 'host n1 10.0.0.1'
@@ -82,6 +83,10 @@ wrong() {
 	openssl x509 -in $own >certificate
 	openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | cat - certificate >$own
 	refused "'$own' does not contain the private key of its certificate"
+	faultline-certs host n1=10.0.0.1
+	: >cluster/hosts/n1/certs/clients.pem
+	refused "'cluster/hosts/n1/certs/clients.pem' does not contain a certificate"
+	faultline-certs host n1=10.0.0.1
 	expire_certificate n1
 	refused "$why: certificate has expired"
 	rm $own cluster/hosts/n1/certs/hosts.pem
@@ -205,4 +210,18 @@ nothing_runs() { ! running; }
 	assert_equal "$(stat -c %a metrics.prom n1/data/n1)" $'644\n700'
 	faultline-host -f n1/host backup
 	eventually grep -qx "faultline_backup_timestamp_seconds{id=\"n1\"} $(stat -c %Y n1/backups/n1-*Z)" metrics.prom
+}
+
+@test "a revocation does not prolong the other certificates" {
+	faultline-certs host n1=10.0.0.1
+	faultline-certs --days 20 client alice bob
+	faultline-certs shut-out bob
+	openssl verify -CAfile cluster/clients.pem -attime $((EPOCHSECONDS + 19 * 86400)) cluster/clients/alice/certs/own.pem
+	run ! openssl x509 -checkend $((22 * 86400)) -in cluster/clients/alice/certs/own.pem
+}
+
+@test "connect passes the caller's environment to the command" {
+	make_cluster n1
+	run env host=a name='b c' key="d'" run=e servers=f faultline-host -f alice/host connect printenv host name key run servers 3>&-
+	assert_output $'a\nb c\nd\'\ne\nf'
 }

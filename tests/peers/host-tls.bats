@@ -24,6 +24,8 @@ hold() {
 
 has_reply() { request status "$1" >&5 && eventually grep -q "\"in_reply_to\":$1" replies; }
 
+are_connected() { on_host n1 -t 2s --to n2 status && on_host n2 -t 2s --to n1 status; }
+
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
 
 served_serial() {
@@ -62,9 +64,14 @@ served_serial() {
 	head -n 8 good >n1/certs/own.pem
 	run faultline-host -f n1/host reload
 	assert_failure 2
-	rm -r n1/certs
-	printf '%s\n' 'network trusted' 'peers-port 24509' >>n1/host
+	expire_certificate n1
 	run faultline-host -f n1/host reload
+	assert_failure 2
+	assert_output --regexp 'nothing was reloaded: .*certificate has expired'
+	cp good n1/certs/own.pem
+	echo 'peers-port 24509' >>n1/host
+	run faultline-host -f n1/host reload
+	assert_success
 	assert_output --partial 'the other changes take effect at the next restart'
 	assert_equal "$(kv -s unix:n1/run/control net nodes)" $'n1\nn2'
 	as_client alice --to n1 put a 2
@@ -132,6 +139,24 @@ served_serial() {
 	as_client alice put a 5
 	run ! as_client bob -t 1s put a 6
 	assert_equal "$(as_client alice get a)" 5
+}
+
+@test "two hosts can reconnect after each step of revoking a third" {
+	local file name
+	make_cluster n1 n2
+	faultline-certs host "n3=$(address_of n3)"
+	start_host n1 n2
+	run faultline-certs shut-out n3
+	assert_equal "$(grep -o 'hosts/n[^ ]*' <<<"$output" | xargs)" 'hosts/n1/certs/own.pem hosts/n2/certs/own.pem hosts/n1/certs hosts/n2/certs'
+	for file in own hosts; do
+		for name in n1 n2; do
+			cp "cluster/hosts/$name/certs/$file.pem" "$name/certs"
+			faultline-host -f "$name/host" reload
+			stop_host n2
+			start_host n2
+			eventually are_connected
+		done
+	done
 }
 
 @test "a port that is in use fails the start" {

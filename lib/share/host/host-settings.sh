@@ -128,6 +128,11 @@ read_host() {
 	[ ! -e "$certs/own.pem" ] || mode=tls
 	[ "$mode$trusted" != tlstrusted ] ||
 		die 2 "$settings: the network is trusted, but there are certificates in '$certs': remove one of the two"
+	for host in $hosts; do
+		for socket in "$run/control" "$run/to-${host%%=*}"; do
+			[ ${#socket} -le 107 ] || die 2 "$settings: run: the socket's path '$socket' is longer than 107 bytes"
+		done
+	done
 	[ "$mode" = closed ] || [ "$clients_port" -ne "$peers_port" ] || die 2 "$settings: clients-port and peers-port must differ"
 }
 
@@ -143,7 +148,7 @@ check_host() {
 verify() {
 	authority=$certs/$1.pem
 	shift
-	said=$(openssl verify -CAfile "$authority" "$@" "$certs/own.pem" 2>&1) && return
+	said=$(openssl verify -CAfile "$authority" -untrusted "$certs/own.pem" "$@" "$certs/own.pem" 2>&1) && return
 	said=$(printf '%s\n' "$said" | sed -n 's/^error [0-9]* at.*lookup: *//p; s/^Could not/could not/p' | head -n 1)
 	case $said in
 	'hostname mismatch') said="it was not issued to '$name'" ;;
@@ -160,6 +165,7 @@ check_certificate() {
 	done
 	for file in own hosts clients; do
 		[ -r "$certs/$file.pem" ] || die 2 "cannot read '$certs/$file.pem': it is missing or unreadable"
+		openssl x509 -noout -in "$certs/$file.pem" 2>/dev/null || die 2 "'$certs/$file.pem' does not contain a certificate"
 	done
 	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
 	[ "$(openssl pkey -in "$certs/own.pem" -passin pass: -pubout 2>&1)" = "$(openssl x509 -in "$certs/own.pem" -noout -pubkey)" ] ||
