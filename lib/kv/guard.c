@@ -61,8 +61,8 @@ static void add_children(struct buf *queue, pid_t parent)
 	globfree(&lists);
 }
 
-/* Signals and continues all descendants, and the command's process group (0: none), which needs no /proc. */
-static void signal_descendants(int sig, pid_t group)
+/* Signals and continues all descendants.  `group` (0: none) needs no /proc, and is skipped if the signal was typed. */
+static void signal_descendants(int sig, pid_t group, bool typed)
 {
 	char self[TEXT_BYTES] = "";
 	struct buf queue = { 0 };
@@ -77,7 +77,7 @@ static void signal_descendants(int sig, pid_t group)
 		if (is_ours(c))
 			add_children(&queue, c->pid);
 	}
-	if (group && !kill(-group, sig))
+	if (group && !typed && !kill(-group, sig))
 		kill(-group, SIGCONT);
 	/* A pid may be reused at any time, so a pidfd pins each process before its parent is verified. */
 	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
@@ -98,7 +98,7 @@ void guard_kill_descendants(void)
 	pid_t pid = 0;
 
 	for (uint64_t pause_ns = MS_NS / 10; !pid; pause_ns = earlier(pause_ns + pause_ns / 16, SECOND_NS)) {
-		signal_descendants(SIGKILL, 0);
+		signal_descendants(SIGKILL, 0, false);
 		link_sleep_until(monotonic_ns() + pause_ns);
 		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
 			;
@@ -111,6 +111,7 @@ struct guard {
 	struct run_limit limit;
 	pid_t command;                  /* 0: reaped */
 	pid_t group;                    /* the command's own process group; 0: it has none, or the group is empty */
+	pid_t kv_group;
 	int status;
 	bool leased, cut;
 	bool interrupted;               /* the command did not end on its own, so no descendant may outlive it */
@@ -130,7 +131,7 @@ static void take_order(struct guard *g, struct guard_order order)
 	if (!g->leased) {
 		g->kill_ns = earlier(g->kill_ns, run_now_ns() + GRACE_NS);
 		g->terminated |= order.signal == SIGTERM;
-		signal_descendants(order.signal, 0);
+		signal_descendants(order.signal, order.typed ? g->kv_group : 0, order.typed);
 	} else if (order.signal && g->command) {
 		kill(order.job_control ? -g->command : g->command, order.signal);
 	} else if (!order.signal && !g->cut) {
@@ -186,7 +187,7 @@ static uint64_t enforce(struct guard *g)
 		return 0;
 	if (g->interrupted && !g->terminated && (g->cut || !g->command)) {
 		g->terminated = true;
-		signal_descendants(SIGTERM, g->group);
+		signal_descendants(SIGTERM, g->group, false);
 	}
 	/* The last member of the command's group need not be the guard's child, so its exit may bring no SIGCHLD. */
 	return earlier(g->cut ? kill_ns : g->limit.term_ns, g->command ? kill_ns : now + POLL_NS);
@@ -221,6 +222,7 @@ void guard_main(void *setup)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	g.command = spawn_must_start(&s->command, "start the command");
 	g.group = g.leased ? g.command : 0;
+	g.kv_group = getpgrp();
 	setpgid(0, 0);          /* in kv's session: the command's group must not be orphaned, or it could not stop */
 	dup2(s->socket, STDIN_FILENO);
 	close_range(STDOUT_FILENO, ~0u, 0);
@@ -236,5 +238,7 @@ void guard_main(void *setup)
 	report((struct guard_report){ GUARD_ENDED, g.status, g.cut });
 	/* kv first stops being a subreaper, so that it does not adopt the daemons that the command has left. */
 	for (struct guard_order order; recv(STDIN_FILENO, &order, sizeof(order), 0) > 0;)
-		;
+		if (order.spare)
+			return;
+	guard_kill_descendants();
 }

@@ -18,6 +18,8 @@ struct guard_setup {
 struct guard_order {
 	int signal;                     /* to forward; 0: the order is a new limit */
 	bool job_control;               /* the signal is for the command's process group */
+	bool typed;                     /* the terminal has sent the signal to kv's process group */
+	bool spare;                     /* after GUARD_ENDED: exit, and leave the remaining descendants running */
 	struct run_limit limit;
 };
 

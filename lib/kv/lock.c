@@ -340,6 +340,7 @@ static bool run(struct holding *h, char **argv, int *status)
 	struct lease *l = &h->lease;
 	struct run run;
 	uint64_t told_ns = l->sure_ns;
+	bool kept;
 
 	set_environment(h);
 	h->started = true;
@@ -361,7 +362,9 @@ static bool run(struct holding *h, char **argv, int *status)
 	*status = run.status;
 	if (h->c->min_hold_ns && !run.cut)
 		tell_failure(*argv, run.status);
-	if (!run.cut && release_after_command(h))
+	kept = !run.cut && release_after_command(h);
+	run_end(&run, kept);
+	if (kept)
 		return true;
 	tell_loss(h, &run);
 	if (run.cut && (l->state == LEASE_HELD ? !l->first_ns : l->code == WIRE_PRECONDITION))

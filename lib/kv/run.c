@@ -48,8 +48,7 @@ static void on_signal(int sig, siginfo_t *info, void *context)
 	if (sig == SIGCONT)
 		continued = 1;
 	if (sig != SIGCONT && sig != SIGCHLD) {
-		if (leased || !typed)   /* the terminal itself signals a command in kv's process group */
-			tell_guard((struct guard_order){ .signal = sig });
+		tell_guard((struct guard_order){ .signal = sig, .typed = typed });
 		if (!leased || sig == SIGTERM)
 			last = sig;
 	}
@@ -232,10 +231,10 @@ void run_kill(struct run *r)
 }
 
 /* Lets the guard exit, or takes over if it has died. */
-static void end(struct run *r)
+void run_end(struct run *r, bool spare)
 {
-	leased = false;
 	prctl(PR_SET_CHILD_SUBREAPER, r->unguarded);
+	tell_guard((struct guard_order){ .spare = spare });
 	close(to_guard);
 	to_guard = -1;
 	if (r->guard)
@@ -244,11 +243,6 @@ static void end(struct run *r)
 		kill(-r->pid, SIGKILL);
 	if (r->unguarded && r->alone)
 		guard_kill_descendants();
-	if (r->terminal >= 0) {
-		if (tcgetpgrp(r->terminal) == r->pid)
-			put_in_front(r, getpgrp());
-		close(r->terminal);
-	}
 }
 
 bool run_has_ended(struct run *r)
@@ -271,7 +265,12 @@ bool run_has_ended(struct run *r)
 	r->unguarded = report.kind != GUARD_ENDED;
 	r->status = r->unguarded ? SIGKILL : report.value;
 	r->cut |= r->unguarded || report.cut;
-	end(r);
+	leased = false;
+	if (r->terminal >= 0) {
+		if (tcgetpgrp(r->terminal) == r->pid)
+			put_in_front(r, getpgrp());
+		close(r->terminal);
+	}
 	return true;
 }
 
@@ -283,6 +282,7 @@ int run_shell(const char *line, int in)
 	start_guard(&r, &(struct spawn){ SPAWN_SHELL(line), .in = in }, (struct run_limit){ UINT64_MAX, UINT64_MAX });
 	while (!run_has_ended(&r))
 		run_wait(-1, UINT64_MAX);
+	run_end(&r, !last);     /* a command can exit on ^C before the guard hears of it */
 	run_leave_signals();
 	return r.status;
 }

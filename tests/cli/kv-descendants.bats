@@ -49,6 +49,19 @@ all_dead() {
 	flock --nonblock busy true
 }
 
+# press HEX COMMAND: runs it on a terminal, types that byte after its first output, and prints its status.
+press() {
+	python3 - "$@" <<-'END'
+		import os, pty, sys
+		pid, terminal = pty.fork()
+		if pid == 0:
+		    os.execvp("env", ["env", "--default-signal"] + sys.argv[2:])
+		os.read(terminal, 1)
+		os.write(terminal, bytes.fromhex(sys.argv[1]))
+		print(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+	END
+}
+
 @test "lock: when the lease runs out, all descendants get SIGTERM and are dead before the next holder starts" {
 	start kv lock --ttl 2s expires -- sh family
 	kill -STOP "$child"
@@ -121,6 +134,17 @@ all_dead() {
 	assert_equal "$(ps -o stat= -p "$(paste -s -d , daemon.pid)" | grep -c '^[SR]')" 2
 }
 
+@test "lock: descendants are killed if the command exits normally before kv has noticed the loss" {
+	mkfifo go
+	start kv lock --ttl 10m unnoticed -- sh -c 'exec 9>busy; flock 9
+		setsid sh -c "touch ready; exec sleep 100" & read -r line <go'
+	kv release "$(kv leader unnoticed)"
+	echo >go
+	assert_exit 4
+	all_dead
+	assert_equal "$(cat errors)" "kv: 'unnoticed' is lost: another client has released its lease"
+}
+
 @test "elect: the descendants of a deposed command are dead before it runs again" {
 	start kv elect --ttl 2s again -- sh -c '[ -e ready ] || . ./family; flock --nonblock busy true'
 	kv release "$(kv leader again)"
@@ -163,16 +187,42 @@ all_dead() {
 	run terminal 'kv lock foreground -- sh -c "ps -o stat= -p \$\$"'
 	assert_output --regexp '\+'
 	kv put typed 1
-	cat >press <<-'END'
-		import os, pty, sys
-		pid, terminal = pty.fork()
-		if pid == 0:
-		    os.execvp("env", ["env", "--default-signal"] + sys.argv[1:])
-		os.read(terminal, 1)
-		os.write(terminal, b"\x03")
-		print(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+	run press 03 kv watch typed --from 1 --exec 'exec 9>busy; flock 9; setsid sleep 100 & echo; sleep 100'
+	assert_output -- -2
+	all_dead
+}
+
+@test "watch --exec: a typed INT or QUIT reaches descendants in other process groups" {
+	kv put apart 1
+	ulimit -c 0
+	cat >apart <<-'END'
+		trap 'touch got.INT; exit' INT
+		trap 'touch got.QUIT; exit' QUIT
+		echo
+		for i in $(seq 300); do sleep 0.1; done
 	END
-	run python3 press kv watch typed --from 1 --exec 'exec 9>busy; flock 9; setsid sleep 100 & echo; sleep 100'
+	run press 03 kv watch apart --from 1 --exec 'exec timeout 100 sh apart'
+	assert_output -- -2
+	assert [ -e got.INT ]
+	run press 1c kv watch apart --from 1 --exec 'trap : QUIT; setsid sh apart'
+	assert_output -- -3
+	assert [ -e got.QUIT ]
+}
+
+@test "watch --exec: a command that survives ^C gets the signal once, and is killed" {
+	kv put survivor 1
+	run press 03 kv watch survivor --from 1 --exec 'exec 9>busy; flock 9; trap "echo INT >>got" INT
+		sleep 30 & echo; until wait; do :; done; touch finished'
+	assert_output -- -2
+	assert_equal "$(cat got)" INT
+	assert [ ! -e finished ]
+	all_dead
+}
+
+@test "watch --exec: no descendant outlives a command that exits with 0 on ^C" {
+	kv put polite 1
+	run press 03 kv watch polite --from 1 --exec 'exec 9>busy; flock 9; trap "exit 0" INT
+		setsid sh -c "echo; exec sleep 100" & wait'
 	assert_output -- -2
 	all_dead
 }
