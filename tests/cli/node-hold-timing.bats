@@ -126,6 +126,38 @@ timed() {
 	assert_regex "$(cat n1/*.log | grep -cF '{"type":"expire"}')" '^[23]$'
 }
 
+@test "takeovers for a stream of holds neither postpone an expiry for seconds nor end a renewed lease early" {
+	timed -n 3 --delay 40ms -- "$NODE" --volatile <<-'END'
+		for i in $(seq 30); do kv lease $i.hold --ttl 1m & sleep 0.2; done &
+		for i in $(seq 14); do
+			{
+				mark
+				kv lease v$i --ttl 1s
+				kv put --lease v$i k$i 1
+				sleep 0.9
+				asked=${EPOCHREALTIME/./}
+				if kv keep v$i 2>/dev/null; then start=$asked; fi
+				while kv get k$i >/dev/null 2>&1; do sleep 0.2; done
+				lap
+			} &
+			clients+=($!)
+			sleep 0.08
+		done
+		for client in "${clients[@]}"; do wait $client; done
+	END
+	assert_regex "$(xargs <laps)" '^([12] ){13}[12]$'
+}
+
+@test "a hold that arrives while a new leader takes over causes no burst of log entries" {
+	timed -n 3 --delay exponential:40ms -- "$NODE" --data '{id}' <<-'END'
+		kv lease other --ttl 1m
+		kv transfer &
+		for i in $(seq 30); do kv lease $i.hold --ttl 1m & sleep 0.02; done
+		sleep 2
+	END
+	assert_regex "$(cat n1/*.log | grep -cF '"elapsed":')" '^[1-9][0-9]?$'
+}
+
 @test "--min-hold: if the store is unreachable at the release, kv returns the command's status and the hold lasts" {
 	timed <<-'END'
 		mark

@@ -164,12 +164,12 @@ void kv_keep(struct kv *kv, const char *body, size_t len, uint64_t now_ns, struc
 /* Intervals double from 1 ms, so that brief leaders count.  Later each is a quarter of the time so far, up to 10 s. */
 static bool report_elapsed(struct leases *leases, uint64_t now_ns, struct buf *command)
 {
-	uint64_t elapsed_ns = now_ns - leases->begun_ns;
+	uint64_t elapsed_ns = now_ns - leases->begun_ns, doubling_ns = elapsed_ns < MS ? MS : elapsed_ns;
 
 	if (!leases->idle || now_ns < leases->report_ns)
 		return false;
 	leases->report_ns = now_ns + (elapsed_ns / 4 > REPORT_NS ? earlier(elapsed_ns / 4, REPORT_MAX_NS) :
-								   earlier(elapsed_ns, REPORT_NS));
+								   earlier(doubling_ns, REPORT_NS));
 	buf_printf(command, "{\"type\":\"expire\",\"since\":%ju,\"elapsed\":%ju}", (uintmax_t)leases->since,
 		   (uintmax_t)(elapsed_ns / MS));
 	return true;
@@ -191,11 +191,17 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 	struct leases *leases = &kv->leases;
 	struct lease *lease;
 
+	*next_ns = now_ns;
 	/* Elapsed time counts only from a moment at which the last takeover was applied here. */
 	if (leases->idle && leases->begun_since != leases->since) {
 		leases->begun_ns = now_ns;
 		leases->begun_since = leases->since;
 		leases->report_ns = now_ns + REPORT_NS;
+		/* The takeover voids the expiries in flight.  Their leases stay `over`, so no keep renews them. */
+		for (lease = leases->search = leases->oldest; lease; lease = lease->newer)
+			if (lease->over)
+				lease->due_ns = now_ns;
+		leases->soonest_ns = UINT64_MAX;
 	}
 	give_new_time(leases, now_ns);
 	if (!leases->search && now_ns >= leases->soonest_ns) {
