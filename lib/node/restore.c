@@ -228,20 +228,23 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 
 /* --- Restoring --- */
 
-/* True unless the pipe has another backup's header.  At a restart the pipe may be used up, or its writer silent. */
+/* True unless the pipe has another backup's header.  Exits if it has other bytes.  It may be used up or silent. */
 static bool pipe_agrees(const struct node *n, uint64_t cluster)
 {
 	struct pollfd in = { .fd = open(n->options->restore, O_RDONLY | O_NONBLOCK | O_CLOEXEC), .events = POLLIN };
 	struct backup_reader *reader = backup_new();
 	char bytes[PIPE_BUF];
-	bool agrees;
+	bool agrees, empty = true;
 
 	while (!backup_head(reader) && poll(&in, 1, PEEK_MS) > 0) {
 		ssize_t len = read(in.fd, bytes, sizeof(bytes));
 
+		empty &= len <= 0;
 		if (len <= 0 || backup_check(reader, bytes, (size_t)len, false))
 			break;
 	}
+	if (!backup_head(reader) && !empty)
+		die(EXIT_DATA, "'%s', %s", n->options->restore, backup_wrong(reader, true));
 	if (!backup_head(reader))
 		warn("'%s' supplies no backup header: node '%s' continues with its directory",
 		     n->options->restore, n->id);

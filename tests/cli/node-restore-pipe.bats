@@ -96,8 +96,6 @@ assert_refused() {
 	restore fifo
 	assert_restored
 	assert_regex "$stderr" "'fifo' supplies no backup header: node 'n1' continues with its directory"
-	restore <(tail -c +30 backup)
-	assert_restored
 	cat other >&5
 	restore fifo
 	exec 5>&-
@@ -105,6 +103,19 @@ assert_refused() {
 	assert_regex "$stderr" 'did not begin with .*, which needs an empty one'
 	restore fifo other.data
 	assert_failure 2
+}
+
+@test "a restart refuses a pipe whose bytes are not a backup, and keeps the directory" {
+	make_backup backup
+	restore backup
+	for writer in gzip 'tail -c +30' 'head -c 40' yes; do
+		restore <($writer <backup)
+		assert_failure 3
+		assert_output ''
+		assert_regex "$stderr" 'line 1, byte 0: this is no backup, or it is compressed or cut off in its header'
+	done
+	restore <(true)
+	assert_restored
 }
 
 @test "a restart does not hang on a FIFO that has no writer" {
