@@ -208,6 +208,17 @@ load filestore.bash
 	assert_equal "$(copies)" "$before"
 }
 
+@test "CHUNK takes the suffixes of head -c" {
+	local size
+	head -c 2049 big >sized
+	for size in 1b:5 +2b:3 K:3 2kB:2; do
+		CHUNK=${size%:*} filestore put sized
+		assert_equal "$(chunks_of sized | wc -l)" "${size#*:}"
+	done
+	filestore get sized | cmp - sized
+	forget sized
+}
+
 @test "gc keeps the chunks of a get that starts while gc reads the keys" {
 	local gc get
 	filestore put late
