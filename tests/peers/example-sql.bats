@@ -164,9 +164,14 @@ requests() {
 	done
 }
 
+# Runs one replica under the current rules.
+current_replica() {
+	{ echo '{"index":1,"command":{"rules":2}}' && cat; } | "$replica" | tail -n +2
+}
+
 # replies COMMAND...: prints the error or the rows with which one replica replies to each command.
 replies() {
-	requests "$@" | "$replica" | summarize
+	requests "$@" | current_replica | summarize
 }
 
 summarize() {
@@ -179,7 +184,7 @@ summarize() {
 			"$(printf '[%.0s' {1..2000})$(printf ']%.0s' {1..2000})" '"SELECT \"\ud800\""'
 		requests 'SELECT ?' 'SELECT :name' "SELECT json_extract('{}', CAST(x'ff' AS TEXT))" \
 			"SELECT CAST(x'ff' AS TEXT) LIKE 'a'" 'SELECT char(55296)' 'SELECT abs(-9223372036854775807 - 1)'
-	} | "$replica" >out
+	} | current_replica >out
 	run -0 jq -sc 'map(keys[])|[length, unique]' out
 	assert_output '[11,["error"]]'
 }
@@ -205,9 +210,9 @@ summarize() {
 @test "the statements of a command share one step limit, and it ends them at the same point after a restore" {
 	local fill="CREATE TABLE t(a); CREATE TABLE big AS SELECT zeroblob(9000000)" many
 	many=$(yes "INSERT INTO t SELECT length(zeroblob(4000000) || 'a');" | head -n 2000)
-	{ requests "$fill" && echo '{"snapshot":true}' && requests "$many" 'SELECT count(*) FROM t'; } | "$replica" >first
+	{ requests "$fill" && echo '{"snapshot":true}' && requests "$many" 'SELECT count(*) FROM t'; } | current_replica >first
 	{ sed -n 2p first | jq -c '{restore: .snapshot, index: 1}' && requests "$many" 'SELECT count(*) FROM t'; } |
-		"$replica" >second
+		current_replica >second
 	cmp <(tail -n 2 first) <(tail -n 2 second)
 	run -0 summarize <second
 	assert_output --regexp $'^interrupted: .*\n[0-9]{3}$'
@@ -222,6 +227,14 @@ summarize() {
 	assert_output "$(sqlite3 -separator ' ' :memory: "$query" | paste -sd ' ')"$'\n1'
 }
 
+@test "a function whose result would be invalid UTF-8 is named in the error" {
+	run -0 replies "SELECT hex(replace(x'e9ff41', x'41', x'42'))" "SELECT hex(printf('%.1s', 'é'))" \
+		"SELECT hex(substr(x'e9ff41', 1, 2) || x'42'), printf('%!.1s', 'éa')"
+	assert_output 'replace() cannot return text that is not valid UTF-8: use substr() and || on bytes
+printf() cannot return text that is not valid UTF-8: use substr() and || on bytes
+E9FF42 é'
+}
+
 @test "memory, values, results and the database are limited, and a full database fits into a snapshot" {
 	{
 		requests "$endless SELECT x, zeroblob(100000) FROM r ORDER BY -x" \
@@ -234,7 +247,7 @@ summarize() {
 				PRAGMA recursive_triggers = ON; DELETE FROM t' \
 			'SELECT count(*) FROM t'
 		echo '{"snapshot":true}'
-	} | "$replica" >out
+	} | current_replica >out
 	run -0 summarize < <(head -n 8 out)
 	assert_output 'the command needs more than 512 MiB of memory
 the command needs more than 512 MiB of memory
@@ -261,7 +274,7 @@ too many levels of trigger recursion
 		"INSERT INTO t VALUES (2); PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = 'junk'" \
 		"PRAGMA writable_schema = ON; UPDATE sqlite_schema SET rootpage = 1" >in
 	echo '{"snapshot":true}' >>in
-	"$replica" <in >out
+	current_replica <in >out
 	run -0 summarize <out
 	assert_output '
 
@@ -271,7 +284,7 @@ the command was undone: it damaged the database through PRAGMA writable_schema'
 	{
 		tail -n 1 out | jq -c '{restore: .snapshot, index: 1}'
 		requests 'INSERT INTO t VALUES (3); SELECT a FROM t; PRAGMA integrity_check'
-	} | "$replica" >restored
+	} | current_replica >restored
 	run -0 summarize <restored
 	assert_output '1 3 ok'
 }
@@ -299,7 +312,7 @@ the command was undone: it damaged the database through PRAGMA writable_schema'
 	export DIR=$PWD/own
 	mkdir own
 	# Until it receives {"rules":2}, such a replica behaves and writes snapshots as the earlier releases do.
-	env -C own netfault -n 3 --listen unix:net -- raft-node --data '{id}' --machine "exec ${replica@Q} --old-log" \
+	env -C own netfault -n 3 --listen unix:net -- raft-node --data '{id}' --machine "exec ${replica@Q}" \
 		</dev/null &>log 3>&- &
 	cluster=$!
 	net -t 60s apply --raw 'CREATE TABLE first(a); PRAGMA hard_heap_limit = 1'
@@ -319,6 +332,83 @@ the command was undone: it damaged the database through PRAGMA writable_schema'
 	run -0 sql 'SELECT * FROM old; SELECT * FROM t'
 	assert_output $'old\nnew\n\''
 	assert_equal "$(differences)" 0
+}
+
+@test "a cluster that an earlier release started keeps its rules and its rows when its nodes restart" {
+	local node
+	export DIR=$PWD/own
+	mkdir own
+	(
+		cd own && exec 9>>pid && flock 9
+		PATH=$PATH:${replica%/*} setsid netfault -n 3 --restart --listen unix:net -- \
+			raft-node --data '{id}' --machine 'exec sql-replica' </dev/null &>log 3>&- &
+		echo $! >pid
+	)
+	sql 'CREATE TABLE t(a)'
+	for node in n1 n2 n3; do
+		net net crash "$node"
+		net net restart "$node"
+		net -t 60s wait caught-up
+	done
+	sql start
+	run -1 sql "INSERT INTO t SELECT 1 AS \"it's\"; INSERT INTO t VALUES ('refused')"
+	sql "INSERT INTO t VALUES ('kept')"
+	sql stop
+	sql start
+	run -0 sql "SELECT a AS \"it's\" FROM t; SELECT 'current'"
+	assert_output $'kept\ncurrent'
+	assert_equal "$(differences)" 0
+}
+
+@test "a command that arrives during start waits for the current rules" {
+	local start client
+	export DIR=$PWD/own
+	mkdir modules
+	# Python imports this module first, so start pauses in its check of Python.
+	printf '%s\n' 'import os, time' "open('$PWD/paused', 'w').close()" \
+		"while not os.path.exists('$PWD/resume'): time.sleep(0.02)" >modules/sitecustomize.py
+	PYTHONPATH=$PWD/modules sql start 3>&- &
+	start=$!
+	eventually test -e paused
+	sql "SELECT 1 AS \"it's\"; SELECT '2'" >out 3>&- &
+	client=$!
+	eventually grep -q -- "-> FLOCK .*:$(stat -c %i own) " /proc/locks || echo 'the command did not wait' >>problems
+	touch resume
+	wait "$start"
+	wait "$client"
+	assert_equal "$(<out)" $'1\n2'
+	assert [ ! -e problems ]
+}
+
+@test "a snapshot determines the rules, whatever the replica ran before" {
+	local probe="SELECT 1 AS \"it's\"; SELECT '2'"
+	"$replica" <<<'{"snapshot":true}' | jq -c '{restore: .snapshot, index: 1}' >old
+	current_replica <<<'{"snapshot":true}' | jq -c '{restore: .snapshot, index: 1}' >new
+	requests "$probe" >query
+	cat query new query old query >in
+	"$replica" <in >out
+	run -0 jq -sc 'map(keys[])' out
+	assert_output '["error","restored","tables","restored","error"]'
+}
+
+@test "under the rules of version 1, a command that would end the replica gets an error" {
+	sed 's/^VERSION_1_MEMORY_BYTES_MAX = .*/VERSION_1_MEMORY_BYTES_MAX = 64 << 20/' "$replica" >lowered
+	{
+		requests "PRAGMA hard_heap_limit = 1; CREATE VIEW v AS SELECT $(seq -f '1 AS c%099g' -s , 1000) WHERE 0" \
+			"$(yes 'SELECT * FROM v;' | head -n 50)" \
+			"PRAGMA temp_store = MEMORY; $endless SELECT x, zeroblob(100000) FROM r ORDER BY -x" \
+			"SELECT fts3_tokenizer('t', zeroblob(8))" 'SELECT zeroblob(9000000)' 'SELECT 1' \
+			'PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; CREATE TABLE t(a); SELECT nope' \
+			"PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = 'junk'"
+		echo '{"snapshot":true}'
+	} | python3 lowered >out
+	run -0 summarize < <(sed -n 2,6p out)
+	assert_output 'the command has run, but its result is larger than 4 MB
+the command needs more than 64 MiB of memory
+user-defined function raised exception
+more than 3 MB of rows: use LIMIT
+1'
+	tail -n 1 out | jq -e 'has("snapshot")'
 }
 
 @test "a missing program, and a python3 without sqlite3, are named before anything is started" {
