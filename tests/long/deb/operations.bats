@@ -101,7 +101,7 @@ has_series() { [ "$(query "$2")" = "$1" ]; }
 }
 
 @test "a member with a damaged log fails, and recovers as the runbook describes" {
-	on n3 'sed -i "2s/./X/20" /var/lib/faultline/n3/*.log'
+	on n3 'systemctl stop faultline; sed -i "2s/./X/20" /var/lib/faultline/n3/*.log'
 	run ! on n3 'systemctl start faultline'
 	eventually has_failed n3
 	on n3 'mv /var/lib/faultline/n3 /var/lib/faultline/damaged; systemctl start faultline'
