@@ -363,7 +363,7 @@ static bool run(struct holding *h, char **argv, int *status)
 	if (h->c->min_hold_ns && !run.cut)
 		tell_failure(*argv, run.status);
 	kept = !run.cut && release_after_command(h);
-	run_end(&run, kept);
+	run_dismiss(&run, kept);
 	if (kept)
 		return true;
 	tell_loss(h, &run);

@@ -231,7 +231,7 @@ void run_kill(struct run *r)
 }
 
 /* Lets the guard exit, or takes over if it has died. */
-void run_end(struct run *r, bool spare)
+void run_dismiss(struct run *r, bool spare)
 {
 	prctl(PR_SET_CHILD_SUBREAPER, r->unguarded);
 	tell_guard((struct guard_order){ .spare = spare });
@@ -282,7 +282,7 @@ int run_shell(const char *line, int in)
 	start_guard(&r, &(struct spawn){ SPAWN_SHELL(line), .in = in }, (struct run_limit){ UINT64_MAX, UINT64_MAX });
 	while (!run_has_ended(&r))
 		run_wait(-1, UINT64_MAX);
-	run_end(&r, !last);     /* a command can exit on ^C before the guard hears of it */
+	run_dismiss(&r, !last);     /* a command can exit on ^C before the guard hears of it */
 	run_leave_signals();
 	return r.status;
 }

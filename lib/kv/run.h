@@ -46,12 +46,12 @@ uint64_t run_now_ns(void);
 /* Starts the command with kv's environment, in the foreground if kv is.  Exits with status 4 if fork fails. */
 void run_start(struct run *, char **argv, struct run_limit);
 void run_extend(struct run_limit);
-/* True if the command has exited, and so have the processes that may not outlive it.  Call run_end next. */
+/* True if the command has exited, and so have the processes that may not outlive it.  Call run_dismiss next. */
 bool run_has_ended(struct run *);
 /* Kills the command and all its descendants immediately. */
 void run_kill(struct run *);
 /* Kills the descendants that the command has left, unless `spare` is set. */
-void run_end(struct run *, bool spare);
+void run_dismiss(struct run *, bool spare);
 
 /* Runs a line of sh without a lease, and returns its waitpid status.  The caller then checks run_signal. */
 int run_shell(const char *line, int in);

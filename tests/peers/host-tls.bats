@@ -24,6 +24,8 @@ hold() {
 
 has_reply() { request status "$1" >&5 && eventually grep -q "\"in_reply_to\":$1" replies; }
 
+has_all_peers() { [ "$(kv -s "unix:$1/run/control" net nodes | sort | xargs)" = 'n1 n2 n3' ]; }
+
 are_connected() { on_host n1 -t 2s --to n2 status && on_host n2 -t 2s --to n1 status; }
 
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
@@ -33,11 +35,11 @@ served_serial() {
 }
 
 @test "a reload, also with a renewed certificate, closes no connection of a client or peer" {
-	local losses
+	local losses name
 	make_cluster n1 n2 n3
 	start_host n1 n2 n3
 	on_host n1 wait caught-up
-	eventually grep -q "peer 'n1': connected" n2.log n3.log
+	for name in n1 n2 n3; do eventually has_all_peers $name; done
 	as_client alice put a 1
 	hold "$(tls_address alice/certs "$clients_port")"
 	has_reply 1
