@@ -132,6 +132,8 @@ assert_refused() {
 	start_node "${alone[@]}" --data new/d --restore fifo
 	exec 5>fifo
 	head -n 2 backup >&5
+	is_copying() { [ -n "$(find "/proc/$pid/fd" -lname '*/.restore-* (deleted)')" ]; }
+	eventually is_copying
 	kill "$pid"
 	reap "$pid"
 	exec 5>&-
