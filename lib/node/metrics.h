@@ -39,7 +39,7 @@ void metrics_observe(struct metrics_histogram *, uint64_t ns);
 /*
  * Writes PATH.new with mode 0644 and renames it, so a reader sees a complete file.  Nothing is flushed to the disk.
  * The text of the file `include`, unless that is NULL, is copied before # EOF.  An include that is missing is skipped.
- * One that is unreadable or larger than 64 KiB is skipped too, and logged once.
+ * An include that is unreadable or larger than 64 KiB is skipped too, and logged once.
  * The status is not changed.  Returns 0, or STORE_ESYSTEM and leaves the previous file in place.
  */
 __attribute__((warn_unused_result))

@@ -62,7 +62,7 @@ listener() {
 }
 
 # Runs for each connection at the port for peers, after socat has verified the certificate.  If the settings list the
-# certificate's holder, relays the connection until they no longer do.
+# certificate's holder, relays the connection until a reload removes that host.
 accept() {
 	run=$FAULTLINE_RUN
 	holder=${FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME-}
