@@ -8,6 +8,7 @@
 #define NETFAULT_FAILURE_H
 
 #include <limits.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #define FAILURE_ENV "NETFAULT_FAILURE"
@@ -22,6 +23,7 @@ struct failure {
 	char kind[256];                 /* equal in two runs that fail in the same way */
 	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
+	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
 };
 
 /* Call this before any process starts. */
