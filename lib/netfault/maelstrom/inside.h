@@ -103,6 +103,13 @@ static inline bool is_read(const struct op *op)
 	return !strcmp(op->f, "read");
 }
 
+/* Generates the client's next operation, or with `last` its final read, and sends the first request. */
+void maelstrom_begin(struct maelstrom *, uint32_t client, uint64_t began_ns, bool last);
+/* Sends the operation's next request or, with `telling`, the setup message. */
+void maelstrom_ask(struct maelstrom *, uint32_t client, bool telling);
+/* Stops waiting for a reply. A setup message is sent again later. */
+void maelstrom_give_up(struct maelstrom *, struct op *);
+
 /* Records a violation, which ends the run. The first violation is the reason in the verdict. */
 __attribute__((format(printf, 2, 3)))
 void maelstrom_wrong(struct maelstrom *, const char *fmt, ...);
