@@ -142,6 +142,22 @@ static void what_never_works_is_not_right(void **state)
 		assert_verdict(row[i].workload, row[i].flaw, MAELSTROM_NO, row[i].why);
 }
 
+static void an_invalid_reply_points_to_the_history_line_with_its_client_and_node(void **state)
+{
+	struct maelstrom *m = run("echo", "says something else");
+	struct buf why = { 0 }, *history = maelstrom_history(m);
+
+	(void)state;
+	assert_int_equal(maelstrom_judge(m, &why), MAELSTROM_NO);
+	assert_string_equal(maelstrom_finding(m)->anomaly, "invalid reply");
+	assert_int_equal(maelstrom_finding(m)->lines, 1);
+	assert_int_equal(*maelstrom_finding(m)->line, 1);
+	buf_putc(history, '\0');
+	assert_non_null(strstr(history->at, ",\"client\":\"c1\",\"node\":\"n0\",\"time\":"));
+	buf_release(&why);
+	maelstrom_free(m);
+}
+
 /* --- Time --- */
 
 /* What clients say now; it is answered. */
@@ -188,6 +204,7 @@ int main(void)
 		cmocka_unit_test(what_is_wrong_is_named),
 		cmocka_unit_test(an_answer_that_the_protocol_does_not_know_is_named),
 		cmocka_unit_test(what_never_works_is_not_right),
+		cmocka_unit_test(an_invalid_reply_points_to_the_history_line_with_its_client_and_node),
 		cmocka_unit_test(a_node_that_begins_again_is_told_again_and_owes_no_answer),
 	};
 

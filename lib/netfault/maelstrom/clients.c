@@ -68,11 +68,16 @@ struct wire_value maelstrom_member(const struct wire_line *line, const char *nam
 static void record(struct maelstrom *m, const struct op *op, enum history_line_type type, const struct buf *members,
 		   int code)
 {
+	const char *node = m->options.node[op->node];
+
+	m->lines++;
 	history_line_begin(&m->history, op->process, type);
 	buf_printf(&m->history, "\"f\":\"%s\",", op->f);
 	buf_add(&m->history, members->at, members->len);
 	if (code >= 0)
 		history_line_code(&m->history, (uint64_t)code);
+	buf_printf(&m->history, ",\"client\":\"%s%td\",\"node\":", client_name, op - m->client + 1);
+	wire_put_string(&m->history, node, strlen(node));
 	history_line_end(&m->history, m->now_ns);
 }
 
@@ -127,6 +132,7 @@ void maelstrom_begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bo
 	m->count.ops += !last;
 	maelstrom_kind(m, op->f)->begun++;
 	record(m, op, HISTORY_LINE_INVOKE, &op->asked, -1);
+	op->line = m->lines;
 	maelstrom_ask(m, client, false);
 }
 

@@ -24,7 +24,7 @@ struct op {
 	bool asking, telling;           /* a request is in flight; it is the setup message */
 	bool last;                      /* the operation is a final read */
 	uint32_t node;                  /* the only node that this client uses */
-	uint64_t process;               /* in the history */
+	uint64_t process, line;         /* in the history; line: the number of the invoke line */
 	uint64_t msg_id, asked_ns;      /* of the last request */
 	char expects[TYPE_BYTES];       /* the reply's type: the request's type plus _ok */
 	uint64_t free_ns;               /* the earliest retry of a setup message or a final read */
@@ -59,12 +59,13 @@ struct maelstrom {
 	struct arrival arrival;
 	struct fault_stream draws;
 	uint64_t drawn;
-	uint64_t processes;
+	uint64_t processes, lines;      /* in the history */
 	struct buf out, history;
 	struct maelstrom_count count;
 	struct histogram latency;
 	char wrong[MAELSTROM_WHY_BYTES];        /* the first violation, which ends the run; or empty */
 	uint64_t wrong_ns;              /* the time of that violation */
+	struct maelstrom_finding finding;
 	char check[ERROR_BYTES];        /* see maelstrom_check */
 };
 
@@ -89,6 +90,7 @@ struct maelstrom_workload {
 	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
 	enum maelstrom_verdict (*judge)(struct maelstrom *, struct buf *why);
 	bool (*delay)(const struct maelstrom *, uint32_t millionths, uint64_t *ns);     /* or NULL */
+	void (*warn)(const struct maelstrom *, struct buf *lines);      /* see maelstrom_warnings; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
 };
 

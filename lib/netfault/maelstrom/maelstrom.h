@@ -110,4 +110,18 @@ const char *maelstrom_check(const struct maelstrom *);
 /* After maelstrom_judge: returns when the violation started, or 0 if that is unknown. */
 uint64_t maelstrom_wrong_ns(const struct maelstrom *);
 
+enum { MAELSTROM_LINES_MAX = 8 };
+
+/* The evidence for MAELSTROM_NO. */
+struct maelstrom_finding {
+	const char *anomaly;            /* a constant, such as "lost message" */
+	uint64_t ns;                    /* when the contradiction was complete, on the clock of the history */
+	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines of the operations, from 1, ascending */
+	size_t lines;                   /* 0 if no operation is involved, as when a node exits */
+};
+/* After maelstrom_judge: returns the finding, or NULL if the verdict is not MAELSTROM_NO. */
+const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *);
+/* For a run that passes: appends one line, with its newline, for each reason why the pass proves little. */
+void maelstrom_warnings(const struct maelstrom *, struct buf *lines);
+
 #endif

@@ -22,6 +22,7 @@ void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
 	if (*m->wrong)
 		return;
 	m->wrong_ns = m->now_ns;
+	m->finding = (struct maelstrom_finding){ .anomaly = "invalid result", .ns = m->now_ns };
 	name_check(m, fmt, "");
 	va_start(args, fmt);
 	vsnprintf(m->wrong, sizeof(m->wrong), fmt, args);
@@ -53,6 +54,7 @@ void maelstrom_complain(struct maelstrom *m, const struct op *op, const struct w
 	maelstrom_wrong(m, "%s answers '%.*s' with %.*s: %s%s", m->options.node[op->node], (int)strlen(op->expects) - 3, op->expects,
 			(int)body.len, body.at, why ? why : "type has to be ", why ? "" : op->expects);
 	name_check(m, op->expects, why ? why : "type");
+	m->finding = (struct maelstrom_finding){ "invalid reply", m->now_ns, { op->line }, !op->telling };
 	buf_release(&body);
 }
 
@@ -173,4 +175,15 @@ const char *maelstrom_check(const struct maelstrom *m)
 uint64_t maelstrom_wrong_ns(const struct maelstrom *m)
 {
 	return m->wrong_ns;
+}
+
+const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *m)
+{
+	return m->finding.anomaly ? &m->finding : NULL;
+}
+
+void maelstrom_warnings(const struct maelstrom *m, struct buf *lines)
+{
+	if (m->workload->warn)
+		m->workload->warn(m, lines);
 }
