@@ -13,6 +13,7 @@
 
 static struct failure recorded;
 static int file = -1;
+static const uint64_t *clock_ns;
 
 void failure_init(void)
 {
@@ -21,6 +22,16 @@ void failure_init(void)
 	if (path)
 		file = open(path, O_WRONLY | O_CLOEXEC);
 	unsetenv(FAILURE_ENV);
+}
+
+void failure_clock(const uint64_t *now_ns)
+{
+	clock_ns = now_ns;
+}
+
+uint64_t failure_now(void)
+{
+	return clock_ns ? *clock_ns : 0;
 }
 
 void failure_warn(enum failure_source source, const char *subject, const char *fmt, ...)
@@ -36,6 +47,8 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	vsnprintf(f.message, sizeof(f.message), fmt, args);
 	va_end(args);
 	warn("%s", f.message);
+	/* The last warning may be unrelated to the run's end. */
+	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
 	if (recorded.source <= FAILURE_WARNING)
 		recorded = f;
 }

@@ -29,6 +29,10 @@ struct failure {
 /* Call this before any process starts. */
 void failure_init(void);
 
+/* Sets the run's clock, which dates failures and log lines. NULL removes it; failure_now then returns 0. */
+void failure_clock(const uint64_t *now_ns);
+uint64_t failure_now(void);
+
 /*
  * Like warn, and records the failure. Its kind is `fmt` plus `subject` without digits, so n1 and n2 count as the same.
  */
