@@ -3,7 +3,7 @@
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 #include "lib/base/mark.h"
-#include "lib/kvload/bands.h"
+#include "lib/format/bands.h"
 
 #include <errno.h>
 #include <math.h>

@@ -1,8 +1,8 @@
 /* lib/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
 #include "lib/kvload/answer.h"
 #include "lib/base/arrival.h"
-#include "lib/kvload/bands.h"
-#include "lib/kvload/series.h"
+#include "lib/format/bands.h"
+#include "lib/format/series.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* series: see series.h */
-#include "lib/kvload/series.h"
+#include "lib/format/series.h"
 #include "lib/base/err.h"
 #include "lib/base/histogram.h"
 

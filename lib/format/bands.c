@@ -1,5 +1,5 @@
 /* bands: see bands.h */
-#include "lib/kvload/bands.h"
+#include "lib/format/bands.h"
 #include "lib/base/err.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
