@@ -210,7 +210,7 @@ static void explain(const struct setup *s, const struct judge_source *source, co
 	else if (j->verdict == JUDGE_UNKNOWN)
 		warn("%s%sunknown: there are too many orders to try", name, colon);
 	for (uint32_t i = 0; i < j->contradictions; i++) {
-		char *why = judge_why(source->history, &j->contradiction[i]);
+		char *why = judge_why(&j->contradiction[i]);
 
 		warn("%s%s%s", name, colon, why);
 		free(why);

@@ -192,7 +192,7 @@ static void put_rows(const struct sheet_of *s)
 
 		fprintf(s->out, "<path class='row' d='M%s %sH%s'/>\n", svg_num(s->left - 8).s, svg_num(y).s,
 			svg_num(s->left + s->layout.width + 8).s);
-		fprintf(s->out, "<text class='name' x='%s' y='%s' font-size='%d' text-anchor='end'>process ", svg_num(s->left - 14).s,
+		fprintf(s->out, "<text class='name' x='%s' y='%s' font-size='%d' text-anchor='end'>client ", svg_num(s->left - 14).s,
 			svg_num(y + 4).s, NAME_SIZE);
 		svg_text_within(s->out, name, strlen(name), 900, 0);
 		fputs("</text>\n", s->out);
@@ -244,7 +244,7 @@ static double names_width(const struct layout *l)
 
 		widest = width > widest ? width : widest;
 	}
-	return (svg_width("process ", 8) + fmin(900, widest)) * 1.1 * NAME_SIZE / 100 + 22;
+	return (svg_width("client ", 7) + fmin(900, widest)) * 1.1 * NAME_SIZE / 100 + 22;
 }
 
 static void put_head(const struct sheet_of *s)
@@ -272,10 +272,10 @@ static bool has_names(const struct contradiction *c)
 static unsigned put_notes(const struct sheet_of *s, FILE *out)
 {
 	static const char *const notes[] = {
-		"The numbers in a bar are lines of the history: what ends left of where another begins was before it.",
-		"The same value has the same colour.",
-		"Dashed: its end is not known, nor whether it happened.",
-		"An arrow goes from what has to come first to what has to come after it: no order can do that in a circle.",
+		"Time runs left to right; overlapping operations are concurrent. Numbers in a bar are history lines.",
+		"Equal values have the same colour.",
+		"A dashed bar has an unknown outcome.",
+		"A red arrow points to what must come later. No valid order contains a cycle.",
 	};
 	bool there[] = { true, false, false, has_names(s->c) && s->c->arrows > 1 };
 	double y = s->top + s->layout.height + 28;
@@ -290,7 +290,7 @@ static unsigned put_notes(const struct sheet_of *s, FILE *out)
 		if (there[i] && ++lines && out)
 			put_text(out, "note", MARGIN, y + (lines - 1) * NOTE_LINE, NOTE_SIZE, "start", notes[i], strlen(notes[i]));
 	if (s->c->left_out && ++lines && out) {
-		int n = snprintf(more, sizeof(more), "%ju more that contradict are not drawn.", (uintmax_t)s->c->left_out);
+		int n = snprintf(more, sizeof(more), "%ju more operations are not shown.", (uintmax_t)s->c->left_out);
 
 		put_text(out, "note", MARGIN, y + (lines - 1) * NOTE_LINE, NOTE_SIZE, "start", more, (size_t)n);
 	}

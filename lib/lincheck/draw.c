@@ -43,7 +43,7 @@ uint32_t scene_add_failed(struct scene *s, uint32_t key, uint32_t value)
 		operation_put_value(words, history_value(s->h, value));
 	if (!kind_of(s->h)->by_key)
 		operation_put_key(words, s->h, key, missing ? " " : " to ");
-	buf_puts(words, "\nanswer: failed");
+	buf_puts(words, "\n(failed)");
 	buf_putc(words, '\0');
 	s->picture.bar[i] = (struct contradiction_bar){ .process = f.process, .words = words->at, .from = f.called, .to = f.returned };
 	return i;
@@ -100,7 +100,7 @@ void scene_of_object(struct scene *s)
 		s->picture.bar[i].colour = value ? scene_colour(s, value) : 0;
 	}
 	if (s->members)
-		scene_mark_culprit(s, s->c->member[objects_culprit(s->h, s->c)]);
+		scene_mark_culprit(s, s->c->culprit);
 	scene_add_times(s);
 }
 
@@ -109,7 +109,7 @@ void scene_of_object(struct scene *s)
 static void set_title(char title[TITLE_BYTES], const struct scene *s)
 {
 	const struct kind *kind = kind_of(s->h);
-	const char *name = kind->by_key ? NULL : why_anomaly(s->h, s->c);
+	const char *name = s->c->anomaly;
 	struct buf key = { 0 };
 
 	if (kind->by_key)
@@ -123,17 +123,14 @@ void judge_draw(FILE *out, const struct history *h, const struct judge_contradic
 {
 	struct scene *s = must_calloc(1, sizeof(*s));
 	char title[TITLE_BYTES];
-	struct buf why = { 0 };
 	const uint32_t *listed;
 	uint32_t count;
 
 	s->h = h;
 	s->c = c;
 	set_title(title, s);
-	kind_put_why(&why, h, c);
-	buf_putc(&why, '\0');
 	s->picture.title = title;
-	s->picture.sentence = why.at;
+	s->picture.sentence = c->why;
 	listed = why_listed(c, &count);
 	while (s->members < count && scene_add(s, listed[s->members]))
 		s->members++;
@@ -143,5 +140,4 @@ void judge_draw(FILE *out, const struct history *h, const struct judge_contradic
 	for (uint32_t i = 0; i < s->picture.bars; i++)
 		operation_release(&s->operation[i]);
 	free(s);
-	buf_release(&why);
 }

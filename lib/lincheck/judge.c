@@ -5,12 +5,15 @@
  * so the first in that order which is wrong is found, whichever thread is the fastest.
  */
 #include "lib/lincheck/inside.h"
+#include "lib/base/err.h"
 #include "lib/core/kit/sort.h"
+#include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { CONTRADICT_S = 30 };             /* for the least contradiction, where no deadline says otherwise */
@@ -287,6 +290,29 @@ static void judge_keys(struct check *c)
 		j->contradictions = 1;
 }
 
+static int by_last_line(const void *va, const void *vb)
+{
+	const struct judge_contradiction *a = va, *b = vb;
+	uint64_t x = a->last_line - 1, y = b->last_line - 1;    /* one without members comes last */
+
+	return x != y ? (x > y) - (x < y) : (a->key > b->key) - (a->key < b->key);
+}
+
+static void explain(struct check *c)
+{
+	struct judgement *j = c->judgement;
+
+	for (uint32_t i = 0; i < j->contradictions; i++) {
+		struct buf why = { 0 };
+
+		kind_explain(&why, c->history, &j->contradiction[i]);
+		j->contradiction[i].why = must_strdup(why.at);
+		buf_release(&why);
+	}
+	if (j->contradictions > 1)
+		qsort(j->contradiction, j->contradictions, sizeof(*j->contradiction), by_last_line);
+}
+
 void judge(struct judgement *j, const struct history *h, const struct judge_options *o)
 {
 	struct check c = { .judgement = j, .history = h, .options = o, .jobs = 1, .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -299,6 +325,7 @@ void judge(struct judgement *j, const struct history *h, const struct judge_opti
 		judge_transactions(&c);
 	else
 		judge_keys(&c);
+	explain(&c);
 	if (c.wrong)
 		j->verdict = JUDGE_NO;
 	else if (j->keys_unknown)
@@ -308,5 +335,7 @@ void judge(struct judgement *j, const struct history *h, const struct judge_opti
 
 void judge_release(struct judgement *j)
 {
+	for (uint32_t i = 0; i < j->contradictions; i++)
+		free(j->contradiction[i].why);
 	memory_release(&j->memory);
 }

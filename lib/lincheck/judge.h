@@ -2,8 +2,8 @@
  * judge: a history's keys, or its transactions, through the checkers: several at once, until time or memory are used up; and
  * what came out of it, for people and as JSON.
  *
- * Keys with few operations come first, so that a quick no comes early; which key is told does not depend on how many are
- * judged at once.
+ * Keys with few operations come first, so that a quick no comes early; the key that is reported does not depend on the
+ * number of threads.  If all keys are wanted, the contradictions are sorted by their last lines.
  *
  * Ownership: the history is the caller's and is needed until judge_release.
  */
@@ -47,7 +47,10 @@ struct judge_contradiction {
 	struct serial_step *step;
 	uint32_t steps;
 	bool least;                     /* none of the members can be left out; else there was not enough time or memory */
-	char *why;                      /* of an object: the sentence; else NULL */
+	const char *anomaly;            /* its name; NULL if the history proves none */
+	char *why;                      /* the explanation; a newline separates its parts */
+	uint32_t culprit, context;      /* of a key: the member that `why` is about; a cited operation, or UINT32_MAX */
+	uint64_t first_line, last_line; /* the part of the history that the members and the explanation span */
 	bool any_time;                  /* others may happen at any time; else from their call to their return (lib/core/lin/lin.h) */
 };
 
@@ -98,8 +101,8 @@ void judge_tell(FILE *, const struct judge_source *, const struct judgement *);
 void judge_json(FILE *, const struct judge_source *, const struct judgement *, bool stats, double seconds);
 /* The same figures for people. */
 void judge_tell_stats(FILE *, const struct judge_source *, const struct judgement *, double seconds);
-/* One sentence why it cannot be, allocated. */
-char *judge_why(const struct history *, const struct judge_contradiction *);
+/* Returns the explanation as one line, allocated. */
+char *judge_why(const struct judge_contradiction *);
 /* After a no to JUDGE_STRICT, whether the transactions are serializable: a sentence; NULL where that is no question. */
 const char *judge_weaker(const struct judge_source *, const struct judgement *);
 /* The order of the operations that took effect, one JSON object a line. */

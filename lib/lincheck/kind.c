@@ -10,17 +10,16 @@
 
 static const struct kind of_keys = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
-	.operation = operation_of_key, .put_json = judge_put_operation, .why = why_of_key, .draw = scene_of_key,
+	.operation = operation_of_key, .put_json = judge_put_operation, .draw = scene_of_key,
 };
 static const struct kind of_transactions = {
 	.noun = "transaction",
 	.property = { "strictly serializable", "serializable", "snapshot isolated", "read committed", "read uncommitted" },
-	.operation = operation_of_transaction, .put_json = judge_put_transaction, .why = why_of_transactions,
-	.draw = scene_of_transactions,
+	.operation = operation_of_transaction, .put_json = judge_put_transaction, .draw = scene_of_transactions,
 };
 static const struct kind of_objects = {
 	.noun = "operation", .property = { "linearizable" }, .by_key = true,
-	.operation = objects_operation, .put_json = objects_put_json, .why = objects_why, .draw = scene_of_object,
+	.operation = objects_operation, .put_json = objects_put_json, .draw = scene_of_object,
 };
 
 const struct kind *kind_of(const struct history *h)
@@ -28,12 +27,66 @@ const struct kind *kind_of(const struct history *h)
 	return history_has_transactions(h) ? &of_transactions : history_has_calls(h) ? &of_objects : &of_keys;
 }
 
-void kind_put_why(struct buf *out, const struct history *h, const struct judge_contradiction *c)
+void kind_cite(struct judge_contradiction *c, uint64_t called, uint64_t returned)
 {
-	if (c->members)
-		kind_of(h)->why(out, h, c);
+	uint64_t last = returned == LIN_NEVER ? called : returned;
+
+	if (!c->first_line || called < c->first_line)
+		c->first_line = called;
+	if (last > c->last_line)
+		c->last_line = last;
+}
+
+void kind_put_name(struct buf *out, const struct history *h, const struct judge_contradiction *c)
+{
+	if (c->anomaly)
+		buf_puts(out, c->anomaly);
+	else if (c->members > 1)
+		buf_printf(out, "no valid order exists for these %ju %ss", (uintmax_t)c->members, kind_of(h)->noun);
 	else
-		buf_puts(out, "there was not enough time or memory to say which of them contradict each other");
+		buf_printf(out, "no valid order exists for %s %s%s", c->members ? "this" : "the", kind_of(h)->noun,
+			   c->members ? "" : "s");
+}
+
+/* The name comes first in the sentence, but is a result of the explanation. */
+static void explain_key(struct buf *out, const struct history *h, struct judge_contradiction *c)
+{
+	struct buf text = { 0 };
+
+	c->context = UINT32_MAX;
+	if (history_has_calls(h))
+		buf_puts(&text, c->why);
+	else
+		why_of_key(&text, h, c);
+	kind_put_name(out, h, c);
+	buf_printf(out, ": %.*s (history lines %ju-%ju)", (int)text.len, text.at, (uintmax_t)c->first_line,
+		   (uintmax_t)c->last_line);
+	buf_release(&text);
+}
+
+void kind_explain(struct buf *out, const struct history *h, struct judge_contradiction *c)
+{
+	struct history_failure f;
+
+	for (uint32_t i = 0; i < c->members; i++) {
+		struct operation d;
+
+		kind_of(h)->operation(&d, h, c->key, c->member[i]);
+		kind_cite(c, d.called, d.returned);
+		operation_release(&d);
+	}
+	if (!c->members) {
+		buf_puts(out, "no valid order exists, and time or memory ran out before the operations at fault were found");
+	} else if (kind_of(h)->by_key) {
+		explain_key(out, h, c);
+	} else {
+		c->anomaly = why_anomaly(h, c);
+		why_of_transactions(out, h, c);
+		if (c->steps && c->step->why == SERIAL_SAW_NOTHING_WRITTEN &&
+		    history_find_failure(h, c->step->key, c->step->value, &f))
+			kind_cite(c, f.called, f.returned);
+	}
+	buf_putc(out, '\0');
 }
 
 void kind_put_others(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t culprit)
@@ -46,8 +99,8 @@ void kind_put_others(struct buf *out, const struct history *h, const struct judg
 		if (c->member[i] == culprit)
 			continue;
 		kind_of(h)->operation(&d, h, c->key, c->member[i]);
-		buf_puts(out, !put ? "" : put + 1 == others ? " and " : ", ");
-		buf_printf(out, "line %ju (process %s %s)", (uintmax_t)operation_line(&d), d.process, d.words.at);
+		buf_puts(out, !put ? ", which contradicts " : put + 1 == others ? " and " : ", ");
+		buf_printf(out, "line %ju (client %s %s)", (uintmax_t)operation_line(&d), d.process, d.words.at);
 		operation_release(&d);
 		put++;
 	}
@@ -55,16 +108,11 @@ void kind_put_others(struct buf *out, const struct history *h, const struct judg
 		buf_printf(out, " and %ju more", (uintmax_t)(others - put));
 }
 
-char *judge_why(const struct history *h, const struct judge_contradiction *c)
+char *judge_why(const struct judge_contradiction *c)
 {
-	struct buf out = { 0 };
-	char *text;
+	char *text = must_strdup(c->why);
 
-	kind_put_why(&out, h, c);
-	buf_putc(&out, '\0');
-	text = must_strdup(out.at);
 	for (char *line = strchr(text, '\n'); line; line = strchr(line, '\n'))
 		*line = ' ';
-	buf_release(&out);
 	return text;
 }

@@ -15,17 +15,19 @@ struct kind {
 	bool by_key;                    /* each key is judged by itself */
 	void (*operation)(struct operation *, const struct history *, uint32_t key, uint32_t member);
 	void (*put_json)(FILE *, const struct history *, uint32_t key, uint32_t member);
-	/* Appends the explanation: one sentence, with a newline between its parts. */
-	void (*why)(struct buf *, const struct history *, const struct judge_contradiction *);
 	/* Adds what the diagram shows besides the members. */
 	void (*draw)(struct scene *);
 };
 
 const struct kind *kind_of(const struct history *);
 
-/* Appends the explanation, or a note that time or memory ran out before one was found. */
-void kind_put_why(struct buf *, const struct history *, const struct judge_contradiction *);
-/* Appends the members other than the culprit: "line 4 (process 1 wrote 1) and line 6 (...)". */
+/* Appends the explanation and a NUL, and sets the anomaly and the lines of the contradiction. */
+void kind_explain(struct buf *, const struct history *, struct judge_contradiction *);
+/* Extends the lines of the contradiction to an operation that its explanation cites. */
+void kind_cite(struct judge_contradiction *, uint64_t called, uint64_t returned);
+/* Appends the name of the anomaly, or else "no valid order exists for these 3 operations". */
+void kind_put_name(struct buf *, const struct history *, const struct judge_contradiction *);
+/* Appends the members other than the culprit: ", which contradicts line 4 (client 1 wrote 1) and line 6 (...)". */
 void kind_put_others(struct buf *, const struct history *, const struct judge_contradiction *, uint32_t culprit);
 
 #endif

@@ -56,7 +56,7 @@ static int by_number(const void *a, const void *b)
 }
 
 /* The last clause of an explanation.  It applies if the culprit is `call`, or if `call` is ANY_CALL. */
-struct clause { uint32_t call; const char *text; };
+struct clause { uint32_t call; struct finding finding; };
 
 /* Keeps the calls, sorted and without duplicates, as the contradiction.  `but` may be NULL. */
 static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *call, uint32_t count, bool least,
@@ -78,7 +78,7 @@ static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *cal
 			w->member[kept++] = w->member[i];
 	w->members = kept;
 	about = kept ? w->member[objects_culprit(t->check->history, w)] : 0;
-	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == ANY_CALL) ? but->text : NULL);
+	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == ANY_CALL) ? &but->finding : NULL);
 	bytes = (uint32_t)why.len;
 	w->why = JUDGE_KEEP(t->check, why.at, bytes);
 	w->members = w->why ? kept : 0;
@@ -127,14 +127,14 @@ static void put_instead(const struct key_check *t, const struct distinct_result 
 	bool named = r->could_count && r->could_count <= DISTINCT_COULD_MAX;
 
 	if (!r->could_count)
-		buf_puts(out, t->c.calls[t->c.call[r->at[0]]].answer == LIN_MISSING ? ", but it was not" : ", but it was empty then");
+		buf_puts(out, t->c.calls[t->c.call[r->at[0]]].answer == LIN_MISSING ? ", but it was not empty" : ", but it was empty");
 	else
-		buf_puts(out, named ? ", but only " : ", but others had to come out before that");
+		buf_puts(out, named ? ", but only " : ", but other elements were ahead of it");
 	for (uint32_t i = 0; i < r->could_count && named; i++) {
 		buf_puts(out, !i ? "" : i + 1 == r->could_count ? " or " : ", ");
 		operation_put_value(out, model_distinct_value(&t->c, r->could[i]));
 	}
-	buf_puts(out, named ? " could come out then" : "");
+	buf_puts(out, named ? " could be next" : "");
 	buf_putc(out, '\0');
 }
 
@@ -144,11 +144,11 @@ static enum judge_lack keep_instead(struct key_check *t, const struct distinct_r
 	struct object_options o = { .memory_max = t->bytes };
 	struct object *object = t->c.ops <= SMALL ? object_new(t->c.op, t->c.ops, &t->c.object, &o) : NULL;
 	struct buf text = { 0 };
-	struct clause but = { t->c.call[r->at[0]], NULL };
+	struct clause but = { .call = t->c.call[r->at[0]] };
 	enum judge_lack lack;
 
 	put_instead(t, r, &text);
-	but.text = text.at;
+	but.finding.clause = text.at;
 	if (object && object_run(object, SMALL_STEPS) == OBJECT_NO)
 		lack = contradict(t, object, NULL, &but);
 	else
@@ -169,15 +169,16 @@ static bool is_over(void *key_check)
 static bool try_values(struct key_check *t, enum judge_lack *lack)
 {
 	struct plain_wrong wrong;
-	struct clause but = { ANY_CALL, wrong.but };
 	struct distinct_options o = { .memory_max = t->bytes, .want_order = t->check->options->want_order,
 				      .stop = is_over, .stop_self = t };
 	struct distinct_result r;
 	enum distinct_verdict verdict;
 
 	if (objects_plain(&t->c, &wrong)) {
+		struct clause but = { ANY_CALL, { wrong.anomaly, wrong.but } };
+
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used, true);
-		*lack = keep_calls(t, wrong.member, wrong.members, true, wrong.but[0] ? &but : NULL);
+		*lack = keep_calls(t, wrong.member, wrong.members, true, &but);
 		return true;
 	}
 	verdict = model_distinct(&t->c, &o, &r);

@@ -17,18 +17,20 @@ enum judge_lack objects_try(struct check *, uint32_t turn, struct judge_contradi
 void objects_operation(struct operation *, const struct history *, uint32_t key, uint32_t call);
 /* Writes {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
 void objects_put_json(FILE *, const struct history *, uint32_t key, uint32_t call);
-/* Appends the explanation of a contradiction, and a NUL.  `but` is its last clause if that is known, or NULL. */
-void objects_reason(struct buf *, const struct model_case *, const struct judge_contradiction *, const char *but);
+
+/* A clause that ends an explanation, and the anomaly that it proves, or NULL. */
+struct finding { const char *anomaly, *clause; };
+
+/* Appends the explanation of a contradiction and a NUL, and sets its anomaly and culprit.  `known` may be NULL. */
+void objects_reason(struct buf *, const struct model_case *, struct judge_contradiction *, const struct finding *known);
 
 /* objects_plain.c: finds one or two operations that are impossible by a simple argument.  False if there are none. */
 struct plain_wrong {
 	uint32_t member[2], members;    /* calls */
-	char but[120];                  /* for objects_reason; may be empty */
+	const char *anomaly;
+	char but[120];                  /* the clause, for objects_reason */
 };
 bool objects_plain(const struct model_case *, struct plain_wrong *);
-
-/* Appends the explanation that objects_reason made. */
-void objects_why(struct buf *, const struct history *, const struct judge_contradiction *);
 
 /*
  * For the diagram.  The culprit is the member that the explanation is about.  A call's colour is the number of the

@@ -11,7 +11,7 @@ static const struct phrase {
 	const char *nothing;            /* for a null result, or a failure with code 20 */
 } phrases[] = {
 	{ "add", "added ", ASKED, NULL },
-	{ "remove", "removed ", ASKED, "wanted to remove and did not find " },
+	{ "remove", "removed ", ASKED, "tried to remove the absent element " },
 	{ "read", "read ", ANSWERED, "read null" },
 	{ "enqueue", "enqueued ", ASKED, NULL },
 	{ "dequeue", "dequeued ", ANSWERED, "found the queue empty" },
@@ -19,8 +19,8 @@ static const struct phrase {
 	{ "push", "pushed ", ASKED, NULL },
 	{ "pop", "popped ", ANSWERED, "found the stack empty" },
 	{ "acquire", "acquired the lock", NEITHER, NULL },
-	{ "release", "released the lock", NEITHER, "found that nobody had the lock" },
-	{ "expire", "saw the end of the lease with token ", ASKED, NULL },
+	{ "release", "released the lock", NEITHER, "found the lock free" },
+	{ "expire", "saw the lease expire for token ", ASKED, NULL },
 	{ "append", "appended ", ASKED, NULL },
 };
 
@@ -82,7 +82,7 @@ static void put_words(struct buf *b, const struct history *h, const struct histo
 	bool nothing = c->outcome == HISTORY_FAIL || (t && t->what == ANSWERED && c->answer == LIN_MISSING);
 
 	if (c->outcome == HISTORY_UNKNOWN)
-		buf_puts(b, "perhaps ");
+		buf_puts(b, "possibly ");
 	if (history_call_is(h, c, "transfer") && !history_is_nameless(h) &&
 	    put_transfer(b, history_text(h, c->argument)))
 		return;

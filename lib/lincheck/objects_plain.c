@@ -84,8 +84,9 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 		if (n >= least && n <= most)
 			continue;
 		w->member[w->members++] = i;
-		snprintf(w->but, sizeof(w->but), least == most ? ", but the sum was %" PRId64 " then" :
-			 ", but the sum was from %" PRId64 " to %" PRId64 " then", least, most);
+		w->anomaly = "counter out of bounds";
+		snprintf(w->but, sizeof(w->but), least == most ? ", but the sum was %" PRId64 :
+			 ", but the sum was between %" PRId64 " and %" PRId64, least, most);
 		return true;
 	}
 	return false;
@@ -133,6 +134,7 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 		if (first != UINT32_MAX)
 			w->member[w->members++] = first;
 		w->member[w->members++] = i;
+		w->anomaly = "wrong total";
 		/* The explanation is about the read that ended last. */
 		if (first != UINT32_MAX && m->calls[first].returned > c->returned) {
 			int64_t turn = sum;
@@ -142,9 +144,9 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 			first = i;
 		}
 		if (first == UINT32_MAX)
-			snprintf(w->but, sizeof(w->but), ", which is %" PRId64 " in all, but it was %" PRId64 " at the beginning", sum, all);
+			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but the initial total was %" PRId64, sum, all);
 		else
-			snprintf(w->but, sizeof(w->but), ", which is %" PRId64 " in all, but line %ju read %" PRId64 " in all", sum,
+			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but line %ju read a total of %" PRId64, sum,
 				 (uintmax_t)m->calls[first].returned, all);
 		return true;
 	}
@@ -186,6 +188,9 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 		if (hold[i].from < hold[longest].to && hold[i].process != hold[longest].process) {
 			w->member[w->members++] = hold[longest].call;
 			w->member[w->members++] = hold[i].call;
+			w->anomaly = "two holders of a lock";
+			snprintf(w->but, sizeof(w->but), " while client %.60s held it",
+				 history_call_process(h, &m->calls[hold[longest].call]));
 			return true;
 		}
 		longest = hold[i].to > hold[longest].to ? i : longest;
@@ -214,7 +219,8 @@ static bool find_token(const struct history *h, const struct model_case *m, stru
 			continue;
 		w->member[w->members++] = most;
 		w->member[w->members++] = i;
-		snprintf(w->but, sizeof(w->but), ", but line %ju had got token %" PRId64, (uintmax_t)m->calls[most].returned,
+		w->anomaly = "non-monotonic fencing token";
+		snprintf(w->but, sizeof(w->but), " after token %" PRId64 " had been issued",
 			 amount_of(h, m->calls[most].answer));
 		return true;
 	}

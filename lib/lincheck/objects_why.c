@@ -1,25 +1,34 @@
 /*
- * Explains a contradiction of an object in one sentence, in the terms of that object.
+ * Names and explains a contradiction of an object, in the terms of that object.
  *
- * The contradiction is minimal, so the kinds of its few members identify the anomaly.
+ * The kinds of the few members suggest an anomaly.  All calls on the key then have to confirm it, because the initial
+ * contents, a repeated value or a concurrent removal can give the same members another cause.
  */
+#include "lib/base/err.h"
+#include "lib/base/json/cursor.h"
 #include "lib/lincheck/history/texts.h"
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
-#include "lib/base/json/cursor.h"
-
-#include "lib/base/err.h"
+#include "lib/lincheck/why.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+/* The f that puts an element, the f that takes one, the participle of the first, and two anomalies. */
+static const struct verbs { const char *model, *put, *take, *was_put, *duplicate, *out_of_order; } verbs[] = {
+	{ "queue", "enqueue", "dequeue", "enqueued", "duplicate dequeue", "out-of-order dequeue" },
+	{ "stack", "push", "pop", "pushed", "duplicate pop", "out-of-order pop" },
+	{ "set", "add", "remove", "added", "duplicate element", NULL },
+	{ "log", "append", "", "appended", "duplicate element", NULL },
+};
+
 struct explanation {
 	const struct history *h;
-	const struct judge_contradiction *c;
-	const struct history_call *call;        /* of the key */
-	const struct history_call *culprit;       /* the call that the sentence is about */
-	uint32_t calls;
-	const char *initial;                    /* JSON, or NULL */
+	struct judge_contradiction *c;
+	const struct history_call *call, *end;  /* of the key */
+	const struct history_call *culprit;     /* the call that the sentence is about */
+	struct wire_text initial;
+	const struct verbs *of;
 	struct buf *out;
 };
 
@@ -33,15 +42,11 @@ static bool is(const struct explanation *e, const struct history_call *c, const 
 	return history_call_is(e->h, c, f);
 }
 
-static uintmax_t line_of(const struct history_call *c)
+/* True if the call's result shows the object's contents. */
+static bool saw(const struct history *h, const struct history_call *c)
 {
-	return c->outcome == HISTORY_UNKNOWN ? c->called : c->returned;
-}
-
-/* True if the call's result depends on the object's state. */
-static bool saw(const struct history_call *c)
-{
-	return c->outcome == HISTORY_FAIL || (c->outcome == HISTORY_OK && c->answer != c->argument && c->answer != LIN_MISSING);
+	return c->outcome == HISTORY_FAIL || (c->outcome == HISTORY_OK && c->answer != c->argument &&
+					      c->answer != LIN_MISSING && !history_call_is(h, c, "acquire"));
 }
 
 /* The culprit is the last member to end among those that observed the state, or else among all. */
@@ -53,358 +58,367 @@ uint32_t objects_culprit(const struct history *h, const struct judge_contradicti
 	for (uint32_t i = 1; i < c->members; i++) {
 		const struct history_call *a = &call[c->member[culprit]], *b = &call[c->member[i]];
 
-		if (a->outcome == HISTORY_UNKNOWN || saw(b) > saw(a) ||
-		    (saw(b) == saw(a) && b->outcome != HISTORY_UNKNOWN && b->returned > a->returned))
+		if (a->outcome == HISTORY_UNKNOWN || saw(h, b) > saw(h, a) ||
+		    (saw(h, b) == saw(h, a) && b->outcome != HISTORY_UNKNOWN && b->returned > a->returned))
 			culprit = i;
 	}
 	return culprit;
 }
 
-static void put_value(const struct explanation *e, const char *before, uint32_t value, const char *after)
+static struct wire_text text(const struct explanation *e, uint32_t value)
 {
+	return history_text(e->h, value);
+}
+
+static void put_element(const struct explanation *e, const char *before, struct wire_text json)
+{
+	struct buf copy = { 0 };
+
+	buf_add(&copy, json.p, json.len);
+	buf_putc(&copy, '\0');
 	buf_puts(e->out, before);
-	operation_put_value(e->out, history_value(e->h, value));
+	operation_put_value(e->out, copy.at);
+	buf_release(&copy);
+}
+
+/* Appends "the add of 3" or the like, between two texts. */
+static void put_call(const struct explanation *e, const char *before, const char *f, struct wire_text element,
+		     const char *after)
+{
+	buf_printf(e->out, "%s the %s", before, f);
+	put_element(e, " of ", element);
 	buf_puts(e->out, after);
 }
 
-/* Is the value in the list that was read? */
-static bool has(const struct explanation *e, const struct history_call *read, uint32_t value)
+/* Records the anomaly, which may be NULL, and returns true: the explanation is complete. */
+static bool named(const struct explanation *e, const char *anomaly)
 {
-	struct wire_text wanted = history_text(e->h, value);
-	struct wire_value element;
-	struct wire_walk walk;
-	bool more = wire_walk_init(&walk, history_text(e->h, read->answer));
-
-	while (more && wire_walk_next(&walk, &element))
-		if (wire_text_equal(element.json, wanted))
-			return true;
-	return false;
+	e->c->anomaly = anomaly;
+	return true;
 }
 
-/* --- Objects --- */
+/* --- What the history did with one element --- */
 
-/* The f that puts an element, the f that takes one, and their past participles. */
-struct verbs { const char *put, *take, *was_put, *was_taken; };
-
-/* Explains one element: it was never put, or was taken too often, or was present but not found. */
-static bool explain_element(const struct explanation *e, const struct verbs *of)
+static uint32_t occurrences(struct wire_text list, struct wire_text element)
 {
-	const struct history_call *w = e->culprit, *put = NULL, *take = NULL;
-	bool empty = w->outcome == HISTORY_FAIL || w->answer == LIN_MISSING;
+	struct wire_value value;
+	struct wire_walk walk;
+	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < e->c->members; i++) {
-		const struct history_call *m = member(e, i);
+	if (list.len && wire_walk_init(&walk, list))
+		while (wire_walk_next(&walk, &value))
+			n += wire_text_equal(value.json, element);
+	return n;
+}
 
-		if (m == w)
-			continue;
-		if (is(e, m, of->put) && (empty ? !put : m->argument == w->answer))
-			put = m;
-		else if (is(e, m, of->take) && !empty && m->answer == w->answer)
-			take = m;
-		else
-			return false;
+/* Returns how often the call's result contains the element. */
+static uint32_t returns(const struct explanation *e, const struct history_call *c, struct wire_text element)
+{
+	if (c->outcome != HISTORY_OK)
+		return 0;
+	if (is(e, c, "read") || is(e, c, "drain"))
+		return occurrences(text(e, c->answer), element);
+	return e->of->out_of_order && is(e, c, e->of->take) && wire_text_equal(text(e, c->answer), element);
+}
+
+/* Counts the calls of `f` on the element that may have taken effect between two lines. */
+static uint32_t calls_between(const struct explanation *e, const char *f, struct wire_text element, uint64_t from,
+			      uint64_t to)
+{
+	uint32_t n = 0;
+
+	for (const struct history_call *c = e->call; c < e->end && c->called < to; c++)
+		n += c->returned > from && c->outcome != HISTORY_FAIL && is(e, c, f) &&
+		     wire_text_equal(text(e, c->argument), element);
+	return n;
+}
+
+/* Counts the element in the results of the calls that completed between two lines, inclusive. */
+static uint32_t returned_between(const struct explanation *e, struct wire_text element, uint64_t from, uint64_t to)
+{
+	uint32_t n = 0;
+
+	for (const struct history_call *c = e->call; c < e->end; c++)
+		n += c->returned >= from && c->returned <= to ? returns(e, c, element) : 0;
+	return n;
+}
+
+/* Explains an element of the culprit's result that was put too late, never, or less often than it was returned. */
+static bool explain_surplus(const struct explanation *e, struct wire_text element)
+{
+	uint64_t end = e->culprit->returned;
+	uint32_t put = occurrences(e->initial, element) + calls_between(e, e->of->put, element, 0, end);
+	uint32_t got = e->of->out_of_order ? returned_between(e, element, 0, end) : returns(e, e->culprit, element);
+
+	if (got <= put)
+		return false;
+	if (put) {
+		put_element(e, ", but ", element);
+		buf_printf(e->out, " was returned %ju times and %s only %ju time%s", (uintmax_t)got, e->of->was_put,
+			   (uintmax_t)put, put == 1 ? "" : "s");
+		return named(e, e->of->duplicate);
 	}
-	if (empty && put) {
-		buf_printf(e->out, ", but line %ju had %s ", line_of(put), of->was_put);
-		put_value(e, "", put->argument, ", and nobody took it since");
-	} else if (take) {
-		buf_printf(e->out, ", but line %ju %s it, too, and it was not %s so often", line_of(take),
-			   of->was_taken, of->was_put);
-	} else if (put) {
-		buf_printf(e->out, ", but it was %s only from line %ju on", of->was_put, (uintmax_t)put->called);
-	} else {
-		buf_printf(e->out, ", but nobody had %s that", of->was_put);
+	if (calls_between(e, e->of->put, element, end, LIN_NEVER)) {
+		put_call(e, " before", e->of->put, element, " had started");
+		return named(e, WHY_FUTURE_READ);
 	}
-	return true;
+	buf_printf(e->out, ", but no operation %s", e->of->was_put);
+	put_element(e, " ", element);
+	return named(e, WHY_NEVER_WRITTEN);
+}
+
+/* --- Lists as multisets --- */
+
+struct bag { struct wire_text *at; uint32_t count; };
+
+/* Returns the elements of a list, with room for `more`. */
+static struct bag bag_of(struct wire_text list, size_t more)
+{
+	struct bag b = { must_calloc(list.len + more + 1, sizeof(*b.at)), 0 };  /* no list has more elements than bytes */
+	struct wire_value element;
+	struct wire_walk walk;
+
+	if (list.len && wire_walk_init(&walk, list))
+		while (wire_walk_next(&walk, &element))
+			b.at[b.count++] = element.json;
+	return b;
+}
+
+/* Finds an element that `a` has more often than `b`, and frees both.  Its length is 0 if there is none. */
+static struct wire_text bag_surplus(struct bag a, struct bag b)
+{
+	struct wire_text found = { 0 };
+
+	qsort(a.at, a.count, sizeof(*a.at), texts_compare);
+	qsort(b.at, b.count, sizeof(*b.at), texts_compare);
+	for (uint32_t i = 0, k = 0; i < a.count && !found.len; i++, k++) {
+		while (k < b.count && texts_compare(&b.at[k], &a.at[i]) < 0)
+			k++;
+		if (k == b.count || !wire_text_equal(b.at[k], a.at[i]))
+			found = a.at[i];
+	}
+	free(a.at);
+	free(b.at);
+	return found;
+}
+
+/* Explains a read or a drain by an element that too few calls can have put. */
+static bool explain_phantom(const struct explanation *e)
+{
+	struct bag put = bag_of(e->initial, (size_t)(e->end - e->call));
+	struct wire_text element;
+
+	for (const struct history_call *c = e->call; c < e->end && c->called < e->culprit->returned; c++)
+		if (is(e, c, e->of->put) && c->outcome != HISTORY_FAIL)
+			put.at[put.count++] = text(e, c->argument);
+	element = bag_surplus(bag_of(text(e, e->culprit->answer), 0), put);
+	return element.len && explain_surplus(e, element);
+}
+
+/* --- Queues and stacks --- */
+
+/* Explains an element that was present when the culprit found nothing, or drained everything else. */
+static bool explain_missed(const struct explanation *e)
+{
+	const struct history_call *w = e->culprit, *put = member(e, member(e, 0) == w);
+	struct wire_text element = text(e, put->argument);
+	bool lost;
+
+	if (e->c->members != 2 || !is(e, put, e->of->put) || put->returned > w->called || returns(e, w, element) ||
+	    !(is(e, w, "drain") || (is(e, w, e->of->take) && w->answer == LIN_MISSING)))
+		return false;
+	lost = !returned_between(e, element, 0, LIN_NEVER);
+	put_call(e, " after", e->of->put, element, lost ? " had completed, and no operation returned that element" :
+		 " had completed, and that element had not been taken");
+	return named(e, lost ? "lost element" : NULL);
 }
 
 /* Explains two elements that were put one after the other and taken in the wrong order. */
-static bool explain_order(struct explanation *e, const struct verbs *of, bool stack)
+static bool explain_order(struct explanation *e)
 {
 	const struct history_call *in[2] = { NULL }, *out[2] = { NULL };
-	const struct history_call *early, *late, *other;
+	bool stack = !strcmp(e->of->model, "stack");
 
 	for (uint32_t i = 0, n = 0; i < e->c->members; i++)
-		if (is(e, member(e, i), of->put) && n < 2)
+		if (is(e, member(e, i), e->of->put) && n < 2)
 			in[n++] = member(e, i);
-	if (!in[1] || e->c->members > 4 || in[0]->returned > in[1]->called)
+	if (!in[1] || e->c->members > 4 || in[0]->returned > in[1]->called || in[0]->argument == in[1]->argument)
 		return false;
 	for (uint32_t i = 0; i < e->c->members; i++)
-		if (is(e, member(e, i), of->take))
+		if (is(e, member(e, i), e->of->take))
 			out[member(e, i)->answer == in[1]->argument] = member(e, i);
-	early = out[!stack];
-	late = out[stack];
-	other = in[stack];
-	if (!early || early->answer != in[!stack]->argument || (late && late->answer != other->argument))
+	if (!e->c->least || !out[!stack] || out[!stack]->answer != in[!stack]->argument ||
+	    (out[stack] && out[stack]->answer != in[stack]->argument))
 		return false;
-	e->culprit = early;
-	put_value(e, ", but ", other->argument, "");
-	buf_printf(e->out, " had been %s %s (lines %ju and %ju), and ", of->was_put, stack ? "on it" : "before it",
-		   line_of(in[0]), line_of(in[1]));
-	if (late)
-		buf_printf(e->out, "was %s only by line %ju", of->was_taken, line_of(late));
-	else
-		buf_printf(e->out, "nobody had %s that", of->was_taken);
-	return true;
+	e->culprit = out[!stack];
+	put_element(e, " before ", text(e, in[stack]->argument));
+	buf_printf(e->out, ", which had been %s %s", e->of->was_put, stack ? "on top of it" : "earlier");
+	return named(e, e->of->out_of_order);
 }
 
 /* Explains that more elements remained than the takes of unknown outcome can have removed. */
-static bool explain_left(const struct explanation *e, const struct verbs *of)
+static bool explain_left(const struct explanation *e)
 {
-	uint32_t left = 0, perhaps = 0;
+	uint32_t left = 0, unknown = 0;
 
 	for (uint32_t i = 0; i < e->c->members; i++) {
 		const struct history_call *m = member(e, i);
 
-		left += is(e, m, of->put);
-		perhaps += m->outcome == HISTORY_UNKNOWN && is(e, m, of->take);
-		if (m != e->culprit && !is(e, m, of->put) && m->outcome != HISTORY_UNKNOWN)
+		left += is(e, m, e->of->put);
+		unknown += m->outcome == HISTORY_UNKNOWN && is(e, m, e->of->take);
+		if (m != e->culprit && !is(e, m, e->of->put) && m->outcome != HISTORY_UNKNOWN)
 			return false;
 	}
-	if (!perhaps || left != perhaps + 1)
+	if (!unknown || left != unknown + 1)
 		return false;
-	buf_printf(e->out, ", but %ju that had been %s by then were not known to be %s, and no more than %ju can have "
-		   "been, by those of unknown outcome",
-		   (uintmax_t)left, of->was_put, of->was_taken, (uintmax_t)perhaps);
+	buf_printf(e->out, ", but %ju elements had been %s and not returned, and operations of unknown outcome can have "
+		   "taken only %ju", (uintmax_t)left, e->of->was_put, (uintmax_t)unknown);
 	return true;
 }
 
-static bool explain_sequence(struct explanation *e, const struct verbs *of, bool stack)
+/* --- Sets and logs --- */
+
+/* Explains an element that the culprit lacks although `by` had put or read it. */
+static bool explain_absent(const struct explanation *e, const struct history_call *by, struct wire_text element)
 {
-	return explain_left(e, of) || (is(e, e->culprit, of->take) && explain_element(e, of)) ||
-	       explain_order(e, of, stack);
+	const struct history_call *w = e->culprit;
+
+	if (by->returned > w->called || returns(e, w, element) ||
+	    calls_between(e, e->of->take, element, by->called, w->returned))
+		return false;
+	put_element(e, ", which lacks ", element);
+	if (is(e, by, "read")) {
+		buf_printf(e->out, ", after client %s had read that element", history_call_process(e->h, by));
+		return named(e, by->process == w->process ? WHY_NON_MONOTONIC : WHY_STALE_READ);
+	}
+	put_call(e, ", after", e->of->put, element, " had completed");
+	if (returned_between(e, element, w->called, LIN_NEVER) || calls_between(e, e->of->take, element, by->called, LIN_NEVER))
+		return named(e, WHY_STALE_READ);
+	buf_puts(e->out, ", and no later read has that element");
+	return named(e, "lost write");
 }
 
-static void put_element(const struct explanation *e, struct wire_text json)
-{
-	struct buf text = { 0 };
-
-	buf_add(&text, json.p, json.len);
-	buf_putc(&text, '\0');
-	operation_put_value(e->out, text.at);
-	buf_release(&text);
-}
-
-/* Explains the first position at which two lists differ.  False if one is a prefix of the other. */
-static bool explain_difference(const struct explanation *e, const struct history_call *a, const struct history_call *b)
+/* Explains the first position at which two reads of a log differ.  False if one is a prefix of the other. */
+static bool explain_difference(const struct explanation *e, const struct history_call *other)
 {
 	struct wire_value x, y;
-	struct wire_walk of_a, of_b;
-	uint64_t place = 1;
+	struct wire_walk a, b;
 
-	if (!wire_walk_init(&of_a, history_text(e->h, a->answer)) ||
-	    !wire_walk_init(&of_b, history_text(e->h, b->answer)))
+	if (!wire_walk_init(&a, text(e, e->culprit->answer)) || !wire_walk_init(&b, text(e, other->answer)))
 		return false;
-	for (; wire_walk_next(&of_a, &x) && wire_walk_next(&of_b, &y); place++)
+	for (uintmax_t place = 1; wire_walk_next(&a, &x) && wire_walk_next(&b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
-			buf_printf(e->out, ", but line %ju read another element in place %ju: ", line_of(b),
-				   (uintmax_t)place);
-			put_element(e, y.json);
-			buf_puts(e->out, ", and not ");
-			put_element(e, x.json);
-			return true;
+			put_element(e, ", with ", x.json);
+			buf_printf(e->out, " at position %ju, but client %s read", place, history_call_process(e->h, other));
+			put_element(e, " ", y.json);
+			buf_puts(e->out, " there");
+			return named(e, "incompatible order");
 		}
 	return false;
 }
 
-static uint32_t add_elements(struct wire_text *to, const char *list)
+static bool explain_two_reads(const struct explanation *e, const struct history_call *other)
 {
-	struct wire_value element;
-	struct wire_walk walk;
-	uint32_t n = 0;
+	struct wire_text mine = text(e, e->culprit->answer), theirs = text(e, other->answer);
+	struct wire_text less = bag_surplus(bag_of(theirs, 0), bag_of(mine, 0));
+	struct wire_text more = bag_surplus(bag_of(mine, 0), bag_of(theirs, 0));
 
-	if (list && wire_walk_init(&walk, (struct wire_text){ .p = list, .len = strlen(list) }))
-		while (wire_walk_next(&walk, &element))
-			to[n++] = element.json;
-	return n;
-}
-
-/* Returns the index of the first text that is not in the sorted array `known`, or `count`. */
-static uint32_t first_unknown(const struct wire_text *of, uint32_t count, const struct wire_text *known, uint32_t knowns)
-{
-	uint32_t i = 0;
-
-	while (i < count && bsearch(&of[i], known, knowns, sizeof(*known), texts_compare))
-		i++;
-	return i;
-}
-
-/* Explains an element that was read but never put.  False if there is none. */
-static bool explain_phantom(const struct explanation *e, const char *put, const char *did)
-{
-	const char *read = history_value(e->h, e->culprit->answer);
-	size_t most = e->calls + (e->initial ? strlen(e->initial) : 0) + 1; /* no list has more elements than bytes */
-	struct wire_text *known = must_calloc(most, sizeof(*known)), *seen = must_calloc(strlen(read) + 1, sizeof(*seen));
-	uint32_t count = add_elements(known, e->initial), n = add_elements(seen, read), i;
-
-	for (const struct history_call *c = e->call; c < e->call + e->calls && c->called < e->culprit->returned; c++)
-		if (is(e, c, put) && c->outcome != HISTORY_FAIL)
-			known[count++] = history_text(e->h, c->argument);
-	qsort(known, count, sizeof(*known), texts_compare);
-	i = first_unknown(seen, n, known, count);
-	if (i < n) {
-		buf_printf(e->out, ", but nobody had %s ", did);
-		put_element(e, seen[i]);
-	}
-	free(known);
-	free(seen);
-	return i < n;
-}
-
-/* Explains two reads of a set by an element that only one of them has. */
-static bool explain_difference_of_sets(const struct explanation *e, const struct history_call *read)
-{
-	const struct history_call *w = e->culprit;
-	const char *late = history_value(e->h, w->answer), *early = history_value(e->h, read->answer);
-	struct wire_text *in_late = must_calloc(strlen(late) + 1, sizeof(*in_late));
-	struct wire_text *in_early = must_calloc(strlen(early) + 1, sizeof(*in_early));
-	uint32_t lates = add_elements(in_late, late), earlies = add_elements(in_early, early);
-	uint32_t more, less;
-	bool found;
-
-	qsort(in_late, lates, sizeof(*in_late), texts_compare);
-	qsort(in_early, earlies, sizeof(*in_early), texts_compare);
-	more = first_unknown(in_late, lates, in_early, earlies);
-	less = first_unknown(in_early, earlies, in_late, lates);
-	found = less < earlies && (read->returned < w->called || more < lates);
-	if (found && read->returned < w->called) {
-		buf_puts(e->out, ", without ");
-		put_element(e, in_early[less]);
-		buf_printf(e->out, ", which line %ju had read", line_of(read));
-	} else if (found) {
-		buf_puts(e->out, ", with ");
-		put_element(e, in_late[more]);
-		buf_puts(e->out, " and without ");
-		put_element(e, in_early[less]);
-		buf_printf(e->out, ", but line %ju read it the other way round", line_of(read));
-	}
-	free(in_late);
-	free(in_early);
-	return found;
-}
-
-/* Explains a read of a set or log that has, or lacks, an element despite the last operation on that element. */
-static bool explain_list(const struct explanation *e, const char *put, const char *did)
-{
-	const struct history_call *w = e->culprit, *last = NULL, *read = NULL;
-	bool there;
-
-	if (!is(e, w, "read"))
-		return false;
-	if (e->c->members == 1) {
-		if (!explain_phantom(e, put, did))
-			buf_printf(e->out, ", but not all of that had been %s so often", did);
+	if ((!*e->of->take && explain_difference(e, other)) || (less.len && explain_absent(e, other, less)))
 		return true;
-	}
+	if (!less.len || !more.len)
+		return false;
+	put_element(e, ", with ", more);
+	put_element(e, " and without ", less);
+	buf_printf(e->out, ", but client %s read the opposite", history_call_process(e->h, other));
+	return true;
+}
+
+/* Explains a read that contradicts another read, or the last call on one element. */
+static bool explain_read(const struct explanation *e)
+{
+	const struct history_call *w = e->culprit, *last = NULL;
+	struct wire_text element;
+
 	for (uint32_t i = 0; i < e->c->members; i++) {
 		const struct history_call *m = member(e, i);
 
 		if (m != w && is(e, m, "read"))
-			read = m;
-		else if (m != w && (!last || m->returned > last->returned))
+			return e->c->members == 2 && explain_two_reads(e, m);
+		if (m != w && (!last || m->returned > last->returned))
 			last = m;
 	}
-	if (read && e->c->members == 2 && !strcmp(put, "append") && explain_difference(e, w, read))
-		return true;
-	if (read && e->c->members == 2 && !strcmp(put, "add") && explain_difference_of_sets(e, read))
-		return true;
-	if (read && e->c->members == 2) {
-		put_value(e, ", but ", read->answer, "");
-		buf_printf(e->out, " was read by line %ju, and no order of what was %s has both", line_of(read), did);
-		return true;
-	}
-	if (e->c->members == 2 && last && last->called > w->returned && is(e, last, put)) {
-		put_value(e, ", with ", last->argument, "");
-		buf_printf(e->out, ", which was %s only from line %ju on", did, (uintmax_t)last->called);
-		return true;
-	}
-	if (read || !last || last->returned > w->called)
+	if (!last || last->outcome != HISTORY_OK || last->returned > w->called)
 		return false;
-	there = has(e, w, last->argument);
-	if (there == is(e, last, put) && (!there || strcmp(put, "append") != 0 || e->c->members > 2))
+	element = text(e, last->argument);
+	if (is(e, last, e->of->put))
+		return explain_absent(e, last, element);
+	if (!returns(e, w, element) || calls_between(e, e->of->put, element, last->called, w->returned))
 		return false;
-	put_value(e, there ? is(e, last, put) ? ", where what was appended after " : ", with " : ", without ",
-		  last->argument, "");
-	buf_printf(e->out,
-		   there && is(e, last, put) ? " (line %ju) comes before it" :
-		   there		     ? ", which line %ju had removed" :
-					       ", which line %ju had %s",
-		   line_of(last), did);
-	return true;
-}
-
-/* Explains two holders of a lock. */
-static bool explain_lock(const struct explanation *e)
-{
-	const struct history_call *w = e->culprit, *other = NULL;
-
-	if (e->c->members == 1 && is(e, w, "release")) {
-		buf_puts(e->out, ", but it had not acquired it");
-		return true;
-	}
-	for (uint32_t i = 0; i < e->c->members; i++)
-		if (member(e, i) != w && is(e, member(e, i), "acquire"))
-			other = member(e, i);
-	if (!other || !is(e, w, "acquire") || e->c->members > 3)
-		return false;
-	if (other->process == w->process)
-		buf_printf(e->out, ", but it had it already, since line %ju", line_of(other));
-	else
-		buf_printf(e->out, ", but process %s had it, since line %ju", history_call_process(e->h, other),
-			   line_of(other));
-	return true;
-}
-
-static bool explain_shape(struct explanation *e, const char *model)
-{
-	static const struct verbs queue = { "enqueue", "dequeue", "enqueued", "dequeued" };
-	static const struct verbs stack = { "push", "pop", "pushed", "popped" };
-
-	if (!strcmp(model, "queue"))
-		return explain_sequence(e, &queue, false);
-	if (!strcmp(model, "stack"))
-		return explain_sequence(e, &stack, true);
-	if (!strcmp(model, "set"))
-		return explain_list(e, "add", "added");
-	if (!strcmp(model, "log"))
-		return explain_list(e, "append", "appended");
-	return !strcmp(model, "lock") && explain_lock(e);
+	put_call(e, " after", e->of->take, element, " had completed");
+	return named(e, WHY_STALE_READ);
 }
 
 /* --- The whole sentence --- */
 
-void objects_reason(struct buf *out, const struct model_case *m, const struct judge_contradiction *c, const char *but)
+/* Explains a client that misused a lock by itself.  objects_plain.c finds two holders. */
+static bool explain_lock(const struct explanation *e)
 {
-	const struct history *h = m->history;
-	struct buf shape = { 0 };
-	struct explanation e = { .h = h, .c = c, .out = &shape, .initial = m->initial };
-	struct operation d;
+	const struct history_call *a = member(e, 0), *b = member(e, e->c->members - 1);
 
-	e.call = history_calls(h, c->key, &e.calls);
-	if (c->members) {
-		e.culprit = member(&e, objects_culprit(h, c));
-		if (but) {
-			buf_puts(&shape, but);
-		} else if (!explain_shape(&e, m->model->name)) {
-			buf_clear(&shape, 0);
-			buf_puts(&shape, c->members > 1 ? ", which no order fits with " : ", which no order fits");
-			kind_put_others(&shape, h, c, (uint32_t)(e.culprit - e.call));
-		}
-		objects_operation(&d, h, c->key, (uint32_t)(e.culprit - e.call));
-		buf_printf(out, "line %ju: process %s %s", (uintmax_t)operation_line(&d), d.process, d.words.at);
-		operation_put_key(out, h, c->key, " of key ");
-		operation_release(&d);
-		buf_add(out, shape.at, shape.len);
-	} else {
-		buf_puts(out, "no order fits, but there was not enough time or memory to say which operations "
-			 "contradict each other");
-	}
-	buf_putc(out, '\0');
-	buf_release(&shape);
+	if (e->c->members == 1 && is(e, a, "release"))
+		buf_puts(e->out, ", but did not hold it");
+	else if (e->c->members == 2 && is(e, a, "acquire") && is(e, b, "acquire") && a->process == b->process)
+		buf_puts(e->out, ", but already held it");
+	return e->out->len > 0;
 }
 
-void objects_why(struct buf *out, const struct history *h, const struct judge_contradiction *c)
+/* Explains the culprit's result by counting one element.  That needs no other member. */
+static bool explain_result(const struct explanation *e)
 {
-	(void)h;
-	buf_puts(out, c->why);
+	const struct history_call *w = e->culprit;
+
+	if (!e->of || w->outcome != HISTORY_OK || w->answer == LIN_MISSING)
+		return false;
+	if (is(e, w, "read") || is(e, w, "drain"))
+		return explain_phantom(e);
+	return e->of->out_of_order && is(e, w, e->of->take) && explain_surplus(e, text(e, w->answer));
+}
+
+static bool explain_members(struct explanation *e, const char *model)
+{
+	if (!e->of)
+		return !strcmp(model, "lock") && explain_lock(e);
+	if (e->of->out_of_order)
+		return explain_left(e) || (e->c->members > 1 && explain_missed(e)) || explain_order(e);
+	return is(e, e->culprit, "read") && explain_read(e);
+}
+
+void objects_reason(struct buf *out, const struct model_case *m, struct judge_contradiction *c, const struct finding *known)
+{
+	struct buf clause = { 0 };
+	struct explanation e = { .h = m->history, .c = c, .call = m->calls, .end = m->calls + m->calls_count, .out = &clause,
+				 .initial = { .p = m->initial, .len = m->initial ? strlen(m->initial) : 0 } };
+	struct operation d;
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+		if (!strcmp(m->model->name, verbs[i].model))
+			e.of = &verbs[i];
+	if (c->members) {
+		e.culprit = member(&e, objects_culprit(e.h, c));
+		if (!explain_result(&e) && !explain_members(&e, m->model->name)) {
+			c->anomaly = known ? known->anomaly : NULL;
+			if (known)
+				buf_puts(&clause, known->clause);
+			else
+				kind_put_others(&clause, e.h, c, (uint32_t)(e.culprit - e.call));
+		}
+		c->culprit = (uint32_t)(e.culprit - e.call);
+		objects_operation(&d, e.h, c->key, c->culprit);
+		buf_printf(out, "client %s %s", d.process, d.words.at);
+		operation_put_key(out, e.h, c->key, " on key ");
+		operation_release(&d);
+		buf_add(out, clause.at, clause.len);
+	}
+	buf_putc(out, '\0');
+	buf_release(&clause);
 }

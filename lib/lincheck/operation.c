@@ -60,7 +60,7 @@ static void words_of_cas(struct buf *b, const char *from, const char *to, const 
 	} else if (op->outcome == LIN_OTHER_VALUE) {
 		put_words(b, "compared with ", from, " and found another value");
 	} else if (op->outcome == LIN_NOT_FROM) {
-		put_words(b, "compared with ", from, " and found something else");
+		put_words(b, "compared with ", from, " and did not find it");
 	} else {
 		put_words(b, "changed ", from, op->create ? " or no key" : "");
 		put_words(b, " to ", to, "");
@@ -74,19 +74,19 @@ static const char *words_of_op(struct buf *b, const struct history *h, const str
 	bool missing = operation_is_missing(h, op->value);
 
 	if (op->outcome == LIN_UNKNOWN)
-		buf_puts(b, "perhaps ");
+		buf_puts(b, "possibly ");
 	switch (op->kind) {
 	case LIN_READ:
 		put_words(b, missing ? "found no key" : "read ", missing ? NULL : value, "");
-		return missing ? " " : " of key ";
+		return missing ? " " : " from key ";
 	case LIN_WRITE:
 		put_words(b, "wrote ", value, "");
 		return " to key ";
 	case LIN_CAS:
 		words_of_cas(b, history_value(h, op->from), value, op);
-		return op->outcome == LIN_NO_KEY ? " " : " of key ";
+		return op->outcome == LIN_NO_KEY ? " " : " in key ";
 	default:
-		buf_puts(b, op->outcome == LIN_NO_KEY ? "wanted to delete and found no key" : "deleted the key");
+		buf_puts(b, op->outcome == LIN_NO_KEY ? "tried to delete and found no key" : "deleted the key");
 		return " ";
 	}
 }
@@ -159,10 +159,10 @@ static void words_of_micro(struct buf *b, const struct history *h, const struct 
 			put_list(b, h, m);
 		break;
 	case SERIAL_READ_OTHER:
-		put_words(b, missing ? "found a value" : "found another value than ", missing ? NULL : value, "");
+		put_words(b, missing ? "found a value" : "found a value other than ", missing ? NULL : value, "");
 		break;
 	case SERIAL_READ_NOT:
-		put_words(b, "found something else than ", value, "");
+		put_words(b, "did not find ", value, "");
 		break;
 	case SERIAL_READ_OR_MISSING:
 		put_words(b, "found ", value, " or no key");
@@ -177,7 +177,8 @@ static void words_of_micro(struct buf *b, const struct history *h, const struct 
 	if (missing && !m->unknown && (m->kind == SERIAL_WRITE || m->kind == SERIAL_READ))
 		operation_put_key(b, h, m->key, " ");
 	else
-		operation_put_key(b, h, m->key, m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND ? " to " : " of ");
+		operation_put_key(b, h, m->key, m->kind == SERIAL_WRITE || m->kind == SERIAL_APPEND ? " to " :
+				  m->kind == SERIAL_READ || m->kind == SERIAL_READ_LIST ? " from " : " in ");
 }
 
 void operation_of_transaction(struct operation *d, const struct history *h, uint32_t key, uint32_t transaction)
@@ -189,7 +190,7 @@ void operation_of_transaction(struct operation *d, const struct history *h, uint
 	*d = (struct operation){ .process = history_transaction_process(h, transaction), .called = t->called,
 				 .returned = t->returned, .certain = t->certain };
 	if (!t->certain)
-		buf_puts(&d->words, "perhaps ");
+		buf_puts(&d->words, "possibly ");
 	for (uint32_t i = 0; i < t->count; i++) {
 		buf_puts(&d->words, i ? "\n" : "");
 		words_of_micro(&d->words, h, &t->micro[i]);

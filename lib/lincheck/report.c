@@ -12,7 +12,7 @@
 enum { LISTED = 40, LINES_BYTES = 48 };         /* operations of a contradiction that are listed for people */
 
 static const char *const lack_text[] = {
-	"", "there was no more time", "there was not enough memory", "there are too many orders to try",
+	"", "timed out", "out of memory", "too many orders to try",
 };
 static const char *const lack_name[] = { "", "time", "memory", "orders" };
 static const char *const verdict_name[] = { "yes", "no", "unknown" };
@@ -68,9 +68,11 @@ static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, u
 	kind_of(s->history)->operation(&d, s->history, key, member);
 	if (d.returned == LIN_NEVER)
 		snprintf(lines, sizeof(lines), "%ju-", (uintmax_t)d.called);
+	else if (d.returned == d.called)
+		snprintf(lines, sizeof(lines), "%ju", (uintmax_t)d.called);
 	else
 		snprintf(lines, sizeof(lines), "%ju-%ju", (uintmax_t)d.called, (uintmax_t)d.returned);
-	fprintf(out, "  %-12s process %-4s ", lines, d.process);
+	fprintf(out, "  %-12s client %-4s ", lines, d.process);
 	put_words(out, d.words.at);
 	putc('\n', out);
 	operation_release(&d);
@@ -78,31 +80,23 @@ static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, u
 
 static void tell_contradiction(FILE *out, const struct judge_source *s, const struct judgement *j, const struct judge_contradiction *c)
 {
-	const struct kind *kind = kind_of(s->history);
 	uint32_t count;
 	const uint32_t *told = why_listed(c, &count);
-	struct buf key = { 0 };
+	struct buf head = { 0 };
 
+	if (kind_of(s->history)->by_key)
+		operation_put_key(&head, s->history, c->key, "key ");
+	buf_puts(&head, head.len ? ": " : "");
+	kind_put_name(&head, s->history, c);
 	tell_source(out, s);
-	fprintf(out, "not %s: ", property(s, j));
-	if (kind->by_key) {
-		operation_put_key(&key, s->history, c->key, "key ");
-		if (key.len)
-			fprintf(out, "%.*s: ", (int)key.len, key.at);
-		buf_release(&key);
-	}
-	if (!c->members) {
-		fprintf(out, "no order fits all %ss\n", kind->noun);
-		return;
-	}
-	if (count < c->members)
-		fprintf(out, "%ju of ", (uintmax_t)count);
-	fprintf(out, "%ju %s%s\n", (uintmax_t)c->members, kind->noun,
-		c->members == 1 ? " cannot be" : c->least ? "s that cannot all be" : "s that cannot all be, or fewer of them");
-	for (uint32_t i = 0; i < count && i < LISTED; i++)
+	fprintf(out, "not %s: %.*s%s\n", property(s, j), (int)head.len, head.at,
+		c->least || !c->members ? "" : " (not minimized)");
+	buf_release(&head);
+	count = count < LISTED ? count : LISTED;
+	for (uint32_t i = 0; i < count; i++)
 		tell_member(out, s, c->key, told[i]);
-	if (count > LISTED)
-		fprintf(out, "  and %ju more\n", (uintmax_t)(count - LISTED));
+	if (count < c->members)
+		fprintf(out, "  and %ju more\n", (uintmax_t)(c->members - count));
 }
 
 void judge_tell(FILE *out, const struct judge_source *s, const struct judgement *j)
@@ -126,9 +120,9 @@ void judge_tell(FILE *out, const struct judge_source *s, const struct judgement 
 const char *judge_weaker(const struct judge_source *s, const struct judgement *j)
 {
 	static const char *const text[] = {
-		[JUDGE_YES] = "it is serializable all the same: an order fits that is not the order in time",
-		[JUDGE_NO] = "it is not serializable either: no order fits, whatever the time",
-		[JUDGE_UNKNOWN] = "whether it is serializable is unknown",
+		[JUDGE_YES] = "the history is serializable: a valid order exists, but it violates real time",
+		[JUDGE_NO] = "the history is not serializable either: no valid order exists even without real time",
+		[JUDGE_UNKNOWN] = "the check for plain serializability reached no verdict",
 	};
 
 	return has_weaker(s, j) ? text[j->weaker] : NULL;
@@ -207,7 +201,7 @@ static void put_steps(FILE *out, const struct judge_source *s, const struct judg
 static void put_contradiction(FILE *out, const struct judge_source *s, const struct judge_contradiction *c)
 {
 	bool by_key = kind_of(s->history)->by_key;
-	char *why = judge_why(s->history, c);
+	char *why = judge_why(c);
 
 	putc('{', out);
 	if (by_key)
@@ -217,8 +211,11 @@ static void put_contradiction(FILE *out, const struct judge_source *s, const str
 	free(why);
 	fprintf(out, ",\"least\":%s,\"others\":\"%s\",", c->least ? "true" : "false",
 		c->any_time ? "at any time" : "in their time");
-	if (!by_key)
+	if (by_key)
+		fprintf(out, "\"anomaly\":\"%s\",", c->anomaly ? c->anomaly : "no-order");
+	else
 		put_steps(out, s, c);
+	fprintf(out, "\"last_line\":%ju,", (uintmax_t)c->last_line);
 	put_members(out, s, c);
 	putc('}', out);
 }

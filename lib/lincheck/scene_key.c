@@ -1,6 +1,5 @@
 /* Adds to the diagram of a register's contradiction the writers of the values that the members saw. */
 #include "lib/lincheck/scene.h"
-#include "lib/lincheck/why.h"
 
 /* --- Colours --- */
 
@@ -65,18 +64,21 @@ static void add_failed(struct scene *s, const struct lin_op *culprit)
 
 void scene_of_key(struct scene *s)
 {
-	uint32_t count;
-	const struct lin_op *op = history_ops(s->h, s->c->key, &count), *culprit;
+	uint32_t count, cited = 0;
+	const struct lin_op *op = history_ops(s->h, s->c->key, &count);
 
 	if (!s->members)
 		return;
-	culprit = s->c->count.held_count ? &op[s->index[s->members - 1]] : why_culprit(s->h, s->c);
-	scene_mark_culprit(s, (uint32_t)(culprit - op));
+	scene_mark_culprit(s, s->c->culprit);
 	scene_add_times(s);
+	while (cited < s->members && s->index[cited] != s->c->context)
+		cited++;
+	if (cited == s->members && s->c->context != UINT32_MAX)
+		scene_add(s, s->c->context);
 	for (uint32_t m = 0; m < s->members && !s->c->count.values; m++)
 		add_writer(s, &op[s->index[m]]);
 	for (uint32_t i = 0; i < s->picture.bars; i++)
 		colour_bar(s, &s->picture.bar[i], &op[s->index[i]]);
 	if (s->c->members == 1)
-		add_failed(s, culprit);
+		add_failed(s, &op[s->c->culprit]);
 }

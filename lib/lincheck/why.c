@@ -1,209 +1,218 @@
 /*
- * Explains a register's contradiction in one sentence, about one operation (the culprit) and those that it contradicts.
+ * Names and explains a register's contradiction.
  *
- * The common shapes have their own wording, which relies on the contradiction being minimal.  For example, if one of
- * two members read what the other wrote, then no other operation writes that value or deletes the key.
+ * A name is a claim about the history, so the shape of the contradiction never implies it.  Each name is proved again
+ * from all operations on the key, for one member (the culprit) and the value that this member observed.
  */
 #include "lib/lincheck/why.h"
 #include "lib/lincheck/kind.h"
 
+enum { SUSPECTS = 8 };                  /* members that are tried as the culprit; each costs passes over the key */
+
 struct explanation {
 	const struct history *h;
-	const struct judge_contradiction *c;
-	const struct lin_op *op;        /* of the key */
-	const struct lin_op *culprit;     /* see find_culprit */
+	struct judge_contradiction *c;
+	const struct lin_op *op, *end;  /* of the key */
+	const struct lin_op *culprit;
+	uint32_t value;                 /* that the culprit observed */
 	struct buf *out;
 };
 
-/* Returns the last line of a failed operation that wrote the value and started before the culprit ended; or 0. */
-static uint64_t failed_line(const struct explanation *e, uint32_t value)
-{
-	struct history_failure f;
-
-	if (history_find_failure(e->h, e->c->key, value, &f) && f.called < e->culprit->returned)
-		return f.returned;
-	return 0;
-}
+/* The operations that can have stored a value for a reader.  The initial state counts as one. */
+struct sources {
+	uint32_t count;
+	uint64_t started, done;         /* the lines by which all had started, and all had taken effect or never would */
+	uint64_t next;                  /* the line on which the first write starts that is too late; 0: there is none */
+};
 
 static const struct lin_op *member(const struct explanation *e, uint32_t i)
 {
 	return &e->op[e->c->member[i]];
 }
 
-/* Ranks how directly the operation observed the register. */
-static int sight(const struct lin_op *op)
+static void put_value(const struct explanation *e, const char *before, uint32_t value)
 {
-	if (op->outcome == LIN_UNKNOWN || op->kind == LIN_WRITE)
-		return op->outcome == LIN_UNKNOWN ? 0 : 1;
-	return op->kind == LIN_READ || op->outcome != LIN_OK ? 3 : 2;
+	buf_puts(e->out, before);
+	operation_put_value(e->out, history_value(e->h, value));
 }
 
-/* The culprit is the last to end among the members of the highest rank. */
-static void find_culprit(struct explanation *e)
+static void put_write(const struct explanation *e, uint32_t value)
 {
-	e->culprit = member(e, 0);
-	for (uint32_t i = 1; i < e->c->members; i++) {
-		const struct lin_op *op = member(e, i);
+	if (operation_is_missing(e->h, value))
+		buf_puts(e->out, "the delete");
+	else
+		put_value(e, "the write of ", value);
+}
 
-		if (sight(op) > sight(e->culprit) ||
-		    (sight(op) == sight(e->culprit) && op->returned > e->culprit->returned))
-			e->culprit = op;
+static struct sources sources_of(const struct explanation *e, const struct lin_op *reader, uint32_t value)
+{
+	struct sources s = { .count = value == LIN_MISSING };
+
+	for (const struct lin_op *op = e->op; op < e->end && !s.next; op++) {
+		if (op == reader || !operation_leaves(op, value))
+			continue;
+		if (op->called > reader->returned) {
+			s.next = op->called;
+		} else {
+			s.count++;
+			s.started = op->called;
+			s.done = op->returned > s.done ? op->returned : s.done;
+		}
 	}
+	return s;
 }
 
-static const char *did_of(const struct lin_op *op)
+/* Appends that a write of the culprit's value failed after line `after`.  False if none did. */
+static bool put_failure(const struct explanation *e, const char *before, uint64_t after)
 {
-	return op->kind == LIN_WRITE ? "written" : op->kind == LIN_CAS ? "set" : op->kind == LIN_DELETE ? "deleted" : "read";
-}
+	struct history_failure f;
 
-/* The culprit is the only member: no operation wrote the value that it saw, or the writer failed. */
-static bool explain_one(const struct explanation *e)
-{
-	const struct lin_op *op = e->culprit;
-	uint64_t failed;
-	uint32_t value;
-
-	failed = operation_needs(op, &value) ? failed_line(e, value) : 0;
-	if (failed) {
-		buf_printf(e->out, ", which line %ju wrote, though its answer there was that it failed",
-			   (uintmax_t)failed);
-		return true;
-	}
-	buf_puts(e->out, op->kind == LIN_DELETE ? ", but nothing before it writes to it" :
-		 op->outcome == LIN_OTHER_VALUE || op->outcome == LIN_NOT_FROM ? ", but nothing before it writes another value" : ", but nothing before it writes that value");
+	if (!history_find_failure(e->h, e->c->key, e->value, &f) || f.called > e->culprit->returned || f.returned <= after)
+		return false;
+	buf_puts(e->out, before);
+	put_write(e, e->value);
+	buf_printf(e->out, " failed on line %ju", (uintmax_t)f.returned);
+	kind_cite(e->c, f.called, f.returned);
 	return true;
 }
 
-/* Appends that no operation restored the value after `line`, or only one that failed. */
-static void put_since(const struct explanation *e, uint32_t value, uint64_t line)
+/* No operation can have stored the value in time. */
+static const char *explain_unwritten(const struct explanation *e, const struct sources *s)
 {
-	const char *did = operation_is_missing(e->h, value) ? "deleted it" : "wrote that value";
-	uint64_t failed = failed_line(e, value);
-
-	if (failed > line)
-		buf_printf(e->out, ", and only line %ju %s since, though its answer there was that it failed",
-			   (uintmax_t)failed, did);
-	else
-		buf_printf(e->out, ", and nothing %s since", did);
+	if (put_failure(e, ", but ", 0))
+		return "read of a failed write";
+	if (!s->next) {
+		put_value(e, ", but no operation wrote ", e->value);
+		return WHY_NEVER_WRITTEN;
+	}
+	put_value(e, " before the first write of ", e->value);
+	buf_printf(e->out, " started on line %ju", (uintmax_t)s->next);
+	return WHY_FUTURE_READ;
 }
 
-/* True for two successful cas with the same arguments, as from two clients that take a lock. */
-static bool is_same_change(const struct lin_op *a, const struct lin_op *b)
+static bool is_change(const struct lin_op *op)
 {
-	return a->kind == LIN_CAS && b->kind == LIN_CAS && a->outcome == LIN_OK && b->outcome == LIN_OK && a->from == b->from &&
-		a->value == b->value && a->from != a->value;
+	return op->outcome == LIN_OK && op->kind != LIN_READ;
 }
 
-/* Explains the culprit and one other member. */
-static bool explain_two(const struct explanation *e, uint32_t value)
+/* True if `op` stored or observed a newer value than the culprit's, and completed before the culprit started. */
+static bool supersedes(const struct explanation *e, const struct lin_op *op, const struct sources *s)
 {
-	const struct lin_op *other = member(e, member(e, 0) == e->culprit);
-	uintmax_t ended = (uintmax_t)other->returned, began = (uintmax_t)other->called;
-	uint32_t found = LIN_MISSING;
+	uint32_t seen;
 
-	if (other->outcome != LIN_UNKNOWN && other->returned < e->culprit->called) {
-		if (operation_is_missing(e->h, value)) {
-			buf_printf(e->out, ", but it had been %s by line %ju", did_of(other), ended);
-			put_since(e, value, ended);
-			return true;
-		}
-		if ((operation_needs(other, &found) && found != value && other->kind == LIN_READ) ||
-		    (other->outcome == LIN_OK && other->kind != LIN_READ && !operation_leaves(other, value))) {
-			buf_printf(e->out, ", but line %ju had %s", ended,
-				   is_same_change(other, e->culprit) ? "done the same" :
-				   other->kind == LIN_DELETE	     ? "deleted the key" :
-				   other->kind != LIN_READ	     ? "left another" :
-				   operation_is_missing(e->h, found) ? "found no key" :
-								       "found another");
-			put_since(e, value, ended);
-			return true;
-		}
-	}
-	if (!operation_is_missing(e->h, value) && operation_leaves(other, value) &&
-	    e->culprit->returned < other->called) {
-		buf_printf(e->out, ", but nothing writes that value before line %ju", began);
-		return true;
-	}
-	if (e->culprit->kind == LIN_READ && other->kind == LIN_READ && !operation_is_missing(e->h, value) &&
-	    !operation_is_missing(e->h, other->value) && e->culprit->called < other->returned &&
-	    other->called < e->culprit->returned) {
-		buf_printf(e->out,
-			   ", but line %ju read another value at the same time, and nothing wrote either of them then",
-			   ended);
-		return true;
-	}
-	return false;
-}
-
-/* Explains a value that was written, then overwritten or seen to have changed, and then read again. */
-static bool explain_three(const struct explanation *e, uint32_t value)
-{
-	const struct lin_op *a = NULL, *b = NULL;
-	uintmax_t wrote, other;
-	uint32_t found;
-
-	for (uint32_t i = 0; i < 3; i++) {
-		if (member(e, i) != e->culprit && operation_leaves(member(e, i), value))
-			a = member(e, i);
-		else if (member(e, i) != e->culprit)
-			b = member(e, i);
-	}
-	if (!a || !b || a->outcome == LIN_UNKNOWN || b->called < a->returned || e->culprit->called < b->returned)
+	if (op->called < s->done || op->returned > e->culprit->called)
 		return false;
-	wrote = (uintmax_t)a->returned;
-	other = (uintmax_t)b->returned;
-	if (b->outcome == LIN_OK && b->kind != LIN_READ)
-		buf_printf(e->out, ", but what line %ju had left there was %s by line %ju", wrote,
-			   b->kind == LIN_DELETE ? "deleted" : "written over", other);
-	else if (operation_needs(b, &found) && found != value)
-		buf_printf(e->out, ", but line %ju had already found %s, which came after what line %ju left there",
-			   other, operation_is_missing(e->h, found) ? "no key" : "another value", wrote);
-	else
-		return false;
-	return true;
+	if (is_change(op))
+		return !operation_leaves(op, e->value);
+	return operation_needs(op, &seen) && seen != e->value && sources_of(e, op, seen).done > s->started;
 }
 
-/* Explains several identical cas that too few operations can have enabled. */
-static bool explain_holders(const struct explanation *e, uint32_t value)
+/* Prefers a member.  Otherwise any write serves, because the members may show it only through a failed cas. */
+static const struct lin_op *find_newer(const struct explanation *e, struct sources s)
 {
-	uint32_t others = 0, left = 0, listed = 0;
+	uint32_t seen;
+
+	/* A value's only write has taken effect when the value is first observed. */
+	for (uint32_t i = 0; i < e->c->members && s.count == 1; i++)
+		if (operation_needs(member(e, i), &seen) && seen == e->value && member(e, i)->returned < s.done)
+			s.done = member(e, i)->returned;
+	for (uint32_t i = e->c->members; i-- && e->c->members - i <= SUSPECTS;)
+		if (supersedes(e, member(e, i), &s))
+			return member(e, i);
+	for (const struct lin_op *op = e->culprit; op != e->op; op--)
+		if (is_change(op - 1) && supersedes(e, op - 1, &s))
+			return op - 1;
+	return NULL;
+}
+
+static const char *explain_stale(const struct explanation *e, const struct lin_op *newer)
+{
+	bool same_client = !strcmp(history_process(e->h, newer), history_process(e->h, e->culprit));
+	struct operation d;
+
+	buf_puts(e->out, " after ");
+	if (is_change(newer)) {
+		put_write(e, newer->kind == LIN_DELETE ? LIN_MISSING : newer->value);
+		buf_puts(e->out, " had completed");
+	} else {
+		operation_of_op(&d, e->h, newer, OPERATION_NO_KEY);
+		buf_printf(e->out, "client %s had %s", d.process, d.words.at);
+		operation_release(&d);
+	}
+	put_failure(e, ", and ", newer->returned);
+	kind_cite(e->c, newer->called, newer->returned);
+	e->c->context = (uint32_t)(newer - e->op);
+	if (is_change(e->culprit))
+		return WHY_LOST_UPDATE;
+	return same_client && !is_change(newer) ? WHY_NON_MONOTONIC : WHY_STALE_READ;
+}
+
+/* True for a successful cas that replaced the culprit's value. */
+static bool replaces(const struct explanation *e, const struct lin_op *op)
+{
+	uint32_t from;
+
+	return is_change(op) && operation_needs(op, &from) && from == e->value && op->value != from;
+}
+
+/* Proves that more cas operations replaced the value than there were copies of it, so two replaced the same write. */
+static const char *explain_replaced(const struct explanation *e, uint32_t sources)
+{
+	const struct lin_op *other = NULL;
+	uint64_t first = e->culprit->called;
+	uint32_t replaced = 1, copies = 1;
 
 	for (uint32_t i = 0; i < e->c->members; i++) {
-		bool same = is_same_change(member(e, i), e->culprit);
-
-		if (!same && !operation_leaves(member(e, i), value))
-			return false;
-		others += same && member(e, i) != e->culprit;
-		left += !same;
+		if (member(e, i)->returned >= e->culprit->returned || !replaces(e, member(e, i)))
+			continue;
+		other = member(e, i);
+		first = other->called < first ? other->called : first;
+		replaced++;
 	}
-	if (!others || left > others || others > WHY_NAMED)
-		return false;
-	for (uint32_t i = 0; i < e->c->members; i++)
-		if (is_same_change(member(e, i), e->culprit) && member(e, i) != e->culprit)
-			buf_printf(e->out, "%s%ju",
-				   !listed++ ? ", and so did line " : listed == others ? " and " : ", ",
-				   (uintmax_t)member(e, i)->returned);
-	buf_puts(e->out, ", but it became ");
-	operation_put_value(e->out, history_value(e->h, value));
-	listed = 0;
-	for (uint32_t i = 0; i < e->c->members; i++)
-		if (!is_same_change(member(e, i), e->culprit))
-			buf_printf(e->out, "%s%ju", !listed++ ? " only by line " : listed == left ? " and " : ", ",
-				   why_line(member(e, i)));
-	buf_puts(e->out, listed ? "" : " only once");
-	return true;
+	for (const struct lin_op *op = e->op; op < e->end && op->called < e->culprit->returned; op++)
+		copies += op->returned > first && operation_leaves(op, e->value);
+	if (!other || !replaces(e, e->culprit) || (replaced <= copies && replaced <= sources))
+		return NULL;
+	buf_printf(e->out, ", but client %s also replaced", history_process(e->h, other));
+	put_value(e, " ", e->value);
+	buf_printf(e->out, " on line %ju, and %s restored it", (uintmax_t)other->returned,
+		   replaced == 2 ? "no write" : "too few writes");
+	return WHY_LOST_UPDATE;
 }
 
-static bool explain_shape(const struct explanation *e)
+/* Appends the clause and returns the name if the history proves an anomaly of the culprit. */
+static const char *prove(struct explanation *e)
 {
-	uint32_t value;
+	const struct lin_op *newer;
+	struct sources s;
 
-	if (e->c->members == 1)
-		return explain_one(e);
-	if (!operation_needs(e->culprit, &value))
-		return false;
-	return (e->c->members == 2 && explain_two(e, value)) || (e->c->members == 3 && explain_three(e, value)) ||
-	       explain_holders(e, value);
+	if (!operation_needs(e->culprit, &e->value))
+		return NULL;
+	s = sources_of(e, e->culprit, e->value);
+	if (!s.count)
+		return explain_unwritten(e, &s);
+	newer = find_newer(e, s);
+	return newer ? explain_stale(e, newer) : explain_replaced(e, s.count);
+}
+
+/* Without a name, the culprit is the last member to complete among those that observed the key. */
+static void explain_unnamed(struct explanation *e)
+{
+	e->culprit = NULL;
+	for (uint32_t i = 0; i < e->c->members; i++) {
+		const struct lin_op *op = member(e, i);
+
+		if (op->outcome != LIN_UNKNOWN && op->kind != LIN_WRITE && (!e->culprit || op->returned > e->culprit->returned))
+			e->culprit = op;
+	}
+	if (!e->culprit)
+		e->culprit = member(e, 0);
+	if (e->c->members > 1)
+		kind_put_others(e->out, e->h, e->c, (uint32_t)(e->culprit - e->op));
+	else if (e->culprit->kind == LIN_DELETE)
+		buf_puts(e->out, ", but no operation had written the key");
+	else if (e->culprit->outcome != LIN_OK)
+		buf_puts(e->out, ", but no operation had written another value");
 }
 
 uintmax_t why_line(const struct lin_op *op)
@@ -211,32 +220,28 @@ uintmax_t why_line(const struct lin_op *op)
 	return op->outcome == LIN_UNKNOWN ? op->called : op->returned;
 }
 
-const struct lin_op *why_culprit(const struct history *h, const struct judge_contradiction *c)
+void why_of_key(struct buf *out, const struct history *h, struct judge_contradiction *c)
 {
-	struct explanation e = { .h = h, .c = c };
+	struct buf clause = { 0 };
 	uint32_t count;
-
-	e.op = history_ops(h, c->key, &count);
-	find_culprit(&e);
-	return e.culprit;
-}
-
-void why_of_key(struct buf *out, const struct history *h, const struct judge_contradiction *c)
-{
-	struct explanation e = { .h = h, .c = c, .out = out, .culprit = why_culprit(h, c) };
+	struct explanation e = { .h = h, .c = c, .op = history_ops(h, c->key, &count), .out = &clause };
 	struct operation d;
-	uint32_t count;
 
+	e.end = e.op + count;
+	for (uint32_t i = c->members; i-- && c->members - i <= SUSPECTS && !c->anomaly && !c->count.values;) {
+		e.culprit = member(&e, i);
+		c->anomaly = prove(&e);
+	}
+	if (!c->anomaly)
+		explain_unnamed(&e);
+	c->culprit = (uint32_t)(e.culprit - e.op);
 	if (c->count.values) {
 		why_by_count(out, h, c);
-		return;
+	} else {
+		operation_of_op(&d, h, e.culprit, c->key);
+		buf_printf(out, "client %s %s", d.process, d.words.at);
+		buf_add(out, clause.at, clause.len);
+		operation_release(&d);
 	}
-	e.op = history_ops(h, c->key, &count);
-	operation_of_op(&d, h, e.culprit, c->key);
-	buf_printf(out, "line %ju: process %s %s", (uintmax_t)operation_line(&d), d.process, d.words.at);
-	operation_release(&d);
-	if (explain_shape(&e))
-		return;
-	buf_puts(out, ", which no order fits with ");
-	kind_put_others(out, h, c, (uint32_t)(e.culprit - e.op));
+	buf_release(&clause);
 }

@@ -6,15 +6,21 @@
 
 enum { WHY_NAMED = 4 };                 /* members that a sentence lists; it counts the rest */
 
+/* The anomalies that several kinds of object share.  lincheck(1) defines all names. */
+#define WHY_STALE_READ "stale read"
+#define WHY_NON_MONOTONIC "non-monotonic read"
+#define WHY_LOST_UPDATE "lost update"
+#define WHY_FUTURE_READ "future read"
+#define WHY_NEVER_WRITTEN "read of a value that was never written"
+
 /* Returns the line by which a sentence refers to the operation: its end, or its start if the outcome is unknown. */
 uintmax_t why_line(const struct lin_op *);
 
-/* Explains a register's contradiction.  The culprit is the operation that the sentence is about. */
-void why_of_key(struct buf *, const struct history *, const struct judge_contradiction *);
-const struct lin_op *why_culprit(const struct history *, const struct judge_contradiction *);
+/* Explains a register's contradiction, and sets its anomaly and its culprit. */
+void why_of_key(struct buf *, const struct history *, struct judge_contradiction *);
 
 /* Explains a contradiction that counting found.  why_listed returns the members to show: the holders, or else all. */
-void why_by_count(struct buf *, const struct history *, const struct judge_contradiction *);
+void why_by_count(struct buf *, const struct history *, struct judge_contradiction *);
 const uint32_t *why_listed(const struct judge_contradiction *, uint32_t *count);
 
 /* Explains a contradiction of transactions.  why_anomaly returns the anomaly's common name, or NULL. */

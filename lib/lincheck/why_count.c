@@ -33,31 +33,33 @@ static void put_held(struct buf *out, const struct history *h, const struct judg
 	struct operation d;
 
 	operation_of_op(&d, h, last, c->key);
-	buf_printf(out, "line %ju: process %s %s, as ", why_line(last), d.process, d.words.at);
+	buf_printf(out, "client %s %s, as ", d.process, d.words.at);
 	operation_release(&d);
 	for (uint32_t i = 0; i + 1 < n->held_count && i < WHY_NAMED; i++)
-		buf_printf(out, "%sprocess %s did by line %ju", i ? ", " : "", history_process(h, &op[n->held[i]]),
+		buf_printf(out, "%sclient %s did on line %ju", i ? ", " : "", history_process(h, &op[n->held[i]]),
 			   why_line(&op[n->held[i]]));
-	buf_printf(out, ": of %ju such changes since line %ju ", (uintmax_t)n->shown_count, (uintmax_t)op[n->shown[0]].called);
+	buf_printf(out, ": of %ju such changes since line %ju, ", (uintmax_t)n->shown_count, (uintmax_t)op[n->shown[0]].called);
 	if (n->able_count)
 		buf_printf(out, "only %ju can have been undone", (uintmax_t)n->able_count);
 	else
 		buf_puts(out, "none can have been undone");
 }
 
-void why_by_count(struct buf *out, const struct history *h, const struct judge_contradiction *c)
+void why_by_count(struct buf *out, const struct history *h, struct judge_contradiction *c)
 {
 	const struct lin_count *n = &c->count;
 	uint32_t count;
 	const struct lin_op *op = history_ops(h, c->key, &count);
 
 	if (n->held_count > 1) {
+		c->anomaly = WHY_LOST_UPDATE;
+		c->culprit = n->held[n->held_count - 1];
 		put_held(out, h, c, op);
 		return;
 	}
 	buf_puts(out, "the key");
 	operation_put_key(out, h, c->key, " ");
-	buf_puts(out, n->out ? " must have stopped being " : " must have become ");
+	buf_puts(out, n->out ? " must have changed from " : " must have changed to ");
 	put_values(out, h, n);
 	buf_printf(out, " at least %ju times (line%s ", (uintmax_t)n->times, n->shown_count == 1 ? "" : "s");
 	for (uint32_t i = 0; i < n->shown_count && i < WHY_NAMED; i++)
@@ -65,5 +67,5 @@ void why_by_count(struct buf *out, const struct history *h, const struct judge_c
 			   why_line(&op[n->shown[i]]));
 	if (n->shown_count > WHY_NAMED)
 		buf_printf(out, " and %ju more", (uintmax_t)(n->shown_count - WHY_NAMED));
-	buf_printf(out, "), but only %ju operation%s can have done that", (uintmax_t)n->able_count, n->able_count == 1 ? "" : "s");
+	buf_printf(out, "), but only %ju operation%s can have made that change", (uintmax_t)n->able_count, n->able_count == 1 ? "" : "s");
 }

@@ -37,27 +37,27 @@ said() {
 
 @test "Jepsen's EDN is read as it is, with its keys and lines" {
 	run --separate-stderr lincheck history.edn
-	said '^  2-4  *process 0 ' "'history.edn' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
+	said '^  2-4  *client 0 ' "'history.edn' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
 	assert_line --index 2 --regexp '^  7-8  *process 1 '
 	# Maps alone, out of a pipe, and as Windows saves them.
 	sed '1d; s/^[[ ]//; s/]$//' history.edn >maps.edn
 	run --separate-stderr lincheck < <(cat maps.edn)
-	said '^  1-3  *process 0 ' "'stdin' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
+	said '^  1-3  *client 0 ' "'stdin' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
 	{ printf '\xff\xfe' && sed 's/$/\r/' history.edn | iconv -t UTF-16LE; } >windows.edn
 	run --separate-stderr lincheck windows.edn
-	said '^  2-4  *process 0 ' "'windows.edn' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
+	said '^  2-4  *client 0 ' "'windows.edn' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
 }
 
 @test "JSON is read as lines, as an array, and over many lines" {
 	as_json >lines.json
 	run --separate-stderr lincheck lines.json
-	said '^  1-3  *process 0 ' "'lines.json' is read as Jepsen's JSON; [a,b] is a key and its value (--pairs)"
+	said '^  1-3  *client 0 ' "'lines.json' is read as Jepsen's JSON; [a,b] is a key and its value (--pairs)"
 	jq -s . lines.json >pretty.json
 	run --separate-stderr lincheck pretty.json
-	said '^  2-2.  *process 0 ' "'pretty.json' is read as JSON of another program; [a,b] is a key and its value (--pairs)"
+	said '^  2-2.  *client 0 ' "'pretty.json' is read as JSON of another program; [a,b] is a key and its value (--pairs)"
 	jq -sc . lines.json >array.json
 	run --separate-stderr lincheck array.json
-	said '^  1-3  *process 0 ' "'array.json' is read as JSON of another program; its operations have numbers in place of lines; \
+	said '^  1-3  *client 0 ' "'array.json' is read as JSON of another program; its operations have numbers in place of lines; \
 [a,b] is a key and its value (--pairs)"
 }
 
@@ -67,7 +67,7 @@ said() {
 		$'INFO  jepsen.util - 1\t:info\t:cas\t:timed-out' $'INFO  jepsen.util - 2\t:invoke\t:read\tnil' \
 		$'INFO  jepsen.util - 2\t:ok\t:read\tnil' >jepsen.log
 	run --separate-stderr lincheck jepsen.log
-	said '^  2-3  *process 0 ' "'jepsen.log' is read as a log of Jepsen"
+	said '^  2-3  *client 0 ' "'jepsen.log' is read as a log of Jepsen"
 }
 
 @test "transactions of Elle need no f, and no process" {

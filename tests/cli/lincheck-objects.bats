@@ -38,62 +38,62 @@ is_wrong() {
 @test "a set has what was added, and not what was removed" {
 	{ did 1 add 1 1; did 2 add 2 '?'; did 1 read null '[2,1]'; did 1 remove 1 1; did 1 read null '[2]'; } | is_right --model set
 	{ did 1 add 1 1; did 1 add 2 2; did 2 read null '[2]'; } |
-		is_wrong --model set "line 6: process 2 read [2], without 1, which line 2 had added"
+		is_wrong --model set "lost write: client 2 read [2], which lacks 1, after the add of 1 had completed, and no later read has that element (history lines 1-6)"
 	{ did 1 add 1 1; did 1 remove 1 1; did 2 read null '[1]'; } |
-		is_wrong --model set "line 6: process 2 read [1], with 1, which line 4 had removed"
+		is_wrong --model set "stale read: client 2 read [1] after the remove of 1 had completed (history lines 1-6)"
 }
 
 @test "an element that nobody added is told by itself" {
 	{ did 1 add 1 1; did 2 add 3 3; did 1 read null '[1,2,3,4]'; did 2 add 4 4; } |
-		is_wrong --model set "line 6: process 1 read [1,2,3,4], but nobody had added 2"
+		is_wrong --model set "read of a value that was never written: client 1 read [1,2,3,4], but no operation added 2 (history lines 5-6)"
 	{ did 1 add 1 1; did 1 read null '[0,1,4]'; } |
-		is_wrong --model set --initial '[0]' "line 4: process 1 read [0,1,4], but nobody had added 4"
+		is_wrong --model set --initial '[0]' "read of a value that was never written: client 1 read [0,1,4], but no operation added 4 (history lines 3-4)"
 	{ did 1 add 1 1; did 1 read null '[1,4]'; did 2 add 4 4; } |
-		is_wrong --model set "line 4: process 1 read [1,4], with 4, which was added only from line 5 on"
+		is_wrong --model set "future read: client 1 read [1,4] before the add of 4 had started (history lines 3-6)"
 	{ did 1 add 1 1; did 2 add 2 '?'; did 1 read null '[1,2]'; did 3 read null '[1]'; } |
-		is_wrong --model set "line 7: process 3 read [1], without 2, which line 5 had read"
+		is_wrong --model set "stale read: client 3 read [1], which lacks 2, after client 1 had read that element (history lines 4-7)"
 	{ did 1 append 1 1; did 1 read null '[1,"a"]'; } |
-		is_wrong --model log "line 4: process 1 read [1,\"a\"], but nobody had appended \"a\""
+		is_wrong --model log "read of a value that was never written: client 1 read [1,\"a\"], but no operation appended \"a\" (history lines 3-4)"
 	{ did 1 add 1 1; did 1 read null '[1,1]'; } |
-		is_wrong --model set "line 4: process 1 read [1,1], but not all of that had been added so often"
+		is_wrong --model set "duplicate element: client 1 read [1,1], but 1 was returned 2 times and added only 1 time (history lines 3-4)"
 }
 
 @test "a counter is the sum of what was added, where an add of unknown outcome may be missing" {
 	{ did 1 add 5 null; did 2 add 2 '?'; did 1 read null 7; did 1 add -3 null; did 1 read null 4; } | is_right --model counter
 	{ did 1 add 5 null; did 2 add 2 '?'; did 1 read null 9; } |
-		is_wrong --model counter "line 5: process 1 read 9, but the sum was from 5 to 7 then"
+		is_wrong --model counter "counter out of bounds: client 1 read 9, but the sum was between 5 and 7 (history lines 4-5)"
 }
 
 @test "a queue gives what came first" {
 	{ did 1 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 1; did 3 drain null '[2]'; did 1 dequeue null null; } | is_right --model queue
 	{ did 1 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 2; did 1 dequeue null 1; } |
-		is_wrong --model queue "line 6: process 1 dequeued 2, but 1 had been enqueued before it (lines 2 and 4), and was dequeued only by line 8"
+		is_wrong --model queue "out-of-order dequeue: client 1 dequeued 2 before 1, which had been enqueued earlier (history lines 1-8)"
 	{ did 1 enqueue 1 1; did 1 dequeue null 1; did 2 dequeue null 1; } |
-		is_wrong --model queue "line 6: process 2 dequeued 1, but line 4 dequeued it, too, and it was not enqueued so often"
+		is_wrong --model queue "duplicate dequeue: client 2 dequeued 1, but 1 was returned 2 times and enqueued only 1 time (history lines 1-6)"
 }
 
 @test "a queue into which a value is put again and again is decided by who took which" {
 	{ did 1 enqueue 1 1; did 2 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 1; did 1 dequeue null 1; did 1 dequeue null 2; } | is_right --model queue
 	{ did 1 enqueue 1 1; did 2 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 1; did 1 dequeue null 2; } >history
 	run -1 --separate-stderr lincheck --model queue --stats history
-	assert_regex "$stderr" "line 10: process 1 dequeued 2, but only 1 could come out then"
+	assert_regex "$stderr" "client 1 dequeued 2, but only 1 could be next"
 	assert_regex "$stderr" "1 keys by their values, 0 by search"
 }
 
 @test "a stack gives what came last" {
 	{ did 1 push 1 1; did 2 push 2 2; did 1 pop null 2; did 1 pop null 1; did 1 pop null null; } | is_right --model stack
 	{ did 1 push 1 1; did 2 push 2 2; did 1 pop null 1; } |
-		is_wrong --model stack "line 6: process 1 popped 1, but 2 had been pushed on it (lines 2 and 4), and nobody had popped that"
+		is_wrong --model stack "out-of-order pop: client 1 popped 1 before 2, which had been pushed on top of it (history lines 1-6)"
 }
 
 @test "a lock has one holder, and its tokens grow" {
 	{ did 1 acquire null 1; did 1 release null null; did 2 acquire null 2; } | is_right --model lock
 	{ did 1 acquire null null; did 2 acquire null null; } |
-		is_wrong --model lock "line 4: process 2 acquired the lock, but process 1 had it, since line 2"
+		is_wrong --model lock "two holders of a lock: client 2 acquired the lock while client 1 held it (history lines 1-4)"
 	{ did 1 acquire null 5; did 1 release null null; did 2 acquire null 5; } |
-		is_wrong --model lock "line 6: process 2 acquired the lock with token 5, but line 2 had got token 5"
+		is_wrong --model lock "non-monotonic fencing token: client 2 acquired the lock with token 5 after token 5 had been issued (history lines 1-6)"
 	{ did 1 acquire null null; did 1 acquire null null; } |
-		is_wrong --model lock "line 4: process 1 acquired the lock, but it had it already, since line 2"
+		is_wrong --model lock "no valid order exists for these 2 operations: client 1 acquired the lock, but already held it (history lines 1-4)"
 }
 
 @test "a lock held twice is told with the two holders, whatever was before" {
@@ -106,7 +106,7 @@ is_wrong() {
 		did 1 acquire null null
 		echo '{"process":3,"type":"ok","f":"acquire"}'
 		did 1 release null null
-	} | is_wrong --model lock "line 12: process 3 acquired the lock, but process 1 had it, since line 11"
+	} | is_wrong --model lock "two holders of a lock: client 3 acquired the lock while client 1 held it (history lines 3-12)"
 	run -1 lincheck --model lock history
 	assert_equal "${#lines[@]}" 4   # with the verdict, and the sentence on standard error
 }
@@ -120,30 +120,30 @@ is_wrong() {
 	local not='{"process":9,"type":"fail","f":"expire","value":5}'
 
 	{ did 1 acquire null 5; echo "$expires"; did 2 acquire null 6; echo "$ended"; did 1 acquire null 7; } |
-		is_wrong --model lock "line 8: process 1 acquired the lock with token 7, but process 2 had it, since line 5"
+		is_wrong --model lock "two holders of a lock: client 1 acquired the lock with token 7 while client 2 held it (history lines 4-8)"
 	{ did 1 acquire null 5; echo "$expires"; did 2 acquire null 6; echo "$ended"; did 2 release null null; did 1 acquire null 7; } |
 		is_right --model lock
 	{ did 1 acquire null 5; echo "$expires"; did 2 acquire null 6; echo "$not"; did 1 release null null; } |
-		is_wrong --model lock "line 5: process 2 acquired the lock with token 6, but process 1 had it, since line 2"
+		is_wrong --model lock "two holders of a lock: client 2 acquired the lock with token 6 while client 1 held it (history lines 1-5)"
 	{ did 1 acquire null 5; echo "$expires"; did 2 acquire null 5; } |
-		is_wrong --model lock "line 5: process 2 acquired the lock with token 5, but line 2 had got token 5"
+		is_wrong --model lock "non-monotonic fencing token: client 2 acquired the lock with token 5 after token 5 had been issued (history lines 1-5)"
 	# It ended before its holder heard of it.
 	late() { echo '{"process":1,"type":"invoke","f":"acquire"}'; did 2 acquire null 6; echo '{"process":1,"type":"ok","f":"acquire","value":5}'; }
 	{ late; echo "$expires"; echo "$ended"; did 2 release null null; } | is_right --model lock
 	{ late; echo "$expires"; did 2 release null null; } | is_right --model lock
 	{ late; echo "$expires"; echo "$not"; } |
-		is_wrong --model lock "line 4: process 1 acquired the lock with token 5, but process 2 had it, since line 3"
+		is_wrong --model lock "two holders of a lock: client 1 acquired the lock with token 5 while client 2 held it (history lines 1-4)"
 	{ did 1 acquire null 5; did 2 expire 4 null; did 2 acquire null 6; } |
-		is_wrong --model lock "line 6: process 2 acquired the lock with token 6, but process 1 had it, since line 2"
+		is_wrong --model lock "two holders of a lock: client 2 acquired the lock with token 6 while client 1 held it (history lines 1-6)"
 }
 
 @test "a bank loses no money, and its balances follow from the first read" {
 	{ did 1 read null '{"a":10,"b":10}'; did 2 transfer '{"from":"a","to":"b","amount":5}' null; did 2 read null '{"a":5,"b":15}'; } |
 		is_right --model bank
 	{ did 1 read null '{"a":10,"b":10}'; did 2 transfer '{"from":"a","to":"b","amount":5}' null; did 2 read null '{"a":5,"b":10}'; } |
-		is_wrong --model bank 'line 6: process 2 read {"a":5,"b":10}, which is 15 in all, but line 2 read 20 in all'
+		is_wrong --model bank 'wrong total: client 2 read {"a":5,"b":10}, a total of 15, but line 2 read a total of 20 (history lines 1-6)'
 	did 1 read null '{"a":1}' |
-		is_wrong --model bank --initial '{"a":2}' 'line 2: process 1 read {"a":1}, which is 1 in all, but it was 2 at the beginning'
+		is_wrong --model bank --initial '{"a":2}' 'wrong total: client 1 read {"a":1}, a total of 1, but the initial total was 2 (history lines 1-2)'
 }
 
 @test "a bank's wrong balances are told with the read before them, however much was moved" {
@@ -157,15 +157,15 @@ is_wrong() {
 		did 1 read null '{"a":50,"b":50}'
 		did 2 transfer '{"from":"a","to":"b","amount":5}' null
 		did 1 read null '{"a":48,"b":52}'
-	} | is_wrong --model bank 'line 108: process 1 read {"a":48,"b":52}, which no order fits with line 104 (process 1 read {"a":50,"b":50})'
+	} | is_wrong --model bank 'no valid order exists for these 2 operations: client 1 read {"a":48,"b":52}, which contradicts line 104 (client 1 read {"a":50,"b":50}) (history lines 103-108)'
 }
 
 @test "a log has all that was appended, in one order" {
 	{ did 1 append '"a"' '[7,"a"]'; did 2 append '"b"' '?'; did 1 read null '["a","b"]'; did 1 append '"c"' '[9,"c"]'; } | is_right --model log
 	{ did 1 append 1 1; did 1 append 2 2; did 2 read null '[2]'; } |
-		is_wrong --model log "line 6: process 2 read [2], without 1, which line 2 had appended"
+		is_wrong --model log "lost write: client 2 read [2], which lacks 1, after the append of 1 had completed, and no later read has that element (history lines 1-6)"
 	{ did 1 append 1 1; did 1 append 1 1; did 2 append 2 '?'; did 3 append 2 '?'; did 1 read null '[1,2,1,2]'; did 1 read null '[1,2,2,1]'; } |
-		is_wrong --model log "line 10: process 1 read [1,2,2,1], but line 8 read another element in place 3: 1, and not 2"
+		is_wrong --model log "incompatible order: client 1 read [1,2,2,1], with 2 at position 3, but client 1 read 1 there (history lines 7-10)"
 }
 
 @test "--initial is what an object begins with" {
@@ -225,7 +225,7 @@ busy() {
 	for i in {1..24}; do did "$i" transfer "{\"from\":\"a\",\"to\":\"b$i\",\"amount\":$i}" '?'; done >history
 	{ did 98 read null '{"a":0}'; did 99 read null '{"a":1,"b1":-1}'; } >>history
 	run -4 --separate-stderr lincheck --model bank --timeout 0.3s history
-	assert_output "unknown: there was no more time"
+	assert_output "unknown: timed out"
 }
 
 @test "a history of something else is refused: exit 3 with the line" {

@@ -35,18 +35,18 @@ why() {
 }
 
 @test "a read of what a failed write wrote names that write" {
-	why 'line 4: process 2 read 3 of key "x", which line 2 wrote, though its answer there was that it failed' \
+	why 'read of a failed write: client 2 read 3 from key "x", but the write of 3 failed on line 2 (history lines 1-4)' \
 		< <(whole 1 write 3 fail; whole 2 read 3)
-	why 'line 6: process 3 read 3 of key "x", which line 4 wrote, though its answer there was that it failed' \
+	why 'read of a failed write: client 3 read 3 from key "x", but the write of 3 failed on line 4 (history lines 3-6)' \
 		< <(whole 1 write 1; whole 2 cas '[1,3]' fail; whole 3 read 3)
-	why 'line 6: process 3 found no key "x", but it had been written by line 2, and only line 4 deleted it since, though its answer there was that it failed' \
+	why 'stale read: client 3 found no key "x" after the write of 1 had completed, and the delete failed on line 4 (history lines 1-6)' \
 		< <(whole 1 write 1; whole 2 delete null fail; whole 3 read null)
 	# What failed later is no reason.
-	why 'line 2: process 1 read 3 of key "x", but nothing before it writes that value' < <(whole 1 read 3; whole 2 write 3 fail)
+	why 'read of a value that was never written: client 1 read 3 from key "x", but no operation wrote 3 (history lines 1-2)' < <(whole 1 read 3; whole 2 write 3 fail)
 }
 
-@test "two reads at the same time that differ say that nothing was written then" {
-	why 'line 8: process 3 read 1 of key "x", but line 7 read another value at the same time, and nothing wrote either of them then' < <(
+@test "of two concurrent reads that differ, the stale one is named" {
+	why 'stale read: client 3 read 1 from key "x" after the write of 2 had completed (history lines 3-8)' < <(
 		whole 1 write 1
 		whole 1 write 2
 		op 2 invoke read null
@@ -66,7 +66,7 @@ why() {
 }
 
 @test "a lock that two hold is told with the two" {
-	why 'line 6: process 2 changed "free" to "held" of key "x", and so did line 5, but it became "free" only by line 2' < <(
+	why 'lost update: client 2 changed "free" to "held" in key "x", but client 1 also replaced "free" on line 5, and no write restored it (history lines 1-6)' < <(
 		whole 0 write '"free"'
 		op 1 invoke cas '["free","held"]'
 		op 2 invoke cas '["free","held"]'

@@ -50,12 +50,12 @@ histories() {
 	stale >bad
 	run --separate-stderr lincheck bad
 	assert_failure 1
-	assert_output 'not linearizable: key "x": 3 operations that cannot all be
-  1-2          process 1    wrote 1
-  3-4          process 2    wrote 2
-  5-6          process 3    read 1'
+	assert_output 'not linearizable: key "x": stale read
+  1-2          client 1    wrote 1
+  3-4          client 2    wrote 2
+  5-6          client 3    read 1'
 	assert_equal "$stderr" \
-		'lincheck: line 6: process 3 read 1 of key "x", but what line 2 had left there was written over by line 4'
+		'lincheck: stale read: client 3 read 1 from key "x" after the write of 2 had completed (history lines 1-6)'
 	lincheck --json bad >certificate 2>/dev/null || true
 	run jq -r '.verdict, .contradictions[0].key, (.contradictions[0].operations | map(.lines[0]) | join(" ")), .contradictions[0].least' \
 		certificate
@@ -73,7 +73,7 @@ true'
 	run --separate-stderr lincheck bad
 	assert_failure 1
 	assert_equal "$stderr" \
-		'lincheck: line 4: process 2 found no key "x", but it had been written by line 2, and nothing deleted it since'
+		'lincheck: stale read: client 2 found no key "x" after the write of 1 had completed (history lines 1-4)'
 	sed -i 's/"code":20/"error":["key-does-not-exist","no such key"]/' bad
 	run lincheck bad
 	assert_failure 1
@@ -89,7 +89,7 @@ true'
 	sed 's/22/20/' bad >bad2
 	run --separate-stderr lincheck bad2
 	assert_failure 1
-	assert_regex "$stderr" 'line 4: process 2 compared with 1 and found no key "x", but it had been written by line 2'
+	assert_regex "$stderr" 'stale read: client 2 compared with 1 and found no key "x" after the write of 1 had completed'
 	sed 's/22/14/' bad >good                # aborted: it saw nothing
 	run lincheck good
 	assert_success
@@ -102,7 +102,7 @@ true'
 	sed 's/info/fail/' good >bad
 	run --separate-stderr lincheck bad
 	assert_failure 1
-	assert_equal "$stderr" 'lincheck: line 6: process 2 read 1 of key "x", which line 2 wrote, though its answer there was that it failed'
+	assert_equal "$stderr" 'lincheck: read of a failed write: client 2 read 1 from key "x", but the write of 1 failed on line 2 (history lines 1-6)'
 	{ op 1 invoke write 1; op 1 info write 1; whole 2 read 1; whole 2 read null; } >bad
 	run lincheck bad
 	assert_failure 1
@@ -116,19 +116,19 @@ why() {
 }
 
 @test "the sentence says what is plain" {
-	why 'line 2: process 1 read 1 of key "x", but nothing writes that value before line 3' \
+	why 'future read: client 1 read 1 from key "x" before the first write of 1 started on line 3 (history lines 1-4)' \
 		< <(whole 1 read 1; whole 2 write 1)
-	why 'line 6: process 3 read 1 of key "x", but line 4 had deleted the key, and nothing wrote that value since' \
+	why 'stale read: client 3 read 1 from key "x" after the delete had completed (history lines 3-6)' \
 		< <(whole 1 write 1; whole 2 delete null; whole 3 read 1)
-	why 'line 2: process 1 deleted the key "x", but nothing before it writes to it' < <(whole 1 delete null)
-	why 'line 4: process 2 compared with 1 and found another value of key "x", but nothing before it writes another value' \
+	why 'no valid order exists for this operation: client 1 deleted the key "x", but no operation had written the key (history lines 1-2)' < <(whole 1 delete null)
+	why 'no valid order exists for this operation: client 2 compared with 1 and found another value in key "x", but no operation had written another value (history lines 3-4)' \
 		< <(whole 1 write 1; op 2 invoke cas '[1,2]'; op 2 fail cas '[1,2]' '"code":22')
-	why 'line 5: process 2 wanted to delete and found no key "x", but it had been read by line 3, and nothing deleted it since' \
+	why 'non-monotonic read: client 2 tried to delete and found no key "x" after client 2 had read 1 (history lines 2-5)' \
 		< <(op 1 invoke write 1; whole 2 read 1; op 2 invoke delete null; op 2 fail delete null '"code":20')
 	# 1 is written twice
-	why 'line 8: process 4 read 1 of key "x", but line 6 had left another, and nothing wrote that value since' \
+	why 'stale read: client 4 read 1 from key "x" after the write of 2 had completed (history lines 5-8)' \
 		< <(whole 1 write 1; whole 2 write 1; whole 3 write 2; whole 4 read 1)
-	why 'line 9: process 4 read 1 of key "x", but line 7 had found another, and nothing wrote that value since' \
+	why 'stale read: client 4 read 1 from key "x" after client 3 had read 2 (history lines 6-9)' \
 		< <(whole 1 write 1; whole 1 write 1; op 2 invoke write 2; whole 3 read 2; whole 4 read 1)
 }
 
@@ -141,7 +141,7 @@ why() {
 .
 	run --separate-stderr lincheck bad
 	assert_failure 1
-	assert_line --index 0 'not strictly serializable: 2 transactions that cannot all be'
+	assert_line --index 0 'not strictly serializable: write skew'
 	assert_regex "$stderr" '^lincheck: lines [34] and [34] would have to come before each other, in a circle \(G2'
 	lincheck --json bad >certificate 2>/dev/null || true
 	run jq -r '.of, .contradictions[0].steps[].why' certificate
@@ -165,9 +165,9 @@ rw'
 	run --separate-stderr lincheck good none bad
 	assert_failure 1
 	assert_line --index 0 'good: linearizable: 1 operation'
-	assert_line --index 1 'bad: not linearizable: key "x": 3 operations that cannot all be'
+	assert_line --index 1 'bad: not linearizable: key "x": stale read'
 	assert_equal "$stderr" "lincheck: 'none', line 1: byte 1: an object expected
-lincheck: bad: line 6: process 3 read 1 of key \"x\", but what line 2 had left there was written over by line 4"
+lincheck: bad: stale read: client 3 read 1 from key \"x\" after the write of 2 had completed (history lines 1-6)"
 	run --separate-stderr lincheck good none
 	assert_failure 3
 	run --separate-stderr bash -c "lincheck --json good bad | jq -c '[.history,.verdict]'"
@@ -182,7 +182,7 @@ lincheck: bad: line 6: process 3 read 1 of key \"x\", but what line 2 had left t
 	for jobs in 1 2 7; do
 		run --separate-stderr lincheck -j $jobs bad
 		assert_failure 1
-		assert_line --index 0 'not linearizable: key "a": 3 operations that cannot all be'
+		assert_line --index 0 'not linearizable: key "a": stale read'
 		refute_output --partial '"b"'
 		run --separate-stderr bash -c "lincheck -j $jobs --all --json bad | jq -c '[.contradictions[].key]'"
 		assert_output '["a","b"]'
@@ -233,7 +233,7 @@ Try 'lincheck --help'."
 	run xmllint --noout bad.svg
 	assert_success
 	assert_output ""
-	grep -q '<title>Not linearizable: key "&lt;&amp;&gt;"</title>' bad.svg
+	grep -q '<title>Not linearizable: key "&lt;&amp;&gt;": stale read</title>' bad.svg
 	for words in 'wrote 1' 'wrote 2' 'read 1'; do
 		grep -q ">$words</text>" bad.svg || fail "no $words"
 	done
@@ -360,7 +360,7 @@ bad() {
 	mkfifo pipe
 	run --separate-stderr timeout 300 lincheck --timeout 100ms pipe          # which nobody opens
 	assert_failure 4
-	assert_output 'unknown: there was no more time'
+	assert_output 'unknown: timed out'
 	assert_equal "$stderr" 'lincheck: unknown: the time of --timeout is over'
 	exec 7<>pipe
 	op 1 invoke write 1 >&7
@@ -401,12 +401,12 @@ time'
 	adversary >hard
 	run --separate-stderr timeout 300 lincheck --memory 1M hard
 	assert_failure 4
-	assert_output 'unknown: there was not enough memory'
+	assert_output 'unknown: out of memory'
 	assert_equal "$stderr" 'lincheck: unknown: there is not enough memory: --memory is 1048576 bytes'
 	"$here/histories" ops=5000 keys=100 >good
 	run --separate-stderr lincheck --memory 64K good
 	assert_failure 4
-	assert_output 'unknown: there was not enough memory'
+	assert_output 'unknown: out of memory'
 	run --separate-stderr lincheck --memory 64M good
 	assert_success
 	{ printf '{"process":1,"type":"invoke","f":"write","value":"'; head -c 3000000 /dev/zero | tr '\0' a; echo '"}'; } >long
@@ -433,7 +433,7 @@ time'
 	KEY=y stale | sed 's/"process":/&200/' >>bad
 	run --separate-stderr timeout 300 lincheck --memory 1M bad
 	assert_failure 1
-	assert_line --index 0 'not linearizable: key "y": 3 operations that cannot all be'
+	assert_line --index 0 'not linearizable: key "y": stale read'
 }
 
 # The shell's child has become the program.

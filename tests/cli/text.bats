@@ -50,7 +50,7 @@ on_terminal() {
 	printf '%s\n' '{"process":1,"type":"invoke","f":"read","key":"a\u202eb","value":null}' \
 		'{"process":1,"type":"ok","f":"read","key":"a\u202eb","value":"\u009b1"}' >history
 	run on_terminal 'lincheck history 2>/dev/null'
-	assert_line --index 0 'not linearizable: key "a\u{202E}b": 1 operation cannot be'
+	assert_line --index 0 'not linearizable: key "a\u{202E}b": read of a value that was never written'
 	assert_line --index 1 --regexp 'read "\\u\{9B\}1"$'
 	run lincheck --json history
 	assert_output --partial $'"a\u202eb"'
