@@ -38,7 +38,7 @@ said() {
 @test "Jepsen's EDN is read as it is, with its keys and lines" {
 	run --separate-stderr lincheck history.edn
 	said '^  2-4  *client 0 ' "'history.edn' is read as Jepsen's EDN; [a,b] is a key and its value (--pairs)"
-	assert_line --index 2 --regexp '^  7-8  *process 1 '
+	assert_line --index 2 --regexp '^  7-8  *client 1 '
 	# Maps alone, out of a pipe, and as Windows saves them.
 	sed '1d; s/^[[ ]//; s/]$//' history.edn >maps.edn
 	run --separate-stderr lincheck < <(cat maps.edn)
