@@ -20,6 +20,9 @@
 /* As `bytes` of a `go`: the run is over, and the program is left stopped for a debugger. */
 #define VIRTUAL_STAND UINT64_MAX
 
+/* With the default cost of a look, the polls of a polling loop grow up to this duration (lib/simtime/stretch.c). */
+enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
+
 /* "FD:SEED:LOOK_NS:START_UNIX_NS". With FD -1, time is real and only file changes are traced (lib/format/unsynced). */
 #define VIRTUAL_ENV "FAULTLINE_VIRTUAL"
 
@@ -36,7 +39,7 @@ struct virtual_go {
 
 struct virtual_idle {
 	uint64_t now_ns, wake_ns;
-	uint64_t refuse;                /* nonzero: simtime exits because of an unsupported operation */
+	uint64_t polls;                 /* nonzero: the program is in a polling loop, so a late wake_ns is no rest */
 };
 
 #endif

@@ -25,6 +25,7 @@ void control_open(void)
 	fcntl(sim.control, F_SETFD, FD_CLOEXEC);
 	sim.draws = seed;
 	sim.look_ns = look_ns;
+	sim.stretch_max_ns = look_ns == VIRTUAL_LOOK_NS ? VIRTUAL_POLL_NS_MAX : look_ns;
 	sim.start_unix_ns = start_ns;
 	unsetenv(VIRTUAL_ENV);
 }
@@ -56,6 +57,9 @@ static void receive(void)
 		sim.now_ns = go.at_ns;
 	if (go.bytes == VIRTUAL_STAND)
 		stand_still();
+	if (go.bytes || sim.spoke)
+		stretch_undo();
+	sim.spoke = false;
 	sim.until_ns = go.until_ns;
 	sim.told += go.bytes;
 	sim.closed = sim.closed || go.closed;
@@ -70,11 +74,10 @@ void control_first(void)
 
 void control_idle(uint64_t wake_ns)
 {
-	const struct virtual_idle idle = { .now_ns = sim.now_ns, .wake_ns = wake_ns };
+	const struct virtual_idle idle = { sim.now_ns, wake_ns, .polls = sim.stretched_ns > sim.now_ns };
 
 	if (write(sim.control, &idle, sizeof(idle)) != sizeof(idle))
 		end();
-	sim.spoke = false;
 	receive();
 }
 

@@ -1,7 +1,6 @@
 /* descriptors: classifies the program's descriptors, and handles read, write, close and dup. */
 #include "lib/simtime/inside.h"
 
-#include <errno.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -71,14 +70,10 @@ static void on_read(struct thread *t)
 		transfer_read(t, random_fill);
 		return;
 	case KIND_STDIN:
-		if (!sim.told && !sim.closed && !descriptor_blocks(t, fd))
-			clock_look();
 		if (sim.told || sim.closed)
 			transfer_read(t, stdin_read);
-		else if (descriptor_blocks(t, fd))
-			wait_begin(t, WAIT_INPUT, NEVER);
 		else
-			call_answer(t, -EAGAIN);
+			wait_begin(t, WAIT_INPUT, descriptor_blocks(t, fd) ? NEVER : clock_after(sim.look_ns));
 		return;
 	case KIND_OUTSIDE:
 		outside_heard();

@@ -122,12 +122,14 @@ static void on_setpgid(struct thread *t)
 		p->group = group;
 }
 
-/* Translates the ids of a terminal's foreground group and session. */
+/* Translates the ids of a terminal's foreground group and session.  FIONREAD on an empty stdin is a poll. */
 static void on_ioctl(struct thread *t)
 {
 	uint64_t what = t->call.a[1], at = t->call.a[2];
 	int id, group;
 
+	if (what == FIONREAD && !sim.told && descriptor_kind(t, (int)t->call.a[0]) == KIND_STDIN)
+		clock_look();
 	if ((what != TIOCSPGRP && what != TIOCGPGRP && what != TIOCGSID) || !tracee_get(t, at, &id, sizeof(id)))
 		return;
 	if (what == TIOCSPGRP) {

@@ -101,6 +101,8 @@ struct thread {
 	bool begun;                     /* its first stop has been seen */
 	bool patient;                   /* its call may block on an outside reader; no time passes */
 	uint64_t done;                  /* bytes that its call has transferred so far */
+	int64_t polls;                  /* since it last blocked; negative: credit (stretch.c) */
+	uint64_t stretch_ns;            /* the duration of its last poll, if that was stretched; or 0 */
 	int signal;                     /* to deliver when it resumes */
 	uint64_t clear_at;              /* a futex to clear when it exits; or 0 */
 	struct change *change;          /* --lose-unsynced: its call's directory change; or NULL */
@@ -127,6 +129,8 @@ struct sim {
 	int control;                    /* the socket to netfault; -1: standalone */
 	uint64_t until_ns;              /* netfault sends nothing before this time */
 	bool spoke;                     /* stdout was written to since the last idle report */
+	uint64_t stretch_max_ns;        /* the longest duration of a poll */
+	uint64_t stretched_ns;          /* the end of the last stretched poll */
 	uint64_t told;                  /* bytes of announced input that are still unread */
 	bool closed;                    /* no more input will come */
 };
@@ -224,6 +228,12 @@ bool wait_ready(struct thread *);
 bool wait_end(struct thread *);
 void wait_late(struct thread *);
 void wait_interrupt(struct thread *);
+
+/* --- stretch.c --- */
+
+/* Returns the deadline for a wait that the thread begins.  It is later than requested if the thread keeps polling. */
+uint64_t stretch_deadline(struct thread *, enum wait_kind, uint64_t deadline_ns);
+void stretch_undo(void);                /* after input or output */
 
 /* --- calls.c --- */
 

@@ -1,5 +1,6 @@
 /* polls: poll, select and epoll_wait in all their forms. */
 #include "lib/simtime/inside.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 
 #include <errno.h>
@@ -60,9 +61,10 @@ static size_t set_bytes(const struct thread *t)
 static void show_left(const struct thread *t)
 {
 #ifdef SYS_select
+	uint64_t left = t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0;
+
 	if (t->call.nr == SYS_select)
-		clock_put_timeval(t, t->call.a[4],
-				  t->wait.deadline_ns > sim.now_ns ? t->wait.deadline_ns - sim.now_ns : 0);
+		clock_put_timeval(t, t->call.a[4], earlier(left, clock_get_timeval(t, t->call.a[4])));
 #else
 	(void)t;
 #endif

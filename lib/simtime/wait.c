@@ -7,7 +7,7 @@ void wait_begin(struct thread *t, enum wait_kind kind, uint64_t deadline_ns)
 {
 	t->wait.kind = kind;
 	t->wait.ready = t->wait.signalled = false;
-	t->wait.deadline_ns = deadline_ns;
+	t->wait.deadline_ns = stretch_deadline(t, kind, deadline_ns);
 	t->wait.number = ++sim.waits;
 }
 
@@ -82,7 +82,7 @@ static void interrupt(struct thread *t)
 		call_answer(t, -EINTR);
 	} else if (w.kind == WAIT_AGAIN && t->done && w.events)
 		call_answer(t, (long)t->done);
-	else if (w.kind == WAIT_FUTEX && !w.set)
+	else if ((w.kind == WAIT_FUTEX && !w.set) || (w.kind == WAIT_INPUT && w.deadline_ns != NEVER))
 		answer_kernel(t, ALWAYS_BEGINS_AGAIN);
 	else if (w.deadline_ns == NEVER && (w.kind == WAIT_FUTEX || w.kind == WAIT_CHILD || w.kind == WAIT_INPUT || w.kind == WAIT_AGAIN ||
 					    (w.kind == WAIT_DESCRIPTOR && !is_epoll(t))))
@@ -138,7 +138,7 @@ void wait_late(struct thread *t)
 	go_on(t);
 	switch (kind) {
 	case WAIT_FUTEX: call_answer(t, -ETIMEDOUT); return;
-	case WAIT_SIGNAL: call_answer(t, -EAGAIN); return;
+	case WAIT_SIGNAL: case WAIT_INPUT: call_answer(t, -EAGAIN); return;
 	case WAIT_AGAIN: call_answer(t, t->done && t->wait.events ? (long)t->done : -EAGAIN); return;
 	case WAIT_POLL: case WAIT_SELECT: poll_end(t, true); return;
 	default: call_answer(t, 0);          /* a sleep, or epoll_wait */

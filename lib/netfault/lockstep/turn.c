@@ -238,10 +238,6 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 	while (p->turn_end && p->output.at[p->turn_end - 1] != '\n')
 		p->turn_end--;
 	p->turn_next = p->turn_end;
-	if (!idle->refuse)
-		return;
-	router_warn(&p->l->router, "%s asks for what virtual time does not have", p->end.label);
-	run_stop(p->l, EXIT_SYSTEM);
 }
 
 static bool turn_by_socket(struct party *p, const char *line, size_t len)
