@@ -33,36 +33,36 @@ enum option {
 enum { PROGRESS_MS = 250 };
 
 static const struct opt options[] = {
-	{ OPT_MODEL, "model", "MODEL", "what each key is: register (the default), set, counter, queue, stack, lock, bank or log; or a "
-	  "command that answers for an object of your own", OPT_TEXT, NULL, "What is judged" },
-	{ OPT_LEVEL, "level", "LEVEL", "what transactions have to be", OPT_CHOICE,
+	{ OPT_MODEL, "model", "MODEL", "check each key as a register (the default), set, counter, queue, stack, lock, bank "
+	  "or log, or with the model program that MODEL runs", OPT_TEXT, NULL, "What to check" },
+	{ OPT_LEVEL, "level", "LEVEL", "check transactions at this level, by default the first", OPT_CHOICE,
 	  "strict-serializable serializable snapshot-isolation read-committed read-uncommitted", NULL },
-	{ OPT_INITIAL, "initial", "VALUE", "what each key has at the beginning, as JSON; else no key exists", OPT_TEXT, NULL, NULL },
+	{ OPT_INITIAL, "initial", "VALUE", "start each key with this JSON value (default: no key exists)", OPT_TEXT, NULL, NULL },
 	{ OPT_KEY, "key", "KEY", "check only this key; a string that is not JSON needs no quotes", OPT_TEXT, NULL, NULL },
-	{ OPT_ALL, "all", NULL, "go on after the first key that is not linearizable", OPT_TEXT, NULL, NULL },
-	{ OPT_SUCCESS, "require-success", NULL, "a history in which nothing succeeded has exit status 4", OPT_TEXT, NULL, NULL },
-	{ OPT_PAIRS, "pairs", "WHAT", "what [a,b] is in a history of Jepsen: a key and its value, or a value", OPT_CHOICE, "key value",
-	  "Files of other programs" },
-	{ OPT_FAILED_CAS, "failed-cas", "WHAT", "what a cas saw that failed for a reason that nobody knows: another value, or nothing",
-	  OPT_CHOICE, "other nothing", NULL },
-	{ OPT_TIMEOUT, "timeout", "T", "give up after this time, as 30s, with exit status 4", OPT_TEXT, NULL, "How" },
-	{ OPT_MEMORY, "memory", "SIZE", "give up when more memory is needed, as 500M (half of the machine's)", OPT_TEXT, NULL, NULL },
-	{ 'j', "jobs", "N", "check N keys at once (1)", OPT_TEXT, NULL, NULL },
-	{ OPT_JSON, "json", NULL, "the verdict as a JSON object", OPT_TEXT, NULL, "Output" },
-	{ OPT_ORDER, "order", "FILE", "if linearizable: write the order to FILE, as JSON lines", OPT_FILE, NULL, NULL },
-	{ OPT_SVG, "svg", "FILE", "if not: write a picture of the contradiction to FILE", OPT_FILE, NULL, NULL },
-	{ OPT_STATS, "stats", NULL, "tell how much time and memory it took", OPT_TEXT, NULL, NULL },
+	{ OPT_ALL, "all", NULL, "report every key that fails, the earliest failure first", OPT_TEXT, NULL, NULL },
+	{ OPT_SUCCESS, "require-success", NULL, "exit with status 4 if no operation succeeded", OPT_TEXT, NULL, NULL },
+	{ OPT_PAIRS, "pairs", "WHAT", "read [a,b] as a key and its value, or as one value; inferred by default",
+	  OPT_CHOICE, "key value", "Histories from Jepsen and other tools" },
+	{ OPT_FAILED_CAS, "failed-cas", "WHAT", "assume that a cas that failed without an error code observed another "
+	  "value, or by default nothing", OPT_CHOICE, "other nothing", NULL },
+	{ OPT_TIMEOUT, "timeout", "T", "give up after T, such as 30s (default: no limit)", OPT_TEXT, NULL, "Resources" },
+	{ OPT_MEMORY, "memory", "SIZE", "give up above SIZE, such as 500M (default: half of RAM)", OPT_TEXT, NULL, NULL },
+	{ 'j', "jobs", "N", "check N keys in parallel (default: 1)", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON, "json", NULL, "print the verdict as a JSON object", OPT_TEXT, NULL, "Output" },
+	{ OPT_ORDER, "order", "FILE", "write a valid order to FILE as JSON lines, if one exists", OPT_FILE, NULL, NULL },
+	{ OPT_SVG, "svg", "FILE", "write a diagram of the contradiction to FILE, if there is one", OPT_FILE, NULL, NULL },
+	{ OPT_STATS, "stats", NULL, "report the time and memory used", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "lincheck",
 	.usage = "lincheck [options] [HISTORY ...]",
-	.purpose = "Checks whether a store, a queue, a lock or another object gave possible answers. Reads what clients asked and "
-		   "were answered, from files or standard input, and looks for an order of all operations, each at one moment "
-		   "between its begin and its end, in which every answer is right.",
+	.purpose = "Checks that a recorded history of client operations is linearizable, or that its transactions satisfy "
+		   "an isolation level. Reads files or standard input. On failure, names the anomaly and lists the "
+		   "operations that contradict each other.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 linearizable, 1 not, 2 usage, 3 not a history, 4 unknown or system.  See lincheck(1).",
+	.ending = "Exit status: 0 valid, 1 not valid, 2 usage, 3 malformed history, 4 no verdict.  See lincheck(1).",
 };
 
 struct setup {
@@ -92,7 +92,7 @@ static const char *json_option(const struct opt_state *o)
 	struct json_scan why;
 
 	if (!wire_alone(o->argument, strlen(o->argument), &why).kind)
-		die_usage("%s '%s': not JSON (a string has quotes): byte %zu: %s", o->given, o->argument, why.at + 1, why.error);
+		die_usage("%s '%s': not JSON (a string needs double quotes): byte %zu: %s", o->given, o->argument, why.at + 1, why.error);
 	return o->argument;
 }
 
@@ -130,9 +130,9 @@ static void parse(struct setup *s, int argc, char **argv)
 	s->paths = o.operand < argc ? argc - o.operand : 1;
 	s->quiet = output_is_stdout(s->order) || output_is_stdout(s->svg);
 	if (s->paths > 1 && (s->order || s->svg))
-		die_usage("%s is for one history", s->order ? "--order" : "--svg");
+		die_usage("%s needs a single history", s->order ? "--order" : "--svg");
 	if (s->quiet && (s->json || (output_is_stdout(s->order) && output_is_stdout(s->svg))))
-		die_usage("one of --json, --order - and --svg - can have standard output");
+		die_usage("only one of --json, --order - and --svg - can use standard output");
 	s->judge.want_order = s->order;
 	if (s->timeout_ns)
 		s->judge.deadline_ns = monotonic_ns() + s->timeout_ns;
@@ -143,8 +143,8 @@ static void parse(struct setup *s, int argc, char **argv)
 	s->history.object_of = model_of_function;
 	s->history.nameless = s->history.objects && model_find(s->judge.model) == &model_program;
 	if (s->history.nameless && !program_is_there(s->judge.model))
-		die_usage("--model '%s': no such program, and no model: those are register, set, counter, queue, stack, lock, bank and log",
-			  s->judge.model);
+		die_usage("--model '%s': not a program or a built-in model (register, set, counter, queue, stack, "
+			  "lock, bank, log)", s->judge.model);
 }
 
 /* --- Progress, on a terminal --- */
@@ -164,7 +164,7 @@ static bool progress_is_due(void)
 static void show_judged(uint32_t done, uint32_t keys)
 {
 	if (progress_is_due())
-		fprintf(stderr, "\r\033[K%ju of %ju keys judged", (uintmax_t)done, (uintmax_t)keys);
+		fprintf(stderr, "\r\033[K%ju of %ju keys checked", (uintmax_t)done, (uintmax_t)keys);
 }
 
 static void show_read(uint64_t lines)
@@ -203,12 +203,10 @@ static void explain(const struct setup *s, const struct judge_source *source, co
 {
 	const char *name = source->name ? source->name : "", *colon = source->name ? ": " : "";
 
-	if (j->verdict == JUDGE_UNKNOWN && j->lack == JUDGE_TIME)
-		warn("%s%sunknown: the time of --timeout is over", name, colon);
-	else if (j->verdict == JUDGE_UNKNOWN && j->lack == JUDGE_MEMORY)
-		warn("%s%sunknown: there is not enough memory: --memory is %zu bytes", name, colon, s->judge.memory_max);
+	if (j->verdict == JUDGE_UNKNOWN && j->lack == JUDGE_MEMORY)
+		warn("%s%sunknown: out of memory (--memory is %zu bytes)", name, colon, s->judge.memory_max);
 	else if (j->verdict == JUDGE_UNKNOWN)
-		warn("%s%sunknown: there are too many orders to try", name, colon);
+		warn("%s%sunknown: %s", name, colon, j->lack == JUDGE_TIME ? "--timeout expired" : "too many orders to try");
 	for (uint32_t i = 0; i < j->contradictions; i++) {
 		char *why = judge_why(&j->contradiction[i]);
 
@@ -258,7 +256,7 @@ static void choose_key(struct setup *s, const char *name, const struct history *
 	if (!s->key)
 		return;
 	if (history_has_transactions(h))
-		die_usage("--key '%s': '%s' has transactions, which are judged all together", s->key, name);
+		die_usage("--key '%s': '%s' has transactions, so its keys cannot be checked separately", s->key, name);
 	value_put(&json, s->key, true);
 	value_put(&string, s->key, false);
 	s->judge.one_key = true;
@@ -287,12 +285,12 @@ static enum exit_status judge_history(struct setup *s, const struct judge_source
 
 	choose_key(s, name, source->history);
 	if (s->judge.level != JUDGE_STRICT && !history_has_transactions(source->history))
-		die_usage("--level %s: '%s' has no transactions; single operations are always checked in real time",
+		die_usage("--level %s: '%s' has no transactions; single operations are checked for linearizability",
 			  judge_level_name[s->judge.level], name);
 	if (!counts.begun)
-		warn("'%s': there is no operation in it", name);
+		warn("'%s': the history has no operations", name);
 	else if (!counts.succeeded)
-		warn("'%s': no operation in it succeeded, so that there is little to check", name);
+		warn("'%s': no operation succeeded, so the verdict proves little", name);
 	judge(&j, source->history, &s->judge);
 	clear_progress(s);
 	if (*j.problem && !j.problem_line)
@@ -323,7 +321,7 @@ static enum exit_status take_history(struct setup *s, const char *path)
 	enum reading reading;
 
 	if (!h)
-		die(EXIT_SYSTEM, "no memory");
+		die(EXIT_SYSTEM, "out of memory");
 	source.history = h;
 	reading = read_history(h, name, fd, &how);
 	clear_progress(s);

@@ -273,18 +273,21 @@ static unsigned put_notes(const struct sheet_of *s, FILE *out)
 {
 	static const char *const notes[] = {
 		"Time runs left to right; overlapping operations are concurrent. Numbers in a bar are history lines.",
+		"The history has no invocations, so position does not show time. Numbers in a bar are history lines.",
 		"Equal values have the same colour.",
 		"A dashed bar has an unknown outcome.",
 		"A red arrow points to what must come later. No valid order contains a cycle.",
 	};
-	bool there[] = { true, false, false, has_names(s->c) && s->c->arrows > 1 };
+	bool there[] = { true, false, false, false, has_names(s->c) && s->c->arrows > 1 };
 	double y = s->top + s->layout.height + 28;
 	char more[64];
 	unsigned lines = 0;
 
 	for (uint32_t i = 0; i < s->c->bars; i++) {
-		there[1] |= s->c->bar[i].colour;
-		there[2] |= s->c->bar[i].to == CONTRADICTION_OPEN;
+		there[1] |= s->c->bar[i].from == s->c->bar[i].to;
+		there[0] = !there[1];
+		there[2] |= s->c->bar[i].colour;
+		there[3] |= s->c->bar[i].to == CONTRADICTION_OPEN;
 	}
 	for (unsigned i = 0; i < sizeof(there); i++)
 		if (there[i] && ++lines && out)

@@ -5,7 +5,6 @@
  * so the first in that order which is wrong is found, whichever thread is the fastest.
  */
 #include "lib/lincheck/inside.h"
-#include "lib/base/err.h"
 #include "lib/core/kit/sort.h"
 #include "lib/lincheck/kind.h"
 #include "lib/lincheck/objects.h"
@@ -298,21 +297,6 @@ static int by_last_line(const void *va, const void *vb)
 	return x != y ? (x > y) - (x < y) : (a->key > b->key) - (a->key < b->key);
 }
 
-static void explain(struct check *c)
-{
-	struct judgement *j = c->judgement;
-
-	for (uint32_t i = 0; i < j->contradictions; i++) {
-		struct buf why = { 0 };
-
-		kind_explain(&why, c->history, &j->contradiction[i]);
-		j->contradiction[i].why = must_strdup(why.at);
-		buf_release(&why);
-	}
-	if (j->contradictions > 1)
-		qsort(j->contradiction, j->contradictions, sizeof(*j->contradiction), by_last_line);
-}
-
 void judge(struct judgement *j, const struct history *h, const struct judge_options *o)
 {
 	struct check c = { .judgement = j, .history = h, .options = o, .jobs = 1, .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -325,7 +309,10 @@ void judge(struct judgement *j, const struct history *h, const struct judge_opti
 		judge_transactions(&c);
 	else
 		judge_keys(&c);
-	explain(&c);
+	for (uint32_t i = 0; i < j->contradictions; i++)
+		kind_explain(h, &j->contradiction[i]);
+	if (j->contradictions > 1)
+		qsort(j->contradiction, j->contradictions, sizeof(*j->contradiction), by_last_line);
 	if (c.wrong)
 		j->verdict = JUDGE_NO;
 	else if (j->keys_unknown)

@@ -64,9 +64,10 @@ static void explain_key(struct buf *out, const struct history *h, struct judge_c
 	buf_release(&text);
 }
 
-void kind_explain(struct buf *out, const struct history *h, struct judge_contradiction *c)
+void kind_explain(const struct history *h, struct judge_contradiction *c)
 {
 	struct history_failure f;
+	struct buf out = { 0 };
 
 	for (uint32_t i = 0; i < c->members; i++) {
 		struct operation d;
@@ -76,17 +77,27 @@ void kind_explain(struct buf *out, const struct history *h, struct judge_contrad
 		operation_release(&d);
 	}
 	if (!c->members) {
-		buf_puts(out, "no valid order exists, and time or memory ran out before the operations at fault were found");
+		buf_puts(&out, "no valid order exists, and time or memory ran out before the operations at fault were found");
 	} else if (kind_of(h)->by_key) {
-		explain_key(out, h, c);
+		explain_key(&out, h, c);
 	} else {
 		c->anomaly = why_anomaly(h, c);
-		why_of_transactions(out, h, c);
+		why_of_transactions(&out, h, c);
 		if (c->steps && c->step->why == SERIAL_SAW_NOTHING_WRITTEN &&
 		    history_find_failure(h, c->step->key, c->step->value, &f))
 			kind_cite(c, f.called, f.returned);
 	}
-	buf_putc(out, '\0');
+	buf_putc(&out, '\0');
+	c->why = out.at;
+}
+
+void kind_put_operation(struct buf *out, const struct history *h, uint32_t key, uint32_t member)
+{
+	struct operation d;
+
+	kind_of(h)->operation(&d, h, key, member);
+	buf_printf(out, "client %s %s", d.process, d.words.at);
+	operation_release(&d);
 }
 
 void kind_put_others(struct buf *out, const struct history *h, const struct judge_contradiction *c, uint32_t culprit)

@@ -21,12 +21,14 @@ struct kind {
 
 const struct kind *kind_of(const struct history *);
 
-/* Appends the explanation and a NUL, and sets the anomaly and the lines of the contradiction. */
-void kind_explain(struct buf *, const struct history *, struct judge_contradiction *);
+/* Sets the anomaly, the lines and the explanation of the contradiction.  judge_release frees the explanation. */
+void kind_explain(const struct history *, struct judge_contradiction *);
 /* Extends the lines of the contradiction to an operation that its explanation cites. */
 void kind_cite(struct judge_contradiction *, uint64_t called, uint64_t returned);
 /* Appends the name of the anomaly, or else "no valid order exists for these 3 operations". */
 void kind_put_name(struct buf *, const struct history *, const struct judge_contradiction *);
+/* Appends "client 1 wrote 1". */
+void kind_put_operation(struct buf *, const struct history *, uint32_t key, uint32_t member);
 /* Appends the members other than the culprit: ", which contradicts line 4 (client 1 wrote 1) and line 6 (...)". */
 void kind_put_others(struct buf *, const struct history *, const struct judge_contradiction *, uint32_t culprit);
 

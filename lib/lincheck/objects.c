@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANY_CALL UINT32_MAX
-
 enum {
 	SMALL = 64,                    /* at most so many operations: the contradiction is minimized by search */
 	SMALL_STEPS = 200000,
@@ -55,15 +53,12 @@ static int by_number(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* The last clause of an explanation.  It applies if the culprit is `call`, or if `call` is ANY_CALL. */
-struct clause { uint32_t call; struct finding finding; };
-
 /* Keeps the calls, sorted and without duplicates, as the contradiction.  `but` may be NULL. */
 static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *call, uint32_t count, bool least,
 				  const struct clause *but)
 {
 	struct judge_contradiction *w = t->wrong;
-	uint32_t kept = 0, about, bytes;
+	uint32_t kept = 0, bytes;
 	struct buf why = { 0 };
 
 	w->key = t->check->turn[t->turn];
@@ -77,8 +72,9 @@ static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *cal
 		if (!kept || w->member[kept - 1] != w->member[i])
 			w->member[kept++] = w->member[i];
 	w->members = kept;
-	about = kept ? w->member[objects_culprit(t->check->history, w)] : 0;
-	objects_reason(&why, &t->c, w, but && (but->call == about || but->call == ANY_CALL) ? &but->finding : NULL);
+	if (kept)
+		objects_reason(&why, &t->c, w, but);
+	buf_putc(&why, '\0');
 	bytes = (uint32_t)why.len;
 	w->why = JUDGE_KEEP(t->check, why.at, bytes);
 	w->members = w->why ? kept : 0;
@@ -148,7 +144,7 @@ static enum judge_lack keep_instead(struct key_check *t, const struct distinct_r
 	enum judge_lack lack;
 
 	put_instead(t, r, &text);
-	but.finding.clause = text.at;
+	but.text = text.at;
 	if (object && object_run(object, SMALL_STEPS) == OBJECT_NO)
 		lack = contradict(t, object, NULL, &but);
 	else
@@ -175,7 +171,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 	enum distinct_verdict verdict;
 
 	if (objects_plain(&t->c, &wrong)) {
-		struct clause but = { ANY_CALL, { wrong.anomaly, wrong.but } };
+		struct clause but = { ANY_CALL, wrong.but, wrong.anomaly };
 
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used, true);
 		*lack = keep_calls(t, wrong.member, wrong.members, true, &but);

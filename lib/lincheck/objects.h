@@ -18,11 +18,12 @@ void objects_operation(struct operation *, const struct history *, uint32_t key,
 /* Writes {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
 void objects_put_json(FILE *, const struct history *, uint32_t key, uint32_t call);
 
-/* A clause that ends an explanation, and the anomaly that it proves, or NULL. */
-struct finding { const char *anomaly, *clause; };
+/* The end of an explanation, and the anomaly that it proves, or NULL.  It applies if `call` is the culprit. */
+struct clause { uint32_t call; const char *text, *anomaly; };
+#define ANY_CALL UINT32_MAX
 
-/* Appends the explanation of a contradiction and a NUL, and sets its anomaly and culprit.  `known` may be NULL. */
-void objects_reason(struct buf *, const struct model_case *, struct judge_contradiction *, const struct finding *known);
+/* Appends the explanation of a contradiction, and sets its anomaly and culprit.  The clause may be NULL. */
+void objects_reason(struct buf *, const struct model_case *, struct judge_contradiction *, const struct clause *);
 
 /* objects_plain.c: finds one or two operations that are impossible by a simple argument.  False if there are none. */
 struct plain_wrong {
@@ -32,11 +33,7 @@ struct plain_wrong {
 };
 bool objects_plain(const struct model_case *, struct plain_wrong *);
 
-/*
- * For the diagram.  The culprit is the member that the explanation is about.  A call's colour is the number of the
- * value that it put, took or holds, or 0.
- */
-uint32_t objects_culprit(const struct history *, const struct judge_contradiction *);
+/* For the diagram: a call's colour is the number of the value that it put, took or holds, or 0. */
 uint32_t objects_colour(const struct history *, uint32_t key, uint32_t call);
 
 #endif

@@ -131,23 +131,15 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 		}
 		if (sum == all)
 			continue;
-		if (first != UINT32_MAX)
-			w->member[w->members++] = first;
-		w->member[w->members++] = i;
 		w->anomaly = "wrong total";
-		/* The explanation is about the read that ended last. */
-		if (first != UINT32_MAX && m->calls[first].returned > c->returned) {
-			int64_t turn = sum;
-
-			sum = all;
-			all = turn;
-			first = i;
-		}
-		if (first == UINT32_MAX)
+		w->member[w->members++] = i;
+		if (first == UINT32_MAX) {
 			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but the initial total was %" PRId64, sum, all);
-		else
-			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but line %ju read a total of %" PRId64, sum,
-				 (uintmax_t)m->calls[first].returned, all);
+			return true;
+		}
+		w->member[w->members++] = first;
+		snprintf(w->but, sizeof(w->but), ": the total is %" PRId64 " on line %ju, but %" PRId64 " on line %ju", all,
+			 (uintmax_t)m->calls[first].returned, sum, (uintmax_t)c->returned);
 		return true;
 	}
 	return false;

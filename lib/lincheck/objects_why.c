@@ -50,19 +50,16 @@ static bool saw(const struct history *h, const struct history_call *c)
 }
 
 /* The culprit is the last member to end among those that observed the state, or else among all. */
-uint32_t objects_culprit(const struct history *h, const struct judge_contradiction *c)
+static void find_culprit(struct explanation *e)
 {
-	uint32_t count, culprit = 0;
-	const struct history_call *call = history_calls(h, c->key, &count);
+	e->culprit = member(e, 0);
+	for (uint32_t i = 1; i < e->c->members; i++) {
+		const struct history_call *a = e->culprit, *b = member(e, i);
 
-	for (uint32_t i = 1; i < c->members; i++) {
-		const struct history_call *a = &call[c->member[culprit]], *b = &call[c->member[i]];
-
-		if (a->outcome == HISTORY_UNKNOWN || saw(h, b) > saw(h, a) ||
-		    (saw(h, b) == saw(h, a) && b->outcome != HISTORY_UNKNOWN && b->returned > a->returned))
-			culprit = i;
+		if (a->outcome == HISTORY_UNKNOWN || saw(e->h, b) > saw(e->h, a) ||
+		    (saw(e->h, b) == saw(e->h, a) && b->outcome != HISTORY_UNKNOWN && b->returned > a->returned))
+			e->culprit = b;
 	}
-	return culprit;
 }
 
 static struct wire_text text(const struct explanation *e, uint32_t value)
@@ -70,23 +67,12 @@ static struct wire_text text(const struct explanation *e, uint32_t value)
 	return history_text(e->h, value);
 }
 
-static void put_element(const struct explanation *e, const char *before, struct wire_text json)
-{
-	struct buf copy = { 0 };
-
-	buf_add(&copy, json.p, json.len);
-	buf_putc(&copy, '\0');
-	buf_puts(e->out, before);
-	operation_put_value(e->out, copy.at);
-	buf_release(&copy);
-}
-
 /* Appends "the add of 3" or the like, between two texts. */
 static void put_call(const struct explanation *e, const char *before, const char *f, struct wire_text element,
 		     const char *after)
 {
 	buf_printf(e->out, "%s the %s", before, f);
-	put_element(e, " of ", element);
+	operation_put_text(e->out, " of ", element);
 	buf_puts(e->out, after);
 }
 
@@ -153,9 +139,9 @@ static bool explain_surplus(const struct explanation *e, struct wire_text elemen
 	if (got <= put)
 		return false;
 	if (put) {
-		put_element(e, ", but ", element);
-		buf_printf(e->out, " was returned %ju times and %s only %ju time%s", (uintmax_t)got, e->of->was_put,
-			   (uintmax_t)put, put == 1 ? "" : "s");
+		operation_put_text(e->out, ", but ", element);
+		buf_printf(e->out, " was returned %ju times and %s only ", (uintmax_t)got, e->of->was_put);
+		buf_printf(e->out, put == 1 ? "once" : "%ju times", (uintmax_t)put);
 		return named(e, e->of->duplicate);
 	}
 	if (calls_between(e, e->of->put, element, end, LIN_NEVER)) {
@@ -163,7 +149,7 @@ static bool explain_surplus(const struct explanation *e, struct wire_text elemen
 		return named(e, WHY_FUTURE_READ);
 	}
 	buf_printf(e->out, ", but no operation %s", e->of->was_put);
-	put_element(e, " ", element);
+	operation_put_text(e->out, " ", element);
 	return named(e, WHY_NEVER_WRITTEN);
 }
 
@@ -251,7 +237,7 @@ static bool explain_order(struct explanation *e)
 	    (out[stack] && out[stack]->answer != in[stack]->argument))
 		return false;
 	e->culprit = out[!stack];
-	put_element(e, " before ", text(e, in[stack]->argument));
+	operation_put_text(e->out, " before ", text(e, in[stack]->argument));
 	buf_printf(e->out, ", which had been %s %s", e->of->was_put, stack ? "on top of it" : "earlier");
 	return named(e, e->of->out_of_order);
 }
@@ -286,7 +272,7 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 	if (by->returned > w->called || returns(e, w, element) ||
 	    calls_between(e, e->of->take, element, by->called, w->returned))
 		return false;
-	put_element(e, ", which lacks ", element);
+	operation_put_text(e->out, ", which lacks ", element);
 	if (is(e, by, "read")) {
 		buf_printf(e->out, ", after client %s had read that element", history_call_process(e->h, by));
 		return named(e, by->process == w->process ? WHY_NON_MONOTONIC : WHY_STALE_READ);
@@ -308,9 +294,9 @@ static bool explain_difference(const struct explanation *e, const struct history
 		return false;
 	for (uintmax_t place = 1; wire_walk_next(&a, &x) && wire_walk_next(&b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
-			put_element(e, ", with ", x.json);
+			operation_put_text(e->out, ", with ", x.json);
 			buf_printf(e->out, " at position %ju, but client %s read", place, history_call_process(e->h, other));
-			put_element(e, " ", y.json);
+			operation_put_text(e->out, " ", y.json);
 			buf_puts(e->out, " there");
 			return named(e, "incompatible order");
 		}
@@ -327,8 +313,8 @@ static bool explain_two_reads(const struct explanation *e, const struct history_
 		return true;
 	if (!less.len || !more.len)
 		return false;
-	put_element(e, ", with ", more);
-	put_element(e, " and without ", less);
+	operation_put_text(e->out, ", with ", more);
+	operation_put_text(e->out, " and without ", less);
 	buf_printf(e->out, ", but client %s read the opposite", history_call_process(e->h, other));
 	return true;
 }
@@ -393,32 +379,27 @@ static bool explain_members(struct explanation *e, const char *model)
 	return is(e, e->culprit, "read") && explain_read(e);
 }
 
-void objects_reason(struct buf *out, const struct model_case *m, struct judge_contradiction *c, const struct finding *known)
+void objects_reason(struct buf *out, const struct model_case *m, struct judge_contradiction *c, const struct clause *but)
 {
 	struct buf clause = { 0 };
 	struct explanation e = { .h = m->history, .c = c, .call = m->calls, .end = m->calls + m->calls_count, .out = &clause,
 				 .initial = { .p = m->initial, .len = m->initial ? strlen(m->initial) : 0 } };
-	struct operation d;
+	bool explained;
 
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (!strcmp(m->model->name, verbs[i].model))
 			e.of = &verbs[i];
-	if (c->members) {
-		e.culprit = member(&e, objects_culprit(e.h, c));
-		if (!explain_result(&e) && !explain_members(&e, m->model->name)) {
-			c->anomaly = known ? known->anomaly : NULL;
-			if (known)
-				buf_puts(&clause, known->clause);
-			else
-				kind_put_others(&clause, e.h, c, (uint32_t)(e.culprit - e.call));
-		}
-		c->culprit = (uint32_t)(e.culprit - e.call);
-		objects_operation(&d, e.h, c->key, c->culprit);
-		buf_printf(out, "client %s %s", d.process, d.words.at);
-		operation_put_key(out, e.h, c->key, " on key ");
-		operation_release(&d);
-		buf_add(out, clause.at, clause.len);
+	find_culprit(&e);
+	explained = explain_result(&e) || explain_members(&e, m->model->name);
+	c->culprit = (uint32_t)(e.culprit - e.call);
+	if (!explained && but && (but->call == c->culprit || but->call == ANY_CALL)) {
+		c->anomaly = but->anomaly;
+		buf_puts(&clause, but->text);
+	} else if (!explained) {
+		kind_put_others(&clause, e.h, c, c->culprit);
 	}
-	buf_putc(out, '\0');
+	kind_put_operation(out, e.h, c->key, c->culprit);
+	operation_put_key(out, e.h, c->key, " on key ");
+	buf_add(out, clause.at, clause.len);
 	buf_release(&clause);
 }

@@ -11,21 +11,27 @@ static bool is_inside(char c)
 	return ((unsigned char)c & 0xc0) == 0x80;
 }
 
-void operation_put_value(struct buf *b, const char *json)
+void operation_put_text(struct buf *b, const char *before, struct wire_text json)
 {
-	size_t len = strlen(json), front = OPERATION_VALUE_BYTES * 2 / 3, back = OPERATION_VALUE_BYTES / 3;
+	size_t front = OPERATION_VALUE_BYTES * 2 / 3, back = OPERATION_VALUE_BYTES / 3;
 
-	if (len <= OPERATION_VALUE_BYTES) {
-		buf_add(b, json, len);
+	buf_puts(b, before);
+	if (json.len <= OPERATION_VALUE_BYTES) {
+		buf_add(b, json.p, json.len);
 		return;
 	}
-	while (is_inside(json[front]))
+	while (is_inside(json.p[front]))
 		front--;
-	while (is_inside(json[len - back]))
+	while (is_inside(json.p[json.len - back]))
 		back--;
-	buf_add(b, json, front);
+	buf_add(b, json.p, front);
 	buf_puts(b, "...");
-	buf_add(b, json + len - back, back);
+	buf_add(b, json.p + json.len - back, back);
+}
+
+void operation_put_value(struct buf *b, const char *json)
+{
+	operation_put_text(b, "", (struct wire_text){ .p = json, .len = strlen(json) });
 }
 
 void operation_put_key(struct buf *b, const struct history *h, uint32_t key, const char *before)

@@ -33,6 +33,7 @@ bool operation_leaves(const struct lin_op *, uint32_t value);
 bool operation_is_missing(const struct history *, uint32_t value);
 
 /* JSON, cut in its middle where it is long. */
+void operation_put_text(struct buf *, const char *before, struct wire_text json);
 void operation_put_value(struct buf *, const char *json);
 /* The key after `before`; nothing if it has no name. */
 void operation_put_key(struct buf *, const struct history *, uint32_t key, const char *before);

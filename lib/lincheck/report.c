@@ -52,13 +52,6 @@ static void tell_scope(FILE *out, const struct judge_source *s, const struct jud
 		fprintf(out, " on %ju keys", (uintmax_t)j->keys);
 }
 
-/* In one line. */
-static void put_words(FILE *out, const char *words)
-{
-	for (; *words; words++)
-		fputs(*words == '\n' ? ", " : (const char[]){ *words, 0 }, out);
-}
-
 /* Lines and process in columns. */
 static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, uint32_t member)
 {
@@ -73,7 +66,8 @@ static void tell_member(FILE *out, const struct judge_source *s, uint32_t key, u
 	else
 		snprintf(lines, sizeof(lines), "%ju-%ju", (uintmax_t)d.called, (uintmax_t)d.returned);
 	fprintf(out, "  %-12s client %-4s ", lines, d.process);
-	put_words(out, d.words.at);
+	for (const char *c = d.words.at; *c; c++)
+		fputs(*c == '\n' ? ", " : (const char[]){ *c, 0 }, out);
 	putc('\n', out);
 	operation_release(&d);
 }
@@ -138,7 +132,7 @@ void judge_tell_stats(FILE *out, const struct judge_source *s, const struct judg
 		(uintmax_t)n.lines, (uintmax_t)n.begun, (uintmax_t)n.unknown, (uintmax_t)n.ignored, seconds,
 		(uintmax_t)f->bytes_max, (uintmax_t)f->steps);
 	if (kind_of(s->history)->by_key)
-		fprintf(out, "; %ju keys by their values, %ju by search, %ju configurations", (uintmax_t)f->unique,
+		fprintf(out, "; %ju keys decided by their values, %ju by search, %ju configurations", (uintmax_t)f->unique,
 			(uintmax_t)f->searched, (uintmax_t)f->configurations_max);
 	putc('\n', out);
 }

@@ -30,18 +30,12 @@ static const struct lin_op *member(const struct explanation *e, uint32_t i)
 	return &e->op[e->c->member[i]];
 }
 
-static void put_value(const struct explanation *e, const char *before, uint32_t value)
-{
-	buf_puts(e->out, before);
-	operation_put_value(e->out, history_value(e->h, value));
-}
-
 static void put_write(const struct explanation *e, uint32_t value)
 {
 	if (operation_is_missing(e->h, value))
 		buf_puts(e->out, "the delete");
 	else
-		put_value(e, "the write of ", value);
+		operation_put_text(e->out, "the write of ", history_text(e->h, value));
 }
 
 static struct sources sources_of(const struct explanation *e, const struct lin_op *reader, uint32_t value)
@@ -82,10 +76,10 @@ static const char *explain_unwritten(const struct explanation *e, const struct s
 	if (put_failure(e, ", but ", 0))
 		return "read of a failed write";
 	if (!s->next) {
-		put_value(e, ", but no operation wrote ", e->value);
+		operation_put_text(e->out, ", but no operation wrote ", history_text(e->h, e->value));
 		return WHY_NEVER_WRITTEN;
 	}
-	put_value(e, " before the first write of ", e->value);
+	operation_put_text(e->out, " before the first write of ", history_text(e->h, e->value));
 	buf_printf(e->out, " started on line %ju", (uintmax_t)s->next);
 	return WHY_FUTURE_READ;
 }
@@ -128,20 +122,17 @@ static const struct lin_op *find_newer(const struct explanation *e, struct sourc
 static const char *explain_stale(const struct explanation *e, const struct lin_op *newer)
 {
 	bool same_client = !strcmp(history_process(e->h, newer), history_process(e->h, e->culprit));
-	struct operation d;
 
+	e->c->context = (uint32_t)(newer - e->op);
 	buf_puts(e->out, " after ");
 	if (is_change(newer)) {
 		put_write(e, newer->kind == LIN_DELETE ? LIN_MISSING : newer->value);
 		buf_puts(e->out, " had completed");
 	} else {
-		operation_of_op(&d, e->h, newer, OPERATION_NO_KEY);
-		buf_printf(e->out, "client %s had %s", d.process, d.words.at);
-		operation_release(&d);
+		kind_put_operation(e->out, e->h, e->c->key, e->c->context);
 	}
 	put_failure(e, ", and ", newer->returned);
 	kind_cite(e->c, newer->called, newer->returned);
-	e->c->context = (uint32_t)(newer - e->op);
 	if (is_change(e->culprit))
 		return WHY_LOST_UPDATE;
 	return same_client && !is_change(newer) ? WHY_NON_MONOTONIC : WHY_STALE_READ;
@@ -174,7 +165,7 @@ static const char *explain_replaced(const struct explanation *e, uint32_t source
 	if (!other || !replaces(e, e->culprit) || (replaced <= copies && replaced <= sources))
 		return NULL;
 	buf_printf(e->out, ", but client %s also replaced", history_process(e->h, other));
-	put_value(e, " ", e->value);
+	operation_put_text(e->out, " ", history_text(e->h, e->value));
 	buf_printf(e->out, " on line %ju, and %s restored it", (uintmax_t)other->returned,
 		   replaced == 2 ? "no write" : "too few writes");
 	return WHY_LOST_UPDATE;
@@ -213,11 +204,6 @@ static void explain_unnamed(struct explanation *e)
 		buf_puts(e->out, ", but no operation had written the key");
 	else if (e->culprit->outcome != LIN_OK)
 		buf_puts(e->out, ", but no operation had written another value");
-}
-
-uintmax_t why_line(const struct lin_op *op)
-{
-	return op->outcome == LIN_UNKNOWN ? op->called : op->returned;
 }
 
 void why_of_key(struct buf *out, const struct history *h, struct judge_contradiction *c)

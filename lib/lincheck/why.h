@@ -13,9 +13,6 @@ enum { WHY_NAMED = 4 };                 /* members that a sentence lists; it cou
 #define WHY_FUTURE_READ "future read"
 #define WHY_NEVER_WRITTEN "read of a value that was never written"
 
-/* Returns the line by which a sentence refers to the operation: its end, or its start if the outcome is unknown. */
-uintmax_t why_line(const struct lin_op *);
-
 /* Explains a register's contradiction, and sets its anomaly and its culprit. */
 void why_of_key(struct buf *, const struct history *, struct judge_contradiction *);
 

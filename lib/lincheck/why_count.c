@@ -3,6 +3,7 @@
  * allow, or several clients hold it as a lock at the same time.
  */
 #include "lib/lincheck/why.h"
+#include "lib/lincheck/kind.h"
 
 const uint32_t *why_listed(const struct judge_contradiction *c, uint32_t *count)
 {
@@ -25,19 +26,15 @@ static void put_values(struct buf *out, const struct history *h, const struct li
 	}
 }
 
-/* Names the last holder, and then the earlier ones. */
+/* Names the last holder and the one before it. */
 static void put_held(struct buf *out, const struct history *h, const struct judge_contradiction *c, const struct lin_op *op)
 {
 	const struct lin_count *n = &c->count;
-	const struct lin_op *last = &op[n->held[n->held_count - 1]];
-	struct operation d;
+	const struct lin_op *before = &op[n->held[n->held_count - 2]];
 
-	operation_of_op(&d, h, last, c->key);
-	buf_printf(out, "client %s %s, as ", d.process, d.words.at);
-	operation_release(&d);
-	for (uint32_t i = 0; i + 1 < n->held_count && i < WHY_NAMED; i++)
-		buf_printf(out, "%sclient %s did on line %ju", i ? ", " : "", history_process(h, &op[n->held[i]]),
-			   why_line(&op[n->held[i]]));
+	kind_put_operation(out, h, c->key, c->culprit);
+	operation_put_key(out, h, c->key, " in key ");
+	buf_printf(out, ", as client %s did on line %ju", history_process(h, before), (uintmax_t)before->returned);
 	buf_printf(out, ": of %ju such changes since line %ju, ", (uintmax_t)n->shown_count, (uintmax_t)op[n->shown[0]].called);
 	if (n->able_count)
 		buf_printf(out, "only %ju can have been undone", (uintmax_t)n->able_count);
@@ -64,7 +61,7 @@ void why_by_count(struct buf *out, const struct history *h, struct judge_contrad
 	buf_printf(out, " at least %ju times (line%s ", (uintmax_t)n->times, n->shown_count == 1 ? "" : "s");
 	for (uint32_t i = 0; i < n->shown_count && i < WHY_NAMED; i++)
 		buf_printf(out, "%s%ju", !i ? "" : i + 1 == n->shown_count ? " and " : ", ",
-			   why_line(&op[n->shown[i]]));
+			   (uintmax_t)op[n->shown[i]].returned);
 	if (n->shown_count > WHY_NAMED)
 		buf_printf(out, " and %ju more", (uintmax_t)(n->shown_count - WHY_NAMED));
 	buf_printf(out, "), but only %ju operation%s can have made that change", (uintmax_t)n->able_count, n->able_count == 1 ? "" : "s");

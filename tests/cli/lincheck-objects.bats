@@ -55,7 +55,24 @@ is_wrong() {
 	{ did 1 append 1 1; did 1 read null '[1,"a"]'; } |
 		is_wrong --model log "read of a value that was never written: client 1 read [1,\"a\"], but no operation appended \"a\" (history lines 3-4)"
 	{ did 1 add 1 1; did 1 read null '[1,1]'; } |
-		is_wrong --model set "duplicate element: client 1 read [1,1], but 1 was returned 2 times and added only 1 time (history lines 3-4)"
+		is_wrong --model set "duplicate element: client 1 read [1,1], but 1 was returned 2 times and added only once (history lines 3-4)"
+}
+
+@test "a missing element is a lost write only if no later read has it" {
+	{ did 1 add 1 1; did 2 read null '[]'; did 2 read null '[1]'; } |
+		is_wrong --model set "stale read: client 2 read [], which lacks 1, after the add of 1 had completed (history lines 1-4)"
+	{ did 1 enqueue 1 1; did 2 drain null '[]'; } |
+		is_wrong --model queue "lost element: client 2 drained [] after the enqueue of 1 had completed, and no operation returned that element (history lines 1-4)"
+}
+
+@test "an element of --initial is not called unwritten, and a read that misses one is not called a duplicate" {
+	did 1 dequeue null 2 >history
+	run -1 lincheck --model queue --initial '[1,2]' history
+	assert_line --index 0 'not linearizable: no valid order exists for this operation'
+	did 1 read null '[]' >history
+	run -1 lincheck --model set --initial '[1]' history
+	assert_line --index 0 'not linearizable: no valid order exists for this operation'
+	refute_output --partial added
 }
 
 @test "a counter is the sum of what was added, where an add of unknown outcome may be missing" {
@@ -69,7 +86,7 @@ is_wrong() {
 	{ did 1 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 2; did 1 dequeue null 1; } |
 		is_wrong --model queue "out-of-order dequeue: client 1 dequeued 2 before 1, which had been enqueued earlier (history lines 1-8)"
 	{ did 1 enqueue 1 1; did 1 dequeue null 1; did 2 dequeue null 1; } |
-		is_wrong --model queue "duplicate dequeue: client 2 dequeued 1, but 1 was returned 2 times and enqueued only 1 time (history lines 1-6)"
+		is_wrong --model queue "duplicate dequeue: client 2 dequeued 1, but 1 was returned 2 times and enqueued only once (history lines 1-6)"
 }
 
 @test "a queue into which a value is put again and again is decided by who took which" {
@@ -77,7 +94,7 @@ is_wrong() {
 	{ did 1 enqueue 1 1; did 2 enqueue 1 1; did 2 enqueue 2 2; did 1 dequeue null 1; did 1 dequeue null 2; } >history
 	run -1 --separate-stderr lincheck --model queue --stats history
 	assert_regex "$stderr" "client 1 dequeued 2, but only 1 could be next"
-	assert_regex "$stderr" "1 keys by their values, 0 by search"
+	assert_regex "$stderr" "1 keys decided by their values, 0 by search"
 }
 
 @test "a stack gives what came last" {
@@ -141,7 +158,7 @@ is_wrong() {
 	{ did 1 read null '{"a":10,"b":10}'; did 2 transfer '{"from":"a","to":"b","amount":5}' null; did 2 read null '{"a":5,"b":15}'; } |
 		is_right --model bank
 	{ did 1 read null '{"a":10,"b":10}'; did 2 transfer '{"from":"a","to":"b","amount":5}' null; did 2 read null '{"a":5,"b":10}'; } |
-		is_wrong --model bank 'wrong total: client 2 read {"a":5,"b":10}, a total of 15, but line 2 read a total of 20 (history lines 1-6)'
+		is_wrong --model bank 'wrong total: client 2 read {"a":5,"b":10}: the total is 20 on line 2, but 15 on line 6 (history lines 1-6)'
 	did 1 read null '{"a":1}' |
 		is_wrong --model bank --initial '{"a":2}' 'wrong total: client 1 read {"a":1}, a total of 1, but the initial total was 2 (history lines 1-2)'
 }

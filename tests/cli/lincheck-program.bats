@@ -103,7 +103,7 @@ register() {
 	numbers 3 >history
 	run --separate-stderr lincheck --timeout 2s --model 'read -r _; echo "[1]"; sleep 60' history
 	assert_failure 4
-	assert_regex "$stderr" 'unknown: the time of --timeout is over'
+	assert_regex "$stderr" 'unknown: --timeout expired'
 }
 
 @test "a word that is no model and no program names the models" {

@@ -75,6 +75,55 @@ why() {
 	)
 }
 
+@test "two cas operations that replace one write are a lost update, but not if a write can have restored the value" {
+	why 'lost update: client 3 changed 1 to 3 in key "x" after the write of 2 had completed (history lines 1-6)' \
+		< <(whole 1 write 1; whole 2 cas '[1,2]'; whole 3 cas '[1,3]')
+	run -0 lincheck < <(whole 1 write 1; op 4 invoke write 1; whole 2 cas '[1,2]'; whole 3 cas '[1,3]')
+}
+
+@test "a stale read is named even if the listed operations show the newer value only through a failed cas" {
+	why 'stale read: client 4 read 1 from key "x" after the write of 2 had completed (history lines 5-10)' < <(
+		whole 1 write 1
+		whole 1 write 1
+		whole 2 write 2
+		op 3 invoke cas '[1,3]'
+		op 3 fail cas '[1,3]' '"code":22'
+		whole 4 read 1
+	)
+}
+
+@test "a read is non-monotonic only if the same client had read the newer value" {
+	run -1 lincheck < <(whole 1 write 1; op 1 invoke write 2; whole 2 read 2; whole 2 read 1)
+	assert_line --index 0 'not linearizable: key "x": non-monotonic read'
+	run -1 lincheck < <(whole 1 write 1; op 1 invoke write 2; whole 2 read 2; whole 3 read 1)
+	assert_line --index 0 'not linearizable: key "x": stale read'
+}
+
+@test "--all --json lists the earliest contradiction first, and the history fails when cut at its last line" {
+	{ whole 1 write 1; whole 1 read 1; op 2 invoke write 3; whole 1 read 3; op 2 fail write 3; whole 1 read 7 | sed 's/"x"/"y"/'; } >bad
+	run -1 --separate-stderr lincheck --all --json bad
+	assert_equal "$(jq -c '.contradictions[] | [.key, .anomaly, .last_line, .operations[].lines]' <<<"$output")" \
+		'["x","read of a failed write",8,[6,7]]
+["y","read of a value that was never written",10,[9,10]]'
+	run -1 lincheck < <(head -n 8 bad)
+	run -0 lincheck < <(head -n 7 bad)
+}
+
+@test "every anomaly name of random histories satisfies its definition, and every name occurs" {
+	local shared='future read,read of a value that was never written,no-order' model names
+
+	while read -r model names; do
+		run -0 "$here/anomalies" "$model" 4000
+		assert_equal "$(LC_ALL=C sort <<<"$output")" "$(tr , '\n' <<<"$shared,$names" | LC_ALL=C sort)"
+	done <<-END
+		register stale read,non-monotonic read,lost update,read of a failed write
+		queue duplicate dequeue,lost element,out-of-order dequeue
+		stack duplicate pop,lost element,out-of-order pop
+		set duplicate element,lost write,stale read,non-monotonic read
+		log duplicate element,lost write,stale read,incompatible order
+	END
+}
+
 @test "a circle of transactions has the name that people know, and a reason for each step" {
 	why 'lines 3 and 4 would have to come before each other, in a circle (G2, write skew): line 4 wrote 1 to "x", which line 3 did not see yet; line 3 wrote 1 to "y", which line 4 did not see yet' < <(
 		txn 1 invoke '[["r","x",null],["w","y",1]]'

@@ -123,12 +123,12 @@ why() {
 	why 'no valid order exists for this operation: client 1 deleted the key "x", but no operation had written the key (history lines 1-2)' < <(whole 1 delete null)
 	why 'no valid order exists for this operation: client 2 compared with 1 and found another value in key "x", but no operation had written another value (history lines 3-4)' \
 		< <(whole 1 write 1; op 2 invoke cas '[1,2]'; op 2 fail cas '[1,2]' '"code":22')
-	why 'non-monotonic read: client 2 tried to delete and found no key "x" after client 2 had read 1 (history lines 2-5)' \
+	why 'non-monotonic read: client 2 tried to delete and found no key "x" after client 2 read 1 (history lines 2-5)' \
 		< <(op 1 invoke write 1; whole 2 read 1; op 2 invoke delete null; op 2 fail delete null '"code":20')
 	# 1 is written twice
 	why 'stale read: client 4 read 1 from key "x" after the write of 2 had completed (history lines 5-8)' \
 		< <(whole 1 write 1; whole 2 write 1; whole 3 write 2; whole 4 read 1)
-	why 'stale read: client 4 read 1 from key "x" after client 3 had read 2 (history lines 6-9)' \
+	why 'stale read: client 4 read 1 from key "x" after client 3 read 2 (history lines 6-9)' \
 		< <(whole 1 write 1; whole 1 write 1; op 2 invoke write 2; whole 3 read 2; whole 4 read 1)
 }
 
@@ -314,7 +314,7 @@ bad() {
 	run --separate-stderr lincheck /dev/null
 	assert_success
 	assert_output 'linearizable: 0 operations'
-	assert_equal "$stderr" "lincheck: '/dev/null': there is no operation in it"
+	assert_equal "$stderr" "lincheck: '/dev/null': the history has no operations"
 }
 
 @test "lines of a nemesis, and a last line without its end, are no error" {
@@ -361,7 +361,7 @@ bad() {
 	run --separate-stderr timeout 300 lincheck --timeout 100ms pipe          # which nobody opens
 	assert_failure 4
 	assert_output 'unknown: timed out'
-	assert_equal "$stderr" 'lincheck: unknown: the time of --timeout is over'
+	assert_equal "$stderr" 'lincheck: unknown: --timeout expired'
 	exec 7<>pipe
 	op 1 invoke write 1 >&7
 	run --separate-stderr timeout 300 lincheck --timeout 100ms <pipe         # which somebody holds open
@@ -394,7 +394,7 @@ adversary() {
 	assert_failure 4
 	assert_equal "$(jq -r '.verdict, .lack' <<<"$output")" 'unknown
 time'
-	assert_equal "$stderr" 'lincheck: unknown: the time of --timeout is over'
+	assert_equal "$stderr" 'lincheck: unknown: --timeout expired'
 }
 
 @test "what cannot be decided in --memory is unknown: exit 4, whether the history does not fit, or what judges it" {
@@ -402,7 +402,7 @@ time'
 	run --separate-stderr timeout 300 lincheck --memory 1M hard
 	assert_failure 4
 	assert_output 'unknown: out of memory'
-	assert_equal "$stderr" 'lincheck: unknown: there is not enough memory: --memory is 1048576 bytes'
+	assert_equal "$stderr" 'lincheck: unknown: out of memory (--memory is 1048576 bytes)'
 	"$here/histories" ops=5000 keys=100 >good
 	run --separate-stderr lincheck --memory 64K good
 	assert_failure 4
@@ -424,7 +424,7 @@ time'
 	for more in 0 1000; do
 		run --separate-stderr timeout 300 bash -c "ulimit -v $((kib + more)); exec lincheck --memory 1G hard"
 		assert_failure 4
-		assert_regex "$stderr" '^lincheck: (unknown: there is not enough memory|cannot allocate)'
+		assert_regex "$stderr" '^lincheck: (unknown: out of memory|cannot allocate)'
 	done
 }
 
