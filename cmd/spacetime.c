@@ -18,35 +18,39 @@
 
 enum option {
 	OPT_TEXT_LINES = 256, OPT_ACROSS, OPT_LINEAR, OPT_TITLE, OPT_COLUMNS, OPT_FROM, OPT_TO, OPT_NODES, OPT_TYPES,
-	OPT_NO_CLIENTS, OPT_MAX_EVENTS,
+	OPT_NO_CLIENTS, OPT_MAX_EVENTS, OPT_SPOTLIGHT, OPT_PIXELS,
 };
 
 #define YEAR_NS (UINT64_C(365) * 24 * 3600 * 1000000000)
-#define EVENTS_MAX 1000000
+enum { EVENTS_MAX = 1000000, PIXELS_MIN = 800, PIXELS_MAX = 1000000 };
 
 static const struct opt options[] = {
-	{ OPT_TEXT_LINES, "text", NULL, "print a line of text for each event instead", OPT_TEXT, NULL, "The picture" },
-	{ OPT_COLUMNS, "columns", "N", "with --text: the length of a line (100)", OPT_TEXT, NULL, NULL },
-	{ OPT_ACROSS, "across", NULL, "time goes from left to right, not down", OPT_TEXT, NULL, NULL },
-	{ OPT_LINEAR, "linear", NULL, "do not shorten the time in which nothing happens", OPT_TEXT, NULL, NULL },
-	{ OPT_TITLE, "title", "TEXT", "the first line (the command that was run)", OPT_TEXT, NULL, NULL },
-	{ OPT_FROM, "from", "T", "from this time of the run on, as 150ms or 2s", OPT_TEXT, NULL, "What is shown" },
-	{ OPT_TO, "to", "T", "up to this time", OPT_TEXT, NULL, NULL },
-	{ OPT_NODES, "nodes", "LIST", "these processes in this order, as n1,n2 or 'n*,c1'", OPT_TEXT, NULL, NULL },
-	{ OPT_TYPES, "types", "LIST", "messages of these types, as 'append*,heartbeats' or '!read,!heartbeats'", OPT_TEXT, NULL,
+	{ OPT_TEXT_LINES, "text", NULL, "print one line per event instead of a diagram", OPT_TEXT, NULL, "Output" },
+	{ OPT_COLUMNS, "columns", "N", "cut the lines of --text at N columns (default 100)", OPT_TEXT, NULL, NULL },
+	{ OPT_ACROSS, "across", NULL, "let time run from left to right instead of down", OPT_TEXT, NULL, NULL },
+	{ OPT_LINEAR, "linear", NULL, "do not compress idle time", OPT_TEXT, NULL, NULL },
+	{ OPT_PIXELS, "pixels", "N", "make the diagram at most N pixels high", OPT_TEXT, NULL, NULL },
+	{ OPT_TITLE, "title", "TEXT", "set the title (default: the netfault command)", OPT_TEXT, NULL, NULL },
+	{ OPT_FROM, "from", "T", "start at time T of the run, such as 150ms or 2s", OPT_TEXT, NULL, "Selection" },
+	{ OPT_TO, "to", "T", "stop at time T", OPT_TEXT, NULL, NULL },
+	{ OPT_SPOTLIGHT, "spotlight", "NAME@T", "highlight a node at time T, or a client's first request from T on, "
+	  "and show the messages around it; append =TEXT for a label; repeatable", OPT_TEXT, NULL, NULL },
+	{ OPT_NODES, "nodes", "LIST", "show these processes in this order, such as 'n*,c1'", OPT_TEXT, NULL, NULL },
+	{ OPT_TYPES, "types", "LIST", "show these message types, such as 'read*' or '!heartbeats'", OPT_TEXT, NULL,
 	  NULL },
-	{ OPT_NO_CLIENTS, "no-clients", NULL, "leave clients out", OPT_TEXT, NULL, NULL },
-	{ OPT_MAX_EVENTS, "max-events", "N", "draw only the first N, and say how many are left out (2000)", OPT_TEXT, NULL, NULL },
+	{ OPT_NO_CLIENTS, "no-clients", NULL, "hide clients and their messages", OPT_TEXT, NULL, NULL },
+	{ OPT_MAX_EVENTS, "max-events", "N", "draw only N events (default 2000; fewer with --pixels or --spotlight)",
+	  OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "spacetime",
-	.usage = "spacetime [options] [TRACE] > PICTURE\nspacetime --text [options] [TRACE]",
-	.purpose = "Draws the trace that netfault --trace writes as SVG: a line a process, time along it, messages between the lines. "
-		   "TRACE is a file, or standard input.",
+	.usage = "spacetime [options] [TRACE] > DIAGRAM.svg\nspacetime --text [options] [TRACE]",
+	.purpose = "Draw a trace from netfault --trace as a space-time diagram in SVG: one line per process, "
+		   "and one arrow per message.  Without TRACE, read standard input.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 done, 2 usage, 3 not a trace, 4 system.  See spacetime(1).",
+	.ending = "Exit status: 0 success, 2 usage error, 3 invalid trace, 4 system error.  See spacetime(1).",
 };
 
 struct setup {
@@ -61,7 +65,19 @@ static void list(const struct opt_state *o)
 	size_t len = strlen(o->argument);
 
 	if (!len || o->argument[0] == ',' || o->argument[len - 1] == ',' || strstr(o->argument, ",,"))
-		die_usage("%s '%s': must be names parted by commas", o->given, o->argument);
+		die_usage("%s '%s': must be a comma-separated list of names", o->given, o->argument);
+}
+
+static void add_spot(struct spacetime_options *draw, const struct opt_state *o)
+{
+	const char *sign = strchrnul(o->argument, '@'), *end = strchrnul(sign, '=');
+	struct spacetime_spot spot = { { o->argument, (size_t)(sign - o->argument) }, 0, *end ? end + 1 : end };
+
+	if (!*sign || !spot.name.len || !duration_read(sign + 1, (size_t)(end - sign - 1), &spot.at))
+		die_usage("%s '%s': must be NAME@TIME or NAME@TIME=LABEL, such as c1@150ms", o->given, o->argument);
+	if (draw->spots == SPACETIME_SPOTS_MAX)
+		die_usage("%s can be given at most %d times", o->given, SPACETIME_SPOTS_MAX);
+	draw->spot[draw->spots++] = spot;
 }
 
 static void take_option(struct setup *s, const struct opt_state *o, int id)
@@ -80,6 +96,8 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_TYPES: list(o); draw->types = o->argument; break;
 	case OPT_NO_CLIENTS: draw->no_clients = true; break;
 	case OPT_MAX_EVENTS: draw->events_max = opt_number(o, 1, EVENTS_MAX); s->picture_only = "--max-events"; break;
+	case OPT_PIXELS: draw->pixels = opt_number(o, PIXELS_MIN, PIXELS_MAX); s->picture_only = "--pixels"; break;
+	case OPT_SPOTLIGHT: add_spot(draw, o); s->picture_only = "--spotlight"; break;
 	}
 }
 
@@ -92,14 +110,18 @@ static void parse(struct setup *s, int argc, char **argv)
 	while ((id = opt_next(&o)) != -1)
 		take_option(s, &o, id);
 	if (argc - o.operand > 1)
-		die_usage("'%s': one trace at a time", argv[o.operand + 1]);
+		die_usage("'%s': only one trace can be given", argv[o.operand + 1]);
 	s->path = o.operand < argc ? argv[o.operand] : "-";
 	if (s->draw.to_ns < s->draw.from_ns)
 		die_usage("--to is before --from");
 	if (s->text && s->picture_only)
-		die_usage("%s is for the picture, not for --text", s->picture_only);
+		die_usage("%s cannot be used with --text", s->picture_only);
+	if (s->draw.spots && (s->draw.from_ns || s->draw.to_ns != UINT64_MAX || s->draw.linear))
+		die_usage("--spotlight cannot be used with --from, --to or --linear");
+	if (s->draw.pixels && s->draw.across)
+		die_usage("--pixels cannot be used with --across");
 	if (s->draw.columns && !s->text)
-		die_usage("--columns is for --text");
+		die_usage("--columns requires --text");
 }
 
 static const char *shown(const struct setup *s)
@@ -117,7 +139,7 @@ static void failed(const struct setup *s, const struct trace_reader *r)
 		die(EXIT_SYSTEM, "cannot read '%s': %s", shown(s), why);
 	if (!trace_reader_torn(r))
 		die(EXIT_DATA, "'%s', line %ju: %s", shown(s), (uintmax_t)line, why);
-	warn("'%s', line %ju: the trace ends in the midst of it", shown(s), (uintmax_t)line);
+	warn("'%s', line %ju: the last line is incomplete", shown(s), (uintmax_t)line);
 }
 
 /* Is there nothing to read yet?  What was read before and is not taken yet does not count: then one flush is too many. */
@@ -150,6 +172,7 @@ static void write_text(struct setup *s, struct trace_reader *r)
 static void write_picture(const struct setup *s, struct trace_reader *r)
 {
 	struct spacetime *picture = spacetime_new(&s->draw);
+	const struct spacetime_spot *spot;
 	struct trace_event e;
 	char excess[128];
 	const char *nobody;
@@ -166,9 +189,13 @@ static void write_picture(const struct setup *s, struct trace_reader *r)
 	}
 	nobody = spacetime_nobody(picture, &len);
 	if (nobody)
-		die_usage("--nodes '%.*s': nobody of that name in '%s'", (int)len, nobody, shown(s));
+		die_usage("--nodes '%.*s': no such process in '%s'", (int)len, nobody, shown(s));
+	spot = spacetime_unmatched(picture);
+	if (spot)
+		die_usage("--spotlight '%.*s': '%s' shows no such node or request at or after that time",
+			  (int)spot->name.len, spot->name.p, shown(s));
 	if (spacetime_excess(picture, excess, sizeof excess))
-		warn("'%s': %s (--from, --to, --types, --max-events)", shown(s), excess);
+		warn("'%s': %s (see --from, --to, --types and --max-events)", shown(s), excess);
 	spacetime_svg(picture, stdout);
 	spacetime_free(picture);
 }

@@ -56,14 +56,12 @@ static bool arrow_of(const struct page *p, const struct message *m, const struct
 	} else if (c->fate == UNDER_WAY) {
 		u1 = along(u0, u1, 0.7);
 	} else {
-		s0 = share_at(m, c, p->from);
+		s0 = m->sent < p->from ? share_at(m, c, p->from) : 0;
 		s1 = share_at(m, c, p->end);
 		double first = u0;
 
 		u0 = along(first, u1, s0);
-		u1 = along(first, u1, s1);
-		if (a->cross)
-			u1 = along(u0, u1, 1) - side * 9;
+		u1 = along(first, u1, s1) - (a->cross ? side * 9 : 0);
 	}
 	a->a = sheet_point(&p->sheet, u0, v0);
 	a->b = sheet_point(&p->sheet, u1, v1);
@@ -161,19 +159,6 @@ static void put_head(const struct page *p, const struct arrow *a, const struct m
 	places_add(p->sheet.places, &(struct box){ { a->b.x - HEAD * x / 2, a->b.y - HEAD * y / 2 }, HEAD, HEAD + 1, x, y });
 }
 
-static void put_cross(const struct page *p, const struct arrow *a)
-{
-	FILE *out = p->sheet.out;
-
-	fputs("<path class='cross' d='", out);
-	put_point(out, 'M', a->b.x - CROSS, a->b.y - CROSS);
-	put_point(out, 'L', a->b.x + CROSS, a->b.y + CROSS);
-	put_point(out, 'M', a->b.x + CROSS, a->b.y - CROSS);
-	put_point(out, 'L', a->b.x - CROSS, a->b.y + CROSS);
-	fputs("'/>", out);
-	places_add(p->sheet.places, &(struct box){ a->b, 2 * CROSS + 1, 2 * CROSS + 1, 1, 0 });
-}
-
 /* --- What the pointer reads --- */
 
 static void put_fate(FILE *out, const struct message *m, const struct copy *c)
@@ -183,9 +168,9 @@ static void put_fate(FILE *out, const struct message *m, const struct copy *c)
 	time_text(at, sizeof at, c->at);
 	time_span_text(way, sizeof way, c->at - m->sent);
 	if (c->fate == UNDER_WAY)
-		fputs("; on its way when the trace ends", out);
+		fputs("; in flight when the trace ends", out);
 	else if (c->fate == DELIVERED)
-		fprintf(out, "; arrived %s ms, after %s%s", at, way, c->corrupt ? ", changed" : "");
+		fprintf(out, "; arrived %s ms, after %s%s", at, way, c->corrupt ? ", corrupted" : "");
 	else
 		fprintf(out, "; lost %s ms: ", at);
 	if (c->fate == LOST)
@@ -294,7 +279,7 @@ static void label(struct page *p, const struct message *m, const struct arrow *a
 {
 	char text[TYPE_BYTES + 32], class[16];
 
-	snprintf(class, sizeof class, "t t%u", m->family);
+	snprintf(class, sizeof class, "t k%u", m->family);
 	if (m->body.entries && !strcmp(m->body.type, "append_entries")) {
 		snprintf(text, sizeof text, "%s +%ju", m->body.type, (uintmax_t)m->body.entries);
 		if (put_label(p, text, class, a))
@@ -325,7 +310,7 @@ void draw_messages(struct page *p)
 
 		if (page_folds(p, m))
 			continue;
-		fprintf(p->sheet.out, "<g class='k%u'>", m->family);
+		fprintf(p->sheet.out, "<g class='k k%u%s'>", m->family, m->lit ? " lit" : "");
 		put_hover(p, m);
 		for (unsigned k = 0; k < m->copies; k++) {
 			if (!arrow_of(p, m, &m->copy[k], &a))
@@ -334,7 +319,7 @@ void draw_messages(struct page *p)
 			if (a.head)
 				put_head(p, &a, m);
 			if (a.cross)
-				put_cross(p, &a);
+				sheet_cross(&p->sheet, "cross", a.b, CROSS);
 			places_add_line(p->sheet.places, a.a, a.b);
 		}
 		fputs("</g>\n", p->sheet.out);

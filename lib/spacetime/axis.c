@@ -16,12 +16,9 @@ static void draw_tick(struct page *p, const struct tick *tick)
 {
 	struct sheet *sheet = &p->sheet;
 	struct text t = text_of_string(tick->label, TICK_SIZE, "tick");
-	struct point at;
-	struct box b;
 
 	t.anchor = sheet->across ? ANCHOR_MIDDLE : ANCHOR_END;
-	at = text_centre(&t, sheet_point(sheet, sheet->across ? AXIS_U - 12 : AXIS_U - 7, tick->v));
-	b = text_box(&t, at);
+	sheet_text_at(sheet, &t, sheet_point(sheet, sheet->across ? AXIS_U - 12 : AXIS_U - 7, tick->v));
 	fputs("<path class='grid' d='", sheet->out);
 	sheet_move(sheet, 'M', AXIS_U, tick->v);
 	sheet_move(sheet, 'L', p->u_end, tick->v);
@@ -29,8 +26,6 @@ static void draw_tick(struct page *p, const struct tick *tick)
 	sheet_move(sheet, 'M', AXIS_U - 4, tick->v);
 	sheet_move(sheet, 'L', AXIS_U, tick->v);
 	fputs("'/>\n", sheet->out);
-	if (places_are_free(sheet->places, &b))
-		sheet_text(sheet, &t, &b);
 }
 
 /* A stretch of the axis; a shortened one is a zigzag with how long it is. */
@@ -39,8 +34,6 @@ static void draw_stretch(struct page *p, const struct stretch *s)
 	struct sheet *sheet = &p->sheet;
 	char label[40] = "";
 	struct text t;
-	struct point at;
-	struct box b;
 
 	fputs("<path class='axis' d='", sheet->out);
 	sheet_move(sheet, 'M', AXIS_U, s->v0);
@@ -53,10 +46,7 @@ static void draw_stretch(struct page *p, const struct stretch *s)
 	time_span_text(label, sizeof label, s->to - s->from);
 	t = text_of_string(label, LABEL_SIZE, "skip");
 	t.anchor = sheet->across ? ANCHOR_MIDDLE : ANCHOR_END;
-	at = text_centre(&t, sheet_point(sheet, sheet->across ? AXIS_U - 28 : AXIS_U - 9, (s->v0 + s->v1) / 2));
-	b = text_box(&t, at);
-	if (places_are_free(sheet->places, &b))
-		sheet_text(sheet, &t, &b);
+	sheet_text_at(sheet, &t, sheet_point(sheet, sheet->across ? AXIS_U - 28 : AXIS_U - 9, (s->v0 + s->v1) / 2));
 }
 
 /* How many heartbeats each shortened stretch has; the caller frees. */
@@ -101,13 +91,11 @@ void draw_axis(struct page *p)
 {
 	struct counts *count = folded(p);
 	struct text unit = text_of_string("ms", TICK_SIZE, "tick");
-	struct box b;
 	struct ticks ticks;
 	struct tick tick;
 
 	unit.anchor = ANCHOR_END;
-	b = text_box(&unit, text_centre(&unit, sheet_point(&p->sheet, p->sheet.across ? AXIS_U - 12 : AXIS_U - 7, -14)));
-	sheet_text(&p->sheet, &unit, &b);
+	sheet_text_at(&p->sheet, &unit, sheet_point(&p->sheet, p->sheet.across ? AXIS_U - 12 : AXIS_U - 7, -14));
 	ticks_init(&ticks, &p->time, p->sheet.across ? TICKS_ACROSS : TICKS_DOWN);
 	while (ticks_next(&ticks, &tick))
 		draw_tick(p, &tick);
@@ -128,7 +116,7 @@ static void draw_name(struct page *p, const struct lane *lane, double v, int sid
 	double width, height = NAME_BOX;
 	struct box b;
 
-	t.most = p->sheet.across ? 140 : p->pitch - 30;
+	t.most = p->sheet.across ? 140 : lane->width - 30;
 	width = fmax(text_width(&t) * 1.12 + 18, 44);
 	if (p->sheet.across)
 		at.x += side * width / 2;

@@ -1,29 +1,6 @@
 /* spacetime_choose: lists of names and globs, as --nodes and --types have them. */
+#include "lib/core/fault/inside.h"
 #include "lib/spacetime/inside.h"
-
-/* '*' is any text; the latest one takes more wherever the rest does not fit. */
-bool glob_is(const char *pattern, size_t pattern_len, const char *s, size_t len)
-{
-	const char *end = pattern + pattern_len, *s_end = s + len, *star = NULL, *star_s = NULL;
-
-	while (s < s_end) {
-		if (pattern < end && *pattern == '*') {
-			star = pattern++;
-			star_s = s;
-		} else if (pattern < end && *pattern == *s) {
-			pattern++;
-			s++;
-		} else if (star) {
-			pattern = star + 1;
-			s = ++star_s;
-		} else {
-			return false;
-		}
-	}
-	while (pattern < end && *pattern == '*')
-		pattern++;
-	return pattern == end;
-}
 
 bool list_item(const char *list, size_t i, const char **item, size_t *len)
 {
@@ -43,7 +20,7 @@ int list_find(const char *list, const char *s, size_t len)
 	size_t item_len;
 
 	for (size_t i = 0; list_item(list, i, &item, &item_len); i++)
-		if (glob_is(item, item_len, s, len))
+		if (fault_glob(item, item_len, s, len))
 			return (int)i;
 	return -1;
 }
@@ -68,7 +45,7 @@ bool types_show(const char *types, const char *type, bool heartbeat)
 
 		item += no;
 		len -= no;
-		if (names_heartbeats(item, len) ? heartbeat : glob_is(item, len, type, strlen(type)))
+		if (names_heartbeats(item, len) ? heartbeat : fault_glob(item, len, type, strlen(type)))
 			show = !no;
 	}
 	return show;

@@ -21,7 +21,7 @@ struct page {
 	struct sheet sheet;
 	struct timeline time;
 	uint64_t from, end;
-	double pitch;                   /* from one lifeline to the next */
+	double pitch;                   /* the width of a node's lane */
 	double u_end, v_end;            /* of the lines' field, from 0 */
 	bool sign[SIGNS];
 	uint64_t unstacked;             /* clients' requests without a bracket, as there was no room for one */
@@ -32,12 +32,16 @@ void page_find_wide(struct page *);
 double page_edge(const struct page *, int lane, uint64_t at);
 /* Is it so long that the names stand at both ends? */
 bool page_names_again(const struct page *);
+bool page_has(const struct page *, uint64_t at);
+/* Writes "2. stale read: read x → 1" for the i-th spot. */
+void page_spot_text(const struct page *, size_t i, char *out, size_t room);
 /* Is the message inside a shortened stretch, not drawn and only counted? */
 bool page_folds(const struct page *, const struct message *);
 
 /* spacetime_lines.c */
 /* Which brackets are beside each other; makes the page wider where its last line has many. */
 void stack_operations(struct page *);
+void draw_spotlights(struct page *);    /* and the gaps between them */
 void draw_bands(struct page *);
 void draw_lives(struct page *);
 void draw_marks(struct page *);         /* crashes and starts, who leads, what clients ask */

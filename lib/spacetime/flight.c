@@ -1,23 +1,24 @@
 /*
  * spacetime_flight: the messages on their way, by link and number, so that what arrives can be told.
  *
- * A table of lists that grows with what is under way, up to SPACETIME_FLIGHTS_MAX; and a small one by link, which
+ * A search tree holds the messages in flight, up to SPACETIME_FLIGHTS_MAX.  A small table by link
  * knows whether the last word of a leader was a heartbeat, so that the answer to it is one too.
  */
+#include <search.h>
 #include <stdlib.h>
 
 #include "lib/base/err.h"
 #include "lib/spacetime/inside.h"
 
-enum { LINKS = 1 << 13, BUCKETS_FIRST = 1 << 10 };
+enum { LINKS = 1 << 13 };
 
 /* Where two links fall on one place the later one counts: a heartbeat may then be drawn as any message. */
 struct link_memory { uint64_t key; uint64_t upto; bool idle; bool lost; };
 
 struct flights {
-	struct message **bucket;
-	size_t buckets, n;
-	struct link_memory *link;
+	void *tree;
+	size_t n;
+	struct link_memory link[LINKS];
 };
 
 uint64_t text_hash(uint64_t h, struct wire_text t)
@@ -34,27 +35,22 @@ static uint64_t link_key(struct wire_text src, struct wire_text dest)
 	return h ^ h >> 29;
 }
 
-static struct message **bucket_of(const struct flights *f, struct wire_text src, struct wire_text dest, uint64_t seq)
+static int compare_text(struct wire_text a, struct wire_text b)
 {
-	return &f->bucket[splitmix_mix(link_key(src, dest) + seq) & (f->buckets - 1)];
+	return a.len != b.len ? (a.len > b.len) - (a.len < b.len) : memcmp(a.p, b.p, a.len);
 }
 
-static void insert(struct flights *f, struct message *m)
+static int compare(const void *first, const void *second)
 {
-	struct message **first = bucket_of(f, m->src, m->dest, m->seq);
+	const struct message *a = first, *b = second;
+	int order = a->seq != b->seq ? (a->seq > b->seq) - (a->seq < b->seq) : compare_text(a->src, b->src);
 
-	m->next = *first;
-	*first = m;
+	return order ? order : compare_text(a->dest, b->dest);
 }
 
 struct flights *flights_new(void)
 {
-	struct flights *f = must_calloc(1, sizeof *f);
-
-	f->buckets = BUCKETS_FIRST;
-	f->bucket = must_calloc(f->buckets, sizeof *f->bucket);
-	f->link = must_calloc(LINKS, sizeof *f->link);
-	return f;
+	return must_calloc(1, sizeof(struct flights));
 }
 
 void message_free(struct message *m)
@@ -64,40 +60,24 @@ void message_free(struct message *m)
 	free(m);
 }
 
-void flights_free(struct flights *f)
+static void free_unless_kept(void *m)
 {
-	for (size_t i = 0; i < f->buckets; i++)
-		for (struct message *m = f->bucket[i], *next; m; m = next) {
-			next = m->next;
-			if (!m->kept)
-				message_free(m);
-		}
-	free(f->bucket);
-	free(f->link);
-	free(f);
+	if (!((struct message *)m)->kept)
+		message_free(m);
 }
 
-static void grow(struct flights *f)
+void flights_free(struct flights *f)
 {
-	struct message **old = f->bucket;
-	size_t buckets = f->buckets;
-
-	f->buckets = 4 * buckets;
-	f->bucket = must_calloc(f->buckets, sizeof *f->bucket);
-	for (size_t i = 0; i < buckets; i++)
-		for (struct message *m = old[i], *next; m; m = next) {
-			next = m->next;
-			insert(f, m);
-		}
-	free(old);
+	tdestroy(f->tree, free_unless_kept);
+	free(f);
 }
 
 struct message *flights_find(const struct flights *f, const struct trace_event *e)
 {
-	for (struct message *m = *bucket_of(f, e->src, e->dest, e->seq); m; m = m->next)
-		if (m->seq == e->seq && wire_text_equal(m->src, e->src) && wire_text_equal(m->dest, e->dest))
-			return m;
-	return NULL;
+	struct message key = { .src = e->src, .dest = e->dest, .seq = e->seq };
+	struct message **found = tfind(&key, &f->tree, compare);
+
+	return found ? *found : NULL;
 }
 
 struct message *flights_add(struct flights *f, const struct trace_event *e)
@@ -106,8 +86,6 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 
 	if (f->n >= SPACETIME_FLIGHTS_MAX || flights_find(f, e))
 		return NULL;
-	if (f->n >= 2 * f->buckets)
-		grow(f);
 	m = must_calloc(1, sizeof *m + e->src.len + e->dest.len + 2);
 	m->src = (struct wire_text){ memcpy(m->names, e->src.p, e->src.len), e->src.len };
 	m->dest = (struct wire_text){ memcpy(m->names + e->src.len + 1, e->dest.p, e->dest.len), e->dest.len };
@@ -118,26 +96,24 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 	body_read(&m->body, e->message);
 	if (!e->message.len)
 		text_type(m->body.type, e->text);
-	insert(f, m);
+	if (!tsearch(m, &f->tree, compare))
+		die_of_memory(sizeof *m);
 	f->n++;
 	return m;
 }
 
 void flights_settle(struct flights *f, struct message *m)
 {
-	struct message **p;
+	struct message **found = tfind(m, &f->tree, compare);
 
 	for (unsigned i = 0; i < m->copies; i++)
 		if (m->copy[i].fate == UNDER_WAY)
 			return;
-	for (p = bucket_of(f, m->src, m->dest, m->seq); *p && *p != m; p = &(*p)->next)
-		;
-	if (*p) {
-		*p = m->next;
+	if (found && *found == m) {
+		tdelete(m, &f->tree, compare);
 		f->n--;
 	}
-	if (!m->kept)
-		message_free(m);
+	free_unless_kept(m);
 }
 
 /* A message lost as it was sent is lost with all its copies: the trace has one line for them. */

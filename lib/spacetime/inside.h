@@ -11,11 +11,12 @@
 #include "lib/base/buf.h"
 #include "lib/core/kit/index.h"
 #include "lib/spacetime/spacetime.h"
+#include "lib/spacetime/time.h"
 
 enum {
 	TYPE_BYTES = 48, BRIEF_BYTES = 160, WHY_BYTES = 16, OPERATION_BYTES = 48, HOVER_BYTES = 1500,
 	FAMILIES = 8,                   /* colours of types */
-	BAND_LABEL_BYTES = 96,
+	BAND_LABEL_BYTES = 160,
 	LANE_NONE = -1,
 };
 
@@ -45,7 +46,6 @@ bool body_idle_lead(const struct body *, uint64_t *last_upto);
 
 /* --- What is chosen (spacetime_choose.c) --- */
 
-bool glob_is(const char *pattern, size_t pattern_len, const char *s, size_t len);
 /* The list's first item that fits, from 0, or -1. */
 int list_find(const char *list, const char *s, size_t len);
 /* The i-th item of a list; false: there is none. */
@@ -75,10 +75,10 @@ struct message {
 	bool heartbeat;                 /* leads on and says nothing else, or answers that */
 	bool plain;                     /* a heartbeat that may be folded away */
 	bool kept;                      /* by the picture, which frees it */
+	bool lit;                       /* a spotlighted request or reply */
 	uint8_t family;
 	char *hover;                    /* what the pointer reads; NULL for text */
 	char *damage;                   /* what arrived in its place */
-	struct message *next;           /* in the table */
 	char names[];
 };
 
@@ -111,7 +111,7 @@ struct lane {
 	enum lane_kind kind;
 	int order;                      /* of options.nodes */
 	int rank;                       /* from the left, or the top */
-	double u;
+	double u, width;
 	/* as the trace goes on */
 	int life, lead;                 /* open spans, or -1 */
 	uint64_t lead_term;
@@ -149,6 +149,24 @@ struct known_names {
 	int others;                     /* the lane that further clients share, or LANE_NONE */
 };
 
+struct spot {
+	const struct spacetime_spot *given;
+	enum { SPOT_NO_LANE, SPOT_NODE, SPOT_CLIENT, SPOT_WAITING, SPOT_DONE } state;   /* the last two: matched */
+	int lane;
+	uint64_t from, to;
+	struct body request;
+	char result[OPERATION_BYTES];   /* empty: no reply arrived */
+};
+
+struct spotlight {
+	struct spot spot[SPACETIME_SPOTS_MAX];
+	struct gap gap[2 * SPACETIME_SPOTS_MAX];
+	struct message **ring;
+	size_t gaps, room, next, to_follow;
+	uint64_t skipped;               /* messages since the last one that is shown */
+	uint64_t from, shown_to, arrived;
+};
+
 struct spacetime {
 	struct memory memory;           /* owns the names, the command and the arrays below, but not the messages */
 	struct spacetime_options o;
@@ -163,6 +181,7 @@ struct spacetime {
 	bool *item_found;               /* of options.nodes */
 	size_t items;
 	struct flights *flights;
+	struct spotlight light;
 	struct message **message;
 	size_t messages, message_room;
 	struct span *span;
@@ -190,8 +209,21 @@ uint64_t spacetime_end(const struct spacetime *);
 /* Is there room for one more event in the picture?  Counts it, as drawn or as left out. */
 bool spacetime_takes(struct spacetime *, uint64_t at);
 
+/* Do --types, --nodes and --no-clients show the message?  Counts it if they do not. */
+bool spacetime_selects(struct spacetime *, const struct message *);
+/* Gives the message to the diagram, and creates the lanes of its two ends. */
+void spacetime_keep(struct spacetime *, struct message *, uint64_t at);
+
+/* spotlight.c: called before each event, for each message, for each fate of a lit message, and after the last event */
+void spotlight_time(struct spacetime *, uint64_t at);
+void spotlight_sent(struct spacetime *, struct message *);
+void spotlight_arrived(struct spacetime *, const struct message *, const struct copy *);
+void spotlight_close(struct spacetime *);
+
 /* spacetime_names.c */
 void names_node(struct spacetime *, struct wire_text);
+/* Gives the spots their lanes, after the nodes and before any other client. */
+void names_spots(struct spacetime *);
 /* The lane of a process, or LANE_NONE; and the same, made where there is none yet and one is to be seen. */
 int names_lane(struct spacetime *, struct wire_text);
 int names_lane_made(struct spacetime *, struct wire_text);

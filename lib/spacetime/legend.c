@@ -7,24 +7,24 @@ enum { SAMPLE = 34, ROW = 20, GAP = 20 };
 /* Samples are drawn in 30 by 12, their middle line at y = 6. */
 static const struct { const char *text, *sample; } signs[SIGNS] = {
 	[SIGN_DELIVERED] = { "message", "<path class='m' d='M0 6L26 6'/><path class='head' d='M23 3L30 6L23 9'/>" },
-	[SIGN_ANSWER] = { "answer", "<path class='m' d='M0 6L28 6'/><path class='open' d='M23 3L30 6L23 9'/>" },
+	[SIGN_ANSWER] = { "reply", "<path class='m' d='M0 6L28 6'/><path class='open' d='M23 3L30 6L23 9'/>" },
 	[SIGN_LOST] = { "lost", "<path class='m lost' d='M0 6L24 6'/><path class='cross' d='M22 2L30 10M30 2L22 10'/>" },
-	[SIGN_DUPLICATED] = { "came twice", "<path class='m' d='M0 4.4L25 4.4M0 7.6L25 7.6'/>"
+	[SIGN_DUPLICATED] = { "duplicated", "<path class='m' d='M0 4.4L25 4.4M0 7.6L25 7.6'/>"
 			      "<path class='head' d='M23 3L30 6L23 9'/>" },
-	[SIGN_CORRUPTED] = { "changed on its way", "<path class='m' d='M0 6L4 3L9 9L14 3L19 9L24 6'/>"
+	[SIGN_CORRUPTED] = { "corrupted", "<path class='m' d='M0 6L4 3L9 9L14 3L19 9L24 6'/>"
 			     "<path class='head' d='M23 3L30 6L23 9'/>" },
 	[SIGN_HEARTBEAT] = { "heartbeat", "<path class='m hb' d='M0 6L26 6'/><path class='head hb' d='M25 4L30 6L25 8'/>" },
-	[SIGN_LEADS] = { "leads", "<path class='lead' d='M0 6L30 6'/>" },
-	[SIGN_CRASH] = { "ends, until it is started again", "<path class='life' d='M0 6L9 6M26 6L30 6'/>"
+	[SIGN_LEADS] = { "leader", "<path class='lead' d='M0 6L30 6'/>" },
+	[SIGN_CRASH] = { "crash or exit, and restart", "<path class='life' d='M0 6L9 6M26 6L30 6'/>"
 			 "<path class='death' d='M4 1L14 11M14 1L4 11'/><path class='birth' d='M26 0L26 12'/>" },
 	[SIGN_PAUSED] = { "paused", "<rect class='paused' x='0' y='1' width='30' height='10'/>" },
-	[SIGN_CUT] = { "partition: a hatch for each group", "<rect class='cut0' width='15' height='12'/>"
+	[SIGN_CUT] = { "partition, one hatching per group", "<rect class='cut0' width='15' height='12'/>"
 		       "<rect class='cut1' x='15' width='15' height='12'/>" },
 	[SIGN_ALONE] = { "isolated", "<rect class='alone' width='30' height='12'/>" },
-	[SIGN_LINK] = { "its links are faulty", "<rect class='links' width='30' height='12'/>" },
-	[SIGN_OPERATION] = { "a client\xe2\x80\x99s request and its answer",
+	[SIGN_LINK] = { "faulty links", "<rect class='links' width='30' height='12'/>" },
+	[SIGN_OPERATION] = { "a client\xe2\x80\x99s request and its reply",
 			     "<path class='operation' d='M0 3L0 9L30 9L30 3' fill='none'/>" },
-	[SIGN_BREAK] = { "time is shortened", "<path class='axis' d='M0 6L8 6L11 2L15 10L19 2L22 6L30 6'/>" },
+	[SIGN_BREAK] = { "time is compressed", "<path class='axis' d='M0 6L8 6L11 2L15 10L19 2L22 6L30 6'/>" },
 };
 
 static void find_in_message(struct page *p, const struct message *m)
@@ -58,7 +58,7 @@ void legend_find(struct page *p)
 			p->sign[of_span[span->kind]] = true;
 	}
 	for (size_t i = 0; i < p->s->marks; i++)
-		p->sign[SIGN_CRASH] |= p->s->mark[i].kind == MARK_DEATH;
+		p->sign[SIGN_CRASH] |= p->s->mark[i].kind == MARK_DEATH && page_has(p, p->s->mark[i].at);
 	for (size_t i = 0; i < p->time.n; i++)
 		p->sign[SIGN_BREAK] |= p->time.stretch[i].broken;
 }
@@ -81,11 +81,9 @@ double legend_draw(struct page *p, FILE *out, double x, double y, double width)
 			row += ROW;
 		}
 		if (out) {
-			struct box b = text_box(&t, text_centre(&t, (struct point){ x + at + SAMPLE + 4, y + row + 6 }));
-
-			fprintf(out, "<g class='k%d' transform='translate(%s %s)'>%s</g>\n", FAMILIES, svg_num(x + at).s,
-				svg_num(y + row).s, signs[i].sample);
-			sheet_text(&p->sheet, &t, &b);
+			fprintf(out, "<g class='k k%d' transform='translate(%s %s)'>%s</g>\n", FAMILIES,
+				svg_num(x + at).s, svg_num(y + row).s, signs[i].sample);
+			sheet_text_at(&p->sheet, &t, (struct point){ x + at + SAMPLE + 4, y + row + 6 });
 		}
 		at += wide + GAP;
 	}

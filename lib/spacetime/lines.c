@@ -24,18 +24,73 @@ static void title(struct page *p, const char *text)
 	fputs("</title>", p->sheet.out);
 }
 
+/* Beside a point of a lifeline, or a little later; first on the right (down) or below (across), unless away < 0. */
+static void label_beside(struct page *p, const char *label, const char *class, double u, double v, double away)
+{
+	struct text t = text_of_string(label, LABEL_SIZE, class);
+	double w = text_width(&t) / 2;
+	struct point at[14];
+
+	for (int i = 0; i < 14; i++) {
+		int row = i / 2, side = (i % 2 ? -1 : 1) * (away < 0 ? -1 : 1);
+		double aside = fabs(away) + (p->sheet.across ? 4 + row % 3 * 12 : w);
+
+		at[i] = sheet_point(&p->sheet, u + side * aside, v + (p->sheet.across ? w + row / 3 * 24 : row * 12));
+	}
+	sheet_text_somewhere(&p->sheet, &t, at, 14);
+}
+
+/* --- Spotlights --- */
+
+/* Writes the text beside a point of a lane, or as near to it as there is room. */
+static void label_near(struct page *p, const char *label, const char *class, double u, double v)
+{
+	struct text t = text_of_string(label, NAME_SIZE, class);
+	struct point at[4 * SPACETIME_SPOTS_MAX], point = sheet_point(&p->sheet, u, v);
+	size_t n = 0;
+
+	t.most = 480;
+	for (int row = 0; n < sizeof at / sizeof *at; row = row > 0 ? -row : 1 - row)
+		at[n++] = (struct point){ point.x + 22 + text_width(&t) / 2, point.y + 21 * row };
+	places_add(p->sheet.places, &(struct box){ point, 24, 18, 1, 0 });
+	sheet_text_somewhere(&p->sheet, &t, at, n);
+}
+
+void draw_spotlights(struct page *p)
+{
+	const struct spotlight *l = &p->s->light;
+	char text[256];
+
+	for (size_t i = 0; i < l->gaps; i++) {
+		double v0 = v_at(p, l->gap[i].from), v1 = v_at(p, l->gap[i].to);
+		uint64_t n = l->gap[i].messages;
+
+		sheet_rect(&p->sheet, "omitted", 0, p->u_end, v0 + 4, fmax(v1 - 4, v0 + 6));
+		snprintf(text, sizeof text, "%ju message%s left out here", (uintmax_t)n, n > 1 ? "s" : "");
+		label_near(p, text, "skip", p->u_end / 2, (v0 + v1) / 2);
+	}
+	for (size_t i = 0; i < p->s->o.spots; i++) {
+		double u = p->s->lane[l->spot[i].lane].u, v0 = v_at(p, l->spot[i].from), v1 = v_at(p, l->spot[i].to);
+
+		sheet_rect(&p->sheet, "spot", u - 12, u + 12, v0 - 9, v1 + 9);
+		page_spot_text(p, i, text, sizeof text);
+		label_near(p, text, "callout", u, v1);
+	}
+}
+
 /* --- Faults, behind everything --- */
 
 static void draw_band(struct page *p, const struct span *span)
 {
 	const struct lane *lane = &p->s->lane[span->lane];
+	double half = lane->width / 2;
 	char class[16];
 
 	if (span->kind == SPAN_CUT)
 		snprintf(class, sizeof class, "cut%u", span->group);
 	else
 		snprintf(class, sizeof class, "%s", span->kind == SPAN_ALONE ? "alone" : "links");
-	sheet_rect(&p->sheet, class, lane->u - p->pitch / 2, lane->u + p->pitch / 2, v_at(p, span->from), v_at(p, span->to));
+	sheet_rect(&p->sheet, class, lane->u - half, lane->u + half, v_at(p, span->from), v_at(p, span->to));
 }
 
 static bool is_band(const struct span *span)
@@ -66,8 +121,8 @@ static void label_fault(struct page *p, const struct span *span)
 	struct point at[24];
 	size_t n = 0;
 
-	t.most = p->sheet.across ? 260 : fmin(2 * p->pitch - 30, p->u_end - 16);
-	half = text_width(&t) / 2;
+	t.most = p->sheet.across ? 260 : (p->u_end - 16) / 1.12;
+	half = 1.12 * text_width(&t) / 2;       /* it is bold */
 	for (int row = 0; row < 4; row++)
 		for (int i = 0; i < 6; i++) {
 			int gap = (first + i) % lanes;
@@ -122,20 +177,11 @@ static void draw_along(struct page *p, const char *class, double u, uint64_t fro
 static void draw_pause(struct page *p, const struct span *span)
 {
 	double u = p->s->lane[span->lane].u, v = v_at(p, span->from);
-	struct text t = text_of_string(span->label, LABEL_SIZE, "fault");
 	const char *class = span->kind == SPAN_PAUSE ? "paused" : "skewed";
 
 	sheet_rect(&p->sheet, "ground", u - PAUSE_HALF, u + PAUSE_HALF, v, fmax(v_at(p, span->to), v + 1));
 	sheet_rect(&p->sheet, class, u - PAUSE_HALF, u + PAUSE_HALF, v, fmax(v_at(p, span->to), v + 1));
-	double w = text_width(&t) / 2;
-	const struct point down[] = {
-		sheet_point(&p->sheet, u + 10 + w, v + 8), sheet_point(&p->sheet, u - 10 - w, v + 8),
-		sheet_point(&p->sheet, u + 10 + w, v + 22), sheet_point(&p->sheet, u - 10 - w, v + 22),
-	}, across[] = {
-		sheet_point(&p->sheet, u + 13, v + w + 2), sheet_point(&p->sheet, u - 13, v + w + 2),
-		sheet_point(&p->sheet, u + 26, v + w + 2), sheet_point(&p->sheet, u - 26, v + w + 2),
-	};
-	sheet_text_somewhere(&p->sheet, &t, p->sheet.across ? across : down, 4);
+	label_beside(p, span->label, "fault", u, v + 8, 10);
 }
 
 void draw_lives(struct page *p)
@@ -176,67 +222,16 @@ double page_edge(const struct page *p, int lane, uint64_t at)
 
 /* --- Crashes, starts, reigns --- */
 
-/* Beside a point of a lifeline; first on the right (down) or below (across). */
-static bool label_beside(struct page *p, const char *label, const char *class, double u, double v, double away, double most)
-{
-	struct text t = text_of_string(label, LABEL_SIZE, class);
-	struct point at[12];
-	size_t n = 0;
-	double w;
-
-	t.most = most;
-	w = text_width(&t) / 2;
-	for (int row = 0; row < 6; row++)
-		for (int side = 1; side >= -1; side -= 2)
-			at[n++] = p->sheet.across ? sheet_point(&p->sheet, u + side * (away + 4 + row / 2 * 12), v + w + row % 2 * 20)
-						  : sheet_point(&p->sheet, u + side * (away + w), v + row * 12);
-	return sheet_text_somewhere(&p->sheet, &t, at, n);
-}
-
 static void draw_mark(struct page *p, const struct mark *m)
 {
 	double u = p->s->lane[m->lane].u, v = v_at(p, m->at);
-	FILE *out = p->sheet.out;
-	struct box box = { sheet_point(&p->sheet, u, v), 2 * CROSS, 2 * CROSS, 1, 0 };
 
-	if (m->kind == MARK_START && !*m->label)
-		return;
-	fprintf(out, "<path class='%s' d='", m->kind == MARK_DEATH ? "death" : "birth");
 	if (m->kind == MARK_DEATH) {
-		sheet_move(&p->sheet, 'M', u - CROSS, v - CROSS);
-		sheet_move(&p->sheet, 'L', u + CROSS, v + CROSS);
-		sheet_move(&p->sheet, 'M', u + CROSS, v - CROSS);
-		sheet_move(&p->sheet, 'L', u - CROSS, v + CROSS);
-	} else {
-		sheet_move(&p->sheet, 'M', u - CROSS, v);
-		sheet_move(&p->sheet, 'L', u + CROSS, v);
+		sheet_cross(&p->sheet, "death", sheet_point(&p->sheet, u, v), CROSS);
+	} else if (*m->label) {
+		sheet_rect(&p->sheet, "birth", u - CROSS, u + CROSS, v, v + 0.1);
+		places_add(p->sheet.places, &(struct box){ sheet_point(&p->sheet, u, v), 2 * CROSS, 2 * CROSS, 1, 0 });
 	}
-	fputs("'/>\n", out);
-	places_add(p->sheet.places, &box);
-}
-
-static void label_mark(struct page *p, const struct mark *m)
-{
-	if (*m->label)
-		label_beside(p, m->label, m->kind == MARK_DEATH ? "dead" : "born", p->s->lane[m->lane].u, v_at(p, m->at), 11, 120);
-}
-
-static void label_lead(struct page *p, const struct span *span)
-{
-	uint64_t from = span->from > p->from ? span->from : p->from;
-	double v = v_at(p, from), u = p->s->lane[span->lane].u;
-	struct text t = text_of_string(span->label, LABEL_SIZE, "reign");
-	struct point at[14];
-	double w = text_width(&t) / 2;
-
-	/* The left and upper side are the reigns', as far as there is room. */
-	for (int i = 0; i < 14; i++) {
-		int side = i % 2 ? 1 : -1, row = i / 2;
-
-		at[i] = p->sheet.across ? sheet_point(&p->sheet, u + side * (12 + row % 3 * 12), v + w + 4 + row / 3 * 24)
-					: sheet_point(&p->sheet, u + side * (8 + w), v + 9 + row * 12);
-	}
-	sheet_text_somewhere(&p->sheet, &t, at, 14);
 }
 
 /* --- What clients ask --- */
@@ -274,7 +269,8 @@ void stack_operations(struct page *p)
 			continue;
 		free_from[span->lane][span->group] = operation_end(p, span) + 1;
 		/* The room beside the last line is for a few. */
-		most = fmax(most, p->s->lane[span->lane].u + p->pitch / 2 + BRACKET_STEP * ((double)span->group - BRACKETS_FIT));
+		most = fmax(most, p->s->lane[span->lane].u + p->s->lane[span->lane].width / 2 +
+				  BRACKET_STEP * ((double)span->group - BRACKETS_FIT));
 	}
 	p->u_end = most;
 }
@@ -308,7 +304,7 @@ static void label_operation(struct page *p, const struct span *span)
 	size_t n = 0;
 
 	t.anchor = p->sheet.across ? ANCHOR_MIDDLE : ANCHOR_START;
-	t.most = p->sheet.across ? 0 : p->pitch - 34;
+	t.most = p->sheet.across ? 0 : lane->width - 18;
 	for (int row = 0; row < 3; row++)
 		for (size_t i = 0; i < 5; i++) {
 			double v = v0 + share[i] * (v1 - v0);
@@ -329,17 +325,19 @@ void draw_marks(struct page *p)
 	const struct spacetime *s = p->s;
 
 	for (size_t i = 0; i < s->marks; i++)
-		if (s->mark[i].at <= p->end)
+		if (page_has(p, s->mark[i].at))
 			draw_mark(p, &s->mark[i]);
 	for (size_t i = 0; i < s->spans; i++)
 		if (drawn_operation(p, &s->span[i]))
 			draw_operation(p, &s->span[i]);
 	for (size_t i = 0; i < s->marks; i++)
-		if (s->mark[i].at <= p->end)
-			label_mark(p, &s->mark[i]);
+		if (page_has(p, s->mark[i].at) && *s->mark[i].label)
+			label_beside(p, s->mark[i].label, s->mark[i].kind == MARK_DEATH ? "dead" : "born",
+				     s->lane[s->mark[i].lane].u, v_at(p, s->mark[i].at), 11);
 	for (size_t i = 0; i < s->spans; i++)
 		if (s->span[i].kind == SPAN_LEAD && seen(p, &s->span[i]))
-			label_lead(p, &s->span[i]);
+			label_beside(p, s->span[i].label, "reign", s->lane[s->span[i].lane].u,
+				     v_at(p, s->span[i].from) + 9, -8);
 	for (size_t i = 0; i < s->spans; i++)
 		if (drawn_operation(p, &s->span[i]))
 			label_operation(p, &s->span[i]);

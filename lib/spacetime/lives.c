@@ -193,7 +193,7 @@ static void begun(struct spacetime *s, const struct fault_order *o, uint64_t at)
 	};
 	struct span *span;
 
-	if (!spacetime_takes(s, at))
+	if (at >= s->o.from_ns && !spacetime_takes(s, at))
 		return;
 	if (o->kind == FAULT_ORDER_PARTITION || o->kind == FAULT_ORDER_ISOLATE || o->kind == FAULT_ORDER_LINK) {
 		span = spacetime_span(s, SPAN_FAULT, LANE_NONE, at);

@@ -9,7 +9,7 @@
 #include "lib/format/names.h"
 #include "lib/spacetime/inside.h"
 
-enum { NAMES_MAX = 1 << 12 };
+enum { NAMES_MAX = 1 << 12, LANES_CROWDED = 14 };
 
 static uint64_t name_hash(struct wire_text t)
 {
@@ -40,11 +40,19 @@ static void remember(struct spacetime *s, struct wire_text t, int lane)
 	names->at[i] = (struct known_name){ { spacetime_copy(s, t), t.len }, lane };
 }
 
+static bool has_spot(const struct spacetime *s, struct wire_text t)
+{
+	for (size_t i = 0; i < s->o.spots; i++)
+		if (wire_text_equal(s->o.spot[i].name, t))
+			return true;
+	return false;
+}
+
 static int new_lane(struct spacetime *s, struct wire_text t, enum lane_kind kind, int order)
 {
 	struct lane *lane = &s->lane[s->lanes];
 
-	if (s->lanes == SPACETIME_LANES_MAX) {
+	if ((size_t)s->lanes + (has_spot(s, t) ? 0 : s->o.spots) >= SPACETIME_LANES_MAX) {
 		s->lanes_left_out++;
 		return LANE_NONE;
 	}
@@ -91,12 +99,13 @@ static bool client_shown(const struct spacetime *s, struct wire_text t)
 static int client_lane(struct spacetime *s, struct wire_text t)
 {
 	static const struct wire_text others = { "other clients", 13 };
+	bool room = s->clients < SPACETIME_CLIENTS_MAX && !(s->o.pixels && s->lanes >= LANES_CROWDED);
 	int order, lane;
 
 	if (!client_shown(s, t))
 		return LANE_NONE;
 	order = order_of(s, t);
-	if (s->o.nodes || s->clients < SPACETIME_CLIENTS_MAX || is_service(t)) {
+	if (s->o.nodes || room || is_service(t) || has_spot(s, t)) {
 		s->clients += !is_service(t);
 		lane = new_lane(s, t, is_service(t) ? LANE_NODE : LANE_CLIENT, order);
 		remember(s, t, lane);
@@ -119,6 +128,17 @@ int names_lane_made(struct spacetime *s, struct wire_text t)
 	const struct known_name *name = find(&s->names, t);
 
 	return name ? name->lane : client_lane(s, t);
+}
+
+void names_spots(struct spacetime *s)
+{
+	for (size_t i = 0; i < s->o.spots; i++) {
+		struct spot *spot = &s->light.spot[i];
+
+		*spot = (struct spot){ .given = &s->o.spot[i], .lane = names_lane_made(s, s->o.spot[i].name) };
+		if (spot->lane != LANE_NONE)
+			spot->state = s->lane[spot->lane].kind == LANE_NODE ? SPOT_NODE : SPOT_CLIENT;
+	}
 }
 
 int names_lane_connected(struct spacetime *s, struct wire_text t)

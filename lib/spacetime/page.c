@@ -9,9 +9,10 @@
 enum {
 	MARGIN = 24, TITLE_SIZE = 18, WIDTH_MIN = 760,
 	PITCH_MIN = 128, PITCH_MAX = 200, PITCH_ALL = 1080,     /* down: all lines share PITCH_ALL, within the other two */
-	PITCH_ACROSS = 112,
+	PITCH_ACROSS = 112, PITCH_TIGHT = 48,   /* with --pixels, the nodes share PITCH_ALL down to PITCH_TIGHT */
 	AXIS_DOWN = 88, AXIS_ACROSS = 44, NAMES = 40, CLIENT_ROOM = 60,
-	NOTES_MAX = 6, NOTE_BYTES = 320,
+	NOTES_MAX = 4 + SPACETIME_SPOTS_MAX, NOTE_BYTES = 320, NOTE_PX = 17,
+	FRAME_PX = 340,                         /* the most that title, four notes, legend and names need */
 };
 
 struct caption { char line[NOTES_MAX][NOTE_BYTES]; unsigned n; };
@@ -37,34 +38,28 @@ static void tell_counts(const struct page *p, struct caption *c)
 	if (n->duplicated)
 		at += (size_t)snprintf(out + at, NOTE_BYTES - at, ", %ju duplicated", (uintmax_t)n->duplicated);
 	if (n->corrupted)
-		snprintf(out + at, NOTE_BYTES - at, ", %ju changed", (uintmax_t)n->corrupted);
+		snprintf(out + at, NOTE_BYTES - at, ", %ju corrupted", (uintmax_t)n->corrupted);
 }
 
 static void tell_left_out(const struct page *p, struct caption *c)
 {
 	const struct spacetime *s = p->s;
 	uint64_t heartbeats = 0;
-	char text[NOTE_BYTES - 40], *out;
-	size_t at = 0;
+	struct buf text = { 0 };
 
 	for (size_t i = 0; i < s->messages; i++)
 		heartbeats += page_folds(p, s->message[i]);
-	*text = '\0';
-	if (s->hidden)
-		at += (size_t)snprintf(text + at, sizeof text - at, ", %ju messages not asked for", (uintmax_t)s->hidden);
-	if (heartbeats)
-		at += (size_t)snprintf(text + at, sizeof text - at, ", %ju heartbeats where time is shortened", (uintmax_t)heartbeats);
-	if (s->of_net)
-		at += (size_t)snprintf(text + at, sizeof text - at, ", %ju messages of the network itself", (uintmax_t)s->of_net);
-	if (p->unstacked)
-		at += (size_t)snprintf(text + at, sizeof text - at, ", %ju requests that waited beside %d others", (uintmax_t)p->unstacked,
-				       BRACKETS_MAX);
-	if (s->lanes_left_out)
-		snprintf(text + at, sizeof text - at, ", %ju processes beyond %d", (uintmax_t)s->lanes_left_out, SPACETIME_LANES_MAX);
-	if (*text) {
-		out = next_line(c);
-		snprintf(out, NOTE_BYTES, "Not drawn: %s.", text + 2);
-	}
+	const struct { uint64_t n; const char *what; } part[] = {
+		{ s->hidden, "messages that the options exclude" }, { heartbeats, "heartbeats in compressed time" },
+		{ s->of_net, "messages to or from net" }, { p->unstacked, "brackets of concurrent requests" },
+		{ s->lanes_left_out, "processes without a line" },
+	};
+	for (size_t i = 0; i < sizeof part / sizeof *part; i++)
+		if (part[i].n)
+			buf_printf(&text, ", %ju %s", (uintmax_t)part[i].n, part[i].what);
+	if (text.len)
+		snprintf(next_line(c), NOTE_BYTES, "Not drawn: %.*s.", (int)text.len - 2, text.at + 2);
+	buf_release(&text);
 }
 
 static void tell_ends(const struct page *p, struct caption *c)
@@ -73,11 +68,33 @@ static void tell_ends(const struct page *p, struct caption *c)
 	char text[NOTE_BYTES - 20];
 
 	if (spacetime_excess(s, text, sizeof text))
-		snprintf(next_line(c), NOTE_BYTES, "There is more: %s.", text);
+		snprintf(next_line(c), NOTE_BYTES, "Truncated: %s.", text);
 	if (s->torn_line)
-		snprintf(next_line(c), NOTE_BYTES, "The trace ends in the midst of line %ju.", (uintmax_t)s->torn_line);
+		snprintf(next_line(c), NOTE_BYTES, "Line %ju of the trace is incomplete.", (uintmax_t)s->torn_line);
 	else if (!s->has_end)
-		snprintf(next_line(c), NOTE_BYTES, "The trace has no end: the run was killed, or goes on.");
+		snprintf(next_line(c), NOTE_BYTES, "The trace is unfinished: the run was killed or continues.");
+}
+
+void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
+{
+	const struct spot *spot = &p->s->light.spot[i];
+	const char *label = spot->given->label;
+
+	if (p->s->lane[spot->lane].kind == LANE_NODE)
+		snprintf(out, room, "%zu. %s", i + 1, *label ? label : p->s->lane[spot->lane].name);
+	else
+		snprintf(out, room, "%zu. %.120s%s%s \xe2\x86\x92 %s", i + 1, label, *label ? ": " : "",
+			 spot->request.operation, *spot->result ? spot->result : "no reply");
+}
+
+static void tell_spot(const struct page *p, size_t i, struct caption *c)
+{
+	const struct spot *spot = &p->s->light.spot[i];
+	char text[NOTE_BYTES - 112], at[32];
+
+	page_spot_text(p, i, text, sizeof text);
+	time_text(at, sizeof at, spot->from / 1000 * 1000);
+	snprintf(next_line(c), NOTE_BYTES, "%s (%.64s at %s ms)", text, p->s->lane[spot->lane].name, at);
 }
 
 static const char *title_of(const struct spacetime *s)
@@ -87,7 +104,7 @@ static const char *title_of(const struct spacetime *s)
 
 /* --- Time --- */
 
-static bool in_time(const struct page *p, uint64_t at)
+bool page_has(const struct page *p, uint64_t at)
 {
 	return at >= p->from && at <= p->end;
 }
@@ -102,34 +119,42 @@ static void find_moments(const struct page *p, struct moments *m)
 
 		if (message->plain)
 			continue;
-		if (in_time(p, message->sent))
+		if (page_has(p, message->sent))
 			moments_add(m, message->sent);
 		for (unsigned k = 0; k < message->copies; k++)
-			if (message->copy[k].fate != UNDER_WAY && in_time(p, message->copy[k].at))
+			if (message->copy[k].fate != UNDER_WAY && page_has(p, message->copy[k].at))
 				moments_add(m, message->copy[k].at);
 	}
 	for (size_t i = 0; i < s->spans; i++) {
-		if (s->span[i].kind != SPAN_LIFE && in_time(p, s->span[i].from))
+		if (s->span[i].kind != SPAN_LIFE && page_has(p, s->span[i].from))
 			moments_add(m, s->span[i].from);
-		if (in_time(p, s->span[i].to))
+		if (page_has(p, s->span[i].to))
 			moments_add(m, s->span[i].to);
 	}
 	for (size_t i = 0; i < s->marks; i++)
-		if (in_time(p, s->mark[i].at))
+		if (page_has(p, s->mark[i].at))
 			moments_add(m, s->mark[i].at);
 }
 
 static void set_time(struct page *p)
 {
-	struct moments m = { NULL, 0, 0 };
+	struct moments m = { .gap = p->s->light.gap, .gaps = p->s->light.gaps };
 
 	p->from = p->s->o.from_ns;
 	p->end = spacetime_end(p->s);
 	if (p->end <= p->from)
 		p->end = p->from + 1000000;
 	find_moments(p, &m);
+	for (size_t i = 0; i < m.gaps; i++) {
+		moments_add(&m, m.gap[i].from);
+		moments_add(&m, m.gap[i].to);
+	}
+	for (size_t i = 0; i < p->s->o.spots; i++)
+		moments_add(&m, p->s->light.spot[i].to);
 	timeline_init(&p->time, &m, p->from, p->end, p->s->o.linear);
-	moments_release(&m);
+	free(m.at);
+	if (p->s->o.pixels)
+		timeline_fit(&p->time, (double)p->s->o.pixels - FRAME_PX - NOTE_PX * (double)p->s->o.spots);
 	p->v_end = p->time.length;
 }
 
@@ -145,20 +170,23 @@ static bool before(const struct lane *a, const struct lane *b)
 /* Nodes as the header has them, then clients as they come; or as the list of names says. */
 static void set_lanes(struct page *p, struct spacetime *s)
 {
-	p->pitch = s->o.across ? PITCH_ACROSS : fmin(PITCH_MAX, fmax(PITCH_MIN, (double)PITCH_ALL / fmax(s->lanes, 1)));
+	double share = fmin(PITCH_MAX, (double)PITCH_ALL / fmax(s->lanes, 1));
+	double wide = s->o.across ? PITCH_ACROSS : fmax(PITCH_MIN, share);
+
+	p->pitch = s->o.pixels ? fmax(PITCH_TIGHT, share) : wide;
+	for (int i = 0; i < s->lanes; i++)
+		s->lane[i].width = s->lane[i].kind == LANE_NODE ? p->pitch : wide;
 	for (int i = 0; i < s->lanes; i++) {
 		s->lane[i].rank = 0;
+		s->lane[i].u = s->lane[i].width / 2;
 		for (int k = 0; k < s->lanes; k++)
-			s->lane[i].rank += before(&s->lane[k], &s->lane[i]) || (!before(&s->lane[i], &s->lane[k]) && k < i);
-		s->lane[i].u = (s->lane[i].rank + 0.5) * p->pitch;
+			if (before(&s->lane[k], &s->lane[i]) || (!before(&s->lane[i], &s->lane[k]) && k < i)) {
+				s->lane[i].rank++;
+				s->lane[i].u += s->lane[k].width;
+			}
+		p->u_end += s->lane[i].width;
 	}
-	p->u_end = fmax(s->lanes, 1) * p->pitch;
-}
-
-/* Below the lines of a long picture. */
-static double names_again(const struct page *p)
-{
-	return page_names_again(p) ? NAMES : 0;
+	p->u_end = fmax(p->u_end, wide);
 }
 
 static double names_width(const struct page *p)
@@ -173,7 +201,6 @@ static double names_width(const struct page *p)
 /* --- Style --- */
 
 static const char style[] =
-	"<style>\n"
 	"text{fill:#1c2128;stroke:#fff;stroke-width:3px;stroke-linejoin:round;paint-order:stroke}\n"
 	".ground{fill:#fff}.title{font-weight:600;stroke:none}.note,.tick{fill:#57606a}.name{font-weight:600;stroke:none}\n"
 	".skip{fill:#6e7781;font-style:italic}.fault{fill:#8a1c12;font-weight:600}.reign{font-weight:600}\n"
@@ -184,34 +211,39 @@ static const char style[] =
 	".life.gap{stroke-dasharray:1.5 4}.lead.gap{stroke-dasharray:3 3}\n"
 	".death{stroke:#b3261e;stroke-width:2.6;fill:none}.birth{stroke:#57606a;stroke-width:2.6;fill:none}\n"
 	".operation{stroke:#57606a;stroke-width:1.3;fill:none}.operation .open{stroke-dasharray:2 3}\n"
-	".paused{fill:url(#pause);stroke:#57606a}.skewed{fill:url(#skew);stroke:#57606a}\n"
-	".cut0{fill:url(#cut0)}.cut1{fill:url(#cut1)}.cut2{fill:url(#cut2)}.cut3{fill:url(#cut3)}.cut4{fill:url(#cut4)}"
-	".cut5{fill:url(#cut5)}.alone{fill:url(#alone)}.links{fill:url(#links)}\n"
-	".k0{stroke:#1f5fa8;fill:#1f5fa8}.k1{stroke:#b35900;fill:#b35900}.k2{stroke:#7d3c98;fill:#7d3c98}"
-	".k3{stroke:#0f766e;fill:#0f766e}.k4{stroke:#a8325e;fill:#a8325e}.k5{stroke:#6b6a00;fill:#6b6a00}"
-	".k6{stroke:#4a4fb5;fill:#4a4fb5}.k7{stroke:#7a5230;fill:#7a5230}.k8{stroke:#3d444d;fill:#3d444d}\n"
-	".t0{fill:#1f5fa8}.t1{fill:#b35900}.t2{fill:#7d3c98}.t3{fill:#0f766e}.t4{fill:#a8325e}.t5{fill:#6b6a00}.t6{fill:#4a4fb5}"
-	".t7{fill:#7a5230}.t8{fill:#3d444d}\n"
+	".paused{fill:url(#spacetime-pause);stroke:#57606a}.skewed{fill:url(#spacetime-skew);stroke:#57606a}\n"
+	".cut0{fill:url(#spacetime-cut0)}.cut1{fill:url(#spacetime-cut1)}.cut2{fill:url(#spacetime-cut2)}"
+	".cut3{fill:url(#spacetime-cut3)}.cut4{fill:url(#spacetime-cut4)}.cut5{fill:url(#spacetime-cut5)}\n"
+	".alone{fill:url(#spacetime-alone)}.links{fill:url(#spacetime-links)}.omitted{fill:#8c959f;opacity:.2}\n"
+	".k{stroke:currentColor}.k,.t{fill:currentColor}.k0{color:#1f5fa8}.k1{color:#b35900}.k2{color:#7d3c98}"
+	".k3{color:#0f766e}.k4{color:#a8325e}.k5{color:#6b6a00}.k6{color:#4a4fb5}.k7{color:#7a5230}.k8{color:#3d444d}\n"
 	".m{fill:none;stroke-width:1.3}.lost{stroke-dasharray:5 3}.way{stroke-dasharray:1.5 3}.head{stroke:none}"
 	".open{fill:none;stroke-width:1.3}.hb{stroke-width:.7;opacity:.45}\n"
 	".cross{stroke:#b3261e;stroke-width:1.8;fill:none}.hit{stroke:#000;stroke-opacity:0;stroke-width:9;fill:none}\n"
-	"g:hover>.m{stroke-width:2.4}\n"
-	"@media (prefers-color-scheme:dark){\n"
+	"g:hover>.m,.lit>.m{stroke-width:2.4}.lit>.hit{stroke:#ffc400;stroke-opacity:.45}\n"
+	".spot{fill:#ffc400;opacity:.6}.callout{fill:#000;stroke:none;filter:url(#spacetime-marker)}\n";
+static const char dark_style[] =
 	"text{fill:#e6edf3;stroke:#0d1117}.ground{fill:#0d1117}.note,.tick,.skip,.born{fill:#9198a1}.fault,.dead{fill:#ff938a}\n"
 	".asked,.reign,.name,.title{fill:#e6edf3}.box{fill:#1c2128;stroke:#9198a1}.client{fill:#0d1117}.grid{stroke:#21262d}\n"
 	".life,.birth,.operation,.axis{stroke:#9198a1}.lead{stroke:#e6edf3}.death,.cross{stroke:#ff7b72}\n"
-	".k0{stroke:#79b8ff;fill:#79b8ff}.k1{stroke:#f0a05a;fill:#f0a05a}.k2{stroke:#d2a8ff;fill:#d2a8ff}"
-	".k3{stroke:#5fd3c4;fill:#5fd3c4}.k4{stroke:#ff9bc0;fill:#ff9bc0}.k5{stroke:#d8d060;fill:#d8d060}"
-	".k6{stroke:#a5abff;fill:#a5abff}.k7{stroke:#d9b38c;fill:#d9b38c}.k8{stroke:#c9d1d9;fill:#c9d1d9}\n"
-	".m,.open{fill:none}.head{stroke:none}.t0{fill:#79b8ff}.t1{fill:#f0a05a}.t2{fill:#d2a8ff}.t3{fill:#5fd3c4}.t4{fill:#ff9bc0}"
-	".t5{fill:#d8d060}.t6{fill:#a5abff}.t7{fill:#d9b38c}.t8{fill:#c9d1d9}\n"
-	"}\n</style>\n";
+	".k0{color:#79b8ff}.k1{color:#f0a05a}.k2{color:#d2a8ff}.k3{color:#5fd3c4}.k4{color:#ff9bc0}"
+	".k5{color:#d8d060}.k6{color:#a5abff}.k7{color:#d9b38c}.k8{color:#c9d1d9}\n";
+
+/* Limits each selector to this diagram, so that the rules do not affect an HTML page that includes it. */
+static void put_rules(FILE *out, const char *rules)
+{
+	for (size_t len; *rules; rules += len) {
+		len = strcspn(rules, ",}") + 1;
+		len += rules[len] == '\n';
+		fprintf(out, ".spacetime %.*s", (int)len, rules);
+	}
+}
 
 static void put_pattern(FILE *out, const char *id, int size, int turn, const char *colour, double opacity, const char *path)
 {
-	fprintf(out, "<pattern id='%s' width='%d' height='%d' patternUnits='userSpaceOnUse' patternTransform='rotate(%d)'>"
-		"<path d='%s' stroke='%s' stroke-opacity='%s' stroke-width='1.2' fill='none'/></pattern>\n", id, size, size, turn,
-		path, colour, svg_num(opacity).s);
+	fprintf(out, "<pattern id='spacetime-%s' width='%d' height='%d' patternUnits='userSpaceOnUse' "
+		"patternTransform='rotate(%d)'><path d='%s' stroke='%s' stroke-opacity='%s' stroke-width='1.2' "
+		"fill='none'/></pattern>\n", id, size, size, turn, path, colour, svg_num(opacity).s);
 }
 
 static void put_defs(FILE *out)
@@ -219,13 +251,14 @@ static void put_defs(FILE *out)
 	static const int turn[] = { 45, -45, 90, 0, 20, -70 };
 	char id[8];
 
-	fputs("<defs>\n", out);
+	fputs("<defs><filter id='spacetime-marker' x='-3%' width='106%' color-interpolation-filters='sRGB'>"
+	      "<feFlood flood-color='#ffd84d'/><feComposite in='SourceGraphic'/></filter>\n", out);
 	for (int i = 0; i < 6; i++) {
 		snprintf(id, sizeof id, "cut%d", i);
-		put_pattern(out, id, 9, turn[i], i % 2 ? "#c05a00" : "#b3261e", 0.4, "M0 0V9");
+		put_pattern(out, id, 9, turn[i], i % 2 ? "#d97a1a" : "#e0483c", 0.55, "M0 0V9");
 	}
-	put_pattern(out, "alone", 7, 45, "#b3261e", 0.28, "M0 0V7M0 0H7");
-	put_pattern(out, "links", 7, 0, "#7d3c98", 0.3, "M3 3h1.4");
+	put_pattern(out, "alone", 7, 45, "#e0483c", 0.5, "M0 0V7M0 0H7");
+	put_pattern(out, "links", 7, 0, "#a05cc0", 0.6, "M3 3h1.4");
 	put_pattern(out, "pause", 4, 45, "#6e7781", 1, "M0 0V4");
 	put_pattern(out, "skew", 4, 0, "#6e7781", 0.8, "M0 2H4");
 	fputs("</defs>\n", out);
@@ -237,16 +270,19 @@ static void put_head(FILE *out, const struct page *p, const struct caption *c, d
 
 	fprintf(out, "<svg xmlns='http://www.w3.org/2000/svg' width='%s' height='%s' viewBox='0 0 %s %s' role='img' "
 		"font-family=\"'Segoe UI','Helvetica Neue',Helvetica,Arial,'DejaVu Sans',sans-serif\" "
-		"style='font-variant-numeric:tabular-nums'>\n<title>", svg_num(width).s, svg_num(height).s, svg_num(width).s,
-		svg_num(height).s);
+		"class='spacetime' style='font-variant-numeric:tabular-nums'>\n<title>", svg_num(width).s,
+		svg_num(height).s, svg_num(width).s, svg_num(height).s);
 	svg_text(out, title, strlen(title));
 	fputs("</title>\n<desc>", out);
 	for (unsigned i = 0; i < c->n; i++) {
-		svg_text(out, i ? " " : "", i ? 1 : 0);
+		fputs(i ? "\n" : "", out);
 		svg_text(out, c->line[i], strlen(c->line[i]));
 	}
-	fputs("</desc>\n", out);
-	fputs(style, out);
+	fputs("</desc>\n<style>\n", out);
+	put_rules(out, style);
+	fputs("@media (prefers-color-scheme:dark){\n", out);
+	put_rules(out, dark_style);
+	fputs("}\n</style>\n", out);
 	put_defs(out);
 	fputs("<rect class='ground' width='100%' height='100%'/>\n", out);
 }
@@ -254,22 +290,18 @@ static void put_head(FILE *out, const struct page *p, const struct caption *c, d
 static void put_caption(struct page *p, const struct caption *c, double width)
 {
 	struct text t = text_of_string(title_of(p->s), TITLE_SIZE, "title");
-	struct box b;
-	double y = 36;
 
 	t.anchor = ANCHOR_START;
 	t.most = (width - 2 * MARGIN) / 1.12;
-	if (t.len) {
-		b = text_box(&t, text_centre(&t, (struct point){ MARGIN, y }));
-		sheet_text(&p->sheet, &t, &b);
-	}
-	y = 60;
-	for (unsigned i = 0; i < c->n; i++, y += 17) {
-		t = text_of_string(c->line[i], i ? TICK_SIZE : NAME_SIZE - 1, "note");
+	if (t.len)
+		sheet_text_at(&p->sheet, &t, (struct point){ MARGIN, 36 });
+	for (unsigned i = 0; i < c->n; i++) {
+		bool bold = i + p->s->o.spots >= c->n;
+
+		t = text_of_string(c->line[i], i ? TICK_SIZE : NAME_SIZE - 1, bold ? "reign" : "note");
 		t.anchor = ANCHOR_START;
-		t.most = width - 2 * MARGIN;
-		b = text_box(&t, text_centre(&t, (struct point){ MARGIN, y }));
-		sheet_text(&p->sheet, &t, &b);
+		t.most = (width - 2 * MARGIN) / (bold ? 1.12 : 1);
+		sheet_text_at(&p->sheet, &t, (struct point){ MARGIN, 60 + NOTE_PX * i });
 	}
 }
 
@@ -280,6 +312,8 @@ void spacetime_svg(struct spacetime *s, FILE *out)
 	double width, height, top, legend;
 	struct point origin;
 
+	if (s->o.spots)
+		spotlight_close(s);
 	lives_close(s);
 	page_find_wide(&p);
 	set_time(&p);
@@ -288,20 +322,23 @@ void spacetime_svg(struct spacetime *s, FILE *out)
 	tell_counts(&p, &c);
 	tell_left_out(&p, &c);
 	tell_ends(&p, &c);
+	for (size_t i = 0; i < s->o.spots; i++)
+		tell_spot(&p, i, &c);
 	legend_find(&p);
 	origin.x = MARGIN + (s->o.across ? names_width(&p) : AXIS_DOWN);
 	width = fmax(WIDTH_MIN, origin.x + (s->o.across ? p.v_end + names_width(&p) : p.u_end) + MARGIN);
 	width += s->o.across || !s->clients ? 0 : CLIENT_ROOM;
 	legend = legend_draw(&p, NULL, 0, 0, width - 2 * MARGIN);
-	top = 60 + 17 * c.n + legend;
+	top = 60 + NOTE_PX * c.n + legend;
 	origin.y = top + (s->o.across ? AXIS_ACROSS : NAMES);
-	height = origin.y + (s->o.across ? p.u_end : p.v_end + names_again(&p)) + MARGIN;
+	height = origin.y + (s->o.across ? p.u_end : p.v_end + (page_names_again(&p) ? NAMES : 0)) + MARGIN;
 
 	put_head(out, &p, &c, width, height);
 	sheet_open(&p.sheet, out, s->o.across, origin, (struct point){ width, height });
 	put_caption(&p, &c, width);
-	legend_draw(&p, out, MARGIN, 60 + 17 * c.n - 4, width - 2 * MARGIN);
+	legend_draw(&p, out, MARGIN, 60 + NOTE_PX * c.n - 4, width - 2 * MARGIN);
 	draw_names(&p);
+	draw_spotlights(&p);
 	draw_bands(&p);
 	draw_axis(&p);
 	draw_lives(&p);

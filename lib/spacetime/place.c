@@ -2,7 +2,7 @@
  * spacetime_place: which places are taken, by texts, by heads of arrows and by crosses.
  *
  * Boxes are kept in strips along time, each in all strips it touches.  Two boxes lie on each other unless a line parts
- * them that is parallel to a side of one of the two.
+ * them that is parallel to a side of one of the two.  A line is a box without height.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -12,15 +12,11 @@
 
 enum { STRIP_PX = 48 };
 
-struct line { struct point a, b; };
-struct entry { bool is_line; struct box box; struct line line; };
-struct strip { size_t *entry; size_t n, room; };
+struct strip { struct box *box; size_t n, room; };
 
 struct places {
 	struct memory memory;
 	bool across;
-	struct entry *entry;
-	size_t n, room;
 	struct strip *strip;
 	size_t strips, strip_room;
 };
@@ -44,26 +40,6 @@ static size_t strip_at(double v)
 	return v > 0 ? (size_t)(v / STRIP_PX) : 0;
 }
 
-static void add(struct places *p, const struct entry *e, double v0, double v1)
-{
-	size_t to = strip_at(v1);
-
-	if (!MEMORY_RESERVE(&p->memory, p->entry, p->room, p->n + 1) ||
-	    !MEMORY_RESERVE(&p->memory, p->strip, p->strip_room, to + 1))
-		die(EXIT_SYSTEM, "out of memory");
-	p->entry[p->n] = *e;
-	while (p->strips <= to)
-		p->strip[p->strips++] = (struct strip){ 0 };
-	for (size_t i = strip_at(v0); i <= to; i++) {
-		struct strip *s = &p->strip[i];
-
-		if (!MEMORY_RESERVE(&p->memory, s->entry, s->room, s->n + 1))
-			die(EXIT_SYSTEM, "out of memory");
-		s->entry[s->n++] = p->n;
-	}
-	p->n++;
-}
-
 /* How far a box reaches from its centre along time. */
 static double reach(const struct places *p, const struct box *b)
 {
@@ -79,15 +55,27 @@ static double v_of(const struct places *p, struct point a)
 void places_add(struct places *p, const struct box *b)
 {
 	double v = v_of(p, b->centre), r = reach(p, b);
+	size_t to = strip_at(v + r);
 
-	add(p, &(struct entry){ .box = *b }, v - r, v + r);
+	if (!MEMORY_RESERVE(&p->memory, p->strip, p->strip_room, to + 1))
+		die(EXIT_SYSTEM, "out of memory");
+	while (p->strips <= to)
+		p->strip[p->strips++] = (struct strip){ 0 };
+	for (size_t i = strip_at(v - r); i <= to; i++) {
+		struct strip *s = &p->strip[i];
+
+		if (!MEMORY_RESERVE(&p->memory, s->box, s->room, s->n + 1))
+			die(EXIT_SYSTEM, "out of memory");
+		s->box[s->n++] = *b;
+	}
 }
 
 void places_add_line(struct places *p, struct point a, struct point b)
 {
-	double v0 = v_of(p, a), v1 = v_of(p, b);
+	double x = b.x - a.x, y = b.y - a.y, length = hypot(x, y);
 
-	add(p, &(struct entry){ .is_line = true, .line = { a, b } }, v0 < v1 ? v0 : v1, v0 < v1 ? v1 : v0);
+	if (length > 0)
+		places_add(p, &(struct box){ { a.x + x / 2, a.y + y / 2 }, length, 0, x / length, y / length });
 }
 
 /* Half of what a box covers on an axis. */
@@ -109,55 +97,24 @@ static bool boxes_meet(const struct box *a, const struct box *b)
 	       !parted_on(a, b, -b->sin, b->cos);
 }
 
-/* Clips the line to the box, in the box's own directions. */
-static bool line_meets(const struct line *l, const struct box *b)
-{
-	double lo = 0, hi = 1;
-
-	for (int axis = 0; axis < 2; axis++) {
-		double c = axis ? -b->sin : b->cos, s = axis ? b->cos : b->sin, half = (axis ? b->height : b->width) / 2;
-		double at = (l->a.x - b->centre.x) * c + (l->a.y - b->centre.y) * s;
-		double step = (l->b.x - l->a.x) * c + (l->b.y - l->a.y) * s;
-		double t0, t1;
-
-		if (fabs(step) < 1e-9) {
-			if (fabs(at) >= half)
-				return false;
-			continue;
-		}
-		t0 = (-half - at) / step;
-		t1 = (half - at) / step;
-		lo = fmax(lo, fmin(t0, t1));
-		hi = fmin(hi, fmax(t0, t1));
-	}
-	return lo < hi;
-}
-
-bool places_are_free(const struct places *p, const struct box *b)
-{
-	double v = v_of(p, b->centre), r = reach(p, b);
-
-	for (size_t i = strip_at(v - r); i <= strip_at(v + r) && i < p->strips; i++)
-		for (size_t k = 0; k < p->strip[i].n; k++) {
-			const struct entry *e = &p->entry[p->strip[i].entry[k]];
-
-			if (!e->is_line && boxes_meet(&e->box, b))
-				return false;
-		}
-	return true;
-}
-
-unsigned places_lines_under(const struct places *p, const struct box *b)
+/* Counts the lines that meet the box, or else finds one other box that does.  A line counts once in each strip. */
+static unsigned meeting(const struct places *p, const struct box *b, bool lines)
 {
 	double v = v_of(p, b->centre), r = reach(p, b);
 	unsigned n = 0;
 
-	/* A line in two of the strips counts twice: it lies under more of the text. */
 	for (size_t i = strip_at(v - r); i <= strip_at(v + r) && i < p->strips; i++)
-		for (size_t k = 0; k < p->strip[i].n; k++) {
-			const struct entry *e = &p->entry[p->strip[i].entry[k]];
-
-			n += e->is_line && line_meets(&e->line, b);
-		}
+		for (size_t k = 0; k < p->strip[i].n && (lines || !n); k++)
+			n += (p->strip[i].box[k].height <= 0) == lines && boxes_meet(&p->strip[i].box[k], b);
 	return n;
+}
+
+bool places_are_free(const struct places *p, const struct box *b)
+{
+	return !meeting(p, b, false);
+}
+
+unsigned places_lines_under(const struct places *p, const struct box *b)
+{
+	return meeting(p, b, true);
 }

@@ -48,6 +48,15 @@ void sheet_rect(struct sheet *s, const char *class, double u0, double u1, double
 		svg_num(fmax(b.x - a.x, 0)).s, svg_num(fmax(b.y - a.y, 0)).s);
 }
 
+void sheet_cross(struct sheet *s, const char *class, struct point at, double half)
+{
+	struct svg_num size = svg_num(2 * half);
+
+	fprintf(s->out, "<path class='%s' d='M%s %sl%s %sm0 -%sl-%s %s'/>\n", class, svg_num(at.x - half).s,
+		svg_num(at.y - half).s, size.s, size.s, size.s, size.s, size.s);
+	places_add(s->places, &(struct box){ at, 2 * half + 1, 2 * half + 1, 1, 0 });
+}
+
 /* --- Texts --- */
 
 struct text text_of_string(const char *s, double size, const char *class)
@@ -110,6 +119,14 @@ void sheet_text(struct sheet *s, const struct text *t, const struct box *b)
 	else
 		svg_text(s->texts, t->s, t->len);
 	fputs("</text>\n", s->texts);
+}
+
+void sheet_text_at(struct sheet *s, const struct text *t, struct point at)
+{
+	struct box b = text_box(t, text_centre(t, at));
+
+	if (places_are_free(s->places, &b))
+		sheet_text(s, t, &b);
 }
 
 /* The centre of what is so long and has to be within `size`. */

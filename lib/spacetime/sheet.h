@@ -34,6 +34,7 @@ void sheet_close(struct sheet *);
 struct point sheet_point(const struct sheet *, double u, double v);
 void sheet_move(struct sheet *, char command, double u, double v);      /* M or L and a point, in path data */
 void sheet_rect(struct sheet *, const char *class, double u0, double u1, double v0, double v1);
+void sheet_cross(struct sheet *, const char *class, struct point, double half); /* takes its place */
 
 /* --- Places (spacetime_place.c) --- */
 
@@ -65,6 +66,8 @@ struct box text_box(const struct text *, struct point centre);
 struct box text_box_along(const struct text *, struct point centre, struct point direction);
 /* Takes the place and writes it; the caller has asked whether it is free, or is sure. */
 void sheet_text(struct sheet *, const struct text *, const struct box *);
+/* Writes it at a point, by its anchor, if there is room. */
+void sheet_text_at(struct sheet *, const struct text *, struct point);
 /* At the first of these points where there is room, or so far beside it that all of the text is on the sheet. */
 bool sheet_text_somewhere(struct sheet *, const struct text *, const struct point *centres, size_t n);
 

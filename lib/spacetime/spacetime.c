@@ -11,7 +11,7 @@
 #include "lib/base/err.h"
 #include "lib/spacetime/inside.h"
 
-enum { COMMAND_BYTES = 400, OPEN_SPANS_MAX = 4096 };
+enum { COMMAND_BYTES = 400, OPEN_SPANS_MAX = 4096, EVENT_PX = 20, SPOT_EVENTS = 120 };
 
 struct spacetime *spacetime_new(const struct spacetime_options *o)
 {
@@ -21,11 +21,15 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 
 	s->o = *o;
 	if (!s->o.events_max)
-		s->o.events_max = SPACETIME_EVENTS_DEFAULT;
+		s->o.events_max = o->pixels ? o->pixels / EVENT_PX : o->spots ? SPOT_EVENTS : SPACETIME_EVENTS_DEFAULT;
+	if (o->spots) {
+		s->light = (struct spotlight){ .room = s->o.events_max / o->spots / 2 + 1, .from = UINT64_MAX };
+		s->o.events_max = UINT64_MAX;
+	}
 	while (o->nodes && list_item(o->nodes, s->items, &item, &len))
 		s->items++;
-	if (!MEMORY_NEW(&s->memory, s->item_found, s->items))
-		die_of_memory(s->items);
+	if (!MEMORY_NEW(&s->memory, s->item_found, s->items) || !MEMORY_NEW(&s->memory, s->light.ring, s->light.room))
+		die_of_memory(s->items + s->light.room);
 	s->names.others = LANE_NONE;
 	s->flights = flights_new();
 	return s;
@@ -139,34 +143,38 @@ static void open_operation(struct spacetime *s, const struct message *m)
 	snprintf(span->label, sizeof span->label, "%s \xe2\x86\x92 ?", m->body.operation);
 }
 
-static void close_operation(struct spacetime *s, const struct message *m, uint64_t at)
+/* A reply ends its request's bracket, even if the reply itself is not drawn. */
+static void close_operation(struct spacetime *s, const struct message *m, const struct copy *c)
 {
-	struct span *span = operation(s, m->to, m->body.in_reply_to);
+	int lane = m->body.is_reply && c->fate == DELIVERED && !c->corrupt ? names_lane(s, m->dest) : LANE_NONE;
+	bool to_client = lane != LANE_NONE && s->lane[lane].kind == LANE_CLIENT;
+	struct span *span = to_client ? operation(s, lane, m->body.in_reply_to) : NULL;
 	size_t len;
 
 	if (!span)
 		return;
-	span->to = at;
+	span->to = c->at;
 	len = strlen(span->label) - 1;
 	snprintf(span->label + len, sizeof span->label - len, "%s", m->body.result);
 }
 
-/* From now on the picture's, if the options show it; makes the lines of its two ends. */
-static void keep(struct spacetime *s, struct message *m, uint64_t at)
+bool spacetime_selects(struct spacetime *s, const struct message *m)
+{
+	bool by_type = types_show(s->o.types, m->body.type, m->heartbeat);
+
+	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
+		return true;
+	if (by_type && (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net")))
+		s->of_net++;
+	else
+		s->hidden++;
+	return false;
+}
+
+void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 {
 	bool between_nodes;
 
-	if (!types_show(s->o.types, m->body.type, m->heartbeat)) {
-		s->hidden++;
-		return;
-	}
-	if (!names_shown(s, m->src) || !names_shown(s, m->dest)) {
-		if (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net"))
-			s->of_net++;
-		else
-			s->hidden++;
-		return;
-	}
 	m->from = names_lane_made(s, m->src);
 	m->to = names_lane_made(s, m->dest);
 	if (m->from == LANE_NONE || m->to == LANE_NONE) {
@@ -183,6 +191,7 @@ static void keep(struct spacetime *s, struct message *m, uint64_t at)
 	m->family = between_nodes ? family_of(s, m->body.type) : FAMILIES;
 	if (s->lane[m->from].kind == LANE_CLIENT && m->body.has_msg_id && !m->body.is_reply)
 		open_operation(s, m);
+	close_operation(s, m, &m->copy[0]);
 }
 
 static char *hover_text(const struct trace_event *e)
@@ -216,8 +225,10 @@ static void sent(struct spacetime *s, const struct trace_event *e)
 		return;
 	m->hover = hover_text(e);
 	m->heartbeat = flights_heartbeat(s->flights, m);
-	if (e->at >= s->o.from_ns)
-		keep(s, m, e->at);
+	if (s->o.spots)
+		spotlight_sent(s, m);
+	else if (e->at >= s->o.from_ns && spacetime_selects(s, m))
+		spacetime_keep(s, m, e->at);
 	lives_sent(s, m);
 }
 
@@ -251,12 +262,14 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 	if (c && c->fate != UNDER_WAY) {
 		if (flights_first_loss(s->flights, m, cut_off(c)))
 			m->plain = false;
-		if (!m->kept && e->at >= s->o.from_ns && m->sent < s->o.from_ns && !s->full)
-			keep(s, m, e->at);
+		if (!m->kept && e->at >= s->o.from_ns && m->sent < s->o.from_ns && !s->full && spacetime_selects(s, m))
+			spacetime_keep(s, m, e->at);
 		if (c->fate == DELIVERED && !c->corrupt && e->at <= spacetime_end(s))
 			lives_delivered(s, m, e->at);
-		if (c->fate == DELIVERED && !c->corrupt && m->kept && m->body.is_reply && e->at <= spacetime_end(s))
-			close_operation(s, m, e->at);
+		if (e->at <= spacetime_end(s))
+			close_operation(s, m, c);
+		if (m->lit)
+			spotlight_arrived(s, m, c);
 	}
 	flights_settle(s->flights, m);
 }
@@ -272,6 +285,7 @@ static void header(struct spacetime *s, const struct trace_event *e)
 	s->lockstep = e->lockstep;
 	for (size_t i = 0; trace_header_string(e, "nodes", i, text, sizeof text); i++)
 		names_node(s, (struct wire_text){ text, strlen(text) });
+	names_spots(s);
 	buf_puts(&b, "netfault");
 	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "options", i, text, sizeof text); i++) {
 		buf_putc(&b, ' ');
@@ -289,6 +303,7 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 {
 	if (e->kind != TRACE_HEADER && e->at > s->last_at)
 		s->last_at = e->at;
+	spotlight_time(s, e->at);
 	switch (e->kind) {
 	case TRACE_HEADER: header(s, e); break;
 	case TRACE_SEND: sent(s, e); break;
@@ -316,6 +331,7 @@ bool spacetime_excess(const struct spacetime *s, char *out, size_t room)
 {
 	if (!s->excess)
 		return false;
-	snprintf(out, room, "drawn are the first %ju events, %ju are left out", (uintmax_t)s->drawn, (uintmax_t)s->excess);
+	snprintf(out, room, "only the first %ju events are drawn; %ju are left out", (uintmax_t)s->drawn,
+		 (uintmax_t)s->excess);
 	return true;
 }

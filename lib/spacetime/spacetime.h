@@ -18,9 +18,13 @@ enum {
 	SPACETIME_LANES_MAX = 64,       /* lines drawn */
 	SPACETIME_CLIENTS_MAX = 6,      /* of them clients', where none are named; the others share one more */
 	SPACETIME_EVENTS_DEFAULT = 2000,
+	SPACETIME_SPOTS_MAX = 16,
 	SPACETIME_COLUMNS = 100, SPACETIME_COLUMNS_MIN = 60, SPACETIME_COLUMNS_MAX = 4000,
 	SPACETIME_FLIGHTS_MAX = 1 << 20,        /* messages on their way that are known at once; further ones have no type */
 };
+
+/* A client's first request at or after a time, with its reply; or a node at that time. */
+struct spacetime_spot { struct wire_text name; uint64_t at; const char *label; };
 
 /* All is the caller's, and is kept until spacetime_free. */
 struct spacetime_options {
@@ -36,6 +40,10 @@ struct spacetime_options {
 	bool linear;                    /* no stretch of time is shortened */
 	bool no_clients;
 	uint64_t events_max;            /* messages and faults that are drawn, those that come first; 0: the default */
+	/* Highlighted, and shown with about events_max messages around them.  Not with from_ns, to_ns or linear. */
+	struct spacetime_spot spot[SPACETIME_SPOTS_MAX];
+	size_t spots;
+	uint64_t pixels;                /* the greatest height, 800 or more; 0: any.  Not with across. */
 	unsigned columns;               /* of text; 0: SPACETIME_COLUMNS */
 	bool colour;                    /* of text */
 };
@@ -50,6 +58,8 @@ void spacetime_add(struct spacetime *, const struct trace_event *);
 void spacetime_torn(struct spacetime *, uint64_t line);
 /* The first of options.nodes that no process of the trace is meant by, *len bytes; NULL: none. */
 const char *spacetime_nobody(const struct spacetime *, size_t *len);
+/* Returns the first spot that matches nothing in the trace, or NULL.  Only if it is NULL can the diagram be drawn. */
+const struct spacetime_spot *spacetime_unmatched(const struct spacetime *);
 /* One clause on what the limit left out, into out; false: nothing. */
 bool spacetime_excess(const struct spacetime *, char *out, size_t room);
 /* The whole SVG, once, after the last event.  Failed writes are left to ferror. */

@@ -2,6 +2,7 @@
 #include "lib/spacetime/time.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@ enum {
 	LINEAR_PX_MAX = 30000,
 	LENGTH_MIN = 120,
 	HALVINGS = 200,
+	GAP_PX = 48, GAPS_PX = 800,     /* a gap without moments; all gaps together, if there are few */
 };
 #define SCALE_MAX 0.05                  /* px a ns: 50 a microsecond */
 
@@ -23,12 +25,6 @@ void moments_add(struct moments *m, uint64_t at)
 {
 	MUST_RESERVE(m->at, m->room, m->n + 1);
 	m->at[m->n++] = at;
-}
-
-void moments_release(struct moments *m)
-{
-	free(m->at);
-	*m = (struct moments){ NULL, 0, 0 };
 }
 
 static int earlier(const void *a, const void *b)
@@ -54,11 +50,8 @@ static double length_at(const struct moments *m, double scale)
 {
 	double sum = 0;
 
-	for (size_t i = 1; i < m->n; i++) {
-		double px = (double)(m->at[i] - m->at[i - 1]) * scale;
-
-		sum += px < BREAK_PX ? px : BREAK_PX;
-	}
+	for (size_t i = 1; i < m->n; i++)
+		sum += fmin((double)(m->at[i] - m->at[i - 1]) * scale, BREAK_PX);
 	return sum;
 }
 
@@ -69,11 +62,9 @@ static double scale_of(const struct moments *m, bool linear)
 	double wanted = gaps <= MANY ? APART_PX * (double)gaps : APART_PX * MANY + APART_MANY_PX * (double)(gaps - MANY);
 	double low = 0, high = SCALE_MAX, all = (double)(m->at[m->n - 1] - m->at[0]);
 
-	if (wanted < LENGTH_MIN)
-		wanted = LENGTH_MIN;
+	wanted = fmax(wanted, LENGTH_MIN);
 	if (linear || gaps < 4)
-		return (wanted < LINEAR_PX_MAX ? wanted : LINEAR_PX_MAX) / all < SCALE_MAX
-			? (wanted < LINEAR_PX_MAX ? wanted : LINEAR_PX_MAX) / all : SCALE_MAX;
+		return fmin(fmin(wanted, LINEAR_PX_MAX) / all, SCALE_MAX);
 	for (int i = 0; i < HALVINGS; i++) {
 		double middle = (low + high) / 2;
 
@@ -82,10 +73,21 @@ static double scale_of(const struct moments *m, bool linear)
 	return high;
 }
 
-static void add_stretch(struct timeline *t, uint64_t from, uint64_t to, bool broken)
+/* Removes the moments inside a gap, and returns the length that the gap needs for them. */
+static double empty_gap(struct moments *m, const struct gap *gap)
+{
+	size_t before = m->n;
+
+	m->n = 0;
+	for (size_t i = 0; i < before; i++)
+		if (m->at[i] <= gap->from || m->at[i] >= gap->to)
+			m->at[m->n++] = m->at[i];
+	return fmin(GAP_PX + APART_PX * (double)(before - m->n), fmax(GAP_PX, GAPS_PX / (double)m->gaps));
+}
+
+static void add_stretch(struct timeline *t, uint64_t from, uint64_t to, bool broken, double px)
 {
 	struct stretch *last = t->n ? &t->stretch[t->n - 1] : NULL;
-	double px = broken ? BREAK_PX : (double)(to - from) * t->scale;
 
 	if (last && !last->broken && !broken) {
 		last->to = to;
@@ -98,17 +100,38 @@ static void add_stretch(struct timeline *t, uint64_t from, uint64_t to, bool bro
 
 void timeline_init(struct timeline *t, struct moments *m, uint64_t from, uint64_t to, bool linear)
 {
+	double *gap_px = must_calloc(m->gaps, sizeof *gap_px);
+
 	assert(from < to);
 	moments_add(m, from);
 	moments_add(m, to);
 	sort_unique(m);
+	for (size_t k = 0; k < m->gaps; k++)
+		gap_px[k] = empty_gap(m, &m->gap[k]);
 	*t = (struct timeline){ .scale = scale_of(m, linear) };
 	t->stretch = must_calloc(m->n, sizeof *t->stretch);
 	for (size_t i = 1; i < m->n; i++) {
 		double px = (double)(m->at[i] - m->at[i - 1]) * t->scale;
+		double broken_px = px > LONG_PX && !linear ? BREAK_PX : 0;
 
-		add_stretch(t, m->at[i - 1], m->at[i], px > LONG_PX && !linear);
+		for (size_t k = 0; k < m->gaps; k++)
+			if (m->gap[k].from == m->at[i - 1] && m->gap[k].to == m->at[i])
+				broken_px = gap_px[k];
+		add_stretch(t, m->at[i - 1], m->at[i], broken_px > 0, broken_px > 0 ? broken_px : px);
 	}
+	free(gap_px);
+}
+
+void timeline_fit(struct timeline *t, double length)
+{
+	double factor = fmin(1, length / t->length);
+
+	for (size_t i = 0; i < t->n; i++) {
+		t->stretch[i].v0 *= factor;
+		t->stretch[i].v1 *= factor;
+	}
+	t->scale *= factor;
+	t->length *= factor;
 }
 
 void timeline_release(struct timeline *t)
@@ -180,16 +203,6 @@ static uint64_t rounder(uint64_t step)
 	return step / unit < 2 ? 2 * unit : step / unit < 5 ? 5 * unit : 10 * unit;
 }
 
-/* The finer one before it. */
-static uint64_t finer(uint64_t step)
-{
-	uint64_t unit = 1;
-
-	while (unit <= step / 10)
-		unit *= 10;
-	return step / unit > 2 ? 2 * unit : step / unit > 1 ? unit : unit / 2 > 0 ? unit / 2 : 1;
-}
-
 /* The first multiple of step from `at` on; UINT64_MAX: there is none. */
 static uint64_t multiple(uint64_t at, uint64_t step)
 {
@@ -209,13 +222,14 @@ void ticks_init(struct ticks *k, const struct timeline *t, double apart)
 static bool begin_stretch(struct ticks *k)
 {
 	const struct stretch *s = &k->t->stretch[k->stretch];
-	uint64_t step = k->step;
+	uint64_t step = 1;
 
 	k->begun = true;
 	if (s->broken)
 		return false;
-	while (multiple(s->from, step) > s->to && step > 1)
-		step = finer(step);
+	for (uint64_t coarser = 2; coarser <= k->step; coarser = rounder(coarser))
+		if (multiple(s->from, coarser) <= s->to)
+			step = coarser;
 	k->next = multiple(s->from, step);
 	return k->next <= s->to;
 }

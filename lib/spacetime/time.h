@@ -14,9 +14,12 @@
 
 enum { BREAK_PX = 34 };         /* a shortened stretch */
 
-struct moments { uint64_t *at; size_t n, room; };
+/* A time whose messages are left out. */
+struct gap { uint64_t from, to, messages; };
+
+/* Each gap becomes one broken stretch, which grows with the moments inside it.  The caller frees `at`. */
+struct moments { uint64_t *at; size_t n, room; const struct gap *gap; size_t gaps; };
 void moments_add(struct moments *, uint64_t at);
-void moments_release(struct moments *);
 
 struct stretch {
 	uint64_t from, to;
@@ -33,6 +36,8 @@ struct timeline {
 
 /* The moments that have to be apart, in any order (sorted in place); linear: without breaks.  from < to. */
 void timeline_init(struct timeline *, struct moments *, uint64_t from, uint64_t to, bool linear);
+/* Compresses the timeline evenly if it is longer than `length`. */
+void timeline_fit(struct timeline *, double length);
 void timeline_release(struct timeline *);
 /* Where a time stands; clamped. */
 double timeline_v(const struct timeline *, uint64_t at);

@@ -44,7 +44,7 @@ valid() {
 	for class in cut0 cut1 death birth cross lead head open; do
 		[ "$(count "$class" a.svg)" -gt 0 ] || fail "no $class"
 	done
-	grep -q 'seed 1 · 0 to 1300.138 ms of virtual time · 110 messages, 87 delivered, 26 lost, 7 duplicated, 7 changed' a.svg
+	grep -q 'seed 1 · 0 to 1300.138 ms of virtual time · 110 messages, 87 delivered, 26 lost, 7 duplicated, 7 corrupted' a.svg
 	grep -q '>netfault -n 3 --loss 0.04 --nemesis partition,crash -- raft-node</text>' a.svg
 	grep -q '<title>n1 → n2 #1: sent ' a.svg
 	grep -q '; lost .* ms: partition' a.svg
@@ -71,7 +71,7 @@ valid() {
 	run --separate-stderr spacetime --nodes n1,n7 "$trace"
 	assert_failure 2
 	assert_output ""
-	assert_equal "$stderr" "spacetime: --nodes 'n7': nobody of that name in '$trace'
+	assert_equal "$stderr" "spacetime: --nodes 'n7': no such process in '$trace'
 Try 'spacetime --help'."
 }
 
@@ -80,7 +80,7 @@ Try 'spacetime --help'."
 	run bash -c "grep -o '>[a-z_]*</text>' a.svg | grep -e append -e vote_ok -e read"
 	assert_failure 1
 	grep -q '>request_vote</text>' a.svg
-	grep -q 'messages not asked for' a.svg
+	grep -q 'messages that the options exclude' a.svg
 	grep -q '>term 1</text>' a.svg          # who leads is known all the same
 	run bash -c "spacetime --text --types '!heartbeats,!request*' '$trace' | grep -c -e 'entries=0' -e request_vote"
 	assert_output 0
@@ -91,9 +91,9 @@ Try 'spacetime --help'."
 @test "heartbeats in a quiet time are counted, not drawn; --linear draws them" {
 	spacetime "$trace" >a.svg
 	grep -q '>[0-9]* heartbeats</text>' a.svg
-	grep -q 'Not drawn: 27 heartbeats where time is shortened' a.svg
+	grep -q 'Not drawn: 27 heartbeats in compressed time' a.svg
 	spacetime --linear "$trace" >b.svg
-	run grep -c '[0-9] heartbeats\?</text>\|time is shortened' b.svg
+	run grep -c '[0-9] heartbeats\?</text>\|time is compressed' b.svg
 	assert_output 0
 	grep -q "class='m hb'" b.svg
 }
@@ -101,8 +101,8 @@ Try 'spacetime --help'."
 @test "--max-events draws the first, and says on stderr and in the picture that there is more" {
 	run --separate-stderr bash -c "spacetime --max-events 20 '$trace' >a.svg"
 	assert_success
-	assert_equal "$stderr" "spacetime: '$trace': drawn are the first 20 events, 93 are left out (--from, --to, --types, --max-events)"
-	grep -q 'There is more: drawn are the first 20 events, 93 are left out' a.svg
+	assert_equal "$stderr" "spacetime: '$trace': only the first 20 events are drawn; 93 are left out (see --from, --to, --types and --max-events)"
+	grep -q 'Truncated: only the first 20 events are drawn; 93 are left out' a.svg
 	valid a.svg
 }
 
@@ -135,11 +135,11 @@ waiting() {
 @test "requests that wait at once have brackets beside each other, up to 12, and further ones are counted" {
 	waiting 12 | spacetime >a.svg
 	assert_equal "$(count operation a.svg)" 12
-	run grep -c 'that waited beside' a.svg
+	run grep -c 'brackets of concurrent' a.svg
 	assert_output 0
 	waiting 15 | spacetime >a.svg
 	assert_equal "$(count operation a.svg)" 12
-	grep -q '>Not drawn: .*3 requests that waited beside 12 others' a.svg
+	grep -q '>Not drawn: .*3 brackets of concurrent requests' a.svg
 }
 
 # As wide as the tool takes them to be: 0.55 em a character, of 10 px.
@@ -231,12 +231,12 @@ n1       >-- c1   '
 	whole=$(wc -l <torn.trace)
 	run --separate-stderr bash -c "spacetime torn.trace >a.svg"
 	assert_success
-	assert_equal "$stderr" "spacetime: 'torn.trace', line $((whole + 1)): the trace ends in the midst of it"
-	grep -q "The trace ends in the midst of line $((whole + 1))" a.svg
+	assert_equal "$stderr" "spacetime: 'torn.trace', line $((whole + 1)): the last line is incomplete"
+	grep -q "Line $((whole + 1)) of the trace is incomplete" a.svg
 	valid a.svg
 	head -n 50 "$trace" >short.trace
 	spacetime short.trace >b.svg
-	grep -q 'The trace has no end: the run was killed, or goes on' b.svg
+	grep -q 'The trace is unfinished: the run was killed or continues' b.svg
 	valid b.svg
 }
 
@@ -308,4 +308,154 @@ n1       >-- c1   '
 	assert_output 0
 	run grep -c $'[\001-\010\013-\037]' a.svg
 	assert_output 0
+}
+
+# busy NODES CLIENTS: prints a trace of 6 s.  In each millisecond i, client i % CLIENTS writes the value i with the
+# msg_id i, and its node forwards the value to the next node.  n0 is isolated from 0.5 s on, a partition lasts from 2 to
+# 3 s, n1 is down from 3.5 to 4 s, and n2 exits at 5.9 s.  The write at 5.7 s gets no reply.
+busy() {
+	awk -v nodes="$1" -v clients="$2" '
+		function event(at, text) { printf "{\"at\":%.0f,\"event\":%s}\n", at * 1e6, text }
+		function message(at, from, to, body,    link) {
+			link = "\"src\":\"" from "\",\"dest\":\"" to "\""
+			event(at, "\"send\"," link ",\"seq\":" ++seq ",\"message\":{" link ",\"body\":{" body "}}")
+			event(at, "\"deliver\"," link ",\"seq\":" seq)
+		}
+		BEGIN {
+			for (i = 0; i < nodes; i++)
+				names = names (i ? "," : "") "\"n" i "\""
+			print "{\"trace\":1,\"seed\":1,\"lockstep\":true,\"command\":[\"node\"],\"nodes\":[" names "]}"
+			also[500] = "\"fault\",\"fault\":{\"type\":\"isolate\",\"id\":1,\"node\":\"n0\"}"
+			also[2000] = "\"fault\",\"fault\":{\"type\":\"partition\",\"id\":2,\"groups\":[[\"n1\"],[\"n2\"]]}"
+			also[3000] = "\"fault\",\"fault\":{\"type\":\"heal\",\"id\":2}"
+			also[3500] = "\"death\",\"node\":\"n1\",\"signal\":9,\"asked\":true"
+			also[4000] = "\"start\",\"node\":\"n1\""
+			also[5900] = "\"death\",\"node\":\"n2\",\"status\":3"
+			for (i = 0; i < 6000; i++) {
+				if (i in also)
+					event(i, also[i])
+				c = "c" i % clients
+				n = "n" i % nodes
+				message(i, c, n, "\"type\":\"write\",\"msg_id\":" i ",\"key\":\"x\",\"value\":" i)
+				message(i + 0.25, n, "n" (i + 1) % nodes, "\"type\":\"forward\"")
+				if (i != 5700)
+					message(i + 0.5, n, c, "\"type\":\"write_ok\",\"in_reply_to\":" i)
+			}
+			event(6000, "\"end\"")
+		}'
+}
+
+height() {
+	xmllint --xpath 'ceiling(/*/@height)' "$1"
+}
+
+# texts CLASS FILE: prints the texts of a class, one per line.
+texts() {
+	sed -n "s/^<text class='$1'[^>]*>\(.*\)<\/text>/\1/p" "$2"
+}
+
+@test "--spotlight shows operations 5 s apart, and the faults between them, within --pixels" {
+	for size in '3 6' '25 100' '70 100'; do
+		busy $size >trace
+		spacetime --pixels 2400 --spotlight 'c0@599.5ms=the write' --spotlight 'c1@5401ms=<stale> & late' trace >a.svg
+		valid a.svg
+		assert [ "$(height a.svg)" -le 2400 ]
+		assert_equal "$(texts callout a.svg)" $'1. the write: write x 600 → ok\n2. &lt;stale&gt; &amp; late: write x 5401 → ok'
+		assert_equal "$(count 'k k8 lit' a.svg)" 4
+		assert_equal "$(texts fault a.svg)" $'isolated n0\npartition n1 | n2'
+		assert_equal "$(texts dead a.svg) $(texts born a.svg)" 'crash restart'
+		grep -q '>1. the write: write x 600 → ok (c0 at 600 ms)<' a.svg
+		grep -Eq '^<desc>seed 1 · 5[89][0-9.]+ to 540[0-9.]+ ms of virtual time' a.svg
+		grep -Eq '>1[0-4][0-9]{3} messages left out here<' a.svg
+	done
+}
+
+@test "--spotlight draws or counts each message between the times in the caption" {
+	busy 3 6 | spacetime --max-events 40 --spotlight c0@600ms --spotlight c0@900ms --spotlight c0@906ms >a.svg
+	read -r from to < <(sed -n 's/^<desc>.* \([0-9.]*\) to \([0-9.]*\) ms of.*/\1 \2/p' a.svg)
+	sent=$(busy 3 6 | spacetime --text --from "${from}ms" --to "${to}ms" | grep -c -e '>--')
+	counted=$(texts skip a.svg | awk '/left out/ { n += $1 } END { print n }')
+	assert_equal "$((counted + $(grep -c ': sent ' a.svg)))" "$sent"
+	assert_equal "$(texts asked a.svg | grep -c '?')" 0     # each reply closes its bracket, drawn or not
+}
+
+@test "--spotlight gives no line to clients that are idle around it" {
+	busy 3 100 | spacetime --max-events 8 --spotlight c50@3s >a.svg
+	assert_equal "$(texts name a.svg | paste -sd ' ')" 'n0 n1 n2 c50 c48 c49 c51'
+	refute grep -q -e 'left out' -e 'crash' a.svg
+}
+
+@test "--spotlight marks a request without a reply, and a node at its death" {
+	busy 3 6 | spacetime --spotlight 'n2@5.9s=assertion failed' --spotlight c0@5.7s --spotlight n0@0s >a.svg
+	assert_equal "$(texts callout a.svg)" $'1. assertion failed\n2. write x 5700 → no reply\n3. n0'
+	assert_equal "$(texts dead a.svg)" $'crash\nexit 3'
+}
+
+@test "--spotlight shows its messages even if --types excludes them" {
+	busy 3 6 | spacetime --types forward --spotlight c0@600ms >a.svg
+	assert_equal "$(grep -c '<title>c' a.svg) $(count 'k k8 lit' a.svg)" '1 2'
+}
+
+@test "sixteen spotlights, far apart or at one point, all have a label within the least height" {
+	busy 3 6 >trace
+	for step in 0 350; do
+		spots=()
+		for i in {1..16}; do spots+=(--spotlight "c0@$((i * step))ms=number $i"); done
+		spacetime --pixels 800 "${spots[@]}" trace >a.svg
+		assert [ "$(height a.svg)" -le 800 ]
+		assert_equal "$(texts callout a.svg | wc -l)" 16
+	done
+	run -2 spacetime "${spots[@]}" --spotlight c0@0s trace
+	assert_line 'spacetime: --spotlight can be given at most 16 times'
+}
+
+@test "a spotlight that matches nothing is exit 2 and draws nothing" {
+	for wrong in c9@0s c1@2s n1@2s net@0s 'c1@0s --no-clients' 'n1@0s --nodes n2'; do
+		run -2 --separate-stderr spacetime --spotlight $wrong "$trace"
+		assert_output ''
+		assert_regex "$stderr" "^spacetime: --spotlight '${wrong%@*}': .* shows no such node"
+	done
+	for wrong in c1 c1@ @1s c1@1 c1=a@ 'c1@0s --from 1s' 'c1@0s --to 1s' 'c1@0s --linear' 'c1@0s --text'; do
+		run -2 --separate-stderr spacetime --spotlight $wrong "$trace"
+		assert_output ''
+	done
+	run -2 spacetime --pixels 799 "$trace"
+	run -2 spacetime --pixels 800 --across "$trace"
+}
+
+@test "--pixels bounds the height with every note, sign and number of events" {
+	busy 25 100 >trace
+	for options in '' --linear '--max-events 500' '--from 3s'; do
+		spacetime --pixels 2400 $options trace >a.svg 2>/dev/null
+		assert [ "$(height a.svg)" -le 2400 ]
+		head -n -3 "$trace" | spacetime --pixels 800 --types '!read' $options >a.svg 2>/dev/null
+		assert [ "$(height a.svg)" -le 800 ]
+	done
+}
+
+@test "faults before --from do not count toward --max-events" {
+	busy 3 6 | spacetime --from 2500ms --max-events 2 >a.svg 2>/dev/null
+	assert_equal "$(grep -c ': sent ' a.svg)" 2
+}
+
+@test "a message without delay at the first instant is a whole arrow" {
+	busy 3 6 | spacetime --from 6ms --to 6.1ms --nodes n0,c0 >a.svg
+	read -r from to < <(sed -n "s/.*class='hit' d='M\([0-9]*\) [0-9.]*L\([0-9]*\) .*/\1 \2/p" a.svg)
+	assert [ "$((from - to))" -gt 150 ]
+}
+
+@test "every style rule and id is limited to the diagram, so a page can include it" {
+	spacetime "$trace" >a.svg
+	assert_equal "$(xmllint --xpath 'string(/*/@class)' a.svg)" spacetime
+	xmllint --xpath 'string(//*[local-name() = "style"])' a.svg | sed '/^@media/d; s/{[^}]*}/,/g' | tr , '\n' >selectors
+	assert [ "$(grep -c '^\.spacetime [^ ]' selectors)" -gt 50 ]
+	run -1 grep -v -e '^\.spacetime [^ ]' -e '^}\?$' selectors
+	assert_equal "$(grep -o "id='[^']*" a.svg | sed "s/id='//" | sort)" "$(grep -o '(#spacetime-[^)]*' a.svg | cut -c3- | sort)"
+}
+
+@test "the shortest abbreviations of the options of version 0.3.0 work" {
+	spacetime --m 5 --a --l --f 1ms --ti x --to 1s --ty '*' --nod 'n*' --no- "$trace" >a.svg 2>/dev/null
+	valid a.svg
+	run -0 spacetime --h
+	run -0 spacetime --te --c 80 "$trace"
 }

@@ -18,11 +18,7 @@ static uint64_t state;
 
 static uint64_t draw(uint64_t bound)
 {
-	state += UINT64_C(0x9e3779b97f4a7c15);
-	uint64_t x = (state ^ state >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (x ^ x >> 31) % bound;
+	return splitmix_next(&state) % bound;
 }
 
 struct under_way { uint64_t at, seq; unsigned from, to, copy; };

@@ -16,21 +16,17 @@ static uint64_t state;
 
 static uint64_t draw(uint64_t bound)
 {
-	state += UINT64_C(0x9e3779b97f4a7c15);
-	uint64_t x = (state ^ state >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (x ^ x >> 31) % bound;
+	return splitmix_next(&state) % bound;
 }
 
 static void lists_choose_by_name_and_glob(void **unused)
 {
 	(void)unused;
-	assert_true(glob_is("a*c*e", 5, "abcde", 5));
-	assert_true(glob_is("*", 1, "", 0));
-	assert_true(glob_is("a*b*b", 5, "abbabb", 6));
-	assert_false(glob_is("a*b", 3, "abc", 3));
-	assert_false(glob_is("abc", 3, "ab", 2));
+	assert_int_equal(list_find("a*c*e", "abcde", 5), 0);
+	assert_int_equal(list_find("*", "", 0), 0);
+	assert_int_equal(list_find("a*b*b", "abbabb", 6), 0);
+	assert_int_equal(list_find("a*b", "abc", 3), -1);
+	assert_int_equal(list_find("abc", "ab", 2), -1);
 	assert_int_equal(list_find("n1,c*,n2", "n2", 2), 2);
 	assert_int_equal(list_find("n1,c*,n2", "c77", 3), 1);
 	assert_int_equal(list_find("n1,c*,n2", "n", 1), -1);
@@ -48,7 +44,7 @@ static void lists_choose_by_name_and_glob(void **unused)
 /* A run of 10 s with bursts of a millisecond: the bursts have most of the length, and the ticks tell the truth. */
 static void bursts_are_apart_and_ticks_are_true(void **unused)
 {
-	struct moments m = { NULL, 0, 0 };
+	struct moments m = { 0 };
 	struct timeline t;
 	struct ticks ticks;
 	struct tick tick;
@@ -74,14 +70,14 @@ static void bursts_are_apart_and_ticks_are_true(void **unused)
 	}
 	assert_true(n >= 10);
 	timeline_release(&t);
-	moments_release(&m);
+	free(m.at);
 }
 
 static void time_never_runs_backwards(void **unused)
 {
 	(void)unused;
 	for (uint64_t seed = 1; seed <= 50; seed++) {
-		struct moments m = { NULL, 0, 0 };
+		struct moments m = { 0 };
 		struct timeline t;
 		double v = -1;
 
@@ -96,7 +92,7 @@ static void time_never_runs_backwards(void **unused)
 		assert_true(v <= t.length + 1e-6);
 		assert_true(isfinite(t.length));
 		timeline_release(&t);
-		moments_release(&m);
+		free(m.at);
 	}
 }
 
