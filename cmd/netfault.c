@@ -14,6 +14,7 @@
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/modes.h"
 #include "lib/netfault/options.h"
+#include "lib/netfault/router/chain.h"
 #include "lib/netfault/seeds/seeds.h"
 #include "lib/netfault/maelstrom/trial/trial.h"
 
@@ -21,7 +22,7 @@ enum option {
 	OPT_LISTEN = 256, OPT_LISTEN_CONTROL, OPT_LISTEN_CLIENTS, OPT_LISTEN_PEERS, OPT_PEER, OPT_GROUP, OPT_MEMBERS, OPT_NO_HINTS, OPT_RESTART, OPT_DRAIN, OPT_QUEUE, OPT_UNTIL,
 	OPT_SUPERVISE,
 	OPT_LOSS, OPT_DELAY, OPT_DUPLICATE, OPT_REORDER, OPT_CORRUPT, OPT_TRUNCATE, OPT_RATE, OPT_LINK, OPT_CLIENT_LINKS,
-	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
+	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_CHAIN, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
 	OPT_LOCKSTEP, OPT_TWICE, OPT_VIRTUAL, OPT_LOOK, OPT_CLIENT, OPT_SCRATCH, OPT_LOSE_UNSYNCED,
 	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP,
 	OPT_TCP, OPT_MAELSTROM, OPT_SERVICE, OPT_WORKLOAD,
@@ -64,6 +65,7 @@ static const struct opt options[] = {
 	{ OPT_NEMESIS, "nemesis", "LIST", "faults at random: partition, isolate, one-way, crash, crash-all, pause, skew, loss, slow, links; or all",
 	  OPT_CHOICE, " partition isolate one-way crash crash-all pause skew loss slow links all", NULL },
 	{ OPT_EVERY, "every", "T", "average time between two faults of --nemesis (10s)", OPT_TEXT, NULL, NULL },
+	{ OPT_CHAIN, "fault-chain", "N", "time the faults of --nemesis by the traffic, N in a row; in virtual time", OPT_TEXT, NULL, NULL },
 	{ OPT_HEAL_AFTER, "heal-after", "T", "how long a fault lasts that does not say so itself", OPT_TEXT, NULL, NULL },
 	{ OPT_CALM, "calm", "T", "end all faults at this time, and begin no more", OPT_TEXT, NULL, NULL },
 	{ OPT_CUT_AT, "cut-at", "WHEN", "a partition stops what is sent or what arrives in it (delivery)",
@@ -179,6 +181,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_CHECK_PLAN: s->check_plan = o->argument; break;
 	case OPT_NEMESIS: net_setup_nemesis(setup, o); break;
 	case OPT_EVERY: net->fault.every_ns = duration_option(o, 1000000, DAY_NS); break;
+	case OPT_CHAIN: net->chain = opt_number(o, 0, CHAIN_FAULTS_MAX); break;
 	case OPT_HEAL_AFTER: net->fault.heal_after_ns = duration_option(o, 1, DAY_NS); break;
 	case OPT_CALM: net->fault.calm_ns = duration_option(o, 0, 365 * DAY_NS); break;
 	case OPT_CUT_AT: set_cut_at(net, o); break;
@@ -259,6 +262,7 @@ static enum exit_status run_seeds(struct setup *s)
 	if (s->net.plan_is_stdin)
 		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
 	o->argv = s->net.options.argv;
+	o->workload = s->net.workload.workload ? &s->net.workload : NULL;
 	o->nemesis = s->net.options.fault.nemesis;
 	o->every_ns = s->net.options.fault.every_ns;
 	return seeds_run(o);
@@ -271,6 +275,8 @@ static enum exit_status run(struct setup *s)
 	net_setup_check(&s->net);
 	if (!s->has_seed)
 		net_setup_seed(&s->net);
+	s->net.workload.chained = net->chain;
+	s->net.workload.patient = net->lockstep || net->fault.nemesis;
 	if (s->net.workload.workload)
 		return trial_run(net, &s->net.workload);
 	return net->twice ? lockstep_twice(net) : net->judge || net->keep ? lockstep_judged(net) :

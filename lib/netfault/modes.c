@@ -32,13 +32,13 @@ static const struct use { const char *options; unsigned modes; } uses[] = {
 	{ "members no-hints restart workload", NODES },
 	{ "supervise", REAL },
 	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
-	{ "lockstep virtual look-cost twice client requests scratch lose-unsynced stop judge", VIRTUAL_TIME },
+	{ "lockstep virtual look-cost twice client requests scratch lose-unsynced stop judge fault-chain", VIRTUAL_TIME },
 	{ "seeds jobs draw shrink", VIRTUAL_TIME },
 };
 
 /* Options that only modify another option. */
 static const struct { const char *options, *needed; } needs[] = {
-	{ "look-cost", "virtual" }, { "every", "nemesis" }, { "requests", "client" }, { "jobs draw shrink", "seeds" },
+	{ "look-cost", "virtual" }, { "every fault-chain", "nemesis" }, { "requests", "client" }, { "jobs draw shrink", "seeds" },
 	{ "stop", "until" },
 };
 

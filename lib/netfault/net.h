@@ -110,6 +110,7 @@ struct net_options {
 	/* Faults.  fault.nodes are filled in by net_run: the nodes, then the peers. */
 	struct fault_options fault;
 	const struct net_place *place;          /* of each of fault.orders */
+	uint64_t chain;                 /* faults per chain of --fault-chain; 0: the nemesis strikes at random times */
 	bool cut_at_send;
 	uint64_t until_ns;              /* the run ends then; FAULT_NEVER */
 	bool stop;                      /* its processes are left standing then; with lockstep */

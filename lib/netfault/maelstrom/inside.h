@@ -9,15 +9,15 @@
 
 #include "lib/core/fault/fault.h"
 #include "lib/base/json/wire.h"
-#include "lib/base/arrival.h"
 #include "lib/base/histogram.h"
+#include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 
 #define NEVER UINT64_MAX
 
 enum { TYPE_BYTES = 48, ERROR_BYTES = 128, KINDS_MAX = 8 };
 
-enum phase { PHASE_TELL, PHASE_LOAD, PHASE_REST, PHASE_LAST, PHASE_OVER };
+enum phase { PHASE_TELL, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
 
 /* A client and its current operation. A client has one request in flight at most. */
 struct op {
@@ -49,14 +49,15 @@ struct maelstrom {
 	const struct maelstrom_workload *workload;
 	void *self;                     /* the workload's state */
 	struct op *client;              /* client i is c(i+1), of node i % nodes */
-	uint32_t clients, next;         /* next: where the search for an idle client starts */
+	uint32_t clients;
 	uint32_t asking;                /* clients with a request in flight */
 	uint64_t late_ns;               /* no request times out before this */
 	bool *told, *read;              /* per node: it accepted the setup; its final read is done */
 	struct kind kind[KINDS_MAX];
 	enum phase phase;
 	uint64_t now_ns, since_ns;      /* since: the start of the phase, or NEVER */
-	struct arrival arrival;
+	struct arrivals arrivals;
+	bool recovered;                 /* see maelstrom_recovered */
 	struct fault_stream draws;
 	uint64_t drawn;
 	uint64_t processes, lines;      /* in the history */

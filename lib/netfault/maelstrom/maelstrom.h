@@ -2,8 +2,9 @@
  * maelstrom: Maelstrom's workloads. Clients send requests to the nodes, record a history and return a verdict.
  *
  *     tell    each node receives a setup message, such as the topology, and replies
- *     load    operations arrive at a steady rate; an idle client sends the next one to its own node
- *     rest    all faults have ended, and no operation starts
+ *     load    operations arrive at random times; an idle client sends the next one to its own node
+ *     retry   all faults have ended; the load continues while some kind of operation has never succeeded
+ *     rest    no operation starts
  *     last    a final read fetches each node's state
  *     over
  *
@@ -49,9 +50,13 @@ struct maelstrom_options {
 	uint64_t topology;              /* enum maelstrom_topology */
 	uint64_t level;                 /* enum judge_level, for transactions */
 	struct maelstrom_limits limits;
+	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; NULL: all */
+	bool timed;                     /* the settings give the length of the load phase */
+	bool chained;                   /* unless `timed`, the load phase lasts until maelstrom_recovered */
+	bool patient;                   /* there is a retry phase */
 };
 
-/* Parses the argument of --workload, NAME[:SETTING=VALUE,...], and fills in the defaults. Exits on an error. */
+/* Parses NAME[:SETTING=VALUE,...], which must outlive the options, and fills in the defaults. Exits on an error. */
 void maelstrom_read(struct maelstrom_options *, const struct opt_state *);
 const char *maelstrom_workload_name(const struct maelstrom_workload *);
 
@@ -69,6 +74,8 @@ void maelstrom_answer(struct maelstrom *, uint64_t now_ns, const char *line, siz
 void maelstrom_begun(struct maelstrom *, uint64_t now_ns, const char *node);
 /* Ends the run with a negative verdict because a node failed. `how` is the reason. */
 void maelstrom_failed(struct maelstrom *, uint64_t now_ns, const char *node, const char *how);
+/* Call when the nodes have recovered from a chain of faults, or no chain can follow. */
+void maelstrom_recovered(struct maelstrom *);
 /* Returns the time of the next turn, or UINT64_MAX if the run is over. */
 uint64_t maelstrom_due(const struct maelstrom *);
 /* True once the load phase has ended. The caller then ends all faults. */

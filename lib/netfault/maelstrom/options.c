@@ -80,6 +80,7 @@ static const struct setting {
 	{ "rest", AT(rest_ns), duration_option, 0, 24 * HOUR },
 	{ "timeout", AT(timeout_ns), duration_option, 1000000, HOUR },
 	{ "ops", AT(ops), opt_number, 1, UINT32_MAX },
+	{ "only", 0, NULL, 0, 0 },
 	{ "keys", AT(keys), opt_number, 1, 100000 },
 	{ "txn-ops", AT(txn_ops), opt_number, 1, 64 },
 	{ "topology", AT(topology), topology, 0, 0 },
@@ -91,7 +92,8 @@ static const struct setting {
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
-static void take_setting(struct maelstrom_options *w, const struct opt_state *o, char *text)
+/* `text` is a copy of the setting that starts at `original` in the argument. */
+static void take_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text)
 {
 	const char *names[SETTINGS + 1] = { NULL };
 	char *value = strchr(text, '='), given[64];
@@ -104,6 +106,13 @@ static void take_setting(struct maelstrom_options *w, const struct opt_state *o,
 		names[i] = settings[i].name;
 	s = &settings[opt_choice(o, "setting", text, names)];
 	snprintf(given, sizeof(given), "%s %s", o->given, text);
+	w->timed |= s->at == AT(time_ns) || s->at == AT(ops);
+	if (!s->read) {
+		w->only = original + (value - text);
+		if (!arrivals_check(w->only))
+			die_usage("%s '%s': must be rising numbers from 1 on, as 1-3+7", given, value);
+		return;
+	}
 	*(uint64_t *)((char *)w + s->at) = s->read(&(struct opt_state){ .given = given, .argument = value }, s->min, s->max);
 }
 
@@ -118,8 +127,11 @@ void maelstrom_read(struct maelstrom_options *w, const struct opt_state *o)
 	if (rest)
 		*rest++ = '\0';
 	read.workload = find(o, text);
-	while (rest && *rest)
-		take_setting(&read, o, strsep(&rest, ","));
+	while (rest && *rest) {
+		const char *original = o->argument + (rest - text);
+
+		take_setting(&read, o, original, strsep(&rest, ","));
+	}
 	if (read.level && read.workload != &maelstrom_txn_list_append && read.workload != &maelstrom_txn_rw_register)
 		die_usage("%s '%s': a level is for transactions: those of txn-list-append and txn-rw-register", o->given, o->argument);
 	free(text);

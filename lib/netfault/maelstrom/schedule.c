@@ -4,14 +4,19 @@
 
 static const uint64_t tell_ns = 20000000000;    /* for all nodes to accept the setup */
 
+static bool is_loading(const struct maelstrom *m)
+{
+	return m->phase == PHASE_LOAD || m->phase == PHASE_RETRY;
+}
+
 static void enter(struct maelstrom *m, enum phase phase)
 {
-	if (m->phase == PHASE_LOAD)
-		m->count.spent_ns = m->now_ns - m->since_ns;
+	if (is_loading(m))
+		m->count.spent_ns += m->now_ns - m->since_ns;
 	m->phase = phase;
 	m->since_ns = m->now_ns;
 	if (phase == PHASE_LOAD)
-		arrival_init(&m->arrival, m->now_ns, m->options.rate, false, 0);
+		arrivals_init(&m->arrivals, m->now_ns, &m->options);
 }
 
 static void give_up_late(struct maelstrom *m)
@@ -55,31 +60,72 @@ static bool somebody_wants(const struct maelstrom *m)
 	return false;
 }
 
-static bool load_is_over(const struct maelstrom *m)
+/* Returns the time at which the load phase or the retry phase ends at the latest. */
+static uint64_t load_ends_ns(const struct maelstrom *m)
 {
-	return m->now_ns >= m->since_ns + m->options.time_ns || (m->options.ops && m->count.ops >= m->options.ops);
+	if (m->phase == PHASE_RETRY)
+		return m->since_ns + m->options.rest_ns;
+	if (m->options.chained && !m->options.timed)
+		return m->recovered ? m->now_ns : NEVER;
+	return m->since_ns + m->options.time_ns;
 }
 
-/* Returns the next idle client whose node has accepted the setup, or m->clients if there is none. */
+static bool all_kinds_served(const struct maelstrom *m)
+{
+	const struct kind *k = m->kind;
+
+	while (k->f && k->served)
+		k++;
+	return !k->f;
+}
+
+/* Faults, or a slow start, can keep a correct program from serving anything. The retry phase prevents that verdict. */
+static bool load_is_over(const struct maelstrom *m)
+{
+	if (m->phase == PHASE_RETRY && (!m->options.patient || m->options.only || all_kinds_served(m)))
+		return true;
+	return m->now_ns >= load_ends_ns(m) || (m->options.ops && m->count.ops >= m->options.ops);
+}
+
+/*
+ * Returns an idle client whose node has accepted the setup, or m->clients if there is none. The arrival selects a node
+ * and one of its clients. The other clients of that node come next, and then those of the other nodes.
+ */
 static uint32_t idle_client(const struct maelstrom *m)
 {
-	for (uint32_t i = 0; i < m->clients && m->asking < m->clients; i++) {
-		uint32_t client = (m->next + i) % m->clients;
+	uint64_t bits = fault_bits(m->arrivals.draws, 0), nodes = m->options.nodes, each = m->options.clients;
 
-		if (!m->client[client].asking && m->told[m->client[client].node])
-			return client;
+	for (uint64_t i = 0; i < m->clients && m->asking < m->clients; i++) {
+		uint64_t node = ((bits & UINT32_MAX) + i / each) % nodes, client = ((bits >> 32) + i) % each * nodes + node;
+
+		if (!m->client[client].asking && m->told[node])
+			return (uint32_t)client;
 	}
 	return m->clients;
+}
+
+/* An operation that `only` leaves out is still generated, so that the later ones keep their keys and values. */
+static void leave_out(struct maelstrom *m, struct op *op)
+{
+	op->last = false;
+	m->workload->draw(m, op);
+	if (m->workload->lose)
+		m->workload->lose(m, op, false);
+	buf_clear(&op->asked, SIZE_MAX);
 }
 
 static void load(struct maelstrom *m)
 {
 	uint32_t client;
 
-	while (m->arrival.next_ns <= m->now_ns && !load_is_over(m) && (client = idle_client(m)) < m->clients) {
-		maelstrom_begin(m, client, m->arrival.next_ns, false);
-		arrival_advance(&m->arrival);
-		m->next = client + 1;
+	while (m->arrivals.next_ns <= m->now_ns && !load_is_over(m) && (client = idle_client(m)) < m->clients) {
+		m->draws = m->arrivals.draws;
+		m->drawn = 1;
+		if (m->arrivals.selected)
+			maelstrom_begin(m, client, m->arrivals.next_ns, false);
+		else
+			leave_out(m, &m->client[client]);
+		arrivals_advance(&m->arrivals);
 	}
 }
 
@@ -90,6 +136,7 @@ static bool phase_is_over(const struct maelstrom *m)
 	case PHASE_TELL:
 		return !somebody_wants(m);
 	case PHASE_LOAD:
+	case PHASE_RETRY:
 		return load_is_over(m);
 	case PHASE_REST:
 		return !m->asking && (!m->workload->last || m->now_ns >= m->since_ns + m->options.rest_ns);
@@ -111,7 +158,7 @@ static void step(struct maelstrom *m)
 	if (m->phase == PHASE_OVER)
 		return;
 	ask_nodes(m);
-	if (m->phase == PHASE_LOAD)
+	if (is_loading(m))
 		load(m);
 }
 
@@ -138,10 +185,10 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 		return m->now_ns;
 	if (m->phase == PHASE_TELL) {
 		due = least(due, m->since_ns + tell_ns);
-	} else if (m->phase == PHASE_LOAD) {
-		due = least(due, m->since_ns + m->options.time_ns);
+	} else if (is_loading(m)) {
+		due = least(due, load_ends_ns(m));
 		if (idle_client(m) < m->clients)
-			due = least(due, m->arrival.next_ns);
+			due = least(due, m->arrivals.next_ns);
 	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
 		due = least(due, m->since_ns + m->options.rest_ns);
 	}
@@ -151,9 +198,14 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 	return later(due, m->now_ns);
 }
 
+void maelstrom_recovered(struct maelstrom *m)
+{
+	m->recovered = true;
+}
+
 bool maelstrom_rests(const struct maelstrom *m)
 {
-	return m->phase >= PHASE_REST;
+	return m->phase >= PHASE_RETRY;
 }
 
 bool maelstrom_over(const struct maelstrom *m)

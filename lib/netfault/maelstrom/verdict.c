@@ -120,7 +120,7 @@ static bool has_failed(struct maelstrom *m, struct buf *why)
 		return true;
 	}
 	for (const struct kind *k = m->kind; k->f; k++) {
-		if (k->served)
+		if (k->served || m->options.only)
 			continue;
 		name_check(m, "served", k->f);
 		buf_printf(why, "none of %ju '%s' succeeded: %s", (uintmax_t)k->begun, k->f, *k->error ? k->error : "it was ended before");

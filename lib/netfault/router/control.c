@@ -129,6 +129,8 @@ static void carry_out(struct router *r, const struct fault_out *out)
 		const char *name = o->nodes;
 		size_t len;
 
+		if (o->kind == FAULT_ORDER_CALM && r->options->workload)
+			maelstrom_recovered(r->options->workload);
 		if (o->kind < FAULT_ORDER_CRASH || o->kind > FAULT_ORDER_SKEW || !name)
 			continue;               /* a network fault, already applied */
 		for (; *name; name += len + (name[len] != '\0')) {
@@ -141,20 +143,6 @@ static void carry_out(struct router *r, const struct fault_out *out)
 			r->calls->apply_fault(e, o);
 		}
 	}
-}
-
-/* As in Maelstrom, faults start only after all nodes are ready. */
-uint64_t router_faults_due(const struct router *r)
-{
-	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : traffic_deadline(r->faults.traffic);
-}
-
-void router_faults(struct router *r)
-{
-	struct fault_out out;
-
-	traffic_advance(r->faults.traffic, r->now_ns, &out);
-	carry_out(r, &out);
 }
 
 /* Applies a client's fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
@@ -184,6 +172,35 @@ void router_order(struct router *r, const struct fault_order *o)
 	router_look(r);
 	if (!traffic_order(r->faults.traffic, r->now_ns, o, &out))
 		carry_out(r, &out);
+}
+
+static uint64_t apply_for_chain(void *router, const struct fault_order *o)
+{
+	uint64_t id;
+
+	(void)order_fault(router, o, &id);      /* a brief crash has already ended, and few nodes allow few partitions */
+	return id;
+}
+
+static uint64_t next_step(const struct router *r)
+{
+	return r->faults.chain && !fault_net_calm(traffic_faults(r->faults.traffic)) ? chain_due(r->faults.chain) : FAULT_NEVER;
+}
+
+/* As in Maelstrom, faults start only after all nodes are ready. */
+uint64_t router_faults_due(const struct router *r)
+{
+	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : least(traffic_deadline(r->faults.traffic), next_step(r));
+}
+
+void router_faults(struct router *r)
+{
+	struct fault_out out;
+
+	traffic_advance(r->faults.traffic, r->now_ns, &out);
+	carry_out(r, &out);
+	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r->now_ns, apply_for_chain, r) && r->options->workload)
+		maelstrom_recovered(r->options->workload);
 }
 
 /* --- To clients --- */

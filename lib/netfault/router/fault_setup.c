@@ -141,6 +141,10 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	t.replay = r->replay;
 	t.fault.clients_known = r->clients;
 	t.fault.clients_known_count = r->client_count;
+	if (o->chain) {
+		t.chain = r->chain = chain_new(&t.fault, o->chain);
+		t.fault.nemesis = 0;
+	}
 	r->traffic = traffic_new(&t, &bad, &why);
 	if (!r->traffic && !why)
 		die(EXIT_SYSTEM, "no memory");
@@ -175,6 +179,7 @@ enum exit_status fault_setup_close(struct fault_setup *r, uint64_t now_ns, enum 
 	}
 	r->trace = NULL;
 	traffic_free(r->traffic);
+	chain_free(r->chain);
 	free(r->names);
 	free(r->group);
 	free(r->clients);

@@ -21,6 +21,7 @@ struct fault_setup {
 	struct trace *trace;            /* NULL: none */
 	const struct trace_replay *replay;      /* NULL: none */
 	struct traffic *traffic;
+	struct chain *chain;            /* NULL: none */
 	bool failed;                    /* a write of the trace has, and that was told */
 };
 

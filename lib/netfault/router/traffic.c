@@ -38,6 +38,7 @@ struct traffic {
 	struct fault_net *net;
 	struct trace *trace;
 	const struct trace_replay *replay;
+	struct chain *chain;
 	bool cut_at_send;
 	size_t bytes_max, bytes, of_clients;
 	struct traffic_links links;
@@ -70,6 +71,7 @@ struct traffic *traffic_new(const struct traffic_options *o, size_t *bad, const 
 	t->net = net;
 	t->trace = o->trace;
 	t->replay = o->replay;
+	t->chain = o->chain;
 	t->cut_at_send = o->cut_at_send;
 	t->bytes_max = o->bytes_max;
 	t->links.seed = fault.seed;
@@ -150,7 +152,7 @@ void traffic_link_elsewhere(struct traffic_link *l, bool elsewhere)
 
 bool traffic_idle(const struct traffic *t)
 {
-	return !t->trace && !t->replay && !t->queue.count && fault_net_quiet(t->net);
+	return !t->trace && !t->replay && !t->chain && !t->queue.count && fault_net_quiet(t->net);
 }
 
 static inline bool cut(const struct traffic *t, const struct traffic_link *l)
@@ -329,6 +331,8 @@ bool traffic_send(struct traffic *t, uint64_t now_ns, struct traffic_link *l, co
 	t->counts.sent++;
 	if (t->trace)
 		trace_send(t->trace, now_ns, traffic_link_names(l), l->seq, line, len);
+	if (t->chain)
+		chain_see(t->chain, now_ns, l->from_index, l->to_index, line, len);
 	if (t->replay && trace_replay_fate(t->replay, traffic_link_names(l), l->seq, &told))
 		return send_replayed(t, now_ns, l, line, len, &told);
 	if (t->cut_at_send && cut(t, l)) {

@@ -14,6 +14,7 @@
 #include "lib/core/fault/fault.h"
 #include "lib/base/json/wire.h"
 #include "lib/format/trace/trace.h"
+#include "lib/netfault/router/chain.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,6 +25,7 @@ struct traffic_options {
 	bool cut_at_send;                       /* a partition stops what is sent in it; else what would arrive in it */
 	struct trace *trace;                    /* or NULL; the caller's */
 	const struct trace_replay *replay;      /* or NULL; the caller's */
+	struct chain *chain;                    /* sees each line that is sent; or NULL; the caller's */
 	size_t bytes_max;                       /* under way at once; more is lost with why "queue"; 0: no bound */
 };
 

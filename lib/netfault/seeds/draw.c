@@ -3,17 +3,26 @@
  *
  * One seed in four uses all kinds of --nemesis. The others use a random subset, because some bugs appear only on a
  * mostly quiet network. The interval between faults also varies.
+ *
+ * With a workload, most seeds run one chain of faults under a light load. Such a run is short, so the search tries
+ * many, and a failure is small before it is shrunk. Chains grow with the seed, as test cases do in QuickCheck.
  */
 #include "lib/base/duration.h"
 #include "lib/base/shell.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
+#include "lib/netfault/net.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ALL_OF = 4, KINDS_MAX = 16 };
+enum {
+	ALL_OF = 4,
+	UNCHAINED_EVERY = 16,           /* a seed that is a multiple of this has faults at random times, and the full load */
+	CHAIN_MIN = 3, CHAIN_MAX = 16,
+	SEEDS_PER_FAULT = 200,          /* the longest chain grows by one fault in this many seeds */
+};
 
 struct die { struct fault_stream stream; uint64_t n; };
 
@@ -37,11 +46,42 @@ static unsigned draw_kinds(struct die *d, unsigned of)
 	return kinds;
 }
 
+static void set_default(struct recipe *r, const char *setting, const char *value)
+{
+	if (!recipe_has_setting(r, "workload", setting))
+		recipe_set(r, "workload", setting, value);
+}
+
+/* Limits such as availability=99% hold only for the load and the faults that the user had in mind. */
+static bool may_chain(const struct seeds_options *o, const struct recipe *r)
+{
+	static const struct maelstrom_limits none;
+
+	return o->workload && !memcmp(&o->workload->limits, &none, sizeof(none)) && !recipe_find(r, "fault-chain") &&
+	       r->seed % UNCHAINED_EVERY;
+}
+
+static void draw_chain(struct die *d, struct recipe *r)
+{
+	static const char *const rate[] = { "5", "10", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
+	char length[32];
+
+	snprintf(length, sizeof(length), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN))));
+	recipe_add(r, "fault-chain", length);
+	set_default(r, "rate", rate[roll(d, 4)]);
+	/* A node that is cut off holds its requests. It must still get more. */
+	set_default(r, "clients", "10");
+	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
+	if (!recipe_find(r, "delay"))
+		recipe_add(r, "delay", delay[roll(d, 4)]);
+}
+
 static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct recipe *r)
 {
 	struct die d = { fault_stream(seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
 	struct buf kinds = { 0 };
+	bool chains = may_chain(o, r);
 
 	if (!o->nemesis)
 		return;
@@ -49,9 +89,11 @@ static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct re
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);
 	buf_release(&kinds);
-	/* From a quarter of --every to twice --every. */
-	duration_write(every, (o->every_ns / 4) << roll(&d, 4));
+	/* From a quarter of --every to twice --every. In a chain, --every is only a time limit. */
+	duration_write(every, chains ? o->every_ns : (o->every_ns / 4) << roll(&d, 4));
 	recipe_add(r, "every", every);
+	if (chains)
+		draw_chain(&d, r);
 }
 
 /* --- The command of --draw --- */

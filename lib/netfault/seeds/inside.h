@@ -6,6 +6,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
+#include "lib/core/fault/fault.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/seeds/seeds.h"
 
@@ -30,10 +31,14 @@ void recipe_copy(struct recipe *to, const struct recipe *from);
 void recipe_add(struct recipe *, const char *name, const char *argument);
 /* Removes every occurrence of an option. */
 void recipe_remove(struct recipe *, const char *name);
+/* Removes one occurrence of an option, counted from 0. */
+void recipe_remove_one(struct recipe *, const char *name, size_t occurrence);
+size_t recipe_count(const struct recipe *, const char *name);
 /* Returns the argument of the option's last occurrence, or NULL if it is absent. */
 const char *recipe_find(const struct recipe *, const char *name);
 /* Adds or replaces a setting in an option of the form NAME[:SETTING=VALUE,...], if the option is present. */
 void recipe_set(struct recipe *, const char *option, const char *setting, const char *value);
+bool recipe_has_setting(const struct recipe *, const char *option, const char *setting);
 /* Returns an argv, to be freed by router_free_words. `plan` is the path of a file that contains recipe.plan. */
 char **recipe_words(const struct recipe *, const char *plan);
 /* Appends the same command as one line for a shell. */
@@ -87,6 +92,34 @@ uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void 
 
 /* Builds the recipe of a seed from the options. */
 void draw_recipe(const struct seeds_options *, uint64_t seed, struct recipe *);
+
+/* --- items.c: the parts of a run that shrinking can remove --- */
+
+enum item_kind { ITEM_FAULT, ITEM_OPTION, ITEM_REQUEST };
+
+struct item {
+	enum item_kind kind;
+	bool off;                       /* removed */
+	struct fault_order fault;       /* a line of the plan */
+	char *option;                   /* an option that only causes faults, such as loss=5% */
+	uint64_t number;                /* of a workload's operation */
+};
+
+struct items { struct item *item; size_t count, room; };
+
+/* The size of a traced run. calm_ns: when all faults were ended, or 0. */
+struct extent { uint64_t requests, calm_ns, end_ns; };
+
+void items_release(struct items *);
+/* Returns the number of items of this kind that are not removed. */
+size_t items_left(const struct items *, enum item_kind);
+/* Adds the faults of a trace. */
+struct extent items_read_trace(struct items *, const char *path);
+/* Moves the options that only cause faults from the recipe to the items. */
+void items_take_options(struct items *, struct recipe *);
+void items_add_requests(struct items *, uint64_t count);
+/* Adds the remaining items to the recipe. */
+void items_put(const struct items *, struct recipe *);
 
 /* --- shrink.c --- */
 

@@ -42,15 +42,31 @@ static bool is(const char *word, const char *name)
 	return !strncmp(word, name, len) && (!word[len] || word[len] == '=');
 }
 
-void recipe_remove(struct recipe *r, const char *name)
+void recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
 {
 	struct buf left = { 0 };
+	size_t seen = 0;
 
 	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
-		if (!is(w, name))
+		if (!is(w, name) || seen++ != occurrence)
 			buf_add(&left, w, strlen(w) + 1);
 	buf_release(&r->words);
 	r->words = left;
+}
+
+size_t recipe_count(const struct recipe *r, const char *name)
+{
+	size_t count = 0;
+
+	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+		count += is(w, name);
+	return count;
+}
+
+void recipe_remove(struct recipe *r, const char *name)
+{
+	while (recipe_count(r, name))
+		recipe_remove_one(r, name, 0);
 }
 
 const char *recipe_find(const struct recipe *r, const char *name)
@@ -83,6 +99,15 @@ void recipe_set(struct recipe *r, const char *option, const char *setting, const
 	recipe_remove(r, option);
 	recipe_add(r, option, b.at);
 	buf_release(&b);
+}
+
+bool recipe_has_setting(const struct recipe *r, const char *option, const char *setting)
+{
+	const char *at = recipe_find(r, option);
+
+	for (at = at ? strchr(at, ':') : NULL; at && !is(at + 1, setting);)
+		at = strchr(at + 1, ',');
+	return at;
 }
 
 char **recipe_words(const struct recipe *r, const char *plan)

@@ -8,6 +8,7 @@
 #define SEEDS_SEEDS_H
 
 #include "lib/base/err.h"
+#include "lib/netfault/maelstrom/maelstrom.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -34,6 +35,7 @@ struct seeds_options {
 	unsigned jobs;                  /* parallel runs; 0: one per processor */
 	const struct seeds_word *given; /* all options but --seed, --nemesis and --every; ends with a NULL name */
 	char *const *argv;              /* the words after `--`, or NULL */
+	const struct maelstrom_options *workload;       /* or NULL */
 	unsigned nemesis;               /* FAULT_NEMESIS bits; each seed chooses a subset */
 	uint64_t every_ns;              /* --every; each seed scales it */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */

@@ -1,44 +1,41 @@
 /*
  * shrink: minimizes a failing run while it still fails in the same way.
  *
- * The faults in the run's trace become a plan, which replaces --nemesis. Delta debugging (Zeller, Hildebrandt:
- * "Simplifying and Isolating Failure-Inducing Input", 2002) removes the faults and link options that are not needed:
- * first all, then halves, quarters, and single items. Bisection reduces the duration before that step, and the number
- * of requests after it.
+ * The faults in the run's trace become a plan, which replaces --nemesis. The run is first cut at the time of its
+ * failure. Delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-Inducing Input", 2002) then removes
+ * the faults that are not needed: first all, then halves, quarters, and single ones. Clients follow, and then a
+ * workload's requests, again by delta debugging. Bisection serves where the time is unknown, and for the requests of
+ * client processes, of which only the last ones can be removed.
  *
  * A judge or client may fail only because a run is too short. So a shorter run counts only if an equally short control
  * run, which normally passes, still passes. A node's death or a workload's violation needs no control.
  */
 #include "lib/base/duration.h"
-#include "lib/netfault/maelstrom/maelstrom.h"
-#include "lib/format/plan/plan.h"
+#include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/seeds/inside.h"
-#include "lib/format/trace/trace.h"
 #include "lib/netfault/net.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3 };
+enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000 };
 
 static const uint64_t MS = 1000000;
-
-/* A candidate for removal: a fault (a line of a plan) or an option. */
-struct item { char *text; bool option, off; };
 
 struct shrinker {
 	struct pool *pool;
 	struct recipe base;             /* without the items */
-	struct item *item;
-	size_t items, room;
+	struct items items;
+	const struct maelstrom_options *workload;       /* or NULL */
 	const struct verdict *verdict;  /* of the original run */
 
 	/* The current pass: pieces of `size` remaining items, starting from the end. */
 	size_t *live, lives, size, skipped;
 
-	/* The size of the original run, and the control run. */
-	uint64_t requests, until_ns;
+	/* The size of the smallest failing run so far, and the control run. */
+	uint64_t requests, until_ns, clients;
+	uint64_t failed_ns;             /* the time of its failure; 0: unknown */
 	struct recipe control;
 	bool needs_control, controlled;
 };
@@ -47,10 +44,13 @@ struct shrinker {
 
 static bool is_same(void *what, uint64_t i, const struct verdict *v)
 {
-	const struct shrinker *s = what;
+	struct shrinker *s = what;
+	bool same = verdict_same(v, s->verdict);
 
 	(void)i;
-	return verdict_same(v, s->verdict);
+	if (same)
+		s->failed_ns = v->failure.at_ns;
+	return same;
 }
 
 /* A run that must fail and a run that must pass, executed in parallel. Either may be NULL. */
@@ -91,67 +91,26 @@ static bool holds(struct shrinker *s, const struct recipe *fails, const struct r
 
 /* --- Reading the original run --- */
 
-static void add_item(struct shrinker *s, char *text, bool option)
+static uint64_t ms_after(uint64_t ns)
 {
-	MUST_RESERVE(s->item, s->room, s->items + 1);
-	s->item[s->items++] = (struct item){ .text = text, .option = option };
+	return (ns / MS + 1) * MS;
 }
 
-static void add_fault(struct shrinker *s, const struct trace_event *e)
+/* A workload's requests are limited by its rate. Its clients also send setup messages and final reads. */
+static void limit_requests(struct shrinker *s)
 {
-	struct fault_order order;
-	struct plan_error error;
-	struct buf b = { 0 };
-
-	if (plan_parse(&order, e->fault.p, e->fault.len, true, &error))
-		return;
-	order.at_ns = e->at;
-	order.id = 0;
-	if (order.kind != FAULT_ORDER_CALM) {
-		plan_print(&b, &order, true);
-		buf_puts(&b, "\n");
-		buf_putc(&b, '\0');
-		add_item(s, b.at, false);
-	}
-	fault_order_release(&order);
+	if (s->workload)
+		s->requests = least(s->requests, arrivals_most(s->workload, s->until_ns));
 }
 
-/* Lists the node names, with a NUL before and after each. */
-static void list_nodes(const struct trace_event *header, struct buf *nodes)
+/* A workload is shortened through its load phase, which ends with the faults. */
+static void measure(struct shrinker *s, struct extent e)
 {
-	char name[WIRE_NAME_BYTES_MAX + 1];
-
-	buf_putc(nodes, '\0');
-	for (size_t i = 0; trace_header_string(header, "nodes", i, name, sizeof(name)); i++)
-		buf_add(nodes, name, strlen(name) + 1);
-}
-
-static bool is_request(const struct trace_event *e, const struct buf *nodes)
-{
-	char name[WIRE_NAME_BYTES_MAX + 2] = "";
-
-	if (!e->message.p || !memmem(e->message.p, e->message.len, "\"msg_id\"", 8) || e->src.len > WIRE_NAME_BYTES_MAX)
-		return false;
-	memcpy(name + 1, e->src.p, e->src.len);
-	return strcmp(name + 1, "net") != 0 && nodes->len && !memmem(nodes->at, nodes->len, name, e->src.len + 2);
-}
-
-static void read_trace(struct shrinker *s, const char *path)
-{
-	struct trace_reader *r = trace_reader_open(path);
-	struct buf nodes = { 0 };
-	struct trace_event e;
-
-	while (r && trace_next(r, &e) > 0) {
-		if (e.kind == TRACE_HEADER)
-			list_nodes(&e, &nodes);
-		if (e.kind == TRACE_FAULT && !e.ends)
-			add_fault(s, &e);
-		s->requests += e.kind == TRACE_SEND && is_request(&e, &nodes);
-		s->until_ns = (e.at / MS + 1) * MS;
-	}
-	trace_reader_free(r);
-	buf_release(&nodes);
+	s->requests = e.requests;
+	s->until_ns = ms_after(s->workload && e.calm_ns ? e.calm_ns : e.end_ns);
+	if (s->workload && !recipe_find(&s->base, "fault-chain"))
+		s->until_ns = least(ms_after(e.end_ns), s->workload->time_ns);
+	limit_requests(s);
 }
 
 /* Repeats the run and reads its trace. Returns true if it fails in the same way. */
@@ -166,48 +125,18 @@ static bool record(struct shrinker *s, const struct recipe *r)
 	recipe_add(&traced, "trace", nameless_path(path, fd));
 	again = holds(s, &traced, NULL);
 	if (again)
-		read_trace(s, path);
+		measure(s, items_read_trace(&s->items, path));
 	recipe_release(&traced);
 	close(fd);
 	return again;
 }
 
-/* Turns the options that only cause faults into items. */
-static void take_options(struct shrinker *s)
-{
-	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate" };
-
-	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
-		const char *argument = recipe_find(&s->base, faults[i]);
-		struct buf b = { 0 };
-
-		if (!argument)
-			continue;
-		buf_printf(&b, "%s=%s", faults[i], argument);
-		buf_putc(&b, '\0');
-		recipe_remove(&s->base, faults[i]);
-		add_item(s, b.at, true);
-	}
-}
-
-/* --- Removing faults --- */
-
-static void put_items(const struct shrinker *s, struct recipe *r)
-{
-	for (size_t i = 0; i < s->items; i++) {
-		if (s->item[i].off)
-			continue;
-		if (s->item[i].option)
-			recipe_add(r, s->item[i].text, NULL);
-		else
-			buf_puts(&r->plan, s->item[i].text);
-	}
-}
+/* --- Removing items --- */
 
 static void whole(const struct shrinker *s, struct recipe *r)
 {
 	recipe_copy(r, &s->base);
-	put_items(s, r);
+	items_put(&s->items, r);
 }
 
 static void set_piece(struct shrinker *s, uint64_t number, bool off)
@@ -215,7 +144,7 @@ static void set_piece(struct shrinker *s, uint64_t number, bool off)
 	size_t end = s->lives - number * s->size, from = end > s->size ? end - s->size : 0;
 
 	for (size_t i = from; i < end; i++)
-		s->item[s->live[i]].off = off;
+		s->items.item[s->live[i]].off = off;
 }
 
 static void without_piece(void *what, uint64_t i, struct recipe *r)
@@ -227,25 +156,27 @@ static void without_piece(void *what, uint64_t i, struct recipe *r)
 	set_piece(s, s->skipped + i, false);
 }
 
-static void list_live(struct shrinker *s)
+static void list_live(struct shrinker *s, bool requests)
 {
 	s->lives = 0;
-	for (size_t i = 0; i < s->items; i++)
-		if (!s->item[i].off)
+	for (size_t i = 0; i < s->items.count; i++)
+		if (!s->items.item[i].off && (s->items.item[i].kind == ITEM_REQUEST) == requests)
 			s->live[s->lives++] = i;
 }
 
-/* Tries to remove each piece of this size. Returns true if any was removed. */
-static bool drop_pieces(struct shrinker *s, size_t size)
+/* Tries to remove each piece of this size, but never the last request. Returns true if any was removed. */
+static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
 {
 	bool any = false;
 
-	list_live(s);
+	list_live(s, requests);
 	s->size = size;
 	for (s->skipped = 0; s->skipped * size < s->lives && !over(s); s->skipped++) {
 		uint64_t left = (s->lives + size - 1) / size - s->skipped, found;
 		struct verdict v;
 
+		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
+			break;
 		found = pool_first(s->pool, left, without_piece, is_same, s, &v);
 		verdict_release(&v);
 		s->skipped += found;
@@ -257,21 +188,25 @@ static bool drop_pieces(struct shrinker *s, size_t size)
 	return any;
 }
 
-static void drop_items(struct shrinker *s)
+/* Removes requests, or faults and link options. Returns true if any was removed. */
+static bool drop_items(struct shrinker *s, bool requests)
 {
-	s->live = must_calloc(s->items + 1, sizeof(*s->live));
-	list_live(s);
+	bool any = false;
+
+	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
+	list_live(s, requests);
 	for (size_t size = s->lives; size > 1; size = (size + 1) / 2)
-		drop_pieces(s, size);
-	while (drop_pieces(s, 1))
-		;
+		any |= drop_pieces(s, size, requests);
+	while (drop_pieces(s, 1, requests))
+		any = true;
 	free(s->live);
+	return any;
 }
 
-/* --- Reducing duration and requests --- */
+/* --- Reducing duration, clients and requests --- */
 
 /* The settings that determine the size of a workload. */
-static const char load_time[] = "time", load_ops[] = "ops";
+static const char load_time[] = "time", load_ops[] = "ops", load_clients[] = "clients";
 
 static void set_number(struct recipe *r, const char *option, uint64_t number, bool time)
 {
@@ -281,7 +216,7 @@ static void set_number(struct recipe *r, const char *option, uint64_t number, bo
 		duration_write(text, number);
 	else
 		snprintf(text, sizeof(text), "%ju", (uintmax_t)number);
-	if (option == load_time || option == load_ops) {
+	if (option == load_time || option == load_ops || option == load_clients) {
 		recipe_set(r, "workload", option, text);
 		return;
 	}
@@ -305,19 +240,34 @@ static void find_control(struct shrinker *s)
 	recipe_release(&full);
 }
 
+/* Keeps the changed base and control if the run still fails. Releases the pair that it does not keep. */
+static bool adopt(struct shrinker *s, struct recipe base, struct recipe control)
+{
+	struct recipe r;
+	bool fails;
+
+	recipe_copy(&r, &base);
+	items_put(&s->items, &r);
+	fails = (s->controlled || !s->needs_control) && holds(s, &r, s->needs_control ? &control : NULL);
+	recipe_release(&r);
+	recipe_release(fails ? &s->base : &base);
+	recipe_release(fails ? &s->control : &control);
+	if (fails) {
+		s->base = base;
+		s->control = control;
+	}
+	return fails;
+}
+
 static bool enough(struct shrinker *s, const char *option, uint64_t number, bool time)
 {
-	struct recipe r, control;
-	bool is_enough;
+	struct recipe base, control;
 
-	whole(s, &r);
-	set_number(&r, option, number, time);
+	recipe_copy(&base, &s->base);
+	set_number(&base, option, number, time);
 	recipe_copy(&control, &s->control);
 	set_number(&control, option, number, time);
-	is_enough = holds(s, &r, s->needs_control ? &control : NULL);
-	recipe_release(&r);
-	recipe_release(&control);
-	return is_enough;
+	return adopt(s, base, control);
 }
 
 /* Bisects for the smallest value that still fails, to within an eighth. */
@@ -333,89 +283,127 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 		else
 			too_few = middle;
 	}
-	if (found < most) {
-		set_number(&s->base, option, found, time);
-		set_number(&s->control, option, found, time);
-	}
 	return found;
+}
+
+/* Cuts the run at the time of its failure. If that is unknown, or is after a workload's load, `bisect` searches. */
+static void shorten(struct shrinker *s, bool bisect)
+{
+	const char *option = s->workload ? load_time : "until";
+	uint64_t cut_ns = ms_after(s->failed_ns);
+
+	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns, true))
+		s->until_ns = cut_ns;
+	else if (bisect)
+		s->until_ns = find_least(s, option, s->until_ns, MS, true);
+	limit_requests(s);
+}
+
+/* A run keeps one client process, because it would otherwise end differently. */
+static void drop_clients(struct shrinker *s)
+{
+	if (s->workload)
+		s->clients = find_least(s, load_clients, s->clients, 1, false);
+	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);) {
+		struct recipe base, control;
+
+		recipe_copy(&base, &s->base);
+		recipe_remove_one(&base, "client", i);
+		recipe_copy(&control, &s->control);
+		recipe_remove_one(&control, "client", i);
+		(void)adopt(s, base, control);
+	}
+}
+
+/* Turns a workload's requests into items. Returns false if the run then fails differently or not at all. */
+static bool select_requests(struct shrinker *s)
+{
+	size_t before = s->items.count;
+
+	if (!s->workload || s->needs_control || s->requests > REQUEST_ITEMS_MAX)
+		return false;
+	items_add_requests(&s->items, s->requests);
+	if (enough(s, load_time, s->until_ns, true))
+		return true;
+	s->items.count = before;
+	return false;
 }
 
 /* --- The whole search --- */
 
-static size_t faults(const struct shrinker *s)
+static bool fails_as_plan(struct shrinker *s)
 {
-	size_t count = 0;
-
-	for (size_t i = 0; i < s->items; i++)
-		count += !s->item[i].option && !s->item[i].off;
-	return count;
-}
-
-static void plan_it(struct shrinker *s, struct shrunk *told)
-{
-	static const char *const drawn[] = { "nemesis", "every", "heal-after", "plan" };
+	static const char *const drawn[] = { "nemesis", "every", "fault-chain", "heal-after", "plan" };
 	struct recipe planned;
+	bool fails;
 
+	if (recipe_find(&s->base, "fault-chain"))
+		set_number(&s->base, load_time, s->until_ns, true);
 	for (size_t i = 0; i < sizeof(drawn) / sizeof(*drawn); i++)
 		recipe_remove(&s->base, drawn[i]);
 	buf_release(&s->base.plan);
-	take_options(s);
+	items_take_options(&s->items, &s->base);
 	whole(s, &planned);
-	told->planned = holds(s, &planned, NULL);
+	fails = holds(s, &planned, NULL);
 	recipe_release(&planned);
+	return fails;
 }
 
-/* A workload is shortened through its load phase, so its settings give the initial size. */
-static void measure_workload(struct shrinker *s, const char *workload)
+static void reduce(struct shrinker *s)
 {
-	struct opt_state o = { .given = "--workload", .argument = workload };
-	struct maelstrom_options w;
-
-	maelstrom_read(&w, &o);
-	s->until_ns = least(s->until_ns, w.time_ns);
-	s->requests = w.rate / 1000 * (w.time_ns / MS) / MS + 1;
-	s->requests = w.ops ? least(w.ops, s->requests) : s->requests;
+	s->needs_control = s->verdict->failure.source != FAILURE_NODE && s->verdict->failure.source != FAILURE_WORKLOAD;
+	if (s->needs_control)
+		find_control(s);
+	shorten(s, true);
+	drop_items(s, false);
+	drop_clients(s);
+	if (!select_requests(s)) {
+		s->requests = find_least(s, s->workload ? load_ops : "requests", s->requests, 1, false);
+		return;
+	}
+	/* Fewer requests change the nodes' timing, so a fault or a client that was needed may now be removed. */
+	while (drop_items(s, true)) {
+		shorten(s, false);
+		drop_clients(s);
+		if (!drop_items(s, false))
+			break;
+	}
+	s->requests = items_left(&s->items, ITEM_REQUEST);
 }
 
 void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v, struct shrunk *told)
 {
 	struct shrinker s = { .pool = pool, .verdict = v };
-	const char *workload = recipe_find(r, "workload");
+	struct maelstrom_options workload;
 	uint64_t runs = pool->runs;
 
 	*told = (struct shrunk){ .runs = 0 };
 	if (!o->shrink_ns)
 		return;
+	if (recipe_find(r, "workload")) {
+		maelstrom_read(&workload, &(struct opt_state){ .given = "--workload", .argument = recipe_find(r, "workload") });
+		s.workload = &workload;
+		s.clients = workload.clients;
+	}
 	pool->until_ns = monotonic_ns() + o->shrink_ns;
 	recipe_copy(&s.base, r);
 	told->again = record(&s, r);
-	if (workload)
-		measure_workload(&s, workload);
-	told->faults_before = faults(&s);
-	told->until_ns = told->until_before_ns = s.until_ns;
-	told->requests = told->requests_before = s.requests;
-	if (told->again)
-		plan_it(&s, told);
+	told->faults_before = items_left(&s.items, ITEM_FAULT);
+	told->until_before_ns = s.until_ns;
+	told->requests_before = s.requests;
+	told->planned = told->again && fails_as_plan(&s);
 	if (told->planned) {
-		/* Shorten the run first, which makes all later attempts faster. */
-		s.needs_control = v->failure.source != FAILURE_NODE && v->failure.source != FAILURE_WORKLOAD;
-		if (s.needs_control)
-			find_control(&s);
-		if (s.controlled || !s.needs_control)
-			told->until_ns = find_least(&s, workload ? load_time : "until", s.until_ns, MS, true);
-		drop_items(&s);
-		if ((s.controlled || !s.needs_control) && s.requests)
-			told->requests = find_least(&s, workload ? load_ops : "requests", s.requests, 1, false);
+		reduce(&s);
 		recipe_release(r);
 		whole(&s, r);
 	}
 	told->late = !told->planned && over(&s);
-	told->faults = faults(&s);
+	told->faults = items_left(&s.items, ITEM_FAULT);
+	told->until_ns = s.until_ns;
+	told->requests = s.requests;
 	told->runs = pool->runs - runs;
 	pool->until_ns = 0;
-	for (size_t i = 0; i < s.items; i++)
-		free(s.item[i].text);
-	free(s.item);
+	items_release(&s.items);
 	recipe_release(&s.base);
 	recipe_release(&s.control);
 }

@@ -1,0 +1,318 @@
+/* chain: see chain.h */
+#include "lib/netfault/router/chain.h"
+#include "lib/base/buf.h"
+#include "lib/base/err.h"
+#include "lib/base/json/wire.h"
+#include "lib/netfault/net.h"
+
+#include <stdlib.h>
+
+enum {
+	TYPES_MAX = 64,                 /* further types of messages count as the last one */
+	SPAN_MAX = 4,                   /* steps that a fault lasts */
+	RECOVERY_REPLIES = 8,           /* end the step before a chain and the step after it */
+	GRAIN_NS = 10000,               /* steps end at multiples of this */
+	MS = 1000000,
+};
+
+enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, MOVES };
+
+static const struct {
+	unsigned kinds, weight;         /* one of these kinds of --nemesis must be given */
+	bool silences;                  /* the target cannot serve as the hub */
+} moves[MOVES] = {
+	[CUT] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE, 16, true },
+	[MUTE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 2, true },
+	[DEAFEN] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 1, false },
+	[BRIDGE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_LINKS, 5, false },
+	[PAUSE] = { FAULT_NEMESIS_PAUSE, 6, true },
+	[CRASH] = { FAULT_NEMESIS_CRASH, 3, true },
+	[CRASH_ALL] = { FAULT_NEMESIS_CRASH_ALL, 1, false },
+	[SKEW] = { FAULT_NEMESIS_SKEW, 1, false },
+	[LOSS] = { FAULT_NEMESIS_LOSS, 1, false },
+	[SLOW] = { FAULT_NEMESIS_SLOW, 2, false },
+};
+
+/* A step's fault, and the events that end the step. A count of 0 never ends it. */
+struct step {
+	enum move move;
+	bool at_hub;
+	uint64_t replies, after_takeover, reactions;
+	uint64_t patience;              /* the time limit, as a multiple of reaction_ns */
+};
+
+struct node {
+	uint64_t sent[TYPES_MAX];       /* before the first fault */
+	size_t last_type;
+	uint64_t silent_until;          /* the number of the step that ends its silence */
+};
+
+struct chain {
+	struct fault_options options;
+	struct fault_stream stream;
+	uint64_t drawn, length;
+	struct node *node;
+	struct { uint64_t hash; bool of_clients; } type[TYPES_MAX];
+	size_t types, hub_type;
+	uint64_t hub_sent;              /* the highest count in any node's `sent` */
+	size_t hub, reactor;            /* reactor: the node that reacted last */
+	uint64_t reaction_ns;           /* the longest time from silencing the hub to a reaction; 0: unknown */
+
+	struct step last, left;         /* the step of the last fault; what the current step still waits for */
+	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
+	uint64_t began_ns, due_ns;
+	bool taken_over, measuring, recovering;
+	struct { uint64_t id, until; } force[SPAN_MAX];         /* indexed by the step in which the fault started */
+};
+
+static uint64_t roll(struct chain *c, uint64_t bound)
+{
+	return fault_below(c->stream, c->drawn++, bound);
+}
+
+struct chain *chain_new(const struct fault_options *o, uint64_t length)
+{
+	struct chain *c = must_calloc(1, sizeof(*c));
+
+	c->options = *o;
+	c->stream = fault_stream(o->seed, "chain", "", 0, "", 0);
+	c->length = length;
+	c->node = must_calloc(o->node_count, sizeof(*c->node));
+	c->left.replies = 2 + roll(c, RECOVERY_REPLIES);
+	c->due_ns = o->every_ns;
+	return c;
+}
+
+void chain_free(struct chain *c)
+{
+	if (c)
+		free(c->node);
+	free(c);
+}
+
+uint64_t chain_due(const struct chain *c)
+{
+	return c->due_ns;
+}
+
+/* --- Watching the traffic --- */
+
+static size_t type_of(struct chain *c, struct wire_text name)
+{
+	uint64_t hash = fault_stream(0, "", name.p, name.len, "", 0).key;
+	size_t i = 0;
+
+	while (i < c->types && i + 1 < TYPES_MAX && c->type[i].hash != hash)
+		i++;
+	if (i == c->types)
+		c->type[c->types++].hash = hash;
+	return i;
+}
+
+static void end_step_at(struct chain *c, uint64_t at_ns)
+{
+	c->due_ns = least(c->due_ns, (at_ns / GRAIN_NS + 1) * GRAIN_NS);
+}
+
+static void count_down(struct chain *c, uint64_t *left, uint64_t now_ns)
+{
+	if (*left && !--*left)
+		end_step_at(c, now_ns);
+}
+
+static void limit_step(struct chain *c, uint64_t now_ns)
+{
+	if (c->reaction_ns && c->left.patience)
+		end_step_at(c, later(now_ns, c->began_ns + c->left.patience * c->reaction_ns));
+}
+
+static void see_reaction(struct chain *c, uint64_t now_ns, size_t from)
+{
+	c->reactor = from;
+	count_down(c, &c->left.reactions, now_ns);
+	if (!c->measuring)
+		return;
+	c->measuring = false;
+	c->reaction_ns = later(c->reaction_ns, now_ns - c->began_ns);
+	limit_step(c, now_ns);
+}
+
+static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t type)
+{
+	struct node *n = &c->node[from];
+
+	if (!c->steps && ++n->sent[type] >= c->hub_sent) {
+		c->hub_sent = n->sent[type];
+		c->hub_type = type;
+	}
+	if (type == c->hub_type) {
+		c->taken_over |= from != c->hub;
+		c->hub = from;
+	}
+	if (c->taken_over)
+		count_down(c, &c->left.after_takeover, now_ns);
+	if (type != n->last_type && from != c->hub)
+		see_reaction(c, now_ns, from);
+	n->last_type = type;
+}
+
+void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *text, size_t len)
+{
+	struct wire_line line;
+	size_t type;
+
+	if ((from >= 0 && c->node[from].silent_until > c->steps) || wire_parse(&line, text, len))
+		return;
+	type = type_of(c, line.type);
+	/* A request or reply that a node forwards shows nothing about its role. */
+	c->type[type].of_clients |= from < 0 || to < 0;
+	if (!c->type[type].of_clients)
+		see_message(c, now_ns, (size_t)from, type);
+	if (from < 0 || to >= 0 || line.in_reply_to.kind == WIRE_ABSENT || wire_text_is(line.type, "error"))
+		return;
+	if (!c->hub_sent)
+		c->hub = (size_t)from;
+	count_down(c, &c->left.replies, now_ns);
+}
+
+/* --- Choosing a fault --- */
+
+/* Chooses a move with a probability that follows its weight. */
+static enum move draw_move(struct chain *c)
+{
+	enum move chosen = CUT;
+	uint64_t total = 0;
+
+	for (enum move m = 0; m < MOVES; m++)
+		if (moves[m].kinds & c->options.nemesis && roll(c, total += moves[m].weight) < moves[m].weight)
+			chosen = m;
+	return chosen;
+}
+
+/* Half of the steps repeat the last one, because many bugs need the same fault at one hub after another. */
+static struct step draw_step(struct chain *c)
+{
+	struct step s = { .replies = 2U << roll(c, 4), .patience = 2U << roll(c, 3) };
+	uint64_t end = roll(c, 8);
+
+	if (c->faults && c->last.move != BRIDGE && roll(c, 2))
+		return c->last;
+	s.move = draw_move(c);
+	s.at_hub = roll(c, 4);
+	if (end < 2)
+		s.after_takeover = end ? 1 : 1 + roll(c, 4 * c->options.node_count);
+	else if (end < 3)
+		s.reactions = 1 + roll(c, c->options.node_count);
+	return s;
+}
+
+/* Appends the names of `count` nodes from `first` on. The first node follows the last. */
+static void put_nodes(const struct chain *c, struct buf *b, size_t first, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		buf_printf(b, "%s%s", i ? "," : "", c->options.nodes[(first + i) % c->options.node_count]);
+}
+
+static void put_network_fault(struct chain *c, enum move move, size_t target, size_t count, struct fault_order *o,
+			      struct buf *b)
+{
+	size_t nodes = c->options.node_count, rest = nodes - count, half = rest / 2;
+
+	o->kind = FAULT_ORDER_PARTITION;
+	o->one_way = move == MUTE || move == DEAFEN;
+	if (move == BRIDGE) {
+		/* Only the target reaches both halves of the other nodes. */
+		put_nodes(c, b, target + 1, half);
+		buf_putc(b, '|');
+		put_nodes(c, b, target + 1 + half, rest - half);
+	} else if (move == DEAFEN) {
+		put_nodes(c, b, target + 1, rest);
+	} else {
+		put_nodes(c, b, target, count);
+		if (count == 1)
+			o->kind = FAULT_ORDER_ISOLATE;
+	}
+}
+
+/* Fills in the order, with its nodes in `b`. The fault affects `count` nodes from `target` on. */
+static void put_fault(struct chain *c, enum move move, size_t target, size_t count, struct fault_order *o, struct buf *b)
+{
+	uint64_t scale_ms = 1 + (c->reaction_ns ? c->reaction_ns : c->options.every_ns / 16) / MS;
+	uint64_t some_ns = (1 + roll(c, 2 * scale_ms)) * MS;
+
+	if (move <= BRIDGE) {
+		put_network_fault(c, move, target, count, o, b);
+		return;
+	}
+	put_nodes(c, b, target, move == CRASH_ALL ? c->options.node_count : 1);
+	if (move == PAUSE) {
+		o->kind = FAULT_ORDER_PAUSE;
+	} else if (move == CRASH || move == CRASH_ALL) {
+		/* A node that returns immediately meets the messages that were sent to its last incarnation. */
+		*o = (struct fault_order){ .kind = FAULT_ORDER_CRASH, .for_ns = move == CRASH_ALL || !roll(c, 4) ? MS : 0 };
+	} else if (move == SKEW) {
+		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .drift = 1 };
+		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 4 : -4);
+	} else {
+		buf_puts(b, "<>*");
+		o->kind = FAULT_ORDER_LINK;
+		o->settings = move == LOSS ? (struct fault_settings){ FAULT_SET_LOSS, .loss.p = 0.5 }
+					   : (struct fault_settings){ FAULT_SET_DELAY, .delay.a_ns = some_ns };
+	}
+}
+
+static void start_fault(struct chain *c, chain_apply *apply, void *with)
+{
+	const struct step s = c->left = c->last = draw_step(c);
+	size_t nodes = c->options.node_count, target = s.at_hub ? c->hub : roll(c, 2) ? c->reactor : roll(c, nodes);
+	bool groups = s.move == CUT && nodes > 4 && c->options.nemesis & FAULT_NEMESIS_PARTITION && roll(c, 2);
+	size_t count = groups ? (nodes - 1) / 2 : 1;
+	uint64_t until = c->steps + (s.move == BRIDGE ? SPAN_MAX : s.move < BRIDGE && !roll(c, 8) ? 2 : 1);
+	struct fault_order o = { .nodes = NULL };
+	struct buf names = { 0 };
+
+	put_fault(c, s.move, target, count, &o, &names);
+	buf_putc(&names, '\0');
+	o.nodes = names.at;
+	c->force[c->steps % SPAN_MAX].id = apply(with, &o);
+	c->force[c->steps % SPAN_MAX].until = until;
+	for (size_t i = 0; i < count && moves[s.move].silences && !o.for_ns; i++)
+		c->node[(target + i) % nodes].silent_until = until;
+	c->measuring = c->node[c->hub].silent_until > c->steps;
+	c->faults++;
+	buf_release(&names);
+}
+
+/* Returns true if a fault stays in force. */
+static bool end_faults(struct chain *c, chain_apply *apply, void *with)
+{
+	bool stays = false;
+
+	for (size_t i = 0; i < SPAN_MAX; i++) {
+		if (c->force[i].id && c->force[i].until <= c->steps) {
+			(void)apply(with, &(struct fault_order){ .kind = FAULT_ORDER_HEAL, .id = c->force[i].id });
+			c->force[i].id = 0;
+		}
+		stays |= c->force[i].id != 0;
+	}
+	return stays;
+}
+
+bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with)
+{
+	bool recovered = c->recovering, faulty;
+
+	c->steps++;
+	c->began_ns = now_ns;
+	c->due_ns = now_ns + c->options.every_ns;
+	c->taken_over = c->measuring = false;
+	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };
+	faulty = end_faults(c, apply, with);
+	c->recovering = c->faults == c->length && !faulty;
+	if (c->recovering)
+		c->faults = 0;
+	else if (c->faults < c->length && !recovered && (!c->faults || roll(c, 4)))
+		start_fault(c, apply, with);
+	limit_step(c, now_ns);
+	return recovered;
+}

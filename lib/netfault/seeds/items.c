@@ -1,0 +1,170 @@
+/* items: see inside.h. Reads the removable parts of a run from its trace and its options, and adds them to a recipe. */
+#include "lib/format/plan/plan.h"
+#include "lib/format/trace/trace.h"
+#include "lib/netfault/seeds/inside.h"
+
+#include <stdlib.h>
+
+static struct item *add(struct items *all, enum item_kind kind)
+{
+	MUST_RESERVE(all->item, all->room, all->count + 1);
+	all->item[all->count] = (struct item){ .kind = kind };
+	return &all->item[all->count++];
+}
+
+void items_release(struct items *all)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		free(all->item[i].option);
+		fault_order_release(&all->item[i].fault);
+	}
+	free(all->item);
+}
+
+size_t items_left(const struct items *all, enum item_kind kind)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->count; i++)
+		count += all->item[i].kind == kind && !all->item[i].off;
+	return count;
+}
+
+/* --- From the trace --- */
+
+/* A heal with an id becomes the duration of the fault that it ends, so the two are removed together. */
+static void end_fault(struct items *all, uint64_t id, uint64_t at_ns)
+{
+	for (size_t i = all->count; i--;) {
+		struct fault_order *f = &all->item[i].fault;
+
+		if (f->id != id)
+			continue;
+		f->for_ns = at_ns - f->at_ns;
+		all->item[i].off = !f->for_ns;
+		return;
+	}
+}
+
+static void add_fault(struct items *all, const struct trace_event *e, struct extent *extent)
+{
+	struct fault_order order;
+	struct plan_error error;
+
+	if (plan_parse(&order, e->fault.p, e->fault.len, true, &error))
+		return;
+	order.at_ns = e->at;
+	if (order.kind == FAULT_ORDER_CALM)
+		extent->calm_ns = e->at;
+	else if (order.kind == FAULT_ORDER_HEAL && order.id)
+		end_fault(all, order.id, e->at);
+	else
+		add(all, ITEM_FAULT)->fault = order;    /* the other two kinds own no memory */
+}
+
+/* Lists the node names, with a NUL before and after each. */
+static void list_nodes(const struct trace_event *header, struct buf *nodes)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+
+	buf_putc(nodes, '\0');
+	for (size_t i = 0; trace_header_string(header, "nodes", i, name, sizeof(name)); i++)
+		buf_add(nodes, name, strlen(name) + 1);
+}
+
+static bool is_request(const struct trace_event *e, const struct buf *nodes)
+{
+	char name[WIRE_NAME_BYTES_MAX + 2] = "";
+
+	if (!e->message.p || !memmem(e->message.p, e->message.len, "\"msg_id\"", 8) || e->src.len > WIRE_NAME_BYTES_MAX)
+		return false;
+	memcpy(name + 1, e->src.p, e->src.len);
+	return strcmp(name + 1, "net") != 0 && nodes->len && !memmem(nodes->at, nodes->len, name, e->src.len + 2);
+}
+
+struct extent items_read_trace(struct items *all, const char *path)
+{
+	struct trace_reader *r = trace_reader_open(path);
+	struct extent extent = { .requests = 0 };
+	struct buf nodes = { 0 };
+	struct trace_event e;
+
+	while (r && trace_next(r, &e) > 0) {
+		if (e.kind == TRACE_HEADER)
+			list_nodes(&e, &nodes);
+		if (e.kind == TRACE_FAULT && !e.ends)
+			add_fault(all, &e, &extent);
+		extent.requests += e.kind == TRACE_SEND && is_request(&e, &nodes);
+		extent.end_ns = e.at;
+	}
+	trace_reader_free(r);
+	buf_release(&nodes);
+	return extent;
+}
+
+/* --- From the options --- */
+
+void items_take_options(struct items *all, struct recipe *r)
+{
+	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate" };
+
+	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
+		const char *argument = recipe_find(r, faults[i]);
+		struct buf b = { 0 };
+
+		if (!argument)
+			continue;
+		buf_printf(&b, "%s=%s", faults[i], argument);
+		buf_putc(&b, '\0');
+		recipe_remove(r, faults[i]);
+		add(all, ITEM_OPTION)->option = b.at;
+	}
+}
+
+void items_add_requests(struct items *all, uint64_t count)
+{
+	for (uint64_t i = 1; i <= count; i++)
+		add(all, ITEM_REQUEST)->number = i;
+}
+
+/* --- Into a recipe --- */
+
+static bool is_sent(const struct items *all, size_t i)
+{
+	return i < all->count && all->item[i].kind == ITEM_REQUEST && !all->item[i].off;
+}
+
+static void put_request(const struct items *all, size_t i, struct buf *only)
+{
+	uintmax_t number = all->item[i].number;
+
+	if (!i || !is_sent(all, i - 1))
+		buf_printf(only, "%s%ju", only->len ? "+" : "", number);
+	else if (!is_sent(all, i + 1))
+		buf_printf(only, "-%ju", number);
+}
+
+void items_put(const struct items *all, struct recipe *r)
+{
+	struct buf only = { 0 };
+
+	for (size_t i = 0; i < all->count; i++) {
+		struct item item = all->item[i];
+
+		if (item.off)
+			continue;
+		if (item.kind == ITEM_OPTION) {
+			recipe_add(r, item.option, NULL);
+		} else if (item.kind == ITEM_REQUEST) {
+			put_request(all, i, &only);
+		} else {
+			item.fault.id = 0;
+			plan_print(&r->plan, &item.fault, true);
+			buf_putc(&r->plan, '\n');
+		}
+	}
+	buf_putc(&only, '\0');
+	if (*only.at)
+		recipe_set(r, "workload", "only", only.at);
+	buf_release(&only);
+}
