@@ -23,55 +23,58 @@
 #include "lib/base/own.h"
 
 static const struct opt options[] = {
-	{ 's', "server", "ADDR", "unix:PATH, tcp:HOST:PORT, or - for stdin and stdout ($FAULTLINE_SERVER)", OPT_TEXT, NULL,
-	  "Server" },
-	{ LOAD_OPT_TO, "to", "NODE", "ask this node (*: the network chooses)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_NODES, "nodes", "LIST", "ask these nodes at random, as n1,n2,n3", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_LEADER, "leader", NULL, "ask the leader, found by asking for the status", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_TIMEOUT, "timeout", "T", "how long to wait for an answer, and for the server (5s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_RETRY, "retry", "T", "how long after error 11 to ask again (5ms)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_SESSIONS, "sessions", NULL, "send a request again if there is no answer; it happens once", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions: how long to wait before that (1s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_CLIENTS, "clients", "N", "clients, each with one request under way (1)", OPT_TEXT, NULL, "Load" },
-	{ LOAD_OPT_THINK, "think", "T", "average pause of a client after an answer (0s; in lockstep 10ms)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_RATE, "rate", "R", "begin R operations a second, even if the store is slow", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_ARRIVALS, "arrivals", "HOW", "with --rate: evenly, or at random", OPT_CHOICE, "even poisson", NULL },
-	{ LOAD_OPT_OPS, "ops", "N", "end after N operations", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_TIME, "time", "T", "end after this time (10s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_WARMUP, "warmup", "T", "put load on the store before the measurement (0s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_MIX, "mix", "MIX", "kinds of operations, as read=50,write=50 (the default); also cas, delete, txn, append, check, lock",
-	  OPT_TEXT, NULL,
-	  "Operations" },
-	{ LOAD_OPT_TXN_OPS, "txn-ops", "N", "greatest number of operations in a transaction (4)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_TAGS, "tags", "N", "begin keys with N hash tags, as {7}; a transaction has keys of one", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_KEYS, "keys", "N", "number of keys (10000)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_DISTRIBUTION, "distribution", "D", "how often keys are used: uniform, zipf or zipf:S (uniform; S 0.99)",
+	{ 's', "server", "ADDR", "connect to unix:PATH or tcp:HOST:PORT, or use stdin and stdout if ADDR is - "
+	  "(default $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
+	{ LOAD_OPT_TO, "to", "NODE", "send requests to NODE (default *: netfault chooses)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_NODES, "nodes", "LIST", "send each request to a random node of LIST", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_LEADER, "leader", NULL, "find the leader and send requests to it", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_TIMEOUT, "timeout", "T", "wait T for a reply or connection (default 5s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_RETRY, "retry", "T", "retry T after error 11 (default 5ms)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_SESSIONS, "sessions", NULL, "retry requests without a reply; the store applies each once",
 	  OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_KEY_BYTES, "key-bytes", "N", "length of a key (16)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_VALUE_BYTES, "value-bytes", "N", "length of a value (64; with --history values are numbers)",
+	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions, retry after T (default 1s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
+	{ LOAD_OPT_THINK, "think", "T", "pause T on average between operations (default 0s; 10ms in virtual time)",
 	  OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_VALUES, "values", "N", "use only N different values (all are different)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_FIRST_VALUE, "first-value", "N", "the number from which different values are counted (1)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_SEED, "seed", "N", "draw the same operations again", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_LOCKSTEP, "lockstep", NULL, "take the time from the lines, and say when idle", OPT_TEXT, NULL, "Virtual time" },
-	{ LOAD_OPT_NAME, "name", "NAME", "name of the clients, with a number after it (drawn; in lockstep that of the first line)",
+	{ LOAD_OPT_RATE, "rate", "R", "start R operations per second, in an open loop", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_ARRIVALS, "arrivals", "HOW", "with --rate, space operations evenly (default) or at random",
+	  OPT_CHOICE, "even poisson", NULL },
+	{ LOAD_OPT_OPS, "ops", "N", "stop after N operations", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_TIME, "time", "T", "stop after T (default 10s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_WARMUP, "warmup", "T", "run for T before measuring (default 0s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_MIX, "mix", "MIX", "set the weights of read, write, cas, delete, txn, append, check and lock "
+	  "(default read=50,write=50)", OPT_TEXT, NULL, "Operations" },
+	{ LOAD_OPT_TXN_OPS, "txn-ops", "N", "limit a transaction to N operations (default 4)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_TAGS, "tags", "N", "prefix keys with N hash tags, one per transaction", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_KEYS, "keys", "N", "use N keys (default 10000)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_DISTRIBUTION, "distribution", "D", "choose keys by uniform (default), zipf or zipf:S",
 	  OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_HISTORY, "history", "FILE", "write who asked what and was answered what, for lincheck", OPT_FILE, NULL, "Output" },
-	{ LOAD_OPT_PLOT, "plot", "PREFIX", "write PREFIX.data and PREFIX.gnuplot, which draws PREFIX.svg", OPT_FILE, NULL, NULL },
-	{ LOAD_OPT_PLOT_TRACE, "plot-trace", "TRACE", "show the faults of this trace of netfault in the plot", OPT_FILE, NULL, NULL },
-	{ LOAD_OPT_INTERVAL, "interval", "T", "time between two points of the plot (1s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_REDRAW, "redraw", NULL, "ask nothing, and make PREFIX.gnuplot of --plot again", OPT_TEXT, NULL, NULL },
-	{ 'o', "output", "FILE", "results as JSON to FILE", OPT_FILE, NULL, NULL },
+	{ LOAD_OPT_KEY_BYTES, "key-bytes", "N", "make keys N bytes long (default 16)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_VALUE_BYTES, "value-bytes", "N", "make values N bytes long (default 64; numbers with --history)",
+	  OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_VALUES, "values", "N", "use only N distinct values (default: no repeats)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_FIRST_VALUE, "first-value", "N", "number the values from N (default 1)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_SEED, "seed", "N", "set the random seed, to repeat the same operations", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_LOCKSTEP, "lockstep", NULL, "use virtual time from netfault", OPT_TEXT, NULL, "Virtual time" },
+	{ LOAD_OPT_NAME, "name", "NAME", "name the clients NAME.0, NAME.1 and so on", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_HISTORY, "history", "FILE", "record all operations for lincheck", OPT_FILE, NULL, "Output" },
+	{ LOAD_OPT_PLOT, "plot", "PREFIX", "write PREFIX.data, and PREFIX.gnuplot to draw PREFIX.svg",
+	  OPT_FILE, NULL, NULL },
+	{ LOAD_OPT_PLOT_TRACE, "plot-trace", "TRACE", "shade the faults of a trace in the plot", OPT_FILE, NULL, NULL },
+	{ LOAD_OPT_INTERVAL, "interval", "T", "plot one point per T (default 1s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_REDRAW, "redraw", NULL, "only rewrite PREFIX.gnuplot from PREFIX.data", OPT_TEXT, NULL, NULL },
+	{ 'o', "output", "FILE", "write the results to FILE as JSON", OPT_FILE, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "kvload",
 	.usage = "kvload -s ADDR [options]\nkvload --redraw --plot PREFIX [--plot-trace TRACE]",
-	.purpose = "Asks a key-value store as many clients would, and prints operations per second and latencies: a table "
-		   "on a terminal, a JSON object elsewhere.",
+	.purpose = "Simulate concurrent clients of a key-value store, and measure throughput and latency.  "
+		   "The results are a table on a terminal, and a JSON object otherwise.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 done, 2 usage, 4 no connection or no answer.  See kvload(1).",
+	.ending = "Exit status: 0 success, 2 usage error, 3 invalid plot data, 4 no connection, no reply or "
+		  "a failed write.  See kvload(1).",
 };
 
 #define PROGRESS_NS UINT64_C(1000000000)
@@ -194,12 +197,6 @@ static void open_history(struct load_setup *s)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", s->history, strerror(errno));
 }
 
-/* 0, or errno. */
-static int close_history(const struct load_setup *s)
-{
-	return s->history ? transcript_close(s->load.transcript) : 0;
-}
-
 /* --- The plot, and the progress --- */
 
 static FILE *open_series(struct load_setup *s)
@@ -242,7 +239,7 @@ static _Noreturn void end(const struct load_setup *s, const struct load_result *
 		raise(signal_came);
 	}
 	if (!r->ops)
-		die(EXIT_SYSTEM, "'%s': no operation was answered", s->server);
+		die(EXIT_SYSTEM, "'%s': no operation completed", s->server);
 	finish(EXIT_DONE);
 }
 
@@ -267,7 +264,7 @@ int main(int argc, char **argv)
 	out = open_output(&setup);
 	trouble = load_run(&setup.load, &result);
 	signal(SIGPIPE, SIG_DFL);
-	lost = close_history(&setup);
+	lost = setup.history ? transcript_close(setup.load.transcript) : 0;
 	report(&setup, out, &result);
 	close_series(&setup, rows, &result);
 	if (lost)

@@ -64,7 +64,7 @@ static void name_clients(struct load *l)
 	else if (getrandom(&drawn, sizeof(drawn), 0) == sizeof(drawn))
 		l->prefix_len = (size_t)snprintf(l->prefix, sizeof(l->prefix), "c%08x-", drawn);
 	else
-		die(EXIT_SYSTEM, "no random bytes: %s", strerror(errno));
+		die(EXIT_SYSTEM, "cannot get random bytes: %s", strerror(errno));
 }
 
 static void make_clients(struct load *l)
@@ -133,7 +133,7 @@ void load_step(struct load *l)
 	if (!l->began && l->dests)
 		begin_run(l);
 	else if (!l->began && l->now > l->find_ns)
-		l->trouble = "no node tells of a leader";
+		l->trouble = "no node reports a leader";
 	operation_turn(l);
 	if (l->options->series && l->began)
 		series_turn(l->options->series, l->now);
@@ -158,7 +158,7 @@ uint64_t load_due(const struct load *l)
 
 enum { FLUSH_MS = 100 };                /* how often a history goes out at the least */
 
-static const char closed[] = "the other side has closed the connection";
+static const char closed[] = "the server closed the connection";
 
 void load_write(struct load *l)
 {

@@ -53,13 +53,13 @@ static void take_part(const struct opt_state *o, struct workload_options *w, con
 		if (!wire_text_is((struct wire_text){ part, name }, workload_kind_name[i]))
 			continue;
 		if (equals && (digits_read(equals + 1, NULL, &weight) != part + len || weight > WORKLOAD_WEIGHT_MAX))
-			die_usage("%s '%s': '%.*s': a weight is a whole number up to %d", o->given, o->argument,
+			die_usage("%s '%s': '%.*s': a weight must be a whole number up to %d", o->given, o->argument,
 				  (int)len, part, WORKLOAD_WEIGHT_MAX);
 		w->weight[i] = (uint32_t)weight;
 		return;
 	}
-	die_usage("%s '%s': '%.*s' is none of read, write, cas, delete, txn, append, check and lock", o->given, o->argument, (int)name,
-		  part);
+	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check or lock", o->given,
+		  o->argument, (int)name, part);
 }
 
 static void take_mix(const struct opt_state *o, struct workload_options *w)
@@ -79,7 +79,7 @@ static void take_mix(const struct opt_state *o, struct workload_options *w)
 	for (int i = 0; i < WORKLOAD_KINDS; i++)
 		sum += w->weight[i];
 	if (!sum)
-		die_usage("%s '%s': nothing is left to ask", o->given, o->argument);
+		die_usage("%s '%s': all weights are 0", o->given, o->argument);
 }
 
 static void take_distribution(const struct opt_state *o, struct workload_options *w)
@@ -102,7 +102,7 @@ static void take_distribution(const struct opt_state *o, struct workload_options
 static void check_name(const char *given, const char *argument, const char *name, size_t max)
 {
 	if (!*name || strlen(name) > max || !json_utf8(name, strlen(name)))
-		die_usage("%s '%s': a name is UTF-8 of at most %zu bytes", given, argument, max);
+		die_usage("%s '%s': a name must be UTF-8 of 1 to %zu bytes", given, argument, max);
 }
 
 static void take_nodes(struct load_setup *s, const struct opt_state *o)
@@ -142,7 +142,8 @@ static void take_name(const struct opt_state *o, struct load_options *l)
 	check_name(o->given, o->argument, o->argument, LOAD_NAME_BYTES_MAX);
 	for (const char *p = o->argument; *p; p++)
 		if (*p == '"' || *p == '\\' || (unsigned char)*p < ' ')
-			die_usage("%s '%s': a name has no quotes, backslashes and control characters", o->given, o->argument);
+			die_usage("%s '%s': must not contain quotes, backslashes or control characters", o->given,
+				  o->argument);
 	l->name = o->argument;
 }
 
@@ -210,9 +211,9 @@ static void check_keys(const struct workload_options *w)
 	if (w->tags > w->keys)
 		die_usage("--tags %ju: there are only %ju keys", (uintmax_t)w->tags, (uintmax_t)w->keys);
 	if (digits > w->key_bytes)
-		die_usage("--key-bytes %zu: %ju keys need %zu", w->key_bytes, (uintmax_t)w->keys, digits);
+		die_usage("--key-bytes %zu: %ju keys need %zu bytes", w->key_bytes, (uintmax_t)w->keys, digits);
 	if ((w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_CHECK] || w->weight[WORKLOAD_LOCK]) && digits + 1 > w->key_bytes)
-		die_usage("--key-bytes %zu: %ju keys of %s need %zu", w->key_bytes, (uintmax_t)w->keys,
+		die_usage("--key-bytes %zu: %ju keys of %s need %zu bytes", w->key_bytes, (uintmax_t)w->keys,
 			  w->weight[WORKLOAD_APPEND] ? "lists" : w->weight[WORKLOAD_CHECK] ? "counters" : "locks", digits + 1);
 }
 
@@ -234,9 +235,9 @@ static void check_server(struct load_setup *s)
 	if (!s->server)
 		s->server = l->lockstep ? "-" : server_of_environment();
 	if (!s->server)
-		die_usage("no server: give -s ADDR");
+		die_usage("no server: use -s ADDR or set FAULTLINE_SERVER");
 	if (l->lockstep && strcmp(s->server, "-") != 0)
-		die_usage("-s '%s': in lockstep the server is -, standard input and output", s->server);
+		die_usage("-s '%s': in virtual time the server must be - (stdin and stdout)", s->server);
 	if (s->leader && s->to)
 		die_usage("--leader and --to exclude each other");
 	if (s->node && (s->leader || s->to))
@@ -250,7 +251,7 @@ static void check_history(const struct load_setup *s)
 
 	for (int i = 0; i < WORKLOAD_LOCK && s->history && w->weight[WORKLOAD_LOCK]; i++)
 		if (w->weight[i])
-			die_usage("--history: a --mix with lock and %s cannot be judged together", workload_kind_name[i]);
+			die_usage("--history: lincheck cannot check lock and %s in one --mix", workload_kind_name[i]);
 }
 
 static void check(const struct load_setup *s)
@@ -260,7 +261,7 @@ static void check(const struct load_setup *s)
 	if (l->ops && l->time_ns)
 		die_usage("--ops and --time exclude each other");
 	if (l->rate && s->thought && l->think_ns)
-		die_usage("--rate and --think exclude each other: operations arrive by themselves");
+		die_usage("--rate and --think exclude each other: an open loop has no pauses");
 	if (s->arrivals && !l->rate)
 		die_usage("--arrivals needs --rate");
 	if (s->resend && !l->sessions)
@@ -270,11 +271,11 @@ static void check(const struct load_setup *s)
 	if (s->plot_trace && !s->plot)
 		die_usage("--plot-trace needs --plot");
 	if (s->plot_trace && l->lockstep && !s->redraw)
-		die_usage("--plot-trace in lockstep: the trace is there when the run is over; draw it then, with --redraw");
+		die_usage("--plot-trace in virtual time needs the finished trace: use --redraw after the run");
 	if (s->redraw && !s->plot)
 		die_usage("--redraw needs --plot");
 	if (s->redraw && (s->history || s->output))
-		die_usage("--redraw and %s exclude each other: no operation is asked for",
+		die_usage("--redraw and %s exclude each other: --redraw sends no requests",
 			  s->history ? "--history" : "--output");
 	check_keys(&l->workload);
 	check_history(s);

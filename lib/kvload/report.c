@@ -116,8 +116,8 @@ void report_table(FILE *out, const struct load_options *o, const struct load_res
 		if (r->error[code])
 			fprintf(out, "error %d: %ju\n", code, (uintmax_t)r->error[code]);
 	if (r->queued)
-		fprintf(out, "never begun: %ju\n", (uintmax_t)r->queued);
+		fprintf(out, "never started: %ju\n", (uintmax_t)r->queued);
 	if (r->unanswered)
-		fprintf(out, "without an answer: %ju\n", (uintmax_t)r->unanswered);
+		fprintf(out, "without a reply: %ju\n", (uintmax_t)r->unanswered);
 	free(all);
 }

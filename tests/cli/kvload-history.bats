@@ -87,7 +87,7 @@ fake() {
 	fake '{"type":"write_ok"}' close
 	run --separate-stderr kvload -s unix:fake --mix write --ops 5 --clients 1 --history h
 	assert_failure 4
-	assert_equal "$stderr" "kvload: 'unix:fake': the other side has closed the connection"
+	assert_equal "$stderr" "kvload: 'unix:fake': the server closed the connection"
 	assert_equal "$(summary h)" $'0 invoke write\n0 ok write\n0 invoke write\n0 info write'
 }
 

@@ -61,7 +61,7 @@ ms=000000
 	assert_success
 	run --separate-stderr kvload --lockstep -s unix:x
 	assert_failure 2
-	assert_equal "${stderr_lines[0]}" "kvload: -s 'unix:x': in lockstep the server is -, standard input and output"
+	assert_equal "${stderr_lines[0]}" "kvload: -s 'unix:x': in virtual time the server must be - (stdin and stdout)"
 	FAULTLINE_SEED=x run --separate-stderr kvload -s unix:x
 	assert_failure 2
 	assert_equal "${stderr_lines[0]}" "kvload: FAULTLINE_SEED 'x': must be a whole number"

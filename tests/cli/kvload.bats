@@ -181,7 +181,7 @@ asked() {
 	serve -n 1 -- "$node" mute
 	run --separate-stderr kvload -s unix:here --ops 100 --leader --timeout 300ms
 	assert_failure 4
-	assert_equal "$stderr" "kvload: 'unix:here': no node tells of a leader"
+	assert_equal "$stderr" "kvload: 'unix:here': no node reports a leader"
 }
 
 @test "answers are understood however they are spaced and ordered; lines that are none are passed over" {
@@ -234,7 +234,7 @@ asked() {
 		serve -n 1 -- "$node" code "${code%:*}"
 		run --separate-stderr kvload -s unix:here --time 100ms
 		assert_failure 4
-		assert_equal "$stderr" "kvload: 'unix:here': no operation was answered"
+		assert_equal "$stderr" "kvload: 'unix:here': no operation completed"
 		assert_equal "$(figure "[.ops, (.${code#*:} > 0), (.unknown + .failed == .${code#*:})]")" "[0,true,true]"
 		code=${code%:*}
 		((code <= 1000)) || code=1000
@@ -300,7 +300,7 @@ asked() {
 	status=0
 	wait "${pids[1]}" || status=$?
 	assert_equal "$status" 4
-	assert_equal "$(cat stderr)" "kvload: 'unix:here': the other side has closed the connection"
+	assert_equal "$(cat stderr)" "kvload: 'unix:here': the server closed the connection"
 	assert_equal "$(jq '.ops > 0 and .seconds < 500' out)" true
 	end
 }
@@ -390,17 +390,17 @@ asked() {
 Try 'kvload --help'.\$"
 		assert_regex "${stderr%%$'\n'*}" "${line%% : *}"
 	done <<-'END'
-		no server: give -s ADDR : 
+		no server: use -s ADDR or set FAULTLINE_SERVER : 
 		-s 'x': must be unix:PATH or tcp:HOST:PORT : -s x
 		'extra': kvload takes no operands : -s unix:x extra
-		--mix 'x': 'x' is none of read, write, cas, delete, txn, append, check and lock : -s unix:x --mix x
-		--mix '': '' is none of : -s unix:x --mix ''
-		--mix 'read=1,': '' is none of : -s unix:x --mix read=1,
-		--mix 'read=x': 'read=x': a weight is a whole number : -s unix:x --mix read=x
+		--mix 'x': 'x' must be read, write, cas, delete, txn, append, check or lock : -s unix:x --mix x
+		--mix '': '' must be read, : -s unix:x --mix ''
+		--mix 'read=1,': '' must be read, : -s unix:x --mix read=1,
+		--mix 'read=x': 'read=x': a weight must be a whole number : -s unix:x --mix read=x
 		--mix 'read=': 'read=': a weight : -s unix:x --mix read=
 		--mix 'read=-1': 'read=-1': a weight : -s unix:x --mix read=-1
 		--mix 'read=1000001': .* up to 1000000 : -s unix:x --mix read=1000001
-		--mix 'read=0': nothing is left to ask : -s unix:x --mix read=0
+		--mix 'read=0': all weights are 0 : -s unix:x --mix read=0
 		--clients '0': must be a whole number from 1 to 100000 : -s unix:x --clients 0
 		--keys '0': must be a whole number from 1 to 268435456 : -s unix:x --keys 0
 		--key-bytes 3: 10000 keys need 4 : -s unix:x --key-bytes 3
@@ -408,20 +408,20 @@ Try 'kvload --help'.\$"
 		--value-bytes '1048577': must be : -s unix:x --value-bytes 1048577
 		--ops '0': must be : -s unix:x --ops 0
 		--ops and --time exclude each other : -s unix:x --ops 1 --time 1s
-		--to '': a name is UTF-8 of at most 64 bytes : -s unix:x --to ''
-		--to .*: a name is UTF-8 : -s unix:x --to "$(printf %065d 0)"
-		--to .*: a name is UTF-8 : -s unix:x --to $'\xff'
+		--to '': a name must be UTF-8 of 1 to 64 bytes : -s unix:x --to ''
+		--to .*: a name must be UTF-8 : -s unix:x --to "$(printf %065d 0)"
+		--to .*: a name must be UTF-8 : -s unix:x --to $'\xff'
 		--leader and --to exclude each other : -s unix:x --leader --to n1
 		--time '0s': must be a time from 1ms to 24h : -s unix:x --time 0s
 		--timeout '2h': must be a time from 1ms to 1h : -s unix:x --timeout 2h
 		--warmup 'x': must be a time : -s unix:x --warmup x
 		--seed 'x': must be a whole number : -s unix:x --seed x
-		--nodes 'a,,b': a name is UTF-8 of at most 64 bytes : -s unix:x --nodes a,,b
-		--nodes '': a name is UTF-8 : -s unix:x --nodes ''
+		--nodes 'a,,b': a name must be UTF-8 of 1 to 64 bytes : -s unix:x --nodes a,,b
+		--nodes '': a name must be UTF-8 : -s unix:x --nodes ''
 		--nodes and --to exclude each other : -s unix:x --nodes a,b --to a
 		--nodes and --leader exclude each other : -s unix:x --nodes a,b --leader
-		--name '.*': a name is UTF-8 of at most 48 bytes : -s unix:x --name "$(printf %049d 0)"
-		--name 'a"b': a name has no quotes : -s unix:x --name 'a"b'
+		--name '.*': a name must be UTF-8 of 1 to 48 bytes : -s unix:x --name "$(printf %049d 0)"
+		--name 'a"b': must not contain quotes : -s unix:x --name 'a"b'
 		--rate '0': must be a .*number from 0.001 to 10000000 : -s unix:x --rate 0
 		--rate 'x': must be : -s unix:x --rate x
 		--rate and --think exclude each other : -s unix:x --rate 5 --think 1ms
@@ -438,7 +438,7 @@ Try 'kvload --help'.\$"
 		--resend '0s': must be a time from 1ms to 1h : -s unix:x --resend 0s
 		--interval '0s': must be a time from 1ms to 1h : -s unix:x --interval 0s
 		--plot-trace needs --plot : -s unix:x --plot-trace t
-		--plot-trace in lockstep : --lockstep --plot p --plot-trace t
+		--plot-trace in virtual time : --lockstep --plot p --plot-trace t
 		--redraw needs --plot : --redraw
 		--redraw and --history exclude each other : --redraw --plot p --history h
 	END

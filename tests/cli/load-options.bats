@@ -41,11 +41,11 @@ accepted() {
 }
 
 @test "kvload refuses --output with --redraw" {
-	refused "--redraw and --output exclude each other: no operation is asked for" kvload --redraw --plot p -o results
+	refused "--redraw and --output exclude each other: --redraw sends no requests" kvload --redraw --plot p -o results
 }
 
 @test "kvload refuses a socket in lockstep" {
-	refused "-s 'unix:absent': in lockstep the server is -, standard input and output" kvload --lockstep -s unix:absent
+	refused "-s 'unix:absent': in virtual time the server must be - (stdin and stdout)" kvload --lockstep -s unix:absent
 }
 
 @test "kvload accepts options that the mix or the output does not use" {
