@@ -216,7 +216,7 @@ static void ended(struct spacetime *s, const struct fault_order *o, uint64_t at)
 	unsigned group = 0;
 
 	if (o->kind == FAULT_ORDER_HEAL)
-		close_kinds(s, network, LANE_NONE, o->id, at);
+		close_kinds(s, o->id ? network | processes : network, LANE_NONE, o->id, at);
 	else if (o->kind == FAULT_ORDER_CALM)
 		close_kinds(s, network | processes, LANE_NONE, 0, at);
 	else

@@ -459,3 +459,18 @@ texts() {
 	run -0 spacetime --h
 	run -0 spacetime --te --c 80 "$trace"
 }
+
+@test "a heal with an id ends a pause or a skew, and a heal without an id does not" {
+	cat >trace <<'.'
+{"trace":1,"seed":1,"nodes":["n1","n2"]}
+{"at":1000000,"event":"fault","fault":{"type":"pause","id":1,"node":"n1"}}
+{"at":1000000,"event":"fault","fault":{"type":"skew","id":2,"node":"n2","offset":"5s"}}
+{"at":2000000,"event":"fault","fault":{"type":"heal"}}
+{"at":4000000,"event":"fault","fault":{"type":"heal","id":1}}
+{"at":6000000,"event":"fault","fault":{"type":"heal","id":2}}
+{"at":9000000,"event":"end"}
+.
+	assert_equal "$(spacetime --from 3ms trace | texts fault -)" $'paused\nskew +5000 ms'
+	assert_equal "$(spacetime --from 5ms trace | texts fault -)" 'skew +5000 ms'
+	assert_equal "$(spacetime --from 7ms trace | texts fault -)" ''
+}
