@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +18,8 @@ struct reader {
 	struct line_reader lines;
 	struct foreign foreign;
 	size_t want;                    /* bytes to buffer before an incomplete operation is parsed again */
-	char wrong[HISTORY_PROBLEM_BYTES + 64];
+	uint64_t line;                  /* of the problem; 0: it concerns the whole history */
+	char problem[HISTORY_PROBLEM_BYTES];
 };
 
 /* Returns false if the deadline passed without input. */
@@ -43,34 +43,30 @@ static bool wait_for_input(const struct read_options *o, int fd)
 	}
 }
 
-__attribute__((format(printf, 3, 4)))
-static enum reading refuse(struct reader *r, uint64_t line, const char *fmt, ...)
+/* Translates a result of the history module, which has written any problem. */
+static enum reading reading_of(struct reader *r, int rc, uint64_t line)
 {
-	int n = line ? snprintf(r->wrong, sizeof(r->wrong), ", line %ju", (uintmax_t)line) : 0;
-	va_list args;
+	r->line = line;
+	return rc == -1 ? READ_BAD : rc ? READ_NO_MEMORY : READ_WELL;
+}
 
-	n += snprintf(r->wrong + n, sizeof(r->wrong) - (size_t)n, ": ");
-	va_start(args, fmt);
-	vsnprintf(r->wrong + n, sizeof(r->wrong) - (size_t)n, fmt, args);
-	va_end(args);
-	return READ_BAD;
+static enum reading refuse(struct reader *r, uint64_t line, const char *problem)
+{
+	snprintf(r->problem, sizeof(r->problem), "%s", problem);
+	return reading_of(r, -1, line);
 }
 
 static enum reading feed(struct reader *r, const char *line, size_t len)
 {
-	char problem[HISTORY_PROBLEM_BYTES];
-	int rc = history_feed(r->history, line, len, problem);
+	int rc = history_feed(r->history, line, len, r->problem);
 
-	if (rc == -1)
-		return refuse(r, history_counts(r->history).lines, "%s", problem);
-	return rc ? READ_NO_MEMORY : READ_WELL;
+	return reading_of(r, rc, history_counts(r->history).lines);
 }
 
 static enum reading too_long(struct reader *r, uint64_t line)
 {
-	if (r->lines.line_max < HISTORY_LINE_BYTES_MAX)
-		return READ_NO_MEMORY;
-	return refuse(r, line, "longer than %d bytes", HISTORY_LINE_BYTES_MAX);
+	snprintf(r->problem, sizeof(r->problem), "longer than %d bytes", HISTORY_LINE_BYTES_MAX);
+	return reading_of(r, r->lines.line_max < HISTORY_LINE_BYTES_MAX ? -2 : -1, line);
 }
 
 static enum reading take_lines(struct reader *r)
@@ -101,7 +97,7 @@ static enum reading take_operations(struct reader *r)
 
 		found = foreign_next(f, l->memory + l->start, l->end - l->start, l->ended, &used);
 		if (found == FOREIGN_WRONG)
-			return refuse(r, f->line + 1, "%s", f->error);
+			return f->error ? refuse(r, f->line + 1, f->error) : READ_NO_MEMORY;
 		if (used > l->line_max)
 			return too_long(r, f->place);
 		if (found == FOREIGN_OPERATION) {
@@ -133,16 +129,16 @@ static enum reading take(struct reader *r)
 /* Reports in one line the format that was detected and the assumptions that were made. */
 static void tell_assumed(const struct reader *r, const char *name)
 {
-	static const char *const format[] = { [FOREIGN_OURS] = "Jepsen's JSON", [FOREIGN_JSON] = "JSON of another program",
-					      [FOREIGN_EDN] = "Jepsen's EDN", [FOREIGN_LOG] = "a log of Jepsen" };
+	static const char *const format[] = { [FOREIGN_OURS] = "Jepsen's JSON", [FOREIGN_JSON] = "a JSON document",
+					      [FOREIGN_EDN] = "Jepsen's EDN", [FOREIGN_LOG] = "a Jepsen log" };
 	struct history_assumed a = history_assumed(r->history);
 
 	if (a.foreign || a.keys)
-		warn("'%s' is read as %s%s%s%s%s", name, a.foreign ? format[r->foreign.format] : "a history of several keys",
-		     r->foreign.crowded ? "; its operations have numbers in place of lines" : "",
+		warn("'%s' is read as %s%s%s%s%s", name, a.foreign ? format[r->foreign.format] : "a multi-key history",
+		     r->foreign.crowded ? "; operations that share a line get the next line numbers" : "",
 		     a.keys ? "; [a,b] is a key and its value (--pairs)" : "",
-		     a.failed_cas ? "; a cas that failed says nothing of the value (--failed-cas)" : "",
-		     a.nil_reads ? "; a read of nil says nothing (--initial)" : "");
+		     a.failed_cas ? "; a cas that failed without a reason is ignored (--failed-cas)" : "",
+		     a.nil_reads ? "; reads of nil are ignored (--initial)" : "");
 }
 
 /* --- */
@@ -150,9 +146,7 @@ static void tell_assumed(const struct reader *r, const char *name)
 static enum reading read_all(struct reader *r, const char *name, int fd, const struct read_options *o)
 {
 	enum reading reading = READ_WELL;
-	char problem[HISTORY_PROBLEM_BYTES];
 	ssize_t n = 1;
-	int rc;
 
 	while (reading == READ_WELL && n) {
 		if (!wait_for_input(o, fd))
@@ -164,25 +158,24 @@ static enum reading read_all(struct reader *r, const char *name, int fd, const s
 		if (o->progress)
 			o->progress(history_counts(r->history).lines);
 	}
-	if (reading != READ_WELL)
-		return reading;
-	rc = history_end(r->history, problem);
-	if (rc == -1)
-		return refuse(r, 0, "%s", problem);
-	return rc ? READ_NO_MEMORY : READ_WELL;
+	return reading != READ_WELL ? reading : reading_of(r, history_end(r->history, r->problem), 0);
 }
 
 enum reading read_history(struct history *h, const char *name, int fd, const struct read_options *o)
 {
-	struct reader r = { .history = h };
+	struct reader r = { .history = h, .foreign.edn.memory.parent = history_memory(h) };
 	enum reading reading;
 
 	line_init(&r.lines, o->line_max < HISTORY_LINE_BYTES_MAX ? o->line_max : HISTORY_LINE_BYTES_MAX);
 	r.lines.edited = true;
+	/* Models and --initial describe values in plain JSON. */
+	r.foreign.edn.plain = history_has_calls(h) || strcmp(history_value(h, LIN_MISSING), "null") != 0;
 	reading = read_all(&r, name, fd, o);
 	tell_assumed(&r, name);
-	if (reading == READ_BAD)
-		warn("'%s'%s", name, r.wrong);
+	if (reading == READ_BAD && r.line)
+		warn("'%s', line %ju: %s", name, (uintmax_t)r.line, r.problem);
+	else if (reading == READ_BAD)
+		warn("'%s': %s", name, r.problem);
 	line_release(&r.lines);
 	foreign_release(&r.foreign);
 	return reading;

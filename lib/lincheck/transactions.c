@@ -33,6 +33,7 @@ static bool keep_contradiction(struct check *c, struct serial *s)
 	j->contradiction = to;
 	j->contradictions = 1;
 	to->level = c->options->level;
+	to->any_time = history_untimed(c->history);
 	to->least = state == SERIAL_NO;
 	step = serial_contradiction(s, &to->steps);
 	to->step = JUDGE_KEEP(c, step, to->steps);
@@ -120,7 +121,7 @@ static enum judge_lack judge_level(struct check *c, enum judge_level level, bool
 {
 	uint32_t failures = 0;
 	struct serial_micro *failed = level == JUDGE_READ_UNCOMMITTED ? find_failed(c->history, &failures) : NULL;
-	struct serial *s = begin(c, level, any_time, failed, failures);
+	struct serial *s = failures && !failed ? NULL : begin(c, level, any_time, failed, failures);
 	enum judge_lack lack;
 	bool kept = true;
 
@@ -143,6 +144,7 @@ static enum judge_lack judge_level(struct check *c, enum judge_level level, bool
 
 /*
  * An order that respects real time is valid at the weaker levels too and is the quickest to find, so it is tried first.
+ * Without invocations that is the order of the lines: a guess, which can only lead to a yes.
  */
 void judge_transactions(struct check *c)
 {
@@ -155,6 +157,11 @@ void judge_transactions(struct check *c)
 	j->operations = count;
 	j->level = c->options->level;
 	j->weaker = JUDGE_UNKNOWN;
+	if (j->level == JUDGE_STRICT && (j->problem_line = history_untimed(c->history))) {
+		snprintf(j->problem, sizeof(j->problem), "the history has no invocations, so real time is unknown: use "
+			 "--level serializable, snapshot-isolation, read-committed or read-uncommitted");
+		return;
+	}
 	j->lack = judge_level(c, j->level, j->level >= JUDGE_READ_COMMITTED, &fits);
 	if ((j->level == JUDGE_SERIALIZABLE || j->level == JUDGE_SNAPSHOT) && !fits)
 		j->lack = judge_level(c, j->level, true, &fits);

@@ -54,10 +54,10 @@ said() {
 	said '^  1-3  *client 0 ' "'lines.json' is read as Jepsen's JSON; [a,b] is a key and its value (--pairs)"
 	jq -s . lines.json >pretty.json
 	run --separate-stderr lincheck pretty.json
-	said '^  2-2.  *client 0 ' "'pretty.json' is read as JSON of another program; [a,b] is a key and its value (--pairs)"
+	said '^  2-2.  *client 0 ' "'pretty.json' is read as a JSON document; [a,b] is a key and its value (--pairs)"
 	jq -sc . lines.json >array.json
 	run --separate-stderr lincheck array.json
-	said '^  1-3  *client 0 ' "'array.json' is read as JSON of another program; its operations have numbers in place of lines; \
+	said '^  1-3  *client 0 ' "'array.json' is read as a JSON document; operations that share a line get the next line numbers; \
 [a,b] is a key and its value (--pairs)"
 }
 
@@ -67,7 +67,7 @@ said() {
 		$'INFO  jepsen.util - 1\t:info\t:cas\t:timed-out' $'INFO  jepsen.util - 2\t:invoke\t:read\tnil' \
 		$'INFO  jepsen.util - 2\t:ok\t:read\tnil' >jepsen.log
 	run --separate-stderr lincheck jepsen.log
-	said '^  2-3  *client 0 ' "'jepsen.log' is read as a log of Jepsen"
+	said '^  2-3  *client 0 ' "'jepsen.log' is read as a Jepsen log"
 }
 
 @test "transactions of Elle need no f, and no process" {
@@ -104,7 +104,7 @@ said() {
 	printf '{:process 1, :type :%s, :f :read, :value nil}\n' invoke ok >nil.edn
 	run --separate-stderr lincheck --initial 5 nil.edn
 	assert_success
-	assert_equal "$stderr" "lincheck: 'nil.edn' is read as Jepsen's EDN; a read of nil says nothing (--initial)"
+	assert_equal "$stderr" "lincheck: 'nil.edn' is read as Jepsen's EDN; reads of nil are ignored (--initial)"
 }
 
 # make_histories SEED: 200 small ones of a register that begins as 0, in N.begun; in N.written it is written first.
@@ -168,7 +168,7 @@ make_histories() {
 	run --separate-stderr lincheck cas.edn
 	assert_success
 	assert_equal "$(head -n 1 <<<"$stderr")" \
-		"lincheck: 'cas.edn' is read as Jepsen's EDN; a cas that failed says nothing of the value (--failed-cas)"
+		"lincheck: 'cas.edn' is read as Jepsen's EDN; a cas that failed without a reason is ignored (--failed-cas)"
 	run --separate-stderr lincheck --failed-cas nothing cas.edn
 	assert_success
 	assert_equal "$(head -n 1 <<<"$stderr")" "lincheck: 'cas.edn' is read as Jepsen's EDN"
@@ -198,7 +198,7 @@ make_histories() {
 	run --separate-stderr lincheck cas.edn
 	assert_failure 3
 	assert_equal "$(tail -n 1 <<<"$stderr")" \
-		"lincheck: 'cas.edn': nothing tells whether [a,b] is a key and its value, or a value: say --pairs key, or --pairs value"
+		"lincheck: 'cas.edn': [a,b] may be [key,value] or a plain value: use --pairs key or --pairs value"
 	run --separate-stderr lincheck --pairs key cas.edn
 	assert_output 'linearizable: 1 operation'
 	run --separate-stderr lincheck --pairs value cas.edn
@@ -212,15 +212,15 @@ make_histories() {
 		assert_equal "$(tail -n 1 <<<"$stderr")" "lincheck: 'bad', $1"
 	}
 	head -c -5 history.edn >bad
-	bad 'line 8: it ends before what it opened does'
+	bad 'line 8: the input ends inside a form'
 	head -n 4 history.edn >bad
-	bad 'line 5: it ends before the list of operations does'
+	bad 'line 5: the list of operations is not closed'
 	sed 's/:read, :value \[2 nil\], :index 4/:read, :value [2 nil), :index 4/' history.edn >bad
-	bad 'line 6: a bracket that closes nothing'
+	bad 'line 6: unmatched bracket'
 	sed 's/:process 1, :type :invoke/:type :invoke/' history.edn >bad
-	bad 'line 6: ok of process 1, which has nothing under way'
+	bad 'line 6: a completion of process 1 has no invocation'
 	as_json | jq -sc . | head -c 200 >bad
-	bad 'line 1: an object that does not end'
+	bad 'line 1: the input ends inside an object'
 }
 
 @test "memory has its limit for one long line, too" {
@@ -230,4 +230,24 @@ make_histories() {
 	assert_output 'linearizable: 20000 operations'
 	run --separate-stderr lincheck --memory 500K long.edn
 	assert_failure 4
+}
+
+@test "the client and node fields do not affect a verdict" {
+	printf '{"process":1,"type":"%s","f":"%s","key":"x","value":%s}\n' \
+		invoke write 1 ok write 1 invoke read null ok read 2 >plain
+	run --separate-stderr lincheck --json plain
+	assert_failure 1
+	expected=$output
+	for filter in '. + {client: "c1", node: "n1"}' '{node: {value: 1}, client: [.type]} + .'; do
+		run --separate-stderr lincheck --json < <(jq -c "$filter" plain)
+		assert_output "$expected"
+	done
+}
+
+@test "an unfinished transaction that contradicts its own condition counts as aborted" {
+	printf '{"process":%s,"type":"%s","f":"txn","value":%s}\n' 1 invoke '[["w","y",3],["is","y",1]]' \
+		2 invoke '[["r","y",null]]' 2 ok '[["r","y",3]]' >aborted
+	run -0 lincheck --level read-uncommitted aborted
+	run -1 lincheck --level read-committed aborted
+	assert_output --partial 'aborted read'
 }

@@ -286,16 +286,16 @@ bad() {
 	bad 1 'byte 1: an object expected' <<<'what'
 	bad 3 'byte 13: not UTF-8' < <(whole 1 write 1; printf '{"process":"\xff"}\n')
 	bad 1 'byte 13: a control character in a string' < <(printf '{"process":"\0"}\n')
-	bad 1 'ok of process 1, which has nothing under way' < <(op 1 ok write 1)
-	bad 2 'process 1 begins again before it has ended what it began in line 1' < <(op 1 invoke write 1; op 1 invoke write 2)
-	bad 3 'process 1 goes on after an info: what comes after that is of a new process' \
+	bad 1 'a completion of process 1 has no invocation; only a txn may lack one' < <(op 1 ok write 1)
+	bad 2 'process 1 invokes an operation before completing the one on line 1' < <(op 1 invoke write 1; op 1 invoke write 2)
+	bad 3 'process 1 continues after an info: give the client a new process number' \
 		< <(op 1 invoke write 1; op 1 info write 1; op 1 invoke write 2)
-	bad 2 'f is read, but line 1, where it begins, says write' < <(op 1 invoke write 1; op 1 ok read 1)
-	bad 1 'null is written or compared with: it cannot be told from a missing key' < <(op 1 invoke write null)
+	bad 2 'f is read, but the invocation on line 1 has write' < <(op 1 invoke write 1; op 1 ok read 1)
+	bad 1 'null cannot be written or compared: it stands for a missing key' < <(op 1 invoke write null)
 	bad 1 'the value of a cas is not [from,to]' < <(op 1 invoke cas 1)
-	bad 1 'no process' <<<'{"type":"invoke","f":"read"}'
-	bad 1 'f is "increment", and not read, write, cas, delete or txn: see --model' < <(op 1 invoke increment 1)
-	bad 1 'f is "enqueue", which a queue has: see --model' < <(op 1 invoke enqueue 1)
+	bad 1 'process is missing' <<<'{"type":"invoke","f":"read"}'
+	bad 1 'f is "increment", which is not read, write, cas, delete or txn: use --model' < <(op 1 invoke increment 1)
+	bad 1 'f is "enqueue", which is an operation of a queue: use --model' < <(op 1 invoke enqueue 1)
 }
 
 @test "a line may have 16 MiB and not more" {

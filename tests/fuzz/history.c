@@ -54,7 +54,8 @@ static void check_transactions(const struct history *h)
 	const struct serial_txn *t = history_transactions(h, &count);
 
 	for (uint32_t i = 0; i < count; i++) {
-		assert(t[i].called && t[i].called < t[i].returned && (!i || t[i - 1].called < t[i].called));
+		assert(t[i].called && (!i || t[i - 1].called < t[i].called));
+		assert(history_untimed(h) && t[i].certain ? t[i].called == t[i].returned : t[i].called < t[i].returned);
 		assert(t[i].count && t[i].certain == (t[i].returned != SERIAL_NEVER));
 		check_text(history_transaction_process(h, i));
 		for (uint32_t m = 0; m < t[i].count; m++)

@@ -59,15 +59,15 @@ static void forms_are_json(void **unused)
 static void what_is_no_form_is_refused_with_its_place(void **unused)
 {
 	static const struct { const char *edn, *error; size_t at; } cases[] = {
-		{ "[1 2)", "a bracket that closes nothing", 4 },
-		{ "{:a 1 :b}", "a map with a key that has no value", 8 },
-		{ "[007]", "no number that EDN has", 1 },
-		{ "[1x]", "no number that EDN has", 1 },
-		{ "[\"abc", "a string that does not end", 1 },
-		{ "[1 ; 2]", "it ends before what it opened does", 7 },
-		{ "[#_]", "nothing after a #_", 3 },
-		{ "[#]", "a # before what has none", 2 },
-		{ "[: 1]", "a colon or backslash alone", 1 },
+		{ "[1 2)", "unmatched bracket", 4 },
+		{ "{:a 1 :b}", "a map has a key without a value", 8 },
+		{ "[007]", "invalid number", 1 },
+		{ "[1x]", "invalid number", 1 },
+		{ "[\"abc", "unterminated string", 1 },
+		{ "[1 ; 2]", "the input ends inside a form", 7 },
+		{ "[#_]", "no form follows a tag, #_ or ^", 3 },
+		{ "[#]", "a colon, backslash or # stands alone", 1 },
+		{ "[: 1]", "a colon, backslash or # stands alone", 1 },
 	};
 	struct edn e = { 0 };
 
@@ -88,7 +88,7 @@ static void forms_are_not_nested_without_end(void **unused)
 	(void)unused;
 	memset(deep, '[', sizeof(deep));
 	assert_int_equal(read_exact(&e, deep, sizeof(deep), false), -1);
-	assert_string_equal(e.error, "too many forms in each other");
+	assert_string_equal(e.error, "forms are nested more than 1000 deep");
 	edn_release(&e);
 }
 

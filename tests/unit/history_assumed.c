@@ -103,7 +103,7 @@ static void what_nothing_decides_is_refused_but_for_an_option(void **unused)
 
 	(void)unused;
 	assert_refused(&(struct history_options){ 0 }, true, lines, 4,
-		       "nothing tells whether [a,b] is a key and its value, or a value: say --pairs key, or --pairs value");
+		       "[a,b] may be [key,value] or a plain value: use --pairs key or --pairs value");
 	h = history_with(&(struct history_options){ .pairs = HISTORY_PAIRS_KEY }, true, lines);
 	assert_string_equal(history_key(h, 0), "7");
 	history_free(h);
@@ -117,9 +117,9 @@ static void a_wrong_line_that_waited_is_named(void **unused)
 	(void)unused;
 	assert_refused(&(struct history_options){ 0 }, false,
 		       LINE(1, invoke, write, "[7,1]") "\n" LINE(1, invoke, write, "[7,1]") "\n" LINE(2, invoke, read, "[7,null]"), 2,
-		       "process 1 begins again before it has ended what it began in line 1");
+		       "process 1 invokes an operation before completing the one on line 1");
 	assert_refused(&(struct history_options){ 0 }, false, LINE(2, invoke, read, "[7,null]") "\n" LINE(1, invoke, write, "7"), 2,
-		       "the value is not [key,value], as others are: see --pairs");
+		       "the value is not [key,value], unlike earlier values: see --pairs");
 }
 
 /* --- The beginning --- */
@@ -170,7 +170,7 @@ static void a_value_of_the_beginning_stands_for_a_missing_key(void **unused)
 	assert_int_equal(history_ops(h, 0, &count)[0].outcome, LIN_NOT_FROM);
 	history_free(h);
 	assert_refused(&five, false, "{`process`:1,`type`:`invoke`,`f`:`delete`}", 1,
-		       "a delete: with --initial each key always has a value (but for --initial null)");
+		       "a delete is not allowed with --initial, except with --initial null");
 }
 
 /* --- What failed --- */

@@ -19,7 +19,7 @@ static int number_function(struct history *h, const struct wire_value *f, uint8_
 	while (i < h->call_fs && h->call_f[i] != number)
 		i++;
 	if (i == CALL_FUNCTIONS_MAX)
-		return history_refuse(h, "there are more than %d kinds of operations", CALL_FUNCTIONS_MAX);
+		return history_refuse(h, "f has more than %d different values", CALL_FUNCTIONS_MAX);
 	h->call_f[i] = number;
 	h->call_fs += i == h->call_fs;
 	*place = (uint8_t)i;
@@ -48,7 +48,7 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 	if (rc)
 		return rc;
 	if (f != r->call_f)
-		return history_refuse(h, "f is %.40s, but line %ju, where it begins, says %.40s",
+		return history_refuse(h, "f is %.40s, but the invocation on line %ju has %.40s",
 				      history_value(h, h->call_f[f]), (uintmax_t)r->called,
 				      history_value(h, h->call_f[r->call_f]));
 	r->fate = ok ? FATE_OK : code == WIRE_NO_KEY ? FATE_NO_KEY : code ? FATE_OTHER_VALUE : FATE_GONE;

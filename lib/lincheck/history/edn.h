@@ -1,33 +1,33 @@
 /*
- * edn: a form of Clojure's EDN (github.com/edn-format/edn) as JSON, for histories of Jepsen.
+ * edn: converts a form of EDN (github.com/edn-format/edn), or of Clojure's printer, to JSON.
  *
- * nil is null; keywords, symbols and characters are strings, as are ratios; 3N and 3M are 3.  Vectors, lists and sets are arrays, a
- * set's in the order of its elements' texts, so that equal sets are equal.  A map's key that is no string is its text.  Tags
- * go, and what they tag stays; comments and #_ forms go.
+ * Invariant: two compared values have the same canonical JSON exactly if they are equal in Clojure.  The compared
+ * values are the :value, :key and :found of the outermost map.  faultline-history(5) has the table of conversions.
  */
 #ifndef HISTORY_EDN_H
 #define HISTORY_EDN_H
 
 #include "lib/base/buf.h"
-
-#include <stdbool.h>
-#include <stddef.h>
+#include "lib/lincheck/history/texts.h"
 
 struct edn {
-	struct buf json;                /* the last form */
-	const char *error;              /* after -1: one clause, a constant */
+	bool compared;                  /* set by the caller: the whole form is a compared value */
+	bool plain;                     /* set by the caller: sets, tagged values and decimals lose their type */
+	struct memory memory;           /* of `names`; the caller may give it a parent */
+	struct texts names;             /* the JSON strings in compared values so far */
+	struct buf types;               /* one byte per name: the type that uses the name */
+	struct buf scratch;
+	struct buf json;                /* the last form; empty if it was discarded */
+	const char *error;              /* after -1: one clause, a constant; NULL if memory ran out */
 	size_t error_at;                /* the byte, from 0 */
 };
 
 /* Zeroed before the first use. */
 void edn_release(struct edn *);
 
-/* How many bytes are blank: white space, commas, comments and, as `whole` says that no more comes, all to the end. */
-size_t edn_blank(const char *text, size_t len, bool whole);
-
 /*
- * The first form of the text.  Returns how many bytes it takes; 0: it ends beyond the text, or may; -1: it is wrong.  JSON that comes
- * of it may be wrong in its characters, or have a member twice: who reads it checks that.
+ * Converts the first form and returns its length in the text.  Returns 0 if more text is needed, and -1 on an error.
+ * `whole` is true if no more text follows.  The caller must check the JSON for bad characters and duplicate keys.
  */
 long edn_read(struct edn *, const char *text, size_t len, bool whole);
 

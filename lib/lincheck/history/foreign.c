@@ -97,7 +97,7 @@ enum foreign_format foreign_format(const char *text, size_t len, bool whole)
 
 	if (p == end)
 		return none;
-	if (*p == ';' || *p == '(' || (*p == '#' && next == p + 1))
+	if (*p == ';' || *p == '(' || *p == '^' || (*p == '#' && next == p + 1))
 		return FOREIGN_EDN;
 	if (*p != '[' && *p != '{')
 		return format_of_lines(p, end, whole);
@@ -107,7 +107,7 @@ enum foreign_format foreign_format(const char *text, size_t len, bool whole)
 		return *next == '"' ? format_of_object(p, end, whole) : strchr(":;#", *next) ? FOREIGN_EDN : FOREIGN_OURS;
 	if (*next == ']')
 		return FOREIGN_JSON;
-	if (*next == ';' || *next == '#')
+	if (*next == ';' || *next == '#' || *next == '^')
 		return FOREIGN_EDN;
 	if (*next != '{')
 		return *next >= '0' && *next <= '9' ? format_of_lines(p, end, whole) : FOREIGN_OURS;
@@ -133,16 +133,19 @@ static enum foreign_found wrong(struct foreign *f, const char *error)
 	return FOREIGN_WRONG;
 }
 
-/* White space and commas; and in EDN comments. */
+/* Counts white space and commas, and EDN's comments.  A comment whose end has not arrived is not counted. */
 static size_t blank(const struct foreign *f, const char *text, size_t len, bool whole)
 {
-	size_t n = 0;
+	const char *p = text, *end = text + len;
 
-	if (f->format == FOREIGN_EDN)
-		return edn_blank(text, len, whole);
-	while (n < len && ((unsigned char)text[n] <= ' ' || text[n] == ','))
-		n++;
-	return n;
+	while (p != end && ((unsigned char)*p <= ' ' || *p == ',' || (*p == ';' && f->format != FOREIGN_JSON))) {
+		const char *last = *p == ';' ? memchr(p, '\n', (size_t)(end - p)) : p;
+
+		if (!last)
+			return whole ? len : (size_t)(p - text);
+		p = last + 1;
+	}
+	return (size_t)(p - text);
 }
 
 /* Consumes the bracket that opens or closes a list of operations.  Another list may follow. */
@@ -176,45 +179,47 @@ static long read_operation(struct foreign *f, const char *text, size_t len, bool
 		return n;
 	}
 	if (*text != '{') {
-		f->error = "it is no object";
+		f->error = "an operation is not a JSON object";
 		return -1;
 	}
 	if (!wire_walk_next(&walk, &value)) {
-		f->error = "an object that does not end";
+		f->error = "the input ends inside an object";
 		return whole ? -1 : 0;
 	}
 	f->json = value.json;
 	return (long)value.json.len;
 }
 
-static void take_place(struct foreign *f, uint64_t line)
+static enum foreign_found found_at(struct foreign *f, uint64_t line)
 {
 	f->crowded |= line <= f->place;
 	f->place = line > f->place ? line : f->place + 1;
+	return FOREIGN_OPERATION;
 }
 
 static enum foreign_found next_form(struct foreign *f, const char *text, size_t len, bool whole, size_t *used)
 {
-	long n;
-
 	for (;;) {
 		size_t skipped = blank(f, text + *used, len - *used, whole);
+		uint64_t line;
+		long n;
 
-		f->line += newlines(text + *used, skipped);
+		line = f->line += newlines(text + *used, skipped);
 		*used += skipped;
-		if (*used == len || !take_bracket(f, text[*used]))
-			break;
-		++*used;
+		if (*used == len || (text[*used] == ';' && f->format == FOREIGN_EDN))
+			return whole && f->bracket ? wrong(f, "the list of operations is not closed") : FOREIGN_MORE;
+		if (take_bracket(f, text[*used])) {
+			++*used;
+			continue;
+		}
+		n = read_operation(f, text + *used, len - *used, whole);
+		if (n <= 0)
+			return n ? FOREIGN_WRONG : FOREIGN_MORE;
+		f->line += newlines(text + *used, (size_t)n);
+		*used += (size_t)n;
+		if (f->json.len)
+			return found_at(f, line + 1);
 	}
-	if (*used == len || text[*used] == ';')
-		return whole && f->bracket ? wrong(f, "it ends before the list of operations does") : FOREIGN_MORE;
-	n = read_operation(f, text + *used, len - *used, whole);
-	if (n <= 0)
-		return n ? FOREIGN_WRONG : FOREIGN_MORE;
-	take_place(f, f->line + 1);
-	f->line += newlines(text + *used, (size_t)n);
-	*used += (size_t)n;
-	return FOREIGN_OPERATION;
 }
 
 /* --- Lines of a log --- */
@@ -226,20 +231,20 @@ static bool read_log_line(struct foreign *f, const char *p, const char *end)
 	struct buf *json = &f->log;
 
 	buf_clear(json, LOOK_BYTES);
-	for (int i = 0; i < 5; i++) {
+	for (int i = 0; i < 5;) {
 		long n;
 
-		p += edn_blank(p, (size_t)(end - p), true);
+		p += blank(f, p, (size_t)(end - p), true);
 		if (p == end && i > 2)
 			break;
+		f->edn.compared = i == 3;
 		n = edn_read(&f->edn, p, (size_t)(end - p), true);
-		if (n < 0 && i == 4)
-			break;
-		if (n < 0) {
-			f->error = f->edn.error;
+		f->error = f->edn.error;
+		if (n < 0 && i < 4)
 			return false;
-		}
-		buf_puts(json, name[i]);
+		if (n < 0)
+			break;
+		buf_puts(json, f->edn.json.len ? name[i++] : "");
 		buf_add(json, f->edn.json.at, f->edn.json.len);
 		p += n;
 	}
@@ -261,10 +266,8 @@ static enum foreign_found next_line(struct foreign *f, const char *text, size_t 
 			return FOREIGN_WRONG;
 		f->line++;
 		*used += (size_t)(end - line) + (newline != NULL);
-		if (p) {
-			take_place(f, f->line);
-			return FOREIGN_OPERATION;
-		}
+		if (p)
+			return found_at(f, f->line);
 	}
 	return FOREIGN_MORE;
 }

@@ -31,7 +31,7 @@ struct foreign {
 	bool crowded;                   /* several operations started on one line */
 	char bracket;                   /* that closes what all operations are in; 0: none is open */
 	struct wire_text json;          /* the operation, until the next call */
-	const char *error;              /* one clause, a constant; its line is `line` + 1 */
+	const char *error;              /* as edn.error; its line is `line` + 1 */
 	struct edn edn;
 	struct buf log;
 };

@@ -119,7 +119,7 @@ enum { SHOWN_BYTES = 40 };              /* of a key or a value, in a message */
 
 static int refuse_mixed(struct history *h, uint32_t key)
 {
-	return history_refuse(h, "key %.*s is appended to, and written or deleted, too: a key holds either a list or a register",
+	return history_refuse(h, "key %.*s is used both as a list (append) and as a register (write, delete)",
 			      SHOWN_BYTES, texts_text(&h->keys, key + 1));
 }
 
@@ -133,11 +133,12 @@ int history_note_appended(struct history *h, uint32_t key)
 {
 	struct key_state *k = &h->key[key];
 
-	k->appended = h->has_lists = true;
+	k->appended = true;
+	h->appends++;
 	if (k->written)
 		return refuse_mixed(h, key);
 	if (k->no_list_line)
-		return history_refuse(h, "key %.*s is appended to, but line %ju read no list of it", SHOWN_BYTES,
+		return history_refuse(h, "key %.*s is a list, but line %ju read another type", SHOWN_BYTES,
 				      texts_text(&h->keys, key + 1), (uintmax_t)k->no_list_line);
 	return 0;
 }
@@ -149,7 +150,7 @@ int history_note_read(struct history *h, uint32_t key, struct wire_text value)
 	if (*value.p == '[' || *value.p == 'n')
 		return 0;
 	if (k->appended)
-		return history_refuse(h, "key %.*s is appended to, but no list was read of it", SHOWN_BYTES,
+		return history_refuse(h, "key %.*s is a list, but this line read another type", SHOWN_BYTES,
 				      texts_text(&h->keys, key + 1));
 	if (!k->no_list_line)
 		k->no_list_line = h->line;
@@ -183,6 +184,11 @@ int history_note_failed(struct history *h, const struct record *r)
 }
 
 /* --- Questions --- */
+
+uint64_t history_untimed(const struct history *h)
+{
+	return h->untimed;
+}
 
 bool history_has_transactions(const struct history *h)
 {
@@ -288,6 +294,11 @@ struct history_assumed history_assumed(const struct history *h)
 struct history_counts history_counts(const struct history *h)
 {
 	return h->counts;
+}
+
+struct memory *history_memory(struct history *h)
+{
+	return &h->memory;
 }
 
 size_t history_bytes(const struct history *h)

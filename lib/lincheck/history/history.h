@@ -76,6 +76,9 @@ struct history_assumed {
 };
 struct history_assumed history_assumed(const struct history *);
 
+/* Returns the line of the first completion if the history has no invocations, else 0.  Lines are then not times. */
+uint64_t history_untimed(const struct history *);
+
 /* Are there transactions?  Then the whole is one history for lib/core/serial; else each key is one for lib/core/lin. */
 bool history_has_transactions(const struct history *);
 
@@ -148,7 +151,8 @@ struct history_counts {
 	uint64_t succeeded;             /* operations that ended with ok */
 };
 struct history_counts history_counts(const struct history *);
-/* Bytes that are kept. */
+/* The memory that holds the history, and the number of its bytes. */
+struct memory *history_memory(struct history *);
 size_t history_bytes(const struct history *);
 
 #endif

@@ -65,8 +65,9 @@ struct history {
 	struct buf scratch;             /* of a canonical form */
 	char *problem;                  /* of the line that is fed */
 	uint32_t line;
+	uint32_t untimed;               /* see history_untimed */
 	bool ended;
-	bool has_lists;                 /* something is appended */
+	size_t appends;                 /* invoked so far */
 	bool has_conditions;            /* or something is added */
 	bool foreign;                   /* of another program */
 	bool placed;                    /* a line's bytes are not those that the user has */
@@ -119,8 +120,9 @@ struct history {
 __attribute__((format(printf, 2, 3)))
 int history_refuse(struct history *, const char *fmt, ...);
 
-int history_refuse_null(struct history *);
-int history_refuse_delete(struct history *);
+#define NULL_WRITTEN "null cannot be written or compared: it stands for a missing key"
+#define DELETE_WITH_INITIAL "a delete is not allowed with --initial, except with --initial null"
+#define READ_WITHOUT_VALUE "a successful read has no value: write null for a missing key"
 
 static inline struct record *history_record(const struct history *h, uint32_t i)
 {
@@ -191,8 +193,8 @@ int history_read_list(struct history *, struct wire_text json, struct serial_mic
 /* Or a condition refused it, which is the one of that number; the outcome tells whether that says anything. */
 __attribute__((warn_unused_result))
 int txn_refused(struct history *, struct record *, const struct wire_value *value, uint64_t failed, const struct wire_value *found);
-/* At the end, before anything else: what can be said of those of unknown outcome. */
-void txn_settle_open(struct history *);
+/* At the end, before anything else: settles transactions of unknown outcome; 0 or -2. */
+int txn_settle_open(struct history *);
 /* At the end: reads that came before it was known that their key holds a list. */
 __attribute__((warn_unused_result))
 int txn_settle(struct history *, struct serial_txn *);

@@ -2,7 +2,8 @@
  * A line of a history: lib/base/json's scan checks the whole of it, then its members are found, and an operation begins or is
  * over.
  *
- * Invariant: a process has one operation under way at the most, and none after one whose outcome is not known.
+ * Invariant: a process has at most one operation in flight, and none after an info.  In a history without invocations
+ * each line is a whole transaction, and the process is only a label.
  */
 #include "lib/lincheck/history/inside.h"
 #include "lib/base/json/scan.h"
@@ -11,6 +12,8 @@
 #include <string.h>
 
 enum { SHOWN_BYTES = 40 };              /* of what stands in a line, in a message */
+
+#define NOT_INVOKED "a completion of process %.*s has no invocation%s"
 
 enum type { TYPE_NONE, TYPE_INVOKE, TYPE_OK, TYPE_FAIL, TYPE_INFO };
 
@@ -33,22 +36,14 @@ static inline bool is_null(const struct wire_value *value)
 
 /* --- Values --- */
 
-int history_refuse_null(struct history *h)
-{
-	return history_refuse(h, "null is written or compared with: it cannot be told from a missing key");
-}
-
-int history_refuse_delete(struct history *h)
-{
-	return history_refuse(h, "a delete: with --initial each key always has a value (but for --initial null)");
-}
-
 /* What is written: any value; null only if that is one. */
 static int written(struct history *h, const struct wire_value *value, uint32_t *number)
 {
 	if (!value->kind)
-		return history_refuse(h, "no value to write");
-	return wire_null(value) && !h->null_is_value ? history_refuse_null(h) : history_value_number(h, value->json, number);
+		return history_refuse(h, "a write has no value");
+	if (wire_null(value) && !h->null_is_value)
+		return history_refuse(h, NULL_WRITTEN);
+	return history_value_number(h, value->json, number);
 }
 
 /* Some write [key,from,to] where others have [key,[from,to]]. */
@@ -71,7 +66,7 @@ static int pair(struct history *h, const struct wire_value *value, uint32_t *fro
 	    !wire_walk_next(&walk, &element[1]) || (wire_walk_next(&walk, &more) && !leave_key(h, &walk, element, &more)))
 		return history_refuse(h, "the value of a cas is not [from,to]");
 	if (!h->null_is_value && (wire_null(&element[0]) || wire_null(&element[1])))
-		return history_refuse_null(h);
+		return history_refuse(h, NULL_WRITTEN);
 	rc = history_value_number(h, element[0].json, from);
 	return rc ? rc : history_value_number(h, element[1].json, to);
 }
@@ -100,9 +95,9 @@ static int begin(struct history *h, enum function f, uint32_t process, const str
 	/* With a value from the beginning no key is missing, and a cas creates none. */
 	r.create = !h->initial && wire_true(&m[M_CREATE]);
 	if (f == F_DELETE && h->initial)
-		return history_refuse_delete(h);
+		return history_refuse(h, DELETE_WITH_INITIAL);
 	if (f == F_TXN && m[M_KEY].kind && h->pairs == HISTORY_PAIRS_KEY)
-		return history_refuse(h, "a txn on one key of several stores: check the history of each by itself");
+		return history_refuse(h, "txns are grouped by independent keys: check each key's history separately");
 	if (f != F_TXN)
 		rc = history_key_number(h, &m[M_KEY], &r.key);
 	if (rc)
@@ -138,7 +133,7 @@ static int done(struct history *h, struct record *r, const struct wire_value *va
 	switch (r->f) {
 	case F_READ:
 		if (!value->kind)
-			return history_refuse(h, "no value of a read that is ok: null says that the key was missing");
+			return history_refuse(h, READ_WITHOUT_VALUE);
 		if (h->foreign && h->initial && wire_null(value)) {
 			r->fate = FATE_GONE;
 			h->nil_reads++;
@@ -160,7 +155,7 @@ static int done(struct history *h, struct record *r, const struct wire_value *va
 		break;
 	}
 	if (!rc && (from != r->from || to != r->value))
-		return history_refuse(h, "the value is not that of line %ju, where the %s begins", (uintmax_t)r->called,
+		return history_refuse(h, "the value differs from line %ju, which invoked the %s", (uintmax_t)r->called,
 				      function_name[r->f]);
 	return rc;
 }
@@ -235,14 +230,14 @@ static int check_fits(struct history *h, const struct record *r, enum function f
 	uint32_t number;
 
 	if (f != r->f)
-		return history_refuse(h, "f is %s, but line %ju, where it begins, says %s", function_name[f],
+		return history_refuse(h, "f is %s, but the invocation on line %ju has %s", function_name[f],
 				      (uintmax_t)r->called, function_name[r->f]);
 	if (f == F_TXN || is_null(key))
 		return 0;
 	if (history_key_number(h, key, &number))
 		return -2;
 	if (number != r->key)
-		return history_refuse(h, "the key is not that of line %ju, where the %s begins", (uintmax_t)r->called,
+		return history_refuse(h, "the key differs from line %ju, which invoked the %s", (uintmax_t)r->called,
 				      function_name[f]);
 	return 0;
 }
@@ -290,19 +285,9 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 	if (h->options.object_of && wire_string(f, name, sizeof(name) - 1))
 		object = h->options.object_of(name);
 	if (object)
-		return history_refuse(h, "f is \"%s\", which a %s has: see --model", name, object);
-	return history_refuse(h, "f is %.*s, and not read, write, cas, delete or txn: see --model",
+		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
+	return history_refuse(h, "f is %.*s, which is not read, write, cas, delete or txn: use --model",
 			      f->json.len < SHOWN_BYTES ? (int)f->json.len : SHOWN_BYTES, f->json.p);
-}
-
-/* [["r",7,null],...]: Jepsen calls a transaction that only reads a read, and so on. */
-bool history_has_micros(const struct wire_value *value)
-{
-	struct wire_value micro, f;
-	struct wire_walk walk;
-
-	return wire_walk_init(&walk, value->json) && wire_walk_next(&walk, &micro) && wire_walk_init(&walk, micro.json) &&
-	       wire_walk_next(&walk, &f) && (wire_is(&f, "r") || wire_is(&f, "w") || wire_is(&f, "append"));
 }
 
 /* In histories of other programs transactions are known by their value; one that did not end well may have none. */
@@ -321,11 +306,11 @@ static bool is_txn(const struct history *h, const struct wire_value *m)
 static int check_line(struct history *h, const struct wire_value *m, enum type *type, enum function *f)
 {
 	if (m[M_PROCESS].kind != WIRE_NUMBER && m[M_PROCESS].kind != WIRE_STRING && !(h->foreign && is_null(&m[M_PROCESS])))
-		return history_refuse(h, m[M_PROCESS].kind ? "the process is neither a number nor a string" : "no process");
+		return history_refuse(h, m[M_PROCESS].kind ? "process is not a number or string" : "process is missing");
 	if (is_txn(h, m))
 		*f = F_TXN;
 	else if (m[M_F].kind != WIRE_STRING)
-		return history_refuse(h, m[M_F].kind ? "f is not a string" : "no f");
+		return history_refuse(h, m[M_F].kind ? "f is not a string" : "f is missing");
 	else
 		*f = h->options.objects ? F_CALL : (enum function)word(&m[M_F], function_name, F_TXN + 1);
 	if (*f == F_CALL && wire_is(&m[M_PROCESS], "nemesis"))
@@ -336,7 +321,7 @@ static int check_line(struct history *h, const struct wire_value *m, enum type *
 		return refuse_function(h, &m[M_F]);
 	*type = (enum type)word(&m[M_TYPE], type_name, TYPE_INFO + 1);
 	if (!*type)
-		return history_refuse(h, m[M_TYPE].kind ? "the type is not invoke, ok, fail or info" : "no type");
+		return history_refuse(h, m[M_TYPE].kind ? "type is not invoke, ok, fail or info" : "type is missing");
 	return 0;
 }
 
@@ -357,16 +342,27 @@ static int take(struct history *h, const struct wire_value *m)
 		return -2;
 	state = h->process[process - 1];
 	name = texts_text(&h->processes, process);
+	if (type == TYPE_INVOKE && h->untimed) {
+		h->line = h->untimed;
+		return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, texts_text(&h->processes, 1), "");
+	}
+	if (type != TYPE_INVOKE && (h->untimed || !h->counts.begun)) {
+		if (f != F_TXN)
+			return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, name, "; only a txn may lack one");
+		h->untimed = h->untimed ? h->untimed : h->line;
+		rc = begin(h, f, process, m);
+		return rc ? rc : end(h, type, f, process, m);
+	}
 	if (type == TYPE_INVOKE && state == PROCESS_FREE)
 		return begin(h, f, process, m);
 	if (state == PROCESS_ENDED)
-		return history_refuse(h, "process %.*s goes on after an info: what comes after that is of a new process",
+		return history_refuse(h, "process %.*s continues after an info: give the client a new process number",
 				      SHOWN_BYTES, name);
 	if (type == TYPE_INVOKE)
-		return history_refuse(h, "process %.*s begins again before it has ended what it began in line %ju", SHOWN_BYTES,
-				      name, (uintmax_t)history_record(h, state - 1)->called);
+		return history_refuse(h, "process %.*s invokes an operation before completing the one on line %ju",
+				      SHOWN_BYTES, name, (uintmax_t)history_record(h, state - 1)->called);
 	if (state == PROCESS_FREE)
-		return history_refuse(h, "%s of process %.*s, which has nothing under way", type_name[type], SHOWN_BYTES, name);
+		return history_refuse(h, NOT_INVOKED, SHOWN_BYTES, name, "");
 	return end(h, type, f, process, m);
 }
 
@@ -386,7 +382,9 @@ int history_take(struct history *h, struct wire_text line)
 	int rc = 0;
 
 	wire_body(h->names, line, member);
-	if (!h->counts.begun && member[M_INDEX].kind && !member[M_KEY].kind)
+	/* Jepsen numbers its lines, and Elle's completions need no process. */
+	if (!h->counts.begun && !member[M_KEY].kind &&
+	    (member[M_INDEX].kind || (is_null(&member[M_PROCESS]) && !wire_is(&member[M_TYPE], "invoke"))))
 		history_is_foreign(h);
 	if (h->pairs == HISTORY_PAIRS_UNSAID)
 		rc = pairs_wait(h, line, member, &waits);

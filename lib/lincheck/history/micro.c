@@ -28,10 +28,25 @@ static const struct form {
 
 static const struct form *find_form(const struct wire_value *f)
 {
+	/* edn.c converts :w to "w (keyword)" if the string "w" came first. */
+	const char *suffix = f->kind == WIRE_STRING ? memmem(f->json.p, f->json.len, " (", 2) : NULL;
+	struct wire_text name = { f->json.p + 1, suffix ? (size_t)(suffix - f->json.p) - 1 : 0 };
+
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++)
-		if (wire_is(f, forms[i].name))
+		if (suffix ? wire_text_is(name, forms[i].name) : wire_is(f, forms[i].name))
 			return &forms[i];
 	return NULL;
+}
+
+/* Only the first three forms count: they are Jepsen's, which calls a read-only transaction a read. */
+bool history_has_micros(const struct wire_value *value)
+{
+	struct wire_value micro, f;
+	struct wire_walk walk;
+
+	return wire_walk_init(&walk, value->json) && wire_walk_next(&walk, &micro) &&
+	       wire_walk_init(&walk, micro.json) && wire_walk_next(&walk, &f) && find_form(&f) &&
+	       find_form(&f) < forms + 3;
 }
 
 static int read_micro(struct history *h, const struct wire_value *element, struct micro *m)
@@ -44,16 +59,14 @@ static int read_micro(struct history *h, const struct wire_value *element, struc
 	if (element->kind == WIRE_OTHER && wire_walk_init(&walk, element->json))
 		while (n < 5 && wire_walk_next(&walk, &part[n]))
 			n++;
-	if (n < 2)
-		return history_refuse(h, "an operation of the txn is not [f,key,value]");
-	form = find_form(&part[0]);
-	if (!form)
-		return history_refuse(h, "an operation of the txn is none of r, w, append, d, add, bind, is, missing and unchanged");
-	if (n < form->least || n > form->most)
-		return history_refuse(h, "an operation of the txn is not [f,key,value]");
+	form = n < 2 ? NULL : find_form(&part[0]);
+	if (!form && n >= 2)
+		return history_refuse(h, "a txn allows only r, w, append, d, add, bind, is, missing, unchanged");
+	if (!form || n < form->least || n > form->most)
+		return history_refuse(h, "a micro-operation is not [f,key,value]");
 	*m = (struct micro){ .f = form->f, .key = part[1], .value = part[2], .sum = part[3] };
 	if (form->least == 3 && wire_null(&m->value) && !h->null_is_value)
-		return history_refuse_null(h);
+		return history_refuse(h, NULL_WRITTEN);
 	return 0;
 }
 
@@ -79,7 +92,7 @@ static int ask_add(struct history *h, const struct micro *m, struct serial_micro
 	int64_t n;
 
 	if (!wire_i64(&m->value, &n))
-		return history_refuse(h, "what is added to a key is a whole number");
+		return history_refuse(h, "the amount of an add is not an integer");
 	to[0].unknown = true;
 	to[1] = (struct serial_micro){ .kind = SERIAL_WRITE, .key = to[0].key, .unknown = true };
 	return history_value_number(h, m->value.json, &to[0].value);
@@ -108,7 +121,7 @@ int micro_read(struct history *h, const struct wire_value *element, struct micro
 		return history_value_number(h, m->value.json, &to[0].value);
 	case MICRO_DELETE:
 		if (h->initial)
-			return history_refuse_delete(h);
+			return history_refuse(h, DELETE_WITH_INITIAL);
 		to[0].kind = SERIAL_WRITE;
 		return 0;
 	case MICRO_ADD:
@@ -133,7 +146,7 @@ static int answer_add(struct history *h, const struct micro *m, struct serial_mi
 	int rc;
 
 	if (!wire_i64(&m->value, &n) || !wire_i64(&m->sum, &sum))
-		return history_refuse(h, "no sum of an add that is ok: [\"add\",key,n,sum]");
+		return history_refuse(h, "a successful add has no sum: write [\"add\",key,n,sum]");
 	rc = number_of_sum(h, sum - n, &to[0].value);
 	/* A key that is missing counts as 0. */
 	to[0].kind = sum == n && !h->null_is_value ? SERIAL_READ_OR_MISSING : SERIAL_READ;
@@ -152,7 +165,7 @@ int micro_answered(struct history *h, const struct micro *m, struct serial_micro
 	if (m->f != MICRO_READ)
 		return 0;
 	if (!m->value.kind)
-		return history_refuse(h, "no value of a read that is ok: null says that the key was missing");
+		return history_refuse(h, READ_WITHOUT_VALUE);
 	rc = history_note_read(h, to[0].key, m->value.json);
 	if (rc)
 		return rc;

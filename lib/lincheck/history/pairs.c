@@ -83,7 +83,7 @@ int pairs_wait(struct history *h, struct wire_text line, const struct wire_value
 	*waits = false;
 	h->pairs = m[M_KEY].kind ? HISTORY_PAIRS_VALUE : judge(m, &h->pairs_matter);
 	if (h->wait_len > WAIT_BYTES_MAX && h->pairs == HISTORY_PAIRS_UNSAID && h->foreign)
-		return history_refuse(h, "what [a,b] is cannot be told so far: say --pairs key, or --pairs value");
+		return history_refuse(h, "[a,b] is still ambiguous after 64 MiB: use --pairs key or --pairs value");
 	if (h->wait_len > WAIT_BYTES_MAX && h->pairs == HISTORY_PAIRS_UNSAID)
 		h->pairs = HISTORY_PAIRS_VALUE;
 	if (h->pairs != HISTORY_PAIRS_UNSAID)
@@ -101,7 +101,7 @@ int pairs_end(struct history *h)
 	if (!h->wait_len)
 		return 0;
 	if (h->foreign && h->pairs_matter)
-		return history_refuse(h, "nothing tells whether [a,b] is a key and its value, or a value: say --pairs key, or --pairs value");
+		return history_refuse(h, "[a,b] may be [key,value] or a plain value: use --pairs key or --pairs value");
 	h->pairs = HISTORY_PAIRS_VALUE;
 	return go_on(h);
 }
@@ -120,6 +120,6 @@ int pairs_split(struct history *h, struct wire_value *m)
 	if (wire_is(&m[M_F], "cas") && wire_walk_init(&walk, m[M_VALUE].json) && wire_walk_next(&walk, &m[M_KEY]))
 		return 0;
 	if (wire_is(&m[M_TYPE], "invoke") && !wire_is(&m[M_PROCESS], "nemesis"))
-		return history_refuse(h, "the value is not [key,value], as others are: see --pairs");
+		return history_refuse(h, "the value is not [key,value], unlike earlier values: see --pairs");
 	return 0;
 }

@@ -110,40 +110,24 @@ static int appended_order(const void *va, const void *vb)
 	return (a->line > b->line) - (a->line < b->line);
 }
 
-/* The appends of all transactions, into `to` if that is not NULL; returns how many. */
-static size_t find_appended(const struct history *h, struct appended *to)
-{
-	size_t n = 0;
-
-	for (uint64_t i = 0; i < h->counts.kept; i++) {
-		const struct serial_txn *t = &h->all[i];
-
-		for (uint32_t m = 0; m < t->count; m++) {
-			if (t->micro[m].kind != SERIAL_APPEND)
-				continue;
-			if (to)
-				to[n] = (struct appended){ t->micro[m].key, t->micro[m].value, (uint32_t)t->called };
-			n++;
-		}
-	}
-	return n;
-}
-
-/* Where a value is in a list twice it cannot be said who saw what. */
+/* Refuses a value that is appended twice to a key, because a read would not show which append it saw. */
 static int check_appended(struct history *h)
 {
-	size_t n = find_appended(h, NULL);
 	struct appended *a;
+	size_t n = 0;
 	int rc = 0;
 
-	if (!MEMORY_NEW(&h->memory, a, n))
+	if (!MEMORY_NEW(&h->memory, a, h->appends))
 		return -2;
-	find_appended(h, a);
+	for (const struct serial_txn *t = h->all; t != h->all + h->counts.kept; t++)
+		for (uint32_t m = 0; m < t->count; m++)
+			if (t->micro[m].kind == SERIAL_APPEND)
+				a[n++] = (struct appended){ t->micro[m].key, t->micro[m].value, (uint32_t)t->called };
 	qsort(a, n, sizeof(*a), appended_order);
 	for (size_t i = 1; i < n && !rc; i++)
 		if (a[i].key == a[i - 1].key && a[i].value == a[i - 1].value)
-			rc = history_refuse(h, "lines %ju and %ju append %.40s to key %.40s: a value may be appended to a key "
-					    "once", (uintmax_t)a[i - 1].line, (uintmax_t)a[i].line,
+			rc = history_refuse(h, "lines %ju and %ju append %.40s to key %.40s: appended values must be "
+					    "unique per key", (uintmax_t)a[i - 1].line, (uintmax_t)a[i].line,
 					    history_value(h, a[i].value), history_key(h, a[i].key));
 	memory_free(&h->memory, a);
 	return rc;
@@ -183,11 +167,11 @@ static void count(struct history *h)
 
 int history_sort(struct history *h)
 {
-	int rc;
+	int rc = txn_settle_open(h);
 
-	txn_settle_open(h);
 	count(h);
-	rc = h->txns ? sort_transactions(h) : sort_operations(h);
+	if (!rc)
+		rc = h->txns ? sort_transactions(h) : sort_operations(h);
 	if (rc)
 		return rc;
 	/* The checkers get the memory that only reading needed. */

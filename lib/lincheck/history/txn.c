@@ -87,7 +87,7 @@ static int settle(struct history *h, struct serial_micro *m)
 	if (m->kind != SERIAL_READ)
 		return 0;
 	/* Among lists a key that nothing is written to is an empty one. */
-	if (h->has_lists && !k->appended && !k->written && !m->unknown && !strcmp(history_value(h, m->value), "[]"))
+	if (h->appends && !k->appended && !k->written && !m->unknown && !strcmp(history_value(h, m->value), "[]"))
 		m->value = SERIAL_MISSING;
 	if (!k->appended)
 		return 0;
@@ -105,7 +105,7 @@ static bool is_blind(const struct history *h, const struct serial_txn *t, const 
 {
 	uint32_t since = h->key[m->key].blind_since;
 
-	return since && t->returned > since && !serial_is_write(m);
+	return since && (h->untimed || t->returned > since) && !serial_is_write(m);
 }
 
 int txn_settle(struct history *h, struct serial_txn *t)
@@ -163,7 +163,7 @@ int txn_begin(struct history *h, struct record *r, const struct wire_value *valu
 	int rc = 0;
 
 	if (!is_array(value))
-		return history_refuse(h, "the value of a txn is not a list of operations");
+		return history_refuse(h, "the value of a txn is not a list of micro-operations");
 	wire_walk_init(&walk, value->json);
 	while (!rc && walk.p && wire_walk_next(&walk, &element)) {
 		struct serial_micro asked[2];
@@ -225,7 +225,7 @@ int txn_done(struct history *h, const struct record *r, const struct wire_value 
 			break;
 	}
 	if (!same || left)
-		return history_refuse(h, "the txn is not that of line %ju, where it begins", (uintmax_t)r->called);
+		return history_refuse(h, "the txn differs from its invocation on line %ju", (uintmax_t)r->called);
 	return 0;
 }
 
@@ -246,7 +246,7 @@ static int see(struct history *h, const struct micro *m, const struct wire_value
 	int rc = 0;
 
 	if (m->f != MICRO_IS && m->f != MICRO_MISSING && m->f != MICRO_UNCHANGED)
-		return history_refuse(h, "the operation that failed is no condition");
+		return history_refuse(h, "the operation field does not point to a condition");
 	if (found->kind)
 		rc = history_note_read(h, to->key, found->json);
 	if (!rc && found->kind)
@@ -332,18 +332,23 @@ static void forget_sums(struct history *h, struct serial_txn *t)
 	t->count = kept;
 }
 
-void txn_settle_open(struct history *h)
+int txn_settle_open(struct history *h)
 {
 	for (uint32_t i = 0; h->has_conditions && i < h->records; i++) {
 		struct record *r = history_record(h, i);
 
 		if (r->f != F_TXN || r->fate != FATE_OPEN)
 			continue;
-		if (is_impossible(&h->txn[r->value]))
-			r->fate = FATE_GONE;
-		else
+		if (!is_impossible(&h->txn[r->value])) {
 			forget_sums(h, &h->txn[r->value]);
+			continue;
+		}
+		r->fate = FATE_GONE;
+		r->returned = r->called;
+		if (history_note_failed(h, r))
+			return -2;
 	}
+	return 0;
 }
 
 /* --- Operations beside them --- */
