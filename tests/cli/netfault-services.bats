@@ -44,7 +44,7 @@ history() {
 	run --separate-stderr kv --to lin-kv cas a 1 2
 	assert_failure 1
 	# shellcheck disable=SC2154
-	assert_equal "$stderr" "kv: cannot cas 'a': expected 1, found {\"b\": 0.1}"
+	assert_equal "$stderr" "kv: cannot cas 'a': current value {\"b\": 0.1} is not 1"
 	# What is long goes both ways.
 	printf '{"src":"c1","dest":"lin-kv","body":{"type":"%s","msg_id":1,"key":1%s}}\n' write ",\"value\":\"$(head -c 3000000 /dev/zero | tr '\0' x)\"" read '' |
 		timeout 60 socat -t 30 - UNIX-CONNECT:net | head -n 2 >answers

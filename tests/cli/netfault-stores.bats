@@ -74,20 +74,20 @@ node.run()
 	run -1 grep -F ',0]' kept/history
 }
 
-# answers CHANGE REASON: of the transaction's list `done`, before it is answered.
+# answers CHANGE REASON [START]: of the transaction's list `done`, before it is answered.
 answers() {
 	sed "s/^    return {\"txn\": done}/    $1\n&/" "$nodes/txn.py" >changed.py
 	cp "$nodes/node.py" .
 	run -1 trial txn-rw-register:time=1s -n 1 -- "$python" -BSE changed.py
-	assert_line --partial "n0 answers 'txn' with {"
+	assert_line --partial "${3:-invalid reply: 0 of }"
 	assert_line --partial "$2"
 }
 
 @test "an answer that is none of what was asked is told with what was expected" {
-	answers 'done.pop()' 'there are fewer operations than were asked for'
-	answers 'done.append(done[0])' 'there are more operations than were asked for'
-	answers 'done[0][1] += 1' 'these are not the operations that were asked for'
-	answers 'done[0][2] = 10 ** 9' 'a key that was not written yet reads null'
-	answers 'done[0].pop()' 'an operation is no list of three: what is done, key and value'
-	answers 'done = None' 'txn, the list of what was done, is missing'
+	answers 'done.pop()' 'txn has fewer operations than the request'
+	answers 'done.append(done[0])' 'txn has more operations than the request'
+	answers 'done[0][1] += 1' 'the functions and keys must be those of the request'
+	answers 'done[0][2] = 10 ** 9' 'a missing key reads as null' 'garbage read: n0 returned 1000000000'
+	answers 'done[0].pop()' 'each operation must be a list of function, key and value'
+	answers 'done = None' 'txn must be a list of operations'
 }

@@ -41,20 +41,20 @@ challenge() {
 }
 
 @test "2: ids are unique, and there are some in a partition too" {
-	challenge unique_ids.py 's/{node.me}-//' ', which n0 has given before' \
+	challenge unique_ids.py 's/{node.me}-//' 'duplicate id: ' \
 		--workload unique-ids:time=500ms,rate=1000,availability=100% --nemesis partition --every 200ms -n 3
 }
 
 @test "3a: a broadcast is kept" {
-	challenge broadcast.py 's/list(seen)/list(seen)[1:]/' 'is missing in the end on n0' --workload broadcast:time=3s,rate=10,rest=1s -n 1
+	challenge broadcast.py 's/list(seen)/list(seen)[1:]/' 'but the final read of n0 lacks it' --workload broadcast:time=3s,rate=10,rest=1s -n 1
 }
 
 @test "3b: a broadcast gets to all nodes" {
-	challenge broadcast.py 's/ else node.nodes\[:1\]/ else []/' 'is missing in the end on n' --workload broadcast:time=3s,rate=10,rest=1s -n 5
+	challenge broadcast.py 's/ else node.nodes\[:1\]/ else []/' 'but the final read of n' --workload broadcast:time=3s,rate=10,rest=1s -n 5
 }
 
 @test "3c: a broadcast gets to all nodes after a partition" {
-	challenge broadcast.py 's/node.insist/node.ask/' 'is missing in the end on n' \
+	challenge broadcast.py 's/node.insist/node.ask/' 'but the final read of n' \
 		--workload broadcast:time=5s,rate=10,rest=2s --nemesis partition --every 1s -n 5
 }
 
@@ -72,7 +72,7 @@ challenge() {
 blind='s/"cas", key=key/"write", key=key, value=how(old)/'
 
 @test "4: a counter over seq-kv has the sum" {
-	challenge counter.py "$blind" ' in the end, and what was added makes ' \
+	challenge counter.py "$blind" 'lost update: ' \
 		--workload g-counter:time=2s,rest=1s --nemesis partition --every 500ms --link '*<>seq-kv:delay=exponential:2ms' -n 3
 }
 
@@ -82,18 +82,18 @@ cut() {
 }
 
 @test "a set without a service has all elements after a partition" {
-	cut g-set 's/^    node.later.*//' 'is missing in the end on n'
+	cut g-set 's/^    node.later.*//' 'but the final read of n'
 }
 
 @test "counters without a service have the sum after a partition" {
 	local workload
 	for workload in g-counter pn-counter; do
-		cut $workload 's/max(value, known.get(key, 0))/value + known.get(key, 0)/' ', and all that was ever to be added makes '
+		cut $workload 's/max(value, known.get(key, 0))/value + known.get(key, 0)/' 'garbage read: '
 	done
 }
 
 @test "5a: logs on one node" {
-	challenge kafka.py 's/first:/first + 1:/' 'n0 lost message ' --workload kafka:time=500ms,rate=1000,rest=1s -n 1
+	challenge kafka.py 's/first:/first + 1:/' 'lost write: n0 ' --workload kafka:time=500ms,rate=1000,rest=1s -n 1
 }
 
 @test "5b: logs in lin-kv" {
@@ -106,7 +106,7 @@ cut() {
 }
 
 @test "6a: transactions on one node" {
-	challenge txn.py 's/value = written.get.*/value = clock/' 'which nothing writes' \
+	challenge txn.py 's/value = written.get.*/value = clock/' 'garbage read: ' \
 		--workload txn-rw-register:time=500ms,rate=1000,level=read-uncommitted,availability=100% -n 1
 }
 

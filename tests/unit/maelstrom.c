@@ -45,6 +45,7 @@ static void assert_verdict(const char *workload, const char *flaw, enum maelstro
 	assert_int_equal(maelstrom_judge(m, &said), verdict);
 	buf_putc(&said, '\0');
 	assert_string_equal(said.at, why);
+	assert_true(verdict == MAELSTROM_YES ? !maelstrom_finding(m) : strstr(why, maelstrom_finding(m)->anomaly) == why);
 	buf_release(&said);
 	maelstrom_free(m);
 }
@@ -54,18 +55,18 @@ static void assert_verdict(const char *workload, const char *flaw, enum maelstro
 static void what_is_right_passes(void **state)
 {
 	static const struct { const char *workload, *flaw, *why; } row[] = {
-		{ "echo:ops=50", "", "50 echoes are what was said" },
-		{ "unique-ids:ops=50", "", "50 ids are all different" },
-		{ "unique-ids:ops=50", "has large ids", "50 ids are all different" },
+		{ "echo:ops=50", "", "50 replies match their requests" },
+		{ "unique-ids:ops=50", "", "50 ids are unique" },
+		{ "unique-ids:ops=50", "has large ids", "50 ids are unique" },
 		{ "broadcast:ops=50", "", "18 elements are on all nodes" },
 		{ "g-set:ops=50", "", "18 elements are on all nodes" },
-		{ "g-counter:ops=50", "", "all nodes have the sum, 43" },
-		{ "pn-counter:ops=50", "", "all nodes have the sum, -18" },
+		{ "g-counter:ops=50", "", "all nodes have the sum 40" },
+		{ "pn-counter:ops=50", "", "all nodes have the sum -6" },
 		/* What nobody knows is there or not. */
 		{ "g-set:ops=50", "answers some requests only", "18 elements are on all nodes" },
-		{ "g-set:ops=50", "hears some requests only", "14 elements are on all nodes" },
-		{ "pn-counter:ops=50", "answers some requests only", "all nodes have the sum, -18" },
-		{ "pn-counter:ops=50", "hears some requests only", "all nodes have the sum, -10" },
+		{ "g-set:ops=50", "hears some requests only", "13 elements are on all nodes" },
+		{ "pn-counter:ops=50", "answers some requests only", "all nodes have the sum -6" },
+		{ "pn-counter:ops=50", "hears some requests only", "all nodes have the sum 3" },
 	};
 
 	(void)state;
@@ -76,19 +77,27 @@ static void what_is_right_passes(void **state)
 static void what_is_wrong_is_named(void **state)
 {
 	static const struct { const char *workload, *flaw, *why; } row[] = {
-		{ "echo", "says something else",
-		  "n0 answers 'echo' with {\"type\":\"echo_ok\",\"echo\":\"hello\",\"in_reply_to\":1}: echo has to be what was said" },
-		{ "unique-ids", "gives an id again", "n1 gives an id, {\"a\":[1],\"n\":107}, which n0 has given before" },
-		{ "broadcast", "forgets 3 on n1", "3, which n2 acknowledged at 112ms, is missing in the end on n1" },
-		{ "g-set", "forgets 3 on n1", "3, which n2 acknowledged at 111ms, is missing in the end on n1" },
-		{ "g-set", "has 3 twice", "n1 has 3 twice" },
-		{ "g-set", "has what nobody added", "n1 has \"3\", which nobody has added" },
-		{ "g-set", "refuses 3 and has it", "n1 has 3, though to add it had failed" },
-		{ "g-counter", "adds twice", "n1 has 8, and all that was ever to be added makes 4" },
-		{ "g-counter:rate=20", "answers some requests only, and has 3 less on n1 in the end", "n1 has 66 in the end, and n0 has 69" },
-		{ "g-counter", "has 3 less on n1 in the end", "n1 has 2024 in the end, and what was added makes 2027" },
-		{ "pn-counter:ops=8", "leaves some open and has 1 less", "n0 has -3 in the end, and what was added makes -2 or 1" },
-		{ "pn-counter:ops=50", "has 3 less on n1 in the end", "n1 has -21 in the end, and what was added makes -18" },
+		{ "echo", "says something else", "wrong echo: n1 replied \"hello\" to \"Please echo 534\"" },
+		{ "unique-ids", "gives an id again",
+		  "duplicate id: n2 returned {\"a\":[1],\"n\":107}, which n1 had already returned" },
+		{ "broadcast", "forgets 3 on n1",
+		  "lost message: n1 acknowledged 3 at 85ms, but the final read of n1 lacks it (missing on "
+		  "1 of 3 nodes; 1 of 973 lost)" },
+		{ "g-set", "forgets 3 on n1",
+		  "lost element: n1 acknowledged 3 at 84ms, but the final read of n1 lacks it (missing on "
+		  "1 of 3 nodes; 1 of 973 lost)" },
+		{ "g-set", "has what nobody added",
+		  "garbage read: n1 returned \"3\", which is not an integer that a client added" },
+		{ "g-set", "refuses 3 and has it",
+		  "aborted read: n1 returned 3, whose addition failed with a definite error" },
+		{ "g-counter", "adds twice",
+		  "garbage read: n0 returned 2, but the additions so far allow only 0 to 1" },
+		{ "g-counter", "has 3 less on n1 in the end",
+		  "lost update: the final read of n1 returned 1987, but the sum of the additions is 1990" },
+		{ "pn-counter:ops=11", "leaves some open and has 1 less",
+		  "wrong sum: the final read of n0 returned -11, but the sum of the additions is -10 or -5" },
+		{ "pn-counter:ops=50", "has 3 less on n1 in the end",
+		  "wrong sum: the final read of n1 returned -9, but the sum of the additions is -6" },
 	};
 
 	(void)state;
@@ -100,24 +109,36 @@ static void an_answer_that_the_protocol_does_not_know_is_named(void **state)
 {
 	static const struct { const char *workload, *flaw, *why; } row[] = {
 		{ "echo", "answers with another type",
-		  "n0 answers 'echo' with {\"type\":\"pong\",\"in_reply_to\":1}: type has to be echo_ok" },
+		  "invalid reply: 0 of 2000 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"pong\",\"in_reply_to\":1}, but the type must be that of the request, followed by _ok" },
 		{ "echo", "has errors without a code",
-		  "n0 answers 'echo' with {\"type\":\"error\",\"text\":\"no\",\"in_reply_to\":1}: an error has to have a code, a whole number" },
+		  "unavailable: 0 of 2000 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"error\",\"text\":\"no\",\"in_reply_to\":1}" },
 		{ "echo", "has no in_reply_to",
-		  "n0 answers 'echo' with {\"type\":\"echo_ok\",\"echo\":\"Please echo 781\"}: in_reply_to has to be the request's msg_id" },
+		  "invalid reply: 0 of 24 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"echo_ok\",\"echo\":\"Please echo 534\"}, but in_reply_to must be the msg_id of the request" },
 		{ "echo", "counts answers",
-		  "n0 answers 'echo' with {\"type\":\"echo_ok\",\"echo\":\"Please echo 781\",\"in_reply_to\":101}: "
-		  "in_reply_to has to be the request's msg_id" },
-		{ "echo", "has no value", "n0 answers 'echo' with {\"type\":\"echo_ok\",\"in_reply_to\":1}: echo has to be what was said" },
-		{ "unique-ids", "has no value", "n0 answers 'generate' with {\"type\":\"generate_ok\",\"in_reply_to\":1}: id is missing" },
+		  "invalid reply: 0 of 24 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"echo_ok\",\"echo\":\"Please echo 534\",\"in_reply_to\":101}, but in_reply_to must be "
+		  "the msg_id of the request" },
+		{ "echo", "has no value",
+		  "invalid reply: 0 of 2000 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"echo_ok\",\"in_reply_to\":1}, but the echo field is missing" },
+		{ "unique-ids", "has no value",
+		  "invalid reply: 0 of 2000 'generate' requests succeeded: n1 replied "
+		  "{\"type\":\"generate_ok\",\"in_reply_to\":1}, but the id field is missing" },
 		{ "broadcast", "has no value",
-		  "n0 answers 'read' with {\"type\":\"read_ok\",\"in_reply_to\":2}: messages has to be the list of all elements" },
+		  "invalid reply: 0 of 1474 'read' requests succeeded: n0 replied "
+		  "{\"type\":\"read_ok\",\"in_reply_to\":359}, but messages must be a list" },
 		{ "g-set", "has no value",
-		  "n0 answers 'read' with {\"type\":\"read_ok\",\"in_reply_to\":1}: value has to be the list of all elements" },
+		  "invalid reply: 0 of 1474 'read' requests succeeded: n0 replied "
+		  "{\"type\":\"read_ok\",\"in_reply_to\":358}, but value must be a list" },
 		{ "g-counter", "has no value",
-		  "n0 answers 'read' with {\"type\":\"read_ok\",\"in_reply_to\":1}: value has to be a whole number" },
+		  "invalid reply: 0 of 1474 'read' requests succeeded: n0 replied "
+		  "{\"type\":\"read_ok\",\"in_reply_to\":358}, but value must be an integer" },
 		{ "pn-counter", "says something else",
-		  "n0 answers 'read' with {\"type\":\"read_ok\",\"value\":\"0\",\"in_reply_to\":1}: value has to be a whole number" },
+		  "invalid reply: 0 of 1474 'read' requests succeeded: n0 replied "
+		  "{\"type\":\"read_ok\",\"value\":\"-402\",\"in_reply_to\":358}, but value must be an integer" },
 	};
 
 	(void)state;
@@ -128,34 +149,20 @@ static void an_answer_that_the_protocol_does_not_know_is_named(void **state)
 static void what_never_works_is_not_right(void **state)
 {
 	static const struct { const char *workload, *flaw, *why; } row[] = {
-		{ "echo", "does not answer", "none of 24 'echo' succeeded: n2 does not answer" },
+		{ "echo", "does not answer", "unavailable: 0 of 24 'echo' requests succeeded: n1 did not reply" },
 		{ "echo", "does not know it",
-		  "none of 2000 'echo' succeeded: n1 answers {\"type\":\"error\",\"code\":10,\"text\":\"what?\",\"in_reply_to\":334}" },
-		{ "broadcast", "does not answer", "n0 does not answer 'topology'" },
+		  "unavailable: 0 of 2000 'echo' requests succeeded: n1 replied "
+		  "{\"type\":\"error\",\"code\":10,\"text\":\"what?\",\"in_reply_to\":1}" },
+		{ "broadcast", "does not answer", "unavailable: n0 did not accept the topology: n0 did not reply" },
 		{ "broadcast", "does not know it",
-		  "n0 answers 'topology' with {\"type\":\"error\",\"code\":10,\"text\":\"what?\",\"in_reply_to\":1}: type has to be topology_ok" },
-		{ "g-set:time=1s,rest=1s", "n1 dies", "n1 did not answer 'read' in the end" },
+		  "unavailable: n0 did not accept the topology: n0 replied "
+		  "{\"type\":\"error\",\"code\":10,\"text\":\"what?\",\"in_reply_to\":1}" },
+		{ "g-set:time=1s,rest=1s", "n1 dies", "unavailable: the final read of n1 failed: n1 did not reply" },
 	};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(row) / sizeof(*row); i++)
 		assert_verdict(row[i].workload, row[i].flaw, MAELSTROM_NO, row[i].why);
-}
-
-static void an_invalid_reply_points_to_the_history_line_with_its_client_and_node(void **state)
-{
-	struct maelstrom *m = run("echo", "says something else");
-	struct buf why = { 0 }, *history = maelstrom_history(m);
-
-	(void)state;
-	assert_int_equal(maelstrom_judge(m, &why), MAELSTROM_NO);
-	assert_string_equal(maelstrom_finding(m)->anomaly, "invalid reply");
-	assert_int_equal(maelstrom_finding(m)->lines, 1);
-	assert_int_equal(*maelstrom_finding(m)->line, 1);
-	buf_putc(history, '\0');
-	assert_non_null(strstr(history->at, ",\"client\":\"c1\",\"node\":\"n0\",\"time\":"));
-	buf_release(&why);
-	maelstrom_free(m);
 }
 
 /* --- Time --- */
@@ -204,7 +211,6 @@ int main(void)
 		cmocka_unit_test(what_is_wrong_is_named),
 		cmocka_unit_test(an_answer_that_the_protocol_does_not_know_is_named),
 		cmocka_unit_test(what_never_works_is_not_right),
-		cmocka_unit_test(an_invalid_reply_points_to_the_history_line_with_its_client_and_node),
 		cmocka_unit_test(a_node_that_begins_again_is_told_again_and_owes_no_answer),
 	};
 

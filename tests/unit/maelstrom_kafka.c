@@ -221,17 +221,17 @@ static void what_is_right_passes(void **state)
 static void each_flaw_is_found_and_named(void **state)
 {
 	static const struct { enum flaw flaw; const char *reason; } cases[] = {
-		{ LOSES, " lost message " },
-		{ LATE, " skipped message " },
-		{ TWICE, " is at two offsets of log " },
-		{ SHARED_OFFSET, " are both at offset " },
-		{ UNSORTED, " after a higher one in the same answer" },
-		{ FROM_START, " to a poll from a higher one on" },
-		{ KEEPS_FAILED, ", though to send it had failed" },
-		{ FORGETS_END, ", is missing on n" },
-		{ COMMITTED_BEYOND, " is committed, which is beyond all that was" },
-		{ COUNTS_DOWN, "a client sent message " },
-		{ STRANGE, " has 1000000 in log " },
+		{ LOSES, "lost write: n" },
+		{ LATE, "poll skip: n" },
+		{ TWICE, "duplicate message: " },
+		{ SHARED_OFFSET, "inconsistent offsets: " },
+		{ UNSORTED, " after offset " },
+		{ FROM_START, " to a poll from offset " },
+		{ KEEPS_FAILED, "aborted read: " },
+		{ FORGETS_END, ", but no final poll returned it" },
+		{ COMMITTED_BEYOND, "uncommitted offset: " },
+		{ COUNTS_DOWN, "nonmonotonic send: " },
+		{ STRANGE, " returned 1000000, which no client sent" },
 	};
 
 	(void)state;
@@ -242,9 +242,9 @@ static void each_flaw_is_found_and_named(void **state)
 static void answers_of_another_form_are_told_with_what_was_expected(void **state)
 {
 	(void)state;
-	assert_verdict(WITHOUT_MSGS, MAELSTROM_NO, "msgs, an object of keys and messages, is missing");
-	assert_verdict(TEXT_OFFSET, MAELSTROM_NO, "msgs has to have lists of [offset, message]");
-	assert_verdict(OTHER_KEY, MAELSTROM_NO, "msgs has a key that was not asked for");
+	assert_verdict(WITHOUT_MSGS, MAELSTROM_NO, "msgs must be an object");
+	assert_verdict(TEXT_OFFSET, MAELSTROM_NO, "must be a list of [offset, message]");
+	assert_verdict(OTHER_KEY, MAELSTROM_NO, "but no final poll returned it");
 }
 
 int main(void)

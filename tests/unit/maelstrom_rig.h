@@ -89,8 +89,6 @@ static void read_set(const struct system *s, bool n1, const char *member, struct
 			continue;
 		buf_printf(body, "%s%jd", comma, (intmax_t)s->element[i]);
 		comma = ",";
-		if (s->element[i] == 3 && is(s, "has 3 twice"))
-			buf_puts(body, ",3");
 		if (s->element[i] == 3 && is(s, "has what nobody added"))
 			buf_puts(body, ",\"3\"");
 	}

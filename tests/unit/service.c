@@ -57,7 +57,7 @@ static void requests_are_answered_as_maelstrom_does(void **state)
 		{ CAS("\"a\"", "1", "2"), ERROR("20", "key does not exist") },
 		{ CAS("\"a\"", "1", "2") ",\"create_if_not_exists\":true", "\"type\":\"cas_ok\"" },
 		{ READ("\"\\u0061\""), READ_OK("2") },
-		{ CAS("\"a\"", "1", "3"), ERROR("22", "expected 1, found 2") },
+		{ CAS("\"a\"", "1", "3"), ERROR("22", "current value 2 is not 1") },
 		{ CAS("\"a\"", "2", "null"), "\"type\":\"cas_ok\"" },
 		{ READ("\"a\""), READ_OK("null") },
 		{ WRITE("{\"b\":1,\"a\":[0.10]}", "{\"x\":\"\\u0000\\ud83d\\ude00\",\"n\":123456789012345678901234567890}"), "\"type\":\"write_ok\"" },
@@ -66,10 +66,10 @@ static void requests_are_answered_as_maelstrom_does(void **state)
 		{ READ("\"1\""), ERROR("20", "key does not exist") },
 		{ CAS("1", "1e-1", "[]"), "\"type\":\"cas_ok\"" },
 		{ READ("1"), READ_OK("[]") },
-		{ "\"type\":\"read\"", ERROR("12", "'key' is missing") },
-		{ "\"type\":\"write\",\"key\":1", ERROR("12", "'value' is missing") },
-		{ "\"type\":\"cas\",\"key\":1,\"to\":1", ERROR("12", "'from' is missing") },
-		{ "\"type\":\"cas\",\"key\":1,\"from\":1", ERROR("12", "'to' is missing") },
+		{ "\"type\":\"read\"", ERROR("20", "key does not exist") },       /* a missing field is null */
+		{ "\"type\":\"write\",\"key\":1", "\"type\":\"write_ok\"" },
+		{ "\"type\":\"cas\",\"key\":1,\"to\":1", "\"type\":\"cas_ok\"" },
+		{ "\"type\":\"cas\",\"key\":2,\"create_if_not_exists\":1", "\"type\":\"cas_ok\"" },
 		{ "\"type\":\"ts\"", ERROR("10", "not supported") },
 		{ "\"type\":\"delete\",\"key\":1", ERROR("10", "not supported") },
 	};
@@ -150,27 +150,25 @@ static void seq_kv_is_sequentially_consistent_and_not_linearizable(void **state)
 	}
 }
 
-/* As Maelstrom's: who only reads stays one change behind; who writes something new knows all before it, and who writes the same does not. */
-static void seq_kv_shows_the_newest_to_who_writes_something_new(void **state)
+static void seq_kv_shows_the_newest_after_a_new_write_or_many_reads(void **state)
 {
 	struct service *s = service_new("seq-kv", 1);
+	int stale = 0;
 
 	(void)state;
 	for (int i = 1; i <= 100; i++) {
 		ask(s, 1, WRITE("1", "%d"), i);
-		assert_true(read_number(s, 2, 1) < i);
 		assert_true(read_number(s, 2, 1) >= i - 31);
 		assert_int_equal(read_number(s, 1, 1), i);
+		ask(s, 3, WRITE("3", "%d"), i);
+		assert_int_equal(read_number(s, 3, 1), i);
+		ask(s, 4, WRITE("4", "1"));     /* the same value again is not a change */
+		stale += read_number(s, 4, 1) < i;
 	}
-	ask(s, 2, WRITE("2", "1"));
-	assert_int_equal(read_number(s, 2, 1), 100);
-	ask(s, 1, WRITE("1", "101"));
-	for (int i = 0; i < 100; i++) {
-		ask(s, 2, WRITE("2", "1"));
-		assert_int_equal(read_number(s, 2, 1), 100);
-	}
-	ask(s, 2, WRITE("2", "2"));
-	assert_int_equal(read_number(s, 2, 1), 101);
+	assert_true(stale > 0);
+	for (int i = 0; i < 100; i++)
+		read_number(s, 5, 1);
+	assert_int_equal(read_number(s, 5, 1), 100);
 	service_free(s);
 }
 
@@ -212,7 +210,7 @@ int main(void)
 		cmocka_unit_test(requests_are_answered_as_maelstrom_does),
 		cmocka_unit_test(lin_kv_has_no_stale_read),
 		cmocka_unit_test(seq_kv_is_sequentially_consistent_and_not_linearizable),
-		cmocka_unit_test(seq_kv_shows_the_newest_to_who_writes_something_new),
+		cmocka_unit_test(seq_kv_shows_the_newest_after_a_new_write_or_many_reads),
 		cmocka_unit_test(lww_kv_forgets_writes_that_it_acknowledged_and_agrees_in_the_end),
 	};
 

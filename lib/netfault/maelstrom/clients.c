@@ -5,7 +5,6 @@
 #include "lib/netfault/net.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 static const char client_name[] = "c";
@@ -47,6 +46,8 @@ void maelstrom_free(struct maelstrom *m)
 	free(m->read);
 	buf_release(&m->out);
 	buf_release(&m->history);
+	buf_release(&m->warnings);
+	free(m->ended_ns);
 	free(m);
 }
 
@@ -62,15 +63,24 @@ struct wire_value maelstrom_member(const struct wire_line *line, const char *nam
 	return none;
 }
 
+struct wire_value maelstrom_result(struct op *op, const struct wire_line *line, const char *name)
+{
+	op->field = name;
+	return maelstrom_member(line, name);
+}
+
 /* --- The history --- */
 
 /* A negative code is omitted. */
-static void record(struct maelstrom *m, const struct op *op, enum history_line_type type, const struct buf *members,
-		   int code)
+static void record(struct maelstrom *m, struct op *op, enum history_line_type type, const struct buf *members, int code)
 {
-	const char *node = m->options.node[op->node];
+	const char *node = node_of(m, op);
 
 	m->lines++;
+	if (type == HISTORY_LINE_INVOKE)
+		op->line = m->lines;
+	MUST_RESERVE(m->ended_ns, m->ended_room, m->lines + 1);
+	m->ended_ns[op->line] = m->ended_ns[m->lines] = type == HISTORY_LINE_INVOKE ? NEVER : m->now_ns;
 	history_line_begin(&m->history, op->process, type);
 	buf_printf(&m->history, "\"f\":\"%s\",", op->f);
 	buf_add(&m->history, members->at, members->len);
@@ -83,37 +93,35 @@ static void record(struct maelstrom *m, const struct op *op, enum history_line_t
 
 /* --- Requests --- */
 
-/* Derives the reply's type from the request's type, which is its first field. */
-static void expect(struct op *op, const struct buf *body)
+static struct kind *kind_of(struct maelstrom *m, const char *type)
 {
-	struct wire_walk walk = { body->at, body->at + body->len };
-	struct wire_value type;
+	struct kind *k = m->kind;
 
-	if (!WIRE_TAKE(&walk, "\"type\":") || !wire_take_plain(&walk, &type) || type.json.len + sizeof("ok") > TYPE_BYTES)
-		assert(!"a request begins with its type");
-	snprintf(op->expects, sizeof(op->expects), "%.*s_ok", (int)type.json.len - 2, type.json.p + 1);
+	while (k->f && strcmp(k->f, type) != 0)
+		k++;
+	assert(k < m->kind + KINDS_MAX - 1);
+	k->f = type;
+	return k;
 }
 
 void maelstrom_ask(struct maelstrom *m, uint32_t client, bool telling)
 {
 	struct op *op = &m->client[client];
-	const char *node = m->options.node[op->node];
+	const char *node = node_of(m, op);
 	struct buf body = { 0 };
 
-	if (telling)
-		m->workload->tell(m, &body);
-	else
-		m->workload->ask(m, op, &body);
+	op->kind = kind_of(m, telling ? m->workload->tell(m, &body) : m->workload->ask(m, op, &body));
+	op->kind->begun++;
 	m->asking += !op->asking;
 	op->asking = true;
 	op->telling = telling;
 	op->asked_ns = m->now_ns;
 	m->late_ns = least(m->late_ns, m->now_ns + m->options.timeout_ns);
 	op->msg_id++;
-	expect(op, &body);
+	op->field = NULL;
 	buf_printf(&m->out, "{\"src\":\"%s%u\",\"dest\":", client_name, client + 1);
 	wire_put_string(&m->out, node, strlen(node));
-	buf_puts(&m->out, ",\"body\":{");
+	buf_printf(&m->out, ",\"body\":{\"type\":\"%s\"", op->kind->f);
 	buf_add(&m->out, body.at, body.len);
 	buf_printf(&m->out, ",\"msg_id\":%ju}}\n", (uintmax_t)op->msg_id);
 	buf_release(&body);
@@ -130,9 +138,7 @@ void maelstrom_begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bo
 	buf_clear(&op->asked, 1 << 10);
 	m->workload->draw(m, op);
 	m->count.ops += !last;
-	maelstrom_kind(m, op->f)->begun++;
 	record(m, op, HISTORY_LINE_INVOKE, &op->asked, -1);
-	op->line = m->lines;
 	maelstrom_ask(m, client, false);
 }
 
@@ -148,9 +154,10 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
 {
 	stop_asking(m, op);
 	record(m, op, HISTORY_LINE_OK, answered, -1);
-	maelstrom_kind(m, op->f)->served++;
 	if (op->last) {
-		m->read[op->node] = true;
+		op->has_read = true;
+		op->free_ns = m->now_ns + again_ns;
+		m->read[op->node] = !op->again;
 		return;
 	}
 	m->count.ok++;
@@ -164,7 +171,7 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
  */
 static void end_without(struct maelstrom *m, struct op *op, bool unknown, int code)
 {
-	unknown &= !is_read(op);
+	unknown &= !is_read(op) && strcmp(op->f, "assign") != 0;
 	stop_asking(m, op);
 	op->free_ns = m->now_ns + again_ns;
 	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->asked, code);
@@ -178,73 +185,109 @@ static void end_without(struct maelstrom *m, struct op *op, bool unknown, int co
 
 void maelstrom_give_up(struct maelstrom *m, struct op *op)
 {
-	if (op->telling) {
+	maelstrom_trouble(m, op, NULL, NULL);
+	if (op->telling)
 		stop_asking(m, op);
-		return;
-	}
-	maelstrom_no_answer(m, op, NULL);
-	end_without(m, op, true, -1);
+	else
+		end_without(m, op, true, -1);
 }
 
-/* --- Answers --- */
+/* --- Replies --- */
 
-static bool leaves_open(uint64_t code)
+/* Only these codes of Maelstrom's errors.edn mean that the operation did not happen. */
+static bool is_definite(int code)
 {
-	return code == WIRE_TIMEOUT || code == WIRE_CRASH || code >= 1000;
+	return code == WIRE_NO_NODE || (code >= WIRE_NOT_SUPPORTED && code <= WIRE_ABORT && code != WIRE_CRASH) ||
+	       (code >= WIRE_NO_KEY && code <= WIRE_PRECONDITION) || code == WIRE_TXN_CONFLICT;
 }
 
-static void take_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
+/* Returns -1 if the code is missing or not a natural number. Maelstrom's Go library omits code 0. */
+static int code_of(const struct wire_line *line)
 {
 	struct wire_value member = maelstrom_member(line, "code");
 	uint64_t code;
 
-	if (!wire_u64(&member, &code)) {
-		maelstrom_complain(m, op, line, "an error has to have a code, a whole number");
-		return;
+	return !wire_u64(&member, &code) ? -1 : code < INT32_MAX ? (int)code : INT32_MAX;
+}
+
+/* True if the error is a regular result of the operation: a missing key, or a cas mismatch. */
+static bool is_result(const struct maelstrom *m, const struct op *op, int code)
+{
+	if (m->workload != &maelstrom_lin_kv)
+		return false;
+	return strcmp(op->f, "cas") != 0 ? is_read(op) && code == WIRE_NO_KEY : code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
+}
+
+static void take_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
+{
+	int code = code_of(line);
+
+	if (is_result(m, op, code)) {
+		op->kind->served++;
+		m->count.answered++;
+	} else {
+		maelstrom_trouble(m, op, line, NULL);
 	}
-	maelstrom_no_answer(m, op, line);
-	if (code >= WIRE_NO_KEY && code <= WIRE_PRECONDITION) {
-		maelstrom_kind(m, op->f)->served++;
-		m->count.answered += !op->last;
-	}
-	end_without(m, op, leaves_open(code), (int)(code < INT32_MAX ? code : INT32_MAX));
+	end_without(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);
+}
+
+static bool is_ok(const struct op *op, struct wire_text type)
+{
+	struct wire_walk walk = { type.p, type.p + type.len };
+
+	return wire_take(&walk, op->kind->f, strlen(op->kind->f)) && WIRE_TAKE(&walk, "_ok") && walk.p == walk.end;
+}
+
+static const char wrong_type[] = "the type must be that of the request, followed by _ok";
+
+/* Counts a valid reply. Maelstrom's schemas allow no further field, but this protocol ignores unknown fields. */
+static void count_served(struct maelstrom *m, const struct op *op, const struct wire_line *line)
+{
+	struct wire_value value;
+	struct wire_text name;
+	struct wire_walk walk;
+
+	op->kind->served++;
+	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &name, &value);)
+		if (!wire_text_is(name, "type") && !wire_text_is(name, "in_reply_to") && !wire_text_is(name, "msg_id") &&
+		    !(op->field && wire_text_is(name, op->field)))
+			maelstrom_warn(m, "extra field", "%s put \"%.*s\" into %s_ok, and Maelstrom rejects such a reply",
+				       node_of(m, op), SHOWN(name), op->kind->f);
 }
 
 /* Handles the reply to a setup message. After error 11, the message is sent again. */
 static void take_told(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct wire_value code = maelstrom_member(line, "code");
-	uint64_t number;
+	bool error = wire_text_is(line->type, "error");
 
-	m->told[op->node] = !wire_text_is(line->type, "error");
-	if (!m->told[op->node] && !(wire_u64(&code, &number) && number == WIRE_UNAVAILABLE))
-		maelstrom_complain(m, op, line, NULL);
+	m->told[op->node] = is_ok(op, line->type);
+	if (m->told[op->node]) {
+		count_served(m, op, line);
+	} else if (!error || code_of(line) != WIRE_UNAVAILABLE) {
+		op->kind->trouble = TROUBLE_NONE;       /* the verdict quotes this reply */
+		maelstrom_trouble(m, op, line, error ? NULL : wrong_type);
+		maelstrom_unserved(m, op->kind, "%s did not accept the topology", node_of(m, op));
+	}
 	stop_asking(m, op);
 	op->free_ns = m->now_ns + again_ns;
 }
 
-static void take(struct maelstrom *m, uint32_t client, const struct wire_line *line)
+/* As in Maelstrom, an invalid reply only leaves the outcome unknown. The run fails if no reply of a type is valid. */
+static void take_result(struct maelstrom *m, uint32_t client, const struct wire_line *line)
 {
 	struct op *op = &m->client[client];
 	struct buf answered = { 0 };
-	const char *wrong;
+	const char *rule;
 
-	if (!wire_text_is(line->type, "error") && !wire_text_is(line->type, op->expects)) {
-		maelstrom_complain(m, op, line, NULL);
-		return;
-	}
-	if (op->telling) {
-		take_told(m, op, line);
-		return;
-	}
-	if (wire_text_is(line->type, "error")) {
-		take_error(m, op, line);
-		return;
-	}
 	op->more = false;
-	wrong = m->workload->take(m, op, line, &answered);
-	if (wrong) {
-		maelstrom_complain(m, op, line, wrong);
+	rule = is_ok(op, line->type) ? m->workload->take(m, op, line, &answered) : wrong_type;
+	if (!rule)
+		count_served(m, op, line);
+	if (rule) {
+		maelstrom_trouble(m, op, line, rule);
+		maelstrom_warn(m, "invalid reply", "the outcome of a '%s' request is unknown because %s", op->kind->f,
+			       op->kind->error);
+		end_without(m, op, true, -1);
 	} else if (op->more) {
 		op->step++;
 		maelstrom_ask(m, client, false);
@@ -254,19 +297,25 @@ static void take(struct maelstrom *m, uint32_t client, const struct wire_line *l
 	buf_release(&answered);
 }
 
-/* Ignores a late or duplicate reply. */
+/* Ignores a line that is not the awaited reply. One with a wrong in_reply_to explains the timeout that may follow. */
 static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_line *line)
 {
-	const struct op *op = &m->client[client];
-	uint64_t msg_id;
-	bool replies = wire_u64(&line->in_reply_to, &msg_id) && msg_id <= op->msg_id;
+	struct op *op = &m->client[client];
+	uint64_t msg_id = UINT64_MAX;
 
 	if (!op->asking)
 		return;
-	if (replies && msg_id == op->msg_id)
-		take(m, client, line);
-	else if (!replies && wire_text_is(line->type, op->expects))
-		maelstrom_complain(m, op, line, "in_reply_to has to be the request's msg_id");
+	wire_u64(&line->in_reply_to, &msg_id);
+	if (msg_id != op->msg_id) {
+		if (msg_id > op->msg_id && is_ok(op, line->type))
+			maelstrom_trouble(m, op, line, "in_reply_to must be the msg_id of the request");
+	} else if (op->telling) {
+		take_told(m, op, line);
+	} else if (wire_text_is(line->type, "error")) {
+		take_error(m, op, line);
+	} else {
+		take_result(m, client, line);
+	}
 }
 
 void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)

@@ -1,5 +1,5 @@
 /*
- * counter: the g-counter and pn-counter workloads. In the end, each node must have the sum of all additions.
+ * counter: the g-counter and pn-counter workloads. In the end, each node must have a sum of the additions.
  *
  * Acknowledged additions must be in the sum. Each addition with an unknown outcome may be in it, independently of the
  * others. An earlier read need only lie within the range that the requested additions allow.
@@ -16,23 +16,12 @@ struct counter {
 	int64_t up, down;               /* sums of the positive and the negative deltas not known to have failed */
 	uint64_t unknown[DELTA_MAX + 1];        /* additions with an unknown outcome, by absolute value */
 	int64_t unknown_down;           /* the sum of the negative ones among them */
-	int64_t *last;                  /* each node's final value */
 };
 
 static void *open_counter(struct maelstrom *m)
 {
-	struct counter *c = must_calloc(1, sizeof(*c));
-
-	c->last = must_calloc(m->options.nodes, sizeof(*c->last));
-	return c;
-}
-
-static void close_counter(void *self)
-{
-	struct counter *c = self;
-
-	free(c->last);
-	free(c);
+	(void)m;
+	return must_calloc(1, sizeof(struct counter));
 }
 
 /* `sign` is 1 when the addition is requested, and -1 when it fails. */
@@ -55,12 +44,12 @@ static void draw(struct maelstrom *m, struct op *op)
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
 }
 
-static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	(void)m;
-	buf_printf(body, "\"type\":\"%s\"", op->f);
 	if (!is_read(op))
 		buf_printf(body, ",\"delta\":%jd", (intmax_t)op->value);
+	return op->f;
 }
 
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
@@ -74,14 +63,13 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
-	value = maelstrom_member(line, "value");
+	value = maelstrom_result(op, line, "value");
 	if (!wire_i64(&value, &number))
-		return "value has to be a whole number";
+		return "value must be an integer";
 	if (number < c->down || number > c->up)
-		maelstrom_wrong(m, "%s has %jd, and all that was ever to be added makes %jd", m->options.node[op->node], (intmax_t)number,
-				(intmax_t)(number < c->down ? c->down : c->up));
-	if (op->last)
-		c->last[op->node] = number;
+		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %jd, but the additions so far allow only %jd to %jd",
+				node_of(m, op), (intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
+	op->value = number;
 	buf_printf(answered, "\"value\":%jd", (intmax_t)number);
 	return NULL;
 }
@@ -156,34 +144,41 @@ static void put_sums(struct buf *b, const struct sums *s)
 	}
 }
 
+/*
+ * The last operation of each node's first client is the final read. As in Maelstrom, nodes may differ in which
+ * additions with an unknown outcome they count.
+ */
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
-	const struct counter *c = m->self;
-	struct sums sums = possible_sums(c);
-	size_t i = 0;
+	struct sums sums = possible_sums(m->self);
+	const struct op *first = m->client;
+	struct buf possible = { 0 };
+	bool agree = true;
 
-	while (i < m->options.nodes && c->last[i] == *c->last && is_possible(&sums, c->last[i]))
-		i++;
-	if (i == m->options.nodes) {
-		buf_printf(why, "all nodes have the sum, %jd", (intmax_t)*c->last);
-	} else {
-		buf_printf(why, "%s has %jd in the end, and ", m->options.node[i], (intmax_t)c->last[i]);
-		if (is_possible(&sums, c->last[i])) {
-			buf_printf(why, "%s has %jd", *m->options.node, (intmax_t)*c->last);
-		} else {
-			buf_puts(why, "what was added makes ");
-			put_sums(why, &sums);
-		}
+	put_sums(&possible, &sums);
+	for (const struct op *op = first; op < first + m->options.nodes; op++) {
+		bool lost = m->workload == &maelstrom_g_counter && op->value < sums.least;
+
+		if (!is_possible(&sums, op->value))
+			maelstrom_wrong(m, lost ? "lost update" : "wrong sum", LINES(op->line),
+					"the final read of %s returned %jd, but the sum of the additions is %.*s", node_of(m, op),
+					(intmax_t)op->value, (int)possible.len, possible.at);
+		agree &= op->value == first->value;
+		if (!agree)
+			maelstrom_warn(m, "no convergence", "the final reads returned %jd on %s and %jd on %s",
+				       (intmax_t)first->value, node_of(m, first), (intmax_t)op->value, node_of(m, op));
 	}
+	buf_printf(why, agree ? "all nodes have the sum %jd" : "each node has a possible sum", (intmax_t)first->value);
+	buf_release(&possible);
 	free(sums.sum);
-	return i == m->options.nodes ? MAELSTROM_YES : MAELSTROM_NO;
+	return MAELSTROM_YES;
 }
 
 const struct maelstrom_workload maelstrom_g_counter = {
-	.name = "g-counter", .open = open_counter, .close = close_counter, .draw = draw, .ask = ask, .take = take, .lose = lose,
+	.name = "g-counter", .open = open_counter, .close = free, .draw = draw, .ask = ask, .take = take, .lose = lose,
 	.judge = judge, .last = true,
 };
 const struct maelstrom_workload maelstrom_pn_counter = {
-	.name = "pn-counter", .open = open_counter, .close = close_counter, .draw = draw, .ask = ask, .take = take, .lose = lose,
+	.name = "pn-counter", .open = open_counter, .close = free, .draw = draw, .ask = ask, .take = take, .lose = lose,
 	.judge = judge, .last = true,
 };

@@ -10,28 +10,36 @@ static void draw(struct maelstrom *m, struct op *op)
 	buf_printf(&op->asked, "\"value\":\"Please echo %jd\"", (intmax_t)op->value);
 }
 
-static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	(void)m;
-	buf_printf(body, "\"type\":\"echo\",\"echo\":\"Please echo %jd\"", (intmax_t)op->value);
+	buf_printf(body, ",\"echo\":\"Please echo %jd\"", (intmax_t)op->value);
+	return op->f;
 }
 
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	struct wire_value echo = maelstrom_member(line, "echo");
-	char said[64];
+	struct wire_value echo = maelstrom_result(op, line, "echo");
+	char sent[64];
 
-	(void)m;
-	snprintf(said, sizeof(said), "Please echo %jd", (intmax_t)op->value);
-	if (!wire_is(&echo, said))
-		return "echo has to be what was said";
-	buf_add(answered, op->asked.at, op->asked.len);
+	if (echo.kind == WIRE_ABSENT)
+		return "the echo field is missing";
+	snprintf(sent, sizeof(sent), "Please echo %jd", (intmax_t)op->value);
+	if (!wire_is(&echo, sent))
+		maelstrom_wrong(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op), SHOWN(echo.json), sent);
+	buf_puts(answered, "\"value\":");
+	buf_add(answered, echo.json.p, echo.json.len);
 	return NULL;
 }
 
+/* Maelstrom requires every echo to succeed, but none of its faults can hit a client's request. */
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
-	buf_printf(why, "%ju echoes are what was said", (uintmax_t)m->count.ok);
+	uint64_t missing = m->count.failed + m->count.unknown;
+
+	if (missing && m->options.faultless)
+		maelstrom_unserved(m, m->kind, "%ju of %ju requests got no echo", (uintmax_t)missing, (uintmax_t)m->count.ops);
+	buf_printf(why, "%ju replies match their requests", (uintmax_t)m->count.ok);
 	return MAELSTROM_YES;
 }
 

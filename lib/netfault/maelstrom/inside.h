@@ -15,7 +15,10 @@
 
 #define NEVER UINT64_MAX
 
-enum { TYPE_BYTES = 48, ERROR_BYTES = 128, KINDS_MAX = 8 };
+enum {
+	ERROR_BYTES = 256, KINDS_MAX = 8,
+	CHANCES_MIN = 20,               /* reads that must all have missed a write before a pass counts as vacuous */
+};
 
 enum phase { PHASE_TELL, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
 
@@ -26,7 +29,9 @@ struct op {
 	uint32_t node;                  /* the only node that this client uses */
 	uint64_t process, line;         /* in the history; line: the number of the invoke line */
 	uint64_t msg_id, asked_ns;      /* of the last request */
-	char expects[TYPE_BYTES];       /* the reply's type: the request's type plus _ok */
+	struct kind *kind;              /* of the last request */
+	const char *field;              /* the field that the reply may have beside its type and ids; or NULL */
+	bool has_read;                  /* a final read has succeeded */
 	uint64_t free_ns;               /* the earliest retry of a setup message or a final read */
 	uint64_t began_ns;              /* the scheduled start, from which latency is measured */
 	const char *f;                  /* in the history; a constant, set by `draw` */
@@ -34,14 +39,22 @@ struct op {
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
 	bool more;                      /* another request follows the current reply */
+	bool again;                     /* this final read is repeated after a pause */
+	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
 	struct buf asked;               /* the fields of its history line, such as `"value":3` */
 };
 
-/* Statistics for the operations with one f. */
+/* Why a request did not succeed. A later constant explains more. */
+enum trouble { TROUBLE_NONE, TROUBLE_TIMEOUT, TROUBLE_ERROR, TROUBLE_INVALID };
+
+/* Statistics for the requests of one type. */
 struct kind {
-	const char *f;
+	const char *f;                  /* the type; a constant */
 	uint64_t begun, served;         /* served: succeeded, or failed on the data, like a cas mismatch */
-	char error[ERROR_BYTES];        /* the last error, with its node */
+	enum trouble trouble;           /* of the request that best explains a failure */
+	bool last;                      /* that request is a final read */
+	uint64_t line;                  /* its invoke line */
+	char error[ERROR_BYTES];        /* its node and reply */
 };
 
 struct maelstrom {
@@ -61,11 +74,13 @@ struct maelstrom {
 	struct fault_stream draws;
 	uint64_t drawn;
 	uint64_t processes, lines;      /* in the history */
-	struct buf out, history;
+	uint64_t *ended_ns;             /* by invoke line: when the operation ended, or NEVER */
+	size_t ended_room;
+	struct buf out, history, warnings;
 	struct maelstrom_count count;
 	struct histogram latency;
 	char wrong[MAELSTROM_WHY_BYTES];        /* the first violation, which ends the run; or empty */
-	uint64_t wrong_ns;              /* the time of that violation */
+	uint64_t wrong_ns;              /* see maelstrom_wrong_ns */
 	struct maelstrom_finding finding;
 	char check[ERROR_BYTES];        /* see maelstrom_check */
 };
@@ -74,24 +89,25 @@ struct maelstrom_workload {
 	const char *name;
 	void *(*open)(struct maelstrom *);      /* or NULL */
 	void (*close)(void *self);
-	/* Writes the body fields of each node's setup message, such as `"type":"topology",...`. May be NULL. */
-	void (*tell)(struct maelstrom *, struct buf *body);
+	/* Like `ask`, for each node's setup message. May be NULL. */
+	const char *(*tell)(struct maelstrom *, struct buf *body);
 	/*
 	 * Generates a client's next operation: sets f, the workload's fields and `asked`. With op->last, a final read.
 	 */
 	void (*draw)(struct maelstrom *, struct op *);
-	/* Writes the body fields of the request, type first, without msg_id. */
-	void (*ask)(struct maelstrom *, const struct op *, struct buf *body);
+	/* Returns the request's type, a constant. Writes its other fields, each after a comma, without msg_id. */
+	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`, and adds the fields of the history's completion line
-	 * to `answered`. Returns NULL, or what is wrong with the reply. Setting op->more continues with the next step.
+	 * to `answered`. Returns NULL, or the rule that an invalid reply breaks; the operation's outcome is then unknown.
+	 * Setting op->more continues with the next step.
 	 */
 	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
 	/* Called when an operation fails or its outcome is unknown. May be NULL. */
 	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
+	/* Reports a violation with maelstrom_wrong, which overrides the result and `why`. */
 	enum maelstrom_verdict (*judge)(struct maelstrom *, struct buf *why);
 	bool (*delay)(const struct maelstrom *, uint32_t millionths, uint64_t *ns);     /* or NULL */
-	void (*warn)(const struct maelstrom *, struct buf *lines);      /* see maelstrom_warnings; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
 };
 
@@ -113,21 +129,36 @@ void maelstrom_ask(struct maelstrom *, uint32_t client, bool telling);
 /* Stops waiting for a reply. A setup message is sent again later. */
 void maelstrom_give_up(struct maelstrom *, struct op *);
 
-/* Records a violation, which ends the run. The first violation is the reason in the verdict. */
-__attribute__((format(printf, 2, 3)))
-void maelstrom_wrong(struct maelstrom *, const char *fmt, ...);
+/* The invoke lines of contradicting operations, in any order. Zeros and repeats are ignored. */
+#define LINES(...) ((const uint64_t[MAELSTROM_LINES_MAX]){ __VA_ARGS__ })
 
-/* Records a reply that breaks the protocol. `why` states the rule; NULL means that the type is wrong. */
-void maelstrom_complain(struct maelstrom *, const struct op *, const struct wire_line *, const char *why);
+/* Records a violation, which ends the run. The first violation is the reason in the verdict. */
+__attribute__((format(printf, 4, 5)))
+void maelstrom_wrong(struct maelstrom *, const char *anomaly, const uint64_t *lines, const char *fmt, ...);
+/* Records a warning, unless one of this name exists. */
+__attribute__((format(printf, 3, 4)))
+void maelstrom_warn(struct maelstrom *, const char *name, const char *fmt, ...);
+
+/* Remembers why a request did not succeed. `reply` is NULL after a timeout, and `rule` unless the reply is invalid. */
+void maelstrom_trouble(struct maelstrom *, const struct op *, const struct wire_line *reply, const char *rule);
+/* Records a violation whose sentence ends with the remembered trouble of this kind of request. */
+__attribute__((format(printf, 3, 4)))
+void maelstrom_unserved(struct maelstrom *, const struct kind *, const char *fmt, ...);
 /* Records that a node has not accepted the setup message in time. */
 void maelstrom_untold(struct maelstrom *);
-/* Returns the statistics for this f. */
-struct kind *maelstrom_kind(struct maelstrom *, const char *f);
-/* Remembers the error reply of an operation, or with NULL that it got no reply. */
-void maelstrom_no_answer(struct maelstrom *, const struct op *, const struct wire_line *);
 
 /* Returns a field of the body, of kind WIRE_ABSENT if it is missing. */
 struct wire_value maelstrom_member(const struct wire_line *, const char *name);
+/* The same for the one field that the schema of a reply has. */
+struct wire_value maelstrom_result(struct op *, const struct wire_line *, const char *name);
+
+static inline const char *node_of(const struct maelstrom *m, const struct op *op)
+{
+	return m->options.node[op->node];
+}
+
+/* For %.*s: the start of a value from a node. */
+#define SHOWN(text) (int)((text).len < 40 ? (text).len : 40), (text).p
 
 extern const struct maelstrom_workload maelstrom_echo, maelstrom_unique_ids, maelstrom_broadcast, maelstrom_g_set, maelstrom_g_counter,
 	maelstrom_pn_counter, maelstrom_kafka, maelstrom_lin_kv, maelstrom_txn_list_append, maelstrom_txn_rw_register;

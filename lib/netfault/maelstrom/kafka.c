@@ -103,17 +103,17 @@ static void draw_send(struct maelstrom *m, struct op *op)
 	}
 	op->f = "send";
 	op->key = *log;
-	op->value = kafka_message(k, *log, op->process);
+	op->value = kafka_message(m, op);
 	buf_printf(&op->asked, "\"value\":[[\"send\",\"%jd\",%jd]]", (intmax_t)op->key, (intmax_t)op->value);
 }
 
-/* A final read polls all logs from the start. */
+/* As in Maelstrom, a client may poll before it has any log. The final reads poll all logs from the start. */
 static void draw(struct maelstrom *m, struct op *op)
 {
 	struct reader *r = reader_of(m, op);
 	const struct kafka *k = m->self;
 
-	if (!op->last && (!r->places || !maelstrom_draw(m, 16))) {
+	if (!op->last && !maelstrom_draw(m, r->places ? 16 : 2)) {
 		draw_assign(m, op);
 		return;
 	}
@@ -123,8 +123,9 @@ static void draw(struct maelstrom *m, struct op *op)
 	}
 	op->f = "poll";
 	buf_puts(&op->asked, "\"value\":[[\"poll\"]]");
-	if (!op->last)
+	if (!op->last || r->last)
 		return;
+	r->last = true;
 	r->places = 0;
 	for (size_t i = 0; i < k->logs; i++)
 		take_up(r, (int64_t)i);
@@ -132,11 +133,18 @@ static void draw(struct maelstrom *m, struct op *op)
 
 /* --- Requests --- */
 
-static void ask_poll(const struct reader *r, struct buf *body)
+/* A final read leaves out the logs that have no known message. */
+static void ask_poll(const struct kafka *k, const struct reader *r, struct buf *body)
 {
-	buf_puts(body, "\"type\":\"poll\",\"offsets\":{");
-	for (size_t i = 0; i < r->places; i++)
-		buf_printf(body, "%s\"%jd\":%jd", i ? "," : "", (intmax_t)r->place[i].log, (intmax_t)r->place[i].next);
+	const char *comma = "";
+
+	buf_puts(body, ",\"offsets\":{");
+	for (size_t i = 0; i < r->places; i++) {
+		if (r->last && !k->log[i].end)
+			continue;
+		buf_printf(body, "%s\"%jd\":%jd", comma, (intmax_t)r->place[i].log, (intmax_t)r->place[i].next);
+		comma = ",";
+	}
 	buf_putc(body, '}');
 }
 
@@ -144,7 +152,7 @@ static void ask_commit(struct kafka *k, const struct reader *r, struct buf *body
 {
 	const char *comma = "";
 
-	buf_puts(body, "\"type\":\"commit_offsets\",\"offsets\":{");
+	buf_puts(body, ",\"offsets\":{");
 	for (size_t i = 0; i < r->places; i++) {
 		const struct place *p = &r->place[i];
 
@@ -158,126 +166,127 @@ static void ask_commit(struct kafka *k, const struct reader *r, struct buf *body
 	buf_putc(body, '}');
 }
 
-static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	const size_t value = sizeof("\"value\":") - 1;
 
 	if (*op->f == 's') {
-		buf_printf(body, "\"type\":\"send\",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
+		buf_printf(body, ",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
 	} else if (*op->f == 'a') {
-		buf_puts(body, "\"type\":\"list_committed_offsets\",\"keys\":");
+		buf_puts(body, ",\"keys\":");
 		buf_add(body, op->asked.at + value, op->asked.len - value);
+		return "list_committed_offsets";
 	} else if (op->last || !op->step) {
-		ask_poll(reader_of(m, op), body);
+		ask_poll(m->self, reader_of(m, op), body);
 	} else {
 		ask_commit(m->self, reader_of(m, op), body);
+		return "commit_offsets";
 	}
+	return op->f;
 }
 
-/* --- Answers --- */
+/* --- Replies --- */
 
-static const char *take_send(struct maelstrom *m, const struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *take_send(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	struct wire_value member = maelstrom_member(line, "offset");
+	struct wire_value member = maelstrom_result(op, line, "offset");
 	uint64_t offset;
 
 	if (!wire_u64(&member, &offset))
-		return "offset has to be a whole number from 0 on";
-	kafka_acknowledge(m, op->value, (int64_t)offset);
+		return "offset must be a non-negative integer";
+	kafka_acknowledge(m, op, (int64_t)offset);
 	buf_printf(answered, "\"value\":[[\"send\",\"%jd\",[%ju,%jd]]]", (intmax_t)op->key, (uintmax_t)offset, (intmax_t)op->value);
 	return NULL;
 }
 
-/*
- * A committed offset that is too high would make the client skip unread messages. Nodes report "no commit" in several
- * ways: a missing key, null, 0 or -1.
- */
-static const char *take_assign(struct maelstrom *m, const struct op *op, const struct wire_line *line, struct buf *answered)
+/* Starts iterating over a map in a reply. Go writes an empty map as null. */
+static bool walk_map(struct wire_walk *walk, struct wire_value *map)
 {
-	struct wire_value offsets = maelstrom_member(line, "offsets"), value;
+	if (wire_null(map))
+		map->json = (struct wire_text){ "{}", 2 };
+	return map->kind == WIRE_OTHER && wire_walk_object(walk, map->json);
+}
+
+/* Nodes report "no commit" in several ways: a missing key, null, 0 or -1. */
+static const char *take_assign(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+{
+	struct wire_value offsets = maelstrom_result(op, line, "offsets"), value;
+	struct reader *r = reader_of(m, op);
 	struct kafka *k = m->self;
 	struct wire_text name;
 	struct wire_walk walk;
 	struct place *place;
 	int64_t offset;
 
-	if (offsets.kind != WIRE_OTHER || !wire_walk_object(&walk, offsets.json))
-		return "offsets, an object of keys and offsets, is missing";
+	if (!walk_map(&walk, &offsets))
+		return "offsets must be an object";
 	while (wire_walk_member(&walk, &name, &value)) {
-		place = place_in(reader_of(m, op), name);
+		place = place_in(r, name);
 		if (!place || wire_null(&value))
 			continue;
 		if (!wire_i64(&value, &offset))
-			return "offsets has to have whole numbers";
-		if (offset > k->log[place->log].committed)
-			maelstrom_wrong(m, "%s says that offset %jd of log %jd is committed, which is beyond all that was",
-					m->options.node[op->node], (intmax_t)offset, (intmax_t)place->log);
-		place->next = offset < 0 ? 0 : offset;
+			return "each offset must be an integer";
+		kafka_list(m, op, place, offset);
 	}
+	for (size_t i = 0; i < r->places; i++)
+		k->chances += k->log[r->place[i].log].kept;
 	buf_add(answered, op->asked.at, op->asked.len);
 	return NULL;
 }
 
-static bool take_pair(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text pair)
+static bool take_pairs(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text list)
 {
-	struct wire_value offset, value;
-	uint64_t at, message;
-	struct wire_walk walk;
+	struct wire_value pair, offset, message;
+	struct wire_walk pairs, walk;
+	uint64_t at;
 
-	if (!wire_walk_init(&walk, pair) || !wire_walk_next(&walk, &offset) || !wire_walk_next(&walk, &value) || !wire_u64(&offset, &at))
+	if (!wire_walk_init(&pairs, list))
 		return false;
-	if (wire_u64(&value, &message))
-		kafka_read(m, op->node, place, (int64_t)at, (int64_t)message);
-	else
-		maelstrom_wrong(m, "%s has %.*s in log %jd, which nobody has sent", m->options.node[op->node],
-				(int)(value.json.len < 40 ? value.json.len : 40), value.json.p, (intmax_t)place->log);
+	while (wire_walk_next(&pairs, &pair)) {
+		if (!wire_walk_init(&walk, pair.json) || !wire_walk_next(&walk, &offset) || !wire_u64(&offset, &at) ||
+		    !wire_walk_next(&walk, &message) || wire_walk_next(&walk, &pair))
+			return false;
+		kafka_read(m, op, place, (int64_t)at, &message);
+	}
 	return true;
 }
 
-static const char *take_messages(struct maelstrom *m, const struct op *op, struct wire_text msgs)
+/*
+ * A poll that returned messages continues with their commit. A final read instead polls until it has all known
+ * messages. A node may deliver late, so an empty reply only makes the client pause.
+ */
+static void continue_poll(struct maelstrom *m, struct op *op)
 {
-	struct reader *r = reader_of(m, op);
-	struct wire_walk logs, pairs;
-	struct wire_value list, pair;
-	struct wire_text name;
+	const struct reader *r = reader_of(m, op);
+	const struct kafka *k = m->self;
+	bool behind = false;
 
-	for (size_t i = 0; i < r->places; i++)
-		r->place[i].moved = false;
-	for (bool more = wire_walk_object(&logs, msgs); more && wire_walk_member(&logs, &name, &list);) {
-		struct place *place = place_in(r, name);
-
-		if (!place)
-			return "msgs has a key that was not asked for";
-		if (wire_null(&list))
-			continue;
-		if (list.kind != WIRE_OTHER || !wire_walk_init(&pairs, list.json))
-			return "msgs has to have a list for each key";
-		while (wire_walk_next(&pairs, &pair))
-			if (pair.kind != WIRE_OTHER || !take_pair(m, op, place, pair.json))
-				return "msgs has to have lists of [offset, message]";
+	for (size_t i = 0; i < r->places; i++) {
+		op->more |= r->place[i].moved;
+		behind |= r->place[i].next < k->log[r->place[i].log].end;
 	}
-	return NULL;
+	op->more &= behind || !op->last;
+	op->again = behind && m->now_ns < m->since_ns + m->options.rest_ns + m->options.timeout_ns;
 }
 
-static bool has_moved(const struct reader *r)
-{
-	for (size_t i = 0; i < r->places; i++)
-		if (r->place[i].moved)
-			return true;
-	return false;
-}
-
-/* The history records a poll even if its commit fails. A final read polls until nothing new arrives. */
+/* The history records a poll even if its commit fails. Keys that the client did not request are ignored. */
 static const char *take_poll(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct wire_value msgs = maelstrom_member(line, "msgs");
-	const char *wrong;
+	struct wire_value msgs = maelstrom_result(op, line, "msgs"), list;
+	struct reader *r = reader_of(m, op);
+	struct wire_text name;
+	struct wire_walk logs;
 
-	if (msgs.kind != WIRE_OTHER || *msgs.json.p != '{')
-		return "msgs, an object of keys and messages, is missing";
-	wrong = take_messages(m, op, msgs.json);
-	if (wrong)
-		return wrong;
+	if (!walk_map(&logs, &msgs))
+		return "msgs must be an object";
+	for (size_t i = 0; i < r->places; i++)
+		r->place[i].moved = false;
+	while (wire_walk_member(&logs, &name, &list)) {
+		struct place *place = place_in(r, name);
+
+		if (place && !wire_null(&list) && !take_pairs(m, op, place, list.json))
+			return "each value of msgs must be a list of [offset, message]";
+	}
 	if (op->step) {
 		op->asked.len--;
 		buf_puts(&op->asked, ",[\"poll\",");
@@ -287,34 +296,42 @@ static const char *take_poll(struct maelstrom *m, struct op *op, const struct wi
 	}
 	buf_add(&op->asked, msgs.json.p, msgs.json.len);
 	buf_puts(&op->asked, "]]");
-	op->more = has_moved(reader_of(m, op));
+	continue_poll(m, op);
 	return NULL;
+}
+
+static void take_commit(struct kafka *k, const struct reader *r)
+{
+	for (size_t i = 0; i < r->places; i++)
+		k->log[r->place[i].log].kept |= r->place[i].moved && r->place[i].next - 1 > 1;
 }
 
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	const char *wrong = NULL;
+	const char *rule = NULL;
 
 	if (*op->f == 's')
 		return take_send(m, op, line, answered);
 	if (*op->f == 'a')
 		return take_assign(m, op, line, answered);
 	if (op->last || !op->step)
-		wrong = take_poll(m, op, line);
-	if (!wrong && !op->more)
+		rule = take_poll(m, op, line);
+	else
+		take_commit(m->self, reader_of(m, op));
+	if (!rule && !op->more)
 		buf_add(answered, op->asked.at, op->asked.len);
-	return wrong;
+	return rule;
 }
 
-/* After an unknown outcome the client is a new process, and must assign again. So must one whose assign failed. */
+/* After an unknown outcome the client is a new process, which has no logs. After a failed assign, it polls from 0. */
 static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
 {
 	struct kafka *k = m->self;
 
-	if (is_unknown || *op->f == 'a')
+	if (is_unknown && !op->last)
 		reader_of(m, op)->places = 0;
 	if (*op->f == 's' && !is_unknown)
-		k->message[op->value].failed = true;
+		k->message[op->value - 1].failed = true;
 }
 
 const struct maelstrom_workload maelstrom_kafka = {

@@ -11,13 +11,24 @@
 struct kafka_message {
 	int64_t log, value, offset;     /* offset: -1 while unknown */
 	uint64_t process;               /* the sender */
-	bool acknowledged, failed, seen;
+	uint64_t sent, placed, seen;    /* invoke lines, or 0: the send; the first to show the offset; the first poll */
+	int64_t older;                  /* the previous message that was sent to this log, or 0 */
+	bool acknowledged, failed;
 };
 
-/* A gap in a poll: the node returned offset `before` as the next one after offset `after`. */
+/* A node has moved a client from offset `after` directly to offset `before`, in a poll or by a committed offset. */
 struct kafka_gap {
 	int64_t log, after, before;
+	uint64_t line;
 	uint32_t node;
+	bool committed;
+};
+
+struct kafka_log {
+	int64_t sent, newest;           /* how many messages were sent to it; the last of them, or 0 */
+	int64_t end;                    /* the highest offset known before the final reads, plus 1 */
+	int64_t committed;              /* the highest requested commit, plus 1 */
+	bool kept;                      /* a commit above offset 1 was acknowledged; 0 and 1 may stand for no commit */
 };
 
 /* A client's position in a log. moved: the last poll returned a message. */
@@ -29,27 +40,32 @@ struct place {
 struct reader {
 	struct place *place;
 	size_t places, room;
+	bool last;                      /* the places are those of the final read: place i is in log i */
 };
 
 struct kafka {
-	struct kafka_message *message;  /* by value */
+	struct kafka_message *message;  /* by value, less 1 */
 	size_t messages, message_room;
 	struct kafka_gap *gap;
 	size_t gaps, gap_room;
-	struct { int64_t sent, committed; } *log;       /* committed: the highest requested commit, plus 1 */
+	struct kafka_log *log;
 	size_t logs, log_room;
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
 	size_t readers;
+	uint64_t chances;               /* how often the committed offset of a log with `kept` was requested */
+	bool listed;                    /* a list has had a commit */
 };
 
-/* Add a log, or a message for a log, and return its number. */
+/* Add a log, or a message for the operation's log, and return its number. As in Maelstrom, messages start at 1. */
 int64_t kafka_log(struct kafka *);
-int64_t kafka_message(struct kafka *, int64_t log, uint64_t process);
+int64_t kafka_message(struct maelstrom *, const struct op *);
 
-void kafka_acknowledge(struct maelstrom *, int64_t message, int64_t offset);
+void kafka_acknowledge(struct maelstrom *, const struct op *, int64_t offset);
 /* Records a message that a poll returned, and advances the position. */
-void kafka_read(struct maelstrom *, uint32_t node, struct place *, int64_t offset, int64_t message);
+void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t offset, const struct wire_value *message);
+/* Records the committed offset that a node listed, and moves the position there. */
+void kafka_list(struct maelstrom *, const struct op *, struct place *, int64_t offset);
 
 /* Call after the final reads, in which each node's first client reads all logs from the start. */
 enum maelstrom_verdict kafka_judge(struct maelstrom *, struct buf *why);

@@ -5,8 +5,6 @@
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
 
-#include <stdlib.h>
-
 int64_t kafka_log(struct kafka *k)
 {
 	MUST_RESERVE(k->log, k->log_room, k->logs + 1);
@@ -14,182 +12,187 @@ int64_t kafka_log(struct kafka *k)
 	return (int64_t)k->logs++;
 }
 
-int64_t kafka_message(struct kafka *k, int64_t log, uint64_t process)
+int64_t kafka_message(struct maelstrom *m, const struct op *op)
 {
+	struct kafka *k = m->self;
+
 	MUST_RESERVE(k->message, k->message_room, k->messages + 1);
-	k->message[k->messages] = (struct kafka_message){ .log = log, .value = (int64_t)k->messages, .offset = -1, .process = process };
-	return (int64_t)k->messages++;
+	k->message[k->messages] = (struct kafka_message){
+		.log = op->key, .value = (int64_t)k->messages + 1, .offset = -1, .process = op->process, .sent = m->lines + 1,
+		.older = k->log[op->key].newest,
+	};
+	return k->log[op->key].newest = (int64_t)++k->messages;
 }
 
-static void place_message(struct maelstrom *m, struct kafka_message *message, int64_t offset)
+static void place_message(struct maelstrom *m, const struct op *op, struct kafka_message *message, int64_t offset)
 {
-	if (message->offset >= 0 && message->offset != offset)
-		maelstrom_wrong(m, "message %jd is at two offsets of log %jd, %jd and %jd", (intmax_t)message->value, (intmax_t)message->log,
-				(intmax_t)message->offset, (intmax_t)offset);
-	message->offset = offset;
-}
+	struct kafka_log *log = &((struct kafka *)m->self)->log[message->log];
 
-void kafka_acknowledge(struct maelstrom *m, int64_t message, int64_t offset)
-{
-	struct kafka *k = m->self;
-
-	k->message[message].acknowledged = true;
-	place_message(m, &k->message[message], offset);
-}
-
-void kafka_read(struct maelstrom *m, uint32_t node, struct place *place, int64_t offset, int64_t message)
-{
-	const char *name = m->options.node[node];
-	struct kafka *k = m->self;
-
-	if (offset < place->next) {
-		maelstrom_wrong(m, "%s goes back in log %jd: it gave offset %jd %s", name, (intmax_t)place->log, (intmax_t)offset,
-				place->moved ? "after a higher one in the same answer" : "to a poll from a higher one on");
-	} else if (offset > place->next) {
-		MUST_RESERVE(k->gap, k->gap_room, k->gaps + 1);
-		k->gap[k->gaps++] = (struct kafka_gap){ .log = place->log, .after = place->next - 1, .before = offset, .node = node };
+	if (!op->last && offset >= log->end)
+		log->end = offset + 1;
+	if (message->offset < 0) {
+		message->offset = offset;
+		message->placed = op->line;
+	} else if (message->offset != offset) {
+		maelstrom_wrong(m, "duplicate message", LINES(message->sent, message->placed, op->line),
+				"message %jd is at offsets %jd and %jd of log %jd", (intmax_t)message->value,
+				(intmax_t)message->offset, (intmax_t)offset, (intmax_t)message->log);
 	}
+}
+
+void kafka_acknowledge(struct maelstrom *m, const struct op *op, int64_t offset)
+{
+	struct kafka_message *message = &((struct kafka *)m->self)->message[op->value - 1];
+
+	message->acknowledged = true;
+	place_message(m, op, message, offset);
+}
+
+static void add_gap(struct kafka *k, const struct op *op, int64_t log, int64_t next, int64_t offset)
+{
+	if (offset <= next)
+		return;
+	MUST_RESERVE(k->gap, k->gap_room, k->gaps + 1);
+	k->gap[k->gaps++] = (struct kafka_gap){
+		.log = log, .after = next - 1, .before = offset, .line = op->line, .node = op->node, .committed = *op->f == 'a',
+	};
+}
+
+void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, int64_t offset, const struct wire_value *value)
+{
+	struct kafka *k = m->self;
+	struct kafka_message *message;
+	uint64_t number;
+
+	if (offset < place->next)
+		maelstrom_wrong(m, "nonmonotonic poll", LINES(op->line), "%s returned offset %jd of log %jd %s offset %jd",
+				node_of(m, op), (intmax_t)offset, (intmax_t)place->log, place->moved ? "after" : "to a poll from",
+				(intmax_t)place->next - place->moved);
+	add_gap(k, op, place->log, place->next, offset);
 	place->next = offset + 1;
 	place->moved = true;
-	if (message >= (int64_t)k->messages || k->message[message].log != place->log) {
-		maelstrom_wrong(m, "%s has %jd in log %jd, which nobody has sent there", name, (intmax_t)message, (intmax_t)place->log);
+	if (!wire_u64(value, &number) || !number || number > k->messages || k->message[number - 1].log != place->log) {
+		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which no client sent to log %jd",
+				node_of(m, op), SHOWN(value->json), (intmax_t)place->log);
 		return;
 	}
-	k->message[message].seen = true;
-	place_message(m, &k->message[message], offset);
+	message = &k->message[number - 1];
+	message->seen = message->seen ? message->seen : op->line;
+	place_message(m, op, message, offset);
+}
+
+/* An offset may be too low, since the client then reads messages again. It must not pass an uncommitted message. */
+void kafka_list(struct maelstrom *m, const struct op *op, struct place *place, int64_t offset)
+{
+	struct kafka *k = m->self;
+
+	add_gap(k, op, place->log, k->log[place->log].committed, offset);
+	place->next = offset < 0 ? 0 : offset;
+	k->listed |= offset > 1;
 }
 
 /* --- Final checks --- */
 
-static int compare(int64_t a, int64_t b)
+/* Skips the messages whose offsets are unknown. A log is short, so the checks simply walk it, newest message first. */
+static const struct kafka_message *known_from(const struct kafka *k, int64_t value)
 {
-	return (a > b) - (a < b);
+	while (value && k->message[value - 1].offset < 0)
+		value = k->message[value - 1].older;
+	return value ? &k->message[value - 1] : NULL;
 }
 
-static int by_offset(const void *a, const void *b)
+/* Checks a message against those that were sent to its log before it. */
+static void check_message(struct maelstrom *m, const struct kafka_message *b)
 {
-	const struct kafka_message *x = *(const struct kafka_message *const *)a, *y = *(const struct kafka_message *const *)b;
-
-	return x->log != y->log ? compare(x->log, y->log) : compare(x->offset, y->offset);
-}
-
-static int by_sender(const void *a, const void *b)
-{
-	const struct kafka_message *x = *(const struct kafka_message *const *)a, *y = *(const struct kafka_message *const *)b;
-
-	if (x->process != y->process)
-		return compare((int64_t)x->process, (int64_t)y->process);
-	return x->log != y->log ? compare(x->log, y->log) : compare(x->value, y->value);
-}
-
-/* The messages whose offsets are known. */
-struct known {
-	const struct kafka_message **message;
-	size_t count;
-};
-
-static struct known list_known(const struct kafka *k)
-{
-	struct known all = { .message = must_calloc(k->messages + 1, sizeof(const struct kafka_message *)) };
-
-	for (size_t i = 0; i < k->messages; i++)
-		if (k->message[i].offset >= 0)
-			all.message[all.count++] = &k->message[i];
-	return all;
-}
-
-static void check_sends(struct maelstrom *m, const struct known *all)
-{
-	qsort(all->message, all->count, sizeof(const struct kafka_message *), by_sender);
-	for (size_t i = 1; i < all->count; i++) {
-		const struct kafka_message *a = all->message[i - 1], *b = all->message[i];
-
-		if (a->process == b->process && a->log == b->log && a->offset > b->offset)
-			maelstrom_wrong(m, "a client sent message %jd and then %jd to log %jd, and they are at %jd and %jd", (intmax_t)a->value,
-					(intmax_t)b->value, (intmax_t)a->log, (intmax_t)a->offset, (intmax_t)b->offset);
+	for (const struct kafka_message *a = b; (a = known_from(m->self, a->older));) {
+		if (a->offset == b->offset)
+			maelstrom_wrong(m, "inconsistent offsets", LINES(a->sent, a->placed, b->sent, b->placed),
+					"messages %jd and %jd are both at offset %jd of log %jd", (intmax_t)a->value,
+					(intmax_t)b->value, (intmax_t)a->offset, (intmax_t)a->log);
+		if (a->process == b->process && a->offset > b->offset)
+			maelstrom_wrong(m, "nonmonotonic send", LINES(a->sent, a->placed, b->sent, b->placed),
+					"a client sent message %jd and then %jd to log %jd, but their offsets are %jd and %jd",
+					(intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->log, (intmax_t)a->offset, (intmax_t)b->offset);
 	}
-}
-
-static void check_offsets(struct maelstrom *m, const struct known *all)
-{
-	for (size_t i = 0; i < all->count; i++) {
-		const struct kafka_message *a = all->message[i], *b = i ? all->message[i - 1] : a;
-
-		if (a != b && !by_offset(&a, &b))
-			maelstrom_wrong(m, "messages %jd and %jd are both at offset %jd of log %jd", (intmax_t)b->value, (intmax_t)a->value,
-					(intmax_t)a->offset, (intmax_t)a->log);
-		if (a->failed && a->seen)
-			maelstrom_wrong(m, "message %jd is in log %jd, though to send it had failed", (intmax_t)a->value, (intmax_t)a->log);
-	}
+	if (b->failed && b->seen)
+		maelstrom_wrong(m, "aborted read", LINES(b->sent, b->seen),
+				"a poll of log %jd returned message %jd, whose send failed with a definite error",
+				(intmax_t)b->log, (intmax_t)b->value);
 }
 
 /* Returns the first message of the log after this offset, or NULL. */
-static const struct kafka_message *next_known(const struct known *all, int64_t log, int64_t after)
+static const struct kafka_message *next_known(const struct kafka *k, int64_t log, int64_t after)
 {
-	struct kafka_message want = { .log = log, .offset = after + 1 };
-	const struct kafka_message *key = &want;
-	size_t low = 0, high = all->count;
+	const struct kafka_message *next = NULL;
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (by_offset(&all->message[middle], &key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low < all->count && all->message[low]->log == log ? all->message[low] : NULL;
+	for (const struct kafka_message *a = known_from(k, k->log[log].newest); a; a = known_from(k, a->older))
+		if (a->offset > after && (!next || a->offset < next->offset))
+			next = a;
+	return next;
 }
 
-static void check_gaps(struct maelstrom *m, const struct known *all)
+static void check_gaps(struct maelstrom *m)
 {
 	const struct kafka *k = m->self;
 
 	for (size_t i = 0; i < k->gaps; i++) {
 		const struct kafka_gap *gap = &k->gap[i];
-		const struct kafka_message *skipped = next_known(all, gap->log, gap->after);
+		const struct kafka_message *skipped = next_known(k, gap->log, gap->after);
 
 		if (!skipped || skipped->offset >= gap->before)
 			continue;
-		maelstrom_wrong(m, "%s %s message %jd at offset %jd of log %jd: it gave %jd as the next from %jd on", m->options.node[gap->node],
-				skipped->seen ? "skipped" : "lost", (intmax_t)skipped->value, (intmax_t)skipped->offset, (intmax_t)gap->log,
-				(intmax_t)gap->before, (intmax_t)gap->after + 1);
+		maelstrom_wrong(m, gap->committed ? "uncommitted offset" : skipped->seen ? "poll skip" : "lost write",
+				LINES(skipped->sent, skipped->placed, gap->line),
+				"%s %s offset %jd of log %jd, which skips message %jd at offset %jd", m->options.node[gap->node],
+				gap->committed ? "listed the committed" : "continued a poll at", (intmax_t)gap->before,
+				(intmax_t)gap->log, (intmax_t)skipped->value, (intmax_t)skipped->offset);
 	}
 }
 
-/* Each node's first client has polled every log to its end, so no known message may lie beyond that. */
-static void check_ends(struct maelstrom *m, const struct known *all)
+/*
+ * Each node's first client has polled the log as far as it could. Maelstrom has no recency requirement, so it is enough
+ * that one node returns a message. Returns false if any node is behind.
+ */
+static bool check_end(struct maelstrom *m, int64_t log)
 {
 	const struct kafka *k = m->self;
+	const struct kafka_message *missing;
+	size_t best = 0, worst = 0;
 
 	for (size_t node = 0; node < m->options.nodes; node++) {
-		for (size_t i = 0; i < k->reader[node].places; i++) {
-			const struct place *end = &k->reader[node].place[i];
-			const struct kafka_message *missing = next_known(all, end->log, end->next - 1);
-
-			if (missing)
-				maelstrom_wrong(m, "message %jd, %s at offset %jd of log %jd, is missing on %s", (intmax_t)missing->value,
-						missing->acknowledged ? "acknowledged" : "read", (intmax_t)missing->offset,
-						(intmax_t)missing->log, m->options.node[node]);
-		}
+		best = k->reader[node].place[log].next > k->reader[best].place[log].next ? node : best;
+		worst = k->reader[node].place[log].next < k->reader[worst].place[log].next ? node : worst;
 	}
+	if (k->reader[worst].place[log].next >= k->log[log].end)
+		return true;
+	missing = next_known(k, log, k->reader[best].place[log].next - 1);
+	if (missing)
+		maelstrom_wrong(m, "lost write", LINES(missing->sent, missing->placed, m->client[best].line),
+				"message %jd was %s at offset %jd of log %jd, but no final poll returned it", (intmax_t)missing->value,
+				missing->acknowledged ? "acknowledged" : "read", (intmax_t)missing->offset, (intmax_t)log);
+	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd", m->options.node[worst],
+		       (intmax_t)k->log[log].end - 1, (intmax_t)log);
+	return false;
 }
 
 enum maelstrom_verdict kafka_judge(struct maelstrom *m, struct buf *why)
 {
 	const struct kafka *k = m->self;
-	struct known all = list_known(k);
+	bool everywhere = true;
+	size_t known = 0;
 
-	check_sends(m, &all);
-	qsort(all.message, all.count, sizeof(const struct kafka_message *), by_offset);
-	check_offsets(m, &all);
-	check_gaps(m, &all);
-	check_ends(m, &all);
-	free(all.message);
-	if (*m->wrong) {
-		buf_puts(why, m->wrong);
-		return MAELSTROM_NO;
+	for (size_t i = 0; i < k->messages; i++) {
+		if (k->message[i].offset < 0)
+			continue;
+		known++;
+		check_message(m, &k->message[i]);
 	}
-	buf_printf(why, "%zu messages are on all nodes, in one order", all.count);
+	check_gaps(m);
+	for (size_t i = 0; i < k->logs; i++)
+		everywhere &= check_end(m, (int64_t)i);
+	if (!k->listed && k->chances >= CHANCES_MIN / 2)
+		maelstrom_warn(m, "vacuous pass", "list_committed_offsets never returned a commit, although %ju requested keys had "
+			       "one; the log may drop all commits", (uintmax_t)k->chances);
+	buf_printf(why, "%zu messages are %sin one order", known, everywhere ? "on all nodes, " : "");
 	return MAELSTROM_YES;
 }

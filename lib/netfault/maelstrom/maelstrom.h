@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MAELSTROM_WHY_BYTES = 256, MAELSTROM_CLIENTS_MAX = 10000 };
+enum { MAELSTROM_WHY_BYTES = 512, MAELSTROM_CLIENTS_MAX = 10000 };
 
 struct maelstrom_workload;
 
@@ -54,6 +54,7 @@ struct maelstrom_options {
 	bool timed;                     /* the settings give the length of the load phase */
 	bool chained;                   /* unless `timed`, the load phase lasts until maelstrom_recovered */
 	bool patient;                   /* there is a retry phase */
+	bool faultless;                 /* no fault can hit a request or a node, so every echo must succeed */
 };
 
 /* Parses NAME[:SETTING=VALUE,...], which must outlive the options, and fills in the defaults. Exits on an error. */
@@ -110,7 +111,7 @@ enum maelstrom_verdict {
 	MAELSTROM_YES, MAELSTROM_NO,
 	MAELSTROM_BY_HISTORY,           /* lincheck must check the history; `why` has its options */
 };
-/* Returns the verdict, and appends its explanation to `why`. */
+/* Returns the verdict, and appends its explanation to `why`. For MAELSTROM_NO, that starts with the anomaly. */
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
 /* After maelstrom_judge: returns the name of the last check, which is the one that failed if any did. */
 const char *maelstrom_check(const struct maelstrom *);

@@ -13,10 +13,12 @@
 struct element {
 	uint64_t known_ns;              /* NEVER: not yet */
 	uint64_t missed_ns;             /* start of the last read that missed it once known; or 0 */
+	uint64_t added, shown;          /* invoke lines: of its addition; of the operation that made it known */
+	uint64_t known_lines;           /* the length of the history when it became known */
 	uint32_t seen;                  /* the number of the last read that returned it */
 	uint32_t known_by;              /* the node that acknowledged it or first returned it */
 	uint32_t missing, missing_on;   /* how many final reads missed it; the node of the last one */
-	bool acknowledged, failed;      /* acknowledged: it became known by its reply, not by a read */
+	bool failed;
 };
 
 struct set {
@@ -51,16 +53,16 @@ static void draw(struct maelstrom *m, struct op *op)
 	op->f = m->workload == &maelstrom_broadcast ? "broadcast" : "add";
 	op->value = (int64_t)s->count;
 	MUST_RESERVE(s->element, s->room, s->count + 1);
-	s->element[s->count++] = (struct element){ .known_ns = NEVER };
+	s->element[s->count++] = (struct element){ .known_ns = NEVER, .added = m->lines + 1 };
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
 }
 
-static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	(void)m;
-	buf_printf(body, "\"type\":\"%s\"", op->f);
 	if (!is_read(op))
 		buf_printf(body, ",\"%s\":%jd", *op->f == 'a' ? "element" : "message", (intmax_t)op->value);
+	return op->f;
 }
 
 static void know(const struct maelstrom *m, const struct op *op, struct element *e)
@@ -69,12 +71,15 @@ static void know(const struct maelstrom *m, const struct op *op, struct element 
 		return;
 	e->known_ns = m->now_ns;
 	e->known_by = op->node;
-	e->acknowledged = !is_read(op);
+	e->known_lines = m->lines;
+	e->shown = op->line;
 }
 
-static void refuse_failed(struct maelstrom *m, uint32_t node, uint64_t number)
+/* Call for an element that a read has returned, and whose addition has failed. */
+static void report_aborted(struct maelstrom *m, const struct element *e, uint64_t number)
 {
-	maelstrom_wrong(m, "%s has %ju, though to add it had failed", m->options.node[node], (uintmax_t)number);
+	maelstrom_wrong(m, "aborted read", LINES(e->added, e->shown), "%s returned %ju, whose addition failed with a definite error",
+			m->options.node[e->known_by], (uintmax_t)number);
 }
 
 static void see(struct maelstrom *m, const struct op *op, const struct wire_value *value)
@@ -84,36 +89,38 @@ static void see(struct maelstrom *m, const struct op *op, const struct wire_valu
 	uint64_t number;
 
 	if (!wire_u64(value, &number) || number >= s->count) {
-		maelstrom_wrong(m, "%s has %.*s, which nobody has added", m->options.node[op->node],
-				(int)(value->json.len < 40 ? value->json.len : 40), value->json.p);
+		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which is not an integer that a client added",
+				node_of(m, op), SHOWN(value->json));
 		return;
 	}
 	e = &s->element[number];
 	if (e->seen == s->reads)
-		maelstrom_wrong(m, "%s has %ju twice", m->options.node[op->node], (uintmax_t)number);
-	if (e->failed)
-		refuse_failed(m, op->node, number);
+		maelstrom_warn(m, "duplicate element", "%s returned %ju twice in one read", node_of(m, op), (uintmax_t)number);
 	e->seen = s->reads;
 	know(m, op, e);
+	if (e->failed)
+		report_aborted(m, e, number);
 }
 
 static void miss(const struct op *op, struct element *e)
 {
 	if (e->known_ns <= op->asked_ns && op->asked_ns > e->missed_ns)
 		e->missed_ns = op->asked_ns;
-	if (!op->last)
+	/* A read need not return an element that became known only while the read was in flight. */
+	if (!op->last || e->known_ns == NEVER || e->known_lines >= op->line)
 		return;
 	e->missing++;
 	e->missing_on = op->node;
 }
 
-static void take_read(struct maelstrom *m, const struct op *op, struct wire_walk *walk)
+static void take_read(struct maelstrom *m, const struct op *op, struct wire_text list)
 {
 	struct set *s = m->self;
 	struct wire_value value;
+	struct wire_walk walk;
 
 	s->reads++;
-	while (wire_walk_next(walk, &value))
+	for (bool more = wire_walk_init(&walk, list); more && wire_walk_next(&walk, &value);)
 		see(m, op, &value);
 	for (size_t i = 0; i < s->count; i++)
 		if (s->element[i].seen != s->reads)
@@ -124,7 +131,6 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 {
 	bool broadcasts = m->workload == &maelstrom_broadcast;
 	struct set *s = m->self;
-	struct wire_walk walk;
 	struct wire_value list;
 
 	if (!is_read(op)) {
@@ -132,10 +138,12 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
-	list = maelstrom_member(line, broadcasts ? "messages" : "value");
-	if (list.kind != WIRE_OTHER || !wire_walk_init(&walk, list.json))
-		return broadcasts ? "messages has to be the list of all elements" : "value has to be the list of all elements";
-	take_read(m, op, &walk);
+	list = maelstrom_result(op, line, broadcasts ? "messages" : "value");
+	if (wire_null(&list))
+		list.json = (struct wire_text){ "[]", 2 };      /* Go writes an empty slice as null */
+	if (list.kind != WIRE_OTHER || *list.json.p != '[')
+		return broadcasts ? "messages must be a list" : "value must be a list";
+	take_read(m, op, list.json);
 	buf_puts(answered, "\"value\":");
 	buf_add(answered, list.json.p, list.json.len);
 	return NULL;
@@ -144,27 +152,28 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 static void lose(struct maelstrom *m, const struct op *op, bool unknown)
 {
 	struct set *s = m->self;
-	struct element *e = &s->element[op->value];
+	struct element *e;
 
 	if (is_read(op) || unknown)
 		return;
+	e = &s->element[op->value];
 	e->failed = true;
 	if (e->known_ns != NEVER)
-		refuse_failed(m, e->known_by, (uint64_t)op->value);
+		report_aborted(m, e, (uint64_t)op->value);
 }
 
-static void tell_lost(const struct maelstrom *m, size_t number, struct buf *why)
+static void report_lost(struct maelstrom *m, size_t number, size_t lost, size_t known)
 {
 	const struct set *s = m->self;
 	const struct element *e = &s->element[number];
 	char when[DURATION_BYTES];
 
 	duration_write(when, e->known_ns / 1000000 * 1000000);
-	buf_printf(why, "%zu, which %s %s at %s, is missing in the end on %s", number, m->options.node[e->known_by],
-		   e->acknowledged ? "acknowledged" : "had", when,
-		   e->missing == m->options.nodes && e->missing > 1 ? "all nodes" : m->options.node[e->missing_on]);
-	if (e->missing > 1 && e->missing < m->options.nodes)
-		buf_printf(why, " and %u more", e->missing - 1);
+	maelstrom_wrong(m, m->workload == &maelstrom_broadcast ? "lost message" : "lost element",
+			LINES(e->added, e->shown, m->client[e->missing_on].line),
+			"%s %s %zu at %s, but the final read of %s lacks it (missing on %u of %zu nodes; %zu of %zu lost)",
+			m->options.node[e->known_by], e->shown == e->added ? "acknowledged" : "returned", number, when,
+			m->options.node[e->missing_on], e->missing, m->options.nodes, lost, known);
 }
 
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
@@ -176,20 +185,15 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 		const struct element *e = &s->element[i];
 
 		known += e->known_ns != NEVER;
-		if (e->known_ns == NEVER || !e->missing)
+		if (!e->missing)
 			continue;
 		lost++;
 		first = i;
 	}
-	if (!lost) {
-		buf_printf(why, "%zu elements are on all nodes", known);
-		return MAELSTROM_YES;
-	}
-	tell_lost(m, first, why);
-	m->wrong_ns = s->element[first].known_ns;
-	if (lost > 1)
-		buf_printf(why, "; so are %zu more of %zu elements", lost - 1, known);
-	return MAELSTROM_NO;
+	if (lost)
+		report_lost(m, first, lost, known);
+	buf_printf(why, "%zu elements are on all nodes", known);
+	return MAELSTROM_YES;
 }
 
 static bool delay(const struct maelstrom *m, uint32_t millionths, uint64_t *ns)
@@ -227,9 +231,9 @@ static bool near(const struct maelstrom *m, size_t a, size_t b)
 	}
 }
 
-static void tell(struct maelstrom *m, struct buf *body)
+static const char *tell(struct maelstrom *m, struct buf *body)
 {
-	buf_puts(body, "\"type\":\"topology\",\"topology\":{");
+	buf_puts(body, ",\"topology\":{");
 	for (size_t i = 0; i < m->options.nodes; i++) {
 		const char *comma = "";
 
@@ -246,6 +250,7 @@ static void tell(struct maelstrom *m, struct buf *body)
 		buf_putc(body, ']');
 	}
 	buf_putc(body, '}');
+	return "topology";
 }
 
 const struct maelstrom_workload maelstrom_g_set = {

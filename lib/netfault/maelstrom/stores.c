@@ -1,7 +1,7 @@
 /*
  * stores: the lin-kv, txn-list-append and txn-rw-register workloads, whose histories lincheck checks.
  *
- * Each value is written once, so a read identifies its write. As in Maelstrom, half of the operations use the first
+ * Each value is written to a key once, so a read identifies its write. As in Maelstrom, half of the operations use the first
  * key, a quarter the second, and so on: some keys are contended and others are rarely used. A key is replaced after
  * WRITES_MAX writes, which keeps lists short.
  */
@@ -14,10 +14,19 @@
 
 enum { WRITES_MAX = 16 };
 
+/* An active key. */
+struct slot {
+	int64_t key, writes;
+	int64_t written, before;        /* the last two acknowledged values, or -1 */
+};
+
 struct store {
-	/* written, before: the last two acknowledged values, or 0. */
-	struct { int64_t key, writes, written, before; } *slot;
+	struct slot *slot;
 	int64_t keys, values;
+	uint32_t *writer;               /* transactions: by value, the node that was asked to write it */
+	size_t writer_room;
+	/* Reads that could have returned a write, and whether one did: of another transaction; of another node. */
+	struct { uint64_t chances; bool seen; } kept, replicated;
 };
 
 static void *open_store(struct maelstrom *m)
@@ -26,7 +35,7 @@ static void *open_store(struct maelstrom *m)
 
 	s->slot = must_calloc(m->options.keys, sizeof(*s->slot));
 	for (uint64_t i = 0; i < m->options.keys; i++)
-		s->slot[i].key = s->keys++;
+		s->slot[i] = (struct slot){ .key = s->keys++, .written = -1, .before = -1 };
 	return s;
 }
 
@@ -35,44 +44,62 @@ static void close_store(void *self)
 	struct store *s = self;
 
 	free(s->slot);
+	free(s->writer);
 	free(s);
 }
 
 /* Chooses one of the active keys, and counts the write if `writes`. */
-static size_t draw_slot(struct maelstrom *m, bool writes)
+static const struct slot *draw_slot(struct maelstrom *m, bool writes)
 {
 	struct store *s = m->self;
 	size_t i = 0;
 
 	while (i + 1 < m->options.keys && maelstrom_draw(m, 2))
 		i++;
-	if (writes && s->slot[i].writes++ == WRITES_MAX) {
-		s->slot[i].key = s->keys++;
-		s->slot[i].writes = 1;
-		s->slot[i].written = s->slot[i].before = 0;
-	}
-	return i;
+	if (writes && s->slot[i].writes++ == WRITES_MAX)
+		s->slot[i] = (struct slot){ .key = s->keys++, .writes = 1, .written = -1, .before = -1 };
+	return &s->slot[i];
+}
+
+/* Returns NULL if the key has been replaced. */
+static struct slot *slot_of(const struct maelstrom *m, int64_t key)
+{
+	const struct store *s = m->self;
+
+	for (uint64_t i = 0; i < m->options.keys; i++)
+		if (s->slot[i].key == key)
+			return &s->slot[i];
+	return NULL;
+}
+
+static void acknowledge(struct slot *slot, int64_t value)
+{
+	if (!slot)
+		return;
+	slot->before = slot->written;
+	slot->written = value;
 }
 
 /* --- lin-kv --- */
 
 /*
- * One cas in four expects an old value, so that it fails. No cas uses a key that may not exist: some programs reply
- * with code 20 and others with 22, and Maelstrom accepts both.
+ * One cas in four expects an old value, so that it fails. Like Maelstrom, the clients also send a cas for a key that
+ * may not exist, and use the value 0: once per key. Both find programs that confuse 0 with a missing key.
  */
 static void draw_lin_kv(struct maelstrom *m, struct op *op)
 {
 	static const char *const f[] = { "read", "read", "write", "cas" };
 	struct store *s = m->self;
-	size_t slot;
+	const struct slot *slot;
 
 	op->f = f[maelstrom_draw(m, 4)];
 	slot = draw_slot(m, *op->f != 'r');
-	if (*op->f == 'c' && !s->slot[slot].written)
+	op->new_key = slot->written < 0;
+	if (*op->f == 'c' && op->new_key && maelstrom_draw(m, 2))
 		op->f = "write";
-	op->key = s->slot[slot].key;
-	op->value = ++s->values;
-	op->from = s->slot[slot].before && !maelstrom_draw(m, 4) ? s->slot[slot].before : s->slot[slot].written;
+	op->key = slot->key;
+	op->value = slot->writes == WRITES_MAX / 2 ? 0 : ++s->values;
+	op->from = op->new_key ? 0 : slot->before >= 0 && !maelstrom_draw(m, 4) ? slot->before : slot->written;
 	buf_printf(&op->asked, "\"key\":%jd,\"value\":", (intmax_t)op->key);
 	if (*op->f == 'r')
 		buf_puts(&op->asked, "null");
@@ -82,14 +109,15 @@ static void draw_lin_kv(struct maelstrom *m, struct op *op)
 		buf_printf(&op->asked, "[%jd,%jd]", (intmax_t)op->from, (intmax_t)op->value);
 }
 
-static void ask_lin_kv(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask_lin_kv(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	(void)m;
-	buf_printf(body, "\"type\":\"%s\",\"key\":%jd", op->f, (intmax_t)op->key);
+	buf_printf(body, ",\"key\":%jd", (intmax_t)op->key);
 	if (*op->f == 'w')
 		buf_printf(body, ",\"value\":%jd", (intmax_t)op->value);
 	else if (*op->f == 'c')
 		buf_printf(body, ",\"from\":%jd,\"to\":%jd", (intmax_t)op->from, (intmax_t)op->value);
+	return op->f;
 }
 
 static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
@@ -97,26 +125,23 @@ static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct 
 	struct store *s = m->self;
 	struct wire_value value;
 
-	if (*op->f == 'r') {
-		value = maelstrom_member(line, "value");
-		if (value.kind == WIRE_ABSENT)
-			return "value is missing";
-		buf_printf(answered, "\"key\":%jd,\"value\":", (intmax_t)op->key);
-		buf_add(answered, value.json.p, value.json.len);
+	if (*op->f != 'r') {
+		acknowledge(slot_of(m, op->key), op->value);
+		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
-	for (uint64_t i = 0; i < m->options.keys; i++) {
-		if (s->slot[i].key != op->key)
-			continue;
-		s->slot[i].before = s->slot[i].written;
-		s->slot[i].written = op->value;
-	}
-	buf_add(answered, op->asked.at, op->asked.len);
+	value = maelstrom_result(op, line, "value");
+	if (value.kind == WIRE_ABSENT)
+		return "the value field is missing";
+	s->kept.seen |= !wire_null(&value);
+	buf_printf(answered, "\"key\":%jd,\"value\":", (intmax_t)op->key);
+	buf_add(answered, value.json.p, value.json.len);
 	return NULL;
 }
 
 /* --- Transactions --- */
 
+/* The transaction writes the values after op->from, up to op->value. */
 static void draw_txn(struct maelstrom *m, struct op *op)
 {
 	bool lists = m->workload == &maelstrom_txn_list_append;
@@ -124,31 +149,37 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 	uint64_t count = 1 + maelstrom_draw(m, m->options.txn_ops);
 
 	op->f = "txn";
+	op->from = s->values;
+	MUST_RESERVE(s->writer, s->writer_room, (size_t)s->values + count + 1);
 	buf_puts(&op->asked, "\"value\":[");
 	for (uint64_t i = 0; i < count; i++) {
 		bool writes = maelstrom_draw(m, 2);
-		size_t slot = draw_slot(m, writes);
+		int64_t key = draw_slot(m, writes)->key;
 
-		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "", !writes ? "r" : lists ? "append" : "w", (intmax_t)s->slot[slot].key);
-		if (writes)
-			buf_printf(&op->asked, "%jd]", (intmax_t)++s->values);
-		else
+		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "", !writes ? "r" : lists ? "append" : "w", (intmax_t)key);
+		if (writes) {
+			s->writer[++s->values] = op->node;
+			buf_printf(&op->asked, "%jd]", (intmax_t)s->values);
+		} else {
 			buf_puts(&op->asked, "null]");
+		}
 	}
+	op->value = s->values;
 	buf_putc(&op->asked, ']');
 }
 
-static void ask_txn(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask_txn(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	const size_t name = sizeof("\"value\":") - 1;
 
 	(void)m;
-	buf_puts(body, "\"type\":\"txn\",\"txn\":");
+	buf_puts(body, ",\"txn\":");
 	buf_add(body, op->asked.at + name, op->asked.len - name);
+	return op->f;
 }
 
 /* Splits an operation [f, key, value]. Returns false if it has another form. */
-static bool split(struct wire_text json, struct wire_text part[3])
+static bool split(struct wire_text json, struct wire_value part[3])
 {
 	struct wire_value value;
 	struct wire_walk walk;
@@ -156,84 +187,131 @@ static bool split(struct wire_text json, struct wire_text part[3])
 
 	for (bool more = wire_walk_init(&walk, json); more && wire_walk_next(&walk, &value); n++)
 		if (n < 3)
-			part[n] = value.json;
+			part[n] = value;
 	return n == 3;
 }
 
-/*
- * True if a register read returned null or a value that a client has requested. Values start at 1. Like Maelstrom, this
- * treats 0 as null, because some languages return zero for a missing key.
- */
-static bool read_register(const struct store *s, struct wire_text *json)
+static bool is_own(const struct op *op, int64_t value)
 {
-	struct wire_value value = { .kind = WIRE_NUMBER, .json = *json };
-	uint64_t number;
+	return value > op->from && value <= op->value;
+}
 
-	if (*json->p == 'n')
-		return true;
-	if (!wire_u64(&value, &number) || number > (uint64_t)s->values)
+/* Notes whose write a read has returned. Returns false if no client has asked to write the value. */
+static bool see(struct store *s, const struct op *op, const struct wire_value *read)
+{
+	int64_t value;
+
+	if (!wire_i64(read, &value) || value < 1 || value > s->values)
 		return false;
-	if (!number)
-		*json = (struct wire_text){ .p = "null", .len = 4 };
+	s->kept.seen |= !is_own(op, value);
+	s->replicated.seen |= s->writer[value] != op->node;
 	return true;
 }
 
-/* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
-static const char *take_micro(const struct store *s, struct wire_text asked, struct wire_text answer, bool lists, struct buf *answered)
+/* Like Maelstrom, this accepts 0 for a missing register, which some languages return. Values start at 1. */
+static const char *take_read(struct maelstrom *m, const struct op *op, const struct slot *slot, struct wire_value *read)
 {
-	struct wire_text a[3], b[3];
+	struct store *s = m->self;
+	struct wire_value element;
+	struct wire_walk walk;
 
-	if (!split(answer, b))
-		return "an operation is no list of three: what is done, key and value";
-	if (!split(asked, a) || !canon_equal(a[0], b[0]) || !canon_equal(a[1], b[1]))
-		return "these are not the operations that were asked for";
-	if (a[0].p[1] != 'r' && !canon_equal(a[2], b[2]))
-		return "what is written is not what was asked for";
-	if (a[0].p[1] == 'r' && lists && *b[2].p != '[' && *b[2].p != 'n')
-		return "a list is read, or null of a key that nobody appended to";
-	if (a[0].p[1] == 'r' && !lists && !read_register(s, &b[2]))
-		return "a value was read which nothing writes: a key that was not written yet reads null";
-	buf_printf(answered, "[%.*s,%.*s,", (int)a[0].len, a[0].p, (int)a[1].len, a[1].p);
-	buf_add(answered, b[2].p, b[2].len);
-	buf_putc(answered, ']');
+	if (slot && slot->written > 0 && !is_own(op, slot->written)) {
+		s->kept.chances++;
+		s->replicated.chances += s->writer[slot->written] != op->node;
+	}
+	if (wire_null(read))
+		return NULL;
+	if (m->workload == &maelstrom_txn_list_append) {
+		if (!wire_walk_init(&walk, read->json))
+			return "a read must return a list or null";
+		while (wire_walk_next(&walk, &element))
+			see(s, op, &element);
+	} else if (wire_text_is(read->json, "0")) {
+		read->json = (struct wire_text){ "null", 4 };
+	} else if (!see(s, op, read)) {
+		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which no client wrote; a missing key reads as null",
+				node_of(m, op), SHOWN(read->json));
+	}
 	return NULL;
+}
+
+/* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
+static const char *take_micro(struct maelstrom *m, const struct op *op, struct wire_text asked, struct wire_text reply,
+			      struct buf *answered)
+{
+	const char *rule = NULL;
+	struct wire_value a[3], b[3];
+	int64_t key = 0, value = 0;
+
+	if (!split(reply, b))
+		return "each operation must be a list of function, key and value";
+	if (!split(asked, a) || !canon_equal(a[0].json, b[0].json) || !canon_equal(a[1].json, b[1].json))
+		return "the functions and keys must be those of the request";
+	wire_i64(&a[1], &key);
+	if (!wire_i64(&a[2], &value))
+		rule = take_read(m, op, slot_of(m, key), &b[2]);
+	else if (canon_equal(a[2].json, b[2].json))
+		acknowledge(slot_of(m, key), value);
+	else
+		return "the written values must be those of the request";
+	buf_printf(answered, "[%.*s,%jd,", (int)a[0].json.len, a[0].json.p, (intmax_t)key);
+	buf_add(answered, b[2].json.p, b[2].json.len);
+	buf_putc(answered, ']');
+	return rule;
 }
 
 static const char *take_txn(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
 	const size_t name = sizeof("\"value\":") - 1;
-	struct wire_value txn = maelstrom_member(line, "txn"), a, b;
+	struct wire_value txn = maelstrom_result(op, line, "txn"), a, b;
 	struct wire_walk asked, done;
-	const char *wrong = NULL;
-	bool more;
+	const char *rule = NULL;
 
 	wire_walk_init(&asked, (struct wire_text){ .p = op->asked.at + name, .len = op->asked.len - name });
-	if (txn.kind != WIRE_OTHER || *txn.json.p != '[')
-		return "txn, the list of what was done, is missing";
-	more = wire_walk_init(&done, txn.json);
+	if (txn.kind != WIRE_OTHER || !wire_walk_init(&done, txn.json))
+		return "txn must be a list of operations";
 	buf_puts(answered, "\"value\":[");
-	for (const char *comma = ""; !wrong && wire_walk_next(&asked, &a); comma = ",") {
-		more = more && wire_walk_next(&done, &b);
-		if (!more)
-			return "there are fewer operations than were asked for";
+	for (const char *comma = ""; !rule && wire_walk_next(&asked, &a); comma = ",") {
+		if (!wire_walk_next(&done, &b))
+			return "txn has fewer operations than the request";
 		buf_puts(answered, comma);
-		wrong = take_micro(m->self, a.json, b.json, m->workload == &maelstrom_txn_list_append, answered);
+		rule = take_micro(m, op, a.json, b.json, answered);
 	}
 	buf_putc(answered, ']');
-	if (!wrong && wire_walk_next(&done, &b))
-		wrong = "there are more operations than were asked for";
-	return wrong;
+	return !rule && wire_walk_next(&done, &b) ? "txn has more operations than the request" : rule;
 }
+
+/* --- The verdict --- */
 
 static enum maelstrom_verdict by_history(struct maelstrom *m, struct buf *why)
 {
+	const uint64_t replicates_ns = 1000000000;      /* a shorter run may end before a correct store has replicated */
+	const struct store *s = m->self;
+
+	if (!s->kept.seen && s->kept.chances >= CHANCES_MIN)
+		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads followed "
+			       "one; the store may forget everything", (uintmax_t)s->kept.chances);
+	if (!s->replicated.seen && s->replicated.chances >= CHANCES_MIN && m->count.spent_ns >= replicates_ns)
+		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads followed one; "
+			       "the store may not replicate", (uintmax_t)s->replicated.chances);
 	if (m->options.level)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
 	return MAELSTROM_BY_HISTORY;
 }
 
+static enum maelstrom_verdict judge_lin_kv(struct maelstrom *m, struct buf *why)
+{
+	const struct store *s = m->self;
+
+	(void)why;
+	if (!s->kept.seen && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
+		maelstrom_warn(m, "vacuous pass", "no read returned a value, so the history shows little of what the store keeps");
+	return MAELSTROM_BY_HISTORY;
+}
+
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", .open = open_store, .close = close_store, .draw = draw_lin_kv, .ask = ask_lin_kv, .take = take_lin_kv, .judge = by_history,
+	.name = "lin-kv", .open = open_store, .close = close_store, .draw = draw_lin_kv, .ask = ask_lin_kv, .take = take_lin_kv,
+	.judge = judge_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
 	.name = "txn-list-append", .open = open_store, .close = close_store, .draw = draw_txn, .ask = ask_txn, .take = take_txn, .judge = by_history,

@@ -1,8 +1,8 @@
 /* unique-ids: the unique-ids workload. No two replies may have the same id. */
 #include "lib/netfault/maelstrom/inside.h"
+#include "lib/base/json/canon.h"
 
 #include <jansson.h>
-#include <stdlib.h>
 
 static void *open_ids(struct maelstrom *m)
 {
@@ -22,40 +22,30 @@ static void draw(struct maelstrom *m, struct op *op)
 	buf_puts(&op->asked, "\"value\":null");
 }
 
-static void ask(struct maelstrom *m, const struct op *op, struct buf *body)
+static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
 	(void)m;
-	(void)op;
-	buf_puts(body, "\"type\":\"generate\"");
+	(void)body;
+	return op->f;
 }
 
-/* Appends the id in canonical form, and a NUL. A number that is too large for jansson is copied unchanged. */
-static void put_id(struct buf *b, struct wire_text id)
-{
-	json_t *parsed = json_loadb(id.p, id.len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
-	char *text = parsed ? json_dumps(parsed, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS) : NULL;
-
-	buf_add(b, text ? text : id.p, text ? strlen(text) : id.len);
-	buf_putc(b, '\0');
-	json_decref(parsed);
-	free(text);
-}
-
+/* The state maps each id, in canonical form, to the invoke line and the node of its first reply. */
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	struct wire_value id = maelstrom_member(line, "id");
+	struct wire_value id = maelstrom_result(op, line, "id");
+	uint64_t nodes = m->options.nodes, first;
 	struct buf text = { 0 };
-	const json_t *first;
 
 	if (id.kind == WIRE_ABSENT)
-		return "id is missing";
-	put_id(&text, id.json);
-	first = json_object_get(m->self, text.at);
+		return "the id field is missing";
+	canon_add(&text, id.json);
+	buf_putc(&text, '\0');
+	first = (uint64_t)json_integer_value(json_object_get(m->self, text.at));
 	if (first)
-		maelstrom_wrong(m, "%s gives an id, %.100s, which %s has given before", m->options.node[op->node], text.at,
-				m->options.node[json_integer_value(first)]);
+		maelstrom_wrong(m, "duplicate id", LINES(first / nodes, op->line), "%s returned %.100s, which %s had already returned",
+				node_of(m, op), text.at, m->options.node[first % nodes]);
 	else
-		json_object_set_new(m->self, text.at, json_integer(op->node));
+		json_object_set_new(m->self, text.at, json_integer((json_int_t)(op->line * nodes + op->node)));
 	buf_release(&text);
 	buf_puts(answered, "\"value\":");
 	buf_add(answered, id.json.p, id.json.len);
@@ -64,7 +54,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
-	buf_printf(why, "%ju ids are all different", (uintmax_t)m->count.ok);
+	buf_printf(why, "%ju ids are unique", (uintmax_t)m->count.ok);
 	return MAELSTROM_YES;
 }
 

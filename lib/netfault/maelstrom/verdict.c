@@ -1,91 +1,112 @@
 /* verdict: see maelstrom.h. Records violations, and computes a run's measurements and verdict. */
 #include "lib/netfault/maelstrom/inside.h"
+#include "lib/netfault/net.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 enum { EXCERPT_BYTES = 100 };
 
-/* --- While it runs --- */
+/* --- Violations and warnings --- */
 
-/* Names the check that fails, so that shrinking keeps the same failure.  The subject is an operation or a reason. */
-static void name_check(struct maelstrom *m, const char *check, const char *subject)
+/* The contradiction is complete when the last of its operations has ended. */
+static void set_finding(struct maelstrom *m, const char *anomaly, const uint64_t *lines)
 {
-	snprintf(m->check, sizeof(m->check), "%s %s", check, subject);
+	struct maelstrom_finding *f = &m->finding;
+
+	*f = (struct maelstrom_finding){ .anomaly = anomaly };
+	for (uint64_t done = 0, next;; done = next) {
+		next = m->lines + 1;
+		for (size_t i = 0; i < MAELSTROM_LINES_MAX; i++)
+			next = lines[i] > done ? least(next, lines[i]) : next;
+		if (next > m->lines)
+			break;
+		f->line[f->lines++] = next;
+		f->ns = later(f->ns, least(m->ended_ns[next], m->now_ns));
+	}
+	f->ns = f->lines ? f->ns : m->now_ns;
+	m->wrong_ns = f->lines ? least(m->ended_ns[*f->line], m->now_ns) : m->now_ns;
 }
 
-void maelstrom_wrong(struct maelstrom *m, const char *fmt, ...)
+void maelstrom_wrong(struct maelstrom *m, const char *anomaly, const uint64_t *lines, const char *fmt, ...)
 {
+	size_t len = strlen(anomaly) + 2;
 	va_list args;
 
 	if (*m->wrong)
 		return;
-	m->wrong_ns = m->now_ns;
-	m->finding = (struct maelstrom_finding){ .anomaly = "invalid result", .ns = m->now_ns };
-	name_check(m, fmt, "");
+	set_finding(m, anomaly, lines);
+	snprintf(m->check, sizeof(m->check), "%s", anomaly);
+	snprintf(m->wrong, sizeof(m->wrong), "%s: ", anomaly);
 	va_start(args, fmt);
-	vsnprintf(m->wrong, sizeof(m->wrong), fmt, args);
+	vsnprintf(m->wrong + len, sizeof(m->wrong) - len, fmt, args);
 	va_end(args);
 }
 
+void maelstrom_warn(struct maelstrom *m, const char *name, const char *fmt, ...)
+{
+	char text[MAELSTROM_WHY_BYTES];
+	va_list args;
+
+	if (m->warnings.len && memmem(m->warnings.at, m->warnings.len, name, strlen(name)))
+		return;
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	buf_printf(&m->warnings, "%s: %s\n", name, text);
+}
+
+/* The sentence names the failure by itself, so it does not start with the anomaly. */
 void maelstrom_failed(struct maelstrom *m, uint64_t now_ns, const char *node, const char *how)
 {
 	m->now_ns = now_ns;
-	maelstrom_wrong(m, "%s %s", node, how);
+	if (*m->wrong)
+		return;
+	maelstrom_wrong(m, "node failure", LINES(0), "%s", how);
+	snprintf(m->wrong, sizeof(m->wrong), "%s %s", node, how);
 }
 
-/* Returns the body of a reply, truncated if it is long. */
-static struct buf excerpt(const struct wire_line *line)
+/* Keeps the first request of those that explain most. A final read goes before all others. */
+void maelstrom_trouble(struct maelstrom *m, const struct op *op, const struct wire_line *reply, const char *rule)
 {
-	struct buf b = { 0 };
+	enum trouble trouble = rule ? TROUBLE_INVALID : reply ? TROUBLE_ERROR : TROUBLE_TIMEOUT;
+	bool last = op->last && !op->telling;
+	struct kind *k = op->kind;
+	struct buf body = { 0 };
 
-	buf_excerpt(&b, line->body.p, line->body.len, EXCERPT_BYTES);
-	return b;
+	if (last == k->last && trouble <= k->trouble)
+		return;
+	k->trouble = trouble;
+	k->last = last;
+	k->line = op->telling ? 0 : op->line;
+	if (reply)
+		buf_excerpt(&body, reply->body.p, reply->body.len, EXCERPT_BYTES);
+	snprintf(k->error, sizeof(k->error), reply ? "%s replied %.*s%s%s" : "%s did not reply", node_of(m, op),
+		 (int)body.len, body.at, rule ? ", but " : "", rule ? rule : "");
+	buf_release(&body);
 }
 
-void maelstrom_complain(struct maelstrom *m, const struct op *op, const struct wire_line *line, const char *why)
+void maelstrom_unserved(struct maelstrom *m, const struct kind *k, const char *fmt, ...)
 {
-	struct buf body;
+	const char *anomaly = k->trouble == TROUBLE_INVALID ? "invalid reply" : "unavailable";
+	char what[ERROR_BYTES];
+	va_list args;
 
 	if (*m->wrong)
 		return;
-	body = excerpt(line);
-	maelstrom_wrong(m, "%s answers '%.*s' with %.*s: %s%s", m->options.node[op->node], (int)strlen(op->expects) - 3, op->expects,
-			(int)body.len, body.at, why ? why : "type has to be ", why ? "" : op->expects);
-	name_check(m, op->expects, why ? why : "type");
-	m->finding = (struct maelstrom_finding){ "invalid reply", m->now_ns, { op->line }, !op->telling };
-	buf_release(&body);
+	va_start(args, fmt);
+	vsnprintf(what, sizeof(what), fmt, args);
+	va_end(args);
+	maelstrom_wrong(m, anomaly, LINES(k->line), "%s%s%s", what, k->trouble ? ": " : "", k->error);
+	/* Shrinking keeps a failure only if this name stays the same. */
+	snprintf(m->check, sizeof(m->check), "%s %s %s", anomaly, k->f, k->served ? "some" : "all");
 }
 
 void maelstrom_untold(struct maelstrom *m)
 {
 	for (size_t i = 0; i < m->options.nodes; i++)
 		if (!m->told[i])
-			maelstrom_wrong(m, "%s does not answer '%.*s'", m->options.node[i], (int)strlen(m->client[i].expects) - 3,
-					m->client[i].expects);
-}
-
-struct kind *maelstrom_kind(struct maelstrom *m, const char *f)
-{
-	struct kind *k = m->kind;
-
-	while (k->f && strcmp(k->f, f) != 0)
-		k++;
-	assert(k < m->kind + KINDS_MAX - 1);
-	k->f = f;
-	return k;
-}
-
-void maelstrom_no_answer(struct maelstrom *m, const struct op *op, const struct wire_line *line)
-{
-	struct buf body = { 0 };
-	const char *node = m->options.node[op->node];
-
-	if (line)
-		body = excerpt(line);
-	snprintf(maelstrom_kind(m, op->f)->error, ERROR_BYTES, line ? "%s answers %.*s" : "%s does not answer", node, (int)body.len, body.at);
-	buf_release(&body);
+			maelstrom_unserved(m, m->client[i].kind, "%s did not accept the topology", m->options.node[i]);
 }
 
 /* --- Measurements --- */
@@ -112,64 +133,39 @@ bool maelstrom_delay(const struct maelstrom *m, uint32_t millionths, uint64_t *n
 
 /* --- The verdict --- */
 
-/* An operation that never succeeded was not tested, so the run fails. */
-static bool has_failed(struct maelstrom *m, struct buf *why)
+/* A type of request that never succeeded was not tested, so the run fails. */
+static void check_served(struct maelstrom *m)
 {
-	if (!m->count.ops) {
-		buf_puts(why, "no operation began");
-		return true;
-	}
-	for (const struct kind *k = m->kind; k->f; k++) {
-		if (k->served || m->options.only)
-			continue;
-		name_check(m, "served", k->f);
-		buf_printf(why, "none of %ju '%s' succeeded: %s", (uintmax_t)k->begun, k->f, *k->error ? k->error : "it was ended before");
-		return true;
-	}
-	return false;
-}
-
-static bool is_unread(const struct maelstrom *m, struct buf *why)
-{
-	size_t left = 0, first = 0;
-
-	for (size_t i = m->options.nodes; i-- && m->workload->last;)
-		if (!m->read[i]) {
-			left++;
-			first = i;
-		}
-	if (!left)
-		return false;
-	buf_printf(why, "%s did not answer 'read' in the end", m->options.node[first]);
-	if (left > 1)
-		buf_printf(why, "; nor did %zu more of %zu nodes", left - 1, m->options.nodes);
-	return true;
+	if (m->phase != PHASE_OVER)
+		maelstrom_wrong(m, "incomplete run", LINES(0), "it was stopped before the workload had finished");
+	if (!m->count.ops)
+		maelstrom_wrong(m, "empty run", LINES(0), "no operation started");
+	for (const struct kind *k = m->kind; k->f; k++)
+		if (!k->served && !m->options.only)
+			maelstrom_unserved(m, k, "0 of %ju '%s' requests succeeded", (uintmax_t)k->begun, k->f);
+	for (size_t i = 0; i < m->options.nodes && m->workload->last && !*m->wrong; i++)
+		if (!m->client[i].has_read)
+			maelstrom_unserved(m, m->client[i].kind, "the final read of %s failed", m->options.node[i]);
 }
 
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 {
-	if (*m->wrong) {
-		buf_puts(why, m->wrong);
-		return MAELSTROM_NO;
-	}
-	name_check(m, "complete", "");
-	if (m->phase != PHASE_OVER) {
-		buf_puts(why, "it was ended before it was over");
-		return MAELSTROM_NO;
-	}
-	name_check(m, "begun", "");
-	if (has_failed(m, why))
-		return MAELSTROM_NO;
-	name_check(m, "read", "");
-	if (is_unread(m, why))
-		return MAELSTROM_NO;
-	name_check(m, "result", "");
-	return m->workload->judge(m, why);
+	enum maelstrom_verdict verdict = MAELSTROM_NO;
+	size_t before = why->len;
+
+	check_served(m);
+	if (!*m->wrong)
+		verdict = m->workload->judge(m, why);
+	if (!*m->wrong)
+		return verdict;
+	why->len = before;
+	buf_puts(why, m->wrong);
+	return MAELSTROM_NO;
 }
 
 const char *maelstrom_check(const struct maelstrom *m)
 {
-	return m->check;
+	return *m->wrong ? m->check : "result ";
 }
 
 uint64_t maelstrom_wrong_ns(const struct maelstrom *m)
@@ -184,6 +180,5 @@ const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *m)
 
 void maelstrom_warnings(const struct maelstrom *m, struct buf *lines)
 {
-	if (m->workload->warn)
-		m->workload->warn(m, lines);
+	buf_add(lines, m->warnings.at, m->warnings.len);
 }

@@ -21,7 +21,7 @@ struct service {
 	uint64_t *clock;                /* lww-kv: of each replica */
 };
 
-/* Slices of the line. p is NULL for a missing field. */
+/* Slices of the line. A missing field is null. */
 struct service_request {
 	struct wire_text src, type, value, from, to;
 	const char *key;                /* in canonical form, with a NUL */
@@ -30,6 +30,9 @@ struct service_request {
 
 /* Returns a uniform random number below `bound`. */
 uint64_t service_draw(struct service *, uint64_t bound);
+
+/* Returns the JSON text of a stored value. */
+struct wire_text service_text(const json_t *value);
 
 /*
  * Writes the reply to a request for a key whose value is `now`, or NULL if it does not exist. Returns the new value,

@@ -49,7 +49,7 @@ uint64_t service_draw(struct service *s, uint64_t bound)
 
 /* --- What a request does to its key --- */
 
-static struct wire_text text_of(const json_t *value)
+struct wire_text service_text(const json_t *value)
 {
 	return (struct wire_text){ json_string_value(value), json_string_length(value) };
 }
@@ -63,14 +63,15 @@ static json_t *changed(struct wire_text value)
 	return text;
 }
 
+/* The text is Maelstrom's, because some programs parse the current value out of it. */
 static void other_value(struct wire_text from, struct wire_text now, struct buf *answer)
 {
 	struct buf text = { 0 };
 
-	buf_puts(&text, "expected ");
-	answer_shown(&text, from);
-	buf_puts(&text, ", found ");
+	buf_puts(&text, "current value ");
 	answer_shown(&text, now);
+	buf_puts(&text, " is not ");
+	answer_shown(&text, from);
 	buf_putc(&text, '\0');
 	answer_error(answer, WIRE_PRECONDITION, text.at);
 	buf_release(&text);
@@ -82,8 +83,8 @@ static json_t *cas(const struct service_request *r, const json_t *now, struct bu
 		answer_constant(answer, ANSWER_NO_KEY);
 		return NULL;
 	}
-	if (now && !canon_equal(r->from, text_of(now))) {
-		other_value(r->from, text_of(now), answer);
+	if (now && !canon_equal(r->from, service_text(now))) {
+		other_value(r->from, service_text(now), answer);
 		return NULL;
 	}
 	answer_constant(answer, ANSWER_CAS_OK);
@@ -100,7 +101,7 @@ json_t *service_act(const struct service_request *r, const json_t *now, struct b
 	}
 	if (now) {
 		answer_constant(answer, "\"type\":\"read_ok\",\"value\":");
-		answer_text(answer, text_of(now));
+		answer_text(answer, service_text(now));
 	} else {
 		answer_constant(answer, ANSWER_NO_KEY);
 	}
@@ -109,54 +110,44 @@ json_t *service_act(const struct service_request *r, const json_t *now, struct b
 
 /* --- Requests --- */
 
-/* Returns an error text if a required field is missing, else NULL. */
-static const char *missing(const struct service_request *r)
+static bool is_supported(const struct service *s, struct wire_text type)
 {
-	if (!r->key)
-		return "'key' is missing";
-	if (wire_text_is(r->type, "write") && !r->value.p)
-		return "'value' is missing";
-	if (wire_text_is(r->type, "cas") && (!r->from.p || !r->to.p))
-		return r->from.p ? "'to' is missing" : "'from' is missing";
-	return NULL;
+	if (s->answer == lin_tso)
+		return wire_text_is(type, "ts");
+	return wire_text_is(type, "read") || wire_text_is(type, "write") || wire_text_is(type, "cas");
 }
 
-static void answer(struct service *s, const struct service_request *r, struct buf *out)
+/* Maelstrom reads a missing field as null. */
+static struct wire_text or_null(struct wire_value value)
 {
-	bool counts = s->answer == lin_tso, known = wire_text_is(r->type, "read") || wire_text_is(r->type, "write") || wire_text_is(r->type, "cas");
-	const char *wrong = counts ? NULL : missing(r);
-
-	if (counts ? !wire_text_is(r->type, "ts") : !known)
-		answer_error(out, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
-	else if (wrong)
-		answer_error(out, WIRE_MALFORMED, wrong);
-	else
-		s->answer(s, r, out);
+	return value.kind == WIRE_ABSENT ? (struct wire_text){ "null", 4 } : value.json;
 }
 
 void service_answer(struct service *s, const struct wire_line *line, struct buf *lines)
 {
 	struct wire_value member[5];
 	struct service_request r = { .src = line->src, .type = line->type };
-	size_t before = lines->len;
+	bool supported = is_supported(s, line->type);
 	struct buf key = { 0 };
 
+	/* Such a line may be a reply, and an error for it could start an endless exchange. */
+	if (!supported && (line->msg_id.kind == WIRE_ABSENT || !wire_text_is(or_null(line->in_reply_to), "null")))
+		return;
 	wire_line_body(s->names, line, member);
-	if (member[0].kind != WIRE_ABSENT) {
-		canon_add(&key, member[0].json);
-		buf_putc(&key, '\0');
-		r.key = key.at;
-	}
-	r.value = member[1].json;
-	r.from = member[2].json;
-	r.to = member[3].json;
-	r.create = wire_true(&member[4]);
+	canon_add(&key, or_null(member[0]));
+	buf_putc(&key, '\0');
+	r.key = key.at;
+	r.value = or_null(member[1]);
+	r.from = or_null(member[2]);
+	r.to = or_null(member[3]);
+	r.create = !wire_text_is(or_null(member[4]), "null") && !wire_text_is(member[4].json, "false");
 	wire_begin(lines, s->name, strlen(s->name), line->src.p, line->src.len);
-	answer(s, &r, lines);
+	if (supported)
+		s->answer(s, &r, lines);
+	else
+		answer_error(lines, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 	buf_puts(lines, ",\"in_reply_to\":");
-	buf_add(lines, line->msg_id.json.p, line->msg_id.json.len);
+	answer_text(lines, or_null(line->msg_id));
 	wire_end(lines);
-	if (line->msg_id.kind == WIRE_ABSENT)
-		lines->len = before;    /* no reply is wanted */
 	buf_release(&key);
 }

@@ -3,8 +3,8 @@
  *
  *     lin-kv   a linearizable key-value store
  *     seq-kv   sequentially consistent: a request that changes nothing sees a state up to 31 changes old. That state is
- *              never older than the last one its client saw, and is the newest only if the client already saw that.
- *              To read the newest state, a client first writes a new value.
+ *              never older than the last one its client saw, so a client that keeps reading catches up.
+ *              To be sure of the newest state, a client first writes a new value.
  *     lww-kv   eventually consistent replicas; of two writes, the one with the later timestamp wins
  *     lin-tso  a timestamp oracle: consecutive integers
  *
@@ -30,7 +30,7 @@ struct service;
 struct service *service_new(const char *name, uint64_t seed);
 void service_free(struct service *);
 
-/* Executes the request and appends its reply to `lines`. A request without msg_id gets no reply. */
+/* Executes the request and appends its reply to `lines`. Without msg_id, in_reply_to is null. */
 void service_answer(struct service *, const struct wire_line *request, struct buf *lines);
 
 #endif

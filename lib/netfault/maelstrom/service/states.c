@@ -5,6 +5,7 @@
  */
 #include "lib/netfault/maelstrom/service/inside.h"
 #include "lib/base/err.h"
+#include "lib/base/json/canon.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -50,14 +51,14 @@ static const json_t *value_in(const struct service *s, const char *key, uint64_t
 	return value;
 }
 
-/* Chooses a state that the client may see. It is the newest state only if the client has already seen that one. */
+/* Chooses a state from the last one that the client saw to the newest one. */
 static uint64_t draw_state(struct service *s, const char *client)
 {
 	uint64_t least = (uint64_t)json_integer_value(json_object_get(s->states->seen, client));
 
 	if (s->count >= STATES && least < s->count - STATES + 1)
 		least = s->count - STATES + 1;
-	return least < s->count ? least + service_draw(s, s->count - least) : least;
+	return least + service_draw(s, s->count - least + 1);
 }
 
 void service_seq_kv(struct service *s, const struct service_request *r, struct buf *answer)
@@ -78,7 +79,7 @@ void service_seq_kv(struct service *s, const struct service_request *r, struct b
 	then = value_in(s, r->key, state);
 	next = service_act(r, then, answer);
 	/* A change is executed on the newest state. Writing the value that the old state has is not a change. */
-	if (next && !json_equal(next, then)) {
+	if (next && !(then && canon_equal(service_text(next), service_text(then)))) {
 		answer->len = begin;
 		json_decref(next);
 		service_lin_kv(s, r, answer);
