@@ -167,7 +167,7 @@ static bool side_has(const struct spacetime *s, const char *side, size_t side_le
 	char list[256];
 
 	snprintf(list, sizeof list, "%.*s", (int)side_len, side);
-	if (list_find(list, "client", 6) >= 0 && lane->kind != LANE_NODE)
+	if (!strcmp(list, "client") && lane->kind != LANE_NODE)
 		return true;
 	return lane->kind == LANE_NODE && list_find(list, lane->name, lane->name_len) >= 0 && s->lanes;
 }

@@ -474,3 +474,11 @@ texts() {
 	assert_equal "$(spacetime --from 5ms trace | texts fault -)" 'skew +5000 ms'
 	assert_equal "$(spacetime --from 7ms trace | texts fault -)" ''
 }
+
+@test "a link fault shades a client only if it names the clients" {
+	for case in '* 4' 'client 2'; do
+		waiting 1 | sed "\$i{\"at\":150000000,\"event\":\"fault\",\"fault\":{\"type\":\"link\",\"id\":2,\"link\":\"n1>${case% *}\",\"loss\":0.5}}" |
+			spacetime >a.svg
+		assert_equal "$(count links a.svg)" "${case#* }"
+	done
+}
