@@ -7,7 +7,4 @@
 /* Applies to the programs that this process starts. Returns false if the system forbids it. */
 bool addresses_keep(void);
 
-/* Call when two runs differ. Warns if address randomization could be the cause. */
-void addresses_tell(void);
-
 #endif

@@ -55,4 +55,7 @@ pid_t spawn_must_start(const struct spawn *, const char *what);
 /* Waits for the child's exit, also across signals.  Returns the status of waitpid. */
 int spawn_wait(pid_t);
 
+/* Pins this process and its future children to one CPU: if they take turns, that is faster than waking another CPU. */
+void spawn_pin(void);
+
 #endif

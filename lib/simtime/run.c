@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -132,17 +131,6 @@ int run_traced(void (*program)(void *), void *with)
 	return pid;
 }
 
-/* Pins the tracer and the program to one CPU: a context switch is faster than waking another CPU. */
-static void pin_to_cpu(void)
-{
-	int here = sched_getcpu();
-	cpu_set_t set;
-
-	CPU_ZERO(&set);
-	CPU_SET((size_t)(here < 0 ? 0 : here), &set);
-	sched_setaffinity(0, sizeof(set), &set);
-}
-
 static void start(char **argv)
 {
 	struct thread *t;
@@ -174,7 +162,7 @@ struct simtime_result simtime_run(const struct simtime_options *options)
 		sim.start_unix_ns += random_draw() % YEAR_S * SECOND_NS;
 	sim.switch_every = 2U << random_draw() % 5;
 	calls_open();
-	pin_to_cpu();
+	spawn_pin();
 	start(options->argv);
 	sigaction(SIGALRM, &ticks, NULL);
 	setitimer(ITIMER_REAL, &every, NULL);

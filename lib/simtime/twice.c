@@ -5,7 +5,7 @@
  * in files and compared line by line.
  */
 #include "lib/base/err.h"
-#include "lib/base/addresses.h"
+#include "lib/base/difference.h"
 #include "lib/base/spawn.h"
 #include "lib/base/write.h"
 #include "lib/simtime/simtime.h"
@@ -13,13 +13,10 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-enum { SHOWN_BYTES = 200, COPY_BYTES = 1 << 16 };
 
 struct run {
 	const struct simtime_options *options;
@@ -39,14 +36,8 @@ static FILE *must_make_file(void)
 
 static void copy(int from, int to, const char *what)
 {
-	static char bytes[COPY_BYTES];
-	ssize_t got;
-
-	while ((got = read(from, bytes, sizeof(bytes))) > 0)
-		if (!write_all(to, bytes, (size_t)got))
-			die(EXIT_SYSTEM, "cannot write %s: %s", what, strerror(errno));
-	if (got < 0)
-		die(EXIT_SYSTEM, "cannot read %s: %s", what, strerror(errno));
+	if (!write_from(to, from))
+		die(EXIT_SYSTEM, "cannot copy %s: %s", what, strerror(errno));
 }
 
 static void run_in_child(void *run)
@@ -74,45 +65,16 @@ static void run(struct run *r, const struct simtime_options *options, int input)
 		rewind(r->printed[fd]);
 }
 
-struct side { char *line; size_t room; ssize_t len; };
-
-static void next(struct side *s, FILE *from)
-{
-	s->len = getline(&s->line, &s->room, from);
-}
-
-static void show(const char *which, const struct side *s)
-{
-	int len = (int)(s->len > SHOWN_BYTES ? SHOWN_BYTES : s->len);
-
-	if (s->len < 0)
-		warn("  %s: has ended", which);
-	else
-		warn("  %s: %.*s", which, len > 0 && s->line[len - 1] == '\n' ? len - 1 : len, s->line);
-}
-
 /* Compares two outputs, and reports the first line that differs. */
 static bool same(FILE *first, FILE *second, const char *what)
 {
-	struct side one = { 0 }, two = { 0 };
-	uintmax_t number = 0;
-	bool is = true;
+	struct difference d;
 
-	while (is && one.len >= 0) {
-		number++;
-		next(&one, first);
-		next(&two, second);
-		is = one.len == two.len && (one.len < 0 || !memcmp(one.line, two.line, (size_t)one.len));
-	}
-	if (!is) {
-		warn("the two runs differ from line %ju of %s on", number, what);
-		show("first", &one);
-		show("second", &two);
-		addresses_tell();
-	}
-	free(one.line);
-	free(two.line);
-	return is;
+	if (!difference_find(&d, first, second))
+		return true;
+	warn("the two runs differ from line %ju of %s on", (uintmax_t)d.line, what);
+	difference_show(&d);
+	return false;
 }
 
 enum exit_status simtime_twice(const struct simtime_options *options)

@@ -13,12 +13,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
 	TALK_FD = 198,                  /* under `virtual`: the socket's number, where no program has its own */
-	ENVIRONMENT_MAX = 8,
 	WORDS_BYTES_MAX = 1 << 20,      /* read of a stderr at once: what it left behind may speak on and on */
 	ABOUT_TO_MS = 1000,             /* from the end of its output to its own */
 };
@@ -28,40 +26,26 @@ static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
 
 /* --- The environment --- */
 
-struct environment {
-	struct buf text[ENVIRONMENT_MAX];
-	char *word[ENVIRONMENT_MAX + 1];
-	size_t count;
-};
-
-static struct buf *add(struct environment *e, const char *name)
-{
-	struct buf *b = &e->text[e->count++];
-
-	buf_puts(b, name);
-	buf_putc(b, '=');
-	return b;
-}
+struct environment { char seed[64], virtual[128], journal[PATH_MAX + 64], *word[5]; };
 
 static void fill_in(struct environment *e, const struct party *p)
 {
+	static char lockstep[] = "FAULTLINE_LOCKSTEP=1";
 	const struct lockstep *l = p->l;
 	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
+	char **word = e->word;
 
 	if (l->options->virtual_time)
 		unsetenv("FAULTLINE_LOCKSTEP");         /* of a netfault that we run under */
 	else
-		buf_puts(add(e, "FAULTLINE_LOCKSTEP"), "1");
-	buf_u64(add(e, "FAULTLINE_SEED"), l->router.faults.seed);
+		*word++ = lockstep;
+	snprintf(*word++ = e->seed, sizeof(e->seed), "FAULTLINE_SEED=%ju", (uintmax_t)l->router.faults.seed);
 	if (p->talk >= 0 || p->journal)
-		buf_printf(add(e, VIRTUAL_ENV), "%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1, (uintmax_t)fault_bits(draws, p->starts),
-			   (uintmax_t)l->options->look_ns, (uintmax_t)start_unix_ns);
+		snprintf(*word++ = e->virtual, sizeof(e->virtual), VIRTUAL_ENV "=%d:%ju:%ju:%ju",
+			 p->talk >= 0 ? TALK_FD : -1, (uintmax_t)fault_bits(draws, p->starts),
+			 (uintmax_t)l->options->look_ns, (uintmax_t)start_unix_ns);
 	if (p->journal)
-		buf_puts(add(e, UNSYNCED_ENV), p->journal);
-	for (size_t i = 0; i < e->count; i++) {
-		buf_putc(&e->text[i], '\0');
-		e->word[i] = e->text[i].at;
-	}
+		snprintf(*word = e->journal, sizeof(e->journal), UNSYNCED_ENV "=%s", p->journal);
 }
 
 /* --- Start --- */
@@ -128,17 +112,13 @@ static int cannot_run(const char *program, const char *directory)
 	if (strchr(program, '/'))
 		path = directory ? directory : ".";
 	for (; path; path = *end ? end + 1 : NULL) {
-		struct buf at = { 0 };
-		bool runs;
+		char at[PATH_MAX];
 
 		end = strchrnul(path, ':');
-		buf_printf(&at, "%.*s/%s", (int)(end - path), path, program);
-		buf_putc(&at, '\0');
-		runs = !access(at.at, X_OK);
-		why = errno == EACCES ? EACCES : why;
-		buf_release(&at);
-		if (runs)
+		snprintf(at, sizeof(at), "%.*s/%s", (int)(end - path), path, program);
+		if (!access(at, X_OK))
 			return 0;
+		why = errno == EACCES ? EACCES : why;
 	}
 	return why;
 }
@@ -146,7 +126,7 @@ static int cannot_run(const char *program, const char *directory)
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
-	struct environment e = { .count = 0 };
+	struct environment e = { .word = { NULL } };
 	char **argv = l->options->virtual_time || p->journal ? with_simtime(p->argv) : p->argv;
 	struct spawn s = { .argv = argv, .more = e.word, .directory = l->directory, .same_addresses = true };
 	struct spawned spawned;
@@ -172,8 +152,6 @@ int process_start(struct party *p)
 		close_one(&p->talk);
 	else
 		set_flags(p, &spawned);
-	for (size_t i = 0; i < e.count; i++)
-		buf_release(&e.text[i]);
 	return why;
 }
 
@@ -182,13 +160,6 @@ int process_start(struct party *p)
 void process_words(struct party *p)
 {
 	words_drain(&p->words, p->err, WORDS_BYTES_MAX);
-}
-
-static void sleep_ms(long ms)
-{
-	struct timespec some = { .tv_nsec = ms * 1000000 };
-
-	nanosleep(&some, NULL);
 }
 
 static bool ended(const struct party *p)
@@ -201,7 +172,7 @@ static bool ended(const struct party *p)
 bool process_gone(const struct party *p, bool about_to)
 {
 	for (int ms = 0; about_to && ms < ABOUT_TO_MS && !ended(p) && !signals_came(); ms++)
-		sleep_ms(1);
+		usleep(1000);
 	return ended(p);
 }
 
@@ -290,7 +261,7 @@ void process_end_all(struct lockstep *l)
 		kill(-p->pid, SIGCONT);
 	}
 	while (bury_ended(l) && !signals_again() && (signals_ticks() - ticks) * LOCKSTEP_TICK_MS < LOCKSTEP_GRACE_MS)
-		sleep_ms(1);
+		usleep(1000);
 	for (struct party *p = l->party; p < l->party + l->parties && !signals_again(); p++) {
 		if (!p->pid)
 			continue;

@@ -2,14 +2,15 @@
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/format/virtual.h"
 #include "lib/base/addresses.h"
+#include "lib/base/clock.h"
+#include "lib/base/spawn.h"
 
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <time.h>
+#include <unistd.h>
 
 enum {
 	NAME_BYTES = 64,
@@ -188,19 +189,6 @@ static void loop(struct lockstep *l)
 
 /* --- The beginning --- */
 
-/* One process acts at a time: on one core none is woken across cores. */
-static void pin(void)
-{
-	int cpu = sched_getcpu();
-	cpu_set_t one;
-
-	if (cpu < 0)
-		return;
-	CPU_ZERO(&one);
-	CPU_SET(cpu, &one);
-	(void)!sched_setaffinity(0, sizeof(one), &one);
-}
-
 static void make(struct lockstep *l, struct party *p, const struct net_node *node, enum router_kind kind)
 {
 	*p = (struct party){
@@ -273,7 +261,7 @@ static void begin(void)
 		return;
 	begun = true;
 	router_raise_limit();
-	pin();
+	spawn_pin();
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	atexit(clean_up);
 	signals_begin();
@@ -305,19 +293,13 @@ static void free_all(struct lockstep *l)
  */
 static void say_when(void)
 {
-	const struct timespec some = { 0, 500000 };
-	struct timespec t, next;
+	const uint64_t began_ns = clock_read_ns(CLOCK_REALTIME_COARSE);
 	char ns[32];
 
-	clock_gettime(CLOCK_REALTIME_COARSE, &t);
-	snprintf(ns, sizeof(ns), "%jd%09ld", (intmax_t)t.tv_sec, t.tv_nsec);
+	snprintf(ns, sizeof(ns), "%ju", (uintmax_t)began_ns);
 	setenv(VIRTUAL_BEGAN_ENV, ns, 1);
-	for (int i = 0; i < 100; i++) {
-		clock_gettime(CLOCK_REALTIME_COARSE, &next);
-		if (next.tv_nsec != t.tv_nsec)
-			break;
-		nanosleep(&some, NULL);
-	}
+	for (int i = 0; i < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) == began_ns; i++)
+		usleep(500);
 }
 
 static void end_run(struct router *r, enum exit_status status)

@@ -8,7 +8,7 @@
 
 #include <signal.h>
 #include <sys/socket.h>
-#include <time.h>
+#include <unistd.h>
 
 static void stop(struct party *p)
 {
@@ -25,27 +25,20 @@ static void stop(struct party *p)
 	router_warn(&p->l->router, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
 }
 
-static bool lives(struct party *p)
-{
-	if (!p->pid)
-		return false;
-	process_words(p);
-	return !process_gone(p, false);
-}
-
 void leave_standing(struct lockstep *l)
 {
-	const struct timespec some = { .tv_nsec = 20000000 };
 	size_t left;
 
 	for (size_t i = 0; i < l->parties; i++)
 		stop(&l->party[i]);
 	post_flush(l);
 	do {
-		nanosleep(&some, NULL);
+		usleep(20000);
 		left = 0;
-		for (size_t i = 0; i < l->parties; i++)
-			left += lives(&l->party[i]);
+		for (struct party *p = l->party; p < l->party + l->parties; p++) {
+			process_words(p);
+			left += p->pid && !process_gone(p, false);
+		}
 	} while (left && !signals_came());
 	process_kill_all(l);
 }

@@ -1,13 +1,12 @@
 /* twice: the same run two times: is it one?  Their traces, line by line, say. */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/addresses.h"
+#include "lib/base/difference.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-enum { SHOWN_BYTES = 200, WHOSE_BYTES = 160 };
+enum { WHOSE_BYTES = 160 };
 
 /* --- Whose line it is --- */
 
@@ -32,57 +31,24 @@ static void whose(const char *path, uint64_t number, char *out, size_t room)
 
 /* --- Comparing --- */
 
-struct side { FILE *file; char *line; size_t room; ssize_t len; };
-
-static void next(struct side *s)
-{
-	s->len = getline(&s->line, &s->room, s->file);
-	if (s->len > 0 && s->line[s->len - 1] == '\n')
-		s->line[--s->len] = '\0';
-}
-
-static void show(const char *which, const struct side *s)
-{
-	if (s->len < 0)
-		warn("  %s: has ended", which);
-	else
-		warn("  %s: %.*s%s", which, SHOWN_BYTES, s->line, s->len > SHOWN_BYTES ? "..." : "");
-}
-
-/* The first line in which they differ, or 0; then it has been told. */
-static uint64_t compare(struct side *one, struct side *two, const char *path)
-{
-	char who[WHOSE_BYTES];
-
-	for (uint64_t number = 1;; number++) {
-		next(one);
-		next(two);
-		if (one->len < 0 && two->len < 0)
-			return 0;
-		if (one->len == two->len && !memcmp(one->line, two->line, (size_t)one->len))
-			continue;
-		whose(path, number, who, sizeof(who));
-		warn("the two runs differ from line %ju of their traces on; it is %s", (uintmax_t)number, who);
-		show("first", one);
-		show("second", two);
-		addresses_tell();
-		return number;
-	}
-}
-
 static bool same(const char *first, const char *second)
 {
-	struct side one = { .file = fopen(first, "re") }, two = { .file = fopen(second, "re") };
-	bool is_same;
+	FILE *one = fopen(first, "re"), *two = fopen(second, "re");
+	char who[WHOSE_BYTES];
+	struct difference d;
+	bool differs;
 
-	if (!one.file || !two.file)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", one.file ? second : first, strerror(errno));
-	is_same = !compare(&one, &two, first);
-	fclose(one.file);
-	fclose(two.file);
-	free(one.line);
-	free(two.line);
-	return is_same;
+	if (!one || !two)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", one ? second : first, strerror(errno));
+	differs = difference_find(&d, one, two);
+	fclose(one);
+	fclose(two);
+	if (differs) {
+		whose(first, d.line, who, sizeof(who));
+		warn("the two runs differ from line %ju of their traces on; it is %s", (uintmax_t)d.line, who);
+		difference_show(&d);
+	}
+	return !differs;
 }
 
 /* --- The trace that was asked for --- */
