@@ -118,8 +118,16 @@ crash() {
 	eventually grep -q "n2' ended with" err
 	end
 	assert_equal "$status" 1
-	run grep -c 'ends after it was told that another one is down: --maelstrom ' err
+	run grep -c 'exited soon after peer_down; .* use --maelstrom$' err
 	assert_output 1
+}
+
+@test "in virtual time, only an exit that directly follows peer_down gets the hint" {
+	echo '{"at":"1s","type":"crash","node":"n2"}' >plan
+	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='exec grep -q peer_down' -n n2='exec sleep 9' </dev/null
+	assert_line --partial "node 'n1' exited soon after peer_down"
+	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='exec sleep 2' -n n2='exec sleep 9' </dev/null
+	assert_output "netfault: node 'n1' ended with status 0"
 }
 
 @test "without the option, one line names it where a node never answers its init and a client waits in vain" {

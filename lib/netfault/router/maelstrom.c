@@ -13,7 +13,6 @@ enum { KEEP_BYTES = 1 << 16 };
 
 static const uint64_t second_ns = 1000000000;
 static const uint64_t init_s = 10;              /* Maelstrom's init timeout */
-static const uint64_t hint_s = 5;               /* peer_down may explain an exit within this time */
 
 /* --- Initialization --- */
 
@@ -140,10 +139,11 @@ static bool killed(int status)
 void router_ended_itself(struct router_end *e, int status)
 {
 	struct router *r = e->router;
+	const uint64_t soon_ns = r->options->lockstep ? second_ns / 100 : 5 * second_ns;        /* allows for load */
 
-	if (r->told_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > hint_s * second_ns || killed(status))
+	if (r->told_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > soon_ns || killed(status))
 		return;
-	router_warn(r, "%s ends after it was told that another one is down: --maelstrom sends nothing that Maelstrom does not", e->label);
+	router_warn(r, "%s exited soon after peer_down; if it was written for Maelstrom, use --maelstrom", e->label);
 	r->told_maelstrom = true;
 }
 
