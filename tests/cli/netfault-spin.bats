@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# netfault in virtual time: nodes that poll, and nodes that never stop computing.
+# netfault in virtual time: nodes that poll, and nodes that never stop computing.  netfault-virtual.bats has a quick
+# test of each.
 
 load netfault
 
@@ -11,6 +12,8 @@ setup() {
 	network_setup
 	export PYTHONDONTWRITEBYTECODE=1
 	python=$(python3 -c 'import sys; print(sys.executable)')
+	mkdir tmp
+	export TMPDIR=$PWD/tmp
 	node=$BATS_TEST_DIRNAME/../fixtures/nodes/spinning.py
 }
 
@@ -26,7 +29,7 @@ virtual() {
 # polls STATEMENT OPTION...: prints how often a node can run the statement in 500 ms of virtual time.
 polls() {
 	virtual "
-import asyncio, os, select, sys, threading, time
+import os, select, sys, threading, time
 lock, (empty, _) = threading.Lock(), os.pipe()
 lock.acquire()
 end, count = time.time() + 0.5, 0
@@ -60,4 +63,87 @@ open('count', 'w').write(str(count))" "${@:2}" >/dev/null 2>&1
 		run -0 --separate-stderr netfault --virtual --twice --seed 1 --workload echo:time=2s,rate=5,max=1ms \
 			-n 1 -- "$python" "$node" "$how" </dev/null
 	done
+}
+
+# ---- hints ----
+
+@test "a node that polls gets one hint, which --look-cost 1ms removes" {
+	for how in select read fionread yield clock 1us 100us; do
+		run -0 --separate-stderr netfault --virtual --seed 1 --keep "$how" --workload echo:time=1200ms,rate=5 \
+			-n "$([ "$how" = fionread ] && echo 1 || echo 2)" -- "$python" "$node" "$how" </dev/null
+		assert_regex "$stderr" "^netfault: node 'n[01]' polls without waiting, [a-z :,]+ --look-cost 1ms$"
+	done
+	run -0 --separate-stderr netfault --virtual --look-cost 1ms --seed 1 --keep /dev/null --workload echo:time=2s,rate=5 \
+		-n 1 -- "$python" "$node" fionread </dev/null
+	assert_equal "$stderr" ""
+}
+
+@test "a node that sleeps 1ms per loop gets no hint, even when it is paused or busy" {
+	run -0 --separate-stderr netfault --virtual --seed 1 --keep /dev/null --nemesis pause --every 500ms \
+		--workload echo:time=3s,rate=500 -n 1 -- "$python" "$node" 1ms </dev/null
+	assert_equal "$stderr" ""
+}
+
+# waker NS: runs a lockstep node that asks to be woken after NS each time.
+waker() {
+	# shellcheck disable=SC2016     # Perl's variables
+	netfault --lockstep --seed 1 --until 50ms -n 1 -- perl -e '$| = 1; while (<STDIN>) {
+		my $wake = (/"at":(\d+)/)[0] + $ARGV[0];
+		print qq({"src":"n1","dest":"net","body":{"type":"idle","wake":$wake}}\n) }' "$1" </dev/null
+}
+
+@test "a lockstep node that keeps asking for a wake-up gets a hint, and a verdict if no time passes" {
+	run -0 waker 2000
+	assert_output --regexp "^netfault: node 'n1' keeps asking to be woken within 250us, .* a later \"wake\", or none$"
+	FAULTLINE_COMPUTE_MS=100 run -1 waker 0
+	assert_line "netfault: node 'n1' never stops computing at virtual time 0s"
+}
+
+# ---- verdicts ----
+
+@test "a node that never stops computing fails the run, which writes its directory and leaves no process" {
+	for how in start handler prints thread; do
+		FAULTLINE_COMPUTE_MS=500 run -1 --separate-stderr netfault --virtual --seed 1 --keep "$how" \
+			--workload echo:time=2s,rate=5 -n 1 -- "$python" "$node" "$how" </dev/null
+		assert_regex "$stderr" "netfault: node 'n0' never stops computing at virtual time [0-9]+m?s"
+		assert_regex "$stderr" "netfault: echo fails: .*never stops computing"
+		[ -s "$how/results.json" ]
+		assert_nothing_left
+	done
+}
+
+@test "the verdict has the virtual time, also for a child process, a flood of output, or --lockstep" {
+	export FAULTLINE_COMPUTE_MS=200
+	for loop in 'while :; do :; done' '(while :; do :; done); true' 'while :; do /bin/true; done' yes; do
+		run -1 netfault --virtual --seed 1 --until 9s -n "n1=sleep 3; $loop" </dev/null
+		assert_line --regexp "^netfault: node 'n1' never stops computing at virtual time (3s|300[0-9]ms)$"
+	done
+	run -1 netfault --lockstep --seed 1 -n 'n1=while :; do :; done' </dev/null
+	assert_line "netfault: node 'n1' never stops computing at virtual time 0s"
+	assert_nothing_left
+}
+
+@test "computations that end do not add up to the limit" {
+	# The program's own CPU clock is virtual, so the test first measures how many rounds take 0.15 s.
+	rounds=$("$python" -c 'import time
+began = time.process_time(); sum(range(10**6)); print(int(10**6 * 0.15 / (time.process_time() - began)))')
+	FAULTLINE_COMPUTE_MS=1000 run -0 netfault --virtual --seed 1 --until 20s -n 1 -- "$python" -c "import time
+for _ in range(10): sum(range($rounds)); time.sleep(1)
+time.sleep(99)" </dev/null
+	refute_output --partial "never stops"
+}
+
+@test "--seeds reports a seed that never stops computing, and its later runs have a lower limit" {
+	# Each run's node writes its CPU time in milliseconds to a file.
+	# shellcheck disable=SC2016     # Perl's variables
+	FAULTLINE_COMPUTE_MS=2500 run -1 --separate-stderr netfault --lockstep --seeds 1-9 --jobs 1 --shrink 0s --keep kept \
+		-n 1 -- perl -e 'open my $f, ">", "$ARGV[0]/used.$$"; select $f; $| = 1;
+			for (;;) { 1 for 1 .. 1e5; seek $f, 0, 0; printf "%06d\n", 1000 * (times)[0] }' "$PWD" </dev/null
+	assert_line --partial "seed 1 fails: node 'n1' never stops computing at virtual time 0s"
+	assert_equal "$stderr" "netfault: node 'n1' keeps computing without waiting: end each turn with idle, or use --virtual"
+	[ -s kept/trace ]
+	mapfile -t used < <(sort used.*)
+	assert_equal "${#used[@]}" 2
+	((10#${used[0]} < 1500 && 10#${used[1]} > 2000))
+	assert_nothing_left
 }

@@ -100,6 +100,20 @@ gossip() {
 		--client "c1=exec $python $nodes/asking.py c1 5 n1 n2" -n 2 -- "$python" "$nodes/polling.py" --busy </dev/null
 }
 
+@test "a node that polls without waiting gets one hint for all seeds" {
+	run -0 --separate-stderr netfault --virtual --seeds 1-3 --workload echo:time=2s,rate=5 \
+		-n 1 -- "$python" "$nodes/spinning.py" select </dev/null
+	assert_output "3 seeds, none fails"
+	assert_regex "$stderr" "^netfault: node 'n0' polls without waiting, [a-z :,]+ --look-cost 1ms$"
+}
+
+@test "a node that never stops computing gets a hint, and then fails the run" {
+	FAULTLINE_COMPUTE_MS=600 run -1 netfault --virtual --seed 1 --until 9s -n 'n1=sleep 3; while :; do :; done' </dev/null
+	assert_line --index 0 --partial "node 'n1' keeps computing without waiting: make each loop block or sleep"
+	assert_line --index 1 --regexp "^netfault: node 'n1' never stops computing at virtual time (3s|300.ms)$"
+	assert_nothing_left
+}
+
 # ---- time ----
 
 @test "hours of sleep pass in a moment, by every clock" {

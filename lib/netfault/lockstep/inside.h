@@ -22,8 +22,7 @@
 
 enum {
 	LOCKSTEP_TICK_MS = 100,                 /* of real time: how often a wait is looked at */
-	LOCKSTEP_SILENT_MS = 30000,             /* of real time: a process that says nothing so long does not know how to */
-	LOCKSTEP_TURN_MS = 60000,               /* of real time: nor does one that is not done so late, whatever it says */
+	LOCKSTEP_SILENT_MS = 30000,             /* of real time, for a turn that uses no CPU time */
 	LOCKSTEP_GRACE_MS = 2000,               /* of real time: between SIGTERM and SIGKILL */
 	LOCKSTEP_TURN_BYTES_MAX = 1 << 28,      /* that a process prints before it says idle */
 	LOCKSTEP_INPUT_BYTES_MAX = 1 << 30,     /* of stdin */
@@ -33,6 +32,13 @@ enum {
 
 /* A clock that is not right: it shows from + offset + drift * (t - from) at time t. */
 struct clock { uint64_t from_ns; int64_t offset_ns; double drift; };
+
+/* What a process has done since it last waited. */
+struct spin {
+	bool busy, asked;               /* it has had a turn; it has input, and has printed nothing since */
+	uint64_t from_ns, excused_ns, used_ms;  /* CPU time: at the first sample; justified by progress; the rest */
+	uint64_t polled_ns;             /* virtual time since its last long wait */
+};
 
 struct party {
 	struct router_end end;          /* first: the router knows a party by it; up: there is a process */
@@ -63,6 +69,8 @@ struct party {
 	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
 	bool speaks;                    /* its output waits for that time */
 	bool paused;
+	bool polls;                     /* simtime has stretched its wait */
+	struct spin spin;
 	struct buf held;                /* records of lines that came while it was paused or busy */
 	uint64_t due_ns, number;        /* in the heap */
 	size_t place;                   /* in the heap, from 1; 0: not */
@@ -87,6 +95,8 @@ struct lockstep {
 	const char *directory;          /* where processes run; NULL: here */
 
 	uint64_t still;                 /* events at this very time so far */
+	uint64_t longest_ms;            /* the CPU time of the longest computation that ended */
+	bool hinted;
 	struct party *party;            /* the nodes, then the clients */
 	size_t parties, nodes, clients_left;
 	struct party own;
@@ -116,6 +126,8 @@ enum exit_status run_once(const struct net_options *, const struct input *, bool
 
 /* After the last run: what was made is removed, and we die of a signal that came. */
 void run_end(void);
+/* Does the periodic work, if a tick of real time has passed. */
+void run_tick(struct lockstep *);
 /* Ends the run before its time. */
 void run_stop(struct lockstep *, enum exit_status);
 
@@ -187,6 +199,13 @@ void process_end_all(struct lockstep *);
 void process_kill_all(struct lockstep *);
 /* What its stderr has now. */
 void process_words(struct party *);
+
+/* --- spin.c --- */
+
+/* After a turn that began at `from_ns` on the party's clock. */
+void spin_idle(struct party *, uint64_t from_ns, bool got_line);
+void spin_sample(struct lockstep *);    /* at each tick; may end the run */
+void spin_fail(struct party *);         /* ends the run with a verdict */
 
 /* --- standing.c --- */
 

@@ -27,6 +27,11 @@ enum exit_status lockstep_twice(const struct net_options *);
  */
 enum exit_status lockstep_judged(const struct net_options *);
 
+/* spin_open returns the file whose path a parent gives its runs in SPIN_ENV.  spin_print prints their hint, once. */
+#define SPIN_ENV "NETFAULT_SPIN"
+int spin_open(void);
+void spin_print(void);
+
 /* For processes that run elsewhere than here: they know where that was, and programs in PATH are found from there too. */
 void scratch_home(void);
 /* Words that name files of ours are made absolute. */

@@ -61,6 +61,7 @@ static void set_flags(struct party *p, const struct spawned *s)
 	p->words.name = p->l->router.quiet ? NULL : p->end.name;
 	p->line = p->seen = p->turn_end = p->turn_next = 0;
 	p->blocks = true;
+	p->spin = (struct spin){ 0 };
 	p->starts++;
 	p->end.up = true;
 }

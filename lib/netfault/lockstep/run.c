@@ -119,6 +119,10 @@ static bool moves(struct lockstep *l, uint64_t next)
 	}
 	if (++l->still < LOCKSTEP_STILL_MAX)
 		return true;
+	if (!l->ready.len && next_due(l) == next && heap_first(l)->spin.busy) {
+		spin_fail(heap_first(l));
+		return false;
+	}
 	router_warn(&l->router, "virtual time stands still at %ju ns, as lines need no time: give --delay, and --client-links for clients",
 	     (uintmax_t)l->router.now_ns);
 	run_stop(l, EXIT_SYSTEM);
@@ -163,8 +167,14 @@ static void step(struct lockstep *l)
 		party_due(heap_first(l));
 }
 
-static void on_tick(struct lockstep *l, unsigned ticks)
+void run_tick(struct lockstep *l)
 {
+	static unsigned ticks;
+
+	if (ticks == signals_ticks())
+		return;
+	ticks = signals_ticks();
+	spin_sample(l);
 	post_flush(l);
 	if (ticks % FLUSH_TICKS == 0)
 		fault_setup_flush(&l->router.faults);
@@ -174,16 +184,13 @@ static void on_tick(struct lockstep *l, unsigned ticks)
 
 static void loop(struct lockstep *l)
 {
-	unsigned ticks = signals_ticks();
-
 	while (!l->over && !signals_came()) {
 		if (!l->ready.len)
 			look_at_end(l);
 		if (l->over)
 			break;
 		step(l);
-		if (signals_ticks() != ticks)
-			on_tick(l, ticks = signals_ticks());
+		run_tick(l);
 	}
 }
 
@@ -262,6 +269,7 @@ static void begin(void)
 	begun = true;
 	router_raise_limit();
 	spawn_pin();
+	spin_open();
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	atexit(clean_up);
 	signals_begin();

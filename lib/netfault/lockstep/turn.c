@@ -13,42 +13,27 @@
 
 enum { KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10 };
 
-/* --- Patience --- */
-
-struct patience { unsigned begun, since; size_t got; bool polls; };
-
-/* What came so far, in all: as long as it grows the process is not silent. */
-static struct patience begin(const struct party *p)
+/* Returns false if the wait for a turn that began at this tick must end, because of a signal or a limit. */
+static bool goes_on(struct party *p, unsigned began)
 {
-	unsigned now = signals_ticks();
+	struct lockstep *l = p->l;
+	const bool floods = p->output.len > LOCKSTEP_TURN_BYTES_MAX;
 
-	return (struct patience){ .begun = now, .since = now, .got = p->output.len + p->input.len, .polls = p->input.len };
-}
-
-/* False: the wait is over, as somebody wants the run to end or as it has lasted too long. */
-static bool goes_on(struct party *p, struct patience *w)
-{
-	if (p->output.len + p->input.len != w->got) {
-		w->got = p->output.len + p->input.len;
-		w->since = signals_ticks();
-	}
-	if (signals_came())
+	run_tick(l);
+	if (floods && !l->over && (p->talk >= 0 || p->end.begun))
+		spin_fail(p);
+	if (signals_came() || l->over)
 		return false;
-	if (p->output.len > LOCKSTEP_TURN_BYTES_MAX) {
-		router_warn(&p->l->router, "%s prints more than %d MiB and does not say idle", p->end.label, LOCKSTEP_TURN_BYTES_MAX >> 20);
-		run_stop(p->l, EXIT_SYSTEM);
-		return false;
-	}
-	/* One that prints now and then, by its own clock, is never silent, and yet does not know how to. */
-	if ((signals_ticks() - w->since) * LOCKSTEP_TICK_MS < LOCKSTEP_SILENT_MS &&
-	    (signals_ticks() - w->begun) * LOCKSTEP_TICK_MS < LOCKSTEP_TURN_MS)
+	/* A process that gets a tenth of a CPU reaches the limit on CPU time first. */
+	if (!floods && (signals_ticks() - began) * LOCKSTEP_TICK_MS < LOCKSTEP_SILENT_MS + 10 * p->spin.used_ms)
 		return true;
-	if (p->l->options->virtual_time)
-		router_warn(&p->l->router, "%s computes for more than %d s, and does not wait for anything", p->end.label,
-			    LOCKSTEP_SILENT_MS / 1000);
+	if (floods)
+		router_warn(&l->router, "%s prints more than %d MiB and does not say idle", p->end.label,
+			    LOCKSTEP_TURN_BYTES_MAX >> 20);
 	else
-		router_warn(&p->l->router, "%s does not answer in lockstep: a program that does not know it needs --virtual", p->end.label);
-	run_stop(p->l, EXIT_SYSTEM);
+		router_warn(&l->router, "%s %s", p->end.label, p->talk >= 0 ? "is blocked outside of the run" :
+			    "does not answer in lockstep: a program that does not know it needs --virtual");
+	run_stop(l, EXIT_SYSTEM);
 	return false;
 }
 
@@ -191,7 +176,7 @@ static void drop_late(struct party *p)
 
 static bool turn_by_lines(struct party *p, const char *line, size_t len)
 {
-	struct patience wait;
+	const unsigned began = signals_ticks();
 	ssize_t got;
 
 	drop_late(p);
@@ -200,20 +185,20 @@ static bool turn_by_lines(struct party *p, const char *line, size_t len)
 		put_stamped(p, line, len);
 	else
 		put_tick(p);
-	for (wait = begin(p);;) {
-		if (wait.polls)
+	for (bool polls = p->input.len;;) {
+		if (polls)
 			pipe_any(p, -1);
-		pipe_block(p, !wait.polls);
+		pipe_block(p, !polls);
 		got = pipe_read(p);
 		if (got > 0 && find_idle(p))
 			return true;
-		if (got > 0 && !wait.polls && p->output.len <= LOCKSTEP_TURN_BYTES_MAX)
+		if (got > 0 && !polls && p->output.len <= LOCKSTEP_TURN_BYTES_MAX)
 			continue;
 		if (!got || (got < 0 && !pipe_may_retry(errno)) || process_gone(p, false))
 			break;
-		if (!goes_on(p, &wait))
+		if (!goes_on(p, began))
 			return false;
-		wait.polls = true;
+		polls = true;
 	}
 	pipe_drain(p);
 	end_output(p);
@@ -232,6 +217,7 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 {
 	pipe_drain(p);
 	p->wake_shown_ns = idle->wake_ns;
+	p->polls = idle->polls;
 	p->shown_ns = later(idle->now_ns, p->shown_ns);
 	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->router.now_ns);
 	p->turn_end = p->output.len;
@@ -246,20 +232,20 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)), .bytes = line ? len + 1 : 0,
 	};
 	struct virtual_idle idle;
-	struct patience wait;
+	const unsigned began = signals_ticks();
 
 	if (line)
 		pipe_put(p, "", 0, line, len);
 	/* Where that fails it has ended, as is seen below. */
 	(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
-	for (wait = begin(p);;) {
+	for (bool polls = p->input.len;; polls = true) {
 		ssize_t got;
 
-		if (wait.polls) {
+		if (polls) {
 			pipe_any(p, p->talk);
 			pipe_drain(p);          /* it may wait for room in its stdout */
 		}
-		got = recv(p->talk, &idle, sizeof(idle), wait.polls ? MSG_DONTWAIT : 0);
+		got = recv(p->talk, &idle, sizeof(idle), polls ? MSG_DONTWAIT : 0);
 		if (got == sizeof(idle)) {
 			take_idle(p, &idle);
 			return true;
@@ -269,21 +255,24 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 			end_output(p);
 			return false;
 		}
-		if (!goes_on(p, &wait))
+		if (!goes_on(p, began))
 			return false;
-		wait.polls = true;
 	}
 }
 
 bool turn(struct party *p, const char *line, size_t len)
 {
+	const uint64_t from_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns));
 	bool lives;
 
-	p->shown_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns));
+	p->shown_ns = from_ns;
+	p->spin.busy = true;
 	p->busy_ns = p->l->router.now_ns;
 	p->wake_shown_ns = FAULT_NEVER;
 	lives = p->talk >= 0 ? turn_by_socket(p, line, len) : turn_by_lines(p, line, len);
 	process_words(p);
+	if (lives)
+		spin_idle(p, from_ns, line != NULL);
 	return lives;
 }
 

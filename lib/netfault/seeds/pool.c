@@ -7,6 +7,7 @@
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/write.h"
 #include "lib/base/spawn.h"
+#include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 
 #include <errno.h>
@@ -43,8 +44,10 @@ static void waited_for(sigset_t *set)
 
 void pool_open(struct pool *p, unsigned jobs)
 {
+	char path[NAMELESS_PATH_BYTES];
 	sigset_t set;
 
+	setenv(SPIN_ENV, nameless_path(path, spin_open()), 1);
 	*p = (struct pool){ .jobs = jobs, .input = -1 };
 	if (sched_getaffinity(0, sizeof(p->cpus), &p->cpus))
 		CPU_ZERO(&p->cpus);
@@ -183,6 +186,7 @@ static void wait_for_some(struct pool *p, struct job *job)
 
 	waited_for(&set);
 	sig = sigtimedwait(&set, NULL, &moment);
+	spin_print();
 	if (sig <= 0 || sig == SIGCHLD)
 		return;
 	end_from(p, job, 0);
