@@ -2,6 +2,7 @@
  * expand: generates the configurations that can arise before an operation returns.
  *
  * Among identical operations, the one that returns first goes first, and a certain one precedes one of unknown outcome.
+ * That does not hold if the exchange could reorder the operations of one call.
  * An operation that only observes the state takes effect as early as possible, which excludes no order.
  */
 #include "lib/core/object/inside.h"
@@ -200,6 +201,8 @@ static bool happen(struct object_search *s, uint32_t op, uint32_t slot, uint32_t
 /* True if another pending operation must, or by the guide should, take effect first. */
 static bool has_better(struct object_search *s, const struct object_op *op, uint32_t slot)
 {
+	bool is_last = op + 1 == s->ops + s->count || !comes_first(op, op + 1);
+
 	for (uint32_t w = 0; w < s->shape.words; w++)
 		for (uint64_t open = pending(s, s->frame.scratch, w); open; open &= open - 1) {
 			uint32_t other = bits_first(w, open);
@@ -207,7 +210,8 @@ static bool has_better(struct object_search *s, const struct object_op *op, uint
 
 			if (comes_first(o, op))
 				return true;
-			if (other != slot && o->what == op->what && (op->maybe || o->returned < op->returned))
+			if (other != slot && o->what == op->what && (op->maybe || o->returned < op->returned) &&
+			    is_last && !is_held_back(s, s->frame.scratch, o))
 				return true;
 			if (s->guides && o->due_to < op->due_from) {
 				s->guided = true;

@@ -81,7 +81,7 @@ static int begin(struct named *n, struct wire_text initial)
 	int rc = initial.len ? read_balances(n, initial, &n->initial_from, &n->initial_to) : 0;
 
 	n->known = initial.len;
-	return rc == -1 ? named_refuse(n, NULL, "a bank begins with {\"ACCOUNT\":BALANCE,...}") : rc;
+	return rc == -1 ? named_refuse(n, NULL, "a bank's initial value must be {\"ACCOUNT\":BALANCE,...}") : rc;
 }
 
 static int read_transfer(struct named *n, const struct history_call *call)
@@ -119,7 +119,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	uint32_t what, before = n->actions;
 	int rc = 0;
 
-	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+	if (kind == READ && call->outcome != HISTORY_OK)
 		return 0;
 	if (kind == TRANSFER)
 		return read_transfer(n, call);
@@ -130,7 +130,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 		rc = read_balances(n, history_text(n->c->history, call->answer), &n->action[what].from,
 				   &n->action[what].to);
 	if (rc)
-		return rc == -1 ? named_refuse(n, call, "what was read is not {\"ACCOUNT\":BALANCE,...}") : rc;
+		return rc == -1 ? named_refuse(n, call, "the read did not return {\"ACCOUNT\":BALANCE,...}") : rc;
 	model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
 	return 0;
 }

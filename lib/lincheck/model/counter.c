@@ -8,7 +8,7 @@ static const struct named_word words[] = { { "add", ADD }, { "read", READ }, { 0
 static int begin(struct named *n, struct wire_text initial)
 {
 	return initial.len && !named_amount(initial, &n->amount) ?
-	       named_refuse(n, NULL, "a counter begins with a whole number") : 0;
+	       named_refuse(n, NULL, "the initial value of a counter must be an integer") : 0;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
@@ -16,10 +16,10 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	struct action t = { .kind = kind };
 	uint32_t what;
 
-	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+	if (kind == READ && call->outcome != HISTORY_OK)
 		return 0;
 	if (!named_amount(history_text(n->c->history, kind == ADD ? call->argument : call->answer), &t.amount))
-		return named_refuse(n, call, "what was %s is not a whole number", kind == ADD ? "added" : "read");
+		return named_refuse(n, call, "the value of the %s is not an integer", kind == ADD ? "add" : "read");
 	what = named_action(n, &t);
 	if (what == OBJECT_IDLE)
 		return -2;

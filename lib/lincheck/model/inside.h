@@ -30,7 +30,8 @@ struct named_model {
 	/* Notes what --initial says; 0, -1, -2.  NULL: it must be a list, else `not_a_list` is the error. */
 	int (*begin)(struct named *, struct wire_text initial);
 	const char *not_a_list;
-	/* Adds the operations of a call; 0, -1, -2. */
+	int observes;                   /* the kind that found nothing if it fails with code 20; 0: none */
+	/* Adds the operations of a call; 0, -1, -2.  Of the calls that failed, it gets only those observations. */
 	int (*read)(struct named *, const struct history_call *, int kind);
 	/* Optional: runs after all calls were read; 0 or -2. */
 	int (*end)(struct named *);
@@ -63,7 +64,7 @@ struct named {
 	uint32_t *list, listed;         /* elements that were read, one list after the other */
 	size_t list_room;
 	uint32_t initial_from, initial_to;      /* in list */
-	int64_t amount;                 /* what a counter begins with */
+	int64_t amount;                 /* a counter's initial sum; a log's lowest position */
 	bool known;                     /* a bank's initial balances are known */
 	struct pairs pairs;
 	unsigned height;                /* of the persistent arrays */

@@ -3,7 +3,8 @@
  *
  * An acquire that returns a number got a fencing token, which must exceed all earlier tokens.  A release that failed
  * with code 20 observed a free lock.  For a lock with a lease, `expire` of a token takes the lock from the holder of
- * that token.  The lower half of a state is the holder; the upper half is the action that got the last token.
+ * that token.  An acquire of unknown outcome may have got any new token.  The lower half of a state is the holder's
+ * acquire; the upper half is the action that showed the last token.
  *
  * A lease can expire before its holder receives the reply, and the recorder learns the token only from that reply.  An
  * expire may therefore take effect from the call of its acquire on, and is placed directly after that acquire.
@@ -11,6 +12,7 @@
 #include "lib/lincheck/model/inside.h"
 
 enum { ACQUIRE = 1, RELEASE, NOBODY, EXPIRE };
+enum { ANY_TOKEN, TOKEN, NO_TOKEN };            /* action.other of an acquire */
 
 static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", RELEASE }, { "expire", EXPIRE }, { 0 } };
 
@@ -21,19 +23,23 @@ static bool may_expire(const struct named *n, const struct history_call *call, s
 	       named_amount(history_text(n->c->history, call->argument), &t->amount);
 }
 
-/* Notes where the expire of each token is. */
+/* Notes the call that expires each token: the one that succeeded, or else the first. */
 static int begin(struct named *n, struct wire_text initial)
 {
 	struct action t;
 
 	if (initial.len)
-		return named_refuse(n, NULL, "nobody has a lock at the beginning");
+		return named_refuse(n, NULL, "a lock has no initial value: it starts free");
 	for (uint32_t i = 0; i < n->c->calls_count; i++) {
+		uint32_t known = n->actions, what;
+
 		if (!may_expire(n, &n->c->calls[i], &t))
 			continue;
-		t.from = i;
-		if (named_action(n, &t) == OBJECT_IDLE)
+		what = named_action(n, &t);
+		if (what == OBJECT_IDLE)
 			return -2;
+		if (what == known || n->c->calls[i].outcome == HISTORY_OK)
+			n->action[what].from = i;
 	}
 	return 0;
 }
@@ -45,7 +51,7 @@ static int read_expire(struct named *n, const struct history_call *call)
 	struct action t;
 
 	if (!may_expire(n, call, &t))
-		return named_refuse(n, call, "the value of an expire is not a token, a whole number");
+		return named_refuse(n, call, "the value of an expire must be a token, which is an integer");
 	what = named_find_action(n, &t);
 	if (!n->action[what].to || &n->c->calls[n->action[what].from] != call)
 		model_add(n->c, call, what, what);
@@ -67,15 +73,13 @@ static void add_expire(struct named *n, const struct history_call *acquire, int6
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
 	struct action t = { .kind = kind, .value = call->process }, lost = t;
-	bool nobody = kind == RELEASE && call->outcome == HISTORY_FAIL;
+	bool nobody = call->outcome == HISTORY_FAIL;
 	uint32_t what, without;
 
-	if (kind != RELEASE && call->outcome == HISTORY_FAIL)
-		return 0;
 	if (kind == EXPIRE)
 		return read_expire(n, call);
 	if (kind == ACQUIRE && call->outcome == HISTORY_OK)
-		t.other = named_amount(history_text(n->c->history, call->answer), &t.amount);
+		t.other = named_amount(history_text(n->c->history, call->answer), &t.amount) ? TOKEN : NO_TOKEN;
 	if (nobody)
 		t = (struct action){ .kind = NOBODY };
 	what = named_action(n, &t);
@@ -83,7 +87,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	if (what == OBJECT_IDLE || without == OBJECT_IDLE)
 		return -2;
 	model_add(n->c, call, what, without)->sees = nobody;
-	if (t.other)
+	if (t.other == TOKEN)
 		add_expire(n, call, t.amount);
 	return 0;
 }
@@ -98,26 +102,24 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 {
 	const struct named *n = self;
 	const struct action *t = &n->action[what];
-	uint32_t holder = (uint32_t)state, last = state >> 32;
+	const struct action *holder = (uint32_t)state ? &n->action[(uint32_t)state - 1] : NULL;
+	uint64_t last = state >> 32, shown = (what + UINT64_C(1)) << 32;
+	bool is_new = !last || n->action[last - 1].amount < t->amount;
 
-	next[0] = state;
-	if (t->kind == NOBODY)
-		return !holder;
-	if (t->kind == RELEASE) {
-		next[0] = state - holder;
-		return holder == t->value;
+	next[0] = last << 32;
+	if (t->kind == ACQUIRE) {
+		next[0] = (t->other == TOKEN ? shown : state) | (what + 1);
+		return !holder && (t->other != TOKEN || is_new);
 	}
-	if (t->kind == EXPIRE) {
-		next[0] = state - holder;
-		return holder && last && n->action[last - 1].amount == t->amount;
-	}
-	/* t->other: it got a token. */
-	if (holder || (t->other && last && n->action[last - 1].amount >= t->amount))
-		return 0;
-	next[0] = (uint64_t)(t->other ? what + 1 : last) << 32 | t->value;
-	return 1;
+	if (t->kind == NOBODY || !holder)
+		return t->kind == NOBODY && !holder;
+	if (t->kind == RELEASE)
+		return holder->value == t->value;
+	next[0] = shown;
+	return holder->other == TOKEN ? holder->amount == t->amount : holder->other == ANY_TOKEN && is_new;
 }
 
 const struct named_model model_lock = {
-	.model = NAMED("lock"), .words = words, .begin = begin, .read = read_call, .initial = initial_state, .step = step,
+	.model = NAMED("lock"), .words = words, .begin = begin, .read = read_call, .initial = initial_state,
+	.step = step, .observes = RELEASE,
 };

@@ -1,8 +1,9 @@
 /*
  * log: append V, read -> the whole list.
  *
- * An append may return [PLACE,V].  Places increase and may have gaps.  The lower half of a state is the pair of the
- * last element and the earlier ones; the upper half is the action that got the last place.
+ * An append may return [POSITION,V].  Positions increase from 0 and may have gaps.  An append without a known position
+ * needs one too, and takes the lowest that is free.  The lower half of a state is the pair of the last element and the
+ * earlier ones; the upper half is an action that has the last position.
  */
 #include "lib/lincheck/model/inside.h"
 #include "lib/base/json/cursor.h"
@@ -29,6 +30,8 @@ static int read_append(struct named *n, const struct history_call *call)
 
 	if (call->outcome == HISTORY_OK && call->answer != call->argument && has_place(n, call, t.value, &t.amount))
 		t.kind = PLACED;
+	if (t.kind == PLACED && t.amount < 0)
+		n->amount = INT64_MIN;          /* this log does not start at 0 */
 	what = named_action(n, &t);
 	if (!t.value || lost == OBJECT_IDLE || what == OBJECT_IDLE)
 		return -2;
@@ -38,7 +41,7 @@ static int read_append(struct named *n, const struct history_call *call)
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	if (call->outcome == HISTORY_FAIL || (kind == READ && call->outcome != HISTORY_OK))
+	if (kind == READ && call->outcome != HISTORY_OK)
 		return 0;
 	return kind == APPEND ? read_append(n, call) : named_read(n, call, READ);
 }
@@ -54,6 +57,8 @@ struct order {
 
 static void find_places(struct named *n, struct order *o, const struct action *longest)
 {
+	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
+		o->appends[n->list[i]]++;
 	for (uint32_t i = n->initial_to; i < n->listed; i++)
 		o->place[n->list[i]] = ELSEWHERE;
 	for (uint32_t i = longest->to; i-- > longest->from; )
@@ -150,20 +155,22 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 	struct named *n = self;
 	const struct action *t = &n->action[what];
 	uint32_t log = (uint32_t)state, last = state >> 32;
+	int64_t lowest = last ? n->action[last - 1].amount + 1 : n->amount;
 
 	next[0] = state;
 	if (t->kind == READ)
 		return !t->phantom && log == (n->focus ? named_chain(n, t->from, t->to) : t->state);
-	if (t->kind == PLACED && last && n->action[last - 1].amount >= t->amount)
+	if (t->kind == PLACED && t->amount < lowest)
 		return 0;
 	log = pair_of(&n->pairs, t->value, log);
-	return log == PAIRS_FULL ? OBJECT_STUCK : named_next((uint64_t)(t->kind == PLACED ? what + 1 : last) << 32 | log, next);
+	last = t->kind == PLACED ? what : named_action(n, &(struct action){ .kind = PLACED, .amount = lowest });
+	return last == OBJECT_IDLE ? OBJECT_STUCK : named_next((last + UINT64_C(1)) << 32 | log, next);
 }
 
 static const enum distinct_kind distinct[] = { [APPEND] = DISTINCT_PUT, [READ] = DISTINCT_READ };
 
 const struct named_model model_log = {
 	.model = NAMED("log"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
-	.not_a_list = "a log begins with a list",
+	.not_a_list = "the initial value of a log must be a list",
 	.distinct = distinct, .not_distinct = PLACED, .decide = distinct_log, .of_pairs = true, .of_elements = true,
 };

@@ -107,7 +107,7 @@ int named_read(struct named *n, const struct history_call *call, int kind)
 				&n->action[what].to);
 	if (!rc)
 		model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
-	return rc == -1 ? named_refuse(n, call, "what was read is no list") : rc;
+	return rc == -1 ? named_refuse(n, call, "the result of the read is not a list") : rc;
 }
 
 int named_read_states(struct named *n, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to))
@@ -277,10 +277,13 @@ static int read_calls(struct named *n)
 	for (uint32_t i = 0; i < n->c->calls_count; i++) {
 		const struct history_call *call = &n->c->calls[i];
 		const struct named_word *w = word_of(n, call);
-		int rc = w ? n->model->read(n, call, w->kind) :
-			     named_refuse(n, call, "f is %.40s, which a %s has not", history_value(n->c->history, call->f),
-					  n->model->model.name);
+		int rc = 0;
 
+		if (!w)
+			return named_refuse(n, call, "the %s model has no operation %.40s", n->model->model.name,
+					    history_value(n->c->history, call->f));
+		if (call->outcome != HISTORY_FAIL || (call->code == WIRE_NO_KEY && w->kind == n->model->observes))
+			rc = n->model->read(n, call, w->kind);
 		if (rc)
 			return rc;
 	}

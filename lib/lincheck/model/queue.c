@@ -18,7 +18,7 @@ static int read_drain(struct named *n, const struct history_call *call)
 	int rc = named_list(n, history_text(n->c->history, call->answer), &from, &to);
 
 	if (rc)
-		return rc == -1 ? named_refuse(n, call, "what was drained is no list") : rc;
+		return rc == -1 ? named_refuse(n, call, "the result of the drain is not a list") : rc;
 	rc = named_reserve(n, to - from);
 	for (uint32_t i = from; i < to && !rc; i++)
 		rc = named_add_element(n, call, SEQUENCE_TAKE, n->list[i], SEQUENCE_ANY);
@@ -28,10 +28,8 @@ static int read_drain(struct named *n, const struct history_call *call)
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
 	if (kind == DRAIN && call->outcome == HISTORY_UNKNOWN)
-		return named_refuse(n, call, "a drain of unknown outcome, which may have taken any number of elements");
-	if (kind == DRAIN && call->outcome == HISTORY_OK)
-		return read_drain(n, call);
-	return sequence_read(n, call, kind);
+		return named_refuse(n, call, "cannot check a drain of unknown outcome: it may have taken any elements");
+	return kind == DRAIN ? read_drain(n, call) : sequence_read(n, call, kind);
 }
 
 static int end(struct named *n)
@@ -76,8 +74,8 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 
 const struct named_model model_queue = {
 	.model = NAMED("queue"), .words = words, .read = read_call, .end = end,
-	.initial = initial_state, .step = step,
-	.not_a_list = "a queue begins with a list, the first to leave it first",
+	.initial = initial_state, .step = step, .observes = SEQUENCE_TAKE,
+	.not_a_list = "the initial value of a queue must be a list, with the head first",
 	.distinct = sequence_distinct, .decide = distinct_queue, .decide_repeated = repeated_queue,
 	.of_pairs = true, .of_elements = true,
 };

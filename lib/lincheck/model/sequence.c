@@ -15,8 +15,6 @@ int sequence_read(struct named *n, const struct history_call *call, int kind)
 {
 	bool known = call->outcome != HISTORY_UNKNOWN;
 
-	if (kind == SEQUENCE_PUT && call->outcome == HISTORY_FAIL)
-		return 0;
 	if (kind == SEQUENCE_PUT)
 		return named_add_element(n, call, SEQUENCE_PUT, named_value(n, call->argument), SEQUENCE_PUT);
 	if (call->outcome == HISTORY_OK && call->answer != LIN_MISSING)

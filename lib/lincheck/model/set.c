@@ -20,8 +20,6 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 
 	if (kind == READ)
 		return call->outcome == HISTORY_OK ? named_read(n, call, READ) : 0;
-	if (kind == ADD && call->outcome == HISTORY_FAIL)
-		return 0;
 	rc = named_add_element(n, call, absent ? ABSENT : kind, named_value(n, call->argument), kind);
 	if (!rc)
 		n->c->op[n->c->ops - 1].sees = absent;
@@ -157,7 +155,7 @@ static const enum distinct_kind distinct[] = { [ADD] = DISTINCT_PUT, [REMOVE] = 
 
 const struct named_model model_set = {
 	.model = NAMED("set"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
-	.not_a_list = "a set begins with a list",
+	.not_a_list = "the initial value of a set must be a list", .observes = REMOVE,
 	.commute = commute, .missing = missing, .width = 64,
 	.distinct = distinct, .decide = distinct_set, .not_distinct = ABSENT, .of_pairs = true, .of_elements = true,
 };

@@ -34,8 +34,8 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 
 const struct named_model model_stack = {
 	.model = NAMED("stack"), .words = words, .read = sequence_read, .end = end,
-	.initial = initial_state, .step = step,
-	.not_a_list = "a stack begins with a list, the top last",
+	.initial = initial_state, .step = step, .observes = SEQUENCE_TAKE,
+	.not_a_list = "the initial value of a stack must be a list, with the top last",
 	.distinct = sequence_distinct, .decide = distinct_stack, .decide_repeated = repeated_stack,
 	.of_pairs = true, .of_elements = true,
 };
