@@ -23,7 +23,7 @@ static void put_label(struct buf *b, const struct history *h, const struct seria
 	case SERIAL_WW:
 		buf_puts(b, "ww:");
 		operation_put_key(b, h, step->key, " ");
-		buf_puts(b, " was then written by");
+		buf_puts(b, " was next written by");
 		break;
 	case SERIAL_RW:
 		buf_puts(b, "rw: did not see");
@@ -31,7 +31,7 @@ static void put_label(struct buf *b, const struct history *h, const struct seria
 		buf_puts(b, " of");
 		break;
 	default:
-		buf_puts(b, "rt: had ended before");
+		buf_puts(b, "rt: completed before");
 		break;
 	}
 }

@@ -24,5 +24,6 @@ const uint32_t *why_listed(const struct judge_contradiction *, uint32_t *count);
 void why_of_transactions(struct buf *, const struct history *, const struct judge_contradiction *);
 bool why_is_cycle(const struct judge_contradiction *);
 const char *why_anomaly(const struct history *, const struct judge_contradiction *);
+const char *why_proved(const struct history *, const struct judge_contradiction *);     /* the name in JSON */
 
 #endif

@@ -1,6 +1,8 @@
 /* Explains a contradiction of transactions: a read that no order explains, or a cycle of dependencies. */
 #include "lib/lincheck/why.h"
 
+#include <string.h>
+
 static const struct serial_txn *transaction(const struct history *h, uint32_t i)
 {
 	uint32_t count;
@@ -32,33 +34,39 @@ static void put_saw(struct buf *out, const struct history *h, const struct seria
 {
 	bool missing = operation_is_missing(h, s->value);
 
-	buf_puts(out, missing ? "found no key" : "saw ");
+	buf_puts(out, missing ? "found no key" : "read ");
 	if (!missing)
 		operation_put_value(out, history_value(h, s->value));
-	operation_put_key(out, h, s->key, missing ? " " : " of ");
+	operation_put_key(out, h, s->key, missing ? " " : " from ");
+}
+
+/* True if the step is a condition that only some other value of the key fits. */
+static bool saw_other(const struct history *h, const struct serial_step *s)
+{
+	return find_micro(h, s->txn, SERIAL_READ_OTHER, s->key) || find_micro(h, s->txn, SERIAL_READ_NOT, s->key);
 }
 
 static void put_nothing_written(struct buf *out, const struct history *h, const struct serial_step *s)
 {
 	struct history_failure f;
 
-	if (find_micro(h, s->txn, SERIAL_READ_OTHER, s->key) || find_micro(h, s->txn, SERIAL_READ_NOT, s->key)) {
+	if (saw_other(h, s)) {
 		buf_puts(out, "found another value");
-		operation_put_key(out, h, s->key, " of ");
-		buf_puts(out, ", but nothing writes another");
+		operation_put_key(out, h, s->key, " in ");
+		buf_puts(out, ", but no transaction committed such a value");
 		return;
 	}
 	put_saw(out, h, s);
 	if (history_find_failure(h, s->key, s->value, &f))
-		buf_printf(out, ", which line %ju wrote, though its answer there was that it failed", (uintmax_t)f.returned);
+		buf_printf(out, ", but the write of that value failed on line %ju", (uintmax_t)f.returned);
 	else
-		buf_puts(out, ", which nothing writes");
+		buf_puts(out, ", but no transaction wrote that value");
 }
 
 /* Explains a read that is impossible in any order. */
 static void put_sight(struct buf *out, const struct history *h, const struct serial_step *s, uintmax_t other)
 {
-	buf_printf(out, "line %ju: process %s ", (uintmax_t)line_of(h, s->txn), history_transaction_process(h, s->txn));
+	buf_printf(out, "line %ju: client %s ", (uintmax_t)line_of(h, s->txn), history_transaction_process(h, s->txn));
 	if (s->why == SERIAL_SAW_NOTHING_WRITTEN) {
 		put_nothing_written(out, h, s);
 		return;
@@ -67,16 +75,16 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 		buf_puts(out, "did not see ");
 		operation_put_value(out, history_value(h, s->value));
 		operation_put_key(out, h, s->key, " in ");
-		buf_puts(out, ", which it had appended itself");
+		buf_puts(out, ", although it had appended that value");
 		return;
 	}
 	put_saw(out, h, s);
 	switch (s->why) {
-	case SERIAL_SAW_MIDST: buf_printf(out, ", which line %ju went on to change", other); break;
-	case SERIAL_SAW_TWICE: buf_puts(out, " twice, but it is appended once"); break;
-	case SERIAL_SAW_OTHER_ORDER: buf_printf(out, ", where line %ju tells of another order", other); break;
-	case SERIAL_SAW_ITS_FUTURE: buf_puts(out, ", which it wrote itself only later"); break;
-	case SERIAL_MISSED_ITS_OWN: buf_puts(out, ", and not what it had written itself before"); break;
+	case SERIAL_SAW_MIDST: buf_printf(out, ", which was not the final write of line %ju", other); break;
+	case SERIAL_SAW_TWICE: buf_puts(out, " twice, but that value was appended once"); break;
+	case SERIAL_SAW_OTHER_ORDER: buf_printf(out, ", but line %ju shows a different order", other); break;
+	case SERIAL_SAW_ITS_FUTURE: buf_puts(out, " before its own write of that value"); break;
+	case SERIAL_MISSED_ITS_OWN: buf_puts(out, " instead of its own earlier write"); break;
 	default: break;
 	}
 }
@@ -85,10 +93,7 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 
 bool why_is_cycle(const struct judge_contradiction *c)
 {
-	for (uint32_t i = 0; i < c->steps; i++)
-		if (c->step[i].why > SERIAL_RT)
-			return false;
-	return c->steps > 0;
+	return c->steps && c->step->why <= SERIAL_RT;
 }
 
 static void put_wrote(struct buf *out, const struct history *h, const struct serial_step *s, bool list)
@@ -126,7 +131,7 @@ static void put_edge(struct buf *out, const struct history *h, const struct judg
 
 	switch (s->why) {
 	case SERIAL_RT:
-		buf_printf(out, "line %ju had ended before line %ju began", a, b);
+		buf_printf(out, "line %ju completed before line %ju started", a, b);
 		return;
 	case SERIAL_WR:
 		buf_printf(out, "line %ju ", b);
@@ -136,43 +141,54 @@ static void put_edge(struct buf *out, const struct history *h, const struct judg
 	default:
 		buf_printf(out, "line %ju ", b);
 		put_wrote(out, h, s, list);
-		buf_printf(out, unseen ? ", which line %ju did not see yet" :
-			   list ? " after what line %ju appended" : " over what line %ju wrote", a);
+		buf_printf(out, unseen ? ", which line %ju did not see" :
+			   list ? " after the append of line %ju" : ", which must follow the write of line %ju", a);
 		if (list && !unseen)
 			put_witness(out, h, c, s->key);
 	}
 }
 
-/* The common names of the usual anomalies (Berenson et al., 1995; Adya, 1999). */
-static const char *name_of_cycle(const struct judge_contradiction *c)
+/* --- Names --- */
+
+const char *why_proved(const struct history *h, const struct judge_contradiction *c)
 {
-	uint32_t n[SERIAL_RT + 1] = { 0 };
+	const struct serial_step *s = c->step;
+	struct history_failure f;
+
+	if (c->steps && s->why == SERIAL_SAW_NOTHING_WRITTEN)
+		return saw_other(h, s) ? "no-order" : history_find_failure(h, s->key, s->value, &f) ? "G1a" : "garbage-read";
+	if (c->steps && s->why == SERIAL_SAW_MIDST && history_find_failure(h, s->key, s->value, &f))
+		return "G1";
+	return serial_anomaly(s, c->steps);
+}
+
+/* A common name (Berenson et al., 1995; Adya, 1999) needs the proved anomaly, and some need a shape of the cycle. */
+const char *why_anomaly(const struct history *h, const struct judge_contradiction *c)
+{
+	static const char *const common[][2] = {
+		{ "G0", "dirty write" }, { "G0-realtime", "lost or reordered write" }, { "G1a", "aborted read" },
+		{ "G1b", "intermediate read" }, { "G1c", "circular information flow" },
+	};
+	const char *name = why_proved(h, c);
+	uint32_t n[SERIAL_NO_ORDER + 1] = { 0 };
 	bool same_key = true;
 
+	for (size_t i = 0; i < sizeof(common) / sizeof(*common); i++)
+		if (!strcmp(name, common[i][0]))
+			return common[i][1];
 	for (uint32_t i = 0; i < c->steps; i++) {
 		n[c->step[i].why]++;
 		same_key = same_key && c->step[i].key == c->step[0].key;
 	}
-	if (n[SERIAL_RW] > 1)
-		return c->steps == 2 ? "write skew" : NULL;
-	if (n[SERIAL_RW])
-		return n[SERIAL_RT] ? "stale read" : !n[SERIAL_WW] ? "read skew" : same_key && !n[SERIAL_WR] ? "lost update" : NULL;
-	if (n[SERIAL_WR])
-		return n[SERIAL_RT] ? NULL : "circular reads";
-	return n[SERIAL_RT] ? "lost write" : "dirty write";
-}
-
-const char *why_anomaly(const struct history *h, const struct judge_contradiction *c)
-{
-	struct history_failure f;
-
-	if (why_is_cycle(c))
-		return name_of_cycle(c);
-	if (c->steps && c->step->why == SERIAL_SAW_MIDST)
-		return "intermediate read";
-	if (c->steps && c->step->why == SERIAL_SAW_NOTHING_WRITTEN && history_find_failure(h, c->step->key, c->step->value, &f))
-		return "aborted read";
-	return NULL;
+	if (!strcmp(name, "G2"))
+		return c->steps == 2 && n[SERIAL_RW] == 2 ? "write skew" : NULL;
+	if (!strcmp(name, "G-single-realtime"))
+		return n[SERIAL_RW] == 1 && n[SERIAL_RT] ? "stale read" : NULL;
+	if (strcmp(name, "G-single") != 0 || n[SERIAL_RW] != 1)
+		return NULL;
+	if (n[SERIAL_WW] || !c->step->by_reads)
+		return same_key && !n[SERIAL_WR] ? "lost update" : NULL;
+	return !same_key ? "read skew" : c->steps == 2 ? "non-repeatable read" : NULL;
 }
 
 /* --- The whole --- */
@@ -193,7 +209,7 @@ static void put_anomaly(struct buf *out, const struct history *h, const struct j
 {
 	const char *name = why_anomaly(h, c);
 
-	buf_printf(out, "(%s%s%s)", serial_anomaly(c->step, c->steps), name ? ", " : "", name ? name : "");
+	buf_printf(out, "(%s%s%s)", why_proved(h, c), name ? ", " : "", name ? name : "");
 }
 
 /* Returns the line on which the first writer of the value starts, or 0 if there is none. */
@@ -210,21 +226,21 @@ static uint64_t first_written(const struct history *h, const struct serial_micro
 }
 
 /* Explains a contradiction of one transaction, if possible as a read of a value that was written only later. */
-static void put_alone(struct buf *out, const struct history *h, uint32_t i)
+static void put_alone(struct buf *out, const struct history *h, uint32_t i, bool real_time)
 {
 	const struct serial_txn *t = transaction(h, i);
 
-	buf_printf(out, "line %ju: process %s ", (uintmax_t)line_of(h, i), history_transaction_process(h, i));
+	buf_printf(out, "line %ju: client %s ", (uintmax_t)line_of(h, i), history_transaction_process(h, i));
 	for (uint32_t m = 0; m < t->count; m++) {
 		uint64_t written = t->micro[m].kind == SERIAL_READ && !t->micro[m].unknown ? first_written(h, &t->micro[m]) : 0;
 
-		if (written > t->returned) {
+		if (real_time && written > t->returned) {
 			put_saw(out, h, &(struct serial_step){ .key = t->micro[m].key, .value = t->micro[m].value });
-			buf_printf(out, ", but nothing writes that value before line %ju", (uintmax_t)written);
+			buf_printf(out, ", but the first write of that value starts on line %ju", (uintmax_t)written);
 			return;
 		}
 	}
-	buf_puts(out, "saw what no order fits");
+	buf_puts(out, "returned results that no order of the transactions explains");
 }
 
 void why_of_transactions(struct buf *out, const struct history *h, const struct judge_contradiction *c)
@@ -232,7 +248,7 @@ void why_of_transactions(struct buf *out, const struct history *h, const struct 
 	if (why_is_cycle(c)) {
 		buf_puts(out, "lines ");
 		put_lines(out, h, c);
-		buf_puts(out, " would have to come before each other, in a circle ");
+		buf_puts(out, " form a dependency cycle ");
 		put_anomaly(out, h, c);
 		for (uint32_t i = 0; i < c->steps; i++) {
 			buf_puts(out, i ? ";\n" : ":\n");
@@ -243,9 +259,9 @@ void why_of_transactions(struct buf *out, const struct history *h, const struct 
 		buf_putc(out, ' ');
 		put_anomaly(out, h, c);
 	} else if (c->members == 1) {
-		put_alone(out, h, c->member[0]);
+		put_alone(out, h, c->member[0], c->level == JUDGE_STRICT);
 	} else {
-		buf_puts(out, "no order fits the transactions of lines ");
+		buf_puts(out, "no valid order exists for the transactions on lines ");
 		put_lines(out, h, c);
 	}
 }

@@ -109,7 +109,7 @@ is() {
 	} | is G-single-realtime serializable
 }
 
-@test "a lost write is G0-realtime, and serializable" {
+@test "a lost append is G0-realtime, and serializable" {
 	{
 		whole 1 '[["append","x",1]]'
 		whole 2 '[["append","x",2]]'
@@ -143,6 +143,68 @@ is() {
 		beside '[["append","x",1]]' '[["append","x",1]]' '[["append","x",2]]' '[["append","x",2]]'
 		beside '[["r","x",null]]' '[["r","x",[1,2]]]' '[["r","x",null]]' '[["r","x",[2,1]]]'
 	} | is incompatible-order none
+}
+
+# named LEVEL: the name in JSON, and the names in the sentence, of the history on standard input.
+named() {
+	lincheck --json --level "$1" 2>/dev/null | jq -r '.contradictions[0] | .anomaly + " " + (.why | scan("[(].*?[)]"))'
+}
+
+@test "a read of half of each of two register transactions is not named G0 or G1" {
+	{
+		beside '[["w","x",2],["w","y",3]]' '[["w","x",2],["w","y",3]]' '[["w","x",4],["w","y",5]]' '[["w","x",4],["w","y",5]]'
+		whole 3 '[["r","y",null],["r","x",null]]' '[["r","y",5],["r","x",2]]'
+	} >history
+	assert_equal "$(levels history)" read-committed
+	for level in strict-serializable serializable snapshot-isolation; do
+		assert_equal "$(named "$level" <history)" 'G-single-or-worse (G-single-or-worse)'
+	done
+}
+
+@test "a read skew is named only if the reads fix the version order" {
+	skew() {
+		whole 1 '[["w","x",1],["w","y",1]]'
+		beside "$1" "$1" '[["r","x",null],["r","y",null]]' '[["r","x",1],["r","y",2]]'
+	}
+	assert_equal "$(skew '[["r","x",1],["w","x",2],["w","y",2]]' | named serializable)" 'G-single (G-single, read skew)'
+	assert_equal "$(skew '[["w","x",2],["w","y",2]]' | named serializable)" 'G-single-or-worse (G-single-or-worse)'
+}
+
+@test "two reads of one key that differ are a non-repeatable read" {
+	beside '[["w","x",1]]' '[["w","x",1]]' '[["r","x",null],["r","x",null]]' '[["r","x",null],["r","x",1]]' >history
+	assert_equal "$(named serializable <history)" 'G-single (G-single, non-repeatable read)'
+}
+
+@test "interleaved appends are G0, not an intermediate read" {
+	{
+		beside '[["append","x",1],["append","x",3]]' '[["append","x",1],["append","x",3]]' \
+			'[["r","y",null],["append","x",2]]' '[["r","y",null],["append","x",2]]'
+		whole 3 '[["r","x",null]]' '[["r","x",[1,2,3]]]'
+	} >history
+	for level in serializable snapshot-isolation read-uncommitted; do
+		assert_equal "$(named "$level" <history)" 'G0 (G0, dirty write)'
+	done
+}
+
+@test "reads that disagree on an append of unknown outcome are not a lost update" {
+	{
+		txn 1 invoke '[["append","x",1],["append","x",2]]'
+		whole 2 '[["append","x",3],["r","x",null],["append","x",4],["r","x",null]]' \
+			'[["append","x",3],["r","x",[3]],["append","x",4],["r","x",[3,4]]]'
+		whole 2 '[["r","x",null],["append","x",5]]' '[["r","x",[1,2]],["append","x",5]]'
+	} >history
+	assert_equal "$(named serializable <history)" 'incompatible-order (incompatible-order)'
+}
+
+@test "at read uncommitted, a cas can find another value only if some transaction wrote one" {
+	{
+		echo '{"process":1,"type":"invoke","f":"cas","key":"x","value":[2,3]}'
+		echo '{"process":1,"type":"fail","f":"cas","key":"x","value":[2,3],"code":22}'
+		whole 2 '[["w","x",2]]'
+	} >history
+	assert_equal "$(levels history)" none
+	{ txn 3 invoke '[["w","x",4]]' && txn 3 fail '[["w","x",4]]'; } >>history
+	assert_equal "$(levels history)" read-uncommitted
 }
 
 @test "the picture is titled by the level that was asked for" {

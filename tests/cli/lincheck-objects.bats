@@ -191,7 +191,7 @@ is_wrong() {
 	did 1 pop null 2 | is_right --model stack --initial '[1,2]'
 	did 1 read null 4 | is_right --model counter --initial 4
 	run -2 --separate-stderr lincheck --model lock --initial 1 history
-	assert_regex "$stderr" "nobody has a lock at the beginning"
+	assert_regex "$stderr" "a lock has no initial value: it starts free"
 }
 
 @test "each key is an object of its own, and --order has what took effect" {
@@ -248,8 +248,8 @@ busy() {
 @test "a history of something else is refused: exit 3 with the line" {
 	did 1 enqueue 1 1 >history
 	run -3 --separate-stderr lincheck --model stack history
-	assert_equal "$stderr" "lincheck: 'history', line 2: f is \"enqueue\", which a stack has not"
+	assert_equal "$stderr" "lincheck: 'history', line 2: the stack model has no operation \"enqueue\""
 	did 1 add '"x"' null >history
 	run -3 --separate-stderr lincheck --model counter history
-	assert_equal "$stderr" "lincheck: 'history', line 2: what was added is not a whole number"
+	assert_equal "$stderr" "lincheck: 'history', line 2: the value of the add is not an integer"
 }

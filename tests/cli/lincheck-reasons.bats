@@ -58,9 +58,9 @@ why() {
 }
 
 @test "a read of what a failed transaction wrote names that transaction" {
-	why 'line 4: process 2 saw 1 of "x", which line 2 wrote, though its answer there was that it failed (G1a, aborted read)' \
+	why 'line 4: client 2 read 1 from "x", but the write of that value failed on line 2 (G1a, aborted read)' \
 		< <(txn 1 invoke '[["w","x",1]]'; txn 1 fail '[["w","x",1]]'; txn 2 invoke '[["r","x",null]]'; txn 2 ok '[["r","x",1]]')
-	why 'line 4: process 2 saw 7 of "x", which line 2 wrote, though its answer there was that it failed (G1a, aborted read)' \
+	why 'line 4: client 2 read 7 from "x", but the write of that value failed on line 2 (G1a, aborted read)' \
 		< <(txn 1 invoke '[["append","x",7]]'; txn 1 fail '[["append","x",7]]'
 		    txn 2 invoke '[["r","x",null]]'; txn 2 ok '[["r","x",[7]]]')
 }
@@ -125,13 +125,13 @@ why() {
 }
 
 @test "a circle of transactions has the name that people know, and a reason for each step" {
-	why 'lines 3 and 4 would have to come before each other, in a circle (G2, write skew): line 4 wrote 1 to "x", which line 3 did not see yet; line 3 wrote 1 to "y", which line 4 did not see yet' < <(
+	why 'lines 3 and 4 form a dependency cycle (G2, write skew): line 4 wrote 1 to "x", which line 3 did not see; line 3 wrote 1 to "y", which line 4 did not see' < <(
 		txn 1 invoke '[["r","x",null],["w","y",1]]'
 		txn 2 invoke '[["r","y",null],["w","x",1]]'
 		txn 1 ok '[["r","x",null],["w","y",1]]'
 		txn 2 ok '[["r","y",null],["w","x",1]]'
 	)
-	why 'lines 5 and 6 would have to come before each other, in a circle (G-single, lost update): line 6 wrote 12 to "x", which line 5 did not see yet; line 5 wrote 11 to "x", which line 6 did not see yet' < <(
+	why 'lines 5 and 6 form a dependency cycle (G-single, lost update): line 6 wrote 12 to "x", which line 5 did not see; line 5 wrote 11 to "x", which line 6 did not see' < <(
 		txn 1 invoke '[["w","x",10]]'
 		txn 1 ok '[["w","x",10]]'
 		txn 1 invoke '[["r","x",null],["w","x",11]]'
@@ -139,13 +139,13 @@ why() {
 		txn 1 ok '[["r","x",10],["w","x",11]]'
 		txn 2 ok '[["r","x",10],["w","x",12]]'
 	)
-	why 'lines 3 and 4 would have to come before each other, in a circle (G-single, lost update): line 4 appended 2 to "x", which line 3 did not see yet; line 3 appended 1 to "x", which line 4 did not see yet' < <(
+	why 'lines 3 and 4 form a dependency cycle (G-single, lost update): line 4 appended 2 to "x", which line 3 did not see; line 3 appended 1 to "x", which line 4 did not see' < <(
 		txn 1 invoke '[["r","x",null],["append","x",1]]'
 		txn 2 invoke '[["r","x",null],["append","x",2]]'
 		txn 1 ok '[["r","x",null],["append","x",1]]'
 		txn 2 ok '[["r","x",null],["append","x",2]]'
 	)
-	why 'lines 3 and 4 would have to come before each other, in a circle (G0, dirty write): line 4 appended 2 to "x" after what line 3 appended, as line 6 shows; line 3 appended 1 to "y" after what line 4 appended, as line 6 shows' < <(
+	why 'lines 3 and 4 form a dependency cycle (G0, dirty write): line 4 appended 2 to "x" after the append of line 3, as line 6 shows; line 3 appended 1 to "y" after the append of line 4, as line 6 shows' < <(
 		txn 1 invoke '[["append","x",1],["append","y",1]]'
 		txn 2 invoke '[["append","x",2],["append","y",2]]'
 		txn 1 ok '[["append","x",1],["append","y",1]]'
@@ -156,7 +156,7 @@ why() {
 }
 
 @test "a transaction that saw what is written only later is told with the line of that" {
-	why 'line 2: process 1 saw 7 of "x", but nothing writes that value before line 3' < <(
+	why 'line 2: client 1 read 7 from "x", but the first write of that value starts on line 3' < <(
 		txn 1 invoke '[["r","x",null]]'
 		txn 1 ok '[["r","x",7]]'
 		for process in 2 3; do

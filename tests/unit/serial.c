@@ -134,8 +134,8 @@ static void of_lists_what_was_never_seen_comes_after_what_was(void **state)
 	assert_serializable("1-9 a x 2\n" "2-8 l x -, a x 1\n" "3-4 l x -\n", "T2 T1 T0");
 	assert_serializable("", "");
 	assert_serializable("1-2 l x -\n", "T0");
-	/* A part that was not seen comes after all that was; and who saw the others saw the midst. */
-	assert_anomaly("1-5 a x 1, a x 3\n" "2-6 a x 2\n" "3-4 l x 1.2\n", "G1b", "T2 saw-midst x 1, T0 was-seen x 3");
+	/* An append that was not seen comes after all that were, so these appends interleave. */
+	assert_anomaly("1-5 a x 1, a x 3\n" "2-6 a x 2\n" "3-4 l x 1.2\n", "G0", "T0 ww x 2, T1 ww x 3");
 }
 
 static void of_lists_an_unknown_outcome_is_what_was_seen_of_it(void **state)
@@ -163,11 +163,11 @@ static void of_several_cycles_the_plainest_is_shown(void **state)
 static void of_registers_cycles_have_the_names_of_their_steps(void **state)
 {
 	(void)state;
-	/* The last of x is 1 and that of y is 2, so each transaction overwrote the other's. */
+	/* Either each writer overwrote the other, or the reader saw half of one: neither is proved. */
 	assert_anomaly("1-3 w x 1, w y 1\n" "2-4 w x 2, w y 2\n" "5-6 r x 1, r y 2\n",
-		       "G0", "T0 ww y 2, T1 ww x 1");
-	/* As they replaced what they read. */
-	assert_anomaly("1-7 w x 1, r y 2, w y 1\n" "2-6 r x 1, w x 2, w y 2\n", "G0", "T0 ww x 2, T1 ww y 1");
+		       "G-single-or-worse", "T0 ww y 2, T1 ww x 1");
+	/* Each read the other's write, which proves G1c in any version order. */
+	assert_anomaly("1-7 w x 1, r y 2, w y 1\n" "2-6 r x 1, w x 2, w y 2\n", "G1c", "T0 ww x 2, T1 ww y 1");
 	assert_anomaly("1-3 w x 1, r y 1\n" "2-4 w y 1, r x 1\n", "G1c", "T0 wr x 1, T1 wr y 1");
 	assert_anomaly("1-3 w x 1, w y 1\n" "2-4 r x -, r y 1\n", "G-single", "T0 wr y 1, T1 rw x 1");
 	assert_anomaly("1-3 r x -, w y 1\n" "2-4 r y -, w x 1\n", "G2", "T0 rw x 1, T1 rw y 1");
@@ -180,7 +180,7 @@ static void of_registers_cycles_with_real_time_say_so(void **state)
 	assert_anomaly("1-2 r x 1\n" "3-4 w x 1\n", "G1c-realtime", "T0 rt, T1 wr x 1");
 	assert_anomaly("1-2 w x 1\n" "3-4 r x -\n", "G-single-realtime", "T0 rt, T1 rw x 1");
 	assert_anomaly("1-2 w x 1\n" "3-4 w x 2\n" "5-6 r x 1\n", "G-single-realtime", "T1 rt, T2 rw x 2");
-	assert_anomaly("1-2 r x 2, w x 1\n" "3-4 w x 2\n", "G0-realtime", "T0 rt, T1 ww x 1");
+	assert_anomaly("1-2 r x 2, w x 1\n" "3-4 w x 2\n", "G1c-realtime", "T0 rt, T1 ww x 1");
 	assert_anomaly("1-10 w x 1\n" "2-9 r x 1, r y -\n" "3-4 w y 1\n" "5-6 r x -\n",
 		       "G2-realtime", "T0 wr x 1, T1 rw y 1, T2 rt, T3 rw x 1");
 }
@@ -202,7 +202,7 @@ static void of_registers_the_order_of_versions_is_found(void **state)
 	assert_serializable("1-8 w x 1\n" "2-7 w x 2\n" "3-4 r x 2\n" "5-6 r x 1\n", "T1 T2 T0 T3");
 	assert_serializable("1-8 w x 1, w y 1\n" "2-7 w x 2, w y 2\n" "3-4 r x 2\n" "5-6 r y 1\n", "T1 T2 T0 T3");
 	assert_anomaly("1-8 w x 1, w y 1\n" "2-7 w x 2, w y 2\n" "3-4 r x 2\n" "5-6 r x 1\n" "9-10 r y 2\n",
-		       "G0-realtime", "T0 ww y 2, T1 ww x 1");
+		       "G-single-realtime", "T0 ww y 2, T1 ww x 1");
 }
 
 static void of_registers_an_unknown_outcome_happened_if_it_must_have(void **state)

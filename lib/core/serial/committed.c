@@ -23,15 +23,27 @@ bool committed_failures(struct serial *s)
 		if (!v)
 			return false;
 		s->keys[key].failed = v->failed = true;
+		s->keys[key].micros++;
+		v->micros++;
 	}
 	return true;
 }
 
-static bool is_written(const struct serial *s, uint32_t key, uint32_t number)
+static uint32_t times_written(const struct serial *s, uint32_t key, uint32_t number)
 {
-	uint32_t of_whole = key_in_whole(s, key);
+	uint32_t v = value_find(s, key, number);
 
-	return value_find(s, key, number) != NONE || (of_whole != NONE && value_find(s->whole, of_whole, number) != NONE);
+	return v == NONE ? 0 : s->values[v].micros;
+}
+
+/* True if the initial state or any write, of any outcome, fits the read.  `key` is its key in the whole. */
+static bool is_written(const struct serial *whole, uint32_t key, const struct read *r)
+{
+	uint32_t same = times_written(whole, key, r->number), deletes = times_written(whole, key, SERIAL_MISSING);
+
+	if (read_fits(r->kind, r->number, SERIAL_MISSING))
+		return true;
+	return r->kind == SERIAL_READ ? same : whole->keys[key].micros > same + (r->number ? deletes : 0);
 }
 
 bool uncommitted_reads(struct serial *s, uint32_t txn)
@@ -40,7 +52,7 @@ bool uncommitted_reads(struct serial *s, uint32_t txn)
 		struct read *r = &s->reads[i];
 
 		r->of = READ_DROPPED;
-		if (r->kind == SERIAL_READ && r->number != SERIAL_MISSING && !is_written(s, r->key, r->number))
+		if (s->whole ? !is_written(s->whole, key_in_whole(s, r->key), r) : !is_written(s, r->key, r))
 			return step_add(s, txn, SERIAL_SAW_NOTHING_WRITTEN, r->key, r->number);
 	}
 	return true;

@@ -276,10 +276,10 @@ static bool hunt_new(struct hunt *h, struct memory *m)
 bool cycle_find(struct serial *s)
 {
 	struct hunt h = { .s = s, .g = &s->graph };
-	bool done = hunt_new(&h, &s->scratch);
+	bool done = !s->graph.cyclic || hunt_new(&h, &s->scratch);
 
 	assert(s->graph.nodes < UINT32_MAX / 2);
-	for (size_t i = 0; done && !s->step_count && i < sizeof(kinds) / sizeof(*kinds); i++) {
+	for (size_t i = 0; done && s->graph.cyclic && !s->step_count && i < sizeof(kinds) / sizeof(*kinds); i++) {
 		h.kind = &kinds[i];
 		s->figures.steps += s->graph.nodes;
 		if (components(&h))

@@ -31,8 +31,7 @@ static bool show_cycle(struct serial *s)
 		for (uint32_t j = 0; done && j < n; j++)
 			done = edge_add(s, edge[j].from, edge[j].to, LABEL_WHY(edge[j].label), LABEL_WRITE(edge[j].label));
 	}
-	done = done && graph_make(s);
-	return done && (!s->graph.cyclic || cycle_find(s));
+	return done && graph_make(s) && cycle_find(s);
 }
 
 bool solver_infer(struct serial *s)

@@ -12,6 +12,7 @@
  *     clauses.c, solve.c      the search for the open choices: conflict-driven clause learning, modulo acyclicity
  *     interleave.c  versions that the order found has interleaved                           -> more of them
  *     shrink.c      a contradiction -> the least one
+ *     prove.c       a cycle -> the anomaly that every version order shows
  *     committed.c   the levels below serializable, in place of all from blocks.c on but the graph and its cycles
  *     snapshot.c    snapshot isolation as the serializability of other transactions
  *     serial.c      one after the other
@@ -97,6 +98,7 @@ struct list {
 	const uint32_t *value;
 	uint32_t count, own;                    /* values; how many it had appended itself */
 	uint32_t others;                        /* values before those */
+	bool implied;                           /* as in serial_micro */
 	uint32_t append;                        /* the transaction's first write there, or NONE */
 	uint32_t next_of_key;
 };
@@ -216,7 +218,7 @@ struct serial {
 	struct memory memory;                   /* owns this struct; a part's is a scope of the whole's */
 	struct memory search;                   /* scope until serial_clear: work, candidates, blocks, graph, solver */
 	struct memory scratch;                  /* scope until the current function of a stage returns */
-	const struct serial_txn *all;
+	const struct serial_txn *all, *given;   /* the same, unless snapshot.c has split those that were given */
 	const struct serial *whole;             /* of a part */
 	const uint32_t *member;                 /* of a part: its transactions in `all` */
 	uint32_t txns;
@@ -355,8 +357,7 @@ enum { SNAPSHOT_TIMES = 4 };                    /* as many micro-operations, at 
 CHECKED bool snapshot_split(struct serial *);
 void snapshot_order(struct serial *);
 CHECKED bool snapshot_translate(struct serial *);
-const struct serial_step *snapshot_steps(const struct serial *, uint32_t *count);
-const uint32_t *snapshot_members(const struct serial *, uint32_t *count);
+struct serial_step *snapshot_steps(const struct serial *, uint32_t *count);     /* at any level */
 
 /* graph.c; an edge that the level does not mind is left out. */
 uint32_t node_add(struct serial *);
@@ -428,10 +429,12 @@ CHECKED bool solver_infer(struct serial *);
 /* interleave.c: along the order, from a node to another: is there more to be decided?  Nodes `nodes` are its ends. */
 CHECKED bool interleave_look(struct serial *, uint32_t from, uint32_t to, bool *more);
 
-/* result.c: who took effect, in the graph's order. */
+/* result.c: who took effect, in the graph's order.  Ends with serial_clear. */
 CHECKED bool order_make(struct serial *);
 
-/* cycle.c: the best cycle there is, into the steps. */
+/* cycle.c: the best cycle, if there is one, into the steps. */
 CHECKED bool cycle_find(struct serial *);
+/* prove.c: names the final contradiction, if it is a cycle. */
+CHECKED bool prove_cycle(struct serial *);
 
 #endif

@@ -215,7 +215,8 @@ static bool read_edges(struct serial *s, const struct versions *v, const struct 
 
 	if (w != NONE && s->writes[w].txn == l->txn)
 		return step_add(s, l->txn, SERIAL_SAW_ITS_FUTURE, l->key, s->writes[w].number);
-	if (w != NONE && s->writes[w].next != NONE)
+	/* A list that ends with a value from outside the part is not an intermediate version of w's transaction. */
+	if (w != NONE && s->writes[w].next != NONE && !l->implied && l->value[l->others - 1] == s->writes[w].number)
 		return step_add(s, l->txn, SERIAL_SAW_MIDST, l->key, s->writes[w].number) &&
 		       step_add(s, s->writes[w].txn, SERIAL_WAS_SEEN, l->key, s->writes[s->writes[w].next].number);
 	if (w != NONE && !edge_add(s, s->writes[w].txn, l->txn, SERIAL_WR, w))

@@ -221,7 +221,8 @@ static bool scan_list(struct serial *s, uint32_t txn, uint32_t key, const struct
 	if (!MEMORY_RESERVE(&s->memory, s->lists, s->list_room, s->list_count + 1))
 		return false;
 	l = &s->lists[s->list_count];
-	*l = (struct list){ .txn = txn, .key = key, .value = m->list, .append = NONE, .next_of_key = k->first_list };
+	*l = (struct list){ .txn = txn, .key = key, .value = m->list, .append = NONE, .next_of_key = k->first_list,
+			    .implied = m->implied };
 	/* READ of missing is the list of none. */
 	l->count = l->others = m->kind == SERIAL_READ_LIST ? m->count : 0;
 	if (own_write(s, txn, key) != NONE) {

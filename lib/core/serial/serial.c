@@ -31,7 +31,7 @@ static struct serial *serial_make(const struct serial_txn *all, struct memory me
 		return NULL;
 	s->memory = memory;
 	s->search.parent = s->scratch.parent = &s->memory;
-	s->all = all;
+	s->all = s->given = all;
 	return s;
 }
 
@@ -118,45 +118,19 @@ static bool run_edges(struct serial *s, uint32_t key)
 	return s->level ? committed_edges(s, key) : blocks_edges(s, key);
 }
 
-struct part {
-	uint32_t count;                         /* of which the stage is made */
-	bool (*run)(struct serial *, uint32_t);
+static bool run_happened(struct serial *s, uint32_t txn)
+{
+	return s->level == SERIAL_READ_UNCOMMITTED ? uncommitted_reads(s, txn) : registers_happened(s, txn);
+}
+
+/* The stages that take one transaction, or one key, at a time. */
+static const struct part { bool (*run)(struct serial *, uint32_t); bool by_key; } parts[STAGE_YES] = {
+	[STAGE_KEYS] = { scan_keys, false }, [STAGE_SCAN] = { scan_txn, false },
+	[STAGE_LISTS] = { lists_compare, true }, [STAGE_HAPPENED] = { run_happened, false },
+	[STAGE_CANDIDATES] = { registers_candidates, true }, [STAGE_SETTLE] = { registers_settle, false },
+	[STAGE_EDGES] = { run_edges, true }, [STAGE_ORDERS] = { choices_orders, true },
+	[STAGE_ABSENT] = { choices_absent, false }, [STAGE_READS] = { choices_reads, false },
 };
-
-static struct part part_of(const struct serial *s)
-{
-	switch (s->stage) {
-	case STAGE_KEYS:
-		return (struct part){ s->txns, scan_keys };
-	case STAGE_SCAN:
-		return (struct part){ s->txns, scan_txn };
-	case STAGE_LISTS:
-		return (struct part){ s->key_count, lists_compare };
-	case STAGE_HAPPENED:
-		return (struct part){ s->txns, s->level == SERIAL_READ_UNCOMMITTED ? uncommitted_reads : registers_happened };
-	case STAGE_CANDIDATES:
-		return (struct part){ s->key_count, registers_candidates };
-	case STAGE_SETTLE:
-		return (struct part){ s->txns, registers_settle };
-	case STAGE_EDGES:
-		return (struct part){ s->key_count, run_edges };
-	case STAGE_ORDERS:
-		return (struct part){ s->key_count, choices_orders };
-	case STAGE_ABSENT:
-		return (struct part){ s->txns, choices_absent };
-	case STAGE_READS:
-		return (struct part){ s->txns, choices_reads };
-	default:
-		return (struct part){ 0, NULL };
-	}
-}
-
-static uint64_t cost_of(const struct serial *s)
-{
-	if (s->stage == STAGE_LISTS || s->stage == STAGE_CANDIDATES || s->stage == STAGE_EDGES || s->stage == STAGE_ORDERS)
-		return s->keys[s->next].micros + UINT64_C(1);
-	return txn_at(s, s->next)->count + UINT64_C(1);
-}
 
 /* Below serializable the open choices are no matter. */
 static enum stage stage_after(const struct serial *s)
@@ -173,10 +147,11 @@ static enum stage stage_after(const struct serial *s)
 /* Through a stage of many parts. */
 static bool run_parts(struct serial *s, uint64_t *steps)
 {
-	struct part part = part_of(s);
+	struct part part = parts[s->stage];
+	uint32_t count = part.by_key ? s->key_count : s->txns;
 
-	while (s->next < part.count && *steps && (!s->step_count || s->stage == STAGE_SCAN)) {
-		uint64_t cost = cost_of(s);
+	while (s->next < count && *steps && (!s->step_count || s->stage == STAGE_SCAN)) {
+		uint64_t cost = UINT64_C(1) + (part.by_key ? s->keys[s->next].micros : txn_at(s, s->next)->count);
 
 		*steps -= cost < *steps ? cost : *steps;
 		s->figures.steps += cost;
@@ -185,9 +160,9 @@ static bool run_parts(struct serial *s, uint64_t *steps)
 		memory_release(&s->scratch);
 		s->next++;
 	}
-	if (s->step_count && (s->next >= part.count || s->stage != STAGE_SCAN)) {
+	if (s->step_count && (s->next >= count || s->stage != STAGE_SCAN)) {
 		s->stage = STAGE_NO;
-	} else if (s->next >= part.count) {
+	} else if (s->next >= count) {
 		s->stage = stage_after(s);
 		s->next = 0;
 	}
@@ -198,19 +173,6 @@ static bool run_parts(struct serial *s, uint64_t *steps)
 static bool run_turns(struct serial *s)
 {
 	return solver_turns(s) && (!part_is_small(s) || solver_infer(s));
-}
-
-static bool run_cycle(struct serial *s)
-{
-	return !s->graph.cyclic || cycle_find(s);
-}
-
-static bool run_order(struct serial *s)
-{
-	if (!order_make(s))
-		return false;
-	serial_clear(s);
-	return true;
 }
 
 /* Through a stage of one part, which is not interrupted: each of them goes through the graph a few times at most. */
@@ -230,47 +192,26 @@ static bool run_whole(struct serial *s, uint64_t *steps, bool (*run)(struct seri
 
 static bool run_stage(struct serial *s, uint64_t *steps)
 {
-	switch (s->stage) {
-	case STAGE_FAILED:
-		return run_whole(s, steps, committed_failures);
-	case STAGE_TIME:
-		return run_whole(s, steps, graph_time);
-	case STAGE_GRAPH:
-		return run_whole(s, steps, graph_make);
-	case STAGE_CYCLE:
-		return run_whole(s, steps, run_cycle);
-	case STAGE_DUE:
-		return run_whole(s, steps, graph_order);
-	case STAGE_SOLVER:
-		return run_whole(s, steps, solver_begin);
-	case STAGE_TURNS:
-		return run_whole(s, steps, run_turns);
-	case STAGE_SOLVE:
+	static bool (*const whole[STAGE_YES])(struct serial *) = {
+		[STAGE_FAILED] = committed_failures, [STAGE_TIME] = graph_time, [STAGE_GRAPH] = graph_make,
+		[STAGE_CYCLE] = cycle_find, [STAGE_DUE] = graph_order, [STAGE_SOLVER] = solver_begin,
+		[STAGE_TURNS] = run_turns, [STAGE_ORDER] = order_make, [STAGE_COMMIT] = committed_order,
+	};
+
+	if (s->stage == STAGE_SOLVE)
 		return solver_run(s, steps);
-	case STAGE_ORDER:
-		return run_whole(s, steps, run_order);
-	case STAGE_COMMIT:
-		return run_whole(s, steps, committed_order);
-	default:
-		return run_parts(s, steps);
-	}
+	return whole[s->stage] ? run_whole(s, steps, whole[s->stage]) : run_parts(s, steps);
 }
 
 enum serial_state serial_run(struct serial *s, uint64_t steps)
 {
+	static const enum serial_state states[] = {
+		[STAGE_YES] = SERIAL_YES, [STAGE_NO] = SERIAL_NO, [STAGE_NO_MEMORY] = SERIAL_NO_MEMORY,
+		[STAGE_UNDECIDED] = SERIAL_UNDECIDED,
+	};
+
 	while (s->stage < STAGE_YES && steps)
 		if (!run_stage(s, &steps))
 			s->stage = STAGE_NO_MEMORY;
-	switch (s->stage) {
-	case STAGE_YES:
-		return SERIAL_YES;
-	case STAGE_NO:
-		return SERIAL_NO;
-	case STAGE_NO_MEMORY:
-		return SERIAL_NO_MEMORY;
-	case STAGE_UNDECIDED:
-		return SERIAL_UNDECIDED;
-	default:
-		return SERIAL_AGAIN;
-	}
+	return s->stage < STAGE_YES ? SERIAL_AGAIN : states[s->stage];
 }

@@ -61,6 +61,7 @@ struct serial_micro {
 	const uint32_t *list;           /* READ_LIST: `count` values; lists that begin alike may, and had better, share memory */
 	uint32_t count;
 	bool unknown;                   /* a read whose result is not known */
+	bool implied;                   /* snapshot.c has added this read; no client made it */
 };
 
 static inline bool serial_is_write(const struct serial_micro *m)
@@ -118,7 +119,8 @@ struct serial_step {
 	uint32_t txn;
 	enum serial_why why;
 	uint32_t key, value;            /* not of SERIAL_RT and SERIAL_NO_ORDER */
-	bool by_time;                   /* of SERIAL_WW and SERIAL_RW: that the versions are in this order is known by real time */
+	const char *proved;             /* in the first step of a cycle: see serial_anomaly */
+	bool by_reads;                  /* there too: the proof needs only one rw edge and wr edges */
 };
 
 struct serial;
@@ -152,8 +154,9 @@ const uint32_t *serial_members(const struct serial *, uint32_t *count);
 bool serial_at_any_time(const struct serial *);
 
 /*
- * The name of a contradiction (Adya, 1999; Elle): G0, G1a, G1b, G1c, G-single, G2, of a cycle with "-realtime" if it rests on
- * real time; or incompatible-order, duplicate-elements, future-read, internal, no-order.
+ * The name of a contradiction (Adya, 1999; Elle).  A cycle has the name that holds for every version order (prove.c).
+ * Otherwise: G1a (also if no write of the value failed), G1b, incompatible-order, duplicate-elements, future-read,
+ * internal, or no-order.
  */
 const char *serial_anomaly(const struct serial_step *, uint32_t count);
 

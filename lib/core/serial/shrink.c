@@ -15,7 +15,7 @@
 
 enum {
 	REACH_PLAIN = 16,               /* so far a contradiction that is a cycle is looked for */
-	CYCLE_NAMES = 8,
+	CYCLE_KINDS = 8,
 };
 
 enum shrink_stage { SHRINK_WIDEN, SHRINK_REDUCE, SHRINK_ANY_TIME, SHRINK_DONE };
@@ -37,15 +37,13 @@ struct shrink {
 /* Cycles in the order of cycle.c; then the others. */
 static uint32_t plainness(const struct serial_step *step, uint32_t count)
 {
-	static const char *const names[CYCLE_NAMES] = {
-		"G0", "G1c", "G-single", "G2", "G0-realtime", "G1c-realtime", "G-single-realtime", "G2-realtime",
-	};
-	const char *name = serial_anomaly(step, count);
+	uint32_t n[SERIAL_NO_ORDER + 1] = { 0 };
 
-	for (uint32_t i = 0; i < CYCLE_NAMES; i++)
-		if (!strcmp(name, names[i]))
-			return i + 1;
-	return strcmp(name, "no-order") ? 0 : CYCLE_NAMES + 1;
+	if (!count || step->why > SERIAL_RT)
+		return count && step->why < SERIAL_WAS_SEEN ? 0 : CYCLE_KINDS + 1;
+	for (uint32_t i = 0; i < count; i++)
+		n[step[i].why]++;
+	return 1 + (n[SERIAL_RT] ? CYCLE_KINDS / 2 : 0) + (n[SERIAL_RW] > 1 ? 3 : n[SERIAL_RW] ? 2 : n[SERIAL_WR] > 0);
 }
 
 /* --- What it begins with --- */
@@ -55,7 +53,7 @@ static bool seed_add(struct serial *s, uint32_t txn)
 	struct shrink *k = s->shrink;
 
 	assert(txn == NONE || txn < s->txns);
-	if (txn == NONE || s->life[txn] < LIFE_OPTIONAL)
+	if (txn == NONE)
 		return true;
 	if (!MEMORY_RESERVE(&s->memory, k->seed, k->seed_room, k->seeds + 1))
 		return false;
@@ -249,13 +247,6 @@ static void begin_pieces(struct shrink *k, uint32_t size)
 	k->smaller = false;
 }
 
-/* All of the set, nothing left out. */
-static void begin_any_time(struct shrink *k)
-{
-	k->stage = SHRINK_ANY_TIME;
-	k->at = k->set_count;
-}
-
 static void widened(struct serial *s, bool contradicts)
 {
 	struct shrink *k = s->shrink;
@@ -285,16 +276,7 @@ static void reduced(struct shrink *k, bool contradicts)
 	else if (k->smaller)
 		begin_pieces(k, 1);
 	else
-		begin_any_time(k);
-}
-
-/* Do they contradict each other at any time?  If they do not, a cycle's order of versions is one that real time tells. */
-static void judged_any_time(struct serial *s, enum serial_state state)
-{
-	s->members_any_time = state == SERIAL_NO;
-	for (uint32_t i = 0; state == SERIAL_YES && i < s->step_count; i++)
-		s->steps[i].by_time = s->steps[i].why == SERIAL_WW || s->steps[i].why == SERIAL_RW;
-	s->shrink->stage = SHRINK_DONE;
+		k->stage = SHRINK_ANY_TIME;     /* `at` is past the set, so its trial leaves nothing out */
 }
 
 static bool judged(struct serial *s, enum serial_state state)
@@ -304,7 +286,7 @@ static bool judged(struct serial *s, enum serial_state state)
 	bool small = s->part->txns <= PART_SMALL;
 	/* Of a large part it is not known how plain it could be; nor is it looked for far away, if it is a cycle at all. */
 	bool enough = !small || (!k->settled && (k->stage == SHRINK_REDUCE || k->reach >= REACH_PLAIN ||
-						 k->trial_count == s->txns || plain <= CYCLE_NAMES));
+						 k->trial_count == s->txns || plain <= CYCLE_KINDS));
 	bool contradicts = state == SERIAL_NO && (plain <= k->plainness || enough);
 	bool done = k->stage == SHRINK_ANY_TIME || !contradicts || keep(s);
 
@@ -317,12 +299,13 @@ static bool judged(struct serial *s, enum serial_state state)
 	s->figures.conflicts += s->part->figures.conflicts;
 	serial_free(s->part);
 	s->part = NULL;
+	s->members_any_time = k->stage == SHRINK_ANY_TIME && state == SERIAL_NO;
 	if (k->stage == SHRINK_WIDEN)
 		widened(s, contradicts);
 	else if (k->stage == SHRINK_REDUCE)
 		reduced(k, contradicts);
 	else
-		judged_any_time(s, state);
+		k->stage = SHRINK_DONE;
 	return done;
 }
 
@@ -356,5 +339,5 @@ enum serial_state serial_contradict(struct serial *s, uint64_t steps)
 	}
 	s->members = s->shrink->set;
 	s->member_count = s->shrink->set_count;
-	return snapshot_translate(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
+	return snapshot_translate(s) && prove_cycle(s) ? SERIAL_NO : SERIAL_NO_MEMORY;
 }

@@ -105,7 +105,8 @@ static void put_seen(struct snapshot *p, const struct serial_txn *t)
 
 		if (m->kind == SERIAL_APPEND && id != NONE && !find_write(t, m->key, m))
 			put(p, (struct serial_micro){ .kind = SERIAL_READ_LIST, .key = m->key, .count = p->place[id],
-						      .list = p->longest[numbering_find(&p->keys, m->key)]->list });
+						      .list = p->longest[numbering_find(&p->keys, m->key)]->list,
+						      .implied = true });
 	}
 }
 
@@ -296,16 +297,16 @@ static void translate_members(struct serial *s)
 			p->member[p->members++] = p->origin[s->members[i]];
 }
 
-const struct serial_step *snapshot_steps(const struct serial *s, uint32_t *count)
+struct serial_step *snapshot_steps(const struct serial *s, uint32_t *count)
 {
-	*count = s->snapshot->steps;
-	return s->snapshot->step;
+	*count = s->snapshot ? s->snapshot->steps : s->step_count;
+	return s->snapshot ? s->snapshot->step : s->steps;
 }
 
-const uint32_t *snapshot_members(const struct serial *s, uint32_t *count)
+const uint32_t *serial_members(const struct serial *s, uint32_t *count)
 {
-	*count = s->snapshot->members;
-	return s->snapshot->member;
+	*count = s->snapshot ? s->snapshot->members : s->member_count;
+	return s->snapshot ? s->snapshot->member : s->members;
 }
 
 bool snapshot_translate(struct serial *s)
