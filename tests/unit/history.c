@@ -214,7 +214,7 @@ static const struct {
 	{ "{`process`:0,`process`:1}", "byte 14: a member's name is there twice" },
 	{ "{`f`:`\xff`}", "byte 7: not UTF-8" },
 	{ "{`type`:`invoke`,`f`:`read`}", "process is missing" },
-	{ "{`process`:null,`type`:`invoke`,`f`:`read`}", "process is not a number or string" },
+	{ "{`process`:null,`type`:`invoke`,`f`:`read`}", "process is not a number or name" },
 	{ "{`process`:0,`f`:`read`}", "type is missing" },
 	{ "{`process`:0,`type`:`done`,`f`:`read`}", "type is not invoke, ok, fail or info" },
 	{ "{`process`:0,`type`:`invoke`}", "f is missing" },

@@ -306,7 +306,7 @@ static bool is_txn(const struct history *h, const struct wire_value *m)
 static int check_line(struct history *h, const struct wire_value *m, enum type *type, enum function *f)
 {
 	if (m[M_PROCESS].kind != WIRE_NUMBER && m[M_PROCESS].kind != WIRE_STRING && !(h->foreign && is_null(&m[M_PROCESS])))
-		return history_refuse(h, m[M_PROCESS].kind ? "process is not a number or string" : "process is missing");
+		return history_refuse(h, m[M_PROCESS].kind ? "process is not a number or name" : "process is missing");
 	if (is_txn(h, m))
 		*f = F_TXN;
 	else if (m[M_F].kind != WIRE_STRING)
