@@ -154,12 +154,11 @@ const char *why_proved(const struct history *h, const struct judge_contradiction
 {
 	const struct serial_step *s = c->step;
 	struct history_failure f;
+	bool failed = c->steps && history_find_failure(h, s->key, s->value, &f);
 
 	if (c->steps && s->why == SERIAL_SAW_NOTHING_WRITTEN)
-		return saw_other(h, s) ? "no-order" : history_find_failure(h, s->key, s->value, &f) ? "G1a" : "garbage-read";
-	if (c->steps && s->why == SERIAL_SAW_MIDST && history_find_failure(h, s->key, s->value, &f))
-		return "G1";
-	return serial_anomaly(s, c->steps);
+		return saw_other(h, s) ? "no-order" : failed ? "G1a" : "garbage-read";
+	return failed && s->why == SERIAL_SAW_MIDST ? "G1" : serial_anomaly(s, c->steps);
 }
 
 /* A common name (Berenson et al., 1995; Adya, 1999) needs the proved anomaly, and some need a shape of the cycle. */
