@@ -78,6 +78,7 @@ static void on_stderr(void *owner)
 {
 	struct child *c = owner;
 
+	router_look(&c->port.net->router);
 	if (!words_read(&c->words, c->err->fd))
 		end_stderr(c);
 }

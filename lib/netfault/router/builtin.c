@@ -91,7 +91,7 @@ static void serve(struct router_inside *i, const char *line, size_t len, struct 
 	i->end.lines++;
 	if (!i->service)
 		maelstrom_answer(i->end.router->options->workload, i->end.router->now_ns, line, len);
-	else if (!wire_parse(&request, line, len) && request.in_reply_to.kind == WIRE_ABSENT)
+	else if (!wire_parse(&request, line, len))
 		service_answer(i->service, &request, answers);
 }
 
