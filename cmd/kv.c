@@ -125,9 +125,10 @@ static const struct verb {
 	{ { "change", "INSTANCE [FROM TO]", "set a Paxos register to TO if its value is FROM, and print its value",
 	    "raw json", NULL, NULL }, command_change, 1, 3, NULL },
 
-	{ { "net", "FAULT ... | links | nodes | peer NODE=ADDR | group NAME=ADDR | forget NODE",
-	    "inject and heal faults, list faults or nodes, or set the address of a peer or group", NULL,
-	    "partition one-way isolate crash restart pause resume skew heal calm links peer forget", "Network" },
+	{ { "net", "FAULT ... | faults | links | nodes | proxies | CHANGE",
+	    "inject, heal or list faults, or list nodes or proxies; a CHANGE is peer NODE=ADDR, group NAME=ADDR, forget NODE, "
+	    "proxy NAME=LISTEN=SERVER or unproxy NODE", NULL,
+	    "partition one-way isolate crash restart pause resume skew heal calm faults links peer forget proxy unproxy proxies", "Network" },
 	  command_net, 1, SIZE_MAX, NULL },
 };
 enum { VERBS = sizeof verbs / sizeof *verbs };

@@ -25,7 +25,7 @@ enum option {
 	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_CHAIN, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
 	OPT_LOCKSTEP, OPT_TWICE, OPT_VIRTUAL, OPT_LOOK, OPT_CLIENT, OPT_SCRATCH, OPT_LOSE_UNSYNCED,
 	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP,
-	OPT_TCP, OPT_MAELSTROM, OPT_SERVICE, OPT_WORKLOAD,
+	OPT_TCP, OPT_PROXIES, OPT_MAELSTROM, OPT_SERVICE, OPT_WORKLOAD,
 };
 
 #define DAY_NS (UINT64_C(24) * 3600 * 1000000000)
@@ -37,6 +37,7 @@ static const struct opt options[] = {
 	{ OPT_GROUP, "group", "GROUP", "NAME=COUNT nodes NAME.1, NAME.2, ... that run COMMAND; or one elsewhere, as NAME=ADDR[,ADDR...]",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_TCP, "tcp", "WIRE", "PORT=HOST:PORT: take connections at this port, and pass them on to that server, with faults", OPT_TEXT, NULL, NULL },
+	{ OPT_PROXIES, "proxies", NULL, "start without a --tcp proxy; add proxies with 'kv net proxy'", OPT_TEXT, NULL, NULL },
 	{ OPT_LISTEN, "listen", "ADDR", "take clients and other netfaults at unix:PATH or tcp:HOST:PORT", OPT_TEXT, NULL, NULL },
 	{ OPT_LISTEN_CONTROL, "listen-control", "ADDR", "take there only what changes members, leadership or the network",
 	  OPT_TEXT, NULL, NULL },
@@ -200,6 +201,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_KEEP: net->keep = s->seeds.keep = o->argument; break;
 	case OPT_STOP: net->stop = true; break;
 	case OPT_TCP: net_setup_tcp(setup, o); break;
+	case OPT_PROXIES: net->proxies = true; break;
 	case OPT_MAELSTROM: break;
 	case OPT_SERVICE: net_setup_service(setup, o); break;
 	case OPT_WORKLOAD: maelstrom_read(&setup->workload, o); break;

@@ -36,14 +36,15 @@ static const struct wire_line *call(struct command *c, struct request *r)
 
 /* --- Questions, which may be asked again --- */
 
-/* In the format of a plan, each without its time. */
-static void links(struct command *c)
+/* links, faults and proxies: one JSON object per line. */
+static void list(struct command *c)
 {
-	struct wire_walk faults = data_array(c, call(c, &(struct request){ .type = "links" }), "faults");
-	struct wire_value fault;
+	const char *type = c->operand[0], *field = strcmp(type, "proxies") ? "faults" : type;
+	struct wire_walk all = data_array(c, call(c, &(struct request){ .type = type }), field);
+	struct wire_value element;
 
-	while (wire_walk_next(&faults, &fault)) {
-		value_print(&fault, true, true);
+	while (wire_walk_next(&all, &element)) {
+		value_print(&element, true, true);
 		putchar('\n');
 	}
 }
@@ -75,15 +76,9 @@ static void nodes(struct command *c)
 
 /* --- Nodes elsewhere: to say it twice does no harm --- */
 
-static void tell(struct command *c, const char *type, const char *node, const char *address, bool group)
+static void put_text(struct request *r, const char *name, const char *text)
 {
-	struct request r = { .type = type };
-
-	wire_put_string(request_field(&r, "node"), node, strlen(node));
-	if (address)
-		wire_put_string(request_field(&r, "address"), address, strlen(address));
-	request_flag(&r, "group", group);
-	call(c, &r);
+	wire_put_string(request_field(r, name), text, strlen(text));
 }
 
 /* A node at one address, or a group at the first that answers of several. */
@@ -91,6 +86,7 @@ static void peer(struct command *c)
 {
 	char *text = c->operand[1], *equals = c->operands == 2 ? strchr(text, '=') : NULL;
 	bool group = !strcmp(c->operand[0], "group");
+	struct request r = { .type = "peer" };
 	struct address address;
 	const char *why;
 
@@ -102,31 +98,59 @@ static void peer(struct command *c)
 		why = address_list_wrong(equals + 1);
 	if (why || (!group && address_parse(&address, equals + 1, &why)))
 		die_usage("net %s '%s=%s': %s", c->operand[0], text, equals + 1, why);
-	tell(c, "peer", text, equals + 1, group);
-}
-
-static void forget(struct command *c)
-{
-	const char *why;
-
-	if (c->operands != 2)
-		die_usage("net forget takes NODE");
-	why = wire_name_wrong(c->operand[1]);
-	if (why)
-		die_usage("net forget '%s': %s", c->operand[1], why);
-	tell(c, "forget", c->operand[1], NULL, false);
+	put_text(&r, "node", text);
+	put_text(&r, "address", equals + 1);
+	request_flag(&r, "group", group);
+	call(c, &r);
 }
 
 /* --- Orders --- */
 
-/* Connected, or the end. */
-static void connect_until(struct command *c, uint64_t deadline_ns)
+/* Sends the request once, and returns its reply.  Only the connection is retried. */
+static const struct wire_line *call_once(struct command *c, struct request *r)
 {
+	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
+	const struct wire_line *answer;
+
 	while (client_open(&c->client, deadline_ns)) {
 		if (!c->addresses || monotonic_ns() + PAUSE_NS >= deadline_ns)
 			command_no_answer(c, c->client.why);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);
 	}
+	answer = client_try(&c->client, r, deadline_ns);
+	if (!answer)
+		command_no_answer(c, c->client.why);
+	buf_release(&r->members);
+	return require(c, answer, r->type);
+}
+
+static void proxy(struct command *c)
+{
+	struct request r = { .type = "proxy" };
+	char *listen = c->operands == 2 ? strchr(c->operand[1], '=') : NULL, *server = listen ? strrchr(listen + 1, '=') : NULL;
+
+	if (!server)
+		die_usage("net proxy takes NAME=LISTEN=SERVER, as in db=0=localhost:5432");
+	*listen++ = *server++ = '\0';
+	put_text(&r, "node", c->operand[1]);
+	put_text(&r, "listen", listen);
+	put_text(&r, "server", server);
+	data_print_member(c, call_once(c, &r), "listen");
+}
+
+/* forget and unproxy.  Only forget can be repeated without an error. */
+static void remove_node(struct command *c)
+{
+	struct request r = { .type = c->operand[0] };
+	const char *why;
+
+	if (c->operands != 2)
+		die_usage("net %s takes NODE", r.type);
+	why = wire_name_wrong(c->operand[1]);
+	if (why)
+		die_usage("net %s '%s': %s", r.type, c->operand[1], why);
+	put_text(&r, "node", c->operand[1]);
+	(strcmp(r.type, "forget") ? call_once : call)(c, &r);
 }
 
 /* `{"type":"crash","node":"n1"}` in two: the msg_id comes between them. */
@@ -144,23 +168,20 @@ static struct request split(struct buf *text)
 
 static void order(struct command *c)
 {
-	uint64_t deadline_ns = monotonic_ns() + c->timeout_ns;
 	struct fault_order o;
 	struct plan_error error;
 	struct request r;
-	const struct wire_line *answer;
 	struct buf text = { 0 };
 
 	if (plan_words(&o, (int)c->operands, c->operand, &error))
 		die_usage("%s", error.why);
 	plan_print(&text, &o, false);
 	r = split(&text);
-	connect_until(c, deadline_ns);
-	answer = client_try(&c->client, &r, deadline_ns);
-	if (!answer)
-		command_no_answer(c, c->client.why);
-	require(c, answer, r.type);
-	buf_release(&r.members);
+	call_once(c, &r);
+	if ((o.settings.set & (FAULT_SET_RESET | FAULT_SET_RESET_RELATIVE)) == FAULT_SET_RESET && !o.settings.reset_ns)
+		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
+	if ((o.settings.set & (FAULT_SET_LIMIT | FAULT_SET_LIMIT_RELATIVE)) == FAULT_SET_LIMIT && !o.settings.limit_bytes)
+		warn("limit=0 turns the limit off; limit=+0 closes connections immediately");
 	buf_release(&text);
 	fault_order_release(&o);
 }
@@ -168,8 +189,9 @@ static void order(struct command *c)
 void command_net(struct command *c)
 {
 	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
-		{ "links", links, false }, { "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
-		{ "forget", forget, true },
+		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false }, { "nodes", nodes, false },
+		{ "peer", peer, true }, { "group", peer, true }, { "forget", remove_node, true },
+		{ "proxy", proxy, true }, { "unproxy", remove_node, true },
 	};
 
 	if (c->to)

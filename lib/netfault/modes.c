@@ -28,7 +28,7 @@ static const struct use { const char *options; unsigned modes; } uses[] = {
 	{ "client-links", PROXY | RELAY | NODES },
 	{ "service maelstrom", RELAY | NODES | LISTENING },
 	{ "drain", RELAY | REAL | LOCKSTEP | LISTENING },
-	{ "peer tcp listen listen-control listen-clients listen-peers", SOCKETS },
+	{ "peer tcp proxies listen listen-control listen-clients listen-peers", SOCKETS },
 	{ "members no-hints restart workload", NODES },
 	{ "supervise", REAL },
 	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
@@ -44,6 +44,7 @@ static const struct { const char *options, *needed; } needs[] = {
 
 static const struct { const char *option, *others; } conflicts[] = {
 	{ "twice", "judge keep" },
+	{ "proxies", "node group peer service maelstrom workload" },
 	{ "seeds", "seed trace replay twice" },
 	{ "stop", "twice seeds judge keep" },
 	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate heal-after calm" },
@@ -84,7 +85,7 @@ static enum mode mode_of(const struct net_options *o, bool workload)
 		return workload ? LOCKSTEP_WORKLOAD : LOCKSTEP;
 	if (workload)
 		return REAL_WORKLOAD;
-	return o->nodes ? REAL : o->peers ? RELAY : o->tcps ? PROXY : WIRE;
+	return o->nodes ? REAL : o->peers ? RELAY : o->proxies ? PROXY : WIRE;
 }
 
 _Noreturn static void die_without_nodes(const char *option)
@@ -124,6 +125,8 @@ void modes_check(const char *const *given, const struct net_options *o)
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
 		if (find(given, conflicts[i].option) && (option = find(given, conflicts[i].others)))
 			die_of_conflict(conflicts[i].option, option);
+	if (find(given, "proxies") && !find(given, "listen listen-control"))
+		die_usage("--proxies needs --listen-control or --listen");
 	if (o->lockstep && o->peers)
 		die_of_conflict("group NAME=ADDR", "lockstep");
 	/* The command of --draw may print the nodes.  Then the run of each seed checks them. */

@@ -51,7 +51,7 @@ struct net_group {
 /* Connections to a server that pass through here (tcp.h). */
 struct net_tcp {
 	char *name;
-	char *listen;                   /* as address.h has them */
+	char *listen;                   /* as address.h has them, or a port on loopback */
 	const char *server;
 };
 
@@ -95,6 +95,7 @@ struct net_options {
 	size_t listens;
 	const struct net_tcp *tcp;
 	size_t tcps;
+	bool proxies;                   /* --tcp or --proxies was given */
 	uint64_t drain_ms;              /* how long answers are waited for once a client's input has ended */
 	size_t queue_bytes_max;
 
@@ -133,7 +134,13 @@ struct net_options {
 /* Is it a filter for one direction of a wire, from stdin to stdout? */
 static inline bool net_is_wire(const struct net_options *o)
 {
-	return !o->nodes && !o->peers && !o->tcps;
+	return !o->nodes && !o->peers && !o->proxies;
+}
+
+/* True if proxies are its only job.  Only then can clients add and remove them. */
+static inline bool net_is_for_proxies(const struct net_options *o)
+{
+	return o->proxies && !o->nodes && !o->peers && !o->services;
 }
 
 static inline uint64_t least(uint64_t a, uint64_t b)

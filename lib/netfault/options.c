@@ -215,7 +215,6 @@ void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 {
 	const char *server = strrchr(o->argument, '='), *listen = o->argument, *equals;
 	struct net_tcp *t = &s->tcp[s->options.tcps];
-	struct buf at = { 0 };
 
 	if (!server || server == o->argument || !server[1])
 		die_usage("%s '%s': must be PORT=HOST:PORT or NAME=PORT=HOST:PORT", o->given, o->argument);
@@ -226,12 +225,11 @@ void net_setup_tcp(struct net_setup *s, const struct opt_state *o)
 		die_usage("%s '%s': give it a name, as in NAME=%s", o->given, o->argument, o->argument);
 	t->name = new_name(s, o, listen, (size_t)((equals ? equals : server) - listen));
 	listen = equals ? equals + 1 : listen;
-	buf_puts(&at, listen[strspn(listen, "0123456789")] == '=' ? "127.0.0.1:" : "");
-	buf_add(&at, listen, (size_t)(server - listen));
-	buf_putc(&at, '\0');
-	t->listen = at.at;
+	t->listen = must_strdup(listen);
+	t->listen[server - listen] = '\0';
 	t->server = server + 1;
 	s->options.tcps++;
+	s->options.proxies = true;
 }
 
 void net_setup_service(struct net_setup *s, const struct opt_state *o)

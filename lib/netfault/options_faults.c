@@ -113,7 +113,7 @@ static void check_nemesis(struct net_setup *s)
 		*nemesis &= can;
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
-	if (!all && !s->options.nodes && !s->options.tcps && *nemesis & of_processes)
+	if (!all && !s->options.nodes && !s->options.proxies && *nemesis & of_processes)
 		die_usage("--nemesis: crash, crash-all and pause need nodes here, not those of --peer");
 	if (*nemesis & ~can)
 		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");

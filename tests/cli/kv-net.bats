@@ -144,12 +144,19 @@ bodies() {
 		forget	net forget takes NODE
 		forget n4 n5	net forget takes NODE
 		forget 'n4,n5'	net forget 'n4,n5': a node's name has letters, digits and . _ : - @, 64 at the most, and is not 'net'
+		faults all	net faults takes no operands
+		proxy	net proxy takes NAME=LISTEN=SERVER, as in db=0=localhost:5432
+		proxy 0=localhost:1	net proxy takes NAME=LISTEN=SERVER, as in db=0=localhost:5432
+		unproxy	net unproxy takes NODE
+		link 'db>client' reset=+	reset '+': must be a time, as 500ms, or +500ms from now
+		link 'db>client' limit=++1	limit '++1': must be a size, as 500 or 64K, or +64K from now
+		link 'db>client' share=only:	share 'only:': must be a share of the connections, as 0.2 or 20%, or only:20% for this fault
 		heal --to n1	--to does not apply to net
 		heal --json	--json does not apply to net
 	END
 	run kv net
 	assert_failure 2
-	assert_line --index 0 "kv: net takes FAULT ... | links | nodes | peer NODE=ADDR | group NAME=ADDR | forget NODE"
+	assert_line --index 0 "kv: net takes FAULT ... | faults | links | nodes | proxies | CHANGE"
 	[ ! -s s.log ]
 }
 

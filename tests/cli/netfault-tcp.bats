@@ -126,7 +126,7 @@ spent() {
 	local wrong=(
 		"--tcp $port=localhost:1" "cannot listen at '127.0.0.1:$port': Address already in use"
 		"--tcp $at=localhost:$at" "cannot listen at '127.0.0.1:$at': this is the server's own address"
-		"--tcp 0=nowhere.invalid:80" "cannot find 'nowhere.invalid': Name or service not known"
+		"--tcp a=unix:loop=unix:./loop" "cannot listen at 'unix:loop': this is the server's own address"
 		"--tcp a=0=localhost" "--tcp 'localhost': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535"
 		"--tcp a=0=localhost:0" "--tcp 'localhost:0': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535"
 		"--tcp a=b=localhost:80" "--tcp 'b': must be a port, HOST:PORT or unix:PATH"

@@ -122,15 +122,15 @@ static void the_nodes_are_told_in_the_order_of_init_and_which_are_down(void **st
 			  "\"nodes\":[\"n1\",\"n2\",\"n10\"],\"down\":[\"n2\"]}}\n");
 }
 
-static void assert_links(const struct net_options *options, const struct fault_net *net, const char *faults)
+static void assert_links(const struct fault_net *net, const char *faults)
 {
 	struct wire_line line = asked("{\"src\":\"c1\",\"dest\":\"net\",\"body\":{\"type\":\"links\",\"msg_id\":7}}");
 	struct buf out = { 0 };
 	struct fault_out force;
 	char expected[512];
 
-	fault_net_in_force(net, SECOND, &force);
-	net_message_links(&out, &line, options, net, &force);
+	fault_net_list(net, SECOND, NULL, NULL, &force);
+	net_message_links(&out, &line, &force);
 	snprintf(expected, sizeof(expected),
 		 "{\"src\":\"net\",\"dest\":\"c1\",\"body\":{\"type\":\"links_ok\",\"in_reply_to\":7,\"faults\":[%s]}}\n", faults);
 	assert_says(&out, expected);
@@ -138,30 +138,24 @@ static void assert_links(const struct net_options *options, const struct fault_n
 
 static void what_the_options_say_of_every_link_is_in_force_until_all_is_calm(void **state)
 {
-	struct net_options options = {
-		.fault = {
-			.nodes = names, .node_count = 3, .local_count = 3, .calm_ns = FAULT_NEVER,
-			.settings = { .set = FAULT_SET_LOSS, .loss = { 0.5, 0 } },
-		},
+	struct fault_options options = {
+		.nodes = names, .node_count = 3, .local_count = 3, .calm_ns = FAULT_NEVER,
+		.settings = { .set = FAULT_SET_LOSS, .loss = { 0.5, 0 } },
 	};
 	struct fault_order pause = { .kind = FAULT_ORDER_PAUSE, .nodes = (char[]){ "n2" } }, calm = { .kind = FAULT_ORDER_CALM };
 	const char *why;
 	size_t bad;
-	struct fault_net *net = fault_net_new(&options.fault, &bad, &why);
+	struct fault_net *net = fault_net_new(&options, &bad, &why);
 	struct fault_out out;
 
 	(void)state;
 	assert_non_null(net);
-	assert_links(&options, net, "{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"}");
+	assert_links(net, "{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"}");
 	assert_null(fault_net_order(net, SECOND, &pause, &out));
-	assert_links(&options, net, "{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"},"
-				    "{\"type\":\"pause\",\"id\":1,\"node\":\"n2\"}");
-	/* A trace has its own. */
-	options.replay = "trace";
-	assert_links(&options, net, "{\"type\":\"pause\",\"id\":1,\"node\":\"n2\"}");
-	options.replay = NULL;
+	assert_links(net, "{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"},"
+			  "{\"type\":\"pause\",\"id\":1,\"node\":\"n2\"}");
 	assert_null(fault_net_order(net, SECOND, &calm, &out));
-	assert_links(&options, net, "");
+	assert_links(net, "");
 	fault_net_free(net);
 }
 

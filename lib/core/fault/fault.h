@@ -26,6 +26,7 @@ enum {
 	FAULT_COPIES_MAX = 2,
 	FAULT_LINK_STREAMS = 11,
 	FAULT_WHY_BYTES = 160,
+	FAULT_OPTIONS_ID = 1000000,     /* the id of fault_options.settings; the permanent orders have the next ids */
 };
 #define FAULT_NEVER UINT64_MAX
 #define FAULT_DELAY_NS_MAX (UINT64_C(86400) * 1000000000)       /* of one message, by distribution: a day */
@@ -76,6 +77,9 @@ enum fault_setting {
 	/* Of connections, which carry bytes: for whoever has some; messages know nothing of them. */
 	FAULT_SET_CHUNK = 256, FAULT_SET_CLOSE = 512, FAULT_SET_RESET = 1024, FAULT_SET_LIMIT = 2048, FAULT_SET_SHARE = 4096,
 	FAULT_SET_CONNECTIONS = 7936,
+	/* With RESET or LIMIT: it counts from the start of the fault, if that is later, and 0 acts immediately. */
+	FAULT_SET_RESET_RELATIVE = 8192, FAULT_SET_LIMIT_RELATIVE = 16384,
+	FAULT_SET_SHARE_ONLY = 32768,   /* with SHARE: the share applies to this order alone, not to the whole link */
 };
 
 /* All zero: a perfect link. */
@@ -94,7 +98,7 @@ struct fault_settings {
 	double share;                           /* of the connections, 0 .. 1, that all this is for */
 };
 
-/* Takes over what `over` sets. */
+/* Takes over what `over` sets, except a share that applies to `over` alone. */
 void fault_settings_add(struct fault_settings *, const struct fault_settings *over);
 /* Does it nothing to any message? */
 bool fault_settings_none(const struct fault_settings *);
@@ -188,7 +192,7 @@ struct fault_order {
 	size_t line;                    /* of a plan's file, from 1: for whoever read it; 0: none */
 	bool ends;                      /* told of by fault_out alone: it ends what an earlier order began, by its own time */
 	bool permanent;                 /* LINK: as if of the options: in force from the beginning and never told of; no time
-					   ends it, and heal does not; calm does */
+					   ends it; calm does, and a heal with its id */
 	struct fault_settings settings; /* LINK */
 	int64_t offset_ns;              /* SKEW */
 	double drift;                   /* SKEW: 1 is right */
@@ -277,7 +281,12 @@ uint64_t fault_net_deadline(const struct fault_net *);
  * The new node's index; -1: there are nodes_max.  The name is nobody's so far, and kept until the node is removed.
  */
 int fault_net_add(struct fault_net *, const char *name);
-/* Not one of the first local_count. */
+/* The same for a server, which precedes the remote nodes.  The servers must be the last local nodes. */
+int fault_net_add_server(struct fault_net *, const char *name);
+/*
+ * Removes a remote node or a server.  Faults stop naming a server, and end if that empties a group or a side of their
+ * link.  The next fault_out reports those ends.
+ */
 void fault_net_remove(struct fault_net *, int node);
 
 /* A node's index, or -1. */
@@ -295,6 +304,8 @@ bool fault_net_quiet(const struct fault_net *);
 bool fault_net_calm(const struct fault_net *);
 /* Faults in force, in the order they began, with for_ns as what is left of it; the options' own settings are no order. */
 void fault_net_in_force(const struct fault_net *, uint64_t now_ns, struct fault_out *);
+/* The same, after those of the options, which are `permanent`.  With two nodes instead of NULL: only that link's orders. */
+void fault_net_list(const struct fault_net *, uint64_t now_ns, const char *from, const char *to, struct fault_out *);
 
 #pragma GCC visibility pop
 #ifdef __cplusplus

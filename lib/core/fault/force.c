@@ -65,7 +65,7 @@ struct fault_force *fault_force_find(const struct fault_net *net, uint64_t id)
 
 bool fault_full(const struct fault_net *net)
 {
-	return net->forces.count + net->permanent.count >= FAULT_ORDERS_MAX;
+	return net->forces.count >= FAULT_ORDERS_MAX;
 }
 
 static bool is_cut(const struct fault_order *o)
@@ -224,12 +224,15 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 	return true;
 }
 
-bool fault_force_permanent(struct fault_net *net, const struct fault_order *o)
+struct fault_force *fault_force_permanent(struct fault_net *net, const struct fault_order *o)
 {
 	struct fault_force *f = new_force(net, o);
 
-	if (f)
-		append(&net->permanent, f);
+	if (!f)
+		return NULL;
+	f->order.id = (net->forces.last ? net->forces.last->order.id : FAULT_OPTIONS_ID) + 1;
+	f->due.at_ns = FAULT_NEVER;
+	append(&net->forces, f);
 	return f;
 }
 
@@ -259,6 +262,24 @@ bool fault_force_ends(struct fault_net *net, uint64_t at_ns, struct fault_force 
 	return true;
 }
 
+static bool is_named(const struct fault_side *side, const char *name)
+{
+	return side->len == strlen(name) && !memcmp(side->at, name, side->len);
+}
+
+void fault_force_forget(struct fault_net *net, const char *name)
+{
+	for (struct fault_force *f = net->forces.first, *next; f; f = next) {
+		next = f->after;
+		if (f->order.kind == FAULT_ORDER_LINK ? !is_named(&f->pattern.from, name) && !is_named(&f->pattern.to, name) :
+							fault_names_remove(f->order.nodes, name, strlen(name)))
+			continue;
+		if (reserve_told(net, 1))
+			tell_end(net, net->now_ns, FAULT_ORDER_HEAL, f->order.id, NULL);
+		drop(net, f);
+	}
+}
+
 static bool of_network(const struct fault_order *o)
 {
 	return is_cut(o) || o->kind == FAULT_ORDER_LINK;
@@ -277,7 +298,7 @@ static void heal(struct fault_net *net, const struct fault_order *o)
 		return;
 	for (f = net->forces.first; f; f = next) {
 		next = f->after;
-		if (of_network(&f->order))
+		if (of_network(&f->order) && !f->order.permanent)
 			drop(net, f);
 	}
 }
@@ -306,12 +327,10 @@ static bool calm(struct fault_net *net, const struct fault_order *o)
 		return false;
 	}
 	for (struct fault_force *f = net->forces.first; f; f = net->forces.first) {
-		networks |= of_network(&f->order);
+		networks |= of_network(&f->order) && !f->order.permanent;
 		let_all_go(net, f);
 		drop(net, f);
 	}
-	fault_forces_release(&net->permanent);
-	net->biting = 0;
 	net->version++;
 	net->calm = true;
 	net->nemesis.next_ns = FAULT_NEVER;

@@ -104,7 +104,7 @@ struct fault_net {
 	uint64_t last_id, numbers;
 	struct fault_planned *planned;
 	struct fault_heap heap;
-	struct fault_forces forces, permanent;
+	struct fault_forces forces;     /* the permanent ones come first */
 	struct fault_force **hold[FAULT_HOLDS];         /* by node */
 	struct fault_nemesis_state nemesis;
 	bool calm, calm_done;           /* the options' settings have ended; calm_ns is past */
@@ -145,7 +145,7 @@ char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct f
 size_t fault_names_read(struct fault_net *, const char *nodes);
 /* The names of `count` of net->pool, parted by commas; NULL: no memory. */
 char *fault_names_of_pool(struct fault_net *, size_t count);
-/* Takes a name out of the text; is any left? */
+/* Removes a name from the text, if it is there.  Returns false if it is the last name of its group. */
 bool fault_names_remove(char *nodes, const char *name, size_t len);
 /* Some of `of` (first so many nodes) drawn into the first `count` of net->pool. */
 void fault_names_pick(struct fault_net *, size_t of, size_t count, struct fault_stream, uint64_t n);
@@ -170,9 +170,11 @@ bool fault_carry_out(struct fault_net *, uint64_t at_ns, const struct fault_orde
 __attribute__((warn_unused_result))
 bool fault_force_ends(struct fault_net *, uint64_t at_ns, struct fault_force *);
 void fault_forces_release(struct fault_forces *);
-/* A link order of the options.  False: no memory. */
+/* A link order of the options.  NULL: no memory. */
 __attribute__((warn_unused_result))
-bool fault_force_permanent(struct fault_net *, const struct fault_order *);
+struct fault_force *fault_force_permanent(struct fault_net *, const struct fault_order *);
+/* Removes a node from the faults that name it. */
+void fault_force_forget(struct fault_net *, const char *name);
 /* May no more begin? */
 bool fault_full(const struct fault_net *);
 struct fault_force *fault_force_find(const struct fault_net *, uint64_t id);

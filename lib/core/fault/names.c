@@ -341,11 +341,13 @@ bool fault_names_remove(char *nodes, const char *name, size_t len)
 
 		if (w.len != len || memcmp(w.at, name, len))
 			continue;
-		if (w.after)
+		if (w.after == ',')
 			memmove(at, at + len + 1, strlen(at + len + 1) + 1);
+		else if (at > nodes && at[-1] == ',')
+			memmove(at - 1, at + len, strlen(at + len) + 1);
 		else
-			*(at > nodes ? at - 1 : at) = '\0';
+			return false;
 		break;
 	}
-	return *nodes;
+	return true;
 }

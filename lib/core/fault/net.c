@@ -61,7 +61,6 @@ void fault_net_free(struct fault_net *net)
 	if (!net)
 		return;
 	fault_forces_release(&net->forces);
-	fault_forces_release(&net->permanent);
 	for (size_t i = 0; net->planned && i < net->options.order_count; i++)
 		fault_order_release(&net->planned[i].order);
 	for (size_t i = 0; i < net->told.count; i++)
@@ -84,6 +83,21 @@ static bool plan(struct fault_net *net, size_t i, const struct fault_order *o)
 	return true;
 }
 
+/* Makes the settings of the options the first permanent order.  Returns false if memory runs out. */
+static bool set_all_links(struct fault_net *net)
+{
+	const struct fault_order all = {
+		.kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .permanent = true, .settings = net->options.settings,
+	};
+	struct fault_force *f = all.settings.set ? fault_force_permanent(net, &all) : NULL;
+
+	if (f) {
+		f->order.id = FAULT_OPTIONS_ID;
+		f->pattern.open = net->options.clients;
+	}
+	return f || !all.settings.set;
+}
+
 struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad, const char **why)
 {
 	static char clause[FAULT_WHY_BYTES];    /* the net's own goes with it */
@@ -102,7 +116,7 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 		*bad = FAULT_ORDERS_MAX;
 		*why = "more faults are planned than 65536";
 	}
-	if (*why || !allocate(net)) {
+	if (*why || !allocate(net) || !set_all_links(net)) {
 		fault_net_free(net);
 		return NULL;
 	}
@@ -126,38 +140,6 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 	}
 	fault_nemesis_init(net);
 	return net;
-}
-
-/* --- Nodes that come and go --- */
-
-static void nodes_changed(struct fault_net *net)
-{
-	index_names(net);
-	fault_cut_rebuild(net);
-	net->version++;
-}
-
-int fault_net_add(struct fault_net *net, const char *name)
-{
-	size_t node = net->options.node_count;
-
-	assert(fault_net_node(net, name, strlen(name)) < 0);
-	if (node >= net->options.nodes_max)
-		return -1;
-	net->name[node] = name;
-	net->options.node_count++;
-	nodes_changed(net);
-	return (int)node;
-}
-
-void fault_net_remove(struct fault_net *net, int node)
-{
-	size_t i = (size_t)node;
-
-	assert(node >= 0 && i >= net->options.local_count && i < net->options.node_count);
-	net->options.node_count--;
-	memmove(net->name + i, net->name + i + 1, (net->options.node_count - i) * sizeof *net->name);
-	nodes_changed(net);
 }
 
 /* --- Carrying out --- */
@@ -278,6 +260,72 @@ uint64_t fault_net_deadline(const struct fault_net *net)
 	return net->told.count && !net->handed ? net->now_ns : next_due(net);
 }
 
+/* --- Nodes that come and go --- */
+
+static void nodes_changed(struct fault_net *net)
+{
+	index_names(net);
+	fault_cut_rebuild(net);
+	net->version++;
+}
+
+int fault_net_add(struct fault_net *net, const char *name)
+{
+	size_t node = net->options.node_count;
+
+	assert(fault_net_node(net, name, strlen(name)) < 0);
+	if (node >= net->options.nodes_max)
+		return -1;
+	net->name[node] = name;
+	net->options.node_count++;
+	nodes_changed(net);
+	return (int)node;
+}
+
+/* The kinds of faults that the nemesis can choose depend on the servers. */
+static void count_servers(struct fault_net *net, size_t count)
+{
+	uint64_t next_ns = net->nemesis.next_ns;
+
+	net->options.server_count = count;
+	net->options.local_count = net->options.server_first + count;
+	if (!net->calm)
+		fault_nemesis_init(net);
+	if (net->nemesis.next_ns != FAULT_NEVER)
+		net->nemesis.next_ns = next_ns != FAULT_NEVER ? next_ns : net->now_ns + net->nemesis.next_ns;
+}
+
+int fault_net_add_server(struct fault_net *net, const char *name)
+{
+	size_t node = net->options.local_count;
+
+	if (fault_net_add(net, name) < 0)
+		return -1;
+	memmove(net->name + node + 1, net->name + node, (net->options.node_count - 1 - node) * sizeof *net->name);
+	net->name[node] = name;
+	count_servers(net, net->options.server_count + 1);
+	nodes_changed(net);
+	return (int)node;
+}
+
+void fault_net_remove(struct fault_net *net, int node)
+{
+	size_t i = (size_t)node, local = net->options.local_count;
+
+	assert(i < net->options.node_count && (i >= local || i - net->options.server_first < net->options.server_count));
+	if (i < local) {
+		run_due(net, net->now_ns);      /* releases what has been reported */
+		fault_force_forget(net, net->name[i]);
+		for (int h = 0; h < FAULT_HOLDS; h++)
+			memmove(net->hold[h] + i, net->hold[h] + i + 1, (local - i) * sizeof(struct fault_force *));
+	}
+	net->options.node_count--;
+	memmove(net->name + i, net->name + i + 1, (net->options.node_count - i) * sizeof *net->name);
+	if (i < local)
+		count_servers(net, net->options.server_count - 1);
+	nodes_changed(net);
+}
+
 /* --- What is so now --- */
 
 uint64_t fault_net_version(const struct fault_net *net)
@@ -289,12 +337,8 @@ void fault_net_settings(const struct fault_net *net, const char *from, size_t fr
 			const char *to, size_t to_len, int to_index, struct fault_settings *s)
 {
 	bool from_node = from_index >= 0, to_node = to_index >= 0;
-	bool of_all = !net->calm && (net->options.clients || (from_node && to_node));
 
-	*s = of_all ? net->options.settings : (struct fault_settings){ 0 };
-	for (const struct fault_force *f = net->permanent.first; f; f = f->after)
-		if (fault_pattern_matches(&f->pattern, from, from_len, from_node, to, to_len, to_node))
-			fault_settings_add(s, &f->order.settings);
+	*s = (struct fault_settings){ 0 };
 	for (const struct fault_force *f = net->forces.first; f; f = f->after)
 		if (f->order.kind == FAULT_ORDER_LINK &&
 		    fault_pattern_matches(&f->pattern, from, from_len, from_node, to, to_len, to_node))
@@ -303,7 +347,7 @@ void fault_net_settings(const struct fault_net *net, const char *from, size_t fr
 
 bool fault_net_quiet(const struct fault_net *net)
 {
-	return !net->any_cut && !net->biting && (net->calm || fault_settings_none(&net->options.settings));
+	return !net->any_cut && !net->biting;
 }
 
 bool fault_net_calm(const struct fault_net *net)
@@ -311,7 +355,7 @@ bool fault_net_calm(const struct fault_net *net)
 	return net->calm;
 }
 
-void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fault_out *out)
+void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *from, const char *to, struct fault_out *out)
 {
 	struct fault_net *keep = net->self;
 	size_t count = 0;
@@ -320,13 +364,18 @@ void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fau
 	if (!MEMORY_RESERVE(&keep->memory, keep->listed, keep->listed_room, net->forces.count))
 		return;
 	for (const struct fault_force *f = net->forces.first; f; f = f->after) {
-		struct fault_order *o = &keep->listed[count];
-
-		if (f->due.at_ns <= now_ns)
+		if (f->due.at_ns <= now_ns ||
+		    (from && (f->order.kind != FAULT_ORDER_LINK ||
+			      !fault_pattern_matches(&f->pattern, from, strlen(from), true, to, strlen(to), true))))
 			continue;
-		*o = f->order;
-		o->for_ns = f->due.at_ns == FAULT_NEVER ? 0 : f->due.at_ns - now_ns;
-		count++;
+		keep->listed[count] = f->order;
+		keep->listed[count++].for_ns = f->due.at_ns == FAULT_NEVER ? 0 : f->due.at_ns - now_ns;
 	}
 	*out = (struct fault_out){ keep->listed, count };
+}
+
+void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fault_out *out)
+{
+	for (fault_net_list(net, now_ns, NULL, NULL, out); out->count && out->orders->permanent; out->count--)
+		out->orders++;
 }

@@ -3,6 +3,8 @@
 
 void fault_settings_add(struct fault_settings *s, const struct fault_settings *over)
 {
+	unsigned ignored = over->set & FAULT_SET_SHARE_ONLY ? FAULT_SET_SHARE | FAULT_SET_SHARE_ONLY : 0;
+
 	if (over->set & FAULT_SET_LOSS)
 		s->loss = over->loss;
 	if (over->set & FAULT_SET_BURST)
@@ -29,13 +31,17 @@ void fault_settings_add(struct fault_settings *s, const struct fault_settings *o
 	}
 	if (over->set & FAULT_SET_CLOSE)
 		s->close_ns = over->close_ns;
-	if (over->set & FAULT_SET_RESET)
+	if (over->set & FAULT_SET_RESET) {
 		s->reset_ns = over->reset_ns;
-	if (over->set & FAULT_SET_LIMIT)
+		s->set &= ~(unsigned)FAULT_SET_RESET_RELATIVE;
+	}
+	if (over->set & FAULT_SET_LIMIT) {
 		s->limit_bytes = over->limit_bytes;
-	if (over->set & FAULT_SET_SHARE)
+		s->set &= ~(unsigned)FAULT_SET_LIMIT_RELATIVE;
+	}
+	if (over->set & FAULT_SET_SHARE && !ignored)
 		s->share = over->share;
-	s->set |= over->set;
+	s->set |= over->set & ~ignored;
 }
 
 static bool delay_none(const struct fault_delay *d)
@@ -45,7 +51,8 @@ static bool delay_none(const struct fault_delay *d)
 
 bool fault_settings_none(const struct fault_settings *s)
 {
-	return (!(s->set & FAULT_SET_LOSS) || s->loss.p <= 0) &&
+	return !(s->set & (FAULT_SET_RESET_RELATIVE | FAULT_SET_LIMIT_RELATIVE)) &&
+	       (!(s->set & FAULT_SET_LOSS) || s->loss.p <= 0) &&
 	       (!(s->set & FAULT_SET_BURST) || (s->burst.p <= 0 && s->burst.good <= 0)) &&
 	       (!(s->set & FAULT_SET_DELAY) || delay_none(&s->delay)) &&
 	       (!(s->set & FAULT_SET_DUPLICATE) || s->duplicate.p <= 0) &&

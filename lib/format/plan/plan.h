@@ -38,9 +38,9 @@ struct plan_error { char why[PLAN_WHY_BYTES]; };
  *
  *     chunk       SIZE[,T]                               T: from one to the next
  *     close       T
- *     reset       T
- *     limit       SIZE
- *     share       P                                      of the connections that the others are for
+ *     reset       [+]T                                   +: counted from the start of the fault
+ *     limit       [+]SIZE
+ *     share       [only:]P                               of the connections; only: for this fault, not the link
  *
  * `0` (and for loss and burst alike) sets it to nothing, which differs from leaving it.
  */

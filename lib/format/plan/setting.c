@@ -348,23 +348,38 @@ static const struct setting {
 	bool (*read)(struct wire_text, void *);
 	void (*print)(struct buf *, const void *);
 	const char *right;
+	unsigned variant;               /* the bit that `prefix` sets, before the value */
+	const char *prefix;
 } settings[] = {
 	{ "loss", FAULT_SET_LOSS | FAULT_SET_BURST, 0, read_loss, print_loss,
-	  "must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3" },
+	  "must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3", 0, NULL },
 	{ "delay", FAULT_SET_DELAY, AT(delay), read_delay, print_delay,
-	  "must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3" },
-	{ "duplicate", FAULT_SET_DUPLICATE, AT(duplicate), chance, print_chance, SHARE },
-	{ "reorder", FAULT_SET_REORDER, 0, read_reorder, print_reorder, SHARE ", or 5%,20ms" },
-	{ "corrupt", FAULT_SET_CORRUPT, AT(corrupt), chance, print_chance, SHARE },
-	{ "truncate", FAULT_SET_TRUNCATE, AT(truncate), chance, print_chance, SHARE },
-	{ "rate", FAULT_SET_RATE, 0, read_rate, print_rate, "must be 64kbit, 1mbit or 125kbps, or with its queue 1mbit,64K" },
-	{ "chunk", FAULT_SET_CHUNK, 0, read_chunk, print_chunk, "must be a size, as 10 or 1K, or with the time between two 10,5ms" },
-	{ "close", FAULT_SET_CLOSE, AT(close_ns), time_span, print_time, "must be a time, as 2s" },
-	{ "reset", FAULT_SET_RESET, AT(reset_ns), time_span, print_time, "must be a time, as 500ms" },
-	{ "limit", FAULT_SET_LIMIT, AT(limit_bytes), read_size, print_size, "must be a size, as 500 or 64K" },
-	{ "share", FAULT_SET_SHARE, AT(share), share, print_share, "must be a share of the connections, as 0.2 or 20%" },
+	  "must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3", 0, NULL },
+	{ "duplicate", FAULT_SET_DUPLICATE, AT(duplicate), chance, print_chance, SHARE, 0, NULL },
+	{ "reorder", FAULT_SET_REORDER, 0, read_reorder, print_reorder, SHARE ", or 5%,20ms", 0, NULL },
+	{ "corrupt", FAULT_SET_CORRUPT, AT(corrupt), chance, print_chance, SHARE, 0, NULL },
+	{ "truncate", FAULT_SET_TRUNCATE, AT(truncate), chance, print_chance, SHARE, 0, NULL },
+	{ "rate", FAULT_SET_RATE, 0, read_rate, print_rate,
+	  "must be 64kbit, 1mbit or 125kbps, or with its queue 1mbit,64K", 0, NULL },
+	{ "chunk", FAULT_SET_CHUNK, 0, read_chunk, print_chunk,
+	  "must be a size, as 10 or 1K, or with the time between two 10,5ms", 0, NULL },
+	{ "close", FAULT_SET_CLOSE, AT(close_ns), time_span, print_time, "must be a time, as 2s", 0, NULL },
+	{ "reset", FAULT_SET_RESET, AT(reset_ns), time_span, print_time,
+	  "must be a time, as 500ms, or +500ms from now", FAULT_SET_RESET_RELATIVE, "+" },
+	{ "limit", FAULT_SET_LIMIT, AT(limit_bytes), read_size, print_size,
+	  "must be a size, as 500 or 64K, or +64K from now", FAULT_SET_LIMIT_RELATIVE, "+" },
+	{ "share", FAULT_SET_SHARE, AT(share), share, print_share,
+	  "must be a share of the connections, as 0.2 or 20%, or only:20% for this fault", FAULT_SET_SHARE_ONLY, "only:" },
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
+
+/* Returns the length of the setting's prefix if the text starts with it, else 0. */
+static size_t prefix_len(const struct setting *s, struct wire_text text)
+{
+	size_t len = s->prefix ? strlen(s->prefix) : 0;
+
+	return len && text.len >= len && !memcmp(text.p, s->prefix, len) ? len : 0;
+}
 
 int plan_setting(struct fault_settings *out, const char *name, size_t name_len, const char *value, size_t value_len,
 		 struct plan_error *e)
@@ -375,12 +390,14 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 
 	for (int i = 0; i < SETTINGS; i++) {
 		struct fault_settings s = *out;
+		size_t skip = prefix_len(&settings[i], text);
 
 		names[i] = settings[i].name;
 		if (!wire_text_is(word, settings[i].name))
 			continue;
 		s.set |= settings[i].at ? settings[i].set : 0;
-		if (!settings[i].read(text, (char *)&s + settings[i].at))
+		s.set = (s.set & ~settings[i].variant) | (skip ? settings[i].variant : 0);
+		if (!settings[i].read((struct wire_text){ value + skip, value_len - skip }, (char *)&s + settings[i].at))
 			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
 		*out = s;
 		return 0;
@@ -400,7 +417,7 @@ void plan_settings_print(struct buf *b, const struct fault_settings *s)
 	for (int i = 0; i < SETTINGS; i++) {
 		if (!(s->set & settings[i].set))
 			continue;
-		buf_printf(b, ",\"%s\":\"", settings[i].name);
+		buf_printf(b, ",\"%s\":\"%s", settings[i].name, s->set & settings[i].variant ? settings[i].prefix : "");
 		settings[i].print(b, (const char *)s + settings[i].at);
 		buf_putc(b, '"');
 	}

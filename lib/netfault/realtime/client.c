@@ -30,7 +30,7 @@ static struct port *client_new(struct net *n, const char *label, struct listener
 	enum access access = l ? l->access : ACCESS_NONE;
 
 	p->end = (struct router_end){ .router = &n->router, .kind = ROUTER_CLIENT, .access = access,
-				      .label = must_strdup(label), .up = true };
+				      .label = must_strdup(label), .up = true, .manages = l && l->manages };
 	port_open(p, n, in, out);
 	p->next = n->clients;
 	n->clients = p;
@@ -204,17 +204,20 @@ void client_turn(struct port *p)
 		client_free(p);
 }
 
-/* No file of a socket is left. */
+void listener_close(struct listener *l)
+{
+	struct stat st;
+
+	watch_free(l->watch);
+	l->watch = NULL;
+	if (l->address.is_unix && !lstat(l->address.path, &st) && st.st_dev == l->dev && st.st_ino == l->ino)
+		unlink(l->address.path);
+}
+
 static void listen_no_more(struct net *n)
 {
-	for (size_t i = 0; i < n->listeners; i++) {
-		struct listener *l = &n->listener[i];
-		struct stat st;
-
-		watch_free(l->watch);
-		if (l->address.is_unix && !lstat(l->address.path, &st) && st.st_dev == l->dev && st.st_ino == l->ino)
-			unlink(l->address.path);
-	}
+	for (size_t i = 0; i < n->listeners; i++)
+		listener_close(&n->listener[i]);
 	n->listeners = 0;
 	timer_free(n->admit);
 	n->admit = NULL;
@@ -247,7 +250,7 @@ void client_own(struct net *n)
 	int in, out, null;
 
 	/* A workload asks instead, and there is nobody who could be asked but through the connections of --tcp. */
-	if (n->options->workload || (!n->children && !n->peers && n->options->tcps)) {
+	if (n->options->workload || (!n->children && !n->peers && n->options->proxies)) {
 		accept_more(n);
 		return;
 	}
@@ -324,33 +327,46 @@ static void on_connection(void *owner)
 	}
 }
 
-static void listen_at(struct net *n, struct listener *l)
+const char *listener_open(struct listener *l, struct net *n, void (*on_ready)(void *owner), void *owner)
 {
-	const char *text = l->address.text, *why;
+	const struct address *a = &l->address;
+	const char *why;
 	struct stat st;
 	int fd;
 
 	errno = 0;
-	fd = address_listen(&l->address, &why);
-	if (fd < 0) {
-		why = errno ? strerror(errno) : why;
+	fd = address_listen(a, &why);
+	if (fd < 0)
+		return errno ? strerror(errno) : why;
+	if (a->is_unix && !lstat(a->path, &st)) {
+		l->dev = st.st_dev;
+		l->ino = st.st_ino;
+	}
+	snprintf(l->bound, sizeof(l->bound), a->is_unix ? "unix:%s" : strchr(a->host, ':') ? "tcp:[%s]:%u" : "tcp:%s:%u",
+		 a->is_unix ? a->path : a->host, address_port(fd));
+	l->net = n;
+	watch_free(l->watch);
+	l->watch = watch_new(&n->loop, fd, on_ready, owner);
+	return NULL;
+}
+
+/* Accepts from client_own on. */
+static void listen_at(struct net *n, struct listener *l)
+{
+	const char *text = l->address.text, *why = listener_open(l, n, on_connection, l);
+
+	if (why) {
 		listen_no_more(n);
 		if (l->access != ACCESS_ALL)
 			die_usage("%s '%s': cannot listen there: %s", access_option(l->access), text, why);
 		die(EXIT_USAGE, "cannot listen at '%s': %s", text, why);
 	}
-	if (l->address.is_unix && !lstat(l->address.path, &st)) {
-		l->dev = st.st_dev;
-		l->ino = st.st_ino;
-	}
-	if (!l->address.is_unix && !strcmp(l->address.port, "0"))
-		warn(strchr(l->address.host, ':') ? "listening at 'tcp:[%s]:%u'" : "listening at 'tcp:%s:%u'", l->address.host,
-		     address_port(fd));
-	if (l->access == ACCESS_ALL && !address_is_own(fd))
+	if (!strcmp(l->address.port, "0"))
+		warn("listening at '%s'", l->bound);
+	l->manages = (l->access == ACCESS_ALL || l->access == ACCESS_CONTROL) && address_is_own(l->watch->fd);
+	if (l->access == ACCESS_ALL && !l->manages)
 		warn("at '%s' whoever reaches it reads and writes all data, changes the members, speaks as any node and kills nodes; "
 		     "--listen-clients, --listen-control and --listen-peers each take a part of that", text);
-	l->net = n;
-	l->watch = watch_new(&n->loop, fd, on_connection, l);   /* accepts from client_own on */
 }
 
 void client_listen(struct net *n)

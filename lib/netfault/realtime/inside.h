@@ -110,7 +110,9 @@ enum closing { CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED
 
 struct listener {
 	struct address address;
+	char bound[ADDRESS_BYTES_MAX + 1];      /* the address, with the port that was chosen */
 	enum access access;
+	bool manages;                   /* its clients may add and remove proxies */
 	struct watch *watch;
 	struct net *net;
 	size_t connections;
@@ -242,6 +244,10 @@ void bounds_tell(const struct net *);
 
 /* --- client.c --- */
 
+/* Listens at the listener's address, without accepting yet.  Returns NULL, or why that failed. */
+const char *listener_open(struct listener *, struct net *, void (*on_connection)(void *owner), void *owner);
+/* Also removes a Unix socket's file, unless another file has replaced it. */
+void listener_close(struct listener *);
 /* Binds the addresses; ends the process where one cannot be had. */
 void client_listen(struct net *);
 /* Takes stdin and stdout as a client. */
@@ -257,11 +263,15 @@ void client_close_all(struct net *);
 
 /* --- tcp.c: connections that pass through (tcp.h) --- */
 
-/* Listens, and starts the processes that carry them; ends ours where an address cannot be had. */
+/* Opens the proxies of --tcp.  Exits if an address cannot be used. */
 void tcp_open(struct net *);
+/* Starts the carriers.  Call it after client_listen: they must know the control sockets. */
+void tcp_start(struct net *);
+/* The router's call to add or remove a proxy. */
+const char *tcp_set_proxy(struct router *, const struct net_tcp *, enum wire_code *);
 void tcp_close(struct net *);
-/* At the end of a turn: what befalls them now. */
-void tcp_turn(struct net *);
+/* Sends changed faults to the carriers: the router's call. */
+void tcp_faults_changed(struct router *);
 /* Crash, restart, pause and resume of a server. */
 void tcp_apply_fault(struct router_end *, const struct fault_order *);
 

@@ -76,7 +76,6 @@ static void on_stop(uv_signal_t *handle, int sig)
 static void on_turn(uv_prepare_t *handle)
 {
 	due_turn(handle->data);
-	tcp_turn(handle->data);
 	port_turn(handle->data);
 }
 
@@ -188,7 +187,7 @@ static struct net *open_net(const struct net_options *options)
 {
 	static const struct router_calls calls = {
 		.look = due_look, .put = port_put, .apply_fault = apply_fault, .refuse = child_refuse, .peer = peer_set,
-		.end = end_run,
+		.proxy = tcp_set_proxy, .faults_changed = tcp_faults_changed, .end = end_run,
 	};
 	struct net *n = must_calloc(1, sizeof(*n));
 
@@ -197,9 +196,11 @@ static struct net *open_net(const struct net_options *options)
 	router_open(&n->router, options, &calls, false);
 	n->descriptors = router_raise_limit();
 	open_loop(n);
-	if (options->tcps)
+	if (options->proxies)
 		tcp_open(n);
 	client_listen(n);
+	if (options->proxies)
+		tcp_start(n);
 	make_children(n);
 	peer_open_all(n);
 	client_own(n);

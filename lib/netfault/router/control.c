@@ -143,6 +143,8 @@ static void carry_out(struct router *r, const struct fault_out *out)
 			r->calls->apply_fault(e, o);
 		}
 	}
+	if (r->calls->faults_changed)
+		r->calls->faults_changed(r);
 }
 
 /* Applies a client's fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
@@ -235,21 +237,23 @@ void router_unserved(struct router *r, const char *group, const char *text, size
 	answer_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
 }
 
-static void nodes(struct router *r, const struct wire_line *line)
+/* Builds the reply to a request for a list. Returns false for any other request. */
+static bool list(struct router *r, const struct wire_line *line)
 {
-	net_message_nodes(&r->line, line, r);
-	answer(r, line->src);
-}
-
-static void links(struct router *r, const struct wire_line *line)
-{
-	const struct fault_net *faults = traffic_faults(r->faults.traffic);
 	struct fault_out out;
 
-	router_look(r);
-	fault_net_in_force(faults, r->now_ns, &out);
-	net_message_links(&r->line, line, r->options, faults, &out);
-	answer(r, line->src);
+	if (wire_text_is(line->type, "nodes")) {
+		net_message_nodes(&r->line, line, r);
+	} else if (wire_text_is(line->type, "proxies") || wire_text_is(line->type, "proxy")) {
+		net_message_proxies(&r->line, line, r);
+	} else if (wire_text_is(line->type, "links") || wire_text_is(line->type, "faults")) {
+		router_look(r);
+		fault_net_list(traffic_faults(r->faults.traffic), r->now_ns, NULL, NULL, &out);
+		net_message_links(&r->line, line, &out);
+	} else {
+		return false;
+	}
+	return true;
 }
 
 /* --- Crash and restart --- */
@@ -304,7 +308,9 @@ static const char *kill_nodes(struct router *r, const struct wire_line *line, co
 	return why;
 }
 
-/* --- Adding and removing peers --- */
+/* --- Adding and removing peers and proxies --- */
+
+enum { NODE, LISTEN, SERVER, ADDRESS, GROUP, FIELDS };
 
 /* Returns NULL, or why the request is refused. */
 static const char *set_peer(struct router *r, const struct net_peer *is, enum wire_code *code)
@@ -319,6 +325,8 @@ static const char *set_peer(struct router *r, const struct net_peer *is, enum wi
 		return "that group runs here";
 	if (was && was->kind == ROUTER_SERVICE)
 		return "that service is here";
+	if (was && was->kind == ROUTER_TCP)
+		return "that is the name of a proxy";
 	if (was && was->kind == ROUTER_CLIENT)
 		was = NULL;             /* it sent lines before it was added as a peer */
 	why = r->calls->peer(r, is);
@@ -329,46 +337,70 @@ static const char *set_peer(struct router *r, const struct net_peer *is, enum wi
 	return NULL;
 }
 
-static const char *read_peer(struct router *r, const struct wire_line *line, enum wire_code *code)
+static const char *read_peer(struct router *r, const struct wire_line *line, const struct wire_value *value,
+			     enum wire_code *code)
 {
-	static const char *const members[] = { "node", "address", "group", NULL };
-	struct wire_names *names = wire_names_new(members);
 	bool forget = wire_text_is(line->type, "forget");
 	char name[WIRE_NAME_BYTES_MAX + 1], text[ADDRESS_LIST_BYTES_MAX + 1];
-	struct wire_value value[3];
 	struct net_peer is = { .name = name };
 	struct address address;
 	const char *why;
 
-	wire_line_body(names, line, value);
-	wire_names_free(names);
 	*code = r->calls->peer ? WIRE_MALFORMED : WIRE_NOT_SUPPORTED;
 	if (!r->calls->peer)
 		return "in virtual time the network stays as it began";
-	if (!wire_string(&value[0], name, WIRE_NAME_BYTES_MAX))
+	if (!wire_string(&value[NODE], name, WIRE_NAME_BYTES_MAX))
 		return "node has to be a name";
 	why = wire_name_wrong(name);
 	if (why)
 		return why;
 	if (forget)
 		return set_peer(r, &is, code);
-	is.group = wire_true(&value[2]);
-	if (!wire_string(&value[1], text, is.group ? ADDRESS_LIST_BYTES_MAX : ADDRESS_BYTES_MAX))
+	is.group = wire_true(&value[GROUP]);
+	if (!wire_string(&value[ADDRESS], text, is.group ? ADDRESS_LIST_BYTES_MAX : ADDRESS_BYTES_MAX))
 		return "address has to be unix:PATH or tcp:HOST:PORT";
 	is.address = text;
 	why = is.group ? address_list_wrong(text) : address_parse(&address, text, &why) ? why : NULL;
 	return why ? why : set_peer(r, &is, code);
 }
 
-static void peer(struct router *r, const struct wire_line *line)
+/* A malformed line may be part of another protocol, in which a stranger can place a request. */
+static const char *read_proxy(struct router_end *from, bool adds, const struct wire_value *value, enum wire_code *code)
 {
-	enum wire_code code;
-	const char *why = read_peer(r, line, &code);
+	struct router *r = from->router;
+	char text[SERVER + 1][ADDRESS_BYTES_MAX + 1];
 
+	*code = WIRE_NOT_SUPPORTED;
+	if (!net_is_for_proxies(r->options))
+		return "proxies can change only with --proxies or --tcp, and without nodes, peers or services";
+	if (!from->manages)
+		return "only a Unix or loopback address of --listen-control or --listen accepts this request";
+	if (from->wrong)
+		return "this connection has sent a malformed line";
+	*code = WIRE_MALFORMED;
+	for (int i = NODE; i <= (adds ? SERVER : NODE); i++)
+		if (!wire_string(&value[i], text[i], ADDRESS_BYTES_MAX))
+			return i == NODE ? "node must be a name" : "listen and server must be addresses";
+	return r->calls->proxy(r, &(struct net_tcp){ text[NODE], text[LISTEN], adds ? text[SERVER] : NULL }, code);
+}
+
+static void change_network(struct router_end *from, const struct wire_line *line, bool of_peer)
+{
+	static const char *const fields[] = { "node", "listen", "server", "address", "group", NULL };
+	struct router *r = from->router;
+	struct wire_names *names = wire_names_new(fields);
+	struct wire_value value[FIELDS];
+	enum wire_code code;
+	const char *why;
+
+	wire_line_body(names, line, value);
+	wire_names_free(names);
+	why = of_peer ? read_peer(r, line, value, &code) : read_proxy(from, wire_text_is(line->type, "proxy"), value, &code);
 	if (why) {
 		answer_error(r, line->src, line->msg_id.json, code, why);
 	} else if (line->msg_id.json.len) {
-		net_message_ok(&r->line, line->type, line->src, line->msg_id.json, 0);
+		if (!list(r, line))
+			net_message_ok(&r->line, line->type, line->src, line->msg_id.json, 0);
 		answer(r, line->src);
 	}
 }
@@ -425,11 +457,11 @@ static void from_client(struct router_end *from, const struct wire_line *line)
 	if (plan_type(line->type.p, line->type.len))
 		order(r, line);
 	else if (wire_text_is(line->type, "peer") || wire_text_is(line->type, "forget"))
-		peer(r, line);
-	else if (wire_text_is(line->type, "nodes") && wants)
-		nodes(r, line);
-	else if (wire_text_is(line->type, "links") && wants)
-		links(r, line);
+		change_network(from, line, true);
+	else if (wire_text_is(line->type, "proxy") || wire_text_is(line->type, "unproxy"))
+		change_network(from, line, false);
+	else if (wants && list(r, line))
+		answer(r, line->src);
 	else
 		answer_error(r, line->src, line->msg_id.json, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 }

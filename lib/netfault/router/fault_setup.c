@@ -15,12 +15,12 @@ static void name_groups(struct fault_setup *r)
 {
 	const struct net_options *o = r->options;
 	size_t node = o->nodes;
-	bool some = o->groups || o->tcps;
+	bool some = o->groups || o->proxies;
 
 	for (size_t i = 0; i < o->peers; i++)
 		some |= o->peer[i].group;
-	r->group = some ? must_calloc(o->nodes + o->tcps + 1, sizeof(*r->group)) : NULL;
-	for (size_t i = 0; r->group && i < o->tcps; i++)
+	r->group = some ? must_calloc(o->nodes + NET_TCPS_MAX, sizeof(*r->group)) : NULL;
+	for (size_t i = 0; r->group && i < NET_TCPS_MAX; i++)
 		r->group[o->nodes + i] = o->groups + 1 + i;
 	for (size_t i = o->groups; r->group && i--;)
 		for (size_t left = o->group[i].count; left--;)
@@ -39,7 +39,7 @@ static void name_nodes(struct fault_setup *r)
 	for (size_t i = 0; i < o->peers; i++)
 		r->names[r->count++] = o->peer[i].name;
 	/* The last, as the trace does not list it. */
-	if (o->tcps)
+	if (o->proxies)
 		r->names[r->count++] = "client";
 	r->local = o->nodes + o->tcps;
 	name_groups(r);
@@ -98,7 +98,7 @@ static void open_trace(struct fault_setup *r)
 {
 	const struct net_options *o = r->options;
 	struct trace_header header = {
-		.seed = r->seed, .lockstep = o->lockstep, .nodes = r->names, .node_count = r->count - (o->tcps > 0), .command = o->argv,
+		.seed = r->seed, .lockstep = o->lockstep, .nodes = r->names, .node_count = r->count - o->proxies, .command = o->argv,
 		.options = o->given,
 	};
 
@@ -133,7 +133,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	t.fault.server_first = o->nodes;
 	t.fault.server_count = o->tcps;
 	if (!wire && !o->lockstep)
-		t.fault.nodes_max = o->nodes + o->tcps + (o->tcps > 0) + NET_PEERS_MAX;
+		t.fault.nodes_max = o->nodes + (o->proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
 	t.fault.clients = o->fault.clients || (!o->nodes && !o->peers);
 	t.fault.open = wire;
 	t.fault.skew = o->lockstep;

@@ -16,11 +16,15 @@ static void begin(struct buf *line, const char *dest, size_t len)
 
 /* --- Names --- */
 
+static void put_field(struct buf *line, const char *before, const char *text)
+{
+	buf_puts(line, before);
+	wire_put_string(line, text, strlen(text));
+}
+
 static void put_name(struct buf *line, const char *name)
 {
-	if (line->at[line->len - 1] != '[')
-		buf_putc(line, ',');
-	wire_put_string(line, name, strlen(name));
+	put_field(line, line->at[line->len - 1] == '[' ? "" : ",", name);
 }
 
 /* --- To a node --- */
@@ -53,8 +57,7 @@ void net_message_init(struct buf *line, const char *from, const struct router_en
 void net_message_peer_down(struct buf *line, const char *node, const char *gone)
 {
 	begin(line, node, strlen(node));
-	buf_puts(line, "\"type\":\"peer_down\",\"node\":");
-	wire_put_string(line, gone, strlen(gone));
+	put_field(line, "\"type\":\"peer_down\",\"node\":", gone);
 	wire_end(line);
 }
 
@@ -98,13 +101,9 @@ void net_message_error(struct buf *line, struct wire_text src, struct wire_text 
 /* Lists the servers of --tcp: all of them or, if `down`, those that refuse connections. */
 static void put_servers(struct buf *line, const struct router *r, bool down)
 {
-	for (size_t i = 0; i < r->options->tcps; i++) {
-		const char *name = r->options->tcp[i].name;
-		const struct router_end *e = names_find(&r->names, name, strlen(name));
-
-		if (!down || (e && e->refuses))
-			put_name(line, name);
-	}
+	for (size_t i = 0; i < r->proxies; i++)
+		if (!down || r->proxy[i]->end.refuses)
+			put_name(line, r->proxy[i]->end.name);
 }
 
 void net_message_nodes(struct buf *line, const struct wire_line *asked, const struct router *r)
@@ -123,24 +122,40 @@ void net_message_nodes(struct buf *line, const struct wire_line *asked, const st
 	wire_end(line);
 }
 
-void net_message_links(struct buf *line, const struct wire_line *asked, const struct net_options *options,
-		 const struct fault_net *net, const struct fault_out *out)
+void net_message_links(struct buf *line, const struct wire_line *asked, const struct fault_out *out)
 {
-	const struct fault_order all = {
-		.kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .settings = options->fault.settings,
-	};
 	const char *comma = "";
 
 	begin_ok(line, asked->type, asked->src, asked->msg_id.json);
 	buf_puts(line, ",\"faults\":[");
-	if (all.settings.set && !options->replay && !fault_net_calm(net)) {
-		plan_print(line, &all, false);
+	for (size_t i = 0; i < out->count; i++) {
+		struct fault_order o = out->orders[i];
+
+		/* Of the options, links lists only the settings of all links, and without an id. */
+		if (o.permanent && wire_text_is(asked->type, "links")) {
+			if (o.id != FAULT_OPTIONS_ID)
+				continue;
+			o.id = 0;
+		}
+		buf_puts(line, comma);
+		plan_print(line, &o, false);
 		comma = ",";
 	}
-	for (size_t i = 0; i < out->count; i++) {
-		buf_puts(line, comma);
-		plan_print(line, &out->orders[i], false);
-		comma = ",";
+	buf_putc(line, ']');
+	wire_end(line);
+}
+
+void net_message_proxies(struct buf *line, const struct wire_line *asked, const struct router *r)
+{
+	begin_ok(line, asked->type, asked->src, asked->msg_id.json);
+	if (wire_text_is(asked->type, "proxy"))
+		put_field(line, ",\"listen\":", r->proxy[r->proxies - 1]->listen);
+	buf_puts(line, ",\"proxies\":[");
+	for (size_t i = 0; i < r->proxies; i++) {
+		put_field(line, i ? ",{\"node\":" : "{\"node\":", r->proxy[i]->end.name);
+		put_field(line, ",\"listen\":", r->proxy[i]->listen);
+		put_field(line, ",\"server\":", r->proxy[i]->server);
+		buf_putc(line, '}');
 	}
 	buf_putc(line, ']');
 	wire_end(line);

@@ -4,6 +4,8 @@
  *     init {node_id, node_ids}, peer_down {node}      to nodes; the router consumes the replies to init
  *     nodes -> nodes_ok {nodes, down}                 from clients
  *     links -> links_ok {faults}                      the active faults
+ *     faults -> faults_ok {faults}                    the same with those of --link, and each with its id
+ *     proxy {node, listen, server} -> proxy_ok        adds a TCP proxy; unproxy {node} removes it; proxies lists them
  *     peer {node, address} -> peer_ok                 adds a remote node at that address
  *     forget {node} -> forget_ok                      removes a remote node, and frees its name
  *     crash {node} -> crash_ok                        SIGKILL; the reply follows when the node is down
@@ -33,8 +35,9 @@ const char *net_message_init_error(const struct wire_names *, const struct wire_
 void net_message_ok(struct buf *, struct wire_text type, struct wire_text src, struct wire_text msg_id, uint64_t id);
 void net_message_error(struct buf *, struct wire_text src, struct wire_text msg_id, enum wire_code, const char *text);
 void net_message_nodes(struct buf *, const struct wire_line *asked, const struct router *);
-/* Lists the active faults: first the settings from the options, as one order for all links, then the fault_out. */
-void net_message_links(struct buf *, const struct wire_line *asked, const struct net_options *, const struct fault_net *,
-		       const struct fault_out *);
+/* Replies to links or faults with the result of fault_net_list. */
+void net_message_links(struct buf *, const struct wire_line *asked, const struct fault_out *);
+/* Lists the proxies. A reply to proxy also has the address of the newest one. */
+void net_message_proxies(struct buf *, const struct wire_line *asked, const struct router *);
 
 #endif

@@ -159,7 +159,7 @@ bool router_add_peer(struct router *r, struct router_end *e)
 	sort_listed(r);
 	look_at_groups(r);
 	/* The traffic has room for NET_PEERS_MAX peers. */
-	if (!traffic_add_node(r->faults.traffic, e->name))
+	if (!traffic_add_node(r->faults.traffic, e->name, false))
 		assert(!"there was room for it");
 	return true;
 }
@@ -268,6 +268,7 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	uint64_t seed = o->fault.seed;
 
 	*r = (struct router){ .options = o, .calls = calls, .quiet = quiet, .all_ready = !o->nodes };
+	failure_clock(&r->now_ns);
 	/* A wire applies backpressure instead of dropping lines, so it needs no limit. */
 	fault_setup_open(&r->faults, o, wire ? 0 : UNDER_WAY_QUEUES * o->queue_bytes_max);
 	/* A random seed keeps clients from choosing colliding names. If getrandom fails, the run's seed will do. */
@@ -320,5 +321,6 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	buf_release(&r->for_any);
 	buf_release(&r->aliased);
 	buf_release(&r->unaliased);
+	failure_clock(NULL);
 	return status;
 }

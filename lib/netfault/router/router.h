@@ -13,6 +13,7 @@
 #ifndef ROUTER_ROUTER_H
 #define ROUTER_ROUTER_H
 
+#include "lib/base/address.h"
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
 #include "lib/netfault/router/access.h"
@@ -69,6 +70,7 @@ struct router_end {
 	uint64_t lines, wrong;          /* lines that it wrote; how many of them were malformed */
 
 	/* Clients only: */
+	bool manages;                   /* it came through a Unix or loopback listener that allows control */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
 	uint64_t asked, answered;       /* requests that reached a node; replies that reached the client */
 	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
@@ -87,6 +89,13 @@ struct router_group {
 	struct buf members;             /* node_ids for init: always the initial members */
 };
 
+/* A TCP proxy. */
+struct router_proxy {
+	struct router_end end;          /* must be first: the router casts it */
+	const char *listen;             /* with the port that was chosen */
+	char server[ADDRESS_BYTES_MAX + 1];
+};
+
 struct router_calls {
 	/* Updates now_ns. NULL if now_ns is always current. */
 	void (*look)(struct router *);
@@ -103,6 +112,10 @@ struct router_calls {
 	 * validated. Returns NULL, or the reason for a refusal. The callback is NULL if peers cannot change.
 	 */
 	const char *(*peer)(struct router *, const struct net_peer *);
+	/* Adds a proxy or, without `server`, removes it. Returns NULL, or the reason for a refusal and its code. */
+	const char *(*proxy)(struct router *, const struct net_tcp *, enum wire_code *);
+	/* Called after faults have started or ended. May be NULL. */
+	void (*faults_changed)(struct router *);
 	/* Ends the run with this status. */
 	void (*end)(struct router *, enum exit_status);
 	/* During a replay: true if the trace has the fault that a client requests. If NULL, the fault is applied. */
@@ -120,6 +133,8 @@ struct router {
 	struct router_end **node;       /* local nodes, then peers, in the order given */
 	struct router_end **listed;     /* the same in init's order: sorted by name if there are peers */
 	size_t nodes, here;             /* all nodes; the local ones, which come first */
+	struct router_proxy *proxy[NET_TCPS_MAX];       /* the oldest first */
+	size_t proxies;
 	struct router_group single;     /* the local nodes in no group, which come first */
 	struct router_group *group;     /* as given */
 	struct router_end *any;         /* the group that "*" means, if all nodes are in one */

@@ -124,9 +124,9 @@ struct trace *traffic_trace(struct traffic *t)
 	return t->trace;
 }
 
-bool traffic_add_node(struct traffic *t, const char *name)
+bool traffic_add_node(struct traffic *t, const char *name, bool server)
 {
-	bool added = fault_net_add(t->net, name) >= 0;
+	bool added = (server ? fault_net_add_server : fault_net_add)(t->net, name) >= 0;
 
 	traffic_links_nodes_changed(&t->links, t->net);
 	return added;

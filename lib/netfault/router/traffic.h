@@ -42,7 +42,7 @@ struct fault_net *traffic_faults(struct traffic *);
 
 /* As fault_net_add, with false for -1, and fault_net_remove.  What callers have kept with links (traffic_link_of) is NULL again. */
 __attribute__((warn_unused_result))
-bool traffic_add_node(struct traffic *, const char *name);
+bool traffic_add_node(struct traffic *, const char *name, bool server);
 void traffic_remove_node(struct traffic *, const char *name);
 
 /* A link, found once and kept by the caller as long as the traffic is; names are copied. */

@@ -1,16 +1,17 @@
 /*
  * carrier: a worker process that forwards connections: see tcp.h.
  *
- * Invariant: a connection is freed only when none of its pieces is queued.
+ * The server's name is resolved for each new connection. A lookup runs in its own thread, so a slow name delays nothing
+ * else. Connections that arrive during a lookup share its result.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/netfault/tcp/inside.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,13 @@
 #include <unistd.h>
 
 enum { EVENTS = 256, PIPE_BYTES = 1 << 20 };    /* events per turn; the pipe's capacity */
+
+struct lookup {
+	struct server *server;          /* the thread does not use it */
+	struct address address;
+	struct addrinfo *hosts;
+	int why;                        /* 0, or for tcp_error_text */
+};
 
 struct tcp_process tcp_process;
 
@@ -32,36 +40,88 @@ static void give_up(struct connection *c, int why)
 }
 
 /* Tries the server's next address. If none is left, resets the client. */
-static void connect_next(struct connection *c)
+static void connect_next(struct connection *c, int why)
 {
-	struct server *s = c->server;
+	const struct server *s = c->server;
+	const struct addrinfo *host = s->hosts;
 	struct end *e = &c->end[TCP_DOWN];
-	int why = errno;
 
 	tcp_close_end(e, false);
-	for (;;) {
-		c->host = c->host ? c->host->ai_next : s->hosts;
-		if (!c->host && s->hosts)
-			break;
-		e->fd = address_connect_begin(&s->address, c->host);
-		if (e->fd >= 0)
+	for (size_t i = 0; host && i < c->tried; i++)
+		host = host->ai_next;
+	for (; host || (s->state.server.is_unix && !c->tried); host = host ? host->ai_next : NULL) {
+		c->tried++;
+		why = tcp_forbidden(tcp_process.options, &s->state, host);
+		if (!why && (e->fd = address_connect_begin(&s->state.server, host)) >= 0)
 			return;
-		why = errno;
-		if (!s->hosts)
-			break;
+		why = why ? why : errno;
 	}
 	give_up(c, why);
 }
 
+/* A server that accepted the connection and has already reset it may have sent a reply first. */
 static void is_connected(struct end *e)
 {
 	int why = address_error(e->fd);
 
-	if (why) {
-		errno = why;
-		connect_next(e->c);
+	e->c->dir[TCP_DOWN].resets = why == ECONNRESET;
+	e->connected = !why || why == ECONNRESET || why == EPIPE;
+	if (!e->connected)
+		connect_next(e->c, why);
+}
+
+static void resolve(struct lookup *l, int flags)
+{
+	const struct addrinfo want = { .ai_socktype = SOCK_STREAM, .ai_flags = flags };
+
+	l->why = l->address.is_unix ? 0 : getaddrinfo(l->address.host, l->address.port, &want, &l->hosts);
+	if (l->why == EAI_SYSTEM)
+		l->why = errno;
+}
+
+static void *resolve_in_thread(void *lookup)
+{
+	resolve(lookup, 0);
+	(void)!write(tcp_process.found[1], &lookup, sizeof(lookup));
+	return NULL;
+}
+
+/* Connects those that wait for the lookup, and frees it.  None waits if the server went down in the meantime. */
+static void use_lookup(struct lookup *l)
+{
+	struct server *s = l->server;
+	struct addrinfo *unused = l->hosts;
+
+	if (s->lookup == l) {
+		unused = s->hosts;
+		s->hosts = l->hosts;
+		s->lookup = NULL;
+		for (struct connection *c = s->first, *next; c && !c->tried; c = next) {
+			next = c->next;
+			connect_next(c, l->why);
+			tcp_advance(c);
+		}
+	}
+	if (unused)
+		freeaddrinfo(unused);
+	free(l);
+}
+
+static void look_up(struct server *s)
+{
+	struct lookup *l = s->lookup = must_malloc(sizeof(*l));
+	pthread_t thread;
+	int why;
+
+	*l = (struct lookup){ .server = s, .address = s->state.server };
+	resolve(l, AI_NUMERICHOST);
+	if (!l->why) {
+		use_lookup(l);
+	} else if ((why = pthread_create(&thread, NULL, resolve_in_thread, l))) {
+		l->why = why;
+		use_lookup(l);
 	} else {
-		e->connected = true;
+		pthread_detach(thread);
 	}
 }
 
@@ -76,71 +136,70 @@ static void ready(struct end *e, uint32_t events)
 		tcp_flush(&c->dir[!side]);
 	if (!c->over && e->connected && events & (EPOLLIN | EPOLLHUP | EPOLLERR))
 		tcp_read(&c->dir[side]);
-	tcp_watch_both(c);
+	tcp_advance(c);
 }
 
 /* --- Orders --- */
 
-static void take(const struct tcp_order *o, int fd)
+static void apply_faults(struct connection *c)
+{
+	for (int i = 0; i < TCP_DIRS; i++)
+		tcp_apply_faults(&c->dir[i]);
+	tcp_advance(c);
+}
+
+static void take(struct server *s, uint64_t number, int fd)
 {
 	struct connection *c = must_calloc(1, sizeof(*c));
-	const char *server = tcp_process.server[o->server].options->name;
+	const char *server = s->state.name;
 	char name[2 * WIRE_NAME_BYTES_MAX];
-	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", server, (uintmax_t)o->connection);
+	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", server, (uintmax_t)number);
+	uint64_t seed = tcp_process.options->seed;
 
-	c->server = &tcp_process.server[o->server];
-	c->number = o->connection;
+	c->server = s;
+	c->number = number;
 	c->began_ns = tcp_process.now_ns;
 	for (int i = 0; i < TCP_DIRS; i++) {
 		c->end[i] = (struct end){ .c = c, .fd = -1 };
-		c->dir[i].c = c;
-		c->dir[i].from = &c->end[i];
-		c->dir[i].to = &c->end[!i];
+		c->dir[i] = (struct direction){ .c = c, .from = &c->end[i], .to = &c->end[!i] };
 	}
-	c->drawn = fault_unit(fault_stream(tcp_process.options->options->fault.seed, "share", name, len, server, strlen(server)), 0);
-	fault_link_init(&c->dir[TCP_UP].link, tcp_process.options->options->fault.seed,
-			name, len, server, strlen(server));
-	fault_link_init(&c->dir[TCP_DOWN].link, tcp_process.options->options->fault.seed,
-			server, strlen(server), name, len);
+	c->share = fault_stream(seed, "share", name, len, server, strlen(server));
+	fault_link_init(&c->dir[TCP_UP].link, seed, name, len, server, strlen(server));
+	fault_link_init(&c->dir[TCP_DOWN].link, seed, server, strlen(server), name, len);
 	c->end[TCP_UP].fd = fd;
 	c->end[TCP_UP].connected = true;
-	c->next = c->server->first;
-	if (c->next)
-		c->next->before = c;
-	c->server->first = c;
+	tcp_enlist(c);
 	address_no_delay(fd);
 	tcp_tell(&c->dir[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
-	if (fd >= 0)
-		connect_next(c);
-	else
+	if (fd < 0)
 		give_up(c, EMFILE);     /* no descriptor was free to receive it */
-	if (!c->over)
-		tcp_plan_reset(c);
-	tcp_watch_both(c);
+	apply_faults(c);
+	if (!c->over && !s->lookup)
+		look_up(s);
 }
 
 static void change(struct server *s, const struct tcp_state *state)
 {
 	s->state = *state;
-	for (int i = 0; i < TCP_DIRS; i++)
-		s->quiet[i] = fault_settings_none(&state->dir[i]);
+	buf_release(&s->faults);
+	s->faults = s->next_faults;
+	s->next_faults = (struct buf){ 0 };
+	if (state->down)
+		s->lookup = NULL;
 	for (struct connection *c = s->first, *next; c; c = next) {
 		next = c->next;
-		if (state->down) {
+		if (state->down)
 			tcp_reset(&c->dir[TCP_DOWN], TCP_BY_CRASH);
-			continue;
-		}
-		tcp_plan_reset(c);
-		tcp_watch_both(c);
+		else
+			apply_faults(c);
 	}
 }
 
 /* The main process has gone. Reset all connections: after a normal close, a partial reply would look complete. */
 _Noreturn static void end(void)
 {
-	for (size_t i = 0; i < tcp_process.options->options->tcps; i++)
-		while (tcp_process.server[i].first)
-			tcp_finish(tcp_process.server[i].first, true);
+	while (tcp_process.connections)
+		tcp_finish(tcp_process.timers[0], true);
 	_exit(EXIT_DONE);
 }
 
@@ -161,34 +220,26 @@ static bool obey(void)
 		end();
 	if (with && with->cmsg_type == SCM_RIGHTS)
 		memcpy(&fd, CMSG_DATA(with), sizeof(fd));
+	tcp_process.now_ns = monotonic_ns();    /* the order may be newer than this turn */
 	if (o.what == TCP_STATE)
 		change(&tcp_process.server[o.server], &o.state);
+	else if (o.what == TCP_FAULT)
+		buf_add(&tcp_process.server[o.server].next_faults, &o.fault, sizeof(o.fault));
 	else
-		take(&o, fd);
+		take(&tcp_process.server[o.server], o.connection, fd);
 	return true;
 }
 
 /* --- The loop --- */
 
-static void open_servers(const struct net_options *o)
+static uint64_t next_wake(void)
 {
-	const char *why;
-
-	tcp_process.server = must_calloc(o->tcps, sizeof(*tcp_process.server));
-	for (size_t i = 0; i < o->tcps; i++) {
-		struct server *s = &tcp_process.server[i];
-
-		s->options = &o->tcp[i];
-		s->hosts = tcp_process.options->hosts[i];
-		s->quiet[TCP_UP] = s->quiet[TCP_DOWN] = true;
-		if (address_parse(&s->address, o->tcp[i].server, &why))
-			assert(!"it was right before");
-	}
+	return tcp_process.connections ? tcp_process.timers[0]->wake_ns : UINT64_MAX;
 }
 
 static int await(struct epoll_event *events)
 {
-	uint64_t due = traffic_queue_next(&tcp_process.queue), wait = due > tcp_process.now_ns ? due - tcp_process.now_ns : 0;
+	uint64_t due = next_wake(), wait = due > tcp_process.now_ns ? due - tcp_process.now_ns : 0;
 	struct timespec timeout = { (time_t)(wait / 1000000000), (long)(wait % 1000000000) };
 	struct pollfd ready = { .fd = tcp_process.epoll, .events = POLLIN };
 	int got;
@@ -205,28 +256,33 @@ static int await(struct epoll_event *events)
 
 _Noreturn void tcp_carry(const struct tcp_carrier *options)
 {
-	struct epoll_event events[EVENTS], orders = { .events = EPOLLIN };
+	struct epoll_event events[EVENTS];
+	struct end orders = { .fd = options->orders }, found = { 0 };
+	void *lookup;
 
 	tcp_process.options = options;
 	tcp_process.epoll = epoll_create1(EPOLL_CLOEXEC);
-	open_servers(options->options);
-	if (tcp_process.epoll < 0 || epoll_ctl(tcp_process.epoll, EPOLL_CTL_ADD, options->orders, &orders))
+	if (tcp_process.epoll < 0 || pipe2(tcp_process.pipe, O_CLOEXEC) || pipe2(tcp_process.found, O_CLOEXEC))
 		die(EXIT_SYSTEM, "cannot watch connections: %s", strerror(errno));
-	if (pipe2(tcp_process.pipe, O_CLOEXEC))
-		die(EXIT_SYSTEM, "cannot make a pipe: %s", strerror(errno));
 	fcntl(tcp_process.pipe[1], F_SETPIPE_SZ, PIPE_BYTES);
+	found.fd = tcp_process.found[0];
+	tcp_watch(&orders, EPOLLIN);
+	tcp_watch(&found, EPOLLIN);
 	for (;;) {
 		int got = await(events);
 
+		/* Orders come first: a fault that kv has confirmed must apply to the bytes that are sent after it. */
+		for (int i = 0; i < got; i++)
+			while (events[i].data.ptr == &orders && obey())
+				;
 		for (int i = 0; i < got; i++) {
-			if (events[i].data.ptr)
+			if (events[i].data.ptr == &found && read(found.fd, &lookup, sizeof(lookup)) > 0)
+				use_lookup(lookup);
+			if (events[i].data.ptr != &found && events[i].data.ptr != &orders)
 				ready(events[i].data.ptr, events[i].events);
-			else
-				while (obey())
-					;
 		}
-		while (traffic_queue_next(&tcp_process.queue) <= tcp_process.now_ns)
-			tcp_arrive(traffic_queue_take(&tcp_process.queue));
+		while (next_wake() <= tcp_process.now_ns)
+			tcp_advance(tcp_process.timers[0]);
 		tcp_free_finished();
 	}
 }

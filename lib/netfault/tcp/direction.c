@@ -4,6 +4,11 @@
  * Bytes are forwarded immediately if no fault is active and nothing is queued. Otherwise they are queued as pieces,
  * ordered by due time. A direction is not read while its receiver is slow or too much is queued. TCP's flow control
  * then slows the sender, so nothing is lost.
+ *
+ * When the faults change, the queued pieces are scheduled again. A change can only make a piece due earlier.
+ *
+ * A reset discards what the kernel has not sent yet. So when one side has gone, the other side is reset only after it
+ * has acknowledged all bytes.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -12,9 +17,11 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,33 +33,35 @@ enum {
 	RATE_PIECES = 100,              /* per second */
 	RATE_BYTES_MIN = 64,            /* of a piece */
 	RESENDS_MAX = 8,
+	DISCARD_BYTES_MAX = 64 << 20,   /* that a side may send to one that has gone, without reading its last bytes */
 };
 
 static const uint64_t queue_ns = 40000000;      /* minimum rate queue: a shorter one drains between wake-ups */
 static const uint64_t resend_ns = 200000000;    /* retransmission timeout; doubles each time */
-
-/* Returns the direction's fault settings, or none if the connection is outside their `share`. */
-static const struct fault_settings *settings_of(const struct direction *d)
-{
-	static const struct fault_settings none;
-	const struct fault_settings *s = &d->c->server->state.dir[d - d->c->dir];
-
-	return s->set & FAULT_SET_SHARE && d->c->drawn >= s->share ? &none : s;
-}
+static const uint64_t poll_ns = 10000000;       /* no event reports an acknowledgment */
 
 /* --- Flow control --- */
 
+static struct direction *opposite(const struct direction *d)
+{
+	return &d->c->dir[d == &d->c->dir[TCP_UP]];
+}
+
 static bool is_silent(const struct direction *d)
 {
-	const struct fault_settings *s = settings_of(d);
+	return d->c->server->state.silent[d - d->c->dir] || d->settings.loss.p >= 1;
+}
 
-	return d->c->server->state.silent[d - d->c->dir] || (s->set & FAULT_SET_LOSS && s->loss.p >= 1);
+/* True if the whole stream has been written to the receiver. */
+static bool is_done(const struct direction *d)
+{
+	return d->ended && !d->first && !d->out.len;
 }
 
 /* Returns the capacity of the rate limiter's queue as a time, or 0 if there is no rate limit. */
 static uint64_t rate_queue_ns(const struct fault_settings *s)
 {
-	if (!(s->set & FAULT_SET_RATE) || !s->rate_bits)
+	if (!s->rate_bits)
 		return 0;
 	return later((uint64_t)((double)s->queue_bytes * 8e9 / (double)s->rate_bits), queue_ns);
 }
@@ -74,273 +83,276 @@ static size_t rate_room(const struct direction *d, const struct fault_settings *
 /* Returns how many bytes may be read now. */
 static size_t room(const struct direction *d)
 {
-	const struct fault_settings *s = settings_of(d);
 	bool much = tcp_process.held >= HELD_ALL_BYTES;
-	size_t most = much ? HELD_READ_BYTES : sizeof(tcp_process.chunk), by_rate;
 
+	/* Discard the input of a side that is slow to read its last bytes: it may not read before it has sent all. */
+	if (d->broken)
+		return !d->ended && (opposite(d)->out.len || is_done(opposite(d))) ? sizeof(tcp_process.chunk) : 0;
 	if (!d->to->connected || d->ended || is_silent(d) || d->out.len || d->queued >= HELD_BYTES ||
 	    (much && d->queued))
 		return 0;
-	by_rate = rate_room(d, s);
-	return by_rate < most ? by_rate : most;
-}
-
-static void count_held(struct connection *c)
-{
-	size_t held = 0;
-
-	for (int i = 0; i < TCP_DIRS; i++)
-		held += c->dir[i].out.len + c->dir[i].queued + c->dir[i].pieces * sizeof(struct piece);
-	tcp_process.held += held - c->held;
-	c->held = held;
-}
-
-void tcp_watch_both(struct connection *c)
-{
-	count_held(c);
-	for (int i = 0; i < TCP_DIRS && !c->over; i++) {
-		const struct direction *from = &c->dir[i], *to = &c->dir[!i];
-
-		tcp_watch(&c->end[i], (room(from) ? EPOLLIN : 0) | (to->out.len || !c->end[i].connected ? EPOLLOUT : 0));
-	}
+	return least(rate_room(d, &d->settings), much ? HELD_READ_BYTES : sizeof(tcp_process.chunk));
 }
 
 /* --- Bytes --- */
 
-static struct direction *opposite(const struct direction *d)
-{
-	return &d->c->dir[d == &d->c->dir[TCP_UP]];
-}
-
-/* False: the receiver has gone. */
-static bool write_some(struct direction *d, const char *bytes, size_t len, size_t *put)
+/* Returns how many bytes the receiver accepted.  If it has gone, drops all that is held for it, and returns `len`. */
+static size_t write_some(struct direction *d, const char *bytes, size_t len)
 {
 	ssize_t got = send(d->to->fd, bytes, len, MSG_NOSIGNAL);
 
-	*put = got > 0 ? (size_t)got : 0;
-	return got >= 0 || errno == EAGAIN || errno == EINTR;
-}
-
-/* Passes the end of the stream on, once the receiver has all bytes. */
-static void shut_if_done(struct direction *d)
-{
-	struct connection *c = d->c;
-
-	if (!d->ended || d->shut || d->out.len || d->pieces || c->over)
-		return;
-	d->shut = true;
-	tcp_tell(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
-	if (c->dir[TCP_UP].shut && c->dir[TCP_DOWN].shut)
-		tcp_finish(c, false);
-	else
-		shutdown(d->to->fd, SHUT_WR);
+	if (got >= 0 || errno == EAGAIN || errno == EINTR)
+		return got > 0 ? (size_t)got : 0;
+	opposite(d)->resets |= errno == ECONNRESET;     /* a socket reports this only once */
+	d->broken = true;
+	tcp_drop_held(d);
+	return len;
 }
 
 void tcp_flush(struct direction *d)
 {
-	size_t put;
+	size_t put = d->out.len ? write_some(d, d->out.at, d->out.len) : 0;
 
-	if (!d->out.len)
-		return;
-	if (!write_some(d, d->out.at, d->out.len, &put)) {
-		tcp_reset(opposite(d), TCP_BY_SENDER);
-		return;
-	}
-	buf_drop(&d->out, put);
-	if (!d->out.len)
+	if (put < d->out.len)
+		buf_drop(&d->out, put);
+	else
 		buf_release(&d->out);
-	shut_if_done(d);
 }
 
 static void deliver(struct direction *d, const char *bytes, size_t len)
 {
-	size_t put = 0;
+	size_t put = d->out.len ? 0 : write_some(d, bytes, len);
 
-	if (!d->out.len && !write_some(d, bytes, len, &put)) {
-		tcp_reset(opposite(d), TCP_BY_SENDER);
-		return;
-	}
-	if (put < len)
-		buf_add(&d->out, bytes + put, len - put);
+	buf_add(&d->out, bytes + put, len - put);
 }
 
 /* --- Faults --- */
 
-static struct piece *put_piece(struct direction *d, enum piece_kind kind, uint64_t due_ns, const char *bytes,
-			       size_t len)
+/* Returns when a piece is due under the current settings. A loss adds a retransmission timeout, as in TCP. */
+static uint64_t due_time(struct direction *d, const struct piece *p, struct fault_fate *fate)
+{
+	struct fault_settings s = d->settings;
+	uint64_t sent_ns = p->read_ns, gap_ns = p->len ? s.chunk_ns : 0;
+
+	s.queue_bytes = 0;              /* a full queue slows the sender and drops nothing */
+	d->link.messages = p->draw;
+	for (int i = 0; i < RESENDS_MAX; i++) {
+		fault_fate(&d->link, &s, sent_ns, p->len, fate);
+		if (fate->why == FAULT_PASSES)
+			break;
+		sent_ns += resend_ns << i;
+	}
+	/* Pieces of an earlier, smaller size share the gap of one chunk. */
+	if (p->chunk_bytes < s.chunk_bytes)
+		gap_ns = (uint64_t)((double)gap_ns * (double)p->chunk_bytes / (double)s.chunk_bytes);
+	return later(sent_ns + fate->copy[0].delay_ns + (p->len || d->resets ? 0 : s.close_ns), d->due_ns + gap_ns);
+}
+
+static void put_piece(struct direction *d, const char *bytes, size_t len)
 {
 	struct piece *p = must_malloc(sizeof(*p) + len);
-
-	*p = (struct piece){ .dir = d, .kind = kind, .seq = d->seq, .len = len };
-	if (len)
-		memcpy(p->bytes, bytes, len);
-	d->pieces += kind != RESET;
-	d->queued += len;
-	traffic_queue_put(&tcp_process.queue, due_ns, p);
-	return p;
-}
-
-/* Returns the delay of a piece. A loss adds a retransmission timeout, as in TCP. */
-static uint64_t delay(struct direction *d, const struct fault_settings *settings, size_t len, struct fault_copy *copy)
-{
-	struct fault_settings s = *settings;
 	struct fault_fate fate;
-	uint64_t lost_ns = 0;
 
-	s.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
-	s.queue_bytes = 0;              /* a full queue slows the sender and drops nothing */
-	for (int i = 0; i < RESENDS_MAX; i++) {
-		fault_fate(&d->link, &s, tcp_process.now_ns + lost_ns, len, &fate);
-		if (fate.why == FAULT_PASSES)
-			break;
-		lost_ns += resend_ns << i;
-	}
-	*copy = fate.copy[0];
-	return lost_ns + copy->delay_ns;
+	*p = (struct piece){ .seq = d->seq, .read_ns = tcp_process.now_ns, .draw = d->link.messages,
+			     .chunk_bytes = d->settings.chunk_bytes, .len = len };
+	memcpy(p->bytes, bytes, len);
+	d->due_ns = p->due_ns = due_time(d, p, &fate);
+	if (len && fate.copy[0].corrupt)
+		fault_damage(&fate.copy[0], p->bytes, len);
+	*(d->first ? &d->last->next : &d->first) = p;
+	d->last = p;
+	d->queued += sizeof(*p) + len;
 }
 
-static size_t piece_bytes(const struct fault_settings *s)
+/* Each piece keeps its random draws, so a setting that has not changed has the same effect as before. */
+static void schedule_again(struct direction *d)
 {
+	uint64_t messages = d->link.messages, free_ns = d->link.free_ns;
+	struct fault_fate fate;
+
+	d->link.free_ns = tcp_process.now_ns;
+	d->due_ns = earlier(d->due_ns, tcp_process.now_ns);
+	for (struct piece *p = d->first; p; p = p->next)
+		d->due_ns = p->due_ns = earlier(p->due_ns, due_time(d, p, &fate));
+	d->link.free_ns = earlier(d->link.free_ns, free_ns);
+	d->link.messages = later(d->link.messages, messages);
+}
+
+static void send_on(struct direction *d, const char *bytes, size_t len)
+{
+	const struct fault_settings *s = &d->settings;
 	size_t most = tcp_process.options->tells ? TCP_EVENT_BYTES_MAX : SIZE_MAX;
 
-	if (s->set & FAULT_SET_RATE && s->rate_bits && s->rate_bits / 8 / RATE_PIECES < most)
-		most = s->rate_bits / 8 / RATE_PIECES < RATE_BYTES_MIN ? RATE_BYTES_MIN : s->rate_bits / 8 / RATE_PIECES;
-	if (s->set & FAULT_SET_CHUNK && s->chunk_bytes && s->chunk_bytes < most)
-		most = s->chunk_bytes;
-	return most;
-}
-
-/* If the rate limiter is full, schedules a wake-up for when it has room. */
-static void look_later(struct direction *d, const struct fault_settings *s)
-{
-	if (d->looks || rate_room(d, s))
-		return;
-	d->looks = true;
-	put_piece(d, LOOK, d->link.free_ns - rate_queue_ns(s) / 2, NULL, 0);
-}
-
-static void send_on(struct direction *d, const struct fault_settings *s, char *bytes, size_t len)
-{
-	size_t most = piece_bytes(s);
-
-	for (size_t n; len && !d->c->over; bytes += n, len -= n) {
-		struct fault_copy copy;
-		uint64_t due;
-
-		n = len < most ? len : most;
+	if (s->rate_bits)
+		most = least(most, later(s->rate_bits / 8 / RATE_PIECES, RATE_BYTES_MIN));
+	if (s->chunk_bytes)
+		most = least(most, s->chunk_bytes);
+	for (size_t n; len; bytes += n, len -= n) {
+		n = least(len, most);
 		tcp_tell(d, TCP_SENT, ++d->seq, bytes, n, 0);
-		due = tcp_process.now_ns + delay(d, s, n, &copy);
-		d->due_ns = later(due, d->due_ns + (s->set & FAULT_SET_CHUNK ? s->chunk_ns : 0));
-		if (copy.corrupt)
-			fault_damage(&(struct fault_copy){ .corrupt = copy.corrupt }, bytes, n);
-		put_piece(d, BYTES, d->due_ns, bytes, n);
+		put_piece(d, bytes, n);
 	}
-	if (!d->c->over)
-		look_later(d, s);
 }
 
-/* Ends the direction. The close (END) or reset (LEFT) follows the queued pieces. */
-static void end_direction(struct direction *d, enum piece_kind kind, enum tcp_by by)
+/* Ends the direction. The close or reset follows the queued pieces. */
+static void end_direction(struct direction *d, enum tcp_by by)
 {
-	const struct fault_settings *s = settings_of(d);
-	struct fault_copy copy;
-	uint64_t after_ns;
-
 	if (d->ended)
 		return;
 	d->ended = true;
 	d->by = by;
-	after_ns = delay(d, s, 0, &copy) + (s->set & FAULT_SET_CLOSE && kind == END ? s->close_ns : 0);
-	if (after_ns || d->pieces)
-		put_piece(d, kind, later(d->due_ns, tcp_process.now_ns + after_ns), NULL, 0);
-	else if (kind == LEFT)
-		tcp_reset(d, by);
-	else
-		shut_if_done(d);
+	put_piece(d, "", 0);
+}
+
+/* Merges the faults that apply to this connection. Finds the last fault with a reset, and the last with a limit. */
+static struct fault_settings merge(const struct direction *d, const struct tcp_fault **reset, const struct tcp_fault **limit)
+{
+	const struct buf *faults = &d->c->server->faults;
+	struct fault_settings s = { 0 };
+
+	for (size_t at = 0; at < faults->len; at += sizeof(struct tcp_fault)) {
+		const struct tcp_fault *f = (const void *)(faults->at + at);
+
+		if (&d->c->dir[f->dir] != d ||
+		    (f->settings.set & FAULT_SET_SHARE_ONLY && fault_unit(d->c->share, f->id) >= f->settings.share))
+			continue;
+		fault_settings_add(&s, &f->settings);
+		*reset = f->settings.set & FAULT_SET_RESET ? f : *reset;
+		*limit = f->settings.set & FAULT_SET_LIMIT ? f : *limit;
+	}
+	s.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
+	return s.set & FAULT_SET_SHARE && fault_unit(d->c->share, 0) >= s.share ? (struct fault_settings){ 0 } : s;
+}
+
+void tcp_apply_faults(struct direction *d)
+{
+	const struct tcp_fault *reset = NULL, *limit = NULL;
+	const struct fault_settings s = merge(d, &reset, &limit);
+	uint64_t limit_fault = s.set & FAULT_SET_LIMIT_RELATIVE ? limit->since_ns + limit->id : 0;
+
+	d->reset_ns = s.reset_ns ? d->c->began_ns + s.reset_ns : UINT64_MAX;
+	if (s.set & FAULT_SET_RESET_RELATIVE)
+		d->reset_ns = later(d->c->began_ns, reset->since_ns) + s.reset_ns;
+	if (!limit_fault)
+		d->limit = s.limit_bytes ? s.limit_bytes : UINT64_MAX;
+	else if (limit_fault != d->limit_fault)
+		d->limit = d->passed + s.limit_bytes;
+	d->limit_fault = limit_fault;
+	d->settings = s;
+	d->quiet = fault_settings_none(&s);
+	schedule_again(d);
 }
 
 /* True if bytes can bypass the queue: it is empty, no fault is active, and there is no trace. */
 static bool is_free(const struct direction *d)
 {
-	return !d->pieces && d->c->server->quiet[d - d->c->dir] && !tcp_process.options->tells;
+	return !d->first && d->quiet && !d->broken && !tcp_process.options->tells;
+}
+
+static void reach_limit(struct connection *c)
+{
+	for (int i = 0; i < TCP_DIRS; i++)
+		end_direction(&c->dir[i], TCP_BY_LIMIT);
 }
 
 /* Forwards bytes that were just read. */
-static void pass(struct direction *d, char *bytes, size_t len)
+static void pass(struct direction *d, const char *bytes, size_t len)
 {
-	const struct fault_settings *s = settings_of(d);
-	bool last = s->set & FAULT_SET_LIMIT && s->limit_bytes && d->passed + len >= s->limit_bytes;
-
-	if (last)
-		len = d->passed < s->limit_bytes ? s->limit_bytes - d->passed : 0;
+	len = least(len, d->passed < d->limit ? d->limit - d->passed : 0);
 	d->passed += len;
 	if (is_free(d))
 		deliver(d, bytes, len);
 	else
-		send_on(d, s, bytes, len);
-	for (int i = 0; i < TCP_DIRS && last; i++)
-		end_direction(&d->c->dir[i], END, TCP_BY_LIMIT);
+		send_on(d, bytes, len);
+	if (d->passed >= d->limit)
+		reach_limit(d->c);
 }
 
-/* Returns when the connection is to be reset because of its age, or UINT64_MAX. */
-static uint64_t reset_due(const struct direction *d)
-{
-	const struct fault_settings *s = settings_of(d);
+/* --- What is due --- */
 
-	return s->set & FAULT_SET_RESET && s->reset_ns ? d->c->began_ns + s->reset_ns : UINT64_MAX;
-}
-
-/* Checks the settings again, because the fault may have ended. */
-static void reset_by_age(struct connection *c)
+static void deliver_due(struct direction *d)
 {
-	c->reset = NULL;
-	for (int i = 0; i < TCP_DIRS && !c->over; i++)
-		if (reset_due(&c->dir[i]) <= tcp_process.now_ns)
-			tcp_reset(&c->dir[i], TCP_BY_RESET);
-}
-
-static void arrive(struct direction *d, const struct piece *p)
-{
-	d->pieces--;
-	d->queued -= p->len;
-	d->looks &= p->kind != LOOK;
-	if (d->c->over)
-		return;
-	if (p->kind == LEFT)
-		tcp_reset(d, d->by);
-	if (p->kind == BYTES) {
+	for (struct piece *p; (p = d->first) && p->due_ns <= tcp_process.now_ns; free(p)) {
+		d->first = p->next;
+		d->queued -= sizeof(*p) + p->len;
+		if (!p->len)
+			continue;
 		tcp_tell(d, TCP_DELIVERED, p->seq, NULL, 0, 0);
 		deliver(d, p->bytes, p->len);
 	}
-	shut_if_done(d);
 }
 
-void tcp_arrive(struct piece *p)
+/* True if a reset would discard bytes. A Unix socket keeps them for its reader. */
+static bool is_sending(const struct end *e)
 {
-	struct connection *c = p->dir ? p->dir->c : NULL;
+	struct tcp_info info;
+	int bytes = 0;
 
-	if (c && p->kind == RESET)
-		reset_by_age(c);
-	else if (c)
-		arrive(p->dir, p);
-	if (c)
-		tcp_watch_both(c);
-	free(p);
-	if (c)
-		tcp_free_if_over(c);
+	return !getsockopt(e->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof(info) }) &&
+	       info.tcpi_state != TCP_CLOSE && !ioctl(e->fd, TIOCOUTQ, &bytes) && bytes;
 }
 
-void tcp_plan_reset(struct connection *c)
+/* True if the sender has gone and all its bytes are written. The receiver is to be reset. */
+static bool is_left(const struct direction *d)
 {
-	uint64_t due_ns = earlier(reset_due(&c->dir[TCP_UP]), reset_due(&c->dir[TCP_DOWN]));
+	return is_done(d) && (d->resets || opposite(d)->broken);
+}
 
-	if (c->reset && c->reset_ns == due_ns)
+/* Passes the end of the stream on, once the receiver has all bytes. */
+static void pass_end(struct direction *d)
+{
+	const struct direction *back = opposite(d);
+
+	if (is_done(d) && !d->resets && !d->shut) {
+		d->shut = true;
+		tcp_tell(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
+		shutdown(d->to->fd, SHUT_WR);
+	}
+	if (d->shut && back->shut)
+		tcp_finish(d->c, false);
+	else if ((is_left(d) && !is_sending(d->to)) || (d->broken && back->broken) || back->discarded > DISCARD_BYTES_MAX)
+		tcp_reset(d, TCP_BY_SENDER);
+}
+
+static uint64_t wake_time(const struct direction *d)
+{
+	uint64_t at_ns = earlier(d->reset_ns, d->first ? d->first->due_ns : UINT64_MAX);
+
+	if (!rate_room(d, &d->settings))
+		at_ns = earlier(at_ns, d->link.free_ns - rate_queue_ns(&d->settings) / 2);
+	return is_left(d) ? earlier(at_ns, tcp_process.now_ns + poll_ns) : at_ns;
+}
+
+void tcp_advance(struct connection *c)
+{
+	uint64_t wake_ns = UINT64_MAX;
+
+	for (struct direction *d = c->dir; d < c->dir + TCP_DIRS && !c->over; d++) {
+		if (d->reset_ns <= tcp_process.now_ns)
+			tcp_reset(d, TCP_BY_RESET);
+		else if (d->limit_fault && d->passed >= d->limit)
+			reach_limit(c);
+	}
+	for (int i = 0; i < TCP_DIRS; i++)
+		deliver_due(&c->dir[i]);
+	for (int i = 0; i < TCP_DIRS && !c->over; i++)
+		pass_end(&c->dir[i]);
+	if (c->over)
 		return;
-	tcp_forget_reset(c);
-	c->reset_ns = due_ns;
-	if (due_ns != UINT64_MAX)
-		c->reset = put_piece(&c->dir[TCP_UP], RESET, later(due_ns, tcp_process.now_ns), NULL, 0);
+	tcp_process.held -= c->held;
+	c->held = 0;
+	for (int i = 0; i < TCP_DIRS; i++) {
+		const struct direction *from = &c->dir[i], *to = &c->dir[!i];
+
+		tcp_watch(&c->end[i], (room(from) ? EPOLLIN : 0) | (to->out.len || !c->end[i].connected ? EPOLLOUT : 0));
+		c->held += from->out.len + from->queued;
+		wake_ns = earlier(wake_ns, wake_time(from));
+	}
+	tcp_process.held += c->held;
+	tcp_wake_at(c, wake_ns);
 }
+
+/* --- Reading --- */
 
 /*
  * Forwards bulk data through a pipe, and copies only what the receiver does not accept immediately. Returns false if
@@ -351,16 +363,18 @@ static bool splice_on(struct direction *d, size_t most)
 	ssize_t got = splice(d->from->fd, NULL, tcp_process.pipe[1], NULL, most, SPLICE_F_NONBLOCK), put = 0;
 	size_t left = got > 0 ? (size_t)got : 0;
 
+	d->resets |= got < 0 && errno == ECONNRESET;
 	d->passed += left;
 	d->in_bulk = left >= BULK_BYTES;
 	while (left && (put = splice(tcp_process.pipe[0], NULL, d->to->fd, NULL, left, SPLICE_F_NONBLOCK)) > 0)
 		left -= (size_t)put;
+	opposite(d)->resets |= put < 0 && errno == ECONNRESET;
 	/* Drain the pipe. deliver detects a receiver that has gone. */
 	for (; left; left -= (size_t)put) {
 		put = read(tcp_process.pipe[0], tcp_process.chunk,
 			   left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
 		assert(put > 0);
-		if (!d->c->over)
+		if (!d->broken)
 			deliver(d, tcp_process.chunk, (size_t)put);
 	}
 	return got > 0;
@@ -377,10 +391,11 @@ void tcp_read(struct direction *d)
 		return;
 	got = recv(d->from->fd, tcp_process.chunk, most, 0);
 	d->in_bulk = got >= BULK_BYTES;
-	if (got > 0)
+	d->resets |= got < 0 && errno != EAGAIN && errno != EINTR;
+	if (got > 0 && d->broken)
+		d->discarded += (size_t)got;
+	else if (got > 0)
 		pass(d, tcp_process.chunk, (size_t)got);
-	else if (!got)
-		end_direction(d, END, TCP_BY_SENDER);
-	else if (errno != EAGAIN && errno != EINTR)
-		end_direction(d, LEFT, TCP_BY_SENDER);
+	else if (!got || d->resets)
+		end_direction(d, TCP_BY_SENDER);
 }

@@ -1,5 +1,6 @@
-/* ends: the sockets of a carrier's connections: see tcp/inside.h */
+/* ends: the sockets and timers of a carrier's connections: see tcp/inside.h */
 #include "lib/base/err.h"
+#include "lib/core/kit/heap.h"
 #include "lib/netfault/tcp/inside.h"
 
 #include <errno.h>
@@ -14,7 +15,6 @@ void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq,
 	const struct connection *c = d->c;
 	struct tcp_event event = {
 		.kind = kind, .dir = (enum tcp_direction)(d - c->dir),
-		.server = (uint32_t)(c->server - tcp_process.server),
 		.connection = c->number,
 		.seq = seq, .at_ns = tcp_process.now_ns, .why = why, .len = len,
 	};
@@ -23,6 +23,7 @@ void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq,
 
 	if (!tcp_process.options->tells && kind != TCP_FAILED)
 		return;
+	memcpy(event.server, c->server->state.name, sizeof(event.server));
 	while (sendmsg(tcp_process.options->orders, &message, MSG_NOSIGNAL) < 0 && errno == EINTR)
 		;
 }
@@ -52,22 +53,57 @@ void tcp_close_end(struct end *e, bool reset)
 	e->fd = -1;
 }
 
-void tcp_forget_reset(struct connection *c)
+static bool wakes_earlier(const void *context, const void *a, const void *b)
 {
-	if (c->reset)
-		c->reset->dir = NULL;
-	c->reset = NULL;
+	(void)context;
+	return (*(struct connection *const *)a)->wake_ns < (*(struct connection *const *)b)->wake_ns;
+}
+
+static void moved(const void *item, size_t place)
+{
+	(*(struct connection *const *)item)->place = place;
+}
+
+static const struct heap_order by_wake = { sizeof(struct connection *), wakes_earlier, moved };
+
+void tcp_wake_at(struct connection *c, uint64_t at_ns)
+{
+	c->wake_ns = at_ns;
+	heap_put(&by_wake, NULL, tcp_process.timers, tcp_process.connections, c->place, &c);
+}
+
+void tcp_enlist(struct connection *c)
+{
+	if (tcp_process.connections == tcp_process.room) {
+		tcp_process.room = 2 * tcp_process.room + 1;
+		tcp_process.timers = must_realloc(tcp_process.timers, tcp_process.room * by_wake.size);
+	}
+	c->place = tcp_process.connections++;
+	tcp_wake_at(c, UINT64_MAX);
+	c->next = c->server->first;
+	if (c->next)
+		c->next->before = c;
+	c->server->first = c;
+}
+
+void tcp_drop_held(struct direction *d)
+{
+	for (struct piece *p; (p = d->first); free(p))
+		d->first = p->next;
+	d->queued = 0;
+	buf_release(&d->out);
 }
 
 void tcp_finish(struct connection *c, bool reset)
 {
 	if (c->over)
 		return;
-	c->over = c->listed = true;
-	tcp_forget_reset(c);
+	c->over = true;
+	heap_remove(&by_wake, NULL, tcp_process.timers, tcp_process.connections--, c->place);
+	tcp_process.held -= c->held;
 	for (int i = 0; i < TCP_DIRS; i++) {
 		tcp_close_end(&c->end[i], reset);
-		buf_release(&c->dir[i].out);
+		tcp_drop_held(&c->dir[i]);
 	}
 	*(c->before ? &c->before->next : &c->server->first) = c->next;
 	if (c->next)
@@ -84,19 +120,8 @@ void tcp_reset(struct direction *d, enum tcp_by by)
 	tcp_finish(d->c, true);
 }
 
-void tcp_free_if_over(struct connection *c)
-{
-	if (!c->over || c->listed || c->dir[TCP_UP].pieces || c->dir[TCP_DOWN].pieces)
-		return;
-	tcp_process.held -= c->held;
-	free(c);
-}
-
 void tcp_free_finished(void)
 {
-	for (struct connection *c; (c = tcp_process.over);) {
+	for (struct connection *c; (c = tcp_process.over); free(c))
 		tcp_process.over = c->next;
-		c->listed = false;
-		tcp_free_if_over(c);
-	}
 }

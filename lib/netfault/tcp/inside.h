@@ -1,16 +1,14 @@
 /*
  * Private to a carrier process: see tcp.h.
  *
- *     carrier.c     the event loop, orders, and connecting to servers
+ *     carrier.c     the event loop, orders, name lookups, and connecting to servers
  *     direction.c   forwards bytes in one direction, and applies faults to them
- *     ends.c        watches and closes sockets, and reports events
+ *     ends.c        watches and closes sockets, keeps the timers, and reports events
  */
 #ifndef TCP_INSIDE_H
 #define TCP_INSIDE_H
 
 #include "lib/base/buf.h"
-#include "lib/base/address.h"
-#include "lib/netfault/router/queue.h"
 #include "lib/netfault/tcp/tcp.h"
 
 enum { TCP_READ_BYTES = 1 << 18 };
@@ -25,20 +23,35 @@ struct end {
 	bool connected;
 };
 
+/* Queued data.  A piece without bytes is the end of the stream. */
+struct piece {
+	struct piece *next;
+	uint64_t seq, read_ns, due_ns;
+	uint64_t draw;                  /* its position in the link's random streams */
+	uint64_t chunk_bytes;           /* the setting when it was read */
+	size_t len;
+	char bytes[];
+};
+
 struct direction {
 	struct connection *c;
 	struct end *from, *to;
+	struct fault_settings settings; /* of the faults that apply to this connection; a field that is not set is 0 */
 	struct buf out;                 /* due, and not written yet */
-	size_t queued;                  /* bytes in its queued pieces */
-	size_t pieces;
+	struct piece *first, *last;     /* the queue */
+	size_t queued;                  /* the memory of its pieces */
 	uint64_t due_ns;                /* of the last piece; no later piece overtakes it */
-	uint64_t passed;                /* total bytes read */
+	uint64_t passed, discarded;     /* total bytes read */
 	uint64_t seq;                   /* of the last piece, from 1 */
+	uint64_t reset_ns, limit;       /* the time of the reset, and `passed` at the close; or UINT64_MAX */
+	uint64_t limit_fault;           /* identifies the fault that set a relative limit; or 0 */
 	struct fault_link link;
-	bool looks;                     /* a LOOK piece is queued */
+	bool quiet;                     /* the settings do nothing */
 	bool in_bulk;                   /* the last read was large */
 	bool ended;                     /* nothing more is read from the sender */
 	enum tcp_by by;                 /* the cause of that: the sender or a fault */
+	bool resets;                    /* the sender has reset the connection; the reset follows its bytes */
+	bool broken;                    /* the receiver has gone */
 	bool shut;                      /* the end has been passed on to the receiver */
 };
 
@@ -46,39 +59,34 @@ struct connection {
 	struct server *server;
 	struct connection *before, *next;
 	uint64_t number, began_ns;
-	double drawn;                   /* random, 0 to 1; faults apply if it is below their `share` */
+	struct fault_stream share;      /* value 0 is compared with the link's share, and value ID with that fault's */
 	struct end end[TCP_DIRS];       /* client, server; direction i reads from end i */
 	struct direction dir[TCP_DIRS];
-	const struct addrinfo *host;    /* the address tried last */
+	size_t tried;                   /* addresses of the server */
 	size_t held;                    /* its part of tcp_process.held */
-	struct piece *reset;            /* the timer of a reset by age, or NULL; not counted in `pieces` */
-	uint64_t reset_ns;
+	uint64_t wake_ns;               /* when tcp_advance is due, or UINT64_MAX */
+	size_t place;                   /* in tcp_process.timers */
 	bool over;
-	bool listed;                    /* it is in tcp_process.over */
 };
 
-/* A piece is queued data or a timer. LEFT: the sender reset the connection. LOOK: check whether to read again. */
-enum piece_kind { BYTES, END, LEFT, RESET, LOOK };
-/* `dir` is NULL in a cancelled piece. */
-struct piece { struct direction *dir; enum piece_kind kind; uint64_t seq; size_t len; char bytes[]; };
-
 struct server {
-	const struct net_tcp *options;
-	const struct addrinfo *hosts;
-	struct address address;
 	struct tcp_state state;
-	bool quiet[TCP_DIRS];           /* no fault setting is active in that direction */
+	struct buf faults, next_faults; /* arrays of struct tcp_fault: active, and waiting for their TCP_STATE */
+	struct addrinfo *hosts;         /* from the last lookup; NULL: a Unix socket */
+	struct lookup *lookup;          /* in flight, or NULL; the connections that wait for it come first */
 	struct connection *first;
 };
 
 extern struct tcp_process {
 	const struct tcp_carrier *options;
-	struct server *server;
+	struct server server[NET_TCPS_MAX];
 	int epoll;
 	int pipe[2];                    /* empty between two reads */
+	int found[2];                   /* a pipe of pointers to finished lookups */
 	size_t held;                    /* bytes buffered by all connections */
 	uint64_t now_ns;
-	struct traffic_queue queue;
+	struct connection **timers;     /* a heap of the open connections, by wake_ns */
+	size_t connections, room;
 	struct connection *over;        /* closed in this turn */
 	char chunk[TCP_READ_BYTES];
 } tcp_process;
@@ -93,9 +101,11 @@ void tcp_finish(struct connection *, bool reset);
 /* Resets both sockets, and reports the cause: this direction's sender or a fault. */
 void tcp_reset(struct direction *, enum tcp_by);
 void tcp_free_finished(void);
-/* Frees a finished connection once none of its pieces is queued. */
-void tcp_free_if_over(struct connection *);
-void tcp_forget_reset(struct connection *);
+/* Links a new connection to its server and to the timers. */
+void tcp_enlist(struct connection *);
+void tcp_wake_at(struct connection *, uint64_t at_ns);
+/* Frees the queued and the unwritten bytes. */
+void tcp_drop_held(struct direction *);
 /* Sends an event to the main process for the trace. Without a trace, only TCP_FAILED is sent. */
 void tcp_tell(const struct direction *, enum tcp_event_kind, uint64_t seq, const char *bytes, size_t len, int why);
 
@@ -105,11 +115,9 @@ void tcp_tell(const struct direction *, enum tcp_event_kind, uint64_t seq, const
 void tcp_read(struct direction *);
 /* Call when the receiver's socket is writable. */
 void tcp_flush(struct direction *);
-/* Call when a queued piece is due. Frees the piece. */
-void tcp_arrive(struct piece *);
-/* Schedules or cancels the reset by age, according to the current settings. */
-void tcp_plan_reset(struct connection *);
-/* Updates the epoll events of both sockets. Call after every change to the connection. */
-void tcp_watch_both(struct connection *);
+/* Applies the server's current faults, also to the queued pieces. */
+void tcp_apply_faults(struct direction *);
+/* Does what is due, and updates the epoll events and the timer. Call after every change to the connection. */
+void tcp_advance(struct connection *);
 
 #endif

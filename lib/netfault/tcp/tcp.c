@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, ACCEPTS_MAX = 64, END_MS = 1000 };
@@ -25,22 +24,21 @@ struct carrier {
 };
 
 struct server {
-	struct router_end end;          /* must be first: the router casts it */
-	struct net *net;
-	struct address at, proxy;       /* the server's address; the listener's address */
-	struct stat file;               /* of the listener, if it is a Unix socket */
-	struct watch *listener;
+	struct router_proxy is;         /* must be first: the router casts it */
+	struct listener listener;       /* without a watch, the slot is free */
+	struct tcp_state state;
 	uint64_t connections;
 	bool paused, told;
-	bool cut[TCP_DIRS];             /* by a partition */
 };
 
 struct tcps {
-	struct server *server;
-	struct addrinfo **hosts;
+	struct server server[NET_TCPS_MAX];
+	struct tcp_carrier options;
 	struct carrier carrier[CARRIERS_MAX];
 	size_t carriers, next;
-	uint64_t version;               /* of the fault settings last sent to the carriers */
+	uint64_t numbered;              /* the last connection of a removed proxy; a trace needs unique names */
+	char bytes[TCP_EVENT_BYTES_MAX];
+	char why[2 * ADDRESS_BYTES_MAX];
 };
 
 /* --- To the carriers --- */
@@ -71,10 +69,10 @@ static void say(struct carrier *c, const struct tcp_order *o, int fd)
 static void on_connection(void *owner)
 {
 	struct server *s = owner;
-	struct tcps *t = s->net->tcp;
+	struct tcps *t = s->listener.net->tcp;
 
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
-		int fd = accept4(s->listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+		int fd = accept4(s->listener.watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 		struct tcp_order o = { .what = TCP_TAKE, .server = (uint32_t)(s - t->server), .connection = s->connections + 1 };
 
 		if (fd < 0)
@@ -87,22 +85,13 @@ static void on_connection(void *owner)
 
 /* --- Events from the carriers --- */
 
-static void record_end(struct net *n, const struct tcp_event *e, struct trace_link link)
-{
-	static const char *const why[] = { [TCP_BY_LIMIT] = "limit", [TCP_BY_RESET] = "reset", [TCP_BY_CRASH] = "crash" };
-	const char *because = e->kind == TCP_FAILED ? strerror(e->why) : why[e->why];
-
-	trace_connection(traffic_trace(n->router.faults.traffic), n->router.now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET,
-			 link, because);
-}
-
 static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 {
-	const struct server *s = &n->tcp->server[e->server];
+	static const char *const by[] = { [TCP_BY_LIMIT] = "limit", [TCP_BY_RESET] = "reset", [TCP_BY_CRASH] = "crash" };
 	struct trace *trace = traffic_trace(n->router.faults.traffic);
 	char name[2 * WIRE_NAME_BYTES_MAX];
-	struct wire_text client = { name, (size_t)snprintf(name, sizeof(name), "%s.%ju", s->end.name, (uintmax_t)e->connection) };
-	struct wire_text server = router_text(s->end.name);
+	struct wire_text client = { name, (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection) };
+	struct wire_text server = router_text(e->server);
 	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
 						    (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
@@ -116,7 +105,15 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 	else if (e->kind == TCP_CONNECTED)
 		trace_connection(trace, n->router.now_ns, TRACE_CONNECT, link, NULL);
 	else
-		record_end(n, e, link);
+		trace_connection(trace, n->router.now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
+				 e->kind == TCP_FAILED ? tcp_error_text(e->why) : by[e->why]);
+}
+
+static struct server *find(struct router *r, const char *name)
+{
+	struct router_end *e = names_find(&r->names, name, strlen(name));
+
+	return e && e->kind == ROUTER_TCP ? (struct server *)e : NULL;
 }
 
 /* Reads all waiting events. Returns false if the carrier has exited. */
@@ -124,19 +121,19 @@ static bool take_events(struct carrier *c)
 {
 	struct net *n = c->net;
 	struct tcp_event e;
-	struct iovec part[2] = { { &e, sizeof(e) }, { n->chunk, TCP_EVENT_BYTES_MAX } };
+	struct iovec part[2] = { { &e, sizeof(e) }, { n->tcp->bytes, TCP_EVENT_BYTES_MAX } };
 	struct msghdr message = { .msg_iov = part, .msg_iovlen = 2 };
 	ssize_t got;
 
 	while ((got = recvmsg(c->events->fd, &message, MSG_DONTWAIT)) > 0) {
-		struct server *s = &n->tcp->server[e.server];
+		struct server *s = e.kind == TCP_FAILED ? find(&n->router, e.server) : NULL;
 
-		if (e.kind == TCP_FAILED && !s->told) {
+		if (s && !s->told) {
 			s->told = true;
-			warn("%s: cannot connect to '%s': %s", s->end.label, s->at.text, strerror(e.why));
+			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
 		}
 		if (n->router.faults.trace)
-			record(n, &e, n->chunk);
+			record(n, &e, n->tcp->bytes);
 	}
 	return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
@@ -157,97 +154,77 @@ static void on_events(void *owner)
 
 /* --- Faults --- */
 
-static const char client[] = "client";          /* in faults, the name of all TCP clients */
-
-/* Returns the faults that currently apply to the server's connections. */
-static struct tcp_state state_of(const struct net *n, const struct server *s)
+static void say_to_all(struct server *s, struct tcp_order o)
 {
-	const struct fault_net *faults = traffic_faults(n->router.faults.traffic);
-	const char *name = s->end.name;
-	int server = fault_net_node(faults, name, strlen(name)), other = fault_net_node(faults, client, strlen(client));
-	struct tcp_state state;
+	struct tcps *t = s->listener.net->tcp;
 
-	memset(&state, 0, sizeof(state));
-	fault_net_settings(faults, client, strlen(client), other, name, strlen(name), server, &state.dir[TCP_UP]);
-	fault_net_settings(faults, name, strlen(name), server, client, strlen(client), other, &state.dir[TCP_DOWN]);
-	for (int i = 0; i < TCP_DIRS; i++)
-		state.silent[i] = s->paused || s->cut[i];
-	state.down = s->end.refuses;
-	return state;
-}
-
-/* Updates s->cut, and returns true if it changed. A partition does not change the version of the settings. */
-static bool cut_changes(struct server *s)
-{
-	const struct fault_net *faults = traffic_faults(s->net->router.faults.traffic);
-	int server = fault_net_node(faults, s->end.name, strlen(s->end.name)), other = fault_net_node(faults, client, strlen(client));
-	bool up = fault_net_cut(faults, other, server), down = fault_net_cut(faults, server, other);
-
-	if (up == s->cut[TCP_UP] && down == s->cut[TCP_DOWN])
-		return false;
-	s->cut[TCP_UP] = up;
-	s->cut[TCP_DOWN] = down;
-	return true;
-}
-
-static void tell_state(struct server *s)
-{
-	struct tcps *t = s->net->tcp;
-	struct tcp_order o = { .what = TCP_STATE, .server = (uint32_t)(s - t->server), .state = state_of(s->net, s) };
-
+	o.server = (uint32_t)(s - t->server);
 	for (size_t i = 0; i < t->carriers; i++)
 		say(&t->carrier[i], &o, -1);
 }
 
-void tcp_turn(struct net *n)
+/* Sends the carriers the faults that currently apply to the server's connections. */
+static void tell_state(struct server *s)
 {
-	struct tcps *t = n->tcp;
-	uint64_t version = t ? fault_net_version(traffic_faults(n->router.faults.traffic)) : 0;
+	const struct net *n = s->listener.net;
+	const struct fault_net *faults = traffic_faults(n->router.faults.traffic);
+	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* in faults, all clients have one name */
+	struct fault_out out;
 
-	for (size_t i = 0; t && i < n->options->tcps; i++)
-		if (cut_changes(&t->server[i]) || version != t->version)
-			tell_state(&t->server[i]);
-	if (t)
-		t->version = version;
+	for (enum tcp_direction dir = TCP_UP; dir < TCP_DIRS; dir++) {
+		const char *from = ends[dir], *to = ends[!dir];
+
+		s->state.silent[dir] = s->paused || fault_net_cut(faults, fault_net_node(faults, from, strlen(from)),
+								  fault_net_node(faults, to, strlen(to)));
+		fault_net_list(faults, 0, from, to, &out);
+		for (size_t i = 0; i < out.count; i++) {
+			const struct fault_order *o = &out.orders[i];
+
+			say_to_all(s, (struct tcp_order){ TCP_FAULT, .fault = { dir, o->id, n->started_ns + o->at_ns, o->settings } });
+		}
+	}
+	s->state.down = s->is.end.refuses;
+	say_to_all(s, (struct tcp_order){ TCP_STATE, .state = s->state });
 }
 
-/* A Unix socket cannot listen again after shutdown, so this replaces it. Returns false with errno set. */
-static bool listen_anew(struct server *s)
+void tcp_faults_changed(struct router *r)
 {
-	const char *why;
-	int fd = address_listen(&s->proxy, &why);
-
-	if (fd < 0)
-		return false;
-	watch_free(s->listener);
-	s->listener = watch_new(&s->net->loop, fd, on_connection, s);
-	lstat(s->proxy.path, &s->file);
-	return true;
+	for (size_t i = 0; i < r->proxies; i++)
+		tell_state((struct server *)r->proxy[i]);
 }
 
-/* Stops or resumes listening. A socket that was shut down keeps its address, and refuses connections. */
+/* Returns NULL, or why the proxy cannot listen. */
+static const char *listen_anew(struct server *s)
+{
+	const char *why = listener_open(&s->listener, s->listener.net, on_connection, s);
+
+	if (!why)
+		s->state.own = tcp_place_of(&s->listener.address, s->listener.watch->fd);
+	return why;
+}
+
+/* Stops or resumes listening. After shutdown a socket keeps its address, but only a TCP socket can listen again. */
 static void refuse(struct server *s, bool down)
 {
-	if (down == s->end.refuses)
-		return;
-	s->end.refuses = down;
-	if (s->net->router.faults.trace && down)
-		trace_death(traffic_trace(s->net->router.faults.traffic), s->net->router.now_ns, s->end.name, SIGKILL, true);
-	else if (s->net->router.faults.trace)
-		trace_start(traffic_trace(s->net->router.faults.traffic), s->net->router.now_ns, s->end.name);
-	watch_for(s->listener, 0);
-	if (down)
-		shutdown(s->listener->fd, SHUT_RD);
-	else if (s->proxy.is_unix ? !listen_anew(s) : listen(s->listener->fd, SOMAXCONN))
-		warn("cannot listen at '%s' again: %s", s->net->options->tcp[s - s->net->tcp->server].listen, strerror(errno));
-	if (!down)
-		watch_for(s->listener, UV_READABLE);
-}
+	struct router *r = s->is.end.router;
+	const char *why = NULL;
 
-/* Simulates the death of the server's process. */
-static void crash(struct server *s)
-{
-	refuse(s, true);
+	if (down == s->is.end.refuses)
+		return;
+	s->is.end.refuses = down;
+	if (r->faults.trace && down)
+		trace_death(traffic_trace(r->faults.traffic), r->now_ns, s->state.name, SIGKILL, true);
+	else if (r->faults.trace)
+		trace_start(traffic_trace(r->faults.traffic), r->now_ns, s->state.name);
+	if (down)
+		shutdown(s->listener.watch->fd, SHUT_RD);
+	else if (s->listener.address.is_unix)
+		why = listen_anew(s);
+	else if (listen(s->listener.watch->fd, SOMAXCONN))
+		why = strerror(errno);
+	if (why)
+		warn("cannot listen at '%s' again: %s", s->is.listen, why);
+	watch_for(s->listener.watch, down || why ? 0 : UV_READABLE);
 	tell_state(s);
 }
 
@@ -255,129 +232,142 @@ void tcp_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct server *s = (struct server *)e;
 
-	if (o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME)
-		s->paused = o->kind == FAULT_ORDER_PAUSE;
+	/* As for a process, a crash ends a pause, and a server that is down cannot be paused. */
+	if (o->kind != FAULT_ORDER_RESTART)
+		s->paused = o->kind == FAULT_ORDER_PAUSE && !e->refuses;
 	/* The restart that ends a timed crash must not crash a server that was restarted in the meantime. */
-	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !o->ends))
-		crash(s);
+	if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !o->ends))
+		refuse(s, true);
 	if (o->kind == FAULT_ORDER_RESTART)
 		refuse(s, false);
+}
+
+/* --- Adding and removing proxies --- */
+
+/* Applies tcp_forbidden early, for a clear error, if the server's addresses are known without waiting for DNS. */
+static int forbidden(const struct tcp_carrier *c, const struct tcp_state *s)
+{
+	const struct addrinfo want = { .ai_flags = strcmp(s->server.host, "localhost") ? AI_NUMERICHOST : 0 };
+	struct addrinfo *all;
+	int why = s->server.is_unix ? tcp_forbidden(c, s, NULL) : 0;
+
+	if (s->server.is_unix || getaddrinfo(s->server.host, s->server.port, &want, &all))
+		return why;
+	for (const struct addrinfo *host = all; host && !why; host = host->ai_next)
+		why = tcp_forbidden(c, s, host);
+	freeaddrinfo(all);
+	return why;
+}
+
+/* Returns NULL, or why the proxy cannot listen. */
+static const char *start_listening(struct server *s)
+{
+	struct listener *l = &s->listener;
+	const char *why = listen_anew(s);
+	int error;
+
+	/* Bind a free port again by number: shutdown releases a port that the kernel chose, but not an explicit one. */
+	if (!why && !strcmp(l->address.port, "0")) {
+		snprintf(l->address.port, sizeof(l->address.port), "%u", address_port(l->watch->fd) & 0xffff);
+		listener_close(l);
+		if (!(why = listen_anew(s)))
+			warn("server '%s': listening at '%s'", s->state.name, l->bound);
+	}
+	error = why ? 0 : forbidden(&l->net->tcp->options, &s->state);
+	return error ? tcp_error_text(error) : why;
+}
+
+#define REFUSAL(t, ...) (snprintf((t)->why, sizeof((t)->why), __VA_ARGS__), (t)->why)
+
+/* Opens a proxy in a free slot. Returns NULL, or the reason for a refusal and its code. */
+static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *code)
+{
+	struct tcps *t = n->tcp;
+	struct server *s = t->server;
+	char listen[ADDRESS_BYTES_MAX + 1];
+	const char *why;
+
+	while (s->listener.watch)
+		s++;
+	*s = (struct server){ .listener.net = n, .is.listen = s->listener.bound, .connections = t->numbered };
+	snprintf(listen, sizeof(listen), "%s%s", o->listen[strspn(o->listen, "0123456789")] ? "" : "127.0.0.1:", o->listen);
+	snprintf(s->is.server, sizeof(s->is.server), "%s", o->server);
+	*code = WIRE_MALFORMED;
+	if (snprintf(s->state.name, sizeof(s->state.name), "%s", o->name) > TCP_NAME_BYTES_MAX)
+		return REFUSAL(t, "'%s': the name of a server has %d bytes at most", o->name, TCP_NAME_BYTES_MAX);
+	if (address_parse(&s->state.server, s->is.server, &why) || !strcmp(s->state.server.port, "0"))
+		return REFUSAL(t, "'%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535", o->server);
+	if (address_parse(&s->listener.address, listen, &why))
+		return REFUSAL(t, "'%s': must be a port, HOST:PORT or unix:PATH", o->listen);
+	*code = WIRE_PRECONDITION;
+	why = start_listening(s);
+	if (why || !names_put(&n->router.names, o->name, strlen(o->name), s)) {
+		listener_close(&s->listener);
+		return REFUSAL(t, "cannot listen at '%s': %s", listen, why ? why : "there are too many names");
+	}
+	s->is.end = (struct router_end){ .router = &n->router, .kind = ROUTER_TCP, .name = s->state.name };
+	n->router.proxy[n->router.proxies++] = &s->is;
+	watch_for(s->listener.watch, UV_READABLE);
+	return NULL;
+}
+
+/* Resets its connections: after a normal close, a partial reply would look complete. */
+static void take_out(struct net *n, struct server *s)
+{
+	struct router *r = &n->router;
+	size_t kept = 0;
+
+	listener_close(&s->listener);
+	s->is.end.refuses = true;
 	tell_state(s);
+	n->tcp->numbered = later(n->tcp->numbered, s->connections);
+	traffic_remove_node(r->faults.traffic, s->state.name);
+	names_drop(&r->names, s->state.name, strlen(s->state.name));
+	for (size_t i = 0; i < r->proxies; i++)
+		if (r->proxy[i] != &s->is)
+			r->proxy[kept++] = r->proxy[i];
+	r->proxies = kept;
+}
+
+const char *tcp_set_proxy(struct router *r, const struct net_tcp *o, enum wire_code *code)
+{
+	struct net *n = (struct net *)r;
+	const struct router_end *was = names_find(&r->names, o->name, strlen(o->name));
+	const char *why = wire_name_wrong(o->name);
+
+	*code = why ? WIRE_MALFORMED : WIRE_PRECONDITION;
+	if (why)
+		return REFUSAL(n->tcp, "'%s': %s", o->name, why);
+	if (o->server ? was && router_owns(was, router_text(o->name)) : !find(r, o->name))
+		return REFUSAL(n->tcp, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
+	if (o->server && r->proxies == NET_TCPS_MAX)
+		return REFUSAL(n->tcp, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
+	router_look(r);
+	router_faults(r);               /* brings the time of the faults up to date */
+	if (!o->server)
+		take_out(n, find(r, o->name));
+	else if ((why = add(n, o, code)) || !traffic_add_node(r->faults.traffic, find(r, o->name)->state.name, true))
+		return why;             /* the traffic has room for NET_TCPS_MAX servers */
+	if (r->faults.trace)
+		trace_peer(traffic_trace(r->faults.traffic), r->now_ns, o->name, !o->server);
+	router_faults(r);               /* traces the faults that ended, and updates the carriers */
+	return NULL;
 }
 
 /* --- Opening and closing --- */
-
-/* Also removes a Unix socket's file, unless another file has replaced it. */
-static void listen_no_more(struct server *s)
-{
-	struct stat now;
-
-	watch_free(s->listener);
-	if (s->proxy.is_unix && !lstat(s->proxy.path, &now) && now.st_dev == s->file.st_dev &&
-	    now.st_ino == s->file.st_ino)
-		unlink(s->proxy.path);
-}
-
-/* Binds the free port again by number: shutdown releases a port that the kernel chose, but not an explicit one. */
-static int listen_at_free_port(struct server *s, const char **why)
-{
-	int fd = address_listen(&s->proxy, why);
-
-	if (fd < 0)
-		return fd;
-	snprintf(s->proxy.port, sizeof(s->proxy.port), "%u", address_port(fd) & 0xffff);
-	close(fd);
-	return address_listen(&s->proxy, why);
-}
-
-/* A proxy to its own address would create connections endlessly. */
-static bool leads_to_itself(const struct server *s, int fd)
-{
-	struct sockaddr_storage own;
-	socklen_t len = sizeof(own);
-
-	if (getsockname(fd, (struct sockaddr *)&own, &len))
-		return false;
-	for (const struct addrinfo *a = s->net->tcp->hosts[s - s->net->tcp->server]; a; a = a->ai_next)
-		if (a->ai_addrlen == len && !memcmp(a->ai_addr, &own, len))
-			return true;
-	return false;
-}
-
-static int listen_for(struct server *s, const char *text)
-{
-	const char *why;
-	bool any;
-	int fd;
-
-	if (address_parse(&s->proxy, text, &why))
-		die_usage("--tcp '%s': must be a port, HOST:PORT or unix:PATH", text);
-	errno = 0;
-	any = !s->proxy.is_unix && !strcmp(s->proxy.port, "0");
-	fd = any ? listen_at_free_port(s, &why) : address_listen(&s->proxy, &why);
-	if (fd >= 0 && leads_to_itself(s, fd)) {
-		close(fd);
-		fd = -1;
-		errno = 0;
-		why = "this is the server's own address";
-	}
-	if (fd < 0) {
-		why = errno ? strerror(errno) : why;
-		for (struct server *other = s->net->tcp->server; other < s; other++)
-			listen_no_more(other);
-		die(EXIT_USAGE, "cannot listen at '%s': %s", text, why);
-	}
-	if (s->proxy.is_unix)
-		lstat(s->proxy.path, &s->file);
-	else if (any)
-		warn(strchr(s->proxy.host, ':') ? "%s: listening at 'tcp:[%s]:%s'" : "%s: listening at 'tcp:%s:%s'",
-		     s->end.label, s->proxy.host, s->proxy.port);
-	return fd;
-}
-
-static struct addrinfo *find_host(const struct address *a)
-{
-	const struct addrinfo want = { .ai_socktype = SOCK_STREAM };
-	struct addrinfo *all = NULL;
-	int why = a->is_unix ? 0 : getaddrinfo(a->host, a->port, &want, &all);
-
-	if (why)
-		die(EXIT_USAGE, "cannot find '%s': %s", a->host, why == EAI_SYSTEM ? strerror(errno) : gai_strerror(why));
-	return all;
-}
-
-static void find_server(struct net *n, size_t i)
-{
-	const struct net_tcp *o = &n->options->tcp[i];
-	struct server *s = &n->tcp->server[i];
-	const char *why;
-
-	if (strlen(o->name) > TCP_NAME_BYTES_MAX)
-		die_usage("--tcp '%s': the name of a server has %d bytes at most", o->name, TCP_NAME_BYTES_MAX);
-	if (address_parse(&s->at, o->server, &why) || !strcmp(s->at.port, "0"))
-		die_usage("--tcp '%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535", o->server);
-	n->tcp->hosts[i] = find_host(&s->at);
-	s->net = n;
-	s->end = (struct router_end){ .router = &n->router, .kind = ROUTER_TCP, .name = o->name, .label = router_label("server", o->name) };
-	if (!names_put(&n->router.names, o->name, strlen(o->name), &s->end))
-		die(EXIT_USAGE, "'%s' cannot be the name of a server", o->name);
-}
 
 static void become_carrier(void *net)
 {
 	const struct net *n = net;
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGPIPE };
-	struct tcp_carrier c = {
-		.options = n->options, .hosts = n->tcp->hosts, .orders = ORDERS_FD, .tells = n->router.faults.trace,
-	};
 
 	/* A carrier ignores the terminal's signals. It exits when the main process closes the socket. */
 	prctl(PR_SET_NAME, "netfault-tcp");
 	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
 		signal(ignored[i], SIG_IGN);
-	for (int fd = c.orders + 1; fd < DESCRIPTORS; fd++)
+	for (int fd = ORDERS_FD + 1; fd < DESCRIPTORS; fd++)
 		close(fd);
-	tcp_carry(&c);
+	tcp_carry(&n->tcp->options);
 }
 
 static void start_carrier(struct net *n)
@@ -409,22 +399,33 @@ static size_t carriers_wanted(const struct net *n)
 
 void tcp_open(struct net *n)
 {
-	const struct net_options *o = n->options;
+	enum wire_code code;
 
 	n->tcp = must_calloc(1, sizeof(*n->tcp));
-	n->tcp->server = must_calloc(o->tcps, sizeof(*n->tcp->server));
-	n->tcp->hosts = must_calloc(o->tcps, sizeof(*n->tcp->hosts));
-	n->tcp->version = UINT64_MAX;
-	for (size_t i = 0; i < o->tcps; i++)
-		find_server(n, i);
-	for (size_t i = 0; i < o->tcps; i++) {
-		struct server *s = &n->tcp->server[i];
+	for (size_t i = 0; i < n->options->tcps; i++) {
+		const char *why = add(n, &n->options->tcp[i], &code);
 
-		s->listener = watch_new(&n->loop, listen_for(s, o->tcp[i].listen), on_connection, s);
-		watch_for(s->listener, UV_READABLE);
+		if (!why)
+			continue;
+		while (i--)
+			listener_close(&n->tcp->server[i].listener);
+		if (code == WIRE_MALFORMED)
+			die_usage("--tcp %s", why);
+		die(EXIT_USAGE, "%s", why);
 	}
+}
+
+void tcp_start(struct net *n)
+{
+	struct tcp_carrier *c = &n->tcp->options;
+
+	*c = (struct tcp_carrier){ .seed = n->options->fault.seed, .orders = ORDERS_FD, .tells = n->router.faults.trace };
+	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
+		if (n->listener[i].manages)
+			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);
 	for (size_t wanted = carriers_wanted(n); n->tcp->carriers < wanted;)
 		start_carrier(n);
+	tcp_faults_changed(&n->router);
 }
 
 /* Makes the carrier exit, and records its remaining events. */
@@ -443,19 +444,13 @@ void tcp_close(struct net *n)
 
 	if (!t)
 		return;
-	for (size_t i = 0; i < n->options->tcps; i++)
-		listen_no_more(&t->server[i]);
+	for (size_t i = 0; i < n->router.proxies; i++)
+		listener_close(&((struct server *)n->router.proxy[i])->listener);
 	for (size_t i = 0; i < t->carriers; i++) {
 		hear_out(&t->carrier[i]);
 		watch_free(t->carrier[i].events);
 	}
-	for (size_t i = 0; i < n->options->tcps; i++) {
-		free(t->server[i].end.label);
-		if (t->hosts[i])
-			freeaddrinfo(t->hosts[i]);
-	}
-	free(t->server);
-	free(t->hosts);
+	n->router.proxies = 0;
 	free(t);
 	n->tcp = NULL;
 }

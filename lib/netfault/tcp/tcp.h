@@ -11,6 +11,7 @@
 #ifndef TCP_TCP_H
 #define TCP_TCP_H
 
+#include "lib/base/address.h"
 #include "lib/core/fault/fault.h"
 #include "lib/netfault/net.h"
 
@@ -18,23 +19,38 @@
 
 enum tcp_direction { TCP_UP, TCP_DOWN, TCP_DIRS };    /* UP: from the client to the server */
 
-/* The faults that currently apply to a server's connections. */
-struct tcp_state {
-	struct fault_settings dir[TCP_DIRS];
-	bool silent[TCP_DIRS];          /* no bytes pass; they wait */
-	bool down;                      /* existing connections are reset */
-};
-
-struct tcp_order {
-	enum { TCP_TAKE, TCP_STATE } what;
-	uint32_t server;                /* an index in options->tcp */
-	uint64_t connection;            /* TAKE: from 1 */
-	struct tcp_state state;         /* STATE */
-};
-
 enum {
 	TCP_EVENT_BYTES_MAX = 1 << 15,
 	TCP_NAME_BYTES_MAX = 40,        /* of a server; its clients are named SERVER.NUMBER */
+};
+
+/* Identifies a listening socket, however its address is written: by host and port, or by device and inode. */
+struct tcp_place { struct in6_addr host; uint64_t port, device, inode; };
+
+struct tcp_state {
+	char name[TCP_NAME_BYTES_MAX + 1];
+	struct address server;          /* `text` is not valid in a carrier */
+	struct tcp_place own;           /* where the proxy listens */
+	bool silent[TCP_DIRS];          /* no bytes pass; they wait */
+	bool down;                      /* crashed or removed: existing connections are reset */
+};
+
+/* A link order that applies to one direction. */
+struct tcp_fault {
+	enum tcp_direction dir;
+	uint64_t id, since_ns;          /* since: monotonic_ns */
+	struct fault_settings settings;
+};
+
+/* A STATE replaces the proxy's faults with the FAULTs that precede it.  A later fault overrides an earlier one. */
+struct tcp_order {
+	enum { TCP_TAKE, TCP_FAULT, TCP_STATE } what;
+	uint32_t server;                /* below NET_TCPS_MAX */
+	union {
+		uint64_t connection;    /* TAKE: from 1 */
+		struct tcp_fault fault;
+		struct tcp_state state;
+	};
 };
 
 /* The cause of a close or reset: the direction's sender, or a fault. */
@@ -43,21 +59,32 @@ enum tcp_by { TCP_BY_SENDER, TCP_BY_LIMIT, TCP_BY_RESET, TCP_BY_CRASH };
 struct tcp_event {
 	enum tcp_event_kind { TCP_SENT, TCP_DELIVERED, TCP_CONNECTED, TCP_CLOSED, TCP_RESET, TCP_FAILED } kind;
 	enum tcp_direction dir;
-	uint32_t server;
+	char server[TCP_NAME_BYTES_MAX + 1];    /* a name, because the proxy may be removed before the event is read */
 	uint64_t connection, seq, at_ns;        /* at: monotonic_ns */
-	int why;                        /* FAILED: errno of the connection to the server; CLOSED, RESET: enum tcp_by */
+	int why;                        /* FAILED: see tcp_error_text; CLOSED, RESET: enum tcp_by */
 	size_t len;                     /* SENT: bytes that follow */
 };
 
 /* The configuration of a carrier. */
 struct tcp_carrier {
-	const struct net_options *options;
-	struct addrinfo **hosts;        /* of each server; NULL: a Unix socket */
+	uint64_t seed;
+	struct tcp_place control[NET_LISTENS_MAX];      /* the sockets that manage proxies */
+	size_t controls;
 	int orders;                     /* the socket to the main process */
 	bool tells;                     /* send events for the trace */
 };
 
 /* The main function of a carrier. It exits when the main process closes the socket. */
 _Noreturn void tcp_carry(const struct tcp_carrier *);
+
+/* --- target.c: where a proxy must not connect --- */
+
+enum { TCP_TO_ITSELF = 1 << 16, TCP_TO_CONTROL };       /* above each errno */
+
+struct tcp_place tcp_place_of(const struct address *, int listener);
+/* Returns 0, TCP_TO_ITSELF or TCP_TO_CONTROL for one address of the server.  `host` is NULL for a Unix socket. */
+int tcp_forbidden(const struct tcp_carrier *, const struct tcp_state *, const struct addrinfo *host);
+/* Describes one of those two, an errno, or an error of getaddrinfo, which is negative. */
+const char *tcp_error_text(int why);
 
 #endif
