@@ -59,6 +59,8 @@ fi
 . "$faultline_home/clients.bash"
 # shellcheck source=lib/share/bats/judges.bash
 . "$faultline_home/judges.bash"
+# shellcheck source=lib/share/bats/proxy.bash
+. "$faultline_home/proxy.bash"
 # shellcheck source=lib/share/bats/simulate.bash
 . "$faultline_home/simulate.bash"
 
@@ -163,9 +165,13 @@ cluster_start() {
 }
 
 faultline_may_start() {
+	faultline_may_spawn "$1" || return 1
+	[ -z "$faultline_pid" ] || faultline_fail "$1: there is a cluster already"
+}
+
+faultline_may_spawn() {
 	faultline_here "$1" || return 1
 	[ -n "${BATS_TEST_TMPDIR:-}" ] || faultline_fail "$1 belongs in a test or in setup" || return 1
-	[ -z "$faultline_pid" ] || faultline_fail "$1: there is a cluster already" || return 1
 	type -P "${faultline_tools}netfault" >/dev/null ||
 		faultline_fail "$1: no netfault, neither in '$faultline_home/../../bin' nor in PATH; FAULTLINE_BIN may say where it is"
 }
@@ -290,6 +296,7 @@ faultline_guard() {
 	teardown() {
 		local status=0
 		faultline_their_teardown || status=$?
+		faultline_proxy_teardown "$status" || status=$?
 		cluster_teardown "$status" || status=$?
 		return "$status"
 	}
