@@ -33,11 +33,11 @@ enum option {
 enum { PROGRESS_MS = 250 };
 
 static const struct opt options[] = {
-	{ OPT_MODEL, "model", "MODEL", "check each key as a register (the default), set, counter, queue, stack, lock, bank "
-	  "or log, or with the model program that MODEL runs", OPT_TEXT, NULL, "What to check" },
+	{ OPT_MODEL, "model", "MODEL", "check each key as a register (the default), set, counter, queue, stack, lock, "
+	  "bank or log, or with the model program that MODEL runs", OPT_TEXT, NULL, "What to check" },
 	{ OPT_LEVEL, "level", "LEVEL", "check transactions at this level, by default the first", OPT_CHOICE,
 	  "strict-serializable serializable snapshot-isolation read-committed read-uncommitted", NULL },
-	{ OPT_INITIAL, "initial", "VALUE", "start each key with this JSON value (default: no key exists)", OPT_TEXT, NULL, NULL },
+	{ OPT_INITIAL, "initial", "VALUE", "start each key with this JSON value", OPT_TEXT, NULL, NULL },
 	{ OPT_KEY, "key", "KEY", "check only this key; a string that is not JSON needs no quotes", OPT_TEXT, NULL, NULL },
 	{ OPT_ALL, "all", NULL, "report every key that fails, the earliest failure first", OPT_TEXT, NULL, NULL },
 	{ OPT_SUCCESS, "require-success", NULL, "exit with status 4 if no operation succeeded", OPT_TEXT, NULL, NULL },
@@ -45,21 +45,21 @@ static const struct opt options[] = {
 	  OPT_CHOICE, "key value", "Histories from Jepsen and other tools" },
 	{ OPT_FAILED_CAS, "failed-cas", "WHAT", "assume that a cas that failed without an error code observed another "
 	  "value, or by default nothing", OPT_CHOICE, "other nothing", NULL },
-	{ OPT_TIMEOUT, "timeout", "T", "give up after T, such as 30s (default: no limit)", OPT_TEXT, NULL, "Resources" },
-	{ OPT_MEMORY, "memory", "SIZE", "give up above SIZE, such as 500M (default: half of RAM)", OPT_TEXT, NULL, NULL },
+	{ OPT_TIMEOUT, "timeout", "T", "give up after T, as in 30s (default: never)", OPT_TEXT, NULL, "Resources" },
+	{ OPT_MEMORY, "memory", "SIZE", "use at most SIZE, as in 500M (default: RAM/2)", OPT_TEXT, NULL, NULL },
 	{ 'j', "jobs", "N", "check N keys in parallel (default: 1)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print the verdict as a JSON object", OPT_TEXT, NULL, "Output" },
-	{ OPT_ORDER, "order", "FILE", "write a valid order to FILE as JSON lines, if one exists", OPT_FILE, NULL, NULL },
-	{ OPT_SVG, "svg", "FILE", "write a diagram of the contradiction to FILE, if there is one", OPT_FILE, NULL, NULL },
+	{ OPT_ORDER, "order", "FILE", "on success, write the order to FILE as JSON lines", OPT_FILE, NULL, NULL },
+	{ OPT_SVG, "svg", "FILE", "on failure, write a diagram to FILE", OPT_FILE, NULL, NULL },
 	{ OPT_STATS, "stats", NULL, "report the time and memory used", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "lincheck",
 	.usage = "lincheck [options] [HISTORY ...]",
-	.purpose = "Checks that a recorded history of client operations is linearizable, or that its transactions satisfy "
-		   "an isolation level. Reads files or standard input. On failure, names the anomaly and lists the "
-		   "operations that contradict each other.",
+	.purpose = "Checks that a recorded history of client operations is linearizable, or that its "
+		   "transactions satisfy an isolation level. Reads files or standard input. On failure, names the "
+		   "anomaly and lists the operations that contradict each other.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 valid, 1 not valid, 2 usage, 3 malformed history, 4 no verdict.  See lincheck(1).",
@@ -92,7 +92,8 @@ static const char *json_option(const struct opt_state *o)
 	struct json_scan why;
 
 	if (!wire_alone(o->argument, strlen(o->argument), &why).kind)
-		die_usage("%s '%s': not JSON (a string needs double quotes): byte %zu: %s", o->given, o->argument, why.at + 1, why.error);
+		die_usage("%s '%s': not JSON (a string needs double quotes): byte %zu: %s", o->given, o->argument,
+			  why.at + 1, why.error);
 	return o->argument;
 }
 
@@ -206,7 +207,7 @@ static void explain(const struct setup *s, const struct judge_source *source, co
 	if (j->verdict == JUDGE_UNKNOWN && j->lack == JUDGE_MEMORY)
 		warn("%s%sunknown: out of memory (--memory is %zu bytes)", name, colon, s->judge.memory_max);
 	else if (j->verdict == JUDGE_UNKNOWN)
-		warn("%s%sunknown: %s", name, colon, j->lack == JUDGE_TIME ? "--timeout expired" : "too many orders to try");
+		warn("%s%sunknown: %s", name, colon, j->lack == JUDGE_TIME ? "--timeout expired" : "too many orders");
 	for (uint32_t i = 0; i < j->contradictions; i++) {
 		char *why = judge_why(&j->contradiction[i]);
 

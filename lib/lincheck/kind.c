@@ -77,7 +77,7 @@ void kind_explain(const struct history *h, struct judge_contradiction *c)
 		operation_release(&d);
 	}
 	if (!c->members) {
-		buf_puts(&out, "no valid order exists, and time or memory ran out before the operations at fault were found");
+		buf_puts(&out, "no valid order exists; time or memory ran out before the cause was found");
 	} else if (kind_of(h)->by_key) {
 		explain_key(&out, h, c);
 	} else {

@@ -122,10 +122,8 @@ static void put_instead(const struct key_check *t, const struct distinct_result 
 {
 	bool named = r->could_count && r->could_count <= DISTINCT_COULD_MAX;
 
-	if (!r->could_count)
-		buf_puts(out, t->c.calls[t->c.call[r->at[0]]].answer == LIN_MISSING ? ", but it was not empty" : ", but it was empty");
-	else
-		buf_puts(out, named ? ", but only " : ", but other elements were ahead of it");
+	buf_puts(out, named ? ", but only " : r->could_count ? ", but other elements were ahead of it" :
+		 t->c.calls[t->c.call[r->at[0]]].answer == LIN_MISSING ? ", but it was not" : ", but it was empty");
 	for (uint32_t i = 0; i < r->could_count && named; i++) {
 		buf_puts(out, !i ? "" : i + 1 == r->could_count ? " or " : ", ");
 		operation_put_value(out, model_distinct_value(&t->c, r->could[i]));

@@ -134,12 +134,13 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 		w->anomaly = "wrong total";
 		w->member[w->members++] = i;
 		if (first == UINT32_MAX) {
-			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but the initial total was %" PRId64, sum, all);
+			snprintf(w->but, sizeof(w->but), ", a total of %" PRId64 ", but the initial total was %" PRId64,
+				 sum, all);
 			return true;
 		}
 		w->member[w->members++] = first;
-		snprintf(w->but, sizeof(w->but), ": the total is %" PRId64 " on line %ju, but %" PRId64 " on line %ju", all,
-			 (uintmax_t)m->calls[first].returned, sum, (uintmax_t)c->returned);
+		snprintf(w->but, sizeof(w->but), ": the total is %" PRId64 " on line %ju, but %" PRId64 " on line %ju",
+			 all, (uintmax_t)m->calls[first].returned, sum, (uintmax_t)c->returned);
 		return true;
 	}
 	return false;

@@ -157,10 +157,10 @@ static bool explain_surplus(const struct explanation *e, struct wire_text elemen
 
 struct bag { struct wire_text *at; uint32_t count; };
 
-/* Returns the elements of a list, with room for `more`. */
+/* Returns the elements of a list, with room for `more`.  No list has more elements than bytes. */
 static struct bag bag_of(struct wire_text list, size_t more)
 {
-	struct bag b = { must_calloc(list.len + more + 1, sizeof(*b.at)), 0 };  /* no list has more elements than bytes */
+	struct bag b = { must_calloc(list.len + more + 1, sizeof(*b.at)), 0 };
 	struct wire_value element;
 	struct wire_walk walk;
 
@@ -257,8 +257,8 @@ static bool explain_left(const struct explanation *e)
 	}
 	if (!unknown || left != unknown + 1)
 		return false;
-	buf_printf(e->out, ", but %ju elements had been %s and not returned, and operations of unknown outcome can have "
-		   "taken only %ju", (uintmax_t)left, e->of->was_put, (uintmax_t)unknown);
+	buf_printf(e->out, ", but %ju elements had been %s and not returned, and operations of unknown outcome "
+		   "can have taken only %ju", (uintmax_t)left, e->of->was_put, (uintmax_t)unknown);
 	return true;
 }
 
@@ -278,7 +278,8 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 		return named(e, by->process == w->process ? WHY_NON_MONOTONIC : WHY_STALE_READ);
 	}
 	put_call(e, ", after", e->of->put, element, " had completed");
-	if (returned_between(e, element, w->called, LIN_NEVER) || calls_between(e, e->of->take, element, by->called, LIN_NEVER))
+	if (returned_between(e, element, w->called, LIN_NEVER) ||
+	    calls_between(e, e->of->take, element, by->called, LIN_NEVER))
 		return named(e, WHY_STALE_READ);
 	buf_puts(e->out, ", and no later read has that element");
 	return named(e, "lost write");
@@ -295,7 +296,8 @@ static bool explain_difference(const struct explanation *e, const struct history
 	for (uintmax_t place = 1; wire_walk_next(&a, &x) && wire_walk_next(&b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
 			operation_put_text(e->out, ", with ", x.json);
-			buf_printf(e->out, " at position %ju, but client %s read", place, history_call_process(e->h, other));
+			buf_printf(e->out, " at position %ju, but client %s read", place,
+				   history_call_process(e->h, other));
 			operation_put_text(e->out, " ", y.json);
 			buf_puts(e->out, " there");
 			return named(e, "incompatible order");
@@ -379,11 +381,11 @@ static bool explain_members(struct explanation *e, const char *model)
 	return is(e, e->culprit, "read") && explain_read(e);
 }
 
-void objects_reason(struct buf *out, const struct model_case *m, struct judge_contradiction *c, const struct clause *but)
+void objects_reason(struct buf *to, const struct model_case *m, struct judge_contradiction *c, const struct clause *but)
 {
 	struct buf clause = { 0 };
-	struct explanation e = { .h = m->history, .c = c, .call = m->calls, .end = m->calls + m->calls_count, .out = &clause,
-				 .initial = { .p = m->initial, .len = m->initial ? strlen(m->initial) : 0 } };
+	struct explanation e = { .h = m->history, .c = c, .call = m->calls, .end = m->calls + m->calls_count,
+				 .initial = { m->initial, m->initial ? strlen(m->initial) : 0 }, .out = &clause };
 	bool explained;
 
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
@@ -398,8 +400,8 @@ void objects_reason(struct buf *out, const struct model_case *m, struct judge_co
 	} else if (!explained) {
 		kind_put_others(&clause, e.h, c, c->culprit);
 	}
-	kind_put_operation(out, e.h, c->key, c->culprit);
-	operation_put_key(out, e.h, c->key, " on key ");
-	buf_add(out, clause.at, clause.len);
+	kind_put_operation(to, e.h, c->key, c->culprit);
+	operation_put_key(to, e.h, c->key, " on key ");
+	buf_add(to, clause.at, clause.len);
 	buf_release(&clause);
 }

@@ -28,11 +28,6 @@ static bool has_weaker(const struct judge_source *s, const struct judgement *j)
 	return j->verdict == JUDGE_NO && j->level == JUDGE_STRICT && !kind_of(s->history)->by_key;
 }
 
-static const char *plural(uint64_t n)
-{
-	return n == 1 ? "" : "s";
-}
-
 /* --- For people --- */
 
 static void tell_source(FILE *out, const struct judge_source *s)
@@ -41,15 +36,6 @@ static void tell_source(FILE *out, const struct judge_source *s)
 		return;
 	visible_print(out, s->name, strlen(s->name));
 	fputs(": ", out);
-}
-
-static void tell_scope(FILE *out, const struct judge_source *s, const struct judgement *j)
-{
-	const struct kind *kind = kind_of(s->history);
-
-	fprintf(out, "%ju %s%s", (uintmax_t)j->operations, kind->noun, plural(j->operations));
-	if (kind->by_key && j->keys > 1)
-		fprintf(out, " on %ju keys", (uintmax_t)j->keys);
 }
 
 /* Lines and process in columns. */
@@ -101,8 +87,10 @@ void judge_tell(FILE *out, const struct judge_source *s, const struct judgement 
 		return;
 	tell_source(out, s);
 	if (j->verdict == JUDGE_YES) {
-		fprintf(out, "%s: ", property(s, j));
-		tell_scope(out, s, j);
+		fprintf(out, "%s: %ju %s%s", property(s, j), (uintmax_t)j->operations, kind_of(s->history)->noun,
+			j->operations == 1 ? "" : "s");
+		if (j->keys > 1)
+			fprintf(out, " on %ju keys", (uintmax_t)j->keys);
 	} else {
 		fprintf(out, "unknown: %s", lack_text[j->lack]);
 		if (j->keys > 1)
@@ -132,8 +120,8 @@ void judge_tell_stats(FILE *out, const struct judge_source *s, const struct judg
 		(uintmax_t)n.lines, (uintmax_t)n.begun, (uintmax_t)n.unknown, (uintmax_t)n.ignored, seconds,
 		(uintmax_t)f->bytes_max, (uintmax_t)f->steps);
 	if (kind_of(s->history)->by_key)
-		fprintf(out, "; %ju keys decided by their values, %ju by search, %ju configurations", (uintmax_t)f->unique,
-			(uintmax_t)f->searched, (uintmax_t)f->configurations_max);
+		fprintf(out, "; %ju keys decided by their values, %ju by search, %ju configurations",
+			(uintmax_t)f->unique, (uintmax_t)f->searched, (uintmax_t)f->configurations_max);
 	putc('\n', out);
 }
 

@@ -21,8 +21,8 @@ struct explanation {
 /* The operations that can have stored a value for a reader.  The initial state counts as one. */
 struct sources {
 	uint32_t count;
-	uint64_t started, done;         /* the lines by which all had started, and all had taken effect or never would */
-	uint64_t next;                  /* the line on which the first write starts that is too late; 0: there is none */
+	uint64_t started, done;         /* the lines by which all had started, and all had completed */
+	uint64_t next;                  /* the start of the first write that is too late; 0: there is none */
 };
 
 static const struct lin_op *member(const struct explanation *e, uint32_t i)
@@ -61,7 +61,8 @@ static bool put_failure(const struct explanation *e, const char *before, uint64_
 {
 	struct history_failure f;
 
-	if (!history_find_failure(e->h, e->c->key, e->value, &f) || f.called > e->culprit->returned || f.returned <= after)
+	if (!history_find_failure(e->h, e->c->key, e->value, &f) || f.called > e->culprit->returned ||
+	    f.returned <= after)
 		return false;
 	buf_puts(e->out, before);
 	put_write(e, e->value);
@@ -186,18 +187,19 @@ static const char *prove(struct explanation *e)
 	return newer ? explain_stale(e, newer) : explain_replaced(e, s.count);
 }
 
+/* Returns the line by which the operation had observed the key, or 0 if it observed nothing. */
+static uint64_t observed_by(const struct lin_op *op)
+{
+	return op->outcome == LIN_UNKNOWN || op->kind == LIN_WRITE ? 0 : op->returned;
+}
+
 /* Without a name, the culprit is the last member to complete among those that observed the key. */
 static void explain_unnamed(struct explanation *e)
 {
-	e->culprit = NULL;
-	for (uint32_t i = 0; i < e->c->members; i++) {
-		const struct lin_op *op = member(e, i);
-
-		if (op->outcome != LIN_UNKNOWN && op->kind != LIN_WRITE && (!e->culprit || op->returned > e->culprit->returned))
-			e->culprit = op;
-	}
-	if (!e->culprit)
-		e->culprit = member(e, 0);
+	e->culprit = member(e, 0);
+	for (uint32_t i = 1; i < e->c->members; i++)
+		if (observed_by(member(e, i)) > observed_by(e->culprit))
+			e->culprit = member(e, i);
 	if (e->c->members > 1)
 		kind_put_others(e->out, e->h, e->c, (uint32_t)(e->culprit - e->op));
 	else if (e->culprit->kind == LIN_DELETE)

@@ -35,7 +35,8 @@ static void put_held(struct buf *out, const struct history *h, const struct judg
 	kind_put_operation(out, h, c->key, c->culprit);
 	operation_put_key(out, h, c->key, " in key ");
 	buf_printf(out, ", as client %s did on line %ju", history_process(h, before), (uintmax_t)before->returned);
-	buf_printf(out, ": of %ju such changes since line %ju, ", (uintmax_t)n->shown_count, (uintmax_t)op[n->shown[0]].called);
+	buf_printf(out, ": of %ju such changes since line %ju, ", (uintmax_t)n->shown_count,
+		   (uintmax_t)op[n->shown[0]].called);
 	if (n->able_count)
 		buf_printf(out, "only %ju can have been undone", (uintmax_t)n->able_count);
 	else
@@ -64,5 +65,6 @@ void why_by_count(struct buf *out, const struct history *h, struct judge_contrad
 			   (uintmax_t)op[n->shown[i]].returned);
 	if (n->shown_count > WHY_NAMED)
 		buf_printf(out, " and %ju more", (uintmax_t)(n->shown_count - WHY_NAMED));
-	buf_printf(out, "), but only %ju operation%s can have made that change", (uintmax_t)n->able_count, n->able_count == 1 ? "" : "s");
+	buf_printf(out, "), but only %ju operation%s can have made that change", (uintmax_t)n->able_count,
+		   n->able_count == 1 ? "" : "s");
 }
