@@ -179,7 +179,7 @@ static void put_bar(const struct sheet_of *s, uint32_t i)
 	}
 	put_words(s, b, x0, x1, y, height);
 	put_number(s->out, x0 + 5, y + height - 5, "start", b->from);
-	if (!open)
+	if (!open && b->to != b->from)
 		put_number(s->out, x1 - 5, y + height - 5, "end", b->to);
 	fputs("</g>\n", s->out);
 }
@@ -278,14 +278,13 @@ static unsigned put_notes(const struct sheet_of *s, FILE *out)
 		"A dashed bar has an unknown outcome.",
 		"A red arrow points to what must come later. No valid order contains a cycle.",
 	};
-	bool there[] = { true, false, false, false, has_names(s->c) && s->c->arrows > 1 };
+	bool timed = !s->c->bars || s->c->bar[0].from != s->c->bar[0].to;
+	bool there[] = { timed, !timed, false, false, has_names(s->c) && s->c->arrows > 1 };
 	double y = s->top + s->layout.height + 28;
 	char more[64];
 	unsigned lines = 0;
 
 	for (uint32_t i = 0; i < s->c->bars; i++) {
-		there[1] |= s->c->bar[i].from == s->c->bar[i].to;
-		there[0] = !there[1];
 		there[2] |= s->c->bar[i].colour;
 		there[3] |= s->c->bar[i].to == CONTRADICTION_OPEN;
 	}

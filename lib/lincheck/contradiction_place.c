@@ -88,10 +88,16 @@ static uint32_t column_of(const struct columns *c, uint64_t line)
 	return i;
 }
 
+/* A bar that starts and ends on one line has two events with that line, and ends at the second. */
+static uint32_t end_column(const struct columns *c, const struct contradiction_bar *b)
+{
+	return column_of(c, b->to) + (b->from == b->to);
+}
+
 /* Wide enough for the bar, each of its columns as much as the others. */
 static void widen(struct columns *c, const struct contradiction_bar *b)
 {
-	uint32_t from = column_of(c, b->from), to = column_of(c, b->to);
+	uint32_t from = column_of(c, b->from), to = end_column(c, b);
 	double there = 0, wanted = words_width(b);
 
 	for (uint32_t i = from; i < to; i++)
@@ -100,9 +106,8 @@ static void widen(struct columns *c, const struct contradiction_bar *b)
 		c->width[i] += (wanted - there) / (to - from);
 }
 
-static double x_of(const struct columns *c, uint64_t line)
+static double x_of(const struct columns *c, uint32_t end)
 {
-	uint32_t end = column_of(c, line);
 	double x = 0;
 
 	for (uint32_t i = 0; i < end; i++)
@@ -170,13 +175,14 @@ void layout_init(struct layout *l, const struct contradiction *picture)
 	/* Short ones first: what they need the longer ones have, too. */
 	for (uint32_t span = 1; span <= c.n; span++)
 		for (uint32_t i = 0; i < picture->bars; i++)
-			if (column_of(&c, picture->bar[i].to) - column_of(&c, picture->bar[i].from) == span)
+			if (end_column(&c, &picture->bar[i]) - column_of(&c, picture->bar[i].from) == span)
 				widen(&c, &picture->bar[i]);
 	find_rows(l, picture);
 	for (uint32_t i = 0; i < picture->bars; i++) {
 		const struct contradiction_bar *b = &picture->bar[i];
 
-		l->bar[i] = (struct place){ .x0 = x_of(&c, b->from), .x1 = x_of(&c, b->to), .row = row_of(l, b->process) };
+		l->bar[i] = (struct place){ .x0 = x_of(&c, column_of(&c, b->from)), .x1 = x_of(&c, end_column(&c, b)),
+					    .row = row_of(l, b->process) };
 		l->width = fmax(l->width, l->bar[i].x1);
 	}
 	stack_rows(l, picture);

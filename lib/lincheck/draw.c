@@ -22,7 +22,7 @@ bool scene_add(struct scene *s, uint32_t index)
 	s->index[i] = index;
 	s->picture.bar[i] = (struct contradiction_bar){
 		.process = d->process, .words = d->words.at, .from = d->called,
-		.to = d->returned == LIN_NEVER ? CONTRADICTION_OPEN : d->returned,
+		.to = history_untimed(s->h) ? d->called : d->returned == LIN_NEVER ? CONTRADICTION_OPEN : d->returned,
 	};
 	return true;
 }

@@ -165,13 +165,15 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 {
 	uint32_t holds = 0, longest = 0;
 
+	/* An expire can be invoked before the acquire that gets its token. */
+	for (const struct history_call *c = m->calls; c < m->calls + m->calls_count; c++)
+		if (history_call_is(h, c, "expire") && c->outcome != HISTORY_FAIL)
+			s->expire[c->argument] = true;
 	for (uint32_t i = m->calls_count; i--; ) {
 		const struct history_call *c = &m->calls[i];
 
 		if (history_call_is(h, c, "release") && c->outcome != HISTORY_FAIL)
 			s->release[c->process] = c->called;
-		else if (history_call_is(h, c, "expire") && c->outcome != HISTORY_FAIL)
-			s->expire[c->argument] = true;
 		else if (history_call_is(h, c, "acquire") && c->outcome == HISTORY_OK && !s->expire[c->answer])
 			hold[holds++] = (struct hold){ c->returned, s->release[c->process] ? s->release[c->process] : OBJECT_NEVER,
 						       c->process, i };

@@ -167,7 +167,7 @@ static void put_steps(FILE *out, const struct judge_source *s, const struct judg
 	uint32_t count;
 	const struct serial_txn *t = history_transactions(s->history, &count);
 
-	fprintf(out, "\"anomaly\":\"%s\",\"steps\":[", serial_anomaly(c->step, c->steps));
+	fprintf(out, "\"anomaly\":\"%s\",\"steps\":[", why_proved(s->history, c));
 	for (uint32_t i = 0; i < c->steps; i++) {
 		const struct serial_step *step = &c->step[i];
 

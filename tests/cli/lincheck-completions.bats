@@ -42,6 +42,9 @@ verdicts() {
 	assert_equal "$(jq -c '.contradictions[0] | [.anomaly, .others, .operations[].lines]' <<<"$output")" \
 		'["G1c","at any time",[1,1],[2,2]]'
 	run -0 "$BATS_TEST_DIRNAME/legible" why.svg
+	run -0 grep -F '>appended 5 to "a"</text>' why.svg
+	run -0 grep -F 'position does not show time' why.svg
+	run -1 grep -F 'Time runs' why.svg
 }
 
 @test "strict serializability is refused without invocations, and the error names the other levels" {

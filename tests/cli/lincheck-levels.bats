@@ -138,7 +138,7 @@ is() {
 }
 
 @test "what nobody wrote, and an order of a list that another read denies, fit no level" {
-	whole 1 '[["r","x",null]]' '[["r","x",7]]' | is G1a none
+	whole 1 '[["r","x",null]]' '[["r","x",7]]' | is garbage-read none
 	{
 		beside '[["append","x",1]]' '[["append","x",1]]' '[["append","x",2]]' '[["append","x",2]]'
 		beside '[["r","x",null]]' '[["r","x",[1,2]]]' '[["r","x",null]]' '[["r","x",[2,1]]]'

@@ -154,6 +154,15 @@ is_wrong() {
 		is_wrong --model lock "two holders of a lock: client 2 acquired the lock with token 6 while client 1 held it (history lines 1-6)"
 }
 
+@test "a lease can expire by an operation that was invoked before the acquire" {
+	{
+		echo '{"process":3,"type":"invoke","f":"expire","value":1}'
+		did 1 acquire null 1
+		did 2 acquire null 2
+		echo '{"process":3,"type":"ok","f":"expire","value":1}'
+	} | is_right --model lock
+}
+
 @test "a bank loses no money, and its balances follow from the first read" {
 	{ did 1 read null '{"a":10,"b":10}'; did 2 transfer '{"from":"a","to":"b","amount":5}' null; did 2 read null '{"a":5,"b":15}'; } |
 		is_right --model bank
