@@ -136,20 +136,25 @@ static void find_own_tools(void *unused)
 	buf_release(&b);
 }
 
-bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed)
+int shell_runs(const char *directory, const char *const *argv, struct buf *printed)
 {
-	const struct spawn s = { SPAWN_SHELL(command, argument), .directory = directory, .out = SPAWN_PIPE,
+	const struct spawn s = { .argv = (char *const *)(uintptr_t)argv, .directory = directory, .out = SPAWN_PIPE,
 				 .err = directory ? STDOUT_FILENO : 0, .function = directory ? find_own_tools : NULL };
 	struct spawned child;
 	int why = spawn_start(&s, &child);
 	ssize_t got;
 
 	if (why && directory && access(directory, X_OK))
-		return false;
+		return -1;
 	if (why)
-		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(why));
+		die(EXIT_SYSTEM, "cannot run '%s': %s", argv[0], strerror(why));
 	while ((got = read(child.out, buf_room(printed, READ_BYTES), READ_BYTES)) > 0 || (got < 0 && errno == EINTR))
 		printed->len += got > 0 ? (size_t)got : 0;
 	close(child.out);
-	return !spawn_wait(child.pid);
+	return spawn_wait(child.pid);
+}
+
+bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed)
+{
+	return !shell_runs(directory, (const char *[]){ "/bin/sh", "-c", command, argument, NULL }, printed);
 }

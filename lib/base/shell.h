@@ -39,5 +39,7 @@ void shell_say_end(const struct shell *, char *why, size_t room);
  * `directory` is NULL, it runs there, stderr is captured too, and this program's directory is first in PATH.
  */
 bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed);
+/* The same for a program, without a shell. Returns the status of waitpid. */
+int shell_runs(const char *directory, const char *const *argv, struct buf *printed);
 
 #endif

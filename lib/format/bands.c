@@ -82,20 +82,64 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	}
 }
 
+/* Takes the options that set faults of links. */
+static void take_options(struct bands *b, const struct trace_event *header)
+{
+	static const char names[] = " --loss --delay --duplicate --reorder --corrupt --truncate --rate --link ";
+	char word[BAND_LABEL_BYTES] = " ", value[BAND_LABEL_BYTES], *end = b->options;
+
+	for (size_t i = 0; trace_header_string(header, "options", i, word + 1, sizeof(word) - 2); i++) {
+		if (strstr(names, strcat(word, " ")) && trace_header_string(header, "options", ++i, value, sizeof(value)))
+			snprintf(end, sizeof(b->options) - (size_t)(end - b->options), "%s%s", word, value);
+		end += strlen(end);
+	}
+}
+
+/* Describes the band that the event has opened: the fault's type, its nodes, and its settings. */
+static void describe(struct band *band, const struct trace_event *e)
+{
+	static const char skipped[] = "\"type\"id\"node\"groups\"link\"for\"";
+	struct wire_value value;
+	struct wire_text name;
+	struct wire_walk walk;
+	struct buf b = { 0 };
+
+	band->unasked = e->kind == TRACE_DEATH && !e->asked;
+	if (e->kind == TRACE_DEATH)
+		buf_printf(&b, "%s %s", e->asked ? "crash" : "exit", band->label);
+	for (bool more = !b.len && wire_walk_object(&walk, e->fault); more && wire_walk_member(&walk, &name, &value);) {
+		int quote = value.kind == WIRE_STRING, len = (int)value.json.len - 2 * quote;
+
+		if (wire_text_is(name, "type"))
+			buf_printf(&b, "%.*s %s", len, value.json.p + quote, band->label);
+		else if (!memmem(skipped, strlen(skipped), name.p - 1, name.len + 2))
+			buf_printf(&b, " %.*s=%.*s", (int)name.len, name.p, len, value.json.p + quote);
+	}
+	snprintf(band->text, sizeof(band->text), "%.*s", (int)b.len, b.at);
+	buf_release(&b);
+}
+
 static void take_event(struct bands *b, const struct trace_event *e)
 {
 	struct fault_order order;
 	struct plan_error error;
+	size_t opened = b->count;
 
-	if (e->kind == TRACE_DEATH) {
+	if (e->kind == TRACE_HEADER) {
+		take_options(b, e);
+	} else if (e->kind == TRACE_DEATH) {
 		close_bands(b, 1U << BAND_PAUSE, e->at, 0, e->node.p, e->node.len);
 		open_band(b, BAND_DOWN, e->at, 0, e->node.p, e->node.len);
 	} else if (e->kind == TRACE_START) {
 		close_bands(b, 1U << BAND_DOWN, e->at, 0, e->node.p, e->node.len);
 	} else if (e->kind == TRACE_FAULT && !plan_parse(&order, e->fault.p, e->fault.len, true, &error)) {
 		take_order(b, &order, e->at, e->ends);
+		b->calm_s = order.kind == FAULT_ORDER_CALM ? fmin(b->calm_s, seconds(e->at)) : b->calm_s;
 		fault_order_release(&order);
 	}
+	while (opened < b->count)
+		describe(&b->band[opened++], e);
+	b->end_ns = e->at;
 }
 
 static bool is_first(const struct trace_event *e, const char *src)
@@ -117,7 +161,7 @@ static int read_all(struct bands *b, struct trace_reader *r, const char *src, ui
 		take_event(b, &e);
 		b->until_s = e.kind == TRACE_END ? HUGE_VAL : seconds(e.at);
 		/* Who called himself so before us is forgotten. */
-		if (is_first(&e, src))
+		if (src && is_first(&e, src))
 			*first = e.at;
 	}
 	if (!got || trace_reader_torn(r))
@@ -132,10 +176,10 @@ int bands_read(struct bands *b, const char *path, const char *src, double first_
 	       bool *data)
 {
 	struct trace_reader *r = trace_reader_open(path);
-	uint64_t first = UINT64_MAX;
+	uint64_t first = src ? UINT64_MAX : 0;
 	int rc;
 
-	*b = (struct bands){ .count = 0 };
+	*b = (struct bands){ .calm_s = HUGE_VAL };
 	*data = r;
 	if (!r) {
 		snprintf(why, BANDS_WHY_BYTES, "%s", strerror(errno));
@@ -144,7 +188,7 @@ int bands_read(struct bands *b, const char *path, const char *src, double first_
 	rc = read_all(b, r, src, &first, why);
 	trace_reader_free(r);
 	if (!rc && first == UINT64_MAX) {
-		snprintf(why, BANDS_WHY_BYTES, "it has no request of '%s'", src);
+		snprintf(why, BANDS_WHY_BYTES, "it contains no request from '%s'", src);
 		rc = -1;
 	}
 	b->until_s += first_s - seconds(first);

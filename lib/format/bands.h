@@ -1,11 +1,10 @@
 /*
- * bands: when faults were in force, as a trace has it (faultline-trace(5)), in the time of a run of ours.
+ * bands: the intervals in which faults were in force, from a trace (faultline-trace(5)).
  *
- * The two know nothing of each other's clock.  But the trace has our own requests: the first one, which has msg_id 1, is
- * what both have seen.
+ * A client has its own clock. Its first request, which has msg_id 1, aligns the trace with that clock.
  */
-#ifndef KVLOAD_BANDS_H
-#define KVLOAD_BANDS_H
+#ifndef FORMAT_BANDS_H
+#define FORMAT_BANDS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,6 +21,8 @@ struct band {
 	double from_s, to_s;            /* seconds; HUGE_VAL: to the end */
 	uint64_t id;
 	char label[BAND_LABEL_BYTES];   /* PARTITION, LINK: the words of the order; else the node */
+	char text[2 * BAND_LABEL_BYTES];        /* the whole fault, as `link n1>n2 loss=0.5` */
+	bool unasked;                   /* DOWN: the node exited by itself */
 };
 
 struct bands {
@@ -29,11 +30,14 @@ struct bands {
 	size_t count, room;
 	bool cut;                       /* there were more */
 	double until_s;                 /* the trace's last line; HUGE_VAL: it has come to its end */
+	uint64_t end_ns;                /* the last line, on the trace's clock */
+	char options[4 * BAND_LABEL_BYTES];     /* the run's options for links, as ` --loss 5%` */
+	double calm_s;                  /* when those ended, on the trace's clock; or HUGE_VAL */
 };
 
 /*
- * `src` sent its first request at first_s.  0; or -1, and `why` says what is wrong: 0 in *data where the file cannot be
- * read, else it is no trace, or has no such request.  A last line that is torn is passed over.
+ * `src` sent its first request at first_s; NULL keeps the trace's clock. Returns 0, or -1 with the reason in `why`.
+ * *data is false if the file cannot be read. A torn last line is skipped.
  */
 __attribute__((warn_unused_result))
 int bands_read(struct bands *, const char *path, const char *src, double first_s, char why[static BANDS_WHY_BYTES],

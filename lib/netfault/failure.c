@@ -1,5 +1,6 @@
 /* failure: see failure.h */
 #include "lib/netfault/failure.h"
+#include "lib/netfault/words.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
 
@@ -49,6 +50,8 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	warn("%s", f.message);
 	/* The last warning may be unrelated to the run's end. */
 	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
+	if (source == FAILURE_NODE || source == FAILURE_CLIENT)
+		words_blame(&f);
 	if (recorded.source <= FAILURE_WARNING)
 		recorded = f;
 }
@@ -59,6 +62,16 @@ void failure_warn_exit(enum failure_source source, const char *label, int status
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
+}
+
+struct failure *failure_record(void)
+{
+	return &recorded;
+}
+
+bool failure_is_wanted(void)
+{
+	return file >= 0;
 }
 
 void failure_report(void)

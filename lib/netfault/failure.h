@@ -8,6 +8,7 @@
 #define NETFAULT_FAILURE_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -24,6 +25,8 @@ struct failure {
 	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
+	char dead[80], error[512];      /* FAILURE_NODE, FAILURE_CLIENT: the process, and the error that it printed */
+	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass */
 };
 
 /* Call this before any process starts. */
@@ -42,6 +45,10 @@ void failure_warn(enum failure_source, const char *subject, const char *fmt, ...
 /* The same for a process that ended with this status of waitpid.  `suffix` is appended to the message. */
 void failure_warn_exit(enum failure_source, const char *label, int status, const char *suffix);
 
+/* Returns the record, for additions. */
+struct failure *failure_record(void);
+/* True if a parent asked for the record. */
+bool failure_is_wanted(void);
 /* Writes the record, if a parent asked for it. */
 void failure_report(void);
 

@@ -1,19 +1,25 @@
 /* words: see words.h */
 #include "lib/netfault/words.h"
+#include "lib/netfault/report/report.h"
+#include "lib/base/path.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
-#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
 	READ_BYTES = 4096,
 	LINE_BYTES_MAX = 1 << 16,       /* a longer one is told in pieces */
+	TAIL_BYTES = 1 << 20,           /* Go prints all goroutines after the error */
 };
 
 static int into = STDERR_FILENO;
+static char *logs;                      /* the directory of words_keep */
+static struct failure blamed;
 
 void words_into(int fd)
 {
@@ -36,8 +42,6 @@ static void tell(const struct words *w, const char *p, const char *end)
 			text.len += visible_text(p, (size_t)(stop - p), "\n\t", buf_room(&text, 6 * (size_t)(stop - p) + 1));
 		else
 			buf_add(&text, p, (size_t)(stop - p));
-		if (!newline)
-			buf_putc(&text, '\n');
 		p = stop;
 	}
 	/* Other errors have nowhere to be reported. */
@@ -46,33 +50,73 @@ static void tell(const struct words *w, const char *p, const char *end)
 	buf_release(&text);
 }
 
-static void remember(struct words *w, const char *p, size_t len)
+/* Appends whole lines to the log of a process. An error loses only this copy of them. */
+static void write_log(const char *name, int flags, const char *p, const char *end)
 {
-	size_t kept;
+	struct buf text = { 0 };
+	int fd;
 
-	if (into == STDERR_FILENO)
-		return;
-	if (len > sizeof(w->last)) {
-		p += len - sizeof(w->last);
-		len = sizeof(w->last);
+	buf_printf(&text, "%s/%s.log%c", logs, name, '\0');
+	fd = open(text.at, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0666);
+	text.len = 0;
+	for (size_t len; p != end; p += len) {
+		len = (size_t)((const char *)memchr(p, '\n', (size_t)(end - p)) + 1 - p);
+		buf_printf(&text, "%11.6f ", (double)failure_now() / 1e9);
+		buf_add(&text, p, len);
 	}
-	kept = w->last_len < sizeof(w->last) - len ? w->last_len : sizeof(w->last) - len;
-	memmove(w->last, w->last + w->last_len - kept, kept);
-	memcpy(w->last + kept, p, len);
-	w->last_len = kept + len;
+	(void)write_buf(fd, &text);
+	if (fd >= 0)
+		close(fd);
+	buf_release(&text);
+}
+
+void words_keep(const char *directory, const struct net_options *o)
+{
+	logs = path_of(directory, "node-logs");
+	(void)mkdir(logs, 0777);
+	for (size_t i = 0; i < o->nodes; i++)
+		write_log(o->node[i].name, O_TRUNC, NULL, NULL);
+}
+
+/* Passes `partial` on, as whole lines. */
+static void pass_on(struct words *w)
+{
+	struct buf *b = &w->partial;
+
+	if (b->at[b->len - 1] != '\n')
+		buf_putc(b, '\n');
+	tell(w, b->at, b->at + b->len);
+	if (logs && w->name)
+		write_log(w->name, O_APPEND, b->at, b->at + b->len);
+	buf_add(&w->tail, b->at, b->len);
+	buf_drop(&w->tail, w->tail.len - least(w->tail.len, TAIL_BYTES));
+	buf_clear(b, READ_BYTES);
+}
+
+static void blame(const struct words *w)
+{
+	snprintf(blamed.dead, sizeof(blamed.dead), "%s", w->name ? w->name : "");
+	strcpy(blamed.error, w->error);
+}
+
+void words_blame(struct failure *f)
+{
+	strcpy(f->dead, blamed.dead);
+	strcpy(f->error, blamed.error);
 }
 
 void words_last(struct words *w)
 {
 	static bool told;
-	const char *p = w->last, *end = p + w->last_len;
+	const char *p = w->last, *end = p + strlen(p);
 	int file = into;
 
-	if (told || !w->last_len)
+	blame(w);
+	if (told || p == end || into == STDERR_FILENO)
 		return;
 	/* The first line may have lost its beginning. */
-	if (w->last_len == sizeof(w->last) && memchr(p, '\n', w->last_len))
-		p = (const char *)memchr(p, '\n', w->last_len) + 1;
+	if (end == p + sizeof(w->last) - 1 && strchr(p, '\n'))
+		p = strchr(p, '\n') + 1;
 	into = STDERR_FILENO;
 	tell(w, p, end);
 	into = file;
@@ -92,9 +136,7 @@ ssize_t words_read(struct words *w, int fd)
 	buf_add(&w->partial, bytes, whole ? whole : (size_t)got);
 	if (!whole && w->partial.len < LINE_BYTES_MAX)
 		return got;
-	tell(w, w->partial.at, w->partial.at + w->partial.len);
-	remember(w, w->partial.at, w->partial.len);
-	buf_clear(&w->partial, READ_BYTES);
+	pass_on(w);
 	if (whole)
 		buf_add(&w->partial, bytes + whole, (size_t)got - whole);
 	return got;
@@ -110,9 +152,14 @@ void words_drain(struct words *w, int fd, size_t most)
 
 void words_end(struct words *w)
 {
-	if (w->partial.len) {
-		tell(w, w->partial.at, w->partial.at + w->partial.len);
-		remember(w, w->partial.at, w->partial.len);
-	}
+	int len;
+
+	if (w->partial.len)
+		pass_on(w);
+	len = (int)least(w->tail.len, sizeof(w->last) - 1);
+	snprintf(w->last, sizeof(w->last), "%.*s", len, len ? w->tail.at + w->tail.len - len : "");
+	report_cause(&w->tail, w->error, sizeof(w->error));
+	blame(w);
+	buf_release(&w->tail);
 	buf_release(&w->partial);
 }

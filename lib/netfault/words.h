@@ -1,31 +1,31 @@
-/*
- * words: what a process says on stderr, passed on to ours line by line, with its name in front.
- */
+/* words: passes the stderr of a process on line by line, after its name, and keeps a log for each process. */
 #ifndef NETFAULT_WORDS_H
 #define NETFAULT_WORDS_H
 
 #include "lib/base/buf.h"
-
-#include <sys/types.h>
-
-enum { WORDS_LAST_BYTES = 1500 };       /* enough for what a language says of an error */
+#include "lib/netfault/failure.h"
+#include "lib/netfault/net.h"
 
 struct words {
-	const char *name;               /* kept; NULL: nothing is passed on */
-	struct buf partial;             /* of a line whose end has not come */
-	char last[WORDS_LAST_BYTES];    /* the end of what went into a file */
-	size_t last_len;
+	const char *name;               /* not copied; NULL: nothing is passed on */
+	struct buf partial;             /* an incomplete line */
+	struct buf tail;                /* the last lines */
+	char last[1500], error[512];    /* after words_end: the end of `tail`, and the error in it */
 };
 
-/* One read, which does not block where fd does not: its bytes, 0 at the end, -1 where there is nothing now. */
+/* Reads once. Returns the number of bytes, 0 at the end, or -1 if nothing can be read yet. */
 ssize_t words_read(struct words *, int fd);
 /* Reads what is there, but stops after `most` bytes: a descendant of the process may keep writing. */
 void words_drain(struct words *, int fd, size_t most);
-/* All of them go into that file from now on, and not to stderr. */
+/* Sends the lines of all processes to this file instead of stderr. */
 void words_into(int fd);
-/* No more will come: what is left is told. */
+/* Also writes each line, after the run's time, to DIRECTORY/node-logs/NAME.log. Each node's log starts empty. */
+void words_keep(const char *directory, const struct net_options *);
+/* Call at the end of the process's stderr. */
 void words_end(struct words *);
-/* It ended badly: where its words went into a file, the last of them are told on stderr; of one process, as others may die of the same. */
+/* The process has died. If the lines go to a file, prints the last ones; only once, as others may die alike. */
 void words_last(struct words *);
+/* Names the process of the latest words_end or words_last in the failure, with its error. */
+void words_blame(struct failure *);
 
 #endif

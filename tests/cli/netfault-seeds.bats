@@ -50,7 +50,7 @@ beats() {
 	run --separate-stderr beats --seeds 1-9 --keep found
 	assert_failure 1
 	assert_line --index 0 --regexp "^seed [0-9]+ fails: n2: no beat for 0.3 s; node 'n2' ended with status 1$"
-	assert_line --index 1 --regexp '^  1 of [0-9]+ faults, [0-9]+ of 100 requests, [0-9]+m?s of [0-9]+m?s are enough, as [0-9]+ runs show$'
+	assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to 1 fault, [0-9]+ requests, [0-9.]+ s \(from [0-9]+ faults, 100 requests, [0-9.]+ s\)$'
 	assert_equal "$(wc -l <found/plan)" 1
 	[ -s found/picture.svg ]
 	run bash -c "$(grep '^  netfault ' <<<"$output")"
@@ -82,19 +82,19 @@ beats() {
 @test "a run that there was no time to make smaller is not said to pass the second time" {
 	run --separate-stderr beats --seeds 1-9 --shrink 1ms
 	assert_failure 1
-	assert_line --index 1 "  there was no time to make it smaller: give --shrink more"
+	assert_line --index 1 "  not shrunk: the time ran out; raise --shrink"
 }
 
 @test "--keep makes the directories above, and what cannot be kept is not said to be there" {
 	run --separate-stderr beats --seeds 1-9 --shrink 0s --keep some/where
 	assert_failure 1
-	assert_line --index 1 "  some/where has trace, log, picture.svg and what its processes wrote"
+	assert_line "  report        some/where/index.html; beside it: picture.svg, trace, log, node-logs/"
 	touch file
 	run beats --seeds 1-9 --shrink 0s --keep file/where
 	assert_failure 1
 	assert_line "netfault: cannot make 'file/where'"
 	assert_line --partial " fails: n2: no beat for 0.3 s"
-	refute_line --partial "has trace"
+	refute_line --partial "index.html;"
 }
 
 # The node is unavailable for its first six requests, and never implements cas.
@@ -111,7 +111,7 @@ for count, line in enumerate(map(json.loads, sys.stdin)):
     print('{"src":"n1","dest":"net","body":{"type":"idle"}}', flush=True)
 END
 	run -1 netfault --lockstep --seeds 1 --workload lin-kv:time=2s -n 1 -- "$python" "$PWD/node.py" </dev/null
-	assert_line --regexp "^seed 1 fails: .*none of [0-9]+ 'cas' succeeded"
+	assert_line --regexp "^seed 1 fails: .*0 of [0-9]+ 'cas' requests succeeded"
 }
 
 @test "a trace that cannot be written is the reason, not an earlier warning" {

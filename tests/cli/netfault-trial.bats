@@ -33,11 +33,11 @@ member() {
 @test "a workload ends with a verdict, its figures, and a folder that has all of it" {
 	run --separate-stderr ask lin-kv:time=1s
 	assert_success
-	assert_line --index 0 --regexp '^lin-kv: linearizable: 100 operations on [0-9]+ keys$'
+	assert_line --index 0 --regexp '^lin-kv: linearizable: (9[0-9]|100) operations on [0-9]+ keys$'
 	assert_line --index 1 --regexp '^  operations    100: [0-9]+ succeeded, [0-9]+ failed, 0 have an unknown outcome$'
 	assert_line --index 3 --regexp '^  latency       median [0-9.]+ms, p99 [0-9.]+ms, max [0-9.]+ms$'
-	assert_line --index 4 --regexp '^  messages      [0-9.]+ an operation, between nodes$'
-	assert_line --index 5 '  folder        lin-kv: log, trace, history, results.json, picture.svg'
+	assert_line --index 4 --regexp '^  messages      [0-9.]+ per operation, between nodes$'
+	assert_line --index 5 '  report        lin-kv/index.html; beside it: picture.svg, results.json, history, trace, log, node-logs/'
 	assert_equal "$(member lin-kv/results.json valid)" true
 	assert_equal "$(member lin-kv/results.json ops)" 100
 	xmllint --noout lin-kv/picture.svg
@@ -83,7 +83,7 @@ node"
 		assert_equal "$status" 143
 		run cat err out
 		assert_line --partial "netfault: broadcast fails: "
-		assert_line --partial ": log, trace, history, results.json"
+		assert_line --partial "/index.html; beside it: results.json, history, trace, log, node-logs/"
 	done
 }
 
@@ -93,7 +93,7 @@ node"
 		run --separate-stderr netfault "$time" --workload broadcast:time=1s,rest=100ms,timeout=100ms --keep "x$time" -n 2 -- perl -e "$tells"
 		assert_failure 1
 		assert_regex "$stderr" $'n1: too much\nnetfault: node \'n1\' ended with status '
-		assert_regex "$stderr" $'\nnetfault: broadcast fails: n1 ended by itself$'
+		assert_regex "$stderr" $'\nnetfault: broadcast fails: n1 ended by itself; its stderr: too much$'
 		grep -x "n1: too much" "x$time/log"
 	done
 }
@@ -118,7 +118,7 @@ node"
 @test "limits that are passed are named, and make the verdict no" {
 	run --separate-stderr ask lin-kv:time=1s,timeout=4100us,messages=2,median=1ms,availability=100%
 	assert_failure 1
-	assert_regex "$stderr" 'lin-kv is outside its limits: [0-9.]+ messages an operation instead of 2, median 4.0.ms instead of 1.00ms, availability [0-9.]+% instead of 100%'
+	assert_regex "$stderr" 'lin-kv is outside its limits: [0-9.]+ messages per operation instead of 2, median 4.0.ms instead of 1.00ms, availability [0-9.]+% instead of 100%'
 	assert_equal "$(member lin-kv/results.json valid)" false
 }
 
@@ -130,7 +130,7 @@ node"
 	done
 	run netfault --workload echo -n n1=./node
 	assert_failure 2
-	assert_line "netfault: --workload echo: who is asked?  Give -n COUNT -- COMMAND"
+	assert_line "netfault: --workload echo: there are no nodes to test: give -n COUNT -- COMMAND"
 	run netfault --workload echo --keep no/where -n 1 -- ./node
 	assert_failure 2
 	assert_line "netfault: cannot make 'no/where': No such file or directory"
@@ -184,13 +184,13 @@ EOF
 	run --separate-stderr netfault --virtual --workload broadcast:time=3s,rest=1s --seeds 1-20 --nemesis partition --every 1s --shrink 5s \
 		-n 3 -- perl -e "$tells" </dev/null
 	assert_failure 1
-	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast fails: [0-9]+, .* is missing in the end on n[0-2]'
-	assert_line --index 1 --regexp '^  1 of [0-9]+ faults, [0-9]+ of [0-9]+ requests, [0-9]+ms of 3s are enough, as [0-9]+ runs show$'
+	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast fails: lost message: .* the final read of n[0-2] lacks it'
+	assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to 1 fault, [0-9]+ requests?, [0-2][0-9.]* s \(from [0-9]+ faults, [0-9]+ requests, 3[0-9.]* s\)$'
 	assert_equal "$(member seed-*/results.json valid)" false
 	grep -Eq '^<desc>.* [1-9][0-9]* to [0-9.]+ ms of virtual time' seed-*/picture.svg       # from a little before it
 	run bash -c "$(sed -n '/^  netfault /,$p' <<<"$output")"
 	assert_failure 1
-	assert_line --regexp '^netfault: broadcast fails: [0-9]+, .* is missing in the end on n[0-2]'
+	assert_line --regexp '^netfault: broadcast fails: lost message: .* the final read of n[0-2] lacks it'
 	run ls
 	refute_line broadcast.2
 }

@@ -64,7 +64,7 @@ challenge() {
 }
 
 @test "3e: a broadcast gets to 25 nodes with fewer messages" {
-	challenge 'broadcast.py 0.3' 's/^pause = .*/pause = 0/' ' messages an operation instead of 20' \
+	challenge 'broadcast.py 0.3' 's/^pause = .*/pause = 0/' ' messages per operation instead of 20' \
 		--workload broadcast:time=1s,rest=1s,messages=20,median=1s,max=2s --delay 100ms -n 25
 }
 

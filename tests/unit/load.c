@@ -321,7 +321,7 @@ static void a_trace_that_does_not_fit_is_told(void **state)
 	(void)state;
 	assert_int_equal(read_bands(&b, "", why, &data), -1);
 	assert_true(data);
-	assert_string_equal(why, "it has no request of 'c-0'");
+	assert_string_equal(why, "it contains no request from 'c-0'");
 	bands_release(&b);
 	assert_int_equal(read_bands(&b, "{}\n" FIRST(1), why, &data), -1);
 	assert_true(data);

@@ -74,7 +74,8 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 static bool keep(const struct net_options *o, const char *directory)
 {
 	char *here = getcwd(NULL, 0), *to = *o->keep == '/' ? must_strdup(o->keep) : path_of(here ? here : ".", o->keep);
-	bool done = !run_there(directory, "mkdir -p -- \"$0\" && cp -R . \"$0\"", to);
+	bool done = !run_there(directory, o->workload ? "cp -R . \"$0\"" : "mkdir -p -- \"$0\" && cp -R . ../node-logs \"$0\"",
+			       to);
 
 	free(here);
 	free(to);
@@ -110,7 +111,10 @@ enum exit_status lockstep_judged(const struct net_options *options)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
 	input_read(&input);
 	o.scratch = true;
-	o.trace = scratch_path("run/trace");
+	/* A run of a search writes its trace only if something will read it. */
+	o.trace = o.judge || o.keep || traced || !failure_is_wanted() ? scratch_path("run/trace") : "/dev/null";
+	if (o.keep && !o.workload)
+		words_keep(scratch_path("."), &o);
 	o.history = o.workload ? scratch_path("run/history") : NULL;
 	own = begin_output(output);
 	status = run_once(&o, &input, false);

@@ -1,38 +1,31 @@
 /*
- * report: repeats the failing run and keeps its processes' files, trace, output, log and diagram. Then it prints the
+ * report: repeats the failing run and keeps its processes' files, trace, output, logs and index.html. Then it prints the
  * command that reproduces the run. A file that cannot be written does not prevent the report.
  */
-#include "lib/base/duration.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
+#include "lib/base/visible.h"
+#include "lib/netfault/report/report.h"
 #include "lib/netfault/seeds/inside.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 enum { NAME_BYTES = 32, READ_BYTES = 1 << 16 };
 
-
-/* Runs a shell command, and discards what it prints. */
-static bool succeeds(const char *directory, const char *command, const char *argument)
-{
-	struct buf printed = { 0 };
-	bool done = shell_reads(directory, command, argument, &printed);
-
-	buf_release(&printed);
-	return done;
-}
-
 /* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
 static char *make_directory(const struct seeds_options *o, uint64_t seed)
 {
 	char name[NAME_BYTES], *made;
+	struct buf printed = { 0 };
 
 	if (o->keep) {
-		if (!succeeds(NULL, "mkdir -p -- \"$0\"", o->keep))
+		if (!shell_reads(NULL, "mkdir -p -- \"$0\"", o->keep, &printed))
 			warn("cannot make '%s'", o->keep);
+		buf_release(&printed);
 		return must_strdup(o->keep);
 	}
 	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)seed);
@@ -58,38 +51,32 @@ static bool ended(void *what, uint64_t i, const struct verdict *v)
 
 /* --- Parts of the report --- */
 
-static void print_part(struct buf *b, const char *what, uint64_t left, uint64_t before)
+static void print_size(size_t faults, uint64_t requests, uint64_t until_ns)
 {
-	if (before)
-		buf_printf(b, "%s%ju of %ju %s", b->len ? ", " : "", (uintmax_t)left, (uintmax_t)before, what);
+	printf("%zu fault%s, ", faults, faults == 1 ? "" : "s");
+	if (requests)
+		printf("%ju request%s, ", (uintmax_t)requests, requests == 1 ? "" : "s");
+	printf("%.6g s", (double)until_ns / 1e9);
 }
 
 static void print_shrunk(const struct shrunk *s)
 {
-	char until[DURATION_BYTES], before[DURATION_BYTES];
-	struct buf b = { 0 };
-
 	if (s->late) {
-		puts("  there was no time to make it smaller: give --shrink more");
-		return;
+		puts("  not shrunk: the time ran out; raise --shrink");
+	} else if (s->runs && !s->planned) {
+		puts(s->again ? "  not shrunk: the run passes when a plan replaces the nemesis"
+			      : "  not shrunk: the failure did not occur a second time");
+	} else if (s->runs) {
+		printf("  shrunk in %ju runs to ", (uintmax_t)s->runs);
+		print_size(s->faults, s->requests, s->until_ns);
+		fputs(" (from ", stdout);
+		print_size(s->faults_before, s->requests_before, s->until_before_ns);
+		puts(")");
 	}
-	if (!s->runs)
-		return;
-	if (!s->planned) {
-		puts(s->again ? "  it does not fail with its faults as a plan: nothing is left out"
-			      : "  it did not fail a second time, so that nothing is left out");
-		return;
-	}
-	print_part(&b, "faults", s->faults, s->faults_before);
-	print_part(&b, "requests", s->requests, s->requests_before);
-	duration_write(until, s->until_ns);
-	duration_write(before, s->until_before_ns);
-	printf("  %.*s%s%s of %s are enough, as %ju runs show\n", (int)b.len, b.at ? b.at : "", b.len ? ", " : "", until, before,
-	       (uintmax_t)s->runs);
-	buf_release(&b);
 }
 
-static void write_input(struct pool *p, const char *directory)
+/* Returns false if the runs have no input. */
+static bool write_input(struct pool *p, const char *directory)
 {
 	struct buf b = { 0 };
 	ssize_t got;
@@ -99,50 +86,65 @@ static void write_input(struct pool *p, const char *directory)
 	if (b.len)
 		path_write(directory, "input", b.at, b.len);
 	buf_release(&b);
+	return p->input >= 0 && lseek(p->input, 0, SEEK_END) > 0;
 }
 
 /* --- The report --- */
 
+/* Writes the report of a run without a workload. If its judge is `lincheck ... history`, lincheck explains the failure. */
+static void explain(struct report *page, const char *judge, const struct verdict *v)
+{
+	struct buf why = { 0 };
+
+	if (v->failure.source == FAILURE_JUDGE && judge && !fnmatch("lincheck *([!;&|<>$#`\n])history", judge, FNM_EXTMATCH))
+		report_contradiction(page, judge + strlen("lincheck"), &why);
+	buf_release(&why);
+	report_explain(page, &v->failure);
+	(void)(path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true));
+}
+
 void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
 {
-	static const char draw[] = "spacetime trace >picture.svg || { rm -f picture.svg; false; }";
-	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
-	struct buf text = { 0 };
-	struct recipe kept, shown;
+	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan"), *input = path_of(directory, "input");
+	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true };
+	struct recipe kept;
 	struct verdict v;
-	bool drawn, written;
 
-	if (r->plan.len)
-		path_write(directory, "plan", r->plan.at, r->plan.len);
-	write_input(p, directory);
-	recipe_copy(&shown, r);
-	recipe_remove(&shown, "keep");
-	recipe_copy(&kept, &shown);
+	recipe_copy(&kept, r);
+	recipe_remove(&kept, "keep");
+	recipe_print(&page.command, &kept, plan);
+	buf_puts(&page.command, " <");
+	if (write_input(p, directory))
+		buf_put_shell_word(&page.command, input);
+	else
+		buf_puts(&page.command, "/dev/null");
+	/* With the plan in its file, the run's own trace and report name that file. */
+	if (r->plan.len && path_write(directory, "plan", r->plan.at, r->plan.len)) {
+		recipe_add(&kept, "plan", plan);
+		kept.plan.len = 0;
+	}
 	recipe_add(&kept, "keep", directory);
 	(void)pool_first(p, 1, make, ended, &kept, &v);
-	/* A workload writes its own log and diagram. */
-	written = recipe_find(r, "workload") || path_write(directory, "log", v.log.at, v.log.len);
-	drawn = written && (recipe_find(r, "workload") || succeeds(directory, draw, "sh"));
+	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
 	if (v.status)
-		verdict_reason(&v, &text);
+		verdict_reason(&v, &page.verdict);
 	else
-		buf_puts(&text, "not each time: it is not a function of its seed");
-	printf("seed %ju fails: %.*s\n", (uintmax_t)r->seed, (int)text.len, text.at);
-	print_shrunk(s);
-	if (written)
-		printf("  %s has trace, log%s and what its processes wrote\n", directory, drawn ? ", picture.svg" : "");
-	buf_clear(&text, SIZE_MAX);
-	recipe_print(&text, &shown, plan);
-	printf("  %.*s", (int)text.len, text.at);
-	if (p->input >= 0 && lseek(p->input, 0, SEEK_END) > 0)
-		printf(" <%s/input", directory);
+		buf_puts(&page.verdict, "only in some runs: the program is not deterministic");
+	page.at_ns = v.failure.at_ns;
+	/* A workload writes its own report. */
+	if (recipe_find(r, "workload"))
+		buf_puts(&page.rows, v.failure.rows);
 	else
-		printf(" </dev/null");
+		explain(&page, recipe_find(r, "judge"), &v);
+	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
+	print_shrunk(s);
+	visible_print(stdout, page.rows.at, page.rows.len);
+	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	verdict_release(&v);
 	recipe_release(&kept);
-	recipe_release(&shown);
+	report_release(&page);
 	free(directory);
 	free(plan);
-	buf_release(&text);
+	free(input);
 }

@@ -31,7 +31,9 @@ void verdict_reason(const struct verdict *v, struct buf *b)
 	struct wire_text line = last_line(&v->log, f->source ? (size_t)f->log_bytes : v->log.len);
 	size_t prefix = strncmp(line.p, own, strlen(own)) ? 0 : strlen(own);
 
-	if (f->source && line.len && !prefix)
+	if (*f->error)
+		buf_printf(b, "%s: %s; ", f->dead, f->error);
+	else if (f->source && !*f->dead && line.len && !prefix)
 		buf_printf(b, "%.*s; ", (int)line.len, line.p);
 	if (f->source)
 		buf_puts(b, f->message);

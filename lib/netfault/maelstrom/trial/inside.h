@@ -2,8 +2,8 @@
 #ifndef TRIAL_INSIDE_H
 #define TRIAL_INSIDE_H
 
-#include "lib/base/buf.h"
 #include "lib/netfault/maelstrom/trial/trial.h"
+#include "lib/netfault/report/report.h"
 
 struct trial {
 	struct net_options net;
@@ -12,6 +12,8 @@ struct trial {
 	const char *name;               /* of the workload */
 	char *folder;                   /* the output directory, or a temporary one; or NULL */
 	char *trace, *history;          /* real time only: their paths */
+	struct report report;
+	struct buf warnings;            /* JSON strings, separated by commas */
 	bool began;                     /* nodes have run; otherwise the directory is removed */
 	bool unread;                    /* the reader of stdout has closed it */
 	bool made;                      /* this run created the directory */
@@ -23,7 +25,8 @@ struct trial {
 void kept_open(struct trial *);
 /* Removes a directory that this run created, if nothing ran or nothing is to be kept. */
 void kept_forget(struct trial *);
-bool kept_has(const char *directory, const char *name);
+/* In real time, the file of --trace replaces the directory's trace, which then becomes a link to that file. */
+void kept_link_trace(const struct trial *);
 
 /* --- results.c --- */
 
@@ -39,9 +42,9 @@ struct results {
 struct results results_of(const struct maelstrom *);
 /* Appends the violated limits, separated by commas. */
 void results_passed(const struct results *, const struct maelstrom_limits *, struct buf *);
-/* Prints a summary to stdout. */
-void results_print(const struct results *);
+/* Appends the rows of a summary. */
+void results_rows(const struct results *, struct buf *);
 /* Appends the results as one JSON object. `why` is the reason for the verdict. */
-void results_json(const struct results *, const struct trial *, bool valid, const struct buf *why, struct buf *);
+void results_json(const struct results *, const struct trial *, const struct buf *why, struct buf *);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * kept: the output directory of a run, with log, trace, history, results.json and picture.svg.
+ * kept: the output directory of a run, with its logs, trace, history, results and report.
  *
  * In real time the nodes run in this directory. In virtual time they run in a scratch directory, which is copied here
  * at the end. In both cases they cannot find files of an earlier run, which would cause wrong replies.
@@ -83,14 +83,17 @@ void kept_open(struct trial *t)
 	else if (!t->net.lockstep)
 		t->folder = make_for_now();
 	t->made |= !kept;
-	if (kept)
+	if (kept) {
 		open_log(t->folder);
+		words_keep(t->folder, &t->net);
+	}
 	t->net.keep = kept ? t->folder : NULL;
 	if (t->net.lockstep)
 		return;
 	run_in(&t->net, t->folder);
 	t->history = path_of(t->folder, "history");
-	/* Tracing stays on even if the trace is discarded, because the router then counts the messages. */
+	/* The verdict reads its faults from the trace. The router needs a trace, even a discarded one, to count messages. */
+	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;
 	t->trace = kept ? path_of(t->folder, "trace") : must_strdup(nothing);
 }
 
@@ -105,11 +108,11 @@ void kept_forget(struct trial *t)
 	t->made = false;
 }
 
-bool kept_has(const char *directory, const char *name)
+void kept_link_trace(const struct trial *t)
 {
-	char *path = path_of(directory, name);
-	bool has = !access(path, F_OK);
+	char target[PATH_MAX];
+	struct stat st;
 
-	free(path);
-	return has;
+	if (t->trace && t->net.trace != t->trace && realpath(t->net.trace, target) && !stat(target, &st) && S_ISREG(st.st_mode))
+		(void)!symlink(target, t->trace);
 }

@@ -1,8 +1,5 @@
 /* results: formats a workload's measurements as text and as JSON, and checks them against the limits. */
-#include "lib/base/json/wire.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
-
-#include <stdio.h>
 
 static const double million = 1e6;
 
@@ -32,7 +29,7 @@ static const char *comma(const struct buf *b)
 }
 
 /* Three digits are enough: 444us, 3.46ms, 1.02s. */
-static void put_time(struct buf *b, uint64_t ns)
+static void put_time(struct buf *b, const char *before, uint64_t ns)
 {
 	static const struct { uint64_t ns; const char *name; } unit[] = { { 1000000000, "s" }, { 1000000, "ms" }, { 1000, "us" } };
 	size_t i = 0;
@@ -41,60 +38,54 @@ static void put_time(struct buf *b, uint64_t ns)
 	while (i < 2 && ns < unit[i].ns)
 		i++;
 	value = (double)ns / (double)unit[i].ns;
-	buf_printf(b, "%.*f%s", i == 2 || value >= 100 ? 0 : value >= 10 ? 1 : 2, value, unit[i].name);
+	buf_printf(b, "%s%.*f%s", before, i == 2 || value >= 100 ? 0 : value >= 10 ? 1 : 2, value, unit[i].name);
 }
 
 static void check_time(struct buf *b, const char *which, uint64_t ns, uint64_t limit_ns)
 {
 	if (!limit_ns || ns <= limit_ns)
 		return;
-	buf_printf(b, "%s%s ", comma(b), which);
-	put_time(b, ns);
-	buf_puts(b, " instead of ");
-	put_time(b, limit_ns);
+	buf_puts(b, comma(b));
+	put_time(b, which, ns);
+	put_time(b, " instead of ", limit_ns);
 }
 
 void results_passed(const struct results *r, const struct maelstrom_limits *l, struct buf *b)
 {
 	if (l->messages && r->messages * million > (double)l->messages)
-		buf_printf(b, "%.2f messages an operation instead of %.6g", r->messages, (double)l->messages / million);
+		buf_printf(b, "%.2f messages per operation instead of %.6g", r->messages, (double)l->messages / million);
 	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
-	check_time(b, "median", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
-	check_time(b, "max", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
+	check_time(b, "median ", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
+	check_time(b, "max ", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
 	if (r->availability * million < (double)l->availability)
 		buf_printf(b, "%savailability %.4g%% instead of %.6g%%", comma(b), 100 * r->availability, (double)l->availability / 1e4);
 }
 
 /* --- Text --- */
 
-static void print_times(const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
+static void put_row(struct buf *b, const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
 {
-	struct buf b = { 0 };
-
-	buf_puts(&b, "median ");
-	put_time(&b, p50_ns);
-	buf_puts(&b, ", p99 ");
-	put_time(&b, p99_ns);
-	buf_puts(&b, ", max ");
-	put_time(&b, max_ns);
-	printf("  %-13s %.*s\n", what, (int)b.len, b.at);
-	buf_release(&b);
+	buf_printf(b, REPORT_ROW, what);
+	put_time(b, "median ", p50_ns);
+	put_time(b, ", p99 ", p99_ns);
+	put_time(b, ", max ", max_ns);
+	buf_putc(b, '\n');
 }
 
-void results_print(const struct results *r)
+void results_rows(const struct results *r, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
-	printf("  %-13s %ju: %ju succeeded, %ju failed, %ju have an unknown outcome\n", "operations", (uintmax_t)c->ops, (uintmax_t)c->ok,
-	       (uintmax_t)c->failed, (uintmax_t)c->unknown);
+	buf_printf(b, REPORT_ROW "%ju: %ju succeeded, %ju failed, %ju have an unknown outcome\n", "operations",
+		   (uintmax_t)c->ops, (uintmax_t)c->ok, (uintmax_t)c->failed, (uintmax_t)c->unknown);
 	if (!c->ops)
 		return;                 /* nothing was measured */
-	printf("  %-13s %.4g%%\n", "availability", 100 * r->availability);
+	buf_printf(b, REPORT_ROW "%.4g%%\n", "availability", 100 * r->availability);
 	if (c->ok)
-		print_times("latency", r->p50_ns, r->p99_ns, r->max_ns);
+		put_row(b, "latency", r->p50_ns, r->p99_ns, r->max_ns);
 	if (c->ok && r->delayed)
-		print_times("everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
-	printf("  %-13s %.2f an operation, between nodes\n", "messages", r->messages);
+		put_row(b, "propagation", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
+	buf_printf(b, REPORT_ROW "%.2f per operation, between nodes\n", "messages", r->messages);
 }
 
 /* --- JSON --- */
@@ -105,11 +96,11 @@ static void put_times(struct buf *b, const char *what, uint64_t p50_ns, uint64_t
 		   (double)max_ns / 1e3);
 }
 
-void results_json(const struct results *r, const struct trial *t, bool valid, const struct buf *why, struct buf *b)
+void results_json(const struct results *r, const struct trial *t, const struct buf *why, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
-	buf_printf(b, "{\"workload\":\"%s\",\"valid\":%s,\"why\":", t->name, valid ? "true" : "false");
+	buf_printf(b, "{\"workload\":\"%s\",\"valid\":%s,\"why\":", t->name, t->report.failed ? "false" : "true");
 	wire_put_string(b, why->at, why->len);
 	buf_printf(b, ",\"seed\":%ju,\"nodes\":%zu,\"seconds\":%.3f,\"ops\":%ju,\"ok\":%ju,\"failed\":%ju,\"unknown\":%ju",
 		   (uintmax_t)t->asked.seed, t->asked.nodes, (double)c->spent_ns / 1e9, (uintmax_t)c->ops, (uintmax_t)c->ok,
@@ -118,5 +109,9 @@ void results_json(const struct results *r, const struct trial *t, bool valid, co
 	put_times(b, "latency", r->p50_ns, r->p99_ns, r->max_ns);
 	if (r->delayed)
 		put_times(b, "everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
-	buf_puts(b, "}\n");
+	if (*t->report.anomaly)
+		buf_printf(b, ",\"anomaly\":\"%s\",\"anomaly_ns\":%ju", t->report.anomaly, (uintmax_t)t->report.at_ns);
+	buf_puts(b, ",\"warnings\":[");
+	buf_add(b, t->warnings.at, t->warnings.len);
+	buf_puts(b, "]}\n");
 }

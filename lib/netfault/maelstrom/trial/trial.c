@@ -2,6 +2,7 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
+#include "lib/base/visible.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
@@ -11,10 +12,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
-
-enum { PICTURE_EVENTS = 600 };          /* a larger diagram is unreadable */
 
 /* For atexit: an exit before any node has run removes the directory. */
 static struct trial *running;
@@ -27,39 +26,64 @@ static void forget_all(void)
 
 /* --- The verdict --- */
 
-/* The exit status of lincheck decides.  `why` has its options, and gets its verdict or its first error message. */
-static bool judge_history(const char *directory, struct buf *why)
+/* lincheck's exit status decides. `why` has its option or nothing, and gets its verdict or its error. */
+static bool judge_history(struct report *report, struct buf *why)
 {
-	static const char command[] = "verdict=$(lincheck $0 --svg why.svg history) && printf %s \"$verdict\"";
 	static const char tool[] = "lincheck: ";
-	struct buf printed = { 0 };
-	const char *line;
-	bool right;
+	char arguments[64];
+	int status;
 
 	buf_putc(why, '\0');
-	right = shell_reads(directory, command, why->at, &printed);
-	buf_putc(&printed, '\0');
-	line = right ? strrchr(printed.at, '\n') : NULL;
-	line = line ? line + 1 : printed.at;
-	if (!strncmp(line, tool, strlen(tool)))
-		line += strlen(tool);
-	buf_clear(why, SIZE_MAX);
-	buf_add(why, line, strcspn(line, "\n"));
-	buf_release(&printed);
-	return right;
+	snprintf(arguments, sizeof(arguments), "history %s", why->at);
+	why->len = 0;
+	status = shell_runs(report->directory,
+			    (const char *[]){ "lincheck", "history", *why->at ? strchr(arguments, ' ') + 1 : NULL, NULL }, why);
+	buf_putc(why, '\0');
+	buf_drop(why, strncmp(why->at, tool, strlen(tool)) ? 0 : strlen(tool));
+	why->len = strcspn(why->at, "\n");
+	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NO)
+		report_contradiction(report, arguments, why);
+	return !status;
 }
 
-static bool is_right(const struct trial *t, const char *directory, struct buf *why)
+static bool is_right(struct trial *t, struct buf *why)
 {
 	enum maelstrom_verdict verdict = maelstrom_judge(t->workload, why);
+	const struct maelstrom_finding *found = maelstrom_finding(t->workload);
+	const struct failure *f = failure_record();
 
-	return verdict == MAELSTROM_BY_HISTORY ? judge_history(directory, why) : verdict == MAELSTROM_YES;
+	if (found) {
+		snprintf(t->report.anomaly, sizeof(t->report.anomaly), "%s", found->anomaly);
+		memcpy(t->report.line, found->line, least(found->lines, REPORT_LINES_MAX) * sizeof(*found->line));
+		t->report.at_ns = found->ns;
+	}
+	if (found && *f->error)
+		buf_printf(why, "; its stderr: %s", f->error);
+	return verdict == MAELSTROM_BY_HISTORY ? judge_history(&t->report, why) : verdict == MAELSTROM_YES;
 }
 
-static bool tell(const struct trial *t, const struct results *r, bool right, struct buf *why)
+/* Adds the reasons why a pass proves little to the rows, and to the results. */
+static void add_warnings(struct trial *t)
+{
+	struct buf lines = { 0 };
+
+	maelstrom_warnings(t->workload, &lines);
+	buf_putc(&lines, '\0');
+	for (char *line = strtok(lines.at, "\n"); line; line = strtok(NULL, "\n")) {
+		buf_printf(&t->report.rows, REPORT_ROW "%s\n", "warning", line);
+		buf_puts(&t->warnings, t->warnings.len ? "," : "");
+		wire_put_string(&t->warnings, line, strlen(line));
+	}
+	buf_release(&lines);
+}
+
+/* Prints the verdict, and records it for a search and for the report. */
+static void tell(struct trial *t, const struct results *r, struct buf *why)
 {
 	struct buf passed = { 0 };
+	bool right = is_right(t, why);
 
+	failure_clock(&t->report.at_ns);
 	if (right)
 		printf("%s: %.*s\n", t->name, (int)why->len, why->at);
 	else
@@ -69,58 +93,46 @@ static bool tell(const struct trial *t, const struct results *r, bool right, str
 	if (passed.len) {
 		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
 		buf_printf(why, "; outside its limits: %.*s", (int)passed.len, passed.at);
-		right = false;
 	}
+	t->report.failed = !right || passed.len;
+	buf_printf(&t->report.verdict, "%s%s: %.*s", t->name, t->report.failed ? " fails" : "", (int)why->len, why->at);
+	if (right)
+		add_warnings(t);
 	buf_release(&passed);
-	results_print(r);
-	return right;
 }
 
-/* Lists the files in the output directory. */
-static void print_files(const struct trial *t, const char *directory)
+/*
+ * Prints the rows from `start` on, and with `recorded` also passes them to a search. SIGPIPE is deferred, so that the
+ * directory is completed after `| head`.
+ */
+static void print_rows(struct trial *t, size_t start, bool recorded)
 {
-	static const char *const files[] = { "log", "trace", "history", "results.json", "picture.svg", "why.svg" };
-	const char *comma = "";
+	struct failure *f = failure_record();
+	size_t len = t->report.rows.len - start;
 
-	printf("  %-13s %s: ", "folder", t->folder);
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		/* The log is written directly to the output directory. */
-		if (!kept_has(i ? directory : t->folder, files[i]))
-			continue;
-		printf("%s%s", comma, files[i]);
-		comma = ", ";
-	}
-	putchar('\n');
-}
-
-/* Defers SIGPIPE, so that the directory is completed even if a reader such as head has closed stdout. */
-static void say_figures(struct trial *t)
-{
+	if (len)
+		visible_print(stdout, t->report.rows.at + start, len);
+	if (len && recorded)
+		strncat(f->rows, t->report.rows.at + start, least(len, sizeof(f->rows) - strlen(f->rows) - 1));
 	t->unread |= flush_answers() == EPIPE;
 }
 
-static bool keep_results(struct trial *t, const char *directory, const struct results *r, bool right, const struct buf *why)
+static bool keep_results(struct trial *t, const struct results *r, const struct buf *why, enum exit_status status)
 {
-	static const uint64_t before_ns = 100000000;
-	uint64_t wrong_ns = maelstrom_wrong_ns(t->workload), from_ns = 0;
-	struct buf text = { 0 }, command = { 0 }, said = { 0 };
+	struct failure *f = failure_record();
+	size_t printed = t->report.rows.len;
+	struct buf json = { 0 };
 	bool written;
 
-	results_json(r, t, right, why, &text);
-	written = path_write(directory, "results.json", text.at, text.len);
-	/* Start the diagram shortly before the violation, to show its cause. */
-	if (wrong_ns > before_ns)
-		from_ns = (wrong_ns - before_ns) / 1000000 * 1000000;
-	buf_printf(&command, "spacetime --max-events %d --from %juns trace >picture.svg || rm -f picture.svg", PICTURE_EVENTS,
-		   (uintmax_t)from_ns);
-	buf_putc(&command, '\0');
-	say_figures(t);                 /* before the slow diagram, which an interrupted run skips */
-	if (maelstrom_over(t->workload))
-		(void)shell_reads(directory, command.at, "sh", &said);
-	print_files(t, directory);
-	buf_release(&text);
-	buf_release(&command);
-	buf_release(&said);
+	results_json(r, t, why, &json);
+	written = path_write(t->report.directory, "results.json", json.at, json.len);
+	if (status != EXIT_DONE && !t->report.failed)
+		buf_printf(&t->report.verdict, "; but the run failed: %s", *f->message ? f->message : "see its stderr");
+	t->report.failed |= status != EXIT_DONE;
+	/* An interrupted run skips the slow diagram. */
+	written &= report_write(&t->report, maelstrom_over(t->workload) || *f->dead);
+	print_rows(t, printed, true);
+	buf_release(&json);
 	return written;
 }
 
@@ -137,25 +149,31 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 {
 	struct trial *t = what;
 	struct buf why = { 0 };
-	struct results r;
-	bool right;
+	struct results r = results_of(t->workload);
+	size_t start;
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
 	t->began = true;
 	if (t->net.over.show)
 		fputs("\033[K", stderr);
-	directory = directory ? directory : t->folder;
-	r = results_of(t->workload);
-	right = is_right(t, directory, &why);
-	right = tell(t, &r, right, &why);
-	if (t->net.keep && !keep_results(t, directory, &r, right, &why))
+	t->report.directory = directory ? directory : t->folder;
+	t->report.kept = t->net.keep;
+	kept_link_trace(t);
+	tell(t, &r, &why);
+	/* A search needs only the verdict. */
+	if (t->net.keep || (t->report.failed && !failure_is_wanted()))
+		report_explain(&t->report, failure_record());
+	print_rows(t, 0, true);
+	start = t->report.rows.len;
+	results_rows(&r, &t->report.rows);
+	print_rows(t, start, false);
+	if (t->net.keep && !keep_results(t, &r, &why, status))
 		status = EXIT_SYSTEM;
 	buf_release(&why);
 	if (!t->net.keep && !t->net.lockstep)
 		kept_forget(t);
-	say_figures(t);                 /* a signal may end the process right after this */
-	return right || status != EXIT_DONE ? status : EXIT_NO;
+	return t->report.failed && status == EXIT_DONE ? EXIT_NO : status;
 }
 
 /* --- The whole run --- */
@@ -171,6 +189,19 @@ static void leave_terminal(void)
 	close(nothing);
 }
 
+static void put_command(struct buf *b, const struct net_options *o)
+{
+	buf_printf(b, o->replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->fault.seed);
+	if (o->replay)
+		buf_put_shell_word(b, o->replay);
+	for (const char *const *word = o->given; *word; word++)
+		buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
+	buf_puts(b, " --");
+	for (char **word = o->argv; *word; word++)
+		buf_put_shell_word(b, *word);
+	buf_puts(b, " </dev/null");
+}
+
 enum exit_status trial_run(const struct net_options *options, const struct maelstrom_options *workload)
 {
 	static struct trial t;
@@ -183,12 +214,14 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 		if (!o->node[i].command)
 			nodes[t.asked.nodes++] = o->node[i].name;
 	if (!t.asked.nodes)
-		die_usage("--workload %s: who is asked?  Give -n COUNT -- COMMAND", t.name);
+		die_usage("--workload %s: there are no nodes to test: give -n COUNT -- COMMAND", t.name);
 	if (t.asked.clients > MAELSTROM_CLIENTS_MAX / t.asked.nodes)
-		die_usage("--workload %s: %ju clients for each of %zu nodes are more than %d", t.name, (uintmax_t)t.asked.clients,
+		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name, (uintmax_t)t.asked.clients,
 			  t.asked.nodes, MAELSTROM_CLIENTS_MAX);
 	t.asked.node = nodes;
 	t.asked.seed = o->fault.seed;
+	t.report.virtual_time = o->lockstep;
+	put_command(&t.report.command, o);
 	running = &t;
 	atexit(forget_all);
 	if (o->lockstep)
@@ -203,6 +236,8 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	status = o->twice ? lockstep_twice(o) : o->lockstep ? lockstep_judged(o) : net_run(o);
 	maelstrom_free(o->workload);
 	maelstrom_free(o->again);
+	report_release(&t.report);
+	buf_release(&t.warnings);
 	free(nodes);
 	if (t.unread) {
 		signal(SIGPIPE, SIG_DFL);

@@ -1,6 +1,6 @@
 /*
  * trial: runs a Maelstrom workload (--workload) in real or virtual time. It prints a verdict and measurements, and
- * leaves a directory with the run's log, trace, history, picture.svg and results.json.
+ * leaves a directory with the run's logs, trace, history, results.json, diagrams and index.html.
  */
 #ifndef TRIAL_TRIAL_H
 #define TRIAL_TRIAL_H

@@ -1,0 +1,69 @@
+/* cause: see report.h. Reads backwards over stack frames, to a line that has the form of a language's error. */
+#include "lib/netfault/report/report.h"
+#include "lib/base/utf8.h"
+
+#include <fnmatch.h>
+
+/* An error that more ordinary lines follow was probably handled. */
+enum { ORDINARY_MAX = 4, QUOTED_BYTES = 250 };
+
+static const char *const errors[] = {
+	"panic: *", "fatal error: *",                                                   /* Go */
+	"thread '*panicked at *", "fatal runtime error: *",                             /* Rust */
+	"Exception in thread \"*", "Fatal Python error: *", "FATAL ERROR: *",           /* Java, Python, V8 */
+	"*([A-Za-z0-9_.])@(Error|Exception)?( \\[*\\]): *", "*( )| *([A-Za-z0-9_.])Error: *",   /* Node.js, Python */
+	"*:+([0-9]):in * (*)", "*: * ([A-Z]*Error)",                                     /* Ruby */
+	"*: Assertion `*' failed.", "Assertion failed: *", "  what():  *",              /* C, C++ */
+	"SUMMARY: [!U]*Sanitizer: *", "*:+([0-9]): runtime error: *", NULL,
+};
+
+static const char *const frames[] = {
+	"", "[ \t]*", "[]}^=]*", "+([0-9]): 0x*", "----- *",
+	"goroutine *", "created by *", "[a-z]*([! ]).*([! ])(*)", "panic(*)", "\\[signal *", "runtime stack:",  /* Go */
+	"...*elided...", "exit status +([0-9])", "note: *", "stack backtrace:",         /* go run, Rust */
+	"Node.js v*", "(Use `node *", "Shadow byte*", "*Sanitizer: reported *", "SUMMARY: Undefined*", NULL,
+};
+
+static bool matches(const char *line, const char *const *patterns)
+{
+	while (*patterns && fnmatch(*patterns, line, FNM_EXTMATCH))
+		patterns++;
+	return *patterns;
+}
+
+/* Returns the last line, cut to QUOTED_BYTES, and removes it from the buffer. */
+static char *pop_line(struct buf *b)
+{
+	char *end = b->at + b->len - 1, *newline = memrchr(b->at, '\n', b->len - 1), *line = newline ? newline + 1 : b->at;
+
+	b->len = (size_t)(line - b->at);
+	end -= end > line && end[-1] == '\r';
+	line[utf8_prefix(line, (size_t)(end - line), QUOTED_BYTES)] = '\0';
+	return line;
+}
+
+void report_cause(struct buf *printed, char *error, size_t room)
+{
+	const char *last = "", *next = "";      /* the last line outside a stack trace, and the line after this one */
+
+	buf_putc(printed, '\n');
+	for (int ordinary = 0; printed->len && ordinary <= ORDINARY_MAX;) {
+		const char *line = pop_line(printed);
+
+		/* Python prints the error after the trace. */
+		if (!strncmp(line, "Traceback (", strlen("Traceback (")))
+			break;
+		/* The message can be in the next line. A later line can have the cause. */
+		if (matches(line, errors)) {
+			bool continues = line[strlen(line) - 1] == ':';
+
+			snprintf(error, room, "%s%s%s", line + strspn(line, " |"), continues ? " " : *last ? " ... " : "",
+				 continues ? next + strspn(next, " ") : last);
+			return;
+		}
+		next = *line ? line : next;
+		if (!matches(line, frames) && !ordinary++)
+			last = line;
+	}
+	snprintf(error, room, "%s", last);
+}

@@ -1,0 +1,120 @@
+/* chart: draws throughput and latency over the run's time, with the faults shaded and the failure marked. */
+#include "lib/netfault/report/report.h"
+#include "lib/format/series.h"
+#include "lib/base/err.h"
+#include "lib/base/svg.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { LEFT = 64, WIDTH = 920, HEIGHT = 150, PANEL = 205, TOP = 28, POINTS = 100, PROCESSES_MAX = 1 << 22 };
+enum { SERVED, MEDIAN, P99, ERRORS, COLUMNS };          /* of series.h, after the time */
+
+struct chart {
+	FILE *out;
+	double end_s, at_s[POINTS], value[POINTS][COLUMNS];     /* a latency is log10 of its microseconds */
+	size_t points;
+};
+
+/* An operation that failed on the data, such as a cas mismatch, counts as served. */
+static void read_points(struct chart *c, const struct report *r)
+{
+	uint64_t interval_ns = (r->bands.end_ns / POINTS / 1000000 + 1) * 1000000, code;
+	uint64_t *started_ns = must_calloc(PROCESSES_MAX, sizeof(*started_ns));
+	char text[POINTS * 100] = "", *p = text;
+	FILE *rows = fmemopen(text, sizeof(text) - 1, "w");
+	struct series *series = series_new(rows, NULL, interval_ns, NULL);
+
+	series_begin(series, 0);
+	for (struct report_history h = { .file = report_open(r, "history") }; report_next(&h, 0);) {
+		if (h.time_ns > r->bands.end_ns)
+			continue;
+		if (wire_is(&h.field[REPORT_TYPE], "invoke"))
+			started_ns[h.process % PROCESSES_MAX] = h.time_ns;
+		else if (wire_is(&h.field[REPORT_TYPE], "ok") ||
+			 (wire_u64(&h.field[REPORT_CODE], &code) && code >= WIRE_NO_KEY && code <= WIRE_PRECONDITION))
+			series_add(series, h.time_ns, h.time_ns - started_ns[h.process % PROCESSES_MAX]);
+		else
+			series_add_error(series, h.time_ns);
+	}
+	series_end(series, r->bands.end_ns);
+	series_free(series);
+	free(started_ns);
+	if (rows)
+		fclose(rows);
+	for (; *p && c->points < POINTS; p++, c->points++) {
+		c->at_s[c->points] = strtod(p, &p) - (double)interval_ns / 2e9;
+		for (int i = 0; i < COLUMNS; i++) {
+			double value = strtod(p, &p);
+
+			c->value[c->points][i] = i == MEDIAN || i == P99 ? log10(value < 1 ? 1 : value) : value;
+		}
+	}
+}
+
+static double x_of(const struct chart *c, double s)
+{
+	return WIDTH * fmin(s / c->end_s, 1);
+}
+
+/* Returns 1, 2 or 5 times a power of ten, not less than `least`. */
+static double round_step(double least)
+{
+	double power = pow(10, floor(log10(least)));
+
+	return power * (least <= power ? 1 : least <= 2 * power ? 2 : least <= 5 * power ? 5 : 10);
+}
+
+/* An interval without a value interrupts the line. A segment of length 0 shows a lone value as a dot. */
+static void put_line(const struct chart *c, int column, double high)
+{
+	fprintf(c->out, "<path class='line column%d' d='", column);
+	for (size_t i = 0; i < c->points; i++)
+		if (!isnan(c->value[i][column]))
+			fprintf(c->out, "%c%.1f %.1fh0", i && !isnan(c->value[i - 1][column]) ? 'L' : 'M',
+				x_of(c, c->at_s[i]), HEIGHT * (1 - c->value[i][column] / high));
+	fputs("'/>\n", c->out);
+}
+
+static void put_panel(const struct chart *c, const struct report *r, int one, int other)
+{
+	bool latency = one == MEDIAN;
+	double high = 1, step, step_s = round_step(c->end_s / 10);
+
+	for (size_t i = 0; i < c->points; i++)
+		high = fmax(high, fmax(c->value[i][one], c->value[i][other]));
+	step = latency ? 1 : round_step(high / 5);
+	high = step * (floor(high / step) + 1);
+	fprintf(c->out, "<g transform='translate(%d %d)'><text class='title' y='-10'>%s</text>\n", LEFT,
+		TOP + latency * PANEL, latency ? "Latency in milliseconds" : "Operations per second");
+	/* The nodes that netfault stops after a workload are not faults. */
+	for (const struct band *f = r->bands.band; f < r->bands.band + r->bands.count && f->from_s < r->bands.calm_s; f++) {
+		fprintf(c->out, "<rect class='fault %s' x='%.1f' width='%.1f' height='%d'><title>", band_kind_name[f->kind],
+			x_of(c, f->from_s), fmax(x_of(c, f->to_s) - x_of(c, f->from_s), 1.5), HEIGHT);
+		svg_text(c->out, f->text, strlen(f->text));
+		fprintf(c->out, ", %.3f s to %.3f s</title></rect>\n", f->from_s, fmin(f->to_s, c->end_s));
+	}
+	for (int i = 0; i <= lround(high / step); i++)
+		fprintf(c->out, "<g transform='translate(0 %.1f)'><path class='grid' d='M0 0h%d'/><text x='-8' y='4' "
+			"text-anchor='end'>%.9g</text></g>\n", HEIGHT * (1 - i * step / high), WIDTH,
+			latency ? pow(10, i - 3) : i * step);
+	for (int i = 0; i * step_s <= c->end_s; i++)
+		fprintf(c->out, "<text x='%.1f' y='%d' text-anchor='middle'>%g s</text>\n", x_of(c, i * step_s), HEIGHT + 17,
+			i * step_s);
+	put_line(c, other, high);
+	put_line(c, one, high);
+	if (r->at_ns)
+		fprintf(c->out, "<path class='line failure' d='M%.1f 0v%d'/>", x_of(c, (double)r->at_ns / 1e9), HEIGHT);
+	fputs("</g>\n", c->out);
+}
+
+void report_chart(const struct report *r, FILE *page)
+{
+	struct chart c = { .out = page, .end_s = fmax((double)r->bands.end_ns / 1e9, 1e-3) };
+
+	read_points(&c, r);
+	fprintf(page, "<svg id='chart' viewBox='0 0 %d %d'>\n", LEFT + WIDTH + 24, 2 * PANEL);
+	put_panel(&c, r, SERVED, ERRORS);
+	put_panel(&c, r, MEDIAN, P99);
+	fputs("</svg>\n", page);
+}

@@ -1,0 +1,116 @@
+/*
+ * page: see report.h. Writes index.html, which needs no other file and no script.
+ *
+ * The diagrams are images with data URLs. A browser runs nothing in an image, and its ids and styles stay inside it.
+ */
+#include "lib/netfault/report/report.h"
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/base/shell.h"
+#include "lib/base/svg.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+static const char head[] =
+	"<!DOCTYPE html>\n<html lang='en'><meta charset='utf-8'><meta name='viewport' content='width=device-width'>\n"
+	"<style>:root{color-scheme:light dark}h2{font-size:17px;margin:28px 0 8px}\n"
+	"body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:24px auto;padding:0 16px}\n"
+	"h1,pre{padding:12px 16px;background:#8882;overflow-wrap:anywhere;white-space:pre-wrap}\n"
+	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
+	"figure{margin:0;overflow-x:auto}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
+	".line{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round}\n"
+	".grid{stroke:#8884}.fault{fill:var(--c);opacity:.25}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
+	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
+	"i.fault{height:14px}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}.column2,.link{--c:#ff7f0e}\n"
+	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}</style>\n";
+
+static const char legend[] =
+	"<p><i class='column0'></i> served <i class='column3'></i> failed or unknown <i class='column1'></i> median "
+	"<i class='column2'></i> p99 <i class='fault partition'></i> partition <i class='fault link'></i> link fault "
+	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew"
+	"<br>Point at a shaded area to see its fault. A dotted line marks a failure.</p>\n";
+
+/* Escapes text between two pieces of markup. Unlike svg_text, it keeps newlines and tabs. */
+static void put_text(FILE *out, const char *before, const struct buf *text, const char *after)
+{
+	fputs(before, out);
+	for (size_t at = 0, end; at < text->len; at = end + 1) {
+		for (end = at; end < text->len && text->at[end] != '\n' && text->at[end] != '\t';)
+			end++;
+		svg_text(out, text->at + at, end - at);
+		fwrite(text->at + end, 1, end < text->len, out);
+	}
+	fputs(after, out);
+}
+
+static void put_diagram(FILE *out, const struct report *r, const char *name, const char *title)
+{
+	FILE *svg = report_open(r, name);
+
+	if (!svg)
+		return;
+	fprintf(out, "<h2>%s (%s)</h2>\n<figure><img alt='%s' src=\"data:image/svg+xml,", title, name, title);
+	for (int c; (c = getc(svg)) != EOF;)
+		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
+	fputs("\"></figure>\n", out);
+	fclose(svg);
+}
+
+static bool has(const struct report *r, const char *name)
+{
+	FILE *f = report_open(r, name);
+
+	return f && !fclose(f);
+}
+
+/* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
+static void draw_picture(const struct report *r)
+{
+	static const char draw[] = "spacetime --pixels 2400 trace >picture.svg";
+	struct buf command = { 0 }, printed = { 0 };
+
+	if (r->spotlights.len)
+		buf_printf(&command, "%s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at);
+	buf_printf(&command, "%s --from %jums || rm -f picture.svg%c", draw,
+		   (uintmax_t)(r->at_ns > 100000000 ? r->at_ns / 1000000 - 100 : 0), '\0');
+	(void)shell_reads(r->directory, command.at, "sh", &printed);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
+bool report_write(struct report *r, bool draw)
+{
+	static const char *const files[] = { "why.svg", "picture.svg", "results.json", "history", "trace" };
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	bool written;
+
+	if (!out)
+		die_of_memory(BUFSIZ);
+	if (draw)
+		draw_picture(r);
+	fputs(head, out);
+	put_text(out, "<title>", &r->verdict, "</title>\n");
+	put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
+	put_text(out, "<pre>", &r->rows, "</pre>\n");
+	put_text(out, "<h2>Command to reproduce the run</h2>\n<pre id='command'>", &r->command, "</pre>\n");
+	put_diagram(out, r, "why.svg", "The contradiction");
+	if (has(r, "history")) {
+		fputs("<h2>Throughput, latency and faults</h2>\n", out);
+		report_chart(r, out);
+		fputs(legend, out);
+	}
+	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" : "The first messages");
+	written = !fclose(out) && path_write(r->directory, "index.html", text, len);
+	free(text);
+	if (!written)
+		return false;
+	buf_printf(&r->rows, REPORT_ROW "%s/index.html; beside it: ", "report", r->kept);
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+		if (has(r, files[i]))
+			buf_printf(&r->rows, "%s, ", files[i]);
+	buf_puts(&r->rows, "log, node-logs/\n");
+	return true;
+}

@@ -1,0 +1,189 @@
+/* report: see report.h. Finds the contradiction, and writes the rows below the verdict. */
+#include "lib/netfault/report/report.h"
+#include "lib/base/path.h"
+#include "lib/base/shell.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { FAULTS_NAMED = 6 };
+
+void report_release(struct report *r)
+{
+	buf_release(&r->verdict);
+	buf_release(&r->command);
+	buf_release(&r->rows);
+	buf_release(&r->spotlights);
+	bands_release(&r->bands);
+}
+
+FILE *report_open(const struct report *r, const char *name)
+{
+	char *path = path_of(r->directory, name);
+	FILE *f = fopen(path, "re");
+
+	free(path);
+	return f;
+}
+
+bool report_next(struct report_history *h, uint64_t from)
+{
+	const struct wire_names *names =
+		WIRE_NAMES("process", "time", "type", "f", "client", "node", "code", "key", "value");
+	struct json_scan error;
+
+	while (h->file && getline(&h->text, &h->room, h->file) > 0) {
+		if (++h->line < from || *h->text != '{' || !wire_alone(h->text, strcspn(h->text, "\r\n"), &error).kind)
+			continue;
+		wire_body(names, (struct wire_text){ h->text, strcspn(h->text, "\r\n") }, h->field);
+		if (wire_u64(&h->field[REPORT_PROCESS], &h->process) && wire_u64(&h->field[REPORT_TIME], &h->time_ns))
+			return true;
+	}
+	if (h->file)
+		fclose(h->file);
+	free(h->text);
+	*h = (struct report_history){ .file = NULL };
+	return false;
+}
+
+/* Appends a string without its quotes, another value as JSON, and nothing for null. */
+static void put_value(struct buf *b, const char *before, struct wire_value value)
+{
+	size_t quote = value.kind == WIRE_STRING;
+
+	if (!value.kind || wire_null(&value))
+		return;
+	buf_puts(b, before);
+	buf_excerpt(b, value.json.p + quote, value.json.len - 2 * quote, REPORT_TEXT_BYTES);
+}
+
+void report_contradiction(struct report *r, const char *arguments, struct buf *why)
+{
+	enum { WHY, ANOMALY, LAST_LINE, OPERATIONS, COUNT };
+	struct report_history h = { .file = report_open(r, "history") };
+	struct wire_value verdict[2] = { 0 }, field[COUNT], lines;
+	struct buf command = { 0 }, json = { 0 };
+	struct json_scan error;
+	struct wire_walk walk;
+
+	buf_printf(&command, "exec lincheck %s --all --json%s 2>/dev/null%c", arguments, r->kept ? " --svg why.svg" : "", '\0');
+	(void)shell_reads(r->directory, command.at, "sh", &json);
+	if (json.len && wire_alone(json.at, --json.len, &error).kind)
+		wire_body(WIRE_NAMES("of", "contradictions"), (struct wire_text){ json.at, json.len }, verdict);
+	if (verdict[1].kind && wire_walk_init(&walk, verdict[1].json) &&
+	    wire_walk_body(&walk, WIRE_NAMES("why", "anomaly", "last_line", "operations"), field)) {
+		why->len = 0;
+		put_value(why, "not ", verdict[0]);
+		buf_puts(why, ": ");
+		why->len += wire_decode(&field[WHY], buf_room(why, field[WHY].json.len));
+		(void)wire_string(&field[ANOMALY], r->anomaly, sizeof(r->anomaly) - 1);
+		/* The last operations are kept, because they complete the contradiction. */
+		for (wire_walk_init(&walk, field[OPERATIONS].json); wire_walk_body(&walk, WIRE_NAMES("lines"), &lines);) {
+			memmove(r->line, r->line + 1, sizeof(r->line) - sizeof(*r->line));
+			r->line[REPORT_LINES_MAX - 1] = strtoull(lines.json.p + 1, NULL, 10);
+		}
+		if (*field[LAST_LINE].json.p != '0' && report_next(&h, strtoull(field[LAST_LINE].json.p, NULL, 10)))
+			r->at_ns = h.time_ns;
+	}
+	(void)report_next(&h, UINT64_MAX);
+	buf_release(&command);
+	buf_release(&json);
+}
+
+/* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
+static void explain_operation(struct report *r, const char *label, uint64_t line)
+{
+	struct report_history h = { .file = report_open(r, "history") };
+	struct buf *b = &r->rows, spotlight = { 0 };
+	char client[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t process;
+
+	if (!report_next(&h, line))
+		return;
+	process = h.process;
+	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)process);
+	put_value(b, " = ", h.field[REPORT_CLIENT]);
+	put_value(b, " on ", h.field[REPORT_NODE]);
+	buf_printf(b, ", history line %ju, %.3f s", (uintmax_t)line, (double)h.time_ns / 1e9);
+	put_value(b, ": ", h.field[REPORT_F]);
+	put_value(b, " key ", h.field[REPORT_KEY]);
+	put_value(b, " value ", h.field[REPORT_VALUE]);
+	if (wire_string(&h.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX))
+		buf_printf(&spotlight, "--spotlight=%s@%juns=", client, (uintmax_t)h.time_ns);
+	while (report_next(&h, 0) && h.process != process)
+		;
+	put_value(b, " -> ", h.field[REPORT_TYPE]);
+	put_value(b, " ", h.field[wire_is(&h.field[REPORT_TYPE], "ok") ? REPORT_VALUE : REPORT_CODE]);
+	buf_printf(b, h.file ? " at %.3f s\n" : " -> no valid reply\n", (double)h.time_ns / 1e9);
+	if (spotlight.len) {
+		buf_printf(&spotlight, "%s%c", !h.file || h.time_ns == r->at_ns ? r->anomaly : "involved", '\0');
+		buf_put_shell_word(&r->spotlights, spotlight.at);
+	}
+	buf_release(&spotlight);
+	(void)report_next(&h, UINT64_MAX);
+}
+
+/* Lists the faults in force at a time, or those that ended then. Returns their number. */
+static size_t list_faults(struct buf *b, const struct bands *all, double at_s, bool ended)
+{
+	size_t count = 0;
+
+	for (const struct band *f = all->band; f < all->band + all->count; f++) {
+		/* A node that exits at the time of the failure is the failure, and not a fault. */
+		if (f->from_s > at_s || f->to_s < at_s || (ended ? f->to_s > at_s : f->unasked && f->from_s >= at_s))
+			continue;
+		if (++count <= FAULTS_NAMED)
+			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : "", f->text, f->from_s);
+	}
+	if (count > FAULTS_NAMED)
+		buf_printf(b, ", and %zu more", count - FAULTS_NAMED);
+	return count;
+}
+
+static void explain_faults(struct buf *b, const struct bands *all, double at_s)
+{
+	bool options = *all->options && all->calm_s >= at_s;
+	double last_s = -1;
+
+	buf_printf(b, REPORT_ROW "%s%s", "faults", options ? all->options + 1 : "", options ? "; " : "");
+	if (!list_faults(b, all, at_s, false)) {
+		buf_puts(b, options ? "no other fault in force" : "none in force");
+		for (size_t i = 0; i < all->count; i++)
+			last_s = all->band[i].to_s < at_s ? fmax(last_s, all->band[i].to_s) : last_s;
+	}
+	if (last_s >= 0) {
+		buf_printf(b, "; the last ended at %.3f s: ", last_s);
+		(void)list_faults(b, all, last_s, true);
+	}
+	if (*all->options && !options)
+		buf_printf(b, ";%s ended at %.3f s", all->options, all->calm_s);
+	buf_puts(b, all->cut ? " (of the first faults only: see the trace)\n" : "\n");
+}
+
+void report_explain(struct report *r, const struct failure *f)
+{
+	char *trace = path_of(r->directory, "trace"), why[BANDS_WHY_BYTES];
+	const char *label = "involved";
+	bool data, dated = r->at_ns || *f->dead;
+	double at_s;
+
+	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && data)
+		r->bands.cut = true;
+	free(trace);
+	if (!r->failed)
+		return;
+	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
+	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
+		   *r->anomaly ? r->anomaly : dated ? "detected" : "detected when the run ended", at_s,
+		   r->virtual_time ? "virtual" : "real");
+	for (size_t i = 0; i < REPORT_LINES_MAX; i++)
+		if (r->line[i]) {
+			explain_operation(r, label, r->line[i]);
+			label = "";
+		}
+	if (*f->dead) {
+		buf_printf(&r->rows, REPORT_ROW "%s; see node-logs/%s.log\n", "involved", f->message, f->dead);
+		buf_printf(&r->spotlights, " --spotlight %s@%juns=exit", f->dead, (uintmax_t)r->at_ns);
+	}
+	explain_faults(&r->rows, &r->bands, at_s);
+}

@@ -1,0 +1,58 @@
+/*
+ * report: explains a run from the `trace` and the `history` in its directory. A missing file only leaves its part out.
+ * The caller sets the verdict, the command, and what it knows of the failure.
+ */
+#ifndef REPORT_REPORT_H
+#define REPORT_REPORT_H
+
+#include "lib/netfault/failure.h"
+#include "lib/format/bands.h"
+#include "lib/base/json/wire.h"
+
+#include <stdio.h>
+
+enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
+#define REPORT_ROW "  %-13s "           /* the format of the label that starts a row below the verdict */
+
+struct report {
+	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
+	bool failed, virtual_time;
+	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
+	uint64_t at_ns;                 /* when the failure was complete; 0: unknown */
+	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
+	struct buf verdict, command, rows;
+	struct buf spotlights;          /* options for spacetime, quoted for a shell */
+	struct bands bands;
+};
+
+/* Runs `lincheck ARGUMENTS`, which check `history`. A contradiction fills in the failure, and replaces `why`. */
+void report_contradiction(struct report *, const char *arguments, struct buf *why);
+/* Reads the trace and, after a failure, adds the rows that explain it. */
+void report_explain(struct report *, const struct failure *);
+/* Writes picture.svg, if `draw`, and index.html. Adds the rows that name the files, or warns and returns false. */
+bool report_write(struct report *, bool draw);
+void report_release(struct report *);
+/* Finds the error in the last output of a dead process: the last line, unless a stack trace follows the error. */
+void report_cause(struct buf *printed, char *error, size_t room);
+
+/* --- Private to this module --- */
+
+enum { REPORT_PROCESS, REPORT_TIME, REPORT_TYPE, REPORT_F, REPORT_CLIENT, REPORT_NODE, REPORT_CODE, REPORT_KEY,
+       REPORT_VALUE, REPORT_FIELDS };
+
+struct report_history {
+	FILE *file;
+	char *text;
+	size_t room;
+	uint64_t line, process, time_ns;
+	struct wire_value field[REPORT_FIELDS];
+};
+
+/* Opens a file in the run's directory for reading, or returns NULL. */
+FILE *report_open(const struct report *, const char *name);
+/* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
+bool report_next(struct report_history *, uint64_t from);
+/* Writes throughput and latency as an SVG element, which uses the styles of the page. */
+void report_chart(const struct report *, FILE *page);
+
+#endif
