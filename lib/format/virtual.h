@@ -34,7 +34,6 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
 struct virtual_go {
 	uint64_t at_ns, until_ns;
 	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
-	uint64_t closed;                /* stdin has ended */
 };
 
 struct virtual_idle {

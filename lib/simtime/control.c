@@ -30,13 +30,6 @@ void control_open(void)
 	unsetenv(VIRTUAL_ENV);
 }
 
-/* netfault has exited, so the processes that it started exit too. */
-__attribute__((noreturn))
-static void end(void)
-{
-	_exit(EXIT_SYSTEM);
-}
-
 static void receive(void)
 {
 	struct virtual_go go;
@@ -50,7 +43,7 @@ static void receive(void)
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
-			end();
+			_exit(EXIT_SYSTEM);     /* netfault has exited */
 		have += (size_t)got;
 	}
 	if (go.at_ns > sim.now_ns)
@@ -62,7 +55,6 @@ static void receive(void)
 	sim.spoke = false;
 	sim.until_ns = go.until_ns;
 	sim.told += go.bytes;
-	sim.closed = sim.closed || go.closed;
 	sim.changed = true;
 }
 
@@ -77,7 +69,7 @@ void control_idle(uint64_t wake_ns)
 	const struct virtual_idle idle = { sim.now_ns, wake_ns, .polls = sim.stretched_ns > sim.now_ns };
 
 	if (write(sim.control, &idle, sizeof(idle)) != sizeof(idle))
-		end();
+		_exit(EXIT_SYSTEM);
 	receive();
 }
 

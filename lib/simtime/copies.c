@@ -109,7 +109,7 @@ int descriptors_poll(struct thread *t, struct pollfd *fds, size_t n)
 
 	/* Most waits are for netfault's input alone.  That input is announced, so no poll is needed. */
 	if (n == 1 && sim.control >= 0 && fds->fd >= 0 && descriptor_kind(t, fds->fd) == KIND_STDIN) {
-		fds->revents = (short)((sim.told ? fds->events & POLLIN : 0) | (sim.closed ? POLLHUP : 0));
+		fds->revents = (short)(sim.told ? fds->events & POLLIN : 0);
 		return fds->revents != 0;
 	}
 	if (t->process->asks_itself || !copy_all(t->process, fds, own, n)) {

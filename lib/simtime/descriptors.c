@@ -70,7 +70,7 @@ static void on_read(struct thread *t)
 		transfer_read(t, random_fill);
 		return;
 	case KIND_STDIN:
-		if (sim.told || sim.closed)
+		if (sim.told)
 			transfer_read(t, stdin_read);
 		else
 			wait_begin(t, WAIT_INPUT, descriptor_blocks(t, fd) ? NEVER : clock_after(sim.look_ns));

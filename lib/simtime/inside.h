@@ -132,7 +132,6 @@ struct sim {
 	uint64_t stretch_max_ns;        /* the longest duration of a poll */
 	uint64_t stretched_ns;          /* the end of the last stretched poll */
 	uint64_t told;                  /* bytes of announced input that are still unread */
-	bool closed;                    /* no more input will come */
 };
 
 /* The symbol has a prefix, because tests link these files with others. */

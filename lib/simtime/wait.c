@@ -24,7 +24,7 @@ bool wait_ready(struct thread *t)
 	case WAIT_DESCRIPTOR: return descriptor_ready(t, t->wait.fd, t->wait.events);
 	case WAIT_AGAIN: return t->wait.events ? descriptor_ready(t, t->wait.fd, t->wait.events) : t->wait.set != sim.taken;
 	case WAIT_POLL: case WAIT_SELECT: return poll_end(t, false);
-	case WAIT_INPUT: return sim.told || sim.closed;
+	case WAIT_INPUT: return sim.told != 0;
 	case WAIT_CHILD: return child_ready(t);
 	default: return false;
 	}

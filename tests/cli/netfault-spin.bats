@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault in virtual time: nodes that poll, and nodes that never stop computing.  netfault-virtual.bats has a quick
 # test of each.
+# shellcheck disable=SC2154     # run sets stderr
 
 load netfault
 
@@ -97,6 +98,24 @@ waker() {
 	assert_output --regexp "^netfault: node 'n1' keeps asking to be woken within 250us, .* a later \"wake\", or none$"
 	FAULTLINE_COMPUTE_MS=100 run -1 waker 0
 	assert_line "netfault: node 'n1' never stops computing at virtual time 0s"
+}
+
+@test "a lockstep node that polls between its turns gets a hint" {
+	# Each turn takes a millisecond of real time, so that the run is slow on any machine.
+	# shellcheck disable=SC2016     # Perl's variables
+	netfault --lockstep --seed 1 --until 9h -n 2 -- perl -e '$| = 1; while (1) {
+		next if !select my $ready = "\1", undef, undef, 0;
+		sysread STDIN, $_, 9999 or exit;
+		my $wake = (/"at":(\d+)/)[0] + 1e6;
+		select undef, undef, undef, 0.001;
+		print qq({"src":"$ARGV[0]","dest":"net","body":{"type":"idle","wake":$wake}}\n) }' '{id}' </dev/null 2>err 3>&- &
+	pid=$!
+	for _ in $(seq 600); do
+		[ -s err ] || sleep 0.1
+	done
+	kill "$pid"
+	wait "$pid" || true
+	assert_regex "$(<err)" "^netfault: node 'n[12]' polls or computes between its turns, .* block on stdin, in every thread$"
 }
 
 # ---- verdicts ----

@@ -205,6 +205,7 @@ void process_words(struct party *);
 /* After a turn that began at `from_ns` on the party's clock. */
 void spin_idle(struct party *, uint64_t from_ns, bool got_line);
 void spin_sample(struct lockstep *);    /* at each tick; may end the run */
+void spin_probe(struct lockstep *);     /* between turns: does a process of a slow run still use CPU time? */
 void spin_fail(struct party *);         /* ends the run with a verdict */
 
 /* --- standing.c --- */

@@ -215,14 +215,6 @@ int process_bury(struct party *p)
 	return status;
 }
 
-/* What it prints now is no part of the run. */
-static void drain(struct party *p)
-{
-	process_words(p);
-	pipe_drain(p);
-	p->output.len = 0;
-}
-
 /* A shell may end before the command that it has started, which has something to write yet: who holds its stdout is waited for. */
 static bool all_ended(const struct party *p)
 {
@@ -241,7 +233,9 @@ static size_t bury_ended(struct lockstep *l)
 
 		if (!p->pid)
 			continue;
-		drain(p);
+		process_words(p);
+		pipe_drain(p);
+		p->output.len = 0;      /* the run is over */
 		if (!all_ended(p))
 			left++;
 		else if (!router_obeyed(status = process_bury(p)))

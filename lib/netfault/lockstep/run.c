@@ -191,6 +191,7 @@ static void loop(struct lockstep *l)
 			break;
 		step(l);
 		run_tick(l);
+		spin_probe(l);
 	}
 }
 

@@ -20,10 +20,8 @@ static void on_signal(int sig)
 		ticks++;
 	else if (came && (ticks - came_at) * LOCKSTEP_TICK_MS >= IMPATIENT_MS)
 		again = 1;
-	else if (!came) {
-		came_at = ticks;
-		came = sig;
-	}
+	else if (!came)
+		signals_take(sig);
 }
 
 static void every(int ms)

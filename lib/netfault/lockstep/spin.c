@@ -21,6 +21,7 @@ enum {
 	REST_NS = 250000,               /* a shorter wait is part of a polling loop; a line of input excuses as much */
 	WAKE_NS = 50000,                /* the polling that a wake-up in lockstep counts for */
 	REPLY_MS = 100,                 /* the CPU time that a reply excuses: a saturated node never waits either */
+	PROBE_TICKS = 10, PROBE_US = 40000, PROBE_HITS = 5, SLOW_EVENTS_PER_TICK = 200,
 	POLLING_MS = 1000, ALL_POLLING_MS = 4000, LIMIT_MS = 30000, AGAIN_MS = 500,
 };
 
@@ -92,6 +93,24 @@ static uint64_t cpu_ns(pid_t pid)
 	if (children)
 		fclose(children);
 	return ns;
+}
+
+void spin_probe(struct lockstep *l)
+{
+	static unsigned last, suspect, hits;
+	struct party *p = &l->party[suspect % l->parties];
+	uint64_t ns;
+
+	if (signals_ticks() < last + PROBE_TICKS || l->options->virtual_time || l->hinted)
+		return;
+	last = signals_ticks();
+	ns = p->pid && l->numbers / last < SLOW_EVENTS_PER_TICK ? cpu_ns(p->pid) : 0;
+	if (!ns || usleep(PROBE_US) || cpu_ns(p->pid) < ns + MS) {
+		hits -= hits > 0;
+		suspect++;
+	} else if (++hits > PROBE_HITS) {
+		hint(p, "", "polls or computes between its turns, which is slow: block on stdin, in every thread");
+	}
 }
 
 static off_t slot(const struct lockstep *l)

@@ -103,11 +103,8 @@ static void put_tick(struct party *p)
 	struct buf *b = &p->l->line;
 
 	buf_clear(b, KEEP_BYTES);
-	buf_puts(b, "{\"at\":");
-	buf_u64(b, p->shown_ns);
-	buf_puts(b, ",\"src\":\"net\",\"dest\":\"");
-	buf_puts(b, p->end.name);
-	buf_puts(b, "\",\"body\":{\"type\":\"tick\"}}\n");
+	buf_printf(b, "{\"at\":%ju,\"src\":\"net\",\"dest\":\"%s\",\"body\":{\"type\":\"tick\"}}\n",
+		   (uintmax_t)p->shown_ns, p->end.name);
 	pipe_put(p, "", 0, b->at, b->len - 1);
 }
 
