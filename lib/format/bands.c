@@ -89,7 +89,8 @@ static void take_options(struct bands *b, const struct trace_event *header)
 	char word[BAND_LABEL_BYTES] = " ", value[BAND_LABEL_BYTES], *end = b->options;
 
 	for (size_t i = 0; trace_header_string(header, "options", i, word + 1, sizeof(word) - 2); i++) {
-		if (strstr(names, strcat(word, " ")) && trace_header_string(header, "options", ++i, value, sizeof(value)))
+		if (strstr(names, strcat(word, " ")) &&
+		    trace_header_string(header, "options", ++i, value, sizeof(value)))
 			snprintf(end, sizeof(b->options) - (size_t)(end - b->options), "%s%s", word, value);
 		end += strlen(end);
 	}

@@ -98,7 +98,7 @@ static void read_extent(struct extent *e, const char *prefix)
 		if (!text[strspn(text, " \t\r\n")])
 			continue;
 		if (!take_row(e, text, !rows))
-			die(EXIT_DATA, "'%s.data', line %zu: no row of --plot", prefix, line);
+			die(EXIT_DATA, "'%s.data', line %zu: not a row that --plot writes", prefix, line);
 		rows += *text != '#';
 	}
 	fclose(f);
@@ -182,14 +182,15 @@ static void put_script(FILE *f, const char *prefix, const struct extent *e, cons
 		"set rmargin 11\nset grid\nset key outside top right horizontal\nset xrange [0:%.6f]\n", e->interval_s / 2,
 		e->end_s > 0 ? e->end_s : 1);
 	kinds = put_bands(f, bands, e->end_s);
-	fputs("set ylabel 'operations/s'\nset y2label 'errors/s'\nset yrange [0:1<*]\nset y2range [0:1<*]\nset ytics nomirror\n"
-	      "set y2tics\nplot data using (middle($1)):2 title 'operations/s' with lines linewidth 2 linecolor rgb '#1f77b4', \\\n"
-	      "     data using (middle($1)):5 axes x1y2 title 'errors/s' with impulses linewidth 2 linecolor rgb '#d62728'\n"
-	      "unset y2label\nunset y2tics\nunset label\nset ytics mirror\nset xlabel 'seconds'\nset ylabel 'latency, ms'\n"
+	fputs("set ylabel 'operations per second'\nset y2label 'errors per second'\n"
+	      "set yrange [0:1<*]\nset y2range [0:1<*]\nset ytics nomirror\n"
+	      "set y2tics\nplot data using (middle($1)):2 title 'throughput' with lines linewidth 2 linecolor rgb '#1f77b4', \\\n"
+	      "     data using (middle($1)):5 axes x1y2 title 'errors' with impulses linewidth 2 linecolor rgb '#d62728'\n"
+	      "unset y2label\nunset y2tics\nunset label\nset ytics mirror\nset xlabel 'time (s)'\nset ylabel 'latency (ms)'\n"
 	      "set yrange [*:*]\nset logscale y\n"
 	      "plot data using (middle($1)):($4 / 1000) title 'p99' with linespoints pointtype 7 pointsize 0.3 "
 	      "linewidth 2 linecolor rgb '#ff7f0e', \\\n"
-	      "     data using (middle($1)):($3 / 1000) title 'p50' with linespoints pointtype 7 pointsize 0.3 "
+	      "     data using (middle($1)):($3 / 1000) title 'median' with linespoints pointtype 7 pointsize 0.3 "
 	      "linewidth 2 linecolor rgb '#2ca02c'", f);
 	put_key_of_bands(f, kinds);
 	fputs("unset multiplot\n", f);
@@ -221,7 +222,7 @@ void plot_script(const char *prefix, const char *trace, unsigned patience_ms)
 
 	read_extent(&e, prefix);
 	if (trace && !*e.src)
-		die(EXIT_DATA, "'%s.data': no first request, by which a trace could be laid over it", prefix);
+		die(EXIT_DATA, "'%s.data': cannot align the trace: the file does not name a first request", prefix);
 	if (trace)
 		read_bands(&bands, trace, &e, patience_ms);
 	f = open_file(prefix, ".gnuplot", "we");

@@ -1,6 +1,5 @@
 /* failure: see failure.h */
 #include "lib/netfault/failure.h"
-#include "lib/netfault/words.h"
 #include "lib/base/err.h"
 #include "lib/base/write.h"
 
@@ -12,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static struct failure recorded;
+static struct failure recorded, ended;
 static int file = -1;
 static const uint64_t *clock_ns;
 
@@ -50,18 +49,28 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	warn("%s", f.message);
 	/* The last warning may be unrelated to the run's end. */
 	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
-	if (source == FAILURE_NODE || source == FAILURE_CLIENT)
-		words_blame(&f);
 	if (recorded.source <= FAILURE_WARNING)
 		recorded = f;
 }
 
+void failure_ended(const char *name, const char *error)
+{
+	snprintf(ended.dead, sizeof(ended.dead), "%s", name ? name : "");
+	snprintf(ended.error, sizeof(ended.error), "%s", error);
+}
+
 void failure_warn_exit(enum failure_source source, const char *label, int status, const char *suffix)
 {
+	bool first = recorded.source <= FAILURE_WARNING;
+
 	if (WIFEXITED(status))
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
+	if (first && (source == FAILURE_NODE || source == FAILURE_CLIENT)) {
+		strcpy(recorded.dead, ended.dead);
+		strcpy(recorded.error, ended.error);
+	}
 }
 
 struct failure *failure_record(void)

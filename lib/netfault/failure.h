@@ -42,7 +42,9 @@ uint64_t failure_now(void);
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 
-/* The same for a process that ended with this status of waitpid.  `suffix` is appended to the message. */
+/* Names the process of the next failure_warn_exit, and the error that the process printed. */
+void failure_ended(const char *name, const char *error);
+/* Like failure_warn, for a process that ended with this status of waitpid.  `suffix` is appended to the message. */
 void failure_warn_exit(enum failure_source, const char *label, int status, const char *suffix);
 
 /* Returns the record, for additions. */

@@ -13,20 +13,19 @@
 
 enum {
 	READ_BYTES = 4096,
-	LINE_BYTES_MAX = 1 << 16,       /* a longer one is told in pieces */
+	LINE_BYTES_MAX = 1 << 16,       /* a longer one is passed on in pieces */
 	TAIL_BYTES = 1 << 20,           /* Go prints all goroutines after the error */
 };
 
 static int into = STDERR_FILENO;
 static char *logs;                      /* the directory of words_keep */
-static struct failure blamed;
 
 void words_into(int fd)
 {
 	into = fd;
 }
 
-/* Whole lines, in one write.  A node may say anything: no terminal is steered by it. */
+/* Writes whole lines at once. Control characters are escaped for a terminal. */
 static void tell(const struct words *w, const char *p, const char *end)
 {
 	bool terminal = w->name && isatty(into);
@@ -39,7 +38,8 @@ static void tell(const struct words *w, const char *p, const char *end)
 		buf_puts(&text, w->name);
 		buf_puts(&text, ": ");
 		if (terminal)
-			text.len += visible_text(p, (size_t)(stop - p), "\n\t", buf_room(&text, 6 * (size_t)(stop - p) + 1));
+			text.len += visible_text(p, (size_t)(stop - p), "\n\t",
+						 buf_room(&text, 6 * (size_t)(stop - p) + 1));
 		else
 			buf_add(&text, p, (size_t)(stop - p));
 		p = stop;
@@ -93,25 +93,13 @@ static void pass_on(struct words *w)
 	buf_clear(b, READ_BYTES);
 }
 
-static void blame(const struct words *w)
-{
-	snprintf(blamed.dead, sizeof(blamed.dead), "%s", w->name ? w->name : "");
-	strcpy(blamed.error, w->error);
-}
-
-void words_blame(struct failure *f)
-{
-	strcpy(f->dead, blamed.dead);
-	strcpy(f->error, blamed.error);
-}
-
 void words_last(struct words *w)
 {
 	static bool told;
 	const char *p = w->last, *end = p + strlen(p);
 	int file = into;
 
-	blame(w);
+	failure_ended(w->name, w->error);
 	if (told || p == end || into == STDERR_FILENO)
 		return;
 	/* The first line may have lost its beginning. */
@@ -159,7 +147,7 @@ void words_end(struct words *w)
 	len = (int)least(w->tail.len, sizeof(w->last) - 1);
 	snprintf(w->last, sizeof(w->last), "%.*s", len, len ? w->tail.at + w->tail.len - len : "");
 	report_cause(&w->tail, w->error, sizeof(w->error));
-	blame(w);
+	failure_ended(w->name, w->error);
 	buf_release(&w->tail);
 	buf_release(&w->partial);
 }

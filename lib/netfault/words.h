@@ -3,8 +3,9 @@
 #define NETFAULT_WORDS_H
 
 #include "lib/base/buf.h"
-#include "lib/netfault/failure.h"
 #include "lib/netfault/net.h"
+
+#include <sys/types.h>
 
 struct words {
 	const char *name;               /* not copied; NULL: nothing is passed on */
@@ -25,7 +26,5 @@ void words_keep(const char *directory, const struct net_options *);
 void words_end(struct words *);
 /* The process has died. If the lines go to a file, prints the last ones; only once, as others may die alike. */
 void words_last(struct words *);
-/* Names the process of the latest words_end or words_last in the failure, with its error. */
-void words_blame(struct failure *);
 
 #endif

@@ -201,13 +201,13 @@ ended() {
 	printf '1.000 5 1.0 2.0 0\nnonsense\n' >bad.data
 	run --separate-stderr kvload --redraw --plot bad
 	assert_failure 3
-	assert_equal "$stderr" "kvload: 'bad.data', line 2: no row of --plot"
+	assert_equal "$stderr" "kvload: 'bad.data', line 2: not a row that --plot writes"
 	printf '1.000 5 1.0 2.0 0\n' >some.data
 	run --separate-stderr kvload --redraw --plot some
 	assert_success
 	run --separate-stderr kvload --redraw --plot some --plot-trace t
 	assert_failure 3
-	assert_equal "$stderr" "kvload: 'some.data': no first request, by which a trace could be laid over it"
+	assert_equal "$stderr" "kvload: 'some.data': cannot align the trace: the file does not name a first request"
 	echo "# first request: c-0 at 0.5" >>some.data
 	run --separate-stderr kvload --redraw --plot some --plot-trace t
 	assert_failure 4
@@ -232,7 +232,7 @@ ended() {
 	serve -n 1 -- "$node"
 	run "$BATS_TEST_DIRNAME/terminal" "kvload -s unix:here --time 1100ms"
 	assert_success
-	assert_output --regexp $'1 s: [0-9]+ ops/s, p50 [0-9.]+ ms, p99 [0-9.]+ ms, 0 without an answer'
+	assert_output --regexp $'1 s: [0-9]+ ops/s, p50 [0-9.]+ ms, p99 [0-9.]+ ms, 0 errors'
 	run --separate-stderr kvload -s unix:here --time 1100ms
 	assert_success
 	assert_equal "$stderr" ""

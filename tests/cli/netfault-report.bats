@@ -27,7 +27,7 @@ faults() {
 	assert_line --index 0 --regexp '^  failure       (stale read|lost update) at [56]\.[0-9]{3} s of virtual time$'
 	at=$(jq .anomaly_ns run/results.json)
 	assert_line --index 1 --regexp '^  involved      client [01] = c[12] on n0, history line [0-9]+, [0-9.]+ s: .* -> ok '
-	[[ ${lines[2]} =~ history\ line\ ([0-9]+),.*\ -\>\ fail\ 20\ at ]]
+	[[ ${lines[2]} =~ history\ line\ ([0-9]+),.*\ -\>\ fail\ 20\ \(key\ does\ not\ exist\)\ at ]]
 	run jq -s ".[${BASH_REMATCH[1]} - 1] as \$op | .[${BASH_REMATCH[1]}:] | map(select(.process == \$op.process))[0].time" run/history
 	assert_output "$at"
 
@@ -83,7 +83,7 @@ faults() {
 		"$fixtures/nodes/forgets.pl" </dev/null
 	assert_equal "$(cat run/n0.log)" own
 	[ -f run/node-logs/n1.log ] && [ ! -s run/node-logs/n1.log ]
-	assert_regex "$(tail -n 1 run/node-logs/n0.log)" '^   [0-9]\.[0-9]{6} gone$'
+	assert_regex "$(tail -n 1 run/node-logs/n0.log)" '^   [12]\.[0-9]{6} gone$'
 	assert_equal "$(wc -l <run/node-logs/n0.log)" 101
 }
 
@@ -116,10 +116,18 @@ print(html.unescape(re.search("<pre id=.command.>(.*?)</pre>", open(sys.argv[1])
 	run -1 --separate-stderr netfault --virtual --seeds 1 --shrink 0s --keep dead --until 5s \
 		-n "a=sleep 2; cat '$fixtures/errors/go-panic.txt' >&2; exit 2" -n 'b=sleep 3; echo later >&2; exec cat 3>&1 >/dev/null' </dev/null
 	assert_line --index 0 "seed 1 fails: a: panic: runtime error: index out of range [3] with length 0; node 'a' ended with status 2"
-	assert_line --regexp '^  failure       detected at [0-9]\.[0-9]{3} s of virtual time$'
+	assert_line --regexp '^  failure       detected at 2\.[0-9]{3} s of virtual time$'
 }
 
 @test "a passing run's page is not green if its judge fails" {
 	run -1 store --seed 1 --keep run --judge false
 	grep -q "<h1 class='failed'>.*the judge ended with status 1" run/index.html
+}
+
+@test "a vacuous pass has a warning below its verdict and in results.json" {
+	run -0 netfault --virtual --seed 1 --workload txn-rw-register:time=2s,level=read-uncommitted --keep run -n 1 -- \
+		perl -ne '$| = 1; my ($src, $id) = /"src":"(\w+)".*"msg_id":(\d+)/ or next; my ($type, $rest) = /"type":"(\w+)"(?:.*(,"txn":\[.*\]))?/;
+			print qq({"src":"n0","dest":"$src","body":{"type":"${type}_ok","in_reply_to":$id$rest}}\n)' </dev/null
+	assert_line --index 1 --regexp '^  warning       .'
+	assert_equal "$(jq -r '.warnings[0]' run/results.json)" "${lines[1]:16}"
 }

@@ -92,7 +92,7 @@ beats() {
 	touch file
 	run beats --seeds 1-9 --shrink 0s --keep file/where
 	assert_failure 1
-	assert_line "netfault: cannot make 'file/where'"
+	assert_line "netfault: cannot create 'file/where'"
 	assert_line --partial " fails: n2: no beat for 0.3 s"
 	refute_line --partial "index.html;"
 }

@@ -133,7 +133,7 @@ node"
 	assert_line "netfault: --workload echo: there are no nodes to test: give -n COUNT -- COMMAND"
 	run netfault --workload echo --keep no/where -n 1 -- ./node
 	assert_failure 2
-	assert_line "netfault: cannot make 'no/where': No such file or directory"
+	assert_line "netfault: cannot create 'no/where': No such file or directory"
 	run ls
 	assert_output node
 }
@@ -187,7 +187,7 @@ EOF
 	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast fails: lost message: .* the final read of n[0-2] lacks it'
 	assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to 1 fault, [0-9]+ requests?, [0-2][0-9.]* s \(from [0-9]+ faults, [0-9]+ requests, 3[0-9.]* s\)$'
 	assert_equal "$(member seed-*/results.json valid)" false
-	grep -Eq '^<desc>.* [1-9][0-9]* to [0-9.]+ ms of virtual time' seed-*/picture.svg       # from a little before it
+	grep -q '2\. lost message: read' seed-*/picture.svg
 	run bash -c "$(sed -n '/^  netfault /,$p' <<<"$output")"
 	assert_failure 1
 	assert_line --regexp '^netfault: broadcast fails: lost message: .* the final read of n[0-2] lacks it'

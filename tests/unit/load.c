@@ -246,7 +246,7 @@ static void a_short_last_interval_has_no_row(void **state)
 	series_end(s, 2 * SECOND + SECOND / 2 - 1);
 	series_free(s);
 	assert_file(rows, "1.000 1 1000.0 1000.0 0\n2.000 0 nan nan 0\n");
-	assert_file(progress, "\r2 s: 0 ops/s, p50 1.00 ms, p99 1.00 ms, 0 without an answer\033[K\r\033[K");
+	assert_file(progress, "\r2 s: 0 ops/s, p50 1.00 ms, p99 1.00 ms, 0 errors\033[K\r\033[K");
 }
 
 /* --- Bands --- */

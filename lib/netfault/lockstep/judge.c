@@ -74,8 +74,9 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 static bool keep(const struct net_options *o, const char *directory)
 {
 	char *here = getcwd(NULL, 0), *to = *o->keep == '/' ? must_strdup(o->keep) : path_of(here ? here : ".", o->keep);
-	bool done = !run_there(directory, o->workload ? "cp -R . \"$0\"" : "mkdir -p -- \"$0\" && cp -R . ../node-logs \"$0\"",
-			       to);
+	/* A workload writes its logs to the destination. An earlier run may have left its diagram there. */
+	bool done = !run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
+			       "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to);
 
 	free(here);
 	free(to);
@@ -120,7 +121,7 @@ enum exit_status lockstep_judged(const struct net_options *options)
 	status = run_once(&o, &input, false);
 	end_output(output, own);
 	if (rename(output, kept))
-		die(EXIT_SYSTEM, "cannot make '%s': %s", kept, strerror(errno));
+		die(EXIT_SYSTEM, "cannot create '%s': %s", kept, strerror(errno));
 	if (traced)
 		twice_keep(o.trace, traced, options->trace);
 	status = judge_all(&o, status);

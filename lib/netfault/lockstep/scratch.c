@@ -76,7 +76,7 @@ static const char *scratch_open(void)
 	if (path.len)
 		return path.at;
 	if (!try(asked) && !try("/dev/shm") && !try("/tmp"))
-		die(EXIT_SYSTEM, "cannot make a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
+		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
 	scratch_home();
 	return path.at;
 }
@@ -112,7 +112,7 @@ const char *scratch_fresh(const char *name)
 
 	scratch_remove_tree(fresh);
 	if (mkdir(fresh, S_IRWXU))
-		die(EXIT_SYSTEM, "cannot make '%s': %s", fresh, strerror(errno));
+		die(EXIT_SYSTEM, "cannot create '%s': %s", fresh, strerror(errno));
 	return fresh;
 }
 

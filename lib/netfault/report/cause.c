@@ -34,7 +34,8 @@ static bool matches(const char *line, const char *const *patterns)
 /* Returns the last line, cut to QUOTED_BYTES, and removes it from the buffer. */
 static char *pop_line(struct buf *b)
 {
-	char *end = b->at + b->len - 1, *newline = memrchr(b->at, '\n', b->len - 1), *line = newline ? newline + 1 : b->at;
+	char *end = b->at + b->len - 1, *newline = memrchr(b->at, '\n', b->len - 1);
+	char *line = newline ? newline + 1 : b->at;
 
 	b->len = (size_t)(line - b->at);
 	end -= end > line && end[-1] == '\r';
@@ -57,8 +58,8 @@ void report_cause(struct buf *printed, char *error, size_t room)
 		if (matches(line, errors)) {
 			bool continues = line[strlen(line) - 1] == ':';
 
-			snprintf(error, room, "%s%s%s", line + strspn(line, " |"), continues ? " " : *last ? " ... " : "",
-				 continues ? next + strspn(next, " ") : last);
+			snprintf(error, room, "%s%s%s", line + strspn(line, " |"),
+				 continues ? " " : *last ? " ... " : "", continues ? next + strspn(next, " ") : last);
 			return;
 		}
 		next = *line ? line : next;

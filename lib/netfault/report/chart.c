@@ -17,9 +17,9 @@ struct chart {
 };
 
 /* An operation that failed on the data, such as a cas mismatch, counts as served. */
-static void read_points(struct chart *c, const struct report *r)
+static void read_points(struct chart *c, const struct report *r, uint64_t intervals)
 {
-	uint64_t interval_ns = (r->bands.end_ns / POINTS / 1000000 + 1) * 1000000, code;
+	uint64_t interval_ns = (r->bands.end_ns / intervals / 1000000 + 1) * 1000000, code;
 	uint64_t *started_ns = must_calloc(PROCESSES_MAX, sizeof(*started_ns));
 	char text[POINTS * 100] = "", *p = text;
 	FILE *rows = fmemopen(text, sizeof(text) - 1, "w");
@@ -66,53 +66,60 @@ static double round_step(double least)
 }
 
 /* An interval without a value interrupts the line. A segment of length 0 shows a lone value as a dot. */
-static void put_line(const struct chart *c, int column, double high)
+static void put_line(const struct chart *c, int column, double low, double high)
 {
 	fprintf(c->out, "<path class='line column%d' d='", column);
 	for (size_t i = 0; i < c->points; i++)
 		if (!isnan(c->value[i][column]))
 			fprintf(c->out, "%c%.1f %.1fh0", i && !isnan(c->value[i - 1][column]) ? 'L' : 'M',
-				x_of(c, c->at_s[i]), HEIGHT * (1 - c->value[i][column] / high));
+				x_of(c, c->at_s[i]), HEIGHT * (high - c->value[i][column]) / (high - low));
 	fputs("'/>\n", c->out);
 }
 
 static void put_panel(const struct chart *c, const struct report *r, int one, int other)
 {
 	bool latency = one == MEDIAN;
-	double high = 1, step, step_s = round_step(c->end_s / 10);
+	double low = latency ? INFINITY : 0, high = 1, step, step_s = round_step(c->end_s / 10);
 
-	for (size_t i = 0; i < c->points; i++)
+	for (size_t i = 0; i < c->points; i++) {
+		low = fmin(low, c->value[i][one]);
 		high = fmax(high, fmax(c->value[i][one], c->value[i][other]));
+	}
+	low = floor(fmin(low, high));
 	step = latency ? 1 : round_step(high / 5);
 	high = step * (floor(high / step) + 1);
 	fprintf(c->out, "<g transform='translate(%d %d)'><text class='title' y='-10'>%s</text>\n", LEFT,
 		TOP + latency * PANEL, latency ? "Latency in milliseconds" : "Operations per second");
 	/* The nodes that netfault stops after a workload are not faults. */
-	for (const struct band *f = r->bands.band; f < r->bands.band + r->bands.count && f->from_s < r->bands.calm_s; f++) {
-		fprintf(c->out, "<rect class='fault %s' x='%.1f' width='%.1f' height='%d'><title>", band_kind_name[f->kind],
-			x_of(c, f->from_s), fmax(x_of(c, f->to_s) - x_of(c, f->from_s), 1.5), HEIGHT);
+	for (size_t i = 0; i < r->bands.count && r->bands.band[i].from_s < r->bands.calm_s; i++) {
+		const struct band *f = &r->bands.band[i];
+		double x = x_of(c, f->from_s);
+
+		fprintf(c->out, "<rect class='fault %s' x='%.1f' width='%.1f' height='%d'><title>",
+			band_kind_name[f->kind], x, fmax(x_of(c, f->to_s) - x, 1.5), HEIGHT);
 		svg_text(c->out, f->text, strlen(f->text));
 		fprintf(c->out, ", %.3f s to %.3f s</title></rect>\n", f->from_s, fmin(f->to_s, c->end_s));
 	}
-	for (int i = 0; i <= lround(high / step); i++)
+	for (int i = (int)low; i <= lround(high / step); i++)
 		fprintf(c->out, "<g transform='translate(0 %.1f)'><path class='grid' d='M0 0h%d'/><text x='-8' y='4' "
-			"text-anchor='end'>%.9g</text></g>\n", HEIGHT * (1 - i * step / high), WIDTH,
+			"text-anchor='end'>%.9g</text></g>\n", HEIGHT * (high - i * step) / (high - low), WIDTH,
 			latency ? pow(10, i - 3) : i * step);
 	for (int i = 0; i * step_s <= c->end_s; i++)
-		fprintf(c->out, "<text x='%.1f' y='%d' text-anchor='middle'>%g s</text>\n", x_of(c, i * step_s), HEIGHT + 17,
-			i * step_s);
-	put_line(c, other, high);
-	put_line(c, one, high);
+		fprintf(c->out, "<text x='%.1f' y='%d' text-anchor='middle'>%g s</text>\n", x_of(c, i * step_s),
+			HEIGHT + 17, i * step_s);
+	put_line(c, other, low, high);
+	put_line(c, one, low, high);
 	if (r->at_ns)
 		fprintf(c->out, "<path class='line failure' d='M%.1f 0v%d'/>", x_of(c, (double)r->at_ns / 1e9), HEIGHT);
 	fputs("</g>\n", c->out);
 }
 
-void report_chart(const struct report *r, FILE *page)
+void report_chart(const struct report *r, uint64_t history_bytes, FILE *page)
 {
 	struct chart c = { .out = page, .end_s = fmax((double)r->bands.end_ns / 1e9, 1e-3) };
 
-	read_points(&c, r);
+	/* A short history gets fewer intervals, so that each has several operations. */
+	read_points(&c, r, history_bytes < POINTS * 2000 ? 20 + history_bytes / 2500 : POINTS);
 	fprintf(page, "<svg id='chart' viewBox='0 0 %d %d'>\n", LEFT + WIDTH + 24, 2 * PANEL);
 	put_panel(&c, r, SERVED, ERRORS);
 	put_panel(&c, r, MEDIAN, P99);

@@ -11,6 +11,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 static const char head[] =
 	"<!DOCTYPE html>\n<html lang='en'><meta charset='utf-8'><meta name='viewport' content='width=device-width'>\n"
@@ -18,7 +19,7 @@ static const char head[] =
 	"body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:24px auto;padding:0 16px}\n"
 	"h1,pre{padding:12px 16px;background:#8882;overflow-wrap:anywhere;white-space:pre-wrap}\n"
 	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
-	"figure{margin:0;overflow-x:auto}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
+	"img{max-width:100%}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
 	".line{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round}\n"
 	".grid{stroke:#8884}.fault{fill:var(--c);opacity:.25}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
 	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
@@ -50,18 +51,22 @@ static void put_diagram(FILE *out, const struct report *r, const char *name, con
 
 	if (!svg)
 		return;
-	fprintf(out, "<h2>%s (%s)</h2>\n<figure><img alt='%s' src=\"data:image/svg+xml,", title, name, title);
+	fprintf(out, "<h2>%s (%s)</h2>\n<img alt='%s' src=\"data:image/svg+xml,", title, name, title);
 	for (int c; (c = getc(svg)) != EOF;)
 		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
-	fputs("\"></figure>\n", out);
+	fputs("\">\n", out);
 	fclose(svg);
 }
 
-static bool has(const struct report *r, const char *name)
+/* Returns 0 if the file does not exist. */
+static uint64_t size_of(const struct report *r, const char *name)
 {
-	FILE *f = report_open(r, name);
+	char *path = path_of(r->directory, name);
+	struct stat st;
+	uint64_t size = stat(path, &st) ? 0 : (uint64_t)st.st_size;
 
-	return f && !fclose(f);
+	free(path);
+	return size;
 }
 
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
@@ -97,9 +102,9 @@ bool report_write(struct report *r, bool draw)
 	put_text(out, "<pre>", &r->rows, "</pre>\n");
 	put_text(out, "<h2>Command to reproduce the run</h2>\n<pre id='command'>", &r->command, "</pre>\n");
 	put_diagram(out, r, "why.svg", "The contradiction");
-	if (has(r, "history")) {
+	if (size_of(r, "history")) {
 		fputs("<h2>Throughput, latency and faults</h2>\n", out);
-		report_chart(r, out);
+		report_chart(r, size_of(r, "history"), out);
 		fputs(legend, out);
 	}
 	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" : "The first messages");
@@ -109,7 +114,7 @@ bool report_write(struct report *r, bool draw)
 		return false;
 	buf_printf(&r->rows, REPORT_ROW "%s/index.html; beside it: ", "report", r->kept);
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
-		if (has(r, files[i]))
+		if (size_of(r, files[i]))
 			buf_printf(&r->rows, "%s, ", files[i]);
 	buf_puts(&r->rows, "log, node-logs/\n");
 	return true;

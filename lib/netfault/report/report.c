@@ -66,7 +66,8 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	struct json_scan error;
 	struct wire_walk walk;
 
-	buf_printf(&command, "exec lincheck %s --all --json%s 2>/dev/null%c", arguments, r->kept ? " --svg why.svg" : "", '\0');
+	buf_printf(&command, "exec lincheck %s --all --json%s 2>/dev/null%c", arguments,
+		   r->kept ? " --svg why.svg" : "", '\0');
 	(void)shell_reads(r->directory, command.at, "sh", &json);
 	if (json.len && wire_alone(json.at, --json.len, &error).kind)
 		wire_body(WIRE_NAMES("of", "contradictions"), (struct wire_text){ json.at, json.len }, verdict);
@@ -78,7 +79,8 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 		why->len += wire_decode(&field[WHY], buf_room(why, field[WHY].json.len));
 		(void)wire_string(&field[ANOMALY], r->anomaly, sizeof(r->anomaly) - 1);
 		/* The last operations are kept, because they complete the contradiction. */
-		for (wire_walk_init(&walk, field[OPERATIONS].json); wire_walk_body(&walk, WIRE_NAMES("lines"), &lines);) {
+		(void)wire_walk_init(&walk, field[OPERATIONS].json);
+		while (wire_walk_body(&walk, WIRE_NAMES("lines"), &lines)) {
 			memmove(r->line, r->line + 1, sizeof(r->line) - sizeof(*r->line));
 			r->line[REPORT_LINES_MAX - 1] = strtoull(lines.json.p + 1, NULL, 10);
 		}
@@ -96,7 +98,7 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	struct report_history h = { .file = report_open(r, "history") };
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t process;
+	uint64_t process, code;
 
 	if (!report_next(&h, line))
 		return;
@@ -113,7 +115,10 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	while (report_next(&h, 0) && h.process != process)
 		;
 	put_value(b, " -> ", h.field[REPORT_TYPE]);
-	put_value(b, " ", h.field[wire_is(&h.field[REPORT_TYPE], "ok") ? REPORT_VALUE : REPORT_CODE]);
+	if (wire_is(&h.field[REPORT_TYPE], "ok"))
+		put_value(b, " ", h.field[REPORT_VALUE]);
+	if (wire_u64(&h.field[REPORT_CODE], &code))
+		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
 	buf_printf(b, h.file ? " at %.3f s\n" : " -> no valid reply\n", (double)h.time_ns / 1e9);
 	if (spotlight.len) {
 		buf_printf(&spotlight, "%s%c", !h.file || h.time_ns == r->at_ns ? r->anomaly : "involved", '\0');

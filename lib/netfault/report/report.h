@@ -53,6 +53,6 @@ FILE *report_open(const struct report *, const char *name);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
 bool report_next(struct report_history *, uint64_t from);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */
-void report_chart(const struct report *, FILE *page);
+void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
 
 #endif

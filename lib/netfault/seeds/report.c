@@ -1,6 +1,6 @@
 /*
- * report: repeats the failing run and keeps its processes' files, trace, output, logs and index.html. Then it prints the
- * command that reproduces the run. A file that cannot be written does not prevent the report.
+ * report: repeats the failing run and keeps its files, logs and index.html. Then it explains the failure, and prints
+ * the command that reproduces it. A file that cannot be written does not prevent the report.
  */
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
@@ -24,14 +24,14 @@ static char *make_directory(const struct seeds_options *o, uint64_t seed)
 
 	if (o->keep) {
 		if (!shell_reads(NULL, "mkdir -p -- \"$0\"", o->keep, &printed))
-			warn("cannot make '%s'", o->keep);
+			warn("cannot create '%s'", o->keep);
 		buf_release(&printed);
 		return must_strdup(o->keep);
 	}
 	snprintf(name, sizeof(name), "seed-%ju", (uintmax_t)seed);
 	made = path_make_new(name);
 	if (!made)
-		warn("cannot make '%s': %s", name, strerror(errno));
+		warn("cannot create '%s': %s", name, strerror(errno));
 	return made ? made : must_strdup(name);
 }
 
@@ -91,12 +91,13 @@ static bool write_input(struct pool *p, const char *directory)
 
 /* --- The report --- */
 
-/* Writes the report of a run without a workload. If its judge is `lincheck ... history`, lincheck explains the failure. */
+/* Writes the report of a run without a workload. A judge of the form `lincheck ... history` can name the anomaly. */
 static void explain(struct report *page, const char *judge, const struct verdict *v)
 {
 	struct buf why = { 0 };
 
-	if (v->failure.source == FAILURE_JUDGE && judge && !fnmatch("lincheck *([!;&|<>$#`\n])history", judge, FNM_EXTMATCH))
+	if (v->failure.source == FAILURE_JUDGE && judge &&
+	    !fnmatch("lincheck?( *([!;&|<>$#`\n])) history", judge, FNM_EXTMATCH))
 		report_contradiction(page, judge + strlen("lincheck"), &why);
 	buf_release(&why);
 	report_explain(page, &v->failure);
@@ -105,7 +106,8 @@ static void explain(struct report *page, const char *judge, const struct verdict
 
 void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
 {
-	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan"), *input = path_of(directory, "input");
+	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
+	char *input = path_of(directory, "input");
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true };
 	struct recipe kept;
 	struct verdict v;
@@ -139,7 +141,8 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
 	print_shrunk(s);
-	visible_print(stdout, page.rows.at, page.rows.len);
+	if (page.rows.len)
+		visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	verdict_release(&v);
 	recipe_release(&kept);

@@ -32,7 +32,7 @@ static void make(struct trial *t)
 	/* The nodes would read the files of an earlier run. */
 	if (keep && errno == ENOTEMPTY)
 		die(EXIT_USAGE, "'%s' is not empty", keep);
-	die(EXIT_USAGE, "cannot make '%s': %s", keep ? keep : t->name, strerror(errno));
+	die(EXIT_USAGE, "cannot create '%s': %s", keep ? keep : t->name, strerror(errno));
 }
 
 /* Creates a temporary directory, for a history that is checked but not kept. */
@@ -42,7 +42,7 @@ static char *make_for_now(void)
 	char *path = path_of(parent && *parent ? parent : "/tmp", "netfault.XXXXXX");
 
 	if (!mkdtemp(path))
-		die(EXIT_SYSTEM, "cannot make '%s': %s", path, strerror(errno));
+		die(EXIT_SYSTEM, "cannot create '%s': %s", path, strerror(errno));
 	return path;
 }
 
@@ -92,7 +92,7 @@ void kept_open(struct trial *t)
 		return;
 	run_in(&t->net, t->folder);
 	t->history = path_of(t->folder, "history");
-	/* The verdict reads its faults from the trace. The router needs a trace, even a discarded one, to count messages. */
+	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
 	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;
 	t->trace = kept ? path_of(t->folder, "trace") : must_strdup(nothing);
 }
@@ -113,6 +113,7 @@ void kept_link_trace(const struct trial *t)
 	char target[PATH_MAX];
 	struct stat st;
 
-	if (t->trace && t->net.trace != t->trace && realpath(t->net.trace, target) && !stat(target, &st) && S_ISREG(st.st_mode))
+	if (t->trace && t->net.trace != t->trace && realpath(t->net.trace, target) &&
+	    !stat(target, &st) && S_ISREG(st.st_mode))
 		(void)!symlink(target, t->trace);
 }

@@ -53,7 +53,8 @@ static void check_time(struct buf *b, const char *which, uint64_t ns, uint64_t l
 void results_passed(const struct results *r, const struct maelstrom_limits *l, struct buf *b)
 {
 	if (l->messages && r->messages * million > (double)l->messages)
-		buf_printf(b, "%.2f messages per operation instead of %.6g", r->messages, (double)l->messages / million);
+		buf_printf(b, "%.2f messages per operation instead of %.6g", r->messages,
+			   (double)l->messages / million);
 	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
 	check_time(b, "median ", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
 	check_time(b, "max ", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
@@ -110,7 +111,8 @@ void results_json(const struct results *r, const struct trial *t, const struct b
 	if (r->delayed)
 		put_times(b, "everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
 	if (*t->report.anomaly)
-		buf_printf(b, ",\"anomaly\":\"%s\",\"anomaly_ns\":%ju", t->report.anomaly, (uintmax_t)t->report.at_ns);
+		buf_printf(b, ",\"anomaly\":\"%s\",\"anomaly_ns\":%ju", t->report.anomaly,
+			   (uintmax_t)t->report.at_ns);
 	buf_puts(b, ",\"warnings\":[");
 	buf_add(b, t->warnings.at, t->warnings.len);
 	buf_puts(b, "]}\n");

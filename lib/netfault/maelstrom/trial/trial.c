@@ -30,14 +30,15 @@ static void forget_all(void)
 static bool judge_history(struct report *report, struct buf *why)
 {
 	static const char tool[] = "lincheck: ";
-	char arguments[64];
+	char option[48], arguments[64];
 	int status;
 
 	buf_putc(why, '\0');
-	snprintf(arguments, sizeof(arguments), "history %s", why->at);
+	snprintf(option, sizeof(option), "%s", why->at);
+	snprintf(arguments, sizeof(arguments), "%s history", option);
 	why->len = 0;
-	status = shell_runs(report->directory,
-			    (const char *[]){ "lincheck", "history", *why->at ? strchr(arguments, ' ') + 1 : NULL, NULL }, why);
+	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
+			    why);
 	buf_putc(why, '\0');
 	buf_drop(why, strncmp(why->at, tool, strlen(tool)) ? 0 : strlen(tool));
 	why->len = strcspn(why->at, "\n");
@@ -130,7 +131,7 @@ static bool keep_results(struct trial *t, const struct results *r, const struct 
 		buf_printf(&t->report.verdict, "; but the run failed: %s", *f->message ? f->message : "see its stderr");
 	t->report.failed |= status != EXIT_DONE;
 	/* An interrupted run skips the slow diagram. */
-	written &= report_write(&t->report, maelstrom_over(t->workload) || *f->dead);
+	written &= report_write(&t->report, maelstrom_over(t->workload) || f->source == FAILURE_NODE);
 	print_rows(t, printed, true);
 	buf_release(&json);
 	return written;
@@ -216,10 +217,12 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	if (!t.asked.nodes)
 		die_usage("--workload %s: there are no nodes to test: give -n COUNT -- COMMAND", t.name);
 	if (t.asked.clients > MAELSTROM_CLIENTS_MAX / t.asked.nodes)
-		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name, (uintmax_t)t.asked.clients,
-			  t.asked.nodes, MAELSTROM_CLIENTS_MAX);
+		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name,
+			  (uintmax_t)t.asked.clients, t.asked.nodes, MAELSTROM_CLIENTS_MAX);
 	t.asked.node = nodes;
 	t.asked.seed = o->fault.seed;
+	t.asked.faultless = !o->fault.nemesis && !o->fault.order_count && !o->fault.clients && !o->listens &&
+			    !o->replay && !o->restart;
 	t.report.virtual_time = o->lockstep;
 	put_command(&t.report.command, o);
 	running = &t;
