@@ -126,10 +126,10 @@ static const struct verb {
 	    "raw json", NULL, NULL }, command_change, 1, 3, NULL },
 
 	{ { "net", "FAULT ... | faults | links | nodes | proxies | CHANGE",
-	    "inject, heal or list faults, or list nodes or proxies; a CHANGE is peer NODE=ADDR, group NAME=ADDR, forget NODE, "
-	    "proxy NAME=LISTEN=SERVER or unproxy NODE", NULL,
-	    "partition one-way isolate crash restart pause resume skew heal calm faults links peer forget proxy unproxy proxies", "Network" },
-	  command_net, 1, SIZE_MAX, NULL },
+	    "inject, heal or list faults, or list nodes or proxies; a CHANGE is peer NODE=ADDR, group NAME=ADDR, "
+	    "forget NODE, proxy NAME=LISTEN=SERVER or unproxy NODE", NULL,
+	    "partition one-way isolate crash restart pause resume skew heal calm faults links peer forget proxy",
+	    "Network" }, command_net, 1, SIZE_MAX, NULL },
 };
 enum { VERBS = sizeof verbs / sizeof *verbs };
 

@@ -37,7 +37,7 @@ static const struct opt options[] = {
 	{ OPT_GROUP, "group", "GROUP", "NAME=COUNT nodes NAME.1, NAME.2, ... that run COMMAND; or one elsewhere, as NAME=ADDR[,ADDR...]",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_TCP, "tcp", "WIRE", "PORT=HOST:PORT: take connections at this port, and pass them on to that server, with faults", OPT_TEXT, NULL, NULL },
-	{ OPT_PROXIES, "proxies", NULL, "start without a --tcp proxy; add proxies with 'kv net proxy'", OPT_TEXT, NULL, NULL },
+	{ OPT_PROXIES, "proxies", NULL, "start for proxies that 'kv net proxy' adds", OPT_TEXT, NULL, NULL },
 	{ OPT_LISTEN, "listen", "ADDR", "take clients and other netfaults at unix:PATH or tcp:HOST:PORT", OPT_TEXT, NULL, NULL },
 	{ OPT_LISTEN_CONTROL, "listen-control", "ADDR", "take there only what changes members, leadership or the network",
 	  OPT_TEXT, NULL, NULL },

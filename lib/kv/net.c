@@ -127,7 +127,8 @@ static const struct wire_line *call_once(struct command *c, struct request *r)
 static void proxy(struct command *c)
 {
 	struct request r = { .type = "proxy" };
-	char *listen = c->operands == 2 ? strchr(c->operand[1], '=') : NULL, *server = listen ? strrchr(listen + 1, '=') : NULL;
+	char *listen = c->operands == 2 ? strchr(c->operand[1], '=') : NULL;
+	char *server = listen ? strrchr(listen + 1, '=') : NULL;
 
 	if (!server)
 		die_usage("net proxy takes NAME=LISTEN=SERVER, as in db=0=localhost:5432");
@@ -178,9 +179,9 @@ static void order(struct command *c)
 	plan_print(&text, &o, false);
 	r = split(&text);
 	call_once(c, &r);
-	if ((o.settings.set & (FAULT_SET_RESET | FAULT_SET_RESET_RELATIVE)) == FAULT_SET_RESET && !o.settings.reset_ns)
+	if (o.settings.set & FAULT_SET_RESET && !(o.settings.set & FAULT_SET_RESET_RELATIVE) && !o.settings.reset_ns)
 		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
-	if ((o.settings.set & (FAULT_SET_LIMIT | FAULT_SET_LIMIT_RELATIVE)) == FAULT_SET_LIMIT && !o.settings.limit_bytes)
+	if (o.settings.set & FAULT_SET_LIMIT && !(o.settings.set & FAULT_SET_LIMIT_RELATIVE) && !o.settings.limit_bytes)
 		warn("limit=0 turns the limit off; limit=+0 closes connections immediately");
 	buf_release(&text);
 	fault_order_release(&o);
@@ -189,9 +190,9 @@ static void order(struct command *c)
 void command_net(struct command *c)
 {
 	static const struct { const char *word; void (*ask)(struct command *); bool operands; } others[] = {
-		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false }, { "nodes", nodes, false },
-		{ "peer", peer, true }, { "group", peer, true }, { "forget", remove_node, true },
-		{ "proxy", proxy, true }, { "unproxy", remove_node, true },
+		{ "links", list, false }, { "faults", list, false }, { "proxies", list, false },
+		{ "nodes", nodes, false }, { "peer", peer, true }, { "group", peer, true },
+		{ "forget", remove_node, true }, { "proxy", proxy, true }, { "unproxy", remove_node, true },
 	};
 
 	if (c->to)

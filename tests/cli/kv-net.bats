@@ -150,7 +150,7 @@ bodies() {
 		unproxy	net unproxy takes NODE
 		link 'db>client' reset=+	reset '+': must be a time, as 500ms, or +500ms from now
 		link 'db>client' limit=++1	limit '++1': must be a size, as 500 or 64K, or +64K from now
-		link 'db>client' share=only:	share 'only:': must be a share of the connections, as 0.2 or 20%, or only:20% for this fault
+		link 'db>client' share=only:	share 'only:': must be a share of the connections, as 20%, or only:20% for this fault
 		heal --to n1	--to does not apply to net
 		heal --json	--json does not apply to net
 	END

@@ -247,7 +247,7 @@ kv: limit=0 turns the limit off; limit=+0 closes connections immediately"
 
 # Runs the script on stdin with its own network and mounts.  Its processes end with it.
 isolated() {
-	unshare -rmnpf true 2>/dev/null && PATH=$PATH:/usr/sbin command -v ip >/dev/null || skip "no namespaces can be made here"
+	PATH=$PATH:/usr/sbin unshare -rmnpf --mount-proc ip link set lo up 2>/dev/null || skip "no namespaces"
 	run timeout -k 1 "$patience" unshare -rmnpf --kill-child --mount-proc bash -ec "
 		PATH=\$PATH:/usr/sbin ip link set lo up
 		$(cat)" 3>&-
@@ -266,6 +266,7 @@ isolated() {
 }
 
 # Names come from the file `hosts` alone.  Two servers share a port, and reply with their addresses.
+# shellcheck disable=SC2016 # the isolated shell expands it
 resolver='
 	echo "hosts: files" >nss
 	mount --bind nss /etc/nsswitch.conf

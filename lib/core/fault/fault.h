@@ -304,7 +304,7 @@ bool fault_net_quiet(const struct fault_net *);
 bool fault_net_calm(const struct fault_net *);
 /* Faults in force, in the order they began, with for_ns as what is left of it; the options' own settings are no order. */
 void fault_net_in_force(const struct fault_net *, uint64_t now_ns, struct fault_out *);
-/* The same, after those of the options, which are `permanent`.  With two nodes instead of NULL: only that link's orders. */
+/* The same, after the options' faults, which are `permanent`.  With two nodes, not NULL: only that link's orders. */
 void fault_net_list(const struct fault_net *, uint64_t now_ns, const char *from, const char *to, struct fault_out *);
 
 #pragma GCC visibility pop

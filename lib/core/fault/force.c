@@ -262,17 +262,21 @@ bool fault_force_ends(struct fault_net *net, uint64_t at_ns, struct fault_force 
 	return true;
 }
 
-static bool is_named(const struct fault_side *side, const char *name)
+/* Removes the name from the fault.  Returns false if the fault cannot continue without it. */
+static bool remove_name(struct fault_force *f, const char *name, size_t len)
 {
-	return side->len == strlen(name) && !memcmp(side->at, name, side->len);
+	const struct fault_side *from = &f->pattern.from, *to = &f->pattern.to;
+
+	if (f->order.kind != FAULT_ORDER_LINK)
+		return fault_names_remove(f->order.nodes, name, len);
+	return (from->len != len || memcmp(from->at, name, len)) && (to->len != len || memcmp(to->at, name, len));
 }
 
 void fault_force_forget(struct fault_net *net, const char *name)
 {
 	for (struct fault_force *f = net->forces.first, *next; f; f = next) {
 		next = f->after;
-		if (f->order.kind == FAULT_ORDER_LINK ? !is_named(&f->pattern.from, name) && !is_named(&f->pattern.to, name) :
-							fault_names_remove(f->order.nodes, name, strlen(name)))
+		if (remove_name(f, name, strlen(name)))
 			continue;
 		if (reserve_told(net, 1))
 			tell_end(net, net->now_ns, FAULT_ORDER_HEAL, f->order.id, NULL);

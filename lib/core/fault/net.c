@@ -86,9 +86,8 @@ static bool plan(struct fault_net *net, size_t i, const struct fault_order *o)
 /* Makes the settings of the options the first permanent order.  Returns false if memory runs out. */
 static bool set_all_links(struct fault_net *net)
 {
-	const struct fault_order all = {
-		.kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .permanent = true, .settings = net->options.settings,
-	};
+	const struct fault_order all = { .kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .permanent = true,
+					 .settings = net->options.settings };
 	struct fault_force *f = all.settings.set ? fault_force_permanent(net, &all) : NULL;
 
 	if (f) {
@@ -312,8 +311,9 @@ void fault_net_remove(struct fault_net *net, int node)
 {
 	size_t i = (size_t)node, local = net->options.local_count;
 
-	assert(i < net->options.node_count && (i >= local || i - net->options.server_first < net->options.server_count));
+	assert(i < net->options.node_count);
 	if (i < local) {
+		assert(i - net->options.server_first < net->options.server_count);
 		run_due(net, net->now_ns);      /* releases what has been reported */
 		fault_force_forget(net, net->name[i]);
 		for (int h = 0; h < FAULT_HOLDS; h++)
@@ -355,7 +355,8 @@ bool fault_net_calm(const struct fault_net *net)
 	return net->calm;
 }
 
-void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *from, const char *to, struct fault_out *out)
+void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *from, const char *to,
+		    struct fault_out *out)
 {
 	struct fault_net *keep = net->self;
 	size_t count = 0;

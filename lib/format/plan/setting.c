@@ -369,16 +369,17 @@ static const struct setting {
 	{ "limit", FAULT_SET_LIMIT, AT(limit_bytes), read_size, print_size,
 	  "must be a size, as 500 or 64K, or +64K from now", FAULT_SET_LIMIT_RELATIVE, "+" },
 	{ "share", FAULT_SET_SHARE, AT(share), share, print_share,
-	  "must be a share of the connections, as 0.2 or 20%, or only:20% for this fault", FAULT_SET_SHARE_ONLY, "only:" },
+	  "must be a share of the connections, as 20%, or only:20% for this fault", FAULT_SET_SHARE_ONLY, "only:" },
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
-/* Returns the length of the setting's prefix if the text starts with it, else 0. */
-static size_t prefix_len(const struct setting *s, struct wire_text text)
+static struct wire_text without_prefix(const struct setting *s, struct wire_text text)
 {
 	size_t len = s->prefix ? strlen(s->prefix) : 0;
 
-	return len && text.len >= len && !memcmp(text.p, s->prefix, len) ? len : 0;
+	if (!len || text.len < len || memcmp(text.p, s->prefix, len) != 0)
+		return text;
+	return (struct wire_text){ text.p + len, text.len - len };
 }
 
 int plan_setting(struct fault_settings *out, const char *name, size_t name_len, const char *value, size_t value_len,
@@ -390,14 +391,14 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 
 	for (int i = 0; i < SETTINGS; i++) {
 		struct fault_settings s = *out;
-		size_t skip = prefix_len(&settings[i], text);
+		struct wire_text rest = without_prefix(&settings[i], text);
 
 		names[i] = settings[i].name;
 		if (!wire_text_is(word, settings[i].name))
 			continue;
 		s.set |= settings[i].at ? settings[i].set : 0;
-		s.set = (s.set & ~settings[i].variant) | (skip ? settings[i].variant : 0);
-		if (!settings[i].read((struct wire_text){ value + skip, value_len - skip }, (char *)&s + settings[i].at))
+		s.set = (s.set & ~settings[i].variant) | (rest.len < text.len ? settings[i].variant : 0);
+		if (!settings[i].read(rest, (char *)&s + settings[i].at))
 			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
 		*out = s;
 		return 0;

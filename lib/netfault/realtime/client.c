@@ -342,7 +342,8 @@ const char *listener_open(struct listener *l, struct net *n, void (*on_ready)(vo
 		l->dev = st.st_dev;
 		l->ino = st.st_ino;
 	}
-	snprintf(l->bound, sizeof(l->bound), a->is_unix ? "unix:%s" : strchr(a->host, ':') ? "tcp:[%s]:%u" : "tcp:%s:%u",
+	snprintf(l->bound, sizeof(l->bound),
+		 a->is_unix ? "unix:%s" : strchr(a->host, ':') ? "tcp:[%s]:%u" : "tcp:%s:%u",
 		 a->is_unix ? a->path : a->host, address_port(fd));
 	l->net = n;
 	watch_free(l->watch);

@@ -365,9 +365,11 @@ static const char *read_peer(struct router *r, const struct wire_line *line, con
 }
 
 /* A malformed line may be part of another protocol, in which a stranger can place a request. */
-static const char *read_proxy(struct router_end *from, bool adds, const struct wire_value *value, enum wire_code *code)
+static const char *read_proxy(struct router_end *from, const struct wire_line *line, const struct wire_value *value,
+			      enum wire_code *code)
 {
 	struct router *r = from->router;
+	bool adds = wire_text_is(line->type, "proxy");
 	char text[SERVER + 1][ADDRESS_BYTES_MAX + 1];
 
 	*code = WIRE_NOT_SUPPORTED;
@@ -395,7 +397,7 @@ static void change_network(struct router_end *from, const struct wire_line *line
 
 	wire_line_body(names, line, value);
 	wire_names_free(names);
-	why = of_peer ? read_peer(r, line, value, &code) : read_proxy(from, wire_text_is(line->type, "proxy"), value, &code);
+	why = of_peer ? read_peer(r, line, value, &code) : read_proxy(from, line, value, &code);
 	if (why) {
 		answer_error(r, line->src, line->msg_id.json, code, why);
 	} else if (line->msg_id.json.len) {

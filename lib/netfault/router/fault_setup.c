@@ -98,8 +98,8 @@ static void open_trace(struct fault_setup *r)
 {
 	const struct net_options *o = r->options;
 	struct trace_header header = {
-		.seed = r->seed, .lockstep = o->lockstep, .nodes = r->names, .node_count = r->count - o->proxies, .command = o->argv,
-		.options = o->given,
+		.seed = r->seed, .lockstep = o->lockstep, .nodes = r->names, .node_count = r->count - o->proxies,
+		.command = o->argv, .options = o->given,
 	};
 
 	if (!o->trace)

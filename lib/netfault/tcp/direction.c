@@ -205,7 +205,8 @@ static void end_direction(struct direction *d, enum tcp_by by)
 }
 
 /* Merges the faults that apply to this connection. Finds the last fault with a reset, and the last with a limit. */
-static struct fault_settings merge(const struct direction *d, const struct tcp_fault **reset, const struct tcp_fault **limit)
+static struct fault_settings merge(const struct direction *d, const struct tcp_fault **reset,
+				   const struct tcp_fault **limit)
 {
 	const struct buf *faults = &d->c->server->faults;
 	struct fault_settings s = { 0 };
@@ -310,7 +311,8 @@ static void pass_end(struct direction *d)
 	}
 	if (d->shut && back->shut)
 		tcp_finish(d->c, false);
-	else if ((is_left(d) && !is_sending(d->to)) || (d->broken && back->broken) || back->discarded > DISCARD_BYTES_MAX)
+	else if ((is_left(d) && !is_sending(d->to)) ||
+		 (back->broken && (d->broken || back->discarded > DISCARD_BYTES_MAX)))
 		tcp_reset(d, TCP_BY_SENDER);
 }
 
@@ -342,11 +344,12 @@ void tcp_advance(struct connection *c)
 	tcp_process.held -= c->held;
 	c->held = 0;
 	for (int i = 0; i < TCP_DIRS; i++) {
-		const struct direction *from = &c->dir[i], *to = &c->dir[!i];
+		const struct direction *d = &c->dir[i];
+		bool writes = opposite(d)->out.len || !d->from->connected;
 
-		tcp_watch(&c->end[i], (room(from) ? EPOLLIN : 0) | (to->out.len || !c->end[i].connected ? EPOLLOUT : 0));
-		c->held += from->out.len + from->queued;
-		wake_ns = earlier(wake_ns, wake_time(from));
+		tcp_watch(d->from, (room(d) ? EPOLLIN : 0) | (writes ? EPOLLOUT : 0));
+		c->held += d->out.len + d->queued;
+		wake_ns = earlier(wake_ns, wake_time(d));
 	}
 	tcp_process.held += c->held;
 	tcp_wake_at(c, wake_ns);

@@ -87,11 +87,11 @@ static void on_connection(void *owner)
 
 static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 {
-	static const char *const by[] = { [TCP_BY_LIMIT] = "limit", [TCP_BY_RESET] = "reset", [TCP_BY_CRASH] = "crash" };
+	static const char *const by[] = { NULL, [TCP_BY_LIMIT] = "limit", "reset", "crash" };
 	struct trace *trace = traffic_trace(n->router.faults.traffic);
 	char name[2 * WIRE_NAME_BYTES_MAX];
-	struct wire_text client = { name, (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection) };
-	struct wire_text server = router_text(e->server);
+	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection);
+	struct wire_text client = { name, len }, server = router_text(e->server);
 	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
 						    (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
@@ -168,7 +168,7 @@ static void tell_state(struct server *s)
 {
 	const struct net *n = s->listener.net;
 	const struct fault_net *faults = traffic_faults(n->router.faults.traffic);
-	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* in faults, all clients have one name */
+	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
 	for (enum tcp_direction dir = TCP_UP; dir < TCP_DIRS; dir++) {
@@ -179,12 +179,13 @@ static void tell_state(struct server *s)
 		fault_net_list(faults, 0, from, to, &out);
 		for (size_t i = 0; i < out.count; i++) {
 			const struct fault_order *o = &out.orders[i];
+			const struct tcp_fault fault = { dir, o->id, n->started_ns + o->at_ns, o->settings };
 
-			say_to_all(s, (struct tcp_order){ TCP_FAULT, .fault = { dir, o->id, n->started_ns + o->at_ns, o->settings } });
+			say_to_all(s, (struct tcp_order){ .what = TCP_FAULT, .fault = fault });
 		}
 	}
 	s->state.down = s->is.end.refuses;
-	say_to_all(s, (struct tcp_order){ TCP_STATE, .state = s->state });
+	say_to_all(s, (struct tcp_order){ .what = TCP_STATE, .state = s->state });
 }
 
 void tcp_faults_changed(struct router *r)
@@ -290,13 +291,14 @@ static const char *add(struct net *n, const struct net_tcp *o, enum wire_code *c
 	while (s->listener.watch)
 		s++;
 	*s = (struct server){ .listener.net = n, .is.listen = s->listener.bound, .connections = t->numbered };
-	snprintf(listen, sizeof(listen), "%s%s", o->listen[strspn(o->listen, "0123456789")] ? "" : "127.0.0.1:", o->listen);
+	snprintf(listen, sizeof(listen), o->listen[strspn(o->listen, "0123456789")] ? "%s" : "127.0.0.1:%s", o->listen);
 	snprintf(s->is.server, sizeof(s->is.server), "%s", o->server);
 	*code = WIRE_MALFORMED;
 	if (snprintf(s->state.name, sizeof(s->state.name), "%s", o->name) > TCP_NAME_BYTES_MAX)
 		return REFUSAL(t, "'%s': the name of a server has %d bytes at most", o->name, TCP_NAME_BYTES_MAX);
 	if (address_parse(&s->state.server, s->is.server, &why) || !strcmp(s->state.server.port, "0"))
-		return REFUSAL(t, "'%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535", o->server);
+		return REFUSAL(t, "'%s': must be HOST:PORT, [IPV6]:PORT or unix:PATH, and the port from 1 to 65535",
+			       o->server);
 	if (address_parse(&s->listener.address, listen, &why))
 		return REFUSAL(t, "'%s': must be a port, HOST:PORT or unix:PATH", o->listen);
 	*code = WIRE_PRECONDITION;
@@ -419,7 +421,7 @@ void tcp_start(struct net *n)
 {
 	struct tcp_carrier *c = &n->tcp->options;
 
-	*c = (struct tcp_carrier){ .seed = n->options->fault.seed, .orders = ORDERS_FD, .tells = n->router.faults.trace };
+	*c = (struct tcp_carrier){ .seed = n->router.faults.seed, .orders = ORDERS_FD, .tells = n->options->trace };
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
 			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);

@@ -32,6 +32,7 @@ proxy_net() {
 }
 
 # proxy_stop [NAME]: removes one proxy, or stops them all.
+# shellcheck disable=SC2120 # suites pass the name
 proxy_stop() {
 	faultline_here proxy_stop || return 1
 	if [ $# -gt 0 ]; then
@@ -81,5 +82,6 @@ faultline_proxy_teardown() {
 		echo "faultline: the proxies (FAULTLINE_SEED=$proxy_seed), their active faults, and their log:"
 		{ proxy_net proxies && proxy_net faults; tail -n 5 "$faultline_proxy_log"; } | sed 's/^/  /'
 	fi >&2
+	# shellcheck disable=SC2119 # all proxies
 	proxy_stop || return 1
 }
