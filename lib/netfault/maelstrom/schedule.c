@@ -60,12 +60,17 @@ static bool somebody_wants(const struct maelstrom *m)
 	return false;
 }
 
+static bool ends_with_chain(const struct maelstrom *m)
+{
+	return m->options.chained && !m->options.timed;
+}
+
 /* Returns the time at which the load phase or the retry phase ends at the latest. */
 static uint64_t load_ends_ns(const struct maelstrom *m)
 {
 	if (m->phase == PHASE_RETRY)
 		return m->since_ns + m->options.rest_ns;
-	if (m->options.chained && !m->options.timed)
+	if (ends_with_chain(m))
 		return m->recovered ? m->now_ns : NEVER;
 	return m->since_ns + m->options.time_ns;
 }
@@ -139,7 +144,10 @@ static bool phase_is_over(const struct maelstrom *m)
 	case PHASE_RETRY:
 		return load_is_over(m);
 	case PHASE_REST:
-		return !m->asking && (!m->workload->last || m->now_ns >= m->since_ns + m->options.rest_ns);
+		/* The nodes have recovered from the chain, so a reply that is still missing is not worth waiting for. */
+		if (!m->workload->last)
+			return !m->asking || ends_with_chain(m);
+		return !m->asking && m->now_ns >= m->since_ns + m->options.rest_ns;
 	case PHASE_LAST:
 		return !somebody_wants(m) || (!m->asking && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
 	default:

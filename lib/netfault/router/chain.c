@@ -17,21 +17,37 @@ enum {
 
 enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, MOVES };
 
-static const struct {
-	unsigned kinds, weight;         /* one of these kinds of --nemesis must be given */
-	bool silences;                  /* the target cannot serve as the hub */
-} moves[MOVES] = {
-	[CUT] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE, 16, true },
-	[MUTE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 2, true },
-	[DEAFEN] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 1, false },
-	[BRIDGE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_LINKS, 5, false },
-	[PAUSE] = { FAULT_NEMESIS_PAUSE, 6, true },
-	[CRASH] = { FAULT_NEMESIS_CRASH, 3, true },
-	[CRASH_ALL] = { FAULT_NEMESIS_CRASH_ALL, 1, false },
-	[SKEW] = { FAULT_NEMESIS_SKEW, 1, false },
-	[LOSS] = { FAULT_NEMESIS_LOSS, 1, false },
-	[SLOW] = { FAULT_NEMESIS_SLOW, 2, false },
+/* Sets of moves, as bits. A silenced node cannot serve as the hub. */
+enum {
+	CUTS = 1 << CUT | 1 << MUTE | 1 << DEAFEN | 1 << BRIDGE,
+	SILENCING = 1 << CUT | 1 << MUTE | 1 << PAUSE | 1 << CRASH,
+	ANY = (1 << MOVES) - 1,
 };
+
+/* --nemesis must list one of a move's kinds. */
+static const struct { unsigned kinds, weight; } moves[MOVES] = {
+	[CUT] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE, 16 },
+	[MUTE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 2 },
+	[DEAFEN] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 1 },
+	[BRIDGE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_LINKS, 3 },
+	[PAUSE] = { FAULT_NEMESIS_PAUSE, 4 },
+	[CRASH] = { FAULT_NEMESIS_CRASH, 4 },
+	[CRASH_ALL] = { FAULT_NEMESIS_CRASH_ALL, 3 },
+	[SKEW] = { FAULT_NEMESIS_SKEW, 2 },
+	[LOSS] = { FAULT_NEMESIS_LOSS, 2 },
+	[SLOW] = { FAULT_NEMESIS_SLOW, 3 },
+};
+
+/*
+ * Independent choices would rarely line up, so each chain has a style (Groce et al.: "Swarm Testing", 2012).
+ *
+ *     CHASE   The same fault silences one hub after another, each after it has served a few requests.
+ *     SPLIT   Only one node connects the others, and pauses until they have all acted. They then compete for it.
+ *     MIXED   Any faults, targets and timing, with some steps between the faults.
+ */
+enum style { CHASE, SPLIT, MIXED };
+enum { STYLES = 8 };
+static const enum style styles[STYLES] = { CHASE, CHASE, CHASE, CHASE, SPLIT, MIXED, MIXED, MIXED };
 
 /* A step's fault, and the events that end the step. A count of 0 never ends it. */
 struct step {
@@ -42,7 +58,7 @@ struct step {
 };
 
 struct node {
-	uint64_t sent[TYPES_MAX];       /* before the first fault */
+	uint64_t sent[TYPES_MAX];       /* while the chain learns the hub's type */
 	size_t last_type;
 	uint64_t silent_until;          /* the number of the step that ends its silence */
 };
@@ -53,15 +69,18 @@ struct chain {
 	uint64_t drawn, length;
 	struct node *node;
 	struct { uint64_t hash; bool of_clients; } type[TYPES_MAX];
-	size_t types, hub_type;
+	size_t types, hub_type;         /* hub_type: 0 while it is unknown */
 	uint64_t hub_sent;              /* the highest count in any node's `sent` */
 	size_t hub, reactor;            /* reactor: the node that reacted last */
 	uint64_t reaction_ns;           /* the longest time from silencing the hub to a reaction; 0: unknown */
 
+	enum style style;
 	struct step last, left;         /* the step of the last fault; what the current step still waits for */
 	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
 	uint64_t began_ns, due_ns;
-	bool taken_over, measuring, recovering;
+	size_t first_hub;               /* of the current step */
+	bool taken_over, reacted;       /* in the current step */
+	bool learning, recovering;      /* the current step is the first one without faults; it follows a chain */
 	struct { uint64_t id, until; } force[SPAN_MAX];         /* indexed by the step in which the fault started */
 };
 
@@ -78,8 +97,12 @@ struct chain *chain_new(const struct fault_options *o, uint64_t length)
 	c->stream = fault_stream(o->seed, "chain", "", 0, "", 0);
 	c->length = length;
 	c->node = must_calloc(o->node_count, sizeof(*c->node));
-	c->left.replies = 2 + roll(c, RECOVERY_REPLIES);
-	c->due_ns = o->every_ns;
+	c->hub = c->first_hub = roll(c, o->node_count);
+	c->style = styles[roll(c, STYLES)];
+	c->left.replies = 3 + roll(c, RECOVERY_REPLIES);
+	/* Some chains hit the nodes while they form the cluster. */
+	c->learning = c->style == CHASE || (c->style == MIXED && roll(c, 4));
+	c->due_ns = c->learning ? o->every_ns : 0;
 	return c;
 }
 
@@ -97,15 +120,21 @@ uint64_t chain_due(const struct chain *c)
 
 /* --- Watching the traffic --- */
 
+static bool is_silent(const struct chain *c, size_t node)
+{
+	return c->node[node].silent_until > c->steps;
+}
+
+/* Returns the type's index, from 1 on. */
 static size_t type_of(struct chain *c, struct wire_text name)
 {
 	uint64_t hash = fault_stream(0, "", name.p, name.len, "", 0).key;
-	size_t i = 0;
+	size_t i = 1;
 
-	while (i < c->types && i + 1 < TYPES_MAX && c->type[i].hash != hash)
+	while (i <= c->types && i + 1 < TYPES_MAX && c->type[i].hash != hash)
 		i++;
-	if (i == c->types)
-		c->type[c->types++].hash = hash;
+	if (i > c->types)
+		c->type[++c->types].hash = hash;
 	return i;
 }
 
@@ -130,9 +159,9 @@ static void see_reaction(struct chain *c, uint64_t now_ns, size_t from)
 {
 	c->reactor = from;
 	count_down(c, &c->left.reactions, now_ns);
-	if (!c->measuring)
+	if (c->reacted || !is_silent(c, c->first_hub))
 		return;
-	c->measuring = false;
+	c->reacted = true;
 	c->reaction_ns = later(c->reaction_ns, now_ns - c->began_ns);
 	limit_step(c, now_ns);
 }
@@ -141,7 +170,7 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 {
 	struct node *n = &c->node[from];
 
-	if (!c->steps && ++n->sent[type] >= c->hub_sent) {
+	if (c->learning && ++n->sent[type] >= c->hub_sent) {
 		c->hub_sent = n->sent[type];
 		c->hub_type = type;
 	}
@@ -151,7 +180,7 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 	}
 	if (c->taken_over)
 		count_down(c, &c->left.after_takeover, now_ns);
-	if (type != n->last_type && from != c->hub)
+	if (type != n->last_type && from != c->first_hub)
 		see_reaction(c, now_ns, from);
 	n->last_type = type;
 }
@@ -161,7 +190,7 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 	struct wire_line line;
 	size_t type;
 
-	if ((from >= 0 && c->node[from].silent_until > c->steps) || wire_parse(&line, text, len))
+	if ((from >= 0 && is_silent(c, (size_t)from)) || wire_parse(&line, text, len))
 		return;
 	type = type_of(c, line.type);
 	/* A request or reply that a node forwards shows nothing about its role. */
@@ -170,39 +199,48 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 		see_message(c, now_ns, (size_t)from, type);
 	if (from < 0 || to >= 0 || line.in_reply_to.kind == WIRE_ABSENT || wire_text_is(line.type, "error"))
 		return;
-	if (!c->hub_sent)
+	if (!c->hub_type)
 		c->hub = (size_t)from;
-	count_down(c, &c->left.replies, now_ns);
+	/* Until a takeover, replies can only stem from before the hub was silenced. */
+	if (!is_silent(c, c->hub))
+		count_down(c, &c->left.replies, now_ns);
 }
 
 /* --- Choosing a fault --- */
 
-/* Chooses a move with a probability that follows its weight. */
-static enum move draw_move(struct chain *c)
+/* Chooses one of these moves by weight. If --nemesis allows none of them, it chooses among all. */
+static enum move draw_move(struct chain *c, unsigned among)
 {
-	enum move chosen = CUT;
+	enum move chosen = MOVES;
 	uint64_t total = 0;
 
-	for (enum move m = 0; m < MOVES; m++)
-		if (moves[m].kinds & c->options.nemesis && roll(c, total += moves[m].weight) < moves[m].weight)
-			chosen = m;
+	for (unsigned set = among; chosen == MOVES; set = ANY)
+		for (enum move m = 0; m < MOVES; m++)
+			if (set >> m & 1 && moves[m].kinds & c->options.nemesis && roll(c, total += moves[m].weight) < moves[m].weight)
+				chosen = m;
 	return chosen;
 }
 
-/* Half of the steps repeat the last one, because many bugs need the same fault at one hub after another. */
-static struct step draw_step(struct chain *c)
+/* `faulty`: an earlier fault stays in force. A second cut would then only leave the nodes unconnected. */
+static struct step draw_step(struct chain *c, bool faulty)
 {
-	struct step s = { .replies = 2U << roll(c, 4), .patience = 2U << roll(c, 3) };
-	uint64_t end = roll(c, 8);
+	struct step s = { .at_hub = true, .replies = 2U << roll(c, 3), .patience = 8 };
+	uint64_t end = roll(c, 4);
 
-	if (c->faults && c->last.move != BRIDGE && roll(c, 2))
-		return c->last;
-	s.move = draw_move(c);
-	s.at_hub = roll(c, 4);
-	if (end < 2)
-		s.after_takeover = end ? 1 : 1 + roll(c, 4 * c->options.node_count);
-	else if (end < 3)
-		s.reactions = 1 + roll(c, c->options.node_count);
+	if (c->style == CHASE) {
+		s.move = c->faults ? c->last.move : draw_move(c, SILENCING);
+	} else if (c->style == SPLIT && c->faults < 2) {
+		s.move = draw_move(c, 1U << (c->faults ? PAUSE : BRIDGE));
+		s.reactions = c->options.node_count - 1;
+	} else if (c->faults && !faulty && !roll(c, 3)) {
+		s = c->last;
+	} else {
+		s.move = draw_move(c, faulty ? ANY & ~CUTS : ANY);
+		s.at_hub = roll(c, 4);
+		s.patience = 2U << roll(c, 3);
+		s.after_takeover = end == 0 ? 1 : end == 1 ? 1 + roll(c, 4 * c->options.node_count) : 0;
+		s.reactions = end == 2 ? 1 + roll(c, c->options.node_count) : 0;
+	}
 	return s;
 }
 
@@ -238,9 +276,10 @@ static void put_network_fault(struct chain *c, enum move move, size_t target, si
 static void put_fault(struct chain *c, enum move move, size_t target, size_t count, struct fault_order *o, struct buf *b)
 {
 	uint64_t scale_ms = 1 + (c->reaction_ns ? c->reaction_ns : c->options.every_ns / 16) / MS;
-	uint64_t some_ns = (1 + roll(c, 2 * scale_ms)) * MS;
+	uint64_t some_ns = (1 + roll(c, scale_ms)) * MS;
+	bool brief = move == CRASH_ALL || (c->style != CHASE && roll(c, 2));
 
-	if (move <= BRIDGE) {
+	if (CUTS >> move & 1) {
 		put_network_fault(c, move, target, count, o, b);
 		return;
 	}
@@ -249,10 +288,10 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 		o->kind = FAULT_ORDER_PAUSE;
 	} else if (move == CRASH || move == CRASH_ALL) {
 		/* A node that returns immediately meets the messages that were sent to its last incarnation. */
-		*o = (struct fault_order){ .kind = FAULT_ORDER_CRASH, .for_ns = move == CRASH_ALL || !roll(c, 4) ? MS : 0 };
+		*o = (struct fault_order){ .kind = FAULT_ORDER_CRASH, .for_ns = brief ? MS : 0 };
 	} else if (move == SKEW) {
 		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .drift = 1 };
-		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 4 : -4);
+		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);
 	} else {
 		buf_puts(b, "<>*");
 		o->kind = FAULT_ORDER_LINK;
@@ -261,13 +300,14 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 	}
 }
 
-static void start_fault(struct chain *c, chain_apply *apply, void *with)
+static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *with)
 {
-	const struct step s = c->left = c->last = draw_step(c);
+	const struct step s = c->left = c->last = draw_step(c, faulty);
 	size_t nodes = c->options.node_count, target = s.at_hub ? c->hub : roll(c, 2) ? c->reactor : roll(c, nodes);
 	bool groups = s.move == CUT && nodes > 4 && c->options.nemesis & FAULT_NEMESIS_PARTITION && roll(c, 2);
+	bool lingers = c->style == MIXED && s.move != PAUSE && s.move != CRASH && !roll(c, 4);
 	size_t count = groups ? (nodes - 1) / 2 : 1;
-	uint64_t until = c->steps + (s.move == BRIDGE ? SPAN_MAX : s.move < BRIDGE && !roll(c, 8) ? 2 : 1);
+	uint64_t until = c->steps + (s.move == BRIDGE ? SPAN_MAX : lingers ? 2 : 1);
 	struct fault_order o = { .nodes = NULL };
 	struct buf names = { 0 };
 
@@ -276,9 +316,10 @@ static void start_fault(struct chain *c, chain_apply *apply, void *with)
 	o.nodes = names.at;
 	c->force[c->steps % SPAN_MAX].id = apply(with, &o);
 	c->force[c->steps % SPAN_MAX].until = until;
-	for (size_t i = 0; i < count && moves[s.move].silences && !o.for_ns; i++)
+	for (size_t i = 0; i < count && SILENCING >> s.move & 1 && !o.for_ns; i++)
 		c->node[(target + i) % nodes].silent_until = until;
-	c->measuring = c->node[c->hub].silent_until > c->steps;
+	if (c->style == SPLIT && !c->faults)
+		end_step_at(c, c->began_ns);
 	c->faults++;
 	buf_release(&names);
 }
@@ -300,19 +341,24 @@ static bool end_faults(struct chain *c, chain_apply *apply, void *with)
 
 bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with)
 {
-	bool recovered = c->recovering, faulty;
+	bool recovered = c->recovering, faulty, gap;
 
 	c->steps++;
 	c->began_ns = now_ns;
 	c->due_ns = now_ns + c->options.every_ns;
-	c->taken_over = c->measuring = false;
+	c->first_hub = c->hub;
+	c->taken_over = c->reacted = false;
 	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };
 	faulty = end_faults(c, apply, with);
+	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !roll(c, 4);
+	if (recovered)
+		c->style = styles[roll(c, STYLES)];
 	c->recovering = c->faults == c->length && !faulty;
 	if (c->recovering)
 		c->faults = 0;
-	else if (c->faults < c->length && !recovered && (!c->faults || roll(c, 4)))
-		start_fault(c, apply, with);
+	else if (c->faults < c->length && !recovered && !gap)
+		start_fault(c, faulty, apply, with);
+	c->learning = !c->hub_type && !faulty && !c->force[c->steps % SPAN_MAX].id;
 	limit_step(c, now_ns);
 	return recovered;
 }

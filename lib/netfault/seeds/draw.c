@@ -31,14 +31,15 @@ static uint64_t roll(struct die *d, uint64_t bound)
 	return fault_below(d->stream, d->n++, bound);
 }
 
-static unsigned draw_kinds(struct die *d, unsigned of)
+/* A chain chooses among the kinds itself, so it gets the `whole` set. */
+static unsigned draw_kinds(struct die *d, unsigned of, bool whole)
 {
 	unsigned kinds = 0;
 
 	/* "all" omits link faults, so that a plain --seed keeps its faults. A search can include them. */
 	if ((of & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
 		of |= FAULT_NEMESIS_LINKS;
-	if (!roll(d, ALL_OF))
+	if (whole || !roll(d, ALL_OF))
 		return of;
 	while (!kinds)
 		for (unsigned bits = of; bits; bits &= bits - 1)
@@ -63,7 +64,7 @@ static bool may_chain(const struct seeds_options *o, const struct recipe *r)
 
 static void draw_chain(struct die *d, struct recipe *r)
 {
-	static const char *const rate[] = { "5", "10", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
+	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
 	char length[32];
 
 	snprintf(length, sizeof(length), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN))));
@@ -85,7 +86,7 @@ static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct re
 
 	if (!o->nemesis)
 		return;
-	plan_nemesis_print(&kinds, draw_kinds(&d, o->nemesis));
+	plan_nemesis_print(&kinds, draw_kinds(&d, o->nemesis, chains));
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);
 	buf_release(&kinds);
