@@ -63,7 +63,7 @@ async def txn(body, src):
 node.run()
 .
 	run -1 trial txn-list-append:time=1s,level=read-uncommitted -n 1 -- "$python" -BSE loses.py "$nodes"
-	assert_line --partial 'tells of another order (incompatible-order)'
+	assert_line --partial 'shows a different order (incompatible-order)'
 }
 
 @test "0 of a key that was never written is taken for null" {

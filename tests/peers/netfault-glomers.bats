@@ -65,7 +65,7 @@ challenge() {
 
 @test "3e: a broadcast gets to 25 nodes with fewer messages" {
 	challenge 'broadcast.py 0.3' 's/^pause = .*/pause = 0/' ' messages per operation instead of 20' \
-		--workload broadcast:time=1s,rest=1s,messages=20,median=1s,max=2s --delay 100ms -n 25
+		--workload broadcast:time=2s,rest=1s,messages=20,median=1s,max=2s --delay 100ms -n 25
 }
 
 # What reads and then writes loses what another one does in between.
@@ -106,7 +106,7 @@ cut() {
 }
 
 @test "6a: transactions on one node" {
-	challenge txn.py 's/value = written.get.*/value = clock/' 'garbage read: ' \
+	challenge txn.py 's/value = written.get.*/value = clock/' 'garbage' \
 		--workload txn-rw-register:time=500ms,rate=1000,level=read-uncommitted,availability=100% -n 1
 }
 

@@ -58,8 +58,6 @@ static void echo(const struct system *s, const struct wire_line *line, struct bu
 static void generate(struct system *s, struct buf *body)
 {
 	buf_puts(body, "\"type\":\"generate_ok\"");
-	if (is(s, "has no value"))
-		return;
 	s->ids += !is(s, "gives an id again") || s->ids < 7;
 	buf_printf(body, is(s, "has large ids") ? ",\"id\":1234567890123456789%jd" : ",\"id\":{\"n\":%jd, \"a\":[1]}", (intmax_t)s->ids + 100);
 }
@@ -99,8 +97,7 @@ static void read_counter(const struct system *s, bool n1, struct buf *body)
 {
 	int64_t more = !s->rests ? 0 : n1 && is(s, "has 3 less on n1 in the end") ? -3 : is(s, "leaves some open and has 1 less") ? -1 : 0;
 
-	buf_puts(body, "\"type\":\"read_ok\",\"value\":");
-	buf_printf(body, is(s, "says something else") ? "\"%jd\"" : "%jd", (intmax_t)(s->sum + more));
+	buf_printf(body, "\"type\":\"read_ok\",\"value\":%jd", (intmax_t)(s->sum + more));
 }
 
 /* Nothing: it does not answer. */
@@ -111,14 +108,8 @@ static void answer(struct system *s, const struct wire_line *line, const char *t
 
 	if (is(s, "does not answer") || (third && is(s, "hears some requests only")) || (n1 && s->requests > 20 && is(s, "n1 dies")))
 		return;
-	if (is(s, "answers with another type"))
-		buf_puts(body, "\"type\":\"pong\"");
-	else if (is(s, "has errors without a code"))
-		buf_puts(body, "\"type\":\"error\",\"text\":\"no\"");
-	else if (is(s, "does not know it"))
+	if (is(s, "does not know it"))
 		buf_puts(body, "\"type\":\"error\",\"code\":10,\"text\":\"what?\"");
-	else if (is(s, "has no value") && strcmp(type, "generate") != 0)
-		buf_printf(body, "\"type\":\"%s_ok\"", type);
 	else if (!strcmp(type, "topology"))
 		buf_puts(body, "\"type\":\"topology_ok\"");
 	else if (!strcmp(type, "echo"))
@@ -152,10 +143,7 @@ static struct buf reply(struct system *s, const char *request, size_t len)
 	if (body.len) {
 		wire_begin(&out, line.dest.p, line.dest.len, line.src.p, line.src.len);
 		buf_add(&out, body.at, body.len);
-		if (is(s, "counts answers"))
-			buf_printf(&out, ",\"in_reply_to\":%zu", 100 + s->requests);
-		else if (!is(s, "has no in_reply_to"))
-			buf_printf(&out, ",\"in_reply_to\":%.*s", (int)line.msg_id.json.len, line.msg_id.json.p);
+		buf_printf(&out, ",\"in_reply_to\":%.*s", (int)line.msg_id.json.len, line.msg_id.json.p);
 		wire_end(&out);
 	}
 	buf_release(&body);

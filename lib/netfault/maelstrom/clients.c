@@ -213,9 +213,9 @@ static int code_of(const struct wire_line *line)
 /* True if the error is a regular result of the operation: a missing key, or a cas mismatch. */
 static bool is_result(const struct maelstrom *m, const struct op *op, int code)
 {
-	if (m->workload != &maelstrom_lin_kv)
-		return false;
-	return strcmp(op->f, "cas") != 0 ? is_read(op) && code == WIRE_NO_KEY : code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
+	if (!strcmp(op->f, "cas"))
+		return code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
+	return m->workload == &maelstrom_lin_kv && is_read(op) && code == WIRE_NO_KEY;
 }
 
 static void take_error(struct maelstrom *m, struct op *op, const struct wire_line *line)
@@ -249,10 +249,11 @@ static void count_served(struct maelstrom *m, const struct op *op, const struct 
 
 	op->kind->served++;
 	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &name, &value);)
-		if (!wire_text_is(name, "type") && !wire_text_is(name, "in_reply_to") && !wire_text_is(name, "msg_id") &&
-		    !(op->field && wire_text_is(name, op->field)))
-			maelstrom_warn(m, "extra field", "%s put \"%.*s\" into %s_ok, and Maelstrom rejects such a reply",
-				       node_of(m, op), SHOWN(name), op->kind->f);
+		if (!wire_text_is(name, "type") && !wire_text_is(name, "in_reply_to") &&
+		    !wire_text_is(name, "msg_id") && !(op->field && wire_text_is(name, op->field)))
+			maelstrom_warn(m, "extra field",
+				       "%s put \"%.*s\" into %s_ok, and Maelstrom rejects such a reply", node_of(m, op),
+				       SHOWN(name), op->kind->f);
 }
 
 /* Handles the reply to a setup message. After error 11, the message is sent again. */
@@ -303,8 +304,6 @@ static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_l
 	struct op *op = &m->client[client];
 	uint64_t msg_id = UINT64_MAX;
 
-	if (!op->asking)
-		return;
 	wire_u64(&line->in_reply_to, &msg_id);
 	if (msg_id != op->msg_id) {
 		if (msg_id > op->msg_id && is_ok(op, line->type))
@@ -321,15 +320,23 @@ static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_l
 void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
 {
 	struct wire_line line;
+	bool valid = !wire_parse(&line, text, len);
 	struct wire_walk name;
 	uint64_t client;
 
 	m->now_ns = now_ns;
-	if (*m->wrong || wire_parse(&line, text, len))
+	if (*m->wrong || !line.dest.p)
 		return;
 	name = (struct wire_walk){ line.dest.p, line.dest.p + line.dest.len };
-	if (wire_take(&name, client_name, sizeof(client_name) - 1) && wire_take_u64(&name, &client) && client && client <= m->clients)
+	if (!WIRE_TAKE(&name, client_name) || !wire_take_u64(&name, &client) || !client || client > m->clients ||
+	    !m->client[client - 1].asking)
+		return;
+	if (valid) {
 		take_reply(m, (uint32_t)client - 1, &line);
+		return;
+	}
+	line.body = (struct wire_text){ "a line", strlen("a line") };   /* its text need not even be UTF-8 */
+	maelstrom_trouble(m, &m->client[client - 1], &line, line.error);
 }
 
 void maelstrom_begun(struct maelstrom *m, uint64_t now_ns, const char *node)

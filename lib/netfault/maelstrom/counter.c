@@ -67,8 +67,9 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	if (!wire_i64(&value, &number))
 		return "value must be an integer";
 	if (number < c->down || number > c->up)
-		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %jd, but the additions so far allow only %jd to %jd",
-				node_of(m, op), (intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
+		maelstrom_wrong(m, "garbage read", LINES(op->line),
+				"%s returned %jd, but the additions so far allow only %jd to %jd", node_of(m, op),
+				(intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
 	op->value = number;
 	buf_printf(answered, "\"value\":%jd", (intmax_t)number);
 	return NULL;
@@ -161,8 +162,8 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 
 		if (!is_possible(&sums, op->value))
 			maelstrom_wrong(m, lost ? "lost update" : "wrong sum", LINES(op->line),
-					"the final read of %s returned %jd, but the sum of the additions is %.*s", node_of(m, op),
-					(intmax_t)op->value, (int)possible.len, possible.at);
+					"the final read of %s returned %jd, but the sum of the additions is %.*s",
+					node_of(m, op), (intmax_t)op->value, (int)possible.len, possible.at);
 		agree &= op->value == first->value;
 		if (!agree)
 			maelstrom_warn(m, "no convergence", "the final reads returned %jd on %s and %jd on %s",

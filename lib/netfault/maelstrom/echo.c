@@ -26,7 +26,8 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 		return "the echo field is missing";
 	snprintf(sent, sizeof(sent), "Please echo %jd", (intmax_t)op->value);
 	if (!wire_is(&echo, sent))
-		maelstrom_wrong(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op), SHOWN(echo.json), sent);
+		maelstrom_wrong(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op),
+				SHOWN(echo.json), sent);
 	buf_puts(answered, "\"value\":");
 	buf_add(answered, echo.json.p, echo.json.len);
 	return NULL;
@@ -38,7 +39,8 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	uint64_t missing = m->count.failed + m->count.unknown;
 
 	if (missing && m->options.faultless)
-		maelstrom_unserved(m, m->kind, "%ju of %ju requests got no echo", (uintmax_t)missing, (uintmax_t)m->count.ops);
+		maelstrom_unserved(m, m->kind, "%ju of %ju requests got no echo", (uintmax_t)missing,
+				   (uintmax_t)m->count.ops);
 	buf_printf(why, "%ju replies match their requests", (uintmax_t)m->count.ok);
 	return MAELSTROM_YES;
 }

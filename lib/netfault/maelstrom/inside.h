@@ -10,6 +10,7 @@
 #include "lib/core/fault/fault.h"
 #include "lib/base/json/wire.h"
 #include "lib/base/histogram.h"
+#include "lib/base/utf8.h"
 #include "lib/netfault/maelstrom/arrivals.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 
@@ -52,7 +53,6 @@ struct kind {
 	const char *f;                  /* the type; a constant */
 	uint64_t begun, served;         /* served: succeeded, or failed on the data, like a cas mismatch */
 	enum trouble trouble;           /* of the request that best explains a failure */
-	bool last;                      /* that request is a final read */
 	uint64_t line;                  /* its invoke line */
 	char error[ERROR_BYTES];        /* its node and reply */
 };
@@ -80,7 +80,6 @@ struct maelstrom {
 	struct maelstrom_count count;
 	struct histogram latency;
 	char wrong[MAELSTROM_WHY_BYTES];        /* the first violation, which ends the run; or empty */
-	uint64_t wrong_ns;              /* see maelstrom_wrong_ns */
 	struct maelstrom_finding finding;
 	char check[ERROR_BYTES];        /* see maelstrom_check */
 };
@@ -99,7 +98,7 @@ struct maelstrom_workload {
 	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`, and adds the fields of the history's completion line
-	 * to `answered`. Returns NULL, or the rule that an invalid reply breaks; the operation's outcome is then unknown.
+	 * to `answered`. Returns NULL, or the rule that an invalid reply breaks, which leaves the outcome unknown.
 	 * Setting op->more continues with the next step.
 	 */
 	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
@@ -158,7 +157,7 @@ static inline const char *node_of(const struct maelstrom *m, const struct op *op
 }
 
 /* For %.*s: the start of a value from a node. */
-#define SHOWN(text) (int)((text).len < 40 ? (text).len : 40), (text).p
+#define SHOWN(text) (int)utf8_prefix((text).p, (text).len, 60), (text).p
 
 extern const struct maelstrom_workload maelstrom_echo, maelstrom_unique_ids, maelstrom_broadcast, maelstrom_g_set, maelstrom_g_counter,
 	maelstrom_pn_counter, maelstrom_kafka, maelstrom_lin_kv, maelstrom_txn_list_append, maelstrom_txn_rw_register;

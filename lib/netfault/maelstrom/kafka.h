@@ -63,7 +63,8 @@ int64_t kafka_message(struct maelstrom *, const struct op *);
 
 void kafka_acknowledge(struct maelstrom *, const struct op *, int64_t offset);
 /* Records a message that a poll returned, and advances the position. */
-void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t offset, const struct wire_value *message);
+void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t offset,
+		const struct wire_value *message);
 /* Records the committed offset that a node listed, and moves the position there. */
 void kafka_list(struct maelstrom *, const struct op *, struct place *, int64_t offset);
 

@@ -18,8 +18,8 @@ int64_t kafka_message(struct maelstrom *m, const struct op *op)
 
 	MUST_RESERVE(k->message, k->message_room, k->messages + 1);
 	k->message[k->messages] = (struct kafka_message){
-		.log = op->key, .value = (int64_t)k->messages + 1, .offset = -1, .process = op->process, .sent = m->lines + 1,
-		.older = k->log[op->key].newest,
+		.log = op->key, .value = (int64_t)k->messages + 1, .offset = -1, .process = op->process,
+		.sent = m->lines + 1, .older = k->log[op->key].newest,
 	};
 	return k->log[op->key].newest = (int64_t)++k->messages;
 }
@@ -54,19 +54,22 @@ static void add_gap(struct kafka *k, const struct op *op, int64_t log, int64_t n
 		return;
 	MUST_RESERVE(k->gap, k->gap_room, k->gaps + 1);
 	k->gap[k->gaps++] = (struct kafka_gap){
-		.log = log, .after = next - 1, .before = offset, .line = op->line, .node = op->node, .committed = *op->f == 'a',
+		.log = log, .after = next - 1, .before = offset, .line = op->line, .node = op->node,
+		.committed = *op->f == 'a',
 	};
 }
 
-void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, int64_t offset, const struct wire_value *value)
+void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, int64_t offset,
+		const struct wire_value *value)
 {
 	struct kafka *k = m->self;
 	struct kafka_message *message;
 	uint64_t number;
 
 	if (offset < place->next)
-		maelstrom_wrong(m, "nonmonotonic poll", LINES(op->line), "%s returned offset %jd of log %jd %s offset %jd",
-				node_of(m, op), (intmax_t)offset, (intmax_t)place->log, place->moved ? "after" : "to a poll from",
+		maelstrom_wrong(m, "nonmonotonic poll", LINES(op->line),
+				"%s returned offset %jd of log %jd %s offset %jd", node_of(m, op), (intmax_t)offset,
+				(intmax_t)place->log, place->moved ? "after" : "to a poll from",
 				(intmax_t)place->next - place->moved);
 	add_gap(k, op, place->log, place->next, offset);
 	place->next = offset + 1;
@@ -111,8 +114,9 @@ static void check_message(struct maelstrom *m, const struct kafka_message *b)
 					(intmax_t)b->value, (intmax_t)a->offset, (intmax_t)a->log);
 		if (a->process == b->process && a->offset > b->offset)
 			maelstrom_wrong(m, "nonmonotonic send", LINES(a->sent, a->placed, b->sent, b->placed),
-					"a client sent message %jd and then %jd to log %jd, but their offsets are %jd and %jd",
-					(intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->log, (intmax_t)a->offset, (intmax_t)b->offset);
+					"a client sent message %jd and then %jd to log %jd, but their offsets are "
+					"%jd and %jd", (intmax_t)a->value, (intmax_t)b->value, (intmax_t)a->log,
+					(intmax_t)a->offset, (intmax_t)b->offset);
 	}
 	if (b->failed && b->seen)
 		maelstrom_wrong(m, "aborted read", LINES(b->sent, b->seen),
@@ -143,7 +147,8 @@ static void check_gaps(struct maelstrom *m)
 			continue;
 		maelstrom_wrong(m, gap->committed ? "uncommitted offset" : skipped->seen ? "poll skip" : "lost write",
 				LINES(skipped->sent, skipped->placed, gap->line),
-				"%s %s offset %jd of log %jd, which skips message %jd at offset %jd", m->options.node[gap->node],
+				"%s %s offset %jd of log %jd, which skips message %jd at offset %jd",
+				m->options.node[gap->node],
 				gap->committed ? "listed the committed" : "continued a poll at", (intmax_t)gap->before,
 				(intmax_t)gap->log, (intmax_t)skipped->value, (intmax_t)skipped->offset);
 	}
@@ -168,10 +173,11 @@ static bool check_end(struct maelstrom *m, int64_t log)
 	missing = next_known(k, log, k->reader[best].place[log].next - 1);
 	if (missing)
 		maelstrom_wrong(m, "lost write", LINES(missing->sent, missing->placed, m->client[best].line),
-				"message %jd was %s at offset %jd of log %jd, but no final poll returned it", (intmax_t)missing->value,
-				missing->acknowledged ? "acknowledged" : "read", (intmax_t)missing->offset, (intmax_t)log);
-	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd", m->options.node[worst],
-		       (intmax_t)k->log[log].end - 1, (intmax_t)log);
+				"message %jd was %s at offset %jd of log %jd, but no final poll returned it",
+				(intmax_t)missing->value, missing->acknowledged ? "acknowledged" : "read",
+				(intmax_t)missing->offset, (intmax_t)log);
+	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd",
+		       m->options.node[worst], (intmax_t)k->log[log].end - 1, (intmax_t)log);
 	return false;
 }
 
@@ -191,8 +197,8 @@ enum maelstrom_verdict kafka_judge(struct maelstrom *m, struct buf *why)
 	for (size_t i = 0; i < k->logs; i++)
 		everywhere &= check_end(m, (int64_t)i);
 	if (!k->listed && k->chances >= CHANCES_MIN / 2)
-		maelstrom_warn(m, "vacuous pass", "list_committed_offsets never returned a commit, although %ju requested keys had "
-			       "one; the log may drop all commits", (uintmax_t)k->chances);
+		maelstrom_warn(m, "vacuous pass", "list_committed_offsets never returned a commit, although %ju "
+			       "requested keys had one; the log may drop all commits", (uintmax_t)k->chances);
 	buf_printf(why, "%zu messages are %sin one order", known, everywhere ? "on all nodes, " : "");
 	return MAELSTROM_YES;
 }

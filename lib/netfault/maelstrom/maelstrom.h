@@ -115,8 +115,6 @@ enum maelstrom_verdict {
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
 /* After maelstrom_judge: returns the name of the last check, which is the one that failed if any did. */
 const char *maelstrom_check(const struct maelstrom *);
-/* After maelstrom_judge: returns when the violation started, or 0 if that is unknown. */
-uint64_t maelstrom_wrong_ns(const struct maelstrom *);
 
 enum { MAELSTROM_LINES_MAX = 8 };
 

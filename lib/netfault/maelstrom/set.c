@@ -78,8 +78,9 @@ static void know(const struct maelstrom *m, const struct op *op, struct element 
 /* Call for an element that a read has returned, and whose addition has failed. */
 static void report_aborted(struct maelstrom *m, const struct element *e, uint64_t number)
 {
-	maelstrom_wrong(m, "aborted read", LINES(e->added, e->shown), "%s returned %ju, whose addition failed with a definite error",
-			m->options.node[e->known_by], (uintmax_t)number);
+	maelstrom_wrong(m, "aborted read", LINES(e->added, e->shown),
+			"%s returned %ju, whose addition failed with a definite error", m->options.node[e->known_by],
+			(uintmax_t)number);
 }
 
 static void see(struct maelstrom *m, const struct op *op, const struct wire_value *value)
@@ -89,13 +90,15 @@ static void see(struct maelstrom *m, const struct op *op, const struct wire_valu
 	uint64_t number;
 
 	if (!wire_u64(value, &number) || number >= s->count) {
-		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which is not an integer that a client added",
-				node_of(m, op), SHOWN(value->json));
+		maelstrom_wrong(m, "garbage read", LINES(op->line),
+				"%s returned %.*s, which is not an integer that a client added", node_of(m, op),
+				SHOWN(value->json));
 		return;
 	}
 	e = &s->element[number];
 	if (e->seen == s->reads)
-		maelstrom_warn(m, "duplicate element", "%s returned %ju twice in one read", node_of(m, op), (uintmax_t)number);
+		maelstrom_warn(m, "duplicate element", "%s returned %ju twice in one read", node_of(m, op),
+			       (uintmax_t)number);
 	e->seen = s->reads;
 	know(m, op, e);
 	if (e->failed)
@@ -171,8 +174,9 @@ static void report_lost(struct maelstrom *m, size_t number, size_t lost, size_t 
 	duration_write(when, e->known_ns / 1000000 * 1000000);
 	maelstrom_wrong(m, m->workload == &maelstrom_broadcast ? "lost message" : "lost element",
 			LINES(e->added, e->shown, m->client[e->missing_on].line),
-			"%s %s %zu at %s, but the final read of %s lacks it (missing on %u of %zu nodes; %zu of %zu lost)",
-			m->options.node[e->known_by], e->shown == e->added ? "acknowledged" : "returned", number, when,
+			"%s %s %zu at %s, but the final read of %s lacks it (missing on %u of %zu nodes; "
+			"%zu of %zu lost)", m->options.node[e->known_by],
+			e->shown == e->added ? "acknowledged" : "returned", number, when,
 			m->options.node[e->missing_on], e->missing, m->options.nodes, lost, known);
 }
 

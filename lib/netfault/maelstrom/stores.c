@@ -1,7 +1,7 @@
 /*
  * stores: the lin-kv, txn-list-append and txn-rw-register workloads, whose histories lincheck checks.
  *
- * Each value is written to a key once, so a read identifies its write. As in Maelstrom, half of the operations use the first
+ * A key gets each value once, so a read identifies its write. As in Maelstrom, half of the operations use the first
  * key, a quarter the second, and so on: some keys are contended and others are rarely used. A key is replaced after
  * WRITES_MAX writes, which keeps lists short.
  */
@@ -156,7 +156,11 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 		bool writes = maelstrom_draw(m, 2);
 		int64_t key = draw_slot(m, writes)->key;
 
-		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "", !writes ? "r" : lists ? "append" : "w", (intmax_t)key);
+		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "",
+			   !writes ? "r"
+			   : lists ? "append"
+				   : "w",
+			   (intmax_t)key);
 		if (writes) {
 			s->writer[++s->values] = op->node;
 			buf_printf(&op->asked, "%jd]", (intmax_t)s->values);
@@ -229,8 +233,9 @@ static const char *take_read(struct maelstrom *m, const struct op *op, const str
 	} else if (wire_text_is(read->json, "0")) {
 		read->json = (struct wire_text){ "null", 4 };
 	} else if (!see(s, op, read)) {
-		maelstrom_wrong(m, "garbage read", LINES(op->line), "%s returned %.*s, which no client wrote; a missing key reads as null",
-				node_of(m, op), SHOWN(read->json));
+		maelstrom_wrong(m, "garbage read", LINES(op->line),
+				"%s returned %.*s, which no client wrote; a missing key reads as null", node_of(m, op),
+				SHOWN(read->json));
 	}
 	return NULL;
 }
@@ -285,15 +290,15 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 static enum maelstrom_verdict by_history(struct maelstrom *m, struct buf *why)
 {
-	const uint64_t replicates_ns = 1000000000;      /* a shorter run may end before a correct store has replicated */
+	const uint64_t replicates_ns = 1000000000;      /* a correct store may need this long */
 	const struct store *s = m->self;
 
 	if (!s->kept.seen && s->kept.chances >= CHANCES_MIN)
-		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads followed "
-			       "one; the store may forget everything", (uintmax_t)s->kept.chances);
+		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads "
+			       "followed one; the store may forget everything", (uintmax_t)s->kept.chances);
 	if (!s->replicated.seen && s->replicated.chances >= CHANCES_MIN && m->count.spent_ns >= replicates_ns)
-		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads followed one; "
-			       "the store may not replicate", (uintmax_t)s->replicated.chances);
+		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads "
+			       "followed one; the store may not replicate", (uintmax_t)s->replicated.chances);
 	if (m->options.level)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
 	return MAELSTROM_BY_HISTORY;
@@ -305,13 +310,13 @@ static enum maelstrom_verdict judge_lin_kv(struct maelstrom *m, struct buf *why)
 
 	(void)why;
 	if (!s->kept.seen && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
-		maelstrom_warn(m, "vacuous pass", "no read returned a value, so the history shows little of what the store keeps");
+		maelstrom_warn(m, "vacuous pass", "no read returned a value; the store may forget everything");
 	return MAELSTROM_BY_HISTORY;
 }
 
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", .open = open_store, .close = close_store, .draw = draw_lin_kv, .ask = ask_lin_kv, .take = take_lin_kv,
-	.judge = judge_lin_kv,
+	.name = "lin-kv", .open = open_store, .close = close_store, .draw = draw_lin_kv, .ask = ask_lin_kv,
+	.take = take_lin_kv, .judge = judge_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
 	.name = "txn-list-append", .open = open_store, .close = close_store, .draw = draw_txn, .ask = ask_txn, .take = take_txn, .judge = by_history,

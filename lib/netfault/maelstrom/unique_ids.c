@@ -42,8 +42,9 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	buf_putc(&text, '\0');
 	first = (uint64_t)json_integer_value(json_object_get(m->self, text.at));
 	if (first)
-		maelstrom_wrong(m, "duplicate id", LINES(first / nodes, op->line), "%s returned %.100s, which %s had already returned",
-				node_of(m, op), text.at, m->options.node[first % nodes]);
+		maelstrom_wrong(m, "duplicate id", LINES(first / nodes, op->line),
+				"%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
+				m->options.node[first % nodes]);
 	else
 		json_object_set_new(m->self, text.at, json_integer((json_int_t)(op->line * nodes + op->node)));
 	buf_release(&text);

@@ -25,7 +25,6 @@ static void set_finding(struct maelstrom *m, const char *anomaly, const uint64_t
 		f->ns = later(f->ns, least(m->ended_ns[next], m->now_ns));
 	}
 	f->ns = f->lines ? f->ns : m->now_ns;
-	m->wrong_ns = f->lines ? least(m->ended_ns[*f->line], m->now_ns) : m->now_ns;
 }
 
 void maelstrom_wrong(struct maelstrom *m, const char *anomaly, const uint64_t *lines, const char *fmt, ...)
@@ -66,22 +65,20 @@ void maelstrom_failed(struct maelstrom *m, uint64_t now_ns, const char *node, co
 	snprintf(m->wrong, sizeof(m->wrong), "%s %s", node, how);
 }
 
-/* Keeps the first request of those that explain most. A final read goes before all others. */
+/* Keeps the first request that explains most. But if the type works, the latest failed final read is kept. */
 void maelstrom_trouble(struct maelstrom *m, const struct op *op, const struct wire_line *reply, const char *rule)
 {
 	enum trouble trouble = rule ? TROUBLE_INVALID : reply ? TROUBLE_ERROR : TROUBLE_TIMEOUT;
-	bool last = op->last && !op->telling;
 	struct kind *k = op->kind;
 	struct buf body = { 0 };
 
-	if (last == k->last && trouble <= k->trouble)
+	if (trouble <= k->trouble && !(op->last && k->served && op->line != k->line))
 		return;
 	k->trouble = trouble;
-	k->last = last;
 	k->line = op->telling ? 0 : op->line;
 	if (reply)
 		buf_excerpt(&body, reply->body.p, reply->body.len, EXCERPT_BYTES);
-	snprintf(k->error, sizeof(k->error), reply ? "%s replied %.*s%s%s" : "%s did not reply", node_of(m, op),
+	snprintf(k->error, sizeof(k->error), reply ? "%s replied with %.*s%s%s" : "%s did not reply", node_of(m, op),
 		 (int)body.len, body.at, rule ? ", but " : "", rule ? rule : "");
 	buf_release(&body);
 }
@@ -145,7 +142,7 @@ static void check_served(struct maelstrom *m)
 			maelstrom_unserved(m, k, "0 of %ju '%s' requests succeeded", (uintmax_t)k->begun, k->f);
 	for (size_t i = 0; i < m->options.nodes && m->workload->last && !*m->wrong; i++)
 		if (!m->client[i].has_read)
-			maelstrom_unserved(m, m->client[i].kind, "the final read of %s failed", m->options.node[i]);
+			maelstrom_unserved(m, m->client[i].kind, "a final read failed");
 }
 
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
@@ -166,11 +163,6 @@ enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 const char *maelstrom_check(const struct maelstrom *m)
 {
 	return *m->wrong ? m->check : "result ";
-}
-
-uint64_t maelstrom_wrong_ns(const struct maelstrom *m)
-{
-	return m->wrong_ns;
 }
 
 const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *m)
