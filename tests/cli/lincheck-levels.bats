@@ -137,6 +137,18 @@ is() {
 	} | is G1a read-uncommitted
 }
 
+@test "at read uncommitted, an append of unknown outcome may be seen and then rolled back" {
+	{
+		txn 2 invoke '[["append","x",2],["is","y",9]]'
+		whole 3 '[["r","x",null]]' '[["r","x",[2]]]'
+		whole 1 '[["append","x",3]]'
+		whole 3 '[["r","x",null]]' '[["r","x",[3]]]'
+	} >history
+	assert_equal "$(levels history)" read-uncommitted
+	whole 3 '[["r","x",null]]' '[["r","x",[2,2]]]' >>history
+	assert_equal "$(named read-uncommitted <history)" 'duplicate-elements (duplicate-elements)'
+}
+
 @test "what nobody wrote, and an order of a list that another read denies, fit no level" {
 	whole 1 '[["r","x",null]]' '[["r","x",7]]' | is garbage-read none
 	{

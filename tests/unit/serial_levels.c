@@ -166,17 +166,30 @@ static bool committed_order_holds(const struct model *h, const uint32_t *order, 
 
 /* --- Read uncommitted --- */
 
-/* Is the list a beginning of what the key has in the end?  Else somebody did not see the writes in their order. */
-static bool begins_so(const struct store *s, const struct serial_micro *m)
+/* Is the list a prefix of the key's final list?  An append of unknown outcome may have been rolled back. */
+static bool begins_so(const struct model *h, const struct store *s, const struct serial_micro *m)
 {
-	return m->count <= s->length[m->key] && !memcmp(m->list, s->list[m->key], m->count * sizeof(*m->list));
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < m->count; i++) {
+		bool gone = false;
+
+		for (uint32_t t = 0; t < h->count; t++)
+			gone |= !h->txn[t].certain && model_writes(&h->txn[t], m->key, m->list[i]);
+		for (uint32_t j = 0; j < i; j++)
+			if (m->list[j] == m->list[i])
+				return false;
+		if (!gone && (n == s->length[m->key] || s->list[m->key][n++] != m->list[i]))
+			return false;
+	}
+	return true;
 }
 
 static bool lists_fit(const struct model *h, const struct store *s)
 {
 	for (uint32_t t = 0; t < h->count; t++)
 		for (const struct serial_micro *m = h->txn[t].micro; m < h->txn[t].micro + h->txn[t].count; m++)
-			if (h->txn[t].certain && m->kind == SERIAL_READ_LIST && !m->unknown && !begins_so(s, m))
+			if (h->txn[t].certain && m->kind == SERIAL_READ_LIST && !m->unknown && !begins_so(h, s, m))
 				return false;
 	return true;
 }

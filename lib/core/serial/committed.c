@@ -6,26 +6,29 @@
  * follows some writer of the value that it saw.  The check commits any transaction whose constraints are met, because a
  * commit never blocks another transaction.  A transaction that still waits at the end can never commit.
  *
- * Read uncommitted: only writes are ordered.  Each value that was read must have a writer, which may have failed.
+ * Read uncommitted: only writes are ordered.  Each value that was read must have a writer, which may have failed.  A
+ * transaction of unknown outcome counts as failed, because that allows the most.
  */
 #include "lib/core/serial/inside.h"
 
+bool committed_failure(struct serial *s, const struct serial_micro *m)
+{
+	uint32_t key = numbering_find(&s->key_index, m->key);
+	struct value *v = key == NONE ? NULL : value_add(s, key, m->value);
+
+	if (!v)
+		return key == NONE;
+	s->keys[key].failed = true;
+	s->keys[key].micros++;
+	v->micros++;
+	return true;
+}
+
 bool committed_failures(struct serial *s)
 {
-	for (uint32_t i = 0; i < s->failures; i++) {
-		const struct serial_micro *m = &s->failed[i];
-		uint32_t key = numbering_find(&s->key_index, m->key);
-		struct value *v;
-
-		if (key == NONE)
-			continue;
-		v = value_add(s, key, m->value);
-		if (!v)
+	for (uint32_t i = 0; i < s->failures; i++)
+		if (!committed_failure(s, &s->failed[i]))
 			return false;
-		s->keys[key].failed = v->failed = true;
-		s->keys[key].micros++;
-		v->micros++;
-	}
 	return true;
 }
 

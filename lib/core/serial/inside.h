@@ -54,7 +54,7 @@ struct key {
 	bool is_list, is_register;
 	bool open;                              /* some read of it has several candidates */
 	bool expanded;                          /* all that write here are wanted */
-	bool failed;                            /* as of a value */
+	bool failed;                            /* a failed transaction wrote it, and that may be seen */
 	uint32_t init, init_next;               /* its first block; the version surely next to the beginning; or NONE */
 	uint32_t blocks, block_count;           /* in by_start, but init */
 };
@@ -65,7 +65,7 @@ struct value {
 	uint32_t midst;                         /* a transaction that wrote it and then another; or NONE */
 	uint32_t micros, writes;                /* that write it; that transactions leave */
 	bool expanded;                          /* who left it is wanted */
-	bool failed;                            /* somebody wrote it who surely failed; known where that may be seen */
+	const struct list *listed;              /* the last list in which compare_failed found it */
 };
 
 struct write {
@@ -346,6 +346,7 @@ bool block_before(const struct block *, const struct block *);
 
 /* committed.c: what was written by who failed; a transaction's reads, where they need not be of what is committed; the edges of a
    register; and the order of all, or who stands in the way of one. */
+CHECKED bool committed_failure(struct serial *, const struct serial_micro *write);
 CHECKED bool committed_failures(struct serial *);
 CHECKED bool uncommitted_reads(struct serial *, uint32_t txn);
 CHECKED bool committed_edges(struct serial *, uint32_t key);

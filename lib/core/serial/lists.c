@@ -22,24 +22,12 @@ static uint32_t writer(const struct serial *s, uint32_t key, uint32_t value)
 	return v == NONE ? NONE : s->values[v].first_write;
 }
 
-static bool is_failed(const struct serial *s, uint32_t key, uint32_t value)
-{
-	uint32_t v = s->keys[key].failed ? value_find(s, key, value) : NONE;
-
-	return v != NONE && s->values[v].failed;
-}
-
 /* Of a part: what others wrote is left out of lists.  So is what failed, where it may be seen: it may go as it came. */
 static bool is_outside(const struct serial *s, uint32_t key, uint32_t value)
 {
-	uint32_t of_whole;
-
 	if (writer(s, key, value) != NONE)
 		return false;
-	if (!s->whole)
-		return is_failed(s, key, value);
-	of_whole = key_in_whole(s, key);
-	return writer(s->whole, of_whole, value) != NONE || is_failed(s->whole, of_whole, value);
+	return (s->whole ? value_find(s->whole, key_in_whole(s, key), value) : value_find(s, key, value)) != NONE;
 }
 
 static uint32_t length(const struct serial *s, const struct list *l, uint32_t count)
@@ -76,6 +64,20 @@ static bool compare_own(struct serial *s, struct list *l)
 		w = s->writes[w].next;
 	}
 	return (!missing && i == l->count) || step_add(s, l->txn, SERIAL_MISSED_ITS_OWN, l->key, s->writes[w].number);
+}
+
+/* An element that was rolled back has no place in the order, but it was appended only once. */
+static bool compare_failed(struct serial *s, const struct list *l)
+{
+	for (uint32_t i = 0; s->keys[l->key].failed && i < l->count; i++) {
+		uint32_t v = value_find(s, l->key, l->value[i]);
+
+		if (v != NONE && s->values[v].listed == l)
+			return step_add(s, l->txn, SERIAL_SAW_TWICE, l->key, l->value[i]);
+		if (v != NONE)
+			s->values[v].listed = l;
+	}
+	return true;
 }
 
 static bool differ_at(struct serial *s, const struct list *l, uint32_t i, const struct list *longest, uint32_t j)
@@ -161,12 +163,13 @@ static void find_longest(struct serial *s, struct key *k)
 bool lists_compare(struct serial *s, uint32_t key)
 {
 	struct key *k = &s->keys[key];
+	bool dirty = s->level == SERIAL_READ_UNCOMMITTED;
 	const struct list *longest;
 
 	if (k->longest == NONE)
 		return true;
-	for (uint32_t l = k->first_list; l != NONE && s->level != SERIAL_READ_UNCOMMITTED; l = s->lists[l].next_of_key)
-		if (!compare_own(s, &s->lists[l]) || s->step_count)
+	for (uint32_t l = k->first_list; l != NONE; l = s->lists[l].next_of_key)
+		if (!(dirty ? compare_failed(s, &s->lists[l]) : compare_own(s, &s->lists[l])) || s->step_count)
 			return s->step_count;
 	if (s->whole || k->failed)
 		find_longest(s, k);
@@ -229,18 +232,13 @@ static bool is_tail(const struct serial *s, const struct write *w)
 	return !w->index && !w->place && s->life[w->txn] >= LIFE_OPTIONAL;
 }
 
-static bool is_whole(const struct serial *s, const struct versions *v, const struct list *l)
-{
-	return version_of(s, l) == v->count;
-}
-
 /* From the last version, and who read it, to `node`: the transaction of the write that is next, or a node of its own. */
 static bool edges_of_last(struct serial *s, const struct key *k, const struct versions *v, uint32_t node, uint32_t write)
 {
 	if (v->count && !edge_add(s, s->writes[v->seen[v->count - 1]].txn, node, SERIAL_WW, write))
 		return false;
 	for (uint32_t l = k->first_list; l != NONE; l = s->lists[l].next_of_key)
-		if (is_whole(s, v, &s->lists[l]) && s->lists[l].txn != node &&
+		if (version_of(s, &s->lists[l]) == v->count && s->lists[l].txn != node &&
 		    !edge_add(s, s->lists[l].txn, node, SERIAL_RW, write))
 			return false;
 	return true;
@@ -252,7 +250,7 @@ static uint32_t find_next(const struct serial *s, const struct key *k, const str
 	for (uint32_t l = k->first_list; l != NONE && !s->level; l = s->lists[l].next_of_key) {
 		uint32_t append = s->lists[l].append;
 
-		if (append != NONE && is_tail(s, &s->writes[append]) && is_whole(s, v, &s->lists[l]))
+		if (append != NONE && is_tail(s, &s->writes[append]) && version_of(s, &s->lists[l]) == v->count)
 			return append;
 	}
 	return NONE;

@@ -181,6 +181,8 @@ static bool follow(struct serial *s, struct read *r)
 bool registers_happened(struct serial *s, uint32_t txn)
 {
 	assert(s->works == 0);
+	if (s->level == SERIAL_READ_UNCOMMITTED)
+		return uncommitted_reads(s, txn);
 	if (s->life[txn] != LIFE_CERTAIN)
 		return true;
 	s->work[s->works++] = txn;

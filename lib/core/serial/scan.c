@@ -242,6 +242,8 @@ static bool scan_micro(struct serial *s, uint32_t txn, const struct serial_micro
 	uint32_t key = numbering_find(&s->key_index, m->key);
 	struct serial_micro missing = { .kind = SERIAL_READ, .key = m->key, .value = SERIAL_MISSING };
 
+	if (s->level == SERIAL_READ_UNCOMMITTED && !txn_at(s, txn)->certain)
+		return !serial_is_write(m) || committed_failure(s, m);
 	switch (m->kind) {
 	case SERIAL_WRITE:
 		return scan_write(s, txn, key, m);

@@ -70,6 +70,8 @@ struct serial *serial_new_part(struct serial *whole, const uint32_t *member, uin
 	s->whole = whole;
 	s->any_time = whole->any_time;
 	s->level = whole->level;
+	s->failed = whole->failed;
+	s->failures = whole->failures;
 	s->member = member;
 	s->txns = count;
 	if (serial_init(s))
@@ -118,15 +120,10 @@ static bool run_edges(struct serial *s, uint32_t key)
 	return s->level ? committed_edges(s, key) : blocks_edges(s, key);
 }
 
-static bool run_happened(struct serial *s, uint32_t txn)
-{
-	return s->level == SERIAL_READ_UNCOMMITTED ? uncommitted_reads(s, txn) : registers_happened(s, txn);
-}
-
 /* The stages that take one transaction, or one key, at a time. */
 static const struct part { bool (*run)(struct serial *, uint32_t); bool by_key; } parts[STAGE_YES] = {
 	[STAGE_KEYS] = { scan_keys, false }, [STAGE_SCAN] = { scan_txn, false },
-	[STAGE_LISTS] = { lists_compare, true }, [STAGE_HAPPENED] = { run_happened, false },
+	[STAGE_LISTS] = { lists_compare, true }, [STAGE_HAPPENED] = { registers_happened, false },
 	[STAGE_CANDIDATES] = { registers_candidates, true }, [STAGE_SETTLE] = { registers_settle, false },
 	[STAGE_EDGES] = { run_edges, true }, [STAGE_ORDERS] = { choices_orders, true },
 	[STAGE_ABSENT] = { choices_absent, false }, [STAGE_READS] = { choices_reads, false },
@@ -169,12 +166,6 @@ static bool run_parts(struct serial *s, uint64_t *steps)
 	return true;
 }
 
-/* After the variables have turns; what a part says at once saves the search. */
-static bool run_turns(struct serial *s)
-{
-	return solver_turns(s) && (!part_is_small(s) || solver_infer(s));
-}
-
 /* Through a stage of one part, which is not interrupted: each of them goes through the graph a few times at most. */
 static bool run_whole(struct serial *s, uint64_t *steps, bool (*run)(struct serial *))
 {
@@ -195,7 +186,7 @@ static bool run_stage(struct serial *s, uint64_t *steps)
 	static bool (*const whole[STAGE_YES])(struct serial *) = {
 		[STAGE_FAILED] = committed_failures, [STAGE_TIME] = graph_time, [STAGE_GRAPH] = graph_make,
 		[STAGE_CYCLE] = cycle_find, [STAGE_DUE] = graph_order, [STAGE_SOLVER] = solver_begin,
-		[STAGE_TURNS] = run_turns, [STAGE_ORDER] = order_make, [STAGE_COMMIT] = committed_order,
+		[STAGE_TURNS] = solver_turns, [STAGE_ORDER] = order_make, [STAGE_COMMIT] = committed_order,
 	};
 
 	if (s->stage == STAGE_SOLVE)

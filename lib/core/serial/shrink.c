@@ -10,7 +10,6 @@
  */
 #include "lib/core/serial/inside.h"
 
-#include <assert.h>
 #include <string.h>
 
 enum {
@@ -147,17 +146,6 @@ static bool seed_conflict(struct serial *s)
 	return true;
 }
 
-static void sort_calls(struct serial *s)
-{
-	struct shrink *k = s->shrink;
-
-	for (uint32_t t = 0; t < s->txns; t++)
-		k->by_call[t] = t;
-	sort_by_key(&s->all->called, sizeof(*s->all), k->by_call, k->place, s->txns);
-	for (uint32_t i = 0; i < s->txns; i++)
-		k->place[k->by_call[i]] = i;
-}
-
 static bool shrink_begin(struct serial *s)
 {
 	struct memory *m = &s->memory;
@@ -167,7 +155,11 @@ static bool shrink_begin(struct serial *s)
 	    !MEMORY_NEW(m, k->chosen, s->txns) || !MEMORY_NEW(m, k->set, s->txns) || !MEMORY_NEW(m, k->trial, s->txns))
 		return false;
 	s->shrink = k;
-	sort_calls(s);
+	for (uint32_t t = 0; t < s->txns; t++)
+		k->by_call[t] = t;
+	sort_by_key(&s->all->called, sizeof(*s->all), k->by_call, k->place, s->txns);
+	for (uint32_t i = 0; i < s->txns; i++)
+		k->place[k->by_call[i]] = i;
 	k->plainness = s->step_count ? plainness(s->steps, s->step_count) : UINT32_MAX;
 	if (!(s->step_count ? seed_steps(s) : seed_conflict(s)))
 		return false;

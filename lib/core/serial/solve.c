@@ -61,7 +61,7 @@ bool solver_turns(struct serial *s)
 		start[i] += start[i - 1];
 	for (uint32_t i = 0; i < v->choice_count; i++)
 		v->turn[start[turn_of(s, &v->choice[i])]++] = i;
-	return true;
+	return !part_is_small(s) || solver_infer(s);        /* what a small part shows at once saves the search */
 }
 
 bool solver_begin(struct serial *s)
