@@ -85,13 +85,15 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 /* Takes the options that set faults of links. */
 static void take_options(struct bands *b, const struct trace_event *header)
 {
-	static const char names[] = " --loss --delay --duplicate --reorder --corrupt --truncate --rate --link ";
-	char word[BAND_LABEL_BYTES] = " ", value[BAND_LABEL_BYTES], *end = b->options;
+	static const char *const names[] = {
+		"--loss", "--delay", "--duplicate", "--reorder", "--corrupt", "--truncate", "--rate", "--link",
+	};
+	char word[BAND_LABEL_BYTES], value[BAND_LABEL_BYTES], *end = b->options;
 
-	for (size_t i = 0; trace_header_string(header, "options", i, word + 1, sizeof(word) - 2); i++) {
-		if (strstr(names, strcat(word, " ")) &&
-		    trace_header_string(header, "options", ++i, value, sizeof(value)))
-			snprintf(end, sizeof(b->options) - (size_t)(end - b->options), "%s%s", word, value);
+	for (size_t i = 0; trace_header_string(header, "options", i, word, sizeof(word)); i++) {
+		for (size_t k = 0; k < sizeof(names) / sizeof(*names); k++)
+			if (!strcmp(word, names[k]) && trace_header_string(header, "options", ++i, value, sizeof(value)))
+				snprintf(end, sizeof(b->options) - (size_t)(end - b->options), " %s %s", word, value);
 		end += strlen(end);
 	}
 }

@@ -68,8 +68,8 @@ void failure_warn_exit(enum failure_source source, const char *label, int status
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
 	if (first && (source == FAILURE_NODE || source == FAILURE_CLIENT)) {
-		strcpy(recorded.dead, ended.dead);
-		strcpy(recorded.error, ended.error);
+		memcpy(recorded.dead, ended.dead, sizeof(ended.dead));
+		memcpy(recorded.error, ended.error, sizeof(ended.error));
 	}
 }
 

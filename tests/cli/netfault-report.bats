@@ -131,3 +131,11 @@ print(html.unescape(re.search("<pre id=.command.>(.*?)</pre>", open(sys.argv[1])
 	assert_line --index 1 --regexp '^  warning       .'
 	assert_equal "$(jq -r '.warnings[0]' run/results.json)" "${lines[1]:16}"
 }
+
+@test "an operation names the fault at its start if that fault ended before the failure" {
+	echo '{"at":"0s","type":"isolate","node":"n0","for":"600ms"}' >plan
+	echo '{"at":"600ms","type":"crash","node":"n0","for":"1ms"}' >>plan
+	run -1 store --seed 1 --keep /dev/null --plan plan
+	assert_line --regexp '^  involved      .*; fault at its start: isolate n0 since 0\.000 s$'
+	assert_line '  faults        none in force; the last ended at 0.601 s: crash n0 since 0.600 s'
+}

@@ -1,5 +1,6 @@
 /* chart: draws throughput and latency over the run's time, with the faults shaded and the failure marked. */
 #include "lib/netfault/report/report.h"
+#include "lib/netfault/net.h"
 #include "lib/format/series.h"
 #include "lib/base/err.h"
 #include "lib/base/svg.h"
@@ -57,12 +58,12 @@ static double x_of(const struct chart *c, double s)
 	return WIDTH * fmin(s / c->end_s, 1);
 }
 
-/* Returns 1, 2 or 5 times a power of ten, not less than `least`. */
-static double round_step(double least)
+/* Returns 1, 2 or 5 times a power of ten, not less than `step`. */
+static double round_step(double step)
 {
-	double power = pow(10, floor(log10(least)));
+	double power = pow(10, floor(log10(step)));
 
-	return power * (least <= power ? 1 : least <= 2 * power ? 2 : least <= 5 * power ? 5 : 10);
+	return power * (step <= power ? 1 : step <= 2 * power ? 2 : step <= 5 * power ? 5 : 10);
 }
 
 /* An interval without a value interrupts the line. A segment of length 0 shows a lone value as a dot. */
@@ -119,7 +120,7 @@ void report_chart(const struct report *r, uint64_t history_bytes, FILE *page)
 	struct chart c = { .out = page, .end_s = fmax((double)r->bands.end_ns / 1e9, 1e-3) };
 
 	/* A short history gets fewer intervals, so that each has several operations. */
-	read_points(&c, r, history_bytes < POINTS * 2000 ? 20 + history_bytes / 2500 : POINTS);
+	read_points(&c, r, least(20 + history_bytes / 2500, POINTS));
 	fprintf(page, "<svg id='chart' viewBox='0 0 %d %d'>\n", LEFT + WIDTH + 24, 2 * PANEL);
 	put_panel(&c, r, SERVED, ERRORS);
 	put_panel(&c, r, MEDIAN, P99);

@@ -99,7 +99,7 @@ bool report_write(struct report *r, bool draw)
 	fputs(head, out);
 	put_text(out, "<title>", &r->verdict, "</title>\n");
 	put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
-	put_text(out, "<pre>", &r->rows, "</pre>\n");
+	put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
 	put_text(out, "<h2>Command to reproduce the run</h2>\n<pre id='command'>", &r->command, "</pre>\n");
 	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {

@@ -92,6 +92,23 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	buf_release(&json);
 }
 
+/* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. Returns their number. */
+static size_t list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s)
+{
+	size_t count = 0;
+
+	for (const struct band *f = all->band; f < all->band + all->count; f++) {
+		/* A node that exits at the time of the failure is the failure, and not a fault. */
+		if (f->from_s > at_s || f->to_s < at_s || f->to_s > until_s || (f->unasked && f->from_s >= at_s))
+			continue;
+		if (++count <= FAULTS_NAMED)
+			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : before, f->text, f->from_s);
+	}
+	if (count > FAULTS_NAMED)
+		buf_printf(b, ", and %zu more", count - FAULTS_NAMED);
+	return count;
+}
+
 /* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
 static void explain_operation(struct report *r, const char *label, uint64_t line)
 {
@@ -99,14 +116,16 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t process, code;
+	double from_s;
 
 	if (!report_next(&h, line))
 		return;
 	process = h.process;
+	from_s = (double)h.time_ns / 1e9;
 	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)process);
 	put_value(b, " = ", h.field[REPORT_CLIENT]);
 	put_value(b, " on ", h.field[REPORT_NODE]);
-	buf_printf(b, ", history line %ju, %.3f s", (uintmax_t)line, (double)h.time_ns / 1e9);
+	buf_printf(b, ", history line %ju, %.3f s", (uintmax_t)line, from_s);
 	put_value(b, ": ", h.field[REPORT_F]);
 	put_value(b, " key ", h.field[REPORT_KEY]);
 	put_value(b, " value ", h.field[REPORT_VALUE]);
@@ -119,7 +138,10 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 		put_value(b, " ", h.field[REPORT_VALUE]);
 	if (wire_u64(&h.field[REPORT_CODE], &code))
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
-	buf_printf(b, h.file ? " at %.3f s\n" : " -> no valid reply\n", (double)h.time_ns / 1e9);
+	buf_printf(b, h.file ? " at %.3f s" : " -> no valid reply", (double)h.time_ns / 1e9);
+	/* The cause of a lost write is often a fault that has ended by the time of the failure. */
+	(void)list_faults(b, "; fault at its start: ", &r->bands, from_s, nextafter((double)r->at_ns / 1e9, 0));
+	buf_putc(b, '\n');
 	if (spotlight.len) {
 		buf_printf(&spotlight, "%s%c", !h.file || h.time_ns == r->at_ns ? r->anomaly : "involved", '\0');
 		buf_put_shell_word(&r->spotlights, spotlight.at);
@@ -128,37 +150,20 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	(void)report_next(&h, UINT64_MAX);
 }
 
-/* Lists the faults in force at a time, or those that ended then. Returns their number. */
-static size_t list_faults(struct buf *b, const struct bands *all, double at_s, bool ended)
-{
-	size_t count = 0;
-
-	for (const struct band *f = all->band; f < all->band + all->count; f++) {
-		/* A node that exits at the time of the failure is the failure, and not a fault. */
-		if (f->from_s > at_s || f->to_s < at_s || (ended ? f->to_s > at_s : f->unasked && f->from_s >= at_s))
-			continue;
-		if (++count <= FAULTS_NAMED)
-			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : "", f->text, f->from_s);
-	}
-	if (count > FAULTS_NAMED)
-		buf_printf(b, ", and %zu more", count - FAULTS_NAMED);
-	return count;
-}
-
 static void explain_faults(struct buf *b, const struct bands *all, double at_s)
 {
 	bool options = *all->options && all->calm_s >= at_s;
 	double last_s = -1;
 
 	buf_printf(b, REPORT_ROW "%s%s", "faults", options ? all->options + 1 : "", options ? "; " : "");
-	if (!list_faults(b, all, at_s, false)) {
+	if (!list_faults(b, "", all, at_s, HUGE_VAL)) {
 		buf_puts(b, options ? "no other fault in force" : "none in force");
 		for (size_t i = 0; i < all->count; i++)
 			last_s = all->band[i].to_s < at_s ? fmax(last_s, all->band[i].to_s) : last_s;
 	}
 	if (last_s >= 0) {
 		buf_printf(b, "; the last ended at %.3f s: ", last_s);
-		(void)list_faults(b, all, last_s, true);
+		(void)list_faults(b, "", all, last_s, last_s);
 	}
 	if (*all->options && !options)
 		buf_printf(b, ";%s ended at %.3f s", all->options, all->calm_s);

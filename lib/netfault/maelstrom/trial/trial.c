@@ -131,7 +131,7 @@ static bool keep_results(struct trial *t, const struct results *r, const struct 
 		buf_printf(&t->report.verdict, "; but the run failed: %s", *f->message ? f->message : "see its stderr");
 	t->report.failed |= status != EXIT_DONE;
 	/* An interrupted run skips the slow diagram. */
-	written &= report_write(&t->report, maelstrom_over(t->workload) || f->source == FAILURE_NODE);
+	written &= report_write(&t->report, maelstrom_over(t->workload) || f->source == FAILURE_NODE || !r->count.ops);
 	print_rows(t, printed, true);
 	buf_release(&json);
 	return written;
