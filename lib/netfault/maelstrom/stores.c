@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-enum { WRITES_MAX = 16 };
+enum { WRITES_MAX = 16, RECENT = 6 };
 
 /* An active key. */
 struct slot {
@@ -23,6 +23,7 @@ struct slot {
 struct store {
 	struct slot *slot;
 	int64_t keys, values;
+	size_t recent[RECENT], acknowledged;    /* the slots of the last acknowledged writes; the number of all */
 	uint32_t *writer;               /* transactions: by value, the node that was asked to write it */
 	size_t writer_room;
 	/* Reads that could have returned a write, and whether one did: of another transaction; of another node. */
@@ -48,13 +49,16 @@ static void close_store(void *self)
 	free(s);
 }
 
-/* Chooses one of the active keys, and counts the write if `writes`. */
-static const struct slot *draw_slot(struct maelstrom *m, bool writes)
+/*
+ * Chooses one of the active keys, and counts the write if `writes`. Later writes soon hide a lost write to a contended
+ * key. With `spread`, a write therefore goes to any key, and a read to the key of a recent write.
+ */
+static const struct slot *draw_slot(struct maelstrom *m, bool writes, bool spread)
 {
 	struct store *s = m->self;
-	size_t i = 0;
+	size_t i = !spread ? 0 : writes ? maelstrom_draw(m, m->options.keys) : s->recent[maelstrom_draw(m, RECENT)];
 
-	while (i + 1 < m->options.keys && maelstrom_draw(m, 2))
+	while (!spread && i + 1 < m->options.keys && maelstrom_draw(m, 2))
 		i++;
 	if (writes && s->slot[i].writes++ == WRITES_MAX)
 		s->slot[i] = (struct slot){ .key = s->keys++, .writes = 1, .written = -1, .before = -1 };
@@ -72,10 +76,11 @@ static struct slot *slot_of(const struct maelstrom *m, int64_t key)
 	return NULL;
 }
 
-static void acknowledge(struct slot *slot, int64_t value)
+static void acknowledge(struct store *s, struct slot *slot, int64_t value)
 {
 	if (!slot)
 		return;
+	s->recent[s->acknowledged++ % RECENT] = (size_t)(slot - s->slot);
 	slot->before = slot->written;
 	slot->written = value;
 }
@@ -93,7 +98,7 @@ static void draw_lin_kv(struct maelstrom *m, struct op *op)
 	const struct slot *slot;
 
 	op->f = f[maelstrom_draw(m, 4)];
-	slot = draw_slot(m, *op->f != 'r');
+	slot = draw_slot(m, *op->f != 'r', maelstrom_draw(m, 4));
 	op->new_key = slot->written < 0;
 	if (*op->f == 'c' && op->new_key && maelstrom_draw(m, 2))
 		op->f = "write";
@@ -126,7 +131,7 @@ static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct 
 	struct wire_value value;
 
 	if (*op->f != 'r') {
-		acknowledge(slot_of(m, op->key), op->value);
+		acknowledge(m->self, slot_of(m, op->key), op->value);
 		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
@@ -154,7 +159,7 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 	buf_puts(&op->asked, "\"value\":[");
 	for (uint64_t i = 0; i < count; i++) {
 		bool writes = maelstrom_draw(m, 2);
-		int64_t key = draw_slot(m, writes)->key;
+		int64_t key = draw_slot(m, writes, false)->key;
 
 		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "",
 			   !writes ? "r"
@@ -256,7 +261,7 @@ static const char *take_micro(struct maelstrom *m, const struct op *op, struct w
 	if (!wire_i64(&a[2], &value))
 		rule = take_read(m, op, slot_of(m, key), &b[2]);
 	else if (canon_equal(a[2].json, b[2].json))
-		acknowledge(slot_of(m, key), value);
+		acknowledge(m->self, slot_of(m, key), value);
 	else
 		return "the written values must be those of the request";
 	buf_printf(answered, "[%.*s,%jd,", (int)a[0].json.len, a[0].json.p, (intmax_t)key);

@@ -224,7 +224,7 @@ static enum move draw_move(struct chain *c, unsigned among)
 /* `faulty`: an earlier fault stays in force. A second cut would then only leave the nodes unconnected. */
 static struct step draw_step(struct chain *c, bool faulty)
 {
-	struct step s = { .at_hub = true, .replies = 2U << roll(c, 3), .patience = 8 };
+	struct step s = { .at_hub = true, .replies = 3U << roll(c, 3), .patience = 8 };
 	uint64_t end = roll(c, 4);
 
 	if (c->style == CHASE) {
