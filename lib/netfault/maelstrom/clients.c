@@ -29,7 +29,9 @@ struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 		m->client[i].process = m->processes++;
 	}
 	m->since_ns = m->late_ns = NEVER;
-	m->self = m->workload->open ? m->workload->open(m) : NULL;
+	m->self = must_calloc(1, m->workload->self_bytes);
+	if (m->workload->open)
+		m->workload->open(m);
 	return m;
 }
 
@@ -38,7 +40,8 @@ void maelstrom_free(struct maelstrom *m)
 	if (!m)
 		return;
 	if (m->workload->close)
-		m->workload->close(m->self);
+		m->workload->close(m);
+	free(m->self);
 	for (uint32_t i = 0; i < m->clients; i++)
 		buf_release(&m->client[i].asked);
 	free(m->client);
@@ -83,7 +86,10 @@ static void record(struct maelstrom *m, struct op *op, enum history_line_type ty
 	m->ended_ns[op->line] = m->ended_ns[m->lines] = type == HISTORY_LINE_INVOKE ? NEVER : m->now_ns;
 	history_line_begin(&m->history, op->process, type);
 	buf_printf(&m->history, "\"f\":\"%s\",", op->f);
-	buf_add(&m->history, members->at, members->len);
+	if (members->len)
+		buf_add(&m->history, members->at, members->len);
+	else
+		buf_puts(&m->history, "\"value\":null");
 	if (code >= 0)
 		history_line_code(&m->history, (uint64_t)code);
 	buf_printf(&m->history, ",\"client\":\"%s%td\",\"node\":", client_name, op - m->client + 1);
@@ -153,7 +159,7 @@ static void stop_asking(struct maelstrom *m, struct op *op)
 static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answered)
 {
 	stop_asking(m, op);
-	record(m, op, HISTORY_LINE_OK, answered, -1);
+	record(m, op, HISTORY_LINE_OK, answered->len ? answered : &op->asked, -1);
 	if (op->last) {
 		op->has_read = true;
 		op->free_ns = m->now_ns + again_ns;
@@ -282,18 +288,18 @@ static void take_result(struct maelstrom *m, uint32_t client, const struct wire_
 
 	op->more = false;
 	rule = is_ok(op, line->type) ? m->workload->take(m, op, line, &answered) : wrong_type;
-	if (!rule)
-		count_served(m, op, line);
 	if (rule) {
 		maelstrom_trouble(m, op, line, rule);
 		maelstrom_warn(m, "invalid reply", "the outcome of a '%s' request is unknown because %s", op->kind->f,
 			       op->kind->error);
 		end_without(m, op, true, -1);
-	} else if (op->more) {
-		op->step++;
-		maelstrom_ask(m, client, false);
 	} else {
-		end_ok(m, op, &answered);
+		count_served(m, op, line);
+		op->step++;
+		if (op->more)
+			maelstrom_ask(m, client, false);
+		else
+			end_ok(m, op, &answered);
 	}
 	buf_release(&answered);
 }

@@ -18,12 +18,6 @@ struct counter {
 	int64_t unknown_down;           /* the sum of the negative ones among them */
 };
 
-static void *open_counter(struct maelstrom *m)
-{
-	(void)m;
-	return must_calloc(1, sizeof(struct counter));
-}
-
 /* `sign` is 1 when the addition is requested, and -1 when it fails. */
 static void count(struct counter *c, int64_t delta, int sign)
 {
@@ -36,10 +30,8 @@ static void draw(struct maelstrom *m, struct op *op)
 
 	op->f = op->last || maelstrom_draw(m, 2) ? "read" : "add";
 	op->value = (int64_t)maelstrom_draw(m, falls ? 2 * DELTA_MAX : DELTA_MAX) - (falls ? DELTA_MAX : 0);
-	if (is_read(op)) {
-		buf_puts(&op->asked, "\"value\":null");
+	if (is_read(op))
 		return;
-	}
 	count(m->self, op->value, 1);
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
 }
@@ -60,7 +52,6 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 
 	if (!is_read(op)) {
 		c->sum += op->value;
-		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
 	value = maelstrom_result(op, line, "value");
@@ -176,10 +167,10 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 }
 
 const struct maelstrom_workload maelstrom_g_counter = {
-	.name = "g-counter", .open = open_counter, .close = free, .draw = draw, .ask = ask, .take = take, .lose = lose,
-	.judge = judge, .last = true,
+	.name = "g-counter", .self_bytes = sizeof(struct counter), .draw = draw, .ask = ask, .take = take,
+	.lose = lose, .judge = judge, .last = true,
 };
 const struct maelstrom_workload maelstrom_pn_counter = {
-	.name = "pn-counter", .open = open_counter, .close = free, .draw = draw, .ask = ask, .take = take, .lose = lose,
-	.judge = judge, .last = true,
+	.name = "pn-counter", .self_bytes = sizeof(struct counter), .draw = draw, .ask = ask, .take = take,
+	.lose = lose, .judge = judge, .last = true,
 };

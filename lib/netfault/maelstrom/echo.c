@@ -28,8 +28,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	if (!wire_is(&echo, sent))
 		maelstrom_wrong(m, "wrong echo", LINES(op->line), "%s replied %.*s to \"%s\"", node_of(m, op),
 				SHOWN(echo.json), sent);
-	buf_puts(answered, "\"value\":");
-	buf_add(answered, echo.json.p, echo.json.len);
+	buf_printf(answered, "\"value\":%.*s", WHOLE(echo.json));
 	return NULL;
 }
 

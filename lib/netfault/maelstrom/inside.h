@@ -86,20 +86,18 @@ struct maelstrom {
 
 struct maelstrom_workload {
 	const char *name;
-	void *(*open)(struct maelstrom *);      /* or NULL */
-	void (*close)(void *self);
+	size_t self_bytes;                      /* the size of its state, which starts as zeros */
+	void (*open)(struct maelstrom *), (*close)(struct maelstrom *);         /* each may be NULL */
 	/* Like `ask`, for each node's setup message. May be NULL. */
 	const char *(*tell)(struct maelstrom *, struct buf *body);
-	/*
-	 * Generates a client's next operation: sets f, the workload's fields and `asked`. With op->last, a final read.
-	 */
+	/* Generates the next operation, or a final read: sets f, its own fields and, unless the value is null, `asked`. */
 	void (*draw)(struct maelstrom *, struct op *);
 	/* Returns the request's type, a constant. Writes its other fields, each after a comma, without msg_id. */
 	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);
 	/*
-	 * Handles a reply of the expected type, such as `read_ok`, and adds the fields of the history's completion line
-	 * to `answered`. Returns NULL, or the rule that an invalid reply breaks, which leaves the outcome unknown.
-	 * Setting op->more continues with the next step.
+	 * Handles a reply of the expected type, such as `read_ok`. Writes the fields of the history's completion line to
+	 * `answered`, unless they are those of `asked`. Returns NULL, or the rule that an invalid reply breaks, which
+	 * leaves the outcome unknown. Setting op->more continues with the next step.
 	 */
 	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
 	/* Called when an operation fails or its outcome is unknown. May be NULL. */
@@ -119,6 +117,12 @@ static inline uint64_t maelstrom_draw(struct maelstrom *m, uint64_t bound)
 static inline bool is_read(const struct op *op)
 {
 	return !strcmp(op->f, "read");
+}
+
+/* Returns the value in `asked`, which must have no other field. */
+static inline struct wire_text asked_value(const struct op *op)
+{
+	return (struct wire_text){ op->asked.at + strlen("\"value\":"), op->asked.len - strlen("\"value\":") };
 }
 
 /* Generates the client's next operation, or with `last` its final read, and sends the first request. */
@@ -156,7 +160,8 @@ static inline const char *node_of(const struct maelstrom *m, const struct op *op
 	return m->options.node[op->node];
 }
 
-/* For %.*s: the start of a value from a node. */
+/* For %.*s: all of a text, and the start of a value from a node. */
+#define WHOLE(text) (int)(text).len, (text).p
 #define SHOWN(text) (int)utf8_prefix((text).p, (text).len, 60), (text).p
 
 extern const struct maelstrom_workload maelstrom_echo, maelstrom_unique_ids, maelstrom_broadcast, maelstrom_g_set, maelstrom_g_counter,

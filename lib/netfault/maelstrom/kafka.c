@@ -18,30 +18,27 @@ enum {
 	ASSIGNED_MAX = 4,               /* logs that a client subscribes to */
 };
 
-static void *open_kafka(struct maelstrom *m)
+static void open_kafka(struct maelstrom *m)
 {
-	struct kafka *k = must_calloc(1, sizeof(*k));
+	struct kafka *k = m->self;
 
 	k->open = must_calloc(m->options.keys, sizeof(*k->open));
 	k->reader = must_calloc(m->clients, sizeof(*k->reader));
-	k->readers = m->clients;
 	for (uint64_t i = 0; i < m->options.keys; i++)
 		k->open[i] = kafka_log(k);
-	return k;
 }
 
-static void close_kafka(void *self)
+static void close_kafka(struct maelstrom *m)
 {
-	struct kafka *k = self;
+	struct kafka *k = m->self;
 
-	for (size_t i = 0; i < k->readers; i++)
+	for (size_t i = 0; i < m->clients; i++)
 		free(k->reader[i].place);
 	free(k->reader);
 	free(k->message);
 	free(k->gap);
 	free(k->log);
 	free(k->open);
-	free(k);
 }
 
 static struct reader *reader_of(struct maelstrom *m, const struct op *op)
@@ -133,22 +130,13 @@ static void draw(struct maelstrom *m, struct op *op)
 
 /* --- Requests --- */
 
-/* A final read leaves out the logs that have no known message. */
-static void ask_poll(const struct kafka *k, const struct reader *r, struct buf *body)
+static bool commits(const struct op *op)
 {
-	const char *comma = "";
-
-	buf_puts(body, ",\"offsets\":{");
-	for (size_t i = 0; i < r->places; i++) {
-		if (r->last && !k->log[i].end)
-			continue;
-		buf_printf(body, "%s\"%jd\":%jd", comma, (intmax_t)r->place[i].log, (intmax_t)r->place[i].next);
-		comma = ",";
-	}
-	buf_putc(body, '}');
+	return op->step && !op->last;
 }
 
-static void ask_commit(struct kafka *k, const struct reader *r, struct buf *body)
+/* A commit has the logs that its poll advanced. A final read leaves out the logs that have no known message. */
+static void put_offsets(struct kafka *k, const struct reader *r, bool commit, struct buf *body)
 {
 	const char *comma = "";
 
@@ -156,11 +144,11 @@ static void ask_commit(struct kafka *k, const struct reader *r, struct buf *body
 	for (size_t i = 0; i < r->places; i++) {
 		const struct place *p = &r->place[i];
 
-		if (!p->moved)
+		if (commit ? !p->moved : r->last && !k->log[i].end)
 			continue;
-		buf_printf(body, "%s\"%jd\":%jd", comma, (intmax_t)p->log, (intmax_t)p->next - 1);
+		buf_printf(body, "%s\"%jd\":%jd", comma, (intmax_t)p->log, (intmax_t)p->next - commit);
 		comma = ",";
-		if (p->next > k->log[p->log].committed)
+		if (commit && p->next > k->log[p->log].committed)
 			k->log[p->log].committed = p->next;
 	}
 	buf_putc(body, '}');
@@ -168,21 +156,15 @@ static void ask_commit(struct kafka *k, const struct reader *r, struct buf *body
 
 static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
 {
-	const size_t value = sizeof("\"value\":") - 1;
-
 	if (*op->f == 's') {
 		buf_printf(body, ",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
 	} else if (*op->f == 'a') {
-		buf_puts(body, ",\"keys\":");
-		buf_add(body, op->asked.at + value, op->asked.len - value);
+		buf_printf(body, ",\"keys\":%.*s", WHOLE(asked_value(op)));
 		return "list_committed_offsets";
-	} else if (op->last || !op->step) {
-		ask_poll(m->self, reader_of(m, op), body);
 	} else {
-		ask_commit(m->self, reader_of(m, op), body);
-		return "commit_offsets";
+		put_offsets(m->self, reader_of(m, op), commits(op), body);
 	}
-	return op->f;
+	return commits(op) ? "commit_offsets" : op->f;
 }
 
 /* --- Replies --- */
@@ -194,7 +176,7 @@ static const char *take_send(struct maelstrom *m, struct op *op, const struct wi
 
 	if (!wire_u64(&member, &offset))
 		return "offset must be a non-negative integer";
-	kafka_acknowledge(m, op, (int64_t)offset);
+	kafka_place(m, op, op->value, (int64_t)offset);
 	buf_printf(answered, "\"value\":[[\"send\",\"%jd\",[%ju,%jd]]]", (intmax_t)op->key, (uintmax_t)offset, (intmax_t)op->value);
 	return NULL;
 }
@@ -208,7 +190,7 @@ static bool walk_map(struct wire_walk *walk, struct wire_value *map)
 }
 
 /* Nodes report "no commit" in several ways: a missing key, null, 0 or -1. */
-static const char *take_assign(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
+static const char *take_assign(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
 	struct wire_value offsets = maelstrom_result(op, line, "offsets"), value;
 	struct reader *r = reader_of(m, op);
@@ -230,7 +212,6 @@ static const char *take_assign(struct maelstrom *m, struct op *op, const struct 
 	}
 	for (size_t i = 0; i < r->places; i++)
 		k->chances += k->log[r->place[i].log].kept;
-	buf_add(answered, op->asked.at, op->asked.len);
 	return NULL;
 }
 
@@ -294,33 +275,23 @@ static const char *take_poll(struct maelstrom *m, struct op *op, const struct wi
 		buf_clear(&op->asked, SIZE_MAX);
 		buf_puts(&op->asked, "\"value\":[[\"poll\",");
 	}
-	buf_add(&op->asked, msgs.json.p, msgs.json.len);
-	buf_puts(&op->asked, "]]");
+	buf_printf(&op->asked, "%.*s]]", WHOLE(msgs.json));
 	continue_poll(m, op);
 	return NULL;
 }
 
-static void take_commit(struct kafka *k, const struct reader *r)
-{
-	for (size_t i = 0; i < r->places; i++)
-		k->log[r->place[i].log].kept |= r->place[i].moved && r->place[i].next - 1 > 1;
-}
-
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	const char *rule = NULL;
+	const struct reader *r = reader_of(m, op);
+	struct kafka *k = m->self;
 
 	if (*op->f == 's')
 		return take_send(m, op, line, answered);
-	if (*op->f == 'a')
-		return take_assign(m, op, line, answered);
-	if (op->last || !op->step)
-		rule = take_poll(m, op, line);
-	else
-		take_commit(m->self, reader_of(m, op));
-	if (!rule && !op->more)
-		buf_add(answered, op->asked.at, op->asked.len);
-	return rule;
+	if (!commits(op))
+		return *op->f == 'a' ? take_assign(m, op, line) : take_poll(m, op, line);
+	for (size_t i = 0; i < r->places; i++)
+		k->log[r->place[i].log].kept |= r->place[i].moved && r->place[i].next - 1 > 1;
+	return NULL;
 }
 
 /* After an unknown outcome the client is a new process, which has no logs. After a failed assign, it polls from 0. */
@@ -335,6 +306,6 @@ static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
 }
 
 const struct maelstrom_workload maelstrom_kafka = {
-	.name = "kafka", .open = open_kafka, .close = close_kafka, .draw = draw, .ask = ask, .take = take, .lose = lose, .judge = kafka_judge,
-	.last = true,
+	.name = "kafka", .self_bytes = sizeof(struct kafka), .open = open_kafka, .close = close_kafka, .draw = draw,
+	.ask = ask, .take = take, .lose = lose, .judge = kafka_judge, .last = true,
 };

@@ -13,7 +13,7 @@ struct kafka_message {
 	uint64_t process;               /* the sender */
 	uint64_t sent, placed, seen;    /* invoke lines, or 0: the send; the first to show the offset; the first poll */
 	int64_t older;                  /* the previous message that was sent to this log, or 0 */
-	bool acknowledged, failed;
+	bool failed;
 };
 
 /* A node has moved a client from offset `after` directly to offset `before`, in a poll or by a committed offset. */
@@ -52,7 +52,6 @@ struct kafka {
 	size_t logs, log_room;
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
-	size_t readers;
 	uint64_t chances;               /* how often the committed offset of a log with `kept` was requested */
 	bool listed;                    /* a list has had a commit */
 };
@@ -61,7 +60,8 @@ struct kafka {
 int64_t kafka_log(struct kafka *);
 int64_t kafka_message(struct maelstrom *, const struct op *);
 
-void kafka_acknowledge(struct maelstrom *, const struct op *, int64_t offset);
+/* Records the offset at which a send or a poll has shown a message. */
+void kafka_place(struct maelstrom *, const struct op *, int64_t value, int64_t offset);
 /* Records a message that a poll returned, and advances the position. */
 void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t offset,
 		const struct wire_value *message);

@@ -24,9 +24,11 @@ int64_t kafka_message(struct maelstrom *m, const struct op *op)
 	return k->log[op->key].newest = (int64_t)++k->messages;
 }
 
-static void place_message(struct maelstrom *m, const struct op *op, struct kafka_message *message, int64_t offset)
+void kafka_place(struct maelstrom *m, const struct op *op, int64_t value, int64_t offset)
 {
-	struct kafka_log *log = &((struct kafka *)m->self)->log[message->log];
+	struct kafka *k = m->self;
+	struct kafka_message *message = &k->message[value - 1];
+	struct kafka_log *log = &k->log[message->log];
 
 	if (!op->last && offset >= log->end)
 		log->end = offset + 1;
@@ -38,14 +40,6 @@ static void place_message(struct maelstrom *m, const struct op *op, struct kafka
 				"message %jd is at offsets %jd and %jd of log %jd", (intmax_t)message->value,
 				(intmax_t)message->offset, (intmax_t)offset, (intmax_t)message->log);
 	}
-}
-
-void kafka_acknowledge(struct maelstrom *m, const struct op *op, int64_t offset)
-{
-	struct kafka_message *message = &((struct kafka *)m->self)->message[op->value - 1];
-
-	message->acknowledged = true;
-	place_message(m, op, message, offset);
 }
 
 static void add_gap(struct kafka *k, const struct op *op, int64_t log, int64_t next, int64_t offset)
@@ -81,7 +75,7 @@ void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, i
 	}
 	message = &k->message[number - 1];
 	message->seen = message->seen ? message->seen : op->line;
-	place_message(m, op, message, offset);
+	kafka_place(m, op, message->value, offset);
 }
 
 /* An offset may be too low, since the client then reads messages again. It must not pass an uncommitted message. */
@@ -174,7 +168,7 @@ static bool check_end(struct maelstrom *m, int64_t log)
 	if (missing)
 		maelstrom_wrong(m, "lost write", LINES(missing->sent, missing->placed, m->client[best].line),
 				"message %jd was %s at offset %jd of log %jd, but no final poll returned it",
-				(intmax_t)missing->value, missing->acknowledged ? "acknowledged" : "read",
+				(intmax_t)missing->value, missing->placed == missing->sent ? "acknowledged" : "read",
 				(intmax_t)missing->offset, (intmax_t)log);
 	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd",
 		       m->options.node[worst], (intmax_t)k->log[log].end - 1, (intmax_t)log);

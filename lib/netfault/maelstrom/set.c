@@ -27,18 +27,9 @@ struct set {
 	uint32_t reads;
 };
 
-static void *open_set(struct maelstrom *m)
+static void close_set(struct maelstrom *m)
 {
-	(void)m;
-	return must_calloc(1, sizeof(struct set));
-}
-
-static void close_set(void *self)
-{
-	struct set *s = self;
-
-	free(s->element);
-	free(s);
+	free(((struct set *)m->self)->element);
 }
 
 static void draw(struct maelstrom *m, struct op *op)
@@ -46,10 +37,8 @@ static void draw(struct maelstrom *m, struct op *op)
 	struct set *s = m->self;
 
 	op->f = "read";
-	if (op->last || maelstrom_draw(m, 2)) {
-		buf_puts(&op->asked, "\"value\":null");
+	if (op->last || maelstrom_draw(m, 2))
 		return;
-	}
 	op->f = m->workload == &maelstrom_broadcast ? "broadcast" : "add";
 	op->value = (int64_t)s->count;
 	MUST_RESERVE(s->element, s->room, s->count + 1);
@@ -138,7 +127,6 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 
 	if (!is_read(op)) {
 		know(m, op, &s->element[op->value]);
-		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
 	list = maelstrom_result(op, line, broadcasts ? "messages" : "value");
@@ -147,8 +135,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	if (list.kind != WIRE_OTHER || *list.json.p != '[')
 		return broadcasts ? "messages must be a list" : "value must be a list";
 	take_read(m, op, list.json);
-	buf_puts(answered, "\"value\":");
-	buf_add(answered, list.json.p, list.json.len);
+	buf_printf(answered, "\"value\":%.*s", WHOLE(list.json));
 	return NULL;
 }
 
@@ -258,10 +245,10 @@ static const char *tell(struct maelstrom *m, struct buf *body)
 }
 
 const struct maelstrom_workload maelstrom_g_set = {
-	.name = "g-set", .open = open_set, .close = close_set, .draw = draw, .ask = ask, .take = take, .lose = lose, .judge = judge,
-	.delay = delay, .last = true,
+	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .draw = draw, .ask = ask, .take = take,
+	.lose = lose, .judge = judge, .delay = delay, .last = true,
 };
 const struct maelstrom_workload maelstrom_broadcast = {
-	.name = "broadcast", .open = open_set, .close = close_set, .tell = tell, .draw = draw, .ask = ask, .take = take, .lose = lose,
-	.judge = judge, .delay = delay, .last = true,
+	.name = "broadcast", .self_bytes = sizeof(struct set), .close = close_set, .tell = tell, .draw = draw,
+	.ask = ask, .take = take, .lose = lose, .judge = judge, .delay = delay, .last = true,
 };

@@ -1,9 +1,9 @@
 /*
  * stores: the lin-kv, txn-list-append and txn-rw-register workloads, whose histories lincheck checks.
  *
- * A key gets each value once, so a read identifies its write. As in Maelstrom, half of the operations use the first
- * key, a quarter the second, and so on: some keys are contended and others are rarely used. A key is replaced after
- * WRITES_MAX writes, which keeps lists short.
+ * A key gets each value once, so a read identifies its write. Unless they are spread, half of the operations use the
+ * first key, a quarter the second, and so on, as in Maelstrom: some keys are contended and others are rarely used. A
+ * key is replaced after WRITES_MAX writes, which keeps lists short.
  */
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
@@ -30,23 +30,21 @@ struct store {
 	struct { uint64_t chances; bool seen; } kept, replicated;
 };
 
-static void *open_store(struct maelstrom *m)
+static void open_store(struct maelstrom *m)
 {
-	struct store *s = must_calloc(1, sizeof(*s));
+	struct store *s = m->self;
 
 	s->slot = must_calloc(m->options.keys, sizeof(*s->slot));
 	for (uint64_t i = 0; i < m->options.keys; i++)
 		s->slot[i] = (struct slot){ .key = s->keys++, .written = -1, .before = -1 };
-	return s;
 }
 
-static void close_store(void *self)
+static void close_store(struct maelstrom *m)
 {
-	struct store *s = self;
+	struct store *s = m->self;
 
 	free(s->slot);
 	free(s->writer);
-	free(s);
 }
 
 /*
@@ -132,15 +130,13 @@ static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct 
 
 	if (*op->f != 'r') {
 		acknowledge(m->self, slot_of(m, op->key), op->value);
-		buf_add(answered, op->asked.at, op->asked.len);
 		return NULL;
 	}
 	value = maelstrom_result(op, line, "value");
 	if (value.kind == WIRE_ABSENT)
 		return "the value field is missing";
 	s->kept.seen |= !wire_null(&value);
-	buf_printf(answered, "\"key\":%jd,\"value\":", (intmax_t)op->key);
-	buf_add(answered, value.json.p, value.json.len);
+	buf_printf(answered, "\"key\":%jd,\"value\":%.*s", (intmax_t)op->key, WHOLE(value.json));
 	return NULL;
 }
 
@@ -149,7 +145,7 @@ static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct 
 /* The transaction writes the values after op->from, up to op->value. */
 static void draw_txn(struct maelstrom *m, struct op *op)
 {
-	bool lists = m->workload == &maelstrom_txn_list_append;
+	const char *write = m->workload == &maelstrom_txn_list_append ? "append" : "w";
 	struct store *s = m->self;
 	uint64_t count = 1 + maelstrom_draw(m, m->options.txn_ops);
 
@@ -161,11 +157,7 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 		bool writes = maelstrom_draw(m, 2);
 		int64_t key = draw_slot(m, writes, false)->key;
 
-		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "",
-			   !writes ? "r"
-			   : lists ? "append"
-				   : "w",
-			   (intmax_t)key);
+		buf_printf(&op->asked, "%s[\"%s\",%jd,", i ? "," : "", writes ? write : "r", (intmax_t)key);
 		if (writes) {
 			s->writer[++s->values] = op->node;
 			buf_printf(&op->asked, "%jd]", (intmax_t)s->values);
@@ -179,11 +171,8 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 
 static const char *ask_txn(struct maelstrom *m, const struct op *op, struct buf *body)
 {
-	const size_t name = sizeof("\"value\":") - 1;
-
 	(void)m;
-	buf_puts(body, ",\"txn\":");
-	buf_add(body, op->asked.at + name, op->asked.len - name);
+	buf_printf(body, ",\"txn\":%.*s", WHOLE(asked_value(op)));
 	return op->f;
 }
 
@@ -264,20 +253,17 @@ static const char *take_micro(struct maelstrom *m, const struct op *op, struct w
 		acknowledge(m->self, slot_of(m, key), value);
 	else
 		return "the written values must be those of the request";
-	buf_printf(answered, "[%.*s,%jd,", (int)a[0].json.len, a[0].json.p, (intmax_t)key);
-	buf_add(answered, b[2].json.p, b[2].json.len);
-	buf_putc(answered, ']');
+	buf_printf(answered, "[%.*s,%jd,%.*s]", WHOLE(a[0].json), (intmax_t)key, WHOLE(b[2].json));
 	return rule;
 }
 
 static const char *take_txn(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
-	const size_t name = sizeof("\"value\":") - 1;
 	struct wire_value txn = maelstrom_result(op, line, "txn"), a, b;
 	struct wire_walk asked, done;
 	const char *rule = NULL;
 
-	wire_walk_init(&asked, (struct wire_text){ .p = op->asked.at + name, .len = op->asked.len - name });
+	wire_walk_init(&asked, asked_value(op));
 	if (txn.kind != WIRE_OTHER || !wire_walk_init(&done, txn.json))
 		return "txn must be a list of operations";
 	buf_puts(answered, "\"value\":[");
@@ -293,11 +279,13 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 /* --- The verdict --- */
 
-static enum maelstrom_verdict by_history(struct maelstrom *m, struct buf *why)
+static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
 	const uint64_t replicates_ns = 1000000000;      /* a correct store may need this long */
 	const struct store *s = m->self;
 
+	if (!s->kept.seen && m->workload == &maelstrom_lin_kv && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
+		maelstrom_warn(m, "vacuous pass", "no read returned a value; the store may forget everything");
 	if (!s->kept.seen && s->kept.chances >= CHANCES_MIN)
 		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads "
 			       "followed one; the store may forget everything", (uintmax_t)s->kept.chances);
@@ -309,23 +297,14 @@ static enum maelstrom_verdict by_history(struct maelstrom *m, struct buf *why)
 	return MAELSTROM_BY_HISTORY;
 }
 
-static enum maelstrom_verdict judge_lin_kv(struct maelstrom *m, struct buf *why)
-{
-	const struct store *s = m->self;
-
-	(void)why;
-	if (!s->kept.seen && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
-		maelstrom_warn(m, "vacuous pass", "no read returned a value; the store may forget everything");
-	return MAELSTROM_BY_HISTORY;
-}
+#define STORE .self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge
 
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", .open = open_store, .close = close_store, .draw = draw_lin_kv, .ask = ask_lin_kv,
-	.take = take_lin_kv, .judge = judge_lin_kv,
+	.name = "lin-kv", STORE, .draw = draw_lin_kv, .ask = ask_lin_kv, .take = take_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
-	.name = "txn-list-append", .open = open_store, .close = close_store, .draw = draw_txn, .ask = ask_txn, .take = take_txn, .judge = by_history,
+	.name = "txn-list-append", STORE, .draw = draw_txn, .ask = ask_txn, .take = take_txn,
 };
 const struct maelstrom_workload maelstrom_txn_rw_register = {
-	.name = "txn-rw-register", .open = open_store, .close = close_store, .draw = draw_txn, .ask = ask_txn, .take = take_txn, .judge = by_history,
+	.name = "txn-rw-register", STORE, .draw = draw_txn, .ask = ask_txn, .take = take_txn,
 };

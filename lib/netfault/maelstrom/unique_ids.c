@@ -4,22 +4,16 @@
 
 #include <jansson.h>
 
-static void *open_ids(struct maelstrom *m)
+/* The state maps each id, in canonical form, to the invoke line and the node of its first reply. */
+static void close_ids(struct maelstrom *m)
 {
-	(void)m;
-	return json_object();
-}
-
-static void close_ids(void *self)
-{
-	json_decref(self);
+	json_decref(*(json_t **)m->self);
 }
 
 static void draw(struct maelstrom *m, struct op *op)
 {
 	(void)m;
 	op->f = "generate";
-	buf_puts(&op->asked, "\"value\":null");
 }
 
 static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
@@ -29,27 +23,27 @@ static const char *ask(struct maelstrom *m, const struct op *op, struct buf *bod
 	return op->f;
 }
 
-/* The state maps each id, in canonical form, to the invoke line and the node of its first reply. */
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
 	struct wire_value id = maelstrom_result(op, line, "id");
 	uint64_t nodes = m->options.nodes, first;
 	struct buf text = { 0 };
+	json_t **ids = m->self;
 
 	if (id.kind == WIRE_ABSENT)
 		return "the id field is missing";
+	*ids = *ids ? *ids : json_object();
 	canon_add(&text, id.json);
 	buf_putc(&text, '\0');
-	first = (uint64_t)json_integer_value(json_object_get(m->self, text.at));
+	first = (uint64_t)json_integer_value(json_object_get(*ids, text.at));
 	if (first)
 		maelstrom_wrong(m, "duplicate id", LINES(first / nodes, op->line),
 				"%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
 				m->options.node[first % nodes]);
 	else
-		json_object_set_new(m->self, text.at, json_integer((json_int_t)(op->line * nodes + op->node)));
+		json_object_set_new(*ids, text.at, json_integer((json_int_t)(op->line * nodes + op->node)));
 	buf_release(&text);
-	buf_puts(answered, "\"value\":");
-	buf_add(answered, id.json.p, id.json.len);
+	buf_printf(answered, "\"value\":%.*s", WHOLE(id.json));
 	return NULL;
 }
 
@@ -60,5 +54,6 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 }
 
 const struct maelstrom_workload maelstrom_unique_ids = {
-	.name = "unique-ids", .open = open_ids, .close = close_ids, .draw = draw, .ask = ask, .take = take, .judge = judge,
+	.name = "unique-ids", .self_bytes = sizeof(json_t *), .close = close_ids, .draw = draw, .ask = ask,
+	.take = take, .judge = judge,
 };
