@@ -84,9 +84,9 @@ answers() {
 }
 
 @test "an answer that is none of what was asked is told with what was expected" {
-	answers 'done.pop()' 'txn has fewer operations than the request'
-	answers 'done.append(done[0])' 'txn has more operations than the request'
-	answers 'done[0][1] += 1' 'the functions and keys must be those of the request'
+	answers 'done.pop()' 'txn has fewer operations than the request' 'wrong transaction: '
+	answers 'done.append(done[0])' 'txn has more operations than the request' 'wrong transaction: '
+	answers 'done[0][1] += 1' 'the functions and keys must be those of the request' 'wrong transaction: '
 	answers 'done[0][2] = 10 ** 9' 'a missing key reads as null' 'garbage read: n0 returned 1000000000'
 	answers 'done[0].pop()' 'each operation must be a list of function, key and value'
 	answers 'done = None' 'txn must be a list of operations'

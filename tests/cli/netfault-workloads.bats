@@ -87,6 +87,13 @@ fails() {
 	fails echo 'if n == 7: r = None' 'unavailable: 1 of 200 requests got no echo: n0 did not reply'
 	options=(-n 1 --keep /dev/null --nemesis pause)
 	passes echo 'if n == 7: r = None'
+	fails echo 'if n == 7: del r["echo"]' 'but the echo field is missing'
+}
+
+@test "one reply that does not repeat its transaction fails the run" {
+	fails txn-list-append 'if n == 50: r["txn"].pop()' 'wrong transaction: n0 returned '
+	fails txn-rw-register 'if n > 50: r["txn"] = [[f, k, v if f == "r" else None] for f, k, v in r["txn"]]' \
+		'but the written values must be those of the request'
 }
 
 @test "a verdict names the operations that contradict each other" {
@@ -133,11 +140,14 @@ assert replies == [{"type": "write_ok", "in_reply_to": 2}, {"type": "read_ok", "
 	passes kafka 'assert b.get("msg") != 0'
 }
 
-@test "kafka accepts the first offset of a log as its committed offset" {
-	passes kafka '
-if "offset" in r: r["offset"] += 1000
-if "msgs" in r: r["msgs"] = {k: [[o + 1000, m] for o, m in logs.get(k, []) if o + 1000 >= at] for k, at in b["offsets"].items()}
-if "keys" in b: r["offsets"] = {k: committed.get(k, 1000) for k in b["keys"]}'
+@test "kafka accepts offsets of up to 63 bits, and the first offset of a log as its committed offset" {
+	local shifted='
+if "offset" in r: r["offset"] += first
+if "msgs" in r: r["msgs"] = {k: [[o + first, m] for o, m in logs.get(k, []) if o + first >= at] for k, at in b["offsets"].items()}
+if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
+	passes kafka "first = 1000$shifted"
+	passes kafka "first = 2 ** 63 - 1000$shifted"
+	fails kafka "first = 2 ** 63$shifted" 'but offset must be an integer from 0 to 2^63 - 2'
 }
 
 @test "kafka fails a node that rejects all commits, or a poll without keys" {

@@ -37,7 +37,7 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
 	uint64_t missing = m->count.failed + m->count.unknown;
 
-	if (missing && m->options.faultless)
+	if (missing && (m->options.faultless || m->kind->trouble == TROUBLE_INVALID))
 		maelstrom_unserved(m, m->kind, "%ju of %ju requests got no echo", (uintmax_t)missing,
 				   (uintmax_t)m->count.ops);
 	buf_printf(why, "%ju replies match their requests", (uintmax_t)m->count.ok);

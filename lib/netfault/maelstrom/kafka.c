@@ -169,15 +169,27 @@ static const char *ask(struct maelstrom *m, const struct op *op, struct buf *bod
 
 /* --- Replies --- */
 
+/* Offsets may be sparse, such as a clock's nanoseconds, so they can exceed the 53 bits of wire_i64. */
+static bool read_offset(const struct wire_value *value, int64_t *offset)
+{
+	char *end;
+
+	if (value->kind != WIRE_NUMBER)
+		return false;
+	*offset = strtoll(value->json.p, &end, 10);
+	return end == value->json.p + value->json.len && *offset < INT64_MAX;
+}
+
 static const char *take_send(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
 	struct wire_value member = maelstrom_result(op, line, "offset");
-	uint64_t offset;
+	int64_t offset;
 
-	if (!wire_u64(&member, &offset))
-		return "offset must be a non-negative integer";
-	kafka_place(m, op, op->value, (int64_t)offset);
-	buf_printf(answered, "\"value\":[[\"send\",\"%jd\",[%ju,%jd]]]", (intmax_t)op->key, (uintmax_t)offset, (intmax_t)op->value);
+	if (!read_offset(&member, &offset) || offset < 0)
+		return "offset must be an integer from 0 to 2^63 - 2";
+	kafka_place(m, op, op->value, offset);
+	buf_printf(answered, "\"value\":[[\"send\",\"%jd\",[%jd,%jd]]]", (intmax_t)op->key, (intmax_t)offset,
+		   (intmax_t)op->value);
 	return NULL;
 }
 
@@ -206,7 +218,7 @@ static const char *take_assign(struct maelstrom *m, struct op *op, const struct 
 		place = place_in(r, name);
 		if (!place || wire_null(&value))
 			continue;
-		if (!wire_i64(&value, &offset))
+		if (!read_offset(&value, &offset))
 			return "each offset must be an integer";
 		kafka_list(m, op, place, offset);
 	}
@@ -219,15 +231,15 @@ static bool take_pairs(struct maelstrom *m, const struct op *op, struct place *p
 {
 	struct wire_value pair, offset, message;
 	struct wire_walk pairs, walk;
-	uint64_t at;
+	int64_t at;
 
 	if (!wire_walk_init(&pairs, list))
 		return false;
 	while (wire_walk_next(&pairs, &pair)) {
-		if (!wire_walk_init(&walk, pair.json) || !wire_walk_next(&walk, &offset) || !wire_u64(&offset, &at) ||
-		    !wire_walk_next(&walk, &message) || wire_walk_next(&walk, &pair))
+		if (!wire_walk_init(&walk, pair.json) || !wire_walk_next(&walk, &offset) || !read_offset(&offset, &at) ||
+		    at < 0 || !wire_walk_next(&walk, &message) || wire_walk_next(&walk, &pair))
 			return false;
-		kafka_read(m, op, place, (int64_t)at, &message);
+		kafka_read(m, op, place, at, &message);
 	}
 	return true;
 }

@@ -234,6 +234,14 @@ static const char *take_read(struct maelstrom *m, const struct op *op, const str
 	return NULL;
 }
 
+/* A reply for another transaction fits Maelstrom's schema. As an unknown outcome, it would hide its reads. */
+static const char *differs(struct maelstrom *m, const struct op *op, struct wire_text reply, const char *rule)
+{
+	maelstrom_wrong(m, "wrong transaction", LINES(op->line), "%s returned %.*s, but %s", node_of(m, op),
+			SHOWN(reply), rule);
+	return rule;
+}
+
 /* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
 static const char *take_micro(struct maelstrom *m, const struct op *op, struct wire_text asked, struct wire_text reply,
 			      struct buf *answered)
@@ -245,14 +253,14 @@ static const char *take_micro(struct maelstrom *m, const struct op *op, struct w
 	if (!split(reply, b))
 		return "each operation must be a list of function, key and value";
 	if (!split(asked, a) || !canon_equal(a[0].json, b[0].json) || !canon_equal(a[1].json, b[1].json))
-		return "the functions and keys must be those of the request";
+		return differs(m, op, reply, "the functions and keys must be those of the request");
 	wire_i64(&a[1], &key);
 	if (!wire_i64(&a[2], &value))
 		rule = take_read(m, op, slot_of(m, key), &b[2]);
 	else if (canon_equal(a[2].json, b[2].json))
 		acknowledge(m->self, slot_of(m, key), value);
 	else
-		return "the written values must be those of the request";
+		return differs(m, op, reply, "the written values must be those of the request");
 	buf_printf(answered, "[%.*s,%jd,%.*s]", WHOLE(a[0].json), (intmax_t)key, WHOLE(b[2].json));
 	return rule;
 }
@@ -269,12 +277,14 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 	buf_puts(answered, "\"value\":[");
 	for (const char *comma = ""; !rule && wire_walk_next(&asked, &a); comma = ",") {
 		if (!wire_walk_next(&done, &b))
-			return "txn has fewer operations than the request";
+			return differs(m, op, txn.json, "txn has fewer operations than the request");
 		buf_puts(answered, comma);
 		rule = take_micro(m, op, a.json, b.json, answered);
 	}
 	buf_putc(answered, ']');
-	return !rule && wire_walk_next(&done, &b) ? "txn has more operations than the request" : rule;
+	if (!rule && wire_walk_next(&done, &b))
+		return differs(m, op, txn.json, "txn has more operations than the request");
+	return rule;
 }
 
 /* --- The verdict --- */
