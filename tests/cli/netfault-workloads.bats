@@ -167,6 +167,16 @@ if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
 	warns txn-rw-register:level=read-committed '' 'the store may not replicate'
 }
 
+@test "a store whose messages a fault holds up gets no warning, and one that sends none does" {
+	local cut=(--virtual --seed 1 --keep /dev/null -n 2 --plan plan) nodes=$BATS_TEST_DIRNAME/../fixtures/nodes
+	echo '{"at":"0s","type":"isolate","node":"n0"}' >plan
+	run -0 netfault "${cut[@]}" --workload txn-rw-register:level=read-committed,time=2s -- \
+		"$python" -BSE "$nodes/glomers/txn.py" </dev/null
+	refute_output --partial warning
+	options=(-n 2 --keep /dev/null --nemesis partition --fault-chain 3)
+	warns txn-rw-register:level=read-committed '' 'the store may not replicate'
+}
+
 @test "a register whose reads never return a value gets a warning" {
 	warns lin-kv 'if "value" in r: r = {"type": "error", "code": 11, "in_reply_to": b["msg_id"]}' 'no read returned a value'
 }

@@ -291,7 +291,9 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
-	const uint64_t replicates_ns = 1000000000;      /* a correct store may need this long */
+	/* A correct store may need this long. Faults can hold up the messages that it sends, a chain for all its length. */
+	const uint64_t second_ns = 1000000000, replicates_ns =
+		m->options.faultless || !m->count.messages ? second_ns : m->options.chained ? NEVER : 15 * second_ns;
 	const struct store *s = m->self;
 
 	if (!s->kept.seen && m->workload == &maelstrom_lin_kv && m->count.answered >= 2 * (uint64_t)CHANCES_MIN)
