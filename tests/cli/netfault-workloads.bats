@@ -191,3 +191,8 @@ if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
 	run -0 jq -rs 'map("\(.client) \(.node)") | unique[]' kept/history
 	assert_output $'c1 n0\nc2 n1'
 }
+
+@test "a node that fills its output pipe in every turn does not stall virtual time" {
+	# A stall of 0.1 s per turn would exceed the timeout of `trial`.
+	passes echo:rate=400 'send("lin-tso", {"type": "x", "pad": "x" * 70000})'
+}

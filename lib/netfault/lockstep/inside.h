@@ -70,6 +70,7 @@ struct party {
 	bool speaks;                    /* its output waits for that time */
 	bool paused;
 	bool polls;                     /* simtime has stretched its wait */
+	bool fills;                     /* it has printed enough in one turn to fill its pipe */
 	struct spin spin;
 	struct buf held;                /* records of lines that came while it was paused or busy */
 	uint64_t due_ns, number;        /* in the heap */

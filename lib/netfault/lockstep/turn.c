@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-enum { KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10 };
+enum { KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10, FILLS_BYTES = 1 << 15 };
 
 /* Returns false if the wait for a turn that began at this tick must end, because of a signal or a limit. */
 static bool goes_on(struct party *p, unsigned began)
@@ -215,6 +215,7 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 	pipe_drain(p);
 	p->wake_shown_ns = idle->wake_ns;
 	p->polls = idle->polls;
+	p->fills |= p->output.len >= FILLS_BYTES;
 	p->shown_ns = later(idle->now_ns, p->shown_ns);
 	p->busy_ns = later(clock_when(&p->clock, idle->now_ns), p->l->router.now_ns);
 	p->turn_end = p->output.len;
@@ -235,7 +236,8 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 		pipe_put(p, "", 0, line, len);
 	/* Where that fails it has ended, as is seen below. */
 	(void)!send(p->talk, &go, sizeof(go), MSG_NOSIGNAL);
-	for (bool polls = p->input.len;; polls = true) {
+	/* A blocking recv is faster, but leaves a process with a full pipe waiting until the next tick. */
+	for (bool polls = p->input.len || p->fills;; polls = true) {
 		ssize_t got;
 
 		if (polls) {

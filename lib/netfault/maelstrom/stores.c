@@ -291,7 +291,7 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 {
-	/* A correct store may need this long. Faults can hold up the messages that it sends, a chain for all its length. */
+	/* A correct store may need this long. Faults hold up its messages, and a chain may do so throughout. */
 	const uint64_t second_ns = 1000000000, replicates_ns =
 		m->options.faultless || !m->count.messages ? second_ns : m->options.chained ? NEVER : 15 * second_ns;
 	const struct store *s = m->self;
