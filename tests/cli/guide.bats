@@ -8,7 +8,6 @@ bats_load_library bats-assert
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	FAULTLINE_BIN=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
-	export FAULTLINE_BIN MAN_EXAMPLES_SECONDS=600
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
@@ -39,11 +38,12 @@ as_page() {
 		END { print "$ jobs -r; find \"$HOME\" \"$TMPDIR\" -mindepth 1 -maxdepth 1 ! -path \"${HOME%/*/*}\"" }' "$1"
 }
 
-# follow GUIDE
+# follow GUIDE: a guide may run bats, so its commands get neither the variables nor the internal programs of this bats.
 follow() {
 	mkdir -p tmp
 	as_page "$1" >"${1##*/}.page"
-	TMPDIR=$PWD/tmp "$BATS_TEST_DIRNAME/man-examples" "${1##*/}.page"
+	env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" TMPDIR="$PWD/tmp" FAULTLINE_BIN="$FAULTLINE_BIN" MAN_EXAMPLES_SECONDS=600 \
+		"$BATS_TEST_DIRNAME/man-examples" "${1##*/}.page"
 }
 
 @test "every command of every guide prints what the guide shows" {
