@@ -13,48 +13,6 @@
 
 /* --- The list --- */
 
-static void append(struct fault_forces *list, struct fault_force *f)
-{
-	f->before = list->last;
-	f->after = NULL;
-	if (list->last)
-		list->last->after = f;
-	else
-		list->first = f;
-	list->last = f;
-	list->count++;
-}
-
-static void take_out(struct fault_forces *list, struct fault_force *f)
-{
-	if (f->before)
-		f->before->after = f->after;
-	else
-		list->first = f->after;
-	if (f->after)
-		f->after->before = f->before;
-	else
-		list->last = f->before;
-	list->count--;
-}
-
-static void free_force(struct fault_force *f)
-{
-	fault_order_release(&f->order);
-	free(f);
-}
-
-void fault_forces_release(struct fault_forces *list)
-{
-	struct fault_force *next;
-
-	for (struct fault_force *f = list->first; f; f = next) {
-		next = f->after;
-		free_force(f);
-	}
-	*list = (struct fault_forces){ 0 };
-}
-
 struct fault_force *fault_force_find(const struct fault_net *net, uint64_t id)
 {
 	for (struct fault_force *f = net->forces.first; f; f = f->after)
@@ -86,8 +44,17 @@ static void drop(struct fault_net *net, struct fault_force *f)
 		net->cut_forces--;
 		net->stale_cut = true;
 	}
-	take_out(&net->forces, f);
-	free_force(f);
+	*(f->before ? &f->before->after : &net->forces.first) = f->after;
+	*(f->after ? &f->after->before : &net->forces.last) = f->before;
+	net->forces.count--;
+	fault_order_release(&f->order);
+	free(f);
+}
+
+void fault_forces_release(struct fault_net *net)
+{
+	while (net->forces.first)
+		drop(net, net->forces.first);
 }
 
 /* --- What is told --- */
@@ -168,18 +135,22 @@ static void take_over(struct fault_net *net, struct fault_force *f)
 
 /* --- Beginning --- */
 
-/* Its own where nobody has it (a replay's), else one above all that were. */
-static uint64_t choose_id(struct fault_net *net, uint64_t wanted)
+static bool is_taken(const struct fault_net *net, uint64_t id)
 {
-	if (wanted > net->last_id && wanted < FAULT_IDS)
-		return net->last_id = wanted;
-	if (wanted && wanted <= net->last_id && !fault_force_find(net, wanted))
-		return wanted;
-	return ++net->last_id;
+	return (id <= net->last_id || (id >= FAULT_OPTIONS_ID && id <= net->options_id)) && fault_force_find(net, id);
 }
 
-/* Returns a force with a copy of the order, or NULL if memory runs out. */
-static struct fault_force *new_force(struct fault_net *net, const struct fault_order *o)
+/* Returns the wanted id, as of a replay, if it is free.  Otherwise returns the next new id that is free. */
+static uint64_t choose_id(struct fault_net *net, uint64_t wanted)
+{
+	if (!wanted || wanted >= FAULT_IDS || is_taken(net, wanted))
+		for (wanted = net->last_id + 1; is_taken(net, wanted);)
+			wanted++;
+	net->last_id = wanted > net->last_id ? wanted : net->last_id;
+	return wanted;
+}
+
+struct fault_force *fault_force_new(struct fault_net *net, const struct fault_order *o, uint64_t id)
 {
 	struct fault_force *f = calloc(1, sizeof *f);
 
@@ -192,7 +163,14 @@ static struct fault_force *new_force(struct fault_net *net, const struct fault_o
 			assert(!"checked before");
 		f->pattern.open = net->options.open;
 		net->biting += !fault_settings_none(&o->settings);
+		net->version++;
 	}
+	f->order.id = id;
+	f->due.at_ns = FAULT_NEVER;
+	f->before = net->forces.last;
+	*(f->before ? &f->before->after : &net->forces.first) = f;
+	net->forces.last = f;
+	net->forces.count++;
 	return f;
 }
 
@@ -204,17 +182,14 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 	if (!o->for_ns)
 		o->for_ns = net->options.heal_after_ns;
 	if (!MEMORY_RESERVE(&net->memory, net->heap.due, net->heap.room, net->heap.count + 1) ||
-	    !(f = new_force(net, o)))
+	    !(f = fault_force_new(net, o, 0)))
 		return false;
 	f->order.id = o->id = choose_id(net, o->id);
 	f->due.number = ++net->numbers;
 	f->due.at_ns = !o->for_ns || o->for_ns > FAULT_NEVER - o->at_ns ? FAULT_NEVER : o->at_ns + o->for_ns;
 	if (f->due.at_ns != FAULT_NEVER)
 		fault_heap_add(&net->heap, &f->due);
-	append(&net->forces, f);
 	tell(net, o);
-	if (o->kind == FAULT_ORDER_LINK)
-		net->version++;
 	if (is_cut(o)) {
 		net->cut_forces++;
 		if (!net->stale_cut)
@@ -222,18 +197,6 @@ static bool begin(struct fault_net *net, struct fault_order *o)
 	}
 	take_over(net, f);
 	return true;
-}
-
-struct fault_force *fault_force_permanent(struct fault_net *net, const struct fault_order *o)
-{
-	struct fault_force *f = new_force(net, o);
-
-	if (!f)
-		return NULL;
-	f->order.id = (net->forces.last ? net->forces.last->order.id : FAULT_OPTIONS_ID) + 1;
-	f->due.at_ns = FAULT_NEVER;
-	append(&net->forces, f);
-	return f;
 }
 
 /* --- Ending --- */

@@ -101,7 +101,7 @@ struct fault_net {
 	struct index names;             /* of `name`; it has room for all nodes that there may be */
 
 	uint64_t now_ns;
-	uint64_t last_id, numbers;
+	uint64_t last_id, options_id, numbers;  /* options_id: of the last permanent order */
 	struct fault_planned *planned;
 	struct fault_heap heap;
 	struct fault_forces forces;     /* the permanent ones come first */
@@ -169,10 +169,10 @@ bool fault_carry_out(struct fault_net *, uint64_t at_ns, const struct fault_orde
 /* By its time.  False: no memory. */
 __attribute__((warn_unused_result))
 bool fault_force_ends(struct fault_net *, uint64_t at_ns, struct fault_force *);
-void fault_forces_release(struct fault_forces *);
-/* A link order of the options.  NULL: no memory. */
+void fault_forces_release(struct fault_net *);
+/* Appends a force that has a copy of the order, and no end.  Returns NULL if memory runs out. */
 __attribute__((warn_unused_result))
-struct fault_force *fault_force_permanent(struct fault_net *, const struct fault_order *);
+struct fault_force *fault_force_new(struct fault_net *, const struct fault_order *, uint64_t id);
 /* Removes a node from the faults that name it. */
 void fault_force_forget(struct fault_net *, const char *name);
 /* May no more begin? */

@@ -60,7 +60,7 @@ void fault_net_free(struct fault_net *net)
 {
 	if (!net)
 		return;
-	fault_forces_release(&net->forces);
+	fault_forces_release(net);
 	for (size_t i = 0; net->planned && i < net->options.order_count; i++)
 		fault_order_release(&net->planned[i].order);
 	for (size_t i = 0; i < net->told.count; i++)
@@ -75,7 +75,7 @@ static bool plan(struct fault_net *net, size_t i, const struct fault_order *o)
 	struct fault_planned *p = &net->planned[i];
 
 	if (o->permanent && o->kind == FAULT_ORDER_LINK)
-		return fault_force_permanent(net, o);
+		return fault_force_new(net, o, ++net->options_id);
 	if (!fault_order_copy(&p->order, o))
 		return false;
 	p->due = (struct fault_due){ .at_ns = o->at_ns, .number = i, .planned = true };
@@ -88,12 +88,11 @@ static bool set_all_links(struct fault_net *net)
 {
 	const struct fault_order all = { .kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .permanent = true,
 					 .settings = net->options.settings };
-	struct fault_force *f = all.settings.set ? fault_force_permanent(net, &all) : NULL;
+	struct fault_force *f = all.settings.set ? fault_force_new(net, &all, FAULT_OPTIONS_ID) : NULL;
 
-	if (f) {
-		f->order.id = FAULT_OPTIONS_ID;
+	net->options_id = FAULT_OPTIONS_ID;
+	if (f)
 		f->pattern.open = net->options.clients;
-	}
 	return f || !all.settings.set;
 }
 

@@ -373,15 +373,6 @@ static const struct setting {
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
-static struct wire_text without_prefix(const struct setting *s, struct wire_text text)
-{
-	size_t len = s->prefix ? strlen(s->prefix) : 0;
-
-	if (!len || text.len < len || memcmp(text.p, s->prefix, len) != 0)
-		return text;
-	return (struct wire_text){ text.p + len, text.len - len };
-}
-
 int plan_setting(struct fault_settings *out, const char *name, size_t name_len, const char *value, size_t value_len,
 		 struct plan_error *e)
 {
@@ -391,14 +382,16 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 
 	for (int i = 0; i < SETTINGS; i++) {
 		struct fault_settings s = *out;
-		struct wire_text rest = without_prefix(&settings[i], text);
+		struct wire_walk rest = { value, value + value_len };
 
 		names[i] = settings[i].name;
 		if (!wire_text_is(word, settings[i].name))
 			continue;
 		s.set |= settings[i].at ? settings[i].set : 0;
-		s.set = (s.set & ~settings[i].variant) | (rest.len < text.len ? settings[i].variant : 0);
-		if (!settings[i].read(rest, (char *)&s + settings[i].at))
+		s.set &= ~settings[i].variant;
+		if (settings[i].prefix && wire_take(&rest, settings[i].prefix, strlen(settings[i].prefix)))
+			s.set |= settings[i].variant;
+		if (!settings[i].read((struct wire_text){ rest.p, (size_t)(rest.end - rest.p) }, (char *)&s + settings[i].at))
 			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
 		*out = s;
 		return 0;
