@@ -231,3 +231,22 @@ $told"
 	run -0 jq -c 'select(.event == "fault") | [.fault.type, .at >= 2000000000]' trace
 	assert_output $'["crash",true]\n["restart",true]'
 }
+
+@test "a null msg_id or in_reply_to counts as absent, and a node's own id is replaced" {
+	cat >node.jq <<-'END'
+		if .body.type == "init" then
+			{src: .dest, dest: .src, body: {type: "init_ok", msg_id: null, in_reply_to: .body.msg_id}}
+		elif .body.type == "echo" then
+			{src: .dest, dest: "lin-kv", body: {type: "write", key: 1, value: 2, msg_id: null, in_reply_to: null}}
+		elif .body.type == "write_ok" then
+			{src: .dest, id: "mine", dest: "n1", body: {type: "gossip", id: 7, msg_id: null}}
+		else
+			{src: .dest, dest: "c1", body: {type: "echo_ok", in_reply_to: 1}}
+		end
+	END
+	run -0 --separate-stderr netfault --maelstrom -n 2 --drain 60s -- \
+		sh -c 'perl -pe "BEGIN { open SEEN, q(>seen-{id}); \$| = 1 } syswrite SEEN, \$_" | jq -c --unbuffered -f node.jq' \
+		< <(echoes n0 1)
+	assert_output "$(message n1 c1 echo_ok '"in_reply_to":1')"
+	assert_regex "$(tail -n 1 seen-n1)" '^\{"src":"n0","id":[0-9]+,"dest":"n1","body":\{"type":"gossip","id":7,"msg_id":null\}\}$'
+}

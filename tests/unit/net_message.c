@@ -72,7 +72,6 @@ static void a_node_hears_who_is_gone(void **state)
 
 static void only_an_error_that_answers_init_is_one(void **state)
 {
-	static const char *const error_names[] = { "code", "text", NULL };
 	static const struct { const char *line, *why; } cases[] = {
 		{ "{\"src\":\"n1\",\"dest\":\"net\",\"body\":{\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no \\u00e9\"}}",
 		  "no \xc3\xa9" },
@@ -81,19 +80,17 @@ static void only_an_error_that_answers_init_is_one(void **state)
 		{ "{\"src\":\"n1\",\"dest\":\"net\",\"body\":{\"type\":\"error\",\"text\":\"x\"}}", NULL },
 		{ "{\"src\":\"n1\",\"dest\":\"net\",\"body\":{\"type\":\"init_ok\",\"in_reply_to\":1}}", NULL },
 	};
-	struct wire_names *wire = wire_names_new(error_names);
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		struct wire_line line = asked(cases[i].line);
 		char text[64];
-		const char *why = net_message_init_error(wire, &line, text, sizeof(text));
+		const char *why = net_message_init_error(&line, text, sizeof(text));
 
 		assert_int_equal(!why, !cases[i].why);
 		if (why)
 			assert_string_equal(why, cases[i].why);
 	}
-	wire_names_free(wire);
 }
 
 /* --- To clients --- */

@@ -38,7 +38,7 @@ static void arrive(struct traffic *t, uint64_t now, struct run *r)
 		uint64_t at = traffic_next(t);
 
 		if (traffic_deadline(t) <= at) {
-			traffic_advance(t, traffic_deadline(t), &out);
+			traffic_advance(t, traffic_deadline(t), traffic_deadline(t), &out);
 			continue;
 		}
 		while (traffic_take(t, at, &m)) {

@@ -249,11 +249,10 @@ void client_own(struct net *n)
 {
 	int in, out, null;
 
+	accept_more(n);
 	/* A workload asks instead, and there is nobody who could be asked but through the connections of --tcp. */
-	if (n->options->workload || (!n->children && !n->peers && n->options->proxies)) {
-		accept_more(n);
+	if (n->options->workload || (!n->children && !n->peers && n->options->proxies))
 		return;
-	}
 	in = own_descriptor(STDIN_FILENO);
 	out = own_descriptor(STDOUT_FILENO);
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -264,7 +263,6 @@ void client_own(struct net *n)
 		warn("reading %slines from the terminal; ^D ends", n->peers || n->children ? "JSON " : "");
 	if (!n->peers && !n->children)
 		n->router.wire = &n->own->end;
-	accept_more(n);
 	/* The client's are the only ones: when it is over, who is at the other end knows. */
 	if (null >= 0) {
 		dup2(null, STDIN_FILENO);

@@ -11,19 +11,16 @@
 enum { KEEP_BYTES = 1 << 16 };
 
 /* True for error 11: the node cannot serve now, but another one may. */
-static bool declines(const struct router *r, const char *line, size_t len, const char *dest_end)
+static bool declines(const char *line, size_t len, const char *dest_end)
 {
 	const char *type = router_type_at(line, len, dest_end);
 	struct wire_line parsed;
-	struct wire_value value[2];
-	uint64_t code;
 
 	if (type && *type != 'e' && *type != '\\')
 		return false;
 	if (!memmem(line, len, "\"error\"", 7) || wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "error"))
 		return false;
-	wire_line_body(r->error_names, &parsed, value);
-	return wire_u64(&value[0], &code) && code == WIRE_UNAVAILABLE;
+	return wire_line_number(WIRE_NAMES("code"), &parsed) == WIRE_UNAVAILABLE;
 }
 
 /* --- Choosing a node --- */
@@ -68,7 +65,7 @@ void router_declined(struct router_end *client, struct router_end *by, const cha
 {
 	struct router_end **at = client->preferred == by ? &client->preferred : &by->in->serves;
 
-	if (!declines(client->router, line, len, dest_end))
+	if (!declines(line, len, dest_end))
 		return;
 	/* Clients share the cursor, so the first pick may be the same node again. */
 	for (int i = 0; i < 2 && *at == by; i++)

@@ -91,7 +91,7 @@ static void serve(struct router_inside *i, const char *line, size_t len, struct 
 	i->end.lines++;
 	if (!i->service)
 		maelstrom_answer(i->end.router->options->workload, i->end.router->now_ns, line, len);
-	else if (!wire_parse(&request, line, len))
+	else if (!router_parse(&request, line, len))
 		service_answer(i->service, &request, answers);
 }
 
@@ -138,12 +138,9 @@ void router_inside_turn(struct router *r)
 
 uint64_t router_inside_due(const struct router *r)
 {
-	uint64_t init = router_next_init(r), due = FAULT_NEVER;
-
 	for (size_t i = 0; i < r->insides; i++)
 		if (r->inside[i].inbox.len)
 			return r->now_ns;
-	if (r->options->workload && r->all_ready)
-		due = maelstrom_due(r->options->workload);
-	return init < due ? init : due;
+	return least(router_next_init(r),
+		     r->options->workload && r->all_ready ? maelstrom_due(r->options->workload) : FAULT_NEVER);
 }

@@ -31,17 +31,12 @@ struct router_asker {
 /* --- To nodes --- */
 
 /* Sends r->line. */
-static void say_from(struct router_end *to, struct wire_text src, struct wire_text dest)
+static void say(struct router_end *to, const char *src, struct wire_text dest)
 {
 	struct router *r = to->router;
-	struct traffic_link *link = router_trace(r, src, dest, r->line.at, r->line.len - 1);
+	struct traffic_link *link = router_trace(r, router_text(src), dest, r->line.at, r->line.len - 1);
 
 	(void)router_put(r, link, to, NULL, r->line.at, r->line.len - 1);
-}
-
-static void say(struct router_end *to, struct wire_text dest)
-{
-	say_from(to, router_text("net"), dest);
 }
 
 void router_started(struct router_end *e)
@@ -54,7 +49,7 @@ void router_started(struct router_end *e)
 	if (r->faults.trace)
 		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
 	net_message_init(&r->line, router_init_from(r), e, !r->options->maelstrom && e->begun && (r->nodes > r->here || r->options->peers));
-	say_from(e, router_text(router_init_from(r)), router_text(e->name));
+	say(e, router_init_from(r), router_text(e->name));
 	if (r->options->maelstrom)
 		router_await_init(e);
 }
@@ -113,7 +108,7 @@ void router_down(struct router_end *gone, bool everywhere)
 		if (!e->up || e == gone || e->in != gone->in || (e->kind == ROUTER_PEER && !everywhere))
 			continue;
 		net_message_peer_down(&r->line, e->name, gone->name);
-		say(e, router_text(e->name));
+		say(e, "net", router_text(e->name));
 		if (e->hinted_ns == FAULT_NEVER)
 			e->hinted_ns = r->now_ns;
 	}
@@ -157,6 +152,8 @@ static const char *order_fault(struct router *r, const struct fault_order *o, ui
 	if (r->calls->replayed && r->faults.replay)
 		return r->calls->replayed(r, o->kind, id) ? NULL : "the replayed trace has no such fault at this time";
 	router_look(r);
+	if (r->proxies && router_faults_due(r) <= r->now_ns)
+		router_faults(r);
 	why = traffic_order(r->faults.traffic, r->now_ns, o, &out);
 	if (why)
 		return why;
@@ -195,12 +192,17 @@ uint64_t router_faults_due(const struct router *r)
 	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : least(traffic_deadline(r->faults.traffic), next_step(r));
 }
 
+/* Proxies get each state in turn, so that a brief reset does not start and end within one late turn. */
 void router_faults(struct router *r)
 {
 	struct fault_out out;
+	uint64_t until_ns;
 
-	traffic_advance(r->faults.traffic, r->now_ns, &out);
-	carry_out(r, &out);
+	do {
+		until_ns = r->proxies ? least(traffic_deadline(r->faults.traffic), r->now_ns) : r->now_ns;
+		traffic_advance(r->faults.traffic, until_ns, r->now_ns, &out);
+		carry_out(r, &out);
+	} while (until_ns < r->now_ns);
 	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r->now_ns, apply_for_chain, r) && r->options->workload)
 		maelstrom_recovered(r->options->workload);
 }
@@ -215,7 +217,7 @@ static void answer(struct router *r, struct wire_text src)
 	if (!to || to->kind != ROUTER_CLIENT)
 		return;
 	to->answered++;
-	say(to, src);
+	say(to, "net", src);
 }
 
 static void answer_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code, const char *text)
@@ -231,7 +233,7 @@ void router_unserved(struct router *r, const char *group, const char *text, size
 	char why[WIRE_NAME_BYTES_MAX + sizeof("no node of '' can be reached")];
 	struct wire_line line;
 
-	if (wire_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
+	if (router_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
 		return;
 	snprintf(why, sizeof(why), "no node of '%s' can be reached", group);
 	answer_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
@@ -388,15 +390,12 @@ static const char *read_proxy(struct router_end *from, const struct wire_line *l
 
 static void change_network(struct router_end *from, const struct wire_line *line, bool of_peer)
 {
-	static const char *const fields[] = { "node", "listen", "server", "address", "group", NULL };
 	struct router *r = from->router;
-	struct wire_names *names = wire_names_new(fields);
 	struct wire_value value[FIELDS];
 	enum wire_code code;
 	const char *why;
 
-	wire_line_body(names, line, value);
-	wire_names_free(names);
+	wire_line_body(WIRE_NAMES("node", "listen", "server", "address", "group"), line, value);
 	why = of_peer ? read_peer(r, line, value, &code) : read_proxy(from, line, value, &code);
 	if (why) {
 		answer_error(r, line->src, line->msg_id.json, code, why);
@@ -436,11 +435,7 @@ static void order(struct router *r, const struct wire_line *line)
 	}
 	if (kills(&o) && (why = refused(r, &o))) {
 		answer_error(r, src, msg_id, WIRE_PRECONDITION, why);
-		fault_order_release(&o);
-		return;
-	}
-	why = kills(&o) ? kill_nodes(r, line, &o) : order_fault(r, &o, &id);
-	if (why) {
+	} else if ((why = kills(&o) ? kill_nodes(r, line, &o) : order_fault(r, &o, &id))) {
 		/* A well-formed heal can fail only because its fault has ended or never existed. */
 		answer_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
 	} else if (!kills(&o) && msg_id.len) {
@@ -471,7 +466,7 @@ static void from_client(struct router_end *from, const struct wire_line *line)
 static void from_node(struct router_end *from, const struct wire_line *line)
 {
 	char text[256];
-	const char *why = net_message_init_error(from->router->error_names, line, text, sizeof(text));
+	const char *why = net_message_init_error(line, text, sizeof(text));
 
 	from->begun |= wire_text_is(line->type, "init_ok");
 	if (wire_text_is(line->type, "init_ok")) {
@@ -490,12 +485,12 @@ void router_obey(struct router_end *from, const char *text, size_t len)
 {
 	struct wire_line line;
 
-	if (!wire_parse(&line, text, len)) {
-		if (from->kind == ROUTER_NODE)
+	if (from->kind == ROUTER_NODE) {
+		if (!router_parse(&line, text, len))
 			from_node(from, &line);
-		else
-			from_client(from, &line);
-	} else if (from->kind != ROUTER_NODE && line.src.p) {
+	} else if (!wire_parse(&line, text, len)) {
+		from_client(from, &line);
+	} else if (line.src.p) {
 		from->asked += line.msg_id.json.len > 0;
 		answer_error(from->router, line.src, line.msg_id.json, WIRE_MALFORMED, line.error);
 	}

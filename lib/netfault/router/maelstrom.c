@@ -44,7 +44,7 @@ uint64_t router_next_init(const struct router *r)
 void router_await_init(struct router_end *e)
 {
 	e->ready = false;
-	e->init_by_ns = e->router->now_ns + init_s * second_ns;
+	router_hold_init(e, false);
 	e->router->unready++;
 }
 
@@ -149,6 +149,19 @@ void router_ended_itself(struct router_end *e, int status)
 
 /* --- Message ids --- */
 
+int router_parse(struct wire_line *line, const char *text, size_t len)
+{
+	int wrong = wire_parse(line, text, len);
+	struct wire_value msg_id;
+
+	if (wire_text_is(line->in_reply_to.json, "null"))
+		line->in_reply_to = (struct wire_value){ .kind = WIRE_ABSENT };
+	if (!wrong || !line->src.p || !line->dest.p || !line->body.p || !line->type.p)
+		return wrong;
+	wire_line_body(WIRE_NAMES("msg_id"), line, &msg_id);
+	return wire_text_is(msg_id.json, "null") ? 0 : wrong;
+}
+
 const char *router_number(struct router *r, const char *lines, size_t *len)
 {
 	struct buf *b = &r->numbered;
@@ -157,9 +170,17 @@ const char *router_number(struct router *r, const char *lines, size_t *len)
 	buf_clear(b, KEEP_BYTES);
 	while (lines < end) {
 		const char *next = (const char *)memchr(lines, '\n', (size_t)(end - lines)) + 1;
+		struct wire_text line = { lines, (size_t)(next - lines) - 1 };
+		struct wire_value own = { .kind = WIRE_ABSENT };
+		struct wire_line parsed;
 
-		/* A line whose start was corrupted in flight gets no id. */
-		if (next - lines > 3 && *lines == '{' && lines[1] == '"') {
+		if (memmem(line.p, line.len, "\"id\"", 4) && *lines == '{' && !router_parse(&parsed, line.p, line.len))
+			wire_body(WIRE_NAMES("id"), line, &own);
+		/* The sender's own id is replaced. A line whose start was corrupted in flight gets no id. */
+		if (own.kind) {
+			buf_printf(b, "%.*s%ju", (int)(own.json.p - lines), lines, (uintmax_t)r->numbers++);
+			lines = own.json.p + own.json.len;
+		} else if (line.len > 2 && *lines == '{' && lines[1] == '"') {
 			buf_printf(b, "{\"id\":%ju,", (uintmax_t)r->numbers++);
 			lines++;
 		}

@@ -61,15 +61,15 @@ void net_message_peer_down(struct buf *line, const char *node, const char *gone)
 	wire_end(line);
 }
 
-const char *net_message_init_error(const struct wire_names *names, const struct wire_line *line, char *text, size_t room)
+const char *net_message_init_error(const struct wire_line *line, char *text, size_t room)
 {
-	struct wire_value value[2];
+	struct wire_value value;
 	uint64_t msg_id;
 
 	if (!wire_text_is(line->type, "error") || !wire_u64(&line->in_reply_to, &msg_id) || msg_id != INIT_MSG_ID)
 		return NULL;
-	wire_line_body(names, line, value);
-	return wire_string(&value[1], text, room - 1) ? text : "it does not say which";
+	wire_line_body(WIRE_NAMES("text"), line, &value);
+	return wire_string(&value, text, room - 1) ? text : "it does not say which";
 }
 
 /* --- To a client --- */
@@ -124,8 +124,6 @@ void net_message_nodes(struct buf *line, const struct wire_line *asked, const st
 
 void net_message_links(struct buf *line, const struct wire_line *asked, const struct fault_out *out)
 {
-	const char *comma = "";
-
 	begin_ok(line, asked->type, asked->src, asked->msg_id.json);
 	buf_puts(line, ",\"faults\":[");
 	for (size_t i = 0; i < out->count; i++) {
@@ -137,9 +135,8 @@ void net_message_links(struct buf *line, const struct wire_line *asked, const st
 				continue;
 			o.id = 0;
 		}
-		buf_puts(line, comma);
+		buf_puts(line, line->at[line->len - 1] == '[' ? "" : ",");
 		plan_print(line, &o, false);
-		comma = ",";
 	}
 	buf_putc(line, ']');
 	wire_end(line);

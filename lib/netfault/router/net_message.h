@@ -27,7 +27,7 @@ void net_message_members(struct router_group *, const struct router *);
 void net_message_init(struct buf *, const char *from, const struct router_end *node, bool restarted);
 void net_message_peer_down(struct buf *, const char *node, const char *gone);
 /* Returns the error text if the line rejects init, else NULL. The second of the names must be "text". */
-const char *net_message_init_error(const struct wire_names *, const struct wire_line *, char *text, size_t room);
+const char *net_message_init_error(const struct wire_line *, char *text, size_t room);
 
 /* --- To a client --- */
 

@@ -166,11 +166,9 @@ bool router_add_peer(struct router *r, struct router_end *e)
 
 static void take_out(struct router_end **list, size_t count, const struct router_end *e)
 {
-	size_t i = 0;
-
-	while (list[i] != e)
-		i++;
-	memmove(&list[i], &list[i + 1], (count - i - 1) * sizeof(*list));
+	for (size_t i = 0, kept = 0; i < count; i++)
+		if (list[i] != e)
+			list[kept++] = list[i];
 }
 
 void router_remove_peer(struct router *r, struct router_end *e)
@@ -263,7 +261,6 @@ static void open_groups(struct router *r)
 
 void router_open(struct router *r, const struct net_options *o, const struct router_calls *calls, bool quiet)
 {
-	static const char *const error_names[] = { "code", "text", NULL };
 	bool wire = net_is_wire(o);
 	uint64_t seed = o->fault.seed;
 
@@ -276,7 +273,6 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	names_init(&r->names, seed);
 	r->node = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
 	r->listed = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
-	r->error_names = wire_names_new(error_names);
 	open_groups(r);
 	router_open_inside(r);
 }
@@ -310,7 +306,6 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 		free(r->node[i]->label);
 	free(r->node);
 	free(r->listed);
-	wire_names_free(r->error_names);
 	names_release(&r->names);
 	buf_release(&r->single.members);
 	for (size_t i = 0; i < r->options->groups; i++)

@@ -289,7 +289,7 @@ void router_line(struct router_end *from, const char *line, size_t len)
 
 	from->lines++;
 	if (!quick(line, len, &src, &dest)) {
-		if (!len || wire_parse(&parsed, line, len)) {
+		if (!len || (from->kind == ROUTER_NODE ? router_parse : wire_parse)(&parsed, line, len)) {
 			no_message(from, line, len, len ? parsed.error : "it is empty");
 			return;
 		}

@@ -156,7 +156,6 @@ struct router {
 	uint64_t between;               /* lines between nodes and services since all were ready */
 	FILE *history;                  /* of the workload; or NULL */
 	struct buf numbered;            /* outgoing lines, each with its Maelstrom id */
-	struct wire_names *error_names; /* the fields of an error: code, text */
 	struct buf line;                /* the line being built */
 	struct buf for_any;             /* a line for a group, rewritten for its nodes */
 	uint64_t tags;                  /* alias tags issued so far */
@@ -312,6 +311,8 @@ bool router_holds(struct router_end *from, const struct router_end *to, const ch
  */
 void router_unanswered(struct router *);
 void router_ended_itself(struct router_end *, int status);
+/* As wire_parse, but reads a null msg_id or in_reply_to as absent, as Maelstrom does. */
+int router_parse(struct wire_line *, const char *text, size_t len);
 /* Returns the lines, each with a Maelstrom "id" field. The result is valid until the next call. */
 const char *router_number(struct router *, const char *lines, size_t *len);
 

@@ -461,9 +461,9 @@ const char *traffic_order(struct traffic *t, uint64_t now_ns, const struct fault
 	return why;
 }
 
-void traffic_advance(struct traffic *t, uint64_t now_ns, struct fault_out *out)
+void traffic_advance(struct traffic *t, uint64_t until_ns, uint64_t now_ns, struct fault_out *out)
 {
-	fault_net_advance(t->net, now_ns, out);
+	fault_net_advance(t->net, until_ns, out);
 	trace_faults(t, now_ns, out);
 }
 

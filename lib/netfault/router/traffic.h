@@ -100,10 +100,10 @@ void **traffic_link_of(struct traffic_link *);
 
 /*
  * Faults: the orders carried out are traced, and handed on for what is to be done to processes.  The results are as
- * fault_net_order, fault_net_advance and fault_net_deadline have them.
+ * fault_net_order, fault_net_advance and fault_net_deadline have them.  The faults up to until_ns are traced at now_ns.
  */
 const char *traffic_order(struct traffic *, uint64_t now_ns, const struct fault_order *, struct fault_out *);
-void traffic_advance(struct traffic *, uint64_t now_ns, struct fault_out *);
+void traffic_advance(struct traffic *, uint64_t until_ns, uint64_t now_ns, struct fault_out *);
 uint64_t traffic_deadline(const struct traffic *);
 
 struct traffic_counts {
