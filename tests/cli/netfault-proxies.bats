@@ -18,8 +18,9 @@ control() {
 	kv -t "${patience}s" net "$@"
 }
 
+# drive CASE OPTION...
 drive() {
-	proxies --proxies --seed 1
+	proxies --proxies --seed 1 "${@:2}"
 	run python3 "$BATS_TEST_DIRNAME/../fixtures/nodes/proxied.py" "$1"
 	assert_success
 }
@@ -61,6 +62,74 @@ request='{"src":"c","dest":"net","body":{"type":"proxy","msg_id":1,"node":"new",
 
 @test "a reset follows all bytes that preceded it" {
 	drive reset_stays_reset
+}
+
+@test "a reset after a large read does not become a close" {
+	drive reset_after_bulk
+}
+
+@test "a crash ends a pause, and a crashed server cannot be paused" {
+	drive crash_ends_pause
+}
+
+@test "a batch of orders stays intact while the trace records traffic" {
+	drive orders_during_events --trace trace
+}
+
+# hold: opens a connection to unix:door.  Descriptor 7 writes to it, and the file `got` gets its replies.
+hold() {
+	mkfifo to
+	{ socat -t 0.01 - UNIX:door <to >got 2>/dev/null; touch ended; } 3>&- &
+	pids+=("$!")
+	exec 7>to
+}
+
+@test "another fault does not restart the count of --link limit=+SIZE" {
+	echo_server
+	proxies --tcp db=unix:door=unix:server --link 'db>client:limit=+10'
+	hold
+	printf 12345678 >&7
+	eventually grep -q 8 got
+	control link 'client>db' delay=1ms
+	printf abcdefgh >&7
+	eventually grep -q b got
+	assert_equal "$(<got)" 12345678ab
+}
+
+@test "a brief reset takes effect although netfault is late" {
+	mkfifo trace
+	exec 8<>trace
+	drive late --trace trace
+}
+
+@test "thousands of faults on one link leave the newest in force" {
+	echo_server
+	seq -f '{"at":"%gus","type":"link","link":"db>client","limit":"+1"}' 2000 >plan
+	echo '{"at":"2001us","type":"link","link":"db>client","limit":"+3"}' >>plan
+	proxies --tcp db=unix:door=unix:server --plan plan
+	eventually eval 'control faults | grep -q +3'
+	assert_equal "$(through UNIX:door)" hel
+}
+
+@test "a fault never gets the id of an option" {
+	printf '{"at":"0s","type":"link","link":"db>client","close":"1s"%s}\n' ',"id":1000001' ',"id":999999' '' >plan
+	proxies --tcp db=unix:door=unix:server --plan plan --delay 1ms --link 'db>client:limit=1'
+	assert_equal "$(control faults | jq -cs 'map(.id)')" '[1000000,1000001,1,999999,1000002]'
+}
+
+@test "a proxy does not inherit the addresses of a removed proxy for localhost" {
+	local i
+	echo_server
+	proxies --proxies
+	control proxy inner=0=unix:server >inner
+	control proxy "db=unix:door=localhost:$(cut -d: -f3 inner)"
+	for i in {1..16}; do
+		assert_equal "$i $(through UNIX:door)" "$i hello"
+	done
+	control unproxy db
+	control crash inner
+	control proxy db=unix:door=unix:server
+	assert_equal "$(through UNIX:door)" hello
 }
 
 @test "reset=+T and limit=+SIZE count from the start of the fault, and +0 acts immediately" {

@@ -2,7 +2,8 @@
  * carrier: a worker process that forwards connections: see tcp.h.
  *
  * The server's name is resolved for each new connection. A lookup runs in its own thread, so a slow name delays nothing
- * else. Connections that arrive during a lookup share its result.
+ * else. Connections that arrive during a lookup share its result. "localhost" cannot move (RFC 6761), so its addresses
+ * are kept.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -52,8 +53,10 @@ static void connect_next(struct connection *c, int why)
 	for (; host || (s->state.server.is_unix && !c->tried); host = host ? host->ai_next : NULL) {
 		c->tried++;
 		why = tcp_forbidden(tcp_process.options, &s->state, host);
-		if (!why && (e->fd = address_connect_begin(&s->state.server, host)) >= 0)
+		if (!why && (e->fd = address_connect_begin(&s->state.server, host)) >= 0) {
+			tcp_watch(e, EPOLLOUT);
 			return;
+		}
 		why = why ? why : errno;
 	}
 	give_up(c, why);
@@ -96,10 +99,10 @@ static void use_lookup(struct lookup *l)
 		unused = s->hosts;
 		s->hosts = l->hosts;
 		s->lookup = NULL;
+		s->fixed = !l->why && !strcmp(l->address.host, "localhost");
 		for (struct connection *c = s->first, *next; c && !c->tried; c = next) {
 			next = c->next;
 			connect_next(c, l->why);
-			tcp_advance(c);
 		}
 	}
 	if (unused)
@@ -111,18 +114,16 @@ static void look_up(struct server *s)
 {
 	struct lookup *l = s->lookup = must_malloc(sizeof(*l));
 	pthread_t thread;
-	int why;
+	int why = 0;
 
 	*l = (struct lookup){ .server = s, .address = s->state.server };
 	resolve(l, AI_NUMERICHOST);
-	if (!l->why) {
-		use_lookup(l);
-	} else if ((why = pthread_create(&thread, NULL, resolve_in_thread, l))) {
-		l->why = why;
-		use_lookup(l);
-	} else {
+	if (l->why && !(why = pthread_create(&thread, NULL, resolve_in_thread, l))) {
 		pthread_detach(thread);
+		return;
 	}
+	l->why = why;
+	use_lookup(l);
 }
 
 static void ready(struct end *e, uint32_t events)
@@ -161,7 +162,7 @@ static void take(struct server *s, uint64_t number, int fd)
 	c->began_ns = tcp_process.now_ns;
 	for (int i = 0; i < TCP_DIRS; i++) {
 		c->end[i] = (struct end){ .c = c, .fd = -1 };
-		c->dir[i] = (struct direction){ .c = c, .from = &c->end[i], .to = &c->end[!i] };
+		c->dir[i] = (struct direction){ .c = c, .from = &c->end[i], .to = &c->end[!i], .reset_ns = UINT64_MAX };
 	}
 	c->share = fault_stream(seed, "share", name, len, server, strlen(server));
 	fault_link_init(&c->dir[TCP_UP].link, seed, name, len, server, strlen(server));
@@ -174,7 +175,9 @@ static void take(struct server *s, uint64_t number, int fd)
 	if (fd < 0)
 		give_up(c, EMFILE);     /* no descriptor was free to receive it */
 	apply_faults(c);
-	if (!c->over && !s->lookup)
+	if (!c->over && s->fixed)
+		connect_next(c, 0);
+	else if (!c->over && !s->lookup)
 		look_up(s);
 }
 
@@ -184,8 +187,8 @@ static void change(struct server *s, const struct tcp_state *state)
 	buf_release(&s->faults);
 	s->faults = s->next_faults;
 	s->next_faults = (struct buf){ 0 };
-	if (state->down)
-		s->lookup = NULL;
+	s->lookup = state->down ? NULL : s->lookup;
+	s->fixed &= !state->down;       /* another proxy may take the slot */
 	for (struct connection *c = s->first, *next; c; c = next) {
 		next = c->next;
 		if (state->down)

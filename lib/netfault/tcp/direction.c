@@ -67,11 +67,11 @@ static uint64_t rate_queue_ns(const struct fault_settings *s)
 }
 
 /* Returns how many bytes the rate limiter accepts: none until half of its queue is free. */
-static size_t rate_room(const struct direction *d, const struct fault_settings *s)
+static size_t rate_room(const struct direction *d)
 {
-	uint64_t may_ns = rate_queue_ns(s);
+	uint64_t may_ns = rate_queue_ns(&d->settings);
 	uint64_t waits_ns = d->link.free_ns > tcp_process.now_ns ? d->link.free_ns - tcp_process.now_ns : 0;
-	double bytes = (double)(may_ns - waits_ns) * (double)s->rate_bits / 8e9;
+	double bytes = (double)(may_ns - waits_ns) * (double)d->settings.rate_bits / 8e9;
 
 	if (!may_ns)
 		return SIZE_MAX;
@@ -91,7 +91,7 @@ static size_t room(const struct direction *d)
 	if (!d->to->connected || d->ended || is_silent(d) || d->out.len || d->queued >= HELD_BYTES ||
 	    (much && d->queued))
 		return 0;
-	return least(rate_room(d, &d->settings), much ? HELD_READ_BYTES : sizeof(tcp_process.chunk));
+	return least(rate_room(d), much ? HELD_READ_BYTES : sizeof(tcp_process.chunk));
 }
 
 /* --- Bytes --- */
@@ -204,43 +204,42 @@ static void end_direction(struct direction *d, enum tcp_by by)
 	put_piece(d, "", 0);
 }
 
-/* Merges the faults that apply to this connection. Finds the last fault with a reset, and the last with a limit. */
-static struct fault_settings merge(const struct direction *d, const struct tcp_fault **reset,
-				   const struct tcp_fault **limit)
+/* Merges the faults that apply to this connection. */
+static struct tcp_fault merge(const struct direction *d)
 {
 	const struct buf *faults = &d->c->server->faults;
-	struct fault_settings s = { 0 };
+	struct tcp_fault all = { 0 };
 
-	for (size_t at = 0; at < faults->len; at += sizeof(struct tcp_fault)) {
+	for (size_t at = 0; at < faults->len; at += sizeof(all)) {
 		const struct tcp_fault *f = (const void *)(faults->at + at);
 
-		if (&d->c->dir[f->dir] != d ||
-		    (f->settings.set & FAULT_SET_SHARE_ONLY && fault_unit(d->c->share, f->id) >= f->settings.share))
-			continue;
-		fault_settings_add(&s, &f->settings);
-		*reset = f->settings.set & FAULT_SET_RESET ? f : *reset;
-		*limit = f->settings.set & FAULT_SET_LIMIT ? f : *limit;
+		if (&d->c->dir[f->dir] == d && (!f->id || fault_unit(d->c->share, f->id) < f->settings.share))
+			tcp_fault_add(&all, f);
 	}
-	s.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
-	return s.set & FAULT_SET_SHARE && fault_unit(d->c->share, 0) >= s.share ? (struct fault_settings){ 0 } : s;
+	if (all.settings.set & FAULT_SET_SHARE && fault_unit(d->c->share, 0) >= all.settings.share)
+		return (struct tcp_fault){ 0 };
+	all.settings.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
+	return all;
 }
 
 void tcp_apply_faults(struct direction *d)
 {
-	const struct tcp_fault *reset = NULL, *limit = NULL;
-	const struct fault_settings s = merge(d, &reset, &limit);
-	uint64_t limit_fault = s.set & FAULT_SET_LIMIT_RELATIVE ? limit->since_ns + limit->id : 0;
+	const struct tcp_fault f = merge(d);
+	const struct fault_settings *s = &f.settings;
+	uint64_t limit_order = s->set & FAULT_SET_LIMIT_RELATIVE ? f.limit_order : 0;
 
-	d->reset_ns = s.reset_ns ? d->c->began_ns + s.reset_ns : UINT64_MAX;
-	if (s.set & FAULT_SET_RESET_RELATIVE)
-		d->reset_ns = later(d->c->began_ns, reset->since_ns) + s.reset_ns;
-	if (!limit_fault)
-		d->limit = s.limit_bytes ? s.limit_bytes : UINT64_MAX;
-	else if (limit_fault != d->limit_fault)
-		d->limit = d->passed + s.limit_bytes;
-	d->limit_fault = limit_fault;
-	d->settings = s;
-	d->quiet = fault_settings_none(&s);
+	if (d->reset_ns <= tcp_process.now_ns)
+		return;                 /* a reset that is due happens, even if the carrier is late */
+	d->reset_ns = s->reset_ns ? d->c->began_ns + s->reset_ns : UINT64_MAX;
+	if (s->set & FAULT_SET_RESET_RELATIVE)
+		d->reset_ns = later(d->c->began_ns, f.reset_since_ns) + s->reset_ns;
+	if (!limit_order)
+		d->limit = s->limit_bytes ? s->limit_bytes : UINT64_MAX;
+	else if (limit_order != d->limit_order)
+		d->limit = d->passed + s->limit_bytes;
+	d->limit_order = limit_order;
+	d->settings = *s;
+	d->quiet = fault_settings_none(s);
 	schedule_again(d);
 }
 
@@ -320,7 +319,7 @@ static uint64_t wake_time(const struct direction *d)
 {
 	uint64_t at_ns = earlier(d->reset_ns, d->first ? d->first->due_ns : UINT64_MAX);
 
-	if (!rate_room(d, &d->settings))
+	if (!rate_room(d))
 		at_ns = earlier(at_ns, d->link.free_ns - rate_queue_ns(&d->settings) / 2);
 	return is_left(d) ? earlier(at_ns, tcp_process.now_ns + poll_ns) : at_ns;
 }
@@ -332,7 +331,7 @@ void tcp_advance(struct connection *c)
 	for (struct direction *d = c->dir; d < c->dir + TCP_DIRS && !c->over; d++) {
 		if (d->reset_ns <= tcp_process.now_ns)
 			tcp_reset(d, TCP_BY_RESET);
-		else if (d->limit_fault && d->passed >= d->limit)
+		else if (d->limit_order && d->passed >= d->limit)
 			reach_limit(c);
 	}
 	for (int i = 0; i < TCP_DIRS; i++)
@@ -374,8 +373,7 @@ static bool splice_on(struct direction *d, size_t most)
 	opposite(d)->resets |= put < 0 && errno == ECONNRESET;
 	/* Drain the pipe. deliver detects a receiver that has gone. */
 	for (; left; left -= (size_t)put) {
-		put = read(tcp_process.pipe[0], tcp_process.chunk,
-			   left < sizeof(tcp_process.chunk) ? left : sizeof(tcp_process.chunk));
+		put = read(tcp_process.pipe[0], tcp_process.chunk, left);
 		assert(put > 0);
 		if (!d->broken)
 			deliver(d, tcp_process.chunk, (size_t)put);

@@ -44,7 +44,7 @@ struct direction {
 	uint64_t passed, discarded;     /* total bytes read */
 	uint64_t seq;                   /* of the last piece, from 1 */
 	uint64_t reset_ns, limit;       /* the time of the reset, and `passed` at the close; or UINT64_MAX */
-	uint64_t limit_fault;           /* identifies the fault that set a relative limit; or 0 */
+	uint64_t limit_order;           /* identifies the order that set a relative limit; or 0 */
 	struct fault_link link;
 	bool quiet;                     /* the settings do nothing */
 	bool in_bulk;                   /* the last read was large */
@@ -74,6 +74,7 @@ struct server {
 	struct buf faults, next_faults; /* arrays of struct tcp_fault: active, and waiting for their TCP_STATE */
 	struct addrinfo *hosts;         /* from the last lookup; NULL: a Unix socket */
 	struct lookup *lookup;          /* in flight, or NULL; the connections that wait for it come first */
+	bool fixed;                     /* `hosts` needs no further lookup */
 	struct connection *first;
 };
 

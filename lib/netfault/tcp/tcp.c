@@ -163,11 +163,32 @@ static void say_to_all(struct server *s, struct tcp_order o)
 		say(&t->carrier[i], &o, -1);
 }
 
+/* Merging keeps the work of the carriers constant while a plan adds thousands of orders to one link. */
+static void say_faults(struct server *s, enum tcp_direction dir, const struct fault_out *out)
+{
+	const struct tcp_order none = { .what = TCP_FAULT, .fault.dir = dir };
+	struct tcp_order merged = none;
+	uint64_t started_ns = s->listener.net->started_ns;
+
+	for (size_t i = 0; i < out->count; i++) {
+		const struct fault_order *o = &out->orders[i];
+		struct tcp_fault f = { dir, o->id, started_ns + o->at_ns, o->at_ns + o->id, o->settings };
+
+		if (!(f.settings.set & FAULT_SET_SHARE_ONLY)) {
+			tcp_fault_add(&merged.fault, &f);
+			continue;
+		}
+		say_to_all(s, merged);
+		say_to_all(s, (struct tcp_order){ .what = TCP_FAULT, .fault = f });
+		merged = none;
+	}
+	say_to_all(s, merged);
+}
+
 /* Sends the carriers the faults that currently apply to the server's connections. */
 static void tell_state(struct server *s)
 {
-	const struct net *n = s->listener.net;
-	const struct fault_net *faults = traffic_faults(n->router.faults.traffic);
+	const struct fault_net *faults = traffic_faults(s->is.end.router->faults.traffic);
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
@@ -177,12 +198,7 @@ static void tell_state(struct server *s)
 		s->state.silent[dir] = s->paused || fault_net_cut(faults, fault_net_node(faults, from, strlen(from)),
 								  fault_net_node(faults, to, strlen(to)));
 		fault_net_list(faults, 0, from, to, &out);
-		for (size_t i = 0; i < out.count; i++) {
-			const struct fault_order *o = &out.orders[i];
-			const struct tcp_fault fault = { dir, o->id, n->started_ns + o->at_ns, o->settings };
-
-			say_to_all(s, (struct tcp_order){ .what = TCP_FAULT, .fault = fault });
-		}
+		say_faults(s, dir, &out);
 	}
 	s->state.down = s->is.end.refuses;
 	say_to_all(s, (struct tcp_order){ .what = TCP_STATE, .state = s->state });
@@ -392,11 +408,8 @@ static void start_carrier(struct net *n)
 static size_t carriers_wanted(const struct net *n)
 {
 	size_t cpus = (size_t)sysconf(_SC_NPROCESSORS_ONLN), full = CONNECTIONS / (n->descriptors / 2 + 1) + 1;
-	size_t wanted = cpus > full ? cpus : full;
 
-	if (wanted > CARRIERS_MAX)
-		return CARRIERS_MAX;
-	return wanted < CARRIERS_MIN ? CARRIERS_MIN : wanted;
+	return least(later(later(cpus, full), CARRIERS_MIN), CARRIERS_MAX);
 }
 
 void tcp_open(struct net *n)
@@ -430,16 +443,6 @@ void tcp_start(struct net *n)
 	tcp_faults_changed(&n->router);
 }
 
-/* Makes the carrier exit, and records its remaining events. */
-static void hear_out(struct carrier *c)
-{
-	struct pollfd ready = { .fd = c->events->fd, .events = POLLIN };
-
-	shutdown(ready.fd, SHUT_WR);
-	while (poll(&ready, 1, END_MS) > 0 && take_events(c))
-		;
-}
-
 void tcp_close(struct net *n)
 {
 	struct tcps *t = n->tcp;
@@ -449,7 +452,12 @@ void tcp_close(struct net *n)
 	for (size_t i = 0; i < n->router.proxies; i++)
 		listener_close(&((struct server *)n->router.proxy[i])->listener);
 	for (size_t i = 0; i < t->carriers; i++) {
-		hear_out(&t->carrier[i]);
+		struct pollfd ready = { .fd = t->carrier[i].events->fd, .events = POLLIN };
+
+		/* Make the carrier exit, and record its remaining events. */
+		shutdown(ready.fd, SHUT_WR);
+		while (poll(&ready, 1, END_MS) > 0 && take_events(&t->carrier[i]))
+			;
 		watch_free(t->carrier[i].events);
 	}
 	n->router.proxies = 0;

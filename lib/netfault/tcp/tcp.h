@@ -35,12 +35,21 @@ struct tcp_state {
 	bool down;                      /* crashed or removed: existing connections are reset */
 };
 
-/* A link order that applies to one direction. */
+/* Consecutive link orders of one direction, merged. An order with a share of its own stays alone. */
 struct tcp_fault {
 	enum tcp_direction dir;
-	uint64_t id, since_ns;          /* since: monotonic_ns */
+	uint64_t id;                    /* of an order that is alone; or 0 */
+	uint64_t reset_since_ns;        /* monotonic_ns when the order with the reset started */
+	uint64_t limit_order;           /* identifies the order with the limit */
 	struct fault_settings settings;
 };
+
+static inline void tcp_fault_add(struct tcp_fault *f, const struct tcp_fault *over)
+{
+	fault_settings_add(&f->settings, &over->settings);
+	f->reset_since_ns = (over->settings.set & FAULT_SET_RESET ? over : f)->reset_since_ns;
+	f->limit_order = (over->settings.set & FAULT_SET_LIMIT ? over : f)->limit_order;
+}
 
 /* A STATE replaces the proxy's faults with the FAULTs that precede it.  A later fault overrides an earlier one. */
 struct tcp_order {
