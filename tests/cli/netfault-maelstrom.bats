@@ -244,6 +244,7 @@ $told"
 			{src: .dest, dest: "c1", body: {type: "echo_ok", in_reply_to: 1}}
 		end
 	END
+	# shellcheck disable=SC2016 # Perl's variables
 	run -0 --separate-stderr netfault --maelstrom -n 2 --drain 60s -- \
 		sh -c 'perl -pe "BEGIN { open SEEN, q(>seen-{id}); \$| = 1 } syswrite SEEN, \$_" | jq -c --unbuffered -f node.jq' \
 		< <(echoes n0 1)

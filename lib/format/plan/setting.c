@@ -391,7 +391,8 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 		s.set &= ~settings[i].variant;
 		if (settings[i].prefix && wire_take(&rest, settings[i].prefix, strlen(settings[i].prefix)))
 			s.set |= settings[i].variant;
-		if (!settings[i].read((struct wire_text){ rest.p, (size_t)(rest.end - rest.p) }, (char *)&s + settings[i].at))
+		if (!settings[i].read((struct wire_text){ rest.p, (size_t)(rest.end - rest.p) },
+				      (char *)&s + settings[i].at))
 			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
 		*out = s;
 		return 0;
