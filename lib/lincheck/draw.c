@@ -6,8 +6,6 @@
 
 #include <stdlib.h>
 
-enum { TITLE_BYTES = 160 };
-
 /* --- For all kinds --- */
 
 bool scene_add(struct scene *s, uint32_t index)
@@ -31,21 +29,17 @@ uint32_t scene_add_failed(struct scene *s, uint32_t key, uint32_t value)
 {
 	uint32_t i = s->picture.bars;
 	struct buf *words = &s->operation[i].words;
-	bool missing = operation_is_missing(s->h, value);
 	struct history_failure f;
 
 	if (i == CONTRADICTION_BARS_MAX || !history_find_failure(s->h, key, value, &f))
 		return CONTRADICTION_BARS_MAX;
 	s->picture.bars++;
 	s->index[i] = SCENE_FAILED;
-	buf_puts(words, missing ? "deleted" : "wrote ");
-	if (!missing)
-		operation_put_value(words, history_value(s->h, value));
-	if (!kind_of(s->h)->by_key)
-		operation_put_key(words, s->h, key, missing ? " " : " to ");
+	operation_put_micro(words, s->h, SERIAL_WRITE, kind_of(s->h)->by_key ? OPERATION_NO_KEY : key, value);
 	buf_puts(words, "\n(failed)");
 	buf_putc(words, '\0');
-	s->picture.bar[i] = (struct contradiction_bar){ .process = f.process, .words = words->at, .from = f.called, .to = f.returned };
+	s->picture.bar[i] = (struct contradiction_bar){ .process = operation_client(f.process), .words = words->at,
+							.from = f.called, .to = f.returned };
 	return i;
 }
 
@@ -106,30 +100,26 @@ void scene_of_object(struct scene *s)
 
 /* --- The whole --- */
 
-static void set_title(char title[TITLE_BYTES], const struct scene *s)
+static void put_title(struct buf *title, const struct history *h, const struct judge_contradiction *c)
 {
-	const struct kind *kind = kind_of(s->h);
-	const char *name = s->c->anomaly;
-	struct buf key = { 0 };
-
-	if (kind->by_key)
-		operation_put_key(&key, s->h, s->c->key, ": key ");
-	snprintf(title, TITLE_BYTES, "Not %s%.*s%s%s", kind->property[s->c->level], (int)key.len, key.len ? key.at : "",
-		 name ? ": " : "", name ? name : "");
-	buf_release(&key);
+	buf_printf(title, "Not %s", kind_of(h)->property[c->level]);
+	operation_put_key(title, h, kind_of(h)->by_key ? c->key : OPERATION_NO_KEY, ": key ");
+	if (c->anomaly)
+		buf_printf(title, ": %s", c->anomaly);
+	buf_putc(title, '\0');
 }
 
 void judge_draw(FILE *out, const struct history *h, const struct judge_contradiction *c)
 {
 	struct scene *s = must_calloc(1, sizeof(*s));
-	char title[TITLE_BYTES];
+	struct buf title = { 0 };
 	const uint32_t *listed;
 	uint32_t count;
 
 	s->h = h;
 	s->c = c;
-	set_title(title, s);
-	s->picture.title = title;
+	put_title(&title, h, c);
+	s->picture.title = title.at;
 	s->picture.sentence = c->why;
 	listed = why_listed(c, &count);
 	while (s->members < count && scene_add(s, listed[s->members]))
@@ -139,5 +129,6 @@ void judge_draw(FILE *out, const struct history *h, const struct judge_contradic
 	contradiction_draw(out, &s->picture);
 	for (uint32_t i = 0; i < s->picture.bars; i++)
 		operation_release(&s->operation[i]);
+	buf_release(&title);
 	free(s);
 }

@@ -19,7 +19,6 @@ struct check {
 	pthread_t main;                 /* only this thread reports progress */
 	pthread_mutex_t lock;           /* of `judgement` and checker_bytes_max */
 	uint32_t *turn;                 /* the keys, in the order in which they are checked */
-	uint32_t *place;                /* by key: its index in `turn` */
 	_Atomic uint32_t next, done, first_wrong;
 	atomic_size_t order_bytes;
 	size_t checker_bytes_max;

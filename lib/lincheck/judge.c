@@ -172,20 +172,19 @@ void judge_progress(struct check *c)
 		c->options->progress(atomic_load(&c->done), c->judgement->keys);
 }
 
+/* Unless all are wanted, keeps only the contradiction of the earliest turn. */
 static void add_wrong(struct check *c, struct judge_contradiction *wrong, uint32_t turn)
 {
 	struct judgement *j = c->judgement;
-	uint32_t at = j->contradictions;
+	uint32_t at = c->options->all ? j->contradictions : 0;
 
 	if (turn < atomic_load(&c->first_wrong))
 		atomic_store(&c->first_wrong, turn);
 	c->wrong = true;
-	if (!MEMORY_RESERVE(&j->memory, j->contradiction, j->contradiction_room, at + 1))
+	if (is_off(c, turn) || !MEMORY_RESERVE(&j->memory, j->contradiction, j->contradiction_room, at + 1))
 		return;
-	for (; at > 0 && c->place[j->contradiction[at - 1].key] > turn; at--)
-		j->contradiction[at] = j->contradiction[at - 1];
 	j->contradiction[at] = *wrong;
-	j->contradictions++;
+	j->contradictions = at + 1;
 }
 
 static void judge_turn(struct check *c, uint32_t turn)
@@ -250,10 +249,10 @@ static bool make_turns(struct check *c)
 {
 	const struct judge_options *o = c->options;
 	struct judgement *j = c->judgement;
-	uint32_t keys = (uint32_t)history_keys(c->history);
+	uint32_t keys = (uint32_t)history_keys(c->history), *spare;
 	uint64_t *operations;
 
-	if (!MEMORY_NEW(&j->memory, c->turn, keys) || !MEMORY_NEW(&j->memory, c->place, keys) ||
+	if (!MEMORY_NEW(&j->memory, c->turn, keys) || !MEMORY_NEW(&j->memory, spare, keys) ||
 	    !MEMORY_NEW(&j->memory, j->order, o->want_order ? keys : 0) || !MEMORY_NEW(&j->memory, operations, keys))
 		return false;
 	for (uint32_t i = 0; i < keys; i++) {
@@ -262,10 +261,9 @@ static bool make_turns(struct check *c)
 		if (operations[i])
 			c->turn[j->keys++] = i;
 	}
-	sort_by_key(operations, sizeof(*operations), c->turn, c->place, j->keys);
+	sort_by_key(operations, sizeof(*operations), c->turn, spare, j->keys);
 	memory_free(&j->memory, operations);
-	for (uint32_t i = 0; i < j->keys; i++)
-		c->place[c->turn[i]] = i;
+	memory_free(&j->memory, spare);
 	j->orders = o->want_order ? j->keys : 0;
 	c->jobs = o->jobs < j->keys ? o->jobs : j->keys;
 	c->jobs += !c->jobs;
@@ -284,9 +282,6 @@ static void judge_keys(struct check *c)
 	}
 	for (uint32_t i = 0; i < j->orders; i++)
 		j->order[i].key = c->turn[i];
-	/* Other threads may have found later keys wrong before the first was found. */
-	if (!c->options->all && j->contradictions > 1)
-		j->contradictions = 1;
 }
 
 static int by_last_line(const void *va, const void *vb)

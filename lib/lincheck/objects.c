@@ -53,9 +53,9 @@ static int by_number(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Keeps the calls, sorted and without duplicates, as the contradiction.  `but` may be NULL. */
-static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *call, uint32_t count, bool least,
-				  const struct clause *but)
+/* Keeps the contradiction as sorted, unique calls.  `call`, if given, maps `at` to calls.  `but` may be NULL. */
+static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *at, const uint32_t *call, uint32_t count,
+				  bool least, const struct clause *but)
 {
 	struct judge_contradiction *w = t->wrong;
 	uint32_t kept = 0, bytes;
@@ -64,9 +64,11 @@ static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *cal
 	w->key = t->check->turn[t->turn];
 	w->least = least;
 	w->any_time = true;
-	w->member = JUDGE_KEEP(t->check, call, count);
+	w->member = JUDGE_KEEP(t->check, at, count);
 	if (!w->member)
 		return JUDGE_MEMORY;
+	for (uint32_t i = 0; call && i < count; i++)
+		w->member[i] = call[at[i]];
 	qsort(w->member, count, sizeof(*w->member), by_number);
 	for (uint32_t i = 0; i < count; i++)
 		if (!kept || w->member[kept - 1] != w->member[i])
@@ -77,30 +79,13 @@ static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *cal
 	buf_putc(&why, '\0');
 	bytes = (uint32_t)why.len;
 	w->why = JUDGE_KEEP(t->check, why.at, bytes);
-	w->members = w->why ? kept : 0;
+	w->members = w->why ? w->members : 0;
 	buf_release(&why);
 	return w->why ? JUDGE_NOTHING : JUDGE_MEMORY;
 }
 
-static enum judge_lack keep_contradiction(const struct key_check *t, const uint32_t *op, const uint32_t *of,
-					  uint32_t count, bool least, const struct clause *but)
-{
-	uint32_t *call = malloc((count + !count) * sizeof(*call));
-	enum judge_lack lack = JUDGE_MEMORY;
-
-	for (uint32_t i = 0; i < count && call; i++)
-		call[i] = t->c.call[of ? of[op[i]] : op[i]];
-	if (call)
-		lack = keep_calls(t, call, count, least, but);
-	free(call);
-	return lack;
-}
-
-/*
- * Minimizes the contradiction until time is up.  `of` maps the object's operations to the case's; NULL if they are the
- * same.
- */
-static enum judge_lack contradict(struct key_check *t, struct object *object, const uint32_t *of,
+/* Minimizes the contradiction until time is up.  `call` maps the object's operations to calls. */
+static enum judge_lack contradict(struct key_check *t, struct object *object, const uint32_t *call,
 				  const struct clause *but)
 {
 	uint64_t give_up_ns = judge_give_up_ns(t->check);
@@ -112,7 +97,7 @@ static enum judge_lack contradict(struct key_check *t, struct object *object, co
 		verdict = object_contradict(object, JUDGE_STEPS);
 	while (verdict == OBJECT_AGAIN && monotonic_ns() < give_up_ns);
 	op = object_contradiction(object, &count);
-	return keep_contradiction(t, op, of, count, verdict == OBJECT_NO, but);
+	return keep_calls(t, op, call, count, verdict == OBJECT_NO, but);
 }
 
 /* --- By values --- */
@@ -144,9 +129,9 @@ static enum judge_lack keep_instead(struct key_check *t, const struct distinct_r
 	put_instead(t, r, &text);
 	but.text = text.at;
 	if (object && object_run(object, SMALL_STEPS) == OBJECT_NO)
-		lack = contradict(t, object, NULL, &but);
+		lack = contradict(t, object, t->c.call, &but);
 	else
-		lack = keep_calls(t, &but.call, 1, true, &but);
+		lack = keep_calls(t, r->at, t->c.call, 1, true, &but);
 	if (object)
 		object_free(object);
 	buf_release(&text);
@@ -172,7 +157,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 		struct clause but = { ANY_CALL, wrong.but, wrong.anomaly };
 
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used, true);
-		*lack = keep_calls(t, wrong.member, wrong.members, true, &but);
+		*lack = keep_calls(t, wrong.member, NULL, wrong.members, true, &but);
 		return true;
 	}
 	verdict = model_distinct(&t->c, &o, &r);
@@ -182,7 +167,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 	if (verdict == DISTINCT_NO && r.instead)
 		*lack = keep_instead(t, &r);
 	else if (verdict == DISTINCT_NO)
-		*lack = keep_contradiction(t, r.at, NULL, r.count, true, NULL);
+		*lack = keep_calls(t, r.at, t->c.call, r.count, true, NULL);
 	if (verdict != DISTINCT_NOT)
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used + r.bytes_max, true);
 	distinct_release(&r);
@@ -192,7 +177,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 /* --- By search --- */
 
 /* The operations from a read on.  The read's result accounts for those that ended before it. */
-struct since { struct object_op *op; uint32_t *of, count; };
+struct since { struct object_op *op; uint32_t *call, count; };
 
 /* Returns the read that is `back` reads before the last one, or UINT32_MAX if there are too few. */
 static uint32_t read_before(const struct key_check *t, uint32_t count, uint32_t back)
@@ -214,7 +199,7 @@ static void take_since(const struct key_check *t, uint32_t count, uint32_t read,
 		/* Reads that started earlier may have seen an older state. */
 		if (o->returned < begin || (o->called < begin && t->c.op[i].lost == OBJECT_IDLE))
 			continue;
-		s->of[s->count] = i;
+		s->call[s->count] = t->c.call[i];
 		s->op[s->count++] = *o;
 		if (o->sees && o->returned < ended)
 			ended = o->returned;
@@ -228,14 +213,14 @@ static bool contradict_since(struct key_check *t, struct object *whole, enum jud
 {
 	struct object_options o = { .memory_max = t->bytes };
 	struct object_model model = t->c.object;
-	struct since s = { malloc(t->c.ops * sizeof(*s.op)), malloc(t->c.ops * sizeof(*s.of)), 0 };
+	struct since s = { malloc(t->c.ops * sizeof(*s.op)), malloc(t->c.ops * sizeof(*s.call)), 0 };
 	bool found = false;
 	uint32_t count, read;
 
 	model.initial = 0;
 	object_contradict(whole, 1);
 	object_contradiction(whole, &count);
-	for (uint32_t back = 1; s.op && s.of && !found && !judge_is_late(t->check); back *= 2) {
+	for (uint32_t back = 1; s.op && s.call && !found && !judge_is_late(t->check); back *= 2) {
 		struct object *object;
 
 		read = read_before(t, count, back);
@@ -245,12 +230,12 @@ static bool contradict_since(struct key_check *t, struct object *whole, enum jud
 		object = object_new(s.op, s.count, &model, &o);
 		found = object && object_run(object, SINCE_STEPS) == OBJECT_NO;
 		if (found)
-			*lack = contradict(t, object, s.of, NULL);
+			*lack = contradict(t, object, s.call, NULL);
 		if (object)
 			object_free(object);
 	}
 	free(s.op);
-	free(s.of);
+	free(s.call);
 	return found;
 }
 
@@ -278,7 +263,7 @@ static enum judge_lack search(struct key_check *t)
 		lack = keep_order(t, order, count);
 	}
 	if (verdict == OBJECT_NO && !(t->c.begins_anew && contradict_since(t, object, &lack)))
-		lack = contradict(t, object, NULL, NULL);
+		lack = contradict(t, object, t->c.call, NULL);
 	f = object_figures(object);
 	judge_count(t->check, f.steps, f.configurations_max, f.bytes_max, false);
 	object_free(object);

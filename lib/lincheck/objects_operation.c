@@ -1,6 +1,6 @@
 /* Describes an operation of an object, in words and as JSON. */
 #include "lib/lincheck/objects.h"
-#include "lib/base/json/cursor.h"
+#include "lib/base/json/wire.h"
 
 #include <string.h>
 
@@ -43,21 +43,14 @@ static const struct history_call *call_of(const struct history *h, uint32_t key,
 /* {"from":A,"to":B,"amount":N} */
 static bool put_transfer(struct buf *b, struct wire_text argument)
 {
-	struct wire_text name, part[3] = { { 0 } };
-	static const char *const names[] = { "amount", "from", "to" };
-	struct wire_value value;
-	struct wire_walk walk;
+	static const char *const names[] = { "amount", "from", "to", NULL };
+	struct wire_value part[3];
 
-	if (!wire_walk_object(&walk, argument))
+	wire_fields(names, argument, part);
+	if (!part[0].kind || !part[1].kind || !part[2].kind)
 		return false;
-	while (wire_walk_member(&walk, &name, &value))
-		for (int i = 0; i < 3; i++)
-			if (wire_text_is(name, names[i]))
-				part[i] = value.json;
-	if (!part[0].p || !part[1].p || !part[2].p)
-		return false;
-	buf_printf(b, "moved %.*s from %.*s to %.*s", (int)part[0].len, part[0].p, (int)part[1].len, part[1].p, (int)part[2].len,
-		   part[2].p);
+	buf_printf(b, "moved %.*s from %.*s to %.*s", (int)part[0].json.len, part[0].json.p, (int)part[1].json.len,
+		   part[1].json.p, (int)part[2].json.len, part[2].json.p);
 	return true;
 }
 
@@ -108,8 +101,8 @@ void objects_operation(struct operation *d, const struct history *h, uint32_t ke
 {
 	const struct history_call *c = call_of(h, key, call);
 
-	*d = (struct operation){ .process = history_call_process(h, c), .called = c->called, .returned = c->returned,
-			    .certain = c->outcome != HISTORY_UNKNOWN };
+	*d = (struct operation){ .process = operation_client(history_call_process(h, c)), .called = c->called,
+				 .returned = c->returned, .certain = c->outcome != HISTORY_UNKNOWN };
 	put_words(&d->words, h, c);
 	buf_putc(&d->words, '\0');
 }

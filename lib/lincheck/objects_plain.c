@@ -50,13 +50,15 @@ static struct sum sum_before(const struct sum *s, uint32_t count, uint64_t place
 	return low ? s[low - 1] : (struct sum){ 0 };
 }
 
-/* `called` sums what may have been added by each place, `returned` what surely was. */
-static bool find_read(const struct history *h, const struct model_case *m, struct sum *called, struct sum *returned,
-		      struct plain_wrong *w)
+static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch,
+			 struct plain_wrong *w)
 {
 	int64_t begin = m->initial ? strtoll(m->initial, NULL, 10) : 0;
+	struct sum *called, *returned;  /* what may have been added by each place, and what surely was */
 	uint32_t adds = 0, ends = 0;
 
+	if (!MEMORY_NEW(scratch, called, m->calls_count) || !MEMORY_NEW(scratch, returned, m->calls_count))
+		return false;
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
 		int64_t n = history_call_is(h, c, "add") && c->outcome != HISTORY_FAIL ? amount_of(h, c->argument) : 0;
@@ -90,15 +92,6 @@ static bool find_read(const struct history *h, const struct model_case *m, struc
 		return true;
 	}
 	return false;
-}
-
-static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch,
-			 struct plain_wrong *w)
-{
-	struct sum *called, *returned;
-
-	return MEMORY_NEW(scratch, called, m->calls_count) && MEMORY_NEW(scratch, returned, m->calls_count) &&
-	       find_read(h, m, called, returned, w);
 }
 
 static int64_t total(const char *balances)
@@ -185,7 +178,7 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 			w->member[w->members++] = hold[i].call;
 			w->anomaly = "two holders of a lock";
 			snprintf(w->but, sizeof(w->but), " while client %.60s held it",
-				 history_call_process(h, &m->calls[hold[longest].call]));
+				 operation_client(history_call_process(h, &m->calls[hold[longest].call])));
 			return true;
 		}
 		longest = hold[i].to > hold[longest].to ? i : longest;

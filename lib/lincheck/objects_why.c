@@ -67,6 +67,11 @@ static struct wire_text text(const struct explanation *e, uint32_t value)
 	return history_text(e->h, value);
 }
 
+static const char *client(const struct explanation *e, const struct history_call *c)
+{
+	return operation_client(history_call_process(e->h, c));
+}
+
 /* Appends "the add of 3" or the like, between two texts. */
 static void put_call(const struct explanation *e, const char *before, const char *f, struct wire_text element,
 		     const char *after)
@@ -274,8 +279,12 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 		return false;
 	operation_put_text(e->out, ", which lacks ", element);
 	if (is(e, by, "read")) {
-		buf_printf(e->out, ", after client %s had read that element", history_call_process(e->h, by));
-		return named(e, by->process == w->process ? WHY_NON_MONOTONIC : WHY_STALE_READ);
+		buf_printf(e->out, ", after client %s had read that element", client(e, by));
+		/* No older state lacks an initial element.  After a remove, the first read may be the stale one. */
+		if (calls_between(e, e->of->take, element, 0, w->returned))
+			return named(e, WHY_STALE_READ);
+		return named(e, occurrences(e->initial, element) ? NULL :
+			     why_went_back(history_call_process(e->h, by), history_call_process(e->h, w)));
 	}
 	put_call(e, ", after", e->of->put, element, " had completed");
 	if (returned_between(e, element, w->called, LIN_NEVER) ||
@@ -296,8 +305,7 @@ static bool explain_difference(const struct explanation *e, const struct history
 	for (uintmax_t place = 1; wire_walk_next(&a, &x) && wire_walk_next(&b, &y); place++)
 		if (!wire_text_equal(x.json, y.json)) {
 			operation_put_text(e->out, ", with ", x.json);
-			buf_printf(e->out, " at position %ju, but client %s read", place,
-				   history_call_process(e->h, other));
+			buf_printf(e->out, " at position %ju, but client %s read", place, client(e, other));
 			operation_put_text(e->out, " ", y.json);
 			buf_puts(e->out, " there");
 			return named(e, "incompatible order");
@@ -317,7 +325,7 @@ static bool explain_two_reads(const struct explanation *e, const struct history_
 		return false;
 	operation_put_text(e->out, ", with ", more);
 	operation_put_text(e->out, " and without ", less);
-	buf_printf(e->out, ", but client %s read the opposite", history_call_process(e->h, other));
+	buf_printf(e->out, ", but client %s read the opposite", client(e, other));
 	return true;
 }
 
@@ -372,6 +380,23 @@ static bool explain_result(const struct explanation *e)
 	return e->of->out_of_order && is(e, w, e->of->take) && explain_surplus(e, text(e, w->answer));
 }
 
+/* Finds the culprit and tries to explain it alone.  Of two reads, the earlier one may be impossible by itself. */
+static bool explain_alone(struct explanation *e)
+{
+	bool two_reads = e->c->members == 2 && is(e, member(e, 0), "read") && is(e, member(e, 1), "read");
+
+	for (uint32_t i = 0; two_reads && i < 2; i++) {
+		e->culprit = member(e, i);
+		if (explain_result(e)) {
+			e->c->member[0] = e->c->member[i];
+			e->c->members = 1;
+			return true;
+		}
+	}
+	find_culprit(e);
+	return explain_result(e);
+}
+
 static bool explain_members(struct explanation *e, const char *model)
 {
 	if (!e->of)
@@ -391,8 +416,7 @@ void objects_reason(struct buf *to, const struct model_case *m, struct judge_con
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (!strcmp(m->model->name, verbs[i].model))
 			e.of = &verbs[i];
-	find_culprit(&e);
-	explained = explain_result(&e) || explain_members(&e, m->model->name);
+	explained = explain_alone(&e) || explain_members(&e, m->model->name);
 	c->culprit = (uint32_t)(e.culprit - e.call);
 	if (!explained && but && (but->call == c->culprit || but->call == ANY_CALL)) {
 		c->anomaly = but->anomaly;

@@ -36,12 +36,15 @@ void operation_put_value(struct buf *b, const char *json)
 
 void operation_put_key(struct buf *b, const struct history *h, uint32_t key, const char *before)
 {
-	const char *text = history_key(h, key);
+	const char *text = key == OPERATION_NO_KEY ? "null" : history_key(h, key);
 
-	if (!strcmp(text, "null"))
-		return;
-	buf_puts(b, before);
-	operation_put_value(b, text);
+	if (strcmp(text, "null") != 0)
+		operation_put_text(b, before, (struct wire_text){ .p = text, .len = strlen(text) });
+}
+
+const char *operation_client(const char *process)
+{
+	return strcmp(process, "null") ? process : "?";
 }
 
 bool operation_is_missing(const struct history *h, uint32_t value)
@@ -99,13 +102,9 @@ static const char *words_of_op(struct buf *b, const struct history *h, const str
 
 void operation_of_op(struct operation *d, const struct history *h, const struct lin_op *op, uint32_t key)
 {
-	const char *before;
-
-	*d = (struct operation){ .process = history_process(h, op), .called = op->called, .returned = op->returned,
-			    .certain = op->outcome != LIN_UNKNOWN };
-	before = words_of_op(&d->words, h, op);
-	if (key != OPERATION_NO_KEY)
-		operation_put_key(&d->words, h, key, before);
+	*d = (struct operation){ .process = operation_client(history_process(h, op)), .called = op->called,
+				 .returned = op->returned, .certain = op->outcome != LIN_UNKNOWN };
+	operation_put_key(&d->words, h, key, words_of_op(&d->words, h, op));
 	buf_putc(&d->words, '\0');
 }
 
@@ -187,14 +186,18 @@ static void words_of_micro(struct buf *b, const struct history *h, const struct 
 				  m->kind == SERIAL_READ || m->kind == SERIAL_READ_LIST ? " from " : " in ");
 }
 
+void operation_put_micro(struct buf *b, const struct history *h, enum serial_kind kind, uint32_t key, uint32_t value)
+{
+	words_of_micro(b, h, &(struct serial_micro){ .kind = kind, .key = key, .value = value });
+}
+
 void operation_of_transaction(struct operation *d, const struct history *h, uint32_t key, uint32_t transaction)
 {
-	uint32_t count;
-	const struct serial_txn *t = &history_transactions(h, &count)[transaction];
+	const struct serial_txn *t = history_transaction(h, transaction);
 
 	(void)key;                      /* it has several */
-	*d = (struct operation){ .process = history_transaction_process(h, transaction), .called = t->called,
-				 .returned = t->returned, .certain = t->certain };
+	*d = (struct operation){ .process = operation_client(history_transaction_process(h, transaction)),
+				 .called = t->called, .returned = t->returned, .certain = t->certain };
 	if (!t->certain)
 		buf_puts(&d->words, "possibly ");
 	for (uint32_t i = 0; i < t->count; i++) {

@@ -8,7 +8,7 @@
 enum { OPERATION_VALUE_BYTES = 60 };         /* of a value that are shown */
 
 struct operation {
-	const char *process;            /* JSON */
+	const char *process;            /* see operation_client */
 	uint64_t called, returned;      /* LIN_NEVER */
 	bool certain;
 	struct buf words;               /* "read 4", "changed 1 to 2", of a transaction a line each; NUL-terminated */
@@ -31,6 +31,11 @@ bool operation_leaves(const struct lin_op *, uint32_t value);
 
 /* Does the value stand for that the key is not there? */
 bool operation_is_missing(const struct history *, uint32_t value);
+
+/* Returns the name of a client: its process as JSON, or "?" if the history gives no process. */
+const char *operation_client(const char *process);
+/* Appends 'read 1 from "x"', 'deleted "x"' or the like. */
+void operation_put_micro(struct buf *, const struct history *, enum serial_kind, uint32_t key, uint32_t value);
 
 /* JSON, cut in its middle where it is long. */
 void operation_put_text(struct buf *, const char *before, struct wire_text json);

@@ -12,20 +12,11 @@ void judge_put_begin(FILE *out, uint64_t called, uint64_t returned, const char *
 	fprintf(out, "],\"process\":%s", process);
 }
 
-static const char *outcome_name(const struct lin_op *op)
-{
-	switch (op->outcome) {
-	case LIN_NO_KEY: return "no key";
-	case LIN_OTHER_VALUE: return "other value";
-	case LIN_NOT_FROM: return "not from";
-	case LIN_UNKNOWN: return "unknown";
-	default: return "ok";
-	}
-}
-
 void judge_put_operation(FILE *out, const struct history *h, uint32_t key, uint32_t i)
 {
 	static const char *const f[] = { [LIN_READ] = "read", [LIN_WRITE] = "write", [LIN_CAS] = "cas", [LIN_DELETE] = "delete" };
+	static const char *const outcome[] = { [LIN_OK] = "ok", [LIN_NO_KEY] = "no key", [LIN_UNKNOWN] = "unknown",
+					       [LIN_OTHER_VALUE] = "other value", [LIN_NOT_FROM] = "not from" };
 	uint32_t count;
 	const struct lin_op *op = &history_ops(h, key, &count)[i];
 
@@ -36,7 +27,7 @@ void judge_put_operation(FILE *out, const struct history *h, uint32_t key, uint3
 			op->create ? ",\"create_if_not_exists\":true" : "");
 	else
 		fprintf(out, ",\"value\":%s", op->kind == LIN_DELETE ? "null" : history_value(h, op->value));
-	fprintf(out, ",\"outcome\":\"%s\"}", outcome_name(op));
+	fprintf(out, ",\"outcome\":\"%s\"}", outcome[op->outcome]);
 }
 
 static void put_list(FILE *out, const struct history *h, const struct serial_micro *m)
@@ -70,8 +61,7 @@ static void put_micro(FILE *out, const struct history *h, const struct serial_mi
 
 void judge_put_transaction(FILE *out, const struct history *h, uint32_t key, uint32_t i)
 {
-	uint32_t count;
-	const struct serial_txn *t = &history_transactions(h, &count)[i];
+	const struct serial_txn *t = history_transaction(h, i);
 
 	(void)key;                      /* a transaction has several */
 	judge_put_begin(out, t->called, t->returned, history_transaction_process(h, i));

@@ -170,6 +170,7 @@ enum reading read_history(struct history *h, const char *name, int fd, const str
 	r.lines.edited = true;
 	/* Models and --initial describe values in plain JSON. */
 	r.foreign.edn.plain = history_has_calls(h) || strcmp(history_value(h, LIN_MISSING), "null") != 0;
+	r.foreign.edn.arrays = history_needs_arrays(h);
 	reading = read_all(&r, name, fd, o);
 	tell_assumed(&r, name);
 	if (reading == READ_BAD && r.line)

@@ -164,14 +164,13 @@ static void put_steps(FILE *out, const struct judge_source *s, const struct judg
 		[SERIAL_SAW_ITS_FUTURE] = "saw its future", [SERIAL_MISSED_ITS_OWN] = "missed its own",
 		[SERIAL_WAS_SEEN] = "was seen", [SERIAL_NO_ORDER] = "no order",
 	};
-	uint32_t count;
-	const struct serial_txn *t = history_transactions(s->history, &count);
 
 	fprintf(out, "\"anomaly\":\"%s\",\"steps\":[", why_proved(s->history, c));
 	for (uint32_t i = 0; i < c->steps; i++) {
 		const struct serial_step *step = &c->step[i];
 
-		fprintf(out, "%s{\"line\":%ju,\"why\":\"%s\"", i ? "," : "", (uintmax_t)t[step->txn].called, why[step->why]);
+		fprintf(out, "%s{\"line\":%ju,\"why\":\"%s\"", i ? "," : "",
+			(uintmax_t)history_transaction(s->history, step->txn)->called, why[step->why]);
 		if (step->why != SERIAL_RT && step->why != SERIAL_NO_ORDER)
 			fprintf(out, ",\"key\":%s,\"value\":%s", history_key(s->history, step->key),
 				history_value(s->history, step->value));

@@ -61,11 +61,8 @@ static bool is_key_of_steps(const struct scene *s, uint32_t key)
 
 static void mark_minor(struct scene *s)
 {
-	uint32_t count;
-	const struct serial_txn *txn = history_transactions(s->h, &count);
-
 	for (uint32_t i = 0; i < s->members; i++) {
-		const struct serial_txn *t = &txn[s->index[i]];
+		const struct serial_txn *t = history_transaction(s->h, s->index[i]);
 
 		for (uint32_t m = 0; m < t->count && m < CONTRADICTION_LINES_MAX; m++)
 			if (!is_key_of_steps(s, t->micro[m].key))

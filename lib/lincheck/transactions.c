@@ -1,8 +1,6 @@
 /* Checks all transactions of a history in one checker. */
 #include "lib/lincheck/inside.h"
 
-#include <stdlib.h>
-
 static bool keep_order(struct check *c, const struct serial *s)
 {
 	struct judgement *j = c->judgement;
@@ -70,66 +68,37 @@ static enum judge_lack run(struct check *c, struct serial *s, bool *fits)
 	}
 }
 
-/* Returns the failed writes, which read uncommitted may observe; NULL if memory runs out. */
-static struct serial_micro *find_failed(const struct history *h, uint32_t *count)
-{
-	struct serial_micro m = { .kind = SERIAL_WRITE };
-	struct serial_micro *failed;
-
-	*count = 0;
-	while (history_failed_write(h, *count, &m.key, &m.value))
-		++*count;
-	failed = malloc(*count * sizeof(*failed) + !*count);
-	for (uint32_t i = 0; failed && i < *count; i++) {
-		failed[i] = m;
-		history_failed_write(h, i, &failed[i].key, &failed[i].value);
-	}
-	return failed;
-}
-
 /* Returns NULL if there is not enough memory to start. */
-static struct serial *begin(struct check *c, enum judge_level level, bool any_time, const struct serial_micro *failed,
-			    uint32_t failures)
+static struct serial *begin(struct check *c, enum judge_level level, bool any_time)
 {
 	static const enum serial_level as[] = {
 		[JUDGE_STRICT] = SERIAL_SERIALIZABLE, [JUDGE_SERIALIZABLE] = SERIAL_SERIALIZABLE, [JUDGE_SNAPSHOT] = SERIAL_SNAPSHOT,
 		[JUDGE_READ_COMMITTED] = SERIAL_READ_COMMITTED, [JUDGE_READ_UNCOMMITTED] = SERIAL_READ_UNCOMMITTED,
 	};
-	struct serial_options o = { .memory_max = c->options->memory_max, .any_time = any_time, .level = as[level],
-				    .failed = failed, .failures = failures };
-	size_t bytes = history_bytes(c->history) + failures * sizeof(*failed);
+	struct serial_options o = { .memory_max = c->options->memory_max, .any_time = any_time, .level = as[level] };
+	size_t bytes = history_bytes(c->history);
 	const struct serial_txn *txn;
 	uint32_t count;
 
 	txn = history_transactions(c->history, &count);
+	if (level == JUDGE_READ_UNCOMMITTED)
+		o.failed = history_failures(c->history, &o.failures);
 	if (o.memory_max && o.memory_max <= bytes)
 		return NULL;
 	o.memory_max -= o.memory_max ? bytes : 0;
 	return serial_new(txn, count, &o);
 }
 
-static void end(struct check *c, struct serial *s)
-{
-	struct serial_figures figures = serial_figures(s);
-
-	judge_count(c, figures.steps, 0, figures.bytes_max, false);
-	serial_free(s);
-}
-
 /* Checks one level.  Keeps the order if it is wanted, and the contradiction if this is the requested level. */
 static enum judge_lack judge_level(struct check *c, enum judge_level level, bool any_time, bool *fits)
 {
-	uint32_t failures = 0;
-	struct serial_micro *failed = level == JUDGE_READ_UNCOMMITTED ? find_failed(c->history, &failures) : NULL;
-	struct serial *s = failures && !failed ? NULL : begin(c, level, any_time, failed, failures);
+	struct serial *s = begin(c, level, any_time);
 	enum judge_lack lack;
 	bool kept = true;
 
 	*fits = false;
-	if (!s) {
-		free(failed);
+	if (!s)
 		return JUDGE_MEMORY;
-	}
 	lack = run(c, s, fits);
 	if (*fits && c->options->want_order && !c->wrong)
 		kept = keep_order(c, s);
@@ -137,8 +106,8 @@ static enum judge_lack judge_level(struct check *c, enum judge_level level, bool
 		c->wrong = true;
 		kept = keep_contradiction(c, s);
 	}
-	end(c, s);
-	free(failed);
+	judge_count(c, serial_figures(s).steps, 0, serial_figures(s).bytes_max, false);
+	serial_free(s);
 	return kept ? lack : JUDGE_MEMORY;
 }
 

@@ -7,6 +7,8 @@
 #include "lib/lincheck/why.h"
 #include "lib/lincheck/kind.h"
 
+#define FAILED_WRITE "read of a failed write"
+
 enum { SUSPECTS = 8 };                  /* members that are tried as the culprit; each costs passes over the key */
 
 struct explanation {
@@ -21,7 +23,7 @@ struct explanation {
 /* The operations that can have stored a value for a reader.  The initial state counts as one. */
 struct sources {
 	uint32_t count;
-	uint64_t started, done;         /* the lines by which all had started, and all had completed */
+	uint64_t first, started, done;  /* the lines by which one had started, all had started, and all had completed */
 	uint64_t next;                  /* the start of the first write that is too late; 0: there is none */
 };
 
@@ -48,7 +50,7 @@ static struct sources sources_of(const struct explanation *e, const struct lin_o
 		if (op->called > reader->returned) {
 			s.next = op->called;
 		} else {
-			s.count++;
+			s.first = s.count++ ? s.first : op->called;
 			s.started = op->called;
 			s.done = op->returned > s.done ? op->returned : s.done;
 		}
@@ -56,26 +58,32 @@ static struct sources sources_of(const struct explanation *e, const struct lin_o
 	return s;
 }
 
-/* Appends that a write of the culprit's value failed after line `after`.  False if none did. */
-static bool put_failure(const struct explanation *e, const char *before, uint64_t after)
+/* Appends that a write of the culprit's value failed.  False if that write started after the culprit had completed. */
+static bool put_failure(const struct explanation *e, const char *before, uint64_t called, uint64_t returned)
 {
-	struct history_failure f;
-
-	if (!history_find_failure(e->h, e->c->key, e->value, &f) || f.called > e->culprit->returned ||
-	    f.returned <= after)
+	if (called > e->culprit->returned)
 		return false;
 	buf_puts(e->out, before);
 	put_write(e, e->value);
-	buf_printf(e->out, " failed on line %ju", (uintmax_t)f.returned);
-	kind_cite(e->c, f.called, f.returned);
+	buf_printf(e->out, " failed on line %ju", (uintmax_t)returned);
+	kind_cite(e->c, called, returned);
 	return true;
 }
 
 /* No operation can have stored the value in time. */
 static const char *explain_unwritten(const struct explanation *e, const struct sources *s)
 {
-	if (put_failure(e, ", but ", 0))
-		return "read of a failed write";
+	struct history_failure f;
+
+	if (history_find_failure(e->h, e->c->key, e->value, &f) && put_failure(e, ", but ", f.called, f.returned))
+		return FAILED_WRITE;
+	/* A cas whose comparison failed is an observation, so it is among the operations. */
+	for (const struct lin_op *op = e->op; op < e->end; op++)
+		if (op != e->culprit && op->kind == LIN_CAS && op->value == e->value &&
+		    put_failure(e, ", but ", op->called, op->returned)) {
+			e->c->context = (uint32_t)(op - e->op);
+			return FAILED_WRITE;
+		}
 	if (!s->next) {
 		operation_put_text(e->out, ", but no operation wrote ", history_text(e->h, e->value));
 		return WHY_NEVER_WRITTEN;
@@ -103,26 +111,32 @@ static bool supersedes(const struct explanation *e, const struct lin_op *op, con
 }
 
 /* Prefers a member.  Otherwise any write serves, because the members may show it only through a failed cas. */
-static const struct lin_op *find_newer(const struct explanation *e, struct sources s)
+static const struct lin_op *find_newer(const struct explanation *e, struct sources *s)
 {
 	uint32_t seen;
 
 	/* A value's only write has taken effect when the value is first observed. */
-	for (uint32_t i = 0; i < e->c->members && s.count == 1; i++)
-		if (operation_needs(member(e, i), &seen) && seen == e->value && member(e, i)->returned < s.done)
-			s.done = member(e, i)->returned;
+	for (uint32_t i = 0; i < e->c->members && s->count == 1; i++)
+		if (operation_needs(member(e, i), &seen) && seen == e->value && member(e, i)->returned < s->done)
+			s->done = member(e, i)->returned;
 	for (uint32_t i = e->c->members; i-- && e->c->members - i <= SUSPECTS;)
-		if (supersedes(e, member(e, i), &s))
+		if (supersedes(e, member(e, i), s))
 			return member(e, i);
 	for (const struct lin_op *op = e->culprit; op != e->op; op--)
-		if (is_change(op - 1) && supersedes(e, op - 1, &s))
+		if (is_change(op - 1) && supersedes(e, op - 1, s))
 			return op - 1;
 	return NULL;
 }
 
-static const char *explain_stale(const struct explanation *e, const struct lin_op *newer)
+const char *why_went_back(const char *first, const char *second)
 {
-	bool same_client = !strcmp(history_process(e->h, newer), history_process(e->h, e->culprit));
+	return !strcmp(first, second) && strcmp(first, "null") ? "non-monotonic read" : WHY_STALE_READ;
+}
+
+static const char *explain_stale(const struct explanation *e, const struct lin_op *newer, const struct sources *s)
+{
+	struct history_failure f;
+	uint32_t seen;
 
 	e->c->context = (uint32_t)(newer - e->op);
 	buf_puts(e->out, " after ");
@@ -132,11 +146,16 @@ static const char *explain_stale(const struct explanation *e, const struct lin_o
 	} else {
 		kind_put_operation(e->out, e->h, e->c->key, e->c->context);
 	}
-	put_failure(e, ", and ", newer->returned);
+	if (history_find_failure(e->h, e->c->key, e->value, &f) && f.returned > newer->returned)
+		put_failure(e, ", and ", f.called, f.returned);
 	kind_cite(e->c, newer->called, newer->returned);
+	/* If the two values have no known order, the earlier read may be the stale one. */
+	if (!is_change(newer) && operation_needs(newer, &seen) && sources_of(e, newer, seen).first <= s->done)
+		return WHY_STALE_READ;
 	if (is_change(e->culprit))
 		return WHY_LOST_UPDATE;
-	return same_client && !is_change(newer) ? WHY_NON_MONOTONIC : WHY_STALE_READ;
+	return is_change(newer) ? WHY_STALE_READ :
+	       why_went_back(history_process(e->h, newer), history_process(e->h, e->culprit));
 }
 
 /* True for a successful cas that replaced the culprit's value. */
@@ -165,7 +184,7 @@ static const char *explain_replaced(const struct explanation *e, uint32_t source
 		copies += op->returned > first && operation_leaves(op, e->value);
 	if (!other || !replaces(e, e->culprit) || (replaced <= copies && replaced <= sources))
 		return NULL;
-	buf_printf(e->out, ", but client %s also replaced", history_process(e->h, other));
+	buf_printf(e->out, ", but client %s also replaced", operation_client(history_process(e->h, other)));
 	operation_put_text(e->out, " ", history_text(e->h, e->value));
 	buf_printf(e->out, " on line %ju, and %s restored it", (uintmax_t)other->returned,
 		   replaced == 2 ? "no write" : "too few writes");
@@ -183,8 +202,8 @@ static const char *prove(struct explanation *e)
 	s = sources_of(e, e->culprit, e->value);
 	if (!s.count)
 		return explain_unwritten(e, &s);
-	newer = find_newer(e, s);
-	return newer ? explain_stale(e, newer) : explain_replaced(e, s.count);
+	newer = find_newer(e, &s);
+	return newer ? explain_stale(e, newer, &s) : explain_replaced(e, s.count);
 }
 
 /* Returns the line by which the operation had observed the key, or 0 if it observed nothing. */

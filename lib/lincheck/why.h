@@ -8,10 +8,12 @@ enum { WHY_NAMED = 4 };                 /* members that a sentence lists; it cou
 
 /* The anomalies that several kinds of object share.  lincheck(1) defines all names. */
 #define WHY_STALE_READ "stale read"
-#define WHY_NON_MONOTONIC "non-monotonic read"
 #define WHY_LOST_UPDATE "lost update"
 #define WHY_FUTURE_READ "future read"
 #define WHY_NEVER_WRITTEN "read of a value that was never written"
+
+/* Names a read of an older state than an earlier read saw, given the processes of the two reads. */
+const char *why_went_back(const char *first, const char *second);
 
 /* Explains a register's contradiction, and sets its anomaly and its culprit. */
 void why_of_key(struct buf *, const struct history *, struct judge_contradiction *);

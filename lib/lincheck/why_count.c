@@ -34,7 +34,8 @@ static void put_held(struct buf *out, const struct history *h, const struct judg
 
 	kind_put_operation(out, h, c->key, c->culprit);
 	operation_put_key(out, h, c->key, " in key ");
-	buf_printf(out, ", as client %s did on line %ju", history_process(h, before), (uintmax_t)before->returned);
+	buf_printf(out, ", as client %s did on line %ju", operation_client(history_process(h, before)),
+		   (uintmax_t)before->returned);
 	buf_printf(out, ": of %ju such changes since line %ju, ", (uintmax_t)n->shown_count,
 		   (uintmax_t)op[n->shown[0]].called);
 	if (n->able_count)

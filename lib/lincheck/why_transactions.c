@@ -3,16 +3,9 @@
 
 #include <string.h>
 
-static const struct serial_txn *transaction(const struct history *h, uint32_t i)
-{
-	uint32_t count;
-
-	return &history_transactions(h, &count)[i];
-}
-
 static uint64_t line_of(const struct history *h, uint32_t i)
 {
-	const struct serial_txn *t = transaction(h, i);
+	const struct serial_txn *t = history_transaction(h, i);
 
 	return t->certain && t->returned != SERIAL_NEVER ? t->returned : t->called;
 }
@@ -20,7 +13,7 @@ static uint64_t line_of(const struct history *h, uint32_t i)
 /* Returns the transaction's first micro-operation of that kind on the key, or NULL. */
 static const struct serial_micro *find_micro(const struct history *h, uint32_t i, enum serial_kind kind, uint32_t key)
 {
-	const struct serial_txn *t = transaction(h, i);
+	const struct serial_txn *t = history_transaction(h, i);
 
 	for (uint32_t m = 0; m < t->count; m++)
 		if (t->micro[m].kind == kind && t->micro[m].key == key)
@@ -30,14 +23,10 @@ static const struct serial_micro *find_micro(const struct history *h, uint32_t i
 
 /* --- Impossible reads --- */
 
-static void put_saw(struct buf *out, const struct history *h, const struct serial_step *s)
+static void put_who(struct buf *out, const struct history *h, uint32_t i)
 {
-	bool missing = operation_is_missing(h, s->value);
-
-	buf_puts(out, missing ? "found no key" : "read ");
-	if (!missing)
-		operation_put_value(out, history_value(h, s->value));
-	operation_put_key(out, h, s->key, missing ? " " : " from ");
+	buf_printf(out, "line %ju: client %s ", (uintmax_t)line_of(h, i),
+		   operation_client(history_transaction_process(h, i)));
 }
 
 /* True if the step is a condition that only some other value of the key fits. */
@@ -56,7 +45,7 @@ static void put_nothing_written(struct buf *out, const struct history *h, const 
 		buf_puts(out, ", but no transaction committed such a value");
 		return;
 	}
-	put_saw(out, h, s);
+	operation_put_micro(out, h, SERIAL_READ, s->key, s->value);
 	if (history_find_failure(h, s->key, s->value, &f))
 		buf_printf(out, ", but the write of that value failed on line %ju", (uintmax_t)f.returned);
 	else
@@ -66,7 +55,7 @@ static void put_nothing_written(struct buf *out, const struct history *h, const 
 /* Explains a read that is impossible in any order. */
 static void put_sight(struct buf *out, const struct history *h, const struct serial_step *s, uintmax_t other)
 {
-	buf_printf(out, "line %ju: client %s ", (uintmax_t)line_of(h, s->txn), history_transaction_process(h, s->txn));
+	put_who(out, h, s->txn);
 	if (s->why == SERIAL_SAW_NOTHING_WRITTEN) {
 		put_nothing_written(out, h, s);
 		return;
@@ -78,7 +67,7 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 		buf_puts(out, ", although it had appended that value");
 		return;
 	}
-	put_saw(out, h, s);
+	operation_put_micro(out, h, SERIAL_READ, s->key, s->value);
 	switch (s->why) {
 	case SERIAL_SAW_MIDST: buf_printf(out, ", which was not the final write of line %ju", other); break;
 	case SERIAL_SAW_TWICE: buf_puts(out, " twice, but that value was appended once"); break;
@@ -94,16 +83,6 @@ static void put_sight(struct buf *out, const struct history *h, const struct ser
 bool why_is_cycle(const struct judge_contradiction *c)
 {
 	return c->steps && c->step->why <= SERIAL_RT;
-}
-
-static void put_wrote(struct buf *out, const struct history *h, const struct serial_step *s, bool list)
-{
-	bool deleted = !list && operation_is_missing(h, s->value);
-
-	buf_puts(out, deleted ? "deleted" : list ? "appended " : "wrote ");
-	if (!deleted)
-		operation_put_value(out, history_value(h, s->value));
-	operation_put_key(out, h, s->key, deleted ? " " : " to ");
 }
 
 /* Names the member whose read of the list shows the order of two appends. */
@@ -135,12 +114,12 @@ static void put_edge(struct buf *out, const struct history *h, const struct judg
 		return;
 	case SERIAL_WR:
 		buf_printf(out, "line %ju ", b);
-		put_saw(out, h, s);
+		operation_put_micro(out, h, SERIAL_READ, s->key, s->value);
 		buf_printf(out, ", which line %ju %s", a, operation_is_missing(h, s->value) ? "deleted" : "wrote");
 		return;
 	default:
 		buf_printf(out, "line %ju ", b);
-		put_wrote(out, h, s, list);
+		operation_put_micro(out, h, list ? SERIAL_APPEND : SERIAL_WRITE, s->key, s->value);
 		buf_printf(out, unseen ? ", which line %ju did not see" :
 			   list ? " after the append of line %ju" : ", which must follow the write of line %ju", a);
 		if (list && !unseen)
@@ -157,7 +136,8 @@ const char *why_proved(const struct history *h, const struct judge_contradiction
 	bool failed = c->steps && history_find_failure(h, s->key, s->value, &f);
 
 	if (c->steps && s->why == SERIAL_SAW_NOTHING_WRITTEN)
-		return saw_other(h, s) ? "no-order" : failed ? "G1a" : "garbage-read";
+		return saw_other(h, s) ? "no-order" : failed ? "G1a" :
+		       history_find_failure(h, s->key, SERIAL_ANY_VALUE, &f) ? "no-order" : "garbage-read";
 	return failed && s->why == SERIAL_SAW_MIDST ? "G1" : serial_anomaly(s, c->steps);
 }
 
@@ -227,14 +207,14 @@ static uint64_t first_written(const struct history *h, const struct serial_micro
 /* Explains a contradiction of one transaction, if possible as a read of a value that was written only later. */
 static void put_alone(struct buf *out, const struct history *h, uint32_t i, bool real_time)
 {
-	const struct serial_txn *t = transaction(h, i);
+	const struct serial_txn *t = history_transaction(h, i);
 
-	buf_printf(out, "line %ju: client %s ", (uintmax_t)line_of(h, i), history_transaction_process(h, i));
+	put_who(out, h, i);
 	for (uint32_t m = 0; m < t->count; m++) {
 		uint64_t written = t->micro[m].kind == SERIAL_READ && !t->micro[m].unknown ? first_written(h, &t->micro[m]) : 0;
 
 		if (real_time && written > t->returned) {
-			put_saw(out, h, &(struct serial_step){ .key = t->micro[m].key, .value = t->micro[m].value });
+			operation_put_micro(out, h, SERIAL_READ, t->micro[m].key, t->micro[m].value);
 			buf_printf(out, ", but the first write of that value starts on line %ju", (uintmax_t)written);
 			return;
 		}

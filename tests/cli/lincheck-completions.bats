@@ -114,3 +114,13 @@ serializable, snapshot-isolation, read-committed or read-uncommitted"
 	assert_equal "$(sort -u whole | tr '\n' ' ')" 'no yes '
 	run -0 diff whole ends
 }
+
+@test "a transaction without a process is client ? in text and null in JSON" {
+	completions ok '[["r","x",5]]' >history
+	run -1 lincheck --level serializable --svg why.svg history
+	assert_line --regexp '^  1 +client \? +read 5 from "x"$'
+	assert_line --partial 'line 1: client ? read 5'
+	grep -q 'client ?' why.svg
+	run -1 lincheck --level serializable --json history
+	assert_output --partial '"process":null'
+}

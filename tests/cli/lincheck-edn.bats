@@ -144,6 +144,17 @@ compare() {
 	run -0 lincheck --initial '[1,2]' initial.edn
 }
 
+@test "a set differs from a vector as an element of a built-in model, and with a scalar --initial" {
+	{ pair 0 enqueue '#{1 2}'{,} && pair 1 dequeue nil '#{2 1}'; } >same.edn
+	run -0 lincheck --model queue same.edn
+	{ pair 0 enqueue '#{1 2}'{,} && pair 1 dequeue nil '[1 2]'; } >queue.edn
+	run -1 lincheck --model queue queue.edn
+	{ pair 0 add '#{1}'{,} && pair 0 add '[1]'{,} && pair 1 read nil '#{[1] #{1} 0}'; } >set.edn
+	run -0 lincheck --model set --initial '[0]' set.edn
+	{ pair 0 write '#{1 2}'{,} && pair 1 read nil '[1 2]'; } >register.edn
+	run -1 lincheck --pairs value --initial 0 register.edn
+}
+
 @test "an invalid or oversized EDN value is status 3 with its line" {
 	local value problem
 	while IFS='|' read -r value problem; do

@@ -55,6 +55,15 @@ liar() {
 	assert_line --regexp 'the history does not prove G0$'
 }
 
+@test "the comparison reports a wrong name for a register and for a set" {
+	liar '.contradictions[].anomaly = "non-monotonic read"'
+	for subject in register set; do
+		run "$compare" --lincheck liar --only "^$subject\$" 20
+		assert_failure 1
+		assert_line --regexp 'the history does not prove non-monotonic read$'
+	done
+}
+
 @test "log: an append without a known position needs a free one" {
 	between() {
 		did 1 append 10 '[0,10]'

@@ -84,11 +84,11 @@ register() {
 		assert_equal "${stderr##*$'\n'}" "lincheck: --model '$command': $what"
 	done <<-'END'
 		exit 3|ended with status 3
-		cat >/dev/null|no answer to the first question: does it flush its output after each line?
+		cat >/dev/null|no reply to the first query: flush standard output after each reply
 		kill -SEGV $$|killed by signal 11 (Segmentation fault)
-		read -r _; echo hello|an answer is no JSON list of states: hello
-		yes []|wrote more than it was asked for: []
-		read -r _; echo [$(seq -s, 70)]|an answer has more than 64 states
+		read -r _; echo hello|a reply is not a JSON list or a boolean: hello
+		yes []|wrote a line that is not a reply to a query: []
+		read -r _; echo [$(seq -s, 70)]|a reply has more than 64 states
 	END
 }
 
@@ -96,7 +96,7 @@ register() {
 	numbers 40 >history
 	run --separate-stderr lincheck --model "awk -W interactive '{ print \"[\" NR \"]\"; fflush() }'" history
 	assert_failure 4
-	assert_regex "$stderr" 'two answers to the same question'
+	assert_regex "$stderr" 'one query got two different replies'
 }
 
 @test "a program that stops answering ends with --timeout" {

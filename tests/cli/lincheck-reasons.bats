@@ -191,3 +191,49 @@ why() {
 	done
 	assert [ -s after ]
 }
+
+@test "a read of the value of a cas whose comparison failed is a read of a failed write" {
+	why 'read of a failed write: client 3 read 3 from key "x", but the write of 3 failed on line 4 (history lines 3-6)' \
+		< <(whole 1 write 1; op 2 invoke cas '[2,3]'; op 2 fail cas '[2,3]' '"code":22'; whole 3 read 3)
+}
+
+@test "a failed write explains a read even if a later write of the value failed sooner" {
+	why 'read of a failed write: client 2 read 3 from key "x", but the write of 3 failed on line 6 (history lines 1-6)' \
+		< <(op 1 invoke write 3; whole 2 read 3; whole 3 write 3 fail; op 1 fail write 3)
+}
+
+# named NAME OPTION...: asserts the anomaly of the history on standard input.
+named() {
+	assert_equal "$(lincheck --json "${@:2}" 2>/dev/null | jq -r '.contradictions[0].anomaly')" "$1"
+}
+
+@test "a non-monotonic read or a lost update needs a known order of the two values" {
+	concurrent() {
+		op 1 invoke write 1
+		whole 2 write 2
+		op 1 ok write 1
+		whole 3 read 2
+	}
+	{ concurrent; whole 3 read 1; } | named 'stale read'
+	{ concurrent; whole 3 cas '[1,3]'; } | named 'stale read'
+	ordered() {
+		whole 1 write 1
+		op 2 invoke write 2
+		whole 3 read 2
+	}
+	{ ordered; whole 3 read 1; } | named 'non-monotonic read'
+	{ ordered; whole 3 cas '[1,3]'; } | named 'lost update'
+}
+
+@test "a set's element that vanishes is a non-monotonic read only if an add came before" {
+	{ op 1 invoke add 3; whole 2 read '[3]'; whole 2 read '[]'; } | named 'non-monotonic read' --model set
+	{ whole 2 read '[3]'; op 1 invoke add 3; whole 2 read '[]'; } | named 'future read' --model set
+	{ whole 2 read '[3]'; whole 2 read '[]'; } | named no-order --model set --initial '[3]'
+}
+
+@test "the sum of a failed add is not garbage, and read uncommitted allows it" {
+	{ txn 1 invoke '[["add","x",1]]'; txn 1 fail '[["add","x",1]]'; } >history
+	{ txn 2 invoke '[["r","x",null]]'; txn 2 ok '[["r","x",1]]'; } >>history
+	named no-order --level read-committed <history
+	run -0 lincheck --level read-uncommitted history
+}

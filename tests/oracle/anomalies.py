@@ -163,7 +163,7 @@ def read_anomalies(h):
                     yield "internal"
                 if len(set(read.value)) < len(read.value):
                     yield "duplicate-elements"
-            for kinds in found:
+            for kinds in (kinds for kinds in found if kinds or key not in h.summed):
                 if "own" in kinds and "final" not in kinds:
                     yield "future-read"
                 yield {"": "garbage-read", "aborted": "G1a", "intermediate": "G1b",

@@ -157,9 +157,11 @@ class History:
 
     def __init__(self, store, ops):
         self.lists, self.initial, self.txns, self.failed = store.lists, store.initial, [], set()
+        self.summed = set()     # keys that a failed add may have given any value
         for op in ops:
             steps = steps_of(op, self.lists)
             if op.outcome == "fail":
+                self.summed |= {micro[1] for micro in op.value if micro[0] == "add"} if op.f == "txn" else set()
                 self.failed |= {(key, value) for f, key, value in steps if f != "r"}
                 steps = steps_of_refused(op) if op.extra else steps if op.code in (20, 22) else []
             if steps:
@@ -205,7 +207,7 @@ class History:
         for _, key, read in (step for step in certain if step[0] == "r"):
             if key in self.lists:
                 lists.append((key, read.value))
-            elif not any(read.accepts(value) for k, value in written | {(key, None)} if k == key):
+            elif key not in self.summed and not any(read.accepts(v) for k, v in written | {(key, None)} if k == key):
                 return False
 
         def fits(final, key, seen):

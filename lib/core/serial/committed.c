@@ -11,10 +11,10 @@
  */
 #include "lib/core/serial/inside.h"
 
-bool committed_failure(struct serial *s, const struct serial_micro *m)
+bool committed_failure(struct serial *s, uint32_t key_number, uint32_t value)
 {
-	uint32_t key = numbering_find(&s->key_index, m->key);
-	struct value *v = key == NONE ? NULL : value_add(s, key, m->value);
+	uint32_t key = numbering_find(&s->key_index, key_number);
+	struct value *v = key == NONE ? NULL : value_add(s, key, value);
 
 	if (!v)
 		return key == NONE;
@@ -27,7 +27,7 @@ bool committed_failure(struct serial *s, const struct serial_micro *m)
 bool committed_failures(struct serial *s)
 {
 	for (uint32_t i = 0; i < s->failures; i++)
-		if (!committed_failure(s, &s->failed[i]))
+		if (!committed_failure(s, s->failed[i].key, s->failed[i].value))
 			return false;
 	return true;
 }
@@ -44,7 +44,7 @@ static bool is_written(const struct serial *whole, uint32_t key, const struct re
 {
 	uint32_t same = times_written(whole, key, r->number), deletes = times_written(whole, key, SERIAL_MISSING);
 
-	if (read_fits(r->kind, r->number, SERIAL_MISSING))
+	if (read_fits(r->kind, r->number, SERIAL_MISSING) || times_written(whole, key, SERIAL_ANY_VALUE))
 		return true;
 	return r->kind == SERIAL_READ ? same : whole->keys[key].micros > same + (r->number ? deletes : 0);
 }

@@ -224,7 +224,7 @@ struct serial {
 	uint32_t txns;
 	bool any_time;
 	enum serial_level level;
-	const struct serial_micro *failed;      /* of the options */
+	const struct serial_failure *failed;    /* of the options */
 	uint32_t failures;
 	enum stage stage;
 	uint32_t next;                          /* where the stage goes on */
@@ -346,7 +346,7 @@ bool block_before(const struct block *, const struct block *);
 
 /* committed.c: what was written by who failed; a transaction's reads, where they need not be of what is committed; the edges of a
    register; and the order of all, or who stands in the way of one. */
-CHECKED bool committed_failure(struct serial *, const struct serial_micro *write);
+CHECKED bool committed_failure(struct serial *, uint32_t key_number, uint32_t value);
 CHECKED bool committed_failures(struct serial *);
 CHECKED bool uncommitted_reads(struct serial *, uint32_t txn);
 CHECKED bool committed_edges(struct serial *, uint32_t key);

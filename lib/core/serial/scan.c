@@ -243,7 +243,7 @@ static bool scan_micro(struct serial *s, uint32_t txn, const struct serial_micro
 	struct serial_micro missing = { .kind = SERIAL_READ, .key = m->key, .value = SERIAL_MISSING };
 
 	if (s->level == SERIAL_READ_UNCOMMITTED && !txn_at(s, txn)->certain)
-		return !serial_is_write(m) || committed_failure(s, m);
+		return !serial_is_write(m) || committed_failure(s, m->key, m->value);
 	switch (m->kind) {
 	case SERIAL_WRITE:
 		return scan_write(s, txn, key, m);

@@ -79,12 +79,15 @@ struct serial_txn {
 /* snapshot.c and committed.c say what the weaker ones mean; for what is read committed real time never counts. */
 enum serial_level { SERIAL_SERIALIZABLE, SERIAL_SNAPSHOT, SERIAL_READ_COMMITTED, SERIAL_READ_UNCOMMITTED };
 
+/* A write or append of a transaction that failed.  The checker reads only the key and the value. */
+struct serial_failure { uint32_t key, value, called, returned, process; };
+#define SERIAL_ANY_VALUE UINT32_MAX             /* the value of a failure whose sum is unknown */
+
 struct serial_options {
 	size_t memory_max;              /* bytes; 0: no limit */
 	bool any_time;                  /* plain serializability: what ended before another began need not come before it */
 	enum serial_level level;
-	/* What was written or appended by transactions that failed: at SERIAL_READ_UNCOMMITTED it may be seen.  Kept until the end. */
-	const struct serial_micro *failed;
+	const struct serial_failure *failed;    /* only for SERIAL_READ_UNCOMMITTED; kept until the end */
 	uint32_t failures;
 };
 

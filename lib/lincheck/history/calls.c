@@ -5,6 +5,7 @@
  * and `from` the reply.
  */
 #include "lib/lincheck/history/inside.h"
+#include "lib/base/json/cursor.h"
 
 #include <assert.h>
 
@@ -41,6 +42,9 @@ int call_begin(struct history *h, struct record *r, const struct wire_value *m)
 
 int call_end(struct history *h, struct record *r, bool ok, const struct wire_value *m)
 {
+	struct wire_value result = m[M_VALUE], set;
+	struct wire_walk walk;
+	struct wire_text tag;
 	uint64_t code = history_seen(m);
 	uint8_t f;
 	int rc = number_function(h, &m[M_F], &f);
@@ -52,7 +56,11 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 				      history_value(h, h->call_f[f]), (uintmax_t)r->called,
 				      history_value(h, h->call_f[r->call_f]));
 	r->fate = ok ? FATE_OK : code == WIRE_NO_KEY ? FATE_NO_KEY : code ? FATE_OTHER_VALUE : FATE_GONE;
-	return number_member(h, &m[M_VALUE], &r->from);
+	/* A built-in model reads a list, which may be an EDN set: {"#set":[...]}. */
+	if (!h->options.nameless && (wire_is(&m[M_F], "read") || wire_is(&m[M_F], "drain")) &&
+	    wire_walk_object(&walk, result.json) && wire_walk_member(&walk, &tag, &set) && wire_text_is(tag, "#set"))
+		result = set;
+	return number_member(h, &result, &r->from);
 }
 
 /* --- The end --- */
@@ -94,6 +102,12 @@ bool history_has_calls(const struct history *h)
 bool history_is_nameless(const struct history *h)
 {
 	return h->options.nameless;
+}
+
+/* The initial value of an object is a list of elements, so its first bracket does not count. */
+bool history_needs_arrays(const struct history *h)
+{
+	return h->options.nameless || (h->options.initial && strchr(h->options.initial + h->options.objects, '['));
 }
 
 const struct history_call *history_calls(const struct history *h, uint32_t key, uint32_t *count)

@@ -208,10 +208,11 @@ static bool is_namespace(struct wire_text tag)
 
 static enum step open_tag(struct reader *r, struct wire_text tag, size_t len)
 {
+	bool plain = wire_text_is(tag, "#set") ? r->edn->arrays : r->edn->plain;
 	enum step step = push(r, TAGGED, len);
 
 	r->top->tag = tag;
-	if (step != DONE || !r->top->compared || r->edn->plain || is_namespace(tag) || wire_text_is(tag, "#inst") ||
+	if (step != DONE || !r->top->compared || plain || is_namespace(tag) || wire_text_is(tag, "#inst") ||
 	    wire_text_is(tag, "#uuid"))
 		return step;
 	r->top->wrapped = true;

@@ -12,7 +12,7 @@
 
 struct edn {
 	bool compared;                  /* set by the caller: the whole form is a compared value */
-	bool plain;                     /* set by the caller: sets, tagged values and decimals lose their type */
+	bool plain, arrays;             /* set by the caller: tagged values and decimals lose their type; sets do */
 	struct memory memory;           /* of `names`; the caller may give it a parent */
 	struct texts names;             /* the JSON strings in compared values so far */
 	struct buf types;               /* one byte per name: the type that uses the name */

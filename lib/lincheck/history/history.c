@@ -163,7 +163,7 @@ static int add_failed(struct history *h, const struct record *r, uint32_t key, u
 {
 	if (!MEMORY_RESERVE(&h->memory, h->failed, h->failed_room, h->failed_count + 1))
 		return -2;
-	h->failed[h->failed_count++] = (struct failed){ key, value, r->called, r->returned, r->process };
+	h->failed[h->failed_count++] = (struct serial_failure){ key, value, r->called, r->returned, r->process };
 	return 0;
 }
 
@@ -178,8 +178,9 @@ int history_note_failed(struct history *h, const struct record *r)
 		return add_failed(h, r, r->key, r->f == F_DELETE ? (uint32_t)LIN_MISSING : r->value);
 	t = &h->txn[r->value];
 	for (uint32_t i = 0; i < t->count && !rc; i++)
-		if (serial_is_write(&t->micro[i]) && !t->micro[i].unknown)
-			rc = add_failed(h, r, t->micro[i].key, t->micro[i].value);
+		if (serial_is_write(&t->micro[i]))
+			rc = add_failed(h, r, t->micro[i].key,
+					t->micro[i].unknown ? SERIAL_ANY_VALUE : t->micro[i].value);
 	return rc;
 }
 
@@ -248,6 +249,11 @@ const struct serial_txn *history_transactions(const struct history *h, uint32_t 
 	return h->all;
 }
 
+const struct serial_txn *history_transaction(const struct history *h, uint32_t i)
+{
+	return &h->all[i];
+}
+
 const char *history_process(const struct history *h, const struct lin_op *op)
 {
 	return texts_text(&h->processes, h->op_process[op - h->op]);
@@ -265,24 +271,21 @@ const char *history_call_process(const struct history *h, const struct history_c
 
 bool history_find_failure(const struct history *h, uint32_t key, uint32_t value, struct history_failure *failure)
 {
+	*failure = (struct history_failure){ .called = UINT64_MAX };
 	for (size_t i = 0; i < h->failed_count; i++) {
-		const struct failed *f = &h->failed[i];
+		const struct serial_failure *f = &h->failed[i];
 
-		if (f->key != key || f->value != value)
-			continue;
-		*failure = (struct history_failure){ texts_text(&h->processes, f->process), f->called, f->returned };
-		return true;
+		if (f->key == key && f->value == value && f->called < failure->called)
+			*failure = (struct history_failure){ texts_text(&h->processes, f->process), f->called,
+							     f->returned };
 	}
-	return false;
+	return failure->process;
 }
 
-bool history_failed_write(const struct history *h, size_t i, uint32_t *key, uint32_t *value)
+const struct serial_failure *history_failures(const struct history *h, uint32_t *count)
 {
-	if (i >= h->failed_count)
-		return false;
-	*key = h->failed[i].key;
-	*value = h->failed[i].value;
-	return true;
+	*count = (uint32_t)h->failed_count;
+	return h->failed;
 }
 
 struct history_assumed history_assumed(const struct history *h)

@@ -103,6 +103,7 @@ bool history_find_key(const struct history *, const char *json, size_t len, uint
  */
 const struct lin_op *history_ops(const struct history *, uint32_t key, uint32_t *count);
 const struct serial_txn *history_transactions(const struct history *, uint32_t *count);
+const struct serial_txn *history_transaction(const struct history *, uint32_t i);
 
 /*
  * With history_options.objects: the operations of a key, of any kind, in the order of calls; those left out that surely did not
@@ -123,6 +124,8 @@ bool history_call_is(const struct history *, const struct history_call *, const 
 /* Was it read so?  And with `nameless`? */
 bool history_has_calls(const struct history *);
 bool history_is_nameless(const struct history *);
+/* True if a model program or --initial may describe an EDN set as an array. */
+bool history_needs_arrays(const struct history *);
 const char *history_call_process(const struct history *, const struct history_call *);
 
 /* The process as JSON text: of an operation that history_ops gave, and of a transaction. */
@@ -139,8 +142,8 @@ struct history_failure {
 };
 bool history_find_failure(const struct history *, uint32_t key, uint32_t value, struct history_failure *);
 
-/* What the i-th write or append that surely failed would have left; false behind the last. */
-bool history_failed_write(const struct history *, size_t i, uint32_t *key, uint32_t *value);
+/* All writes and appends that failed. */
+const struct serial_failure *history_failures(const struct history *, uint32_t *count);
 
 struct history_counts {
 	uint64_t lines;                 /* the number of the last */

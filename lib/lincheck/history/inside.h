@@ -45,12 +45,6 @@ struct key_list {
 	uint32_t count, room;
 };
 
-/* A write that surely did not happen. */
-struct failed {
-	uint32_t key, value;
-	uint32_t called, returned, process;
-};
-
 /* A process's operation under way is its record's number from 1 on. */
 enum { PROCESS_FREE = 0 };
 #define PROCESS_ENDED UINT32_MAX
@@ -85,7 +79,7 @@ struct history {
 
 	uint64_t failed_cas;            /* for no reason that is told, where no option says what that means */
 	uint64_t nil_reads;             /* of another program, where no key can be missing: what was read is not known */
-	struct failed *failed;          /* in the order of returns */
+	struct serial_failure *failed;  /* in the order of returns */
 	size_t failed_room, failed_count;
 
 	struct texts keys, values, processes;

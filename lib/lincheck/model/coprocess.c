@@ -129,7 +129,7 @@ static enum coprocess_result take_line(struct coprocess *t, char **line, size_t 
 	if (status == LINE_NONE)
 		return COPROCESS_LATE;
 	if (t->stray || (t->answered + 1 == t->asked && t->in.start != t->in.end))
-		return wrong(problem, "wrote more than it was asked for", *line, *len);
+		return wrong(problem, "wrote a line that is not a reply to a query", *line, *len);
 	if (status == LINE_TOO_LONG) {
 		snprintf(problem, COPROCESS_PROBLEM_BYTES, "wrote a line of more than %d MiB",
 			 COPROCESS_LINE_BYTES_MAX >> 20);
@@ -168,7 +168,7 @@ enum coprocess_result coprocess_answer(struct coprocess *t, uint64_t deadline_ns
 		if (t->answered)
 			return COPROCESS_LATE;
 		snprintf(problem, COPROCESS_PROBLEM_BYTES,
-			 "no answer to the first question: does it flush its output after each line?");
+			 "no reply to the first query: flush standard output after each reply");
 		return COPROCESS_WRONG;
 	}
 }

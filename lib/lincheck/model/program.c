@@ -154,7 +154,7 @@ static int read_states(struct program *p, struct wire_text list)
 		while (i <= p->answer[begin] && p->answer[begin + i] != number)
 			i++;
 		if (i > OBJECT_NEXT_MAX)
-			return refuse(p->c, "an answer has more than %d states", OBJECT_NEXT_MAX);
+			return refuse(p->c, "a reply has more than %d states", OBJECT_NEXT_MAX);
 		if (i > p->answer[begin] && !note(p, number))
 			return -2;
 		p->answer[begin] += i > p->answer[begin];
@@ -193,7 +193,7 @@ static int take_reply_kind(struct program *p, uint32_t what, enum reply_kind rep
 	uint8_t f = p->f_of[what];
 
 	if (p->f[f].reply && p->f[f].reply != reply)
-		return refuse(p->c, "%s is answered with true or false once, and with a list once",
+		return refuse(p->c, "the replies for %s mix booleans and lists",
 			      history_value(p->c->history, p->f[f].f));
 	p->f[f].reply = reply;
 	return 0;
@@ -212,7 +212,8 @@ static int read_list(struct program *p, const struct question *q, struct wire_te
 	int rc;
 
 	if (!text.len || *text.p != '[' || !wire_alone(text.p, text.len, &why).kind)
-		return refuse(p->c, "an answer is no JSON list of states: %.*s", text.len < 60 ? (int)text.len : 60, text.p);
+		return refuse(p->c, "a reply is not a JSON list or a boolean: %.*s",
+			      text.len < 60 ? (int)text.len : 60, text.p);
 	rc = take_reply_kind(p, q->what, REPLY_STATES);
 	return rc ? rc : read_states(p, text);
 }
@@ -231,7 +232,7 @@ static int take_answer(struct program *p, const char *line, size_t len)
 	}
 	p->answer_count = begin;
 	if (!is_same(&p->answer[q->answer], &p->answer[begin]))
-		return refuse(p->c, "two answers to the same question: it has to go by the state that it is asked about");
+		return refuse(p->c, "one query got two different replies: a reply must depend only on its query");
 	return 0;
 }
 
