@@ -123,7 +123,8 @@ def read_names(model, ops, puts):
         if op.deadline < r.start and op.f == "remove" and x in r.result and none(puts, x, since, r.end):
             yield "stale read"
         if op.deadline < r.start and op.f != "remove" and x not in r.result and none(removes, x, since, r.end):
-            lost = none(removes, x, since, NEVER) and all(x not in later.result for later in reads if later.end > r.start)
+            lost = none(removes, x, since, NEVER) and all(x not in later.result for later in reads
+                                                          if later.end > r.start)
             yield "lost write" if lost else "stale read"
     for a, b in permutations(reads, 2):
         if isinstance(model, Log) and a.result[:len(b.result)] != b.result[:len(a.result)]:
