@@ -35,6 +35,13 @@ setup() {
 	[ "$status" -eq 1 ]
 }
 
+@test "the Debian package ships every guide, and every file that a guide links to" {
+	cd "$top/man/guide"
+	for file in *.md $(grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)'); do
+		grep -qxF "man/guide/$file" "$top/lib/share/debian/faultline.docs" || { echo "not shipped: $file"; return 1; }
+	done
+}
+
 @test "the picture of a ring is what --draw draws" {
 	hashring --diff n1,n2,n3,n4,n5 n1,n2,n3,n4,n5,n6 --draw | cmp - "$top/tests/fixtures/data/plan.svg"
 	grep -q '(tests/fixtures/data/plan.svg)' "$top/README.md"
