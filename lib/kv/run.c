@@ -1,5 +1,6 @@
 /* run: see run.h */
 #include "lib/kv/run.h"
+#include "lib/base/clock.h"
 #include "lib/kv/guard.h"
 #include "lib/kv/link.h"
 
@@ -18,10 +19,7 @@ enum { NOT_FOUND = 127, NOT_RUN = 126, SIGNALLED = 128 };       /* exit statuses
 
 uint64_t run_now_ns(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (uint64_t)t.tv_sec * SECOND_NS + (uint64_t)t.tv_nsec;
+	return clock_read_ns(CLOCK_BOOTTIME);
 }
 
 /* --- Signals --- */

@@ -2,6 +2,7 @@
  * node: see node.h and inside.h.  How a node comes to be what its directory says, and what a turn is.
  */
 #include "lib/base/err.h"
+#include "lib/base/clock.h"
 #include "lib/node/inside.h"
 #include "lib/node/repair.h"
 #include "lib/node/state_log.h"
@@ -11,7 +12,6 @@
 #include <limits.h>
 #include <malloc.h>
 #include <stdlib.h>
-#include <time.h>
 
 enum { LARGE_BYTES = 32 << 10 };
 
@@ -244,10 +244,7 @@ void node_begin(struct node *n)
 
 uint64_t node_clock(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (uint64_t)t.tv_sec * UINT64_C(1000000000) + (uint64_t)t.tv_nsec;
+	return clock_read_ns(CLOCK_BOOTTIME);
 }
 
 /* --- A turn --- */

@@ -18,7 +18,6 @@
 #include "lib/core/kit/memory.h"
 
 #define DISTINCT_NEVER UINT64_MAX
-#define DISTINCT_OPS_MAX (UINT32_C(1) << 30)
 enum { DISTINCT_COULD_MAX = 4 };
 
 enum distinct_kind {

@@ -114,14 +114,15 @@ bool repeated_pair(struct repeated *s, struct repeated_config *c, uint32_t take,
 	return c->pairs;
 }
 
-uint32_t repeated_taker(const struct repeated *s, const struct repeated_config *c, uint32_t value, uint32_t but)
+uint32_t repeated_pending(const struct repeated *s, const struct repeated_config *c, enum distinct_kind kind,
+			  uint32_t value, uint32_t but)
 {
 	uint32_t best = DISTINCT_NONE;
 
 	for (uint32_t i = 0; i < s->slots; i++) {
 		uint32_t op = s->under_way[i];
 
-		if (op != DISTINCT_NONE && op != but && !(c->done >> i & 1) && s->ops[op].kind == DISTINCT_TAKE &&
+		if (op != DISTINCT_NONE && op != but && !(c->done >> i & 1) && s->ops[op].kind == kind &&
 		    s->ops[op].value == value &&
 		    (best == DISTINCT_NONE || s->ops[op].returned < s->ops[s->under_way[best]].returned))
 			best = i;
@@ -131,7 +132,7 @@ uint32_t repeated_taker(const struct repeated *s, const struct repeated_config *
 
 bool repeated_clear_away(struct repeated *s, struct repeated_config *c, uint32_t put, uint32_t but)
 {
-	uint32_t slot = repeated_taker(s, c, s->ops[put].value, but);
+	uint32_t slot = repeated_pending(s, c, DISTINCT_TAKE, s->ops[put].value, but);
 
 	if (slot != DISTINCT_NONE) {
 		c->done |= UINT64_C(1) << slot;

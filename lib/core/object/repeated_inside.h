@@ -109,8 +109,9 @@ static inline union repeated_cell *repeated_cell_at(const struct repeated *s, ui
 
 /* Records that `take` got the value of `put`.  False: no room. */
 bool repeated_pair(struct repeated *, struct repeated_config *, uint32_t take, uint32_t put);
-/* Returns the slot of the pending take of `value` that returns first, ignoring `but`; or DISTINCT_NONE. */
-uint32_t repeated_taker(const struct repeated *, const struct repeated_config *, uint32_t value, uint32_t but);
+/* Returns the slot of the pending put or take of `value` that returns first, ignoring `but`; or DISTINCT_NONE. */
+uint32_t repeated_pending(const struct repeated *, const struct repeated_config *, enum distinct_kind, uint32_t value,
+			  uint32_t but);
 /* Matches the put with that take, or else with a take of unknown outcome.  Returns false if there is neither. */
 bool repeated_clear_away(struct repeated *, struct repeated_config *, uint32_t put, uint32_t but);
 /* Returns the first unused put of unknown outcome with this value that has been called, or DISTINCT_NONE. */

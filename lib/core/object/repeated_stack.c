@@ -87,7 +87,9 @@ static bool pop(struct repeated *s, struct repeated_config *c, uint32_t edge)
 /* True if a pending pop returns the node's value. */
 static bool is_wanted(const struct repeated *s, const struct repeated_config *c, uint32_t node)
 {
-	return repeated_taker(s, c, s->ops[repeated_cell_at(s, node)->node.put].value, DISTINCT_NONE) != DISTINCT_NONE;
+	uint32_t value = s->ops[repeated_cell_at(s, node)->node.put].value;
+
+	return repeated_pending(s, c, DISTINCT_TAKE, value, DISTINCT_NONE) != DISTINCT_NONE;
 }
 
 /* Adds the configurations in which another pop has removed the top.  greedy: that pop is optional here. */
@@ -122,26 +124,11 @@ static void clear_top(struct repeated *s, const struct repeated_config *c, uint3
 
 /* --- Pops --- */
 
-/* Returns the slot of the pending push of `value` that returns first, or DISTINCT_NONE. */
-static uint32_t waiting(const struct repeated *s, const struct repeated_config *c, uint32_t value)
-{
-	uint32_t best = DISTINCT_NONE;
-
-	for (uint32_t i = 0; i < s->slots; i++) {
-		uint32_t op = s->under_way[i];
-
-		if (op != DISTINCT_NONE && !(c->done >> i & 1) && s->ops[op].kind == DISTINCT_PUT && s->ops[op].value == value &&
-		    (best == DISTINCT_NONE || s->ops[op].returned < s->ops[s->under_way[best]].returned))
-			best = i;
-	}
-	return best;
-}
-
 /* Matches the pop with a push immediately before it. */
 static void take_at_once(struct repeated *s, const struct repeated_config *c, uint32_t op, uint32_t value)
 {
 	struct repeated_config *next = repeated_draft(s, &s->next, c);
-	uint32_t slot = waiting(s, c, value), perhaps;
+	uint32_t slot = repeated_pending(s, c, DISTINCT_PUT, value, DISTINCT_NONE), perhaps;
 
 	if (slot != DISTINCT_NONE) {
 		next->done |= UINT64_C(1) << slot;
@@ -217,7 +204,7 @@ static void push_on(struct repeated *s, const struct repeated_config *c, uint32_
 		uint32_t other = s->under_way[i];
 
 		if (other == DISTINCT_NONE || other == op || s->ops[other].kind != DISTINCT_PUT || c->done >> i & 1 ||
-		    waiting(s, c, s->ops[other].value) != i)
+		    repeated_pending(s, c, DISTINCT_PUT, s->ops[other].value, DISTINCT_NONE) != i)
 			continue;
 		next = repeated_draft(s, &s->more, c);
 		next->done |= UINT64_C(1) << i;
