@@ -7,6 +7,8 @@
  * SECONDS again and again; PER_SECOND requests are begun a second, at even distances, or with 0 as many as are answered.
  * Prints the answers a second; an error is exit 4.
  */
+#include "tests/bench/now.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -15,7 +17,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { BLOCK_BYTES = 1 << 16, LINE_BYTES = 1 << 10, STEP = 7919, PATIENCE = 20 };
@@ -25,14 +26,6 @@ struct plan {
 	unsigned long numbers, in_flight;
 	double pace, seconds;           /* 0: none was said */
 };
-
-static double now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
 
 __attribute__((noreturn))
 static void fail(const char *what)

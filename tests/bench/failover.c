@@ -6,6 +6,8 @@
  *
  * A write goes to a node that stays, every 5 ms, without waiting for the one before.
  */
+#include "tests/bench/now.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -13,7 +15,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { EVERY_MS = 5, GIVE_UP_MS = 20000 };
@@ -24,10 +25,7 @@ static long msg_id = 1;
 
 static double now_ms(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+	return now() * 1e3;
 }
 
 static void fail(const char *what)

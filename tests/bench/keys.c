@@ -6,20 +6,13 @@
  *     keys json COUNT [FIRST]      one object a line, the user key in "user"
  *     keys nodes COUNT [FIRST]     10.0.0.0:11211 ..., up to 2^24
  */
+#include "lib/core/kit/splitmix.h"
+
 #include <inttypes.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static uint64_t mix(uint64_t *state)    /* splitmix64 */
-{
-	uint64_t x = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
 
 static void put_user(uint64_t i)
 {
@@ -40,7 +33,7 @@ static void put_node(uint64_t i)
 static void put_url(uint64_t *seed)
 {
 	static const char *const section[] = { "articles", "images", "products", "users", "search" };
-	uint64_t a = mix(seed), b = mix(seed), c = mix(seed);
+	uint64_t a = splitmix_next(seed), b = splitmix_next(seed), c = splitmix_next(seed);
 
 	printf("https://www%" PRIu64 ".example.com/%s/%0*" PRIx64 "/%" PRIu64 "?session=%08" PRIx64 "\n",
 	       a % 100, section[a / 100 % 5], (int)(a / 500 % 17), b >> 40, b & 0xffffff, c >> 32);

@@ -11,10 +11,10 @@
  * --impossible one that nothing writes; --bads 9: so have nine more after it.  --lost 60: 60 cas that nobody heard of again, and then reads, one after the other, while
  * those take effect; --twice 50: half of them though they may have had their turn.  --print: JSON lines on stdout (faultline-history(5)).  Else: one line of figures.
  */
+#include "lib/base/clock.h"
 #include "tests/unit/lin_make.h"
 
 #include <getopt.h>
-#include <time.h>
 
 static struct make_settings set = { .ops = 100000, .clients = 10, .values = 5, .reads = 40, .cas = 25, .seed = 1 };
 static size_t memory;
@@ -74,10 +74,7 @@ static void print_all(const struct make *m)
 
 static double seconds(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9;
+	return (double)clock_read_ns(CLOCK_PROCESS_CPUTIME_ID) / 1e9;
 }
 
 static void measure(const struct make *m)

@@ -9,6 +9,8 @@
  * open: its wall seconds end at the first newline of an answer, and the last figure
  * is the KiB resident at that moment.  No answer in a minute: status 124.
  */
+#include "tests/bench/now.h"
+
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -18,7 +20,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { ANSWER_MS_MAX = 60000, NO_ANSWER = 124 };
@@ -28,14 +29,6 @@ static void fail(const char *what)
 {
 	perror(what);
 	_exit(4);
-}
-
-static double now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
 static double seconds(struct timeval t)

@@ -7,6 +7,8 @@
  * print is handed to the one its dest names: poll, read, memchr for its end, memmem for its dest, one
  * write a node and round.  Then they get SIGTERM.  No checks, no clients, no bounds.
  */
+#include "tests/bench/now.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -16,7 +18,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { NODES_MAX = 64, BLOCK_BYTES = 1 << 16, QUEUE_BYTES = 1 << 24, PIPE_BYTES = 1 << 20 };
@@ -36,14 +37,6 @@ static void fail(const char *what)
 {
 	perror(what);
 	exit(4);
-}
-
-static double now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
 static void start(struct node *n, const char *command)

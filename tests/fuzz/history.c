@@ -9,6 +9,7 @@
 #include "lib/lincheck/history/foreign.h"
 #include "lib/lincheck/history/history.h"
 #include "lib/base/json/text.h"
+#include "tests/unit/exact.h"
 
 enum { MEMORY_SMALL = 20000 };
 
@@ -78,12 +79,10 @@ static void check_whole(const struct history *h)
 
 static int feed_exact(struct history *h, const uint8_t *line, size_t len, char problem[HISTORY_PROBLEM_BYTES])
 {
-	char *exact = malloc(len ? len : 1);
-	int rc;
+	char *copy = exact(line, len);
+	int rc = history_feed(h, copy, len, problem);
 
-	memcpy(exact, line, len);
-	rc = history_feed(h, exact, len, problem);
-	free(exact);
+	free(copy);
 	return rc;
 }
 

@@ -12,17 +12,7 @@
 #include <unistd.h>
 
 #include "lib/hashring/keys.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-void __wrap_die(int status, const char *fmt, ...);
-
-/* Every record is taken, with a key or without, so nothing may end the process. */
-void __wrap_die(int status, const char *fmt, ...)
-{
-	(void)status;
-	(void)fmt;
-	abort();
-}
+#include "tests/fuzz/fuzz.h"
 
 struct expected {
 	const uint8_t *at, *end;        /* what is not yet handed on */

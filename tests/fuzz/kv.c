@@ -9,24 +9,14 @@
 #include "lib/node/keys/kv.h"
 #include "lib/base/json/scan.h"
 #include "lib/base/json/wire.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/unit/kv_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { SLICE_BYTES = 100, TURN_NS = 50 * 1000 * 1000 };
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define CHECK(condition) check(condition, #condition)
-
-static void check(bool holds, const char *condition)
-{
-	if (!holds) {
-		fprintf(stderr, "does not hold: %s\n", condition);
-		abort();
-	}
-}
 
 struct play {
 	struct kv *kv, *twin;           /* of another seed */
@@ -43,13 +33,7 @@ static struct kv *load(const struct buf *lines)
 {
 	struct kv *kv = kv_new(3);
 
-	for (size_t at = 0; at < lines->len; ) {
-		const char *line = lines->at + at, *newline = memchr(line, '\n', lines->len - at);
-
-		CHECK(newline != NULL);
-		CHECK(kv_snapshot_load(kv, line, (size_t)(newline - line)));
-		at += (size_t)(newline + 1 - line);
-	}
+	CHECK(load_lines(kv, lines));
 	return kv;
 }
 

@@ -8,15 +8,15 @@
 #include "lib/base/json/scan.h"
 #include "lib/base/json/wire.h"
 #include "lib/node/keys/kv.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/unit/kv_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define CHECK(condition) check(condition, #condition)
 #define SLOT "[\"slot\"]"
 
 enum { CLIENTS = 6, REQUESTS = 8, BODY_BYTES = 200, TURN_NS = 30 * 1000 * 1000 };
@@ -38,14 +38,6 @@ struct world {
 	struct { char body[BODY_BYTES]; unsigned runs; bool moves, counts; } request[REQUESTS];
 	struct buf body, reply, other;
 };
-
-static void check(bool holds, const char *condition)
-{
-	if (!holds) {
-		fprintf(stderr, "does not hold: %s\n", condition);
-		abort();
-	}
-}
 
 static unsigned pick(struct world *w, unsigned below)
 {
@@ -99,10 +91,7 @@ static void replace_twin(struct world *w, struct group *g)
 
 	kv_free(g->twin);
 	g->twin = kv_new(g->index);
-	for (size_t at = 0, len; at < g->lines.len; at += len + 1) {
-		len = (size_t)((char *)memchr(g->lines.at + at, '\n', g->lines.len - at) - (g->lines.at + at));
-		CHECK(kv_snapshot_load(g->twin, g->lines.at + at, len));
-	}
+	CHECK(load_lines(g->twin, &g->lines));
 	kv_loaded(g->twin, index);
 	CHECK(kv_fingerprint(g->twin) == g->fingerprint);
 	for (size_t at = 0; at < g->since.len; at += strlen(g->since.at + at) + 1)

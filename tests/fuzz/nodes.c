@@ -13,17 +13,7 @@
 #include <sodium.h>
 
 #include "lib/hashring/state.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-void __wrap_die(int status, const char *fmt, ...);
-
-/* Nothing here may end the process. */
-void __wrap_die(int status, const char *fmt, ...)
-{
-	(void)status;
-	(void)fmt;
-	abort();
-}
+#include "tests/fuzz/fuzz.h"
 
 static void check_nodes(struct nodes *nodes)
 {

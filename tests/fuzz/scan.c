@@ -6,6 +6,8 @@
  * purpose (scan.h) are made equal first: see oracle() and check_line().
  */
 #include "lib/base/json/scan.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/unit/exact.h"
 
 #include <jansson.h>
 #include <stdint.h>
@@ -14,26 +16,6 @@
 #include <string.h>
 
 enum { ORACLE_FLAGS = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL };
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define CHECK(condition) check(condition, #condition)
-
-static void check(bool holds, const char *condition)
-{
-	if (!holds) {
-		fprintf(stderr, "does not hold: %s\n", condition);
-		abort();
-	}
-}
-
-static char *exact(const char *s, size_t len)
-{
-	char *copy = malloc(len ? len : 1);
-
-	CHECK(copy != NULL);
-	return memcpy(copy, s, len);
-}
 
 static bool is_digit(char c)
 {

@@ -4,6 +4,7 @@
  * The replay of the same bytes has a fate for every message it took.
  */
 #include "lib/format/trace/trace.h"
+#include "tests/fuzz/fuzz.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,18 +12,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define CHECK(condition) check(condition, #condition)
-
-static void check(bool holds, const char *condition)
-{
-	if (!holds) {
-		fprintf(stderr, "does not hold: %s\n", condition);
-		abort();
-	}
-}
 
 /* --- Files in memory --- */
 

@@ -8,6 +8,8 @@
  */
 #include "lib/base/line.h"
 #include "lib/base/json/wire.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/unit/exact.h"
 
 #include <jansson.h>
 #include <stdint.h>
@@ -16,26 +18,6 @@
 #include <string.h>
 
 enum { ORACLE_FLAGS = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, LINE_MAX = 2000 };
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define CHECK(condition) check(condition, #condition)
-
-static void check(bool holds, const char *condition)
-{
-	if (!holds) {
-		fprintf(stderr, "does not hold: %s\n", condition);
-		abort();
-	}
-}
-
-static char *exact(const char *s, size_t len)
-{
-	char *copy = malloc(len ? len : 1);
-
-	CHECK(copy != NULL);
-	return memcpy(copy, s, len);
-}
 
 /* --- The oracle --- */
 

@@ -7,6 +7,8 @@
 #ifndef SEARCH_FRAME_H
 #define SEARCH_FRAME_H
 
+#include "lib/core/kit/splitmix.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -71,19 +73,9 @@ struct journal {
 	char replaced[JOURNAL_BYTES_MAX];
 };
 
-/* SplitMix64. */
-static inline uint64_t random_next(uint64_t *state)
-{
-	uint64_t x = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
-
 static inline uint64_t random_below(uint64_t *state, uint64_t limit)
 {
-	return limit ? random_next(state) % limit : 0;
+	return limit ? splitmix_next(state) % limit : 0;
 }
 
 /* FNV-1a. */

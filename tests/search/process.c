@@ -82,7 +82,7 @@ void process_start(struct node *n, const char *const *argv)
 		.disk_ns = set.disk_us * (n->bit & set.fast_disks ? 100 : 1000), .program_ns = set.program_us * 1000,
 		.turns = (uint32_t)set.turns, .journals = n->journal,
 	};
-	n->order.seed = random_next(&dice);
+	n->order.seed = splitmix_next(&dice);
 	n->order.boot_ns = SECOND + random_below(&dice, 1000 * SECOND);
 	n->order.epoch_ns = EPOCH_SECONDS * SECOND - (n->bit & set.fast ? random_below(&dice, 100 * SECOND) : 0);
 	n->report = (struct report){ .wake_ns = world.now_ns };

@@ -13,6 +13,7 @@
  *
  * The seed is told first and last, on stderr; a failure with what does not hold, when, and how the nodes stood, exit 1.
  */
+#include "lib/base/clock.h"
 #include "tests/sim/shrink.h"
 #include "tests/unit/sample.h"
 
@@ -23,7 +24,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { CHECK_SEEDS = SAMPLE(1500), SHRINK_RUNS = 3000, JOBS_MAX = 64 };
@@ -48,10 +48,7 @@ static const char *const protocol_text[] = { "raft", "paxos" };
 
 static double now(clockid_t clock)
 {
-	struct timespec t;
-
-	clock_gettime(clock, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+	return (double)clock_read_ns(clock) / 1e9;
 }
 
 /* --- One run --- */

@@ -1,9 +1,9 @@
 /* shrink: see shrink.h. */
+#include "lib/base/clock.h"
 #include "tests/sim/shrink.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { FATES_MORE_MAX = 16, PASSES_MAX = 8 };
 
@@ -23,10 +23,7 @@ struct shrinker {
 
 static uint64_t clock_s(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec;
+	return monotonic_ns() / 1000000000;
 }
 
 static bool is_over(const struct shrinker *s)

@@ -272,7 +272,6 @@ void machine_stop(int n);
 void machine_apply(int n, uint64_t commit);
 void machine_reads(int n, const struct effect *);
 void machine_call(int n, struct call *);        /* takes it */
-void machine_batch(int n);
 void machine_snapshot(int n);
 void machine_event(const struct event *);
 void machine_release(void);

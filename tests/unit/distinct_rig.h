@@ -11,6 +11,7 @@
 
 #include "lib/core/object/distinct.h"
 #include "tests/unit/sample.h"
+#include "tests/unit/xorshift.h"
 
 enum { OPS_MAX = 12, VALUES = 5, LIST_MAX = 8 };
 
@@ -137,10 +138,7 @@ static uint64_t seed;
 
 static inline uint32_t draw(uint32_t below)
 {
-	seed ^= seed << 13;
-	seed ^= seed >> 7;
-	seed ^= seed << 17;
-	return (uint32_t)((seed >> 20) % below);
+	return (uint32_t)((xorshift_next(&seed) >> 20) % below);
 }
 
 static inline void print(const struct history *h)

@@ -9,18 +9,17 @@
 #include <cmocka.h>
 
 #include "lib/lincheck/history/edn.h"
+#include "tests/unit/exact.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
 /* In memory of its exact size, so that a sanitizer sees a byte read too far. */
 static long read_exact(struct edn *e, const char *text, size_t len, bool whole)
 {
-	char *exact = malloc(len ? len : 1);
-	long n;
+	char *copy = exact(text, len);
+	long n = edn_read(e, copy, len, whole);
 
-	memcpy(exact, text, len);
-	n = edn_read(e, exact, len, whole);
-	free(exact);
+	free(copy);
 	return n;
 }
 

@@ -4,6 +4,8 @@
 #ifndef UNIT_KV_DRAW_H
 #define UNIT_KV_DRAW_H
 
+#include "tests/unit/xorshift.h"
+
 #include <jansson.h>
 #include <stdint.h>
 
@@ -13,10 +15,7 @@ struct draw {
 
 static inline uint32_t draw(struct draw *d, uint32_t below)
 {
-	d->state ^= d->state << 13;
-	d->state ^= d->state >> 7;
-	d->state ^= d->state << 17;
-	return (uint32_t)(d->state >> 32) % below;
+	return xorshift_below(&d->state, below);
 }
 
 static inline json_t *draw_scalar(struct draw *d)

@@ -1,4 +1,5 @@
 /* lib/node/keys: the entry of version 3, and the jump of the index after a restore. */
+#include "tests/unit/kv_lines.h"
 #include "tests/unit/kv_rig.h"
 
 #define JUMP "1798231132000000"
@@ -31,10 +32,7 @@ static void load_from(struct machine *copy, struct machine *m, uint64_t index)
 	machine_init(copy);
 	while (kv_snapshot_next(m->kv, 1, &lines))
 		;
-	for (char *p = lines.at, *end; p < lines.at + lines.len; p = end + 1) {
-		end = memchr(p, '\n', (size_t)(lines.at + lines.len - p));
-		assert_true(kv_snapshot_load(copy->kv, p, (size_t)(end - p)));
-	}
+	assert_true(load_lines(copy->kv, &lines));
 	kv_loaded(copy->kv, copy->index = index);
 	buf_release(&lines);
 }

@@ -1,5 +1,6 @@
 /* lib/node/keys: leases, the keys that go with them, and locks. */
 #include "lib/node/keys/lease.h"
+#include "tests/unit/kv_lines.h"
 #include "tests/unit/kv_rig.h"
 
 #define LEASE(name) "{\"type\":\"lease\",\"lease\":\"" name "\",\"ttl\":1000}"
@@ -343,10 +344,7 @@ static void reload(struct machine *m)
 	kv_snapshot_begin(m->kv);
 	while (kv_snapshot_next(m->kv, 4096, &lines))
 		;
-	for (const char *p = lines.at, *end; p < lines.at + lines.len; p = end + 1) {
-		end = memchr(p, '\n', (size_t)(lines.at + lines.len - p));
-		assert_true(kv_snapshot_load(copy, p, (size_t)(end - p)));
-	}
+	assert_true(load_lines(copy, &lines));
 	kv_loaded(copy, m->index);
 	assert_true(kv_fingerprint(copy) == kv_fingerprint(m->kv));
 	kv_free(m->kv);

@@ -5,6 +5,7 @@
  * Everything is drawn from a seed.  Each request appends its own number to a list, so the lists tell how often it was done.
  */
 #include "tests/unit/kv_draw.h"
+#include "tests/unit/kv_lines.h"
 #include "tests/unit/kv_rig.h"
 #include "tests/unit/sample.h"
 
@@ -213,10 +214,7 @@ static void restart(struct machine *m)
 	kv_snapshot_begin(m->kv);
 	while (kv_snapshot_next(m->kv, 1000, &lines))
 		;
-	for (char *line = lines.at, *end = line + lines.len, *newline; line < end; line = newline + 1) {
-		newline = memchr(line, '\n', (size_t)(end - line));
-		assert_true(kv_snapshot_load(loaded, line, (size_t)(newline - line)));
-	}
+	assert_true(load_lines(loaded, &lines));
 	kv_changes_begin(loaded, m->index + 1);
 	assert_int_equal(kv_fingerprint(loaded), kv_fingerprint(m->kv));
 	buf_release(&lines);

@@ -6,6 +6,7 @@
 #include "lib/node/keys/request.h"
 #include "lib/node/keys/table.h"
 #include "lib/node/keys/tree.h"
+#include "tests/unit/xorshift.h"
 
 #include <jansson.h>
 #include <setjmp.h>
@@ -25,10 +26,7 @@ static struct wire_text text_of(const char *s)
 /* xorshift: the same numbers in every run. */
 static uint32_t draw(uint64_t *state, uint32_t below)
 {
-	*state ^= *state << 13;
-	*state ^= *state >> 7;
-	*state ^= *state << 17;
-	return (uint32_t)(*state >> 32) % below;
+	return xorshift_below(state, below);
 }
 
 /* --- Canonical form --- */

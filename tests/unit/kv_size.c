@@ -2,6 +2,7 @@
  * lib/node/keys in bulk: how much memory a key takes, how long the longest operations take, and (printed, not judged)
  * what one costs.  A sanitizer has its own memory and pace: then only that all of it works is judged.
  */
+#include "lib/base/clock.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/kv.h"
 #include "tests/unit/sample.h"
@@ -12,22 +13,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <cmocka.h>
 
 /* `make check` sets CHECK_QUICK and uses fewer keys than `make check-long`. */
 #define MANY (SANITIZED ? 50000u : getenv("CHECK_QUICK") ? 200000u : 1000000u)
 #define SOME (MANY / 4)
 enum { FEW = 10000 };
-
-/* Processor time: what others do meanwhile is not judged. */
-static uint64_t now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-	return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-}
 
 static size_t memory_in_use(void)
 {
@@ -81,12 +72,12 @@ static void write_timed(struct kv *kv, uint64_t index, unsigned key, unsigned va
 {
 	char body[1024];
 	size_t len = write_body(body, sizeof(body), key, value_len);
-	uint64_t start = now_ns();
+	uint64_t start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
 
 	answer->len = 0;
 	kv_apply(kv, index, body, len, answer);
 	assert_true(t->count < t->room);
-	t->ns[t->count++] = now_ns() - start;
+	t->ns[t->count++] = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
 	assert_int_equal(answer->at[answer->len - 2], 'k');
 }
 
@@ -175,10 +166,10 @@ static void a_slice_of_a_snapshot_is_short_and_so_is_a_write_beside_it(void **st
 		write_timed(kv, ++index, shuffled(i, SOME), 64, &create, &answer);
 	kv_snapshot_begin(kv);
 	while (more) {
-		start = now_ns();
+		start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
 		lines.len = 0;
 		more = kv_snapshot_next(kv, 1 << 16, &lines);
-		slice.ns[slice.count++] = now_ns() - start;
+		slice.ns[slice.count++] = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
 		bytes += lines.len;
 		for (unsigned i = 0; i < 200; i++) {
 			index++;
@@ -209,7 +200,7 @@ static void measure(struct kv *kv, uint64_t *index, const struct bodies *b, bool
 	uint64_t best = UINT64_MAX;
 
 	for (int round = 0; round < ROUNDS; round++) {
-		uint64_t start = now_ns(), took;
+		uint64_t start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID), took;
 
 		for (unsigned i = 0; i < BODIES; i++) {
 			answer.len = 0;
@@ -218,7 +209,7 @@ static void measure(struct kv *kv, uint64_t *index, const struct bodies *b, bool
 			else
 				kv_apply(kv, ++*index, b->text[i], b->len[i], &answer);
 		}
-		took = now_ns() - start;
+		took = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
 		best = took < best ? took : best;
 	}
 	printf("# %s: %.0f ns\n", what, (double)best / BODIES);

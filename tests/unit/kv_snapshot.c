@@ -3,7 +3,9 @@
  * while one is being taken.
  */
 #include "lib/node/keys/kv.h"
+#include "tests/unit/kv_lines.h"
 #include "tests/unit/sample.h"
+#include "tests/unit/xorshift.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,10 +35,7 @@ static void stream_init(struct stream *s, uint64_t seed, unsigned keys, unsigned
 
 static uint32_t draw(struct stream *s, uint32_t below)
 {
-	s->state ^= s->state << 13;
-	s->state ^= s->state >> 7;
-	s->state ^= s->state << 17;
-	return (uint32_t)(s->state >> 32) % below;
+	return xorshift_below(&s->state, below);
 }
 
 static int put_operation(struct stream *s, char *out, size_t room)
@@ -129,13 +128,7 @@ static struct kv *load(uint64_t seed, const struct buf *lines)
 {
 	struct kv *kv = kv_new(seed);
 
-	for (size_t at = 0; at < lines->len; ) {
-		const char *line = lines->at + at, *newline = memchr(line, '\n', lines->len - at);
-
-		assert_non_null(newline);
-		assert_true(kv_snapshot_load(kv, line, (size_t)(newline - line)));
-		at += (size_t)(newline + 1 - line);
-	}
+	assert_true(load_lines(kv, lines));
 	return kv;
 }
 

@@ -1,5 +1,6 @@
 /* lib/node/keys: stamped requests run at most once, and full sessions neither crash the state nor evict young sessions. */
 #include "lib/base/json/wire.h"
+#include "tests/unit/kv_lines.h"
 #include "tests/unit/kv_rig.h"
 
 #define VERSION_3 "[\"version\",3,7,0]"
@@ -66,10 +67,7 @@ static void load_from(struct machine *copy, struct machine *m)
 	copy->index = m->index;
 	while (kv_snapshot_next(m->kv, 1, &lines))
 		;
-	for (char *p = lines.at, *end; p < lines.at + lines.len; p = end + 1) {
-		end = memchr(p, '\n', (size_t)(lines.at + lines.len - p));
-		assert_true(kv_snapshot_load(copy->kv, p, (size_t)(end - p)));
-	}
+	assert_true(load_lines(copy->kv, &lines));
 	buf_release(&lines);
 }
 

@@ -6,6 +6,7 @@
 #ifndef TESTS_UNIT_LIN_MAKE_H
 #define TESTS_UNIT_LIN_MAKE_H
 
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/lin/lin.h"
 
 #include <stdio.h>
@@ -44,23 +45,14 @@ struct make {
 	} clients[MAKE_CLIENTS_MAX];
 };
 
-static inline uint64_t make_bits(struct make *m)
-{
-	uint64_t x = m->set.seed += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
-
 static inline double make_unit(struct make *m)
 {
-	return (double)(make_bits(m) >> 11) * 0x1p-53;
+	return (double)(splitmix_next(&m->set.seed) >> 11) * 0x1p-53;
 }
 
 static inline uint32_t make_below(struct make *m, uint32_t bound)
 {
-	return (uint32_t)((make_bits(m) >> 32) * bound >> 32);
+	return (uint32_t)((splitmix_next(&m->set.seed) >> 32) * bound >> 32);
 }
 
 static inline void *make_must(void *p)

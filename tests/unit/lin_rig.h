@@ -2,6 +2,7 @@
 #ifndef TESTS_UNIT_LIN_RIG_H
 #define TESTS_UNIT_LIN_RIG_H
 
+#include "lib/core/kit/splitmix.h"
 #include "lib/core/lin/lin.h"
 
 #include <stdio.h>
@@ -15,18 +16,9 @@ struct rig {
 	uint32_t count;
 };
 
-static inline uint64_t rig_bits(uint64_t *seed)
-{
-	uint64_t x = *seed += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return x ^ x >> 31;
-}
-
 static inline uint32_t rig_below(uint64_t *seed, uint32_t bound)
 {
-	return (uint32_t)(rig_bits(seed) >> 33) % bound;
+	return (uint32_t)(splitmix_next(seed) >> 33) % bound;
 }
 
 static inline void rig_print(const struct rig *r)
@@ -314,7 +306,8 @@ static inline void rig_play(struct rig *r, uint64_t *seed)
 	bool done[RIG_OPS_MAX] = { false };
 
 	for (uint32_t i = 0; i < r->count; i++)
-		at[i] = (r->ops[i].called << 16) + rig_bits(seed) % ((r->ops[i].returned - r->ops[i].called) << 16);
+		at[i] = (r->ops[i].called << 16) +
+			splitmix_next(seed) % ((r->ops[i].returned - r->ops[i].called) << 16);
 	for (uint32_t n = 0; n < r->count; n++) {
 		uint32_t next = r->count;
 		struct lin_op *op;

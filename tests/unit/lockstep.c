@@ -1,4 +1,5 @@
 /* lockstep: clocks that are not right and the order of what parties do next, against what they have to be. */
+#include "lib/core/kit/splitmix.h"
 #include "lib/netfault/lockstep/inside.h"
 
 #include <setjmp.h>
@@ -10,11 +11,7 @@
 
 static uint64_t draw(uint64_t *state)
 {
-	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return z ^ (z >> 31);
+	return splitmix_next(state);
 }
 
 /* --- Clocks --- */

@@ -5,6 +5,8 @@
 #ifndef TESTS_UNIT_OBJECT_RIG_H
 #define TESTS_UNIT_OBJECT_RIG_H
 
+#include "lib/core/kit/splitmix.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -36,11 +38,7 @@ struct toy_history {
 
 static inline uint32_t toy_below(uint64_t *seed, uint32_t bound)
 {
-	uint64_t x = *seed += UINT64_C(0x9e3779b97f4a7c15);
-
-	x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (uint32_t)((x ^ x >> 31) >> 33) % bound;
+	return (uint32_t)(splitmix_next(seed) >> 33) % bound;
 }
 
 static inline const char *toy_f(enum toy_kind kind, int f)

@@ -344,7 +344,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 	struct paxos_in persisted = { .kind = PAXOS_PERSISTED };
 	struct paxos_out out;
 	struct paxos *c = a_leader(&out);
-	uint64_t since = clock_ns();
+	uint64_t since = monotonic_ns();
 	double ns;
 
 	(void)state;
@@ -361,7 +361,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 		}
 		step_at(c, &persisted, &out);
 	}
-	ns = (double)(clock_ns() - since) / ROUNDS;
+	ns = (double)(monotonic_ns() - since) / ROUNDS;
 	assert_int_equal(paxos_chosen_upto(c), paxos_last_slot(c));
 	print_message("# %d values proposed, accepted by two and persisted: %.0f ns\n", BATCH, ns);
 	assert_true(ns < 50000);

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "lib/format/plan/plan.h"
+#include "tests/unit/xorshift.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 #define S UINT64_C(1000000000)
@@ -105,10 +106,7 @@ static uint64_t state;
 
 static uint64_t draw(uint64_t below)
 {
-	state ^= state << 13;
-	state ^= state >> 7;
-	state ^= state << 17;
-	return (state >> 11) % below;
+	return (xorshift_next(&state) >> 11) % below;
 }
 
 /* Round ones, odd ones, the ends. */

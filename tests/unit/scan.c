@@ -3,51 +3,7 @@
  * differ on purpose.  Every line is scanned from a block of memory that ends
  * where the line does, so that a sanitizer sees a byte read too far.
  */
-#include "lib/base/json/scan.h"
-
-#include <jansson.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <cmocka.h>
-
-#define TEXT(s) (s), sizeof(s) - 1
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
-
-enum { ORACLE_FLAGS = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL };
-
-/* --- Helpers --- */
-
-static char *exact(const char *s, size_t len)
-{
-	char *copy = malloc(len ? len : 1);
-
-	assert_non_null(copy);
-	memcpy(copy, s, len);
-	return copy;
-}
-
-/* Scans without paths; fills *scan. */
-static bool taken(const char *line, size_t len, struct json_scan *scan)
-{
-	char *copy = exact(line, len);
-	int rc = json_scan(scan, copy, len, NULL, 0, NULL);
-
-	free(copy);
-	assert_true(rc == 0 || rc == -1);
-	return rc == 0;
-}
-
-static bool oracle_takes(const char *line, size_t len)
-{
-	json_t *root = json_loadb(line, len, ORACLE_FLAGS, NULL);
-	bool object = json_is_object(root);
-
-	json_decref(root);
-	return object;
-}
+#include "tests/unit/scan_rig.h"
 
 /* --- Strictness --- */
 

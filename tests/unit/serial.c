@@ -1,27 +1,9 @@
 /* lib/core/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
 #include "tests/unit/serial_text.h"
 
+enum { SLICE = 20 };                    /* steps per call of the checker */
+
 enum { STEPS_BYTES = 400 };
-
-static enum serial_state run(struct serial *s)
-{
-	enum serial_state state;
-
-	do
-		state = serial_run(s, 20);
-	while (state == SERIAL_AGAIN);
-	return state;
-}
-
-static enum serial_state contradict(struct serial *s)
-{
-	enum serial_state state;
-
-	do
-		state = serial_contradict(s, 20);
-	while (state == SERIAL_AGAIN);
-	return state;
-}
 
 /* It is serializable, and in this order ("" for any). */
 static void assert_serializable(const char *text, const char *order)
@@ -37,7 +19,7 @@ static void assert_serializable(const char *text, const char *order)
 	assert_true(model_serializable(&h, (1u << h.count) - 1));
 	s = serial_new(h.txn, h.count, &options);
 	assert_non_null(s);
-	assert_int_equal(run(s), SERIAL_YES);
+	assert_int_equal(judged(s, SLICE), SERIAL_YES);
 	got = serial_order(s, &count);
 	assert_true(model_order_holds(&h, got, count));
 	for (uint32_t i = 0; i < count; i++)
@@ -62,8 +44,8 @@ static void assert_anomaly(const char *text, const char *name, const char *steps
 	assert_false(model_serializable(&h, (1u << h.count) - 1));
 	s = serial_new(h.txn, h.count, &options);
 	assert_non_null(s);
-	assert_int_equal(run(s), SERIAL_NO);
-	assert_int_equal(contradict(s), SERIAL_NO);
+	assert_int_equal(judged(s, SLICE), SERIAL_NO);
+	assert_int_equal(contradicted(s, SLICE), SERIAL_NO);
 	step = serial_contradiction(s, &count);
 	text_steps(step, count, written, sizeof(written));
 	assert_string_equal(written, steps);
@@ -73,7 +55,7 @@ static void assert_anomaly(const char *text, const char *name, const char *steps
 	assert_true(model_cycle_holds(&h, step, count));
 	/* Once found it stays. */
 	assert_int_equal(serial_run(s, 1), SERIAL_NO);
-	assert_int_equal(contradict(s), SERIAL_NO);
+	assert_int_equal(contradicted(s, SLICE), SERIAL_NO);
 	serial_free(s);
 }
 
@@ -256,9 +238,9 @@ static enum serial_state within(const struct model *h, size_t memory_max, size_t
 
 	if (!s)
 		return SERIAL_AGAIN;
-	state = run(s);
+	state = judged(s, SLICE);
 	if (state == SERIAL_NO)
-		state = contradict(s);
+		state = contradicted(s, SLICE);
 	*used = serial_figures(s).bytes_max;
 	serial_free(s);
 	return state;

@@ -260,26 +260,6 @@ static inline uint64_t seed_of(uint64_t seed)
 
 /* --- Beside the model --- */
 
-static inline enum serial_state judged(struct serial *s, uint64_t steps)
-{
-	enum serial_state state;
-
-	do
-		state = serial_run(s, steps);
-	while (state == SERIAL_AGAIN);
-	return state;
-}
-
-static inline enum serial_state contradicted(struct serial *s, uint64_t steps)
-{
-	enum serial_state state;
-
-	do
-		state = serial_contradict(s, steps);
-	while (state == SERIAL_AGAIN);
-	return state;
-}
-
 static inline void print_contradiction(struct serial *s, enum serial_state state)
 {
 	uint32_t count, members;

@@ -304,4 +304,24 @@ static inline bool model_cycle_holds(const struct model *h, const struct serial_
 	return count > 1;
 }
 
+static inline enum serial_state judged(struct serial *s, uint64_t steps)
+{
+	enum serial_state state;
+
+	do
+		state = serial_run(s, steps);
+	while (state == SERIAL_AGAIN);
+	return state;
+}
+
+static inline enum serial_state contradicted(struct serial *s, uint64_t steps)
+{
+	enum serial_state state;
+
+	do
+		state = serial_contradict(s, steps);
+	while (state == SERIAL_AGAIN);
+	return state;
+}
+
 #endif

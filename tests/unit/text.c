@@ -4,51 +4,7 @@
  * from a block of memory that ends where it does, so that a sanitizer sees a byte
  * read too far.
  */
-#include "lib/base/json/scan.h"
-
-#include <jansson.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <cmocka.h>
-
-#define TEXT(s) (s), sizeof(s) - 1
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
-
-enum { ORACLE_FLAGS = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL };
-
-/* --- Helpers --- */
-
-static char *exact(const char *s, size_t len)
-{
-	char *copy = malloc(len ? len : 1);
-
-	assert_non_null(copy);
-	memcpy(copy, s, len);
-	return copy;
-}
-
-static bool taken(const char *line, size_t len)
-{
-	struct json_scan scan;
-	char *copy = exact(line, len);
-	int rc = json_scan(&scan, copy, len, NULL, 0, NULL);
-
-	free(copy);
-	assert_true(rc == 0 || rc == -1);
-	return rc == 0;
-}
-
-static bool oracle_takes(const char *line, size_t len)
-{
-	json_t *root = json_loadb(line, len, ORACLE_FLAGS, NULL);
-	bool object = json_is_object(root);
-
-	json_decref(root);
-	return object;
-}
+#include "tests/unit/scan_rig.h"
 
 struct judged {
 	const char *text;
@@ -89,7 +45,7 @@ static void strings_are_what_rfc_8259_says_and_escaped_surrogates_come_in_pairs(
 	for (size_t i = 0; i < COUNT(strings); i++) {
 		const struct judged *t = &strings[i];
 
-		if (taken(t->text, t->len) != t->taken || oracle_takes(t->text, t->len) != t->taken)
+		if (taken(t->text, t->len, NULL) != t->taken || oracle_takes(t->text, t->len) != t->taken)
 			fail_msg("%s: %s", t->text, t->taken ? "refused" : "taken");
 	}
 }
@@ -119,7 +75,7 @@ static void text_is_utf8_as_the_unicode_standard_has_it(void **state)
 		memcpy(line, "{\"a\":\"", 6);
 		memcpy(line + 6, utf8[i].text, len);
 		memcpy(line + 6 + len, "\"}", 2);
-		if (taken(line, len + 8) != utf8[i].taken || oracle_takes(line, len + 8) != utf8[i].taken)
+		if (taken(line, len + 8, NULL) != utf8[i].taken || oracle_takes(line, len + 8) != utf8[i].taken)
 			fail_msg("row %zu in a string", i);
 	}
 }
@@ -135,7 +91,7 @@ static void every_lead_and_second_byte_is_judged_as_by_jansson(void **state)
 			line[7] = (char)pair;
 			memset(line + 8, 'x', 2);
 			memset(line + 8, 0x80, tail);
-			if (taken(TEXT(line)) != oracle_takes(TEXT(line)))
+			if (taken(TEXT(line), NULL) != oracle_takes(TEXT(line)))
 				fail_msg("%04x and %zu more", pair, tail);
 		}
 	}

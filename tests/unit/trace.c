@@ -3,6 +3,7 @@
  * fails is told.
  */
 #include "tests/unit/trace_file.h"
+#include "tests/unit/xorshift.h"
 
 #include <jansson.h>
 #include <signal.h>
@@ -12,10 +13,7 @@ static uint64_t state = 1;
 
 static uint32_t draw(uint32_t below)
 {
-	state ^= state << 13;
-	state ^= state >> 7;
-	state ^= state << 17;
-	return (uint32_t)(state >> 32) % below;
+	return xorshift_below(&state, below);
 }
 
 /* --- Writing --- */

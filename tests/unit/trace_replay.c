@@ -2,6 +2,7 @@
 #include "tests/unit/trace_file.h"
 
 #include "lib/format/plan/plan.h"
+#include "tests/unit/xorshift.h"
 
 #define HEADER "{\"trace\":1,\"seed\":7}\n"
 #define ABOUT(at, event) "{\"at\":" #at ",\"event\":\"" event "\",\"src\":\"n1\",\"dest\":\"n2\",\"seq\":1"
@@ -299,10 +300,7 @@ static uint64_t state = 99;
 
 static uint32_t draw(uint32_t below)
 {
-	state ^= state << 13;
-	state ^= state >> 7;
-	state ^= state << 17;
-	return (uint32_t)(state >> 32) % below;
+	return xorshift_below(&state, below);
 }
 
 static void draw_message(struct sent *m, uint64_t at, uint64_t *seqs)

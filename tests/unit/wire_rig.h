@@ -5,6 +5,7 @@
 #define UNIT_WIRE_RIG_H
 
 #include "lib/base/json/wire.h"
+#include "tests/unit/exact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,14 +19,6 @@
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 #define TEXT_IS(text, s) assert_text(text, s, __LINE__)
-
-static inline char *exact(const char *s, size_t len)
-{
-	char *copy = malloc(len ? len : 1);
-
-	assert_non_null(copy);
-	return memcpy(copy, s, len);
-}
 
 /* NULL: there is none. */
 static inline void assert_text(struct wire_text text, const char *s, int line)

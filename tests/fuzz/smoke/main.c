@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/unit/exact.h"
 #include "tests/unit/sample.h"
+#include "tests/unit/xorshift.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 __attribute__((weak)) int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -21,10 +23,7 @@ static uint64_t state = 1;
 
 static uint32_t draw(uint32_t below)
 {
-	state ^= state << 13;
-	state ^= state >> 7;
-	state ^= state << 17;
-	return (uint32_t)(state >> 32) % below;
+	return xorshift_below(&state, below);
 }
 
 /* One change: a byte, a stretch that goes, one that comes twice, the end cut off. */
@@ -53,13 +52,10 @@ static size_t change(uint8_t *p, size_t len)
 /* Memory of its exact size, so that a sanitizer sees a byte too much read. */
 static void try(const uint8_t *p, size_t len)
 {
-	uint8_t *exact = malloc(len ? len : 1);
+	void *copy = exact(p, len);
 
-	if (!exact)
-		abort();
-	memcpy(exact, p, len);
-	LLVMFuzzerTestOneInput(exact, len);
-	free(exact);
+	LLVMFuzzerTestOneInput(copy, len);
+	free(copy);
 }
 
 static void try_file(const char *path)

@@ -189,7 +189,7 @@ time_t wrap_time(time_t *copy)
 void wrap_randombytes_buf(void *const to, const size_t len)
 {
 	for (size_t i = 0; i < len; i++)
-		((unsigned char *)to)[i] = (unsigned char)random_next(&dice);
+		((unsigned char *)to)[i] = (unsigned char)splitmix_next(&dice);
 }
 
 /* Returning memory to the kernel early would only slow the search down. */

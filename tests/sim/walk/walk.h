@@ -20,8 +20,9 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "lib/base/clock.h"
+#include "lib/core/kit/splitmix.h"
 #include "tests/unit/sample.h"
 
 enum { LINES_MAX = 1000, LINE_BYTES = 48, STEPS_MAX = 200000, CHECK_SEEDS = SAMPLE(4000), SHRINK_RUNS = 5000 };
@@ -251,11 +252,7 @@ static uint64_t drawn;                                  /* the state of the draw
 
 static uint64_t below(uint64_t bound)
 {
-	uint64_t z = drawn += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (z ^ z >> 31) % bound;
+	return splitmix_next(&drawn) % bound;
 }
 
 static bool one_in(uint64_t n)
@@ -353,10 +350,7 @@ static void write_scenario(const struct lines *lines, const char *what, const ch
 
 static double seconds(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+	return (double)clock_read_ns(CLOCK_PROCESS_CPUTIME_ID) / 1e9;
 }
 
 /* The seeds up to the first that fails; its number, or 0. */
