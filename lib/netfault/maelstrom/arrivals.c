@@ -35,13 +35,6 @@ static uint64_t window_ns(const struct arrivals *a, uint64_t block)
 	return a->start_ns + (uint64_t)((unsigned __int128)block * ARRIVALS_BLOCK * second_millionths / a->rate);
 }
 
-uint64_t arrivals_most(const struct maelstrom_options *o, uint64_t time_ns)
-{
-	uint64_t most = ((uint64_t)((unsigned __int128)(time_ns - 1) * o->rate / second_millionths) / ARRIVALS_BLOCK + 1) * ARRIVALS_BLOCK;
-
-	return o->ops && o->ops < most ? o->ops : most;
-}
-
 static void draw_block(struct arrivals *a, uint64_t block)
 {
 	struct fault_stream s = { fault_bits(a->stream, 2 * block) };
@@ -77,4 +70,13 @@ void arrivals_init(struct arrivals *a, uint64_t start_ns, const struct maelstrom
 		.only = o->only ? o->only : "1-9007199254740992",
 	};
 	arrivals_advance(a);
+}
+
+uint64_t arrivals_before(const struct maelstrom_options *o, uint64_t time_ns, uint64_t most)
+{
+	struct arrivals a;
+
+	for (arrivals_init(&a, 0, o); a.number <= most && a.next_ns < time_ns;)
+		arrivals_advance(&a);
+	return a.number - 1;
 }

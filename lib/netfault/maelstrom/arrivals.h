@@ -30,8 +30,8 @@ struct arrivals {
 void arrivals_init(struct arrivals *, uint64_t start_ns, const struct maelstrom_options *);
 void arrivals_advance(struct arrivals *);
 
-/* Returns an upper bound for the number of operations in a load phase of this length. */
-uint64_t arrivals_most(const struct maelstrom_options *, uint64_t time_ns);
+/* Returns the number of operations that are due in a load phase of this length, up to `most`. */
+uint64_t arrivals_before(const struct maelstrom_options *, uint64_t time_ns, uint64_t most);
 /* True if the text, up to a comma, is a valid value of the setting `only`. */
 bool arrivals_check(const char *only);
 

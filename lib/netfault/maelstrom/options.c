@@ -39,7 +39,7 @@ static uint64_t topology(const struct opt_state *o, uint64_t min, uint64_t max)
 
 	(void)min;
 	(void)max;
-	return opt_choice(o, "topology", o->argument, topologies);
+	return strcmp(o->argument, "tree") != 0 ? opt_choice(o, "topology", o->argument, topologies) : TOPOLOGY_TREE2;
 }
 
 static uint64_t level(const struct opt_state *o, uint64_t min, uint64_t max)

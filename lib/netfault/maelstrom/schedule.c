@@ -101,7 +101,8 @@ static uint32_t idle_client(const struct maelstrom *m)
 	uint64_t bits = fault_bits(m->arrivals.draws, 0), nodes = m->options.nodes, each = m->options.clients;
 
 	for (uint64_t i = 0; i < m->clients && m->asking < m->clients; i++) {
-		uint64_t node = ((bits & UINT32_MAX) + i / each) % nodes, client = ((bits >> 32) + i) % each * nodes + node;
+		uint64_t node = ((bits & UINT32_MAX) + i / each) % nodes;
+		uint64_t client = ((bits >> 32) + i) % each * nodes + node;
 
 		if (!m->client[client].asking && m->told[node])
 			return (uint32_t)client;
@@ -144,12 +145,13 @@ static bool phase_is_over(const struct maelstrom *m)
 	case PHASE_RETRY:
 		return load_is_over(m);
 	case PHASE_REST:
-		/* The nodes have recovered from the chain, so a reply that is still missing is not worth waiting for. */
+		/* After the recovery from a chain, a reply that is still missing is not worth waiting for. */
 		if (!m->workload->last)
 			return !m->asking || ends_with_chain(m);
 		return !m->asking && m->now_ns >= m->since_ns + m->options.rest_ns;
 	case PHASE_LAST:
-		return !somebody_wants(m) || (!m->asking && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
+		return !somebody_wants(m) ||
+		       (!m->asking && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
 	default:
 		return false;
 	}

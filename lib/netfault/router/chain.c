@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/wire.h"
 #include "lib/netfault/net.h"
+#include "lib/netfault/router/router.h"
 
 #include <stdlib.h>
 
@@ -11,6 +12,7 @@ enum {
 	TYPES_MAX = 64,                 /* further types of messages count as the last one */
 	SPAN_MAX = 4,                   /* steps that a fault lasts */
 	RECOVERY_REPLIES = 8,           /* end the step before a chain and the step after it */
+	STORM_MESSAGES = 1000,          /* per node, end any step: a program that floods must not use up the search */
 	GRAIN_NS = 10000,               /* steps end at multiples of this */
 	MS = 1000000,
 };
@@ -77,7 +79,7 @@ struct chain {
 	enum style style;
 	struct step last, left;         /* the step of the last fault; what the current step still waits for */
 	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
-	uint64_t began_ns, due_ns;
+	uint64_t began_ns, due_ns, messages_left;
 	size_t first_hub;               /* of the current step */
 	bool taken_over, reacted;       /* in the current step */
 	bool learning, recovering;      /* the current step is the first one without faults; it follows a chain */
@@ -190,7 +192,8 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 	struct wire_line line;
 	size_t type;
 
-	if ((from >= 0 && is_silent(c, (size_t)from)) || wire_parse(&line, text, len))
+	count_down(c, &c->messages_left, now_ns);
+	if ((from >= 0 && is_silent(c, (size_t)from)) || router_parse(&line, text, len))
 		return;
 	type = type_of(c, line.type);
 	/* A request or reply that a node forwards shows nothing about its role. */
@@ -216,7 +219,8 @@ static enum move draw_move(struct chain *c, unsigned among)
 
 	for (unsigned set = among; chosen == MOVES; set = ANY)
 		for (enum move m = 0; m < MOVES; m++)
-			if (set >> m & 1 && moves[m].kinds & c->options.nemesis && roll(c, total += moves[m].weight) < moves[m].weight)
+			if (set >> m & 1 && moves[m].kinds & c->options.nemesis &&
+			    roll(c, total += moves[m].weight) < moves[m].weight)
 				chosen = m;
 	return chosen;
 }
@@ -273,7 +277,8 @@ static void put_network_fault(struct chain *c, enum move move, size_t target, si
 }
 
 /* Fills in the order, with its nodes in `b`. The fault affects `count` nodes from `target` on. */
-static void put_fault(struct chain *c, enum move move, size_t target, size_t count, struct fault_order *o, struct buf *b)
+static void put_fault(struct chain *c, enum move move, size_t target, size_t count, struct fault_order *o,
+		      struct buf *b)
 {
 	uint64_t scale_ms = 1 + (c->reaction_ns ? c->reaction_ns : c->options.every_ns / 16) / MS;
 	uint64_t some_ns = (1 + roll(c, scale_ms)) * MS;
@@ -346,6 +351,7 @@ bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with
 	c->steps++;
 	c->began_ns = now_ns;
 	c->due_ns = now_ns + c->options.every_ns;
+	c->messages_left = STORM_MESSAGES * c->options.node_count;
 	c->first_hub = c->hub;
 	c->taken_over = c->reacted = false;
 	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };

@@ -19,7 +19,7 @@
 
 enum {
 	ALL_OF = 4,
-	UNCHAINED_EVERY = 16,           /* a seed that is a multiple of this has faults at random times, and the full load */
+	UNCHAINED_EVERY = 16,           /* a multiple of this has faults at random times, and the full load */
 	CHAIN_MIN = 3, CHAIN_MAX = 16,
 	SEEDS_PER_FAULT = 200,          /* the longest chain grows by one fault in this many seeds */
 };
@@ -65,9 +65,10 @@ static bool may_chain(const struct seeds_options *o, const struct recipe *r)
 static void draw_chain(struct die *d, struct recipe *r)
 {
 	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
+	uint64_t growth = least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN);
 	char length[32];
 
-	snprintf(length, sizeof(length), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN))));
+	snprintf(length, sizeof(length), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
 	recipe_add(r, "fault-chain", length);
 	set_default(r, "rate", rate[roll(d, 4)]);
 	/* A node that is cut off holds its requests. It must still get more. */

@@ -80,7 +80,7 @@ void pool_open(struct pool *, unsigned jobs);
 void pool_close(struct pool *);
 /* Builds the recipe of run i. The same `what` and i must give the same recipe. */
 typedef void pool_make(void *what, uint64_t i, struct recipe *);
-/* True if the verdict of run i is a match. A NULL pool_is matches any failure. */
+/* True if the verdict of run i is a match. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
  * Returns the lowest matching run and its verdict, or `count` if none matches. A match cancels only the later runs, so
@@ -130,7 +130,7 @@ struct shrunk {
 	bool planned;                   /* it also failed with its faults as a plan; else nothing was removed */
 	bool late;                      /* time ran out before that was known */
 	size_t faults, faults_before;
-	uint64_t requests, requests_before;     /* the value for --requests, or a workload's ops */
+	uint64_t requests, requests_before;     /* of each --client, or of the workload */
 	uint64_t until_ns, until_before_ns;
 };
 

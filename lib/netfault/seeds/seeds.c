@@ -1,5 +1,6 @@
 /* seeds: see seeds.h. The search and its progress line. */
 #include "lib/netfault/seeds/inside.h"
+#include "lib/base/visible.h"
 #include "lib/base/write.h"
 
 #include <errno.h>
@@ -28,7 +29,7 @@ static void show_shrinking(void *what, uint64_t done)
 	const struct shown *s = what;
 
 	(void)done;
-	fprintf(stderr, "\rseed %ju fails, and is made smaller for %ju s so far\033[K", (uintmax_t)s->seed,
+	fprintf(stderr, "\rseed %ju fails; shrinking for %ju s\033[K", (uintmax_t)s->seed,
 		(uintmax_t)((monotonic_ns() - s->began_ns) / 1000000000));
 }
 
@@ -41,11 +42,40 @@ static void show_nothing(struct pool *p)
 
 /* --- The search --- */
 
+struct hunt {
+	const struct seeds_options *options;
+	uint64_t warned, first_warned;  /* the number of runs that passed with a warning, and the lowest of them */
+	struct failure warning;         /* of that run */
+};
+
 static void make(void *what, uint64_t i, struct recipe *r)
 {
-	const struct seeds_options *o = what;
+	const struct hunt *h = what;
 
-	draw_recipe(o, seeds_range_at(&o->range, i), r);
+	draw_recipe(h->options, seeds_range_at(&h->options->range, i), r);
+}
+
+static bool fails(void *what, uint64_t i, const struct verdict *v)
+{
+	struct hunt *h = what;
+
+	if (!v->status && *v->failure.rows && (!h->warned++ || i < h->first_warned)) {
+		h->first_warned = i;
+		h->warning = v->failure;
+	}
+	return v->status;
+}
+
+static void print_passed(const struct hunt *h)
+{
+	const struct seeds_range *range = &h->options->range;
+
+	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
+	if (h->warned)
+		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)h->warned,
+		       (uintmax_t)seeds_range_at(range, h->first_warned));
+	putchar('\n');
+	visible_print(stdout, h->warning.rows, strlen(h->warning.rows));
 }
 
 /* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
@@ -66,7 +96,7 @@ static void tell(struct pool *p, const struct seeds_options *o, uint64_t i, cons
 	struct recipe recipe;
 	struct shrunk shrunk;
 
-	make((void *)(uintptr_t)o, i, &recipe);
+	draw_recipe(o, seeds_range_at(&o->range, i), &recipe);
 	*shown = (struct shown){ .began_ns = monotonic_ns(), .seed = recipe.seed };
 	if (p->show)
 		p->show = show_shrinking;
@@ -79,6 +109,7 @@ static void tell(struct pool *p, const struct seeds_options *o, uint64_t i, cons
 enum exit_status seeds_run(const struct seeds_options *o)
 {
 	struct shown shown = { .count = o->range.count, .began_ns = monotonic_ns() };
+	struct hunt hunt = { .options = o };
 	enum exit_status status = EXIT_DONE;
 	struct verdict verdict;
 	struct pool pool;
@@ -89,10 +120,10 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	pool.shown = &shown;
 	if (isatty(STDERR_FILENO))
 		pool.show = show;
-	first = pool_first(&pool, o->range.count, make, NULL, (void *)(uintptr_t)o, &verdict);
+	first = pool_first(&pool, o->range.count, make, fails, &hunt, &verdict);
 	if (first == o->range.count) {
 		show_nothing(&pool);
-		printf("%ju seed%s, none fails\n", (uintmax_t)first, first == 1 ? "" : "s");
+		print_passed(&hunt);
 	} else if (verdict.status == EXIT_USAGE) {
 		/* The run's options came from this command line, so its usage error is the user's. */
 		show_nothing(&pool);

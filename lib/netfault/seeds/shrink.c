@@ -96,17 +96,19 @@ static uint64_t ms_after(uint64_t ns)
 	return (ns / MS + 1) * MS;
 }
 
-/* A workload's requests are limited by its rate. Its clients also send setup messages and final reads. */
+/* Removes the requests that are due after the load. A trace's count also includes setup messages and final reads. */
 static void limit_requests(struct shrinker *s)
 {
 	if (s->workload)
-		s->requests = least(s->requests, arrivals_most(s->workload, s->until_ns));
+		s->requests = arrivals_before(s->workload, s->until_ns, s->requests);
+	for (size_t i = 0; i < s->items.count; i++)
+		s->items.item[i].off |= s->items.item[i].number > s->requests;
 }
 
 /* A workload is shortened through its load phase, which ends with the faults. */
 static void measure(struct shrinker *s, struct extent e)
 {
-	s->requests = e.requests;
+	s->requests = s->workload && s->workload->ops ? least(e.requests, s->workload->ops) : e.requests;
 	s->until_ns = ms_after(s->workload && e.calm_ns ? e.calm_ns : e.end_ns);
 	if (s->workload && !recipe_find(&s->base, "fault-chain"))
 		s->until_ns = least(ms_after(e.end_ns), s->workload->time_ns);
@@ -206,7 +208,7 @@ static bool drop_items(struct shrinker *s, bool requests)
 /* --- Reducing duration, clients and requests --- */
 
 /* The settings that determine the size of a workload. */
-static const char load_time[] = "time", load_ops[] = "ops", load_clients[] = "clients";
+static const char load_time[] = "time", load_clients[] = "clients";
 
 static void set_number(struct recipe *r, const char *option, uint64_t number, bool time)
 {
@@ -216,7 +218,7 @@ static void set_number(struct recipe *r, const char *option, uint64_t number, bo
 		duration_write(text, number);
 	else
 		snprintf(text, sizeof(text), "%ju", (uintmax_t)number);
-	if (option == load_time || option == load_ops || option == load_clients) {
+	if (option == load_time || option == load_clients) {
 		recipe_set(r, "workload", option, text);
 		return;
 	}
@@ -357,10 +359,10 @@ static void reduce(struct shrinker *s)
 	shorten(s, true);
 	drop_items(s, false);
 	drop_clients(s);
-	if (!select_requests(s)) {
-		s->requests = find_least(s, s->workload ? load_ops : "requests", s->requests, 1, false);
+	if (!s->workload)
+		s->requests = find_least(s, "requests", s->requests, 1, false);
+	if (!select_requests(s))
 		return;
-	}
 	/* Fewer requests change the nodes' timing, so a fault or a client that was needed may now be removed. */
 	while (drop_items(s, true)) {
 		shorten(s, false);
@@ -371,8 +373,10 @@ static void reduce(struct shrinker *s)
 	s->requests = items_left(&s->items, ITEM_REQUEST);
 }
 
-void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v, struct shrunk *told)
+void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v,
+	    struct shrunk *told)
 {
+	const struct opt_state load = { .given = "--workload", .argument = recipe_find(r, "workload") };
 	struct shrinker s = { .pool = pool, .verdict = v };
 	struct maelstrom_options workload;
 	uint64_t runs = pool->runs;
@@ -380,8 +384,9 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	*told = (struct shrunk){ .runs = 0 };
 	if (!o->shrink_ns)
 		return;
-	if (recipe_find(r, "workload")) {
-		maelstrom_read(&workload, &(struct opt_state){ .given = "--workload", .argument = recipe_find(r, "workload") });
+	if (load.argument) {
+		maelstrom_read(&workload, &load);
+		workload.seed = r->seed;
 		s.workload = &workload;
 		s.clients = workload.clients;
 	}
