@@ -271,3 +271,23 @@ named() {
 	assert_failure 2
 	assert_regex "$stderr" "^lincheck: --level 'strict': there is no level 'strict': there are strict-serializable, serializable, snapshot-isolation, read-committed and read-uncommitted"
 }
+
+@test "without real time, a read may have seen a later add of unknown outcome" {
+	{
+		whole 1 '[["r","x",null]]' '[["r","x",5]]'
+		txn 2 invoke '[["add","x",5]]'
+		txn 2 info '[["add","x",5]]'
+	} >history
+	for level in serializable snapshot-isolation read-committed read-uncommitted; do
+		run -0 lincheck --level "$level" history
+	done
+	run -1 --separate-stderr lincheck --json history
+	assert_equal "$(jq -c '[.serializable, .contradictions[0].anomaly]' <<<"$output")" '["yes","no-order"]'
+}
+
+@test "an add of unknown outcome excuses neither a read of another key nor a missed own write" {
+	for seen in '[["r","y",5]]' '[["w","x",1],["r","x",5]]'; do
+		{ whole 1 "$seen"; txn 2 invoke '[["add","x",5]]'; } >history
+		run -1 lincheck --level serializable history
+	done
+}

@@ -53,7 +53,7 @@ class Store:
         if self.kind == "mixed" and rng.random() < 0.35:
             return (self.register.perform(rng, op, state[0], past),) + state[1:]
         op.f, op.value, op.result = "txn", [self.request(rng, state) for _ in range(rng.choice((1, 2, 2, 3, 3, 4)))], []
-        if self.kind == "mixed" and not op.unknown and rng.random() < 0.15:
+        if self.kind == "mixed" and rng.random() < 0.15:
             op.value.append(["add", "x", rng.randint(1, 2)])
         sources = [state] if rng.random() >= self.weak else past[-3:] if rng.random() < 0.4 else [rng.choice(past[-3:])]
         own = {}
@@ -142,8 +142,8 @@ def steps_of(op, lists):
             before = argument[1] - value
             read = exactly(before) if before else any_that(lambda seen: not seen)
             steps += [("r", key, read), ("w", key, argument[1])]
-        elif f in ("w", "d", "append"):
-            steps.append(("append" if f == "append" else "w", key, value))
+        elif f in ("w", "d", "append") or (f == "add" and op.outcome != "fail"):
+            steps.append(("w" if f == "d" else f, key, value))
         elif f in ("is", "missing") or (f == "r" and op.outcome == "ok"):
             steps.append(("r", key, exactly(tuple(value or ()) if key in lists else value)))
     return steps
@@ -157,11 +157,12 @@ class History:
 
     def __init__(self, store, ops):
         self.lists, self.initial, self.txns, self.failed = store.lists, store.initial, [], set()
-        self.summed = set()     # keys that a failed add may have given any value
+        self.summed = set()     # keys that an add without a sum may have given any value
         for op in ops:
             steps = steps_of(op, self.lists)
+            if op.f == "txn" and op.outcome != "ok":
+                self.summed |= {micro[1] for micro in op.value if micro[0] == "add"}
             if op.outcome == "fail":
-                self.summed |= {micro[1] for micro in op.value if micro[0] == "add"} if op.f == "txn" else set()
                 self.failed |= {(key, value) for f, key, value in steps if f != "r"}
                 steps = steps_of_refused(op) if op.extra else steps if op.code in (20, 22) else []
             if steps:
@@ -176,6 +177,8 @@ class History:
                 own[k] = argument
             elif f == "append":
                 own[k] = own.get(k, latest[k]) + (argument,)
+            elif f == "add":
+                own[k] = (own.get(k, latest[k]) or 0) + argument
             elif not (argument.accepts(own[k]) if k in own else any(argument.accepts(old[k]) for old in visible)):
                 return None
         return tuple(own.get(k, value) for k, value in enumerate(latest))

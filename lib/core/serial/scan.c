@@ -170,6 +170,8 @@ static bool scan_read(struct serial *s, uint32_t txn, uint32_t key, const struct
 		return true;
 	if (own != NONE && s->level != SERIAL_READ_UNCOMMITTED)
 		return !txn_at(s, txn)->certain || missed_own(s, txn, key, m->value);
+	if (m->timed && s->any_time)
+		return true;
 	for (uint32_t i = s->first_read[txn]; i != NONE; i = s->reads[i].next_of_txn)
 		if (s->reads[i].key == key && says_as_much(&s->reads[i], m))
 			return true;

@@ -61,6 +61,7 @@ struct serial_micro {
 	const uint32_t *list;           /* READ_LIST: `count` values; lists that begin alike may, and had better, share memory */
 	uint32_t count;
 	bool unknown;                   /* a read whose result is not known */
+	bool timed;                     /* a register's read that could have seen anything, but for real time */
 	bool implied;                   /* snapshot.c has added this read; no client made it */
 };
 

@@ -212,22 +212,34 @@ static bool next_trial(struct serial *s)
 
 /* --- What came of it --- */
 
+/* True if the step blames a read for a value that a later transaction may have written. */
+static bool blames_timed_read(const struct serial *s, const struct serial_step *step)
+{
+	const struct serial_txn *t = &s->all[step->txn];
+
+	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++)
+		if (m->timed && m->key == step->key)
+			return step->why == SERIAL_SAW_NOTHING_WRITTEN || step->why == SERIAL_SAW_MIDST;
+	return false;
+}
+
 /* That is it, as far as is known. */
 static bool keep(struct serial *s)
 {
 	struct shrink *k = s->shrink;
 	const struct serial *part = s->part;
+	uint32_t steps = part->step_count && !blames_timed_read(s, part->steps) ? part->step_count : 0;
 	bool done = true;
 
 	memcpy(k->set, k->trial, k->trial_count * sizeof(*k->set));
 	k->set_count = k->trial_count;
 	s->step_count = 0;
-	for (uint32_t i = 0; done && i < part->step_count; i++) {
+	for (uint32_t i = 0; done && i < steps; i++) {
 		done = step_add(s, part->steps[i].txn, part->steps[i].why, NONE, part->steps[i].value);
 		if (done)
 			s->steps[i].key = part->steps[i].key;
 	}
-	for (uint32_t i = 0; done && !part->step_count && i < k->set_count; i++)
+	for (uint32_t i = 0; done && !steps && i < k->set_count; i++)
 		done = step_add(s, k->set[i], SERIAL_NO_ORDER, NONE, 0);
 	return done;
 }

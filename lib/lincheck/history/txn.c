@@ -98,23 +98,19 @@ static int settle(struct history *h, struct serial_micro *m)
 }
 
 /*
- * Whoever ended after an add of unknown outcome may have seen its sum, which nobody knows.  So what is read of that key says
- * nothing from then on.
+ * A read that ended after an add of unknown outcome started may have seen its unknown sum, so the read proves nothing.
+ * An earlier read of that key proves something only where real time counts.
  */
-static bool is_blind(const struct history *h, const struct serial_txn *t, const struct serial_micro *m)
-{
-	uint32_t since = h->key[m->key].blind_since;
-
-	return since && (h->untimed || t->returned > since) && !serial_is_write(m);
-}
-
 int txn_settle(struct history *h, struct serial_txn *t)
 {
 	struct serial_micro *micro = (struct serial_micro *)(uintptr_t)t->micro;
 	int rc = 0;
 
 	for (uint32_t i = 0; i < t->count && !rc; i++) {
-		if (is_blind(h, t, &micro[i]))
+		uint32_t since = h->key[micro[i].key].blind_since;
+
+		micro[i].timed = since && !serial_is_write(&micro[i]);
+		if (micro[i].timed && (h->untimed || t->returned > since))
 			micro[i] = (struct serial_micro){ .kind = SERIAL_READ, .key = micro[i].key, .unknown = true };
 		/* The checker takes no list from what may not have happened. */
 		micro[i].unknown |= micro[i].kind == SERIAL_READ && h->key[micro[i].key].appended && !t->certain;
@@ -312,7 +308,7 @@ static bool is_impossible(const struct serial_txn *t)
 	return false;
 }
 
-/* They are left out, as if they had not happened; is_blind says what else that takes. */
+/* They are left out, as if they had not happened; txn_settle says what else that takes. */
 static void forget_sums(struct history *h, struct serial_txn *t)
 {
 	struct serial_micro *micro = (struct serial_micro *)(uintptr_t)t->micro;
