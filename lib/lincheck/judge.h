@@ -49,8 +49,9 @@ struct judge_contradiction {
 	bool least;                     /* none of the members can be left out; else there was not enough time or memory */
 	const char *anomaly;            /* its name; NULL if the history proves none */
 	char *why;                      /* the explanation; a newline separates its parts */
-	uint32_t culprit, context;      /* of a key: the member that `why` is about; a cited operation, or UINT32_MAX */
-	uint64_t first_line, last_line; /* the part of the history that the members and the explanation span */
+	uint32_t culprit, context;      /* the member that `why` is about; of a key, a cited operation or UINT32_MAX */
+	uint64_t culprit_line;          /* the culprit's invocation */
+	uint64_t first_line, last_line; /* the part of the history that proves the contradiction */
 	bool any_time;                  /* others may happen at any time; else from their call to their return (lib/core/lin/lin.h) */
 };
 

@@ -48,6 +48,30 @@ void kind_put_name(struct buf *out, const struct history *h, const struct judge_
 			   c->members ? "" : "s");
 }
 
+/* False for a member whose effect the others prove, so that the contradiction need not wait for its completion. */
+static bool must_complete(const struct history *h, const struct judge_contradiction *c, uint32_t member)
+{
+	const struct serial_txn *t = history_has_transactions(h) ? history_transaction(h, member) : NULL;
+
+	for (uint32_t i = 0; t && i < t->count; i++)
+		if (t->micro[i].kind == SERIAL_READ || t->micro[i].kind == SERIAL_READ_LIST)
+			return true;
+	return member == c->culprit || history_has_calls(h) || c->count.values;
+}
+
+static void cite_members(const struct history *h, struct judge_contradiction *c)
+{
+	for (uint32_t i = 0; i < c->members; i++) {
+		struct operation d;
+
+		kind_of(h)->operation(&d, h, c->key, c->member[i]);
+		kind_cite(c, d.called, must_complete(h, c, c->member[i]) ? d.returned : d.called);
+		if (c->member[i] == c->culprit)
+			c->culprit_line = d.called;
+		operation_release(&d);
+	}
+}
+
 /* The name comes first in the sentence, but is a result of the explanation. */
 static void explain_key(struct buf *out, const struct history *h, struct judge_contradiction *c)
 {
@@ -58,6 +82,7 @@ static void explain_key(struct buf *out, const struct history *h, struct judge_c
 		buf_puts(&text, c->why);
 	else
 		why_of_key(&text, h, c);
+	cite_members(h, c);
 	kind_put_name(out, h, c);
 	buf_printf(out, ": %.*s (history lines %ju-%ju)", (int)text.len, text.at, (uintmax_t)c->first_line,
 		   (uintmax_t)c->last_line);
@@ -69,19 +94,16 @@ void kind_explain(const struct history *h, struct judge_contradiction *c)
 	struct history_failure f;
 	struct buf out = { 0 };
 
-	for (uint32_t i = 0; i < c->members; i++) {
-		struct operation d;
-
-		kind_of(h)->operation(&d, h, c->key, c->member[i]);
-		kind_cite(c, d.called, d.returned);
-		operation_release(&d);
-	}
 	if (!c->members) {
 		buf_puts(&out, "no valid order exists; time or memory ran out before the cause was found");
 	} else if (kind_of(h)->by_key) {
 		explain_key(&out, h, c);
 	} else {
 		c->anomaly = why_anomaly(h, c);
+		c->culprit = c->steps ? c->step->txn : c->member[c->members - 1];
+		for (uint32_t i = 0; i < c->steps; i++)
+			c->culprit = c->step[i].why == SERIAL_RW ? c->step[i].txn : c->culprit;
+		cite_members(h, c);
 		why_of_transactions(&out, h, c);
 		if (c->steps && c->step->why == SERIAL_SAW_NOTHING_WRITTEN &&
 		    history_find_failure(h, c->step->key, c->step->value, &f))

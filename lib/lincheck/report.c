@@ -196,7 +196,7 @@ static void put_contradiction(FILE *out, const struct judge_source *s, const str
 		fprintf(out, "\"anomaly\":\"%s\",", c->anomaly ? c->anomaly : "no-order");
 	else
 		put_steps(out, s, c);
-	fprintf(out, "\"last_line\":%ju,", (uintmax_t)c->last_line);
+	fprintf(out, "\"culprit\":%ju,\"last_line\":%ju,", (uintmax_t)c->culprit_line, (uintmax_t)c->last_line);
 	put_members(out, s, c);
 	putc('}', out);
 }

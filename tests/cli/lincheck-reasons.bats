@@ -99,6 +99,18 @@ why() {
 	assert_line --index 0 'not linearizable: key "x": stale read'
 }
 
+@test "a contradiction does not wait for the completion of a write that a read has proved" {
+	{ op 1 invoke write 1; whole 2 read 1; whole 2 write 2; whole 2 read 1; op 1 ok write 1; } >register
+	printf '{"process":%s,"type":"%s","f":"txn","value":[%s]}\n' 1 invoke '["append",1,1]' 2 invoke '["r",1,null]' 2 ok '["r",1,[1]]' \
+		3 invoke '["r",1,null]' 3 ok '["r",1,[]]' 1 ok '["append",1,1]' >list
+	for case in 'register 6 7' 'list 4 5'; do
+		read -r file culprit last <<<"$case"
+		run -1 --separate-stderr lincheck --json "$file"
+		assert_equal "$(jq -c '.contradictions[] | [.culprit, .last_line]' <<<"$output")" "[$culprit,$last]"
+		run -1 lincheck < <(head -n "$last" "$file")
+	done
+}
+
 @test "--all --json lists the earliest contradiction first, and the history fails when cut at its last line" {
 	{ whole 1 write 1; whole 1 read 1; op 2 invoke write 3; whole 1 read 3; op 2 fail write 3; whole 1 read 7 | sed 's/"x"/"y"/'; } >bad
 	run -1 --separate-stderr lincheck --all --json bad

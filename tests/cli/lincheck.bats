@@ -116,7 +116,7 @@ why() {
 }
 
 @test "the sentence says what is plain" {
-	why 'future read: client 1 read 1 from key "x" before the first write of 1 started on line 3 (history lines 1-4)' \
+	why 'future read: client 1 read 1 from key "x" before the first write of 1 started on line 3 (history lines 1-3)' \
 		< <(whole 1 read 1; whole 2 write 1)
 	why 'stale read: client 3 read 1 from key "x" after the delete had completed (history lines 3-6)' \
 		< <(whole 1 write 1; whole 2 delete null; whole 3 read 1)
