@@ -70,10 +70,10 @@ static void list(const struct opt_state *o)
 
 static void add_spot(struct spacetime_options *draw, const struct opt_state *o)
 {
-	const char *sign = strchrnul(o->argument, '@'), *end = strchrnul(sign, '=');
-	struct spacetime_spot spot = { { o->argument, (size_t)(sign - o->argument) }, 0, *end ? end + 1 : end };
+	const char *end = strchrnul(o->argument, '='), *sign = memrchr(o->argument, '@', (size_t)(end - o->argument));
+	struct spacetime_spot spot = { { o->argument, sign ? (size_t)(sign - o->argument) : 0 }, 0, *end ? end + 1 : end };
 
-	if (!*sign || !spot.name.len || !duration_read(sign + 1, (size_t)(end - sign - 1), &spot.at))
+	if (!spot.name.len || !duration_read(sign + 1, (size_t)(end - sign - 1), &spot.at))
 		die_usage("%s '%s': must be NAME@TIME or NAME@TIME=LABEL, such as c1@150ms", o->given, o->argument);
 	if (draw->spots == SPACETIME_SPOTS_MAX)
 		die_usage("%s can be given at most %d times", o->given, SPACETIME_SPOTS_MAX);

@@ -1,11 +1,12 @@
 /* bands: see bands.h */
 #include "lib/format/bands.h"
 #include "lib/base/err.h"
-#include "lib/format/plan/plan.h"
+#include "lib/format/plan/inside.h"
 #include "lib/format/trace/trace.h"
 
 #include <errno.h>
 #include <math.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,6 +67,8 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	const char *nodes = o->nodes ? o->nodes : "";
 	bool skews = o->offset_ns || o->drift < 1 || o->drift > 1;
 
+	b->kills = o->kind == FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_RESTART ||
+		   (b->kills && o->kind != FAULT_ORDER_CALM);
 	switch (o->kind) {
 	case FAULT_ORDER_PARTITION:
 	case FAULT_ORDER_ISOLATE: open_band(b, BAND_PARTITION, at, o->id, nodes, strlen(nodes)); break;
@@ -98,39 +101,43 @@ static void take_options(struct bands *b, const struct trace_event *header)
 	}
 }
 
-/* Describes the band that the event has opened: the fault's type, its nodes, and its settings. */
-static void describe(struct band *band, const struct trace_event *e)
+void band_put_settings(struct buf *b, struct wire_text fault, const char *skipped)
 {
-	static const char skipped[] = "\"type\"id\"node\"groups\"link\"for\"";
 	struct wire_value value;
 	struct wire_text name;
 	struct wire_walk walk;
+
+	for (bool more = wire_walk_object(&walk, fault); more && wire_walk_member(&walk, &name, &value);) {
+		int quote = value.kind == WIRE_STRING, len = (int)value.json.len - 2 * quote;
+
+		if (!memmem(skipped, strlen(skipped), name.p - 1, name.len + 2))
+			buf_printf(b, " %.*s=%.*s", (int)name.len, name.p, len, value.json.p + quote);
+	}
+}
+
+/* Describes the band that the event has opened: the fault's type, its nodes, and its settings. */
+static void describe(struct band *band, const struct trace_event *e, const char *type)
+{
 	struct buf b = { 0 };
 
 	band->unasked = e->kind == TRACE_DEATH && !e->asked;
-	if (e->kind == TRACE_DEATH)
-		buf_printf(&b, "%s %s", e->asked ? "crash" : "exit", band->label);
-	for (bool more = !b.len && wire_walk_object(&walk, e->fault); more && wire_walk_member(&walk, &name, &value);) {
-		int quote = value.kind == WIRE_STRING, len = (int)value.json.len - 2 * quote;
-
-		if (wire_text_is(name, "type"))
-			buf_printf(&b, "%.*s %s", len, value.json.p + quote, band->label);
-		else if (!memmem(skipped, strlen(skipped), name.p - 1, name.len + 2))
-			buf_printf(&b, " %.*s=%.*s", (int)name.len, name.p, len, value.json.p + quote);
-	}
+	buf_printf(&b, "%s %s", type, band->label);
+	if (e->kind == TRACE_FAULT)
+		band_put_settings(&b, e->fault, "\"type\"id\"node\"groups\"link\"for\"");
 	snprintf(band->text, sizeof(band->text), "%.*s", (int)b.len, b.at);
 	buf_release(&b);
 }
 
 static void take_event(struct bands *b, const struct trace_event *e)
 {
+	const char *type = e->asked ? "crash" : "exit";
 	struct fault_order order;
 	struct plan_error error;
 	size_t opened = b->count;
 
 	if (e->kind == TRACE_HEADER) {
 		take_options(b, e);
-	} else if (e->kind == TRACE_DEATH) {
+	} else if (e->kind == TRACE_DEATH && (!e->asked || (b->kills && e->signal == SIGKILL))) {
 		close_bands(b, 1U << BAND_PAUSE, e->at, 0, e->node.p, e->node.len);
 		open_band(b, BAND_DOWN, e->at, 0, e->node.p, e->node.len);
 	} else if (e->kind == TRACE_START) {
@@ -138,10 +145,11 @@ static void take_event(struct bands *b, const struct trace_event *e)
 	} else if (e->kind == TRACE_FAULT && !plan_parse(&order, e->fault.p, e->fault.len, true, &error)) {
 		take_order(b, &order, e->at, e->ends);
 		b->calm_s = order.kind == FAULT_ORDER_CALM ? fmin(b->calm_s, seconds(e->at)) : b->calm_s;
+		type = plan_kind_name[order.kind];
 		fault_order_release(&order);
 	}
 	while (opened < b->count)
-		describe(&b->band[opened++], e);
+		describe(&b->band[opened++], e, type);
 	b->end_ns = e->at;
 }
 

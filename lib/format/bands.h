@@ -6,9 +6,7 @@
 #ifndef FORMAT_BANDS_H
 #define FORMAT_BANDS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/base/json/wire.h"
 
 enum { BANDS_MAX = 4096, BAND_LABEL_BYTES = 80, BANDS_WHY_BYTES = 200 };
 
@@ -29,6 +27,7 @@ struct bands {
 	struct band *band;
 	size_t count, room;
 	bool cut;                       /* there were more */
+	bool kills;                     /* a fault may have killed a node; otherwise netfault stops it, at the end */
 	double until_s;                 /* the trace's last line; HUGE_VAL: it has come to its end */
 	uint64_t end_ns;                /* the last line, on the trace's clock */
 	char options[4 * BAND_LABEL_BYTES];     /* the run's options for links, as ` --loss 5%` */
@@ -43,5 +42,7 @@ __attribute__((warn_unused_result))
 int bands_read(struct bands *, const char *path, const char *src, double first_s, char why[static BANDS_WHY_BYTES],
 	       bool *data);
 void bands_release(struct bands *);
+/* Appends the fields of a fault as ` loss=0.5`, except those in `skipped`, which has the form `"type"id"`. */
+void band_put_settings(struct buf *, struct wire_text fault, const char *skipped);
 
 #endif

@@ -4,24 +4,10 @@
  * One table has the words of the protocols that are known, in short; every other member is told as it stands.
  * Bodies have been checked by wire_parse, so a member ends where its brackets do.
  */
-#include <stdlib.h>
-
 #include "lib/core/kit/digits.h"
 #include "lib/spacetime/inside.h"
 
-enum { WORD_BYTES = 24, SHORT_BYTES = 14 };
-
-struct member { struct wire_text name, value; };
-
-static bool next_member(struct wire_walk *walk, struct member *m)
-{
-	struct wire_value value;
-
-	if (!wire_walk_member(walk, &m->name, &value))
-		return false;
-	m->value = value.json;
-	return true;
-}
+enum { WORD_BYTES = 24, SHORT_BYTES = 14, RESULT_BYTES = 44 };
 
 static uint64_t number(struct wire_text t)
 {
@@ -90,176 +76,148 @@ static bool read_ballot(struct wire_text t, uint64_t *round, struct wire_text *n
 
 /* --- The words of the protocols --- */
 
-enum how {
-	AS_IT_IS, LEFT_OUT, COUNTED, BEHIND,    /* BEHIND: after a '/', of the word before it */
-	IF_TRUE, YES_NO,                        /* YES_NO: the word where true, `refused` where false */
-	BALLOT,
-};
+enum how { AS_IT_IS, LEFT_OUT, COUNTED, IF_TRUE, YES_NO, BALLOT };      /* YES_NO: the word, or "refused" */
 
+/* The last entry applies to all other fields. */
 static const struct word { const char *name, *as; enum how how; } words[] = {
 	{ "type", "", LEFT_OUT }, { "leader_id", "", LEFT_OUT }, { "candidate_id", "", LEFT_OUT }, { "data", "", LEFT_OUT },
-	{ "cluster_id", "", LEFT_OUT }, { "prev_log_index", "prev", AS_IT_IS }, { "prev_log_term", "", BEHIND },
-	{ "last_log_index", "last", AS_IT_IS }, { "last_log_term", "", BEHIND },
-	{ "last_included_index", "upto", AS_IT_IS }, { "last_included_term", "", BEHIND },
-	{ "conflict_index", "conflict", AS_IT_IS }, { "conflict_term", "", BEHIND },
-	{ "entries", "entries", COUNTED }, { "values", "values", COUNTED }, { "items", "items", COUNTED },
-	{ "leader_commit", "commit", AS_IT_IS }, { "match_index", "match", AS_IT_IS },
+	{ "cluster_id", "", LEFT_OUT }, { "prev_log_index", "prev=", AS_IT_IS }, { "prev_log_term", "/", AS_IT_IS },
+	{ "last_log_index", "last=", AS_IT_IS }, { "last_log_term", "/", AS_IT_IS },
+	{ "last_included_index", "upto=", AS_IT_IS }, { "last_included_term", "/", AS_IT_IS },
+	{ "conflict_index", "conflict=", AS_IT_IS }, { "conflict_term", "/", AS_IT_IS },
+	{ "entries", "entries=", COUNTED }, { "values", "values=", COUNTED }, { "items", "items=", COUNTED },
+	{ "leader_commit", "commit=", AS_IT_IS }, { "match_index", "match=", AS_IT_IS },
 	{ "vote_granted", "granted", YES_NO }, { "success", "ok", YES_NO },
 	{ "pre_vote", "pre-vote", IF_TRUE }, { "stale", "stale", IF_TRUE },
-	{ "ballot", "ballot", BALLOT }, { "promised", "promised", BALLOT },
-	{ "msg_id", "#", BEHIND }, { "in_reply_to", "re", BEHIND },
+	{ "ballot", "ballot=", BALLOT }, { "promised", "promised=", BALLOT },
+	{ "msg_id", "#", AS_IT_IS }, { "in_reply_to", "re", AS_IT_IS }, { NULL, "=", AS_IT_IS },
 };
 
 static void put_ballot(char *out, size_t room, const char *name, struct wire_text value)
 {
-	struct wire_text node;
+	struct wire_text node = { "", 0 };
 	char text[40];
-	uint64_t round;
+	uint64_t round = 0;
+	bool valid = read_ballot(value, &round, &node);
 
-	if (!read_ballot(value, &round, &node)) {
-		put_text(out, room, name);
-		put_text(out, room, "=none");
-		return;
-	}
-	snprintf(text, sizeof text, "%s=%ju.", name, (uintmax_t)round);
+	snprintf(text, sizeof text, valid ? "%s%ju." : "%snone", name, (uintmax_t)round);
 	put_text(out, room, text);
 	put(out, room, node.p, node.len, WORD_BYTES);
 }
 
-static void put_brief(char *out, size_t room, const struct member *m)
+static void put_brief(char *out, size_t room, struct wire_text name, struct wire_text json)
 {
-	const struct word *w = NULL;
-	struct wire_text value = bare(m->value);
+	const struct word *w = words;
+	struct wire_text value = bare(json);
 	char text[32];
 
-	for (size_t i = 0; i < sizeof words / sizeof *words && !w; i++)
-		if (wire_text_is(m->name, words[i].name))
-			w = &words[i];
-	if (w && (w->how == LEFT_OUT || (w->how == IF_TRUE && !wire_text_is(value, "true"))))
+	while (w->name && !wire_text_is(name, w->name))
+		w++;
+	if (w->how == LEFT_OUT || (w->how == IF_TRUE && !wire_text_is(value, "true")))
 		return;
-	if (*out && !(w && w->how == BEHIND && !*w->as))
+	if (*out && *w->as != '/')
 		put_text(out, room, " ");
-	if (!w)
-		put(out, room, m->name.p, m->name.len, WORD_BYTES);
-	switch (w ? w->how : AS_IT_IS) {
-	case COUNTED:
-		snprintf(text, sizeof text, "%s=%ju", w->as, (uintmax_t)count(m->value));
+	if (!w->name)
+		put(out, room, name.p, name.len, WORD_BYTES);
+	if (w->how == COUNTED) {
+		snprintf(text, sizeof text, "%s%ju", w->as, (uintmax_t)count(json));
 		put_text(out, room, text);
-		break;
-	case BEHIND:
-		put_text(out, room, *w->as ? w->as : "/");
-		put(out, room, value.p, value.len, WORD_BYTES);
-		break;
-	case YES_NO:
-		put_text(out, room, wire_text_is(value, "true") ? w->as : "refused");
-		break;
-	case BALLOT:
-		put_ballot(out, room, w->as, m->value);
-		break;
-	case IF_TRUE:
-		put_text(out, room, w->as);
-		break;
-	case LEFT_OUT:
-		break;
-	case AS_IT_IS:
-		put_text(out, room, w ? w->as : "");
-		put_text(out, room, "=");
-		put(out, room, value.p, value.len, WORD_BYTES);
-		break;
+	} else if (w->how == BALLOT) {
+		put_ballot(out, room, w->as, json);
+	} else {
+		put_text(out, room, w->how == YES_NO && !wire_text_is(value, "true") ? "refused" : w->as);
+		put(out, room, value.p, w->how == AS_IT_IS ? value.len : 0, WORD_BYTES);
 	}
 }
 
 /* --- Reading --- */
 
-static void read_member(struct body *b, const struct member *m)
+static void read_member(struct body *b, struct wire_text name, struct wire_text value)
 {
 	struct wire_text node;
 
-	if (wire_text_is(m->name, "term")) {
-		b->term = number(m->value);
+	if (wire_text_is(name, "term")) {
+		b->term = number(value);
 		snprintf(b->reign, sizeof b->reign, "term %ju", (uintmax_t)b->term);
-	} else if (wire_text_is(m->name, "ballot") && read_ballot(m->value, &b->term, &node)) {
-		snprintf(b->reign, sizeof b->reign, "ballot %ju.", (uintmax_t)b->term);
-		put(b->reign, sizeof b->reign, node.p, node.len, WORD_BYTES);
+	} else if (wire_text_is(name, "ballot") && read_ballot(value, &b->term, &node)) {
+		*b->reign = '\0';
+		put_ballot(b->reign, sizeof b->reign, "ballot ", value);
 		copy_text(b->holder, sizeof b->holder, node);
-	} else if (wire_text_is(m->name, "leader_id") || wire_text_is(m->name, "candidate_id")) {
-		copy_text(b->holder, sizeof b->holder, bare(m->value));
-	} else if (wire_text_is(m->name, "entries") || wire_text_is(m->name, "values")) {
-		b->entries = count(m->value);
-	} else if (wire_text_is(m->name, "pre_vote")) {
-		b->pre_vote = wire_text_is(m->value, "true");
-	} else if (wire_text_is(m->name, "success") || wire_text_is(m->name, "vote_granted")) {
-		b->refused = wire_text_is(m->value, "false");
-	} else if (wire_text_is(m->name, "upto")) {
-		b->upto = number(m->value);
+	} else if (wire_text_is(name, "leader_id") || wire_text_is(name, "candidate_id")) {
+		copy_text(b->holder, sizeof b->holder, bare(value));
+	} else if (wire_text_is(name, "entries") || wire_text_is(name, "values")) {
+		b->entries = count(value);
+	} else if (wire_text_is(name, "pre_vote")) {
+		b->pre_vote = wire_text_is(value, "true");
+	} else if (wire_text_is(name, "success") || wire_text_is(name, "vote_granted")) {
+		b->refused = wire_text_is(value, "false");
+	} else if (wire_text_is(name, "upto")) {
+		b->upto = number(value);
 		b->has_upto = true;
-	} else if (wire_text_is(m->name, "msg_id")) {
-		b->msg_id = number(m->value);
-		b->has_msg_id = true;
-	} else if (wire_text_is(m->name, "in_reply_to")) {
-		b->in_reply_to = number(m->value);
-		b->is_reply = true;
 	}
 }
 
-/* "cas x 1→2", "write x 1", "read x"; "error 20", a value, "ok". */
-static void tell_operation(struct body *b, struct wire_text key, struct wire_text value, struct wire_text from,
-			   struct wire_text to, struct wire_text code)
+static void put_word(char *out, const char *before, struct wire_value value, size_t most)
 {
-	const size_t room = sizeof b->operation;
-	size_t len = strlen(b->type);
+	struct wire_text t = bare(value.json);
 
-	put(b->operation, room, b->type, len, 16);
-	for (const struct wire_text *t = &key; t; t = t == &key ? &value : NULL)
-		if (t->p) {
-			put_text(b->operation, room, " ");
-			put(b->operation, room, t->p, t->len, SHORT_BYTES);
-		}
-	if (from.p && to.p) {
-		put_text(b->operation, room, " ");
-		put(b->operation, room, from.p, from.len, SHORT_BYTES / 2);
-		put_text(b->operation, room, "\xe2\x86\x92");
-		put(b->operation, room, to.p, to.len, SHORT_BYTES / 2);
+	if (!value.kind)
+		return;
+	put_text(out, OPERATION_BYTES, before);
+	put(out, OPERATION_BYTES, t.p, t.len, most);
+}
+
+/* Sets "cas x 1→2", "write x 1" or "read x" for a request, and "error 20", a value or "ok" for a reply. */
+static void read_operation(struct body *b, struct wire_text body)
+{
+	enum { KEY, FROM, TO, CODE, FIELDS };
+	struct wire_value field[FIELDS], values[WIRE_FIELDS_MAX], *value = values;
+	size_t len = strlen(b->type);
+	bool ok = len > 3 && !strcmp(b->type + len - 3, "_ok");
+
+	wire_body(WIRE_NAMES("key", "from", "to", "code"), body, field);
+	/* Each of Maelstrom's workloads has its own name for the value. */
+	wire_body(WIRE_NAMES("value", "txn", "message", "messages", "element", "delta", "msg", "msgs", "offset",
+			     "offsets", "id", "echo"), body, values);
+	while (!value->kind && value < values + WIRE_FIELDS_MAX - 1)
+		value++;
+	put(b->operation, OPERATION_BYTES, b->type, len, 16);
+	put_word(b->operation, " ", field[KEY], SHORT_BYTES);
+	put_word(b->operation, " ", *value, SHORT_BYTES);
+	if (field[FROM].kind && field[TO].kind) {
+		put_word(b->operation, " ", field[FROM], SHORT_BYTES / 2);
+		put_word(b->operation, "\xe2\x86\x92", field[TO], SHORT_BYTES / 2);
 	}
-	if (!strcmp(b->type, "error")) {
-		put_text(b->result, room, "error ");
-		put(b->result, room, code.p, code.len, SHORT_BYTES);
-	} else if (value.p && len > 3 && !strcmp(b->type + len - 3, "_ok")) {
-		put(b->result, room, value.p, value.len, SHORT_BYTES);
-	} else if (len > 3 && !strcmp(b->type + len - 3, "_ok")) {
-		put_text(b->result, room, "ok");
-	} else {
-		put(b->result, room, b->type, len, SHORT_BYTES);
-	}
+	if (ok && value->kind)
+		put_word(b->result, "", *value, value == values ? SHORT_BYTES : RESULT_BYTES);
+	else
+		put(b->result, OPERATION_BYTES, ok ? "ok" : b->type, ok ? 2 : len, SHORT_BYTES);
+	if (!strcmp(b->type, "error"))
+		put_word(b->result, " ", field[CODE], SHORT_BYTES);
 }
 
 void body_read(struct body *b, struct wire_text message)
 {
+	struct wire_value value;
+	struct wire_text name;
 	struct wire_line line;
-	struct wire_text key = { NULL, 0 }, value = { NULL, 0 }, from = { NULL, 0 }, to = { NULL, 0 }, code = { "?", 1 };
-	struct member m;
 	struct wire_walk walk;
 
 	*b = (struct body){ .type = "?" };
-	if (!message.len || wire_parse(&line, message.p, message.len) || !line.body.len)
+	/* wire_parse refuses "msg_id":null, which Maelstrom's nodes may send, but finds the body. */
+	if (!message.len || (wire_parse(&line, message.p, message.len) && !line.type.len) || !line.body.len)
 		return;
 	if (line.type.len)
 		copy_text(b->type, sizeof b->type, line.type);
-	for (wire_walk_object(&walk, line.body); next_member(&walk, &m); ) {
-		read_member(b, &m);
-		put_brief(b->brief, sizeof b->brief, &m);
-		if (wire_text_is(m.name, "key"))
-			key = bare(m.value);
-		else if (wire_text_is(m.name, "value"))
-			value = bare(m.value);
-		else if (wire_text_is(m.name, "from"))
-			from = bare(m.value);
-		else if (wire_text_is(m.name, "to"))
-			to = bare(m.value);
-		else if (wire_text_is(m.name, "code"))
-			code = m.value;
+	b->has_msg_id = line.msg_id.kind;
+	b->msg_id = number(line.msg_id.json);
+	b->is_reply = line.in_reply_to.kind && !wire_null(&line.in_reply_to);
+	b->in_reply_to = number(line.in_reply_to.json);
+	for (wire_walk_object(&walk, line.body); wire_walk_member(&walk, &name, &value);) {
+		read_member(b, name, value.json);
+		put_brief(b->brief, sizeof b->brief, name, value.json);
 	}
-	tell_operation(b, key, value, from, to, code);
+	read_operation(b, line.body);
 }
 
 bool body_idle_lead(const struct body *b, uint64_t *last_upto)

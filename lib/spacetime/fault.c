@@ -1,5 +1,6 @@
 /* spacetime_fault: a fault in a few words: "partition n1,n2 | n3", "n1>n2 loss=0.3 delay=50ms", "skew +5s". */
 #include "lib/core/fault/fault.h"
+#include "lib/format/bands.h"
 #include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
@@ -12,29 +13,6 @@ static void put_groups(struct buf *b, const char *nodes)
 		else
 			buf_putc(b, *nodes);
 	}
-}
-
-/* The settings as plan.h prints them, brackets and quotes left out. */
-static void put_settings(struct buf *b, const struct fault_order *o)
-{
-	struct buf json = { NULL, 0, 0, 0 };
-	const char *p, *end;
-	bool quoted = false;
-
-	plan_print(&json, o, false);
-	p = memmem(json.at, json.len, "\"link\":", 7);
-	end = json.at + json.len;
-	for (p = p ? memchr(p + 1, ',', (size_t)(end - p) - 1) : NULL; p && p < end; p++) {
-		if (*p == '"')
-			quoted = !quoted;
-		else if (*p == '}' && !quoted)
-			break;
-		else if (*p == ',' && !quoted)
-			buf_putc(b, ' ');
-		else
-			buf_putc(b, *p == ':' && !quoted ? '=' : *p);
-	}
-	buf_release(&json);
 }
 
 static void put_skew(struct buf *b, const struct fault_order *o)
@@ -50,7 +28,7 @@ static void put_skew(struct buf *b, const struct fault_order *o)
 
 void fault_label(char *out, size_t room, const struct fault_order *o)
 {
-	struct buf b = { NULL, 0, 0, 0 };
+	struct buf b = { 0 }, json = { 0 };
 
 	switch (o->kind) {
 	case FAULT_ORDER_PARTITION:
@@ -64,7 +42,9 @@ void fault_label(char *out, size_t room, const struct fault_order *o)
 		break;
 	case FAULT_ORDER_LINK:
 		buf_puts(&b, o->nodes);
-		put_settings(&b, o);
+		plan_print(&json, o, false);
+		band_put_settings(&b, (struct wire_text){ json.at, json.len }, "\"type\"id\"link\"");
+		buf_release(&json);
 		break;
 	case FAULT_ORDER_SKEW: put_skew(&b, o); break;
 	case FAULT_ORDER_PAUSE: buf_puts(&b, "paused"); break;

@@ -16,7 +16,7 @@
 enum {
 	TYPE_BYTES = 48, BRIEF_BYTES = 160, WHY_BYTES = 16, OPERATION_BYTES = 48, HOVER_BYTES = 1500,
 	FAMILIES = 8,                   /* colours of types */
-	BAND_LABEL_BYTES = 160,
+	SPAN_LABEL_BYTES = 160,
 	LANE_NONE = -1,
 };
 
@@ -133,7 +133,7 @@ struct span {
 	uint64_t from, to;              /* to UINT64_MAX: open */
 	uint64_t id;                    /* of the fault; of an operation its msg_id */
 	unsigned group;                 /* of a partition; of operations at once, which, when they are drawn */
-	char label[BAND_LABEL_BYTES];
+	char label[SPAN_LABEL_BYTES];
 };
 
 enum mark_kind { MARK_START, MARK_DEATH };

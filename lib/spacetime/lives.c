@@ -73,7 +73,7 @@ void lives_sent(struct spacetime *s, const struct message *m)
 		return;
 	lane->lead_term = m->body.term;
 	open_span(s, &lane->lead, SPAN_LEAD, at, m->sent);
-	snprintf(s->span[lane->lead].label, BAND_LABEL_BYTES, "%s", m->body.reign);
+	snprintf(s->span[lane->lead].label, SPAN_LABEL_BYTES, "%s", m->body.reign);
 }
 
 /* Raft 5.1: who hears of a later term is a follower.  A pre-vote tells of a term that nobody has yet. */
@@ -139,7 +139,7 @@ static void span_of(struct spacetime *s, const struct fault_order *o, enum span_
 	span->id = o->id;
 	span->group = group < GROUPS_MAX ? group : GROUPS_MAX - 1;
 	if (kind == SPAN_PAUSE || kind == SPAN_SKEW)
-		fault_label(span->label, BAND_LABEL_BYTES, o);
+		fault_label(span->label, SPAN_LABEL_BYTES, o);
 }
 
 /* A span on the line of every node of the order; "client" is all who are connected to servers. */
@@ -198,7 +198,7 @@ static void begun(struct spacetime *s, const struct fault_order *o, uint64_t at)
 	if (o->kind == FAULT_ORDER_PARTITION || o->kind == FAULT_ORDER_ISOLATE || o->kind == FAULT_ORDER_LINK) {
 		span = spacetime_span(s, SPAN_FAULT, LANE_NONE, at);
 		span->id = o->id;
-		fault_label(span->label, BAND_LABEL_BYTES, o);
+		fault_label(span->label, SPAN_LABEL_BYTES, o);
 	}
 	if (o->kind == FAULT_ORDER_LINK)
 		spans_of_link(s, o, at);

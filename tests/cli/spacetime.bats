@@ -391,6 +391,17 @@ texts() {
 	assert_equal "$(texts dead a.svg)" $'crash\nexit 3'
 }
 
+@test "--spotlight takes a name with @, and a label with @ and =" {
+	busy 3 6 | sed 's/"n2"/"n@2"/g' | spacetime --spotlight 'n@2@1s=a@b=c' >a.svg
+	assert_equal "$(texts callout a.svg)" '1. a@b=c'
+}
+
+@test "a message whose msg_id is null has its type as its label" {
+	sed 's/"type":"request_vote",/&"msg_id":null,/' "$trace" >null.trace
+	refute cmp -s null.trace "$trace"
+	assert_equal "$(spacetime --text null.trace | grep -c 'request_vote ')" "$(spacetime --text "$trace" | grep -c 'request_vote ')"
+}
+
 @test "--spotlight shows its messages even if --types excludes them" {
 	busy 3 6 | spacetime --types forward --spotlight c0@600ms >a.svg
 	assert_equal "$(grep -c '<title>c' a.svg) $(count 'k k8 lit' a.svg)" '1 2'
