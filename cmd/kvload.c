@@ -17,7 +17,7 @@
 #include "lib/kvload/options.h"
 #include "lib/kvload/plot.h"
 #include "lib/kvload/report.h"
-#include "lib/format/series.h"
+#include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
 #include "lib/base/address.h"
 #include "lib/base/own.h"

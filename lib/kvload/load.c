@@ -7,7 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/kvload/inside.h"
-#include "lib/format/series.h"
+#include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
 #include "lib/base/write.h"
 

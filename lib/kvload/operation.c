@@ -4,7 +4,7 @@
  * Invariant: an operation that is told as failed is one of which no request may have happened, nor may yet.
  */
 #include "lib/kvload/inside.h"
-#include "lib/format/series.h"
+#include "lib/kvload/series.h"
 #include "lib/kvload/transcript.h"
 #include "lib/base/clock.h"
 

@@ -11,7 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static struct failure recorded, ended;
+static struct failure recorded;
+static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES]; } *ended;
 static int file = -1;
 static const uint64_t *clock_ns;
 
@@ -53,10 +54,16 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 		recorded = f;
 }
 
-void failure_ended(const char *name, const char *error)
+char *failure_error(const char *name)
 {
-	snprintf(ended.dead, sizeof(ended.dead), "%s", name ? name : "");
-	snprintf(ended.error, sizeof(ended.error), "%s", error);
+	struct ended **e = &ended;
+
+	while (*e && strcmp((*e)->name, name))
+		e = &(*e)->next;
+	if (!*e)
+		*e = must_calloc(1, sizeof(**e));
+	snprintf((*e)->name, sizeof((*e)->name), "%s", name);
+	return (*e)->error;
 }
 
 void failure_warn_exit(enum failure_source source, const char *label, int status, const char *suffix)
@@ -67,10 +74,8 @@ void failure_warn_exit(enum failure_source source, const char *label, int status
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
-	if (first && (source == FAILURE_NODE || source == FAILURE_CLIENT)) {
-		memcpy(recorded.dead, ended.dead, sizeof(ended.dead));
-		memcpy(recorded.error, ended.error, sizeof(ended.error));
-	}
+	if (first && source != FAILURE_WARNING && sscanf(label, "%*s '%79[^']", recorded.dead) == 1)
+		memcpy(recorded.error, failure_error(recorded.dead), sizeof(recorded.error));
 }
 
 struct failure *failure_record(void)

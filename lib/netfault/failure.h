@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #define FAILURE_ENV "NETFAULT_FAILURE"
+enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 
 /* A run records its first failure.  Until there is one, it records its last warning. */
 enum failure_source {
@@ -25,7 +26,7 @@ struct failure {
 	char message[PIPE_BUF];
 	off_t log_bytes;                /* the size of stderr before the message */
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
-	char dead[80], error[512];      /* FAILURE_NODE, FAILURE_CLIENT: the process, and the error that it printed */
+	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
 	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass */
 };
 
@@ -42,9 +43,9 @@ uint64_t failure_now(void);
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 
-/* Names the process of the next failure_warn_exit, and the error that the process printed. */
-void failure_ended(const char *name, const char *error);
-/* Like failure_warn, for a process that ended with this status of waitpid.  `suffix` is appended to the message. */
+/* Returns the buffer, of FAILURE_ERROR_BYTES, for the error that this process printed before it last ended. */
+char *failure_error(const char *name);
+/* Like failure_warn, for a label such as "node 'n1'" and a status of waitpid.  `suffix` is appended to the message. */
 void failure_warn_exit(enum failure_source, const char *label, int status, const char *suffix);
 
 /* Returns the record, for additions. */

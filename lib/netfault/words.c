@@ -99,7 +99,6 @@ void words_last(struct words *w)
 	const char *p = w->last, *end = p + strlen(p);
 	int file = into;
 
-	failure_ended(w->name, w->error);
 	if (told || p == end || into == STDERR_FILENO)
 		return;
 	/* The first line may have lost its beginning. */
@@ -146,8 +145,7 @@ void words_end(struct words *w)
 		pass_on(w);
 	len = (int)least(w->tail.len, sizeof(w->last) - 1);
 	snprintf(w->last, sizeof(w->last), "%.*s", len, len ? w->tail.at + w->tail.len - len : "");
-	report_cause(&w->tail, w->error, sizeof(w->error));
-	failure_ended(w->name, w->error);
+	report_cause(&w->tail, failure_error(w->name ? w->name : ""), FAILURE_ERROR_BYTES);
 	buf_release(&w->tail);
 	buf_release(&w->partial);
 }

@@ -11,7 +11,7 @@ struct words {
 	const char *name;               /* not copied; NULL: nothing is passed on */
 	struct buf partial;             /* an incomplete line */
 	struct buf tail;                /* the last lines */
-	char last[1500], error[512];    /* after words_end: the end of `tail`, and the error in it */
+	char last[1500];                /* after words_end: the end of `tail` */
 };
 
 /* Reads once. Returns the number of bytes, 0 at the end, or -1 if nothing can be read yet. */

@@ -21,13 +21,24 @@ faults() {
 	DIE=100 LAST=x store --seed 1 --keep /dev/null --plan plan "${@:2}" 2>/dev/null | sed -n 's/^  faults  *//p'
 }
 
+# command_of DIRECTORY: prints the command in index.html.
+command_of() {
+	perl -0ne 'my ($c) = /<pre id=.command.>(.*?)<\/pre>/s; my %text = (lt => "<", gt => ">", amp => "&");
+		print $c =~ s/&(lt|gt|amp);/$text{$1}/gr' "$1/index.html"
+}
+
+# callouts DIRECTORY: prints the labels of the marked operations in picture.svg.
+callouts() {
+	sed -n "s/^<text class='callout'[^>]*>\(.*\)<\/text>/\1/p" "$1/picture.svg"
+}
+
 @test "a failure names its anomaly, clients, nodes, time and files, and the diagram shows that time" {
 	FORGET=600 run -1 --separate-stderr store --seed 1 --keep run
 	assert_regex "$stderr" '^netfault: lin-kv fails: not linearizable: (stale read|lost update): client [01] '
 	assert_line --index 0 --regexp '^  failure       (stale read|lost update) at [56]\.[0-9]{3} s of virtual time$'
 	at=$(jq .anomaly_ns run/results.json)
-	assert_line --index 1 --regexp '^  involved      client [01] = c[12] on n0, history line [0-9]+, [0-9.]+ s: .* -> ok '
-	[[ ${lines[2]} =~ history\ line\ ([0-9]+),.*\ -\>\ fail\ 20\ \(key\ does\ not\ exist\)\ at ]]
+	assert_line --index 1 --regexp '^  involved      client [01] = c[12] on n0, history lines [0-9]+-[0-9]+, [0-9.]+ s: .* -> ok '
+	[[ ${lines[2]} =~ history\ lines\ ([0-9]+)-.*\ -\>\ fail\ 20\ \(key\ does\ not\ exist\)\ at ]]
 	run jq -s ".[${BASH_REMATCH[1]} - 1] as \$op | .[${BASH_REMATCH[1]}:] | map(select(.process == \$op.process))[0].time" run/history
 	assert_output "$at"
 
@@ -88,10 +99,6 @@ faults() {
 }
 
 @test "the command in index.html reproduces the run, also under --seeds" {
-	command_of() {
-		python3 -c 'import html, re, sys
-print(html.unescape(re.search("<pre id=.command.>(.*?)</pre>", open(sys.argv[1]).read(), re.S)[1]))' "$1/index.html"
-	}
 	export FORGET=50
 	run -1 netfault --virtual --workload lin-kv:time=1s --keep one -n 1 -- perl "$fixtures/nodes/forgets.pl" $'it\'s <a> &amp;\n\t$x' </dev/null
 	run -1 bash -c "$(command_of one)"
@@ -109,7 +116,7 @@ print(html.unescape(re.search("<pre id=.command.>(.*?)</pre>", open(sys.argv[1])
 		--delay 1ms -n 1 --client 'c1=kvload -s - --keys 2 --think 10ms --timeout 1s --time 2s --history history' \
 		--judge 'lincheck history' -- raft-node --volatile </dev/null
 	assert_line --regexp '^  failure       [a-z -]+ at [0-9.]+ s of virtual time$'
-	assert_line --regexp '^  involved      client [0-9]+, history line [0-9]+, '
+	assert_line --regexp '^  involved      client [0-9]+, history lines [0-9]+-[0-9]+, '
 	assert_line "  report        found/index.html; beside it: why.svg, picture.svg, history, trace, log, node-logs/"
 	ls found/node-logs/n1.log
 
@@ -138,4 +145,82 @@ print(html.unescape(re.search("<pre id=.command.>(.*?)</pre>", open(sys.argv[1])
 	run -1 store --seed 1 --keep /dev/null --plan plan
 	assert_line --regexp '^  involved      .*; fault at its start: isolate n0 since 0\.000 s$'
 	assert_line '  faults        none in force; the last ended at 0.601 s: crash n0 since 0.600 s'
+}
+
+@test "a stale read is dated and labelled at the read, although the write that it returns completes later" {
+	echo '{"at":"0s","type":"link","link":"n0>client","delay":"1ms","for":"3s"}' >plan
+	run -1 --separate-stderr netfault --virtual --seed 1 --workload lin-kv:time=2s,keys=1,clients=4 --plan plan --keep run -n 1 -- \
+		perl "$fixtures/nodes/late.pl" </dev/null
+	[[ $stderr =~ stale\ read:\ client\ ([0-9])\ read\ ([0-9]+)\ .*lines\ [0-9]+-([0-9]+)\) ]]
+	client=${BASH_REMATCH[1]} value=${BASH_REMATCH[2]} last=${BASH_REMATCH[3]}
+	assert_equal "$(sed -n "${last}p" run/history | jq -c '[.type, .f, .value, .time]')" \
+		"[\"ok\",\"read\",$value,$(jq .anomaly_ns run/results.json)]"
+	[[ ${lines[1]} =~ history\ lines\ [0-9]+-([0-9]+),.*write\ key\ 0\ value\ $value\ -\>\ ok\ at ]]
+	((BASH_REMATCH[1] > last))
+	assert_line --regexp "^ {16}client $client = .* history lines [0-9]+-$last, "
+	assert_regex "$(callouts run | head -n 1)" "^1\\. client [0-9]: write 0 $value → ok$"
+	assert_regex "$(callouts run | tail -n 1)" "^[0-9]\\. stale read, client $client: read 0 → $value$"
+}
+
+@test "the diagram gives the values of a workload without keys, and names the anomaly at the read" {
+	run -1 netfault --virtual --seed 1 --workload broadcast:time=100ms,rest=1s --keep run -n 1 -- \
+		perl -ne '$| = 1; my ($src, $id) = /"src":"(\w+)".*"msg_id":(\d+)/ or next; my ($type) = /"type":"(\w+)"/;
+			my $rest = $type eq "read" ? q(,"messages":[]) : "";
+			print qq({"src":"n0","dest":"$src","body":{"type":"${type}_ok","in_reply_to":$id$rest}}\n)' </dev/null
+	assert_regex "$(callouts run | paste -sd ';')" '^1\. client [01]: broadcast [0-9]+ → ok;2\. lost message, client 0: read → \[\]$'
+}
+
+@test "a failing seed says only once that it fails" {
+	FORGET=20 run -1 --separate-stderr store --seeds 1 --shrink 0s --keep run
+	assert_line --index 0 --regexp '^seed 1 fails: lin-kv: not linearizable: '
+}
+
+@test "the rows cut times to milliseconds, as the other messages do" {
+	assert_equal "$(faults '{"at":"16900us","type":"isolate","node":"n0"}' '{"at":"0.29s","type":"isolate","node":"n0"}')" \
+		"isolate n0 since 0.016 s, isolate n0 since 0.290 s"
+}
+
+@test "the command in index.html reproduces faults from stdin, from --plan - and from a pipe" {
+	local pause='{"at":"200ms","type":"pause","node":"n0","for":"100ms"}' how
+	local request='{"at":200000000,"src":"me","dest":"net","body":{"type":"pause","msg_id":1,"node":"n0","for":"100ms"}}'
+	local options='--virtual --seed 1 --workload lin-kv:time=1s --keep run --link n0\>client:delay=1ms'
+
+	for how in "<<<'$request'" "--plan - <<<'$pause'" "--plan <(echo '$pause') </dev/null" '--replay - <old.trace'; do
+		[[ $how != --replay* ]] || options='--virtual --workload lin-kv:time=1s --keep run'
+		rm -rf run lin-kv
+		run -0 bash -c "netfault $options $how -n 1 -- perl '$fixtures/nodes/forgets.pl'"
+		run -0 bash -c "$(command_of run)" </dev/null
+		grep -q '"type":"pause"' lin-kv/trace
+		cmp <(sed 1d run/trace) <(sed 1d lin-kv/trace)
+		cp run/trace old.trace
+	done
+}
+
+@test "a node that never replies to init has its own error quoted, and its log named" {
+	run -1 netfault --virtual --seed 1 --workload lin-kv --keep run -n 3 -- \
+		sh -c 'echo "Error: I am {id}" >&2; [ {id} != n1 ] || exec sleep 99; exec perl "$0"' "$fixtures/nodes/forgets.pl" </dev/null
+	assert_line --regexp '^netfault: lin-kv fails: n1 has not answered its init; its stderr: Error: I am n1$'
+	assert_line '  involved      n1; see node-logs/n1.log'
+	grep -q '>init<' run/picture.svg
+}
+
+@test "the error of a client is not attributed to a node's wrong reply" {
+	run -1 netfault --virtual --seed 1 --workload echo:time=1s --keep run --client 'other=echo "Error: mine" >&2; exit 1' -n 1 -- \
+		perl "$fixtures/nodes/forgets.pl" </dev/null
+	assert_line --regexp '^netfault: echo fails: '
+	refute_output --partial 'its stderr'
+}
+
+@test "the chart shades faults after a calm, and not the end of the nodes in real time" {
+	printf '{"at":%s00000000,"src":"me","dest":"net","body":{"msg_id":1,"type":%s}}\n' 1 '"calm"' 2 '"crash","node":"n0","for":"1ms"' >in
+	run netfault --virtual --seed 1 --workload lin-kv:time=1s --keep calm -n 1 -- perl "$fixtures/nodes/forgets.pl" <in
+	grep -q '<title>crash n0, 0.200 s to 0.201 s</title>' calm/index.html
+
+	run -1 netfault --workload echo:ops=3 --keep real -n 2 -- perl "$fixtures/nodes/forgets.pl" </dev/null
+	assert_line '  faults        none in force'
+	run -1 netfault --workload echo --keep dead -n 2 -- sh -c '[ {id} = n0 ] || exit 1; exec sleep 99' </dev/null
+	grep -q '"node":"n0","signal":15,"asked":true' dead/trace
+	refute grep -q 'crash n0' dead/index.html
+	run -0 netfault --workload lin-kv:ops=40 --keep ends -n 1 -- sh -c 'perl "$0"; exec sleep 99' "$fixtures/nodes/forgets.pl" </dev/null
+	refute grep -q "<rect class='fault" ends/index.html
 }

@@ -184,10 +184,10 @@ EOF
 	run --separate-stderr netfault --virtual --workload broadcast:time=3s,rest=1s --seeds 1-20 --nemesis partition --every 1s --shrink 5s \
 		-n 3 -- perl -e "$tells" </dev/null
 	assert_failure 1
-	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast fails: lost message: .* the final read of n[0-2] lacks it'
+	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast: lost message: .* the final read of n[0-2] lacks it'
 	assert_line --index 1 --regexp '^  shrunk in [0-9]+ runs to 1 fault, [0-9]+ requests?, [0-2][0-9.]* s \(from [0-9]+ faults, [0-9]+ requests, 3[0-9.]* s\)$'
 	assert_equal "$(member seed-*/results.json valid)" false
-	grep -q '2\. lost message: read' seed-*/picture.svg
+	grep -q '2\. lost message, client [0-9]*: read' seed-*/picture.svg
 	run bash -c "$(sed -n '/^  netfault /,$p' <<<"$output")"
 	assert_failure 1
 	assert_line --regexp '^netfault: broadcast fails: lost message: .* the final read of n[0-2] lacks it'

@@ -98,12 +98,12 @@ fails() {
 
 @test "a verdict names the operations that contradict each other" {
 	fails broadcast 'if "messages" in r: r["messages"] = [x for x in elements if x != 3]' 'lost message: n0 acknowledged 3 at '
-	assert_line --regexp ' c[12] on n0, history line [0-9]+, .*: broadcast value 3 -> ok'
-	assert_line --regexp ' c1 on n0, history line 401, .*: read -> ok'
+	assert_line --regexp ' c[12] on n0, history lines [0-9]+-[0-9]+, .*: broadcast value 3 -> ok'
+	assert_line --regexp ' c1 on n0, history lines 401-40[0-9], .*: read -> ok'
 	fails unique-ids 'if n == 9: r["id"] = 4' 'duplicate id: '
 	assert_equal "$(grep -c ': generate -> ok 4 ' <<<"$output")" 2
 	fails kafka 'if b.get("msg") == 30: logs[b["key"]].pop()' 'inconsistent offsets: messages 30 and '
-	assert_line --regexp 'history line .*: send value .*,30]]'
+	assert_line --regexp 'history lines .*: send value .*,30]]'
 }
 
 @test "a service serves a request with a null in_reply_to or without msg_id, and ignores a reply" {

@@ -15,15 +15,11 @@ static void set_finding(struct maelstrom *m, const char *anomaly, const uint64_t
 	struct maelstrom_finding *f = &m->finding;
 
 	*f = (struct maelstrom_finding){ .anomaly = anomaly };
-	for (uint64_t done = 0, next;; done = next) {
-		next = m->lines + 1;
-		for (size_t i = 0; i < MAELSTROM_LINES_MAX; i++)
-			next = lines[i] > done ? least(next, lines[i]) : next;
-		if (next > m->lines)
-			break;
-		f->line[f->lines++] = next;
-		f->ns = later(f->ns, least(m->ended_ns[next], m->now_ns));
-	}
+	for (size_t i = 0; i < MAELSTROM_LINES_MAX; i++)
+		if (lines[i] && lines[i] <= m->lines) {
+			f->line[f->lines++] = lines[i];
+			f->ns = later(f->ns, least(m->ended_ns[lines[i]], m->now_ns));
+		}
 	f->ns = f->lines ? f->ns : m->now_ns;
 }
 

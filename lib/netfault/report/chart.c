@@ -1,56 +1,52 @@
 /* chart: draws throughput and latency over the run's time, with the faults shaded and the failure marked. */
 #include "lib/netfault/report/report.h"
 #include "lib/netfault/net.h"
-#include "lib/format/series.h"
 #include "lib/base/err.h"
+#include "lib/base/histogram.h"
 #include "lib/base/svg.h"
 
 #include <math.h>
 #include <stdlib.h>
 
 enum { LEFT = 64, WIDTH = 920, HEIGHT = 150, PANEL = 205, TOP = 28, POINTS = 100, PROCESSES_MAX = 1 << 22 };
-enum { SERVED, MEDIAN, P99, ERRORS, COLUMNS };          /* of series.h, after the time */
+enum { SERVED, MEDIAN, P99, ERRORS, COLUMNS };
 
 struct chart {
 	FILE *out;
-	double end_s, at_s[POINTS], value[POINTS][COLUMNS];     /* a latency is log10 of its microseconds */
+	double end_s, value[POINTS][COLUMNS];   /* a latency is log10 of its microseconds */
 	size_t points;
 };
 
-/* An operation that failed on the data, such as a cas mismatch, counts as served. */
-static void read_points(struct chart *c, const struct report *r, uint64_t intervals)
+static double log_us(const struct histogram *h, uint32_t millionths)
 {
-	uint64_t interval_ns = (r->bands.end_ns / intervals / 1000000 + 1) * 1000000, code;
-	uint64_t *started_ns = must_calloc(PROCESSES_MAX, sizeof(*started_ns));
-	char text[POINTS * 100] = "", *p = text;
-	FILE *rows = fmemopen(text, sizeof(text) - 1, "w");
-	struct series *series = series_new(rows, NULL, interval_ns, NULL);
+	return h->count ? log10(fmax((double)histogram_quantile(h, millionths) / 1e3, 1)) : NAN;
+}
 
-	series_begin(series, 0);
+/* An operation that failed on the data, such as a cas mismatch, counts as served. */
+static void read_points(struct chart *c, const struct report *r)
+{
+	uint64_t *started_ns = must_calloc(PROCESSES_MAX, sizeof(*started_ns)), code;
+	struct histogram *latency = must_calloc(c->points, sizeof(*latency));
+	double per_s = (double)c->points / c->end_s;
+
 	for (struct report_history h = { .file = report_open(r, "history") }; report_next(&h, 0);) {
-		if (h.time_ns > r->bands.end_ns)
-			continue;
+		size_t i = (size_t)fmin((double)h.time_ns / 1e9 * per_s, (double)c->points - 1);
+
 		if (wire_is(&h.field[REPORT_TYPE], "invoke"))
 			started_ns[h.process % PROCESSES_MAX] = h.time_ns;
 		else if (wire_is(&h.field[REPORT_TYPE], "ok") ||
 			 (wire_u64(&h.field[REPORT_CODE], &code) && code >= WIRE_NO_KEY && code <= WIRE_PRECONDITION))
-			series_add(series, h.time_ns, h.time_ns - started_ns[h.process % PROCESSES_MAX]);
+			histogram_add(&latency[i], h.time_ns - started_ns[h.process % PROCESSES_MAX]);
 		else
-			series_add_error(series, h.time_ns);
+			c->value[i][ERRORS] += per_s;
 	}
-	series_end(series, r->bands.end_ns);
-	series_free(series);
+	for (size_t i = 0; i < c->points; i++) {
+		c->value[i][SERVED] = (double)latency[i].count * per_s;
+		c->value[i][MEDIAN] = log_us(&latency[i], 500000);
+		c->value[i][P99] = log_us(&latency[i], 990000);
+	}
 	free(started_ns);
-	if (rows)
-		fclose(rows);
-	for (; *p && c->points < POINTS; p++, c->points++) {
-		c->at_s[c->points] = strtod(p, &p) - (double)interval_ns / 2e9;
-		for (int i = 0; i < COLUMNS; i++) {
-			double value = strtod(p, &p);
-
-			c->value[c->points][i] = i == MEDIAN || i == P99 ? log10(value < 1 ? 1 : value) : value;
-		}
-	}
+	free(latency);
 }
 
 static double x_of(const struct chart *c, double s)
@@ -66,14 +62,15 @@ static double round_step(double step)
 	return power * (step <= power ? 1 : step <= 2 * power ? 2 : step <= 5 * power ? 5 : 10);
 }
 
-/* An interval without a value interrupts the line. A segment of length 0 shows a lone value as a dot. */
+/* An interval without a value interrupts the line. A small circle, which the stroke fills, shows each value. */
 static void put_line(const struct chart *c, int column, double low, double high)
 {
 	fprintf(c->out, "<path class='line column%d' d='", column);
 	for (size_t i = 0; i < c->points; i++)
 		if (!isnan(c->value[i][column]))
-			fprintf(c->out, "%c%.1f %.1fh0", i && !isnan(c->value[i - 1][column]) ? 'L' : 'M',
-				x_of(c, c->at_s[i]), HEIGHT * (high - c->value[i][column]) / (high - low));
+			fprintf(c->out, "%c%.1f %.1fm-1 0a1 1 0 0 0 2 0a1 1 0 0 0 -2 0h1",
+				i && !isnan(c->value[i - 1][column]) ? 'L' : 'M', WIDTH * ((double)i + 0.5) / (double)c->points,
+				HEIGHT * (high - c->value[i][column]) / (high - low));
 	fputs("'/>\n", c->out);
 }
 
@@ -91,8 +88,7 @@ static void put_panel(const struct chart *c, const struct report *r, int one, in
 	high = step * (floor(high / step) + 1);
 	fprintf(c->out, "<g transform='translate(%d %d)'><text class='title' y='-10'>%s</text>\n", LEFT,
 		TOP + latency * PANEL, latency ? "Latency in milliseconds" : "Operations per second");
-	/* The nodes that netfault stops after a workload are not faults. */
-	for (size_t i = 0; i < r->bands.count && r->bands.band[i].from_s < r->bands.calm_s; i++) {
+	for (size_t i = 0; i < r->bands.count; i++) {
 		const struct band *f = &r->bands.band[i];
 		double x = x_of(c, f->from_s);
 
@@ -108,10 +104,10 @@ static void put_panel(const struct chart *c, const struct report *r, int one, in
 	for (int i = 0; i * step_s <= c->end_s; i++)
 		fprintf(c->out, "<text x='%.1f' y='%d' text-anchor='middle'>%g s</text>\n", x_of(c, i * step_s),
 			HEIGHT + 17, i * step_s);
-	put_line(c, other, low, high);
-	put_line(c, one, low, high);
 	if (r->at_ns)
 		fprintf(c->out, "<path class='line failure' d='M%.1f 0v%d'/>", x_of(c, (double)r->at_ns / 1e9), HEIGHT);
+	put_line(c, other, low, high);
+	put_line(c, one, low, high);
 	fputs("</g>\n", c->out);
 }
 
@@ -120,7 +116,8 @@ void report_chart(const struct report *r, uint64_t history_bytes, FILE *page)
 	struct chart c = { .out = page, .end_s = fmax((double)r->bands.end_ns / 1e9, 1e-3) };
 
 	/* A short history gets fewer intervals, so that each has several operations. */
-	read_points(&c, r, least(20 + history_bytes / 2500, POINTS));
+	c.points = least(20 + history_bytes / 2500, POINTS);
+	read_points(&c, r);
 	fprintf(page, "<svg id='chart' viewBox='0 0 %d %d'>\n", LEFT + WIDTH + 24, 2 * PANEL);
 	put_panel(&c, r, SERVED, ERRORS);
 	put_panel(&c, r, MEDIAN, P99);

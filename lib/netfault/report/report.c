@@ -59,12 +59,13 @@ static void put_value(struct buf *b, const char *before, struct wire_value value
 
 void report_contradiction(struct report *r, const char *arguments, struct buf *why)
 {
-	enum { WHY, ANOMALY, LAST_LINE, OPERATIONS, COUNT };
+	enum { WHY, ANOMALY, CULPRIT, LAST_LINE, OPERATIONS, COUNT };
 	struct report_history h = { .file = report_open(r, "history") };
 	struct wire_value verdict[2] = { 0 }, field[COUNT], lines;
 	struct buf command = { 0 }, json = { 0 };
 	struct json_scan error;
 	struct wire_walk walk;
+	uint64_t last_line;
 
 	buf_printf(&command, "exec lincheck %s --all --json%s 2>/dev/null%c", arguments,
 		   r->kept ? " --svg why.svg" : "", '\0');
@@ -72,24 +73,31 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	if (json.len && wire_alone(json.at, --json.len, &error).kind)
 		wire_body(WIRE_NAMES("of", "contradictions"), (struct wire_text){ json.at, json.len }, verdict);
 	if (verdict[1].kind && wire_walk_init(&walk, verdict[1].json) &&
-	    wire_walk_body(&walk, WIRE_NAMES("why", "anomaly", "last_line", "operations"), field)) {
+	    wire_walk_body(&walk, WIRE_NAMES("why", "anomaly", "culprit", "last_line", "operations"), field)) {
 		why->len = 0;
 		put_value(why, "not ", verdict[0]);
 		buf_puts(why, ": ");
 		why->len += wire_decode(&field[WHY], buf_room(why, field[WHY].json.len));
 		(void)wire_string(&field[ANOMALY], r->anomaly, sizeof(r->anomaly) - 1);
+		(void)wire_u64(&field[CULPRIT], &r->culprit);
 		/* The last operations are kept, because they complete the contradiction. */
 		(void)wire_walk_init(&walk, field[OPERATIONS].json);
 		while (wire_walk_body(&walk, WIRE_NAMES("lines"), &lines)) {
 			memmove(r->line, r->line + 1, sizeof(r->line) - sizeof(*r->line));
 			r->line[REPORT_LINES_MAX - 1] = strtoull(lines.json.p + 1, NULL, 10);
 		}
-		if (*field[LAST_LINE].json.p != '0' && report_next(&h, strtoull(field[LAST_LINE].json.p, NULL, 10)))
+		if (wire_u64(&field[LAST_LINE], &last_line) && last_line && report_next(&h, last_line))
 			r->at_ns = h.time_ns;
 	}
 	(void)report_next(&h, UINT64_MAX);
 	buf_release(&command);
 	buf_release(&json);
+}
+
+/* Cuts a time to milliseconds, as the other messages and the diagram do. The addend is half a nanosecond. */
+static double shown(double s)
+{
+	return floor(s * 1000 + 5e-7) / 1000;
 }
 
 /* Lists, after `before`, the faults in force at `at_s` that ended by `until_s`. Returns their number. */
@@ -102,7 +110,7 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 		if (f->from_s > at_s || f->to_s < at_s || f->to_s > until_s || (f->unasked && f->from_s >= at_s))
 			continue;
 		if (++count <= FAULTS_NAMED)
-			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : before, f->text, f->from_s);
+			buf_printf(b, "%s%s since %.3f s", count > 1 ? ", " : before, f->text, shown(f->from_s));
 	}
 	if (count > FAULTS_NAMED)
 		buf_printf(b, ", and %zu more", count - FAULTS_NAMED);
@@ -112,42 +120,51 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 /* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
 static void explain_operation(struct report *r, const char *label, uint64_t line)
 {
-	struct report_history h = { .file = report_open(r, "history") };
+	struct report_history start = { .file = report_open(r, "history") }, end = { .file = report_open(r, "history") };
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t process, code;
-	double from_s;
+	bool started = report_next(&start, line);
+	uint64_t code;
 
-	if (!report_next(&h, line))
-		return;
-	process = h.process;
-	from_s = (double)h.time_ns / 1e9;
-	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)process);
-	put_value(b, " = ", h.field[REPORT_CLIENT]);
-	put_value(b, " on ", h.field[REPORT_NODE]);
-	buf_printf(b, ", history line %ju, %.3f s", (uintmax_t)line, from_s);
-	put_value(b, ": ", h.field[REPORT_F]);
-	put_value(b, " key ", h.field[REPORT_KEY]);
-	put_value(b, " value ", h.field[REPORT_VALUE]);
-	if (wire_string(&h.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX))
-		buf_printf(&spotlight, "--spotlight=%s@%juns=", client, (uintmax_t)h.time_ns);
-	while (report_next(&h, 0) && h.process != process)
+	while (report_next(&end, line + 1) && end.process != start.process)
 		;
-	put_value(b, " -> ", h.field[REPORT_TYPE]);
-	if (wire_is(&h.field[REPORT_TYPE], "ok"))
-		put_value(b, " ", h.field[REPORT_VALUE]);
-	if (wire_u64(&h.field[REPORT_CODE], &code))
+	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)start.process);
+	put_value(b, " = ", start.field[REPORT_CLIENT]);
+	put_value(b, " on ", start.field[REPORT_NODE]);
+	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line, (uintmax_t)end.line);
+	buf_printf(b, ", %.3f s", shown((double)start.time_ns / 1e9));
+	put_value(b, ": ", start.field[REPORT_F]);
+	put_value(b, " key ", start.field[REPORT_KEY]);
+	put_value(b, " value ", start.field[REPORT_VALUE]);
+	put_value(b, " -> ", end.field[REPORT_TYPE]);
+	if (wire_is(&end.field[REPORT_TYPE], "ok") &&
+	    !(start.field[REPORT_VALUE].kind && wire_text_equal(end.field[REPORT_VALUE].json, start.field[REPORT_VALUE].json)))
+		put_value(b, " ", end.field[REPORT_VALUE]);
+	if (wire_u64(&end.field[REPORT_CODE], &code))
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
-	buf_printf(b, h.file ? " at %.3f s" : " -> no valid reply", (double)h.time_ns / 1e9);
+	buf_printf(b, end.file ? " at %.3f s" : " -> no valid reply", shown((double)end.time_ns / 1e9));
 	/* The cause of a lost write is often a fault that has ended by the time of the failure. */
-	(void)list_faults(b, "; fault at its start: ", &r->bands, from_s, nextafter((double)r->at_ns / 1e9, 0));
+	(void)list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
+			  nextafter((double)r->at_ns / 1e9, 0));
 	buf_putc(b, '\n');
-	if (spotlight.len) {
-		buf_printf(&spotlight, "%s%c", !h.file || h.time_ns == r->at_ns ? r->anomaly : "involved", '\0');
+	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
+		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju%c", client, (uintmax_t)start.time_ns,
+			   line == r->culprit ? r->anomaly : "", line == r->culprit ? ", " : "", (uintmax_t)start.process, 0);
 		buf_put_shell_word(&r->spotlights, spotlight.at);
 	}
 	buf_release(&spotlight);
-	(void)report_next(&h, UINT64_MAX);
+	(void)report_next(&start, UINT64_MAX);
+	(void)report_next(&end, UINT64_MAX);
+}
+
+/* Returns the first line of an operation after this one, or UINT64_MAX. */
+static uint64_t line_after(const struct report *r, uint64_t line)
+{
+	uint64_t next = UINT64_MAX;
+
+	for (size_t i = 0; i < REPORT_LINES_MAX; i++)
+		next = r->line[i] > line && r->line[i] < next ? r->line[i] : next;
+	return next;
 }
 
 static void explain_faults(struct buf *b, const struct bands *all, double at_s)
@@ -162,18 +179,18 @@ static void explain_faults(struct buf *b, const struct bands *all, double at_s)
 			last_s = all->band[i].to_s < at_s ? fmax(last_s, all->band[i].to_s) : last_s;
 	}
 	if (last_s >= 0) {
-		buf_printf(b, "; the last ended at %.3f s: ", last_s);
+		buf_printf(b, "; the last ended at %.3f s: ", shown(last_s));
 		(void)list_faults(b, "", all, last_s, last_s);
 	}
 	if (*all->options && !options)
-		buf_printf(b, ";%s ended at %.3f s", all->options, all->calm_s);
+		buf_printf(b, ";%s ended at %.3f s", all->options, shown(all->calm_s));
 	buf_puts(b, all->cut ? " (of the first faults only: see the trace)\n" : "\n");
 }
 
 void report_explain(struct report *r, const struct failure *f)
 {
 	char *trace = path_of(r->directory, "trace"), why[BANDS_WHY_BYTES];
-	const char *label = "involved";
+	const char *node = *f->dead ? f->dead : r->node;
 	bool data, dated = r->at_ns || *f->dead;
 	double at_s;
 
@@ -184,16 +201,15 @@ void report_explain(struct report *r, const struct failure *f)
 		return;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
 	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
-		   *r->anomaly ? r->anomaly : dated ? "detected" : "detected when the run ended", at_s,
+		   *r->anomaly ? r->anomaly : dated ? "detected" : "detected when the run ended", shown(at_s),
 		   r->virtual_time ? "virtual" : "real");
-	for (size_t i = 0; i < REPORT_LINES_MAX; i++)
-		if (r->line[i]) {
-			explain_operation(r, label, r->line[i]);
-			label = "";
-		}
-	if (*f->dead) {
-		buf_printf(&r->rows, REPORT_ROW "%s; see node-logs/%s.log\n", "involved", f->message, f->dead);
-		buf_printf(&r->spotlights, " --spotlight %s@%juns=exit", f->dead, (uintmax_t)r->at_ns);
+	for (uint64_t first = line_after(r, 0), line = first; line < UINT64_MAX; line = line_after(r, line))
+		explain_operation(r, line == first ? "involved" : "", line);
+	if (*node) {
+		buf_printf(&r->rows, r->kept ? REPORT_ROW "%s; see node-logs/%s.log\n" : REPORT_ROW "%s\n", "involved",
+			   *f->dead ? f->message : node, node);
+		buf_printf(&r->spotlights, " --spotlight=%s@%juns=%s", node, (uintmax_t)(*f->dead ? f->at_ns : r->at_ns),
+			   *f->dead ? "exit" : "failure");
 	}
 	explain_faults(&r->rows, &r->bands, at_s);
 }

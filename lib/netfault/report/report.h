@@ -20,6 +20,8 @@ struct report {
 	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
 	uint64_t at_ns;                 /* when the failure was complete; 0: unknown */
 	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
+	uint64_t culprit;               /* the one of those lines whose operation shows the anomaly */
+	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
 	struct buf verdict, command, rows;
 	struct buf spotlights;          /* options for spacetime, quoted for a shell */
 	struct bands bands;

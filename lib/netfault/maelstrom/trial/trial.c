@@ -3,8 +3,9 @@
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
 #include "lib/base/visible.h"
+#include "lib/format/plan/plan.h"
 #include "lib/netfault/failure.h"
-#include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/lockstep/inside.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
 
 #include <fcntl.h>
@@ -12,6 +13,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -51,16 +53,20 @@ static bool is_right(struct trial *t, struct buf *why)
 {
 	enum maelstrom_verdict verdict = maelstrom_judge(t->workload, why);
 	const struct maelstrom_finding *found = maelstrom_finding(t->workload);
-	const struct failure *f = failure_record();
+	struct report *r = &t->report;
 
 	if (found) {
-		snprintf(t->report.anomaly, sizeof(t->report.anomaly), "%s", found->anomaly);
-		memcpy(t->report.line, found->line, least(found->lines, REPORT_LINES_MAX) * sizeof(*found->line));
-		t->report.at_ns = found->ns;
+		snprintf(r->anomaly, sizeof(r->anomaly), "%s", found->anomaly);
+		for (size_t i = 0; i < least(found->lines, REPORT_LINES_MAX); i++)
+			r->culprit = r->line[i] = found->line[i];
+		r->at_ns = found->ns;
 	}
-	if (found && *f->error)
-		buf_printf(why, "; its stderr: %s", f->error);
-	return verdict == MAELSTROM_BY_HISTORY ? judge_history(&t->report, why) : verdict == MAELSTROM_YES;
+	/* The sentence of a node failure starts with the node's name. */
+	if (!strcmp(r->anomaly, "node failure"))
+		snprintf(r->node, sizeof(r->node), "%.*s", (int)strcspn(why->at, " "), why->at);
+	if (*r->node && *failure_error(r->node))
+		buf_printf(why, "; its stderr: %s", failure_error(r->node));
+	return verdict == MAELSTROM_BY_HISTORY ? judge_history(r, why) : verdict == MAELSTROM_YES;
 }
 
 /* Adds the reasons why a pass proves little to the rows, and to the results. */
@@ -88,8 +94,8 @@ static void tell(struct trial *t, const struct results *r, struct buf *why)
 	if (right)
 		printf("%s: %.*s\n", t->name, (int)why->len, why->at);
 	else
-		failure_warn(FAILURE_WORKLOAD, maelstrom_check(t->workload), "%s fails: %.*s", t->name,
-			     (int)why->len, why->at);
+		failure_warn(FAILURE_WORKLOAD, maelstrom_check(t->workload), "%s%s: %.*s", t->name,
+			     failure_is_wanted() ? "" : " fails", (int)why->len, why->at);
 	results_passed(r, &t->asked.limits, &passed);
 	if (passed.len) {
 		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
@@ -179,28 +185,76 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 
 /* --- The whole run --- */
 
-/* Virtual time starts only at the end of stdin. A user at a terminal should not have to type EOF. */
-static void leave_terminal(void)
+static void read_stdin_from(const char *path)
 {
-	int nothing = isatty(STDIN_FILENO) ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-	if (nothing < 0)
-		return;
-	(void)!dup2(nothing, STDIN_FILENO);
-	close(nothing);
+	if (fd < 0 || dup2(fd, STDIN_FILENO) < 0)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
+	close(fd);
 }
 
-static void put_command(struct buf *b, const struct net_options *o)
+/* True if the file cannot be read again, like `-` or a shell's <(...). */
+static bool is_pipe(const char *path)
 {
+	struct stat st;
+
+	return !strcmp(path, "-") || !strcmp(path, "/dev/stdin") || stat(path, &st) || !S_ISREG(st.st_mode);
+}
+
+/* Writes a file of the run's directory, and appends its path to the command. The caller frees the path. */
+static char *put_copy(struct trial *t, const char *name, const struct buf *text)
+{
+	char *path = path_of(t->folder, name);
+
+	if (!path_write(t->folder, name, text->at, text->len))
+		exit(EXIT_SYSTEM);
+	buf_put_shell_word(&t->report.command, path);
+	return path;
+}
+
+static void put_plan(struct trial *t, const char *file, int number)
+{
+	struct buf plan = { 0 };
+	char name[32];
+
+	for (size_t i = 0; i < t->net.fault.order_count; i++)
+		if (t->net.place[i].file && !strcmp(t->net.place[i].file, strcmp(file, "-") ? file : "<stdin>")) {
+			plan_print(&plan, &t->net.fault.orders[i], true);
+			buf_putc(&plan, '\n');
+		}
+	snprintf(name, sizeof(name), "plan.%d", number);
+	free(put_copy(t, name, &plan));
+	buf_release(&plan);
+}
+
+/* Sets the command that reproduces the run. It reads copies of what this run has read from pipes and from stdin. */
+static void put_command(struct trial *t, const struct net_options *o)
+{
+	struct buf *b = &t->report.command;
+	char *trace = path_of(t->folder, "trace"), *copy = NULL;
+	struct input input = { .count = 0 };
+	int plans = 0;
+
 	buf_printf(b, o->replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->fault.seed);
 	if (o->replay)
-		buf_put_shell_word(b, o->replay);
+		buf_put_shell_word(b, is_pipe(o->replay) ? trace : o->replay);
 	for (const char *const *word = o->given; *word; word++)
-		buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
+		if (word != o->given && !strcmp(word[-1], "--plan") && is_pipe(*word))
+			put_plan(t, *word, ++plans);
+		else
+			buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
 	buf_puts(b, " --");
 	for (char **word = o->argv; *word; word++)
 		buf_put_shell_word(b, *word);
-	buf_puts(b, " </dev/null");
+	if (o->lockstep)
+		input_read(&input);
+	buf_puts(b, input.count ? " <" : " </dev/null");
+	if (input.count)
+		read_stdin_from(copy = put_copy(t, "input", &input.text));
+	input_release(&input);
+	free(copy);
+	free(trace);
 }
 
 enum exit_status trial_run(const struct net_options *options, const struct maelstrom_options *workload)
@@ -224,12 +278,14 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	t.asked.faultless = !o->fault.nemesis && !o->fault.order_count && !o->fault.clients && !o->listens &&
 			    !o->replay && !o->restart;
 	t.report.virtual_time = o->lockstep;
-	put_command(&t.report.command, o);
 	running = &t;
 	atexit(forget_all);
-	if (o->lockstep)
-		leave_terminal();
+	/* Virtual time starts only at the end of stdin. A user at a terminal should not have to type EOF. */
+	if (o->lockstep && isatty(STDIN_FILENO))
+		read_stdin_from("/dev/null");
 	kept_open(&t);
+	if (o->keep)
+		put_command(&t, options);
 	if (!o->trace)
 		o->trace = t.trace;
 	o->history = t.history;

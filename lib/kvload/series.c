@@ -1,5 +1,5 @@
 /* series: see series.h */
-#include "lib/format/series.h"
+#include "lib/kvload/series.h"
 #include "lib/base/err.h"
 #include "lib/base/histogram.h"
 
@@ -72,7 +72,7 @@ static void row(struct series *s, uint64_t until_ns, uint64_t ns)
 		fprintf(s->rows, " %.0f\n", (double)s->errors / seconds);
 	}
 	if (s->progress) {
-		fprintf(s->progress, "\r%.0f s: %.0f ops/s, p50 %.2f ms, p99 %.2f ms, %ju errors\033[K",
+		fprintf(s->progress, "\r%.0f s: %.0f ops/s, p50 %.2f ms, p99 %.2f ms, %ju without an answer\033[K",
 			(double)(until_ns - s->begin_ns) / 1e9, (double)h->count / seconds,
 			(double)histogram_quantile(h, 500000) / 1e6, (double)histogram_quantile(h, 990000) / 1e6,
 			(uintmax_t)s->errors_all);

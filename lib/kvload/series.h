@@ -8,8 +8,8 @@
  * from the end of an interval on, counted from the beginning of the measurement; times are `nan`
  * where no operation ended.  A last interval of less than half the length is left out.
  */
-#ifndef FORMAT_SERIES_H
-#define FORMAT_SERIES_H
+#ifndef KVLOAD_SERIES_H
+#define KVLOAD_SERIES_H
 
 #include <stdbool.h>
 #include <stdint.h>
