@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/core/kit/sort.h"
 #include "lib/hashring/keys.h"
 
 enum {
@@ -103,13 +104,6 @@ static void add_slot(struct place *p, uint64_t hash)
 	p->slot[p->slots++] = why.slot;
 }
 
-static int slot_order(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* Sorts the slots and removes duplicates. */
 static void sort_slots(struct place *p)
 {
@@ -117,7 +111,7 @@ static void sort_slots(struct place *p)
 
 	if (p->slots < 2)
 		return;
-	qsort(p->slot, p->slots, sizeof *p->slot, slot_order);
+	qsort(p->slot, p->slots, sizeof *p->slot, sort_compare_u32);
 	for (size_t i = 1; i < p->slots; i++)
 		if (p->slot[i] != p->slot[n])
 			p->slot[++n] = p->slot[i];

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "lib/base/svg.h"
+#include "lib/core/kit/sort.h"
 
 enum { EVENTS_MAX = 2 * CONTRADICTION_BARS_MAX };
 
@@ -58,13 +59,6 @@ static double words_height(const struct contradiction_bar *b)
 	return (n + !n) * (double)WORD_LINE + LINE_LINE + 2 * BAR_PAD_Y;
 }
 
-static int line_order(const void *va, const void *vb)
-{
-	const uint64_t *a = va, *b = vb;
-
-	return (*a > *b) - (*a < *b);
-}
-
 static void find_events(struct columns *c, const struct contradiction *picture)
 {
 	c->n = 0;
@@ -73,7 +67,7 @@ static void find_events(struct columns *c, const struct contradiction *picture)
 		if (picture->bar[i].to != CONTRADICTION_OPEN)
 			c->line[c->n++] = picture->bar[i].to;
 	}
-	qsort(c->line, c->n, sizeof(c->line[0]), line_order);
+	qsort(c->line, c->n, sizeof(c->line[0]), sort_compare_u64);
 	for (uint32_t i = 0; i < c->n; i++)
 		c->width[i] = COLUMN_MIN;
 }

@@ -1,5 +1,6 @@
 /* objects: checks one key against its model, by its values where they decide, otherwise by search. */
 #include "lib/lincheck/objects.h"
+#include "lib/core/kit/sort.h"
 #include "lib/lincheck/model/model.h"
 
 #include <stdlib.h>
@@ -46,13 +47,6 @@ static enum judge_lack keep_order(const struct key_check *t, const uint32_t *op,
 	return lack;
 }
 
-static int by_number(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* Keeps the contradiction as sorted, unique calls.  `call`, if given, maps `at` to calls.  `but` may be NULL. */
 static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *at, const uint32_t *call, uint32_t count,
 				  bool least, const struct clause *but)
@@ -69,7 +63,7 @@ static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *at,
 		return JUDGE_MEMORY;
 	for (uint32_t i = 0; call && i < count; i++)
 		w->member[i] = call[at[i]];
-	qsort(w->member, count, sizeof(*w->member), by_number);
+	qsort(w->member, count, sizeof(*w->member), sort_compare_u32);
 	for (uint32_t i = 0; i < count; i++)
 		if (!kept || w->member[kept - 1] != w->member[i])
 			w->member[kept++] = w->member[i];

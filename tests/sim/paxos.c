@@ -13,21 +13,6 @@ static const enum paxos_in_kind IN_TICK = PAXOS_TICK, IN_READ = PAXOS_READ, IN_I
 
 #include "tests/unit/paxos_invariants.h"
 
-static struct shell *shell_at(int n)
-{
-	return n <= world.nodes ? &cluster.shell[n] : NULL;
-}
-
-static uint64_t shell_clock(int n)
-{
-	return world_clock(n);
-}
-
-static bool shell_runs(int n)
-{
-	return n <= world.nodes && world_runs(n);
-}
-
 static uint32_t shell_life(int n)
 {
 	return (uint32_t)world.node[n].life;

@@ -15,21 +15,6 @@ static const enum raft_in_kind IN_TICK = RAFT_TICK, IN_READ = RAFT_READ, IN_INST
 
 #include "tests/unit/raft_invariants.h"
 
-static struct shell *shell_at(int n)
-{
-	return n <= world.nodes ? &cluster.shell[n] : NULL;
-}
-
-static uint64_t shell_clock(int n)
-{
-	return world_clock(n);
-}
-
-static bool shell_runs(int n)
-{
-	return n <= world.nodes && world_runs(n);
-}
-
 static void on_step(struct shell *s, const struct raft_in *in, const struct raft_out *out)
 {
 	int n = s->number;

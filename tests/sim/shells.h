@@ -11,6 +11,21 @@ static struct shell *node(int n)
 	return &cluster.shell[n];
 }
 
+static struct shell *shell_at(int n)
+{
+	return n <= world.nodes ? &cluster.shell[n] : NULL;
+}
+
+static uint64_t shell_clock(int n)
+{
+	return world_clock(n);
+}
+
+static bool shell_runs(int n)
+{
+	return n <= world.nodes && world_runs(n);
+}
+
 static void shells_release(void)
 {
 	for (int n = 1; n <= SIM_NODES_MAX; n++) {

@@ -1,61 +1,33 @@
 /* lib/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
 #include "tests/unit/distinct_rig.h"
 
-enum { SEEDS = SAMPLE(40000), MANY = 300000 };
+enum { MANY = 300000 };
 
 /* Only then is a set or a stack left to search. */
 static bool has_unsure_take(const struct history *h, enum object object)
 {
-	for (uint32_t i = 0; i < h->count; i++)
+	for (uint32_t i = 0; i < h->count && object != QUEUE; i++)
 		if (h->ops[i].kind == DISTINCT_TAKE && (object == SET || h->ops[i].unknown))
 			return true;
 	return false;
 }
 
-static void check_agreement(decide *d, step *s, enum object object)
-{
-	const struct distinct_options o = { .want_order = true };
-	uint32_t seen[4] = { 0 };
-
-	for (uint32_t i = 1; i <= SEEDS; i++) {
-		struct history h;
-		struct distinct_result r;
-		enum distinct_verdict verdict;
-
-		seed = i * UINT64_C(0x9e3779b97f4a7c15);
-		make(&h, object, 0);
-		verdict = d(h.ops, h.count, &o, &r);
-		seen[verdict]++;
-		if (verdict == DISTINCT_NOT && (object == QUEUE || !has_unsure_take(&h, object)))
-			complain(&h, "not decided", &r);
-		if (verdict != DISTINCT_NOT && (verdict == DISTINCT_YES) != is_right(s, h.ops, h.count))
-			complain(&h, verdict == DISTINCT_YES ? "a wrong yes" : "a wrong no", &r);
-		if (verdict == DISTINCT_YES)
-			check_order(s, &h, &r);
-		else if (verdict == DISTINCT_NO)
-			check_contradiction(s, &h, &r);
-		distinct_release(&r);
-	}
-	print_message("%u yes, %u no, %u not decided\n", seen[DISTINCT_YES], seen[DISTINCT_NO], seen[DISTINCT_NOT]);
-	assert_true(seen[DISTINCT_YES] > SEEDS / 10 && seen[DISTINCT_NO] > SEEDS / 10);
-}
-
 static void test_queue_agrees(void **state)
 {
 	(void)state;
-	check_agreement(distinct_queue, step_queue, QUEUE);
+	check_agreement(distinct_queue, step_queue, QUEUE, 0, has_unsure_take);
 }
 
 static void test_stack_agrees(void **state)
 {
 	(void)state;
-	check_agreement(distinct_stack, step_stack, STACK);
+	check_agreement(distinct_stack, step_stack, STACK, 0, has_unsure_take);
 }
 
 static void test_set_agrees(void **state)
 {
 	(void)state;
-	check_agreement(distinct_set, step_set, SET);
+	check_agreement(distinct_set, step_set, SET, 0, has_unsure_take);
 }
 
 #define PUT(v, from, to) { .kind = DISTINCT_PUT, .value = (v), .called = (from), .returned = (to) }

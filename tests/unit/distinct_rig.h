@@ -329,6 +329,42 @@ static inline void check_contradiction(step *s, const struct history *h, const s
 		complain(h, "no contradiction", r);
 }
 
+enum { SEEDS = SAMPLE(40000) };
+
+/*
+ * Compares the verdicts on random histories with those of all orders, and returns how many histories were not decided.
+ * With `few`, at most so many values are put again and again, and a "no" comes without a contradiction.
+ */
+static inline uint32_t check_agreement(decide *d, step *s, enum object object, uint32_t few,
+				       bool (*may_leave)(const struct history *, enum object))
+{
+	const struct distinct_options o = { .want_order = true };
+	uint32_t seen[4] = { 0 };
+
+	for (uint32_t i = 1; i <= SEEDS; i++) {
+		struct history h;
+		struct distinct_result r;
+		enum distinct_verdict verdict;
+
+		seed = i * UINT64_C(0x9e3779b97f4a7c15);
+		make(&h, object, few ? 1 + draw(few) : 0);
+		verdict = d(h.ops, h.count, &o, &r);
+		seen[verdict]++;
+		if (verdict == DISTINCT_NOT && !may_leave(&h, object))
+			complain(&h, "not decided", &r);
+		if (verdict != DISTINCT_NOT && (verdict == DISTINCT_YES) != is_right(s, h.ops, h.count))
+			complain(&h, verdict == DISTINCT_YES ? "a wrong yes" : "a wrong no", &r);
+		if (verdict == DISTINCT_YES)
+			check_order(s, &h, &r);
+		else if (verdict == DISTINCT_NO && !few)
+			check_contradiction(s, &h, &r);
+		distinct_release(&r);
+	}
+	print_message("%u yes, %u no, %u not decided\n", seen[DISTINCT_YES], seen[DISTINCT_NO], seen[DISTINCT_NOT]);
+	assert_true(seen[DISTINCT_YES] > SEEDS / 10 && seen[DISTINCT_NO] > SEEDS / 10);
+	return seen[DISTINCT_NOT];
+}
+
 /* Under a rising memory limit, a check is undecided until it gives the verdict that it gives without a limit. */
 static inline void check_limits(decide *d, enum object object, uint32_t values)
 {

@@ -1,5 +1,6 @@
 /* lib/core/fault's draws and numbers: streams apart from each other, values for ever, functions as libm has them. */
 #include "lib/core/fault/inside.h"
+#include "lib/core/kit/sort.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -53,13 +54,6 @@ static void names_are_told_apart_however_they_are_cut(void **state)
 	assert_int_equal(fault_stream(1, "x", "abc", 2, "d", 1).key, fault_stream(1, "x", "abd", 2, "d", 1).key);
 }
 
-static int by_value(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 static void the_keys_of_a_thousand_nodes_and_their_seeds_are_all_different(void **state)
 {
 	enum { SEEDS = 20, NODES = 100, COUNT = SEEDS * NODES * NODES };
@@ -78,7 +72,7 @@ static void the_keys_of_a_thousand_nodes_and_their_seeds_are_all_different(void 
 			}
 		}
 	}
-	qsort(key, COUNT, sizeof *key, by_value);
+	qsort(key, COUNT, sizeof *key, sort_compare_u64);
 	for (size_t i = 1; i < COUNT; i++)
 		assert_true(key[i - 1] != key[i]);
 	free(key);

@@ -1,5 +1,6 @@
 /* lib/base/histogram against a sorted list of the values, which is what it stands for. */
 #include "lib/base/histogram.h"
+#include "lib/core/kit/sort.h"
 #include "lib/kvload/workload.h"
 
 #include <setjmp.h>
@@ -78,13 +79,6 @@ static void every_value_falls_into_a_bucket_that_holds_it(void **state)
 	}
 }
 
-static int by_value(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void quantiles_are_those_of_the_sorted_values(void **state)
 {
 	static const uint32_t quantiles[] = { 1, 1000, 10000, 250000, 500000, 900000, 990000, 999000, 999999, MILLION };
@@ -99,7 +93,7 @@ static void quantiles_are_those_of_the_sorted_values(void **state)
 		values[i] >>= splitmix_next(&seed) % 64;
 		histogram_add(&h, values[i]);
 	}
-	qsort(values, n, sizeof(*values), by_value);
+	qsort(values, n, sizeof(*values), sort_compare_u64);
 	for (size_t i = 0; i < sizeof(quantiles) / sizeof(*quantiles); i++) {
 		size_t rank = (quantiles[i] * n + MILLION - 1) / MILLION;
 

@@ -18,11 +18,6 @@
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-static struct wire_text text_of(const char *s)
-{
-	return (struct wire_text){ .p = s, .len = strlen(s) };
-}
-
 /* xorshift: the same numbers in every run. */
 static uint32_t draw(uint64_t *state, uint32_t below)
 {
@@ -34,7 +29,7 @@ static uint32_t draw(uint64_t *state, uint32_t below)
 static void assert_canon(const char *text, const char *expected)
 {
 	struct buf scratch = { 0 };
-	struct wire_text form = canon(text_of(text), &scratch);
+	struct wire_text form = canon(wire_text_of(text), &scratch);
 
 	if (form.len != strlen(expected) || memcmp(form.p, expected, form.len))
 		fail_msg("%s: expected %s, got %.*s", text, expected, (int)form.len, form.p);
@@ -65,7 +60,7 @@ static void texts_that_mean_the_same_have_one_form(void **state)
 	for (size_t i = 0; i < COUNT(same); i++) {
 		assert_canon(same[i][0], same[i][1]);
 		assert_canon(same[i][1], same[i][1]);
-		assert_true(canon_equal(text_of(same[i][0]), text_of(same[i][1])));
+		assert_true(canon_equal(wire_text_of(same[i][0]), wire_text_of(same[i][1])));
 	}
 }
 
@@ -80,8 +75,8 @@ static void texts_that_mean_something_else_differ(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(differ); i++) {
-		assert_false(canon_equal(text_of(differ[i][0]), text_of(differ[i][1])));
-		assert_false(canon_equal(text_of(differ[i][1]), text_of(differ[i][0])));
+		assert_false(canon_equal(wire_text_of(differ[i][0]), wire_text_of(differ[i][1])));
+		assert_false(canon_equal(wire_text_of(differ[i][1]), wire_text_of(differ[i][0])));
 	}
 }
 
@@ -127,7 +122,7 @@ static void two_texts_are_equal_exactly_if_jansson_says_so(void **state)
 		json_t *b = draw(&seed, 3) ? random_json(&seed, 3) : json_deep_copy(a);
 		char *a_text = json_dumps(a, JSON_ENCODE_ANY | JSON_INDENT(1));
 		char *b_text = json_dumps(b, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_SORT_KEYS);
-		bool same = canon_equal(text_of(a_text), text_of(b_text));
+		bool same = canon_equal(wire_text_of(a_text), wire_text_of(b_text));
 
 		if (same != json_equal(a, b))
 			fail_msg("%s and %s: %d", a_text, b_text, same);
@@ -150,7 +145,7 @@ static void keys_have_an_order_by_kind_and_then_by_bytes(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(ascending); i++)
 		for (size_t j = 0; j < COUNT(ascending); j++) {
-			int c = canon_order(text_of(ascending[i]), text_of(ascending[j]));
+			int c = canon_order(wire_text_of(ascending[i]), wire_text_of(ascending[j]));
 
 			assert_int_equal((c > 0) - (c < 0), (i > j) - (i < j));
 		}

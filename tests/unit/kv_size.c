@@ -3,6 +3,7 @@
  * what one costs.  A sanitizer has its own memory and pace: then only that all of it works is judged.
  */
 #include "lib/base/clock.h"
+#include "lib/core/kit/sort.h"
 #include "lib/node/keys/changes.h"
 #include "lib/node/keys/kv.h"
 #include "tests/unit/sample.h"
@@ -51,16 +52,9 @@ static void times_init(struct times *t, size_t room)
 	assert_non_null(t->ns);
 }
 
-static int ns_order(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return (*x > *y) - (*x < *y);
-}
-
 static void judge(struct times *t, const char *what, uint64_t p999_max_ns)
 {
-	qsort(t->ns, t->count, sizeof(*t->ns), ns_order);
+	qsort(t->ns, t->count, sizeof(*t->ns), sort_compare_u64);
 	printf("# %s: p50 %.2f us, p99.9 %.1f us, longest %.1f us\n", what, (double)t->ns[t->count / 2] / 1e3,
 	       (double)t->ns[t->count - 1 - t->count / 1000] / 1e3, (double)t->ns[t->count - 1] / 1e3);
 	assert_true(SANITIZED || t->ns[t->count - 1 - t->count / 1000] <= p999_max_ns);

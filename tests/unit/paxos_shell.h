@@ -466,18 +466,9 @@ static void shell_load(struct shell *s)
 /* An empty directory. */
 static void shell_wipe(struct shell *s, uint64_t incarnation)
 {
-	struct store *both[] = { &s->memory, &s->disk };
-
 	s->has_base = false;
-	for (int i = 0; i < 2; i++) {
-		struct item *item = both[i]->item;
-		size_t room = both[i]->room;
-
-		memset(both[i], 0, sizeof(*both[i]));
-		both[i]->item = item;
-		both[i]->room = room;
-		both[i]->incarnation = incarnation;
-	}
+	store_wipe(&s->memory, incarnation);
+	store_wipe(&s->disk, incarnation);
 }
 
 #endif

@@ -302,4 +302,10 @@ static void shell_release(struct shell *s)
 	free(s->pending.at);
 }
 
+/* Empties a store, but keeps its memory. */
+static inline void store_wipe(struct store *store, uint64_t incarnation)
+{
+	*store = (struct store){ .item = store->item, .room = store->room, .incarnation = incarnation };
+}
+
 #endif

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "lib/core/kit/sort.h"
 #include "tests/sim/world.h"
 #include "tests/unit/sample.h"
 
@@ -212,13 +213,6 @@ static bool propose(int n)
 	return taken;
 }
 
-static int by_number(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return (*x > *y) - (*x < *y);
-}
-
 /* From the death of a leader until the next has committed what is proposed to it. */
 static uint64_t fail_over(bool hints)
 {
@@ -257,7 +251,7 @@ static void is_replaced_within(enum sim_protocol protocol, bool hints, uint64_t 
 		took[i] = fail_over(hints);
 		world_close();
 	}
-	qsort(took, KILLS, sizeof(*took), by_number);
+	qsort(took, KILLS, sizeof(*took), sort_compare_u64);
 	print_message("# fail-over %s hints: median %.1f ms, 99th %.1f ms, worst %.1f ms\n", hints ? "with" : "without",
 		(double)took[KILLS / 2] / MS, (double)took[KILLS * 99 / 100] / MS, (double)took[KILLS - 1] / MS);
 	assert_in_range(took[KILLS / 2], 0, median_ns);
@@ -321,7 +315,7 @@ static void five_duelling_proposers_decide_within_20_round_trips(void **state)
 	unless_it_fails();
 	for (int i = 0; i < DUELS; i++)
 		took[i] = duel((uint64_t)i + 1);
-	qsort(took, DUELS, sizeof(*took), by_number);
+	qsort(took, DUELS, sizeof(*took), sort_compare_u64);
 	print_message("# five duel: median %.1f ms, 99th %.1f ms, worst %.1f ms of round trips of up to 4.2 ms\n",
 		      (double)took[DUELS / 2] / MS, (double)took[DUELS * 99 / 100] / MS, (double)took[DUELS - 1] / MS);
 	/* A message takes 0.1 to 2.1 ms: 2.2 a round trip. */

@@ -354,16 +354,16 @@ static void make_event(struct made *m, uint64_t at)
 	else if (ev->kind == TRACE_SEND || ev->kind == TRACE_CORRUPT)
 		ev->text = random_bytes(m->memory[2], 190, draw(3));
 	if (ev->kind == TRACE_DROP || (is_about_connection(ev->kind) && draw(2)))
-		ev->why = text_of(whys[draw(COUNT(whys))]);
+		ev->why = wire_text_of(whys[draw(COUNT(whys))]);
 	if (ev->kind == TRACE_START || ev->kind == TRACE_DEATH || ev->kind == TRACE_PEER)
-		ev->node = text_of(draw(2) ? "n1" : "a.node:7");
+		ev->node = wire_text_of(draw(2) ? "n1" : "a.node:7");
 	if (ev->kind == TRACE_DEATH) {
 		ev->asked = draw(2);
 		*(draw(2) ? &ev->signal : &ev->status) = 1 + (int)draw(60);
 	}
 	if (ev->kind == TRACE_FAULT) {
 		ev->ends = draw(2);
-		ev->fault = text_of("{\"type\":\"heal\"}");
+		ev->fault = wire_text_of("{\"type\":\"heal\"}");
 	}
 }
 

@@ -57,14 +57,9 @@ static inline char *file_text(const struct file *f)
 	return text;
 }
 
-static inline struct wire_text text_of(const char *s)
-{
-	return (struct wire_text){ .p = s, .len = strlen(s) };
-}
-
 static inline struct trace_link between(const char *src, const char *dest)
 {
-	return (struct trace_link){ text_of(src), text_of(dest) };
+	return (struct trace_link){ wire_text_of(src), wire_text_of(dest) };
 }
 
 static const struct trace_header small = { .seed = 7 };

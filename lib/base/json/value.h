@@ -24,6 +24,11 @@ static inline bool wire_text_equal(struct wire_text a, struct wire_text b)
 	return a.len == b.len && !memcmp(a.p, b.p, a.len);
 }
 
+static inline struct wire_text wire_text_of(const char *s)
+{
+	return (struct wire_text){ s, strlen(s) };
+}
+
 static inline bool wire_text_is(struct wire_text t, const char *s)
 {
 	return t.len == strlen(s) && !memcmp(t.p, s, t.len);

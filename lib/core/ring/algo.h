@@ -87,6 +87,14 @@ static inline uint32_t hash_below(uint64_t hash, uint32_t n)
 	return (uint32_t)((unsigned __int128)hash * n >> 64);
 }
 
+static inline bool among(const uint32_t *list, uint32_t n, uint32_t node)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (list[i] == node)
+			return true;
+	return false;
+}
+
 struct anchor { uint32_t *A, *K; uint32_t capacity, working; };
 struct maglev { uint32_t *entry; uint32_t size; };
 

@@ -214,14 +214,6 @@ void ring_picker_free(struct ring_picker *p)
 	free(p);
 }
 
-static bool among(const uint32_t *list, uint32_t n, uint32_t node)
-{
-	for (uint32_t i = 0; i < n; i++)
-		if (list[i] == node)
-			return true;
-	return false;
-}
-
 static bool zone_taken(const struct ring_picker *p, uint32_t node)
 {
 	const struct ring_node *nodes = p->ring->nodes;

@@ -7,14 +7,6 @@
  */
 #include "lib/core/ring/algo.h"
 
-static bool among(const uint32_t *list, uint32_t n, uint32_t node)
-{
-	for (uint32_t i = 0; i < n; i++)
-		if (list[i] == node)
-			return true;
-	return false;
-}
-
 /* Counts the owners in the region. *repeats: how many of them repeat a zone. *taken: one of them is in `zone`. */
 static uint32_t placed(const struct ring *r, const uint32_t *owners, uint32_t n, uint16_t region, uint16_t zone,
 		       uint32_t *repeats, bool *taken)

@@ -112,11 +112,6 @@ char *put_text(char *start, const char *name, size_t name_len, struct wire_text 
 	return p + text.len + 1;
 }
 
-static struct wire_text text_of(const char *s)
-{
-	return (struct wire_text){ .p = s, .len = strlen(s) };
-}
-
 /* --- Lines --- */
 
 /* Cuts off the part of a line that a failed write left, the last of the `written` bytes; a pipe or a device keeps it. */
@@ -238,7 +233,7 @@ void trace_deliver(struct trace *t, uint64_t at, struct trace_link link, uint64_
 
 void trace_drop(struct trace *t, uint64_t at, struct trace_link link, uint64_t seq, unsigned copy, const char *why)
 {
-	struct wire_text text = text_of(why);
+	struct wire_text text = wire_text_of(why);
 	char *p = begin(t, at, link_room(link) + text_room(text.len));
 
 	end(t, PUT_TEXT(put_message(PUT(p, "drop\""), link, seq, copy), "why", text));
@@ -260,7 +255,7 @@ void trace_fault(struct trace *t, uint64_t at, const struct fault_order *order)
 
 void trace_start(struct trace *t, uint64_t at, const char *node)
 {
-	struct wire_text text = text_of(node);
+	struct wire_text text = wire_text_of(node);
 	char *p = begin(t, at, text_room(text.len));
 
 	end(t, PUT_TEXT(PUT(p, "start\""), "node", text));
@@ -268,7 +263,7 @@ void trace_start(struct trace *t, uint64_t at, const char *node)
 
 void trace_death(struct trace *t, uint64_t at, const char *node, int status, bool asked)
 {
-	struct wire_text text = text_of(node);
+	struct wire_text text = wire_text_of(node);
 	char *p = begin(t, at, text_room(text.len));
 
 	p = PUT_TEXT(PUT(p, "death\""), "node", text);
@@ -283,7 +278,7 @@ void trace_death(struct trace *t, uint64_t at, const char *node, int status, boo
 
 void trace_peer(struct trace *t, uint64_t at, const char *node, bool gone)
 {
-	struct wire_text text = text_of(node);
+	struct wire_text text = wire_text_of(node);
 	char *p = begin(t, at, text_room(text.len));
 
 	p = gone ? PUT(p, "forget\"") : PUT(p, "peer\"");
@@ -292,7 +287,7 @@ void trace_peer(struct trace *t, uint64_t at, const char *node, bool gone)
 
 void trace_connection(struct trace *t, uint64_t at, enum trace_event_kind kind, struct trace_link link, const char *why)
 {
-	struct wire_text text = text_of(why ? why : "");
+	struct wire_text text = wire_text_of(why ? why : "");
 	char *p = begin(t, at, link_room(link) + text_room(text.len));
 
 	p = kind == TRACE_CONNECT ? PUT(p, "connect\"") : kind == TRACE_CLOSE ? PUT(p, "close\"") : PUT(p, "reset\"");

@@ -215,9 +215,7 @@ const char *history_value(const struct history *h, uint32_t value)
 
 struct wire_text history_text(const struct history *h, uint32_t value)
 {
-	const char *text = history_value(h, value);
-
-	return (struct wire_text){ .p = text, .len = strlen(text) };
+	return wire_text_of(history_value(h, value));
 }
 
 bool history_keys_begin(const struct history *h)

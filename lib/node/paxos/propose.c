@@ -75,11 +75,6 @@ static void end(struct paxos_driver *d, uint64_t number)
 
 /* --- Texts --- */
 
-static struct wire_text text_of(const char *s)
-{
-	return (struct wire_text){ s, strlen(s) };
-}
-
 static char *copy_text(struct wire_text t)
 {
 	char *copy = must_malloc(t.len + 1);
@@ -96,7 +91,7 @@ static bool is_null(const char *json)
 
 struct wire_text paxos_driver_proposal_text(const struct proposal *p)
 {
-	return text_of(p->ours ? p->value : p->found);
+	return wire_text_of(p->ours ? p->value : p->found);
 }
 
 /* --- Answers --- */
@@ -253,12 +248,12 @@ static bool decide(struct paxos_driver *d, struct proposal *p, const struct paxo
 		return false;
 	}
 	if (p->read && !o->exists) {
-		answer(d, p, text_of("null"));
+		answer(d, p, wire_text_of("null"));
 		return false;
 	}
 	if (p->read)
 		return true;
-	if (canon_equal(text_of(o->exists ? p->found : "null"), text_of(p->from))) {
+	if (canon_equal(wire_text_of(o->exists ? p->found : "null"), wire_text_of(p->from))) {
 		p->ours = true;
 		return true;
 	}

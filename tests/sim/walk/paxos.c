@@ -15,23 +15,6 @@
 enum { REGISTERS = 2 };
 
 static uint32_t lives[SHELL_NODES_MAX];
-static struct shell *shell_at(int n)
-{
-	return n <= world.nodes ? &world.shell[n] : NULL;
-}
-
-/* Who looks at the time may be on its way to what it is for all. */
-static uint64_t looks_ns;
-
-static uint64_t shell_clock(int n)
-{
-	return looks_ns + world.ahead_ns[n];
-}
-
-static bool shell_runs(int n)
-{
-	return n <= world.nodes && world.shell[n].alive;
-}
 
 static uint32_t shell_life(int n)
 {

@@ -12,24 +12,6 @@
 #include "tests/unit/raft_words.h"
 #include "tests/unit/raft_invariants.h"
 
-static struct shell *shell_at(int n)
-{
-	return n <= world.nodes ? &world.shell[n] : NULL;
-}
-
-/* Who looks at the time may be on its way to what it is for all. */
-static uint64_t looks_ns;
-
-static uint64_t shell_clock(int n)
-{
-	return looks_ns + world.ahead_ns[n];
-}
-
-static bool shell_runs(int n)
-{
-	return n <= world.nodes && world.shell[n].alive;
-}
-
 #include "tests/sim/walk/disks.h"
 
 /* Of who knows most. */

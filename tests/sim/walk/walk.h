@@ -27,6 +27,24 @@
 
 enum { LINES_MAX = 1000, LINE_BYTES = 48, STEPS_MAX = 200000, CHECK_SEEDS = SAMPLE(4000), SHRINK_RUNS = 5000 };
 
+static struct shell *shell_at(int n)
+{
+	return n <= world.nodes ? &world.shell[n] : NULL;
+}
+
+/* Who looks at the time may be on its way to what it is for all. */
+static uint64_t looks_ns;
+
+static uint64_t shell_clock(int n)
+{
+	return looks_ns + world.ahead_ns[n];
+}
+
+static bool shell_runs(int n)
+{
+	return n <= world.nodes && world.shell[n].alive;
+}
+
 struct lines {
 	int count;
 	char line[LINES_MAX][LINE_BYTES];
