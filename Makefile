@@ -17,7 +17,7 @@ CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mando
 PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
 	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
-	python3-uhashring sqlite3 prometheus prometheus-node-exporter
+	python3-uhashring sqlite3 prometheus prometheus-node-exporter chromium
 # The headers that the C files under tests include.
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
@@ -264,8 +264,9 @@ check-peers: peers-deps  ## test with other projects' programs and languages; te
 	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(PEER_UNITS)
 	@$(CHECK) peers $(notdir $(PEER_UNITS))
 
-check-long: compile  ## run the suites of `make check` at full size with both protocols, then campaign, soak and mutants
+check-long: compile  ## run the suites of `make check` at full size with both protocols, then oracle, campaign, soak and mutants
 	@$(CHECK) long $(notdir $(UNITS))
+	@tests/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000
 	@for node in raft-node paxos-node; do BUILD=$(BUILD) tests/long/campaign -c $$node $(CAMPAIGN_SEEDS) || exit 1; done
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants

@@ -66,7 +66,7 @@ static const struct opt options[] = {
 	{ OPT_NEMESIS, "nemesis", "LIST", "faults at random: partition, isolate, one-way, crash, crash-all, pause, skew, loss, slow, links; or all",
 	  OPT_CHOICE, " partition isolate one-way crash crash-all pause skew loss slow links all", NULL },
 	{ OPT_EVERY, "every", "T", "average time between two faults of --nemesis (10s)", OPT_TEXT, NULL, NULL },
-	{ OPT_CHAIN, "fault-chain", "N", "time the faults of --nemesis by the traffic, N in a row; in virtual time", OPT_TEXT, NULL, NULL },
+	{ OPT_CHAIN, "fault-chain", "N", "time the faults of --nemesis by the traffic, in chains of N; needs virtual time", OPT_TEXT, NULL, NULL },
 	{ OPT_HEAL_AFTER, "heal-after", "T", "how long a fault lasts that does not say so itself", OPT_TEXT, NULL, NULL },
 	{ OPT_CALM, "calm", "T", "end all faults at this time, and begin no more", OPT_TEXT, NULL, NULL },
 	{ OPT_CUT_AT, "cut-at", "WHEN", "a partition stops what is sent or what arrives in it (delivery)",

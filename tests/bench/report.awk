@@ -12,6 +12,7 @@
 #     F SECTION LABEL VALUE OP WANTED      another figure; OP is "<=", ">=" or empty
 #     M SECTION LABEL MOVED IDEAL EXCESS MOST    shares of the keys; MOST of excess, or empty
 #     J SECTION LABEL VERDICT WALL RSS PEER-VERDICT PEER-WALL PEER-RSS    a history: seconds, KiB; "-" for a peer that was not asked
+#     B SECTION BUG SEED CPU FAULTS REQUESTS WALL    a planted bug: the search, then the shrinking; without CPU, not found
 #     N SECTION TEXT                       a remark
 
 BEGIN { FS = "\t"; OFS = "" }
@@ -23,6 +24,7 @@ $1 == "G" { g = ++goals; goal_id[g] = $2; kind[g] = $3; ref[g] = $4; factor[g] =
 $1 == "F" { see($2); f = ++figures; figure_in[f] = $2; figure[f] = $3; value[f] = $4; op[f] = $5; wanted[f] = $6 }
 $1 == "M" { see($2); m = ++changes; change_in[m] = $2; change[m] = $3; moved[m] = $4; ideal[m] = $5; excess[m] = $6; most[m] = $7 }
 $1 == "J" { see($2); h = ++histories; history_in[h] = $2; history[h] = $0 }
+$1 == "B" { see($2); b = ++bugs; bug_in[b] = $2; bug[b] = $0 }
 $1 == "N" { see($2); r = ++remarks; remark_in[r] = $2; remark[r] = $3 }
 
 END {
@@ -32,6 +34,7 @@ END {
 		print ""
 		speeds(sections_at[s])
 		judges(sections_at[s])
+		planted(sections_at[s])
 		others(sections_at[s])
 		movements(sections_at[s])
 		for (i = 1; i <= remarks; i++)
@@ -177,6 +180,21 @@ function judges(in_section,    h, x, cells, time, memory)
 			memory = x[6] / 1024 / 1024
 			row(cells "|||<= 10 s, 1 GB|" verdict(sprintf("%.6f", time > memory ? time : memory), "<=", 1))
 		}
+	}
+	flush_table()
+}
+
+function planted(in_section,    b, x)
+{
+	table("bug|first failing seed|search: CPU s|faults|requests|shrinking: s|3 faults, 30 requests", "lrrrrrl")
+	for (b = 1; b <= bugs; b++) {
+		if (bug_in[b] != in_section)
+			continue
+		if (split(bug[b], x, "\t") < 5)
+			row(x[3] "|" x[4] "|||||")
+		else
+			row(sprintf("%s|%s|%.1f|%s|%s|%.1f|", x[3], x[4], x[5], x[6], x[7], x[8]) \
+			    verdict(x[6] == "" ? "" : sprintf("%.6f", x[6] / 3 > x[7] / 30 ? x[6] / 3 : x[7] / 30), "<=", 1))
 	}
 	flush_table()
 }

@@ -53,13 +53,13 @@ static void set_default(struct recipe *r, const char *setting, const char *value
 		recipe_set(r, "workload", setting, value);
 }
 
-/* Limits such as availability=99% hold only for the load and the faults that the user had in mind. */
+/* --until, and limits such as availability=99%, suit only the load and the faults that the user had in mind. */
 static bool may_chain(const struct seeds_options *o, const struct recipe *r)
 {
 	static const struct maelstrom_limits none;
 
 	return o->workload && !memcmp(&o->workload->limits, &none, sizeof(none)) && !recipe_find(r, "fault-chain") &&
-	       r->seed % UNCHAINED_EVERY;
+	       !recipe_find(r, "until") && r->seed % UNCHAINED_EVERY;
 }
 
 static void draw_chain(struct die *d, struct recipe *r)

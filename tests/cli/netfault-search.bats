@@ -1,0 +1,131 @@
+#!/usr/bin/env bats
+# What makes a workload find bugs: random arrivals, the retry phase, --fault-chain, and the options that --seeds chooses.
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup() {
+	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
+	python=$(python3 -c 'import sys; print(sys.executable)')
+	quirks=("$python" -BSE "$BATS_TEST_DIRNAME/../fixtures/nodes/quirks.py")
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# cluster OPTION...: three raft-nodes in virtual time.
+cluster() {
+	netfault --lockstep "$@" -n 3 -- raft-node --quiet --data '{id}' </dev/null
+}
+
+# requests DIRECTORY: the time and the content of each request in a history.
+requests() {
+	jq -c 'select(.type == "invoke") | [.time, .f, .key, .value]' "$1/history"
+}
+
+@test "requests arrive at the mean rate, at random times, and some at the same instant" {
+	for seed in 1 2; do
+		run -0 netfault --virtual --seed $seed --workload echo:rate=100,time=3s,clients=10 --keep $seed -n 1 \
+			-- "${quirks[@]}" echo </dev/null
+		requests $seed | jq -s '[range(1; length) as $i | .[$i][0] - .[$i - 1][0]]' >$seed.gaps
+		assert_equal "$(jq length $seed.gaps)" 299
+		jq -e 'map(select(. == 0)) | length | . > 50 and . < 150' $seed.gaps
+		jq -e 'max > 30e6 and (unique | length) > 100' $seed.gaps
+	done
+	run ! cmp -s 1.gaps 2.gaps
+}
+
+@test "ids that are the clock's milliseconds are found to collide" {
+	run -1 netfault --virtual --seed 1 --workload unique-ids:rate=100,time=1s --keep /dev/null -n 3 \
+		-- "${quirks[@]}" unique-ids 'import time; r["id"] = time.time_ns() // 10**6' </dev/null
+	assert_output --partial "unique-ids fails: duplicate"
+}
+
+@test "only= sends the listed operations with their times, keys and values" {
+	for only in 1-20 2+5-7+19; do
+		netfault --virtual --seed 1 --workload "txn-list-append:clients=10,only=$only" --keep $only -n 1 \
+			-- "${quirks[@]}" txn-list-append </dev/null
+	done
+	assert_equal "$(requests 2+5-7+19)" "$(requests 1-20 | sed -n '2p; 5,7p; 19p')"
+	for only in '' 0 3-2 2+2 1+ 1-x 99999999999999999999; do
+		run -2 cluster --workload "lin-kv:only=$only"
+		assert_output --partial "only '$only': must be rising numbers"
+	done
+}
+
+@test "topology=tree is Maelstrom's name for tree2" {
+	for topology in tree tree2; do
+		netfault --virtual --seed 1 --workload broadcast:ops=20,rest=10ms,topology=$topology --keep /dev/null \
+			--trace $topology -n 1 -- "${quirks[@]}" broadcast </dev/null
+	done
+	assert_equal "$(grep -c '"topology":{' tree)" 1
+	assert_equal "$(sed 1d tree)" "$(sed 1d tree2)"
+}
+
+@test "a store that faults block throughout the load is retried without them" {
+	echo '{"at":"0s","type":"isolate","node":"*"}' >plan
+	run -0 cluster --seed 1 --workload lin-kv:time=1s,timeout=200ms --plan plan --keep run
+	jq -se 'map(select(.type == "ok").time) | min > 1e9' run/history
+}
+
+@test "a chain has the given number of faults, hits the leader, and repeats with its seed" {
+	for name in a b; do
+		run -0 cluster --seed 4 --workload lin-kv:clients=10 --nemesis isolate --fault-chain 4 --delay 1ms --keep $name
+	done
+	assert_equal "$(sed 1d a/trace | cksum)" "$(sed 1d b/trace | cksum)"
+	# Prints, for each isolation, whether its node was the last to send log entries.
+	run -0 jq -nr 'foreach inputs as $e (null; if $e.message.body.type == "append_entries" then $e.src else . end;
+		select($e.fault.type == "isolate") | [$e.fault.node] == [.])' a/trace
+	assert_equal "${lines[*]}" "true true true true"
+}
+
+@test "a chain uses only the kinds of --nemesis" {
+	cluster --seed 2 --workload lin-kv:time=5s --nemesis pause,slow --every 200ms --fault-chain 5 --keep run
+	assert_equal "$(jq -r '.fault.type // empty' run/trace | grep -vx 'heal\|resume\|calm' | sort -u | xargs)" "link pause"
+}
+
+@test "a chain without traffic advances by --every" {
+	netfault --virtual --seed 1 --nemesis isolate --every 1s --fault-chain 3 --until 20s --trace trace -n 3 \
+		-- sh -c 'exec cat 3>&1 >/dev/null' </dev/null
+	jq -se 'map(select(.fault.type == "isolate").at) | length >= 6 and all(. % 1e9 == 0)' trace
+}
+
+@test "--fault-chain needs --nemesis and virtual time" {
+	run -2 cluster --fault-chain 3
+	assert_output --partial -- --nemesis
+	run -2 netfault --nemesis all --fault-chain 3 -n 1 -- cat </dev/null
+	assert_output --partial -- --fault-chain
+}
+
+# chosen SEED WORKLOAD OPTION...: the command that --seeds prints for a run whose judge always fails.
+chosen() {
+	cluster --seeds "$1" --shrink 0s --workload "$2" --nemesis all --judge false --keep "$(mktemp -d -p .)" "${@:3}" |
+		tail -n 1
+}
+
+@test "--seeds adds a chain to a workload, and keeps the user's settings" {
+	run chosen 1 lin-kv:rate=7 --delay 3ms
+	assert_output --regexp -- ' --delay 3ms .*--fault-chain 3 .*lin-kv:clients=10,rate=7 '
+}
+
+@test "--seeds adds no chain to every 16th seed, or to a run with limits, --until or --fault-chain 0" {
+	for words in "16 lin-kv:time=1s" "1 lin-kv:time=1s,median=1s" "1 lin-kv:time=1s --until 3s" \
+		"1 lin-kv:time=1s --fault-chain 0"; do
+		# shellcheck disable=SC2086
+		run chosen $words
+		assert_output --partial -- --nemesis
+		refute_output --regexp 'fault-chain [1-9]|clients='
+	done
+}
+
+@test "--seeds reports the warnings of seeds that pass" {
+	run -0 netfault --virtual --seeds 3-5 --workload txn-rw-register:time=2s,level=read-committed -n 1 \
+		-- "${quirks[@]}" txn-rw-register 'store.clear()' </dev/null
+	assert_line --index 0 "3 seeds, none fails; 3 passed with a warning, first seed 3"
+	assert_line --index 1 --regexp '^  warning '
+}
+
+@test "shrinking does not turn a store that rejects all reads into one that got no request" {
+	run -1 netfault --virtual --seeds 1 --shrink 10m --workload lin-kv:time=100ms,rest=500ms -n 1 \
+		-- "${quirks[@]}" lin-kv 'if b["type"] == "read": r.update(type="error", code=11)' </dev/null
+	assert_line --index 0 --regexp "unavailable: 0 of [1-9][0-9]+ 'read' requests"
+}
