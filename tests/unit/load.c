@@ -2,7 +2,7 @@
 #include "lib/kvload/answer.h"
 #include "lib/base/arrival.h"
 #include "lib/format/bands.h"
-#include "lib/format/series.h"
+#include "lib/kvload/series.h"
 
 #include <math.h>
 #include <setjmp.h>
