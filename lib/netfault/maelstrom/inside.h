@@ -132,7 +132,7 @@ void maelstrom_ask(struct maelstrom *, uint32_t client, bool telling);
 /* Stops waiting for a reply. A setup message is sent again later. */
 void maelstrom_give_up(struct maelstrom *, struct op *);
 
-/* The invoke lines of contradicting operations, in any order. Zeros and repeats are ignored. */
+/* The invoke lines of contradicting operations. The last one shows the anomaly. Zeros and repeats are ignored. */
 #define LINES(...) ((const uint64_t[MAELSTROM_LINES_MAX]){ __VA_ARGS__ })
 
 /* Records a violation, which ends the run. The first violation is the reason in the verdict. */

@@ -122,7 +122,7 @@ enum { MAELSTROM_LINES_MAX = 8 };
 struct maelstrom_finding {
 	const char *anomaly;            /* a constant, such as "lost message" */
 	uint64_t ns;                    /* when the contradiction was complete, on the clock of the history */
-	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines of the operations, from 1, ascending */
+	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines, from 1; the last shows the anomaly */
 	size_t lines;                   /* 0 if no operation is involved, as when a node exits */
 };
 /* After maelstrom_judge: returns the finding, or NULL if the verdict is not MAELSTROM_NO. */
