@@ -5,14 +5,14 @@
 #include <fnmatch.h>
 
 /* An error that more ordinary lines follow was probably handled. */
-enum { ORDINARY_MAX = 4, QUOTED_BYTES = 250 };
+enum { ORDINARY_MAX = 8, QUOTED_BYTES = 250 };
 
 static const char *const errors[] = {
 	"panic: *", "fatal error: *",                                                   /* Go */
 	"thread '*panicked at *", "fatal runtime error: *",                             /* Rust */
 	"Exception in thread \"*", "Fatal Python error: *", "FATAL ERROR: *",           /* Java, Python, V8 */
 	"*([A-Za-z0-9_.])@(Error|Exception)?( \\[*\\]): *", "*( )| *([A-Za-z0-9_.])Error: *",   /* Node.js, Python */
-	"*:+([0-9]):in * (*)", "*: * ([A-Z]*Error)",                                     /* Ruby */
+	"*:+([0-9]):in * (*)", "*: * ([A-Z]*Error)", "*:+([0-9]): syntax error*",        /* Ruby */
 	"*: Assertion `*' failed.", "Assertion failed: *", "  what():  *",              /* C, C++ */
 	"SUMMARY: [!U]*Sanitizer: *", "*:+([0-9]): runtime error: *", NULL,
 };
@@ -21,8 +21,12 @@ static const char *const frames[] = {
 	"", "[ \t]*", "[]}^=]*", "+([0-9]): 0x*", "----- *",
 	"goroutine *", "created by *", "[a-z]*([! ]).*([! ])(*)", "panic(*)", "\\[signal *", "runtime stack:",  /* Go */
 	"...*elided...", "exit status +([0-9])", "note: *", "stack backtrace:",         /* go run, Rust */
-	"Node.js v*", "(Use `node *", "Shadow byte*", "*Sanitizer: reported *", "SUMMARY: Undefined*", NULL,
+	"Node.js v*", "(Use `node *", "Shadow byte*", "*Sanitizer: reported *", "SUMMARY: Undefined*",
+	"Caused by:", "?(Current )[Tt]hread 0x*", "Python runtime state: *", "Extension modules: *", NULL,
 };
+
+/* These errors result from an earlier one: in Python's daemon threads, and in Rust's join or lock. */
+static const char *const sequels[] = { "*: _enter_buffered_busy: *", "*`Err` value: @(Any {|PoisonError)*", NULL };
 
 static bool matches(const char *line, const char *const *patterns)
 {
@@ -47,24 +51,31 @@ void report_cause(struct buf *printed, char *error, size_t room)
 {
 	const char *last = "", *next = "";      /* the last line outside a stack trace, and the line after this one */
 
+	*error = '\0';
 	buf_putc(printed, '\n');
 	for (int ordinary = 0; printed->len && ordinary <= ORDINARY_MAX;) {
 		const char *line = pop_line(printed);
 
 		/* Python prints the error after the trace. */
-		if (!strncmp(line, "Traceback (", strlen("Traceback (")))
+		if (!strncmp(line, "Traceback (", strlen("Traceback ("))) {
+			*error = '\0';
 			break;
+		}
 		/* The message can be in the next line. A later line can have the cause. */
 		if (matches(line, errors)) {
 			bool continues = line[strlen(line) - 1] == ':';
 
 			snprintf(error, room, "%s%s%s", line + strspn(line, " |"),
 				 continues ? " " : *last ? " ... " : "", continues ? next + strspn(next, " ") : last);
-			return;
+			if (!matches(error, sequels))
+				return;
+			last = "";
+			ordinary = 0;
+		} else if (!matches(line, frames) && !ordinary++) {
+			last = line;
 		}
 		next = *line ? line : next;
-		if (!matches(line, frames) && !ordinary++)
-			last = line;
 	}
-	snprintf(error, room, "%s", last);
+	if (!*error)
+		snprintf(error, room, "%s", last);
 }
