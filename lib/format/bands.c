@@ -67,8 +67,7 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	const char *nodes = o->nodes ? o->nodes : "";
 	bool skews = o->offset_ns || o->drift < 1 || o->drift > 1;
 
-	b->kills = o->kind == FAULT_ORDER_CRASH || o->kind == FAULT_ORDER_RESTART ||
-		   (b->kills && o->kind != FAULT_ORDER_CALM);
+	b->calm = o->kind == FAULT_ORDER_CALM;
 	switch (o->kind) {
 	case FAULT_ORDER_PARTITION:
 	case FAULT_ORDER_ISOLATE: open_band(b, BAND_PARTITION, at, o->id, nodes, strlen(nodes)); break;
@@ -78,10 +77,7 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	case FAULT_ORDER_RESUME: each_node(b, o, BAND_PAUSE, at, false); break;
 	case FAULT_ORDER_SKEW: each_node(b, o, BAND_SKEW, at, skews && !ends); break;
 	case FAULT_ORDER_CALM: close_bands(b, network | 1U << BAND_PAUSE | 1U << BAND_SKEW, at, 0, NULL, 0); break;
-	/* A death and a start come of them. */
-	case FAULT_ORDER_CRASH:
-	case FAULT_ORDER_RESTART:
-	case FAULT_ORDERS: break;
+	default: break;                 /* a crash or a restart shows as a death or a start */
 	}
 }
 
@@ -137,7 +133,7 @@ static void take_event(struct bands *b, const struct trace_event *e)
 
 	if (e->kind == TRACE_HEADER) {
 		take_options(b, e);
-	} else if (e->kind == TRACE_DEATH && (!e->asked || (b->kills && e->signal == SIGKILL))) {
+	} else if (e->kind == TRACE_DEATH && (!e->asked || (!b->calm && e->signal == SIGKILL))) {
 		close_bands(b, 1U << BAND_PAUSE, e->at, 0, e->node.p, e->node.len);
 		open_band(b, BAND_DOWN, e->at, 0, e->node.p, e->node.len);
 	} else if (e->kind == TRACE_START) {

@@ -69,7 +69,8 @@ static void put_line(const struct chart *c, int column, double low, double high)
 	for (size_t i = 0; i < c->points; i++)
 		if (!isnan(c->value[i][column]))
 			fprintf(c->out, "%c%.1f %.1fm-1 0a1 1 0 0 0 2 0a1 1 0 0 0 -2 0h1",
-				i && !isnan(c->value[i - 1][column]) ? 'L' : 'M', WIDTH * ((double)i + 0.5) / (double)c->points,
+				i && !isnan(c->value[i - 1][column]) ? 'L' : 'M',
+				WIDTH * ((double)i + 0.5) / (double)c->points,
 				HEIGHT * (high - c->value[i][column]) / (high - low));
 	fputs("'/>\n", c->out);
 }

@@ -21,9 +21,11 @@ static const char head[] =
 	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
 	"img{max-width:100%}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
 	".line{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round}\n"
-	".grid{stroke:#8884}.fault{fill:var(--c);opacity:.25}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
+	".column2,.link{--c:#ff7f0e}.grid{stroke:#8884}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
+	"rect{fill:color-mix(in srgb,var(--c) 25%,Canvas);mix-blend-mode:darken}\n"
+	"@media(prefers-color-scheme:dark){rect{mix-blend-mode:lighten}}\n"
 	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
-	"i.fault{height:14px}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}.column2,.link{--c:#ff7f0e}\n"
+	"i.fault{height:14px;opacity:.25}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}\n"
 	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}</style>\n";
 
 static const char legend[] =

@@ -120,10 +120,11 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 /* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
 static void explain_operation(struct report *r, const char *label, uint64_t line)
 {
-	struct report_history start = { .file = report_open(r, "history") }, end = { .file = report_open(r, "history") };
+	struct report_history start = { .file = report_open(r, "history") };
+	struct report_history end = { .file = report_open(r, "history") };
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
-	bool started = report_next(&start, line);
+	bool started = report_next(&start, line), culprit = line == r->culprit;
 	uint64_t code;
 
 	while (report_next(&end, line + 1) && end.process != start.process)
@@ -131,14 +132,15 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	buf_printf(b, REPORT_ROW "client %ju", label, (uintmax_t)start.process);
 	put_value(b, " = ", start.field[REPORT_CLIENT]);
 	put_value(b, " on ", start.field[REPORT_NODE]);
-	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line, (uintmax_t)end.line);
+	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line,
+		   (uintmax_t)end.line);
 	buf_printf(b, ", %.3f s", shown((double)start.time_ns / 1e9));
 	put_value(b, ": ", start.field[REPORT_F]);
 	put_value(b, " key ", start.field[REPORT_KEY]);
 	put_value(b, " value ", start.field[REPORT_VALUE]);
 	put_value(b, " -> ", end.field[REPORT_TYPE]);
-	if (wire_is(&end.field[REPORT_TYPE], "ok") &&
-	    !(start.field[REPORT_VALUE].kind && wire_text_equal(end.field[REPORT_VALUE].json, start.field[REPORT_VALUE].json)))
+	if (wire_is(&end.field[REPORT_TYPE], "ok") && end.field[REPORT_VALUE].kind &&
+	    !wire_text_equal(end.field[REPORT_VALUE].json, start.field[REPORT_VALUE].json))
 		put_value(b, " ", end.field[REPORT_VALUE]);
 	if (wire_u64(&end.field[REPORT_CODE], &code))
 		buf_printf(b, " %ju (%s)", (uintmax_t)code, wire_code_text((enum wire_code)code));
@@ -149,7 +151,7 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	buf_putc(b, '\n');
 	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
 		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju%c", client, (uintmax_t)start.time_ns,
-			   line == r->culprit ? r->anomaly : "", line == r->culprit ? ", " : "", (uintmax_t)start.process, 0);
+			   culprit ? r->anomaly : "", culprit ? ", " : "", (uintmax_t)start.process, '\0');
 		buf_put_shell_word(&r->spotlights, spotlight.at);
 	}
 	buf_release(&spotlight);
@@ -208,8 +210,8 @@ void report_explain(struct report *r, const struct failure *f)
 	if (*node) {
 		buf_printf(&r->rows, r->kept ? REPORT_ROW "%s; see node-logs/%s.log\n" : REPORT_ROW "%s\n", "involved",
 			   *f->dead ? f->message : node, node);
-		buf_printf(&r->spotlights, " --spotlight=%s@%juns=%s", node, (uintmax_t)(*f->dead ? f->at_ns : r->at_ns),
-			   *f->dead ? "exit" : "failure");
+		buf_printf(&r->spotlights, " --spotlight=%s@%juns=%s", node,
+			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
 	explain_faults(&r->rows, &r->bands, at_s);
 }

@@ -22,7 +22,7 @@ static struct trial *running;
 
 static void forget_all(void)
 {
-	if (running && !running->began)
+	if (!running->began)
 		kept_forget(running);
 }
 
@@ -35,8 +35,7 @@ static bool judge_history(struct report *report, struct buf *why)
 	char option[48], arguments[64];
 	int status;
 
-	buf_putc(why, '\0');
-	snprintf(option, sizeof(option), "%s", why->at);
+	snprintf(option, sizeof(option), "%.*s", (int)why->len, why->len ? why->at : "");
 	snprintf(arguments, sizeof(arguments), "%s history", option);
 	why->len = 0;
 	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
