@@ -71,7 +71,7 @@ static void list(const struct opt_state *o)
 static void add_spot(struct spacetime_options *draw, const struct opt_state *o)
 {
 	const char *end = strchrnul(o->argument, '='), *sign = memrchr(o->argument, '@', (size_t)(end - o->argument));
-	struct spacetime_spot spot = { { o->argument, sign ? (size_t)(sign - o->argument) : 0 }, 0, *end ? end + 1 : end };
+	struct spacetime_spot spot = { { o->argument, sign ? (size_t)(sign - o->argument) : 0 }, 0, end + !!*end };
 
 	if (!spot.name.len || !duration_read(sign + 1, (size_t)(end - sign - 1), &spot.at))
 		die_usage("%s '%s': must be NAME@TIME or NAME@TIME=LABEL, such as c1@150ms", o->given, o->argument);

@@ -57,17 +57,7 @@ static bool at_a_glance(struct answer *a, struct wire_walk w, const char *prefix
 	return !want_read || (w.end - w.p == 2 && WIRE_TAKE(&w, "}}"));
 }
 
-enum { NAME_CODE, NAME_LEADER, NAME_VALUE, NAME_TXN, NAME_OPERATION, NAME_FOUND, NAME_INDEX, NAME_TOKEN, NAME_WATCH, NAMES };
-
-static const struct wire_names *names(void)
-{
-	static const char *const wanted[] = { "code", "leader", "value", "txn", "operation", "found", "index", "token", "watch", NULL };
-	static struct wire_names *made;
-
-	if (!made)
-		made = wire_names_new(wanted);
-	return made;
-}
+enum { NAME_CODE, NAME_VALUE, NAME_TXN, NAME_OPERATION, NAME_FOUND, NAME_INDEX, NAME_TOKEN, NAME_WATCH, NAMES };
 
 static void read_error(struct answer *a, const struct wire_value value[NAMES])
 {
@@ -104,7 +94,8 @@ static bool by_parsing(struct answer *a, const char *text, size_t len, const cha
 		return false;
 	a->client = (uint32_t)n;
 	a->code = ANSWER_OK;
-	wire_line_body(names(), &line, value);
+	wire_line_body(WIRE_NAMES("code", "value", "txn", "operation", "found", "index", "token", "watch"), &line,
+		       value);
 	if (!wire_u64(wire_text_is(line.type, "event") ? &value[NAME_WATCH] : &line.in_reply_to, &a->msg_id))
 		return false;
 	if (wire_text_is(line.type, "read_ok"))
@@ -141,11 +132,11 @@ bool answer_time(const char *text, size_t len, uint64_t *at)
 
 size_t answer_leader(const char *text, size_t len, char leader[static WIRE_NAME_BYTES_MAX + 1])
 {
-	struct wire_value value[NAMES];
+	struct wire_value value;
 	struct wire_line line;
 
 	if (wire_parse(&line, text, len))
 		return 0;
-	wire_line_body(names(), &line, value);
-	return wire_string(&value[NAME_LEADER], leader, WIRE_NAME_BYTES_MAX) ? strlen(leader) : 0;
+	wire_line_body(WIRE_NAMES("leader"), &line, &value);
+	return wire_string(&value, leader, WIRE_NAME_BYTES_MAX) ? strlen(leader) : 0;
 }

@@ -20,22 +20,16 @@ struct extent {
 	double first_s;
 };
 
-static char *with(const char *prefix, const char *suffix)
-{
-	char *path = must_malloc(strlen(prefix) + strlen(suffix) + 1);
-
-	strcpy(path, prefix);
-	return strcat(path, suffix);
-}
-
 static FILE *open_file(const char *prefix, const char *suffix, const char *mode)
 {
-	char *path = with(prefix, suffix);
-	FILE *f = fopen(path, mode);
+	struct buf path = { 0 };
+	FILE *f;
 
+	buf_printf(&path, "%s%s%c", prefix, suffix, '\0');
+	f = fopen(path.at, mode);
 	if (!f)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
-	free(path);
+		die(EXIT_SYSTEM, "cannot open '%s': %s", path.at, strerror(errno));
+	buf_release(&path);
 	return f;
 }
 
@@ -107,7 +101,7 @@ static void read_extent(struct extent *e, const char *prefix)
 /* --- The script --- */
 
 /* A string of gnuplot, in which nothing but the quote itself is special. */
-static void put_string(FILE *f, const char *s)
+static void put_string(FILE *f, const char *s, const char *suffix)
 {
 	fputc('\'', f);
 	for (; *s; s++) {
@@ -115,15 +109,7 @@ static void put_string(FILE *f, const char *s)
 			fputc('\'', f);
 		fputc((unsigned char)*s < ' ' ? ' ' : *s, f);
 	}
-	fputc('\'', f);
-}
-
-static void put_path(FILE *f, const char *prefix, const char *suffix)
-{
-	char *path = with(prefix, suffix);
-
-	put_string(f, path);
-	free(path);
+	fprintf(f, "%s'", suffix);
 }
 
 /* Red, green and blue; before them goes how transparent it is. */
@@ -150,7 +136,7 @@ static unsigned put_bands(FILE *f, const struct bands *bands, double end_s)
 		if (shown > LABELS_MAX)
 			continue;
 		fprintf(f, "set label %zu ", shown);
-		put_string(f, b->label);
+		put_string(f, b->label, "");
 		fprintf(f, " at %.6f, graph %.2f offset 0.3,0 front font ',8' textcolor rgb '#%s'\n", from,
 			0.95 - 0.06 * (double)(shown % LABEL_ROWS), band_colour[b->kind]);
 	}
@@ -172,11 +158,11 @@ static void put_script(FILE *f, const char *prefix, const struct extent *e, cons
 	unsigned kinds;
 
 	fputs("# gnuplot ", f);
-	put_path(f, prefix, ".gnuplot");
+	put_string(f, prefix, ".gnuplot");
 	fputs("\nset terminal svg size 1000,640 noenhanced font 'sans,11' background 'white'\nset output ", f);
-	put_path(f, prefix, ".svg");
+	put_string(f, prefix, ".svg");
 	fputs("\ndata = ", f);
-	put_path(f, prefix, ".data");
+	put_string(f, prefix, ".data");
 	/* A point stands in the middle of its interval. */
 	fprintf(f, "\nmiddle(x) = x - %.6f\nset multiplot layout 2,1\nset lmargin 11\n"
 		"set rmargin 11\nset grid\nset key outside top right horizontal\nset xrange [0:%.6f]\n", e->interval_s / 2,

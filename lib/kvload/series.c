@@ -3,6 +3,7 @@
 #include "lib/base/err.h"
 #include "lib/base/histogram.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,12 +53,9 @@ uint64_t series_due(const struct series *s)
 	return due;
 }
 
-static void print_us(FILE *out, const struct histogram *h, uint32_t millionths)
+static double quantile_us(const struct histogram *h, uint32_t millionths)
 {
-	if (h->count)
-		fprintf(out, " %.1f", (double)histogram_quantile(h, millionths) / 1e3);
-	else
-		fputs(" nan", out);
+	return h->count ? (double)histogram_quantile(h, millionths) / 1e3 : NAN;
 }
 
 static void row(struct series *s, uint64_t until_ns, uint64_t ns)
@@ -65,14 +63,12 @@ static void row(struct series *s, uint64_t until_ns, uint64_t ns)
 	const struct histogram *h = &s->latency_ns;
 	double seconds = (double)ns / 1e9;
 
-	if (s->rows) {
-		fprintf(s->rows, "%.3f %.0f", (double)(until_ns - s->begin_ns) / 1e9, (double)h->count / seconds);
-		print_us(s->rows, h, 500000);
-		print_us(s->rows, h, 990000);
-		fprintf(s->rows, " %.0f\n", (double)s->errors / seconds);
-	}
+	if (s->rows)
+		fprintf(s->rows, "%.3f %.0f %.1f %.1f %.0f\n", (double)(until_ns - s->begin_ns) / 1e9,
+			(double)h->count / seconds, quantile_us(h, 500000), quantile_us(h, 990000),
+			(double)s->errors / seconds);
 	if (s->progress) {
-		fprintf(s->progress, "\r%.0f s: %.0f ops/s, p50 %.2f ms, p99 %.2f ms, %ju without an answer\033[K",
+		fprintf(s->progress, "\r%.0f s: %.0f ops/s, p50 %.2f ms, p99 %.2f ms, %ju errors\033[K",
 			(double)(until_ns - s->begin_ns) / 1e9, (double)h->count / seconds,
 			(double)histogram_quantile(h, 500000) / 1e6, (double)histogram_quantile(h, 990000) / 1e6,
 			(uintmax_t)s->errors_all);

@@ -1,8 +1,6 @@
 /* workload_text: operations as they stand in requests and in histories. */
 #include "lib/kvload/workload_inside.h"
 
-#include <assert.h>
-
 enum { NUMBER_BYTES = 20 };             /* of a value; a shorter value has its last digits */
 
 /* The number's last `len` digits, with zeros before it. */
@@ -103,16 +101,9 @@ static void put_create(const struct op *op, struct buf *b)
 
 void workload_put(const struct workload *w, const struct op *op, uint64_t msg_id, struct buf *b)
 {
-	switch (op->kind) {
-	case WORKLOAD_READ: buf_puts(b, "\"type\":\"read\",\"msg_id\":"); break;
-	case WORKLOAD_WRITE: buf_puts(b, "\"type\":\"write\",\"msg_id\":"); break;
-	case WORKLOAD_CAS: buf_puts(b, "\"type\":\"cas\",\"msg_id\":"); break;
-	case WORKLOAD_DELETE: buf_puts(b, "\"type\":\"delete\",\"msg_id\":"); break;
-	case WORKLOAD_TXN:
-	case WORKLOAD_APPEND:
-	case WORKLOAD_CHECK: buf_puts(b, "\"type\":\"txn\",\"msg_id\":"); break;
-	default: assert(false);
-	}
+	buf_puts(b, "\"type\":\"");
+	buf_puts(b, workload_kind_name[workload_is_txn(op->kind) ? WORKLOAD_TXN : op->kind]);
+	buf_puts(b, "\",\"msg_id\":");
 	buf_u64(b, msg_id);
 	if (workload_is_txn(op->kind)) {
 		buf_puts(b, ",\"txn\":");

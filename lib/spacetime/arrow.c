@@ -35,7 +35,7 @@ static double share_at(const struct message *m, const struct copy *c, uint64_t a
 static bool arrow_of(const struct page *p, const struct message *m, const struct copy *c, struct arrow *a)
 {
 	const struct lane *from = &p->s->lane[m->from], *to = &p->s->lane[m->to];
-	double side = to->u > from->u ? 1 : -1, u0, u1, v0, v1, s0, s1;
+	double side = to->u > from->u ? 1 : -1, u0, u1, v0, v1;
 	uint64_t until = c->fate == UNDER_WAY ? p->end : c->at;
 
 	if (m->sent > p->end || until < p->from)
@@ -56,12 +56,10 @@ static bool arrow_of(const struct page *p, const struct message *m, const struct
 	} else if (c->fate == UNDER_WAY) {
 		u1 = along(u0, u1, 0.7);
 	} else {
-		s0 = m->sent < p->from ? share_at(m, c, p->from) : 0;
-		s1 = share_at(m, c, p->end);
 		double first = u0;
 
-		u0 = along(first, u1, s0);
-		u1 = along(first, u1, s1) - (a->cross ? side * 9 : 0);
+		u0 = along(first, u1, m->sent < p->from ? share_at(m, c, p->from) : 0);
+		u1 = along(first, u1, share_at(m, c, p->end)) - (a->cross ? side * 9 : 0);
 	}
 	a->a = sheet_point(&p->sheet, u0, v0);
 	a->b = sheet_point(&p->sheet, u1, v1);
@@ -108,9 +106,9 @@ static void put_loop(const struct page *p, FILE *out, const struct arrow *a)
 	double x = p->sheet.across ? 0 : 34, y = p->sheet.across ? 34 : 0;
 
 	put_point(out, 'M', a->a.x, a->a.y);
-	fprintf(out, "C%s %s", svg_num(a->a.x + x).s, svg_num(a->a.y + y).s);
-	fprintf(out, " %s %s", svg_num(a->b.x + x).s, svg_num(a->b.y + y).s);
-	fprintf(out, " %s %s", svg_num(a->b.x).s, svg_num(a->b.y).s);
+	put_point(out, 'C', a->a.x + x, a->a.y + y);
+	put_point(out, ' ', a->b.x + x, a->b.y + y);
+	put_point(out, ' ', a->b.x, a->b.y);
 }
 
 static void put_line(const struct page *p, const struct arrow *a, const struct message *m, const struct copy *c)
@@ -280,12 +278,9 @@ static void label(struct page *p, const struct message *m, const struct arrow *a
 	char text[TYPE_BYTES + 32], class[16];
 
 	snprintf(class, sizeof class, "t k%u", m->family);
-	if (m->body.entries && !strcmp(m->body.type, "append_entries")) {
-		snprintf(text, sizeof text, "%s +%ju", m->body.type, (uintmax_t)m->body.entries);
-		if (put_label(p, text, class, a))
-			return;
-	}
-	put_label(p, m->body.type, class, a);
+	snprintf(text, sizeof text, "%s +%ju", m->body.type, (uintmax_t)m->body.entries);
+	if (!m->body.entries || strcmp(m->body.type, "append_entries") != 0 || !put_label(p, text, class, a))
+		put_label(p, m->body.type, class, a);
 }
 
 bool page_folds(const struct page *p, const struct message *m)

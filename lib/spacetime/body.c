@@ -183,7 +183,8 @@ static void read_operation(struct body *b, struct wire_text body)
 		value++;
 	put(b->operation, OPERATION_BYTES, b->type, len, 16);
 	put_word(b->operation, " ", field[KEY], SHORT_BYTES);
-	put_word(b->operation, " ", *value, SHORT_BYTES);
+	if (strcmp(b->type, "txn") != 0)        /* its reply repeats the operations */
+		put_word(b->operation, " ", *value, SHORT_BYTES);
 	if (field[FROM].kind && field[TO].kind) {
 		put_word(b->operation, " ", field[FROM], SHORT_BYTES / 2);
 		put_word(b->operation, "\xe2\x86\x92", field[TO], SHORT_BYTES / 2);

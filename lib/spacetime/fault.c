@@ -7,12 +7,8 @@
 /* "n1,n2|n3" with space around the bars. */
 static void put_groups(struct buf *b, const char *nodes)
 {
-	for (; nodes && *nodes; nodes++) {
-		if (*nodes == '|')
-			buf_puts(b, " | ");
-		else
-			buf_putc(b, *nodes);
-	}
+	for (; nodes && *nodes; nodes++)
+		buf_printf(b, *nodes == '|' ? " %c " : "%c", *nodes);
 }
 
 static void put_skew(struct buf *b, const struct fault_order *o)

@@ -155,9 +155,7 @@ static struct link_memory *memory_of(struct flights *f, uint64_t key)
 /* The answer of a node whose leader's last word was a heartbeat is one too, if it does not refuse. */
 bool flights_heartbeat(struct flights *f, struct message *m)
 {
-	static const char ok[] = "append_entries_ok";
-
-	if (!strcmp(m->body.type, ok))
+	if (!strcmp(m->body.type, "append_entries_ok"))
 		return !m->body.refused && memory_of(f, link_key(m->dest, m->src))->idle;
 	struct link_memory *l = memory_of(f, link_key(m->src, m->dest));
 	bool idle = body_idle_lead(&m->body, &l->upto);

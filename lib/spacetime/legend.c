@@ -35,10 +35,7 @@ static void find_in_message(struct page *p, const struct message *m)
 		p->sign[SIGN_LOST] |= m->copy[k].fate == LOST;
 		p->sign[SIGN_CORRUPTED] |= m->copy[k].corrupt;
 	}
-	if (m->body.is_reply || strstr(m->body.type, "_ok"))
-		p->sign[SIGN_ANSWER] = true;
-	else
-		p->sign[SIGN_DELIVERED] = true;
+	p->sign[m->body.is_reply || strstr(m->body.type, "_ok") ? SIGN_ANSWER : SIGN_DELIVERED] = true;
 }
 
 void legend_find(struct page *p)
@@ -51,12 +48,10 @@ void legend_find(struct page *p)
 
 	for (size_t i = 0; i < p->s->messages; i++)
 		find_in_message(p, p->s->message[i]);
-	for (size_t i = 0; i < p->s->spans; i++) {
-		const struct span *span = &p->s->span[i];
-
-		if (of_span[span->kind] != SIGNS && span->from <= p->end && span->to >= p->from)
-			p->sign[of_span[span->kind]] = true;
-	}
+	for (size_t i = 0; i < p->s->spans; i++)
+		if (of_span[p->s->span[i].kind] != SIGNS && p->s->span[i].from <= p->end &&
+		    p->s->span[i].to >= p->from)
+			p->sign[of_span[p->s->span[i].kind]] = true;
 	for (size_t i = 0; i < p->s->marks; i++)
 		p->sign[SIGN_CRASH] |= p->s->mark[i].kind == MARK_DEATH && page_has(p, p->s->mark[i].at);
 	for (size_t i = 0; i < p->time.n; i++)

@@ -17,13 +17,6 @@ static double v_at(const struct page *p, uint64_t at)
 	return timeline_v(&p->time, at);
 }
 
-static void title(struct page *p, const char *text)
-{
-	fputs("<title>", p->sheet.out);
-	svg_text(p->sheet.out, text, strlen(text));
-	fputs("</title>", p->sheet.out);
-}
-
 /* Beside a point of a lifeline, or a little later; first on the right (down) or below (across), unless away < 0. */
 static void label_beside(struct page *p, const char *label, const char *class, double u, double v, double away)
 {
@@ -86,10 +79,8 @@ static void draw_band(struct page *p, const struct span *span)
 	double half = lane->width / 2;
 	char class[16];
 
-	if (span->kind == SPAN_CUT)
-		snprintf(class, sizeof class, "cut%u", span->group);
-	else
-		snprintf(class, sizeof class, "%s", span->kind == SPAN_ALONE ? "alone" : "links");
+	snprintf(class, sizeof class, span->kind == SPAN_CUT ? "cut%u" : span->kind == SPAN_ALONE ? "alone" : "links",
+		 span->group);
 	sheet_rect(&p->sheet, class, lane->u - half, lane->u + half, v_at(p, span->from), v_at(p, span->to));
 }
 
@@ -139,14 +130,10 @@ static void label_fault(struct page *p, const struct span *span)
 
 void draw_bands(struct page *p)
 {
-	for (size_t i = 0; i < p->s->spans; i++) {
-		const struct span *span = &p->s->span[i];
-
-		if (seen(p, span) && is_band(span))
-			draw_band(p, span);
-	}
 	for (size_t i = 0; i < p->s->spans; i++)
-		if (p->s->span[i].kind == SPAN_FAULT && seen(p, &p->s->span[i]))
+		if (seen(p, &p->s->span[i]) && is_band(&p->s->span[i]))
+			draw_band(p, &p->s->span[i]);
+		else if (seen(p, &p->s->span[i]) && p->s->span[i].kind == SPAN_FAULT)
 			label_fault(p, &p->s->span[i]);
 }
 
@@ -250,12 +237,9 @@ static bool has_bracket(const struct page *p, const struct span *span)
 /* Brackets of one client that are beside each other: each in the first row that is free. */
 void stack_operations(struct page *p)
 {
-	double free_from[SPACETIME_LANES_MAX][BRACKETS_MAX];
+	double free_from[SPACETIME_LANES_MAX][BRACKETS_MAX] = { 0 };
 	double most = p->u_end;
 
-	for (int i = 0; i < SPACETIME_LANES_MAX; i++)
-		for (int k = 0; k < BRACKETS_MAX; k++)
-			free_from[i][k] = -1;
 	for (size_t i = 0; i < p->s->spans; i++) {
 		struct span *span = &p->s->span[i];
 		double v = v_at(p, span->from);
@@ -281,9 +265,9 @@ static void draw_operation(struct page *p, const struct span *span)
 	double u = lane->u + BRACKET_FIRST + BRACKET_STEP * span->group, v0 = v_at(p, span->from), v1 = operation_end(p, span);
 	bool begins = span->from >= p->from, ends = span->to <= p->end;
 
-	fputs("<g class='operation'>", p->sheet.out);
-	title(p, span->label);
-	fprintf(p->sheet.out, "<path%s d='", ends ? "" : " class='open'");
+	fputs("<g class='operation'><title>", p->sheet.out);
+	svg_text(p->sheet.out, span->label, strlen(span->label));
+	fprintf(p->sheet.out, "</title><path%s d='", ends ? "" : " class='open'");
 	sheet_move(&p->sheet, 'M', begins ? lane->u + 3 : u, v0);
 	if (begins)
 		sheet_move(&p->sheet, 'L', u, v0);

@@ -162,14 +162,14 @@ static void spans_of_nodes(struct spacetime *s, const struct fault_order *o, enu
 }
 
 /* Is the name one of this side of FROM>TO? */
-static bool side_has(const struct spacetime *s, const char *side, size_t side_len, const struct lane *lane)
+static bool side_has(const char *side, size_t side_len, const struct lane *lane)
 {
 	char list[256];
 
 	snprintf(list, sizeof list, "%.*s", (int)side_len, side);
 	if (!strcmp(list, "client") && lane->kind != LANE_NODE)
 		return true;
-	return lane->kind == LANE_NODE && list_find(list, lane->name, lane->name_len) >= 0 && s->lanes;
+	return lane->kind == LANE_NODE && list_find(list, lane->name, lane->name_len) >= 0;
 }
 
 static void spans_of_link(struct spacetime *s, const struct fault_order *o, uint64_t at)
@@ -181,7 +181,7 @@ static void spans_of_link(struct spacetime *s, const struct fault_order *o, uint
 		return;
 	from_len = (size_t)(arrow - o->nodes) - (arrow > o->nodes && arrow[-1] == '<');
 	for (int i = 0; i < s->lanes; i++)
-		if (side_has(s, o->nodes, from_len, &s->lane[i]) || side_has(s, arrow + 1, strlen(arrow + 1), &s->lane[i]))
+		if (side_has(o->nodes, from_len, &s->lane[i]) || side_has(arrow + 1, strlen(arrow + 1), &s->lane[i]))
 			spacetime_span(s, SPAN_LINK, i, at)->id = o->id;
 }
 
@@ -248,9 +248,7 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 	case FAULT_ORDER_HEAL: case FAULT_ORDER_CALM: case FAULT_ORDER_RESUME:
 		ended(s, &o, e->at);
 		break;
-	case FAULT_ORDER_CRASH: case FAULT_ORDER_RESTART:       /* a death or a start comes of it */
-	case FAULT_ORDERS:
-		break;
+	default: break;                 /* a crash or a restart shows as a death or a start */
 	}
 	fault_order_release(&o);
 }

@@ -19,15 +19,10 @@ struct caption { char line[NOTES_MAX][NOTE_BYTES]; unsigned n; };
 
 /* --- Words --- */
 
-static char *next_line(struct caption *c)
-{
-	return c->line[c->n++];
-}
-
 static void tell_counts(const struct page *p, struct caption *c)
 {
 	const struct counts *n = &p->s->all;
-	char from[32], to[32], *out = next_line(c);
+	char from[32], to[32], *out = c->line[c->n++];
 	size_t at;
 
 	time_text(from, sizeof from, p->from / 1000 * 1000);
@@ -58,7 +53,7 @@ static void tell_left_out(const struct page *p, struct caption *c)
 		if (part[i].n)
 			buf_printf(&text, ", %ju %s", (uintmax_t)part[i].n, part[i].what);
 	if (text.len)
-		snprintf(next_line(c), NOTE_BYTES, "Not drawn: %.*s.", (int)text.len - 2, text.at + 2);
+		snprintf(c->line[c->n++], NOTE_BYTES, "Not drawn: %.*s.", (int)text.len - 2, text.at + 2);
 	buf_release(&text);
 }
 
@@ -68,11 +63,11 @@ static void tell_ends(const struct page *p, struct caption *c)
 	char text[NOTE_BYTES - 20];
 
 	if (spacetime_excess(s, text, sizeof text))
-		snprintf(next_line(c), NOTE_BYTES, "Truncated: %s.", text);
+		snprintf(c->line[c->n++], NOTE_BYTES, "Truncated: %s.", text);
 	if (s->torn_line)
-		snprintf(next_line(c), NOTE_BYTES, "Line %ju of the trace is incomplete.", (uintmax_t)s->torn_line);
+		snprintf(c->line[c->n++], NOTE_BYTES, "Line %ju of the trace is incomplete.", (uintmax_t)s->torn_line);
 	else if (!s->has_end)
-		snprintf(next_line(c), NOTE_BYTES, "The trace is unfinished: the run was killed or continues.");
+		snprintf(c->line[c->n++], NOTE_BYTES, "The trace is unfinished: the run was killed or continues.");
 }
 
 void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
@@ -94,7 +89,7 @@ static void tell_spot(const struct page *p, size_t i, struct caption *c)
 
 	page_spot_text(p, i, text, sizeof text);
 	time_text(at, sizeof at, spot->from / 1000 * 1000);
-	snprintf(next_line(c), NOTE_BYTES, "%s (%.64s at %s ms)", text, p->s->lane[spot->lane].name, at);
+	snprintf(c->line[c->n++], NOTE_BYTES, "%s (%.64s at %s ms)", text, p->s->lane[spot->lane].name, at);
 }
 
 static const char *title_of(const struct spacetime *s)
@@ -162,9 +157,7 @@ static void set_time(struct page *p)
 
 static bool before(const struct lane *a, const struct lane *b)
 {
-	if (a->order != b->order)
-		return a->order < b->order;
-	return a->kind != b->kind ? a->kind < b->kind : false;
+	return a->order != b->order ? a->order < b->order : a->kind != b->kind ? a->kind < b->kind : a < b;
 }
 
 /* Nodes as the header has them, then clients as they come; or as the list of names says. */
@@ -177,10 +170,9 @@ static void set_lanes(struct page *p, struct spacetime *s)
 	for (int i = 0; i < s->lanes; i++)
 		s->lane[i].width = s->lane[i].kind == LANE_NODE ? p->pitch : wide;
 	for (int i = 0; i < s->lanes; i++) {
-		s->lane[i].rank = 0;
 		s->lane[i].u = s->lane[i].width / 2;
 		for (int k = 0; k < s->lanes; k++)
-			if (before(&s->lane[k], &s->lane[i]) || (!before(&s->lane[i], &s->lane[k]) && k < i)) {
+			if (before(&s->lane[k], &s->lane[i])) {
 				s->lane[i].rank++;
 				s->lane[i].u += s->lane[k].width;
 			}

@@ -37,8 +37,6 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 
 void spacetime_free(struct spacetime *s)
 {
-	if (!s)
-		return;
 	flights_free(s->flights);
 	for (size_t i = 0; i < s->messages; i++)
 		message_free(s->message[i]);
@@ -203,10 +201,7 @@ static char *hover_text(const struct trace_event *e)
 	else
 		buf_add(&b, e->text.p, e->text.len < HOVER_BYTES ? e->text.len : HOVER_BYTES);
 	buf_putc(&b, '\0');
-	char *text = must_strdup(b.at);
-
-	buf_release(&b);
-	return text;
+	return must_realloc(b.at, b.len);
 }
 
 static void sent(struct spacetime *s, const struct trace_event *e)
@@ -232,16 +227,6 @@ static void sent(struct spacetime *s, const struct trace_event *e)
 	lives_sent(s, m);
 }
 
-static void count_fate(struct spacetime *s, enum trace_event_kind kind)
-{
-	switch (kind) {
-	case TRACE_DUPLICATE: s->all.duplicated++; break;
-	case TRACE_CORRUPT: s->all.corrupted++; break;
-	case TRACE_DELIVER: s->all.delivered++; break;
-	default: s->all.lost++; break;
-	}
-}
-
 /* The first heartbeat that does not come through a partition is news; one of those that any link loses is not. */
 static bool cut_off(const struct copy *c)
 {
@@ -253,7 +238,10 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 	struct message *m = flights_find(s->flights, e);
 	const struct copy *c;
 
-	count_fate(s, e->kind);
+	s->all.duplicated += e->kind == TRACE_DUPLICATE;
+	s->all.corrupted += e->kind == TRACE_CORRUPT;
+	s->all.delivered += e->kind == TRACE_DELIVER;
+	s->all.lost += e->kind == TRACE_DROP;
 	if (!m)
 		return;
 	c = message_fate(m, e);
@@ -287,14 +275,10 @@ static void header(struct spacetime *s, const struct trace_event *e)
 		names_node(s, (struct wire_text){ text, strlen(text) });
 	names_spots(s);
 	buf_puts(&b, "netfault");
-	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "options", i, text, sizeof text); i++) {
-		buf_putc(&b, ' ');
-		buf_puts(&b, text);
-	}
-	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "command", i, text, sizeof text); i++) {
-		buf_puts(&b, i ? " " : " -- ");
-		buf_puts(&b, text);
-	}
+	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "options", i, text, sizeof text); i++)
+		buf_printf(&b, " %s", text);
+	for (size_t i = 0; b.len < COMMAND_BYTES && trace_header_string(e, "command", i, text, sizeof text); i++)
+		buf_printf(&b, i ? " %s" : " -- %s", text);
 	s->command = spacetime_copy(s, (struct wire_text){ b.at, b.len });
 	buf_release(&b);
 }

@@ -17,7 +17,6 @@ enum { TIME_COLUMNS = 12, NAME_COLUMNS = 8, ARROW_COLUMNS = 3, WHAT_COLUMNS = 20
 struct spacetime_text {
 	struct spacetime_options o;
 	struct spacetime *known;        /* holds only the nodes of the header and the messages in flight */
-	unsigned columns;
 };
 
 struct spacetime_text *spacetime_text_new(const struct spacetime_options *o)
@@ -25,15 +24,12 @@ struct spacetime_text *spacetime_text_new(const struct spacetime_options *o)
 	struct spacetime_text *t = must_calloc(1, sizeof *t);
 
 	t->o = *o;
-	t->columns = o->columns ? o->columns : SPACETIME_COLUMNS;
 	t->known = spacetime_new(&(struct spacetime_options){ .events_max = 1 });
 	return t;
 }
 
 void spacetime_text_free(struct spacetime_text *t)
 {
-	if (!t)
-		return;
 	spacetime_free(t->known);
 	free(t);
 }
@@ -98,7 +94,7 @@ struct line {
 static void put_line(const struct spacetime_text *t, FILE *out, const struct line *l)
 {
 	const unsigned before = TIME_COLUMNS + 2 + NAME_COLUMNS + 1 + ARROW_COLUMNS + 1 + NAME_COLUMNS + 2;
-	unsigned rest = t->columns - before;
+	unsigned rest = (t->o.columns ? t->o.columns : SPACETIME_COLUMNS) - before;
 
 	put_colour(t, out, DIM);
 	fprintf(out, "%*ju.%03ju", TIME_COLUMNS - 4, (uintmax_t)(l->at / 1000000), (uintmax_t)(l->at / 1000 % 1000));
@@ -204,23 +200,20 @@ static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE
 
 static void put_fault(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct line l = { .at = e->at, .src = str("net"), .arrow = "***", .colour = FAULTY };
+	struct line l = { e->at, str("net"), str("all"), "***", str("?"), e->fault, FAULTY };
 	struct fault_order o;
 	struct plan_error error;
 	char label[256];
 
-	if (plan_parse(&o, e->fault.p, e->fault.len, true, &error)) {
-		l.dest = str("all");
-		l.what = str("?");
-		l.more = e->fault;
-		put_line(t, out, &l);
-		return;
+	if (!plan_parse(&o, e->fault.p, e->fault.len, true, &error)) {
+		fault_words(label, sizeof label, &o);
+		fault_order_release(&o);
+		l.dest = str(e->ends ? "ends" : "fault");
+		l.what = str(label);
+		l.more = str("");
 	}
-	fault_words(label, sizeof label, &o);
-	l.dest = str(e->ends ? "ends" : "fault");
-	l.what = str(label);
-	put_line(t, out, &l);
-	fault_order_release(&o);
+	if (in_time(t, e))
+		put_line(t, out, &l);
 }
 
 static void put_process(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
@@ -235,7 +228,7 @@ static void put_process(const struct spacetime_text *t, const struct trace_event
 	else
 		snprintf(how, sizeof how, "%s with status %d", e->asked ? "is ended" : "ends", e->status);
 	l.what = str(how);
-	if (node_shown(t, e->node))
+	if (in_time(t, e) && node_shown(t, e->node))
 		put_line(t, out, &l);
 }
 
@@ -245,7 +238,7 @@ static void put_connection(const struct spacetime_text *t, const struct trace_ev
 
 	l.arrow = e->kind == TRACE_CONNECT ? "+++" : "xxx";
 	l.what = str(e->kind == TRACE_CONNECT ? "connects" : e->kind == TRACE_CLOSE ? "closes" : "resets");
-	if (node_shown(t, e->src) && node_shown(t, e->dest))
+	if (in_time(t, e) && node_shown(t, e->src) && node_shown(t, e->dest))
 		put_line(t, out, &l);
 }
 
@@ -254,18 +247,9 @@ void spacetime_text_add(struct spacetime_text *t, const struct trace_event *e, F
 	switch (e->kind) {
 	case TRACE_SEND: put_sent(t, e, out); break;
 	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP: put_fate(t, e, out); break;
-	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH:
-		if (!in_time(t, e))
-			break;
-		if (e->kind == TRACE_FAULT)
-			put_fault(t, e, out);
-		else
-			put_process(t, e, out);
-		break;
-	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
-		if (in_time(t, e))
-			put_connection(t, e, out);
-		break;
+	case TRACE_FAULT: put_fault(t, e, out); break;
+	case TRACE_START: case TRACE_DEATH: put_process(t, e, out); break;
+	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(t, e, out); break;
 	case TRACE_HEADER: case TRACE_PEER: spacetime_add(t->known, e); break;
 	case TRACE_END: case TRACE_OTHER: break;
 	}

@@ -137,7 +137,6 @@ void timeline_fit(struct timeline *t, double length)
 void timeline_release(struct timeline *t)
 {
 	free(t->stretch);
-	*t = (struct timeline){ .n = 0 };
 }
 
 size_t timeline_stretch(const struct timeline *t, uint64_t at)
