@@ -34,10 +34,10 @@ callouts() {
 
 @test "a failure names its anomaly, clients, nodes, time and files, and the diagram shows that time" {
 	FORGET=600 run -1 --separate-stderr store --seed 1 --keep run
-	assert_regex "$stderr" '^netfault: lin-kv fails: not linearizable: (stale read|lost update): client [01] '
+	assert_regex "$stderr" '^netfault: lin-kv fails: not linearizable: (stale read|lost update): client [12] '
 	assert_line --index 0 --regexp '^  failure       (stale read|lost update) at [56]\.[0-9]{3} s of virtual time$'
 	at=$(jq .anomaly_ns run/results.json)
-	assert_line --index 1 --regexp '^  involved      client [01] = c[12] on n0, history lines [0-9]+-[0-9]+, [0-9.]+ s: .* -> ok '
+	assert_line --index 1 --regexp '^  involved      client [12] = c[12] on n0, history lines [0-9]+-[0-9]+, [0-9.]+ s: .* -> ok '
 	[[ ${lines[2]} =~ history\ lines\ ([0-9]+)-.*\ -\>\ fail\ 20\ \(key\ does\ not\ exist\)\ at ]]
 	run jq -s ".[${BASH_REMATCH[1]} - 1] as \$op | .[${BASH_REMATCH[1]}:] | map(select(.process == \$op.process))[0].time" run/history
 	assert_output "$at"
@@ -167,7 +167,7 @@ callouts() {
 		perl -ne '$| = 1; my ($src, $id) = /"src":"(\w+)".*"msg_id":(\d+)/ or next; my ($type) = /"type":"(\w+)"/;
 			my $rest = $type eq "read" ? q(,"messages":[]) : "";
 			print qq({"src":"n0","dest":"$src","body":{"type":"${type}_ok","in_reply_to":$id$rest}}\n)' </dev/null
-	assert_regex "$(callouts run | paste -sd ';')" '^1\. client [01]: broadcast [0-9]+ → ok;2\. lost message, client 0: read → \[\]$'
+	assert_regex "$(callouts run | paste -sd ';')" '^1\. client [12]: broadcast [0-9]+ → ok;2\. lost message, client 1: read → \[\]$'
 }
 
 @test "a failing seed says only once that it fails" {

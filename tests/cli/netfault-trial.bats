@@ -34,7 +34,7 @@ member() {
 	run --separate-stderr ask lin-kv:time=1s
 	assert_success
 	assert_line --index 0 --regexp '^lin-kv: linearizable: (9[0-9]|100) operations on [0-9]+ keys$'
-	assert_line --index 1 --regexp '^  operations    100: [0-9]+ succeeded, [0-9]+ failed, 0 have an unknown outcome$'
+	assert_line --index 1 --regexp '^  operations    100: [0-9]+ succeeded, [0-9]+ failed, 0 with an unknown outcome$'
 	assert_line --index 3 --regexp '^  latency       median [0-9.]+ms, p99 [0-9.]+ms, max [0-9.]+ms$'
 	assert_line --index 4 --regexp '^  messages      [0-9.]+ per operation, between nodes$'
 	assert_line --index 5 '  report        lin-kv/index.html; beside it: picture.svg, results.json, history, trace, log, node-logs/'

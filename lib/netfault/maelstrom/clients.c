@@ -26,7 +26,7 @@ struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 		m->told[i] = !m->workload->tell;
 	for (uint32_t i = 0; i < m->clients; i++) {
 		m->client[i].node = i % (uint32_t)o->nodes;
-		m->client[i].process = m->processes++;
+		m->client[i].process = ++m->processes;
 	}
 	m->since_ns = m->late_ns = NEVER;
 	m->self = must_calloc(1, m->workload->self_bytes);
@@ -182,7 +182,7 @@ static void end_without(struct maelstrom *m, struct op *op, bool unknown, int co
 	op->free_ns = m->now_ns + again_ns;
 	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->asked, code);
 	if (unknown)
-		op->process = m->processes++;
+		op->process = ++m->processes;
 	if (m->workload->lose)
 		m->workload->lose(m, op, unknown);
 	m->count.unknown += !op->last && unknown;

@@ -77,7 +77,7 @@ void results_rows(const struct results *r, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
-	buf_printf(b, REPORT_ROW "%ju: %ju succeeded, %ju failed, %ju have an unknown outcome\n", "operations",
+	buf_printf(b, REPORT_ROW "%ju: %ju succeeded, %ju failed, %ju with an unknown outcome\n", "operations",
 		   (uintmax_t)c->ops, (uintmax_t)c->ok, (uintmax_t)c->failed, (uintmax_t)c->unknown);
 	if (!c->ops)
 		return;                 /* nothing was measured */
