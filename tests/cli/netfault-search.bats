@@ -73,9 +73,31 @@ requests() {
 	done
 	assert_equal "$(sed 1d a/trace | cksum)" "$(sed 1d b/trace | cksum)"
 	# Prints, for each isolation, whether its node was the last to send log entries.
+	# shellcheck disable=SC2016
 	run -0 jq -nr 'foreach inputs as $e (null; if $e.message.body.type == "append_entries" then $e.src else . end;
 		select($e.fault.type == "isolate") | [$e.fault.node] == [.])' a/trace
 	assert_equal "${lines[*]}" "true true true true"
+}
+
+@test "a chain waits for a new leader, also if followers forward requests" {
+	sed 's/^\( *\)self.send(src, type="error", code=11/\1self.leader and self.send(self.leader, type="forward")\n&/
+		s/^PATIENCE = 0.3, 0.6/PATIENCE = 1, 2/' "$BATS_TEST_DIRNAME/../fixtures/nodes/raft.py" >node.py
+	run -0 netfault --virtual --seed 4 --workload lin-kv:clients=10,rate=20 --nemesis isolate --fault-chain 3 --delay 1ms \
+		--keep run -n 3 -- "$python" -BSE "$PWD/node.py" </dev/null
+	grep -q '"forward"' run/trace
+	assert_equal "$(jq -r 'select(.fault.type == "isolate").fault.node' run/trace | uniq | wc -l)" 3
+}
+
+@test "1000 messages per node end the period before the first fault" {
+	netfault --virtual --seed 4 --nemesis isolate --every 1h --fault-chain 1 --until 2s --delay 1ms --trace trace -n 2 \
+		-- sh -c 'seq 1001 | sed "s/.*/{\"src\":\"$0\",\"dest\":\"n1\",\"body\":{\"type\":\"x\"}}/"; cat >/dev/null' '{id}' \
+		</dev/null
+	grep -q '"type":"isolate"' trace
+}
+
+@test "a correct store passes a chain that ends at once, or that no rest follows" {
+	run -0 cluster --seed 1 --workload lin-kv --nemesis all --fault-chain 3 --calm 0s --keep /dev/null
+	run -0 cluster --seeds 1-15 --workload lin-kv:rest=0s --nemesis all
 }
 
 @test "a chain uses only the kinds of --nemesis" {
@@ -107,9 +129,14 @@ chosen() {
 	assert_output --regexp -- ' --delay 3ms .*--fault-chain 3 .*lin-kv:clients=10,rate=7 '
 }
 
-@test "--seeds adds no chain to every 16th seed, or to a run with limits, --until or --fault-chain 0" {
+@test "--seeds adds no chain to every 16th seed, or to a run with limits or its own timing" {
+	echo '{"at":"500ms","type":"isolate","node":"n0"}' >plan
+	echo "echo --until=3s" >until
+	echo "cat plan" >faults
+	chmod +x until faults
 	for words in "16 lin-kv:time=1s" "1 lin-kv:time=1s,median=1s" "1 lin-kv:time=1s --until 3s" \
-		"1 lin-kv:time=1s --fault-chain 0"; do
+		"1 lin-kv:time=1s --fault-chain 0" "1 lin-kv:ops=10" "1 lin-kv:time=1s --calm 1s" "1 lin-kv:time=1s --plan plan" \
+		"1 lin-kv:time=1s --draw ./until" "1 lin-kv:time=1s --draw ./faults"; do
 		# shellcheck disable=SC2086
 		run chosen $words
 		assert_output --partial -- --nemesis

@@ -3,6 +3,7 @@
 #include "lib/netfault/net.h"
 
 static const uint64_t tell_ns = 20000000000;    /* for all nodes to accept the setup */
+static const uint64_t chained_retry_ns = 20000000000;   /* a chain may leave the nodes no time without faults */
 
 static bool is_loading(const struct maelstrom *m)
 {
@@ -69,7 +70,7 @@ static bool ends_with_chain(const struct maelstrom *m)
 static uint64_t load_ends_ns(const struct maelstrom *m)
 {
 	if (m->phase == PHASE_RETRY)
-		return m->since_ns + m->options.rest_ns;
+		return m->since_ns + later(m->options.rest_ns, m->options.chained ? chained_retry_ns : 0);
 	if (ends_with_chain(m))
 		return m->recovered ? m->now_ns : NEVER;
 	return m->since_ns + m->options.time_ns;
@@ -81,7 +82,7 @@ static bool all_kinds_served(const struct maelstrom *m)
 
 	while (k->f && k->served)
 		k++;
-	return !k->f;
+	return !k->f && m->count.ops;
 }
 
 /* Faults, or a slow start, can keep a correct program from serving anything. The retry phase prevents that verdict. */

@@ -62,6 +62,7 @@ struct step {
 struct node {
 	uint64_t sent[TYPES_MAX];       /* while the chain learns the hub's type */
 	size_t last_type;
+	uint64_t forwards_ns;           /* until then, the node may be forwarding a client's request */
 	uint64_t silent_until;          /* the number of the step that ends its silence */
 };
 
@@ -70,7 +71,7 @@ struct chain {
 	struct fault_stream stream;
 	uint64_t drawn, length;
 	struct node *node;
-	struct { uint64_t hash; bool of_clients; } type[TYPES_MAX];
+	struct { uint64_t hash; bool of_clients, routine; } type[TYPES_MAX];
 	size_t types, hub_type;         /* hub_type: 0 while it is unknown */
 	uint64_t hub_sent;              /* the highest count in any node's `sent` */
 	size_t hub, reactor;            /* reactor: the node that reacted last */
@@ -81,7 +82,7 @@ struct chain {
 	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
 	uint64_t began_ns, due_ns, messages_left;
 	size_t first_hub;               /* of the current step */
-	bool taken_over, reacted;       /* in the current step */
+	bool taken_over, reacted, served;       /* in the current step; served: a client's request has succeeded */
 	bool learning, recovering;      /* the current step is the first one without faults; it follows a chain */
 	struct { uint64_t id, until; } force[SPAN_MAX];         /* indexed by the step in which the fault started */
 };
@@ -104,6 +105,7 @@ struct chain *chain_new(const struct fault_options *o, uint64_t length)
 	c->left.replies = 3 + roll(c, RECOVERY_REPLIES);
 	/* Some chains hit the nodes while they form the cluster. */
 	c->learning = c->style == CHASE || (c->style == MIXED && roll(c, 4));
+	c->messages_left = STORM_MESSAGES * o->node_count;
 	c->due_ns = c->learning ? o->every_ns : 0;
 	return c;
 }
@@ -182,7 +184,10 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 	}
 	if (c->taken_over)
 		count_down(c, &c->left.after_takeover, now_ns);
-	if (type != n->last_type && from != c->first_hub)
+	c->type[type].routine |= c->learning && c->served;
+	if (now_ns < n->forwards_ns)
+		return;
+	if (type != n->last_type && from != c->first_hub && !c->type[type].routine)
 		see_reaction(c, now_ns, from);
 	n->last_type = type;
 }
@@ -196,12 +201,15 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 	if ((from >= 0 && is_silent(c, (size_t)from)) || router_parse(&line, text, len))
 		return;
 	type = type_of(c, line.type);
+	if (from < 0 && to >= 0)
+		c->node[to].forwards_ns = now_ns + MS;
 	/* A request or reply that a node forwards shows nothing about its role. */
 	c->type[type].of_clients |= from < 0 || to < 0;
 	if (!c->type[type].of_clients)
 		see_message(c, now_ns, (size_t)from, type);
 	if (from < 0 || to >= 0 || line.in_reply_to.kind == WIRE_ABSENT || wire_text_is(line.type, "error"))
 		return;
+	c->served = true;
 	if (!c->hub_type)
 		c->hub = (size_t)from;
 	/* Until a takeover, replies can only stem from before the hub was silenced. */
@@ -353,7 +361,7 @@ bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with
 	c->due_ns = now_ns + c->options.every_ns;
 	c->messages_left = STORM_MESSAGES * c->options.node_count;
 	c->first_hub = c->hub;
-	c->taken_over = c->reacted = false;
+	c->taken_over = c->reacted = c->served = false;
 	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };
 	faulty = end_faults(c, apply, with);
 	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !roll(c, 4);

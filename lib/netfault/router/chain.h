@@ -7,7 +7,8 @@
  *     hub       Before the first fault, one node sends one type of message more often than any other node sends any
  *               type. The hub is the node that last sent that type, except for nodes that a fault has cut off.
  *     takeover  Another node becomes the hub.
- *     reaction  A node other than the hub switches to another type of message.
+ *     reaction  A node other than the hub switches to another type of message. Routine types, which flowed while
+ *               clients were served before the first fault, do not count. Nor do forwarded requests.
  *
  * Time is divided into steps. A step starts at most one fault, usually at the hub. It ends after some successful
  * replies to clients, some messages after a takeover, or after some reactions. Its time limit follows from how long the

@@ -53,13 +53,20 @@ static void set_default(struct recipe *r, const char *setting, const char *value
 		recipe_set(r, "workload", setting, value);
 }
 
-/* --until, and limits such as availability=99%, suit only the load and the faults that the user had in mind. */
-static bool may_chain(const struct seeds_options *o, const struct recipe *r)
+/* A chain sets the length of the run. It could end before a time that the user gave, or last beyond it. */
+static bool has_timing(const struct recipe *r)
+{
+	return r->plan.len || recipe_find(r, "plan") || recipe_find(r, "until") || recipe_find(r, "calm") ||
+	       recipe_find(r, "fault-chain");
+}
+
+/* Limits such as availability=99% suit only the user's faults. And a chain could block all requests of ops=N. */
+static bool may_chain(const struct seeds_options *o, const struct recipe *r, const struct recipe *drawn)
 {
 	static const struct maelstrom_limits none;
 
-	return o->workload && !memcmp(&o->workload->limits, &none, sizeof(none)) && !recipe_find(r, "fault-chain") &&
-	       !recipe_find(r, "until") && r->seed % UNCHAINED_EVERY;
+	return o->workload && !memcmp(&o->workload->limits, &none, sizeof(none)) && !o->workload->ops &&
+	       !has_timing(r) && !has_timing(drawn) && !recipe_find(drawn, "workload") && r->seed % UNCHAINED_EVERY;
 }
 
 static void draw_chain(struct die *d, struct recipe *r)
@@ -78,12 +85,11 @@ static void draw_chain(struct die *d, struct recipe *r)
 		recipe_add(r, "delay", delay[roll(d, 4)]);
 }
 
-static void draw_nemesis(const struct seeds_options *o, uint64_t seed, struct recipe *r)
+static void draw_nemesis(const struct seeds_options *o, bool chains, struct recipe *r)
 {
-	struct die d = { fault_stream(seed, "seeds", "", 0, "", 0), 0 };
+	struct die d = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
 	struct buf kinds = { 0 };
-	bool chains = may_chain(o, r);
 
 	if (!o->nemesis)
 		return;
@@ -129,6 +135,7 @@ static void draw_by_command(const struct seeds_options *o, const char *seed, str
 
 void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
 {
+	struct recipe drawn = { .argv = NULL };
 	char number[32];
 
 	*r = (struct recipe){ .seed = seed, .argv = o->argv };
@@ -141,7 +148,10 @@ void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
 		recipe_add(r, "keep", "/dev/null");
 	else if (!recipe_find(r, "scratch") && !recipe_find(r, "judge"))
 		recipe_add(r, "scratch", NULL);
-	draw_nemesis(o, seed, r);
 	if (o->draw)
-		draw_by_command(o, number, r);
+		draw_by_command(o, number, &drawn);
+	draw_nemesis(o, may_chain(o, r, &drawn), r);
+	buf_add(&r->words, drawn.words.at, drawn.words.len);
+	buf_release(&drawn.words);
+	r->plan = drawn.plan;
 }
