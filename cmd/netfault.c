@@ -265,6 +265,7 @@ static enum exit_status run_seeds(struct setup *s)
 		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
 	o->argv = s->net.options.argv;
 	o->workload = s->net.workload.workload ? &s->net.workload : NULL;
+	o->nodes = s->net.options.nodes;
 	o->nemesis = s->net.options.fault.nemesis;
 	o->every_ns = s->net.options.fault.every_ns;
 	return seeds_run(o);

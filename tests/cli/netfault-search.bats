@@ -88,7 +88,21 @@ requests() {
 	assert_equal "$(jq -r 'select(.fault.type == "isolate").fault.node' run/trace | uniq | wc -l)" 3
 }
 
+@test "with slow, a chain delivers a leader's messages after those of its successor" {
+	run -0 cluster --seed 3 --workload lin-kv:clients=10 --nemesis isolate,slow --fault-chain 3 --delay 1ms --keep run
+	# Prints the link of each append_entries that arrives after one of a later term.
+	# shellcheck disable=SC2016
+	run -0 jq -nr 'foreach inputs as $e ({}; "\($e.src) \($e.dest) \($e.seq)" as $id | .late = null |
+		if $e.message.body.type == "append_entries" then .sent[$id] = $e.message.body.term
+		elif $e.event != "deliver" or .sent[$id] == null then .
+		elif .sent[$id] < .seen[$e.dest] then .late = "\($e.src)>\($e.dest)" else .seen[$e.dest] = .sent[$id] end;
+		.late // empty)' run/trace
+	assert_line "n1>n2"
+	assert_equal "$(jq -r '.fault.link // empty' run/trace | xargs)" "n1<>* n0<>*"
+}
+
 @test "1000 messages per node end the period before the first fault" {
+	# shellcheck disable=SC2016
 	netfault --virtual --seed 4 --nemesis isolate --every 1h --fault-chain 1 --until 2s --delay 1ms --trace trace -n 2 \
 		-- sh -c 'seq 1001 | sed "s/.*/{\"src\":\"$0\",\"dest\":\"n1\",\"body\":{\"type\":\"x\"}}/"; cat >/dev/null' '{id}' \
 		</dev/null
@@ -126,7 +140,10 @@ chosen() {
 
 @test "--seeds adds a chain to a workload, and keeps the user's settings" {
 	run chosen 1 lin-kv:rate=7 --delay 3ms
-	assert_output --regexp -- ' --delay 3ms .*--fault-chain 3 .*lin-kv:clients=10,rate=7 '
+	assert_output --regexp -- ' --delay 3ms .*--fault-chain 3 .*lin-kv:clients=66,rate=7 '
+	run chosen 1 kafka
+	assert_output --partial -- --fault-chain
+	refute_output --partial clients=
 }
 
 @test "--seeds adds no chain to every 16th seed, or to a run with limits or its own timing" {

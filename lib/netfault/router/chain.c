@@ -17,16 +17,16 @@ enum {
 	MS = 1000000,
 };
 
-enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, MOVES };
+enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, HOLD, MOVES };
 
 /* Sets of moves, as bits. A silenced node cannot serve as the hub. */
 enum {
 	CUTS = 1 << CUT | 1 << MUTE | 1 << DEAFEN | 1 << BRIDGE,
-	SILENCING = 1 << CUT | 1 << MUTE | 1 << PAUSE | 1 << CRASH,
+	SILENCING = 1 << CUT | 1 << MUTE | 1 << PAUSE | 1 << CRASH | 1 << HOLD,
 	ANY = (1 << MOVES) - 1,
 };
 
-/* --nemesis must list one of a move's kinds. */
+/* --nemesis must list one of a move's kinds. HOLD is never drawn by weight. */
 static const struct { unsigned kinds, weight; } moves[MOVES] = {
 	[CUT] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE, 16 },
 	[MUTE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 2 },
@@ -241,6 +241,9 @@ static struct step draw_step(struct chain *c, bool faulty)
 
 	if (c->style == CHASE) {
 		s.move = c->faults ? c->last.move : draw_move(c, SILENCING);
+		/* The hub's messages arrive after its successor's, also if it notices that it is cut off. */
+		if (c->faults == 1 && c->reaction_ns && c->options.nemesis & FAULT_NEMESIS_SLOW && end == 0)
+			s.move = HOLD;
 	} else if (c->style == SPLIT && c->faults < 2) {
 		s.move = draw_move(c, 1U << (c->faults ? PAUSE : BRIDGE));
 		s.reactions = c->options.node_count - 1;
@@ -307,6 +310,7 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);
 	} else {
 		buf_puts(b, "<>*");
+		some_ns += move == HOLD ? scale_ms * MS : 0;
 		o->kind = FAULT_ORDER_LINK;
 		o->settings = move == LOSS ? (struct fault_settings){ FAULT_SET_LOSS, .loss.p = 0.5 }
 					   : (struct fault_settings){ FAULT_SET_DELAY, .delay.a_ns = some_ns };

@@ -20,6 +20,7 @@
 enum {
 	ALL_OF = 4,
 	UNCHAINED_EVERY = 16,           /* a multiple of this has faults at random times, and the full load */
+	IN_FLIGHT = 200,                /* the requests of one default timeout at a chain's highest rate */
 	CHAIN_MIN = 3, CHAIN_MAX = 16,
 	SEEDS_PER_FAULT = 200,          /* the longest chain grows by one fault in this many seeds */
 };
@@ -69,17 +70,19 @@ static bool may_chain(const struct seeds_options *o, const struct recipe *r, con
 	       !has_timing(r) && !has_timing(drawn) && !recipe_find(drawn, "workload") && r->seed % UNCHAINED_EVERY;
 }
 
-static void draw_chain(struct die *d, struct recipe *r)
+static void draw_chain(const struct seeds_options *o, struct die *d, struct recipe *r)
 {
 	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
 	uint64_t growth = least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN);
-	char length[32];
+	char number[32];
 
-	snprintf(length, sizeof(length), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
-	recipe_add(r, "fault-chain", length);
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
+	recipe_add(r, "fault-chain", number);
 	set_default(r, "rate", rate[roll(d, 4)]);
-	/* A node that is cut off holds its requests. It must still get more. */
-	set_default(r, "clients", "10");
+	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->nodes, 1)));
+	if (strcmp(maelstrom_workload_name(o->workload->workload), "kafka") != 0)
+		set_default(r, "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
 	if (!recipe_find(r, "delay"))
 		recipe_add(r, "delay", delay[roll(d, 4)]);
@@ -101,7 +104,7 @@ static void draw_nemesis(const struct seeds_options *o, bool chains, struct reci
 	duration_write(every, chains ? o->every_ns : (o->every_ns / 4) << roll(&d, 4));
 	recipe_add(r, "every", every);
 	if (chains)
-		draw_chain(&d, r);
+		draw_chain(o, &d, r);
 }
 
 /* --- The command of --draw --- */

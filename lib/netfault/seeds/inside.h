@@ -80,7 +80,7 @@ void pool_open(struct pool *, unsigned jobs);
 void pool_close(struct pool *);
 /* Builds the recipe of run i. The same `what` and i must give the same recipe. */
 typedef void pool_make(void *what, uint64_t i, struct recipe *);
-/* True if the verdict of run i is a match. */
+/* True if the verdict of run i is a match. NULL matches every run. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
  * Returns the lowest matching run and its verdict, or `count` if none matches. A match cancels only the later runs, so

@@ -225,7 +225,7 @@ static void take(struct search *s, struct job *j)
 	bury(j, &v);
 	s->done++;
 	s->pool->runs++;
-	if (number > s->found || !s->is(s->what, number, &v)) {
+	if (number > s->found || (s->is && !s->is(s->what, number, &v))) {
 		verdict_release(&v);
 		return;
 	}

@@ -41,14 +41,6 @@ static void make(void *what, uint64_t i, struct recipe *r)
 	recipe_copy(r, what);
 }
 
-static bool ended(void *what, uint64_t i, const struct verdict *v)
-{
-	(void)what;
-	(void)i;
-	(void)v;
-	return true;
-}
-
 /* --- Parts of the report --- */
 
 static void print_size(size_t faults, uint64_t requests, uint64_t until_ns)
@@ -126,7 +118,7 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 		kept.plan.len = 0;
 	}
 	recipe_add(&kept, "keep", directory);
-	(void)pool_first(p, 1, make, ended, &kept, &v);
+	(void)pool_first(p, 1, make, NULL, &kept, &v);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
 	if (v.status)
 		verdict_reason(&v, &page.verdict);

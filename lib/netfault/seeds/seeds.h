@@ -36,6 +36,7 @@ struct seeds_options {
 	const struct seeds_word *given; /* all options but --seed, --nemesis and --every; ends with a NULL name */
 	char *const *argv;              /* the words after `--`, or NULL */
 	const struct maelstrom_options *workload;       /* or NULL */
+	size_t nodes;
 	unsigned nemesis;               /* FAULT_NEMESIS bits; each seed chooses a subset */
 	uint64_t every_ns;              /* --every; each seed scales it */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */

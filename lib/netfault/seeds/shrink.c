@@ -3,8 +3,8 @@
  *
  * The faults in the run's trace become a plan, which replaces --nemesis. The run is first cut at the time of its
  * failure. Delta debugging (Zeller, Hildebrandt: "Simplifying and Isolating Failure-Inducing Input", 2002) then removes
- * the faults that are not needed: first all, then halves, quarters, and single ones. Clients follow, and then a
- * workload's requests, again by delta debugging. Bisection serves where the time is unknown, and for the requests of
+ * the faults that are not needed: first all, then halves, quarters, and single ones. A workload's requests follow,
+ * again by delta debugging, and then the clients. Bisection serves where the time is unknown, and for the requests of
  * client processes, of which only the last ones can be removed.
  *
  * A judge or client may fail only because a run is too short. So a shorter run counts only if an equally short control
@@ -358,19 +358,19 @@ static void reduce(struct shrinker *s)
 		find_control(s);
 	shorten(s, true);
 	drop_items(s, false);
+	if (select_requests(s)) {
+		/* Fewer requests change the nodes' timing, so a fault that was needed may now be removed. */
+		while (drop_items(s, true)) {
+			shorten(s, false);
+			if (!drop_items(s, false))
+				break;
+		}
+		s->requests = items_left(&s->items, ITEM_REQUEST);
+	}
+	/* Clients come last. When all are busy, requests wait or move to other nodes, and so depend on each other. */
 	drop_clients(s);
 	if (!s->workload)
 		s->requests = find_least(s, "requests", s->requests, 1, false);
-	if (!select_requests(s))
-		return;
-	/* Fewer requests change the nodes' timing, so a fault or a client that was needed may now be removed. */
-	while (drop_items(s, true)) {
-		shorten(s, false);
-		drop_clients(s);
-		if (!drop_items(s, false))
-			break;
-	}
-	s->requests = items_left(&s->items, ITEM_REQUEST);
 }
 
 void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v,
