@@ -75,9 +75,9 @@ node"
 # Here and below, --queue=64M is the default: it stands for real time.
 @test "a workload that is interrupted has figures and a folder all the same" {
 	for time in --virtual --queue=64M; do
-		netfault "$time" --workload broadcast:time=1h --keep "x$time" -n 2 -- perl -e 'warn "up\n";'"$tells" >out 2>err &
+		netfault "$time" --workload broadcast:time=1h --keep "x$time" -n 2 -- perl -e "$tells" >out 2>err &
 		pids+=($!)
-		eventually [ -s "x$time/log" ]
+		eventually [ -s "x$time/history" ]
 		kill -TERM $!
 		wait $! || status=$?
 		assert_equal "$status" 143

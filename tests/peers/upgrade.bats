@@ -101,9 +101,9 @@ refuses() {
 	assert_output --regexp "'add' needs node 'n[13]' upgraded"
 }
 
-# leads NODE: it does from here on.
+# leads NODE: makes it the leader. A transfer expires after an election timeout, which a busy machine can exceed.
 leads() {
-	ask transfer "$1"
+	eventually ask transfer "$1"
 	eventually is "$1" '.role == "leader"'
 }
 
