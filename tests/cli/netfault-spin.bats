@@ -121,7 +121,7 @@ waker() {
 # ---- verdicts ----
 
 @test "a node that never stops computing fails the run, which writes its directory and leaves no process" {
-	for how in start handler prints thread; do
+	for how in start handler prints sends thread; do
 		FAULTLINE_COMPUTE_MS=500 run -1 --separate-stderr netfault --virtual --seed 1 --keep "$how" \
 			--workload echo:time=2s,rate=5 -n 1 -- "$python" "$node" "$how" </dev/null
 		assert_regex "$stderr" "netfault: node 'n0' never stops computing at virtual time [0-9]+m?s"

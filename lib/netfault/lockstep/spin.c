@@ -65,13 +65,14 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	/* More than a slice passes only if simtime skips time for a thread that computes. */
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
+	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, "in_reply_to", strlen("in_reply_to"));
 
 	if (wait_ns) {
 		p->l->longest_ms = later(p->l->longest_ms, s->used_ms);
 		*s = (struct spin){ .polled_ns = s->polled_ns };
 	}
-	s->excused_ns += ran_ns + (s->asked && p->turn_end ? REPLY_MS * MS : 0);
-	s->asked = got_line || (s->asked && !p->turn_end);
+	s->excused_ns += (p->turn_end ? 0 : ran_ns) + (s->asked && replied ? REPLY_MS * MS : 0);
+	s->asked = got_line || (s->asked && !replied);
 	s->polled_ns = wait_ns > REST_NS && !p->polls ? 0 : s->polled_ns + (p->talk >= 0 ? ran_ns + wait_ns : WAKE_NS);
 	s->polled_ns -= got_line ? least(s->polled_ns, REST_NS) : 0;
 	if (s->polled_ns > most_ns && p->l->options->look_ns < REST_NS / 2 && !p->l->hinted)
