@@ -14,6 +14,7 @@ tells='
 		my ($id) = /"msg_id":(\d+)/;
 		($me) = /"node_id":"(\w+)"/ and @others = grep { $_ ne $me } /"(n\d)"[],]/g if $type eq "init";
 		die "too much\n" if $ENV{MOST} && keys %seen > $ENV{MOST} && $me eq "n1";
+		warn "busy\n" if $type eq "broadcast" && delete $ENV{BUSY};
 		$seen{$1} = 1 if /"message":(\d+)/;
 		if ($type eq "broadcast") { say_to($_, qq("type":"tell","message":$1)) for @others }
 		my $messages = join ",", keys %seen;
@@ -75,9 +76,9 @@ node"
 # Here and below, --queue=64M is the default: it stands for real time.
 @test "a workload that is interrupted has figures and a folder all the same" {
 	for time in --virtual --queue=64M; do
-		netfault "$time" --workload broadcast:time=1h --keep "x$time" -n 2 -- perl -e "$tells" >out 2>err &
+		BUSY=1 netfault "$time" --workload broadcast:time=1h --keep "x$time" -n 2 -- perl -e "$tells" >out 2>err &
 		pids+=($!)
-		eventually [ -s "x$time/history" ]
+		eventually [ -s "x$time/log" ]
 		kill -TERM $!
 		wait $! || status=$?
 		assert_equal "$status" 143
