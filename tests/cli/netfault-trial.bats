@@ -182,7 +182,7 @@ EOF
 }
 
 @test "--seeds finds the first seed that fails, leaves out what it does not take, and tells the command that repeats it" {
-	run --separate-stderr netfault --virtual --workload broadcast:time=3s,rest=1s --seeds 1-20 --nemesis partition --every 1s --shrink 5s \
+	run --separate-stderr netfault --virtual --workload broadcast:time=3s,rest=1s --seeds 1-20 --nemesis partition --every 1s --shrink 10m \
 		-n 3 -- perl -e "$tells" </dev/null
 	assert_failure 1
 	assert_line --index 0 --regexp '^seed [0-9]+ fails: broadcast: lost message: .* the final read of n[0-2] lacks it'

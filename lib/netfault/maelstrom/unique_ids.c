@@ -26,7 +26,7 @@ static const char *ask(struct maelstrom *m, const struct op *op, struct buf *bod
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
 	struct wire_value id = maelstrom_result(op, line, "id");
-	uint64_t nodes = m->options.nodes, first;
+	uint64_t nodes = m->options.nodes, origin = op->line * nodes + op->node, first;
 	struct buf text = { 0 };
 	json_t **ids = m->self;
 
@@ -41,7 +41,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 				"%s returned %.*s, which %s had already returned", node_of(m, op), SHOWN(id.json),
 				m->options.node[first % nodes]);
 	else
-		json_object_set_new(*ids, text.at, json_integer((json_int_t)(op->line * nodes + op->node)));
+		json_object_set_new(*ids, text.at, json_integer((json_int_t)origin));
 	buf_release(&text);
 	buf_printf(answered, "\"value\":%.*s", WHOLE(id.json));
 	return NULL;
