@@ -66,7 +66,7 @@ char *failure_error(const char *name)
 	return (*e)->error;
 }
 
-void failure_warn_exit(enum failure_source source, const char *label, int status, const char *suffix)
+void failure_warn_exit(enum failure_source source, const char *name, const char *label, int status, const char *suffix)
 {
 	bool first = recorded.source <= FAILURE_WARNING;
 
@@ -74,8 +74,10 @@ void failure_warn_exit(enum failure_source source, const char *label, int status
 		failure_warn(source, label, "%s ended with status %d%s", label, WEXITSTATUS(status), suffix);
 	else
 		failure_warn(source, label, "%s was killed by signal %d%s", label, WTERMSIG(status), suffix);
-	if (first && source != FAILURE_WARNING && sscanf(label, "%*s '%79[^']", recorded.dead) == 1)
-		memcpy(recorded.error, failure_error(recorded.dead), sizeof(recorded.error));
+	if (first && source != FAILURE_WARNING && name) {
+		snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
+		memcpy(recorded.error, failure_error(name), sizeof(recorded.error));
+	}
 }
 
 struct failure *failure_record(void)

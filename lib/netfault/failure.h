@@ -45,8 +45,8 @@ void failure_warn(enum failure_source, const char *subject, const char *fmt, ...
 
 /* Returns the buffer, of FAILURE_ERROR_BYTES, for the error that this process printed before it last ended. */
 char *failure_error(const char *name);
-/* Like failure_warn, for a label such as "node 'n1'" and a status of waitpid.  `suffix` is appended to the message. */
-void failure_warn_exit(enum failure_source, const char *label, int status, const char *suffix);
+/* Like failure_warn, for a status of waitpid. `name` is a node, a client or NULL. `suffix` follows the message. */
+void failure_warn_exit(enum failure_source, const char *name, const char *label, int status, const char *suffix);
 
 /* Returns the record, for additions. */
 struct failure *failure_record(void);

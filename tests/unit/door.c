@@ -241,16 +241,16 @@ static void what_nodes_say_to_each_other_is_known_here(void **state)
 
 	(void)state;
 	for (unsigned i = 0; (type = raft_type(i)); i++)
-		if (access_type(router_text(type)) != ACCESS_BETWEEN)
+		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
 			fail_msg("lib/netfault/router/access.c does not know '%s' of Raft", type);
 	for (unsigned i = 0; (type = paxos_type(i)); i++)
-		if (access_type(router_text(type)) != ACCESS_BETWEEN)
+		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
 			fail_msg("lib/netfault/router/access.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
-		assert_int_equal(access_type(router_text(others[i])), ACCESS_BETWEEN);
+		assert_int_equal(access_type(wire_text_of(others[i])), ACCESS_BETWEEN);
 	/* `expire` too: it is an entry, no message, and a program of somebody else may have such a request. */
 	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++)
-		assert_int_equal(access_type(router_text(requests[i])), ACCESS_REQUEST);
+		assert_int_equal(access_type(wire_text_of(requests[i])), ACCESS_REQUEST);
 }
 
 /* --- Lines at random --- */
@@ -326,7 +326,7 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 			passed++;
 			assert_string_equal(last_of(tree, "src", &src), "c1");
 			last_of(tree, "body", &body);
-			if (access_type(router_text(last_of(body, "type", &type))) > ACCESS_STATUS)
+			if (access_type(wire_text_of(last_of(body, "type", &type))) > ACCESS_STATUS)
 				fail_msg("%s", b.at);
 			last_of(body, "in_reply_to", &reply);
 			assert_null(reply);

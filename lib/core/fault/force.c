@@ -44,8 +44,14 @@ static void drop(struct fault_net *net, struct fault_force *f)
 		net->cut_forces--;
 		net->stale_cut = true;
 	}
-	*(f->before ? &f->before->after : &net->forces.first) = f->after;
-	*(f->after ? &f->after->before : &net->forces.last) = f->before;
+	if (f->before)
+		f->before->after = f->after;
+	else
+		net->forces.first = f->after;
+	if (f->after)
+		f->after->before = f->before;
+	else
+		net->forces.last = f->before;
 	net->forces.count--;
 	fault_order_release(&f->order);
 	free(f);
@@ -168,7 +174,10 @@ struct fault_force *fault_force_new(struct fault_net *net, const struct fault_or
 	f->order.id = id;
 	f->due.at_ns = FAULT_NEVER;
 	f->before = net->forces.last;
-	*(f->before ? &f->before->after : &net->forces.first) = f;
+	if (f->before)
+		f->before->after = f;
+	else
+		net->forces.first = f;
 	net->forces.last = f;
 	net->forces.count++;
 	return f;

@@ -66,7 +66,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	status = run_there(directory, o->judge, "judge");
 	if (!status || signals_came())
 		return EXIT_DONE;
-	failure_warn_exit(FAILURE_JUDGE, "the judge", status, "");
+	failure_warn_exit(FAILURE_JUDGE, NULL, "the judge", status, "");
 	return EXIT_NO;
 }
 

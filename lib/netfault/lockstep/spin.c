@@ -65,6 +65,7 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	/* More than a slice passes only if simtime skips time for a thread that computes. */
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
+	/* Only a reply excuses CPU time, or a loop that sends forever would never reach the limit. */
 	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, "in_reply_to", strlen("in_reply_to"));
 
 	if (wait_ns) {

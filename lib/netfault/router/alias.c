@@ -53,7 +53,7 @@ static struct wire_text alias_of(uint64_t tag, struct wire_text name)
 
 	snprintf(alias, sizeof(alias), "%.*s~%016jx", name.len <= STEM_BYTES_MAX ? (int)name.len : 0, name.p,
 		 (uintmax_t)names_hash(tag, name.p, name.len));
-	return router_text(alias);
+	return wire_text_of(alias);
 }
 
 /* The client with this tag, if it has an alias for the name. */
@@ -144,7 +144,7 @@ const char *router_unalias(const struct router_end *to, const char *line, size_t
 	if (wire_parse(&parsed, line, *len) || parsed.dest.len < TAG_BYTES)
 		return line;
 	name = (struct wire_text){ parsed.dest.p, parsed.dest.len - TAG_BYTES };
-	name = name.len ? name : router_text(to->long_name);
+	name = name.len ? name : wire_text_of(to->long_name);
 	if (!wire_text_is(parsed.dest, alias_of(to->tag, name).p))
 		return line;
 	router_readdress(b, parsed.src, name, parsed.body);

@@ -86,7 +86,7 @@ const char *router_for_any(struct router *r, const char *line, size_t *len, stru
 		buf_putc(b, '*');
 		buf_add(b, rest, (size_t)(end + 1 - rest));
 	} else if (!wire_parse(&parsed, line, *len)) {  /* dest had an escape */
-		router_readdress(b, parsed.src, router_text("*"), parsed.body);
+		router_readdress(b, parsed.src, wire_text_of("*"), parsed.body);
 	}
 	*len = b->len - 1;
 	return b->at;

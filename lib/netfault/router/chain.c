@@ -310,6 +310,7 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);
 	} else {
 		buf_puts(b, "<>*");
+		/* Held messages must take longer than the nodes need to react. */
 		some_ns += move == HOLD ? scale_ms * MS : 0;
 		o->kind = FAULT_ORDER_LINK;
 		o->settings = move == LOSS ? (struct fault_settings){ FAULT_SET_LOSS, .loss.p = 0.5 }

@@ -34,7 +34,7 @@ struct router_asker {
 static void say(struct router_end *to, const char *src, struct wire_text dest)
 {
 	struct router *r = to->router;
-	struct traffic_link *link = router_trace(r, router_text(src), dest, r->line.at, r->line.len - 1);
+	struct traffic_link *link = router_trace(r, wire_text_of(src), dest, r->line.at, r->line.len - 1);
 
 	(void)router_put(r, link, to, NULL, r->line.at, r->line.len - 1);
 }
@@ -49,7 +49,7 @@ void router_started(struct router_end *e)
 	if (r->faults.trace)
 		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
 	net_message_init(&r->line, router_init_from(r), e, !r->options->maelstrom && e->begun && (r->nodes > r->here || r->options->peers));
-	say(e, router_init_from(r), router_text(e->name));
+	say(e, router_init_from(r), wire_text_of(e->name));
 	if (r->options->maelstrom)
 		router_await_init(e);
 }
@@ -82,7 +82,7 @@ void router_log_exit(struct router_end *e, int status, bool fails, bool restarts
 		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)e->restart_ms);
 	}
 	if (!e->router->quiet)
-		failure_warn_exit(source, e->label, status, again);
+		failure_warn_exit(source, e->name, e->label, status, again);
 }
 
 bool router_obeyed(int status)
@@ -108,7 +108,7 @@ void router_down(struct router_end *gone, bool everywhere)
 		if (!e->up || e == gone || e->in != gone->in || (e->kind == ROUTER_PEER && !everywhere))
 			continue;
 		net_message_peer_down(&r->line, e->name, gone->name);
-		say(e, "net", router_text(e->name));
+		say(e, "net", wire_text_of(e->name));
 		if (e->hinted_ns == FAULT_NEVER)
 			e->hinted_ns = r->now_ns;
 	}
@@ -282,7 +282,7 @@ void router_waited(struct router *r, struct router_asker *a, int why)
 	if (a->why) {
 		answer_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
 	} else if (msg_id.len) {
-		net_message_ok(&r->line, router_text(a->restart ? "restart" : "crash"), src, msg_id, 0);
+		net_message_ok(&r->line, wire_text_of(a->restart ? "restart" : "crash"), src, msg_id, 0);
 		answer(r, src);
 	}
 	buf_release(&a->src);

@@ -213,7 +213,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 {
 	struct router *r = from->router;
 	/* A node's src is its real name, whatever it writes. Names inside a remote group mean nothing here. */
-	struct wire_text src = from->kind == ROUTER_NODE || from->group ? router_text(from->name) : said;
+	struct wire_text src = from->kind == ROUTER_NODE || from->group ? wire_text_of(from->name) : said;
 	struct traffic_link *link = NULL;
 	const struct wire_text came = { line, len };
 	struct router_end *to;
@@ -230,7 +230,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 		to = router_anyone(from);
 		if (!to)
 			return;
-		dest = router_text(to->name);
+		dest = wire_text_of(to->name);
 	} else {
 		to = names_find(&r->names, dest.p, dest.len);
 		if (!to && router_asks_nobody(from, line, len, dest))
@@ -243,7 +243,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 				router_unserved(r, to->name, line, len);
 			}
 			line = router_for_any(r, line, &len, dest);
-			dest = router_text(router_serving(to)->name);
+			dest = wire_text_of(router_serving(to)->name);
 		}
 	}
 	if (r->unready && to && router_holds(from, to->group ? router_serving(to) : to, came.p, came.len))
@@ -324,7 +324,7 @@ static struct traffic_link *link_on_wire(struct router *r, const char *line, siz
 	if (src.len && dest.len)
 		return link_of(r, src, dest);
 	if (!r->unnamed)
-		r->unnamed = link_of(r, router_text("in"), router_text("out"));
+		r->unnamed = link_of(r, wire_text_of("in"), wire_text_of("out"));
 	return r->unnamed;
 }
 

@@ -338,11 +338,6 @@ static inline bool router_owns(const struct router_end *e, struct wire_text name
 	return e->kind != ROUTER_CLIENT && wire_text_is(name, e->name);
 }
 
-static inline struct wire_text router_text(const char *s)
-{
-	return (struct wire_text){ s, strlen(s) };
-}
-
 /*
  * Returns the value of "type" if that field directly follows dest, as it usually does, else NULL. dest_end is the end
  * of dest, or NULL if dest is not a slice of the line.

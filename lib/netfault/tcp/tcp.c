@@ -91,7 +91,7 @@ static void record(struct net *n, const struct tcp_event *e, const char *bytes)
 	struct trace *trace = traffic_trace(n->router.faults.traffic);
 	char name[2 * WIRE_NAME_BYTES_MAX];
 	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection);
-	struct wire_text client = { name, len }, server = router_text(e->server);
+	struct wire_text client = { name, len }, server = wire_text_of(e->server);
 	struct trace_link link = e->dir == TCP_UP ? (struct trace_link){ client, server } :
 						    (struct trace_link){ server, client };
 	uint64_t at = e->at_ns > n->started_ns ? e->at_ns - n->started_ns : 0;
@@ -356,7 +356,7 @@ const char *tcp_set_proxy(struct router *r, const struct net_tcp *o, enum wire_c
 	*code = why ? WIRE_MALFORMED : WIRE_PRECONDITION;
 	if (why)
 		return REFUSAL(n->tcp, "'%s': %s", o->name, why);
-	if (o->server ? was && router_owns(was, router_text(o->name)) : !find(r, o->name))
+	if (o->server ? was && router_owns(was, wire_text_of(o->name)) : !find(r, o->name))
 		return REFUSAL(n->tcp, o->server ? "the name '%s' is in use" : "there is no proxy '%s'", o->name);
 	if (o->server && r->proxies == NET_TCPS_MAX)
 		return REFUSAL(n->tcp, "there are %d proxies already, which is the limit", NET_TCPS_MAX);
