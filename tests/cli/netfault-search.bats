@@ -146,6 +146,15 @@ chosen() {
 	refute_output --partial clients=
 }
 
+@test "chains are short at the start of every thousand seeds, and grow towards its end" {
+	for seed in 1001 1002 50003 50004; do
+		run chosen $seed lin-kv
+		assert_output --partial -- '--fault-chain 3 '
+	done
+	for seed in 997 998 999; do chosen $seed lin-kv; done >commands
+	grep -E -- '--fault-chain ([4-9]|1[0-2]) ' commands
+}
+
 @test "--seeds adds no chain to every 16th seed, or to a run with limits or its own timing" {
 	echo '{"at":"500ms","type":"isolate","node":"n0"}' >plan
 	echo "echo --until=3s" >until

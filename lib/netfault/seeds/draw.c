@@ -21,8 +21,9 @@ enum {
 	ALL_OF = 4,
 	UNCHAINED_EVERY = 16,           /* a multiple of this has faults at random times, and the full load */
 	IN_FLIGHT = 200,                /* the requests of one default timeout at a chain's highest rate */
-	CHAIN_MIN = 3, CHAIN_MAX = 16,
-	SEEDS_PER_FAULT = 200,          /* the longest chain grows by one fault in this many seeds */
+	CHAIN_MIN = 3,
+	SEEDS_PER_FAULT = 100,          /* the longest chain grows by one fault in this many seeds */
+	GROWTH_CYCLE = 1000,            /* then it is short again, so that a range from 5000 on also starts small */
 };
 
 struct die { struct fault_stream stream; uint64_t n; };
@@ -73,7 +74,7 @@ static bool may_chain(const struct seeds_options *o, const struct recipe *r, con
 static void draw_chain(const struct seeds_options *o, struct die *d, struct recipe *r)
 {
 	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
-	uint64_t growth = least(r->seed / SEEDS_PER_FAULT, CHAIN_MAX - CHAIN_MIN);
+	uint64_t growth = r->seed % GROWTH_CYCLE / SEEDS_PER_FAULT;
 	char number[32];
 
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
