@@ -10,6 +10,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
+#include "lib/format/trace/trace.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/modes.h"
@@ -278,7 +279,7 @@ static enum exit_status run(struct setup *s)
 	net_setup_check(&s->net);
 	if (!s->has_seed)
 		net_setup_seed(&s->net);
-	s->net.workload.chained = net->chain;
+	s->net.workload.chained = net->chain || (net->replayed && trace_replay_chained(net->replayed));
 	s->net.workload.patient = net->lockstep || net->fault.nemesis;
 	if (s->net.workload.workload)
 		return trial_run(net, &s->net.workload);

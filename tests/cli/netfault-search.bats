@@ -114,6 +114,15 @@ requests() {
 	run -0 cluster --seeds 1-15 --workload lin-kv:rest=0s --nemesis all
 }
 
+@test "the replay of a chain ends with the same history, and one without its calm ends after time=" {
+	cluster --seed 5 --workload lin-kv:rate=20 --nemesis all --fault-chain 3 --delay 1ms --keep run
+	cluster --replay run/trace --workload lin-kv:rate=20 --keep again
+	cmp run/history again/history
+	grep -v '"type":"calm"' run/trace >edited
+	cluster --replay edited --workload lin-kv:rate=20 --keep longer
+	assert_equal "$(requests longer | wc -l)" 400
+}
+
 @test "a chain uses only the kinds of --nemesis" {
 	cluster --seed 2 --workload lin-kv:time=5s --nemesis pause,slow --every 200ms --fault-chain 5 --keep run
 	assert_equal "$(jq -r '.fault.type // empty' run/trace | grep -vx 'heal\|resume\|calm' | sort -u | xargs)" "link pause"

@@ -29,6 +29,7 @@ struct why {
 struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
+	bool chained;
 	struct trace_index messages;
 	struct why why[WHYS_MAX];
 	size_t whys;
@@ -223,6 +224,19 @@ static bool is_about_message(enum trace_event_kind kind)
 	       kind == TRACE_DROP;
 }
 
+static bool has_chain(const struct trace_event *header)
+{
+	char word[32];
+	bool is_length = false, chained = false;
+
+	for (size_t i = 0; trace_header_string(header, "options", i, word, sizeof(word)); i++) {
+		if (is_length)
+			chained = word[strspn(word, "0")] != '\0';
+		is_length = !strcmp(word, "--fault-chain");
+	}
+	return chained;
+}
+
 static int read_event(struct reading *r)
 {
 	if (!is_about_message(r->ev->kind))
@@ -232,6 +246,7 @@ static int read_event(struct reading *r)
 		r->replay->seed = r->ev->seed;
 		if (!wire_string(&r->ev->version, r->replay->version, VERSION_BYTES_MAX))
 			*r->replay->version = '\0';
+		r->replay->chained = has_chain(r->ev);
 		return 0;
 	case TRACE_SEND:
 		return read_send(r);
@@ -318,6 +333,14 @@ uint64_t trace_replay_seed(const struct trace_replay *replay)
 const char *trace_replay_version(const struct trace_replay *replay)
 {
 	return replay->version;
+}
+
+bool trace_replay_chained(const struct trace_replay *replay)
+{
+	for (size_t i = 0; i < replay->orders; i++)
+		if (replay->order[i].kind == FAULT_ORDER_CALM)
+			return replay->chained;
+	return false;
 }
 
 const struct fault_order *trace_replay_orders(const struct trace_replay *replay, size_t *count)
