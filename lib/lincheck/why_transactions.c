@@ -142,13 +142,15 @@ const char *why_proved(const struct history *h, const struct judge_contradiction
 }
 
 /* A common name (Berenson et al., 1995; Adya, 1999) needs the proved anomaly, and some need a shape of the cycle. */
-const char *why_anomaly(const struct history *h, const struct judge_contradiction *c)
+static const char *common_name(const char *name, const struct judge_contradiction *c)
 {
 	static const char *const common[][2] = {
 		{ "G0", "dirty write" }, { "G0-realtime", "lost or reordered write" }, { "G1a", "aborted read" },
 		{ "G1b", "intermediate read" }, { "G1c", "circular information flow" },
+		{ "garbage-read", "garbage read" }, { "future-read", WHY_FUTURE_READ },
+		{ "internal", "internal inconsistency" }, { "duplicate-elements", "duplicate element" },
+		{ "incompatible-order", "incompatible order" },
 	};
-	const char *name = why_proved(h, c);
 	uint32_t n[SERIAL_NO_ORDER + 1] = { 0 };
 	bool same_key = true;
 
@@ -170,6 +172,13 @@ const char *why_anomaly(const struct history *h, const struct judge_contradictio
 	return !same_key ? "read skew" : c->steps == 2 ? "non-repeatable read" : NULL;
 }
 
+const char *why_anomaly(const struct history *h, const struct judge_contradiction *c)
+{
+	const char *proved = why_proved(h, c), *common = common_name(proved, c);
+
+	return common ? common : strcmp(proved, "no-order") ? proved : NULL;
+}
+
 /* --- The whole --- */
 
 static void put_lines(struct buf *out, const struct history *h, const struct judge_contradiction *c)
@@ -184,11 +193,12 @@ static void put_lines(struct buf *out, const struct history *h, const struct jud
 		buf_printf(out, " and %ju more", (uintmax_t)(n - WHY_NAMED));
 }
 
+/* Only Adya's names need a gloss: the others are already words. */
 static void put_anomaly(struct buf *out, const struct history *h, const struct judge_contradiction *c)
 {
-	const char *name = why_anomaly(h, c);
+	const char *proved = why_proved(h, c), *name = *proved == 'G' ? common_name(proved, c) : NULL;
 
-	buf_printf(out, "(%s%s%s)", why_proved(h, c), name ? ", " : "", name ? name : "");
+	buf_printf(out, "(%s%s%s)", proved, name ? ", " : "", name ? name : "");
 }
 
 /* Returns the line on which the first writer of the value starts, or 0 if there is none. */

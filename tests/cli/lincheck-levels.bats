@@ -291,3 +291,22 @@ named() {
 		run -1 lincheck --level serializable history
 	done
 }
+
+@test "the first line of the verdict names each anomaly that the history proves" {
+	first() {
+		lincheck --level serializable --svg why.svg 2>/dev/null | sed -n 1p
+	}
+	assert_equal "$(whole 1 '[["r","x",7]]' | first)" 'not serializable: garbage read'
+	grep -q '>Not serializable: garbage read<' why.svg
+	assert_equal "$(whole 1 '[["r","x",7],["w","x",7]]' | first)" 'not serializable: future read'
+	assert_equal "$(whole 1 '[["w","x",1],["r","x",null]]' | first)" 'not serializable: internal inconsistency'
+	assert_equal "$({ whole 1 '[["append","x",1]]'; whole 2 '[["r","x",[1,1]]]'; } | first)" \
+		'not serializable: duplicate element'
+	assert_equal "$({ whole 1 '[["append","x",1],["append","x",2]]'; whole 2 '[["r","x",[2,1]]]'; } | first)" \
+		'not serializable: incompatible order'
+	{ whole 1 '[["w","x",1],["w","y",1]]'; whole 2 '[["w","x",2],["w","y",2]]'; } >writers
+	assert_equal "$({ cat writers; whole 3 '[["r","x",1],["r","y",2]]'; } | first)" \
+		'not serializable: G-single-or-worse'
+	assert_equal "$({ txn 1 invoke '[["add","x",1]]'; txn 1 fail '[["add","x",1]]'; whole 2 '[["r","x",1]]'; } | first)" \
+		'not serializable: no valid order exists for this transaction'
+}
