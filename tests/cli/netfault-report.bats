@@ -180,12 +180,14 @@ callouts() {
 		"isolate n0 since 0.016 s, isolate n0 since 0.290 s"
 }
 
-@test "the command in index.html reproduces faults from stdin, from --plan - and from a pipe" {
+@test "the command in index.html reproduces faults from stdin, from --plan -, from a pipe and from a descriptor" {
 	local pause='{"at":"200ms","type":"pause","node":"n0","for":"100ms"}' how
 	local request='{"at":200000000,"src":"me","dest":"net","body":{"type":"pause","msg_id":1,"node":"n0","for":"100ms"}}'
 	local options='--virtual --seed 1 --workload lin-kv:time=1s --keep run --link n0\>client:delay=1ms'
 
-	for how in "<<<'$request'" "--plan - <<<'$pause'" "--plan <(echo '$pause') </dev/null" '--replay - <old.trace'; do
+	echo "$pause" >pause
+	for how in "<<<'$request'" "--plan - <<<'$pause'" "--plan <(echo '$pause') </dev/null" \
+		'--plan /dev/fd/7 7<pause </dev/null' '--replay - <old.trace' '--replay /dev/fd/7 7<old.trace </dev/null'; do
 		[[ $how != --replay* ]] || options='--virtual --workload lin-kv:time=1s --keep run'
 		rm -rf run lin-kv
 		run -0 bash -c "netfault $options $how -n 1 -- perl '$fixtures/nodes/forgets.pl'"
@@ -223,4 +225,10 @@ callouts() {
 	refute grep -q 'crash n0' dead/index.html
 	run -0 netfault --workload lin-kv:ops=40 --keep ends -n 1 -- sh -c 'perl "$0"; exec sleep 99' "$fixtures/nodes/forgets.pl" </dev/null
 	refute grep -q "<rect class='fault" ends/index.html
+}
+
+@test "without a trace, the chart spans the history" {
+	run -0 netfault --workload lin-kv:ops=20 --trace /dev/null --keep run -n 1 -- perl "$fixtures/nodes/forgets.pl" </dev/null
+	last_tick=$(sed -n "s/.*text-anchor='middle'>\([0-9.]*\) s<.*/\1/p" run/index.html | tail -n 1)
+	run -0 jq -se --argjson tick "$last_tick" '(map(.time) | max / 1e9) as $last | $tick > $last / 2' run/history
 }

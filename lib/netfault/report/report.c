@@ -199,6 +199,10 @@ void report_explain(struct report *r, const struct failure *f)
 	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && data)
 		r->bands.cut = true;
 	free(trace);
+	/* In real time, a run may have no trace to read. */
+	for (struct report_history h = { .file = r->bands.end_ns ? NULL : report_open(r, "history") };
+	     report_next(&h, 0);)
+		r->bands.end_ns = h.time_ns;
 	if (!r->failed)
 		return;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;

@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -193,12 +194,13 @@ static void read_stdin_from(const char *path)
 	close(fd);
 }
 
-/* True if the file cannot be read again, like `-` or a shell's <(...). */
-static bool is_pipe(const char *path)
+/* True if another process cannot read the file again: a pipe, or a name for one of this process's descriptors. */
+static bool is_transient(const char *path)
 {
 	struct stat st;
 
-	return !strcmp(path, "-") || !strcmp(path, "/dev/stdin") || stat(path, &st) || !S_ISREG(st.st_mode);
+	return !strcmp(path, "-") || !strcmp(path, "/dev/stdin") || !fnmatch("/*/fd/[0-9]*", path, 0) ||
+	       stat(path, &st) || !S_ISREG(st.st_mode);
 }
 
 /* Writes a file of the run's directory, and appends its path to the command. The caller frees the path. */
@@ -237,9 +239,9 @@ static void put_command(struct trial *t, const struct net_options *o)
 
 	buf_printf(b, o->replay ? "netfault --replay" : "netfault --seed %ju", (uintmax_t)o->fault.seed);
 	if (o->replay)
-		buf_put_shell_word(b, is_pipe(o->replay) ? trace : o->replay);
+		buf_put_shell_word(b, is_transient(o->replay) ? trace : o->replay);
 	for (const char *const *word = o->given; *word; word++)
-		if (word != o->given && !strcmp(word[-1], "--plan") && is_pipe(*word))
+		if (word != o->given && !strcmp(word[-1], "--plan") && is_transient(*word))
 			put_plan(t, *word, ++plans);
 		else
 			buf_put_shell_word(b, strcmp(*word, "--node") ? *word : "-n");
