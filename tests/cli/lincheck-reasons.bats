@@ -249,3 +249,10 @@ named() {
 	named no-order --level read-committed <history
 	run -0 lincheck --level read-uncommitted history
 }
+
+@test "last_line does not wait for an unlisted operation whose failure the contradiction needs" {
+	{ whole 1 add 1; op 2 invoke remove 1; whole 3 read '[]'; op 2 fail remove 1; } >history
+	run -1 --separate-stderr lincheck --model set --json history
+	assert_equal "$(jq -c '.contradictions[] | [.culprit, .last_line]' <<<"$output")" '[4,5]'
+	run -0 lincheck --model set < <(head -n 5 history)
+}
