@@ -54,7 +54,7 @@ static bool must_complete(const struct history *h, const struct judge_contradict
 	const struct serial_txn *t = history_has_transactions(h) ? history_transaction(h, member) : NULL;
 
 	for (uint32_t i = 0; t && i < t->count; i++)
-		if (t->micro[i].kind != SERIAL_WRITE && t->micro[i].kind != SERIAL_APPEND)
+		if (!serial_is_write(&t->micro[i]))
 			return true;
 	return member == c->culprit || history_has_calls(h) || c->count.values;
 }

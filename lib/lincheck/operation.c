@@ -31,7 +31,7 @@ void operation_put_text(struct buf *b, const char *before, struct wire_text json
 
 void operation_put_value(struct buf *b, const char *json)
 {
-	operation_put_text(b, "", (struct wire_text){ .p = json, .len = strlen(json) });
+	operation_put_text(b, "", wire_text_of(json));
 }
 
 void operation_put_key(struct buf *b, const struct history *h, uint32_t key, const char *before)
@@ -39,7 +39,7 @@ void operation_put_key(struct buf *b, const struct history *h, uint32_t key, con
 	const char *text = key == OPERATION_NO_KEY ? "null" : history_key(h, key);
 
 	if (strcmp(text, "null") != 0)
-		operation_put_text(b, before, (struct wire_text){ .p = text, .len = strlen(text) });
+		operation_put_text(b, before, wire_text_of(text));
 }
 
 const char *operation_client(const char *process)

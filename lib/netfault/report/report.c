@@ -94,7 +94,7 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	buf_release(&json);
 }
 
-/* Cuts a time to milliseconds, as the other messages and the diagram do. The addend is half a nanosecond. */
+/* Cuts a time to milliseconds, as the diagram does. Half a nanosecond keeps rounding errors from costing 1 ms. */
 static double shown(double s)
 {
 	return floor(s * 1000 + 5e-7) / 1000;

@@ -187,8 +187,10 @@ static void change(struct server *s, const struct tcp_state *state)
 	buf_release(&s->faults);
 	s->faults = s->next_faults;
 	s->next_faults = (struct buf){ 0 };
-	s->lookup = state->down ? NULL : s->lookup;
-	s->fixed &= !state->down;       /* another proxy may take the slot */
+	if (state->down) {              /* another proxy may take the slot */
+		s->lookup = NULL;
+		s->fixed = false;
+	}
 	for (struct connection *c = s->first, *next; c; c = next) {
 		next = c->next;
 		if (state->down)
