@@ -114,7 +114,7 @@ static struct verdict verdict_of_exit(enum failure_source source, const char *la
 		open("/dev/null", O_WRONLY);
 		failure_init();
 		failure_warn(FAILURE_WARNING, "", "a warning");
-		failure_warn_exit(source, label, status, "");
+		failure_warn_exit(source, NULL, label, status, "");
 		failure_warn(FAILURE_WORKLOAD, "", "a later failure");
 		failure_report();
 		_exit(getenv(FAILURE_ENV) != NULL);
