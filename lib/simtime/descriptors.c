@@ -19,6 +19,8 @@ static enum kind kind_of(const struct thread *t, int fd, const struct stat *st)
 		return sim.control >= 0 ? KIND_STDIN : KIND_INPUT;
 	if (sim.control >= 0 && S_ISFIFO(st->st_mode) && is_same(st, STDOUT_FILENO))
 		return KIND_STDOUT;
+	if (sim.control >= 0 && S_ISFIFO(st->st_mode) && is_same(st, STDERR_FILENO))
+		return KIND_STDERR;
 	if (sim.control < 0 && outside_given(st))
 		return KIND_OUTSIDE;
 	switch (st->st_mode & S_IFMT) {
@@ -93,7 +95,7 @@ static void on_write(struct thread *t)
 	case KIND_FILE:
 		file_written(t, (int)t->call.a[0]);
 		return;
-	case KIND_UNKNOWN: case KIND_RANDOM: case KIND_PROC:
+	case KIND_UNKNOWN: case KIND_RANDOM: case KIND_PROC: case KIND_STDERR:
 		return;
 	case KIND_STDOUT:
 		sim.spoke = true;

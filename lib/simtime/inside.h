@@ -72,6 +72,7 @@ enum kind {
 	KIND_INPUT,                     /* stdin without netfault: input.c fills it */
 	KIND_OUTSIDE,                   /* the other end is outside the run */
 	KIND_PROC,                      /* a file in /proc */
+	KIND_STDERR,                    /* read by netfault, so a full pipe is no reason to wait in virtual time */
 };
 
 struct process {

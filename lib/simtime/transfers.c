@@ -293,10 +293,11 @@ static long make_unblocked(struct thread *t, int fd, struct call c)
 /* Handles a copy between descriptors inside the kernel: sendfile, splice or tee. */
 static void pass(struct thread *t, int in, int out, struct call c)
 {
+	enum kind kind = descriptor_kind(t, out);
 	long passed;
 
 	sim.changed = true;
-	if (descriptor_kind(t, out) == KIND_OUTSIDE || !descriptor_blocks(t, out)) {
+	if (kind == KIND_OUTSIDE || !descriptor_blocks(t, out)) {
 		t->patient = true;
 		return;
 	}
@@ -304,6 +305,10 @@ static void pass(struct thread *t, int in, int out, struct call c)
 		wait_again(t, in, POLLIN);
 		return;
 	}
+	/* netfault empties these pipes during the turn, and wakes no thread that waits for room in them. */
+	sim.spoke |= kind == KIND_STDOUT;
+	if (kind == KIND_STDOUT || kind == KIND_STDERR)
+		return;
 	passed = make_unblocked(t, out, c);
 	if (passed == -EAGAIN)
 		wait_again(t, out, POLLOUT);

@@ -67,6 +67,12 @@ requests() {
 	jq -se 'map(select(.type == "ok").time) | min > 1e9' run/history
 }
 
+@test "the load continues after its time until a slow node has served each type of request" {
+	run -0 netfault --virtual --seed 1 --workload lin-kv:time=1s --keep run -n 1 \
+		-- "${quirks[@]}" lin-kv 'if n <= 150: store.clear(); r.update(type="error", code=11)' </dev/null
+	jq -se 'map(select(.type == "invoke")) | length | . > 150 and . < 250' run/history
+}
+
 @test "a chain has the given number of faults, hits the leader, and repeats with its seed" {
 	for name in a b; do
 		run -0 cluster --seed 4 --workload lin-kv:clients=10 --nemesis isolate --fault-chain 4 --delay 1ms --keep $name

@@ -192,6 +192,17 @@ if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
 	assert_output $'c1 n0\nc2 n1'
 }
 
+@test "a node that logs more than a pipe holds still replies, and no line of its log is lost" {
+	options=(-n 1 --keep run)
+	passes echo:ops=1 'sys.stderr.write((" " + "x" * 99 + "\n") * 2000)'
+	assert_equal "$(grep -c ' x\{99\}$' run/node-logs/n0.log)" 2000
+	options=(-n 1 --keep /dev/null)
+	passes echo:ops=1 "import os; f = os.open('$PWD/run/node-logs/n0.log', 0)
+while os.sendfile(2, f, None, 10**6): pass"
+	# A stall of 0.1 s per turn would exceed the timeout of `trial`.
+	passes echo:rate=400 'print("x" * 70000, file=sys.stderr)'
+}
+
 @test "a node that fills its output pipe in every turn does not stall virtual time" {
 	# A stall of 0.1 s per turn would exceed the timeout of `trial`.
 	passes echo:rate=400 'send("lin-tso", {"type": "x", "pad": "x" * 70000})'

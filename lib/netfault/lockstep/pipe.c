@@ -89,6 +89,7 @@ void pipe_any(struct party *p, int fd)
 
 	if (poll(all, sizeof(all) / sizeof(*all), LOCKSTEP_TICK_MS) <= 0)
 		return;
+	p->fills |= all[1].revents & POLLIN;    /* its log may be what it has been waiting for */
 	if (all[1].revents)
 		process_words(p);
 	if (all[2].revents)
