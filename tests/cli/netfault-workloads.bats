@@ -5,6 +5,7 @@
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
+load ../cli/sample.bash
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
@@ -199,8 +200,8 @@ if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
 	options=(-n 1 --keep /dev/null)
 	passes echo:ops=1 "import os; f = os.open('$PWD/run/node-logs/n0.log', 0)
 while os.sendfile(2, f, None, 10**6): pass"
-	# A stall of 0.1 s per turn would exceed the timeout of `trial`.
-	passes echo:rate=400 'print("x" * 70000, file=sys.stderr)'
+	# At full size, a stall of 0.1 s per turn would exceed the timeout of `trial`.
+	passes "echo:rate=$(scaled 400 10)" 'print("x" * 70000, file=sys.stderr)'
 }
 
 @test "a node that fills its output pipe in every turn does not stall virtual time" {
