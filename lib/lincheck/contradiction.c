@@ -76,7 +76,7 @@ static void put_number(FILE *out, double x, double y, const char *anchor, uint64
 /* How much of the text goes on a line of that width: up to its end, or else a space where there is one. */
 static size_t line_length(const char *s, double width)
 {
-	size_t n = 0, fits = 0;
+	size_t n = 0;
 
 	while (s[n] && s[n] != '\n') {
 		size_t word = strcspn(s + n + (n > 0), " \n") + (n > 0);
@@ -84,9 +84,8 @@ static size_t line_length(const char *s, double width)
 		if (n && svg_width(s, n + word) * (double)TEXT_SIZE / 100 > width)
 			break;
 		n += word;
-		fits = n;
 	}
-	return fits;
+	return n;
 }
 
 /* Writes the sentence in lines (out NULL: only counts them). */

@@ -93,8 +93,7 @@ void scene_of_object(struct scene *s)
 
 		s->picture.bar[i].colour = value ? scene_colour(s, value) : 0;
 	}
-	if (s->members)
-		scene_mark_culprit(s, s->c->culprit);
+	scene_mark_culprit(s, s->c->culprit);
 	scene_add_times(s);
 }
 

@@ -10,8 +10,6 @@
 #include "lib/lincheck/objects.h"
 
 #include <assert.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,6 +118,7 @@ enum judge_lack judge_keep_order(struct check *c, uint32_t turn, const uint32_t 
 {
 	struct judge_order *to = &c->judgement->order[turn];
 
+	to->key = c->turn[turn];
 	to->count = count;
 	to->at = JUDGE_KEEP(c, order, to->count);
 	atomic_fetch_add(&c->order_bytes, count * sizeof(*to->at));
@@ -225,7 +224,6 @@ static void work_together(struct check *c)
 	pthread_t thread[JUDGE_JOBS_MAX];
 	unsigned n = 0;
 
-	c->main = pthread_self();
 	while (n + 1 < c->jobs && !pthread_create(&thread[n], NULL, work, c))
 		n++;
 	work(c);
@@ -280,8 +278,6 @@ static void judge_keys(struct check *c)
 	} else {
 		work_together(c);
 	}
-	for (uint32_t i = 0; i < j->orders; i++)
-		j->order[i].key = c->turn[i];
 }
 
 static int by_last_line(const void *va, const void *vb)

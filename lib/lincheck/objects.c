@@ -126,8 +126,7 @@ static enum judge_lack keep_instead(struct key_check *t, const struct distinct_r
 		lack = contradict(t, object, t->c.call, &but);
 	else
 		lack = keep_calls(t, r->at, t->c.call, 1, true, &but);
-	if (object)
-		object_free(object);
+	object_free(object);
 	buf_release(&text);
 	return lack;
 }
@@ -225,8 +224,7 @@ static bool contradict_since(struct key_check *t, struct object *whole, enum jud
 		found = object && object_run(object, SINCE_STEPS) == OBJECT_NO;
 		if (found)
 			*lack = contradict(t, object, s.call, NULL);
-		if (object)
-			object_free(object);
+		object_free(object);
 	}
 	free(s.op);
 	free(s.call);

@@ -4,12 +4,13 @@
  */
 #include "lib/lincheck/objects.h"
 #include "lib/base/json/cursor.h"
+#include "lib/core/kit/sort.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The positive and the negative amounts that were added up to a place in the history. */
+/* The positive and the negative amounts that were added up to a place in the history.  The place is the sort key. */
 struct sum { uint64_t place; int64_t more, less; };
 
 static int64_t amount_of(const struct history *h, uint32_t value)
@@ -17,17 +18,9 @@ static int64_t amount_of(const struct history *h, uint32_t value)
 	return strtoll(history_value(h, value), NULL, 10);
 }
 
-/* Compares structs whose first field is a place in the history: struct sum and struct hold. */
-static int by_place(const void *va, const void *vb)
-{
-	const uint64_t *a = va, *b = vb;
-
-	return (*a > *b) - (*a < *b);
-}
-
 static void add_up(struct sum *s, uint32_t count)
 {
-	qsort(s, count, sizeof(*s), by_place);
+	qsort(s, count, sizeof(*s), sort_compare_u64);
 	for (uint32_t i = 1; i < count; i++) {
 		s[i].more += s[i - 1].more;
 		s[i].less += s[i - 1].less;
@@ -101,7 +94,7 @@ static int64_t total(const char *balances)
 	struct wire_text name;
 	int64_t sum = 0;
 
-	if (wire_walk_object(&walk, (struct wire_text){ .p = balances, .len = strlen(balances) }))
+	if (wire_walk_object(&walk, wire_text_of(balances)))
 		while (wire_walk_member(&walk, &name, &value))
 			sum += strtoll(value.json.p, NULL, 10);
 	return sum;
@@ -141,6 +134,7 @@ static bool find_bank(const struct history *h, const struct model_case *m, struc
 
 /*
  * A process surely holds the lock from the end of its acquire to the start of its release, unless its lease may expire.
+ * The first field is the sort key.
  */
 struct hold { uint64_t from, to; uint32_t process, call; };
 
@@ -171,7 +165,7 @@ static bool find_holders(const struct history *h, const struct model_case *m, st
 			hold[holds++] = (struct hold){ c->returned, s->release[c->process] ? s->release[c->process] : OBJECT_NEVER,
 						       c->process, i };
 	}
-	qsort(hold, holds, sizeof(*hold), by_place);
+	qsort(hold, holds, sizeof(*hold), sort_compare_u64);
 	for (uint32_t i = 1; i < holds; i++) {
 		if (hold[i].from < hold[longest].to && hold[i].process != hold[longest].process) {
 			w->member[w->members++] = hold[longest].call;
@@ -194,7 +188,7 @@ static bool find_token(const struct history *h, const struct model_case *m, stru
 	for (uint32_t i = 0; i < m->calls_count; i++)
 		if (is_token(h, &m->calls[i]))
 			got[count++] = (struct hold){ .from = m->calls[i].returned, .call = i };
-	qsort(got, count, sizeof(*got), by_place);
+	qsort(got, count, sizeof(*got), sort_compare_u64);
 	for (uint32_t i = 0; i < m->calls_count; i++) {
 		const struct history_call *c = &m->calls[i];
 

@@ -26,19 +26,13 @@ struct reader {
 static bool wait_for_input(const struct read_options *o, int fd)
 {
 	struct pollfd in = { .fd = fd, .events = POLLIN };
-	uint64_t now;
 
 	for (;;) {
-		int wait_ms = -1;
+		uint64_t now = monotonic_ns();
 
-		if (o->deadline_ns) {
-			now = monotonic_ns();
-			if (now >= o->deadline_ns)
-				return false;
-			now = (o->deadline_ns - now) / MS_NS + 1;
-			wait_ms = now < 1000000 ? (int)now : 1000000;
-		}
-		if (poll(&in, 1, wait_ms) != 0)
+		if (o->deadline_ns && now >= o->deadline_ns)
+			return false;
+		if (poll(&in, 1, o->deadline_ns ? (int)earlier((o->deadline_ns - now) / MS_NS + 1, 1000000) : -1) != 0)
 			return true;
 	}
 }

@@ -14,26 +14,15 @@ static uint32_t bar_of(const struct scene *s, uint32_t index)
 /* The label reads in the direction of the arrow: source, label, target. */
 static void put_label(struct buf *b, const struct history *h, const struct serial_step *step)
 {
-	switch (step->why) {
-	case SERIAL_WR:
-		buf_puts(b, "wr:");
+	static const struct { const char *before, *after; } words[] = {
+		[SERIAL_WR] = { "wr:", " was read by" }, [SERIAL_WW] = { "ww:", " was next written by" },
+		[SERIAL_RW] = { "rw: did not see", " of" }, [SERIAL_RT] = { "rt:", " completed before" },
+	};
+
+	buf_puts(b, words[step->why].before);
+	if (step->why != SERIAL_RT)
 		operation_put_key(b, h, step->key, " ");
-		buf_puts(b, " was read by");
-		break;
-	case SERIAL_WW:
-		buf_puts(b, "ww:");
-		operation_put_key(b, h, step->key, " ");
-		buf_puts(b, " was next written by");
-		break;
-	case SERIAL_RW:
-		buf_puts(b, "rw: did not see");
-		operation_put_key(b, h, step->key, " ");
-		buf_puts(b, " of");
-		break;
-	default:
-		buf_puts(b, "rt: completed before");
-		break;
-	}
+	buf_puts(b, words[step->why].after);
 }
 
 static void add_step(struct scene *s, uint32_t i)

@@ -47,6 +47,10 @@ static bool keep_contradiction(struct check *c, struct serial *s)
  */
 static enum judge_lack run(struct check *c, struct serial *s, bool *fits)
 {
+	static const enum judge_lack lack[] = {
+		[SERIAL_YES] = JUDGE_NOTHING, [SERIAL_NO] = JUDGE_NOTHING, [SERIAL_AGAIN] = JUDGE_TIME,
+		[SERIAL_NO_MEMORY] = JUDGE_MEMORY, [SERIAL_UNDECIDED] = JUDGE_ORDERS,
+	};
 	uint64_t until = c->wrong ? judge_give_up_ns(c) : UINT64_MAX;
 	enum serial_state state;
 
@@ -55,17 +59,7 @@ static enum judge_lack run(struct check *c, struct serial *s, bool *fits)
 		judge_progress(c);
 	} while (state == SERIAL_AGAIN && !judge_is_late(c) && monotonic_ns() < until);
 	*fits = state == SERIAL_YES;
-	switch (state) {
-	case SERIAL_YES:
-	case SERIAL_NO:
-		return JUDGE_NOTHING;
-	case SERIAL_NO_MEMORY:
-		return JUDGE_MEMORY;
-	case SERIAL_UNDECIDED:
-		return JUDGE_ORDERS;
-	default:
-		return JUDGE_TIME;
-	}
+	return lack[state];
 }
 
 /* Returns NULL if there is not enough memory to start. */
@@ -125,7 +119,6 @@ void judge_transactions(struct check *c)
 	j->keys = 1;
 	j->operations = count;
 	j->level = c->options->level;
-	j->weaker = JUDGE_UNKNOWN;
 	if (j->level == JUDGE_STRICT && (j->problem_line = history_untimed(c->history))) {
 		snprintf(j->problem, sizeof(j->problem), "the history has no invocations, so real time is unknown: use "
 			 "--level serializable, snapshot-isolation, read-committed or read-uncommitted");

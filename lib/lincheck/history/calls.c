@@ -68,22 +68,16 @@ int call_end(struct history *h, struct record *r, bool ok, const struct wire_val
 struct history_call call_of_record(const struct history *h, const struct record *r)
 {
 	static const uint32_t code[] = { [FATE_NO_KEY] = WIRE_NO_KEY, [FATE_OTHER_VALUE] = WIRE_PRECONDITION };
-	struct history_call call = { .f = h->call_f[r->call_f], .argument = r->value, .process = r->process,
-				     .called = r->called, .returned = r->returned ? r->returned : LIN_NEVER };
+	static const enum history_outcome outcome[] = {
+		[FATE_OPEN] = HISTORY_UNKNOWN, [FATE_OK] = HISTORY_OK,
+		[FATE_NO_KEY] = HISTORY_FAIL, [FATE_OTHER_VALUE] = HISTORY_FAIL,
+	};
 
-	switch (r->fate) {
-	case FATE_OPEN:
-		call.outcome = HISTORY_UNKNOWN;
-		break;
-	case FATE_OK:
-		call.outcome = HISTORY_OK;
-		call.answer = r->from;
-		break;
-	default:
-		call.outcome = HISTORY_FAIL;
-		call.code = code[r->fate];
-	}
-	return call;
+	return (struct history_call){
+		.f = h->call_f[r->call_f], .argument = r->value, .answer = r->fate == FATE_OK ? r->from : LIN_MISSING,
+		.outcome = outcome[r->fate], .code = code[r->fate], .process = r->process,
+		.called = r->called, .returned = r->returned ? r->returned : LIN_NEVER,
+	};
 }
 
 bool history_call_is(const struct history *h, const struct history_call *call, const char *name)

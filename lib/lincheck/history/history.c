@@ -18,9 +18,7 @@ enum { SCRATCH_KEEP_BYTES = 1 << 16 };
 /* Its number is none that a value gets: it stands for LIN_MISSING. */
 static bool begin_with(struct history *h, const char *initial)
 {
-	struct wire_text json = { .p = initial, .len = strlen(initial) };
-
-	return *initial == 'n' || !history_any_number(h, json, &h->initial);
+	return *initial == 'n' || !history_any_number(h, wire_text_of(initial), &h->initial);
 }
 
 struct history *history_new(const struct history_options *o)

@@ -6,7 +6,7 @@
  * each line is a whole transaction, and the process is only a label.
  */
 #include "lib/lincheck/history/inside.h"
-#include "lib/base/json/scan.h"
+#include "lib/base/value.h"
 
 #include <assert.h>
 #include <string.h>
@@ -47,28 +47,18 @@ static int written(struct history *h, const struct wire_value *value, uint32_t *
 }
 
 /* Some write [key,from,to] where others have [key,[from,to]]. */
-static bool leave_key(const struct history *h, struct wire_walk *walk, struct wire_value element[2], const struct wire_value *third)
-{
-	struct wire_value more;
-
-	element[0] = element[1];
-	element[1] = *third;
-	return h->pairs == HISTORY_PAIRS_KEY && !wire_walk_next(walk, &more);
-}
-
 static int pair(struct history *h, const struct wire_value *value, uint32_t *from, uint32_t *to)
 {
-	struct wire_value element[2], more;
-	struct wire_walk walk;
+	struct wire_value element[4];
+	size_t n = value_elements(*value, element, 4);
 	int rc;
 
-	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json) || !wire_walk_next(&walk, &element[0]) ||
-	    !wire_walk_next(&walk, &element[1]) || (wire_walk_next(&walk, &more) && !leave_key(h, &walk, element, &more)))
+	if (n != 2 && (n != 3 || h->pairs != HISTORY_PAIRS_KEY))
 		return history_refuse(h, "the value of a cas is not [from,to]");
-	if (!h->null_is_value && (wire_null(&element[0]) || wire_null(&element[1])))
+	if (!h->null_is_value && (wire_null(&element[n - 2]) || wire_null(&element[n - 1])))
 		return history_refuse(h, NULL_WRITTEN);
-	rc = history_value_number(h, element[0].json, from);
-	return rc ? rc : history_value_number(h, element[1].json, to);
+	rc = history_value_number(h, element[n - 2].json, from);
+	return rc ? rc : history_value_number(h, element[n - 1].json, to);
 }
 
 /* --- Beginning --- */
@@ -172,12 +162,11 @@ static bool error_is(const struct wire_value *error, const char *name)
 uint64_t history_seen(const struct wire_value *m)
 {
 	struct wire_value error = m[M_ERROR];
-	struct wire_walk walk;
 	uint64_t code;
 
 	if (wire_u64(&m[M_CODE], &code))
 		return code == WIRE_NO_KEY || code == WIRE_PRECONDITION ? code : 0;
-	if (error.kind == WIRE_OTHER && (!wire_walk_init(&walk, error.json) || !wire_walk_next(&walk, &error)))
+	if (error.kind == WIRE_OTHER && !value_elements(m[M_ERROR], &error, 1))
 		return 0;
 	if (error_is(&error, "key-does-not-exist"))
 		return WIRE_NO_KEY;
@@ -187,15 +176,13 @@ uint64_t history_seen(const struct wire_value *m)
 /* It saw that the key was missing. */
 static int saw_nothing(struct history *h, struct record *r)
 {
-	static const struct wire_text nothing = { .p = "null", .len = 4 };
-
 	r->fate = FATE_NO_KEY;
 	/* If a key cannot be missing, that is a read of what was never there. */
 	if (r->f != F_READ && !h->initial)
 		return 0;
 	r->f = F_READ;
 	r->fate = FATE_OK;
-	return history_value_number(h, nothing, &r->value);
+	return history_value_number(h, wire_text_of("null"), &r->value);
 }
 
 /* What a cas saw that failed, if nothing is told of it. */
@@ -330,14 +317,13 @@ static int take(struct history *h, const struct wire_value *m)
 	enum function f = F_NONE;
 	enum type type = TYPE_NONE;
 	uint32_t process, state;
-	static const struct wire_text nobody = { .p = "null", .len = 4 };
 	const char *name;
 	int rc = check_line(h, m, &type, &f);
 
 	h->counts.ignored += rc > 0;
 	if (rc)
 		return rc < 0 ? rc : 0;
-	process = number_process(h, m[M_PROCESS].kind ? m[M_PROCESS].json : nobody);
+	process = number_process(h, m[M_PROCESS].kind ? m[M_PROCESS].json : wire_text_of("null"));
 	if (!process)
 		return -2;
 	state = h->process[process - 1];

@@ -9,6 +9,7 @@
  * An add whose answer nobody knows writes something that nobody knows: see txn_settle_open.
  */
 #include "lib/lincheck/history/inside.h"
+#include "lib/base/value.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -42,24 +43,17 @@ static const struct form *find_form(const struct wire_value *f)
 bool history_has_micros(const struct wire_value *value)
 {
 	struct wire_value micro, f;
-	struct wire_walk walk;
 
-	return wire_walk_init(&walk, value->json) && wire_walk_next(&walk, &micro) &&
-	       wire_walk_init(&walk, micro.json) && wire_walk_next(&walk, &f) && find_form(&f) &&
+	return value_elements(*value, &micro, 1) && value_elements(micro, &f, 1) && find_form(&f) &&
 	       find_form(&f) < forms + 3;
 }
 
 static int read_micro(struct history *h, const struct wire_value *element, struct micro *m)
 {
 	struct wire_value part[5] = { { .kind = WIRE_ABSENT } };
-	const struct form *form;
-	struct wire_walk walk;
-	uint8_t n = 0;
+	size_t n = value_elements(*element, part, 5);
+	const struct form *form = n < 2 ? NULL : find_form(&part[0]);
 
-	if (element->kind == WIRE_OTHER && wire_walk_init(&walk, element->json))
-		while (n < 5 && wire_walk_next(&walk, &part[n]))
-			n++;
-	form = n < 2 ? NULL : find_form(&part[0]);
 	if (!form && n >= 2)
 		return history_refuse(h, "a txn allows only r, w, append, d, add, bind, is, missing, unchanged");
 	if (!form || n < form->least || n > form->most)

@@ -5,6 +5,7 @@
  * buffered until such an invocation arrives.  Few are, because reads come early.
  */
 #include "lib/lincheck/history/inside.h"
+#include "lib/base/value.h"
 
 #include <string.h>
 
@@ -14,20 +15,16 @@ struct waiting {
 	uint32_t line, len;
 };
 
-/* The elements of an array of two; else false. */
-static bool is_pair(const struct wire_value *value, struct wire_value element[2])
+/* Gets the elements of an array of two.  The third place only detects a longer array. */
+static bool is_pair(const struct wire_value *value, struct wire_value element[3])
 {
-	struct wire_value more;
-	struct wire_walk walk;
-
-	return value->kind == WIRE_OTHER && wire_walk_init(&walk, value->json) && wire_walk_next(&walk, &element[0]) &&
-	       wire_walk_next(&walk, &element[1]) && !wire_walk_next(&walk, &more);
+	return value_elements(*value, element, 3) == 2;
 }
 
 /* Returns what the line shows about [a,b].  Sets `matters` if the operation's result depends on the answer. */
 static enum history_pairs judge(const struct wire_value *m, bool *matters)
 {
-	struct wire_value element[2], inner[2];
+	struct wire_value element[3], inner[3];
 	bool is_cas = wire_is(&m[M_F], "cas");
 
 	if (!wire_is(&m[M_TYPE], "invoke"))
@@ -78,8 +75,6 @@ static int go_on(struct history *h)
 
 int pairs_wait(struct history *h, struct wire_text line, const struct wire_value *m, bool *waits)
 {
-	int rc;
-
 	*waits = false;
 	h->pairs = m[M_KEY].kind ? HISTORY_PAIRS_VALUE : judge(m, &h->pairs_matter);
 	if (h->wait_len > WAIT_BYTES_MAX && h->pairs == HISTORY_PAIRS_UNSAID && h->foreign)
@@ -91,9 +86,8 @@ int pairs_wait(struct history *h, struct wire_text line, const struct wire_value
 	/* Lines before the first invocation neither decide the question nor depend on it. */
 	if (!h->wait_len && !wire_is(&m[M_TYPE], "invoke"))
 		return 0;
-	rc = keep(h, line);
-	*waits = !rc;
-	return rc;
+	*waits = true;
+	return keep(h, line);
 }
 
 int pairs_end(struct history *h)
@@ -108,8 +102,7 @@ int pairs_end(struct history *h)
 
 int pairs_split(struct history *h, struct wire_value *m)
 {
-	struct wire_value element[2];
-	struct wire_walk walk;
+	struct wire_value element[3];
 
 	if (is_pair(&m[M_VALUE], element)) {
 		m[M_KEY] = element[0];
@@ -117,7 +110,7 @@ int pairs_split(struct history *h, struct wire_value *m)
 		return 0;
 	}
 	/* The value of a cas may be [key,from,to]: the rest is left to who reads it. */
-	if (wire_is(&m[M_F], "cas") && wire_walk_init(&walk, m[M_VALUE].json) && wire_walk_next(&walk, &m[M_KEY]))
+	if (wire_is(&m[M_F], "cas") && value_elements(m[M_VALUE], &m[M_KEY], 1))
 		return 0;
 	if (wire_is(&m[M_TYPE], "invoke") && !wire_is(&m[M_PROCESS], "nemesis"))
 		return history_refuse(h, "the value is not [key,value], unlike earlier values: see --pairs");

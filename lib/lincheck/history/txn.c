@@ -121,11 +121,6 @@ int txn_settle(struct history *h, struct serial_txn *t)
 
 /* --- Beginning --- */
 
-static bool is_array(const struct wire_value *value)
-{
-	return value->kind == WIRE_OTHER && *value->json.p == '[';
-}
-
 /* Of the transaction that is read, into h->micro. */
 static int add_micros(struct history *h, const struct serial_micro *micro, uint32_t count, uint32_t *all)
 {
@@ -158,10 +153,9 @@ int txn_begin(struct history *h, struct record *r, const struct wire_value *valu
 	uint32_t all = 0;
 	int rc = 0;
 
-	if (!is_array(value))
+	if (!wire_walk_init(&walk, value->json))
 		return history_refuse(h, "the value of a txn is not a list of micro-operations");
-	wire_walk_init(&walk, value->json);
-	while (!rc && walk.p && wire_walk_next(&walk, &element)) {
+	while (!rc && wire_walk_next(&walk, &element)) {
 		struct serial_micro asked[2];
 		struct micro m;
 		uint32_t count;
@@ -199,15 +193,13 @@ int txn_done(struct history *h, const struct record *r, const struct wire_value 
 	struct serial_micro *to = (struct serial_micro *)(uintptr_t)t->micro;
 	uint32_t left = t->count, count;
 	struct wire_value element;
-	struct wire_walk walk = { .p = NULL };
-	bool same = is_array(value);
+	struct wire_walk walk;
+	bool same = wire_walk_init(&walk, value->json);
 	int rc = 0;
 
 	t->certain = true;
 	t->returned = h->line;
-	if (same)
-		wire_walk_init(&walk, value->json);
-	for (; same && walk.p && wire_walk_next(&walk, &element); to += count, left -= count) {
+	for (; same && wire_walk_next(&walk, &element); to += count, left -= count) {
 		struct serial_micro asked[2];
 		struct micro m;
 
@@ -266,7 +258,7 @@ int txn_refused(struct history *h, struct record *r, const struct wire_value *va
 	uint32_t all = 0, kept = 0;
 	int rc = 0;
 
-	if (!is_array(value) || !wire_walk_init(&walk, value->json))
+	if (!wire_walk_init(&walk, value->json))
 		return 0;
 	for (uint64_t i = 0; !rc && i <= failed && wire_walk_next(&walk, &element); i++) {
 		struct serial_micro seen[2];

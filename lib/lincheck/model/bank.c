@@ -66,7 +66,7 @@ static int read_balances(struct named *n, struct wire_text json, uint32_t *from,
 	return 0;
 }
 
-static uint32_t array_of(struct named *n, uint32_t from, uint32_t to)
+static uint64_t array_of(struct named *n, uint32_t from, uint32_t to)
 {
 	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
 	for (uint32_t i = from; i < to; i += 3)
@@ -75,14 +75,6 @@ static uint32_t array_of(struct named *n, uint32_t from, uint32_t to)
 }
 
 /* --- Calls --- */
-
-static int begin(struct named *n, struct wire_text initial)
-{
-	int rc = initial.len ? read_balances(n, initial, &n->initial_from, &n->initial_to) : 0;
-
-	n->known = initial.len;
-	return rc == -1 ? named_refuse(n, NULL, "a bank's initial value must be {\"ACCOUNT\":BALANCE,...}") : rc;
-}
 
 static int read_transfer(struct named *n, const struct history_call *call)
 {
@@ -115,24 +107,7 @@ static int read_transfer(struct named *n, const struct history_call *call)
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	struct action t = { .kind = READ, .value = call->answer };
-	uint32_t what, before = n->actions;
-	int rc = 0;
-
-	if (kind == READ && call->outcome != HISTORY_OK)
-		return 0;
-	if (kind == TRANSFER)
-		return read_transfer(n, call);
-	what = named_action(n, &t);
-	if (what == OBJECT_IDLE)
-		return -2;
-	if (n->actions > before)
-		rc = read_balances(n, history_text(n->c->history, call->answer), &n->action[what].from,
-				   &n->action[what].to);
-	if (rc)
-		return rc == -1 ? named_refuse(n, call, "the read did not return {\"ACCOUNT\":BALANCE,...}") : rc;
-	model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
-	return 0;
+	return kind == TRANSFER ? read_transfer(n, call) : named_read(n, call, READ);
 }
 
 /* A read that may be the first one defines the balances, so it counts as changing the state. */
@@ -140,10 +115,10 @@ static void find_first(struct named *n)
 {
 	uint64_t ended = OBJECT_NEVER;
 
-	for (uint32_t i = 0; i < n->c->ops && !n->known; i++)
+	for (uint32_t i = 0; i < n->c->ops && !n->c->initial; i++)
 		if (n->c->op[i].sees && n->c->op[i].returned < ended)
 			ended = n->c->op[i].returned;
-	for (uint32_t i = 0; i < n->c->ops && !n->known; i++)
+	for (uint32_t i = 0; i < n->c->ops && !n->c->initial; i++)
 		if (n->c->op[i].called < ended)
 			n->c->op[i].sees = false;
 }
@@ -157,9 +132,9 @@ static int end(struct named *n)
 	return 0;
 }
 
-static uint64_t initial_state(struct named *n)
+static uint64_t initial_state(struct named *n, uint32_t from, uint32_t to)
 {
-	return n->known ? array_of(n, n->initial_from, n->initial_to) | KNOWN : 0;
+	return n->c->initial ? array_of(n, from, to) | KNOWN : 0;
 }
 
 /* --- Transitions --- */
@@ -213,7 +188,8 @@ static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
 }
 
 const struct named_model model_bank = {
-	.model = NAMED("bank"), .words = words, .begin = begin, .read = read_call, .end = end, .initial = initial_state, .step = step,
-	.commute = commute, .missing = missing,
-	.of_pairs = true,
+	.model = NAMED("bank"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
+	.contents = read_balances, .bad_initial = "a bank's initial value must be {\"ACCOUNT\":BALANCE,...}",
+	.bad_read = "the read did not return {\"ACCOUNT\":BALANCE,...}",
+	.commute = commute, .missing = missing, .of_pairs = true,
 };

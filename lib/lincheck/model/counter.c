@@ -27,11 +27,6 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	return 0;
 }
 
-static uint64_t initial_state(struct named *n)
-{
-	return (uint64_t)n->amount;
-}
-
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	const struct action *t = &((const struct named *)self)->action[what];
@@ -41,5 +36,5 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 }
 
 const struct named_model model_counter = {
-	.model = NAMED("counter"), .words = words, .begin = begin, .read = read_call, .initial = initial_state, .step = step,
+	.model = NAMED("counter"), .words = words, .begin = begin, .read = read_call, .step = step,
 };

@@ -27,16 +27,18 @@ struct named;
 struct named_model {
 	struct model model;
 	const struct named_word *words; /* up to one without f */
-	/* Notes what --initial says; 0, -1, -2.  NULL: it must be a list, else `not_a_list` is the error. */
+	/* Notes what --initial says; 0, -1, -2.  NULL: `contents` parses it. */
 	int (*begin)(struct named *, struct wire_text initial);
-	const char *not_a_list;
+	/* Appends to named.list the contents that --initial or a read gives; 0, -1, -2.  The errors are for -1. */
+	int (*contents)(struct named *, struct wire_text json, uint32_t *from, uint32_t *to);
+	const char *bad_initial, *bad_read;
 	int observes;                   /* the kind that found nothing if it fails with code 20; 0: none */
 	/* Adds the operations of a call; 0, -1, -2.  Of the calls that failed, it gets only those observations. */
 	int (*read)(struct named *, const struct history_call *, int kind);
 	/* Optional: runs after all calls were read; 0 or -2. */
 	int (*end)(struct named *);
-	/* The state at the beginning. */
-	uint64_t (*initial)(struct named *);
+	/* Makes the initial state of the initial contents.  NULL: that state is named.amount. */
+	uint64_t (*initial)(struct named *, uint32_t from, uint32_t to);
 	uint32_t (*step)(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX]);
 	/* NULL, or as lib/core/object wants them. */
 	bool (*commute)(const void *self, uint32_t what, uint32_t other);
@@ -65,7 +67,6 @@ struct named {
 	size_t list_room;
 	uint32_t initial_from, initial_to;      /* in list */
 	int64_t amount;                 /* a counter's initial sum; a log's lowest position */
-	bool known;                     /* a bank's initial balances are known */
 	struct pairs pairs;
 	unsigned height;                /* of the persistent arrays */
 	uint32_t *leaf;                 /* scratch: the elements of one persistent array */
@@ -96,17 +97,18 @@ bool named_amount(struct wire_text json, int64_t *amount);
 bool named_note(struct named *, uint64_t number);
 /* The elements of a list into n->list; 0, -1: it is none, -2. */
 int named_list(struct named *, struct wire_text json, uint32_t *from, uint32_t *to);
+#define READ_NOT_A_LIST "the result of the read is not a list"
 
 /* Returns the number of an action, which is added if it is new; OBJECT_IDLE if memory runs out. */
 uint32_t named_action(struct named *, const struct action *);
 /* Returns the number of an existing action, or OBJECT_IDLE. */
 uint32_t named_find_action(const struct named *, const struct action *);
-/* Adds a read that returned a list, as an action of that kind; 0, -1, -2. */
+/* Adds a read of the contents, if it succeeded, as an action of that kind; 0, -1, -2. */
 int named_read(struct named *, const struct history_call *, int kind);
 /* Gives each action of that kind the state that `state_of` makes of its part of n->list; 0 or -2. */
-int named_read_states(struct named *, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to));
+int named_read_states(struct named *, int kind, uint64_t (*state_of)(struct named *, uint32_t from, uint32_t to));
 /* Returns the elements in focus of a part of n->list as a linked list of pairs, the last element first. */
-uint32_t named_chain(struct named *, uint32_t from, uint32_t to);
+uint64_t named_chain(struct named *, uint32_t from, uint32_t to);
 
 /* Room for so many operations more than calls; 0 or -2. */
 int named_reserve(struct named *, uint32_t more);

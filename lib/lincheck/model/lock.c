@@ -92,12 +92,6 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	return 0;
 }
 
-static uint64_t initial_state(struct named *n)
-{
-	(void)n;
-	return 0;
-}
-
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	const struct named *n = self;
@@ -120,6 +114,6 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 }
 
 const struct named_model model_lock = {
-	.model = NAMED("lock"), .words = words, .begin = begin, .read = read_call, .initial = initial_state,
+	.model = NAMED("lock"), .words = words, .begin = begin, .read = read_call,
 	.step = step, .observes = RELEASE,
 };

@@ -6,7 +6,7 @@
  * earlier ones; the upper half is an action that has the last position.
  */
 #include "lib/lincheck/model/inside.h"
-#include "lib/base/json/cursor.h"
+#include "lib/base/value.h"
 
 enum { APPEND = 1, READ, PLACED };      /* PLACED: an append that got a place */
 
@@ -15,12 +15,10 @@ static const struct named_word words[] = { { "append", APPEND }, { "read", READ 
 /* [PLACE,V], where V is what was appended. */
 static bool has_place(struct named *n, const struct history_call *call, uint32_t element, int64_t *place)
 {
-	struct wire_value first, second, more;
-	struct wire_walk walk;
+	struct wire_value answer = { .kind = WIRE_OTHER, .json = history_text(n->c->history, call->answer) }, part[3];
 
-	return wire_walk_init(&walk, history_text(n->c->history, call->answer)) && wire_walk_next(&walk, &first) &&
-	       wire_walk_next(&walk, &second) && !wire_walk_next(&walk, &more) && named_amount(first.json, place) &&
-	       named_element(n, second.json) == element;
+	return value_elements(answer, part, 3) == 2 && named_amount(part[0].json, place) &&
+	       named_element(n, part[1].json) == element;
 }
 
 static int read_append(struct named *n, const struct history_call *call)
@@ -41,8 +39,6 @@ static int read_append(struct named *n, const struct history_call *call)
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {
-	if (kind == READ && call->outcome != HISTORY_OK)
-		return 0;
 	return kind == APPEND ? read_append(n, call) : named_read(n, call, READ);
 }
 
@@ -145,11 +141,6 @@ static int end(struct named *n)
 	return find_order(n);
 }
 
-static uint64_t initial_state(struct named *n)
-{
-	return named_chain(n, n->initial_from, n->initial_to);
-}
-
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
@@ -170,7 +161,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 static const enum distinct_kind distinct[] = { [APPEND] = DISTINCT_PUT, [READ] = DISTINCT_READ };
 
 const struct named_model model_log = {
-	.model = NAMED("log"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
-	.not_a_list = "the initial value of a log must be a list",
+	.model = NAMED("log"), .words = words, .read = read_call, .end = end, .initial = named_chain, .step = step,
+	.contents = named_list, .bad_initial = "the initial value of a log must be a list", .bad_read = READ_NOT_A_LIST,
 	.distinct = distinct, .not_distinct = PLACED, .decide = distinct_log, .of_pairs = true, .of_elements = true,
 };

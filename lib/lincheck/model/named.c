@@ -97,33 +97,36 @@ uint32_t named_action(struct named *n, const struct action *t)
 
 int named_read(struct named *n, const struct history_call *call, int kind)
 {
-	uint32_t before = n->actions, what = named_action(n, &(struct action){ .kind = kind, .value = call->answer });
+	uint32_t before = n->actions, what;
 	int rc = 0;
 
+	if (call->outcome != HISTORY_OK)
+		return 0;
+	what = named_action(n, &(struct action){ .kind = kind, .value = call->answer });
 	if (what == OBJECT_IDLE)
 		return -2;
 	if (n->actions > before)
-		rc = named_list(n, history_text(n->c->history, call->answer), &n->action[what].from,
-				&n->action[what].to);
+		rc = n->model->contents(n, history_text(n->c->history, call->answer), &n->action[what].from,
+					&n->action[what].to);
 	if (!rc)
 		model_add(n->c, call, what, OBJECT_IDLE)->sees = true;
-	return rc == -1 ? named_refuse(n, call, "the result of the read is not a list") : rc;
+	return rc == -1 ? named_refuse(n, call, "%s", n->model->bad_read) : rc;
 }
 
-int named_read_states(struct named *n, int kind, uint32_t (*state_of)(struct named *, uint32_t from, uint32_t to))
+int named_read_states(struct named *n, int kind, uint64_t (*state_of)(struct named *, uint32_t from, uint32_t to))
 {
 	for (uint32_t i = 0; i < n->actions; i++) {
 		struct action *t = &n->action[i];
 
 		if (t->kind == kind)
-			t->state = state_of(n, t->from, t->to);
+			t->state = (uint32_t)state_of(n, t->from, t->to);
 		if (t->state == PAIRS_FULL)
 			return -2;
 	}
 	return 0;
 }
 
-uint32_t named_chain(struct named *n, uint32_t from, uint32_t to)
+uint64_t named_chain(struct named *n, uint32_t from, uint32_t to)
 {
 	uint32_t chain = 0;
 
@@ -250,7 +253,7 @@ static bool focus(void *self, const uint32_t *parts, uint32_t count)
 		for (uint32_t i = 0; i < count; i++)
 			n->in_focus[parts[i]] = true;
 	}
-	n->c->object.initial = n->model->initial(n);
+	n->c->object.initial = n->model->initial(n, n->initial_from, n->initial_to);
 	return (uint32_t)n->c->object.initial != PAIRS_FULL;
 }
 
@@ -265,11 +268,11 @@ static const struct named_word *word_of(const struct named *n, const struct hist
 	return w->f ? w : NULL;
 }
 
-static int begin_with_list(struct named *n, struct wire_text initial)
+static int begin_with_contents(struct named *n, struct wire_text initial)
 {
-	int rc = initial.len ? named_list(n, initial, &n->initial_from, &n->initial_to) : 0;
+	int rc = initial.len ? n->model->contents(n, initial, &n->initial_from, &n->initial_to) : 0;
 
-	return rc == -1 ? named_refuse(n, NULL, "%s", n->model->not_a_list) : rc;
+	return rc == -1 ? named_refuse(n, NULL, "%s", n->model->bad_initial) : rc;
 }
 
 static int read_calls(struct named *n)
@@ -299,9 +302,11 @@ static int finish(struct named *n)
 		return rc;
 	if (!MEMORY_NEW(&n->c->memory, n->in_focus, n->elements.count + 1))
 		return -2;
-	*o = (struct object_model){ .self = n, .initial = n->model->initial(n), .step = n->model->step, .bytes = bytes,
+	*o = (struct object_model){ .self = n, .initial = (uint64_t)n->amount, .step = n->model->step, .bytes = bytes,
 				    .commute = n->model->commute, .missing = n->model->missing, .width = n->model->width,
 				    .keep = n->model->of_pairs ? keep : NULL, .focus = n->model->of_elements ? focus : NULL };
+	if (n->model->initial)
+		o->initial = n->model->initial(n, n->initial_from, n->initial_to);
 	return n->model->of_pairs && (uint32_t)o->initial == PAIRS_FULL ? -2 : 0;
 }
 
@@ -317,7 +322,7 @@ int named_take(struct model_case *c)
 			     .pairs = { .memory = &c->memory } };
 	c->object.self = n;
 	texts_init(&n->elements, &c->memory);
-	rc = n->model->begin ? n->model->begin(n, initial) : begin_with_list(n, initial);
+	rc = n->model->begin ? n->model->begin(n, initial) : begin_with_contents(n, initial);
 	if (!rc)
 		rc = read_calls(n);
 	return rc ? rc : finish(n);

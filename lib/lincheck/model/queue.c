@@ -42,11 +42,11 @@ static int end(struct named *n)
 	return rc ? rc : named_size_arrays(n, elements + 1);
 }
 
-static uint64_t initial_state(struct named *n)
+static uint64_t initial_state(struct named *n, uint32_t from, uint32_t to)
 {
 	uint32_t array = 0, place = 0;
 
-	for (uint32_t i = n->initial_from; i < n->initial_to; i++)
+	for (uint32_t i = from; i < to; i++)
 		if (named_sees(n, n->list[i]))
 			array = parray_put(&n->pairs, array, n->height, place++, n->list[i]);
 	return array;
@@ -75,7 +75,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 const struct named_model model_queue = {
 	.model = NAMED("queue"), .words = words, .read = read_call, .end = end,
 	.initial = initial_state, .step = step, .observes = SEQUENCE_TAKE,
-	.not_a_list = "the initial value of a queue must be a list, with the head first",
+	.contents = named_list, .bad_initial = "the initial value of a queue must be a list, with the head first",
 	.distinct = sequence_distinct, .decide = distinct_queue, .decide_repeated = repeated_queue,
 	.of_pairs = true, .of_elements = true,
 };

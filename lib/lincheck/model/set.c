@@ -19,7 +19,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 	int rc;
 
 	if (kind == READ)
-		return call->outcome == HISTORY_OK ? named_read(n, call, READ) : 0;
+		return named_read(n, call, READ);
 	rc = named_add_element(n, call, absent ? ABSENT : kind, named_value(n, call->argument), kind);
 	if (!rc)
 		n->c->op[n->c->ops - 1].sees = absent;
@@ -27,7 +27,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 }
 
 /* Returns the state with the elements in focus of a part of n->list. */
-static uint32_t array_of(struct named *n, uint32_t from, uint32_t to)
+static uint64_t array_of(struct named *n, uint32_t from, uint32_t to)
 {
 	memset(n->leaf, 0, sizeof(*n->leaf) << n->height);
 	for (uint32_t i = from; i < to; i++)
@@ -91,11 +91,6 @@ static int end(struct named *n)
 	return guess(n);
 }
 
-static uint64_t initial_state(struct named *n)
-{
-	return array_of(n, n->initial_from, n->initial_to);
-}
-
 static bool has(const struct named *n, uint32_t array, uint32_t element)
 {
 	return parray_get(&n->pairs, array, n->height, element / BITS) >> element % BITS & 1;
@@ -154,8 +149,8 @@ static uint32_t missing(const void *self, uint64_t state, uint32_t seen)
 static const enum distinct_kind distinct[] = { [ADD] = DISTINCT_PUT, [REMOVE] = DISTINCT_TAKE, [READ] = DISTINCT_READ };
 
 const struct named_model model_set = {
-	.model = NAMED("set"), .words = words, .read = read_call, .end = end, .initial = initial_state, .step = step,
-	.not_a_list = "the initial value of a set must be a list", .observes = REMOVE,
-	.commute = commute, .missing = missing, .width = 64,
+	.model = NAMED("set"), .words = words, .read = read_call, .end = end, .initial = array_of, .step = step,
+	.contents = named_list, .bad_initial = "the initial value of a set must be a list", .bad_read = READ_NOT_A_LIST,
+	.observes = REMOVE, .commute = commute, .missing = missing, .width = 64,
 	.distinct = distinct, .decide = distinct_set, .not_distinct = ABSENT, .of_pairs = true, .of_elements = true,
 };

@@ -12,11 +12,6 @@ static int end(struct named *n)
 	return sequence_end(n, true);
 }
 
-static uint64_t initial_state(struct named *n)
-{
-	return named_chain(n, n->initial_from, n->initial_to);
-}
-
 static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX])
 {
 	struct named *n = self;
@@ -34,8 +29,8 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 
 const struct named_model model_stack = {
 	.model = NAMED("stack"), .words = words, .read = sequence_read, .end = end,
-	.initial = initial_state, .step = step, .observes = SEQUENCE_TAKE,
-	.not_a_list = "the initial value of a stack must be a list, with the top last",
+	.initial = named_chain, .step = step, .observes = SEQUENCE_TAKE,
+	.contents = named_list, .bad_initial = "the initial value of a stack must be a list, with the top last",
 	.distinct = sequence_distinct, .decide = distinct_stack, .decide_repeated = repeated_stack,
 	.of_pairs = true, .of_elements = true,
 };
