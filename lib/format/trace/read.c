@@ -10,6 +10,7 @@
 #include "lib/base/err.h"
 #include "lib/base/line.h"
 #include "lib/base/json/scan.h"
+#include "lib/base/value.h"
 #include "lib/core/kit/digits.h"
 #include "lib/format/trace/trace.h"
 
@@ -29,27 +30,24 @@ enum {
 };
 
 /* In the order in which they are written, which is found fastest. */
-enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY, FIRST_SET };
+enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY };
 enum { TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64, SECOND_SET };
-enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS, THIRD_SET };
-enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS, HEADER_SET };
+enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS };
+enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS };
 
-static const char *const first_set[] = { "at", "event", "src", "dest", "seq", "message", "copy", "why", NULL };
-static const char *const second_set[] = { "text", "text_base64", "src_base64", "dest_base64", NULL };
-static const char *const third_set[] = { "node", "signal", "status", "asked", "fault", "ends", NULL };
-static const char *const header_set[] = { "trace", "version", "seed", "lockstep", "command", "nodes", "options", NULL };
+#define FIRST_NAMES WIRE_NAMES("at", "event", "src", "dest", "seq", "message", "copy", "why")
+#define SECOND_NAMES WIRE_NAMES("text", "text_base64", "src_base64", "dest_base64")
+#define THIRD_NAMES WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends")
+#define HEADER_NAMES WIRE_NAMES("trace", "version", "seed", "lockstep", "command", "nodes", "options")
 
 struct trace_reader {
 	int fd;
 	struct line_reader lines;
-	uint64_t line;
+	uint64_t line;                  /* after an error: the wrong line, or 0 if the system failed */
 	size_t line_len;
 	bool has_header;
-	struct wire_names *first, *second, *third, *header;
 	struct buf decoded;             /* texts of this line that were escaped or in base64 */
-	bool failed;
-	uint64_t error_line;
-	char error[ERROR_BYTES];
+	char error[ERROR_BYTES];        /* empty: none */
 };
 
 /* --- What is wrong --- */
@@ -59,8 +57,6 @@ static int wrong(struct trace_reader *r, const char *fmt, ...)
 {
 	va_list ap;
 
-	r->failed = true;
-	r->error_line = r->line;
 	va_start(ap, fmt);
 	vsnprintf(r->error, sizeof(r->error), fmt, ap);
 	va_end(ap);
@@ -72,8 +68,7 @@ static int system_failed(struct trace_reader *r)
 {
 	int error = errno;
 
-	r->failed = true;
-	r->error_line = 0;
+	r->line = 0;
 	snprintf(r->error, sizeof(r->error), "%s", strerror(error));
 	errno = error;
 	return -1;
@@ -215,7 +210,7 @@ static int read_about_message(struct trace_reader *r, const struct wire_value *f
 
 	if (first[SRC].kind == WIRE_ABSENT || first[DEST].kind == WIRE_ABSENT || ev->kind == TRACE_CORRUPT ||
 	    (ev->kind == TRACE_SEND && first[MESSAGE].kind == WIRE_ABSENT)) {
-		wire_body(r->second, ev->json, other);
+		wire_body(SECOND_NAMES, ev->json, other);
 		second = other;
 	}
 	if (read_message(r, first, second, ev))
@@ -235,7 +230,7 @@ static int read_about_connection(struct trace_reader *r, const struct wire_value
 {
 	struct wire_value second[WIRE_FIELDS_MAX];
 
-	wire_body(r->second, ev->json, second);
+	wire_body(SECOND_NAMES, ev->json, second);
 	if (read_ends(r, first, second, ev))
 		return -1;
 	return first[WHY].kind == WIRE_ABSENT ? 0 : read_why(r, &first[WHY], ev);
@@ -258,7 +253,7 @@ static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 {
 	struct wire_value third[WIRE_FIELDS_MAX];
 
-	wire_body(r->third, ev->json, third);
+	wire_body(THIRD_NAMES, ev->json, third);
 	if (ev->kind == TRACE_FAULT)
 		return read_object(r, "fault", &third[FAULT], &ev->fault) || read_bool(r, "ends", &third[ENDS], &ev->ends) ? -1 : 0;
 	if (read_string(r, "node", &third[NODE], WIRE_NAME_BYTES_MAX, &ev->node))
@@ -285,7 +280,7 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 {
 	struct wire_value first[WIRE_FIELDS_MAX];
 
-	wire_body(r->first, ev->json, first);
+	wire_body(FIRST_NAMES, ev->json, first);
 	if (first[EVENT].kind != WIRE_STRING)
 		return wrong(r, first[EVENT].kind == WIRE_ABSENT ? "no event" : "event is no string");
 	if (read_number(r, "at", &first[AT], 0, TRACE_AT_MAX, &ev->at))
@@ -328,7 +323,7 @@ static int read_header(struct trace_reader *r, struct trace_event *ev)
 	struct wire_value member[WIRE_FIELDS_MAX];
 	uint64_t version;
 
-	wire_body(r->header, ev->json, member);
+	wire_body(HEADER_NAMES, ev->json, member);
 	if (!whole_number(&member[TRACE], &version))
 		return wrong(r, "not the first line of a trace, which has a member trace");
 	if (version != TRACE_VERSION)
@@ -346,22 +341,20 @@ static int read_header(struct trace_reader *r, struct trace_event *ev)
 
 bool trace_header_string(const struct trace_event *ev, const char *name, size_t i, char *out, size_t room)
 {
-	struct wire_names *names = wire_names_new((const char *const[]){ name, NULL });
-	struct wire_value array, element = { .kind = WIRE_ABSENT };
+	struct wire_value array, element;
 	struct json_text text;
 	struct wire_walk walk;
-	bool has = true;
 	size_t len = 0;
 	int c;
 
 	assert(room);
-	wire_body(names, ev->json, &array);
-	wire_names_free(names);
+	wire_fields((const char *const[]){ name, NULL }, ev->json, &array);
 	if (array.kind != WIRE_OTHER || !wire_walk_init(&walk, array.json))
 		return false;
-	for (size_t at = 0; has && at <= i; at++)
-		has = wire_walk_next(&walk, &element);
-	if (!has || element.kind != WIRE_STRING)
+	for (size_t at = 0; at <= i; at++)
+		if (!wire_walk_next(&walk, &element))
+			return false;
+	if (element.kind != WIRE_STRING)
 		return false;
 	text = (struct json_text){ .p = element.json.p + 1, .end = element.json.p + element.json.len - 1, .escaped = true };
 	while ((c = json_text_next(&text)) >= 0 && len + 1 < room)
@@ -371,14 +364,6 @@ bool trace_header_string(const struct trace_event *ev, const char *name, size_t 
 }
 
 /* --- Lines --- */
-
-static bool is_blank(const char *line, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		if (!memchr(" \t\r", line[i], 3))
-			return false;
-	return true;
-}
 
 /* The next line that is not blank: 1, 0 at the end, or -1. */
 static int next_line(struct trace_reader *r, struct wire_text *line)
@@ -392,7 +377,7 @@ static int next_line(struct trace_reader *r, struct wire_text *line)
 			r->line++;
 			if (status == LINE_TOO_LONG)
 				return wrong(r, "longer than %d MiB", TRACE_LINE_BYTES_MAX >> 20);
-			if (!is_blank(p, line->len))
+			if (!value_is_blank(p, line->len))
 				return 1;
 			continue;
 		}
@@ -410,7 +395,7 @@ int trace_next(struct trace_reader *r, struct trace_event *ev)
 	int rc;
 
 	*ev = (struct trace_event){ .kind = TRACE_OTHER };
-	if (r->failed)
+	if (*r->error)
 		return -1;
 	rc = next_line(r, &line);
 	if (rc < 0)
@@ -450,10 +435,6 @@ struct trace_reader *trace_reader_open(const char *path)
 	r->fd = fd;
 	line_init(&r->lines, TRACE_LINE_BYTES_MAX);
 	r->lines.edited = true;
-	r->first = wire_names_new(first_set);
-	r->second = wire_names_new(second_set);
-	r->third = wire_names_new(third_set);
-	r->header = wire_names_new(header_set);
 	return r;
 }
 
@@ -464,17 +445,13 @@ void trace_reader_free(struct trace_reader *r)
 	if (r->fd != STDIN_FILENO)
 		close(r->fd);
 	line_release(&r->lines);
-	wire_names_free(r->first);
-	wire_names_free(r->second);
-	wire_names_free(r->third);
-	wire_names_free(r->header);
 	buf_release(&r->decoded);
 	free(r);
 }
 
 const char *trace_reader_error(const struct trace_reader *r, uint64_t *line)
 {
-	*line = r->error_line;
+	*line = r->line;
 	return r->error;
 }
 
@@ -482,5 +459,6 @@ bool trace_reader_torn(const struct trace_reader *r)
 {
 	const struct line_reader *l = &r->lines;
 
-	return r->failed && r->has_header && r->error_line && l->ended && l->start == l->end && l->end && l->memory[l->end - 1] != '\n';
+	return *r->error && r->has_header && r->line && l->ended && l->start == l->end && l->end &&
+	       l->memory[l->end - 1] != '\n';
 }

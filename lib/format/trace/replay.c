@@ -9,7 +9,6 @@
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/index.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -72,18 +71,9 @@ static int wrong_message(const struct reading *r, const char *what)
 
 /* --- Messages --- */
 
-static bool is_among(const char *word, const char *const *words)
-{
-	while (*words && strcmp(word, *words) != 0)
-		words++;
-	return *words;
-}
-
 /* Which of the whys it is, or -1 where there are too many. */
 static int take_why(struct trace_replay *replay, struct wire_text text)
 {
-	static const char *const consequences[] = { "down", "queue", "nobody", "asleep", NULL };
-	static const char *const losses[] = { "loss", "burst", "rate", NULL };
 	struct why *why;
 	size_t i = 0;
 
@@ -96,9 +86,10 @@ static int take_why(struct trace_replay *replay, struct wire_text text)
 	why = &replay->why[replay->whys++];
 	why->text = must_calloc(text.len + 1, 1);
 	memcpy(why->text, text.p, text.len);
-	why->consequence = is_among(why->text, consequences);
-	why->when_sent = is_among(why->text, losses);
-	why->asleep = !strcmp(why->text, "asleep");
+	why->asleep = wire_text_is(text, "asleep");
+	why->consequence = why->asleep || wire_text_is(text, "down") || wire_text_is(text, "queue") ||
+			   wire_text_is(text, "nobody");
+	why->when_sent = wire_text_is(text, "loss") || wire_text_is(text, "burst") || wire_text_is(text, "rate");
 	return (int)i;
 }
 
@@ -218,12 +209,6 @@ static void sort_orders(struct trace_replay *replay)
 
 /* --- The whole --- */
 
-static bool is_about_message(enum trace_event_kind kind)
-{
-	return kind == TRACE_SEND || kind == TRACE_DUPLICATE || kind == TRACE_CORRUPT || kind == TRACE_DELIVER ||
-	       kind == TRACE_DROP;
-}
-
 static bool has_chain(const struct trace_event *header)
 {
 	char word[32];
@@ -239,8 +224,6 @@ static bool has_chain(const struct trace_event *header)
 
 static int read_event(struct reading *r)
 {
-	if (!is_about_message(r->ev->kind))
-		r->sending = NULL;
 	switch (r->ev->kind) {
 	case TRACE_HEADER:
 		r->replay->seed = r->ev->seed;
@@ -253,9 +236,11 @@ static int read_event(struct reading *r)
 	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP:
 		return read_about_message(r);
 	case TRACE_FAULT:
+		r->sending = NULL;
 		return read_fault(r);
 	case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: case TRACE_END:
 	case TRACE_OTHER:
+		r->sending = NULL;
 		break;
 	}
 	return 0;

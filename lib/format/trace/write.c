@@ -7,6 +7,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/block.h"
 #include "lib/base/json/scan.h"
+#include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
@@ -307,18 +308,11 @@ static void put_word(struct buf *b, const char *word)
 {
 	struct buf clean = { 0 };
 
-	while (*word) {
-		size_t len = 1;
-
-		while (len < 4 && word[len] && !json_utf8(word, len))
-			len++;
-		if (json_utf8(word, len)) {
-			buf_add(&clean, word, len);
-			word += len;
-		} else {
+	for (const char *next = word, *stop = word + strlen(word); word != stop; word = next) {
+		if (visible_next(&next, stop) == VISIBLE_NONE)
 			buf_puts(&clean, "\xef\xbf\xbd");
-			word++;
-		}
+		else
+			buf_add(&clean, word, (size_t)(next - word));
 	}
 	wire_put_string(b, clean.at, clean.len);
 	buf_release(&clean);
@@ -348,9 +342,8 @@ static void put_header(struct buf *b, const struct trace_header *h)
 {
 	const char *const *command = (const char *const *)h->command;
 
-	buf_printf(b, "{\"trace\":%d,\"version\":\"%s\",\"seed\":", TRACE_VERSION, FAULTLINE_VERSION);
-	buf_u64(b, h->seed);
-	buf_printf(b, ",\"lockstep\":%s", h->lockstep ? "true" : "false");
+	buf_printf(b, "{\"trace\":%d,\"version\":\"%s\",", TRACE_VERSION, FAULTLINE_VERSION);
+	buf_printf(b, "\"seed\":%ju,\"lockstep\":%s", (uintmax_t)h->seed, h->lockstep ? "true" : "false");
 	put_words(b, "command", command, count_words(command));
 	put_words(b, "nodes", h->nodes, h->node_count);
 	put_words(b, "options", h->options, count_words(h->options));
