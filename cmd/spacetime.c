@@ -129,8 +129,8 @@ static const char *shown(const struct setup *s)
 	return strcmp(s->path, "-") ? s->path : "stdin";
 }
 
-/* What trace_next said no to.  A last line that is torn is the end of a run that was killed. */
-static void failed(const struct setup *s, const struct trace_reader *r)
+/* After trace_next failed: exits, unless the last line is torn, as a killed run leaves it.  Returns that line. */
+static uint64_t torn_line(const struct setup *s, const struct trace_reader *r)
 {
 	uint64_t line;
 	const char *why = trace_reader_error(r, &line);
@@ -140,6 +140,7 @@ static void failed(const struct setup *s, const struct trace_reader *r)
 	if (!trace_reader_torn(r))
 		die(EXIT_DATA, "'%s', line %ju: %s", shown(s), (uintmax_t)line, why);
 	warn("'%s', line %ju: the last line is incomplete", shown(s), (uintmax_t)line);
+	return line;
 }
 
 /* Is there nothing to read yet?  What was read before and is not taken yet does not count: then one flush is too many. */
@@ -166,7 +167,7 @@ static void write_text(struct setup *s, struct trace_reader *r)
 	}
 	spacetime_text_free(text);
 	if (rc < 0)
-		failed(s, r);
+		torn_line(s, r);
 }
 
 static void write_picture(const struct setup *s, struct trace_reader *r)
@@ -175,21 +176,15 @@ static void write_picture(const struct setup *s, struct trace_reader *r)
 	const struct spacetime_spot *spot;
 	struct trace_event e;
 	char excess[128];
-	const char *nobody;
-	uint64_t line;
-	size_t len;
+	struct wire_text nobody;
 	int rc;
 
 	while ((rc = trace_next(r, &e)) > 0)
 		spacetime_add(picture, &e);
-	if (rc < 0) {
-		failed(s, r);
-		trace_reader_error(r, &line);
-		spacetime_torn(picture, line);
-	}
-	nobody = spacetime_nobody(picture, &len);
-	if (nobody)
-		die_usage("--nodes '%.*s': no such process in '%s'", (int)len, nobody, shown(s));
+	if (rc < 0)
+		spacetime_torn(picture, torn_line(s, r));
+	if (spacetime_nobody(picture, &nobody))
+		die_usage("--nodes '%.*s': no such process in '%s'", (int)nobody.len, nobody.p, shown(s));
 	spot = spacetime_unmatched(picture);
 	if (spot)
 		die_usage("--spotlight '%.*s': '%s' shows no such node or request at or after that time",

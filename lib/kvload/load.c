@@ -8,7 +8,6 @@
 #include "lib/base/err.h"
 #include "lib/kvload/inside.h"
 #include "lib/kvload/series.h"
-#include "lib/kvload/transcript.h"
 #include "lib/base/write.h"
 
 #include <errno.h>
@@ -19,7 +18,6 @@
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <time.h>
-#include <unistd.h>
 
 enum { ARRIVALS_NS = 20000 };
 

@@ -2,7 +2,6 @@
  * lockstep: a run the time of which is that of its lines: each has `at`, and after each, and all that follows from it,
  * a line says so and when to be woken (faultline-protocol(7)).
  */
-#include "lib/base/err.h"
 #include "lib/kvload/inside.h"
 #include "lib/base/clock.h"
 

@@ -5,7 +5,6 @@
  */
 #include "lib/kvload/inside.h"
 #include "lib/kvload/series.h"
-#include "lib/kvload/transcript.h"
 #include "lib/base/clock.h"
 
 #include <stdio.h>

@@ -113,10 +113,9 @@ static void take_nodes(struct load_setup *s, const struct opt_state *o)
 	free(s->node);
 	s->node_text = must_strdup(o->argument);
 	s->node = must_calloc(LOAD_NODES_MAX, sizeof(*s->node));
-	for (char *p = s->node_text, *comma; p; p = comma ? comma + 1 : NULL) {
-		comma = strchr(p, ',');
-		if (comma)
-			*comma = '\0';
+	for (char *rest = s->node_text; rest;) {
+		char *p = strsep(&rest, ",");
+
 		check_name(o->given, o->argument, p, WIRE_NAME_BYTES_MAX);
 		if (count == LOAD_NODES_MAX)
 			die_usage("%s: more than %d nodes", o->given, LOAD_NODES_MAX);

@@ -137,7 +137,7 @@ static void put_line(const struct page *p, const struct arrow *a, const struct m
 	fputs("'/>", out);
 }
 
-static void put_head(const struct page *p, const struct arrow *a, const struct message *m)
+static void put_head(struct page *p, const struct arrow *a, const struct message *m)
 {
 	FILE *out = p->sheet.out;
 	double length = hypot(a->b.x - a->a.x, a->b.y - a->a.y), x = 1, y = 0, size = m->plain ? 0.7 : 1;
@@ -154,7 +154,8 @@ static void put_head(const struct page *p, const struct arrow *a, const struct m
 	put_point(out, 'L', a->b.x, a->b.y);
 	put_point(out, 'L', a->b.x - size * (HEAD * x + HEAD_HALF * y), a->b.y - size * (HEAD * y - HEAD_HALF * x));
 	fputs("'/>", out);
-	places_add(p->sheet.places, &(struct box){ { a->b.x - HEAD * x / 2, a->b.y - HEAD * y / 2 }, HEAD, HEAD + 1, x, y });
+	places_add(&p->sheet.places,
+		   &(struct box){ { a->b.x - HEAD * x / 2, a->b.y - HEAD * y / 2 }, HEAD, HEAD + 1, x, y });
 }
 
 /* --- What the pointer reads --- */
@@ -225,9 +226,9 @@ static bool find_place(const struct page *p, const struct text *t, const struct 
 			continue;
 		b = text_box_along(t, (struct point){ a->a.x + share * d.x - side * aside * d.y / length,
 						      a->a.y + share * d.y + side * aside * d.x / length }, d);
-		if (!places_are_free(p->sheet.places, &b))
+		if (!places_are_free(&p->sheet.places, &b))
 			continue;
-		unsigned under = places_lines_under(p->sheet.places, &b);
+		unsigned under = places_lines_under(&p->sheet.places, &b);
 
 		cost = 2.0 * under + fabs(share - 0.5) * 3;
 		if (under <= LINES_UNDER_MAX && cost < lowest) {
@@ -252,9 +253,9 @@ static bool find_place_of_stub(const struct page *p, const struct text *t, const
 
 	for (int i = 0; i < 5; i++) {
 		struct box b = text_box(t, p->sheet.across ? across[i] : beside[i]);
-		unsigned under = places_lines_under(p->sheet.places, &b);
+		unsigned under = places_lines_under(&p->sheet.places, &b);
 
-		if (under < fewest && places_are_free(p->sheet.places, &b)) {
+		if (under < fewest && places_are_free(&p->sheet.places, &b)) {
 			fewest = under;
 			*best = b;
 		}
@@ -315,7 +316,7 @@ void draw_messages(struct page *p)
 				put_head(p, &a, m);
 			if (a.cross)
 				sheet_cross(&p->sheet, "cross", a.b, CROSS);
-			places_add_line(p->sheet.places, a.a, a.b);
+			places_add_line(&p->sheet.places, a.a, a.b);
 		}
 		fputs("</g>\n", p->sheet.out);
 	}

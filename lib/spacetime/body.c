@@ -4,6 +4,7 @@
  * One table has the words of the protocols that are known, in short; every other member is told as it stands.
  * Bodies have been checked by wire_parse, so a member ends where its brackets do.
  */
+#include "lib/base/utf8.h"
 #include "lib/core/kit/digits.h"
 #include "lib/spacetime/inside.h"
 
@@ -39,11 +40,9 @@ static struct wire_text bare(struct wire_text t)
 /* A string's end that is no part of a character; room counts the NUL. */
 static void put(char *out, size_t room, const char *s, size_t len, size_t most)
 {
-	size_t at = strlen(out), cut = len > most ? most : len;
+	size_t at = strlen(out), cut = utf8_prefix(s, len, most);
 	const char *dots = len > most ? "\xe2\x80\xa6" : "";
 
-	while (cut < len && cut && (s[cut] & 0xc0) == 0x80)
-		cut--;
 	if (at + cut + strlen(dots) + 1 > room)
 		return;
 	memcpy(out + at, s, cut);
@@ -236,15 +235,9 @@ bool body_idle_lead(const struct body *b, uint64_t *last_upto)
 
 /* --- The whole --- */
 
-static void put_line_start(struct buf *out, unsigned depth)
-{
-	buf_putc(out, '\n');
-	for (unsigned i = 0; i < 2 * depth; i++)
-		buf_putc(out, ' ');
-}
-
 void body_pretty(struct buf *out, struct wire_text json)
 {
+	static const char *const new_line[] = { "\n", "\n  ", "\n    " };        /* by depth */
 	struct wire_walk w = { json.p, json.p + json.len };
 	const size_t before = out->len;
 	unsigned depth = 0;
@@ -260,14 +253,14 @@ void body_pretty(struct buf *out, struct wire_text json)
 		if (c == '}' || c == ']') {
 			depth -= depth > 0;
 			if (c == '}' && depth < 2)
-				put_line_start(out, depth);
+				buf_puts(out, new_line[depth]);
 		}
 		if (c > ' ')
 			buf_add(out, p, (size_t)(w.p - p) < HOVER_BYTES ? (size_t)(w.p - p) : HOVER_BYTES);
 		if (c == '{' || c == '[')
 			depth++;
 		if ((c == '{' || c == ',') && depth && depth <= 2)
-			put_line_start(out, depth);
+			buf_puts(out, new_line[depth]);
 		else if (c == ':' || c == ',')
 			buf_putc(out, ' ');
 	}

@@ -2,50 +2,39 @@
 #include "lib/core/fault/inside.h"
 #include "lib/spacetime/inside.h"
 
-bool list_item(const char *list, size_t i, const char **item, size_t *len)
+bool list_item(const char *list, size_t i, struct wire_text *item)
 {
 	while (list) {
-		*item = list;
-		*len = strcspn(list, ",");
+		*item = (struct wire_text){ list, strcspn(list, ",") };
 		if (!i--)
 			return true;
-		list = list[*len] ? list + *len + 1 : NULL;
+		list = list[item->len] ? list + item->len + 1 : NULL;
 	}
 	return false;
 }
 
 int list_find(const char *list, const char *s, size_t len)
 {
-	const char *item;
-	size_t item_len;
+	struct wire_text item;
 
-	for (size_t i = 0; list_item(list, i, &item, &item_len); i++)
-		if (fault_glob(item, item_len, s, len))
+	for (size_t i = 0; list_item(list, i, &item); i++)
+		if (fault_glob(item.p, item.len, s, len))
 			return (int)i;
 	return -1;
-}
-
-static bool names_heartbeats(const char *item, size_t len)
-{
-	return wire_text_is((struct wire_text){ item, len }, "heartbeats");
 }
 
 /* Each item says yes or no to what it fits, the last one that fits counts; one with '!' at the front begins with all. */
 bool types_show(const char *types, const char *type, bool heartbeat)
 {
-	bool show;
-	const char *item;
-	size_t len;
+	bool show = !types || *types == '!';
+	struct wire_text item;
 
-	if (!types)
-		return true;
-	show = *types == '!';
-	for (size_t i = 0; list_item(types, i, &item, &len); i++) {
-		bool no = len && *item == '!';
+	for (size_t i = 0; list_item(types, i, &item); i++) {
+		bool no = *item.p == '!';
 
-		item += no;
-		len -= no;
-		if (names_heartbeats(item, len) ? heartbeat : fault_glob(item, len, type, strlen(type)))
+		item.p += no;
+		item.len -= no;
+		if (wire_text_is(item, "heartbeats") ? heartbeat : fault_glob(item.p, item.len, type, strlen(type)))
 			show = !no;
 	}
 	return show;
@@ -53,11 +42,10 @@ bool types_show(const char *types, const char *type, bool heartbeat)
 
 bool types_want_heartbeats(const char *types)
 {
-	const char *item;
-	size_t len;
+	struct wire_text item;
 
-	for (size_t i = 0; types && list_item(types, i, &item, &len); i++)
-		if (names_heartbeats(item, len))
+	for (size_t i = 0; list_item(types, i, &item); i++)
+		if (wire_text_is(item, "heartbeats"))
 			return true;
 	return false;
 }

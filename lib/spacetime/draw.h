@@ -4,7 +4,6 @@
 
 #include "lib/spacetime/inside.h"
 #include "lib/spacetime/sheet.h"
-#include "lib/spacetime/time.h"
 
 enum { BRACKETS_MAX = 12 };             /* of a client, beside each other */
 

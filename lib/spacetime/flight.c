@@ -10,17 +10,6 @@
 #include "lib/base/err.h"
 #include "lib/spacetime/inside.h"
 
-enum { LINKS = 1 << 13 };
-
-/* Where two links fall on one place the later one counts: a heartbeat may then be drawn as any message. */
-struct link_memory { uint64_t key; uint64_t upto; bool idle; bool lost; };
-
-struct flights {
-	void *tree;
-	size_t n;
-	struct link_memory link[LINKS];
-};
-
 uint64_t text_hash(uint64_t h, struct wire_text t)
 {
 	for (size_t i = 0; i < t.len; i++)
@@ -48,11 +37,6 @@ static int compare(const void *first, const void *second)
 	return order ? order : compare_text(a->dest, b->dest);
 }
 
-struct flights *flights_new(void)
-{
-	return must_calloc(1, sizeof(struct flights));
-}
-
 void message_free(struct message *m)
 {
 	free(m->hover);
@@ -66,10 +50,9 @@ static void free_unless_kept(void *m)
 		message_free(m);
 }
 
-void flights_free(struct flights *f)
+void flights_release(struct flights *f)
 {
 	tdestroy(f->tree, free_unless_kept);
-	free(f);
 }
 
 struct message *flights_find(const struct flights *f, const struct trace_event *e)

@@ -48,8 +48,8 @@ bool body_idle_lead(const struct body *, uint64_t *last_upto);
 
 /* The list's first item that fits, from 0, or -1. */
 int list_find(const char *list, const char *s, size_t len);
-/* The i-th item of a list; false: there is none. */
-bool list_item(const char *list, size_t i, const char **item, size_t *len);
+/* The i-th item of a list; false: there is none, or the list is NULL. */
+bool list_item(const char *list, size_t i, struct wire_text *item);
 bool types_show(const char *types, const char *type, bool heartbeat);
 /* Are heartbeats asked for by name? */
 bool types_want_heartbeats(const char *types);
@@ -85,9 +85,19 @@ struct message {
 /* Adds a text to the hash `h`. */
 uint64_t text_hash(uint64_t h, struct wire_text);
 
-struct flights;
-struct flights *flights_new(void);
-void flights_free(struct flights *);
+enum { LINKS = 1 << 13 };
+
+/* Where two links fall on one place the later one counts: a heartbeat may then be drawn as any message. */
+struct link_memory { uint64_t key; uint64_t upto; bool idle; bool lost; };
+
+/* All zero is an empty one. */
+struct flights {
+	void *tree;
+	size_t n;
+	struct link_memory link[LINKS];
+};
+
+void flights_release(struct flights *);
 /* A new one, in the table; NULL where it is full or it is there already. */
 struct message *flights_add(struct flights *, const struct trace_event *);
 struct message *flights_find(const struct flights *, const struct trace_event *);
@@ -180,7 +190,7 @@ struct spacetime {
 	uint64_t lanes_left_out, clients;
 	bool *item_found;               /* of options.nodes */
 	size_t items;
-	struct flights *flights;
+	struct flights flights;
 	struct spotlight light;
 	struct message **message;
 	size_t messages, message_room;

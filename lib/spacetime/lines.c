@@ -45,7 +45,7 @@ static void label_near(struct page *p, const char *label, const char *class, dou
 	t.most = 480;
 	for (int row = 0; n < sizeof at / sizeof *at; row = row > 0 ? -row : 1 - row)
 		at[n++] = (struct point){ point.x + 22 + text_width(&t) / 2, point.y + 21 * row };
-	places_add(p->sheet.places, &(struct box){ point, 24, 18, 1, 0 });
+	places_add(&p->sheet.places, &(struct box){ point, 24, 18, 1, 0 });
 	sheet_text_somewhere(&p->sheet, &t, at, n);
 }
 
@@ -158,7 +158,8 @@ static void draw_along(struct page *p, const char *class, double u, uint64_t fro
 		fputs("'/>", p->sheet.out);
 	}
 	fputs("\n", p->sheet.out);
-	places_add_line(p->sheet.places, sheet_point(&p->sheet, u, v_at(p, from)), sheet_point(&p->sheet, u, v_at(p, to)));
+	places_add_line(&p->sheet.places, sheet_point(&p->sheet, u, v_at(p, from)),
+			sheet_point(&p->sheet, u, v_at(p, to)));
 }
 
 static void draw_pause(struct page *p, const struct span *span)
@@ -217,7 +218,7 @@ static void draw_mark(struct page *p, const struct mark *m)
 		sheet_cross(&p->sheet, "death", sheet_point(&p->sheet, u, v), CROSS);
 	} else if (*m->label) {
 		sheet_rect(&p->sheet, "birth", u - CROSS, u + CROSS, v, v + 0.1);
-		places_add(p->sheet.places, &(struct box){ sheet_point(&p->sheet, u, v), 2 * CROSS, 2 * CROSS, 1, 0 });
+		places_add(&p->sheet.places, &(struct box){ sheet_point(&p->sheet, u, v), 2 * CROSS, 2 * CROSS, 1, 0 });
 	}
 }
 
@@ -275,7 +276,7 @@ static void draw_operation(struct page *p, const struct span *span)
 	if (ends)
 		sheet_move(&p->sheet, 'L', lane->u + 3, v1);
 	fputs("'/></g>\n", p->sheet.out);
-	places_add_line(p->sheet.places, sheet_point(&p->sheet, u, v0), sheet_point(&p->sheet, u, v1));
+	places_add_line(&p->sheet.places, sheet_point(&p->sheet, u, v0), sheet_point(&p->sheet, u, v1));
 }
 
 static void label_operation(struct page *p, const struct span *span)

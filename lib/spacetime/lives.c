@@ -6,8 +6,6 @@
  * message of a later term, or one as a follower, or is told of a later one, or dies; so two nodes lead at once
  * where one of them does not know better yet, which is what the picture is for.
  */
-#include <stdlib.h>
-
 #include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 

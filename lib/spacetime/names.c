@@ -165,12 +165,10 @@ bool names_shown(struct spacetime *s, struct wire_text t)
 	return name ? name->lane != LANE_NONE : client_shown(s, t);
 }
 
-const char *spacetime_nobody(const struct spacetime *s, size_t *len)
+bool spacetime_nobody(const struct spacetime *s, struct wire_text *item)
 {
-	const char *item;
-
 	for (size_t i = 0; i < s->items; i++)
-		if (!s->item_found[i] && list_item(s->o.nodes, i, &item, len))
-			return item;
-	return NULL;
+		if (!s->item_found[i])
+			return list_item(s->o.nodes, i, item);
+	return false;
 }

@@ -187,7 +187,7 @@ static double names_width(const struct page *p)
 
 	for (int i = 0; i < p->s->lanes; i++)
 		widest = fmax(widest, fmin(140, svg_width(p->s->lane[i].name, p->s->lane[i].name_len) * 0.13));
-	return p->sheet.across ? widest * 1.12 + 34 : 0;
+	return widest * 1.12 + 34;
 }
 
 /* --- Style --- */
@@ -299,7 +299,7 @@ static void put_caption(struct page *p, const struct caption *c, double width)
 
 void spacetime_svg(struct spacetime *s, FILE *out)
 {
-	struct page p = { .s = s, .sheet = { .across = s->o.across } };
+	struct page p = { .s = s };
 	struct caption c = { .n = 0 };
 	double width, height, top, legend;
 	struct point origin;

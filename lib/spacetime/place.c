@@ -5,7 +5,6 @@
  * them that is parallel to a side of one of the two.  A line is a box without height.
  */
 #include <math.h>
-#include <stdlib.h>
 
 #include "lib/base/err.h"
 #include "lib/spacetime/sheet.h"
@@ -13,27 +12,6 @@
 enum { STRIP_PX = 48 };
 
 struct strip { struct box *box; size_t n, room; };
-
-struct places {
-	struct memory memory;
-	bool across;
-	struct strip *strip;
-	size_t strips, strip_room;
-};
-
-struct places *places_new(bool across)
-{
-	struct places *p = must_calloc(1, sizeof *p);
-
-	p->across = across;
-	return p;
-}
-
-void places_free(struct places *p)
-{
-	memory_release(&p->memory);
-	free(p);
-}
 
 static size_t strip_at(double v)
 {

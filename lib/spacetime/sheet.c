@@ -12,11 +12,10 @@ enum { EDGE_PX = 4 };           /* that stay free around all texts */
 
 void sheet_open(struct sheet *s, FILE *out, bool across, struct point origin, struct point size)
 {
-	*s = (struct sheet){ .out = out, .across = across, .origin = origin, .size = size };
+	*s = (struct sheet){ .out = out, .across = across, .origin = origin, .size = size, .places.across = across };
 	s->texts = open_memstream(&s->text_bytes, &s->text_len);
 	if (!s->texts)
 		die(EXIT_SYSTEM, "out of memory");
-	s->places = places_new(across);
 }
 
 void sheet_close(struct sheet *s)
@@ -25,7 +24,7 @@ void sheet_close(struct sheet *s)
 		die(EXIT_SYSTEM, "out of memory");
 	fwrite(s->text_bytes, 1, s->text_len, s->out);
 	free(s->text_bytes);
-	places_free(s->places);
+	memory_release(&s->places.memory);
 }
 
 struct point sheet_point(const struct sheet *s, double u, double v)
@@ -54,7 +53,7 @@ void sheet_cross(struct sheet *s, const char *class, struct point at, double hal
 
 	fprintf(s->out, "<path class='%s' d='M%s %sl%s %sm0 -%sl-%s %s'/>\n", class, svg_num(at.x - half).s,
 		svg_num(at.y - half).s, size.s, size.s, size.s, size.s, size.s);
-	places_add(s->places, &(struct box){ at, 2 * half + 1, 2 * half + 1, 1, 0 });
+	places_add(&s->places, &(struct box){ at, 2 * half + 1, 2 * half + 1, 1, 0 });
 }
 
 /* --- Texts --- */
@@ -106,7 +105,7 @@ void sheet_text(struct sheet *s, const struct text *t, const struct box *b)
 	static const char *const anchors[] = { "middle", "start", "end" };
 	double angle = atan2(b->sin, b->cos) * 180 / M_PI;
 
-	places_add(s->places, b);
+	places_add(&s->places, b);
 	fprintf(s->texts, "<text class='%s' font-size='%s' text-anchor='%s' transform='translate(%s %s)", t->class,
 		svg_num(t->size).s, anchors[t->anchor], svg_num(b->centre.x).s, svg_num(b->centre.y).s);
 	if (fabs(angle) >= 0.005)
@@ -125,7 +124,7 @@ void sheet_text_at(struct sheet *s, const struct text *t, struct point at)
 {
 	struct box b = text_box(t, text_centre(t, at));
 
-	if (places_are_free(s->places, &b))
+	if (places_are_free(&s->places, &b))
 		sheet_text(s, t, &b);
 }
 
@@ -142,7 +141,7 @@ bool sheet_text_somewhere(struct sheet *s, const struct text *t, const struct po
 
 		b.centre.x = within(b.centre.x, b.width, s->size.x);
 		b.centre.y = within(b.centre.y, b.height, s->size.y);
-		if (places_are_free(s->places, &b)) {
+		if (places_are_free(&s->places, &b)) {
 			sheet_text(s, t, &b);
 			return true;
 		}

@@ -9,12 +9,22 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "lib/core/kit/memory.h"
+
 struct point { double x, y; };
 
 /* A rectangle, turned by an angle whose cosine and sine are given. */
 struct box { struct point centre; double width, height, cos, sin; };
 
 enum { LABEL_SIZE = 10, TICK_SIZE = 11, NAME_SIZE = 13 };
+
+/* The places that are taken.  All zero is an empty set, for time that runs down. */
+struct places {
+	struct memory memory;
+	bool across;
+	struct strip *strip;
+	size_t strips, strip_room;
+};
 
 struct sheet {
 	FILE *out;              /* lines and areas */
@@ -24,7 +34,7 @@ struct sheet {
 	bool across;
 	struct point origin;    /* of u and v */
 	struct point size;      /* of all of it */
-	struct places *places;
+	struct places places;
 };
 
 void sheet_open(struct sheet *, FILE *, bool across, struct point origin, struct point size);
@@ -38,8 +48,6 @@ void sheet_cross(struct sheet *, const char *class, struct point, double half); 
 
 /* --- Places (spacetime_place.c) --- */
 
-struct places *places_new(bool across);
-void places_free(struct places *);
 void places_add(struct places *, const struct box *);
 bool places_are_free(const struct places *, const struct box *);
 /* A line that a text would rather not lie on. */

@@ -16,8 +16,7 @@ enum { COMMAND_BYTES = 400, OPEN_SPANS_MAX = 4096, EVENT_PX = 20, SPOT_EVENTS = 
 struct spacetime *spacetime_new(const struct spacetime_options *o)
 {
 	struct spacetime *s = must_calloc(1, sizeof *s);
-	const char *item;
-	size_t len;
+	struct wire_text item;
 
 	s->o = *o;
 	if (!s->o.events_max)
@@ -26,18 +25,17 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 		s->light = (struct spotlight){ .room = s->o.events_max / o->spots / 2 + 1, .from = UINT64_MAX };
 		s->o.events_max = UINT64_MAX;
 	}
-	while (o->nodes && list_item(o->nodes, s->items, &item, &len))
+	while (list_item(o->nodes, s->items, &item))
 		s->items++;
 	if (!MEMORY_NEW(&s->memory, s->item_found, s->items) || !MEMORY_NEW(&s->memory, s->light.ring, s->light.room))
 		die_of_memory(s->items + s->light.room);
 	s->names.others = LANE_NONE;
-	s->flights = flights_new();
 	return s;
 }
 
 void spacetime_free(struct spacetime *s)
 {
-	flights_free(s->flights);
+	flights_release(&s->flights);
 	for (size_t i = 0; i < s->messages; i++)
 		message_free(s->message[i]);
 	memory_release(&s->memory);
@@ -215,11 +213,11 @@ static void sent(struct spacetime *s, const struct trace_event *e)
 		s->excess++;
 		return;
 	}
-	m = flights_add(s->flights, e);
+	m = flights_add(&s->flights, e);
 	if (!m)
 		return;
 	m->hover = hover_text(e);
-	m->heartbeat = flights_heartbeat(s->flights, m);
+	m->heartbeat = flights_heartbeat(&s->flights, m);
 	if (s->o.spots)
 		spotlight_sent(s, m);
 	else if (e->at >= s->o.from_ns && spacetime_selects(s, m))
@@ -235,7 +233,7 @@ static bool cut_off(const struct copy *c)
 
 static void fate(struct spacetime *s, const struct trace_event *e)
 {
-	struct message *m = flights_find(s->flights, e);
+	struct message *m = flights_find(&s->flights, e);
 	const struct copy *c;
 
 	s->all.duplicated += e->kind == TRACE_DUPLICATE;
@@ -248,7 +246,7 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 	if (c && e->kind == TRACE_CORRUPT && !m->damage)
 		m->damage = memcpy(must_calloc(e->text.len + 1, 1), e->text.p, e->text.len);
 	if (c && c->fate != UNDER_WAY) {
-		if (flights_first_loss(s->flights, m, cut_off(c)))
+		if (flights_first_loss(&s->flights, m, cut_off(c)))
 			m->plain = false;
 		if (!m->kept && e->at >= s->o.from_ns && m->sent < s->o.from_ns && !s->full && spacetime_selects(s, m))
 			spacetime_keep(s, m, e->at);
@@ -259,7 +257,7 @@ static void fate(struct spacetime *s, const struct trace_event *e)
 		if (m->lit)
 			spotlight_arrived(s, m, c);
 	}
-	flights_settle(s->flights, m);
+	flights_settle(&s->flights, m);
 }
 
 /* --- The trace --- */

@@ -56,8 +56,8 @@ struct spacetime *spacetime_new(const struct spacetime_options *);
 void spacetime_add(struct spacetime *, const struct trace_event *);
 /* The trace stopped at this line, in the midst of it: said in the caption. */
 void spacetime_torn(struct spacetime *, uint64_t line);
-/* The first of options.nodes that no process of the trace is meant by, *len bytes; NULL: none. */
-const char *spacetime_nobody(const struct spacetime *, size_t *len);
+/* Finds the first item of options.nodes that matches no process of the trace.  Returns false if there is none. */
+bool spacetime_nobody(const struct spacetime *, struct wire_text *item);
 /* Returns the first spot that matches nothing in the trace, or NULL.  Only if it is NULL can the diagram be drawn. */
 const struct spacetime_spot *spacetime_unmatched(const struct spacetime *);
 /* One clause on what the limit left out, into out; false: nothing. */

@@ -21,7 +21,7 @@ static struct message **release_oldest(struct spacetime *s, bool show)
 	s->light.skipped += !show;
 	if (show)
 		spacetime_keep(s, m, m->sent);
-	flights_settle(s->flights, m);
+	flights_settle(&s->flights, m);
 	return slot;
 }
 

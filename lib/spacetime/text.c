@@ -73,11 +73,11 @@ static void put_cell(FILE *out, const char *s, size_t len, unsigned columns, boo
 	free(text);
 }
 
-enum colour { PLAIN, GOOD, BAD, FAULTY, DIM };
+enum colour { PLAIN, GOOD, BAD, FAULTY, DIM, RESET };
 
 static void put_colour(const struct spacetime_text *t, FILE *out, enum colour colour)
 {
-	static const char *const code[] = { "0", "32", "31", "33", "2" };
+	static const char *const code[] = { [GOOD] = "32", [BAD] = "31", [FAULTY] = "33", [DIM] = "2", [RESET] = "0" };
 
 	if (t->o.colour && colour != PLAIN)
 		fprintf(out, "\x1b[%sm", code[colour]);
@@ -91,15 +91,17 @@ struct line {
 	enum colour colour;
 };
 
+/* Writes nothing if the line is outside the chosen time. */
 static void put_line(const struct spacetime_text *t, FILE *out, const struct line *l)
 {
 	const unsigned before = TIME_COLUMNS + 2 + NAME_COLUMNS + 1 + ARROW_COLUMNS + 1 + NAME_COLUMNS + 2;
 	unsigned rest = (t->o.columns ? t->o.columns : SPACETIME_COLUMNS) - before;
 
+	if (l->at < t->o.from_ns || l->at > t->o.to_ns)
+		return;
 	put_colour(t, out, DIM);
 	fprintf(out, "%*ju.%03ju", TIME_COLUMNS - 4, (uintmax_t)(l->at / 1000000), (uintmax_t)(l->at / 1000 % 1000));
-	if (t->o.colour)
-		fputs("\x1b[0m", out);
+	put_colour(t, out, RESET);
 	fputs("  ", out);
 	put_colour(t, out, l->colour);
 	put_cell(out, l->src.p, l->src.len, NAME_COLUMNS, true);
@@ -109,8 +111,8 @@ static void put_line(const struct spacetime_text *t, FILE *out, const struct lin
 		fputs("  ", out);
 		put_cell(out, l->what.p, l->what.len, l->more.len ? WHAT_COLUMNS : rest, l->more.len > 0);
 	}
-	if (t->o.colour && l->colour != PLAIN)
-		fputs("\x1b[0m", out);
+	if (l->colour != PLAIN)
+		put_colour(t, out, RESET);
 	if (l->more.len && rest > WHAT_COLUMNS + 2) {
 		fputs("  ", out);
 		put_cell(out, l->more.p, l->more.len, rest - WHAT_COLUMNS - 2, false);
@@ -120,11 +122,6 @@ static void put_line(const struct spacetime_text *t, FILE *out, const struct lin
 
 /* --- Events --- */
 
-static struct wire_text str(const char *s)
-{
-	return (struct wire_text){ s, strlen(s) };
-}
-
 static bool node_shown(const struct spacetime_text *t, struct wire_text name)
 {
 	if (t->o.no_clients && !names_known(t->known, name))
@@ -132,47 +129,42 @@ static bool node_shown(const struct spacetime_text *t, struct wire_text name)
 	return !t->o.nodes || list_find(t->o.nodes, name.p, name.len) >= 0;
 }
 
-static bool in_time(const struct spacetime_text *t, const struct trace_event *e)
-{
-	return e->at >= t->o.from_ns && e->at <= t->o.to_ns;
-}
-
 static bool message_shown(const struct spacetime_text *t, const struct trace_event *e, const char *type, bool heartbeat)
 {
-	return in_time(t, e) && node_shown(t, e->src) && node_shown(t, e->dest) && types_show(t->o.types, type, heartbeat);
+	return node_shown(t, e->src) && node_shown(t, e->dest) && types_show(t->o.types, type, heartbeat);
 }
 
 static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_add(t->known->flights, e);
+	struct message *m = flights_add(&t->known->flights, e);
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest, .arrow = ">--" };
 	struct body body;
 
 	if (m)
-		m->heartbeat = flights_heartbeat(t->known->flights, m);
+		m->heartbeat = flights_heartbeat(&t->known->flights, m);
 	else
 		body_read(&body, e->message);
 	const struct body *b = m ? &m->body : &body;
 
-	l.what = str(b->type);
-	l.more = e->message.len ? str(b->brief) : e->text;
+	l.what = wire_text_of(b->type);
+	l.more = e->message.len ? wire_text_of(b->brief) : e->text;
 	if (message_shown(t, e, b->type, m && m->heartbeat))
 		put_line(t, out, &l);
 }
 
 static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_find(t->known->flights, e);
+	struct message *m = flights_find(&t->known->flights, e);
 	const struct copy *c = m ? message_fate(m, e) : NULL;
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest };
 	uint64_t way_ns = m && e->at > m->sent ? e->at - m->sent : 0;
 	char way[48] = "";
 
-	l.what = str(m ? m->body.type : "?");
+	l.what = wire_text_of(m ? m->body.type : "?");
 	switch (e->kind) {
 	case TRACE_DUPLICATE:
 		l.arrow = ">==";
-		l.more = str("a second one is under way");
+		l.more = wire_text_of("a second one is under way");
 		break;
 	case TRACE_CORRUPT:
 		l.arrow = ">~~";
@@ -189,18 +181,18 @@ static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE
 		if (m)
 			snprintf(way, sizeof way, "after %ju.%03ju", (uintmax_t)(way_ns / 1000000),
 				 (uintmax_t)(way_ns / 1000 % 1000));
-		l.more = str(way);
+		l.more = wire_text_of(way);
 		break;
 	}
 	if (message_shown(t, e, m ? m->body.type : "?", m && m->heartbeat))
 		put_line(t, out, &l);
 	if (m)
-		flights_settle(t->known->flights, m);
+		flights_settle(&t->known->flights, m);
 }
 
 static void put_fault(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
 {
-	struct line l = { e->at, str("net"), str("all"), "***", str("?"), e->fault, FAULTY };
+	struct line l = { e->at, wire_text_of("net"), wire_text_of("all"), "***", wire_text_of("?"), e->fault, FAULTY };
 	struct fault_order o;
 	struct plan_error error;
 	char label[256];
@@ -208,12 +200,11 @@ static void put_fault(const struct spacetime_text *t, const struct trace_event *
 	if (!plan_parse(&o, e->fault.p, e->fault.len, true, &error)) {
 		fault_words(label, sizeof label, &o);
 		fault_order_release(&o);
-		l.dest = str(e->ends ? "ends" : "fault");
-		l.what = str(label);
-		l.more = str("");
+		l.dest = wire_text_of(e->ends ? "ends" : "fault");
+		l.what = wire_text_of(label);
+		l.more = wire_text_of("");
 	}
-	if (in_time(t, e))
-		put_line(t, out, &l);
+	put_line(t, out, &l);
 }
 
 static void put_process(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
@@ -227,8 +218,8 @@ static void put_process(const struct spacetime_text *t, const struct trace_event
 		snprintf(how, sizeof how, "%s by signal %d", e->asked ? "is ended" : "dies", e->signal);
 	else
 		snprintf(how, sizeof how, "%s with status %d", e->asked ? "is ended" : "ends", e->status);
-	l.what = str(how);
-	if (in_time(t, e) && node_shown(t, e->node))
+	l.what = wire_text_of(how);
+	if (node_shown(t, e->node))
 		put_line(t, out, &l);
 }
 
@@ -237,8 +228,8 @@ static void put_connection(const struct spacetime_text *t, const struct trace_ev
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest, .colour = FAULTY, .more = e->why };
 
 	l.arrow = e->kind == TRACE_CONNECT ? "+++" : "xxx";
-	l.what = str(e->kind == TRACE_CONNECT ? "connects" : e->kind == TRACE_CLOSE ? "closes" : "resets");
-	if (in_time(t, e) && node_shown(t, e->src) && node_shown(t, e->dest))
+	l.what = wire_text_of(e->kind == TRACE_CONNECT ? "connects" : e->kind == TRACE_CLOSE ? "closes" : "resets");
+	if (node_shown(t, e->src) && node_shown(t, e->dest))
 		put_line(t, out, &l);
 }
 

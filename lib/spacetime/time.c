@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
+#include "lib/core/kit/sort.h"
 
 enum {
 	APART_PX = 22,                  /* from one moment to the next, in the mean */
@@ -27,18 +28,11 @@ void moments_add(struct moments *m, uint64_t at)
 	m->at[m->n++] = at;
 }
 
-static int earlier(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void sort_unique(struct moments *m)
 {
 	size_t n = 0;
 
-	qsort(m->at, m->n, sizeof *m->at, earlier);
+	qsort(m->at, m->n, sizeof *m->at, sort_compare_u64);
 	for (size_t i = 0; i < m->n; i++)
 		if (!n || m->at[i] != m->at[n - 1])
 			m->at[n++] = m->at[i];
