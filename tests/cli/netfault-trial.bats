@@ -128,6 +128,8 @@ node"
 		run netfault "$time" --workload echo -n 1 -- ./nosuch
 		assert_failure 2
 		assert_line --partial "cannot start node 'n0': './nosuch': No such file or directory"
+		run netfault "$time" --workload echo --keep /dev/null -n 1 -- ./nosuch
+		assert_failure 2
 	done
 	run netfault --workload echo -n n1=./node
 	assert_failure 2

@@ -12,7 +12,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -78,14 +77,13 @@ void kept_open(struct trial *t)
 {
 	bool kept = !t->net.keep || strcmp(t->net.keep, nothing) != 0;
 
-	if (kept)
-		make(t);
-	else if (!t->net.lockstep)
-		t->folder = make_for_now();
-	t->made |= !kept;
 	if (kept) {
+		make(t);
 		open_log(t->folder);
 		words_keep(t->folder, &t->net);
+	} else if (!t->net.lockstep) {
+		t->folder = make_for_now();
+		t->made = true;
 	}
 	t->net.keep = kept ? t->folder : NULL;
 	if (t->net.lockstep)
