@@ -30,7 +30,6 @@ enum option {
 };
 
 #define DAY_NS (UINT64_C(24) * 3600 * 1000000000)
-#define SEED_MAX (UINT64_C(1) << 53)
 
 static const struct opt options[] = {
 	{ 'n', "node", "NODE", "COUNT nodes n1, n2, ... that run COMMAND; or one, as NAME=COMMAND", OPT_TEXT, NULL, "The network" },
@@ -187,7 +186,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_HEAL_AFTER: net->fault.heal_after_ns = duration_option(o, 1, DAY_NS); break;
 	case OPT_CALM: net->fault.calm_ns = duration_option(o, 0, 365 * DAY_NS); break;
 	case OPT_CUT_AT: set_cut_at(net, o); break;
-	case OPT_SEED: net->fault.seed = opt_number(o, 0, SEED_MAX); s->has_seed = true; break;
+	case OPT_SEED: net->fault.seed = opt_number(o, 0, SEEDS_MAX); s->has_seed = true; break;
 	case OPT_TRACE: set_trace(net, o); break;
 	case OPT_REPLAY: net->replay = o->argument; break;
 	case OPT_LOCKSTEP: net->lockstep = true; break;
@@ -197,7 +196,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_TWICE: net->twice = net->lockstep = net->scratch = true; break;
 	case OPT_SCRATCH: net->scratch = true; break;
 	case OPT_LOSE_UNSYNCED: net->lose_unsynced = true; break;
-	case OPT_REQUESTS: net->requests = opt_number(o, 1, SEED_MAX); break;
+	case OPT_REQUESTS: net->requests = opt_number(o, 1, WIRE_NUMBER_MAX); break;
 	case OPT_JUDGE: net->judge = o->argument; break;
 	case OPT_KEEP: net->keep = s->seeds.keep = o->argument; break;
 	case OPT_STOP: net->stop = true; break;

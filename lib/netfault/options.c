@@ -1,7 +1,6 @@
 /* options: see options.h */
 #include "lib/netfault/options.h"
 #include "lib/base/address.h"
-#include "lib/netfault/router/names.h"
 #include "lib/netfault/maelstrom/service/service.h"
 #include "lib/format/trace/trace.h"
 

@@ -26,9 +26,9 @@ void words_into(int fd)
 }
 
 /* Writes whole lines at once. Control characters are escaped for a terminal. */
-static void tell(const struct words *w, const char *p, const char *end)
+static void tell(const struct words *w, int fd, const char *p, const char *end)
 {
-	bool terminal = w->name && isatty(into);
+	bool terminal = w->name && isatty(fd);
 	struct buf text = { 0 };
 
 	while (w->name && p < end) {
@@ -45,8 +45,8 @@ static void tell(const struct words *w, const char *p, const char *end)
 		p = stop;
 	}
 	/* Other errors have nowhere to be reported. */
-	while (!write_buf(into, &text) && errno == EAGAIN)
-		poll(&(struct pollfd){ .fd = into, .events = POLLOUT }, 1, -1);
+	while (!write_buf(fd, &text) && errno == EAGAIN)
+		poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
 	buf_release(&text);
 }
 
@@ -85,7 +85,7 @@ static void pass_on(struct words *w)
 
 	if (b->at[b->len - 1] != '\n')
 		buf_putc(b, '\n');
-	tell(w, b->at, b->at + b->len);
+	tell(w, into, b->at, b->at + b->len);
 	if (logs && w->name)
 		write_log(w->name, O_APPEND, b->at, b->at + b->len);
 	buf_add(&w->tail, b->at, b->len);
@@ -97,16 +97,13 @@ void words_last(struct words *w)
 {
 	static bool told;
 	const char *p = w->last, *end = p + strlen(p);
-	int file = into;
 
 	if (told || p == end || into == STDERR_FILENO)
 		return;
 	/* The first line may have lost its beginning. */
 	if (end == p + sizeof(w->last) - 1 && strchr(p, '\n'))
 		p = strchr(p, '\n') + 1;
-	into = STDERR_FILENO;
-	tell(w, p, end);
-	into = file;
+	tell(w, STDERR_FILENO, p, end);
 	told = true;
 }
 

@@ -20,13 +20,10 @@ struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 	m->draws = fault_stream(o->seed, "workload", "", 0, "", 0);
 	m->clients = (uint32_t)(o->clients * o->nodes);
 	m->client = must_calloc(m->clients, sizeof(*m->client));
-	m->told = must_calloc(o->nodes, sizeof(*m->told));
-	m->read = must_calloc(o->nodes, sizeof(*m->read));
-	for (size_t i = 0; i < o->nodes; i++)
-		m->told[i] = !m->workload->tell;
 	for (uint32_t i = 0; i < m->clients; i++) {
 		m->client[i].node = i % (uint32_t)o->nodes;
 		m->client[i].process = ++m->processes;
+		m->client[i].told = !m->workload->tell;
 	}
 	m->since_ns = m->late_ns = NEVER;
 	m->self = must_calloc(1, m->workload->self_bytes);
@@ -45,8 +42,6 @@ void maelstrom_free(struct maelstrom *m)
 	for (uint32_t i = 0; i < m->clients; i++)
 		buf_release(&m->client[i].asked);
 	free(m->client);
-	free(m->told);
-	free(m->read);
 	buf_release(&m->out);
 	buf_release(&m->history);
 	buf_release(&m->warnings);
@@ -112,11 +107,12 @@ static struct kind *kind_of(struct maelstrom *m, const char *type)
 
 void maelstrom_ask(struct maelstrom *m, uint32_t client, bool telling)
 {
+	const struct maelstrom_workload *w = m->workload;
 	struct op *op = &m->client[client];
 	const char *node = node_of(m, op);
 	struct buf body = { 0 };
 
-	op->kind = kind_of(m, telling ? m->workload->tell(m, &body) : m->workload->ask(m, op, &body));
+	op->kind = kind_of(m, telling ? w->tell(m, &body) : w->ask ? w->ask(m, op, &body) : op->f);
 	op->kind->begun++;
 	m->asking += !op->asking;
 	op->asking = true;
@@ -140,7 +136,6 @@ void maelstrom_begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bo
 	op->began_ns = began_ns;
 	op->last = last;
 	op->step = 0;
-	op->more = false;
 	buf_clear(&op->asked, 1 << 10);
 	m->workload->draw(m, op);
 	m->count.ops += !last;
@@ -163,7 +158,7 @@ static void end_ok(struct maelstrom *m, struct op *op, const struct buf *answere
 	if (op->last) {
 		op->has_read = true;
 		op->free_ns = m->now_ns + again_ns;
-		m->read[op->node] = !op->again;
+		op->done = !op->again;
 		return;
 	}
 	m->count.ok++;
@@ -267,8 +262,8 @@ static void take_told(struct maelstrom *m, struct op *op, const struct wire_line
 {
 	bool error = wire_text_is(line->type, "error");
 
-	m->told[op->node] = is_ok(op, line->type);
-	if (m->told[op->node]) {
+	op->told = is_ok(op, line->type);
+	if (op->told) {
 		count_served(m, op, line);
 	} else if (!error || code_of(line) != WIRE_UNAVAILABLE) {
 		op->kind->trouble = TROUBLE_NONE;       /* the verdict quotes this reply */
@@ -341,7 +336,7 @@ void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, si
 		take_reply(m, (uint32_t)client - 1, &line);
 		return;
 	}
-	line.body = (struct wire_text){ "a line", strlen("a line") };   /* its text need not even be UTF-8 */
+	line.body = wire_text_of("a line");     /* its text need not even be UTF-8 */
 	maelstrom_trouble(m, &m->client[client - 1], &line, line.error);
 }
 
@@ -351,7 +346,7 @@ void maelstrom_begun(struct maelstrom *m, uint64_t now_ns, const char *node)
 	for (uint32_t i = 0; i < m->clients; i++) {
 		if (strcmp(m->options.node[m->client[i].node], node) != 0)
 			continue;
-		m->told[m->client[i].node] = !m->workload->tell;
+		m->client[i].told = !m->workload->tell;
 		if (m->client[i].asking)
 			maelstrom_give_up(m, &m->client[i]);
 	}

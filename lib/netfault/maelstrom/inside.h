@@ -32,10 +32,11 @@ struct op {
 	uint64_t msg_id, asked_ns;      /* of the last request */
 	struct kind *kind;              /* of the last request */
 	const char *field;              /* the field that the reply may have beside its type and ids; or NULL */
-	bool has_read;                  /* a final read has succeeded */
 	uint64_t free_ns;               /* the earliest retry of a setup message or a final read */
 	uint64_t began_ns;              /* the scheduled start, from which latency is measured */
 	const char *f;                  /* in the history; a constant, set by `draw` */
+	/* Only in a node's first client: the node accepted the setup; a final read succeeded; no other is needed. */
+	bool told, has_read, done;
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
@@ -65,7 +66,6 @@ struct maelstrom {
 	uint32_t clients;
 	uint32_t asking;                /* clients with a request in flight */
 	uint64_t late_ns;               /* no request times out before this */
-	bool *told, *read;              /* per node: it accepted the setup; its final read is done */
 	struct kind kind[KINDS_MAX];
 	enum phase phase;
 	uint64_t now_ns, since_ns;      /* since: the start of the phase, or NEVER */
@@ -78,10 +78,9 @@ struct maelstrom {
 	size_t ended_room;
 	struct buf out, history, warnings;
 	struct maelstrom_count count;
-	struct histogram latency;
+	struct histogram latency, delay;
 	char wrong[MAELSTROM_WHY_BYTES];        /* the first violation, which ends the run; or empty */
 	struct maelstrom_finding finding;
-	char check[ERROR_BYTES];        /* see maelstrom_check */
 };
 
 struct maelstrom_workload {
@@ -93,7 +92,7 @@ struct maelstrom_workload {
 	/* Generates the next operation, or a final read: sets f, its own fields and, unless the value is null, `asked`. */
 	void (*draw)(struct maelstrom *, struct op *);
 	/* Returns the request's type, a constant. Writes its other fields, each after a comma, without msg_id. */
-	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);
+	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);    /* NULL: the type is op->f */
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`. Writes the fields of the history's completion line to
 	 * `answered`, unless they are those of `asked`. Returns NULL, or the rule that an invalid reply breaks, which
@@ -104,7 +103,7 @@ struct maelstrom_workload {
 	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
 	/* Reports a violation with maelstrom_wrong, which overrides the result and `why`. */
 	enum maelstrom_verdict (*judge)(struct maelstrom *, struct buf *why);
-	bool (*delay)(const struct maelstrom *, uint32_t millionths, uint64_t *ns);     /* or NULL */
+	void (*measure_delay)(struct maelstrom *);      /* fills `delay`; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
 };
 
@@ -147,8 +146,6 @@ void maelstrom_trouble(struct maelstrom *, const struct op *, const struct wire_
 /* Records a violation whose sentence ends with the remembered trouble of this kind of request. */
 __attribute__((format(printf, 3, 4)))
 void maelstrom_unserved(struct maelstrom *, const struct kind *, const char *fmt, ...);
-/* Records that a node has not accepted the setup message in time. */
-void maelstrom_untold(struct maelstrom *);
 
 /* Returns a field of the body, of kind WIRE_ABSENT if it is missing. */
 struct wire_value maelstrom_member(const struct wire_line *, const char *name);

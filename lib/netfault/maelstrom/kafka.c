@@ -10,6 +10,7 @@
  */
 #include "lib/netfault/maelstrom/kafka.h"
 #include "lib/base/err.h"
+#include "lib/base/value.h"
 
 #include <stdlib.h>
 
@@ -229,17 +230,16 @@ static const char *take_assign(struct maelstrom *m, struct op *op, const struct 
 
 static bool take_pairs(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text list)
 {
-	struct wire_value pair, offset, message;
-	struct wire_walk pairs, walk;
+	struct wire_value pair, part[3];        /* offset and message; a third element makes the pair invalid */
+	struct wire_walk pairs;
 	int64_t at;
 
 	if (!wire_walk_init(&pairs, list))
 		return false;
 	while (wire_walk_next(&pairs, &pair)) {
-		if (!wire_walk_init(&walk, pair.json) || !wire_walk_next(&walk, &offset) || !read_offset(&offset, &at) ||
-		    at < 0 || !wire_walk_next(&walk, &message) || wire_walk_next(&walk, &pair))
+		if (value_elements(pair, part, 3) != 2 || !read_offset(&part[0], &at) || at < 0)
 			return false;
-		kafka_read(m, op, place, at, &message);
+		kafka_read(m, op, place, at, &part[1]);
 	}
 	return true;
 }

@@ -15,6 +15,7 @@
 #define MAELSTROM_MAELSTROM_H
 
 #include "lib/base/buf.h"
+#include "lib/base/histogram.h"
 #include "lib/base/opt.h"
 
 #include <stdbool.h>
@@ -98,14 +99,14 @@ struct maelstrom_count {
 void maelstrom_messages(struct maelstrom *, uint64_t count);
 struct maelstrom_count maelstrom_count(const struct maelstrom *);
 
-/* Returns a quantile, in millionths, of the latency from an operation's scheduled start to its reply. */
-uint64_t maelstrom_latency(const struct maelstrom *, uint32_t millionths);
+/* Returns the times from an operation's scheduled start to its reply. */
+const struct histogram *maelstrom_latency(const struct maelstrom *);
 
 /*
- * Sets *ns to a quantile, in millionths, of the time until an acknowledged element was visible on all nodes, as far as
- * the reads show. Returns false if the workload does not measure this delay.
+ * Call once. Returns the times until an acknowledged element was visible on all nodes, as far as the reads show.
+ * Returns NULL if the workload does not measure this delay.
  */
-bool maelstrom_delay(const struct maelstrom *, uint32_t millionths, uint64_t *ns);
+const struct histogram *maelstrom_delay(struct maelstrom *);
 
 enum maelstrom_verdict {
 	MAELSTROM_YES, MAELSTROM_NO,
@@ -113,21 +114,20 @@ enum maelstrom_verdict {
 };
 /* Returns the verdict, and appends its explanation to `why`. For MAELSTROM_NO, that starts with the anomaly. */
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *, struct buf *why);
-/* After maelstrom_judge: returns the name of the last check, which is the one that failed if any did. */
-const char *maelstrom_check(const struct maelstrom *);
 
 enum { MAELSTROM_LINES_MAX = 8 };
 
 /* The evidence for MAELSTROM_NO. */
 struct maelstrom_finding {
 	const char *anomaly;            /* a constant, such as "lost message" */
+	char check[256];                /* the name of the failed check, by which shrinking compares failures */
 	uint64_t ns;                    /* when the contradiction was complete, on the clock of the history */
 	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines, from 1; the last shows the anomaly */
 	size_t lines;                   /* 0 if no operation is involved, as when a node exits */
 };
 /* After maelstrom_judge: returns the finding, or NULL if the verdict is not MAELSTROM_NO. */
 const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *);
-/* For a run that passes: appends one line, with its newline, for each reason why the pass proves little. */
-void maelstrom_warnings(const struct maelstrom *, struct buf *lines);
+/* For a run that passes: returns a line for each reason why the pass proves little. The caller may change them. */
+struct buf *maelstrom_warnings(struct maelstrom *);
 
 #endif

@@ -119,21 +119,20 @@ static void take_setting(struct maelstrom_options *w, const struct opt_state *o,
 void maelstrom_read(struct maelstrom_options *w, const struct opt_state *o)
 {
 	char *text = must_strdup(o->argument), *rest = strchr(text, ':');
-	struct maelstrom_options read = {
+
+	*w = (struct maelstrom_options){
 		.clients = 2, .rate = 100000000, .time_ns = 20 * SECOND, .rest_ns = 10 * SECOND, .timeout_ns = 5 * SECOND, .keys = 10,
 		.txn_ops = 4,
 	};
-
 	if (rest)
 		*rest++ = '\0';
-	read.workload = find(o, text);
+	w->workload = find(o, text);
 	while (rest && *rest) {
 		const char *original = o->argument + (rest - text);
 
-		take_setting(&read, o, original, strsep(&rest, ","));
+		take_setting(w, o, original, strsep(&rest, ","));
 	}
-	if (read.level && read.workload != &maelstrom_txn_list_append && read.workload != &maelstrom_txn_rw_register)
+	if (w->level && w->workload != &maelstrom_txn_list_append && w->workload != &maelstrom_txn_rw_register)
 		die_usage("%s '%s': a level is for transactions: those of txn-list-append and txn-rw-register", o->given, o->argument);
 	free(text);
-	*w = read;
 }

@@ -38,7 +38,7 @@ static void give_up_late(struct maelstrom *m)
 /* True if the node still needs the setup message or its final read. Its first client sends both. */
 static bool wants(const struct maelstrom *m, size_t node)
 {
-	return !m->told[node] || (m->phase == PHASE_LAST && m->workload->last && !m->read[node]);
+	return !m->client[node].told || (m->phase == PHASE_LAST && m->workload->last && !m->client[node].done);
 }
 
 static void ask_nodes(struct maelstrom *m)
@@ -46,7 +46,7 @@ static void ask_nodes(struct maelstrom *m)
 	for (uint32_t i = 0; i < m->options.nodes; i++) {
 		if (!wants(m, i) || m->client[i].asking || m->now_ns < m->client[i].free_ns)
 			continue;
-		if (m->told[i])
+		if (m->client[i].told)
 			maelstrom_begin(m, i, m->now_ns, true);
 		else
 			maelstrom_ask(m, i, true);
@@ -105,7 +105,7 @@ static uint32_t idle_client(const struct maelstrom *m)
 		uint64_t node = ((bits & UINT32_MAX) + i / each) % nodes;
 		uint64_t client = ((bits >> 32) + i) % each * nodes + node;
 
-		if (!m->client[client].asking && m->told[node])
+		if (!m->client[client].asking && m->client[node].told)
 			return (uint32_t)client;
 	}
 	return m->clients;
@@ -161,7 +161,9 @@ static bool phase_is_over(const struct maelstrom *m)
 static void step(struct maelstrom *m)
 {
 	if (m->phase == PHASE_TELL && m->now_ns >= m->since_ns + tell_ns)
-		maelstrom_untold(m);
+		for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
+			if (!op->told)
+				maelstrom_unserved(m, op->kind, "%s did not accept the topology", node_of(m, op));
 	while (phase_is_over(m) && !*m->wrong)
 		enter(m, m->phase + 1);
 	if (*m->wrong)

@@ -187,17 +187,16 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	return MAELSTROM_YES;
 }
 
-static bool delay(const struct maelstrom *m, uint32_t millionths, uint64_t *ns)
+static void measure_delay(struct maelstrom *m)
 {
 	const struct set *s = m->self;
-	struct histogram *all = must_calloc(1, sizeof(*all));
 
-	for (size_t i = 0; i < s->count; i++)
-		if (s->element[i].known_ns != NEVER)
-			histogram_add(all, s->element[i].missed_ns ? s->element[i].missed_ns - s->element[i].known_ns : 0);
-	*ns = histogram_quantile(all, millionths);
-	free(all);
-	return true;
+	for (size_t i = 0; i < s->count; i++) {
+		const struct element *e = &s->element[i];
+
+		if (e->known_ns != NEVER)
+			histogram_add(&m->delay, e->missed_ns ? e->missed_ns - e->known_ns : 0);
+	}
 }
 
 /* --- The broadcast topology --- */
@@ -246,9 +245,9 @@ static const char *tell(struct maelstrom *m, struct buf *body)
 
 const struct maelstrom_workload maelstrom_g_set = {
 	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .draw = draw, .ask = ask, .take = take,
-	.lose = lose, .judge = judge, .delay = delay, .last = true,
+	.lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
 };
 const struct maelstrom_workload maelstrom_broadcast = {
 	.name = "broadcast", .self_bytes = sizeof(struct set), .close = close_set, .tell = tell, .draw = draw,
-	.ask = ask, .take = take, .lose = lose, .judge = judge, .delay = delay, .last = true,
+	.ask = ask, .take = take, .lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
 };

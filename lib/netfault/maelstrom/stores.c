@@ -8,6 +8,7 @@
 #include "lib/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
+#include "lib/base/value.h"
 #include "lib/format/names.h"
 
 #include <stdlib.h>
@@ -176,19 +177,6 @@ static const char *ask_txn(struct maelstrom *m, const struct op *op, struct buf 
 	return op->f;
 }
 
-/* Splits an operation [f, key, value]. Returns false if it has another form. */
-static bool split(struct wire_text json, struct wire_value part[3])
-{
-	struct wire_value value;
-	struct wire_walk walk;
-	int n = 0;
-
-	for (bool more = wire_walk_init(&walk, json); more && wire_walk_next(&walk, &value); n++)
-		if (n < 3)
-			part[n] = value;
-	return n == 3;
-}
-
 static bool is_own(const struct op *op, int64_t value)
 {
 	return value > op->from && value <= op->value;
@@ -243,24 +231,24 @@ static const char *differs(struct maelstrom *m, const struct op *op, struct wire
 }
 
 /* Adds one operation of a reply to the history. Only the value of a read may differ from the request. */
-static const char *take_micro(struct maelstrom *m, const struct op *op, struct wire_text asked, struct wire_text reply,
-			      struct buf *answered)
+static const char *take_micro(struct maelstrom *m, const struct op *op, struct wire_value asked,
+			      struct wire_value reply, struct buf *answered)
 {
 	const char *rule = NULL;
-	struct wire_value a[3], b[3];
+	struct wire_value a[3], b[4];   /* function, key and value; a fourth element makes the reply invalid */
 	int64_t key = 0, value = 0;
 
-	if (!split(reply, b))
+	if (value_elements(reply, b, 4) != 3)
 		return "each operation must be a list of function, key and value";
-	if (!split(asked, a) || !canon_equal(a[0].json, b[0].json) || !canon_equal(a[1].json, b[1].json))
-		return differs(m, op, reply, "the functions and keys must be those of the request");
+	if (value_elements(asked, a, 3) != 3 || !canon_equal(a[0].json, b[0].json) || !canon_equal(a[1].json, b[1].json))
+		return differs(m, op, reply.json, "the functions and keys must be those of the request");
 	wire_i64(&a[1], &key);
 	if (!wire_i64(&a[2], &value))
 		rule = take_read(m, op, slot_of(m, key), &b[2]);
 	else if (canon_equal(a[2].json, b[2].json))
 		acknowledge(m->self, slot_of(m, key), value);
 	else
-		return differs(m, op, reply, "the written values must be those of the request");
+		return differs(m, op, reply.json, "the written values must be those of the request");
 	buf_printf(answered, "[%.*s,%jd,%.*s]", WHOLE(a[0].json), (intmax_t)key, WHOLE(b[2].json));
 	return rule;
 }
@@ -279,7 +267,7 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 		if (!wire_walk_next(&done, &b))
 			return differs(m, op, txn.json, "txn has fewer operations than the request");
 		buf_puts(answered, comma);
-		rule = take_micro(m, op, a.json, b.json, answered);
+		rule = take_micro(m, op, a, b, answered);
 	}
 	buf_putc(answered, ']');
 	if (!rule && wire_walk_next(&done, &b))

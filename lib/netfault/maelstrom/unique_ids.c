@@ -16,13 +16,6 @@ static void draw(struct maelstrom *m, struct op *op)
 	op->f = "generate";
 }
 
-static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	(void)body;
-	return op->f;
-}
-
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
 {
 	struct wire_value id = maelstrom_result(op, line, "id");
@@ -54,6 +47,6 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 }
 
 const struct maelstrom_workload maelstrom_unique_ids = {
-	.name = "unique-ids", .self_bytes = sizeof(json_t *), .close = close_ids, .draw = draw, .ask = ask,
-	.take = take, .judge = judge,
+	.name = "unique-ids", .self_bytes = sizeof(json_t *), .close = close_ids, .draw = draw, .take = take,
+	.judge = judge,
 };

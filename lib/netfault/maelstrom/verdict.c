@@ -31,7 +31,7 @@ void maelstrom_wrong(struct maelstrom *m, const char *anomaly, const uint64_t *l
 	if (*m->wrong)
 		return;
 	set_finding(m, anomaly, lines);
-	snprintf(m->check, sizeof(m->check), "%s", anomaly);
+	snprintf(m->finding.check, sizeof(m->finding.check), "%s", anomaly);
 	snprintf(m->wrong, sizeof(m->wrong), "%s: ", anomaly);
 	va_start(args, fmt);
 	vsnprintf(m->wrong + len, sizeof(m->wrong) - len, fmt, args);
@@ -92,14 +92,7 @@ void maelstrom_unserved(struct maelstrom *m, const struct kind *k, const char *f
 	va_end(args);
 	maelstrom_wrong(m, anomaly, LINES(k->line), "%s%s%s", what, k->trouble ? ": " : "", k->error);
 	/* Shrinking keeps a failure only if this name stays the same. */
-	snprintf(m->check, sizeof(m->check), "%s %s %s", anomaly, k->f, k->served ? "some" : "all");
-}
-
-void maelstrom_untold(struct maelstrom *m)
-{
-	for (size_t i = 0; i < m->options.nodes; i++)
-		if (!m->told[i])
-			maelstrom_unserved(m, m->client[i].kind, "%s did not accept the topology", m->options.node[i]);
+	snprintf(m->finding.check, sizeof(m->finding.check), "%s %s %s", anomaly, k->f, k->served ? "some" : "all");
 }
 
 /* --- Measurements --- */
@@ -114,14 +107,17 @@ struct maelstrom_count maelstrom_count(const struct maelstrom *m)
 	return m->count;
 }
 
-uint64_t maelstrom_latency(const struct maelstrom *m, uint32_t millionths)
+const struct histogram *maelstrom_latency(const struct maelstrom *m)
 {
-	return histogram_quantile(&m->latency, millionths);
+	return &m->latency;
 }
 
-bool maelstrom_delay(const struct maelstrom *m, uint32_t millionths, uint64_t *ns)
+const struct histogram *maelstrom_delay(struct maelstrom *m)
 {
-	return m->workload->delay && m->workload->delay(m, millionths, ns);
+	if (!m->workload->measure_delay)
+		return NULL;
+	m->workload->measure_delay(m);
+	return &m->delay;
 }
 
 /* --- The verdict --- */
@@ -156,17 +152,12 @@ enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 	return MAELSTROM_NO;
 }
 
-const char *maelstrom_check(const struct maelstrom *m)
-{
-	return *m->wrong ? m->check : "result ";
-}
-
 const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *m)
 {
 	return m->finding.anomaly ? &m->finding : NULL;
 }
 
-void maelstrom_warnings(const struct maelstrom *m, struct buf *lines)
+struct buf *maelstrom_warnings(struct maelstrom *m)
 {
-	buf_add(lines, m->warnings.at, m->warnings.len);
+	return &m->warnings;
 }

@@ -2,6 +2,7 @@
 #include "lib/netfault/report/report.h"
 #include "lib/base/path.h"
 #include "lib/base/shell.h"
+#include "lib/core/kit/sort.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -159,16 +160,6 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 	(void)report_next(&end, UINT64_MAX);
 }
 
-/* Returns the first line of an operation after this one, or UINT64_MAX. */
-static uint64_t line_after(const struct report *r, uint64_t line)
-{
-	uint64_t next = UINT64_MAX;
-
-	for (size_t i = 0; i < REPORT_LINES_MAX; i++)
-		next = r->line[i] > line && r->line[i] < next ? r->line[i] : next;
-	return next;
-}
-
 static void explain_faults(struct buf *b, const struct bands *all, double at_s)
 {
 	bool options = *all->options && all->calm_s >= at_s;
@@ -209,8 +200,12 @@ void report_explain(struct report *r, const struct failure *f)
 	buf_printf(&r->rows, REPORT_ROW "%s at %.3f s of %s time\n", "failure",
 		   *r->anomaly ? r->anomaly : dated ? "detected" : "detected when the run ended", shown(at_s),
 		   r->virtual_time ? "virtual" : "real");
-	for (uint64_t first = line_after(r, 0), line = first; line < UINT64_MAX; line = line_after(r, line))
-		explain_operation(r, line == first ? "involved" : "", line);
+	qsort(r->line, REPORT_LINES_MAX, sizeof(*r->line), sort_compare_u64);
+	for (uint64_t i = 0, previous = 0; i < REPORT_LINES_MAX; i++) {
+		if (r->line[i] != previous)
+			explain_operation(r, previous ? "" : "involved", r->line[i]);
+		previous = r->line[i];
+	}
 	if (*node) {
 		buf_printf(&r->rows, r->kept ? REPORT_ROW "%s; see node-logs/%s.log\n" : REPORT_ROW "%s\n", "involved",
 			   *f->dead ? f->message : node, node);

@@ -70,7 +70,6 @@ struct chain {
 	struct fault_options options;
 	struct fault_stream stream;
 	uint64_t drawn, length;
-	struct node *node;
 	struct { uint64_t hash; bool of_clients, routine; } type[TYPES_MAX];
 	size_t types, hub_type;         /* hub_type: 0 while it is unknown */
 	uint64_t hub_sent;              /* the highest count in any node's `sent` */
@@ -85,6 +84,7 @@ struct chain {
 	bool taken_over, reacted, served;       /* in the current step; served: a client's request has succeeded */
 	bool learning, recovering;      /* the current step is the first one without faults; it follows a chain */
 	struct { uint64_t id, until; } force[SPAN_MAX];         /* indexed by the step in which the fault started */
+	struct node node[];
 };
 
 static uint64_t roll(struct chain *c, uint64_t bound)
@@ -94,12 +94,11 @@ static uint64_t roll(struct chain *c, uint64_t bound)
 
 struct chain *chain_new(const struct fault_options *o, uint64_t length)
 {
-	struct chain *c = must_calloc(1, sizeof(*c));
+	struct chain *c = must_calloc(1, sizeof(*c) + o->node_count * sizeof(*c->node));
 
 	c->options = *o;
 	c->stream = fault_stream(o->seed, "chain", "", 0, "", 0);
 	c->length = length;
-	c->node = must_calloc(o->node_count, sizeof(*c->node));
 	c->hub = c->first_hub = roll(c, o->node_count);
 	c->style = styles[roll(c, STYLES)];
 	c->left.replies = 3 + roll(c, RECOVERY_REPLIES);
@@ -112,8 +111,6 @@ struct chain *chain_new(const struct fault_options *o, uint64_t length)
 
 void chain_free(struct chain *c)
 {
-	if (c)
-		free(c->node);
 	free(c);
 }
 

@@ -49,12 +49,6 @@ static unsigned draw_kinds(struct die *d, unsigned of, bool whole)
 	return kinds;
 }
 
-static void set_default(struct recipe *r, const char *setting, const char *value)
-{
-	if (!recipe_has_setting(r, "workload", setting))
-		recipe_set(r, "workload", setting, value);
-}
-
 /* A chain sets the length of the run. It could end before a time that the user gave, or last beyond it. */
 static bool has_timing(const struct recipe *r)
 {
@@ -79,11 +73,11 @@ static void draw_chain(const struct seeds_options *o, struct die *d, struct reci
 
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
 	recipe_add(r, "fault-chain", number);
-	set_default(r, "rate", rate[roll(d, 4)]);
+	recipe_set_default(r, "workload", "rate", rate[roll(d, 4)]);
 	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->nodes, 1)));
 	if (strcmp(maelstrom_workload_name(o->workload->workload), "kafka") != 0)
-		set_default(r, "clients", number);
+		recipe_set_default(r, "workload", "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
 	if (!recipe_find(r, "delay"))
 		recipe_add(r, "delay", delay[roll(d, 4)]);

@@ -11,7 +11,6 @@
 #include "lib/netfault/seeds/seeds.h"
 
 #include <sched.h>
-#include <sys/types.h>
 
 /* --- range.c --- */
 
@@ -38,7 +37,8 @@ size_t recipe_count(const struct recipe *, const char *name);
 const char *recipe_find(const struct recipe *, const char *name);
 /* Adds or replaces a setting in an option of the form NAME[:SETTING=VALUE,...], if the option is present. */
 void recipe_set(struct recipe *, const char *option, const char *setting, const char *value);
-bool recipe_has_setting(const struct recipe *, const char *option, const char *setting);
+/* The same, but keeps a setting that is present. */
+void recipe_set_default(struct recipe *, const char *option, const char *setting, const char *value);
 /* Returns an argv, to be freed by router_free_words. `plan` is the path of a file that contains recipe.plan. */
 char **recipe_words(const struct recipe *, const char *plan);
 /* Appends the same command as one line for a shell. */
@@ -77,7 +77,6 @@ int nameless_new(void);
 const char *nameless_path(char path[NAMELESS_PATH_BYTES], int fd);
 
 void pool_open(struct pool *, unsigned jobs);
-void pool_close(struct pool *);
 /* Builds the recipe of run i. The same `what` and i must give the same recipe. */
 typedef void pool_make(void *what, uint64_t i, struct recipe *);
 /* True if the verdict of run i is a match. NULL matches every run. */
@@ -126,9 +125,7 @@ void items_put(const struct items *, struct recipe *);
 /* The size of a run before and after shrinking. */
 struct shrunk {
 	uint64_t runs;                  /* runs used; 0: shrinking was not tried */
-	bool again;                     /* it failed a second time */
-	bool planned;                   /* it also failed with its faults as a plan; else nothing was removed */
-	bool late;                      /* time ran out before that was known */
+	const char *obstacle;           /* why nothing was removed, or NULL */
 	size_t faults, faults_before;
 	uint64_t requests, requests_before;     /* of each --client, or of the workload */
 	uint64_t until_ns, until_before_ns;

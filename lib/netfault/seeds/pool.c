@@ -59,12 +59,6 @@ void pool_open(struct pool *p, unsigned jobs)
 	sigprocmask(SIG_BLOCK, &set, NULL);
 }
 
-void pool_close(struct pool *p)
-{
-	if (p->input >= 0)
-		close(p->input);
-}
-
 /* --- A run --- */
 
 int nameless_new(void)
@@ -257,11 +251,10 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 				take(&s, &s.job[i]);
 		if (p->show)
 			p->show(p->shown, s.done);
-		if (!p->until_ns || monotonic_ns() < p->until_ns)
-			continue;
-		end_from(p, s.job, 0);
-		break;
+		if (p->until_ns && monotonic_ns() >= p->until_ns)
+			break;
 	}
+	end_from(p, s.job, 0);
 	free(s.job);
 	return s.found;
 }

@@ -1,6 +1,8 @@
 /* recipe: the command line and the plan of a run. */
 #include "lib/netfault/seeds/inside.h"
 
+#include <argz.h>
+
 void recipe_release(struct recipe *r)
 {
 	buf_release(&r->words);
@@ -17,22 +19,15 @@ void recipe_copy(struct recipe *to, const struct recipe *from)
 void recipe_add(struct recipe *r, const char *name, const char *argument)
 {
 	buf_puts(&r->words, name);
-	if (argument) {
-		buf_putc(&r->words, '=');
-		buf_puts(&r->words, argument);
-	}
+	if (argument)
+		buf_printf(&r->words, "=%s", argument);
 	buf_putc(&r->words, '\0');
 }
 
-/* Returns the word at offset `at`, or NULL at the end. */
-static char *word_at(const struct recipe *r, size_t at)
+/* Returns the next word, or NULL at the end. The first word follows NULL. */
+static char *word_after(const struct recipe *r, const char *word)
 {
-	return at < r->words.len ? r->words.at + at : NULL;
-}
-
-static size_t next_of(const struct recipe *r, const char *word)
-{
-	return (size_t)(word - r->words.at) + strlen(word) + 1;
+	return argz_next(r->words.at, r->words.len, word);
 }
 
 static bool is(const char *word, const char *name)
@@ -47,7 +42,7 @@ void recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
 	struct buf left = { 0 };
 	size_t seen = 0;
 
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
 		if (!is(w, name) || seen++ != occurrence)
 			buf_add(&left, w, strlen(w) + 1);
 	buf_release(&r->words);
@@ -58,7 +53,7 @@ size_t recipe_count(const struct recipe *r, const char *name)
 {
 	size_t count = 0;
 
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
 		count += is(w, name);
 	return count;
 }
@@ -73,7 +68,7 @@ const char *recipe_find(const struct recipe *r, const char *name)
 {
 	const char *found = NULL;
 
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
 		if (is(w, name))
 			found = w + strlen(name) + (w[strlen(name)] == '=');
 	return found;
@@ -101,27 +96,26 @@ void recipe_set(struct recipe *r, const char *option, const char *setting, const
 	buf_release(&b);
 }
 
-bool recipe_has_setting(const struct recipe *r, const char *option, const char *setting)
+void recipe_set_default(struct recipe *r, const char *option, const char *setting, const char *value)
 {
 	const char *at = recipe_find(r, option);
 
 	for (at = at ? strchr(at, ':') : NULL; at && !is(at + 1, setting);)
 		at = strchr(at + 1, ',');
-	return at;
+	if (!at)
+		recipe_set(r, option, setting, value);
 }
 
 char **recipe_words(const struct recipe *r, const char *plan)
 {
-	size_t n = 0, count = 0;
+	size_t n = 0, count = argz_count(r->words.at, r->words.len);
 	char **all;
 
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w)))
-		count++;
 	for (char *const *word = r->argv; word && *word; word++)
 		count++;
 	all = must_calloc(count + 8, sizeof(*all));
 	all[n++] = must_strdup("netfault");
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w))) {
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
 		struct buf b = { 0 };
 
 		buf_printf(&b, "--%s", w);
@@ -144,7 +138,7 @@ char **recipe_words(const struct recipe *r, const char *plan)
 void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 {
 	buf_puts(b, "netfault");
-	for (char *w = word_at(r, 0); w; w = word_at(r, next_of(r, w))) {
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
 		size_t len = strcspn(w, "=");
 
 		if (is(w, "node"))

@@ -53,11 +53,8 @@ static void print_size(size_t faults, uint64_t requests, uint64_t until_ns)
 
 static void print_shrunk(const struct shrunk *s)
 {
-	if (s->late) {
-		puts("  not shrunk: the time ran out; raise --shrink");
-	} else if (s->runs && !s->planned) {
-		puts(s->again ? "  not shrunk: the run passes when a plan replaces the nemesis"
-			      : "  not shrunk: the failure did not occur a second time");
+	if (s->obstacle) {
+		printf("  not shrunk: %s\n", s->obstacle);
 	} else if (s->runs) {
 		printf("  shrunk in %ju runs to ", (uintmax_t)s->runs);
 		print_size(s->faults, s->requests, s->until_ns);
@@ -133,8 +130,7 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
 	print_shrunk(s);
-	if (page.rows.len)
-		visible_print(stdout, page.rows.at, page.rows.len);
+	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	verdict_release(&v);
 	recipe_release(&kept);

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { READ_BYTES = 1 << 16 };
-
 /* --- On a terminal --- */
 
 struct shown { uint64_t count, began_ns, seed; };
@@ -81,13 +79,10 @@ static void print_passed(const struct hunt *h)
 /* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
 static int read_input(void)
 {
-	static char bytes[READ_BYTES];
 	int fd = isatty(STDIN_FILENO) ? -1 : nameless_new();
-	ssize_t got;
 
-	while (fd >= 0 && (got = read(STDIN_FILENO, bytes, sizeof(bytes))) != 0)
-		if ((got < 0 && errno != EINTR) || (got > 0 && !write_all(fd, bytes, (size_t)got)))
-			die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
+	if (fd >= 0 && !write_from(fd, STDIN_FILENO))
+		die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
 	return fd;
 }
 
@@ -133,7 +128,8 @@ enum exit_status seeds_run(const struct seeds_options *o)
 		tell(&pool, o, first, &verdict, &shown);
 		status = EXIT_NO;
 	}
-	pool_close(&pool);
+	if (pool.input >= 0)
+		close(pool.input);
 	verdict_release(&verdict);
 	return status;
 }

@@ -10,7 +10,6 @@
 #include "lib/base/err.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -34,7 +34,7 @@ struct shrinker {
 	size_t *live, lives, size, skipped;
 
 	/* The size of the smallest failing run so far, and the control run. */
-	uint64_t requests, until_ns, clients;
+	uint64_t requests, until_ns;
 	uint64_t failed_ns;             /* the time of its failure; 0: unknown */
 	struct recipe control;
 	bool needs_control, controlled;
@@ -54,23 +54,20 @@ static bool is_same(void *what, uint64_t i, const struct verdict *v)
 }
 
 /* A run that must fail and a run that must pass, executed in parallel. Either may be NULL. */
-struct claim { struct shrinker *s; const struct recipe *fails, *passes; };
-
-static const struct recipe *of_claim(const struct claim *c, uint64_t i)
-{
-	return !i && c->fails ? c->fails : c->passes;
-}
+struct claim { struct shrinker *s; const struct recipe *fails, *run[2]; };
 
 static void copy(void *what, uint64_t i, struct recipe *r)
 {
-	recipe_copy(r, of_claim(what, i));
+	const struct claim *c = what;
+
+	recipe_copy(r, c->run[i]);
 }
 
 static bool refutes(void *what, uint64_t i, const struct verdict *v)
 {
 	const struct claim *c = what;
 
-	return of_claim(c, i) == c->fails ? !is_same(c->s, i, v) : v->status != EXIT_DONE;
+	return c->run[i] == c->fails ? !is_same(c->s, i, v) : v->status != EXIT_DONE;
 }
 
 static bool over(const struct shrinker *s)
@@ -80,7 +77,7 @@ static bool over(const struct shrinker *s)
 
 static bool holds(struct shrinker *s, const struct recipe *fails, const struct recipe *passes)
 {
-	struct claim c = { s, fails, passes };
+	struct claim c = { s, fails, { fails ? fails : passes, passes } };
 	uint64_t runs = (fails != NULL) + (passes != NULL);
 	struct verdict v;
 	bool held = pool_first(s->pool, runs, copy, refutes, &c, &v) == runs;
@@ -229,17 +226,15 @@ static void set_number(struct recipe *r, const char *option, uint64_t number, bo
 /* Finds a control that passes: the run without its faults or, if it has none or still fails, another seed. */
 static void find_control(struct shrinker *s)
 {
-	struct recipe full;
+	bool faultless = !items_left(&s->items, ITEM_FAULT) && !items_left(&s->items, ITEM_OPTION);
 
-	whole(s, &full);
 	for (uint64_t i = 0; i < CONTROLS_MAX && !s->controlled && !over(s); i++) {
 		recipe_release(&s->control);
 		recipe_copy(&s->control, &s->base);
-		if (i || (!full.plan.len && full.words.len == s->base.words.len))
+		if (i || faultless)
 			set_number(&s->control, "seed", s->base.seed + i + 1, false);
 		s->controlled = holds(s, NULL, &s->control);
 	}
-	recipe_release(&full);
 }
 
 /* Keeps the changed base and control if the run still fails. Releases the pair that it does not keep. */
@@ -305,7 +300,7 @@ static void shorten(struct shrinker *s, bool bisect)
 static void drop_clients(struct shrinker *s)
 {
 	if (s->workload)
-		s->clients = find_least(s, load_clients, s->clients, 1, false);
+		(void)find_least(s, load_clients, s->workload->clients, 1, false);
 	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);) {
 		struct recipe base, control;
 
@@ -380,6 +375,7 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	struct shrinker s = { .pool = pool, .verdict = v };
 	struct maelstrom_options workload;
 	uint64_t runs = pool->runs;
+	bool again;
 
 	*told = (struct shrunk){ .runs = 0 };
 	if (!o->shrink_ns)
@@ -388,21 +384,23 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 		maelstrom_read(&workload, &load);
 		workload.seed = r->seed;
 		s.workload = &workload;
-		s.clients = workload.clients;
 	}
 	pool->until_ns = monotonic_ns() + o->shrink_ns;
 	recipe_copy(&s.base, r);
-	told->again = record(&s, r);
+	again = record(&s, r);
 	told->faults_before = items_left(&s.items, ITEM_FAULT);
 	told->until_before_ns = s.until_ns;
 	told->requests_before = s.requests;
-	told->planned = told->again && fails_as_plan(&s);
-	if (told->planned) {
+	if (again && fails_as_plan(&s)) {
 		reduce(&s);
 		recipe_release(r);
 		whole(&s, r);
+	} else if (over(&s)) {
+		told->obstacle = "the time ran out; raise --shrink";
+	} else {
+		told->obstacle = again ? "the run passes when a plan replaces the nemesis"
+				       : "the failure did not occur a second time";
 	}
-	told->late = !told->planned && over(&s);
 	told->faults = items_left(&s.items, ITEM_FAULT);
 	told->until_ns = s.until_ns;
 	told->requests = s.requests;

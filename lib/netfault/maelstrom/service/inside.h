@@ -7,6 +7,8 @@
 
 #include <jansson.h>
 
+enum { REPLICAS = 5 };
+
 struct service_request;
 
 struct service {
@@ -14,11 +16,10 @@ struct service {
 	void (*answer)(struct service *, const struct service_request *, struct buf *answer);
 	struct fault_stream draws;
 	uint64_t drawn;
-	struct wire_names *names;       /* the fields of a request */
 	json_t *keys;                   /* maps canonical keys to strings with the values' original JSON */
 	uint64_t count;                 /* changes, requests or timestamps, depending on the service */
 	struct states *states;          /* seq-kv */
-	uint64_t *clock;                /* lww-kv: of each replica */
+	uint64_t clock[REPLICAS];       /* lww-kv: of each replica */
 };
 
 /* Slices of the line. A missing field is null. */

@@ -6,11 +6,10 @@
  * replicas have almost certainly converged.
  */
 #include "lib/netfault/maelstrom/service/inside.h"
-#include "lib/base/err.h"
 
 #include <string.h>
 
-enum { REPLICAS = 5, TELLS_MAX = 64 };
+enum { TELLS_MAX = 64 };
 
 /* A key is stored as an array: the request count at its last access, then null or [time, value] per replica. */
 
@@ -66,8 +65,6 @@ void service_lww_kv(struct service *s, const struct service_request *r, struct b
 	json_t *k, *now, *next;
 	size_t replica;
 
-	if (!s->clock)
-		s->clock = must_calloc(REPLICAS, sizeof(*s->clock));
 	asked.create = false;
 	s->count++;
 	tell_time(s);

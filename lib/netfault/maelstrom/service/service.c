@@ -19,7 +19,6 @@ static void (*const answers[SERVICES])(struct service *, const struct service_re
 
 struct service *service_new(const char *name, uint64_t seed)
 {
-	static const char *const members[] = { "key", "value", "from", "to", "create_if_not_exists", NULL };
 	struct service *s = must_calloc(1, sizeof(*s));
 	int which = 0;
 
@@ -28,7 +27,6 @@ struct service *service_new(const char *name, uint64_t seed)
 	s->name = service_name[which];
 	s->answer = answers[which];
 	s->draws = fault_stream(seed, "service", name, strlen(name), "", 0);
-	s->names = wire_names_new(members);
 	s->keys = json_object();
 	return s;
 }
@@ -36,9 +34,7 @@ struct service *service_new(const char *name, uint64_t seed)
 void service_free(struct service *s)
 {
 	json_decref(s->keys);
-	wire_names_free(s->names);
 	service_free_states(s->states);
-	free(s->clock);
 	free(s);
 }
 
@@ -133,7 +129,7 @@ void service_answer(struct service *s, const struct wire_line *line, struct buf 
 	/* Such a line may be a reply, and an error for it could start an endless exchange. */
 	if (!supported && (line->msg_id.kind == WIRE_ABSENT || !wire_text_is(or_null(line->in_reply_to), "null")))
 		return;
-	wire_line_body(s->names, line, member);
+	wire_line_body(WIRE_NAMES("key", "value", "from", "to", "create_if_not_exists"), line, member);
 	canon_add(&key, or_null(member[0]));
 	buf_putc(&key, '\0');
 	r.key = key.at;

@@ -17,27 +17,22 @@ struct states {
 	struct { char *key; json_t *before; } change[STATES];   /* n % STATES led to state n */
 };
 
-static void set(struct service *s, const char *key, json_t *value)
+void service_lin_kv(struct service *s, const struct service_request *r, struct buf *answer)
 {
+	json_t *before = json_object_get(s->keys, r->key), *next = service_act(r, before, answer);
+
+	if (!next)
+		return;
 	s->count++;
 	if (s->states) {
-		json_t *before = json_object_get(s->keys, key);
 		size_t at = s->count % STATES;
 
 		free(s->states->change[at].key);
 		json_decref(s->states->change[at].before);
-		s->states->change[at].key = must_strdup(key);
+		s->states->change[at].key = must_strdup(r->key);
 		s->states->change[at].before = json_incref(before);
 	}
-	json_object_set_new_nocheck(s->keys, key, value);
-}
-
-void service_lin_kv(struct service *s, const struct service_request *r, struct buf *answer)
-{
-	json_t *next = service_act(r, json_object_get(s->keys, r->key), answer);
-
-	if (next)
-		set(s, r->key, next);
+	json_object_set_new_nocheck(s->keys, r->key, next);
 }
 
 /* Returns the key's value in that state. */
@@ -81,9 +76,7 @@ void service_seq_kv(struct service *s, const struct service_request *r, struct b
 	/* A change is executed on the newest state. Writing the value that the old state has is not a change. */
 	if (next && !(then && canon_equal(service_text(next), service_text(then)))) {
 		answer->len = begin;
-		json_decref(next);
 		service_lin_kv(s, r, answer);
-		next = NULL;
 		state = s->count;
 	}
 	json_decref(next);

@@ -13,6 +13,7 @@ struct trial {
 	char *folder;                   /* the output directory, or a temporary one; or NULL */
 	char *trace, *history;          /* real time only: their paths */
 	struct report report;
+	size_t printed;                 /* bytes of report.rows */
 	struct buf warnings;            /* JSON strings, separated by commas */
 	bool began;                     /* nodes have run; otherwise the directory is removed */
 	bool unread;                    /* the reader of stdout has closed it */
@@ -34,12 +35,10 @@ struct results {
 	struct maelstrom_count count;
 	double availability;            /* fraction of operations that succeeded or failed on the data */
 	double messages;                /* per operation */
-	uint64_t p50_ns, p99_ns, max_ns;                /* latency */
-	bool delayed;                                   /* the workload measures propagation delay */
-	uint64_t delay_p50_ns, delay_p99_ns, delay_max_ns;
+	const struct histogram *latency, *delay;        /* delay: of propagation, or NULL */
 };
 
-struct results results_of(const struct maelstrom *);
+struct results results_of(struct maelstrom *);
 /* Appends the violated limits, separated by commas. */
 void results_passed(const struct results *, const struct maelstrom_limits *, struct buf *);
 /* Appends the rows of a summary. */

@@ -5,19 +5,17 @@ static const double million = 1e6;
 
 enum { P50 = 500000, P99 = 990000, MOST = 1000000 };
 
-struct results results_of(const struct maelstrom *m)
+struct results results_of(struct maelstrom *m)
 {
 	struct maelstrom_count c = maelstrom_count(m);
 	struct results r = {
 		.count = c, .availability = c.ops ? (double)c.answered / (double)c.ops : 1,
 		.messages = c.ops ? (double)c.messages / (double)c.ops : 0,
-		.p50_ns = maelstrom_latency(m, P50), .p99_ns = maelstrom_latency(m, P99), .max_ns = maelstrom_latency(m, MOST),
+		.latency = maelstrom_latency(m), .delay = maelstrom_delay(m),
 	};
 
 	/* Operations still in flight at the end also have an unknown outcome. */
 	r.count.unknown = c.ops - c.ok - c.failed;
-	r.delayed = maelstrom_delay(m, P50, &r.delay_p50_ns) && maelstrom_delay(m, P99, &r.delay_p99_ns) &&
-		    maelstrom_delay(m, MOST, &r.delay_max_ns);
 	return r;
 }
 
@@ -52,24 +50,26 @@ static void check_time(struct buf *b, const char *which, uint64_t ns, uint64_t l
 
 void results_passed(const struct results *r, const struct maelstrom_limits *l, struct buf *b)
 {
+	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
+	const struct histogram *times = r->delay ? r->delay : r->latency;
+
 	if (l->messages && r->messages * million > (double)l->messages)
 		buf_printf(b, "%.2f messages per operation instead of %.6g", r->messages,
 			   (double)l->messages / million);
-	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
-	check_time(b, "median ", r->delayed ? r->delay_p50_ns : r->p50_ns, l->median_ns);
-	check_time(b, "max ", r->delayed ? r->delay_max_ns : r->max_ns, l->max_ns);
+	check_time(b, "median ", histogram_quantile(times, P50), l->median_ns);
+	check_time(b, "max ", histogram_quantile(times, MOST), l->max_ns);
 	if (r->availability * million < (double)l->availability)
 		buf_printf(b, "%savailability %.4g%% instead of %.6g%%", comma(b), 100 * r->availability, (double)l->availability / 1e4);
 }
 
 /* --- Text --- */
 
-static void put_row(struct buf *b, const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
+static void put_row(struct buf *b, const char *what, const struct histogram *times)
 {
 	buf_printf(b, REPORT_ROW, what);
-	put_time(b, "median ", p50_ns);
-	put_time(b, ", p99 ", p99_ns);
-	put_time(b, ", max ", max_ns);
+	put_time(b, "median ", histogram_quantile(times, P50));
+	put_time(b, ", p99 ", histogram_quantile(times, P99));
+	put_time(b, ", max ", histogram_quantile(times, MOST));
 	buf_putc(b, '\n');
 }
 
@@ -83,18 +83,19 @@ void results_rows(const struct results *r, struct buf *b)
 		return;                 /* nothing was measured */
 	buf_printf(b, REPORT_ROW "%.4g%%\n", "availability", 100 * r->availability);
 	if (c->ok)
-		put_row(b, "latency", r->p50_ns, r->p99_ns, r->max_ns);
-	if (c->ok && r->delayed)
-		put_row(b, "propagation", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
+		put_row(b, "latency", r->latency);
+	if (c->ok && r->delay)
+		put_row(b, "propagation", r->delay);
 	buf_printf(b, REPORT_ROW "%.2f per operation, between nodes\n", "messages", r->messages);
 }
 
 /* --- JSON --- */
 
-static void put_times(struct buf *b, const char *what, uint64_t p50_ns, uint64_t p99_ns, uint64_t max_ns)
+static void put_times(struct buf *b, const char *what, const struct histogram *times)
 {
-	buf_printf(b, ",\"%s\":{\"p50_us\":%.3f,\"p99_us\":%.3f,\"max_us\":%.3f}", what, (double)p50_ns / 1e3, (double)p99_ns / 1e3,
-		   (double)max_ns / 1e3);
+	buf_printf(b, ",\"%s\":{\"p50_us\":%.3f,\"p99_us\":%.3f,\"max_us\":%.3f}", what,
+		   (double)histogram_quantile(times, P50) / 1e3, (double)histogram_quantile(times, P99) / 1e3,
+		   (double)histogram_quantile(times, MOST) / 1e3);
 }
 
 void results_json(const struct results *r, const struct trial *t, const struct buf *why, struct buf *b)
@@ -107,9 +108,9 @@ void results_json(const struct results *r, const struct trial *t, const struct b
 		   (uintmax_t)t->asked.seed, t->asked.nodes, (double)c->spent_ns / 1e9, (uintmax_t)c->ops, (uintmax_t)c->ok,
 		   (uintmax_t)c->failed, (uintmax_t)c->unknown);
 	buf_printf(b, ",\"availability\":%.6g,\"messages_per_op\":%.6g", r->availability, r->messages);
-	put_times(b, "latency", r->p50_ns, r->p99_ns, r->max_ns);
-	if (r->delayed)
-		put_times(b, "everywhere", r->delay_p50_ns, r->delay_p99_ns, r->delay_max_ns);
+	put_times(b, "latency", r->latency);
+	if (r->delay)
+		put_times(b, "everywhere", r->delay);
 	if (*t->report.anomaly)
 		buf_printf(b, ",\"anomaly\":\"%s\",\"anomaly_ns\":%ju", t->report.anomaly,
 			   (uintmax_t)t->report.at_ns);

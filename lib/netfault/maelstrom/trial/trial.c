@@ -72,16 +72,14 @@ static bool is_right(struct trial *t, struct buf *why)
 /* Adds the reasons why a pass proves little to the rows, and to the results. */
 static void add_warnings(struct trial *t)
 {
-	struct buf lines = { 0 };
+	struct buf *lines = maelstrom_warnings(t->workload);
 
-	maelstrom_warnings(t->workload, &lines);
-	buf_putc(&lines, '\0');
-	for (char *line = strtok(lines.at, "\n"); line; line = strtok(NULL, "\n")) {
+	buf_putc(lines, '\0');
+	for (char *line = strtok(lines->at, "\n"); line; line = strtok(NULL, "\n")) {
 		buf_printf(&t->report.rows, REPORT_ROW "%s\n", "warning", line);
 		buf_puts(&t->warnings, t->warnings.len ? "," : "");
 		wire_put_string(&t->warnings, line, strlen(line));
 	}
-	buf_release(&lines);
 }
 
 /* Prints the verdict, and records it for a search and for the report. */
@@ -89,12 +87,13 @@ static void tell(struct trial *t, const struct results *r, struct buf *why)
 {
 	struct buf passed = { 0 };
 	bool right = is_right(t, why);
+	const struct maelstrom_finding *found = maelstrom_finding(t->workload);
 
 	failure_clock(&t->report.at_ns);
 	if (right)
 		printf("%s: %.*s\n", t->name, (int)why->len, why->at);
 	else
-		failure_warn(FAILURE_WORKLOAD, maelstrom_check(t->workload), "%s%s: %.*s", t->name,
+		failure_warn(FAILURE_WORKLOAD, found ? found->check : "result ", "%s%s: %.*s", t->name,
 			     failure_is_wanted() ? "" : " fails", (int)why->len, why->at);
 	results_passed(r, &t->asked.limits, &passed);
 	if (passed.len) {
@@ -109,25 +108,25 @@ static void tell(struct trial *t, const struct results *r, struct buf *why)
 }
 
 /*
- * Prints the rows from `start` on, and with `recorded` also passes them to a search. SIGPIPE is deferred, so that the
+ * Prints the new rows, and with `recorded` also passes them to a search. SIGPIPE is deferred, so that the
  * directory is completed after `| head`.
  */
-static void print_rows(struct trial *t, size_t start, bool recorded)
+static void print_rows(struct trial *t, bool recorded)
 {
 	struct failure *f = failure_record();
-	size_t len = t->report.rows.len - start;
+	size_t start = t->printed, len = t->report.rows.len - start;
 
 	if (len)
 		visible_print(stdout, t->report.rows.at + start, len);
 	if (len && recorded)
 		strncat(f->rows, t->report.rows.at + start, least(len, sizeof(f->rows) - strlen(f->rows) - 1));
+	t->printed += len;
 	t->unread |= flush_answers() == EPIPE;
 }
 
 static bool keep_results(struct trial *t, const struct results *r, const struct buf *why, enum exit_status status)
 {
 	struct failure *f = failure_record();
-	size_t printed = t->report.rows.len;
 	struct buf json = { 0 };
 	bool written;
 
@@ -138,7 +137,7 @@ static bool keep_results(struct trial *t, const struct results *r, const struct 
 	t->report.failed |= status != EXIT_DONE;
 	/* An interrupted run skips the slow diagram. */
 	written &= report_write(&t->report, maelstrom_over(t->workload) || f->source == FAILURE_NODE || !r->count.ops);
-	print_rows(t, printed, true);
+	print_rows(t, true);
 	buf_release(&json);
 	return written;
 }
@@ -157,7 +156,6 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 	struct trial *t = what;
 	struct buf why = { 0 };
 	struct results r = results_of(t->workload);
-	size_t start;
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
@@ -171,10 +169,9 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 	/* A search needs only the verdict. */
 	if (t->net.keep || (t->report.failed && !failure_is_wanted()))
 		report_explain(&t->report, failure_record());
-	print_rows(t, 0, true);
-	start = t->report.rows.len;
+	print_rows(t, true);
 	results_rows(&r, &t->report.rows);
-	print_rows(t, start, false);
+	print_rows(t, false);
 	if (t->net.keep && !keep_results(t, &r, &why, status))
 		status = EXIT_SYSTEM;
 	buf_release(&why);
