@@ -23,10 +23,9 @@ static struct router_end n1, n2, n3, client, other;
 static struct buf heard;                /* by nodes and the other client */
 static struct buf answer;               /* to the client that speaks */
 
-static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count)
+static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	(void)from;
-	(void)count;
 	buf_add(to == &client ? &answer : &heard, lines, len);
 	return ROUTER_TAKEN;
 }

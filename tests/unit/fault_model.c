@@ -183,7 +183,7 @@ static void told(struct model *m, const struct fault_out *out)
 		assert_int_equal(m->count, 0);
 }
 
-static void compare(const struct model *m, const struct fault_net *net, uint64_t now_ns)
+static void compare(const struct model *m, struct fault_net *net, uint64_t now_ns)
 {
 	uint64_t first = FAULT_NEVER;
 	bool cuts = false, links = false;

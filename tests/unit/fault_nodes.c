@@ -104,7 +104,7 @@ static void there_are_as_many_as_there_may_be(void **state)
 }
 
 /* What is in force means what it would mean if the nodes of now had been there from the beginning. */
-static void assert_as_if_new(const struct fault_net *net, const char *const *nodes, size_t count)
+static void assert_as_if_new(struct fault_net *net, const char *const *nodes, size_t count)
 {
 	struct fault_options o = rig_options(0);
 	struct fault_net *other;

@@ -119,7 +119,7 @@ static void the_nodes_are_told_in_the_order_of_init_and_which_are_down(void **st
 			  "\"nodes\":[\"n1\",\"n2\",\"n10\"],\"down\":[\"n2\"]}}\n");
 }
 
-static void assert_links(const struct fault_net *net, const char *faults)
+static void assert_links(struct fault_net *net, const char *faults)
 {
 	struct wire_line line = asked("{\"src\":\"c1\",\"dest\":\"net\",\"body\":{\"type\":\"links\",\"msg_id\":7}}");
 	struct buf out = { 0 };

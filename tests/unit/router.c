@@ -18,10 +18,9 @@ static struct router_end ends[NODES], client, other;
 static struct buf heard;                /* `NAME<LINES` of each piece that was put */
 static struct router_asker *waits;      /* for a node to be down */
 
-static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count)
+static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	(void)from;
-	(void)count;
 	buf_printf(&heard, "%s<", to->label);
 	buf_add(&heard, lines, len);
 	return ROUTER_TAKEN;

@@ -7,11 +7,6 @@
 
 #include <string.h>
 
-static void set_bit(uint64_t *row, size_t i)
-{
-	row[i / 64] |= UINT64_C(1) << i % 64;
-}
-
 static uint64_t *clear_row(const struct fault_net *net, uint64_t *row)
 {
 	memset(row, 0, net->words * sizeof *row);
@@ -31,14 +26,15 @@ static void cut(struct fault_net *net, size_t from, const uint64_t *whom, const 
 	}
 }
 
-/* All nodes that are not in `named` follow as one more group. */
-static size_t add_rest(struct fault_net *net, const uint64_t *named, size_t count)
+/* All nodes that are not in `named` follow as one more group, and are added to `named`. */
+static size_t add_rest(struct fault_net *net, uint64_t *named, size_t count)
 {
 	uint16_t group = (uint16_t)(net->group[count - 1] + 1);
 
 	for (size_t i = 0; i < net->options.node_count; i++) {
-		if (named[i / 64] >> i % 64 & 1)
+		if (fault_bit(named, i))
 			continue;
+		fault_set_bit(named, i);
 		net->member[count] = (uint16_t)i;
 		net->group[count++] = group;
 	}
@@ -53,15 +49,13 @@ static void cut_groups(struct fault_net *net, bool one_way, bool single, size_t 
 	if (!count || (one_way && net->group[0]))       /* the nodes that it is about have gone */
 		return;
 	for (size_t i = 0; i < count; i++)
-		set_bit(named, net->member[i]);
+		fault_set_bit(named, net->member[i]);
 	if (single)
 		count = add_rest(net, named, count);
-	for (size_t i = 0; i < count; i++)
-		set_bit(named, net->member[i]);
 	for (size_t first = 0, end; first < count; first = end) {
 		clear_row(net, own);
 		for (end = first; end < count && net->group[end] == net->group[first]; end++)
-			set_bit(own, net->member[end]);
+			fault_set_bit(own, net->member[end]);
 		for (size_t i = first; i < end; i++)
 			cut(net, net->member[i], named, own);
 		if (one_way)
@@ -76,7 +70,7 @@ static void cut_bridge(struct fault_net *net, bool one_way, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		if (net->group[i] != 1)
-			set_bit(net->group[i] ? third : first, net->member[i]);
+			fault_set_bit(net->group[i] ? third : first, net->member[i]);
 	for (size_t i = 0; i < count; i++) {
 		if (net->group[i] == 0)
 			cut(net, net->member[i], third, NULL);
@@ -97,11 +91,11 @@ static void cut_ring(struct fault_net *net, bool one_way, size_t count)
 	if (before + after + 1 >= count)
 		return;
 	for (size_t i = 0; i < count; i++)
-		set_bit(named, net->member[i]);
+		fault_set_bit(named, net->member[i]);
 	for (size_t i = 0; i < count; i++) {
 		clear_row(net, hear);
 		for (size_t k = 0; k <= before + after; k++)
-			set_bit(hear, net->member[(i + count - before + k) % count]);
+			fault_set_bit(hear, net->member[(i + count - before + k) % count]);
 		cut(net, net->member[i], named, hear);
 	}
 }
@@ -111,10 +105,10 @@ static void cut_isolated(struct fault_net *net, bool one_way, size_t count)
 	uint64_t *all = clear_row(net, net->named), *own = net->among;
 
 	for (size_t i = 0; i < net->options.node_count; i++)
-		set_bit(all, i);
+		fault_set_bit(all, i);
 	for (size_t i = 0; i < count; i++) {
 		clear_row(net, own);
-		set_bit(own, net->member[i]);
+		fault_set_bit(own, net->member[i]);
 		cut(net, net->member[i], all, own);
 		for (size_t from = 0; from < net->options.node_count && !one_way; from++)
 			if (from != net->member[i])
@@ -149,5 +143,5 @@ bool fault_net_cut(const struct fault_net *net, int from, int to)
 {
 	if (from < 0 || to < 0)
 		return false;
-	return net->cut[(size_t)from * net->words + (size_t)to / 64] >> (size_t)to % 64 & 1;
+	return fault_bit(net->cut + (size_t)from * net->words, (size_t)to);
 }

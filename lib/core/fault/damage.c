@@ -6,8 +6,6 @@
  */
 #include "lib/core/fault/inside.h"
 
-#include <assert.h>
-
 enum { CHANGES_MAX = 8 };       /* bytes of a line */
 
 /* Half of them have a bit flipped, as by a wire; half are any other byte, as by a memory. */

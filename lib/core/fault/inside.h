@@ -111,9 +111,8 @@ struct fault_net {
 
 	struct fault_told told;
 	bool handed;                    /* what is told of was seen by the caller */
-	struct fault_order *listed;     /* of fault_net_in_force; the texts are others' */
+	struct fault_order *listed;     /* of fault_net_list; the texts are others' */
 	size_t listed_room;
-	struct fault_net *self;         /* a listing is kept by one who may look only */
 
 	/* cut.c: bit TO of row FROM */
 	uint64_t *cut;
@@ -131,6 +130,16 @@ struct fault_net {
 	struct { struct fault_stream order, plan; uint64_t orders, plans; } draws;      /* of shapes and "?" */
 	char why[FAULT_WHY_BYTES];
 };
+
+static inline bool fault_bit(const uint64_t *row, size_t i)
+{
+	return row[i / 64] >> i % 64 & 1;
+}
+
+static inline void fault_set_bit(uint64_t *row, size_t i)
+{
+	row[i / 64] |= UINT64_C(1) << i % 64;
+}
 
 /* --- names.c: the nodes that a text names --- */
 

@@ -62,16 +62,6 @@ static size_t candidates(const struct fault_net *net, const struct fault_order *
 	return of_processes(o) ? net->options.local_count : net->options.node_count;
 }
 
-static bool marked(const uint64_t *row, size_t i)
-{
-	return row[i / 64] >> i % 64 & 1;
-}
-
-static void mark(uint64_t *row, size_t i)
-{
-	row[i / 64] |= UINT64_C(1) << i % 64;
-}
-
 /* A word that is a name, marked in net->named; or what is wrong with it. */
 static const char *check_name(struct fault_net *net, const struct fault_order *o, const struct word *w)
 {
@@ -83,9 +73,9 @@ static const char *check_name(struct fault_net *net, const struct fault_order *o
 		return fault_clause(net->why, "there is no node '", w->at, w->len, "'");
 	if ((size_t)node >= candidates(net, o))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' runs elsewhere");
-	if (marked(net->named, (size_t)node))
+	if (fault_bit(net->named, (size_t)node))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' is named twice");
-	mark(net->named, (size_t)node);
+	fault_set_bit(net->named, (size_t)node);
 	return NULL;
 }
 
@@ -275,14 +265,14 @@ static void draw(struct fault_net *net, const struct fault_order *o, struct faul
 
 		count += drawn_by(&w);
 		if (node >= 0)
-			mark(net->named, (size_t)node);
+			fault_set_bit(net->named, (size_t)node);
 	}
 	for (size_t i = 0; i < candidates(net, o); i++)
-		if (!marked(net->named, i))
+		if (!fault_bit(net->named, i))
 			net->pool[of++] = (uint16_t)i;
 	shuffle(net, of, count, s, 0);
 	for (size_t i = 0; i < count; i++)
-		mark(net->named, net->pool[i]);
+		fault_set_bit(net->named, net->pool[i]);
 }
 
 char *fault_names_drawn(struct fault_net *net, const struct fault_order *o, struct fault_stream s)
@@ -298,7 +288,7 @@ char *fault_names_drawn(struct fault_net *net, const struct fault_order *o, stru
 
 		if (is_star(&w)) {
 			for (size_t i = 0; i < candidates(net, o); i++)
-				if (!marked(net->named, i))
+				if (!fault_bit(net->named, i))
 					add_node(net, &t, i);
 		} else if (draws) {
 			while (draws-- > 0)

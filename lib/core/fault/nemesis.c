@@ -9,7 +9,6 @@
 #include "lib/core/fault/inside.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
 /* Draws of a strike. */
 enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, OF_LINKS = 1 << 16 };
@@ -81,25 +80,17 @@ void fault_nemesis_init(struct fault_net *net)
 
 /* --- What it does --- */
 
-/* Every shape that cuts something here. */
-static enum fault_shape shape(const struct fault_net *net, struct fault_stream s, bool *one_way)
+/* Draws one of the shapes that cut something here. */
+static bool partition(struct fault_net *net, struct fault_stream s, struct fault_order *o)
 {
 	size_t n = net->options.node_count;
 	enum fault_shape first = FAULT_HALVES, last = n < 3 ? FAULT_ONE : FAULT_BRIDGE;
-	enum fault_shape drawn = first + (enum fault_shape)fault_below(s, SHAPE, last - first + 1);
 
-	if (drawn == FAULT_RING && n == 3)
-		*one_way = true;
-	return drawn;
-}
-
-static bool partition(struct fault_net *net, struct fault_stream s, struct fault_order *o)
-{
-	if (net->options.node_count < 2)        /* others have gone */
+	if (n < 2)                      /* others have gone */
 		return false;
 	o->kind = FAULT_ORDER_PARTITION;
-	o->one_way = o->one_way || fault_below(s, WAY, 4) == 0;
-	o->shape = shape(net, s, &o->one_way);
+	o->shape = first + (enum fault_shape)fault_below(s, SHAPE, last - first + 1);
+	o->one_way = o->one_way || fault_below(s, WAY, 4) == 0 || (o->shape == FAULT_RING && n == 3);
 	return true;
 }
 
@@ -153,18 +144,6 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 	o->kind = FAULT_ORDER_SKEW;
 	o->offset_ns = (int64_t)(jump_ms * MS) * (fault_below(s, HOW, 2) ? 1 : -1);
 	o->drift = drift < 201 ? 1 : (double)(900 + drift - 201) / 1000;
-	return processes(net, s, false, o);
-}
-
-static bool crash(struct fault_net *net, struct fault_stream s, bool all, struct fault_order *o)
-{
-	o->kind = FAULT_ORDER_CRASH;
-	return processes(net, s, all, o);
-}
-
-static bool pause_nodes(struct fault_net *net, struct fault_stream s, struct fault_order *o)
-{
-	o->kind = FAULT_ORDER_PAUSE;
 	return processes(net, s, false, o);
 }
 
@@ -234,7 +213,7 @@ static bool cut_link(struct fault_net *net, uint64_t at_ns, struct fault_stream 
 }
 
 /* All links of two nodes: with luck, of who leads and who would lead next. */
-static bool cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream s)
+static void cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream s)
 {
 	uint16_t node[LINKED_MAX];
 	size_t count = net->options.node_count < LINKED_MAX ? net->options.node_count : LINKED_MAX;
@@ -246,8 +225,7 @@ static bool cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream
 	for (size_t a = 0; a < 2; a++)
 		for (size_t b = a + 1; b < count; b++, n++)
 			if (!cut_link(net, at_ns, s, node[a], node[b], n))
-				return false;
-	return true;
+				return;
 }
 
 /* False: there is nothing that it would tell on, or no memory. */
@@ -263,9 +241,11 @@ static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s,
 		return fault_below(s, WAY, 2) ? isolate(net, s, o) : partition(net, s, o);
 	case FAULT_NEMESIS_CRASH:
 	case FAULT_NEMESIS_CRASH_ALL:
-		return crash(net, s, kinds == FAULT_NEMESIS_CRASH_ALL, o);
+		o->kind = FAULT_ORDER_CRASH;
+		return processes(net, s, kinds == FAULT_NEMESIS_CRASH_ALL, o);
 	case FAULT_NEMESIS_PAUSE:
-		return pause_nodes(net, s, o);
+		o->kind = FAULT_ORDER_PAUSE;
+		return processes(net, s, false, o);
 	case FAULT_NEMESIS_SKEW:
 		return skew(net, s, o);
 	case FAULT_NEMESIS_LOSS:
@@ -281,15 +261,12 @@ void fault_nemesis_strike(struct fault_net *net)
 {
 	uint64_t k = net->nemesis.count++, at_ns = net->nemesis.next_ns;
 	struct fault_order o = { .for_ns = length(net, k) };
-	bool done;
 
 	net->nemesis.next_ns = after(at_ns, gap(net, k + 1));
-	if (kind(net, k) == FAULT_NEMESIS_LINKS) {
-		(void)!cut_links(net, at_ns, strike(net, k));
-		return;
-	}
-	done = !fault_full(net) && choose(net, kind(net, k), strike(net, k), &o) &&
-	       fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(strike(net, k), TARGETS) });
-	(void)done;             /* it is not tried again */
+	/* A strike that fails is not tried again. */
+	if (kind(net, k) == FAULT_NEMESIS_LINKS)
+		cut_links(net, at_ns, strike(net, k));
+	else if (!fault_full(net) && choose(net, kind(net, k), strike(net, k), &o))
+		(void)!fault_carry_out(net, at_ns, &o, (struct fault_stream){ fault_bits(strike(net, k), TARGETS) });
 	fault_order_release(&o);
 }

@@ -108,7 +108,6 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 	if (!net)
 		return NULL;
 	net->options = *options;
-	net->self = net;
 	if (options->order_count > FAULT_ORDERS_MAX) {
 		net->options.order_count = 0;
 		*bad = FAULT_ORDERS_MAX;
@@ -170,14 +169,6 @@ static void carry_out_planned(struct fault_net *net, struct fault_planned *p)
 	fault_order_release(&p->order);
 }
 
-static bool calm_due(struct fault_net *net)
-{
-	static const struct fault_order calm = { .kind = FAULT_ORDER_CALM };
-
-	net->calm_done = fault_carry_out(net, net->options.calm_ns, &calm, (struct fault_stream){ 0 });
-	return net->calm_done;
-}
-
 static uint64_t next_due(const struct fault_net *net)
 {
 	uint64_t due = net->heap.count ? net->heap.due[0]->at_ns : FAULT_NEVER;
@@ -190,12 +181,15 @@ static uint64_t next_due(const struct fault_net *net)
 /* The first thing that is due, at that time.  False: there is no memory for what must not be left out; it stays due. */
 static bool carry_out_next(struct fault_net *net, uint64_t at_ns)
 {
+	static const struct fault_order calm = { .kind = FAULT_ORDER_CALM };
 	struct fault_due *first = net->heap.count && net->heap.due[0]->at_ns == at_ns ? net->heap.due[0] : NULL;
 
 	if (first && !first->planned)
 		return fault_force_ends(net, at_ns, (struct fault_force *)(void *)first);
-	if (!net->calm_done && net->options.calm_ns == at_ns)
-		return calm_due(net);
+	if (!net->calm_done && net->options.calm_ns == at_ns) {
+		net->calm_done = fault_carry_out(net, at_ns, &calm, (struct fault_stream){ 0 });
+		return net->calm_done;
+	}
 	if (first)
 		carry_out_planned(net, (struct fault_planned *)(void *)first);
 	else
@@ -354,27 +348,26 @@ bool fault_net_calm(const struct fault_net *net)
 	return net->calm;
 }
 
-void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *from, const char *to,
+void fault_net_list(struct fault_net *net, uint64_t now_ns, const char *from, const char *to,
 		    struct fault_out *out)
 {
-	struct fault_net *keep = net->self;
 	size_t count = 0;
 
 	*out = (struct fault_out){ 0 };
-	if (!MEMORY_RESERVE(&keep->memory, keep->listed, keep->listed_room, net->forces.count))
+	if (!MEMORY_RESERVE(&net->memory, net->listed, net->listed_room, net->forces.count))
 		return;
 	for (const struct fault_force *f = net->forces.first; f; f = f->after) {
 		if (f->due.at_ns <= now_ns ||
 		    (from && (f->order.kind != FAULT_ORDER_LINK ||
 			      !fault_pattern_matches(&f->pattern, from, strlen(from), true, to, strlen(to), true))))
 			continue;
-		keep->listed[count] = f->order;
-		keep->listed[count++].for_ns = f->due.at_ns == FAULT_NEVER ? 0 : f->due.at_ns - now_ns;
+		net->listed[count] = f->order;
+		net->listed[count++].for_ns = f->due.at_ns == FAULT_NEVER ? 0 : f->due.at_ns - now_ns;
 	}
-	*out = (struct fault_out){ keep->listed, count };
+	*out = (struct fault_out){ net->listed, count };
 }
 
-void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fault_out *out)
+void fault_net_in_force(struct fault_net *net, uint64_t now_ns, struct fault_out *out)
 {
 	for (fault_net_list(net, now_ns, NULL, NULL, out); out->count && out->orders->permanent; out->count--)
 		out->orders++;

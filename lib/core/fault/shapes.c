@@ -5,7 +5,6 @@
 #include "lib/core/fault/inside.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { DRAW_SIZE, DRAW_NODES };         /* the nodes take as many draws as there are */

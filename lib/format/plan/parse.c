@@ -117,20 +117,16 @@ static int put_names(struct buf *b, json_t *seen, const char *name, const json_t
 /* One list, or with `groups` several, parted by '|'. */
 static int take_names(struct fault_order *o, const char *name, const json_t *value, bool groups, struct plan_error *e)
 {
-	json_t *seen = json_object(), *group;
+	json_t *seen = json_object();
 	struct buf b = { 0 };
-	size_t i;
 	int rc = groups ? 0 : put_names(&b, seen, name, value, e);
 
-	if (groups) {
-		json_array_foreach(value, i, group) {
-			if (i)
-				buf_putc(&b, '|');
-			rc = json_is_array(group) ? put_names(&b, seen, name, group, e) :
-				wrong_value(e, name, group, "must be a list of names");
-			if (rc)
-				break;
-		}
+	for (size_t i = 0; groups && !rc && i < json_array_size(value); i++) {
+		const json_t *group = json_array_get(value, i);
+
+		buf_puts(&b, i ? "|" : "");
+		rc = json_is_array(group) ? put_names(&b, seen, name, group, e) :
+			wrong_value(e, name, group, "must be a list of names");
 	}
 	json_decref(seen);
 	return plan_keep_nodes(o, &b, rc);

@@ -19,18 +19,13 @@ static void print_list(struct buf *b, struct wire_text names)
 	buf_putc(b, ']');
 }
 
-static struct wire_text nodes_of(const struct fault_order *o)
-{
-	return (struct wire_text){ o->nodes, strlen(o->nodes) };
-}
-
 static void print_node(struct buf *b, const struct fault_order *o)
 {
 	buf_puts(b, ",\"node\":");
 	if (strchr(o->nodes, ','))
-		print_list(b, nodes_of(o));
+		print_list(b, wire_text_of(o->nodes));
 	else
-		print_string(b, nodes_of(o));
+		print_string(b, wire_text_of(o->nodes));
 }
 
 /* A shape that was drawn has the groups that came of it besides. */
@@ -41,7 +36,7 @@ static void print_partition(struct buf *b, const struct fault_order *o)
 	if (o->shape)
 		buf_printf(b, ",\"shape\":\"%s\"", plan_shape_name[o->shape]);
 	if (o->nodes && *o->nodes) {
-		for (struct wire_text rest = nodes_of(o); rest.p; comma = ",") {
+		for (struct wire_text rest = wire_text_of(o->nodes); rest.p; comma = ",") {
 			buf_puts(b, comma);
 			print_list(b, piece_cut(&rest, '|'));
 		}
@@ -72,7 +67,7 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		buf_printf(b, ",\"id\":%ju", (uintmax_t)o->id);
 	if (o->kind == FAULT_ORDER_LINK) {
 		buf_puts(b, ",\"link\":");
-		print_string(b, nodes_of(o));
+		print_string(b, wire_text_of(o->nodes));
 	} else if (o->kind == FAULT_ORDER_PARTITION) {
 		print_partition(b, o);
 	} else if (OF_NODES & 1U << o->kind) {

@@ -1,7 +1,6 @@
 /* Faults as words of a command line: orders, the option of a link, what the nemesis may do. */
 #include "lib/format/plan/inside.h"
 #include "lib/base/err.h"
-#include "lib/base/opt.h"
 #include "lib/core/kit/digits.h"
 
 /* --- Settings --- */
@@ -57,7 +56,7 @@ struct words {
 
 static struct wire_text word(const struct words *w, size_t i)
 {
-	return (struct wire_text){ w->word[i], strlen(w->word[i]) };
+	return wire_text_of(w->word[i]);
 }
 
 /* `for T` at the end goes. */
@@ -216,11 +215,6 @@ static int take_heal(struct fault_order *o, const struct words *w, struct plan_e
 	return 0;
 }
 
-static int take_nothing(const struct fault_order *o, const struct words *w, struct plan_error *e)
-{
-	return w->count ? plan_wrong(e, "%s takes no '%.*s'", plan_kind_name[o->kind], SHOWN(word(w, 0))) : 0;
-}
-
 static int take_words(struct fault_order *o, struct words *w, struct plan_error *e)
 {
 	if (take_for(o, w, e))
@@ -230,7 +224,7 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 	case FAULT_ORDER_PARTITION: return take_partition(o, w, e);
 	case FAULT_ORDER_HEAL: return take_heal(o, w, e);
 	case FAULT_ORDER_SKEW: return take_skew(o, w, e);
-	case FAULT_ORDER_CALM: return take_nothing(o, w, e);
+	case FAULT_ORDER_CALM: return w->count ? plan_wrong(e, "calm takes no '%.*s'", SHOWN(word(w, 0))) : 0;
 	default: return take_nodes(o, w, e);
 	}
 }
@@ -238,18 +232,16 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *e)
 {
 	struct words w = { .word = argv + 1, .count = argc > 0 ? (size_t)argc - 1 : 0 };
-	struct wire_text first;
 	int rc = 0;
 
 	*o = (struct fault_order){ 0 };
 	if (argc <= 0)
 		return plan_wrong(e, "there is no order");
-	first = (struct wire_text){ argv[0], strlen(argv[0]) };
-	if (wire_text_is(first, "one-way")) {
+	if (!strcmp(argv[0], "one-way")) {
 		o->kind = FAULT_ORDER_PARTITION;
 		o->one_way = true;
 	} else {
-		rc = plan_kind(first, &o->kind, e);
+		rc = plan_kind(wire_text_of(argv[0]), &o->kind, e);
 	}
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
 	if (!rc)

@@ -272,7 +272,7 @@ struct party *heap_first(const struct lockstep *);
 /* Whole lines that a party printed.  A client that asks for more than it may gets the end of its input. */
 void post_lines(struct party *, const char *lines, size_t len);
 /* A line for a party, which waits in l->ready, or is printed: the router's call. */
-enum router_loss post_put(struct router_end *to, struct router_end *from, const char *line, size_t len, size_t count);
+enum router_loss post_put(struct router_end *to, struct router_end *from, const char *line, size_t len);
 /* The first of l->ready. */
 void post_ready(struct lockstep *);
 void post_flush(struct lockstep *);

@@ -177,12 +177,6 @@ void party_due(struct party *p)
 
 /* --- Faults --- */
 
-static void set_clock(struct party *p, int64_t offset_ns, double drift)
-{
-	p->clock = (struct clock){ .from_ns = p->l->router.now_ns, .offset_ns = offset_ns, .drift = drift };
-	party_schedule(p);
-}
-
 void party_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct party *p = (struct party *)e;
@@ -194,12 +188,14 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		crash(p);
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid)
 		party_start(p);
-	if (o->kind == FAULT_ORDER_SKEW)
-		set_clock(p, o->offset_ns, o->drift);
-	if ((o->kind != FAULT_ORDER_PAUSE && o->kind != FAULT_ORDER_RESUME) || !p->pid)
-		return;
-	p->paused = o->kind == FAULT_ORDER_PAUSE;
-	party_schedule(p);
+	if (o->kind == FAULT_ORDER_SKEW) {
+		p->clock = (struct clock){ p->l->router.now_ns, o->offset_ns, o->drift };
+		party_schedule(p);
+	}
+	if ((o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME) && p->pid) {
+		p->paused = o->kind == FAULT_ORDER_PAUSE;
+		party_schedule(p);
+	}
 }
 
 const char *party_refuse(const struct router_end *e, enum fault_kind kind)

@@ -54,28 +54,21 @@ void post_flush(struct lockstep *l)
 	run_stop(l, EXIT_SYSTEM);
 }
 
-static void add_ready(struct party *to, const char *line, size_t len)
-{
-	struct ready r = { .to = to, .starts = to->starts, .len = len };
-
-	buf_add(&to->l->ready, &r, sizeof(r));
-	buf_add(&to->l->ready, line, len);
-}
-
-enum router_loss post_put(struct router_end *e, struct router_end *from, const char *line, size_t len, size_t count)
+enum router_loss post_put(struct router_end *e, struct router_end *from, const char *line, size_t len)
 {
 	struct party *to = (struct party *)e;
 	struct lockstep *l = to->l;
+	const struct ready r = { .to = to, .starts = to->starts, .len = len };
 
 	(void)from;
-	(void)count;
 	if (to == &l->own) {
 		print(l, line, len);
 		return ROUTER_TAKEN;
 	}
 	if (to->held.len + to->input.len > l->options->queue_bytes_max || l->ready.len > 2 * l->options->queue_bytes_max)
 		return LOSS_QUEUE;
-	add_ready(to, line, len);
+	buf_add(&l->ready, &r, sizeof(r));
+	buf_add(&l->ready, line, len);
 	return ROUTER_TAKEN;
 }
 

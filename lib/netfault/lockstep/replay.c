@@ -6,8 +6,6 @@
  */
 #include "lib/netfault/lockstep/inside.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 static bool from_client(const struct lockstep *l, struct wire_text src)

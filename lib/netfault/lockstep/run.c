@@ -234,6 +234,7 @@ static void make_all(struct lockstep *l)
 	const struct net_options *o = l->options;
 
 	l->nodes = o->nodes;
+	l->clients_left = o->clients;
 	l->parties = o->nodes + o->clients;
 	l->party = must_calloc(l->parties, sizeof(*l->party));
 	for (size_t i = 0; i < o->nodes; i++)
@@ -244,13 +245,6 @@ static void make_all(struct lockstep *l)
 		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = must_strdup("stdin"), .up = true }, .l = l,
 	};
 	l->heap = must_calloc(l->parties, sizeof(*l->heap));
-}
-
-static void start_all(struct lockstep *l)
-{
-	l->clients_left = l->options->clients;
-	for (size_t i = 0; i < l->parties && !l->over && !signals_came(); i++)
-		party_start(&l->party[i]);
 }
 
 /* Processes first: they might go on writing. */
@@ -338,7 +332,8 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 	running = &l;
 	make_all(&l);
 	replay_open(&l);
-	start_all(&l);
+	for (size_t i = 0; i < l.parties && !l.over && !signals_came(); i++)
+		party_start(&l.party[i]);
 	loop(&l);
 	if (options->stop && l.router.now_ns == options->until_ns)
 		leave_standing(&l);

@@ -16,14 +16,13 @@ static void whose(const char *path, uint64_t number, char *out, size_t room)
 	struct trace_reader *r = trace_reader_open(path);
 	struct trace_event e;
 	struct wire_text who = { NULL, 0 };
-	int rc = r ? 1 : 0;
 
 	snprintf(out, room, "netfault's own");
-	while (rc > 0 && (rc = trace_next(r, &e)) > 0)
-		if (e.line == number)
+	while (r && trace_next(r, &e) > 0)
+		if (e.line == number) {
+			who = e.node.len ? e.node : e.src;
 			break;
-	if (rc > 0 && e.line == number)
-		who = e.node.len ? e.node : e.src;
+		}
 	if (who.len)
 		snprintf(out, room, "that of '%.*s'", (int)who.len, who.p);
 	trace_reader_free(r);

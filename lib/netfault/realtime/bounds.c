@@ -66,8 +66,7 @@ bool bounds_foreign(struct port *p, const char *bytes, size_t len)
 	p->known = newline;
 	if (had >= FIRST_BYTES)
 		return false;
-	if (more > FIRST_BYTES - had)
-		more = FIRST_BYTES - had;
+	more = least(more, FIRST_BYTES - had);
 	if (had)
 		memcpy(first, p->partial.at, had);
 	memcpy(first + had, bytes, more);
@@ -126,13 +125,11 @@ static struct port *slowest(struct net *n, size_t share)
 
 static void make_room(struct net *n, size_t bytes)
 {
-	size_t most = QUEUES * n->options->queue_bytes_max, share;
+	size_t most = later(QUEUES * n->options->queue_bytes_max, LINES_BYTES_MIN);
+	/* A connection that holds less than an equal share is not the cause. */
+	size_t share = (most - bytes) / (n->client_count + n->peers + 1);
 	struct port *p;
 
-	if (most < LINES_BYTES_MIN)
-		most = LINES_BYTES_MIN;
-	/* A connection that holds less than an equal share is not the cause. */
-	share = (most - bytes) / (n->client_count + n->peers + 1);
 	while (n->unfinished_bytes + bytes > most && (p = slowest(n, share))) {
 		if (p->partial.len)
 			dismiss(p, CLOSED_SLOW, "there are too many lines that have not ended, and it is the slowest");

@@ -40,8 +40,7 @@ static void begin(struct child *c, const struct spawned *s)
 	c->pid = s->pid;
 	c->lines_before = c->port.end.lines;
 	c->asked_to_end = c->by_fault = false;
-	timer_free(c->again);
-	c->again = NULL;
+	timer_free(&c->again);
 	c->port.end.up = true;
 	n->up++;
 	n->alive++;
@@ -70,8 +69,7 @@ int child_start(struct child *c)
 static void end_stderr(struct child *c)
 {
 	words_end(&c->words);
-	watch_free(c->err);
-	c->err = NULL;
+	watch_free(&c->err);
 }
 
 static void on_stderr(void *owner)
@@ -181,8 +179,7 @@ void child_apply_fault(struct router_end *e, const struct fault_order *o)
 
 void child_signal(struct child *c, int sig)
 {
-	timer_free(c->again);
-	c->again = NULL;
+	timer_free(&c->again);
 	if (!c->pid)
 		return;
 	kill(-c->pid, sig);
@@ -207,8 +204,7 @@ static void down(struct child *c)
 void child_closed(struct child *c)
 {
 	down(c);
-	watch_free(c->port.in);
-	c->port.in = NULL;
+	watch_free(&c->port.in);
 }
 
 /* --restart */
@@ -231,7 +227,7 @@ static void on_again(void *owner)
 
 static void start_later(struct child *c)
 {
-	timer_free(c->again);
+	timer_free(&c->again);
 	c->again = timer_new(&c->port.net->loop, c->port.end.restart_ms, 0, on_again, c);
 }
 

@@ -68,8 +68,7 @@ static void close_client(struct port *p)
 	p->gone = true;
 	if (!p->broken && p->end.asked > p->end.answered)
 		tell_unanswered(n);
-	timer_free(p->drain);
-	p->drain = NULL;
+	timer_free(&p->drain);
 	names_forget(&n->router.names, &p->end, router_owed(&p->end));
 	port_close(p);
 	port_touch(p);
@@ -85,7 +84,7 @@ static void close_client(struct port *p)
 		net_end(n);
 }
 
-void client_free(struct port *p)
+static void client_free(struct port *p)
 {
 	struct port **at = &p->net->clients;
 
@@ -166,15 +165,13 @@ void client_ended(struct port *p, int why)
 {
 	struct net *n = p->net;
 
-	watch_free(p->in);
-	p->in = NULL;
+	watch_free(&p->in);
 	if (why && p == n->own) {
 		warn("cannot read 'stdin': %s", strerror(why));
 		n->status = EXIT_SYSTEM;
 	}
-	if (why && p != n->own)
-		close_client(p);        /* a connection that was reset */
-	else if (settled(p))
+	/* A connection that was reset gets no more answers. */
+	if ((why && p != n->own) || settled(p))
 		close_client(p);
 	else
 		drain(p);
@@ -208,8 +205,7 @@ void listener_close(struct listener *l)
 {
 	struct stat st;
 
-	watch_free(l->watch);
-	l->watch = NULL;
+	watch_free(&l->watch);
 	if (l->address.is_unix && !lstat(l->address.path, &st) && st.st_dev == l->dev && st.st_ino == l->ino)
 		unlink(l->address.path);
 }
@@ -219,8 +215,7 @@ static void listen_no_more(struct net *n)
 	for (size_t i = 0; i < n->listeners; i++)
 		listener_close(&n->listener[i]);
 	n->listeners = 0;
-	timer_free(n->admit);
-	n->admit = NULL;
+	timer_free(&n->admit);
 }
 
 void client_close_all(struct net *n)
@@ -275,8 +270,7 @@ static void on_admit(void *owner)
 {
 	struct net *n = owner;
 
-	timer_free(n->admit);
-	n->admit = NULL;
+	timer_free(&n->admit);
 	accept_more(n);
 }
 
@@ -344,7 +338,7 @@ const char *listener_open(struct listener *l, struct net *n, void (*on_ready)(vo
 		 a->is_unix ? "unix:%s" : strchr(a->host, ':') ? "tcp:[%s]:%u" : "tcp:%s:%u",
 		 a->is_unix ? a->path : a->host, address_port(fd));
 	l->net = n;
-	watch_free(l->watch);
+	watch_free(&l->watch);
 	l->watch = watch_new(&n->loop, fd, on_ready, owner);
 	return NULL;
 }

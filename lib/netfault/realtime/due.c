@@ -136,6 +136,6 @@ void due_start(struct net *n)
 
 void due_end(struct net *n)
 {
-	watch_free(n->due);
-	timer_free(n->flush);
+	watch_free(&n->due);
+	timer_free(&n->flush);
 }

@@ -170,7 +170,7 @@ static inline bool port_is_node(const struct port *p)
 void port_open(struct port *, struct net *, int in, int out);
 void port_close(struct port *);
 /* Whole lines to be written: the router's call. */
-enum router_loss port_put(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
+enum router_loss port_put(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 /* What has come so far and was not read. */
 void port_read_rest(struct port *);
 /* Writes what waits, without waiting, or, with `wait`, for as long as it takes. */
@@ -258,7 +258,6 @@ bool client_is_behind(const struct port *);
 void client_ended(struct port *, int why);
 /* At the end of a turn: all was written that could be, or writing failed. */
 void client_turn(struct port *);
-void client_free(struct port *);
 void client_close_all(struct net *);
 
 /* --- tcp.c: connections that pass through (tcp.h) --- */

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
 
@@ -26,8 +25,7 @@ static void on_grace_over(void *owner)
 {
 	struct net *n = owner;
 
-	timer_free(n->grace);
-	n->grace = NULL;
+	timer_free(&n->grace);
 	child_reap(n);          /* where we were kept from running, some may have ended in time */
 	for (size_t i = 0; i < n->children; i++) {
 		if (!n->child[i].pid)
@@ -122,7 +120,7 @@ static void close_handle(uv_handle_t *handle, void *unused)
 
 static void close_loop(struct net *n)
 {
-	timer_free(n->grace);
+	timer_free(&n->grace);
 	uv_walk(&n->loop, close_handle, NULL);
 	while (uv_run(&n->loop, UV_RUN_DEFAULT))
 		;
@@ -236,7 +234,7 @@ enum exit_status net_run(const struct net_options *options)
 		show = timer_new(&n->loop, SHOW_MS, SHOW_MS, on_show, n);
 	if (!n->ending || n->alive)
 		uv_run(&n->loop, UV_RUN_DEFAULT);
-	timer_free(show);
+	timer_free(&show);
 	client_close_all(n);
 	port_turn(n);
 	tcp_close(n);

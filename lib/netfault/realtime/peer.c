@@ -16,7 +16,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -29,19 +28,13 @@ enum {
 
 static void attempt(struct peer *);
 
-static void no_timer(struct peer *p)
-{
-	timer_free(p->timer);
-	p->timer = NULL;
-}
-
 /* --- Up and down --- */
 
 static void on_wait_over(void *owner)
 {
 	struct peer *p = owner;
 
-	no_timer(p);
+	timer_free(&p->timer);
 	attempt(p);
 }
 
@@ -53,7 +46,7 @@ static bool tried_all(const struct peer *p)
 
 static void wait_for_next(struct peer *p)
 {
-	no_timer(p);
+	timer_free(&p->timer);
 	p->timer = timer_new(&p->port.net->loop, tried_all(p) ? p->wait_ms : 0, 0, on_wait_over, p);
 	if (tried_all(p))
 		p->wait_ms = 2 * p->wait_ms < WAIT_MS_MAX ? 2 * p->wait_ms : WAIT_MS_MAX;
@@ -91,10 +84,8 @@ static void connected(struct peer *p, int fd)
 	}
 	out = fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	if (out < 0) {
-		int why = errno;
-
+		failed(p, strerror(errno));
 		close(fd);
-		failed(p, strerror(why));
 		return;
 	}
 	if (p->told)
@@ -141,17 +132,10 @@ void peer_lost(struct peer *p, int why)
 
 /* --- Its end --- */
 
-/* The socket of an attempt, out of the loop; or closed. */
-static int take_socket(struct peer *p, bool keep)
+static void end_attempt(struct peer *p)
 {
-	int fd = -1;
-
-	if (keep)
-		fd = fcntl(p->connecting->fd, F_DUPFD_CLOEXEC, 0);
-	watch_free(p->connecting);
-	p->connecting = NULL;
-	no_timer(p);
-	return fd;
+	watch_free(&p->connecting);
+	timer_free(&p->timer);
 }
 
 static void free_peer(struct peer *p)
@@ -174,11 +158,8 @@ static void free_forgotten(struct peer *p)
 static void stop_trying(struct peer *p)
 {
 	p->closed = true;
-	if (p->connecting)
-		take_socket(p, false);
-	no_timer(p);
-	if (p->hosts)
-		uv_freeaddrinfo(p->hosts);
+	end_attempt(p);
+	uv_freeaddrinfo(p->hosts);
 	p->hosts = NULL;
 }
 
@@ -224,10 +205,12 @@ void peer_turn(struct peer *p)
 static void on_connected(void *owner)
 {
 	struct peer *p = owner;
-	int why = address_error(p->connecting->fd), fd = take_socket(p, !why);
+	int why = address_error(p->connecting->fd);
+	int fd = why ? -1 : fcntl(p->connecting->fd, F_DUPFD_CLOEXEC, 0);
 
 	if (!why && fd < 0)
 		why = errno;
+	end_attempt(p);
 	if (why)
 		failed(p, strerror(why));
 	else
@@ -238,7 +221,7 @@ static void on_too_long(void *owner)
 {
 	struct peer *p = owner;
 
-	take_socket(p, false);
+	end_attempt(p);
 	failed(p, strerror(ETIMEDOUT));
 }
 
@@ -269,22 +252,18 @@ static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *host
 	struct peer *p = lookup->data;
 
 	p->looking = false;
-	if (p->forgotten) {
+	if (p->closed) {
 		uv_freeaddrinfo(hosts);
-		free_forgotten(p);
+		if (p->forgotten)
+			free_forgotten(p);
 		return;
 	}
-	if (p->hosts)
-		uv_freeaddrinfo(p->hosts);
+	uv_freeaddrinfo(p->hosts);
 	p->hosts = hosts;
-	if (p->closed) {
-		uv_freeaddrinfo(p->hosts);
-		p->hosts = NULL;
-	} else if (status) {
+	if (status)
 		failed(p, uv_strerror(status));
-	} else {
+	else
 		connect_to(p);
-	}
 }
 
 /* Those of a group one after the other.  They were looked at before. */
@@ -392,7 +371,7 @@ void peer_open_all(struct net *n)
 	timer = timer_new(&n->loop, FIRST_MS, 0, on_first_over, &over);
 	while (trying(n) && !over && !n->signal)
 		uv_run(&n->loop, UV_RUN_ONCE);
-	timer_free(timer);
+	timer_free(&timer);
 }
 
 void peer_close_all(struct net *n)

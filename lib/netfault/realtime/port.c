@@ -11,7 +11,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -189,13 +188,12 @@ static bool paused(const struct port *p)
 	return p->end.kind == ROUTER_NODE && ((const struct child *)p)->paused;
 }
 
-enum router_loss port_put(struct router_end *to, struct router_end *from, const char *bytes, size_t len, size_t count)
+enum router_loss port_put(struct router_end *to, struct router_end *from, const char *bytes, size_t len)
 {
 	struct port *p = (struct port *)to, *client = from && from->kind == ROUTER_CLIENT ? (struct port *)from : NULL;
 	struct net *n = p->net;
 	size_t at_once = 0;
 
-	(void)count;
 	if (!p->out || p->broken)
 		return p == n->own ? LOSS_TOLD : port_is_node(p) ? LOSS_DOWN : LOSS_LEFT;
 	if (p->queue.len >= n->options->queue_bytes_max && !n->router.wire) {
@@ -263,8 +261,7 @@ void port_turn(struct net *n)
 			port_flush(p, false);
 		port_release_held(p);
 		if (p->end.kind == ROUTER_NODE && p->broken) {
-			watch_free(p->out);     /* it reads no more, and may still speak */
-			p->out = NULL;
+			watch_free(&p->out);    /* it reads no more, and may still speak */
 		} else if (p->end.kind == ROUTER_PEER) {
 			peer_turn((struct peer *)p);
 		} else if (!port_is_node(p)) {
@@ -297,9 +294,8 @@ void port_close(struct port *p)
 {
 	size_t had = p->queue.room;
 
-	watch_free(p->in);
-	watch_free(p->out);
-	p->in = p->out = NULL;
+	watch_free(&p->in);
+	watch_free(&p->out);
 	p->full = false;
 	buf_release(&p->queue);
 	bounds_weigh(p);

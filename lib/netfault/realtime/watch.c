@@ -7,7 +7,6 @@
 #include "lib/netfault/realtime/watch.h"
 #include "lib/base/err.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -64,12 +63,13 @@ static void on_closed(uv_handle_t *handle)
 	free(handle->data);
 }
 
-void watch_free(struct watch *w)
+void watch_free(struct watch **w)
 {
-	if (!w)
+	if (!*w)
 		return;
-	uv_close(&w->handle.any, on_closed);
-	close(w->fd);
+	uv_close(&(*w)->handle.any, on_closed);
+	close((*w)->fd);
+	*w = NULL;
 }
 
 static void on_timer(uv_timer_t *handle)
@@ -92,8 +92,9 @@ struct timer *timer_new(uv_loop_t *loop, uint64_t ms, int again, void (*due)(voi
 	return t;
 }
 
-void timer_free(struct timer *t)
+void timer_free(struct timer **t)
 {
-	if (t)
-		uv_close((uv_handle_t *)&t->handle, on_closed);
+	if (*t)
+		uv_close((uv_handle_t *)&(*t)->handle, on_closed);
+	*t = NULL;
 }

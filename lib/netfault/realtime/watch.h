@@ -27,8 +27,8 @@ struct watch {
 struct watch *watch_new(uv_loop_t *, int fd, void (*ready)(void *owner), void *owner);
 /* One of the events, or 0: `ready` is called each time it is there. */
 void watch_for(struct watch *, int event);
-/* Closes the descriptor; NULL is none. */
-void watch_free(struct watch *);
+/* Closes the descriptor, and sets the pointer to NULL.  It may be NULL already. */
+void watch_free(struct watch **);
 
 struct timer {
 	uv_timer_t handle;
@@ -38,6 +38,6 @@ struct timer {
 
 /* Calls `due` after that time, and where `again`, every time it has passed again. */
 struct timer *timer_new(uv_loop_t *, uint64_t ms, int again, void (*due)(void *owner), void *owner);
-void timer_free(struct timer *);
+void timer_free(struct timer **);       /* as watch_free */
 
 #endif

@@ -317,18 +317,16 @@ enum { NODE, LISTEN, SERVER, ADDRESS, GROUP, FIELDS };
 /* Returns NULL, or why the request is refused. */
 static const char *set_peer(struct router *r, const struct net_peer *is, enum wire_code *code)
 {
+	static const char *const taken[] = {
+		[ROUTER_NODE] = "that node runs here", [ROUTER_GROUP] = "that group runs here",
+		[ROUTER_SERVICE] = "that service is here", [ROUTER_TCP] = "that is the name of a proxy",
+	};
 	const struct router_end *was = names_find(&r->names, is->name, strlen(is->name));
 	const char *why;
 
 	*code = WIRE_PRECONDITION;
-	if (was && was->kind == ROUTER_NODE)
-		return "that node runs here";
-	if (was && was->kind == ROUTER_GROUP)
-		return "that group runs here";
-	if (was && was->kind == ROUTER_SERVICE)
-		return "that service is here";
-	if (was && was->kind == ROUTER_TCP)
-		return "that is the name of a proxy";
+	if (was && taken[was->kind])
+		return taken[was->kind];
 	if (was && was->kind == ROUTER_CLIENT)
 		was = NULL;             /* it sent lines before it was added as a peer */
 	why = r->calls->peer(r, is);
@@ -468,8 +466,8 @@ static void from_node(struct router_end *from, const struct wire_line *line)
 	char text[256];
 	const char *why = net_message_init_error(line, text, sizeof(text));
 
-	from->begun |= wire_text_is(line->type, "init_ok");
 	if (wire_text_is(line->type, "init_ok")) {
+		from->begun = true;
 		router_is_ready(from);
 		if (from->router->options->workload)
 			maelstrom_begun(from->router->options->workload, from->router->now_ns, from->name);

@@ -53,7 +53,7 @@ static const char *who_is(const struct router *r, struct wire_text dest)
 						  : "which is no node, and no client has that name";
 }
 
-enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count)
+enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len)
 {
 	struct router *r = to->router;
 
@@ -63,7 +63,7 @@ enum router_loss router_carry(struct router_end *to, struct router_end *from, co
 	}
 	if (r->options->maelstrom && to->kind == ROUTER_NODE)
 		lines = router_number(r, lines, &len);
-	return r->calls->put(to, from, lines, len, count);
+	return r->calls->put(to, from, lines, len);
 }
 
 enum router_loss router_put(struct router *r, struct traffic_link *link, struct router_end *to, struct router_end *from,
@@ -77,7 +77,7 @@ enum router_loss router_put(struct router *r, struct traffic_link *link, struct 
 	if (to->tag)
 		line = router_unalias(to, line, &len);
 	if (to->up)
-		why = router_carry(to, from, line, len + 1, 1);
+		why = router_carry(to, from, line, len + 1);
 	r->lost[why]++;
 	if (why != ROUTER_TAKEN && link)
 		traffic_undelivered(r->faults.traffic, r->now_ns, link, reason[why]);
@@ -333,7 +333,7 @@ static void wire_lines(struct router_end *end, const char *lines, const char *st
 	struct router *r = end->router;
 
 	if (traffic_idle(r->faults.traffic)) {
-		r->lost[r->calls->put(end, end, lines, (size_t)(stop - lines), 1)]++;
+		r->lost[r->calls->put(end, end, lines, (size_t)(stop - lines))]++;
 		return;
 	}
 	while (lines < stop) {
@@ -457,7 +457,7 @@ static void pass(struct router_end *from, const struct run *run, const char *end
 	struct router *r = from->router;
 
 	if (run->to)
-		r->lost[router_carry(run->to, from, run->start, (size_t)(end - run->start), run->lines)] += run->lines;
+		r->lost[router_carry(run->to, from, run->start, (size_t)(end - run->start))] += run->lines;
 }
 
 void router_lines(struct router_end *from, const char *lines, const char *end)

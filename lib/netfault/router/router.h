@@ -1,7 +1,6 @@
 /*
  * router: the network logic that real and virtual time share. It maps names to endpoints, picks a node for lines to "*"
  * or a group, applies faults, counts lost lines, and implements the pseudo-node `net`.
- * line meets, what is lost and why, and what `net` itself says and obeys.
  *
  * An end (endpoint) is a local node, a peer (a remote node) or a client. lib/netfault/realtime and
  * lib/netfault/lockstep own the clock, the processes and the I/O. They pass the router each line that an end writes,
@@ -99,10 +98,8 @@ struct router_proxy {
 struct router_calls {
 	/* Updates now_ns. NULL if now_ns is always current. */
 	void (*look)(struct router *);
-	/*
-	 * Delivers `count` whole lines to an end that is up. `from` is NULL for the router or a sender that has left.
-	 */
-	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
+	/* Delivers whole lines to an end that is up. `from` is NULL for the router or a sender that has left. */
+	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 	/* Applies a process fault, such as a crash or a pause, to a local node or a TCP server. */
 	void (*apply_fault)(struct router_end *, const struct fault_order *);
 	/* Returns why a client's request to crash or restart the node must be refused, or NULL. */
@@ -319,7 +316,7 @@ const char *router_number(struct router *, const char *lines, size_t *len);
 /* --- Shared by the router's files --- */
 
 /* Delivers lines to an end that is up, through its inbox or the `put` callback. */
-enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len, size_t count);
+enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 
 /* Traces a line that bypasses the faults. Returns its link, or NULL if there is no trace. */
 struct traffic_link *router_trace(struct router *, struct wire_text src, struct wire_text dest, const char *line, size_t len);

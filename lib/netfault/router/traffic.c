@@ -416,7 +416,7 @@ bool traffic_take(struct traffic *t, uint64_t now_ns, struct traffic_message *ou
 		}
 		hand_over(t, now_ns, m->link, m->seq, m->copy);
 		*out = (struct traffic_message){
-			.link = m->link, .from = names.src, .to = names.dest, .line = m->line, .len = m->len, .of = m->link->of,
+			.link = m->link, .from = names.src, .to = names.dest, .line = m->line, .len = m->len,
 		};
 		return true;
 	}

@@ -79,7 +79,6 @@ struct traffic_message {
 	struct wire_text from, to;
 	const char *line;               /* with a newline at line[len] */
 	size_t len;
-	void *of;                       /* of the link: see traffic_link_of */
 };
 /* The next one that has arrived by now_ns; false: none.  Its text is valid until the next call of any function here. */
 bool traffic_take(struct traffic *, uint64_t now_ns, struct traffic_message *);

@@ -74,10 +74,7 @@ void tcp_wake_at(struct connection *c, uint64_t at_ns)
 
 void tcp_enlist(struct connection *c)
 {
-	if (tcp_process.connections == tcp_process.room) {
-		tcp_process.room = 2 * tcp_process.room + 1;
-		tcp_process.timers = must_realloc(tcp_process.timers, tcp_process.room * by_wake.size);
-	}
+	MUST_RESERVE(tcp_process.timers, tcp_process.room, tcp_process.connections + 1);
 	c->place = tcp_process.connections++;
 	tcp_wake_at(c, UINT64_MAX);
 	c->next = c->server->first;

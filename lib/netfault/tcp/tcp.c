@@ -1,5 +1,4 @@
 /* tcp: see tcp.h. The main process: accepts and distributes connections, sends out faults, and writes the trace. */
-#include "lib/base/clock.h"
 #include "lib/base/spawn.h"
 #include "lib/netfault/realtime/inside.h"
 #include "lib/netfault/tcp/tcp.h"
@@ -188,7 +187,7 @@ static void say_faults(struct server *s, enum tcp_direction dir, const struct fa
 /* Sends the carriers the faults that currently apply to the server's connections. */
 static void tell_state(struct server *s)
 {
-	const struct fault_net *faults = traffic_faults(s->is.end.router->faults.traffic);
+	struct fault_net *faults = traffic_faults(s->is.end.router->faults.traffic);
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
@@ -458,7 +457,7 @@ void tcp_close(struct net *n)
 		shutdown(ready.fd, SHUT_WR);
 		while (poll(&ready, 1, END_MS) > 0 && take_events(&t->carrier[i]))
 			;
-		watch_free(t->carrier[i].events);
+		watch_free(&t->carrier[i].events);
 	}
 	n->router.proxies = 0;
 	free(t);
