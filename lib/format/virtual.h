@@ -19,6 +19,11 @@
 
 /* As `bytes` of a `go`: the run is over, and the program is left stopped for a debugger. */
 #define VIRTUAL_STAND UINT64_MAX
+/*
+ * As `bytes` of a `go` to a host: simtime kills all processes and resets their connections. It then goes on as a host
+ * without processes, which refuses every connection.
+ */
+#define VIRTUAL_KILL (UINT64_MAX - 1)
 
 /* With the default cost of a look, the polls of a polling loop grow up to this duration (lib/simtime/stretch.c). */
 enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
@@ -30,6 +35,12 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
  * The run's start in nanoseconds of real time. Newer files belong to the run, even if an earlier incarnation made them.
  */
 #define VIRTUAL_BEGAN_ENV "FAULTLINE_BEGAN"
+
+/*
+ * netfault --hosts: "OWN,FIRST,SECOND,...", this host's name and then all names in the order of their addresses. The
+ * lines on stdin and stdout are then packets, which simtime itself reads and writes.
+ */
+#define VIRTUAL_HOSTS_ENV "FAULTLINE_HOSTS"
 
 struct virtual_go {
 	uint64_t at_ns, until_ns;

@@ -32,7 +32,7 @@ static const struct use { const char *options; unsigned modes; } uses[] = {
 	{ "members no-hints restart workload", NODES },
 	{ "supervise", REAL },
 	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
-	{ "lockstep virtual look-cost twice client requests scratch lose-unsynced stop judge fault-chain", VIRTUAL_TIME },
+	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain", VIRTUAL_TIME },
 	{ "seeds jobs draw shrink", VIRTUAL_TIME },
 };
 

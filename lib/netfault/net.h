@@ -120,7 +120,7 @@ struct net_options {
 	const char *const *given;       /* the options as given, for the trace; NULL at the end */
 
 	/* Virtual time. */
-	bool lockstep, twice, virtual_time, lose_unsynced;
+	bool lockstep, twice, virtual_time, hosts, lose_unsynced;
 	const char *directory;          /* in real time: where nodes run; NULL: here */
 	bool scratch;                   /* nodes run in an empty directory of the run's own, removed at the end */
 	uint64_t requests;              /* that each client process may make; then its input ends; 0: any number */

@@ -204,7 +204,8 @@ static void pass_real_time(uint64_t due)
 
 void outside_heard(void)
 {
-	run_unrepeatable("it waits for what is outside, so that time passes as it really does");
+	if (!sim.outside)
+		run_unrepeatable("it waits for what is outside, so that time passes as it really does");
 }
 
 bool outside_wait(uint64_t due)

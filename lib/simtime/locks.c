@@ -40,7 +40,7 @@ static void look_outside(struct thread *t)
 
 		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) == 2 && !strcmp(held, file) && pid > 0 && !outside_knows(pid)) {
 			run_unrepeatable("it waits for a lock that process %d has, which is outside", pid);
-			t->patient = true;
+			t->patient = sim.outside = true;
 		}
 	}
 	if (locks)

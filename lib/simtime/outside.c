@@ -13,6 +13,7 @@ enum {
 	GIVEN_MAX = 64,
 	PORTS = 1 << 16, PIDS = 1 << 22,        /* Linux's limit */
 	TERMINAL_MAJOR = 5,                     /* /dev/tty */
+	NEW_TERMINAL = 2,                       /* /dev/ptmx: both ends belong to the run */
 };
 
 static struct { dev_t dev; ino_t ino; } given[GIVEN_MAX];
@@ -45,7 +46,7 @@ void outside_open(void)
 
 bool outside_given(const struct stat *st)
 {
-	if (S_ISCHR(st->st_mode) && major(st->st_rdev) == TERMINAL_MAJOR)
+	if (S_ISCHR(st->st_mode) && major(st->st_rdev) == TERMINAL_MAJOR && minor(st->st_rdev) != NEW_TERMINAL)
 		return true;
 	for (size_t i = 0; i < given_count; i++)
 		if (given[i].dev == st->st_dev && given[i].ino == st->st_ino)
@@ -175,7 +176,7 @@ bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 		if (!to)
 			mark_listener(t->process);
 		run_unrepeatable("it speaks with process %d, which is outside", pid);
-		return true;
+		return sim.outside = true;
 	}
 	if (!address_of(&own, &here) || !address_of(&peer, &there) ||
 	    (has(ports, there.port) && (is_loopback(&there.ip) || !memcmp(&here.ip, &there.ip, sizeof(here.ip)))))
@@ -185,5 +186,5 @@ bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 	if (!to)
 		mark_listener(t->process);
 	run_unrepeatable("it speaks with %s:%u, which is outside", name, there.port);
-	return true;
+	return sim.outside = true;
 }

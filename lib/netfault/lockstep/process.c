@@ -26,7 +26,7 @@ static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
 
 /* --- The environment --- */
 
-struct environment { char seed[64], virtual[128], journal[PATH_MAX + 64], *word[5]; };
+struct environment { char seed[64], virtual[128], journal[PATH_MAX + 64], *word[6]; struct buf hosts; };
 
 static void fill_in(struct environment *e, const struct party *p)
 {
@@ -44,6 +44,13 @@ static void fill_in(struct environment *e, const struct party *p)
 		snprintf(*word++ = e->virtual, sizeof(e->virtual), VIRTUAL_ENV "=%d:%ju:%ju:%ju",
 			 p->talk >= 0 ? TALK_FD : -1, (uintmax_t)fault_bits(draws, p->starts),
 			 (uintmax_t)l->options->look_ns, (uintmax_t)start_unix_ns);
+	if (l->options->hosts) {
+		buf_printf(&e->hosts, VIRTUAL_HOSTS_ENV "=%s", p->end.name);
+		for (size_t i = 0; i < l->parties; i++)
+			buf_printf(&e->hosts, ",%s", l->party[i].end.name);
+		buf_putc(&e->hosts, '\0');
+		*word++ = e->hosts.at;
+	}
 	if (p->journal)
 		snprintf(*word = e->journal, sizeof(e->journal), UNSYNCED_ENV "=%s", p->journal);
 }
@@ -146,6 +153,7 @@ int process_start(struct party *p)
 	}
 	fill_in(&e, p);
 	why = spawn_process(&s, &spawned);
+	buf_release(&e.hosts);
 	if (argv != p->argv)
 		free(argv);
 	close_one(&pair[1]);
