@@ -11,20 +11,20 @@
 enum option { OPT_SEED = 256, OPT_START, OPT_TWICE, OPT_UNTIL };
 
 static const struct opt options[] = {
-	{ OPT_SEED, "seed", "N", "what the run is a function of (1)", OPT_TEXT, NULL, NULL },
-	{ OPT_START, "start", "N", "its clock starts so many seconds after 1970 (the seed says when)", OPT_TEXT, NULL, NULL },
-	{ OPT_TWICE, "twice", NULL, "run it twice and compare what it prints", OPT_TEXT, NULL, NULL },
-	{ OPT_UNTIL, "until", "T", "leave the program standing at this time, to look into it", OPT_TEXT, NULL, NULL },
+	{ OPT_SEED, "seed", "N", "set the random seed, which reproduces the run (1)", OPT_TEXT, NULL, NULL },
+	{ OPT_START, "start", "N", "start the clock at Unix time N (chosen by the seed)", OPT_TEXT, NULL, NULL },
+	{ OPT_TWICE, "twice", NULL, "run twice; compare the output and exit status", OPT_TEXT, NULL, NULL },
+	{ OPT_UNTIL, "until", "T", "stop the program at virtual time T, for a debugger", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_tool tool = {
 	.name = "simtime",
 	.usage = "simtime [options] -- PROGRAM [ARGUMENT ...]",
-	.purpose = "Runs a program, its threads and its children in virtual time: an hour of sleep takes a moment, and the same seed "
-		   "gives the same bytes.",
+	.purpose = "Runs a program, with its threads and child processes, in virtual time.  Waits take no real time, "
+		   "and the same seed reproduces the run.",
 	.options = options,
 	.count = sizeof(options) / sizeof(*options),
-	.ending = "Exit status: that of PROGRAM; 1 two runs differ, 2 usage, 4 system, 126 and 127 it cannot be run.  See simtime(1).",
+	.ending = "Exit status: PROGRAM's, or 1 runs differ, 2 usage, 4 system, 126 cannot run, 127 not found.  See simtime(1).",
 };
 
 int main(int argc, char **argv)
