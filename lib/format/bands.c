@@ -1,7 +1,7 @@
 /* bands: see bands.h */
 #include "lib/format/bands.h"
 #include "lib/base/err.h"
-#include "lib/format/plan/inside.h"
+#include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
 
 #include <errno.h>
@@ -68,6 +68,7 @@ static void take_order(struct bands *b, const struct fault_order *o, uint64_t at
 	bool skews = o->offset_ns || o->drift < 1 || o->drift > 1;
 
 	b->calm = o->kind == FAULT_ORDER_CALM;
+	b->kills = o->kills;
 	switch (o->kind) {
 	case FAULT_ORDER_PARTITION:
 	case FAULT_ORDER_ISOLATE: open_band(b, BAND_PARTITION, at, o->id, nodes, strlen(nodes)); break;
@@ -126,7 +127,7 @@ static void describe(struct band *band, const struct trace_event *e, const char 
 
 static void take_event(struct bands *b, const struct trace_event *e)
 {
-	const char *type = e->asked ? "crash" : "exit";
+	const char *type = !e->asked ? "exit" : b->kills ? "kill" : "crash";
 	struct fault_order order;
 	struct plan_error error;
 	size_t opened = b->count;
@@ -141,7 +142,7 @@ static void take_event(struct bands *b, const struct trace_event *e)
 	} else if (e->kind == TRACE_FAULT && !plan_parse(&order, e->fault.p, e->fault.len, true, &error)) {
 		take_order(b, &order, e->at, e->ends);
 		b->calm_s = order.kind == FAULT_ORDER_CALM ? fmin(b->calm_s, seconds(e->at)) : b->calm_s;
-		type = plan_kind_name[order.kind];
+		type = plan_type_of(&order);
 		fault_order_release(&order);
 	}
 	while (opened < b->count)

@@ -28,6 +28,7 @@ struct bands {
 	size_t count, room;
 	bool cut;                       /* there were more */
 	bool calm;                      /* the last fault was a calm, so a killed node was stopped at the end */
+	bool kills;                     /* the last order was a kill */
 	double until_s;                 /* the trace's last line; HUGE_VAL: it has come to its end */
 	uint64_t end_ns;                /* the last line, on the trace's clock */
 	char options[4 * BAND_LABEL_BYTES];     /* the run's options for links, as ` --loss 5%` */

@@ -96,8 +96,8 @@ static void offer_nodes(struct command *c, void (*offer)(const char *))
 static void offer_faults(void)
 {
 	static const char *const types[] = {
-		"partition", "one-way", "isolate", "link", "crash", "restart", "pause", "resume", "skew", "heal", "calm",
-		"peer", "group", "forget", "proxy", "unproxy",
+		"partition", "one-way", "isolate", "link", "crash", "kill", "restart", "pause", "resume", "skew",
+		"heal", "calm", "peer", "group", "forget", "proxy", "unproxy",
 	};
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)

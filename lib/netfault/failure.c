@@ -50,7 +50,7 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	warn("%s", f.message);
 	/* The last warning may be unrelated to the run's end. */
 	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
-	if (recorded.source <= FAILURE_WARNING)
+	if (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source)
 		recorded = f;
 }
 

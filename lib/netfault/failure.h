@@ -15,9 +15,13 @@
 #define FAILURE_ENV "NETFAULT_FAILURE"
 enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 
-/* A run records its first failure.  Until there is one, it records its last warning. */
+/*
+ * A run records its first failure.  Until there is one, it records its last warning.  FAILURE_CUT_OFF, a client host
+ * that has not exited at --until, gives way to any other failure.
+ */
 enum failure_source {
-	FAILURE_NONE, FAILURE_WARNING, FAILURE_SYSTEM, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,
+	FAILURE_SYSTEM, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
 };
 
 struct failure {

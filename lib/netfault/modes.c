@@ -33,16 +33,17 @@ static const struct use { const char *options; unsigned modes; } uses[] = {
 	{ "supervise", REAL },
 	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
 	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain", VIRTUAL_TIME },
-	{ "seeds jobs draw shrink", VIRTUAL_TIME },
+	{ "disk seeds jobs draw shrink", VIRTUAL_TIME },
 };
 
-/* Options that only modify another option. */
+/* Options that only modify another option. The error names the first of `needed`. */
 static const struct { const char *options, *needed; } needs[] = {
-	{ "look-cost", "virtual" }, { "every fault-chain", "nemesis" }, { "requests", "client" }, { "jobs draw shrink", "seeds" },
-	{ "stop", "until" },
+	{ "look-cost", "virtual hosts" }, { "every fault-chain", "nemesis" }, { "requests", "client" },
+	{ "jobs draw shrink", "seeds" }, { "stop", "until" }, { "disk", "lose-unsynced" },
 };
 
 static const struct { const char *option, *others; } conflicts[] = {
+	{ "hosts", "members drain requests fault-chain maelstrom service workload" },
 	{ "twice", "judge keep" },
 	{ "proxies", "node group peer service maelstrom workload" },
 	{ "seeds", "seed trace replay twice" },
@@ -99,12 +100,12 @@ _Noreturn static void die_of_conflict(const char *option, const char *other)
 }
 
 /* Names the option that selected the mode, or the option that is missing. */
-_Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode mode)
+_Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode mode, const char *clock)
 {
 	if (!(modes & REAL))
 		die_usage("--%s needs --lockstep", option);
 	if (mode & VIRTUAL_TIME)
-		die_of_conflict(option, modes & LOCKSTEP ? "workload" : "lockstep");
+		die_of_conflict(option, modes & LOCKSTEP ? "workload" : clock);
 	if (mode != WIRE && modes & LISTENING)
 		die_usage("--%s has no effect with --%s and without --listen", option,
 			  mode == PROXY ? "tcp" : "workload");
@@ -114,24 +115,26 @@ _Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode 
 void modes_check(const char *const *given, const struct net_options *o)
 {
 	enum mode mode = mode_of(o, find(given, "workload"));
-	const char *option;
+	const char *option, *clock = o->hosts ? "hosts" : "lockstep";
 
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
 		if ((option = find(given, needs[i].options)) && !find(given, needs[i].needed))
-			die_usage("--%s needs --%s", option, needs[i].needed);
+			die_usage("--%s needs --%.*s", option, (int)strcspn(needs[i].needed, " "), needs[i].needed);
 	for (const char *const *name = given; *name; name++)
 		if (!(modes_of(*name) & (mode | (o->listens ? LISTENING : 0))))
-			die_of_mode(*name, modes_of(*name), mode);
+			die_of_mode(*name, modes_of(*name), mode, clock);
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
 		if (find(given, conflicts[i].option) && (option = find(given, conflicts[i].others)))
 			die_of_conflict(conflicts[i].option, option);
 	if (find(given, "proxies") && !find(given, "listen listen-control"))
 		die_usage("--proxies needs --listen-control or --listen");
 	if (o->lockstep && o->peers)
-		die_of_conflict("group NAME=ADDR", "lockstep");
+		die_of_conflict("group NAME=ADDR", clock);
 	/* The command of --draw may print the nodes.  Then the run of each seed checks them. */
 	if (o->lockstep && !o->nodes && !find(given, "draw"))
-		die_without_nodes("lockstep");
+		die_without_nodes(clock);
+	if (o->hosts && find(given, "seeds") && !find(given, "client until draw"))
+		die_usage("--seeds with --hosts needs --client or --until, or no run would end");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
 	if (find(given, "check-plan") && (given[1] || o->argv))

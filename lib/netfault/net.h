@@ -121,6 +121,7 @@ struct net_options {
 
 	/* Virtual time. */
 	bool lockstep, twice, virtual_time, hosts, lose_unsynced;
+	bool ext4;                      /* the disk model of lose_unsynced; false: POSIX */
 	const char *directory;          /* in real time: where nodes run; NULL: here */
 	bool scratch;                   /* nodes run in an empty directory of the run's own, removed at the end */
 	uint64_t requests;              /* that each client process may make; then its input ends; 0: any number */

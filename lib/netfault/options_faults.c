@@ -100,12 +100,13 @@ void net_wrong_order(const struct net_place *p, const char *why)
 static void check_nemesis(struct net_setup *s)
 {
 	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
-	const unsigned of_processes = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_PAUSE;
+	const unsigned of_processes = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_KILL |
+				      FAULT_NEMESIS_PAUSE;
 	unsigned *nemesis = &s->options.fault.nemesis, can = of_links;
 	bool network = !net_is_wire(&s->options), all = (*nemesis & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL;
 
 	if (network)
-		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS;
+		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL;
 	if (!s->options.lockstep)
 		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
 	if (all)
@@ -113,7 +114,7 @@ static void check_nemesis(struct net_setup *s)
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
 	if (!all && !s->options.nodes && !s->options.proxies && *nemesis & of_processes)
-		die_usage("--nemesis: crash, crash-all and pause need nodes here, not those of --peer");
+		die_usage("--nemesis: crash, crash-all, kill and pause need nodes here, not those of --peer");
 	if (*nemesis & ~can)
 		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");
 }

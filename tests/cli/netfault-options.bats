@@ -96,7 +96,7 @@ each_is_a_usage_error() {
 		--drain needs nodes : --drain 1s
 		--maelstrom has no effect with --tcp and without --listen : --maelstrom --tcp 0=unix:x
 		--members needs nodes : --members n1 --peer n1=unix:x
-		--nemesis: crash, crash-all and pause need nodes here, not those of --peer : --peer n1=unix:x --nemesis pause
+		--nemesis: crash, crash-all, kill and pause need nodes here, not those of --peer : --peer n1=unix:x --nemesis pause
 		--replay '-': without nodes, standard input is what goes through : --replay -
 	END
 }
@@ -131,14 +131,15 @@ each_is_a_usage_error() {
 		--plan | --check-plan) argument=/dev/null ;;
 		--nemesis) argument=loss ;;
 		--cut-at) argument=send ;;
+		--disk) argument=ext4 ;;
 		--service) argument=lin-kv ;;
 		--workload) argument=echo ;;
 		*) argument=${argument:+1} ;;
 		esac
 		# The last option is refused, after the table was searched for the first.
-		run netfault "$option" ${argument:+"$argument"} --nemesis loss --virtual --seeds 1 --client c=cat --until 1s --listen unix:x
+		run netfault "$option" ${argument:+"$argument"} --nemesis loss --virtual --lose-unsynced --seeds 1 --client c=cat --until 1s --listen unix:x
 		assert_failure 2
-		assert_line --index 0 --regexp '^netfault: --[a-z-]+ and --lockstep do not go together$'
+		assert_line --index 0 --regexp '^netfault: --[a-z-]+ and --(lockstep|hosts) do not go together$'
 	done <options
 }
 

@@ -342,8 +342,8 @@ static void a_nemesis_is_words(void **unused)
 	assert_int_equal(plan_nemesis("crash,parition", &bits, &e), -1);
 	assert_string_equal(e.why, "'parition' is no fault: did you mean 'partition'?");
 	assert_int_equal(plan_nemesis("crash,", &bits, &e), -1);
-	assert_string_equal(e.why, "'' is no fault: must be partition, isolate, one-way, crash, crash-all, pause, skew, loss, "
-				   "slow, links or all");
+	assert_string_equal(e.why, "'' is no fault: must be partition, isolate, one-way, crash, crash-all, kill, pause, skew, "
+				   "loss, slow, links or all");
 	assert_int_equal(plan_nemesis("", &bits, &e), -1);
 }
 

@@ -106,6 +106,8 @@ static void cut_isolated(struct fault_net *net, bool one_way, size_t count)
 
 	for (size_t i = 0; i < net->options.node_count; i++)
 		fault_set_bit(all, i);
+	for (size_t i = 0; i < count; i++)
+		fault_set_bit(all, net->member[i]);
 	for (size_t i = 0; i < count; i++) {
 		clear_row(net, own);
 		fault_set_bit(own, net->member[i]);
@@ -133,6 +135,8 @@ void fault_cut_add(struct fault_net *net, const struct fault_order *o)
 void fault_cut_rebuild(struct fault_net *net)
 {
 	memset(net->cut, 0, net->options.node_count * net->words * sizeof *net->cut);
+	for (size_t i = net->first_client; i < net->ends; i++)
+		clear_row(net, net->cut + i * net->words);
 	net->any_cut = net->stale_cut = false;
 	for (const struct fault_force *f = net->cut_forces ? net->forces.first : NULL; f; f = f->after)
 		if (f->order.kind == FAULT_ORDER_PARTITION || f->order.kind == FAULT_ORDER_ISOLATE)

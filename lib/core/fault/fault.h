@@ -196,6 +196,7 @@ struct fault_order {
 	struct fault_settings settings; /* LINK */
 	int64_t offset_ns;              /* SKEW */
 	double drift;                   /* SKEW: 1 is right */
+	bool kills;                     /* CRASH: only the processes die, and the machine keeps its power */
 };
 
 void fault_order_release(struct fault_order *);
@@ -213,6 +214,7 @@ enum fault_nemesis {
 	FAULT_NEMESIS_CRASH_ALL = 256,  /* all local nodes at once; else it crashes a minority of a group at most, or one */
 	FAULT_NEMESIS_ALL = 511,        /* of those above, as seeds have had them since the first release */
 	FAULT_NEMESIS_LINKS = 512,      /* single links carry nothing, one way too, and come back one by one */
+	FAULT_NEMESIS_KILL = 1024,      /* like CRASH, with `kills` */
 };
 
 struct fault_options {
@@ -227,7 +229,7 @@ struct fault_options {
 	 * node "client" is all who connect to them.
 	 */
 	size_t server_first, server_count;
-	const char *const *clients_known;       /* kept: names that LINK may name besides */
+	const char *const *clients_known;       /* kept: names that LINK, PARTITION and ISOLATE may also use */
 	size_t clients_known_count;
 	struct fault_settings settings;         /* of all links between nodes */
 	bool clients;                           /* ... and between nodes and clients */
@@ -291,7 +293,9 @@ void fault_net_remove(struct fault_net *, int node);
 
 /* A node's index, or -1. */
 int fault_net_node(const struct fault_net *, const char *name, size_t len);
-/* Is what `from` sends kept from `to`?  Indexes; -1, a client, is never cut off. */
+/* The index of a node or of one of clients_known, or -1.  A client is cut off only by an order that names it. */
+int fault_net_end(const struct fault_net *, const char *name, size_t len);
+/* Is what `from` sends kept from `to`?  Indexes of fault_net_end; -1 is never cut off. */
 bool fault_net_cut(const struct fault_net *, int from, int to);
 /* Counts up whenever settings of some link may have changed. */
 uint64_t fault_net_version(const struct fault_net *);

@@ -96,7 +96,8 @@ struct fault_nemesis_state {
 struct fault_net {
 	struct memory memory;           /* owns all arrays below */
 	struct fault_options options;   /* `orders` says nothing any more; `nodes` is name */
-	const char **name;              /* of the nodes */
+	const char **name;              /* of the nodes, and from first_client on of clients_known */
+	size_t first_client, ends;      /* `ends`: the length of each array by node */
 	size_t *name_len;
 	struct index names;             /* of `name`; it has room for all nodes that there may be */
 

@@ -65,13 +65,13 @@ static size_t candidates(const struct fault_net *net, const struct fault_order *
 /* A word that is a name, marked in net->named; or what is wrong with it. */
 static const char *check_name(struct fault_net *net, const struct fault_order *o, const struct word *w)
 {
-	int node = fault_net_node(net, w->at, w->len);
+	int node = of_processes(o) ? fault_net_node(net, w->at, w->len) : fault_net_end(net, w->at, w->len);
 
 	if (!w->len)
 		return "a node's name is missing";
 	if (node < 0)
 		return fault_clause(net->why, "there is no node '", w->at, w->len, "'");
-	if ((size_t)node >= candidates(net, o))
+	if (of_processes(o) && (size_t)node >= candidates(net, o))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' runs elsewhere");
 	if (fault_bit(net->named, (size_t)node))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' is named twice");
@@ -100,7 +100,7 @@ static const char *check_names(struct fault_net *net, const struct fault_order *
 		wrong = check_name(net, o, &w);
 		if (wrong)
 			return wrong;
-		left--;
+		left -= fault_net_node(net, w.at, w.len) >= 0;
 	}
 	if (drawn > left)
 		return "it draws more nodes than there are";
@@ -135,24 +135,13 @@ static const char *check_partition(struct fault_net *net, const struct fault_ord
 	return NULL;
 }
 
-static bool known_client(const struct fault_net *net, const struct fault_side *s)
-{
-	for (size_t i = 0; i < net->options.clients_known_count; i++) {
-		const char *name = net->options.clients_known[i];
-
-		if (strlen(name) == s->len && !memcmp(name, s->at, s->len))
-			return true;
-	}
-	return false;
-}
-
 static const char *check_side(struct fault_net *net, const struct fault_side *s)
 {
-	if (s->kind == FAULT_SIDE_CLIENT || known_client(net, s) || (s->kind == FAULT_SIDE_GLOB && net->options.open))
+	if (s->kind == FAULT_SIDE_CLIENT || fault_net_end(net, s->at, s->len) >= 0 ||
+	    (s->kind == FAULT_SIDE_GLOB && net->options.open))
 		return NULL;
 	if (s->kind == FAULT_SIDE_NAME)
-		return fault_net_node(net, s->at, s->len) >= 0 ? NULL :
-		       fault_clause(net->why, "there is no node '", s->at, s->len, "'");
+		return fault_clause(net->why, "there is no node '", s->at, s->len, "'");
 	for (size_t i = 0; i < net->options.node_count; i++)
 		if (fault_glob(s->at, s->len, net->options.nodes[i], net->name_len[i]))
 			return NULL;
@@ -294,7 +283,7 @@ char *fault_names_drawn(struct fault_net *net, const struct fault_order *o, stru
 			while (draws-- > 0)
 				add_node(net, &t, net->pool[taken++]);
 		} else {
-			add_node(net, &t, (size_t)fault_net_node(net, w.at, w.len));
+			add_node(net, &t, (size_t)fault_net_end(net, w.at, w.len));
 		}
 		if (w.after == '|')
 			fault_text_add(&t, "|", 1);
@@ -309,10 +298,10 @@ size_t fault_names_read(struct fault_net *net, const char *nodes)
 	struct word w;
 
 	while (next_word(&nodes, &w)) {
-		int node = fault_net_node(net, w.at, w.len);
+		int node = fault_net_end(net, w.at, w.len);
 
 		if (node >= 0) {
-			assert(count < net->options.node_count);
+			assert(count < net->ends);
 			net->member[count] = (uint16_t)node;
 			net->group[count++] = group;
 		}

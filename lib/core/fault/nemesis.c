@@ -17,7 +17,7 @@ enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, OF_
 enum { LINKED_MAX = 7 };
 
 /* At once: a crash of all and of one are of one kind. */
-enum { CRASHES = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL };
+enum { CRASHES = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_CRASH_ALL | FAULT_NEMESIS_KILL };
 
 #define MS UINT64_C(1000000)
 
@@ -63,7 +63,8 @@ static uint64_t after(uint64_t at_ns, uint64_t gap_ns)
 void fault_nemesis_init(struct fault_net *net)
 {
 	const struct fault_options *o = &net->options;
-	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS), links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
+	unsigned kinds = o->nemesis & (FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL);
+	unsigned links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
 
 	if (o->node_count < 2)
 		kinds &= ~(unsigned)(FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE | FAULT_NEMESIS_ONE_WAY | FAULT_NEMESIS_LINKS);
@@ -241,7 +242,9 @@ static bool choose(struct fault_net *net, unsigned kinds, struct fault_stream s,
 		return fault_below(s, WAY, 2) ? isolate(net, s, o) : partition(net, s, o);
 	case FAULT_NEMESIS_CRASH:
 	case FAULT_NEMESIS_CRASH_ALL:
+	case FAULT_NEMESIS_KILL:
 		o->kind = FAULT_ORDER_CRASH;
+		o->kills = kinds == FAULT_NEMESIS_KILL;
 		return processes(net, s, kinds == FAULT_NEMESIS_CRASH_ALL, o);
 	case FAULT_NEMESIS_PAUSE:
 		o->kind = FAULT_ORDER_PAUSE;

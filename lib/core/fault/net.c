@@ -22,6 +22,16 @@ int fault_net_node(const struct fault_net *net, const char *name, size_t len)
 	return -1;
 }
 
+int fault_net_end(const struct fault_net *net, const char *name, size_t len)
+{
+	int end = fault_net_node(net, name, len);
+
+	for (size_t i = net->first_client; i < net->ends && end < 0; i++)
+		if (net->name_len[i] == len && !memcmp(net->name[i], name, len))
+			end = (int)i;
+	return end;
+}
+
 static void index_names(struct fault_net *net)
 {
 	memset(net->names.slots, 0, net->names.room * sizeof *net->names.slots);
@@ -39,9 +49,12 @@ static void index_names(struct fault_net *net)
 static bool allocate(struct fault_net *net)
 {
 	const struct fault_options *o = &net->options;
-	size_t n = 1 + (o->nodes_max > o->node_count ? o->nodes_max : o->node_count);
+	size_t nodes = 1 + (o->nodes_max > o->node_count ? o->nodes_max : o->node_count);
+	size_t n = nodes + o->clients_known_count;
 	struct memory *m = &net->memory;
 
+	net->first_client = nodes;
+	net->ends = n;
 	net->words = (n + 63) / 64;
 	for (net->names.room = 4; net->names.room < 2 * n; net->names.room *= 2)
 		;
@@ -102,7 +115,7 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 	struct fault_net *net = calloc(1, sizeof *net);
 
 	assert(options->node_count <= FAULT_NODES_MAX && options->local_count <= options->node_count);
-	assert(options->nodes_max <= FAULT_NODES_MAX);
+	assert(options->nodes_max <= FAULT_NODES_MAX && options->clients_known_count < UINT16_MAX - FAULT_NODES_MAX);
 	*bad = 0;
 	*why = NULL;
 	if (!net)
@@ -119,6 +132,10 @@ struct fault_net *fault_net_new(const struct fault_options *options, size_t *bad
 	}
 	if (options->node_count)
 		memcpy(net->name, options->nodes, options->node_count * sizeof *net->name);
+	for (size_t i = net->first_client; i < net->ends; i++) {
+		net->name[i] = options->clients_known[i - net->first_client];
+		net->name_len[i] = strlen(net->name[i]);
+	}
 	net->options.nodes = net->name;
 	index_names(net);
 	net->draws.order = fault_stream(options->seed, "order", "", 0, "", 0);

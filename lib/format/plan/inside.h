@@ -40,13 +40,16 @@ void plan_duration_print(struct buf *, uint64_t ns);
 
 /* --- Types, shapes, names --- */
 
+/* "kill" is a type of its own in text, and a crash with `kills` in an order. */
+enum { PLAN_KILL = FAULT_ORDERS, PLAN_TYPES };
+
 /* Indexed by kind and shape; NULL ends them. */
-extern const char *const plan_kind_name[FAULT_ORDERS + 1];
+extern const char *const plan_kind_name[PLAN_TYPES + 1];
 extern const char *const plan_shape_name[FAULT_SHAPES + 1];
 
 /* 0, or -1 and error. */
 __attribute__((warn_unused_result))
-int plan_kind(struct wire_text, enum fault_kind *, struct plan_error *);
+int plan_kind(struct wire_text, struct fault_order *, struct plan_error *);
 __attribute__((warn_unused_result))
 int plan_shape(struct wire_text, enum fault_shape *, struct plan_error *);
 

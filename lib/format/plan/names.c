@@ -15,11 +15,11 @@ enum {
 	DIGITS_MAX = 17,                /* that tell any two doubles apart */
 };
 
-const char *const plan_kind_name[FAULT_ORDERS + 1] = {
+const char *const plan_kind_name[PLAN_TYPES + 1] = {
 	[FAULT_ORDER_LINK] = "link", [FAULT_ORDER_PARTITION] = "partition", [FAULT_ORDER_ISOLATE] = "isolate",
 	[FAULT_ORDER_HEAL] = "heal", [FAULT_ORDER_CRASH] = "crash", [FAULT_ORDER_RESTART] = "restart",
 	[FAULT_ORDER_PAUSE] = "pause", [FAULT_ORDER_RESUME] = "resume", [FAULT_ORDER_SKEW] = "skew",
-	[FAULT_ORDER_CALM] = "calm",
+	[FAULT_ORDER_CALM] = "calm", [PLAN_KILL] = "kill",
 };
 
 const char *const plan_shape_name[FAULT_SHAPES + 1] = {
@@ -152,18 +152,25 @@ static int find(struct wire_text word, const char *what, const char *const *word
 	return plan_wrong(e, "%s '%.*s' is unknown", what, SHOWN(word));
 }
 
-int plan_kind(struct wire_text word, enum fault_kind *kind, struct plan_error *e)
+int plan_kind(struct wire_text word, struct fault_order *o, struct plan_error *e)
 {
 	int i = find(word, "type", plan_kind_name, e);
 
-	if (i >= 0)
-		*kind = (enum fault_kind)i;
-	return i < 0 ? -1 : 0;
+	if (i < 0)
+		return -1;
+	o->kills = i == PLAN_KILL;
+	o->kind = o->kills ? FAULT_ORDER_CRASH : (enum fault_kind)i;
+	return 0;
+}
+
+const char *plan_type_of(const struct fault_order *o)
+{
+	return plan_kind_name[o->kind == FAULT_ORDER_CRASH && o->kills ? PLAN_KILL : (int)o->kind];
 }
 
 bool plan_type(const char *type, size_t len)
 {
-	for (int i = 0; i < FAULT_ORDERS; i++)
+	for (int i = 0; i < PLAN_TYPES; i++)
 		if (wire_text_is((struct wire_text){ type, len }, plan_kind_name[i]))
 			return true;
 	return false;

@@ -216,18 +216,18 @@ static const struct member {
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
 
-static int no_member(struct wire_text name, enum fault_kind kind, struct plan_error *e)
+static int no_member(struct wire_text name, const struct fault_order *o, struct plan_error *e)
 {
 	const char *words[MEMBERS + 2] = { "type" }, *near;
 	size_t n = 1;
 
 	for (size_t i = 0; i < MEMBERS; i++)
-		if (members[i].of & 1U << kind)
+		if (members[i].of & 1U << o->kind)
 			words[n++] = members[i].name;
 	near = plan_near(name, words);
 	if (near)
-		return plan_wrong(e, "'%.*s' is no member of '%s': did you mean '%s'?", SHOWN(name), plan_kind_name[kind], near);
-	return plan_wrong(e, "'%.*s' is no member of '%s'", SHOWN(name), plan_kind_name[kind]);
+		return plan_wrong(e, "'%.*s' is no member of '%s': did you mean '%s'?", SHOWN(name), plan_type_of(o), near);
+	return plan_wrong(e, "'%.*s' is no member of '%s'", SHOWN(name), plan_type_of(o));
 }
 
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */
@@ -240,9 +240,9 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is for a line of a plan: what 'net' is told is done at once");
 		return members[i].of & 1U << o->kind ? members[i].take(o, members[i].name, value, e) :
-			no_member(name, o->kind, e);
+			no_member(name, o, e);
 	}
-	return body || wire_text_is(name, "type") ? 0 : no_member(name, o->kind, e);
+	return body || wire_text_is(name, "type") ? 0 : no_member(name, o, e);
 }
 
 static int check_whole(const struct fault_order *o, const json_t *object, bool body, struct plan_error *e)
@@ -276,7 +276,7 @@ static int take_object(struct fault_order *o, json_t *object, bool body, struct 
 		return plan_wrong(e, "type is missing");
 	if (!json_is_string(type))
 		return wrong_value(e, "type", type, "must be a string");
-	if (plan_kind(string_piece(type), &o->kind, e))
+	if (plan_kind(string_piece(type), o, e))
 		return -1;
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
 	json_object_foreach(object, name, value)

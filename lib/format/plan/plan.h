@@ -65,6 +65,8 @@ int plan_parse(struct fault_order *, const char *json, size_t len, bool body, st
 
 /* Is it a type that plan_parse knows? */
 bool plan_type(const char *type, size_t len);
+/* Returns the order's type, such as "crash" or "kill". */
+const char *plan_type_of(const struct fault_order *);
 
 /* The order as an object, members in the page's order; `at` where with_at.  plan_parse reads it back. */
 void plan_print(struct buf *, const struct fault_order *, bool with_at);

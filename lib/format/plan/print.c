@@ -62,7 +62,7 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		plan_duration_print(b, o->at_ns);
 		buf_puts(b, "\",");
 	}
-	buf_printf(b, "\"type\":\"%s\"", plan_kind_name[o->kind]);
+	buf_printf(b, "\"type\":\"%s\"", plan_type_of(o));
 	if (o->id)
 		buf_printf(b, ",\"id\":%ju", (uintmax_t)o->id);
 	if (o->kind == FAULT_ORDER_LINK) {

@@ -65,12 +65,12 @@ static int take_for(struct fault_order *o, struct words *w, struct plan_error *e
 	struct wire_text span;
 
 	if (w->count && wire_text_is(word(w, w->count - 1), "for"))
-		return plan_wrong(e, "%s: 'for' how long?", plan_kind_name[o->kind]);
+		return plan_wrong(e, "%s: 'for' how long?", plan_type_of(o));
 	if (w->count < 2 || strcmp(w->word[w->count - 2], "for") != 0)
 		return 0;
 	span = word(w, w->count - 1);
 	if (!(OF_LASTING & 1U << o->kind))
-		return plan_wrong(e, "%s does not last: it takes no 'for'", plan_kind_name[o->kind]);
+		return plan_wrong(e, "%s does not last: it takes no 'for'", plan_type_of(o));
 	if (plan_duration(span.p, span.len, &o->for_ns) || !o->for_ns)
 		return plan_wrong(e, "for '%.*s': must be a time, as 500ms or 2s", SHOWN(span));
 	w->count -= 2;
@@ -105,7 +105,7 @@ int plan_keep_nodes(struct fault_order *o, struct buf *b, int rc)
 static int take_nodes(struct fault_order *o, const struct words *w, struct plan_error *e)
 {
 	struct buf b = { 0 };
-	int rc = w->count ? 0 : plan_wrong(e, "%s: which node?", plan_kind_name[o->kind]);
+	int rc = w->count ? 0 : plan_wrong(e, "%s: which node?", plan_type_of(o));
 
 	for (size_t i = 0; i < w->count && !rc; i++)
 		rc = put_names(&b, word(w, i), i == 0, e);
@@ -241,7 +241,7 @@ int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *
 		o->kind = FAULT_ORDER_PARTITION;
 		o->one_way = true;
 	} else {
-		rc = plan_kind(wire_text_of(argv[0]), &o->kind, e);
+		rc = plan_kind(wire_text_of(argv[0]), o, e);
 	}
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
 	if (!rc)
@@ -258,6 +258,7 @@ static const struct { const char *name; unsigned bits; } known[] = {
 	{ "one-way", FAULT_NEMESIS_ONE_WAY }, { "crash", FAULT_NEMESIS_CRASH }, { "crash-all", FAULT_NEMESIS_CRASH_ALL },
 	{ "pause", FAULT_NEMESIS_PAUSE }, { "skew", FAULT_NEMESIS_SKEW }, { "loss", FAULT_NEMESIS_LOSS },
 	{ "slow", FAULT_NEMESIS_SLOW }, { "links", FAULT_NEMESIS_LINKS }, { "all", FAULT_NEMESIS_ALL },
+	{ "kill", FAULT_NEMESIS_KILL },
 };
 enum { KNOWN = sizeof(known) / sizeof(*known) };
 
@@ -281,8 +282,8 @@ int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 		near = plan_near(word, names);
 		if (near)
 			return plan_wrong(e, "'%.*s' is no fault: did you mean '%s'?", SHOWN(word), near);
-		return plan_wrong(e, "'%.*s' is no fault: must be partition, isolate, one-way, crash, crash-all, pause, skew, "
-				  "loss, slow, links or all", SHOWN(word));
+		return plan_wrong(e, "'%.*s' is no fault: must be partition, isolate, one-way, crash, crash-all, "
+				  "kill, pause, skew, loss, slow, links or all", SHOWN(word));
 	}
 	return 0;
 }

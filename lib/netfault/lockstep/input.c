@@ -51,12 +51,14 @@ static int by_time(const void *a, const void *b)
 	return x->number < y->number ? -1 : 1;
 }
 
-void input_read(struct input *in)
+void input_read(struct input *in, const struct net_options *o)
 {
 	const char *at, *newline;
 	size_t room = 0;
 
 	*in = (struct input){ .count = 0 };
+	if (o->hosts)
+		return;
 	if (isatty(STDIN_FILENO))
 		warn("reading JSON lines from the terminal; ^D ends");
 	read_all(&in->text);

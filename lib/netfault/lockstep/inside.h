@@ -69,6 +69,8 @@ struct party {
 	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
 	bool speaks;                    /* its output waits for that time */
 	bool paused;
+	bool killed;                    /* by a kill, until the next start or crash; a host's simtime stays alive */
+	bool kill_due;                  /* the next turn is VIRTUAL_KILL */
 	bool polls;                     /* simtime has stretched its wait */
 	bool fills;                     /* it has printed enough in one turn to fill its pipe */
 	struct spin spin;
@@ -167,7 +169,8 @@ unsigned signals_ticks(void);
 
 /* --- input.c --- */
 
-void input_read(struct input *);
+/* Hosts have no input, so stdin is not read for them. */
+void input_read(struct input *, const struct net_options *);
 void input_release(struct input *);
 
 /* --- scratch.c --- */

@@ -87,8 +87,10 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 {
 	const char *directory = scratch_path("run");
 
-	if (o->judge && status == EXIT_DONE && !signals_came())
-		status = judge(o, directory);
+	/* What a client recorded before it was cut off can already prove a violation. */
+	if (o->judge && (status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF) && !signals_came() &&
+	    judge(o, directory) != EXIT_DONE)
+		status = EXIT_NO;
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
 	/* A workload's files are useful even after an interrupt. */
@@ -110,7 +112,7 @@ enum exit_status lockstep_judged(const struct net_options *options)
 
 	if (options->trace && !traced)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
-	input_read(&input);
+	input_read(&input, options);
 	o.scratch = true;
 	/* A run of a search writes its trace only if something will read it. */
 	o.trace = o.judge || o.keep || traced || !failure_is_wanted() ? scratch_path("run/trace") : "/dev/null";

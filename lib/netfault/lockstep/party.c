@@ -5,8 +5,10 @@
  * the time that its own clock had reached.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/isolation.h"
 #include "lib/format/unsynced/unsynced.h"
 
+#include <signal.h>
 #include <string.h>
 
 void party_schedule(struct party *p)
@@ -40,10 +42,10 @@ bool party_start(struct party *p)
 		return false;
 	}
 	p->busy_ns = l->router.now_ns;
-	p->wake_shown_ns = FAULT_NEVER;
-	if (p->end.kind == ROUTER_CLIENT)
-		p->wake_shown_ns = 0;
-	else
+	/* Clients and hosts get no init, so they start with a wake-up. */
+	p->wake_shown_ns = p->end.kind == ROUTER_CLIENT || l->options->hosts ? 0 : FAULT_NEVER;
+	p->killed = false;
+	if (p->end.kind == ROUTER_NODE)
 		router_started(&p->end);
 	party_schedule(p);
 	return true;
@@ -83,27 +85,48 @@ static void died(struct party *p)
 	router_down(&p->end, true);
 }
 
+/* Ends the node's process, or what a kill has left of its host. */
+static void bury(struct party *p)
+{
+	int status;
+
+	p->restart_ns = FAULT_NEVER;
+	if (p->pid) {
+		status = process_bury(p);
+		if (!p->killed) {
+			router_ended(&p->end, status, true);
+			router_down(&p->end, true);
+		}
+	}
+	party_schedule(p);
+}
+
+static int lose_unsynced(struct party *p)
+{
+	const char *name = p->end.name;
+	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
+	uint64_t undone;
+
+	return p->journal ? unsynced_crash(p->journal, fault_bits(draws, p->crashes), &undone) : 0;
+}
+
+/* A power cut. It also loses what a killed process had not flushed. */
 static void crash(struct party *p)
 {
 	struct lockstep *l = p->l;
-	struct fault_stream draws = fault_stream(l->router.faults.seed, "unsynced", p->end.name, strlen(p->end.name), "", 0);
-	uint64_t undone;
-	int status, why;
+	bool powered = p->pid || p->killed;
+	int why;
 
-	p->restart_ns = FAULT_NEVER;
-	party_schedule(p);
-	if (!p->pid)
+	bury(p);
+	if (!powered)
 		return;
-	status = process_bury(p);
+	p->killed = false;
 	p->crashes++;
-	router_ended(&p->end, status, true);
-	why = p->journal ? unsynced_crash(p->journal, fault_bits(draws, p->crashes), &undone) : 0;
+	why = isolation_power_cut(p, lose_unsynced);
 	if (why) {
 		router_warn(&l->router, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
 		run_stop(l, EXIT_SYSTEM);
 	}
-	party_schedule(p);
-	router_down(&p->end, true);
 }
 
 /* --- Turns --- */
@@ -177,14 +200,35 @@ void party_due(struct party *p)
 
 /* --- Faults --- */
 
+/* The disk keeps all writes. A host's simtime resets the connections, and stays to refuse new ones. */
+static void kill_processes(struct party *p)
+{
+	bool runs = p->pid && !p->killed;
+
+	if (!p->l->options->hosts || !p->pid) {
+		bury(p);
+	} else if (runs) {
+		router_ended(&p->end, SIGKILL, true);
+		p->paused = false;
+		p->kill_due = true;
+		act(p, NULL, 0);
+		p->kill_due = false;
+	}
+	p->killed |= runs;
+}
+
 void party_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct party *p = (struct party *)e;
 
 	if (p->l->over)
 		return;
+	if (o->kind == FAULT_ORDER_CRASH && o->kills)
+		kill_processes(p);
+	else if (o->kind == FAULT_ORDER_RESTART && p->killed)
+		bury(p);
 	/* At the end of a crash: what has been started again in the meantime goes on. */
-	if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !(o->ends && p->pid)))
+	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !(o->ends && p->pid)))
 		crash(p);
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid)
 		party_start(p);
@@ -192,7 +236,7 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 		p->clock = (struct clock){ p->l->router.now_ns, o->offset_ns, o->drift };
 		party_schedule(p);
 	}
-	if ((o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME) && p->pid) {
+	if ((o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME) && p->pid && !p->killed) {
 		p->paused = o->kind == FAULT_ORDER_PAUSE;
 		party_schedule(p);
 	}

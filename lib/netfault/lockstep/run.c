@@ -3,7 +3,9 @@
 #include "lib/format/virtual.h"
 #include "lib/base/addresses.h"
 #include "lib/base/clock.h"
+#include "lib/base/duration.h"
 #include "lib/base/spawn.h"
+#include "lib/netfault/failure.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -63,7 +65,7 @@ static bool stdin_done(const struct lockstep *l)
 static void look_at_end(struct lockstep *l)
 {
 	if (l->options->workload || l->input_next < l->input->count || l->clients_left ||
-	    (l->options->until_ns != FAULT_NEVER && !l->options->clients))
+	    ((l->options->until_ns != FAULT_NEVER || l->options->hosts) && !l->options->clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
 	if (l->router.held.len)
@@ -305,6 +307,21 @@ static void say_when(void)
 		usleep(500);
 }
 
+/* A client that is cut off has not made its last checks, such as a final read, so the run must not pass. */
+static void cut_off_clients(struct lockstep *l)
+{
+	char at[DURATION_BYTES];
+
+	duration_write(at, l->router.now_ns);
+	for (size_t i = l->nodes; i < l->parties && l->status == EXIT_DONE; i++) {
+		if (!l->party[i].pid)
+			continue;
+		if (!l->router.quiet)
+			failure_warn(FAILURE_CUT_OFF, "", "%s has not finished at --until %s", l->party[i].end.label, at);
+		l->status = EXIT_NO;
+	}
+}
+
 static void end_run(struct router *r, enum exit_status status)
 {
 	struct lockstep *l = (struct lockstep *)r;
@@ -337,6 +354,11 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 	loop(&l);
 	if (options->stop && l.router.now_ns == options->until_ns)
 		leave_standing(&l);
+	if (options->hosts && l.router.now_ns == options->until_ns)
+		cut_off_clients(&l);
+	/* A server cannot shut down cleanly once its network and its clock have stopped. */
+	if (options->hosts)
+		process_kill_all(&l);
 	process_end_all(&l);
 	running = NULL;
 	post_flush(&l);
@@ -362,7 +384,7 @@ enum exit_status lockstep_run(const struct net_options *options)
 	struct input input;
 	enum exit_status status;
 
-	input_read(&input);
+	input_read(&input, options);
 	status = run_once(options, &input, false);
 	input_release(&input);
 	run_end();

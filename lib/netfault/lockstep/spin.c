@@ -66,7 +66,8 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	const uint64_t ran_ns = least(p->shown_ns - from_ns, LOCKSTEP_SLICE_NS);
 	const uint64_t wait_ns = later(p->wake_shown_ns, p->shown_ns) - p->shown_ns;
 	/* Only a reply excuses CPU time, or a loop that sends forever would never reach the limit. */
-	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, "in_reply_to", strlen("in_reply_to"));
+	const char *reply = p->l->options->hosts ? "\"data\":" : "in_reply_to";
+	const bool replied = p->turn_end && memmem(p->output.at, p->turn_end, reply, strlen(reply));
 
 	if (wait_ns) {
 		p->l->longest_ms = later(p->l->longest_ms, s->used_ms);

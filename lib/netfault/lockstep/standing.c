@@ -14,6 +14,8 @@ static void stop(struct party *p)
 {
 	const struct virtual_go go = { .at_ns = clock_shows(&p->clock, p->l->router.now_ns), .bytes = VIRTUAL_STAND };
 
+	if (p->pid && p->killed)
+		process_bury(p);
 	if (!p->pid)
 		return;
 	/* If the send fails, the process has exited. That is reported when it is reaped. */

@@ -227,7 +227,8 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 static bool turn_by_socket(struct party *p, const char *line, size_t len)
 {
 	struct virtual_go go = {
-		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)), .bytes = line ? len + 1 : 0,
+		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
+		.bytes = p->kill_due ? VIRTUAL_KILL : line ? len + 1 : 0,
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();

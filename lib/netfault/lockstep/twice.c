@@ -69,7 +69,7 @@ enum exit_status lockstep_twice(const struct net_options *options)
 
 	if (options->trace && !kept)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
-	input_read(&input);
+	input_read(&input, options);
 	first = scratch_path("first");
 	second = scratch_path("second");
 	o.history = o.workload ? scratch_path("run/history") : NULL;

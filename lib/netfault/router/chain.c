@@ -33,7 +33,7 @@ static const struct { unsigned kinds, weight; } moves[MOVES] = {
 	[DEAFEN] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 1 },
 	[BRIDGE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_LINKS, 3 },
 	[PAUSE] = { FAULT_NEMESIS_PAUSE, 4 },
-	[CRASH] = { FAULT_NEMESIS_CRASH, 4 },
+	[CRASH] = { FAULT_NEMESIS_CRASH | FAULT_NEMESIS_KILL, 4 },
 	[CRASH_ALL] = { FAULT_NEMESIS_CRASH_ALL, 3 },
 	[SKEW] = { FAULT_NEMESIS_SKEW, 2 },
 	[LOSS] = { FAULT_NEMESIS_LOSS, 2 },
@@ -302,6 +302,8 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 	} else if (move == CRASH || move == CRASH_ALL) {
 		/* A node that returns immediately meets the messages that were sent to its last incarnation. */
 		*o = (struct fault_order){ .kind = FAULT_ORDER_CRASH, .for_ns = brief ? MS : 0 };
+		o->kills = move == CRASH && c->options.nemesis & FAULT_NEMESIS_KILL &&
+			   (!(c->options.nemesis & FAULT_NEMESIS_CRASH) || roll(c, 2));
 	} else if (move == SKEW) {
 		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .drift = 1 };
 		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);

@@ -24,7 +24,7 @@ enum { RESTART_MS_MIN = 100, RESTART_MS_MAX = 10000 };
 struct router_asker {
 	struct buf src, msg_id;         /* msg_id is empty if no reply is wanted */
 	size_t left;                    /* nodes that are not yet down, or not yet up again */
-	bool restart;
+	const char *type;               /* of the request */
 	int why;                        /* errno of a node that could not be started */
 };
 
@@ -48,6 +48,8 @@ void router_started(struct router_end *e)
 	e->hinted_ns = FAULT_NEVER;
 	if (r->faults.trace)
 		trace_start(traffic_trace(r->faults.traffic), r->now_ns, e->name);
+	if (r->options->hosts)
+		return;
 	net_message_init(&r->line, router_init_from(r), e, !r->options->maelstrom && e->begun && (r->nodes > r->here || r->options->peers));
 	say(e, router_init_from(r), wire_text_of(e->name));
 	if (r->options->maelstrom)
@@ -282,7 +284,7 @@ void router_waited(struct router *r, struct router_asker *a, int why)
 	if (a->why) {
 		answer_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
 	} else if (msg_id.len) {
-		net_message_ok(&r->line, wire_text_of(a->restart ? "restart" : "crash"), src, msg_id, 0);
+		net_message_ok(&r->line, wire_text_of(a->type), src, msg_id, 0);
 		answer(r, src);
 	}
 	buf_release(&a->src);
@@ -297,7 +299,7 @@ static const char *kill_nodes(struct router *r, const struct wire_line *line, co
 	const char *why;
 	uint64_t id;
 
-	a->restart = o->kind == FAULT_ORDER_RESTART;
+	a->type = plan_type_of(o);
 	a->left = 1;                    /* delays the reply until all nodes have the order */
 	buf_add(&a->src, line->src.p, line->src.len);
 	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);

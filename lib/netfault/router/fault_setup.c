@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { HOSTS_DELAY_NS = 1000000 };
+
 /* --- Names --- */
 
 /* Where there are groups, those here too that are in none are one for themselves. */
@@ -137,6 +139,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 	t.fault.clients = o->fault.clients || (!o->nodes && !o->peers);
 	t.fault.open = wire;
 	t.fault.skew = o->lockstep;
+	t.delay_ns = o->hosts ? HOSTS_DELAY_NS : 0;
 	t.trace = r->trace;
 	t.replay = r->replay;
 	t.fault.clients_known = r->clients;

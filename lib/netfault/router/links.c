@@ -17,6 +17,8 @@ static void find_ends(struct traffic_link *l, const struct fault_net *net)
 {
 	l->from_index = fault_net_node(net, l->names, l->from_len);
 	l->to_index = fault_net_node(net, l->names + l->from_len, l->to_len);
+	l->from_side = fault_net_end(net, l->names, l->from_len);
+	l->to_side = fault_net_end(net, l->names + l->from_len, l->to_len);
 	l->of_client = l->from_index < 0 || l->to_index < 0;
 }
 

@@ -17,6 +17,7 @@ struct traffic_link {
 	bool elsewhere;                 /* its messages have had their faults */
 	bool of_client;                 /* an end is no node, or both are not */
 	int from_index, to_index;       /* of nodes; -1 */
+	int from_side, to_side;         /* as fault_net_end returns them */
 	void *of;                       /* the caller's */
 	size_t from_len, to_len;
 	char names[];

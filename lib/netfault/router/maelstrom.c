@@ -120,7 +120,7 @@ void router_unanswered(struct router *r)
 {
 	router_look(r);
 	/* In real time, a node may just be slow to start. */
-	if (r->options->maelstrom || (r->now_ns < second_ns && !r->options->lockstep))
+	if (r->options->maelstrom || r->options->hosts || (r->now_ns < second_ns && !r->options->lockstep))
 		return;
 	for (size_t i = 0; i < r->here && !r->told_maelstrom; i++) {
 		if (r->node[i]->begun || !r->node[i]->up)

@@ -289,6 +289,9 @@ static void tell_losses(struct router *r)
 
 	traffic_counts(r->faults.traffic, &counts);
 	r->lost[LOSS_QUEUE] += counts.overflowed;
+	/* Packets to a host that is down are part of a normal run. */
+	if (r->options->hosts)
+		r->lost[LOSS_DOWN] = r->lost[LOSS_LEFT] = 0;
 	for (int i = 0; i < LOSSES; i++)
 		if (r->lost[i] && why[i])
 			buf_printf(&text, "%s%ju %s", text.len ? ", " : "", (uintmax_t)r->lost[i], why[i]);

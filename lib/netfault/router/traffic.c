@@ -40,6 +40,7 @@ struct traffic {
 	const struct trace_replay *replay;
 	struct chain *chain;
 	bool cut_at_send;
+	uint64_t delay_ns;
 	size_t bytes_max, bytes, of_clients;
 	struct traffic_links links;
 	struct traffic_queue queue;
@@ -73,6 +74,7 @@ struct traffic *traffic_new(const struct traffic_options *o, size_t *bad, const 
 	t->replay = o->replay;
 	t->chain = o->chain;
 	t->cut_at_send = o->cut_at_send;
+	t->delay_ns = o->delay_ns;
 	t->bytes_max = o->bytes_max;
 	t->links.seed = fault.seed;
 	return t;
@@ -152,12 +154,12 @@ void traffic_link_elsewhere(struct traffic_link *l, bool elsewhere)
 
 bool traffic_idle(const struct traffic *t)
 {
-	return !t->trace && !t->replay && !t->chain && !t->queue.count && fault_net_quiet(t->net);
+	return !t->trace && !t->replay && !t->chain && !t->delay_ns && !t->queue.count && fault_net_quiet(t->net);
 }
 
 static inline bool cut(const struct traffic *t, const struct traffic_link *l)
 {
-	return l->from_index >= 0 && l->to_index >= 0 && fault_net_cut(t->net, l->from_index, l->to_index);
+	return fault_net_cut(t->net, l->from_side, l->to_side);
 }
 
 /* --- What is told --- */
@@ -343,6 +345,8 @@ bool traffic_send(struct traffic *t, uint64_t now_ns, struct traffic_link *l, co
 		l->model.messages = l->seq - 1;
 		fault_fate(&l->model, &l->settings, now_ns, len + 1, &fate);
 	}
+	for (unsigned i = 0; i < fate.copies && (t->replay || !(l->settings.set & FAULT_SET_DELAY)); i++)
+		fate.copy[i].delay_ns += t->delay_ns;
 	return send_drawn(t, now_ns, l, line, len, &fate);
 }
 

@@ -26,6 +26,7 @@ struct traffic_options {
 	struct trace *trace;                    /* or NULL; the caller's */
 	const struct trace_replay *replay;      /* or NULL; the caller's */
 	struct chain *chain;                    /* sees each line that is sent; or NULL; the caller's */
+	uint64_t delay_ns;                      /* of a link without a delay setting; no heal or calm ends it */
 	size_t bytes_max;                       /* under way at once; more is lost with why "queue"; 0: no bound */
 };
 

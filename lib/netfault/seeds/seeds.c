@@ -111,7 +111,7 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	uint64_t first;
 
 	pool_open(&pool, o->jobs);
-	pool.input = read_input();
+	pool.input = o->hosts ? -1 : read_input();
 	pool.shown = &shown;
 	if (isatty(STDERR_FILENO))
 		pool.show = show;

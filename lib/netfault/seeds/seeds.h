@@ -39,6 +39,7 @@ struct seeds_options {
 	unsigned nemesis;               /* FAULT_NEMESIS bits; each seed chooses a subset */
 	uint64_t every_ns;              /* --every; each seed scales it */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */
+	bool hosts;                     /* --hosts */
 	uint64_t shrink_ns;             /* the time limit for shrinking */
 	const char *keep;               /* the directory for the failing run; NULL: seed-N */
 };

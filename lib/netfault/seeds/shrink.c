@@ -67,7 +67,10 @@ static bool refutes(void *what, uint64_t i, const struct verdict *v)
 {
 	const struct claim *c = what;
 
-	return c->run[i] == c->fails ? !is_same(c->s, i, v) : v->status != EXIT_DONE;
+	if (c->run[i] == c->fails)
+		return !is_same(c->s, i, v);
+	/* A shorter --until cuts client hosts off in the control too. */
+	return v->failure.source == FAILURE_CUT_OFF ? verdict_same(v, c->s->verdict) : v->status != EXIT_DONE;
 }
 
 static bool over(const struct shrinker *s)

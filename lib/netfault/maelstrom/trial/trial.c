@@ -246,7 +246,7 @@ static void put_command(struct trial *t, const struct net_options *o)
 	for (char **word = o->argv; *word; word++)
 		buf_put_shell_word(b, *word);
 	if (o->lockstep)
-		input_read(&input);
+		input_read(&input, o);
 	buf_puts(b, input.count ? " <" : " </dev/null");
 	if (input.count)
 		read_stdin_from(copy = put_copy(t, "input", &input.text));
