@@ -32,6 +32,9 @@ static const struct opt options[] = {
 	{ LOAD_OPT_SESSIONS, "sessions", NULL, "retry requests without a reply; the store applies each once",
 	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions, retry after T (default 1s)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_EXEC, "exec", "ADAPTER", "run ADAPTER read KEY or ADAPTER write KEY VALUE for each operation "
+	  "(default load: 10 per second on 3 keys)", OPT_FILE, NULL, "Any other system" },
+	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running, and send it one operation per line", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
 	{ LOAD_OPT_THINK, "think", "T", "pause T on average between operations (default 0s; 10ms in virtual time)",
 	  OPT_TEXT, NULL, NULL },
@@ -41,8 +44,8 @@ static const struct opt options[] = {
 	{ LOAD_OPT_OPS, "ops", "N", "stop after N operations", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TIME, "time", "T", "stop after T (default 10s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_WARMUP, "warmup", "T", "run for T before measuring (default 0s)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_MIX, "mix", "MIX", "set the weights of read, write, cas, delete, txn, append, check and lock "
-	  "(default read=50,write=50)", OPT_TEXT, NULL, "Operations" },
+	{ LOAD_OPT_MIX, "mix", "MIX", "set the weights of read, write, cas, delete, txn, append, check, lock "
+	  "and add (default read=50,write=50)", OPT_TEXT, NULL, "Operations" },
 	{ LOAD_OPT_TXN_OPS, "txn-ops", "N", "limit a transaction to N operations (default 4)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TAGS, "tags", "N", "prefix keys with N hash tags, one per transaction", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_KEYS, "keys", "N", "use N keys (default 10000)", OPT_TEXT, NULL, NULL },
@@ -67,13 +70,13 @@ static const struct opt options[] = {
 
 static const struct opt_tool tool = {
 	.name = "kvload",
-	.usage = "kvload -s ADDR [options]\nkvload --redraw --plot PREFIX [--plot-trace TRACE]",
+	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\nkvload --redraw --plot PREFIX [--plot-trace TRACE]",
 	.purpose = "Simulate concurrent clients of a key-value store, and measure throughput and latency.  "
 		   "The results are a table on a terminal, and a JSON object otherwise.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 success, 2 usage error, 3 invalid plot data, 4 no connection, no reply or "
-		  "a failed write.  See kvload(1).",
+	.ending = "Exit status: 0 success, 1 no write or no final read of --exec succeeded, 2 usage error, "
+		  "3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  See kvload(1).",
 };
 
 #define PROGRESS_NS UINT64_C(1000000000)
@@ -191,7 +194,7 @@ static void open_history(struct load_setup *s)
 	if (s->output && !stat(s->output, &output) && !stat(s->history, &history) && S_ISREG(output.st_mode) &&
 	    output.st_dev == history.st_dev && output.st_ino == history.st_ino)
 		die_usage("--history and --output name the same file '%s'", s->output);
-	s->load.transcript = transcript_open(s->history);
+	s->load.transcript = transcript_open(s->history, s->load.exec ? &s->load.place : NULL);
 	if (!s->load.transcript)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", s->history, strerror(errno));
 }
@@ -226,18 +229,19 @@ static void catch_signals(void)
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
 	signal(SIGPIPE, SIG_IGN);
+	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, the adapters' exit statuses are lost */
 }
 
 static _Noreturn void end(const struct load_setup *s, const struct load_result *r, const char *trouble)
 {
 	if (trouble)
-		die(EXIT_SYSTEM, "'%s': %s", s->server, trouble);
+		die(s->load.exec ? EXIT_NO : EXIT_SYSTEM, "'%s': %s", s->server, trouble);
 	if (signal_came) {
 		flush_output();
 		signal(signal_came, SIG_DFL);
 		raise(signal_came);
 	}
-	if (!r->ops)
+	if (!r->ops && !s->load.exec)
 		die(EXIT_SYSTEM, "'%s': no operation completed", s->server);
 	finish(EXIT_DONE);
 }
@@ -257,7 +261,8 @@ int main(int argc, char **argv)
 		finish(EXIT_DONE);
 	}
 	catch_signals();
-	connect_server(&setup);
+	if (!setup.load.exec)
+		connect_server(&setup);
 	open_history(&setup);
 	rows = open_series(&setup);
 	out = open_output(&setup);

@@ -9,6 +9,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
+#include "lib/base/spawn.h"
 #include "lib/base/json/wire.h"
 #include "lib/kvload/answer.h"
 #include "lib/base/arrival.h"
@@ -44,6 +45,9 @@ struct client {
 	uint32_t dest;                  /* which of l->dest was asked last */
 	uint64_t witness;               /* the process in the transcript that tells whether its lease ended */
 	uint64_t held_ns;               /* since when it has the lock */
+	struct spawned adapter;         /* with --exec; pid 0: none runs */
+	bool exiting;                   /* the adapter's stdout has ended, and adapter.out is a pidfd */
+	struct buf reply;
 };
 
 /* Clients by asked_ns. */
@@ -78,6 +82,9 @@ struct load {
 	uint64_t processes;
 	uint64_t last_answer_ns;
 	const char *trouble;
+	struct buf value;               /* the result of an adapter's read, as JSON */
+	uint64_t succeeded[2];          /* the adapters' changes and reads */
+	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };
 
 extern volatile sig_atomic_t load_stopped;
@@ -139,6 +146,8 @@ void operation_set_dest(struct buf *dest, const char *node, size_t len);
 void operation_put_id(struct load *, uint32_t i, uint32_t number);
 /* The request of the client's operation, and one more than before. */
 void operation_ask(struct load *, uint32_t i);
+void operation_start(struct load *, uint32_t i);
+void operation_take_code(struct load *, uint32_t i, const struct answer *);
 void operation_tell(struct load *, const struct client *, enum history_line_type, const struct answer *);
 
 /* --- locks.c --- */
@@ -153,6 +162,15 @@ void lock_again(struct client *);
 void lock_release(struct load *, uint32_t i);
 /* What the transcript says of the lease when the operation ends so. */
 void lock_end(struct load *, uint32_t i, enum history_line_type);
+
+/* --- adapter.c, which exits with a message if an adapter cannot run or prints garbage --- */
+
+void adapter_ask(struct load *, uint32_t i);
+void adapter_await(struct load *, uint64_t due_ns, const sigset_t *signals);
+/* Kills the process group, unless the adapter has `exited`.  Returns the status of waitpid. */
+int adapter_stop(struct load *, uint32_t i, bool exited);
+/* Reads every key after the load.  Returns NULL, or why the run fails. */
+const char *adapter_finish(struct load *, const sigset_t *signals);
 
 /* --- load.c --- */
 

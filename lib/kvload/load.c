@@ -19,7 +19,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-enum { ARRIVALS_NS = 20000 };
+enum { ARRIVALS_NS = 20000, PLACE_PROCESSES = 1000000, PLACE_VALUES = 100000000 };
 
 volatile sig_atomic_t load_stopped;
 
@@ -42,7 +42,7 @@ static void set_dests(struct load *l)
 /* Two of different names draw differently, from one seed. */
 static uint64_t seed(const struct load *l)
 {
-	uint64_t s = l->options->workload.seed;
+	uint64_t s = l->options->workload.seed ^ (uint64_t)l->options->place << 56;
 
 	for (const char *p = l->name; *p; p++)
 		s = splitmix_next(&(uint64_t){ s ^ (unsigned char)*p });
@@ -73,11 +73,11 @@ static void make_clients(struct load *l)
 	l->client = must_calloc(o->clients + 1, sizeof(*l->client));
 	l->micros = must_calloc((o->clients + 1) * micros, sizeof(*l->micros));
 	l->thinking = must_calloc(o->clients, sizeof(*l->thinking));
-	l->processes = o->workload.weight[WORKLOAD_LOCK] ? 2 * (uint64_t)o->clients : o->clients;
+	l->processes = o->place * PLACE_PROCESSES + o->clients * (o->workload.weight[WORKLOAD_LOCK] ? 2 : 1);
 	for (int i = 0; i < CLIENT_STATES; i++)
 		l->list[i] = (struct client_list){ LOAD_NONE, LOAD_NONE };
 	for (uint32_t i = 0; i <= o->clients; i++) {
-		l->client[i].process = i;
+		l->client[i].process = o->place * PLACE_PROCESSES + i;
 		l->client[i].witness = o->clients + i;
 		l->client[i].op.micro = l->micros + i * micros;
 		client_enter(l, i, CLIENT_IDLE);
@@ -90,6 +90,7 @@ void load_open(struct load *l)
 
 	name_clients(l);
 	w.seed = seed(l);
+	w.first_value += (uint64_t)l->options->place * PLACE_VALUES;
 	l->draws = ~w.seed;
 	l->workload = workload_new(&w);
 	make_clients(l);
@@ -100,6 +101,11 @@ void load_open(struct load *l)
 
 static void close_load(struct load *l)
 {
+	for (uint32_t i = 0; l->options->exec && i < l->options->clients; i++) {
+		adapter_stop(l, i, false);
+		buf_release(&l->client[i].reply);
+	}
+	buf_release(&l->value);
 	workload_free(l->workload);
 	for (size_t i = 0; i < l->options->node_count || !i; i++)
 		buf_release(&l->dest[i]);
@@ -214,7 +220,10 @@ static void in_real_time(struct load *l, const sigset_t *signals)
 		load_write(l);
 		if (load_done(l))
 			break;
-		await(l, signals);
+		if (l->options->exec)
+			adapter_await(l, load_due(l), signals);
+		else
+			await(l, signals);
 		l->now = monotonic_ns();
 		/* For whoever looks on, and in case that we are killed. */
 		if (l->options->transcript && l->now - flushed_ns >= FLUSH_MS * LOAD_MS) {
@@ -252,6 +261,8 @@ const char *load_run(const struct load_options *options, struct load_result *res
 		load_in_lockstep(&l, &before);
 	else
 		in_real_time(&l, &before);
+	if (options->exec && !(options->transcript && transcript_failed(options->transcript)))
+		l.trouble = adapter_finish(&l, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	operation_abandon(&l);
 	if (options->series && l.began)

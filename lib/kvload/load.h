@@ -24,6 +24,7 @@
 
 enum {
 	LOAD_CLIENTS_MAX = 100000,
+	LOAD_ADAPTERS_MAX = 256,        /* clients with `exec` */
 	LOAD_CODES = 1001,              /* codes from 1000 on are counted as 1000 */
 	LOAD_NODES_MAX = 1024,
 	LOAD_NAME_BYTES_MAX = 48,       /* of `name`: those of clients have a number behind it */
@@ -52,6 +53,11 @@ struct load_options {
 	size_t node_count;              /* 0: the leader, asked for by `status` */
 	const char *name;               /* of clients, a number behind it; NULL: drawn from the seed */
 	bool lockstep;
+	const char *exec;               /* the adapter's command, which replaces the stream; NULL: none */
+	char **argv;                    /* its words, with room for those of an operation */
+	size_t argc;
+	bool stay;                      /* it reads one operation per line */
+	uint32_t place;                 /* among the loads that share the transcript, from 0 */
 	struct transcript *transcript;  /* NULL: none */
 	struct series *series;          /* NULL: none */
 };

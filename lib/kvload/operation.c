@@ -120,7 +120,8 @@ bool operation_over(const struct load *l)
 	if (!o->rate)
 		return l->now >= l->end_ns;
 	/* What has arrived in time is begun later, but not for ever. */
-	return l->arrival.next_ns >= l->end_ns || (l->end_ns != LOAD_NEVER && l->now >= l->end_ns + o->timeout_ns);
+	return l->arrival.next_ns >= l->end_ns ||
+	       (l->end_ns != LOAD_NEVER && l->now >= l->end_ns + (o->exec ? 0 : o->timeout_ns));
 }
 
 /* When the next operation is begun, if that is now: the time that its own counts from. */
@@ -144,6 +145,17 @@ static void note_first(struct load *l, uint32_t i)
 	l->result->first_s = ((double)l->now - (double)l->measure_ns) / 1e9;
 }
 
+void operation_start(struct load *l, uint32_t i)
+{
+	struct client *c = &l->client[i];
+
+	c->open = false;
+	c->again = 0;
+	if (l->options->transcript)
+		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
+	(l->options->exec ? adapter_ask : operation_ask)(l, i);
+}
+
 static bool begin(struct load *l, uint32_t i)
 {
 	struct client *c = &l->client[i];
@@ -152,17 +164,13 @@ static bool begin(struct load *l, uint32_t i)
 		return false;
 	workload_draw(l->workload, &c->op);
 	c->measured = c->began_ns >= l->measure_ns;
-	c->open = false;
-	c->again = 0;
 	c->lease += c->op.kind == WORKLOAD_LOCK;
 	if (has_session(l, c))
 		c->seq++;
 	l->begun += c->measured;
-	if (l->options->transcript)
-		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
 	if (!*l->result->first_src)
 		note_first(l, i);
-	operation_ask(l, i);
+	operation_start(l, i);
 	return true;
 }
 
@@ -299,7 +307,7 @@ static bool is_final(int code)
 	return code == ANSWER_OK || code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
 }
 
-static void take_code(struct load *l, uint32_t i, const struct answer *a)
+void operation_take_code(struct load *l, uint32_t i, const struct answer *a)
 {
 	struct client *c = &l->client[i];
 	int code = a->code;
@@ -348,7 +356,7 @@ void operation_answer(struct load *l, const char *line, size_t len)
 	if (!reads)
 		a.read = nothing.read;
 	if (c->op.kind != WORKLOAD_LOCK || !lock_answer(l, a.client, &a))
-		take_code(l, a.client, &a);
+		operation_take_code(l, a.client, &a);
 }
 
 /* --- Time --- */
@@ -379,6 +387,8 @@ static void give_up_late(struct load *l)
 			client_move(l, i, CLIENT_IDLE);
 			continue;
 		}
+		adapter_stop(l, i, false);
+		l->failure = "timed out";
 		c->open = true;
 		note_until(l, c);
 		if (l->options->sessions && l->now < c->until_ns && !load_stopped) {

@@ -6,19 +6,25 @@
 #include "lib/base/json/text.h"
 #include "lib/base/json/wire.h"
 #include "lib/base/arrival.h"
+#include "lib/base/path.h"
 #include "lib/core/kit/digits.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
+#include <wordexp.h>
 
 #define MS UINT64_C(1000000)
 #define SECOND UINT64_C(1000000000)
 #define HOUR (3600 * SECOND)
 #define FIRST_VALUE_MAX UINT64_C(1000000000000000)       /* far enough from the last that a number in JSON can be */
 
-enum { ZIPF_MILLIONTHS = 990000, ZIPF_MAX_MILLIONTHS = 10000000, LOCKSTEP_THINK_MS = 10 };
+enum { ZIPF_MILLIONTHS = 990000, ZIPF_MAX_MILLIONTHS = 10000000, LOCKSTEP_THINK_MS = 10, EXEC_RATE = 10 };
 
 void load_setup_init(struct load_setup *s)
 {
@@ -29,7 +35,7 @@ void load_setup_init(struct load_setup *s)
 		.load = {
 			.clients = 1, .timeout_ns = 5 * SECOND, .retry_ns = 5 * MS, .resend_ns = SECOND,
 			.lockstep = lockstep && !strcmp(lockstep, "1"),
-			.workload = { .weight = { 50, 50 }, .keys = 10000, .key_bytes = 16, .value_bytes = 64, .txn_ops = 4 },
+			.workload = { .weight = { 50, 50 }, .value_bytes = 64, .txn_ops = 4 },
 		},
 	};
 	if (seed && *seed) {
@@ -58,7 +64,7 @@ static void take_part(const struct opt_state *o, struct workload_options *w, con
 		w->weight[i] = (uint32_t)weight;
 		return;
 	}
-	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check or lock", o->given,
+	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check, lock or add", o->given,
 		  o->argument, (int)name, part);
 }
 
@@ -171,7 +177,12 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 {
 	struct load_options *l = &s->load;
 
+	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) || id == LOAD_OPT_TXN_OPS ||
+	    id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME || id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
+		s->not_exec = opt_name(o->tool, id);
 	switch (id) {
+	case LOAD_OPT_EXEC: l->exec = o->argument; break;
+	case LOAD_OPT_STAY: l->stay = true; break;
 	case 's': s->server = o->argument; break;
 	case 'o': s->output = o->argument; break;
 	case LOAD_OPT_TO: s->to = o->argument; check_name(o->given, s->to, s->to, WIRE_NAME_BYTES_MAX); break;
@@ -253,6 +264,50 @@ static void check_history(const struct load_setup *s)
 			die_usage("--history: lincheck cannot check lock and %s in one --mix", workload_kind_name[i]);
 }
 
+/* netfault runs clients in a scratch directory, so a word may name a file in the user's directory. */
+static void split_command(struct load_options *l)
+{
+	const char *home = getenv("FAULTLINE_HOME");
+	wordexp_t words;
+	struct stat file;
+
+	if (wordexp(l->exec, &words, WRDE_NOCMD) || !(l->argc = words.we_wordc))
+		die_usage("--exec '%s': must be a program and its arguments; put shell code into a script", l->exec);
+	l->argv = must_calloc(l->argc + WORKLOAD_WORDS_MAX + 1, sizeof(*l->argv));
+	for (size_t i = 0; i < l->argc; i++) {
+		char *word = words.we_wordv[i], *there = home ? path_of(home, word) : NULL;
+		bool relative = *word != '/' && (i || strchr(word, '/')) && access(word, F_OK);
+
+		l->argv[i] = must_strdup(there && relative && !stat(there, &file) && S_ISREG(file.st_mode) ? there : word);
+		free(there);
+	}
+	wordfree(&words);
+	if (strchr(*l->argv, '/') && access(*l->argv, X_OK))
+		die(EXIT_USAGE, "cannot run adapter '%s': %s", *l->argv, strerror(errno));
+}
+
+/* Checks the options of --exec, and sets the defaults that differ with it. */
+static void settle_exec(struct load_setup *s)
+{
+	struct load_options *l = &s->load;
+	struct workload_options *w = &l->workload;
+
+	if (s->not_exec || l->lockstep)
+		die_usage("--exec and --%s exclude each other", s->not_exec ? s->not_exec : "lockstep");
+	if (l->clients > LOAD_ADAPTERS_MAX)
+		die_usage("--clients %ju: --exec allows at most %d", (uintmax_t)l->clients, LOAD_ADAPTERS_MAX);
+	for (int i = WORKLOAD_WRITE; i < WORKLOAD_ADD; i++)
+		if (w->weight[i] && (i > WORKLOAD_CAS || w->weight[WORKLOAD_ADD]))
+			die_usage("--mix has %s: --exec takes read, write and cas, or read and add", workload_kind_name[i]);
+	split_command(l);
+	if (!l->rate && !s->thought)
+		l->rate = EXEC_RATE * UINT64_C(1000000);
+	l->poisson |= !s->arrivals;
+	w->first_value += !w->first_value && !w->values;
+	w->plain_cas = true;
+	s->server = l->exec;
+}
+
 static void check(const struct load_setup *s)
 {
 	const struct load_options *l = &s->load;
@@ -284,7 +339,16 @@ void load_setup_end(struct load_setup *s)
 {
 	static const char *const anyone[] = { "*" };
 	struct load_options *l = &s->load;
+	struct workload_options *w = &l->workload;
 
+	if (!w->keys)
+		w->keys = l->exec ? 3 : 10000;
+	if (!w->key_bytes)
+		w->key_bytes = l->exec ? (size_t)snprintf(NULL, 0, "%ju", (uintmax_t)w->keys - 1) : 16;
+	if (l->exec)
+		settle_exec(s);
+	else if (l->stay || w->weight[WORKLOAD_ADD])
+		die_usage("%s needs --exec", l->stay ? "--stay" : "--mix add");
 	check(s);
 	if (s->redraw)
 		return;
@@ -298,7 +362,7 @@ void load_setup_end(struct load_setup *s)
 	/* In virtual time answers may cost nothing, and the clients would ask for ever at one moment. */
 	if (l->lockstep && !s->thought && !l->rate)
 		l->think_ns = LOCKSTEP_THINK_MS * MS;
-	l->workload.numbers = s->history && !s->valued;
+	l->workload.numbers = (s->history || l->exec) && !s->valued;
 	if (l->workload.numbers)
 		l->workload.value_bytes = 0;
 	/* Another run with this seed must not be taken for a repetition of this one. */

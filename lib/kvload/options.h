@@ -12,7 +12,7 @@ enum load_option {
 	LOAD_OPT_CLIENTS, LOAD_OPT_THINK, LOAD_OPT_RATE, LOAD_OPT_ARRIVALS, LOAD_OPT_OPS, LOAD_OPT_TIME, LOAD_OPT_WARMUP,
 	LOAD_OPT_MIX, LOAD_OPT_TXN_OPS, LOAD_OPT_TAGS, LOAD_OPT_KEYS, LOAD_OPT_DISTRIBUTION, LOAD_OPT_KEY_BYTES,
 	LOAD_OPT_VALUE_BYTES, LOAD_OPT_VALUES, LOAD_OPT_FIRST_VALUE, LOAD_OPT_SEED, LOAD_OPT_LOCKSTEP, LOAD_OPT_NAME, LOAD_OPT_HISTORY,
-	LOAD_OPT_PLOT, LOAD_OPT_PLOT_TRACE, LOAD_OPT_INTERVAL, LOAD_OPT_REDRAW,
+	LOAD_OPT_PLOT, LOAD_OPT_PLOT_TRACE, LOAD_OPT_INTERVAL, LOAD_OPT_REDRAW, LOAD_OPT_EXEC, LOAD_OPT_STAY,
 };
 
 struct load_setup {
@@ -20,7 +20,7 @@ struct load_setup {
 	const char *server, *output, *history, *plot, *plot_trace;
 	uint64_t interval_ns;
 	bool leader, seeded, thought, valued, arrivals, resend, redraw; /* these were given */
-	const char *to;
+	const char *to, *not_exec;      /* not_exec: the name of a given option that does not apply to --exec */
 	char *node_text;                /* the list of --nodes, cut up */
 	const char **node;
 };

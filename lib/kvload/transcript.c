@@ -9,23 +9,45 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PIECE_BYTES = 1 << 17 };
+enum { PIECE_BYTES = 1 << 17, PLACES = 20, JOIN_TRIES = 5000 };
 
 struct transcript {
 	int fd;
 	int why;                        /* errno of the write that failed */
 	struct buf text;
+	bool shared;
 };
 
-struct transcript *transcript_open(const char *path)
+static bool lock(int fd, short type, off_t from, off_t len)
+{
+	return !fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = type, .l_start = from, .l_len = len });
+}
+
+/* A load locks the byte of its place.  A load that can lock all places is alone. */
+static uint32_t join(int fd, const char *path)
+{
+	for (uint32_t tries = 0; !lock(fd, F_WRLCK, 0, PLACES) && errno == EAGAIN; tries++, usleep(1000)) {
+		if (lock(fd, F_WRLCK, tries % PLACES, 1))
+			return tries % PLACES;
+		if (tries == JOIN_TRIES)
+			die(EXIT_SYSTEM, "cannot open '%s': it is locked, or %d loads share it", path, PLACES);
+	}
+	(void)!ftruncate(fd, 0);
+	lock(fd, F_UNLCK, 1, PLACES);
+	return 0;
+}
+
+struct transcript *transcript_open(const char *path, uint32_t *place)
 {
 	struct transcript *t;
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	int fd = open(path, O_WRONLY | O_CREAT | (place ? O_APPEND : O_TRUNC) | O_CLOEXEC, 0666);
 
 	if (fd < 0)
 		return NULL;
 	t = must_calloc(1, sizeof(*t));
 	t->fd = fd;
+	if ((t->shared = place))
+		*place = join(fd, path);
 	return t;
 }
 
@@ -68,7 +90,7 @@ int transcript_close(struct transcript *t)
 static void put_time(struct transcript *t, uint64_t time)
 {
 	history_line_end(&t->text, time);
-	if (t->text.len >= PIECE_BYTES)
+	if (t->shared || t->text.len >= PIECE_BYTES)
 		transcript_flush(t);
 }
 

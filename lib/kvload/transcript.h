@@ -16,8 +16,11 @@
 
 struct transcript;
 
-/* NULL: errno.  The file is made anew. */
-struct transcript *transcript_open(const char *path);
+/*
+ * NULL: errno.  With `place`, loads may share the file: each line is appended immediately, and only a load that is alone
+ * empties the file.  Each load gets its own place, from 0, which selects its process numbers and values.
+ */
+struct transcript *transcript_open(const char *path, uint32_t *place);
 
 void transcript_invoke(struct transcript *, const struct workload *, const struct op *, uint64_t process, uint64_t time);
 

@@ -7,7 +7,9 @@
 
 enum { ADDED_MAX = 9 };
 
-const char *const workload_kind_name[WORKLOAD_KINDS] = { "read", "write", "cas", "delete", "txn", "append", "check", "lock" };
+const char *const workload_kind_name[WORKLOAD_KINDS] = {
+	"read", "write", "cas", "delete", "txn", "append", "check", "lock", "add",
+};
 
 uint64_t workload_below(uint64_t *state, uint64_t n)
 {
@@ -159,7 +161,9 @@ void workload_draw(struct workload *w, struct op *op)
 	op->key = draw_key(w);
 	if (op->kind == WORKLOAD_CAS)
 		op->from = expected(w, op->key);
-	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS)
+	if (op->kind == WORKLOAD_CAS && !op->from && w->options.plain_cas)
+		op->kind = WORKLOAD_WRITE;
+	if (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS || op->kind == WORKLOAD_ADD)
 		op->to = draw_value(w);
 }
 

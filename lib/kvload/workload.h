@@ -26,6 +26,7 @@ enum workload_kind {
 	WORKLOAD_APPEND,                /* the same of lists, reads and appends */
 	WORKLOAD_CHECK,                 /* conditions first, then writes, deletes and adds */
 	WORKLOAD_LOCK,                  /* a lock is taken, held and released */
+	WORKLOAD_ADD,                   /* adds an element to a set; only through an adapter */
 	WORKLOAD_KINDS
 };
 
@@ -38,6 +39,7 @@ enum {
 	WORKLOAD_KEYS_MAX = 1 << 28,
 	WORKLOAD_TXN_OPS_MAX = 64,
 	WORKLOAD_LIST_APPENDS = 256,
+	WORKLOAD_WORDS_MAX = 4,
 };
 
 struct workload_options {
@@ -46,6 +48,7 @@ struct workload_options {
 	double zipf;                    /* the k-th of them as often as 1 / k^zipf; 0: all alike */
 	size_t key_bytes, value_bytes;
 	bool numbers;                   /* values are JSON numbers; value_bytes is nothing */
+	bool plain_cas;                 /* a cas cannot create a key: it is a write while no value is known */
 	uint64_t values;                /* 0: each another */
 	uint64_t first_value;           /* then, the number of the first; 0: 1 */
 	uint32_t txn_ops;               /* at most so many in a transaction */
@@ -103,6 +106,9 @@ void workload_put_asked(const struct workload *, const struct op *, struct buf *
 
 /* The same but for its value: `"f":"read","key":"...","value":`, or `"f":"txn","value":`. */
 void workload_put_named(const struct workload *, const struct op *, struct buf *);
+
+/* ` cas KEY FROM TO`: the arguments of an adapter, each after a space. */
+void workload_put_words(const struct workload *, const struct op *, struct buf *);
 
 void workload_put_lock(const struct workload *, const struct op *, struct buf *);
 

@@ -124,6 +124,21 @@ void workload_put(const struct workload *w, const struct op *op, uint64_t msg_id
 	}
 }
 
+void workload_put_words(const struct workload *w, const struct op *op, struct buf *b)
+{
+	size_t quote;
+
+	buf_printf(b, " %s", workload_kind_name[op->kind]);
+	quote = b->len;
+	put_key(w, op->key, b);
+	b->at[quote] = ' ';
+	b->len--;
+	if (op->from)
+		buf_printf(b, " %ju", (uintmax_t)op->from);
+	if (op->to)
+		buf_printf(b, " %ju", (uintmax_t)op->to);
+}
+
 void workload_put_named(const struct workload *w, const struct op *op, struct buf *b)
 {
 	static const char *const lock[] = { "acquire", "acquire", "release", "expire" };
@@ -148,6 +163,7 @@ void workload_put_asked(const struct workload *w, const struct op *op, struct bu
 	switch (op->kind) {
 	case WORKLOAD_READ:
 	case WORKLOAD_DELETE: buf_puts(b, "null"); break;
+	case WORKLOAD_ADD:
 	case WORKLOAD_WRITE: put_value(w, op->to, b); break;
 	case WORKLOAD_CAS:
 		buf_putc(b, '[');

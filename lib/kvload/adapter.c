@@ -1,0 +1,203 @@
+/*
+ * adapter: performs the clients' operations through a user's program (--exec).  kvload(1) has the contract.
+ *
+ * Invariant: only an explicit reply makes a change `ok` or `fail`.  Each process has its own pipes, and is killed when
+ * its operation times out, so a late reply never reaches another operation.
+ */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/core/kit/digits.h"
+#include "lib/kvload/inside.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { REPLY_BYTES_MAX = 8 << 20, QUOTED_BYTES = 80, FINAL_MS = 15000, FINAL_RETRY_MS = 200 };
+
+int adapter_stop(struct load *l, uint32_t i, bool exited)
+{
+	struct spawned child = l->client[i].adapter;
+
+	if (!child.pid)
+		return 0;
+	l->client[i].adapter.pid = 0;
+	if (!exited && kill(-child.pid, SIGKILL))
+		kill(child.pid, SIGKILL);
+	close(child.out);
+	if (child.in >= 0)
+		close(child.in);
+	return spawn_wait(child.pid);
+}
+
+/* The history stays valid: an invocation without a completion has an unknown outcome. */
+static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
+{
+	for (uint32_t i = 0; i < l->options->clients; i++)
+		adapter_stop(l, i, false);
+	buf_excerpt(&l->out, c->reply.at, strnlen(c->reply.at, c->reply.len), QUOTED_BYTES);
+	buf_puts(&l->out, "' for");
+	workload_put_words(l->workload, &c->op, &l->out);
+	die(EXIT_DATA, "adapter '%s' printed '%.*s: %s", l->options->exec, (int)l->out.len, l->out.at, why);
+}
+
+void adapter_ask(struct load *l, uint32_t i)
+{
+	const struct load_options *o = l->options;
+	struct client *c = &l->client[i];
+	char number[48], **word = o->argv + o->argc;
+	struct spawn s = { .argv = o->argv, .more = (char *[]){ number, NULL }, .in = o->stay ? SPAWN_PIPE : SPAWN_NULL,
+			   .out = SPAWN_PIPE, .own_group = true, .death_signal = SIGKILL };
+
+	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%ju", (uintmax_t)o->place * o->clients + i);
+	workload_put_words(l->workload, &c->op, &l->out);
+	buf_putc(&l->out, '\0');
+	for (char *rest = l->out.at + 1; !o->stay && (*word = strsep(&rest, " "));)
+		word++;
+	if (!c->adapter.pid && (errno = spawn_start(&s, &c->adapter)))
+		die(errno == ENOENT || errno == EACCES ? EXIT_USAGE : EXIT_SYSTEM, "cannot run adapter '%s'%s: %s",
+		    *o->argv, errno == ENOENT ? " or its interpreter" : "", strerror(errno));
+	/* If the write fails, the operation ends with the adapter's exit or with the timeout. */
+	if (o->stay)
+		dprintf(c->adapter.in, "%s\n", l->out.at + 1);
+	l->out.len = c->reply.len = 0;
+	c->exiting = false;
+	client_move(l, i, CLIENT_ASKING);
+}
+
+/* Checks the result, and converts a read's result to JSON in l->value. */
+static struct answer take_result(struct load *l, const struct client *c, const char *text)
+{
+	bool reads = c->op.kind == WORKLOAD_READ, set = reads && l->options->workload.weight[WORKLOAD_ADD];
+	struct op seen = { .kind = WORKLOAD_WRITE, .key = c->op.key };
+	size_t count = 0;
+
+	l->value.len = 0;
+	buf_puts(&l->value, set ? "[" : "");
+	while (*(text += strspn(text, set ? " \t\r\n,[]" : " \t\r\n"))) {
+		text = digits_read(text, NULL, &seen.to);
+		/* A cas that prints 0 has probably found another value. */
+		if (!text || seen.to > WIRE_NUMBER_MAX || (count && !set) || c->op.kind == WORKLOAD_CAS)
+			reject(l, c, set ? "expected whole numbers" : reads ? "expected one whole number or nothing" :
+			       "expected ok, fail or unknown");
+		buf_printf(&l->value, "%s%ju", count++ ? "," : "", (uintmax_t)seen.to);
+	}
+	buf_puts(&l->value, set ? "]" : count ? "" : "null");
+	if (reads)
+		workload_done(l->workload, &seen);      /* the next cas expects this value, whoever wrote it */
+	l->succeeded[reads]++;
+	return (struct answer){ .code = ANSWER_OK, .read = { reads ? l->value.at : NULL, l->value.len } };
+}
+
+/* `status` is from waitpid, or 0 if the adapter still runs. */
+static void take_reply(struct load *l, uint32_t i, int status)
+{
+	struct client *c = &l->client[i];
+	bool stay = l->options->stay, reads = c->op.kind == WORKLOAD_READ, gone = stay && !c->adapter.pid;
+	const char *text = c->reply.at;
+	struct answer answer;
+
+	while (c->reply.len && isspace((unsigned char)text[c->reply.len - 1]))
+		c->reply.len--;
+	c->reply.at[c->reply.len] = '\0';
+	bool fail = !gone && !strcmp(text, "fail");
+	bool ok = (stay || !reads) && !strncasecmp(text, "ok", 2) && (!text[2] || text[2] == ' ');
+
+	if (status || gone || fail || !strcmp(text, "unknown")) {
+		l->failure = gone ? "exited without a reply" : fail ? "replied fail" :
+			     status ? "exited with an error" : "replied unknown";
+		answer = (struct answer){ .code = fail || reads ? WIRE_ABORT : WIRE_CRASH };
+	} else if (strlen(text) < c->reply.len || (stay && !ok)) {
+		reject(l, c, strlen(text) < c->reply.len ? "a null byte follows" : "expected ok, fail or unknown");
+	} else {
+		answer = take_result(l, c, text + (ok ? 2 : 0));
+	}
+	c->reply.len = 0;
+	operation_take_code(l, i, &answer);
+}
+
+/* As in a shell's $(...), a process per operation is done when its output has ended and it has exited. */
+static void take_output(struct load *l, uint32_t i)
+{
+	struct client *c = &l->client[i];
+	char *fresh = buf_room(&c->reply, LINE_READ_BYTES + 1);
+	ssize_t got = c->exiting ? 0 : read(c->adapter.out, fresh, LINE_READ_BYTES);
+	const char *newline = l->options->stay && got > 0 ? memchr(fresh, '\n', (size_t)got) : NULL;
+
+	if (got <= 0 && !c->exiting && !l->options->stay) {
+		close(c->adapter.out);
+		c->exiting = true;
+		if ((c->adapter.out = pidfd_open(c->adapter.pid, 0)) < 0)
+			die(EXIT_SYSTEM, "cannot wait for adapter '%s': %s", l->options->exec, strerror(errno));
+	} else if (got <= 0) {
+		int status = adapter_stop(l, i, c->exiting);
+
+		if (c->state == CLIENT_ASKING)
+			take_reply(l, i, status);
+	} else if ((c->reply.len += (size_t)got) > REPLY_BYTES_MAX) {
+		reject(l, c, "a reply has at most 8 MiB");
+	} else if (c->state != CLIENT_ASKING || (newline && newline + 1 < fresh + got)) {
+		reject(l, c, "expected one line per operation");
+	} else if (newline) {
+		take_reply(l, i, 0);
+	}
+}
+
+void adapter_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
+{
+	uint64_t wait = due_ns > l->now ? earlier(due_ns - l->now, 3600000 * LOAD_MS) : 0, second = 1000 * LOAD_MS;
+	struct pollfd fd[LOAD_ADAPTERS_MAX];
+	uint32_t count = l->options->clients;
+
+	for (uint32_t i = 0; i < count; i++)
+		fd[i] = (struct pollfd){ .fd = l->client[i].adapter.pid ? l->client[i].adapter.out : -1, .events = POLLIN };
+	ppoll(fd, count, &(struct timespec){ (time_t)(wait / second), (long)(wait % second) }, signals);
+	l->now = monotonic_ns();
+	for (uint32_t i = 0; i < count; i++)
+		if (fd[i].revents)
+			take_output(l, i);
+}
+
+/* Reads the key from `next_ns` on, until a read succeeds.  Each retry uses the next client, and so perhaps its server. */
+static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const sigset_t *signals)
+{
+	uint64_t before = l->succeeded[true], until_ns = next_ns + FINAL_MS * LOAD_MS;
+
+	if (until_ns < l->now + l->options->timeout_ns)
+		until_ns = l->now + l->options->timeout_ns;
+	for (uint32_t i = 0; l->succeeded[true] == before; i = (i + 1) % l->options->clients) {
+		while (l->now < next_ns && !load_stopped)
+			adapter_await(l, next_ns, signals);
+		if (l->now >= until_ns || load_stopped)
+			return false;
+		l->thinkers = 0;
+		l->client[i].op = (struct op){ .kind = WORKLOAD_READ, .key = key };
+		l->client[i].measured = false;
+		operation_start(l, i);
+		for (; l->client[i].state == CLIENT_ASKING && l->now < until_ns && !load_stopped; operation_turn(l))
+			adapter_await(l, earlier(until_ns, operation_due(l)), signals);
+		next_ns = l->now + FINAL_RETRY_MS * LOAD_MS;
+	}
+	return true;
+}
+
+const char *adapter_finish(struct load *l, const sigset_t *signals)
+{
+	static char trouble[160];
+	const struct workload_options *w = &l->options->workload;
+	const char *why = NULL;
+
+	if ((w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD]) && !l->succeeded[false])
+		why = "no write succeeded, so the run proves nothing";
+	for (uint32_t key = 0; key < w->keys && !why; key++)
+		if (!read_finally(l, key, key || l->options->ops ? l->now : l->end_ns, signals))
+			why = "the system did not recover: no final read succeeded within 15 s";
+	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
+		 l->failure ? l->failure : "");
+	return why && !load_stopped ? trouble : NULL;
+}
