@@ -82,7 +82,7 @@ static inline uint64_t crash(void (*script)(void *), void *with, uint64_t seed)
 		tracer(&s);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
-	assert_int_equal(unsynced_crash(where, seed, &undone), 0);
+	assert_int_equal(unsynced_crash(where, &(struct unsynced_loss){ .seed = seed }, &undone), 0);
 	snprintf(where, sizeof(where), "%s/j/" JOURNAL_NAME, top);
 	assert_int_equal(access(where, F_OK), -1);
 	return undone;

@@ -5,13 +5,20 @@
  * preserves a file that lost its name: a hard link, or a copy if DIRECTORY is on another file system.
  *
  *     DATA     before a write or truncation: the sectors from `at` to at + span held the next `have` bytes, then zeros
- *     SIZE     before a change of length: the file had `at` bytes
- *     PATH     the file's path at its first write
+ *     SIZE     before a write extends the file: the file had `at` bytes, and will have at most `span`
+ *     CUT      the same before truncate or fallocate, which ext4 journals immediately
+ *     PATH     the file's path at its first write; `at` is the HASH of that path and the inode
  *     MADE     a file, link or directory was created
  *     GONE     a name was removed; its file is saved.N
  *     RENAMED  a name was changed; the file that it replaced is saved.N
- *     FLUSHED  all earlier records of this file, or of names in this directory, are durable
+ *     SWAPPED  two names were exchanged
+ *     FREED    the inode number can belong to another file from here on; the old file's copy, if any, is saved.N
+ *     FLUSHED  this file's data up to the time `have`, or the names in this directory, are durable
+ *     RANGE    the same for the data from `at` to at + span
  *     ALL      all earlier records are durable
+ *
+ * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each file that
+ * the node has written, and outlives the journal.
  */
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
@@ -21,6 +28,7 @@
 
 #define JOURNAL_NAME "journal"
 #define SAVED_NAME "saved"
+#define WROTE_NAME "wrote"
 
 enum {
 	SECTOR_BYTES = 512,
@@ -29,20 +37,26 @@ enum {
 };
 #define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* sparse; only unflushed changes */
 
-struct journal_head { uint64_t tail; };         /* bytes of records */
+struct journal_head {
+	uint64_t tail;                  /* bytes of records */
+	uint64_t last_ns, last_saved;
+	uint64_t timed;                 /* nonzero: the records have virtual times */
+};
 
 enum record_kind {
-	RECORD_DATA = 1, RECORD_SIZE, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_FLUSHED, RECORD_ALL,
+	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_SWAPPED,
+	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL,
 };
 
 struct record {
 	uint32_t kind, bytes;           /* bytes: including the payload; a multiple of 8 */
+	uint64_t ns;                    /* strictly increasing */
 	uint64_t dev, ino;              /* of the file */
 	uint64_t dir, to_dir;           /* for a name: the inodes of its old and new directory */
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
-	uint64_t mode;                  /* of a file whose name is gone */
-	/* DATA: `have` bytes.  PATH, MADE, GONE: a path.  RENAMED: two, each with its NUL. */
+	uint64_t mode;                  /* of a file whose name is gone; DATA: 1 if it belongs to the last SIZE or CUT */
+	/* DATA: `have` bytes.  PATH, MADE, GONE: a path.  RENAMED, SWAPPED: two, each with its NUL. */
 };
 
 static inline const char *record_text(const struct record *r)
@@ -56,16 +70,17 @@ static inline const struct record *record_next(const struct record *r)
 }
 
 void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t saved);
-/* Copies a regular file to a new one with the permissions of `mode`.  Returns 0 or an errno value. */
-int journal_copy(const char *from, const char *to, uint64_t mode);
+/* Gives a file a second name, or copies it if that fails.  `to` must not exist.  Returns 0 or an errno value. */
+int journal_link(const char *from, const char *to);
 
 /* --- Between journal.c and names.c --- */
 
 extern const char *journal_directory;
+extern struct journal_head *journal_head;
 
 /* Appends a record with these fields, followed by the paths that are not NULL. */
 void journal_put(struct record, const char *path, const char *to);
-void journal_forget(dev_t, ino_t);      /* appends a FLUSHED record */
+void journal_forget(dev_t, ino_t, uint64_t saved);      /* appends a FREED record */
 void journal_flush_names(dev_t, ino_t dir);
 void journal_forget_names(void);
 size_t journal_names(void);             /* counts unflushed name changes */

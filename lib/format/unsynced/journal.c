@@ -1,6 +1,7 @@
 /* journal: records data, lengths and flushes. names.c records the changes to names. */
 #include "lib/format/unsynced/inside.h"
 #include "lib/base/err.h"
+#include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,35 +11,41 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+enum { BLIND_FILES_MAX = 256 };         /* each takes a descriptor */
+
 const char *journal_directory;
-static struct journal_head *journal;
+struct journal_head *journal_head;
+static const uint64_t *clock_ns;
 
 /* The files with unflushed changes. When none is left, the journal restarts from its beginning. */
 static struct seen {
 	dev_t dev;
 	ino_t ino;
-	size_t records;                 /* of DATA and SIZE */
+	uint64_t changed_ns;            /* of its last record, if that is not flushed; or 0 */
 	bool noted;                     /* its path is in the journal */
-	char *blind;                    /* its path, if it may get untraced writes; or NULL */
+	int blind;                      /* a descriptor, if it may get untraced writes; or 0 */
 } *seen;
-static size_t files, files_room;
-static size_t live;                     /* the sum of seen[].records */
+static size_t files, files_room, blind_files;
+static bool inherited;                  /* an earlier incarnation has left unflushed changes */
 
-void journal_open(const char *directory)
+void journal_open(const char *directory, const uint64_t *now_ns)
 {
 	char path[PATH_MAX];
 	void *at = MAP_FAILED;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, directory);
-	fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	journal_directory = must_strdup(directory);
+	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, journal_directory);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd >= 0 && !ftruncate(fd, JOURNAL_BYTES_MAX))
 		at = mmap(NULL, (size_t)JOURNAL_BYTES_MAX, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
 	if (at == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot make the journal '%s': %s", path, strerror(errno));
 	close(fd);
-	journal = at;
-	journal_directory = must_strdup(directory);
+	journal_head = at;
+	journal_head->timed = now_ns != NULL;
+	clock_ns = now_ns;
+	inherited = journal_head->tail != 0;
 }
 
 /* --- Appending --- */
@@ -46,12 +53,14 @@ void journal_open(const char *directory)
 /* Starts a record with these fields and room for n more bytes.  The record counts once it is committed. */
 static struct record *append(struct record fields, size_t n)
 {
-	struct record *r = (struct record *)((char *)(journal + 1) + journal->tail);
+	struct record *r = (struct record *)((char *)(journal_head + 1) + journal_head->tail);
 	size_t bytes = (sizeof(*r) + n + 7) / 8 * 8;
 
-	if ((int64_t)(journal->tail + bytes + sizeof(*journal)) > JOURNAL_BYTES_MAX)
+	if ((int64_t)(journal_head->tail + bytes + sizeof(*journal_head)) > JOURNAL_BYTES_MAX)
 		die(EXIT_SYSTEM, "more than 16 GiB that the program wrote are not flushed");
 	*r = fields;
+	r->ns = clock_ns && *clock_ns > journal_head->last_ns ? *clock_ns : journal_head->last_ns + 1;
+	journal_head->last_ns = r->ns;
 	r->bytes = (uint32_t)bytes;
 	return r;
 }
@@ -59,7 +68,7 @@ static struct record *append(struct record fields, size_t n)
 /* Publishes a record atomically, because the process can be killed at any moment. */
 static void commit(const struct record *r)
 {
-	__atomic_store_n(&journal->tail, journal->tail + r->bytes, __ATOMIC_RELEASE);
+	__atomic_store_n(&journal_head->tail, journal_head->tail + r->bytes, __ATOMIC_RELEASE);
 }
 
 void journal_put(struct record fields, const char *path, const char *to)
@@ -91,7 +100,7 @@ static struct seen *file_of(const struct stat *st)
 	if (f)
 		return f;
 	for (size_t i = 0; i < files && !f; i++)
-		if (!seen[i].records && !seen[i].blind)
+		if (!seen[i].changed_ns && !seen[i].blind)
 			f = &seen[i];
 	if (!f) {
 		MUST_RESERVE(seen, files_room, files + 1);
@@ -101,58 +110,26 @@ static struct seen *file_of(const struct stat *st)
 	return f;
 }
 
-static void count(struct seen *f)
+/* Returns the file's entry once its path is in the journal. */
+static struct seen *note_file(int fd, const struct stat *st)
 {
-	f->records++;
-	live++;
-}
-
-/* Finds the path of the descriptor's file. Returns false if that fails. */
-static bool path_of(int fd, char path[PATH_MAX])
-{
-	char link[64];
+	char link[64], path[PATH_MAX];
+	struct seen *f = file_of(st);
+	uint64_t hash = st->st_ino;
 	ssize_t len;
 
+	if (f->noted)
+		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	len = readlink(link, path, PATH_MAX - 1);
 	path[len < 0 ? 0 : len] = '\0';
-	return len > 0;
-}
-
-static void note_path(struct seen *f, int fd)
-{
-	char path[PATH_MAX];
-
-	if (f->noted || !path_of(fd, path))
-		return;
-	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, NULL);
+	for (const char *p = path; *p; p++)
+		hash = splitmix_mix(hash) + (unsigned char)*p;
+	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino, .at = hash }, path, NULL);
+	snprintf(path, sizeof(path), "%s/" WROTE_NAME ".%jx", journal_directory, (uintmax_t)hash);
+	mknod(path, S_IFREG | 0600, 0);
 	f->noted = true;
-}
-
-/* Saves the contents of the sectors between these sector-aligned offsets. */
-static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to)
-{
-	while (from < to) {
-		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
-		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
-		struct record *r = append((struct record){ RECORD_DATA, .dev = f->dev, .ino = f->ino }, (size_t)have);
-		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
-
-		if (got < 0)
-			return;         /* this write cannot be undone */
-		r->at = (uint64_t)from;
-		r->span = (uint64_t)span;
-		r->have = (uint64_t)got;
-		commit(r);
-		count(f);
-		from += span;
-	}
-}
-
-static void put_size(struct seen *f, off_t size)
-{
-	journal_put((struct record){ RECORD_SIZE, .dev = f->dev, .ino = f->ino, .at = (uint64_t)size }, NULL, NULL);
-	count(f);
+	return f;
 }
 
 static off_t sector_down(off_t at)
@@ -165,112 +142,147 @@ static off_t sector_up(off_t at)
 	return sector_down(at + SECTOR_BYTES - 1);
 }
 
-void journal_write(int fd, const struct stat *st, off_t at, size_t n)
+/* Saves the sectors that hold the bytes between these offsets, in a file of this size. */
+static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to, bool resizes)
 {
-	struct seen *f;
+	static const char zeros[DATA_BYTES_MAX];
 
-	if (!n)
-		return;
-	f = file_of(st);
-	note_path(f, fd);
-	put_data(f, fd, st->st_size, sector_down(at), sector_up(at + (off_t)n));
-	if (at + (off_t)n > st->st_size)
-		put_size(f, st->st_size);
+	for (from = sector_down(from), to = sector_up(to); from < to;) {
+		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
+		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
+		struct record fields = { RECORD_DATA, .dev = f->dev, .ino = f->ino, .at = (uint64_t)from,
+					 .span = (uint64_t)span, .mode = resizes };
+		struct record *r = append(fields, (size_t)have);
+		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
+
+		if (got < 0)
+			return;         /* this write cannot be undone */
+		r->have = (uint64_t)got;
+		/* Preallocated logs are mostly zeros. */
+		if (!memcmp(r + 1, zeros, r->have))
+			r = append(fields, 0);
+		commit(r);
+		f->changed_ns = r->ns;
+		from += span;
+	}
 }
 
-void journal_cut(int fd, const struct stat *st, off_t size)
+static void put_size(struct seen *f, enum record_kind kind, off_t old, off_t size)
 {
-	struct seen *f;
+	journal_put((struct record){ kind, .dev = f->dev, .ino = f->ino, .at = (uint64_t)old, .span = (uint64_t)size },
+		    NULL, NULL);
+	f->changed_ns = journal_mark();
+}
 
-	if (size == st->st_size)
-		return;
-	f = file_of(st);
-	note_path(f, fd);
-	if (size < st->st_size)
-		put_data(f, fd, st->st_size, sector_down(size), sector_up(st->st_size));
-	put_size(f, st->st_size);
+void journal_write(int fd, const struct stat *st, off_t at, size_t n)
+{
+	struct seen *f = note_file(fd, st);
+	off_t end = at + (off_t)n;
+
+	if (end > st->st_size)
+		put_size(f, RECORD_SIZE, st->st_size, end);
+	put_data(f, fd, st->st_size, at, end, end > st->st_size);
+}
+
+void journal_cut(int fd, const struct stat *st, off_t size, off_t from, off_t to)
+{
+	struct seen *f = note_file(fd, st);
+
+	put_size(f, RECORD_CUT, st->st_size, size);
+	if (from < to)
+		put_data(f, fd, st->st_size, from, to, true);
+	if (f->blind && size > st->st_size && size <= BLIND_BYTES_MAX)
+		put_data(f, fd, st->st_size, st->st_size, size, false);
 }
 
 /* --- Files with untraced writes are saved whole --- */
 
-static void put_image(struct seen *f, int fd, const struct stat *st)
+static void stop_images(struct seen *f)
 {
-	note_path(f, fd);
-	put_data(f, fd, st->st_size, 0, sector_up(st->st_size));
-	put_size(f, st->st_size);
+	if (!f->blind)
+		return;
+	close(f->blind);
+	f->blind = 0;
+	blind_files--;
+}
+
+/* Saves a range (to 0: the whole file) when it is mapped and after its flush, because later writes are unflushed. */
+static void put_image(struct seen *f, off_t from, off_t to)
+{
+	struct stat st;
+
+	if (!f->blind || fstat(f->blind, &st) || st.st_size > BLIND_BYTES_MAX) {
+		stop_images(f);
+		return;
+	}
+	put_size(note_file(f->blind, &st), RECORD_SIZE, st.st_size, INT64_MAX);
+	put_data(f, f->blind, st.st_size, from, to ? to : st.st_size, false);
 }
 
 void journal_blind(int fd, const struct stat *st)
 {
-	char path[PATH_MAX];
-	struct seen *f;
+	struct seen *f = file_of(st);
+	int copy = f->blind || blind_files == BLIND_FILES_MAX ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 
-	if (st->st_size > BLIND_BYTES_MAX || !path_of(fd, path))
+	if (copy < 0)
 		return;
-	f = file_of(st);
-	if (f->blind)
-		return;
-	f->blind = must_strdup(path);
-	put_image(f, fd, st);
-}
-
-/* Saves the file again after a flush, because later writes are unflushed. */
-static void see_again(struct seen *f)
-{
-	int fd = open(f->blind, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	struct stat st;
-
-	if (fd >= 0 && !fstat(fd, &st) && st.st_ino == f->ino && st.st_dev == f->dev && st.st_size <= BLIND_BYTES_MAX) {
-		put_image(f, fd, &st);
-	} else {
-		free(f->blind);
-		f->blind = NULL;
-	}
-	if (fd >= 0)
-		close(fd);
+	f->blind = copy;
+	blind_files++;
+	put_image(f, 0, 0);
 }
 
 /* --- Flushes --- */
 
-void journal_forget(dev_t dev, ino_t ino)
+void journal_forget(dev_t dev, ino_t ino, uint64_t saved)
 {
 	struct seen *f = find_file(dev, ino);
 
-	journal_put((struct record){ RECORD_FLUSHED, .dev = dev, .ino = ino }, NULL, NULL);
+	journal_put((struct record){ RECORD_FREED, .dev = dev, .ino = ino, .saved = saved }, NULL, NULL);
 	if (f) {
-		live -= f->records;
-		f->records = 0;
+		stop_images(f);
+		*f = (struct seen){ 0 };
 	}
+}
+
+void journal_fresh(const struct stat *st)
+{
+	const struct seen *f = find_file(st->st_dev, st->st_ino);
+
+	if (!f || !f->blind)            /* our descriptor prevents the number's reuse */
+		journal_forget(st->st_dev, st->st_ino, 0);
+}
+
+uint64_t journal_mark(void)
+{
+	return journal_head->last_ns;
 }
 
 /* Empties the journal if a crash could undo nothing but untraced writes. */
 static void begin_anew(void)
 {
-	size_t blind = 0;
-
-	for (size_t i = 0; i < files; i++)
-		blind += seen[i].blind ? seen[i].records : 0;
-	if (live > blind || journal_names() || (blind && journal->tail < BLIND_BYTES_MAX))
+	if (inherited || journal_names() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
 		return;
-	journal->tail = 0;
-	live = 0;
+	for (size_t i = 0; i < files; i++)
+		if (seen[i].changed_ns && !seen[i].blind)
+			return;
+	journal_head->tail = 0;
 	for (size_t i = 0; i < files; i++) {
-		seen[i].records = 0;
 		seen[i].noted = false;
-		if (seen[i].blind)
-			see_again(&seen[i]);
+		put_image(&seen[i], 0, 0);
 	}
 }
 
-void journal_flush(const struct stat *st)
+void journal_flush(const struct flush *x)
 {
-	struct seen *f = find_file(st->st_dev, st->st_ino);
+	struct seen *f = find_file(x->dev, x->ino);
 
-	journal_forget(st->st_dev, st->st_ino);
-	if (S_ISDIR(st->st_mode))
-		journal_flush_names(st->st_dev, st->st_ino);
-	if (f && f->blind)
-		see_again(f);
+	journal_put((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino, .have = x->began,
+				     .at = (uint64_t)x->from, .span = (uint64_t)(x->to - x->from) }, NULL, NULL);
+	journal_flush_names(x->dev, x->ino);
+	if (f && !x->to && f->changed_ns <= x->began)
+		f->changed_ns = 0;
+	if (f)
+		put_image(f, x->from, x->to);
 	begin_anew();
 }
 
@@ -278,11 +290,10 @@ void journal_flush_all(void)
 {
 	journal_put((struct record){ .kind = RECORD_ALL }, NULL, NULL);
 	journal_forget_names();
-	live = 0;
+	inherited = false;
 	for (size_t i = 0; i < files; i++) {
-		seen[i].records = 0;
-		if (seen[i].blind)
-			see_again(&seen[i]);
+		seen[i].changed_ns = 0;
+		put_image(&seen[i], 0, 0);
 	}
 	begin_anew();
 }

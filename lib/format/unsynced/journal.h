@@ -14,16 +14,28 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-/* Creates a journal in an empty directory. */
-void journal_open(const char *directory);
+/* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
+void journal_open(const char *directory, const uint64_t *now_ns);
 
 void journal_write(int fd, const struct stat *, off_t at, size_t n);    /* before n bytes are written at `at` */
-void journal_cut(int fd, const struct stat *, off_t size);              /* before a change of length */
+/* Before the length becomes `size` and the contents from `from` to `to` are discarded. */
+void journal_cut(int fd, const struct stat *, off_t size, off_t from, off_t to);
 void journal_blind(int fd, const struct stat *);                        /* before untraced writes (mmap) */
-void journal_flush(const struct stat *);                                /* a file, or a directory */
-void journal_flush_all(void);
 
-/* A resolved path and its parent directory. */
+/* A flush of a file or directory.  It covers the data that was written before the flush began. */
+struct flush {
+	dev_t dev;
+	ino_t ino;
+	off_t from, to;                 /* to 0: the whole file */
+	uint64_t began;                 /* from journal_mark */
+};
+uint64_t journal_mark(void);
+void journal_flush(const struct flush *);
+void journal_flush_all(void);
+/* Separates a new file from an earlier file that had the same inode number. */
+void journal_fresh(const struct stat *);
+
+/* A canonical path and its parent directory. */
 struct place {
 	char path[PATH_MAX];
 	dev_t dev;
@@ -34,11 +46,12 @@ struct place {
 
 /* Resolves `path`, relative to `base` unless it is absolute. Returns false if it cannot be resolved. */
 bool journal_place(struct place *, const char *base, const char *path);
-void journal_made(const struct place *);
+void journal_made(const struct place *, bool linked);  /* linked: the file existed before */
 /* Saves a file before it loses its name. Returns a number for journal_gone, journal_renamed or journal_unsave. */
 uint64_t journal_save(const struct place *);
 void journal_gone(const struct place *, uint64_t saved);
 void journal_renamed(const struct place *from, const struct place *to, uint64_t saved);
+void journal_swapped(const struct place *, const struct place *);       /* RENAME_EXCHANGE */
 void journal_unsave(uint64_t saved);
 
 #endif

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,7 +18,6 @@ static struct name {
 	ino_t saved_ino;                /* of what nothing else leads to */
 } *name;
 static size_t names, names_room;
-static uint64_t last_saved;
 
 /* --- What names led to --- */
 
@@ -56,7 +56,7 @@ void journal_flush_names(dev_t dev, ino_t dir)
 			continue;
 		}
 		if (n.saved_ino)
-			journal_forget(dev, n.saved_ino);
+			journal_forget(dev, n.saved_ino, 0);
 		journal_unsave(n.saved);
 	}
 	names = kept;
@@ -73,24 +73,24 @@ void journal_forget_names(void)
 
 bool journal_place(struct place *p, const char *base, const char *path)
 {
+	char given[PATH_MAX], *last;
 	struct stat st;
-	char *slash;
-	int failed;
+	size_t n = (size_t)snprintf(given, PATH_MAX, "/%s/%s", base, path);
 
-	path += strspn(path, "/");
-	if (snprintf(p->path, sizeof(p->path), "%s/%s", base, path) >= (int)sizeof(p->path))
+	if (n >= PATH_MAX)
 		return false;
-	for (size_t n = strlen(p->path); n > 1 && p->path[n - 1] == '/';)
-		p->path[--n] = '\0';
-	p->there = !lstat(p->path, &p->st);
+	while (n > 2 && given[n - 1] == '/')
+		given[--n] = '\0';
+	p->there = !lstat(given, &p->st);
 	p->regular = p->there && S_ISREG(p->st.st_mode);
-	slash = strrchr(p->path, '/');
-	*slash = '\0';
-	failed = stat(slash == p->path ? "/" : p->path, &st);
-	*slash = '/';
+	last = strrchr(given, '/');
+	*last++ = '\0';
+	if (!realpath(given, p->path) || stat(p->path, &st))
+		return false;
 	p->dev = st.st_dev;
 	p->dir = st.st_ino;
-	return !failed;
+	n = p->path[1] ? strlen(p->path) : 0;
+	return (size_t)snprintf(p->path + n, PATH_MAX - n, "/%s", last) < PATH_MAX - n;
 }
 
 static void put_name(dev_t dev, ino_t dir, ino_t to_dir, uint64_t saved, ino_t saved_ino)
@@ -99,22 +99,24 @@ static void put_name(dev_t dev, ino_t dir, ino_t to_dir, uint64_t saved, ino_t s
 	name[names++] = (struct name){ dev, dir, to_dir, saved, saved_ino };
 }
 
-void journal_made(const struct place *p)
+void journal_made(const struct place *p, bool linked)
 {
 	struct stat st;
 
 	if (lstat(p->path, &st))
 		return;
-	journal_put((struct record){ RECORD_MADE, .dev = p->dev, .ino = st.st_ino, .dir = p->dir, .mode = st.st_mode },
+	if (!linked)
+		journal_fresh(&st);
+	journal_put((struct record){ RECORD_MADE, .dev = p->dev, .ino = st.st_ino, .dir = p->dir, .to_dir = p->dir },
 		    p->path, NULL);
 	put_name(p->dev, p->dir, p->dir, 0, 0);
 }
 
-int journal_copy(const char *from, const char *to, uint64_t mode)
+static int copy(const char *from, const char *to, mode_t mode)
 {
 	int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	int why = out < 0 || !write_from(out, in) || fchmod(out, (mode_t)(mode & 07777)) ? errno : 0;
+	int why = out < 0 || !write_from(out, in) || fchmod(out, mode & 07777) ? errno : 0;
 
 	if (in >= 0)
 		close(in);
@@ -123,33 +125,45 @@ int journal_copy(const char *from, const char *to, uint64_t mode)
 	return why;
 }
 
+int journal_link(const char *from, const char *to)
+{
+	char target[PATH_MAX] = "";
+	struct stat st;
+
+	if (!link(from, to))
+		return 0;
+	if (lstat(from, &st))
+		return errno;
+	if (S_ISREG(st.st_mode))
+		return copy(from, to, st.st_mode);
+	if (readlink(from, target, sizeof(target) - 1) > 0)
+		return symlink(target, to) ? errno : 0;
+	return mknod(to, st.st_mode, st.st_rdev) ? errno : 0;
+}
+
 uint64_t journal_save(const struct place *p)
 {
 	char to[PATH_MAX];
-	uint64_t saved;
 
-	if (!p->there || S_ISDIR(p->st.st_mode))
+	if (!p->there)
 		return 0;
-	saved = ++last_saved;
-	journal_saved_path(to, journal_directory, saved);
-	/* A copy where it is of another file system, or not ours to link. */
-	if (!link(p->path, to) || (p->regular && !journal_copy(p->path, to, p->st.st_mode)))
-		return saved;
-	journal_unsave(saved);
-	return 0;
+	journal_saved_path(to, journal_directory, ++journal_head->last_saved);
+	if (!S_ISDIR(p->st.st_mode) && journal_link(p->path, to))
+		unlink(to);
+	return journal_head->last_saved;
 }
 
-/* The file is gone for good where no link holds it, and its number free. */
+/* If no link holds the file, its inode number is free. */
 static void forget_freed(const struct place *p, uint64_t saved)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	if (!p->regular || p->st.st_nlink > 1)
+	if (S_ISDIR(p->st.st_mode) || p->st.st_nlink > 1)
 		return;
 	journal_saved_path(path, journal_directory, saved);
-	if (!saved || stat(path, &st) || st.st_ino != p->st.st_ino || st.st_dev != p->st.st_dev)
-		journal_forget(p->st.st_dev, p->st.st_ino);
+	if (lstat(path, &st) || st.st_ino != p->st.st_ino || st.st_dev != p->st.st_dev)
+		journal_forget(p->st.st_dev, p->st.st_ino, saved);
 }
 
 static ino_t only_link(const struct place *p)
@@ -159,8 +173,8 @@ static ino_t only_link(const struct place *p)
 
 void journal_gone(const struct place *p, uint64_t saved)
 {
-	journal_put((struct record){ RECORD_GONE, .dev = p->dev, .ino = p->st.st_ino, .dir = p->dir, .saved = saved,
-				     .mode = p->st.st_mode }, p->path, NULL);
+	journal_put((struct record){ RECORD_GONE, .dev = p->dev, .ino = p->st.st_ino, .dir = p->dir, .to_dir = p->dir,
+				     .saved = saved, .mode = p->st.st_mode }, p->path, NULL);
 	forget_freed(p, saved);
 	put_name(p->dev, p->dir, p->dir, saved, only_link(p));
 }
@@ -177,4 +191,11 @@ void journal_renamed(const struct place *from, const struct place *to, uint64_t 
 	if (to->there)
 		forget_freed(to, saved);
 	put_name(from->dev, from->dir, to->dir, saved, to->there ? only_link(to) : 0);
+}
+
+void journal_swapped(const struct place *a, const struct place *b)
+{
+	journal_put((struct record){ RECORD_SWAPPED, .dev = a->dev, .ino = a->st.st_ino, .dir = a->dir, .to_dir = b->dir },
+		    a->path, b->path);
+	put_name(a->dev, a->dir, b->dir, 0, 0);
 }

@@ -105,9 +105,11 @@ static int lose_unsynced(struct party *p)
 {
 	const char *name = p->end.name;
 	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
+	const struct unsynced_loss loss = { .seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
+					    .now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)) };
 	uint64_t undone;
 
-	return p->journal ? unsynced_crash(p->journal, fault_bits(draws, p->crashes), &undone) : 0;
+	return p->journal ? unsynced_crash(p->journal, &loss, &undone) : 0;
 }
 
 /* A power cut. It also loses what a killed process had not flushed. */

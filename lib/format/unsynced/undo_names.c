@@ -1,0 +1,214 @@
+/*
+ * undo_names: undoes creations, removals and renames, the last one first.
+ *
+ * A record's path was valid when the record was made.  Since then, the program or the undo can have moved or removed
+ * any directory on it.  Each such move is listed, and a path is followed through the later moves before it is used.
+ */
+#include "lib/format/unsynced/crash.h"
+#include "lib/base/err.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { WALK_FDS = 16 };
+
+/* --- Following paths --- */
+
+static const char *second_path(const struct record *r)
+{
+	return record_text(r) + strlen(record_text(r)) + 1;
+}
+
+static const char *keep_text(struct crash *c, const char *text)
+{
+	char *copy;
+
+	if (!MEMORY_NEW(&c->memory, copy, strlen(text) + 1))
+		die_of_memory(strlen(text));
+	return strcpy(copy, text);
+}
+
+static void add_move(struct crash *c, const char *from, const char *to)
+{
+	MUST_RESERVE(c->move, c->moves_room, c->moves + 1);
+	c->move[c->moves++] = (struct move){ keep_text(c, from), keep_text(c, to) };
+}
+
+static void add_swap(struct crash *c, const char *a, const char *b)
+{
+	add_move(c, a, "swap");
+	add_move(c, b, a);
+	add_move(c, "swap", b);
+}
+
+void undo_track(struct crash *c, struct entry *e)
+{
+	const struct record *r = e->r;
+	char saved[PATH_MAX];
+
+	if (e->dir && r->saved) {
+		journal_saved_path(saved, c->directory, r->saved);
+		add_move(c, r->kind == RECORD_GONE ? record_text(r) : second_path(r), saved);
+	}
+	if (r->kind == RECORD_RENAMED)
+		add_move(c, record_text(r), second_path(r));
+	if (r->kind == RECORD_SWAPPED)
+		add_swap(c, record_text(r), second_path(r));
+	e->moves = c->moves;
+}
+
+static bool is_within(const char *path, const char *top)
+{
+	size_t n = strlen(top);
+
+	return !strncmp(path, top, n) && (!path[n] || path[n] == '/');
+}
+
+/* Finds the present place of what was at `then` just after the entry.  `name`: follow only its directory. */
+static void follow(const struct crash *c, const struct entry *e, const char *then, bool name, char path[PATH_MAX])
+{
+	char moved[PATH_MAX];
+
+	strcpy(path, then);
+	for (const struct move *m = c->move + e->moves; m < c->move + c->moves; m++)
+		if (is_within(path, m->from) && !(name && !strcmp(path, m->from)) &&
+		    snprintf(moved, PATH_MAX, "%s%s", m->to, path + strlen(m->from)) < PATH_MAX)
+			strcpy(path, moved);
+}
+
+/* The path at which the entry has left its file. */
+static const char *left_at(const struct record *r)
+{
+	return r->kind == RECORD_RENAMED || r->kind == RECORD_SWAPPED ? second_path(r) : record_text(r);
+}
+
+static bool is_at(const char *path, const struct file *f)
+{
+	struct stat st;
+
+	return !lstat(path, &st) && st.st_ino == f->ino && st.st_dev == f->dev;
+}
+
+bool undo_find(const struct crash *c, const struct file *f, char path[PATH_MAX])
+{
+	for (const struct entry *e = f->first; e; e = e->next) {
+		if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
+			continue;
+		if (e->r->kind == RECORD_GONE)
+			journal_saved_path(path, c->directory, e->r->saved);
+		else
+			follow(c, e, left_at(e->r), false, path);
+		if (is_at(path, f))
+			return true;
+	}
+	return false;
+}
+
+/* --- Undoing --- */
+
+static bool there(const char *path)
+{
+	struct stat st;
+
+	return !lstat(path, &st);
+}
+
+/* Puts saved.N, or a directory that had this number, at `path`. */
+static void restore(struct crash *c, const char *saved, const char *path, uint64_t mode)
+{
+	struct stat old, st;
+	bool found = !lstat(saved, &old);
+
+	if (there(path) || !crash_check(c, !S_ISDIR(mode) ? journal_link(saved, path) : mkdir(path, mode & 07777) ? errno : 0))
+		return;
+	c->undone++;
+	add_move(c, saved, path);
+	/* A copy has another inode number. */
+	for (struct file *f = c->files; f && found && !lstat(path, &st) && st.st_ino != old.st_ino; f = f->older)
+		if (f->ino == old.st_ino && f->dev == old.st_dev) {
+			f->dev = st.st_dev;
+			f->ino = st.st_ino;
+		}
+}
+
+static const struct crash *walker;      /* nftw passes no argument */
+
+static int is_foreign(const char *path, const struct stat *st, int flag, struct FTW *at)
+{
+	char left[PATH_MAX];
+
+	(void)flag;
+	(void)at;
+	for (const struct entry *e = walker->entry; e < walker->entry + walker->entries; e++) {
+		if (!e->dir || e->file->shared || strcmp(strrchr(left_at(e->r), '/'), strrchr(path, '/')) != 0)
+			continue;
+		follow(walker, e, left_at(e->r), true, left);
+		if (!strcmp(left, path))
+			return 0;
+	}
+	return !S_ISSOCK(st->st_mode);  /* bind is not recorded */
+}
+
+static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *at)
+{
+	(void)st;
+	(void)flag;
+	(void)at;
+	return remove(path);
+}
+
+/* A lost directory takes its contents with it.  It stays if it holds anything that this node has not put there. */
+static void undo_made(struct crash *c, const char *path)
+{
+	walker = c;
+	if (!remove(path) || (!nftw(path, is_foreign, WALK_FDS, FTW_PHYS) && !nftw(path, remove_one, WALK_FDS, FTW_DEPTH | FTW_PHYS)))
+		c->undone++;
+}
+
+static void undo_name(struct crash *c, const struct entry *e)
+{
+	const struct record *r = e->r;
+	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX], saved[PATH_MAX];
+	struct stat st;
+	bool stayed;
+
+	follow(c, e, record_text(r), true, from);
+	follow(c, e, left_at(r), true, to);
+	follow(c, e, left_at(r), false, now);
+	journal_saved_path(saved, c->directory, r->saved);
+	/* The inode number shows whether another node has replaced the file.  A restored directory has a new one. */
+	stayed = !strcmp(now, to) && !lstat(to, &st) && (S_ISDIR(st.st_mode) || is_at(to, e->file));
+	if (r->kind == RECORD_GONE) {
+		restore(c, saved, from, r->mode);
+	} else if (r->kind == RECORD_MADE) {
+		if (stayed)
+			undo_made(c, to);
+	} else if (r->kind == RECORD_SWAPPED) {
+		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
+			add_swap(c, to, from);
+	} else if (is_within(now, c->directory)) {
+		restore(c, now, from, 0);       /* a later change has removed the new name, and is kept */
+	} else if (stayed && !there(from) && crash_check(c, rename(to, from) ? errno : 0)) {
+		c->undone++;
+		add_move(c, to, from);
+		restore(c, saved, to, r->mode);
+	}
+}
+
+void undo_names(struct crash *c)
+{
+	enum mood mood = crash_mood(c);
+
+	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;) {
+		const uint64_t ns = e->r->ns;
+
+		if (!e->dir || ns <= c->durable_ns || ns <= e->dir->names_ns || ns <= e->to_dir->names_ns || e->file->shared)
+			continue;
+		if (c->ext4 ? ns > c->commit_ns : !crash_choose(c, mood, 0, 1))
+			undo_name(c, e);
+	}
+}
