@@ -1,7 +1,9 @@
 /* host: see host.h. */
 #include "lib/simtime/host.h"
+#include "lib/base/buf.h"
 #include "lib/format/virtual.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
@@ -30,6 +32,7 @@ void host_open(void)
 /* The tracer's stdin and stdout carry the packets, so the program gets no input, and its output joins its log. */
 void host_enter(void)
 {
+	close_range(STDERR_FILENO + 1, ~0u, 0);
 	close(STDIN_FILENO);
 	if (open("/dev/null", O_RDONLY) != STDIN_FILENO || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
 		_exit(EXIT_SYSTEM);
@@ -43,7 +46,52 @@ static void on_uname(struct thread *t)
 		tracee_put(t, t->call.a[0] + offsetof(struct utsname, nodename), name, strlen(name) + 1);
 }
 
+/* Writes the host's own version of a file.  Returns false if the host has the machine's. */
+static bool write_own(struct buf *out, const char *path)
+{
+	if (!strcmp(path, "/etc/hosts")) {
+		buf_puts(out, "127.0.0.1 localhost\n::1 localhost ip6-localhost\n");
+		for (unsigned k = 1; k <= hosts.count; k++)
+			buf_printf(out, "10.0.%u.%u %s\nfd00::%x %s %s.ipv6\n", k / 256, k % 256, hosts.name[k], k,
+				   hosts.name[k], hosts.name[k]);
+	} else if (!strcmp(path, "/etc/hostname") || !strcmp(path, "/proc/sys/kernel/hostname")) {
+		buf_printf(out, "%s\n", hosts.name[hosts.own]);
+	} else if (!strcmp(path, "/etc/machine-id")) {
+		buf_printf(out, "fa017%027x\n", hosts.own);
+	} else if (!strcmp(path, "/etc/nsswitch.conf")) {
+		buf_puts(out, "passwd: files\ngroup: files\nhosts: files dns\n");
+	} else if (!strcmp(path, "/etc/resolv.conf")) {
+		buf_puts(out, "nameserver 127.0.0.1\noptions attempts:1 timeout:1\n");
+	} else if (!strcmp(path, "/etc/host.conf")) {
+		buf_puts(out, "multi off\n");   /* glibc then returns IPv6 addresses only on request */
+	}
+	return out->len || !strcmp(path, "/etc/gai.conf");
+}
+
+/* Names must work without namespaces too, so these files are not mounted. */
+static void on_open(struct thread *t)
+{
+	const uint64_t at = t->call.a[t->call.nr == SYS_openat], flags = t->call.a[1 + (t->call.nr == SYS_openat)];
+	struct buf text = { 0 };
+	char path[32];
+	long fd;
+	int own;
+
+	if (!tracee_get_text(t, at, path, sizeof(path)) || !write_own(&text, path))
+		return;
+	fd = flags & O_ACCMODE ? -EROFS : call_make(t, &(struct call){ SYS_memfd_create, { at, !!(flags & O_CLOEXEC) } });
+	if (fd >= 0 && (own = open(KERNEL_PATH("/proc/%d/fd/%ld", t->tid, fd), O_WRONLY | O_CLOEXEC)) >= 0) {
+		(void)!write(own, text.at, text.len);
+		close(own);
+	}
+	buf_release(&text);
+	call_answer(t, fd);
+}
+
 const struct handler host_calls[] = {
-	{ SYS_uname, on_uname },
+	{ SYS_uname, on_uname }, { SYS_openat, on_open },
+#ifdef SYS_open
+	{ SYS_open, on_open },
+#endif
 	{ 0, NULL },
 };

@@ -1,11 +1,285 @@
-/* isolation: see isolation.h. */
+/*
+ * isolation: see isolation.h.  simtime runs inside the namespaces too, so it resolves paths as its program does.
+ *
+ * With namespaces, hosts see the scratch directory as /run/netfault, so that no path depends on where netfault runs:
+ *
+ *     run/          the working directory; without --scratch, netfault's own is mounted here
+ *     home/         netfault's working directory; `parent` links to the directory above it
+ *     bin/          scripts that start the programs of the caller's PATH
+ *     private/K.I/  what host K has mounted as private[I]
+ */
 #include "lib/netfault/lockstep/isolation.h"
+#include "lib/netfault/lockstep/inside.h"
+#include "lib/base/spawn.h"
+#include "lib/format/virtual.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <limits.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static const char *const private[] = { "/run/", "/dev/shm/", "/tmp/", "/var/tmp/" };
+enum { IN_MEMORY = 2, PRIVATES = 4, FILES_MAX = 16384, STACK_BYTES = 8 << 20 };
+
+static bool isolated;
+static const char *root, *home;
+static struct buf needed;               /* "I/NAME" and a NUL for each shared entry of private[I] */
+
+/* --- Namespaces --- */
+
+static bool put(const char *path, const char *line)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	return fd >= 0 && write(fd, line, strlen(line)) > 0 && !close(fd);
+}
+
+/* Root avoids a user namespace if it can, because it could not become another user there. */
+static bool unshare_all(void)
+{
+	const int kinds = CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET;
+	const char *user = scratch_text("%u %u 1", geteuid(), geteuid());
+	const char *group = scratch_text("%u %u 1", getegid(), getegid());
+
+	if (unshare(kinds) && (unshare(kinds | CLONE_NEWUSER) || !put("/proc/self/setgroups", "deny") ||
+			       !put("/proc/self/uid_map", user) || !put("/proc/self/gid_map", group)))
+		return false;
+	return !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
+}
+
+/* Returns the exit status of a child process that runs `function`. */
+static int in_child(void (*function)(void *), void *with)
+{
+	const struct spawn child = { .function = function, .with = with };
+	int status = spawn_wait(spawn_must_start(&child, "start a process"));
+
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+}
+
+/* The test needs its own process: AppArmor allows the unshare, which cannot be undone, and denies what follows. */
+static void probe(void *directory)
+{
+	_exit(unshare_all() && !mount(directory, directory, NULL, MS_BIND | MS_REC, NULL) ? 0 : EPERM);
+}
 
 void isolation_check(void)
 {
+	const char *known = getenv(ISOLATION_ENV);
+
+	isolated = known ? *known == '1' : !in_child(probe, (char[]){ "/run" });
+	setenv(ISOLATION_ENV, isolated ? "1" : "0", 1);
+	if (!known && !isolated)
+		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
+		     "socket names with the machine, and see the real working directory");
+}
+
+/* --- The caller's programs and files, under names that are the same for every caller --- */
+
+/* If the path is below one of private[first...], hosts get the machine's entry of that directory which leads to it. */
+static void need(const char *path, size_t first)
+{
+	char real[PATH_MAX];
+
+	if (realpath(path, real) && strcmp(path, real) != 0)
+		need(real, first);
+	for (size_t i = first; i < PRIVATES; i++) {
+		const size_t len = strlen(private[i]);
+		const int n = strncmp(path, private[i], len) ? 0 : (int)strcspn(path + len, "/");
+		const char *entry = n ? scratch_text("%zu/%.*s", i, n, path + len) : NULL;
+
+		if (n && strncmp(path + len, "..", (size_t)n) != 0 && !access(path, F_OK) &&
+		    !(needed.len && memmem(needed.at, needed.len, entry, (size_t)n + 3)))
+			buf_add(&needed, entry, (size_t)n + 3);
+	}
+}
+
+/* The system's programs win unless `own`.  A script, unlike a symbolic link, leaves a program its own directory. */
+static void add_programs(const char *directory, bool own)
+{
+	DIR *d = strstr(":" ISOLATION_PATH ":", scratch_text(":%s:", directory)) ? NULL : opendir(directory);
+	const bool below = !strncmp(directory, scratch_text("%s/", home), strlen(home) + 1);
+	const char *seen = below ? scratch_text("%s/home%s", root, directory + strlen(home)) : directory;
+	struct buf word = { 0 };
+	int fd;
+
+	need(directory, 0);
+	for (struct dirent *e; d && (e = readdir(d)); word.len = 0) {
+		if (e->d_type == DT_DIR || faccessat(dirfd(d), e->d_name, X_OK, 0) ||
+		    (!own && !process_cannot_run(e->d_name, ISOLATION_PATH)) ||
+		    (fd = open(scratch_path(scratch_text("bin/%s", e->d_name)), O_WRONLY | O_CREAT | O_EXCL, 0755)) < 0)
+			continue;
+		buf_put_shell_word(&word, scratch_text("%s/%s", seen, e->d_name));
+		dprintf(fd, "#!/bin/sh\nexec%.*s \"$@\"\n", (int)word.len, word.at);
+		close(fd);
+	}
+	buf_release(&word);
+	if (d)
+		closedir(d);
+}
+
+/* Rewrites the relative paths of input files in a word, which may be a shell command.  The judge reads only outputs. */
+static char *rewrite(const char *word, bool argument, const char *judge)
+{
+	const char *stops = access(word, F_OK) ? " \t\n'\"`;|&()<>=:," : "";
+	struct buf out = { 0 };
+
+	for (const char *at = word, *end = at; end == word || end[-1]; at = ++end) {
+		const char *path = scratch_text("%.*s", (int)((end += strcspn(at, stops)) - at), at);
+		const bool variable = at > word + 1 && at[-1] == '=' && isupper((unsigned char)at[-2]);
+		const bool whole = argument && !*end && (at == word || (*word == '-' && at[-1] == '='));
+		const bool above = !strncmp(path, "../", 3), program = strchr(path, '/') && !access(path, X_OK);
+		struct stat st;
+		const bool file = !stat(path, &st) && S_ISREG(st.st_mode);
+
+		if (file || variable || above)
+			need(path, 1);  /* a path in /run belongs to a service of the machine */
+		if (above)
+			buf_printf(&out, "%s/parent", root);
+		else if (file && *path != '/' && (program || ((whole || !strncmp(path, "./", 2)) && !strstr(judge, path))))
+			buf_printf(&out, "%s/home/", root);
+		buf_printf(&out, "%s%c", path + (above ? 2 : 0), *end);
+	}
+	return out.at;
+}
+
+/* The commands are rewritten once per run, so that files created during the run do not change them. */
+const char *isolation_open(struct party *p)
+{
+	const struct net_options *o = p->l->options;
+	mode_t mask;
+
+	if (p != p->l->party || p->starts)
+		return root;
+	isolation_check();
+	mask = umask(022);
+	root = isolated ? "/run/netfault" : scratch_path(".");
+	chmod(scratch_path("."), geteuid() ? 0700 : 0711);      /* root's hosts may become other users */
+	chmod(p->l->directory ? p->l->directory : scratch_fresh("run"), 0755);
+	chmod(scratch_fresh("bin"), 0755);
+	scratch_fresh("private");
+	need(home = getenv("FAULTLINE_HOME"), 0);
+	(void)!(isolated ? mkdir(scratch_path("home"), 0755) : symlink(home, scratch_path("home")));
+	(void)!symlink(scratch_text("%s/..", home), scratch_path("parent"));
+	add_programs(dirname(scratch_text("%s", process_simtime())), true);
+	for (char *rest = scratch_text("%s", getenv("PATH") ? getenv("PATH") : ""); rest;)
+		add_programs(strsep(&rest, ":"), false);
+	for (size_t i = 0; i < p->l->parties; i++) {
+		char **given = router_words(o, i < o->nodes ? &o->node[i] : &o->client[i - o->nodes]);
+
+		for (size_t k = 0; given[k]; k++) {
+			free(p[i].argv[k]);
+			p[i].argv[k] = k || !access(*given, X_OK) ? rewrite(given[k], k > 0, o->judge ? o->judge : "") :
+				must_strdup(*given);
+		}
+		router_free_words(given);
+	}
+	umask(mask);
+	return root;
+}
+
+/* --- A host's new process.  Relative paths are in the scratch directory, which mounts may cover. --- */
+
+static void must(bool done, const char *what)
+{
+	if (done)
+		return;
+	warn("cannot set up '%s' for a host: %s", what, strerror(errno));
+	_exit(EXIT_SYSTEM);
+}
+
+/* Creates the mount point if it is missing.  A path that the machine lacks is skipped. */
+static void bind_to(const char *from, const char *to)
+{
+	(void)!(access(scratch_text("%s/", from), F_OK) ? mknod(to, S_IFREG | 0600, 0) : mkdir(to, 0755));
+	must(!mount(from, to, NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, from);
+}
+
+static const char *own(const struct party *p, int i)
+{
+	return scratch_text("private/%td.%d", p - p->l->party, i);
+}
+
+static void enter_mounts(const struct party *p)
+{
+	glob_t found = { 0 };
+
+	umask(0);
+	must(unshare_all() && !sethostname(p->end.name, strlen(p->end.name)) && !chdir(scratch_path(".")), p->end.name);
+	bind_to(home, "home");
+	if (!p->l->directory)
+		bind_to(home, "run");
+	mount("mqueue", "/dev/mqueue", "mqueue", 0, NULL);
+	for (int i = 0; i < PRIVATES; i++)
+		mkdir(own(p, i), 01777);
+	/* Packages expect their directory in /run to exist. */
+	glob("/run/*/", 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		mkdir(scratch_text("%s%s", own(p, 0), found.gl_pathv[i] + strlen("/run")), 01777);
+	bind_to(".", scratch_text("%s/netfault", own(p, 0)));
+	for (const char *at = needed.at; at && at < needed.at + needed.len; at += strlen(at) + 1)
+		bind_to(scratch_text("%s%s", private[*at - '0'], at + 2), scratch_text("%s%s", own(p, *at - '0'), at + 1));
+	for (int i = 0; i < PRIVATES; i++)
+		must(!mount(own(p, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
+	must(!chdir("/run/netfault/run"), root);
+}
+
+/* Nothing that a program inherits may depend on netfault's caller.  Only a lower hard limit cannot be undone. */
+void isolation_enter(void *party)
+{
+	const struct party *p = party;
+	const char *const fixed[][2] = {
+		{ "PATH", scratch_text("%s/bin:" ISOLATION_PATH, root) }, { "HOME", isolated ? "/tmp" : root },
+		{ "HOSTNAME", p->end.name }, { "LANG", "C.UTF-8" }, { "TZ", "UTC" }, { "PYTHONDONTWRITEBYTECODE", "1" },
+		{ "FAULTLINE_HOME", scratch_text("%s/home", root) }, { VIRTUAL_BEGAN_ENV, getenv(VIRTUAL_BEGAN_ENV) },
+	};
+	struct rlimit limit;
+
+	if (isolated)
+		enter_mounts(p);
+	clearenv();
+	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
+		setenv(fixed[i][0], fixed[i][1], 1);
+	for (int i = 0; i < RLIM_NLIMITS && !getrlimit(i, &limit); i++) {
+		limit.rlim_max = least(limit.rlim_max, i == RLIMIT_NOFILE ? FILES_MAX : RLIM_INFINITY);
+		limit.rlim_cur = least(limit.rlim_max, i == RLIMIT_STACK ? STACK_BYTES : i == RLIMIT_CORE ? 0 : RLIM_INFINITY);
+		setrlimit(i, &limit);
+	}
+	for (int i = 1; i < NSIG; i++)
+		signal(i, SIG_DFL);
+	umask(022);
+	ioctl(open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC), TIOCNOTTY);
+}
+
+/* --- A power cut --- */
+
+struct cut { struct party *party; int (*undo)(struct party *); };
+
+static void undo_inside(void *cut)
+{
+	const struct cut *c = cut;
+
+	enter_mounts(c->party);
+	c->party->journal = scratch_text("%s%s", root, strrchr(c->party->journal, '/'));
+	_exit(c->undo(c->party));
 }
 
 int isolation_power_cut(struct party *p, int (*undo)(struct party *))
 {
-	return undo(p);
+	int why = isolated && p->journal ? in_child(undo_inside, &(struct cut){ p, undo }) : undo(p);
+
+	for (int i = 0; isolated && i < IN_MEMORY; i++)
+		scratch_remove_tree(scratch_path(own(p, i)));
+	return why;
 }

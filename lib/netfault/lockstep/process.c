@@ -1,5 +1,6 @@
 /* process: the processes of parties: how they start and how they end. */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/isolation.h"
 #include "lib/base/spawn.h"
 #include "lib/format/virtual.h"
 #include "lib/format/unsynced/unsynced.h"
@@ -28,7 +29,7 @@ static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
 
 struct environment { char seed[64], virtual[128], journal[PATH_MAX + 64], *word[6]; struct buf hosts; };
 
-static void fill_in(struct environment *e, const struct party *p)
+static void fill_in(struct environment *e, const struct party *p, const char *root)
 {
 	static char lockstep[] = "FAULTLINE_LOCKSTEP=1";
 	const struct lockstep *l = p->l;
@@ -52,7 +53,8 @@ static void fill_in(struct environment *e, const struct party *p)
 		*word++ = e->hosts.at;
 	}
 	if (p->journal)
-		snprintf(*word = e->journal, sizeof(e->journal), UNSYNCED_ENV "=%s", p->journal);
+		snprintf(*word = e->journal, sizeof(e->journal), UNSYNCED_ENV "=%s%s", root ? root : "",
+			 root ? strrchr(p->journal, '/') : p->journal);
 }
 
 /* --- Start --- */
@@ -81,7 +83,7 @@ static void close_one(int *fd)
 }
 
 /* Beside our own file: installed, or in build/. */
-static char *simtime_path(void)
+char *process_simtime(void)
 {
 	static char path[PATH_MAX];
 	ssize_t len = *path ? 0 : readlink("/proc/self/exe", path, sizeof(path) - sizeof("simtime"));
@@ -103,22 +105,19 @@ static char **with_simtime(char **argv)
 	while (argv[count])
 		count++;
 	all = must_calloc(count + 3, sizeof(*all));
-	all[0] = simtime_path();
+	all[0] = process_simtime();
 	all[1] = dashes;
 	memcpy(all + 2, argv, count * sizeof(*argv));
 	return all;
 }
 
-/* simtime would find out itself, but then a process has begun.  0; or errno, as execvp would have it. */
-static int cannot_run(const char *program, const char *directory)
+int process_cannot_run(const char *program, const char *path)
 {
-	const char *path = getenv("PATH"), *end;
+	const char *end;
 	int why = ENOENT;
 
 	if (*program == '/')
 		return access(program, X_OK) ? errno : 0;
-	if (strchr(program, '/'))
-		path = directory ? directory : ".";
 	for (; path; path = *end ? end + 1 : NULL) {
 		char at[PATH_MAX];
 
@@ -131,14 +130,28 @@ static int cannot_run(const char *program, const char *directory)
 	return why;
 }
 
+/* simtime would report a missing program too, but only after a process has started. */
+static int cannot_run(const struct party *p, const char *root)
+{
+	const char *program = p->argv[0];
+
+	if (root && !strncmp(program, root, strlen(root)))
+		return 0;       /* isolation_open has found it */
+	if (strchr(program, '/'))
+		return process_cannot_run(program, p->l->directory && !root ? p->l->directory : ".");
+	return process_cannot_run(program, root ? scratch_text("%s:" ISOLATION_PATH, scratch_path("bin")) : getenv("PATH"));
+}
+
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
+	const char *root = l->options->hosts ? isolation_open(p) : NULL;
 	struct environment e = { .word = { NULL } };
 	char **argv = l->options->virtual_time || p->journal ? with_simtime(p->argv) : p->argv;
-	struct spawn s = { .argv = argv, .more = e.word, .directory = l->directory, .same_addresses = true };
+	struct spawn s = { .argv = argv, .more = e.word, .directory = l->directory, .same_addresses = true,
+			   .function = root ? isolation_enter : NULL, .with = p };
 	struct spawned spawned;
-	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p->argv[0], l->directory) : 0;
+	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p, root) : 0;
 
 	if (why) {
 		free(argv);
@@ -151,7 +164,7 @@ int process_start(struct party *p)
 		s.inherited = pair[1];
 		s.inherited_as = TALK_FD;
 	}
-	fill_in(&e, p);
+	fill_in(&e, p, root);
 	why = spawn_process(&s, &spawned);
 	buf_release(&e.hosts);
 	if (argv != p->argv)
@@ -198,15 +211,32 @@ void process_look_at_last(struct lockstep *l)
 		look_at_last(&l->party[i]);
 }
 
+/* Returns the last of this process's children, unless there are fewer than `at_least`.  Orphans come last. */
+static int last_child(size_t at_least, size_t *count)
+{
+	FILE *f = fopen("/proc/thread-self/children", "re");
+	char id[16] = "";
+
+	for (*count = 0; f && fscanf(f, "%15s", id) == 1;)
+		++*count;
+	if (f)
+		fclose(f);
+	return *count < at_least ? 0 : (int)strtol(id, NULL, 10);
+}
+
 int process_bury(struct party *p)
 {
-	int status;
+	size_t children = 0, left;
+	int status, orphan = p->l->options->hosts ? last_child(0, &children) : 0;
 
 	/* Its group is ended while its number is still taken, so that it is nobody else's; and orphans of it are ours. */
 	kill(-p->pid, SIGKILL);
 	status = spawn_wait(p->pid);
 	while (waitpid(-p->pid, NULL, 0) >= 0 || errno == EINTR)
 		;
+	/* A host's daemons have left its group.  Their locks must be released before it restarts. */
+	while (orphan && (orphan = last_child(children, &left)) && !kill(orphan, SIGKILL))
+		spawn_wait(orphan);
 	process_words(p);
 	words_end(&p->words);
 	close_one(&p->in);
@@ -257,6 +287,8 @@ void process_end_all(struct lockstep *l)
 	unsigned ticks = signals_ticks();
 
 	process_look_at_last(l);
+	if (l->options->hosts)
+		process_kill_all(l);    /* a server's shutdown would wait for the network */
 	for (struct party *p = l->party; p < l->party + l->parties; p++) {
 		if (!p->pid)
 			continue;

@@ -3,22 +3,30 @@
  * from there.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/lockstep/isolation.h"
 
 #include <errno.h>
 #include <ftw.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum { OPEN_MAX_FTW = 16, COPY_BYTES = 1 << 16 };
 
-static struct memory paths;             /* of scratch_path */
+static struct buf texts;                /* pointers to the results of scratch_text */
 static struct buf path;                 /* with a NUL; empty: there is none */
 
 static bool try(const char *parent)
 {
-	if (!parent || !*parent || access(parent, W_OK | X_OK))
+	struct statvfs fs;
+
+	if (!parent || access(parent, W_OK | X_OK) || statvfs(parent, &fs))
+		return false;
+	/* Hosts run programs from the directory.  Without namespaces, its path is in their shell commands and PATH. */
+	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || *parent != '/' || strpbrk(parent, " '\"$\\;&():")))
 		return false;
 	buf_clear(&path, 0);
 	/* Processes run elsewhere than here. */
@@ -95,15 +103,22 @@ void scratch_remove_tree(const char *name)
 	nftw(name, remove_one, OPEN_MAX_FTW, FTW_DEPTH | FTW_PHYS);
 }
 
+char *scratch_text(const char *fmt, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, fmt);
+	if (vasprintf(&text, fmt, args) < 0)
+		die_of_memory(strlen(fmt));
+	va_end(args);
+	buf_add(&texts, &text, sizeof(text));
+	return text;
+}
+
 const char *scratch_path(const char *name)
 {
-	size_t bytes = strlen(scratch_open()) + strlen(name) + sizeof("/");
-	char *joined = memory_array(&paths, bytes, 1);
-
-	if (!joined)
-		die_of_memory(bytes);
-	snprintf(joined, bytes, "%s/%s", path.at, name);
-	return joined;
+	return scratch_text("%s/%s", scratch_open(), name);
 }
 
 const char *scratch_fresh(const char *name)
@@ -121,7 +136,9 @@ void scratch_remove(void)
 	if (path.len)
 		scratch_remove_tree(path.at);
 	buf_release(&path);
-	memory_release(&paths);
+	for (size_t i = 0; i < texts.len / sizeof(char *); i++)
+		free(((char **)(void *)texts.at)[i]);
+	buf_release(&texts);
 }
 
 void scratch_copy(const char *from, FILE *to)
