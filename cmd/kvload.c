@@ -34,7 +34,7 @@ static const struct opt options[] = {
 	{ LOAD_OPT_RESEND, "resend", "T", "with --sessions, retry after T (default 1s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_EXEC, "exec", "ADAPTER", "run ADAPTER read KEY or ADAPTER write KEY VALUE for each operation "
 	  "(default load: 10 per second on 3 keys)", OPT_FILE, NULL, "Any other system" },
-	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running, and send it one operation per line", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
 	{ LOAD_OPT_THINK, "think", "T", "pause T on average between operations (default 0s; 10ms in virtual time)",
 	  OPT_TEXT, NULL, NULL },
@@ -70,7 +70,8 @@ static const struct opt options[] = {
 
 static const struct opt_tool tool = {
 	.name = "kvload",
-	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\nkvload --redraw --plot PREFIX [--plot-trace TRACE]",
+	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\n"
+		 "kvload --redraw --plot PREFIX [--plot-trace TRACE]",
 	.purpose = "Simulate concurrent clients of a key-value store, and measure throughput and latency.  "
 		   "The results are a table on a terminal, and a JSON object otherwise.",
 	.options = options,

@@ -13,7 +13,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -155,7 +154,7 @@ void adapter_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
 	uint32_t count = l->options->clients;
 
 	for (uint32_t i = 0; i < count; i++)
-		fd[i] = (struct pollfd){ .fd = l->client[i].adapter.pid ? l->client[i].adapter.out : -1, .events = POLLIN };
+		fd[i] = (struct pollfd){ l->client[i].adapter.pid ? l->client[i].adapter.out : -1, POLLIN, 0 };
 	ppoll(fd, count, &(struct timespec){ (time_t)(wait / second), (long)(wait % second) }, signals);
 	l->now = monotonic_ns();
 	for (uint32_t i = 0; i < count; i++)
@@ -163,7 +162,7 @@ void adapter_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
 			take_output(l, i);
 }
 
-/* Reads the key from `next_ns` on, until a read succeeds.  Each retry uses the next client, and so perhaps its server. */
+/* Reads the key from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
 static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const sigset_t *signals)
 {
 	uint64_t before = l->succeeded[true], until_ns = next_ns + FINAL_MS * LOAD_MS;

@@ -90,7 +90,7 @@ void load_open(struct load *l)
 
 	name_clients(l);
 	w.seed = seed(l);
-	w.first_value += (uint64_t)l->options->place * PLACE_VALUES;
+	w.first_value = (w.first_value ? w.first_value : 1) + (uint64_t)l->options->place * PLACE_VALUES;
 	l->draws = ~w.seed;
 	l->workload = workload_new(&w);
 	make_clients(l);

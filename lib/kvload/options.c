@@ -177,8 +177,9 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 {
 	struct load_options *l = &s->load;
 
-	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) || id == LOAD_OPT_TXN_OPS ||
-	    id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME || id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
+	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) ||
+	    id == LOAD_OPT_TXN_OPS || id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME ||
+	    id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
 		s->not_exec = opt_name(o->tool, id);
 	switch (id) {
 	case LOAD_OPT_EXEC: l->exec = o->argument; break;
@@ -276,9 +277,9 @@ static void split_command(struct load_options *l)
 	l->argv = must_calloc(l->argc + WORKLOAD_WORDS_MAX + 1, sizeof(*l->argv));
 	for (size_t i = 0; i < l->argc; i++) {
 		char *word = words.we_wordv[i], *there = home ? path_of(home, word) : NULL;
-		bool relative = *word != '/' && (i || strchr(word, '/')) && access(word, F_OK);
+		bool missing = there && *word != '/' && (i || strchr(word, '/')) && access(word, F_OK);
 
-		l->argv[i] = must_strdup(there && relative && !stat(there, &file) && S_ISREG(file.st_mode) ? there : word);
+		l->argv[i] = must_strdup(missing && !stat(there, &file) && S_ISREG(file.st_mode) ? there : word);
 		free(there);
 	}
 	wordfree(&words);
@@ -298,12 +299,11 @@ static void settle_exec(struct load_setup *s)
 		die_usage("--clients %ju: --exec allows at most %d", (uintmax_t)l->clients, LOAD_ADAPTERS_MAX);
 	for (int i = WORKLOAD_WRITE; i < WORKLOAD_ADD; i++)
 		if (w->weight[i] && (i > WORKLOAD_CAS || w->weight[WORKLOAD_ADD]))
-			die_usage("--mix has %s: --exec takes read, write and cas, or read and add", workload_kind_name[i]);
+			die_usage("--mix has %s: --exec takes read,write,cas or read,add", workload_kind_name[i]);
 	split_command(l);
 	if (!l->rate && !s->thought)
 		l->rate = EXEC_RATE * UINT64_C(1000000);
 	l->poisson |= !s->arrivals;
-	w->first_value += !w->first_value && !w->values;
 	w->plain_cas = true;
 	s->server = l->exec;
 }

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { PIECE_BYTES = 1 << 17, PLACES = 20, JOIN_TRIES = 5000 };
@@ -16,6 +17,7 @@ struct transcript {
 	int why;                        /* errno of the write that failed */
 	struct buf text;
 	bool shared;
+	char host[256];                 /* if shared, invocations name it as their client */
 };
 
 static bool lock(int fd, short type, off_t from, off_t len)
@@ -26,6 +28,10 @@ static bool lock(int fd, short type, off_t from, off_t len)
 /* A load locks the byte of its place.  A load that can lock all places is alone. */
 static uint32_t join(int fd, const char *path)
 {
+	struct stat file;
+
+	if (!fstat(fd, &file) && S_ISCHR(file.st_mode))
+		return 0;               /* unrelated loads write to /dev/null or a terminal */
 	for (uint32_t tries = 0; !lock(fd, F_WRLCK, 0, PLACES) && errno == EAGAIN; tries++, usleep(1000)) {
 		if (lock(fd, F_WRLCK, tries % PLACES, 1))
 			return tries % PLACES;
@@ -46,8 +52,10 @@ struct transcript *transcript_open(const char *path, uint32_t *place)
 		return NULL;
 	t = must_calloc(1, sizeof(*t));
 	t->fd = fd;
-	if ((t->shared = place))
+	t->shared = place;
+	if (place)
 		*place = join(fd, path);
+	(void)!gethostname(t->host, sizeof(t->host) - 1);
 	return t;
 }
 
@@ -99,6 +107,10 @@ void transcript_invoke(struct transcript *t, const struct workload *w, const str
 {
 	history_line_begin(&t->text, process, HISTORY_LINE_INVOKE);
 	workload_put_asked(w, op, &t->text);
+	if (t->shared) {
+		buf_puts(&t->text, ",\"client\":");
+		wire_put_string(&t->text, t->host, strlen(t->host));
+	}
 	put_time(t, time);
 }
 

@@ -17,8 +17,8 @@
 struct transcript;
 
 /*
- * NULL: errno.  With `place`, loads may share the file: each line is appended immediately, and only a load that is alone
- * empties the file.  Each load gets its own place, from 0, which selects its process numbers and values.
+ * NULL: errno.  With `place`, loads may share the file: each line is appended immediately, and only a load that is
+ * alone empties the file.  Each load gets its own place, from 0, which selects its processes and values.
  */
 struct transcript *transcript_open(const char *path, uint32_t *place);
 

@@ -122,6 +122,9 @@ gone() {
 	virtual --mix add --keys 1 --ops 3
 	assert_equal "$(tail -n 1 history | jq -c .value)" "[3,1]"
 	run -1 lincheck --model set history
+	adapter 'case $1$3 in add1) echo fail ;; add2) exit 1 ;; read) [ -e tried ] || { : >tried; exit 1; }; echo 3 2 ;; esac'
+	virtual --mix add --keys 1 --ops 3
+	lincheck --model set history
 }
 
 @test "a system that never answers again fails 15 s after --time" {
@@ -210,8 +213,8 @@ gone() {
 		--exec true --sessions|--exec and --sessions exclude each other
 		--exec true --lockstep|--exec and --lockstep exclude each other
 		--exec true --clients 257|--clients 257: --exec allows at most 256
-		--exec true --mix txn|--mix has txn: --exec takes read, write and cas, or read and add
-		--exec true --mix add,write|--mix has write: --exec takes read, write and cas, or read and add
+		--exec true --mix txn|--mix has txn: --exec takes read,write,cas or read,add
+		--exec true --mix add,write|--mix has write: --exec takes read,write,cas or read,add
 		--exec a;b|--exec 'a;b': must be a program and its arguments; put shell code into a script
 		-s unix:x --stay|--stay needs --exec
 		-s unix:x --mix add|--mix add needs --exec
@@ -229,6 +232,15 @@ gone() {
 	assert_equal "$(jq -s 'map(select(.type == "invoke") | .value // empty) | length == (unique | length)' history)" true
 	run -0 lincheck history
 	assert_output --regexp "^linearizable: 46 operations"
+	assert_equal "$(jq -r 'select(.type == "invoke").client' history | sort -u)" "$(uname -n)"
+}
+
+@test "runs that write their histories to /dev/null are unrelated, and a full disk is status 4" {
+	adapter '[ "$1" = read ] || kvload --exec "sh -c \"echo \\\$FAULTLINE_CLIENT >client\"" --ops 1 --history /dev/null --mix read >&2'
+	kvload --exec ./op --mix write --ops 1 --keys 1 --timeout 5m --history /dev/null
+	assert_equal "$(<client)" 0
+	run -4 kvload --exec true --history /dev/full -o results
+	assert_output "kvload: cannot write '/dev/full': No space left on device"
 }
 
 @test "a kvload that is killed leaves a valid history and no adapter" {
