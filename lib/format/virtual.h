@@ -41,6 +41,7 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
  * lines on stdin and stdout are then packets, which simtime itself reads and writes.
  */
 #define VIRTUAL_HOSTS_ENV "FAULTLINE_HOSTS"
+enum { VIRTUAL_FILES_MAX = 16384 };     /* a host's limit of open files */
 
 struct virtual_go {
 	uint64_t at_ns, until_ns;

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -64,8 +65,10 @@ static bool write_own(struct buf *out, const char *path)
 		buf_puts(out, "nameserver 127.0.0.1\noptions attempts:1 timeout:1\n");
 	} else if (!strcmp(path, "/etc/host.conf")) {
 		buf_puts(out, "multi off\n");   /* glibc then returns IPv6 addresses only on request */
+	} else if (!strcmp(path, "/proc/self/mountinfo")) {
+		buf_puts(out, "1 0 0:1 / / rw - ext4 /dev/root rw\n");  /* the real one has the caller's paths */
 	}
-	return out->len || !strcmp(path, "/etc/gai.conf");
+	return out->len || !strcmp(path, "/proc/self/cgroup") || !strcmp(path, "/etc/gai.conf");
 }
 
 /* Names must work without namespaces too, so these files are not mounted. */
@@ -74,13 +77,13 @@ static void on_open(struct thread *t)
 	const uint64_t at = t->call.a[t->call.nr == SYS_openat], flags = t->call.a[1 + (t->call.nr == SYS_openat)];
 	struct buf text = { 0 };
 	char path[32];
-	long fd;
-	int own;
+	int fd, own;
 
 	if (!tracee_get_text(t, at, path, sizeof(path)) || !write_own(&text, path))
 		return;
-	fd = flags & O_ACCMODE ? -EROFS : call_make(t, &(struct call){ SYS_memfd_create, { at, !!(flags & O_CLOEXEC) } });
-	if (fd >= 0 && (own = open(KERNEL_PATH("/proc/%d/fd/%ld", t->tid, fd), O_WRONLY | O_CLOEXEC)) >= 0) {
+	fd = flags & O_ACCMODE ? -EROFS :
+		(int)call_make(t, &(struct call){ SYS_memfd_create, { at, !!(flags & O_CLOEXEC) } });
+	if (fd >= 0 && (own = open(KERNEL_PATH("/proc/%d/fd/%d", t->tid, fd), O_WRONLY | O_CLOEXEC)) >= 0) {
 		(void)!write(own, text.at, text.len);
 		close(own);
 	}
@@ -88,8 +91,19 @@ static void on_open(struct thread *t)
 	call_answer(t, fd);
 }
 
+/* netfault cannot raise its caller's hard limit of open files, so a lower one is hidden. */
+static void on_prlimit(struct thread *t)
+{
+	const uint64_t *a = t->call.a;
+	struct rlimit own, shown;
+
+	if (!a[0] && a[1] == RLIMIT_NOFILE && !a[2] && !getrlimit(RLIMIT_NOFILE, &own) && !call_make(t, &t->call) &&
+	    tracee_get(t, a[3], &shown, sizeof(shown)) && shown.rlim_cur == own.rlim_max)
+		tracee_put(t, a[3], &(struct rlimit){ VIRTUAL_FILES_MAX, VIRTUAL_FILES_MAX }, sizeof(shown));
+}
+
 const struct handler host_calls[] = {
-	{ SYS_uname, on_uname }, { SYS_openat, on_open },
+	{ SYS_uname, on_uname }, { SYS_prlimit64, on_prlimit }, { SYS_openat, on_open },
 #ifdef SYS_open
 	{ SYS_open, on_open },
 #endif

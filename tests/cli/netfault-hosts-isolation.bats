@@ -225,6 +225,7 @@ check_private() {
 		import os, resource, signal, sys, time
 		print(os.getcwd(), sys.path[0], os.environ, os.umask(0), os.listdir("/proc/self/fd"), id([]), time.time_ns())
 		print(signal.pthread_sigmask(0, []), [signal.getsignal(s) for s in range(1, 32)], os.urandom(4))
+		print(open("/proc/self/mountinfo").read(), open("/proc/self/cgroup").read())
 		print([resource.getrlimit(r)[0] for r in (resource.RLIMIT_NOFILE, resource.RLIMIT_STACK, resource.RLIMIT_CPU)])
 	PY
 	script a/node <<<'python3 "$(dirname "$0")/node.py"; tool; date; echo "$EPOCHREALTIME $RANDOM"; exec sleep 99'
@@ -233,8 +234,9 @@ check_private() {
 	(
 		cd 'b/much longer/name'
 		umask 077
-		ulimit -S -n 300 -s 4000 -t 500
-		as=(env -i --ignore-signal=USR1,QUIT --block-signal=USR2 "PATH=/bin:/none:/usr/bin:bin:$share/bin" TZ=Asia/Tokyo
+		ulimit -n 300
+		ulimit -S -s 4000 -t 500
+		as=(env -i --ignore-signal=USR1,QUIT,CHLD --block-signal=USR2 "PATH=/bin:/none:/usr/bin:bin:$share/bin" TZ=Asia/Tokyo
 			LC_ALL=POSIX PYTHONHASHSEED=3 "TMPDIR=$share/$BATS_TEST_NUMBER/tmp")
 		hosts -n 2 --scratch -- ./node 9</dev/null
 	) >second 2>&1

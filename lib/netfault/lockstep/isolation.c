@@ -5,11 +5,12 @@
  *
  *     run/          the working directory; without --scratch, netfault's own is mounted here
  *     home/         netfault's working directory; `parent` links to the directory above it
- *     bin/          scripts that start the programs of the caller's PATH
+ *     bin/          scripts that start the programs of the caller's PATH; `tools` links to netfault's directory
  *     private/K.I/  what host K has mounted as private[I]
  */
 #include "lib/netfault/lockstep/isolation.h"
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/path.h"
 #include "lib/base/spawn.h"
 #include "lib/format/virtual.h"
 
@@ -30,21 +31,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 static const char *const private[] = { "/run/", "/dev/shm/", "/tmp/", "/var/tmp/" };
-enum { IN_MEMORY = 2, PRIVATES = 4, FILES_MAX = 16384, STACK_BYTES = 8 << 20 };
+enum { IN_MEMORY = 2, PRIVATES = 4, STACK_BYTES = 8 << 20 };
 
 static bool isolated;
 static const char *root, *home;
 static struct buf needed;               /* "I/NAME" and a NUL for each shared entry of private[I] */
 
 /* --- Namespaces --- */
-
-static bool put(const char *path, const char *line)
-{
-	int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-	return fd >= 0 && write(fd, line, strlen(line)) > 0 && !close(fd);
-}
 
 /* Root avoids a user namespace if it can, because it could not become another user there. */
 static bool unshare_all(void)
@@ -53,8 +49,9 @@ static bool unshare_all(void)
 	const char *user = scratch_text("%u %u 1", geteuid(), geteuid());
 	const char *group = scratch_text("%u %u 1", getegid(), getegid());
 
-	if (unshare(kinds) && (unshare(kinds | CLONE_NEWUSER) || !put("/proc/self/setgroups", "deny") ||
-			       !put("/proc/self/uid_map", user) || !put("/proc/self/gid_map", group)))
+	if (unshare(kinds) && (unshare(kinds | CLONE_NEWUSER) || !path_write("/proc/self", "setgroups", "deny", 4) ||
+			       !path_write("/proc/self", "uid_map", user, strlen(user)) ||
+			       !path_write("/proc/self", "gid_map", group, strlen(group))))
 		return false;
 	return !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
 }
@@ -71,6 +68,7 @@ static int in_child(void (*function)(void *), void *with)
 /* The test needs its own process: AppArmor allows the unshare, which cannot be undone, and denies what follows. */
 static void probe(void *directory)
 {
+	close(STDERR_FILENO);
 	_exit(unshare_all() && !mount(directory, directory, NULL, MS_BIND | MS_REC, NULL) ? 0 : EPERM);
 }
 
@@ -78,6 +76,7 @@ void isolation_check(void)
 {
 	const char *known = getenv(ISOLATION_ENV);
 
+	signal(SIGCHLD, SIG_DFL);
 	isolated = known ? *known == '1' : !in_child(probe, (char[]){ "/run" });
 	setenv(ISOLATION_ENV, isolated ? "1" : "0", 1);
 	if (!known && !isolated)
@@ -105,28 +104,33 @@ static void need(const char *path, size_t first)
 	}
 }
 
-/* The system's programs win unless `own`.  A script, unlike a symbolic link, leaves a program its own directory. */
-static void add_programs(const char *directory, bool own)
+/* The system's programs come before the caller's, so that the order of the caller's PATH does not matter. */
+const char *isolation_path(const char *scratch)
 {
-	DIR *d = strstr(":" ISOLATION_PATH ":", scratch_text(":%s:", directory)) ? NULL : opendir(directory);
+	return scratch_text("%s/tools:" SYSTEM_PATH ":%s/bin", scratch, scratch);
+}
+
+/* A script, unlike a symbolic link, leaves a program its own directory.  The first program of a name wins. */
+static void add_programs(const char *directory)
+{
 	const bool below = !strncmp(directory, scratch_text("%s/", home), strlen(home) + 1);
 	const char *seen = below ? scratch_text("%s/home%s", root, directory + strlen(home)) : directory;
+	DIR *d = strstr(":" SYSTEM_PATH ":", scratch_text(":%s:", directory)) ? NULL : opendir(directory);
 	struct buf word = { 0 };
 	int fd;
 
+	if (!d)
+		return;
 	need(directory, 0);
-	for (struct dirent *e; d && (e = readdir(d)); word.len = 0) {
+	for (struct dirent *e; (e = readdir(d)); buf_release(&word)) {
 		if (e->d_type == DT_DIR || faccessat(dirfd(d), e->d_name, X_OK, 0) ||
-		    (!own && !process_cannot_run(e->d_name, ISOLATION_PATH)) ||
 		    (fd = open(scratch_path(scratch_text("bin/%s", e->d_name)), O_WRONLY | O_CREAT | O_EXCL, 0755)) < 0)
 			continue;
 		buf_put_shell_word(&word, scratch_text("%s/%s", seen, e->d_name));
 		dprintf(fd, "#!/bin/sh\nexec%.*s \"$@\"\n", (int)word.len, word.at);
 		close(fd);
 	}
-	buf_release(&word);
-	if (d)
-		closedir(d);
+	closedir(d);
 }
 
 /* Rewrites the relative paths of input files in a word, which may be a shell command.  The judge reads only outputs. */
@@ -147,7 +151,8 @@ static char *rewrite(const char *word, bool argument, const char *judge)
 			need(path, 1);  /* a path in /run belongs to a service of the machine */
 		if (above)
 			buf_printf(&out, "%s/parent", root);
-		else if (file && *path != '/' && (program || ((whole || !strncmp(path, "./", 2)) && !strstr(judge, path))))
+		else if (file && *path != '/' &&
+			 (program || ((whole || !strncmp(path, "./", 2)) && !strstr(judge, path))))
 			buf_printf(&out, "%s/home/", root);
 		buf_printf(&out, "%s%c", path + (above ? 2 : 0), *end);
 	}
@@ -158,23 +163,24 @@ static char *rewrite(const char *word, bool argument, const char *judge)
 const char *isolation_open(struct party *p)
 {
 	const struct net_options *o = p->l->options;
+	const char *tools = dirname(scratch_text("%s", process_simtime()));
 	mode_t mask;
 
 	if (p != p->l->party || p->starts)
 		return root;
-	isolation_check();
 	mask = umask(022);
 	root = isolated ? "/run/netfault" : scratch_path(".");
 	chmod(scratch_path("."), geteuid() ? 0700 : 0711);      /* root's hosts may become other users */
 	chmod(p->l->directory ? p->l->directory : scratch_fresh("run"), 0755);
 	chmod(scratch_fresh("bin"), 0755);
 	scratch_fresh("private");
-	need(home = getenv("FAULTLINE_HOME"), 0);
+	need(home = getenv("FAULTLINE_HOME") ? getenv("FAULTLINE_HOME") : "/", 0);
 	(void)!(isolated ? mkdir(scratch_path("home"), 0755) : symlink(home, scratch_path("home")));
 	(void)!symlink(scratch_text("%s/..", home), scratch_path("parent"));
-	add_programs(dirname(scratch_text("%s", process_simtime())), true);
+	(void)!symlink(tools, scratch_path("tools"));
+	need(tools, 0);
 	for (char *rest = scratch_text("%s", getenv("PATH") ? getenv("PATH") : ""); rest;)
-		add_programs(strsep(&rest, ":"), false);
+		add_programs(strsep(&rest, ":"));
 	for (size_t i = 0; i < p->l->parties; i++) {
 		char **given = router_words(o, i < o->nodes ? &o->node[i] : &o->client[i - o->nodes]);
 
@@ -229,20 +235,22 @@ static void enter_mounts(const struct party *p)
 		mkdir(scratch_text("%s%s", own(p, 0), found.gl_pathv[i] + strlen("/run")), 01777);
 	bind_to(".", scratch_text("%s/netfault", own(p, 0)));
 	for (const char *at = needed.at; at && at < needed.at + needed.len; at += strlen(at) + 1)
-		bind_to(scratch_text("%s%s", private[*at - '0'], at + 2), scratch_text("%s%s", own(p, *at - '0'), at + 1));
+		bind_to(scratch_text("%s%s", private[*at - '0'], at + 2),
+			scratch_text("%s%s", own(p, *at - '0'), at + 1));
 	for (int i = 0; i < PRIVATES; i++)
 		must(!mount(own(p, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
 	must(!chdir("/run/netfault/run"), root);
 }
 
-/* Nothing that a program inherits may depend on netfault's caller.  Only a lower hard limit cannot be undone. */
+/* Nothing that a program inherits may depend on netfault's caller. */
 void isolation_enter(void *party)
 {
 	const struct party *p = party;
 	const char *const fixed[][2] = {
-		{ "PATH", scratch_text("%s/bin:" ISOLATION_PATH, root) }, { "HOME", isolated ? "/tmp" : root },
+		{ "PATH", isolation_path(root) }, { "HOME", isolated ? "/tmp" : root },
 		{ "HOSTNAME", p->end.name }, { "LANG", "C.UTF-8" }, { "TZ", "UTC" }, { "PYTHONDONTWRITEBYTECODE", "1" },
 		{ "FAULTLINE_HOME", scratch_text("%s/home", root) }, { VIRTUAL_BEGAN_ENV, getenv(VIRTUAL_BEGAN_ENV) },
+		{ "LOCALDOMAIN", "" },  /* keeps glibc from asking the machine's nscd */
 	};
 	struct rlimit limit;
 
@@ -252,8 +260,9 @@ void isolation_enter(void *party)
 	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
 		setenv(fixed[i][0], fixed[i][1], 1);
 	for (int i = 0; i < RLIM_NLIMITS && !getrlimit(i, &limit); i++) {
-		limit.rlim_max = least(limit.rlim_max, i == RLIMIT_NOFILE ? FILES_MAX : RLIM_INFINITY);
-		limit.rlim_cur = least(limit.rlim_max, i == RLIMIT_STACK ? STACK_BYTES : i == RLIMIT_CORE ? 0 : RLIM_INFINITY);
+		limit.rlim_max = least(limit.rlim_max, i == RLIMIT_NOFILE ? VIRTUAL_FILES_MAX : RLIM_INFINITY);
+		limit.rlim_cur = least(limit.rlim_max,
+				       i == RLIMIT_STACK ? STACK_BYTES : i == RLIMIT_CORE ? 0 : RLIM_INFINITY);
 		setrlimit(i, &limit);
 	}
 	for (int i = 1; i < NSIG; i++)

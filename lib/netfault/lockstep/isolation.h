@@ -4,7 +4,6 @@
 
 /* "1" if the system allows namespaces, and "0" if not.  isolation_check sets it, and child netfaults inherit it. */
 #define ISOLATION_ENV "NETFAULT_ISOLATION"
-#define ISOLATION_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct party;
 
@@ -12,12 +11,11 @@ struct party;
 void isolation_check(void);
 /* Call this before each start of a host.  Returns the path of the scratch directory as hosts see it. */
 const char *isolation_open(struct party *);
+const char *isolation_path(const char *scratch);        /* a host's PATH, for that path of the directory */
 void isolation_enter(void *party);      /* in the host's new process, which exits on failure */
 /* Calls `undo` with the party's mounts, and empties a host's /run and /dev/shm.  Returns the errno value of `undo`. */
 int isolation_power_cut(struct party *, int (*undo)(struct party *));
 
-/* Returns 0 if one of the directories in `path` has the program, or else the errno that execvp would give. */
-int process_cannot_run(const char *program, const char *path);
 char *process_simtime(void);            /* the path of simtime */
 __attribute__((format(printf, 1, 2)))
 char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */

@@ -27,34 +27,29 @@ static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
 
 /* --- The environment --- */
 
-struct environment { char seed[64], virtual[128], journal[PATH_MAX + 64], *word[6]; struct buf hosts; };
-
-static void fill_in(struct environment *e, const struct party *p, const char *root)
+static void fill_in(char **word, const struct party *p, const char *root)
 {
-	static char lockstep[] = "FAULTLINE_LOCKSTEP=1";
 	const struct lockstep *l = p->l;
 	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
-	char **word = e->word;
+	struct buf names = { 0 };
 
 	if (l->options->virtual_time)
 		unsetenv("FAULTLINE_LOCKSTEP");         /* of a netfault that we run under */
 	else
-		*word++ = lockstep;
-	snprintf(*word++ = e->seed, sizeof(e->seed), "FAULTLINE_SEED=%ju", (uintmax_t)l->router.faults.seed);
+		*word++ = scratch_text("FAULTLINE_LOCKSTEP=1");
+	*word++ = scratch_text("FAULTLINE_SEED=%ju", (uintmax_t)l->router.faults.seed);
 	if (p->talk >= 0 || p->journal)
-		snprintf(*word++ = e->virtual, sizeof(e->virtual), VIRTUAL_ENV "=%d:%ju:%ju:%ju",
-			 p->talk >= 0 ? TALK_FD : -1, (uintmax_t)fault_bits(draws, p->starts),
-			 (uintmax_t)l->options->look_ns, (uintmax_t)start_unix_ns);
-	if (l->options->hosts) {
-		buf_printf(&e->hosts, VIRTUAL_HOSTS_ENV "=%s", p->end.name);
-		for (size_t i = 0; i < l->parties; i++)
-			buf_printf(&e->hosts, ",%s", l->party[i].end.name);
-		buf_putc(&e->hosts, '\0');
-		*word++ = e->hosts.at;
-	}
+		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1,
+				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)l->options->look_ns,
+				       (uintmax_t)start_unix_ns);
+	for (size_t i = 0; root && i < l->parties; i++)
+		buf_printf(&names, ",%s", l->party[i].end.name);
+	if (root)
+		*word++ = scratch_text(VIRTUAL_HOSTS_ENV "=%s%.*s", p->end.name, (int)names.len, names.at);
+	buf_release(&names);
 	if (p->journal)
-		snprintf(*word = e->journal, sizeof(e->journal), UNSYNCED_ENV "=%s%s", root ? root : "",
-			 root ? strrchr(p->journal, '/') : p->journal);
+		*word = scratch_text(UNSYNCED_ENV "=%s%s", root ? root : "",
+				     root ? strrchr(p->journal, '/') : p->journal);
 }
 
 /* --- Start --- */
@@ -111,13 +106,18 @@ static char **with_simtime(char **argv)
 	return all;
 }
 
-int process_cannot_run(const char *program, const char *path)
+/* simtime would find out itself, but then a process has begun.  0; or errno, as execvp would have it. */
+static int cannot_run(const char *program, const char *directory, const char *root)
 {
-	const char *end;
+	const char *path = root ? isolation_path(scratch_path(".")) : getenv("PATH"), *end;
 	int why = ENOENT;
 
+	if (root && !strncmp(program, root, strlen(root)))
+		return 0;       /* isolation_open has found it */
 	if (*program == '/')
 		return access(program, X_OK) ? errno : 0;
+	if (strchr(program, '/'))
+		path = directory && !root ? directory : ".";
 	for (; path; path = *end ? end + 1 : NULL) {
 		char at[PATH_MAX];
 
@@ -130,28 +130,16 @@ int process_cannot_run(const char *program, const char *path)
 	return why;
 }
 
-/* simtime would report a missing program too, but only after a process has started. */
-static int cannot_run(const struct party *p, const char *root)
-{
-	const char *program = p->argv[0];
-
-	if (root && !strncmp(program, root, strlen(root)))
-		return 0;       /* isolation_open has found it */
-	if (strchr(program, '/'))
-		return process_cannot_run(program, p->l->directory && !root ? p->l->directory : ".");
-	return process_cannot_run(program, root ? scratch_text("%s:" ISOLATION_PATH, scratch_path("bin")) : getenv("PATH"));
-}
-
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
 	const char *root = l->options->hosts ? isolation_open(p) : NULL;
-	struct environment e = { .word = { NULL } };
+	char *more[6] = { NULL };
 	char **argv = l->options->virtual_time || p->journal ? with_simtime(p->argv) : p->argv;
-	struct spawn s = { .argv = argv, .more = e.word, .directory = l->directory, .same_addresses = true,
+	struct spawn s = { .argv = argv, .more = more, .directory = l->directory, .same_addresses = true,
 			   .function = root ? isolation_enter : NULL, .with = p };
 	struct spawned spawned;
-	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p, root) : 0;
+	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p->argv[0], l->directory, root) : 0;
 
 	if (why) {
 		free(argv);
@@ -164,9 +152,8 @@ int process_start(struct party *p)
 		s.inherited = pair[1];
 		s.inherited_as = TALK_FD;
 	}
-	fill_in(&e, p, root);
+	fill_in(more, p, root);
 	why = spawn_process(&s, &spawned);
-	buf_release(&e.hosts);
 	if (argv != p->argv)
 		free(argv);
 	close_one(&pair[1]);
@@ -287,8 +274,6 @@ void process_end_all(struct lockstep *l)
 	unsigned ticks = signals_ticks();
 
 	process_look_at_last(l);
-	if (l->options->hosts)
-		process_kill_all(l);    /* a server's shutdown would wait for the network */
 	for (struct party *p = l->party; p < l->party + l->parties; p++) {
 		if (!p->pid)
 			continue;

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <ftw.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,76 +18,45 @@
 enum { OPEN_MAX_FTW = 16, COPY_BYTES = 1 << 16 };
 
 static struct buf texts;                /* pointers to the results of scratch_text */
-static struct buf path;                 /* with a NUL; empty: there is none */
+static const char *path;                /* NULL: there is no directory yet */
 
 static bool try(const char *parent)
 {
+	char real[PATH_MAX];
 	struct statvfs fs;
 
-	if (!parent || access(parent, W_OK | X_OK) || statvfs(parent, &fs))
+	if (!parent || !realpath(parent, real) || statvfs(real, &fs))
 		return false;
 	/* Hosts run programs from the directory.  Without namespaces, its path is in their shell commands and PATH. */
-	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || *parent != '/' || strpbrk(parent, " '\"$\\;&():")))
+	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || strpbrk(real, " '\"$\\;&():")))
 		return false;
-	buf_clear(&path, 0);
-	/* Processes run elsewhere than here. */
-	if (*parent != '/') {
-		char *here = getcwd(NULL, 0);
-
-		buf_printf(&path, "%s/", here ? here : "");
-		free(here);
-	}
-	buf_printf(&path, "%s/netfault.XXXXXX", parent);
-	buf_putc(&path, '\0');
-	if (mkdtemp(path.at))
-		return true;
-	buf_release(&path);
-	return false;
-}
-
-/* What is looked for in PATH is to be found from there, too. */
-static void make_absolute(const char *path_given, const char *here)
-{
-	struct buf b = { 0 };
-
-	for (;; path_given++) {
-		const char *end = strchrnul(path_given, ':');
-
-		if (*path_given != '/')
-			buf_printf(&b, "%s/", here);
-		buf_add(&b, path_given, (size_t)(end - path_given));
-		path_given = end;
-		if (!*path_given)
-			break;
-		buf_putc(&b, ':');
-	}
-	buf_putc(&b, '\0');
-	setenv("PATH", b.at, 1);
-	buf_release(&b);
+	path = mkdtemp(scratch_text("%s/netfault.XXXXXX", real));
+	return path;
 }
 
 void scratch_home(void)
 {
-	const char *programs = getenv("PATH");
-	char *here = getcwd(NULL, 0);
+	char here[PATH_MAX], *rest = getenv("PATH") ? scratch_text("%s", getenv("PATH")) : NULL;
+	struct buf all = { 0 };
 
-	if (here)
-		setenv("FAULTLINE_HOME", here, 1);
-	if (here && programs)
-		make_absolute(programs, here);
-	free(here);
+	if (!getcwd(here, sizeof(here)))
+		return;
+	setenv("FAULTLINE_HOME", here, 1);
+	for (const char *one; (one = strsep(&rest, ":"));)
+		buf_printf(&all, "%s%c", *one == '/' ? one : scratch_text("%s/%s", here, one), rest ? ':' : '\0');
+	if (all.len)
+		setenv("PATH", all.at, 1);
+	buf_release(&all);
 }
 
 static const char *scratch_open(void)
 {
-	const char *asked = getenv("TMPDIR");
-
-	if (path.len)
-		return path.at;
-	if (!try(asked) && !try("/dev/shm") && !try("/tmp"))
+	if (path)
+		return path;
+	if (!try(getenv("TMPDIR")) && !try("/dev/shm") && !try("/tmp"))
 		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
 	scratch_home();
-	return path.at;
+	return path;
 }
 
 static int remove_one(const char *name, const struct stat *st, int kind, struct FTW *where)
@@ -133,9 +103,9 @@ const char *scratch_fresh(const char *name)
 
 void scratch_remove(void)
 {
-	if (path.len)
-		scratch_remove_tree(path.at);
-	buf_release(&path);
+	if (path)
+		scratch_remove_tree(path);
+	path = NULL;
 	for (size_t i = 0; i < texts.len / sizeof(char *); i++)
 		free(((char **)(void *)texts.at)[i]);
 	buf_release(&texts);
@@ -154,32 +124,18 @@ void scratch_copy(const char *from, FILE *to)
 	fclose(f);
 }
 
-/* Behind `--option=`, or the whole word. */
-static char *file_of(char *word)
-{
-	char *equals = *word == '-' ? strchr(word, '=') : NULL;
-
-	return equals ? equals + 1 : word;
-}
-
 void scratch_words(char **argv)
 {
-	for (size_t i = 0; argv[i]; i++) {
-		char *file = file_of(argv[i]), *here;
-		struct buf b = { 0 };
+	char here[PATH_MAX];
+
+	for (size_t i = 0; argv[i] && getcwd(here, sizeof(here)); i++) {
+		char *word = argv[i], *file = *word == '-' && strchr(word, '=') ? strchr(word, '=') + 1 : word;
 		struct stat st;
 
 		/* The first is looked for in PATH, where it has no slash. */
 		if (*file == '/' || (!i && !strchr(file, '/')) || stat(file, &st) || !S_ISREG(st.st_mode))
 			continue;
-		here = getcwd(NULL, 0);
-		if (!here)
-			return;
-		buf_add(&b, argv[i], (size_t)(file - argv[i]));
-		buf_printf(&b, "%s/%s", here, file);
-		buf_putc(&b, '\0');
-		free(argv[i]);
-		argv[i] = b.at;
-		free(here);
+		argv[i] = must_strdup(scratch_text("%.*s%s/%s", (int)(file - word), word, here, file));
+		free(word);
 	}
 }
