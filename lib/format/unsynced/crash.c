@@ -130,12 +130,15 @@ static struct journal_head *map_journal(struct crash *c)
 
 static void choose_commit(struct crash *c, uint64_t now_ns)
 {
-	size_t least = c->entries, kept;
+	const struct entry *e = c->entry + c->entries;
+	uint64_t open = 0;
 
-	while (least && c->entry[least - 1].r->kind < RECORD_FLUSHED && c->entry[least - 1].r->ns + COMMIT_NS > now_ns)
-		least--;
-	kept = crash_choose(c, crash_mood(c), least, c->entries);
-	c->commit_ns = kept ? c->entry[kept - 1].r->ns : 0;
+	/* FREED records are not counted, because they depend on the machine's file systems. */
+	for (; e > c->entry && e[-1].r->kind < RECORD_FLUSHED && e[-1].r->ns + COMMIT_NS > now_ns; e--)
+		open += e[-1].r->kind != RECORD_FREED;
+	for (uint64_t kept = crash_choose(c, crash_mood(c), 0, open); kept; e++)
+		kept -= e->r->kind != RECORD_FREED;
+	c->commit_ns = e > c->entry ? e[-1].r->ns : 0;
 	if (now_ns > c->durable_ns + WRITEBACK_NS)
 		c->durable_ns = now_ns - WRITEBACK_NS;
 }

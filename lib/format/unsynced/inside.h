@@ -7,7 +7,8 @@
  *     DATA     before a write or truncation: the sectors from `at` to at + span held the next `have` bytes, then zeros
  *     SIZE     before a write extends the file: the file had `at` bytes, and will have at most `span`
  *     CUT      the same before truncate or fallocate, which ext4 journals immediately
- *     PATH     the file's path at its first write; `at` is the HASH of that path and the inode
+ *     PATH     the file's path at its first write; `at` is the HASH of that path and the inode.  It also
+ *              directly precedes each record in which the file loses a name
  *     MADE     a file, link or directory was created
  *     GONE     a name was removed; its file is saved.N
  *     RENAMED  a name was changed; the file that it replaced is saved.N

@@ -171,8 +171,14 @@ static ino_t only_link(const struct place *p)
 	return p->regular && p->st.st_nlink == 1 ? p->st.st_ino : 0;
 }
 
+static void put_path(const struct place *p)
+{
+	journal_put((struct record){ RECORD_PATH, .dev = p->dev, .ino = p->st.st_ino }, p->path, NULL);
+}
+
 void journal_gone(const struct place *p, uint64_t saved)
 {
+	put_path(p);
 	journal_put((struct record){ RECORD_GONE, .dev = p->dev, .ino = p->st.st_ino, .dir = p->dir, .to_dir = p->dir,
 				     .saved = saved, .mode = p->st.st_mode }, p->path, NULL);
 	forget_freed(p, saved);
@@ -185,6 +191,8 @@ void journal_renamed(const struct place *from, const struct place *to, uint64_t 
 		journal_unsave(saved);          /* two links of one file: nothing has changed */
 		return;
 	}
+	if (to->there)
+		put_path(to);
 	journal_put((struct record){ RECORD_RENAMED, .dev = from->dev, .ino = from->st.st_ino, .dir = from->dir,
 				     .to_dir = to->dir, .saved = saved, .mode = to->there ? to->st.st_mode : 0 },
 		    from->path, to->path);

@@ -98,10 +98,7 @@ bool undo_find(const struct crash *c, const struct file *f, char path[PATH_MAX])
 	for (const struct entry *e = f->first; e; e = e->next) {
 		if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
 			continue;
-		if (e->r->kind == RECORD_GONE)
-			journal_saved_path(path, c->directory, e->r->saved);
-		else
-			follow(c, e, left_at(e->r), false, path);
+		follow(c, e, left_at(e->r), false, path);
 		if (is_at(path, f))
 			return true;
 	}
@@ -117,22 +114,25 @@ static bool there(const char *path)
 	return !lstat(path, &st);
 }
 
-/* Puts saved.N, or a directory that had this number, at `path`. */
-static void restore(struct crash *c, const char *saved, const char *path, uint64_t mode)
+/*
+ * Gives a file the name `path` again, after it has moved to `saved`.  If saved.N is a copy, it lacks what was later
+ * written through other links, so the file's present place is preferred.
+ */
+static void restore(struct crash *c, struct file *f, const char *saved, const char *path, uint64_t mode)
 {
-	struct stat old, st;
-	bool found = !lstat(saved, &old);
+	char now[PATH_MAX];
+	const bool found = undo_find(c, f, now);
+	struct stat st;
 
-	if (there(path) || !crash_check(c, !S_ISDIR(mode) ? journal_link(saved, path) : mkdir(path, mode & 07777) ? errno : 0))
+	if (there(path) || !(f->ino || S_ISDIR(mode)) ||
+	    !crash_check(c, !S_ISDIR(mode) ? journal_link(found ? now : saved, path) : mkdir(path, mode & 07777) ? errno : 0))
 		return;
 	c->undone++;
 	add_move(c, saved, path);
-	/* A copy has another inode number. */
-	for (struct file *f = c->files; f && found && !lstat(path, &st) && st.st_ino != old.st_ino; f = f->older)
-		if (f->ino == old.st_ino && f->dev == old.st_dev) {
-			f->dev = st.st_dev;
-			f->ino = st.st_ino;
-		}
+	if (!lstat(path, &st)) {
+		f->dev = st.st_dev;
+		f->ino = st.st_ino;
+	}
 }
 
 static const struct crash *walker;      /* nftw passes no argument */
@@ -173,17 +173,15 @@ static void undo_name(struct crash *c, const struct entry *e)
 {
 	const struct record *r = e->r;
 	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX], saved[PATH_MAX];
-	struct stat st;
 	bool stayed;
 
 	follow(c, e, record_text(r), true, from);
 	follow(c, e, left_at(r), true, to);
 	follow(c, e, left_at(r), false, now);
 	journal_saved_path(saved, c->directory, r->saved);
-	/* The inode number shows whether another node has replaced the file.  A restored directory has a new one. */
-	stayed = !strcmp(now, to) && !lstat(to, &st) && (S_ISDIR(st.st_mode) || is_at(to, e->file));
+	stayed = !strcmp(now, to) && is_at(to, e->file);        /* another node may have replaced it */
 	if (r->kind == RECORD_GONE) {
-		restore(c, saved, from, r->mode);
+		restore(c, e->file, saved, from, r->mode);
 	} else if (r->kind == RECORD_MADE) {
 		if (stayed)
 			undo_made(c, to);
@@ -191,11 +189,12 @@ static void undo_name(struct crash *c, const struct entry *e)
 		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
 			add_swap(c, to, from);
 	} else if (is_within(now, c->directory)) {
-		restore(c, now, from, 0);       /* a later change has removed the new name, and is kept */
+		restore(c, e->file, now, from, 0);      /* a later change has removed the new name, and is kept */
 	} else if (stayed && !there(from) && crash_check(c, rename(to, from) ? errno : 0)) {
 		c->undone++;
 		add_move(c, to, from);
-		restore(c, saved, to, r->mode);
+		if (r->saved)
+			restore(c, e[-1].file, saved, to, r->mode);
 	}
 }
 

@@ -1,0 +1,247 @@
+#!/usr/bin/env bats
+# netfault --lose-unsynced and --disk: the states that a power cut can leave, and the time that a flush takes.
+# shellcheck disable=SC2016
+
+load netfault
+
+setup_file() {
+	# ops UNIT SCRIPT: runs the operations of the script, which semicolons separate, and then waits.
+	cat >"$BATS_FILE_TMPDIR/ops.c" <<-'C'
+		#include <err.h>
+		#include <fcntl.h>
+		#include <stdio.h>
+		#include <stdlib.h>
+		#include <string.h>
+		#include <sys/mman.h>
+		#include <sys/stat.h>
+		#include <sys/uio.h>
+		#include <time.h>
+		#include <unistd.h>
+		#define IS(word) !strcmp(op, word)
+		static long unit, began;
+		static char bytes[1 << 16], *map;
+		static long now(void)
+		{
+			struct timespec t;
+			clock_gettime(CLOCK_MONOTONIC, &t);
+			return t.tv_sec * 1000000 + t.tv_nsec / 1000;
+		}
+		static long run(char *op, char *a, char *b, char *c)
+		{
+			long at = atol(b) * unit, n = strlen(c) * unit;
+			struct iovec v = { bytes, n };
+			static int unnamed;
+			for (long i = 0; i < n; i++)
+				bytes[i] = c[i / unit];
+			if (IS("create")) return creat(a, 0666);
+			if (IS("mkdir")) return mkdir(a, 0777);
+			if (IS("remove")) return remove(a);
+			if (IS("rename")) return rename(a, b);
+			if (IS("swap")) return renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_EXCHANGE);
+			if (IS("link")) return link(a, b);
+			if (IS("symlink")) return symlink(a, b);
+			if (IS("truncate")) return truncate(a, at);
+			if (IS("allocate")) return fallocate(open(a, O_WRONLY), 0, 0, at);
+			if (IS("write")) return pwrite(open(a, O_WRONLY | O_CREAT, 0666), bytes, n, at);
+			if (IS("dsync")) return pwrite(open(a, O_WRONLY | O_DSYNC), bytes, n, at);
+			if (IS("rwf")) return pwritev2(open(a, O_WRONLY), &v, 1, at, RWF_DSYNC);
+			if (IS("tmpfile")) return write(unnamed = open(a, O_TMPFILE | O_WRONLY, 0666), bytes, n);
+			if (IS("name")) return sprintf(bytes, "/proc/self/fd/%d", unnamed),
+				linkat(AT_FDCWD, bytes, AT_FDCWD, a, AT_SYMLINK_FOLLOW);
+			if (IS("map")) return (long)(map = mmap(0, 4 * unit, atoi(b), MAP_SHARED, open(a, O_RDWR), 0));
+			if (IS("protect")) return mprotect(map, 4 * unit, PROT_READ | PROT_WRITE);
+			if (IS("store")) return (long)memcpy(map + at, bytes, n);
+			if (IS("msync")) return msync(map + at, unit, MS_SYNC);
+			if (IS("fsync")) return fsync(open(a, O_RDONLY));
+			if (IS("fdatasync")) return fdatasync(open(a, O_RDONLY));
+			if (IS("syncfs")) return syncfs(open(a, O_RDONLY));
+			if (IS("range")) return sync_file_range(open(a, O_RDONLY), 0, 0, atoi(b));
+			if (IS("sync")) return sync(), 0;
+			if (IS("sleep")) return usleep(atol(a) * 1000);
+			if (IS("fork")) return fork() ? 0 : (usleep(atol(a)), run("write", "f", b, c), _exit(0), 0);
+			if (IS("lap")) return n = now(), fprintf(stderr, "lap %s %ld\n", a, n - began), began = now();
+			if (IS("once")) return access(a, F_OK) ? 0 : (run(b, c, "", ""), pause());
+			return -1;
+		}
+		int main(int argc, char **argv)
+		{
+			unit = atol(argv[1]);
+			for (char *step; (step = strsep(&argv[2], ";"));) {
+				char op[16] = "", a[256] = "", b[256] = "", c[32] = "";
+				sscanf(step, "%s %s %s %s", op, a, b, c);
+				if (run(op, a, b, c) == -1)
+					err(1, "%s", step);
+			}
+			while (getenv("FAULTLINE_LOCKSTEP") && fgets(bytes, sizeof(bytes), stdin))
+				dprintf(1, "{\"src\":\"n1\",\"dest\":\"net\",\"body\":{\"type\":\"idle\",\"wake\":1000000000000}}\n");
+			sleep(1000);
+		}
+	C
+	mkdir "$BATS_FILE_TMPDIR/bin"
+	${CC:-cc} -w -D_GNU_SOURCE -o "$BATS_FILE_TMPDIR/bin/ops" "$BATS_FILE_TMPDIR/ops.c"
+}
+
+setup() {
+	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH="$bin:$BATS_FILE_TMPDIR/bin:$PATH" LC_ALL=C
+	SEEDS_MIN=$(scaled 20 4)
+	export SEEDS_MIN
+	cd "$BATS_TEST_TMPDIR" || return
+	crash_at 1s
+}
+
+crash_at() {
+	echo '{"at":"'"$1"'","type":"crash","node":"n1"}' >plan
+}
+
+power() {
+	/usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/disk/power.py" "$@"
+}
+
+# posix|ext4 SCRIPT PATHS STATES: the seeds leave exactly these states.
+posix() {
+	power states "$@" --virtual
+}
+
+ext4() {
+	power states "$@" --hosts
+}
+
+# ---- the POSIX model ----
+
+@test "posix: a new name can be lost until its directory is flushed" {
+	posix 'write f 0 a; fsync f' f 'a -'
+	posix 'mkdir s; write s/f 0 a; fsync s/f; fsync s' s/f 'a -'
+	posix 'mkdir s; write s/f 0 a; write f 0 b; rename f g; sync' g,s/f b,a
+}
+
+@test "posix: a rename is atomic, and independent of the data and of other renames" {
+	export UNIT=512
+	local replace='write f 0 old; sync; write t 0 new; fsync t; rename t f'
+	posix "$replace" f 'old new'
+	posix "$replace; fsync ." f new
+	posix 'write f 0 a; sync; write t 0 b; rename t f; fsync .' f '"" 0 b'
+	posix "$replace; write u 0 two; fsync u; rename u f" f,t 'old,- old,new new,- two,- two,new'
+}
+
+@test "posix: a removed file comes back, and a file that is gone for good harms no new file" {
+	export UNIT=512
+	local remove='write f 0 abc; sync; write f 3 d; remove f; write g 0 ggggg'
+	posix "$remove" f '- abc abcd abc0'
+	posix "$remove; fsync .; write h 0 hhhhh; fsync h; fsync ." f,h -,hhhhh
+	posix 'symlink a l; sync; symlink b t; rename t l' l '@a @b'
+}
+
+@test "posix: changes are undone in directories that were renamed or removed" {
+	export UNIT=512
+	posix 'mkdir t; write t/f 0 a; fsync t; rename t d; fsync .' d/f '"" 0 a'
+	posix 'mkdir t; write t/f 0 a; fsync t/f; rename t d; fsync .' d/f '- a'
+	posix 'mkdir a; mkdir a/b; sync; remove a/b; remove a' a,a/b '-,- /,- /,/'
+	posix 'mkdir a; write a/f 0 x; sync; remove a/f; remove a; mkdir a; fsync .' a/f -
+}
+
+@test "posix: a file that gets its name by linkat can lose its data" {
+	UNIT=512 posix 'tmpfile . 0 a; name f; fsync .' f '"" 0 a'
+}
+
+# ---- both models ----
+
+@test "a synchronous write is never lost, also in a mapped file" {
+	for model in posix ext4; do
+		$model 'write f 0 aa; sync; map f 3; dsync f 0 b' f ba
+		$model 'write f 0 a; sync; rwf f 1 b' f ab
+	done
+}
+
+@test "RWF_DSYNC and msync flush only their range, and sync_file_range flushes nothing" {
+	for model in posix ext4; do
+		UNIT=512 $model 'write f 0 a; write f 8 a; sync; write f 0 b; rwf f 8 c' f 'a0000000c b0000000c'
+	done
+	ext4 'write f 0 aa; sync; map f 3; store - 0 bb; msync - 1' f 'ab bb'
+	ext4 'write f 0 a; sync; write f 0 b; range f 7' f 'a b'
+}
+
+@test "writes through a mapping can be lost after mprotect, growth or a rename" {
+	ext4 'write f 0 a; sync; map f 1; protect; store - 0 b' f 'a b'
+	ext4 'write f 0 a; sync; map f 3; truncate f 2; store - 1 b; fsync .' f 'a0 ab'
+	ext4 'write t 0 a; map t 3; rename t f; fsync f; store - 0 b' f 'a b'
+}
+
+@test "random operations leave only what the model allows" {
+	UNIT=512 power random "$(scaled 300 75)" posix --lockstep
+	power random "$(scaled 300 50)" ext4 --virtual
+}
+
+@test "random operations leave only what the model allows if removed files must be copied" {
+	[ "$(stat -c %d .)" != "$(stat -c %d /dev/shm)" ] || skip "only one file system"
+	TMPDIR=/dev/shm UNIT=512 power random "$(scaled 300 40)" posix --virtual
+	TMPDIR=/dev/shm power random "$(scaled 300 40)" ext4 --hosts
+}
+
+# ---- the ext4 model ----
+
+@test "ext4: directory operations are kept in order, and any flush keeps the earlier ones" {
+	ext4 'mkdir a; mkdir b; rename a c' a,b,c '-,-,- /,-,- /,/,- -,/,/'
+	ext4 'mkdir a; mkdir a/b; write a/b/f 0 x; fdatasync a/b/f' a/b/f x
+}
+
+@test "ext4: an append is lost from its end, and overwrites are lost by blocks in any order" {
+	ext4 'write f 0 a; sync; write f 1 bc; write f 3 d' f 'a ab abc abcd'
+	ext4 'write f 0 aa; sync; write f 0 b; write f 1 c' f 'aa ba ac bc'
+	UNIT=512 ext4 'write f 0 aa; sync; write f 0 bb' f 'aa bb'
+	ext4 'create f; allocate f 2; fsync f; write f 0 ab' f '00 a0 0b ab'
+}
+
+@test "ext4: a new file can be empty after the flush of another file, unless it has replaced one" {
+	ext4 'write t 0 a; rename t f; fsync .' f '"" a'
+	ext4 'write f 0 a; sync; write t 0 bb; rename t f' f 'a bb'
+	ext4 'write f 0 aa; sync; create f; write f 0 b' f 'aa "" b'
+	ext4 'write f 0 aa; sync; create f; write f 0 b; fsync .' f b
+}
+
+@test "ext4: names are durable after 5 s, and data after 35 s" {
+	crash_at 6s
+	ext4 'write f 0 a; sleep 2000; mkdir s' f,s '"",- "",/ a,- a,/'
+	crash_at 36s
+	ext4 'write f 0 a; sleep 2000; write f 1 b' f 'a ab'
+	UNIT=512 posix 'write f 0 a' f '- "" 0 a'
+}
+
+# ---- hosts ----
+
+@test "on a host, every kind of flush takes virtual time, and a plain write does not" {
+	local script='write f 0 aa; map f 3; lap start' step
+	for step in 'fsync f' 'fsync .' 'fdatasync f' sync 'syncfs f' 'msync - 0' 'range f 7' 'dsync f 0 a' 'rwf f 0 a'; do
+		script+="; $step; lap slow"
+	done
+	script+='; write f 0 a; range f 2; lap fast'
+	for lose in '' --lose-unsynced; do
+		netfault --hosts --scratch $lose --seed 1 --until 1s -n 1 -- ops 4096 "$script" 2>err
+		assert_equal "$(awk '/lap slow/ && $NF >= 500 && $NF < 5000 || /lap fast/ && $NF < 100' err | wc -l)" 10
+	done
+}
+
+@test "a flush counts when it returns, and only for earlier writes" {
+	ext4 'write f 0 aa; sync; fork 200 1 c; write f 0 b; fsync f' f 'ba bc'
+	crash_at 400us
+	ext4 'create f; dsync f 0 a' f '- "" a'
+}
+
+@test "a power cut loses what a killed incarnation has not flushed, unless the next one flushes it" {
+	echo '{"at":"500ms","type":"kill","node":"n1","for":"100ms"}' >>plan
+	ext4 'once f fsync .; write f 0 a; sync; write f 1 b' f 'a ab'
+	ext4 'once f fsync f; write f 0 a; sync; write f 1 b' f ab
+	echo '{"at":"500ms","type":"kill","node":"n1"} {"at":"1s","type":"crash","node":"n1"}' | jq -c . >plan
+	ext4 'write f 0 a; sync; write f 1 b' f 'a ab'
+}
+
+@test "a power cut spares the files that other nodes and clients have written" {
+	for seed in $(seq "$(scaled 20 8)"); do
+		mkdir "$seed"
+		(cd "$seed" && netfault --hosts --lose-unsynced --seed "$seed" --plan ../plan --until 2s \
+			-n n1='exec ops 1 "mkdir s; write both 0 aa; write log 0 a"' \
+			-n n2='exec ops 1 "sleep 100; write both 1 b; write s/own 0 c"' \
+			--client 'c1=sleep .2; echo d >>log; echo e >s/history; sleep 1.5')
+		assert_equal "$(cd "$seed" && cat both s/own log s/history | xargs)" "abcad e"
+	done
+}
