@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced and --disk: the states that a power cut can leave, and the time that a flush takes.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2030,SC2031
 
 load netfault
 

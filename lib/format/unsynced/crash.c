@@ -39,7 +39,9 @@ enum mood crash_mood(struct crash *c)
 
 uint64_t crash_choose(struct crash *c, enum mood mood, uint64_t least, uint64_t most)
 {
-	return mood == KEEP || least > most ? most : mood == LOSE ? least : least + splitmix_next(&c->draws) % (most - least + 1);
+	if (mood == KEEP || least > most)
+		return most;
+	return mood == LOSE ? least : least + splitmix_next(&c->draws) % (most - least + 1);
 }
 
 bool crash_check(struct crash *c, int why)

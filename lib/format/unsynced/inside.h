@@ -56,7 +56,7 @@ struct record {
 	uint64_t dir, to_dir;           /* for a name: the inodes of its old and new directory */
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
-	uint64_t mode;                  /* of a file whose name is gone; DATA: 1 if it belongs to the last SIZE or CUT */
+	uint64_t mode;                  /* of a file whose name is gone; DATA: 1 if part of a SIZE or CUT */
 	/* DATA: `have` bytes.  PATH, MADE, GONE: a path.  RENAMED, SWAPPED: two, each with its NUL. */
 };
 

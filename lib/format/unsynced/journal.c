@@ -276,8 +276,9 @@ void journal_flush(const struct flush *x)
 {
 	struct seen *f = find_file(x->dev, x->ino);
 
-	journal_put((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino, .have = x->began,
-				     .at = (uint64_t)x->from, .span = (uint64_t)(x->to - x->from) }, NULL, NULL);
+	journal_put((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino,
+				     .have = x->began, .at = (uint64_t)x->from, .span = (uint64_t)(x->to - x->from) },
+		    NULL, NULL);
 	journal_flush_names(x->dev, x->ino);
 	if (f && !x->to && f->changed_ns <= x->began)
 		f->changed_ns = 0;

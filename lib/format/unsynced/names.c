@@ -203,7 +203,7 @@ void journal_renamed(const struct place *from, const struct place *to, uint64_t 
 
 void journal_swapped(const struct place *a, const struct place *b)
 {
-	journal_put((struct record){ RECORD_SWAPPED, .dev = a->dev, .ino = a->st.st_ino, .dir = a->dir, .to_dir = b->dir },
-		    a->path, b->path);
+	journal_put((struct record){ RECORD_SWAPPED, .dev = a->dev, .ino = a->st.st_ino, .dir = a->dir,
+				     .to_dir = b->dir }, a->path, b->path);
 	put_name(a->dev, a->dir, b->dir, 0, 0);
 }

@@ -38,18 +38,19 @@ static bool resizes(const struct record *r)
 static uint64_t settle(struct undo *u)
 {
 	const struct crash *c = u->c;
+	const struct entry *first = u->file->first;
 	uint64_t sized_ns = 0;
 
-	for (const struct entry *e = u->file->first; e && e->r->ns <= c->commit_ns; e = e->next) {
+	for (const struct entry *e = first; e && e->r->ns <= c->commit_ns; e = e->next) {
 		const struct record *r = e->r;
 
 		/* A range is durable only with a length that includes it. */
-		for (const struct entry *s = u->file->first; r->kind == RECORD_RANGE && s->r->ns <= r->have; s = s->next)
+		for (const struct entry *s = first; r->kind == RECORD_RANGE && s->r->ns <= r->have; s = s->next)
 			if (resizes(s->r) && s->r->at < r->at + r->span && s->r->ns > sized_ns)
 				sized_ns = s->r->ns;
 		if (!c->ext4 || r->ns <= u->durable_ns)
 			continue;
-		/* auto_da_alloc: a file that replaces another, by rename or by truncation, is written before the commit. */
+		/* auto_da_alloc: contents that replace others, by rename or truncation, are written before the commit. */
 		if (r->kind == RECORD_RENAMED && r->saved)
 			u->durable_ns = r->ns;
 		if (r->kind == RECORD_CUT && r->ns > sized_ns)
@@ -115,7 +116,9 @@ static uint64_t settle_unit(const struct undo *u, const struct touch *t, size_t 
 /* Restores the record's part of the unit that starts at `at`. */
 static void restore(const struct undo *u, const struct record *r, uint64_t at, char *bytes)
 {
-	for (uint64_t from = at > r->at ? at : r->at; from < earlier(at + u->unit, r->at + r->span); from += SECTOR_BYTES) {
+	const uint64_t end = earlier(at + u->unit, r->at + r->span);
+
+	for (uint64_t from = at > r->at ? at : r->at; from < end; from += SECTOR_BYTES) {
 		uint64_t skip = from - r->at;
 
 		memset(bytes + (from - at), 0, SECTOR_BYTES);
@@ -140,7 +143,8 @@ static void undo_unit(struct undo *u, struct touch *t, size_t n)
 	/* Where a truncation is undone, there is no version after it. */
 	if (kept && kept == versions && at >= u->now)
 		kept--;
-	if (kept == versions || at >= u->size || !crash_check(u->c, pread(u->fd, bytes, u->unit, (off_t)at) < 0 ? errno : 0))
+	if (kept == versions || at >= u->size ||
+	    !crash_check(u->c, pread(u->fd, bytes, u->unit, (off_t)at) < 0 ? errno : 0))
 		return;
 	while (versions > kept)
 		restore(u, t[--versions].r, at, bytes);

@@ -124,8 +124,10 @@ static void restore(struct crash *c, struct file *f, const char *saved, const ch
 	const bool found = undo_find(c, f, now);
 	struct stat st;
 
-	if (there(path) || !(f->ino || S_ISDIR(mode)) ||
-	    !crash_check(c, !S_ISDIR(mode) ? journal_link(found ? now : saved, path) : mkdir(path, mode & 07777) ? errno : 0))
+	if (there(path) || !(f->ino || S_ISDIR(mode)))
+		return;
+	if (S_ISDIR(mode) ? mkdir(path, mode & 07777) && !crash_check(c, errno) :
+			    !crash_check(c, journal_link(found ? now : saved, path)))
 		return;
 	c->undone++;
 	add_move(c, saved, path);
@@ -165,7 +167,8 @@ static int remove_one(const char *path, const struct stat *st, int flag, struct 
 static void undo_made(struct crash *c, const char *path)
 {
 	walker = c;
-	if (!remove(path) || (!nftw(path, is_foreign, WALK_FDS, FTW_PHYS) && !nftw(path, remove_one, WALK_FDS, FTW_DEPTH | FTW_PHYS)))
+	if (!remove(path) ||
+	    (!nftw(path, is_foreign, WALK_FDS, FTW_PHYS) && !nftw(path, remove_one, WALK_FDS, FTW_DEPTH | FTW_PHYS)))
 		c->undone++;
 }
 
@@ -205,7 +208,8 @@ void undo_names(struct crash *c)
 	for (const struct entry *e = c->entry + c->entries; e-- > c->entry;) {
 		const uint64_t ns = e->r->ns;
 
-		if (!e->dir || ns <= c->durable_ns || ns <= e->dir->names_ns || ns <= e->to_dir->names_ns || e->file->shared)
+		if (!e->dir || e->file->shared || ns <= c->durable_ns || ns <= e->dir->names_ns ||
+		    ns <= e->to_dir->names_ns)
 			continue;
 		if (c->ext4 ? ns > c->commit_ns : !crash_choose(c, mood, 0, 1))
 			undo_name(c, e);
