@@ -4,8 +4,7 @@
 #include "lib/netfault/maelstrom/service/service.h"
 #include "lib/format/trace/trace.h"
 
-#include <ctype.h>
-#include <limits.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +71,10 @@ static char *new_name(const struct net_setup *s, const struct opt_state *o, cons
 	if (!name)
 		die(EXIT_SYSTEM, "no memory");
 	why = wire_name_wrong(name);
+	/* A resolver ignores case, and takes digits and dots for an address. modes_check refuses --tcp. */
+	if (s->options.hosts && strcmp(o->given, "--tcp") != 0 &&
+	    (fnmatch("!(localhost|[!a-z]*|*[!-a-z0-9_.]*)", name, FNM_EXTMATCH) || len > 63))
+		why = "a host name has up to 63 of a-z 0-9 - _ ., starts with a letter, and is not localhost";
 	if (why)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
 	if (*owner_of(s, name))
@@ -288,29 +291,6 @@ static void check_services(struct net_setup *s)
 			s->options.services |= 1U << i;
 	}
 	s->options.no_hints |= s->options.maelstrom;
-}
-
-static const char *host_name(const struct net_options *o, size_t i)
-{
-	return i < o->nodes ? o->node[i].name : o->client[i - o->nodes].name;
-}
-
-void net_setup_check_hosts(const struct net_setup *s)
-{
-	const struct net_options *o = &s->options;
-
-	for (size_t i = 0; i < o->nodes + o->clients; i++) {
-		const char *name = host_name(o, i);
-
-		/* A resolver takes a name of digits and dots for an address. */
-		if (strpbrk(name, ":@") || !isalnum((unsigned char)*name) || !name[strspn(name, "0123456789.")] ||
-		    strlen(name) >= HOST_NAME_MAX || !strcasecmp(name, "localhost"))
-			die(EXIT_USAGE, "'%s' cannot be a host name: use a name such as n1 or db-1.test, of up to 63 bytes",
-			    name);
-		for (size_t k = 0; k < i; k++)
-			if (!strcasecmp(name, host_name(o, k)))
-				die(EXIT_USAGE, "the host names '%s' and '%s' differ only in case", host_name(o, k), name);
-	}
 }
 
 void net_setup_check(struct net_setup *s)

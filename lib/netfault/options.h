@@ -45,8 +45,6 @@ void net_setup_link(struct net_setup *, const struct opt_state *);
 void net_setup_plan(struct net_setup *, const struct opt_state *);
 void net_setup_nemesis(struct net_setup *, const struct opt_state *);
 
-/* Exits unless the nodes and clients have distinct, valid host names. */
-void net_setup_check_hosts(const struct net_setup *);
 /* After the last option: the members, the commands, and what faults there may be. */
 void net_setup_check(struct net_setup *);
 /* The part of that which is about faults. */

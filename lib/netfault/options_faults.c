@@ -84,6 +84,8 @@ void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
 
 	if (plan_nemesis(o->argument, &bits, &error))
 		die_usage("%s '%s': %s", o->given, o->argument, error.why);
+	if (s->options.hosts && (bits & FAULT_NEMESIS_ALL) == FAULT_NEMESIS_ALL)
+		bits |= FAULT_NEMESIS_KILL;
 	s->options.fault.nemesis |= bits;
 }
 

@@ -10,7 +10,7 @@
 #include "lib/base/svg.h"
 #include "lib/spacetime/draw.h"
 
-enum { HEAD = 7, HEAD_HALF = 3, CROSS = 4, STUB_FALL = 8, LINES_UNDER_MAX = 3 };
+enum { HEAD = 7, HEAD_HALF = 3, CROSS = 4, STUB_FALL = 8, LINES_UNDER_MAX = 3, LABEL_BYTES_MIN = 5, LABEL_STEP = 4 };
 
 /* One copy's line, in the picture's x and y. */
 struct arrow {
@@ -279,6 +279,13 @@ static void label(struct page *p, const struct message *m, const struct arrow *a
 	char text[TYPE_BYTES + 32], class[16];
 
 	snprintf(class, sizeof class, "t k%u", m->family);
+	/* A packet's label loses its end until it fits. */
+	for (int len = *m->body.port ? (int)strlen(m->body.operation) : 0; len > LABEL_BYTES_MIN; len -= LABEL_STEP) {
+		snprintf(text, sizeof text, "%.*s%s", len, m->body.operation,
+			 m->body.operation[len] ? "\xe2\x80\xa6" : "");
+		if (put_label(p, text, class, a))
+			return;
+	}
 	snprintf(text, sizeof text, "%s +%ju", m->body.type, (uintmax_t)m->body.entries);
 	if (!m->body.entries || strcmp(m->body.type, "append_entries") != 0 || !put_label(p, text, class, a))
 		put_label(p, m->body.type, class, a);

@@ -24,9 +24,9 @@ int list_find(const char *list, const char *s, size_t len)
 }
 
 /* Each item says yes or no to what it fits, the last one that fits counts; one with '!' at the front begins with all. */
-bool types_show(const char *types, const char *type, bool heartbeat)
+bool types_show(const char *types, const char *type, bool heartbeat, bool bare)
 {
-	bool show = !types || *types == '!';
+	bool show = !bare && (!types || *types == '!');
 	struct wire_text item;
 
 	for (size_t i = 0; list_item(types, i, &item); i++) {

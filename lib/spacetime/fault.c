@@ -52,14 +52,10 @@ void fault_label(char *out, size_t room, const struct fault_order *o)
 
 void fault_words(char *out, size_t room, const struct fault_order *o)
 {
-	static const char *const verb[FAULT_ORDERS] = {
-		[FAULT_ORDER_HEAL] = "heal", [FAULT_ORDER_CALM] = "calm", [FAULT_ORDER_CRASH] = "crash",
-		[FAULT_ORDER_RESTART] = "restart", [FAULT_ORDER_PAUSE] = "pause", [FAULT_ORDER_RESUME] = "resume",
-	};
 	size_t at;
 
-	if (verb[o->kind])
-		snprintf(out, room, "%s%s%s", verb[o->kind], o->nodes ? " " : "", o->nodes ? o->nodes : "");
+	if (o->kind >= FAULT_ORDER_HEAL && o->kind != FAULT_ORDER_SKEW)
+		snprintf(out, room, "%s%s%s", plan_type_of(o), o->nodes ? " " : "", o->nodes ? o->nodes : "");
 	else
 		fault_label(out, room, o);
 	at = strlen(out);

@@ -77,6 +77,8 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 	m->from = m->to = LANE_NONE;
 	m->copies = 1;
 	body_read(&m->body, e->message);
+	if (f->packets)
+		packet_read(&m->body, e->message);
 	if (!e->message.len)
 		text_type(m->body.type, e->text);
 	if (!tsearch(m, &f->tree, compare))

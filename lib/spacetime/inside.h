@@ -35,9 +35,13 @@ struct body {
 	bool has_msg_id, is_reply, pre_vote, refused;
 	uint64_t upto;                  /* of a "chosen" */
 	bool has_upto;
+	char port[8];                   /* of a packet: the server's, as ":2379"; `operation` is then its label */
+	bool is_bare;                   /* a packet that only acknowledges or probes */
 };
 /* Bytes may be anything; what is no message has the type "?". */
 void body_read(struct body *, struct wire_text message);
+/* Adds what a packet of --hosts says to the body that body_read has filled in. */
+void packet_read(struct body *, struct wire_text message);
 /* The JSON as a person reads it, members of the first two levels on lines of their own; cut at HOVER_BYTES. */
 void body_pretty(struct buf *, struct wire_text json);
 
@@ -50,7 +54,8 @@ bool body_idle_lead(const struct body *, uint64_t *last_upto);
 int list_find(const char *list, const char *s, size_t len);
 /* The i-th item of a list; false: there is none, or the list is NULL. */
 bool list_item(const char *list, size_t i, struct wire_text *item);
-bool types_show(const char *types, const char *type, bool heartbeat);
+/* A bare packet is shown only if an item selects it. */
+bool types_show(const char *types, const char *type, bool heartbeat, bool bare);
 /* Are heartbeats asked for by name? */
 bool types_want_heartbeats(const char *types);
 
@@ -94,6 +99,7 @@ struct link_memory { uint64_t key; uint64_t upto; bool idle; bool lost; };
 struct flights {
 	void *tree;
 	size_t n;
+	bool packets;                   /* the trace is of --hosts */
 	struct link_memory link[LINKS];
 };
 
@@ -182,6 +188,7 @@ struct spacetime {
 	struct spacetime_options o;
 	uint64_t seed;
 	bool lockstep, has_end;
+	bool kills;                     /* the last fault was a kill */
 	uint64_t torn_line;
 	char *command;
 	struct lane lane[SPACETIME_LANES_MAX];
@@ -204,7 +211,7 @@ struct spacetime {
 	uint64_t full_at;
 	struct counts all;
 	uint64_t hidden;                /* messages left out by the options */
-	uint64_t of_net;
+	uint64_t of_net, bare;
 	char family[FAMILIES][TYPE_BYTES];
 	unsigned families;
 };

@@ -97,8 +97,10 @@ static void died(struct spacetime *s, const struct trace_event *e, int at)
 	lives_close_span(s, &lane->lead, e->at);
 	close_kinds(s, 1U << SPAN_PAUSE, at, 0, e->at);
 	lane->ended = true;
-	if (e->signal)
-		snprintf(label, sizeof label, e->signal == 9 && e->asked ? "crash" : "signal %d", e->signal);
+	if (e->signal == 9 && e->asked)
+		snprintf(label, sizeof label, "%s", s->kills ? "kill" : "crash");
+	else if (e->signal)
+		snprintf(label, sizeof label, "signal %d", e->signal);
 	else
 		snprintf(label, sizeof label, "exit %d", e->status);
 	spacetime_mark(s, MARK_DEATH, at, e->at, label);
@@ -149,7 +151,7 @@ static void spans_of_nodes(struct spacetime *s, const struct fault_order *o, enu
 
 	while (next_name(&rest, &group, &name)) {
 		bool clients = wire_text_is(name, "client");
-		int lane = clients ? LANE_NONE : names_lane(s, name);
+		int lane = clients ? LANE_NONE : names_lane_made(s, name);
 
 		if (lane != LANE_NONE)
 			span_of(s, o, kind, lane, group, at);
@@ -233,6 +235,7 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 
 	if (plan_parse(&o, e->fault.p, e->fault.len, true, &error))
 		return;
+	s->kills = o.kills;
 	switch (o.kind) {
 	case FAULT_ORDER_SKEW:
 		ended(s, &o, e->at);

@@ -136,8 +136,10 @@ void names_spots(struct spacetime *s)
 		struct spot *spot = &s->light.spot[i];
 
 		*spot = (struct spot){ .given = &s->o.spot[i], .lane = names_lane_made(s, s->o.spot[i].name) };
+		/* Packets do not show which request a reply belongs to, so a client host is marked like a node. */
 		if (spot->lane != LANE_NONE)
-			spot->state = s->lane[spot->lane].kind == LANE_NODE ? SPOT_NODE : SPOT_CLIENT;
+			spot->state = s->lane[spot->lane].kind == LANE_NODE || s->flights.packets ? SPOT_NODE
+												  : SPOT_CLIENT;
 	}
 }
 

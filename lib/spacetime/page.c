@@ -46,7 +46,8 @@ static void tell_left_out(const struct page *p, struct caption *c)
 		heartbeats += page_folds(p, s->message[i]);
 	const struct { uint64_t n; const char *what; } part[] = {
 		{ s->hidden, "messages that the options exclude" }, { heartbeats, "heartbeats in compressed time" },
-		{ s->of_net, "messages to or from net" }, { p->unstacked, "brackets of concurrent requests" },
+		{ s->bare, "bare acks and probes" }, { s->of_net, "messages to or from net" },
+		{ p->unstacked, "brackets of concurrent requests" },
 		{ s->lanes_left_out, "processes without a line" },
 	};
 	for (size_t i = 0; i < sizeof part / sizeof *part; i++)
@@ -75,7 +76,7 @@ void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
 	const struct spot *spot = &p->s->light.spot[i];
 	const char *label = spot->given->label;
 
-	if (p->s->lane[spot->lane].kind == LANE_NODE)
+	if (p->s->lane[spot->lane].kind == LANE_NODE || p->s->flights.packets)
 		snprintf(out, room, "%zu. %s", i + 1, *label ? label : p->s->lane[spot->lane].name);
 	else
 		snprintf(out, room, "%zu. %.120s%s%s \xe2\x86\x92 %s", i + 1, label, *label ? ": " : "",

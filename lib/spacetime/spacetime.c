@@ -156,12 +156,14 @@ static void close_operation(struct spacetime *s, const struct message *m, const 
 
 bool spacetime_selects(struct spacetime *s, const struct message *m)
 {
-	bool by_type = types_show(s->o.types, m->body.type, m->heartbeat);
+	bool by_type = types_show(s->o.types, m->body.type, m->heartbeat, m->body.is_bare);
 
 	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
 		return true;
 	if (by_type && (!strcmp(m->src.p, "net") || !strcmp(m->dest.p, "net")))
 		s->of_net++;
+	else if (m->body.is_bare && !by_type)
+		s->bare++;
 	else
 		s->hidden++;
 	return false;
@@ -184,7 +186,7 @@ void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 	m->kept = true;
 	m->plain = m->heartbeat && !types_want_heartbeats(s->o.types);
 	between_nodes = s->lane[m->from].kind == LANE_NODE && s->lane[m->to].kind == LANE_NODE;
-	m->family = between_nodes ? family_of(s, m->body.type) : FAMILIES;
+	m->family = between_nodes ? family_of(s, *m->body.port ? m->body.port : m->body.type) : FAMILIES;
 	if (s->lane[m->from].kind == LANE_CLIENT && m->body.has_msg_id && !m->body.is_reply)
 		open_operation(s, m);
 	close_operation(s, m, &m->copy[0]);
@@ -269,6 +271,8 @@ static void header(struct spacetime *s, const struct trace_event *e)
 
 	s->seed = e->seed;
 	s->lockstep = e->lockstep;
+	for (size_t i = 0; trace_header_string(e, "options", i, text, sizeof text); i++)
+		s->flights.packets |= !strcmp(text, "--hosts");
 	for (size_t i = 0; trace_header_string(e, "nodes", i, text, sizeof text); i++)
 		names_node(s, (struct wire_text){ text, strlen(text) });
 	names_spots(s);

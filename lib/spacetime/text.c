@@ -129,9 +129,11 @@ static bool node_shown(const struct spacetime_text *t, struct wire_text name)
 	return !t->o.nodes || list_find(t->o.nodes, name.p, name.len) >= 0;
 }
 
-static bool message_shown(const struct spacetime_text *t, const struct trace_event *e, const char *type, bool heartbeat)
+static bool message_shown(const struct spacetime_text *t, const struct trace_event *e, const char *type,
+			  const struct message *m)
 {
-	return node_shown(t, e->src) && node_shown(t, e->dest) && types_show(t->o.types, type, heartbeat);
+	return node_shown(t, e->src) && node_shown(t, e->dest) &&
+	       types_show(t->o.types, type, m && m->heartbeat, m && m->body.is_bare);
 }
 
 static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE *out)
@@ -148,7 +150,7 @@ static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE
 
 	l.what = wire_text_of(b->type);
 	l.more = e->message.len ? wire_text_of(b->brief) : e->text;
-	if (message_shown(t, e, b->type, m && m->heartbeat))
+	if (message_shown(t, e, b->type, m))
 		put_line(t, out, &l);
 }
 
@@ -184,7 +186,7 @@ static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE
 		l.more = wire_text_of(way);
 		break;
 	}
-	if (message_shown(t, e, m ? m->body.type : "?", m && m->heartbeat))
+	if (message_shown(t, e, m ? m->body.type : "?", m))
 		put_line(t, out, &l);
 	if (m)
 		flights_settle(&t->known->flights, m);

@@ -14,6 +14,15 @@ hosts() {
 	timeout 300 netfault --hosts --seed 1 "$@"
 }
 
+# plan 'AT TYPE FIELDS'...: writes the file `plan`.
+plan() {
+	local at type fields
+	for line; do
+		read -r at type fields <<<"$line"
+		echo "{\"at\":\"$at\",\"type\":\"$type\"${fields:+,$fields}}"
+	done >plan
+}
+
 # Removes the notice of a system that forbids namespaces.
 messages() {
 	grep -v -i 'namespace' <<<"$stderr" || true
@@ -49,13 +58,13 @@ messages() {
 	assert_line --partial "did you mean 'ext4'?"
 }
 
-@test "an invalid host name, an unknown host and a missing program each get one line" {
-	for name in a:b localhost 10.0.0.1 .a; do
-		run -2 hosts -n "$name=true"
-		assert_output --regexp "^netfault: '$name' cannot be a host name[^"$'\n'"]*$"
+@test "an invalid host name, an unknown host and a missing program are named in the error" {
+	for name in a:b localhost 10.0.0.1 .a DB "$(printf 'a%.0s' {1..64})"; do
+		run -2 netfault -n "$name=true" --hosts
+		assert_line --index 0 --partial "netfault: -n '$name=true': a host name has"
 	done
-	run -2 hosts -n db=true --client DB=true
-	assert_output "netfault: the host names 'db' and 'DB' differ only in case"
+	run -2 hosts -n 2 --link 'n1>n9:loss=1' -- true
+	assert_line "netfault: --link 'n1>n9:loss=1': there is no node 'n9'"
 	echo '{"at":"1s","type":"partition","groups":[["n1","c1"],["n9"]]}' >plan
 	run -2 --separate-stderr hosts -n 2 --client c1=true --plan plan -- true
 	assert_equal "$(messages)" "netfault: plan:1: there is no node 'n9'"
@@ -82,4 +91,103 @@ judged"
 	grep -q '"type":"kill"' with
 	grep -q '"type":"crash"' without
 	run ! grep -q '"type":"kill"' without
+}
+
+# ---- kill ----
+
+# lengths OPTION...: prints the sizes that an unflushed file of 4000 bytes has after `plan`, over some seeds.
+lengths() {
+	for seed in 1 2 3 4 5 6; do
+		netfault "$@" --seed $seed --scratch --lose-unsynced --plan plan --until 4s </dev/null 2>&1 -n \
+			'n1=if [ -e f ]; then tr -d "\0" <f | wc -c >&2; else : >f; sync; printf %4000s >>f; fi; sleep 9' |
+			sed -n 's/^n1: //p' | tail -1
+	done | sort -u | xargs
+}
+
+@test "a kill loses no unflushed data, with and without --hosts, but a crash after it does" {
+	for mode in --hosts --virtual; do
+		plan '1s kill "node":"n1","for":"1s"'
+		assert_equal "$(lengths $mode)" 4000
+		plan '1s kill "node":"n1"' '2s crash "node":"n1","for":"1s"'
+		assert_not_equal "$(lengths $mode)" 4000
+	done
+}
+
+@test "kill works as a request to net, in --nemesis and in chains" {
+	run -0 netfault --lockstep --seed 1 --scratch -n 1 -- raft-node --quiet \
+		<<<'{"src":"c","dest":"net","body":{"type":"kill","node":"n1","msg_id":1}}'
+	assert_line --partial '"type":"kill_ok"'
+	for chain in 0 2; do
+		netfault --lockstep --seed 1 --scratch -n 3 --nemesis kill --every 200ms --fault-chain $chain --until 2s \
+			--trace t -- raft-node --quiet </dev/null
+		assert_equal "$(jq -r '.fault.type // empty' t | grep -v -e restart -e heal | sort -u)" kill
+	done
+}
+
+# ---- diagrams ----
+
+# packets OPTION BODY...: writes a trace of a run with OPTION, in which c1 sends each BODY to n1.
+packets() {
+	local seq=0
+	echo "{\"trace\":1,\"seed\":1,\"nodes\":[\"n1\"],\"options\":[\"$1\"]}"
+	for body in "${@:2}"; do
+		link="\"src\":\"c1\",\"dest\":\"n1\",\"seq\":$((++seq))"
+		echo "{\"at\":${seq}000000,\"event\":\"send\",$link,\"message\":{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{$body}}}"
+		echo "{\"at\":${seq}500000,\"event\":\"deliver\",$link}"
+	done
+}
+
+@test "spacetime labels packets, and hides bare acks and probes only in a trace of hosts" {
+	ports='"from":40000,"to":80'
+	bodies=("\"type\":\"syn\",$ports" "\"type\":\"ack\",$ports" "\"type\":\"probe\",$ports"
+		"\"type\":\"data\",$ports,\"data\":\"GET /%3Ca%0D%0A\"" "\"type\":\"udp\",$ports,\"data\":\"%00%01%FFa%\"")
+	packets --hosts "${bodies[@]}" >t
+	run -0 spacetime --text t
+	assert_equal "$(sed -n 's/.*>-- n1 *//p' <<<"$output" | tr -s ' ')" "syn 40000>80
+data 40000>80 GET /<a
+udp 40000>80 5 bytes"
+	run -0 spacetime t
+	assert_output --partial '>:80 GET /&lt;a<'
+	assert_output --partial '2 bare acks and probes'
+	assert_equal "$(spacetime --text --types '!syn' t | grep -c '>--')" 2
+	assert_equal "$(spacetime --text --types '*' t | grep -c '>--')" 5
+	assert_equal "$(packets --virtual "${bodies[@]}" | spacetime --text | grep -c '>--')" 5
+}
+
+@test "a diagram labels a kill and a crash" {
+	plan '1s kill "node":"n1","for":"1s"' '3s crash "node":"n1","for":"1s"'
+	netfault --virtual --seed 1 -n 1 --plan plan --until 5s --trace t -- sleep 9 </dev/null
+	run -0 spacetime t
+	assert_output --regexp '>kill<.*>crash<'
+	run -0 spacetime --text t
+	assert_line --regexp ' fault +kill n1$'
+}
+
+@test "a partition cuts off a client only if it names that client" {
+	plan '0s partition "groups":[["n1","c1"],["*"]]'
+	ask='for n in n1 n2; do echo "{\"src\":\"{id}\",\"dest\":\"$n\",\"body\":{\"type\":\"x\"}}"; done; sleep 1'
+	netfault --virtual --seed 1 -n 2 --plan plan --client "c1=$ask" --client "c2=$ask" --trace t -- sleep 9 </dev/null
+	assert_equal "$(jq -r 'select(.event == "drop") | .src, .dest, .why' t | xargs)" "c1 n2 partition"
+}
+
+# ---- a failing seed ----
+
+@test "a failing seed is shrunk with its final read, explained, and repeats in another directory" {
+	# The store is a file in the shared directory, and each start of the node loses it.
+	printf '#!/bin/sh\ncase $1 in read) cat "v$2" || true ;; write) echo "$3" >"v$2" ;; esac 2>/dev/null\n' >op
+	chmod +x op
+	plan '1s crash "node":"n1","for":"10ms"' '1.2s crash "node":"n1","for":"10ms"' \
+		'1.4s crash "node":"n1","for":"10ms"' '4s pause "node":"n1"'
+	run -1 timeout 300 netfault --hosts -n 'n1=rm -f v*; echo up; sleep 99' --plan plan --calm 5s --until 30s \
+		--client 'c1=kvload --exec ./op --keys 3 --time 6s --history history' --judge 'lincheck history' \
+		--seeds 1-5 --shrink 5m --keep found
+	assert_line --regexp '^  shrunk in .* to 1 fault, [1-4][.0-9]* s \(from 4 faults, 6'
+	assert_line --regexp '^  failure .* at [1-4]\.[0-9]+ s of virtual time'
+	assert_line --regexp " --time [0-9.]+m?s --history history' "
+	grep -q ' up$' found/node-logs/n1.log
+	grep -q "class='spot'" found/picture.svg
+	mkdir elsewhere
+	cd elsewhere
+	run -1 env -i PATH="$bin:/usr/bin:/bin" sh -c "${lines[-1]}"
+	assert_output --partial "not linearizable"
 }

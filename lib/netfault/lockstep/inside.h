@@ -69,7 +69,7 @@ struct party {
 	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
 	bool speaks;                    /* its output waits for that time */
 	bool paused;
-	bool killed;                    /* by a kill, until the next start or crash; a host's simtime stays alive */
+	bool killed;                    /* down with the power on; after a kill, a host's simtime stays alive */
 	bool kill_due;                  /* the next turn is VIRTUAL_KILL */
 	bool polls;                     /* simtime has stretched its wait */
 	bool fills;                     /* it has printed enough in one turn to fill its pipe */

@@ -68,7 +68,9 @@ static void died(struct party *p)
 	if (closed)
 		router_warn(&l->router, "%s closed its output: it is killed", p->end.label);
 	status = process_bury(p);
-	if (p->journal)
+	/* A host keeps its power, so a later crash can still lose what the process left unflushed. */
+	p->killed = l->options->hosts;
+	if (p->journal && !p->killed)
 		unsynced_forget(p->journal);
 	if (p->end.kind == ROUTER_CLIENT) {
 		l->clients_left--;

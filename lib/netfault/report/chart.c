@@ -29,7 +29,7 @@ static void read_points(struct chart *c, const struct report *r)
 	struct histogram *latency = must_calloc(c->points, sizeof(*latency));
 	double per_s = (double)c->points / c->end_s;
 
-	for (struct report_history h = { .file = report_open(r, "history") }; report_next(&h, 0);) {
+	for (struct report_history h = report_history(r); report_next(&h, 0);) {
 		size_t i = (size_t)fmin((double)h.time_ns / 1e9 * per_s, (double)c->points - 1);
 
 		if (wire_is(&h.field[REPORT_TYPE], "invoke"))

@@ -71,16 +71,23 @@ static uint64_t size_of(const struct report *r, const char *name)
 	return size;
 }
 
+/* The first packets of hosts only show their start, so a failure without a time is drawn at the last fault. */
+static bool shows_fault(const struct report *r)
+{
+	return r->hosts && !r->at_ns && r->bands.count;
+}
+
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
 static void draw_picture(const struct report *r)
 {
 	static const char draw[] = "spacetime --pixels 2400 trace >picture.svg";
 	struct buf command = { 0 }, printed = { 0 };
+	uint64_t at_ns = shows_fault(r) ? (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9) : r->at_ns;
 
 	if (r->spotlights.len)
 		buf_printf(&command, "%s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at);
 	buf_printf(&command, "%s --from %jums || rm -f picture.svg%c", draw,
-		   (uintmax_t)(r->at_ns > 100000000 ? r->at_ns / 1000000 - 100 : 0), '\0');
+		   (uintmax_t)(at_ns > 100000000 ? at_ns / 1000000 - 100 : 0), '\0');
 	(void)shell_reads(r->directory, command.at, "sh", &printed);
 	buf_release(&command);
 	buf_release(&printed);
@@ -109,7 +116,8 @@ bool report_write(struct report *r, bool draw)
 		report_chart(r, size_of(r, "history"), out);
 		fputs(legend, out);
 	}
-	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" : "The first messages");
+	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
+		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
 	written = !fclose(out) && path_write(r->directory, "index.html", text, len);
 	free(text);
 	if (!written)

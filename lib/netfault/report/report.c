@@ -27,6 +27,12 @@ FILE *report_open(const struct report *r, const char *name)
 	return f;
 }
 
+/* A host's CLOCK_MONOTONIC starts at 1000 s. */
+struct report_history report_history(const struct report *r)
+{
+	return (struct report_history){ .file = report_open(r, "history"), .base_ns = r->hosts ? 1000000000000 : 0 };
+}
+
 bool report_next(struct report_history *h, uint64_t from)
 {
 	const struct wire_names *names =
@@ -37,8 +43,10 @@ bool report_next(struct report_history *h, uint64_t from)
 		if (++h->line < from || *h->text != '{' || !wire_alone(h->text, strcspn(h->text, "\r\n"), &error).kind)
 			continue;
 		wire_body(names, (struct wire_text){ h->text, strcspn(h->text, "\r\n") }, h->field);
-		if (wire_u64(&h->field[REPORT_PROCESS], &h->process) && wire_u64(&h->field[REPORT_TIME], &h->time_ns))
+		if (wire_u64(&h->field[REPORT_PROCESS], &h->process) && wire_u64(&h->field[REPORT_TIME], &h->time_ns)) {
+			h->time_ns -= h->time_ns >= h->base_ns ? h->base_ns : 0;
 			return true;
+		}
 	}
 	if (h->file)
 		fclose(h->file);
@@ -61,7 +69,7 @@ static void put_value(struct buf *b, const char *before, struct wire_value value
 void report_contradiction(struct report *r, const char *arguments, struct buf *why)
 {
 	enum { WHY, ANOMALY, CULPRIT, LAST_LINE, OPERATIONS, COUNT };
-	struct report_history h = { .file = report_open(r, "history") };
+	struct report_history h = report_history(r);
 	struct wire_value verdict[2] = { 0 }, field[COUNT], lines;
 	struct buf command = { 0 }, json = { 0 };
 	struct json_scan error;
@@ -121,8 +129,8 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 /* Adds the row of the operation that starts in this line, and marks the operation for the diagram. */
 static void explain_operation(struct report *r, const char *label, uint64_t line)
 {
-	struct report_history start = { .file = report_open(r, "history") };
-	struct report_history end = { .file = report_open(r, "history") };
+	struct report_history start = report_history(r);
+	struct report_history end = report_history(r);
 	struct buf *b = &r->rows, spotlight = { 0 };
 	char client[WIRE_NAME_BYTES_MAX + 1];
 	bool started = report_next(&start, line), culprit = line == r->culprit;
@@ -151,8 +159,16 @@ static void explain_operation(struct report *r, const char *label, uint64_t line
 			  nextafter((double)r->at_ns / 1e9, 0));
 	buf_putc(b, '\n');
 	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
-		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju%c", client, (uintmax_t)start.time_ns,
-			   culprit ? r->anomaly : "", culprit ? ", " : "", (uintmax_t)start.process, '\0');
+		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", client,
+			   (uintmax_t)(r->hosts && end.file ? end : start).time_ns, culprit ? r->anomaly : "",
+			   culprit ? ", " : "", (uintmax_t)start.process);
+		/* spacetime cannot read the operation from packets. */
+		if (r->hosts) {
+			put_value(&spotlight, ": ", start.field[REPORT_F]);
+			put_value(&spotlight, " ", start.field[REPORT_KEY]);
+			put_value(&spotlight, " ", (end.file ? end : start).field[REPORT_VALUE]);
+		}
+		buf_putc(&spotlight, '\0');
 		buf_put_shell_word(&r->spotlights, spotlight.at);
 	}
 	buf_release(&spotlight);

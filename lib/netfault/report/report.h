@@ -16,7 +16,7 @@ enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
 
 struct report {
 	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
-	bool failed, virtual_time;
+	bool failed, virtual_time, hosts;
 	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
 	uint64_t at_ns;                 /* when the failure was complete; 0: unknown */
 	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
@@ -47,11 +47,13 @@ struct report_history {
 	char *text;
 	size_t room;
 	uint64_t line, process, time_ns;
+	uint64_t base_ns;               /* what the clients' clocks showed when the run started */
 	struct wire_value field[REPORT_FIELDS];
 };
 
 /* Opens a file in the run's directory for reading, or returns NULL. */
 FILE *report_open(const struct report *, const char *name);
+struct report_history report_history(const struct report *);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */
 bool report_next(struct report_history *, uint64_t from);
 /* Writes throughput and latency as an SVG element, which uses the styles of the page. */

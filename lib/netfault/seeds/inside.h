@@ -39,6 +39,8 @@ const char *recipe_find(const struct recipe *, const char *name);
 void recipe_set(struct recipe *, const char *option, const char *setting, const char *value);
 /* The same, but keeps a setting that is present. */
 void recipe_set_default(struct recipe *, const char *option, const char *setting, const char *value);
+/* Lowers `--time T` to most_ns in each --client that runs kvload. Returns the longest T before, or 0. */
+uint64_t recipe_limit_load(struct recipe *, uint64_t most_ns);
 /* Returns an argv, to be freed by router_free_words. `plan` is the path of a file that contains recipe.plan. */
 char **recipe_words(const struct recipe *, const char *plan);
 /* Appends the same command as one line for a shell. */

@@ -1,7 +1,10 @@
 /* recipe: the command line and the plan of a run. */
+#include "lib/base/duration.h"
+#include "lib/netfault/net.h"
 #include "lib/netfault/seeds/inside.h"
 
 #include <argz.h>
+#include <stdio.h>
 
 void recipe_release(struct recipe *r)
 {
@@ -104,6 +107,31 @@ void recipe_set_default(struct recipe *r, const char *option, const char *settin
 		at = strchr(at + 1, ',');
 	if (!at)
 		recipe_set(r, option, setting, value);
+}
+
+uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
+{
+	uint64_t load_ns = 0, ns;
+	struct buf words = { 0 };
+	char text[DURATION_BYTES];
+
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
+		const char *at = is(w, "client") ? strstr(w, "kvload ") : NULL, *rest = w;
+		int from = 0, to = 0;
+
+		while (at && !to && (at = strstr(at + 1, " --time")))
+			sscanf(at, " --time%*[ =]%n%*[0-9.numsh]%n", &from, &to);
+		if (to && duration_read(at + from, (size_t)(to - from), &ns)) {
+			duration_write(text, least(ns, most_ns));
+			buf_printf(&words, "%.*s%s", (int)(at + from - w), w, text);
+			rest = at + to;
+			load_ns = later(load_ns, ns);
+		}
+		buf_add(&words, rest, strlen(rest) + 1);
+	}
+	buf_release(&r->words);
+	r->words = words;
+	return load_ns;
 }
 
 char **recipe_words(const struct recipe *r, const char *plan)

@@ -51,13 +51,13 @@ static void print_size(size_t faults, uint64_t requests, uint64_t until_ns)
 	printf("%.6g s", (double)until_ns / 1e9);
 }
 
-static void print_shrunk(const struct shrunk *s)
+static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
 {
 	if (s->obstacle) {
 		printf("  not shrunk: %s\n", s->obstacle);
 	} else if (s->runs) {
 		printf("  shrunk in %ju runs to ", (uintmax_t)s->runs);
-		print_size(s->faults, s->requests, s->until_ns);
+		print_size(s->faults, s->requests, until_ns);
 		fputs(" (from ", stdout);
 		print_size(s->faults_before, s->requests_before, s->until_before_ns);
 		puts(")");
@@ -96,19 +96,27 @@ static void explain(struct report *page, const char *judge, const struct verdict
 void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
 {
 	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
-	char *input = path_of(directory, "input");
-	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true };
+	char *input = path_of(directory, "input"), *here = o->hosts ? getcwd(NULL, 0) : NULL;
+	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
+			       .hosts = o->hosts };
 	struct recipe kept;
 	struct verdict v;
 
 	recipe_copy(&kept, r);
 	recipe_remove(&kept, "keep");
+	/* The plan, the servers and the adapters may have relative paths. */
+	if (here) {
+		buf_puts(&page.command, "cd");
+		buf_put_shell_word(&page.command, here);
+		buf_puts(&page.command, " && ");
+	}
 	recipe_print(&page.command, &kept, plan);
-	buf_puts(&page.command, " <");
-	if (write_input(p, directory))
+	if (write_input(p, directory)) {
+		buf_puts(&page.command, " <");
 		buf_put_shell_word(&page.command, input);
-	else
-		buf_puts(&page.command, "/dev/null");
+	} else if (!o->hosts) {
+		buf_puts(&page.command, " </dev/null");
+	}
 	/* With the plan in its file, the run's own trace and report name that file. */
 	if (r->plan.len && path_write(directory, "plan", r->plan.at, r->plan.len)) {
 		recipe_add(&kept, "plan", plan);
@@ -129,7 +137,7 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 		explain(&page, recipe_find(r, "judge"), &v);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
-	print_shrunk(s);
+	print_shrunk(s, o->hosts ? page.bands.end_ns : s->until_ns);
 	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
 	verdict_release(&v);
@@ -138,4 +146,5 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	free(directory);
 	free(plan);
 	free(input);
+	free(here);
 }

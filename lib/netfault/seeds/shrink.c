@@ -21,7 +21,7 @@
 
 enum { NUMBER_BYTES = 32, CONTROLS_MAX = 3, REQUEST_ITEMS_MAX = 100000 };
 
-static const uint64_t MS = 1000000;
+static const uint64_t MS = 1000000, RECOVERY_NS_MAX = 5000000000;
 
 struct shrinker {
 	struct pool *pool;
@@ -35,6 +35,7 @@ struct shrinker {
 
 	/* The size of the smallest failing run so far, and the control run. */
 	uint64_t requests, until_ns;
+	uint64_t calm_ns, load_ns;      /* of an original run of hosts: its calm and its hosts_time; 0: none */
 	uint64_t failed_ns;             /* the time of its failure; 0: unknown */
 	struct recipe control;
 	bool needs_control, controlled;
@@ -109,6 +110,7 @@ static void limit_requests(struct shrinker *s)
 static void measure(struct shrinker *s, struct extent e)
 {
 	s->requests = s->workload && s->workload->ops ? least(e.requests, s->workload->ops) : e.requests;
+	s->calm_ns = recipe_find(&s->base, "hosts") ? e.calm_ns : 0;
 	s->until_ns = ms_after(s->workload && e.calm_ns ? e.calm_ns : e.end_ns);
 	if (s->workload && !recipe_find(&s->base, "fault-chain"))
 		s->until_ns = least(ms_after(e.end_ns), s->workload->time_ns);
@@ -209,6 +211,8 @@ static bool drop_items(struct shrinker *s, bool requests)
 
 /* The settings that determine the size of a workload. */
 static const char load_time[] = "time", load_clients[] = "clients";
+/* The --time of client hosts that run kvload. Unlike --until, it shortens a run without cutting off the final reads. */
+static const char hosts_time[] = "kvload";
 
 static void set_number(struct recipe *r, const char *option, uint64_t number, bool time)
 {
@@ -259,14 +263,28 @@ static bool adopt(struct shrinker *s, struct recipe base, struct recipe control)
 	return fails;
 }
 
+static void set_size(const struct shrinker *s, struct recipe *r, const char *option, uint64_t number, bool time)
+{
+	if (option != hosts_time) {
+		set_number(r, option, number, time);
+		return;
+	}
+	(void)recipe_limit_load(r, number);
+	/* The hosts keep their time to recover between the calm and the final reads. */
+	if (s->calm_ns && s->calm_ns <= s->load_ns) {
+		number -= least(number, least(s->load_ns - s->calm_ns, RECOVERY_NS_MAX));
+		set_number(r, "calm", least(s->calm_ns, number), true);
+	}
+}
+
 static bool enough(struct shrinker *s, const char *option, uint64_t number, bool time)
 {
 	struct recipe base, control;
 
 	recipe_copy(&base, &s->base);
-	set_number(&base, option, number, time);
+	set_size(s, &base, option, number, time);
 	recipe_copy(&control, &s->control);
-	set_number(&control, option, number, time);
+	set_size(s, &control, option, number, time);
 	return adopt(s, base, control);
 }
 
@@ -294,6 +312,8 @@ static void shorten(struct shrinker *s, bool bisect)
 
 	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns, true))
 		s->until_ns = cut_ns;
+	else if (s->load_ns)
+		(void)find_least(s, hosts_time, s->load_ns, 100 * MS, true);
 	else if (bisect)
 		s->until_ns = find_least(s, option, s->until_ns, MS, true);
 	limit_requests(s);
@@ -341,6 +361,9 @@ static bool fails_as_plan(struct shrinker *s)
 		set_number(&s->base, load_time, s->until_ns, true);
 	for (size_t i = 0; i < sizeof(drawn) / sizeof(*drawn); i++)
 		recipe_remove(&s->base, drawn[i]);
+	/* The plan may have had the calm, which the final reads of hosts depend on. */
+	if (s->calm_ns)
+		set_number(&s->base, "calm", s->calm_ns, true);
 	buf_release(&s->base.plan);
 	items_take_options(&s->items, &s->base);
 	whole(s, &planned);
@@ -390,6 +413,7 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	}
 	pool->until_ns = monotonic_ns() + o->shrink_ns;
 	recipe_copy(&s.base, r);
+	s.load_ns = o->hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);
 	told->faults_before = items_left(&s.items, ITEM_FAULT);
 	told->until_before_ns = s.until_ns;
