@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #ifndef P_PIDFD
 #define P_PIDFD 3
@@ -80,6 +81,7 @@ static void put_siginfo(const struct thread *t, int code, int id, int status)
 	siginfo_t info = { .si_signo = code ? SIGCHLD : 0, .si_code = code };
 
 	info.si_pid = id;
+	info.si_uid = code ? getuid() : 0;
 	info.si_status = status;
 	if (t->call.a[2])
 		tracee_put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
@@ -134,6 +136,9 @@ static void on_wait(struct thread *t)
 	struct process *child;
 	bool any;
 
+	if (!(flags_of(t) & (WEXITED | WSTOPPED | WCONTINUED)) || (!is_waitid(t) && flags_of(t) & WNOWAIT) ||
+	    (is_waitid(t) && t->call.a[0] >= P_PIDFD && !process_of_pidfd(t, (int)t->call.a[1])))
+		return;
 	while ((child = child_with_news(t, &any)) && child->ended)
 		if (take_end(t, child))
 			return;
@@ -145,6 +150,8 @@ static void on_wait(struct thread *t)
 		if (is_waitid(t))
 			put_siginfo(t, 0, 0, 0);
 		call_answer(t, 0);
+	} else if (is_waitid(t) && t->call.a[0] == P_PIDFD && !descriptor_blocks(t, (int)t->call.a[1])) {
+		call_answer(t, -EAGAIN);
 	} else {
 		wait_begin(t, WAIT_CHILD, NEVER);
 	}

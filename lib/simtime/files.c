@@ -5,7 +5,7 @@
  * since then has a virtual inode number.  Other metadata is left as it is.  A change without a trapped call (through
  * mapped memory, or by another node) gets the time at which the program first observes it.
  */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 #include "lib/base/err.h"
 #include "lib/format/virtual.h"
 #include "lib/base/clock.h"
@@ -54,11 +54,8 @@ static void before_change(struct thread *t)
 	const struct timespec some = { 0, 500000 };
 
 	calls_watch(t);
-	for (int i = 0; i < 100 && !ticked; i++) {
-		ticked = clock_read_ns(CLOCK_REALTIME_COARSE) > began;
-		if (!ticked)
-			nanosleep(&some, NULL);
-	}
+	for (int i = 0; i < 100 && !ticked && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; i++)
+		nanosleep(&some, NULL);
 	ticked = true;
 }
 
@@ -166,6 +163,7 @@ void files_settle(const struct thread *t)
 {
 	struct statx x;
 
+	terminal_settle(t);
 	if (!keeps_descriptors(t->call.nr))
 		written.file = NULL;
 
@@ -181,14 +179,6 @@ void files_settle(const struct thread *t)
 }
 
 /* --- Calls that change files --- */
-
-static void note_path(const char *path, int flags)
-{
-	struct statx x;
-
-	if (look_at(path, flags, &x))
-		note(file_of(&x, true), sim.now_ns);
-}
 
 void file_written(struct thread *t, int fd)
 {
@@ -210,35 +200,37 @@ void file_written(struct thread *t, int fd)
 static void note_parent(char *path)
 {
 	char *end = path + strlen(path);
+	struct statx x;
 
 	while (end > path && end[-1] == '/')
 		end--;
 	while (end > path && end[-1] != '/')
 		end--;
 	*end = '\0';
-	note_path(path, 0);
+	if (look_at(path, 0, &x))
+		note(file_of(&x, true), sim.now_ns);
 }
 
 enum effect { MAKES, REMOVES, MOVES, WRITES };
 
-static void change(char *path, enum effect effect)
+/* Returns the file if the call is to remove its last link, or NULL. */
+static struct file *change(char *path, enum effect effect)
 {
 	struct statx x;
 	bool there = look_at(path, effect == WRITES ? 0 : AT_SYMLINK_NOFOLLOW, &x);
+	struct file *f = there && effect != MAKES ? file_of(&x, true) : NULL;
 
 	if (there == (effect == MAKES))
-		return;
-	if (there) {
-		struct file *f = file_of(&x, true);
-
+		return NULL;
+	if (f) {
 		note(f, sim.now_ns);
-		f->gone = effect == REMOVES && (x.stx_nlink == 1 || S_ISDIR(x.stx_mode));
 	} else {
 		memcpy(made.path, path, sizeof(made.path));
 		made.at_ns = sim.now_ns;
 	}
 	if (effect != WRITES)
 		note_parent(path);
+	return effect == REMOVES && (x.stx_nlink == 1 || S_ISDIR(x.stx_mode)) ? f : NULL;
 }
 
 /* The arguments that hold each call's directory (-1: the working directory) and path. */
@@ -246,15 +238,10 @@ static const struct change { long nr; int dir, path; enum effect effect; } chang
 	{ SYS_mkdirat, 0, 1, MAKES }, { SYS_mknodat, 0, 1, MAKES }, { SYS_symlinkat, 1, 2, MAKES },
 	{ SYS_linkat, 0, 1, MOVES }, { SYS_linkat, 2, 3, MAKES }, { SYS_unlinkat, 0, 1, REMOVES },
 	{ SYS_renameat2, 0, 1, MOVES }, { SYS_renameat2, 2, 3, REMOVES }, { SYS_utimensat, 0, 1, WRITES },
-	{ SYS_truncate, -1, 0, WRITES },
-#ifdef SYS_renameat
-	{ SYS_renameat, 0, 1, MOVES }, { SYS_renameat, 2, 3, REMOVES },
-#endif
-#ifdef __x86_64__
+	{ SYS_truncate, -1, 0, WRITES }, { SYS_renameat, 0, 1, MOVES }, { SYS_renameat, 2, 3, REMOVES },
 	{ SYS_mkdir, -1, 0, MAKES }, { SYS_mknod, -1, 0, MAKES }, { SYS_symlink, -1, 1, MAKES }, { SYS_link, -1, 0, MOVES },
 	{ SYS_link, -1, 1, MAKES }, { SYS_unlink, -1, 0, REMOVES }, { SYS_rmdir, -1, 0, REMOVES }, { SYS_rename, -1, 0, MOVES },
 	{ SYS_rename, -1, 1, REMOVES }, { SYS_utime, -1, 0, WRITES }, { SYS_utimes, -1, 0, WRITES },
-#endif
 };
 
 /* A JVM reads the files that earlier JVMs left there.  It also works without them. */
@@ -271,6 +258,7 @@ static bool hides(struct thread *t, const char *path, long error)
 static void on_names(struct thread *t)
 {
 	char path[FILE_PATH];
+	struct file *removed = NULL;
 
 	before_change(t);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
@@ -279,8 +267,10 @@ static void on_names(struct thread *t)
 		if (n->nr == t->call.nr &&
 		    file_path(t, n->dir < 0 ? AT_FDCWD : (int)t->call.a[n->dir], t->call.a[n->path], path) &&
 		    !hides(t, path, -EACCES))
-			change(path, n->effect);
+			removed = change(path, n->effect);
 	}
+	if (removed && !t->written)
+		removed->gone = !call_make(t, &t->call);
 }
 
 static void on_written(struct thread *t)
@@ -297,10 +287,8 @@ static void on_open(struct thread *t)
 
 	if (t->call.nr == SYS_openat2)
 		tracee_get(t, t->call.a[2], &flags, sizeof(flags));
-#ifdef SYS_creat
 	if (t->call.nr == SYS_creat)
 		flags = O_CREAT | O_TRUNC;
-#endif
 	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || fifo_open(t, path))
 		return;
 	if (!(flags & (O_CREAT | O_TRUNC))) {
@@ -319,19 +307,8 @@ static void on_open(struct thread *t)
 /* The arguments that hold each call's directory or descriptor, path, flags and result buffer; -1: none. */
 static const struct form { long nr; int dir, path, flags, answer; } forms[] = {
 	{ SYS_newfstatat, 0, 1, 3, 2 }, { SYS_statx, 0, 1, 2, 4 }, { SYS_fstat, 0, -1, -1, 1 },
-#ifdef __x86_64__
 	{ SYS_stat, -1, 0, -1, 1 }, { SYS_lstat, -1, 0, -1, 1 },
-#endif
 };
-
-static int flags_of(const struct thread *t, const struct form *f)
-{
-#ifdef SYS_lstat
-	if (t->call.nr == SYS_lstat)
-		return AT_SYMLINK_NOFOLLOW;
-#endif
-	return f->flags < 0 ? 0 : (int)t->call.a[f->flags] & AT_SYMLINK_NOFOLLOW;
-}
 
 /* Replaces a timestamp that the real clock set during the run. */
 static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_t ns)
@@ -384,21 +361,22 @@ static void on_stat(struct thread *t)
 	uint64_t name;
 	enum named by;
 	long result = 0;
-	int dir;
+	int dir, flags;
 
 	while (f->nr != t->call.nr)
 		f++;
 	name = f->path < 0 ? 0 : t->call.a[f->path];
 	dir = f->dir < 0 ? AT_FDCWD : (int)t->call.a[f->dir];
+	flags = f->flags >= 0 ? (int)t->call.a[f->flags] : f->nr == SYS_lstat ? AT_SYMLINK_NOFOLLOW : AT_EMPTY_PATH;
 	by = file_path(t, dir, name, path);
-	if (by == BY_NOTHING || !look_at(path, flags_of(t, f), &x))
+	if (by == BY_NOTHING || !look_at(path, flags & AT_SYMLINK_NOFOLLOW, &x))
 		return;
 	if (!is_new(&x) && ns_of(x.stx_ctime) <= began && ns_of(x.stx_atime) <= began) {
 		proc_call(t, dir, name);
 		return;
 	}
 	/* The call still runs, so that the kernel checks the program's permissions on the path. */
-	if (by == BY_PATH)
+	if (by == BY_PATH || !(flags & AT_EMPTY_PATH))
 		result = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
 	if (result)
 		return;
@@ -458,22 +436,15 @@ const struct handler file_calls[] = {
 	{ SYS_unlinkat, on_names }, { SYS_renameat2, on_names }, { SYS_utimensat, on_names }, { SYS_truncate, on_names },
 	{ SYS_ftruncate, on_written }, { SYS_fallocate, on_written }, { SYS_pwrite64, on_written }, { SYS_pwritev, on_written },
 	{ SYS_pwritev2, on_written }, { SYS_copy_file_range, on_written }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
-	{ SYS_socketpair, on_nothing },
-#ifdef SYS_renameat
-	{ SYS_renameat, on_names },
-#endif
-#ifdef __x86_64__
+	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names },
 	{ SYS_creat, on_open }, { SYS_mkdir, on_names }, { SYS_mknod, on_names }, { SYS_symlink, on_names }, { SYS_link, on_names },
 	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_names },
 	{ SYS_utimes, on_names }, { SYS_pipe, on_nothing },
-#endif
 	{ 0, NULL },
 };
 
 const struct handler name_calls[] = {
 	{ SYS_newfstatat, on_stat }, { SYS_fstat, on_stat }, { SYS_statx, on_stat }, { SYS_openat, on_open },
-#ifdef __x86_64__
 	{ SYS_stat, on_stat }, { SYS_lstat, on_stat }, { SYS_open, on_open },
-#endif
 	{ 0, NULL },
 };

@@ -1,5 +1,5 @@
 /* futex: emulates futexes.  Waiters are woken in the order in which they began to wait. */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 
 #include <errno.h>
 #include <linux/futex.h>
@@ -75,7 +75,8 @@ static long wake(struct futex_word word, uint64_t most, uint64_t bits)
 	struct thread *t;
 	long woken = 0;
 
-	while (woken < (long)(int)most && (t = first_waiter(word, bits))) {
+	/* Linux wakes one waiter even if `most` is 0. */
+	while ((!woken || woken < (int)most) && (t = first_waiter(word, bits))) {
 		let_go(t);
 		woken++;
 	}
@@ -139,29 +140,30 @@ void futex_abandon(const struct thread *t)
 
 /* --- Waits --- */
 
+/* Only FUTEX_WAIT has a relative timeout. */
+static uint64_t deadline_of(const struct thread *t)
+{
+	const uint64_t *a = t->call.a, ns = clock_get_timeout(t, a[3]);
+	const int command = (int)a[1] & FUTEX_CMD_MASK;
+	const bool real = a[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI;
+
+	return command == FUTEX_WAIT ? clock_after(ns) : clock_deadline(real ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns);
+}
+
 static void futex_wait(struct thread *t, bool of_bits)
 {
 	const uint64_t *a = t->call.a;
-	uint64_t deadline = NEVER;
 	uint32_t value;
 
-	if (!tracee_get(t, a[0], &value, sizeof(value))) {
-		call_answer(t, -EFAULT);
+	if (clock_check(t, a[3], 1) || !tracee_get(t, a[0], &value, sizeof(value)))
 		return;
-	}
 	if (value != (uint32_t)a[2]) {
 		call_answer(t, -EAGAIN);
 		return;
 	}
-	if (a[3]) {
-		uint64_t ns = clock_get_timespec(t, a[3]);
-
-		deadline = of_bits ? clock_deadline(a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns) :
-			   clock_after(ns);
-	}
 	t->wait.word = word_of(t, a[0]);
 	t->wait.set = of_bits ? (uint32_t)a[5] : UINT32_MAX;
-	wait_begin(t, WAIT_FUTEX, deadline);
+	wait_begin(t, WAIT_FUTEX, deadline_of(t));
 }
 
 static void requeue(struct thread *t, bool compares)
@@ -172,15 +174,12 @@ static void requeue(struct thread *t, bool compares)
 	uint32_t value;
 	long count;
 
-	if (compares && (!tracee_get(t, a[0], &value, sizeof(value)) || value != (uint32_t)a[5])) {
-		call_answer(t, -EAGAIN);
+	if ((int)a[2] < 0 || (int)a[3] < 0 ||
+	    (compares && (!tracee_get(t, a[0], &value, sizeof(value)) || value != (uint32_t)a[5])))
 		return;
-	}
-	count = wake(from, a[2], UINT32_MAX);
-	for (uint64_t n = 0; n < a[3] && (moved = first_waiter(from, UINT32_MAX)); n++) {
+	count = (int)a[2] ? wake(from, a[2], UINT32_MAX) : 0;
+	for (int n = 0; n < (int)a[3] && a[0] != a[4] && (moved = first_waiter(from, UINT32_MAX)); n++, count++)
 		wait_of(moved)->word = to;
-		count++;
-	}
 	call_answer(t, count);
 }
 
@@ -188,34 +187,22 @@ static void requeue(struct thread *t, bool compares)
 static void wake_op(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
-	uint32_t code = (uint32_t)a[5], old = 0, new, with = code >> 12 & 0xfff;
-	int32_t limit = (int32_t)(code << 20) >> 20;
-	bool is;
+	const uint32_t code = (uint32_t)a[5], operation = code >> 28 & 7, test = code >> 24 & 15;
+	const int32_t argument = (int32_t)(code << 8) >> 20, limit = (int32_t)(code << 20) >> 20;
+	const uint32_t with = code >> 31 ? UINT32_C(1) << (argument & 31) : (uint32_t)argument;
+	int32_t old = 0;
+	const bool mapped = tracee_get(t, a[4], &old, sizeof(old));
+	/* These are in the order of FUTEX_OP_SET and of FUTEX_OP_CMP_EQ and their successors. */
+	const uint32_t new[] = { with, (uint32_t)old + with, (uint32_t)old | with, (uint32_t)old & ~with,
+				 (uint32_t)old ^ with };
+	const bool passes[] = { old == limit, old != limit, old < limit, old <= limit, old > limit, old >= limit };
 	long count;
 
-	if (code >> 31)
-		with = UINT32_C(1) << (with & 31);
-	tracee_get(t, a[4], &old, sizeof(old));
-	switch (code >> 28 & 7) {
-	case FUTEX_OP_SET: new = with; break;
-	case FUTEX_OP_ADD: new = old + with; break;
-	case FUTEX_OP_OR: new = old | with; break;
-	case FUTEX_OP_ANDN: new = old & ~with; break;
-	default: new = old ^ with;
-	}
-	tracee_put(t, a[4], &new, sizeof(new));
-	switch (code >> 24 & 15) {
-	case FUTEX_OP_CMP_EQ: is = (int32_t)old == limit; break;
-	case FUTEX_OP_CMP_NE: is = (int32_t)old != limit; break;
-	case FUTEX_OP_CMP_LT: is = (int32_t)old < limit; break;
-	case FUTEX_OP_CMP_LE: is = (int32_t)old <= limit; break;
-	case FUTEX_OP_CMP_GT: is = (int32_t)old > limit; break;
-	default: is = (int32_t)old >= limit;
-	}
+	if (!mapped || operation > FUTEX_OP_XOR || test > FUTEX_OP_CMP_GE)
+		return;
+	tracee_put(t, a[4], &new[operation], sizeof(*new));
 	count = wake(word_of(t, a[0]), a[2], UINT32_MAX);
-	if (is)
-		count += wake(word_of(t, a[4]), a[3], UINT32_MAX);
-	call_answer(t, count);
+	call_answer(t, count + (passes[test] ? wake(word_of(t, a[4]), a[3], UINT32_MAX) : 0));
 }
 
 /* --- Priority-inheritance locks: the word holds the owner's id --- */
@@ -225,20 +212,21 @@ static void lock(struct thread *t, bool tries)
 	const uint64_t *a = t->call.a;
 	uint32_t value = 0, owner, id = (uint32_t)t->id;
 
-	tracee_get(t, a[0], &value, sizeof(value));
+	if ((!tries && clock_check(t, a[3], 1)) || !tracee_get(t, a[0], &value, sizeof(value)))
+		return;
 	owner = value & FUTEX_TID_MASK;
-	if (!owner || value & FUTEX_OWNER_DIED) {
+	if (!owner) {
 		value = id | (value & FUTEX_OWNER_DIED) | (first_waiter(word_of(t, a[0]), LOCKS) ? FUTEX_WAITERS : 0);
 		tracee_put(t, a[0], &value, sizeof(value));
 		call_answer(t, 0);
-	} else if (owner == id || tries) {
-		call_answer(t, tries ? -EAGAIN : -EDEADLK);
+	} else if (owner == id || tries || tid_of((int)owner) == INT32_MAX) {
+		call_answer(t, owner == id ? -EDEADLK : tid_of((int)owner) == INT32_MAX ? -ESRCH : -EAGAIN);
 	} else {
 		value |= FUTEX_WAITERS;
 		tracee_put(t, a[0], &value, sizeof(value));
 		t->wait.word = word_of(t, a[0]);
 		t->wait.set = LOCKS;
-		wait_begin(t, WAIT_FUTEX, a[3] ? clock_deadline(CLOCK_REALTIME, clock_get_timespec(t, a[3])) : NEVER);
+		wait_begin(t, WAIT_FUTEX, deadline_of(t));
 	}
 }
 
@@ -246,8 +234,11 @@ static void unlock(struct thread *t)
 {
 	struct futex_word word = word_of(t, t->call.a[0]);
 	struct thread *next = first_waiter(word, LOCKS);
-	uint32_t value = 0;
+	uint32_t value;
 
+	if (!tracee_get(t, t->call.a[0], &value, sizeof(value)) || (value & FUTEX_TID_MASK) != (uint32_t)t->id)
+		return;
+	value = 0;
 	if (next) {
 		let_go(next);
 		value = (uint32_t)next->id | (first_waiter(word, LOCKS) ? FUTEX_WAITERS : 0);
@@ -259,8 +250,11 @@ static void unlock(struct thread *t)
 static void on_futex(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
+	const int command = (int)a[1] & FUTEX_CMD_MASK;
 
-	switch (a[1] & FUTEX_CMD_MASK) {
+	if (a[0] % 4 || ((command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET) && !(uint32_t)a[5]))
+		return;
+	switch (command) {
 	case FUTEX_WAIT: futex_wait(t, false); return;
 	case FUTEX_WAIT_BITSET: futex_wait(t, true); return;
 	case FUTEX_WAKE: call_answer(t, wake(word_of(t, a[0]), a[2], UINT32_MAX)); return;
@@ -268,7 +262,7 @@ static void on_futex(struct thread *t)
 	case FUTEX_REQUEUE: requeue(t, false); return;
 	case FUTEX_CMP_REQUEUE: requeue(t, true); return;
 	case FUTEX_WAKE_OP: wake_op(t); return;
-	case FUTEX_LOCK_PI: lock(t, false); return;
+	case FUTEX_LOCK_PI: case FUTEX_LOCK_PI2: lock(t, false); return;
 	case FUTEX_TRYLOCK_PI: lock(t, true); return;
 	case FUTEX_UNLOCK_PI: unlock(t); return;
 	default: call_answer(t, -ENOSYS);

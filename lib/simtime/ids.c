@@ -4,10 +4,16 @@
  * Ids count up from a number derived from the seed, so they are the same in each run.  They are above all kernel ids,
  * so an untranslated id names no process.  Any process outside the run has id 1.
  */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/sockios.h>
 #include <sys/ioctl.h>
+#include <sys/msg.h>
+#include <sys/resource.h>
+#include <sys/sem.h>
+#include <sys/shm.h>
 #include <unistd.h>
 
 enum {
@@ -122,54 +128,132 @@ static void on_setpgid(struct thread *t)
 		p->group = group;
 }
 
-/* Translates the ids of a terminal's foreground group and session.  FIONREAD on an empty stdin is a poll. */
+/* --- Ids in memory --- */
+
+/* These translate the owner of a descriptor, which is a thread or process, or the negated id of a group. */
+static int owner_of(int id)
+{
+	return id < 0 && id != INT32_MIN ? -group_of(-id) : tid_of(id);
+}
+
+static int owner_id(int owner)
+{
+	return owner < 0 ? -group_id(-owner) : id_of(owner);
+}
+
+/* Runs the call with the kernel's id in place of the virtual id at `at`. */
+static void pass_id(struct thread *t, uint64_t at, int (*translate)(int))
+{
+	int id, real;
+
+	if (!tracee_get(t, at, &id, sizeof(id)) || !id)
+		return;
+	real = translate(id);
+	tracee_put(t, at, &real, sizeof(real));
+	call_make(t, &t->call);
+	tracee_put(t, at, &id, sizeof(id));
+}
+
+/* Translates the id that the kernel has written at `at`. */
+static void show_id(const struct thread *t, uint64_t at, int (*translate)(int))
+{
+	int id;
+
+	if (!tracee_get(t, at, &id, sizeof(id)) || !id)
+		return;
+	id = translate(id);
+	tracee_put(t, at, &id, sizeof(id));
+}
+
+/* Translates a terminal's foreground group and session, and a socket's owner.  FIONREAD on an empty stdin is a poll. */
 static void on_ioctl(struct thread *t)
 {
-	uint64_t what = t->call.a[1], at = t->call.a[2];
-	int id, group;
+	const uint64_t at = t->call.a[2];
+	const uint32_t what = (uint32_t)t->call.a[1];
 
 	if (what == FIONREAD && !sim.told && descriptor_kind(t, (int)t->call.a[0]) == KIND_STDIN)
 		clock_look();
-	if ((what != TIOCSPGRP && what != TIOCGPGRP && what != TIOCGSID) || !tracee_get(t, at, &id, sizeof(id)))
-		return;
-	if (what == TIOCSPGRP) {
-		group = group_of(id);
-		tracee_put(t, at, &group, sizeof(group));
-		call_make(t, &t->call);
-		tracee_put(t, at, &id, sizeof(id));
-	} else if (!call_make(t, &t->call) && tracee_get(t, at, &group, sizeof(group))) {
-		id = group_id(group);
-		tracee_put(t, at, &id, sizeof(id));
+	if (what == FIOSETOWN || what == SIOCSPGRP)
+		signals_expect();
+	switch (what) {
+	case TIOCSPTLCK: terminal_created(); return;
+	case TIOCSPGRP: pass_id(t, at, group_of); return;
+	case FIOSETOWN: case SIOCSPGRP: pass_id(t, at, owner_of); return;
+	case TIOCGPGRP: case TIOCGSID: case FIOGETOWN: case SIOCGPGRP:
+		if (!call_make(t, &t->call))
+			show_id(t, at, what == TIOCGPGRP || what == TIOCGSID ? group_id : owner_id);
 	}
 }
 
-/* --- Ids in memory --- */
+void ids_fcntl(struct thread *t)
+{
+	struct call c = t->call;
+	struct f_owner_ex owner = { 0 };
+	struct flock lock;
+	const int what = (int)c.a[1];
+	long result;
+
+	if (what == F_SETOWN || what == F_SETOWN_EX || what == F_NOTIFY)
+		signals_expect();
+	switch (what) {
+	case F_SETOWN:
+		c.a[2] = (uint64_t)owner_of((int)c.a[2]);
+		call_make(t, &c);
+		return;
+	case F_GETOWN:
+		c = (struct call){ SYS_fcntl, { c.a[0], F_GETOWN_EX } };
+		result = descriptor_ask(t, c, 1U << 2, &owner, sizeof(owner));
+		call_answer(t, result ? result : owner_id(owner.type == F_OWNER_PGRP ? -owner.pid : owner.pid));
+		return;
+	case F_SETOWN_EX:
+		tracee_get(t, c.a[2], &owner, sizeof(owner));
+		pass_id(t, c.a[2] + sizeof(owner.type), owner.type == F_OWNER_PGRP ? group_of : tid_of);
+		return;
+	case F_GETOWN_EX:
+		if (!call_make(t, &c) && tracee_get(t, c.a[2], &owner, sizeof(owner)))
+			show_id(t, c.a[2] + sizeof(owner.type), owner.type == F_OWNER_PGRP ? group_id : id_of);
+		return;
+	case F_GETLK: case F_OFD_GETLK:
+		if (!call_make(t, &c) && tracee_get(t, c.a[2], &lock, sizeof(lock)) && lock.l_type != F_UNLCK)
+			show_id(t, c.a[2] + offsetof(struct flock, l_pid), id_of);
+	}
+}
 
 /* The header of capget and capset has the id after a version. */
 static void on_capabilities(struct thread *t)
 {
-	const uint64_t at = t->call.a[0] + sizeof(uint32_t);
-	int id, tid;
-
-	if (!tracee_get(t, at, &id, sizeof(id)) || id <= 0)
-		return;
-	tid = tid_of(id);
-	tracee_put(t, at, &tid, sizeof(tid));
-	call_make(t, &t->call);
-	tracee_put(t, at, &id, sizeof(id));
+	pass_id(t, t->call.a[0] + sizeof(uint32_t), tid_of);
 }
 
 /* Translates the peer's pid in SO_PEERCRED. */
 static void on_getsockopt(struct thread *t)
 {
-	uint64_t at = t->call.a[3];
-	int pid;
+	if (t->call.a[1] == SOL_SOCKET && t->call.a[2] == SO_PEERCRED && !call_make(t, &t->call))
+		show_id(t, t->call.a[3], id_of);
+}
 
-	if (t->call.a[1] != SOL_SOCKET || t->call.a[2] != SO_PEERCRED || call_make(t, &t->call) ||
-	    !tracee_get(t, at, &pid, sizeof(pid)))
+/* The status of a shared segment has three times, which show the present if they are set, and then two ids. */
+static void on_shmctl(struct thread *t)
+{
+	const uint64_t now = (sim.start_unix_ns + sim.now_ns) / SECOND_NS, at = t->call.a[2];
+
+	if ((t->call.a[1] != IPC_STAT && t->call.a[1] != SHM_STAT) || call_make(t, &t->call) < 0)
 		return;
-	pid = id_of(pid);
-	tracee_put(t, at, &pid, sizeof(pid));
+	for (uint64_t time, i = offsetof(struct shmid_ds, shm_atime); i <= offsetof(struct shmid_ds, shm_ctime); i += 8)
+		if (tracee_get(t, at + i, &time, sizeof(time)) && time)
+			tracee_put(t, at + i, &now, sizeof(now));
+	show_id(t, at + offsetof(struct shmid_ds, shm_cpid), id_of);
+	show_id(t, at + offsetof(struct shmid_ds, shm_lpid), id_of);
+}
+
+static void on_status(struct thread *t)
+{
+	const uint64_t what = t->call.a[t->call.nr == SYS_semctl ? 2 : 1];
+
+	if (t->call.nr == SYS_semctl && what == GETPID)
+		call_answer(t, id_of((int)call_make(t, &t->call)));
+	else if (what == IPC_STAT || what == (t->call.nr == SYS_semctl ? SEM_STAT : MSG_STAT))
+		run_unrepeatable("it reads the status of a System V queue or semaphore, which has real times and pids");
 }
 
 /* --- Arguments --- */
@@ -178,11 +262,15 @@ static void on_getsockopt(struct thread *t)
 static void on_ids(struct thread *t)
 {
 	struct call c = t->call;
-	uint64_t *id = &c.a[c.nr == SYS_getpriority || c.nr == SYS_setpriority];
+	const bool io = c.nr == SYS_ioprio_get || c.nr == SYS_ioprio_set;       /* their kinds count from 1 */
+	const bool second = io || c.nr == SYS_getpriority || c.nr == SYS_setpriority;
+	const int kind = second ? (int)c.a[0] - io : PRIO_PROCESS, id = (int)c.a[second];
 
-	if ((int)*id <= 0)
+	if (id <= 0 || kind == PRIO_USER)
 		return;
-	*id = (uint64_t)tid_of((int)*id);
+	c.a[second] = (uint64_t)(kind == PRIO_PGRP ? group_of(id) : tid_of(id));
+	if (c.nr == SYS_kcmp)
+		c.a[1] = (uint64_t)tid_of((int)c.a[1]);
 	call_make(t, &c);
 }
 
@@ -198,9 +286,9 @@ const struct handler id_calls[] = {
 	{ SYS_sched_getparam, on_ids }, { SYS_sched_setscheduler, on_ids }, { SYS_sched_getscheduler, on_ids },
 	{ SYS_sched_setattr, on_ids }, { SYS_sched_getattr, on_ids }, { SYS_getpriority, on_ids },
 	{ SYS_setpriority, on_ids }, { SYS_prlimit64, on_ids }, { SYS_pidfd_open, on_ids }, { SYS_process_vm_readv, on_ids },
-	{ SYS_process_vm_writev, on_ids }, { SYS_get_robust_list, on_ids },
-#ifdef __x86_64__
+	{ SYS_process_vm_writev, on_ids }, { SYS_get_robust_list, on_ids }, { SYS_sched_rr_get_interval, on_ids },
+	{ SYS_ioprio_get, on_ids }, { SYS_ioprio_set, on_ids }, { SYS_kcmp, on_ids }, { SYS_migrate_pages, on_ids },
+	{ SYS_move_pages, on_ids }, { SYS_msgctl, on_status }, { SYS_shmctl, on_shmctl }, { SYS_semctl, on_status },
 	{ SYS_getpgrp, on_group },
-#endif
 	{ 0, NULL },
 };

@@ -1,5 +1,5 @@
-/* locks: file locks, System V IPC and FIFOs.  A call that would block is retried after other threads have run. */
-#include "lib/simtime/inside.h"
+/* locks: file locks, semaphores, message queues and FIFOs.  A call that would block is retried later. */
+#include "lib/simtime/linux.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,17 +9,23 @@
 #include <sys/ipc.h>
 #include <sys/sem.h>
 #include <sys/sysmacros.h>
+#include <time.h>
 
-enum { OPERATIONS_MAX = 500 };          /* the kernel's default limit per semop */
+enum {
+	OPERATIONS_MAX = 500,           /* the kernel's default limit per semop */
+	CYCLE_MAX = 10,                 /* the longest cycle of record locks that the kernel detects */
+};
 
+/* `done` marks a retry, for which an invalid id means that the object was removed. */
 static void try(struct thread *t, struct call c)
 {
 	long result = call_make_other(t, c);
 
-	if (result == -EAGAIN || result == -EACCES || result == -ENOMSG)
+	if (result == -EAGAIN || result == -ENOMSG || (result == -EACCES && c.nr == SYS_fcntl))
 		wait_for_others(t);
 	else
-		call_answer(t, result);
+		call_answer(t, result == -EINVAL && t->done ? -EIDRM : result);
+	t->done = 1;
 }
 
 /* If a process outside the run holds a lock on the file, the thread has to wait in real time. */
@@ -58,15 +64,56 @@ static void on_flock(struct thread *t)
 	look_outside(t);
 }
 
+/* Returns a thread that waits in F_SETLKW, and whose process holds the lock that `t` waits for; or NULL. */
+static struct thread *blocker_of(struct thread *t)
+{
+	struct flock wanted, held = { 0 };
+	struct thread *other = sim.threads;
+
+	if (!tracee_get(t, t->call.a[2], &wanted, sizeof(wanted)))
+		return NULL;
+	if (!call_make_other(t, (struct call){ SYS_fcntl, { t->call.a[0], F_GETLK, t->call.a[2] } }))
+		tracee_get(t, t->call.a[2], &held, sizeof(held));
+	tracee_put(t, t->call.a[2], &wanted, sizeof(wanted));
+	while (other && (other->wait.kind != WAIT_AGAIN || other->call.nr != SYS_fcntl ||
+			 other->call.a[1] != F_SETLKW || held.l_type == F_UNLCK || other->process->pid != held.l_pid))
+		other = other->next;
+	return other;
+}
+
 static void on_fcntl(struct thread *t)
 {
 	struct call c = t->call;
+	struct thread *other = t->call.a[1] == F_SETLKW && !t->done ? t : NULL;
 
-	if (c.a[1] != F_SETLKW && c.a[1] != F_OFD_SETLKW)
+	if (c.a[1] == F_SETLEASE && c.a[2] != F_UNLCK)
+		run_unrepeatable("it takes a lease on a file, which the kernel breaks in real time");
+	if (c.a[1] != F_SETLKW && c.a[1] != F_OFD_SETLKW) {
+		ids_fcntl(t);
 		return;
+	}
 	c.a[1] = c.a[1] == F_SETLKW ? F_SETLK : F_OFD_SETLK;
 	try(t, c);
 	look_outside(t);
+	/* The kernel cannot detect a deadlock, because no thread waits there. */
+	for (int n = 0; n < CYCLE_MAX && other && t->wait.kind == WAIT_AGAIN && (other = blocker_of(other)); n++)
+		if (other->process == t->process) {
+			t->wait.kind = WAIT_NONE;
+			call_answer(t, -EDEADLK);
+		}
+}
+
+/* A queue's descriptor can be polled.  A message or buffer of the wrong size fails only once the queue is ready. */
+static void on_queue(struct thread *t)
+{
+	t->wait.fd = (int)t->call.a[0];
+	t->wait.events = t->call.nr == SYS_mq_timedsend ? POLLOUT : POLLIN;
+	sim.changed = true;
+	if (t->call.nr == SYS_mq_notify)
+		signals_expect();
+	else if (!clock_check(t, t->call.a[4], 1) && !descriptor_ready(t, t->wait.fd, t->wait.events) &&
+		 descriptor_blocks(t, t->wait.fd))
+		wait_begin(t, WAIT_AGAIN, clock_deadline(CLOCK_REALTIME, clock_get_timeout(t, t->call.a[4])));
 }
 
 static void on_message(struct thread *t)
@@ -85,9 +132,9 @@ static void on_semaphore(struct thread *t)
 {
 	struct sembuf own[OPERATIONS_MAX], tried[OPERATIONS_MAX];
 	size_t count = t->call.a[2], bytes = count * sizeof(*own);
-	uint64_t limit = t->call.nr == SYS_semtimedop && t->call.a[3] ? clock_get_timespec(t, t->call.a[3]) : NEVER;
+	const uint64_t limit = t->call.nr == SYS_semtimedop ? t->call.a[3] : 0;
 
-	if (count > OPERATIONS_MAX || !tracee_get(t, t->call.a[1], own, bytes))
+	if (count > OPERATIONS_MAX || clock_check(t, limit, 1) || !tracee_get(t, t->call.a[1], own, bytes))
 		return;
 	memcpy(tried, own, bytes);
 	for (size_t i = 0; i < count; i++)
@@ -98,7 +145,7 @@ static void on_semaphore(struct thread *t)
 	try(t, t->call);
 	tracee_put(t, t->call.a[1], own, bytes);
 	if (t->wait.kind == WAIT_AGAIN)
-		t->wait.deadline_ns = clock_after(limit);
+		t->wait.deadline_ns = clock_after(clock_get_timeout(t, limit));
 }
 
 /* --- FIFOs --- */
@@ -136,6 +183,7 @@ bool fifo_open(struct thread *t, const char *path)
 
 const struct handler lock_calls[] = {
 	{ SYS_flock, on_flock }, { SYS_fcntl, on_fcntl }, { SYS_msgsnd, on_message }, { SYS_msgrcv, on_message },
-	{ SYS_semop, on_semaphore }, { SYS_semtimedop, on_semaphore },
+	{ SYS_semop, on_semaphore }, { SYS_semtimedop, on_semaphore }, { SYS_mq_timedsend, on_queue },
+	{ SYS_mq_timedreceive, on_queue }, { SYS_mq_notify, on_queue },
 	{ 0, NULL },
 };

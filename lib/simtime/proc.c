@@ -1,5 +1,5 @@
 /* proc: paths in /proc.  Processes appear under their virtual ids (ids.c), and those outside the run are hidden. */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -104,12 +104,9 @@ bool proc_call(struct thread *t, int dir, uint64_t at)
 /* These calls need only their path translated.  The path is the first argument, or follows a directory. */
 static void on_path(struct thread *t)
 {
-	proc_call(t, AT_FDCWD, t->call.a[0]);
-}
+	const bool at = t->call.nr == SYS_faccessat || t->call.nr == SYS_faccessat2;
 
-static void on_path_at(struct thread *t)
-{
-	proc_call(t, (int)t->call.a[0], t->call.a[1]);
+	proc_call(t, at ? (int)t->call.a[0] : AT_FDCWD, t->call.a[at]);
 }
 
 /* Translates the target of a link in /proc: an id (self, or a path with one), or an inode number (pipe:[1]). */
@@ -200,10 +197,8 @@ bool proc_list(struct thread *t, const char *fd)
 }
 
 const struct handler proc_calls[] = {
-	{ SYS_chdir, on_path }, { SYS_getxattr, on_path }, { SYS_lgetxattr, on_path }, { SYS_faccessat, on_path_at },
-	{ SYS_faccessat2, on_path_at }, { SYS_readlinkat, on_readlink },
-#ifdef __x86_64__
+	{ SYS_chdir, on_path }, { SYS_getxattr, on_path }, { SYS_lgetxattr, on_path }, { SYS_faccessat, on_path },
+	{ SYS_faccessat2, on_path }, { SYS_readlinkat, on_readlink },
 	{ SYS_readlink, on_readlink }, { SYS_access, on_path },
-#endif
 	{ 0, NULL },
 };

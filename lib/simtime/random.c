@@ -1,10 +1,11 @@
 /* random: seeded random bytes, and calls that would reveal the real machine. */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
 #include <sys/prctl.h>
+#include <sys/random.h>
 
 uint64_t random_draw(void)
 {
@@ -27,31 +28,33 @@ long random_fill(struct thread *t, uint64_t at, size_t n)
 
 static void on_getrandom(struct thread *t)
 {
-	call_answer(t, random_fill(t, t->call.a[0], t->call.a[1]));
+	/* The larger values have an unknown flag, or both GRND_INSECURE and GRND_RANDOM. */
+	if ((uint32_t)t->call.a[2] <= (GRND_INSECURE | GRND_NONBLOCK))
+		call_answer(t, random_fill(t, t->call.a[0], t->call.a[1]));
 }
 
 /* The program sees one processor, so that its threads do not spin while they wait for each other. */
 static void on_getaffinity(struct thread *t)
 {
 	const uint64_t mask = 1;
-	bool written = t->call.a[1] >= sizeof(mask) && tracee_put(t, t->call.a[2], &mask, sizeof(mask));
 
-	call_answer(t, written ? (long)sizeof(mask) : -EINVAL);
+	if (!t->call.a[1] || t->call.a[1] % sizeof(mask))
+		call_answer(t, -EINVAL);
+	else
+		call_reply(t, t->call.a[2], &mask, sizeof(mask), sizeof(mask));
 }
 
 static void on_getcpu(struct thread *t)
 {
-	const uint32_t zero = 0;
-
-	for (int i = 0; i < 2; i++)
-		if (t->call.a[i])
-			tracee_put(t, t->call.a[i], &zero, sizeof(zero));
 	call_answer(t, 0);
+	for (int i = 0; i < 2; i++)
+		call_reply(t, t->call.a[i], &(int){ 0 }, t->call.a[i] ? sizeof(int) : 0, machine_result(&t->machine));
 }
 
-static void on_nothing(struct thread *t)
+/* The kernel would restart a wait on the real clock, and the program keeps its one processor. */
+static void on_skipped(struct thread *t)
 {
-	call_answer(t, 0);
+	call_answer(t, t->call.nr == SYS_restart_syscall ? -EINTR : 0);
 }
 
 void call_missing(struct thread *t)
@@ -62,6 +65,8 @@ void call_missing(struct thread *t)
 /* PR_SET_DUMPABLE is ignored, because it could hide the memory from a tracer that is not root. */
 static void on_prctl(struct thread *t)
 {
+	if (t->call.a[0] == PR_SET_PDEATHSIG)
+		signals_expect();
 	if (t->call.a[0] == PR_SET_DUMPABLE)
 		call_answer(t, 0);
 }
@@ -76,15 +81,22 @@ static void on_ptrace(struct thread *t)
 	told = true;
 }
 
-/* The kernel would restart a wait on the real clock. */
-static void on_restart(struct thread *t)
+/* The result has real timestamps or inode numbers.  Hardly any program needs these calls. */
+static void on_real(struct thread *t)
 {
-	call_answer(t, -EINTR);
+	run_unrepeatable("it makes system call %ld, whose result comes from the real machine", t->call.nr);
 }
 
+enum { FUTEX2_WAITV = 449, FUTEX2_WAKE = 454, FUTEX2_WAIT, FUTEX2_REQUEUE };       /* older headers lack these calls */
+
+/* Many kernels are built without the missing calls, or deny them, so programs have a fallback. */
 const struct handler random_calls[] = {
-	{ SYS_getrandom, on_getrandom }, { SYS_sched_getaffinity, on_getaffinity }, { SYS_sched_setaffinity, on_nothing },
-	{ SYS_getcpu, on_getcpu }, { SYS_prctl, on_prctl }, { SYS_rseq, call_missing },
-	{ SYS_io_uring_setup, call_missing }, { SYS_restart_syscall, on_restart }, { SYS_ptrace, on_ptrace },
+	{ SYS_getrandom, on_getrandom }, { SYS_sched_getaffinity, on_getaffinity }, { SYS_getcpu, on_getcpu },
+	{ SYS_sched_setaffinity, on_skipped }, { SYS_restart_syscall, on_skipped }, { SYS_prctl, on_prctl },
+	{ SYS_ptrace, on_ptrace }, { SYS_syslog, on_real }, { SYS_bpf, on_real }, { SYS_getdents, on_real },
+	{ SYS_rseq, call_missing }, { SYS_io_uring_setup, call_missing }, { SYS_io_setup, call_missing },
+	{ SYS_perf_event_open, call_missing }, { SYS_userfaultfd, call_missing }, { SYS_fanotify_init, call_missing },
+	{ FUTEX2_WAITV, call_missing }, { FUTEX2_WAKE, call_missing }, { FUTEX2_WAIT, call_missing },
+	{ FUTEX2_REQUEUE, call_missing }, { SYS_vmsplice, call_missing }, { SYS_preadv2, call_missing },
 	{ 0, NULL },
 };

@@ -1,5 +1,6 @@
 /* timers: virtual timers.  A timer sends a signal, or is a timerfd, emulated by an eventfd that the tracer writes. */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 
 #include <dirent.h>
@@ -9,10 +10,12 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/time.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
 enum timer_kind { TIMER_FD, TIMER_POSIX, TIMER_INTERVAL };
+enum { UNMAPPED = 1 };                  /* an address, for a NULL that is not optional */
 
 struct timer {
 	struct timer *next;
@@ -23,9 +26,9 @@ struct timer {
 	int clock;
 	int signal, thread;             /* thread: the id of the only recipient; 0: any */
 	uint64_t value;                 /* comes with the signal */
-	uint64_t at_ns, every_ns;
-	uint64_t missed;                /* expirations besides the last one */
-	uint64_t owed;                  /* expirations not yet written to the eventfd */
+	uint64_t at_ns, every_ns;       /* in the time of now_of */
+	uint64_t missed;                /* the overrun of the last delivered signal */
+	uint64_t owed;                  /* expirations not yet written to the eventfd, or delivered as a signal */
 };
 
 static struct timer *timers;
@@ -97,60 +100,92 @@ static bool move(struct timer *m)
 	return false;
 }
 
-static void forget(struct timer **at)
+static void forget(struct timer *m)
 {
-	struct timer *m = *at;
+	struct timer **at = &timers;
 
+	while (*at != m)
+		at = &(*at)->next;
 	*at = m->next;
 	free(m);
 }
 
 void timers_forget(const struct process *p, int fd)
 {
-	for (struct timer **at = &timers; *at;) {
-		if ((*at)->process == p && (fd < 0 || ((*at)->kind == TIMER_FD && (*at)->id == fd)) &&
-		    ((*at)->kind != TIMER_FD || !move(*at)))
-			forget(at);
-		else
-			at = &(*at)->next;
+	for (struct timer *m = timers, *next; m; m = next) {
+		next = m->next;
+		if (m->process == p && (m->kind == TIMER_FD ? (fd < 0 || m->id == fd) && !move(m) : fd < 0))
+			forget(m);
 	}
 }
 
 /* Interval timers survive exec, and so do timerfds that are still open.  POSIX timers do not. */
 void timers_exec(const struct process *p)
 {
-	for (struct timer **at = &timers, *m; (m = *at);) {
+	for (struct timer *m = timers, *next; m; m = next) {
+		next = m->next;
 		if (m->process == p && (m->kind == TIMER_POSIX ||
 		    (m->kind == TIMER_FD && access(KERNEL_PATH("/proc/%d/fd/%d", p->pid, m->id), F_OK) && !move(m))))
-			forget(at);
-		else
-			at = &m->next;
+			forget(m);
 	}
+}
+
+/* A timer of CPU time stands still while all threads wait. */
+static uint64_t now_of(const struct timer *m)
+{
+	return sim.now_ns - (clock_counts_cpu(m->clock) ? sim.slept_ns : 0);
+}
+
+static uint64_t left_of(const struct timer *m)
+{
+	return m->at_ns == NEVER ? 0 : m->at_ns > now_of(m) ? m->at_ns - now_of(m) : 1;
+}
+
+/* Disarms the timer if `ns` is 0. */
+static void arm(struct timer *m, uint64_t ns)
+{
+	m->at_ns = !ns || ns == NEVER ? NEVER : now_of(m) + ns;
 }
 
 uint64_t timers_due(void)
 {
+	const struct thread *runs = sim.threads;
 	uint64_t due = NEVER;
 
+	while (timers && runs && runs->wait.kind != WAIT_NONE)
+		runs = runs->next;
 	for (const struct timer *m = timers; m; m = m->next)
-		if (m->at_ns < due)
-			due = m->at_ns;
+		if (m->at_ns != NEVER && (runs || !clock_counts_cpu(m->clock)))
+			due = earlier(due, m->at_ns + sim.now_ns - now_of(m));
 	return due;
 }
 
 /* --- Expirations --- */
 
+void timers_delivered(const struct process *p, siginfo_t *info)
+{
+	struct timer *m = find(p, TIMER_POSIX, info->si_timerid);
+
+	if (info->si_timerid < 0)
+		*info = (siginfo_t){ .si_signo = info->si_signo, .si_code = SI_KERNEL };
+	if (!m || !m->owed)
+		return;
+	m->missed = earlier(m->owed - 1, INT32_MAX);
+	m->owed = 0;
+	info->si_overrun = (int)m->missed;
+}
+
+/* A timer has at most one pending signal.  Further expirations count as its overrun. */
 static void ring(struct timer *m, uint64_t count)
 {
 	siginfo_t info = { .si_signo = m->signal, .si_code = SI_TIMER };
 
-	if (m->kind == TIMER_FD) {
+	if (!m->signal || (m->kind == TIMER_POSIX && m->owed && signals_pending(m->process, m->signal))) {
 		m->owed += count;
 		return;
 	}
-	m->missed = count - 1;
-	info.si_timerid = m->id;
-	info.si_overrun = (int)m->missed;
+	m->owed = count;
+	info.si_timerid = m->kind == TIMER_POSIX ? m->id : -1;
 	memcpy(&info.si_value, &m->value, sizeof(m->value));
 	if (m->thread)
 		syscall(SYS_rt_tgsigqueueinfo, m->process->pid, tid_of(m->thread), m->signal, &info);
@@ -165,13 +200,13 @@ void timers_ring(void)
 	for (struct timer *m = timers; m; m = m->next) {
 		uint64_t count = 1;
 
-		if (m->at_ns <= sim.now_ns) {
+		if (m->at_ns <= now_of(m)) {
 			if (m->every_ns)
-				count += (sim.now_ns - m->at_ns) / m->every_ns;
-			m->at_ns = m->every_ns ? m->at_ns + count * m->every_ns : NEVER;
+				count += (now_of(m) - m->at_ns) / m->every_ns;
+			m->at_ns = m->every_ns && m->every_ns != NEVER ? m->at_ns + count * m->every_ns : NEVER;
 			ring(m, count);
 		}
-		if (m->owed && counter_add(m->process, m->id, m->owed)) {
+		if (m->kind == TIMER_FD && m->owed && counter_add(m->process, m->id, m->owed)) {
 			m->owed = 0;
 			sim.changed = true;
 		}
@@ -180,23 +215,18 @@ void timers_ring(void)
 
 /* --- timerfds and POSIX timers: an itimerspec has the interval, then the first expiration --- */
 
-static void show(const struct thread *t, uint64_t at, const struct timer *m)
+/* Returns the timer's setting as the call's result, to the optional address `at`. */
+static void show(struct thread *t, uint64_t at, const struct timer *m)
 {
-	if (!at)
-		return;
-	clock_put_timespec(t, at, m->every_ns);
-	clock_put_timespec(t, at + 16, m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns ? m->at_ns - sim.now_ns : 1);
+	const uint64_t unit = m->kind == TIMER_INTERVAL ? 1000 : 1, left = (left_of(m) + unit - 1) / unit * unit;
+	const uint64_t setting[] = {
+		m->every_ns / SECOND_NS, m->every_ns % SECOND_NS / unit, left / SECOND_NS, left % SECOND_NS / unit,
+	};
+
+	call_reply(t, at, setting, at ? sizeof(setting) : 0, 0);
 }
 
-static void set(const struct thread *t, struct timer *m, uint64_t from, bool absolute)
-{
-	uint64_t first = clock_get_timespec(t, from + 16);
-
-	m->every_ns = clock_get_timespec(t, from);
-	m->at_ns = !first ? NEVER : absolute ? clock_deadline(m->clock, first) : clock_after(first);
-}
-
-/* Returns the timer that the thread's call names, or NULL. */
+/* Returns the timer that the thread's call names, or NULL.  The kernel knows no timer, and so gives the error. */
 static struct timer *timer_of(const struct thread *t)
 {
 	bool is_fd = t->call.nr == SYS_timerfd_settime || t->call.nr == SYS_timerfd_gettime;
@@ -209,40 +239,35 @@ static void on_settime(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
 	struct timer *m = timer_of(t);
+	uint64_t first = clock_get_timespec(t, a[2] + 16), every = clock_get_timespec(t, a[2]);
 
-	if (!m) {
-		call_answer(t, -EINVAL);
+	if (!m || !a[2] || (m->kind == TIMER_FD && (uint32_t)a[1] > (TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET)) ||
+	    clock_check(t, a[2], 1) || clock_check(t, a[2] + 16, 1))
 		return;
-	}
-	show(t, a[3], m);
 	/* Setting a timerfd discards its unread expirations. */
 	if (m->kind == TIMER_FD) {
 		counter_clear(t, m->id);
 		m->owed = 0;
 	}
-	set(t, m, a[2], a[1] & TIMER_ABSTIME);
-	call_answer(t, 0);
-}
-
-static void on_gettime(struct thread *t)
-{
-	const struct timer *m = timer_of(t);
-
-	if (m)
-		show(t, t->call.a[1], m);
-	call_answer(t, m ? 0 : -EINVAL);
+	show(t, a[3], m);
+	m->every_ns = every;
+	arm(m, first);
+	if (first && a[1] & TIMER_ABSTIME)
+		m->at_ns = clock_counts_cpu(m->clock) ? first : clock_deadline(m->clock, first);
 }
 
 static void on_timerfd_create(struct thread *t)
 {
-	const struct call c = { SYS_eventfd2, { 0, t->call.a[1] & (EFD_CLOEXEC | EFD_NONBLOCK) } };
-	long fd = call_make(t, &c);
+	const struct call c = { SYS_eventfd2, { 0, t->call.a[1] } };
+	const int clock = (int)t->call.a[0];
 	struct timer *m;
+	long fd;
 
-	if (fd < 0)
+	if (!clock_has_timers(clock) || clock_counts_cpu(clock) || clock == CLOCK_TAI || c.a[1] & EFD_SEMAPHORE ||
+	    (fd = call_make(t, &c)) < 0)
 		return;
 	m = add(t->process, TIMER_FD, (int)fd);
-	m->clock = (int)t->call.a[0];
+	m->clock = clock;
 	m->counter = counter_of(t->process, (int)fd);
 	descriptor_found(t, (int)fd, KIND_OTHER);
 }
@@ -250,47 +275,38 @@ static void on_timerfd_create(struct thread *t)
 static void on_timer_create(struct thread *t)
 {
 	struct { uint64_t value; int signal, notify, thread; } how = { .signal = SIGALRM };
-	struct timer *m = add(t->process, TIMER_POSIX, last_id++);
+	const int clock = (int)t->call.a[0];
+	struct timer *m;
 
-	m->clock = (int)t->call.a[0];
-	how.value = (uint64_t)m->id;
-	if (t->call.a[1])
-		tracee_get(t, t->call.a[1], &how, 20);
+	how.value = (uint64_t)last_id;
+	if (!clock_has_timers(clock) || (t->call.a[1] && !tracee_get(t, t->call.a[1], &how, 20)) ||
+	    (how.notify != SIGEV_NONE && (how.signal < 1 || how.signal > 64)) ||
+	    (unsigned)how.notify > SIGEV_THREAD_ID ||
+	    (how.notify == SIGEV_THREAD_ID && tid_of(how.thread) == INT32_MAX) ||
+	    !tracee_put(t, t->call.a[2], &last_id, sizeof(last_id)))
+		return;
+	m = add(t->process, TIMER_POSIX, last_id++);
+	m->clock = clock;
 	m->signal = how.notify == SIGEV_NONE ? 0 : how.signal;
 	m->thread = how.notify == SIGEV_THREAD_ID ? how.thread : 0;
 	m->value = how.value;
-	tracee_put(t, t->call.a[2], &m->id, sizeof(m->id));
 	call_answer(t, 0);
 }
 
-static void on_timer_delete(struct thread *t)
+/* Handles timer_gettime and timerfd_gettime, timer_getoverrun, and timer_delete. */
+static void on_timer(struct thread *t)
 {
-	const struct timer *m = timer_of(t);
-	struct timer **at = &timers;
+	struct timer *m = timer_of(t);
 
-	while (m && *at != m)
-		at = &(*at)->next;
-	if (m)
-		forget(at);
-	call_answer(t, m ? 0 : -EINVAL);
-}
-
-static void on_timer_getoverrun(struct thread *t)
-{
-	const struct timer *m = timer_of(t);
-
-	call_answer(t, m ? (long)m->missed : -EINVAL);
+	if (m && (t->call.nr == SYS_timer_delete || t->call.nr == SYS_timer_getoverrun))
+		call_answer(t, t->call.nr == SYS_timer_delete ? 0 : (long)m->missed);
+	else if (m)
+		show(t, t->call.a[1] ? t->call.a[1] : UNMAPPED, m);
+	if (m && t->call.nr == SYS_timer_delete)
+		forget(m);
 }
 
 /* --- setitimer and alarm: times have microseconds --- */
-
-static void show_interval(const struct thread *t, uint64_t at, const struct timer *m)
-{
-	uint64_t left = m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns + 1000 ? m->at_ns - sim.now_ns : 1000;
-
-	clock_put_timeval(t, at, m->every_ns);
-	clock_put_timeval(t, at ? at + 16 : 0, left);
-}
 
 static struct timer *interval(const struct thread *t, int which)
 {
@@ -298,52 +314,48 @@ static struct timer *interval(const struct thread *t, int which)
 	struct timer *m = add(t->process, TIMER_INTERVAL, which);
 
 	m->signal = signals[which];
+	m->clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
 	return m;
 }
 
 static void on_setitimer(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
+	const uint64_t first = a[1] ? clock_get_timeval(t, a[1] + 16) : 0;
+	const uint64_t every = first ? clock_get_timeval(t, a[1]) : 0;
 	struct timer *m;
-	uint64_t first;
 
-	if (a[0] > 2) {
-		call_answer(t, -EINVAL);
+	if ((uint32_t)a[0] > ITIMER_PROF || (a[1] && (clock_check(t, a[1], 1000) || clock_check(t, a[1] + 16, 1000))))
 		return;
-	}
 	m = interval(t, (int)a[0]);
-	show_interval(t, a[2], m);
-	first = a[1] ? clock_get_timeval(t, a[1] + 16) : 0;
-	m->every_ns = a[1] ? clock_get_timeval(t, a[1]) : 0;
-	m->at_ns = first ? clock_after(first) : NEVER;
-	call_answer(t, 0);
+	show(t, a[2], m);
+	m->every_ns = every;
+	arm(m, first);
 }
 
 static void on_getitimer(struct thread *t)
 {
-	if (t->call.a[0] <= 2)
-		show_interval(t, t->call.a[1], interval(t, (int)t->call.a[0]));
-	call_answer(t, t->call.a[0] <= 2 ? 0 : -EINVAL);
+	if ((uint32_t)t->call.a[0] <= ITIMER_PROF && t->call.a[1])
+		show(t, t->call.a[1], interval(t, (int)t->call.a[0]));
 }
 
+/* The remaining time is rounded to seconds, but not to 0. */
 static void on_alarm(struct thread *t)
 {
 	struct timer *m = interval(t, ITIMER_REAL);
-	uint64_t left = m->at_ns == NEVER ? 0 : m->at_ns > sim.now_ns ? m->at_ns - sim.now_ns : 1;
+	uint64_t left = left_of(m);
 
 	m->every_ns = 0;
-	m->at_ns = t->call.a[0] ? clock_after((uint32_t)t->call.a[0] * SECOND_NS) : NEVER;
-	call_answer(t, (long)((left + SECOND_NS - 1) / SECOND_NS));
+	arm(m, (uint32_t)t->call.a[0] * SECOND_NS);
+	call_answer(t, left && left < SECOND_NS ? 1 : (long)((left + SECOND_NS / 2) / SECOND_NS));
 }
 
 const struct handler timer_calls[] = {
 	{ SYS_timerfd_create, on_timerfd_create }, { SYS_timerfd_settime, on_settime },
-	{ SYS_timerfd_gettime, on_gettime }, { SYS_timer_create, on_timer_create },
-	{ SYS_timer_settime, on_settime }, { SYS_timer_gettime, on_gettime },
-	{ SYS_timer_delete, on_timer_delete }, { SYS_timer_getoverrun, on_timer_getoverrun },
+	{ SYS_timerfd_gettime, on_timer }, { SYS_timer_create, on_timer_create },
+	{ SYS_timer_settime, on_settime }, { SYS_timer_gettime, on_timer },
+	{ SYS_timer_delete, on_timer }, { SYS_timer_getoverrun, on_timer },
 	{ SYS_setitimer, on_setitimer }, { SYS_getitimer, on_getitimer },
-#ifdef __x86_64__
 	{ SYS_alarm, on_alarm },
-#endif
 	{ 0, NULL },
 };

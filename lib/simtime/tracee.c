@@ -1,5 +1,5 @@
 /* tracee: ptrace operations: resuming threads, waiting for stops, accessing memory, and injecting calls. */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/linux.h"
 #include "lib/base/err.h"
 #include "lib/base/clock.h"
 
@@ -31,9 +31,6 @@ bool tracee_get_text(const struct thread *t, uint64_t at, char *to, size_t n)
 {
 	ssize_t got = pread(t->process->memory, to, n - 1, (off_t)at);
 
-	/* The string may end just before unmapped memory. */
-	for (size_t most = 4096 - at % 4096; got <= 0 && most < n; most = n)
-		got = pread(t->process->memory, to, most, (off_t)at);
 	to[got > 0 ? got : 0] = '\0';
 	return got > 0;
 }
@@ -200,6 +197,11 @@ void call_answer(struct thread *t, long result)
 	t->written = true;
 }
 
+void call_reply(struct thread *t, uint64_t at, const void *from, size_t n, long result)
+{
+	call_answer(t, tracee_put(t, at, from, n) ? result : -EFAULT);
+}
+
 /* Runs the thread to the exit of its current call.  Returns false if the thread has exited. */
 static bool run_call(struct thread *t)
 {
@@ -226,11 +228,8 @@ long call_make(struct thread *t, const struct call *as)
 		machine_set_arguments(&t->machine, as);
 		t->written = true;
 	}
-	if (!run_call(t))
-		return -ESRCH;
-	t->behind = true;
-	result = machine_result(&t->machine);
-	if (other) {
+	result = call_finish(t);
+	if (other && t->behind) {
 		machine_set_arguments(&t->machine, &t->call);
 		call_answer(t, result);
 	}
@@ -250,7 +249,10 @@ long call_make_other(struct thread *t, struct call other)
 	struct machine before = t->machine;
 	uint64_t all = UINT64_MAX, mask = 0;
 	long result = -ESRCH;
+	int status;
 
+	if (thread_find(t->tid) != t)
+		return result;
 	/* Block signals, so that no handler runs between the two calls. */
 	ptrace(PTRACE_GETSIGMASK, t->tid, sizeof(mask), &mask);
 	ptrace(PTRACE_SETSIGMASK, t->tid, sizeof(all), &all);
@@ -262,9 +264,13 @@ long call_make_other(struct thread *t, struct call other)
 	result = machine_result(&t->machine);
 	machine_repeat(&t->machine, &t->call);
 	t->written = true;
-	resume(t, PTRACE_CONT);
-	if (tracee_wait(t) < 0)
-		return -ESRCH;
+	/* No mask blocks SIGSTOP, or the stop with which ptrace reports a SIGCONT. */
+	do {
+		resume(t, PTRACE_CONT);
+		status = tracee_wait(t);
+		if (status < 0)
+			return -ESRCH;
+	} while (status >> 16 != PTRACE_EVENT_SECCOMP);
 	t->machine = before;
 	t->written = false;
 	ptrace(PTRACE_SETSIGMASK, t->tid, sizeof(mask), &mask);

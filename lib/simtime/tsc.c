@@ -33,6 +33,7 @@ static uint64_t read_clock(void)
  * These bytes also occur inside other instructions and in tables, so a match needs code nearby that uses the result.
  */
 
+#define COUNTER rip
 enum { SOON = 20 };
 
 /* A real clock read is followed by shl $32, %rdx, which joins the two halves, or is preceded by lfence. */
@@ -124,15 +125,11 @@ static unsigned do_instruction(struct thread *t)
 	return 3;
 }
 
-static void skip(struct machine *m, unsigned bytes)
-{
-	m->r.rip += bytes;
-}
-
 #else
 
 /* mrs x0+r, cntvct_el0 and rndr become udf with these numbers, + r. */
 enum { CLOCK = 0xd53be040, RANDOM = 0xd53b2400, NO_CLOCK = 0xc100, NO_RANDOM = 0xc120, REGISTER = 0x1f };
+#define COUNTER pc
 
 static void replace(const struct thread *t, uint64_t address, const unsigned char *code)
 {
@@ -162,11 +159,6 @@ static unsigned do_instruction(struct thread *t)
 	if ((word & REGISTER) != REGISTER)
 		r->regs[word & REGISTER] = what == NO_RANDOM ? random_draw() : read_clock();
 	return 4;
-}
-
-static void skip(struct machine *m, unsigned bytes)
-{
-	m->r.pc += bytes;
 }
 
 #endif
@@ -235,7 +227,7 @@ bool tsc_read(struct thread *t, int signal)
 	if ((signal != SIGSEGV && signal != SIGILL) || !machine_read(t->tid, &t->machine))
 		return false;
 	bytes = do_instruction(t);
-	skip(&t->machine, bytes);
+	t->machine.r.COUNTER += bytes;
 	t->written = bytes > 0;
 	return bytes > 0;
 }

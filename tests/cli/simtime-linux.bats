@@ -1,0 +1,89 @@
+#!/usr/bin/env bats
+# simtime against Linux: the families of tests/linux, and real programs that depend on the rarer cases.
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup() {
+	[ "$(uname -m)" = x86_64 ] || skip "tests/linux uses the calls of x86-64"
+	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
+	root=$BATS_TEST_DIRNAME/../..
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+same() { "$root/tests/linux/run" "$1"; }
+
+@test "clocks and sleeps match Linux" { same clocks; }
+@test "timers match Linux" { same timers; }
+@test "poll, select and epoll match Linux" { same polls; }
+@test "futexes match Linux" { same futexes; }
+@test "signals match Linux" { same signals; }
+@test "processes and ids match Linux" { same processes; }
+@test "locks and message queues match Linux" { same locks; }
+@test "files match Linux" { same files; }
+@test "pipes match Linux" { same pipes; }
+@test "the run's own terminals match Linux" { same terminals; }
+@test "calls that would leak real time are refused or reported" { same refused; }
+
+@test "each family of tests/linux has a test here" {
+	for file in "$root"/tests/linux/calls_*.py; do
+		family=${file##*calls_}
+		grep -q "same ${family%.py};" "$BATS_TEST_FILENAME" || fail "no test runs $file"
+	done
+}
+
+@test "each call in simtime's handler tables has a case" {
+	sockets='socket|socketpair|bind|listen|connect|accept4?|shutdown|[gs]etsockopt|get(sock|peer)name|sendto|recvfrom|(send|recv)m?msg'
+	# The tables of hosts and of --lose-unsynced have their own suites.
+	find "$root/lib/simtime" -name '*.c' ! -name 'host*' ! -name disk.c ! -name journal.c -print0 |
+		xargs -0 sed -n '/^const struct handler .*{/,/};/p' | grep -oP '\{ SYS_\K\w+' | sort -u >handled
+	(($(wc -l <handled) > 150))
+	"$root/tests/linux/run" --calls | sort >covered
+	comm -23 handled covered >missing
+	run -1 grep -vxE "$sockets" missing
+}
+
+@test "a sleep behind script(1) takes virtual time, and the run repeats" {
+	run -0 timeout -k 1 60 simtime --twice -- script -qc 'sleep 10000; date; seq 50' /dev/null </dev/null
+	assert_line --index 50 $'50\r'
+}
+
+@test "SIGCONT and SIGTERM to the whole group end a run that waits for a lock" {
+	cat >end.py <<-'PY'
+		import os, signal, subprocess
+		script = "flock lock sh -c 'echo locked; while :; do flock -w 1 lock true; done'"
+		run = subprocess.Popen(["simtime", "--", "sh", "-c", script], stdout=subprocess.PIPE, start_new_session=True)
+		run.stdout.readline()
+		try:
+		    for _ in range(20000):
+		        os.killpg(run.pid, signal.SIGCONT)
+		    os.killpg(run.pid, signal.SIGTERM)
+		    print(run.wait(60))
+		finally:
+		    run.kill()
+	PY
+	run -0 python3 end.py </dev/null
+	assert_output -- -15
+}
+
+@test "idle processes with a signalfd are not woken to poll while another process works" {
+	cat >idle.py <<-'PY'
+		import ctypes, os, select, signal, time
+		source, sink = os.pipe()
+		if not os.fork():
+		    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])
+		    fd = ctypes.CDLL(None).signalfd(-1, (1 << signal.SIGURG - 1).to_bytes(128, "little"), 0)
+		    select.select([fd], [], [])
+		time.sleep(1)
+		for _ in range(2000):
+		    os.write(sink, b"x"), os.read(source, 1)
+		# pread is not intercepted, so it shows the kernel's count.
+		child = os.pread(os.open("/proc/thread-self/children", os.O_RDONLY), 99, 0).split()[0].decode()
+		status = os.pread(os.open(f"/proc/{child}/status", os.O_RDONLY), 9999, 0).decode()
+		print(status.split("voluntary_ctxt_switches:")[1].split()[0])
+	PY
+	[ -e /proc/thread-self/children ] || skip "the kernel does not list children"
+	run -0 simtime -- python3 idle.py </dev/null
+	((output > 0 && output < 1000))
+}
