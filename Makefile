@@ -46,7 +46,7 @@ UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
 ifeq ($(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
-UNITS := $(filter-out %/unsynced %/unsynced_names %/unsynced_random,$(UNITS))
+UNITS := $(filter-out %/unsynced,$(UNITS))
 endif
 DRIVERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/bench/*.c))
 FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))

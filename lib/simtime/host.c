@@ -1,6 +1,6 @@
 /* host: see host.h. */
 #include "lib/simtime/host.h"
-#include "lib/base/buf.h"
+#include "lib/simtime/inet/inet.h"
 #include "lib/format/virtual.h"
 
 #include <errno.h>
@@ -65,6 +65,8 @@ static bool write_own(struct buf *out, const char *path)
 		buf_puts(out, "nameserver 127.0.0.1\noptions attempts:1 timeout:1\n");
 	} else if (!strcmp(path, "/etc/host.conf")) {
 		buf_puts(out, "multi off\n");   /* glibc then returns IPv6 addresses only on request */
+	} else if (!strcmp(path, "/proc/net/if_inet6")) {
+		interfaces_list(out);
 	} else if (!strcmp(path, "/proc/self/mountinfo")) {
 		buf_puts(out, "1 0 0:1 / / rw - ext4 /dev/root rw\n");  /* the real one has the caller's paths */
 	}

@@ -5,7 +5,7 @@
  * threads wait and one waits for stdin.  The run thus depends on the input, but not on its timing.  While a thread
  * waits for anything else outside the run, virtual time follows real time.
  */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/inet/inet.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -112,10 +112,12 @@ static bool feed(void)
 
 struct waits { bool input, outside, others; };
 
-static void add(struct waits *w, enum kind kind)
+static void add(struct waits *w, const struct thread *t, int fd)
 {
+	const enum kind kind = descriptor_kind(t, fd);
+
 	w->input = w->input || (kind == KIND_INPUT && input.to >= 0);
-	w->outside = w->outside || kind == KIND_OUTSIDE;
+	w->outside = w->outside || kind == KIND_OUTSIDE || inet_is_outside(t, fd);
 }
 
 /* Adds the descriptors that an epoll instance watches, as listed in /proc. */
@@ -128,7 +130,7 @@ static void add_watched(struct thread *t, int fd, struct waits *w)
 
 	while (info && fgets(text, sizeof(text), info))
 		if (sscanf(text, "tfd: %d events: %x", &watched, &events) == 2 && events & POLLIN)
-			add(w, descriptor_kind(t, watched));
+			add(w, t, watched);
 	if (info)
 		fclose(info);
 }
@@ -146,10 +148,10 @@ static struct waits look_at_waits(void)
 					t->wait.kind == WAIT_END);
 		w.outside = w.outside || (t->wait.kind == WAIT_AGAIN && t->patient);
 		for (size_t i = 0; i < n; i++) {
-			enum kind kind = polled[i].events & POLLIN ? descriptor_kind(t, polled[i].fd) : KIND_UNKNOWN;
-
-			add(&w, kind);
-			if (kind == KIND_OTHER && (input.to >= 0 || sim.unrepeatable))
+			if (!(polled[i].events & POLLIN))
+				continue;
+			add(&w, t, polled[i].fd);
+			if (descriptor_kind(t, polled[i].fd) == KIND_OTHER && (input.to >= 0 || sim.unrepeatable))
 				add_watched(t, polled[i].fd, &w);
 		}
 	}
@@ -180,8 +182,9 @@ static void pass_real_time(uint64_t due)
 	static struct pollfd polled[POLLED_MAX], all[POLLED_MAX];
 	uint64_t began = monotonic_ns(), left = due - sim.now_ns, most = NAP_MS * UINT64_C(1000000);
 	struct timespec nap;
-	size_t count = 0;
+	size_t count = 1;
 
+	all[0] = (struct pollfd){ .fd = inet_descriptor(), .events = POLLIN };
 	for (struct thread *t = sim.threads; t; t = t->next) {
 		size_t n = polls_of(t, polled);
 
@@ -194,7 +197,7 @@ static void pass_real_time(uint64_t due)
 	most = left < most ? left : most;
 	nap = (struct timespec){ (time_t)(most / SECOND_NS), (long)(most % SECOND_NS) };
 	ppoll(all, count, &nap, NULL);
-	while (count)
+	while (count > 1)
 		close(all[--count].fd);
 	began = monotonic_ns() - began;
 	sim.now_ns += began < left ? began : left;
@@ -210,14 +213,8 @@ void outside_heard(void)
 
 bool outside_wait(uint64_t due)
 {
-	static uint64_t settled;
 	struct waits w;
 
-	if (sim.internet && settled != sim.taken) {
-		outside_settle();
-		settled = sim.taken;
-		return sim.changed = true;
-	}
 	if (sim.control >= 0 || due <= sim.now_ns)
 		return false;
 	w = look_at_waits();

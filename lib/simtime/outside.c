@@ -1,6 +1,6 @@
 /*
  * outside: finds the descriptors that lead out of the run: inherited ones, terminals, and sockets whose other end no
- * process of the run has opened.
+ * process of the run has opened.  The kernel has an IP connection only if lib/simtime/inet does not emulate it.
  */
 #include "lib/simtime/inside.h"
 
@@ -11,7 +11,7 @@
 
 enum {
 	GIVEN_MAX = 64,
-	PORTS = 1 << 16, PIDS = 1 << 22,        /* Linux's limit */
+	PIDS = 1 << 22,                         /* Linux's limit */
 	TERMINAL_MAJOR = 5,                     /* /dev/tty */
 	NEW_TERMINAL = 2,                       /* /dev/ptmx: both ends belong to the run */
 };
@@ -19,18 +19,8 @@ enum {
 static struct { dev_t dev; ino_t ino; } given[GIVEN_MAX];
 static size_t given_count;
 
-/* Bitmaps of all ports and pids that the run ever had: a connection may be accepted after its client has exited. */
-static uint8_t ports[PORTS / 8], pids[PIDS / 8];
-
-static void add(uint8_t *set, unsigned i)
-{
-	set[i / 8] |= (uint8_t)(1 << i % 8);
-}
-
-static bool has(const uint8_t *set, unsigned i)
-{
-	return set[i / 8] >> i % 8 & 1;
-}
+/* A bitmap of all pids that the run ever had: a connection may be accepted after its client has exited. */
+static uint8_t pids[PIDS / 8];
 
 void outside_open(void)
 {
@@ -57,94 +47,27 @@ bool outside_given(const struct stat *st)
 void outside_process(const struct process *p)
 {
 	if (p->pid < PIDS)
-		add(pids, (unsigned)p->pid);
+		pids[p->pid / 8] |= (uint8_t)(1 << p->pid % 8);
 }
 
 bool outside_knows(int pid)
 {
-	return pid < PIDS && has(pids, (unsigned)pid);
+	return pid < PIDS && pids[pid / 8] >> pid % 8 & 1;
 }
 
 /* --- Sockets --- */
 
-struct address { unsigned port; struct in6_addr ip; };
-
-/* Returns false if the address is neither IPv4 nor IPv6. */
-static bool address_of(const struct sockaddr_storage *from, struct address *a)
+void outside_report(const struct sockaddr_storage *peer)
 {
-	const struct sockaddr_in *v4 = (const void *)from;
-	const struct sockaddr_in6 *v6 = (const void *)from;
+	const struct sockaddr_in *v4 = (const void *)peer;
+	const struct in6_addr *v6 = &((const struct sockaddr_in6 *)peer)->sin6_addr;
+	const bool mapped = peer->ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(v6);
+	char name[INET6_ADDRSTRLEN];
 
-	memset(a, 0, sizeof(*a));
-	if (from->ss_family == AF_INET) {
-		a->port = ntohs(v4->sin_port);
-		a->ip.s6_addr16[5] = 0xffff;
-		a->ip.s6_addr32[3] = v4->sin_addr.s_addr;
-	} else if (from->ss_family == AF_INET6) {
-		a->port = ntohs(v6->sin6_port);
-		a->ip = v6->sin6_addr;
-	} else {
-		return false;
-	}
-	return true;
-}
-
-static bool is_loopback(const struct in6_addr *ip)
-{
-	return IN6_IS_ADDR_LOOPBACK(ip) || (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == 127);
-}
-
-/* Calls getsockname or getpeername.  False: no address. */
-static bool get_name(struct thread *t, int fd, long nr, struct sockaddr_storage *name)
-{
-	struct { struct sockaddr_storage name; socklen_t len; } n = { { 0 }, sizeof(*name) };
-	const struct call c = { nr, { (uint64_t)fd, 0, offsetof(__typeof__(n), len) } };
-	long result = descriptor_ask(t, c, 1U << 1 | 1U << 2, &n, sizeof(n));
-
-	*name = n.name;
-	return !result;
-}
-
-void outside_bound(struct thread *t, int fd)
-{
-	struct sockaddr_storage own;
-	struct address a;
-
-	if (get_name(t, fd, SYS_getsockname, &own) && address_of(&own, &a)) {
-		add(ports, a.port);
-		sim.internet = true;
-	}
-}
-
-/*
- * A busy kernel may deliver packets late.  A CPU's packet queue is ordered, so all packets of the run have arrived once
- * a packet that the tracer sends to itself has.
- */
-void outside_settle(void)
-{
-	static int own = -1;
-	struct sockaddr_in a = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	const struct timeval most = { .tv_sec = 1 };
-	socklen_t len = sizeof(a);
-	char byte = 0;
-
-	if (own < 0) {
-		own = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-		if (bind(own, (void *)&a, len) || getsockname(own, (void *)&a, &len) || connect(own, (void *)&a, len) ||
-		    setsockopt(own, SOL_SOCKET, SO_RCVTIMEO, &most, sizeof(most)))
-			sim.internet = false;
-	}
-	if (send(own, &byte, 1, 0) == 1)
-		(void)!recv(own, &byte, 1, 0);
-}
-
-/* Returns the pid of the process that has or had the other end of a Unix socket, or 0. */
-static int peer_process(struct thread *t, int fd)
-{
-	struct { struct ucred who; socklen_t len; } p = { { 0 }, sizeof(p.who) };
-	const struct call c = { SYS_getsockopt, { (uint64_t)fd, SOL_SOCKET, SO_PEERCRED, 0, offsetof(__typeof__(p), len) } };
-
-	return descriptor_ask(t, c, 1U << 3 | 1U << 4, &p, sizeof(p)) ? 0 : p.who.pid;
+	inet_ntop(mapped ? AF_INET : peer->ss_family,
+		  peer->ss_family == AF_INET ? (const void *)&v4->sin_addr : v6->s6_addr + (mapped ? 12 : 0), name, sizeof(name));
+	run_unrepeatable("it speaks with %s:%u, which is outside", name, ntohs(v4->sin_port));
+	sim.outside = true;
 }
 
 /* A listener that accepted an outside connection counts as outside too. */
@@ -159,32 +82,23 @@ static void mark_listener(struct process *p)
 
 bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 {
-	struct sockaddr_storage own, peer;
-	char name[INET6_ADDRSTRLEN];
-	struct address here, there;
-	bool v4;
+	struct { struct sockaddr_storage name; socklen_t len; } peer = { { 0 }, sizeof(peer.name) };
+	const struct call c = { SYS_getpeername, { (uint64_t)fd, 0, offsetof(__typeof__(peer), len) } };
+	struct ucred who;
 
-	if (!get_name(t, fd, SYS_getsockname, &own) || (!get_name(t, fd, SYS_getpeername, &peer) && !to))
-		return false;
 	if (to)
-		peer = *to;
-	if (own.ss_family == AF_UNIX) {
-		int pid = peer_process(t, fd);
-
-		if (pid <= 0 || outside_knows(pid))
-			return false;
-		if (!to)
-			mark_listener(t->process);
-		run_unrepeatable("it speaks with process %d, which is outside", pid);
-		return sim.outside = true;
-	}
-	if (!address_of(&own, &here) || !address_of(&peer, &there) ||
-	    (has(ports, there.port) && (is_loopback(&there.ip) || !memcmp(&here.ip, &there.ip, sizeof(here.ip)))))
+		peer.name = *to;
+	else if (descriptor_ask(t, c, 1U << 1 | 1U << 2, &peer, sizeof(peer)))
 		return false;
-	v4 = IN6_IS_ADDR_V4MAPPED(&there.ip);
-	inet_ntop(v4 ? AF_INET : AF_INET6, &there.ip.s6_addr[v4 ? 12 : 0], name, sizeof(name));
+	if (peer.name.ss_family == AF_INET || peer.name.ss_family == AF_INET6) {
+		outside_report(&peer.name);
+		return true;
+	}
+	descriptor_option(t, fd, SO_PEERCRED, &who, sizeof(who));
+	if (peer.name.ss_family != AF_UNIX || who.pid <= 0 || outside_knows(who.pid))
+		return false;
 	if (!to)
 		mark_listener(t->process);
-	run_unrepeatable("it speaks with %s:%u, which is outside", name, there.port);
+	run_unrepeatable("it speaks with process %d, which is outside", who.pid);
 	return sim.outside = true;
 }

@@ -191,3 +191,105 @@ udp 40000>80 5 bytes"
 	run -1 env -i PATH="$bin:/usr/bin:/bin" sh -c "${lines[-1]}"
 	assert_output --partial "not linearizable"
 }
+
+# A server on port 7 that replies to each line with its host's name.
+server() {
+	cat >server <<'.'
+#!/usr/bin/python3 -IS
+import os, select, socket
+listener = socket.create_server(("", 7))
+links = []
+while True:
+    for s in select.select([listener, *links], [], [])[0]:
+        if s is listener:
+            links.append(s.accept()[0])
+        elif s.recv(100):
+            s.send(os.uname().nodename.encode())
+        else:
+            links.remove(s)
+.
+	# ask AT:HOST...: at each second AT, prints the reply or the error. It keeps a connection until that fails.
+	cat >ask <<'.'
+#!/usr/bin/python3 -IS
+import socket, sys, time
+start, links = time.monotonic(), {}
+for at, host in (word.split(":") for word in sys.argv[1:]):
+    time.sleep(max(0, start + float(at) - time.monotonic()))
+    try:
+        s = links[host] = links.get(host) or socket.create_connection((host, 7), 0.4)
+        s.send(b"who?\r\n")
+        print(s.recv(100).decode(), flush=True)
+    except OSError as e:
+        print(type(e).__name__, flush=True)
+        links.pop(host, None)
+.
+	chmod +x server ask
+}
+
+# Prints what a host wrote, on one line.
+said() {
+	sed -n "s/^$1: //p" <<<"$stderr" | xargs
+}
+
+# ---- links ----
+
+# Prints the distinct delays of the delivered packets, in nanoseconds.
+delays() {
+	jq -s -r '[group_by([.src, .dest, .seq])[] | select(map(.event) == ["send", "deliver"]) | .[1].at - .[0].at] |
+		unique | join(" ")' "$1"
+}
+
+@test "a link takes 1 ms unless a delay is given, also after a heal or a calm, and in a replay" {
+	server
+	plan '1s link "link":"n1>n1","delay":"5ms"' '2s heal'
+	hosts -n 1 --client 'c1=./ask 1:n1 2.5:n1 4:n1' --plan plan --calm 3s --trace t -- ./server
+	assert_equal "$(delays t)" 1000000
+	hosts -n 1 --client 'c1=./ask 1:n1 4:n1' --delay 3ms --calm 3s --trace given -- ./server
+	assert_equal "$(delays given)" "1000000 3000000"
+	netfault --hosts -n 1 --client 'c1=./ask 1:n1 2.5:n1 4:n1 5:n1 6:n1' --replay t --trace longer -- ./server
+	assert_equal "$(delays longer)" 1000000
+}
+
+@test "a client is on the side of a partition that names it, and otherwise reaches every node" {
+	server
+	plan '1s partition "groups":[["n1","c1"],["*"]],"for":"2s"' '3s isolate "node":"n1","for":"2s"' \
+		'5s isolate "node":"c2","for":"1s"'
+	run -0 --separate-stderr hosts -n 2 --plan plan --client 'c1=./ask 1.1:n1 2:n2 3.5:n1 5.2:n2' \
+		--client 'c2=./ask 1.1:n1 2:n2 3.5:n1 5.2:n2 7:n2' -- ./server
+	assert_equal "$(said c1)" "n1 TimeoutError n1 n2"
+	assert_equal "$(said c2)" "n1 n2 n1 TimeoutError n2"
+}
+
+@test "damaged packets, and packets for a crashed node or an exited client, cause no warning" {
+	server
+	plan '3s crash "node":"n1"'
+	run -0 --separate-stderr hosts -n 1 --corrupt 0.2 --truncate 0.1 --duplicate 0.3 --plan plan --trace t \
+		--client 'c1=./ask 1:n1 1:n1 1:n1 1:n1 4:n1 >/dev/null' --client 'c2=./ask 1:n1 >/dev/null' -- ./server
+	assert_equal "$(messages)" ""
+	grep -q '"event":"corrupt"' t
+	grep -q '"why":"down"' t
+}
+
+@test "a kill resets and refuses connections, a crash is silence, and a replay repeats both" {
+	server
+	plan '2s kill "node":"n1","for":"2s"' '6s crash "node":"n1","for":"2s"'
+	client=(-n 1 --client 'c1=./ask 1:n1 2.5:n1 3:n1 5:n1 6.5:n1 7:n1 9:n1')
+	run -0 --separate-stderr hosts "${client[@]}" --plan plan --twice --trace t -- ./server
+	assert_regex "$(said c1)" \
+		'^n1 (ConnectionReset|BrokenPipe)Error ConnectionRefusedError n1 TimeoutError TimeoutError n1$'
+	assert_equal "$(jq -r 'select(.node).event' t | xargs)" "start death start death start"
+	netfault --hosts "${client[@]}" --replay t --trace again -- ./server
+	diff <(sed 1d t) <(sed 1d again)
+	run -0 spacetime t
+	assert_output --regexp '>kill<.*>crash<'
+	run -0 spacetime --text t
+	assert_line --regexp ' fault +kill n1$'
+}
+
+@test "a paused host can be killed, a killed host cannot be paused, and its crash is silence" {
+	server
+	plan '1s pause "node":"n1"' '2s kill "node":"n1"' '2.5s pause "node":"n1"' '2.6s kill "node":"n1"' \
+		'4s crash "node":"n1"' '5s kill "node":"n1"' '6s restart "node":"n1"'
+	run -0 --separate-stderr hosts -n 1 --plan plan --client 'c1=./ask 1.1:n1 3:n1 4.1:n1 5.1:n1 7:n1' -- ./server
+	assert_equal "$(said c1)" "TimeoutError ConnectionRefusedError TimeoutError TimeoutError n1"
+}

@@ -51,12 +51,12 @@ def case_signalfd():
         show(epoll.poll(0))
         child = when_blocked(lambda: os.kill(own, SIGUSR2))
         wait()
-        show(kernel.read(fd, record, 256), unpack("Iii", record))
+        show(kernel.read(fd, record, 256), unpack("Iii", record), unpack("i", record, 12) == (child,))
         os.waitpid(child, 0)
     take(SIGCHLD)
-    show(kernel.signalfd(fd, sigset(SIGCHLD), 8) == fd)
-    spawn(lambda: os._exit(3))
-    show(kernel.read(fd, record, 256), unpack("Iii", record),
+    show(kernel.signalfd(fd, sigset(SIGCHLD), 8) == fd, kernel.read(fd, record, 8))
+    child = spawn(lambda: os._exit(3))
+    show(kernel.read(fd, record, 256), unpack("Iii", record), unpack("i", record, 12) == (child,),
          unpack("i", record, 40))
 
 

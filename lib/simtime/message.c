@@ -1,0 +1,75 @@
+/* message: see message.h. */
+#include "lib/simtime/message.h"
+#include "lib/base/clock.h"
+
+#include <errno.h>
+
+static int read_header(struct message *m, const struct thread *t, uint64_t at, uint64_t flags)
+{
+	m->header_at = at;
+	m->name_len_at = at + offsetof(struct msghdr, msg_namelen);
+	m->flags = (int)flags;
+	if (!tracee_get(t, at, &m->header, sizeof(m->header)))
+		return -EFAULT;
+	return m->header.msg_iovlen > IOV_MAX ? -EMSGSIZE : 0;
+}
+
+int message_read(struct message *m, const struct thread *t, unsigned index)
+{
+	const uint64_t *a = t->call.a;
+	const long nr = t->call.nr;
+	int error = 0;
+
+	memset(m, 0, offsetof(struct message, piece));
+	if (nr == SYS_sendmsg || nr == SYS_recvmsg) {
+		error = read_header(m, t, a[1], a[2]);
+	} else if (nr == SYS_sendmmsg || nr == SYS_recvmmsg) {
+		error = read_header(m, t, a[1] + index * sizeof(struct mmsghdr), a[3]);
+	} else if (nr == SYS_readv || nr == SYS_writev || nr == SYS_pwritev2) {
+		m->header = (struct msghdr){ .msg_iov = (void *)(uintptr_t)a[1], .msg_iovlen = a[2] };
+		error = a[2] > IOV_MAX ? -EINVAL : 0;
+	} else {
+		if (nr == SYS_sendto || nr == SYS_recvfrom) {
+			m->header = (struct msghdr){ .msg_name = (void *)(uintptr_t)a[4], .msg_namelen = (socklen_t)a[5] };
+			m->name_len_at = a[5];
+			m->flags = (int)a[3];
+		}
+		m->header.msg_iovlen = 1;
+		m->piece[0] = (struct iovec){ (void *)(uintptr_t)a[1], m->bytes = earlier(a[2], INT_MAX) };
+		return 0;
+	}
+	if (!error && !tracee_get(t, (uintptr_t)m->header.msg_iov, m->piece, m->header.msg_iovlen * sizeof(*m->piece)))
+		error = -EFAULT;
+	if (error)
+		m->header.msg_iovlen = 0;
+	for (size_t i = 0; i < m->header.msg_iovlen; i++)
+		m->bytes += earlier(m->piece[i].iov_len, INT_MAX);
+	return error;
+}
+
+bool message_get(const struct message *m, const struct thread *t, size_t skip, void *to, size_t n)
+{
+	for (const struct iovec *piece = m->piece; n; piece++) {
+		const size_t from = earlier(skip, piece->iov_len), part = earlier(n, piece->iov_len - from);
+
+		if (part && !tracee_get(t, (uintptr_t)piece->iov_base + from, to, part))
+			return false;
+		to = (char *)to + part;
+		skip -= from;
+		n -= part;
+	}
+	return true;
+}
+
+bool message_put(const struct message *m, const struct thread *t, const void *from, size_t n)
+{
+	for (const struct iovec *piece = m->piece; n; piece++) {
+		const size_t part = earlier(n, piece->iov_len);
+
+		if (!tracee_put(t, (uintptr_t)piece->iov_base, from, part))
+			return false;
+		from = (const char *)from + part;
+		n -= part;
+	}
+	return true;
+}
