@@ -2,7 +2,7 @@
  * page: memory at PAGE_AT that each process shares with the tracer, so that reading the clock needs no stop.
  *
  * The kernel maps clock functions into every program (the vDSO).  At exec, each is patched to make its system call,
- * which is trapped.  At the program's first call the page is mapped, and clock_gettime is redirected to code in it.
+ * which is trapped.  At the program's first call the page is mapped, and the clocks are redirected to code in it.
  * That code advances the time by look_ns per reading.  At limit_ns it falls back to the system call.
  */
 #include "lib/simtime/page.h"
@@ -19,15 +19,15 @@
 
 enum { VDSO_BYTES_MAX = 1 << 16 };
 
-extern const char page_code[], page_code_end[];
+extern const char page_code[], page_timeval[], page_code_end[];
 
 #if defined(__x86_64__)
 
 __asm__(
 	"	.pushsection .rodata\n"
-	"	.globl page_code, page_code_end\n"
+	"	.globl page_code, page_timeval, page_code_end\n"
 	"page_code:\n"
-	"	movl %edi, %eax\n"
+	"3:	movl %edi, %eax\n"
 	"	cmpl $12, %eax\n"
 	"	jae 1f\n"
 	"	movl $0x10000, %ecx\n"
@@ -48,6 +48,23 @@ __asm__(
 	"	xorl %eax, %eax\n"
 	"	ret\n"
 	"1:	movl $228, %eax\n"
+	"	syscall\n"
+	"	ret\n"
+	"page_timeval:\n"               /* gettimeofday */
+	"	testq %rdi, %rdi\n"
+	"	jz 2f\n"
+	"	testq %rsi, %rsi\n"
+	"	jnz 2f\n"
+	"	xchgq %rdi, %rsi\n"
+	"	call 3b\n"
+	"	movl 8(%rsi), %eax\n"
+	"	xorl %edx, %edx\n"
+	"	movl $1000, %ecx\n"
+	"	divl %ecx\n"
+	"	movl %eax, 8(%rsi)\n"
+	"	xorl %eax, %eax\n"
+	"	ret\n"
+	"2:	movl $96, %eax\n"
 	"	syscall\n"
 	"	ret\n"
 	"page_code_end:\n"
@@ -77,7 +94,7 @@ static size_t make_jump_code(unsigned char code[16], uint32_t to)
 
 __asm__(
 	"	.pushsection .rodata\n"
-	"	.globl page_code, page_code_end\n"
+	"	.globl page_code, page_timeval, page_code_end\n"
 	"	.balign 4\n"
 	"page_code:\n"
 	"	cmp w0, #12\n"
@@ -102,6 +119,10 @@ __asm__(
 	"	mov w0, #0\n"
 	"	ret\n"
 	"1:	mov x8, #113\n"
+	"	svc #0\n"
+	"	ret\n"
+	"page_timeval:\n"
+	"	mov x8, #169\n"
 	"	svc #0\n"
 	"	ret\n"
 	"page_code_end:\n"
@@ -131,7 +152,7 @@ static size_t make_jump_code(unsigned char code[16], uint32_t to)
 
 /* --- The vDSO: the same in each process, at another address --- */
 
-enum { GETTIME, FUNCTIONS = 6 };
+enum { GETTIME, TIMEVAL, FUNCTIONS = 6 };
 
 static struct function { const char *name; uint32_t nr; uint64_t at; } functions[FUNCTIONS] = {
 	[GETTIME] = { VDSO("clock_gettime"), SYS_clock_gettime, 0 }, { VDSO("gettimeofday"), SYS_gettimeofday, 0 },
@@ -260,8 +281,9 @@ void page_open(struct thread *t)
 						      MAP_SHARED | MAP_FIXED_NOREPLACE, (uint64_t)fd } });
 	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
 	p->page->there = at == PAGE_AT;
-	if (p->page->there)
-		tracee_put(t, p->vdso + functions[GETTIME].at, code, make_jump_code(code, PAGE_AT + CLOCK_CODE_AT));
+	for (int i = GETTIME; i <= TIMEVAL && p->page->there; i++)
+		tracee_put(t, p->vdso + functions[i].at, code,
+			   make_jump_code(code, PAGE_AT + CLOCK_CODE_AT + (uint32_t)(i * (page_timeval - page_code))));
 }
 
 void page_share(struct process *child, const struct process *parent)
@@ -276,6 +298,7 @@ void page_close(struct process *p)
 	if (p->page && !--p->page->sharers)
 		munmap(p->page, CLOCK_CODE_AT);
 	p->page = NULL;
+	descriptor_uncopy(p);
 }
 
 /* --- What a thread may do until its next stop --- */
@@ -304,7 +327,7 @@ void page_lend(const struct thread *t)
 	if (sim.control >= 0 && sim.until_ns < due)
 		due = sim.until_ns;
 	page->now_ns = sim.now_ns;
-	page->look_ns = sim.look_ns;
+	page->look_ns = sim.read_ns;
 	page->limit_ns = sim.control >= 0 && sim.spoke ? 0 : due;
 	page->told = alone ? input_there() : 0;
 	page->spared = alone ? SPARED_MAX : 0;

@@ -10,6 +10,7 @@
 
 enum {
 	POLL_NS = 50000,                /* Linux's timer slack: a shorter sleep is no more precise on a real machine */
+	NAP_NS = 1000000,               /* the shortest sleep on a host: Go's monitor thread would wake every 20 us */
 	POLLS_FREE = 200,
 	POLLS_OF_LOOP = 100000,         /* an event loop that can block polls only while it has work to do */
 };
@@ -18,6 +19,8 @@ uint64_t stretch_deadline(struct thread *t, enum wait_kind kind, uint64_t deadli
 {
 	const uint64_t near = sim.look_ns > POLL_NS ? sim.look_ns : POLL_NS;
 
+	if (sim.host && t->call.nr == SYS_nanosleep && deadline_ns < clock_after(NAP_NS))
+		deadline_ns = clock_after(NAP_NS);
 	/* A deadline in the distant past belongs to a periodic timer that is catching up. */
 	if (deadline_ns > clock_after(near) || deadline_ns + near < sim.now_ns) {
 		if (kind == WAIT_POLL || kind == WAIT_SELECT || kind == WAIT_DESCRIPTOR)
