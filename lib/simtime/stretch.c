@@ -10,17 +10,52 @@
 
 enum {
 	POLL_NS = 50000,                /* Linux's timer slack: a shorter sleep is no more precise on a real machine */
-	NAP_NS = 1000000,               /* the shortest sleep on a host: Go's monitor thread would wake every 20 us */
 	POLLS_FREE = 200,
 	POLLS_OF_LOOP = 100000,         /* an event loop that can block polls only while it has work to do */
 };
+
+/* --- Go's runtime on a host --- */
+
+enum { MONITOR_NS = 20000, MONITOR_BUSY_NS = 250000, MONITOR_IDLE_NS = 50000000, MS_NS = 1000000 };
+
+/* In any wait but these two, a thread of a Go program may keep other goroutines from running. */
+static bool blocks_goroutines(const struct thread *t)
+{
+	return t->wait.kind != WAIT_NONE && t->call.nr != SYS_futex && t->call.nr != SYS_epoll_pwait && !t->monitors;
+}
+
+/*
+ * Go's monitor thread sleeps for 20 us at a time, which would be half of all stops.  Its job is to notice a blocked
+ * thread, so it sleeps long until there is one.  Go also rounds the timeout of epoll down to milliseconds, and then
+ * waits a second time for the rest.  One more millisecond saves that.
+ */
+static uint64_t calm_go(struct thread *t, enum wait_kind kind, uint64_t deadline_ns)
+{
+	bool busy = false;
+
+	t->monitors = t->call.nr == SYS_nanosleep && !t->call.a[1] && deadline_ns == clock_after(MONITOR_NS);
+	for (struct thread *o = sim.threads; o; o = o->next) {
+		if (o->process != t->process)
+			continue;
+		busy |= blocks_goroutines(o);
+		if (o->monitors && o->wait.kind == WAIT_TIME && blocks_goroutines(t))
+			o->wait.deadline_ns = earlier(o->wait.deadline_ns, clock_after(MONITOR_BUSY_NS));
+	}
+	if (t->monitors)
+		return clock_after(busy ? MONITOR_BUSY_NS : MONITOR_IDLE_NS);
+	if (kind == WAIT_DESCRIPTOR && t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS && (int)t->call.a[3] > 1)
+		return deadline_ns + MS_NS;
+	return deadline_ns;
+}
+
+/* --- Polling loops --- */
 
 uint64_t stretch_deadline(struct thread *t, enum wait_kind kind, uint64_t deadline_ns)
 {
 	const uint64_t near = sim.look_ns > POLL_NS ? sim.look_ns : POLL_NS;
 
-	if (sim.host && t->call.nr == SYS_nanosleep && deadline_ns < clock_after(NAP_NS))
-		deadline_ns = clock_after(NAP_NS);
+	if (sim.host)
+		deadline_ns = calm_go(t, kind, deadline_ns);
 	/* A deadline in the distant past belongs to a periodic timer that is catching up. */
 	if (deadline_ns > clock_after(near) || deadline_ns + near < sim.now_ns) {
 		if (kind == WAIT_POLL || kind == WAIT_SELECT || kind == WAIT_DESCRIPTOR)
