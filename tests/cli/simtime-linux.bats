@@ -23,6 +23,8 @@ same() { "$root/tests/linux/run" "$1"; }
 @test "locks and message queues match Linux" { same locks; }
 @test "files match Linux" { same files; }
 @test "pipes match Linux" { same pipes; }
+@test "TCP matches Linux" { same tcp; }
+@test "UDP matches Linux" { same udp; }
 @test "the run's own terminals match Linux" { same terminals; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 
@@ -34,14 +36,13 @@ same() { "$root/tests/linux/run" "$1"; }
 }
 
 @test "each call in simtime's handler tables has a case" {
-	sockets='socket|socketpair|bind|listen|connect|accept4?|shutdown|[gs]etsockopt|get(sock|peer)name|sendto|recvfrom|(send|recv)m?msg'
 	# The tables of hosts and of --lose-unsynced have their own suites.
 	find "$root/lib/simtime" -name '*.c' ! -name 'host*' ! -name disk.c ! -name journal.c -print0 |
 		xargs -0 sed -n '/^const struct handler .*{/,/};/p' | grep -oP '\{ SYS_\K\w+' | sort -u >handled
 	(($(wc -l <handled) > 150))
 	"$root/tests/linux/run" --calls | sort >covered
-	comm -23 handled covered >missing
-	run -1 grep -vxE "$sockets" missing
+	run -0 comm -23 handled covered
+	assert_output ''
 }
 
 @test "a sleep behind script(1) takes virtual time, and the run repeats" {

@@ -58,8 +58,7 @@ static long revive(struct sock *s, struct thread *t)
 		return 0;
 	s->error = 0;
 	s->tcp = (struct tcp){ 0 };
-	if (!s->chose_port)
-		s->here.ip = s->family == AF_INET ? endpoint_any4 : in6addr_any;
+	s->here = s->chosen;
 	return sock_attach(s, t, (int)t->call.a[0], 0) < 0 ? -ENOBUFS : 0;
 }
 
@@ -85,7 +84,7 @@ static long do_listen(struct sock *s, struct thread *t)
 	s->backlog = (int)earlier((unsigned)t->call.a[1], BACKLOG_MAX);
 	if ((result = revive(s, t)) || (!s->bound && (result = port_bind(s, s->here))))
 		return result;
-	if (s->state != TCP_LISTEN && s->chose_port && port_conflicts(s, &s->here))
+	if (s->state != TCP_LISTEN && s->chosen.port && port_conflicts(s, &s->here))
 		return -EADDRINUSE;
 	if ((result = real_listen(s)))
 		return result;
@@ -121,6 +120,8 @@ static long do_accept(struct sock *listener, struct thread *t)
 			s = o;
 	if (!s)
 		return sock_wait(listener, t, POLLIN, 0);
+	if (t->call.a[1] && (fd = endpoint_put(&s->there, t, s, t->call.a[1], t->call.a[2])))
+		return fd;
 	if ((fd = hand_over(s, t, flags)) < 0)
 		return fd;
 	s->listener = NULL;
@@ -128,8 +129,6 @@ static long do_accept(struct sock *listener, struct thread *t)
 	s->reported = SOCK_CONNECTED;
 	if (!--listener->queued)
 		sock_clear_tokens(t);
-	if (t->call.a[1])
-		endpoint_put(&s->there, t, s, t->call.a[1], t->call.a[2]);
 	if (s->state == TCP_CLOSE)
 		stream_abort(s, s->error);      /* it was reset while it waited */
 	stream_give(s);
@@ -142,10 +141,9 @@ static long disconnect(struct sock *s)
 {
 	if (!s->datagrams && s->state != TCP_CLOSE)
 		stream_abort(s, 0);
-	if (s->datagrams && !s->chose_port) {
+	if (s->datagrams && !s->chosen.port)
 		port_release(s, false);
-		s->here = (struct endpoint){ s->family == AF_INET ? endpoint_any4 : in6addr_any, 0 };
-	}
+	s->here = s->chosen;
 	s->state = TCP_CLOSE;
 	s->reported = SOCK_UNCONNECTED;
 	return 0;

@@ -73,7 +73,8 @@ struct sock {
 	int state;                      /* TCP_CLOSE, TCP_LISTEN, TCP_SYN_SENT, TCP_SYN_RECV or TCP_ESTABLISHED */
 	enum { SOCK_UNCONNECTED, SOCK_CONNECTING, SOCK_CONNECTED } reported;    /* to the program, by connect */
 	struct endpoint here, there;
-	bool bound, chose_port;         /* it holds here.port; the program asked for that port */
+	struct endpoint chosen;         /* what the program has asked for by bind */
+	bool bound;                     /* it holds here.port */
 	int error;                      /* not yet reported */
 
 	uint64_t inode;                 /* of the program's end; 0: not accepted yet */

@@ -55,7 +55,7 @@ static uint16_t choose(const struct sock *s)
 
 int port_need(struct sock *s)
 {
-	if (!s->bound && !s->chose_port)
+	if (!s->bound && !s->chosen.port)
 		s->here.port = choose(s);
 	s->bound = used[s->datagrams][s->here.port] = s->here.port;
 	return s->bound ? 0 : -EADDRNOTAVAIL;
@@ -72,10 +72,10 @@ int port_bind(struct sock *s, struct endpoint e)
 		return -EADDRNOTAVAIL;
 	if (e.port && port_conflicts(s, &e))
 		return -EADDRINUSE;
-	s->chose_port = e.port;
+	s->chosen = e;
 	e.port = e.port ? e.port : choose(s);
 	if (!e.port || (error = real_bind(s, &e))) {
-		s->chose_port = false;
+		s->chosen = s->here;
 		return e.port ? error : -EADDRINUSE;
 	}
 	s->here = e;

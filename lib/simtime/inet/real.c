@@ -33,7 +33,7 @@ void real_close(struct sock *s)
 /* Another process may hold an ephemeral port, even another run with the same seed.  The run must not depend on that. */
 static int unless_ephemeral(struct sock *s, int error)
 {
-	if (error != -EADDRINUSE || s->chose_port)
+	if (error != -EADDRINUSE || s->chosen.port)
 		return error;
 	real_close(s);
 	return 0;

@@ -66,7 +66,7 @@ struct sock *sock_new(int family, bool datagrams)
 	if (watch < 0 && ((watch = epoll_create1(EPOLL_CLOEXEC)) < 0 || (held = epoll_create1(EPOLL_CLOEXEC)) < 0))
 		die(EXIT_SYSTEM, "cannot watch sockets: %s", strerror(errno));
 	*s = (struct sock){ .family = family, .datagrams = datagrams, .state = TCP_CLOSE, .fd = -1, .real = -1 };
-	s->here.ip = family == AF_INET ? endpoint_any4 : in6addr_any;
+	s->here.ip = s->chosen.ip = family == AF_INET ? endpoint_any4 : in6addr_any;
 	*socks_end = s;
 	socks_end = &s->next;
 	sock_count++;
