@@ -88,3 +88,44 @@ same() { "$root/tests/linux/run" "$1"; }
 	run -0 simtime -- python3 idle.py </dev/null
 	((output > 0 && output < 1000))
 }
+
+@test "peers outside the run stay reachable by TCP and UDP in both directions" {
+	cat >inside.py <<-'PY'
+		import select, socket, sys
+		tcp, udp = (("127.0.0.1", int(port)) for port in sys.argv[1:])
+		link, poll = socket.socket(), select.epoll()
+		link.setblocking(False), poll.register(link, select.EPOLLIN), link.connect_ex(tcp)
+		server, datagrams = socket.create_server(("127.0.0.1", 0)), socket.socket(type=socket.SOCK_DGRAM)
+		datagrams.sendto(b"%d" % server.getsockname()[1], udp)
+		print(len(poll.poll()), link.recv(9), datagrams.recv(9), server.accept()[0].recv(9))
+		print(socket.create_connection(tcp).recv(9))
+	PY
+	cat >outside.py <<-'PY'
+		import os, socket, subprocess, sys
+		socket.setdefaulttimeout(60)
+		tcp, udp = socket.create_server(("127.0.0.1", 0)), socket.socket(type=socket.SOCK_DGRAM)
+		udp.bind(("127.0.0.1", 0))
+		ports = [str(s.getsockname()[1]) for s in (tcp, udp)]
+		run = subprocess.Popen(["timeout", "60", "simtime", "--seed", str(os.getpid()), sys.executable, "inside.py", *ports])
+		tcp.accept()[0].send(b"one")
+		port, peer = udp.recvfrom(9)
+		udp.sendto(b"two", peer)
+		socket.create_connection(("127.0.0.1", int(port))).send(b"three")
+		tcp.accept()[0].send(b"four")
+		sys.exit(run.wait())
+	PY
+	run -0 --separate-stderr python3 outside.py </dev/null
+	assert_output $'1 b\'one\' b\'two\' b\'three\'\nb\'four\''
+	# shellcheck disable=SC2154 # run sets stderr
+	assert_regex "$stderr" 'not repeatable: it speaks with 127.0.0.1:'
+}
+
+@test "a run holds more sockets than the caller's soft limit of descriptors" {
+	(($(ulimit -Hn) >= 1024)) || skip "the hard limit is too low"
+	ulimit -Sn 64
+	run -0 simtime -- python3 -c 'if True:
+		import resource, socket
+		resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
+		print(len([socket.create_server(("127.0.0.1", 0)) for _ in range(200)]))' </dev/null
+	assert_output 200
+}

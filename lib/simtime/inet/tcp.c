@@ -48,7 +48,7 @@ static void send_packet(struct sock *s, enum packet_type type, uint64_t seq, siz
 
 	c->acked = c->in_seq;
 	c->advertised_end = c->in_seq + window;
-	c->ack_ns = c->echo_us = 0;
+	c->ack_ns = 0;
 	packet_send(&p, len ? c->out.at + (seq - c->out_seq) : NULL);
 }
 
@@ -320,9 +320,18 @@ static void take_stranger(const struct packet *p)
 	shake_hands(s);
 }
 
-/* Returns true if the packet completes the handshake. */
+/*
+ * Returns true if the packet completes the handshake.  Late duplicates of a closed connection must not open it again.
+ * They echo an older stamp than the SYN-ACK has, so the stamps do the work of the initial sequence numbers.
+ */
 static bool establish(struct sock *s, const struct packet *p)
 {
+	if (s->state == TCP_SYN_RECV && p->type == PACKET_SYN) {
+		send_bare(s, PACKET_SYN_ACK);
+	} else if (s->state == TCP_SYN_RECV && p->echo_us <= s->tcp.stuck_ns / 1000) {
+		stream_abort(s, 0);
+		return false;
+	}
 	if (s->state == TCP_SYN_SENT ? p->type != PACKET_SYN_ACK : p->type == PACKET_SYN || is_full(s->listener))
 		return false;
 	s->state = TCP_ESTABLISHED;
@@ -348,9 +357,9 @@ void stream_take(const struct packet *p, const char *data)
 		end(s, s->state == TCP_SYN_SENT ? ECONNREFUSED : !c->fin_got ? ECONNRESET : c->fin_queued ? 0 : EPIPE);
 		return;
 	}
-	c->echo_us = c->echo_us && s->state == TCP_ESTABLISHED ? c->echo_us : p->stamp_us;
-	if (s->state == TCP_SYN_RECV && p->type == PACKET_SYN)
-		send_bare(s, PACKET_SYN_ACK);
+	/* RFC 7323 4.3: the echo is the stamp of the oldest segment that is not acknowledged. */
+	if (c->acked == c->in_seq && p->stamp_us > c->echo_us && (p->type != PACKET_SYN_ACK || s->state == TCP_SYN_SENT))
+		c->echo_us = p->stamp_us;
 	if (s->state != TCP_ESTABLISHED && !establish(s, p))
 		return;
 	if (is_orphan(s) && p->len && p->seq + p->len > c->in_seq) {

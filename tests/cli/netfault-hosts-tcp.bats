@@ -1,0 +1,221 @@
+#!/usr/bin/env bats
+# netfault --hosts: TCP and UDP between hosts.  tests/linux compares the calls within one host with Linux.
+# shellcheck disable=SC2154
+
+load netfault
+
+setup_file() {
+	python=$(python3 -c 'import sys; print(sys.executable)')
+	export python
+}
+
+setup() {
+	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH="$bin:$PATH" LC_ALL=C
+	cd "$BATS_TEST_TMPDIR" || return
+	cat >common.py <<-'PY'
+		import errno, hashlib, os, sys, time
+		from socket import *
+		from threading import Thread
+
+		def say(*words):
+		    print(*words, file=open("said", "a"))
+
+		def outcome(action):
+		    try:
+		        return action()
+		    except OSError as error:
+		        return errno.errorcode.get(error.errno, "unknown")
+
+		def timed(name, action):
+		    start = time.monotonic()
+		    say(name, outcome(action), round(time.monotonic() - start))
+
+		def listener(port=7, **options):
+		    return create_server(("", port), **options)
+
+		def dial(port=7):
+		    return create_connection(("n1", port))
+
+		def read_all(link):
+		    return link.makefile("rb").read()
+	PY
+}
+
+# hosts OPTION... <PROGRAM: runs the program's function `n1` as a node, and `c1` as a client one second later.
+hosts() {
+	{ cat common.py - && echo 'time.sleep(sys.argv[1] == "c1"); globals()[sys.argv[1]]()'; } >host.py
+	rm -f said
+	run -0 --separate-stderr timeout 300 netfault --hosts --seed 1 "$@" \
+		-n "n1=$python -S host.py n1; exec sleep 9999" --client "c1=exec $python -S host.py c1" </dev/null
+	refute_regex "$stderr" Traceback
+}
+
+said() {
+	assert_equal "$(cat said)" "$(printf '%s\n' "$@")"
+}
+
+@test "2 MiB arrive intact through loss, duplication, reordering, corruption and a rate limit" {
+	hosts --loss 10% --duplicate 10% --reorder 0.2,20ms --corrupt 5% --truncate 2% --rate 10mbit,256K <<-'PY'
+		def n1():
+		    link = listener().accept()[0]
+		    link.sendall(hashlib.sha256(read_all(link)).digest())
+		def c1():
+		    link, data = dial(), os.urandom(2 << 20)
+		    link.sendall(data), link.shutdown(SHUT_WR)
+		    say(read_all(link) == hashlib.sha256(data).digest())
+	PY
+	said True
+}
+
+@test "late duplicates of a closed connection do not repeat its request" {
+	hosts --duplicate 90% --reorder 0.3,300ms <<-'PY'
+		def n1():
+		    server, seen = listener(), set()
+		    def serve(link):
+		        request = outcome(lambda: link.recv(9))
+		        if request in seen:
+		            say("repeated", request)
+		        if request and isinstance(request, bytes):
+		            seen.add(request)
+		        link.setsockopt(SOL_SOCKET, SO_LINGER, bytes([1] + [0] * 7)), link.close()
+		    while True:
+		        Thread(target=serve, args=server.accept()[:1]).start()
+		def c1():
+		    for i in range(200):
+		        with dial() as link:
+		            link.send(b"%d" % i), outcome(lambda: link.recv(1))
+		    say("done")
+	PY
+	said "done"
+}
+
+@test "TCP and UDP work over IPv4 and IPv6, and a closed port refuses both" {
+	hosts <<-'PY'
+		def n1():
+		    server, echo = listener(family=AF_INET6, dualstack_ipv6=True), socket(AF_INET6, SOCK_DGRAM)
+		    echo.setsockopt(IPPROTO_IPV6, IPV6_V6ONLY, 0), echo.bind(("::", 7))
+		    for _ in range(2):
+		        link, peer = server.accept()
+		        link.send(peer[0].encode()), echo.sendto(*echo.recvfrom(65536))
+		def c1():
+		    for family in AF_INET, AF_INET6:
+		        ip, link, udp = getaddrinfo("n1", 7, family)[0][4][0], socket(family), socket(family, SOCK_DGRAM)
+		        link.connect((ip, 7)), udp.sendto(data := os.urandom(60000), (ip, 7))
+		        say(link.recv(99).decode().endswith(link.getsockname()[0]), udp.recv(65536) == data)
+		        udp.connect((ip, 8)), udp.send(b"x")
+		        say(outcome(lambda: udp.recv(1)), outcome(lambda: socket(family).connect((ip, 8))))
+	PY
+	said "True True" "ECONNREFUSED ECONNREFUSED" "True True" "ECONNREFUSED ECONNREFUSED"
+}
+
+@test "keepalive, connect and retransmission give up at Linux's times, and a restarted host resets" {
+	echo '{"at":"5s","type":"crash","node":"n1","for":"1500s"}' >plan
+	hosts --plan plan <<-'PY'
+		def n1():
+		    server = listener()
+		    time.sleep(9999)
+		def c1():
+		    alive, impatient, patient, idle = (dial() for _ in range(4))
+		    alive.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1), impatient.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, 9000)
+		    for option in (TCP_KEEPIDLE, 10), (TCP_KEEPINTVL, 5), (TCP_KEEPCNT, 3):
+		        alive.setsockopt(IPPROTO_TCP, *option)
+		    timed("keepalive", lambda: alive.recv(1))
+		    timed("connect", dial)
+		    timed("user timeout", lambda: impatient.send(b"x") and impatient.recv(1))
+		    timed("data", lambda: patient.send(b"x") and patient.recv(1))
+		    time.sleep(900)
+		    timed("restarted", lambda: idle.send(b"x") and idle.recv(1))
+	PY
+	said "keepalive ETIMEDOUT 25" "connect ETIMEDOUT 127" "user timeout ETIMEDOUT 9" "data ETIMEDOUT 925" \
+		"restarted ECONNRESET 0"
+}
+
+@test "a full backlog delays a connection until its next SYN" {
+	hosts <<-'PY'
+		def n1():
+		    server = listener(backlog=1)
+		    time.sleep(6), server.accept(), time.sleep(99)
+		def c1():
+		    links = []
+		    for _ in range(3):
+		        timed("connect", lambda: links.append(dial())), time.sleep(0.01)
+	PY
+	said "connect None 0" "connect None 0" "connect None 7"
+}
+
+@test "a sender waits for a zero window for longer than it would retransmit" {
+	hosts <<-'PY'
+		def n1():
+		    link = listener().accept()[0]
+		    time.sleep(2000), link.send(b"%d" % len(read_all(link)))
+		def c1():
+		    link = dial()
+		    link.setsockopt(SOL_SOCKET, SO_SNDBUF, 16384)
+		    timed("sent", lambda: link.sendall(bytes(1000000)))
+		    link.shutdown(SHUT_WR), say(link.recv(99))
+	PY
+	said "sent None 2000" "b'1000000'"
+}
+
+@test "data of a client that exits at once still arrives through loss" {
+	hosts --loss 20% --client 'c2=sleep 200' <<-'PY'
+		def n1():
+		    say(len(read_all(listener().accept()[0])))
+		def c1():
+		    link = dial()
+		    link.sendall(bytes(300000)), os._exit(0)
+	PY
+	said 300000
+}
+
+@test "a host lists lo and eth0, and binds only its own addresses" {
+	hosts <<-'PY'
+		import fcntl
+		def n1(): pass
+		def c1():
+		    own = gethostbyname("c1")
+		    say(if_nameindex(), [line.split()[-1] for line in open("/proc/net/if_inet6")])
+		    say(inet_ntoa(fcntl.ioctl(socket(), 0x8915, b"eth0" + bytes(36))[20:24]) == own)    # SIOCGIFADDR
+		    say(*[outcome(lambda: socket().bind((ip, 7))) for ip in (own, "127.0.0.1", gethostbyname("n1"))])
+	PY
+	said "[(1, 'lo'), (2, 'eth0')] ['lo', 'eth0']" True "None None EADDRNOTAVAIL"
+}
+
+@test "an unknown name fails at once and is reported once" {
+	unshare -rn true || skip "no network namespace keeps a faulty query from the machine's resolver"
+	run -0 unshare -rn timeout 300 netfault --hosts --seed 1 --until 2s -n 'n1=sleep 9' \
+		--client "c1=! getent hosts n7 && ! getent hosts n7" </dev/null
+	assert_equal "$(grep -c "no host has the name 'n7'" <<<"$output")" 1
+}
+
+@test "hosts and the machine do not share ports" {
+	cat >machine.py <<-'PY'
+		import os, select, socket, subprocess, sys
+		tcp, udp = socket.create_server(("127.0.0.1", 0)), socket.socket(type=socket.SOCK_DGRAM)
+		udp.bind(("127.0.0.1", 0))
+		ports = [s.getsockname()[1] for s in (tcp, udp)]
+		command = f"c1={sys.executable} -S host.py {ports[0]} {ports[1]}"
+		subprocess.check_call(["netfault", "--hosts", "--seed", "1", "-n", "n1=sleep 9", "--client", command])
+		print(select.select([tcp, udp], [], [], 0)[0])
+	PY
+	cat common.py - >host.py <<-'PY'
+		tcp, udp = (("127.0.0.1", int(port)) for port in sys.argv[1:])
+		say(outcome(lambda: socket().connect(tcp)), socket(type=SOCK_DGRAM).sendto(b"x", udp))
+		say(outcome(lambda: create_server(tcp).close()), outcome(lambda: socket(type=SOCK_DGRAM).bind(udp)))
+		say(outcome(lambda: socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)), outcome(lambda: socket(AF_PACKET, SOCK_RAW)))
+	PY
+	run -0 --separate-stderr timeout 300 "$python" machine.py </dev/null
+	assert_output '[]'
+	said "ECONNREFUSED 1" "None None" "EPERM EAFNOSUPPORT"
+}
+
+@test "an address outside the hosts' network is unreachable" {
+	unshare -rn true || skip "no network namespace keeps a faulty packet in the machine"
+	cat common.py - >host.py <<-'PY'
+		for family, ip in (AF_INET, "192.0.2.1"), (AF_INET6, "2001:db8::1"):
+		    say(*[outcome(lambda: socket(family, kind).connect((ip, 7))) for kind in (SOCK_STREAM, SOCK_DGRAM)])
+	PY
+	run -0 unshare -rn timeout 300 netfault --hosts --seed 1 -n 'n1=sleep 9' --client "c1=$python -S host.py" </dev/null
+	said "ENETUNREACH ENETUNREACH" "ENETUNREACH ENETUNREACH"
+}
