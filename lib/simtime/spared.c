@@ -3,8 +3,9 @@
  *
  * Programs read, write and close through three functions of the C library.  After one of them has made a trapped call,
  * its first instruction is patched to jump to code in the page (page.h).  That code makes the call directly if the
- * tracer would only let it pass: reads and closes of files, and lines from and to netfault.  All other calls continue
- * in the original function, so that a debugger finds a stopped thread where it expects to.
+ * tracer would only let it pass: reads and closes of files, lines from and to netfault, and reads of a TCP connection
+ * that has data.  All other calls continue in the original function, so that a debugger finds a stopped thread where
+ * it expects to.
  *
  * A function with another prologue is not patched, and its calls are trapped.
  */
@@ -14,7 +15,8 @@
 
 #if defined(__x86_64__)
 
-_Static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1 && KIND_STDIN == 6 && KIND_STDOUT == 7, "the code below compares with them");
+_Static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1 && KIND_STDIN == 6 && KIND_STDOUT == 7 && KIND_STREAM == 13,
+	       "the code below compares with them");
 
 extern const char spared_read[], spared_write[], spared_close[], spared_call[];
 
@@ -31,6 +33,8 @@ __asm__(
 	"	movzbl 0x100b8(%rax), %eax\n"
 	"	cmpl $1, %eax\n"
 	"	je 2f\n"
+	"	cmpl $13, %eax\n"
+	"	je 3f\n"
 	"	cmpl $6, %eax\n"
 	"	jne 9f\n"
 	"	movq 0x10078, %rax\n"
@@ -47,9 +51,13 @@ __asm__(
 	"	ret\n"
 	"1:	movq %r8, %rdx\n"
 	"	jmp 9f\n"
-	"2:	decl 0x10080\n"
+	"3:	movl $0x40, %r10d\n"            /* recvfrom with MSG_DONTWAIT */
+	"	xorl %r8d, %r8d\n"
+	"	movl $45, %eax\n"
+	"	jmp 4f\n"
+	"2:	xorl %eax, %eax\n"
+	"4:	decl 0x10080\n"
 	"	js 9f\n"
-	"	xorl %eax, %eax\n"
 	"	call spared_call\n"
 	"	testq %rax, %rax\n"
 	"	js 9f\n"
@@ -163,7 +171,7 @@ void spared_look(const struct thread *t)
 uint32_t spared_from(uint32_t nr)
 {
 	for (int i = 0; i < SPARED; i++)
-		if (beginnings[i].nr == nr)
+		if (beginnings[i].nr == nr || nr == SYS_recvfrom)
 			return address_of(spared_call) + 2;
 	return 0;
 }
