@@ -30,7 +30,8 @@ int message_read(struct message *m, const struct thread *t, unsigned index)
 		error = a[2] > IOV_MAX ? -EINVAL : 0;
 	} else {
 		if (nr == SYS_sendto || nr == SYS_recvfrom) {
-			m->header = (struct msghdr){ .msg_name = (void *)(uintptr_t)a[4], .msg_namelen = (socklen_t)a[5] };
+			m->header.msg_name = (void *)(uintptr_t)a[4];
+			m->header.msg_namelen = (socklen_t)a[5];
 			m->name_len_at = a[5];
 			m->flags = (int)a[3];
 		}

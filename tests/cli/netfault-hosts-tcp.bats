@@ -100,7 +100,8 @@ said() {
 		        link.send(peer[0].encode()), echo.sendto(*echo.recvfrom(65536))
 		def c1():
 		    for family in AF_INET, AF_INET6:
-		        ip, link, udp = getaddrinfo("n1", 7, family)[0][4][0], socket(family), socket(family, SOCK_DGRAM)
+		        ip = getaddrinfo("n1", 7, family)[0][4][0]
+		        link, udp = socket(family), socket(family, SOCK_DGRAM)
 		        link.connect((ip, 7)), udp.sendto(data := os.urandom(60000), (ip, 7))
 		        say(link.recv(99).decode().endswith(link.getsockname()[0]), udp.recv(65536) == data)
 		        udp.connect((ip, 8)), udp.send(b"x")
@@ -117,7 +118,8 @@ said() {
 		    time.sleep(9999)
 		def c1():
 		    alive, impatient, patient, idle = (dial() for _ in range(4))
-		    alive.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1), impatient.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, 9000)
+		    alive.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)
+		    impatient.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, 9000)
 		    for option in (TCP_KEEPIDLE, 10), (TCP_KEEPINTVL, 5), (TCP_KEEPCNT, 3):
 		        alive.setsockopt(IPPROTO_TCP, *option)
 		    timed("keepalive", lambda: alive.recv(1))
@@ -203,7 +205,8 @@ said() {
 		tcp, udp = (("127.0.0.1", int(port)) for port in sys.argv[1:])
 		say(outcome(lambda: socket().connect(tcp)), socket(type=SOCK_DGRAM).sendto(b"x", udp))
 		say(outcome(lambda: create_server(tcp).close()), outcome(lambda: socket(type=SOCK_DGRAM).bind(udp)))
-		say(outcome(lambda: socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)), outcome(lambda: socket(AF_PACKET, SOCK_RAW)))
+		say(outcome(lambda: socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)),
+		    outcome(lambda: socket(AF_PACKET, SOCK_RAW)))
 	PY
 	run -0 --separate-stderr timeout 300 "$python" machine.py </dev/null
 	assert_output '[]'
@@ -216,6 +219,7 @@ said() {
 		for family, ip in (AF_INET, "192.0.2.1"), (AF_INET6, "2001:db8::1"):
 		    say(*[outcome(lambda: socket(family, kind).connect((ip, 7))) for kind in (SOCK_STREAM, SOCK_DGRAM)])
 	PY
-	run -0 unshare -rn timeout 300 netfault --hosts --seed 1 -n 'n1=sleep 9' --client "c1=$python -S host.py" </dev/null
+	run -0 unshare -rn timeout 300 netfault --hosts --seed 1 -n 'n1=sleep 9' \
+		--client "c1=$python -S host.py" </dev/null
 	said "ENETUNREACH ENETUNREACH" "ENETUNREACH ENETUNREACH"
 }

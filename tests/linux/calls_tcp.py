@@ -116,7 +116,7 @@ def case_listener_ends():
 
 
 def case_connect():
-    (server, at), fd, idle = listener(), new(), new()
+    (_, at), fd, idle = listener(), new(), new()
     kernel.bind(idle, name(0), 16)
     nobody = own_name(idle)
     show(kernel.connect(fd, BAD, 16), kernel.connect(fd, at, 3), kernel.connect(fd, name(1, "::1"), 28))
@@ -129,7 +129,8 @@ def case_connect():
     for learn in (lambda: option(fd, SOL_SOCKET, SO_ERROR), lambda: kernel.connect(fd, nobody, 16),
                   lambda: kernel.read(fd, room(), 1), lambda: kernel.sendto(fd, b"x", 1, MSG_NOSIGNAL)):
         fd = new(socket.SOCK_NONBLOCK)
-        show(kernel.connect(fd, nobody, 16), await_events(fd, select.POLLOUT), learn(), option(fd, SOL_SOCKET, SO_ERROR))
+        show(kernel.connect(fd, nobody, 16), await_events(fd, select.POLLOUT), learn(),
+             option(fd, SOL_SOCKET, SO_ERROR))
 
 
 def case_backlog():
@@ -149,7 +150,8 @@ def case_receive():
     (a, b), data, size = pair(), room(), pack("i", 16)
     show(kernel.recvfrom(b, data, 9, MSG_DONTWAIT), kernel.read(b, data, 0), kernel.recvfrom(b, data, 1, MSG_OOB))
     show(interrupt(lambda: kernel.recvfrom(b, data, 9), lambda: kernel.write(a, b"abc", 3)))
-    show(kernel.write(a, b"abcdef", 6), kernel.recvfrom(b, data, 2, MSG_PEEK), count(b, FIONREAD), kernel.read(b, BAD, 1))
+    show(kernel.write(a, b"abcdef", 6), kernel.recvfrom(b, data, 2, MSG_PEEK), count(b, FIONREAD),
+         kernel.read(b, BAD, 1))
     show(kernel.recvfrom(b, data, 2, 0, room(), size), unpack("i", size), kernel.recvfrom(b, data, 1, socket.MSG_TRUNC))
     when_blocked(lambda: kernel.write(a, b"ghi", 3))
     show(kernel.recvfrom(b, data, 6, MSG_WAITALL), data.value, kernel.recvmsg(b, header(data), socket.MSG_ERRQUEUE))
@@ -220,7 +222,8 @@ def case_copies():
     file = os.open("file", os.O_RDWR | os.O_CREAT)
     os.pwrite(file, b"abcdef", 0)
     show(kernel.sendfile(a, file, offset, 99), unpack("q", offset), kernel.sendfile(a, file, 0, 1))
-    show(kernel.sendfile(a, CLOSED, 0, 1), kernel.splice(source, 0, a, 0, 9, 2), kernel.recvfrom(b, data, 1, MSG_WAITALL))
+    show(kernel.sendfile(a, CLOSED, 0, 1), kernel.splice(source, 0, a, 0, 9, 2),
+         kernel.recvfrom(b, data, 1, MSG_WAITALL))
     show(kernel.sendfile(a, file, 0, 0), kernel.recvfrom(b, data, 4, MSG_WAITALL), kernel.write(a, b"xyz", 3))
     show(kernel.splice(b, 0, sink, 0, 9, 0), kernel.splice(source, 0, b, 0, 9, 0), kernel.read(a, data, 9), data.value)
     show(kernel.pwritev2(a, pack("qq", 0, 0), 1, 0, 0, 0), kernel.pread64(a, data, 1, 0))
@@ -234,6 +237,8 @@ def case_options():
                          (IPPROTO_TCP, socket.TCP_NODELAY), (IPPROTO_TCP, socket.TCP_KEEPIDLE),
                          (IPPROTO_TCP, socket.TCP_USER_TIMEOUT), (IPPROTO_IPV6, socket.IPV6_V6ONLY)):
         show([(set_option(fd, level, which, value), option(fd, level, which)) for value in (99, 0, 9999)])
-    show(kernel.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, BAD, 4), kernel.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, b"x", 1))
-    show(kernel.getsockopt(fd, SOL_SOCKET, SO_ERROR, room(), BAD), kernel.getsockopt(fd, SOL_SOCKET, 4, BAD, pack("i", 4)))
+    show(kernel.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, BAD, 4),
+         kernel.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, b"x", 1))
+    show(kernel.getsockopt(fd, SOL_SOCKET, SO_ERROR, room(), BAD),
+         kernel.getsockopt(fd, SOL_SOCKET, 4, BAD, pack("i", 4)))
     show(option(fd, IPPROTO_TCP, socket.TCP_INFO)[0] & 255, option(server, IPPROTO_TCP, socket.TCP_INFO)[0] & 255)

@@ -27,9 +27,11 @@ def bound():
 
 def case_send():
     (_, at), fd = bound(), new()
-    show(events(fd), kernel.write(fd, b"x", 1), kernel.listen(fd, 1), kernel.accept(fd, 0, 0), kernel.bind(new(), at, 16))
+    show(events(fd), kernel.write(fd, b"x", 1), kernel.listen(fd, 1), kernel.accept(fd, 0, 0),
+         kernel.bind(new(), at, 16))
     show([kernel.sendto(fd, room(size), size, 0, at, 16) for size in (0, 65507, 65508, 70000)], own_name(fd)[4:])
-    show(kernel.sendto(fd, BAD, 1, 0, at, 16), kernel.sendto(fd, b"x", 1, 0, BAD, 16), kernel.sendto(fd, b"x", 1, 0, at, 3))
+    show(kernel.sendto(fd, BAD, 1, 0, at, 16), kernel.sendto(fd, b"x", 1, 0, BAD, 16),
+         kernel.sendto(fd, b"x", 1, 0, at, 3))
     show(kernel.sendto(fd, b"x", 1, 0, name(0), 16), kernel.sendto(fd, b"x", 1, socket.MSG_OOB, at, 16))
     show(kernel.sendto(fd, b"x", 1, 0, name(1, "::1"), 28), kernel.sendmsg(fd, BAD, 0))
 
@@ -39,7 +41,8 @@ def case_receive():
     kernel.connect(peer, at, 16)
     show(kernel.recvfrom(fd, data, 9, MSG_DONTWAIT), kernel.read(fd, data, 0))
     show(interrupt(lambda: kernel.read(fd, data, 9), lambda: kernel.write(peer, b"abc", 3)))
-    show([kernel.write(peer, text, len(text)) for text in (b"abcdef", b"", b"ghi", b"jkl")], await_events(fd, select.POLLIN))
+    show([kernel.write(peer, text, len(text)) for text in (b"abcdef", b"", b"ghi", b"jkl")],
+         await_events(fd, select.POLLIN))
     show(count(fd, FIONREAD), kernel.recvfrom(fd, data, 1, MSG_PEEK | MSG_TRUNC, sender, pack("i", 16)))
     message = header(room(2))
     show(sender.raw == peer_at, kernel.recvmsg(fd, message, 0), unpack("i", message, 48), kernel.read(fd, data, 9))
@@ -52,7 +55,8 @@ def case_several():
     fd, at = bound()
     out, into = (pack("128s", b"".join(h.raw for h in headers)) for headers in
                  ([header(b"a", b"b", to=at), header(b"cde", to=at)], [header(room()), header(room())]))
-    show(kernel.sendmmsg(new(), out, 2, 0), kernel.recvmmsg(fd, into, 2, 0, 0), unpack("i", into, 56), unpack("i", into, 120))
+    show(kernel.sendmmsg(new(), out, 2, 0), kernel.recvmmsg(fd, into, 2, 0, 0),
+         unpack("i", into, 56), unpack("i", into, 120))
     show(kernel.recvmmsg(fd, into, 2, MSG_DONTWAIT, 0), kernel.sendmmsg(fd, out, 1, 0), kernel.sendmmsg(fd, out, 0, 0))
     show(kernel.recvmmsg(fd, into, 2, 0x10000, 0))      # MSG_WAITFORONE
 
@@ -67,7 +71,8 @@ def case_connect():
 def case_refused():
     (gone, at), fd = bound(), new()
     kernel.close(gone), kernel.connect(fd, at, 16)
-    for learn in lambda: kernel.read(fd, room(), 1), lambda: kernel.write(fd, b"x", 1), lambda: option(fd, SOL_SOCKET, SO_ERROR):
+    for learn in (lambda: kernel.read(fd, room(), 1), lambda: kernel.write(fd, b"x", 1),
+                  lambda: option(fd, SOL_SOCKET, SO_ERROR)):
         show(kernel.write(fd, b"x", 1), bool(select.select([fd], [], [])[0]), learn(), events(fd))
 
 
@@ -79,9 +84,10 @@ def case_shutdown():
 
 
 def case_control():
-    (fd, at), control = bound(), room()
+    fd, at = bound()
     set_option(fd, 0, IP_PKTINFO, 1), set_option(fd, 0, IP_RECVTTL, 1), set_option(fd, 0, socket.IP_TTL, 7)
     for size in 256, 40, 8:
         control = room(size)
         message = header(room(), control=control)
-        show(kernel.sendto(fd, b"x", 1, 0, at, 16), kernel.recvmsg(fd, message, 0), unpack("qi", message, 40), control.raw[:52])
+        show(kernel.sendto(fd, b"x", 1, 0, at, 16), kernel.recvmsg(fd, message, 0),
+             unpack("qi", message, 40), control.raw[:52])

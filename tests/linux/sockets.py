@@ -22,7 +22,8 @@ def header(*pieces, to=b"", control=b""):
         kept.append(ctypes.create_string_buffer(data) if isinstance(data, bytes) else data)
         return address(kept[-1])
     vector = pack("qq" * len(pieces), *[word for piece in pieces for word in (at(piece), len(piece))])
-    return pack("8q", len(to) and at(to), len(to), at(vector), len(pieces), len(control) and at(control), len(control), 0, 0)
+    return pack("8q", len(to) and at(to), len(to), at(vector), len(pieces),
+                len(control) and at(control), len(control), 0, 0)
 
 
 def events(fd, wanted=ALL, seconds=0):

@@ -26,20 +26,19 @@ static int classify(int family, int type, int protocol)
 	return type == SOCK_RAW ? -EPERM : -EPROTONOSUPPORT;
 }
 
-static bool machine_lacks(int family)
+/* Hosts have IPv6 even if the machine does not. */
+static bool is_missing(int family)
 {
-	const int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	return fd < 0 || close(fd);
+	return !sim.host && family == AF_INET6 && close(socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
 }
 
 static void on_socket(struct thread *t)
 {
-	const int family = (int)t->call.a[0], type = (int)t->call.a[1] & TYPE_BITS, flags = (int)t->call.a[1] & ~TYPE_BITS;
+	const int family = (int)t->call.a[0], type = (int)t->call.a[1] & TYPE_BITS, flags = (int)t->call.a[1] - type;
 	long result = classify(family, type, (int)t->call.a[2]);
 	struct sock *s;
 
-	if (result > 0 || flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC) || (!sim.host && family == AF_INET6 && machine_lacks(family)))
+	if (result > 0 || flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC) || is_missing(family))
 		return;
 	if (!result) {
 		s = sock_new(family, type != SOCK_STREAM);
@@ -237,17 +236,10 @@ static long do_shutdown(struct sock *s, struct thread *t)
 	return 0;
 }
 
-static long do_fcntl(struct sock *s, struct thread *t)
-{
-	if (t->call.a[1] == F_SETFL)
-		s->nonblocking = t->call.a[2] & O_NONBLOCK;
-	return CALL_PASSES;
-}
-
 static long do_ioctl(struct sock *s, struct thread *t)
 {
 	const unsigned what = (unsigned)t->call.a[1];
-	const uint64_t at = t->call.a[2];
+	const uint64_t at = t->call.a[2], in_flight = earlier(s->tcp.sent - s->tcp.out_seq, s->tcp.out.len);
 	int value;
 
 	if (what == FIONBIO && tracee_get(t, at, &value, sizeof(value)))
@@ -257,7 +249,7 @@ static long do_ioctl(struct sock *s, struct thread *t)
 	if (s->state == TCP_LISTEN)
 		return -EINVAL;
 	if (what != FIONREAD)
-		value = (int)(s->tcp.out.len - (what == SIOCOUTQ ? 0 : earlier(s->tcp.sent - s->tcp.out_seq, s->tcp.out.len)));
+		value = (int)(s->tcp.out.len - (what == SIOCOUTQ ? 0 : in_flight));
 	else
 		value = (int)(s->datagrams ? datagram_next_bytes(s) : sock_unread(t) + s->tcp.in.len);
 	return tracee_put(t, at, &value, sizeof(value)) ? 0 : -EFAULT;
@@ -283,8 +275,10 @@ ON(on_send, 0, sock_send) ON(on_receive, 0, sock_receive) ON(on_sendfile, 0, soc
 
 static void on_fcntl(struct thread *t)
 {
-	if (t->call.a[1] == F_SETFL)
-		run(t, (int)t->call.a[0], do_fcntl);
+	struct sock *s = t->call.a[1] == F_SETFL ? sock_of(t, (int)t->call.a[0]) : NULL;
+
+	if (s)
+		s->nonblocking = t->call.a[2] & O_NONBLOCK;
 }
 
 static void on_ioctl(struct thread *t)
@@ -299,9 +293,9 @@ static void on_ioctl(struct thread *t)
 
 const struct handler inet_calls[] = {
 	{ SYS_socket, on_socket }, { SYS_bind, on_bind }, { SYS_listen, on_listen }, { SYS_accept, on_accept },
-	{ SYS_accept4, on_accept }, { SYS_connect, on_connect }, { SYS_getsockname, on_name }, { SYS_getpeername, on_name },
-	{ SYS_shutdown, on_shutdown }, { SYS_setsockopt, on_set }, { SYS_getsockopt, on_get }, { SYS_fcntl, on_fcntl },
-	{ SYS_ioctl, on_ioctl }, { SYS_write, on_send }, { SYS_writev, on_send }, { SYS_pwritev2, on_send },
+	{ SYS_accept4, on_accept }, { SYS_connect, on_connect }, { SYS_getsockname, on_name }, { SYS_fcntl, on_fcntl },
+	{ SYS_shutdown, on_shutdown }, { SYS_setsockopt, on_set }, { SYS_getsockopt, on_get }, { SYS_ioctl, on_ioctl },
+	{ SYS_getpeername, on_name }, { SYS_write, on_send }, { SYS_writev, on_send }, { SYS_pwritev2, on_send },
 	{ SYS_sendto, on_send }, { SYS_sendmsg, on_send }, { SYS_sendmmsg, on_send }, { SYS_read, on_receive },
 	{ SYS_readv, on_receive }, { SYS_recvfrom, on_receive }, { SYS_recvmsg, on_receive },
 	{ SYS_recvmmsg, on_receive }, { SYS_sendfile, on_sendfile }, { SYS_splice, on_splice },

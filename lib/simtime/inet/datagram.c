@@ -62,9 +62,10 @@ void datagram_take(const struct packet *p, const char *data)
 static void get_control(struct packet *p, const struct thread *t, const struct message *m)
 {
 	union { struct cmsghdr aligned; char bytes[CONTROL_BYTES_MAX + sizeof(struct in6_pktinfo)]; } control = { 0 };
-	struct msghdr h = { .msg_control = &control, .msg_controllen = earlier(m->header.msg_controllen, CONTROL_BYTES_MAX) };
+	const size_t len = earlier(m->header.msg_controllen, CONTROL_BYTES_MAX);
+	struct msghdr h = { .msg_control = &control, .msg_controllen = len };
 
-	if (!h.msg_controllen || !tracee_get(t, (uintptr_t)m->header.msg_control, &control, h.msg_controllen))
+	if (!len || !tracee_get(t, (uintptr_t)m->header.msg_control, &control, len))
 		return;
 	for (struct cmsghdr *c = CMSG_FIRSTHDR(&h); c; c = CMSG_NXTHDR(&h, c)) {
 		const bool v4 = c->cmsg_level == IPPROTO_IP;
@@ -147,11 +148,11 @@ static void put_control(const struct sock *s, const struct thread *t, const stru
 {
 	const int interface = endpoint_host(&p->from) == hosts.own ? 1 : 2, hops = p->hops > 0 ? p->hops : HOPS;
 	const struct in_addr to4 = { p->to.ip.s6_addr32[3] };
-	const uint64_t seconds = p->stamp_us / 1000000, us = p->stamp_us % 1000000;
+	const uint64_t us[] = { p->stamp_us / 1000000, p->stamp_us % 1000000 }, ns[] = { us[0], us[1] * 1000 };
 	struct control c = { .sock = s, .room = m->header.msg_control ? m->header.msg_controllen : 0 };
 
-	add(&c, SOL_SOCKET, SO_TIMESTAMP, SCM_TIMESTAMP, (uint64_t[]){ seconds, us }, sizeof(struct timeval));
-	add(&c, SOL_SOCKET, SO_TIMESTAMPNS, SCM_TIMESTAMPNS, (uint64_t[]){ seconds, us * 1000 }, sizeof(struct timespec));
+	add(&c, SOL_SOCKET, SO_TIMESTAMP, SCM_TIMESTAMP, us, sizeof(us));
+	add(&c, SOL_SOCKET, SO_TIMESTAMPNS, SCM_TIMESTAMPNS, ns, sizeof(ns));
 	add(&c, IPPROTO_IPV6, IPV6_RECVPKTINFO, IPV6_PKTINFO, &(struct in6_pktinfo){ p->to.ip, (unsigned)interface },
 	    sizeof(struct in6_pktinfo));
 	if (endpoint_is_v4(&p->to)) {

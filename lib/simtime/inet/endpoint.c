@@ -90,15 +90,17 @@ struct endpoint endpoint_from(const void *sockaddr)
 
 socklen_t endpoint_to(struct sockaddr_storage *to, int family, const struct endpoint *e)
 {
+	const uint16_t port = htons(e->port);
+
 	if (family == AF_NETLINK) {
 		*(struct sockaddr_nl *)to = (struct sockaddr_nl){ .nl_family = AF_NETLINK, .nl_pid = e->port };
 		return sizeof(struct sockaddr_nl);
 	}
 	if (family == AF_INET) {
-		*(struct sockaddr_in *)to = (struct sockaddr_in){ AF_INET, htons(e->port), { e->ip.s6_addr32[3] }, { 0 } };
+		*(struct sockaddr_in *)to = (struct sockaddr_in){ AF_INET, port, { e->ip.s6_addr32[3] }, { 0 } };
 		return sizeof(struct sockaddr_in);
 	}
-	*(struct sockaddr_in6 *)to = (struct sockaddr_in6){ AF_INET6, htons(e->port), 0, e->ip, 0 };
+	*(struct sockaddr_in6 *)to = (struct sockaddr_in6){ AF_INET6, port, 0, e->ip, 0 };
 	return sizeof(struct sockaddr_in6);
 }
 
@@ -132,5 +134,6 @@ int endpoint_put(const struct endpoint *e, const struct thread *t, const struct 
 		return -EFAULT;
 	if (room < 0)
 		return -EINVAL;
-	return tracee_put(t, at, &a, earlier((size_t)room, len)) && tracee_put(t, len_at, &len, sizeof(len)) ? 0 : -EFAULT;
+	room = (int)earlier((size_t)room, len);
+	return tracee_put(t, at, &a, (size_t)room) && tracee_put(t, len_at, &len, sizeof(len)) ? 0 : -EFAULT;
 }

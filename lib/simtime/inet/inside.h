@@ -151,7 +151,7 @@ struct sock *port_find(const struct packet *);
 /* --- options.c --- */
 
 int option_of(const struct sock *, int level, int name, int otherwise);
-const struct sock_option *option_find(const struct sock *, int level, int name);
+struct sock_option *option_find(const struct sock *, int level, int name);
 void option_inherit(struct sock *, const struct sock *listener);
 /* Copies the options to a kernel socket, or only those that the program's end of the pair implements. */
 void option_apply(const struct sock *, int fd, bool of_pair);

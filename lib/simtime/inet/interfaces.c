@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 enum { LOOPBACK = 1, ETHERNET = 2, INTERFACES = 2, MAC_BYTES = 6, LOWER_UP = 1 << 16, STATE_UP = 6 };
+enum { WORKS = IFF_UP | IFF_RUNNING };
 
 /* The index of an interface counts from 1. */
 static const struct interface {
@@ -16,8 +17,8 @@ static const struct interface {
 	unsigned short type;
 	unsigned char prefix[2], scope;         /* prefix: for IPv6 and IPv4 */
 } interfaces[1 + INTERFACES] = {
-	[LOOPBACK] = { "lo", IFF_UP | IFF_RUNNING | IFF_LOOPBACK, 65536, ARPHRD_LOOPBACK, { 128, 8 }, RT_SCOPE_HOST },
-	[ETHERNET] = { "eth0", IFF_UP | IFF_RUNNING | IFF_BROADCAST, 1500, ARPHRD_ETHER, { 64, 16 }, RT_SCOPE_UNIVERSE },
+	[LOOPBACK] = { "lo", WORKS | IFF_LOOPBACK, 65536, ARPHRD_LOOPBACK, { 128, 8 }, RT_SCOPE_HOST },
+	[ETHERNET] = { "eth0", WORKS | IFF_BROADCAST, 1500, ARPHRD_ETHER, { 64, 16 }, RT_SCOPE_UNIVERSE },
 };
 
 static struct endpoint address_of(int index, bool v4)
@@ -96,7 +97,7 @@ static void add_link(struct reply *r, int index)
 static void add_address(struct reply *r, int index, bool v4)
 {
 	const struct interface *i = &interfaces[index];
-	const struct ifaddrmsg a = { v4 ? AF_INET : AF_INET6, i->prefix[v4], IFA_F_PERMANENT, i->scope, (unsigned)index };
+	const struct ifaddrmsg a = { v4 ? AF_INET : AF_INET6, i->prefix[v4], IFA_F_PERMANENT, i->scope, (__u32)index };
 	const struct endpoint e = address_of(index, v4);
 
 	begin(r, RTM_NEWADDR, &a, sizeof(a));
@@ -124,10 +125,11 @@ static void add_route(struct reply *r, bool v4)
 /* True if a request that is no dump names this link, by index or by name. */
 static bool asks_for(const char *request, size_t len, int index)
 {
+	const char *name = interfaces[index].name;
 	struct ifinfomsg link = { 0 };
 
 	memcpy(&link, request + NLMSG_HDRLEN, earlier(len - NLMSG_HDRLEN, sizeof(link)));
-	return link.ifi_index == index || memmem(request, len, interfaces[index].name, strlen(interfaces[index].name) + 1);
+	return link.ifi_index == index || memmem(request, len, name, strlen(name) + 1);
 }
 
 static void send_reply(struct sock *s, struct reply *r)
@@ -204,7 +206,8 @@ static long list_all(const struct thread *t, uint64_t at)
 	}
 	if (!tracee_get(t, at, &list, sizeof(list)))
 		return -EFAULT;
-	list.ifc_len = (int)earlier(list.ifc_buf ? (unsigned)list.ifc_len / sizeof(*all) * sizeof(*all) : NEVER, sizeof(all));
+	list.ifc_len = (int)earlier(list.ifc_buf ? (unsigned)list.ifc_len : NEVER, sizeof(all));
+	list.ifc_len -= list.ifc_len % (int)sizeof(*all);
 	if (list.ifc_buf && !tracee_put(t, (uintptr_t)list.ifc_buf, all, (size_t)list.ifc_len))
 		return -EFAULT;
 	return tracee_put(t, at, &list, sizeof(list)) ? 0 : -EFAULT;
@@ -217,7 +220,7 @@ static long look_up(const struct thread *t, unsigned what, uint64_t at)
 
 	if (!tracee_get(t, at, &r, sizeof(r)))
 		return -EFAULT;
-	while (index && (what == SIOCGIFNAME ? r.ifr_ifindex != index : strncmp(r.ifr_name, interfaces[index].name, IFNAMSIZ)))
+	while (index && (what == SIOCGIFNAME ? r.ifr_ifindex != index : strcmp(r.ifr_name, interfaces[index].name)))
 		index--;
 	error = index ? describe(&r, what, index) : -ENODEV;
 	return error ? error : tracee_put(t, at, &r, sizeof(r)) ? 0 : -EFAULT;

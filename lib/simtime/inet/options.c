@@ -12,7 +12,7 @@
 
 enum { VALUE_BYTES_MAX = 512 };
 
-static struct sock_option *find(const struct sock *s, int level, int name)
+struct sock_option *option_find(const struct sock *s, int level, int name)
 {
 	for (struct sock_option *o = s->option; o && o < s->option + s->options; o++)
 		if (o->level == level && o->name == name)
@@ -20,21 +20,16 @@ static struct sock_option *find(const struct sock *s, int level, int name)
 	return NULL;
 }
 
-const struct sock_option *option_find(const struct sock *s, int level, int name)
-{
-	return find(s, level, name);
-}
-
 int option_of(const struct sock *s, int level, int name, int otherwise)
 {
-	const struct sock_option *o = find(s, level, name);
+	const struct sock_option *o = option_find(s, level, name);
 
 	return o ? o->value[0] : otherwise;
 }
 
 static void keep(struct sock *s, const struct sock_option *option)
 {
-	struct sock_option *o = find(s, option->level, option->name);
+	struct sock_option *o = option_find(s, option->level, option->name);
 
 	if (!o) {
 		s->option = must_realloc(s->option, (s->options + 1) * sizeof(*o));
@@ -57,14 +52,13 @@ static bool is_of_pair(int level, int name)
 /* On a host, these would act on the machine's interfaces.  They succeed without effect. */
 static bool is_ignored(const struct sock *s, int level, int name)
 {
-	if (level == SOL_SOCKET)
+	if (!sim.host || level == SOL_SOCKET)
 		return sim.host && (name == SO_BINDTODEVICE || name == SO_BINDTOIFINDEX);
-	if (level == IPPROTO_IPV6 && (name == IPV6_JOIN_GROUP || name == IPV6_LEAVE_GROUP || name == IPV6_JOIN_ANYCAST))
-		return sim.host;
-	if (level == IPPROTO_IP && (name == IP_MULTICAST_IF || (name >= IP_ADD_MEMBERSHIP && name < MCAST_JOIN_GROUP)))
-		return sim.host;
-	if ((level == IPPROTO_IP || level == IPPROTO_IPV6) && name >= MCAST_JOIN_GROUP && name <= MCAST_MSFILTER)
-		return sim.host;
+	if (level == IPPROTO_IPV6)
+		return name == IPV6_JOIN_GROUP || name == IPV6_LEAVE_GROUP || name == IPV6_JOIN_ANYCAST ||
+			(name >= MCAST_JOIN_GROUP && name <= MCAST_MSFILTER);
+	if (level == IPPROTO_IP)
+		return name == IP_MULTICAST_IF || (name >= IP_ADD_MEMBERSHIP && name <= MCAST_MSFILTER);
 	return s->family == AF_NETLINK;
 }
 
@@ -72,8 +66,8 @@ static bool is_ignored(const struct sock *s, int level, int name)
 static bool is_refused(int level, int name)
 {
 	if (level == SOL_SOCKET)
-		return name == SO_ZEROCOPY || name == SO_TIMESTAMPING || name == SO_ATTACH_FILTER || name == SO_ATTACH_BPF ||
-			name == SO_ATTACH_REUSEPORT_CBPF || name == SO_ATTACH_REUSEPORT_EBPF;
+		return name == SO_ZEROCOPY || name == SO_TIMESTAMPING || name == SO_ATTACH_FILTER ||
+			name == SO_ATTACH_BPF || name == SO_ATTACH_REUSEPORT_CBPF || name == SO_ATTACH_REUSEPORT_EBPF;
 	if (level == IPPROTO_TCP)
 		return name == TCP_ULP || name == TCP_REPAIR || name == TCP_ZEROCOPY_RECEIVE;
 	return level == IPPROTO_UDP && (name == UDP_SEGMENT || name == UDP_GRO || name == UDP_CORK);

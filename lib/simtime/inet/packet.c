@@ -16,8 +16,8 @@
 
 enum { FROM, TO, IP, ID, SEQ, ACK, WINDOW, STAMP, ECHO, URGENT, NUMBERS };
 static const char *const keys[NUMBERS] = {
-	",\"from\":", ",\"to\":", ",\"ip\":", ",\"id\":", ",\"seq\":", ",\"ack\":", ",\"win\":", ",\"ts\":", ",\"echo\":",
-	",\"urg\":",
+	",\"from\":", ",\"to\":", ",\"ip\":", ",\"id\":", ",\"seq\":", ",\"ack\":", ",\"win\":", ",\"ts\":",
+	",\"echo\":", ",\"urg\":",
 };
 static const char *const types[PACKET_TYPES] = {
 	"syn", "syn_ack", "data", "ack", "probe", "fin", "rst", "udp", "unreachable",
@@ -149,11 +149,11 @@ static size_t get_data(char *data)
 {
 	char *to = data;
 
-	for (const char *from = data; *from != '"'; from++) {
-		const bool escaped = *from == '%';
+	for (const char *from = data; *from != '"'; to++) {
+		const int c = (unsigned char)*from++;
 
-		*to++ = escaped ? (char)((from[1] % 16 + from[1] / 64 * 9) * 16 + from[2] % 16 + from[2] / 64 * 9) : *from;
-		from += escaped ? 2 : 0;
+		*to = (char)(c == '%' ? (from[0] % 16 + from[0] / 64 * 9) * 16 + from[1] % 16 + from[1] / 64 * 9 : c);
+		from += c == '%' ? 2 : 0;
 	}
 	return (size_t)(to - data);
 }
@@ -177,8 +177,8 @@ static void take_line(char *at, char *end)
 			n[i] = strtoull(at, &at, 10);
 	p = (struct packet){
 		.type = type, .from = endpoint_of_host(from, !n[IP]), .to = endpoint_of_host(hosts.own, !n[IP]),
-		.id = n[ID], .seq = n[SEQ], .ack = n[ACK], .window = n[WINDOW], .stamp_us = n[STAMP], .echo_us = n[ECHO],
-		.urgent = n[URGENT], .len = skip(&at, ",\"data\":\"") ? get_data(at) : 0,
+		.id = n[ID], .seq = n[SEQ], .ack = n[ACK], .window = n[WINDOW], .stamp_us = n[STAMP],
+		.echo_us = n[ECHO], .urgent = n[URGENT], .len = skip(&at, ",\"data\":\"") ? get_data(at) : 0,
 	};
 	p.from.port = (uint16_t)n[FROM];
 	p.to.port = (uint16_t)n[TO];

@@ -15,9 +15,9 @@ static bool covers(const struct sock *s, const struct endpoint *own, const struc
 	return endpoint_is_v4(other) ? !option_of(s, IPPROTO_IPV6, IPV6_V6ONLY, 0) : !endpoint_is_v4(own);
 }
 
-static bool both_have(const struct sock *a, const struct sock *b, int name)
+static bool is_on(const struct sock *s, int name)
 {
-	return option_of(a, SOL_SOCKET, name, 0) && option_of(b, SOL_SOCKET, name, 0);
+	return option_of(s, SOL_SOCKET, name, 0);
 }
 
 static bool holds(const struct sock *o, const struct sock *like, uint16_t port)
@@ -27,12 +27,14 @@ static bool holds(const struct sock *o, const struct sock *like, uint16_t port)
 
 bool port_conflicts(const struct sock *s, const struct endpoint *e)
 {
+	const bool shares = is_on(s, SO_REUSEPORT), reuses = is_on(s, SO_REUSEADDR);
+
 	for (const struct sock *o = socks; o; o = o->next)
 		if (holds(o, s, e->port) && (covers(o, &o->here, e) || covers(s, e, &o->here)) &&
-		    !both_have(s, o, SO_REUSEPORT) && (!both_have(s, o, SO_REUSEADDR) || o->state == TCP_LISTEN))
+		    !(shares && is_on(o, SO_REUSEPORT)) &&
+		    !(reuses && is_on(o, SO_REUSEADDR) && o->state != TCP_LISTEN))
 			return true;
-	return !s->datagrams && time_wait_ns[e->port] > sim.now_ns && !option_of(s, SOL_SOCKET, SO_REUSEADDR, 0) &&
-		!option_of(s, SOL_SOCKET, SO_REUSEPORT, 0);
+	return !s->datagrams && time_wait_ns[e->port] > sim.now_ns && !reuses && !shares;
 }
 
 /* Ephemeral ports count up from a random one.  Returns 0 if all are in use. */
@@ -64,9 +66,10 @@ int port_need(struct sock *s)
 int port_bind(struct sock *s, struct endpoint e)
 {
 	const bool is_free = option_of(s, IPPROTO_IP, IP_FREEBIND, 0);
+	const bool v6_only = option_of(s, IPPROTO_IPV6, IPV6_V6ONLY, 0);
 	int error = 0;
 
-	if (s->bound || s->reported != SOCK_UNCONNECTED || (endpoint_is_v4(&e) && option_of(s, IPPROTO_IPV6, IPV6_V6ONLY, 0)))
+	if (s->bound || s->reported != SOCK_UNCONNECTED || (endpoint_is_v4(&e) && v6_only))
 		return -EINVAL;
 	if (sim.host && !is_free && !endpoint_is_any(&e) && endpoint_host(&e) != hosts.own)
 		return -EADDRNOTAVAIL;
@@ -103,7 +106,8 @@ static unsigned rank(const struct sock *s, const struct packet *p)
 
 	if (s->here.port != p->to.port || !s->bound || s->family == AF_NETLINK || !covers(s, &s->here, &p->to))
 		return 0;
-	if (p->type == PACKET_SYN ? s->state != TCP_LISTEN : !s->datagrams || (connected && !endpoint_is(&s->there, &p->from)))
+	if (p->type == PACKET_SYN ? s->state != TCP_LISTEN :
+	    !s->datagrams || (connected && !endpoint_is(&s->there, &p->from)))
 		return 0;
 	return 1 + (s->family == AF_INET) + 2 * !endpoint_is_any(&s->here) + 4 * connected;
 }
@@ -122,7 +126,7 @@ struct sock *port_find(const struct packet *p)
 			continue;
 		equals = r == best_rank ? equals + 1 : 1;
 		best_rank = r;
-		if (!option_of(s, SOL_SOCKET, SO_REUSEPORT, 0) || !(splitmix_mix(p->from.port + (equals << 16)) % equals))
+		if (!is_on(s, SO_REUSEPORT) || !(splitmix_mix(p->from.port + (equals << 16)) % equals))
 			best = s;
 	}
 	return best;

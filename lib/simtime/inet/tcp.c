@@ -74,7 +74,8 @@ static void set_timer(uint64_t *timer_ns, uint64_t at_ns)
 static void start_timer(struct sock *s)
 {
 	struct tcp *c = &s->tcp;
-	const uint64_t variance_ns = 4 * c->rtt_variance_ns > RTO_MS_MIN * MS_NS ? 4 * c->rtt_variance_ns : RTO_MS_MIN * MS_NS;
+	const uint64_t least_ns = RTO_MS_MIN * MS_NS;
+	const uint64_t variance_ns = 4 * c->rtt_variance_ns > least_ns ? 4 * c->rtt_variance_ns : least_ns;
 	const uint64_t rto_ns = s->state == TCP_ESTABLISHED ? c->rtt_ns + variance_ns : RTO_MS_FIRST * MS_NS;
 
 	if (!c->retries)
@@ -180,8 +181,9 @@ void stream_shutdown(struct sock *s)
 void stream_close(struct sock *s, bool unread)
 {
 	const struct sock_option *linger = option_find(s, SOL_SOCKET, SO_LINGER);
+	const bool resets = unread || (linger && linger->value[0] && !linger->value[1]);
 
-	if (s->datagrams || s->state != TCP_ESTABLISHED || unread || (linger && linger->value[0] && !linger->value[1])) {
+	if (s->datagrams || s->state != TCP_ESTABLISHED || resets) {
 		stream_abort(s, 0);
 		return;
 	}
@@ -198,7 +200,7 @@ void stream_give(struct sock *s)
 	const size_t most = buffer_bytes(s, SO_RCVBUF, WINDOW_BYTES_MAX);
 
 	while (c->in.len && s->fd >= 0) {
-		const uint64_t to_urgent = c->urgent_in - 1 - (c->in_seq - c->in.len);  /* wraps if there is none ahead */
+		const uint64_t to_urgent = c->urgent_in - 1 - (c->in_seq - c->in.len);  /* wraps if none is ahead */
 		const int flags = MSG_DONTWAIT | MSG_NOSIGNAL | (to_urgent ? 0 : MSG_OOB);
 		const ssize_t n = send(s->fd, c->in.at, to_urgent ? earlier(c->in.len, to_urgent) : 1, flags);
 
@@ -220,34 +222,23 @@ void stream_give(struct sock *s)
 		send_bare(s, PACKET_ACK);       /* the window has opened */
 }
 
-static void take_in_order(struct tcp *c, uint64_t seq, const char *data, size_t len, bool fin)
-{
-	if (seq + len > c->in_seq) {
-		buf_add(&c->in, data + (c->in_seq - seq), seq + len - c->in_seq);
-		c->in_seq = seq + len;
-	}
-	c->fin_got |= fin;
-}
-
 static void take_data(struct sock *s, const struct packet *p, const char *data)
 {
 	struct tcp *c = &s->tcp;
 	const bool expected = p->type == PACKET_DATA && p->seq == c->in_seq && !c->early;
-	struct segment **at = &c->early, *e;
+	struct segment **at = &c->early, *e = must_calloc(1, sizeof(*e) + p->len);
 
 	c->urgent_in = p->urgent > c->urgent_in ? p->urgent : c->urgent_in;
-	if (p->seq <= c->in_seq) {
-		take_in_order(c, p->seq, data, p->len, p->type == PACKET_FIN);
-	} else {
-		while (*at && (*at)->seq < p->seq)
-			at = &(*at)->next;
-		e = must_calloc(1, sizeof(*e) + p->len);
-		*e = (struct segment){ .next = *at, .seq = p->seq, .len = p->len, .fin = p->type == PACKET_FIN };
-		memcpy(e->data, p->len ? data : "", p->len);
-		*at = e;
-	}
-	for (; (e = c->early) && e->seq <= c->in_seq; free(e)) {
-		take_in_order(c, e->seq, e->data, e->len, e->fin);
+	while (*at && (*at)->seq < p->seq)
+		at = &(*at)->next;
+	*e = (struct segment){ .next = *at, .seq = p->seq, .len = p->len, .fin = p->type == PACKET_FIN };
+	memcpy(e->data, p->len ? data : "", p->len);
+	for (*at = e; (e = c->early) && e->seq <= c->in_seq; free(e)) {
+		const size_t known = earlier(c->in_seq - e->seq, e->len);
+
+		buf_add(&c->in, e->data + known, e->len - known);
+		c->in_seq += e->len - known;
+		c->fin_got |= e->fin;
 		c->early = e->next;
 	}
 	set_timer(&c->ack_ns, c->ack_ns ? c->ack_ns : clock_after(DELAYED_ACK_MS * MS_NS));
@@ -358,7 +349,7 @@ void stream_take(const struct packet *p, const char *data)
 		return;
 	}
 	/* RFC 7323 4.3: the echo is the stamp of the oldest segment that is not acknowledged. */
-	if (c->acked == c->in_seq && p->stamp_us > c->echo_us && (p->type != PACKET_SYN_ACK || s->state == TCP_SYN_SENT))
+	if (c->acked == c->in_seq && p->stamp_us > c->echo_us && (p->type != PACKET_SYN_ACK || !c->echo_us))
 		c->echo_us = p->stamp_us;
 	if (s->state != TCP_ESTABLISHED && !establish(s, p))
 		return;
@@ -421,11 +412,12 @@ static void keep_alive(struct sock *s)
 static void retry(struct sock *s)
 {
 	struct tcp *c = &s->tcp;
-	const int most = option_of(s, IPPROTO_TCP, TCP_SYNCNT, s->state == TCP_SYN_SENT ? SYN_RETRIES : SYN_ACK_RETRIES);
+	const bool opening = s->state != TCP_ESTABLISHED;
+	const int most = option_of(s, IPPROTO_TCP, TCP_SYNCNT, s->listener ? SYN_ACK_RETRIES : SYN_RETRIES);
 
-	if ((++c->retries > (unsigned)most && s->state != TCP_ESTABLISHED) || sim.now_ns >= c->stuck_ns + patience_ns(s)) {
+	if ((++c->retries > (unsigned)most && opening) || sim.now_ns >= c->stuck_ns + patience_ns(s)) {
 		end(s, ETIMEDOUT);
-	} else if (s->state != TCP_ESTABLISHED) {
+	} else if (opening) {
 		shake_hands(s);
 	} else {
 		c->sent = c->out_seq;

@@ -134,11 +134,6 @@ static long receive_stream(struct sock *s, struct thread *t, const struct messag
 
 /* --- Datagrams and the calls for several messages --- */
 
-static long send_one(struct sock *s, struct thread *t, const struct message *m)
-{
-	return s->datagrams ? datagram_send(s, t, m) : send_stream(s, t, m);
-}
-
 static long receive_one(struct sock *s, struct thread *t, const struct message *m)
 {
 	if (m->flags & MSG_ERRQUEUE)
@@ -149,7 +144,7 @@ static long receive_one(struct sock *s, struct thread *t, const struct message *
 }
 
 /* Like the kernel, a call for several messages returns an error only for the first.  A stream takes just one. */
-static long transfer(struct sock *s, struct thread *t, long (*one)(struct sock *, struct thread *, const struct message *))
+static long transfer(struct sock *s, struct thread *t, __typeof__(receive_one) *one)
 {
 	const bool several = t->call.nr == SYS_sendmmsg || t->call.nr == SYS_recvmmsg;
 	const unsigned most = several ? (unsigned)earlier((unsigned)t->call.a[2], s->datagrams ? IOV_MAX : 1) : 1;
@@ -165,14 +160,14 @@ static long transfer(struct sock *s, struct thread *t, long (*one)(struct sock *
 			return sock_wait(s, t, POLLIN, m.flags);
 		if (result < 0 || !several)
 			return count ? count : result;
-		tracee_put(t, m.header_at + offsetof(struct mmsghdr, msg_len), &(unsigned){ (unsigned)result }, sizeof(unsigned));
+		tracee_put(t, m.header_at + offsetof(struct mmsghdr, msg_len), &(int){ (int)result }, sizeof(int));
 	}
 	return most;
 }
 
 long sock_send(struct sock *s, struct thread *t)
 {
-	return transfer(s, t, send_one);
+	return transfer(s, t, s->datagrams ? datagram_send : send_stream);
 }
 
 long sock_receive(struct sock *s, struct thread *t)
