@@ -34,6 +34,11 @@ from_build() {
 		# Systemd's words end at a space.
 		[[ ${unit:-} != *@PREFIX@* && ${unit:-} != *"my home"* ]]
 	done
+	for recipe in "$top"/lib/share/examples/hosts-*; do
+		recipe=${recipe##*/}
+		run -0 "$prefix/bin/faultline" "$recipe" --help
+		assert_line --index 0 --regexp "^$recipe: "
+	done
 	[ "$(timeout 60 "$prefix/bin/simtime" -- sh -c 'sleep 3600; echo rested')" = rested ]
 	[ -s "$prefix/share/man/man1/kv.1" ]
 	[ -s "$prefix/share/bash-completion/completions/kv" ]

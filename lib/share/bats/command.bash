@@ -30,6 +30,10 @@ faultline_help() {
 	  faultline filestore    a file store that keeps three copies of each file
 	  faultline sql          replicated SQLite
 
+	Recipes that test real servers under faults, with the argument safe or unsafe:
+
+	  faultline hosts-redis | hosts-sentinel | hosts-etcd | hosts-postgres
+
 	Each tool has --help and a manual page.  faultline(7) helps you choose.
 	To test your own program with bats, see faultline-bats(7) ('load faultline').
 	.
