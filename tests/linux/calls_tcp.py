@@ -242,3 +242,13 @@ def case_options():
     show(kernel.getsockopt(fd, SOL_SOCKET, SO_ERROR, room(), BAD),
          kernel.getsockopt(fd, SOL_SOCKET, 4, BAD, pack("i", 4)))
     show(option(fd, IPPROTO_TCP, socket.TCP_INFO)[0] & 255, option(server, IPPROTO_TCP, socket.TCP_INFO)[0] & 255)
+
+
+def case_small_buffers():
+    (server, at), client, sent = listener(), new(), 0
+    set_option(server, SOL_SOCKET, socket.SO_RCVBUF, 4096), set_option(client, SOL_SOCKET, socket.SO_SNDBUF, 4096)
+    kernel.connect(client, at, 16)
+    accepted = kernel.accept(server, 0, 0)
+    while isinstance(result := kernel.sendto(client, room(1000), 1000, MSG_DONTWAIT), int):
+        sent += result
+    show(result, sent < 50000, kernel.recvfrom(accepted, room(sent), sent, MSG_WAITALL) == sent)

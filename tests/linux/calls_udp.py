@@ -3,7 +3,7 @@ import select
 import socket
 from socket import AF_INET, MSG_DONTWAIT, MSG_NOSIGNAL, MSG_PEEK, MSG_TRUNC, SO_ERROR, SOCK_DGRAM, SOL_SOCKET
 
-from linux import BAD, SHORT, interrupt, kernel, pack, room, show, timed, timeval, unpack, when_blocked
+from linux import BAD, SHORT, address, interrupt, kernel, pack, room, show, timed, timeval, unpack, when_blocked
 from sockets import await_events, count, events, header, name, option, set_option
 
 FIONREAD, IP_PKTINFO, IP_RECVTTL = 0x541b, 8, 12
@@ -91,3 +91,11 @@ def case_control():
         message = header(room(), control=control)
         show(kernel.sendto(fd, b"x", 1, 0, at, 16), kernel.recvmsg(fd, message, 0),
              unpack("qi", message, 40), control.raw[:52])
+
+
+def case_vectors():
+    (fd, at), data = bound(), room(9)
+    kernel.connect(fd, at, 16)
+    vector = pack("qq", address(data), len(data))
+    show(kernel.writev(fd, vector, 1), kernel.read(fd, data, 9))
+    show(kernel.pwritev2(fd, vector, 1, -1, 0, 0), kernel.readv(fd, vector, 1))

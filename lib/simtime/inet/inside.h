@@ -120,6 +120,7 @@ struct sock *sock_of_packet(const struct packet *);     /* its connection, or NU
 /* Gives the program an end of a new pair, as descriptor `at` (-1: a new one).  `flags`: SOCK_CLOEXEC. */
 long sock_attach(struct sock *, struct thread *, int at, int flags);
 void sock_detach(struct sock *);
+void sock_resize(const struct sock *);  /* limits the data in the pair by SO_RCVBUF */
 void sock_watch(struct sock *, int fd, int operation, uint32_t events);
 /* The thread's call is on the socket. */
 void sock_plug(struct sock *, struct thread *, int fd);

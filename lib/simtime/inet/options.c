@@ -125,6 +125,7 @@ long option_set(struct sock *s, struct thread *t)
 	o.len = (socklen_t)earlier(len, sizeof(o.value));
 	memcpy(o.value, value, o.len);
 	keep(s, &o);
+	sock_resize(s);
 	return is_of_pair(o.level, o.name) ? call_make(t, &t->call) : 0;
 }
 

@@ -123,6 +123,11 @@ static void set_buffer(int fd, int bytes)
 	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
+void sock_resize(const struct sock *s)
+{
+	set_buffer(s->fd, (int)earlier((unsigned)option_of(s, SOL_SOCKET, SO_RCVBUF, PAIR_BYTES), PAIR_BYTES));
+}
+
 void sock_watch(struct sock *s, int fd, int operation, uint32_t events)
 {
 	if (epoll_ctl(watch, operation, fd, &(struct epoll_event){ .events = events, .data.ptr = s }))
@@ -138,7 +143,6 @@ long sock_attach(struct sock *s, struct thread *t, int at, int flags)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | (s->nonblocking ? SOCK_NONBLOCK : 0), 0, pair))
 		return -ENFILE;
 	set_buffer(pair[0], 2 * PLUG_BYTES);
-	set_buffer(pair[1], PAIR_BYTES);
 	option_apply(s, pair[0], true);
 	fd = write(pair[0], "", 1) == 1 && !fstat(pair[0], &st) ? descriptor_give(t, pair[0], at, flags) : -ENOBUFS;
 	if (fd >= 0) {
@@ -146,6 +150,7 @@ long sock_attach(struct sock *s, struct thread *t, int at, int flags)
 		sock_watch(s, pair[1], EPOLL_CTL_ADD, 0);
 		s->inode = st.st_ino;
 		s->fd = pair[1];
+		sock_resize(s);
 		by_inode[s->inode % RECENT] = s;
 	} else {
 		close(pair[1]);
