@@ -12,16 +12,6 @@
 
 enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
-bool disk_holds(const struct opened *o)
-{
-	return (S_ISREG(o->st.st_mode) || S_ISDIR(o->st.st_mode)) && !(o->flags & O_PATH);
-}
-
-static bool look(const struct thread *t, uint64_t fd, struct opened *o)
-{
-	return descriptor_kind(t, (int)fd) == KIND_FILE && descriptor_look(t, fd, o) && disk_holds(o);
-}
-
 /* Runs the call without the bits `drop` of one argument, or skips it if `argument` is negative.  Then waits. */
 static void flush(struct thread *t, int argument, uint64_t drop)
 {
@@ -43,7 +33,7 @@ static void on_fsync(struct thread *t)
 {
 	struct opened o;
 
-	if (t->call.nr == SYS_sync || look(t, t->call.a[0], &o))
+	if (t->call.nr == SYS_sync || disk_look(t, t->call.a[0], &o))
 		flush(t, -1, 0);
 }
 
@@ -68,7 +58,7 @@ static void on_write(struct thread *t)
 	const uint64_t how = t->call.nr == SYS_pwritev2 ? t->call.a[5] & (RWF_DSYNC | RWF_SYNC) : 0;
 	struct opened o;
 
-	if (!look(t, fd, &o) || !(how || o.flags & O_DSYNC))
+	if (descriptor_kind(t, (int)fd) != KIND_FILE || !disk_look(t, fd, &o) || !(how || o.flags & O_DSYNC))
 		return;
 	file_written(t, (int)fd);
 	flush(t, 5, how);

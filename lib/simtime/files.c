@@ -4,25 +4,33 @@
  * A timestamp set since the run began is shown as the virtual time of the call that changed the file.  A file created
  * since then has a virtual inode number.  Other metadata is left as it is.  A change without a trapped call (through
  * mapped memory, or by another node) gets the time at which the program first observes it.
+ *
+ * On a host, every file system appears as the same ext4, so that a seed repeats in another directory.
  */
-#include "lib/simtime/linux.h"
+#include "lib/simtime/disk.h"
 #include "lib/base/err.h"
 #include "lib/format/virtual.h"
 #include "lib/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <linux/magic.h>
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <time.h>
 
 /* Virtual inode numbers are above those of any file system with 32-bit inodes. */
 #define NUMBER_MIN (UINT64_C(1) << 40)
+enum { BLOCK_BYTES = 4096, DISK_BLOCKS = 1 << 26, DISK_FILES = 1 << 24 };        /* of a host's disk */
+enum { FLAGS_VALID = 0x20 };            /* the kernel's ST_VALID */
 
 struct file {
 	uint64_t dev, ino;
@@ -67,6 +75,35 @@ static bool keeps_descriptors(long nr)
 }
 
 /* --- Names --- */
+
+struct call file_call(const struct thread *t)
+{
+	const uint64_t *a = t->call.a, here = (uint64_t)AT_FDCWD;
+	uint64_t flags = 0;
+
+	switch (t->call.nr) {
+	case SYS_open: return (struct call){ SYS_openat, { here, a[0], a[1] } };
+	case SYS_creat: return (struct call){ SYS_openat, { here, a[0], O_WRONLY | O_CREAT | O_TRUNC } };
+	case SYS_openat2:
+		tracee_get(t, a[2], &flags, sizeof(flags));
+		return (struct call){ SYS_openat, { a[0], a[1], flags } };
+	case SYS_stat: return (struct call){ SYS_newfstatat, { here, a[0], a[1] } };
+	case SYS_lstat: return (struct call){ SYS_newfstatat, { here, a[0], a[1], AT_SYMLINK_NOFOLLOW } };
+	case SYS_fstat: return (struct call){ SYS_newfstatat, { a[0], 0, a[1], AT_EMPTY_PATH } };
+	case SYS_statx: return (struct call){ SYS_newfstatat, { a[0], a[1], a[4], a[2] } };
+	case SYS_mkdir: case SYS_mknod: return (struct call){ SYS_mknodat, { here, a[0] } };
+	case SYS_mkdirat: return (struct call){ SYS_mknodat, { a[0], a[1] } };
+	case SYS_symlink: return (struct call){ SYS_mknodat, { here, a[1] } };
+	case SYS_symlinkat: return (struct call){ SYS_mknodat, { a[1], a[2] } };
+	case SYS_link: return (struct call){ SYS_linkat, { here, a[0], here, a[1] } };
+	case SYS_unlink: case SYS_rmdir: return (struct call){ SYS_unlinkat, { here, a[0] } };
+	case SYS_rename: return (struct call){ SYS_renameat2, { here, a[0], here, a[1] } };
+	case SYS_renameat: return (struct call){ SYS_renameat2, { a[0], a[1], a[2], a[3] } };
+	case SYS_utime: case SYS_utimes: return (struct call){ SYS_utimensat, { here, a[0] } };
+	case SYS_truncate: return (struct call){ SYS_truncate, { here, a[0], a[1] } };
+	default: return t->call;
+	}
+}
 
 enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FILE_PATH])
 {
@@ -117,25 +154,17 @@ static int compare(const void *left, const void *right)
 	return a->ino != b->ino ? (a->ino > b->ino) - (a->ino < b->ino) : (a->dev > b->dev) - (a->dev < b->dev);
 }
 
-static struct file *find(uint64_t dev, uint64_t ino)
-{
-	const struct file key = { .dev = dev, .ino = ino };
-	struct file *const *at = tfind(&key, &files, compare);
-
-	return at ? *at : NULL;
-}
-
 static struct file *file_of(const struct statx *x, bool by_name)
 {
-	struct file *f = find(dev_of(x), x->stx_ino);
+	const struct file key = { .dev = dev_of(x), .ino = x->stx_ino };
+	struct file *const *at = tfind(&key, &files, compare), *f = at ? *at : NULL;
 	static uint64_t numbers = NUMBER_MIN;
 
 	if (f && !(f->gone && by_name))
 		return f;
 	if (!f) {
-		f = must_calloc(1, sizeof(*f));
-		f->dev = dev_of(x);
-		f->ino = x->stx_ino;
+		f = must_malloc(sizeof(*f));
+		*f = key;
 		tsearch(f, &files, compare);
 	}
 	f->number = is_new(x) ? ++numbers : 0;
@@ -156,6 +185,13 @@ uint64_t file_number(const char *path)
 	struct statx x;
 
 	return look_at(path, 0, &x) ? file_of(&x, false)->number : 0;
+}
+
+uint64_t file_entry_number(const char *path, uint64_t real)
+{
+	struct statx x;
+
+	return look_at(path, AT_SYMLINK_NOFOLLOW, &x) && is_new(&x) ? file_of(&x, true)->number : real;
 }
 
 /* The previous call has finished, so the file that it created exists. */
@@ -197,26 +233,12 @@ void file_written(struct thread *t, int fd)
 	note(written.file, sim.now_ns);
 }
 
-static void note_parent(char *path)
-{
-	char *end = path + strlen(path);
-	struct statx x;
-
-	while (end > path && end[-1] == '/')
-		end--;
-	while (end > path && end[-1] != '/')
-		end--;
-	*end = '\0';
-	if (look_at(path, 0, &x))
-		note(file_of(&x, true), sim.now_ns);
-}
-
 enum effect { MAKES, REMOVES, MOVES, WRITES };
 
 /* Returns the file if the call is to remove its last link, or NULL. */
 static struct file *change(char *path, enum effect effect)
 {
-	struct statx x;
+	struct statx x, parent;
 	bool there = look_at(path, effect == WRITES ? 0 : AT_SYMLINK_NOFOLLOW, &x);
 	struct file *f = there && effect != MAKES ? file_of(&x, true) : NULL;
 
@@ -228,20 +250,16 @@ static struct file *change(char *path, enum effect effect)
 		memcpy(made.path, path, sizeof(made.path));
 		made.at_ns = sim.now_ns;
 	}
-	if (effect != WRITES)
-		note_parent(path);
+	if (effect != WRITES && look_at(dirname(path), 0, &parent))
+		note(file_of(&parent, true), sim.now_ns);
 	return effect == REMOVES && (x.stx_nlink == 1 || S_ISDIR(x.stx_mode)) ? f : NULL;
 }
 
-/* The arguments that hold each call's directory (-1: the working directory) and path. */
-static const struct change { long nr; int dir, path; enum effect effect; } changes[] = {
-	{ SYS_mkdirat, 0, 1, MAKES }, { SYS_mknodat, 0, 1, MAKES }, { SYS_symlinkat, 1, 2, MAKES },
-	{ SYS_linkat, 0, 1, MOVES }, { SYS_linkat, 2, 3, MAKES }, { SYS_unlinkat, 0, 1, REMOVES },
-	{ SYS_renameat2, 0, 1, MOVES }, { SYS_renameat2, 2, 3, REMOVES }, { SYS_utimensat, 0, 1, WRITES },
-	{ SYS_truncate, -1, 0, WRITES }, { SYS_renameat, 0, 1, MOVES }, { SYS_renameat, 2, 3, REMOVES },
-	{ SYS_mkdir, -1, 0, MAKES }, { SYS_mknod, -1, 0, MAKES }, { SYS_symlink, -1, 1, MAKES }, { SYS_link, -1, 0, MOVES },
-	{ SYS_link, -1, 1, MAKES }, { SYS_unlink, -1, 0, REMOVES }, { SYS_rmdir, -1, 0, REMOVES }, { SYS_rename, -1, 0, MOVES },
-	{ SYS_rename, -1, 1, REMOVES }, { SYS_utime, -1, 0, WRITES }, { SYS_utimes, -1, 0, WRITES },
+/* For each path of a file_call: the argument that holds its directory. */
+static const struct { long nr; int dir; enum effect effect; } changes[] = {
+	{ SYS_mknodat, 0, MAKES }, { SYS_linkat, 0, MOVES }, { SYS_linkat, 2, MAKES }, { SYS_unlinkat, 0, REMOVES },
+	{ SYS_renameat2, 0, MOVES }, { SYS_renameat2, 2, REMOVES }, { SYS_utimensat, 0, WRITES },
+	{ SYS_truncate, 0, WRITES },
 };
 
 /* A JVM reads the files that earlier JVMs left there.  It also works without them. */
@@ -257,17 +275,16 @@ static bool hides(struct thread *t, const char *path, long error)
 
 static void on_names(struct thread *t)
 {
+	const struct call c = file_call(t);
 	char path[FILE_PATH];
 	struct file *removed = NULL;
 
 	before_change(t);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
-		const struct change *n = &changes[i];
+		const uint64_t *a = c.a + changes[i].dir;
 
-		if (n->nr == t->call.nr &&
-		    file_path(t, n->dir < 0 ? AT_FDCWD : (int)t->call.a[n->dir], t->call.a[n->path], path) &&
-		    !hides(t, path, -EACCES))
-			removed = change(path, n->effect);
+		if (changes[i].nr == c.nr && file_path(t, (int)a[0], a[1], path) && !hides(t, path, -EACCES))
+			removed = change(path, changes[i].effect);
 	}
 	if (removed && !t->written)
 		removed->gone = !call_make(t, &t->call);
@@ -278,17 +295,29 @@ static void on_written(struct thread *t)
 	file_written(t, (int)t->call.a[t->call.nr == SYS_copy_file_range ? 2 : 0]);
 }
 
+/* A host gets only the length, because tmpfs would spend much time on filling the blocks with zeros. */
+static void on_fallocate(struct thread *t)
+{
+	const uint64_t *a = t->call.a, end = a[2] + a[3];
+	struct opened o;
+
+	file_written(t, (int)a[0]);
+	if (!sim.host || a[1] & ~(uint64_t)FALLOC_FL_KEEP_SIZE || !a[3] || (a[2] | a[3] | end) > INT64_MAX ||
+	    !disk_look(t, a[0], &o) || (o.flags & O_ACCMODE) == O_RDONLY)
+		return;
+	if (a[1] || (off_t)end <= o.st.st_size)
+		call_answer(t, 0);
+	else
+		call_make(t, &(struct call){ SYS_ftruncate, { a[0], end } });
+}
+
 static void on_open(struct thread *t)
 {
-	bool at = t->call.nr == SYS_openat || t->call.nr == SYS_openat2;
-	uint64_t name = t->call.a[at], flags = t->call.a[at + 1];
-	int dir = at ? (int)t->call.a[0] : AT_FDCWD;
+	const struct call c = file_call(t);
+	const uint64_t name = c.a[1], flags = c.a[2];
+	const int dir = (int)c.a[0];
 	char path[FILE_PATH];
 
-	if (t->call.nr == SYS_openat2)
-		tracee_get(t, t->call.a[2], &flags, sizeof(flags));
-	if (t->call.nr == SYS_creat)
-		flags = O_CREAT | O_TRUNC;
 	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || fifo_open(t, path))
 		return;
 	if (!(flags & (O_CREAT | O_TRUNC))) {
@@ -303,12 +332,6 @@ static void on_open(struct thread *t)
 }
 
 /* --- Calls that report metadata --- */
-
-/* The arguments that hold each call's directory or descriptor, path, flags and result buffer; -1: none. */
-static const struct form { long nr; int dir, path, flags, answer; } forms[] = {
-	{ SYS_newfstatat, 0, 1, 3, 2 }, { SYS_statx, 0, 1, 2, 4 }, { SYS_fstat, 0, -1, -1, 1 },
-	{ SYS_stat, -1, 0, -1, 1 }, { SYS_lstat, -1, 0, -1, 1 },
-};
 
 /* Replaces a timestamp that the real clock set during the run. */
 static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_t ns)
@@ -338,6 +361,11 @@ static void show(struct statx *x, bool by_name)
 		show_time(x, &x->stx_btime, f->born_ns);
 	if (f->number)
 		x->stx_ino = f->number;
+	if (!sim.host || is_on_no_disk(x))
+		return;
+	x->stx_blksize = BLOCK_BYTES;
+	x->stx_size = S_ISDIR(x->stx_mode) ? BLOCK_BYTES : x->stx_size;
+	x->stx_blocks = S_ISLNK(x->stx_mode) ? 0 : (x->stx_size + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512);
 }
 
 static bool put_stat(const struct thread *t, uint64_t at, const struct statx *x)
@@ -355,23 +383,18 @@ static bool put_stat(const struct thread *t, uint64_t at, const struct statx *x)
 
 static void on_stat(struct thread *t)
 {
-	const struct form *f = forms;
+	const struct call c = file_call(t);
+	const uint64_t name = c.a[1];
+	const int dir = (int)c.a[0], flags = (int)c.a[3];
 	char path[FILE_PATH];
+	const enum named by = file_path(t, dir, name, path);
 	struct statx x;
-	uint64_t name;
-	enum named by;
 	long result = 0;
-	int dir, flags;
 
-	while (f->nr != t->call.nr)
-		f++;
-	name = f->path < 0 ? 0 : t->call.a[f->path];
-	dir = f->dir < 0 ? AT_FDCWD : (int)t->call.a[f->dir];
-	flags = f->flags >= 0 ? (int)t->call.a[f->flags] : f->nr == SYS_lstat ? AT_SYMLINK_NOFOLLOW : AT_EMPTY_PATH;
-	by = file_path(t, dir, name, path);
 	if (by == BY_NOTHING || !look_at(path, flags & AT_SYMLINK_NOFOLLOW, &x))
 		return;
-	if (!is_new(&x) && ns_of(x.stx_ctime) <= began && ns_of(x.stx_atime) <= began) {
+	if (!is_new(&x) && ns_of(x.stx_ctime) <= began && ns_of(x.stx_atime) <= began &&
+	    !(sim.host && S_ISDIR(x.stx_mode))) {
 		proc_call(t, dir, name);
 		return;
 	}
@@ -381,7 +404,7 @@ static void on_stat(struct thread *t)
 	if (result)
 		return;
 	show(&x, by == BY_PATH);
-	call_answer(t, put_stat(t, t->call.a[f->answer], &x) ? 0 : -EFAULT);
+	call_answer(t, put_stat(t, c.a[2], &x) ? 0 : -EFAULT);
 }
 
 /* Half of the file system is always free, whatever other processes store. */
@@ -391,37 +414,23 @@ static void on_statfs(struct thread *t)
 
 	if (call_make(t, &t->call) || !tracee_get(t, t->call.a[1], &s, sizeof(s)))
 		return;
+	if (sim.host && (s.f_blocks || s.f_type == TMPFS_MAGIC))        /* not /proc or /sys */
+		s = (struct statfs){ .f_type = EXT4_SUPER_MAGIC, .f_bsize = BLOCK_BYTES, .f_frsize = BLOCK_BYTES,
+				     .f_blocks = DISK_BLOCKS, .f_files = DISK_FILES, .f_namelen = NAME_MAX,
+				     .f_flags = s.f_flags & (FLAGS_VALID | ST_RDONLY) };
 	s.f_bfree = s.f_bavail = s.f_blocks / 2;
 	s.f_ffree = s.f_files / 2;
 	tracee_put(t, t->call.a[1], &s, sizeof(s));
 }
 
-/* Directory entries contain inode numbers too. */
 static void on_getdents(struct thread *t)
 {
-	char path[FILE_PATH], list[1 << 16];
+	char path[FILE_PATH];
 	struct statx x;
-	long bytes;
 
 	file_path(t, (int)t->call.a[0], 0, path);
-	if (!look_at(path, 0, &x) || (ns_of(x.stx_mtime) <= began && !proc_has(dev_of(&x))) || proc_list(t, path))
-		return;
-	bytes = call_make(t, &t->call);
-	if (bytes <= 0 || bytes > (long)sizeof(list) || !tracee_get(t, t->call.a[1], list, (size_t)bytes))
-		return;
-	for (long at = 0; at < bytes; ) {
-		uint64_t ino;
-		uint16_t next;
-		const struct file *f;
-
-		memcpy(&ino, list + at, sizeof(ino));
-		memcpy(&next, list + at + 16, sizeof(next));
-		f = find(dev_of(&x), ino);
-		if (f && f->number)
-			memcpy(list + at, &f->number, sizeof(ino));
-		at += next;
-	}
-	tracee_put(t, t->call.a[1], list, (size_t)bytes);
+	if (look_at(path, 0, &x) && x.stx_nlink && (sim.host || ns_of(x.stx_mtime) > began || proc_has(dev_of(&x))))
+		listing_read(t, path, proc_has(dev_of(&x)));
 }
 
 /* These calls allocate a descriptor number.  They are trapped only so that files_settle sees them. */
@@ -434,9 +443,9 @@ const struct handler file_calls[] = {
 	{ SYS_statfs, on_statfs }, { SYS_fstatfs, on_statfs }, { SYS_getdents64, on_getdents }, { SYS_openat2, on_open },
 	{ SYS_mkdirat, on_names }, { SYS_mknodat, on_names }, { SYS_symlinkat, on_names }, { SYS_linkat, on_names },
 	{ SYS_unlinkat, on_names }, { SYS_renameat2, on_names }, { SYS_utimensat, on_names }, { SYS_truncate, on_names },
-	{ SYS_ftruncate, on_written }, { SYS_fallocate, on_written }, { SYS_pwrite64, on_written }, { SYS_pwritev, on_written },
+	{ SYS_ftruncate, on_written }, { SYS_fallocate, on_fallocate }, { SYS_pwrite64, on_written },
 	{ SYS_pwritev2, on_written }, { SYS_copy_file_range, on_written }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
-	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names },
+	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names }, { SYS_pwritev, on_written },
 	{ SYS_creat, on_open }, { SYS_mkdir, on_names }, { SYS_mknod, on_names }, { SYS_symlink, on_names }, { SYS_link, on_names },
 	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_names },
 	{ SYS_utimes, on_names }, { SYS_pipe, on_nothing },

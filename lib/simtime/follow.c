@@ -15,45 +15,29 @@
 /* The thread whose memory is open (pid 0: none).  One is enough, as one thread usually causes most stops. */
 static struct process open_one = { .memory = -1 };
 
-static void open_memory(int tid)
+/* Lends the process to a thread for the handling of one stop. */
+static struct thread *with_memory(struct thread *t)
 {
-	if (open_one.pid == tid)
-		return;
-	if (open_one.memory >= 0)
+	if (open_one.pid != t->tid) {
 		close(open_one.memory);
-	open_one.pid = tid;
-	open_one.memory = open(KERNEL_PATH("/proc/%d/mem", tid), O_RDONLY | O_CLOEXEC);
-}
-
-static void note_call(struct thread *t)
-{
-	open_memory(t->tid);
+		open_one.pid = t->tid;
+		open_one.memory = open(KERNEL_PATH("/proc/%d/mem", t->tid), O_RDONLY | O_CLOEXEC);
+	}
 	t->process = &open_one;
-	calls_take(t);
-	t->process = NULL;
-}
-
-/* Exits if the thread made a 32-bit call, because such calls have other numbers. */
-static void refuse_foreign(struct thread *t)
-{
-	siginfo_t info;
-
-	if (ptrace(PTRACE_GETSIGINFO, t->tid, NULL, &info) || !machine_is_foreign(&info))
-		return;
-	open_memory(t->tid);
-	t->process = &open_one;
-	calls_refuse(t);
+	return t;
 }
 
 static void go_on(struct thread *t, int status)
 {
 	int signal = WSTOPSIG(status), what = status >> 16;
+	siginfo_t info;
 
 	if (signal == (SIGTRAP | 0x80)) {
 		machine_read(t->tid, &t->machine);
 		journal_end(t, machine_result(&t->machine));
 	} else if (what == PTRACE_EVENT_SECCOMP) {
-		note_call(t);
+		calls_take(with_memory(t));
+		t->process = NULL;
 		if (t->change) {
 			ptrace(PTRACE_SYSCALL, t->tid, NULL, NULL);
 			return;
@@ -64,8 +48,8 @@ static void go_on(struct thread *t, int status)
 		ptrace(PTRACE_LISTEN, t->tid, NULL, NULL);      /* stopped until SIGCONT */
 		return;
 	} else if (!what) {
-		if (signal == SIGSYS)
-			refuse_foreign(t);
+		if (signal == SIGSYS && !ptrace(PTRACE_GETSIGINFO, t->tid, NULL, &info) && machine_is_foreign(&info))
+			calls_refuse(with_memory(t));
 		t->signal = signal;
 	}
 	tracee_go(t);

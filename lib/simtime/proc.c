@@ -24,13 +24,11 @@ bool proc_has(uint64_t dev)
 /* Traps lookups early if an argument names /proc, or after a late start: an earlier incarnation may have made files. */
 void proc_begin(struct thread *t)
 {
-	char arguments[4096];
-	int fd = open(KERNEL_PATH(PROC "%d/cmdline", t->process->pid), O_RDONLY | O_CLOEXEC);
-	ssize_t n = read(fd, arguments, sizeof(arguments));
+	char arguments[4096] = "";
 
-	if ((n > 0 && memmem(arguments, (size_t)n, "/proc", 5)) || sim.now_ns >= SECOND_NS / 1000)
+	kernel_text(arguments, sizeof(arguments), KERNEL_PATH(PROC "%d/cmdline", t->process->pid));
+	if (memmem(arguments, sizeof(arguments), "/proc", 5) || sim.now_ns >= SECOND_NS / 1000)
 		calls_watch(t);
-	close(fd);
 }
 
 /* --- Names --- */
@@ -83,7 +81,8 @@ void proc_real(const struct thread *t, int dir, char *path, size_t n)
 		snprintf(path, n, "%s", text);
 		return;
 	}
-	make_real(t, dir, path);
+	if (!sim.follows)
+		make_real(t, dir, path);
 }
 
 bool proc_call(struct thread *t, int dir, uint64_t at)
@@ -135,65 +134,7 @@ static void on_readlink(struct thread *t)
 	else
 		return;
 	n = n < (long)room ? n : (long)room;
-	tracee_put(t, to, shown, (size_t)n);
-	call_answer(t, n);
-}
-
-/* --- Directories: /proc itself, and the threads of a process --- */
-
-/* An entry (struct linux_dirent64): two numbers, its length, its type, and the name. */
-enum { LENGTH_AT = 16, NAME_AT = 19 };
-
-static size_t add_entry(char *to, const char *entry, const char *name)
-{
-	uint16_t length = (uint16_t)((NAME_AT + strlen(name) + 8) / 8 * 8);
-
-	memset(to, 0, length);
-	memcpy(to, entry, NAME_AT);
-	memcpy(to + LENGTH_AT, &length, sizeof(length));
-	memcpy(to + NAME_AT, name, strlen(name));
-	return length;
-}
-
-bool proc_list(struct thread *t, const char *fd)
-{
-	struct call c = t->call;
-	char list[1 << 16], out[2 * sizeof(list)], name[FILE_PATH];
-	size_t used = 0;
-	long bytes;
-
-	kernel_link(name, sizeof(name), fd);
-	if (strcmp(name, "/proc") != 0 && (strncmp(name, PROC, strlen(PROC)) != 0 || !strstr(name, "/task")))
-		return false;
-
-	/* Leave room, because virtual ids are longer. */
-	calls_watch(t);
-	c.a[2] = (c.a[2] < sizeof(list) ? c.a[2] : sizeof(list)) / 4 * 3;
-	bytes = call_make(t, &c);
-	if (bytes <= 0 || !tracee_get(t, c.a[1], list, (size_t)bytes))
-		return true;
-	for (long at = 0; at < bytes; ) {
-		const char *e = list + at, *shown = e + NAME_AT;
-		uint16_t length;
-
-		memcpy(&length, e + LENGTH_AT, sizeof(length));
-		at += length;
-		if (isdigit((unsigned char)*shown)) {
-			int tid = atoi(shown), id = id_of(tid);
-
-			if (id < sim.root->id || tid == id)
-				continue;
-			snprintf(name, sizeof(name), "%d", id);
-			shown = name;
-		}
-		used += add_entry(out + used, e, shown);
-	}
-	/* An empty result would mean the end of the directory, so return ".", which readers skip. */
-	if (!used)
-		used = add_entry(out, list, ".");
-	tracee_put(t, c.a[1], out, used);
-	call_answer(t, (long)used);
-	return true;
+	call_reply(t, to, shown, (size_t)n, n);
 }
 
 const struct handler proc_calls[] = {

@@ -4,8 +4,9 @@
  * The run appears to be alone on a machine with one processor and 16 GiB, half of them free, as in sysinfo (clocks.c).
  * A text is generated again for each read, and the kernel keeps the file offset.
  */
-#include "lib/simtime/inside.h"
+#include "lib/simtime/disk.h"
 #include "lib/base/buf.h"
+#include "lib/base/clock.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -255,24 +256,19 @@ static long take_rest(struct thread *t, uint64_t at, size_t n)
 	return (long)n;
 }
 
+/* The kernel keeps the file offset. */
 static void answer_text(struct thread *t, const struct buf *out)
 {
-	char text[64];
-	size_t at;
+	const uint64_t at = earlier((uint64_t)file_seek(t, 0, SEEK_CUR), out->len);
 	long n;
 
-	/* The kernel keeps the file offset. */
-	kernel_text(text, sizeof(text), KERNEL_PATH(PROC "%d/fdinfo/%d", t->tid, (int)t->call.a[0]));
-	at = kernel_number(text, "pos:", 10);
-	at = at < out->len ? at : out->len;
 	rest.at = out->at + at;
 	rest.len = out->len - at;
 	transfer_read(t, take_rest);
 	n = machine_result(&t->machine);
-	if (n > 0) {
-		call_make_other(t, (struct call){ SYS_lseek, { t->call.a[0], at + (size_t)n, SEEK_SET } });
-		call_answer(t, n);
-	}
+	if (n > 0)
+		file_seek(t, (off_t)at + n, SEEK_SET);
+	call_answer(t, n);              /* again, in case the thread itself had to seek */
 }
 
 void text_read(struct thread *t)

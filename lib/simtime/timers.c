@@ -74,30 +74,25 @@ static struct timer *find_fd(const struct process *p, int fd)
 	return m;
 }
 
-/* After a close or an exit, moves the timer to another descriptor of the same eventfd.  False: there is none. */
+/* After a close or an exit, moves the timer to another descriptor of the same eventfd.  False: it must go. */
 static bool move(struct timer *m)
 {
 	const struct process *from = m->process;
 	int but = m->id;
+	bool found = false;
 
-	for (const struct process *p = sim.processes; p; p = p->next) {
-		DIR *dir = p->ended || !m->counter ? NULL : opendir(KERNEL_PATH("/proc/%d/fd", p->pid));
-		const struct dirent *entry;
+	for (const struct process *p = sim.processes; p && m->counter && !found; p = p->next) {
+		DIR *dir = p->ended ? NULL : opendir(KERNEL_PATH("/proc/%d/fd", p->pid));
 
-		while (dir && (entry = readdir(dir))) {
-			int fd = atoi(entry->d_name);
-
-			if ((p == from && fd == but) || counter_of(p, fd) != m->counter)
-				continue;
+		for (const struct dirent *entry; dir && !found && (entry = readdir(dir));) {
 			m->process = p;
-			m->id = fd;
-			closedir(dir);
-			return true;
+			m->id = atoi(entry->d_name);
+			found = (p != from || m->id != but) && counter_of(p, m->id) == m->counter;
 		}
 		if (dir)
 			closedir(dir);
 	}
-	return false;
+	return found;
 }
 
 static void forget(struct timer *m)

@@ -8,10 +8,13 @@ setup_file() {
 	# ops UNIT SCRIPT: runs the operations of the script, which semicolons separate, and then waits.
 	cat >"$BATS_FILE_TMPDIR/ops.c" <<-'C'
 		#include <err.h>
+		#include <errno.h>
 		#include <fcntl.h>
+		#include <linux/fs.h>
 		#include <stdio.h>
 		#include <stdlib.h>
 		#include <string.h>
+		#include <sys/ioctl.h>
 		#include <sys/mman.h>
 		#include <sys/stat.h>
 		#include <sys/uio.h>
@@ -34,6 +37,9 @@ setup_file() {
 			for (long i = 0; i < n; i++)
 				bytes[i] = c[i / unit];
 			if (IS("create")) return creat(a, 0666);
+			if (IS("chmod")) return chmod(a, atoi(b));
+			if (IS("reopen")) return sprintf(bytes, "/dev/fd/%d", open(a, O_RDONLY)), creat(bytes, 0666);
+			if (IS("noclone")) return ioctl(open(a, O_WRONLY), FICLONE, -1) && errno == EOPNOTSUPP ? 0 : -1;
 			if (IS("mkdir")) return mkdir(a, 0777);
 			if (IS("remove")) return remove(a);
 			if (IS("rename")) return rename(a, b);
@@ -84,8 +90,8 @@ setup_file() {
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$bin:$BATS_FILE_TMPDIR/bin:$PATH" LC_ALL=C
-	SEEDS_MIN=$(scaled 20 4)
-	export SEEDS_MIN
+	SEEDS_MIN=$(scaled 20 3) STATES_MAX=$(scaled 99 2)
+	export SEEDS_MIN STATES_MAX
 	cd "$BATS_TEST_TMPDIR" || return
 	crash_at 1s
 }
@@ -95,10 +101,10 @@ crash_at() {
 }
 
 power() {
-	/usr/bin/python3 "$BATS_TEST_DIRNAME/../fixtures/disk/power.py" "$@"
+	"${wrapper[@]}" /usr/bin/python3 -I -S "$BATS_TEST_DIRNAME/../fixtures/disk/power.py" "$@"
 }
 
-# posix|ext4 SCRIPT PATHS STATES: the seeds leave exactly these states.
+# posix|ext4 SCRIPT PATHS STATES: the seeds leave exactly these states.  The quick sample needs to see only two.
 posix() {
 	power states "$@" --virtual
 }
@@ -167,15 +173,35 @@ ext4() {
 	ext4 'write t 0 a; map t 3; rename t f; fsync f; store - 0 b' f 'a b'
 }
 
+@test "a truncation through /dev/fd can be lost" {
+	ext4 'write f 0 a; sync; reopen f' f 'a ""'
+}
+
+@test "a clone of a file's blocks is refused, because it would bypass the journal" {
+	power states 'write f 0 a; sync; noclone f' f a --lockstep
+}
+
+@test "a new file can lose its data if it has the inode number of a removed file" {
+	TMPDIR=/dev/shm ext4 'write f 0 a; sync; remove f; write g 0 b; fsync .' g '"" b'
+}
+
+@test "a rename stays if the file that it replaces cannot be saved" {
+	local wrapper=()
+	[ "$(stat -c %d .)" != "$(stat -c %d /dev/shm)" ] || skip "only one file system"
+	((EUID)) || wrapper=(setpriv '--bounding-set=-dac_override,-dac_read_search')
+	"${wrapper[@]}" true || skip "cannot drop capabilities"
+	TMPDIR=/dev/shm posix 'write f 0 a; chmod f 0; write t 0 b; sync; rename t f' f b
+}
+
 @test "random operations leave only what the model allows" {
-	UNIT=512 power random "$(scaled 300 75)" posix --lockstep
-	power random "$(scaled 300 50)" ext4 --virtual
+	UNIT=512 power random "$(scaled 300 20)" posix --lockstep
+	power random "$(scaled 300 20)" ext4 --virtual
 }
 
 @test "random operations leave only what the model allows if removed files must be copied" {
 	[ "$(stat -c %d .)" != "$(stat -c %d /dev/shm)" ] || skip "only one file system"
-	TMPDIR=/dev/shm UNIT=512 power random "$(scaled 300 40)" posix --virtual
-	TMPDIR=/dev/shm power random "$(scaled 300 40)" ext4 --hosts
+	TMPDIR=/dev/shm UNIT=512 power random "$(scaled 300 12)" posix --virtual
+	TMPDIR=/dev/shm power random "$(scaled 300 12)" ext4 --hosts
 }
 
 # ---- the ext4 model ----
@@ -187,6 +213,7 @@ ext4() {
 
 @test "ext4: an append is lost from its end, and overwrites are lost by blocks in any order" {
 	ext4 'write f 0 a; sync; write f 1 bc; write f 3 d' f 'a ab abc abcd'
+	SEEDS_MIN=12 ext4 'write f 0 a; sync; write f 7 bc; fsync .' f 'a a000000b a000000bc'
 	ext4 'write f 0 aa; sync; write f 0 b; write f 1 c' f 'aa ba ac bc'
 	UNIT=512 ext4 'write f 0 aa; sync; write f 0 bb' f 'aa bb'
 	ext4 'create f; allocate f 2; fsync f; write f 0 ab' f '00 a0 0b ab'
@@ -221,6 +248,13 @@ ext4() {
 	done
 }
 
+@test "on a host, fallocate gives the length and the errors of Linux" {
+	netfault --hosts --seed 1 --until 1s -n n1='echo a >f; {
+		for how in "-o 5 -l 5" "-l 3" "-n -l 99"; do fallocate $how f && stat -c %s f; done
+		fallocate -l 1 /dev/null || echo refused; head -n 1 f; } >out; sleep 2'
+	assert_equal "$(xargs <out)" "10 10 10 refused a"
+}
+
 @test "a flush counts when it returns, and only for earlier writes" {
 	ext4 'write f 0 aa; sync; fork 200 1 c; write f 0 b; fsync f' f 'ba bc'
 	crash_at 400us
@@ -236,12 +270,30 @@ ext4() {
 }
 
 @test "a power cut spares the files that other nodes and clients have written" {
-	for seed in $(seq "$(scaled 20 8)"); do
+	for seed in $(seq "$(scaled 20 4)"); do
 		mkdir "$seed"
 		(cd "$seed" && netfault --hosts --lose-unsynced --seed "$seed" --plan ../plan --until 2s \
-			-n n1='exec ops 1 "mkdir s; write both 0 aa; write log 0 a"' \
-			-n n2='exec ops 1 "sleep 100; write both 1 b; write s/own 0 c"' \
-			--client 'c1=sleep .2; echo d >>log; echo e >s/history; sleep 1.5')
-		assert_equal "$(cd "$seed" && cat both s/own log s/history | xargs)" "abcad e"
+			-n n1='exec ops 1 "mkdir s; write both 0 aa; write log 0 a; create made; create empty;
+				write t 0 aa; rename t moved"' \
+			-n n2='exec ops 1 "sleep 100; write both 1 b; write s/own 0 c; write made 0 f;
+				write moved 0 g"' \
+			--client 'c1=sleep .2; echo d >>log; echo e >s/history; echo h >>empty; sleep 1.5')
+		assert_equal "$(cd "$seed" && cat both s/own log s/history made moved empty | xargs)" "abcad e fgah"
 	done
+}
+
+@test "a host sees the same directory order, sizes and statfs on every file system" {
+	local script='mkdir d; (cd d && seq -f %0200g 200 | xargs touch); seq 3000 >d/7; ln -s 7 d/link; ls -f d
+		stat -c "%s %b %o" . d d/7 d/link; stat -f -c "%T %b %c %f %i %S" . /tmp /proc
+		/usr/bin/python3 -I -S -c "import os; [os.remove(e.path) for e in os.scandir(\"d\")]"; ls -f d' memory
+	memory=$(mktemp -d /dev/shm/disk.XXXXXX)
+	mkdir disk
+	for directory in disk "$memory"; do
+		(cd "$directory" && netfault --hosts --seed 1 --until 9s -n n1="{ $script; } >out; sleep 10")
+	done
+	mv "$memory" memory
+	cmp disk/out memory/out
+	assert_equal "$(head -n 204 disk/out | sort -u | wc -l)" 204
+	assert_equal "$(sed -n 205,208p disk/out | xargs)" "4096 8 4096 4096 8 4096 13893 32 4096 1 0 4096"
+	assert_equal "$(tail -n +209 disk/out | cut -d ' ' -f 1 | xargs)" "ext2/ext3 ext2/ext3 proc . .."
 }

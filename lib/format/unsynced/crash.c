@@ -19,7 +19,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,8 +94,7 @@ static void read_record(struct crash *c, const struct record *r)
 
 static void read_journal(struct crash *c, const struct journal_head *head)
 {
-	const struct record *all = (const struct record *)(head + 1);
-	const struct record *end = (const struct record *)((const char *)all + head->tail);
+	const struct record *all = (const void *)(head + 1), *end = (const void *)((const char *)all + head->tail);
 	size_t count = 0;
 
 	for (const struct record *r = all; r < end; r = record_next(r))
@@ -105,27 +103,6 @@ static void read_journal(struct crash *c, const struct journal_head *head)
 		die_of_memory(count * sizeof(*c->entry));
 	for (const struct record *r = all; r < end; r = record_next(r))
 		read_record(c, r);
-}
-
-/* Returns NULL if there is no journal. */
-static struct journal_head *map_journal(struct crash *c)
-{
-	char path[PATH_MAX];
-	struct stat st;
-	void *at = NULL;
-	int fd;
-
-	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, c->directory);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (!crash_check(c, fd < 0 ? errno : 0))
-		return NULL;
-	/* Its writer may have been killed while it created the file. */
-	if (!fstat(fd, &st) && st.st_size >= JOURNAL_BYTES_MAX)
-		at = mmap(NULL, (size_t)JOURNAL_BYTES_MAX, PROT_READ, MAP_SHARED | MAP_NORESERVE, fd, 0);
-	if (at == MAP_FAILED)
-		c->why = errno;
-	close(fd);
-	return at == MAP_FAILED ? NULL : at;
 }
 
 /* --- Deciding --- */
@@ -145,34 +122,37 @@ static void choose_commit(struct crash *c, uint64_t now_ns)
 		c->durable_ns = now_ns - WRITEBACK_NS;
 }
 
-static bool has_other_writer(const struct crash *c, uintmax_t hash)
+static bool has_other_writer(const struct crash *c, uint64_t ino, const char *path)
 {
 	char marker[PATH_MAX];
-	size_t writers = 0;
 
-	for (size_t i = 0; i < c->nodes.gl_pathc; i++) {
-		snprintf(marker, sizeof(marker), "%s/" WROTE_NAME ".%jx", c->nodes.gl_pathv[i], hash);
-		writers += !access(marker, F_OK);
+	for (char **node = c->nodes.gl_pathv; node && *node; node++) {
+		journal_wrote_path(marker, *node, ino, path);
+		if (strcmp(strrchr(*node, '/'), strrchr(c->directory, '/')) != 0 && !access(marker, F_OK))
+			return true;
 	}
-	return writers > 1;
+	return false;
 }
 
-/* True if another node has written the file, or if it is longer than this node has made it. */
-static bool is_shared(const struct crash *c, const struct file *f, const char *path)
+/* True if this node has made or written the file, and another node has written it or anybody has extended it. */
+static bool is_shared(const struct crash *c, const struct file *f)
 {
 	uint64_t most = UINT64_MAX;
+	bool own = false, other = false;
+	char path[PATH_MAX];
 	struct stat st;
 
 	for (const struct entry *e = f->first; e; e = e->next) {
-		if (e->r->kind == RECORD_PATH && has_other_writer(c, e->r->at))
-			return true;
-		if (e->r->kind != RECORD_SIZE && e->r->kind != RECORD_CUT)
-			continue;
-		if (e->r->at > most)
-			return true;
-		most = e->r->span;
+		const struct record *r = e->r;
+
+		own |= r->kind <= RECORD_CUT || r->kind == RECORD_MADE;
+		other |= record_resizes(r) ? r->at > most :
+			(e->dir || r->kind == RECORD_PATH) && has_other_writer(c, r->ino, record_text(r));
+		if (record_resizes(r) || (r->kind == RECORD_MADE && most == UINT64_MAX))
+			most = r->span;
 	}
-	return !lstat(path, &st) && (uint64_t)st.st_size > most;
+	return own && undo_find(c, f, path) && !lstat(path, &st) && S_ISREG(st.st_mode) &&
+		(other || (uint64_t)st.st_size > most || has_other_writer(c, f->ino, path));
 }
 
 static void undo_files(struct crash *c)
@@ -181,24 +161,28 @@ static void undo_files(struct crash *c)
 
 	snprintf(path, sizeof(path), "%s/../unsynced.*", c->directory);
 	glob(path, GLOB_NOSORT, NULL, &c->nodes);
+	for (struct file *f = c->files; f; f = f->older)
+		f->done = f->shared = f->last && f->last->r->ns > c->durable_ns && is_shared(c, f);
+	globfree(&c->nodes);
 	for (const struct entry *e = c->entry; e < c->entry + c->entries; e++) {
 		struct file *f = e->file;
 
 		if (f->done || e->r->kind > RECORD_CUT || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
 			continue;
 		f->done = true;
-		if (undo_find(c, f, path) && !(f->shared = is_shared(c, f, path)))
+		if (undo_find(c, f, path))
 			undo_data(c, f, path);
 	}
-	globfree(&c->nodes);
 }
 
 int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint64_t *undone)
 {
 	struct crash c = { .directory = directory, .ext4 = loss->ext4, .draws = loss->seed, .commit_ns = UINT64_MAX };
-	struct journal_head *head = map_journal(&c);
+	struct journal_head *head = journal_map(directory, 0);
 
-	if (head) {
+	if (!head) {
+		crash_check(&c, errno);
+	} else {
 		read_journal(&c, head);
 		if (c.ext4)
 			choose_commit(&c, head->timed ? loss->now_ns : 0);

@@ -7,9 +7,8 @@
  *     DATA     before a write or truncation: the sectors from `at` to at + span held the next `have` bytes, then zeros
  *     SIZE     before a write extends the file: the file had `at` bytes, and will have at most `span`
  *     CUT      the same before truncate or fallocate, which ext4 journals immediately
- *     PATH     the file's path at its first write; `at` is the HASH of that path and the inode.  It also
- *              directly precedes each record in which the file loses a name
- *     MADE     a file, link or directory was created
+ *     PATH     the file's path at its first write.  It also directly precedes each record with a saved.N
+ *     MADE     a file, link or directory was created, and had `span` bytes
  *     GONE     a name was removed; its file is saved.N
  *     RENAMED  a name was changed; the file that it replaced is saved.N
  *     SWAPPED  two names were exchanged
@@ -18,8 +17,8 @@
  *     RANGE    the same for the data from `at` to at + span
  *     ALL      all earlier records are durable
  *
- * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each file that
- * the node has written, and outlives the journal.
+ * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each inode and
+ * path that the node has written, and outlives the journal.
  */
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
@@ -44,11 +43,6 @@ struct journal_head {
 	uint64_t timed;                 /* nonzero: the records have virtual times */
 };
 
-enum record_kind {
-	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_SWAPPED,
-	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL,
-};
-
 struct record {
 	uint32_t kind, bytes;           /* bytes: including the payload; a multiple of 8 */
 	uint64_t ns;                    /* strictly increasing */
@@ -57,7 +51,7 @@ struct record {
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
 	uint64_t mode;                  /* of a file whose name is gone; DATA: 1 if part of a SIZE or CUT */
-	/* DATA: `have` bytes.  PATH, MADE, GONE: a path.  RENAMED, SWAPPED: two, each with its NUL. */
+	/* DATA: `have` bytes.  PATH to SWAPPED: the new and the old path, each with its NUL. */
 };
 
 static inline const char *record_text(const struct record *r)
@@ -70,6 +64,14 @@ static inline const struct record *record_next(const struct record *r)
 	return (const struct record *)((const char *)r + r->bytes);
 }
 
+static inline bool record_resizes(const struct record *r)
+{
+	return r->kind == RECORD_SIZE || r->kind == RECORD_CUT;
+}
+
+/* Maps the journal, which is opened with `flags`.  Returns NULL with errno set on failure. */
+struct journal_head *journal_map(const char *directory, int flags);
+void journal_wrote_path(char path[PATH_MAX], const char *directory, uint64_t ino, const char *file);
 void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t saved);
 /* Gives a file a second name, or copies it if that fails.  `to` must not exist.  Returns 0 or an errno value. */
 int journal_link(const char *from, const char *to);
@@ -79,11 +81,9 @@ int journal_link(const char *from, const char *to);
 extern const char *journal_directory;
 extern struct journal_head *journal_head;
 
-/* Appends a record with these fields, followed by the paths that are not NULL. */
-void journal_put(struct record, const char *path, const char *to);
+void journal_put(struct record, const char *path, const char *old);     /* appends a record with two paths */
 void journal_forget(dev_t, ino_t, uint64_t saved);      /* appends a FREED record */
-void journal_flush_names(dev_t, ino_t dir);
-void journal_forget_names(void);
+void journal_flush_names(dev_t, ino_t dir);             /* dir 0: in all directories */
 size_t journal_names(void);             /* counts unflushed name changes */
 
 #endif

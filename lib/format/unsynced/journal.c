@@ -28,24 +28,40 @@ static struct seen {
 static size_t files, files_room, blind_files;
 static bool inherited;                  /* an earlier incarnation has left unflushed changes */
 
-void journal_open(const char *directory, const uint64_t *now_ns)
+struct journal_head *journal_map(const char *directory, int flags)
 {
 	char path[PATH_MAX];
 	void *at = MAP_FAILED;
 	int fd;
 
-	journal_directory = must_strdup(directory);
-	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, journal_directory);
-	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (fd >= 0 && !ftruncate(fd, JOURNAL_BYTES_MAX))
+	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, directory);
+	fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
+	if (fd < 0)
+		return NULL;
+	if (!ftruncate(fd, JOURNAL_BYTES_MAX))
 		at = mmap(NULL, (size_t)JOURNAL_BYTES_MAX, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
-	if (at == MAP_FAILED)
-		die(EXIT_SYSTEM, "cannot make the journal '%s': %s", path, strerror(errno));
 	close(fd);
-	journal_head = at;
+	return at == MAP_FAILED ? NULL : at;
+}
+
+void journal_open(const char *directory, const uint64_t *now_ns)
+{
+	journal_directory = must_strdup(directory);
+	journal_head = journal_map(directory, O_CREAT);
+	if (!journal_head)
+		die(EXIT_SYSTEM, "cannot make the journal '%s/" JOURNAL_NAME "': %s", directory, strerror(errno));
 	journal_head->timed = now_ns != NULL;
 	clock_ns = now_ns;
 	inherited = journal_head->tail != 0;
+}
+
+void journal_wrote_path(char path[PATH_MAX], const char *directory, uint64_t ino, const char *file)
+{
+	uint64_t hash = ino;
+
+	while (*file)
+		hash = splitmix_mix(hash) + (unsigned char)*file++;
+	snprintf(path, PATH_MAX, "%s/" WROTE_NAME ".%jx", directory, (uintmax_t)hash);
 }
 
 /* --- Appending --- */
@@ -71,15 +87,11 @@ static void commit(const struct record *r)
 	__atomic_store_n(&journal_head->tail, journal_head->tail + r->bytes, __ATOMIC_RELEASE);
 }
 
-void journal_put(struct record fields, const char *path, const char *to)
+void journal_put(struct record fields, const char *path, const char *old)
 {
-	size_t n = path ? strlen(path) + 1 : 0, m = to ? strlen(to) + 1 : 0;
-	struct record *r = append(fields, n + m);
+	struct record *r = append(fields, strlen(path) + strlen(old) + 2);
 
-	if (path)
-		memcpy(r + 1, path, n);
-	if (to)
-		memcpy((char *)(r + 1) + n, to, m);
+	stpcpy(stpcpy((char *)(r + 1), path) + 1, old);
 	commit(r);
 }
 
@@ -113,33 +125,18 @@ static struct seen *file_of(const struct stat *st)
 /* Returns the file's entry once its path is in the journal. */
 static struct seen *note_file(int fd, const struct stat *st)
 {
-	char link[64], path[PATH_MAX];
+	char link[64], path[PATH_MAX] = "", marker[PATH_MAX];
 	struct seen *f = file_of(st);
-	uint64_t hash = st->st_ino;
-	ssize_t len;
 
 	if (f->noted)
 		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	len = readlink(link, path, PATH_MAX - 1);
-	path[len < 0 ? 0 : len] = '\0';
-	for (const char *p = path; *p; p++)
-		hash = splitmix_mix(hash) + (unsigned char)*p;
-	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino, .at = hash }, path, NULL);
-	snprintf(path, sizeof(path), "%s/" WROTE_NAME ".%jx", journal_directory, (uintmax_t)hash);
-	mknod(path, S_IFREG | 0600, 0);
+	(void)!readlink(link, path, PATH_MAX - 1);
+	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "");
+	journal_wrote_path(marker, journal_directory, f->ino, path);
+	mknod(marker, S_IFREG | 0600, 0);
 	f->noted = true;
 	return f;
-}
-
-static off_t sector_down(off_t at)
-{
-	return at / SECTOR_BYTES * SECTOR_BYTES;
-}
-
-static off_t sector_up(off_t at)
-{
-	return sector_down(at + SECTOR_BYTES - 1);
 }
 
 /* Saves the sectors that hold the bytes between these offsets, in a file of this size. */
@@ -147,7 +144,8 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to, b
 {
 	static const char zeros[DATA_BYTES_MAX];
 
-	for (from = sector_down(from), to = sector_up(to); from < to;) {
+	to = (to + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
+	for (from -= from % SECTOR_BYTES; from < to;) {
 		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
 		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
 		struct record fields = { RECORD_DATA, .dev = f->dev, .ino = f->ino, .at = (uint64_t)from,
@@ -169,8 +167,8 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to, b
 
 static void put_size(struct seen *f, enum record_kind kind, off_t old, off_t size)
 {
-	journal_put((struct record){ kind, .dev = f->dev, .ino = f->ino, .at = (uint64_t)old, .span = (uint64_t)size },
-		    NULL, NULL);
+	commit(append((struct record){ kind, .dev = f->dev, .ino = f->ino, .at = (uint64_t)old,
+				       .span = (uint64_t)size }, 0));
 	f->changed_ns = journal_mark();
 }
 
@@ -237,7 +235,7 @@ void journal_forget(dev_t dev, ino_t ino, uint64_t saved)
 {
 	struct seen *f = find_file(dev, ino);
 
-	journal_put((struct record){ RECORD_FREED, .dev = dev, .ino = ino, .saved = saved }, NULL, NULL);
+	commit(append((struct record){ RECORD_FREED, .dev = dev, .ino = ino, .saved = saved }, 0));
 	if (f) {
 		stop_images(f);
 		*f = (struct seen){ 0 };
@@ -276,9 +274,9 @@ void journal_flush(const struct flush *x)
 {
 	struct seen *f = find_file(x->dev, x->ino);
 
-	journal_put((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino,
-				     .have = x->began, .at = (uint64_t)x->from, .span = (uint64_t)(x->to - x->from) },
-		    NULL, NULL);
+	commit(append((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino,
+				       .have = x->began, .at = (uint64_t)x->from,
+				       .span = (uint64_t)(x->to - x->from) }, 0));
 	journal_flush_names(x->dev, x->ino);
 	if (f && !x->to && f->changed_ns <= x->began)
 		f->changed_ns = 0;
@@ -289,8 +287,8 @@ void journal_flush(const struct flush *x)
 
 void journal_flush_all(void)
 {
-	journal_put((struct record){ .kind = RECORD_ALL }, NULL, NULL);
-	journal_forget_names();
+	commit(append((struct record){ .kind = RECORD_ALL }, 0));
+	journal_flush_names(0, 0);
 	inherited = false;
 	for (size_t i = 0; i < files; i++) {
 		seen[i].changed_ns = 0;

@@ -14,6 +14,11 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
+enum record_kind {                      /* see inside.h */
+	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_SWAPPED,
+	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL,
+};
+
 /* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
 void journal_open(const char *directory, const uint64_t *now_ns);
 
@@ -40,18 +45,21 @@ struct place {
 	char path[PATH_MAX];
 	dev_t dev;
 	ino_t dir;
-	bool there, regular;            /* there: the file exists, and `st` describes it */
+	bool there;                     /* the file exists, and `st` describes it */
 	struct stat st;
+};
+
+/* A change to names.  MADE and GONE have the same place twice. */
+struct naming {
+	enum record_kind kind;
+	bool linked;                    /* MADE: the file existed before */
+	struct place from, to;
+	uint64_t saved;
 };
 
 /* Resolves `path`, relative to `base` unless it is absolute. Returns false if it cannot be resolved. */
 bool journal_place(struct place *, const char *base, const char *path);
-void journal_made(const struct place *, bool linked);  /* linked: the file existed before */
-/* Saves a file before it loses its name. Returns a number for journal_gone, journal_renamed or journal_unsave. */
-uint64_t journal_save(const struct place *);
-void journal_gone(const struct place *, uint64_t saved);
-void journal_renamed(const struct place *from, const struct place *to, uint64_t saved);
-void journal_swapped(const struct place *, const struct place *);       /* RENAME_EXCHANGE */
-void journal_unsave(uint64_t saved);
+void journal_save(struct naming *);     /* before the call: saves the file that is to lose its name */
+void journal_named(const struct naming *, bool succeeded);      /* after the call */
 
 #endif

@@ -15,7 +15,7 @@ static struct name {
 	dev_t dev;
 	ino_t dir, to_dir;
 	uint64_t saved;
-	ino_t saved_ino;                /* of what nothing else leads to */
+	ino_t saved_ino;                /* of the file, if saved.N is its only link; or 0 */
 } *name;
 static size_t names, names_room;
 
@@ -26,14 +26,13 @@ void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t sav
 	snprintf(path, PATH_MAX, "%s/" SAVED_NAME ".%ju", directory, (uintmax_t)saved);
 }
 
-void journal_unsave(uint64_t saved)
+static void unsave(uint64_t saved)
 {
 	char path[PATH_MAX];
 
-	if (!saved)
-		return;
 	journal_saved_path(path, journal_directory, saved);
-	unlink(path);
+	if (saved)
+		unlink(path);
 }
 
 /* --- Flushes --- */
@@ -43,7 +42,7 @@ size_t journal_names(void)
 	return names;
 }
 
-/* What they led to is nobody's any more: its number may be another file's soon. */
+/* Removes the saved files, whose inode numbers can then be reused. */
 void journal_flush_names(dev_t dev, ino_t dir)
 {
 	size_t kept = 0;
@@ -51,22 +50,15 @@ void journal_flush_names(dev_t dev, ino_t dir)
 	for (size_t i = 0; i < names; i++) {
 		const struct name n = name[i];
 
-		if (n.dev != dev || (n.dir != dir && n.to_dir != dir)) {
+		if (dir && (n.dev != dev || (n.dir != dir && n.to_dir != dir))) {
 			name[kept++] = n;
 			continue;
 		}
 		if (n.saved_ino)
-			journal_forget(dev, n.saved_ino, 0);
-		journal_unsave(n.saved);
+			journal_forget(n.dev, n.saved_ino, 0);
+		unsave(n.saved);
 	}
 	names = kept;
-}
-
-void journal_forget_names(void)
-{
-	for (size_t i = 0; i < names; i++)
-		journal_unsave(name[i].saved);
-	names = 0;
 }
 
 /* --- Changes --- */
@@ -82,7 +74,6 @@ bool journal_place(struct place *p, const char *base, const char *path)
 	while (n > 2 && given[n - 1] == '/')
 		given[--n] = '\0';
 	p->there = !lstat(given, &p->st);
-	p->regular = p->there && S_ISREG(p->st.st_mode);
 	last = strrchr(given, '/');
 	*last++ = '\0';
 	if (!realpath(given, p->path) || stat(p->path, &st))
@@ -91,25 +82,6 @@ bool journal_place(struct place *p, const char *base, const char *path)
 	p->dir = st.st_ino;
 	n = p->path[1] ? strlen(p->path) : 0;
 	return (size_t)snprintf(p->path + n, PATH_MAX - n, "/%s", last) < PATH_MAX - n;
-}
-
-static void put_name(dev_t dev, ino_t dir, ino_t to_dir, uint64_t saved, ino_t saved_ino)
-{
-	MUST_RESERVE(name, names_room, names + 1);
-	name[names++] = (struct name){ dev, dir, to_dir, saved, saved_ino };
-}
-
-void journal_made(const struct place *p, bool linked)
-{
-	struct stat st;
-
-	if (lstat(p->path, &st))
-		return;
-	if (!linked)
-		journal_fresh(&st);
-	journal_put((struct record){ RECORD_MADE, .dev = p->dev, .ino = st.st_ino, .dir = p->dir, .to_dir = p->dir },
-		    p->path, NULL);
-	put_name(p->dev, p->dir, p->dir, 0, 0);
 }
 
 static int copy(const char *from, const char *to, mode_t mode)
@@ -141,69 +113,55 @@ int journal_link(const char *from, const char *to)
 	return mknod(to, st.st_mode, st.st_rdev) ? errno : 0;
 }
 
-uint64_t journal_save(const struct place *p)
-{
-	char to[PATH_MAX];
-
-	if (!p->there)
-		return 0;
-	journal_saved_path(to, journal_directory, ++journal_head->last_saved);
-	if (!S_ISDIR(p->st.st_mode) && journal_link(p->path, to))
-		unlink(to);
-	return journal_head->last_saved;
-}
-
-/* If no link holds the file, its inode number is free. */
-static void forget_freed(const struct place *p, uint64_t saved)
+void journal_save(struct naming *n)
 {
 	char path[PATH_MAX];
-	struct stat st;
 
-	if (S_ISDIR(p->st.st_mode) || p->st.st_nlink > 1)
+	if (!n->to.there || n->kind == RECORD_SWAPPED)
 		return;
-	journal_saved_path(path, journal_directory, saved);
-	if (lstat(path, &st) || st.st_ino != p->st.st_ino || st.st_dev != p->st.st_dev)
-		journal_forget(p->st.st_dev, p->st.st_ino, saved);
+	n->saved = ++journal_head->last_saved;
+	journal_saved_path(path, journal_directory, n->saved);
+	if (!S_ISDIR(n->to.st.st_mode) && journal_link(n->to.path, path))
+		unlink(path);
 }
 
-static ino_t only_link(const struct place *p)
+/* Follows the file that has lost its name in the last change. */
+static void track_saved(const struct stat *old, struct name *change)
 {
-	return p->regular && p->st.st_nlink == 1 ? p->st.st_ino : 0;
+	char path[PATH_MAX];
+	struct stat st = { 0 };
+
+	journal_saved_path(path, journal_directory, change->saved);
+	lstat(path, &st);
+	if (old->st_nlink == 1 && st.st_ino == old->st_ino && st.st_dev == old->st_dev)
+		change->saved_ino = old->st_ino;
+	else if (old->st_nlink == 1)
+		journal_forget(old->st_dev, old->st_ino, change->saved);
+	/* A file that could not be saved cannot come back.  A disk may always be up to date, so all changes stay. */
+	if (!st.st_ino)
+		journal_flush_all();
 }
 
-static void put_path(const struct place *p)
+void journal_named(const struct naming *n, bool succeeded)
 {
-	journal_put((struct record){ RECORD_PATH, .dev = p->dev, .ino = p->st.st_ino }, p->path, NULL);
-}
+	const struct place *from = &n->from, *to = &n->to;
+	struct stat st = from->st;
 
-void journal_gone(const struct place *p, uint64_t saved)
-{
-	put_path(p);
-	journal_put((struct record){ RECORD_GONE, .dev = p->dev, .ino = p->st.st_ino, .dir = p->dir, .to_dir = p->dir,
-				     .saved = saved, .mode = p->st.st_mode }, p->path, NULL);
-	forget_freed(p, saved);
-	put_name(p->dev, p->dir, p->dir, saved, only_link(p));
-}
-
-void journal_renamed(const struct place *from, const struct place *to, uint64_t saved)
-{
-	if (to->there && to->st.st_ino == from->st.st_ino) {
-		journal_unsave(saved);          /* two links of one file: nothing has changed */
+	/* A rename between two links of one file changes nothing. */
+	if (!succeeded || (n->kind == RECORD_MADE && lstat(to->path, &st)) ||
+	    (n->kind == RECORD_RENAMED && to->there && to->st.st_ino == st.st_ino)) {
+		unsave(n->saved);
 		return;
 	}
-	if (to->there)
-		put_path(to);
-	journal_put((struct record){ RECORD_RENAMED, .dev = from->dev, .ino = from->st.st_ino, .dir = from->dir,
-				     .to_dir = to->dir, .saved = saved, .mode = to->there ? to->st.st_mode : 0 },
-		    from->path, to->path);
-	if (to->there)
-		forget_freed(to, saved);
-	put_name(from->dev, from->dir, to->dir, saved, to->there ? only_link(to) : 0);
-}
-
-void journal_swapped(const struct place *a, const struct place *b)
-{
-	journal_put((struct record){ RECORD_SWAPPED, .dev = a->dev, .ino = a->st.st_ino, .dir = a->dir,
-				     .to_dir = b->dir }, a->path, b->path);
-	put_name(a->dev, a->dir, b->dir, 0, 0);
+	if (n->kind == RECORD_MADE && !n->linked)
+		journal_fresh(&st);
+	if (n->saved)
+		journal_put((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "");
+	journal_put((struct record){ n->kind, .dev = to->dev, .ino = st.st_ino, .dir = from->dir, .to_dir = to->dir,
+				     .span = (uint64_t)st.st_size, .saved = n->saved, .mode = to->st.st_mode },
+		    to->path, from->path);
+	MUST_RESERVE(name, names_room, names + 1);
+	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
+	if (n->saved && !S_ISDIR(to->st.st_mode))
+		track_saved(&to->st, &name[names - 1]);
 }

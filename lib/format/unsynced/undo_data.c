@@ -27,11 +27,6 @@ struct undo {
 	uint64_t ordered_ns;            /* so is the data of its changes of length before this time */
 };
 
-static bool resizes(const struct record *r)
-{
-	return r->kind == RECORD_SIZE || r->kind == RECORD_CUT;
-}
-
 /* --- The length --- */
 
 /* Returns the time up to which the file's changes of length are durable, and raises u->durable_ns by ext4's rules. */
@@ -46,7 +41,7 @@ static uint64_t settle(struct undo *u)
 
 		/* A range is durable only with a length that includes it. */
 		for (const struct entry *s = first; r->kind == RECORD_RANGE && s->r->ns <= r->have; s = s->next)
-			if (resizes(s->r) && s->r->at < r->at + r->span && s->r->ns > sized_ns)
+			if (record_resizes(s->r) && s->r->at < r->at + r->span && s->r->ns > sized_ns)
 				sized_ns = s->r->ns;
 		if (!c->ext4 || r->ns <= u->durable_ns)
 			continue;
@@ -63,23 +58,24 @@ static void choose_size(struct undo *u)
 {
 	const uint64_t sized_ns = settle(u);
 	const struct entry *e = u->file->first;
-	uint64_t open = 0, kept, end;
+	uint64_t open = 0, kept, start, end;
 
 	for (const struct entry *s = e; s; s = s->next)
-		open += resizes(s->r) && s->r->ns > sized_ns && s->r->ns <= u->c->commit_ns;
+		open += record_resizes(s->r) && s->r->ns > sized_ns && s->r->ns <= u->c->commit_ns;
 	kept = crash_choose(u->c, u->mood, 0, open);
-	for (uint64_t i = 0; e && !(resizes(e->r) && e->r->ns > sized_ns && i++ == kept);)
+	for (uint64_t i = 0; e && !(record_resizes(e->r) && e->r->ns > sized_ns && i++ == kept);)
 		e = e->next;
 	u->size = e ? e->r->at : u->now;
 	u->ordered_ns = !u->c->ext4 ? 0 : e ? e->r->ns : UINT64_MAX;
 	if (!u->c->ext4 || !e || kept == open)
 		return;
-	/* Some blocks of the first lost append can have reached the disk. */
+	/* Some blocks of the first lost append can have reached the disk, but a hole before them cannot by itself. */
+	start = e->next ? e->next->r->at : 0;
 	do
 		e = e->next;
-	while (e && !resizes(e->r));
+	while (e && !record_resizes(e->r));
 	end = crash_choose(u->c, u->mood, u->size / BLOCK_BYTES, (e ? e->r->at : u->now) / BLOCK_BYTES) * BLOCK_BYTES;
-	if (end > u->size) {
+	if (end > u->size && end > start) {
 		u->size = end;
 		u->ordered_ns = e ? e->r->ns : UINT64_MAX;
 	}

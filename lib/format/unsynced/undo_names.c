@@ -18,24 +18,20 @@ enum { WALK_FDS = 16 };
 
 /* --- Following paths --- */
 
-static const char *second_path(const struct record *r)
+static const char *old_path(const struct record *r)
 {
 	return record_text(r) + strlen(record_text(r)) + 1;
 }
 
-static const char *keep_text(struct crash *c, const char *text)
-{
-	char *copy;
-
-	if (!MEMORY_NEW(&c->memory, copy, strlen(text) + 1))
-		die_of_memory(strlen(text));
-	return strcpy(copy, text);
-}
-
 static void add_move(struct crash *c, const char *from, const char *to)
 {
+	const size_t n = strlen(from) + 1, m = strlen(to) + 1;
+	char *copy;
+
+	if (!MEMORY_NEW(&c->memory, copy, n + m))
+		die_of_memory(n + m);
 	MUST_RESERVE(c->move, c->moves_room, c->moves + 1);
-	c->move[c->moves++] = (struct move){ keep_text(c, from), keep_text(c, to) };
+	c->move[c->moves++] = (struct move){ memcpy(copy, from, n), memcpy(copy + n, to, m) };
 }
 
 static void add_swap(struct crash *c, const char *a, const char *b)
@@ -52,12 +48,12 @@ void undo_track(struct crash *c, struct entry *e)
 
 	if (e->dir && r->saved) {
 		journal_saved_path(saved, c->directory, r->saved);
-		add_move(c, r->kind == RECORD_GONE ? record_text(r) : second_path(r), saved);
+		add_move(c, record_text(r), saved);
 	}
 	if (r->kind == RECORD_RENAMED)
-		add_move(c, record_text(r), second_path(r));
+		add_move(c, old_path(r), record_text(r));
 	if (r->kind == RECORD_SWAPPED)
-		add_swap(c, record_text(r), second_path(r));
+		add_swap(c, old_path(r), record_text(r));
 	e->moves = c->moves;
 }
 
@@ -73,17 +69,11 @@ static void follow(const struct crash *c, const struct entry *e, const char *the
 {
 	char moved[PATH_MAX];
 
-	strcpy(path, then);
+	snprintf(path, PATH_MAX, "%s", then);
 	for (const struct move *m = c->move + e->moves; m < c->move + c->moves; m++)
 		if (is_within(path, m->from) && !(name && !strcmp(path, m->from)) &&
 		    snprintf(moved, PATH_MAX, "%s%s", m->to, path + strlen(m->from)) < PATH_MAX)
-			strcpy(path, moved);
-}
-
-/* The path at which the entry has left its file. */
-static const char *left_at(const struct record *r)
-{
-	return r->kind == RECORD_RENAMED || r->kind == RECORD_SWAPPED ? second_path(r) : record_text(r);
+			snprintf(path, PATH_MAX, "%s", moved);
 }
 
 static bool is_at(const char *path, const struct file *f)
@@ -98,7 +88,7 @@ bool undo_find(const struct crash *c, const struct file *f, char path[PATH_MAX])
 	for (const struct entry *e = f->first; e; e = e->next) {
 		if (e->r->kind < RECORD_PATH || e->r->kind > RECORD_SWAPPED)
 			continue;
-		follow(c, e, left_at(e->r), false, path);
+		follow(c, e, record_text(e->r), false, path);
 		if (is_at(path, f))
 			return true;
 	}
@@ -141,14 +131,14 @@ static const struct crash *walker;      /* nftw passes no argument */
 
 static int is_foreign(const char *path, const struct stat *st, int flag, struct FTW *at)
 {
+	const char *name = path + at->base - 1;
 	char left[PATH_MAX];
 
 	(void)flag;
-	(void)at;
 	for (const struct entry *e = walker->entry; e < walker->entry + walker->entries; e++) {
-		if (!e->dir || e->file->shared || strcmp(strrchr(left_at(e->r), '/'), strrchr(path, '/')) != 0)
+		if (!e->dir || e->file->shared || strcmp(strrchr(record_text(e->r), '/'), name) != 0)
 			continue;
-		follow(walker, e, left_at(e->r), true, left);
+		follow(walker, e, record_text(e->r), true, left);
 		if (!strcmp(left, path))
 			return 0;
 	}
@@ -178,9 +168,9 @@ static void undo_name(struct crash *c, const struct entry *e)
 	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX], saved[PATH_MAX];
 	bool stayed;
 
-	follow(c, e, record_text(r), true, from);
-	follow(c, e, left_at(r), true, to);
-	follow(c, e, left_at(r), false, now);
+	follow(c, e, old_path(r), true, from);
+	follow(c, e, record_text(r), true, to);
+	follow(c, e, record_text(r), false, now);
 	journal_saved_path(saved, c->directory, r->saved);
 	stayed = !strcmp(now, to) && is_at(to, e->file);        /* another node may have replaced it */
 	if (r->kind == RECORD_GONE) {

@@ -1,0 +1,110 @@
+/*
+ * listing: emulates getdents64, because directory entries show inode numbers, and those in /proc show ids.
+ *
+ * On a host, the order must not depend on the file system.  The entries are sorted by a hash of their names, as on
+ * ext4.  That hash is the descriptor's offset, so a listing can continue after entries were added or removed.
+ */
+#include "lib/simtime/disk.h"
+#include "lib/base/buf.h"
+#include "lib/core/kit/splitmix.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* "." and ".." come first.  Every file system accepts an offset of 31 bits. */
+static off_t offset_of(const char *name)
+{
+	uint64_t hash = 0;
+
+	if (!strcmp(name, ".") || !strcmp(name, ".."))
+		return (off_t)strlen(name);
+	while (*name)
+		hash = splitmix_mix(hash + (unsigned char)*name++);
+	return (off_t)(hash >> 34) + 3;
+}
+
+static int by_offset(const void *left, const void *right)
+{
+	const struct dirent *a = left, *b = right;
+
+	return a->d_off != b->d_off ? (int)(a->d_off - b->d_off) : strcmp(a->d_name, b->d_name);
+}
+
+/* Appends the entries after the offset `at`, each as a whole struct dirent. */
+static void read_entries(struct buf *all, DIR *dir, off_t at, bool sorts)
+{
+	if (!sorts)
+		seekdir(dir, at);
+	for (const struct dirent *real; (real = readdir(dir));) {
+		const off_t offset = sorts ? offset_of(real->d_name) : real->d_off;
+		struct dirent e = { .d_ino = real->d_ino, .d_off = offset, .d_type = real->d_type };
+
+		snprintf(e.d_name, sizeof(e.d_name), "%s", real->d_name);
+		if (!sorts || e.d_off > at)
+			buf_add(all, &e, sizeof(e));
+	}
+	if (sorts && all->len)
+		qsort(all->at, all->len / sizeof(struct dirent), sizeof(struct dirent), by_offset);
+}
+
+/* Translates an entry of the directory at `path`.  Returns false if it is a process outside the run. */
+static bool show_entry(struct dirent *e, const char *path, bool has_ids)
+{
+	const int tid = has_ids ? atoi(e->d_name) : 0;
+	char whole[FILE_PATH];
+
+	if (tid && (id_of(tid) < sim.root->id || id_of(tid) == tid))
+		return false;
+	snprintf(whole, sizeof(whole), "%s/%s", path, e->d_name);
+	e->d_ino = file_entry_number(whole, e->d_ino);
+	if (tid)
+		snprintf(e->d_name, sizeof(e->d_name), "%d", id_of(tid));
+	e->d_reclen = (uint16_t)((offsetof(struct dirent, d_name) + strlen(e->d_name) + 8) / 8 * 8);
+	return true;
+}
+
+off_t file_seek(struct thread *t, off_t offset, int whence)
+{
+	const struct call c = { SYS_lseek, { t->call.a[0], (uint64_t)offset, (uint64_t)whence } };
+
+	return descriptor_ask(t, c, 0, NULL, 0);
+}
+
+void listing_read(struct thread *t, const char *path, bool in_proc)
+{
+	const uint64_t *a = t->call.a;
+	off_t at = file_seek(t, 0, SEEK_CUR);
+	DIR *dir = at < 0 ? NULL : opendir(path);
+	struct buf all = { 0 }, out = { 0 };
+	char name[FILE_PATH] = "";
+	size_t i, bytes = 0;
+
+	if (!dir)
+		return;
+	if (in_proc) {
+		calls_watch(t);
+		kernel_link(name, sizeof(name), path);
+	}
+	read_entries(&all, dir, at, sim.host && !in_proc);
+	closedir(dir);
+	for (i = 0; i < all.len; i += sizeof(struct dirent)) {
+		struct dirent *e = (struct dirent *)(all.at + i);
+
+		if (show_entry(e, path, in_proc && (!strcmp(name, "/proc") || !strcmp(basename(name), "task"))))
+			buf_add(&out, e, e->d_reclen);
+		if (out.len > (uint32_t)a[2])
+			break;
+		/* Entries with the same offset are returned together. */
+		if (i + sizeof(*e) == all.len || e[1].d_off != e->d_off) {
+			bytes = out.len;
+			at = e->d_off;
+		}
+	}
+	file_seek(t, at, SEEK_SET);
+	call_reply(t, a[1], out.at, bytes, bytes || i == all.len ? (long)bytes : -EINVAL);
+	buf_release(&all);
+	buf_release(&out);
+}
