@@ -213,7 +213,7 @@ ext4() {
 
 @test "ext4: an append is lost from its end, and overwrites are lost by blocks in any order" {
 	ext4 'write f 0 a; sync; write f 1 bc; write f 3 d' f 'a ab abc abcd'
-	SEEDS_MIN=12 ext4 'write f 0 a; sync; write f 7 bc; fsync .' f 'a a000000b a000000bc'
+	SEEDS_MIN=16 ext4 'write f 0 a; sync; write f 7 bc; fsync .' f 'a a000000b a000000bc'
 	ext4 'write f 0 aa; sync; write f 0 b; write f 1 c' f 'aa ba ac bc'
 	UNIT=512 ext4 'write f 0 aa; sync; write f 0 bb' f 'aa bb'
 	ext4 'create f; allocate f 2; fsync f; write f 0 ab' f '00 a0 0b ab'
