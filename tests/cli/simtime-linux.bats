@@ -12,7 +12,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-same() { "$root/tests/linux/run" "$1"; }
+same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; }
 
 @test "clocks and sleeps match Linux" { same clocks; }
 @test "timers match Linux" { same timers; }
@@ -23,8 +23,8 @@ same() { "$root/tests/linux/run" "$1"; }
 @test "locks and message queues match Linux" { same locks; }
 @test "files match Linux" { same files; }
 @test "pipes match Linux" { same pipes; }
-@test "TCP matches Linux" { same tcp; }
-@test "UDP matches Linux" { same udp; }
+@test "TCP matches Linux" { wrapper=private-network same tcp; }
+@test "UDP matches Linux" { wrapper=private-network same udp; }
 @test "the run's own terminals match Linux" { same terminals; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 

@@ -69,7 +69,7 @@ waits() {
 
 @test "TCP and UDP match Linux under Docker's rules" {
 	[ "$(uname -m)" = x86_64 ] || skip "tests/linux uses the calls of x86-64"
-	docker "$top/tests/linux/run" tcp udp
+	"$top/tests/linux/private-network" docker "$top/tests/linux/run" tcp udp
 }
 
 @test "for a user without rights, in a container too" {
