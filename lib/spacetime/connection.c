@@ -8,13 +8,15 @@
 
 enum { EXCERPT_BYTES = 24, LEGIBLE_MIN = 3, BY_CLIENT = 1, BY_SERVER = 2 };
 
-void text_type(char *type, struct wire_text text)
+bool text_type(char *type, struct wire_text text)
 {
-	size_t len = 0, legible = 0;
+	size_t len = 0, legible = 0, i;
 
-	for (size_t i = 0; i < text.len && len < EXCERPT_BYTES; i++) {
+	for (i = 0; i < text.len; i++) {
 		bool shown = text.p[i] > ' ' && text.p[i] <= '~';
 
+		if (shown && len >= EXCERPT_BYTES)
+			break;
 		if (shown)
 			type[len++] = text.p[i];
 		else if (len && type[len - 1] != ' ')
@@ -26,6 +28,7 @@ void text_type(char *type, struct wire_text text)
 	type[len] = '\0';
 	if (legible < LEGIBLE_MIN)
 		snprintf(type, TYPE_BYTES, "%zu bytes", text.len);
+	return i < text.len;
 }
 
 /* A client's name is the server's name plus a number, so the longer name is the client's. */

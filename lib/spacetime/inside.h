@@ -261,7 +261,7 @@ void lives_close(struct spacetime *);
 
 /* spacetime_connection.c: one begins or ends; and what its bytes are called, as any text that is no message, in TYPE_BYTES */
 void connection_event(struct spacetime *, const struct trace_event *);
-void text_type(char *type, struct wire_text);
+bool text_type(char *type, struct wire_text);  /* returns true if it has cut the text */
 
 /* spacetime_fault.c: a fault in a few words, at its band; and as an order, "crash n1" */
 void fault_label(char *out, size_t room, const struct fault_order *);

@@ -26,8 +26,8 @@ static void describe_payload(char out[static TYPE_BYTES], struct wire_text json)
 	}
 	if (3 * binary > start)
 		snprintf(out, TYPE_BYTES, "%zu bytes", bytes);
-	else
-		text_type(out, (struct wire_text){ text, start });
+	else if (text_type(out, (struct wire_text){ text, start }) || bytes > start)
+		snprintf(out + strlen(out), TYPE_BYTES - strlen(out), "\xe2\x80\xa6");
 }
 
 void packet_read(struct body *b, struct wire_text message)

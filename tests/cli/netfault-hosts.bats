@@ -154,6 +154,17 @@ udp 40000>80 5 bytes"
 	assert_equal "$(packets --virtual "${bodies[@]}" | spacetime --text | grep -c '>--')" 5
 }
 
+@test "the label of a packet ends with an ellipsis only if its payload is cut" {
+	data='"type":"data","from":40000,"to":80,"data":'
+	packets --hosts "$data\"abcdefghijklmnopqrstuvwxyz\"" "$data\"abcdefghijklmnopqrstuvwx%0D%0A\"" \
+		"$data\"abc$(printf %40s '')d\"" >t
+	run -0 spacetime --text t
+	assert_equal "$(sed -n 's/.*40000>80 //p' <<<"$output" | xargs)" \
+		"abcdefghijklmnopqrstuvwx… abcdefghijklmnopqrstuvwx abc…"
+	run -0 spacetime t
+	assert_output --regexp '>:80 abcd[a-x]*…<'
+}
+
 @test "a diagram labels a kill and a crash" {
 	plan '1s kill "node":"n1","for":"1s"' '3s crash "node":"n1","for":"1s"'
 	netfault --virtual --seed 1 -n 1 --plan plan --until 5s --trace t -- sleep 9 </dev/null
@@ -197,13 +208,18 @@ server() {
 	cat >server <<'.'
 #!/usr/bin/python3 -IS
 import os, select, socket
+def receive(s):
+    try:
+        return s.recv(100)
+    except ConnectionResetError:  # the client has closed its socket before the reply
+        return b""
 listener = socket.create_server(("", 7))
 links = []
 while True:
     for s in select.select([listener, *links], [], [])[0]:
         if s is listener:
             links.append(s.accept()[0])
-        elif s.recv(100):
+        elif receive(s):
             s.send(os.uname().nodename.encode())
         else:
             links.remove(s)
