@@ -94,7 +94,6 @@ void load_open(struct load *l)
 	l->draws = ~w.seed;
 	l->workload = workload_new(&w);
 	make_clients(l);
-	line_init(&l->in, WIRE_LINE_BYTES_MAX);
 	set_dests(l);
 	l->find_ns = l->now + l->options->timeout_ns;
 }
@@ -252,6 +251,7 @@ const char *load_run(const struct load_options *options, struct load_result *res
 	sigset_t wanted, before;
 
 	*result = (struct load_result){ .ops = 0 };
+	line_init(&l.in, WIRE_LINE_BYTES_MAX);
 	/* A signal comes while we wait, and at no other time: so none is overlooked. */
 	sigemptyset(&wanted);
 	sigaddset(&wanted, SIGINT);

@@ -63,14 +63,14 @@ static void take_line(struct load *l, const char *line, size_t len)
 }
 
 /* False: a signal came, or there is no more. */
-static bool read_more(struct load *l, struct line_reader *in, const sigset_t *signals)
+static bool read_more(struct load *l, const sigset_t *signals)
 {
 	struct pollfd fd = { .fd = l->options->in, .events = POLLIN };
 	ssize_t got;
 
 	if (ppoll(&fd, 1, NULL, signals) < 0)
 		return !load_stopped;
-	got = line_read(in, l->options->in);
+	got = line_read(&l->in, l->options->in);
 	if (got < 0 && errno != EINTR && errno != EAGAIN)
 		l->trouble = strerror(errno);
 	return got;
@@ -78,19 +78,16 @@ static bool read_more(struct load *l, struct line_reader *in, const sigset_t *si
 
 void load_in_lockstep(struct load *l, const sigset_t *signals)
 {
-	struct line_reader in;
 	enum line_status status;
 	bool more = true;
 	char *line;
 	size_t len;
 
-	line_init(&in, WIRE_LINE_BYTES_MAX);
 	while (more && (!l->workload || !load_done(l))) {
-		more = read_more(l, &in, signals);
-		while ((!l->workload || !load_done(l)) && (status = line_next(&in, &line, &len)))
+		more = read_more(l, signals);
+		while ((!l->workload || !load_done(l)) && (status = line_next(&l->in, &line, &len)))
 			take_line(l, status == LINE_WHOLE ? line : "", status == LINE_WHOLE ? len : 0);
 	}
-	line_release(&in);
 	if (!l->workload)
 		load_open(l);
 	else if (!l->trouble)

@@ -213,12 +213,12 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 
 /* --- Together --- */
 
-static void check_keys(const struct workload_options *w)
+static void settle_keys(struct workload_options *w, bool exec)
 {
-	size_t digits = 1;
+	size_t digits = (size_t)snprintf(NULL, 0, "%ju", (uintmax_t)w->keys - 1);
 
-	for (uint64_t n = w->keys - 1; n > 9; n /= 10)
-		digits++;
+	if (!w->key_bytes)
+		w->key_bytes = exec ? digits : 16;
 	if (w->tags > w->keys)
 		die_usage("--tags %ju: there are only %ju keys", (uintmax_t)w->tags, (uintmax_t)w->keys);
 	if (digits > w->key_bytes)
@@ -331,8 +331,6 @@ static void check(const struct load_setup *s)
 	if (s->redraw && (s->history || s->output))
 		die_usage("--redraw and %s exclude each other: --redraw sends no requests",
 			  s->history ? "--history" : "--output");
-	check_keys(&l->workload);
-	check_history(s);
 }
 
 void load_setup_end(struct load_setup *s)
@@ -343,13 +341,13 @@ void load_setup_end(struct load_setup *s)
 
 	if (!w->keys)
 		w->keys = l->exec ? 3 : 10000;
-	if (!w->key_bytes)
-		w->key_bytes = l->exec ? (size_t)snprintf(NULL, 0, "%ju", (uintmax_t)w->keys - 1) : 16;
 	if (l->exec)
 		settle_exec(s);
 	else if (l->stay || w->weight[WORKLOAD_ADD])
 		die_usage("%s needs --exec", l->stay ? "--stay" : "--mix add");
 	check(s);
+	settle_keys(w, l->exec);
+	check_history(s);
 	if (s->redraw)
 		return;
 	check_server(s);
