@@ -263,18 +263,20 @@ static bool adopt(struct shrinker *s, struct recipe base, struct recipe control)
 	return fails;
 }
 
+/* Returns the calm for a shorter load, so that hosts keep their time to recover; FAULT_NEVER if the load has none. */
+static uint64_t calm_of(const struct shrinker *s, uint64_t load_ns)
+{
+	if (!s->calm_ns || s->calm_ns > s->load_ns)
+		return FAULT_NEVER;
+	return least(s->calm_ns, load_ns - least(load_ns, least(s->load_ns - s->calm_ns, RECOVERY_NS_MAX)));
+}
+
 static void set_size(const struct shrinker *s, struct recipe *r, const char *option, uint64_t number, bool time)
 {
-	if (option != hosts_time) {
+	if (option != hosts_time)
 		set_number(r, option, number, time);
-		return;
-	}
-	(void)recipe_limit_load(r, number);
-	/* The hosts keep their time to recover between the calm and the final reads. */
-	if (s->calm_ns && s->calm_ns <= s->load_ns) {
-		number -= least(number, least(s->load_ns - s->calm_ns, RECOVERY_NS_MAX));
-		set_number(r, "calm", least(s->calm_ns, number), true);
-	}
+	else if (recipe_limit_load(r, number) && calm_of(s, number) != FAULT_NEVER)
+		set_number(r, "calm", calm_of(s, number), true);
 }
 
 static bool enough(struct shrinker *s, const char *option, uint64_t number, bool time)
@@ -304,6 +306,15 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 	return found;
 }
 
+/* Shortens the load of hosts. Faults after the earlier calm never start, so they are removed without a run. */
+static void shorten_hosts(struct shrinker *s)
+{
+	uint64_t calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS, true));
+
+	for (size_t i = 0; i < s->items.count; i++)
+		s->items.item[i].off |= s->items.item[i].fault.at_ns > calm_ns;
+}
+
 /* Cuts the run at the time of its failure. If that is unknown, or is after a workload's load, `bisect` searches. */
 static void shorten(struct shrinker *s, bool bisect)
 {
@@ -313,7 +324,7 @@ static void shorten(struct shrinker *s, bool bisect)
 	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns, true))
 		s->until_ns = cut_ns;
 	else if (s->load_ns)
-		(void)find_least(s, hosts_time, s->load_ns, 100 * MS, true);
+		shorten_hosts(s);
 	else if (bisect)
 		s->until_ns = find_least(s, option, s->until_ns, MS, true);
 	limit_requests(s);
