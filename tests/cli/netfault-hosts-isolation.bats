@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault --hosts: what each host has of its own, and the environment that is the same for every caller.
+# shellcheck disable=SC2030,SC2031 # setup resets `as` for each test
 # shellcheck disable=SC2016,SC2154 # the hosts' shells expand their commands; run sets stderr
 
 bats_require_minimum_version 1.5.0
@@ -68,7 +69,7 @@ check_names() {
 		print(read("/etc/machine-id"), read("/proc/sys/kernel/random/boot_id"), flush=True)
 		time.sleep(99)
 	PY
-	run -0 hosts -n 2 --client 'c1=sleep 1' -- python3 names.py
+	run -0 hosts -n 2 --client 'c1=sleep 1' -- /usr/bin/python3 names.py
 	assert_line 'n1: n1 n1 n1 n1'
 	assert_line 'n2: n2 n2 n2 n2'
 	assert_line 'n1: 10.0.0.2 10.0.0.3 fd00::2 fd00::2 127.0.0.1'
@@ -119,7 +120,7 @@ check_private() {
 		time.sleep(99)
 	PY
 	mkdir -m 777 tmp
-	TMPDIR=$PWD/tmp run -0 hosts -n 2 -- python3 private.py "$own"
+	TMPDIR=$PWD/tmp run -0 hosts -n 2 -- /usr/bin/python3 private.py "$own"
 	assert_output "$(printf 'n%d: private %d\n' 1 "$("${as[@]}" id -u)" 2 "$("${as[@]}" id -u)")"
 	assert_equal "$(find /tmp /var/tmp /dev/shm /run -maxdepth 1 -name "$own*")$(ls -A tmp)" ''
 	assert_equal "$(echo n?)" 'n1 n2'
@@ -217,6 +218,26 @@ check_private() {
 	assert_equal "$(cat history)" stale
 }
 
+@test "one line names the programs of the caller's PATH that a system program hides" {
+	mkdir venv
+	for program in uname id tac only-here; do
+		script "venv/$program" <<<'echo venv'
+	done
+	ln -s "$(command -v sleep)" venv
+	script node <<<'uname -n; only-here; exec sleep 99'
+	script op <<<'./helper || true'
+	script helper <<<'id; uname'
+	as=(env "PATH=$PWD/venv:$PATH")
+	run -0 hosts -n 2 -- ./node
+	assert_line 'n1: n1'
+	assert_line "netfault: hosts use the system's version instead of '$PWD/venv/uname' from your PATH; give a path to choose one"
+	seed=(--seeds 1-2)
+	run -0 hosts -n 'n1=exec ./node' --client c1=./op
+	assert_equal "$(grep -c "instead of '$PWD/venv/uname', '$PWD/venv/id' from" <<<"$output")" 1
+	run -0 hosts -n 1 --client 'c1=./venv/uname; only-here' -- sleep 99
+	refute_output --partial PATH
+}
+
 @test "the caller's directory, environment, limits, signals and descriptors do not change a run" {
 	need_namespaces
 	mkdir -p a/bin 'b/much longer/name/bin' tmp
@@ -228,7 +249,7 @@ check_private() {
 		print(open("/proc/self/mountinfo").read(), open("/proc/self/cgroup").read())
 		print([resource.getrlimit(r)[0] for r in (resource.RLIMIT_NOFILE, resource.RLIMIT_STACK, resource.RLIMIT_CPU)])
 	PY
-	script a/node <<<'python3 "$(dirname "$0")/node.py"; tool; date; echo "$EPOCHREALTIME $RANDOM"; exec sleep 99'
+	script a/node <<<'/usr/bin/python3 "$(dirname "$0")/node.py"; tool; date; echo "$EPOCHREALTIME $RANDOM"; exec sleep 99'
 	cp -R a/. 'b/much longer/name'
 	(cd a && PATH=$PWD/bin:$PATH hosts -n 2 -- ./node) >first 2>&1
 	(
@@ -236,7 +257,7 @@ check_private() {
 		umask 077
 		ulimit -n 300
 		ulimit -S -s 4000 -t 500
-		as=(env -i --ignore-signal=USR1,QUIT,CHLD --block-signal=USR2 "PATH=/bin:/none:/usr/bin:bin:$share/bin" TZ=Asia/Tokyo
+		as=(env -i '--ignore-signal=USR1,QUIT,CHLD' --block-signal=USR2 "PATH=/bin:/none:/usr/bin:bin:$share/bin" TZ=Asia/Tokyo
 			LC_ALL=POSIX PYTHONHASHSEED=3 "TMPDIR=$share/$BATS_TEST_NUMBER/tmp")
 		hosts -n 2 --scratch -- ./node 9</dev/null
 	) >second 2>&1

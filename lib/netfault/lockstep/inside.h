@@ -115,7 +115,6 @@ struct lockstep {
 	size_t asked_count, asked_next, ordered;
 	bool over;                      /* something ends the run before its time; status says what */
 	enum exit_status status;
-	struct wire_names *wake_name;   /* of the member of idle */
 	struct buf line;                /* being made, for a process */
 	struct buf taken;               /* a line that its party holds no longer */
 	struct buf without;             /* a line without the time that it came with */
@@ -136,7 +135,9 @@ void run_stop(struct lockstep *, enum exit_status);
 
 /* --- twice.c --- */
 
-/* A trace of ours goes into the file that was asked for, which is closed. */
+/* Runs twice and compares the traces.  `traced` is the open file of options.trace, or NULL. */
+enum exit_status twice_run(struct net_options, const struct input *, FILE *traced);
+/* Copies a trace to the file that was asked for, if there is one, and closes that file. */
 void twice_keep(const char *from, FILE *to, const char *name);
 
 /* --- judge.c --- */
@@ -182,12 +183,26 @@ void input_release(struct input *);
 const char *scratch_path(const char *name);
 /* The same, and creates an empty directory there. */
 const char *scratch_fresh(const char *name);
+__attribute__((format(printf, 1, 2)))
+char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */
 void scratch_remove(void);
 /* Copies a file to a stream.  The caller checks the stream for errors. */
 void scratch_copy(const char *from, FILE *to);
 
+/* --- isolation.c --- */
+
+/* Call this before each start of a host.  Returns the path of the scratch directory as hosts see it. */
+const char *isolation_open(struct party *);
+const char *isolation_path(const char *scratch);        /* a host's PATH, for that path of the directory */
+void isolation_enter(void *party);      /* in the host's new process, which exits on failure */
+/* Calls `undo` with the party's mounts, and empties a host's /run and /dev/shm.  Returns the errno value of `undo`. */
+int isolation_power_cut(struct party *, int (*undo)(struct party *));
+
 /* --- process.c --- */
 
+char *process_simtime(void);            /* the path of simtime */
+/* Returns the program's file in this PATH, valid until scratch_remove, or NULL with errno set as by execvp. */
+const char *process_find(const char *program, const char *path);
 /* 0, or errno.  The process waits for its first line. */
 __attribute__((warn_unused_result))
 int process_start(struct party *);
@@ -256,8 +271,6 @@ void party_due(struct party *);
 /* What happens to it by faults, and why it cannot as a client asks: the router's calls. */
 void party_apply_fault(struct router_end *, const struct fault_order *);
 const char *party_refuse(const struct router_end *, enum fault_kind);
-/* Into the heap, by what it has to do next. */
-void party_schedule(struct party *);
 
 /* --- clock.c --- */
 

@@ -1,5 +1,6 @@
 /*
- * isolation: see isolation.h.  simtime runs inside the namespaces too, so it resolves paths as its program does.
+ * isolation: the namespaces, files and environment of each host under --hosts.  simtime runs inside the namespaces too,
+ * so it resolves paths as its program does.
  *
  * With namespaces, hosts see the scratch directory as /run/netfault, so that no path depends on where netfault runs:
  *
@@ -8,7 +9,6 @@
  *     bin/          scripts that start the programs of the caller's PATH; `tools` links to netfault's directory
  *     private/K.I/  what host K has mounted as private[I]
  */
-#include "lib/netfault/lockstep/isolation.h"
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/path.h"
 #include "lib/base/spawn.h"
@@ -31,10 +31,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define SEPARATORS " \t\n'\"`;|&()<>=:,"
 #define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 static const char *const private[] = { "/run/", "/dev/shm/", "/tmp/", "/var/tmp/" };
-enum { IN_MEMORY = 2, PRIVATES = 4, STACK_BYTES = 8 << 20 };
+enum { IN_MEMORY = 2, PRIVATES = 4, STACK_BYTES = 8 << 20, SCRIPT_BYTES = 1 << 14, SCRIPT_DEPTH = 2 };
 
 static bool isolated;
 static const char *root, *home;
@@ -72,16 +73,57 @@ static void probe(void *directory)
 	_exit(unshare_all() && !mount(directory, directory, NULL, MS_BIND | MS_REC, NULL) ? 0 : EPERM);
 }
 
-void isolation_check(void)
+/* --- Warnings --- */
+
+/* Lists the programs in a text, and in the scripts that it names, of which hosts get another one than the caller. */
+static void list_hidden(struct buf *list, char *text, const char *path, int depth)
+{
+	for (const char *word; (word = strsep(&text, SEPARATORS));) {
+		const char *wanted = *word && !strchr(word, '/') ? process_find(word, getenv("PATH")) : NULL;
+		const char *found = wanted ? process_find(word, path) : NULL;
+		const char *entry = found ? scratch_text("'%s', ", wanted) : NULL;
+		struct stat one, other;
+		char script[SCRIPT_BYTES];
+		FILE *f;
+
+		if (found && !stat(wanted, &one) && !stat(found, &other) && S_ISREG(one.st_mode) &&
+		    (one.st_ino != other.st_ino || one.st_dev != other.st_dev) &&
+		    !(list->len && memmem(list->at, list->len, entry, strlen(entry))))
+			buf_puts(list, entry);
+		if (!depth || stat(word, &one) || !S_ISREG(one.st_mode) || !(f = fopen(word, "re")))
+			continue;
+		script[fread(script, 1, sizeof(script) - 1, f)] = '\0';
+		fclose(f);
+		if (!strncmp(script, "#!", 2))
+			list_hidden(list, script, path, depth - 1);
+	}
+}
+
+void isolation_check(const struct net_options *o)
 {
 	const char *known = getenv(ISOLATION_ENV);
+	const char *path = scratch_text("%s:" SYSTEM_PATH, dirname(scratch_text("%s", process_simtime())));
+	struct buf hidden = { 0 };
 
 	signal(SIGCHLD, SIG_DFL);
 	isolated = known ? *known == '1' : !in_child(probe, (char[]){ "/run" });
+	if (known)
+		return;
 	setenv(ISOLATION_ENV, isolated ? "1" : "0", 1);
-	if (!known && !isolated)
+	if (!isolated)
 		warn("this system forbids namespaces, so hosts share /tmp, /var/tmp, /run, /dev/shm, IPC keys and Unix "
 		     "socket names with the machine, and see the real working directory");
+	for (char *const *word = o->argv; word && *word; word++)
+		list_hidden(&hidden, scratch_text("%s", *word), path, SCRIPT_DEPTH);
+	for (size_t i = 0; i < o->nodes + o->clients; i++) {
+		const char *command = i < o->nodes ? o->node[i].command : o->client[i - o->nodes].command;
+
+		list_hidden(&hidden, scratch_text("%s", command ? command : ""), path, SCRIPT_DEPTH);
+	}
+	if (hidden.len)
+		warn("hosts use the system's version instead of %.*s from your PATH; give a path to choose one",
+		     (int)hidden.len - 2, hidden.at);
+	buf_release(&hidden);
 }
 
 /* --- The caller's programs and files, under names that are the same for every caller --- */
@@ -136,7 +178,7 @@ static void add_programs(const char *directory)
 /* Rewrites the relative paths of input files in a word, which may be a shell command.  The judge reads only outputs. */
 static char *rewrite(const char *word, bool argument, const char *judge)
 {
-	const char *stops = access(word, F_OK) ? " \t\n'\"`;|&()<>=:," : "";
+	const char *stops = access(word, F_OK) ? SEPARATORS : "";
 	struct buf out = { 0 };
 
 	for (const char *at = word, *end = at; end == word || end[-1]; at = ++end) {
@@ -174,7 +216,8 @@ const char *isolation_open(struct party *p)
 	chmod(p->l->directory ? p->l->directory : scratch_fresh("run"), 0755);
 	chmod(scratch_fresh("bin"), 0755);
 	scratch_fresh("private");
-	need(home = getenv("FAULTLINE_HOME") ? getenv("FAULTLINE_HOME") : "/", 0);
+	home = getenv("FAULTLINE_HOME");
+	need(home = home ? home : "/", 0);
 	(void)!(isolated ? mkdir(scratch_path("home"), 0755) : symlink(home, scratch_path("home")));
 	(void)!symlink(scratch_text("%s/..", home), scratch_path("parent"));
 	(void)!symlink(tools, scratch_path("tools"));

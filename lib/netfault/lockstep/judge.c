@@ -4,7 +4,6 @@
  * The directory has the files that nodes and clients wrote, `trace`, and `output` (netfault's stdout).
  */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/base/path.h"
 #include "lib/netfault/failure.h"
 #include "lib/base/spawn.h"
 
@@ -58,11 +57,9 @@ static int run_there(const char *directory, const char *command, const char *nam
 
 static enum exit_status judge(const struct net_options *o, const char *directory)
 {
-	char seed[32];
 	int status;
 
-	snprintf(seed, sizeof(seed), "%ju", (uintmax_t)o->fault.seed);
-	setenv("FAULTLINE_SEED", seed, 1);
+	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->fault.seed), 1);
 	status = run_there(directory, o->judge, "judge");
 	if (!status || signals_came())
 		return EXIT_DONE;
@@ -73,14 +70,12 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 /* On failure, mkdir or cp has printed the reason. */
 static bool keep(const struct net_options *o, const char *directory)
 {
-	char *here = getcwd(NULL, 0), *to = *o->keep == '/' ? must_strdup(o->keep) : path_of(here ? here : ".", o->keep);
-	/* A workload writes its logs to the destination. An earlier run may have left its diagram there. */
-	bool done = !run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
-			       "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to);
+	const char *here = getenv("FAULTLINE_HOME");
+	const char *to = *o->keep == '/' ? o->keep : scratch_text("%s/%s", here ? here : ".", o->keep);
 
-	free(here);
-	free(to);
-	return done;
+	/* A workload writes its logs to the destination. An earlier run may have left its diagram there. */
+	return !run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
+			  "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to);
 }
 
 enum exit_status judge_all(const struct net_options *o, enum exit_status status)
@@ -101,32 +96,40 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 
 /* --- The whole run --- */
 
-enum exit_status lockstep_judged(const struct net_options *options)
+static enum exit_status run_judged(struct net_options o, const struct input *input, FILE *traced)
 {
-	struct net_options o = *options;
-	const char *output = scratch_path("output"), *kept = scratch_path("run/output");
-	FILE *traced = options->trace ? fopen(options->trace, "we") : NULL;
+	const char *output = scratch_path("output"), *kept = scratch_path("run/output"), *name = o.trace;
 	enum exit_status status;
-	struct input input;
 	int own;
 
-	if (options->trace && !traced)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", options->trace, strerror(errno));
-	input_read(&input, options);
 	o.scratch = true;
 	/* A run of a search writes its trace only if something will read it. */
 	o.trace = o.judge || o.keep || traced || !failure_is_wanted() ? scratch_path("run/trace") : "/dev/null";
 	if (o.keep && !o.workload)
 		words_keep(scratch_path("."), &o);
-	o.history = o.workload ? scratch_path("run/history") : NULL;
 	own = begin_output(output);
-	status = run_once(&o, &input, false);
+	status = run_once(&o, input, false);
 	end_output(output, own);
 	if (rename(output, kept))
 		die(EXIT_SYSTEM, "cannot create '%s': %s", kept, strerror(errno));
-	if (traced)
-		twice_keep(o.trace, traced, options->trace);
-	status = judge_all(&o, status);
+	twice_keep(o.trace, traced, name);
+	return judge_all(&o, status);
+}
+
+enum exit_status lockstep_run(const struct net_options *options)
+{
+	struct net_options o = *options;
+	const bool judged = o.judge || o.keep || o.workload, copies = o.trace && (judged || o.twice);
+	FILE *traced = copies ? fopen(o.trace, "we") : NULL;
+	enum exit_status status;
+	struct input input;
+
+	if (copies && !traced)
+		die(EXIT_SYSTEM, "cannot open '%s': %s", o.trace, strerror(errno));
+	input_read(&input, &o);
+	o.history = o.workload ? scratch_path("run/history") : NULL;
+	status = o.twice ? twice_run(o, &input, traced) :
+		 judged ? run_judged(o, &input, traced) : run_once(&o, &input, false);
 	input_release(&input);
 	run_end();
 	return status;

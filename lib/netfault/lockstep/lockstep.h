@@ -15,17 +15,16 @@
 
 #include "lib/netfault/net.h"
 
-/* Runs to its end; options.lockstep is set.  As net_run. */
+/*
+ * Runs to its end, as net_run does; options.lockstep is set.  options.twice repeats the run and compares the traces.
+ * options.judge checks the run's directory, and options.keep copies it.  A difference or a failed check is status 1.
+ */
 enum exit_status lockstep_run(const struct net_options *);
 
-/* The same twice, in directories of their own; compares the traces, and says which line differs first and whose it is: 1. */
-enum exit_status lockstep_twice(const struct net_options *);
-
-/*
- * Once, in a directory of its own, which options.judge then looks at: 1, where that says no.  With options.keep the directory
- * is copied to there.
- */
-enum exit_status lockstep_judged(const struct net_options *);
+/* "1" if the system allows namespaces, and "0" if not.  isolation_check sets it, and child netfaults inherit it. */
+#define ISOLATION_ENV "NETFAULT_ISOLATION"
+/* Prints what hosts share if the system forbids namespaces, and which programs of the caller's PATH they do not get. */
+void isolation_check(const struct net_options *);
 
 /* spin_open returns the file whose path a parent gives its runs in SPIN_ENV.  spin_print prints their hint, once. */
 #define SPIN_ENV "NETFAULT_SPIN"

@@ -5,13 +5,13 @@
  * the time that its own clock had reached.
  */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/netfault/lockstep/isolation.h"
 #include "lib/format/unsynced/unsynced.h"
 
 #include <signal.h>
 #include <string.h>
 
-void party_schedule(struct party *p)
+/* Puts the party into the heap, at the time of its next action. */
+static void party_schedule(struct party *p)
 {
 	struct lockstep *l = p->l;
 	uint64_t due = FAULT_NEVER;

@@ -1,6 +1,5 @@
 /* process: the processes of parties: how they start and how they end. */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/netfault/lockstep/isolation.h"
 #include "lib/base/spawn.h"
 #include "lib/format/virtual.h"
 #include "lib/format/unsynced/unsynced.h"
@@ -106,56 +105,55 @@ static char **with_simtime(char **argv)
 	return all;
 }
 
-/* simtime would find out itself, but then a process has begun.  0; or errno, as execvp would have it. */
-static int cannot_run(const char *program, const char *directory, const char *root)
+const char *process_find(const char *program, const char *path)
 {
-	const char *path = root ? isolation_path(scratch_path(".")) : getenv("PATH"), *end;
 	int why = ENOENT;
 
-	if (root && !strncmp(program, root, strlen(root)))
-		return 0;       /* isolation_open has found it */
-	if (*program == '/')
-		return access(program, X_OK) ? errno : 0;
-	if (strchr(program, '/'))
-		path = directory && !root ? directory : ".";
-	for (; path; path = *end ? end + 1 : NULL) {
-		char at[PATH_MAX];
+	for (const char *end; path; path = *end ? end + 1 : NULL) {
+		const char *file = scratch_text("%.*s/%s", (int)((end = strchrnul(path, ':')) - path), path, program);
 
-		end = strchrnul(path, ':');
-		snprintf(at, sizeof(at), "%.*s/%s", (int)(end - path), path, program);
-		if (!access(at, X_OK))
-			return 0;
+		if (!access(file, X_OK))
+			return file;
 		why = errno == EACCES ? EACCES : why;
 	}
-	return why;
+	errno = why;
+	return NULL;
+}
+
+/* simtime would find out itself, but then a process has begun.  Sets errno if it returns false. */
+static bool can_run(const char *program, const char *directory, const char *root)
+{
+	if (root && !strncmp(program, root, strlen(root)))
+		return true;    /* isolation_open has found it */
+	if (*program == '/')
+		return !access(program, X_OK);
+	if (strchr(program, '/'))
+		return process_find(program, directory && !root ? directory : ".");
+	return process_find(program, root ? isolation_path(scratch_path(".")) : getenv("PATH"));
 }
 
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
 	const char *root = l->options->hosts ? isolation_open(p) : NULL;
-	char *more[6] = { NULL };
-	char **argv = l->options->virtual_time || p->journal ? with_simtime(p->argv) : p->argv;
-	struct spawn s = { .argv = argv, .more = more, .directory = l->directory, .same_addresses = true,
+	char *more[6] = { NULL }, **argv;
+	const bool traced = l->options->virtual_time || p->journal;
+	struct spawn s = { .more = more, .directory = l->directory, .same_addresses = true,
 			   .function = root ? isolation_enter : NULL, .with = p };
 	struct spawned spawned;
-	int pair[2] = { -1, -1 }, why = argv != p->argv ? cannot_run(p->argv[0], l->directory, root) : 0;
+	int pair[2] = { -1, -1 }, why;
 
-	if (why) {
-		free(argv);
-		return why;
-	}
-	if (l->options->virtual_time && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+	if ((traced && !can_run(p->argv[0], l->directory, root)) ||
+	    (l->options->virtual_time && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair)))
 		return errno;
 	p->talk = pair[0];
-	if (pair[1] >= 0) {
-		s.inherited = pair[1];
-		s.inherited_as = TALK_FD;
-	}
+	s.inherited = pair[1];
+	s.inherited_as = pair[1] >= 0 ? TALK_FD : 0;
 	fill_in(more, p, root);
+	argv = traced ? with_simtime(p->argv) : NULL;
+	s.argv = traced ? argv : p->argv;
 	why = spawn_process(&s, &spawned);
-	if (argv != p->argv)
-		free(argv);
+	free(argv);
 	close_one(&pair[1]);
 	if (why)
 		close_one(&p->talk);

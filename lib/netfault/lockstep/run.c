@@ -8,16 +8,12 @@
 #include "lib/netfault/failure.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
-enum {
-	NAME_BYTES = 64,
-	FLUSH_TICKS = 10,               /* between writes of a trace, if it is not long */
-};
+enum { FLUSH_TICKS = 10 };              /* between writes of a trace, if it is not long */
 
 static const uint64_t ms_ns = 1000000;
 
@@ -213,14 +209,10 @@ static void make(struct lockstep *l, struct party *p, const struct net_node *nod
 
 static void make_node(struct lockstep *l, struct party *p, size_t number)
 {
-	char name[NAME_BYTES];
-
 	make(l, p, &l->options->node[number - 1], ROUTER_NODE);
 	router_add(&l->router, &p->end);
-	if (!l->options->lose_unsynced)
-		return;
-	snprintf(name, sizeof(name), "unsynced.%zu", number);
-	p->journal = scratch_fresh(name);
+	if (l->options->lose_unsynced)
+		p->journal = scratch_fresh(scratch_text("unsynced.%zu", number));
 }
 
 static void make_client(struct lockstep *l, struct party *p, const struct net_node *node)
@@ -282,7 +274,6 @@ static void free_all(struct lockstep *l)
 		router_free_words(l->party[i].argv);
 	}
 	free(l->own.end.label);
-	wire_names_free(l->wake_name);
 	buf_release(&l->ready);
 	buf_release(&l->print);
 	buf_release(&l->line);
@@ -299,10 +290,8 @@ static void free_all(struct lockstep *l)
 static void say_when(void)
 {
 	const uint64_t began_ns = clock_read_ns(CLOCK_REALTIME_COARSE);
-	char ns[32];
 
-	snprintf(ns, sizeof(ns), "%ju", (uintmax_t)began_ns);
-	setenv(VIRTUAL_BEGAN_ENV, ns, 1);
+	setenv(VIRTUAL_BEGAN_ENV, scratch_text("%ju", (uintmax_t)began_ns), 1);
 	for (int i = 0; i < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) == began_ns; i++)
 		usleep(500);
 }
@@ -313,11 +302,11 @@ static void cut_off_clients(struct lockstep *l)
 	char at[DURATION_BYTES];
 
 	duration_write(at, l->router.now_ns);
-	for (size_t i = l->nodes; i < l->parties && l->status == EXIT_DONE; i++) {
-		if (!l->party[i].pid)
+	for (struct party *p = l->party + l->nodes; p < l->party + l->parties && l->status == EXIT_DONE; p++) {
+		if (!p->pid)
 			continue;
 		if (!l->router.quiet)
-			failure_warn(FAILURE_CUT_OFF, "", "%s has not finished at --until %s", l->party[i].end.label, at);
+			failure_warn(FAILURE_CUT_OFF, "", "%s has not finished at --until %s", p->end.label, at);
 		l->status = EXIT_NO;
 	}
 }
@@ -331,12 +320,11 @@ static void end_run(struct router *r, enum exit_status status)
 
 enum exit_status run_once(const struct net_options *options, const struct input *input, bool quiet)
 {
-	static const char *const wake_name[] = { "wake", NULL };
 	static const struct router_calls calls = {
 		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
 		.end = end_run,
 	};
-	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER, .wake_name = wire_names_new(wake_name) };
+	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER };
 
 	begin();
 	if (options->virtual_time) {
@@ -377,16 +365,4 @@ void run_end(void)
 		return;
 	signal(sig, SIG_DFL);
 	raise(sig);
-}
-
-enum exit_status lockstep_run(const struct net_options *options)
-{
-	struct input input;
-	enum exit_status status;
-
-	input_read(&input, options);
-	status = run_once(options, &input, false);
-	input_release(&input);
-	run_end();
-	return status;
 }

@@ -3,7 +3,6 @@
  * from there.
  */
 #include "lib/netfault/lockstep/inside.h"
-#include "lib/netfault/lockstep/isolation.h"
 
 #include <errno.h>
 #include <ftw.h>

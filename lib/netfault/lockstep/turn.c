@@ -119,7 +119,7 @@ static bool is_idle(struct party *p, const char *line, size_t len)
 		return false;
 	if (wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "idle"))
 		return false;
-	wire_body(p->l->wake_name, parsed.body, &value);
+	wire_body(WIRE_NAMES("wake"), parsed.body, &value);
 	/* The last time that can be told is none. */
 	if (!wire_u64(&value, &p->wake_shown_ns) || p->wake_shown_ns >= WIRE_NUMBER_MAX - 1)
 		p->wake_shown_ns = FAULT_NEVER;

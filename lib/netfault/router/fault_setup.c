@@ -61,37 +61,19 @@ static bool known(const struct fault_setup *r, const char *name)
 	return false;
 }
 
-/* What an order calls by name; patterns, draws and "client" are nobody's. */
-static void name_those_of(struct fault_setup *r, char *list)
-{
-	for (char *name = strtok(list, ",|<>"); name; name = strtok(NULL, ",|<>"))
-		if (!strpbrk(name, "*?") && strcmp(name, "client") != 0 && !known(r, name) && r->count < FAULT_NODES_MAX)
-			r->names[r->count++] = name;
-}
-
-/* A wire has the nodes that its faults speak of. */
+/* A wire has the nodes that its faults name.  Patterns, draws and "client" are not names. */
 static void name_of_wire(struct fault_setup *r, const struct fault_order *orders, size_t count)
 {
-	size_t bytes = 1, words = 1;
-	char *at;
+	struct buf all = { 0 };
 
-	for (size_t i = 0; i < count; i++) {
-		const char *p = orders[i].nodes ? orders[i].nodes : "";
-
-		bytes += strlen(p) + 1;
-		for (words++; *p; p++)
-			words += strchr(",|<>", *p) != NULL;
-	}
-	r->names = must_calloc(words, sizeof(*r->names));
-	r->wire_names = at = must_malloc(bytes);
-	for (size_t i = 0; i < count; i++) {
-		if (!orders[i].nodes)
-			continue;
-		bytes = strlen(orders[i].nodes) + 1;
-		memcpy(at, orders[i].nodes, bytes);
-		name_those_of(r, at);
-		at += bytes;
-	}
+	for (size_t i = 0; i < count; i++)
+		buf_printf(&all, "%s,", orders[i].nodes ? orders[i].nodes : "");
+	buf_putc(&all, '\0');
+	r->wire_names = all.at;
+	r->names = must_calloc(least(all.len, FAULT_NODES_MAX) + 1, sizeof(*r->names));
+	for (char *name = strtok(all.at, ",|<>"); name && r->count < FAULT_NODES_MAX; name = strtok(NULL, ",|<>"))
+		if (!strpbrk(name, "*?") && strcmp(name, "client") != 0 && !known(r, name))
+			r->names[r->count++] = name;
 }
 
 /* --- Beginning and end --- */

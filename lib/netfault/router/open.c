@@ -184,11 +184,10 @@ void router_remove_peer(struct router *r, struct router_end *e)
 
 char *router_label(const char *what, const char *name)
 {
-	size_t room = strlen(what) + strlen(name) + sizeof(" ''");
-	char *label = must_malloc(room);
+	struct buf label = { 0 };
 
-	snprintf(label, room, "%s '%s'", what, name);
-	return label;
+	buf_printf(&label, "%s '%s'%c", what, name, '\0');
+	return label.at;
 }
 
 /* `word` with {id} replaced by the name. */

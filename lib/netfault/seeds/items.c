@@ -114,8 +114,7 @@ void items_take_options(struct items *all, struct recipe *r)
 
 		if (!argument)
 			continue;
-		buf_printf(&b, "%s=%s", faults[i], argument);
-		buf_putc(&b, '\0');
+		buf_printf(&b, "%s=%s%c", faults[i], argument, '\0');
 		recipe_remove(r, faults[i]);
 		add(all, ITEM_OPTION)->option = b.at;
 	}

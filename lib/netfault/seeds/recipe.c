@@ -146,8 +146,7 @@ char **recipe_words(const struct recipe *r, const char *plan)
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
 		struct buf b = { 0 };
 
-		buf_printf(&b, "--%s", w);
-		buf_putc(&b, '\0');
+		buf_printf(&b, "--%s%c", w, '\0');
 		all[n++] = b.at;
 	}
 	if (r->plan.len) {

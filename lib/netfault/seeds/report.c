@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NAME_BYTES = 32, READ_BYTES = 1 << 16 };
+enum { NAME_BYTES = 32 };
 
 /* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
 static char *make_directory(const struct seeds_options *o, uint64_t seed)
@@ -67,15 +67,13 @@ static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
 /* Returns false if the runs have no input. */
 static bool write_input(struct pool *p, const char *directory)
 {
+	off_t size = p->input < 0 ? 0 : lseek(p->input, 0, SEEK_END);
 	struct buf b = { 0 };
-	ssize_t got;
 
-	for (off_t at = 0; p->input >= 0 && (got = pread(p->input, buf_room(&b, READ_BYTES), READ_BYTES, at)) > 0; at += got)
-		b.len += (size_t)got;
-	if (b.len)
-		path_write(directory, "input", b.at, b.len);
+	if (size > 0 && pread(p->input, buf_room(&b, (size_t)size), (size_t)size, 0) == size)
+		path_write(directory, "input", b.at, (size_t)size);
 	buf_release(&b);
-	return p->input >= 0 && lseek(p->input, 0, SEEK_END) > 0;
+	return size > 0;
 }
 
 /* --- The report --- */

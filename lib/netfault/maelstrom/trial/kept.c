@@ -7,6 +7,7 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/netfault/lockstep/lockstep.h"
+#include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
 
@@ -59,14 +60,8 @@ static void open_log(const char *folder)
 /* Makes the nodes run in `folder`. Paths in their command still refer to the current directory. */
 static void run_in(struct net_options *o, const char *folder)
 {
-	size_t count = 0;
-	char **argv;
+	char **argv = router_words(o, &(struct net_node){ .name = (char[]){ "{id}" } });        /* an unchanged copy */
 
-	while (o->argv[count])
-		count++;
-	argv = must_calloc(count + 1, sizeof(*argv));
-	for (size_t i = 0; i < count; i++)
-		argv[i] = must_strdup(o->argv[i]);
 	scratch_home();
 	scratch_words(argv);
 	o->argv = argv;

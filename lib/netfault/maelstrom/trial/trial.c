@@ -290,7 +290,7 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	o->workload = t.workload = maelstrom_new(&t.asked);
 	o->again = o->twice ? maelstrom_new(&t.asked) : NULL;
 	o->over = (struct net_over){ judge, isatty(STDERR_FILENO) ? show : NULL, &t };
-	status = o->twice ? lockstep_twice(o) : o->lockstep ? lockstep_judged(o) : net_run(o);
+	status = o->lockstep ? lockstep_run(o) : net_run(o);
 	maelstrom_free(o->workload);
 	maelstrom_free(o->again);
 	report_release(&t.report);
