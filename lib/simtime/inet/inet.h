@@ -25,6 +25,8 @@ int inet_descriptor(void);
 /* Handles what happened outside the handlers: closes, reads that made room, and outside peers.  May set sim.changed. */
 void inet_pump(void);
 void inet_ring(void);                   /* runs the timers that are due */
+/* Sends the delayed acknowledgments that would otherwise wake the host before `wake_ns`. */
+void inet_acknowledge(uint64_t wake_ns);
 uint64_t inet_due(void);                /* the time of the next timer */
 
 /* Processes the packets that netfault has announced. */

@@ -429,6 +429,13 @@ static void retry(struct sock *s)
 	}
 }
 
+void inet_acknowledge(uint64_t wake_ns)
+{
+	for (struct sock *s = socks; s && sim.host; s = s->next)
+		if (s->tcp.ack_ns && s->tcp.ack_ns < wake_ns && has_timers(s))
+			send_bare(s, PACKET_ACK);
+}
+
 uint64_t inet_due(void)
 {
 	ring_ns = NEVER;
