@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tests/long/campaign-hosts: the three-host deployment passes with both protocols, and a node without a disk fails.
+# tests/long/campaign-hosts: the three-host deployment passes with both protocols, and a wrong value fails.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -22,8 +22,10 @@ setup() {
 	assert_output "30 seeds, none fails"
 }
 
-@test "hosts that keep their data only in memory fail the check" {
-	run --separate-stderr "$campaign" -c 'raft-node --volatile' 30 --shrink 0s
+# shellcheck disable=SC2016 # the client's shell expands it
+@test "a value that no checked client wrote fails the check" {
+	run --separate-stderr "$campaign" 5 --jobs 1 --shrink 0s \
+		--client 'c3=for n in $(seq 15); do kv -s tcp:n1:7000 -t 1s put 0 999999; sleep 1; done'
 	assert_failure 1
 	assert_line --regexp '^seed [0-9]+ fails: lincheck: '
 }
