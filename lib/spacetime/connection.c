@@ -11,6 +11,7 @@ enum { EXCERPT_BYTES = 24, LEGIBLE_MIN = 3, BY_CLIENT = 1, BY_SERVER = 2 };
 bool text_type(char *type, struct wire_text text)
 {
 	size_t len = 0, legible = 0, i;
+	bool binary = false;
 
 	for (i = 0; i < text.len; i++) {
 		bool shown = text.p[i] > ' ' && text.p[i] <= '~';
@@ -22,11 +23,12 @@ bool text_type(char *type, struct wire_text text)
 		else if (len && type[len - 1] != ' ')
 			type[len++] = ' ';
 		legible += shown;
+		binary |= !shown && !memchr(" \t\r\n", text.p[i], 4);
 	}
 	while (len && type[len - 1] == ' ')
 		len--;
 	type[len] = '\0';
-	if (legible < LEGIBLE_MIN)
+	if (!legible || (binary && legible < LEGIBLE_MIN))
 		snprintf(type, TYPE_BYTES, "%zu bytes", text.len);
 	return i < text.len;
 }
