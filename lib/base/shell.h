@@ -11,6 +11,9 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+/* The exit statuses of a shell whose command is not executable, or is missing. */
+enum { SHELL_CANNOT_RUN = 126, SHELL_NOT_FOUND = 127 };
+
 struct shell {
 	pid_t pid;                      /* it leads a process group */
 	int ended;                      /* a pidfd, readable once it has exited */

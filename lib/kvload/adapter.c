@@ -6,6 +6,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/base/shell.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kvload/inside.h"
 
@@ -34,11 +35,16 @@ int adapter_stop(struct load *l, uint32_t i, bool exited)
 	return spawn_wait(child.pid);
 }
 
-/* The history stays valid: an invocation without a completion has an unknown outcome. */
-static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
+/* Precedes an early exit. The history stays valid: an invocation without a completion has an unknown outcome. */
+static void stop_all(struct load *l)
 {
 	for (uint32_t i = 0; i < l->options->clients; i++)
 		adapter_stop(l, i, false);
+}
+
+static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
+{
+	stop_all(l);
 	buf_excerpt(&l->out, c->reply.at, strnlen(c->reply.at, c->reply.len), QUOTED_BYTES);
 	buf_puts(&l->out, "' for");
 	workload_put_words(l->workload, &c->op, &l->out);
@@ -101,6 +107,10 @@ static void take_reply(struct load *l, uint32_t i, int status)
 	const char *text = c->reply.at;
 	struct answer answer;
 
+	if (WEXITSTATUS(status) == SHELL_NOT_FOUND && !l->succeeded[false] && !l->succeeded[true]) {
+		stop_all(l);
+		die(EXIT_USAGE, "adapter '%s' ended with status 127: a command is missing", l->options->exec);
+	}
 	while (c->reply.len && isspace((unsigned char)text[c->reply.len - 1]))
 		c->reply.len--;
 	c->reply.at[c->reply.len] = '\0';

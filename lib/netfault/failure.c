@@ -78,6 +78,16 @@ void failure_warn_exit(enum failure_source source, const char *name, const char 
 		snprintf(recorded.dead, sizeof(recorded.dead), "%s", name);
 		memcpy(recorded.error, failure_error(name), sizeof(recorded.error));
 	}
+	/* A client's status is its verdict. */
+	if (first && source == FAILURE_CLIENT)
+		snprintf(strchr(recorded.kind, '\0'), sizeof(recorded.kind) - strlen(recorded.kind), " %d", status);
+}
+
+void failure_narrow(const char *reason)
+{
+	for (size_t len = strlen(recorded.kind); *reason && *reason != ';' && len + 1 < sizeof(recorded.kind); reason++)
+		if (isalpha((unsigned char)*reason))
+			recorded.kind[len++] = *reason;
 }
 
 struct failure *failure_record(void)

@@ -22,6 +22,7 @@ enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 enum failure_source {
 	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,
 	FAILURE_SYSTEM, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+	FAILURE_INPUT,                  /* a program is missing or misused, so the run has tested nothing */
 };
 
 struct failure {
@@ -51,6 +52,9 @@ void failure_warn(enum failure_source, const char *subject, const char *fmt, ...
 char *failure_error(const char *name);
 /* Like failure_warn, for a status of waitpid. `name` is a node, a client or NULL. `suffix` follows the message. */
 void failure_warn_exit(enum failure_source, const char *name, const char *label, int status, const char *suffix);
+
+/* Adds the letters of `reason`, up to a semicolon, to the kind of the recorded failure. */
+void failure_narrow(const char *reason);
 
 /* Returns the record, for additions. */
 struct failure *failure_record(void);

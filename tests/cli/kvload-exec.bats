@@ -256,3 +256,11 @@ gone() {
 		lincheck history
 	done
 }
+
+@test "an adapter whose command is missing ends the run with status 2" {
+	printf '#!/bin/sh\nno-such-cli\n' >missing
+	chmod +x missing
+	run kvload --exec ./missing --time 100s
+	assert_failure 2
+	assert_line "kvload: adapter './missing' ended with status 127: a command is missing"
+}

@@ -165,6 +165,13 @@ udp 40000>80 5 bytes"
 	assert_output --regexp '>:80 abcd[a-x]*…<'
 }
 
+@test "a short payload is shown as text, unless it is binary or blank" {
+	data='"type":"data","from":40000,"to":80,"data":'
+	packets --hosts "$data\":1%0D%0A\"" "$data\"N\"" "$data\"ab%00\"" "$data\"%0D%0A\"" >t
+	run -0 spacetime --text t
+	assert_equal "$(sed -n 's/.*40000>80 //p' <<<"$output" | xargs)" ":1 N 3 bytes 2 bytes"
+}
+
 @test "a diagram labels a kill and a crash" {
 	plan '1s kill "node":"n1","for":"1s"' '3s crash "node":"n1","for":"1s"'
 	netfault --virtual --seed 1 -n 1 --plan plan --until 5s --trace t -- sleep 9 </dev/null
@@ -201,6 +208,82 @@ udp 40000>80 5 bytes"
 	cd elsewhere
 	run -1 env -i PATH="$bin:/usr/bin:/bin" sh -c "${lines[-1]}"
 	assert_output --partial "not linearizable"
+}
+
+# script NAME TEXT: writes a shell script.
+script() {
+	printf '#!/bin/sh\n%s\n' "$2" >"$1"
+	chmod +x "$1"
+}
+
+# refused PATTERN CLIENT NODE [OPTION...]: the search ends with status 2, one line that matches, and no report.
+refused() {
+	run -2 --separate-stderr timeout 300 netfault --hosts -n 3 --nemesis all --lose-unsynced --calm 1s --until 40s \
+		--seeds 1-100 --client "c1=$2" --judge 'lincheck history' "${@:4}" -- "$3"
+	assert_output ""
+	assert_equal "$(messages | wc -l)" 1
+	assert_regex "$(messages)" "^netfault: seed 1: cannot run $1"
+	[ ! -e seed-1 ]
+}
+
+@test "a search names a missing client, server or judge in one line" {
+	script node 'exec sleep 99'
+	refused "client 'c1': .*no-such-client: .*not found" no-such-client ./node
+	refused "--judge 'no-such-judge': a command is missing" true ./node --judge no-such-judge
+	for text in 'exec no-such-server' 'no-such-server & wait' 'no-such-server || exit 1'; do
+		script node "echo starting; $text"
+		refused "node 'n.': .*no-such-server: .*not found" 'sleep 9' ./node
+	done
+	refused "node 'n.': .*no-such-server: .*not found" 'sleep 9' ./node --restart
+}
+
+@test "a search names a missing or garbled adapter, and a wrong option of kvload, in one line" {
+	script node 'exec sleep 99'
+	load='kvload --exec ./op --keys 3 --time 1s --history history'
+	refused "client 'c1': kvload: cannot run adapter '.*op'" "$load" ./node
+	script op 'echo garbage'
+	refused "client 'c1': kvload: adapter '.*op' printed 'garbage'" "$load" ./node
+	refused "client 'c1': kvload: .*--bogus" "$load --bogus" ./node
+	for text in no-such-cli 'no-such-cli || echo fail'; do
+		script op "$text"
+		refused "client 'c1': .*no-such-cli: .*not found" "$load" ./node
+	done
+}
+
+@test "a failure after a harmless missing command is still a failing seed" {
+	run -1 timeout 300 netfault --hosts -n 'n1=no-such-tool; echo corrupt >&2; exit 1' --client 'c1=sleep 1' \
+		--seeds 1-2 --shrink 0s
+	assert_line --partial "seed 1 fails: n1: corrupt"
+}
+
+@test "a shrunk run keeps the status and the error of its client" {
+	plan '1s crash "node":"n1","for":"10ms"' '2s crash "node":"n1","for":"10ms"' '3s crash "node":"n1","for":"10ms"'
+	# One crash causes another failure than two crashes do.
+	for other in 'echo no write succeeded >&2; exit 1' 'echo no recovery after 2 starts >&2; exit 5'; do
+		script check "sleep 4; n=\$(wc -l <starts)
+			case \$n in 1) ;; 2) $other ;; *) echo no recovery after \$n starts >&2; exit 1 ;; esac"
+		run -1 timeout 300 netfault --hosts -n 'n1=echo >>starts; exec sleep 99' --plan plan \
+			--client "c1=$PWD/check" --seeds 1 --shrink 5m
+		assert_line "seed 1 fails: c1: no recovery after 3 starts; client 'c1' ended with status 1"
+		assert_line --regexp '^  shrunk in .* to 2 faults'
+	done
+}
+
+@test "faults after a shortened calm are dropped, and cost no runs" {
+	local faults=('1s crash "node":"n1","for":"10ms"') runs=()
+	for late in 0 8; do
+		for ((i = 0; i < late; i++)); do
+			faults+=("4.${i}s pause \"node\":\"n1\",\"for\":\"10ms\"")
+		done
+		plan "${faults[@]}"
+		run -1 timeout 300 netfault --hosts -n 'n1=echo >>starts; exec sleep 99' --plan plan --calm 5s \
+			--client 'c1=kvload --exec true --keys 1 --rate 4 --time 6s' --judge '[ "$(wc -l <starts)" = 1 ]' \
+			--seeds 1 --jobs 1 --shrink 5m --keep "found$late"
+		assert_line --regexp ' --calm ([0-9]+ms|[0-3][.0-9]*s) '
+		assert_equal "$(jq -r .type "found$late/plan")" crash
+		runs+=("$(grep -o 'shrunk in [0-9]* runs' <<<"$output")")
+	done
+	assert_equal "${runs[1]}" "${runs[0]}"
 }
 
 # A server on port 7 that replies to each line with its host's name.

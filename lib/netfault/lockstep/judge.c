@@ -5,6 +5,7 @@
  */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/netfault/failure.h"
+#include "lib/base/shell.h"
 #include "lib/base/spawn.h"
 
 #include <errno.h>
@@ -63,6 +64,11 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	status = run_there(directory, o->judge, "judge");
 	if (!status || signals_came())
 		return EXIT_DONE;
+	if (o->hosts && (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)) {
+		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': a command is missing or not executable",
+			     o->judge);
+		return EXIT_USAGE;
+	}
 	failure_warn_exit(FAILURE_JUDGE, NULL, "the judge", status, "");
 	return EXIT_NO;
 }
@@ -83,9 +89,11 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 	const char *directory = scratch_path("run");
 
 	/* What a client recorded before it was cut off can already prove a violation. */
-	if (o->judge && (status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF) && !signals_came() &&
-	    judge(o, directory) != EXIT_DONE)
-		status = EXIT_NO;
+	if (o->judge && (status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF) && !signals_came()) {
+		enum exit_status judged = judge(o, directory);
+
+		status = judged == EXIT_DONE ? status : judged;
+	}
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
 	/* A workload's files are useful even after an interrupt. */

@@ -5,10 +5,14 @@
  * the time that its own clock had reached.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/shell.h"
 #include "lib/format/unsynced/unsynced.h"
+#include "lib/netfault/failure.h"
 
+#include <fnmatch.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 
 /* Puts the party into the heap, at the time of its next action. */
 static void party_schedule(struct party *p)
@@ -58,16 +62,51 @@ void party_log_exit(struct party *p, int status, bool fails, bool restarts)
 		p->l->status = EXIT_NO;
 }
 
+/* Returns the last line of an ended process's stderr that matches the pattern, or NULL. */
+static const char *last_match(const struct party *p, const char *pattern)
+{
+	const char *found = NULL;
+
+	for (char *rest = scratch_text("%s", p->words.last), *line; (line = strsep(&rest, "\n"));)
+		if (!fnmatch(pattern, line, FNM_EXTMATCH))
+			found = line;
+	return found;
+}
+
+/* Returns the line that names the problem if a host has ended because of bad input, and otherwise NULL. */
+static const char *bad_input(const struct party *p, int status)
+{
+	/* The words of dash, bash and Python. */
+	const char *missing = last_match(p, "@(*: +([0-9]): *: not found|*: command not found|ModuleNotFoundError: *)");
+	const char *error = failure_error(p->end.name), *kvload = last_match(p, "kvload: *");
+	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+
+	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)
+		return missing ? missing : *error ? error : "a command is missing or not executable";
+	if (kvload && (code == EXIT_USAGE || code == EXIT_DATA))
+		return missing && strstr(kvload, "is missing") ? missing : kvload;
+	/* A script can hide the status of a missing command. */
+	if (!missing || (p->end.kind == ROUTER_CLIENT && !status))
+		return NULL;
+	return !strcmp(missing, error) || (kvload && strstr(kvload, "no write succeeded")) ? missing : NULL;
+}
+
 /* It ended by itself, or closed its stdout. */
 static void died(struct party *p)
 {
 	struct lockstep *l = p->l;
-	bool closed = !process_gone(p, true);
+	bool closed = !process_gone(p, true), first_of_hosts = l->options->hosts && l->status == EXIT_DONE;
+	const char *problem;
 	int status;
 
 	if (closed)
 		router_warn(&l->router, "%s closed its output: it is killed", p->end.label);
 	status = process_bury(p);
+	if (first_of_hosts && (problem = bad_input(p, status))) {
+		failure_warn(FAILURE_INPUT, "", "cannot run %s: %s", p->end.label, problem);
+		run_stop(l, EXIT_USAGE);
+		return;
+	}
 	/* A host keeps its power, so a later crash can still lose what the process left unflushed. */
 	p->killed = l->options->hosts;
 	if (p->journal && !p->killed)
@@ -77,6 +116,8 @@ static void died(struct party *p)
 		/* A client whose input was cut off may exit with an error. */
 		if (!p->cut_short && status)
 			party_log_exit(p, status, true, false);
+		if (first_of_hosts && status)
+			failure_narrow(failure_error(p->end.name));
 		return;
 	}
 	router_ended(&p->end, status, false);

@@ -122,7 +122,10 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	} else if (verdict.status == EXIT_USAGE) {
 		/* The run's options came from this command line, so its usage error is the user's. */
 		show_nothing(&pool);
-		fputs(verdict.log.at, stderr);
+		if (verdict.failure.source == FAILURE_INPUT)
+			warn("seed %ju: %s", (uintmax_t)seeds_range_at(&o->range, first), verdict.failure.message);
+		else
+			fputs(verdict.log.at, stderr);
 		status = EXIT_USAGE;
 	} else {
 		tell(&pool, o, first, &verdict, &shown);
