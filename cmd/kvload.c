@@ -82,17 +82,14 @@ static const struct opt_tool tool = {
 
 #define PROGRESS_NS UINT64_C(1000000000)
 
-static volatile sig_atomic_t signal_came;
-
 /* The second one ends at once: a file that cannot be written may hold us up. */
 static void on_signal(int sig)
 {
-	if (signal_came) {
+	if (load_stopped) {
 		signal(sig, SIG_DFL);
 		raise(sig);
 	}
-	signal_came = sig;
-	load_stop();
+	load_stopped = sig;
 }
 
 static void parse(struct load_setup *s, int argc, char **argv)
@@ -125,7 +122,7 @@ static int reach(const struct load_setup *s, const struct address *a)
 		fd = address_connect(a, &why);
 		if (fd >= 0)
 			return fd;
-		if ((errno != ENOENT && errno != ECONNREFUSED) || !naps-- || signal_came)
+		if ((errno != ENOENT && errno != ECONNREFUSED) || !naps-- || load_stopped)
 			die(EXIT_SYSTEM, "cannot connect to '%s': %s", a->text, errno ? strerror(errno) : why);
 		nanosleep(&nap, NULL);
 	}
@@ -237,10 +234,10 @@ static _Noreturn void end(const struct load_setup *s, const struct load_result *
 {
 	if (trouble)
 		die(s->load.exec ? EXIT_NO : EXIT_SYSTEM, "'%s': %s", s->server, trouble);
-	if (signal_came) {
+	if (load_stopped) {
 		flush_output();
-		signal(signal_came, SIG_DFL);
-		raise(signal_came);
+		signal(load_stopped, SIG_DFL);
+		raise(load_stopped);
 	}
 	if (!r->ops && !s->load.exec)
 		die(EXIT_SYSTEM, "'%s': no operation completed", s->server);

@@ -87,8 +87,6 @@ struct load {
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };
 
-extern volatile sig_atomic_t load_stopped;
-
 /* --- lists.c --- */
 
 /* Between lists; asked_ns is now. */

@@ -23,11 +23,6 @@ enum { ARRIVALS_NS = 20000, PLACE_PROCESSES = 1000000, PLACE_VALUES = 100000000 
 
 volatile sig_atomic_t load_stopped;
 
-void load_stop(void)
-{
-	load_stopped = 1;
-}
-
 /* --- The run, whatever its time --- */
 
 static void set_dests(struct load *l)

@@ -19,6 +19,7 @@
 #include "lib/base/histogram.h"
 #include "lib/kvload/workload.h"
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -79,7 +80,7 @@ struct load_result {
 /* NULL; or what ended the run too early, a constant.  The result is filled in either case. */
 const char *load_run(const struct load_options *, struct load_result *);
 
-/* From a signal handler: begin nothing more, wait for nothing, return.  It is to interrupt no one but us. */
-void load_stop(void);
+/* A handler of SIGINT or SIGTERM sets this to its signal. load_run then starts nothing more, and returns at once. */
+extern volatile sig_atomic_t load_stopped;
 
 #endif

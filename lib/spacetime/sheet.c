@@ -91,13 +91,8 @@ struct box text_box(const struct text *t, struct point centre)
 struct box text_box_along(const struct text *t, struct point centre, struct point direction)
 {
 	double length = hypot(direction.x, direction.y), turn = direction.x < 0 ? -1 : 1;
-	struct box b = text_box(t, centre);
 
-	if (length > 0) {
-		b.cos = turn * direction.x / length;
-		b.sin = turn * direction.y / length;
-	}
-	return b;
+	return (struct box){ centre, text_width(t), t->size, turn * direction.x / length, turn * direction.y / length };
 }
 
 void sheet_text(struct sheet *s, const struct text *t, const struct box *b)
@@ -134,7 +129,7 @@ static double within(double centre, double length, double size)
 	return fmax(fmin(centre, size - length / 2 - EDGE_PX), length / 2 + EDGE_PX);
 }
 
-bool sheet_text_somewhere(struct sheet *s, const struct text *t, const struct point *centres, size_t n)
+void sheet_text_somewhere(struct sheet *s, const struct text *t, const struct point *centres, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		struct box b = text_box(t, centres[i]);
@@ -143,8 +138,7 @@ bool sheet_text_somewhere(struct sheet *s, const struct text *t, const struct po
 		b.centre.y = within(b.centre.y, b.height, s->size.y);
 		if (places_are_free(&s->places, &b)) {
 			sheet_text(s, t, &b);
-			return true;
+			return;
 		}
 	}
-	return false;
 }

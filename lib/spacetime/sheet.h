@@ -69,7 +69,7 @@ struct text text_of_string(const char *s, double size, const char *class);
 double text_width(const struct text *);
 /* Where it begins, ends or is centred at (x, y), as its anchor says: the centre. */
 struct point text_centre(const struct text *, struct point);
-/* Its box around a point; `along`: turned into the direction of this vector, never upside down. */
+/* Its box around a point; `along`: turned into the direction of this nonzero vector, never upside down. */
 struct box text_box(const struct text *, struct point centre);
 struct box text_box_along(const struct text *, struct point centre, struct point direction);
 /* Takes the place and writes it; the caller has asked whether it is free, or is sure. */
@@ -77,6 +77,6 @@ void sheet_text(struct sheet *, const struct text *, const struct box *);
 /* Writes it at a point, by its anchor, if there is room. */
 void sheet_text_at(struct sheet *, const struct text *, struct point);
 /* At the first of these points where there is room, or so far beside it that all of the text is on the sheet. */
-bool sheet_text_somewhere(struct sheet *, const struct text *, const struct point *centres, size_t n);
+void sheet_text_somewhere(struct sheet *, const struct text *, const struct point *centres, size_t n);
 
 #endif

@@ -6,8 +6,6 @@
 #include "lib/netfault/net.h"
 #include "lib/netfault/router/router.h"
 
-#include <stdlib.h>
-
 enum {
 	TYPES_MAX = 64,                 /* further types of messages count as the last one */
 	SPAN_MAX = 4,                   /* steps that a fault lasts */
@@ -107,11 +105,6 @@ struct chain *chain_new(const struct fault_options *o, uint64_t length)
 	c->messages_left = STORM_MESSAGES * o->node_count;
 	c->due_ns = c->learning ? o->every_ns : 0;
 	return c;
-}
-
-void chain_free(struct chain *c)
-{
-	free(c);
 }
 
 uint64_t chain_due(const struct chain *c)

@@ -25,9 +25,8 @@ enum { CHAIN_FAULTS_MAX = 1000 };
 
 struct chain;
 
-/* Uses the seed, the local nodes, `nemesis` and `every_ns`. `length` is the number of faults per chain. */
+/* Uses the seed, local nodes, `nemesis` and `every_ns`. Each chain has `length` faults. The caller frees it. */
 struct chain *chain_new(const struct fault_options *, uint64_t length);
-void chain_free(struct chain *);
 
 /* Call for each line that is sent. `from` and `to` are indexes of nodes, or -1. */
 void chain_see(struct chain *, uint64_t now_ns, int from, int to, const char *line, size_t len);

@@ -164,7 +164,7 @@ enum exit_status fault_setup_close(struct fault_setup *r, uint64_t now_ns, enum 
 	}
 	r->trace = NULL;
 	traffic_free(r->traffic);
-	chain_free(r->chain);
+	free(r->chain);
 	free(r->names);
 	free(r->group);
 	free(r->clients);

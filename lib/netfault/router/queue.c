@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { FIRST_ROOM = 64, SOON = 32, CACHE_LINE_BYTES = 64 };
+enum { SOON = 32, CACHE_LINE_BYTES = 64 };
 
 void traffic_queue_release(struct traffic_queue *q)
 {
@@ -14,21 +14,13 @@ void traffic_queue_release(struct traffic_queue *q)
 	*q = (struct traffic_queue){ .count = 0 };
 }
 
-__attribute__((noinline, cold))
-static void make_room(struct traffic_bucket *b)
-{
-	b->room = b->room ? 2 * b->room : FIRST_ROOM;
-	b->waiting = must_realloc(b->waiting, b->room * sizeof(*b->waiting));
-}
-
 static inline void put(struct traffic_queue *q, struct traffic_waiting w)
 {
 	uint64_t differs = w.at ^ q->last;
 	int i = differs ? 64 - __builtin_clzll(differs) : 0;
 	struct traffic_bucket *b = &q->bucket[i];
 
-	if (b->len == b->room)
-		make_room(b);
+	MUST_RESERVE(b->waiting, b->room, b->len + 1);
 	if (b->first == b->len || w.at < b->min)
 		b->min = w.at;
 	b->waiting[b->len++] = w;
