@@ -132,3 +132,25 @@ END
 	run -0 bash -c 'ulimit -Sn 32; netfault --lockstep --seeds 1-12 --jobs 12 -n 1 -- raft-node </dev/null'
 	assert_output "12 seeds, none fails"
 }
+
+@test "a failure that does not repeat is reported with its reason" {
+	run -1 --separate-stderr netfault --lockstep --seeds 1 --shrink 0s --until 1s -n 1 \
+		--judge "! mkdir '$PWD/once' 2>/dev/null || { echo wrong sum; exit 3; }" -- raft-node </dev/null
+	assert_line --index 0 --regexp '^seed 1 fails: only in some runs: .*: wrong sum; the judge ended with status 3$'
+}
+
+@test "the reason and the rows describe the same anomaly if two keys fail" {
+	local time=0
+	# The key that appears first fails last.
+	for step in '0 write a 1' '1 write b 1' '2 read b 7' '3 read a 8'; do
+		read -r process f key value <<<"$step"
+		for type in invoke ok; do
+			echo "{\"process\":$process,\"type\":\"$type\",\"f\":\"$f\",\"key\":\"$key\",\"value\":$value,\"time\":$((++time))}"
+		done
+	done >two
+	run -1 --separate-stderr netfault --virtual --seeds 1 --shrink 0s -n 1 --client "c1=cp '$PWD/two' history" \
+		--judge 'lincheck history' -- sleep 9 </dev/null
+	key=$(sed -n 's/.* read key \(.\) .*/\1/p' <<<"$output")
+	assert_regex "$key" '^[ab]$'
+	assert_line --index 0 --partial "\"$key\""
+}

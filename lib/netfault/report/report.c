@@ -76,7 +76,7 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 	struct wire_walk walk;
 	uint64_t last_line;
 
-	buf_printf(&command, "exec lincheck %s --all --json%s 2>/dev/null%c", arguments,
+	buf_printf(&command, "exec lincheck %s --json%s 2>/dev/null%c", arguments,
 		   r->kept ? " --svg why.svg" : "", '\0');
 	(void)shell_reads(r->directory, command.at, "sh", &json);
 	if (json.len && wire_alone(json.at, --json.len, &error).kind)

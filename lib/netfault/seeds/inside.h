@@ -138,7 +138,8 @@ void shrink(struct pool *, const struct seeds_options *, struct recipe *, const 
 
 /* --- report.c --- */
 
-/* Repeats the run, keeps its files, and prints the command that reproduces it. */
-void report(struct pool *, const struct seeds_options *, const struct recipe *, const struct shrunk *);
+/* Repeats the run, keeps its files, and prints the command that reproduces it. `first` is the seed's verdict. */
+void report(struct pool *, const struct seeds_options *, const struct recipe *, const struct verdict *first,
+	    const struct shrunk *);
 
 #endif

@@ -91,7 +91,8 @@ static void explain(struct report *page, const char *judge, const struct verdict
 	(void)(path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true));
 }
 
-void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct shrunk *s)
+void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct verdict *first,
+	    const struct shrunk *s)
 {
 	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
 	char *input = path_of(directory, "input"), *here = o->hosts ? getcwd(NULL, 0) : NULL;
@@ -123,10 +124,9 @@ void report(struct pool *p, const struct seeds_options *o, const struct recipe *
 	recipe_add(&kept, "keep", directory);
 	(void)pool_first(p, 1, make, NULL, &kept, &v);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
-	if (v.status)
-		verdict_reason(&v, &page.verdict);
-	else
-		buf_puts(&page.verdict, "only in some runs: the program is not deterministic");
+	if (!v.status)
+		buf_puts(&page.verdict, "only in some runs: the program is not deterministic; the first failure: ");
+	verdict_reason(v.status ? &v : first, &page.verdict);
 	page.at_ns = v.failure.at_ns;
 	/* A workload writes its own report. */
 	if (recipe_find(r, "workload"))

@@ -97,7 +97,7 @@ static void tell(struct pool *p, const struct seeds_options *o, uint64_t i, cons
 		p->show = show_shrinking;
 	shrink(p, o, &recipe, v, &shrunk);
 	show_nothing(p);
-	report(p, o, &recipe, &shrunk);
+	report(p, o, &recipe, v, &shrunk);
 	recipe_release(&recipe);
 }
 

@@ -37,7 +37,7 @@ static bool judge_history(struct report *report, struct buf *why)
 	int status;
 
 	snprintf(option, sizeof(option), "%.*s", (int)why->len, why->len ? why->at : "");
-	snprintf(arguments, sizeof(arguments), "%s history", option);
+	snprintf(arguments, sizeof(arguments), "%s history --all", option);
 	why->len = 0;
 	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
 			    why);
