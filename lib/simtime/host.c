@@ -69,8 +69,21 @@ static bool write_own(struct buf *out, const char *path)
 		interfaces_list(out);
 	} else if (!strcmp(path, "/proc/self/mountinfo")) {
 		buf_puts(out, "1 0 0:1 / / rw - ext4 /dev/root rw\n");  /* the real one has the caller's paths */
+	} else if (!strcmp(path, "/proc/mounts") || !strcmp(path, "/proc/self/mounts") || !strcmp(path, "/etc/mtab")) {
+		buf_puts(out, "/dev/root / ext4 rw 0 0\n");
 	}
 	return out->len || !strcmp(path, "/proc/self/cgroup") || !strcmp(path, "/etc/gai.conf");
+}
+
+/* These files count the activity of the whole machine.  Programs expect that a system may lack them. */
+static bool is_hidden(const char *path)
+{
+	static const char *const hidden[] = { "/proc/pressure/", "/sys/block/", "/sys/fs/cgroup/" };
+
+	for (size_t i = 0; i < sizeof(hidden) / sizeof(*hidden); i++)
+		if (!strncmp(path, hidden[i], strlen(hidden[i])))
+			return true;
+	return false;
 }
 
 /* Names must work without namespaces too, so these files are not mounted. */
@@ -78,12 +91,12 @@ static void on_open(struct thread *t)
 {
 	const uint64_t at = t->call.a[t->call.nr == SYS_openat], flags = t->call.a[1 + (t->call.nr == SYS_openat)];
 	struct buf text = { 0 };
-	char path[32];
+	char path[128];
 	int fd, own;
 
-	if (!tracee_get_text(t, at, path, sizeof(path)) || !write_own(&text, path))
+	if (!tracee_get_text(t, at, path, sizeof(path)) || (!is_hidden(path) && !write_own(&text, path)))
 		return;
-	fd = flags & O_ACCMODE ? -EROFS :
+	fd = is_hidden(path) ? -ENOENT : flags & O_ACCMODE ? -EROFS :
 		(int)call_make(t, &(struct call){ SYS_memfd_create, { at, !!(flags & O_CLOEXEC) } });
 	if (fd >= 0 && (own = open(KERNEL_PATH("/proc/%d/fd/%d", t->tid, fd), O_WRONLY | O_CLOEXEC)) >= 0) {
 		(void)!write(own, text.at, text.len);

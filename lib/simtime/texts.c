@@ -228,7 +228,7 @@ static const struct { const char *name; bool of_process; void (*write)(struct te
 	{ "status", true, write_status }, { "maps", true, write_maps },
 	{ "io", true, write_counters }, { "schedstat", true, write_counters }, { "vmstat", false, write_counters },
 	{ "diskstats", false, write_counters }, { "interrupts", false, write_counters }, { "softirqs", false, write_counters },
-	{ "dev", true, write_counters },
+	{ "dev", true, write_counters }, { "sockstat", true, write_counters }, { "netstat", true, write_counters },
 };
 
 /* Reads the kernel's text, and appends a NUL. */

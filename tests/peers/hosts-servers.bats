@@ -1,0 +1,47 @@
+#!/usr/bin/env bats
+# netfault --hosts: what servers without a recipe need, each shown by a small program.
+# shellcheck disable=SC2016 # the hosts' shells expand their commands
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup() {
+	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+	export PATH="$bin:$PATH" LC_ALL=C
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+client() {
+	timeout 300 netfault --hosts --seed 1 -n 'n1=sleep 99' --client "c1=$1"
+}
+
+@test "a thread that spins until another one acts, as in MongoDB, is interrupted and reported" {
+	${CC:-cc} -O2 -pthread -o spinner -x c - <<-EOF
+		#include <pthread.h>
+		#include <stdio.h>
+		#include <unistd.h>
+		static volatile int done;
+		static void *spin(void *p) { while (!done); return p; }
+		int main(void) {
+			pthread_t t;
+			pthread_create(&t, NULL, spin, NULL);
+			sleep(1);
+			done = 1;
+			pthread_join(t, NULL);
+			puts("joined");
+		}
+	EOF
+	run -0 client ./spinner
+	assert_line --partial "computes for more than a second"
+	assert_line "c1: joined"
+}
+
+@test "a host does not see the machine's mounts and activity" {
+	run -0 client 'cat /proc/mounts /proc/self/mounts /etc/mtab | uniq -c | xargs
+		cat /proc/pressure/* /sys/block/*/stat /sys/fs/cgroup/*.stat /sys/fs/cgroup/*/*.stat 2>/dev/null | wc -c
+		echo "counters: $(grep -c " [1-9]" /proc/net/sockstat)"'
+	assert_line "c1: 3 /dev/root / ext4 rw 0 0"
+	assert_line "c1: 0"
+	assert_line "c1: counters: 0"
+}
