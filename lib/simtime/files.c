@@ -30,6 +30,7 @@
 /* Virtual inode numbers are above those of any file system with 32-bit inodes. */
 #define NUMBER_MIN (UINT64_C(1) << 40)
 enum { BLOCK_BYTES = 4096, DISK_BLOCKS = 1 << 26, DISK_FILES = 1 << 24 };        /* of a host's disk */
+enum { SHM_MAJOR = 60 };                /* Linux gives it to no device */
 enum { FLAGS_VALID = 0x20 };            /* the kernel's ST_VALID */
 
 struct file {
@@ -342,6 +343,13 @@ static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_
 		*at = (struct statx_timestamp){ .tv_sec = (int64_t)(unix_ns / SECOND_NS), .tv_nsec = (uint32_t)(unix_ns % SECOND_NS) };
 }
 
+static bool is_shm_directory(const struct statx *x)
+{
+	struct statx shm;
+
+	return S_ISDIR(x->stx_mode) && look_at("/dev/shm", 0, &shm) && shm.stx_ino == x->stx_ino && dev_of(&shm) == dev_of(x);
+}
+
 static void show(struct statx *x, bool by_name)
 {
 	struct file *f = file_of(x, by_name);
@@ -359,6 +367,9 @@ static void show(struct statx *x, bool by_name)
 	show_time(x, &x->stx_ctime, f->changed_ns);
 	if (x->stx_mask & STATX_BTIME)
 		show_time(x, &x->stx_btime, f->born_ns);
+	/* A host's disk may be in memory.  MariaDB does not flush a log that is on the device of /dev/shm. */
+	if (sim.host && is_shm_directory(x))
+		x->stx_dev_major = SHM_MAJOR;
 	if (f->number)
 		x->stx_ino = f->number;
 	if (!sim.host || is_on_no_disk(x))

@@ -45,3 +45,11 @@ client() {
 	assert_line "c1: 0"
 	assert_line "c1: counters: 0"
 }
+
+@test "a host's disk is not on the device of /dev/shm, where MariaDB would not flush its log" {
+	run -0 timeout 300 netfault --hosts --scratch --seed 1 -n 'n1=sleep 99' --client 'c1=touch log
+		for file in log . /tmp /var/tmp; do [ "$(stat -c %d $file)" != "$(stat -c %d /dev/shm)" ] || echo "same: $file"; done
+		[ "$(stat -c %d /dev/shm)" = "$(stat -c %d - </dev/shm)" ] && echo checked'
+	refute_output --partial same:
+	assert_line "c1: checked"
+}
