@@ -347,7 +347,8 @@ static bool is_shm_directory(const struct statx *x)
 {
 	struct statx shm;
 
-	return S_ISDIR(x->stx_mode) && look_at("/dev/shm", 0, &shm) && shm.stx_ino == x->stx_ino && dev_of(&shm) == dev_of(x);
+	return S_ISDIR(x->stx_mode) && look_at("/dev/shm", 0, &shm) && shm.stx_ino == x->stx_ino &&
+		dev_of(&shm) == dev_of(x);
 }
 
 static void show(struct statx *x, bool by_name)

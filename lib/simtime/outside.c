@@ -65,7 +65,8 @@ void outside_report(const struct sockaddr_storage *peer)
 	char name[INET6_ADDRSTRLEN];
 
 	inet_ntop(mapped ? AF_INET : peer->ss_family,
-		  peer->ss_family == AF_INET ? (const void *)&v4->sin_addr : v6->s6_addr + (mapped ? 12 : 0), name, sizeof(name));
+		  peer->ss_family == AF_INET ? (const void *)&v4->sin_addr : v6->s6_addr + (mapped ? 12 : 0),
+		  name, sizeof(name));
 	run_unrepeatable("it speaks with %s:%u, which is outside", name, ntohs(v4->sin_port));
 	sim.outside = true;
 }

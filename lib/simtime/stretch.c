@@ -29,7 +29,7 @@ static bool blocks_goroutines(const struct thread *t)
  * thread, so it sleeps long until there is one.  Go also rounds the timeout of epoll down to milliseconds, and then
  * waits a second time for the rest.  One more millisecond saves that.
  */
-static uint64_t calm_go(struct thread *t, enum wait_kind kind, uint64_t deadline_ns)
+static uint64_t calm_go(struct thread *t, uint64_t deadline_ns)
 {
 	bool busy = false;
 
@@ -43,7 +43,7 @@ static uint64_t calm_go(struct thread *t, enum wait_kind kind, uint64_t deadline
 	}
 	if (t->monitors)
 		return clock_after(busy ? MONITOR_BUSY_NS : MONITOR_IDLE_NS);
-	if (kind == WAIT_DESCRIPTOR && t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS && (int)t->call.a[3] > 1)
+	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS && (int)t->call.a[3] > 1)
 		return deadline_ns + MS_NS;
 	return deadline_ns;
 }
@@ -55,7 +55,7 @@ uint64_t stretch_deadline(struct thread *t, enum wait_kind kind, uint64_t deadli
 	const uint64_t near = sim.look_ns > POLL_NS ? sim.look_ns : POLL_NS;
 
 	if (sim.host)
-		deadline_ns = calm_go(t, kind, deadline_ns);
+		deadline_ns = calm_go(t, deadline_ns);
 	/* A deadline in the distant past belongs to a periodic timer that is catching up. */
 	if (deadline_ns > clock_after(near) || deadline_ns + near < sim.now_ns) {
 		if (kind == WAIT_POLL || kind == WAIT_SELECT || kind == WAIT_DESCRIPTOR)

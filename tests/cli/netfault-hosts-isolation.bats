@@ -10,7 +10,7 @@ bats_load_library bats-assert
 setup_file() {
 	local top bin built
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	bin=$(dirname "$(command -v netfault)")
+	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	built=${BUILD:-$top/build}/tests/fixtures/nodes/docker
 	# The directory is below /tmp, which hosts replace, and any user can run its programs.
 	share=$(mktemp -d /tmp/isolation.XXXXXX)

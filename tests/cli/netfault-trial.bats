@@ -167,7 +167,7 @@ EOF
 @test "at a terminal, virtual time waits for nobody" {
 	exec 5< <(exec sleep 60)        # a terminal that nobody types at
 	pids+=($!)
-	run timeout -k 2 50 script -qec "netfault --lockstep --workload lin-kv:time=1s --keep /dev/null -n 3 -- raft-node" /dev/null <&5
+	run timeout -k 2 50 script -qec "netfault --lockstep --seed 1 --workload lin-kv:time=1s --keep /dev/null -n 3 -- raft-node" /dev/null <&5
 	assert_success
 	assert_line --partial "lin-kv: linearizable: 100 operations"
 }

@@ -45,7 +45,7 @@ static uint64_t settle(struct undo *u)
 				sized_ns = s->r->ns;
 		if (!c->ext4 || r->ns <= u->durable_ns)
 			continue;
-		/* auto_da_alloc: contents that replace others, by rename or truncation, are written before the commit. */
+		/* auto_da_alloc: contents that replace others by rename or truncation precede the commit. */
 		if (r->kind == RECORD_RENAMED && r->saved)
 			u->durable_ns = r->ns;
 		if (r->kind == RECORD_CUT && r->ns > sized_ns)
