@@ -14,6 +14,7 @@
 enum {
 	OPERATIONS_MAX = 500,           /* the kernel's default limit per semop */
 	CYCLE_MAX = 10,                 /* the longest cycle of record locks that the kernel detects */
+	RETRY_NS = 10000000,            /* for a file lock that another host may hold */
 };
 
 /* `done` marks a retry, for which an invalid id means that the object was removed. */
@@ -28,7 +29,19 @@ static void try(struct thread *t, struct call c)
 	t->done = 1;
 }
 
-/* If a process outside the run holds a lock on the file, the thread has to wait in real time. */
+/* Under netfault, a traced process belongs to another host or node.  So may the lock of a process that has exited. */
+static bool is_outside(int pid)
+{
+	char text[512];
+
+	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/status", pid));
+	return !outside_knows(pid) && (sim.control < 0 || (strstr(text, "TracerPid:\t0") && !strstr(text, "(zombie)")));
+}
+
+/*
+ * If a process outside the run holds a lock on the file, the thread has to wait in real time.  Under netfault it
+ * retries in virtual time, because nothing announces that another host has released the lock.
+ */
 static void look_outside(struct thread *t)
 {
 	char file[64], text[256];
@@ -38,13 +51,16 @@ static void look_outside(struct thread *t)
 	t->patient = false;
 	if (t->wait.kind != WAIT_AGAIN || stat(KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, (int)t->call.a[0]), &st))
 		return;
+	if (sim.control >= 0)
+		timers_retry(RETRY_NS);
 	snprintf(file, sizeof(file), "%02x:%02x:%lu", major(st.st_dev), minor(st.st_dev), (unsigned long)st.st_ino);
 	locks = fopen("/proc/locks", "re");
 	while (locks && fgets(text, sizeof(text), locks)) {
 		char held[64];
 		int pid;
 
-		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) == 2 && !strcmp(held, file) && pid > 0 && !outside_knows(pid)) {
+		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) == 2 && !strcmp(held, file) && pid > 0 &&
+		    is_outside(pid)) {
 			run_unrepeatable("it waits for a lock that process %d has, which is outside", pid);
 			t->patient = sim.outside = true;
 		}

@@ -33,6 +33,7 @@ struct timer {
 
 static struct timer *timers;
 static int last_id;
+static uint64_t retry_ns = NEVER;
 
 static struct timer *find(const struct process *p, enum timer_kind kind, int id)
 {
@@ -142,10 +143,15 @@ static void arm(struct timer *m, uint64_t ns)
 	m->at_ns = !ns || ns == NEVER ? NEVER : now_of(m) + ns;
 }
 
+void timers_retry(uint64_t after_ns)
+{
+	retry_ns = earlier(retry_ns, clock_after(after_ns));
+}
+
 uint64_t timers_due(void)
 {
 	const struct thread *runs = sim.threads;
-	uint64_t due = NEVER;
+	uint64_t due = retry_ns;
 
 	while (timers && runs && runs->wait.kind != WAIT_NONE)
 		runs = runs->next;
@@ -192,6 +198,11 @@ static void ring(struct timer *m, uint64_t count)
 void timers_ring(void)
 {
 	signals_arrived();
+	if (retry_ns <= sim.now_ns) {
+		retry_ns = NEVER;
+		sim.taken++;
+		sim.changed = true;
+	}
 	for (struct timer *m = timers; m; m = m->next) {
 		uint64_t count = 1;
 
