@@ -20,13 +20,13 @@
 
 enum { REPLY_BYTES_MAX = 8 << 20, QUOTED_BYTES = 80, FINAL_MS = 15000, FINAL_RETRY_MS = 200 };
 
-int adapter_stop(struct load *l, uint32_t i, bool exited)
+int adapter_stop(struct client *c, bool exited)
 {
-	struct spawned child = l->client[i].adapter;
+	struct spawned child = c->adapter;
 
 	if (!child.pid)
 		return 0;
-	l->client[i].adapter.pid = 0;
+	c->adapter.pid = 0;
 	if (!exited && kill(-child.pid, SIGKILL))
 		kill(child.pid, SIGKILL);
 	close(child.out);
@@ -38,8 +38,8 @@ int adapter_stop(struct load *l, uint32_t i, bool exited)
 /* Precedes an early exit. The history stays valid: an invocation without a completion has an unknown outcome. */
 static void stop_all(struct load *l)
 {
-	for (uint32_t i = 0; i < l->options->clients; i++)
-		adapter_stop(l, i, false);
+	for (struct client *c = l->client; c < l->finder; c++)
+		adapter_stop(c, false);
 }
 
 static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
@@ -51,15 +51,14 @@ static _Noreturn void reject(struct load *l, const struct client *c, const char 
 	die(EXIT_DATA, "adapter '%s' printed '%.*s: %s", l->options->exec, (int)l->out.len, l->out.at, why);
 }
 
-void adapter_ask(struct load *l, uint32_t i)
+void adapter_ask(struct load *l, struct client *c)
 {
 	const struct load_options *o = l->options;
-	struct client *c = &l->client[i];
 	char number[48], **word = o->argv + o->argc;
 	struct spawn s = { .argv = o->argv, .more = (char *[]){ number, NULL }, .in = o->stay ? SPAWN_PIPE : SPAWN_NULL,
 			   .out = SPAWN_PIPE, .own_group = true, .death_signal = SIGKILL };
 
-	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%ju", (uintmax_t)o->place * o->clients + i);
+	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%td", (ptrdiff_t)o->place * o->clients + (c - l->client));
 	workload_put_words(l->workload, &c->op, &l->out);
 	buf_putc(&l->out, '\0');
 	for (char *rest = l->out.at + 1; !o->stay && (*word = strsep(&rest, " "));)
@@ -72,7 +71,7 @@ void adapter_ask(struct load *l, uint32_t i)
 		dprintf(c->adapter.in, "%s\n", l->out.at + 1);
 	l->out.len = c->reply.len = 0;
 	c->exiting = false;
-	client_move(l, i, CLIENT_ASKING);
+	client_move(l, c, CLIENT_ASKING);
 }
 
 /* Checks the result, and converts a read's result to JSON in l->value. */
@@ -100,9 +99,8 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 }
 
 /* `status` is from waitpid, or 0 if the adapter still runs. */
-static void take_reply(struct load *l, uint32_t i, int status)
+static void take_reply(struct load *l, struct client *c, int status)
 {
-	struct client *c = &l->client[i];
 	bool stay = l->options->stay, reads = c->op.kind == WORKLOAD_READ, gone = stay && !c->adapter.pid;
 	const char *text = c->reply.at;
 	struct answer answer;
@@ -127,13 +125,12 @@ static void take_reply(struct load *l, uint32_t i, int status)
 		answer = take_result(l, c, text + (ok ? 2 : 0));
 	}
 	c->reply.len = 0;
-	operation_take_code(l, i, &answer);
+	operation_take_code(l, c, &answer);
 }
 
 /* As in a shell's $(...), a process per operation is done when its output has ended and it has exited. */
-static void take_output(struct load *l, uint32_t i)
+static void take_output(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
 	char *fresh = buf_room(&c->reply, LINE_READ_BYTES + 1);
 	ssize_t got = c->exiting ? 0 : read(c->adapter.out, fresh, LINE_READ_BYTES);
 	const char *newline = l->options->stay && got > 0 ? memchr(fresh, '\n', (size_t)got) : NULL;
@@ -144,16 +141,16 @@ static void take_output(struct load *l, uint32_t i)
 		if ((c->adapter.out = pidfd_open(c->adapter.pid, 0)) < 0)
 			die(EXIT_SYSTEM, "cannot wait for adapter '%s': %s", l->options->exec, strerror(errno));
 	} else if (got <= 0) {
-		int status = adapter_stop(l, i, c->exiting);
+		int status = adapter_stop(c, c->exiting);
 
 		if (c->state == CLIENT_ASKING)
-			take_reply(l, i, status);
+			take_reply(l, c, status);
 	} else if ((c->reply.len += (size_t)got) > REPLY_BYTES_MAX) {
 		reject(l, c, "a reply has at most 8 MiB");
 	} else if (c->state != CLIENT_ASKING || (newline && newline + 1 < fresh + got)) {
 		reject(l, c, "expected one line per operation");
 	} else if (newline) {
-		take_reply(l, i, 0);
+		take_reply(l, c, 0);
 	}
 }
 
@@ -169,7 +166,7 @@ void adapter_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
 	l->now = monotonic_ns();
 	for (uint32_t i = 0; i < count; i++)
 		if (fd[i].revents)
-			take_output(l, i);
+			take_output(l, &l->client[i]);
 }
 
 /* Reads the key from `next_ns` on, until a read succeeds.  Each retry uses the next client and its server. */
@@ -187,7 +184,7 @@ static bool read_finally(struct load *l, uint32_t key, uint64_t next_ns, const s
 		l->thinkers = 0;
 		l->client[i].op = (struct op){ .kind = WORKLOAD_READ, .key = key };
 		l->client[i].measured = false;
-		operation_start(l, i);
+		operation_start(l, &l->client[i]);
 		for (; l->client[i].state == CLIENT_ASKING && l->now < until_ns && !load_stopped; operation_turn(l))
 			adapter_await(l, earlier(until_ns, operation_due(l)), signals);
 		next_ns = l->now + FINAL_RETRY_MS * LOAD_MS;

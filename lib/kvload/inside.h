@@ -17,21 +17,20 @@
 #include "lib/kvload/transcript.h"
 
 #include <signal.h>
+#include <sys/queue.h>
 
 #define LOAD_MS UINT64_C(1000000)
 #define LOAD_NEVER UINT64_MAX
 
-enum { LOAD_NONE = UINT32_MAX };
-
 enum client_state { CLIENT_IDLE, CLIENT_ASKING, CLIENT_RETRYING, CLIENT_THINKING, CLIENT_STATES };
 
-/* What every operation needs comes first: it is 64 bytes, up to the end of op.to. */
+/* What every operation needs comes first, up to the end of op.to. */
 struct client {
 	uint8_t state;                  /* enum client_state */
 	bool measured;                  /* the operation began after the warm-up */
 	bool open;                      /* an earlier request of the operation may have happened, or may yet */
-	uint32_t before, after;         /* in the list of its state */
 	uint32_t again;                 /* requests of the operation but for the first; they have the last msg_ids */
+	TAILQ_ENTRY(client) link;       /* in the list of its state */
 	uint64_t began_ns;              /* the operation; in an open loop, when it should have */
 	uint64_t asked_ns;              /* the request, or when the answer came that has it wait; THINKING: until then */
 	uint64_t msg_id;                /* of the last request */
@@ -50,18 +49,14 @@ struct client {
 	struct buf reply;
 };
 
-/* Clients by asked_ns. */
-struct client_list {
-	uint32_t first, last;
-};
-
 struct load {
 	const struct load_options *options;
 	struct load_result *result;
 	struct workload *workload;
-	struct client *client;          /* one more than asked for: the last asks for the leader */
-	struct client_list list[CLIENT_STATES];
-	uint32_t *thinking;             /* a heap */
+	struct client *client;
+	struct client *finder;          /* follows the clients and asks for the leader; else THINKING, outside the heap */
+	TAILQ_HEAD(, client) list[CLIENT_STATES];       /* each by asked_ns */
+	struct client **thinking;       /* a heap */
 	uint32_t thinkers;
 	struct micro *micros;           /* of all clients */
 	struct line_reader in;
@@ -87,45 +82,19 @@ struct load {
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
 };
 
-/* --- lists.c --- */
-
-/* Between lists; asked_ns is now. */
-static inline void client_enter(struct load *l, uint32_t i, enum client_state state)
+/* To the end of that list; asked_ns is now. */
+static inline void client_move(struct load *l, struct client *c, enum client_state state)
 {
-	struct client *c = &l->client[i];
-	struct client_list *list = &l->list[state];
-
+	TAILQ_REMOVE(&l->list[c->state], c, link);
+	TAILQ_INSERT_TAIL(&l->list[state], c, link);
 	c->state = (uint8_t)state;
 	c->asked_ns = l->now;
-	c->before = list->last;
-	c->after = LOAD_NONE;
-	*(list->last == LOAD_NONE ? &list->first : &l->client[list->last].after) = i;
-	list->last = i;
 }
-
-static inline void client_leave(struct load *l, uint32_t i)
-{
-	struct client *c = &l->client[i];
-	struct client_list *list = &l->list[c->state];
-
-	*(c->before == LOAD_NONE ? &list->first : &l->client[c->before].after) = c->after;
-	*(c->after == LOAD_NONE ? &list->last : &l->client[c->after].before) = c->before;
-}
-
-static inline void client_move(struct load *l, uint32_t i, enum client_state state)
-{
-	client_leave(l, i);
-	client_enter(l, i, state);
-}
-
-/* From its list to those that think, for a random pause; and the first of them, or LOAD_NONE. */
-void client_think(struct load *, uint32_t i);
-uint32_t client_thinker(const struct load *);
-/* The first of them thinks no more: it is idle. */
-void client_thought(struct load *);
 
 /* --- operation.c --- */
 
+/* From its list to those that think, for a random pause. */
+void client_think(struct load *, struct client *);
 /* Is nothing more to begin? */
 bool operation_over(const struct load *);
 /* All that is due now begins, and what takes too long ends. */
@@ -137,36 +106,36 @@ void operation_abandon(struct load *);
 uint64_t operation_due(const struct load *);
 
 /* `{"src":"...","dest":"...","body":{` to one of l->dest. */
-void operation_address(struct load *, uint32_t i, uint32_t dest);
+void operation_address(struct load *, struct client *, uint32_t dest);
 /* Sets one of l->dest. */
 void operation_set_dest(struct buf *dest, const char *node, size_t len);
-/* Writes the name of client i's session or lease with this number, as a JSON string. */
-void operation_put_id(struct load *, uint32_t i, uint32_t number);
+/* Writes the name of the client's session or lease with this number, as a JSON string. */
+void operation_put_id(struct load *, struct client *, uint32_t number);
 /* The request of the client's operation, and one more than before. */
-void operation_ask(struct load *, uint32_t i);
-void operation_start(struct load *, uint32_t i);
-void operation_take_code(struct load *, uint32_t i, const struct answer *);
+void operation_ask(struct load *, struct client *);
+void operation_start(struct load *, struct client *);
+void operation_take_code(struct load *, struct client *, const struct answer *);
 void operation_tell(struct load *, const struct client *, enum history_line_type, const struct answer *);
 
 /* --- locks.c --- */
 
 /* What stands in the body of the next request for a lock. */
-void lock_put(struct load *, uint32_t i);
+void lock_put(struct load *, struct client *);
 /* False: it is for operation.c to go on, with the code as it is now. */
-bool lock_answer(struct load *, uint32_t i, struct answer *);
+bool lock_answer(struct load *, struct client *, struct answer *);
 /* There was no answer in time: what the next request is to be. */
 void lock_again(struct client *);
 /* A client that has a lock has thought: it gives it back. */
-void lock_release(struct load *, uint32_t i);
+void lock_release(struct load *, struct client *);
 /* What the transcript says of the lease when the operation ends so. */
-void lock_end(struct load *, uint32_t i, enum history_line_type);
+void lock_end(struct load *, struct client *, enum history_line_type);
 
 /* --- adapter.c, which exits with a message if an adapter cannot run or prints garbage --- */
 
-void adapter_ask(struct load *, uint32_t i);
+void adapter_ask(struct load *, struct client *);
 void adapter_await(struct load *, uint64_t due_ns, const sigset_t *signals);
 /* Kills the process group, unless the adapter has `exited`.  Returns the status of waitpid. */
-int adapter_stop(struct load *, uint32_t i, bool exited);
+int adapter_stop(struct client *, bool exited);
 /* Reads every key after the load.  Returns NULL, or why the run fails. */
 const char *adapter_finish(struct load *, const sigset_t *signals);
 

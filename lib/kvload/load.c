@@ -67,16 +67,18 @@ static void make_clients(struct load *l)
 
 	l->client = must_calloc(o->clients + 1, sizeof(*l->client));
 	l->micros = must_calloc((o->clients + 1) * micros, sizeof(*l->micros));
-	l->thinking = must_calloc(o->clients, sizeof(*l->thinking));
+	l->thinking = must_calloc(o->clients, sizeof(struct client *));
 	l->processes = o->place * PLACE_PROCESSES + o->clients * (o->workload.weight[WORKLOAD_LOCK] ? 2 : 1);
 	for (int i = 0; i < CLIENT_STATES; i++)
-		l->list[i] = (struct client_list){ LOAD_NONE, LOAD_NONE };
+		TAILQ_INIT(&l->list[i]);
 	for (uint32_t i = 0; i <= o->clients; i++) {
 		l->client[i].process = o->place * PLACE_PROCESSES + i;
 		l->client[i].witness = o->clients + i;
 		l->client[i].op.micro = l->micros + i * micros;
-		client_enter(l, i, CLIENT_IDLE);
+		TAILQ_INSERT_TAIL(&l->list[CLIENT_IDLE], &l->client[i], link);
 	}
+	l->finder = &l->client[o->clients];
+	client_move(l, l->finder, CLIENT_THINKING);
 }
 
 void load_open(struct load *l)
@@ -96,7 +98,7 @@ void load_open(struct load *l)
 static void close_load(struct load *l)
 {
 	for (uint32_t i = 0; l->options->exec && i < l->options->clients; i++) {
-		adapter_stop(l, i, false);
+		adapter_stop(&l->client[i], false);
 		buf_release(&l->client[i].reply);
 	}
 	buf_release(&l->value);
@@ -123,7 +125,7 @@ static void begin_run(struct load *l)
 	if (o->series)
 		series_begin(o->series, l->measure_ns);
 	for (uint32_t i = 0; i < o->clients && o->think_ns; i++)
-		client_think(l, i);
+		client_think(l, &l->client[i]);
 }
 
 void load_step(struct load *l)
@@ -141,8 +143,8 @@ bool load_done(const struct load *l)
 {
 	if (load_stopped || l->trouble || (l->options->transcript && transcript_failed(l->options->transcript)))
 		return true;
-	return l->began && operation_over(l) && !l->holders && l->list[CLIENT_ASKING].first == LOAD_NONE &&
-	       l->list[CLIENT_RETRYING].first == LOAD_NONE;
+	return l->began && operation_over(l) && !l->holders && TAILQ_EMPTY(&l->list[CLIENT_ASKING]) &&
+	       TAILQ_EMPTY(&l->list[CLIENT_RETRYING]);
 }
 
 uint64_t load_due(const struct load *l)

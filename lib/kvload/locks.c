@@ -21,15 +21,14 @@ static uint64_t ttl_ms(const struct load *l)
 	return ms > TTL_MIN_MS ? ms : TTL_MIN_MS;
 }
 
-void lock_put(struct load *l, uint32_t i)
+void lock_put(struct load *l, struct client *c)
 {
 	static const char *const type[] = { "lease", "watch", "release" };
-	const struct client *c = &l->client[i];
 
 	assert(c->op.stage <= LOCK_HELD);
 	buf_printf(&l->out, "\"type\":\"%s\",\"msg_id\":%ju,\"%s\":", type[c->op.stage], (uintmax_t)c->msg_id,
 		   c->op.stage == LOCK_QUEUED ? "value" : "lease");
-	operation_put_id(l, i, c->lease);
+	operation_put_id(l, c, c->lease);
 	if (c->op.stage == LOCK_HELD)
 		return;
 	buf_puts(&l->out, c->op.stage == LOCK_ASKED ? ",\"lock\":" : ",\"key\":");
@@ -43,20 +42,18 @@ void lock_put(struct load *l, uint32_t i)
 /* --- Holding the lock --- */
 
 /* The request has no msg_id, so it gets no reply. */
-static void end_watch(struct load *l, uint32_t i)
+static void end_watch(struct load *l, struct client *c)
 {
-	operation_address(l, i, l->client[i].dest);
-	buf_printf(&l->out, "\"type\":\"unwatch\",\"watch\":%ju}}\n", (uintmax_t)l->client[i].msg_id);
+	operation_address(l, c, c->dest);
+	buf_printf(&l->out, "\"type\":\"unwatch\",\"watch\":%ju}}\n", (uintmax_t)c->msg_id);
 }
 
-static void give_back(struct load *l, uint32_t i)
+static void give_back(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	c->seq += l->options->sessions;
 	if (l->options->transcript)
 		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
-	operation_ask(l, i);
+	operation_ask(l, c);
 }
 
 /* Records that the lease may expire from here on, as an operation of a second process: see faultline-models(7). */
@@ -68,9 +65,8 @@ static void begin_witness(struct load *l, struct client *c)
 	c->op.stage = LOCK_HELD;
 }
 
-static void take(struct load *l, uint32_t i, uint64_t token)
+static void take(struct load *l, struct client *c, uint64_t token)
 {
-	struct client *c = &l->client[i];
 	struct buf text = { 0 };
 
 	c->op.to = token;
@@ -78,44 +74,40 @@ static void take(struct load *l, uint32_t i, uint64_t token)
 	operation_tell(l, c, HISTORY_LINE_OK, &(struct answer){ .code = ANSWER_OK, .read = { text.at, text.len } });
 	buf_release(&text);
 	if (c->op.stage == LOCK_QUEUED)
-		end_watch(l, i);
+		end_watch(l, c);
 	begin_witness(l, c);
 	c->open = false;
 	c->again = 0;
 	c->held_ns = l->now;
 	if (!l->options->think_ns) {
-		give_back(l, i);
+		give_back(l, c);
 		return;
 	}
 	l->holders++;
-	client_think(l, i);
+	client_think(l, c);
 }
 
-void lock_release(struct load *l, uint32_t i)
+void lock_release(struct load *l, struct client *c)
 {
 	l->holders--;
 	/* The time for which the lock was held does not count as latency. */
-	l->client[i].began_ns += l->now - l->client[i].held_ns;
-	give_back(l, i);
+	c->began_ns += l->now - c->held_ns;
+	give_back(l, c);
 }
 
 /* --- Replies --- */
 
 /* The lease is queued, and gets the lock in its turn even if the client has stopped waiting. */
-static void queue(struct load *l, uint32_t i, uint64_t index)
+static void queue(struct load *l, struct client *c, uint64_t index)
 {
-	struct client *c = &l->client[i];
-
 	c->op.stage = LOCK_QUEUED;
 	c->op.from = index;
 	c->open = true;
-	operation_ask(l, i);
+	operation_ask(l, c);
 }
 
-bool lock_answer(struct load *l, uint32_t i, struct answer *a)
+bool lock_answer(struct load *l, struct client *c, struct answer *a)
 {
-	struct client *c = &l->client[i];
-
 	if (c->op.stage == LOCK_HELD)
 		return false;
 	if (a->code != ANSWER_OK) {
@@ -124,9 +116,9 @@ bool lock_answer(struct load *l, uint32_t i, struct answer *a)
 		return false;
 	}
 	if (a->token)
-		take(l, i, a->token);
+		take(l, c, a->token);
 	else if (c->op.stage == LOCK_ASKED && a->index)
-		queue(l, i, a->index);
+		queue(l, c, a->index);
 	return true;
 }
 
@@ -136,10 +128,9 @@ void lock_again(struct client *c)
 		c->op.stage = LOCK_ASKED;
 }
 
-void lock_end(struct load *l, uint32_t i, enum history_line_type type)
+void lock_end(struct load *l, struct client *c, enum history_line_type type)
 {
 	static const struct answer nothing = { .code = ANSWER_OK };
-	struct client *c = &l->client[i];
 
 	if (c->op.stage != LOCK_HELD)
 		return;

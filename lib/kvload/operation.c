@@ -6,6 +6,7 @@
 #include "lib/kvload/inside.h"
 #include "lib/kvload/series.h"
 #include "lib/base/clock.h"
+#include "lib/core/kit/heap.h"
 
 #include <stdio.h>
 
@@ -15,16 +16,16 @@ static const struct answer nothing = { .code = ANSWER_OK };
 
 /* --- Requests --- */
 
-static void put_src(struct load *l, uint32_t i)
+static void put_src(struct load *l, struct client *c)
 {
 	buf_add(&l->out, "{\"src\":\"", 8);
 	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, i);
+	buf_u64(&l->out, (uint64_t)(c - l->client));
 }
 
-void operation_address(struct load *l, uint32_t i, uint32_t dest)
+void operation_address(struct load *l, struct client *c, uint32_t dest)
 {
-	put_src(l, i);
+	put_src(l, c);
 	buf_add(&l->out, l->dest[dest].at, l->dest[dest].len);
 }
 
@@ -41,11 +42,11 @@ static bool has_session(const struct load *l, const struct client *c)
 	return l->options->sessions && c->op.kind != WORKLOAD_READ && (c->op.kind != WORKLOAD_LOCK || c->op.stage == LOCK_HELD);
 }
 
-void operation_put_id(struct load *l, uint32_t i, uint32_t number)
+void operation_put_id(struct load *l, struct client *c, uint32_t number)
 {
 	buf_putc(&l->out, '"');
 	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, i);
+	buf_u64(&l->out, (uint64_t)(c - l->client));
 	buf_putc(&l->out, '.');
 	buf_u64(&l->out, number);
 	if (l->options->session_nonce)
@@ -53,12 +54,10 @@ void operation_put_id(struct load *l, uint32_t i, uint32_t number)
 	buf_putc(&l->out, '"');
 }
 
-static void put_session(struct load *l, uint32_t i)
+static void put_session(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	buf_puts(&l->out, ",\"session\":");
-	operation_put_id(l, i, c->session);
+	operation_put_id(l, c, c->session);
 	buf_puts(&l->out, ",\"seq\":");
 	buf_u64(&l->out, c->seq);
 	if (l->options->epoch_ns) {
@@ -67,34 +66,32 @@ static void put_session(struct load *l, uint32_t i)
 	}
 }
 
-void operation_ask(struct load *l, uint32_t i)
+void operation_ask(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	c->dest = l->dests > 1 ? (uint32_t)workload_below(&l->draws, l->dests) : 0;
 	c->msg_id++;
-	operation_address(l, i, c->dest);
+	operation_address(l, c, c->dest);
 	if (c->op.kind == WORKLOAD_LOCK)
-		lock_put(l, i);
+		lock_put(l, c);
 	else
 		workload_put(l->workload, &c->op, c->msg_id, &l->out);
 	if (has_session(l, c))
-		put_session(l, i);
+		put_session(l, c);
 	buf_add(&l->out, "}}\n", 3);
-	client_move(l, i, CLIENT_ASKING);
+	client_move(l, c, CLIENT_ASKING);
 }
 
 static void ask_leader(struct load *l)
 {
-	uint32_t i = l->options->clients;
-	struct client *c = &l->client[i];
+	struct client *c = l->finder;
 
-	if (l->options->node_count || c->state != CLIENT_IDLE || (c->msg_id && l->now < c->asked_ns + STATUS_EVERY_MS * LOAD_MS))
+	if (l->options->node_count || c->state == CLIENT_ASKING ||
+	    (c->msg_id && l->now < c->asked_ns + STATUS_EVERY_MS * LOAD_MS))
 		return;
 	c->msg_id++;
-	put_src(l, i);
+	put_src(l, c);
 	buf_printf(&l->out, "\",\"dest\":\"*\",\"body\":{\"type\":\"status\",\"msg_id\":%ju}}\n", (uintmax_t)c->msg_id);
-	client_move(l, i, CLIENT_ASKING);
+	client_move(l, c, CLIENT_ASKING);
 }
 
 static void take_leader(struct load *l, const char *line, size_t len)
@@ -102,11 +99,31 @@ static void take_leader(struct load *l, const char *line, size_t len)
 	char leader[WIRE_NAME_BYTES_MAX + 1];
 	size_t n = answer_leader(line, len, leader);
 
-	client_move(l, l->options->clients, CLIENT_IDLE);
+	client_move(l, l->finder, CLIENT_THINKING);
 	if (!n)
 		return;
 	operation_set_dest(l->dest, leader, n);
 	l->dests = 1;
+}
+
+/* --- Pauses --- */
+
+static bool wakes_before(const void *context, const void *left, const void *right)
+{
+	const struct client *a = *(struct client *const *)left, *b = *(struct client *const *)right;
+
+	(void)context;
+	return a->asked_ns < b->asked_ns || (a->asked_ns == b->asked_ns && a < b);
+}
+
+static const struct heap_order by_waking = { .size = sizeof(struct client *), .before = wakes_before };
+
+void client_think(struct load *l, struct client *c)
+{
+	client_move(l, c, CLIENT_THINKING);
+	c->asked_ns += workload_below(&l->draws, 2 * l->options->think_ns + 1);
+	heap_put(&by_waking, NULL, l->thinking, l->thinkers + 1, l->thinkers, &c);
+	l->thinkers++;
 }
 
 /* --- The beginning --- */
@@ -139,27 +156,23 @@ static bool may_begin(struct load *l, uint64_t *began_ns)
 	return true;
 }
 
-static void note_first(struct load *l, uint32_t i)
+static void note_first(struct load *l, struct client *c)
 {
-	snprintf(l->result->first_src, sizeof(l->result->first_src), "%s%ju", l->prefix, (uintmax_t)i);
+	snprintf(l->result->first_src, sizeof(l->result->first_src), "%s%d", l->prefix, (int)(c - l->client));
 	l->result->first_s = ((double)l->now - (double)l->measure_ns) / 1e9;
 }
 
-void operation_start(struct load *l, uint32_t i)
+void operation_start(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	c->open = false;
 	c->again = 0;
 	if (l->options->transcript)
 		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
-	(l->options->exec ? adapter_ask : operation_ask)(l, i);
+	(l->options->exec ? adapter_ask : operation_ask)(l, c);
 }
 
-static bool begin(struct load *l, uint32_t i)
+static bool begin(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	if (!may_begin(l, &c->began_ns))
 		return false;
 	workload_draw(l->workload, &c->op);
@@ -169,25 +182,24 @@ static bool begin(struct load *l, uint32_t i)
 		c->seq++;
 	l->begun += c->measured;
 	if (!*l->result->first_src)
-		note_first(l, i);
-	operation_start(l, i);
+		note_first(l, c);
+	operation_start(l, c);
 	return true;
 }
 
 static void begin_idle(struct load *l)
 {
-	uint32_t i;
+	struct client *c;
 
-	while ((i = client_thinker(l)) != LOAD_NONE && l->now >= l->client[i].asked_ns) {
-		client_thought(l);
-		if (l->client[i].op.kind == WORKLOAD_LOCK && l->client[i].op.stage == LOCK_HELD)
-			lock_release(l, i);
+	while (l->thinkers && l->now >= l->thinking[0]->asked_ns) {
+		c = l->thinking[0];
+		heap_remove(&by_waking, NULL, l->thinking, l->thinkers--, 0);
+		client_move(l, c, CLIENT_IDLE);
+		if (c->op.stage == LOCK_HELD)
+			lock_release(l, c);
 	}
-	for (uint32_t next, at = l->list[CLIENT_IDLE].first; at != LOAD_NONE; at = next) {
-		next = l->client[at].after;
-		if (at < l->options->clients && !begin(l, at))
-			return;
-	}
+	while ((c = TAILQ_FIRST(&l->list[CLIENT_IDLE])) && begin(l, c))
+		;
 }
 
 /* --- The end --- */
@@ -221,14 +233,14 @@ static void record_trouble(struct load *l, const struct client *c, bool unknown)
  * The client goes on, after an operation of unknown outcome as another process, and after one that did not use up its
  * place in the session in another session.
  */
-static void go_on(struct load *l, uint32_t i)
+static void go_on(struct load *l, struct client *c)
 {
 	if (!l->options->think_ns) {
-		client_move(l, i, CLIENT_IDLE);
-		begin(l, i);
+		client_move(l, c, CLIENT_IDLE);
+		begin(l, c);
 		return;
 	}
-	client_think(l, i);
+	client_think(l, c);
 }
 
 void operation_tell(struct load *l, const struct client *c, enum history_line_type type, const struct answer *a)
@@ -237,31 +249,28 @@ void operation_tell(struct load *l, const struct client *c, enum history_line_ty
 		transcript_end(l->options->transcript, l->workload, &c->op, c->process, type, a, l->now);
 }
 
-static void end_answered(struct load *l, uint32_t i, const struct answer *a)
+static void end_answered(struct load *l, struct client *c, const struct answer *a)
 {
-	struct client *c = &l->client[i];
 	enum history_line_type type = a->code == ANSWER_OK ? HISTORY_LINE_OK : HISTORY_LINE_FAIL;
 
 	/* That a lease had ended is told by the lease: this code would say that nobody has the lock. */
 	operation_tell(l, c, type, c->op.kind == WORKLOAD_LOCK ? &nothing : a);
 	if (c->op.kind == WORKLOAD_LOCK)
-		lock_end(l, i, type);
+		lock_end(l, c, type);
 	if (a->code == ANSWER_OK)
 		workload_done(l->workload, &c->op);
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
-	go_on(l, i);
+	go_on(l, c);
 }
 
 /* Without an answer of the store: as failed, if nothing of it may happen. */
-static void end_without(struct load *l, uint32_t i, int code)
+static void end_without(struct load *l, struct client *c, int code)
 {
-	struct client *c = &l->client[i];
-
 	operation_tell(l, c, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &(struct answer){ .code = code });
 	if (c->op.kind == WORKLOAD_LOCK && c->op.stage == LOCK_HELD)
-		lock_end(l, i, HISTORY_LINE_INFO);
+		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
 	if (c->open) {
 		workload_lost(l->workload, &c->op);
@@ -271,7 +280,7 @@ static void end_without(struct load *l, uint32_t i, int code)
 		c->session++;
 		c->seq = 0;
 	}
-	go_on(l, i);
+	go_on(l, c);
 }
 
 /* --- Answers --- */
@@ -289,16 +298,14 @@ static void note_until(const struct load *l, struct client *c)
 }
 
 /* Not where the next answer, if it takes as long as this one, would come too late: so far nothing has happened, and that is known. */
-static void retry(struct load *l, uint32_t i)
+static void retry(struct load *l, struct client *c)
 {
-	struct client *c = &l->client[i];
-
 	note_until(l, c);
 	if (!c->open && l->now + (l->now - c->asked_ns) > c->until_ns) {
-		end_without(l, i, WIRE_UNAVAILABLE);
+		end_without(l, c, WIRE_UNAVAILABLE);
 		return;
 	}
-	client_move(l, i, CLIENT_RETRYING);
+	client_move(l, c, CLIENT_RETRYING);
 	ask_leader(l);
 }
 
@@ -307,22 +314,21 @@ static bool is_final(int code)
 	return code == ANSWER_OK || code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
 }
 
-void operation_take_code(struct load *l, uint32_t i, const struct answer *a)
+void operation_take_code(struct load *l, struct client *c, const struct answer *a)
 {
-	struct client *c = &l->client[i];
 	int code = a->code;
 
 	if (code != ANSWER_OK && c->measured)
 		l->result->error[code < LOAD_CODES ? code : LOAD_CODES - 1]++;
 	if (is_final(code)) {
-		end_answered(l, i, a);
+		end_answered(l, c, a);
 		return;
 	}
 	c->open |= leaves_open(code);
 	if (code == WIRE_UNAVAILABLE || (l->options->sessions && leaves_open(code)))
-		retry(l, i);
+		retry(l, c);
 	else
-		end_without(l, i, code);
+		end_without(l, c, code);
 }
 
 /* With sessions all requests of an operation are the same one: whichever has an answer that ends it. */
@@ -345,7 +351,7 @@ void operation_answer(struct load *l, const char *line, size_t len)
 	c = &l->client[a.client];
 	if (!is_answer(l, c, &a))
 		return;                 /* it came too late, or twice */
-	if (a.client == l->options->clients) {
+	if (c == l->finder) {
 		take_leader(l, line, len);
 		return;
 	}
@@ -355,8 +361,8 @@ void operation_answer(struct load *l, const char *line, size_t len)
 		a.code = WIRE_CRASH;
 	if (!reads)
 		a.read = nothing.read;
-	if (c->op.kind != WORKLOAD_LOCK || !lock_answer(l, a.client, &a))
-		operation_take_code(l, a.client, &a);
+	if (c->op.kind != WORKLOAD_LOCK || !lock_answer(l, c, &a))
+		operation_take_code(l, c, &a);
 }
 
 /* --- Time --- */
@@ -368,34 +374,32 @@ static uint64_t patience_ns(const struct load *l)
 	return o->sessions && o->resend_ns < o->timeout_ns ? o->resend_ns : o->timeout_ns;
 }
 
-static void send_again(struct load *l, uint32_t i)
+static void send_again(struct load *l, struct client *c)
 {
-	l->result->retries += l->client[i].measured;
-	l->client[i].again++;
-	lock_again(&l->client[i]);
-	operation_ask(l, i);
+	l->result->retries += c->measured;
+	c->again++;
+	lock_again(c);
+	operation_ask(l, c);
 }
 
 static void give_up_late(struct load *l)
 {
-	uint32_t i;
+	struct client *c;
 
-	while ((i = l->list[CLIENT_ASKING].first) != LOAD_NONE && l->now >= l->client[i].asked_ns + patience_ns(l)) {
-		struct client *c = &l->client[i];
-
-		if (i == l->options->clients) {
-			client_move(l, i, CLIENT_IDLE);
+	while ((c = TAILQ_FIRST(&l->list[CLIENT_ASKING])) && l->now >= c->asked_ns + patience_ns(l)) {
+		if (c == l->finder) {
+			client_move(l, c, CLIENT_THINKING);
 			continue;
 		}
-		adapter_stop(l, i, false);
+		adapter_stop(c, false);
 		l->failure = "timed out";
 		c->open = true;
 		note_until(l, c);
 		if (l->options->sessions && l->now < c->until_ns && !load_stopped) {
-			send_again(l, i);
+			send_again(l, c);
 		} else {
 			l->result->unanswered += c->measured;
-			end_without(l, i, ANSWER_OK);
+			end_without(l, c, ANSWER_OK);
 		}
 		ask_leader(l);
 	}
@@ -403,16 +407,13 @@ static void give_up_late(struct load *l)
 
 static void ask_again(struct load *l)
 {
-	uint32_t i;
+	struct client *c;
 
-	while ((i = l->list[CLIENT_RETRYING].first) != LOAD_NONE &&
-	       l->now >= l->client[i].asked_ns + l->options->retry_ns) {
-		const struct client *c = &l->client[i];
-
+	while ((c = TAILQ_FIRST(&l->list[CLIENT_RETRYING])) && l->now >= c->asked_ns + l->options->retry_ns) {
 		if (load_stopped || l->now >= c->until_ns || (l->now >= l->end_ns && !c->open))
-			end_without(l, i, WIRE_UNAVAILABLE);
+			end_without(l, c, WIRE_UNAVAILABLE);
 		else
-			send_again(l, i);
+			send_again(l, c);
 	}
 }
 
@@ -428,9 +429,7 @@ void operation_turn(struct load *l)
 
 void operation_abandon(struct load *l)
 {
-	for (uint32_t i = 0; i < l->options->clients; i++) {
-		struct client *c = &l->client[i];
-
+	for (const struct client *c = l->client; c < l->finder; c++) {
 		if (c->state == CLIENT_ASKING)
 			operation_tell(l, c, HISTORY_LINE_INFO, &nothing);
 		if (c->state == CLIENT_RETRYING)
@@ -441,14 +440,7 @@ void operation_abandon(struct load *l)
 
 static uint64_t list_due(const struct load *l, enum client_state state, uint64_t wait_ns)
 {
-	return l->list[state].first == LOAD_NONE ? LOAD_NEVER : l->client[l->list[state].first].asked_ns + wait_ns;
-}
-
-static bool somebody_idle(const struct load *l)
-{
-	uint32_t first = l->list[CLIENT_IDLE].first;
-
-	return first != LOAD_NONE && (first < l->options->clients || l->client[first].after != LOAD_NONE);
+	return TAILQ_EMPTY(&l->list[state]) ? LOAD_NEVER : TAILQ_FIRST(&l->list[state])->asked_ns + wait_ns;
 }
 
 uint64_t operation_due(const struct load *l)
@@ -458,11 +450,11 @@ uint64_t operation_due(const struct load *l)
 
 	if (!l->dests)
 		due = earlier(due, l->now + STATUS_EVERY_MS * LOAD_MS);
-	if (client_thinker(l) != LOAD_NONE && (l->holders || !operation_over(l)))
-		due = earlier(due, l->client[client_thinker(l)].asked_ns);
+	if (l->thinkers && (l->holders || !operation_over(l)))
+		due = earlier(due, l->thinking[0]->asked_ns);
 	if (!l->began || operation_over(l))
 		return due;
-	if (l->options->rate && somebody_idle(l))
+	if (l->options->rate && !TAILQ_EMPTY(&l->list[CLIENT_IDLE]))
 		due = earlier(due, l->arrival.next_ns);
 	return earlier(due, l->end_ns + (l->options->rate && l->end_ns != LOAD_NEVER ? l->options->timeout_ns : 0));
 }
