@@ -179,7 +179,7 @@ static void report(const struct load_setup *s, FILE *out, const struct load_resu
 
 /* --- The history --- */
 
-static void open_history(struct load_setup *s)
+static void open_history(struct load_setup *s, struct transcript *t)
 {
 	struct stat history, output;
 	int created;
@@ -192,9 +192,8 @@ static void open_history(struct load_setup *s)
 	if (s->output && !stat(s->output, &output) && !stat(s->history, &history) && S_ISREG(output.st_mode) &&
 	    output.st_dev == history.st_dev && output.st_ino == history.st_ino)
 		die_usage("--history and --output name the same file '%s'", s->output);
-	s->load.transcript = transcript_open(s->history, s->load.exec ? &s->load.place : NULL);
-	if (!s->load.transcript)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", s->history, strerror(errno));
+	transcript_open(t, s->history, s->load.exec ? &s->load.place : NULL);
+	s->load.transcript = t;
 }
 
 /* --- The plot, and the progress --- */
@@ -248,9 +247,9 @@ int main(int argc, char **argv)
 {
 	static struct load_result result;
 	static struct load_setup setup;
+	static struct transcript history;
 	const char *trouble;
 	FILE *out, *rows;
-	int lost;
 
 	hold_descriptors();
 	parse(&setup, argc, argv);
@@ -261,15 +260,16 @@ int main(int argc, char **argv)
 	catch_signals();
 	if (!setup.load.exec)
 		connect_server(&setup);
-	open_history(&setup);
+	open_history(&setup, &history);
 	rows = open_series(&setup);
 	out = open_output(&setup);
 	trouble = load_run(&setup.load, &result);
 	signal(SIGPIPE, SIG_DFL);
-	lost = setup.history ? transcript_close(setup.load.transcript) : 0;
+	if (setup.history)
+		transcript_close(&history);
 	report(&setup, out, &result);
 	close_series(&setup, rows, &result);
-	if (lost)
-		die(EXIT_SYSTEM, "cannot write '%s': %s", setup.history, strerror(lost));
+	if (history.why)
+		die(EXIT_SYSTEM, "cannot write '%s': %s", setup.history, strerror(history.why));
 	end(&setup, &result, trouble);
 }

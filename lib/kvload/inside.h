@@ -115,7 +115,8 @@ void operation_put_id(struct load *, struct client *, uint32_t number);
 void operation_ask(struct load *, struct client *);
 void operation_start(struct load *, struct client *);
 void operation_take_code(struct load *, struct client *, const struct answer *);
-void operation_tell(struct load *, const struct client *, enum history_line_type, const struct answer *);
+/* Adds a line to the transcript, if there is one. */
+void operation_tell(struct load *, const struct op *, uint64_t process, enum history_line_type, const struct answer *);
 
 /* --- locks.c --- */
 
@@ -123,11 +124,9 @@ void operation_tell(struct load *, const struct client *, enum history_line_type
 void lock_put(struct load *, struct client *);
 /* False: it is for operation.c to go on, with the code as it is now. */
 bool lock_answer(struct load *, struct client *, struct answer *);
-/* There was no answer in time: what the next request is to be. */
-void lock_again(struct client *);
 /* A client that has a lock has thought: it gives it back. */
 void lock_release(struct load *, struct client *);
-/* What the transcript says of the lease when the operation ends so. */
+/* What the transcript says of the lease when an operation that holds a lock ends so. */
 void lock_end(struct load *, struct client *, enum history_line_type);
 
 /* --- adapter.c, which exits with a message if an adapter cannot run or prints garbage --- */

@@ -141,7 +141,7 @@ void load_step(struct load *l)
 
 bool load_done(const struct load *l)
 {
-	if (load_stopped || l->trouble || (l->options->transcript && transcript_failed(l->options->transcript)))
+	if (load_stopped || l->trouble || (l->options->transcript && l->options->transcript->why))
 		return true;
 	return l->began && operation_over(l) && !l->holders && TAILQ_EMPTY(&l->list[CLIENT_ASKING]) &&
 	       TAILQ_EMPTY(&l->list[CLIENT_RETRYING]);
@@ -258,7 +258,7 @@ const char *load_run(const struct load_options *options, struct load_result *res
 		load_in_lockstep(&l, &before);
 	else
 		in_real_time(&l, &before);
-	if (options->exec && !(options->transcript && transcript_failed(options->transcript)))
+	if (options->exec && !(options->transcript && options->transcript->why))
 		l.trouble = adapter_finish(&l, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	operation_abandon(&l);

@@ -10,6 +10,7 @@
 #include "lib/kvload/inside.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 enum { TTL_MIN_MS = 100 };
 
@@ -48,43 +49,29 @@ static void end_watch(struct load *l, struct client *c)
 	buf_printf(&l->out, "\"type\":\"unwatch\",\"watch\":%ju}}\n", (uintmax_t)c->msg_id);
 }
 
-static void give_back(struct load *l, struct client *c)
+/* That the lease may expire is recorded as an operation of a second process: see faultline-models(7). */
+static void tell_expiry(struct load *l, const struct client *c, enum history_line_type type)
 {
-	c->seq += l->options->sessions;
-	if (l->options->transcript)
-		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
-	operation_ask(l, c);
-}
+	struct op expiry = { .kind = WORKLOAD_LOCK, .stage = LOCK_EXPIRED, .key = c->op.key, .to = c->op.to };
 
-/* Records that the lease may expire from here on, as an operation of a second process: see faultline-models(7). */
-static void begin_witness(struct load *l, struct client *c)
-{
-	c->op.stage = LOCK_EXPIRED;
-	if (l->options->transcript)
-		transcript_invoke(l->options->transcript, l->workload, &c->op, c->witness, l->now);
-	c->op.stage = LOCK_HELD;
+	operation_tell(l, &expiry, c->witness, type, NULL);
 }
 
 static void take(struct load *l, struct client *c, uint64_t token)
 {
-	struct buf text = { 0 };
+	char text[24];
+	struct answer a = { .code = ANSWER_OK, .read.p = text };
 
-	c->op.to = token;
-	buf_u64(&text, token);
-	operation_tell(l, c, HISTORY_LINE_OK, &(struct answer){ .code = ANSWER_OK, .read = { text.at, text.len } });
-	buf_release(&text);
+	a.read.len = (size_t)snprintf(text, sizeof(text), "%ju", (uintmax_t)token);
+	operation_tell(l, &c->op, c->process, HISTORY_LINE_OK, &a);
 	if (c->op.stage == LOCK_QUEUED)
 		end_watch(l, c);
-	begin_witness(l, c);
-	c->open = false;
-	c->again = 0;
+	c->op.stage = LOCK_HELD;
+	c->op.to = token;
+	tell_expiry(l, c, HISTORY_LINE_INVOKE);
 	c->held_ns = l->now;
-	if (!l->options->think_ns) {
-		give_back(l, c);
-		return;
-	}
 	l->holders++;
-	client_think(l, c);
+	(l->options->think_ns ? client_think : lock_release)(l, c);
 }
 
 void lock_release(struct load *l, struct client *c)
@@ -92,7 +79,8 @@ void lock_release(struct load *l, struct client *c)
 	l->holders--;
 	/* The time for which the lock was held does not count as latency. */
 	c->began_ns += l->now - c->held_ns;
-	give_back(l, c);
+	c->seq += l->options->sessions;
+	operation_start(l, c);
 }
 
 /* --- Replies --- */
@@ -122,23 +110,11 @@ bool lock_answer(struct load *l, struct client *c, struct answer *a)
 	return true;
 }
 
-void lock_again(struct client *c)
-{
-	if (c->op.kind == WORKLOAD_LOCK && c->op.stage == LOCK_QUEUED)
-		c->op.stage = LOCK_ASKED;
-}
-
 void lock_end(struct load *l, struct client *c, enum history_line_type type)
 {
-	static const struct answer nothing = { .code = ANSWER_OK };
-
-	if (c->op.stage != LOCK_HELD)
-		return;
-	c->op.stage = LOCK_EXPIRED;
 	if (type == HISTORY_LINE_INFO)
 		c->witness = l->processes++;
-	else if (l->options->transcript)
-		transcript_end(l->options->transcript, l->workload, &c->op, c->witness,
-			       type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL : HISTORY_LINE_OK, &nothing, l->now);
+	else
+		tell_expiry(l, c, type == HISTORY_LINE_OK ? HISTORY_LINE_FAIL : HISTORY_LINE_OK);
 	c->op.stage = LOCK_ASKED;
 }

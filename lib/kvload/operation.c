@@ -12,8 +12,6 @@
 
 enum { STATUS_EVERY_MS = 10 };
 
-static const struct answer nothing = { .code = ANSWER_OK };
-
 /* --- Requests --- */
 
 static void put_src(struct load *l, struct client *c)
@@ -166,8 +164,7 @@ void operation_start(struct load *l, struct client *c)
 {
 	c->open = false;
 	c->again = 0;
-	if (l->options->transcript)
-		transcript_invoke(l->options->transcript, l->workload, &c->op, c->process, l->now);
+	operation_tell(l, &c->op, c->process, HISTORY_LINE_INVOKE, NULL);
 	(l->options->exec ? adapter_ask : operation_ask)(l, c);
 }
 
@@ -243,10 +240,11 @@ static void go_on(struct load *l, struct client *c)
 	client_think(l, c);
 }
 
-void operation_tell(struct load *l, const struct client *c, enum history_line_type type, const struct answer *a)
+void operation_tell(struct load *l, const struct op *op, uint64_t process, enum history_line_type type,
+		    const struct answer *a)
 {
 	if (l->options->transcript)
-		transcript_end(l->options->transcript, l->workload, &c->op, c->process, type, a, l->now);
+		transcript_add(l->options->transcript, l->workload, op, process, type, a, l->now);
 }
 
 static void end_answered(struct load *l, struct client *c, const struct answer *a)
@@ -254,8 +252,8 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	enum history_line_type type = a->code == ANSWER_OK ? HISTORY_LINE_OK : HISTORY_LINE_FAIL;
 
 	/* That a lease had ended is told by the lease: this code would say that nobody has the lock. */
-	operation_tell(l, c, type, c->op.kind == WORKLOAD_LOCK ? &nothing : a);
-	if (c->op.kind == WORKLOAD_LOCK)
+	operation_tell(l, &c->op, c->process, type, c->op.kind == WORKLOAD_LOCK ? NULL : a);
+	if (c->op.stage == LOCK_HELD)
 		lock_end(l, c, type);
 	if (a->code == ANSWER_OK)
 		workload_done(l->workload, &c->op);
@@ -268,8 +266,9 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 /* Without an answer of the store: as failed, if nothing of it may happen. */
 static void end_without(struct load *l, struct client *c, int code)
 {
-	operation_tell(l, c, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &(struct answer){ .code = code });
-	if (c->op.kind == WORKLOAD_LOCK && c->op.stage == LOCK_HELD)
+	operation_tell(l, &c->op, c->process, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL,
+		       &(struct answer){ .code = code });
+	if (c->op.stage == LOCK_HELD)
 		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
 	if (c->open) {
@@ -360,7 +359,7 @@ void operation_answer(struct load *l, const char *line, size_t len)
 	if (l->options->transcript && reads && a.code == ANSWER_OK && !a.read.p)
 		a.code = WIRE_CRASH;
 	if (!reads)
-		a.read = nothing.read;
+		a.read = (struct wire_text){ NULL, 0 };
 	if (c->op.kind != WORKLOAD_LOCK || !lock_answer(l, c, &a))
 		operation_take_code(l, c, &a);
 }
@@ -378,7 +377,8 @@ static void send_again(struct load *l, struct client *c)
 {
 	l->result->retries += c->measured;
 	c->again++;
-	lock_again(c);
+	if (c->op.stage == LOCK_QUEUED)
+		c->op.stage = LOCK_ASKED;       /* the reply to a lease request reports the current state */
 	operation_ask(l, c);
 }
 
@@ -431,9 +431,9 @@ void operation_abandon(struct load *l)
 {
 	for (const struct client *c = l->client; c < l->finder; c++) {
 		if (c->state == CLIENT_ASKING)
-			operation_tell(l, c, HISTORY_LINE_INFO, &nothing);
+			operation_tell(l, &c->op, c->process, HISTORY_LINE_INFO, NULL);
 		if (c->state == CLIENT_RETRYING)
-			operation_tell(l, c, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL,
+			operation_tell(l, &c->op, c->process, c->open ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL,
 				       &(struct answer){ .code = c->open ? ANSWER_OK : WIRE_UNAVAILABLE });
 	}
 }

@@ -6,19 +6,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 enum { PIECE_BYTES = 1 << 17, PLACES = 20, JOIN_TRIES = 5000 };
-
-struct transcript {
-	int fd;
-	int why;                        /* errno of the write that failed */
-	struct buf text;
-	bool shared;
-	char host[256];                 /* if shared, invocations name it as their client */
-};
 
 static bool lock(int fd, short type, off_t from, off_t len)
 {
@@ -43,28 +34,24 @@ static uint32_t join(int fd, const char *path)
 	return 0;
 }
 
-struct transcript *transcript_open(const char *path, uint32_t *place)
+void transcript_open(struct transcript *t, const char *path, uint32_t *place)
 {
-	struct transcript *t;
 	int fd = open(path, O_WRONLY | O_CREAT | (place ? O_APPEND : O_TRUNC) | O_CLOEXEC, 0666);
 
 	if (fd < 0)
-		return NULL;
-	t = must_calloc(1, sizeof(*t));
-	t->fd = fd;
-	t->shared = place;
+		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
+	*t = (struct transcript){ .fd = fd, .shared = place };
 	if (place)
 		*place = join(fd, path);
 	(void)!gethostname(t->host, sizeof(t->host) - 1);
-	return t;
 }
 
-int transcript_flush(struct transcript *t)
+void transcript_flush(struct transcript *t)
 {
 	sigset_t stops, before;
 
 	if (!t->text.len)
-		return t->why;
+		return;
 	/* Who writes to a pipe that nobody reads is to be ended by a signal that waits elsewhere. */
 	sigemptyset(&stops);
 	sigaddset(&stops, SIGINT);
@@ -74,45 +61,17 @@ int transcript_flush(struct transcript *t)
 		t->why = errno;
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	buf_clear(&t->text, 2 * PIECE_BYTES);
-	return t->why;
 }
 
-bool transcript_failed(const struct transcript *t)
+void transcript_close(struct transcript *t)
 {
-	return t->why;
-}
-
-int transcript_close(struct transcript *t)
-{
-	int why = transcript_flush(t);
-
-	if (close(t->fd) && !why)
-		why = errno;
+	transcript_flush(t);
+	if (close(t->fd) && !t->why)
+		t->why = errno;
 	buf_release(&t->text);
-	free(t);
-	return why;
 }
 
 /* --- Lines --- */
-
-static void put_time(struct transcript *t, uint64_t time)
-{
-	history_line_end(&t->text, time);
-	if (t->shared || t->text.len >= PIECE_BYTES)
-		transcript_flush(t);
-}
-
-void transcript_invoke(struct transcript *t, const struct workload *w, const struct op *op, uint64_t process,
-		       uint64_t time)
-{
-	history_line_begin(&t->text, process, HISTORY_LINE_INVOKE);
-	workload_put_asked(w, op, &t->text);
-	if (t->shared) {
-		buf_puts(&t->text, ",\"client\":");
-		wire_put_string(&t->text, t->host, strlen(t->host));
-	}
-	put_time(t, time);
-}
 
 static void put_error(struct buf *b, const struct answer *a)
 {
@@ -127,19 +86,25 @@ static void put_error(struct buf *b, const struct answer *a)
 	buf_add(b, a->found.p, a->found.len);
 }
 
-void transcript_end(struct transcript *t, const struct workload *w, const struct op *op, uint64_t process,
+void transcript_add(struct transcript *t, const struct workload *w, const struct op *op, uint64_t process,
 		    enum history_line_type type, const struct answer *a, uint64_t time)
 {
 	struct buf *b = &t->text;
 
 	history_line_begin(b, process, type);
-	if (type == HISTORY_LINE_OK && a->read.p) {
+	if (a && type == HISTORY_LINE_OK && a->read.p) {
 		workload_put_named(w, op, b);
 		buf_add(b, a->read.p, a->read.len);
 	} else {
 		workload_put_asked(w, op, b);
 	}
-	if (a->code != ANSWER_OK)
+	if (a && a->code != ANSWER_OK)
 		put_error(b, a);
-	put_time(t, time);
+	if (type == HISTORY_LINE_INVOKE && t->shared) {
+		buf_puts(b, ",\"client\":");
+		wire_put_string(b, t->host, strlen(t->host));
+	}
+	history_line_end(b, time);
+	if (t->shared || b->len >= PIECE_BYTES)
+		transcript_flush(t);
 }

@@ -14,26 +14,26 @@
 #include "lib/kvload/answer.h"
 #include "lib/kvload/workload.h"
 
-struct transcript;
+struct transcript {
+	int fd;
+	int why;                        /* errno of the first write that failed, after which no more is written */
+	struct buf text;
+	bool shared;
+	char host[256];                 /* if shared, invocations name it as their client */
+};
 
 /*
- * NULL: errno.  With `place`, loads may share the file: each line is appended immediately, and only a load that is
- * alone empties the file.  Each load gets its own place, from 0, which selects its processes and values.
+ * Exits on an error.  With `place`, loads may share the file: each line is appended immediately, and only a load that
+ * is alone empties the file.  Each load gets its own place, from 0, which selects its processes and values.
  */
-struct transcript *transcript_open(const char *path, uint32_t *place);
+void transcript_open(struct transcript *, const char *path, uint32_t *place);
 
-void transcript_invoke(struct transcript *, const struct workload *, const struct op *, uint64_t process, uint64_t time);
-
-/* The answer: what a read or a transaction that is ok has given, or the error, where there is one to tell. */
-void transcript_end(struct transcript *, const struct workload *, const struct op *, uint64_t process,
+/* The answer: what a read or a transaction that is ok has given, or the error; NULL where there is none to tell. */
+void transcript_add(struct transcript *, const struct workload *, const struct op *, uint64_t process,
 		    enum history_line_type, const struct answer *, uint64_t time);
 
-/* What is kept goes out.  0, or errno of the first write that failed, after which no more is written. */
-int transcript_flush(struct transcript *);
-/* Did a write fail? */
-bool transcript_failed(const struct transcript *);
-/* The same as flush, and frees it. */
-__attribute__((warn_unused_result))
-int transcript_close(struct transcript *);
+/* What is kept goes out.  Both set `why` on an error. */
+void transcript_flush(struct transcript *);
+void transcript_close(struct transcript *);
 
 #endif
