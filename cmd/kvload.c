@@ -92,20 +92,6 @@ static void on_signal(int sig)
 	load_stopped = sig;
 }
 
-static void parse(struct load_setup *s, int argc, char **argv)
-{
-	struct opt_state o;
-	int id;
-
-	opt_init(&o, &tool, argc, argv);
-	load_setup_init(s);
-	while ((id = opt_next(&o)) != -1)
-		load_setup_take(s, id, &o);
-	if (o.operand < argc)
-		die_usage("'%s': kvload takes no operands", argv[o.operand]);
-	load_setup_end(s);
-}
-
 /* --- The server --- */
 
 /* One that is about to listen is waited for. */
@@ -249,10 +235,12 @@ int main(int argc, char **argv)
 	static struct load_setup setup;
 	static struct transcript history;
 	const char *trouble;
+	struct opt_state o;
 	FILE *out, *rows;
 
 	hold_descriptors();
-	parse(&setup, argc, argv);
+	opt_init(&o, &tool, argc, argv);
+	load_setup_read(&setup, &o);
 	if (setup.redraw) {
 		plot_script(setup.plot, setup.plot_trace, 0);
 		finish(EXIT_DONE);

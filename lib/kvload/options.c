@@ -26,7 +26,8 @@
 
 enum { ZIPF_MILLIONTHS = 990000, ZIPF_MAX_MILLIONTHS = 10000000, LOCKSTEP_THINK_MS = 10, EXEC_RATE = 10 };
 
-void load_setup_init(struct load_setup *s)
+/* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
+static void set_defaults(struct load_setup *s)
 {
 	const char *lockstep = getenv("FAULTLINE_LOCKSTEP"), *seed = getenv("FAULTLINE_SEED");
 
@@ -49,20 +50,21 @@ void load_setup_init(struct load_setup *s)
 
 /* --- One by one --- */
 
-static void take_part(const struct opt_state *o, struct workload_options *w, const char *part, size_t len)
+/* Takes KIND or KIND=WEIGHT, and returns its end. */
+static const char *take_part(const struct opt_state *o, struct workload_options *w, const char *part)
 {
-	const char *equals = memchr(part, '=', len);
-	size_t name = equals ? (size_t)(equals - part) : len;
+	size_t len = strcspn(part, ","), name = strcspn(part, ",=");
 	uint64_t weight = 1;
 
 	for (int i = 0; i < WORKLOAD_KINDS; i++) {
 		if (!wire_text_is((struct wire_text){ part, name }, workload_kind_name[i]))
 			continue;
-		if (equals && (digits_read(equals + 1, NULL, &weight) != part + len || weight > WORKLOAD_WEIGHT_MAX))
+		if ((name < len && digits_read(part + name + 1, NULL, &weight) != part + len) ||
+		    weight > WORKLOAD_WEIGHT_MAX)
 			die_usage("%s '%s': '%.*s': a weight must be a whole number up to %d", o->given, o->argument,
 				  (int)len, part, WORKLOAD_WEIGHT_MAX);
 		w->weight[i] = (uint32_t)weight;
-		return;
+		return part + len;
 	}
 	die_usage("%s '%s': '%.*s' must be read, write, cas, delete, txn, append, check, lock or add", o->given,
 		  o->argument, (int)name, part);
@@ -70,21 +72,12 @@ static void take_part(const struct opt_state *o, struct workload_options *w, con
 
 static void take_mix(const struct opt_state *o, struct workload_options *w)
 {
-	const char *p = o->argument;
-	uint32_t sum = 0;
+	static const uint32_t none[WORKLOAD_KINDS];
 
 	memset(w->weight, 0, sizeof(w->weight));
-	for (;; p++) {
-		size_t len = strcspn(p, ",");
-
-		take_part(o, w, p, len);
-		p += len;
-		if (!*p)
-			break;
-	}
-	for (int i = 0; i < WORKLOAD_KINDS; i++)
-		sum += w->weight[i];
-	if (!sum)
+	for (const char *end = take_part(o, w, o->argument); *end;)
+		end = take_part(o, w, end + 1);
+	if (!memcmp(w->weight, none, sizeof(none)))
 		die_usage("%s '%s': all weights are 0", o->given, o->argument);
 }
 
@@ -105,30 +98,25 @@ static void take_distribution(const struct opt_state *o, struct workload_options
 	w->zipf = (double)s / 1e6;
 }
 
-static void check_name(const char *given, const char *argument, const char *name, size_t max)
+static void check_name(const struct opt_state *o, const char *name, size_t max)
 {
 	if (!*name || strlen(name) > max || !json_utf8(name, strlen(name)))
-		die_usage("%s '%s': a name must be UTF-8 of 1 to %zu bytes", given, argument, max);
+		die_usage("%s '%s': a name must be UTF-8 of 1 to %zu bytes", o->given, o->argument, max);
 }
 
 static void take_nodes(struct load_setup *s, const struct opt_state *o)
 {
-	size_t count = 0;
+	struct load_options *l = &s->load;
 
 	free(s->node_text);
-	free(s->node);
 	s->node_text = must_strdup(o->argument);
-	s->node = must_calloc(LOAD_NODES_MAX, sizeof(*s->node));
-	for (char *rest = s->node_text; rest;) {
-		char *p = strsep(&rest, ",");
-
-		check_name(o->given, o->argument, p, WIRE_NAME_BYTES_MAX);
-		if (count == LOAD_NODES_MAX)
+	l->node_count = 0;
+	for (char *rest = s->node_text, *name; (name = strsep(&rest, ","));) {
+		check_name(o, name, WIRE_NAME_BYTES_MAX);
+		if (l->node_count == LOAD_NODES_MAX)
 			die_usage("%s: more than %d nodes", o->given, LOAD_NODES_MAX);
-		s->node[count++] = p;
+		l->nodes[l->node_count++] = name;
 	}
-	s->load.nodes = s->node;
-	s->load.node_count = count;
 }
 
 static void take_arrivals(const struct opt_state *o, struct load_setup *s)
@@ -144,7 +132,7 @@ static void take_arrivals(const struct opt_state *o, struct load_setup *s)
 /* What is a plain character in every name on the way. */
 static void take_name(const struct opt_state *o, struct load_options *l)
 {
-	check_name(o->given, o->argument, o->argument, LOAD_NAME_BYTES_MAX);
+	check_name(o, o->argument, LOAD_NAME_BYTES_MAX);
 	for (const char *p = o->argument; *p; p++)
 		if (*p == '"' || *p == '\\' || (unsigned char)*p < ' ')
 			die_usage("%s '%s': must not contain quotes, backslashes or control characters", o->given,
@@ -152,30 +140,10 @@ static void take_name(const struct opt_state *o, struct load_options *l)
 	l->name = o->argument;
 }
 
-static void take_workload(struct load_setup *s, int id, const struct opt_state *o)
-{
-	struct workload_options *w = &s->load.workload;
-
-	switch (id) {
-	case LOAD_OPT_MIX: take_mix(o, w); break;
-	case LOAD_OPT_TXN_OPS: w->txn_ops = (uint32_t)opt_number(o, 1, WORKLOAD_TXN_OPS_MAX); break;
-	case LOAD_OPT_TAGS: w->tags = (uint32_t)opt_number(o, 1, WORKLOAD_KEYS_MAX); break;
-	case LOAD_OPT_KEYS: w->keys = opt_number(o, 1, WORKLOAD_KEYS_MAX); break;
-	case LOAD_OPT_DISTRIBUTION: take_distribution(o, w); break;
-	case LOAD_OPT_KEY_BYTES: w->key_bytes = (size_t)opt_number(o, 1, WORKLOAD_KEY_BYTES_MAX); break;
-	case LOAD_OPT_VALUE_BYTES:
-		w->value_bytes = (size_t)opt_number(o, 0, WORKLOAD_VALUE_BYTES_MAX);
-		s->valued = true;
-		break;
-	case LOAD_OPT_VALUES: w->values = opt_number(o, 1, WIRE_NUMBER_MAX); break;
-	case LOAD_OPT_FIRST_VALUE: w->first_value = opt_number(o, 1, FIRST_VALUE_MAX); break;
-	case LOAD_OPT_SEED: w->seed = opt_number(o, 0, WIRE_NUMBER_MAX); s->seeded = true; break;
-	}
-}
-
-void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
+static void take(struct load_setup *s, int id, const struct opt_state *o)
 {
 	struct load_options *l = &s->load;
+	struct workload_options *w = &l->workload;
 
 	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) ||
 	    id == LOAD_OPT_TXN_OPS || id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME ||
@@ -186,7 +154,7 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 	case LOAD_OPT_STAY: l->stay = true; break;
 	case 's': s->server = o->argument; break;
 	case 'o': s->output = o->argument; break;
-	case LOAD_OPT_TO: s->to = o->argument; check_name(o->given, s->to, s->to, WIRE_NAME_BYTES_MAX); break;
+	case LOAD_OPT_TO: s->to = o->argument; check_name(o, s->to, WIRE_NAME_BYTES_MAX); break;
 	case LOAD_OPT_NODES: take_nodes(s, o); break;
 	case LOAD_OPT_LEADER: s->leader = true; break;
 	case LOAD_OPT_TIMEOUT: l->timeout_ns = duration_option(o, MS, HOUR); break;
@@ -200,6 +168,19 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 	case LOAD_OPT_OPS: l->ops = opt_number(o, 1, WIRE_NUMBER_MAX); break;
 	case LOAD_OPT_TIME: l->time_ns = duration_option(o, MS, 24 * HOUR); break;
 	case LOAD_OPT_WARMUP: l->warmup_ns = duration_option(o, 0, 24 * HOUR); break;
+	case LOAD_OPT_MIX: take_mix(o, w); break;
+	case LOAD_OPT_TXN_OPS: w->txn_ops = (uint32_t)opt_number(o, 1, WORKLOAD_TXN_OPS_MAX); break;
+	case LOAD_OPT_TAGS: w->tags = (uint32_t)opt_number(o, 1, WORKLOAD_KEYS_MAX); break;
+	case LOAD_OPT_KEYS: w->keys = opt_number(o, 1, WORKLOAD_KEYS_MAX); break;
+	case LOAD_OPT_DISTRIBUTION: take_distribution(o, w); break;
+	case LOAD_OPT_KEY_BYTES: w->key_bytes = (size_t)opt_number(o, 1, WORKLOAD_KEY_BYTES_MAX); break;
+	case LOAD_OPT_VALUE_BYTES:
+		w->value_bytes = (size_t)opt_number(o, 0, WORKLOAD_VALUE_BYTES_MAX);
+		s->valued = true;
+		break;
+	case LOAD_OPT_VALUES: w->values = opt_number(o, 1, WIRE_NUMBER_MAX); break;
+	case LOAD_OPT_FIRST_VALUE: w->first_value = opt_number(o, 1, FIRST_VALUE_MAX); break;
+	case LOAD_OPT_SEED: w->seed = opt_number(o, 0, WIRE_NUMBER_MAX); s->seeded = true; break;
 	case LOAD_OPT_LOCKSTEP: l->lockstep = true; break;
 	case LOAD_OPT_NAME: take_name(o, l); break;
 	case LOAD_OPT_HISTORY: s->history = o->argument; break;
@@ -207,7 +188,6 @@ void load_setup_take(struct load_setup *s, int id, const struct opt_state *o)
 	case LOAD_OPT_PLOT_TRACE: s->plot_trace = o->argument; break;
 	case LOAD_OPT_REDRAW: s->redraw = true; break;
 	case LOAD_OPT_INTERVAL: s->interval_ns = duration_option(o, MS, HOUR); break;
-	default: take_workload(s, id, o);
 	}
 }
 
@@ -228,30 +208,21 @@ static void settle_keys(struct workload_options *w, bool exec)
 			  w->weight[WORKLOAD_APPEND] ? "lists" : w->weight[WORKLOAD_CHECK] ? "counters" : "locks", digits + 1);
 }
 
-/* kv may have several there, parted by commas: the first. */
-static const char *server_of_environment(void)
-{
-	const char *list = getenv("FAULTLINE_SERVER");
-	char *first = list ? must_strdup(list) : NULL;
-
-	if (first)
-		first[strcspn(first, ",")] = '\0';
-	return first;
-}
-
 static void check_server(struct load_setup *s)
 {
 	const struct load_options *l = &s->load;
+	const char *list = l->lockstep ? "-" : getenv("FAULTLINE_SERVER");
 
-	if (!s->server)
-		s->server = l->lockstep ? "-" : server_of_environment();
+	/* kv may have several there, parted by commas: the first. */
+	if (!s->server && list)
+		s->server = strsep(&(char *){ must_strdup(list) }, ",");
 	if (!s->server)
 		die_usage("no server: use -s ADDR or set FAULTLINE_SERVER");
 	if (l->lockstep && strcmp(s->server, "-") != 0)
 		die_usage("-s '%s': in virtual time the server must be - (stdin and stdout)", s->server);
 	if (s->leader && s->to)
 		die_usage("--leader and --to exclude each other");
-	if (s->node && (s->leader || s->to))
+	if (l->node_count && (s->leader || s->to))
 		die_usage("--nodes and %s exclude each other", s->to ? "--to" : "--leader");
 }
 
@@ -333,12 +304,16 @@ static void check(const struct load_setup *s)
 			  s->history ? "--history" : "--output");
 }
 
-void load_setup_end(struct load_setup *s)
+void load_setup_read(struct load_setup *s, struct opt_state *o)
 {
-	static const char *const anyone[] = { "*" };
 	struct load_options *l = &s->load;
 	struct workload_options *w = &l->workload;
 
+	set_defaults(s);
+	for (int id; (id = opt_next(o)) != -1;)
+		take(s, id, o);
+	if (o->operand < o->argc)
+		die_usage("'%s': kvload takes no operands", o->argv[o->operand]);
 	if (!w->keys)
 		w->keys = l->exec ? 3 : 10000;
 	if (l->exec)
@@ -351,10 +326,8 @@ void load_setup_end(struct load_setup *s)
 	if (s->redraw)
 		return;
 	check_server(s);
-	if (!s->node && !s->leader) {
-		l->nodes = s->to ? &s->to : anyone;
-		l->node_count = 1;
-	}
+	if (!l->node_count && !s->leader)
+		l->nodes[l->node_count++] = s->to ? s->to : "*";
 	if (!l->ops && !l->time_ns)
 		l->time_ns = 10 * SECOND;
 	/* In virtual time answers may cost nothing, and the clients would ask for ever at one moment. */

@@ -22,16 +22,9 @@ struct load_setup {
 	bool leader, seeded, thought, valued, arrivals, resend, redraw; /* these were given */
 	const char *to, *not_exec;      /* not_exec: the name of a given option that does not apply to --exec */
 	char *node_text;                /* the list of --nodes, cut up */
-	const char **node;
 };
 
-/* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
-void load_setup_init(struct load_setup *);
-
-/* What is wrong in itself ends the process with status 2. */
-void load_setup_take(struct load_setup *, int id, const struct opt_state *);
-
-/* Checks them together, and draws a seed where none was given. */
-void load_setup_end(struct load_setup *);
+/* Reads the options and the environment, and draws a seed where none was given.  Exits with status 2 on an error. */
+void load_setup_read(struct load_setup *, struct opt_state *);
 
 #endif
