@@ -12,6 +12,7 @@
 
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
+#include "lib/base/output.h"
 #include "lib/kvload/load.h"
 #include "lib/kvload/options.h"
 #include "lib/kvload/plot.h"
@@ -150,17 +151,12 @@ static FILE *open_output(const struct load_setup *s)
 
 static void report(const struct load_setup *s, FILE *out, const struct load_result *r)
 {
-	bool lost;
-
 	if (!s->output && isatty(fileno(out)))
 		report_table(out, &s->load, r);
 	else
 		report_json(out, &s->load, r);
-	if (!s->output)
-		return;
-	lost = ferror(out);
-	if (fclose(out) || lost)
-		die(EXIT_SYSTEM, "cannot write '%s': %s", s->output, strerror(errno));
+	if (s->output)
+		output_close(&(struct output){ .path = s->output, .file = out });
 }
 
 /* --- The history --- */

@@ -122,8 +122,7 @@ static void begin_run(struct load *l)
 	l->end_ns = o->ops ? LOAD_NEVER : l->measure_ns + o->time_ns;
 	if (o->rate)
 		arrival_init(&l->arrival, l->now, o->rate, o->poisson, splitmix_next(&l->draws));
-	if (o->series)
-		series_begin(o->series, l->measure_ns);
+	series_begin(o->series, l->measure_ns);
 	for (uint32_t i = 0; i < o->clients && o->think_ns; i++)
 		client_think(l, &l->client[i]);
 }
@@ -135,8 +134,7 @@ void load_step(struct load *l)
 	else if (!l->began && l->now > l->find_ns)
 		l->trouble = "no node reports a leader";
 	operation_turn(l);
-	if (l->options->series && l->began)
-		series_turn(l->options->series, l->now);
+	series_turn(l->options->series, l->now);
 }
 
 bool load_done(const struct load *l)
@@ -149,9 +147,7 @@ bool load_done(const struct load *l)
 
 uint64_t load_due(const struct load *l)
 {
-	const struct series *rows = l->began ? l->options->series : NULL;
-
-	return earlier(operation_due(l), rows ? series_due(rows) : LOAD_NEVER);
+	return earlier(operation_due(l), series_due(l->options->series));
 }
 
 /* --- Real time --- */
@@ -262,9 +258,10 @@ const char *load_run(const struct load_options *options, struct load_result *res
 		l.trouble = adapter_finish(&l, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	operation_abandon(&l);
-	if (options->series && l.began)
-		series_end(options->series, l.now);
+	series_end(options->series, l.now);
 	result->queued = still_queued(&l);
+	for (int i = 0; i < WORKLOAD_KINDS; i++)
+		histogram_merge(&result->all_ns, &result->latency_ns[i]);
 	close_load(&l);
 	return l.trouble;
 }

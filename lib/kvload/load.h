@@ -74,7 +74,7 @@ struct load_result {
 	uint64_t gap_ns;                /* the longest time without an answer of the store */
 	char first_src[WIRE_NAME_BYTES_MAX + 8];        /* who asked first; empty: nobody */
 	double first_s;                 /* when, in seconds from the beginning of the measurement */
-	struct histogram latency_ns[WORKLOAD_KINDS];
+	struct histogram latency_ns[WORKLOAD_KINDS], all_ns;
 };
 
 /* NULL; or what ended the run too early, a constant.  The result is filled in either case. */

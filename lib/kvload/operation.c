@@ -212,8 +212,7 @@ static void record(struct load *l, const struct client *c)
 	r->seconds_ns = l->now - l->measure_ns;
 	if (gap > r->gap_ns && l->now < l->end_ns)
 		r->gap_ns = gap;
-	if (l->options->series)
-		series_add(l->options->series, l->now, l->now - c->began_ns);
+	series_add(l->options->series, l->now, l->now - c->began_ns);
 }
 
 static void record_trouble(struct load *l, const struct client *c, bool unknown)
@@ -222,8 +221,7 @@ static void record_trouble(struct load *l, const struct client *c, bool unknown)
 		return;
 	l->result->unknown += unknown;
 	l->result->failed += !unknown;
-	if (l->options->series)
-		series_add_error(l->options->series, l->now);
+	series_add_error(l->options->series, l->now);
 }
 
 /*

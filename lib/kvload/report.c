@@ -1,8 +1,5 @@
 /* report: see report.h */
 #include "lib/kvload/report.h"
-#include "lib/base/err.h"
-
-#include <stdlib.h>
 
 static const struct quantile {
 	const char *name;
@@ -28,15 +25,6 @@ static double quantile_us(const struct histogram *h, size_t i)
 	return (double)histogram_quantile(h, quantiles[i].millionths) / 1e3;
 }
 
-static struct histogram *all_kinds(const struct load_result *r)
-{
-	struct histogram *all = must_calloc(1, sizeof(*all));
-
-	for (int i = 0; i < WORKLOAD_KINDS; i++)
-		histogram_merge(all, &r->latency_ns[i]);
-	return all;
-}
-
 /* --- JSON --- */
 
 static void json_latency(FILE *out, const char *name, const struct histogram *h)
@@ -49,7 +37,6 @@ static void json_latency(FILE *out, const char *name, const struct histogram *h)
 
 void report_json(FILE *out, const struct load_options *o, const struct load_result *r)
 {
-	struct histogram *all = all_kinds(r);
 	const char *comma = "";
 
 	fprintf(out, "{\"seconds\":%.3f,\"ops\":%ju,\"ops_per_s\":%.0f", seconds(r), (uintmax_t)r->ops,
@@ -63,7 +50,7 @@ void report_json(FILE *out, const struct load_options *o, const struct load_resu
 		comma = ",";
 	}
 	fprintf(out, "},\"gap_us\":%.1f", (double)r->gap_ns / 1e3);
-	json_latency(out, "all", all);
+	json_latency(out, "all", &r->all_ns);
 	for (int i = 0; i < WORKLOAD_KINDS; i++)
 		if (o->workload.weight[i])
 			json_latency(out, workload_kind_name[i], &r->latency_ns[i]);
@@ -71,7 +58,6 @@ void report_json(FILE *out, const struct load_options *o, const struct load_resu
 		fprintf(out, ",\"rate\":%.15g,\"queued\":%ju", (double)o->rate / 1e6, (uintmax_t)r->queued);
 	fprintf(out, ",\"clients\":%ju,\"keys\":%ju,\"seed\":%ju}\n", (uintmax_t)o->clients,
 		(uintmax_t)o->workload.keys, (uintmax_t)o->workload.seed);
-	free(all);
 }
 
 /* --- Table --- */
@@ -96,7 +82,6 @@ static void table_row(FILE *out, const char *name, const struct load_result *r, 
 
 void report_table(FILE *out, const struct load_options *o, const struct load_result *r)
 {
-	struct histogram *all = all_kinds(r);
 	int kinds = 0;
 
 	fprintf(out, "%-6s %10s %10s", "", "ops", "ops/s");
@@ -107,7 +92,7 @@ void report_table(FILE *out, const struct load_options *o, const struct load_res
 		if (o->workload.weight[i] && ++kinds)
 			table_row(out, workload_kind_name[i], r, &r->latency_ns[i]);
 	if (kinds > 1)
-		table_row(out, "all", r, all);
+		table_row(out, "all", r, &r->all_ns);
 	fprintf(out, "%.2f s, clients %ju, keys %ju, seed %ju; longest gap", seconds(r), (uintmax_t)o->clients,
 		(uintmax_t)o->workload.keys, (uintmax_t)o->workload.seed);
 	table_time(out, (double)r->gap_ns / 1e3);
@@ -119,5 +104,4 @@ void report_table(FILE *out, const struct load_options *o, const struct load_res
 		fprintf(out, "never started: %ju\n", (uintmax_t)r->queued);
 	if (r->unanswered)
 		fprintf(out, "without a reply: %ju\n", (uintmax_t)r->unanswered);
-	free(all);
 }

@@ -1,5 +1,6 @@
 /* series: see series.h */
 #include "lib/kvload/series.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/histogram.h"
 
@@ -24,6 +25,7 @@ struct series *series_new(FILE *rows, FILE *progress, uint64_t interval_ns, stru
 	s->rows = rows;
 	s->progress = progress;
 	s->interval_ns = interval_ns;
+	s->end_ns = UINT64_MAX;
 	s->more = more;
 	return s;
 }
@@ -46,11 +48,7 @@ void series_begin(struct series *s, uint64_t at_ns)
 
 uint64_t series_due(const struct series *s)
 {
-	uint64_t due = s->end_ns;
-
-	while ((s = s->more))
-		due = s->end_ns < due ? s->end_ns : due;
-	return due;
+	return s ? earlier(s->end_ns, series_due(s->more)) : UINT64_MAX;
 }
 
 static double quantile_us(const struct histogram *h, uint32_t millionths)

@@ -21,14 +21,14 @@ struct series;
 struct series *series_new(FILE *rows, FILE *progress, uint64_t interval_ns, struct series *more);
 void series_free(struct series *);
 
-/* Of one run, in this order; times never fall. */
+/* Of one run, in this order; times never fall.  No interval ends before series_begin.  The series may be NULL. */
 void series_begin(struct series *, uint64_t at_ns);
 void series_add(struct series *, uint64_t now_ns, uint64_t latency_ns);
 void series_add_error(struct series *, uint64_t now_ns);
 void series_turn(struct series *, uint64_t now_ns);
 void series_end(struct series *, uint64_t now_ns);
 
-/* When the interval ends. */
+/* When the interval ends, or UINT64_MAX. */
 uint64_t series_due(const struct series *);
 
 #endif
