@@ -63,7 +63,7 @@ static void name_clients(struct load *l)
 static void make_clients(struct load *l)
 {
 	const struct load_options *o = l->options;
-	size_t micros = workload_has_micros(&o->workload) ? o->workload.txn_ops : 0;
+	size_t micros = o->workload.txn_ops;
 
 	l->client = must_calloc(o->clients + 1, sizeof(*l->client));
 	l->micros = must_calloc((o->clients + 1) * micros, sizeof(*l->micros));

@@ -86,9 +86,6 @@ struct workload;
 struct workload *workload_new(const struct workload_options *);
 void workload_free(struct workload *);
 
-/* Are there transactions in the mix? */
-bool workload_has_micros(const struct workload_options *);
-
 void workload_draw(struct workload *, struct op *);
 
 /* It is known to have happened. */
