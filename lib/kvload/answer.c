@@ -45,7 +45,6 @@ static bool at_a_glance(struct answer *a, struct wire_walk w, const char *prefix
 	    number > UINT32_MAX || !WIRE_TAKE(&w, "\",\"body\":{\"type\":"))
 		return false;
 	a->client = (uint32_t)number;
-	a->code = ANSWER_OK;
 	if (WIRE_TAKE(&w, "\"error\""))
 		return take_error(a, &w, want_read);
 	if (!wire_take_plain(&w, &type) || memcmp(w.p - 4, "_ok\"", 4) != 0)
@@ -69,34 +68,25 @@ static void read_error(struct answer *a, const struct wire_value value[NAMES])
 	a->found = value[NAME_FOUND].json;
 }
 
-/* Who has a lock got it by the entry of the event. */
-static void read_lease(struct answer *a, const struct wire_value value[NAMES], bool event)
-{
-	if (wire_u64(&value[NAME_INDEX], &a->index) && event)
-		a->token = a->index;
-	else if (!event && !wire_u64(&value[NAME_TOKEN], &a->token))
-		a->token = 0;
-}
-
 static bool by_parsing(struct answer *a, const char *text, size_t len, const char *prefix, size_t prefix_len)
 {
 	struct wire_value value[NAMES];
 	struct wire_line line;
 	struct wire_walk number;
 	uint64_t n = 0;
+	bool event;
 
 	if (wire_parse(&line, text, len))
 		return false;
-	if (line.dest.len <= prefix_len || memcmp(line.dest.p, prefix, prefix_len) != 0)
-		return false;
-	number = (struct wire_walk){ line.dest.p + prefix_len, line.dest.p + line.dest.len };
-	if (!wire_take_u64(&number, &n) || !wire_walk_ended(&number) || n > UINT32_MAX)
+	number = (struct wire_walk){ line.dest.p, line.dest.p + line.dest.len };
+	if (!wire_take(&number, prefix, prefix_len) || !wire_take_u64(&number, &n) || !wire_walk_ended(&number) ||
+	    n > UINT32_MAX)
 		return false;
 	a->client = (uint32_t)n;
-	a->code = ANSWER_OK;
 	wire_line_body(WIRE_NAMES("code", "value", "txn", "operation", "found", "index", "token", "watch"), &line,
 		       value);
-	if (!wire_u64(wire_text_is(line.type, "event") ? &value[NAME_WATCH] : &line.in_reply_to, &a->msg_id))
+	event = wire_text_is(line.type, "event");
+	if (!wire_u64(event ? &value[NAME_WATCH] : &line.in_reply_to, &a->msg_id))
 		return false;
 	if (wire_text_is(line.type, "read_ok"))
 		a->read = value[NAME_VALUE].json;
@@ -104,8 +94,11 @@ static bool by_parsing(struct answer *a, const char *text, size_t len, const cha
 		a->read = value[NAME_TXN].json;
 	else if (wire_text_is(line.type, "error"))
 		read_error(a, value);
-	else if (wire_text_is(line.type, "lease_ok") || wire_text_is(line.type, "event"))
-		read_lease(a, value, wire_text_is(line.type, "event"));
+	if (event || wire_text_is(line.type, "lease_ok")) {
+		wire_u64(&value[NAME_INDEX], &a->index);
+		/* Who has a lock got it by the entry of the event. */
+		wire_u64(&value[event ? NAME_INDEX : NAME_TOKEN], &a->token);
+	}
 	return true;
 }
 
@@ -113,10 +106,10 @@ bool answer_read(struct answer *a, const char *line, size_t len, const char *pre
 {
 	struct wire_walk w = { line, line + len };
 
-	*a = (struct answer){ .read = { .p = NULL } };
+	*a = (struct answer){ .code = ANSWER_OK };
 	if (at_a_glance(a, w, prefix, prefix_len, want_read))
 		return true;
-	*a = (struct answer){ .read = { .p = NULL } };
+	*a = (struct answer){ .code = ANSWER_OK };
 	return by_parsing(a, line, len, prefix, prefix_len);
 }
 

@@ -31,13 +31,11 @@ static bool is_plain(struct wire_text name)
 	return name.len && name.len <= LOAD_NAME_BYTES_MAX;
 }
 
-/* The first line is for us: so we are called, if nothing else was said. */
+/* The first line is for us: so we are called, unless load_open finds a name in the options. */
 static void take_name(struct load *l, const char *text, size_t len)
 {
 	struct wire_line line;
 
-	if (l->options->name)
-		return;
 	if (!wire_parse(&line, text, len) && is_plain(line.dest))
 		snprintf(l->name, sizeof(l->name), "%.*s", (int)line.dest.len, line.dest.p);
 	else
@@ -83,9 +81,9 @@ void load_in_lockstep(struct load *l, const sigset_t *signals)
 	char *line;
 	size_t len;
 
-	while (more && (!l->workload || !load_done(l))) {
+	while (more && !load_done(l)) {
 		more = read_more(l, signals);
-		while ((!l->workload || !load_done(l)) && (status = line_next(&l->in, &line, &len)))
+		while (!load_done(l) && (status = line_next(&l->in, &line, &len)))
 			take_line(l, status == LINE_WHOLE ? line : "", status == LINE_WHOLE ? len : 0);
 	}
 	if (!l->workload)
