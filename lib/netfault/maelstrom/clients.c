@@ -42,6 +42,7 @@ void maelstrom_free(struct maelstrom *m)
 	for (uint32_t i = 0; i < m->clients; i++)
 		buf_release(&m->client[i].asked);
 	free(m->client);
+	buf_release(&m->request);
 	buf_release(&m->out);
 	buf_release(&m->history);
 	buf_release(&m->warnings);
@@ -105,14 +106,11 @@ static struct kind *kind_of(struct maelstrom *m, const char *type)
 	return k;
 }
 
-void maelstrom_ask(struct maelstrom *m, uint32_t client, bool telling)
+void maelstrom_ask(struct maelstrom *m, struct op *op, bool telling)
 {
-	const struct maelstrom_workload *w = m->workload;
-	struct op *op = &m->client[client];
 	const char *node = node_of(m, op);
-	struct buf body = { 0 };
 
-	op->kind = kind_of(m, telling ? w->tell(m, &body) : w->ask ? w->ask(m, op, &body) : op->f);
+	op->kind = kind_of(m, telling ? m->workload->tell(m) : op->next ? op->next : op->f);
 	op->kind->begun++;
 	m->asking += !op->asking;
 	op->asking = true;
@@ -120,19 +118,17 @@ void maelstrom_ask(struct maelstrom *m, uint32_t client, bool telling)
 	op->asked_ns = m->now_ns;
 	m->late_ns = least(m->late_ns, m->now_ns + m->options.timeout_ns);
 	op->msg_id++;
-	op->field = NULL;
-	buf_printf(&m->out, "{\"src\":\"%s%u\",\"dest\":", client_name, client + 1);
+	op->field = op->next = NULL;
+	buf_printf(&m->out, "{\"src\":\"%s%td\",\"dest\":", client_name, op - m->client + 1);
 	wire_put_string(&m->out, node, strlen(node));
 	buf_printf(&m->out, ",\"body\":{\"type\":\"%s\"", op->kind->f);
-	buf_add(&m->out, body.at, body.len);
+	buf_add(&m->out, m->request.at, m->request.len);
 	buf_printf(&m->out, ",\"msg_id\":%ju}}\n", (uintmax_t)op->msg_id);
-	buf_release(&body);
+	m->request.len = 0;
 }
 
-void maelstrom_begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bool last)
+void maelstrom_begin(struct maelstrom *m, struct op *op, uint64_t began_ns, bool last)
 {
-	struct op *op = &m->client[client];
-
 	op->began_ns = began_ns;
 	op->last = last;
 	op->step = 0;
@@ -140,7 +136,7 @@ void maelstrom_begin(struct maelstrom *m, uint32_t client, uint64_t began_ns, bo
 	m->workload->draw(m, op);
 	m->count.ops += !last;
 	record(m, op, HISTORY_LINE_INVOKE, &op->asked, -1);
-	maelstrom_ask(m, client, false);
+	maelstrom_ask(m, op, false);
 }
 
 /* --- The end of an operation --- */
@@ -275,13 +271,11 @@ static void take_told(struct maelstrom *m, struct op *op, const struct wire_line
 }
 
 /* As in Maelstrom, an invalid reply only leaves the outcome unknown. The run fails if no reply of a type is valid. */
-static void take_result(struct maelstrom *m, uint32_t client, const struct wire_line *line)
+static void take_result(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct op *op = &m->client[client];
 	struct buf answered = { 0 };
 	const char *rule;
 
-	op->more = false;
 	rule = is_ok(op, line->type) ? m->workload->take(m, op, line, &answered) : wrong_type;
 	if (rule) {
 		maelstrom_trouble(m, op, line, rule);
@@ -291,8 +285,8 @@ static void take_result(struct maelstrom *m, uint32_t client, const struct wire_
 	} else {
 		count_served(m, op, line);
 		op->step++;
-		if (op->more)
-			maelstrom_ask(m, client, false);
+		if (op->next)
+			maelstrom_ask(m, op, false);
 		else
 			end_ok(m, op, &answered);
 	}
@@ -300,9 +294,8 @@ static void take_result(struct maelstrom *m, uint32_t client, const struct wire_
 }
 
 /* Ignores a line that is not the awaited reply. One with a wrong in_reply_to explains the timeout that may follow. */
-static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_line *line)
+static void take_reply(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct op *op = &m->client[client];
 	uint64_t msg_id = UINT64_MAX;
 
 	wire_u64(&line->in_reply_to, &msg_id);
@@ -314,7 +307,7 @@ static void take_reply(struct maelstrom *m, uint32_t client, const struct wire_l
 	} else if (wire_text_is(line->type, "error")) {
 		take_error(m, op, line);
 	} else {
-		take_result(m, client, line);
+		take_result(m, op, line);
 	}
 }
 
@@ -333,7 +326,7 @@ void maelstrom_answer(struct maelstrom *m, uint64_t now_ns, const char *text, si
 	    !m->client[client - 1].asking)
 		return;
 	if (valid) {
-		take_reply(m, (uint32_t)client - 1, &line);
+		take_reply(m, &m->client[client - 1], &line);
 		return;
 	}
 	line.body = wire_text_of("a line");     /* its text need not even be UTF-8 */

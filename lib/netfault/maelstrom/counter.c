@@ -34,14 +34,7 @@ static void draw(struct maelstrom *m, struct op *op)
 		return;
 	count(m->self, op->value, 1);
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
-}
-
-static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	if (!is_read(op))
-		buf_printf(body, ",\"delta\":%jd", (intmax_t)op->value);
-	return op->f;
+	buf_printf(&m->request, ",\"delta\":%jd", (intmax_t)op->value);
 }
 
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
@@ -167,10 +160,10 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 }
 
 const struct maelstrom_workload maelstrom_g_counter = {
-	.name = "g-counter", .self_bytes = sizeof(struct counter), .draw = draw, .ask = ask, .take = take,
+	.name = "g-counter", .self_bytes = sizeof(struct counter), .draw = draw, .take = take,
 	.lose = lose, .judge = judge, .last = true,
 };
 const struct maelstrom_workload maelstrom_pn_counter = {
-	.name = "pn-counter", .self_bytes = sizeof(struct counter), .draw = draw, .ask = ask, .take = take,
+	.name = "pn-counter", .self_bytes = sizeof(struct counter), .draw = draw, .take = take,
 	.lose = lose, .judge = judge, .last = true,
 };

@@ -8,13 +8,7 @@ static void draw(struct maelstrom *m, struct op *op)
 	op->f = "echo";
 	op->value = (int64_t)maelstrom_draw(m, 1000);
 	buf_printf(&op->asked, "\"value\":\"Please echo %jd\"", (intmax_t)op->value);
-}
-
-static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	buf_printf(body, ",\"echo\":\"Please echo %jd\"", (intmax_t)op->value);
-	return op->f;
+	buf_printf(&m->request, ",\"echo\":%.*s", WHOLE(asked_value(op)));
 }
 
 static const char *take(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
@@ -44,4 +38,4 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	return MAELSTROM_YES;
 }
 
-const struct maelstrom_workload maelstrom_echo = { .name = "echo", .draw = draw, .ask = ask, .take = take, .judge = judge };
+const struct maelstrom_workload maelstrom_echo = { .name = "echo", .draw = draw, .take = take, .judge = judge };

@@ -40,7 +40,7 @@ struct op {
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
-	bool more;                      /* another request follows the current reply */
+	const char *next;               /* the type of the request to send, a constant; NULL while it is in flight */
 	bool again;                     /* this final read is repeated after a pause */
 	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
 	struct buf asked;               /* the fields of its history line, such as `"value":3` */
@@ -76,6 +76,7 @@ struct maelstrom {
 	uint64_t processes, lines;      /* in the history */
 	uint64_t *ended_ns;             /* by invoke line: when the operation ended, or NEVER */
 	size_t ended_room;
+	struct buf request;             /* the next request's fields beside type and msg_id, each after a comma */
 	struct buf out, history, warnings;
 	struct maelstrom_count count;
 	struct histogram latency, delay;
@@ -87,16 +88,17 @@ struct maelstrom_workload {
 	const char *name;
 	size_t self_bytes;                      /* the size of its state, which starts as zeros */
 	void (*open)(struct maelstrom *), (*close)(struct maelstrom *);         /* each may be NULL */
-	/* Like `ask`, for each node's setup message. May be NULL. */
-	const char *(*tell)(struct maelstrom *, struct buf *body);
-	/* Generates the next operation, or a final read: sets f, its own fields and, unless the value is null, `asked`. */
+	/* Writes m->request for a node's setup message, and returns its type. May be NULL. */
+	const char *(*tell)(struct maelstrom *);
+	/*
+	 * Generates the next operation, or a final read: sets f, its own fields and, unless the value is null, `asked`.
+	 * Writes m->request for its first request, whose type is f unless it sets op->next.
+	 */
 	void (*draw)(struct maelstrom *, struct op *);
-	/* Returns the request's type, a constant. Writes its other fields, each after a comma, without msg_id. */
-	const char *(*ask)(struct maelstrom *, const struct op *, struct buf *body);    /* NULL: the type is op->f */
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`. Writes the fields of the history's completion line to
 	 * `answered`, unless they are those of `asked`. Returns NULL, or the rule that an invalid reply breaks, which
-	 * leaves the outcome unknown. Setting op->more continues with the next step.
+	 * leaves the outcome unknown. Setting op->next and m->request continues with the next step.
 	 */
 	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
 	/* Called when an operation fails or its outcome is unknown. May be NULL. */
@@ -125,9 +127,9 @@ static inline struct wire_text asked_value(const struct op *op)
 }
 
 /* Generates the client's next operation, or with `last` its final read, and sends the first request. */
-void maelstrom_begin(struct maelstrom *, uint32_t client, uint64_t began_ns, bool last);
+void maelstrom_begin(struct maelstrom *, struct op *, uint64_t began_ns, bool last);
 /* Sends the operation's next request or, with `telling`, the setup message. */
-void maelstrom_ask(struct maelstrom *, uint32_t client, bool telling);
+void maelstrom_ask(struct maelstrom *, struct op *, bool telling);
 /* Stops waiting for a reply. A setup message is sent again later. */
 void maelstrom_give_up(struct maelstrom *, struct op *);
 

@@ -73,6 +73,28 @@ static struct place *place_in(struct reader *r, struct wire_text log)
 
 /* --- Operations --- */
 
+/* A commit has the logs that its poll advanced. A final read leaves out the logs that have no known message. */
+static void request_offsets(struct maelstrom *m, struct op *op, bool commit)
+{
+	const struct reader *r = reader_of(m, op);
+	struct kafka *k = m->self;
+	const char *comma = "";
+
+	op->next = commit ? "commit_offsets" : "poll";
+	buf_puts(&m->request, ",\"offsets\":{");
+	for (size_t i = 0; i < r->places; i++) {
+		const struct place *p = &r->place[i];
+
+		if (commit ? !p->moved : r->last && !k->log[i].end)
+			continue;
+		buf_printf(&m->request, "%s\"%jd\":%jd", comma, (intmax_t)p->log, (intmax_t)p->next - commit);
+		comma = ",";
+		if (commit && p->next > k->log[p->log].committed)
+			k->log[p->log].committed = p->next;
+	}
+	buf_putc(&m->request, '}');
+}
+
 static void draw_assign(struct maelstrom *m, struct op *op)
 {
 	uint64_t keys = m->options.keys, count = 1 + maelstrom_draw(m, keys < ASSIGNED_MAX ? keys : ASSIGNED_MAX);
@@ -88,6 +110,8 @@ static void draw_assign(struct maelstrom *m, struct op *op)
 		buf_printf(&op->asked, "%s\"%jd\"", i ? "," : "", (intmax_t)r->place[i].log);
 	}
 	buf_putc(&op->asked, ']');
+	op->next = "list_committed_offsets";
+	buf_printf(&m->request, ",\"keys\":%.*s", WHOLE(asked_value(op)));
 }
 
 static void draw_send(struct maelstrom *m, struct op *op)
@@ -103,6 +127,7 @@ static void draw_send(struct maelstrom *m, struct op *op)
 	op->key = *log;
 	op->value = kafka_message(m, op);
 	buf_printf(&op->asked, "\"value\":[[\"send\",\"%jd\",%jd]]", (intmax_t)op->key, (intmax_t)op->value);
+	buf_printf(&m->request, ",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
 }
 
 /* As in Maelstrom, a client may poll before it has any log. The final reads poll all logs from the start. */
@@ -121,51 +146,13 @@ static void draw(struct maelstrom *m, struct op *op)
 	}
 	op->f = "poll";
 	buf_puts(&op->asked, "\"value\":[[\"poll\"]]");
-	if (!op->last || r->last)
-		return;
-	r->last = true;
-	r->places = 0;
-	for (size_t i = 0; i < k->logs; i++)
-		take_up(r, (int64_t)i);
-}
-
-/* --- Requests --- */
-
-static bool commits(const struct op *op)
-{
-	return op->step && !op->last;
-}
-
-/* A commit has the logs that its poll advanced. A final read leaves out the logs that have no known message. */
-static void put_offsets(struct kafka *k, const struct reader *r, bool commit, struct buf *body)
-{
-	const char *comma = "";
-
-	buf_puts(body, ",\"offsets\":{");
-	for (size_t i = 0; i < r->places; i++) {
-		const struct place *p = &r->place[i];
-
-		if (commit ? !p->moved : r->last && !k->log[i].end)
-			continue;
-		buf_printf(body, "%s\"%jd\":%jd", comma, (intmax_t)p->log, (intmax_t)p->next - commit);
-		comma = ",";
-		if (commit && p->next > k->log[p->log].committed)
-			k->log[p->log].committed = p->next;
+	if (op->last && !r->last) {
+		r->last = true;
+		r->places = 0;
+		for (size_t i = 0; i < k->logs; i++)
+			take_up(r, (int64_t)i);
 	}
-	buf_putc(body, '}');
-}
-
-static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	if (*op->f == 's') {
-		buf_printf(body, ",\"key\":\"%jd\",\"msg\":%jd", (intmax_t)op->key, (intmax_t)op->value);
-	} else if (*op->f == 'a') {
-		buf_printf(body, ",\"keys\":%.*s", WHOLE(asked_value(op)));
-		return "list_committed_offsets";
-	} else {
-		put_offsets(m->self, reader_of(m, op), commits(op), body);
-	}
-	return commits(op) ? "commit_offsets" : op->f;
+	request_offsets(m, op, false);
 }
 
 /* --- Replies --- */
@@ -252,13 +239,14 @@ static void continue_poll(struct maelstrom *m, struct op *op)
 {
 	const struct reader *r = reader_of(m, op);
 	const struct kafka *k = m->self;
-	bool behind = false;
+	bool moved = false, behind = false;
 
 	for (size_t i = 0; i < r->places; i++) {
-		op->more |= r->place[i].moved;
+		moved |= r->place[i].moved;
 		behind |= r->place[i].next < k->log[r->place[i].log].end;
 	}
-	op->more &= behind || !op->last;
+	if (moved && (behind || !op->last))
+		request_offsets(m, op, !op->last);
 	op->again = behind && m->now_ns < m->since_ns + m->options.rest_ns + m->options.timeout_ns;
 }
 
@@ -299,7 +287,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 
 	if (*op->f == 's')
 		return take_send(m, op, line, answered);
-	if (!commits(op))
+	if (!op->step || op->last)
 		return *op->f == 'a' ? take_assign(m, op, line) : take_poll(m, op, line);
 	for (size_t i = 0; i < r->places; i++)
 		k->log[r->place[i].log].kept |= r->place[i].moved && r->place[i].next - 1 > 1;
@@ -319,5 +307,5 @@ static void lose(struct maelstrom *m, const struct op *op, bool is_unknown)
 
 const struct maelstrom_workload maelstrom_kafka = {
 	.name = "kafka", .self_bytes = sizeof(struct kafka), .open = open_kafka, .close = close_kafka, .draw = draw,
-	.ask = ask, .take = take, .lose = lose, .judge = kafka_judge, .last = true,
+	.take = take, .lose = lose, .judge = kafka_judge, .last = true,
 };

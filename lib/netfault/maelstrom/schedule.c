@@ -43,13 +43,13 @@ static bool wants(const struct maelstrom *m, size_t node)
 
 static void ask_nodes(struct maelstrom *m)
 {
-	for (uint32_t i = 0; i < m->options.nodes; i++) {
-		if (!wants(m, i) || m->client[i].asking || m->now_ns < m->client[i].free_ns)
+	for (struct op *op = m->client; op < m->client + m->options.nodes; op++) {
+		if (!wants(m, op->node) || op->asking || m->now_ns < op->free_ns)
 			continue;
-		if (m->client[i].told)
-			maelstrom_begin(m, i, m->now_ns, true);
+		if (op->told)
+			maelstrom_begin(m, op, m->now_ns, true);
 		else
-			maelstrom_ask(m, i, true);
+			maelstrom_ask(m, op, true);
 	}
 }
 
@@ -94,10 +94,10 @@ static bool load_is_over(const struct maelstrom *m)
 }
 
 /*
- * Returns an idle client whose node has accepted the setup, or m->clients if there is none. The arrival selects a node
+ * Returns an idle client whose node has accepted the setup, or NULL if there is none. The arrival selects a node
  * and one of its clients. The other clients of that node come next, and then those of the other nodes.
  */
-static uint32_t idle_client(const struct maelstrom *m)
+static struct op *idle_client(const struct maelstrom *m)
 {
 	uint64_t bits = fault_bits(m->arrivals.draws, 0), nodes = m->options.nodes, each = m->options.clients;
 
@@ -106,32 +106,34 @@ static uint32_t idle_client(const struct maelstrom *m)
 		uint64_t client = ((bits >> 32) + i) % each * nodes + node;
 
 		if (!m->client[client].asking && m->client[node].told)
-			return (uint32_t)client;
+			return &m->client[client];
 	}
-	return m->clients;
+	return NULL;
 }
 
 /* An operation that `only` leaves out is still generated, so that the later ones keep their keys and values. */
 static void leave_out(struct maelstrom *m, struct op *op)
 {
 	op->last = false;
+	op->asked.len = 0;
 	m->workload->draw(m, op);
 	if (m->workload->lose)
 		m->workload->lose(m, op, false);
-	buf_clear(&op->asked, SIZE_MAX);
+	op->next = NULL;
+	m->request.len = 0;
 }
 
 static void load(struct maelstrom *m)
 {
-	uint32_t client;
+	struct op *op;
 
-	while (m->arrivals.next_ns <= m->now_ns && !load_is_over(m) && (client = idle_client(m)) < m->clients) {
+	while (m->arrivals.next_ns <= m->now_ns && !load_is_over(m) && (op = idle_client(m))) {
 		m->draws = m->arrivals.draws;
 		m->drawn = 1;
 		if (m->arrivals.selected)
-			maelstrom_begin(m, client, m->arrivals.next_ns, false);
+			maelstrom_begin(m, op, m->arrivals.next_ns, false);
 		else
-			leave_out(m, &m->client[client]);
+			leave_out(m, op);
 		arrivals_advance(&m->arrivals);
 	}
 }
@@ -200,7 +202,7 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 		due = least(due, m->since_ns + tell_ns);
 	} else if (is_loading(m)) {
 		due = least(due, load_ends_ns(m));
-		if (idle_client(m) < m->clients)
+		if (idle_client(m))
 			due = least(due, m->arrivals.next_ns);
 	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
 		due = least(due, m->since_ns + m->options.rest_ns);

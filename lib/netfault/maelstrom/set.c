@@ -44,14 +44,7 @@ static void draw(struct maelstrom *m, struct op *op)
 	MUST_RESERVE(s->element, s->room, s->count + 1);
 	s->element[s->count++] = (struct element){ .known_ns = NEVER, .added = m->lines + 1 };
 	buf_printf(&op->asked, "\"value\":%jd", (intmax_t)op->value);
-}
-
-static const char *ask(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	if (!is_read(op))
-		buf_printf(body, ",\"%s\":%jd", *op->f == 'a' ? "element" : "message", (intmax_t)op->value);
-	return op->f;
+	buf_printf(&m->request, ",\"%s\":%jd", *op->f == 'a' ? "element" : "message", (intmax_t)op->value);
 }
 
 static void know(const struct maelstrom *m, const struct op *op, struct element *e)
@@ -221,8 +214,10 @@ static bool near(const struct maelstrom *m, size_t a, size_t b)
 	}
 }
 
-static const char *tell(struct maelstrom *m, struct buf *body)
+static const char *tell(struct maelstrom *m)
 {
+	struct buf *body = &m->request;
+
 	buf_puts(body, ",\"topology\":{");
 	for (size_t i = 0; i < m->options.nodes; i++) {
 		const char *comma = "";
@@ -244,10 +239,10 @@ static const char *tell(struct maelstrom *m, struct buf *body)
 }
 
 const struct maelstrom_workload maelstrom_g_set = {
-	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .draw = draw, .ask = ask, .take = take,
+	.name = "g-set", .self_bytes = sizeof(struct set), .close = close_set, .draw = draw, .take = take,
 	.lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
 };
 const struct maelstrom_workload maelstrom_broadcast = {
 	.name = "broadcast", .self_bytes = sizeof(struct set), .close = close_set, .tell = tell, .draw = draw,
-	.ask = ask, .take = take, .lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
+	.take = take, .lose = lose, .judge = judge, .measure_delay = measure_delay, .last = true,
 };

@@ -105,23 +105,16 @@ static void draw_lin_kv(struct maelstrom *m, struct op *op)
 	op->value = slot->writes == WRITES_MAX / 2 ? 0 : ++s->values;
 	op->from = op->new_key ? 0 : slot->before >= 0 && !maelstrom_draw(m, 4) ? slot->before : slot->written;
 	buf_printf(&op->asked, "\"key\":%jd,\"value\":", (intmax_t)op->key);
-	if (*op->f == 'r')
+	buf_printf(&m->request, ",\"key\":%jd", (intmax_t)op->key);
+	if (*op->f == 'r') {
 		buf_puts(&op->asked, "null");
-	else if (*op->f == 'w')
+	} else if (*op->f == 'w') {
 		buf_printf(&op->asked, "%jd", (intmax_t)op->value);
-	else
+		buf_printf(&m->request, ",\"value\":%jd", (intmax_t)op->value);
+	} else {
 		buf_printf(&op->asked, "[%jd,%jd]", (intmax_t)op->from, (intmax_t)op->value);
-}
-
-static const char *ask_lin_kv(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	buf_printf(body, ",\"key\":%jd", (intmax_t)op->key);
-	if (*op->f == 'w')
-		buf_printf(body, ",\"value\":%jd", (intmax_t)op->value);
-	else if (*op->f == 'c')
-		buf_printf(body, ",\"from\":%jd,\"to\":%jd", (intmax_t)op->from, (intmax_t)op->value);
-	return op->f;
+		buf_printf(&m->request, ",\"from\":%jd,\"to\":%jd", (intmax_t)op->from, (intmax_t)op->value);
+	}
 }
 
 static const char *take_lin_kv(struct maelstrom *m, struct op *op, const struct wire_line *line, struct buf *answered)
@@ -168,13 +161,7 @@ static void draw_txn(struct maelstrom *m, struct op *op)
 	}
 	op->value = s->values;
 	buf_putc(&op->asked, ']');
-}
-
-static const char *ask_txn(struct maelstrom *m, const struct op *op, struct buf *body)
-{
-	(void)m;
-	buf_printf(body, ",\"txn\":%.*s", WHOLE(asked_value(op)));
-	return op->f;
+	buf_printf(&m->request, ",\"txn\":%.*s", WHOLE(asked_value(op)));
 }
 
 static bool is_own(const struct op *op, int64_t value)
@@ -300,11 +287,11 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 #define STORE .self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge
 
 const struct maelstrom_workload maelstrom_lin_kv = {
-	.name = "lin-kv", STORE, .draw = draw_lin_kv, .ask = ask_lin_kv, .take = take_lin_kv,
+	.name = "lin-kv", STORE, .draw = draw_lin_kv, .take = take_lin_kv,
 };
 const struct maelstrom_workload maelstrom_txn_list_append = {
-	.name = "txn-list-append", STORE, .draw = draw_txn, .ask = ask_txn, .take = take_txn,
+	.name = "txn-list-append", STORE, .draw = draw_txn, .take = take_txn,
 };
 const struct maelstrom_workload maelstrom_txn_rw_register = {
-	.name = "txn-rw-register", STORE, .draw = draw_txn, .ask = ask_txn, .take = take_txn,
+	.name = "txn-rw-register", STORE, .draw = draw_txn, .take = take_txn,
 };
