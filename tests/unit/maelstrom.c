@@ -45,8 +45,7 @@ static void assert_verdict(const char *workload, const char *flaw, enum maelstro
 	assert_int_equal(maelstrom_judge(m, &said), verdict);
 	buf_putc(&said, '\0');
 	assert_string_equal(said.at, why);
-	assert_true(verdict == MAELSTROM_YES ? !maelstrom_finding(m)
-					     : strstr(why, maelstrom_finding(m)->anomaly) == why);
+	assert_true(verdict == MAELSTROM_YES ? !m->finding.anomaly : strstr(why, m->finding.anomaly) == why);
 	buf_release(&said);
 	maelstrom_free(m);
 }

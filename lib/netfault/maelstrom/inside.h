@@ -105,7 +105,7 @@ struct maelstrom_workload {
 	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
 	/* Reports a violation with maelstrom_wrong, which overrides the result and `why`. */
 	enum maelstrom_verdict (*judge)(struct maelstrom *, struct buf *why);
-	void (*measure_delay)(struct maelstrom *);      /* fills `delay`; or NULL */
+	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
 };
 

@@ -32,7 +32,7 @@ enum maelstrom_topology { TOPOLOGY_GRID, TOPOLOGY_LINE, TOPOLOGY_TOTAL, TOPOLOGY
 /* The run fails if it violates one of these limits. 0 means no limit. */
 struct maelstrom_limits {
 	uint64_t messages;              /* messages between nodes per operation, in millionths */
-	uint64_t median_ns, max_ns;     /* of maelstrom_delay if there is one, else of the latency */
+	uint64_t median_ns, max_ns;     /* of the propagation delay if there is one, else of the latency */
 	uint64_t availability;          /* minimum fraction of served operations, in millionths */
 };
 
@@ -99,15 +99,6 @@ struct maelstrom_count {
 void maelstrom_messages(struct maelstrom *, uint64_t count);
 struct maelstrom_count maelstrom_count(const struct maelstrom *);
 
-/* Returns the times from an operation's scheduled start to its reply. */
-const struct histogram *maelstrom_latency(const struct maelstrom *);
-
-/*
- * Call once. Returns the times until an acknowledged element was visible on all nodes, as far as the reads show.
- * Returns NULL if the workload does not measure this delay.
- */
-const struct histogram *maelstrom_delay(struct maelstrom *);
-
 enum maelstrom_verdict {
 	MAELSTROM_YES, MAELSTROM_NO,
 	MAELSTROM_BY_HISTORY,           /* lincheck must check the history; `why` has its options */
@@ -119,15 +110,25 @@ enum { MAELSTROM_LINES_MAX = 8 };
 
 /* The evidence for MAELSTROM_NO. */
 struct maelstrom_finding {
-	const char *anomaly;            /* a constant, such as "lost message" */
+	const char *anomaly;            /* a constant, such as "lost message"; NULL for any other verdict */
 	char check[256];                /* the name of the failed check, by which shrinking compares failures */
 	uint64_t ns;                    /* when the contradiction was complete, on the clock of the history */
 	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines, from 1; the last shows the anomaly */
 	size_t lines;                   /* 0 if no operation is involved, as when a node exits */
 };
-/* After maelstrom_judge: returns the finding, or NULL if the verdict is not MAELSTROM_NO. */
-const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *);
-/* For a run that passes: returns a line for each reason why the pass proves little. The caller may change them. */
-struct buf *maelstrom_warnings(struct maelstrom *);
+
+struct maelstrom_results {
+	struct maelstrom_count count;   /* operations that are still in flight count as unknown */
+	double availability;            /* fraction of operations that succeeded or failed on the data */
+	double messages;                /* per operation */
+	const struct histogram *latency;        /* from an operation's scheduled start to its reply */
+	/* Until an acknowledged element was visible on all nodes, as far as the reads show; NULL: not measured. */
+	const struct histogram *delay;
+	/* maelstrom_judge completes these: */
+	const struct maelstrom_finding *finding;
+	struct buf *warnings;           /* a line for each reason why a pass proves little; the caller may change it */
+};
+/* Call once. */
+struct maelstrom_results maelstrom_results(struct maelstrom *);
 
 #endif

@@ -180,7 +180,7 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	return MAELSTROM_YES;
 }
 
-static void measure_delay(struct maelstrom *m)
+static const struct histogram *measure_delay(struct maelstrom *m)
 {
 	const struct set *s = m->self;
 
@@ -190,6 +190,7 @@ static void measure_delay(struct maelstrom *m)
 		if (e->known_ns != NEVER)
 			histogram_add(&m->delay, e->missed_ns ? e->missed_ns - e->known_ns : 0);
 	}
+	return &m->delay;
 }
 
 /* --- The broadcast topology --- */

@@ -107,17 +107,17 @@ struct maelstrom_count maelstrom_count(const struct maelstrom *m)
 	return m->count;
 }
 
-const struct histogram *maelstrom_latency(const struct maelstrom *m)
+struct maelstrom_results maelstrom_results(struct maelstrom *m)
 {
-	return &m->latency;
-}
+	struct maelstrom_count c = m->count;
 
-const struct histogram *maelstrom_delay(struct maelstrom *m)
-{
-	if (!m->workload->measure_delay)
-		return NULL;
-	m->workload->measure_delay(m);
-	return &m->delay;
+	c.unknown = c.ops - c.ok - c.failed;
+	return (struct maelstrom_results){
+		.count = c, .availability = c.ops ? (double)c.answered / (double)c.ops : 1,
+		.messages = c.ops ? (double)c.messages / (double)c.ops : 0, .latency = &m->latency,
+		.delay = m->workload->measure_delay ? m->workload->measure_delay(m) : NULL,
+		.finding = &m->finding, .warnings = &m->warnings,
+	};
 }
 
 /* --- The verdict --- */
@@ -150,14 +150,4 @@ enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 	why->len = before;
 	buf_puts(why, m->wrong);
 	return MAELSTROM_NO;
-}
-
-const struct maelstrom_finding *maelstrom_finding(const struct maelstrom *m)
-{
-	return m->finding.anomaly ? &m->finding : NULL;
-}
-
-struct buf *maelstrom_warnings(struct maelstrom *m)
-{
-	return &m->warnings;
 }

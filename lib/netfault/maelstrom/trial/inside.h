@@ -31,19 +31,11 @@ void kept_link_trace(const struct trial *);
 
 /* --- results.c --- */
 
-struct results {
-	struct maelstrom_count count;
-	double availability;            /* fraction of operations that succeeded or failed on the data */
-	double messages;                /* per operation */
-	const struct histogram *latency, *delay;        /* delay: of propagation, or NULL */
-};
-
-struct results results_of(struct maelstrom *);
 /* Appends the violated limits, separated by commas. */
-void results_passed(const struct results *, const struct maelstrom_limits *, struct buf *);
+void results_passed(const struct maelstrom_results *, const struct maelstrom_limits *, struct buf *);
 /* Appends the rows of a summary. */
-void results_rows(const struct results *, struct buf *);
+void results_rows(const struct maelstrom_results *, struct buf *);
 /* Appends the results as one JSON object. `why` is the reason for the verdict. */
-void results_json(const struct results *, const struct trial *, const struct buf *why, struct buf *);
+void results_json(const struct maelstrom_results *, const struct trial *, const struct buf *why, struct buf *);
 
 #endif

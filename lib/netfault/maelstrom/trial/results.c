@@ -5,20 +5,6 @@ static const double million = 1e6;
 
 enum { P50 = 500000, P99 = 990000, MOST = 1000000 };
 
-struct results results_of(struct maelstrom *m)
-{
-	struct maelstrom_count c = maelstrom_count(m);
-	struct results r = {
-		.count = c, .availability = c.ops ? (double)c.answered / (double)c.ops : 1,
-		.messages = c.ops ? (double)c.messages / (double)c.ops : 0,
-		.latency = maelstrom_latency(m), .delay = maelstrom_delay(m),
-	};
-
-	/* Operations still in flight at the end also have an unknown outcome. */
-	r.count.unknown = c.ops - c.ok - c.failed;
-	return r;
-}
-
 /* --- Limits --- */
 
 static const char *comma(const struct buf *b)
@@ -48,7 +34,7 @@ static void check_time(struct buf *b, const char *which, uint64_t ns, uint64_t l
 	put_time(b, " instead of ", limit_ns);
 }
 
-void results_passed(const struct results *r, const struct maelstrom_limits *l, struct buf *b)
+void results_passed(const struct maelstrom_results *r, const struct maelstrom_limits *l, struct buf *b)
 {
 	/* The limits apply to the propagation delay if the workload measures it, else to the latency. */
 	const struct histogram *times = r->delay ? r->delay : r->latency;
@@ -73,7 +59,7 @@ static void put_row(struct buf *b, const char *what, const struct histogram *tim
 	buf_putc(b, '\n');
 }
 
-void results_rows(const struct results *r, struct buf *b)
+void results_rows(const struct maelstrom_results *r, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
@@ -98,7 +84,7 @@ static void put_times(struct buf *b, const char *what, const struct histogram *t
 		   (double)histogram_quantile(times, MOST) / 1e3);
 }
 
-void results_json(const struct results *r, const struct trial *t, const struct buf *why, struct buf *b)
+void results_json(const struct maelstrom_results *r, const struct trial *t, const struct buf *why, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 

@@ -49,13 +49,12 @@ static bool judge_history(struct report *report, struct buf *why)
 	return !status;
 }
 
-static bool is_right(struct trial *t, struct buf *why)
+static bool is_right(struct trial *t, const struct maelstrom_finding *found, struct buf *why)
 {
 	enum maelstrom_verdict verdict = maelstrom_judge(t->workload, why);
-	const struct maelstrom_finding *found = maelstrom_finding(t->workload);
 	struct report *r = &t->report;
 
-	if (found) {
+	if (found->anomaly) {
 		snprintf(r->anomaly, sizeof(r->anomaly), "%s", found->anomaly);
 		for (size_t i = 0; i < least(found->lines, REPORT_LINES_MAX); i++)
 			r->culprit = r->line[i] = found->line[i];
@@ -70,10 +69,8 @@ static bool is_right(struct trial *t, struct buf *why)
 }
 
 /* Adds the reasons why a pass proves little to the rows, and to the results. */
-static void add_warnings(struct trial *t)
+static void add_warnings(struct trial *t, struct buf *lines)
 {
-	struct buf *lines = maelstrom_warnings(t->workload);
-
 	buf_putc(lines, '\0');
 	for (char *line = strtok(lines->at, "\n"); line; line = strtok(NULL, "\n")) {
 		buf_printf(&t->report.rows, REPORT_ROW "%s\n", "warning", line);
@@ -83,18 +80,17 @@ static void add_warnings(struct trial *t)
 }
 
 /* Prints the verdict, and records it for a search and for the report. */
-static void tell(struct trial *t, const struct results *r, struct buf *why)
+static void tell(struct trial *t, const struct maelstrom_results *r, struct buf *why)
 {
 	struct buf passed = { 0 };
-	bool right = is_right(t, why);
-	const struct maelstrom_finding *found = maelstrom_finding(t->workload);
+	bool right = is_right(t, r->finding, why);
 
 	failure_clock(&t->report.at_ns);
 	if (right)
 		printf("%s: %.*s\n", t->name, (int)why->len, why->at);
 	else
-		failure_warn(FAILURE_WORKLOAD, found ? found->check : "result ", "%s%s: %.*s", t->name,
-			     failure_is_wanted() ? "" : " fails", (int)why->len, why->at);
+		failure_warn(FAILURE_WORKLOAD, r->finding->anomaly ? r->finding->check : "result ", "%s%s: %.*s",
+			     t->name, failure_is_wanted() ? "" : " fails", (int)why->len, why->at);
 	results_passed(r, &t->asked.limits, &passed);
 	if (passed.len) {
 		failure_warn(FAILURE_JUDGE, "", "%s is outside its limits: %.*s", t->name, (int)passed.len, passed.at);
@@ -103,7 +99,7 @@ static void tell(struct trial *t, const struct results *r, struct buf *why)
 	t->report.failed = !right || passed.len;
 	buf_printf(&t->report.verdict, "%s%s: %.*s", t->name, t->report.failed ? " fails" : "", (int)why->len, why->at);
 	if (right)
-		add_warnings(t);
+		add_warnings(t, r->warnings);
 	buf_release(&passed);
 }
 
@@ -124,7 +120,8 @@ static void print_rows(struct trial *t, bool recorded)
 	t->unread |= flush_answers() == EPIPE;
 }
 
-static bool keep_results(struct trial *t, const struct results *r, const struct buf *why, enum exit_status status)
+static bool keep_results(struct trial *t, const struct maelstrom_results *r, const struct buf *why,
+			 enum exit_status status)
 {
 	struct failure *f = failure_record();
 	struct buf json = { 0 };
@@ -155,7 +152,7 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 {
 	struct trial *t = what;
 	struct buf why = { 0 };
-	struct results r = results_of(t->workload);
+	struct maelstrom_results r = maelstrom_results(t->workload);
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
