@@ -133,7 +133,7 @@ static void put_sums(struct buf *b, const struct sums *s)
  * The last operation of each node's first client is the final read. As in Maelstrom, nodes may differ in which
  * additions with an unknown outcome they count.
  */
-static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
+static void judge(struct maelstrom *m, struct buf *why)
 {
 	struct sums sums = possible_sums(m->self);
 	const struct op *first = m->client;
@@ -156,7 +156,6 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	buf_printf(why, agree ? "all nodes have the sum %jd" : "each node has a possible sum", (intmax_t)first->value);
 	buf_release(&possible);
 	free(sums.sum);
-	return MAELSTROM_YES;
 }
 
 const struct maelstrom_workload maelstrom_g_counter = {

@@ -27,7 +27,7 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 }
 
 /* Maelstrom requires every echo to succeed, but none of its faults can hit a client's request. */
-static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
+static void judge(struct maelstrom *m, struct buf *why)
 {
 	uint64_t missing = m->count.failed + m->count.unknown;
 
@@ -35,7 +35,6 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 		maelstrom_unserved(m, m->kind, "%ju of %ju requests got no echo", (uintmax_t)missing,
 				   (uintmax_t)m->count.ops);
 	buf_printf(why, "%ju replies match their requests", (uintmax_t)m->count.ok);
-	return MAELSTROM_YES;
 }
 
 const struct maelstrom_workload maelstrom_echo = { .name = "echo", .draw = draw, .take = take, .judge = judge };

@@ -103,10 +103,11 @@ struct maelstrom_workload {
 	const char *(*take)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *answered);
 	/* Called when an operation fails or its outcome is unknown. May be NULL. */
 	void (*lose)(struct maelstrom *, const struct op *, bool unknown);
-	/* Reports a violation with maelstrom_wrong, which overrides the result and `why`. */
-	enum maelstrom_verdict (*judge)(struct maelstrom *, struct buf *why);
+	/* Reports a violation with maelstrom_wrong, which overrides `why`. */
+	void (*judge)(struct maelstrom *, struct buf *why);
 	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or NULL */
 	bool last;                      /* each node gets a final read after the rest phase */
+	bool lincheck;                  /* without a violation, the verdict is MAELSTROM_BY_HISTORY */
 };
 
 /* Returns a uniform random number below `bound`. */

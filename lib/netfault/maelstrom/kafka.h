@@ -69,6 +69,6 @@ void kafka_read(struct maelstrom *, const struct op *, struct place *, int64_t o
 void kafka_list(struct maelstrom *, const struct op *, struct place *, int64_t offset);
 
 /* Call after the final reads, in which each node's first client reads all logs from the start. */
-enum maelstrom_verdict kafka_judge(struct maelstrom *, struct buf *why);
+void kafka_judge(struct maelstrom *, struct buf *why);
 
 #endif

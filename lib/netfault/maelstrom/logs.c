@@ -175,7 +175,7 @@ static bool check_end(struct maelstrom *m, int64_t log)
 	return false;
 }
 
-enum maelstrom_verdict kafka_judge(struct maelstrom *m, struct buf *why)
+void kafka_judge(struct maelstrom *m, struct buf *why)
 {
 	const struct kafka *k = m->self;
 	bool everywhere = true;
@@ -194,5 +194,4 @@ enum maelstrom_verdict kafka_judge(struct maelstrom *m, struct buf *why)
 		maelstrom_warn(m, "vacuous pass", "list_committed_offsets never returned a commit, although %ju "
 			       "requested keys had one; the log may drop all commits", (uintmax_t)k->chances);
 	buf_printf(why, "%zu messages are %sin one order", known, everywhere ? "on all nodes, " : "");
-	return MAELSTROM_YES;
 }

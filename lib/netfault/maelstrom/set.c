@@ -160,7 +160,7 @@ static void report_lost(struct maelstrom *m, size_t number, size_t lost, size_t 
 			m->options.node[e->missing_on], e->missing, m->options.nodes, lost, known);
 }
 
-static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
+static void judge(struct maelstrom *m, struct buf *why)
 {
 	struct set *s = m->self;
 	size_t lost = 0, known = 0, first = 0;
@@ -177,7 +177,6 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 	if (lost)
 		report_lost(m, first, lost, known);
 	buf_printf(why, "%zu elements are on all nodes", known);
-	return MAELSTROM_YES;
 }
 
 static const struct histogram *measure_delay(struct maelstrom *m)

@@ -264,7 +264,7 @@ static const char *take_txn(struct maelstrom *m, struct op *op, const struct wir
 
 /* --- The verdict --- */
 
-static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
+static void judge(struct maelstrom *m, struct buf *why)
 {
 	/* A correct store may need this long. Faults hold up its messages, and a chain may do so throughout. */
 	const uint64_t second_ns = 1000000000, replicates_ns =
@@ -281,10 +281,9 @@ static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
 			       "followed one; the store may not replicate", (uintmax_t)s->replicated.chances);
 	if (m->options.level)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
-	return MAELSTROM_BY_HISTORY;
 }
 
-#define STORE .self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge
+#define STORE .self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge, .lincheck = true
 
 const struct maelstrom_workload maelstrom_lin_kv = {
 	.name = "lin-kv", STORE, .draw = draw_lin_kv, .take = take_lin_kv,

@@ -40,10 +40,9 @@ static const char *take(struct maelstrom *m, struct op *op, const struct wire_li
 	return NULL;
 }
 
-static enum maelstrom_verdict judge(struct maelstrom *m, struct buf *why)
+static void judge(struct maelstrom *m, struct buf *why)
 {
 	buf_printf(why, "%ju ids are unique", (uintmax_t)m->count.ok);
-	return MAELSTROM_YES;
 }
 
 const struct maelstrom_workload maelstrom_unique_ids = {

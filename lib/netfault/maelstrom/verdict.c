@@ -139,14 +139,13 @@ static void check_served(struct maelstrom *m)
 
 enum maelstrom_verdict maelstrom_judge(struct maelstrom *m, struct buf *why)
 {
-	enum maelstrom_verdict verdict = MAELSTROM_NO;
 	size_t before = why->len;
 
 	check_served(m);
 	if (!*m->wrong)
-		verdict = m->workload->judge(m, why);
+		m->workload->judge(m, why);
 	if (!*m->wrong)
-		return verdict;
+		return m->workload->lincheck ? MAELSTROM_BY_HISTORY : MAELSTROM_YES;
 	why->len = before;
 	buf_puts(why, m->wrong);
 	return MAELSTROM_NO;
