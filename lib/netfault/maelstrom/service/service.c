@@ -1,51 +1,67 @@
 /* service: see service.h */
-#include "lib/netfault/maelstrom/service/inside.h"
+#include "lib/netfault/maelstrom/service/service.h"
 #include "lib/base/err.h"
 #include "lib/base/json/answer.h"
 #include "lib/base/json/canon.h"
+#include "lib/core/fault/fault.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
-static void lin_tso(struct service *s, const struct service_request *r, struct buf *answer)
-{
-	(void)r;
-	buf_printf(answer, "\"type\":\"ts_ok\",\"ts\":%ju", (uintmax_t)s->count++);
-}
+enum { STATES = 32, REPLICAS = 5, TELLS_MAX = 64 };
 
-static void (*const answers[SERVICES])(struct service *, const struct service_request *, struct buf *) = {
-	service_lin_kv, service_seq_kv, service_lww_kv, lin_tso,
+struct service {
+	enum { LIN_KV, SEQ_KV, LWW_KV, LIN_TSO } kind;  /* the index in service_name */
+	struct fault_stream draws;
+	uint64_t drawn;
+	json_t *keys;                   /* maps canonical keys to strings with the values' original JSON */
+	uint64_t count;                 /* changes, requests or timestamps, depending on the service */
+	json_t *seen;                   /* seq-kv: per client, the newest state that it has seen */
+	struct { char *key; json_t *before; } change[STATES];   /* seq-kv: n % STATES led to state n */
+	uint64_t clock[REPLICAS];       /* lww-kv: of each replica */
+};
+
+/* Slices of the line. A missing field is null. */
+struct service_request {
+	struct wire_text src, type, value, from, to;
+	const char *key;                /* in canonical form, with a NUL */
+	bool create;
 };
 
 struct service *service_new(const char *name, uint64_t seed)
 {
 	struct service *s = must_calloc(1, sizeof(*s));
-	int which = 0;
 
-	while (strcmp(service_name[which], name) != 0)
-		which++;
-	s->name = service_name[which];
-	s->answer = answers[which];
+	while (strcmp(service_name[s->kind], name) != 0)
+		s->kind++;
 	s->draws = fault_stream(seed, "service", name, strlen(name), "", 0);
 	s->keys = json_object();
+	s->seen = json_object();
 	return s;
 }
 
 void service_free(struct service *s)
 {
 	json_decref(s->keys);
-	service_free_states(s->states);
+	json_decref(s->seen);
+	for (int i = 0; i < STATES; i++) {
+		free(s->change[i].key);
+		json_decref(s->change[i].before);
+	}
 	free(s);
 }
 
-uint64_t service_draw(struct service *s, uint64_t bound)
+/* Returns a uniform random number below `bound`. */
+static uint64_t service_draw(struct service *s, uint64_t bound)
 {
 	return fault_below(s->draws, s->drawn++, bound);
 }
 
 /* --- What a request does to its key --- */
 
-struct wire_text service_text(const json_t *value)
+/* Returns the JSON text of a stored value. */
+static struct wire_text service_text(const json_t *value)
 {
 	return (struct wire_text){ json_string_value(value), json_string_length(value) };
 }
@@ -87,7 +103,11 @@ static json_t *cas(const struct service_request *r, const json_t *now, struct bu
 	return changed(r->to);
 }
 
-json_t *service_act(const struct service_request *r, const json_t *now, struct buf *answer)
+/*
+ * Writes the reply to a request for a key whose value is `now`, or NULL if it does not exist. Returns the new value,
+ * which the caller owns, or NULL if the request writes nothing.
+ */
+static json_t *service_act(const struct service_request *r, const json_t *now, struct buf *answer)
 {
 	if (wire_text_is(r->type, "cas"))
 		return cas(r, now, answer);
@@ -104,11 +124,159 @@ json_t *service_act(const struct service_request *r, const json_t *now, struct b
 	return NULL;
 }
 
+/* --- lin-kv and seq-kv --- */
+
+/*
+ * Both apply writes in one order, but seq-kv serves other requests from an older state.
+ *
+ * State n is the state after n changes. An undo log has the previous value for each of the last STATES changes.
+ */
+
+static void lin_kv(struct service *s, const struct service_request *r, struct buf *answer)
+{
+	json_t *before = json_object_get(s->keys, r->key), *next = service_act(r, before, answer);
+
+	if (!next)
+		return;
+	s->count++;
+	if (s->kind == SEQ_KV) {
+		size_t at = s->count % STATES;
+
+		free(s->change[at].key);
+		json_decref(s->change[at].before);
+		s->change[at].key = must_strdup(r->key);
+		s->change[at].before = json_incref(before);
+	}
+	json_object_set_new_nocheck(s->keys, r->key, next);
+}
+
+/* Returns the key's value in that state. */
+static const json_t *value_in(const struct service *s, const char *key, uint64_t state)
+{
+	const json_t *value = json_object_get(s->keys, key);
+
+	for (uint64_t n = s->count; n > state; n--)
+		if (!strcmp(s->change[n % STATES].key, key))
+			value = s->change[n % STATES].before;
+	return value;
+}
+
+/* Chooses a state from the last one that the client saw to the newest one. */
+static uint64_t draw_state(struct service *s, const char *client)
+{
+	uint64_t least = (uint64_t)json_integer_value(json_object_get(s->seen, client));
+
+	if (s->count >= STATES && least < s->count - STATES + 1)
+		least = s->count - STATES + 1;
+	return least + service_draw(s, s->count - least + 1);
+}
+
+static void seq_kv(struct service *s, const struct service_request *r, struct buf *answer)
+{
+	char client[WIRE_NAME_BYTES_MAX + 1];
+	size_t begin = answer->len;
+	const json_t *then;
+	uint64_t state;
+	json_t *next;
+
+	memcpy(client, r->src.p, r->src.len);
+	client[r->src.len] = '\0';
+	state = draw_state(s, client);
+	then = value_in(s, r->key, state);
+	next = service_act(r, then, answer);
+	/* A change is executed on the newest state. Writing the value that the old state has is not a change. */
+	if (next && !(then && canon_equal(service_text(next), service_text(then)))) {
+		answer->len = begin;
+		lin_kv(s, r, answer);
+		state = s->count;
+	}
+	json_decref(next);
+	json_object_set_new_nocheck(s->seen, client, json_integer((json_int_t)state));
+}
+
+/* --- lww-kv --- */
+
+/*
+ * A random replica serves each request, and stamps a write with its Lamport clock. Per request, one
+ * random replica gossips to another, and the value with the later timestamp wins.
+ *
+ * Gossip is lazy: a request for a key first runs the rounds that the key has missed. After TELLS_MAX rounds, the
+ * replicas have almost certainly converged.
+ *
+ * A key is stored as an array: the request count at its last access, then null or [time, value] per replica.
+ */
+
+static json_int_t time_of(const json_t *version)
+{
+	return json_integer_value(json_array_get(version, 0));
+}
+
+/* Any tie-break is correct, provided that all replicas use the same one. */
+static bool is_later(const json_t *a, const json_t *b)
+{
+	if (json_is_null(a) || json_is_null(b) || time_of(a) != time_of(b))
+		return !json_is_null(a) && (json_is_null(b) || time_of(a) > time_of(b));
+	return strcmp(json_string_value(json_array_get(a, 1)), json_string_value(json_array_get(b, 1))) > 0;
+}
+
+static json_t *key_of(struct service *s, const char *key)
+{
+	json_t *k = json_object_get(s->keys, key);
+
+	if (k)
+		return k;
+	k = json_pack("[I,n,n,n,n,n]", (json_int_t)s->count);
+	json_object_set_new_nocheck(s->keys, key, k);
+	return k;
+}
+
+static void hear(struct service *s, json_t *k)
+{
+	uint64_t tells = s->count - (uint64_t)json_integer_value(json_array_get(k, 0));
+
+	for (uint64_t i = 0; i < tells && i < TELLS_MAX; i++) {
+		size_t from = 1 + service_draw(s, REPLICAS), to = 1 + service_draw(s, REPLICAS);
+		json_t *version = json_array_get(k, from);
+
+		if (is_later(version, json_array_get(k, to)))
+			json_array_set(k, to, version);
+	}
+	json_array_set_new(k, 0, json_integer((json_int_t)s->count));
+}
+
+static void tell_time(struct service *s)
+{
+	uint64_t from = service_draw(s, REPLICAS), to = service_draw(s, REPLICAS);
+
+	if (s->clock[to] < s->clock[from])
+		s->clock[to] = s->clock[from];
+}
+
+static void lww_kv(struct service *s, const struct service_request *r, struct buf *answer)
+{
+	json_t *k, *now, *next;
+	size_t replica;
+
+	s->count++;
+	tell_time(s);
+	k = key_of(s, r->key);
+	hear(s, k);
+	replica = service_draw(s, REPLICAS);
+	now = json_array_get(k, replica + 1);
+	next = service_act(r, json_array_get(now, 1), answer);
+	if (!next)
+		return;
+	/* The write must be later than the value that it replaces, whose timestamp may be ahead of this clock. */
+	if (!json_is_null(now) && s->clock[replica] <= (uint64_t)time_of(now))
+		s->clock[replica] = (uint64_t)time_of(now) + 1;
+	json_array_set_new(k, replica + 1, json_pack("[I,o]", (json_int_t)s->clock[replica]++, next));
+}
+
 /* --- Requests --- */
 
 static bool is_supported(const struct service *s, struct wire_text type)
 {
-	if (s->answer == lin_tso)
+	if (s->kind == LIN_TSO)
 		return wire_text_is(type, "ts");
 	return wire_text_is(type, "read") || wire_text_is(type, "write") || wire_text_is(type, "cas");
 }
@@ -136,12 +304,15 @@ void service_answer(struct service *s, const struct wire_line *line, struct buf 
 	r.value = or_null(member[1]);
 	r.from = or_null(member[2]);
 	r.to = or_null(member[3]);
-	r.create = !wire_text_is(or_null(member[4]), "null") && !wire_text_is(member[4].json, "false");
-	wire_begin(lines, s->name, strlen(s->name), line->src.p, line->src.len);
-	if (supported)
-		s->answer(s, &r, lines);
-	else
+	r.create = s->kind != LWW_KV && !wire_text_is(or_null(member[4]), "null") &&
+		   !wire_text_is(member[4].json, "false");
+	wire_begin(lines, service_name[s->kind], strlen(service_name[s->kind]), line->src.p, line->src.len);
+	if (!supported)
 		answer_error(lines, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
+	else if (s->kind == LIN_TSO)
+		buf_printf(lines, "\"type\":\"ts_ok\",\"ts\":%ju", (uintmax_t)s->count++);
+	else
+		(s->kind == LIN_KV ? lin_kv : s->kind == SEQ_KV ? seq_kv : lww_kv)(s, &r, lines);
 	buf_puts(lines, ",\"in_reply_to\":");
 	answer_text(lines, or_null(line->msg_id));
 	wire_end(lines);
