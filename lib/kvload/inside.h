@@ -54,7 +54,7 @@ struct load {
 	struct load_result *result;
 	struct workload *workload;
 	struct client *client;
-	struct client *finder;          /* follows the clients and asks for the leader; else THINKING, outside the heap */
+	struct client *finder;          /* after the last client: asks for the leader, or thinks outside the heap */
 	TAILQ_HEAD(, client) list[CLIENT_STATES];       /* each by asked_ns */
 	struct client **thinking;       /* a heap */
 	uint32_t thinkers;
@@ -105,12 +105,12 @@ void operation_abandon(struct load *);
 /* When operation_turn is to be called next, at the latest. */
 uint64_t operation_due(const struct load *);
 
-/* `{"src":"...","dest":"...","body":{` to one of l->dest. */
-void operation_address(struct load *, struct client *, uint32_t dest);
+/* `{"src":"...","dest":"...","body":{` to the node that the client asked last. */
+void operation_address(struct load *, const struct client *);
 /* Sets one of l->dest. */
 void operation_set_dest(struct buf *dest, const char *node, size_t len);
 /* Writes the name of the client's session or lease with this number, as a JSON string. */
-void operation_put_id(struct load *, struct client *, uint32_t number);
+void operation_put_id(struct load *, const struct client *, uint32_t number);
 /* The request of the client's operation, and one more than before. */
 void operation_ask(struct load *, struct client *);
 void operation_start(struct load *, struct client *);
@@ -121,7 +121,7 @@ void operation_tell(struct load *, const struct op *, uint64_t process, enum his
 /* --- locks.c --- */
 
 /* What stands in the body of the next request for a lock. */
-void lock_put(struct load *, struct client *);
+void lock_put(struct load *, const struct client *);
 /* False: it is for operation.c to go on, with the code as it is now. */
 bool lock_answer(struct load *, struct client *, struct answer *);
 /* A client that has a lock has thought: it gives it back. */

@@ -22,7 +22,7 @@ static uint64_t ttl_ms(const struct load *l)
 	return ms > TTL_MIN_MS ? ms : TTL_MIN_MS;
 }
 
-void lock_put(struct load *l, struct client *c)
+void lock_put(struct load *l, const struct client *c)
 {
 	static const char *const type[] = { "lease", "watch", "release" };
 
@@ -43,9 +43,9 @@ void lock_put(struct load *l, struct client *c)
 /* --- Holding the lock --- */
 
 /* The request has no msg_id, so it gets no reply. */
-static void end_watch(struct load *l, struct client *c)
+static void end_watch(struct load *l, const struct client *c)
 {
-	operation_address(l, c, c->dest);
+	operation_address(l, c);
 	buf_printf(&l->out, "\"type\":\"unwatch\",\"watch\":%ju}}\n", (uintmax_t)c->msg_id);
 }
 

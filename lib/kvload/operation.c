@@ -14,17 +14,17 @@ enum { STATUS_EVERY_MS = 10 };
 
 /* --- Requests --- */
 
-static void put_src(struct load *l, struct client *c)
+static void put_src(struct load *l, const struct client *c)
 {
 	buf_add(&l->out, "{\"src\":\"", 8);
 	buf_add(&l->out, l->prefix, l->prefix_len);
 	buf_u64(&l->out, (uint64_t)(c - l->client));
 }
 
-void operation_address(struct load *l, struct client *c, uint32_t dest)
+void operation_address(struct load *l, const struct client *c)
 {
 	put_src(l, c);
-	buf_add(&l->out, l->dest[dest].at, l->dest[dest].len);
+	buf_add(&l->out, l->dest[c->dest].at, l->dest[c->dest].len);
 }
 
 void operation_set_dest(struct buf *dest, const char *node, size_t len)
@@ -40,7 +40,7 @@ static bool has_session(const struct load *l, const struct client *c)
 	return l->options->sessions && c->op.kind != WORKLOAD_READ && (c->op.kind != WORKLOAD_LOCK || c->op.stage == LOCK_HELD);
 }
 
-void operation_put_id(struct load *l, struct client *c, uint32_t number)
+void operation_put_id(struct load *l, const struct client *c, uint32_t number)
 {
 	buf_putc(&l->out, '"');
 	buf_add(&l->out, l->prefix, l->prefix_len);
@@ -52,7 +52,7 @@ void operation_put_id(struct load *l, struct client *c, uint32_t number)
 	buf_putc(&l->out, '"');
 }
 
-static void put_session(struct load *l, struct client *c)
+static void put_session(struct load *l, const struct client *c)
 {
 	buf_puts(&l->out, ",\"session\":");
 	operation_put_id(l, c, c->session);
@@ -68,7 +68,7 @@ void operation_ask(struct load *l, struct client *c)
 {
 	c->dest = l->dests > 1 ? (uint32_t)workload_below(&l->draws, l->dests) : 0;
 	c->msg_id++;
-	operation_address(l, c, c->dest);
+	operation_address(l, c);
 	if (c->op.kind == WORKLOAD_LOCK)
 		lock_put(l, c);
 	else
@@ -154,7 +154,7 @@ static bool may_begin(struct load *l, uint64_t *began_ns)
 	return true;
 }
 
-static void note_first(struct load *l, struct client *c)
+static void note_first(struct load *l, const struct client *c)
 {
 	snprintf(l->result->first_src, sizeof(l->result->first_src), "%s%d", l->prefix, (int)(c - l->client));
 	l->result->first_s = ((double)l->now - (double)l->measure_ns) / 1e9;
