@@ -283,7 +283,8 @@ static void judge(struct maelstrom *m, struct buf *why)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
 }
 
-#define STORE .self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge, .lincheck = true
+#define STORE \
+	.self_bytes = sizeof(struct store), .open = open_store, .close = close_store, .judge = judge, .lincheck = true
 
 const struct maelstrom_workload maelstrom_lin_kv = {
 	.name = "lin-kv", STORE, .draw = draw_lin_kv, .take = take_lin_kv,

@@ -197,8 +197,8 @@ static void seq_kv(struct service *s, const struct service_request *r, struct bu
 /* --- lww-kv --- */
 
 /*
- * A random replica serves each request, and stamps a write with its Lamport clock. Per request, one
- * random replica gossips to another, and the value with the later timestamp wins.
+ * A random replica serves each request, and stamps a write with its Lamport clock. Per request, one random replica
+ * gossips to another, and the value with the later timestamp wins.
  *
  * Gossip is lazy: a request for a key first runs the rounds that the key has missed. After TELLS_MAX rounds, the
  * replicas have almost certainly converged.
@@ -309,10 +309,14 @@ void service_answer(struct service *s, const struct wire_line *line, struct buf 
 	wire_begin(lines, service_name[s->kind], strlen(service_name[s->kind]), line->src.p, line->src.len);
 	if (!supported)
 		answer_error(lines, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
-	else if (s->kind == LIN_TSO)
-		buf_printf(lines, "\"type\":\"ts_ok\",\"ts\":%ju", (uintmax_t)s->count++);
+	else if (s->kind == LIN_KV)
+		lin_kv(s, &r, lines);
+	else if (s->kind == SEQ_KV)
+		seq_kv(s, &r, lines);
+	else if (s->kind == LWW_KV)
+		lww_kv(s, &r, lines);
 	else
-		(s->kind == LIN_KV ? lin_kv : s->kind == SEQ_KV ? seq_kv : lww_kv)(s, &r, lines);
+		buf_printf(lines, "\"type\":\"ts_ok\",\"ts\":%ju", (uintmax_t)s->count++);
 	buf_puts(lines, ",\"in_reply_to\":");
 	answer_text(lines, or_null(line->msg_id));
 	wire_end(lines);
