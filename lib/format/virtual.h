@@ -41,6 +41,9 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
  * lines on stdin and stdout are then packets, which simtime itself reads and writes.
  */
 #define VIRTUAL_HOSTS_ENV "FAULTLINE_HOSTS"
+/* A packet with this text is a delayed acknowledgment. It can wait for the receiver's next turn, up to 40 ms. */
+#define VIRTUAL_DELAYED "\"type\":\"ack\",\"delayed\":1"
+enum { VIRTUAL_DELAYED_NS = 40000000 };
 enum { VIRTUAL_FILES_MAX = 16384 };     /* a host's limit of open files */
 
 struct virtual_go {

@@ -252,7 +252,7 @@ static struct page *map(const struct thread *t, int fd)
 	    pwrite(own, page_code, (size_t)(page_code_end - page_code), CLOCK_CODE_AT) < 0 ||
 	    pwrite(own, spared_code, (size_t)(spared_code_end - spared_code), SPARED_CODE_AT) < 0)
 		die(EXIT_SYSTEM, "cannot share memory with a program: %s", strerror(errno));
-	page = mmap(NULL, CLOCK_CODE_AT, PROT_READ | PROT_WRITE, MAP_SHARED, own, 0);
+	page = mmap(NULL, PAGE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, own, 0);
 	close(own);
 	if (page == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot share memory with a program: %s", strerror(errno));
@@ -296,7 +296,7 @@ void page_share(struct process *child, const struct process *parent)
 void page_close(struct process *p)
 {
 	if (p->page && !--p->page->sharers)
-		munmap(p->page, CLOCK_CODE_AT);
+		munmap(p->page, PAGE_BYTES);
 	p->page = NULL;
 	descriptor_uncopy(p);
 }
@@ -336,7 +336,7 @@ void page_lend(const struct thread *t)
 	sim.told -= page->told;
 }
 
-void page_take(const struct thread *t)
+void page_take(struct thread *t)
 {
 	const struct page *page = t->process->page;
 
@@ -346,4 +346,5 @@ void page_take(const struct thread *t)
 	sim.told += page->told;
 	sim.spoke = sim.spoke || page->spoke;
 	memcpy(t->process->kind, page->kind, sizeof(page->kind));
+	spared_send(t);
 }

@@ -10,6 +10,7 @@ enum {
 	PAGE_BYTES = 1 << 16,
 	CLOCK_CODE_AT = 1 << 12,
 	SPARED_CODE_AT = CLOCK_CODE_AT + 256,
+	QUEUE_AT = 2 << 12,             /* writes to sockets: each has a 32-bit descriptor and length, and then its data */
 	SPARED_MAX = 256,               /* calls in a row without a stop; then other threads get a turn */
 	SPARED = 3,                     /* functions of the C library: read, write, close */
 };
@@ -22,18 +23,22 @@ struct page {
 	uint32_t spared, spoke;         /* calls left before a stop; whether stdout was written to */
 	struct { uint64_t flag, rest; } function[SPARED];       /* the prologue's flag, and its second instruction */
 	uint8_t kind[KINDS_MAX];
+	uint32_t queued, turn;          /* bytes at QUEUE_AT; counts the stops */
+	uint64_t go_call, go_result;    /* Go's call instruction, and the next one */
 	unsigned sharers;               /* processes that share the page */
 	unsigned sought;                /* attempts to find a function to patch */
 	bool there;                     /* the page is mapped in the program too */
 };
 _Static_assert(offsetof(struct page, base_ns) == 24 && CLOCKS == 12 && offsetof(struct page, told) == 120 &&
 	       offsetof(struct page, spared) == 128 && offsetof(struct page, spoke) == 132 &&
-	       offsetof(struct page, function) == 136 && offsetof(struct page, kind) == 184 && KINDS_MAX == 1024,
+	       offsetof(struct page, function) == 136 && offsetof(struct page, kind) == 184 && KINDS_MAX == 1024 &&
+	       offsetof(struct page, queued) == 0x4b8 && QUEUED_BYTES_MAX == 0x8000,
 	       "the code finds them there");
 _Static_assert(sizeof(struct page) <= CLOCK_CODE_AT, "the code begins behind it");
 
 /* --- spared.c --- */
 
 extern const char spared_code[], spared_code_end[];
+void spared_send(struct thread *);      /* the queued writes */
 
 #endif

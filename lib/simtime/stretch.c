@@ -16,35 +16,52 @@ enum {
 
 /* --- Go's runtime on a host --- */
 
-enum { MONITOR_NS = 20000, MONITOR_BUSY_NS = 250000, MONITOR_IDLE_NS = 50000000, MS_NS = 1000000 };
+enum {
+	MONITOR_NS = 20000,             /* the sleep that identifies the monitor thread */
+	MONITOR_TICKS = 2,              /* it takes over from a blocked thread after this many sleeps */
+	MONITOR_BUSY_NS = 10000000,     /* Go's time slice */
+	RUNTIME_BYTES = 4096,           /* the runtime makes all its calls within this much code */
+	MS_NS = 1000000,
+};
 
-/* In any wait but these two, a thread of a Go program may keep other goroutines from running. */
-static bool blocks_goroutines(const struct thread *t)
+static bool is_monitor(const struct thread *t, uint64_t deadline_ns)
 {
-	return t->wait.kind != WAIT_NONE && t->call.nr != SYS_futex && t->call.nr != SYS_epoll_pwait && !t->monitors;
+	return t->call.nr == SYS_nanosleep && !t->call.a[1] && t->call.a[0] - machine_stack(&t->machine) <= 8 &&
+		deadline_ns == clock_after(MONITOR_NS);
 }
 
 /*
- * Go's monitor thread sleeps for 20 us at a time, which would be half of all stops.  Its job is to notice a blocked
- * thread, so it sleeps long until there is one.  Go also rounds the timeout of epoll down to milliseconds, and then
- * waits a second time for the rest.  One more millisecond saves that.
+ * Go's monitor thread sleeps for 20 us at a time, which would be half of all stops.  It has two jobs: to take over from
+ * a thread that blocks in a call, and to preempt a goroutine.  So its sleep is short only after a thread has blocked.
+ * Otherwise the sleep lasts for a time slice, and time in which the host is idle does not count, up to a second.
+ *
+ * Go also rounds the timeout of epoll down to milliseconds, and then waits a second time for the rest.  One more
+ * millisecond saves that.
  */
 static uint64_t calm_go(struct thread *t, uint64_t deadline_ns)
 {
-	bool busy = false;
+	struct process *p = t->process;
+	struct thread *monitor;
 
-	t->monitors = t->call.nr == SYS_nanosleep && !t->call.a[1] && deadline_ns == clock_after(MONITOR_NS);
-	for (struct thread *o = sim.threads; o; o = o->next) {
-		if (o->process != t->process)
-			continue;
-		busy |= blocks_goroutines(o);
-		if (o->monitors && o->wait.kind == WAIT_TIME && blocks_goroutines(t))
-			o->wait.deadline_ns = earlier(o->wait.deadline_ns, clock_after(MONITOR_BUSY_NS));
+	if (is_monitor(t, deadline_ns)) {
+		p->monitor = t->tid;
+		if (p->monitor_ticks && --p->monitor_ticks)
+			return deadline_ns;
+		t->wait.latest_ns = clock_after(SECOND_NS);
+		return clock_after(MONITOR_BUSY_NS);
 	}
-	if (t->monitors)
-		return clock_after(busy ? MONITOR_BUSY_NS : MONITOR_IDLE_NS);
-	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS && (int)t->call.a[3] > 1)
-		return deadline_ns + MS_NS;
+	if (!p->monitor || !(monitor = thread_find(p->monitor)) || monitor == t)
+		return deadline_ns;
+	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS)
+		return (int)t->call.a[3] > 0 ? deadline_ns + MS_NS : deadline_ns;
+	if (t->call.nr == SYS_futex &&
+	    machine_at(&t->machine) - machine_at(&monitor->machine) + RUNTIME_BYTES < 2 * RUNTIME_BYTES)
+		return deadline_ns;
+	p->monitor_ticks = MONITOR_TICKS + (monitor->wait.kind != WAIT_TIME);
+	if (monitor->wait.latest_ns) {
+		monitor->wait.deadline_ns = clock_after(MONITOR_NS);
+		monitor->wait.latest_ns = 0;
+	}
 	return deadline_ns;
 }
 

@@ -139,7 +139,7 @@ static void write_stat(struct text *x)
 			 field == PROCESSOR || (field >= DELAY && field < DATA))
 			buf_puts(&x->out, " 0");
 		else
-			buf_printf(&x->out, " %s", at);
+			buf_puts(&x->out, memset(at - 1, ' ', 1));
 	}
 	buf_putc(&x->out, '\n');
 }

@@ -104,6 +104,8 @@ static unsigned do_instruction(struct thread *t)
 	unsigned char code[5], *at = code, rex = 0;
 	uint64_t shows;
 
+	if (spared_fault(r->rip))
+		return 2;
 	if (!tracee_get(t, r->rip, code, sizeof(code)))
 		return 0;
 	if (*at == 0x66)

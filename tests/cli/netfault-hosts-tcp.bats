@@ -223,3 +223,69 @@ said() {
 		--client "c1=$python -S host.py" </dev/null
 	said "ENETUNREACH ENETUNREACH" "ENETUNREACH ENETUNREACH"
 }
+
+@test "writes to a non-blocking socket that skip their stop keep their order and their errors" {
+	hosts <<-'PY'
+		import ctypes, select, subprocess
+		def n1():
+		    server = listener()
+		    say(hashlib.sha256(read_all(server.accept()[0])).hexdigest() == open("sum").read())
+		    with server.accept()[0]:
+		        time.sleep(0.5)
+		def c1():
+		    link, all = dial(), hashlib.sha256()
+		    link.setblocking(False)
+		    for size in [1, 0, 7, 32760, 32761, 100, 70000] * 30:
+		        data = os.urandom(size)
+		        all.update(data)
+		        while data:
+		            if (sent := outcome(lambda: os.write(link.fileno(), data))) == "EAGAIN":
+		                select.select([], [link], [])
+		            else:
+		                data = data[sent:]
+		    time.sleep(1), os.write(link.fileno(), b"a")
+		    libc = ctypes.CDLL(None, use_errno=True)
+		    say(libc.write(link.fileno(), 8, 100), errno.errorcode[ctypes.get_errno()])
+		    if not os.fork():
+		        os.write(link.fileno(), b"b"), os.execv("/bin/true", ["true"])
+		    os.wait(), os.write(link.fileno(), b"c"), all.update(b"abc")
+		    print(all.hexdigest(), end="", file=open("sum", "w"))
+		    link.dup().shutdown(SHUT_WR)
+		    say(outcome(lambda: os.write(link.fileno(), b"d")))
+		    time.sleep(1)
+		    link = dial()
+		    link.setblocking(False), os.write(link.fileno(), b"e"), time.sleep(1)
+		    say(outcome(lambda: os.write(link.fileno(), b"f")))
+	PY
+	said "-1 EFAULT" EPIPE True ECONNRESET
+}
+
+@test "a delayed acknowledgment reaches a sleeping sender before it would retransmit" {
+	hosts --trace trace <<-'PY'
+		def n1():
+		    read_all(listener().accept()[0])
+		def c1():
+		    link = dial()
+		    link.send(b"x"), time.sleep(5)
+	PY
+	run grep -ac '"delayed":1' trace
+	assert [ "$output" -ge 1 ]
+	run grep -ac '"data":"x"' trace
+	assert_output 1
+}
+
+@test "keepalive that is turned on for an idle connection finds a dead peer" {
+	echo '{"at":"3s","type":"crash","node":"n1"}' >plan
+	hosts --plan plan <<-'PY'
+		def n1():
+		    read_all(listener().accept()[0])
+		def c1():
+		    link = dial()
+		    time.sleep(5)
+		    for option in TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT:
+		        link.setsockopt(IPPROTO_TCP, option, 2)
+		    link.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)
+		    timed("recv", lambda: link.recv(1))
+	PY
+	said "recv ETIMEDOUT 4"
+}

@@ -72,6 +72,7 @@ struct party {
 	bool killed;                    /* down with the power on; after a kill, a host's simtime stays alive */
 	bool kill_due;                  /* the next turn is VIRTUAL_KILL */
 	bool polls;                     /* simtime has stretched its wait */
+	size_t unannounced;             /* bytes in its stdin that the next `go` announces */
 	bool fills;                     /* it has printed enough in one turn to fill its pipe */
 	struct spin spin;
 	struct buf held;                /* records of lines that came while it was paused or busy */
@@ -253,6 +254,8 @@ void pipe_any(struct party *, int fd);
  * is to be ended.  Its output is in p->output up to p->turn_end, its times are set.
  */
 bool turn(struct party *, const char *line, size_t len);
+/* Leaves a host's delayed acknowledgment for its next turn.  Returns false for any other line. */
+bool turn_later(struct party *, const char *line, size_t len);
 /* The lines of this turn have been routed. */
 void turn_done(struct party *);
 /* For a program under `virtual`: the time until which nothing can reach it, by the network's clock. */

@@ -213,6 +213,8 @@ void party_take(struct party *p, const char *line, size_t len)
 		return;         /* it died before it could read that */
 	if (p->paused || p->speaks || p->held.len || p->busy_ns > p->l->router.now_ns)
 		hold(p, line, len);
+	else if (turn_later(p, line, len))
+		party_schedule(p);
 	else
 		act(p, line, len);
 }

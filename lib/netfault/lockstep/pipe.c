@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -73,8 +74,8 @@ void pipe_block(struct party *p, bool blocks)
 void pipe_drain(struct party *p)
 {
 	pipe_block(p, false);
-	/* What it left behind may print on and on. */
-	while (p->output.len <= LOCKSTEP_TURN_BYTES_MAX && pipe_read(p) > 0)
+	/* A short read has emptied the pipe.  What the process left behind may print on and on. */
+	while (p->output.len <= LOCKSTEP_TURN_BYTES_MAX && pipe_read(p) >= READ_BYTES)
 		;
 }
 
@@ -86,10 +87,12 @@ void pipe_any(struct party *p, int fd)
 		{ .fd = p->input.len ? p->in : -1, .events = POLLOUT },
 		{ .fd = fd, .events = POLLIN },
 	};
+	int logged;
 
 	if (poll(all, sizeof(all) / sizeof(*all), LOCKSTEP_TICK_MS) <= 0)
 		return;
-	p->fills |= all[1].revents & POLLIN;    /* its log may be what it has been waiting for */
+	/* The process may have been waiting for room for its log. */
+	p->fills |= all[1].revents && !ioctl(p->err, FIONREAD, &logged) && logged >= READ_BYTES;
 	if (all[1].revents)
 		process_words(p);
 	if (all[2].revents)

@@ -230,6 +230,7 @@ int process_bury(struct party *p)
 	close_one(&p->talk);
 	look_at_last(p);
 	buf_release(&p->input);
+	p->unannounced = 0;
 	buf_release(&p->output);
 	buf_release(&p->held);
 	p->pid = 0;

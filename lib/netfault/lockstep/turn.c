@@ -224,15 +224,26 @@ static void take_idle(struct party *p, const struct virtual_idle *idle)
 	p->turn_next = p->turn_end;
 }
 
+bool turn_later(struct party *p, const char *line, size_t len)
+{
+	if (!p->l->options->hosts || !memmem(line, len, VIRTUAL_DELAYED, strlen(VIRTUAL_DELAYED)))
+		return false;
+	pipe_put(p, "", 0, line, len);
+	p->unannounced += len + 1;
+	p->wake_shown_ns = least(p->wake_shown_ns, shown(p, p->l->router.now_ns + VIRTUAL_DELAYED_NS));
+	return true;
+}
+
 static bool turn_by_socket(struct party *p, const char *line, size_t len)
 {
 	struct virtual_go go = {
 		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
-		.bytes = p->kill_due ? VIRTUAL_KILL : line ? len + 1 : 0,
+		.bytes = p->kill_due ? VIRTUAL_KILL : p->unannounced + (line ? len + 1 : 0),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
 
+	p->unannounced = p->kill_due ? p->unannounced : 0;
 	if (line)
 		pipe_put(p, "", 0, line, len);
 	/* Where that fails it has ended, as is seen below. */

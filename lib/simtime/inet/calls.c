@@ -236,6 +236,12 @@ static long do_shutdown(struct sock *s, struct thread *t)
 	return 0;
 }
 
+static long do_set_flags(struct sock *s, struct thread *t)
+{
+	s->nonblocking = t->call.a[2] & O_NONBLOCK;
+	return CALL_PASSES;
+}
+
 static long do_ioctl(struct sock *s, struct thread *t)
 {
 	const unsigned what = (unsigned)t->call.a[1];
@@ -262,6 +268,8 @@ static void run(struct thread *t, int fd, long (*handler)(struct sock *, struct 
 	struct sock *s = sock_of(t, fd);
 	const long result = s ? handler(s, t) : CALL_PASSES;
 
+	if (s && handler != sock_send && handler != sock_receive)
+		sock_demote(s);
 	if (result != CALL_PASSES)
 		call_answer(t, result);
 	packets_settle();
@@ -275,10 +283,8 @@ ON(on_send, 0, sock_send) ON(on_receive, 0, sock_receive) ON(on_sendfile, 0, soc
 
 static void on_fcntl(struct thread *t)
 {
-	struct sock *s = t->call.a[1] == F_SETFL ? sock_of(t, (int)t->call.a[0]) : NULL;
-
-	if (s)
-		s->nonblocking = t->call.a[2] & O_NONBLOCK;
+	if (t->call.a[1] == F_SETFL)
+		run(t, (int)t->call.a[0], do_set_flags);
 }
 
 static void on_ioctl(struct thread *t)

@@ -21,13 +21,14 @@ bool inet_has(uint64_t inode);          /* is this Unix socket an emulated one? 
 bool inet_is_outside(const struct thread *, int fd);
 /* Returns a descriptor that is readable when inet_pump has work, or -1. */
 int inet_descriptor(void);
+/* Sends what the thread has written to a KIND_OPEN socket without a stop. */
+void inet_write(struct thread *, int fd, const void *data, size_t n);
 
 /* Handles what happened outside the handlers: closes, reads that made room, and outside peers.  May set sim.changed. */
 void inet_pump(void);
 void inet_ring(void);                   /* runs the timers that are due */
-/* Sends the delayed acknowledgments that would otherwise wake the host before `wake_ns`. */
-void inet_acknowledge(uint64_t wake_ns);
-uint64_t inet_due(void);                /* the time of the next timer */
+/* Returns the earlier of `wake_ns` and the next timer.  A host sends the acknowledgments that would wake it before. */
+uint64_t inet_rest(uint64_t wake_ns);
 
 /* Processes the packets that netfault has announced. */
 void inet_receive(void);

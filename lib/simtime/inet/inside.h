@@ -41,6 +41,7 @@ struct packet {
 	uint64_t stamp_us, echo_us;     /* the timestamps of RFC 7323 */
 	uint64_t urgent;                /* the seq after the urgent byte */
 	int hops, tos;                  /* of a datagram within the host; hops 0: the default */
+	bool delayed;                   /* an acknowledgment that no sender is likely to wait for */
 	size_t len;
 };
 
@@ -80,6 +81,7 @@ struct sock {
 	uint64_t inode;                 /* of the program's end; 0: not accepted yet */
 	int fd;                         /* the tracer's end; -1: not accepted yet, or closed */
 	bool nonblocking, plugged, backed_up, read_shut, marked;
+	bool open;                      /* a descriptor of it may be KIND_OPEN */
 	int real;                       /* the kernel's socket with the same address, for outside peers; or -1 */
 	bool outside;
 
@@ -117,6 +119,7 @@ extern struct sock *socks;
 struct sock *sock_new(int family, bool datagrams);
 struct sock *sock_of(const struct thread *, int fd);    /* or NULL */
 struct sock *sock_of_packet(const struct packet *);     /* its connection, or NULL */
+void sock_demote(struct sock *);        /* its writes must stop again */
 /* Gives the program an end of a new pair, as descriptor `at` (-1: a new one).  `flags`: SOCK_CLOEXEC. */
 long sock_attach(struct sock *, struct thread *, int at, int flags);
 void sock_detach(struct sock *);
@@ -177,6 +180,7 @@ void stream_shutdown(struct sock *);    /* for writing */
 /* The program will not read any more.  `unread`: it has left data in the pair. */
 void stream_close(struct sock *, bool unread);
 void stream_abort(struct sock *, int error);
+void stream_retime(void);               /* an idle connection's timer may have changed */
 void stream_take(const struct packet *, const char *data);
 void stream_enqueue(struct sock *);     /* in its listener's accept queue */
 

@@ -126,6 +126,7 @@ long option_set(struct sock *s, struct thread *t)
 	memcpy(o.value, value, o.len);
 	keep(s, &o);
 	sock_resize(s);
+	stream_retime();
 	return is_of_pair(o.level, o.name) ? call_make(t, &t->call) : 0;
 }
 

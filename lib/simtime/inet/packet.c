@@ -14,10 +14,10 @@
 
 #define SUM ",\"sum\":"
 
-enum { FROM, TO, IP, ID, SEQ, ACK, WINDOW, STAMP, ECHO, URGENT, NUMBERS };
+enum { DELAYED, FROM, TO, IP, ID, SEQ, ACK, WINDOW, STAMP, ECHO, URGENT, NUMBERS };
 static const char *const keys[NUMBERS] = {
-	",\"from\":", ",\"to\":", ",\"ip\":", ",\"id\":", ",\"seq\":", ",\"ack\":", ",\"win\":", ",\"ts\":",
-	",\"echo\":", ",\"urg\":",
+	",\"delayed\":", ",\"from\":", ",\"to\":", ",\"ip\":", ",\"id\":", ",\"seq\":", ",\"ack\":", ",\"win\":",
+	",\"ts\":", ",\"echo\":", ",\"urg\":",
 };
 static const char *const types[PACKET_TYPES] = {
 	"syn", "syn_ack", "data", "ack", "probe", "fin", "rst", "udp", "unreachable",
@@ -67,8 +67,8 @@ static void put_data(const char *data, size_t len)
 static void put_line(const struct packet *p, const char *data, unsigned to)
 {
 	const uint64_t number[NUMBERS] = {
-		p->from.port, p->to.port, endpoint_is_v4(&p->to) ? 0 : 6, p->id, p->seq, p->ack, p->window, p->stamp_us,
-		p->echo_us, p->urgent,
+		p->delayed, p->from.port, p->to.port, endpoint_is_v4(&p->to) ? 0 : 6, p->id, p->seq, p->ack, p->window,
+		p->stamp_us, p->echo_us, p->urgent,
 	};
 	const size_t start = lines.len;
 

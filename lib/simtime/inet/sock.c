@@ -116,6 +116,15 @@ struct sock *sock_of_packet(const struct packet *p)
 	return *recent;
 }
 
+void sock_demote(struct sock *s)
+{
+	for (struct process *p = sim.processes; p && s->open; p = p->next)
+		for (int fd = 0; fd < KINDS_MAX; fd++)
+			if (p->inode[fd] == s->inode && p->kind[fd] == KIND_OPEN)
+				p->kind[fd] = KIND_STREAM;
+	s->open = false;
+}
+
 /* --- The pair --- */
 
 static void set_buffer(int fd, int bytes)

@@ -43,7 +43,7 @@ static void send_packet(struct sock *s, enum packet_type type, uint64_t seq, siz
 	const struct packet p = {
 		.type = type, .from = s->here, .to = s->there, .id = c->id, .seq = seq, .ack = c->in_seq + c->fin_got,
 		.window = window, .stamp_us = type == PACKET_ACK ? 0 : 1 + sim.now_ns / 1000, .echo_us = c->echo_us,
-		.urgent = c->urgent_out > c->out_seq ? c->urgent_out : 0, .len = len,
+		.urgent = c->urgent_out > c->out_seq ? c->urgent_out : 0, .len = len, .delayed = c->ack_ns == NEVER,
 	};
 
 	c->acked = c->in_seq;
@@ -57,6 +57,12 @@ static void send_bare(struct sock *s, enum packet_type type)
 	send_packet(s, type, 0, 0);
 }
 
+static void send_delayed(struct sock *s)
+{
+	s->tcp.ack_ns = NEVER;
+	send_bare(s, PACKET_ACK);
+}
+
 static uint64_t patience_ns(const struct sock *s)
 {
 	const int ms = option_of(s, IPPROTO_TCP, TCP_USER_TIMEOUT, 0);
@@ -68,6 +74,11 @@ static void set_timer(uint64_t *timer_ns, uint64_t at_ns)
 {
 	*timer_ns = at_ns;
 	ring_ns = earlier(ring_ns, at_ns);
+}
+
+void stream_retime(void)
+{
+	ring_ns = 0;
 }
 
 /* RFC 6298, with Linux's lower bound on the variance. */
@@ -145,6 +156,7 @@ static void end(struct sock *s, int error)
 
 	s->error = error;
 	s->state = TCP_CLOSE;
+	sock_demote(s);
 	if (!s->queued_as) {
 		s->listener = NULL;
 		sock_detach(s);
@@ -189,6 +201,7 @@ void stream_close(struct sock *s, bool unread)
 	}
 	sock_detach(s);
 	s->tcp.heard_ns = sim.now_ns;
+	stream_retime();
 	stream_shutdown(s);
 }
 
@@ -429,21 +442,20 @@ static void retry(struct sock *s)
 	}
 }
 
-void inet_acknowledge(uint64_t wake_ns)
+uint64_t inet_rest(uint64_t wake_ns)
 {
-	for (struct sock *s = socks; s && sim.host; s = s->next)
-		if (s->tcp.ack_ns && s->tcp.ack_ns < wake_ns && has_timers(s))
-			send_bare(s, PACKET_ACK);
-}
-
-uint64_t inet_due(void)
-{
+	if (ring_ns >= wake_ns)
+		return wake_ns;
 	ring_ns = NEVER;
-	for (const struct sock *s = socks; s; s = s->next)
-		if (has_timers(s))
-			ring_ns = earlier(earlier(ring_ns, s->tcp.ack_ns ? s->tcp.ack_ns : NEVER),
-					  s->tcp.retry_ns ? s->tcp.retry_ns : idle_due(s));
-	return ring_ns;
+	for (struct sock *s = socks; s; s = s->next) {
+		if (!has_timers(s))
+			continue;
+		if (sim.host && s->tcp.ack_ns && s->tcp.ack_ns < wake_ns)
+			send_delayed(s);
+		ring_ns = earlier(earlier(ring_ns, s->tcp.ack_ns ? s->tcp.ack_ns : NEVER),
+				  s->tcp.retry_ns ? s->tcp.retry_ns : idle_due(s));
+	}
+	return earlier(ring_ns, wake_ns);
 }
 
 void inet_ring(void)
@@ -452,12 +464,12 @@ void inet_ring(void)
 		return;
 	for (struct sock *s = socks; s; s = s->next) {
 		if (has_timers(s) && s->tcp.ack_ns && s->tcp.ack_ns <= sim.now_ns)
-			send_bare(s, PACKET_ACK);
+			send_delayed(s);
 		if (has_timers(s) && (s->tcp.retry_ns ? s->tcp.retry_ns : idle_due(s)) <= sim.now_ns)
 			(s->tcp.retry_ns ? retry : keep_alive)(s);
 	}
 	packets_settle();
-	inet_due();
+	inet_rest(sim.now_ns + 1);
 }
 
 /* --- The end of a host's processes --- */

@@ -47,6 +47,19 @@ static size_t room_for(struct sock *s, struct thread *t, int fd, int flags, long
 	return 0;
 }
 
+/* Tells spared.c which calls on the connection need not stop. */
+static void spare(struct sock *s, const struct thread *t, int fd)
+{
+	const bool open = sim.host && s->nonblocking && s->state == TCP_ESTABLISHED && !s->tcp.fin_queued &&
+		stream_room(s) > QUEUED_BYTES_MAX;
+
+	descriptor_found(t, fd, open ? KIND_OPEN : KIND_STREAM);
+	if (open)
+		s->open = true;
+	else
+		sock_demote(s);
+}
+
 /* Sends the n bytes that the caller has put after the end of tcp.out. */
 static void commit(struct sock *s, struct thread *t, int fd, size_t n)
 {
@@ -55,8 +68,20 @@ static void commit(struct sock *s, struct thread *t, int fd, size_t n)
 	sim.now_ns += n * BYTE_NS;
 	stream_send(s);
 	packets_settle();
+	spare(s, t, fd);
 	if (!stream_room(s))
 		sock_plug(s, t, fd);
+}
+
+/* An earlier write of the same batch may have caused a reset, which on Linux could have come a moment later. */
+void inet_write(struct thread *t, int fd, const void *data, size_t n)
+{
+	struct sock *s = sock_of(t, fd);
+
+	if (!s || s->state != TCP_ESTABLISHED)
+		return;
+	memcpy(buf_room(&s->tcp.out, n), data, n);
+	commit(s, t, fd, n);
 }
 
 static long send_stream(struct sock *s, struct thread *t, const struct message *m)
@@ -129,6 +154,7 @@ static long receive_stream(struct sock *s, struct thread *t, const struct messag
 	if (!s->nonblocking && !(m->flags & (MSG_DONTWAIT | MSG_OOB)) && m->bytes && !descriptor_ready(t, fd, POLLIN))
 		return sock_wait(s, t, POLLIN, 0);
 	t->checked = !s->nonblocking;
+	spare(s, t, fd);
 	return CALL_PASSES;
 }
 
