@@ -1,8 +1,8 @@
 /*
  * Events of a trace, line by line.
  *
- * A line is checked whole by lib/base/json's scan; then its members are picked out of it by wire_body: those that nearly
- * every event has, and, where an event has others, those of the second set.  No tree is built, and memory is that
+ * A line is checked whole by lib/base/json's scan; then its members are picked out of it by wire_body: those of messages
+ * and connections, and, for an event about a node, those of a second set.  No tree is built, and memory is that
  * of one line.
  *
  * Invariant: an event that is given has all that its kind needs: nobody has to look again.
@@ -30,15 +30,9 @@ enum {
 };
 
 /* In the order in which they are written, which is found fastest. */
-enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY };
-enum { TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64, SECOND_SET };
+enum { AT, EVENT, SRC, DEST, SEQ, MESSAGE, COPY, WHY, TEXT, TEXT_BASE64, SRC_BASE64, DEST_BASE64 };
 enum { NODE, SIGNAL, STATUS, ASKED, FAULT, ENDS };
 enum { TRACE, VERSION, SEED, LOCKSTEP, COMMAND, NODES, OPTIONS };
-
-#define FIRST_NAMES WIRE_NAMES("at", "event", "src", "dest", "seq", "message", "copy", "why")
-#define SECOND_NAMES WIRE_NAMES("text", "text_base64", "src_base64", "dest_base64")
-#define THIRD_NAMES WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends")
-#define HEADER_NAMES WIRE_NAMES("trace", "version", "seed", "lockstep", "command", "nodes", "options")
 
 struct trace_reader {
 	int fd;
@@ -172,25 +166,10 @@ static int read_object(struct trace_reader *r, const char *name, const struct wi
 
 /* --- Events --- */
 
-/* src and dest; `second` are members that few have. */
-static int read_ends(struct trace_reader *r, const struct wire_value *first, const struct wire_value *second, struct trace_event *ev)
+static int read_ends(struct trace_reader *r, const struct wire_value *member, struct trace_event *ev)
 {
-	return read_bytes(r, "src", &first[SRC], &second[SRC_BASE64], WIRE_NAME_BYTES_MAX, &ev->src) ||
-	       read_bytes(r, "dest", &first[DEST], &second[DEST_BASE64], WIRE_NAME_BYTES_MAX, &ev->dest) ? -1 : 0;
-}
-
-/* What every event about a message has. */
-static int read_message(struct trace_reader *r, const struct wire_value *first, const struct wire_value *second,
-			struct trace_event *ev)
-{
-	uint64_t copy = 1;
-
-	if (read_ends(r, first, second, ev) || read_number(r, "seq", &first[SEQ], 1, UINT64_MAX, &ev->seq))
-		return -1;
-	if (first[COPY].kind != WIRE_ABSENT && (!whole_number(&first[COPY], &copy) || !copy || copy > FAULT_COPIES_MAX))
-		return wrong(r, "copy is neither 1 nor 2");
-	ev->copy = (unsigned)copy;
-	return 0;
+	return read_bytes(r, "src", &member[SRC], &member[SRC_BASE64], WIRE_NAME_BYTES_MAX, &ev->src) ||
+	       read_bytes(r, "dest", &member[DEST], &member[DEST_BASE64], WIRE_NAME_BYTES_MAX, &ev->dest) ? -1 : 0;
 }
 
 static int read_why(struct trace_reader *r, const struct wire_value *value, struct trace_event *ev)
@@ -202,63 +181,51 @@ static int read_why(struct trace_reader *r, const struct wire_value *value, stru
 	return 0;
 }
 
-static int read_about_message(struct trace_reader *r, const struct wire_value *first, struct trace_event *ev)
+static int read_about_message(struct trace_reader *r, const struct wire_value *member, struct trace_event *ev)
 {
-	static const struct wire_value none[SECOND_SET] = { { .kind = WIRE_ABSENT } };
-	struct wire_value other[WIRE_FIELDS_MAX];
-	const struct wire_value *second = none;
+	uint64_t copy = 1;
 
-	if (first[SRC].kind == WIRE_ABSENT || first[DEST].kind == WIRE_ABSENT || ev->kind == TRACE_CORRUPT ||
-	    (ev->kind == TRACE_SEND && first[MESSAGE].kind == WIRE_ABSENT)) {
-		wire_body(SECOND_NAMES, ev->json, other);
-		second = other;
-	}
-	if (read_message(r, first, second, ev))
+	if (read_ends(r, member, ev) || read_number(r, "seq", &member[SEQ], 1, UINT64_MAX, &ev->seq))
 		return -1;
+	if (member[COPY].kind && (!whole_number(&member[COPY], &copy) || !copy || copy > FAULT_COPIES_MAX))
+		return wrong(r, "copy is neither 1 nor 2");
+	ev->copy = (unsigned)copy;
 	if (ev->kind == TRACE_DROP)
-		return read_why(r, &first[WHY], ev);
-	if (ev->kind == TRACE_SEND && first[MESSAGE].kind != WIRE_ABSENT)
-		return read_object(r, "message", &first[MESSAGE], &ev->message);
-	if (ev->kind == TRACE_SEND && second[TEXT].kind == WIRE_ABSENT && second[TEXT_BASE64].kind == WIRE_ABSENT)
+		return read_why(r, &member[WHY], ev);
+	if (ev->kind == TRACE_SEND && member[MESSAGE].kind != WIRE_ABSENT)
+		return read_object(r, "message", &member[MESSAGE], &ev->message);
+	if (ev->kind == TRACE_SEND && member[TEXT].kind == WIRE_ABSENT && member[TEXT_BASE64].kind == WIRE_ABSENT)
 		return wrong(r, "neither message nor text");
 	if (ev->kind == TRACE_SEND || ev->kind == TRACE_CORRUPT)
-		return read_bytes(r, "text", &second[TEXT], &second[TEXT_BASE64], SIZE_MAX, &ev->text);
+		return read_bytes(r, "text", &member[TEXT], &member[TEXT_BASE64], SIZE_MAX, &ev->text);
 	return 0;
 }
 
-static int read_about_connection(struct trace_reader *r, const struct wire_value *first, struct trace_event *ev)
+static int read_death(struct trace_reader *r, const struct wire_value *member, struct trace_event *ev)
 {
-	struct wire_value second[WIRE_FIELDS_MAX];
-
-	wire_body(SECOND_NAMES, ev->json, second);
-	if (read_ends(r, first, second, ev))
-		return -1;
-	return first[WHY].kind == WIRE_ABSENT ? 0 : read_why(r, &first[WHY], ev);
-}
-
-static int read_death(struct trace_reader *r, const struct wire_value *third, struct trace_event *ev)
-{
-	bool killed = third[SIGNAL].kind != WIRE_ABSENT;
+	bool killed = member[SIGNAL].kind != WIRE_ABSENT;
 	uint64_t x;
 
-	if (!killed && third[STATUS].kind == WIRE_ABSENT)
+	if (!killed && member[STATUS].kind == WIRE_ABSENT)
 		return wrong(r, "neither status nor signal");
-	if (read_number(r, killed ? "signal" : "status", &third[killed ? SIGNAL : STATUS], killed, killed ? 127 : 255, &x))
+	if (killed ? read_number(r, "signal", &member[SIGNAL], 1, 127, &x)
+		   : read_number(r, "status", &member[STATUS], 0, 255, &x))
 		return -1;
 	*(killed ? &ev->signal : &ev->status) = (int)x;
-	return read_bool(r, "asked", &third[ASKED], &ev->asked);
+	return read_bool(r, "asked", &member[ASKED], &ev->asked);
 }
 
 static int read_about_node(struct trace_reader *r, struct trace_event *ev)
 {
-	struct wire_value third[WIRE_FIELDS_MAX];
+	struct wire_value member[WIRE_FIELDS_MAX];
 
-	wire_body(THIRD_NAMES, ev->json, third);
+	wire_body(WIRE_NAMES("node", "signal", "status", "asked", "fault", "ends"), ev->json, member);
 	if (ev->kind == TRACE_FAULT)
-		return read_object(r, "fault", &third[FAULT], &ev->fault) || read_bool(r, "ends", &third[ENDS], &ev->ends) ? -1 : 0;
-	if (read_string(r, "node", &third[NODE], WIRE_NAME_BYTES_MAX, &ev->node))
+		return read_object(r, "fault", &member[FAULT], &ev->fault) ||
+		       read_bool(r, "ends", &member[ENDS], &ev->ends) ? -1 : 0;
+	if (read_string(r, "node", &member[NODE], WIRE_NAME_BYTES_MAX, &ev->node))
 		return -1;
-	return ev->kind == TRACE_DEATH ? read_death(r, third, ev) : 0;
+	return ev->kind == TRACE_DEATH ? read_death(r, member, ev) : 0;
 }
 
 static enum trace_event_kind kind_of(const struct wire_value *event)
@@ -278,21 +245,22 @@ static enum trace_event_kind kind_of(const struct wire_value *event)
 
 static int read_event(struct trace_reader *r, struct trace_event *ev)
 {
-	struct wire_value first[WIRE_FIELDS_MAX];
+	struct wire_value member[WIRE_FIELDS_MAX];
 
-	wire_body(FIRST_NAMES, ev->json, first);
-	if (first[EVENT].kind != WIRE_STRING)
-		return wrong(r, first[EVENT].kind == WIRE_ABSENT ? "no event" : "event is no string");
-	if (read_number(r, "at", &first[AT], 0, TRACE_AT_MAX, &ev->at))
+	wire_body(WIRE_NAMES("at", "event", "src", "dest", "seq", "message", "copy", "why", "text", "text_base64",
+			     "src_base64", "dest_base64"), ev->json, member);
+	if (member[EVENT].kind != WIRE_STRING)
+		return wrong(r, member[EVENT].kind == WIRE_ABSENT ? "no event" : "event is no string");
+	if (read_number(r, "at", &member[AT], 0, TRACE_AT_MAX, &ev->at))
 		return -1;
-	ev->kind = kind_of(&first[EVENT]);
+	ev->kind = kind_of(&member[EVENT]);
 	switch (ev->kind) {
 	case TRACE_SEND: case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP:
-		return read_about_message(r, first, ev);
+		return read_about_message(r, member, ev);
 	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER:
 		return read_about_node(r, ev);
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
-		return read_about_connection(r, first, ev);
+		return read_ends(r, member, ev) || (member[WHY].kind && read_why(r, &member[WHY], ev)) ? -1 : 0;
 	case TRACE_HEADER: case TRACE_END: case TRACE_OTHER:
 		break;
 	}
@@ -308,10 +276,8 @@ static int check_strings(struct trace_reader *r, const char *name, const struct 
 
 	if (array->kind == WIRE_ABSENT)
 		return 0;
-	if (*array->json.p != '[')
-		return wrong(r, "%s is no array", name);
 	if (!wire_walk_init(&walk, array->json))
-		return 0;
+		return wrong(r, "%s is no array", name);
 	while (wire_walk_next(&walk, &element))
 		if (element.kind != WIRE_STRING)
 			return wrong(r, "%s has something that is no string", name);
@@ -323,7 +289,7 @@ static int read_header(struct trace_reader *r, struct trace_event *ev)
 	struct wire_value member[WIRE_FIELDS_MAX];
 	uint64_t version;
 
-	wire_body(HEADER_NAMES, ev->json, member);
+	wire_body(WIRE_NAMES("trace", "version", "seed", "lockstep", "command", "nodes", "options"), ev->json, member);
 	if (!whole_number(&member[TRACE], &version))
 		return wrong(r, "not the first line of a trace, which has a member trace");
 	if (version != TRACE_VERSION)
@@ -349,13 +315,11 @@ bool trace_header_string(const struct trace_event *ev, const char *name, size_t 
 
 	assert(room);
 	wire_fields((const char *const[]){ name, NULL }, ev->json, &array);
-	if (array.kind != WIRE_OTHER || !wire_walk_init(&walk, array.json))
+	if (!wire_walk_init(&walk, array.json))
 		return false;
 	for (size_t at = 0; at <= i; at++)
-		if (!wire_walk_next(&walk, &element))
+		if (!wire_walk_next(&walk, &element) || element.kind != WIRE_STRING)
 			return false;
-	if (element.kind != WIRE_STRING)
-		return false;
 	text = (struct json_text){ .p = element.json.p + 1, .end = element.json.p + element.json.len - 1, .escaped = true };
 	while ((c = json_text_next(&text)) >= 0 && len + 1 < room)
 		out[len++] = c ? (char)c : '?';
@@ -381,8 +345,10 @@ static int next_line(struct trace_reader *r, struct wire_text *line)
 				return 1;
 			continue;
 		}
-		if (r->lines.ended)
-			return 0;
+		if (r->lines.ended) {
+			r->line++;
+			return r->has_header ? 0 : wrong(r, "no line: a trace has at least its first");
+		}
 		if (line_read(&r->lines, r->fd) < 0 && errno != EINTR)
 			return system_failed(r);
 	}
@@ -398,12 +364,8 @@ int trace_next(struct trace_reader *r, struct trace_event *ev)
 	if (*r->error)
 		return -1;
 	rc = next_line(r, &line);
-	if (rc < 0)
-		return -1;
-	if (!rc) {
-		r->line++;
-		return r->has_header ? 0 : wrong(r, "no line: a trace has at least its first");
-	}
+	if (rc <= 0)
+		return rc;
 	rc = json_scan(&scan, line.p, line.len, NULL, 0, NULL);
 	if (rc == -2) {
 		errno = ENOMEM;
