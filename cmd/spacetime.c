@@ -220,8 +220,6 @@ int main(int argc, char **argv)
 		warn("reading a trace from the terminal");
 	open_trace(setup.path);
 	reader = trace_reader_open("-");
-	if (!reader)
-		die(EXIT_SYSTEM, "cannot read '%s': %s", shown(&setup), strerror(errno));
 	if (setup.text)
 		write_text(&setup, reader);
 	else

@@ -4,7 +4,6 @@
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
 
-#include <errno.h>
 #include <math.h>
 #include <signal.h>
 #include <stdio.h>
@@ -148,6 +147,7 @@ static void take_event(struct bands *b, const struct trace_event *e)
 	while (opened < b->count)
 		describe(&b->band[opened++], e, type);
 	b->end_ns = e->at;
+	b->until_s = e->kind == TRACE_END ? HUGE_VAL : seconds(e->at);
 }
 
 static bool is_first(const struct trace_event *e, const char *src)
@@ -159,41 +159,26 @@ static bool is_first(const struct trace_event *e, const char *src)
 	       !wire_parse(&line, e->message.p, e->message.len) && wire_u64(&line.msg_id, &msg_id) && msg_id == 1;
 }
 
-static int read_all(struct bands *b, struct trace_reader *r, const char *src, uint64_t *first, char *why)
-{
-	struct trace_event e;
-	uint64_t line;
-	int got;
-
-	while ((got = trace_next(r, &e)) > 0) {
-		take_event(b, &e);
-		b->until_s = e.kind == TRACE_END ? HUGE_VAL : seconds(e.at);
-		/* Who called himself so before us is forgotten. */
-		if (src && is_first(&e, src))
-			*first = e.at;
-	}
-	if (!got || trace_reader_torn(r))
-		return 0;
-	snprintf(why, BANDS_WHY_BYTES, "%s", trace_reader_error(r, &line));
-	if (line)
-		snprintf(why, BANDS_WHY_BYTES, "line %ju: %s", (uintmax_t)line, trace_reader_error(r, &line));
-	return -1;
-}
-
 int bands_read(struct bands *b, const char *path, const char *src, double first_s, char why[static BANDS_WHY_BYTES],
 	       bool *data)
 {
 	struct trace_reader *r = trace_reader_open(path);
 	uint64_t first = src ? UINT64_MAX : 0;
-	int rc;
+	struct trace_event e;
+	int rc = -1;
 
 	*b = (struct bands){ .calm_s = HUGE_VAL };
 	*data = r;
-	if (!r) {
-		snprintf(why, BANDS_WHY_BYTES, "%s", strerror(errno));
-		return -1;
+	while (r && (rc = trace_next(r, &e)) > 0) {
+		take_event(b, &e);
+		/* Who called himself so before us is forgotten. */
+		if (src && is_first(&e, src))
+			first = e.at;
 	}
-	rc = read_all(b, r, src, &first, why);
+	if (r && trace_reader_torn(r))
+		rc = 0;
+	if (rc)
+		trace_reader_why(r, why, BANDS_WHY_BYTES);
 	trace_reader_free(r);
 	if (!rc && first == UINT64_MAX) {
 		snprintf(why, BANDS_WHY_BYTES, "it contains no request from '%s'", src);

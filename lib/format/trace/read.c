@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 enum {
-	ERROR_BYTES = 192,
+	ERROR_BYTES = 256,
 	KEEP_BYTES = 1 << 20,           /* of memory for decoded texts, after a long one */
 };
 
@@ -46,8 +46,7 @@ struct trace_reader {
 
 /* --- What is wrong --- */
 
-__attribute__((format(printf, 2, 3), cold))
-static int wrong(struct trace_reader *r, const char *fmt, ...)
+int trace_refuse(struct trace_reader *r, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -58,12 +57,10 @@ static int wrong(struct trace_reader *r, const char *fmt, ...)
 }
 
 __attribute__((cold))
-static int system_failed(struct trace_reader *r)
+static int system_failed(struct trace_reader *r, int error)
 {
-	int error = errno;
-
 	r->line = 0;
-	snprintf(r->error, sizeof(r->error), "%s", strerror(error));
+	trace_refuse(r, "%s", strerror(error));
 	errno = error;
 	return -1;
 }
@@ -81,10 +78,9 @@ static int read_number(struct trace_reader *r, const char *name, const struct wi
 		       uint64_t min, uint64_t max, uint64_t *x)
 {
 	if (value->kind == WIRE_ABSENT)
-		return wrong(r, "no %s", name);
+		return trace_refuse(r, "no %s", name);
 	if (!whole_number(value, x) || *x < min || *x > max)
-		return wrong(r, "%s is no whole number from %llu to %llu", name, (unsigned long long)min,
-			     (unsigned long long)max);
+		return trace_refuse(r, "%s is no whole number from %ju to %ju", name, (uintmax_t)min, (uintmax_t)max);
 	return 0;
 }
 
@@ -93,7 +89,7 @@ static int read_bool(struct trace_reader *r, const char *name, const struct wire
 {
 	*is = wire_true(value);
 	if (value->kind != WIRE_ABSENT && !*is && (value->kind != WIRE_OTHER || *value->json.p != 'f'))
-		return wrong(r, "%s is neither true nor false", name);
+		return trace_refuse(r, "%s is neither true nor false", name);
 	return 0;
 }
 
@@ -122,12 +118,12 @@ static int read_string(struct trace_reader *r, const char *name, const struct wi
 		       struct wire_text *text)
 {
 	if (value->kind == WIRE_ABSENT)
-		return wrong(r, "no %s", name);
+		return trace_refuse(r, "no %s", name);
 	if (value->kind != WIRE_STRING)
-		return wrong(r, "%s is no string", name);
+		return trace_refuse(r, "%s is no string", name);
 	*text = decode(r, value);
 	if (text->len > most)
-		return wrong(r, "%s is longer than %zu bytes", name, most);
+		return trace_refuse(r, "%s is longer than %zu bytes", name, most);
 	return 0;
 }
 
@@ -141,25 +137,25 @@ static int read_bytes(struct trace_reader *r, const char *name, const struct wir
 	if (value->kind != WIRE_ABSENT || base64->kind == WIRE_ABSENT)
 		return read_string(r, name, value, most, bytes);
 	if (base64->kind != WIRE_STRING)
-		return wrong(r, "%s_base64 is no string", name);
+		return trace_refuse(r, "%s_base64 is no string", name);
 	text = decode(r, base64);
 	out = decode_room(r);
 	*bytes = (struct wire_text){ .p = out };
 	if (sodium_base642bin((unsigned char *)out, text.len, text.p, text.len, NULL, &bytes->len, NULL,
 			      sodium_base64_VARIANT_ORIGINAL))
-		return wrong(r, "%s_base64 is no base64", name);
+		return trace_refuse(r, "%s_base64 is no base64", name);
 	r->decoded.len += bytes->len;
 	if (bytes->len > most)
-		return wrong(r, "%s is longer than %zu bytes", name, most);
+		return trace_refuse(r, "%s is longer than %zu bytes", name, most);
 	return 0;
 }
 
 static int read_object(struct trace_reader *r, const char *name, const struct wire_value *value, struct wire_text *json)
 {
 	if (value->kind == WIRE_ABSENT)
-		return wrong(r, "no %s", name);
+		return trace_refuse(r, "no %s", name);
 	if (*value->json.p != '{')
-		return wrong(r, "%s is no object", name);
+		return trace_refuse(r, "%s is no object", name);
 	*json = value->json;
 	return 0;
 }
@@ -177,7 +173,7 @@ static int read_why(struct trace_reader *r, const struct wire_value *value, stru
 	if (read_string(r, "why", value, TRACE_WHY_BYTES_MAX, &ev->why))
 		return -1;
 	if (!ev->why.len || memchr(ev->why.p, 0, ev->why.len))
-		return wrong(r, "why is empty, or has a NUL in it");
+		return trace_refuse(r, "why is empty, or has a NUL in it");
 	return 0;
 }
 
@@ -188,14 +184,14 @@ static int read_about_message(struct trace_reader *r, const struct wire_value *m
 	if (read_ends(r, member, ev) || read_number(r, "seq", &member[SEQ], 1, UINT64_MAX, &ev->seq))
 		return -1;
 	if (member[COPY].kind && (!whole_number(&member[COPY], &copy) || !copy || copy > FAULT_COPIES_MAX))
-		return wrong(r, "copy is neither 1 nor 2");
+		return trace_refuse(r, "copy is neither 1 nor 2");
 	ev->copy = (unsigned)copy;
 	if (ev->kind == TRACE_DROP)
 		return read_why(r, &member[WHY], ev);
 	if (ev->kind == TRACE_SEND && member[MESSAGE].kind != WIRE_ABSENT)
 		return read_object(r, "message", &member[MESSAGE], &ev->message);
 	if (ev->kind == TRACE_SEND && member[TEXT].kind == WIRE_ABSENT && member[TEXT_BASE64].kind == WIRE_ABSENT)
-		return wrong(r, "neither message nor text");
+		return trace_refuse(r, "neither message nor text");
 	if (ev->kind == TRACE_SEND || ev->kind == TRACE_CORRUPT)
 		return read_bytes(r, "text", &member[TEXT], &member[TEXT_BASE64], SIZE_MAX, &ev->text);
 	return 0;
@@ -207,7 +203,7 @@ static int read_death(struct trace_reader *r, const struct wire_value *member, s
 	uint64_t x;
 
 	if (!killed && member[STATUS].kind == WIRE_ABSENT)
-		return wrong(r, "neither status nor signal");
+		return trace_refuse(r, "neither status nor signal");
 	if (killed ? read_number(r, "signal", &member[SIGNAL], 1, 127, &x)
 		   : read_number(r, "status", &member[STATUS], 0, 255, &x))
 		return -1;
@@ -250,7 +246,7 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 	wire_body(WIRE_NAMES("at", "event", "src", "dest", "seq", "message", "copy", "why", "text", "text_base64",
 			     "src_base64", "dest_base64"), ev->json, member);
 	if (member[EVENT].kind != WIRE_STRING)
-		return wrong(r, member[EVENT].kind == WIRE_ABSENT ? "no event" : "event is no string");
+		return trace_refuse(r, member[EVENT].kind == WIRE_ABSENT ? "no event" : "event is no string");
 	if (read_number(r, "at", &member[AT], 0, TRACE_AT_MAX, &ev->at))
 		return -1;
 	ev->kind = kind_of(&member[EVENT]);
@@ -277,10 +273,10 @@ static int check_strings(struct trace_reader *r, const char *name, const struct 
 	if (array->kind == WIRE_ABSENT)
 		return 0;
 	if (!wire_walk_init(&walk, array->json))
-		return wrong(r, "%s is no array", name);
+		return trace_refuse(r, "%s is no array", name);
 	while (wire_walk_next(&walk, &element))
 		if (element.kind != WIRE_STRING)
-			return wrong(r, "%s has something that is no string", name);
+			return trace_refuse(r, "%s has something that is no string", name);
 	return 0;
 }
 
@@ -291,9 +287,9 @@ static int read_header(struct trace_reader *r, struct trace_event *ev)
 
 	wire_body(WIRE_NAMES("trace", "version", "seed", "lockstep", "command", "nodes", "options"), ev->json, member);
 	if (!whole_number(&member[TRACE], &version))
-		return wrong(r, "not the first line of a trace, which has a member trace");
+		return trace_refuse(r, "not the first line of a trace, which has a member trace");
 	if (version != TRACE_VERSION)
-		return wrong(r, "a trace of version %llu; known is %d", (unsigned long long)version, TRACE_VERSION);
+		return trace_refuse(r, "a trace of version %ju; known is %d", (uintmax_t)version, TRACE_VERSION);
 	ev->kind = TRACE_HEADER;
 	ev->version = member[VERSION];
 	if (read_number(r, "seed", &member[SEED], 0, UINT64_MAX, &ev->seed) ||
@@ -340,17 +336,17 @@ static int next_line(struct trace_reader *r, struct wire_text *line)
 		if (status != LINE_NONE) {
 			r->line++;
 			if (status == LINE_TOO_LONG)
-				return wrong(r, "longer than %d MiB", TRACE_LINE_BYTES_MAX >> 20);
+				return trace_refuse(r, "longer than %d MiB", TRACE_LINE_BYTES_MAX >> 20);
 			if (!value_is_blank(p, line->len))
 				return 1;
 			continue;
 		}
 		if (r->lines.ended) {
 			r->line++;
-			return r->has_header ? 0 : wrong(r, "no line: a trace has at least its first");
+			return r->has_header ? 0 : trace_refuse(r, "no line: a trace has at least its first");
 		}
 		if (line_read(&r->lines, r->fd) < 0 && errno != EINTR)
-			return system_failed(r);
+			return system_failed(r, errno);
 	}
 }
 
@@ -367,12 +363,10 @@ int trace_next(struct trace_reader *r, struct trace_event *ev)
 	if (rc <= 0)
 		return rc;
 	rc = json_scan(&scan, line.p, line.len, NULL, 0, NULL);
-	if (rc == -2) {
-		errno = ENOMEM;
-		return system_failed(r);
-	}
+	if (rc == -2)
+		return system_failed(r, ENOMEM);
 	if (rc)
-		return wrong(r, "%s, at byte %zu", scan.error, scan.at);
+		return trace_refuse(r, "%s, at byte %zu", scan.error, scan.at);
 	while (*line.p != '{') {
 		line.p++;
 		line.len--;
@@ -415,6 +409,18 @@ const char *trace_reader_error(const struct trace_reader *r, uint64_t *line)
 {
 	*line = r->line;
 	return r->error;
+}
+
+int trace_reader_why(const struct trace_reader *r, char *why, size_t why_bytes)
+{
+	int error = errno;
+
+	if (r && r->line) {
+		snprintf(why, why_bytes, "line %ju: %s", (uintmax_t)r->line, r->error);
+		return 0;
+	}
+	snprintf(why, why_bytes, "%s", strerror(error));
+	return error;
 }
 
 bool trace_reader_torn(const struct trace_reader *r)

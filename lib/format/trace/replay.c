@@ -5,32 +5,22 @@
  * error, for what was meant cannot be known.
  */
 #include "lib/base/err.h"
-#include "lib/core/kit/sort.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/index.h"
 
 #include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { WHYS_MAX = 64 };                 /* different ones in a trace */
 enum { VERSION_BYTES_MAX = 64 };
 
-struct why {
-	char *text;
-	bool when_sent;                 /* nobody is dropped for it later */
-	bool consequence;               /* it was no fate of the message's own */
-	bool asleep;                    /* the run ended while it was under way */
-};
-
 struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
 	bool chained;
 	struct trace_index messages;
-	struct why why[WHYS_MAX];
+	char why[WHYS_MAX][TRACE_WHY_BYTES_MAX + 1];
 	size_t whys;
 	struct fault_order *order;
 	size_t orders, order_room;
@@ -42,31 +32,17 @@ struct reading {
 	const struct trace_event *ev;
 	uint64_t asleep;                /* copies so far that the end of the run left under way */
 	const struct message *sending;  /* lines so far since its send are about it alone; or NULL */
-	char *why;
-	size_t why_bytes;
+	struct trace_reader *reader;
 };
 
-__attribute__((format(printf, 2, 3), cold))
-static int wrong(const struct reading *r, const char *fmt, ...)
-{
-	int len = snprintf(r->why, r->why_bytes, "line %llu: ", (unsigned long long)r->ev->line);
-	va_list ap;
-
-	va_start(ap, fmt);
-	if (len >= 0 && (size_t)len < r->why_bytes)
-		vsnprintf(r->why + len, r->why_bytes - (size_t)len, fmt, ap);
-	va_end(ap);
-	return -1;
-}
-
-/* The same of a message: `message 3 of 'n1' to 'n2' WHAT`. */
+/* Refuses the line as `message 3 of 'n1' to 'n2' WHAT`. */
 __attribute__((cold))
 static int wrong_message(const struct reading *r, const char *what)
 {
 	const struct trace_event *ev = r->ev;
 
-	return wrong(r, "message %llu of '%.*s' to '%.*s'%s %s", (unsigned long long)ev->seq, (int)ev->src.len, ev->src.p,
-		     (int)ev->dest.len, ev->dest.p, ev->copy > 1 ? ", copy 2," : "", what);
+	return trace_refuse(r->reader, "message %ju of '%.*s' to '%.*s'%s %s", (uintmax_t)ev->seq, (int)ev->src.len,
+			    ev->src.p, (int)ev->dest.len, ev->dest.p, ev->copy > 1 ? ", copy 2," : "", what);
 }
 
 /* --- Messages --- */
@@ -74,23 +50,13 @@ static int wrong_message(const struct reading *r, const char *what)
 /* Which of the whys it is, or -1 where there are too many. */
 static int take_why(struct trace_replay *replay, struct wire_text text)
 {
-	struct why *why;
-	size_t i = 0;
-
-	while (i < replay->whys && !wire_text_is(text, replay->why[i].text))
-		i++;
-	if (i < replay->whys)
-		return (int)i;
-	if (i == WHYS_MAX)
+	for (size_t i = 0; i < replay->whys; i++)
+		if (wire_text_is(text, replay->why[i]))
+			return (int)i;
+	if (replay->whys == WHYS_MAX)
 		return -1;
-	why = &replay->why[replay->whys++];
-	why->text = must_calloc(text.len + 1, 1);
-	memcpy(why->text, text.p, text.len);
-	why->asleep = wire_text_is(text, "asleep");
-	why->consequence = why->asleep || wire_text_is(text, "down") || wire_text_is(text, "queue") ||
-			   wire_text_is(text, "nobody");
-	why->when_sent = wire_text_is(text, "loss") || wire_text_is(text, "burst") || wire_text_is(text, "rate");
-	return (int)i;
+	memcpy(replay->why[replay->whys], text.p, text.len);
+	return (int)replay->whys++;
 }
 
 /* A copy is delivered or dropped. */
@@ -105,15 +71,23 @@ static int read_ending(struct reading *r, const struct message *m, struct outcom
 	if (ev->at < m->sent)
 		return wrong_message(r, dropped ? "is dropped before it is sent" : "is delivered before it is sent");
 	if (why < 0)
-		return wrong(r, "more than %d different whys", WHYS_MAX);
-	o->ending = dropped ? DROPPED : DELIVERED;
-	o->why = (uint8_t)why;
+		return trace_refuse(r->reader, "more than %d different whys", WHYS_MAX);
+	o->ending = DELIVERED;
 	o->delay = ev->at - m->sent;
 	/* They come after that time, one behind the other, should there be somebody then. */
-	if (dropped && r->replay->why[why].asleep)
+	if (wire_text_is(ev->why, "asleep")) {
 		o->delay += ++r->asleep;
+		return 0;
+	}
+	/* These are no fate of the message's own. */
+	if (!dropped || wire_text_is(ev->why, "down") || wire_text_is(ev->why, "queue") ||
+	    wire_text_is(ev->why, "nobody"))
+		return 0;
+	o->ending = DROPPED;
+	o->why = (uint8_t)why;
 	/* Of one time: was it lost at once, or when its turn came to arrive?  Others may have come in between. */
-	o->when_sent = dropped && !o->delay && (r->sending == m || r->replay->why[why].when_sent);
+	o->when_sent = !o->delay && (r->sending == m || wire_text_is(ev->why, "loss") ||
+				     wire_text_is(ev->why, "burst") || wire_text_is(ev->why, "rate"));
 	return 0;
 }
 
@@ -134,8 +108,7 @@ static int read_corrupt(const struct reading *r, struct extra *extra)
 		return wrong_message(r, "is corrupted for the second time");
 	extra->text[i] = must_malloc(text.len);
 	extra->len[i] = text.len;
-	if (text.len)
-		memcpy(extra->text[i], text.p, text.len);
+	memcpy(extra->text[i], text.p, text.len);
 	return 0;
 }
 
@@ -181,30 +154,24 @@ static int read_fault(const struct reading *r)
 	if (r->ev->ends)
 		return 0;
 	if (replay->orders == FAULT_ORDERS_MAX)
-		return wrong(r, "more than %d faults", FAULT_ORDERS_MAX);
+		return trace_refuse(r->reader, "more than %d faults", FAULT_ORDERS_MAX);
 	if (plan_parse(&order, r->ev->fault.p, r->ev->fault.len, true, &error))
-		return wrong(r, "%s", error.why);
+		return trace_refuse(r->reader, "%s", error.why);
 	order.at_ns = r->ev->at;
+	order.line = r->ev->line;
 	MUST_RESERVE(replay->order, replay->order_room, replay->orders + 1);
 	replay->order[replay->orders++] = order;
 	return 0;
 }
 
 /* Orders with the same time keep their order. */
-static void sort_orders(struct trace_replay *replay)
+static int compare_orders(const void *first, const void *second)
 {
-	uint32_t count = (uint32_t)replay->orders, *number = must_calloc(2 * (size_t)count, sizeof(*number));
-	struct fault_order *sorted = must_calloc(count, sizeof(*sorted));
+	const struct fault_order *a = first, *b = second;
 
-	for (uint32_t i = 0; i < count; i++)
-		number[i] = i;
-	if (count)
-		sort_by_key(&replay->order->at_ns, sizeof(*replay->order), number, number + count, count);
-	for (uint32_t i = 0; i < count; i++)
-		sorted[i] = replay->order[number[i]];
-	free(number);
-	free(replay->order);
-	replay->order = sorted;
+	if (a->at_ns != b->at_ns)
+		return a->at_ns < b->at_ns ? -1 : 1;
+	return (a->line > b->line) - (a->line < b->line);
 }
 
 /* --- The whole --- */
@@ -238,71 +205,37 @@ static int read_event(struct reading *r)
 	case TRACE_FAULT:
 		r->sending = NULL;
 		return read_fault(r);
-	case TRACE_START: case TRACE_DEATH: case TRACE_PEER: case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: case TRACE_END:
-	case TRACE_OTHER:
+	default:
 		r->sending = NULL;
-		break;
-	}
-	return 0;
-}
-
-/* 0, or -1: why says it; errno is 0, or what failed. */
-static int read_events(struct trace_reader *reader, struct reading *r, struct trace_event *ev)
-{
-	uint64_t line;
-	const char *error;
-	int rc;
-
-	while ((rc = trace_next(reader, ev)) > 0) {
-		if (read_event(r)) {
-			errno = 0;
-			return -1;
-		}
-	}
-	if (!rc)
 		return 0;
-	error = trace_reader_error(reader, &line);
-	if (!line) {
-		snprintf(r->why, r->why_bytes, "%s", error);
-		return -1;
 	}
-	snprintf(r->why, r->why_bytes, "line %llu: %s", (unsigned long long)line, error);
-	errno = 0;
-	return -1;
 }
 
 struct trace_replay *trace_replay_read(const char *path, char *why, size_t why_bytes)
 {
-	struct trace_reader *reader = trace_reader_open(path);
+	struct trace_replay *replay = must_calloc(1, sizeof(*replay));
 	struct trace_event ev;
-	struct reading r = { .ev = &ev, .why = why, .why_bytes = why_bytes };
-	int error;
+	struct reading r = { .replay = replay, .ev = &ev, .reader = trace_reader_open(path) };
+	int rc = -1, error;
 
-	if (!reader) {
-		error = errno;
-		snprintf(why, why_bytes, "%s", strerror(error));
+	while (r.reader && (rc = trace_next(r.reader, &ev)) > 0 && !read_event(&r))
+		;
+	error = rc ? trace_reader_why(r.reader, why, why_bytes) : 0;
+	trace_reader_free(r.reader);
+	if (rc) {
+		trace_replay_free(replay);
 		errno = error;
 		return NULL;
 	}
-	r.replay = must_calloc(1, sizeof(*r.replay));
-	if (read_events(reader, &r, &ev)) {
-		error = errno;
-		trace_replay_free(r.replay);
-		trace_reader_free(reader);
-		errno = error;
-		return NULL;
-	}
-	trace_reader_free(reader);
-	sort_orders(r.replay);
-	return r.replay;
+	if (replay->orders)
+		qsort(replay->order, replay->orders, sizeof(*replay->order), compare_orders);
+	return replay;
 }
 
 void trace_replay_free(struct trace_replay *replay)
 {
 	if (!replay)
 		return;
-	for (size_t i = 0; i < replay->whys; i++)
-		free(replay->why[i].text);
 	for (size_t i = 0; i < replay->orders; i++)
 		fault_order_release(&replay->order[i]);
 	trace_index_release(&replay->messages);
@@ -338,12 +271,8 @@ const struct fault_order *trace_replay_orders(const struct trace_replay *replay,
 
 static void tell_copy(const struct trace_replay *replay, const struct outcome *o, struct trace_fate *fate, unsigned copy)
 {
-	const struct why *why = &replay->why[o->why];
-
 	fate->copy[copy].delay_ns = o->delay;
-	if (o->ending != DROPPED || why->consequence)
-		return;
-	fate->copy[copy].why = why->text;
+	fate->copy[copy].why = o->ending == DROPPED ? replay->why[o->why] : NULL;
 	fate->copy[copy].when_sent = o->when_sent;
 }
 

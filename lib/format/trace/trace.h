@@ -126,6 +126,11 @@ void trace_reader_free(struct trace_reader *);
 __attribute__((warn_unused_result))
 int trace_next(struct trace_reader *, struct trace_event *);
 const char *trace_reader_error(const struct trace_reader *, uint64_t *line);
+/* Call it right after -1, or with the NULL of trace_reader_open.  Writes the line and cause.  Returns errno or 0. */
+int trace_reader_why(const struct trace_reader *, char *why, size_t why_bytes);
+/* Declares the current line wrong, so that trace_next fails from now on.  Returns -1. */
+__attribute__((format(printf, 2, 3), cold))
+int trace_refuse(struct trace_reader *, const char *fmt, ...);
 /*
  * After -1: was the wrong line the last one, without its newline, and not the header?  So may end the trace of a run that
  * was killed.
