@@ -34,7 +34,6 @@ struct trace {
 	int fd;
 	int error;                      /* errno of the first write that failed; nothing is written after it */
 	struct buf lines;
-	struct buf fault;               /* being printed */
 	uint64_t at;
 	size_t stamp_len;               /* how lines at that time begin */
 	char stamp[STAMP_BYTES_MAX];
@@ -242,16 +241,12 @@ void trace_drop(struct trace *t, uint64_t at, struct trace_link link, uint64_t s
 
 void trace_fault(struct trace *t, uint64_t at, const struct fault_order *order)
 {
-	char *p;
+	char *p = PUT(begin(t, at, 0), "fault\",\"fault\":");
 
-	buf_clear(&t->fault, KEEP_BYTES);
-	plan_print(&t->fault, order, false);
-	p = begin(t, at, t->fault.len);
-	p = PUT(p, "fault\",\"fault\":");
-	p = put_bytes(p, t->fault.at, t->fault.len);
-	if (order->ends)
-		p = PUT(p, ",\"ends\":true");
-	end(t, p);
+	t->lines.len = (size_t)(p - t->lines.at);
+	plan_print(&t->lines, order, false);
+	p = buf_room(&t->lines, LINE_BYTES);
+	end(t, order->ends ? PUT(p, ",\"ends\":true") : p);
 }
 
 void trace_start(struct trace *t, uint64_t at, const char *node)
@@ -318,10 +313,11 @@ static void put_word(struct buf *b, const char *word)
 	buf_release(&clean);
 }
 
-static void put_words(struct buf *b, const char *name, const char *const *words, size_t count)
+/* Up to a NULL, and no more than `most`. */
+static void put_words(struct buf *b, const char *name, const char *const *words, size_t most)
 {
 	buf_printf(b, ",\"%s\":[", name);
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < most && words && words[i]; i++) {
 		if (i)
 			buf_putc(b, ',');
 		put_word(b, words[i]);
@@ -329,24 +325,13 @@ static void put_words(struct buf *b, const char *name, const char *const *words,
 	buf_putc(b, ']');
 }
 
-static size_t count_words(const char *const *words)
-{
-	size_t count = 0;
-
-	while (words && words[count])
-		count++;
-	return count;
-}
-
 static void put_header(struct buf *b, const struct trace_header *h)
 {
-	const char *const *command = (const char *const *)h->command;
-
 	buf_printf(b, "{\"trace\":%d,\"version\":\"%s\",", TRACE_VERSION, FAULTLINE_VERSION);
 	buf_printf(b, "\"seed\":%ju,\"lockstep\":%s", (uintmax_t)h->seed, h->lockstep ? "true" : "false");
-	put_words(b, "command", command, count_words(command));
+	put_words(b, "command", (const char *const *)h->command, SIZE_MAX);
 	put_words(b, "nodes", h->nodes, h->node_count);
-	put_words(b, "options", h->options, count_words(h->options));
+	put_words(b, "options", h->options, SIZE_MAX);
 	buf_puts(b, "}\n");
 }
 
@@ -376,14 +361,11 @@ int trace_flush(struct trace *t)
 
 int trace_close(struct trace *t)
 {
-	int error;
+	int error = trace_flush(t) ? errno : 0;
 
-	(void)!trace_flush(t);
-	error = t->error;
 	if (close(t->fd) && !error)
 		error = errno;
 	buf_release(&t->lines);
-	buf_release(&t->fault);
 	free(t);
 	errno = error;
 	return error ? -1 : 0;
