@@ -8,6 +8,7 @@
 #define PLAN_INSIDE_H
 
 #include "lib/format/plan/plan.h"
+#include "lib/base/duration.h"
 #include "lib/base/utf8.h"
 
 /* Sums of times no longer than a year are far from the end of 64 bits. */
@@ -34,9 +35,12 @@ const char *plan_near(struct wire_text, const char *const *words);
 
 /* Decimal, with an exponent perhaps: finite and not negative. */
 bool plan_number(struct wire_text, double *);
+
+/* Text for one %s: `plan_time_text(ns).s` lives as long as the expression. */
+struct plan_text { char s[DURATION_BYTES]; };
+struct plan_text plan_time_text(uint64_t ns);
 /* The shortest text that reads back the same. */
-void plan_number_print(struct buf *, double);
-void plan_duration_print(struct buf *, uint64_t ns);
+struct plan_text plan_number_text(double);
 
 /* --- Types, shapes, names --- */
 

@@ -1,6 +1,5 @@
 /* The names of types and shapes, the rules of names of nodes, numbers as text, and errors. */
 #include "lib/format/plan/inside.h"
-#include "lib/base/duration.h"
 #include "lib/base/opt.h"
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
@@ -99,17 +98,17 @@ bool plan_number(struct wire_text piece, double *number)
 	return !text[n] && !*end && *number <= 1e300;
 }
 
-void plan_number_print(struct buf *b, double number)
+struct plan_text plan_number_text(double number)
 {
-	char text[32];
+	struct plan_text text;
 
 	for (int n = 1; n <= DIGITS_MAX; n++) {
-		snprintf(text, sizeof(text), "%.*g", n, number);
+		snprintf(text.s, sizeof(text.s), "%.*g", n, number);
 		/* 1000 is better than 1e+03. */
-		if (strtod(text, NULL) == number && !strchr(text, '+'))
+		if (strtod(text.s, NULL) == number && !strchr(text.s, '+'))
 			break;
 	}
-	buf_puts(b, text);
+	return text;
 }
 
 int plan_duration(const char *text, size_t len, uint64_t *ns)
@@ -128,12 +127,12 @@ bool plan_offset(struct wire_text text, int64_t *ns)
 	return true;
 }
 
-void plan_duration_print(struct buf *b, uint64_t ns)
+struct plan_text plan_time_text(uint64_t ns)
 {
-	char text[DURATION_BYTES];
+	struct plan_text text;
 
-	duration_write(text, ns);
-	buf_puts(b, text);
+	duration_write(text.s, ns);
+	return text;
 }
 
 /* --- Types and shapes --- */

@@ -180,21 +180,16 @@ static bool is_time(const char *setting)
 static int take_setting(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
 	struct wire_text text = string_piece(value);
-	struct buf b = { 0 };
-	int rc;
+	struct plan_text number = plan_number_text(json_real_value(value));
 
 	if (!json_is_string(value) && !json_is_number(value))
 		return wrong_value(e, name, value, "must be a number or a string");
 	if (json_is_integer(value))
-		buf_printf(&b, "%jd%s", (intmax_t)json_integer_value(value), !json_integer_value(value) ? "" :
-			   is_time(name) ? "ns" : !strcmp(name, "rate") ? "bit" : "");
-	else if (json_is_real(value))
-		plan_number_print(&b, json_real_value(value));
+		snprintf(number.s, sizeof(number.s), "%jd%s", (intmax_t)json_integer_value(value),
+			 !json_integer_value(value) ? "" : is_time(name) ? "ns" : !strcmp(name, "rate") ? "bit" : "");
 	if (!json_is_string(value))
-		text = (struct wire_text){ b.at, b.len };
-	rc = plan_setting(&o->settings, name, strlen(name), text.p, text.len, e);
-	buf_release(&b);
-	return rc;
+		text = wire_text_of(number.s);
+	return plan_setting(&o->settings, name, strlen(name), text.p, text.len, e);
 }
 
 /* --- The table --- */

@@ -1,6 +1,8 @@
 /* An order as JSON, its members in the order of faultline-plan(5). */
 #include "lib/format/plan/inside.h"
 
+#include <inttypes.h>
+
 static void print_string(struct buf *b, struct wire_text text)
 {
 	wire_put_string(b, text.p, text.len);
@@ -44,24 +46,11 @@ static void print_partition(struct buf *b, const struct fault_order *o)
 	}
 }
 
-static void print_skew(struct buf *b, const struct fault_order *o)
-{
-	uint64_t ns = o->offset_ns < 0 ? 0 - (uint64_t)o->offset_ns : (uint64_t)o->offset_ns;
-
-	buf_puts(b, o->offset_ns < 0 ? ",\"offset\":\"-" : ",\"offset\":\"");
-	plan_duration_print(b, ns);
-	buf_puts(b, "\",\"drift\":");
-	plan_number_print(b, o->drift);
-}
-
 void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 {
 	buf_putc(b, '{');
-	if (with_at) {
-		buf_puts(b, "\"at\":\"");
-		plan_duration_print(b, o->at_ns);
-		buf_puts(b, "\",");
-	}
+	if (with_at)
+		buf_printf(b, "\"at\":\"%s\",", plan_time_text(o->at_ns).s);
 	buf_printf(b, "\"type\":\"%s\"", plan_type_of(o));
 	if (o->id)
 		buf_printf(b, ",\"id\":%ju", (uintmax_t)o->id);
@@ -76,13 +65,11 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 	if (o->one_way && (o->kind == FAULT_ORDER_PARTITION || o->kind == FAULT_ORDER_ISOLATE))
 		buf_puts(b, ",\"one_way\":true");
 	if (o->kind == FAULT_ORDER_SKEW)
-		print_skew(b, o);
+		buf_printf(b, ",\"offset\":\"%s%s\",\"drift\":%s", o->offset_ns < 0 ? "-" : "",
+			   plan_time_text((uint64_t)imaxabs(o->offset_ns)).s, plan_number_text(o->drift).s);
 	if (o->kind == FAULT_ORDER_LINK)
 		plan_settings_print(b, &o->settings);
-	if (o->for_ns && OF_LASTING & 1U << o->kind) {
-		buf_puts(b, ",\"for\":\"");
-		plan_duration_print(b, o->for_ns);
-		buf_putc(b, '"');
-	}
+	if (o->for_ns && OF_LASTING & 1U << o->kind)
+		buf_printf(b, ",\"for\":\"%s\"", plan_time_text(o->for_ns).s);
 	buf_putc(b, '}');
 }

@@ -10,9 +10,9 @@
 #define PARETO_SHAPE 3.0
 #define PARETO_SHAPE_MAX 1000.0
 
-/* --- Reading: of one member, to where it stands; or of several, into all of them --- */
+/* --- Reading --- */
 
-static bool share(struct wire_text text, void *p)
+static bool share(struct wire_text text, double *p)
 {
 	char number[48];
 	size_t len = text.len;
@@ -27,14 +27,13 @@ static bool share(struct wire_text text, void *p)
 		memcpy(number + len - 1, "e-2", 3);
 		len += 2;
 	}
-	return plan_number((struct wire_text){ number, len }, p) && *(double *)p <= 1;
+	return plan_number((struct wire_text){ number, len }, p) && *p <= 1;
 }
 
 /* P[~C] */
-static bool chance(struct wire_text text, void *to)
+static bool chance(struct wire_text text, struct fault_chance *out)
 {
 	struct wire_text correlation = text, p = piece_cut(&correlation, '~');
-	struct fault_chance *out = to;
 
 	*out = (struct fault_chance){ 0 };
 	return share(p, &out->p) && (!correlation.p || share(correlation, &out->correlation));
@@ -54,31 +53,28 @@ static bool burst(struct wire_text rest, struct fault_burst *out)
 }
 
 /* 0 needs no unit. */
-static bool time_span(struct wire_text text, void *to)
+static bool time_span(struct wire_text text, uint64_t *ns)
 {
-	uint64_t *ns = to;
-
 	*ns = 0;
 	return wire_text_is(text, "0") || (!plan_duration(text.p, text.len, ns) && *ns <= FAULT_DELAY_NS_MAX);
 }
 
-/* The rest behind `word` and a colon; false if it does not begin so. */
-static bool is_called(struct wire_text *text, const char *word)
+/* Removes the prefix from the text; false if the text does not start with it. */
+static bool take_prefix(struct wire_text *text, const char *prefix)
 {
-	size_t len = strlen(word);
+	size_t len = strlen(prefix);
 
-	if (text->len <= len || memcmp(text->p, word, len) != 0 || text->p[len] != ':')
+	if (text->len < len || memcmp(text->p, prefix, len) != 0)
 		return false;
-	*text = (struct wire_text){ text->p + len + 1, text->len - len - 1 };
+	*text = (struct wire_text){ text->p + len, text->len - len };
 	return true;
 }
 
-static bool read_loss(struct wire_text text, void *out)
+static bool read_loss(struct wire_text text, struct fault_settings *s)
 {
 	struct wire_text rest = text, first = piece_cut(&rest, '+');
-	struct fault_settings *s = out;
 
-	if (!rest.p && is_called(&text, "gilbert")) {
+	if (!rest.p && take_prefix(&text, "gilbert:")) {
 		s->set |= FAULT_SET_BURST;
 		return burst(text, &s->burst);
 	}
@@ -87,7 +83,7 @@ static bool read_loss(struct wire_text text, void *out)
 		return false;
 	if (rest.p) {
 		s->set |= FAULT_SET_BURST;
-		return is_called(&rest, "gilbert") && burst(rest, &s->burst);
+		return take_prefix(&rest, "gilbert:") && burst(rest, &s->burst);
 	}
 	if (s->loss.p == 0 && s->loss.correlation == 0) {
 		s->set |= FAULT_SET_BURST;
@@ -97,52 +93,42 @@ static bool read_loss(struct wire_text text, void *out)
 }
 
 static const struct distribution {
-	const char *name;
+	const char *prefix;
 	size_t least, most;             /* values */
 } distributions[] = {
-	[FAULT_CONSTANT] = { "constant", 1, 1 }, [FAULT_UNIFORM] = { "uniform", 2, 2 }, [FAULT_NORMAL] = { "normal", 2, 2 },
-	[FAULT_EXPONENTIAL] = { "exponential", 1, 1 }, [FAULT_PARETO] = { "pareto", 1, 2 },
+	[FAULT_CONSTANT] = { "constant:", 1, 1 }, [FAULT_UNIFORM] = { "uniform:", 2, 2 },
+	[FAULT_NORMAL] = { "normal:", 2, 2 }, [FAULT_EXPONENTIAL] = { "exponential:", 1, 1 },
+	[FAULT_PARETO] = { "pareto:", 1, 2 },
 };
 enum { DISTRIBUTIONS = sizeof(distributions) / sizeof(*distributions) };
 
-static bool read_delay(struct wire_text text, void *out)
+static bool read_delay(struct wire_text text, struct fault_delay *d)
 {
-	struct wire_text correlation = text, rest = piece_cut(&correlation, '~'), value[2] = { { NULL, 0 } };
-	struct fault_delay d = { .distribution = FAULT_CONSTANT };
-	size_t n = 0;
+	struct wire_text correlation = text, second = piece_cut(&correlation, '~'), first;
+	size_t i = 0, n;
 
-	for (int i = 0; i < DISTRIBUTIONS; i++)
-		if (is_called(&rest, distributions[i].name)) {
-			d.distribution = (enum fault_distribution)i;
-			break;
-		}
-	if (correlation.p && !share(correlation, &d.correlation))
+	while (i < DISTRIBUTIONS && !take_prefix(&second, distributions[i].prefix))
+		i++;
+	*d = (struct fault_delay){ .distribution = i < DISTRIBUTIONS ? (enum fault_distribution)i : FAULT_CONSTANT };
+	first = piece_cut(&second, ',');
+	n = second.p ? 2 : 1;
+	if (n < distributions[d->distribution].least || n > distributions[d->distribution].most)
 		return false;
-	while (rest.p && n < 2)
-		value[n++] = piece_cut(&rest, ',');
-	if (rest.p || n < distributions[d.distribution].least || n > distributions[d.distribution].most)
+	if (!time_span(first, &d->a_ns) || (correlation.p && !share(correlation, &d->correlation)))
 		return false;
-	if (!time_span(value[0], &d.a_ns))
-		return false;
-	if (d.distribution == FAULT_PARETO) {
-		d.shape = PARETO_SHAPE;
-		if (n == 2 && (!plan_number(value[1], &d.shape) || d.shape <= 1 || d.shape > PARETO_SHAPE_MAX))
-			return false;
-	} else if (n == 2 && !time_span(value[1], &d.b_ns)) {
-		return false;
+	if (d->distribution == FAULT_PARETO) {
+		d->shape = PARETO_SHAPE;
+		return !second.p || (plan_number(second, &d->shape) && d->shape > 1 && d->shape <= PARETO_SHAPE_MAX);
 	}
-	if (d.distribution == FAULT_UNIFORM && d.a_ns > d.b_ns)
+	if (second.p && !time_span(second, &d->b_ns))
 		return false;
-	*(struct fault_delay *)out = d;
-	return true;
+	return d->distribution != FAULT_UNIFORM || d->a_ns <= d->b_ns;
 }
 
-static bool read_reorder(struct wire_text text, void *out)
+static bool read_reorder(struct wire_text text, struct fault_settings *s)
 {
 	struct wire_text later = text, p = piece_cut(&later, ',');
-	struct fault_settings *s = out;
 
-	s->set |= FAULT_SET_REORDER;
 	if (!chance(p, &s->reorder))
 		return false;
 	s->reorder_ns = s->reorder.p > 0 ? REORDER_NS : 0;
@@ -154,7 +140,7 @@ static const struct rate_unit { const char *name; uint64_t bits; } rate_units[] 
 	{ "gbit", UINT64_C(1000000000) }, { "mbit", 1000000 }, { "kbit", 1000 }, { "bit", 1 },
 	{ "mbps", 8000000 }, { "kbps", 8000 }, { "bps", 8 },
 };
-enum { RATE_UNITS = sizeof(rate_units) / sizeof(*rate_units), RATE_UNITS_WRITTEN = 4 };
+enum { RATE_UNITS = sizeof(rate_units) / sizeof(*rate_units) };
 
 static bool ends_in(struct wire_text text, const char *end)
 {
@@ -186,9 +172,9 @@ static bool read_rate_bits(struct wire_text text, uint64_t *bits)
 
 static const char size_units[] = "KMGT";
 
-static bool read_size(struct wire_text text, void *to)
+static bool read_size(struct wire_text text, uint64_t *bytes)
 {
-	uint64_t unit = 1, *bytes = to;
+	uint64_t unit = 1;
 
 	*bytes = 0;
 	if (wire_text_is(text, "0"))
@@ -203,22 +189,18 @@ static bool read_size(struct wire_text text, void *to)
 }
 
 /* SIZE[,T] */
-static bool read_chunk(struct wire_text text, void *out)
+static bool read_chunk(struct wire_text text, struct fault_settings *s)
 {
 	struct wire_text later = text, size = piece_cut(&later, ',');
-	struct fault_settings *s = out;
 
-	s->set |= FAULT_SET_CHUNK;
 	s->chunk_ns = 0;
 	return read_size(size, &s->chunk_bytes) && (!later.p || time_span(later, &s->chunk_ns));
 }
 
-static bool read_rate(struct wire_text text, void *out)
+static bool read_rate(struct wire_text text, struct fault_settings *s)
 {
 	struct wire_text size = text, bits = piece_cut(&size, ',');
-	struct fault_settings *s = out;
 
-	s->set |= FAULT_SET_RATE;
 	s->rate_bits = s->queue_bytes = 0;
 	if (wire_text_is(text, "0"))
 		return true;
@@ -226,150 +208,129 @@ static bool read_rate(struct wire_text text, void *out)
 	return read_rate_bits(bits, &s->rate_bits) && (!size.p || read_size(size, &s->queue_bytes));
 }
 
+static bool read_value(struct wire_text text, enum fault_setting which, struct fault_settings *s)
+{
+	switch (which) {
+	case FAULT_SET_DELAY: return read_delay(text, &s->delay);
+	case FAULT_SET_DUPLICATE: return chance(text, &s->duplicate);
+	case FAULT_SET_REORDER: return read_reorder(text, s);
+	case FAULT_SET_CORRUPT: return chance(text, &s->corrupt);
+	case FAULT_SET_TRUNCATE: return chance(text, &s->truncate);
+	case FAULT_SET_RATE: return read_rate(text, s);
+	case FAULT_SET_CHUNK: return read_chunk(text, s);
+	case FAULT_SET_CLOSE: return time_span(text, &s->close_ns);
+	case FAULT_SET_RESET: return time_span(text, &s->reset_ns);
+	case FAULT_SET_LIMIT: return read_size(text, &s->limit_bytes);
+	case FAULT_SET_SHARE: return share(text, &s->share);
+	default: return read_loss(text, s);
+	}
+}
+
 /* --- Printing --- */
 
-static void print_correlation(struct buf *b, double correlation)
+static void print_chance(struct buf *b, const struct fault_chance *c)
 {
-	if (correlation == 0)
-		return;
-	buf_putc(b, '~');
-	plan_number_print(b, correlation);
+	buf_puts(b, plan_number_text(c->p).s);
+	if (c->correlation != 0)
+		buf_printf(b, "~%s", plan_number_text(c->correlation).s);
 }
 
-static void print_chance(struct buf *b, const void *chance_of)
+static void print_loss(struct buf *b, const struct fault_settings *s)
 {
-	const struct fault_chance *c = chance_of;
-
-	plan_number_print(b, c->p);
-	print_correlation(b, c->correlation);
-}
-
-static void print_burst(struct buf *b, const struct fault_burst *burst)
-{
-	const double member[] = { burst->p, burst->r, burst->bad, burst->good };
-	size_t n = burst->good != 0 ? 4 : burst->bad != 1 ? 3 : 2;
-
-	for (size_t i = 0; i < n; i++) {
-		buf_puts(b, i ? "," : "gilbert:");
-		plan_number_print(b, member[i]);
-	}
-}
-
-static void print_loss(struct buf *b, const void *settings_of)
-{
-	const struct fault_settings *s = settings_of;
-	const struct fault_burst none = { 0 }, *burst = &s->burst;
+	const double burst[] = { s->burst.p, s->burst.r, s->burst.bad, s->burst.good };
+	size_t n = s->burst.good != 0 ? 4 : s->burst.bad != 1 ? 3 : 2;
 	bool lost = s->loss.p != 0 || s->loss.correlation != 0;
-	bool bursts = burst->p != none.p || burst->r != none.r || burst->bad != none.bad || burst->good != none.good;
+	bool bursts = s->burst.p != 0 || s->burst.r != 0 || s->burst.bad != 0 || s->burst.good != 0;
 
-	if (s->set & FAULT_SET_LOSS)
+	if (s->set & FAULT_SET_LOSS) {
 		print_chance(b, &s->loss);
-	if (!(s->set & FAULT_SET_BURST) || ((s->set & FAULT_SET_LOSS) && !lost && !bursts))
-		return;
-	if (s->set & FAULT_SET_LOSS)
+		if (!(s->set & FAULT_SET_BURST) || (!lost && !bursts))
+			return;
 		buf_putc(b, '+');
-	print_burst(b, burst);
-}
-
-static void print_delay(struct buf *b, const void *delay)
-{
-	const struct fault_delay *d = delay;
-
-	if (d->distribution != FAULT_CONSTANT)
-		buf_printf(b, "%s:", distributions[d->distribution].name);
-	plan_duration_print(b, d->a_ns);
-	if (distributions[d->distribution].most == 2) {
-		buf_putc(b, ',');
-		if (d->distribution == FAULT_PARETO)
-			plan_number_print(b, d->shape);
-		else
-			plan_duration_print(b, d->b_ns);
 	}
-	print_correlation(b, d->correlation);
+	for (size_t i = 0; i < n; i++)
+		buf_printf(b, "%s%s", i ? "," : "gilbert:", plan_number_text(burst[i]).s);
 }
 
-static void print_reorder(struct buf *b, const void *settings_of)
+static void print_delay(struct buf *b, const struct fault_delay *d)
 {
-	const struct fault_settings *s = settings_of;
-	print_chance(b, &s->reorder);
-	buf_putc(b, ',');
-	plan_duration_print(b, s->reorder_ns);
+	if (d->distribution != FAULT_CONSTANT)
+		buf_puts(b, distributions[d->distribution].prefix);
+	buf_puts(b, plan_time_text(d->a_ns).s);
+	if (d->distribution == FAULT_PARETO)
+		buf_printf(b, ",%s", plan_number_text(d->shape).s);
+	else if (distributions[d->distribution].most == 2)
+		buf_printf(b, ",%s", plan_time_text(d->b_ns).s);
+	if (d->correlation != 0)
+		buf_printf(b, "~%s", plan_number_text(d->correlation).s);
 }
 
-static void print_share(struct buf *b, const void *share_of)
+static void print_rate(struct buf *b, const struct fault_settings *s)
 {
-	plan_number_print(b, *(const double *)share_of);
-}
-
-static void print_time(struct buf *b, const void *ns)
-{
-	plan_duration_print(b, *(const uint64_t *)ns);
-}
-
-static void print_size(struct buf *b, const void *bytes)
-{
-	buf_size(b, *(const uint64_t *)bytes);
-}
-
-static void print_chunk(struct buf *b, const void *settings_of)
-{
-	const struct fault_settings *s = settings_of;
-	print_size(b, &s->chunk_bytes);
-	if (!s->chunk_ns)
-		return;
-	buf_putc(b, ',');
-	plan_duration_print(b, s->chunk_ns);
-}
-
-static void print_rate(struct buf *b, const void *settings_of)
-{
-	const struct fault_settings *s = settings_of;
-	int i = 0;
+	const struct rate_unit *unit = rate_units;
 
 	if (!s->rate_bits) {
 		buf_putc(b, '0');
 		return;
 	}
-	while (i < RATE_UNITS_WRITTEN - 1 && s->rate_bits % rate_units[i].bits)
-		i++;
-	buf_printf(b, "%ju%s,", (uintmax_t)(s->rate_bits / rate_units[i].bits), rate_units[i].name);
-	print_size(b, &s->queue_bytes);
+	while (s->rate_bits % unit->bits)
+		unit++;
+	buf_printf(b, "%ju%s,", (uintmax_t)(s->rate_bits / unit->bits), unit->name);
+	buf_size(b, s->queue_bytes);
+}
+
+static void print_value(struct buf *b, enum fault_setting which, const struct fault_settings *s)
+{
+	switch (which) {
+	case FAULT_SET_DELAY: print_delay(b, &s->delay); break;
+	case FAULT_SET_DUPLICATE: print_chance(b, &s->duplicate); break;
+	case FAULT_SET_REORDER:
+		print_chance(b, &s->reorder);
+		buf_printf(b, ",%s", plan_time_text(s->reorder_ns).s);
+		break;
+	case FAULT_SET_CORRUPT: print_chance(b, &s->corrupt); break;
+	case FAULT_SET_TRUNCATE: print_chance(b, &s->truncate); break;
+	case FAULT_SET_RATE: print_rate(b, s); break;
+	case FAULT_SET_CHUNK:
+		buf_size(b, s->chunk_bytes);
+		if (s->chunk_ns)
+			buf_printf(b, ",%s", plan_time_text(s->chunk_ns).s);
+		break;
+	case FAULT_SET_CLOSE: buf_puts(b, plan_time_text(s->close_ns).s); break;
+	case FAULT_SET_RESET: buf_puts(b, plan_time_text(s->reset_ns).s); break;
+	case FAULT_SET_LIMIT: buf_size(b, s->limit_bytes); break;
+	case FAULT_SET_SHARE: buf_puts(b, plan_number_text(s->share).s); break;
+	default: print_loss(b, s); break;
+	}
 }
 
 /* --- All --- */
 
 #define SHARE "must be a share from 0 to 1, as 0.05, 5% or 5%~0.5"
-#define AT(member) offsetof(struct fault_settings, member)
+
+enum { SET_ANY_LOSS = FAULT_SET_LOSS | FAULT_SET_BURST };       /* the value decides which of the two are set */
 
 static const struct setting {
 	const char *name;
 	unsigned set;
-	size_t at;                      /* of its one member; 0: it has several, and reading says which are set */
-	bool (*read)(struct wire_text, void *);
-	void (*print)(struct buf *, const void *);
 	const char *right;
 	unsigned variant;               /* the bit that `prefix` sets, before the value */
 	const char *prefix;
 } settings[] = {
-	{ "loss", FAULT_SET_LOSS | FAULT_SET_BURST, 0, read_loss, print_loss,
-	  "must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3", 0, NULL },
-	{ "delay", FAULT_SET_DELAY, AT(delay), read_delay, print_delay,
-	  "must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3", 0, NULL },
-	{ "duplicate", FAULT_SET_DUPLICATE, AT(duplicate), chance, print_chance, SHARE, 0, NULL },
-	{ "reorder", FAULT_SET_REORDER, 0, read_reorder, print_reorder, SHARE ", or 5%,20ms", 0, NULL },
-	{ "corrupt", FAULT_SET_CORRUPT, AT(corrupt), chance, print_chance, SHARE, 0, NULL },
-	{ "truncate", FAULT_SET_TRUNCATE, AT(truncate), chance, print_chance, SHARE, 0, NULL },
-	{ "rate", FAULT_SET_RATE, 0, read_rate, print_rate,
-	  "must be 64kbit, 1mbit or 125kbps, or with its queue 1mbit,64K", 0, NULL },
-	{ "chunk", FAULT_SET_CHUNK, 0, read_chunk, print_chunk,
-	  "must be a size, as 10 or 1K, or with the time between two 10,5ms", 0, NULL },
-	{ "close", FAULT_SET_CLOSE, AT(close_ns), time_span, print_time, "must be a time, as 2s", 0, NULL },
-	{ "reset", FAULT_SET_RESET, AT(reset_ns), time_span, print_time,
-	  "must be a time, as 500ms, or +500ms from now", FAULT_SET_RESET_RELATIVE, "+" },
-	{ "limit", FAULT_SET_LIMIT, AT(limit_bytes), read_size, print_size,
-	  "must be a size, as 500 or 64K, or +64K from now", FAULT_SET_LIMIT_RELATIVE, "+" },
-	{ "share", FAULT_SET_SHARE, AT(share), share, print_share,
-	  "must be a share of the connections, as 20%, or only:20% for this fault", FAULT_SET_SHARE_ONLY, "only:" },
+	{ "loss", SET_ANY_LOSS, "must be 0.05, 5%, 5%~0.5, gilbert:0.01,0.3, or 5%+gilbert:0.01,0.3", 0, "" },
+	{ "delay", FAULT_SET_DELAY,
+	  "must be 20ms, uniform:10ms,50ms, normal:20ms,5ms, exponential:20ms or pareto:5ms,3", 0, "" },
+	{ "duplicate", FAULT_SET_DUPLICATE, SHARE, 0, "" },
+	{ "reorder", FAULT_SET_REORDER, SHARE ", or 5%,20ms", 0, "" },
+	{ "corrupt", FAULT_SET_CORRUPT, SHARE, 0, "" },
+	{ "truncate", FAULT_SET_TRUNCATE, SHARE, 0, "" },
+	{ "rate", FAULT_SET_RATE, "must be 64kbit, 1mbit or 125kbps, or with its queue 1mbit,64K", 0, "" },
+	{ "chunk", FAULT_SET_CHUNK, "must be a size, as 10 or 1K, or with the time between two 10,5ms", 0, "" },
+	{ "close", FAULT_SET_CLOSE, "must be a time, as 2s", 0, "" },
+	{ "reset", FAULT_SET_RESET, "must be a time, as 500ms, or +500ms from now", FAULT_SET_RESET_RELATIVE, "+" },
+	{ "limit", FAULT_SET_LIMIT, "must be a size, as 500 or 64K, or +64K from now", FAULT_SET_LIMIT_RELATIVE, "+" },
+	{ "share", FAULT_SET_SHARE, "must be a share of the connections, as 20%, or only:20% for this fault",
+	  FAULT_SET_SHARE_ONLY, "only:" },
 };
 enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 
@@ -382,17 +343,16 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 
 	for (int i = 0; i < SETTINGS; i++) {
 		struct fault_settings s = *out;
-		struct wire_walk rest = { value, value + value_len };
+		struct wire_text rest = text;
 
 		names[i] = settings[i].name;
 		if (!wire_text_is(word, settings[i].name))
 			continue;
-		s.set |= settings[i].at ? settings[i].set : 0;
+		s.set |= settings[i].set & ~(unsigned)SET_ANY_LOSS;
 		s.set &= ~settings[i].variant;
-		if (settings[i].prefix && wire_take(&rest, settings[i].prefix, strlen(settings[i].prefix)))
+		if (take_prefix(&rest, settings[i].prefix))
 			s.set |= settings[i].variant;
-		if (!settings[i].read((struct wire_text){ rest.p, (size_t)(rest.end - rest.p) },
-				      (char *)&s + settings[i].at))
+		if (!read_value(rest, settings[i].set, &s))
 			return plan_wrong(e, "%s '%.*s': %s", settings[i].name, SHOWN(text), settings[i].right);
 		*out = s;
 		return 0;
@@ -413,7 +373,7 @@ void plan_settings_print(struct buf *b, const struct fault_settings *s)
 		if (!(s->set & settings[i].set))
 			continue;
 		buf_printf(b, ",\"%s\":\"%s", settings[i].name, s->set & settings[i].variant ? settings[i].prefix : "");
-		settings[i].print(b, (const char *)s + settings[i].at);
+		print_value(b, settings[i].set, s);
 		buf_putc(b, '"');
 	}
 }

@@ -1,9 +1,9 @@
 /*
  * Events of a trace, line by line.
  *
- * A line is checked whole by lib/base/json's scan; then its members are picked out of it by wire_body: those of messages
- * and connections, and, for an event about a node, those of a second set.  No tree is built, and memory is that
- * of one line.
+ * A line is checked whole by lib/base/json's scan; then its members are picked out of it by wire_body: those of
+ * messages and connections, and, for an event about a node, those of a second set.  No tree is built, and memory is
+ * that of one line.
  *
  * Invariant: an event that is given has all that its kind needs: nobody has to look again.
  */
