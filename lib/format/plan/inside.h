@@ -28,8 +28,8 @@ int plan_wrong(struct plan_error *, const char *fmt, ...);
 enum { SHOWN_BYTES_MAX = 40 };
 #define SHOWN(piece) (int)utf8_prefix((piece).p, (piece).len, SHOWN_BYTES_MAX), (piece).p
 
-/* The closest of `words` (NULL at the end), or NULL. */
-const char *plan_near(struct wire_text, const char *const *words);
+/* After plan_wrong: suggests the closest of `words` (NULL at the end).  Returns false if none is close. */
+bool plan_suggest(struct plan_error *, struct wire_text typed, const char *const *words);
 
 /* --- Numbers --- */
 
@@ -57,10 +57,8 @@ int plan_kind(struct wire_text, struct fault_order *, struct plan_error *);
 __attribute__((warn_unused_result))
 int plan_shape(struct wire_text, enum fault_shape *, struct plan_error *);
 
-/* May a node have that name? */
-bool plan_name_right(struct wire_text);
-/* "*", "?" or "?2": which nodes, without their names. */
-bool plan_some_right(struct wire_text);
+/* Is it a name that a node may have, or "*", "?" or "?2"? */
+bool plan_node_right(struct wire_text);
 __attribute__((warn_unused_result))
 int plan_pattern(struct wire_text, struct plan_error *);
 

@@ -56,46 +56,31 @@ int plan_wrong(struct plan_error *e, const char *fmt, ...)
 	return -1;
 }
 
-const char *plan_near(struct wire_text typed, const char *const *words)
+bool plan_suggest(struct plan_error *e, struct wire_text typed, const char *const *words)
 {
 	char text[SHOWN_BYTES_MAX + 1];
+	size_t len = strlen(e->why);
+	const char *near;
 
-	if (typed.len >= sizeof(text))
-		return NULL;
-	snprintf(text, sizeof(text), "%.*s", (int)typed.len, typed.p);
-	return opt_near(text, words);
+	snprintf(text, sizeof(text), "%.*s", SHOWN(typed));
+	near = typed.len < sizeof(text) ? opt_near(text, words) : NULL;
+	if (near)
+		snprintf(e->why + len, sizeof(e->why) - len, ": did you mean '%s'?", near);
+	return near;
 }
 
 /* --- Numbers --- */
 
-static size_t digits(const char *p)
-{
-	return strspn(p, "0123456789");
-}
-
 bool plan_number(struct wire_text piece, double *number)
 {
 	char text[NUMBER_BYTES_MAX + 1], *end;
-	size_t whole, part = 0, n;
 
-	if (piece.len > NUMBER_BYTES_MAX || memchr(piece.p, '\0', piece.len))
+	if (!piece.len || piece.len > NUMBER_BYTES_MAX || *piece.p == '-')
 		return false;
 	snprintf(text, sizeof(text), "%.*s", (int)piece.len, piece.p);
-	whole = n = digits(text);
-	if (text[n] == '.') {
-		part = digits(text + n + 1);
-		n += 1 + part;
-	}
-	if (!whole && !part)
-		return false;
-	if (text[n] == 'e' || text[n] == 'E') {
-		n += 1 + (text[n + 1] == '-');
-		if (!digits(text + n))
-			return false;
-		n += digits(text + n);
-	}
 	*number = strtod(text, &end);
-	return !text[n] && !*end && *number <= 1e300;
+	/* strtod also takes white space, '+', hexadecimal digits, "inf" and "nan". */
+	return strspn(text, "0123456789.eE-") == piece.len && !*end && *number <= 1e300;
 }
 
 struct plan_text plan_number_text(double number)
@@ -140,15 +125,12 @@ struct plan_text plan_time_text(uint64_t ns)
 /* The word's index, or -1 and the near miss. */
 static int find(struct wire_text word, const char *what, const char *const *words, struct plan_error *e)
 {
-	const char *near;
-
 	for (int i = 0; words[i]; i++)
 		if (wire_text_is(word, words[i]))
 			return i;
-	near = plan_near(word, words);
-	if (near)
-		return plan_wrong(e, "%s '%.*s' is unknown: did you mean '%s'?", what, SHOWN(word), near);
-	return plan_wrong(e, "%s '%.*s' is unknown", what, SHOWN(word));
+	plan_wrong(e, "%s '%.*s' is unknown", what, SHOWN(word));
+	plan_suggest(e, word, words);
+	return -1;
 }
 
 int plan_kind(struct wire_text word, struct fault_order *o, struct plan_error *e)
@@ -187,7 +169,7 @@ int plan_shape(struct wire_text word, enum fault_shape *shape, struct plan_error
 
 /* --- Names --- */
 
-bool plan_name_right(struct wire_text name)
+static bool name_right(struct wire_text name)
 {
 	if (!name.len || name.len > WIRE_NAME_BYTES_MAX || wire_text_is(name, "net"))
 		return false;
@@ -200,12 +182,12 @@ bool plan_name_right(struct wire_text name)
 	return true;
 }
 
-bool plan_some_right(struct wire_text word)
+bool plan_node_right(struct wire_text word)
 {
 	const char *end = word.p + word.len;
 	uint64_t count;
 
-	if (wire_text_is(word, "*") || wire_text_is(word, "?"))
+	if (name_right(word) || wire_text_is(word, "*") || wire_text_is(word, "?"))
 		return true;
 	return word.len >= 2 && *word.p == '?' && word.p[1] != '0' && digits_read(word.p + 1, end, &count) == end &&
 	       count <= FAULT_NODES_MAX;

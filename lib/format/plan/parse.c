@@ -101,7 +101,7 @@ static int put_names(struct buf *b, json_t *seen, const char *name, const json_t
 	json_array_foreach(list, i, element) {
 		struct wire_text text = string_piece(element);
 
-		if (!json_is_string(element) || (!plan_name_right(text) && !plan_some_right(text)))
+		if (!json_is_string(element) || !plan_node_right(text))
 			return wrong_value(e, name, element, "is no name of a node");
 		if (*text.p != '?' && json_object_get(seen, text.p))
 			return wrong_value(e, name, element, "is there twice");
@@ -138,7 +138,7 @@ static int take_node(struct fault_order *o, const char *name, const json_t *valu
 
 	if (json_is_array(value))
 		return take_names(o, name, value, false, e);
-	if (!json_is_string(value) || (!plan_name_right(text) && !plan_some_right(text)))
+	if (!json_is_string(value) || !plan_node_right(text))
 		return wrong_value(e, name, value, NODE_RIGHT);
 	o->nodes = must_strdup(text.p);
 	return 0;
@@ -213,16 +213,15 @@ enum { MEMBERS = sizeof(members) / sizeof(*members) };
 
 static int no_member(struct wire_text name, const struct fault_order *o, struct plan_error *e)
 {
-	const char *words[MEMBERS + 2] = { "type" }, *near;
+	const char *words[MEMBERS + 2] = { "type" };
 	size_t n = 1;
 
 	for (size_t i = 0; i < MEMBERS; i++)
 		if (members[i].of & 1U << o->kind)
 			words[n++] = members[i].name;
-	near = plan_near(name, words);
-	if (near)
-		return plan_wrong(e, "'%.*s' is no member of '%s': did you mean '%s'?", SHOWN(name), plan_type_of(o), near);
-	return plan_wrong(e, "'%.*s' is no member of '%s'", SHOWN(name), plan_type_of(o));
+	plan_wrong(e, "'%.*s' is no member of '%s'", SHOWN(name), plan_type_of(o));
+	plan_suggest(e, name, words);
+	return -1;
 }
 
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */

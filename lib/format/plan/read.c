@@ -70,25 +70,18 @@ static int read_lines(struct reading *r, int fd)
 int plan_read(const char *path, struct fault_order **orders, size_t *count, size_t *line, struct plan_error *e)
 {
 	struct reading r = { .error = e };
-	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO, rc, saved;
+	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
+	int rc = fd < 0 ? -1 : read_lines(&r, fd), saved = errno;
 
-	*orders = NULL;
-	*count = *line = 0;
-	if (fd < 0)
-		return -1;
-	rc = read_lines(&r, fd);
-	saved = errno;
-	if (fd != STDIN_FILENO)
+	if (fd > STDIN_FILENO)
 		close(fd);
+	while (rc && r.count)
+		fault_order_release(&r.orders[--r.count]);
+	if (rc)
+		free(r.orders);
+	*orders = rc ? NULL : r.orders;
+	*count = r.count;
 	*line = r.line;
-	if (!rc) {
-		*orders = r.orders;
-		*count = r.count;
-		return 0;
-	}
-	for (size_t i = 0; i < r.count; i++)
-		fault_order_release(&r.orders[i]);
-	free(r.orders);
 	errno = saved;
-	return -1;
+	return rc;
 }

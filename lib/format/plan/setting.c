@@ -338,7 +338,7 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 		 struct plan_error *e)
 {
 	struct wire_text word = { name, name_len }, text = { value, value_len };
-	const char *names[SETTINGS + 1] = { NULL }, *near;
+	const char *names[SETTINGS + 1] = { NULL };
 	struct buf all = { 0 };
 
 	for (int i = 0; i < SETTINGS; i++) {
@@ -357,9 +357,9 @@ int plan_setting(struct fault_settings *out, const char *name, size_t name_len, 
 		*out = s;
 		return 0;
 	}
-	near = plan_near(word, names);
-	if (near)
-		return plan_wrong(e, "'%.*s' is no setting: did you mean '%s'?", SHOWN(word), near);
+	plan_wrong(e, "'%.*s' is no setting", SHOWN(word));
+	if (plan_suggest(e, word, names))
+		return -1;
 	for (int i = 0; i < SETTINGS; i++)
 		buf_printf(&all, i ? ", %s" : "%s", names[i]);
 	plan_wrong(e, "'%.*s' is no setting of a link; there are %.*s", SHOWN(word), (int)all.len, all.at);

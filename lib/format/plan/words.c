@@ -83,7 +83,7 @@ static int put_names(struct buf *b, struct wire_text names, bool first, struct p
 	for (; names.p; first = false) {
 		struct wire_text name = piece_cut(&names, ',');
 
-		if (!plan_name_right(name) && !plan_some_right(name))
+		if (!plan_node_right(name))
 			return plan_wrong(e, "'%.*s' is no name of a node", SHOWN(name));
 		if (!first)
 			buf_putc(b, ',');
@@ -126,7 +126,7 @@ static int take_groups(struct fault_order *o, const struct words *w, struct plan
 		buf_puts(&all, i ? " " : "");
 		buf_puts(&all, w->word[i]);
 	}
-	bars = memchr(all.at, '|', all.len);
+	bars = all.len && memchr(all.at, '|', all.len);
 	for (rest = (struct wire_text){ all.at, all.len }; rest.p && !rc;) {
 		struct wire_text group = piece_cut(&rest, bars ? '|' : ' ');
 		bool first = true;
@@ -150,20 +150,13 @@ static int take_groups(struct fault_order *o, const struct words *w, struct plan
 	return plan_keep_nodes(o, &b, rc);
 }
 
+/* A single word is a shape, a misspelt shape, or else a group. */
 static int take_partition(struct fault_order *o, const struct words *w, struct plan_error *e)
 {
-	struct plan_error other;
-	const char *near;
-
-	if (!w->count)
-		return plan_wrong(e, "partition: which groups, or which shape?");
-	if (w->count > 1)
-		return take_groups(o, w, e);
-	if (!plan_shape(word(w, 0), &o->shape, &other))
+	if (w->count == 1 && !plan_shape(word(w, 0), &o->shape, e))
 		return 0;
-	near = plan_near(word(w, 0), plan_shape_name + 1);
-	if (near)
-		return plan_wrong(e, "shape '%.*s' is unknown: did you mean '%s'?", SHOWN(word(w, 0)), near);
+	if (w->count == 1 && opt_near(w->word[0], plan_shape_name + 1))
+		return -1;
 	return take_groups(o, w, e);
 }
 
@@ -215,6 +208,7 @@ static int take_heal(struct fault_order *o, const struct words *w, struct plan_e
 	return 0;
 }
 
+/* The order gets its nodes last, so a failure leaves nothing to release. */
 static int take_words(struct fault_order *o, struct words *w, struct plan_error *e)
 {
 	if (take_for(o, w, e))
@@ -232,7 +226,6 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *e)
 {
 	struct words w = { .word = argv + 1, .count = argc > 0 ? (size_t)argc - 1 : 0 };
-	int rc = 0;
 
 	*o = (struct fault_order){ 0 };
 	if (argc <= 0)
@@ -240,15 +233,11 @@ int plan_words(struct fault_order *o, int argc, char **argv, struct plan_error *
 	if (!strcmp(argv[0], "one-way")) {
 		o->kind = FAULT_ORDER_PARTITION;
 		o->one_way = true;
-	} else {
-		rc = plan_kind(wire_text_of(argv[0]), o, e);
+	} else if (plan_kind(wire_text_of(argv[0]), o, e)) {
+		return -1;
 	}
 	o->drift = o->kind == FAULT_ORDER_SKEW ? 1 : 0;
-	if (!rc)
-		rc = take_words(o, &w, e);
-	if (rc)
-		fault_order_release(o);
-	return rc;
+	return take_words(o, &w, e);
 }
 
 /* --- Nemesis --- */
@@ -264,7 +253,7 @@ enum { KNOWN = sizeof(known) / sizeof(*known) };
 
 int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 {
-	const char *names[KNOWN + 1] = { NULL }, *near;
+	const char *names[KNOWN + 1] = { NULL };
 	struct wire_text rest = { text, strlen(text) };
 
 	for (size_t i = 0; i < KNOWN; i++)
@@ -279,9 +268,9 @@ int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 			*bits |= known[i].bits;
 			continue;
 		}
-		near = plan_near(word, names);
-		if (near)
-			return plan_wrong(e, "'%.*s' is no fault: did you mean '%s'?", SHOWN(word), near);
+		plan_wrong(e, "'%.*s' is no fault", SHOWN(word));
+		if (plan_suggest(e, word, names))
+			return -1;
 		return plan_wrong(e, "'%.*s' is no fault: must be partition, isolate, one-way, crash, crash-all, "
 				  "kill, pause, skew, loss, slow, links or all", SHOWN(word));
 	}
