@@ -151,28 +151,22 @@ static bool may_block(void)
 	return poll(&in, 1, 0) == 0;
 }
 
-static void write_text(struct setup *s, struct trace_reader *r)
+static void write_text(const struct setup *s, struct spacetime *text, struct trace_reader *r)
 {
-	const char *no_colour = getenv("NO_COLOR");
-	struct spacetime_text *text;
 	struct trace_event e;
 	int rc;
 
-	s->draw.colour = isatty(STDOUT_FILENO) && !(no_colour && *no_colour);
-	text = spacetime_text_new(&s->draw);
 	while ((rc = trace_next(r, &e)) > 0) {
 		spacetime_text_add(text, &e, stdout);
 		if (may_block())
 			flush_output();
 	}
-	spacetime_text_free(text);
 	if (rc < 0)
 		torn_line(s, r);
 }
 
-static void write_picture(const struct setup *s, struct trace_reader *r)
+static void write_picture(const struct setup *s, struct spacetime *picture, struct trace_reader *r)
 {
-	struct spacetime *picture = spacetime_new(&s->draw);
 	const struct spacetime_spot *spot;
 	struct trace_event e;
 	char excess[128];
@@ -192,7 +186,6 @@ static void write_picture(const struct setup *s, struct trace_reader *r)
 	if (spacetime_excess(picture, excess, sizeof excess))
 		warn("'%s': %s (see --from, --to, --types and --max-events)", shown(s), excess);
 	spacetime_svg(picture, stdout);
-	spacetime_free(picture);
 }
 
 /* A file becomes standard input, which may_block looks at. */
@@ -211,7 +204,9 @@ static void open_trace(const char *path)
 int main(int argc, char **argv)
 {
 	struct setup setup = { .draw = { .to_ns = UINT64_MAX } };
+	const char *no_colour = getenv("NO_COLOR");
 	struct trace_reader *reader;
+	struct spacetime *model;
 
 	hold_descriptors();
 	stop_init();
@@ -220,10 +215,13 @@ int main(int argc, char **argv)
 		warn("reading a trace from the terminal");
 	open_trace(setup.path);
 	reader = trace_reader_open("-");
+	setup.draw.colour = isatty(STDOUT_FILENO) && !(no_colour && *no_colour);
+	model = spacetime_new(&setup.draw);
 	if (setup.text)
-		write_text(&setup, reader);
+		write_text(&setup, model, reader);
 	else
-		write_picture(&setup, reader);
+		write_picture(&setup, model, reader);
+	spacetime_free(model);
 	trace_reader_free(reader);
 	finish(EXIT_DONE);
 }

@@ -220,19 +220,6 @@ void body_read(struct body *b, struct wire_text message)
 	read_operation(b, line.body);
 }
 
-bool body_idle_lead(const struct body *b, uint64_t *last_upto)
-{
-	uint64_t before = *last_upto;
-
-	if (!strcmp(b->type, "append_entries"))
-		return !b->entries;
-	if (!strcmp(b->type, "chosen") && b->has_upto) {
-		*last_upto = b->upto;
-		return before == b->upto;
-	}
-	return !strcmp(b->type, "heartbeat") || !strcmp(b->type, "ping") || !strcmp(b->type, "pong");
-}
-
 /* --- The whole --- */
 
 void body_pretty(struct buf *out, struct wire_text json)

@@ -10,20 +10,6 @@
 #include "lib/base/err.h"
 #include "lib/spacetime/inside.h"
 
-uint64_t text_hash(uint64_t h, struct wire_text t)
-{
-	for (size_t i = 0; i < t.len; i++)
-		h = (h ^ (unsigned char)t.p[i]) * UINT64_C(0x100000001b3);
-	return (h ^ t.len) * SPLITMIX_GAMMA;
-}
-
-static uint64_t link_key(struct wire_text src, struct wire_text dest)
-{
-	uint64_t h = text_hash(text_hash(UINT64_C(0xcbf29ce484222325), src), dest);
-
-	return h ^ h >> 29;
-}
-
 static int compare_text(struct wire_text a, struct wire_text b)
 {
 	return a.len != b.len ? (a.len > b.len) - (a.len < b.len) : memcmp(a.p, b.p, a.len);
@@ -63,6 +49,38 @@ struct message *flights_find(const struct flights *f, const struct trace_event *
 	return found ? *found : NULL;
 }
 
+static struct link_memory *memory_of(struct flights *f, struct wire_text src, struct wire_text dest)
+{
+	uint64_t key = trace_link_hash((struct trace_link){ src, dest });
+	struct link_memory *l = &f->link[key % LINKS];
+
+	if (l->key != key)
+		*l = (struct link_memory){ .key = key, .upto = UINT64_MAX };
+	return l;
+}
+
+/* A heartbeat only says "I lead": no entries, or no new slot.  The answer to one is one too, if it does not refuse. */
+static bool is_heartbeat(struct flights *f, const struct message *m)
+{
+	const struct body *b = &m->body;
+	struct link_memory *l;
+
+	if (!strcmp(b->type, "append_entries_ok"))
+		return !b->refused && memory_of(f, m->dest, m->src)->idle;
+	l = memory_of(f, m->src, m->dest);
+	if (!strcmp(b->type, "append_entries")) {
+		l->idle = !b->entries;
+		return l->idle;
+	}
+	if (!strcmp(b->type, "chosen") && b->has_upto) {
+		bool same = l->upto == b->upto;
+
+		l->upto = b->upto;
+		return same;
+	}
+	return !strcmp(b->type, "heartbeat") || !strcmp(b->type, "ping") || !strcmp(b->type, "pong");
+}
+
 struct message *flights_add(struct flights *f, const struct trace_event *e)
 {
 	struct message *m;
@@ -81,6 +99,7 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 		packet_read(&m->body, e->message);
 	if (!e->message.len)
 		text_type(m->body.type, e->text);
+	m->heartbeat = is_heartbeat(f, m);
 	if (!tsearch(m, &f->tree, compare))
 		die_of_memory(sizeof *m);
 	f->n++;
@@ -124,35 +143,13 @@ struct copy *message_fate(struct message *m, const struct trace_event *e)
 	c->at = e->at > m->sent ? e->at : m->sent;      /* an edited trace may be out of order */
 	c->fate = e->kind == TRACE_DELIVER ? DELIVERED : LOST;
 	if (e->kind == TRACE_DROP)
-		snprintf(c->why, sizeof c->why, "%.*s", (int)(e->why.len < WHY_BYTES ? e->why.len : WHY_BYTES), e->why.p);
+		snprintf(c->why, sizeof c->why, "%.*s", (int)e->why.len, e->why.p);
 	return c;
-}
-
-static struct link_memory *memory_of(struct flights *f, uint64_t key)
-{
-	struct link_memory *l = &f->link[key % LINKS];
-
-	if (l->key != key)
-		*l = (struct link_memory){ .key = key, .upto = UINT64_MAX };
-	return l;
-}
-
-/* The answer of a node whose leader's last word was a heartbeat is one too, if it does not refuse. */
-bool flights_heartbeat(struct flights *f, struct message *m)
-{
-	if (!strcmp(m->body.type, "append_entries_ok"))
-		return !m->body.refused && memory_of(f, link_key(m->dest, m->src))->idle;
-	struct link_memory *l = memory_of(f, link_key(m->src, m->dest));
-	bool idle = body_idle_lead(&m->body, &l->upto);
-
-	if (!strcmp(m->body.type, "append_entries"))
-		l->idle = idle;
-	return idle;
 }
 
 bool flights_first_loss(struct flights *f, const struct message *m, bool lost)
 {
-	struct link_memory *l = memory_of(f, link_key(m->src, m->dest));
+	struct link_memory *l = memory_of(f, m->src, m->dest);
 	bool before = l->lost;
 
 	l->lost = lost;

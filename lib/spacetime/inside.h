@@ -45,9 +45,6 @@ void packet_read(struct body *, struct wire_text message);
 /* The JSON as a person reads it, members of the first two levels on lines of their own; cut at HOVER_BYTES. */
 void body_pretty(struct buf *, struct wire_text json);
 
-/* Does it only say "I lead": no entries, or no new slot? `last_upto` is the link's, and kept. */
-bool body_idle_lead(const struct body *, uint64_t *last_upto);
-
 /* --- What is chosen (spacetime_choose.c) --- */
 
 /* The list's first item that fits, from 0, or -1. */
@@ -87,9 +84,6 @@ struct message {
 	char names[];
 };
 
-/* Adds a text to the hash `h`. */
-uint64_t text_hash(uint64_t h, struct wire_text);
-
 enum { LINKS = 1 << 13 };
 
 /* Where two links fall on one place the later one counts: a heartbeat may then be drawn as any message. */
@@ -112,8 +106,6 @@ void flights_settle(struct flights *, struct message *);
 void message_free(struct message *);
 /* What was delivered or dropped, duplicated, corrupted; the copy, or NULL. */
 struct copy *message_fate(struct message *, const struct trace_event *);
-/* Is it a heartbeat?  Remembers what was on the link before. */
-bool flights_heartbeat(struct flights *, struct message *);
 /* Was it lost, and the one before it on its link was not? */
 bool flights_first_loss(struct flights *, const struct message *, bool lost);
 
@@ -248,7 +240,7 @@ int names_lane_made(struct spacetime *, struct wire_text);
 int names_lane_connected(struct spacetime *, struct wire_text);
 bool names_shown(struct spacetime *, struct wire_text);
 /* Has it a place of its own: a node, the network, a client with a line? */
-bool names_known(struct spacetime *, struct wire_text);
+bool names_known(const struct spacetime *, struct wire_text);
 
 /* spacetime_lives.c: what an event says of the processes, of faults and of who leads */
 void lives_event(struct spacetime *, const struct trace_event *);

@@ -13,7 +13,7 @@ enum { NAMES_MAX = 1 << 12, LANES_CROWDED = 14 };
 
 static uint64_t name_hash(struct wire_text t)
 {
-	return splitmix_mix(text_hash(0, t));
+	return trace_link_hash((struct trace_link){ .src = t });
 }
 
 /* Returns NULL if the name is not remembered. */
@@ -155,7 +155,7 @@ int names_lane_connected(struct spacetime *s, struct wire_text t)
 	return names_lane_made(s, t);
 }
 
-bool names_known(struct spacetime *s, struct wire_text t)
+bool names_known(const struct spacetime *s, struct wire_text t)
 {
 	return wire_text_is(t, "net") || find(&s->names, t);
 }

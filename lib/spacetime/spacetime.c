@@ -219,7 +219,6 @@ static void sent(struct spacetime *s, const struct trace_event *e)
 	if (!m)
 		return;
 	m->hover = hover_text(e);
-	m->heartbeat = flights_heartbeat(&s->flights, m);
 	if (s->o.spots)
 		spotlight_sent(s, m);
 	else if (e->at >= s->o.from_ns && spacetime_selects(s, m))

@@ -68,10 +68,7 @@ void spacetime_free(struct spacetime *);
 
 /* --- The text --- */
 
-struct spacetime_text;
-struct spacetime_text *spacetime_text_new(const struct spacetime_options *);
-/* Writes a line, or none where the options leave the event out. */
-void spacetime_text_add(struct spacetime_text *, const struct trace_event *, FILE *);
-void spacetime_text_free(struct spacetime_text *);
+/* In place of spacetime_add: writes a line, or none where the options leave the event out. */
+void spacetime_text_add(struct spacetime *, const struct trace_event *, FILE *);
 
 #endif

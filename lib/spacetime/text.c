@@ -14,26 +14,6 @@
 
 enum { TIME_COLUMNS = 12, NAME_COLUMNS = 8, ARROW_COLUMNS = 3, WHAT_COLUMNS = 20 };
 
-struct spacetime_text {
-	struct spacetime_options o;
-	struct spacetime *known;        /* holds only the nodes of the header and the messages in flight */
-};
-
-struct spacetime_text *spacetime_text_new(const struct spacetime_options *o)
-{
-	struct spacetime_text *t = must_calloc(1, sizeof *t);
-
-	t->o = *o;
-	t->known = spacetime_new(&(struct spacetime_options){ .events_max = 1 });
-	return t;
-}
-
-void spacetime_text_free(struct spacetime_text *t)
-{
-	spacetime_free(t->known);
-	free(t);
-}
-
 /* --- Columns --- */
 
 /* How many columns a character takes that is shown. */
@@ -75,11 +55,11 @@ static void put_cell(FILE *out, const char *s, size_t len, unsigned columns, boo
 
 enum colour { PLAIN, GOOD, BAD, FAULTY, DIM, RESET };
 
-static void put_colour(const struct spacetime_text *t, FILE *out, enum colour colour)
+static void put_colour(const struct spacetime *s, FILE *out, enum colour colour)
 {
 	static const char *const code[] = { [GOOD] = "32", [BAD] = "31", [FAULTY] = "33", [DIM] = "2", [RESET] = "0" };
 
-	if (t->o.colour && colour != PLAIN)
+	if (s->o.colour && colour != PLAIN)
 		fprintf(out, "\x1b[%sm", code[colour]);
 }
 
@@ -92,18 +72,18 @@ struct line {
 };
 
 /* Writes nothing if the line is outside the chosen time. */
-static void put_line(const struct spacetime_text *t, FILE *out, const struct line *l)
+static void put_line(const struct spacetime *s, FILE *out, const struct line *l)
 {
 	const unsigned before = TIME_COLUMNS + 2 + NAME_COLUMNS + 1 + ARROW_COLUMNS + 1 + NAME_COLUMNS + 2;
-	unsigned rest = (t->o.columns ? t->o.columns : SPACETIME_COLUMNS) - before;
+	unsigned rest = (s->o.columns ? s->o.columns : SPACETIME_COLUMNS) - before;
 
-	if (l->at < t->o.from_ns || l->at > t->o.to_ns)
+	if (l->at < s->o.from_ns || l->at > s->o.to_ns)
 		return;
-	put_colour(t, out, DIM);
+	put_colour(s, out, DIM);
 	fprintf(out, "%*ju.%03ju", TIME_COLUMNS - 4, (uintmax_t)(l->at / 1000000), (uintmax_t)(l->at / 1000 % 1000));
-	put_colour(t, out, RESET);
+	put_colour(s, out, RESET);
 	fputs("  ", out);
-	put_colour(t, out, l->colour);
+	put_colour(s, out, l->colour);
 	put_cell(out, l->src.p, l->src.len, NAME_COLUMNS, true);
 	fprintf(out, " %s ", l->arrow);
 	put_cell(out, l->dest.p, l->dest.len, NAME_COLUMNS, l->what.len > 0);
@@ -112,7 +92,7 @@ static void put_line(const struct spacetime_text *t, FILE *out, const struct lin
 		put_cell(out, l->what.p, l->what.len, l->more.len ? WHAT_COLUMNS : rest, l->more.len > 0);
 	}
 	if (l->colour != PLAIN)
-		put_colour(t, out, RESET);
+		put_colour(s, out, RESET);
 	if (l->more.len && rest > WHAT_COLUMNS + 2) {
 		fputs("  ", out);
 		put_cell(out, l->more.p, l->more.len, rest - WHAT_COLUMNS - 2, false);
@@ -122,41 +102,39 @@ static void put_line(const struct spacetime_text *t, FILE *out, const struct lin
 
 /* --- Events --- */
 
-static bool node_shown(const struct spacetime_text *t, struct wire_text name)
+static bool node_shown(const struct spacetime *s, struct wire_text name)
 {
-	if (t->o.no_clients && !names_known(t->known, name))
+	if (s->o.no_clients && !names_known(s, name))
 		return false;
-	return !t->o.nodes || list_find(t->o.nodes, name.p, name.len) >= 0;
+	return !s->o.nodes || list_find(s->o.nodes, name.p, name.len) >= 0;
 }
 
-static bool message_shown(const struct spacetime_text *t, const struct trace_event *e, const char *type,
+static bool message_shown(const struct spacetime *s, const struct trace_event *e, const char *type,
 			  const struct message *m)
 {
-	return node_shown(t, e->src) && node_shown(t, e->dest) &&
-	       types_show(t->o.types, type, m && m->heartbeat, m && m->body.is_bare);
+	return node_shown(s, e->src) && node_shown(s, e->dest) &&
+	       types_show(s->o.types, type, m && m->heartbeat, m && m->body.is_bare);
 }
 
-static void put_sent(struct spacetime_text *t, const struct trace_event *e, FILE *out)
+static void put_sent(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_add(&t->known->flights, e);
+	struct message *m = flights_add(&s->flights, e);
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest, .arrow = ">--" };
 	struct body body;
 
-	if (m)
-		m->heartbeat = flights_heartbeat(&t->known->flights, m);
-	else
+	if (!m)
 		body_read(&body, e->message);
 	const struct body *b = m ? &m->body : &body;
 
 	l.what = wire_text_of(b->type);
 	l.more = e->message.len ? wire_text_of(b->brief) : e->text;
-	if (message_shown(t, e, b->type, m))
-		put_line(t, out, &l);
+	if (message_shown(s, e, b->type, m))
+		put_line(s, out, &l);
 }
 
-static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE *out)
+static void put_fate(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
-	struct message *m = flights_find(&t->known->flights, e);
+	struct message *m = flights_find(&s->flights, e);
 	const struct copy *c = m ? message_fate(m, e) : NULL;
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest };
 	uint64_t way_ns = m && e->at > m->sent ? e->at - m->sent : 0;
@@ -186,13 +164,13 @@ static void put_fate(struct spacetime_text *t, const struct trace_event *e, FILE
 		l.more = wire_text_of(way);
 		break;
 	}
-	if (message_shown(t, e, m ? m->body.type : "?", m))
-		put_line(t, out, &l);
+	if (message_shown(s, e, m ? m->body.type : "?", m))
+		put_line(s, out, &l);
 	if (m)
-		flights_settle(&t->known->flights, m);
+		flights_settle(&s->flights, m);
 }
 
-static void put_fault(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
+static void put_fault(const struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	struct line l = { e->at, wire_text_of("net"), wire_text_of("all"), "***", wire_text_of("?"), e->fault, FAULTY };
 	struct fault_order o;
@@ -206,10 +184,10 @@ static void put_fault(const struct spacetime_text *t, const struct trace_event *
 		l.what = wire_text_of(label);
 		l.more = wire_text_of("");
 	}
-	put_line(t, out, &l);
+	put_line(s, out, &l);
 }
 
-static void put_process(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
+static void put_process(const struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	struct line l = { .at = e->at, .src = e->node, .arrow = e->kind == TRACE_START ? "+++" : "xxx", .colour = FAULTY };
 	char how[64];
@@ -221,29 +199,29 @@ static void put_process(const struct spacetime_text *t, const struct trace_event
 	else
 		snprintf(how, sizeof how, "%s with status %d", e->asked ? "is ended" : "ends", e->status);
 	l.what = wire_text_of(how);
-	if (node_shown(t, e->node))
-		put_line(t, out, &l);
+	if (node_shown(s, e->node))
+		put_line(s, out, &l);
 }
 
-static void put_connection(const struct spacetime_text *t, const struct trace_event *e, FILE *out)
+static void put_connection(const struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	struct line l = { .at = e->at, .src = e->src, .dest = e->dest, .colour = FAULTY, .more = e->why };
 
 	l.arrow = e->kind == TRACE_CONNECT ? "+++" : "xxx";
 	l.what = wire_text_of(e->kind == TRACE_CONNECT ? "connects" : e->kind == TRACE_CLOSE ? "closes" : "resets");
-	if (node_shown(t, e->src) && node_shown(t, e->dest))
-		put_line(t, out, &l);
+	if (node_shown(s, e->src) && node_shown(s, e->dest))
+		put_line(s, out, &l);
 }
 
-void spacetime_text_add(struct spacetime_text *t, const struct trace_event *e, FILE *out)
+void spacetime_text_add(struct spacetime *s, const struct trace_event *e, FILE *out)
 {
 	switch (e->kind) {
-	case TRACE_SEND: put_sent(t, e, out); break;
-	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP: put_fate(t, e, out); break;
-	case TRACE_FAULT: put_fault(t, e, out); break;
-	case TRACE_START: case TRACE_DEATH: put_process(t, e, out); break;
-	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(t, e, out); break;
-	case TRACE_HEADER: case TRACE_PEER: spacetime_add(t->known, e); break;
+	case TRACE_SEND: put_sent(s, e, out); break;
+	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP: put_fate(s, e, out); break;
+	case TRACE_FAULT: put_fault(s, e, out); break;
+	case TRACE_START: case TRACE_DEATH: put_process(s, e, out); break;
+	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET: put_connection(s, e, out); break;
+	case TRACE_HEADER: case TRACE_PEER: spacetime_add(s, e); break;
 	case TRACE_END: case TRACE_OTHER: break;
 	}
 }

@@ -339,7 +339,7 @@ static void a_limit_and_a_window_are_kept(void **unused)
 	spacetime_free(s);
 }
 
-struct text_to { struct spacetime_text *text; FILE *out; };
+struct text_to { struct spacetime *text; FILE *out; };
 
 static void take_text(void *to, const struct trace_event *e)
 {
@@ -358,7 +358,7 @@ static void every_line_of_text_fits_its_columns(void **unused)
 		struct spacetime_options o = { .to_ns = UINT64_MAX, .columns = columns[seed % 4] };
 		char *bytes = NULL, *p;
 		size_t len;
-		struct text_to to = { spacetime_text_new(&o), open_memstream(&bytes, &len) };
+		struct text_to to = { spacetime_new(&o), open_memstream(&bytes, &len) };
 
 		write_trace(seed, 3, 2);
 		each_event(take_text, &to);
@@ -372,7 +372,7 @@ static void every_line_of_text_fits_its_columns(void **unused)
 			}
 			assert_true(wide <= (o.columns ? o.columns : SPACETIME_COLUMNS));
 		}
-		spacetime_text_free(to.text);
+		spacetime_free(to.text);
 		free(bytes);
 	}
 	assert_true(lines > 3000);

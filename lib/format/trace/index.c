@@ -24,19 +24,21 @@ static uint64_t hash_bytes(uint64_t hash, struct wire_text text)
 {
 	for (size_t i = 0; i < text.len; i++)
 		hash = (hash ^ (unsigned char)text.p[i]) * UINT64_C(0x100000001b3);
-	return splitmix_mix(hash ^ text.len);
+	return (hash ^ text.len) * SPLITMIX_GAMMA;
 }
 
-static uint64_t hash_of(struct trace_link names)
+uint64_t trace_link_hash(struct trace_link names)
 {
-	return hash_bytes(hash_bytes(0, names.src), names.dest);
+	uint64_t hash = hash_bytes(hash_bytes(UINT64_C(0xcbf29ce484222325), names.src), names.dest);
+
+	return hash ^ hash >> 29;
 }
 
 static struct index_link *find_link(const struct trace_index *x, struct trace_link names)
 {
 	uint32_t i;
 
-	for (struct index_probe p = index_probe(&x->by_names, hash_of(names)); index_next(&p, &i);)
+	for (struct index_probe p = index_probe(&x->by_names, trace_link_hash(names)); index_next(&p, &i);)
 		if (wire_text_equal(x->link[i].names.src, names.src) &&
 		    wire_text_equal(x->link[i].names.dest, names.dest))
 			return &x->link[i];
@@ -48,7 +50,7 @@ static struct index_link *add_link(struct trace_index *x, struct trace_link name
 	char *copy = memory_array(&x->memory, names.src.len + names.dest.len, 1);
 
 	assert(x->links < INDEX_NONE);
-	if (!copy || !index_add(&x->by_names, &x->memory, hash_of(names), (uint32_t)x->links))
+	if (!copy || !index_add(&x->by_names, &x->memory, trace_link_hash(names), (uint32_t)x->links))
 		die(EXIT_SYSTEM, "no memory");
 	names.src.p = memcpy(copy, names.src.p, names.src.len);
 	names.dest.p = memcpy(copy + names.src.len, names.dest.p, names.dest.len);

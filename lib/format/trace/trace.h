@@ -75,6 +75,7 @@ __attribute__((warn_unused_result))
 int trace_close(struct trace *);
 
 struct trace_link { struct wire_text src, dest; };
+uint64_t trace_link_hash(struct trace_link);
 
 /* `at` is never less than in the call before; a line is without its newline; names are WIRE_NAME_BYTES_MAX at most. */
 void trace_send(struct trace *, uint64_t at, struct trace_link, uint64_t seq, const char *line, size_t len);
