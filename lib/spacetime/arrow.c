@@ -34,7 +34,7 @@ static double share_at(const struct message *m, const struct copy *c, uint64_t a
 /* false: nothing of it is in the picture's time. */
 static bool arrow_of(const struct page *p, const struct message *m, const struct copy *c, struct arrow *a)
 {
-	const struct lane *from = &p->s->lane[m->from], *to = &p->s->lane[m->to];
+	const struct lane *from = m->from, *to = m->to;
 	double side = to->u > from->u ? 1 : -1, u0, u1, v0, v1;
 	uint64_t until = c->fate == UNDER_WAY ? p->end : c->at;
 

@@ -41,25 +41,20 @@ static bool by_client(const struct trace_event *e)
 
 static void connected(struct spacetime *s, struct wire_text client, uint64_t at)
 {
-	int i = names_shown(s, client) ? names_lane_connected(s, client) : LANE_NONE;
-	struct lane *lane = i == LANE_NONE ? NULL : &s->lane[i];
-	char label[OPERATION_BYTES];
+	struct lane *lane = names_shown(s, client) ? names_lane_connected(s, client) : NULL;
 
 	if (!lane || lane->kind != LANE_CLIENT)
 		return;
 	/* A connection that reuses the lane of an ended one is labelled with its name. */
-	snprintf(label, sizeof label, "%.*s", lane->ended ? (int)client.len : 0, client.p);
+	spacetime_mark(s, SPAN_START, lane, at, "%.*s", lane->ended ? (int)client.len : 0, client.p);
 	lane->ended = false;
 	lane->closed = 0;
-	lane->life = (int)(spacetime_span(s, SPAN_LIFE, i, at) - s->span);
-	spacetime_mark(s, MARK_START, i, at, label);
+	lane->life = (int)(spacetime_span(s, SPAN_LIFE, lane, at) - s->span);
 }
 
 void connection_event(struct spacetime *s, const struct trace_event *e)
 {
-	int i = names_lane(s, by_client(e) ? e->src : e->dest);
-	struct lane *lane = i == LANE_NONE ? NULL : &s->lane[i];
-	char label[OPERATION_BYTES];
+	struct lane *lane = names_lane(s, by_client(e) ? e->src : e->dest);
 
 	if (e->kind == TRACE_CONNECT) {
 		connected(s, e->src, e->at);
@@ -73,9 +68,7 @@ void connection_event(struct spacetime *s, const struct trace_event *e)
 	lives_close_span(s, &lane->life, e->at);
 	lane->ended = true;
 	if (e->why.len)
-		snprintf(label, sizeof label, "%.*s", (int)e->why.len, e->why.p);
-	else
-		snprintf(label, sizeof label, "reset by %s", by_client(e) ? "client" : "server");
-	if (e->why.len || e->kind == TRACE_RESET)
-		spacetime_mark(s, MARK_DEATH, i, e->at, label);
+		spacetime_mark(s, SPAN_DEATH, lane, e->at, "%.*s", (int)e->why.len, e->why.p);
+	else if (e->kind == TRACE_RESET)
+		spacetime_mark(s, SPAN_DEATH, lane, e->at, "reset by %s", by_client(e) ? "client" : "server");
 }

@@ -9,6 +9,7 @@ enum { BRACKETS_MAX = 12 };             /* of a client, beside each other */
 
 /* What the legend explains: what there is in the picture. */
 enum sign {
+	SIGN_NONE,
 	SIGN_DELIVERED, SIGN_ANSWER, SIGN_LOST, SIGN_DUPLICATED, SIGN_CORRUPTED, SIGN_HEARTBEAT, SIGN_LEADS, SIGN_CRASH,
 	SIGN_PAUSED, SIGN_CUT, SIGN_ALONE, SIGN_LINK, SIGN_OPERATION, SIGN_BREAK, SIGNS,
 };
@@ -28,10 +29,11 @@ struct page {
 
 void page_find_wide(struct page *);
 /* A lifeline's half width at that time: messages begin and end beside it. */
-double page_edge(const struct page *, int lane, uint64_t at);
+double page_edge(const struct page *, const struct lane *, uint64_t at);
 /* Is it so long that the names stand at both ends? */
 bool page_names_again(const struct page *);
-bool page_has(const struct page *, uint64_t at);
+/* Is any part of it in the time that is shown? */
+bool page_shows(const struct page *, const struct span *);
 /* Writes "2. stale read: read x → 1" for the i-th spot. */
 void page_spot_text(const struct page *, size_t i, char *out, size_t room);
 /* Is the message inside a shortened stretch, not drawn and only counted? */

@@ -92,7 +92,6 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 	m->dest = (struct wire_text){ memcpy(m->names + e->src.len + 1, e->dest.p, e->dest.len), e->dest.len };
 	m->seq = e->seq;
 	m->sent = e->at;
-	m->from = m->to = LANE_NONE;
 	m->copies = 1;
 	body_read(&m->body, e->message);
 	if (f->packets)

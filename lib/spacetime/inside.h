@@ -17,7 +17,6 @@ enum {
 	TYPE_BYTES = 48, BRIEF_BYTES = 160, WHY_BYTES = 16, OPERATION_BYTES = 48, HOVER_BYTES = 1500,
 	FAMILIES = 8,                   /* colours of types */
 	SPAN_LABEL_BYTES = 160,
-	LANE_NONE = -1,
 };
 
 /* --- A message's body (spacetime_body.c) --- */
@@ -71,7 +70,7 @@ struct message {
 	struct body body;
 	struct wire_text src, dest;     /* in `names`, each with a NUL after it */
 	uint64_t seq, sent;
-	int from, to;                   /* lanes, or LANE_NONE */
+	const struct lane *from, *to;   /* NULL until it is shown */
 	struct copy copy[2];
 	unsigned copies;
 	bool heartbeat;                 /* leads on and says nothing else, or answers that */
@@ -131,36 +130,41 @@ enum span_kind {
 	SPAN_LIFE, SPAN_LEAD, SPAN_PAUSE, SPAN_SKEW,
 	SPAN_CUT,                       /* a node of a partition; group */
 	SPAN_LINK, SPAN_ALONE,          /* isolated */
-	SPAN_FAULT,                     /* lane LANE_NONE: a fault's label, from its first lane to its last */
-	SPAN_OPERATION,
+	SPAN_FAULT,                     /* without a lane: a fault's label, from its first lane to its last */
+	SPAN_OPERATION, SPAN_UNSTACKED, /* the second: an operation for whose bracket there is no room */
+	SPAN_START, SPAN_DEATH,         /* marks, which take no time */
+	SPAN_KINDS,
+};
+
+/* Sets of kinds. */
+enum {
+	SPANS_OF_CLOCK = 1 << SPAN_PAUSE | 1 << SPAN_SKEW, SPANS_OF_MARK = 1 << SPAN_START | 1 << SPAN_DEATH,
+	SPANS_OF_BAND = 1 << SPAN_CUT | 1 << SPAN_LINK | 1 << SPAN_ALONE,
 };
 
 struct span {
 	enum span_kind kind;
-	int lane;
+	const struct lane *lane;
 	uint64_t from, to;              /* to UINT64_MAX: open */
 	uint64_t id;                    /* of the fault; of an operation its msg_id */
 	unsigned group;                 /* of a partition; of operations at once, which, when they are drawn */
 	char label[SPAN_LABEL_BYTES];
 };
 
-enum mark_kind { MARK_START, MARK_DEATH };
-struct mark { enum mark_kind kind; int lane; uint64_t at; char label[OPERATION_BYTES]; };
-
 struct counts { uint64_t sent, delivered, lost, duplicated, corrupted; };
 
 /* The names that are remembered, with their lanes. */
 struct known_names {
-	struct known_name { struct wire_text text; int lane; } *at;
+	struct known_name { struct wire_text text; struct lane *lane; } *at;
 	uint32_t room;
 	struct index index;
-	int others;                     /* the lane that further clients share, or LANE_NONE */
+	struct lane *others;            /* the lane that further clients share, or NULL */
 };
 
 struct spot {
 	const struct spacetime_spot *given;
 	enum { SPOT_NO_LANE, SPOT_NODE, SPOT_CLIENT, SPOT_WAITING, SPOT_DONE } state;   /* the last two: matched */
-	int lane;
+	const struct lane *lane;
 	uint64_t from, to;
 	struct body request;
 	char result[OPERATION_BYTES];   /* empty: no reply arrived */
@@ -195,8 +199,6 @@ struct spacetime {
 	size_t messages, message_room;
 	struct span *span;
 	size_t spans, span_room;
-	struct mark *mark;
-	size_t marks, mark_room;
 	uint64_t last_at;               /* of the trace so far */
 	uint64_t drawn, excess;         /* events */
 	bool full;
@@ -211,8 +213,9 @@ struct spacetime {
 /* Returns a copy with a NUL after it, which lives as long as the picture. */
 char *spacetime_copy(struct spacetime *, struct wire_text);
 /* A new one, valid until the next is made. */
-struct span *spacetime_span(struct spacetime *, enum span_kind, int lane, uint64_t from);
-void spacetime_mark(struct spacetime *, enum mark_kind, int lane, uint64_t at, const char *label);
+struct span *spacetime_span(struct spacetime *, enum span_kind, const struct lane *, uint64_t from);
+__attribute__((format(printf, 5, 6)))
+void spacetime_mark(struct spacetime *, enum span_kind, const struct lane *, uint64_t at, const char *label, ...);
 /* Where the picture's time ends, as far as is known. */
 uint64_t spacetime_end(const struct spacetime *);
 /* Is there room for one more event in the picture?  Counts it, as drawn or as left out. */
@@ -233,11 +236,11 @@ void spotlight_close(struct spacetime *);
 void names_node(struct spacetime *, struct wire_text);
 /* Gives the spots their lanes, after the nodes and before any other client. */
 void names_spots(struct spacetime *);
-/* The lane of a process, or LANE_NONE; and the same, made where there is none yet and one is to be seen. */
-int names_lane(struct spacetime *, struct wire_text);
-int names_lane_made(struct spacetime *, struct wire_text);
+/* The lane of a process, or NULL; and the same, made where there is none yet and one is to be seen. */
+struct lane *names_lane(struct spacetime *, struct wire_text);
+struct lane *names_lane_made(struct spacetime *, struct wire_text);
 /* The same for a connection, which may get the line of one that has ended. */
-int names_lane_connected(struct spacetime *, struct wire_text);
+struct lane *names_lane_connected(struct spacetime *, struct wire_text);
 bool names_shown(struct spacetime *, struct wire_text);
 /* Has it a place of its own: a node, the network, a client with a line? */
 bool names_known(const struct spacetime *, struct wire_text);

@@ -40,20 +40,15 @@ static void find_in_message(struct page *p, const struct message *m)
 
 void legend_find(struct page *p)
 {
-	static const enum sign of_span[] = {
-		[SPAN_LIFE] = SIGNS, [SPAN_LEAD] = SIGN_LEADS, [SPAN_PAUSE] = SIGN_PAUSED, [SPAN_SKEW] = SIGNS,
-		[SPAN_CUT] = SIGN_CUT, [SPAN_LINK] = SIGN_LINK, [SPAN_ALONE] = SIGN_ALONE, [SPAN_FAULT] = SIGNS,
-		[SPAN_OPERATION] = SIGN_OPERATION,
+	static const enum sign of_span[SPAN_KINDS] = {
+		[SPAN_LEAD] = SIGN_LEADS, [SPAN_PAUSE] = SIGN_PAUSED, [SPAN_CUT] = SIGN_CUT, [SPAN_LINK] = SIGN_LINK,
+		[SPAN_ALONE] = SIGN_ALONE, [SPAN_OPERATION] = SIGN_OPERATION, [SPAN_DEATH] = SIGN_CRASH,
 	};
 
 	for (size_t i = 0; i < p->s->messages; i++)
 		find_in_message(p, p->s->message[i]);
 	for (size_t i = 0; i < p->s->spans; i++)
-		if (of_span[p->s->span[i].kind] != SIGNS && p->s->span[i].from <= p->end &&
-		    p->s->span[i].to >= p->from)
-			p->sign[of_span[p->s->span[i].kind]] = true;
-	for (size_t i = 0; i < p->s->marks; i++)
-		p->sign[SIGN_CRASH] |= p->s->mark[i].kind == MARK_DEATH && page_has(p, p->s->mark[i].at);
+		p->sign[of_span[p->s->span[i].kind]] |= page_shows(p, &p->s->span[i]);
 	for (size_t i = 0; i < p->time.n; i++)
 		p->sign[SIGN_BREAK] |= p->time.stretch[i].broken;
 }
@@ -62,7 +57,7 @@ double legend_draw(struct page *p, FILE *out, double x, double y, double width)
 {
 	double at = 0, row = 0;
 
-	for (int i = 0; i < SIGNS; i++) {
+	for (int i = SIGN_NONE + 1; i < SIGNS; i++) {
 		struct text t;
 		double wide;
 

@@ -1,5 +1,6 @@
 /* spacetime_lines: the lives of the processes, and what befalls them: bands, thick lines, crosses, brackets. */
 #include <math.h>
+#include <sys/param.h>
 
 #include "lib/base/err.h"
 #include "lib/base/svg.h"
@@ -7,9 +8,12 @@
 
 enum { LEAD_HALF = 3, PAUSE_HALF = 5, BRACKET_FIRST = 9, BRACKET_STEP = 7, BRACKETS_FIT = 5, UNANSWERED_PX = 40, CROSS = 6 };
 
-static bool seen(const struct page *p, const struct span *span)
+/* Calls `draw` for each span of these kinds that is in the picture, in the order of the trace. */
+static void each_span(struct page *p, unsigned kinds, void (*draw)(struct page *, const struct span *))
 {
-	return span->from <= p->end && span->to >= p->from;
+	for (size_t i = 0; i < p->s->spans; i++)
+		if (kinds & 1U << p->s->span[i].kind && page_shows(p, &p->s->span[i]))
+			draw(p, &p->s->span[i]);
 }
 
 static double v_at(const struct page *p, uint64_t at)
@@ -63,7 +67,7 @@ void draw_spotlights(struct page *p)
 		label_near(p, text, "skip", p->u_end / 2, (v0 + v1) / 2);
 	}
 	for (size_t i = 0; i < p->s->o.spots; i++) {
-		double u = p->s->lane[l->spot[i].lane].u, v0 = v_at(p, l->spot[i].from), v1 = v_at(p, l->spot[i].to);
+		double u = l->spot[i].lane->u, v0 = v_at(p, l->spot[i].from), v1 = v_at(p, l->spot[i].to);
 
 		sheet_rect(&p->sheet, "spot", u - 12, u + 12, v0 - 9, v1 + 9);
 		page_spot_text(p, i, text, sizeof text);
@@ -73,22 +77,6 @@ void draw_spotlights(struct page *p)
 
 /* --- Faults, behind everything --- */
 
-static void draw_band(struct page *p, const struct span *span)
-{
-	const struct lane *lane = &p->s->lane[span->lane];
-	double half = lane->width / 2;
-	char class[16];
-
-	snprintf(class, sizeof class, span->kind == SPAN_CUT ? "cut%u" : span->kind == SPAN_ALONE ? "alone" : "links",
-		 span->group);
-	sheet_rect(&p->sheet, class, lane->u - half, lane->u + half, v_at(p, span->from), v_at(p, span->to));
-}
-
-static bool is_band(const struct span *span)
-{
-	return span->kind == SPAN_CUT || span->kind == SPAN_ALONE || span->kind == SPAN_LINK;
-}
-
 /* The first of the lines that a fault is about, counted from the left, or the top. */
 static int first_rank(const struct page *p, const struct span *fault)
 {
@@ -97,8 +85,8 @@ static int first_rank(const struct page *p, const struct span *fault)
 	for (size_t i = 0; i < p->s->spans; i++) {
 		const struct span *span = &p->s->span[i];
 
-		if (is_band(span) && span->id == fault->id && span->from == fault->from && p->s->lane[span->lane].rank < least)
-			least = p->s->lane[span->lane].rank;
+		if (SPANS_OF_BAND & 1 << span->kind && span->id == fault->id && span->from == fault->from)
+			least = MIN(least, span->lane->rank);
 	}
 	return least < p->s->lanes ? least : 0;
 }
@@ -128,27 +116,35 @@ static void label_fault(struct page *p, const struct span *span)
 	sheet_text_somewhere(&p->sheet, &t, at, n);
 }
 
+static void draw_band(struct page *p, const struct span *span)
+{
+	double u = span->lane->u, half = span->lane->width / 2;
+	char class[16];
+
+	snprintf(class, sizeof class, span->kind == SPAN_CUT ? "cut%u" : span->kind == SPAN_ALONE ? "alone" : "links",
+		 span->group);
+	sheet_rect(&p->sheet, class, u - half, u + half, v_at(p, span->from), v_at(p, span->to));
+}
+
 void draw_bands(struct page *p)
 {
-	for (size_t i = 0; i < p->s->spans; i++)
-		if (seen(p, &p->s->span[i]) && is_band(&p->s->span[i]))
-			draw_band(p, &p->s->span[i]);
-		else if (seen(p, &p->s->span[i]) && p->s->span[i].kind == SPAN_FAULT)
-			label_fault(p, &p->s->span[i]);
+	each_span(p, SPANS_OF_BAND, draw_band);
+	each_span(p, 1U << SPAN_FAULT, label_fault);
 }
 
 /* --- Lifelines --- */
 
 /* A line along a lane, dotted where time is shortened. */
-static void draw_along(struct page *p, const char *class, double u, uint64_t from, uint64_t to)
+static void draw_along(struct page *p, const struct span *span)
 {
 	const struct timeline *t = &p->time;
+	const char *class = span->kind == SPAN_LIFE ? "life" : "lead";
+	uint64_t from = MAX(span->from, p->from), to = MIN(span->to, p->end);
+	double u = span->lane->u;
 
-	from = from > p->from ? from : p->from;
-	to = to < p->end ? to : p->end;
 	for (size_t i = timeline_stretch(t, from); i < t->n && t->stretch[i].from < to; i++) {
 		const struct stretch *s = &t->stretch[i];
-		double v0 = v_at(p, from > s->from ? from : s->from), v1 = v_at(p, to < s->to ? to : s->to);
+		double v0 = v_at(p, MAX(from, s->from)), v1 = v_at(p, MIN(to, s->to));
 
 		if (v1 - v0 < 0.01)
 			continue;
@@ -164,7 +160,7 @@ static void draw_along(struct page *p, const char *class, double u, uint64_t fro
 
 static void draw_pause(struct page *p, const struct span *span)
 {
-	double u = p->s->lane[span->lane].u, v = v_at(p, span->from);
+	double u = span->lane->u, v = v_at(p, span->from);
 	const char *class = span->kind == SPAN_PAUSE ? "paused" : "skewed";
 
 	sheet_rect(&p->sheet, "ground", u - PAUSE_HALF, u + PAUSE_HALF, v, fmax(v_at(p, span->to), v + 1));
@@ -174,31 +170,20 @@ static void draw_pause(struct page *p, const struct span *span)
 
 void draw_lives(struct page *p)
 {
-	const struct spacetime *s = p->s;
-
-	for (size_t i = 0; i < s->spans; i++)
-		if (s->span[i].kind == SPAN_LIFE && seen(p, &s->span[i]))
-			draw_along(p, "life", s->lane[s->span[i].lane].u, s->span[i].from, s->span[i].to);
-	for (size_t i = 0; i < s->spans; i++)
-		if (s->span[i].kind == SPAN_LEAD && seen(p, &s->span[i]))
-			draw_along(p, "lead", s->lane[s->span[i].lane].u, s->span[i].from, s->span[i].to);
-	for (size_t i = 0; i < s->spans; i++)
-		if ((s->span[i].kind == SPAN_PAUSE || s->span[i].kind == SPAN_SKEW) && seen(p, &s->span[i]))
-			draw_pause(p, &s->span[i]);
+	each_span(p, 1U << SPAN_LIFE, draw_along);
+	each_span(p, 1U << SPAN_LEAD, draw_along);
+	each_span(p, SPANS_OF_CLOCK, draw_pause);
 }
 
 void page_find_wide(struct page *p)
 {
 	p->wide = must_calloc(p->s->spans + 1, sizeof *p->wide);
-	for (size_t i = 0; i < p->s->spans; i++) {
-		const struct span *span = &p->s->span[i];
-
-		if (span->kind == SPAN_LEAD || span->kind == SPAN_PAUSE || span->kind == SPAN_SKEW)
-			p->wide[p->wides++] = span;
-	}
+	for (size_t i = 0; i < p->s->spans; i++)
+		if ((1 << SPAN_LEAD | SPANS_OF_CLOCK) & 1 << p->s->span[i].kind)
+			p->wide[p->wides++] = &p->s->span[i];
 }
 
-double page_edge(const struct page *p, int lane, uint64_t at)
+double page_edge(const struct page *p, const struct lane *lane, uint64_t at)
 {
 	double edge = 1;
 
@@ -210,16 +195,27 @@ double page_edge(const struct page *p, int lane, uint64_t at)
 
 /* --- Crashes, starts, reigns --- */
 
-static void draw_mark(struct page *p, const struct mark *m)
+static void draw_mark(struct page *p, const struct span *m)
 {
-	double u = p->s->lane[m->lane].u, v = v_at(p, m->at);
+	double u = m->lane->u, v = v_at(p, m->from);
 
-	if (m->kind == MARK_DEATH) {
+	if (m->kind == SPAN_DEATH) {
 		sheet_cross(&p->sheet, "death", sheet_point(&p->sheet, u, v), CROSS);
 	} else if (*m->label) {
 		sheet_rect(&p->sheet, "birth", u - CROSS, u + CROSS, v, v + 0.1);
 		places_add(&p->sheet.places, &(struct box){ sheet_point(&p->sheet, u, v), 2 * CROSS, 2 * CROSS, 1, 0 });
 	}
+}
+
+static void label_mark(struct page *p, const struct span *m)
+{
+	if (*m->label)
+		label_beside(p, m->label, m->kind == SPAN_DEATH ? "dead" : "born", m->lane->u, v_at(p, m->from), 11);
+}
+
+static void label_reign(struct page *p, const struct span *span)
+{
+	label_beside(p, span->label, "reign", span->lane->u, v_at(p, span->from) + 9, -8);
 }
 
 /* --- What clients ask --- */
@@ -230,39 +226,35 @@ static double operation_end(const struct page *p, const struct span *span)
 	return span->to == UINT64_MAX ? fmin(v_at(p, span->from) + UNANSWERED_PX, p->v_end) : v_at(p, span->to);
 }
 
-static bool has_bracket(const struct page *p, const struct span *span)
-{
-	return span->kind == SPAN_OPERATION && seen(p, span) && p->s->lane[span->lane].kind != LANE_OTHERS;
-}
-
 /* Brackets of one client that are beside each other: each in the first row that is free. */
 void stack_operations(struct page *p)
 {
 	double free_from[SPACETIME_LANES_MAX][BRACKETS_MAX] = { 0 };
-	double most = p->u_end;
 
 	for (size_t i = 0; i < p->s->spans; i++) {
 		struct span *span = &p->s->span[i];
-		double v = v_at(p, span->from);
+		double v = v_at(p, span->from), *row;
 
-		if (!has_bracket(p, span))
+		if (span->kind != SPAN_OPERATION || !page_shows(p, span))
 			continue;
-		for (span->group = 0; span->group < BRACKETS_MAX && free_from[span->lane][span->group] > v; span->group++)
-			;
-		p->unstacked += span->group == BRACKETS_MAX;
-		if (span->group == BRACKETS_MAX)
+		row = free_from[span->lane - p->s->lane];
+		while (span->group < BRACKETS_MAX && row[span->group] > v)
+			span->group++;
+		if (span->group == BRACKETS_MAX) {
+			span->kind = SPAN_UNSTACKED;
+			p->unstacked++;
 			continue;
-		free_from[span->lane][span->group] = operation_end(p, span) + 1;
+		}
+		row[span->group] = operation_end(p, span) + 1;
 		/* The room beside the last line is for a few. */
-		most = fmax(most, p->s->lane[span->lane].u + p->s->lane[span->lane].width / 2 +
-				  BRACKET_STEP * ((double)span->group - BRACKETS_FIT));
+		p->u_end = fmax(p->u_end, span->lane->u + span->lane->width / 2 +
+					  BRACKET_STEP * ((double)span->group - BRACKETS_FIT));
 	}
-	p->u_end = most;
 }
 
 static void draw_operation(struct page *p, const struct span *span)
 {
-	const struct lane *lane = &p->s->lane[span->lane];
+	const struct lane *lane = span->lane;
 	double u = lane->u + BRACKET_FIRST + BRACKET_STEP * span->group, v0 = v_at(p, span->from), v1 = operation_end(p, span);
 	bool begins = span->from >= p->from, ends = span->to <= p->end;
 
@@ -281,7 +273,7 @@ static void draw_operation(struct page *p, const struct span *span)
 
 static void label_operation(struct page *p, const struct span *span)
 {
-	const struct lane *lane = &p->s->lane[span->lane];
+	const struct lane *lane = span->lane;
 	double u = lane->u + BRACKET_FIRST + BRACKET_STEP * span->group, v0 = v_at(p, span->from), v1 = operation_end(p, span);
 	static const double share[] = { 0.5, 0.3, 0.7, 0.1, 0.9 };
 	struct text t = text_of_string(span->label, LABEL_SIZE, "asked");
@@ -300,30 +292,11 @@ static void label_operation(struct page *p, const struct span *span)
 	sheet_text_somewhere(&p->sheet, &t, at, n);
 }
 
-static bool drawn_operation(const struct page *p, const struct span *span)
-{
-	return has_bracket(p, span) && span->group < BRACKETS_MAX;
-}
-
 void draw_marks(struct page *p)
 {
-	const struct spacetime *s = p->s;
-
-	for (size_t i = 0; i < s->marks; i++)
-		if (page_has(p, s->mark[i].at))
-			draw_mark(p, &s->mark[i]);
-	for (size_t i = 0; i < s->spans; i++)
-		if (drawn_operation(p, &s->span[i]))
-			draw_operation(p, &s->span[i]);
-	for (size_t i = 0; i < s->marks; i++)
-		if (page_has(p, s->mark[i].at) && *s->mark[i].label)
-			label_beside(p, s->mark[i].label, s->mark[i].kind == MARK_DEATH ? "dead" : "born",
-				     s->lane[s->mark[i].lane].u, v_at(p, s->mark[i].at), 11);
-	for (size_t i = 0; i < s->spans; i++)
-		if (s->span[i].kind == SPAN_LEAD && seen(p, &s->span[i]))
-			label_beside(p, s->span[i].label, "reign", s->lane[s->span[i].lane].u,
-				     v_at(p, s->span[i].from) + 9, -8);
-	for (size_t i = 0; i < s->spans; i++)
-		if (drawn_operation(p, &s->span[i]))
-			label_operation(p, &s->span[i]);
+	each_span(p, SPANS_OF_MARK, draw_mark);
+	each_span(p, 1U << SPAN_OPERATION, draw_operation);
+	each_span(p, SPANS_OF_MARK, label_mark);
+	each_span(p, 1U << SPAN_LEAD, label_reign);
+	each_span(p, 1U << SPAN_OPERATION, label_operation);
 }

@@ -6,12 +6,13 @@
  * message of a later term, or one as a follower, or is told of a later one, or dies; so two nodes lead at once
  * where one of them does not know better yet, which is what the picture is for.
  */
+#include "lib/core/fault/inside.h"
 #include "lib/format/plan/plan.h"
 #include "lib/spacetime/inside.h"
 
 enum { GROUPS_MAX = 6 };        /* of a partition; further ones look like the last */
 
-static void open_span(struct spacetime *s, int *open, enum span_kind kind, int lane, uint64_t at)
+static void open_span(struct spacetime *s, int *open, enum span_kind kind, const struct lane *lane, uint64_t at)
 {
 	if (*open < 0)
 		*open = (int)(spacetime_span(s, kind, lane, at) - s->span);
@@ -24,14 +25,14 @@ void lives_close_span(struct spacetime *s, int *open, uint64_t at)
 	*open = -1;
 }
 
-/* Ends what is open of these kinds; id 0: whichever; lane LANE_NONE: on every line. */
-static void close_kinds(struct spacetime *s, unsigned kinds, int lane, uint64_t id, uint64_t at)
+/* Ends what is open of these kinds; id 0: whichever; lane NULL: on every line. */
+static void close_kinds(struct spacetime *s, unsigned kinds, const struct lane *lane, uint64_t id, uint64_t at)
 {
 	for (size_t i = 0; i < s->spans; i++) {
 		struct span *span = &s->span[i];
 
 		if (kinds & 1U << span->kind && span->to == UINT64_MAX && (!id || span->id == id) &&
-		    (lane == LANE_NONE || span->lane == lane))
+		    (!lane || span->lane == lane))
 			span->to = at;
 	}
 }
@@ -60,8 +61,7 @@ static bool follows_by(const struct message *m, const struct lane *lane)
 
 void lives_sent(struct spacetime *s, const struct message *m)
 {
-	int at = names_lane(s, m->src);
-	struct lane *lane = at == LANE_NONE ? NULL : &s->lane[at];
+	struct lane *lane = names_lane(s, m->src);
 
 	if (!lane || lane->kind != LANE_NODE)
 		return;
@@ -70,15 +70,14 @@ void lives_sent(struct spacetime *s, const struct message *m)
 	if (lane->lead >= 0 || !leads_by(m))
 		return;
 	lane->lead_term = m->body.term;
-	open_span(s, &lane->lead, SPAN_LEAD, at, m->sent);
+	open_span(s, &lane->lead, SPAN_LEAD, lane, m->sent);
 	snprintf(s->span[lane->lead].label, SPAN_LABEL_BYTES, "%s", m->body.reign);
 }
 
 /* Raft 5.1: who hears of a later term is a follower.  A pre-vote tells of a term that nobody has yet. */
 void lives_delivered(struct spacetime *s, const struct message *m, uint64_t at)
 {
-	int to = names_lane(s, m->dest);
-	struct lane *lane = to == LANE_NONE ? NULL : &s->lane[to];
+	struct lane *lane = names_lane(s, m->dest);
 
 	if (lane && lane->lead >= 0 && m->body.reign[0] && m->body.term > lane->lead_term && !m->body.pre_vote)
 		lives_close_span(s, &lane->lead, at);
@@ -86,36 +85,29 @@ void lives_delivered(struct spacetime *s, const struct message *m, uint64_t at)
 
 /* --- Processes --- */
 
-static void died(struct spacetime *s, const struct trace_event *e, int at)
+static void died(struct spacetime *s, const struct trace_event *e, struct lane *lane)
 {
-	struct lane *lane = &s->lane[at];
-	char label[OPERATION_BYTES];
-
 	if (!lane->ended)
-		open_span(s, &lane->life, SPAN_LIFE, at, 0);
+		open_span(s, &lane->life, SPAN_LIFE, lane, 0);
 	lives_close_span(s, &lane->life, e->at);
 	lives_close_span(s, &lane->lead, e->at);
-	close_kinds(s, 1U << SPAN_PAUSE, at, 0, e->at);
+	close_kinds(s, 1U << SPAN_PAUSE, lane, 0, e->at);
 	lane->ended = true;
 	if (e->signal == 9 && e->asked)
-		snprintf(label, sizeof label, "%s", s->kills ? "kill" : "crash");
+		spacetime_mark(s, SPAN_DEATH, lane, e->at, s->kills ? "kill" : "crash");
 	else if (e->signal)
-		snprintf(label, sizeof label, "signal %d", e->signal);
+		spacetime_mark(s, SPAN_DEATH, lane, e->at, "signal %d", e->signal);
 	else
-		snprintf(label, sizeof label, "exit %d", e->status);
-	spacetime_mark(s, MARK_DEATH, at, e->at, label);
+		spacetime_mark(s, SPAN_DEATH, lane, e->at, "exit %d", e->status);
 }
 
-static void started(struct spacetime *s, const struct trace_event *e, int at)
+static void started(struct spacetime *s, const struct trace_event *e, struct lane *lane)
 {
-	struct lane *lane = &s->lane[at];
-	bool again = lane->ended;
-
 	if (lane->life >= 0)
 		return;
+	open_span(s, &lane->life, SPAN_LIFE, lane, e->at);
+	spacetime_mark(s, SPAN_START, lane, e->at, "%s", lane->ended ? "restart" : s->messages ? "start" : "");
 	lane->ended = false;
-	open_span(s, &lane->life, SPAN_LIFE, at, e->at);
-	spacetime_mark(s, MARK_START, at, e->at, again ? "restart" : s->messages ? "start" : "");
 }
 
 /* --- Faults --- */
@@ -132,13 +124,14 @@ static bool next_name(const char **p, unsigned *group, struct wire_text *name)
 	return name->len > 0;
 }
 
-static void span_of(struct spacetime *s, const struct fault_order *o, enum span_kind kind, int lane, unsigned group, uint64_t at)
+static void span_of(struct spacetime *s, const struct fault_order *o, enum span_kind kind, const struct lane *lane,
+		    unsigned group, uint64_t at)
 {
 	struct span *span = spacetime_span(s, kind, lane, at);
 
 	span->id = o->id;
 	span->group = group < GROUPS_MAX ? group : GROUPS_MAX - 1;
-	if (kind == SPAN_PAUSE || kind == SPAN_SKEW)
+	if (!(SPANS_OF_BAND & 1 << kind))
 		fault_label(span->label, SPAN_LABEL_BYTES, o);
 }
 
@@ -151,85 +144,64 @@ static void spans_of_nodes(struct spacetime *s, const struct fault_order *o, enu
 
 	while (next_name(&rest, &group, &name)) {
 		bool clients = wire_text_is(name, "client");
-		int lane = clients ? LANE_NONE : names_lane_made(s, name);
+		const struct lane *lane = clients ? NULL : names_lane_made(s, name);
 
-		if (lane != LANE_NONE)
+		if (lane)
 			span_of(s, o, kind, lane, group, at);
 		for (int i = 0; i < s->lanes && clients; i++)
 			if (s->lane[i].kind == LANE_CLIENT && s->lane[i].life >= 0)
-				span_of(s, o, kind, i, group, at);
+				span_of(s, o, kind, &s->lane[i], group, at);
 	}
 }
 
 /* Is the name one of this side of FROM>TO? */
-static bool side_has(const char *side, size_t side_len, const struct lane *lane)
+static bool side_has(const struct fault_side *side, const struct lane *lane)
 {
-	char list[256];
-
-	snprintf(list, sizeof list, "%.*s", (int)side_len, side);
-	if (!strcmp(list, "client") && lane->kind != LANE_NODE)
-		return true;
-	return lane->kind == LANE_NODE && list_find(list, lane->name, lane->name_len) >= 0;
+	if (lane->kind != LANE_NODE)
+		return side->kind == FAULT_SIDE_CLIENT;
+	return fault_glob(side->at, side->len, lane->name, lane->name_len);
 }
 
 static void spans_of_link(struct spacetime *s, const struct fault_order *o, uint64_t at)
 {
-	const char *arrow = o->nodes ? strchr(o->nodes, '>') : NULL;
-	size_t from_len;
+	struct fault_pattern link;
 
-	if (!arrow)
+	if (!fault_pattern_read(&link, o->nodes))
 		return;
-	from_len = (size_t)(arrow - o->nodes) - (arrow > o->nodes && arrow[-1] == '<');
 	for (int i = 0; i < s->lanes; i++)
-		if (side_has(o->nodes, from_len, &s->lane[i]) || side_has(arrow + 1, strlen(arrow + 1), &s->lane[i]))
-			spacetime_span(s, SPAN_LINK, i, at)->id = o->id;
+		if (side_has(&link.from, &s->lane[i]) || side_has(&link.to, &s->lane[i]))
+			span_of(s, o, SPAN_LINK, &s->lane[i], 0, at);
 }
 
-static void begun(struct spacetime *s, const struct fault_order *o, uint64_t at)
+static void begun(struct spacetime *s, const struct trace_event *e, const struct fault_order *o, enum span_kind kind)
 {
-	static const enum span_kind kind_of[FAULT_ORDERS] = {
-		[FAULT_ORDER_PARTITION] = SPAN_CUT, [FAULT_ORDER_ISOLATE] = SPAN_ALONE, [FAULT_ORDER_PAUSE] = SPAN_PAUSE,
-		[FAULT_ORDER_SKEW] = SPAN_SKEW,
-	};
-	struct span *span;
-
-	if (at >= s->o.from_ns && !spacetime_takes(s, at))
+	if (e->ends || (e->at >= s->o.from_ns && !spacetime_takes(s, e->at)))
 		return;
-	if (o->kind == FAULT_ORDER_PARTITION || o->kind == FAULT_ORDER_ISOLATE || o->kind == FAULT_ORDER_LINK) {
-		span = spacetime_span(s, SPAN_FAULT, LANE_NONE, at);
-		span->id = o->id;
-		fault_label(span->label, SPAN_LABEL_BYTES, o);
-	}
-	if (o->kind == FAULT_ORDER_LINK)
-		spans_of_link(s, o, at);
+	if (SPANS_OF_BAND & 1 << kind)
+		span_of(s, o, SPAN_FAULT, NULL, 0, e->at);
+	if (kind == SPAN_LINK)
+		spans_of_link(s, o, e->at);
 	else
-		spans_of_nodes(s, o, kind_of[o->kind], at);
+		spans_of_nodes(s, o, kind, e->at);
 }
 
-/* What an order ends: of each node that it names, or by its id. */
-static void ended(struct spacetime *s, const struct fault_order *o, uint64_t at)
+/* Ends the spans of a kind on each node that the order names. */
+static void ended(struct spacetime *s, const struct trace_event *e, const struct fault_order *o, enum span_kind kind)
 {
-	const unsigned network = 1U << SPAN_CUT | 1U << SPAN_ALONE | 1U << SPAN_LINK | 1U << SPAN_FAULT;
-	const unsigned processes = 1U << SPAN_PAUSE | 1U << SPAN_SKEW;
-	const char *p = o->nodes ? o->nodes : "";
 	struct wire_text name;
 	unsigned group = 0;
 
-	if (o->kind == FAULT_ORDER_HEAL)
-		close_kinds(s, o->id ? network | processes : network, LANE_NONE, o->id, at);
-	else if (o->kind == FAULT_ORDER_CALM)
-		close_kinds(s, network | processes, LANE_NONE, 0, at);
-	else
-		while (next_name(&p, &group, &name)) {
-			int lane = names_lane(s, name);
+	for (const char *rest = o->nodes; next_name(&rest, &group, &name);) {
+		const struct lane *lane = names_lane(s, name);
 
-			if (lane != LANE_NONE)
-				close_kinds(s, 1U << (o->kind == FAULT_ORDER_SKEW ? SPAN_SKEW : SPAN_PAUSE), lane, 0, at);
-		}
+		if (lane)
+			close_kinds(s, 1U << kind, lane, 0, e->at);
+	}
 }
 
 static void fault(struct spacetime *s, const struct trace_event *e)
 {
+	const unsigned network = SPANS_OF_BAND | 1U << SPAN_FAULT, all = network | SPANS_OF_CLOCK;
 	struct fault_order o;
 	struct plan_error error;
 
@@ -238,17 +210,17 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 	s->kills = o.kills;
 	switch (o.kind) {
 	case FAULT_ORDER_SKEW:
-		ended(s, &o, e->at);
-		if (!e->ends && (o.offset_ns || o.drift < 1 || o.drift > 1))
-			begun(s, &o, e->at);
+		ended(s, e, &o, SPAN_SKEW);
+		if (o.offset_ns || o.drift < 1 || o.drift > 1)
+			begun(s, e, &o, SPAN_SKEW);
 		break;
-	case FAULT_ORDER_PARTITION: case FAULT_ORDER_ISOLATE: case FAULT_ORDER_LINK: case FAULT_ORDER_PAUSE:
-		if (!e->ends)
-			begun(s, &o, e->at);
-		break;
-	case FAULT_ORDER_HEAL: case FAULT_ORDER_CALM: case FAULT_ORDER_RESUME:
-		ended(s, &o, e->at);
-		break;
+	case FAULT_ORDER_PARTITION: begun(s, e, &o, SPAN_CUT); break;
+	case FAULT_ORDER_ISOLATE: begun(s, e, &o, SPAN_ALONE); break;
+	case FAULT_ORDER_LINK: begun(s, e, &o, SPAN_LINK); break;
+	case FAULT_ORDER_PAUSE: begun(s, e, &o, SPAN_PAUSE); break;
+	case FAULT_ORDER_RESUME: ended(s, e, &o, SPAN_PAUSE); break;
+	case FAULT_ORDER_HEAL: close_kinds(s, o.id ? all : network, NULL, o.id, e->at); break;
+	case FAULT_ORDER_CALM: close_kinds(s, all, NULL, 0, e->at); break;
 	default: break;                 /* a crash or a restart shows as a death or a start */
 	}
 	fault_order_release(&o);
@@ -256,13 +228,15 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 
 void lives_event(struct spacetime *s, const struct trace_event *e)
 {
-	int lane = e->kind == TRACE_FAULT ? LANE_NONE : names_lane(s, e->node);
+	struct lane *lane = e->node.p ? names_lane(s, e->node) : NULL;
 
 	if (e->kind == TRACE_FAULT)
 		fault(s, e);
-	else if (lane != LANE_NONE && e->kind == TRACE_DEATH)
+	else if (!e->node.p)
+		connection_event(s, e);
+	else if (lane && e->kind == TRACE_DEATH)
 		died(s, e, lane);
-	else if (lane != LANE_NONE)
+	else if (lane)
 		started(s, e, lane);
 }
 
@@ -270,5 +244,5 @@ void lives_close(struct spacetime *s)
 {
 	for (int i = 0; i < s->lanes; i++)
 		if (!s->lane[i].ended)
-			open_span(s, &s->lane[i].life, SPAN_LIFE, i, 0);
+			open_span(s, &s->lane[i].life, SPAN_LIFE, &s->lane[i], 0);
 }

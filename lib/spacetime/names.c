@@ -27,7 +27,7 @@ static const struct known_name *find(const struct known_names *names, struct wir
 	return NULL;
 }
 
-static void remember(struct spacetime *s, struct wire_text t, int lane)
+static void remember(struct spacetime *s, struct wire_text t, struct lane *lane)
 {
 	struct known_names *names = &s->names;
 	uint32_t i = names->index.count;
@@ -48,17 +48,18 @@ static bool has_spot(const struct spacetime *s, struct wire_text t)
 	return false;
 }
 
-static int new_lane(struct spacetime *s, struct wire_text t, enum lane_kind kind, int order)
+static struct lane *new_lane(struct spacetime *s, struct wire_text t, enum lane_kind kind, int order)
 {
 	struct lane *lane = &s->lane[s->lanes];
 
 	if ((size_t)s->lanes + (has_spot(s, t) ? 0 : s->o.spots) >= SPACETIME_LANES_MAX) {
 		s->lanes_left_out++;
-		return LANE_NONE;
+		return NULL;
 	}
 	*lane = (struct lane){ .name = spacetime_copy(s, t), .name_len = t.len, .kind = kind, .order = order,
 			       .life = -1, .lead = -1 };
-	return s->lanes++;
+	s->lanes++;
+	return lane;
 }
 
 /* Where the list of --nodes has it, or 0 where there is none; -1: not shown. */
@@ -76,7 +77,7 @@ void names_node(struct spacetime *s, struct wire_text t)
 	int order = order_of(s, t);
 
 	if (!find(&s->names, t))
-		remember(s, t, order < 0 ? LANE_NONE : new_lane(s, t, LANE_NODE, order));
+		remember(s, t, order < 0 ? NULL : new_lane(s, t, LANE_NODE, order));
 }
 
 /* Maelstrom's services: they stand behind the nodes, which ask them. */
@@ -96,14 +97,15 @@ static bool client_shown(const struct spacetime *s, struct wire_text t)
 	return !s->o.nodes || list_find(s->o.nodes, t.p, t.len) >= 0;
 }
 
-static int client_lane(struct spacetime *s, struct wire_text t)
+static struct lane *client_lane(struct spacetime *s, struct wire_text t)
 {
 	static const struct wire_text others = { "other clients", 13 };
 	bool room = s->clients < SPACETIME_CLIENTS_MAX && !(s->o.pixels && s->lanes >= LANES_CROWDED);
-	int order, lane;
+	struct lane *lane;
+	int order;
 
 	if (!client_shown(s, t))
-		return LANE_NONE;
+		return NULL;
 	order = order_of(s, t);
 	if (s->o.nodes || room || is_service(t) || has_spot(s, t)) {
 		s->clients += !is_service(t);
@@ -111,19 +113,19 @@ static int client_lane(struct spacetime *s, struct wire_text t)
 		remember(s, t, lane);
 		return lane;
 	}
-	if (s->names.others == LANE_NONE)
+	if (!s->names.others)
 		s->names.others = new_lane(s, others, LANE_OTHERS, order);
 	return s->names.others;
 }
 
-int names_lane(struct spacetime *s, struct wire_text t)
+struct lane *names_lane(struct spacetime *s, struct wire_text t)
 {
 	const struct known_name *name = find(&s->names, t);
 
-	return name ? name->lane : wire_text_is(t, "net") ? LANE_NONE : s->names.others;
+	return name ? name->lane : wire_text_is(t, "net") ? NULL : s->names.others;
 }
 
-int names_lane_made(struct spacetime *s, struct wire_text t)
+struct lane *names_lane_made(struct spacetime *s, struct wire_text t)
 {
 	const struct known_name *name = find(&s->names, t);
 
@@ -137,20 +139,19 @@ void names_spots(struct spacetime *s)
 
 		*spot = (struct spot){ .given = &s->o.spot[i], .lane = names_lane_made(s, s->o.spot[i].name) };
 		/* Packets do not show which request a reply belongs to, so a client host is marked like a node. */
-		if (spot->lane != LANE_NONE)
-			spot->state = s->lane[spot->lane].kind == LANE_NODE || s->flights.packets ? SPOT_NODE
-												  : SPOT_CLIENT;
+		if (spot->lane)
+			spot->state = spot->lane->kind == LANE_NODE || s->flights.packets ? SPOT_NODE : SPOT_CLIENT;
 	}
 }
 
-int names_lane_connected(struct spacetime *s, struct wire_text t)
+struct lane *names_lane_connected(struct spacetime *s, struct wire_text t)
 {
 	bool room = s->o.nodes || s->clients < SPACETIME_CLIENTS_MAX || s->names.index.count == NAMES_MAX;
 
 	for (int i = 0; i < s->lanes && !room; i++)
 		if (s->lane[i].kind == LANE_CLIENT && s->lane[i].ended) {
-			remember(s, t, i);
-			return i;
+			remember(s, t, &s->lane[i]);
+			return &s->lane[i];
 		}
 	return names_lane_made(s, t);
 }
@@ -164,7 +165,7 @@ bool names_shown(struct spacetime *s, struct wire_text t)
 {
 	const struct known_name *name = find(&s->names, t);
 
-	return name ? name->lane != LANE_NONE : client_shown(s, t);
+	return name ? name->lane != NULL : client_shown(s, t);
 }
 
 bool spacetime_nobody(const struct spacetime *s, struct wire_text *item)

@@ -76,8 +76,8 @@ void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
 	const struct spot *spot = &p->s->light.spot[i];
 	const char *label = spot->given->label;
 
-	if (p->s->lane[spot->lane].kind == LANE_NODE || p->s->flights.packets)
-		snprintf(out, room, "%zu. %s", i + 1, *label ? label : p->s->lane[spot->lane].name);
+	if (spot->lane->kind == LANE_NODE || p->s->flights.packets)
+		snprintf(out, room, "%zu. %s", i + 1, *label ? label : spot->lane->name);
 	else
 		snprintf(out, room, "%zu. %.120s%s%s \xe2\x86\x92 %s", i + 1, label, *label ? ": " : "",
 			 spot->request.operation, *spot->result ? spot->result : "no reply");
@@ -90,7 +90,7 @@ static void tell_spot(const struct page *p, size_t i, struct caption *c)
 
 	page_spot_text(p, i, text, sizeof text);
 	time_text(at, sizeof at, spot->from / 1000 * 1000);
-	snprintf(c->line[c->n++], NOTE_BYTES, "%s (%.64s at %s ms)", text, p->s->lane[spot->lane].name, at);
+	snprintf(c->line[c->n++], NOTE_BYTES, "%s (%.64s at %s ms)", text, spot->lane->name, at);
 }
 
 static const char *title_of(const struct spacetime *s)
@@ -100,9 +100,14 @@ static const char *title_of(const struct spacetime *s)
 
 /* --- Time --- */
 
-bool page_has(const struct page *p, uint64_t at)
+static bool page_has(const struct page *p, uint64_t at)
 {
 	return at >= p->from && at <= p->end;
+}
+
+bool page_shows(const struct page *p, const struct span *span)
+{
+	return span->from <= p->end && span->to >= p->from;
 }
 
 /* What has to be apart: all but heartbeats; of a stretch where there is nothing else, its two ends. */
@@ -127,9 +132,6 @@ static void find_moments(const struct page *p, struct moments *m)
 		if (page_has(p, s->span[i].to))
 			moments_add(m, s->span[i].to);
 	}
-	for (size_t i = 0; i < s->marks; i++)
-		if (page_has(p, s->mark[i].at))
-			moments_add(m, s->mark[i].at);
 }
 
 static void set_time(struct page *p)

@@ -6,6 +6,7 @@
  */
 #include "lib/spacetime/spacetime.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 
 #include "lib/base/err.h"
@@ -29,7 +30,6 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 		s->items++;
 	if (!MEMORY_NEW(&s->memory, s->item_found, s->items) || !MEMORY_NEW(&s->memory, s->light.ring, s->light.room))
 		die_of_memory(s->items + s->light.room);
-	s->names.others = LANE_NONE;
 	return s;
 }
 
@@ -57,20 +57,26 @@ char *spacetime_copy(struct spacetime *s, struct wire_text t)
 	return memcpy(copy, t.p, t.len);
 }
 
-struct span *spacetime_span(struct spacetime *s, enum span_kind kind, int lane, uint64_t from)
+struct span *spacetime_span(struct spacetime *s, enum span_kind kind, const struct lane *lane, uint64_t from)
 {
 	ROOM_FOR_ONE(s, s->span, s->span_room, s->spans);
 	s->span[s->spans] = (struct span){ .kind = kind, .lane = lane, .from = from, .to = UINT64_MAX };
 	return &s->span[s->spans++];
 }
 
-void spacetime_mark(struct spacetime *s, enum mark_kind kind, int lane, uint64_t at, const char *label)
+void spacetime_mark(struct spacetime *s, enum span_kind kind, const struct lane *lane, uint64_t at,
+		    const char *label, ...)
 {
+	struct span *span;
+	va_list ap;
+
 	if (at < s->o.from_ns || !spacetime_takes(s, at))
 		return;
-	ROOM_FOR_ONE(s, s->mark, s->mark_room, s->marks);
-	s->mark[s->marks] = (struct mark){ .kind = kind, .lane = lane, .at = at };
-	snprintf(s->mark[s->marks++].label, sizeof s->mark->label, "%s", label);
+	span = spacetime_span(s, kind, lane, at);
+	span->to = at;
+	va_start(ap, label);
+	vsnprintf(span->label, OPERATION_BYTES, label, ap);
+	va_end(ap);
 }
 
 uint64_t spacetime_end(const struct spacetime *s)
@@ -114,7 +120,7 @@ static uint8_t family_of(struct spacetime *s, const char *type)
 }
 
 /* Of a client's request that has no answer yet, among the latest; NULL: there is none. */
-static struct span *operation(struct spacetime *s, int lane, uint64_t msg_id)
+static struct span *operation(struct spacetime *s, const struct lane *lane, uint64_t msg_id)
 {
 	size_t oldest = s->spans > OPEN_SPANS_MAX ? s->spans - OPEN_SPANS_MAX : 0;
 
@@ -142,9 +148,9 @@ static void open_operation(struct spacetime *s, const struct message *m)
 /* A reply ends its request's bracket, even if the reply itself is not drawn. */
 static void close_operation(struct spacetime *s, const struct message *m, const struct copy *c)
 {
-	int lane = m->body.is_reply && c->fate == DELIVERED && !c->corrupt ? names_lane(s, m->dest) : LANE_NONE;
-	bool to_client = lane != LANE_NONE && s->lane[lane].kind == LANE_CLIENT;
-	struct span *span = to_client ? operation(s, lane, m->body.in_reply_to) : NULL;
+	bool answers = m->body.is_reply && c->fate == DELIVERED && !c->corrupt;
+	const struct lane *lane = answers ? names_lane(s, m->dest) : NULL;
+	struct span *span = lane && lane->kind == LANE_CLIENT ? operation(s, lane, m->body.in_reply_to) : NULL;
 	size_t len;
 
 	if (!span)
@@ -175,7 +181,7 @@ void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 
 	m->from = names_lane_made(s, m->src);
 	m->to = names_lane_made(s, m->dest);
-	if (m->from == LANE_NONE || m->to == LANE_NONE) {
+	if (!m->from || !m->to) {
 		s->hidden++;
 		return;
 	}
@@ -185,9 +191,9 @@ void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 	s->message[s->messages++] = m;
 	m->kept = true;
 	m->plain = m->heartbeat && !types_want_heartbeats(s->o.types);
-	between_nodes = s->lane[m->from].kind == LANE_NODE && s->lane[m->to].kind == LANE_NODE;
+	between_nodes = m->from->kind == LANE_NODE && m->to->kind == LANE_NODE;
 	m->family = between_nodes ? family_of(s, *m->body.port ? m->body.port : m->body.type) : FAMILIES;
-	if (s->lane[m->from].kind == LANE_CLIENT && m->body.has_msg_id && !m->body.is_reply)
+	if (m->from->kind == LANE_CLIENT && m->body.has_msg_id && !m->body.is_reply)
 		open_operation(s, m);
 	close_operation(s, m, &m->copy[0]);
 }
@@ -293,13 +299,9 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 	case TRACE_HEADER: header(s, e); break;
 	case TRACE_SEND: sent(s, e); break;
 	case TRACE_DUPLICATE: case TRACE_CORRUPT: case TRACE_DELIVER: case TRACE_DROP: fate(s, e); break;
-	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH:
+	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
 		if (e->at <= s->o.to_ns && !s->full)
 			lives_event(s, e);
-		break;
-	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
-		if (e->at <= s->o.to_ns && !s->full)
-			connection_event(s, e);
 		break;
 	case TRACE_PEER: names_node(s, e->node); break;
 	case TRACE_END: s->has_end = true; break;

@@ -128,11 +128,11 @@ static void a_connection_is_a_life(void **unused)
 
 		assert_int_equal(life->from, 100 + 200 * i + 100 * (i > 0));
 		assert_int_equal(life->to, 300 + 200 * i);
-		assert_string_equal(s->lane[life->lane].name, i == 0 ? "n1.1" : i == 1 ? "n1.2" : "n1.3");
+		assert_string_equal(life->lane->name, i == 0 ? "n1.1" : i == 1 ? "n1.2" : "n1.3");
 	}
-	assert_int_equal(s->marks, 5);          /* three begin, and two end with a cross */
-	assert_string_equal(s->mark[2].label, "reset by server");
-	assert_string_equal(s->mark[4].label, "crash");
+	assert_int_equal(s->spans, 3 + 5);      /* three begin, and two end with a cross */
+	assert_string_equal(find_span(s, SPAN_DEATH, 0)->label, "reset by server");
+	assert_string_equal(find_span(s, SPAN_DEATH, 1)->label, "crash");
 	assert_string_equal(s->message[0]->body.type, "*1 get");
 	assert_string_equal(s->message[1]->body.type, "3 bytes");
 	spacetime_free(s);
@@ -154,8 +154,8 @@ static void a_connection_takes_the_line_of_one_that_has_ended(void **unused)
 	buf_putc(&lines, '\0');
 	s = model_of(lines.at);
 	assert_int_equal(s->lanes, 3 + SPACETIME_CLIENTS_MAX);
-	assert_string_equal(s->mark[12 - 1].label, "n1.7");
-	assert_int_equal(s->mark[12 - 1].lane, 3);
+	assert_string_equal(find_span(s, SPAN_START, 6)->label, "n1.7");
+	assert_ptr_equal(find_span(s, SPAN_START, 6)->lane, &s->lane[3]);
 	assert_int_equal(find_span(s, SPAN_LIFE, 2)->to, UINT64_MAX);
 	buf_release(&lines);
 	spacetime_free(s);
