@@ -162,16 +162,13 @@ static void put_head(struct page *p, const struct arrow *a, const struct message
 
 static void put_fate(FILE *out, const struct message *m, const struct copy *c)
 {
-	char at[32], way[32];
-
-	time_text(at, sizeof at, c->at);
-	time_span_text(way, sizeof way, c->at - m->sent);
 	if (c->fate == UNDER_WAY)
 		fputs("; in flight when the trace ends", out);
 	else if (c->fate == DELIVERED)
-		fprintf(out, "; arrived %s ms, after %s%s", at, way, c->corrupt ? ", corrupted" : "");
+		fprintf(out, "; arrived %s ms, after %s%s", time_text(c->at).s, time_span_text(c->at - m->sent).s,
+			c->corrupt ? ", corrupted" : "");
 	else
-		fprintf(out, "; lost %s ms: ", at);
+		fprintf(out, "; lost %s ms: ", time_text(c->at).s);
 	if (c->fate == LOST)
 		svg_text(out, c->why, strlen(c->why));
 }
@@ -185,17 +182,13 @@ static void put_lines(FILE *out, const char *text, size_t most)
 	}
 }
 
-static void put_hover(const struct page *p, const struct message *m)
+static void put_hover(FILE *out, const struct message *m)
 {
-	FILE *out = p->sheet.out;
-	char at[32];
-
-	time_text(at, sizeof at, m->sent);
 	fputs("<title>", out);
 	svg_text(out, m->src.p, m->src.len);
 	fputs(" \xe2\x86\x92 ", out);
 	svg_text(out, m->dest.p, m->dest.len);
-	fprintf(out, " #%ju: sent %s ms", (uintmax_t)m->seq, at);
+	fprintf(out, " #%ju: sent %s ms", (uintmax_t)m->seq, time_text(m->sent).s);
 	for (unsigned i = 0; i < m->copies; i++)
 		if (i == 0 || m->copy[i].fate != UNDER_WAY)
 			put_fate(out, m, &m->copy[i]);
@@ -314,7 +307,7 @@ void draw_messages(struct page *p)
 		if (page_folds(p, m))
 			continue;
 		fprintf(p->sheet.out, "<g class='k k%u%s'>", m->family, m->lit ? " lit" : "");
-		put_hover(p, m);
+		put_hover(p->sheet.out, m);
 		for (unsigned k = 0; k < m->copies; k++) {
 			if (!arrow_of(p, m, &m->copy[k], &a))
 				continue;

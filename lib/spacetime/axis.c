@@ -12,19 +12,21 @@ enum {
 	NAME_BOX = 24, NAMES_AGAIN = 900,       /* a picture so long has the names at both ends */
 };
 
-static void draw_tick(struct page *p, const struct tick *tick)
+static void draw_tick(struct page *p, uint64_t at)
 {
 	struct sheet *sheet = &p->sheet;
-	struct text t = text_of_string(tick->label, TICK_SIZE, "tick");
+	struct time_text label = time_text(at);
+	double v = timeline_v(&p->time, at);
+	struct text t = text_of_string(label.s, TICK_SIZE, "tick");
 
 	t.anchor = sheet->across ? ANCHOR_MIDDLE : ANCHOR_END;
-	sheet_text_at(sheet, &t, sheet_point(sheet, sheet->across ? AXIS_U - 12 : AXIS_U - 7, tick->v));
+	sheet_text_at(sheet, &t, sheet_point(sheet, sheet->across ? AXIS_U - 12 : AXIS_U - 7, v));
 	fputs("<path class='grid' d='", sheet->out);
-	sheet_move(sheet, 'M', AXIS_U, tick->v);
-	sheet_move(sheet, 'L', p->u_end, tick->v);
+	sheet_move(sheet, 'M', AXIS_U, v);
+	sheet_move(sheet, 'L', p->u_end, v);
 	fputs("'/><path class='axis' d='", sheet->out);
-	sheet_move(sheet, 'M', AXIS_U - 4, tick->v);
-	sheet_move(sheet, 'L', AXIS_U, tick->v);
+	sheet_move(sheet, 'M', AXIS_U - 4, v);
+	sheet_move(sheet, 'L', AXIS_U, v);
 	fputs("'/>\n", sheet->out);
 }
 
@@ -32,8 +34,8 @@ static void draw_tick(struct page *p, const struct tick *tick)
 static void draw_stretch(struct page *p, const struct stretch *s)
 {
 	struct sheet *sheet = &p->sheet;
-	char label[40] = "";
-	struct text t;
+	struct time_text label = time_span_text(s->to - s->from);
+	struct text t = text_of_string(label.s, LABEL_SIZE, "skip");
 
 	fputs("<path class='axis' d='", sheet->out);
 	sheet_move(sheet, 'M', AXIS_U, s->v0);
@@ -43,8 +45,6 @@ static void draw_stretch(struct page *p, const struct stretch *s)
 	fputs("'/>\n", sheet->out);
 	if (!s->broken)
 		return;
-	time_span_text(label, sizeof label, s->to - s->from);
-	t = text_of_string(label, LABEL_SIZE, "skip");
 	t.anchor = sheet->across ? ANCHOR_MIDDLE : ANCHOR_END;
 	sheet_text_at(sheet, &t, sheet_point(sheet, sheet->across ? AXIS_U - 28 : AXIS_U - 9, (s->v0 + s->v1) / 2));
 }
@@ -91,19 +91,19 @@ void draw_axis(struct page *p)
 {
 	struct counts *count = folded(p);
 	struct text unit = text_of_string("ms", TICK_SIZE, "tick");
-	struct ticks ticks;
-	struct tick tick;
+	struct moments ticks = { 0 };
 
 	unit.anchor = ANCHOR_END;
 	sheet_text_at(&p->sheet, &unit, sheet_point(&p->sheet, p->sheet.across ? AXIS_U - 12 : AXIS_U - 7, -14));
-	ticks_init(&ticks, &p->time, p->sheet.across ? TICKS_ACROSS : TICKS_DOWN);
-	while (ticks_next(&ticks, &tick))
-		draw_tick(p, &tick);
+	timeline_ticks(&p->time, p->sheet.across ? TICKS_ACROSS : TICKS_DOWN, &ticks);
+	for (size_t i = 0; i < ticks.n; i++)
+		draw_tick(p, ticks.at[i]);
 	for (size_t i = 0; i < p->time.n; i++) {
 		draw_stretch(p, &p->time.stretch[i]);
 		if (count[i].sent)
 			label_folded(p, &p->time.stretch[i], &count[i]);
 	}
+	free(ticks.at);
 	free(count);
 }
 

@@ -22,14 +22,13 @@ struct caption { char line[NOTES_MAX][NOTE_BYTES]; unsigned n; };
 static void tell_counts(const struct page *p, struct caption *c)
 {
 	const struct counts *n = &p->s->all;
-	char from[32], to[32], *out = c->line[c->n++];
+	char *out = c->line[c->n++];
 	size_t at;
 
-	time_text(from, sizeof from, p->from / 1000 * 1000);
-	time_text(to, sizeof to, p->end / 1000 * 1000);
 	at = (size_t)snprintf(out, NOTE_BYTES, "seed %ju \xc2\xb7 %s to %s ms of %s time \xc2\xb7 %ju messages, %ju delivered, %ju lost",
-			      (uintmax_t)p->s->seed, from, to, p->s->lockstep ? "virtual" : "real", (uintmax_t)n->sent,
-			      (uintmax_t)n->delivered, (uintmax_t)n->lost);
+			      (uintmax_t)p->s->seed, time_text(p->from / 1000 * 1000).s,
+			      time_text(p->end / 1000 * 1000).s, p->s->lockstep ? "virtual" : "real",
+			      (uintmax_t)n->sent, (uintmax_t)n->delivered, (uintmax_t)n->lost);
 	if (n->duplicated)
 		at += (size_t)snprintf(out + at, NOTE_BYTES - at, ", %ju duplicated", (uintmax_t)n->duplicated);
 	if (n->corrupted)
@@ -86,11 +85,11 @@ void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
 static void tell_spot(const struct page *p, size_t i, struct caption *c)
 {
 	const struct spot *spot = &p->s->light.spot[i];
-	char text[NOTE_BYTES - 112], at[32];
+	char text[NOTE_BYTES - 112];
 
 	page_spot_text(p, i, text, sizeof text);
-	time_text(at, sizeof at, spot->from / 1000 * 1000);
-	snprintf(c->line[c->n++], NOTE_BYTES, "%s (%.64s at %s ms)", text, spot->lane->name, at);
+	snprintf(c->line[c->n++], NOTE_BYTES, "%s (%.64s at %s ms)", text, spot->lane->name,
+		 time_text(spot->from / 1000 * 1000).s);
 }
 
 static const char *title_of(const struct spacetime *s)

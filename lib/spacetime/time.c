@@ -5,7 +5,6 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/base/err.h"
 #include "lib/core/kit/sort.h"
@@ -161,29 +160,32 @@ double timeline_v(const struct timeline *t, uint64_t at)
 
 /* --- Ticks --- */
 
-void time_text(char *out, size_t room, uint64_t ns)
+struct time_text time_text(uint64_t ns)
 {
-	size_t len;
+	struct time_text t;
+	int len = snprintf(t.s, sizeof t.s, "%ju.%06ju", (uintmax_t)(ns / 1000000), (uintmax_t)(ns % 1000000));
 
-	snprintf(out, room, "%ju.%06ju", (uintmax_t)(ns / 1000000), (uintmax_t)(ns % 1000000));
-	for (len = strlen(out); out[len - 1] == '0'; len--)
-		;
-	out[out[len - 1] == '.' ? len - 1 : len] = '\0';
+	while (t.s[len - 1] == '0')
+		len--;
+	t.s[t.s[len - 1] == '.' ? len - 1 : len] = '\0';
+	return t;
 }
 
-void time_span_text(char *out, size_t room, uint64_t ns)
+struct time_text time_span_text(uint64_t ns)
 {
 	static const struct { uint64_t ns; const char *name; } units[] = {
 		{ 1000000000, "s" }, { 1000000, "ms" }, { 1000, "\xc2\xb5s" }, { 1, "ns" },
 	};
+	struct time_text t;
 	size_t i = 0;
 
 	while (i < 3 && ns < units[i].ns)
 		i++;
 	if (ns >= 100 * units[i].ns)
-		snprintf(out, room, "%ju %s", (uintmax_t)((ns + units[i].ns / 2) / units[i].ns), units[i].name);
+		snprintf(t.s, sizeof t.s, "%ju %s", (uintmax_t)((ns + units[i].ns / 2) / units[i].ns), units[i].name);
 	else
-		snprintf(out, room, "%.3g %s", (double)ns / (double)units[i].ns, units[i].name);
+		snprintf(t.s, sizeof t.s, "%.3g %s", (double)ns / (double)units[i].ns, units[i].name);
+	return t;
 }
 
 /* The next of 1, 2, 5, 10, 20, ... */
@@ -204,46 +206,28 @@ static uint64_t multiple(uint64_t at, uint64_t step)
 	return !rest ? at : at > UINT64_MAX - step ? UINT64_MAX : at - rest + step;
 }
 
-void ticks_init(struct ticks *k, const struct timeline *t, double apart)
+/* A stretch's first tick: at the common step, or at the coarsest one that has a tick in it. */
+static uint64_t first_tick(const struct stretch *s, uint64_t step)
 {
-	*k = (struct ticks){ .t = t, .step = 1, .apart = apart, .last_v = -apart };
-	while ((double)k->step * t->scale < apart && k->step < UINT64_MAX / 20)
-		k->step = rounder(k->step);
+	uint64_t first = s->from;
+
+	for (uint64_t coarser = 2; coarser <= step; coarser = rounder(coarser))
+		if (multiple(s->from, coarser) <= s->to)
+			first = multiple(s->from, coarser);
+	return first;
 }
 
-/* Of a stretch's ticks: the common step, or the finest needed to have one in it. */
-static bool begin_stretch(struct ticks *k)
+void timeline_ticks(const struct timeline *t, double apart, struct moments *ticks)
 {
-	const struct stretch *s = &k->t->stretch[k->stretch];
+	double last_v = -apart;
 	uint64_t step = 1;
 
-	k->begun = true;
-	if (s->broken)
-		return false;
-	for (uint64_t coarser = 2; coarser <= k->step; coarser = rounder(coarser))
-		if (multiple(s->from, coarser) <= s->to)
-			step = coarser;
-	k->next = multiple(s->from, step);
-	return k->next <= s->to;
-}
-
-bool ticks_next(struct ticks *k, struct tick *tick)
-{
-	for (; k->stretch < k->t->n; k->stretch++, k->begun = false) {
-		const struct stretch *s = &k->t->stretch[k->stretch];
-
-		if (!k->begun && !begin_stretch(k))
-			continue;
-		while (k->next <= s->to) {
-			tick->at = k->next;
-			tick->v = timeline_v(k->t, k->next);
-			k->next = k->next > UINT64_MAX - k->step ? UINT64_MAX : multiple(k->next + 1, k->step);
-			if (tick->v < k->last_v + k->apart / 2)
-				continue;
-			k->last_v = tick->v;
-			time_text(tick->label, sizeof tick->label, tick->at);
-			return true;
-		}
-	}
-	return false;
+	while ((double)step * t->scale < apart && step < UINT64_MAX / 20)
+		step = rounder(step);
+	for (const struct stretch *s = t->stretch; s < t->stretch + t->n; s++)
+		for (uint64_t at = first_tick(s, step); !s->broken && at <= s->to; at = multiple(at + 1, step))
+			if (timeline_v(t, at) >= last_v + apart / 2) {
+				last_v = timeline_v(t, at);
+				moments_add(ticks, at);
+			}
 }

@@ -44,14 +44,14 @@ double timeline_v(const struct timeline *, uint64_t at);
 /* The stretch a time is in; of two that meet there, the earlier. */
 size_t timeline_stretch(const struct timeline *, uint64_t at);
 
-/* Round times along it, at least `apart` px from each other, one at least in a stretch that has room; false at the end. */
-struct tick { uint64_t at; double v; char label[32]; };
-struct ticks { const struct timeline *t; size_t stretch; uint64_t step, next; bool begun; double last_v; double apart; };
-void ticks_init(struct ticks *, const struct timeline *, double apart);
-bool ticks_next(struct ticks *, struct tick *);
+/* Adds round times along it, about `apart` px from each other, and at least one in a stretch that has room. */
+void timeline_ticks(const struct timeline *, double apart, struct moments *ticks);
+
+/* A time as text, for one %s: `time_text(ns).s` lives as long as the expression. */
+struct time_text { char s[32]; };
 /* "48 ms", "1.5 s" */
-void time_span_text(char *out, size_t room, uint64_t ns);
+struct time_text time_span_text(uint64_t ns);
 /* Milliseconds with as many decimals as it has, at most 6. */
-void time_text(char *out, size_t room, uint64_t ns);
+struct time_text time_text(uint64_t ns);
 
 #endif

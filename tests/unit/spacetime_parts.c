@@ -46,10 +46,8 @@ static void bursts_are_apart_and_ticks_are_true(void **unused)
 {
 	struct moments m = { 0 };
 	struct timeline t;
-	struct ticks ticks;
-	struct tick tick;
+	struct moments ticks = { 0 };
 	double before = -1, burst;
-	size_t n = 0;
 
 	(void)unused;
 	for (uint64_t burst_at = 0; burst_at < 10; burst_at++)
@@ -60,15 +58,14 @@ static void bursts_are_apart_and_ticks_are_true(void **unused)
 	burst = timeline_v(&t, 3005900000) - timeline_v(&t, 3005000000);
 	assert_true(burst > 9 * 10);
 	assert_true(timeline_v(&t, 3900000000) - timeline_v(&t, 3006000000) <= BREAK_PX);
-	ticks_init(&ticks, &t, 40);
-	while (ticks_next(&ticks, &tick)) {
-		assert_true(tick.v > before);
-		assert_true(fabs(timeline_v(&t, tick.at) - tick.v) < 1e-9);
-		assert_true(fabs(strtod(tick.label, NULL) * 1e6 - (double)tick.at) < 1);
-		before = tick.v;
-		n++;
+	timeline_ticks(&t, 40, &ticks);
+	for (size_t i = 0; i < ticks.n; i++) {
+		assert_true(timeline_v(&t, ticks.at[i]) > before);
+		assert_true(fabs(strtod(time_text(ticks.at[i]).s, NULL) * 1e6 - (double)ticks.at[i]) < 1);
+		before = timeline_v(&t, ticks.at[i]);
 	}
-	assert_true(n >= 10);
+	assert_true(ticks.n >= 10);
+	free(ticks.at);
 	timeline_release(&t);
 	free(m.at);
 }
