@@ -180,7 +180,7 @@ struct spotlight {
 };
 
 struct spacetime {
-	struct memory memory;           /* owns the names, the command and the arrays below, but not the messages */
+	struct memory memory;           /* owns the names, the command, item_found and the ring */
 	struct spacetime_options o;
 	uint64_t seed;
 	bool lockstep, has_end;

@@ -228,11 +228,11 @@ static void fault(struct spacetime *s, const struct trace_event *e)
 
 void lives_event(struct spacetime *s, const struct trace_event *e)
 {
-	struct lane *lane = e->node.p ? names_lane(s, e->node) : NULL;
+	struct lane *lane = e->kind == TRACE_START || e->kind == TRACE_DEATH ? names_lane(s, e->node) : NULL;
 
 	if (e->kind == TRACE_FAULT)
 		fault(s, e);
-	else if (!e->node.p)
+	else if (e->kind == TRACE_CONNECT || e->kind == TRACE_CLOSE || e->kind == TRACE_RESET)
 		connection_event(s, e);
 	else if (lane && e->kind == TRACE_DEATH)
 		died(s, e, lane);

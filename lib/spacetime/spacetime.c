@@ -38,15 +38,13 @@ void spacetime_free(struct spacetime *s)
 	flights_release(&s->flights);
 	for (size_t i = 0; i < s->messages; i++)
 		message_free(s->message[i]);
+	free(s->message);
+	free(s->span);
 	memory_release(&s->memory);
 	free(s);
 }
 
 /* --- What is kept --- */
-
-/* Makes room for one more element in an array of the picture. */
-#define ROOM_FOR_ONE(s, array, room, count) \
-	(MEMORY_RESERVE(&(s)->memory, array, room, (count) + 1) ? (void)0 : die_of_memory((count) * sizeof *(array)))
 
 char *spacetime_copy(struct spacetime *s, struct wire_text t)
 {
@@ -59,7 +57,7 @@ char *spacetime_copy(struct spacetime *s, struct wire_text t)
 
 struct span *spacetime_span(struct spacetime *s, enum span_kind kind, const struct lane *lane, uint64_t from)
 {
-	ROOM_FOR_ONE(s, s->span, s->span_room, s->spans);
+	MUST_RESERVE(s->span, s->span_room, s->spans + 1);
 	s->span[s->spans] = (struct span){ .kind = kind, .lane = lane, .from = from, .to = UINT64_MAX };
 	return &s->span[s->spans++];
 }
@@ -187,7 +185,7 @@ void spacetime_keep(struct spacetime *s, struct message *m, uint64_t at)
 	}
 	if (!spacetime_takes(s, at))
 		return;
-	ROOM_FOR_ONE(s, s->message, s->message_room, s->messages);
+	MUST_RESERVE(s->message, s->message_room, s->messages + 1);
 	s->message[s->messages++] = m;
 	m->kept = true;
 	m->plain = m->heartbeat && !types_want_heartbeats(s->o.types);
