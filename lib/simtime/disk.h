@@ -4,8 +4,8 @@
 
 #include "lib/simtime/linux.h"
 
-/* A descriptor's file, open flags and offset. */
-struct opened { struct stat st; int flags; off_t at; };
+/* A descriptor's link in /proc, file, open flags and offset. */
+struct opened { struct kernel_path link; struct stat st; int flags; off_t at; };
 
 /* Returns false unless fsync of the descriptor would flush a file or directory. */
 bool disk_look(const struct thread *, uint64_t fd, struct opened *);

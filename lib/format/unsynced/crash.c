@@ -70,7 +70,6 @@ static void read_record(struct crash *c, const struct record *r)
 {
 	struct entry *e = &c->entry[c->entries++];
 	struct file *f = file_of(c, r->dev, r->ino);
-	char saved[PATH_MAX];
 	struct stat st;
 
 	*e = (struct entry){ .r = r, .file = f };
@@ -82,8 +81,7 @@ static void read_record(struct crash *c, const struct record *r)
 		f->flushed_ns = r->have > f->flushed_ns ? r->have : f->flushed_ns;
 		f->names_ns = r->ns;
 	} else if (r->kind == RECORD_FREED) {
-		journal_saved_path(saved, c->directory, r->saved);
-		f->ino = lstat(saved, &st) ? 0 : st.st_ino;
+		f->ino = lstat(journal_saved_path(c->directory, r->saved).text, &st) ? 0 : st.st_ino;
 		f->dev = f->ino ? st.st_dev : f->dev;
 	} else if (r->kind >= RECORD_MADE && r->kind <= RECORD_SWAPPED) {
 		e->dir = file_of(c, r->dev, r->dir);
@@ -124,13 +122,10 @@ static void choose_commit(struct crash *c, uint64_t now_ns)
 
 static bool has_other_writer(const struct crash *c, uint64_t ino, const char *path)
 {
-	char marker[PATH_MAX];
-
-	for (char **node = c->nodes.gl_pathv; node && *node; node++) {
-		journal_wrote_path(marker, *node, ino, path);
-		if (strcmp(strrchr(*node, '/'), strrchr(c->directory, '/')) != 0 && !access(marker, F_OK))
+	for (char **node = c->nodes.gl_pathv; node && *node; node++)
+		if (strcmp(strrchr(*node, '/'), strrchr(c->directory, '/')) != 0 &&
+		    !access(journal_wrote_path(*node, ino, path).text, F_OK))
 			return true;
-	}
 	return false;
 }
 

@@ -1,5 +1,5 @@
 /*
- * unsynced, inside: the format of the undo journal, which journal.c and names.c write and crash.c reads.
+ * unsynced, inside: the format of the undo journal, which journal.c writes and crash.c reads.
  *
  * DIRECTORY/journal is a mapped sparse file: a header, then records in the order of the changes. DIRECTORY/saved.N
  * preserves a file that lost its name: a hard link, or a copy if DIRECTORY is on another file system.
@@ -71,19 +71,11 @@ static inline bool record_resizes(const struct record *r)
 
 /* Maps the journal, which is opened with `flags`.  Returns NULL with errno set on failure. */
 struct journal_head *journal_map(const char *directory, int flags);
-void journal_wrote_path(char path[PATH_MAX], const char *directory, uint64_t ino, const char *file);
-void journal_saved_path(char path[PATH_MAX], const char *directory, uint64_t saved);
+/* A path in the journal's directory.  As a result, it is valid until the end of the calling statement. */
+struct journal_path { char text[PATH_MAX]; };
+struct journal_path journal_wrote_path(const char *directory, uint64_t ino, const char *file);
+struct journal_path journal_saved_path(const char *directory, uint64_t saved);
 /* Gives a file a second name, or copies it if that fails.  `to` must not exist.  Returns 0 or an errno value. */
 int journal_link(const char *from, const char *to);
-
-/* --- Between journal.c and names.c --- */
-
-extern const char *journal_directory;
-extern struct journal_head *journal_head;
-
-void journal_put(struct record, const char *path, const char *old);     /* appends a record with two paths */
-void journal_forget(dev_t, ino_t, uint64_t saved);      /* appends a FREED record */
-void journal_flush_names(dev_t, ino_t dir);             /* dir 0: in all directories */
-size_t journal_names(void);             /* counts unflushed name changes */
 
 #endif

@@ -1,6 +1,7 @@
-/* journal: records data, lengths and flushes. names.c records the changes to names. */
+/* journal: records data, lengths, names and flushes. */
 #include "lib/format/unsynced/inside.h"
 #include "lib/base/err.h"
+#include "lib/base/write.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
@@ -13,8 +14,8 @@
 
 enum { BLIND_FILES_MAX = 256 };         /* each takes a descriptor */
 
-const char *journal_directory;
-struct journal_head *journal_head;
+static const char *journal_directory;
+static struct journal_head *journal_head;
 static const uint64_t *clock_ns;
 
 /* The files with unflushed changes. When none is left, the journal restarts from its beginning. */
@@ -27,6 +28,15 @@ static struct seen {
 } *seen;
 static size_t files, files_room, blind_files;
 static bool inherited;                  /* an earlier incarnation has left unflushed changes */
+
+/* The unflushed changes to names. */
+static struct name {
+	dev_t dev;
+	ino_t dir, to_dir;
+	uint64_t saved;
+	ino_t saved_ino;                /* of the file, if saved.N is its only link; or 0 */
+} *name;
+static size_t names, names_room;
 
 struct journal_head *journal_map(const char *directory, int flags)
 {
@@ -55,13 +65,22 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	inherited = journal_head->tail != 0;
 }
 
-void journal_wrote_path(char path[PATH_MAX], const char *directory, uint64_t ino, const char *file)
+struct journal_path journal_wrote_path(const char *directory, uint64_t ino, const char *file)
 {
-	uint64_t hash = ino;
+	struct journal_path path;
 
 	while (*file)
-		hash = splitmix_mix(hash) + (unsigned char)*file++;
-	snprintf(path, PATH_MAX, "%s/" WROTE_NAME ".%jx", directory, (uintmax_t)hash);
+		ino = splitmix_mix(ino) + (unsigned char)*file++;
+	snprintf(path.text, PATH_MAX, "%s/" WROTE_NAME ".%jx", directory, (uintmax_t)ino);
+	return path;
+}
+
+struct journal_path journal_saved_path(const char *directory, uint64_t saved)
+{
+	struct journal_path path;
+
+	snprintf(path.text, PATH_MAX, "%s/" SAVED_NAME ".%ju", directory, (uintmax_t)saved);
+	return path;
 }
 
 /* --- Appending --- */
@@ -87,7 +106,7 @@ static void commit(const struct record *r)
 	__atomic_store_n(&journal_head->tail, journal_head->tail + r->bytes, __ATOMIC_RELEASE);
 }
 
-void journal_put(struct record fields, const char *path, const char *old)
+static void put_paths(struct record fields, const char *path, const char *old)
 {
 	struct record *r = append(fields, strlen(path) + strlen(old) + 2);
 
@@ -125,16 +144,15 @@ static struct seen *file_of(const struct stat *st)
 /* Returns the file's entry once its path is in the journal. */
 static struct seen *note_file(int fd, const struct stat *st)
 {
-	char link[64], path[PATH_MAX] = "", marker[PATH_MAX];
+	char link[64], path[PATH_MAX] = "";
 	struct seen *f = file_of(st);
 
 	if (f->noted)
 		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	(void)!readlink(link, path, PATH_MAX - 1);
-	journal_put((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "");
-	journal_wrote_path(marker, journal_directory, f->ino, path);
-	mknod(marker, S_IFREG | 0600, 0);
+	put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "");
+	mknod(journal_wrote_path(journal_directory, f->ino, path).text, S_IFREG | 0600, 0);
 	f->noted = true;
 	return f;
 }
@@ -172,25 +190,33 @@ static void put_size(struct seen *f, enum record_kind kind, off_t old, off_t siz
 	f->changed_ns = journal_mark();
 }
 
-void journal_write(int fd, const struct stat *st, off_t at, size_t n)
+void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 {
-	struct seen *f = note_file(fd, st);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
 	off_t end = at + (off_t)n;
 
+	if (!f)
+		return;
 	if (end > st->st_size)
 		put_size(f, RECORD_SIZE, st->st_size, end);
 	put_data(f, fd, st->st_size, at, end, end > st->st_size);
+	close(fd);
 }
 
-void journal_cut(int fd, const struct stat *st, off_t size, off_t from, off_t to)
+void journal_cut(const char *path, const struct stat *st, off_t size, off_t from, off_t to)
 {
-	struct seen *f = note_file(fd, st);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
 
+	if (!f)
+		return;
 	put_size(f, RECORD_CUT, st->st_size, size);
 	if (from < to)
 		put_data(f, fd, st->st_size, from, to, true);
 	if (f->blind && size > st->st_size && size <= BLIND_BYTES_MAX)
 		put_data(f, fd, st->st_size, st->st_size, size, false);
+	close(fd);
 }
 
 /* --- Files with untraced writes are saved whole --- */
@@ -217,21 +243,21 @@ static void put_image(struct seen *f, off_t from, off_t to)
 	put_data(f, f->blind, st.st_size, from, to ? to : st.st_size, false);
 }
 
-void journal_blind(int fd, const struct stat *st)
+void journal_blind(const char *path, const struct stat *st)
 {
 	struct seen *f = file_of(st);
-	int copy = f->blind || blind_files == BLIND_FILES_MAX ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	int fd = f->blind || blind_files == BLIND_FILES_MAX ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 
-	if (copy < 0)
+	if (fd < 0)
 		return;
-	f->blind = copy;
+	f->blind = fd;
 	blind_files++;
 	put_image(f, 0, 0);
 }
 
 /* --- Flushes --- */
 
-void journal_forget(dev_t dev, ino_t ino, uint64_t saved)
+static void put_freed(dev_t dev, ino_t ino, uint64_t saved)
 {
 	struct seen *f = find_file(dev, ino);
 
@@ -247,7 +273,7 @@ void journal_fresh(const struct stat *st)
 	const struct seen *f = find_file(st->st_dev, st->st_ino);
 
 	if (!f || !f->blind)            /* our descriptor prevents the number's reuse */
-		journal_forget(st->st_dev, st->st_ino, 0);
+		put_freed(st->st_dev, st->st_ino, 0);
 }
 
 uint64_t journal_mark(void)
@@ -258,7 +284,7 @@ uint64_t journal_mark(void)
 /* Empties the journal if a crash could undo nothing but untraced writes. */
 static void begin_anew(void)
 {
-	if (inherited || journal_names() || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
+	if (inherited || names || (blind_files && journal_head->tail < BLIND_BYTES_MAX))
 		return;
 	for (size_t i = 0; i < files; i++)
 		if (seen[i].changed_ns && !seen[i].blind)
@@ -270,29 +296,144 @@ static void begin_anew(void)
 	}
 }
 
+/* Removes the saved files, whose inode numbers can then be reused. */
+static void flush_names(const struct flush *x)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < names; i++) {
+		const struct name n = name[i];
+
+		if (x->dev && (n.dev != x->dev || (n.dir != x->ino && n.to_dir != x->ino))) {
+			name[kept++] = n;
+			continue;
+		}
+		if (n.saved_ino)
+			put_freed(n.dev, n.saved_ino, 0);
+		if (n.saved)
+			unlink(journal_saved_path(journal_directory, n.saved).text);
+	}
+	names = kept;
+}
+
 void journal_flush(const struct flush *x)
 {
-	struct seen *f = find_file(x->dev, x->ino);
-
-	commit(append((struct record){ x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev, .ino = x->ino,
-				       .have = x->began, .at = (uint64_t)x->from,
+	commit(append((struct record){ !x->dev ? RECORD_ALL : x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev,
+				       .ino = x->ino, .have = x->began, .at = (uint64_t)x->from,
 				       .span = (uint64_t)(x->to - x->from) }, 0));
-	journal_flush_names(x->dev, x->ino);
-	if (f && !x->to && f->changed_ns <= x->began)
-		f->changed_ns = 0;
-	if (f)
+	flush_names(x);
+	inherited = inherited && x->dev;
+	for (size_t i = 0; i < files; i++) {
+		struct seen *f = &seen[i];
+
+		if (x->dev && (f->ino != x->ino || f->dev != x->dev))
+			continue;
+		if (!x->dev || (!x->to && f->changed_ns <= x->began))
+			f->changed_ns = 0;
 		put_image(f, x->from, x->to);
+	}
 	begin_anew();
 }
 
-void journal_flush_all(void)
+/* --- Names --- */
+
+bool journal_place(struct place *p, const char *base, const char *path)
 {
-	commit(append((struct record){ .kind = RECORD_ALL }, 0));
-	journal_flush_names(0, 0);
-	inherited = false;
-	for (size_t i = 0; i < files; i++) {
-		seen[i].changed_ns = 0;
-		put_image(&seen[i], 0, 0);
+	char given[PATH_MAX], *last;
+	struct stat st;
+	size_t n = (size_t)snprintf(given, PATH_MAX, "/%s/%s", base, path);
+
+	if (n >= PATH_MAX)
+		return false;
+	while (n > 2 && given[n - 1] == '/')
+		given[--n] = '\0';
+	p->there = !lstat(given, &p->st);
+	last = strrchr(given, '/');
+	*last++ = '\0';
+	if (!realpath(given, p->path) || stat(p->path, &st))
+		return false;
+	p->dev = st.st_dev;
+	p->dir = st.st_ino;
+	n = p->path[1] ? strlen(p->path) : 0;
+	return (size_t)snprintf(p->path + n, PATH_MAX - n, "/%s", last) < PATH_MAX - n;
+}
+
+static int copy(const char *from, const char *to, mode_t mode)
+{
+	int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int why = out < 0 || !write_from(out, in) || fchmod(out, mode & 07777) ? errno : 0;
+
+	if (in >= 0)
+		close(in);
+	if (out >= 0)
+		close(out);
+	return why;
+}
+
+int journal_link(const char *from, const char *to)
+{
+	char target[PATH_MAX] = "";
+	struct stat st;
+
+	if (!link(from, to))
+		return 0;
+	if (lstat(from, &st))
+		return errno;
+	if (S_ISREG(st.st_mode))
+		return copy(from, to, st.st_mode);
+	if (readlink(from, target, sizeof(target) - 1) > 0)
+		return symlink(target, to) ? errno : 0;
+	return mknod(to, st.st_mode, st.st_rdev) ? errno : 0;
+}
+
+void journal_save(struct naming *n)
+{
+	const struct journal_path path = journal_saved_path(journal_directory, journal_head->last_saved + 1);
+
+	if (!n->to.there || n->kind == RECORD_SWAPPED)
+		return;
+	n->saved = ++journal_head->last_saved;
+	if (!S_ISDIR(n->to.st.st_mode) && journal_link(n->to.path, path.text))
+		unlink(path.text);
+}
+
+/* Follows the file that has lost its name in the last change. */
+static void track_saved(const struct stat *old, struct name *change)
+{
+	struct stat st = { 0 };
+
+	lstat(journal_saved_path(journal_directory, change->saved).text, &st);
+	if (old->st_nlink == 1 && st.st_ino == old->st_ino && st.st_dev == old->st_dev)
+		change->saved_ino = old->st_ino;
+	else if (old->st_nlink == 1)
+		put_freed(old->st_dev, old->st_ino, change->saved);
+	/* A file that could not be saved cannot come back.  A disk may always be up to date, so all changes stay. */
+	if (!st.st_ino)
+		journal_flush(&(struct flush){ 0 });
+}
+
+void journal_named(const struct naming *n, bool succeeded)
+{
+	const struct place *from = &n->from, *to = &n->to;
+	struct stat st = from->st;
+
+	/* A rename between two links of one file changes nothing. */
+	if (!succeeded || (n->kind == RECORD_MADE && lstat(to->path, &st)) ||
+	    (n->kind == RECORD_RENAMED && to->there && to->st.st_ino == st.st_ino)) {
+		if (n->saved)
+			unlink(journal_saved_path(journal_directory, n->saved).text);
+		return;
 	}
-	begin_anew();
+	if (n->kind == RECORD_MADE && !n->linked)
+		journal_fresh(&st);
+	if (n->saved)
+		put_paths((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "");
+	put_paths((struct record){ n->kind, .dev = to->dev, .ino = st.st_ino, .dir = from->dir, .to_dir = to->dir,
+				   .span = (uint64_t)st.st_size, .saved = n->saved, .mode = to->st.st_mode },
+		  to->path, from->path);
+	MUST_RESERVE(name, names_room, names + 1);
+	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
+	if (n->saved && !S_ISDIR(to->st.st_mode))
+		track_saved(&to->st, &name[names - 1]);
 }

@@ -1,8 +1,8 @@
 /*
  * journal: records a program's file changes: writes and lengths before the change, names after it.
  *
- * One process writes the journal, in the order of the changes. Each `fd` is that process's own readable descriptor. The
- * process exits with a message if a change cannot be recorded, as when more than 16 GiB are unflushed.
+ * One process writes the journal, in the order of the changes. It exits with a message if a change cannot be recorded,
+ * as when more than 16 GiB are unflushed. Writes to a file that it cannot read are not recorded.
  */
 #ifndef UNSYNCED_JOURNAL_H
 #define UNSYNCED_JOURNAL_H
@@ -22,21 +22,21 @@ enum record_kind {                      /* see inside.h */
 /* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
 void journal_open(const char *directory, const uint64_t *now_ns);
 
-void journal_write(int fd, const struct stat *, off_t at, size_t n);    /* before n bytes are written at `at` */
+/* Each `path` is a descriptor's link in /proc, or any other path of the regular file. */
+void journal_write(const char *path, const struct stat *, off_t at, size_t n);  /* before n bytes are written at `at` */
 /* Before the length becomes `size` and the contents from `from` to `to` are discarded. */
-void journal_cut(int fd, const struct stat *, off_t size, off_t from, off_t to);
-void journal_blind(int fd, const struct stat *);                        /* before untraced writes (mmap) */
+void journal_cut(const char *path, const struct stat *, off_t size, off_t from, off_t to);
+void journal_blind(const char *path, const struct stat *);                      /* before untraced writes (mmap) */
 
 /* A flush of a file or directory.  It covers the data that was written before the flush began. */
 struct flush {
-	dev_t dev;
+	dev_t dev;                      /* 0: all files and directories, up to the end of the flush */
 	ino_t ino;
 	off_t from, to;                 /* to 0: the whole file */
 	uint64_t began;                 /* from journal_mark */
 };
 uint64_t journal_mark(void);
 void journal_flush(const struct flush *);
-void journal_flush_all(void);
 /* Separates a new file from an earlier file that had the same inode number. */
 void journal_fresh(const struct stat *);
 

@@ -9,12 +9,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
+#include <fts.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { WALK_FDS = 16 };
 
 /* --- Following paths --- */
 
@@ -44,12 +42,9 @@ static void add_swap(struct crash *c, const char *a, const char *b)
 void undo_track(struct crash *c, struct entry *e)
 {
 	const struct record *r = e->r;
-	char saved[PATH_MAX];
 
-	if (e->dir && r->saved) {
-		journal_saved_path(saved, c->directory, r->saved);
-		add_move(c, record_text(r), saved);
-	}
+	if (e->dir && r->saved)
+		add_move(c, record_text(r), journal_saved_path(c->directory, r->saved).text);
 	if (r->kind == RECORD_RENAMED)
 		add_move(c, old_path(r), record_text(r));
 	if (r->kind == RECORD_SWAPPED)
@@ -127,57 +122,51 @@ static void restore(struct crash *c, struct file *f, const char *saved, const ch
 	}
 }
 
-static const struct crash *walker;      /* nftw passes no argument */
-
-static int is_foreign(const char *path, const struct stat *st, int flag, struct FTW *at)
+/* True if this node has put the file there.  bind is not recorded, so each socket counts. */
+static bool is_own(const struct crash *c, const FTSENT *file)
 {
-	const char *name = path + at->base - 1;
 	char left[PATH_MAX];
 
-	(void)flag;
-	for (const struct entry *e = walker->entry; e < walker->entry + walker->entries; e++) {
-		if (!e->dir || e->file->shared || strcmp(strrchr(record_text(e->r), '/'), name) != 0)
+	for (const struct entry *e = c->entry; e < c->entry + c->entries; e++) {
+		if (!e->dir || e->file->shared || strcmp(strrchr(record_text(e->r), '/') + 1, file->fts_name) != 0)
 			continue;
-		follow(walker, e, record_text(e->r), true, left);
-		if (!strcmp(left, path))
-			return 0;
+		follow(c, e, record_text(e->r), true, left);
+		if (!strcmp(left, file->fts_path))
+			return true;
 	}
-	return !S_ISSOCK(st->st_mode);  /* bind is not recorded */
+	return S_ISSOCK(file->fts_statp->st_mode);
 }
 
-static int remove_one(const char *path, const struct stat *st, int flag, struct FTW *at)
+/* Checks that this node has made all of a tree, or removes the tree.  Returns false at the first file that fails. */
+static bool walk(const struct crash *c, char *path, bool removes)
 {
-	(void)st;
-	(void)flag;
-	(void)at;
-	return remove(path);
-}
+	FTS *tree = fts_open((char *[]){ path, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+	const FTSENT *file;
 
-/* A lost directory takes its contents with it.  It stays if it holds anything that this node has not put there. */
-static void undo_made(struct crash *c, const char *path)
-{
-	walker = c;
-	if (!remove(path) ||
-	    (!nftw(path, is_foreign, WALK_FDS, FTW_PHYS) && !nftw(path, remove_one, WALK_FDS, FTW_DEPTH | FTW_PHYS)))
-		c->undone++;
+	if (!tree)
+		return false;
+	do
+		file = fts_read(tree);
+	while (file && (file->fts_info == FTS_D || (removes ? !remove(file->fts_path) : is_own(c, file))));
+	fts_close(tree);
+	return !file;
 }
 
 static void undo_name(struct crash *c, const struct entry *e)
 {
 	const struct record *r = e->r;
-	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX], saved[PATH_MAX];
+	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX];
 	bool stayed;
 
 	follow(c, e, old_path(r), true, from);
 	follow(c, e, record_text(r), true, to);
 	follow(c, e, record_text(r), false, now);
-	journal_saved_path(saved, c->directory, r->saved);
 	stayed = !strcmp(now, to) && is_at(to, e->file);        /* another node may have replaced it */
 	if (r->kind == RECORD_GONE) {
-		restore(c, e->file, saved, from, r->mode);
+		restore(c, e->file, journal_saved_path(c->directory, r->saved).text, from, r->mode);
 	} else if (r->kind == RECORD_MADE) {
-		if (stayed)
-			undo_made(c, to);
+		/* A lost directory takes its contents with it.  It stays if it holds a file of another node. */
+		c->undone += stayed && (!remove(to) || (walk(c, to, false) && walk(c, to, true)));
 	} else if (r->kind == RECORD_SWAPPED) {
 		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
 			add_swap(c, to, from);
@@ -187,7 +176,7 @@ static void undo_name(struct crash *c, const struct entry *e)
 		c->undone++;
 		add_move(c, to, from);
 		if (r->saved)
-			restore(c, e[-1].file, saved, to, r->mode);
+			restore(c, e[-1].file, journal_saved_path(c->directory, r->saved).text, to, r->mode);
 	}
 }
 
