@@ -2,6 +2,8 @@
 #include "lib/simtime/inside.h"
 
 #include <errno.h>
+#include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,50 +12,39 @@
 #endif
 enum { CONTINUED = 0xffff };            /* the wait status for SIGCONT */
 
-static bool is_waitid(const struct thread *t)
+/* Returns the thread's call as a waitid: the kind of the id, the id, the siginfo, the flags and the usage. */
+static struct call as_waitid(const struct thread *t)
 {
-	return t->call.nr == SYS_waitid;
+	const uint64_t *a = t->call.a, id = (uint64_t)labs((int)a[0]);
+	const idtype_t kind = (int)a[0] > 0 ? P_PID : (int)a[0] == -1 ? P_ALL : P_PGID;
+
+	return t->call.nr == SYS_waitid ? t->call : (struct call){ SYS_waitid, { kind, id, 0, a[2] | WEXITED, a[3] } };
 }
 
-static uint64_t flags_of(const struct thread *t)
+static bool selects(const struct thread *t, uint64_t kind, int id, const struct process *child)
 {
-	return is_waitid(t) ? t->call.a[3] : t->call.a[2] | WEXITED;
-}
-
-/* True if the thread's wait4 or waitid selects this child. */
-static bool is_waited_for(const struct thread *t, const struct process *child)
-{
-	int id = (int)t->call.a[is_waitid(t) ? 1 : 0];
-	long which = is_waitid(t) ? (long)t->call.a[0] : id > 0 ? P_PID : id == -1 ? P_ALL : P_PGID;
-
-	if (child->parent != t->process)
-		return false;
-	switch (which) {
+	switch (kind) {
 	case P_PID: return child->id == id;
-	case P_PGID: return child->group == (id ? id < 0 ? -id : id : t->process->group);
+	case P_PGID: return child->group == (id ? abs(id) : t->process->group);
 	case P_PIDFD: return process_of_pidfd(t, id) == child;
 	default: return true;
 	}
 }
 
-static bool has_news(const struct thread *t, const struct process *child)
-{
-	uint64_t flags = flags_of(t);
-
-	return child->ended ? flags & WEXITED : child->news && flags & (child->news == SIGCONT ? WCONTINUED : WUNTRACED);
-}
-
 /* Returns the oldest child with a state change, or NULL.  *any: the call selects at least one child. */
 static struct process *child_with_news(const struct thread *t, bool *any)
 {
+	const struct call c = as_waitid(t);
 	struct process *first = NULL;
 
 	*any = false;
 	for (struct process *p = sim.processes; p; p = p->next) {
-		if (!is_waited_for(t, p))
+		const unsigned news = p->ended ? WEXITED : p->news == SIGCONT ? WCONTINUED : p->news ? WSTOPPED : 0;
+
+		if (p->parent != t->process || !selects(t, c.a[0], (int)c.a[1], p))
 			continue;
 		*any = true;
-		if (has_news(t, p) && (!first || p->id < first->id))
+		if (c.a[3] & news && (!first || p->id < first->id))
 			first = p;
 	}
 	return first;
@@ -66,16 +57,6 @@ bool child_ready(const struct thread *t)
 	return child_with_news(t, &any) || !any;
 }
 
-/* Resource usage would reveal real CPU time. */
-static void clear_usage(const struct thread *t)
-{
-	static const char none[144];
-	uint64_t at = t->call.a[is_waitid(t) ? 4 : 3];
-
-	if (at)
-		tracee_put(t, at, none, sizeof(none));
-}
-
 static void put_siginfo(const struct thread *t, int code, int id, int status)
 {
 	siginfo_t info = { .si_signo = code ? SIGCHLD : 0, .si_code = code };
@@ -83,74 +64,66 @@ static void put_siginfo(const struct thread *t, int code, int id, int status)
 	info.si_pid = id;
 	info.si_uid = code ? getuid() : 0;
 	info.si_status = status;
-	if (t->call.a[2])
-		tracee_put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
+	tracee_put(t, t->call.a[2], &info, offsetof(siginfo_t, si_status) + sizeof(info.si_status));
 }
 
-/* Lets the kernel report an exit.  False: the child is already reaped, because its parent ignores SIGCHLD. */
-static bool take_end(struct thread *t, struct process *child)
+/* Lets the kernel report an exit.  -ECHILD: the child is already reaped, because its parent ignores SIGCHLD. */
+static long reap(struct thread *t, const struct process *child)
 {
-	struct call c = t->call;
-	int id = child->id;
+	const uint64_t *a = t->call.a, pid = (uint64_t)child->pid;
 	long result;
 
-	if (is_waitid(t))
-		c.a[0] = P_PID;
-	c.a[is_waitid(t) ? 1 : 0] = (uint64_t)child->pid;
-	c.a[is_waitid(t) ? 3 : 2] |= WNOHANG;
-	result = call_make_other(t, c);
-	if (result == -ECHILD || (!is_waitid(t) && !result)) {
-		process_free(child);
-		return false;
-	}
-	if (result < 0) {
-		call_answer(t, result);
-		return true;
-	}
-	clear_usage(t);
-	if (is_waitid(t) && c.a[2])
-		tracee_put(t, c.a[2] + offsetof(siginfo_t, si_pid), &id, sizeof(id));
-	if (!(flags_of(t) & WNOWAIT))
-		process_free(child);
-	call_answer(t, is_waitid(t) ? 0 : id);
-	return true;
+	if (t->call.nr == SYS_waitid)
+		return call_make_other(t, (struct call){ SYS_waitid, { P_PID, pid, a[2], a[3] | WNOHANG, a[4] } });
+	result = call_make_other(t, (struct call){ SYS_wait4, { pid, a[1], a[2] | WNOHANG, a[3] } });
+	return result ? result : -ECHILD;
 }
 
-static void take_news(struct thread *t, struct process *child)
+/* Completes the call for a child that has been reaped, or has stopped or continued. */
+static void report(struct thread *t, struct process *child)
 {
-	bool goes_on = child->news == SIGCONT;
-	const int status = goes_on ? CONTINUED : child->news << 8 | 0x7f;
+	const struct call c = as_waitid(t);
+	const bool continued = child->news == SIGCONT;
 
-	clear_usage(t);
-	if (is_waitid(t))
-		put_siginfo(t, goes_on ? CLD_CONTINUED : CLD_STOPPED, child->id, child->news);
-	else if (t->call.a[1])
-		tracee_put(t, t->call.a[1], &status, sizeof(status));
-	if (!(flags_of(t) & WNOWAIT))
-		child->news = 0;
-	call_answer(t, is_waitid(t) ? 0 : child->id);
+	if (child->ended && c.a[2])
+		tracee_put(t, c.a[2] + offsetof(siginfo_t, si_pid), &child->id, sizeof(child->id));
+	else if (c.a[2])
+		put_siginfo(t, continued ? CLD_CONTINUED : CLD_STOPPED, child->id, child->news);
+	else if (!child->ended && t->call.nr == SYS_wait4 && t->call.a[1])
+		tracee_put(t, t->call.a[1], &(int){ continued ? CONTINUED : W_STOPCODE(child->news) }, sizeof(int));
+	/* Resource usage would reveal real CPU time. */
+	if (c.a[4])
+		tracee_put(t, c.a[4], &(struct rusage){ 0 }, sizeof(struct rusage));
+	call_answer(t, t->call.nr == SYS_wait4 ? child->id : 0);
+	if (c.a[3] & WNOWAIT)
+		return;
+	child->news = 0;
+	if (child->ended)
+		process_free(child);
 }
 
 static void on_wait(struct thread *t)
 {
+	const struct call c = as_waitid(t);
+	const uint64_t kind = c.a[0], flags = c.a[3];
 	struct process *child;
+	long result = 0;
 	bool any;
 
-	if (!(flags_of(t) & (WEXITED | WSTOPPED | WCONTINUED)) || (!is_waitid(t) && flags_of(t) & WNOWAIT) ||
-	    (is_waitid(t) && t->call.a[0] >= P_PIDFD && !process_of_pidfd(t, (int)t->call.a[1])))
+	if (!(flags & (WEXITED | WSTOPPED | WCONTINUED)) || (t->call.nr == SYS_wait4 && flags & WNOWAIT) ||
+	    (kind >= P_PIDFD && !process_of_pidfd(t, (int)c.a[1])))
 		return;
-	while ((child = child_with_news(t, &any)) && child->ended)
-		if (take_end(t, child))
-			return;
-	if (child) {
-		take_news(t, child);
-	} else if (!any) {
-		call_answer(t, -ECHILD);
-	} else if (flags_of(t) & WNOHANG) {
-		if (is_waitid(t))
+	while ((child = child_with_news(t, &any)) && child->ended && (result = reap(t, child)) == -ECHILD)
+		process_free(child);
+	if (child && (!child->ended || result >= 0)) {
+		report(t, child);
+	} else if (child || !any) {
+		call_answer(t, child ? result : -ECHILD);
+	} else if (flags & WNOHANG) {
+		if (c.a[2])
 			put_siginfo(t, 0, 0, 0);
 		call_answer(t, 0);
-	} else if (is_waitid(t) && t->call.a[0] == P_PIDFD && !descriptor_blocks(t, (int)t->call.a[1])) {
+	} else if (kind == P_PIDFD && !descriptor_blocks(t, (int)c.a[1])) {
 		call_answer(t, -EAGAIN);
 	} else {
 		wait_begin(t, WAIT_CHILD, NEVER);
