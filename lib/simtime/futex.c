@@ -86,23 +86,23 @@ static long wake(struct futex_word word, uint64_t most, uint64_t bits)
 /* Emulates CLONE_CHILD_CLEARTID.  The kernel may have cleared the word already. */
 void futex_clear(const struct thread *t)
 {
-	static const uint32_t zero;
-
 	if (!t->clear_at || t->process->ended)
 		return;
-	tracee_put(t, t->clear_at, &zero, sizeof(zero));
+	tracee_put(t, t->clear_at, &(uint32_t){ 0 }, sizeof(uint32_t));
 	wake((struct futex_word){ (uint64_t)t->process->pid, t->clear_at }, 1, UINT32_MAX);
 }
 
 /* --- Robust locks of an exiting thread --- */
 
 enum { LOCKS_MAX = 2048 };              /* the kernel's limit for a robust list */
+#define INHERITS UINT64_C(1)            /* marks the entry of a priority-inheritance lock */
 
 /* If the thread owns the lock, marks the owner as dead and wakes a waiter. */
-static void hand_over(const struct thread *t, uint64_t at, bool inherits)
+static void hand_over(const struct thread *t, uint64_t entry, uint64_t offset)
 {
+	const uint64_t at = (entry & ~INHERITS) + offset;
 	const struct futex_word word = shared_word(t, at);
-	struct thread *next = inherits ? first_waiter(word, LOCKS) : NULL;
+	struct thread *next = entry & INHERITS ? first_waiter(word, LOCKS) : NULL;
 	uint32_t value;
 
 	if (!tracee_get(t, at, &value, sizeof(value)) || (value & FUTEX_TID_MASK) != (uint32_t)t->id)
@@ -119,51 +119,46 @@ static void hand_over(const struct thread *t, uint64_t at, bool inherits)
 void futex_abandon(const struct thread *t)
 {
 	struct { uint64_t next, offset, pending; } head;
-	uint64_t at, entry;
+	uint64_t at, next;
 	size_t bytes;
 
 	if (syscall(SYS_get_robust_list, t->tid, &at, &bytes) || !at || !tracee_get(t, at, &head, sizeof(head)))
 		return;
-	entry = head.next;
-	for (int n = 0; (entry & ~UINT64_C(1)) != at && n < LOCKS_MAX; n++) {
-		uint64_t next;
-
-		if (!tracee_get(t, entry & ~UINT64_C(1), &next, sizeof(next)))
+	for (uint64_t entry = head.next, n = 0; (entry & ~INHERITS) != at && n < LOCKS_MAX; entry = next, n++) {
+		if (!tracee_get(t, entry & ~INHERITS, &next, sizeof(next)))
 			return;
 		if (entry != head.pending)
-			hand_over(t, (entry & ~UINT64_C(1)) + head.offset, entry & 1);
-		entry = next;
+			hand_over(t, entry, head.offset);
 	}
 	if (head.pending)
-		hand_over(t, (head.pending & ~UINT64_C(1)) + head.offset, head.pending & 1);
+		hand_over(t, head.pending, head.offset);
 }
 
 /* --- Waits --- */
 
 /* Only FUTEX_WAIT has a relative timeout. */
-static uint64_t deadline_of(const struct thread *t)
+static void block(struct thread *t, uint32_t bits)
 {
 	const uint64_t *a = t->call.a, ns = clock_get_timeout(t, a[3]);
 	const int command = (int)a[1] & FUTEX_CMD_MASK;
-	const bool real = a[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI;
+	const int clock = a[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 
-	return command == FUTEX_WAIT ? clock_after(ns) : clock_deadline(real ? CLOCK_REALTIME : CLOCK_MONOTONIC, ns);
+	t->wait.word = word_of(t, a[0]);
+	t->wait.set = bits;
+	wait_begin(t, WAIT_FUTEX, command == FUTEX_WAIT ? clock_after(ns) : clock_deadline(clock, ns));
 }
 
-static void futex_wait(struct thread *t, bool of_bits)
+static void futex_wait(struct thread *t, uint32_t bits)
 {
 	const uint64_t *a = t->call.a;
 	uint32_t value;
 
 	if (clock_check(t, a[3], 1) || !tracee_get(t, a[0], &value, sizeof(value)))
 		return;
-	if (value != (uint32_t)a[2]) {
+	if (value != (uint32_t)a[2])
 		call_answer(t, -EAGAIN);
-		return;
-	}
-	t->wait.word = word_of(t, a[0]);
-	t->wait.set = of_bits ? (uint32_t)a[5] : UINT32_MAX;
-	wait_begin(t, WAIT_FUTEX, deadline_of(t));
+	else
+		block(t, bits);
 }
 
 static void requeue(struct thread *t, bool compares)
@@ -224,9 +219,7 @@ static void lock(struct thread *t, bool tries)
 	} else {
 		value |= FUTEX_WAITERS;
 		tracee_put(t, a[0], &value, sizeof(value));
-		t->wait.word = word_of(t, a[0]);
-		t->wait.set = LOCKS;
-		wait_begin(t, WAIT_FUTEX, deadline_of(t));
+		block(t, LOCKS);
 	}
 }
 
@@ -251,14 +244,14 @@ static void on_futex(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
 	const int command = (int)a[1] & FUTEX_CMD_MASK;
+	const bool has_bits = command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET;
+	const uint32_t bits = has_bits ? (uint32_t)a[5] : UINT32_MAX;
 
-	if (a[0] % 4 || ((command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET) && !(uint32_t)a[5]))
+	if (a[0] % 4 || !bits)
 		return;
 	switch (command) {
-	case FUTEX_WAIT: futex_wait(t, false); return;
-	case FUTEX_WAIT_BITSET: futex_wait(t, true); return;
-	case FUTEX_WAKE: call_answer(t, wake(word_of(t, a[0]), a[2], UINT32_MAX)); return;
-	case FUTEX_WAKE_BITSET: call_answer(t, wake(word_of(t, a[0]), a[2], (uint32_t)a[5])); return;
+	case FUTEX_WAIT: case FUTEX_WAIT_BITSET: futex_wait(t, bits); return;
+	case FUTEX_WAKE: case FUTEX_WAKE_BITSET: call_answer(t, wake(word_of(t, a[0]), a[2], bits)); return;
 	case FUTEX_REQUEUE: requeue(t, false); return;
 	case FUTEX_CMP_REQUEUE: requeue(t, true); return;
 	case FUTEX_WAKE_OP: wake_op(t); return;

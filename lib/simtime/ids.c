@@ -70,11 +70,6 @@ struct process *process_of_pidfd(const struct thread *t, int fd)
 	return p;
 }
 
-static int parent_id(const struct process *p)
-{
-	return p == sim.root ? p->id - 1 : p->parent ? p->parent->id : OUTSIDE;
-}
-
 /* --- Groups and sessions, which can outlive their leader --- */
 
 /* Returns the kernel's id of a group, found through one of its members. */
@@ -141,27 +136,24 @@ static int owner_id(int owner)
 	return owner < 0 ? -group_id(-owner) : id_of(owner);
 }
 
+/* Translates the id at `at`.  Returns the old id, or 0 if there is none. */
+static int translate_id(const struct thread *t, uint64_t at, int (*translate)(int))
+{
+	int id = 0;
+
+	if (tracee_get(t, at, &id, sizeof(id)) && id)
+		tracee_put(t, at, &(int){ translate(id) }, sizeof(id));
+	return id;
+}
+
 /* Runs the call with the kernel's id in place of the virtual id at `at`. */
 static void pass_id(struct thread *t, uint64_t at, int (*translate)(int))
 {
-	int id, real;
+	const int id = translate_id(t, at, translate);
 
-	if (!tracee_get(t, at, &id, sizeof(id)) || !id)
+	if (!id)
 		return;
-	real = translate(id);
-	tracee_put(t, at, &real, sizeof(real));
 	call_make(t, &t->call);
-	tracee_put(t, at, &id, sizeof(id));
-}
-
-/* Translates the id that the kernel has written at `at`. */
-static void show_id(const struct thread *t, uint64_t at, int (*translate)(int))
-{
-	int id;
-
-	if (!tracee_get(t, at, &id, sizeof(id)) || !id)
-		return;
-	id = translate(id);
 	tracee_put(t, at, &id, sizeof(id));
 }
 
@@ -181,7 +173,7 @@ static void on_ioctl(struct thread *t)
 	case FIOSETOWN: case SIOCSPGRP: pass_id(t, at, owner_of); return;
 	case TIOCGPGRP: case TIOCGSID: case FIOGETOWN: case SIOCGPGRP:
 		if (!call_make(t, &t->call))
-			show_id(t, at, what == TIOCGPGRP || what == TIOCGSID ? group_id : owner_id);
+			translate_id(t, at, what == TIOCGPGRP || what == TIOCGSID ? group_id : owner_id);
 	}
 }
 
@@ -211,11 +203,11 @@ void ids_fcntl(struct thread *t)
 		return;
 	case F_GETOWN_EX:
 		if (!call_make(t, &c) && tracee_get(t, c.a[2], &owner, sizeof(owner)))
-			show_id(t, c.a[2] + sizeof(owner.type), owner.type == F_OWNER_PGRP ? group_id : id_of);
+			translate_id(t, c.a[2] + sizeof(owner.type), owner.type == F_OWNER_PGRP ? group_id : id_of);
 		return;
 	case F_GETLK: case F_OFD_GETLK:
 		if (!call_make(t, &c) && tracee_get(t, c.a[2], &lock, sizeof(lock)) && lock.l_type != F_UNLCK)
-			show_id(t, c.a[2] + offsetof(struct flock, l_pid), id_of);
+			translate_id(t, c.a[2] + offsetof(struct flock, l_pid), id_of);
 	}
 }
 
@@ -229,7 +221,7 @@ static void on_capabilities(struct thread *t)
 static void on_getsockopt(struct thread *t)
 {
 	if (t->call.a[1] == SOL_SOCKET && t->call.a[2] == SO_PEERCRED && !call_make(t, &t->call))
-		show_id(t, t->call.a[3], id_of);
+		translate_id(t, t->call.a[3], id_of);
 }
 
 /* The status of a shared segment has three times, which show the present if they are set, and then two ids. */
@@ -242,8 +234,8 @@ static void on_shmctl(struct thread *t)
 	for (uint64_t time, i = offsetof(struct shmid_ds, shm_atime); i <= offsetof(struct shmid_ds, shm_ctime); i += 8)
 		if (tracee_get(t, at + i, &time, sizeof(time)) && time)
 			tracee_put(t, at + i, &now, sizeof(now));
-	show_id(t, at + offsetof(struct shmid_ds, shm_cpid), id_of);
-	show_id(t, at + offsetof(struct shmid_ds, shm_lpid), id_of);
+	translate_id(t, at + offsetof(struct shmid_ds, shm_cpid), id_of);
+	translate_id(t, at + offsetof(struct shmid_ds, shm_lpid), id_of);
 }
 
 static void on_status(struct thread *t)
@@ -276,7 +268,10 @@ static void on_ids(struct thread *t)
 
 static void on_own(struct thread *t)
 {
-	call_answer(t, t->call.nr == SYS_gettid ? t->id : t->call.nr == SYS_getpid ? t->process->id : parent_id(t->process));
+	const struct process *p = t->process;
+	const int parent = p == sim.root ? p->id - 1 : p->parent ? p->parent->id : OUTSIDE;
+
+	call_answer(t, t->call.nr == SYS_gettid ? t->id : t->call.nr == SYS_getpid ? p->id : parent);
 }
 
 const struct handler id_calls[] = {

@@ -17,18 +17,6 @@ enum {
 	RETRY_NS = 10000000,            /* for a file lock that another host may hold */
 };
 
-/* `done` marks a retry, for which an invalid id means that the object was removed. */
-static void try(struct thread *t, struct call c)
-{
-	long result = call_make_other(t, c);
-
-	if (result == -EAGAIN || result == -ENOMSG || (result == -EACCES && c.nr == SYS_fcntl))
-		wait_for_others(t);
-	else
-		call_answer(t, result == -EINVAL && t->done ? -EIDRM : result);
-	t->done = 1;
-}
-
 /* Under netfault, a traced process belongs to another host or node.  So may the lock of a process that has exited. */
 static bool is_outside(int pid)
 {
@@ -69,15 +57,30 @@ static void look_outside(struct thread *t)
 		fclose(locks);
 }
 
-static void on_flock(struct thread *t)
+/*
+ * Runs the call with `value` as one argument, so that it does not block.  `done` marks a retry, for which an invalid id
+ * means that the object was removed.
+ */
+static void try(struct thread *t, int argument, uint64_t value)
 {
 	struct call c = t->call;
+	long result;
 
-	if (c.a[1] & (LOCK_NB | LOCK_UN))
-		return;
-	c.a[1] |= LOCK_NB;
-	try(t, c);
-	look_outside(t);
+	c.a[argument] = value;
+	result = call_make_other(t, c);
+	if (result == -EAGAIN || result == -ENOMSG || (result == -EACCES && c.nr == SYS_fcntl))
+		wait_for_others(t);
+	else
+		call_answer(t, result == -EINVAL && t->done ? -EIDRM : result);
+	t->done = 1;
+	if (c.nr == SYS_flock || c.nr == SYS_fcntl)
+		look_outside(t);
+}
+
+static void on_flock(struct thread *t)
+{
+	if (!(t->call.a[1] & (LOCK_NB | LOCK_UN)))
+		try(t, 1, t->call.a[1] | LOCK_NB);
 }
 
 /* Returns a thread that waits in F_SETLKW, and whose process holds the lock that `t` waits for; or NULL. */
@@ -99,18 +102,15 @@ static struct thread *blocker_of(struct thread *t)
 
 static void on_fcntl(struct thread *t)
 {
-	struct call c = t->call;
-	struct thread *other = t->call.a[1] == F_SETLKW && !t->done ? t : NULL;
+	const uint64_t what = t->call.a[1];
+	struct thread *other = what == F_SETLKW && !t->done ? t : NULL;
 
-	if (c.a[1] == F_SETLEASE && c.a[2] != F_UNLCK)
+	if (what == F_SETLEASE && t->call.a[2] != F_UNLCK)
 		run_unrepeatable("it takes a lease on a file, which the kernel breaks in real time");
-	if (c.a[1] != F_SETLKW && c.a[1] != F_OFD_SETLKW) {
+	if (what == F_SETLKW || what == F_OFD_SETLKW)
+		try(t, 1, what == F_SETLKW ? F_SETLK : F_OFD_SETLK);
+	else
 		ids_fcntl(t);
-		return;
-	}
-	c.a[1] = c.a[1] == F_SETLKW ? F_SETLK : F_OFD_SETLK;
-	try(t, c);
-	look_outside(t);
 	/* The kernel cannot detect a deadlock, because no thread waits there. */
 	for (int n = 0; n < CYCLE_MAX && other && t->wait.kind == WAIT_AGAIN && (other = blocker_of(other)); n++)
 		if (other->process == t->process) {
@@ -135,12 +135,9 @@ static void on_queue(struct thread *t)
 static void on_message(struct thread *t)
 {
 	const int flags = t->call.nr == SYS_msgsnd ? 3 : 4;
-	struct call c = t->call;
 
-	if (c.a[flags] & IPC_NOWAIT)
-		return;
-	c.a[flags] |= IPC_NOWAIT;
-	try(t, c);
+	if (!(t->call.a[flags] & IPC_NOWAIT))
+		try(t, flags, t->call.a[flags] | IPC_NOWAIT);
 }
 
 /* Each semaphore operation has its own IPC_NOWAIT flag, in the thread's memory. */
@@ -158,7 +155,7 @@ static void on_semaphore(struct thread *t)
 	if (!memcmp(tried, own, bytes))
 		return;
 	tracee_put(t, t->call.a[1], tried, bytes);
-	try(t, t->call);
+	try(t, 1, t->call.a[1]);
 	tracee_put(t, t->call.a[1], own, bytes);
 	if (t->wait.kind == WAIT_AGAIN)
 		t->wait.deadline_ns = clock_after(clock_get_timeout(t, limit));

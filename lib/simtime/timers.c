@@ -64,18 +64,7 @@ static int counter_of(const struct process *p, int fd)
 	return strstr(text, "eventfd-id:") ? (int)kernel_number(text, "eventfd-id:", 10) + 1 : 0;
 }
 
-static struct timer *find_fd(const struct process *p, int fd)
-{
-	struct timer *m = find(p, TIMER_FD, fd);
-	int counter = m || !timers ? 0 : counter_of(p, fd);
-
-	if (counter)
-		for (m = timers; m && (m->kind != TIMER_FD || m->counter != counter); m = m->next)
-			;
-	return m;
-}
-
-/* After a close or an exit, moves the timer to another descriptor of the same eventfd.  False: it must go. */
+/* After a close or an exit, moves a timerfd to another descriptor of the same eventfd.  False: it must go. */
 static bool move(struct timer *m)
 {
 	const struct process *from = m->process;
@@ -100,6 +89,8 @@ static void forget(struct timer *m)
 {
 	struct timer **at = &timers;
 
+	if (move(m))
+		return;
 	while (*at != m)
 		at = &(*at)->next;
 	*at = m->next;
@@ -110,7 +101,7 @@ void timers_forget(const struct process *p, int fd)
 {
 	for (struct timer *m = timers, *next; m; m = next) {
 		next = m->next;
-		if (m->process == p && (m->kind == TIMER_FD ? (fd < 0 || m->id == fd) && !move(m) : fd < 0))
+		if (m->process == p && (fd < 0 || (m->kind == TIMER_FD && m->id == fd)))
 			forget(m);
 	}
 }
@@ -121,7 +112,7 @@ void timers_exec(const struct process *p)
 	for (struct timer *m = timers, *next; m; m = next) {
 		next = m->next;
 		if (m->process == p && (m->kind == TIMER_POSIX ||
-		    (m->kind == TIMER_FD && access(KERNEL_PATH("/proc/%d/fd/%d", p->pid, m->id), F_OK) && !move(m))))
+		    (m->kind == TIMER_FD && access(KERNEL_PATH("/proc/%d/fd/%d", p->pid, m->id), F_OK))))
 			forget(m);
 	}
 }
@@ -138,8 +129,9 @@ static uint64_t left_of(const struct timer *m)
 }
 
 /* Disarms the timer if `ns` is 0. */
-static void arm(struct timer *m, uint64_t ns)
+static void arm(struct timer *m, uint64_t ns, uint64_t every_ns)
 {
+	m->every_ns = every_ns;
 	m->at_ns = !ns || ns == NEVER ? NEVER : now_of(m) + ns;
 }
 
@@ -236,16 +228,20 @@ static void show(struct thread *t, uint64_t at, const struct timer *m)
 static struct timer *timer_of(const struct thread *t)
 {
 	bool is_fd = t->call.nr == SYS_timerfd_settime || t->call.nr == SYS_timerfd_gettime;
-	int id = (int)t->call.a[0];
+	struct timer *m = find(t->process, is_fd ? TIMER_FD : TIMER_POSIX, (int)t->call.a[0]);
+	const int counter = m || !is_fd || !timers ? 0 : counter_of(t->process, (int)t->call.a[0]);
 
-	return is_fd ? find_fd(t->process, id) : find(t->process, TIMER_POSIX, id);
+	for (struct timer *other = timers; counter && other && !m; other = other->next)
+		if (other->counter == counter)
+			m = other;
+	return m;
 }
 
 static void on_settime(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
 	struct timer *m = timer_of(t);
-	uint64_t first = clock_get_timespec(t, a[2] + 16), every = clock_get_timespec(t, a[2]);
+	uint64_t first = clock_get_timeout(t, a[2] + 16), every = clock_get_timeout(t, a[2]);
 
 	if (!m || !a[2] || (m->kind == TIMER_FD && (uint32_t)a[1] > (TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET)) ||
 	    clock_check(t, a[2], 1) || clock_check(t, a[2] + 16, 1))
@@ -256,8 +252,7 @@ static void on_settime(struct thread *t)
 		m->owed = 0;
 	}
 	show(t, a[3], m);
-	m->every_ns = every;
-	arm(m, first);
+	arm(m, first, every);
 	if (first && a[1] & TIMER_ABSTIME)
 		m->at_ns = clock_counts_cpu(m->clock) ? first : clock_deadline(m->clock, first);
 }
@@ -335,8 +330,7 @@ static void on_setitimer(struct thread *t)
 		return;
 	m = interval(t, (int)a[0]);
 	show(t, a[2], m);
-	m->every_ns = every;
-	arm(m, first);
+	arm(m, first, every);
 }
 
 static void on_getitimer(struct thread *t)
@@ -351,8 +345,7 @@ static void on_alarm(struct thread *t)
 	struct timer *m = interval(t, ITIMER_REAL);
 	uint64_t left = left_of(m);
 
-	m->every_ns = 0;
-	arm(m, (uint32_t)t->call.a[0] * SECOND_NS);
+	arm(m, (uint32_t)t->call.a[0] * SECOND_NS, 0);
 	call_answer(t, left && left < SECOND_NS ? 1 : (long)((left + SECOND_NS / 2) / SECOND_NS));
 }
 
