@@ -44,7 +44,6 @@ struct file {
 
 static void *files;                     /* a tsearch tree */
 static uint64_t began;                  /* real time */
-static bool ticked;
 static struct { struct file *file; int pid, fd; } written;      /* the last file written, while fd stays open */
 static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* what the last call creates; absent until it ends */
 
@@ -52,7 +51,6 @@ void files_open(void)
 {
 	const char *since = getenv(VIRTUAL_BEGAN_ENV);
 
-	ticked = false;
 	began = since ? strtoull(since, NULL, 10) : clock_read_ns(CLOCK_REALTIME);
 	unsetenv(VIRTUAL_BEGAN_ENV);
 }
@@ -61,11 +59,11 @@ void files_open(void)
 static void before_change(struct thread *t)
 {
 	const struct timespec some = { 0, 500000 };
+	static int naps;
 
 	calls_watch(t);
-	for (int i = 0; i < 100 && !ticked && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; i++)
+	for (; naps < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; naps++)
 		nanosleep(&some, NULL);
-	ticked = true;
 }
 
 /* These calls are common between writes, and close no descriptor. */
@@ -219,13 +217,11 @@ void files_settle(const struct thread *t)
 
 void file_written(struct thread *t, int fd)
 {
-	char path[FILE_PATH];
 	struct statx x;
 
 	if (!written.file || written.pid != t->process->pid || written.fd != fd) {
 		before_change(t);
-		file_path(t, fd, 0, path);
-		if (!look_at(path, 0, &x))
+		if (!look_at(proc_directory(t, fd).text, 0, &x))
 			return;
 		written.file = file_of(&x, false);
 		written.pid = t->process->pid;

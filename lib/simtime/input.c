@@ -28,8 +28,7 @@ enum {
 static struct {
 	int from, to;                   /* -1: stdin is not a pipe, or has ended */
 	bool silent;                    /* after a long silence, stdin counts as outside */
-	size_t begin, end;
-	char at[LINE_BYTES_MAX];
+	struct buf unfed;
 } input = { .from = -1, .to = -1 };
 
 void stdin_open(void)
@@ -53,11 +52,12 @@ void stdin_open(void)
 /* --- Lines --- */
 
 /* Returns the length of the next line, or of the rest if no more can come or fit; 0: no line yet. */
-static size_t line(bool ended)
+static size_t line(void)
 {
-	const char *from = input.at + input.begin, *newline = memchr(from, '\n', input.end - input.begin);
+	const struct buf *b = &input.unfed;
+	const char *newline = b->len ? memchr(b->at, '\n', b->len) : NULL;
 
-	return newline ? (size_t)(newline - from) + 1 : ended || input.end - input.begin == sizeof(input.at) ? input.end - input.begin : 0;
+	return newline ? (size_t)(newline - b->at) + 1 : input.from < 0 || b->len == LINE_BYTES_MAX ? b->len : 0;
 }
 
 /* Reads more input, waiting up to SILENT_TICKS if wait_ms is set.  False: none came. */
@@ -70,15 +70,12 @@ static bool read_on(int wait_ms)
 	while (poll(&f, 1, wait_ms) < 1)
 		if (!wait_ms || (unsigned)sim.ticks - began > SILENT_TICKS)
 			return false;
-	memmove(input.at, input.at + input.begin, input.end - input.begin);
-	input.end -= input.begin;
-	input.begin = 0;
-	got = read(input.from, input.at + input.end, sizeof(input.at) - input.end);
+	got = read(input.from, buf_room(&input.unfed, LINE_BYTES_MAX), LINE_BYTES_MAX - input.unfed.len);
 	if (got <= 0) {
 		close(input.from);
 		input.from = -1;
 	}
-	input.end += got > 0 ? (size_t)got : 0;
+	input.unfed.len += got > 0 ? (size_t)got : 0;
 	return true;
 }
 
@@ -90,7 +87,7 @@ static bool feed(void)
 
 	if (ioctl(STDIN_FILENO, FIONREAD, &left) || left)
 		return false;
-	while (!(n = line(input.from < 0)) && input.from >= 0)
+	while (!(n = line()) && input.from >= 0)
 		if (!read_on(input.silent ? 0 : NAP_MS)) {
 			if (!input.silent)
 				run_unrepeatable("its input has been silent for seconds, "
@@ -98,9 +95,9 @@ static bool feed(void)
 			input.silent = true;
 			return false;
 		}
-	if (n && write(input.to, input.at + input.begin, n) != (ssize_t)n)
+	if (n && write(input.to, input.unfed.at, n) != (ssize_t)n)
 		die(EXIT_SYSTEM, "cannot pass on the input: %s", strerror(errno));
-	input.begin += n;
+	buf_drop(&input.unfed, n);
 	if (!n) {
 		close(input.to);
 		input.to = -1;
@@ -181,7 +178,6 @@ static void pass_real_time(uint64_t due)
 {
 	static struct pollfd polled[POLLED_MAX], all[POLLED_MAX];
 	uint64_t began = monotonic_ns(), left = due - sim.now_ns, most = NAP_MS * UINT64_C(1000000);
-	struct timespec nap;
 	size_t count = 1;
 
 	all[0] = (struct pollfd){ .fd = inet_descriptor(), .events = POLLIN };
@@ -194,13 +190,10 @@ static void pass_real_time(uint64_t due)
 			most = all[count++].fd < 0 ? 1000000 : most;
 		}
 	}
-	most = left < most ? left : most;
-	nap = (struct timespec){ (time_t)(most / SECOND_NS), (long)(most % SECOND_NS) };
-	ppoll(all, count, &nap, NULL);
+	ppoll(all, count, &(struct timespec){ .tv_nsec = (long)earlier(left, most) }, NULL);
 	while (count > 1)
 		close(all[--count].fd);
-	began = monotonic_ns() - began;
-	sim.now_ns += began < left ? began : left;
+	sim.now_ns += earlier(monotonic_ns() - began, left);
 	sim.changed = true;
 	sim.taken++;                    /* so that locks are retried */
 }

@@ -16,7 +16,7 @@ enum {
 	NEW_TERMINAL = 2,                       /* /dev/ptmx: both ends belong to the run */
 };
 
-static struct { dev_t dev; ino_t ino; } given[GIVEN_MAX];
+static struct stat given[GIVEN_MAX];
 static size_t given_count;
 
 /* A bitmap of all pids that the run ever had: a connection may be accepted after its client has exited. */
@@ -24,13 +24,11 @@ static uint8_t pids[PIDS / 8];
 
 void outside_open(void)
 {
-	struct stat st;
-
 	for (int fd = 0; fd < 256 && given_count < GIVEN_MAX; fd++) {
-		if (fstat(fd, &st) || S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || (S_ISCHR(st.st_mode) && major(st.st_rdev) == 1))
-			continue;
-		given[given_count].dev = st.st_dev;
-		given[given_count++].ino = st.st_ino;
+		struct stat *st = &given[given_count];
+
+		given_count += !fstat(fd, st) && !S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) &&
+			!(S_ISCHR(st->st_mode) && major(st->st_rdev) == 1);
 	}
 }
 
@@ -39,7 +37,7 @@ bool outside_given(const struct stat *st)
 	if (S_ISCHR(st->st_mode) && major(st->st_rdev) == TERMINAL_MAJOR && minor(st->st_rdev) != NEW_TERMINAL)
 		return true;
 	for (size_t i = 0; i < given_count; i++)
-		if (given[i].dev == st->st_dev && given[i].ino == st->st_ino)
+		if (given[i].st_dev == st->st_dev && given[i].st_ino == st->st_ino)
 			return true;
 	return false;
 }
@@ -71,16 +69,6 @@ void outside_report(const struct sockaddr_storage *peer)
 	sim.outside = true;
 }
 
-/* A listener that accepted an outside connection counts as outside too. */
-static void mark_listener(struct process *p)
-{
-	int fd = p->listener;
-
-	for (; p && fd < KINDS_MAX; p = p->parent)
-		if (p->kind[fd] == KIND_SOCKET)
-			p->kind[fd] = KIND_OUTSIDE;
-}
-
 bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 {
 	struct { struct sockaddr_storage name; socklen_t len; } peer = { { 0 }, sizeof(peer.name) };
@@ -98,8 +86,10 @@ bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 	descriptor_option(t, fd, SO_PEERCRED, &who, sizeof(who));
 	if (peer.name.ss_family != AF_UNIX || who.pid <= 0 || outside_knows(who.pid))
 		return false;
-	if (!to)
-		mark_listener(t->process);
+	/* A listener that accepted an outside connection counts as outside too. */
+	for (struct process *p = t->process; !to && p && t->process->listener < KINDS_MAX; p = p->parent)
+		if (p->kind[t->process->listener] == KIND_SOCKET)
+			p->kind[t->process->listener] = KIND_OUTSIDE;
 	run_unrepeatable("it speaks with process %d, which is outside", who.pid);
 	return sim.outside = true;
 }

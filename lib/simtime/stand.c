@@ -28,13 +28,6 @@ static bool has_call(const struct thread *t)
 	return info.op == PTRACE_SYSCALL_INFO_SECCOMP && !t->written;
 }
 
-/* Makes the thread's process die with its parent, and so with simtime, even if simtime is killed. */
-static void die_with_parent(struct thread *t)
-{
-	if (has_call(t))
-		call_make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
-}
-
 /* Detaches with the thread rewound to its call instruction, so that the call never runs. */
 static void let_go(struct thread *t)
 {
@@ -76,8 +69,10 @@ void stand_still(void)
 	setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL);
 	if (sim.control >= 0)
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
+	/* Each process dies with its parent, and so with simtime, even if simtime is killed. */
 	for (struct thread *t = sim.threads; t; t = t->next)
-		die_with_parent(t);
+		if (has_call(t))
+			call_make_other(t, (struct call){ SYS_prctl, { PR_SET_PDEATHSIG, SIGKILL } });
 	for (const struct process *p = sim.processes; p; p = p->next)
 		if (!p->ended)
 			kill(p->pid, SIGSTOP);
@@ -92,11 +87,7 @@ void stand_still(void)
 	for (const struct process *p = sim.processes; p; p = p->next)
 		if (!p->ended)
 			kill(p->pid, SIGKILL);
-	if (ended_by) {
-		signal(ended_by, SIG_DFL);
-		raise(ended_by);
-	}
-	finish(EXIT_DONE);
+	simtime_exit(W_EXITCODE(EXIT_DONE, ended_by));
 }
 
 void stand_look(void)

@@ -213,37 +213,35 @@ static long list_all(const struct thread *t, uint64_t at)
 	return tracee_put(t, at, &list, sizeof(list)) ? 0 : -EFAULT;
 }
 
-static long look_up(const struct thread *t, unsigned what, uint64_t at)
+static int look_up(struct ifreq *r, unsigned what)
 {
-	struct ifreq r;
-	int index = INTERFACES, error;
-
-	if (!tracee_get(t, at, &r, sizeof(r)))
-		return -EFAULT;
-	while (index && (what == SIOCGIFNAME ? r.ifr_ifindex != index : strcmp(r.ifr_name, interfaces[index].name)))
-		index--;
-	error = index ? describe(&r, what, index) : -ENODEV;
-	return error ? error : tracee_put(t, at, &r, sizeof(r)) ? 0 : -EFAULT;
+	for (int index = 1; index <= INTERFACES; index++)
+		if (what == SIOCGIFNAME ? r->ifr_ifindex == index : !strcmp(r->ifr_name, interfaces[index].name))
+			return describe(r, what, index);
+	return -ENODEV;
 }
 
 /* Without --hosts the interfaces are the machine's, but the pair cannot tell their IPv4 addresses. */
-static long ask_machine(const struct thread *t, unsigned what, uint64_t at)
+static int ask_machine(struct ifreq *r, unsigned what)
 {
-	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq r;
-	const long result = !tracee_get(t, at, &r, sizeof(r)) ? -EFAULT : ioctl(fd, what, &r) ? -errno : 0;
+	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error = ioctl(fd, what, r) ? -errno : 0;
 
 	close(fd);
-	return result ? result : tracee_put(t, at, &r, sizeof(r)) ? 0 : -EFAULT;
+	return error;
 }
 
 void interfaces_ioctl(struct thread *t)
 {
 	const unsigned what = (unsigned)t->call.a[1];
 	const uint64_t at = t->call.a[2];
+	struct ifreq r;
 
-	if (sim.host)
-		call_answer(t, what == SIOCGIFCONF ? list_all(t, at) : look_up(t, what, at));
-	else if (what >= SIOCGIFADDR && what <= SIOCSIFNETMASK && sock_of(t, (int)t->call.a[0]))
-		call_answer(t, ask_machine(t, what, at));
+	if (sim.host && what == SIOCGIFCONF) {
+		call_answer(t, list_all(t, at));
+	} else if (sim.host || (what >= SIOCGIFADDR && what <= SIOCSIFNETMASK && sock_of(t, (int)t->call.a[0]))) {
+		const int error = !tracee_get(t, at, &r, sizeof(r)) ? -EFAULT :
+			sim.host ? look_up(&r, what) : ask_machine(&r, what);
+
+		call_answer(t, error ? error : tracee_put(t, at, &r, sizeof(r)) ? 0 : -EFAULT);
+	}
 }
