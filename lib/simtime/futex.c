@@ -10,28 +10,30 @@
 /* The bitset of a thread in FUTEX_LOCK_PI.  It matches no wake, so only an unlock wakes the thread. */
 enum { LOCKS = 0 };
 
+bool mapping_after(const struct thread *t, uint64_t at, struct mapping *m)
+{
+	FILE *maps = fopen(KERNEL_PATH("/proc/%d/maps", t->tid), "re");
+	char line[sizeof(m->name) + 128];
+
+	*m = (struct mapping){ 0 };
+	if (!maps)
+		return false;
+	while (m->to <= at && fgets(line, sizeof(line), maps))
+		sscanf(line, "%lx-%lx %4s %lx %x:%x %lu %4095[^\n]", &m->from, &m->to, m->may, &m->offset, &m->major,
+		       &m->minor, &m->inode, m->name);
+	fclose(maps);
+	return m->to > at;
+}
+
 /* A word in shared memory is identified by its file and offset, which are the same in all processes. */
 static struct futex_word shared_word(const struct thread *t, uint64_t at)
 {
-	struct futex_word word = { (uint64_t)t->process->pid, at };
-	FILE *maps = fopen(KERNEL_PATH("/proc/%d/maps", t->process->pid), "re");
-	char line[512];
+	struct mapping m;
 
-	while (maps && fgets(line, sizeof(line), maps)) {
-		unsigned long from, to, offset, inode;
-		unsigned major, minor;
-		char flags[8];
-
-		if (sscanf(line, "%lx-%lx %7s %lx %x:%x %lu", &from, &to, flags, &offset, &major, &minor, &inode) != 7 ||
-		    at < from || at >= to)
-			continue;
-		if (flags[3] == 's')
-			word = (struct futex_word){ ~((uint64_t)major << 52 ^ (uint64_t)minor << 40 ^ inode), at - from + offset };
-		break;
-	}
-	if (maps)
-		fclose(maps);
-	return word;
+	if (!mapping_after(t, at, &m) || at < m.from || m.may[3] != 's')
+		return (struct futex_word){ (uint64_t)t->process->pid, at };
+	return (struct futex_word){ ~((uint64_t)m.major << 52 ^ (uint64_t)m.minor << 40 ^ m.inode),
+				    at - m.from + m.offset };
 }
 
 static struct futex_word word_of(const struct thread *t, uint64_t at)

@@ -26,6 +26,11 @@ uint64_t clock_get_timeout(const struct thread *, uint64_t at);         /* a tim
 bool clock_counts_cpu(int clock);
 bool clock_has_timers(int clock);       /* the raw and coarse clocks have none */
 
+/* A line of /proc/PID/maps. */
+struct mapping { unsigned long from, to, offset, inode; unsigned major, minor; char may[5], name[4096]; };
+/* Finds the first mapping that ends after `at`.  Returns false if there is none. */
+bool mapping_after(const struct thread *, uint64_t at, struct mapping *);
+
 /* Records the delivery of a timer's signal, and completes its siginfo. */
 void timers_delivered(const struct process *, siginfo_t *);
 /* Sets the signal mask for the thread's next wait, unless `at` is 0.  False: the mask is invalid. */
