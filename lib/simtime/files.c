@@ -34,7 +34,7 @@ enum { SHM_MAJOR = 60 };                /* Linux gives it to no device */
 enum { FLAGS_VALID = 0x20 };            /* the kernel's ST_VALID */
 
 struct file {
-	uint64_t dev, ino;
+	uint64_t dev, ino;              /* the key in `files` */
 	uint64_t number;                /* the virtual inode number; 0: show the kernel's */
 	uint64_t born_ns, written_ns, changed_ns;
 	uint64_t seen;                  /* its real ctime at the last stat */
@@ -148,9 +148,7 @@ static bool is_new(const struct statx *x)
 
 static int compare(const void *left, const void *right)
 {
-	const struct file *a = left, *b = right;
-
-	return a->ino != b->ino ? (a->ino > b->ino) - (a->ino < b->ino) : (a->dev > b->dev) - (a->dev < b->dev);
+	return memcmp(left, right, offsetof(struct file, number));
 }
 
 static struct file *file_of(const struct statx *x, bool by_name)
@@ -433,12 +431,11 @@ static void on_statfs(struct thread *t)
 
 static void on_getdents(struct thread *t)
 {
-	char path[FILE_PATH];
+	const struct kernel_path dir = proc_directory(t, (int)t->call.a[0]);
 	struct statx x;
 
-	file_path(t, (int)t->call.a[0], 0, path);
-	if (look_at(path, 0, &x) && x.stx_nlink && (sim.host || ns_of(x.stx_mtime) > began || proc_has(dev_of(&x))))
-		listing_read(t, path, proc_has(dev_of(&x)));
+	if (look_at(dir.text, 0, &x) && x.stx_nlink && (sim.host || ns_of(x.stx_mtime) > began || proc_has(dev_of(&x))))
+		listing_read(t, dir.text, proc_has(dev_of(&x)));
 }
 
 /* These calls allocate a descriptor number.  They are trapped only so that files_settle sees them. */

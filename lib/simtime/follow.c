@@ -55,16 +55,6 @@ static void go_on(struct thread *t, int status)
 	tracee_go(t);
 }
 
-static void forget(int tid, int status)
-{
-	struct thread *t = thread_find(tid);
-
-	if (t)
-		free(t->change);
-	thread_ended(tid, status);
-	threads_bury();
-}
-
 /* Leaves termination signals, stdin and stdout to the program.  The tracer exits when the program does. */
 static void step_back(void)
 {
@@ -80,18 +70,24 @@ static void step_back(void)
 
 int follow_program(void (*program)(void *), void *with)
 {
-	int root = run_traced(program, with), tid, status;
+	const int root = run_traced(program, with);
 
 	step_back();
 	for (;;) {
-		tid = waitpid(-1, &status, __WALL);
-		if (tid < 0 && errno != EINTR)
+		int status, tid = (int)TEMP_FAILURE_RETRY(waitpid(-1, &status, __WALL));
+		struct thread *t;
+
+		if (tid < 0)
 			die(EXIT_SYSTEM, "cannot wait for a process: %s", strerror(errno));
-		if (tid > 0 && WIFSTOPPED(status))
-			go_on(thread_add(tid, NULL), status);
-		else if (tid > 0)
-			forget(tid, status);
-		if (tid == root && !WIFSTOPPED(status))
+		t = thread_add(tid, NULL);
+		if (WIFSTOPPED(status)) {
+			go_on(t, status);
+			continue;
+		}
+		free(t->change);
+		thread_ended(tid, status);
+		threads_bury();
+		if (tid == root)
 			return status;
 	}
 }

@@ -32,9 +32,7 @@ static bool has_call(const struct thread *t)
 static void let_go(struct thread *t)
 {
 	if (has_call(t) && machine_read(t->tid, &t->machine)) {
-		struct call call = machine_call(&t->machine);
-
-		machine_repeat(&t->machine, &call);
+		machine_repeat(&t->machine, &t->call);
 		t->written = true;
 	}
 	if (t->written)

@@ -81,7 +81,6 @@ enum exit_status simtime_twice(const struct simtime_options *options)
 {
 	struct run first, second;
 	int input = -1;
-	bool is;
 
 	if (!isatty(STDIN_FILENO)) {
 		input = fileno(must_make_file());
@@ -98,11 +97,11 @@ enum exit_status simtime_twice(const struct simtime_options *options)
 	run(&second, options, input);
 	rewind(first.printed[STDOUT_FILENO]);
 	rewind(first.printed[STDERR_FILENO]);
-	is = same(first.printed[STDOUT_FILENO], second.printed[STDOUT_FILENO], "stdout") &&
-		same(first.printed[STDERR_FILENO], second.printed[STDERR_FILENO], "stderr");
-	if (is && (second.status || first.result->status != second.result->status)) {
-		warn("the two runs print the same, and end in different ways");
-		is = false;
-	}
-	return is && first.result->repeatable && second.result->repeatable ? EXIT_DONE : EXIT_NO;
+	if (!same(first.printed[STDOUT_FILENO], second.printed[STDOUT_FILENO], "stdout") ||
+	    !same(first.printed[STDERR_FILENO], second.printed[STDERR_FILENO], "stderr"))
+		return EXIT_NO;
+	if (!second.status && first.result->status == second.result->status)
+		return first.result->repeatable && second.result->repeatable ? EXIT_DONE : EXIT_NO;
+	warn("the two runs print the same, and end in different ways");
+	return EXIT_NO;
 }

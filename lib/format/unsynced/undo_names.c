@@ -12,7 +12,6 @@
 #include <fts.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* --- Following paths --- */
 
