@@ -10,7 +10,7 @@ enum {
 	PAGE_BYTES = 1 << 16,
 	CLOCK_CODE_AT = 1 << 12,
 	SPARED_CODE_AT = CLOCK_CODE_AT + 256,
-	QUEUE_AT = 2 << 12,             /* writes to sockets: each has a 32-bit descriptor and length, and then its data */
+	QUEUE_AT = 2 << 12,             /* writes to sockets: a 32-bit descriptor and length, then the data */
 	SPARED_MAX = 256,               /* calls in a row without a stop; then other threads get a turn */
 	SPARED = 3,                     /* functions of the C library: read, write, close */
 };

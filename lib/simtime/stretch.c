@@ -8,6 +8,8 @@
 #include "lib/simtime/inside.h"
 #include "lib/base/clock.h"
 
+#include <stdlib.h>
+
 enum {
 	POLL_NS = 50000,                /* Linux's timer slack: a shorter sleep is no more precise on a real machine */
 	POLLS_FREE = 200,
@@ -54,8 +56,9 @@ static uint64_t calm_go(struct thread *t, uint64_t deadline_ns)
 		return deadline_ns;
 	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS)
 		return (int)t->call.a[3] > 0 ? deadline_ns + MS_NS : deadline_ns;
+	/* A futex call from other code belongs to a C library. */
 	if (t->call.nr == SYS_futex &&
-	    machine_at(&t->machine) - machine_at(&monitor->machine) + RUNTIME_BYTES < 2 * RUNTIME_BYTES)
+	    labs((long)(machine_at(&t->machine) - machine_at(&monitor->machine))) < RUNTIME_BYTES)
 		return deadline_ns;
 	p->monitor_ticks = MONITOR_TICKS + (monitor->wait.kind != WAIT_TIME);
 	if (monitor->wait.latest_ns) {

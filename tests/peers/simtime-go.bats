@@ -65,7 +65,8 @@ is_repeatable() {
 @test "Go on a host: socket calls skip their stops, and the monitor still rescues waiting goroutines" {
 	GOCACHE="$BATS_FILE_TMPDIR/cache" go build -o host "$BATS_TEST_DIRNAME/../fixtures/nodes/host.go"
 	for seed in 1 2 3; do
-		run -0 timeout 300 netfault --hosts --seed $seed --twice -n "n1=$PWD/host serve" --client "c1=$PWD/host check" </dev/null
+		run -0 timeout 300 netfault --hosts --seed $seed --twice -n "n1=$PWD/host serve" \
+			--client "c1=$PWD/host check" </dev/null
 		assert_line "c1: echo true true"
 		[ "$(uname -m)" != x86_64 ] || assert_line "c1: few stops true"
 		assert_line "c1: blocked true"
