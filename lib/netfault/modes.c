@@ -51,30 +51,30 @@ static const struct { const char *option, *others; } conflicts[] = {
 	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate heal-after calm" },
 };
 
-static bool lists(const char *list, const char *name)
+bool modes_lists(const char *list, const char *word)
 {
 	size_t len;
 
 	for (; *list; list += len + (list[len] == ' ')) {
 		len = strcspn(list, " ");
-		if (len == strlen(name) && !memcmp(list, name, len))
+		if (len == strcspn(word, "=") && !memcmp(list, word, len))
 			return true;
 	}
 	return false;
 }
 
 /* Returns the first given option that is in the list, or NULL. */
-static const char *find(const char *const *given, const char *list)
+static const char *find(const struct net_word *given, const char *list)
 {
-	while (*given && !lists(list, *given))
+	while (given->name && !modes_lists(list, given->name))
 		given++;
-	return *given;
+	return given->name;
 }
 
 static unsigned modes_of(const char *option)
 {
 	for (size_t i = 0; i < sizeof(uses) / sizeof(*uses); i++)
-		if (lists(uses[i].options, option))
+		if (modes_lists(uses[i].options, option))
 			return uses[i].modes;
 	assert(!"each option has a row");
 	return 0;
@@ -112,17 +112,19 @@ _Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode 
 	die_without_nodes(option);
 }
 
-void modes_check(const char *const *given, const struct net_options *o)
+void modes_check(const struct net_setup *s)
 {
+	const struct net_word *given = s->word;
+	const struct net_options *o = &s->options;
 	enum mode mode = mode_of(o, find(given, "workload"));
 	const char *option, *clock = o->hosts ? "hosts" : "lockstep";
 
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
 		if ((option = find(given, needs[i].options)) && !find(given, needs[i].needed))
 			die_usage("--%s needs --%.*s", option, (int)strcspn(needs[i].needed, " "), needs[i].needed);
-	for (const char *const *name = given; *name; name++)
-		if (!(modes_of(*name) & (mode | (o->listens ? LISTENING : 0))))
-			die_of_mode(*name, modes_of(*name), mode, clock);
+	for (const struct net_word *w = given; w->name; w++)
+		if (!(modes_of(w->name) & (mode | (o->listens ? LISTENING : 0))))
+			die_of_mode(w->name, modes_of(w->name), mode, clock);
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
 		if (find(given, conflicts[i].option) && (option = find(given, conflicts[i].others)))
 			die_of_conflict(conflicts[i].option, option);
@@ -137,6 +139,6 @@ void modes_check(const char *const *given, const struct net_options *o)
 		die_usage("--seeds with --hosts needs --client or --until, or no run would end");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
-	if (find(given, "check-plan") && (given[1] || o->argv))
+	if (find(given, "check-plan") && (given[1].name || o->argv))
 		die_usage("--check-plan stands alone");
 }

@@ -2,12 +2,11 @@
 #ifndef NETFAULT_MODES_H
 #define NETFAULT_MODES_H
 
-#include "lib/netfault/net.h"
+#include "lib/netfault/options.h"
 
-/*
- * Exits with status 2 if an option cannot work, or would have no effect, in the run that the options describe.  `given`
- * has the long names of the options and ends with NULL.
- */
-void modes_check(const char *const *given, const struct net_options *);
+/* Exits with status 2 if an option cannot work, or would have no effect, in the run that the options describe. */
+void modes_check(const struct net_setup *);
+/* True if the list, of names separated by spaces, has the NAME of a word NAME or NAME=ARGUMENT. */
+bool modes_lists(const char *list, const char *word);
 
 #endif

@@ -2,7 +2,6 @@
 #include "lib/netfault/options.h"
 #include "lib/base/address.h"
 #include "lib/netfault/maelstrom/service/service.h"
-#include "lib/format/trace/trace.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -16,27 +15,6 @@ void net_setup_init(struct net_setup *s)
 		.drain_ms = 5000, .queue_bytes_max = 64 << 20, .until_ns = FAULT_NEVER, .look_ns = 10000,
 		.fault = { .every_ns = UINT64_C(10000000000), .calm_ns = FAULT_NEVER },
 	};
-}
-
-void net_setup_release(struct net_setup *s)
-{
-	for (size_t i = 0; i < s->options.nodes; i++)
-		free(s->node[i].name);
-	for (size_t i = 0; i < s->options.groups; i++)
-		free(s->group[i].name);
-	for (size_t i = 0; i < s->options.clients; i++)
-		free(s->client[i].name);
-	for (size_t i = 0; i < s->options.peers; i++)
-		free(s->peer[i].name);
-	for (size_t i = 0; i < s->options.tcps; i++) {
-		free(s->tcp[i].name);
-		free(s->tcp[i].listen);
-	}
-	for (size_t i = 0; i < s->orders; i++)
-		fault_order_release(&s->order[i]);
-	free(s->order);
-	free(s->place);
-	trace_replay_free(s->options.replayed);
 }
 
 /* --- Names --- */
@@ -82,27 +60,26 @@ static char *new_name(const struct net_setup *s, const struct opt_state *o, cons
 	return name;
 }
 
-/* NAME=TEXT; NULL where there is no '='. */
-static const char *split(struct net_setup *s, const struct opt_state *o, const char *what, char **name)
+/* Returns the TEXT of NAME=TEXT.  The error messages call the whole argument `form`, and the text `what`. */
+static const char *split(struct net_setup *s, const struct opt_state *o, const char *form, const char *what,
+			 char **name)
 {
 	const char *equals = strchr(o->argument, '=');
 
 	if (!equals)
-		return NULL;
+		die_usage("%s '%s': must be %s", o->given, o->argument, form);
 	if (!equals[1])
 		die_usage("%s '%s': the %s is empty", o->given, o->argument, what);
 	*name = new_name(s, o, o->argument, (size_t)(equals - o->argument));
 	return equals + 1;
 }
 
-/* SERVICES: there is none. */
-static size_t find_service(const char *name)
+static bool is_service(const char *name)
 {
-	size_t i = 0;
-
-	while (i < SERVICES && strcmp(service_name[i], name) != 0)
-		i++;
-	return i;
+	for (size_t i = 0; i < SERVICES; i++)
+		if (!strcmp(service_name[i], name))
+			return true;
+	return false;
 }
 
 /* --- Options --- */
@@ -140,36 +117,30 @@ static void add_group(struct net_setup *s, const struct opt_state *o, char *name
 void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
 {
 	char *name, number[32];
-	const char *command = split(s, o, "command", &name);
-	uint64_t count;
+	const char *command;
 
+	if (!o->argument[strspn(o->argument, "0123456789")]) {
+		for (size_t i = 0, count = opt_number(o, 1, NET_NODES_MAX); i < count; i++) {
+			int len = snprintf(number, sizeof(number), "n%zu", i + !s->options.maelstrom);
+
+			add_node(s, o, new_name(s, o, number, (size_t)len), NULL);
+		}
+		return;
+	}
+	command = split(s, o, "a count or NAME=COMMAND", "command", &name);
 	/* One that has the name of a service is asked for that, and knows nothing of the others. */
-	if (command && s->options.maelstrom && find_service(name) < SERVICES) {
+	if (s->options.maelstrom && is_service(name))
 		add_group(s, o, name, "1", command);
-		return;
-	}
-	if (command) {
+	else
 		add_node(s, o, name, command);
-		return;
-	}
-	if (o->argument[strspn(o->argument, "0123456789")])
-		die_usage("%s '%s': must be a count or NAME=COMMAND", o->given, o->argument);
-	count = opt_number(o, 1, NET_NODES_MAX);
-	for (uint64_t i = 0; i < count; i++) {
-		uint64_t which = i + !s->options.maelstrom;
-
-		add_node(s, o, new_name(s, o, number, (size_t)snprintf(number, sizeof(number), "n%ju", (uintmax_t)which)), NULL);
-	}
 }
 
 void net_setup_peer(struct net_setup *s, const struct opt_state *o)
 {
 	struct address address;
 	char *name;
-	const char *why, *text = split(s, o, "address", &name);
+	const char *why, *text = split(s, o, "NAME=ADDR", "address", &name);
 
-	if (!text)
-		die_usage("%s '%s': must be NAME=ADDR", o->given, o->argument);
 	if (s->options.peers == NET_PEERS_MAX)
 		die_usage("%s '%s': more than %d peers", o->given, o->argument, NET_PEERS_MAX);
 	if (address_parse(&address, text, &why))
@@ -181,15 +152,12 @@ void net_setup_peer(struct net_setup *s, const struct opt_state *o)
 void net_setup_group(struct net_setup *s, const struct opt_state *o)
 {
 	char *name;
-	char *count;
-	const char *why, *text = split(s, o, "group", &name);
-	size_t digits;
+	const char *why, *text = split(s, o, "NAME=COUNT or NAME=ADDR[,ADDR...]", "group", &name);
+	size_t digits = strspn(text, "0123456789");
 
-	if (!text)
-		die_usage("%s '%s': must be NAME=COUNT or NAME=ADDR[,ADDR...]", o->given, o->argument);
-	digits = strspn(text, "0123456789");
 	if (!text[digits] || (digits && text[digits] == ' ')) {
-		count = strndup(text, digits);
+		char *count = strndup(text, digits);
+
 		add_group(s, o, name, count, text[digits] ? text + digits + 1 : NULL);
 		free(count);
 		return;
@@ -205,10 +173,8 @@ void net_setup_group(struct net_setup *s, const struct opt_state *o)
 void net_setup_client(struct net_setup *s, const struct opt_state *o)
 {
 	char *name;
-	const char *command = split(s, o, "command", &name);
+	const char *command = split(s, o, "NAME=COMMAND", "command", &name);
 
-	if (!command)
-		die_usage("%s '%s': must be NAME=COMMAND", o->given, o->argument);
 	if (s->options.clients == NET_PROCESSES_MAX)
 		die_usage("%s '%s': more than %d clients", o->given, o->argument, NET_PROCESSES_MAX);
 	s->client[s->options.clients++] = (struct net_node){ .name = name, .command = command };

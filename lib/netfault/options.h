@@ -11,7 +11,17 @@
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/net.h"
 
+/* An option as it was given. */
+struct net_word {
+	int id;
+	bool is_short;
+	const char *name, *argument;            /* the long name */
+	char flag[sizeof("--") + OPT_NAME_BYTES_MAX];
+};
+
+/* It lives as long as the process, and is never released. */
 struct net_setup {
+	struct net_word *word;                  /* all options; ends with a zeroed element */
 	struct net_options options;             /* its pointers lead to what follows */
 	struct net_node node[NET_NODES_MAX];
 	size_t single;                          /* nodes that are in no group: the first ones */
@@ -29,7 +39,6 @@ struct net_setup {
 
 /* All zero before; then everything is as without options. */
 void net_setup_init(struct net_setup *);
-void net_setup_release(struct net_setup *);
 
 /* -n, --peer, --group, --client, --listen and its like; the option's argument is kept. */
 void net_setup_nodes(struct net_setup *, const struct opt_state *);
@@ -55,8 +64,5 @@ void net_setup_seed(struct net_setup *);
 /* What is wrong with an order that was given there ends the process. */
 __attribute__((noreturn))
 void net_wrong_order(const struct net_place *, const char *why);
-
-/* --check-plan: returns if it is one. */
-void net_setup_check_plan(const char *file);
 
 #endif

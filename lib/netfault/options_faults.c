@@ -44,36 +44,23 @@ void net_setup_link(struct net_setup *s, const struct opt_state *o)
 	add_orders(s, o, &order, 1, (struct net_place){ .text = o->argument });
 }
 
-/* Returns the name of a plan file for messages. */
-static const char *shown(const char *file)
-{
-	return strcmp(file, "-") ? file : "<stdin>";
-}
-
-/* Exits if the plan is invalid. */
-static struct fault_order *read_plan(const char *file, size_t *count)
-{
-	struct fault_order *order;
-	struct plan_error error;
-	size_t line;
-
-	if (!plan_read(file, &order, count, &line, &error))
-		return order;
-	if (!line)
-		die(EXIT_USAGE, "cannot read '%s': %s", shown(file), strerror(errno));
-	die(EXIT_USAGE, "%s:%zu: %s", shown(file), line, error.why);
-}
-
 void net_setup_plan(struct net_setup *s, const struct opt_state *o)
 {
-	size_t count;
+	const bool is_stdin = !strcmp(o->argument, "-");
+	const char *shown = is_stdin ? "<stdin>" : o->argument;
 	struct fault_order *order;
+	struct plan_error error;
+	size_t count, line;
 
-	if (!strcmp(o->argument, "-") && s->plan_is_stdin)
+	if (is_stdin && s->plan_is_stdin)
 		die_usage("%s '-': standard input can be read once", o->given);
-	s->plan_is_stdin |= !strcmp(o->argument, "-");
-	order = read_plan(o->argument, &count);
-	add_orders(s, o, order, count, (struct net_place){ .file = shown(o->argument) });
+	s->plan_is_stdin |= is_stdin;
+	if (plan_read(o->argument, &order, &count, &line, &error)) {
+		if (!line)
+			die(EXIT_USAGE, "cannot read '%s': %s", shown, strerror(errno));
+		die(EXIT_USAGE, "%s:%zu: %s", shown, line, error.why);
+	}
+	add_orders(s, o, order, count, (struct net_place){ .file = shown });
 	free(order);
 }
 
@@ -195,14 +182,4 @@ void net_setup_seed(struct net_setup *s)
 	fault->seed = seed;
 	if (fault->settings.set || s->orders || fault->nemesis || s->options.lockstep)
 		warn("seed %ju", (uintmax_t)seed);
-}
-
-void net_setup_check_plan(const char *file)
-{
-	size_t count;
-	struct fault_order *order = read_plan(file, &count);
-
-	for (size_t i = 0; i < count; i++)
-		fault_order_release(&order[i]);
-	free(order);
 }

@@ -146,26 +146,29 @@ static void two_failures_are_the_same_if_only_their_numbers_differ(void **state)
 /* Of the kinds asked for each seed has one at least, many have several, and none has another one. */
 static void a_seed_has_some_of_the_kinds_that_are_asked_for(void **state)
 {
-	static const struct seeds_word none[] = { { NULL, NULL } };
-	struct seeds_options o = { .given = none, .nemesis = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_PAUSE | FAULT_NEMESIS_LOSS, .every_ns = 4000 };
+	static struct net_word none[1];
+	static struct net_setup net = { .word = none, .options.fault.every_ns = 4000 };
+	const unsigned asked = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_PAUSE | FAULT_NEMESIS_LOSS;
+	const struct seeds_options o = { .net = &net };
 	unsigned seen[16] = { 0 }, kinds, whole = 0;
 
 	(void)state;
+	net.options.fault.nemesis = asked;
 	for (uint64_t seed = 0; seed < 400; seed++) {
 		struct plan_error e;
 		struct recipe r;
 
 		draw_recipe(&o, seed, &r);
 		assert_int_equal(plan_nemesis(recipe_find(&r, "nemesis"), &kinds, &e), 0);
-		assert_true(kinds && !(kinds & ~o.nemesis));
-		whole += kinds == o.nemesis;
+		assert_true(kinds && !(kinds & ~asked));
+		whole += kinds == asked;
 		for (unsigned i = 0; i < 16; i++)
 			seen[i] += kinds >> i & 1;
 		recipe_release(&r);
 	}
 	assert_in_range(whole, 100, 200);
 	for (unsigned i = 0; i < 16; i++)
-		assert_in_range(seen[i], o.nemesis >> i & 1 ? 200 : 0, o.nemesis >> i & 1 ? 320 : 0);
+		assert_in_range(seen[i], asked >> i & 1 ? 200 : 0, asked >> i & 1 ? 320 : 0);
 }
 
 int main(void)

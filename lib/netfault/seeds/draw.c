@@ -52,20 +52,19 @@ static unsigned draw_kinds(struct die *d, unsigned of, bool whole)
 /* A chain sets the length of the run. It could end before a time that the user gave, or last beyond it. */
 static bool has_timing(const struct recipe *r)
 {
-	return r->plan.len || recipe_find(r, "plan") || recipe_find(r, "until") || recipe_find(r, "calm") ||
-	       recipe_find(r, "fault-chain");
+	return r->plan.len || recipe_find(r, "plan until calm fault-chain");
 }
 
 /* Limits such as availability=99% suit only the user's faults. And a chain could block all requests of ops=N. */
-static bool may_chain(const struct seeds_options *o, const struct recipe *r, const struct recipe *drawn)
+static bool may_chain(const struct maelstrom_options *w, const struct recipe *r, const struct recipe *drawn)
 {
 	static const struct maelstrom_limits none;
 
-	return o->workload && !memcmp(&o->workload->limits, &none, sizeof(none)) && !o->workload->ops &&
+	return w->workload && !memcmp(&w->limits, &none, sizeof(none)) && !w->ops &&
 	       !has_timing(r) && !has_timing(drawn) && !recipe_find(drawn, "workload") && r->seed % UNCHAINED_EVERY;
 }
 
-static void draw_chain(const struct seeds_options *o, struct die *d, struct recipe *r)
+static void draw_chain(const struct net_setup *o, struct die *d, struct recipe *r)
 {
 	static const char *const rate[] = { "10", "20", "20", "40" }, *const delay[] = { "1ms", "1ms", "5ms", "20ms" };
 	uint64_t growth = r->seed % GROWTH_CYCLE / SEEDS_PER_FAULT;
@@ -75,28 +74,29 @@ static void draw_chain(const struct seeds_options *o, struct die *d, struct reci
 	recipe_add(r, "fault-chain", number);
 	recipe_set_default(r, "workload", "rate", rate[roll(d, 4)]);
 	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
-	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->nodes, 1)));
-	if (strcmp(maelstrom_workload_name(o->workload->workload), "kafka") != 0)
+	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->options.nodes, 1)));
+	if (strcmp(maelstrom_workload_name(o->workload.workload), "kafka") != 0)
 		recipe_set_default(r, "workload", "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
 	if (!recipe_find(r, "delay"))
 		recipe_add(r, "delay", delay[roll(d, 4)]);
 }
 
-static void draw_nemesis(const struct seeds_options *o, bool chains, struct recipe *r)
+static void draw_nemesis(const struct net_setup *o, bool chains, struct recipe *r)
 {
+	const struct fault_options *fault = &o->options.fault;
 	struct die d = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
 	struct buf kinds = { 0 };
 
-	if (!o->nemesis)
+	if (!fault->nemesis)
 		return;
-	plan_nemesis_print(&kinds, draw_kinds(&d, o->nemesis, chains));
+	plan_nemesis_print(&kinds, draw_kinds(&d, fault->nemesis, chains));
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);
 	buf_release(&kinds);
 	/* From a quarter of --every to twice --every. In a chain, --every is only a time limit. */
-	duration_write(every, chains ? o->every_ns : (o->every_ns / 4) << roll(&d, 4));
+	duration_write(every, chains ? fault->every_ns : (fault->every_ns / 4) << roll(&d, 4));
 	recipe_add(r, "every", every);
 	if (chains)
 		draw_chain(o, &d, r);
@@ -136,19 +136,21 @@ void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
 	struct recipe drawn = { .argv = NULL };
 	char number[32];
 
-	*r = (struct recipe){ .seed = seed, .argv = o->argv };
+	*r = (struct recipe){ .seed = seed, .argv = o->net->options.argv };
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
 	recipe_add(r, "seed", number);
-	for (const struct seeds_word *w = o->given; w->name; w++)
+	for (const struct net_word *w = o->net->word; w->name; w++)
 		recipe_add(r, w->name, w->argument);
+	/* These options apply to the search as a whole, or each seed chooses their values. */
+	recipe_remove(r, "seeds jobs draw shrink keep nemesis every");
 	/* Runs must not see each other's files. */
 	if (recipe_find(r, "workload"))
 		recipe_add(r, "keep", "/dev/null");
-	else if (!recipe_find(r, "scratch") && !recipe_find(r, "judge"))
+	else if (!recipe_find(r, "scratch judge"))
 		recipe_add(r, "scratch", NULL);
 	if (o->draw)
 		draw_by_command(o, number, &drawn);
-	draw_nemesis(o, may_chain(o, r, &drawn), r);
+	draw_nemesis(o->net, may_chain(&o->net->workload, r, &drawn), r);
 	buf_add(&r->words, drawn.words.at, drawn.words.len);
 	buf_release(&drawn.words);
 	r->plan = drawn.plan;

@@ -28,7 +28,7 @@ struct recipe {
 void recipe_release(struct recipe *);
 void recipe_copy(struct recipe *to, const struct recipe *from);
 void recipe_add(struct recipe *, const char *name, const char *argument);
-/* Removes every occurrence of an option. */
+/* From here on, `name` may list several options, separated by spaces.  Removes every occurrence. */
 void recipe_remove(struct recipe *, const char *name);
 /* Removes one occurrence of an option, counted from 0. */
 void recipe_remove_one(struct recipe *, const char *name, size_t occurrence);
@@ -139,7 +139,7 @@ void shrink(struct pool *, const struct seeds_options *, struct recipe *, const 
 /* --- report.c --- */
 
 /* Repeats the run, keeps its files, and prints the command that reproduces it. `first` is the seed's verdict. */
-void report(struct pool *, const struct seeds_options *, const struct recipe *, const struct verdict *first,
+void report(struct pool *, const struct net_options *, const struct recipe *, const struct verdict *first,
 	    const struct shrunk *);
 
 #endif

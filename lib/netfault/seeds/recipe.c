@@ -1,6 +1,6 @@
 /* recipe: the command line and the plan of a run. */
 #include "lib/base/duration.h"
-#include "lib/netfault/net.h"
+#include "lib/netfault/modes.h"
 #include "lib/netfault/seeds/inside.h"
 
 #include <argz.h>
@@ -33,20 +33,13 @@ static char *word_after(const struct recipe *r, const char *word)
 	return argz_next(r->words.at, r->words.len, word);
 }
 
-static bool is(const char *word, const char *name)
-{
-	size_t len = strlen(name);
-
-	return !strncmp(word, name, len) && (!word[len] || word[len] == '=');
-}
-
 void recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
 {
 	struct buf left = { 0 };
 	size_t seen = 0;
 
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
-		if (!is(w, name) || seen++ != occurrence)
+		if (!modes_lists(name, w) || seen++ != occurrence)
 			buf_add(&left, w, strlen(w) + 1);
 	buf_release(&r->words);
 	r->words = left;
@@ -57,7 +50,7 @@ size_t recipe_count(const struct recipe *r, const char *name)
 	size_t count = 0;
 
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
-		count += is(w, name);
+		count += modes_lists(name, w);
 	return count;
 }
 
@@ -72,8 +65,8 @@ const char *recipe_find(const struct recipe *r, const char *name)
 	const char *found = NULL;
 
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
-		if (is(w, name))
-			found = w + strlen(name) + (w[strlen(name)] == '=');
+		if (modes_lists(name, w))
+			found = strchr(w, '=') ? strchr(w, '=') + 1 : "";
 	return found;
 }
 
@@ -103,7 +96,7 @@ void recipe_set_default(struct recipe *r, const char *option, const char *settin
 {
 	const char *at = recipe_find(r, option);
 
-	for (at = at ? strchr(at, ':') : NULL; at && !is(at + 1, setting);)
+	for (at = at ? strchr(at, ':') : NULL; at && !modes_lists(setting, at + 1);)
 		at = strchr(at + 1, ',');
 	if (!at)
 		recipe_set(r, option, setting, value);
@@ -116,7 +109,7 @@ uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
 	char text[DURATION_BYTES];
 
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
-		const char *at = is(w, "client") ? strstr(w, "kvload ") : NULL, *rest = w;
+		const char *at = modes_lists("client", w) ? strstr(w, "kvload ") : NULL, *rest = w;
 		int from = 0, to = 0;
 
 		while (at && !to && (at = strstr(at + 1, " --time")))
@@ -168,7 +161,7 @@ void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
 		size_t len = strcspn(w, "=");
 
-		if (is(w, "node"))
+		if (modes_lists("node", w))
 			buf_puts(b, " -n");
 		else
 			buf_printf(b, " --%.*s", (int)len, w);

@@ -17,7 +17,7 @@
 enum { NAME_BYTES = 32 };
 
 /* Returns the directory of --keep, or a new one: seed-7, or seed-7.2 if seed-7 exists.  The caller frees the name. */
-static char *make_directory(const struct seeds_options *o, uint64_t seed)
+static char *make_directory(const struct net_options *o, uint64_t seed)
 {
 	char name[NAME_BYTES], *made;
 	struct buf printed = { 0 };
@@ -91,7 +91,7 @@ static void explain(struct report *page, const char *judge, const struct verdict
 	(void)(path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true));
 }
 
-void report(struct pool *p, const struct seeds_options *o, const struct recipe *r, const struct verdict *first,
+void report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
 	    const struct shrunk *s)
 {
 	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");

@@ -97,7 +97,7 @@ static void tell(struct pool *p, const struct seeds_options *o, uint64_t i, cons
 		p->show = show_shrinking;
 	shrink(p, o, &recipe, v, &shrunk);
 	show_nothing(p);
-	report(p, o, &recipe, v, &shrunk);
+	report(p, &o->net->options, &recipe, v, &shrunk);
 	recipe_release(&recipe);
 }
 
@@ -110,8 +110,10 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	struct pool pool;
 	uint64_t first;
 
+	if (o->net->plan_is_stdin)
+		die_usage("--plan '-' and --seeds do not go together: each run would have to read it");
 	pool_open(&pool, o->jobs);
-	pool.input = o->hosts ? -1 : read_input();
+	pool.input = o->net->options.hosts ? -1 : read_input();
 	pool.shown = &shown;
 	if (isatty(STDERR_FILENO))
 		pool.show = show;

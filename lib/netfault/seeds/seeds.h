@@ -8,7 +8,7 @@
 #define SEEDS_SEEDS_H
 
 #include "lib/base/err.h"
-#include "lib/netfault/maelstrom/maelstrom.h"
+#include "lib/netfault/options.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -26,22 +26,12 @@ struct seeds_range {
 /* Returns NULL, or a clause that describes the error. */
 const char *seeds_range_read(struct seeds_range *, const char *text);
 
-/* An option, by its long name. */
-struct seeds_word { const char *name, *argument; };
-
 struct seeds_options {
 	struct seeds_range range;
 	unsigned jobs;                  /* parallel runs; 0: one per processor */
-	const struct seeds_word *given; /* all options but --seed, --nemesis and --every; ends with a NULL name */
-	char *const *argv;              /* the words after `--`, or NULL */
-	const struct maelstrom_options *workload;       /* or NULL */
-	size_t nodes;
-	unsigned nemesis;               /* FAULT_NEMESIS bits; each seed chooses a subset */
-	uint64_t every_ns;              /* --every; each seed scales it */
+	const struct net_setup *net;    /* the options of the runs; each seed varies --nemesis and --every */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */
-	bool hosts;                     /* --hosts */
 	uint64_t shrink_ns;             /* the time limit for shrinking */
-	const char *keep;               /* the directory for the failing run; NULL: seed-N */
 };
 
 /* Returns 0 if no seed fails. Returns 1 after reporting a failing seed on stdout. */

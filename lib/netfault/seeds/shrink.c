@@ -364,14 +364,12 @@ static bool select_requests(struct shrinker *s)
 
 static bool fails_as_plan(struct shrinker *s)
 {
-	static const char *const drawn[] = { "nemesis", "every", "fault-chain", "heal-after", "plan" };
 	struct recipe planned;
 	bool fails;
 
 	if (recipe_find(&s->base, "fault-chain"))
 		set_number(&s->base, load_time, s->until_ns, true);
-	for (size_t i = 0; i < sizeof(drawn) / sizeof(*drawn); i++)
-		recipe_remove(&s->base, drawn[i]);
+	recipe_remove(&s->base, "nemesis every fault-chain heal-after plan");
 	/* The plan may have had the calm, which the final reads of hosts depend on. */
 	if (s->calm_ns)
 		set_number(&s->base, "calm", s->calm_ns, true);
@@ -424,7 +422,7 @@ void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, 
 	}
 	pool->until_ns = monotonic_ns() + o->shrink_ns;
 	recipe_copy(&s.base, r);
-	s.load_ns = o->hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
+	s.load_ns = o->net->options.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);
 	told->faults_before = items_left(&s.items, ITEM_FAULT);
 	told->until_before_ns = s.until_ns;
