@@ -36,12 +36,9 @@ static void ranges_are_numbers_and_spans_in_the_order_given(void **state)
 static void a_run_is_the_same_words_for_execv_and_for_a_shell(void **state)
 {
 	char program[] = "./my node", quoted[] = "it's", *argv[] = { program, quoted, NULL };
-	static const char *const expected[] = {
-		"netfault", "--seed=7", "--node=3", "--judge=a = 'b'", "--scratch", "--plan", "found it/plan", "--", "./my node", "it's", NULL,
-	};
+	static const char expected[] = "netfault\0--seed=7\0--node=3\0--judge=a = 'b'\0--scratch\0--\0./my node\0it's";
 	struct recipe r = { .seed = 7, .argv = argv };
-	struct buf text = { 0 };
-	char **words;
+	struct buf text = { 0 }, words = { 0 };
 
 	(void)state;
 	recipe_add(&r, "seed", "7");
@@ -53,15 +50,13 @@ static void a_run_is_the_same_words_for_execv_and_for_a_shell(void **state)
 	assert_null(recipe_find(&r, "loss"));
 	assert_string_equal(recipe_find(&r, "judge"), "a = 'b'");
 	buf_puts(&r.plan, "{}\n");
-	words = recipe_words(&r, "found it/plan");
-	for (size_t i = 0; expected[i] || words[i]; i++)
-		assert_string_equal(words[i], expected[i]);
+	recipe_words(&words, &r);
+	assert_int_equal(words.len, sizeof(expected));
+	assert_memory_equal(words.at, expected, sizeof(expected));
 	recipe_print(&text, &r, "found it/plan");
 	buf_putc(&text, '\0');
 	assert_string_equal(text.at, "netfault --seed 7 -n 3 --judge 'a = '\\''b'\\''' --scratch --plan 'found it/plan' -- './my node' 'it'\\''s'");
-	for (size_t i = 0; words[i]; i++)
-		free(words[i]);
-	free(words);
+	buf_release(&words);
 	buf_release(&text);
 	recipe_release(&r);
 }
@@ -81,7 +76,7 @@ static void says(enum failure_source source, const char *before, const char *mes
 	buf_putc(&said, '\0');
 	assert_string_equal(said.at, reason);
 	buf_release(&said);
-	verdict_release(&v);
+	buf_release(&v.log);
 }
 
 static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **state)
@@ -102,12 +97,10 @@ static void the_reason_is_the_recorded_failure_after_the_line_before_it(void **s
 static struct verdict verdict_of_exit(enum failure_source source, const char *label, int status)
 {
 	struct verdict v = { .status = 1 };
-	char path[NAMELESS_PATH_BYTES];
 	int fd = nameless_new();
-	pid_t pid;
+	const char *path = nameless_path(fd);
+	pid_t pid = fork();
 
-	nameless_path(path, fd);
-	pid = fork();
 	if (!pid) {
 		close(STDERR_FILENO);
 		setenv(FAILURE_ENV, path, 1);
@@ -156,9 +149,8 @@ static void a_seed_has_some_of_the_kinds_that_are_asked_for(void **state)
 	net.options.fault.nemesis = asked;
 	for (uint64_t seed = 0; seed < 400; seed++) {
 		struct plan_error e;
-		struct recipe r;
+		struct recipe r = draw_recipe(&o, seed);
 
-		draw_recipe(&o, seed, &r);
 		assert_int_equal(plan_nemesis(recipe_find(&r, "nemesis"), &kinds, &e), 0);
 		assert_true(kinds && !(kinds & ~asked));
 		whole += kinds == asked;

@@ -72,11 +72,11 @@ static void draw_chain(const struct net_setup *o, struct die *d, struct recipe *
 
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)(CHAIN_MIN + roll(d, 1 + growth)));
 	recipe_add(r, "fault-chain", number);
-	recipe_set_default(r, "workload", "rate", rate[roll(d, 4)]);
+	recipe_set_default(r, "rate", rate[roll(d, 4)]);
 	/* A node that is cut off holds its requests, and must still get more. But kafka's checks follow each client. */
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)later(2, IN_FLIGHT / later(o->options.nodes, 1)));
 	if (strcmp(maelstrom_workload_name(o->workload.workload), "kafka") != 0)
-		recipe_set_default(r, "workload", "clients", number);
+		recipe_set_default(r, "clients", number);
 	/* Without a delay, a whole exchange takes no time, and no fault can start in the middle of it. */
 	if (!recipe_find(r, "delay"))
 		recipe_add(r, "delay", delay[roll(d, 4)]);
@@ -131,27 +131,27 @@ static void draw_by_command(const struct seeds_options *o, const char *seed, str
 	buf_release(&printed);
 }
 
-void draw_recipe(const struct seeds_options *o, uint64_t seed, struct recipe *r)
+struct recipe draw_recipe(const struct seeds_options *o, uint64_t seed)
 {
-	struct recipe drawn = { .argv = NULL };
+	struct recipe r = { .seed = seed, .argv = o->net->options.argv }, drawn = { .argv = NULL };
 	char number[32];
 
-	*r = (struct recipe){ .seed = seed, .argv = o->net->options.argv };
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
-	recipe_add(r, "seed", number);
+	recipe_add(&r, "seed", number);
 	for (const struct net_word *w = o->net->word; w->name; w++)
-		recipe_add(r, w->name, w->argument);
+		recipe_add(&r, w->name, w->argument);
 	/* These options apply to the search as a whole, or each seed chooses their values. */
-	recipe_remove(r, "seeds jobs draw shrink keep nemesis every");
+	recipe_remove(&r, "seeds jobs draw shrink keep nemesis every");
 	/* Runs must not see each other's files. */
-	if (recipe_find(r, "workload"))
-		recipe_add(r, "keep", "/dev/null");
-	else if (!recipe_find(r, "scratch judge"))
-		recipe_add(r, "scratch", NULL);
+	if (recipe_find(&r, "workload"))
+		recipe_add(&r, "keep", "/dev/null");
+	else if (!recipe_find(&r, "scratch judge"))
+		recipe_add(&r, "scratch", NULL);
 	if (o->draw)
 		draw_by_command(o, number, &drawn);
-	draw_nemesis(o->net, may_chain(&o->net->workload, r, &drawn), r);
-	buf_add(&r->words, drawn.words.at, drawn.words.len);
+	draw_nemesis(o->net, may_chain(&o->net->workload, &r, &drawn), &r);
+	buf_add(&r.words, drawn.words.at, drawn.words.len);
 	buf_release(&drawn.words);
-	r->plan = drawn.plan;
+	r.plan = drawn.plan;
+	return r;
 }

@@ -14,10 +14,8 @@ static struct item *add(struct items *all, enum item_kind kind)
 
 void items_release(struct items *all)
 {
-	for (size_t i = 0; i < all->count; i++) {
-		free(all->item[i].option);
+	for (size_t i = 0; i < all->count; i++)
 		fault_order_release(&all->item[i].fault);
-	}
 	free(all->item);
 }
 
@@ -104,19 +102,16 @@ struct extent items_read_trace(struct items *all, const char *path)
 
 /* --- From the options --- */
 
-void items_take_options(struct items *all, struct recipe *r)
+void items_take_options(struct items *all, struct recipe *copy, const struct recipe *original)
 {
-	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate" };
+	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate", NULL };
 
-	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
-		const char *argument = recipe_find(r, faults[i]);
-		struct buf b = { 0 };
+	for (const char *const *name = faults; *name; name++) {
+		const struct item item = { ITEM_OPTION, .option = *name, .argument = recipe_find(original, *name) };
 
-		if (!argument)
-			continue;
-		buf_printf(&b, "%s=%s%c", faults[i], argument, '\0');
-		recipe_remove(r, faults[i]);
-		add(all, ITEM_OPTION)->option = b.at;
+		if (item.argument)
+			*add(all, ITEM_OPTION) = item;
+		recipe_remove(copy, *name);
 	}
 }
 
@@ -143,8 +138,9 @@ static void put_request(const struct items *all, size_t i, struct buf *only)
 		buf_printf(only, "-%ju", number);
 }
 
-void items_put(const struct items *all, struct recipe *r)
+struct recipe items_put(const struct items *all, const struct recipe *base)
 {
+	struct recipe r = recipe_copy(base);
 	struct buf only = { 0 };
 
 	for (size_t i = 0; i < all->count; i++) {
@@ -153,17 +149,18 @@ void items_put(const struct items *all, struct recipe *r)
 		if (item.off)
 			continue;
 		if (item.kind == ITEM_OPTION) {
-			recipe_add(r, item.option, NULL);
+			recipe_add(&r, item.option, item.argument);
 		} else if (item.kind == ITEM_REQUEST) {
 			put_request(all, i, &only);
 		} else {
 			item.fault.id = 0;
-			plan_print(&r->plan, &item.fault, true);
-			buf_putc(&r->plan, '\n');
+			plan_print(&r.plan, &item.fault, true);
+			buf_putc(&r.plan, '\n');
 		}
 	}
 	buf_putc(&only, '\0');
 	if (*only.at)
-		recipe_set(r, "workload", "only", only.at);
+		recipe_set(&r, "only", only.at);
 	buf_release(&only);
+	return r;
 }

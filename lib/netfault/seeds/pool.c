@@ -10,16 +10,17 @@
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 
+#include <argz.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SHOW_MS = 250, LOG_BYTES_MAX = 1 << 20 };
+enum { SHOW_MS = 250, PATH_BYTES = 64, LOG_BYTES_MAX = 1 << 20 };
 
 struct job {
 	pid_t pid;                      /* 0: none */
@@ -27,36 +28,48 @@ struct job {
 	int log, plan, failure;
 };
 
-static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
-
-/* --- Signals are blocked and waited for, so they interrupt nothing --- */
-
-static void waited_for(sigset_t *set)
-{
-	struct sigaction old;
-
-	sigemptyset(set);
-	sigaddset(set, SIGCHLD);
-	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
-		if (!sigaction(stop_signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
-			sigaddset(set, stop_signals[i]);
-}
-
 void pool_open(struct pool *p, unsigned jobs)
 {
-	char path[NAMELESS_PATH_BYTES];
-	sigset_t set;
+	static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
+	struct sigaction old;
+	cpu_set_t cpus;
 
-	setenv(SPIN_ENV, nameless_path(path, spin_open()), 1);
-	*p = (struct pool){ .jobs = jobs, .input = -1 };
-	if (sched_getaffinity(0, sizeof(p->cpus), &p->cpus))
-		CPU_ZERO(&p->cpus);
-	if (!p->jobs)
-		p->jobs = CPU_COUNT(&p->cpus) ? (unsigned)CPU_COUNT(&p->cpus) : 1;
+	setenv(SPIN_ENV, nameless_path(spin_open()), 1);
+	*p = (struct pool){ .jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .began_ns = monotonic_ns() };
+	if (!jobs)
+		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 : (unsigned)CPU_COUNT(&cpus);
 	router_raise_limit();           /* each job holds three descriptors */
 	signal(SIGCHLD, SIG_DFL);
-	waited_for(&set);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigemptyset(&p->signals);
+	sigaddset(&p->signals, SIGCHLD);
+	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
+		if (!sigaction(stop_signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
+			sigaddset(&p->signals, stop_signals[i]);
+	sigprocmask(SIG_BLOCK, &p->signals, NULL);
+}
+
+/* --- The progress line --- */
+
+static void show(const struct pool *p, uint64_t count)
+{
+	const uintmax_t spent_s = (monotonic_ns() - p->began_ns) / 1000000000, done = p->runs;
+	const uintmax_t left_s = done ? spent_s * (count - done) / done : 0;
+
+	/* Only shrinking has a deadline. */
+	if (p->until_ns)
+		fprintf(stderr, "\rseed %ju fails; shrinking for %ju s", (uintmax_t)p->seed, spent_s);
+	else
+		fprintf(stderr, "\r%ju of %ju seeds, none fails", done, (uintmax_t)count);
+	if (!p->until_ns && done && spent_s)
+		fprintf(stderr, "; %ju:%02ju left ", left_s / 60, left_s % 60);
+	fputs("\033[K", stderr);
+}
+
+void pool_hide(struct pool *p)
+{
+	if (p->shows)
+		fputs("\r\033[K", stderr);
+	p->shows = false;
 }
 
 /* --- A run --- */
@@ -70,191 +83,159 @@ int nameless_new(void)
 	return fd;
 }
 
-const char *nameless_path(char path[NAMELESS_PATH_BYTES], int fd)
+const char *nameless_path(int fd)
 {
-	snprintf(path, NAMELESS_PATH_BYTES, "/proc/%d/fd/%d", (int)getpid(), fd);
+	static char path[PATH_BYTES];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
 	return path;
 }
 
-/* Runs in the child.  The processes of a run act one at a time, so they share one processor. */
-static void pin(void *cpu)
+/* Runs in the child.  The processes of a run act one at a time, so they share the processor of the job's slot. */
+static void pin(void *slot)
 {
-	(void)!sched_setaffinity(0, sizeof(cpu_set_t), cpu);
+	cpu_set_t cpus;
+
+	if (sched_getaffinity(0, sizeof(cpus), &cpus))
+		return;
+	for (size_t cpu = 0, seen = 0, chosen = *(size_t *)slot % (size_t)CPU_COUNT(&cpus); cpu < CPU_SETSIZE; cpu++)
+		if (CPU_ISSET(cpu, &cpus) && seen++ != chosen)
+			CPU_CLR(cpu, &cpus);
+	(void)!sched_setaffinity(0, sizeof(cpus), &cpus);
 }
 
-static cpu_set_t cpu_of(const struct pool *p, size_t slot)
+/* Takes the recipe. */
+static struct job start(const struct pool *p, size_t slot, uint64_t number, struct recipe r)
 {
-	size_t count = (size_t)CPU_COUNT(&p->cpus), nth = count ? slot % count : 0;
-	cpu_set_t one;
-
-	CPU_ZERO(&one);
-	for (size_t cpu = 0; count && cpu < CPU_SETSIZE; cpu++)
-		if (CPU_ISSET(cpu, &p->cpus) && !nth--)
-			CPU_SET(cpu, &one);
-	return one;
-}
-
-static void start(const struct pool *p, size_t slot, struct job *j, uint64_t number, const struct recipe *r)
-{
-	char path[NAMELESS_PATH_BYTES], variable[sizeof(FAILURE_ENV "=") + sizeof(path)];
-	cpu_set_t cpu = cpu_of(p, slot);
+	struct job j = { .number = number, .log = nameless_new(), .plan = nameless_new(), .failure = nameless_new() };
+	char variable[sizeof(FAILURE_ENV "=") + PATH_BYTES], **argv;
 	struct spawn s = {
-		.program = "/proc/self/exe", .function = pin, .with = &cpu, .more = (char *[]){ variable, NULL },
-		.out = SPAWN_NULL, .death_signal = SIGTERM,
+		.program = "/proc/self/exe", .function = pin, .with = &slot, .more = (char *[]){ variable, NULL },
+		.out = SPAWN_NULL, .err = j.log, .death_signal = SIGTERM,
 	};
-	char **words;
+	struct buf words = { 0 };
 
-	*j = (struct job){ .number = number, .log = nameless_new(), .plan = nameless_new(), .failure = nameless_new() };
-	if (!write_all(j->plan, r->plan.at, r->plan.len))
+	if (!write_all(j.plan, r.plan.at, r.plan.len))
 		die(EXIT_SYSTEM, "no memory for a plan: %s", strerror(errno));
-	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", nameless_path(path, j->failure));
-	s.argv = words = recipe_words(r, nameless_path(path, j->plan));
-	s.err = j->log;
+	if (r.plan.len)
+		recipe_add(&r, "plan", nameless_path(j.plan));
+	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", nameless_path(j.failure));
+	recipe_words(&words, &r);
+	s.argv = argv = must_calloc(argz_count(words.at, words.len) + 1, sizeof(*argv));
+	argz_extract(words.at, words.len, argv);
 	/* Each run opens the input again, for a position of its own. */
-	s.in = open(p->input < 0 ? "/dev/null" : nameless_path(path, p->input), O_RDONLY | O_CLOEXEC);
+	s.in = open(p->input < 0 ? "/dev/null" : nameless_path(p->input), O_RDONLY | O_CLOEXEC);
 	if (s.in < 0)
 		die(EXIT_SYSTEM, "cannot start a run: %s", strerror(errno));
-	j->pid = spawn_must_start(&s, "start a run");
+	j.pid = spawn_must_start(&s, "start a run");
 	close(s.in);
-	router_free_words(words);
+	free(argv);
+	buf_release(&words);
+	recipe_release(&r);
+	return j;
 }
 
-static void read_verdict(const struct job *j, struct verdict *v)
+/* If the run has exited, reaps it and fills the verdict, except for the log. */
+static bool reap(const struct job *j, struct verdict *v)
+{
+	int status;
+
+	if (!j->pid || waitpid(j->pid, &status, WNOHANG) <= 0)
+		return false;
+	v->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	if (read(j->failure, &v->failure, sizeof(v->failure)) != sizeof(v->failure))
+		v->failure = (struct failure){ .source = FAILURE_NONE };
+	return true;
+}
+
+/* Copies a verdict, and adds the job's log. */
+static void keep_verdict(const struct job *j, const struct verdict *v, struct verdict *kept)
 {
 	off_t size = lseek(j->log, 0, SEEK_END), skipped = size > LOG_BYTES_MAX ? size - LOG_BYTES_MAX : 0;
-	ssize_t got = pread(j->log, buf_room(&v->log, LOG_BYTES_MAX + 1), LOG_BYTES_MAX, skipped);
-	struct failure *f = &v->failure;
+	struct failure *f = &kept->failure;
+	ssize_t got;
 
-	v->log.len = got > 0 ? (size_t)got : 0;
-	v->log.at[v->log.len] = '\0';
-	if (read(j->failure, f, sizeof(*f)) != sizeof(*f))
-		*f = (struct failure){ .source = FAILURE_NONE };
+	buf_release(&kept->log);
+	*kept = *v;
+	got = pread(j->log, buf_room(&kept->log, LOG_BYTES_MAX + 1), LOG_BYTES_MAX, skipped);
+	kept->log.len = got > 0 ? (size_t)got : 0;
+	kept->log.at[kept->log.len] = '\0';
 	f->log_bytes -= skipped;
 	if (f->log_bytes < 0 || f->log_bytes > got)
 		f->log_bytes = 0;
 }
 
-/* Reaps a run that has exited or is about to, and reads its verdict. */
-static void bury(struct job *j, struct verdict *v)
+static void release(struct job *j)
 {
-	int status = spawn_wait(j->pid);
-
-	*v = (struct verdict){ .status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status) };
-	read_verdict(j, v);
 	close(j->failure);
 	close(j->log);
 	close(j->plan);
 	j->pid = 0;
 }
 
-/* Cancels the runs from `number` on. Each run stops its own nodes. */
-static void end_from(struct pool *p, struct job *job, uint64_t number)
-{
-	struct verdict v;
+/* --- Many runs --- */
 
+/* Cancels the runs from `number` on. Each run stops its own nodes. */
+static void end_from(const struct pool *p, struct job *job, uint64_t number)
+{
 	for (size_t i = 0; i < p->jobs; i++)
 		if (job[i].pid && job[i].number >= number)
 			kill(job[i].pid, SIGTERM);
 	for (size_t i = 0; i < p->jobs; i++)
 		if (job[i].pid && job[i].number >= number) {
-			bury(&job[i], &v);
-			verdict_release(&v);
+			spawn_wait(job[i].pid);
+			release(&job[i]);
 		}
 }
 
-static bool has_ended(const struct job *j)
-{
-	siginfo_t what = { .si_pid = 0 };
-
-	return j->pid && !waitid(P_PID, (id_t)j->pid, &what, WEXITED | WNOHANG | WNOWAIT) && what.si_pid;
-}
-
-/* --- Many runs --- */
-
 /* Waits until a run exits, or for SHOW_MS. A stop signal cancels all runs and ends this process. */
-static void wait_for_some(struct pool *p, struct job *job)
+static void wait_for_some(const struct pool *p, struct job *job)
 {
-	struct timespec moment = { .tv_nsec = SHOW_MS * 1000000L };
-	sigset_t set;
-	int sig;
+	int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = SHOW_MS * 1000000L });
 
-	waited_for(&set);
-	sig = sigtimedwait(&set, NULL, &moment);
 	spin_print();
 	if (sig <= 0 || sig == SIGCHLD)
 		return;
 	end_from(p, job, 0);
 	signal(sig, SIG_DFL);
 	raise(sig);
-	sigprocmask(SIG_UNBLOCK, &set, NULL);
-}
-
-struct search {
-	struct pool *pool;
-	struct job *job;
-	uint64_t next, found, done;     /* found: the lowest match so far, or the number of runs */
-	pool_is *is;
-	void *what;
-	struct verdict *first;
-};
-
-static void start_some(struct search *s, pool_make *make)
-{
-	for (size_t i = 0; i < s->pool->jobs && s->next < s->found; i++) {
-		struct recipe r = { .argv = NULL };
-
-		if (s->job[i].pid)
-			continue;
-		make(s->what, s->next, &r);
-		start(s->pool, i, &s->job[i], s->next++, &r);
-		recipe_release(&r);
-	}
-}
-
-static void take(struct search *s, struct job *j)
-{
-	uint64_t number = j->number;
-	struct verdict v;
-
-	bury(j, &v);
-	s->done++;
-	s->pool->runs++;
-	if (number > s->found || (s->is && !s->is(s->what, number, &v))) {
-		verdict_release(&v);
-		return;
-	}
-	s->found = number;
-	verdict_release(s->first);
-	*s->first = v;
-	end_from(s->pool, s->job, number);
-}
-
-static bool some_run(const struct search *s)
-{
-	for (size_t i = 0; i < s->pool->jobs; i++)
-		if (s->job[i].pid)
-			return true;
-	return false;
+	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
 }
 
 uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
 {
-	struct search s = {
-		.pool = p, .job = must_calloc(p->jobs, sizeof(*s.job)), .found = count, .is = is, .what = what, .first = first,
-	};
+	struct job *job = must_calloc(p->jobs, sizeof(*job));
+	struct verdict v = { .status = 0 };
+	uint64_t next = 0, found = count;
 
-	*first = (struct verdict){ .status = 0 };
-	for (start_some(&s, make); some_run(&s); start_some(&s, make)) {
-		wait_for_some(p, s.job);
-		for (size_t i = 0; i < p->jobs; i++)
-			if (has_ended(&s.job[i]))
-				take(&s, &s.job[i]);
-		if (p->show)
-			p->show(p->shown, s.done);
-		if (p->until_ns && monotonic_ns() >= p->until_ns)
+	do {
+		bool runs = false;
+
+		for (size_t i = 0; i < p->jobs; i++) {
+			if (!job[i].pid && next < found) {
+				job[i] = start(p, i, next, make(what, next));
+				next++;
+			}
+			runs |= job[i].pid != 0;
+		}
+		if (!runs)
 			break;
-	}
-	end_from(p, s.job, 0);
-	free(s.job);
-	return s.found;
+		wait_for_some(p, job);
+		for (struct job *j = job; j < job + p->jobs; j++) {
+			if (!reap(j, &v))
+				continue;
+			p->runs++;
+			if (!is || is(what, j->number, &v))
+				found = j->number;
+			if (first && found == j->number)
+				keep_verdict(j, &v, first);
+			release(j);
+			end_from(p, job, found);
+		}
+		if (p->shows)
+			show(p, count);
+	} while (!p->until_ns || monotonic_ns() < p->until_ns);
+	end_from(p, job, 0);
+	free(job);
+	return found;
 }

@@ -12,11 +12,13 @@ void recipe_release(struct recipe *r)
 	buf_release(&r->plan);
 }
 
-void recipe_copy(struct recipe *to, const struct recipe *from)
+struct recipe recipe_copy(const struct recipe *from)
 {
-	*to = (struct recipe){ .seed = from->seed, .argv = from->argv };
-	buf_add(&to->words, from->words.at, from->words.len);
-	buf_add(&to->plan, from->plan.at, from->plan.len);
+	struct recipe to = { .seed = from->seed, .argv = from->argv };
+
+	buf_add(&to.words, from->words.at, from->words.len);
+	buf_add(&to.plan, from->plan.at, from->plan.len);
+	return to;
 }
 
 void recipe_add(struct recipe *r, const char *name, const char *argument)
@@ -33,16 +35,15 @@ static char *word_after(const struct recipe *r, const char *word)
 	return argz_next(r->words.at, r->words.len, word);
 }
 
-void recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
+bool recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
 {
-	struct buf left = { 0 };
-	size_t seen = 0;
-
 	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
-		if (!modes_lists(name, w) || seen++ != occurrence)
-			buf_add(&left, w, strlen(w) + 1);
-	buf_release(&r->words);
-	r->words = left;
+		if (modes_lists(name, w) && !occurrence--) {
+			r->words.len -= strlen(w) + 1;
+			memmove(w, w + strlen(w) + 1, (size_t)(r->words.at + r->words.len - w));
+			return true;
+		}
+	return false;
 }
 
 size_t recipe_count(const struct recipe *r, const char *name)
@@ -56,8 +57,8 @@ size_t recipe_count(const struct recipe *r, const char *name)
 
 void recipe_remove(struct recipe *r, const char *name)
 {
-	while (recipe_count(r, name))
-		recipe_remove_one(r, name, 0);
+	while (recipe_remove_one(r, name, 0))
+		;
 }
 
 const char *recipe_find(const struct recipe *r, const char *name)
@@ -70,36 +71,31 @@ const char *recipe_find(const struct recipe *r, const char *name)
 	return found;
 }
 
-void recipe_set(struct recipe *r, const char *option, const char *setting, const char *value)
+void recipe_set(struct recipe *r, const char *setting, const char *value)
 {
-	const char *had = recipe_find(r, option), *next;
-	size_t len, setting_len = strlen(setting);
+	const char *had = recipe_find(r, "workload");
 	struct buf b = { 0 };
 
 	if (!had)
 		return;
-	len = strcspn(had, ":");
-	buf_add(&b, had, len);
-	buf_printf(&b, ":%s=%s", setting, value);
-	for (had += len; *had; had = next) {
-		next = had + 1 + strcspn(had + 1, ",");
-		if (strncmp(had + 1, setting, setting_len) != 0 || had[1 + setting_len] != '=')
-			buf_printf(&b, ",%.*s", (int)(next - had - 1), had + 1);
-	}
+	buf_printf(&b, "%.*s:%s=%s", (int)strcspn(had, ":"), had, setting, value);
+	for (had = strchr(had, ':'); had; had = strchr(had + 1, ','))
+		if (!modes_lists(setting, had + 1))
+			buf_printf(&b, ",%.*s", (int)strcspn(had + 1, ","), had + 1);
 	buf_putc(&b, '\0');
-	recipe_remove(r, option);
-	recipe_add(r, option, b.at);
+	recipe_remove(r, "workload");
+	recipe_add(r, "workload", b.at);
 	buf_release(&b);
 }
 
-void recipe_set_default(struct recipe *r, const char *option, const char *setting, const char *value)
+void recipe_set_default(struct recipe *r, const char *setting, const char *value)
 {
-	const char *at = recipe_find(r, option);
+	const char *at = recipe_find(r, "workload");
 
 	for (at = at ? strchr(at, ':') : NULL; at && !modes_lists(setting, at + 1);)
 		at = strchr(at + 1, ',');
 	if (!at)
-		recipe_set(r, option, setting, value);
+		recipe_set(r, setting, value);
 }
 
 uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
@@ -127,33 +123,16 @@ uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
 	return load_ns;
 }
 
-char **recipe_words(const struct recipe *r, const char *plan)
+void recipe_words(struct buf *b, const struct recipe *r)
 {
-	size_t n = 0, count = argz_count(r->words.at, r->words.len);
-	char **all;
-
-	for (char *const *word = r->argv; word && *word; word++)
-		count++;
-	all = must_calloc(count + 8, sizeof(*all));
-	all[n++] = must_strdup("netfault");
-	for (char *w = word_after(r, NULL); w; w = word_after(r, w)) {
-		struct buf b = { 0 };
-
-		buf_printf(&b, "--%s%c", w, '\0');
-		all[n++] = b.at;
-	}
-	if (r->plan.len) {
-		all[n++] = must_strdup("--plan");
-		all[n++] = must_strdup(plan);
-	}
+	buf_add(b, "netfault", sizeof("netfault"));
+	for (char *w = word_after(r, NULL); w; w = word_after(r, w))
+		buf_printf(b, "--%s%c", w, '\0');
 	if (r->argv)
-		all[n++] = must_strdup("--");
+		buf_add(b, "--", sizeof("--"));
 	for (char *const *word = r->argv; word && *word; word++)
-		all[n++] = must_strdup(*word);
-	return all;
+		buf_add(b, *word, strlen(*word) + 1);
 }
-
-/* --- For a shell --- */
 
 void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 {

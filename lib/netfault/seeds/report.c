@@ -35,20 +35,20 @@ static char *make_directory(const struct net_options *o, uint64_t seed)
 	return made ? made : must_strdup(name);
 }
 
-static void make(void *what, uint64_t i, struct recipe *r)
+static struct recipe make(void *what, uint64_t i)
 {
 	(void)i;
-	recipe_copy(r, what);
+	return recipe_copy(what);
 }
 
 /* --- Parts of the report --- */
 
-static void print_size(size_t faults, uint64_t requests, uint64_t until_ns)
+static void print_size(struct run_size s)
 {
-	printf("%zu fault%s, ", faults, faults == 1 ? "" : "s");
-	if (requests)
-		printf("%ju request%s, ", (uintmax_t)requests, requests == 1 ? "" : "s");
-	printf("%.6g s", (double)until_ns / 1e9);
+	printf("%zu fault%s, ", s.faults, s.faults == 1 ? "" : "s");
+	if (s.requests)
+		printf("%ju request%s, ", (uintmax_t)s.requests, s.requests == 1 ? "" : "s");
+	printf("%.6g s", (double)s.until_ns / 1e9);
 }
 
 static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
@@ -57,9 +57,9 @@ static void print_shrunk(const struct shrunk *s, uint64_t until_ns)
 		printf("  not shrunk: %s\n", s->obstacle);
 	} else if (s->runs) {
 		printf("  shrunk in %ju runs to ", (uintmax_t)s->runs);
-		print_size(s->faults, s->requests, until_ns);
+		print_size((struct run_size){ s->after.faults, s->after.requests, until_ns });
 		fputs(" (from ", stdout);
-		print_size(s->faults_before, s->requests_before, s->until_before_ns);
+		print_size(s->before);
 		puts(")");
 	}
 }
@@ -98,10 +98,9 @@ void report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	char *input = path_of(directory, "input"), *here = o->hosts ? getcwd(NULL, 0) : NULL;
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
 			       .hosts = o->hosts };
-	struct recipe kept;
-	struct verdict v;
+	struct recipe kept = recipe_copy(r);
+	struct verdict v = { .status = 0 };
 
-	recipe_copy(&kept, r);
 	recipe_remove(&kept, "keep");
 	/* The plan, the servers and the adapters may have relative paths. */
 	if (here) {
@@ -135,10 +134,10 @@ void report(struct pool *p, const struct net_options *o, const struct recipe *r,
 		explain(&page, recipe_find(r, "judge"), &v);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
-	print_shrunk(s, o->hosts ? page.bands.end_ns : s->until_ns);
+	print_shrunk(s, o->hosts ? page.bands.end_ns : s->after.until_ns);
 	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
-	verdict_release(&v);
+	buf_release(&v.log);
 	recipe_release(&kept);
 	report_release(&page);
 	free(directory);

@@ -12,8 +12,8 @@
  */
 #include "lib/base/duration.h"
 #include "lib/netfault/maelstrom/arrivals.h"
+#include "lib/netfault/modes.h"
 #include "lib/netfault/seeds/inside.h"
-#include "lib/netfault/net.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,14 +54,14 @@ static bool is_same(void *what, uint64_t i, const struct verdict *v)
 	return same;
 }
 
-/* A run that must fail and a run that must pass, executed in parallel. Either may be NULL. */
+/* A run that must fail once it has the items, and a run that must pass, executed in parallel. Either may be NULL. */
 struct claim { struct shrinker *s; const struct recipe *fails, *run[2]; };
 
-static void copy(void *what, uint64_t i, struct recipe *r)
+static struct recipe copy(void *what, uint64_t i)
 {
 	const struct claim *c = what;
 
-	recipe_copy(r, c->run[i]);
+	return c->run[i] == c->fails ? items_put(&c->s->items, c->fails) : recipe_copy(c->run[i]);
 }
 
 static bool refutes(void *what, uint64_t i, const struct verdict *v)
@@ -83,11 +83,9 @@ static bool holds(struct shrinker *s, const struct recipe *fails, const struct r
 {
 	struct claim c = { s, fails, { fails ? fails : passes, passes } };
 	uint64_t runs = (fails != NULL) + (passes != NULL);
-	struct verdict v;
-	bool held = pool_first(s->pool, runs, copy, refutes, &c, &v) == runs;
 
-	verdict_release(&v);
-	return held && !over(s);        /* a cancelled run proves nothing */
+	/* A cancelled run proves nothing. */
+	return pool_first(s->pool, runs, copy, refutes, &c, NULL) == runs && !over(s);
 }
 
 /* --- Reading the original run --- */
@@ -121,27 +119,19 @@ static void measure(struct shrinker *s, struct extent e)
 static bool record(struct shrinker *s, const struct recipe *r)
 {
 	int fd = nameless_new();
-	struct recipe traced;
-	char path[NAMELESS_PATH_BYTES];
+	struct recipe traced = recipe_copy(r);
 	bool again;
 
-	recipe_copy(&traced, r);
-	recipe_add(&traced, "trace", nameless_path(path, fd));
+	recipe_add(&traced, "trace", nameless_path(fd));
 	again = holds(s, &traced, NULL);
 	if (again)
-		measure(s, items_read_trace(&s->items, path));
+		measure(s, items_read_trace(&s->items, nameless_path(fd)));
 	recipe_release(&traced);
 	close(fd);
 	return again;
 }
 
 /* --- Removing items --- */
-
-static void whole(const struct shrinker *s, struct recipe *r)
-{
-	recipe_copy(r, &s->base);
-	items_put(&s->items, r);
-}
 
 static void set_piece(struct shrinker *s, uint64_t number, bool off)
 {
@@ -151,13 +141,15 @@ static void set_piece(struct shrinker *s, uint64_t number, bool off)
 		s->items.item[s->live[i]].off = off;
 }
 
-static void without_piece(void *what, uint64_t i, struct recipe *r)
+static struct recipe without_piece(void *what, uint64_t i)
 {
 	struct shrinker *s = what;
+	struct recipe r;
 
 	set_piece(s, s->skipped + i, true);
-	whole(s, r);
+	r = items_put(&s->items, &s->base);
 	set_piece(s, s->skipped + i, false);
+	return r;
 }
 
 static void list_live(struct shrinker *s, bool requests)
@@ -177,12 +169,10 @@ static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
 	s->size = size;
 	for (s->skipped = 0; s->skipped * size < s->lives && !over(s); s->skipped++) {
 		uint64_t left = (s->lives + size - 1) / size - s->skipped, found;
-		struct verdict v;
 
 		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
 			break;
-		found = pool_first(s->pool, left, without_piece, is_same, s, &v);
-		verdict_release(&v);
+		found = pool_first(s->pool, left, without_piece, is_same, s, NULL);
 		s->skipped += found;
 		if (found == left)
 			break;
@@ -213,17 +203,19 @@ static bool drop_items(struct shrinker *s, bool requests)
 static const char load_time[] = "time", load_clients[] = "clients";
 /* The --time of client hosts that run kvload. Unlike --until, it shortens a run without cutting off the final reads. */
 static const char hosts_time[] = "kvload";
+/* The --client to remove, by its position. */
+static const char spare_client[] = "client";
 
-static void set_number(struct recipe *r, const char *option, uint64_t number, bool time)
+static void set_number(struct recipe *r, const char *option, uint64_t number)
 {
 	char text[DURATION_BYTES + NUMBER_BYTES];
 
-	if (time)
+	if (modes_lists("time until calm", option))
 		duration_write(text, number);
 	else
 		snprintf(text, sizeof(text), "%ju", (uintmax_t)number);
 	if (option == load_time || option == load_clients) {
-		recipe_set(r, "workload", option, text);
+		recipe_set(r, option, text);
 		return;
 	}
 	recipe_remove(r, option);
@@ -237,30 +229,11 @@ static void find_control(struct shrinker *s)
 
 	for (uint64_t i = 0; i < CONTROLS_MAX && !s->controlled && !over(s); i++) {
 		recipe_release(&s->control);
-		recipe_copy(&s->control, &s->base);
+		s->control = recipe_copy(&s->base);
 		if (i || faultless)
-			set_number(&s->control, "seed", s->base.seed + i + 1, false);
+			set_number(&s->control, "seed", s->base.seed + i + 1);
 		s->controlled = holds(s, NULL, &s->control);
 	}
-}
-
-/* Keeps the changed base and control if the run still fails. Releases the pair that it does not keep. */
-static bool adopt(struct shrinker *s, struct recipe base, struct recipe control)
-{
-	struct recipe r;
-	bool fails;
-
-	recipe_copy(&r, &base);
-	items_put(&s->items, &r);
-	fails = (s->controlled || !s->needs_control) && holds(s, &r, s->needs_control ? &control : NULL);
-	recipe_release(&r);
-	recipe_release(fails ? &s->base : &base);
-	recipe_release(fails ? &s->control : &control);
-	if (fails) {
-		s->base = base;
-		s->control = control;
-	}
-	return fails;
 }
 
 /* Returns the calm for a shorter load, so that hosts keep their time to recover; FAULT_NEVER if the load has none. */
@@ -271,34 +244,43 @@ static uint64_t calm_of(const struct shrinker *s, uint64_t load_ns)
 	return least(s->calm_ns, load_ns - least(load_ns, least(s->load_ns - s->calm_ns, RECOVERY_NS_MAX)));
 }
 
-static void set_size(const struct shrinker *s, struct recipe *r, const char *option, uint64_t number, bool time)
+static struct recipe resized(const struct shrinker *s, const struct recipe *from, const char *option, uint64_t number)
 {
-	if (option != hosts_time)
-		set_number(r, option, number, time);
-	else if (recipe_limit_load(r, number) && calm_of(s, number) != FAULT_NEVER)
-		set_number(r, "calm", calm_of(s, number), true);
+	struct recipe r = recipe_copy(from);
+
+	if (option == spare_client)
+		recipe_remove_one(&r, option, number);
+	else if (option != hosts_time)
+		set_number(&r, option, number);
+	else if (recipe_limit_load(&r, number) && calm_of(s, number) != FAULT_NEVER)
+		set_number(&r, "calm", calm_of(s, number));
+	return r;
 }
 
-static bool enough(struct shrinker *s, const char *option, uint64_t number, bool time)
+/* Changes the base and the control, and keeps the change if the run still fails. */
+static bool enough(struct shrinker *s, const char *option, uint64_t number)
 {
-	struct recipe base, control;
+	struct recipe base = resized(s, &s->base, option, number), control = resized(s, &s->control, option, number);
+	bool fails = (s->controlled || !s->needs_control) && holds(s, &base, s->needs_control ? &control : NULL);
 
-	recipe_copy(&base, &s->base);
-	set_size(s, &base, option, number, time);
-	recipe_copy(&control, &s->control);
-	set_size(s, &control, option, number, time);
-	return adopt(s, base, control);
+	recipe_release(fails ? &s->base : &base);
+	recipe_release(fails ? &s->control : &control);
+	if (fails) {
+		s->base = base;
+		s->control = control;
+	}
+	return fails;
 }
 
 /* Bisects for the smallest value that still fails, to within an eighth. */
-static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most, uint64_t unit, bool time)
+static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most, uint64_t unit)
 {
 	uint64_t found = most, too_few = 0;
 
 	while (found - too_few > found / 8 + unit && !over(s)) {
 		uint64_t middle = (too_few + found) / 2 / unit * unit;
 
-		if (enough(s, option, middle, time))
+		if (enough(s, option, middle))
 			found = middle;
 		else
 			too_few = middle;
@@ -309,7 +291,7 @@ static uint64_t find_least(struct shrinker *s, const char *option, uint64_t most
 /* Shortens the load of hosts. Faults after the earlier calm never start, so they are removed without a run. */
 static void shorten_hosts(struct shrinker *s)
 {
-	uint64_t calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS, true));
+	uint64_t calm_ns = calm_of(s, find_least(s, hosts_time, s->load_ns, 100 * MS));
 
 	for (size_t i = 0; i < s->items.count; i++)
 		s->items.item[i].off |= s->items.item[i].fault.at_ns > calm_ns;
@@ -321,12 +303,12 @@ static void shorten(struct shrinker *s, bool bisect)
 	const char *option = s->workload ? load_time : "until";
 	uint64_t cut_ns = ms_after(s->failed_ns);
 
-	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns, true))
+	if (s->failed_ns && cut_ns <= s->until_ns && enough(s, option, cut_ns))
 		s->until_ns = cut_ns;
 	else if (s->load_ns)
 		shorten_hosts(s);
 	else if (bisect)
-		s->until_ns = find_least(s, option, s->until_ns, MS, true);
+		s->until_ns = find_least(s, option, s->until_ns, MS);
 	limit_requests(s);
 }
 
@@ -334,16 +316,9 @@ static void shorten(struct shrinker *s, bool bisect)
 static void drop_clients(struct shrinker *s)
 {
 	if (s->workload)
-		(void)find_least(s, load_clients, s->workload->clients, 1, false);
-	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);) {
-		struct recipe base, control;
-
-		recipe_copy(&base, &s->base);
-		recipe_remove_one(&base, "client", i);
-		recipe_copy(&control, &s->control);
-		recipe_remove_one(&control, "client", i);
-		(void)adopt(s, base, control);
-	}
+		(void)find_least(s, load_clients, s->workload->clients, 1);
+	for (size_t i = recipe_count(&s->base, "client"); i-- && recipe_count(&s->base, "client") > 1 && !over(s);)
+		(void)enough(s, spare_client, i);
 }
 
 /* Turns a workload's requests into items. Returns false if the run then fails differently or not at all. */
@@ -354,7 +329,7 @@ static bool select_requests(struct shrinker *s)
 	if (!s->workload || s->needs_control || s->requests > REQUEST_ITEMS_MAX)
 		return false;
 	items_add_requests(&s->items, s->requests);
-	if (enough(s, load_time, s->until_ns, true))
+	if (enough(s, load_time, s->until_ns))
 		return true;
 	s->items.count = before;
 	return false;
@@ -362,23 +337,17 @@ static bool select_requests(struct shrinker *s)
 
 /* --- The whole search --- */
 
-static bool fails_as_plan(struct shrinker *s)
+static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 {
-	struct recipe planned;
-	bool fails;
-
 	if (recipe_find(&s->base, "fault-chain"))
-		set_number(&s->base, load_time, s->until_ns, true);
+		set_number(&s->base, load_time, s->until_ns);
 	recipe_remove(&s->base, "nemesis every fault-chain heal-after plan");
 	/* The plan may have had the calm, which the final reads of hosts depend on. */
 	if (s->calm_ns)
-		set_number(&s->base, "calm", s->calm_ns, true);
+		set_number(&s->base, "calm", s->calm_ns);
 	buf_release(&s->base.plan);
-	items_take_options(&s->items, &s->base);
-	whole(s, &planned);
-	fails = holds(s, &planned, NULL);
-	recipe_release(&planned);
-	return fails;
+	items_take_options(&s->items, &s->base, original);
+	return holds(s, &s->base, NULL);
 }
 
 static void reduce(struct shrinker *s)
@@ -400,49 +369,54 @@ static void reduce(struct shrinker *s)
 	/* Clients come last. When all are busy, requests wait or move to other nodes, and so depend on each other. */
 	drop_clients(s);
 	if (!s->workload)
-		s->requests = find_least(s, "requests", s->requests, 1, false);
+		s->requests = find_least(s, "requests", s->requests, 1);
 }
 
-void shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v,
-	    struct shrunk *told)
+static struct run_size size_of(const struct shrinker *s)
+{
+	return (struct run_size){ items_left(&s->items, ITEM_FAULT), s->requests, s->until_ns };
+}
+
+struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct recipe *r, const struct verdict *v)
 {
 	const struct opt_state load = { .given = "--workload", .argument = recipe_find(r, "workload") };
 	struct shrinker s = { .pool = pool, .verdict = v };
 	struct maelstrom_options workload;
-	uint64_t runs = pool->runs;
+	struct shrunk shrunk = { .runs = 0 };
 	bool again;
 
-	*told = (struct shrunk){ .runs = 0 };
 	if (!o->shrink_ns)
-		return;
+		return shrunk;
 	if (load.argument) {
 		maelstrom_read(&workload, &load);
 		workload.seed = r->seed;
 		s.workload = &workload;
 	}
-	pool->until_ns = monotonic_ns() + o->shrink_ns;
-	recipe_copy(&s.base, r);
+	pool->runs = 0;
+	pool->seed = r->seed;
+	pool->began_ns = monotonic_ns();
+	pool->until_ns = pool->began_ns + o->shrink_ns;
+	s.base = recipe_copy(r);
 	s.load_ns = o->net->options.hosts ? recipe_limit_load(&s.base, FAULT_NEVER) : 0;
 	again = record(&s, r);
-	told->faults_before = items_left(&s.items, ITEM_FAULT);
-	told->until_before_ns = s.until_ns;
-	told->requests_before = s.requests;
-	if (again && fails_as_plan(&s)) {
+	shrunk.before = size_of(&s);
+	if (again && fails_as_plan(&s, r)) {
+		struct recipe original = *r;
+
 		reduce(&s);
-		recipe_release(r);
-		whole(&s, r);
+		*r = items_put(&s.items, &s.base);
+		recipe_release(&original);
 	} else if (over(&s)) {
-		told->obstacle = "the time ran out; raise --shrink";
+		shrunk.obstacle = "the time ran out; raise --shrink";
 	} else {
-		told->obstacle = again ? "the run passes when a plan replaces the nemesis"
-				       : "the failure did not occur a second time";
+		shrunk.obstacle = again ? "the run passes when a plan replaces the nemesis"
+					: "the failure did not occur a second time";
 	}
-	told->faults = items_left(&s.items, ITEM_FAULT);
-	told->until_ns = s.until_ns;
-	told->requests = s.requests;
-	told->runs = pool->runs - runs;
+	shrunk.after = size_of(&s);
+	shrunk.runs = pool->runs;
 	pool->until_ns = 0;
 	items_release(&s.items);
 	recipe_release(&s.base);
 	recipe_release(&s.control);
+	return shrunk;
 }

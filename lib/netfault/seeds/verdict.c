@@ -2,11 +2,6 @@
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/json/value.h"
 
-void verdict_release(struct verdict *v)
-{
-	buf_release(&v->log);
-}
-
 bool verdict_same(const struct verdict *a, const struct verdict *b)
 {
 	return a->status == b->status && a->failure.source == b->failure.source &&
