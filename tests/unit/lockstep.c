@@ -67,6 +67,22 @@ static void it_is_woken_when_its_clock_shows_that_and_not_before(void **state)
 
 enum { PARTIES = 100, STEPS = 20000 };
 
+/* Puts `count` parties into the heap, with nothing to do. */
+static void fill(struct lockstep *l, struct party *all, size_t count)
+{
+	l->parties = count;
+	l->heap = test_calloc(count, sizeof(*l->heap));
+	for (size_t i = 0; i < count; i++) {
+		all[i] = (struct party){ .l = l, .due_ns = FAULT_NEVER, .place = i };
+		l->heap[i] = &all[i];
+	}
+}
+
+static struct party *heap_first(const struct lockstep *l)
+{
+	return l->heap[0]->due_ns == FAULT_NEVER ? NULL : l->heap[0];
+}
+
 /* The first by time, and by who was put there first. */
 static struct party *first_of(struct party *all)
 {
@@ -86,9 +102,7 @@ static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first
 	uint64_t s = 2;
 
 	(void)state;
-	l.heap = test_calloc(PARTIES + 1, sizeof(*l.heap));
-	for (size_t i = 0; i < PARTIES; i++)
-		all[i] = (struct party){ .l = &l, .due_ns = FAULT_NEVER };
+	fill(&l, all, PARTIES);
 	for (int i = 0; i < STEPS; i++) {
 		struct party *p = &all[draw(&s) % PARTIES];
 
@@ -106,15 +120,15 @@ static void the_heap_has_the_earliest_first_and_of_those_the_one_that_came_first
 static void one_that_is_always_due_lets_the_others_come_first(void **state)
 {
 	struct lockstep l = { .router.now_ns = 7 };
-	struct party a = { .l = &l, .due_ns = FAULT_NEVER }, b = a;
+	struct party all[2];
 
 	(void)state;
-	l.heap = test_calloc(3, sizeof(*l.heap));
-	heap_set(&l, &a, 7);
-	heap_set(&l, &b, 7);
-	assert_ptr_equal(heap_first(&l), &a);
-	heap_set(&l, &a, 7);
-	assert_ptr_equal(heap_first(&l), &b);
+	fill(&l, all, 2);
+	heap_set(&l, &all[0], 7);
+	heap_set(&l, &all[1], 7);
+	assert_ptr_equal(heap_first(&l), &all[0]);
+	heap_set(&l, &all[0], 7);
+	assert_ptr_equal(heap_first(&l), &all[1]);
 	test_free(l.heap);
 }
 

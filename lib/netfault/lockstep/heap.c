@@ -12,30 +12,16 @@ static bool before(const void *context, const void *one, const void *other)
 
 static void moved(const void *item, size_t place)
 {
-	(*(struct party *const *)item)->place = place + 1;
+	(*(struct party *const *)item)->place = place;
 }
 
 static const struct heap_order order = { sizeof(struct party *), before, moved };
 
 void heap_set(struct lockstep *l, struct party *p, uint64_t due_ns)
 {
-	size_t place = p->place;
-
-	if (place ? p->due_ns == due_ns && due_ns > l->router.now_ns : due_ns == FAULT_NEVER)
+	if (p->due_ns == due_ns && due_ns > l->router.now_ns)
 		return;
 	p->due_ns = due_ns;
 	p->number = ++l->numbers;
-	if (due_ns == FAULT_NEVER) {
-		heap_remove(&order, NULL, l->heap, l->heap_count--, place - 1);
-		p->place = 0;
-		return;
-	}
-	if (!place)
-		place = ++l->heap_count;
-	heap_put(&order, NULL, l->heap, l->heap_count, place - 1, &p);
-}
-
-struct party *heap_first(const struct lockstep *l)
-{
-	return l->heap_count ? l->heap[0] : NULL;
+	heap_put(&order, NULL, l->heap, l->parties, p->place, &p);
 }

@@ -77,7 +77,7 @@ struct party {
 	struct spin spin;
 	struct buf held;                /* records of lines that came while it was paused or busy */
 	uint64_t due_ns, number;        /* in the heap */
-	size_t place;                   /* in the heap, from 1; 0: not */
+	size_t place;                   /* in the heap */
 	uint64_t restart_ns;            /* --restart: it is started then; FAULT_NEVER */
 };
 
@@ -104,8 +104,7 @@ struct lockstep {
 	struct party *party;            /* the nodes, then the clients */
 	size_t parties, nodes, clients_left;
 	struct party own;
-	struct party **heap;
-	size_t heap_count;
+	struct party **heap;            /* all parties; the first acts next */
 	uint64_t numbers;
 	struct buf ready;               /* records of lines that have arrived now */
 
@@ -284,7 +283,6 @@ uint64_t clock_when(const struct clock *, uint64_t shown_ns);
 /* --- heap.c --- */
 
 void heap_set(struct lockstep *, struct party *, uint64_t due_ns);
-struct party *heap_first(const struct lockstep *);
 
 /* --- post.c --- */
 

@@ -33,13 +33,6 @@ static uint64_t next_input(const struct lockstep *l)
 	return l->input_next < l->input->count ? l->input->line[l->input_next].at_ns : FAULT_NEVER;
 }
 
-static uint64_t next_due(const struct lockstep *l)
-{
-	const struct party *p = heap_first(l);
-
-	return p ? p->due_ns : FAULT_NEVER;
-}
-
 uint64_t run_until(const struct lockstep *l)
 {
 	struct traffic *t = l->router.faults.traffic;
@@ -117,8 +110,8 @@ static bool moves(struct lockstep *l, uint64_t next)
 	}
 	if (++l->still < LOCKSTEP_STILL_MAX)
 		return true;
-	if (!l->ready.len && next_due(l) == next && heap_first(l)->spin.busy) {
-		spin_fail(heap_first(l));
+	if (!l->ready.len && l->heap[0]->due_ns == next && l->heap[0]->spin.busy) {
+		spin_fail(l->heap[0]);
 		return false;
 	}
 	router_warn(&l->router, "virtual time stands still at %ju ns, as lines need no time: give --delay, and --client-links for clients",
@@ -131,8 +124,8 @@ static bool moves(struct lockstep *l, uint64_t next)
 static void step(struct lockstep *l)
 {
 	struct traffic *t = l->router.faults.traffic;
-	uint64_t arrival = traffic_next(t), fault = router_faults_due(&l->router), due = next_due(l), input = next_input(l), next;
-	uint64_t inside = router_inside_due(&l->router);
+	uint64_t arrival = traffic_next(t), fault = router_faults_due(&l->router), due = l->heap[0]->due_ns;
+	uint64_t inside = router_inside_due(&l->router), input = next_input(l), next;
 
 	if (l->ready.len) {
 		if (moves(l, l->router.now_ns))
@@ -162,7 +155,7 @@ static void step(struct lockstep *l)
 	else if (arrival == next)
 		router_arrival(&l->router);
 	else
-		party_due(heap_first(l));
+		party_due(l->heap[0]);
 }
 
 void run_tick(struct lockstep *l)
@@ -195,30 +188,26 @@ static void loop(struct lockstep *l)
 
 /* --- The beginning --- */
 
-static void make(struct lockstep *l, struct party *p, const struct net_node *node, enum router_kind kind)
+/* The nodes come first, then the clients. */
+static void make(struct lockstep *l, size_t i)
 {
+	const struct net_options *o = l->options;
+	const struct net_node *node = i < o->nodes ? &o->node[i] : &o->client[i - o->nodes];
+	struct party *p = l->heap[i] = &l->party[i];
+
 	*p = (struct party){
-		.end = { .router = &l->router, .kind = kind, .name = node->name }, .l = l,
-		.in = -1, .out = -1, .err = -1, .talk = -1,
+		.end = { .router = &l->router, .kind = i < o->nodes ? ROUTER_NODE : ROUTER_CLIENT, .name = node->name },
+		.l = l, .argv = router_words(o, node), .in = -1, .out = -1, .err = -1, .talk = -1, .place = i,
 		.clock = { .drift = 1 }, .wake_shown_ns = FAULT_NEVER, .restart_ns = FAULT_NEVER, .due_ns = FAULT_NEVER,
 	};
-	p->argv = router_words(l->options, node);
 	if (l->directory && !node->command)
 		scratch_words(p->argv);
-}
-
-static void make_node(struct lockstep *l, struct party *p, size_t number)
-{
-	make(l, p, &l->options->node[number - 1], ROUTER_NODE);
-	router_add(&l->router, &p->end);
-	if (l->options->lose_unsynced)
-		p->journal = scratch_fresh(scratch_text("unsynced.%zu", number));
-}
-
-static void make_client(struct lockstep *l, struct party *p, const struct net_node *node)
-{
-	make(l, p, node, ROUTER_CLIENT);
-	p->end.label = router_label("client", node->name);
+	if (p->end.kind == ROUTER_NODE) {
+		router_add(&l->router, &p->end);
+		p->journal = o->lose_unsynced ? scratch_fresh(scratch_text("unsynced.%zu", i + 1)) : NULL;
+		return;
+	}
+	p->end.label = scratch_text("client '%s'", node->name);
 	if (!names_put(&l->router.names, node->name, strlen(node->name), &p->end))
 		die(EXIT_USAGE, "'%s' cannot be the name of a client", node->name);
 }
@@ -231,14 +220,13 @@ static void make_all(struct lockstep *l)
 	l->clients_left = o->clients;
 	l->parties = o->nodes + o->clients;
 	l->party = must_calloc(l->parties, sizeof(*l->party));
-	for (size_t i = 0; i < o->nodes; i++)
-		make_node(l, &l->party[i], i + 1);
-	for (size_t i = 0; i < o->clients; i++)
-		make_client(l, &l->party[o->nodes + i], &o->client[i]);
-	l->own = (struct party){
-		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = must_strdup("stdin"), .up = true }, .l = l,
-	};
 	l->heap = must_calloc(l->parties, sizeof(*l->heap));
+	for (size_t i = 0; i < l->parties; i++)
+		make(l, i);
+	l->own = (struct party){
+		.end = { .router = &l->router, .kind = ROUTER_CLIENT, .label = scratch_text("stdin"), .up = true },
+		.l = l,
+	};
 }
 
 /* Processes first: they might go on writing. */
@@ -268,12 +256,8 @@ static void begin(void)
 
 static void free_all(struct lockstep *l)
 {
-	for (size_t i = 0; i < l->parties; i++) {
-		if (i >= l->nodes)
-			free(l->party[i].end.label);
+	for (size_t i = 0; i < l->parties; i++)
 		router_free_words(l->party[i].argv);
-	}
-	free(l->own.end.label);
 	buf_release(&l->ready);
 	buf_release(&l->print);
 	buf_release(&l->line);
