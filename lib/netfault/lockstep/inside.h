@@ -122,12 +122,6 @@ struct lockstep {
 
 /* --- run.c --- */
 
-/* One run. */
-__attribute__((warn_unused_result))
-enum exit_status run_once(const struct net_options *, const struct input *, bool quiet);
-
-/* After the last run: what was made is removed, and we die of a signal that came. */
-void run_end(void);
 /* Does the periodic work, if a tick of real time has passed. */
 void run_tick(struct lockstep *);
 /* Ends the run before its time. */
@@ -135,13 +129,15 @@ void run_stop(struct lockstep *, enum exit_status);
 
 /* --- twice.c --- */
 
-/* Runs twice and compares the traces.  `traced` is the open file of options.trace, or NULL. */
-enum exit_status twice_run(struct net_options, const struct input *, FILE *traced);
-/* Copies a trace to the file that was asked for, if there is one, and closes that file. */
-void twice_keep(const char *from, FILE *to, const char *name);
+/* Compares the traces of two runs, and prints the first difference. */
+bool twice_same(const char *first, const char *second);
 
 /* --- judge.c --- */
 
+/* Sends stdout to a file.  Returns a descriptor of the former stdout. */
+int judge_capture(void);
+/* Restores stdout, prints the file, and moves it into the run's directory. */
+void judge_end_capture(int own);
 /* What ran in the scratch directory is judged, and kept, by whom the options name; the exit status. */
 enum exit_status judge_all(const struct net_options *, enum exit_status);
 
@@ -158,7 +154,7 @@ bool replay_order(struct router *, enum fault_kind, uint64_t *id);
 
 /* A tick of real time, and signals that ask to end, interrupt what blocks. */
 void signals_begin(void);
-void signals_end(void);
+void signals_end(void);                 /* stops the ticks, and dies of a signal that came */
 /* The first that came; 0. */
 int signals_came(void);
 /* Another one, half a second after the first or later: what is left is not to be waited for. */

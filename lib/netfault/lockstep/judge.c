@@ -19,8 +19,9 @@
 
 /* --- Capturing stdout in a file, and printing it afterwards --- */
 
-static int begin_output(const char *path)
+int judge_capture(void)
 {
+	const char *path = scratch_path("output");
 	int own = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	int file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 
@@ -30,12 +31,16 @@ static int begin_output(const char *path)
 	return own;
 }
 
-static void end_output(const char *path, int own)
+void judge_end_capture(int own)
 {
+	const char *path = scratch_path("output"), *kept = scratch_path("run/output");
+
 	if (dup2(own, STDOUT_FILENO) < 0)
 		die(EXIT_SYSTEM, "cannot use 'stdout': %s", strerror(errno));
 	close(own);
 	scratch_copy(path, stdout);     /* finish reports an error */
+	if (rename(path, kept))
+		die(EXIT_SYSTEM, "cannot create '%s': %s", kept, strerror(errno));
 }
 
 /* --- A command in the run's directory --- */
@@ -99,46 +104,5 @@ enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 	/* A workload's files are useful even after an interrupt. */
 	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came()) && !keep(o, directory))
 		status = EXIT_SYSTEM;
-	return status;
-}
-
-/* --- The whole run --- */
-
-static enum exit_status run_judged(struct net_options o, const struct input *input, FILE *traced)
-{
-	const char *output = scratch_path("output"), *kept = scratch_path("run/output"), *name = o.trace;
-	enum exit_status status;
-	int own;
-
-	o.scratch = true;
-	/* A run of a search writes its trace only if something will read it. */
-	o.trace = o.judge || o.keep || traced || !failure_is_wanted() ? scratch_path("run/trace") : "/dev/null";
-	if (o.keep && !o.workload)
-		words_keep(scratch_path("."), &o);
-	own = begin_output(output);
-	status = run_once(&o, input, false);
-	end_output(output, own);
-	if (rename(output, kept))
-		die(EXIT_SYSTEM, "cannot create '%s': %s", kept, strerror(errno));
-	twice_keep(o.trace, traced, name);
-	return judge_all(&o, status);
-}
-
-enum exit_status lockstep_run(const struct net_options *options)
-{
-	struct net_options o = *options;
-	const bool judged = o.judge || o.keep || o.workload, copies = o.trace && (judged || o.twice);
-	FILE *traced = copies ? fopen(o.trace, "we") : NULL;
-	enum exit_status status;
-	struct input input;
-
-	if (copies && !traced)
-		die(EXIT_SYSTEM, "cannot open '%s': %s", o.trace, strerror(errno));
-	input_read(&input, &o);
-	o.history = o.workload ? scratch_path("run/history") : NULL;
-	status = o.twice ? twice_run(o, &input, traced) :
-		 judged ? run_judged(o, &input, traced) : run_once(&o, &input, false);
-	input_release(&input);
-	run_end();
 	return status;
 }

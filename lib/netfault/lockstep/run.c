@@ -4,10 +4,10 @@
 #include "lib/base/addresses.h"
 #include "lib/base/clock.h"
 #include "lib/base/duration.h"
+#include "lib/base/output.h"
 #include "lib/base/spawn.h"
 #include "lib/netfault/failure.h"
 
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -229,29 +229,6 @@ static void make_all(struct lockstep *l)
 	};
 }
 
-/* Processes first: they might go on writing. */
-static void clean_up(void)
-{
-	if (running)
-		process_kill_all(running);
-	scratch_remove();
-}
-
-static void begin(void)
-{
-	static bool begun;
-
-	if (begun)
-		return;
-	begun = true;
-	router_raise_limit();
-	spawn_pin();
-	spin_open();
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	atexit(clean_up);
-	signals_begin();
-}
-
 /* --- The end --- */
 
 static void free_all(struct lockstep *l)
@@ -302,7 +279,7 @@ static void end_run(struct router *r, enum exit_status status)
 	run_stop(l, l->status == EXIT_DONE ? status : l->status);
 }
 
-enum exit_status run_once(const struct net_options *options, const struct input *input, bool quiet)
+static enum exit_status run_once(const struct net_options *options, const struct input *input, bool quiet)
 {
 	static const struct router_calls calls = {
 		.put = post_put, .apply_fault = party_apply_fault, .refuse = party_refuse, .replayed = replay_order,
@@ -310,12 +287,11 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 	};
 	struct lockstep l = { .options = options, .input = input, .drain_ns = FAULT_NEVER };
 
-	begin();
 	if (options->virtual_time) {
 		addresses_keep();
 		say_when();
 	}
-	if (options->scratch || options->twice)
+	if (options->scratch)
 		l.directory = scratch_fresh("run");
 	router_open(&l.router, options, &calls, quiet);
 	running = &l;
@@ -339,14 +315,79 @@ enum exit_status run_once(const struct net_options *options, const struct input 
 	return l.status;
 }
 
-void run_end(void)
-{
-	int sig = signals_came();
+/* --- The whole command --- */
 
+/* Processes first: they might go on writing. */
+static void clean_up(void)
+{
+	if (running)
+		process_kill_all(running);
+	scratch_remove();
+}
+
+/* The second run of --twice.  The first one wrote options.trace, and ended with `status`. */
+static enum exit_status run_again(struct net_options o, const struct input *input, enum exit_status status)
+{
+	const char *first = o.trace;
+	enum exit_status again;
+
+	o.trace = scratch_path("second");
+	o.workload = o.again;
+	again = run_once(&o, input, true);
+	if (signals_came())
+		return status;
+	if (!twice_same(first, o.trace))
+		return EXIT_NO;
+	if (status != again)
+		warn("the first run ends with status %d, the second with %d", status, again);
+	return status == again ? status : EXIT_NO;
+}
+
+/* Runs in the scratch directory, once or twice, and judges the result.  `traced` may have a file for the trace. */
+static enum exit_status run_judged(struct net_options o, const struct input *input, struct output *traced)
+{
+	/* A run of a search writes its trace only if something will read it. */
+	const bool traces = o.judge || o.keep || traced->file || !failure_is_wanted();
+	const int own = o.twice ? -1 : judge_capture();
+	enum exit_status status;
+
+	o.scratch = true;
+	o.trace = o.twice ? scratch_path("first") : traces ? scratch_path("run/trace") : "/dev/null";
+	if (o.keep && !o.workload)
+		words_keep(scratch_path("."), &o);
+	status = run_once(&o, input, false);
+	if (!o.twice)
+		judge_end_capture(own);
+	if (traced->file) {
+		scratch_copy(o.trace, traced->file);
+		output_close(traced);
+	}
+	if (o.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
+		status = run_again(o, input, status);
+	return o.twice && rename(o.trace, scratch_path("run/trace")) ? status : judge_all(&o, status);
+}
+
+enum exit_status lockstep_run(const struct net_options *options)
+{
+	struct net_options o = *options;
+	const bool judged = o.judge || o.keep || o.workload || o.twice;
+	struct output traced = { .file = NULL };
+	enum exit_status status;
+	struct input input;
+
+	if (judged && o.trace)
+		output_open(&traced, o.trace);
+	input_read(&input, &o);
+	router_raise_limit();
+	spawn_pin();
+	spin_open();
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	atexit(clean_up);
+	signals_begin();
+	o.history = o.workload ? scratch_path("run/history") : NULL;
+	status = judged ? run_judged(o, &input, &traced) : run_once(&o, &input, false);
+	input_release(&input);
+	scratch_remove();
 	signals_end();
-	clean_up();
-	if (!sig)
-		return;
-	signal(sig, SIG_DFL);
-	raise(sig);
+	return status;
 }

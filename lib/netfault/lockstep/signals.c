@@ -6,7 +6,7 @@
 #include "lib/netfault/lockstep/inside.h"
 
 #include <signal.h>
-#include <sys/time.h>
+#include <unistd.h>
 
 /* After the first one; a signal to a whole process group may come twice at once. */
 enum { IMPATIENT_MS = 500 };
@@ -24,13 +24,6 @@ static void on_signal(int sig)
 		signals_take(sig);
 }
 
-static void every(int ms)
-{
-	struct itimerval timer = { .it_value.tv_usec = ms * 1000, .it_interval.tv_usec = ms * 1000 };
-
-	setitimer(ITIMER_REAL, &timer, NULL);
-}
-
 void signals_begin(void)
 {
 	struct sigaction action = { .sa_handler = on_signal }, old;
@@ -40,13 +33,16 @@ void signals_begin(void)
 			sigaction(stop_signals[i], &action, NULL);
 	sigaction(SIGALRM, &action, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	every(LOCKSTEP_TICK_MS);
+	ualarm(LOCKSTEP_TICK_MS * 1000, LOCKSTEP_TICK_MS * 1000);
 }
 
 void signals_end(void)
 {
-	every(0);
-	signal(SIGALRM, SIG_DFL);
+	ualarm(0, 0);
+	if (!came)
+		return;
+	signal(came, SIG_DFL);
+	raise(came);
 }
 
 void signals_take(int sig)

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* --- Whose line it is --- */
-
 /* Who did what the line tells of: the node of an event, else who sent the message. */
 static const char *whose(const char *path, uint64_t number)
 {
@@ -24,9 +22,7 @@ static const char *whose(const char *path, uint64_t number)
 	return text;
 }
 
-/* --- Comparing --- */
-
-static bool same(const char *first, const char *second)
+bool twice_same(const char *first, const char *second)
 {
 	FILE *one = fopen(first, "re"), *two = fopen(second, "re");
 	struct difference d;
@@ -43,39 +39,4 @@ static bool same(const char *first, const char *second)
 		difference_show(&d);
 	}
 	return !differs;
-}
-
-/* --- The trace that was asked for --- */
-
-void twice_keep(const char *from, FILE *to, const char *name)
-{
-	if (!to)
-		return;
-	scratch_copy(from, to);
-	if (ferror(to) | fclose(to))
-		die(EXIT_SYSTEM, "cannot write '%s': %s", name, strerror(errno));
-}
-
-enum exit_status twice_run(struct net_options o, const struct input *input, FILE *traced)
-{
-	const char *first = scratch_path("first"), *second = scratch_path("second"), *name = o.trace;
-	enum exit_status status, again;
-
-	o.trace = first;
-	status = run_once(&o, input, false);
-	twice_keep(first, traced, name);
-	o.trace = second;
-	o.workload = o.again;
-	if (status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came()) {
-		again = run_once(&o, input, true);
-		if (!signals_came() && !same(first, second))
-			status = EXIT_NO;
-		else if (status != again && !signals_came()) {
-			warn("the first run ends with status %d, the second with %d", status, again);
-			status = EXIT_NO;
-		}
-	}
-	if (o.over.judge && !rename(first, scratch_path("run/trace")))
-		status = judge_all(&o, status);
-	return status;
 }
