@@ -53,7 +53,6 @@ static int by_time(const void *a, const void *b)
 
 void input_read(struct input *in, const struct net_options *o)
 {
-	const char *at, *newline;
 	size_t room = 0;
 
 	*in = (struct input){ .count = 0 };
@@ -62,16 +61,14 @@ void input_read(struct input *in, const struct net_options *o)
 	if (isatty(STDIN_FILENO))
 		warn("reading JSON lines from the terminal; ^D ends");
 	read_all(&in->text);
-	for (at = in->text.at; at && at < in->text.at + in->text.len; at = newline + 1) {
-		size_t start = (size_t)(at - in->text.at), len;
+	for (size_t start = 0, len; start < in->text.len; start += len + 1, in->count++) {
+		const char *at = in->text.at + start;
 
-		newline = memchr(at, '\n', in->text.len - start);
-		len = (size_t)(newline - at);
+		len = (size_t)((const char *)memchr(at, '\n', in->text.len - start) - at);
 		MUST_RESERVE(in->line, room, in->count + 1);
 		in->line[in->count] = (struct input_line){
 			.at_ns = time_of(at, len, in->count + 1), .number = in->count + 1, .start = start, .len = len,
 		};
-		in->count++;
 	}
 	if (in->count)
 		qsort(in->line, in->count, sizeof(*in->line), by_time);

@@ -191,8 +191,8 @@ void scratch_copy(const char *from, FILE *to);
 const char *isolation_open(struct party *);
 const char *isolation_path(const char *scratch);        /* a host's PATH, for that path of the directory */
 void isolation_enter(void *party);      /* in the host's new process, which exits on failure */
-/* Calls `undo` with the party's mounts, and empties a host's /run and /dev/shm.  Returns the errno value of `undo`. */
-int isolation_power_cut(struct party *, int (*undo)(struct party *));
+/* Calls party_lose_unsynced with the party's mounts, and returns its result.  Empties a host's /run and /dev/shm. */
+int isolation_power_cut(struct party *);
 
 /* --- process.c --- */
 
@@ -262,6 +262,7 @@ uint64_t run_until(const struct lockstep *);
 bool party_start(struct party *);
 /* As router_log_exit, and sets the status of a run that fails. */
 void party_log_exit(struct party *, int status, bool fails, bool restarts);
+int party_lose_unsynced(struct party *);        /* by its journal; returns 0 or an errno value */
 /* A line is there for it: now, or as soon as it can take it. */
 void party_take(struct party *, const char *line, size_t len);
 /* What it has to do next is due. */

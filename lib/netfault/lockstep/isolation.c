@@ -316,20 +316,18 @@ void isolation_enter(void *party)
 
 /* --- A power cut --- */
 
-struct cut { struct party *party; int (*undo)(struct party *); };
-
-static void undo_inside(void *cut)
+static void undo_inside(void *party)
 {
-	const struct cut *c = cut;
+	struct party *p = party;
 
-	enter_mounts(c->party);
-	c->party->journal = scratch_text("%s%s", root, strrchr(c->party->journal, '/'));
-	_exit(c->undo(c->party));
+	enter_mounts(p);
+	p->journal = scratch_text("%s%s", root, strrchr(p->journal, '/'));
+	_exit(party_lose_unsynced(p));
 }
 
-int isolation_power_cut(struct party *p, int (*undo)(struct party *))
+int isolation_power_cut(struct party *p)
 {
-	int why = isolated && p->journal ? in_child(undo_inside, &(struct cut){ p, undo }) : undo(p);
+	int why = !p->journal ? 0 : isolated ? in_child(undo_inside, p) : party_lose_unsynced(p);
 
 	for (int i = 0; isolated && i < IN_MEMORY; i++)
 		scratch_remove_tree(scratch_path(own(p, i)));

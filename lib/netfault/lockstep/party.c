@@ -144,7 +144,7 @@ static void bury(struct party *p)
 	party_schedule(p);
 }
 
-static int lose_unsynced(struct party *p)
+int party_lose_unsynced(struct party *p)
 {
 	const char *name = p->end.name;
 	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
@@ -152,7 +152,7 @@ static int lose_unsynced(struct party *p)
 					    .now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)) };
 	uint64_t undone;
 
-	return p->journal ? unsynced_crash(p->journal, &loss, &undone) : 0;
+	return unsynced_crash(p->journal, &loss, &undone);
 }
 
 /* A power cut. It also loses what a killed process had not flushed. */
@@ -167,7 +167,7 @@ static void crash(struct party *p)
 		return;
 	p->killed = false;
 	p->crashes++;
-	why = isolation_power_cut(p, lose_unsynced);
+	why = isolation_power_cut(p);
 	if (why) {
 		router_warn(&l->router, "cannot undo what node '%s' did not flush: %s", p->end.name, strerror(why));
 		run_stop(l, EXIT_SYSTEM);

@@ -89,22 +89,6 @@ char *process_simtime(void)
 	return path;
 }
 
-/* The command behind `simtime --`; the caller frees. */
-static char **with_simtime(char **argv)
-{
-	static char dashes[] = "--";
-	size_t count = 0;
-	char **all;
-
-	while (argv[count])
-		count++;
-	all = must_calloc(count + 3, sizeof(*all));
-	all[0] = process_simtime();
-	all[1] = dashes;
-	memcpy(all + 2, argv, count * sizeof(*argv));
-	return all;
-}
-
 const char *process_find(const char *program, const char *path)
 {
 	int why = ENOENT;
@@ -136,7 +120,8 @@ int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
 	const char *root = l->options->hosts ? isolation_open(p) : NULL;
-	char *more[6] = { NULL }, **argv;
+	char *more[6] = { NULL };
+	struct buf argv = { 0 };
 	const bool traced = l->options->virtual_time || p->journal;
 	struct spawn s = { .more = more, .directory = l->directory, .same_addresses = true,
 			   .function = root ? isolation_enter : NULL, .with = p };
@@ -150,10 +135,14 @@ int process_start(struct party *p)
 	s.inherited = pair[1];
 	s.inherited_as = pair[1] >= 0 ? TALK_FD : 0;
 	fill_in(more, p, root);
-	argv = traced ? with_simtime(p->argv) : NULL;
-	s.argv = traced ? argv : p->argv;
+	if (traced)
+		buf_add(&argv, (const char *[]){ process_simtime(), "--" }, 2 * sizeof(char *));
+	for (char **word = p->argv; *word; word++)
+		buf_add(&argv, word, sizeof(*word));
+	buf_add(&argv, &(char *){ NULL }, sizeof(char *));
+	s.argv = (void *)argv.at;
 	why = spawn_process(&s, &spawned);
-	free(argv);
+	buf_release(&argv);
 	close_one(&pair[1]);
 	if (why)
 		close_one(&p->talk);

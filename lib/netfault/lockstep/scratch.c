@@ -30,6 +30,8 @@ static bool try(const char *parent)
 	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || strpbrk(real, " '\"$\\;&():")))
 		return false;
 	path = mkdtemp(scratch_text("%s/netfault.XXXXXX", real));
+	if (path)
+		scratch_home();
 	return path;
 }
 
@@ -46,16 +48,6 @@ void scratch_home(void)
 	if (all.len)
 		setenv("PATH", all.at, 1);
 	buf_release(&all);
-}
-
-static const char *scratch_open(void)
-{
-	if (path)
-		return path;
-	if (!try(getenv("TMPDIR")) && !try("/dev/shm") && !try("/tmp"))
-		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
-	scratch_home();
-	return path;
 }
 
 static int remove_one(const char *name, const struct stat *st, int kind, struct FTW *where)
@@ -87,7 +79,9 @@ char *scratch_text(const char *fmt, ...)
 
 const char *scratch_path(const char *name)
 {
-	return scratch_text("%s/%s", scratch_open(), name);
+	if (!path && !try(getenv("TMPDIR")) && !try("/dev/shm") && !try("/tmp"))
+		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
+	return scratch_text("%s/%s", path, name);
 }
 
 const char *scratch_fresh(const char *name)
