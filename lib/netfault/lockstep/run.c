@@ -43,17 +43,10 @@ uint64_t run_until(const struct lockstep *l)
 		     least(next_input(l), l->router.now_ns + LOCKSTEP_SLICE_NS));
 }
 
-/* Is what stdin asked for answered, and all of it said? */
-static bool stdin_done(const struct lockstep *l)
-{
-	return l->input_next == l->input->count && !l->ready.len && !l->router.held.len && l->own.end.answered >= l->own.end.asked &&
-	       !traffic_clients_under_way(l->router.faults.traffic);
-}
-
 /* Once stdin has been sent, answers are waited for a while. */
 static void look_at_end(struct lockstep *l)
 {
-	if (l->options->workload || l->input_next < l->input->count || l->clients_left ||
+	if (l->ready.len || l->options->workload || l->input_next < l->input->count || l->clients_left ||
 	    ((l->options->until_ns != FAULT_NEVER || l->options->hosts) && !l->options->clients))
 		return;
 	/* What could not be asked yet: the nodes have their time to begin first. */
@@ -61,7 +54,7 @@ static void look_at_end(struct lockstep *l)
 		return;
 	if (l->drain_ns == FAULT_NEVER)
 		l->drain_ns = l->router.now_ns + l->options->drain_ms * ms_ns;
-	if (stdin_done(l))
+	if (l->own.end.answered >= l->own.end.asked && !traffic_clients_under_way(l->router.faults.traffic))
 		l->over = true;
 }
 
@@ -176,8 +169,7 @@ void run_tick(struct lockstep *l)
 static void loop(struct lockstep *l)
 {
 	while (!l->over && !signals_came()) {
-		if (!l->ready.len)
-			look_at_end(l);
+		look_at_end(l);
 		if (l->over)
 			break;
 		step(l);
