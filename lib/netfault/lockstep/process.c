@@ -85,7 +85,7 @@ char *process_simtime(void)
 	if (len < 0)
 		die(EXIT_SYSTEM, "cannot find simtime, which runs the nodes: '/proc/self/exe': %s", strerror(errno));
 	if (len)
-		strcpy(strrchr(path, '/') + 1, "simtime");
+		memcpy(strrchr(path, '/') + 1, "simtime", sizeof("simtime"));
 	return path;
 }
 
