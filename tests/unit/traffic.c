@@ -1,5 +1,4 @@
 /* lib/netfault/router/traffic: what is under way, in order, and each message its fate. */
-#include "lib/netfault/router/queue.h"
 #include "tests/unit/traffic_net.h"
 
 /* --- The queue --- */
@@ -55,10 +54,10 @@ static void a_perfect_network_is_idle_and_passes_all_at_once(void **state)
 	(void)state;
 	assert_true(traffic_idle(t));
 	assert_true(send_text(t, 5, "n1", "n2", "x"));
-	assert_int_equal(traffic_under_way(t), 0);
+	assert_int_equal(t->queue.count, 0);
 	assert_int_equal(traffic_next(t), FAULT_NEVER);
 	assert_nothing(t, 100 * MS);
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 static void delayed_messages_arrive_at_their_time_and_no_sooner(void **state)
@@ -72,16 +71,16 @@ static void delayed_messages_arrive_at_their_time_and_no_sooner(void **state)
 	assert_false(traffic_idle(t));
 	assert_false(send_text(t, 1 * MS, "n1", "n2", "first"));
 	assert_false(send_text(t, 2 * MS, "n3", "n4", "second"));
-	assert_int_equal(traffic_under_way(t), 2);
-	assert_int_equal(traffic_bytes_under_way(t), 11);
+	assert_int_equal(t->queue.count, 2);
+	assert_int_equal(t->bytes, 11);
 	assert_int_equal(traffic_next(t), 21 * MS);
 	assert_nothing(t, 21 * MS - 1);
 	assert_arrives(t, 21 * MS, "first");
 	assert_nothing(t, 21 * MS);
 	assert_arrives(t, 30 * MS, "second");
-	assert_int_equal(traffic_under_way(t), 0);
-	assert_int_equal(traffic_bytes_under_way(t), 0);
-	traffic_free(t);
+	assert_int_equal(t->queue.count, 0);
+	assert_int_equal(t->bytes, 0);
+	traffic_close(t, 0);
 }
 
 static void equal_times_keep_the_order_of_sending_over_all_links(void **state)
@@ -101,7 +100,7 @@ static void equal_times_keep_the_order_of_sending_over_all_links(void **state)
 		snprintf(text, sizeof(text), "%d", i);
 		assert_arrives(t, MS, text);
 	}
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 /* The one before waits for its time, which is now. */
@@ -118,7 +117,7 @@ static void what_needs_no_delay_does_not_overtake_what_is_due(void **state)
 	assert_false(send_text(t, MS, "n3", "n2", "behind"));
 	assert_arrives(t, MS, "slow");
 	assert_arrives(t, MS, "behind");
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 /* --- Fates --- */
@@ -126,27 +125,22 @@ static void what_needs_no_delay_does_not_overtake_what_is_due(void **state)
 static void a_duplicate_comes_twice(void **state)
 {
 	struct traffic_options o = { .fault = faults(1) };
-	struct traffic_counts c;
 	struct traffic *t;
 
 	(void)state;
 	o.fault.settings = (struct fault_settings){ .set = FAULT_SET_DUPLICATE, .duplicate = { .p = 1 } };
 	t = must_open(&o);
 	assert_true(send_text(t, 0, "n1", "n2", "x"));
-	assert_int_equal(traffic_under_way(t), 1);
+	assert_int_equal(t->queue.count, 1);
 	assert_arrives(t, 0, "x");
 	assert_nothing(t, 1000 * MS);
-	traffic_counts(t, &c);
-	assert_int_equal(c.sent, 1);
-	assert_int_equal(c.duplicated, 1);
-	assert_int_equal(c.delivered, 2);
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 static void a_corrupted_line_arrives_changed_and_as_one_line(void **state)
 {
 	struct traffic_options o = { .fault = faults(1) };
-	struct traffic_message m;
+	const struct traffic_message *m;
 	struct traffic *t;
 
 	(void)state;
@@ -156,13 +150,14 @@ static void a_corrupted_line_arrives_changed_and_as_one_line(void **state)
 	t = must_open(&o);
 	for (int i = 0; i < 200; i++) {
 		assert_false(send_text(t, 0, "n1", "n2", "{\"src\":\"n1\"}"));
-		assert_true(traffic_take(t, 0, &m));
-		assert_true(m.len <= 12);
-		assert_true(m.len != 12 || memcmp(m.line, "{\"src\":\"n1\"}", 12) != 0);
-		assert_null(memchr(m.line, '\n', m.len));
-		assert_int_equal(m.line[m.len], '\n');
+		m = traffic_take(t, 0);
+		assert_non_null(m);
+		assert_true(m->len <= 12);
+		assert_true(m->len != 12 || memcmp(m->line, "{\"src\":\"n1\"}", 12) != 0);
+		assert_null(memchr(m->line, '\n', m->len));
+		assert_int_equal(m->line[m->len], '\n');
 	}
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 static void a_partition_is_tested_at_delivery_or_at_sending(void **state)
@@ -170,7 +165,6 @@ static void a_partition_is_tested_at_delivery_or_at_sending(void **state)
 	(void)state;
 	for (int at_send = 0; at_send < 2; at_send++) {
 		struct traffic_options o = { .fault = faults(1), .cut_at_send = at_send };
-		struct traffic_counts c;
 		struct traffic *t;
 
 		o.fault.settings = delayed(10 * MS);
@@ -179,7 +173,7 @@ static void a_partition_is_tested_at_delivery_or_at_sending(void **state)
 		order(t, 5 * MS, partition());
 		send_text(t, 6 * MS, "n1", "n2", "during");
 		send_text(t, 6 * MS, "n2", "n3", "others");
-		send_text(t, 6 * MS, "n1", "c1", "client");
+		assert_true(send_text(t, 6 * MS, "n1", "c1", "client"));        /* no delay without --client-links */
 		if (at_send)
 			assert_arrives(t, 10 * MS, "before");
 		else
@@ -189,10 +183,7 @@ static void a_partition_is_tested_at_delivery_or_at_sending(void **state)
 			assert_arrives(t, 16 * MS, "during");
 		assert_arrives(t, 16 * MS, "others");
 		assert_nothing(t, 1000 * MS);
-		traffic_counts(t, &c);
-		assert_int_equal(c.dropped[FAULT_CUT], 1);
-		assert_int_equal(c.delivered, 3);       /* the client's has no delay: --client-links is not given */
-		traffic_free(t);
+		traffic_close(t, 0);
 	}
 }
 
@@ -211,11 +202,11 @@ static void settings_change_with_orders_in_the_midst_of_a_link(void **state)
 	order(t, 1, lossy);
 	assert_false(traffic_idle(t));
 	assert_false(traffic_send(t, 2, l, "x", 1));
-	assert_int_equal(traffic_under_way(t), 0);
+	assert_int_equal(t->queue.count, 0);
 	order(t, 3, heal());
 	assert_true(traffic_idle(t));
 	assert_true(traffic_send(t, 4, l, "x", 1));
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 static void what_comes_from_elsewhere_has_had_its_faults_but_is_cut_off(void **state)
@@ -230,22 +221,21 @@ static void what_comes_from_elsewhere_has_had_its_faults_but_is_cut_off(void **s
 	t = must_open(&o);
 	l = link_of(t, "n1", "n2");
 	of_client = link_of(t, "c1", "n2");
-	traffic_link_elsewhere(l, true);
-	traffic_link_elsewhere(of_client, true);
+	l->elsewhere = true;
+	of_client->elsewhere = true;
 	assert_true(traffic_send(t, 0, l, "x", 1));
 	assert_false(traffic_send(t, 0, of_client, "x", 1));
 	order(t, 1, partition());
 	assert_false(traffic_send(t, 2, l, "x", 1));
 	order(t, 3, heal());
-	traffic_link_elsewhere(l, false);
+	l->elsewhere = false;
 	assert_false(traffic_send(t, 4, l, "x", 1));
-	traffic_free(t);
+	traffic_close(t, 0);
 }
 
 static void more_than_the_bound_is_lost_and_counted(void **state)
 {
 	struct traffic_options o = { .fault = faults(1), .bytes_max = 10 };
-	struct traffic_counts c;
 	struct traffic *t;
 
 	(void)state;
@@ -254,20 +244,18 @@ static void more_than_the_bound_is_lost_and_counted(void **state)
 	send_text(t, 0, "n1", "n2", "12345");
 	send_text(t, 0, "n1", "n2", "12345");
 	send_text(t, 0, "n1", "n2", "x");
-	assert_int_equal(traffic_under_way(t), 2);
+	assert_int_equal(t->queue.count, 2);
 	assert_arrives(t, MS, "12345");
 	send_text(t, MS, "n1", "n2", "y");
-	assert_int_equal(traffic_under_way(t), 2);
-	traffic_counts(t, &c);
-	assert_int_equal(c.overflowed, 1);
-	traffic_free(t);
+	assert_int_equal(t->queue.count, 2);
+	assert_int_equal(t->overflowed, 1);
+	traffic_close(t, 0);
 }
 
 static void a_node_may_go_while_lines_are_under_way_to_it(void **state)
 {
 	struct traffic_options o = { .fault = faults(1) };
 	struct fault_order isolate = { .kind = FAULT_ORDER_ISOLATE, .nodes = (char[]){ "n2" } };
-	struct fault_out out;
 	struct traffic *t;
 
 	(void)state;
@@ -276,9 +264,9 @@ static void a_node_may_go_while_lines_are_under_way_to_it(void **state)
 	o.fault.settings = (struct fault_settings){ .set = FAULT_SET_DELAY, .delay = { .a_ns = 5 * MS } };
 	t = must_open(&o);
 	assert_false(send_text(t, 0, "n1", "n4", "to one that goes"));
-	*traffic_link_of(link_of(t, "n1", "n4")) = &o;
+	link_of(t, "n1", "n4")->of = &o;
 	traffic_remove_node(t, "n4");
-	assert_null(*traffic_link_of(link_of(t, "n1", "n4")));
+	assert_null(link_of(t, "n1", "n4")->of);
 	assert_arrives(t, 5 * MS, "to one that goes");
 	/* It counts as it did when it was sent. */
 	assert_int_equal(traffic_clients_under_way(t), 0);
@@ -286,11 +274,11 @@ static void a_node_may_go_while_lines_are_under_way_to_it(void **state)
 	assert_true(send_text(t, 5 * MS, "n1", "n5", "to a client"));
 	assert_true(traffic_add_node(t, "n5", false));
 	assert_false(send_text(t, 5 * MS, "n1", "n5", "to a node"));
-	assert_null(traffic_order(t, 6 * MS, &isolate, &out));
+	order(t, 6 * MS, isolate);
 	assert_arrives(t, 10 * MS, "to a node");
 	assert_false(send_text(t, 10 * MS, "n2", "n5", "cut off"));
-	assert_false(traffic_take(t, 20 * MS, &(struct traffic_message){ .len = 0 }));
-	traffic_free(t);
+	assert_nothing(t, 20 * MS);
+	traffic_close(t, 0);
 }
 
 int main(void)

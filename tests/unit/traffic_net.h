@@ -41,7 +41,7 @@ static struct traffic *must_open(const struct traffic_options *o)
 __attribute__((unused))
 static struct traffic_link *link_of(struct traffic *t, const char *from, const char *to)
 {
-	return traffic_link(t, from, strlen(from), to, strlen(to));
+	return traffic_link(t, wire_text_of(from), wire_text_of(to));
 }
 
 __attribute__((unused))
@@ -54,31 +54,36 @@ static bool send_text(struct traffic *t, uint64_t now, const char *from, const c
 __attribute__((unused))
 static void assert_arrives(struct traffic *t, uint64_t now, const char *text)
 {
-	struct traffic_message m;
+	const struct traffic_message *m = traffic_take(t, now);
 
-	assert_true(traffic_take(t, now, &m));
-	assert_int_equal(m.len, strlen(text));
-	assert_memory_equal(m.line, text, m.len);
-	assert_int_equal(m.line[m.len], '\n');
+	assert_non_null(m);
+	assert_int_equal(m->len, strlen(text));
+	assert_memory_equal(m->line, text, m->len);
+	assert_int_equal(m->line[m->len], '\n');
 }
 
 __attribute__((unused))
 static void assert_nothing(struct traffic *t, uint64_t now)
 {
-	struct traffic_message m;
+	assert_null(traffic_take(t, now));
+}
 
-	assert_false(traffic_take(t, now, &m));
+/* Does what the router does. */
+static void trace_faults(struct traffic *t, uint64_t now, const struct fault_out *out)
+{
+	for (size_t i = 0; t->options.trace && i < out->count; i++)
+		trace_fault(traffic_trace(t), now, &out->orders[i]);
 }
 
 __attribute__((unused))
 static void order(struct traffic *t, uint64_t now, struct fault_order o)
 {
 	struct fault_out out;
-
-	const char *why = traffic_order(t, now, &o, &out);
+	const char *why = fault_net_order(t->net, now, &o, &out);
 
 	if (why)
 		fail_msg("%s", why);
+	trace_faults(t, now, &out);
 }
 
 __attribute__((unused))

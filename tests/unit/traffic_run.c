@@ -1,6 +1,23 @@
 /* lib/netfault/router/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
 #include "tests/unit/traffic_net.h"
 
+static char path[] = "/tmp/traffic-unit-XXXXXX";
+
+static struct trace *must_trace(void)
+{
+	struct trace_header header = { .seed = 7, .nodes = names, .node_count = 4 };
+	struct trace *trace;
+	int fd;
+
+	strcpy(path + sizeof(path) - 7, "XXXXXX");
+	fd = mkstemp(path);
+	assert_true(fd >= 0);
+	close(fd);
+	trace = trace_open(path, &header);
+	assert_non_null(trace);
+	return trace;
+}
+
 /* --- Random runs --- */
 
 static struct fault_settings all_settings(void)
@@ -17,7 +34,10 @@ static struct fault_settings all_settings(void)
 
 /* What a run told: a hash of who got what when. */
 struct run {
-	struct traffic_counts counts;
+	struct {
+		uint64_t events[TRACE_OTHER + 1];       /* of its trace, by kind */
+		uint64_t dropped[FAULT_WHYS];           /* by the model */
+	} counts;
 	size_t under_way;               /* when all were sent */
 	uint64_t hash;
 };
@@ -31,29 +51,49 @@ static void add(struct run *r, const void *p, size_t len)
 /* All that is due, in the order of its times. */
 static void arrive(struct traffic *t, uint64_t now, struct run *r)
 {
-	struct traffic_message m;
+	const struct traffic_message *m;
 	struct fault_out out;
 
-	while (traffic_next(t) <= now || traffic_deadline(t) <= now) {
+	while (traffic_next(t) <= now || fault_net_deadline(t->net) <= now) {
 		uint64_t at = traffic_next(t);
 
-		if (traffic_deadline(t) <= at) {
-			traffic_advance(t, traffic_deadline(t), traffic_deadline(t), &out);
+		if (fault_net_deadline(t->net) <= at) {
+			at = fault_net_deadline(t->net);
+			fault_net_advance(t->net, at, &out);
+			trace_faults(t, at, &out);
 			continue;
 		}
-		while (traffic_take(t, at, &m)) {
+		while ((m = traffic_take(t, at))) {
 			add(r, &at, sizeof(at));
-			add(r, m.from.p, m.from.len);
-			add(r, m.to.p, m.to.len);
-			add(r, m.line, m.len + 1);
-			if (memmem(m.line, m.len, "7,", 2))
-				traffic_undelivered(t, at, m.link, "down");
+			add(r, m->copy.link->names.src.p, m->copy.link->names.src.len);
+			add(r, m->copy.link->names.dest.p, m->copy.link->names.dest.len);
+			add(r, m->line, m->len + 1);
+			if (memmem(m->line, m->len, "7,", 2))
+				traffic_undelivered(t, at, m->copy.link, "down");
 		}
 	}
 }
 
-static struct run random_run(const struct traffic_options *o, uint64_t seed, int messages)
+static void count_events(struct run *r)
 {
+	struct trace_reader *reader = trace_reader_open(path);
+	struct trace_event e;
+	int got;
+
+	assert_non_null(reader);
+	while ((got = trace_next(reader, &e)) > 0) {
+		r->counts.events[e.kind]++;
+		for (int i = FAULT_PASSES + 1; i < FAULT_WHYS && e.kind == TRACE_DROP; i++)
+			r->counts.dropped[i] += wire_text_is(e.why, fault_why_text((enum fault_why)i));
+	}
+	assert_int_equal(got, 0);
+	trace_reader_free(reader);
+}
+
+/* Leaves its trace at `path`. */
+static struct run random_run(struct traffic_options *o, uint64_t seed, int messages)
+{
+	struct trace *trace = o->trace = must_trace();
 	struct traffic *t = must_open(o);
 	struct run r = { .hash = 1 };
 	uint64_t now = 0;
@@ -72,11 +112,12 @@ static struct run random_run(const struct traffic_options *o, uint64_t seed, int
 			add(&r, text, (size_t)len);
 		}
 	}
-	r.under_way = traffic_under_way(t);
+	r.under_way = t->queue.count;
 	arrive(t, now + 1000 * MS, &r);
-	assert_int_equal(traffic_under_way(t), 0);
-	traffic_counts(t, &r.counts);
-	traffic_free(t);
+	assert_int_equal(t->queue.count, 0);
+	traffic_close(t, 0);
+	assert_int_equal(trace_close(trace), 0);
+	count_events(&r);
 	return r;
 }
 
@@ -88,22 +129,22 @@ static void nothing_is_lost_untold_in_random_runs(void **state)
 	for (uint64_t seed = 1; seed <= 20; seed++) {
 		struct traffic_options o = { .fault = faults(seed), .cut_at_send = seed % 2, .bytes_max = seed % 3 ? 0 : 3000 };
 		struct run r, again;
-		uint64_t told;
+		const uint64_t *events = r.counts.events;
 
 		o.fault.settings = all_settings();
 		o.fault.nemesis = FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_LOSS | FAULT_NEMESIS_ISOLATE;
 		o.fault.every_ns = 20 * MS;
 		o.fault.heal_after_ns = 10 * MS;
 		r = random_run(&o, seed, 3000);
-		told = r.counts.delivered + r.counts.overflowed + r.counts.undelivered;
-		for (int i = 0; i < FAULT_WHYS; i++) {
-			told += r.counts.dropped[i];
+		unlink(path);
+		for (int i = 0; i < FAULT_WHYS; i++)
 			dropped[i] += r.counts.dropped[i];
-		}
-		assert_int_equal(r.counts.sent, 3000);
-		assert_int_equal(told, r.counts.sent + r.counts.duplicated);
-		assert_true(r.counts.duplicated && r.counts.corrupted && r.counts.delivered > 500 && r.under_way > 10);
+		assert_int_equal(events[TRACE_SEND], 3000);
+		assert_int_equal(events[TRACE_DELIVER] + events[TRACE_DROP], 3000 + events[TRACE_DUPLICATE]);
+		assert_true(events[TRACE_DUPLICATE] && events[TRACE_CORRUPT] && events[TRACE_DELIVER] > 500);
+		assert_true(r.under_way > 10);
 		again = random_run(&o, seed, 3000);
+		unlink(path);
 		assert_memory_equal(&r, &again, sizeof(r));
 	}
 	for (int i = FAULT_PASSES + 1; i < FAULT_WHYS; i++)
@@ -111,23 +152,6 @@ static void nothing_is_lost_untold_in_random_runs(void **state)
 }
 
 /* --- The trace --- */
-
-static char path[] = "/tmp/traffic-unit-XXXXXX";
-
-static struct trace *must_trace(void)
-{
-	struct trace_header header = { .seed = 7, .nodes = names, .node_count = 4 };
-	struct trace *trace;
-	int fd;
-
-	strcpy(path + sizeof(path) - 7, "XXXXXX");
-	fd = mkstemp(path);
-	assert_true(fd >= 0);
-	close(fd);
-	trace = trace_open(path, &header);
-	assert_non_null(trace);
-	return trace;
-}
 
 /* The file's lines after the header. */
 static void assert_traced(const char *lines)
@@ -165,7 +189,7 @@ static void a_delivery_is_told_once_it_cannot_be_taken_back_any_more(void **stat
 	assert_false(traffic_send(t, 60, l, "{}", 2));
 	trace_end(traffic_trace(t), 70);
 	assert_int_equal(trace_close(o.trace), 0);
-	traffic_free(t);
+	traffic_close(t, 0);
 	assert_traced("{\"at\":10,\"event\":\"send\",\"src\":\"n1\",\"dest\":\"n2\",\"seq\":1,\"message\":{}}\n"
 		      "{\"at\":10,\"event\":\"deliver\",\"src\":\"n1\",\"dest\":\"n2\",\"seq\":1}\n"
 		      "{\"at\":20,\"event\":\"send\",\"src\":\"n1\",\"dest\":\"n2\",\"seq\":2,\"message\":{}}\n"
@@ -193,21 +217,19 @@ static void a_replay_repeats_all_fates(void **state)
 		o.fault.nemesis = FAULT_NEMESIS_PARTITION;
 		o.fault.every_ns = 20 * MS;
 		o.fault.heal_after_ns = 10 * MS;
-		o.trace = must_trace();
 		r = random_run(&o, seed, 2000);
-		assert_int_equal(trace_close(o.trace), 0);
 		replay = trace_replay_read(path, why, sizeof(why));
 		assert_non_null(replay);
 		unlink(path);
 		again.replay = replay;
 		repeated = random_run(&again, seed, 2000);
-		assert_int_equal(repeated.counts.sent, r.counts.sent);
+		unlink(path);
 		for (int i = FAULT_PASSES + 1; i < FAULT_WHYS; i++)
 			if (repeated.counts.dropped[i] != r.counts.dropped[i])
 				fail_msg("%ju and not %ju were dropped for '%s'", (uintmax_t)repeated.counts.dropped[i],
 					 (uintmax_t)r.counts.dropped[i], fault_why_text((enum fault_why)i));
-		assert_int_equal(repeated.counts.delivered, r.counts.delivered);
-		assert_int_equal(repeated.counts.undelivered, r.counts.undelivered);
+		assert_int_equal(repeated.counts.events[TRACE_DELIVER], r.counts.events[TRACE_DELIVER]);
+		assert_int_equal(repeated.counts.events[TRACE_DROP], r.counts.events[TRACE_DROP]);
 		assert_int_equal(repeated.hash, r.hash);
 		trace_replay_free(replay);
 	}
@@ -254,8 +276,8 @@ static void a_replay_passes_at_once_what_its_trace_does_not_know(void **state)
 	assert_true(traffic_send(t, 2, l, "4", 1));
 	assert_int_equal(traffic_next(t), 6);
 	assert_arrives(t, 6, "3");
-	assert_int_equal(traffic_deadline(t), 20);
-	traffic_free(t);
+	assert_int_equal(fault_net_deadline(t->net), 20);
+	traffic_close(t, 0);
 	trace_replay_free(replay);
 }
 

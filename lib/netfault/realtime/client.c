@@ -127,7 +127,7 @@ static bool settled(const struct port *p)
 	if (p->queue.len || traffic_clients_under_way(t) || p->net->router.held.len)
 		return false;
 	if (p->net->router.wire)
-		return !traffic_under_way(t);
+		return !t->queue.count;
 	return nobody(p->net) || (p->end.answered >= p->end.asked && (p != p->net->own || !unread(p->net)));
 }
 

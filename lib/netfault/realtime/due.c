@@ -48,7 +48,7 @@ static void wake_at(struct net *n, uint64_t ns)
 /* Resumes reading from clients once the congestion has cleared. */
 static void go_on(struct net *n)
 {
-	if (!n->crowded || traffic_bytes_under_way(n->router.faults.traffic) > n->options->queue_bytes_max / 4)
+	if (!n->crowded || n->router.faults.traffic->bytes > n->options->queue_bytes_max / 4)
 		return;
 	n->crowded = false;
 	for (struct port *p = n->clients; p; p = p->next)

@@ -103,7 +103,7 @@ static bool held(struct port *p)
 		return false;
 	if (p->queue.len > n->hold_bytes)
 		p->held_by = p;
-	if (traffic_bytes_under_way(n->router.faults.traffic) > n->options->queue_bytes_max / 2)
+	if (n->router.faults.traffic->bytes > n->options->queue_bytes_max / 2)
 		n->crowded = true;
 	if (!p->held_by && n->crowded) {
 		watch_for(p->in, 0);

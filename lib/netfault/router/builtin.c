@@ -101,7 +101,7 @@ static void calm(struct router *r)
 	const struct fault_order calm = { .kind = FAULT_ORDER_CALM };
 	const struct maelstrom *w = r->options->workload;
 
-	if (maelstrom_rests(w) && !fault_net_calm(traffic_faults(r->faults.traffic)))
+	if (maelstrom_rests(w) && !fault_net_calm(r->faults.traffic->net))
 		router_order(r, &calm);
 	if (maelstrom_over(w))
 		r->calls->end(r, EXIT_DONE);

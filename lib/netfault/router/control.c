@@ -121,6 +121,8 @@ void router_down(struct router_end *gone, bool everywhere)
 /* The apply_fault callback must not issue another order, which would invalidate `out`. */
 static void carry_out(struct router *r, const struct fault_out *out)
 {
+	for (size_t i = 0; r->faults.trace && i < out->count; i++)
+		trace_fault(traffic_trace(r->faults.traffic), r->now_ns, &out->orders[i]);
 	for (size_t i = 0; i < out->count; i++) {
 		const struct fault_order *o = &out->orders[i];
 		const char *name = o->nodes;
@@ -156,7 +158,7 @@ static const char *order_fault(struct router *r, const struct fault_order *o, ui
 	router_look(r);
 	if (r->proxies && router_faults_due(r) <= r->now_ns)
 		router_faults(r);
-	why = traffic_order(r->faults.traffic, r->now_ns, o, &out);
+	why = fault_net_order(r->faults.traffic->net, r->now_ns, o, &out);
 	if (why)
 		return why;
 	for (size_t i = 0; i < out.count; i++)
@@ -171,7 +173,7 @@ void router_order(struct router *r, const struct fault_order *o)
 	struct fault_out out;
 
 	router_look(r);
-	if (!traffic_order(r->faults.traffic, r->now_ns, o, &out))
+	if (!fault_net_order(r->faults.traffic->net, r->now_ns, o, &out))
 		carry_out(r, &out);
 }
 
@@ -185,13 +187,13 @@ static uint64_t apply_for_chain(void *router, const struct fault_order *o)
 
 static uint64_t next_step(const struct router *r)
 {
-	return r->faults.chain && !fault_net_calm(traffic_faults(r->faults.traffic)) ? chain_due(r->faults.chain) : FAULT_NEVER;
+	return r->faults.chain && !fault_net_calm(r->faults.traffic->net) ? chain_due(r->faults.chain) : FAULT_NEVER;
 }
 
 /* As in Maelstrom, faults start only after all nodes are ready. */
 uint64_t router_faults_due(const struct router *r)
 {
-	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : least(traffic_deadline(r->faults.traffic), next_step(r));
+	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : least(fault_net_deadline(r->faults.traffic->net), next_step(r));
 }
 
 /* Proxies get each state in turn, so that a brief reset does not start and end within one late turn. */
@@ -201,8 +203,8 @@ void router_faults(struct router *r)
 	uint64_t until_ns;
 
 	do {
-		until_ns = r->proxies ? least(traffic_deadline(r->faults.traffic), r->now_ns) : r->now_ns;
-		traffic_advance(r->faults.traffic, until_ns, r->now_ns, &out);
+		until_ns = r->proxies ? least(fault_net_deadline(r->faults.traffic->net), r->now_ns) : r->now_ns;
+		fault_net_advance(r->faults.traffic->net, until_ns, &out);
 		carry_out(r, &out);
 	} while (until_ns < r->now_ns);
 	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r->now_ns, apply_for_chain, r) && r->options->workload)
@@ -252,7 +254,7 @@ static bool list(struct router *r, const struct wire_line *line)
 		net_message_proxies(&r->line, line, r);
 	} else if (wire_text_is(line->type, "links") || wire_text_is(line->type, "faults")) {
 		router_look(r);
-		fault_net_list(traffic_faults(r->faults.traffic), r->now_ns, NULL, NULL, &out);
+		fault_net_list(r->faults.traffic->net, r->now_ns, NULL, NULL, &out);
 		net_message_links(&r->line, line, &out);
 	} else {
 		return false;

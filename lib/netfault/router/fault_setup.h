@@ -6,16 +6,15 @@
 #ifndef ROUTER_FAULT_SETUP_H
 #define ROUTER_FAULT_SETUP_H
 
+#include "lib/netfault/maelstrom/service/service.h"
 #include "lib/netfault/net.h"
 #include "lib/netfault/router/traffic.h"
 
 struct fault_setup {
 	const struct net_options *options;
-	const char **names;             /* nodes, then peers; of a wire: those that --link and --plan name */
-	size_t count, local;            /* local: the first so many are processes here */
-	size_t *group;                  /* of each of those: which group it is in, 0 for none; NULL: there are no groups */
-	const char **clients;           /* those that are processes, and services */
-	size_t client_count;
+	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that --link and --plan name */
+	size_t group[NET_NODES_MAX + NET_TCPS_MAX];     /* of each local one: which group it is in, 0 for none */
+	const char *clients[NET_PROCESSES_MAX + SERVICES];      /* those that are processes, and services */
 	char *wire_names;               /* a wire's names have their memory here */
 	uint64_t seed;                  /* of the options, or of the replayed trace */
 	struct trace *trace;            /* NULL: none */

@@ -284,10 +284,8 @@ static void tell_losses(struct router *r)
 		[LOSS_NO_MESSAGE] = "that were no messages", [LOSS_REFUSED] = "that were refused",
 	};
 	struct buf text = { 0 };
-	struct traffic_counts counts;
 
-	traffic_counts(r->faults.traffic, &counts);
-	r->lost[LOSS_QUEUE] += counts.overflowed;
+	r->lost[LOSS_QUEUE] += r->faults.traffic->overflowed;
 	/* Packets to a host that is down are part of a normal run. */
 	if (r->options->hosts)
 		r->lost[LOSS_DOWN] = r->lost[LOSS_LEFT] = 0;

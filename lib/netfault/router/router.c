@@ -107,21 +107,16 @@ static void got_answer(struct router_end *client, struct router_end *by, const c
 
 /* --- A line --- */
 
-static struct traffic_link *link_of(struct router *r, struct wire_text src, struct wire_text dest)
-{
-	return traffic_link(r->faults.traffic, src.p, src.len, dest.p, dest.len);
-}
-
 /* Returns the link's destination. A node keeps its name and is cached. A client is looked up each time. */
 static struct router_end *end_of(struct router *r, struct traffic_link *link, struct wire_text dest)
 {
-	struct router_end *to = link ? *traffic_link_of(link) : NULL;
+	struct router_end *to = link ? link->of : NULL;
 
 	if (to)
 		return to;
 	to = names_find(&r->names, dest.p, dest.len);
 	if (to && link && router_owns(to, dest))
-		*traffic_link_of(link) = to;
+		link->of = to;
 	return to;
 }
 
@@ -171,14 +166,12 @@ void router_unended(struct router_end *from)
 
 void router_arrival(struct router *r)
 {
-	struct traffic_message m;
+	const struct traffic_message *m = traffic_take(r->faults.traffic, r->now_ns);
 
-	if (!traffic_take(r->faults.traffic, r->now_ns, &m))
-		return;
-	if (r->wire)
-		(void)router_put(r, m.link, r->wire, NULL, m.line, m.len);
-	else
-		deliver(r, m.link, m.from, m.to, m.line, m.len);
+	if (m && r->wire)
+		(void)router_put(r, m->copy.link, r->wire, NULL, m->line, m->len);
+	else if (m)
+		deliver(r, m->copy.link, m->copy.link->names.src, m->copy.link->names.dest, m->line, m->len);
 }
 
 struct traffic_link *router_trace(struct router *r, struct wire_text src, struct wire_text dest, const char *line, size_t len)
@@ -188,7 +181,7 @@ struct traffic_link *router_trace(struct router *r, struct wire_text src, struct
 	if (!r->faults.trace)
 		return NULL;
 	router_look(r);
-	link = link_of(r, src, dest);
+	link = traffic_link(r->faults.traffic, src, dest);
 	traffic_tell(r->faults.traffic, r->now_ns, link, line, len);
 	return link;
 }
@@ -201,7 +194,7 @@ static void before_faults(struct router_end *from, struct traffic_link *link, st
 {
 	struct router_end *to = end_of(from->router, link, dest);
 
-	traffic_link_elsewhere(link, from->kind == ROUTER_CLIENT || (from->kind == ROUTER_PEER && !*traffic_link_of(link)));
+	link->elsewhere = from->kind == ROUTER_CLIENT || (from->kind == ROUTER_PEER && !link->of);
 	if (to && to->tag)
 		to = router_recipient(to, dest, line, len);
 	if (to && to->kind == ROUTER_CLIENT)
@@ -250,7 +243,7 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 		return;
 	r->between += from->kind != ROUTER_CLIENT && to && to->kind != ROUTER_CLIENT && r->all_ready;
 	if (!traffic_idle(r->faults.traffic)) {
-		link = link_of(r, src, dest);
+		link = traffic_link(r->faults.traffic, src, dest);
 		if (!r->options->lockstep)
 			before_faults(from, link, dest, line, len);
 		if (!traffic_send(r->faults.traffic, r->now_ns, link, line, len))
@@ -322,9 +315,9 @@ static struct traffic_link *link_on_wire(struct router *r, const char *line, siz
 		dest = parsed.dest;
 	}
 	if (src.len && dest.len)
-		return link_of(r, src, dest);
+		return traffic_link(r->faults.traffic, src, dest);
 	if (!r->unnamed)
-		r->unnamed = link_of(r, wire_text_of("in"), wire_text_of("out"));
+		r->unnamed = traffic_link(r->faults.traffic, wire_text_of("in"), wire_text_of("out"));
 	return r->unnamed;
 }
 

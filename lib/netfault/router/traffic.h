@@ -5,20 +5,16 @@
  * No descriptors, no clock, no processes: whoever runs it (lib/netfault/realtime, lib/netfault/lockstep in virtual time) says
  * what time it is, never an earlier one than before.  So it is a function of its seed and of what it is called with.
  *
- * Invariant: a message that was sent is told of in the trace and in the counts just once more for each copy:
- * delivered or dropped.
+ * Invariant: the trace has one more event for each copy of a message that was sent: delivered or dropped.
  */
 #ifndef ROUTER_TRAFFIC_H
 #define ROUTER_TRAFFIC_H
 
-#include "lib/core/fault/fault.h"
-#include "lib/base/json/wire.h"
+#include "lib/core/kit/index.h"
 #include "lib/format/trace/trace.h"
 #include "lib/netfault/router/chain.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/netfault/router/pool.h"
+#include "lib/netfault/router/queue.h"
 
 struct traffic_options {
 	struct fault_options fault;
@@ -33,28 +29,66 @@ struct traffic_options {
 /* A further one shares its record, and so its name in the trace, with all that are too many: "?" to "?". */
 enum { TRAFFIC_LINKS_MAX = 1 << 20 };
 
-struct traffic;
+/* One direction between two names. It exists from its first use until the traffic is closed. */
+struct traffic_link {
+	struct trace_link names;        /* slices of `text` */
+	bool elsewhere;                 /* set by the caller: a node's messages have had their faults, except partitions */
+	void *of;                       /* the caller's; reset to NULL when nodes come or go */
+	uint64_t seq;                   /* of the message sent last */
+	struct fault_link model;
+	struct fault_settings settings; /* as of `version` */
+	uint64_t version;               /* of the net; UINT64_MAX: none yet */
+	bool perfect;                   /* the settings do nothing */
+	int from_index, to_index;       /* of nodes; -1 */
+	int from_side, to_side;         /* as fault_net_end returns them */
+	char text[];
+};
+
+/* Identifies one copy of a message. */
+struct traffic_copy {
+	struct traffic_link *link;
+	uint64_t seq;
+	unsigned number;                /* from 1 */
+};
+
+struct traffic_message {
+	struct traffic_copy copy;
+	size_t room, len;               /* bytes of the piece of memory, and of the line */
+	const char *why;                /* it is lost when it arrives, as a replayed trace tells; NULL: not */
+	bool replayed;                  /* and no partition stops it: its trace has told all */
+	bool of_client;                 /* an end of its link was not a node when it was sent */
+	char line[];                    /* and a newline */
+};
+
+struct traffic {
+	struct traffic_options options;
+	struct fault_net *net;          /* the caller starts and ends its faults */
+	struct traffic_queue queue;     /* the messages under way */
+	size_t bytes, of_clients;       /* their size; how many are from or to a client */
+	uint64_t overflowed;            /* dropped as too much was under way */
+	struct traffic_pool pool;
+	struct memory memory;           /* owns the links and their tables */
+	struct traffic_link **link;
+	uint32_t links, room;
+	struct index by_names;
+	struct traffic_copy handed;     /* the last delivery, which is not traced yet; or its link is NULL */
+	uint64_t handed_ns;
+	struct traffic_message *taken;  /* lent to the caller until the next call */
+};
 
 /* As fault_net_new.  With `replay` its orders are the plan, and settings, nemesis and calm are not looked at. */
 __attribute__((warn_unused_result))
 struct traffic *traffic_new(const struct traffic_options *, size_t *bad, const char **why);
-void traffic_free(struct traffic *);
-struct fault_net *traffic_faults(struct traffic *);
+/* Traces what is under way as dropped, "asleep", and frees the traffic. */
+void traffic_close(struct traffic *, uint64_t now_ns);
 
-/* As fault_net_add, with false for -1, and fault_net_remove.  What callers have kept with links (traffic_link_of) is NULL again. */
+/* As fault_net_add, with false for -1, and fault_net_remove. */
 __attribute__((warn_unused_result))
 bool traffic_add_node(struct traffic *, const char *name, bool server);
 void traffic_remove_node(struct traffic *, const char *name);
 
-/* A link, found once and kept by the caller as long as the traffic is; names are copied. */
-struct traffic_link;
-struct traffic_link *traffic_link(struct traffic *, const char *from, size_t from_len, const char *to, size_t to_len);
-
-/*
- * What is sent on the link comes from elsewhere and has had its faults there: of those here only partitions are for it.
- * Told of a link whose sender is no node, it changes nothing.
- */
-void traffic_link_elsewhere(struct traffic_link *, bool elsewhere);
+/* Finds or creates a link. The names are copied. */
+struct traffic_link *traffic_link(struct traffic *, struct wire_text from, struct wire_text to);
 
 /* Would a message on any link be passed on at once, with no record kept of it?  Then traffic_send need not be called. */
 bool traffic_idle(const struct traffic *);
@@ -69,49 +103,18 @@ void traffic_tell(struct traffic *, uint64_t now_ns, struct traffic_link *, cons
 /* The line just sent, or just taken, could not be handed over: why is "down", "queue" or "nobody". */
 void traffic_undelivered(struct traffic *, uint64_t now_ns, struct traffic_link *, const char *why);
 
-/* The run ends: what is under way is told in the trace as dropped, "asleep", and is gone. */
-void traffic_end(struct traffic *, uint64_t now_ns);
-
 /* When the next message arrives; FAULT_NEVER. */
 uint64_t traffic_next(const struct traffic *);
 
-struct traffic_message {
-	struct traffic_link *link;
-	struct wire_text from, to;
-	const char *line;               /* with a newline at line[len] */
-	size_t len;
-};
-/* The next one that has arrived by now_ns; false: none.  Its text is valid until the next call of any function here. */
-bool traffic_take(struct traffic *, uint64_t now_ns, struct traffic_message *);
-/* How many are under way; of them, those from or to a client; the bytes of all. */
-size_t traffic_under_way(const struct traffic *);
+/* Returns the next one that has arrived by now_ns, or NULL.  It is valid until the next call of any function here. */
+const struct traffic_message *traffic_take(struct traffic *, uint64_t now_ns);
+/* Returns how many messages from or to a client are under way. */
 size_t traffic_clients_under_way(const struct traffic *);
-size_t traffic_bytes_under_way(const struct traffic *);
 
 /*
  * The trace of the options or NULL, with all told in it that has happened so far: whoever writes an event of his own
  * asks for it each time, as the delivery told last waits to be taken back by traffic_undelivered.
  */
 struct trace *traffic_trace(struct traffic *);
-
-/* A pointer of the caller's, kept with a link, NULL at first: where its messages go. */
-
-void **traffic_link_of(struct traffic_link *);
-
-/*
- * Faults: the orders carried out are traced, and handed on for what is to be done to processes.  The results are as
- * fault_net_order, fault_net_advance and fault_net_deadline have them.  The faults up to until_ns are traced at now_ns.
- */
-const char *traffic_order(struct traffic *, uint64_t now_ns, const struct fault_order *, struct fault_out *);
-void traffic_advance(struct traffic *, uint64_t until_ns, uint64_t now_ns, struct fault_out *);
-uint64_t traffic_deadline(const struct traffic *);
-
-struct traffic_counts {
-	uint64_t sent, delivered, duplicated, corrupted;
-	uint64_t dropped[FAULT_WHYS];   /* by the model */
-	uint64_t overflowed;            /* dropped as too much was under way */
-	uint64_t undelivered;
-};
-void traffic_counts(const struct traffic *, struct traffic_counts *);
 
 #endif

@@ -187,7 +187,7 @@ static void say_faults(struct server *s, enum tcp_direction dir, const struct fa
 /* Sends the carriers the faults that currently apply to the server's connections. */
 static void tell_state(struct server *s)
 {
-	struct fault_net *faults = traffic_faults(s->is.end.router->faults.traffic);
+	struct fault_net *faults = s->is.end.router->faults.traffic->net;
 	const char *const ends[TCP_DIRS] = { "client", s->state.name };         /* all clients have one name */
 	struct fault_out out;
 
