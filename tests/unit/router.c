@@ -1,4 +1,5 @@
 /* router: whose a line is, in what order and pieces it goes there, what is lost, and what `net` answers. */
+#include "lib/netfault/failure.h"
 #include "lib/netfault/router/router.h"
 
 #include <setjmp.h>
@@ -45,11 +46,12 @@ static int open_router(void **state)
 	static const struct router_calls calls = { .put = put, .apply_fault = apply_fault, .refuse = refuse };
 	static char names[NODES][3] = { "n1", "n2", "n3" }, client_label[] = "client", other_label[] = "other";
 
-	(void)state;
 	options = (struct net_options){
 		.node = node, .nodes = NODES, .queue_bytes_max = 1 << 20, .members = "n1,n2", .until_ns = FAULT_NEVER,
 		.fault = { .calm_ns = FAULT_NEVER },
 	};
+	if (*state)
+		options.fault.settings = *(const struct fault_settings *)*state;
 	for (size_t i = 0; i < NODES; i++)
 		node[i].name = names[i];
 	router_open(&router, &options, &calls, true);
@@ -214,6 +216,83 @@ static void names_that_a_client_has_not_used_for_long_make_room(void **state)
 	assert_heard("client", "n1", name, "");
 }
 
+/* --- What `net` says --- */
+
+static void init_lists_the_members_and_no_other(void **state)
+{
+	(void)state;
+	router_started(&ends[2]);
+	assert_heard("node 'n3'", "net", "n3",
+		     "\"type\":\"init\",\"msg_id\":1,\"node_id\":\"n3\",\"node_ids\":[\"n1\",\"n2\"]");
+}
+
+static void a_node_hears_who_is_gone(void **state)
+{
+	(void)state;
+	ends[1].up = ends[2].up = false;
+	router_down(&ends[1], true);
+	assert_heard("node 'n1'", "net", "n1", "\"type\":\"peer_down\",\"node\":\"n2\"");
+}
+
+static void only_an_error_that_answers_init_is_reported(void **state)
+{
+	static const struct { const char *body, *why; } cases[] = {
+		{ "\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no \\u00e9\"", "error: no \xc3\xa9" },
+		{ "\"type\":\"error\",\"in_reply_to\":1", "error: it does not say which" },
+		{ "\"type\":\"error\",\"in_reply_to\":2,\"text\":\"x\"", NULL },
+		{ "\"type\":\"error\",\"text\":\"x\"", NULL },
+		{ "\"type\":\"init_ok\",\"in_reply_to\":1", NULL },
+	};
+	char *message = failure_record()->message;
+
+	(void)state;
+	router.quiet = false;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		*message = '\0';
+		says(&ends[0], "n1", "net", cases[i].body);
+		assert_true(cases[i].why ? strstr(message, cases[i].why) != NULL : !*message);
+	}
+}
+
+static void nodes_lists_all_nodes_and_those_that_are_down(void **state)
+{
+	(void)state;
+	ends[1].up = false;
+	says(&client, "c1", "net", "\"type\":\"nodes\",\"msg_id\":7");
+	assert_heard("client", "net", "c1",
+		     "\"type\":\"nodes_ok\",\"in_reply_to\":7,\"nodes\":[\"n1\",\"n2\",\"n3\"],\"down\":[\"n2\"]");
+}
+
+static void a_reply_has_the_id_of_a_fault_that_lasts_and_of_no_other(void **state)
+{
+	(void)state;
+	says(&client, "c1", "net", "\"type\":\"pause\",\"msg_id\":7,\"node\":\"n2\"");
+	assert_heard("client", "net", "c1", "\"type\":\"pause_ok\",\"in_reply_to\":7,\"id\":1");
+	says(&client, "c1", "net", "\"type\":\"heal\",\"msg_id\":8");
+	assert_heard("client", "net", "c1", "\"type\":\"heal_ok\",\"in_reply_to\":8");
+}
+
+static void assert_links(const char *faults)
+{
+	char body[512];
+
+	says(&client, "c1", "net", "\"type\":\"links\",\"msg_id\":7");
+	snprintf(body, sizeof(body), "\"type\":\"links_ok\",\"in_reply_to\":7,\"faults\":[%s]", faults);
+	assert_heard("client", "net", "c1", body);
+}
+
+static void links_lists_the_settings_of_the_options_until_all_is_calm(void **state)
+{
+	*state = &(struct fault_settings){ .set = FAULT_SET_LOSS, .loss.p = 0.5 };
+	open_router(state);
+	assert_links("{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"}");
+	says(&client, "c1", "net", "\"type\":\"pause\",\"node\":\"n2\"");
+	assert_links("{\"type\":\"link\",\"link\":\"*>*\",\"loss\":\"0.5\"},"
+		     "{\"type\":\"pause\",\"id\":1,\"node\":\"n2\"}");
+	says(&client, "c1", "net", "\"type\":\"calm\"");
+	assert_links("");
+}
+
 /* --- Two clients of one name --- */
 
 static const char read_1[] = "\"type\":\"read\",\"msg_id\":1", reply_1[] = "\"type\":\"read_ok\",\"in_reply_to\":1";
@@ -342,6 +421,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(names_that_a_client_has_not_used_for_long_make_room, open_router, close_router),
 		cmocka_unit_test_setup_teardown(a_partition_holds_from_the_line_after_the_one_that_asks_for_it, open_router,
 						close_router),
+		WITH_ROUTER(init_lists_the_members_and_no_other),
+		WITH_ROUTER(a_node_hears_who_is_gone),
+		WITH_ROUTER(only_an_error_that_answers_init_is_reported),
+		WITH_ROUTER(nodes_lists_all_nodes_and_those_that_are_down),
+		WITH_ROUTER(a_reply_has_the_id_of_a_fault_that_lasts_and_of_no_other),
+		cmocka_unit_test_teardown(links_lists_the_settings_of_the_options_until_all_is_calm, close_router),
 		WITH_ROUTER(two_clients_of_one_name_get_their_own_replies),
 		WITH_ROUTER(a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name),
 		WITH_ROUTER(under_a_fault_a_reply_for_a_client_that_left_is_not_counted_for_the_next),

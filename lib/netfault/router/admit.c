@@ -1,5 +1,4 @@
 /* router: see router.h. Applies the access rules (access.h) of the connection that a line arrived on. */
-#include "lib/netfault/router/net_message.h"
 #include "lib/netfault/router/router.h"
 
 enum access_name router_whose(const struct router_end *owner, struct wire_text name)
@@ -19,7 +18,7 @@ static void answer(struct router_end *from, const struct wire_line *line, enum w
 {
 	struct router *r = from->router;
 
-	net_message_error(&r->line, line->src, line->msg_id.json, code, text);
+	wire_error(router_blank(&r->line), "net", line->src, line->msg_id.json, code, text);
 	(void)router_put(r, NULL, from, NULL, r->line.at, r->line.len - 1);
 }
 

@@ -9,7 +9,7 @@
 #include "lib/netfault/router/router.h"
 
 /* A tag is '~' and 16 hexadecimal digits.  The alias of a name that leaves no room for it is the tag alone. */
-enum { TAG_BYTES = 17, STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES, KEEP_BYTES = 1 << 16 };
+enum { TAG_BYTES = 17, STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES };
 
 bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
 {
@@ -84,8 +84,7 @@ uint64_t router_owed(const struct router_end *e)
 
 void router_readdress(struct buf *b, struct wire_text src, struct wire_text dest, struct wire_text body)
 {
-	buf_clear(b, KEEP_BYTES);
-	wire_begin(b, src.p, src.len, dest.p, dest.len);
+	wire_begin(router_blank(b), src.p, src.len, dest.p, dest.len);
 	buf_add(b, body.p + 1, body.len - 2);
 	wire_end(b);
 }

@@ -8,8 +8,6 @@
 
 #include <string.h>
 
-enum { KEEP_BYTES = 1 << 16 };
-
 /* True for error 11: the node cannot serve now, but another one may. */
 static bool declines(const char *line, size_t len, const char *dest_end)
 {
@@ -76,11 +74,10 @@ void router_declined(struct router_end *client, struct router_end *by, const cha
 
 const char *router_for_any(struct router *r, const char *line, size_t *len, struct wire_text dest)
 {
-	struct buf *b = &r->for_any;
+	struct buf *b = router_blank(&r->for_any);
 	const char *end = line + *len, *rest = dest.p + dest.len;
 	struct wire_line parsed;
 
-	buf_clear(b, KEEP_BYTES);
 	if (dest.p > line && dest.p < end) {
 		buf_add(b, line, (size_t)(dest.p - line));
 		buf_putc(b, '*');

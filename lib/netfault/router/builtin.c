@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEEP_BYTES = 1 << 16, HISTORY_BYTES = 1 << 16 };
+enum { HISTORY_BYTES = 1 << 16 };
 
 struct router_inside {
 	struct router_end end;          /* must be first: the router casts it */
@@ -61,7 +61,7 @@ static void write_history(struct router *r, size_t least)
 	if (!b || !b->len || b->len < least)
 		return;
 	(void)!fwrite(b->at, 1, b->len, r->history);
-	buf_clear(b, KEEP_BYTES);
+	router_blank(b);
 }
 
 void router_close_inside(struct router *r)
@@ -102,7 +102,7 @@ static void calm(struct router *r)
 	const struct maelstrom *w = r->options->workload;
 
 	if (maelstrom_rests(w) && !fault_net_calm(r->faults.traffic->net))
-		router_order(r, &calm);
+		(void)router_order(r, &calm, &(uint64_t){ 0 });
 	if (maelstrom_over(w))
 		r->calls->end(r, EXIT_DONE);
 }
@@ -126,7 +126,7 @@ void router_inside_turn(struct router *r)
 			maelstrom_turn(r->options->workload, r->now_ns, &lines);
 		if (lines.len)
 			router_lines(&i->end, lines.at, lines.at + lines.len);
-		buf_clear(&lines, KEEP_BYTES);
+		router_blank(&lines);
 	}
 	buf_release(&lines);
 	if (r->options->workload)

@@ -1,9 +1,5 @@
 /* chain: see chain.h */
 #include "lib/netfault/router/chain.h"
-#include "lib/base/buf.h"
-#include "lib/base/err.h"
-#include "lib/base/json/wire.h"
-#include "lib/netfault/net.h"
 #include "lib/netfault/router/router.h"
 
 enum {
@@ -310,7 +306,7 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 	}
 }
 
-static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *with)
+static void start_fault(struct chain *c, bool faulty, struct router *r)
 {
 	const struct step s = c->left = c->last = draw_step(c, faulty);
 	size_t nodes = c->options.node_count, target = s.at_hub ? c->hub : roll(c, 2) ? c->reactor : roll(c, nodes);
@@ -324,7 +320,7 @@ static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *
 	put_fault(c, s.move, target, count, &o, &names);
 	buf_putc(&names, '\0');
 	o.nodes = names.at;
-	c->force[c->steps % SPAN_MAX].id = apply(with, &o);
+	(void)router_order(r, &o, &c->force[c->steps % SPAN_MAX].id);   /* few nodes allow few partitions */
 	c->force[c->steps % SPAN_MAX].until = until;
 	for (size_t i = 0; i < count && SILENCING >> s.move & 1 && !o.for_ns; i++)
 		c->node[(target + i) % nodes].silent_until = until;
@@ -335,13 +331,15 @@ static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *
 }
 
 /* Returns true if a fault stays in force. */
-static bool end_faults(struct chain *c, chain_apply *apply, void *with)
+static bool end_faults(struct chain *c, struct router *r)
 {
 	bool stays = false;
 
 	for (size_t i = 0; i < SPAN_MAX; i++) {
-		if (c->force[i].id && c->force[i].until <= c->steps) {
-			(void)apply(with, &(struct fault_order){ .kind = FAULT_ORDER_HEAL, .id = c->force[i].id });
+		const struct fault_order heal = { .kind = FAULT_ORDER_HEAL, .id = c->force[i].id };
+
+		if (heal.id && c->force[i].until <= c->steps) {
+			(void)router_order(r, &heal, &(uint64_t){ 0 }); /* a brief crash has already ended */
 			c->force[i].id = 0;
 		}
 		stays |= c->force[i].id != 0;
@@ -349,8 +347,9 @@ static bool end_faults(struct chain *c, chain_apply *apply, void *with)
 	return stays;
 }
 
-bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with)
+bool chain_step(struct chain *c, struct router *r)
 {
+	const uint64_t now_ns = r->now_ns;
 	bool recovered = c->recovering, faulty, gap;
 
 	c->steps++;
@@ -360,7 +359,7 @@ bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with
 	c->first_hub = c->hub;
 	c->taken_over = c->reacted = c->served = false;
 	c->left = (struct step){ .replies = RECOVERY_REPLIES, .patience = 8 };
-	faulty = end_faults(c, apply, with);
+	faulty = end_faults(c, r);
 	gap = c->style == SPLIT ? faulty && c->faults == 2 : c->style == MIXED && c->faults && !roll(c, 4);
 	if (recovered)
 		c->style = styles[roll(c, STYLES)];
@@ -368,7 +367,7 @@ bool chain_step(struct chain *c, uint64_t now_ns, chain_apply *apply, void *with
 	if (c->recovering)
 		c->faults = 0;
 	else if (c->faults < c->length && !recovered && !gap)
-		start_fault(c, faulty, apply, with);
+		start_fault(c, faulty, r);
 	c->learning = !c->hub_type && !faulty && !c->force[c->steps % SPAN_MAX].id;
 	limit_step(c, now_ns);
 	return recovered;

@@ -24,6 +24,7 @@
 enum { CHAIN_FAULTS_MAX = 1000 };
 
 struct chain;
+struct router;
 
 /* Uses the seed, local nodes, `nemesis` and `every_ns`. Each chain has `length` faults. The caller frees it. */
 struct chain *chain_new(const struct fault_options *, uint64_t length);
@@ -34,9 +35,7 @@ void chain_see(struct chain *, uint64_t now_ns, int from, int to, const char *li
 /* Returns the time at which the current step ends. */
 uint64_t chain_due(const struct chain *);
 
-/* Applies an order. Returns the id of the fault that it starts, or 0. */
-typedef uint64_t chain_apply(void *with, const struct fault_order *);
 /* Ends the current step and starts the next one. Returns true if the nodes have just recovered from a chain. */
-bool chain_step(struct chain *, uint64_t now_ns, chain_apply *, void *with);
+bool chain_step(struct chain *, struct router *);
 
 #endif

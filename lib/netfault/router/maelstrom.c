@@ -9,8 +9,6 @@
 #include <string.h>
 #include <sys/wait.h>
 
-enum { KEEP_BYTES = 1 << 16 };
-
 static const uint64_t second_ns = 1000000000;
 static const uint64_t init_s = 10;              /* Maelstrom's init timeout */
 
@@ -39,13 +37,6 @@ uint64_t router_next_init(const struct router *r)
 		if (!r->node[i]->ready && r->node[i]->init_by_ns < next)
 			next = r->node[i]->init_by_ns;
 	return next;
-}
-
-void router_await_init(struct router_end *e)
-{
-	e->ready = false;
-	router_hold_init(e, false);
-	e->router->unready++;
 }
 
 void router_no_init(struct router_end *e, const char *how)
@@ -164,10 +155,9 @@ int router_parse(struct wire_line *line, const char *text, size_t len)
 
 const char *router_number(struct router *r, const char *lines, size_t *len)
 {
-	struct buf *b = &r->numbered;
+	struct buf *b = router_blank(&r->numbered);
 	const char *end = lines + *len;
 
-	buf_clear(b, KEEP_BYTES);
 	while (lines < end) {
 		const char *next = (const char *)memchr(lines, '\n', (size_t)(end - lines)) + 1;
 		struct wire_text line = { lines, (size_t)(next - lines) - 1 };

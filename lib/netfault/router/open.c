@@ -3,7 +3,6 @@
  */
 #include "lib/base/err.h"
 #include "lib/netfault/failure.h"
-#include "lib/netfault/router/net_message.h"
 #include "lib/netfault/router/router.h"
 
 #include <assert.h>
@@ -127,9 +126,15 @@ static void list_members(struct router *r, struct router_group *g)
 
 	for (size_t i = 0; i < r->nodes; i++)
 		none &= r->node[i]->in != g || r->node[i]->outside;
-	for (size_t i = 0; i < r->nodes && none; i++)
-		r->node[i]->outside &= r->node[i]->in != g;
-	net_message_members(g, r);
+	buf_putc(&g->members, '[');
+	for (size_t i = 0; i < r->nodes; i++) {
+		struct router_end *e = r->listed[i];
+
+		e->outside &= !none || e->in != g;
+		if (e->in == g && !e->outside)
+			router_put_name(&g->members, e->name);
+	}
+	buf_putc(&g->members, ']');
 }
 
 void router_add(struct router *r, struct router_end *e)

@@ -246,7 +246,7 @@ bool router_lets_in(struct router_end *from, const char *line, size_t len, struc
 /* Replies to a connection's request for an unknown dest with the list of nodes. Returns false if it sent no reply. */
 bool router_asks_nobody(struct router_end *from, const char *line, size_t len, struct wire_text dest);
 
-/* --- router/control.c: faults, and messages from and to `net` --- */
+/* --- router/control.c: faults, and messages between `net` and the nodes --- */
 
 /* Applies the faults that are due. router_faults_due returns the time of the next one, or FAULT_NEVER. */
 void router_faults(struct router *);
@@ -262,10 +262,18 @@ bool router_obeyed(int status);
 enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
 /* Sends peer_down to the other local nodes of its group and, if `everywhere`, to the peers. */
 void router_down(struct router_end *, bool everywhere);
-/* Applies a fault that no client requested. An invalid order is ignored. */
-void router_order(struct router *, const struct fault_order *);
-/* Handles a line addressed to `net`. */
-void router_obey(struct router_end *from, const char *line, size_t len);
+/* Applies a fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */
+const char *router_order(struct router *, const struct fault_order *, uint64_t *id);
+/* Handles a node's line for `net`: the reply to init. */
+void router_hear(struct router_end *node, const char *line, size_t len);
+/* Sends router.line, which bypasses the faults. */
+void router_say(struct router_end *to, const char *src, struct wire_text dest);
+
+/* --- router/request.c: clients' requests to `net` --- */
+
+void router_request(struct router_end *from, const char *line, size_t len);
+/* Appends a name to an open JSON array. */
+void router_put_name(struct buf *array, const char *name);
 
 /*
  * The reply to a client's crash or restart waits until all named nodes are down or up. A callback that finishes later
@@ -290,8 +298,7 @@ uint64_t router_inside_due(const struct router *);
 
 /* --- router/maelstrom.c: how Maelstrom treats its nodes --- */
 
-/* Call when a node has started, and when it has replied to init or exited without a reply. */
-void router_await_init(struct router_end *);
+/* Call when a node has replied to init, or has exited without a reply. */
 void router_is_ready(struct router_end *);
 /* With --maelstrom, ends the run because the node failed to initialize. `how` is the reason. */
 void router_no_init(struct router_end *, const char *how);
@@ -323,6 +330,13 @@ struct traffic_link *router_trace(struct router *, struct wire_text src, struct 
 /* Delivers one line. A loss is counted and, unless the link is NULL, traced. */
 enum router_loss router_put(struct router *, struct traffic_link *, struct router_end *to, struct router_end *from,
 			    const char *line, size_t len);
+
+/* Empties a buffer for its next lines, and returns it. */
+static inline struct buf *router_blank(struct buf *b)
+{
+	buf_clear(b, 1 << 16);
+	return b;
+}
 
 /* Returns the src of init messages. */
 static inline const char *router_init_from(const struct router *r)
