@@ -20,50 +20,6 @@ enum {
 	FAILED_STARTS_MAX = 5,
 };
 
-/* --- Start --- */
-
-/* Large pipes save turns, but what a user may have in all pipes is bounded too (pipe(7): 64 MiB). */
-static void enlarge(const struct net *n, int fd)
-{
-	int bytes = (int)(PIPES_BYTES_MAX / (2 * n->children));
-
-	if (bytes > PIPE_BYTES)
-		fcntl(fd, F_SETPIPE_SZ, bytes < NET_PIPE_BYTES ? bytes : NET_PIPE_BYTES);
-}
-
-static void on_stderr(void *owner);
-
-static void begin(struct child *c, const struct spawned *s)
-{
-	struct net *n = c->port.net;
-
-	c->pid = s->pid;
-	c->lines_before = c->port.end.lines;
-	c->asked_to_end = c->by_fault = false;
-	timer_free(&c->again);
-	c->port.end.up = true;
-	n->up++;
-	n->alive++;
-	enlarge(n, s->in);
-	enlarge(n, s->out);
-	port_open(&c->port, n, s->out, s->in);
-	c->words.name = c->port.end.name;
-	c->err = watch_new(&n->loop, s->err, on_stderr, c);
-	watch_for(c->err, UV_READABLE);
-	c->paused = false;
-	router_started(&c->port.end);
-}
-
-int child_start(struct child *c)
-{
-	struct spawned s;
-	int why = spawn_process(&(struct spawn){ .argv = c->argv, .directory = c->port.net->options->directory }, &s);
-
-	if (!why)
-		begin(c, &s);
-	return why;
-}
-
 /* --- stderr --- */
 
 static void end_stderr(struct child *c)
@@ -90,19 +46,44 @@ static void last_words(struct child *c)
 	end_stderr(c);
 }
 
-/* --- Faults --- */
+/* --- Start --- */
 
-static void wait_for_end(struct child *c, bool restart)
+/* Large pipes save turns, but what a user may have in all pipes is bounded too (pipe(7): 64 MiB). */
+static void enlarge(const struct net *n, int fd)
 {
-	struct ask **at = &c->asks;
+	int bytes = (int)(PIPES_BYTES_MAX / (2 * n->children));
 
-	while (*at)
-		at = &(*at)->next;
-	*at = must_calloc(1, sizeof(**at));
-	(*at)->restart = restart;
-	(*at)->asker = router_wait(&c->port.net->router);
-	c->ask_count++;
+	if (bytes > PIPE_BYTES)
+		fcntl(fd, F_SETPIPE_SZ, bytes < NET_PIPE_BYTES ? bytes : NET_PIPE_BYTES);
 }
+
+int child_start(struct child *c)
+{
+	struct net *n = c->port.net;
+	struct spawned s;
+	int why = spawn_process(&(struct spawn){ .argv = c->argv, .directory = n->options->directory }, &s);
+
+	if (why)
+		return why;
+	c->pid = s.pid;
+	c->lines_before = c->port.end.lines;
+	c->asked_to_end = c->by_fault = false;
+	timer_free(&c->again);
+	c->port.end.up = true;
+	n->up++;
+	n->alive++;
+	enlarge(n, s.in);
+	enlarge(n, s.out);
+	port_open(&c->port, n, s.out, s.in);
+	c->words.name = c->port.end.name;
+	c->err = watch_new(&n->loop, s.err, on_stderr, c);
+	watch_for(c->err, UV_READABLE);
+	c->paused = false;
+	router_started(&c->port.end);
+	return 0;
+}
+
+/* --- Faults --- */
 
 /* It is down: who asked for that is told, and it starts again if that was asked. */
 static void restart_or_tell(struct child *c)
@@ -111,21 +92,16 @@ static void restart_or_tell(struct child *c)
 	bool restart = false;
 	int why = 0;
 
-	for (struct ask *a = c->asks; a; a = a->next)
-		restart = restart || a->restart;
+	for (size_t i = 0; i < c->ask_count; i++)
+		restart |= c->ask[i].restart;
 	if (restart) {
 		why = n->ending ? ECANCELED : child_start(c);
 		if (why && !n->ending)
 			router_cannot_start(&c->port.end, c->argv[0], why);
 	}
-	while (c->asks) {
-		struct ask *a = c->asks;
-
-		c->asks = a->next;
-		c->ask_count--;
-		router_waited(&n->router, a->asker, a->restart ? why : 0);
-		free(a);
-	}
+	for (size_t i = 0; i < c->ask_count; i++)
+		router_waited(&n->router, c->ask[i].asker, c->ask[i].restart ? why : 0);
+	c->ask_count = 0;
 }
 
 /* Kills it, and starts it again where that is asked for, or just that where it does not run. */
@@ -134,7 +110,7 @@ static void end(struct child *c, bool restart)
 	bool asked = c->port.net->router.asker;
 
 	if ((restart || (c->pid && asked)) && c->ask_count < NET_ASKS_MAX)
-		wait_for_end(c, restart);
+		c->ask[c->ask_count++] = (struct ask){ restart, router_wait(&c->port.net->router) };
 	c->by_fault = !asked;
 	c->asked_to_end = true;
 	child_signal(c, SIGKILL);
@@ -207,10 +183,7 @@ void child_closed(struct child *c)
 	watch_free(&c->port.in);
 }
 
-/* --restart */
-
-static void start_later(struct child *c);
-
+/* --restart: the timer repeats until a process starts. */
 static void on_again(void *owner)
 {
 	struct child *c = owner;
@@ -222,13 +195,6 @@ static void on_again(void *owner)
 	router_cannot_start(&c->port.end, c->argv[0], why);
 	if (n->status == EXIT_DONE)
 		n->status = EXIT_NO;
-	start_later(c);
-}
-
-static void start_later(struct child *c)
-{
-	timer_free(&c->again);
-	c->again = timer_new(&c->port.net->loop, c->port.end.restart_ms, 0, on_again, c);
 }
 
 /*
@@ -271,7 +237,7 @@ static void judge(struct child *c, int status)
 		words_last(&c->words);
 	router_log_exit(&c->port.end, status, fails, again);
 	if (again)
-		start_later(c);
+		timer_set(&c->again, &n->loop, c->port.end.restart_ms, true, on_again, c);
 	if (fails && n->status == EXIT_DONE)
 		n->status = EXIT_NO;
 }
@@ -288,7 +254,6 @@ static void buried(struct child *c, int status)
 	judge(c, status);
 	port_lose_queue(&c->port);
 	port_close(&c->port);
-	port_release_held(&c->port);
 	restart_or_tell(c);
 }
 

@@ -44,8 +44,10 @@ static struct port *client_new(struct net *n, const char *label, struct listener
 /* --- Its end --- */
 
 /* A connection that waited may be taken now. */
-static void accept_more(struct net *n)
+static void accept_more(void *net)
 {
+	struct net *n = net;
+
 	for (size_t i = 0; i < n->listeners; i++)
 		watch_for(n->listener[i].watch, UV_READABLE);
 }
@@ -153,14 +155,6 @@ static void on_drain(void *owner)
 	close_client(p);
 }
 
-static void drain(struct port *p)
-{
-	uv_loop_t *loop = &p->net->loop;
-
-	p->drain = timer_new(loop, DRAIN_LOOK_MS, 1, on_drain, p);
-	p->drain_ends_ms = uv_now(loop) + p->net->options->drain_ms;
-}
-
 void client_ended(struct port *p, int why)
 {
 	struct net *n = p->net;
@@ -171,10 +165,12 @@ void client_ended(struct port *p, int why)
 		n->status = EXIT_SYSTEM;
 	}
 	/* A connection that was reset gets no more answers. */
-	if ((why && p != n->own) || settled(p))
+	if ((why && p != n->own) || settled(p)) {
 		close_client(p);
-	else
-		drain(p);
+		return;
+	}
+	timer_set(&p->drain, &n->loop, DRAIN_LOOK_MS, true, on_drain, p);
+	p->drain_ends_ms = uv_now(&n->loop) + n->options->drain_ms;
 }
 
 /* Output failed: nobody reads it any more, or the disk is full. */
@@ -266,20 +262,12 @@ void client_own(struct net *n)
 	}
 }
 
-static void on_admit(void *owner)
-{
-	struct net *n = owner;
-
-	timer_free(&n->admit);
-	accept_more(n);
-}
-
 /* Until another one ends, or has said nothing for too long. */
 static void wait_for_place(struct listener *l)
 {
 	watch_for(l->watch, 0);
 	if (!l->net->admit)
-		l->net->admit = timer_new(&l->net->loop, ADMIT_MS, 0, on_admit, l->net);
+		timer_set(&l->net->admit, &l->net->loop, ADMIT_MS, false, accept_more, l->net);
 }
 
 static void on_connection(void *owner)
@@ -367,7 +355,6 @@ void client_listen(struct net *n)
 	const struct net_options *o = n->options;
 	const char *why;
 
-	n->listener = must_calloc(o->listens, sizeof(*n->listener));
 	for (size_t i = 0; i < o->listens; i++) {
 		if (address_parse(&n->listener[i].address, o->listen[i].address, &why))
 			die_usage("%s '%s': %s", access_option(o->listen[i].access), o->listen[i].address, why);

@@ -52,7 +52,7 @@ static void go_on(struct net *n)
 		return;
 	n->crowded = false;
 	for (struct port *p = n->clients; p; p = p->next)
-		if (p->in && !p->gone)
+		if (p->in)
 			watch_for(p->in, UV_READABLE);
 }
 
@@ -131,7 +131,7 @@ void due_start(struct net *n)
 	n->until_ns = n->options->until_ns;
 	n->started_ns = monotonic_ns();
 	if (n->router.faults.trace)
-		n->flush = timer_new(&n->loop, FLUSH_MS, 1, on_flush, n);
+		timer_set(&n->flush, &n->loop, FLUSH_MS, true, on_flush, n);
 }
 
 void due_end(struct net *n)

@@ -63,7 +63,6 @@ struct port {
 
 /* What is to be done when a node is down. */
 struct ask {
-	struct ask *next;
 	bool restart;
 	struct router_asker *asker;     /* or NULL: a fault of its own */
 };
@@ -77,7 +76,7 @@ struct child {
 	bool by_fault;                  /* a plan or the nemesis ends it: that is no news */
 	struct watch *err;              /* its stderr */
 	struct words words;             /* said on it */
-	struct ask *asks;
+	struct ask ask[NET_ASKS_MAX];
 	size_t ask_count;
 	struct timer *again;            /* --restart: it is started then */
 	uint64_t lines_before;          /* that its earlier processes wrote */
@@ -88,9 +87,9 @@ struct child {
 /* A node elsewhere, and the connection to it.  At another address it is another peer. */
 struct peer {
 	struct port port;               /* up while there is one */
-	char *name, *given;             /* its own; `given`: its addresses as they were given */
-	char *at;                       /* the same, each with a NUL behind it, and one more at the end */
-	const char *next;               /* of them: where the next attempt is made */
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	const char *next;               /* in `given`: where the next attempt is made */
+	char text[ADDRESS_BYTES_MAX + 1];       /* of `address` */
 	struct address address;         /* of the last one */
 	bool told;                      /* that it is not */
 	struct watch *connecting;
@@ -103,6 +102,7 @@ struct peer {
 	size_t attempts;
 	bool closed;                    /* for good */
 	bool forgotten;                 /* and in net->peer no more: freed when nothing leads to it */
+	char given[];                   /* its address; of a group: several, with commas */
 };
 
 /* Why a connection was closed by us. */
@@ -128,12 +128,12 @@ struct net {
 	const struct net_options *options;
 	uv_loop_t loop;
 	uv_prepare_t turn;
-	uv_signal_t on_child, on_stop[3];
+	uv_signal_t on_signal[4];
 	struct child *child;
 	size_t children, up, alive;     /* alive: with a process */
-	struct peer **peer;             /* room for NET_PEERS_MAX */
+	struct peer *peer[NET_PEERS_MAX];
 	size_t peers;
-	struct listener *listener;
+	struct listener listener[NET_LISTENS_MAX];
 	size_t listeners;
 	struct tcps *tcp;               /* NULL: there is no --tcp */
 	struct port *clients, *own;     /* own: stdin and stdout; NULL once they are done with */
@@ -178,8 +178,6 @@ void port_flush(struct port *, bool wait);
 /* The end of a turn. */
 void port_turn(struct net *);
 void port_touch(struct port *);
-/* Clients that were held back for this one go on, if they may. */
-void port_release_held(struct port *);
 /* No client waits for this port any more, because it cannot read. */
 void port_release_all(struct port *);
 /* Counts the lines in its queue as lost. */
@@ -215,7 +213,6 @@ const char *child_refuse(const struct router_end *, enum fault_kind);
 /* Makes the peers; and, where there are some, the first attempt to connect to all, for a little while. */
 void peer_open_all(struct net *);
 void peer_close_all(struct net *);
-void peer_free_all(struct net *);
 /* The connection ended, or failed with errno `why`: it is made again. */
 void peer_lost(struct peer *, int why);
 /* At the end of a turn: writing may have failed. */

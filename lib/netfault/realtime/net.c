@@ -7,8 +7,6 @@
 
 enum { IMPATIENT_MS = 500, SHOW_MS = 250 };
 
-static const int stop_signals[] = { SIGTERM, SIGINT, SIGHUP };
-
 bool net_is_member(const struct net_options *o, const char *name)
 {
 	size_t len = strlen(name);
@@ -25,7 +23,6 @@ static void on_grace_over(void *owner)
 {
 	struct net *n = owner;
 
-	timer_free(&n->grace);
 	child_reap(n);          /* where we were kept from running, some may have ended in time */
 	for (size_t i = 0; i < n->children; i++) {
 		if (!n->child[i].pid)
@@ -49,14 +46,12 @@ void net_end(struct net *n)
 	if (!n->alive)
 		uv_stop(&n->loop);
 	else
-		n->grace = timer_new(&n->loop, NET_GRACE_MS, 0, on_grace_over, n);
+		timer_set(&n->grace, &n->loop, NET_GRACE_MS, false, on_grace_over, n);
 }
 
 /* A second signal is impatient; but timeout(1) sends two at once, and a terminal may. */
-static void on_stop(uv_signal_t *handle, int sig)
+static void stop(struct net *n, int sig)
 {
-	struct net *n = handle->data;
-
 	if (!n->signal) {
 		n->signal = sig;
 		n->signal_ms = uv_now(&n->loop);
@@ -77,25 +72,17 @@ static void on_turn(uv_prepare_t *handle)
 	port_turn(handle->data);
 }
 
-static void on_child(uv_signal_t *handle, int sig)
+static void on_signal(uv_signal_t *handle, int sig)
 {
-	(void)sig;
-	child_reap(handle->data);
-}
-
-/* A signal that the caller has ignored stays so. */
-static void catch(struct net *n, uv_signal_t *handle, int sig)
-{
-	struct sigaction old;
-
-	uv_signal_init(&n->loop, handle);
-	handle->data = n;
-	if (!sigaction(sig, NULL, &old) && old.sa_handler != SIG_IGN)
-		uv_signal_start(handle, on_stop, sig);
+	if (sig == SIGCHLD)
+		child_reap(handle->data);
+	else
+		stop(handle->data, sig);
 }
 
 static void open_loop(struct net *n)
 {
+	static const int signals[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP };
 	int rc = uv_loop_init(&n->loop);
 
 	if (rc)
@@ -103,11 +90,15 @@ static void open_loop(struct net *n)
 	uv_prepare_init(&n->loop, &n->turn);
 	n->turn.data = n;
 	uv_prepare_start(&n->turn, on_turn);
-	uv_signal_init(&n->loop, &n->on_child);
-	n->on_child.data = n;
-	uv_signal_start(&n->on_child, on_child, SIGCHLD);
-	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
-		catch(n, &n->on_stop[i], stop_signals[i]);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
+		struct sigaction old;
+
+		uv_signal_init(&n->loop, &n->on_signal[i]);
+		n->on_signal[i].data = n;
+		/* A stop signal that the caller has ignored stays so. */
+		if (signals[i] == SIGCHLD || (!sigaction(signals[i], NULL, &old) && old.sa_handler != SIG_IGN))
+			uv_signal_start(&n->on_signal[i], on_signal, signals[i]);
+	}
 	signal(SIGPIPE, SIG_IGN);
 }
 
@@ -213,8 +204,8 @@ static void free_net(struct net *n)
 	}
 	close_loop(n);
 	free(n->child);
-	peer_free_all(n);
-	free(n->listener);
+	while (n->peers)
+		free(n->peer[--n->peers]);
 	free(n);
 }
 
@@ -231,7 +222,7 @@ enum exit_status net_run(const struct net_options *options)
 		due_turn(n);            /* a file is read before the first turn ends */
 	}
 	if (options->over.show)
-		show = timer_new(&n->loop, SHOW_MS, SHOW_MS, on_show, n);
+		timer_set(&show, &n->loop, SHOW_MS, true, on_show, n);
 	if (!n->ending || n->alive)
 		uv_run(&n->loop, UV_RUN_DEFAULT);
 	timer_free(&show);

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,30 +27,21 @@ enum {
 	FIRST_MS = 500,                         /* that the first ones are waited for */
 };
 
-static void attempt(struct peer *);
+static void attempt(void *peer);
 
 /* --- Up and down --- */
-
-static void on_wait_over(void *owner)
-{
-	struct peer *p = owner;
-
-	timer_free(&p->timer);
-	attempt(p);
-}
 
 /* Has the last attempt been made at the last of its addresses? */
 static bool tried_all(const struct peer *p)
 {
-	return p->next == p->at;
+	return p->next == p->given;
 }
 
 static void wait_for_next(struct peer *p)
 {
-	timer_free(&p->timer);
-	p->timer = timer_new(&p->port.net->loop, tried_all(p) ? p->wait_ms : 0, 0, on_wait_over, p);
+	timer_set(&p->timer, &p->port.net->loop, tried_all(p) ? p->wait_ms : 0, false, attempt, p);
 	if (tried_all(p))
-		p->wait_ms = 2 * p->wait_ms < WAIT_MS_MAX ? 2 * p->wait_ms : WAIT_MS_MAX;
+		p->wait_ms = least(2 * p->wait_ms, WAIT_MS_MAX);
 }
 
 /* Told once, however many attempts fail. */
@@ -60,6 +52,7 @@ static void failed(struct peer *p, const char *why)
 	if (!p->told)
 		warn("%s: cannot connect to '%s': %s", p->port.end.label, p->address.text, why);
 	p->told = true;
+	watch_free(&p->connecting);
 	wait_for_next(p);
 }
 
@@ -70,30 +63,6 @@ static bool leads_here(const struct net *n, int fd)
 		if (address_leads_to(fd, n->listener[i].watch->fd))
 			return true;
 	return false;
-}
-
-static void connected(struct peer *p, int fd)
-{
-	struct net *n = p->port.net;
-	int out;
-
-	if (leads_here(n, fd)) {
-		close(fd);
-		failed(p, "this netfault itself listens there");
-		return;
-	}
-	out = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	if (out < 0) {
-		failed(p, strerror(errno));
-		close(fd);
-		return;
-	}
-	if (p->told)
-		warn("%s: connected to '%s'", p->port.end.label, p->address.text);
-	p->told = false;
-	p->since_ms = uv_now(&n->loop);
-	p->port.end.up = true;
-	port_open(&p->port, n, fd, out);
 }
 
 /* Clients that were behind it may be elsewhere by now. */
@@ -117,7 +86,6 @@ void peer_lost(struct peer *p, int why)
 	port_lose_queue(&p->port);
 	port_close(&p->port);
 	p->port.broken = 0;
-	port_release_held(&p->port);
 	keep_own_name(p);
 	if (n->ending)
 		return;
@@ -132,33 +100,20 @@ void peer_lost(struct peer *p, int why)
 
 /* --- Its end --- */
 
-static void end_attempt(struct peer *p)
-{
-	watch_free(&p->connecting);
-	timer_free(&p->timer);
-}
-
-static void free_peer(struct peer *p)
-{
-	free(p->at);
-	free(p->given);
-	free(p->name);
-	free(p);
-}
-
 static void free_forgotten(struct peer *p)
 {
 	if (p->looking || p->port.dirty)
 		return;
 	free(p->port.end.label);
-	free_peer(p);
+	free(p);
 }
 
 /* No more attempts. */
 static void stop_trying(struct peer *p)
 {
 	p->closed = true;
-	end_attempt(p);
+	watch_free(&p->connecting);
+	timer_free(&p->timer);
 	uv_freeaddrinfo(p->hosts);
 	p->hosts = NULL;
 }
@@ -196,7 +151,6 @@ void peer_turn(struct peer *p)
 	}
 	names_forget(&n->router.names, &p->port.end, 0);
 	port_close(&p->port);
-	port_release_all(&p->port);
 	free_forgotten(p);
 }
 
@@ -205,24 +159,34 @@ void peer_turn(struct peer *p)
 static void on_connected(void *owner)
 {
 	struct peer *p = owner;
-	int why = address_error(p->connecting->fd);
-	int fd = why ? -1 : fcntl(p->connecting->fd, F_DUPFD_CLOEXEC, 0);
+	struct net *n = p->port.net;
+	int fd = p->connecting->fd, why = address_error(fd), in, out;
 
-	if (!why && fd < 0)
-		why = errno;
-	end_attempt(p);
-	if (why)
-		failed(p, strerror(why));
-	else
-		connected(p, fd);
+	if (why || leads_here(n, fd)) {
+		failed(p, why ? strerror(why) : "this netfault itself listens there");
+		return;
+	}
+	in = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	out = in < 0 ? -1 : fcntl(in, F_DUPFD_CLOEXEC, 0);
+	if (out < 0) {
+		failed(p, strerror(errno));
+		if (in >= 0)
+			close(in);
+		return;
+	}
+	watch_free(&p->connecting);
+	timer_free(&p->timer);
+	if (p->told)
+		warn("%s: connected to '%s'", p->port.end.label, p->address.text);
+	p->told = false;
+	p->since_ms = uv_now(&n->loop);
+	p->port.end.up = true;
+	port_open(&p->port, n, in, out);
 }
 
 static void on_too_long(void *owner)
 {
-	struct peer *p = owner;
-
-	end_attempt(p);
-	failed(p, strerror(ETIMEDOUT));
+	failed(owner, strerror(ETIMEDOUT));
 }
 
 /* A host may have several addresses: each attempt is made at the next one. */
@@ -244,7 +208,7 @@ static void connect_to(struct peer *p)
 	address_keep_alive(fd, true);
 	p->connecting = watch_new(&p->port.net->loop, fd, on_connected, p);
 	watch_for(p->connecting, UV_WRITABLE);
-	p->timer = timer_new(&p->port.net->loop, ATTEMPT_MS, 0, on_too_long, p);
+	timer_set(&p->timer, &p->port.net->loop, ATTEMPT_MS, false, on_too_long, p);
 }
 
 static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *hosts)
@@ -269,18 +233,19 @@ static void on_found(uv_getaddrinfo_t *lookup, int status, struct addrinfo *host
 /* Those of a group one after the other.  They were looked at before. */
 static void take_next_address(struct peer *p)
 {
+	size_t len = strcspn(p->next, p->port.end.group ? "," : "");
 	const char *why;
 
-	if (address_parse(&p->address, p->next, &why))
+	snprintf(p->text, sizeof(p->text), "%.*s", (int)len, p->next);
+	if (address_parse(&p->address, p->text, &why))
 		assert(!"it was right");
-	p->next += strlen(p->next) + 1;
-	if (!*p->next)
-		p->next = p->at;
+	p->next = p->next[len] ? p->next + len + 1 : p->given;
 }
 
 /* A name is looked up each time: a host may have moved. */
-static void attempt(struct peer *p)
+static void attempt(void *peer)
 {
+	struct peer *p = peer;
 	struct addrinfo want = { .ai_socktype = SOCK_STREAM };
 	int rc;
 
@@ -301,15 +266,11 @@ static void attempt(struct peer *p)
 /* The address was looked at before. */
 static struct peer *peer_new(struct net *n, const struct net_peer *is)
 {
-	struct peer *p = must_calloc(1, sizeof(*p));
-	size_t len = strlen(is->address);
+	size_t bytes = strlen(is->address) + 1;
+	struct peer *p = must_calloc(1, sizeof(*p) + bytes);
 
-	p->name = must_strdup(is->name);
-	p->given = must_strdup(is->address);
-	p->next = p->at = must_calloc(1, len + 2);
-	memcpy(p->at, is->address, len);
-	for (char *comma = p->at; is->group && (comma = strchr(comma, ',')); comma++)
-		*comma = '\0';
+	snprintf(p->name, sizeof(p->name), "%s", is->name);
+	p->next = memcpy(p->given, is->address, bytes);
 	p->wait_ms = WAIT_MS_MIN;
 	p->port.net = n;
 	p->port.end = (struct router_end){ .kind = ROUTER_PEER, .name = p->name, .group = is->group };
@@ -335,7 +296,7 @@ const char *peer_set(struct router *r, const struct net_peer *is)
 	p = peer_new(n, is);
 	if (!router_add_peer(r, &p->port.end)) {
 		n->peers--;
-		free_peer(p);
+		free(p);
 		return "there are too many names";
 	}
 	attempt(p);
@@ -351,25 +312,18 @@ static bool trying(const struct net *n)
 	return false;
 }
 
-static void on_first_over(void *owner)
-{
-	*(bool *)owner = true;
-}
-
 void peer_open_all(struct net *n)
 {
-	bool over = false;
-	struct timer *timer;
+	struct timer *timer = NULL;
 
-	n->peer = must_calloc(NET_PEERS_MAX, sizeof(struct peer *));
 	for (size_t i = 0; i < n->options->peers; i++)
 		router_add(&n->router, &peer_new(n, &n->options->peer[i])->port.end);
 	if (!n->peers)
 		return;
 	for (size_t i = 0; i < n->peers; i++)
 		attempt(n->peer[i]);
-	timer = timer_new(&n->loop, FIRST_MS, 0, on_first_over, &over);
-	while (trying(n) && !over && !n->signal)
+	timer_set(&timer, &n->loop, FIRST_MS, false, NULL, NULL);
+	while (trying(n) && timer && !n->signal)
 		uv_run(&n->loop, UV_RUN_ONCE);
 	timer_free(&timer);
 }
@@ -384,11 +338,4 @@ void peer_close_all(struct net *n)
 		stop_trying(p);
 		port_close(&p->port);
 	}
-}
-
-void peer_free_all(struct net *n)
-{
-	while (n->peers)
-		free_peer(n->peer[--n->peers]);
-	free(n->peer);
 }

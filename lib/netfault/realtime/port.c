@@ -105,17 +105,14 @@ static bool held(struct port *p)
 		p->held_by = p;
 	if (n->router.faults.traffic->bytes > n->options->queue_bytes_max / 2)
 		n->crowded = true;
-	if (!p->held_by && n->crowded) {
-		watch_for(p->in, 0);
-		return true;
-	}
-	if (!p->held_by)
-		return false;
-	if (p->held_by->queue.len <= n->hold_bytes / 2) {
+	if (p->held_by && p->held_by->queue.len <= n->hold_bytes / 2) {
 		p->held_by = NULL;
 		return false;
 	}
-	p->held_by->holds = true;
+	if (p->held_by)
+		p->held_by->holds = true;
+	else if (!n->crowded)
+		return false;
 	watch_for(p->in, 0);
 	return true;
 }
@@ -146,13 +143,14 @@ void port_read_rest(struct port *p)
 	take_last(p);
 }
 
-void port_release_held(struct port *to)
+/* Clients that were held back for this port go on, if they may. */
+static void release_held(struct port *to)
 {
 	if (!to->holds || to->queue.len > to->net->hold_bytes / 2)
 		return;
 	to->holds = false;
 	for (struct port *p = to->net->clients; p; p = p->next)
-		if (p->held_by == to && p->in && !p->gone)
+		if (p->held_by == to && p->in)
 			watch_for(p->in, UV_READABLE);
 }
 
@@ -163,7 +161,7 @@ void port_release_all(struct port *to)
 		if (p->held_by != to)
 			continue;
 		p->held_by = NULL;
-		if (p->in && !p->gone)
+		if (p->in)
 			watch_for(p->in, UV_READABLE);
 	}
 }
@@ -259,7 +257,7 @@ void port_turn(struct net *n)
 		p->dirty = false;
 		if (!p->full)
 			port_flush(p, false);
-		port_release_held(p);
+		release_held(p);
 		if (p->end.kind == ROUTER_NODE && p->broken) {
 			watch_free(&p->out);    /* it reads no more, and may still speak */
 		} else if (p->end.kind == ROUTER_PEER) {
@@ -301,4 +299,5 @@ void port_close(struct port *p)
 	bounds_weigh(p);
 	bounds_drop(p, 0);
 	bounds_give_back(had);
+	port_release_all(p);
 }

@@ -76,20 +76,23 @@ static void on_timer(uv_timer_t *handle)
 {
 	struct timer *t = handle->data;
 
-	t->due(t->owner);
+	if (!uv_timer_get_repeat(handle))
+		timer_free(t->holder);
+	if (t->due)
+		t->due(t->owner);
 }
 
-struct timer *timer_new(uv_loop_t *loop, uint64_t ms, int again, void (*due)(void *owner), void *owner)
+void timer_set(struct timer **holder, uv_loop_t *loop, uint64_t ms, bool again, void (*due)(void *owner), void *owner)
 {
-	struct timer *t = must_calloc(1, sizeof(*t));
+	struct timer *t = must_malloc(sizeof(*t));
 
-	t->due = due;
-	t->owner = owner;
+	timer_free(holder);
+	*holder = t;
+	*t = (struct timer){ .holder = holder, .due = due, .owner = owner };
 	uv_timer_init(loop, &t->handle);
 	uv_update_time(loop);           /* ms from now, and not from when the turn began */
 	uv_timer_start(&t->handle, on_timer, ms, again ? ms : 0);
 	t->handle.data = t;
-	return t;
 }
 
 void timer_free(struct timer **t)

@@ -6,6 +6,7 @@
 #ifndef REALTIME_WATCH_H
 #define REALTIME_WATCH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <uv.h>
@@ -32,12 +33,13 @@ void watch_free(struct watch **);
 
 struct timer {
 	uv_timer_t handle;
-	void (*due)(void *owner);
+	struct timer **holder;
+	void (*due)(void *owner);       /* or NULL */
 	void *owner;
 };
 
-/* Calls `due` after that time, and where `again`, every time it has passed again. */
-struct timer *timer_new(uv_loop_t *, uint64_t ms, int again, void (*due)(void *owner), void *owner);
+/* Replaces the timer. It calls `due` after that time and, if `again`, repeats. Otherwise it is freed before the call. */
+void timer_set(struct timer **, uv_loop_t *, uint64_t ms, bool again, void (*due)(void *owner), void *owner);
 void timer_free(struct timer **);       /* as watch_free */
 
 #endif
