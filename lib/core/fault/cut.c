@@ -66,17 +66,14 @@ static void cut_groups(struct fault_net *net, bool one_way, bool single, size_t 
 /* The first and the third group, which only the second sees both of. */
 static void cut_bridge(struct fault_net *net, bool one_way, size_t count)
 {
-	uint64_t *first = clear_row(net, net->named), *third = clear_row(net, net->among);
+	size_t kept = 0;
 
-	for (size_t i = 0; i < count; i++)
-		if (net->group[i] != 1)
-			fault_set_bit(net->group[i] ? third : first, net->member[i]);
 	for (size_t i = 0; i < count; i++) {
-		if (net->group[i] == 0)
-			cut(net, net->member[i], third, NULL);
-		if (net->group[i] == 2 && !one_way)
-			cut(net, net->member[i], first, NULL);
+		net->member[kept] = net->member[i];
+		net->group[kept] = net->group[i];
+		kept += net->group[i] != 1;
 	}
+	cut_groups(net, one_way, false, kept);
 }
 
 /*

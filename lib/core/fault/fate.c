@@ -72,38 +72,32 @@ static bool burst(struct fault_link *l, const struct fault_burst *b)
 	return lost < (l->bad ? b->bad : b->good);
 }
 
-static double drawn_delay(struct fault_link *l, bool second, const struct fault_delay *d)
+/* What is beyond all bounds is a day. */
+static uint64_t bounded(double ns)
 {
-	uint64_t bits = fault_bits(l->stream[second ? SECOND_DELAY : DELAY], l->messages);
-	double u = correlated(l, second, DELAY, d->correlation, bits), a = (double)d->a_ns, b = (double)d->b_ns;
-
-	switch (d->distribution) {
-	case FAULT_CONSTANT:
-		return a;
-	case FAULT_UNIFORM:
-		return b > a ? a + u * (b - a) : a;
-	case FAULT_NORMAL:      /* the middle of the draw's 2^-53, so never 0 */
-		return a + b * fault_normal(u < 0x1p-54 ? 0x1p-54 : u);
-	case FAULT_EXPONENTIAL:
-		return -a * fault_log(1 - u);
-	case FAULT_PARETO:
-		assert(d->shape > 0);
-		return a * fault_exp(-fault_log(1 - u) / d->shape);
-	}
-	assert(!"a distribution");
-	return 0;
+	return ns <= 0 ? 0 : ns < (double)FAULT_DELAY_NS_MAX ? (uint64_t)ns : FAULT_DELAY_NS_MAX;
 }
 
 static uint64_t delay(struct fault_link *l, bool second, const struct fault_delay *d)
 {
-	double ns;
+	double u, a = (double)d->a_ns, b = (double)d->b_ns;
 
 	if (d->distribution == FAULT_CONSTANT)
 		return d->a_ns;
-	ns = drawn_delay(l, second, d);
-	if (ns <= 0)
-		return 0;
-	return ns < (double)FAULT_DELAY_NS_MAX ? (uint64_t)ns : FAULT_DELAY_NS_MAX;
+	u = correlated(l, second, DELAY, d->correlation,
+		       fault_bits(l->stream[second ? SECOND_DELAY : DELAY], l->messages));
+	switch (d->distribution) {
+	case FAULT_UNIFORM:
+		return bounded(b > a ? a + u * (b - a) : a);
+	case FAULT_NORMAL:      /* the middle of the draw's 2^-53, so never 0 */
+		return bounded(a + b * fault_normal(u < 0x1p-54 ? 0x1p-54 : u));
+	case FAULT_EXPONENTIAL:
+		return bounded(-a * fault_log(1 - u));
+	default:
+		assert(d->distribution == FAULT_PARETO);
+		assert(d->shape > 0);
+		return bounded(a * fault_exp(-fault_log(1 - u) / d->shape));
+	}
 }
 
 static void copy(struct fault_link *l, bool second, const struct fault_settings *s, struct fault_copy *c)
@@ -120,12 +114,10 @@ static void copy(struct fault_link *l, bool second, const struct fault_settings 
 		c->truncate = further(bits, 1) | 1;
 }
 
-/* How long so many bytes take, to the nearest nanosecond; what is beyond all bounds is a day. */
+/* How long so many bytes take, to the nearest nanosecond. */
 static uint64_t span(uint64_t bytes, uint64_t rate_bits)
 {
-	double ns = (double)bytes * 8e9 / (double)rate_bits + 0.5;
-
-	return ns < (double)FAULT_DELAY_NS_MAX ? (uint64_t)ns : FAULT_DELAY_NS_MAX;
+	return bounded((double)bytes * 8e9 / (double)rate_bits + 0.5);
 }
 
 /* Has the rate room for it?  Then it goes behind what came before.  What finds the link free never waits. */

@@ -79,11 +79,8 @@ static void tell(struct fault_net *net, const struct fault_order *o)
 
 static void tell_end(struct fault_net *net, uint64_t at_ns, enum fault_kind kind, uint64_t id, char *nodes)
 {
-	struct fault_order o = { .kind = kind, .at_ns = at_ns, .id = id, .nodes = nodes, .ends = true };
-
-	if (kind == FAULT_ORDER_SKEW)
-		o.drift = 1;
-	tell(net, &o);
+	tell(net, &(struct fault_order){ .kind = kind, .at_ns = at_ns, .id = id, .nodes = nodes, .ends = true,
+					 .drift = kind == FAULT_ORDER_SKEW ? 1 : 0 });
 }
 
 /* --- Nodes held --- */
@@ -334,24 +331,17 @@ static void undo(struct fault_net *net, const struct fault_order *o)
 
 static bool do_drawn(struct fault_net *net, struct fault_order *o)
 {
-	switch (o->kind) {
-	case FAULT_ORDER_HEAL:
-		heal(net, o);
-		return true;
-	case FAULT_ORDER_CALM:
+	bool sets_right = o->kind == FAULT_ORDER_SKEW && !o->offset_ns && o->drift >= 1 && o->drift <= 1;
+
+	if (o->kind == FAULT_ORDER_CALM)
 		return calm(net, o);
-	case FAULT_ORDER_RESTART:
-	case FAULT_ORDER_RESUME:
+	if (o->kind == FAULT_ORDER_HEAL)
+		heal(net, o);
+	else if (o->kind == FAULT_ORDER_RESTART || o->kind == FAULT_ORDER_RESUME || sets_right)
 		undo(net, o);
-		return true;
-	case FAULT_ORDER_SKEW:
-		if (o->offset_ns || o->drift < 1 || o->drift > 1)
-			return begin(net, o);
-		undo(net, o);
-		return true;
-	default:
+	else
 		return begin(net, o);
-	}
+	return true;
 }
 
 bool fault_carry_out(struct fault_net *net, uint64_t at_ns, const struct fault_order *order, struct fault_stream s)

@@ -193,16 +193,9 @@ const char *fault_check(struct fault_net *net, const struct fault_order *o)
 		if (!(o->drift > 0))
 			return "a clock's drift is above 0";
 		return check_names(net, o, false);
-	case FAULT_ORDER_ISOLATE:
-	case FAULT_ORDER_CRASH:
-	case FAULT_ORDER_RESTART:
-	case FAULT_ORDER_PAUSE:
-	case FAULT_ORDER_RESUME:
-		return check_names(net, o, false);
-	case FAULT_ORDERS:
-		break;
+	default:
+		return (unsigned)o->kind < FAULT_ORDERS ? check_names(net, o, false) : "there is no such fault";
 	}
-	return "there is no such fault";
 }
 
 /* The first `count` of a pool of `of` become an even draw, without repetition, from all of it (Fisher and Yates). */

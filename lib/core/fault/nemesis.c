@@ -9,6 +9,7 @@
 #include "lib/core/fault/inside.h"
 
 #include <assert.h>
+#include <string.h>
 
 /* Draws of a strike. */
 enum { GAP, KIND, LENGTH, SHAPE, WAY, SECOND, HOW, HOW_MUCH, DRIFT, TARGETS, OF_LINKS = 1 << 16 };
@@ -148,12 +149,17 @@ static bool skew(struct fault_net *net, struct fault_stream s, struct fault_orde
 	return processes(net, s, false, o);
 }
 
-static void add_side(struct fault_net *net, struct fault_text *t, const char *other, bool node, size_t at)
+/* Returns false if memory runs out. */
+static bool set_link(struct fault_order *o, const char *from, bool both, const char *to)
 {
-	if (node)
-		fault_text_add(t, net->options.nodes[net->pool[at]], net->name_len[net->pool[at]]);
-	else
-		fault_text_add(t, other, other[0] == '*' ? 1 : 6);
+	struct fault_text t = { 0 };
+
+	fault_text_add(&t, from, strlen(from));
+	fault_text_add(&t, both ? "<>" : ">", both ? 2 : 1);
+	fault_text_add(&t, to, strlen(to));
+	o->kind = FAULT_ORDER_LINK;
+	o->nodes = t.at;
+	return o->nodes;
 }
 
 /* All links of a node; or what it sends or hears, or what it sends to another one.  With no nodes there is one link. */
@@ -161,17 +167,14 @@ static bool links(struct fault_net *net, struct fault_stream s, bool all, struct
 {
 	enum { ALL, SENT, HEARD, TO_ONE, WAYS } way;
 	size_t n = net->options.node_count;
-	const char *other = n < 2 ? "client" : "*";
-	struct fault_text t = { 0 };
+	const char *other = n < 2 ? "client" : "*", *one;
 
 	way = !n ? SENT : all ? ALL : (int)fault_below(s, HOW, n < 2 ? TO_ONE : WAYS);
 	fault_names_pick(net, n, n < 2 ? n : 2, s, TARGETS);
-	add_side(net, &t, other, n && way != HEARD, 0);
-	fault_text_add(&t, way == ALL ? "<>" : ">", way == ALL ? 2 : 1);
-	add_side(net, &t, other, n && (way == HEARD || way == TO_ONE), way == TO_ONE);
-	o->kind = FAULT_ORDER_LINK;
-	o->nodes = t.at;
-	return !t.failed;
+	one = n ? net->name[net->pool[0]] : other;
+	if (way == TO_ONE)
+		other = net->name[net->pool[1]];
+	return way == HEARD ? set_link(o, other, false, one) : set_link(o, one, way == ALL, other);
 }
 
 /* 10 .. 90 % */
@@ -192,23 +195,18 @@ static bool slow(struct fault_net *net, struct fault_stream s, struct fault_orde
 }
 
 /* One way, the other, both, or not at all. */
-static bool cut_link(struct fault_net *net, uint64_t at_ns, struct fault_stream s, uint16_t a, uint16_t b, uint64_t n)
+static bool cut_link(struct fault_net *net, uint64_t at_ns, struct fault_stream s, size_t a, size_t b, uint64_t n)
 {
-	static const char *const arrow[] = { NULL, ">", "<>" };
-	uint64_t way = fault_below(s, OF_LINKS + 2 * n, 4);
-	uint16_t from = way == 3 ? b : a, to = way == 3 ? a : b;
-	struct fault_order o = { .kind = FAULT_ORDER_LINK, .settings = { .set = FAULT_SET_LOSS, .loss.p = 1 } };
-	struct fault_text t = { 0 };
-	bool done = true;
+	enum { NONE, FORTH, BOTH, BACK, WAYS };
+	uint64_t way = fault_below(s, OF_LINKS + 2 * n, WAYS);
+	struct fault_order o = { .settings = { .set = FAULT_SET_LOSS, .loss.p = 1 } };
+	bool done;
 
-	if (!way || fault_full(net))
+	if (way == NONE || fault_full(net))
 		return true;
-	fault_text_add(&t, net->options.nodes[from], net->name_len[from]);
-	fault_text_add(&t, arrow[way == 3 ? 1 : way], way == 2 ? 2 : 1);
-	fault_text_add(&t, net->options.nodes[to], net->name_len[to]);
-	o.nodes = t.at;
 	o.for_ns = 1 + (uint64_t)((double)net->options.every_ns * (0.2 + 1.6 * fault_unit(s, OF_LINKS + 2 * n + 1)));
-	done = !t.failed && fault_carry_out(net, at_ns, &o, s);
+	done = set_link(&o, net->name[way == BACK ? b : a], way == BOTH, net->name[way == BACK ? a : b]) &&
+	       fault_carry_out(net, at_ns, &o, s);
 	fault_order_release(&o);
 	return done;
 }
@@ -216,16 +214,13 @@ static bool cut_link(struct fault_net *net, uint64_t at_ns, struct fault_stream 
 /* All links of two nodes: with luck, of who leads and who would lead next. */
 static void cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream s)
 {
-	uint16_t node[LINKED_MAX];
 	size_t count = net->options.node_count < LINKED_MAX ? net->options.node_count : LINKED_MAX;
 	uint64_t n = 0;
 
 	fault_names_pick(net, net->options.node_count, count, s, TARGETS);
-	for (size_t i = 0; i < count; i++)
-		node[i] = net->pool[i];
 	for (size_t a = 0; a < 2; a++)
 		for (size_t b = a + 1; b < count; b++, n++)
-			if (!cut_link(net, at_ns, s, node[a], node[b], n))
+			if (!cut_link(net, at_ns, s, net->pool[a], net->pool[b], n))
 				return;
 }
 

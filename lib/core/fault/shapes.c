@@ -4,7 +4,6 @@
  */
 #include "lib/core/fault/inside.h"
 
-#include <assert.h>
 #include <string.h>
 
 enum { DRAW_SIZE, DRAW_NODES };         /* the nodes take as many draws as there are */
@@ -29,28 +28,16 @@ static size_t first_size(enum fault_shape shape, size_t n, struct fault_stream s
 	}
 }
 
-/* The comma before node i becomes a bar. */
-static void part_before(char *text, size_t node)
-{
-	while (node && (text = strchr(text, ',')))
-		if (--node)
-			text++;
-	assert(text);
-	*text = '|';
-}
-
 char *fault_shape_drawn(struct fault_net *net, const struct fault_order *o, struct fault_stream s)
 {
-	size_t n = net->options.node_count, first = first_size(o->shape, n, s);
+	size_t n = net->options.node_count, first = first_size(o->shape, n, s), node = 0;
 	char *text;
 
 	fault_names_pick(net, n, n, s, DRAW_NODES);
 	text = fault_names_of_pool(net, n);
-	if (!text || o->shape == FAULT_RING)
-		return text;
-	/* Beyond the bar there is one comma less. */
-	part_before(text, first);
-	if (o->shape == FAULT_BRIDGE)
-		part_before(text, first);
+	/* The comma after a group's last node becomes a bar. */
+	for (char *comma = text; comma && (comma = strchr(comma, ',')); comma++)
+		if (++node == first || (o->shape == FAULT_BRIDGE && node == first + 1))
+			*comma = '|';
 	return text;
 }
