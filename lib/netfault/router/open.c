@@ -67,18 +67,15 @@ static int by_name(const void *a, const void *b)
 	return order ? order : strcmp(of_a, of_b);      /* n1 and n01 */
 }
 
-/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
-static void sort_listed(struct router *r)
-{
-	qsort(r->listed, r->nodes, sizeof(struct router_end *), by_name);
-}
-
-/* Decides what "*" means. If all nodes are in one group, it means that group. */
-static void look_at_groups(struct router *r)
+/* Sorts the nodes, and decides what "*" means. If all nodes are in one group, it means that group. */
+static void nodes_changed(struct router *r)
 {
 	size_t groups = r->options->groups;
 	bool others = r->single.count;
 
+	/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
+	if (r->nodes > r->here)
+		qsort(r->listed, r->nodes, sizeof(struct router_end *), by_name);
 	r->any = groups ? &r->group[0].end : NULL;
 	for (size_t i = r->here; i < r->nodes; i++) {
 		others |= !r->node[i]->group;
@@ -89,19 +86,6 @@ static void look_at_groups(struct router *r)
 	r->unclear = !others && groups > 1;
 	if (others || groups > 1)
 		r->any = NULL;
-}
-
-/* False: there are too many names. */
-static bool add(struct router *r, struct router_end *e)
-{
-	if (!names_put(&r->names, e->name, strlen(e->name), e))
-		return false;
-	e->router = r;
-	e->access = e->kind == ROUTER_PEER ? ACCESS_PEERS : ACCESS_NONE;
-	e->label = router_label(e->kind == ROUTER_NODE ? "node" : e->group ? "group" : "peer", e->name);
-	r->node[r->nodes] = r->listed[r->nodes] = e;
-	r->nodes++;
-	return true;
 }
 
 /* Local nodes are added in the order of their groups, after those that are in no group. */
@@ -117,6 +101,20 @@ static struct router_group *group_of(struct router *r, const struct router_end *
 	while (i && at < r->group[i - 1].node)
 		i--;
 	return i ? &r->group[i - 1] : &r->single;
+}
+
+/* False: there are too many names. */
+static bool add(struct router *r, struct router_end *e)
+{
+	if (!names_put(&r->names, e->name, strlen(e->name), e))
+		return false;
+	e->router = r;
+	e->in = group_of(r, e);
+	e->access = e->kind == ROUTER_PEER ? ACCESS_PEERS : ACCESS_NONE;
+	e->label = router_label(e->kind == ROUTER_NODE ? "node" : e->group ? "group" : "peer", e->name);
+	r->node[r->nodes] = r->listed[r->nodes] = e;
+	r->nodes++;
+	return true;
 }
 
 /* Builds the node_ids for init. If --members names no node of the group, all its nodes are members. */
@@ -142,15 +140,12 @@ void router_add(struct router *r, struct router_end *e)
 	const struct net_options *o = r->options;
 
 	e->outside = !net_is_member(o, e->name);
-	e->in = group_of(r, e);
 	if (!add(r, e))
 		die(EXIT_USAGE, "'%s' cannot be the name of a node", e->name);
 	r->here += e->kind == ROUTER_NODE;
 	if (r->nodes < o->nodes + o->peers)
 		return;
-	if (o->peers)
-		sort_listed(r);
-	look_at_groups(r);
+	nodes_changed(r);
 	list_members(r, &r->single);
 	for (size_t i = 0; i < o->groups; i++)
 		list_members(r, &r->group[i]);
@@ -158,11 +153,9 @@ void router_add(struct router *r, struct router_end *e)
 
 bool router_add_peer(struct router *r, struct router_end *e)
 {
-	e->in = group_of(r, e);
 	if (!add(r, e))
 		return false;
-	sort_listed(r);
-	look_at_groups(r);
+	nodes_changed(r);
 	/* The traffic has room for NET_PEERS_MAX peers. */
 	if (!traffic_add_node(r->faults.traffic, e->name, false))
 		assert(!"there was room for it");
@@ -181,7 +174,7 @@ void router_remove_peer(struct router *r, struct router_end *e)
 	take_out(r->node, r->nodes, e);
 	take_out(r->listed, r->nodes, e);
 	r->nodes--;
-	look_at_groups(r);
+	nodes_changed(r);
 	names_forget(&r->names, e, 0);
 	names_drop(&r->names, e->name, strlen(e->name));
 	traffic_remove_node(r->faults.traffic, e->name);
@@ -275,8 +268,6 @@ void router_open(struct router *r, const struct net_options *o, const struct rou
 	/* A random seed keeps clients from choosing colliding names. If getrandom fails, the run's seed will do. */
 	(void)!getrandom(&seed, sizeof(seed), GRND_NONBLOCK);
 	names_init(&r->names, seed);
-	r->node = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
-	r->listed = must_calloc(o->nodes + NET_PEERS_MAX + 1, sizeof(struct router_end *));
 	open_groups(r);
 	router_open_inside(r);
 }
@@ -309,8 +300,6 @@ enum exit_status router_close(struct router *r, enum exit_status status)
 	status = fault_setup_close(&r->faults, r->now_ns, status);
 	for (size_t i = 0; i < r->nodes; i++)
 		free(r->node[i]->label);
-	free(r->node);
-	free(r->listed);
 	names_release(&r->names);
 	buf_release(&r->single.members);
 	for (size_t i = 0; i < r->options->groups; i++)

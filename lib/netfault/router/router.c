@@ -34,23 +34,21 @@ void router_wrong(struct router_end *from, const char *why)
 		router_warn(r, "%s: line %ju is no message: %s", from->label, (uintmax_t)from->lines, why);
 }
 
-/* Counts a line for an unknown name. Returns true to have it logged. A late line for a former client is normal. */
-static bool nobody(struct router *r, struct wire_text dest)
+/*
+ * Counts a line for an unknown name. Returns a description of the name if the line is to be logged, else NULL. A late
+ * line for a former client is normal.
+ */
+static const char *nobody(struct router *r, struct wire_text dest)
 {
-	bool left = names_has_left(&r->names, dest.p, dest.len), first = !r->told_nobody;
+	bool left = names_has_left(&r->names, dest.p, dest.len);
 
 	if (r->deaf)
-		return false;
+		return NULL;
 	r->lost[left ? LOSS_LEFT : LOSS_NOBODY]++;
-	r->told_nobody |= !left;
-	return first && !left;
-}
-
-/* Describes an unknown name for the warning. */
-static const char *who_is(const struct router *r, struct wire_text dest)
-{
+	if (left || r->lost[LOSS_NOBODY] > 1)
+		return NULL;
 	return r->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
-						  : "which is no node, and no client has that name";
+						      : "which is no node, and no client has that name";
 }
 
 enum router_loss router_carry(struct router_end *to, struct router_end *from, const char *lines, size_t len)
@@ -127,8 +125,11 @@ static void deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	struct router_end *to = end_of(r, link, dest), *from = names_find(&r->names, src.p, src.len);
 
 	if (!to) {
-		if (nobody(r, dest))
-			router_warn(r, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p, (int)dest.len, dest.p, who_is(r, dest));
+		const char *who = nobody(r, dest);
+
+		if (who)
+			router_warn(r, "a line of '%.*s' is for '%.*s', %s", (int)src.len, src.p,
+				    (int)dest.len, dest.p, who);
 		if (link)
 			traffic_undelivered(r->faults.traffic, r->now_ns, link, "nobody");
 		return;
@@ -363,6 +364,7 @@ static struct router_end *look_up(struct router_end *from, const char *line, siz
 {
 	struct router *r = from->router;
 	struct router_end *to = names_find(&r->names, dest.p, dest.len);
+	const char *who;
 
 	last->group = to && to->group ? to : NULL;
 	if (last->group)
@@ -373,9 +375,9 @@ static struct router_end *look_up(struct router_end *from, const char *line, siz
 		return to;
 	if (to)
 		r->lost[to->kind == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN]++;
-	else if (!router_asks_nobody(from, line, len, dest) && nobody(r, dest))
-		router_warn(r, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines, (int)dest.len, dest.p,
-			    who_is(r, dest));
+	else if (!router_asks_nobody(from, line, len, dest) && (who = nobody(r, dest)))
+		router_warn(r, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines,
+			    (int)dest.len, dest.p, who);
 	return NULL;
 }
 

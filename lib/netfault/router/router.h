@@ -127,8 +127,8 @@ struct router {
 	bool deaf;                      /* shutting down: lines for unknown names do not count as lost */
 	struct fault_setup faults;
 	struct names names;             /* maps names to ends; nodes and peers keep their names */
-	struct router_end **node;       /* local nodes, then peers, in the order given */
-	struct router_end **listed;     /* the same in init's order: sorted by name if there are peers */
+	struct router_end *node[FAULT_NODES_MAX];       /* local nodes, then peers, in the order given */
+	struct router_end *listed[FAULT_NODES_MAX];     /* the same in init's order: sorted by name if there are peers */
 	size_t nodes, here;             /* all nodes; the local ones, which come first */
 	struct router_proxy *proxy[NET_TCPS_MAX];       /* the oldest first */
 	size_t proxies;
@@ -139,7 +139,6 @@ struct router {
 	struct router_end *wire;        /* in a run without nodes: the end that gets every line */
 	struct traffic_link *unnamed;   /* the link of the wire's lines without src and dest */
 	uint64_t lost[LOSSES];
-	bool told_nobody;
 	bool told_maelstrom;            /* the hint about --maelstrom was printed or is not needed */
 	uint64_t told_wrong;            /* clients that have sent a malformed line */
 	bool told_refused[ACCESS_WHYS];

@@ -215,7 +215,7 @@ static bool obey(void)
 	struct iovec part = { &o, sizeof(o) };
 	union { struct cmsghdr header; char room[CMSG_SPACE(sizeof(int))]; } control;
 	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
-	ssize_t got = recvmsg(tcp_process.options->orders, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+	ssize_t got = recvmsg(TCP_ORDERS_FD, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 	const struct cmsghdr *with = CMSG_FIRSTHDR(&message);
 	int fd = -1;
 
@@ -262,7 +262,7 @@ static int await(struct epoll_event *events)
 _Noreturn void tcp_carry(const struct tcp_carrier *options)
 {
 	struct epoll_event events[EVENTS];
-	struct end orders = { .fd = options->orders }, found = { 0 };
+	struct end orders = { .fd = TCP_ORDERS_FD }, found = { 0 };
 	void *lookup;
 
 	tcp_process.options = options;

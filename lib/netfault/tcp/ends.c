@@ -24,7 +24,7 @@ void tcp_tell(const struct direction *d, enum tcp_event_kind kind, uint64_t seq,
 	if (!tcp_process.options->tells && kind != TCP_FAILED)
 		return;
 	memcpy(event.server, c->server->state.name, sizeof(event.server));
-	while (sendmsg(tcp_process.options->orders, &message, MSG_NOSIGNAL) < 0 && errno == EINTR)
+	while (sendmsg(TCP_ORDERS_FD, &message, MSG_NOSIGNAL) < 0 && errno == EINTR)
 		;
 }
 

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, ACCEPTS_MAX = 64, END_MS = 1000 };
-enum { ORDERS_FD = 3 };         /* in a carrier */
 enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
 struct carrier {
@@ -382,7 +381,7 @@ static void become_carrier(void *net)
 	prctl(PR_SET_NAME, "netfault-tcp");
 	for (size_t i = 0; i < sizeof(ignored) / sizeof(*ignored); i++)
 		signal(ignored[i], SIG_IGN);
-	for (int fd = ORDERS_FD + 1; fd < DESCRIPTORS; fd++)
+	for (int fd = TCP_ORDERS_FD + 1; fd < DESCRIPTORS; fd++)
 		close(fd);
 	tcp_carry(&n->tcp->options);
 }
@@ -390,7 +389,7 @@ static void become_carrier(void *net)
 static void start_carrier(struct net *n)
 {
 	struct carrier *c = &n->tcp->carrier[n->tcp->carriers++];
-	struct spawn s = { .function = become_carrier, .with = n, .inherited_as = ORDERS_FD, .keep_signals = true };
+	struct spawn s = { .function = become_carrier, .with = n, .inherited_as = TCP_ORDERS_FD, .keep_signals = true };
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
@@ -433,7 +432,7 @@ void tcp_start(struct net *n)
 {
 	struct tcp_carrier *c = &n->tcp->options;
 
-	*c = (struct tcp_carrier){ .seed = n->router.faults.seed, .orders = ORDERS_FD, .tells = n->options->trace };
+	*c = (struct tcp_carrier){ .seed = n->router.faults.seed, .tells = n->options->trace };
 	for (size_t i = 0; i < n->listeners && net_is_for_proxies(n->options); i++)
 		if (n->listener[i].manages)
 			c->control[c->controls++] = tcp_place_of(&n->listener[i].address, n->listener[i].watch->fd);

@@ -20,6 +20,7 @@
 enum tcp_direction { TCP_UP, TCP_DOWN, TCP_DIRS };    /* UP: from the client to the server */
 
 enum {
+	TCP_ORDERS_FD = 3,              /* a carrier's socket to the main process */
 	TCP_EVENT_BYTES_MAX = 1 << 15,
 	TCP_NAME_BYTES_MAX = 40,        /* of a server; its clients are named SERVER.NUMBER */
 };
@@ -79,7 +80,6 @@ struct tcp_carrier {
 	uint64_t seed;
 	struct tcp_place control[NET_LISTENS_MAX];      /* the sockets that manage proxies */
 	size_t controls;
-	int orders;                     /* the socket to the main process */
 	bool tells;                     /* send events for the trace */
 };
 
