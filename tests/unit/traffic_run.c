@@ -9,7 +9,7 @@ static struct trace *must_trace(void)
 	struct trace *trace;
 	int fd;
 
-	strcpy(path + sizeof(path) - 7, "XXXXXX");
+	memset(path + sizeof(path) - 7, 'X', 6);
 	fd = mkstemp(path);
 	assert_true(fd >= 0);
 	close(fd);

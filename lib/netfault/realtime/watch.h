@@ -38,7 +38,7 @@ struct timer {
 	void *owner;
 };
 
-/* Replaces the timer. It calls `due` after that time and, if `again`, repeats. Otherwise it is freed before the call. */
+/* Replaces the timer. It calls `due` after that time. It repeats if `again`, else is freed before the call. */
 void timer_set(struct timer **, uv_loop_t *, uint64_t ms, bool again, void (*due)(void *owner), void *owner);
 void timer_free(struct timer **);       /* as watch_free */
 

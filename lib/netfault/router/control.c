@@ -179,7 +179,9 @@ static uint64_t next_step(const struct router *r)
 /* As in Maelstrom, faults start only after all nodes are ready. */
 uint64_t router_faults_due(const struct router *r)
 {
-	return r->options->maelstrom && !r->all_ready ? FAULT_NEVER : least(fault_net_deadline(r->faults.traffic->net), next_step(r));
+	if (r->options->maelstrom && !r->all_ready)
+		return FAULT_NEVER;
+	return least(fault_net_deadline(r->faults.traffic->net), next_step(r));
 }
 
 /* Proxies get each state in turn, so that a brief reset does not start and end within one late turn. */

@@ -12,7 +12,7 @@
 
 struct fault_setup {
 	const struct net_options *options;
-	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that --link and --plan name */
+	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that its faults name */
 	size_t group[NET_NODES_MAX + NET_TCPS_MAX];     /* of each local one: which group it is in, 0 for none */
 	const char *clients[NET_PROCESSES_MAX + SERVICES];      /* those that are processes, and services */
 	char *wire_names;               /* a wire's names have their memory here */

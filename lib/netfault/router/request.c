@@ -105,7 +105,8 @@ static void answer(struct router *r, struct wire_text src)
 	router_say(to, "net", src);
 }
 
-static void answer_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code, const char *text)
+static void answer_error(struct router *r, struct wire_text src, struct wire_text msg_id, enum wire_code code,
+			 const char *text)
 {
 	if (!msg_id.len)
 		return;

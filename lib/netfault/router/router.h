@@ -128,7 +128,7 @@ struct router {
 	struct fault_setup faults;
 	struct names names;             /* maps names to ends; nodes and peers keep their names */
 	struct router_end *node[FAULT_NODES_MAX];       /* local nodes, then peers, in the order given */
-	struct router_end *listed[FAULT_NODES_MAX];     /* the same in init's order: sorted by name if there are peers */
+	struct router_end *listed[FAULT_NODES_MAX];     /* in init's order: sorted by name if there are peers */
 	size_t nodes, here;             /* all nodes; the local ones, which come first */
 	struct router_proxy *proxy[NET_TCPS_MAX];       /* the oldest first */
 	size_t proxies;

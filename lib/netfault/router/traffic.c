@@ -279,7 +279,9 @@ static bool send_replayed(struct traffic *t, uint64_t now, struct traffic_link *
 	bool goes = false;
 
 	for (unsigned i = 0, copies = copies_left(t, now, l, fate->why, fate->copies); i < copies; i++) {
-		const struct traffic_message head = { { l, l->seq, i + 1 }, .why = fate->copy[i].why, .replayed = true };
+		const struct traffic_message head = {
+			.copy = { l, l->seq, i + 1 }, .why = fate->copy[i].why, .replayed = true,
+		};
 		const struct wire_text text = { fate->copy[i].text, fate->copy[i].text_len };
 		const struct fault_copy delayed = { .delay_ns = fate->copy[i].delay_ns };
 		bool other = text.p && !wire_text_equal(text, line);

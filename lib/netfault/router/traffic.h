@@ -32,7 +32,7 @@ enum { TRAFFIC_LINKS_MAX = 1 << 20 };
 /* One direction between two names. It exists from its first use until the traffic is closed. */
 struct traffic_link {
 	struct trace_link names;        /* slices of `text` */
-	bool elsewhere;                 /* set by the caller: a node's messages have had their faults, except partitions */
+	bool elsewhere;                 /* the caller's: a node's messages have had their faults, except partitions */
 	void *of;                       /* the caller's; reset to NULL when nodes come or go */
 	uint64_t seq;                   /* of the message sent last */
 	struct fault_link model;
