@@ -44,8 +44,7 @@ bool outside_given(const struct stat *st)
 
 void outside_process(const struct process *p)
 {
-	if (p->pid < PIDS)
-		pids[p->pid / 8] |= (uint8_t)(1 << p->pid % 8);
+	pids[p->pid / 8] |= (uint8_t)(1 << p->pid % 8);
 }
 
 bool outside_knows(int pid)

@@ -22,8 +22,7 @@ struct timer {
 	int id;                         /* of a TIMER_FD, the descriptor */
 	int counter;                    /* TIMER_FD: the eventfd's id, to find other descriptors of it */
 	int clock;
-	int signal, thread;             /* thread: the id of the only recipient; 0: any */
-	uint64_t value;                 /* comes with the signal */
+	struct sigevent event;          /* signal 0: none */
 	uint64_t at_ns, every_ns;       /* in the time of now_of */
 	uint64_t missed;                /* the overrun of the last delivered signal */
 	uint64_t owed;                  /* expirations not yet written to the eventfd, or delivered as a signal */
@@ -42,15 +41,17 @@ static struct timer *find(const struct process *p, enum timer_kind kind, int id)
 	return m;
 }
 
-static struct timer *add(const struct process *p, enum timer_kind kind, int id)
+static struct timer *add(const struct process *p, enum timer_kind kind, int id, int clock)
 {
 	struct timer *m = find(p, kind, id);
 
-	if (m)
-		return m;
-	m = must_calloc(1, sizeof(*m));
-	*m = (struct timer){ .next = timers, .process = p, .kind = kind, .id = id, .at_ns = NEVER };
-	return timers = m;
+	if (!m) {
+		m = must_malloc(sizeof(*m));
+		*m = (struct timer){ .next = timers, .process = p, .kind = kind, .id = id, .at_ns = NEVER };
+		timers = m;
+	}
+	m->clock = clock;
+	return m;
 }
 
 /* Returns the kernel's id of an eventfd plus 1, because ids start at 0.  Returns 0 for any other descriptor. */
@@ -169,19 +170,19 @@ void timers_delivered(const struct process *p, siginfo_t *info)
 /* A timer has at most one pending signal.  Further expirations count as its overrun. */
 static void ring(struct timer *m, uint64_t count)
 {
-	siginfo_t info = { .si_signo = m->signal, .si_code = SI_TIMER };
+	const int signal = m->event.sigev_notify == SIGEV_NONE ? 0 : m->event.sigev_signo;
+	siginfo_t info = { .si_signo = signal, .si_code = SI_TIMER, .si_value = m->event.sigev_value };
 
-	if (!m->signal || (m->kind == TIMER_POSIX && m->owed && signals_pending(m->process, m->signal))) {
+	if (!signal || (m->kind == TIMER_POSIX && m->owed && signals_pending(m->process, signal))) {
 		m->owed += count;
 		return;
 	}
 	m->owed = count;
 	info.si_timerid = m->kind == TIMER_POSIX ? m->id : -1;
-	memcpy(&info.si_value, &m->value, sizeof(m->value));
-	if (m->thread)
-		syscall(SYS_rt_tgsigqueueinfo, m->process->pid, tid_of(m->thread), m->signal, &info);
+	if (m->event.sigev_notify == SIGEV_THREAD_ID)
+		syscall(SYS_rt_tgsigqueueinfo, m->process->pid, tid_of(m->event._sigev_un._tid), signal, &info);
 	else
-		syscall(SYS_rt_sigqueueinfo, m->process->pid, m->signal, &info);
+		syscall(SYS_rt_sigqueueinfo, m->process->pid, signal, &info);
 	signals_look(m->process);
 }
 
@@ -259,36 +260,27 @@ static void on_timerfd_create(struct thread *t)
 {
 	const struct call c = { SYS_eventfd2, { 0, t->call.a[1] } };
 	const int clock = (int)t->call.a[0];
-	struct timer *m;
 	long fd;
 
 	if (!clock_has_timers(clock) || clock_counts_cpu(clock) || clock == CLOCK_TAI || c.a[1] & EFD_SEMAPHORE ||
 	    (fd = call_make(t, &c)) < 0)
 		return;
-	m = add(t->process, TIMER_FD, (int)fd);
-	m->clock = clock;
-	m->counter = counter_of(t->process, (int)fd);
+	add(t->process, TIMER_FD, (int)fd, clock)->counter = counter_of(t->process, (int)fd);
 	descriptor_found(t, (int)fd, KIND_OTHER);
 }
 
 static void on_timer_create(struct thread *t)
 {
-	struct { uint64_t value; int signal, notify, thread; } how = { .signal = SIGALRM };
+	struct sigevent event = { .sigev_signo = SIGALRM, .sigev_value.sival_ptr = (void *)(intptr_t)last_id };
 	const int clock = (int)t->call.a[0];
-	struct timer *m;
 
-	how.value = (uint64_t)last_id;
-	if (!clock_has_timers(clock) || (t->call.a[1] && !tracee_get(t, t->call.a[1], &how, 20)) ||
-	    (how.notify != SIGEV_NONE && (how.signal < 1 || how.signal > 64)) ||
-	    (unsigned)how.notify > SIGEV_THREAD_ID ||
-	    (how.notify == SIGEV_THREAD_ID && tid_of(how.thread) == INT32_MAX) ||
+	if (!clock_has_timers(clock) || (t->call.a[1] && !tracee_get(t, t->call.a[1], &event, sizeof(event))) ||
+	    (event.sigev_notify != SIGEV_NONE && (event.sigev_signo < 1 || event.sigev_signo > 64)) ||
+	    (unsigned)event.sigev_notify > SIGEV_THREAD_ID ||
+	    (event.sigev_notify == SIGEV_THREAD_ID && tid_of(event._sigev_un._tid) == INT32_MAX) ||
 	    !tracee_put(t, t->call.a[2], &last_id, sizeof(last_id)))
 		return;
-	m = add(t->process, TIMER_POSIX, last_id++);
-	m->clock = clock;
-	m->signal = how.notify == SIGEV_NONE ? 0 : how.signal;
-	m->thread = how.notify == SIGEV_THREAD_ID ? how.thread : 0;
-	m->value = how.value;
+	add(t->process, TIMER_POSIX, last_id++, clock)->event = event;
 	call_answer(t, 0);
 }
 
@@ -310,10 +302,10 @@ static void on_timer(struct thread *t)
 static struct timer *interval(const struct thread *t, int which)
 {
 	static const int signals[] = { SIGALRM, SIGVTALRM, SIGPROF };
-	struct timer *m = add(t->process, TIMER_INTERVAL, which);
+	const int clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
+	struct timer *m = add(t->process, TIMER_INTERVAL, which, clock);
 
-	m->signal = signals[which];
-	m->clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
+	m->event.sigev_signo = signals[which];
 	return m;
 }
 
