@@ -164,6 +164,11 @@ static inline uint64_t machine_stack(const struct machine *m)
 	return m->r.sp;
 }
 
+static inline uint64_t machine_at(const struct machine *m)
+{
+	return m->r.pc;
+}
+
 #else
 #error "simtime knows the registers of x86-64 and arm64"
 #endif

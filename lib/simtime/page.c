@@ -346,5 +346,5 @@ void page_take(struct thread *t)
 	sim.told += page->told;
 	sim.spoke = sim.spoke || page->spoke;
 	memcpy(t->process->kind, page->kind, sizeof(page->kind));
-	spared_send(t);
+	spared_flush(t);
 }

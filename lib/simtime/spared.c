@@ -1,7 +1,7 @@
 /*
  * spared: a fast path for calls that need not stop.
  *
- * Programs read, write and close through three functions of the C library.  After one of them has made a trapped call,
+ * Programs read, write and close through a few functions of the C library.  After one of them has made a trapped call,
  * its first instruction is patched to jump to code in the page (page.h).  That code makes the call directly if the
  * tracer would only let it pass: reads and closes of files, lines from and to netfault, and reads of a TCP connection
  * that has data.  All other calls continue in the original function, so that a debugger finds a stopped thread where
@@ -17,7 +17,7 @@
 
 #include <string.h>
 
-void spared_send(struct thread *t)
+void spared_flush(struct thread *t)
 {
 	struct page *page = t->process->page;
 	struct { int fd; uint32_t len; } head;
@@ -35,26 +35,68 @@ void spared_send(struct thread *t)
 _Static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1 && KIND_STDIN == 6 && KIND_STDOUT == 7 && KIND_PROC == 10 &&
 	       KIND_STREAM == 13 && KIND_OPEN == 14, "the code below compares with them");
 
-extern const char spared_read[], spared_write[], spared_close[], spared_go[], spared_copy[], spared_call[];
+extern const char spared_read[], spared_write[], spared_close[], spared_recv[], spared_send[], spared_go[],
+	spared_copy[], spared_call[];
 
-/* If a call fails, the original function repeats it and sets errno. */
 __asm__(
 	"	.pushsection .rodata\n"
 	"	.globl spared_code, spared_code_end\n"
-	"spared_code:\n"
+	"	.set limit_ns, 0x10010; .set told, 0x10078; .set spared, 0x10080; .set spoke, 0x10084\n"
+	"	.set queued, 0x10088; .set go_call, 0x10090; .set go_result, 0x10098\n"
+	"	.set kind, 0x100a0; .set function, 0x104a0\n"
 
-	"spared_read:\n"
+	/* Puts the kind of the first argument into %r11d. */
+	"	.macro get_kind\n"
 	"	cmpl $1024, %edi\n"
 	"	jae 9f\n"
-	"	movl %edi, %eax\n"
-	"	movzbl 0x100b8(%rax), %eax\n"
-	"	cmpl $1, %eax\n"
-	"	je 2f\n"
-	"	cmpl $13, %eax\n"
-	"	jae 3f\n"
-	"	cmpl $6, %eax\n"
+	"	movl %edi, %r11d\n"
+	"	movzbl kind(%r11), %r11d\n"
+	"	.endm\n"
+
+	"	.macro count\n"
+	"	decl spared\n"
+	"	js 9f\n"
+	"	.endm\n"
+
+	/* Returns the result of call `nr`.  If the call fails, the original function repeats it and sets errno. */
+	"	.macro try nr\n"
+	"	movl $\\nr, %eax\n"
+	"	call spared_call\n"
+	"	testq %rax, %rax\n"
+	"	jns spared_return\n"
+	"	.endm\n"
+
+	/* Reads from a connection with MSG_DONTWAIT. */
+	"	.macro try_stream\n"
+	"	count\n"
+	"	movl $0x40, %r10d\n"
+	"	xorl %r8d, %r8d\n"
+	"	try 45\n"
+	"	xorl %ecx, %ecx\n"
+	"	.endm\n"
+
+	/* Runs the instruction that the patch has replaced, and then the rest of function `i`. */
+	"	.macro original i\n"
+	"9:	movq function + 16 * \\i, %rax\n"
+	"	cmpb $0, (%rax)\n"
+	"	jmp *function + 16 * \\i + 8\n"
+	"	.endm\n"
+
+	"spared_code:\n"
+	"spared_read:\n"
+	"	get_kind\n"
+	"	cmpl $13, %r11d\n"
+	"	jb 1f\n"
+	"	try_stream\n"
+	"	jmp 9f\n"
+	"1:	cmpl $1, %r11d\n"
+	"	jne 2f\n"
+	"	count\n"
+	"	try 0\n"
+	"	jmp 9f\n"
+	"2:	cmpl $6, %r11d\n"
 	"	jne 9f\n"
-	"	movq 0x10078, %rax\n"
+	"	movq told, %rax\n"
 	"	testq %rax, %rax\n"
 	"	jz 9f\n"
 	"	movq %rdx, %r8\n"
@@ -62,136 +104,121 @@ __asm__(
 	"	cmova %rax, %rdx\n"
 	"	xorl %eax, %eax\n"
 	"	call spared_call\n"
-	"	testq %rax, %rax\n"
-	"	js 1f\n"
-	"	subq %rax, 0x10078\n"
-	"	ret\n"
-	"1:	movq %r8, %rdx\n"
-	"	jmp 9f\n"
-	"3:	movl $0x40, %r10d\n"            /* recvfrom with MSG_DONTWAIT */
-	"	xorl %r8d, %r8d\n"
-	"	movl $45, %eax\n"
-	"	jmp 4f\n"
-	"2:	xorl %eax, %eax\n"
-	"4:	decl 0x10080\n"
-	"	js 9f\n"
-	"	call spared_call\n"
+	"	movq %r8, %rdx\n"
 	"	testq %rax, %rax\n"
 	"	js 9f\n"
+	"	subq %rax, told\n"
 	"	ret\n"
-	"9:	movq 0x10088, %rax\n"
-	"	cmpb $0, (%rax)\n"
-	"	jmp *0x10090\n"
+	"	original 0\n"
 
 	"spared_write:\n"
-	"	cmpl $1024, %edi\n"
-	"	jae 9f\n"
-	"	movl %edi, %eax\n"
-	"	cmpb $14, 0x100b8(%rax)\n"
+	"	get_kind\n"
+	"	cmpl $7, %r11d\n"
 	"	jne 1f\n"
-	"	call spared_queue\n"
-	"	jne 9f\n"
-	"	ret\n"
-	"1:	cmpb $7, 0x100b8(%rax)\n"
-	"	jne 9f\n"
-	"	decl 0x10080\n"
-	"	js 9f\n"
-	"	movl $1, 0x10084\n"
-	"	movq $0, 0x10010\n"
-	"	movl $1, %eax\n"
-	"	call spared_call\n"
-	"	testq %rax, %rax\n"
-	"	js 9f\n"
-	"	ret\n"
-	"9:	movq 0x10098, %rax\n"
-	"	cmpb $0, (%rax)\n"
-	"	jmp *0x100a0\n"
+	"	count\n"
+	"	movl $1, spoke\n"
+	"	movq $0, limit_ns\n"
+	"	try 1\n"
+	"	jmp 9f\n"
+	"1:	call spared_queue\n"
+	"	je spared_return\n"
+	"	original 1\n"
 
 	"spared_close:\n"
-	"	cmpl $1024, %edi\n"
-	"	jae 9f\n"
-	"	movl %edi, %eax\n"
-	"	cmpb $10, 0x100b8(%rax)\n"
+	"	get_kind\n"
+	"	cmpl $10, %r11d\n"
 	"	je 1f\n"
-	"	cmpb $1, 0x100b8(%rax)\n"        /* or KIND_UNKNOWN: never read, and not a timer */
+	"	cmpl $1, %r11d\n"               /* or KIND_UNKNOWN: never read, and not a timer */
 	"	ja 9f\n"
-	"1:	decl 0x10080\n"
-	"	js 9f\n"
-	"	movb $0, 0x100b8(%rax)\n"
-	"	movl $3, %eax\n"
-	"	call spared_call\n"
-	"	testq %rax, %rax\n"
-	"	js 9f\n"
-	"	ret\n"
-	"9:	movq 0x100a8, %rax\n"
-	"	cmpb $0, (%rax)\n"
-	"	jmp *0x100b0\n"
+	"1:	count\n"
+	"	movl %edi, %eax\n"
+	"	movb $0, kind(%rax)\n"
+	"	try 3\n"
+	"	original 2\n"
+
+	"spared_recv:\n"
+	"	get_kind\n"
+	"	cmpl $13, %r11d\n"
+	"	jb 9f\n"
+	"	testl %ecx, %ecx\n"
+	"	jnz 9f\n"
+	"	try_stream\n"
+	"	original 3\n"
+
+	"spared_send:\n"
+	"	get_kind\n"
+	"	testl $~0x4040, %ecx\n"         /* MSG_NOSIGNAL, MSG_DONTWAIT */
+	"	jnz 9f\n"
+	"	movl %ecx, %r8d\n"
+	"	call spared_queue\n"
+	"	je spared_return\n"
+	"	movl %r8d, %ecx\n"
+	"	original 4\n"
 
 	"spared_go:\n"
 	"	movq %rsi, %r10\n"
 	"	movq %rdi, %rdx\n"
 	"	movq %rcx, %rsi\n"
 	"	movq %rbx, %rdi\n"
-	"	cmpq $1, %rax\n"                /* read or write */
+	"	get_kind\n"
+	"	cmpq $1, %rax\n"                /* write; 0 is read */
 	"	ja 9f\n"
-	"	cmpq $1024, %rdi\n"
-	"	jae 9f\n"
-	"	cmpb $14, 0x100b8(%rdi)\n"
+	"	je 1f\n"
+	"	cmpl $14, %r11d\n"
 	"	jne 9f\n"
-	"	testl %eax, %eax\n"
-	"	jnz 1f\n"
-	"	decl 0x10080\n"
-	"	js 9f\n"
+	"	count\n"
 	"	call spared_call\n"
-	"2:	jmp *0x104c8\n"
+	"2:	jmp *go_result\n"
 	"1:	call spared_queue\n"
 	"	je 2b\n"
 	"	movl $1, %eax\n"
-	"9:	jmp *0x104c0\n"
+	"9:	jmp *go_call\n"
 
-	/* Queues a write, and keeps its arguments.  The zero flag means success. */
+	/* Queues a write to the kind in %r11d, and keeps its arguments.  The zero flag means success. */
 	"spared_queue:\n"
-	"	decl 0x10080\n"
-	"	js 9f\n"
-	"	movq 0x104b8, %rax\n"
-	"	movl $0x7ff8, %ecx\n"
+	"	cmpl $14, %r11d\n"
+	"	jne 9f\n"
+	"	count\n"
+	"	movq queued, %rax\n"
+	"	movl $0x8000 - 8, %ecx\n"
 	"	subl %eax, %ecx\n"
 	"	jb 9f\n"
 	"	cmpq %rcx, %rdx\n"
 	"	ja 9f\n"
 	"	movq %rdi, %r11\n"
-	"	leal 0x12008(%rax), %edi\n"
+	"	leal 0x12000 + 8(%rax), %edi\n"
 	"	movl %r11d, -8(%rdi)\n"
 	"	movl %edx, -4(%rdi)\n"
 	"	movl %edx, %ecx\n"
 	"spared_copy:\n"
-	"	rep movsb\n"                    /* spared_fault skips the rest at a bad address */
+	"	rep movsb\n"                    /* at a bad address, the tracer skips the rest */
 	"	movq %r11, %rdi\n"
 	"	addq %rcx, %rsi\n"
 	"	subq %rdx, %rsi\n"
 	"	testl %ecx, %ecx\n"
 	"	jnz 9f\n"
 	"	leaq 8(%rax,%rdx), %rcx\n"
-	"	cmpxchgq %rcx, 0x104b8\n"       /* fails if the thread has stopped meanwhile */
+	"	cmpxchgq %rcx, queued\n"        /* fails if the thread has stopped meanwhile */
 	"	movq %rdx, %rax\n"
 	"9:	ret\n"
 
 	"spared_call:\n"
 	"	syscall\n"
+	"spared_return:\n"
 	"	ret\n"
 	"spared_code_end:\n"
 	"	.popsection\n");
 
-/* The expected prologue: cmpb $0, flag(%rip); je; load the call number; syscall. */
-struct beginning { uint32_t nr; unsigned char number[5]; size_t bytes; const char *code; };
-
-static const struct beginning beginnings[SPARED] = {
-	{ SYS_read, { 0x31, 0xc0 }, 2, spared_read },
-	{ SYS_write, { 0xb8, 1 }, 5, spared_write },
-	{ SYS_close, { 0xb8, 3 }, 5, spared_close },
+/* The expected prologue: cmpb $0, flag(%rip), and then `next`, which ends with the call.  A ? is any byte. */
+static const struct beginning { uint32_t nr; const char *next, *code; } beginnings[SPARED] = {
+	{ SYS_read, "\x74?\x31\xc0\x0f\x05", spared_read },
+	{ SYS_write, "\x74?\xb8\x01???\x0f\x05", spared_write },
+	{ SYS_close, "\x74?\xb8\x03???\x0f\x05", spared_close },
+	{ SYS_recvfrom, "\x41\x89\xca\x74?\x45\x31\xc9\x45\x31\xc0\xb8\x2d???\x0f\x05", spared_recv },
+	{ SYS_sendto, "\x41\x89\xca\x74?\x45\x31\xc9\x45\x31\xc0\xb8\x2c???\x0f\x05", spared_send },
 };
 
-enum { COMPARED = 7, HEAD = 9, FUNCTION_BYTES = 160 };
+enum { COMPARED = 7, FUNCTION_BYTES = 160 };
 
 static uint32_t address_of(const char *code)
 {
@@ -199,12 +226,16 @@ static uint32_t address_of(const char *code)
 }
 
 /* Returns the start of the function in `code`, which ends just after a call instruction; or NULL. */
-static const unsigned char *find(const unsigned char *code, const unsigned char *end, const struct beginning *b)
+static const unsigned char *find(const unsigned char *code, const unsigned char *end, const char *next)
 {
-	for (const unsigned char *p = end - HEAD - b->bytes - 2; p >= code; p--)
-		if (p[0] == 0x80 && p[1] == 0x3d && !p[6] && p[7] == 0x74 && !memcmp(p + HEAD, b->number, b->bytes) &&
-		    !memcmp(p + HEAD + b->bytes, "\x0f\x05", 2))
+	for (const unsigned char *p = end - COMPARED - strlen(next); p >= code; p--) {
+		size_t same = 0;
+
+		while (next[same] && (next[same] == '?' || next[same] == (char)p[COMPARED + same]))
+			same++;
+		if (p[0] == 0x80 && p[1] == 0x3d && !p[6] && !next[same])
 			return p;
+	}
 	return NULL;
 }
 
@@ -218,7 +249,7 @@ static void patch_function(const struct thread *t, struct page *page, int i)
 
 	if (!tracee_get(t, end - sizeof(code), code, sizeof(code)))
 		return;
-	at = find(code, code + sizeof(code), &beginnings[i]);
+	at = find(code, code + sizeof(code), beginnings[i].next);
 	if (!at)
 		return;
 	begin = end - (uint64_t)(code + sizeof(code) - at);
@@ -248,12 +279,12 @@ static void patch_go(const struct thread *t, struct page *page)
 
 void spared_look(const struct thread *t)
 {
-	enum { SOUGHT_MAX = 200 };
+	enum { SOUGHT_MAX = 100 };
 	struct page *page = t->process->page;
 
-	for (int i = 0; i < SPARED && page && page->there && page->sought < SOUGHT_MAX; i++)
-		if (t->call.nr == (long)beginnings[i].nr && !page->function[i].rest) {
-			page->sought++;
+	for (int i = 0; i < SPARED && page && page->there; i++)
+		if (t->call.nr == (long)beginnings[i].nr && !page->function[i].rest && page->sought[i] < SOUGHT_MAX) {
+			page->sought[i]++;
 			patch_function(t, page, i);
 			if (sim.host)
 				patch_go(t, page);
@@ -268,7 +299,7 @@ bool spared_fault(uint64_t at)
 uint32_t spared_from(uint32_t nr)
 {
 	for (int i = 0; i < SPARED; i++)
-		if (beginnings[i].nr == nr || nr == SYS_recvfrom)
+		if (beginnings[i].nr == nr)
 			return address_of(spared_call) + 2;
 	return 0;
 }

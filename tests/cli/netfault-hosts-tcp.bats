@@ -226,7 +226,7 @@ said() {
 
 @test "writes to a non-blocking socket that skip their stop keep their order and their errors" {
 	hosts <<-'PY'
-		import ctypes, select, subprocess
+		import ctypes, random, select
 		def n1():
 		    server = listener()
 		    say(hashlib.sha256(read_all(server.accept()[0])).hexdigest() == open("sum").read())
@@ -236,10 +236,11 @@ said() {
 		    link, all = dial(), hashlib.sha256()
 		    link.setblocking(False)
 		    for size in [1, 0, 7, 32760, 32761, 100, 70000] * 30:
+		        put = random.choice([link.send, lambda data: os.write(link.fileno(), data)])
 		        data = os.urandom(size)
 		        all.update(data)
 		        while data:
-		            if (sent := outcome(lambda: os.write(link.fileno(), data))) == "EAGAIN":
+		            if (sent := outcome(lambda: put(data))) == "EAGAIN":
 		                select.select([], [link], [])
 		            else:
 		                data = data[sent:]
@@ -258,6 +259,23 @@ said() {
 		    say(outcome(lambda: os.write(link.fileno(), b"f")))
 	PY
 	said "-1 EFAULT" EPIPE True ECONNRESET
+}
+
+@test "send, recv, read and write on a busy connection rarely stop, which would take 100 ns each" {
+	[ "$(uname -m)" = x86_64 ] || skip "only x86-64 has the fast path"
+	hosts <<-'PY'
+		def n1():
+		    link = listener().accept()[0]
+		    link.sendall(bytes(2000)), read_all(link)
+		def c1():
+		    link = dial()
+		    time.sleep(1), link.setblocking(False)
+		    fd, start = link.fileno(), time.monotonic_ns()
+		    for _ in range(1000):
+		        link.send(b"x"), link.recv(1), os.write(fd, b"x"), os.read(fd, 1)
+		    say(time.monotonic_ns() - start < 50000, outcome(lambda: link.recv(1)))
+	PY
+	said "True EAGAIN"
 }
 
 @test "a delayed acknowledgment reaches a sleeping sender before it would retransmit" {
