@@ -155,7 +155,8 @@ static struct file *file_of(const struct statx *x, bool by_name)
 {
 	const struct file key = { .dev = dev_of(x), .ino = x->stx_ino };
 	struct file *const *at = tfind(&key, &files, compare), *f = at ? *at : NULL;
-	static uint64_t numbers = NUMBER_MIN;
+	/* The kernel may renumber a file in /proc at any time, which must not shift the numbers of other files. */
+	static uint64_t numbers[2] = { NUMBER_MIN, NUMBER_MIN };
 
 	if (f && !(f->gone && by_name))
 		return f;
@@ -164,7 +165,7 @@ static struct file *file_of(const struct statx *x, bool by_name)
 		*f = key;
 		tsearch(f, &files, compare);
 	}
-	f->number = is_new(x) ? ++numbers : 0;
+	f->number = is_new(x) ? ++numbers[proc_has(key.dev)] : 0;
 	f->born_ns = f->written_ns = f->changed_ns = sim.now_ns;
 	f->noted = true;
 	f->gone = false;
