@@ -250,6 +250,26 @@ refused() {
 	done
 }
 
+@test "a report quotes the log line of a server that is missing in the background" {
+	script op 'exit 1'
+	run -1 timeout 300 netfault --hosts -n 'n1=no-such-server & exec sleep 99' --seeds 1 --shrink 0s \
+		--client 'c1=kvload --exec ./op --time 1s'
+	assert_line --regexp '^  logged +n1: .*no-such-server: .*not found$'
+}
+
+@test "a report quotes the log line of a name that no host has" {
+	unshare -rn true || skip "no network namespace keeps a faulty query from the machine's resolver"
+	script op 'getent hosts n7'
+	run -1 unshare -rn timeout 300 netfault --hosts -n 'n1=sleep 99' --seeds 1 --shrink 0s \
+		--client 'c1=kvload --exec ./op --time 1s'
+	assert_line "  logged        c1: simtime: no host has the name 'n7'"
+}
+
+@test "the hint about a host that polls suggests no change of its code or of --look-cost" {
+	run -0 --separate-stderr hosts --until 3s -n 1 -- /usr/bin/python3 -Sc $'import os\nwhile True: os.sched_yield()'
+	assert_regex "$(messages)" "^netfault: node 'n1' polls without waiting, .*: turn off busy polling in its settings$"
+}
+
 @test "a failure after a harmless missing command is still a failing seed" {
 	run -1 timeout 300 netfault --hosts -n 'n1=no-such-tool; echo corrupt >&2; exit 1' --client 'c1=sleep 1' \
 		--seeds 1-2 --shrink 0s

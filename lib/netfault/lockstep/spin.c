@@ -78,7 +78,9 @@ void spin_idle(struct party *p, uint64_t from_ns, bool got_line)
 	s->polled_ns = wait_ns > REST_NS && !p->polls ? 0 : s->polled_ns + (p->talk >= 0 ? ran_ns + wait_ns : WAKE_NS);
 	s->polled_ns -= got_line ? least(s->polled_ns, REST_NS) : 0;
 	if (s->polled_ns > most_ns && p->l->options->look_ns < REST_NS / 2 && !p->l->hinted)
-		hint(p, "polls without waiting, which slows virtual time: use a blocking read, or --look-cost 1ms",
+		hint(p, p->l->options->hosts ?
+		     "polls without waiting, which slows virtual time: turn off busy polling in its settings" :
+		     "polls without waiting, which slows virtual time: use a blocking read, or --look-cost 1ms",
 		     "keeps asking to be woken within 250us, which slows virtual time: send a later \"wake\", or none");
 }
 

@@ -78,6 +78,19 @@ static bool write_input(struct pool *p, const char *directory)
 
 /* --- The report --- */
 
+/* Quotes the first log line about an unknown name or a missing command.  The failure itself may name neither. */
+static void quote_bad_input(struct report *page, const struct buf *log)
+{
+	static const char pattern[] = "*: @(no host has the name *|+([0-9]): *: not found|command not found)";
+	char *lines = must_strdup(log->len ? log->at : ""), *line;
+
+	for (char *rest = lines; (line = strsep(&rest, "\n")) && fnmatch(pattern, line, FNM_EXTMATCH);)
+		;
+	if (line)
+		buf_printf(&page->rows, REPORT_ROW "%s\n", "logged", line);
+	free(lines);
+}
+
 /* Writes the report of a run without a workload. A judge of the form `lincheck ... history` can name the anomaly. */
 static void explain(struct report *page, const char *judge, const struct verdict *v)
 {
@@ -88,6 +101,8 @@ static void explain(struct report *page, const char *judge, const struct verdict
 		report_contradiction(page, judge + strlen("lincheck"), &why);
 	buf_release(&why);
 	report_explain(page, &v->failure);
+	if (page->hosts)
+		quote_bad_input(page, &v->log);
 	(void)(path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true));
 }
 
