@@ -149,7 +149,7 @@ static void hand_over(struct traffic *t, uint64_t now, struct traffic_copy c)
 }
 
 /* The message has reached the end of its link. Returns false if it is lost there. */
-static bool arrives(struct traffic *t, uint64_t now, const struct traffic_message *m)
+static inline bool arrives(struct traffic *t, uint64_t now, const struct traffic_message *m)
 {
 	const struct traffic_link *l = m->copy.link;
 	const char *why = m->why;
@@ -196,8 +196,9 @@ size_t traffic_clients_under_way(const struct traffic *t)
 /* --- Sending --- */
 
 /* Queues a copy of the line with that head. `changed`: it is traced as corrupted, after the damage is done. */
-static void enqueue(struct traffic *t, uint64_t now, const struct traffic_message *head, struct wire_text line,
-		    const struct fault_copy *fate, bool changed)
+__attribute__((always_inline))
+static inline void enqueue(struct traffic *t, uint64_t now, const struct traffic_message *head, struct wire_text line,
+			   const struct fault_copy *fate, bool changed)
 {
 	const struct traffic_copy c = head->copy;
 	size_t room = sizeof(*head) + line.len + 1;
@@ -209,8 +210,7 @@ static void enqueue(struct traffic *t, uint64_t now, const struct traffic_messag
 		return;
 	}
 	m = traffic_pool_get(&t->pool, room);
-	*m = *head;
-	m->room = room;
+	*m = (struct traffic_message){ .copy = c, .room = room, .why = head->why, .replayed = head->replayed };
 	m->of_client = c.link->from_index < 0 || c.link->to_index < 0;
 	memcpy(m->line, line.p, line.len);
 	m->len = changed ? fault_damage(fate, m->line, line.len) : line.len;
@@ -223,8 +223,9 @@ static void enqueue(struct traffic *t, uint64_t now, const struct traffic_messag
 }
 
 /* Sends one copy, as traffic_send does. `other`: the line is not the one that was sent. */
-static bool send_copy(struct traffic *t, uint64_t now, const struct traffic_message *head, struct wire_text line,
-		      const struct fault_copy *fate, bool other)
+__attribute__((always_inline))
+static inline bool send_copy(struct traffic *t, uint64_t now, const struct traffic_message *head, struct wire_text line,
+			     const struct fault_copy *fate, bool other)
 {
 	bool changed = other || fate->corrupt || fate->truncate;
 
@@ -235,14 +236,14 @@ static bool send_copy(struct traffic *t, uint64_t now, const struct traffic_mess
 	return false;
 }
 
-/* Traces the loss of the whole message, unless `why` is NULL, or its duplication. Returns the number of copies left. */
-static unsigned copies_left(struct traffic *t, uint64_t now, struct traffic_link *l, const char *why, unsigned copies)
+/* Traces the loss of the whole message, unless `why` is NULL, or its duplication. Returns how many of n copies go. */
+static inline unsigned copies_left(struct traffic *t, uint64_t now, struct traffic_link *l, const char *why, unsigned n)
 {
 	if (why)
 		drop(t, now, (struct traffic_copy){ l, l->seq, 1 }, why);
-	else if (copies > 1 && t->options.trace)
+	else if (n > 1 && t->options.trace)
 		trace_duplicate(t->options.trace, now, l->names, l->seq);
-	return why ? 0 : copies;
+	return why ? 0 : n;
 }
 
 static bool send_drawn(struct traffic *t, uint64_t now, struct traffic_link *l, struct wire_text line)
@@ -262,7 +263,7 @@ static bool send_drawn(struct traffic *t, uint64_t now, struct traffic_link *l, 
 		fate.why = FAULT_CUT;
 	else if (!o->replay && !l->perfect && !(l->elsewhere && l->from_index >= 0))
 		fault_fate(&l->model, &l->settings, now, line.len + 1, &fate);
-	fate.copies = copies_left(t, now, l, fault_why_text(fate.why), fate.copies);
+	fate.copies = copies_left(t, now, l, fate.why ? fault_why_text(fate.why) : NULL, fate.copies);
 	for (unsigned i = 0; i < fate.copies; i++) {
 		const struct traffic_message head = { .copy = { l, l->seq, i + 1 } };
 
@@ -295,7 +296,7 @@ static bool send_replayed(struct traffic *t, uint64_t now, struct traffic_link *
 }
 
 /* Gives the line the next number on its link. */
-static void begin(struct traffic *t, uint64_t now, struct traffic_link *l, const char *line, size_t len)
+static inline void begin(struct traffic *t, uint64_t now, struct traffic_link *l, const char *line, size_t len)
 {
 	settle(t);
 	l->seq++;
