@@ -33,28 +33,31 @@ static bool is_outside(int pid)
 static void look_outside(struct thread *t)
 {
 	char file[64], text[256];
+	bool own = false;               /* a process of this run or host holds a lock on the file */
 	struct stat st;
 	FILE *locks;
 
 	t->patient = false;
 	if (t->wait.kind != WAIT_AGAIN || stat(KERNEL_PATH("/proc/%d/fd/%d", t->process->pid, (int)t->call.a[0]), &st))
 		return;
-	if (sim.control >= 0)
-		timers_retry(RETRY_NS);
 	snprintf(file, sizeof(file), "%02x:%02x:%lu", major(st.st_dev), minor(st.st_dev), (unsigned long)st.st_ino);
 	locks = fopen("/proc/locks", "re");
 	while (locks && fgets(text, sizeof(text), locks)) {
 		char held[64];
 		int pid;
 
-		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) == 2 && !strcmp(held, file) && pid > 0 &&
-		    is_outside(pid)) {
+		if (sscanf(text, "%*d: %*s %*s %*s %d %63s", &pid, held) != 2 || strcmp(held, file) != 0 || pid <= 0)
+			continue;
+		own |= outside_knows(pid);
+		if (is_outside(pid)) {
 			run_unrepeatable("it waits for a lock that process %d has, which is outside", pid);
 			t->patient = sim.outside = true;
 		}
 	}
 	if (locks)
 		fclose(locks);
+	if (sim.control >= 0 && !own)
+		timers_retry(RETRY_NS);
 }
 
 /*

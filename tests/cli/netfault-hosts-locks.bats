@@ -50,3 +50,9 @@ hosts() {
 	run -0 --separate-stderr flock -o file timeout 300 netfault --hosts --until 2s -n 'n1=./lock flock 0 0' </dev/null
 	assert_regex "$stderr" 'not repeatable: it waits for a lock that process [0-9]+ has, which is outside'
 }
+
+@test "a client that waits for its own host's lock ends a run without --until" {
+	mkfifo fifo
+	run -1 timeout 300 netfault --hosts -n 'n1=read -r _ <>fifo' --client 'c1=flock file flock file true' </dev/null
+	assert_output --partial 'waits for what will not come'
+}
