@@ -154,3 +154,10 @@ END
 	assert_regex "$key" '^[ab]$'
 	assert_line --index 0 --partial "\"$key\""
 }
+
+@test "long lines of JSON in a host's log do not delay the report" {
+	"$python" -c 'print(("\"key\": 123, " * 5000 + "\n") * 16 + "sh: 1: tool: not found")' >logged
+	run -1 timeout -s KILL 60 netfault --hosts --seeds 1 --shrink 0s --until 9s --judge false \
+		-n "n1=cat '$PWD/logged' >&2; exec sleep 99"
+	assert_line --regexp '^  logged +n1: sh: 1: tool: not found$'
+}

@@ -78,13 +78,19 @@ static bool write_input(struct pool *p, const char *directory)
 
 /* --- The report --- */
 
+/* One pattern with FNM_EXTMATCH would take quadratic time on a long line. */
+static bool is_bad_input(const char *line)
+{
+	return strstr(line, ": no host has the name ") || !fnmatch("*: [0-9]*: *: not found", line, 0) ||
+	       !fnmatch("*: command not found", line, 0);
+}
+
 /* Quotes the first log line about an unknown name or a missing command.  The failure itself may name neither. */
 static void quote_bad_input(struct report *page, const struct buf *log)
 {
-	static const char pattern[] = "*: @(no host has the name *|+([0-9]): *: not found|command not found)";
 	char *lines = must_strdup(log->len ? log->at : ""), *line;
 
-	for (char *rest = lines; (line = strsep(&rest, "\n")) && fnmatch(pattern, line, FNM_EXTMATCH);)
+	for (char *rest = lines; (line = strsep(&rest, "\n")) && !is_bad_input(line);)
 		;
 	if (line)
 		buf_printf(&page->rows, REPORT_ROW "%s\n", "logged", line);
