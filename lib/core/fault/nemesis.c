@@ -217,6 +217,7 @@ static void cut_links(struct fault_net *net, uint64_t at_ns, struct fault_stream
 	size_t count = net->options.node_count < LINKED_MAX ? net->options.node_count : LINKED_MAX;
 	uint64_t n = 0;
 
+	/* The pool stays intact, because an order for a link draws no names. */
 	fault_names_pick(net, net->options.node_count, count, s, TARGETS);
 	for (size_t a = 0; a < 2; a++)
 		for (size_t b = a + 1; b < count; b++, n++)

@@ -356,7 +356,10 @@ static enum exit_status run_judged(struct net_options o, const struct input *inp
 	}
 	if (o.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
 		status = run_again(o, input, status);
-	return o.twice && rename(o.trace, scratch_path("run/trace")) ? status : judge_all(&o, status);
+	/* The second run has replaced the directory.  A workload's judge reads the first trace there. */
+	if (o.twice && rename(o.trace, scratch_path("run/trace")))
+		return status;
+	return judge_all(&o, status);
 }
 
 enum exit_status lockstep_run(const struct net_options *options)

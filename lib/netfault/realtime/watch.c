@@ -77,7 +77,7 @@ static void on_timer(uv_timer_t *handle)
 	struct timer *t = handle->data;
 
 	if (!uv_timer_get_repeat(handle))
-		timer_free(t->holder);
+		timer_free(t->holder);  /* `t` stays valid until the loop closes its handle */
 	if (t->due)
 		t->due(t->owner);
 }

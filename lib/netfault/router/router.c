@@ -217,7 +217,10 @@ static void send(struct router_end *from, struct wire_text said, struct wire_tex
 	if (wire_text_is(dest, "net") ||
 	    (from->kind == ROUTER_NODE && !from->ready && wire_text_is(dest, router_init_from(r)))) {
 		router_trace(r, src, dest, line, len);
-		(from->kind == ROUTER_NODE ? router_hear : router_request)(from, line, len);
+		if (from->kind == ROUTER_NODE)
+			router_hear(from, line, len);
+		else
+			router_request(from, line, len);
 		return;
 	}
 	if (is_for_anyone(from, dest)) {

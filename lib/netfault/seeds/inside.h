@@ -28,7 +28,7 @@ struct recipe {
 void recipe_release(struct recipe *);
 struct recipe recipe_copy(const struct recipe *);
 void recipe_add(struct recipe *, const char *name, const char *argument);
-/* From here on, `name` may list several options, separated by spaces.  Removes every occurrence. */
+/* Removes every occurrence.  Here and in the next three functions, `name` may list options, separated by spaces. */
 void recipe_remove(struct recipe *, const char *name);
 /* Removes one occurrence of an option, counted from 0.  Returns false if there is none. */
 bool recipe_remove_one(struct recipe *, const char *name, size_t occurrence);
@@ -41,7 +41,7 @@ void recipe_set(struct recipe *, const char *setting, const char *value);
 void recipe_set_default(struct recipe *, const char *setting, const char *value);
 /* Lowers `--time T` to most_ns in each --client that runs kvload. Returns the longest T before, or 0. */
 uint64_t recipe_limit_load(struct recipe *, uint64_t most_ns);
-/* Appends the words of the command, each followed by a NUL.  The caller adds the option for recipe.plan before. */
+/* Appends the words of the command, each followed by a NUL.  Ignores recipe.plan: add --plan for it first. */
 void recipe_words(struct buf *, const struct recipe *);
 /* Appends the command as one line for a shell.  `plan` is the path of a file that contains recipe.plan. */
 void recipe_print(struct buf *, const struct recipe *, const char *plan);

@@ -90,5 +90,7 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	if (pool.input >= 0)
 		close(pool.input);
 	buf_release(&verdict.log);
-	return !verdict.status ? EXIT_DONE : verdict.status == EXIT_USAGE ? EXIT_USAGE : EXIT_NO;
+	if (verdict.status == EXIT_USAGE)
+		return EXIT_USAGE;
+	return verdict.status ? EXIT_NO : EXIT_DONE;
 }
