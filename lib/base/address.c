@@ -259,7 +259,7 @@ struct place { char host[INET6_ADDRSTRLEN + 20], port[8]; };    /* in numbers; t
 
 static bool find_place(int fd, bool far, struct place *p)
 {
-	struct sockaddr_storage at;
+	struct sockaddr_storage at = { 0 };
 	struct sockaddr *any = (struct sockaddr *)&at;
 	socklen_t len = sizeof(at);
 
