@@ -8,6 +8,13 @@ ms=000000
 
 # ---- the protocol ----
 
+@test "an input that cannot be read is exit 4, even before the first line" {
+	run --separate-stderr timeout -k 2 300 kvload --lockstep </
+	assert_failure 4
+	assert_output ""
+	assert_equal "${stderr##*$'\n'}" "kvload: '-': Is a directory"
+}
+
 @test "after each line it says idle and when to wake it, and asks under the name it is called by" {
 	{
 		tick 0
