@@ -168,7 +168,6 @@ int bands_read(struct bands *b, const char *path, const char *src, double first_
 	int rc = -1;
 
 	*b = (struct bands){ .calm_s = HUGE_VAL };
-	*data = r;
 	while (r && (rc = trace_next(r, &e)) > 0) {
 		take_event(b, &e);
 		/* Who called himself so before us is forgotten. */
@@ -177,8 +176,7 @@ int bands_read(struct bands *b, const char *path, const char *src, double first_
 	}
 	if (r && trace_reader_torn(r))
 		rc = 0;
-	if (rc)
-		trace_reader_why(r, why, BANDS_WHY_BYTES);
+	*data = !rc || !trace_reader_why(r, why, BANDS_WHY_BYTES);
 	trace_reader_free(r);
 	if (!rc && first == UINT64_MAX) {
 		snprintf(why, BANDS_WHY_BYTES, "it contains no request from '%s'", src);

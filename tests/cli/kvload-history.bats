@@ -212,6 +212,9 @@ ended() {
 	run --separate-stderr kvload --redraw --plot some --plot-trace t
 	assert_failure 4
 	assert_equal "$stderr" "kvload: cannot read 't': No such file or directory"
+	run --separate-stderr kvload --redraw --plot some --plot-trace .
+	assert_failure 4
+	assert_equal "$stderr" "kvload: cannot read '.': Is a directory"
 	echo '{}' >t
 	run --separate-stderr kvload --redraw --plot some --plot-trace t
 	assert_failure 3
