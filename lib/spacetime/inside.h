@@ -142,6 +142,11 @@ enum {
 	SPANS_OF_BAND = 1 << SPAN_CUT | 1 << SPAN_LINK | 1 << SPAN_ALONE,
 };
 
+static inline bool span_kind_in(enum span_kind kind, unsigned kinds)
+{
+	return kinds & 1U << kind;
+}
+
 struct span {
 	enum span_kind kind;
 	const struct lane *lane;

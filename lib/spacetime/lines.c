@@ -12,7 +12,7 @@ enum { LEAD_HALF = 3, PAUSE_HALF = 5, BRACKET_FIRST = 9, BRACKET_STEP = 7, BRACK
 static void each_span(struct page *p, unsigned kinds, void (*draw)(struct page *, const struct span *))
 {
 	for (size_t i = 0; i < p->s->spans; i++)
-		if (kinds & 1U << p->s->span[i].kind && page_shows(p, &p->s->span[i]))
+		if (span_kind_in(p->s->span[i].kind, kinds) && page_shows(p, &p->s->span[i]))
 			draw(p, &p->s->span[i]);
 }
 
@@ -85,7 +85,7 @@ static int first_rank(const struct page *p, const struct span *fault)
 	for (size_t i = 0; i < p->s->spans; i++) {
 		const struct span *span = &p->s->span[i];
 
-		if (SPANS_OF_BAND & 1 << span->kind && span->id == fault->id && span->from == fault->from)
+		if (span_kind_in(span->kind, SPANS_OF_BAND) && span->id == fault->id && span->from == fault->from)
 			least = MIN(least, span->lane->rank);
 	}
 	return least < p->s->lanes ? least : 0;
@@ -179,7 +179,7 @@ void page_find_wide(struct page *p)
 {
 	p->wide = must_calloc(p->s->spans + 1, sizeof *p->wide);
 	for (size_t i = 0; i < p->s->spans; i++)
-		if ((1 << SPAN_LEAD | SPANS_OF_CLOCK) & 1 << p->s->span[i].kind)
+		if (span_kind_in(p->s->span[i].kind, 1U << SPAN_LEAD | SPANS_OF_CLOCK))
 			p->wide[p->wides++] = &p->s->span[i];
 }
 

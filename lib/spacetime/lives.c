@@ -31,7 +31,7 @@ static void close_kinds(struct spacetime *s, unsigned kinds, const struct lane *
 	for (size_t i = 0; i < s->spans; i++) {
 		struct span *span = &s->span[i];
 
-		if (kinds & 1U << span->kind && span->to == UINT64_MAX && (!id || span->id == id) &&
+		if (span_kind_in(span->kind, kinds) && span->to == UINT64_MAX && (!id || span->id == id) &&
 		    (!lane || span->lane == lane))
 			span->to = at;
 	}
@@ -131,7 +131,7 @@ static void span_of(struct spacetime *s, const struct fault_order *o, enum span_
 
 	span->id = o->id;
 	span->group = group < GROUPS_MAX ? group : GROUPS_MAX - 1;
-	if (!(SPANS_OF_BAND & 1 << kind))
+	if (!span_kind_in(kind, SPANS_OF_BAND))
 		fault_label(span->label, SPAN_LABEL_BYTES, o);
 }
 
@@ -177,7 +177,7 @@ static void begun(struct spacetime *s, const struct trace_event *e, const struct
 {
 	if (e->ends || (e->at >= s->o.from_ns && !spacetime_takes(s, e->at)))
 		return;
-	if (SPANS_OF_BAND & 1 << kind)
+	if (span_kind_in(kind, SPANS_OF_BAND))
 		span_of(s, o, SPAN_FAULT, NULL, 0, e->at);
 	if (kind == SPAN_LINK)
 		spans_of_link(s, o, e->at);

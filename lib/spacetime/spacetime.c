@@ -117,16 +117,15 @@ static uint8_t family_of(struct spacetime *s, const char *type)
 	return (uint8_t)s->families++;
 }
 
-/* Of a client's request that has no answer yet, among the latest; NULL: there is none. */
+/* Of a client's request that has no answer yet, among the latest spans other than marks; NULL: there is none. */
 static struct span *operation(struct spacetime *s, const struct lane *lane, uint64_t msg_id)
 {
-	size_t oldest = s->spans > OPEN_SPANS_MAX ? s->spans - OPEN_SPANS_MAX : 0;
-
-	for (size_t i = s->spans; i > oldest; i--) {
+	for (size_t i = s->spans, seen = 0; i && seen < OPEN_SPANS_MAX; i--) {
 		struct span *span = &s->span[i - 1];
 
 		if (span->kind == SPAN_OPERATION && span->lane == lane && span->id == msg_id && span->to == UINT64_MAX)
 			return span;
+		seen += !span_kind_in(span->kind, SPANS_OF_MARK);
 	}
 	return NULL;
 }

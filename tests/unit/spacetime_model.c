@@ -86,6 +86,38 @@ static void a_request_and_its_answer_are_one_operation(void **unused)
 	spacetime_free(s);
 }
 
+/* Returns when a request's operation ends, if a node restarts so often before the reply. */
+static uint64_t operation_end_after(unsigned restarts)
+{
+	static const struct spacetime_options o = { .to_ns = UINT64_MAX, .events_max = 10000 };
+	struct spacetime *s = spacetime_new(&o);
+	struct buf lines = { 0 };
+	uint64_t end;
+
+	buf_puts(&lines, HEADER "{\"at\":0,\"event\":\"start\",\"node\":\"n2\"}\n"
+		 MESSAGE(100, "c1", "n1", 1, "{\"type\":\"read\",\"msg_id\":1}"));
+	while (restarts--)
+		buf_puts(&lines, "{\"at\":150,\"event\":\"death\",\"node\":\"n2\",\"signal\":9}\n"
+				 "{\"at\":150,\"event\":\"start\",\"node\":\"n2\"}\n");
+	buf_puts(&lines, MESSAGE(200, "n1", "c1", 1, "{\"type\":\"read_ok\",\"in_reply_to\":1}")
+		 ARRIVAL(250, "n1", "c1", 1));
+	buf_putc(&lines, '\0');
+	write_lines(lines.at);
+	each_event(take_event, s);
+	end = find_span(s, SPAN_OPERATION, 0)->to;
+	buf_release(&lines);
+	spacetime_free(s);
+	return end;
+}
+
+/* Each restart adds one life and two marks. */
+static void a_reply_finds_its_request_among_4096_spans_without_counting_marks(void **unused)
+{
+	(void)unused;
+	assert_int_equal(operation_end_after(4095), 250);
+	assert_int_equal(operation_end_after(4096), UINT64_MAX);
+}
+
 static void heartbeats_are_told_from_what_matters(void **unused)
 {
 	struct spacetime *s = model_of(HEADER
@@ -186,6 +218,7 @@ int main(void)
 		cmocka_unit_test(two_lead_while_the_first_does_not_know_better),
 		cmocka_unit_test(a_ballot_of_its_own_leads),
 		cmocka_unit_test(a_request_and_its_answer_are_one_operation),
+		cmocka_unit_test(a_reply_finds_its_request_among_4096_spans_without_counting_marks),
 		cmocka_unit_test(heartbeats_are_told_from_what_matters),
 		cmocka_unit_test(services_stand_behind_the_nodes_however_many_clients_there_are),
 		cmocka_unit_test(a_connection_is_a_life),
