@@ -49,7 +49,8 @@ static void connected(struct spacetime *s, struct wire_text client, uint64_t at)
 	spacetime_mark(s, SPAN_START, lane, at, "%.*s", lane->ended ? (int)client.len : 0, client.p);
 	lane->ended = false;
 	lane->closed = 0;
-	lane->life = (int)(spacetime_span(s, SPAN_LIFE, lane, at) - s->span);
+	lane->life = (int)s->spans;
+	spacetime_span(s, SPAN_LIFE, lane, at);
 }
 
 void connection_event(struct spacetime *s, const struct trace_event *e)

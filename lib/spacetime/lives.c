@@ -14,8 +14,10 @@ enum { GROUPS_MAX = 6 };        /* of a partition; further ones look like the la
 
 static void open_span(struct spacetime *s, int *open, enum span_kind kind, const struct lane *lane, uint64_t at)
 {
-	if (*open < 0)
-		*open = (int)(spacetime_span(s, kind, lane, at) - s->span);
+	if (*open >= 0)
+		return;
+	*open = (int)s->spans;
+	spacetime_span(s, kind, lane, at);
 }
 
 void lives_close_span(struct spacetime *s, int *open, uint64_t at)
