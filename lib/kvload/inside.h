@@ -54,7 +54,7 @@ struct load {
 	struct load_result *result;
 	struct workload *workload;
 	struct client *client;
-	struct client *finder;          /* after the last client: asks for the leader, or thinks outside the heap */
+	struct client *finder;          /* after the last client: asks for the leader; else THINKING, not in the heap */
 	TAILQ_HEAD(, client) list[CLIENT_STATES];       /* each by asked_ns */
 	struct client **thinking;       /* a heap */
 	uint32_t thinkers;

@@ -71,7 +71,10 @@ static void take(struct load *l, struct client *c, uint64_t token)
 	tell_expiry(l, c, HISTORY_LINE_INVOKE);
 	c->held_ns = l->now;
 	l->holders++;
-	(l->options->think_ns ? client_think : lock_release)(l, c);
+	if (l->options->think_ns)
+		client_think(l, c);
+	else
+		lock_release(l, c);
 }
 
 void lock_release(struct load *l, struct client *c)

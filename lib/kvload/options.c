@@ -214,8 +214,11 @@ static void check_server(struct load_setup *s)
 	const char *list = l->lockstep ? "-" : getenv("FAULTLINE_SERVER");
 
 	/* kv may have several there, parted by commas: the first. */
-	if (!s->server && list)
-		s->server = strsep(&(char *){ must_strdup(list) }, ",");
+	if (!s->server && list) {
+		char *rest = must_strdup(list);
+
+		s->server = strsep(&rest, ",");
+	}
 	if (!s->server)
 		die_usage("no server: use -s ADDR or set FAULTLINE_SERVER");
 	if (l->lockstep && strcmp(s->server, "-") != 0)
