@@ -156,7 +156,7 @@ static int take_partition(struct fault_order *o, const struct words *w, struct p
 	if (w->count == 1 && !plan_shape(word(w, 0), &o->shape, e))
 		return 0;
 	if (w->count == 1 && opt_near(w->word[0], plan_shape_name + 1))
-		return -1;
+		return -1;              /* plan_shape has written the suggestion */
 	return take_groups(o, w, e);
 }
 

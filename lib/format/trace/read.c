@@ -183,7 +183,8 @@ static int read_about_message(struct trace_reader *r, const struct wire_value *m
 
 	if (read_ends(r, member, ev) || read_number(r, "seq", &member[SEQ], 1, UINT64_MAX, &ev->seq))
 		return -1;
-	if (member[COPY].kind && (!whole_number(&member[COPY], &copy) || !copy || copy > FAULT_COPIES_MAX))
+	if (member[COPY].kind != WIRE_ABSENT &&
+	    (!whole_number(&member[COPY], &copy) || !copy || copy > FAULT_COPIES_MAX))
 		return trace_refuse(r, "copy is neither 1 nor 2");
 	ev->copy = (unsigned)copy;
 	if (ev->kind == TRACE_DROP)
@@ -256,7 +257,9 @@ static int read_event(struct trace_reader *r, struct trace_event *ev)
 	case TRACE_FAULT: case TRACE_START: case TRACE_DEATH: case TRACE_PEER:
 		return read_about_node(r, ev);
 	case TRACE_CONNECT: case TRACE_CLOSE: case TRACE_RESET:
-		return read_ends(r, member, ev) || (member[WHY].kind && read_why(r, &member[WHY], ev)) ? -1 : 0;
+		if (read_ends(r, member, ev))
+			return -1;
+		return member[WHY].kind == WIRE_ABSENT ? 0 : read_why(r, &member[WHY], ev);
 	case TRACE_HEADER: case TRACE_END: case TRACE_OTHER:
 		break;
 	}

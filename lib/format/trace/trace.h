@@ -127,7 +127,10 @@ void trace_reader_free(struct trace_reader *);
 __attribute__((warn_unused_result))
 int trace_next(struct trace_reader *, struct trace_event *);
 const char *trace_reader_error(const struct trace_reader *, uint64_t *line);
-/* Call it right after -1, or with the NULL of trace_reader_open.  Writes the line and cause.  Returns errno or 0. */
+/*
+ * Call it right after -1, or with the NULL of trace_reader_open.  Writes the line and the cause.  Returns 0 if the line
+ * is wrong, or errno if the file cannot be read.
+ */
 int trace_reader_why(const struct trace_reader *, char *why, size_t why_bytes);
 /* Declares the current line wrong, so that trace_next fails from now on.  Returns -1. */
 __attribute__((format(printf, 2, 3), cold))
