@@ -203,7 +203,7 @@ void report_explain(struct report *r, const struct failure *f)
 	bool data, dated = r->at_ns || *f->dead;
 	double at_s;
 
-	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && data)
+	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && (data || r->bands.end_ns))
 		r->bands.cut = true;
 	free(trace);
 	/* In real time, a run may have no trace to read. */
