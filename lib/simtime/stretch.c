@@ -23,12 +23,18 @@ enum {
 	MONITOR_TICKS = 2,              /* it takes over from a blocked thread after this many sleeps */
 	MONITOR_BUSY_NS = 10000000,     /* Go's time slice */
 	RUNTIME_BYTES = 4096,           /* the runtime makes all its calls within this much code */
+	FRAMES_BYTES = 1024,            /* the events of its epoll_pwait begin this near the top of the stack */
 	MS_NS = 1000000,
 };
 
+static bool is_on_stack(const struct thread *t, uint64_t at, uint64_t depth)
+{
+	return at - machine_stack(&t->machine) <= depth;
+}
+
 static bool is_monitor(const struct thread *t, uint64_t deadline_ns)
 {
-	return t->call.nr == SYS_nanosleep && !t->call.a[1] && t->call.a[0] - machine_stack(&t->machine) <= 8 &&
+	return t->call.nr == SYS_nanosleep && !t->call.a[1] && is_on_stack(t, t->call.a[0], 8) &&
 		deadline_ns == clock_after(MONITOR_NS);
 }
 
@@ -54,7 +60,7 @@ static uint64_t calm_go(struct thread *t, uint64_t deadline_ns)
 	}
 	if (!p->monitor || !(monitor = thread_find(p->monitor)) || monitor == t)
 		return deadline_ns;
-	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS)
+	if (t->call.nr == SYS_epoll_pwait && t->call.a[2] == GO_EVENTS && is_on_stack(t, t->call.a[1], FRAMES_BYTES))
 		return (int)t->call.a[3] > 0 ? deadline_ns + MS_NS : deadline_ns;
 	/* A futex call from other code belongs to a C library. */
 	if (t->call.nr == SYS_futex &&

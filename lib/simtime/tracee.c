@@ -1,5 +1,6 @@
 /* tracee: ptrace operations: resuming threads, waiting for stops, accessing memory, and injecting calls. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/page.h"
 #include "lib/base/err.h"
 #include "lib/base/clock.h"
 
@@ -108,7 +109,7 @@ static bool runs_away(const struct thread *t, unsigned ticks, double began_ms)
 {
 	double ran_ms = processor_ms(t->process) - began_ms;
 
-	if (t->patient || schedule_due(t) == NEVER)
+	if (t->patient || (schedule_due(t) == NEVER && !(t->process->page && t->process->page->queued)))
 		return false;
 	/* One interrupt makes the run unrepeatable, so later ones need not wait as long. */
 	if (ran_ms > (sim.unrepeatable ? SPINS_MS / 20 : SPINS_MS)) {

@@ -226,7 +226,7 @@ bool tsc_read(struct thread *t, int signal)
 {
 	unsigned bytes;
 
-	if ((signal != SIGSEGV && signal != SIGILL) || !machine_read(t->tid, &t->machine))
+	if ((signal != SIGSEGV && signal != SIGILL && signal != SIGBUS) || !machine_read(t->tid, &t->machine))
 		return false;
 	bytes = do_instruction(t);
 	t->machine.r.COUNTER += bytes;

@@ -226,7 +226,7 @@ said() {
 
 @test "writes to a non-blocking socket that skip their stop keep their order and their errors" {
 	hosts <<-'PY'
-		import ctypes, random, select
+		import ctypes, mmap, random, select
 		def n1():
 		    server = listener()
 		    say(hashlib.sha256(read_all(server.accept()[0])).hexdigest() == open("sum").read())
@@ -246,7 +246,12 @@ said() {
 		                data = data[sent:]
 		    time.sleep(1), os.write(link.fileno(), b"a")
 		    libc = ctypes.CDLL(None, use_errno=True)
+		    short = open("short", "w+")
+		    short.truncate(100)
+		    mapped = mmap.mmap(short.fileno(), 100)
+		    short.truncate(0)
 		    say(libc.write(link.fileno(), 8, 100), errno.errorcode[ctypes.get_errno()])
+		    os.write(link.fileno(), b""), say(outcome(lambda: link.send(mapped)))
 		    if not os.fork():
 		        os.write(link.fileno(), b"b"), os.execv("/bin/true", ["true"])
 		    os.wait(), os.write(link.fileno(), b"c"), all.update(b"abc")
@@ -258,7 +263,7 @@ said() {
 		    link.setblocking(False), os.write(link.fileno(), b"e"), time.sleep(1)
 		    say(outcome(lambda: os.write(link.fileno(), b"f")))
 	PY
-	said "-1 EFAULT" EPIPE True ECONNRESET
+	said "-1 EFAULT" EFAULT EPIPE True ECONNRESET
 }
 
 @test "send, recv, read and write on a busy connection rarely stop, which would take 100 ns each" {
@@ -306,4 +311,16 @@ said() {
 		    timed("recv", lambda: link.recv(1))
 	PY
 	said "recv ETIMEDOUT 4"
+}
+
+@test "a sender that waits for room gets its acknowledgments without delay" {
+	hosts <<-'PY'
+		def n1():
+		    read_all(listener().accept()[0])
+		def c1():
+		    link = dial()
+		    link.setsockopt(SOL_SOCKET, SO_SNDBUF, 4096)
+		    timed("send", lambda: link.sendall(bytes(1 << 20)))
+	PY
+	said "send None 0"
 }

@@ -412,3 +412,12 @@ delays() {
 	run -0 --separate-stderr hosts -n 1 --plan plan --client 'c1=./ask 1.1:n1 3:n1 4.1:n1 5.1:n1 7:n1' -- ./server
 	assert_equal "$(said c1)" "TimeoutError ConnectionRefusedError TimeoutError TimeoutError n1"
 }
+
+@test "a search warns of runs in which the nemesis started no fault" {
+	local search=(netfault --hosts --seeds 1-2 --nemesis pause --until 5s -n 'n1=exec sleep 99')
+	run -0 "${search[@]}" --every 1h </dev/null
+	assert_line '2 seeds, none fails; 2 passed with a warning, first seed 1'
+	assert_line --regexp 'warning +the nemesis started no fault'
+	run -0 "${search[@]}" --every 100ms </dev/null
+	assert_output '2 seeds, none fails'
+}

@@ -53,3 +53,30 @@ client() {
 	refute_output --partial same:
 	assert_line "c1: checked"
 }
+
+@test "a thread that writes to its own host and then spins is interrupted, so that the reader gets the data" {
+	${CC:-cc} -O2 -pthread -o spinner -x c - <<-EOF
+		#include <fcntl.h>
+		#include <netinet/in.h>
+		#include <pthread.h>
+		#include <stdio.h>
+		#include <unistd.h>
+		static volatile int done;
+		static void *receive(void *p) { char c; while (read(*(int *)p, &c, 1) && c != '!'); done = 1; return p; }
+		int main(void) {
+			struct sockaddr_in a = { AF_INET, htons(7), { htonl(INADDR_LOOPBACK) } };
+			int server = socket(AF_INET, SOCK_STREAM, 0), out = socket(AF_INET, SOCK_STREAM, 0), in;
+			pthread_t t;
+			if (bind(server, (void *)&a, sizeof a) || listen(server, 1) || connect(out, (void *)&a, sizeof a))
+				return 1;
+			in = accept(server, NULL, NULL);
+			fcntl(out, F_SETFL, O_NONBLOCK);
+			pthread_create(&t, NULL, receive, &in);
+			for (const char *c = "ab!"; *c && !usleep(1000) && write(out, c, 1) == 1; c++);
+			while (!done);
+			puts("received");
+		}
+	EOF
+	run -0 client ./spinner
+	assert_line "c1: received"
+}

@@ -70,6 +70,7 @@ is_repeatable() {
 		assert_line "c1: echo true true"
 		[ "$(uname -m)" != x86_64 ] || assert_line "c1: few stops true"
 		assert_line "c1: blocked true"
+		assert_line "c1: own epoll true"
 		assert_line "c1: preempted true"
 	done
 }

@@ -7,6 +7,7 @@
 #include "lib/base/output.h"
 #include "lib/base/spawn.h"
 #include "lib/netfault/failure.h"
+#include "lib/netfault/report/report.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -249,6 +250,16 @@ static void say_when(void)
 		usleep(500);
 }
 
+/* A broken server passes such a run too. */
+static void warn_of_no_fault(struct lockstep *l)
+{
+	static const char text[] = "the nemesis started no fault: lower --every, or raise --calm";
+	struct failure *f = failure_record();
+
+	router_warn(&l->router, "%s", text);
+	snprintf(f->rows, sizeof(f->rows), REPORT_ROW "%s\n", "warning", text);
+}
+
 /* A client that is cut off has not made its last checks, such as a final read, so the run must not pass. */
 static void cut_off_clients(struct lockstep *l)
 {
@@ -296,6 +307,8 @@ static enum exit_status run_once(const struct net_options *options, const struct
 		leave_standing(&l);
 	if (options->hosts && l.router.now_ns == options->until_ns)
 		cut_off_clients(&l);
+	if (options->hosts && options->fault.nemesis && !l.router.faulted && l.status == EXIT_DONE)
+		warn_of_no_fault(&l);
 	/* A server cannot shut down cleanly once its network and its clock have stopped. */
 	if (options->hosts)
 		process_kill_all(&l);

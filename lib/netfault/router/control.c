@@ -134,6 +134,7 @@ static void carry_out(struct router *r, const struct fault_out *out)
 		const char *name = o->nodes;
 		size_t len;
 
+		r->faulted |= o->kind != FAULT_ORDER_CALM;
 		if (o->kind == FAULT_ORDER_CALM && r->options->workload)
 			maelstrom_recovered(r->options->workload);
 		if (o->kind < FAULT_ORDER_CRASH || o->kind > FAULT_ORDER_SKEW || !name)

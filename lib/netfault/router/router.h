@@ -139,6 +139,7 @@ struct router {
 	struct router_end *wire;        /* in a run without nodes: the end that gets every line */
 	struct traffic_link *unnamed;   /* the link of the wire's lines without src and dest */
 	uint64_t lost[LOSSES];
+	bool faulted;                   /* the plan or the nemesis has started a fault */
 	bool told_maelstrom;            /* the hint about --maelstrom was printed or is not needed */
 	uint64_t told_wrong;            /* clients that have sent a malformed line */
 	bool told_refused[ACCESS_WHYS];

@@ -57,7 +57,7 @@ struct tcp {
 	bool fin_queued, fin_acked;
 
 	struct buf in;                  /* received in order, and waiting for room in the pair */
-	uint64_t in_seq, acked, advertised_end, urgent_in, echo_us;
+	uint64_t in_seq, acked, acked_promptly, advertised_end, urgent_in, echo_us;
 	struct segment *early;          /* received out of order */
 	bool fin_got, closes_first;
 

@@ -47,6 +47,7 @@ static void send_packet(struct sock *s, enum packet_type type, uint64_t seq, siz
 	};
 
 	c->acked = c->in_seq;
+	c->acked_promptly = p.delayed ? c->acked_promptly : c->in_seq;
 	c->advertised_end = c->in_seq + window;
 	c->ack_ns = 0;
 	packet_send(&p, len ? c->out.at + (seq - c->out_seq) : NULL);
@@ -57,9 +58,10 @@ static void send_bare(struct sock *s, enum packet_type type)
 	send_packet(s, type, 0, 0);
 }
 
+/* A sender may wait for the acknowledgment of more than its smallest buffer, so that one arrives promptly. */
 static void send_delayed(struct sock *s)
 {
-	s->tcp.ack_ns = NEVER;
+	s->tcp.ack_ns = s->tcp.in_seq - s->tcp.acked_promptly < 2048 ? NEVER : 0;
 	send_bare(s, PACKET_ACK);
 }
 
