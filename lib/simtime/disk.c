@@ -29,11 +29,16 @@ static void flush(struct thread *t, int argument, uint64_t drop)
 		wait_begin(t, WAIT_DISK, clock_after(FLUSH_NS_MIN + random_draw() % (FLUSH_NS_MAX - FLUSH_NS_MIN)));
 }
 
+static bool is_buffered(const struct thread *t, uint64_t fd)
+{
+	return fd < KINDS_MAX && descriptor_kind(t, (int)fd) == KIND_FILE && t->process->known[fd].buffered;
+}
+
 static void on_fsync(struct thread *t)
 {
 	struct opened o;
 
-	if (t->call.nr == SYS_sync || disk_look(t, t->call.a[0], &o))
+	if (t->call.nr == SYS_sync || is_buffered(t, t->call.a[0]) || disk_look(t, t->call.a[0], &o))
 		flush(t, -1, 0);
 }
 
@@ -58,7 +63,11 @@ static void on_write(struct thread *t)
 	const uint64_t how = t->call.nr == SYS_pwritev2 ? t->call.a[5] & (RWF_DSYNC | RWF_SYNC) : 0;
 	struct opened o;
 
-	if (descriptor_kind(t, (int)fd) != KIND_FILE || !disk_look(t, fd, &o) || !(how || o.flags & O_DSYNC))
+	if ((!how && is_buffered(t, fd)) || descriptor_kind(t, (int)fd) != KIND_FILE || !disk_look(t, fd, &o))
+		return;
+	if (fd < KINDS_MAX)
+		t->process->known[fd].buffered = !(o.flags & O_DSYNC);
+	if (!how && !(o.flags & O_DSYNC))
 		return;
 	file_written(t, (int)fd);
 	flush(t, 5, how);

@@ -44,7 +44,6 @@ struct file {
 
 static void *files;                     /* a tsearch tree */
 static uint64_t began;                  /* real time */
-static struct { struct file *file; int pid, fd; } written;      /* the last file written, while fd stays open */
 static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* what the last call creates; absent until it ends */
 
 void files_open(void)
@@ -64,13 +63,6 @@ static void before_change(struct thread *t)
 	calls_watch(t);
 	for (; naps < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; naps++)
 		nanosleep(&some, NULL);
-}
-
-/* These calls are common between writes, and close no descriptor. */
-static bool keeps_descriptors(long nr)
-{
-	return nr == SYS_write || nr == SYS_pwrite64 || nr == SYS_read || nr == SYS_clock_gettime || nr == SYS_futex ||
-		nr == SYS_epoll_pwait || nr == SYS_sendto || nr == SYS_recvfrom;
 }
 
 /* --- Names --- */
@@ -198,9 +190,6 @@ void files_settle(const struct thread *t)
 	struct statx x;
 
 	terminal_settle(t);
-	if (!keeps_descriptors(t->call.nr))
-		written.file = NULL;
-
 	if (!*made.path)
 		return;
 	if (look_at(made.path, AT_SYMLINK_NOFOLLOW, &x)) {
@@ -216,17 +205,18 @@ void files_settle(const struct thread *t)
 
 void file_written(struct thread *t, int fd)
 {
+	struct file *uncached = NULL, **known = &uncached;
 	struct statx x;
 
-	if (!written.file || written.pid != t->process->pid || written.fd != fd) {
+	if (descriptor_kind(t, fd) != KIND_UNKNOWN && fd < KINDS_MAX)
+		known = &t->process->known[fd].file;
+	if (!*known) {
 		before_change(t);
 		if (!look_at(proc_directory(t, fd).text, 0, &x))
 			return;
-		written.file = file_of(&x, false);
-		written.pid = t->process->pid;
-		written.fd = fd;
+		*known = file_of(&x, false);
 	}
-	note(written.file, sim.now_ns);
+	note(*known, sim.now_ns);
 }
 
 enum effect { MAKES, REMOVES, MOVES, WRITES };
@@ -439,7 +429,7 @@ static void on_getdents(struct thread *t)
 		listing_read(t, dir.text, proc_has(dev_of(&x)));
 }
 
-/* These calls allocate a descriptor number.  They are trapped only so that files_settle sees them. */
+/* These calls are trapped only because lookups must be watched after them (calls.c). */
 static void on_nothing(struct thread *t)
 {
 	(void)t;

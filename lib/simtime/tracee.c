@@ -14,13 +14,23 @@
 #include <unistd.h>
 
 enum {
+	SHORT_TEXT_BYTES = 128,
 	SPINS_MS = 1000,                /* CPU time after which a thread is interrupted if others wait */
 	BLOCKS_TICKS = 5,               /* the same in real time, for a thread blocked in an unknown call */
 };
 
+/* process_vm_readv is faster, but a container may deny it. */
+static ssize_t get_some(const struct thread *t, uint64_t at, void *to, size_t n)
+{
+	const struct iovec own = { to, n }, its = { (void *)(uintptr_t)at, n };
+	const ssize_t got = process_vm_readv(t->tid, &own, 1, &its, 1, 0);
+
+	return got == (ssize_t)n ? got : pread(t->process->memory, to, n, (off_t)at);
+}
+
 bool tracee_get(const struct thread *t, uint64_t at, void *to, size_t n)
 {
-	return pread(t->process->memory, to, n, (off_t)at) == (ssize_t)n;
+	return get_some(t, at, to, n) == (ssize_t)n;
 }
 
 bool tracee_put(const struct thread *t, uint64_t at, const void *from, size_t n)
@@ -30,8 +40,10 @@ bool tracee_put(const struct thread *t, uint64_t at, const void *from, size_t n)
 
 bool tracee_get_text(const struct thread *t, uint64_t at, char *to, size_t n)
 {
-	ssize_t got = pread(t->process->memory, to, n - 1, (off_t)at);
+	ssize_t got = get_some(t, at, to, earlier(n - 1, SHORT_TEXT_BYTES));
 
+	if (got == SHORT_TEXT_BYTES && !memchr(to, '\0', SHORT_TEXT_BYTES))
+		got = get_some(t, at, to, n - 1);
 	to[got > 0 ? got : 0] = '\0';
 	return got > 0;
 }
@@ -79,6 +91,7 @@ static void resume(struct thread *t, enum __ptrace_request request)
 	if (t->written)
 		machine_write(t->tid, &t->machine);
 	t->written = false;
+	sim.epoch++;
 	ptrace(request, t->tid, NULL, (long)t->signal);
 	t->signal = 0;
 }

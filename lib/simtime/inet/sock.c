@@ -120,7 +120,7 @@ void sock_demote(struct sock *s)
 {
 	for (struct process *p = sim.processes; p && s->open; p = p->next)
 		for (int fd = 0; fd < KINDS_MAX; fd++)
-			if (p->inode[fd] == s->inode && p->kind[fd] == KIND_OPEN)
+			if (p->kind[fd] == KIND_OPEN && p->known[fd].inode == s->inode)
 				p->kind[fd] = KIND_STREAM;
 	s->open = false;
 }
@@ -255,9 +255,13 @@ static void serve(struct sock *s, uint32_t events)
 
 void inet_pump(void)
 {
+	static uint64_t pumped;
 	struct epoll_event event[EVENTS_MAX];
 	int count = EVENTS_MAX;
 
+	if (sim.host && pumped == sim.epoch)
+		return;
+	pumped = sim.epoch;
 	while (watch >= 0 && count == EVENTS_MAX) {
 		count = epoll_wait(watch, event, EVENTS_MAX, 0);
 		for (int i = 0; i < count; i++)
