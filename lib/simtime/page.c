@@ -324,8 +324,8 @@ void page_lend(const struct thread *t)
 	alone = due != sim.now_ns;
 	if (!alone)
 		due += 20 * sim.look_ns;
-	if (sim.control >= 0 && sim.until_ns < due)
-		due = sim.until_ns;
+	if (sim.control >= 0 && sim.busy_until_ns < due)
+		due = sim.busy_until_ns;
 	page->now_ns = sim.now_ns;
 	page->look_ns = sim.read_ns;
 	page->limit_ns = sim.control >= 0 && sim.spoke ? 0 : due;

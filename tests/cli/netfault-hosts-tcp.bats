@@ -324,3 +324,20 @@ said() {
 	PY
 	said "send None 0"
 }
+
+@test "a host can use its last descriptor for a socket, and each socket has its own options" {
+	hosts <<-'PY'
+		import resource
+		def n1():
+		    pass
+		def c1():
+		    first, second = socket(), socket()
+		    first.setsockopt(IPPROTO_TCP, TCP_KEEPIDLE, 5)
+		    idle = [s.getsockopt(IPPROTO_TCP, TCP_KEEPIDLE) == 5 for s in (first, second)]
+		    refused = outcome(lambda: second.setsockopt(IPPROTO_TCP, TCP_KEEPIDLE, 0))
+		    resource.setrlimit(resource.RLIMIT_NOFILE, (second.fileno() + 2,) * 2)
+		    last, more = socket(), outcome(socket)
+		    last.close(), say(*idle, refused, more)
+	PY
+	said "True False EINVAL EMFILE"
+}

@@ -153,3 +153,9 @@ waits() {
 		assert_output "simtime: '$PWD/old' calls the kernel as 32-bit programs do, which virtual time does not have: build it for 64 bits"
 	done
 }
+
+@test "a host's sockets work under Docker's rules too" {
+	run -0 timeout 120 "$share/docker" netfault --hosts --seed 1 -n 'n1=exec sleep 9999' \
+		--client "c1=python3 $share/waits.py" </dev/null
+	assert_line --regexp "^c1: [0-9.]+ b'late'$"
+}

@@ -92,13 +92,27 @@ int option_socket(const struct sock *s)
 	return fd;
 }
 
+/* Returns a socket that is kept for frequent calls whose result depends on no earlier option, or -1. */
+static int kept_socket(const struct sock *s, const struct thread *t)
+{
+	static int kept[2];             /* 1 + a TCP socket of IPv4 and of IPv6 */
+	const int level = (int)t->call.a[1], name = (int)t->call.a[2];
+	const bool is_simple = level == IPPROTO_TCP ? name <= TCP_KEEPCNT : level == SOL_SOCKET && name == SO_KEEPALIVE;
+	int *fd = &kept[s->family == AF_INET6];
+
+	if (s->datagrams || !(t->call.nr == SYS_setsockopt ? is_simple : level == SOL_SOCKET && name == SO_ERROR))
+		return -1;
+	*fd = *fd ? *fd : 1 + option_socket(&(struct sock){ .family = s->family });
+	return *fd - 1;
+}
+
 /* Runs the thread's call on a kernel socket.  `len` is the value's length, or a pointer to it. */
 static long ask_kernel(const struct sock *s, const struct thread *t, void *value, uintptr_t len)
 {
-	const int fd = s->real >= 0 ? s->real : option_socket(s);
+	const int kept = s->real >= 0 ? s->real : kept_socket(s, t), fd = kept >= 0 ? kept : option_socket(s);
 	long result = syscall(t->call.nr, fd, t->call.a[1], t->call.a[2], value, len) ? -errno : 0;
 
-	if (fd != s->real)
+	if (fd != kept)
 		close(fd);
 	return result;
 }

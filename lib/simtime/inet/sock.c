@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 enum {
@@ -143,17 +144,56 @@ void sock_watch(struct sock *s, int fd, int operation, uint32_t events)
 		die(EXIT_SYSTEM, "cannot watch a socket: %s", strerror(errno));
 }
 
-long sock_attach(struct sock *s, struct thread *t, int at, int flags)
+/*
+ * The thread creates its own end, and the tracer connects a copy of it to its own listener.  That takes a quarter of
+ * the stops of descriptor_give.  Returns the thread's descriptor, or -1 if the system does not allow this.
+ */
+static long connect_pair(struct thread *t, int flags, int pair[2])
 {
-	struct stat st;
-	int pair[2];
+	static struct sockaddr_un name = { .sun_family = AF_UNIX };
+	static socklen_t len = sizeof(name);
+	static int listener = -1;
+	struct ucred peer = { 0 };
 	long fd;
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | (s->nonblocking ? SOCK_NONBLOCK : 0), 0, pair))
+	if (listener < 0) {
+		listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+		/* Linux chooses a free abstract name. */
+		if (bind(listener, (void *)&name, sizeof(name.sun_family)) || listen(listener, SOMAXCONN) ||
+		    getsockname(listener, (void *)&name, &len))
+			len = 0;
+	}
+	fd = len ? call_make_other(t, (struct call){ SYS_socket, { AF_UNIX, (uint64_t)(SOCK_STREAM | flags) } }) : -1;
+	if (fd < 0)
+		return -1;
+	pair[0] = descriptor_copy(t->process, (int)fd);
+	pair[1] = connect(pair[0], (void *)&name, len) ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+	getsockopt(pair[1], SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
+	descriptor_found(t, (int)fd, KIND_UNKNOWN);
+	if (peer.pid == getpid())
+		return fd;
+	len = 0;
+	close(pair[0]);
+	close(pair[1]);
+	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
+	return -1;
+}
+
+long sock_attach(struct sock *s, struct thread *t, int at, int flags)
+{
+	const int nonblocking = s->nonblocking ? SOCK_NONBLOCK : 0;
+	struct stat st;
+	int pair[2];
+	long fd = sim.host && at < 0 ? connect_pair(t, flags | nonblocking, pair) : -1;
+
+	if (fd < 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | nonblocking, 0, pair))
 		return -ENFILE;
 	set_buffer(pair[0], 2 * PLUG_BYTES);
 	option_apply(s, pair[0], true);
-	fd = write(pair[0], "", 1) == 1 && !fstat(pair[0], &st) ? descriptor_give(t, pair[0], at, flags) : -ENOBUFS;
+	if (write(pair[0], "", 1) != 1 || fstat(pair[0], &st))
+		fd = -ENOBUFS;
+	else if (fd < 0)
+		fd = descriptor_give(t, pair[0], at, flags);
 	if (fd >= 0) {
 		epoll_ctl(held, EPOLL_CTL_ADD, pair[0], &(struct epoll_event){ .data.ptr = s });
 		sock_watch(s, pair[1], EPOLL_CTL_ADD, 0);
