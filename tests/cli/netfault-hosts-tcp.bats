@@ -354,3 +354,38 @@ said() {
 		diff plain - <<<"${output//c1: /}"
 	done
 }
+
+@test "a busy host gets all the packets that have arrived, not one per turn" {
+	hosts <<-'PY'
+		def n1():
+		    port = socket(AF_INET, SOCK_DGRAM)
+		    port.bind(("", 7)), port.recv(1), port.setblocking(False)
+		    start, count = time.monotonic(), 1
+		    while count < 100 and time.monotonic() < start + 0.02:
+		        count += outcome(lambda: port.recv(1)) == b"x"
+		    say(count)
+		def c1():
+		    port = socket(AF_INET, SOCK_DGRAM)
+		    for _ in range(100):
+		        port.sendto(b"x", ("n1", 7))
+		    time.sleep(1)
+	PY
+	said 100
+}
+
+@test "a TCP receive reports no sender, and a failed one leaves the address length alone" {
+	hosts <<-'PY'
+		import ctypes
+		def n1():
+		    link = listener().accept()[0]
+		    link.send(b"ab"), read_all(link)
+		def c1():
+		    link, libc, size = dial(), ctypes.CDLL(None), ctypes.c_int(32)
+		    data, name = (ctypes.create_string_buffer(32) for _ in range(2))
+		    piece = (ctypes.c_size_t * 2)(ctypes.addressof(data), 1)
+		    header = (ctypes.c_size_t * 8)(ctypes.addressof(name), 32, ctypes.addressof(piece), 1)
+		    say(libc.recvmmsg(link.fileno(), header, 1, 0, None), header[1], any(name.raw), link.recvfrom(1))
+		    say(libc.recvfrom(link.fileno(), data, 1, int(MSG_DONTWAIT), name, ctypes.byref(size)), size.value)
+	PY
+	said "1 0 False (b'b', None)" "-1 32"
+}

@@ -219,16 +219,19 @@ void party_take(struct party *p, const char *line, size_t len)
 		act(p, line, len);
 }
 
+/* A host gets all its packets in one turn, or a busy one would fall ever further behind. */
 static void act_on_held(struct party *p)
 {
 	struct buf *b = &p->l->taken;
 	size_t len;
 
-	memcpy(&len, p->held.at, sizeof(len));
-	buf_clear(b, len + 1);
-	buf_add(b, p->held.at + sizeof(len), len + 1);
-	buf_drop(&p->held, sizeof(len) + len + 1);
-	act(p, b->at, len);
+	buf_clear(b, p->held.len);
+	do {
+		memcpy(&len, p->held.at, sizeof(len));
+		buf_add(b, p->held.at + sizeof(len), len + 1);
+		buf_drop(&p->held, sizeof(len) + len + 1);
+	} while (p->held.len && p->l->options->hosts);
+	act(p, b->at, b->len - 1);
 }
 
 void party_due(struct party *p)
