@@ -24,7 +24,7 @@
 
 enum client_state { CLIENT_IDLE, CLIENT_ASKING, CLIENT_RETRYING, CLIENT_THINKING, CLIENT_STATES };
 
-/* What every operation needs comes first, up to the end of op.to. */
+/* The fields that every operation uses come first, up to and including op.to. */
 struct client {
 	uint8_t state;                  /* enum client_state */
 	bool measured;                  /* the operation began after the warm-up */
@@ -126,7 +126,7 @@ void lock_put(struct load *, const struct client *);
 bool lock_answer(struct load *, struct client *, struct answer *);
 /* A client that has a lock has thought: it gives it back. */
 void lock_release(struct load *, struct client *);
-/* What the transcript says of the lease when an operation that holds a lock ends so. */
+/* Records in the history whether the lock's lease expired, given how the holder's operation ended. */
 void lock_end(struct load *, struct client *, enum history_line_type);
 
 /* --- adapter.c, which exits with a message if an adapter cannot run or prints garbage --- */

@@ -32,7 +32,7 @@ void transcript_open(struct transcript *, const char *path, uint32_t *place);
 void transcript_add(struct transcript *, const struct workload *, const struct op *, uint64_t process,
 		    enum history_line_type, const struct answer *, uint64_t time);
 
-/* What is kept goes out.  Both set `why` on an error. */
+/* Both functions write the buffered lines, and set `why` on an error. */
 void transcript_flush(struct transcript *);
 void transcript_close(struct transcript *);
 

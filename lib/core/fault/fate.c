@@ -72,7 +72,7 @@ static bool burst(struct fault_link *l, const struct fault_burst *b)
 	return lost < (l->bad ? b->bad : b->good);
 }
 
-/* What is beyond all bounds is a day. */
+/* A distribution has no upper bound, so a delay is limited to one day. */
 static uint64_t bounded(double ns)
 {
 	return ns <= 0 ? 0 : ns < (double)FAULT_DELAY_NS_MAX ? (uint64_t)ns : FAULT_DELAY_NS_MAX;

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What becomes of a copy in the replay. */
+/* The fate of a message's copy in the replay. */
 enum ending { UNDER_WAY, DELIVERED, DROPPED };
 
 struct outcome {

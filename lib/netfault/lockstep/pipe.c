@@ -74,7 +74,7 @@ void pipe_block(struct party *p, bool blocks)
 void pipe_drain(struct party *p)
 {
 	pipe_block(p, false);
-	/* A short read has emptied the pipe.  What the process left behind may print on and on. */
+	/* A short read has emptied the pipe.  The limit stops a leftover child that prints without end. */
 	while (p->output.len <= LOCKSTEP_TURN_BYTES_MAX && pipe_read(p) >= READ_BYTES)
 		;
 }
