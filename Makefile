@@ -257,7 +257,7 @@ demo: deps  ## install what is missing, build; kill the leader of three nodes, s
 CHECK = BUILD=$(BUILD) SAN=$(SAN) tests/tools/check
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
-check: compile  ## install the test tools, build, test every tool and run a bounded search (4 minutes)
+check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes)
 	@$(CHECK) quick $(notdir $(UNITS))
 
 check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
