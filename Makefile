@@ -254,11 +254,17 @@ demo: deps  ## install what is missing, build; kill the leader of three nodes, s
 	@$(MAKE) $(SUBMAKE) all
 	@BUILD=$(BUILD) tests/tools/demo
 
-CHECK = BUILD=$(BUILD) SAN=$(SAN) tests/tools/check
+# TOOL=NAME restricts the tests to one tool, and adds its deferred suites. Only the command line sets TOOL and TIERS.
+TOOL  =
+TIERS = quick$(if $(TOOL),$(COMMA)rest)
+CHECK = BUILD=$(BUILD) SAN=$(SAN) TOOL=$(call q,$(TOOL)) tests/tools/check
+# of_tool PROGRAMS: those whose sources have the tag of TOOL.
+of_tool = $(if $(TOOL),$(patsubst %.c,$(BUILD)/%,$(shell grep -lF $(call q,tool:$(TOOL)$(COMMA)) $(1:$(BUILD)/%=%.c))),$(1))
+CHECKED_UNITS = $(call of_tool,$(UNITS) $(if $(findstring peers,$(TIERS)),$(PEER_UNITS)))
 CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
-check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes)
-	@$(CHECK) quick $(notdir $(UNITS))
+check: compile  ## install the test tools, build, test every tool and run a bounded search (5 minutes); TOOL=NAME tests one tool
+	@$(CHECK) $(TIERS) $(notdir $(CHECKED_UNITS))
 
 check-peers: peers-deps  ## test with other projects' programs and languages; test hosts, installation and upgrades
 	@$(MAKE) $(SUBMAKE) all $(FIXTURES) $(PEER_UNITS)
@@ -271,9 +277,11 @@ check-long: compile  ## run the suites of `make check` at full size with both pr
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory mutants
 
-compile: check-deps  ## install the test tools, and build everything that `make check` runs
-	@$(MAKE) $(SUBMAKE) all $(UNITS) $(SMOKES) $(FIXTURES) $(SIM) $(WALKERS) \
-		check-pure $(if $(SAN),$(SEARCH_CONDUCTOR),search-build)
+# Only the tests of the nodes and of kv run the simulation and the search.
+SEARCHED = $(filter all kv %-node,$(or $(TOOL),all))
+compile: $(if $(findstring peers,$(TIERS)),peers-deps,check-deps)  ## install the test tools, and build everything that `make check` runs
+	@$(MAKE) $(SUBMAKE) all $(CHECKED_UNITS) $(call of_tool,$(SMOKES)) $(FIXTURES) check-pure \
+		$(if $(SEARCHED),$(SIM) $(WALKERS) $(if $(SAN),$(SEARCH_CONDUCTOR),search-build))
 
 # For tests/long/campaign.
 fixtures: deps

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/check, on a small tree with suites of its own: what each tier runs, and which suites get a second run.
 # shellcheck disable=SC2016,SC2030,SC2031,SC2317 # the fake suites expand and call these; `run` sets output
+# bats file_tags=tool:project,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -8,15 +9,21 @@ bats_load_library bats-assert
 
 setup() {
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim/walk,fuzz}},tests/{cli,fuzz,long,peers,tools}}
+	mkdir -p "$BATS_TEST_TMPDIR"/{build/{bin,search,tests/{unit,sim/walk,fuzz}},tests/{cli,fuzz,long,peers,tools,unit}}
 	cd "$BATS_TEST_TMPDIR" || return
-	cp -r "$top"/tests/tools/{check,bats} tests/tools/
-	touch tests/fuzz/lines.c
+	cp -r "$top"/tests/tools/{check,suites,bats} tests/tools/
+	echo '/* tags=tool:base,tier:quick */' | tee tests/unit/{a..f}.c >tests/fuzz/lines.c
 	fake sim/sim 'echo 1..1; echo "ok 1 - a seed"'
 	for i in raft paxos; do fake sim/walk/$i 'echo 1..1; echo "ok 1 - a walk"'; done
 	fake ../search/search 'echo 1..1; echo "ok 1 - a plan"'
 	fake fuzz/lines 'echo 1..1; echo "ok 1 - lines"'
-	printf '@test "an option" {\n\ttrue\n}\n' >tests/cli/options.bats
+	tag cli/options tool:kv,tier:quick
+	printf '@test "an option" {\n\ttrue\n}\n' >>tests/cli/options.bats
+}
+
+# tag SUITE TAGS: creates a suite without tests.
+tag() {
+	echo "# bats file_tags=$2" >"tests/$1.bats"
 }
 
 # fake SUITE SCRIPT: a suite, which notes that it begins and ends.
@@ -27,7 +34,7 @@ fake() {
 
 # check TIER UNIT...: without the variables of the run that this is a part of.
 check() {
-	run env -u BATS_LIB_PATH -u NODE SAN="${san:-}" BUILD=build CHECK_JOBS=2 tests/tools/check "$@"
+	run env -u BATS_LIB_PATH -u NODE SAN="${san:-}" TOOL="${tool:-}" BUILD=build CHECK_JOBS=2 tests/tools/check "$@"
 }
 
 # Replaces timeout(1), so that the time limit expires exactly when a suite calls `hang`, whatever the machine's speed.
@@ -65,7 +72,7 @@ fake_timeout() {
 @test "the time limit stops a suite, and a second timeout is a failure" {
 	fake unit/a 'echo 1..1; sleep 1000'
 	rm tests/cli/options.bats
-	echo >tests/cli/node-timing.bats
+	echo '/* tags=tool:base,tier:rest */' >tests/unit/a.c
 	CHECK_TIMEOUT=0.2 check rest a
 	assert_failure 1
 	assert_line '# unit/a timed out, and runs again when the others have ended:'
@@ -105,25 +112,73 @@ runs() {
 	sed -n 's/^ok 1 - ran //p' <<<"$output" | paste -sd ,
 }
 
-@test "each tier runs its own suites, and the tiers of CI together cover both protocols" {
+# Replaces bats with a program that reports its suite.
+fake_bats() {
 	mkdir bin
 	printf '%s\n' '#!/bin/bash' 'echo 1..1; echo ok 1 - ran ${3#tests/} $NODE $CHECK_QUICK' >bin/bats
 	chmod +x bin/bats
 	PATH=$PWD/bin:$PATH
-	mv tests/cli/{options,node-kill}.bats
-	touch tests/{cli/node-timing,cli/node-wire,peers/a,long/b}.bats
-	assert_equal "$(runs quick)" 'cli/node-kill.bats raft-node 1,cli/node-timing.bats raft-node 1'
-	assert_equal "$(san=address runs quick)" 'cli/node-kill.bats paxos-node 1,cli/node-wire.bats paxos-node 1'
-	assert_equal "$(runs rest)" 'cli/node-timing.bats paxos-node 1,cli/node-wire.bats raft-node 1'
+}
+
+@test "each tier runs its own suites, and the tiers of CI together cover both protocols" {
+	fake_bats
+	rm tests/cli/options.bats
+	tag cli/kill tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+	tag cli/timing tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
+	tag cli/wire tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+	tag peers/a tool:kv,tier:peers
+	tag long/b tool:kv,tier:long
+	assert_equal "$(runs quick)" 'cli/kill.bats raft-node 1,cli/timing.bats raft-node 1'
+	assert_equal "$(san=address runs quick)" 'cli/kill.bats paxos-node 1,cli/wire.bats paxos-node 1'
+	assert_equal "$(runs rest)" 'cli/timing.bats paxos-node 1,cli/wire.bats raft-node 1'
 	assert_equal "$(runs peers)" 'peers/a.bats'
-	assert_equal "$(runs long)" "$(printf '%s,' cli/node-{kill,timing,wire}.bats\ {raft,paxos}-node)long/b.bats"
+	assert_equal "$(runs rest,peers)" 'cli/timing.bats paxos-node 1,cli/wire.bats raft-node 1,peers/a.bats'
+	assert_equal "$(runs long)" "$(printf '%s,' cli/{kill,timing,wire}.bats\ {raft,paxos}-node)long/b.bats"
+}
+
+@test "slow suites start first" {
+	fake_bats
+	tag cli/zones tool:hashring,tier:quick,slow
+	assert_equal "$(runs quick)" 'cli/zones.bats 1,cli/options.bats 1'
+}
+
+@test "TOOL selects one tool's suites and units, and for a node its protocol" {
+	fake_bats
+	tag cli/keys tool:hashring,tier:quick
+	tag cli/kill tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+	echo '/* tags=tool:hashring,tier:quick */' >tests/unit/a.c
+	fake unit/a 'echo 1..1; echo "ok 1 - a ring"'
+	tool=hashring check quick a b
+	assert_success
+	assert_equal "$(grep '^ok' <<<"$output")" $'ok 1 - ran cli/keys.bats 1\nok 1 - a ring'
+	assert_equal "$(tool=paxos-node runs quick)" 'cli/kill.bats paxos-node 1'
+	tool=hashing check quick a
+	assert_failure 2
+	assert_output 'check: no suite of quick has the tag tool:hashing. The tools are: base hashring kv paxos-node raft-node'
+}
+
+@test "a suite without a tool or a tier, or with an unknown tag, stops the run" {
+	for tags in '' tool:kv tier:quick tool:kv,tier:fast tool:kv,tier:quick,unsanitised; do
+		tag cli/new "$tags"
+		check quick
+		assert_failure 2
+		assert_output --partial 'check: tests/cli/new.bats: the tags must name a tool and a tier'
+	done
+}
+
+@test "a suite does not inherit ignored signals" {
+	fake unit/a 'echo 1..1; grep -q "^SigIgn:\s*0*$" /proc/self/status && echo "ok 1 - none is ignored"'
+	trap '' PIPE HUP
+	check quick a
+	assert_success
 }
 
 @test "a failed assertion is reported with its line and those of its callers" {
+	tag peers/a tool:kv,tier:peers
 	printf '%s\n' 'bats_load_library bats-support' 'bats_load_library bats-assert' 'same() {' 'assert_equal 1 2' 'true' '}' \
-		'@test "differs" {' 'true' 'same' 'true' '}' >tests/peers/a.bats
+		'@test "differs" {' 'true' 'same' 'true' '}' >>tests/peers/a.bats
 	check peers
 	assert_failure 1
-	assert_line --partial "\`same' in file tests/peers/a.bats, line 4,"
-	assert_line --partial 'in test file tests/peers/a.bats, line 9)'
+	assert_line --partial "\`same' in file tests/peers/a.bats, line 5,"
+	assert_line --partial 'in test file tests/peers/a.bats, line 10)'
 }

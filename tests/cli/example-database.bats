@@ -2,6 +2,7 @@
 # The example `database`: one store over groups of nodes.  What clients see, what is refused, and that no key is lost when groups come
 # and go; tests/long/database does that under load and faults.
 # shellcheck disable=SC2016 # other shells expand the quoted commands
+# bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,slow
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The example `filestore` with this machine's own files, while hosts, copies and nodes are lost.  One store serves all tests.
+# bats file_tags=tool:faultline,tier:rest,unsanitized,slow
 
 load filestore.bash
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # hashring --like: nodes as other programs' configurations have them.  tests/peers/hashring.bats asks those programs.
+# bats file_tags=tool:hashring,tier:quick
 
 # shellcheck disable=SC2016,SC2154 # configurations have dollars and quotes of their own; bats sets stderr
 

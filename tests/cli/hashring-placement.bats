@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring: where keys are placed: the same on every machine and for ever, in the shares of the
 # weights, and moved by a change only to or from the nodes that changed.
+# bats file_tags=tool:hashring,tier:rest,unsanitized,slow
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

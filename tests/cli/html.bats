@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # tests/tools/html renders the whole manual, and every link in the result works.
+# bats file_tags=tool:project,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kv backup: FILE is whole or is not there, whatever the server does.  kv-fake is the server.
+# bats file_tags=tool:kv,tier:quick
 
 # shellcheck disable=SC2030,SC2031,SC2154     # bats sets and uses them
 bats_require_minimum_version 1.5.0

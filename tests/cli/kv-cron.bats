@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The crontab lines of kv(1), run as cron runs them, against three hosts with mutual TLS on loopback.
+# bats file_tags=tool:kv,tier:rest,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

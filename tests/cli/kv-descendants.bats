@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kv lock, elect and watch --exec end all descendants of their commands, and no other process.
 # shellcheck disable=SC2016  # other shells expand these variables
+# bats file_tags=tool:kv,tier:quick
 
 load keyboard.bash
 load eventually.bash

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kv for people at a keyboard: what TAB offers, what it says to a slip, and that a dead address is no reason to wait.
+# bats file_tags=tool:kv,tier:quick
 
 load keyboard.bash
 load eventually.bash

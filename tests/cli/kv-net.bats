@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kv net: faults by hand: against kv-fake, which shows what is sent, and against netfault itself.
+# bats file_tags=tool:kv,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -2,6 +2,7 @@
 # kv watch and kv wait-for: every change once and in order, whatever happens to the nodes.  NODE names the tool, raft-node unless it
 # is set.
 # shellcheck disable=SC2154     # bats sets stderr, cluster_wait_leader the leader
+# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

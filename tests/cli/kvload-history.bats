@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kvload --history and --plot in real time: what is written, and what becomes of it when things go wrong.
+# bats file_tags=tool:kvload,tier:quick
 
 load netfault
 load kvload

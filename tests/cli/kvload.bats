@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kvload: what it asks, what it counts, and how it fails.
+# bats file_tags=tool:kvload,tier:quick
 
 load netfault
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # lincheck --model: sets, counters, queues, stacks, locks, banks and logs.
 # shellcheck disable=SC2154 # bats sets stderr
+# bats file_tags=tool:lincheck,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: the reason that is told, in words and as a picture.
+# bats file_tags=tool:lincheck,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: verdicts, what is said of them, what is refused, and what there may be too little of.
+# bats file_tags=tool:lincheck,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

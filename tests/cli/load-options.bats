@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # kvload and simtime refuse options that cannot work together.
 # shellcheck disable=SC2154  # bats sets $stderr
+# bats file_tags=tool:kvload,tool:simtime,tier:quick
 
 load netfault
 

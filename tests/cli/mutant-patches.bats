@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The patches in tests/mutants still apply. `make mutants` plants each bug and checks that a test finds it.
+# bats file_tags=tool:project,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

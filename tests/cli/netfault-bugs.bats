@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The classic Raft bugs of tests/fixtures/raft-bugs: a client can observe each, and netfault --seeds finds them.
+# bats file_tags=tool:netfault,tier:rest,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

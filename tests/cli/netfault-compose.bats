@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Nodes that are joined by what there is: sockets, multicast, FIFOs; and nodes written for Maelstrom.
+# bats file_tags=tool:netfault,tier:quick
 
 load compose.bash
 

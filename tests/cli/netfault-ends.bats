@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault: how nodes die, how it ends, what it refuses, and its bounds.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault with no nodes: one direction of a faulty wire.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 

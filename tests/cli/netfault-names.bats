@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault: connections that use the same client name.  tests/unit/router.c has the cases within one router.
 # shellcheck disable=SC2154     # netfault.bash sets patience, pid and heard
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault.bash
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault: what its options refuse, plans that are checked, the seed, and nodes that are started again.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault --seeds: finds the first seed that fails, makes it small, and tells the command that repeats it.
+# bats file_tags=tool:netfault,tier:rest,unsanitized
 
 load netfault
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Maelstrom's services in netfault: how strong their histories are, who reaches them, and which faults do.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 load kvload

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault: the trace of a network, and its replay.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault: lines between nodes and clients.
+# bats file_tags=tool:netfault,tier:quick
 
 load netfault
 

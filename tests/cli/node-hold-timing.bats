@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # kv lock --min-hold under faults, and the deadlines of commands.  Each test is a script in virtual time.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
 
 # shellcheck disable=SC2154     # set by node.bash
 load timing.bash

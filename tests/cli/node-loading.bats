@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # While a node reads its directory: what it says to those who ask, and who else may have it.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
 
 # shellcheck disable=SC2154     # node.bash and bats set them
 load node.bash

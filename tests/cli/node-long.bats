@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Entries of many megabytes: they are on their way for long, and that costs no leader its place.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
 
 load node.bash
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The registers of paxos-node in a backup: those that a quorum decided, whether the node that is asked knows them or not.
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol
 
 # shellcheck disable=SC2030,SC2031,SC2154     # anew.bash and bats set them
 load anew.bash

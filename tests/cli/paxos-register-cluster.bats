@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: registers in clusters of real processes: change by change at any node, without a leader, through crashes, and by kv.
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol
 
 NODE=${NODE:-paxos-node}
 load store.bash

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: what registers cost of the log.
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol
 
 # shellcheck disable=SC2154     # set by node.bash
 NODE=${NODE:-paxos-node}

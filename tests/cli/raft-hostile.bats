@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # raft-node among those who do it harm: histories in which a definite answer would be a lie, logs and snapshots as no honest
 # leader sends them.
+# bats file_tags=tool:raft-node,tier:quick,each-protocol
 
 load node.bash
 

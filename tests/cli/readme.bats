@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The README says what the tools do today: its examples are run, its picture is drawn anew.
+# bats file_tags=tool:project,tier:quick,unsanitized
 
 setup() {
 	top=$BATS_TEST_DIRNAME/../..

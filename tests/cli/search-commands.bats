@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The search with the real kv as the client (tests/search/commands): its stored cases, a few seeds, and its failure path.
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

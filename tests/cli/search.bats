@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The tools of tests/search. tests/tools/check runs its seeds and its cases as a suite of their own.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # simtime against Linux: the families of tests/linux, and real programs that depend on the rarer cases.
+# bats file_tags=tool:simtime,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime --twice, and what the tracer spares programs: calls that need not stop.
 # shellcheck disable=SC2016,SC2154    # other shells expand; bats sets stderr
+# bats file_tags=tool:simtime,tier:rest,unsanitized
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert

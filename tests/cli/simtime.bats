@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # simtime: processes, signals, locks and timers in virtual time, and what simtime says itself.
+# bats file_tags=tool:simtime,tier:quick
 
 # shellcheck disable=SC2154 # run sets stderr
 bats_require_minimum_version 1.5.0

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * libFuzzer: any bytes as the lines of a history, and as one of another program, are taken or refused with a reason, within the
  * memory that may be used; and what is taken is as the checkers want it.

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /*
  * libFuzzer: the key reader (blocks, records, fields, JSON keys) hands on the
  * records that a plain search for the delimiter finds, in order, each with its

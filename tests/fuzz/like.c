@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /*
  * libFuzzer: another program's configuration is taken or refused with a reason, and what is taken makes a ring that every key
  * has an owner in.

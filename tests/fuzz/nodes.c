@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /*
  * libFuzzer: a list of nodes, a node file and a state file are taken or refused
  * with a reason; what is taken keeps the limits, and a state survives being

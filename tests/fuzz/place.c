@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /*
  * libFuzzer: a client's request that hashring sends on is the same request, but for its dest, and for `needs`, which is the ring's.
  * What it takes for no message is none.

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * libFuzzer: any bytes as a line of a plan, as a body, and as a link of an option are taken or refused with a
  * reason; what is taken is printed as a line, and that reads back as the same order.

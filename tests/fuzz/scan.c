@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * libFuzzer: json_scan and jansson take the same lines and find the same
  * values, and a value spliced in is what jansson reads back.

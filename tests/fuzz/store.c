@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * libFuzzer: the files of a store hold anything at all.
  *

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tool:spacetime,tier:quick */
 /*
  * libFuzzer: any bytes are read as a trace: the reader ends with an error or without, and what it gives is sane: events
  * with all that their kind needs.  Those about messages are written and read again, and are the same.

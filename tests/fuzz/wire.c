@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * libFuzzer: lines come out of the reader whole however the bytes arrive, and wire_parse and jansson
  * take the same of them and find the same in them.

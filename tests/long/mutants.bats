@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # tests/mutants: the quick ones are found, and what is found is shrunk to what matters.
 # `make mutants` plants and finds them all.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:long,slow
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The example `filestore`: hosts that ssh reaches, races between its commands, lost leases and many chunks.
+# bats file_tags=tool:faultline,tier:peers
 
 load ../cli/filestore.bash
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # faultline sql: SQLite, replicated (faultline-examples(7)).
+# bats file_tags=tool:faultline,tier:peers
 
 # shellcheck disable=SC2030,SC2031 # some tests set DIR for themselves
 bats_require_minimum_version 1.5.0

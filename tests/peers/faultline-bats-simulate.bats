@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # faultline-bats(7): clusters in virtual time, as suites of others would run them.
+# bats file_tags=tool:faultline,tier:peers,slow
 
 load ../cli/suites.bash
 

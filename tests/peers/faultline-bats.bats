@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # faultline-bats(7): suites as others would write them, run by a bats of their own.
+# bats file_tags=tool:faultline,tier:peers,slow
 
 load ../cli/suites.bash
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # hashring beside the programs whose layouts it has: a small part of what tests/peers/compare does, with those whose packages
 # are small.
+# bats file_tags=tool:hashring,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

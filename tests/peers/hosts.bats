@@ -2,6 +2,7 @@
 # Three hosts on a network of their own, brought up by the commands of faultline-hosts(7) itself.  What is not there is replaced by
 # what it does: `apt install` copies the files of the package, and systemctl does what the units say (hosts/apt, hosts/systemctl).
 # `tests/long/deb/run hosts` runs the same tests with the real package under systemd.
+# bats file_tags=tool:faultline-host,tier:peers,slow
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # make install and uninstall, and that the same sources are the same bytes wherever they are built.
+# bats file_tags=tool:project,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # TAB completes the arguments of kv in interactive shells.
+# bats file_tags=tool:kv,tier:peers
 
 load ../cli/keyboard.bash
 

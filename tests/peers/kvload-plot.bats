@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # gnuplot renders the script that kvload --plot writes.
 # shellcheck disable=SC2154 # run sets stderr
+# bats file_tags=tool:kvload,tier:peers
 
 load ../cli/netfault.bash
 load ../cli/kvload.bash

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The examples of the manual that need a server print what their page says.
+# bats file_tags=tool:project,tier:peers
 
 bats_require_minimum_version 1.5.0
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Clusters whose nodes are connected through OpenSSH and through an MQTT broker.
 # shellcheck disable=SC2154 # compose.bash sets these variables
+# bats file_tags=tool:netfault,tier:peers
 
 load ../cli/compose.bash
 

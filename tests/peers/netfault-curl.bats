@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # netfault closes connections that speak another protocol.
 # shellcheck disable=SC2154 # netfault.bash sets these variables
+# bats file_tags=tool:netfault,tier:peers
 
 load ../cli/netfault.bash
 

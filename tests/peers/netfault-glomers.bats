@@ -2,6 +2,7 @@
 # netfault: the challenges of Gossip Glomers, and sets and counters without a service.  Each is solved by a small node (tests/fixtures/nodes/glomers),
 # in virtual time and within its limits; the same node with one mistake fails, and the verdict says why.  The load is shorter than that of
 # the challenges: see faultline-workloads(7).
+# bats file_tags=tool:netfault,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

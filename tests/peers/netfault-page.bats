@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A run's index.html in headless Chromium: it is complete without other files, and text from nodes stays text.
+# bats file_tags=tool:netfault,tier:peers
 
 # shellcheck disable=SC2016     # the page's script and the nodes' shells expand their dollars
 load ../cli/netfault.bash

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced with programs in Go and JavaScript.
+# bats file_tags=tool:netfault,tool:simtime,tier:peers
 
 load ../cli/unsynced.bash
 

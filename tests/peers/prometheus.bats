@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The nodes' metrics and the shipped alerting rules, with the real promtool, node_exporter and Prometheus.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:peers
 
 # shellcheck disable=SC2013,SC2016,SC2030,SC2031,SC2034,SC2154      # lists of words; literal $; node.bash sets variables
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The recipe hosts-postgres with a real PostgreSQL primary and replica.  RUNS=20 compares 20 runs of a seed instead of 2.
 # shellcheck disable=SC2154 # bats sets stderr
+# bats file_tags=tool:netfault,tool:simtime,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The recipes hosts-redis and hosts-sentinel, and the guide to real servers.  RUNS (2) runs of one seed are compared.
+# bats file_tags=tool:netfault,tool:simtime,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # simtime compiles for the other architecture that it supports.
+# bats file_tags=tool:simtime,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

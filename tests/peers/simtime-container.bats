@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # simtime where little is allowed: by Docker's rules, for a user without rights, with a /proc that hides; and what it refuses.
 # shellcheck disable=SC2154 # run sets stderr
+# bats file_tags=tool:simtime,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # simtime: programs in Go and C, which read the processor's clock too, are a function of the seed.
+# bats file_tags=tool:simtime,tier:peers
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # gdb inspects the processes that simtime --until and netfault --stop leave stopped.
 # shellcheck disable=SC2154 # stand.bash sets these variables
+# bats file_tags=tool:simtime,tier:peers
 
 load ../cli/stand.bash
 

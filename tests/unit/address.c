@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/address: how addresses may be written. */
 #include <setjmp.h>
 #include <stdarg.h>

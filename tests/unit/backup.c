@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/format/log/backup: a file that is not the whole one, byte for byte, is refused, wherever it is cut into pieces. */
 #include <setjmp.h>
 #include <stdarg.h>

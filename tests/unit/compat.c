@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* Layouts of other programs that are of the ketama family: libmemcached, Couchbase, the rings of Python. */
 #include "tests/unit/compat_rig.h"
 

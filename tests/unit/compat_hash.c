@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /*
  * Unit tests of the hash functions of other programs, by values that those
  * programs published.

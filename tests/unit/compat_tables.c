@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* Layouts of other programs that are tables or circles of their own: nginx, HAProxy, Envoy, Redis, Cassandra, mcrouter. */
 #include "tests/unit/compat_rig.h"
 

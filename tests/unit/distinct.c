@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
 #include "tests/unit/distinct_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:quick */
 /* door: what passes where, lines that are made to look like others, and that no type of nodes is forgotten. */
 #include "lib/netfault/router/router.h"
 #include "lib/node/paxos/codec.h"

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/hashring: the picture of a circle is a well-formed file, read back by a small checker of XML, whatever is in it. */
 #include "tests/unit/draw_rig.h"
 #include "tests/unit/sample.h"

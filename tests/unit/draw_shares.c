@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/hashring: what the picture of a circle says of shares, arcs and what moves, compared with the ring itself. */
 #include "tests/unit/draw_rig.h"
 

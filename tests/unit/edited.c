@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* text_decode: whatever an editor saved, in pieces of any length, is the UTF-8 that was typed. */
 #include "lib/base/text.h"
 

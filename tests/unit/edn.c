@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/lincheck/history/edn: what forms of EDN are as JSON, and which are refused; and the same if the text comes in pieces. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/err: messages, memory that is not there, and how a process ends. */
 #include "tests/unit/base_rig.h"
 

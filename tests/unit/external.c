@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/external: a program as the state machine, as the runtime drives it: requests, order, bounds. */
 #include "tests/unit/external_rig.h"
 

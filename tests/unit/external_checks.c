@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/external/checks: answers that are not those that the clients got. */
 #include "tests/unit/external_rig.h"
 

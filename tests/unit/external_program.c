@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/node/external/program: a program that fails ends the node, which says why; one that does not is not blamed; and
  * no program outlives its node.

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/external: a command of a session is given to the program once; which answers are kept, and for how long. */
 #include "lib/node/keys/session.h"
 #include "tests/unit/external_rig.h"

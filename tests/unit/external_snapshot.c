@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/external: snapshots of a program: when they are asked for, what they hold, what the program is given back. */
 #include "tests/unit/external_rig.h"
 

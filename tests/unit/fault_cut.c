@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's partitions: who hears whom, in every shape, one way and both, several at once. */
 #include "tests/unit/fault_rig.h"
 

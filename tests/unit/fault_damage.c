@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's damage: always one line, always another one, and never beyond its bytes. */
 #include "lib/core/fault/fault.h"
 

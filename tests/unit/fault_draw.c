@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's draws and numbers: streams apart from each other, values for ever, functions as libm has them. */
 #include "lib/core/fault/inside.h"
 #include "lib/core/kit/sort.h"

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's fates of messages: each fault as its page says, and none that moves another one's draws. */
 #include "lib/core/fault/fault.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's links: which settings a link has now, whether anything happens at all; and the calm, which ends everything. */
 #include "lib/core/fault/inside.h"
 #include "tests/unit/fault_rig.h"

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * lib/core/fault's net beside a plain model of it: orders at random, and after each the model, which knows nothing but what was
  * told, says who hears whom, what is in force, how long yet, and what must end next.

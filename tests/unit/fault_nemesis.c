@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * lib/core/fault's nemesis: its times, kinds and targets; that nothing else moves it; and that what was told is a plan of the
  * same faults.

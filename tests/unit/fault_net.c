@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's faults of the whole: orders checked, carried out, ended; what is told, what is in force, and when. */
 #include "tests/unit/fault_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/core/fault's nodes that come and go while faults are in force. */
 #include "tests/unit/fault_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/lincheck/history/foreign: how histories of other programs are told apart, and their operations, however the text comes. */
 #include <setjmp.h>
 #include <stdarg.h>

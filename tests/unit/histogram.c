@@ -1,3 +1,4 @@
+/* tags=tool:kvload,tier:quick */
 /* lib/base/histogram against a sorted list of the values, which is what it stands for. */
 #include "lib/base/histogram.h"
 #include "lib/core/kit/sort.h"

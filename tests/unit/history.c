@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * lib/lincheck/history: what lines mean to the checkers, which lines are refused and with what words, and that no limit of memory is ever
  * passed.

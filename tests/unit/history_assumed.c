@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * lib/lincheck/history: what is not in every line: a key that is in the value, what keys have in the beginning, why a cas failed; and what
  * histories of other programs have in place of ours.

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/lincheck/history with options.objects: operations of any kind, as their lines say. */
 #include "tests/unit/history_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * lib/lincheck/history and lib/core/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
  * tries every order.

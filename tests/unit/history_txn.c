@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/lincheck/history: what transactions, and operations beside them, mean to the checker. */
 #include "tests/unit/history_rig.h"
 

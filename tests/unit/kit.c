@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* Unit tests of lib/core/kit.  The containers are compared with plain arrays under seeded random operations. */
 #include <setjmp.h>
 #include <stdarg.h>

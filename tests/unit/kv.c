@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/node/keys as the runtime sees it: requests and their answers by tables, watchers.  kv_txn.c has the transactions, kv_session.c has the sessions, kv_model.c
  * the random commands, kv_snapshot.c the snapshots, kv_size.c memory and pauses, kv_parts.c what is inside.

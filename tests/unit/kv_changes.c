@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* The changes of keys that a kv remembers: all of them, in order, from the first index that it names. */
 #include "lib/node/keys/changes.h"
 #include "tests/unit/kv_rig.h"

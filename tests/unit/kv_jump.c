@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: the entry of version 3, and the jump of the index after a restore. */
 #include "tests/unit/kv_lines.h"
 #include "tests/unit/kv_rig.h"

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: leases, the keys that go with them, and locks. */
 #include "lib/node/keys/lease.h"
 #include "tests/unit/kv_lines.h"

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/node/keys: several groups have the keys between them, keys move from one group to another, and requests are sent again and come late: what
  * a client asked for happens once.

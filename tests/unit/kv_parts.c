@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * The parts of lib/node/keys, each by itself: the canonical form by tables and against jansson, the hash table and
  * the ordered tree against arrays.

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: a request of a session is applied once; which answers are kept, and when a session is forgotten. */
 #include "tests/unit/kv_rig.h"
 

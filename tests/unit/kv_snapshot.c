@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/node/keys's snapshots, and that equal commands lead to equal states: with other seeds, by way of a snapshot, or
  * while one is being taken.

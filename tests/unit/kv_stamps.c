@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: stamped requests run at most once, and full sessions neither crash the state nor evict young sessions. */
 #include "lib/base/json/wire.h"
 #include "tests/unit/kv_lines.h"

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: transactions and their conditions, by tables. */
 #include "tests/unit/kv_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:peers */
 /*
  * Differential test: our libmemcached and libmemcached-spy against the library
  * itself, and our hash functions against its libhashkit.  No server is asked.

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/lin: cases by hand; agreement with all orders, and its certificates checked; memory, steps. */
 #include "tests/unit/lin_make.h"
 #include "tests/unit/lin_rig.h"

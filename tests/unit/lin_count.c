@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/lin/count: it never refutes what has an order, and what it names is what it says it is. */
 #include "lib/core/lin/count.h"
 #include "tests/unit/lin_make.h"

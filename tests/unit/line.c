@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * Unit tests of lib/base: line, against a model that has all bytes at once, and buf, against
  * a plain array.

@@ -1,3 +1,4 @@
+/* tags=tool:kvload,tier:quick */
 /* lib/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
 #include "lib/kvload/answer.h"
 #include "lib/base/arrival.h"

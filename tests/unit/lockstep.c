@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lockstep: clocks that are not right and the order of what parties do next, against what they have to be. */
 #include "lib/core/kit/splitmix.h"
 #include "lib/netfault/lockstep/inside.h"

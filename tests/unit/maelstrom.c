@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/netfault/maelstrom: clients, and what is said of nodes that are right, or wrong in one way. */
 #include "tests/unit/maelstrom_rig.h"
 

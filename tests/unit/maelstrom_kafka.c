@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* The workload kafka: its clients ask a store that is made here, and is right or has one flaw. */
 #include "lib/netfault/maelstrom/inside.h"
 

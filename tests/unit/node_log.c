@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/node/log: the texts of entries by index, what leaves the memory, and where the rest is found.
  */

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/object and lib/lincheck/model: what they say of small random histories is what trying all orders says. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/opt: how options are read, and what is shown of them: help, completions, versions. */
 #include "lib/base/opt.h"
 #include "tests/unit/base_rig.h"

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/opt: numbers, sizes and decimals as arguments, and which word a slip was near to. */
 #include "lib/base/opt.h"
 #include "tests/unit/base_rig.h"

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * lib/base/json/path and what a scan finds at a path: the value as it stands, or how far
  * the path led, and that a value spliced in there is read back.

@@ -1,3 +1,4 @@
+/* tags=tool:paxos-node,tier:quick */
 /* Unit tests of lib/core/paxos: its slots, its quorums, its speed, and what it says to nonsense. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* tags=tool:paxos-node,tier:quick */
 /*
  * lib/node/paxos/codec: the messages of Paxos as JSON, there and back; what is none; and the records of its log.
  */

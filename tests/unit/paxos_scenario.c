@@ -1,3 +1,4 @@
+/* tags=tool:paxos-node,tier:quick */
 /* Scenarios over the Paxos core alone, each file of tests/scenario/paxos a test. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * lib/format/plan: what is right is printed as the page says, what is wrong is named, and every order that is printed reads
  * back the same: 20,000 random ones.

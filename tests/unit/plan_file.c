@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * lib/format/plan: a plan's file, its errors and bounds; and times as text, which lib/base reads.
  */

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /*
  * lib/format/plan: settings of links, and faults as words of a command line.
  */

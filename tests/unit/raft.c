@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tier:quick */
 /* Unit tests of lib/core/raft: its log, its speed, and what it says to nonsense. */
 #include <setjmp.h>
 #include <stdarg.h>

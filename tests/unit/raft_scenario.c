@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tier:quick */
 /* Scenarios over the Raft core alone, each file of tests/scenario/raft a test. */
 #include <setjmp.h>
 #include <stdarg.h>

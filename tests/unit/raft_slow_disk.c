@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tier:quick */
 /* A Raft follower whose disk is slow. */
 #include "lib/core/raft/raft.h"
 

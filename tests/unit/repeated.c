@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
 #include "tests/unit/distinct_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* ring: the circle, rendezvous hashing and the choice of several owners. */
 #include "tests/unit/ring_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring/jump: the owners are those of the paper, and what becomes of holes. */
 #include "tests/unit/numbered_rig.h"
 

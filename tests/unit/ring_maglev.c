@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring/maglev: its table is that of the paper, by weights that of Envoy. */
 #include "lib/core/ring/maglev.h"
 #include "tests/unit/numbered_rig.h"

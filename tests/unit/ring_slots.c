@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring/slots: tables are even, and no more slots move than have to. */
 #include "tests/unit/numbered_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring/state: what makes a state of the numbered algorithms wrong, its limits, and that its numbers are all it is. */
 #include "tests/unit/numbered_rig.h"
 

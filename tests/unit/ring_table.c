@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring: a table, whatever filled it, gives a hash one owner, exact shares, and the same owners in every release. */
 #include "tests/unit/numbered_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * lib/base/json/scan against jansson, its oracle, and against tables where the two
  * differ on purpose.  Every line is scanned from a block of memory that ends

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/core/kit/search: sets, narrowing, the trail, pools and the bisection, each without a checker. */
 #include <setjmp.h>
 #include <stdarg.h>

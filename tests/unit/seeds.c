@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/netfault/seeds: ranges; a run as words, for execv and for a shell; how runs fail; what a seed draws. */
 #include <fcntl.h>
 #include <setjmp.h>

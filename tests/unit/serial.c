@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
 #include "tests/unit/serial_text.h"
 

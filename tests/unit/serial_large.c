@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
 #include "lib/core/kit/splitmix.h"
 #include "lib/core/serial/serial.h"

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * lib/core/serial below serializable, beside what the levels mean: transactions are committed one after the other, and a read may be of
  * any version that there has been.

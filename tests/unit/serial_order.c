@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/serial's order: topological while edges come and go, and a cycle is one. */
 #include "lib/core/serial/inside.h"
 

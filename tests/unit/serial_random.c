@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /* lib/core/serial beside all orders, on small random histories of every kind. */
 #include "tests/unit/serial_draw.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:lincheck,tier:quick */
 /*
  * lib/core/serial on long histories of stores that keep a level and none that is stronger: eight clients on a store that knows all its
  * versions, and reads those that the level allows.

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * Unit tests of tests/sim: that a plan is a run, whatever way it is told; and of both protocols' cores in it, in virtual time: how
  * long a dead leader is missed, how long proposers duel.

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/core/ring/siphash: the native hash is that of libsodium, by every instruction set, and reads no byte too many. */
 #include "tests/unit/ring_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:spacetime,tier:quick */
 /* lib/spacetime: what a trace is taken for: who leads and how long, operations, heartbeats. */
 #include "tests/unit/spacetime_rig.h"
 

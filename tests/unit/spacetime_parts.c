@@ -1,3 +1,4 @@
+/* tags=tool:spacetime,tier:quick */
 /* Unit tests of lib/spacetime: lists of names and globs, and time as a length. */
 #include <math.h>
 #include <setjmp.h>

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* spawn: each field of struct spawn, and the report of a failed start. */
 #include "lib/base/spawn.h"
 #include "tests/unit/base_rig.h"

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/format/log as its callers see it: the format, records in and out, segments.
  */

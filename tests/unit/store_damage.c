@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/format/log and files that are not as it left them: what a crash explains is cut off, all else is told and
  * left alone.

@@ -1,3 +1,4 @@
+/* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /*
  * lib/format/log's snapshots: written, read, sent in chunks, received, damaged.
  */

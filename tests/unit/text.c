@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * lib/base/json/text, alone and as a scan uses it, against jansson, its oracle: which
  * strings are taken, what they decode to, how they are written.  Every text is read

@@ -1,3 +1,4 @@
+/* tags=tool:hashring,tier:quick */
 /* lib/hashring/top against the counts of all keys, which it stands for. */
 #include "lib/hashring/top.h"
 

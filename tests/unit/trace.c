@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tool:spacetime,tier:quick */
 /*
  * Unit tests of lib/format/trace: what is written is JSON, as jansson and jq see it, and is read back as it was; a file that
  * fails is told.

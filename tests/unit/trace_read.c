@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tool:spacetime,tier:quick */
 /* Unit tests of lib/format/trace's reader: what an editor may do to a trace, and what is wrong with one, told with its line. */
 #include "tests/unit/trace_file.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tool:spacetime,tier:quick */
 /* Unit tests of lib/format/trace's replay: the fates that a trace tells, as it was written and after somebody edited it. */
 #include "tests/unit/trace_file.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/netfault/router/traffic: what is under way, in order, and each message its fate. */
 #include "tests/unit/traffic_net.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tier:quick */
 /* lib/netfault/router/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
 #include "tests/unit/traffic_net.h"
 

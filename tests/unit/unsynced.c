@@ -1,3 +1,4 @@
+/* tags=tool:netfault,tool:simtime,tier:quick */
 /* lib/format/unsynced: what a crash leaves of data: of writes, of stdio, of mappings, of several processes. */
 #include "tests/unit/unsynced_rig.h"
 

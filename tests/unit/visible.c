@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /*
  * lib/base/visible: nothing that steers a terminal is left, whatever the bytes, and what is shown stands for one text alone.
  */

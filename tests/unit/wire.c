@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/json: the envelope of a line, read and written.  tests/fuzz/wire.c has jansson as oracle. */
 #include "tests/unit/wire_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:base,tier:quick */
 /* lib/base/json: bodies: members by name, values, arrays.  tests/fuzz/wire.c has jansson as oracle. */
 #include "tests/unit/wire_rig.h"
 

@@ -1,3 +1,4 @@
+/* tags=tool:kvload,tier:quick */
 /* lib/kvload/workload and lib/kvload/zipf: what is drawn, how often, and what it looks like. */
 #include "lib/kvload/workload.h"
 #include "lib/kvload/zipf.h"
