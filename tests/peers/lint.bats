@@ -21,6 +21,8 @@ setup() {
 	done
 	chmod +x bin/*
 	PATH=$PWD/bin:$PATH
+	export XDG_CACHE_HOME=$PWD/.git/cache
+	touch .clang-tidy
 	echo bad >lib/old.c
 	seq 20 | sed 's/$/ bad/' >lib/moved.c
 	cp "$top/tests/tools/negations" tests/tools/
@@ -97,6 +99,32 @@ commit() {
 	run -1 tests/tools/lint
 	assert_line 'not ok - lib/part/new.c'
 	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+}
+
+@test "a file whose rename git cannot detect is old if the linter lists it" {
+	mkdir -p lib/node/raft
+	echo bad | tee lib/node/raft/driver.c >lib/node/raft/other.c
+	commit
+	git mv lib/node/raft lib/raft
+	run -1 tests/tools/lint
+	assert_line 'not ok - lib/raft/other.c'
+	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+}
+
+@test "a pass is cached until the file, a header or the configuration changes; a failure is not cached" {
+	sed -i '1a echo >>.git/runs' bin/clang-tidy
+	echo '#include "lib/new.h"' >lib/new.c
+	echo fine >lib/new.h
+	runs=0
+	for changed in lib/new.c lib/new.h .clang-tidy; do
+		echo >>"$changed"
+		tests/tools/lint lib/new.c
+		tests/tools/lint lib/new.c
+		assert_equal "$(wc -l <.git/runs)" $((++runs))
+	done
+	echo bad >>lib/new.c
+	run -1 tests/tools/lint lib/new.c
+	run -1 tests/tools/lint lib/new.c
 }
 
 @test "a negation without effect is refused in old and new bats files" {
