@@ -22,7 +22,7 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 TEST_HEADERS   = libcmocka-dev libmemcached-dev
 FUZZ_PACKAGES  = clang libclang-rt-14-dev
 DEB_PACKAGES   = build-essential debhelper
-LINT_PACKAGES  = git shellcheck flake8 mypy clang-tidy
+LINT_PACKAGES  = git ccache shellcheck flake8 mypy clang-tidy
 
 WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wcast-qual \
 	-Wwrite-strings -Wvla -Wundef -Wformat=2 -Wimplicit-fallthrough $(if $(WERROR),-Werror)
