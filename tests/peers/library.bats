@@ -66,6 +66,47 @@ declared() {
 	done
 }
 
+@test "a program lists the faults of a const network, in C and in C++" {
+	cat >program.c <<-'END'
+		#include <faultline/fault.h>
+
+		void list(const struct fault_net *net, struct fault_out *out)
+		{
+			fault_net_in_force(net, 0, out);
+			fault_net_list(net, 0, "a", "b", out);
+		}
+
+		int main(void) { return 0; }
+	END
+	for language in c c++; do
+		compile $language program.c -o program
+	done
+}
+
+# prototypes COMMIT MODULE: the function declarations of the module's header in that commit, one per line.
+prototypes() {
+	git -C "$top" show "$1:$(git -C "$top" ls-tree -r --name-only "$1" lib | grep "/$2/$2.h")" |
+		${CC:-cc} -E -P -x c - | grep -v '^#' | tr '\n;' ' \n' | grep -E "^[^{}(]*\b$2_[a-z0-9_]+\([^{}]*$" | sed 's/$/;/'
+}
+
+# C rejects a second declaration with another type.
+@test "every function of 0.2.0 and 0.3.0 has the same type" {
+	git -C "$top" cat-file -e '92190e2^{commit}' || skip "the history lacks 0.2.0: run 'git fetch --unshallow'"
+	for module in raft paxos ring fault lin; do
+		{
+			echo "#include <faultline/$module.h>"
+			prototypes 92190e2 $module
+			# In 0.3.0, these two lack a const.
+			prototypes aa330d5f $module | grep -vE 'fault_net_(in_force|list)\('
+			echo 'int main(void) { return 0; }'
+		} >program.c
+		assert [ "$(wc -l <program.c)" -gt 4 ]
+		compile c program.c -o program
+		grep -oE "\b${module}_[a-z0-9_]+\(" program.c | tr -d '(' >>released
+	done
+	assert_equal "$(sort -u released | comm -23 - <(declared))" ''
+}
+
 @test "the example of each page does alone, in C and in C++, and prints what the page says" {
 	for page in "$top"/man/man3/*.3; do
 		displays "$page"

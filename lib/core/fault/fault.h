@@ -307,9 +307,9 @@ bool fault_net_quiet(const struct fault_net *);
 /* Is all calm: have the options' settings ended, too? */
 bool fault_net_calm(const struct fault_net *);
 /* Faults in force, in the order they began, with for_ns as what is left of it; the options' own settings are no order. */
-void fault_net_in_force(struct fault_net *, uint64_t now_ns, struct fault_out *);
+void fault_net_in_force(const struct fault_net *, uint64_t now_ns, struct fault_out *);
 /* The same, after the options' faults, which are `permanent`.  With two nodes, not NULL: only that link's orders. */
-void fault_net_list(struct fault_net *, uint64_t now_ns, const char *from, const char *to, struct fault_out *);
+void fault_net_list(const struct fault_net *, uint64_t now_ns, const char *from, const char *to, struct fault_out *);
 
 #pragma GCC visibility pop
 #ifdef __cplusplus

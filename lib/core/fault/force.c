@@ -157,7 +157,9 @@ struct fault_force *fault_force_new(struct fault_net *net, const struct fault_or
 {
 	struct fault_force *f = calloc(1, sizeof *f);
 
-	if (!f || !fault_order_copy(&f->order, o)) {
+	/* fault_net_list takes a const network, so it cannot allocate its result. */
+	if (!f || !MEMORY_RESERVE(&net->memory, net->listed, net->listed_room, net->forces.count + 1) ||
+	    !fault_order_copy(&f->order, o)) {
 		free(f);
 		return NULL;
 	}

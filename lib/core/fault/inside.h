@@ -112,7 +112,7 @@ struct fault_net {
 
 	struct fault_told told;
 	bool handed;                    /* what is told of was seen by the caller */
-	struct fault_order *listed;     /* of fault_net_list; the texts are others' */
+	struct fault_order *listed;     /* the result of fault_net_list, with room for every fault; borrows the texts */
 	size_t listed_room;
 
 	/* cut.c: bit TO of row FROM */

@@ -365,14 +365,12 @@ bool fault_net_calm(const struct fault_net *net)
 	return net->calm;
 }
 
-void fault_net_list(struct fault_net *net, uint64_t now_ns, const char *from, const char *to,
+void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *from, const char *to,
 		    struct fault_out *out)
 {
 	size_t count = 0;
 
-	*out = (struct fault_out){ 0 };
-	if (!MEMORY_RESERVE(&net->memory, net->listed, net->listed_room, net->forces.count))
-		return;
+	assert(net->forces.count <= net->listed_room);
 	for (const struct fault_force *f = net->forces.first; f; f = f->after) {
 		if (f->due.at_ns <= now_ns ||
 		    (from && (f->order.kind != FAULT_ORDER_LINK ||
@@ -384,7 +382,7 @@ void fault_net_list(struct fault_net *net, uint64_t now_ns, const char *from, co
 	*out = (struct fault_out){ net->listed, count };
 }
 
-void fault_net_in_force(struct fault_net *net, uint64_t now_ns, struct fault_out *out)
+void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fault_out *out)
 {
 	for (fault_net_list(net, now_ns, NULL, NULL, out); out->count && out->orders->permanent; out->count--)
 		out->orders++;
