@@ -181,7 +181,6 @@ static const struct { int option, others[20]; } exclusive[] = {
 	{ OPT_JSON_SET, { OPT_JSON } },
 	{ OPT_JSON_KEY, { 'k' } },
 	{ OPT_TOP, { OPT_BOUND } },
-	{ OPT_SUMMARY, { OPT_DRAW } },
 	{ OPT_ELSE, { OPT_DIFF, OPT_SLOTS, OPT_TOP, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
 	/* Slots are the keys then. */
 	{ OPT_SLOTS, { OPT_JSON_KEY, 'k', OPT_JSON, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE, OPT_BOUND, OPT_TOP, 'r', OPT_LINES } },
@@ -234,10 +233,8 @@ static void check_nodes(const struct job *j)
 		die_usage("--capacity is for anchor and slots");
 	if (f->numbered && !(traits & RING_NUMBERED))
 		die_usage("--numbered is for anchor, jump and slots");
-	if (f->ring.points && (f->algo ? strcmp(ring_algo_name(f->algo), "ring") != 0 : f->state != NULL))
+	if (f->ring.points && f->algo && strcmp(ring_algo_name(f->algo), "ring") != 0)
 		die_usage("--points is for ring");
-	if (f->ring.points && j->bound && !f->algo)
-		die_usage("--points is for ring, and --bound uses hrw unless -a is given");
 	if (f->ring.table && (!(traits & RING_TABLE) || (traits & RING_NUMBERED)))
 		die_usage("--table is for maglev and envoy-maglev");
 	if (j->key_file && (traits & RING_COMPAT))
@@ -292,14 +289,28 @@ static void check_outputs(const struct job *j)
 		die_usage("--total is for --bound");
 	if (j->bound && (j->diff || j->explain || j->draw))
 		die_usage("--bound counts the keys as they come: it does not go with --diff, --explain or --draw");
-	if (j->draw && (j->replicas > 1 || j->fleet.replication))
-		die_usage("--draw shows first owners only: it does not go with --replicas or --replication");
 	if (j->top && !j->stats)
 		die_usage("--top is for --stats");
 	if (j->json && (j->split || j->draw))
 		die_usage("--json does not go with --draw or --split");
 	if (j->operands > (j->diff ? 2 : 0) && (j->explain || j->draw || j->update))
 		die_usage("'%s': --explain, --draw and --update take no keys", j->operand[j->diff ? 2 : 0]);
+}
+
+/* Released versions accept these combinations, so scripts may rely on them. */
+static void warn_ignored(const struct job *j)
+{
+	const struct fleet_conf *f = &j->fleet;
+
+	if (j->draw && j->summary)
+		warn("--summary has no effect with --draw");
+	if (j->draw && (j->replicas > 1 || f->replication))
+		warn("%s has no effect with --draw, which shows first owners only",
+		     f->replication ? "--replication" : "--replicas");
+	if (f->ring.points && f->state)
+		warn("--points has no effect with --state");
+	else if (f->ring.points && j->bound && !f->algo)
+		warn("--points has no effect with --bound, which uses hrw unless -a is given");
 }
 
 /* Those of --like are among those of -a, and --help has them once. */
@@ -341,6 +352,7 @@ static void parse(struct job *j, int argc, char **argv)
 	check_outputs(j);
 	check_plan(j);
 	check_stream(j);
+	warn_ignored(j);
 	if (j->fleet.like && ring_algo_traits(j->fleet.algo) & RING_TOKENED && !j->fleet.replication)
 		j->fleet.replication = j->copies;       /* SimpleStrategy */
 	if (j->key_file)

@@ -292,19 +292,27 @@ static void check(const struct load_setup *s)
 		die_usage("--rate and --think exclude each other: an open loop has no pauses");
 	if (s->arrivals && !l->rate)
 		die_usage("--arrivals needs --rate");
-	if (s->resend && !l->sessions)
-		die_usage("--resend needs --sessions");
-	if (l->workload.values && l->workload.first_value && !l->workload.weight[WORKLOAD_APPEND])
-		die_usage("--values and --first-value exclude each other, unless --mix has append");
 	if (s->plot_trace && !s->plot)
 		die_usage("--plot-trace needs --plot");
 	if (s->plot_trace && l->lockstep && !s->redraw)
 		die_usage("--plot-trace in virtual time needs the finished trace: use --redraw after the run");
 	if (s->redraw && !s->plot)
 		die_usage("--redraw needs --plot");
-	if (s->redraw && (s->history || s->output))
-		die_usage("--redraw and %s exclude each other: --redraw sends no requests",
-			  s->history ? "--history" : "--output");
+	if (s->redraw && s->history)
+		die_usage("--redraw and --history exclude each other: --redraw sends no requests");
+}
+
+/* Released versions accept these combinations, so scripts may rely on them. */
+static void warn_ignored(const struct load_setup *s)
+{
+	const struct workload_options *w = &s->load.workload;
+
+	if (s->resend && !s->load.sessions)
+		warn("--resend has no effect without --sessions");
+	if (w->values && w->first_value && !w->weight[WORKLOAD_APPEND])
+		warn("--first-value has no effect with --values, unless --mix has append");
+	if (s->redraw && s->output)
+		warn("--output has no effect with --redraw");
 }
 
 void load_setup_read(struct load_setup *s, struct opt_state *o)
@@ -326,6 +334,7 @@ void load_setup_read(struct load_setup *s, struct opt_state *o)
 	check(s);
 	settle_keys(w, l->exec);
 	check_history(s);
+	warn_ignored(s);
 	if (s->redraw)
 		return;
 	check_server(s);

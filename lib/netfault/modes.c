@@ -20,20 +20,27 @@ enum mode {
 	LINES = WIRE | RELAY | NODES,
 };
 
-/* Each option is in exactly one row. */
-static const struct use { const char *options; unsigned modes; } uses[] = {
-	{ "node group until seed trace replay check-plan", LINES | PROXY },
-	{ "loss delay duplicate reorder corrupt rate link plan nemesis every heal-after calm", LINES | PROXY },
-	{ "truncate cut-at queue", LINES | LISTENING },
-	{ "client-links", PROXY | RELAY | NODES },
-	{ "service maelstrom", RELAY | NODES | LISTENING },
-	{ "drain", RELAY | REAL | LOCKSTEP | LISTENING },
-	{ "peer tcp proxies listen listen-control listen-clients listen-peers", SOCKETS },
-	{ "members no-hints restart workload", NODES },
-	{ "supervise", REAL },
-	{ "keep", REAL_WORKLOAD | VIRTUAL_TIME },
-	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain", VIRTUAL_TIME },
-	{ "disk seeds jobs draw shrink", VIRTUAL_TIME },
+/*
+ * Each option is in exactly one row.  It works in `modes`, causes a warning in `ignored`, and is an error in the other
+ * modes.  Released versions accept the ignored combinations, so scripts may rely on them.
+ */
+static const struct use { const char *options; unsigned modes, ignored; } uses[] = {
+	{ "node group until seed trace replay check-plan", .modes = LINES | PROXY },
+	{ "loss delay duplicate reorder corrupt rate link plan nemesis every heal-after calm", .modes = LINES | PROXY },
+	{ "truncate cut-at queue", .modes = LINES | LISTENING, .ignored = PROXY },
+	{ "client-links", .modes = PROXY | RELAY | NODES },
+	{ "service maelstrom", .modes = RELAY | NODES | LISTENING, .ignored = PROXY },
+	{ "drain", .modes = RELAY | REAL | LOCKSTEP | LISTENING,
+	  .ignored = WIRE | PROXY | REAL_WORKLOAD | LOCKSTEP_WORKLOAD },
+	{ "peer proxies listen listen-control listen-clients listen-peers", .modes = SOCKETS },
+	{ "tcp", .modes = SOCKETS, .ignored = VIRTUAL_TIME },
+	{ "members", .modes = NODES, .ignored = RELAY },
+	{ "no-hints restart workload", .modes = NODES },
+	{ "supervise", .modes = REAL },
+	{ "keep", .modes = REAL_WORKLOAD | VIRTUAL_TIME },
+	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain",
+	  .modes = VIRTUAL_TIME },
+	{ "disk seeds jobs draw shrink", .modes = VIRTUAL_TIME },
 };
 
 /* Options that only modify another option. The error names the first of `needed`. */
@@ -43,7 +50,7 @@ static const struct { const char *options, *needed; } needs[] = {
 };
 
 static const struct { const char *option, *others; } conflicts[] = {
-	{ "hosts", "members drain requests fault-chain maelstrom service workload" },
+	{ "hosts", "members drain requests fault-chain maelstrom service workload tcp" },
 	{ "twice", "judge keep" },
 	{ "proxies", "node group peer service maelstrom workload" },
 	{ "seeds", "seed trace replay twice" },
@@ -71,13 +78,13 @@ static const char *find(const struct net_word *given, const char *list)
 	return given->name;
 }
 
-static unsigned modes_of(const char *option)
+static const struct use *use_of(const char *option)
 {
 	for (size_t i = 0; i < sizeof(uses) / sizeof(*uses); i++)
 		if (modes_lists(uses[i].options, option))
-			return uses[i].modes;
+			return &uses[i];
 	assert(!"each option has a row");
-	return 0;
+	return NULL;
 }
 
 static enum mode mode_of(const struct net_options *o, bool workload)
@@ -105,11 +112,47 @@ _Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode 
 	if (!(modes & REAL))
 		die_usage("--%s needs --lockstep", option);
 	if (mode & VIRTUAL_TIME)
-		die_of_conflict(option, modes & LOCKSTEP ? "workload" : clock);
-	if (mode != WIRE && modes & LISTENING)
-		die_usage("--%s has no effect with --%s and without --listen", option,
-			  mode == PROXY ? "tcp" : "workload");
+		die_of_conflict(option, clock);
 	die_without_nodes(option);
+}
+
+static bool works(const struct use *use, enum mode mode, const struct net_options *o)
+{
+	return use->modes & mode || (use->modes & LISTENING && o->listens);
+}
+
+static const char *why_ignored(const struct use *use, enum mode mode)
+{
+	if (mode == PROXY)
+		return "with --tcp and without --listen";
+	if (mode == REAL_WORKLOAD)
+		return "with --workload and without --listen";
+	if (mode & VIRTUAL_TIME)
+		return use->modes & LOCKSTEP ? "with --workload in virtual time" : "in virtual time";
+	return "without local nodes";
+}
+
+/* Warns once about each option, even if it is repeated. */
+static void warn_ignored(const struct net_setup *s, enum mode mode)
+{
+	for (const struct net_word *w = s->word; w->name; w++) {
+		const struct use *use = use_of(w->name);
+
+		if (!works(use, mode, &s->options) && !find(w + 1, w->name))
+			warn("--%s has no effect %s", w->name, why_ignored(use, mode));
+	}
+}
+
+/* Only the last --check-plan counts. */
+static void check_plan_alone(const struct net_setup *s)
+{
+	const struct net_word *w = s->word;
+
+	for (; w->name; w++)
+		if (strcmp(w->name, "check-plan") != 0)
+			die_usage("--check-plan stands alone");
+	if (w - s->word > 1 || s->options.argv)
+		warn("--check-plan takes one file: only '%s' is checked", w[-1].argument);
 }
 
 void modes_check(const struct net_setup *s)
@@ -122,9 +165,12 @@ void modes_check(const struct net_setup *s)
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
 		if ((option = find(given, needs[i].options)) && !find(given, needs[i].needed))
 			die_usage("--%s needs --%.*s", option, (int)strcspn(needs[i].needed, " "), needs[i].needed);
-	for (const struct net_word *w = given; w->name; w++)
-		if (!(modes_of(w->name) & (mode | (o->listens ? LISTENING : 0))))
-			die_of_mode(w->name, modes_of(w->name), mode, clock);
+	for (const struct net_word *w = given; w->name; w++) {
+		const struct use *use = use_of(w->name);
+
+		if (!works(use, mode, o) && !(use->ignored & mode))
+			die_of_mode(w->name, use->modes, mode, clock);
+	}
 	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
 		if (find(given, conflicts[i].option) && (option = find(given, conflicts[i].others)))
 			die_of_conflict(conflicts[i].option, option);
@@ -139,6 +185,7 @@ void modes_check(const struct net_setup *s)
 		die_usage("--seeds with --hosts needs --client or --until, or no run would end");
 	if (mode == REAL_WORKLOAD && net_is_wire(o))
 		die_without_nodes("workload");
-	if (find(given, "check-plan") && (given[1].name || o->argv))
-		die_usage("--check-plan stands alone");
+	if (find(given, "check-plan"))
+		check_plan_alone(s);
+	warn_ignored(s, mode);
 }

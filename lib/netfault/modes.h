@@ -4,7 +4,7 @@
 
 #include "lib/netfault/options.h"
 
-/* Exits with status 2 if an option cannot work, or would have no effect, in the run that the options describe. */
+/* Exits with status 2 if the options cannot work together.  Warns about an option that has no effect in the run. */
 void modes_check(const struct net_setup *);
 /* True if the list, of names separated by spaces, has the NAME of a word NAME or NAME=ARGUMENT. */
 bool modes_lists(const char *list, const char *word);

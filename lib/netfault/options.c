@@ -261,6 +261,11 @@ static void check_services(struct net_setup *s)
 
 void net_setup_check(struct net_setup *s)
 {
+	/* Virtual time opens no sockets. modes_check has warned about --tcp. */
+	if (s->options.lockstep) {
+		s->options.tcps = 0;
+		s->options.proxies = false;
+	}
 	check_services(s);
 	check_members(s);
 	check_commands(s);

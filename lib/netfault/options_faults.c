@@ -85,7 +85,7 @@ void net_wrong_order(const struct net_place *p, const char *why)
 	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
 }
 
-/* "all" means the kinds that this run supports. Naming an unsupported kind is an error. */
+/* "all" means the kinds that this run supports. Naming an unsupported kind is an error, or a warning in a relay. */
 static void check_nemesis(struct net_setup *s)
 {
 	const unsigned of_links = FAULT_NEMESIS_LOSS | FAULT_NEMESIS_SLOW;
@@ -103,7 +103,7 @@ static void check_nemesis(struct net_setup *s)
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: there are no nodes: all that can be done is loss and slow");
 	if (!all && !s->options.nodes && !s->options.proxies && *nemesis & of_processes)
-		die_usage("--nemesis: crash, crash-all, kill and pause need nodes here, not those of --peer");
+		warn("--nemesis: crash, crash-all, kill and pause have no effect without local nodes");
 	if (*nemesis & ~can)
 		die_usage("--nemesis skew: clocks can be skewed with --lockstep alone");
 }

@@ -22,14 +22,8 @@ accepted() {
 	assert_equal "$stderr" "kvload: cannot connect to 'unix:absent': No such file or directory"
 }
 
-@test "kvload refuses --resend without --sessions" {
-	refused "--resend needs --sessions" kvload -s unix:absent --resend 1s
+@test "kvload prints no warning if --resend and --first-value have an effect" {
 	accepted --resend 1s --sessions
-}
-
-@test "kvload refuses --first-value if --values leaves it without effect" {
-	refused "--values and --first-value exclude each other, unless --mix has append" \
-		kvload -s unix:absent --values 5 --first-value 100
 	accepted --values 5 --first-value 100 --mix write,append
 }
 
@@ -39,10 +33,6 @@ accepted() {
 	refused "--history and --output name the same file './other'" kvload -s - --history other -o ./other
 	assert_equal "$(<both)" kept
 	accepted --history /dev/null -o /dev/null
-}
-
-@test "kvload refuses --output with --redraw" {
-	refused "--redraw and --output exclude each other: --redraw sends no requests" kvload --redraw --plot p -o results
 }
 
 @test "kvload refuses a socket in lockstep" {

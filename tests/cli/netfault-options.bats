@@ -73,7 +73,6 @@ each_is_a_usage_error() {
 		--replay and --link do not go together : -n 2 --replay t --link 'n1>n2:loss=1' -- cat
 		--replay and --loss do not go together : -n n1=cat --replay t --loss 1
 		--check-plan stands alone : --check-plan /dev/null --seed 1
-		--check-plan stands alone : --check-plan /dev/null second-plan
 		--nemesis skew: clocks can be skewed with --lockstep alone : -n n1=cat --nemesis crash,skew
 		--plan '-': standard input can be read once : -n n1=cat --plan - --plan -
 		--trace '-': standard output is a client's : -n n1=cat --trace -
@@ -81,31 +80,18 @@ each_is_a_usage_error() {
 	END
 }
 
-@test "an option that would have no effect in the mode of the run is refused" {
+@test "an option that cannot work in the mode of the run is refused" {
 	each_is_a_usage_error <<-'END'
-		--tcp and --lockstep do not go together : -n n1=cat --lockstep --tcp 0=unix:x
-		--tcp and --lockstep do not go together : --tcp 0=unix:x --virtual
-		--tcp and --lockstep do not go together : -n n1=cat --twice --tcp 0=unix:x
-		--tcp and --lockstep do not go together : -n n1=cat --lockstep --seeds 1-2 --tcp 0=unix:x
-		--truncate has no effect with --tcp and without --listen : --tcp 0=unix:x --truncate 1
-		--cut-at has no effect with --tcp and without --listen : --tcp 0=unix:x --cut-at send
-		--queue has no effect with --tcp and without --listen : --tcp 0=unix:x --queue 1M
-		--drain has no effect with --tcp and without --listen : --tcp 0=unix:x --drain 1s
-		--service has no effect with --tcp and without --listen : --tcp 0=unix:x --service lin-kv
-		--drain has no effect with --workload and without --listen : --workload echo --drain 1s -n 1 -- cat
-		--drain and --workload do not go together : --lockstep --workload echo --drain 1s -n 1 -- cat
-		--drain needs nodes : --drain 1s
-		--maelstrom has no effect with --tcp and without --listen : --maelstrom --tcp 0=unix:x
-		--members needs nodes : --members n1 --peer n1=unix:x
-		--nemesis: crash, crash-all, kill and pause need nodes here, not those of --peer : --peer n1=unix:x --nemesis pause
+		--lockstep needs nodes : --tcp 0=unix:x --virtual
 		--replay '-': without nodes, standard input is what goes through : --replay -
 	END
 }
 
-@test "the same options are accepted where they have an effect" {
+@test "options cause no warning where they have an effect" {
 	while read -r options; do
 		echo "$options"
-		netfault --until 1ms $options </dev/null
+		run -0 netfault --until 1ms $options </dev/null
+		refute_output --partial "no effect"
 	done <<-'END'
 		--tcp 0=unix:x --listen unix:y --queue 1M --drain 1s --service lin-kv --nemesis crash
 		--tcp 0=unix:x -n n1=./node --duplicate 1 --truncate 1 --cut-at send --drain 1s
