@@ -243,8 +243,6 @@ static void check_ambiguous(struct import *im, struct wire_value line)
 
 	if (value_elements(line, half, 2) != 2 || !is_pair(&op, half[0]) || !is_pair(&op, half[1]))
 		return;
-	if (!im->sent && !im->operations)
-		refuse(im, "this looks like two lines: " SPLIT ", or use --json-keys if it is one key and its value");
 	end_show(im);
 	warn("%s:%ju: reading this as one key and its value, not as two lines in one array; --json-keys turns this "
 	     "warning off", im->name, (uintmax_t)im->line);

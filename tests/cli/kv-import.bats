@@ -180,17 +180,19 @@ kv: keys: all other lines up to 1999 are stored"
 	local count style
 	for count in 0 1 2 3; do
 		for style in -c -M; do
-			run -3 kv import < <(lines slurped/ "$count" | jq -s "$style" .)
-			assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
+			# Two pairs on one line are a valid key and value.
+			if [ "$count$style" != 2-c ]; then
+				run -3 kv import < <(lines slurped/ "$count" | jq -s "$style" .)
+				assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
+			fi
 			run -3 kv import --operations < <(lines slurped/ "$count" | jq -s "$style" 'map(["w"] + .)')
 			assert_output --regexp "^kv: <stdin>:1: .*jq -c '\.\[\]'.*; nothing is stored$"
 		done
 	done
-	run -3 kv import <<<$'\n [["slurped/a",[1,2]],[["slurped/",2],{}]]'
 	run -1 grep -c slurped/ < <(kv list --json)
 }
 
-@test "import stores keys that are arrays, and asks for --json-keys only where a line is ambiguous" {
+@test "import stores keys that are arrays, and warns only where a line is ambiguous" {
 	local line
 	for line in '[["slot",1],true]' '[["slot",0],[]]' '[["slot",0],[1,2,3]]' '[["slot"],[1,2]]' '[{},{}]'; do
 		run -0 kv import <<<"$line"
@@ -199,6 +201,9 @@ kv: keys: all other lines up to 1999 are stored"
 	done
 	run -0 kv import --json-keys <<<'[["slot",2],["a","b"]]'
 	assert_output ''
+	run -0 kv import <<<'[[0,0],[1,2]]'
+	assert_output --regexp '^kv: <stdin>:1: reading this as one key and its value[^:]*$'
+	assert_equal "$(kv get --json-keys '[0,0]')" '[1,2]'
 	run -0 kv import <<<$'["before",1]\n[["slot",3],["c","d"]]\n[["slot",4],[5,6]]'
 	assert_output --regexp '^kv: <stdin>:2: reading this as one key and its value[^:]*$'
 	assert_equal "$(kv get --json-keys '["slot",'{1..4}']')" $'true\n["a","b"]\n["c","d"]\n[5,6]'
