@@ -1,7 +1,7 @@
 # faultline.  `make help` lists what can be asked for.
 # Yours to set: CC CPPFLAGS CFLAGS LDFLAGS PREFIX DESTDIR WERROR=1 SAN=address,undefined BUILD=DIR.
 
-VERSION = 0.3.0
+VERSION = 0.4.0
 PREFIX ?= /usr/local
 CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)

@@ -1,7 +1,7 @@
 /*
  * trace: what happened on the network, a JSON object a line, as faultline-trace(5) has it.
  *
- *     {"trace":1,"version":"0.3.0","seed":7,"lockstep":true,"command":["raft-node"],"nodes":["n1","n2","n3"],
+ *     {"trace":1,"version":"0.4.0","seed":7,"lockstep":true,"command":["raft-node"],"nodes":["n1","n2","n3"],
  *      "options":["--loss","0.1"]}                                                            (one line)
  *     {"at":0,"event":"start","node":"n1"}
  *     {"at":10,"event":"send","src":"n1","dest":"n2","seq":1,"message":{...the line as it was sent...}}
