@@ -27,6 +27,7 @@ setup_file() {
 	build 47ae399 'netfault raft-node paxos-node' \
 		'base fault json kv lockstep net node paxos plan preload proto raft store trace traffic wire'
 	build 92190e2 'raft-node paxos-node' 'base json kv node paxos raft store'
+	build aa330d5f 'raft-node paxos-node' 'layers.awk base core/kit core/paxos core/raft format/log node'
 }
 
 # from COMMIT: that is the older release.
@@ -108,13 +109,19 @@ leads() {
 	eventually is "$1" '.role == "leader"'
 }
 
-# away NODE BIN: it comes back with the programs there, and gets a snapshot, as the others have forgotten what it needs of the log.
-# Today's leader stops compacting its log for a while once it sends a snapshot, so each leader does this once.
+# away NODE BIN: stops the node until the others have dropped the log that it needs, and starts it from BIN.  It gets a snapshot.
+# A busy machine can change the leader, so both others must drop their logs.
+# A node postpones compaction for a while after it sends a snapshot, so each leader does this once.
 away() {
-	local last
+	local last other others=()
 	stop "$1"
-	last=$(status "$leader" .last_index)
-	eventually is "$leader" ".first_index > $last + 40 or .last_index > $last + 800"
+	for other in n1 n2 n3; do
+		[ "$other" = "$1" ] || others+=("$other")
+	done
+	last=$(for other in "${others[@]}"; do status "$other" .last_index; done | jq -s max)
+	for other in "${others[@]}"; do
+		eventually is "$other" ".first_index > $last + 40"
+	done
 	[ "$forgets" != "$1" ] || rm -r "data-$1"
 	host "$2" "$1"
 	eventually is "$1" '.counters.snapshots_installed > 0'
@@ -163,14 +170,13 @@ upgrade() {
 	local first second
 	from 47ae399
 	begin "$1"
-	leader=n1 first=n2 second=n3
-	leads $leader
+	first=n2 second=n3
+	leads n1
 	echo "# the older release leads, and sends its snapshot to today's"
 	away $first "$today"
 	works
 	echo "# today's leads, and sends its snapshot to the older one"
-	leader=$first
-	leads $leader
+	leads $first
 	refuses $first
 	away $second "$older/bin"
 	works
@@ -179,8 +185,7 @@ upgrade() {
 	leads n1
 	refuses $first
 	works
-	leader=$second
-	leads $leader
+	leads $second
 	echo "# a step back, which is possible until the last node is upgraded"
 	[ "$node" = raft-node ] || forgets=$first
 	away $first "$older/bin"
@@ -207,13 +212,11 @@ upgrade_with_locks() {
 	FAULTLINE_SERVER=unix:$PWD/clients spawn witnesses "$BATS_TEST_DIRNAME/../long/witnesses" witnesses
 	ask lease --ttl 10m kept
 	ask put --lease kept bound 1
-	leader=n1
-	leads $leader
+	leads n1
 	eventually test -s witnesses/held
 	away n2 "$today"
 	works
-	leader=n2
-	leads $leader
+	leads n2
 	away n3 "$older/bin"
 	works
 	restart n3
@@ -229,6 +232,27 @@ upgrade_with_locks() {
 	assert_equal "$(ask get bound)" 1
 	ask release kept
 	run -1 ask get bound
+	judge
+}
+
+# upgrade_and_downgrade NODE: from aa330d5f, which has a cluster id.  The upgrade keeps the id, and can be undone.
+upgrade_and_downgrade() {
+	local id
+	from aa330d5f
+	begin "$1"
+	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node 0.3.0 $node 0.4.0"
+	id=$(status n1 .cluster_id)
+	leads n1
+	away n2 "$today"
+	works
+	leads n2
+	restart n3
+	restart n1
+	works
+	away n3 "$older/bin"
+	works
+	is n3 ".cluster_id == $id"
+	has_id
 	judge
 }
 
@@ -250,6 +274,14 @@ more_holders_than() {
 
 @test "paxos-node: a cluster upgrades from 0.2.0 under writes, sessions, locks and watches, and gets an id" {
 	upgrade_with_locks paxos-node
+}
+
+@test "raft-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade raft-node
+}
+
+@test "paxos-node: a cluster upgrades from 0.3.0 under writes, and a node can be downgraded" {
+	upgrade_and_downgrade paxos-node
 }
 
 # simulate PROGRAM SECONDS [OPTION...] <REQUESTS: three nodes in virtual time.
