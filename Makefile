@@ -58,6 +58,7 @@ NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so
 SIM     = $(BUILD)/tests/sim/sim
 PAGES   = $(wildcard man/man*/*.[1-9])
+GUIDES  = $(wildcard man/guide/*.md man/guide/*.svg)
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
 BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
 BATS_LINKS = share/faultline/load.bash bin/faultline
@@ -399,12 +400,13 @@ uninstall-library:
 
 .PHONY: install-library uninstall-library
 
-install: all install-folders  ## install under PREFIX (/usr/local), with pages and completions; DESTDIR is honoured
+install: all install-folders  ## install under PREFIX (/usr/local), with pages, guides and completions; DESTDIR is honoured
 	install -m 755 $(TOOLS:%=$(BUILD)/bin/%) $(SCRIPTS_TO:%=$(BUILD)/%) $(TO)/bin
 	for f in $(BATS_LINKS); do cp -P $(BUILD)/$$f $(TO)/$$f || exit 1; done
 	for f in $(BATS_PARTS) $(HOST_FILES_TO); do install -m $$(stat -c %a $(BUILD)/$$f) $(BUILD)/$$f $(TO)/$$f || exit 1; done
 	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' lib/share/host/$${f##*/} >$(TO)/$$f || exit 1; done
 	for p in $(PAGES); do install -m 644 $$p $(TO)/share/$$p || exit 1; done
+	install -m 644 $(GUIDES) $(TO)/share/$(GUIDE_DIR)
 	for t in $(COMPLETED); do \
 		$(BUILD)/bin/$$t --completion bash >$(TO)/share/$(BASH_DIR)/$$t && \
 		$(BUILD)/bin/$$t --completion zsh >$(TO)/share/$(ZSH_DIR)/_$$t && \
@@ -418,27 +420,27 @@ COMPLETED = $(TOOLS) $(notdir $(shell grep -ls -e --completion $(SCRIPTS) /dev/n
 BASH_DIR = bash-completion/completions
 ZSH_DIR  = zsh/site-functions
 FISH_DIR = fish/vendor_completions.d
+GUIDE_DIR = doc/faultline
 FOLDERS  = bin lib/pkgconfig include/faultline share/faultline share/faultline/examples $(if $(SERVICES),lib/systemd/system) \
-	$(patsubst %,share/%,$(BASH_DIR) $(ZSH_DIR) $(FISH_DIR) $(sort $(patsubst %/,%,$(dir $(PAGES)))))
+	$(patsubst %,share/%,$(BASH_DIR) $(ZSH_DIR) $(FISH_DIR) $(GUIDE_DIR) $(sort $(patsubst %/,%,$(dir $(PAGES)))))
 
 # Those that are not there yet are noted in share/faultline/folders, for uninstall.
 install-library: install-folders
 install-folders:
-	@mkdir -p $(BUILD)
-	@for d in $(FOLDERS); do \
+	@missing=$$(for d in $(FOLDERS); do \
 		d=$(call q,$(PREFIX))/$$d; \
 		until [ -d $(call q,$(DESTDIR))"$$d" ]; do \
-			printf '%s\n' "$$d"; [ "$$d" != / ] || break; d=$$(dirname "$$d"); done; done >$(BUILD)/folders
-	install -d $(FOLDERS:%=$(TO)/%)
-	@sort -u $(BUILD)/folders >>$(TO)/share/faultline/folders
+			printf '%s\n' "$$d"; [ "$$d" != / ] || break; d=$$(dirname "$$d"); done; done | sort -u); \
+	install -d $(FOLDERS:%=$(TO)/%) && \
+	if [ -n "$$missing" ]; then printf '%s\n' "$$missing"; fi >>$(TO)/share/faultline/folders
 
 uninstall:  ## remove what install put there, and the folders that it made and that are empty
-	rm -f $(TOOLS:%=$(TO)/bin/%) $(PAGES:%=$(TO)/share/%)
+	rm -f $(TOOLS:%=$(TO)/bin/%) $(PAGES:%=$(TO)/share/%) $(GUIDES:man/guide/%=$(TO)/share/$(GUIDE_DIR)/%)
 	rm -f $(TO)/lib/faultline/unsynced.so $(TO)/lib/faultline/virtual.so        # an earlier version's
 	rm -f $(patsubst %,$(TO)/%,$(BATS_PARTS) $(BATS_LINKS) $(SCRIPTS_TO) $(SERVICES_TO) $(HOST_FILES_TO))
 	rm -f $(COMPLETED:%=$(TO)/share/$(BASH_DIR)/%) $(COMPLETED:%=$(TO)/share/$(ZSH_DIR)/_%) $(COMPLETED:%=$(TO)/share/$(FISH_DIR)/%.fish)
 	@made=$$(cat $(TO)/share/faultline/folders 2>/dev/null); rm -f $(TO)/share/faultline/folders; \
-	printf '%s\n' "$$made" $(patsubst %,$(call q,$(PREFIX))/%/faultline,include lib share) | sort -ru | while IFS= read -r d; do \
+	printf '%s\n' "$$made" $(patsubst %,$(call q,$(PREFIX))/%/faultline,include lib share share/doc) | sort -ru | while IFS= read -r d; do \
 		[ -z "$$d" ] || rmdir $(call q,$(DESTDIR))"$$d" 2>/dev/null; done || true
 
 # Debian's packages.  The staged copy has what they are made of, and debian/, which this folder lacks.

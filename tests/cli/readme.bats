@@ -36,11 +36,8 @@ setup() {
 	[ "$status" -eq 1 ]
 }
 
-@test "the Debian package ships every guide, and every file that a guide links to" {
-	cd "$top/man/guide"
-	for file in *.md $(grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)'); do
-		grep -qxF "man/guide/$file" "$top/lib/share/debian/faultline.docs" || { echo "not shipped: $file"; return 1; }
-	done
+@test "the Debian package ships the guides that make install installs" {
+	grep -qxF usr/share/doc "$top/lib/share/debian/faultline.install"
 }
 
 @test "the picture of a ring is what --draw draws" {

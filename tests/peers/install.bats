@@ -60,6 +60,24 @@ from_build() {
 	assert_equal "$(find . | sort)" "$before"
 }
 
+@test "every guide is installed with the files that it links to" {
+	from_build install PREFIX="$PWD/prefix"
+	cd prefix/share/doc/faultline
+	diff -r "$top/man/guide" .
+	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | xargs ls
+}
+
+@test "two installations from one build directory run concurrently, and uninstall removes each" {
+	from_build install PREFIX="$PWD/first" &
+	from_build install PREFIX="$PWD/second"
+	wait $!
+	run -1 grep "$PWD/second" first/share/faultline/folders
+	run -1 grep "$PWD/first" second/share/faultline/folders
+	from_build uninstall PREFIX="$PWD/first"
+	from_build uninstall PREFIX="$PWD/second"
+	assert_equal "$(find . -mindepth 1)" ''
+}
+
 @test "two folders, one with a space, make the same bytes; CPPFLAGS are honoured" {
 	for folder in here 'over there'; do
 		mkdir "$folder"
