@@ -9,21 +9,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Finds an option by its long name or a prefix. Any match will do for an ambiguous prefix, which is an error. */
-static const struct opt *by_name(const struct opt_tool *tool, const char *name, size_t len)
+static bool starts_with(const char *text, const char *prefix, size_t len)
 {
-	const struct opt *begun = NULL;
+	return !strncmp(text, prefix, len);
+}
 
-	for (size_t i = 0; i < tool->count; i++) {
-		const struct opt *o = &tool->options[i];
+const struct opt *opt_by_name(const struct opt_tool *tool, const char *name, size_t len)
+{
+	const struct opt *shortest = NULL, *end = tool->options + tool->count;
 
-		if (strncmp(o->name, name, len) != 0)
-			continue;
-		if (!o->name[len])
-			return o;
-		begun = o;
-	}
-	return begun;
+	for (const struct opt *o = tool->options; o < end; o++)
+		if (starts_with(o->name, name, len) && (!shortest || strlen(o->name) < strlen(shortest->name)))
+			shortest = o;
+	for (const struct opt *o = tool->options; shortest && o < end; o++)
+		if (starts_with(o->name, name, len) && !starts_with(o->name, shortest->name, strlen(shortest->name)))
+			return NULL;
+	return shortest;
 }
 
 const struct opt *opt_by_letter(const struct opt_tool *tool, int letter)
@@ -56,7 +57,7 @@ static const struct opt *wanting(const struct opt_tool *tool, const char *word)
 
 	if (word[1] == '-') {
 		if (!strchr(word, '='))
-			o = by_name(tool, word + 2, strlen(word + 2));
+			o = opt_by_name(tool, word + 2, strlen(word + 2));
 		return o && o->argument ? o : NULL;
 	}
 	while (*++word) {

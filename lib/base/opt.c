@@ -265,13 +265,27 @@ void opt_init(struct opt_state *s, const struct opt_tool *tool, int argc, char *
 	finish(EXIT_DONE);
 }
 
+/* Calls getopt_long.  If argv[at] names a long option, getopt_long gets only that one, so opt_by_name decides. */
+static int next_answer(const struct opt_state *s, int at)
+{
+	const struct table *t = s->table;
+	const struct opt *named = NULL;
+	struct option only[2] = { 0 };
+
+	if (at < s->options && !strncmp(s->argv[at], "--", 2))
+		named = opt_by_name(&t->tool, s->argv[at] + 2, strcspn(s->argv[at] + 2, "="));
+	if (named)
+		only[0] = t->longs[named - t->options];
+	return getopt_long(s->options, s->argv, t->letters, named ? only : t->longs, NULL);
+}
+
 int opt_next(struct opt_state *s)
 {
 	struct table *t = s->table;
 
 	assert(t);
 	int at = optind ? optind : 1;
-	int answer = getopt_long(s->options, s->argv, t->letters, t->longs, NULL);
+	int answer = next_answer(s, at);
 	s->argument = optarg;
 	if (answer == -1) {
 		s->operand = optind;

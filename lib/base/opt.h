@@ -115,6 +115,11 @@ const char *opt_near(const char *typed, const char *const *words);
 /* The letter that is its short option, or 0; the option of that letter, or NULL. */
 int opt_letter(const struct opt *);
 const struct opt *opt_by_letter(const struct opt_tool *, int letter);
+/*
+ * Finds an option by its long name or a prefix.  Returns NULL if the prefix is unknown or ambiguous.  A name wins over
+ * the names that extend it, so adding --lease-id leaves the abbreviations of --lease valid.
+ */
+const struct opt *opt_by_name(const struct opt_tool *, const char *name, size_t len);
 
 /* Words of a command line, from the first after the tool's name on. */
 struct opt_words {

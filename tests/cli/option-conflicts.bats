@@ -82,7 +82,7 @@ ignores() {
 }
 
 @test "netfault ignores --drain with a workload" {
-	local workload=(--seed 1 --workload lin-kv:time=1s -n 1 -- raft-node --volatile --quiet)
+	local workload=(--seed 1 --keep /dev/null --workload lin-kv:time=1s -n 1 -- raft-node --volatile --quiet)
 
 	ignores "--drain has no effect with --workload in virtual time" "--drain 1s" netfault --lockstep "${workload[@]}"
 	# A run in real time depends on the machine's speed, so this one ends at its missing command.
@@ -129,4 +129,15 @@ load_history() {
 	load_history "--plot plot" >/dev/null
 	ignores "--output has no effect with --redraw" "--output unused" kvload --redraw --plot plot
 	assert [ ! -e unused ]
+}
+
+@test "an abbreviation selects a name instead of the names that extend it" {
+	for option in --l --le --lea --leas; do
+		run -2 kv -s unix:absent get "$option" job key
+		assert_line --index 0 "kv: --lease does not apply to get"
+	done
+	run -2 kv -s unix:absent get --lease-=1 key
+	assert_line --index 0 "kv: --lease-id does not apply to get"
+	run -0 hashring -n a --js key
+	assert_output "$(hashring -n a --json key)"
 }
