@@ -3,6 +3,9 @@
  *
  * Due events run in time order at the end of each turn of the loop. One timerfd wakes the loop for the next event,
  * because libuv's timers have only millisecond resolution.
+ *
+ * Events can become due faster than they run. Each turn therefore runs a bounded number of them, and leaves the rest to
+ * the next turn. The loop handles requests and signals in between.
  */
 #include "lib/base/clock.h"
 #include "lib/netfault/realtime/inside.h"
@@ -12,7 +15,12 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum { FLUSH_MS = 1000 };               /* between flushes of the trace */
+enum {
+	FLUSH_MS = 1000,                /* between flushes of the trace */
+	EVENTS_MAX = 256,               /* per turn, in addition to the messages in flight */
+	FAULT_STEPS_MAX = 32,           /* per turn */
+	FAULT_LAG_NS = 1000000000,      /* other events do not wait for a backlog of faults that is older */
+};
 
 void due_look(struct router *r)
 {
@@ -78,38 +86,55 @@ static bool takes(const struct net *n)
 	return n->own->queue.len <= n->hold_bytes;
 }
 
-static uint64_t next_of(const struct net *n)
+/* Returns the time of the next event that is not a fault. */
+static uint64_t next_other(const struct net *n)
 {
-	const struct traffic *t = n->router.faults.traffic;
+	uint64_t arrival = takes(n) ? traffic_next(n->router.faults.traffic) : FAULT_NEVER;
 
-	return least(least(n->until_ns, router_inside_due(&n->router)), least(takes(n) ? traffic_next(t) : FAULT_NEVER, router_faults_due(&n->router)));
+	return least(least(n->until_ns, router_inside_due(&n->router)), arrival);
+}
+
+/* Runs the next event. Returns false if none can run in this turn. `clock` caches the time. */
+static bool run_next(struct net *n, uint64_t *clock)
+{
+	struct router *r = &n->router;
+	uint64_t fault = router_faults_due(r), next;
+
+	if (!r->fault_steps && fault < *clock && *clock - fault > FAULT_LAG_NS)
+		fault = FAULT_NEVER;
+	next = least(fault, next_other(n));
+	if (next == FAULT_NEVER)
+		return false;
+	if (next > *clock)
+		*clock = monotonic_ns() - n->started_ns;
+	if (next > *clock || (next == fault && !r->fault_steps))
+		return false;
+	r->now_ns = later(r->now_ns, next);
+	if (next == fault) {
+		router_faults(r);
+	} else if (next == router_inside_due(r)) {
+		router_inside_turn(r);
+	} else if (next == n->until_ns) {
+		n->until_ns = FAULT_NEVER;
+		net_end(n);
+	} else {
+		arrive(n);
+	}
+	return true;
 }
 
 void due_turn(struct net *n)
 {
-	uint64_t clock = 0, next;
+	uint64_t clock = 0;
 
 	if (!n->due)
 		return;                 /* the run is ending before it started */
-	while ((next = next_of(n)) != FAULT_NEVER) {
-		if (next > clock)
-			clock = monotonic_ns() - n->started_ns;
-		if (next > clock)
+	n->router.fault_steps = FAULT_STEPS_MAX;
+	for (size_t left = n->router.faults.traffic->queue.count + EVENTS_MAX; left; left--)
+		if (!run_next(n, &clock))
 			break;
-		n->router.now_ns = later(n->router.now_ns, next);
-		if (next == router_faults_due(&n->router)) {
-			router_faults(&n->router);
-		} else if (next == router_inside_due(&n->router)) {
-			router_inside_turn(&n->router);
-		} else if (next == n->until_ns) {
-			n->until_ns = FAULT_NEVER;
-			net_end(n);
-		} else {
-			arrive(n);
-		}
-	}
 	go_on(n);
-	wake_at(n, next);
+	wake_at(n, least(router_faults_due(&n->router), next_other(n)));
 }
 
 static void on_flush(void *owner)

@@ -153,16 +153,42 @@ static void carry_out(struct router *r, const struct fault_out *out)
 		r->calls->faults_changed(r);
 }
 
+static bool is_real_time(const struct router *r)
+{
+	return r->calls->look;
+}
+
+/*
+ * Applies the faults that are due, and returns the time that it has reached. Real time takes one deadline per step, so
+ * that a brief reset of a proxy does not start and end in one step. It takes one step even if the turn has none left.
+ */
+static uint64_t advance(struct router *r)
+{
+	struct fault_net *net = r->faults.traffic->net;
+	struct fault_out out;
+	uint64_t until_ns;
+
+	do {
+		until_ns = is_real_time(r) ? least(fault_net_deadline(net), r->now_ns) : r->now_ns;
+		fault_net_advance(net, until_ns, &out);
+		carry_out(r, &out);
+		r->fault_steps -= r->fault_steps > 0;
+	} while (until_ns < r->now_ns && r->fault_steps);
+	return fault_net_deadline(net) <= r->now_ns ? until_ns : r->now_ns;
+}
+
+/* An order takes effect immediately, ahead of the overdue faults for which this turn has no steps left. */
 const char *router_order(struct router *r, const struct fault_order *o, uint64_t *id)
 {
+	struct fault_net *net = r->faults.traffic->net;
 	struct fault_out out;
+	uint64_t at_ns;
 	const char *why;
 
 	*id = 0;
 	router_look(r);
-	if (r->proxies && router_faults_due(r) <= r->now_ns)
-		router_faults(r);
-	why = fault_net_order(r->faults.traffic->net, r->now_ns, o, &out);
+	at_ns = is_real_time(r) && fault_net_deadline(net) <= r->now_ns ? advance(r) : r->now_ns;
+	why = fault_net_order(net, at_ns, o, &out);
 	if (why)
 		return why;
 	for (size_t i = 0; i < out.count; i++)
@@ -185,17 +211,9 @@ uint64_t router_faults_due(const struct router *r)
 	return least(fault_net_deadline(r->faults.traffic->net), next_step(r));
 }
 
-/* Proxies get each state in turn, so that a brief reset does not start and end within one late turn. */
 void router_faults(struct router *r)
 {
-	struct fault_out out;
-	uint64_t until_ns;
-
-	do {
-		until_ns = r->proxies ? least(fault_net_deadline(r->faults.traffic->net), r->now_ns) : r->now_ns;
-		fault_net_advance(r->faults.traffic->net, until_ns, &out);
-		carry_out(r, &out);
-	} while (until_ns < r->now_ns);
+	(void)advance(r);
 	if (next_step(r) <= r->now_ns && chain_step(r->faults.chain, r) && r->options->workload)
 		maelstrom_recovered(r->options->workload);
 }

@@ -123,6 +123,7 @@ struct router {
 	const struct net_options *options;
 	const struct router_calls *calls;
 	uint64_t now_ns;                /* since the start; never decreases */
+	size_t fault_steps;             /* real time: how many more deadlines of faults this turn may apply */
 	bool quiet;                     /* print no warnings: the second run of --twice */
 	bool deaf;                      /* shutting down: lines for unknown names do not count as lost */
 	struct fault_setup faults;

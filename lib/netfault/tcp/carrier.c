@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -235,6 +236,16 @@ static bool obey(void)
 	return true;
 }
 
+/* Executes the orders that are waiting now. Later orders wait for the next turn, so that they cannot starve the connections. */
+static void obey_waiting(void)
+{
+	int bytes = 0;
+
+	ioctl(TCP_ORDERS_FD, FIONREAD, &bytes);
+	while (obey() && bytes > (int)sizeof(struct tcp_order))
+		bytes -= (int)sizeof(struct tcp_order);
+}
+
 /* --- The loop --- */
 
 static uint64_t next_wake(void)
@@ -278,8 +289,8 @@ _Noreturn void tcp_carry(const struct tcp_carrier *options)
 
 		/* Orders come first: a fault that kv has confirmed must apply to the bytes that are sent after it. */
 		for (int i = 0; i < got; i++)
-			while (events[i].data.ptr == &orders && obey())
-				;
+			if (events[i].data.ptr == &orders)
+				obey_waiting();
 		for (int i = 0; i < got; i++) {
 			if (events[i].data.ptr == &found && read(found.fd, &lookup, sizeof(lookup)) > 0)
 				use_lookup(lookup);

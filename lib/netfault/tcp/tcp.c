@@ -13,7 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, ACCEPTS_MAX = 64, END_MS = 1000 };
+enum { CARRIERS_MIN = 2, CARRIERS_MAX = 8, CONNECTIONS = 10000, END_MS = 1000 };
+enum { ACCEPTS_MAX = 64, EVENTS_MAX = 512 };    /* per turn */
 enum { DESCRIPTORS = 1024 };    /* more than are open at startup */
 
 struct carrier {
@@ -114,18 +115,21 @@ static struct server *find(struct router *r, const char *name)
 	return e && e->kind == ROUTER_TCP ? (struct server *)e : NULL;
 }
 
-/* Reads all waiting events. Returns false if the carrier has exited. */
+/* Reads up to EVENTS_MAX waiting events. Returns false if the carrier has exited. */
 static bool take_events(struct carrier *c)
 {
 	struct net *n = c->net;
 	struct tcp_event e;
 	struct iovec part[2] = { { &e, sizeof(e) }, { n->tcp->bytes, TCP_EVENT_BYTES_MAX } };
 	struct msghdr message = { .msg_iov = part, .msg_iovlen = 2 };
-	ssize_t got;
 
-	while ((got = recvmsg(c->events->fd, &message, MSG_DONTWAIT)) > 0) {
-		struct server *s = e.kind == TCP_FAILED ? find(&n->router, e.server) : NULL;
+	for (int i = 0; i < EVENTS_MAX; i++) {
+		ssize_t got = recvmsg(c->events->fd, &message, MSG_DONTWAIT);
+		struct server *s;
 
+		if (got <= 0)
+			return got < 0 && (errno == EAGAIN || errno == EINTR);
+		s = e.kind == TCP_FAILED ? find(&n->router, e.server) : NULL;
 		if (s && !s->told) {
 			s->told = true;
 			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
@@ -133,7 +137,7 @@ static bool take_events(struct carrier *c)
 		if (n->router.faults.trace)
 			record(n, &e, n->tcp->bytes);
 	}
-	return got < 0 && (errno == EAGAIN || errno == EINTR);
+	return true;
 }
 
 static void on_events(void *owner)
