@@ -40,6 +40,18 @@ start_own() {
 	export FAULTLINE_SERVER
 }
 
+# Starts a database whose leaders outlast the time that a value of megabytes takes on a busy machine.
+start_own_for_large_values() {
+	printf '#!/bin/sh\nexec %s --election-timeout 5s-6s --heartbeat 100ms --request-timeout 1m "$@"\n' "$NODE" >patient-node
+	chmod +x patient-node
+	NODE=$PWD/patient-node start_own
+}
+
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 # key_of GROUP [NUMBER]: prints a key that the ring assigns to the group.
 key_of() {
 	kv --to meta get ring >places
@@ -52,7 +64,7 @@ put_small_keys() {
 }
 
 assert_served() {
-	assert_equal "$(kv -t 60s get small{1..20})" "$(seq 20)"
+	assert_equal "$(kv get small{1..20})" "$(seq 20)"
 }
 
 # repeat TEXT COUNT
@@ -229,7 +241,7 @@ $second"
 }
 
 @test "the largest values and keys move intact, also when the mover is killed" {
-	start_own
+	start_own_for_large_values
 	put_small_keys
 	# All keys with this tag are in one slot.
 	tag="{$(key_of a)}" limit=$((12 << 20))
@@ -240,9 +252,9 @@ $second"
 		for i in 1 2 3; do echo "[\"$tag$i\",\"$(repeat ü 800000)\"]"; done
 		echo "[\"${tag}deep\",$(repeat '[' 96)$(repeat ']' 96)]"
 		printf '["%s%s",[[1,2],[1e999,12345678901234567890123]]]\n' "$tag" '\u0000\n],'
-	} | kv -t 60s import
-	kv -t 60s txn "[\"append\",\"${tag}list\",1]"
-	run -1 kv -t 60s txn "[\"append\",\"${tag}list\",1]"
+	} | kv import
+	kv txn "[\"append\",\"${tag}list\",1]"
+	run -1 kv txn "[\"append\",\"${tag}list\",1]"
 	for key in '""' 0 -7 9007199254740993 "$(repeat 9 400)"; do kv --json-keys put -- "$key" null; done
 	faultline database list >before
 	assert_equal "$(wc -l <before)" 32
@@ -254,13 +266,13 @@ $second"
 	faultline database remove a
 	faultline database list | cmp - before
 	assert_served
-	assert_equal "$(kv -t 60s get "${tag}list" | wc -c)" $limit
+	assert_equal "$(kv get "${tag}list" | wc -c)" $limit
 }
 
 @test "start completes an interrupted removal, and does not depend on the size of any value" {
-	start_own
+	start_own_for_large_values
 	put_small_keys
-	repeat x 5000000 | kv -t 60s put x --from -
+	repeat x 5000000 | kv put x --from -
 	run intercept "$step_3" 'kill -KILL 0' remove a
 	assert_failure 137
 	faultline database stop

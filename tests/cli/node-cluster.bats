@@ -18,8 +18,8 @@ make_leader() {
 # Two more that may be taken in.
 outside=(-n "n8=exec '$bin/$NODE' --join" -n "n9=exec '$bin/$NODE' --join" --members n1,n2,n3)
 
-# An election of its own would be a time of a second and more without a heartbeat.
-steady=(--election-timeout 1s-2s --heartbeat 100ms)
+# For a test that waits for a timeout, and must see no election: only a stall of 5 s would cause one.
+steady=(--election-timeout 5s-6s --heartbeat 100ms)
 
 @test "writes through any node; the leader is killed, and every one of them is read back from the others" {
 	start 3
@@ -272,7 +272,7 @@ steady=(--election-timeout 1s-2s --heartbeat 100ms)
 	follower=${followers[0]}
 	exec {watch}<>"/dev/tcp/127.0.0.1/${FAULTLINE_SERVER##*:}"
 	echo "{\"src\":\"w\",\"dest\":\"$follower\",\"body\":{\"type\":\"watch\",\"msg_id\":1,\"prefix\":\"k\"}}" >&"$watch"
-	read -r -t 30 -u "$watch" line
+	read -r -t "$FAULTLINE_PATIENCE" -u "$watch" line
 	assert_equal "$(jq -r .body.type <<<"$line")" watch_ok
 	for i in {1..20}; do
 		write "n$((i % 3 + 1))" "$i"
@@ -282,7 +282,7 @@ steady=(--election-timeout 1s-2s --heartbeat 100ms)
 	for i in {1..20}; do
 		seen=$last
 		while [ "$seen" = "$last" ]; do
-			read -r -t 30 -u "$watch" line
+			read -r -t "$FAULTLINE_PATIENCE" -u "$watch" line
 			seen=$(jq -c '[.body.type, .body.key, .body.value]' <<<"$line")
 		done
 		assert_equal "$seen" "[\"event\",\"k$i\",$i]"

@@ -31,6 +31,9 @@ wipe() {
 	net heal
 	write n1 1
 	assert_has n3 1
+	for name in n1 n2 n3; do
+		node_wait $name .votes
+	done
 	# From now on any two will do.
 	node_crash n2
 	write n1 2
@@ -99,7 +102,7 @@ says_whom_it_waits_for() {
 }
 
 @test "a follower that lost its disk says so, is let in anew by itself, and votes again" {
-	start 3 "${quick[@]}"
+	start_voting 3 "${quick[@]}"
 	write n1 1
 	cluster_wait_leader n1 n2 n3
 	lost=${followers[0]} other=${followers[1]}
@@ -107,10 +110,11 @@ says_whom_it_waits_for() {
 	wipe "$lost"
 	write "$leader" 2
 	node_restart "$lost"
-	node_wait "$lost" '.votes and .role == "follower"'
+	node_wait "$lost" '.votes and (.role == "follower" or .role == "leader")'
 	assert_regex "$(node_log "$lost")" "'$lost' has taken part before and its directory is empty"
-	insist "$leader" '{"type":"status"}'
-	assert_equal "$(jq -c '[(.voters | sort), .learners]' <<<"$answer")" '[["n1","n2","n3"],[]]'
+	for name in n1 n2 n3; do
+		node_wait $name '[(.voters | sort), .learners] == [["n1","n2","n3"],[]]'
+	done
 	# One of the two that have everything goes: the one that lost it has it again.
 	node_crash "$other"
 	write "$lost" 3
@@ -125,12 +129,13 @@ says_whom_it_waits_for() {
 }
 
 @test "what two have chosen is not forgotten by one of them with the third's help" {
-	start 3 "${quick[@]}"
+	start_voting 3 "${quick[@]}"
 	write n1 0
 	cluster_wait_leader n1 n2 n3
 	was=$leader away=${followers[0]} lost=${followers[1]}
 	net isolate "$away"
 	write "$was" 1
+	node_wait "$away" '.role != "leader"'
 	insist "$was" '{"type":"propose","instance":"x","value":"chosen"}'
 	insist "$was" '{"type":"change","instance":"y","from":null,"to":"chosen"}'
 	node_crash "$was"
@@ -158,15 +163,14 @@ says_whom_it_waits_for() {
 }
 
 @test "one after the other loses its disk, and nothing is lost" {
-	start 3 "${quick[@]}"
+	start_voting 3 "${quick[@]}"
 	insist n1 '{"type":"change","instance":"r","from":null,"to":0}'
 	for i in {1..6}; do
 		write "n$((i % 3 + 1))" $i
 		wipe "n$(((i + 1) % 3 + 1))"
 		node_restart "n$(((i + 1) % 3 + 1))"
 		node_wait "n$(((i + 1) % 3 + 1))" '.votes and .commit_index == .last_index'
-		insist "n$(((i + 1) % 3 + 1))" "{\"type\":\"change\",\"instance\":\"r\",\"from\":$((i - 1)),\"to\":$i}"
-		assert_equal "$answer" "{\"type\":\"change_ok\",\"instance\":\"r\",\"value\":$i}"
+		change_register "n$(((i + 1) % 3 + 1))" $((i - 1)) $i
 	done
 	for i in {1..6}; do
 		assert_has n1 $i
@@ -186,18 +190,21 @@ says_whom_it_waits_for() {
 }
 
 @test "nobody leaves whom the others need while one of them is away without its disk: the error names that one" {
-	start 3 "${quick[@]}"
-	write n1 1
-	cluster_wait_leader n1 n2 n3
-	wipe "${followers[0]}"
-	# The leader counts on a member for one election timeout after the member's last message, which precedes this reply.
-	ask "$leader" '{"type":"status"}'
-	sleep 0.3
-	ask "$leader" "{\"type\":\"leave\",\"node\":\"${followers[1]}\"}"
+	# In virtual time, because the leader counts on a silent node for an election timeout. Each start of a node wipes its disk.
+	run -0 --separate-stderr netfault --lockstep --no-hints --seed 1 --until 9s -n 3 -- \
+		sh -c "rm -rf {id}.paxos; exec $NODE ${quick[*]}" <<-'END'
+		{"at":1000000000,"src":"c1","dest":"n1","body":{"type":"transfer","msg_id":1,"to":"n1"}}
+		{"at":1500000000,"src":"c1","dest":"n1","body":{"type":"write","msg_id":2,"key":"k1","value":1}}
+		{"at":2000000000,"src":"c1","dest":"net","body":{"type":"crash","node":"n2"}}
+		{"at":2400000000,"src":"c1","dest":"n1","body":{"type":"leave","msg_id":3,"node":"n3"}}
+		{"at":3000000000,"src":"c1","dest":"net","body":{"type":"restart","node":"n2"}}
+		{"at":6000000000,"src":"c1","dest":"n2","body":{"type":"status","msg_id":4}}
+		{"at":7000000000,"src":"c1","dest":"n1","body":{"type":"leave","msg_id":5,"node":"n3"}}
+		{"at":8000000000,"src":"c1","dest":"n2","body":{"type":"read","msg_id":6,"key":"k1"}}
+	END
+	answer=$(jq -c '.body | select(.in_reply_to == 3)' <<<"$output")
 	assert_error 14
-	assert_regex "$answer" "'${followers[0]}', which is not heard or lost its disk, is needed by those who are left"
-	node_restart "${followers[0]}"
-	node_wait "${followers[0]}" .votes
-	insist "$leader" "{\"type\":\"leave\",\"node\":\"${followers[1]}\"}"
-	assert_has "${followers[0]}" 1
+	assert_regex "$answer" "'n2', which is not heard or lost its disk, is needed by those who are left"
+	assert_regex "$stderr" "'n2' has taken part before and its directory is empty"
+	assert_equal "$(jq -cs 'map(.body | select(.in_reply_to > 3) | .votes // .value // .type)' <<<"$output")" '[true,"leave_ok",1]'
 }

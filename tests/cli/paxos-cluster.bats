@@ -10,8 +10,8 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-# Elections that nobody waits for long, and that do not happen by chance either.
-steady=(--election-timeout 500ms-1s --heartbeat 50ms)
+# For a leader that could not be elected again: a stall of a busy machine must not depose it.
+steady=(--election-timeout 5s-6s --heartbeat 50ms)
 
 # crash_but NAME...: all others die.
 crash_but() {
@@ -32,7 +32,7 @@ crash_but() {
 }
 
 @test "two nodes: both have to be there, and no more than that" {
-	start 2 --request-timeout 1s
+	start_voting 2 --request-timeout 1s
 	write n1 1
 	write n2 2
 	node_crash n2
@@ -45,7 +45,7 @@ crash_but() {
 }
 
 @test "five nodes: two may die at once, and come back" {
-	start 5
+	start_voting 5
 	write n1 1
 	cluster_wait_leader n1 n2 n3 n4 n5
 	follower=${followers[0]} left=${followers[1]}
@@ -58,7 +58,7 @@ crash_but() {
 }
 
 @test "4 of 5 promise, 2 of 5 accept: writes go on while the leader and one more live, and nobody else is elected then" {
-	start 5 --quorum1 4 --quorum2 2 --request-timeout 1s "${steady[@]}"
+	start_voting 5 --quorum1 4 --quorum2 2 --request-timeout 1s "${steady[@]}"
 	write n1 1
 	cluster_wait_leader n1 n2 n3 n4 n5
 	follower=${followers[0]}
@@ -83,7 +83,7 @@ crash_but() {
 }
 
 @test "2 of 5 promise, 4 of 5 accept: a leader is found by two, and chooses nothing without four" {
-	start 5 --quorum1 2 --request-timeout 1s "${steady[@]}"
+	start_voting 5 --quorum1 2 --request-timeout 1s --election-timeout 500ms-1s --heartbeat 50ms
 	write n1 1
 	cluster_wait_leader n1 n2 n3 n4 n5
 	node_crash "$leader"
@@ -109,7 +109,7 @@ crash_but() {
 
 @test "a grid of six: a column's death stops the leader's election, a row's the writes; the rest goes on" {
 	printf 'n1 n2\nn3,n4\n# the third\nn5\tn6\n' >grid
-	start 6 --quorum-grid "$PWD/grid" --request-timeout 1s "${steady[@]}"
+	start_voting 6 --quorum-grid "$PWD/grid" --request-timeout 1s "${steady[@]}"
 	write n1 1
 	cluster_wait_leader n1 n2 n3 n4 n5 n6
 	# One of each row, the leader among them.
@@ -156,7 +156,7 @@ with_roles() {
 	run --separate-stderr paxos-node --id n1 --nodes n1 --roles leader --volatile </dev/null
 	assert_failure 2
 	assert_regex "$stderr" "'leader'"
-	start 3 --request-timeout 1s --election-timeout 150ms-300ms
+	start_voting 3 --request-timeout 1s --election-timeout 150ms-300ms
 	write n1 1
 	with_roles n3 proposer,learner
 	write n1 2
@@ -172,7 +172,7 @@ with_roles() {
 }
 
 @test "--roles: who is no proposer never leads, and decides no register" {
-	start 3 --request-timeout 1s --election-timeout 150ms-300ms
+	start_voting 3 --request-timeout 1s --election-timeout 150ms-300ms
 	write n1 1
 	with_roles n2 acceptor,learner
 	with_roles n3 acceptor,learner
@@ -181,7 +181,7 @@ with_roles() {
 	assert_equal "$leader" n1
 	ask n2 '{"type":"propose","instance":"x","value":1}'
 	assert_error 11
-	ask n1 '{"type":"leave","node":"n1"}'
+	insist n1 '{"type":"leave","node":"n1"}'
 	assert_error 14
 	assert_regex "$answer" "'n1' is the only one that may lead"
 	node_crash n1

@@ -10,8 +10,7 @@ setup() {
 }
 
 @test "change: from nothing to a value, from value to value, and errors 20 and 22 where it is not so" {
-	start 3
-	cluster_wait_leader n1 n2 n3
+	start_voting 3 --request-timeout 1m
 	change() {
 		ask "$1" "{\"type\":\"change\",\"instance\":\"r\",\"from\":$2,\"to\":$3}"
 	}
@@ -51,18 +50,14 @@ setup() {
 }
 
 @test "a register lives without any leader, and after every node was killed" {
-	start 3 --election-timeout 1000s-2000s --heartbeat 50ms
-	node_wait n1 .votes
-	node_wait n2 .votes
-	node_wait n3 .votes
+	start_voting 3 --election-timeout 1000s-2000s --heartbeat 50ms
 	insist n1 '{"type":"change","instance":"r","from":null,"to":0}'
 	insist n2 '{"type":"propose","instance":"s","value":"once"}'
 	for ((i = 0; i < 6; i++)); do
 		victim=n$((i % 3 + 1))
 		other=n$(((i + 1) % 3 + 1))
 		node_crash $victim
-		insist $other "{\"type\":\"change\",\"instance\":\"r\",\"from\":$i,\"to\":$((i + 1))}"
-		assert_equal "$answer" "{\"type\":\"change_ok\",\"instance\":\"r\",\"value\":$((i + 1))}"
+		change_register $other $i $((i + 1))
 		node_restart $victim
 	done
 	node_crash n1 n2 n3
@@ -74,7 +69,7 @@ setup() {
 }
 
 @test "without a quorum a register is answered with code 0 in time, and goes on when there is one" {
-	start 3 --request-timeout 500ms
+	start_voting 3 --request-timeout 500ms
 	insist n1 '{"type":"change","instance":"r","from":null,"to":1}'
 	node_crash n2
 	node_crash n3

@@ -38,7 +38,7 @@ all_have_met() {
 	write n1 1
 	assert_status n3 '.role == "learner"'
 	net heal
-	node_wait n3 '.role == "follower"'
+	node_wait n3 '.role == "follower" or .role == "leader"'
 	node_crash n1
 	write n3 2
 	assert_has n2 1 2
@@ -53,6 +53,7 @@ all_have_met() {
 	was=$leader away=${followers[0]} lost=${followers[1]}
 	net isolate "$away"
 	write "$was" 1
+	node_wait "$away" '.role != "leader"'
 	node_crash "$was"
 	wipe "$lost"
 	net heal

@@ -9,6 +9,7 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
+: "${FAULTLINE_PATIENCE:=${PATIENCE:-60}}"
 load "$bin/faultline"
 PATH=$bin:$PATH
 
@@ -32,6 +33,22 @@ start() {
 	# shellcheck disable=SC2016
 	cluster_start "${where[@]}" "$count" sh -c 'echo $$ >{id}.pid; exec "$0" "$@" $(cat {id}.options 2>/dev/null)' \
 		"$bin/$NODE" "${options[@]}" -- --no-hints "${@:2}"
+}
+
+# start_voting COUNT ...: as start, and waits until all Paxos nodes vote. A new node votes only after it has heard all others.
+start_voting() {
+	local n
+	start "$@"
+	for ((n = 1; n <= $1; n++)); do
+		node_wait "n$n" .votes
+	done
+}
+
+# change_register NODE FROM TO: changes the register r. A retry fails with 22 if the first attempt succeeded, so read it then.
+change_register() {
+	insist "$1" "{\"type\":\"change\",\"instance\":\"r\",\"from\":$2,\"to\":$3}"
+	! is_error 22 || insist "$1" '{"type":"change","instance":"r"}'
+	assert_equal "$answer" "{\"type\":\"change_ok\",\"instance\":\"r\",\"value\":$3}"
 }
 
 # write NODE N...: keys kN, each until it is acknowledged.
