@@ -20,7 +20,7 @@
 /* `make check` sets CHECK_QUICK and uses fewer keys than `make check-long`. */
 #define MANY (SANITIZED ? 50000u : getenv("CHECK_QUICK") ? 200000u : 1000000u)
 #define SOME (MANY / 4)
-enum { FEW = 10000 };
+enum { FEW = 10000, PAUSE_NS_MAX = 10000000, SNAPSHOTS_MAX = 10 };
 
 static size_t memory_in_use(void)
 {
@@ -53,12 +53,12 @@ static void times_init(struct times *t, size_t room)
 	assert_non_null(t->ns);
 }
 
-static void judge(struct times *t, const char *what, uint64_t p999_max_ns)
+static void judge(struct times *t, const char *what)
 {
 	qsort(t->ns, t->count, sizeof(*t->ns), sort_compare_u64);
 	printf("# %s: p50 %.2f us, p99.9 %.1f us, longest %.1f us\n", what, (double)t->ns[t->count / 2] / 1e3,
 	       (double)t->ns[t->count - 1 - t->count / 1000] / 1e3, (double)t->ns[t->count - 1] / 1e3);
-	assert_true(SANITIZED || t->ns[t->count - 1 - t->count / 1000] <= p999_max_ns);
+	assert_true(SANITIZED || t->ns[t->count - 1 - t->count / 1000] <= PAUSE_NS_MAX);
 	free(t->ns);
 }
 
@@ -127,8 +127,8 @@ static void memory_and_pauses_are_bounded(unsigned keys)
 			delete(kv, ++index, i, &answer);
 	assert_int_equal(kv_keys(kv), keys / 10);
 	assert_memory(kv, before, "nine in ten deleted");
-	judge(&create, "a new key", 10000000);
-	judge(&grow, "a value of another size", 10000000);
+	judge(&create, "a new key");
+	judge(&grow, "a value of another size");
 	kv_free(kv);
 	buf_release(&answer);
 }
@@ -145,39 +145,52 @@ static void a_million_keys_fit_their_memory_and_no_write_is_long(void **state)
 	memory_and_pauses_are_bounded(MANY);
 }
 
+/* Takes a snapshot while it writes, and returns the time of the longest slice. */
+static uint64_t longest_slice_ns(struct kv *kv, uint64_t *index, struct buf *answer)
+{
+	struct times write;
+	struct buf lines = { 0 };
+	uint64_t longest = 0, bytes = 0;
+	bool more = true;
+
+	times_init(&write, 10 * SOME);
+	kv_snapshot_begin(kv);
+	while (more) {
+		uint64_t start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID), took;
+
+		lines.len = 0;
+		more = kv_snapshot_next(kv, 1 << 16, &lines);
+		took = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
+		longest = took > longest ? took : longest;
+		bytes += lines.len;
+		for (unsigned i = 0; i < 200; i++) {
+			++*index;
+			write_timed(kv, *index, (unsigned)(*index * 7919 % SOME), 64, &write, answer);
+		}
+	}
+	printf("# a snapshot of %zu MB: the longest slice of 64 KiB took %.1f us\n", (size_t)(bytes >> 20), (double)longest / 1e3);
+	judge(&write, "a write beside it");
+	buf_release(&lines);
+	return longest;
+}
+
 static void a_slice_of_a_snapshot_is_short_and_so_is_a_write_beside_it(void **state)
 {
-	struct times create, write, slice;
-	struct buf answer = { 0 }, lines = { 0 };
+	struct times create;
+	struct buf answer = { 0 };
 	struct kv *kv = kv_new(1);
-	uint64_t index = 0, start, bytes = 0;
-	bool more = true;
+	uint64_t index = 0;
 
 	(void)state;
 	times_init(&create, SOME);
-	times_init(&write, 10 * SOME);
-	times_init(&slice, SOME);
 	for (unsigned i = 0; i < SOME; i++)
 		write_timed(kv, ++index, shuffled(i, SOME), 64, &create, &answer);
-	kv_snapshot_begin(kv);
-	while (more) {
-		start = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
-		lines.len = 0;
-		more = kv_snapshot_next(kv, 1 << 16, &lines);
-		slice.ns[slice.count++] = clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - start;
-		bytes += lines.len;
-		for (unsigned i = 0; i < 200; i++) {
-			index++;
-			write_timed(kv, index, (unsigned)(index * 7919 % SOME), 64, &write, &answer);
-		}
-	}
-	printf("# a snapshot of %zu MB, %zu slices\n", (size_t)(bytes >> 20), slice.count);
-	judge(&create, "a new key", 10000000);
-	judge(&slice, "a slice of 64 KiB", 10000000);
-	judge(&write, "a write beside it", 10000000);
+	judge(&create, "a new key");
+	/* A virtual machine can count a stall of its host as CPU time. A slice that does too much is long in every snapshot. */
+	for (int tries = 1; longest_slice_ns(kv, &index, &answer) > PAUSE_NS_MAX && !SANITIZED; tries++)
+		assert_true(tries < SNAPSHOTS_MAX);
 	kv_free(kv);
 	buf_release(&answer);
-	buf_release(&lines);
 }
 
 /* --- What an operation costs --- */
