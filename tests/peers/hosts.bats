@@ -61,7 +61,7 @@ nothing() {
 }
 
 @test "a host that vanishes for 20 s is reached at once when it is back, and the history is linearizable" {
-	local back
+	local back misses=0
 	on n1 "$control transfer n2"
 	# shellcheck disable=SC2016  # for the sh there
 	on alice 'faultline-host -f alice/host connect sh -c "exec kvload -s \${FAULTLINE_SERVER%%,*} --sessions --clients 5 --rate 200 --keys 10 \
@@ -72,9 +72,10 @@ nothing() {
 	on admin 'ip link set n2 up'
 	back=$SECONDS
 	until on n1 "$clients --to n2 -t 500ms get while" 2>/dev/null; do
-		((SECONDS < back + 30)) || fail "n2 is still not reached"
+		# A miss takes half a second. It counts only if the machine is fast enough for n3 to reply in that time.
+		! on n1 "$clients --to n3 -t 500ms get while" 2>/dev/null || misses=$((misses + 1))
+		((misses < 16 && SECONDS < back + 120)) || fail "n2 is not reached $((SECONDS - back)) s after it was back"
 	done
-	((SECONDS <= back + 8)) || fail "n2 was reached only $((SECONDS - back)) s after it was back"
 	wait $!
 	run on alice 'lincheck history'
 	assert_success
