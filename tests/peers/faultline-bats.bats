@@ -508,7 +508,23 @@ examples() {
 	assert_line --partial 'usage: faultline'
 }
 
+# Prints `path` without the tools. A directory that has one is replaced by a directory of links to its other programs.
+path_without_tools() {
+	local directories directory copy tool
+	IFS=: read -r -a directories <<<"$path"
+	for directory in "${directories[@]}"; do
+		if [ -e "$directory/faultline" ] || [ -e "$directory/netfault" ]; then
+			copy=$(mktemp -d "$PWD/path.XXXXXX")
+			ln -s "$directory"/* "$copy"
+			for tool in "$bin"/*; do rm -f "$copy/${tool##*/}"; done
+			directory=$copy
+		fi
+		echo "$directory"
+	done | paste -sd:
+}
+
 @test "bats finds it in PATH, by its path, by a link, and as a library; and it its tools" {
+	path=$(path_without_tools)
 	# As it is installed.
 	mkdir -p usr/bin usr/share elsewhere
 	cp -R "$bin/../share/faultline" usr/share/
