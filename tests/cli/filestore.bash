@@ -58,7 +58,7 @@ mock_ssh() {
 	cat >mock/ssh <<-EOF
 		#!/bin/bash
 		cd '$PWD' || exit 255
-		printf '%s\n' "\$@" >>ssh.log
+		flock ssh.log printf '%s\n' "\$@" >>ssh.log
 		if grep -qf ssh.delay <<<"\${!#}"; then
 			printf '%s\n' "\${!#}" >delayed.command
 			exec cat >delayed.input
