@@ -29,7 +29,7 @@ cluster() {
 	netfault --listen "unix:$1.s" "${members[@]}" </dev/null >/dev/null 2>>"$1.err" 3>&- &
 	network=$!
 	children+=("$network")
-	eventually test -S "$1.s" || fail "$(cat "$1.err")"
+	eventually listening "$1.s" || fail "$(cat "$1.err")"
 }
 
 # Ends the last one, its nodes too.

@@ -25,7 +25,7 @@ teardown() {
 serve() {
 	kv-fake s "$@" 3>&- &
 	children+=("$!")
-	eventually test -S s
+	eventually listening s
 }
 
 # piece NUMBER OFFSET UPTO [FILE]: the bytes OFFSET .. UPTO of the file as the step of a server.

@@ -23,7 +23,7 @@ setup_file() {
 	netfault -n ring='hashring --state ring --requests --needs' --group shop=unix:shop --group users=unix:users \
 		--listen unix:front 2>front.err 3>&- &
 	echo $! >>pids
-	eventually test -S front
+	eventually listening front
 }
 
 teardown_file() {
@@ -46,7 +46,7 @@ ring() {
 	.
 	netfault -n 1 --listen "unix:$1" -- jq -nc --unbuffered -f "$1.jq" 2>"$1.err" 3>&- &
 	echo $! >>pids
-	eventually test -S "$1"
+	eventually listening "$1"
 	run -1 kv -s "unix:$1" -t 60s get started
 }
 

@@ -24,7 +24,7 @@ teardown() {
 network() {
 	netfault --listen "unix:$1" "${@:2}" </dev/null 2>>log 3>&- &
 	pids+=($!)
-	eventually test -S "$1"
+	eventually listening "$1"
 }
 
 # reports STATUS REGEX [ARGUMENT...]: true if kv health has this status and prints one matching line.

@@ -30,7 +30,7 @@ ends() {
 mute() {
 	socat "UNIX-LISTEN:$1,fork" EXEC:'sleep 1000' 3>&- &
 	ends $!
-	eventually test -S "$1"
+	eventually listening "$1"
 }
 
 # quick COMMAND...: ends within 400 ms, less than the first try waits for an answer: at once, or as soon as the machine has time.
@@ -47,7 +47,7 @@ quick() {
 	kv -t 60s put dead 1
 	mute mute
 	socat UNIX-LISTEN:gone,unlink-close=0 STDOUT 3>&- >/dev/null &
-	eventually test -S gone
+	eventually listening gone
 	kill $!
 	wait $! || true
 	for dead in gone nowhere mute mute,unix:gone,unix:nowhere; do
@@ -76,7 +76,7 @@ quick() {
 @test "what one of several addresses does not answer is sent again with the same number" {
 	kv-fake slow drop drop '{"type":"write_ok"}' 3>&- &
 	ends $!
-	eventually test -S slow
+	eventually listening slow
 	run kv -t 60s -s unix:nowhere,unix:slow put x 1
 	assert_success
 	run jq -c '[.body.type, .body.seq]' slow.log
@@ -110,7 +110,7 @@ quick() {
 @test "a node that is down, or on another host that is, is not one that is not there" {
 	netfault -n n1='raft-node --volatile' --peer n2=unix:nowhere --listen unix:own --listen-control unix:control 2>err 3>&- &
 	ends $!
-	eventually test -S own
+	eventually listening own
 	run kv -s unix:own -t 200ms --to n2 get x
 	assert_failure 4
 	assert_output 'kv: no reply from unix:own within 200ms'

@@ -27,7 +27,7 @@ one_node() {
 
 fake() {
 	spawn "$BATS_TEST_DIRNAME/kv-fake" s "$@"
-	eventually test -S s
+	eventually listening s
 }
 
 # requests_are FILTER EXPECTED: the filter gets the list of the bodies that kv-fake has received.

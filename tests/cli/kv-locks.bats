@@ -402,7 +402,7 @@ family() {
 	assert_failure 1
 	assert_output --partial "kv: cannot lock 'plain': "
 	start kv-fake fake '{"type":"error","code":10,"text":"no such request"}'
-	eventually test -S fake
+	eventually listening fake
 	run kv -s unix:fake lock x -- ./work true
 	assert_failure 2
 	assert_output "kv: cannot lock 'x': no such request: upgrade all nodes first"

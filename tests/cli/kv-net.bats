@@ -31,7 +31,7 @@ serve() {
 	kv-fake s "$@" 3>&- &
 	children+=($!)
 	export FAULTLINE_SERVER=unix:s
-	eventually test -S s || fail "no server"
+	eventually listening s || fail "no server"
 }
 
 # What a server was sent, without the number.
@@ -194,7 +194,7 @@ network() {
 	children+=($!)
 	exec 7>control
 	export FAULTLINE_SERVER=unix:n
-	eventually test -S n || fail "$(cat err)"
+	eventually listening n || fail "$(cat err)"
 }
 
 # Nodes that say nothing, their stdout open.

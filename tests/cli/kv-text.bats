@@ -26,7 +26,7 @@ serve() {
 	kv-fake s "$@" 3>&- &
 	fake=$!
 	export FAULTLINE_SERVER=unix:s
-	eventually test -S s || fail "no server"
+	eventually listening s || fail "no server"
 }
 
 # Pretty-printed, with a line that would be a request if it were sent as one.

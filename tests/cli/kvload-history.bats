@@ -8,14 +8,14 @@ load kvload
 # serve OPTION...: netfault with those nodes at unix:here.
 serve() {
 	start --listen unix:here "$@"
-	eventually test -S here
+	eventually listening here
 }
 
 # fake STEP...: a server at unix:fake that answers as it is told.
 fake() {
 	perl "$BATS_TEST_DIRNAME/kv-fake" fake "$@" 3>&- &
 	pids+=($!)
-	eventually test -S fake
+	eventually listening fake
 }
 
 # ---- histories ----
@@ -187,7 +187,7 @@ ended() {
 
 @test "--plot-trace in the run itself waits for the trace to be written as far" {
 	start --listen unix:here --trace t --plan <(echo '{"at":"1ms","type":"isolate","node":"n2"}') -n 2 -- "$node"
-	eventually test -S here
+	eventually listening here
 	eventually grep -q '"isolate"' t
 	run --separate-stderr kvload -s unix:here --to n1 --time 100ms --interval 10ms --plot p --plot-trace t
 	assert_success

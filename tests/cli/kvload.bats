@@ -7,7 +7,7 @@ load netfault
 # serve OPTION...: netfault with those nodes at unix:here.
 serve() {
 	start --listen unix:here "$@"
-	eventually test -S here
+	eventually listening here
 }
 
 # figure PATH: of the results in $output.

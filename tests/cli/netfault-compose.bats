@@ -9,11 +9,11 @@ load compose.bash
 @test "bare nodes behind socat, at a Unix and a TCP socket, and one here: one cluster" {
 	back socat UNIX-LISTEN:n2 EXEC:'raft-node --id n2 --nodes n1\,n2\,n3'
 	back socat -d -d TCP4-LISTEN:0,bind=127.0.0.1 EXEC:'raft-node --id n3 --nodes n1\,n2\,n3' 2>socat
-	eventually test -S n2
+	eventually listening n2
 	eventually grep -q 'listening on' socat
 	port=$(sed -n 's/.*listening on .*:\([0-9]*\)$/\1/p' socat)
 	start -n n1=raft-node --peer n2=unix:n2 --peer "n3=tcp:127.0.0.1:$port" --listen unix:here
-	eventually test -S here
+	eventually listening here
 	kv -t 60s -s unix:here put x 1
 	for id in n1 n2 n3; do
 		assert_equal "$(kv -t 60s -s unix:here --to $id get x)" 1

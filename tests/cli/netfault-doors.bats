@@ -8,13 +8,12 @@ load netfault
 setup() {
 	network_setup
 	export ASAN_OPTIONS=quarantine_size_mb=1        # memory is measured
-	patience=${PATIENCE:-60}
 }
 
 # open_doors OPTION... -- COMMAND...: netfault with an address of each kind.
 open_doors() {
 	start --listen unix:all --listen-control unix:control --listen-clients unix:clients --listen-peers unix:peers "$@"
-	eventually test -S peers
+	eventually listening peers
 }
 
 # at DOOR LINE...: says them there, and one more request behind them; `answers` has what came until all were answered.
@@ -147,7 +146,7 @@ witnesses() {
 far() {
 	netfault "$@" </dev/null >far-out 2>far-err 5>&- 7>&- 8<&- 3>&- &
 	pids+=("$!")
-	eventually test -S far
+	eventually listening far
 }
 
 # ---- Addresses ----

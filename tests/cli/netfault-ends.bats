@@ -207,7 +207,7 @@ netfault: node 'n1' ended with status 0"
 	through=(env --default-signal=INT,HUP)
 	for sig in TERM:143 INT:130 HUP:129; do
 		start -n 3 --listen unix:here -- "$node"
-		eventually test -S here
+		eventually listening here
 		tell "$(message c1 n1 read '"msg_id":1')"
 		hear
 		kill "-${sig%:*}" "$pid"
@@ -232,28 +232,22 @@ netfault: node 'n1' ended with status 0"
 	assert_equal "$status" 0
 }
 
-# It has to come between half a second and two seconds after the first one was heard: a try where the machine was busy
-# elsewhere meanwhile says nothing, status 2.
-second_signal() {
-	rm -f ready told
-	start -n 1 -- sh -c "trap 'echo >told' TERM; echo >ready; while :; do sleep 0.1; done"
-	eventually test -e ready || return 1
-	kill -TERM "$pid"
-	eventually test -e told || return 1
-	sleep 0.6
-	kill -TERM "$pid"
-	end || return 1
-	! grep -q 'did not end' err || return 2
-	assert_equal "$status" 143
-}
-
+# The second signal must come between 0.5 s and 2 s after the first, so this runs in virtual time.
 @test "with nodes that do not end, a second signal is enough" {
-	for try in {1..10}; do
-		said=0
-		second_signal || said=$?
-		[ "$said" = 2 ] || return "$said"
-	done
-	fail "ten times: $(cat err)"
+	[ -z "${SAN:-}" ] || skip "simtime cannot trace programs with sanitizers"
+	command -v simtime >/dev/null || skip "this machine has no simtime"
+	cat >script <<-'END'
+		netfault -n 1 --listen unix:here -- sh -c "trap 'echo >told' TERM; while :; do sleep 0.1; done" </dev/null 2>err &
+		sleep 1
+		kill -TERM $!
+		sleep 0.6
+		test -e told
+		kill -TERM $!
+		wait $! || echo "status $?"
+	END
+	run -0 --separate-stderr timeout 300 simtime --seed 1 -- bash -e script </dev/null
+	assert_output 'status 143'
+	run -1 grep 'did not end' err
 }
 
 @test "no node outlives netfault, even if that is killed" {
@@ -268,7 +262,7 @@ second_signal() {
 
 @test "with an address to listen at, the end of input is not the end" {
 	start -n 1 --listen unix:here -- "$node"
-	eventually test -S here
+	eventually listening here
 	exec 7>&-
 	run timeout 120 kvload -s unix:here --ops 10
 	assert_success
@@ -426,7 +420,7 @@ each_is_a_usage_error() {
 
 @test "an address in use, or that cannot be had, is exit 2 and named, and no node is started" {
 	start -n 1 --listen unix:here --listen tcp:127.0.0.1:0 -- "$node"
-	eventually test -S here
+	eventually listening here
 	find_port
 	for bad in "unix:here:Address already in use" "tcp:127.0.0.1:$port:Address already in use" \
 		"unix:no/such/place:No such file or directory" "unix:err:Address already in use" \

@@ -5,9 +5,8 @@
 # shellcheck disable=SC2016,SC2030,SC2031,SC2034,SC2154  # perl has dollars of its own; netfault.bash sets and uses the rest
 load netfault
 
-setup() {
-	network_setup
-	patience=${PATIENCE:-60}
+kv() {
+	command kv -t "${patience}s" "$@"
 }
 
 # group NAME OPTION...: a netfault that listens at unix:NAME; its stderr goes to NAME-err, it is `group[NAME]`.
@@ -17,7 +16,7 @@ group() {
 	netfault --listen "unix:$1" "${@:2}" </dev/null >/dev/null 2>"$1-err" 5>&- 7>&- 8<&- 3>&- &
 	group[$1]=$!
 	pids+=("$!")
-	eventually test -S "$1"
+	eventually listening "$1"
 }
 
 # end_group NAME...
@@ -78,6 +77,7 @@ told() {
 	tell "$(message c1 ring read '"msg_id":2,"key":"users"')"
 	hear
 	assert_equal "$heard" "$(told n1 '*' 2)"
+	eventually have 2 seen-shop
 	kill -TERM "$pid"
 	end
 	assert_equal "$(cat err)" ""
@@ -138,6 +138,7 @@ told() {
 	run -2 kv -s unix:front net group shop=unix:shop,
 	assert_output "kv: net group 'shop=unix:shop,': must be unix:PATH or tcp:HOST:PORT
 Try 'kv --help'."
+	eventually have 1 seen-n1
 	kill -TERM "$pid"
 	end
 	assert_equal "$(jq -c .body.node_ids seen-n1)" '["n1"]'
@@ -204,7 +205,7 @@ the connection to 'unix:one' is lost: it was closed there"
 		my $client = $listener->accept;
 		sleep' 3>&- &
 	pids+=($!)
-	eventually test -S slow
+	eventually listening slow
 	message c1 shop write '"msg_id":1,"value":"'"$(printf %01000d 0)"'"' >line
 	start -n front='yes "$(cat line)" | head -n 4000; exec cat >/dev/null 3>&1' --group shop=unix:slow --queue 1M --drain 100ms
 	tell "$(message c1 net links '"msg_id":1')"
@@ -244,7 +245,7 @@ the connection to 'unix:one' is lost: it was closed there"
 		open STDIN, "<&", $client; open STDOUT, ">&", $client;
 		exec "perl", "liar"' 3>&- &
 	pids+=($!)
-	eventually test -S liar-at
+	eventually listening liar-at
 	start -n n1="$keeper" --group shop=unix:liar-at --listen-clients tcp:127.0.0.1:0
 	find_port
 	connect
@@ -327,9 +328,9 @@ the connection to 'unix:one' is lost: it was closed there"
 	run -2 kv -s unix:front get x
 	assert_output "kv: cannot get 'x': this leads to several groups, and the request names none: shop and users"
 	tell "$(message c1 '*' read '"msg_id":1')"
+	eventually grep -q "stdin: line 1 is for '\*', which could be any of several groups" err
 	kill -TERM "$pid"
 	end
-	assert_regex "$(cat err)" "stdin: line 1 is for '\*', which could be any of several groups"
 }
 
 @test "--members says it for the groups that it names" {
@@ -359,7 +360,7 @@ users"
 @test "wrong groups are refused by name" {
 	while IFS='|' read -r options why; do
 		# shellcheck disable=SC2086     # several options
-		run -2 timeout 10 netfault $options </dev/null
+		run -2 timeout "$patience" netfault $options </dev/null
 		assert_line -n 0 "netfault: $why"
 	done <<-'.'
 		--group shop|--group 'shop': must be NAME=COUNT or NAME=ADDR[,ADDR...]

@@ -20,9 +20,9 @@ assert_own_reply() {
 
 @test "two half-closed connections of one name get their own replies, also through different hosts" {
 	far -n n1="$pairs" --listen unix:far --drain 60s
-	eventually test -S far
+	eventually listening far
 	start --peer n1=unix:far --listen unix:near --drain 60s
-	eventually test -S near
+	eventually listening near
 	for hosts in 'far far' 'near far' 'far near' 'near near'; do
 		ask "${hosts% *}" first &
 		ask "${hosts#* }" second
@@ -37,7 +37,7 @@ assert_own_reply() {
 
 @test "a client that reconnects gets the reply to its new request, and not the one for the closed connection" {
 	far -n n1="$pairs" --listen unix:far --drain 1ms
-	eventually test -S far
+	eventually listening far
 	ask far first
 	start --peer n1=unix:far
 	tell "$(message c1 n1 read '"msg_id":1,"key":"second"')"

@@ -7,13 +7,12 @@ load netfault
 
 setup() {
 	network_setup
-	patience=${PATIENCE:-60}
 }
 
 # near OPTION...: the netfault that is told of others, at the socket `near`.
 near() {
 	start "$@" --listen unix:near
-	eventually test -S near
+	eventually listening near
 	export FAULTLINE_SERVER=unix:near
 }
 
@@ -60,7 +59,7 @@ netfault: lines lost: 1 for nobody"
 @test "an address that leads back here, or to the clients of another host, is told" {
 	local address number=3 port
 	far -n n2="$node" --peer n1=unix:nowhere --listen-clients unix:far
-	eventually test -S far
+	eventually listening far
 	near -n n0="$node" --listen-peers unix:peers --listen-peers tcp:0.0.0.0:0 --listen-peers 'tcp:[::1]:0'
 	port=$(sed -n "s/.*listening at 'tcp:0.0.0.0:\(.*\)'/\1/p" err)
 	for address in unix:peers unix:near "tcp:127.0.0.1:$port" "tcp:[::1]:$(sed -n "s/.*tcp:\[::1\]:\(.*\)'/\1/p" err)"; do
@@ -79,7 +78,7 @@ netfault: lines lost: 1 for nobody"
 @test "a peer that gets another address is reached there from then on" {
 	far -n n2="exec tee old" --listen unix:old-host
 	old=$far
-	eventually test -S old-host
+	eventually listening old-host
 	near -n n1="$keeper" --peer n2=unix:old-host
 	eventually nodes_are n1 n2
 	far -n n2="$node" --listen unix:far
@@ -189,7 +188,7 @@ netfault: lines lost: 1 for nobody"
 		my $client = $listener->accept;
 		sleep' 3>&- &
 	pids+=($!)
-	eventually test -S far
+	eventually listening far
 	near -n n1="$keeper" --peer n4=unix:far --queue 4M
 	eventually nodes_are n1 n4
 	yes "$(message c2 n4 big '"x":"'"$(printf %01000d 0)"'"')" | head -n 20000 | socat -u - UNIX-CONNECT:near 3>&- &

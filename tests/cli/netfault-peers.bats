@@ -6,7 +6,6 @@ load netfault
 
 setup() {
 	network_setup
-	patience=${PATIENCE:-60}
 }
 
 # Are all nodes and peers there?
@@ -138,7 +137,7 @@ netfault: lines lost: 1 for nodes that were down"
 	pass='while read -r line; do case $line in *pass*) printf "%s\n" "{\"src\":\"n1\",\"dest\":\"n2\",\"body\":{\"type\":\"back\"}}" ;; esac; done'
 	echo='while read -r line; do case $line in *back*) echo "{\"src\":\"n2\",\"dest\":\"n1\",\"body\":{\"type\":\"there\"}}" ;; *read*) echo "{\"src\":\"n2\",\"dest\":\"c1\",\"body\":{\"type\":\"read_ok\",\"in_reply_to\":1}}" ;; esac; done'
 	far -n n2="$echo" --peer n1=unix:near --listen unix:far
-	eventually test -S far
+	eventually listening far
 	start -n n1="tee seen-n1 | { $pass; }" --peer n2=unix:far --listen unix:near
 	again() { tell "$(message c1 n1 pass)"; sleep 0.1; grep -qs '"there"' seen-n1; }
 	eventually again
@@ -176,7 +175,7 @@ netfault: lines lost: 1 for nodes that were down"
 		my $client = $listener->accept;
 		sleep' 3>&- &
 	pids+=($!)
-	eventually test -S far
+	eventually listening far
 	yes "$(message n1 n2 big '"x":"'"$(printf %01000d 0)"'"')" | head -n 4000 >many
 	start -n n1='cat many; exec cat >/dev/null' --peer n2=unix:far --queue 1M --drain 100ms
 	eventually grep -q "peer 'n2' does not read: [0-9]* bytes wait, and what is sent to it meanwhile is lost" err

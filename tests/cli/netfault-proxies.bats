@@ -29,7 +29,7 @@ drive() {
 echo_server() {
 	socat UNIX-LISTEN:server,fork PIPE 3>&- &
 	pids+=("$!")
-	eventually test -S server
+	eventually listening server
 }
 
 # through SOCKET: prints what comes back for "hello".

@@ -35,7 +35,7 @@ history() {
 	netfault --service lin-kv,lww-kv --seed 1 -n n1="$node" -n n2="$node" --loss 100% \
 		--link 'client>lww-kv:delay=1100ms' --listen unix:net >out 2>err 7>&- 8>&- &
 	pids+=($!)
-	eventually test -S net
+	eventually listening net
 	kv --to lin-kv put a '{"b": 0.1}'
 	kv net partition 'n1|n2'
 	kv net crash n1

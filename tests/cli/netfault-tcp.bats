@@ -33,7 +33,7 @@ behind() {
 	printf '%s\n' "$1" >script
 	socat -t "$patience" UNIX-LISTEN:server,fork EXEC:"bash script" 2>server-err 5>&- 3>&- &
 	pids+=("$!")
-	eventually test -S server
+	eventually listening server
 }
 
 client() {
@@ -146,7 +146,7 @@ spent() {
 	six=$(sed -n "s/.*'tcp:\(\[::1\]:[0-9]*\)'.*/\1/p" err)
 	netfault --tcp "again=unix:again=$six" 2>/dev/null &
 	pids+=("$!")
-	eventually test -S again
+	eventually listening again
 	for to in "TCP6:$six" UNIX:door UNIX:again; do
 		assert_equal "$(echo hello | timeout "$patience" socat -t "$patience" - "$to")" hello
 	done

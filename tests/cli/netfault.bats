@@ -249,7 +249,7 @@ n1: three"
 
 @test "a connection whose input has ended still gets its answers" {
 	start -n 1 --listen unix:here -- "$node"
-	eventually test -S here
+	eventually listening here
 	run timeout 120 "$bin/kvload" -s unix:here --ops 100 --clients 100
 	assert_success
 	kill -TERM "$pid"

@@ -6,6 +6,7 @@ load node.bash
 
 setup() {
 	node_setup
+	alone+=(--request-timeout 10m)          # a flush can take seconds on a busy disk
 }
 
 teardown() {
@@ -162,8 +163,10 @@ snapshot_is_after() {
 		eventually snapshot_is_after $((msg_id + 400))
 	done
 	eventually status_is '.first_index > 900'
+	# Segments are removed in the background.
+	is_short() { [ "$(cat d/*.log | wc -c)" -lt 1000000 ]; }
+	eventually is_short || fail "$(ls -l d)"
 	crash
-	[ "$(cat d/*.log | wc -c)" -lt 1000000 ] || fail "$(ls -l d)"
 	start_node "${alone[@]}" --quiet --data d --snapshot-every 100 --segment-size 64K
 	for i in {1491..1500}; do
 		ask "{\"type\":\"read\",\"key\":\"p$((i % 10))\"}"

@@ -245,7 +245,7 @@ outcome() {
 	# A follower's status would not come through either: what it has read is told by its clock alone.
 	sleep 0.5
 	kill -TERM "$pid"
-	patience=30 reap "$pid"
+	reap "$pid"
 	assert_equal "$status" 143
 }
 

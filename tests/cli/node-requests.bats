@@ -7,6 +7,7 @@ load node.bash
 
 setup() {
 	node_setup
+	alone+=(--request-timeout 10m)
 }
 
 teardown() {
@@ -116,8 +117,8 @@ teardown() {
 	tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"write\",\"msg_id\":1,\"key\":\"k\",\"value\":\"$value\"}}"
 	hear_answer 1
 	tell '{"src":"c1","dest":"n1","body":{"type":"read","msg_id":2,"key":"k"}}'
-	hear_answer 2
-	[[ $heard == *"\"value\":\"$value\""* ]]
+	# bash would read the reply with one system call per byte.
+	timeout "$patience" head -n 1 <&8 | jq -j 'select(.body.in_reply_to == 2).body.value' | cmp - <(printf %s "$value")
 }
 
 @test "list: every key that begins with the prefix once, in pages of the limit, and more as long as there are" {

@@ -146,7 +146,7 @@ assert_refused() {
 	netfault -n 3 --listen unix:own.s -- bash -c "exec $NODE --data own-{id} --restore <(cat backup)" \
 		</dev/null >/dev/null 2>own.err 3>&- &
 	children+=("$!")
-	eventually test -S own.s
+	eventually listening own.s
 	assert_equal "$(at_cluster own get k9)" 9
 	exec 5< <(while read -r line; do echo "$line" && sleep 0.02; done <backup)
 	for id in n1 n2 n3; do

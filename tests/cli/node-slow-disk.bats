@@ -48,12 +48,12 @@ tell_padded() {
 @test "a leader whose disk hangs transfers leadership" {
 	cluster 'hang:hung-{id}'
 	kv -t "${patience}s" wait leader
-	kv transfer n1
+	kv -t "${patience}s" transfer n1
 	touch hung-n1
-	kv put x 1
+	kv -t "${patience}s" put x 1
 	follows() { kv --to n1 status | jq -e '.leader == "n2" or .leader == "n3"'; }
 	eventually follows
-	kv --to n1 put x 2
+	kv -t "${patience}s" --to n1 put x 2
 }
 
 @test "a leader whose disk hangs stops appending, and continues with the disk" {

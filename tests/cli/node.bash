@@ -12,7 +12,6 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load ../cli/eventually.bash
 load ../cli/sample.bash
-patience=${PATIENCE:-30}
 
 NODE=${NODE:-raft-node}
 protocol=${NODE%-node}

@@ -4,7 +4,6 @@ bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
 load ../cli/eventually.bash
-patience=30
 
 # For setup() and teardown().
 suites_setup() {

@@ -58,7 +58,7 @@ serve_ssh() {
 	$there true || fail "$(cat sshd-err)"
 	start -n 1 -n n2="$there $bin/raft-node --data $PWD/n2.raft" -n n3="$there $bin/raft-node --data $PWD/n3.raft" \
 		--listen unix:here -- raft-node
-	eventually test -S here
+	eventually listening here
 	kv -t 60s -s unix:here put x 1
 	for id in n1 n2 n3; do
 		assert_equal "$(kv -t 60s -s unix:here --to $id get x)" 1
