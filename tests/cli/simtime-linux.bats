@@ -115,7 +115,8 @@ same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; 
 		tcp.accept()[0].send(b"four")
 		sys.exit(run.wait())
 	PY
-	run -0 --separate-stderr python3 outside.py </dev/null
+	# simtime chooses ephemeral ports without regard to the machine, where another process could hold them.
+	run -0 --separate-stderr "$root/tests/linux/private-network" python3 outside.py </dev/null
 	assert_output $'1 b\'one\' b\'two\' b\'three\'\nb\'four\''
 	# shellcheck disable=SC2154 # run sets stderr
 	assert_regex "$stderr" 'not repeatable: it speaks with 127.0.0.1:'

@@ -146,13 +146,17 @@ child.wait()' "$BATS_FILE_TMPDIR/ticks.py"
 }
 
 @test "a server in virtual time answers clients outside of the run" {
-	timeout -k 2 60 simtime -- python3 "$BATS_FILE_TMPDIR/server.py" 0.3 >port 2>told &
-	pids+=($!)
-	eventually test -s port
-	run timeout 20 python3 -c 'import socket, sys
-with socket.create_connection(("127.0.0.1", int(sys.argv[1]))) as c:
-    c.sendall(b"hello\n")
-    print(c.recv(100))' "$(cat port)"
+	cat >outside.py <<-'PY'
+		import socket, subprocess, sys
+		command = ["timeout", "-k", "2", "60", "simtime", "--", "python3", sys.argv[1], "0.3"]
+		with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=open("told", "w")) as server:
+		    with socket.create_connection(("127.0.0.1", int(server.stdout.readline())), timeout=60) as c:
+		        c.sendall(b"hello\n")
+		        print(c.recv(100))
+		    server.terminate()
+	PY
+	# simtime chooses an ephemeral port without regard to the machine, where another process could hold it.
+	run -0 "$BATS_TEST_DIRNAME/../linux/private-network" python3 outside.py "$BATS_FILE_TMPDIR/server.py" </dev/null
 	run cat told <(echo "$output")
 	assert_line "b'HELLO\\n'"
 	assert_output --partial "simtime: this run is not repeatable: it speaks with 127.0.0.1:"
