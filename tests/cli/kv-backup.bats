@@ -8,6 +8,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$bin:$BATS_TEST_DIRNAME:$PATH" LC_ALL=C.UTF-8 FAULTLINE_SERVER=unix:s

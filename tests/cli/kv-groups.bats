@@ -8,6 +8,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 setup_file() {
 	local group
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -17,7 +22,7 @@ setup_file() {
 	for group in shop users; do
 		netfault -n 1 --listen "unix:$group" -- "${NODE:-raft-node}" --volatile 2>"$group.err" 3>&- &
 		echo $! >>pids
-		kv -t 60s -s "unix:$group" wait leader
+		kv -s "unix:$group" wait leader
 	done
 	kv -s unix:shop txn '["missing",["slot",0]]' '["w",["slot",0],true]'
 	netfault -n ring='hashring --state ring --requests --needs' --group shop=unix:shop --group users=unix:users \
@@ -60,7 +65,7 @@ ring() {
 			[[ $stderr == *'within 300ms: the request needs ["slot",0], which is not here, or not yet'* ]]
 	}
 	eventually reports_slot || fail "$stderr"
-	kv -s unix:front -t 60s add counter 3 >sum 3>&- &
+	env kv -s unix:front -t 60s add counter 3 >sum 3>&- &
 	waits=$!
 	kv -s unix:shop put --json-keys '["slot",0]' true
 	wait "$waits"

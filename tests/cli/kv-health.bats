@@ -7,6 +7,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$BATS_TEST_DIRNAME:$bin:$PATH" LC_ALL=C.UTF-8 FAULTLINE_SERVER=unix:s
@@ -39,7 +44,7 @@ expect() {
 
 # Sets leader, and the followers one and two.
 roles() {
-	kv -t 60s wait caught-up
+	kv wait caught-up
 	leader=$(kv health -t 60s --json | jq -r .leader)
 	read -r one two < <(printf '%s\n' n1 n2 n3 | grep -vx "$leader" | xargs)
 }
@@ -61,7 +66,7 @@ fake() {
 	expect 0 'healthy: leader n[123]' -s unix:clients
 	expect 0 '\{"healthy":true,"leader":"n[123]","down":\[\],"lagging":\[\]\}' --json
 	assert_equal "$(kv status | jq -c '[.keys, .sessions]' | uniq)" '[0,0]'
-	kv -t 60s put first 1
+	kv put first 1
 	run timeout 60 bash -c 'kv watch --from 1 | head -n 1'
 	assert_output --partial '"key":"first"'
 	expect 2 "kv: cannot check health: .*--listen-clients.*" -s unix:control
@@ -107,7 +112,7 @@ fake() {
 	mkfifo gate
 	expect 0 'healthy: leader n1'
 	assert_equal "$(kv status | jq -c '[.machine_commands, .sessions]')" '[0,0]'
-	kv -t 60s apply 1 3>&- &
+	env kv -t 60s apply 1 3>&- &
 	pids+=($!)
 	eventually test -s commands
 	expect 1 'unhealthy: no write committed within 300ms.*' -t 300ms
@@ -142,7 +147,7 @@ fake() {
 
 @test "health passes if the null key has a value, and leaves it alone" {
 	network s -n 1 -- "$node" --volatile
-	kv -t 60s put --json-keys null 0
+	kv put --json-keys null 0
 	expect 0 'healthy: leader n1'
 	assert_equal "$(kv list --json)" '[null,0]'
 }

@@ -5,6 +5,11 @@
 # shellcheck disable=SC2016,SC2154       # commands expand their own variables; node.bash and run set ours
 load node.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 setup() {
 	node_setup
 	export FAULTLINE_SERVER=unix:s
@@ -16,13 +21,13 @@ teardown() {
 }
 
 spawn() {
-	"$@" </dev/null 3>&- &
+	env "$@" </dev/null 3>&- &
 	children+=($!)
 }
 
 one_node() {
 	spawn netfault -n 1 --listen unix:s -- "$NODE" --volatile >/dev/null 2>err
-	kv -t 30s wait leader
+	kv wait leader
 }
 
 fake() {

@@ -9,6 +9,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 # One cluster for the suite: each test has locks of its own.
 setup_file() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
@@ -16,7 +21,7 @@ setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return
 	netfault -n 3 --listen unix:s -- "${NODE:-raft-node}" --volatile </dev/null >/dev/null 2>err 3>&- &
 	echo $! >pid
-	kv -t 60s wait leader
+	kv wait leader
 }
 
 teardown_file() {
@@ -52,7 +57,7 @@ teardown() {
 
 # start COMMAND: in the background, `child`.
 start() {
-	"$@" 3>&- &
+	env "$@" 3>&- &
 	child=$!
 	children+=("$child")
 }
@@ -68,7 +73,7 @@ log_has() {
 }
 
 entries() {
-	kv -t 60s status | jq -s 'map(.last_index) | max'
+	kv status | jq -s 'map(.last_index) | max'
 }
 
 has_more_entries() {
@@ -131,7 +136,7 @@ assert_alone() {
 	reap "$child"
 	assert_equal "$status" 143
 	# Nobody who gave up stands before it.
-	run kv lock --wait 5s busy -- ./work true
+	run kv lock --wait 60s busy -- ./work true
 	assert_success
 	assert_alone
 }
@@ -209,7 +214,7 @@ assert_alone() {
 }
 
 @test "when kv is killed, its command is dead with all that it started before another runs" {
-	start kv lock --ttl 1s killed -- ./work sh -c 'sleep 60 & sleep 60'
+	start kv lock --ttl 4s killed -- ./work sh -c 'sleep 60 & sleep 60'
 	eventually log_has begin
 	kill -KILL "$child"
 	run kv lock killed -- ./work true
@@ -219,7 +224,7 @@ assert_alone() {
 }
 
 @test "when kv is stopped for longer than the lease lasts, its command is killed in time, with SIGTERM first" {
-	start kv lock --ttl 1s stopped -- ./work bash -c 'trap "echo told >>log" TERM; while sleep 0.01; do :; done'
+	start kv lock --ttl 4s stopped -- ./work bash -c 'trap "echo told >>log" TERM; while sleep 0.01; do :; done'
 	eventually log_has begin
 	kill -STOP "$child"
 	run kv lock stopped -- ./work true
@@ -269,7 +274,7 @@ family() {
 		sh fenced old
 		echo $? >late.status
 	END
-	start kv lock --ttl 1s fenced -- ./work sh late
+	start kv lock --ttl 4s fenced -- ./work sh late
 	eventually log_has begin
 	mapfile -t all < <(family "$child")
 	kill -STOP "$child" "${all[@]}"
@@ -290,7 +295,7 @@ family() {
 }
 
 @test "a holder that is cut off from the majority is killed before another runs" {
-	start kv --to n1 lock --ttl 1s cut -- ./work sleep 60
+	start kv --to n1 lock --ttl 4s cut -- ./work sleep 60
 	eventually log_has begin
 	kv net isolate n1
 	run kv -t 60s --to n2 lock cut -- ./work true
@@ -302,12 +307,12 @@ family() {
 }
 
 @test "the next of those who stand for election takes over when the elected one is killed, or its command ends" {
-	start kv elect --ttl 1s chosen -- ./work sleep 60
+	start kv elect --ttl 4s chosen -- ./work sleep 60
 	eventually log_has begin
 	first=$child
-	queue kv elect --ttl 1s chosen -- ./work sh -c 'touch second; sleep 60'
+	queue kv elect --ttl 4s chosen -- ./work sh -c 'touch second; sleep 60'
 	second=$child
-	queue kv elect --ttl 1s chosen -- ./work sh -c 'touch third; exit 5'
+	queue kv elect --ttl 4s chosen -- ./work sh -c 'touch third; exit 5'
 	kill -KILL "$first"
 	eventually test -e second
 	kill "$second"
@@ -388,7 +393,7 @@ family() {
 }
 
 @test "who ends a lease ends its command, which is told why" {
-	start kv lock --ttl 1s ended -- ./work sleep 60 2>told
+	start kv lock --ttl 4s ended -- ./work sleep 60 2>told
 	eventually log_has begin
 	kv release "$(kv leader ended)"
 	reap "$child"

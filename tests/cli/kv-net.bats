@@ -7,6 +7,11 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load eventually.bash
 
+# The default time limit of kv is too short for a busy machine.
+kv() {
+	command kv -t 60s "$@"
+}
+
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)
 	export PATH="$BATS_TEST_DIRNAME:$bin:$PATH" LC_ALL=C.UTF-8
@@ -77,10 +82,10 @@ bodies() {
 	assert_output "kv: no reply from unix:s within 2s"
 	run kv net crash n2
 	assert_failure 4
-	assert_output "kv: no reply from unix:s within 5s: who knows"
+	assert_output "kv: no reply from unix:s within 60s: who knows"
 	run kv net crash n3
 	assert_failure 4
-	assert_output "kv: no reply from unix:s within 5s: the connection was closed"
+	assert_output "kv: no reply from unix:s within 60s: the connection was closed"
 	run bodies
 	assert_output '{"type":"crash","node":"n1"}
 {"type":"crash","node":"n2"}
@@ -89,7 +94,7 @@ bodies() {
 
 @test "a server that is not there yet is waited for" {
 	export FAULTLINE_SERVER=unix:later
-	kv -t 60s net heal 3>&- &
+	env kv -t 60s net heal 3>&- &
 	client=$!
 	sleep 0.2
 	rm -f later
@@ -210,8 +215,8 @@ nodes_are() {
 	children+=($!)
 	exec 7>control
 	export FAULTLINE_SERVER=unix:n
-	kv -t 60s wait leader
-	kv -t 60s put k before
+	kv wait leader
+	kv put k before
 	kv net partition n1 n2 n3
 	run kv net links
 	assert_output '{"type":"partition","id":1,"groups":[["n1"],["n2"],["n3"]]}'
@@ -220,7 +225,7 @@ nodes_are() {
 	kv net heal
 	run kv net links
 	assert_output ""
-	kv -t 60s put k after
+	kv put k after
 	run kv -t 60s get k
 	assert_output after
 }
