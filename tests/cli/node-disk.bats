@@ -128,8 +128,8 @@ snapshot_is_after() {
 	start_node "${alone[@]}" --data d
 	requests 1 5000 '{"type":"write","key":"k@","value":"value of @"}' >input
 	(cat input >&7) 2>/dev/null &
-	hear_answer 1000
-	printf '%s\n' "$heard" "${overheard[@]}" >acknowledged
+	hear_through 1000
+	mv replies acknowledged
 	kill -KILL "$pid"
 	reap "$pid"
 	cat <&8 | grep -a '}}$' >>acknowledged
@@ -137,8 +137,8 @@ snapshot_is_after() {
 	jq -r 'select(.body.type == "write_ok") | "k\(.body.in_reply_to)"' acknowledged | sort -u >keys
 	[ "$(wc -l <keys)" -ge 1000 ]
 	start_node "${alone[@]}" --data d
-	ask '{"type":"list","prefix":"k","limit":10000}'
-	jq -r '.items[] | select(.[1] == "value of \(.[0][1:])") | .[0]' <<<"$answer" | sort | comm -23 keys - >lost
+	ask_long '{"type":"list","prefix":"k","limit":10000}' >listed
+	jq -r '.items[] | select(.[1] == "value of \(.[0][1:])") | .[0]' listed | sort | comm -23 keys - >lost
 	assert_equal "$(cat lost)" ""
 }
 
@@ -159,7 +159,7 @@ snapshot_is_after() {
 	pad=$(printf '%01000d' 0)
 	for ((msg_id = 0; msg_id < 1500; msg_id += 500)); do
 		requests $((msg_id + 1)) $((msg_id + 500)) "{\"type\":\"write\",\"key\":\"p@\",\"value\":\"@ $pad\"}" | sed 's/"p[0-9]*\([0-9]\)"/"p\1"/' >&7
-		hear_answer $((msg_id + 500))
+		hear_through $((msg_id + 500))
 		eventually snapshot_is_after $((msg_id + 400))
 	done
 	eventually status_is '.first_index > 900'
@@ -330,7 +330,7 @@ snapshot_is_after() {
 	pad=$(printf '%02000d' 0)
 	for ((msg_id = 0; msg_id < 600; msg_id += 300)); do
 		requests $((msg_id + 1)) $((msg_id + 300)) "{\"type\":\"write\",\"key\":\"k@\",\"value\":\"$pad\"}" >&7
-		hear_answer $((msg_id + 300))
+		hear_through $((msg_id + 300))
 		eventually snapshot_is_after $((msg_id + 200))
 	done
 	eventually status_is '.first_index > 200'
@@ -453,8 +453,8 @@ answered() {
 	jq -r 'select(.body.type == "write_ok") | "k\(.body.in_reply_to)"' output | sort >keys
 	[ "$(wc -l <keys)" -gt 50 ]
 	start_node "${alone[@]}" --data kept --segment-size 64K
-	ask '{"type":"list","prefix":"k","limit":10000}'
-	jq -r '.items[] | select(.[1] | length == 4000) | .[0]' <<<"$answer" | sort | comm -23 keys - >lost
+	ask_long '{"type":"list","prefix":"k","limit":10000}' >listed
+	jq -r '.items[] | select(.[1] | length == 4000) | .[0]' listed | sort | comm -23 keys - >lost
 	assert_equal "$(cat lost)" ""
 	write 2000
 	assert_has 2000

@@ -116,9 +116,7 @@ teardown() {
 	value=$(head -c 1000000 /dev/zero | tr '\0' v)
 	tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"write\",\"msg_id\":1,\"key\":\"k\",\"value\":\"$value\"}}"
 	hear_answer 1
-	tell '{"src":"c1","dest":"n1","body":{"type":"read","msg_id":2,"key":"k"}}'
-	# bash would read the reply with one system call per byte.
-	timeout "$patience" head -n 1 <&8 | jq -j 'select(.body.in_reply_to == 2).body.value' | cmp - <(printf %s "$value")
+	ask_long '{"type":"read","key":"k"}' | jq -j .value | cmp - <(printf %s "$value")
 }
 
 @test "list: every key that begins with the prefix once, in pages of the limit, and more as long as there are" {
@@ -321,8 +319,8 @@ to_cluster() {
 	{
 		to_cluster 1000 n1 '"type":"transfer","to":"n1"'
 		for at in {2000..2450..50}; do
-			to_cluster "$at" n1 "\"type\":\"txn\",\"txn\":[[\"append\",\"l\",\"$(printf '%01000000d' 0)\"]]"
-		done
+			to_cluster "$at" n1 '"type":"txn","txn":[["append","l","PAD"]]'
+		done | perl -pe 's/PAD/0 x 1000000/e'
 		to_cluster 3000 n2 '"type":"read","key":"l","session":"s","seq":1'
 	} | netfault --lockstep --seed 1 --until 4s -n 3 -- "$NODE" --volatile --line-max 1M >replies 2>err
 	assert_equal "$(jq 'select(.body.in_reply_to == 3000).body.value | length' replies)" 10

@@ -76,6 +76,19 @@ hear_answer() {
 	done
 }
 
+# hear_through MSG_ID: copies the node's output to the file `replies`, up to the reply to that request. This is for hundreds
+# of lines, with which bash is too slow.
+hear_through() {
+	timeout "$patience" sed -u "/\"in_reply_to\":$1[,}]/q" <&8 >replies
+	grep -q "\"in_reply_to\":$1[,}]" replies || fail "no reply to request $1; stderr: $(tail -n 5 ./*err)"
+}
+
+# ask_long BODY: prints the body of a long reply, which bash would read byte by byte. The node must print nothing else.
+ask_long() {
+	tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"msg_id\":0,${1#\{}}"
+	timeout "$patience" head -n 1 <&8 | jq -ec .body
+}
+
 # ask_at NODE BODY: sends the request and waits; `answer` is the answer's body without in_reply_to.
 ask_at() {
 	msg_id=$((msg_id + 1))
