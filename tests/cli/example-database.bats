@@ -366,7 +366,7 @@ $second"
 }
 
 @test "2000 operations a second go on while groups come and go; a key that stays does not wait" {
-	run -0 "$BATS_TEST_DIRNAME/../long/database" -q -t 5 -s 1 "$NODE"
+	run -0 "$BATS_TEST_DIRNAME/../long/database" -q -t 5 -s 1 -w "$(scaled 5 30)" "$NODE"
 	echo "# $output" >&3
 }
 
