@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault in real time: work that arrives faster than it is done starves neither requests, nor signals, nor traffic.
-# shellcheck disable=SC2154 # netfault.bash and bats set them
+# shellcheck disable=SC2034,SC2154 # netfault.bash and bats set and use them
 # bats file_tags=tool:netfault,tier:quick
 
 load netfault.bash
