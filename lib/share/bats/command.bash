@@ -34,6 +34,10 @@ faultline_help() {
 
 	  faultline hosts-redis | hosts-sentinel | hosts-etcd | hosts-postgres
 
+	Clusters made of standard tools (see the guide pipes.md):
+
+	  faultline pipes-fifo | pipes-socat | pipes-shards
+
 	Each tool has --help and a manual page.  faultline(7) helps you choose.
 	To test your own program with bats, see faultline-bats(7) ('load faultline').
 	.
