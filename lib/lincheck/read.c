@@ -135,6 +135,20 @@ static void tell_assumed(const struct reader *r, const char *name)
 		     a.nil_reads ? "; reads of nil are ignored (--initial)" : "");
 }
 
+static void warn_of_doubts(const struct history *h, const char *name)
+{
+	struct history_doubts d = history_doubts(h);
+
+	if (d.skipped.lines)
+		warn("'%s', line %ju: f is not read, write, cas, delete or txn, so the line is not checked "
+		     "(client lines skipped: %ju): rename f, or use --model",
+		     name, (uintmax_t)d.skipped.first, (uintmax_t)d.skipped.lines);
+	if (d.misplaced.lines)
+		warn("'%s', line %ju: its time is before that of line %ju, but the check uses the order of the lines "
+		     "(lines out of order: %ju): if all times are from one clock, sort the lines by time",
+		     name, (uintmax_t)d.misplaced.first, (uintmax_t)d.contradicted, (uintmax_t)d.misplaced.lines);
+}
+
 /* --- */
 
 static enum reading read_all(struct reader *r, const char *name, int fd, const struct read_options *o)
@@ -167,6 +181,7 @@ enum reading read_history(struct history *h, const char *name, int fd, const str
 	r.foreign.edn.arrays = history_needs_arrays(h);
 	reading = read_all(&r, name, fd, o);
 	tell_assumed(&r, name);
+	warn_of_doubts(h, name);
 	if (reading == READ_BAD && r.line)
 		warn("'%s', line %ju: %s", name, (uintmax_t)r.line, r.problem);
 	else if (reading == READ_BAD)

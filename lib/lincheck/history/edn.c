@@ -4,6 +4,7 @@
  * Invariant: json ends after the last form.  A separator is written when the next form starts.
  */
 #include "lib/lincheck/history/edn.h"
+#include "lib/lincheck/history/date.h"
 #include "lib/base/err.h"
 #include "lib/base/json/canon.h"
 #include "lib/base/json/cursor.h"
@@ -272,20 +273,19 @@ static const char *put_escape(struct buf *json, const char *p, const char *end)
 static void normalize_instant(struct edn *e, size_t at)
 {
 	struct wire_text text = cut(e, at);
-	struct tm time = { 0 }, zone = { 0 };
-	const char *p = strptime(text.p, "\"%Y-%m-%dT%H:%M:%S", &time);
-	int digits = p && *p == '.' ? (int)strspn(++p, DIGITS) : 0;
-	time_t seconds;
+	struct date date;
+	struct tm time;
+	const char *end = date_parse(text.p + 1, &date);
+	int digits;
 
-	if (!p || !strptime(p + digits, "%z\"", &zone)) {
+	if (!end || *end != '"' || !date.zoned) {
 		buf_add(&e->json, text.p, text.len);
 		return;
 	}
-	while (digits > 3 && p[digits - 1] == '0')
+	for (digits = date.digits; digits > 3 && date.fraction[digits - 1] == '0';)
 		digits--;
-	seconds = timegm(&time) - zone.tm_gmtoff;
-	e->json.len += strftime(buf_room(&e->json, 32), 32, "\"%FT%T.", gmtime_r(&seconds, &time));
-	buf_printf(&e->json, "%.*s%.*s-00:00\"", digits, p, digits < 3 ? 3 - digits : 0, "000");
+	e->json.len += strftime(buf_room(&e->json, 32), 32, "\"%FT%T.", gmtime_r(&date.seconds, &time));
+	buf_printf(&e->json, "%.*s%.*s-00:00\"", digits, date.fraction, digits < 3 ? 3 - digits : 0, "000");
 }
 
 /* In a regular expression a backslash is an ordinary character, except that it keeps a quote from ending it. */

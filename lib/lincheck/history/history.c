@@ -24,7 +24,7 @@ static bool begin_with(struct history *h, const char *initial)
 struct history *history_new(const struct history_options *o)
 {
 	static const char *const names[] = { "process", "type", "f", "key", "value", "code", "error", "create_if_not_exists",
-					     "index", "operation", "found", NULL };
+					     "index", "operation", "found", "time", NULL };
 	struct memory memory = { .max = o->memory_max };
 	struct history *h;
 

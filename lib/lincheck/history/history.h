@@ -76,6 +76,15 @@ struct history_assumed {
 };
 struct history_assumed history_assumed(const struct history *);
 
+/* Lines that make the verdict doubtful. */
+struct history_doubt { uint64_t lines, first; };
+struct history_doubts {
+	struct history_doubt skipped;   /* of a named client, with an unknown f */
+	struct history_doubt misplaced; /* with a time before that of an earlier line */
+	uint64_t contradicted;          /* that earlier line, for the first misplaced one */
+};
+struct history_doubts history_doubts(const struct history *);
+
 /* Returns the line of the first completion if the history has no invocations, else 0.  Lines are then not times. */
 uint64_t history_untimed(const struct history *);
 

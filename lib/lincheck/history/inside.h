@@ -50,7 +50,7 @@ enum { PROCESS_FREE = 0 };
 #define PROCESS_ENDED UINT32_MAX
 
 /* A line's members, as they stand. */
-enum member { M_PROCESS, M_TYPE, M_F, M_KEY, M_VALUE, M_CODE, M_ERROR, M_CREATE, M_INDEX, M_OPERATION, M_FOUND, MEMBERS };
+enum member { M_PROCESS, M_TYPE, M_F, M_KEY, M_VALUE, M_CODE, M_ERROR, M_CREATE, M_INDEX, M_OPERATION, M_FOUND, M_TIME, MEMBERS };
 
 struct history {
 	struct history_options options;
@@ -70,6 +70,10 @@ struct history {
 	/* What every key has in the beginning is LIN_MISSING as a value: null, or this one. */
 	uint32_t initial;               /* 0: null */
 	bool null_is_value;             /* and can be written */
+
+	/* doubt.c */
+	struct history_doubts doubts;
+	struct latest { double time; uint32_t line; } latest[2];        /* of the completions, and of the invocations */
 
 	/* pairs.c */
 	enum history_pairs pairs;
@@ -199,6 +203,10 @@ int txn_of_record(struct history *, const struct record *, struct serial_txn *);
 /* line.c: a line that the scan has taken; 0, -1 or -2. */
 __attribute__((warn_unused_result))
 int history_take(struct history *, struct wire_text line);
+
+/* doubt.c: records a skipped line, and the time of an invocation or of a completion with ok or fail. */
+void doubt_skipped(struct history *, const struct wire_value *member);
+void doubt_time(struct history *, const struct wire_value *time, bool invocation);
 
 /* Is it a list of operations of a transaction? */
 bool history_has_micros(const struct wire_value *);

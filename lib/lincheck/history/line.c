@@ -321,8 +321,12 @@ static int take(struct history *h, const struct wire_value *m)
 	int rc = check_line(h, m, &type, &f);
 
 	h->counts.ignored += rc > 0;
+	if (rc > 0)
+		doubt_skipped(h, m);
 	if (rc)
 		return rc < 0 ? rc : 0;
+	if (type != TYPE_INFO)
+		doubt_time(h, &m[M_TIME], type == TYPE_INVOKE);
 	process = number_process(h, m[M_PROCESS].kind ? m[M_PROCESS].json : wire_text_of("null"));
 	if (!process)
 		return -2;
