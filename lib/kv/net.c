@@ -167,6 +167,16 @@ static struct request split(struct buf *text)
 	return r;
 }
 
+static void print_warning(const struct wire_line *reply)
+{
+	char text[CLIENT_TEXT_BYTES];
+	struct wire_value warning;
+
+	wire_line_body(WIRE_NAMES("warning"), reply, &warning);
+	if (wire_string(&warning, text, sizeof(text) - 1))
+		warn("%s", text);
+}
+
 static void order(struct command *c)
 {
 	struct fault_order o;
@@ -178,7 +188,7 @@ static void order(struct command *c)
 		die_usage("%s", error.why);
 	plan_print(&text, &o, false);
 	r = split(&text);
-	call_once(c, &r);
+	print_warning(call_once(c, &r));
 	if (o.settings.set & FAULT_SET_RESET && !(o.settings.set & FAULT_SET_RESET_RELATIVE) && !o.settings.reset_ns)
 		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
 	if (o.settings.set & FAULT_SET_LIMIT && !(o.settings.set & FAULT_SET_LIMIT_RELATIVE) && !o.settings.limit_bytes)

@@ -60,6 +60,8 @@ void net_setup_plan(struct net_setup *s, const struct opt_state *o)
 			die(EXIT_USAGE, "cannot read '%s': %s", shown, strerror(errno));
 		die(EXIT_USAGE, "%s:%zu: %s", shown, line, error.why);
 	}
+	if (error.warning.count)
+		warn("%s:%zu: %s (times without a unit: %zu)", shown, error.warning.line, error.warning.text, error.warning.count);
 	add_orders(s, o, order, count, (struct net_place){ .file = shown });
 	free(order);
 }
@@ -77,6 +79,35 @@ void net_setup_nemesis(struct net_setup *s, const struct opt_state *o)
 }
 
 /* --- Checks across options --- */
+
+bool net_cuts_only_nodes(const struct net_options *o)
+{
+	return (o->nodes || o->peers) && !o->tcps && !o->proxies;
+}
+
+void net_warn_without_effect(const struct net_setup *s)
+{
+	const struct net_options *o = &s->options;
+	const char **names = must_calloc(o->nodes + o->peers + 1, sizeof(*names));
+	size_t count = 0;
+	bool warned = false;
+
+	for (size_t i = 0; i < o->nodes; i++)
+		names[count++] = o->node[i].name;
+	for (size_t i = 0; i < o->peers; i++)
+		names[count++] = o->peer[i].name;
+	for (size_t i = 0; i < s->orders && !warned; i++) {
+		const struct fault_order *order = &s->order[i];
+		const char *why = net_cuts_only_nodes(o) ? plan_without_effect(order, names, count) : NULL;
+
+		if (!why && order->at_ns > o->until_ns && order->kind != FAULT_ORDER_HEAL && order->kind != FAULT_ORDER_CALM)
+			why = "this fault is due after the end of the run: increase --until";
+		warned = why && s->place[i].file;
+		if (warned)
+			warn("%s:%zu: %s", s->place[i].file, s->place[i].line, why);
+	}
+	free(names);
+}
 
 void net_wrong_order(const struct net_place *p, const char *why)
 {

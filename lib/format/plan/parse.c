@@ -16,6 +16,8 @@
 #define OFFSET_RIGHT "must be a time up to 8760h, as \"50ms\" or \"-50ms\""
 #define DRIFT_RIGHT "must be a number above 0 and up to 1000: at 2 the clock is twice as fast"
 
+enum { UNITLESS_NS_MIN = 1000000 };
+
 static struct wire_text string_piece(const json_t *value)
 {
 	return (struct wire_text){ json_string_value(value), json_string_length(value) };
@@ -224,6 +226,19 @@ static int no_member(struct wire_text name, const struct fault_order *o, struct 
 	return -1;
 }
 
+/* A bare number counts nanoseconds.  The author of one below a millisecond probably meant a larger unit. */
+static void check_unit(const char *name, const json_t *value, struct plan_warning *warning)
+{
+	intmax_t ns = json_integer_value(value);
+
+	if (!is_time(name) && strcmp(name, "at") != 0 && strcmp(name, "for") != 0 && strcmp(name, "offset") != 0)
+		return;
+	if (!ns || ns >= UNITLESS_NS_MIN || ns <= -UNITLESS_NS_MIN || warning->count++)
+		return;
+	snprintf(warning->text, sizeof(warning->text), "\"%s\":%jd means %jd nanoseconds: add a unit, as in \"%jdms\" or \"%jds\"",
+		 name, ns, ns, ns, ns);
+}
+
 /* Unknown members of a body are not ours; those of a plan are errors, or a slip would do something else unseen. */
 static int take_member(struct fault_order *o, struct wire_text name, const json_t *value, bool body,
 		       struct plan_error *e)
@@ -233,6 +248,7 @@ static int take_member(struct fault_order *o, struct wire_text name, const json_
 			continue;
 		if (body && members[i].take == take_at)
 			return plan_wrong(e, "at is for a line of a plan: what 'net' is told is done at once");
+		check_unit(members[i].name, value, &e->warning);
 		return members[i].of & 1U << o->kind ? members[i].take(o, members[i].name, value, e) :
 			no_member(name, o, e);
 	}
@@ -286,6 +302,7 @@ int plan_parse(struct fault_order *o, const char *json, size_t len, bool body, s
 	int rc;
 
 	*o = (struct fault_order){ 0 };
+	e->warning = (struct plan_warning){ 0 };
 	rc = object ? take_object(o, object, body, e) : plan_wrong(e, "no JSON: %s", error.text);
 	json_decref(object);
 	if (rc)

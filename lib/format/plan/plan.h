@@ -21,7 +21,11 @@
 enum { PLAN_WHY_BYTES = 160 };
 
 /* What is wrong, one clause with the offending text in quotes. */
-struct plan_error { char why[PLAN_WHY_BYTES]; };
+struct plan_error {
+	char why[PLAN_WHY_BYTES];
+	/* After a success of plan_parse or plan_read: the first time that probably lacks its unit, and the number of them. */
+	struct plan_warning { char text[PLAN_WHY_BYTES]; size_t line, count; } warning;
+};
 
 /*
  * One setting and its value as text.  0, or -1 and error.
@@ -62,6 +66,9 @@ int plan_duration(const char *text, size_t len, uint64_t *ns);
  */
 __attribute__((warn_unused_result))
 int plan_parse(struct fault_order *, const char *json, size_t len, bool body, struct plan_error *);
+
+/* Returns why the order cannot affect a network of these nodes, or NULL. */
+const char *plan_without_effect(const struct fault_order *, const char *const *nodes, size_t count);
 
 /* Is it a type that plan_parse knows? */
 bool plan_type(const char *type, size_t len);

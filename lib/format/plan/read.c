@@ -14,6 +14,7 @@ struct reading {
 	struct fault_order *orders;
 	size_t count, room, line;
 	struct plan_error *error;
+	struct plan_warning warning;
 };
 
 /* Nothing but white space, or a comment. */
@@ -38,6 +39,12 @@ static int take_line(struct reading *r, enum line_status status, const char *lin
 	MUST_RESERVE(r->orders, r->room, r->count + 1);
 	if (plan_parse(&r->orders[r->count], line, len, false, r->error))
 		return -1;
+	if (r->warning.count) {
+		r->warning.count += r->error->warning.count;
+	} else {
+		r->warning = r->error->warning;
+		r->warning.line = r->line;
+	}
 	r->orders[r->count++].line = r->line;
 	return 0;
 }
@@ -82,6 +89,7 @@ int plan_read(const char *path, struct fault_order **orders, size_t *count, size
 	*orders = rc ? NULL : r.orders;
 	*count = r.count;
 	*line = r.line;
+	e->warning = r.warning;
 	errno = saved;
 	return rc;
 }

@@ -12,6 +12,7 @@
  *     partition, heal, pause, ... -> partition_ok {id}  other faults (lib/format/plan); a lasting one has an id
  */
 #include "lib/format/plan/plan.h"
+#include "lib/netfault/options.h"
 #include "lib/netfault/router/router.h"
 
 #include <stdlib.h>
@@ -22,6 +23,7 @@ struct router_asker {
 	size_t left;                    /* nodes that are not yet down, or not yet up again */
 	const char *type;               /* of the request */
 	int why;                        /* errno of a node that could not be started */
+	struct plan_warning warning;
 };
 
 /* --- Lists --- */
@@ -125,9 +127,9 @@ void router_unserved(struct router *r, const char *group, const char *text, size
 	answer_error(r, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
 }
 
-/* Replies with TYPE_ok, and with the fault's id unless it is 0. Some types have lists. */
+/* Replies with TYPE_ok, and with the fault's id unless it is 0, and the warning unless it is NULL. Some types have lists. */
 static void answer_ok(struct router *r, struct wire_text type, struct wire_text src, struct wire_text msg_id,
-		      uint64_t id)
+		      uint64_t id, const char *warning)
 {
 	if (!msg_id.len)
 		return;
@@ -135,6 +137,8 @@ static void answer_ok(struct router *r, struct wire_text type, struct wire_text 
 	buf_printf(&r->line, "\"type\":\"%.*s_ok\",\"in_reply_to\":", (int)type.len, type.p);
 	buf_add(&r->line, msg_id.p, msg_id.len);
 	wire_put_unless_zero(&r->line, "id", id);
+	if (warning)
+		put_field(&r->line, ",\"warning\":", warning);
 	if (wire_text_is(type, "nodes")) {
 		put_names(r, false);
 		put_names(r, true);
@@ -171,7 +175,7 @@ void router_waited(struct router *r, struct router_asker *a, int why)
 	if (a->why)
 		answer_error(r, src, msg_id, WIRE_ABORT, strerror(a->why));
 	else
-		answer_ok(r, wire_text_of(a->type), src, msg_id, 0);
+		answer_ok(r, wire_text_of(a->type), src, msg_id, 0, a->warning.count ? a->warning.text : NULL);
 	buf_release(&a->src);
 	buf_release(&a->msg_id);
 	free(a);
@@ -186,13 +190,15 @@ static const char *order_fault(struct router *r, const struct fault_order *o, ui
 }
 
 /* The reply follows when all the nodes are down, or up again. Returns NULL, or why the order failed. */
-static const char *kill_nodes(struct router *r, const struct wire_line *line, const struct fault_order *o)
+static const char *kill_nodes(struct router *r, const struct wire_line *line, const struct fault_order *o,
+			      const struct plan_warning *warning)
 {
 	struct router_asker *a = must_calloc(1, sizeof(*a));
 	const char *why;
 	uint64_t id = 0;
 
 	a->type = plan_type_of(o);
+	a->warning = *warning;
 	a->left = 1;                    /* delays the reply until all nodes have the order */
 	buf_add(&a->src, line->src.p, line->src.len);
 	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);
@@ -213,6 +219,20 @@ static const char *refused(const struct router *r, const struct fault_order *o)
 	return e && e->kind == ROUTER_NODE ? r->calls->refuse(e, o->kind) : NULL;
 }
 
+static const char *without_effect(const struct router *r, const struct fault_order *o)
+{
+	const char **names, *why;
+
+	if (!net_cuts_only_nodes(r->options))
+		return NULL;
+	names = must_calloc(r->nodes + 1, sizeof(*names));
+	for (size_t i = 0; i < r->nodes; i++)
+		names[i] = r->listed[i]->name;
+	why = plan_without_effect(o, names, r->nodes);
+	free(names);
+	return why;
+}
+
 static void order(struct router *r, const struct wire_line *line)
 {
 	struct wire_text src = line->src, msg_id = line->msg_id.json;
@@ -229,11 +249,11 @@ static void order(struct router *r, const struct wire_line *line)
 	kills = o.kind == FAULT_ORDER_CRASH || o.kind == FAULT_ORDER_RESTART;
 	if (kills && (why = refused(r, &o))) {
 		answer_error(r, src, msg_id, WIRE_PRECONDITION, why);
-	} else if ((why = kills ? kill_nodes(r, line, &o) : order_fault(r, &o, &id))) {
+	} else if ((why = kills ? kill_nodes(r, line, &o, &error.warning) : order_fault(r, &o, &id))) {
 		/* A well-formed heal can fail only because its fault has ended or never existed. */
 		answer_error(r, src, msg_id, o.kind == FAULT_ORDER_HEAL ? WIRE_PRECONDITION : WIRE_MALFORMED, why);
 	} else if (!kills) {
-		answer_ok(r, line->type, src, msg_id, id);
+		answer_ok(r, line->type, src, msg_id, id, error.warning.count ? error.warning.text : without_effect(r, &o));
 	}
 	fault_order_release(&o);
 }
@@ -345,5 +365,5 @@ void router_request(struct router_end *from, const char *text, size_t len)
 	if (why)
 		answer_error(from->router, line.src, line.msg_id.json, code, why);
 	else
-		answer_ok(from->router, line.type, line.src, line.msg_id.json, 0);
+		answer_ok(from->router, line.type, line.src, line.msg_id.json, 0, NULL);
 }
