@@ -105,13 +105,13 @@ assert_linearizable() {
 	for signal in INT TERM; do
 		start ./pipes-fifo cluster "${timing[@]}"
 		eventually test -p cluster/replies
-		k add starts 1 >starts
+		k add starts 1 >count
 		kill "-$signal" "$pid"
 		wait "$pid" || true
 		eventually nothing_left
 		assert_equal "$(ls cluster)" $'lock\nn1\nn2\nn3'
 	done
-	assert_equal "$(cat starts)" 2
+	assert_equal "$(cat count)" 2
 }
 
 @test "the socat cluster serves through a lossy filter while each node is down, and its history is linearizable" {
