@@ -2,11 +2,14 @@
  * simtime: runs a program in virtual time.  The options; the work is in lib/simtime.
  */
 #include <stdbool.h>
+#include <stdlib.h>
 
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
 #include "lib/simtime/simtime.h"
+#include "lib/base/script.h"
+#include "lib/format/virtual.h"
 
 enum option { OPT_SEED = 256, OPT_START, OPT_TWICE, OPT_UNTIL };
 
@@ -51,6 +54,10 @@ int main(int argc, char **argv)
 	if (o.operand == argc)
 		die_usage("PROGRAM is missing");
 	run.argv = argv + o.operand;
+	/* The exec may succeed and leave the failure to an interpreter.  Under netfault, netfault names the cause. */
+	run.script_fault = getenv(VIRTUAL_ENV) ? NULL : script_fault_of_argv(run.argv, NULL);
+	if (run.script_fault)
+		warn("%s", run.script_fault);
 	if (twice)
 		finish(simtime_twice(&run));
 	simtime_exit(simtime_run(&run).status);

@@ -2,6 +2,7 @@
 #include "lib/base/shell.h"
 #include "lib/base/err.h"
 #include "lib/base/spawn.h"
+#include "lib/base/script.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -62,6 +63,7 @@ int shell_start(struct shell *s, const char *command)
 		return why;
 	}
 	*s = (struct shell){ .pid = child.pid, .to = in[1], .to_far = in[0], .from = child.out };
+	s->command = command;
 	s->ended = pidfd_open(s->pid, 0);
 	if (s->ended < 0) {
 		why = errno;
@@ -98,6 +100,7 @@ int shell_has_ended(const struct shell *s, int patience_ms)
 void shell_say_end(const struct shell *s, char *why, size_t room)
 {
 	siginfo_t end = { 0 };
+	const char *fault;
 	int sig = 0;
 
 	if (!shell_has_ended(s, EXIT_PATIENCE_MS)) {
@@ -114,6 +117,8 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 		sig = end.si_status - 128;
 	if (sig)
 		snprintf(why, room, "killed by signal %d (%s)", sig, strsignal(sig));
+	else if (end.si_status && (fault = script_fault_of_command(s->command, NULL)))
+		snprintf(why, room, "ended with status %d: %s", end.si_status, fault);
 	else
 		snprintf(why, room, "ended with status %d", end.si_status);
 }
@@ -147,7 +152,7 @@ int shell_runs(const char *directory, const char *const *argv, struct buf *print
 	if (why && directory && access(directory, X_OK))
 		return -1;
 	if (why)
-		die(EXIT_SYSTEM, "cannot run '%s': %s", argv[0], strerror(why));
+		die(EXIT_SYSTEM, "cannot run '%s': %s", argv[0], script_strerror(argv[0], directory, why));
 	while ((got = read(child.out, buf_room(printed, READ_BYTES), READ_BYTES)) > 0 || (got < 0 && errno == EINTR))
 		printed->len += got > 0 ? (size_t)got : 0;
 	close(child.out);

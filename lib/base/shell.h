@@ -15,6 +15,7 @@
 enum { SHELL_CANNOT_RUN = 126, SHELL_NOT_FOUND = 127 };
 
 struct shell {
+	const char *command;            /* not copied */
 	pid_t pid;                      /* it leads a process group */
 	int ended;                      /* a pidfd, readable once it has exited */
 	int to, from;                   /* its stdin and stdout; nonblocking */

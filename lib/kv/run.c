@@ -3,6 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/kv/guard.h"
 #include "lib/kv/link.h"
+#include "lib/base/script.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -157,15 +158,20 @@ struct start { char *const *argv; const char *program; int terminal; sigset_t ma
 static void become(void *with)
 {
 	const struct start *s = with;
+	const char *fault = script_fault_of_argv(s->argv, NULL);
 	int error;
 
+	/* The exec may succeed and leave the failure to a shell or an interpreter, which would not name the cause. */
+	if (fault)
+		warn("%s", fault);
 	if (s->terminal >= 0)
 		tcsetpgrp(s->terminal, getpid());
 	run_leave_signals();
 	sigprocmask(SIG_SETMASK, &s->mask, NULL);
 	execvp(s->program, s->argv);
 	error = errno;
-	warn("cannot run '%s': %s", s->program, strerror(error));
+	if (!fault)
+		warn("cannot run '%s': %s", s->program, script_strerror(s->program, NULL, error));
 	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
 }
 

@@ -9,6 +9,7 @@
 #include "lib/base/shell.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kvload/inside.h"
+#include "lib/base/script.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -64,8 +65,8 @@ void adapter_ask(struct load *l, struct client *c)
 	for (char *rest = l->out.at + 1; !o->stay && (*word = strsep(&rest, " "));)
 		word++;
 	if (!c->adapter.pid && (errno = spawn_start(&s, &c->adapter)))
-		die(errno == ENOENT || errno == EACCES ? EXIT_USAGE : EXIT_SYSTEM, "cannot run adapter '%s'%s: %s",
-		    *o->argv, errno == ENOENT ? " or its interpreter" : "", strerror(errno));
+		die(errno == ENOENT || errno == EACCES ? EXIT_USAGE : EXIT_SYSTEM, "cannot run adapter '%s': %s",
+		    *o->argv, script_strerror(*o->argv, NULL, errno));
 	/* If the write fails, the operation ends with the adapter's exit or with the timeout. */
 	if (o->stay)
 		dprintf(c->adapter.in, "%s\n", l->out.at + 1);
@@ -98,6 +99,18 @@ static struct answer take_result(struct load *l, const struct client *c, const c
 	return (struct answer){ .code = ANSWER_OK, .read = { reads ? l->value.at : NULL, l->value.len } };
 }
 
+/* Exits if the adapter's exit status shows that it cannot run.  An interpreter exits with 2 at a stray CR. */
+static void check_started(struct load *l, int code)
+{
+	const char *why = code == EXIT_USAGE || code == SHELL_NOT_FOUND ? script_fault(*l->options->argv, NULL) : NULL;
+
+	if (!why && code != SHELL_NOT_FOUND)
+		return;
+	stop_all(l);
+	die(EXIT_USAGE, "adapter '%s' ended with status %d: %s", l->options->exec, code,
+	    why ? why : "a command is missing");
+}
+
 /* `status` is from waitpid, or 0 if the adapter still runs. */
 static void take_reply(struct load *l, struct client *c, int status)
 {
@@ -105,10 +118,8 @@ static void take_reply(struct load *l, struct client *c, int status)
 	const char *text = c->reply.at;
 	struct answer answer;
 
-	if (WEXITSTATUS(status) == SHELL_NOT_FOUND && !l->succeeded[false] && !l->succeeded[true]) {
-		stop_all(l);
-		die(EXIT_USAGE, "adapter '%s' ended with status 127: a command is missing", l->options->exec);
-	}
+	if (!l->succeeded[false] && !l->succeeded[true])
+		check_started(l, WEXITSTATUS(status));
 	while (c->reply.len && isspace((unsigned char)text[c->reply.len - 1]))
 		c->reply.len--;
 	c->reply.at[c->reply.len] = '\0';

@@ -20,6 +20,7 @@ struct simtime_options {
 	uint64_t seed;
 	uint64_t start_s;       /* Unix time at the start; 0: derived from the seed */
 	uint64_t until_ns;      /* stop the program at this time; UINT64_MAX: never */
+	const char *script_fault;       /* why the program cannot run, if that has been reported; or NULL */
 };
 
 struct simtime_result {

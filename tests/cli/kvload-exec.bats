@@ -193,7 +193,7 @@ gone() {
 	assert_equal "$(<history)" old
 	printf '#!/bin/sh\r\n' >op && chmod +x op
 	run -2 kvload --exec ./op
-	assert_output "kvload: cannot run adapter './op' or its interpreter: No such file or directory"
+	assert_output "kvload: cannot run adapter './op': script './op' has CR LF line endings: convert it with dos2unix"
 }
 
 @test "a word that names a file in FAULTLINE_HOME is found from another directory" {

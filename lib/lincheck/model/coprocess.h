@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { COPROCESS_LINE_BYTES_MAX = 16 << 20, COPROCESS_PROBLEM_BYTES = 128 };
+enum { COPROCESS_LINE_BYTES_MAX = 16 << 20, COPROCESS_PROBLEM_BYTES = 448 };
 
 struct coprocess;
 

@@ -7,6 +7,7 @@
 #include "lib/netfault/failure.h"
 #include "lib/base/shell.h"
 #include "lib/base/spawn.h"
+#include "lib/base/script.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -63,18 +64,23 @@ static int run_there(const char *directory, const char *command, const char *nam
 
 static enum exit_status judge(const struct net_options *o, const char *directory)
 {
+	const char *fault;
+	char suffix[SCRIPT_FAULT_BYTES + 2] = "";
 	int status;
 
 	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->fault.seed), 1);
 	status = run_there(directory, o->judge, "judge");
 	if (!status || signals_came())
 		return EXIT_DONE;
+	fault = script_fault_of_command(o->judge, directory);
 	if (o->hosts && (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)) {
-		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': a command is missing or not executable",
-			     o->judge);
+		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge,
+			     fault ? fault : "a command is missing or not executable");
 		return EXIT_USAGE;
 	}
-	failure_warn_exit(FAILURE_JUDGE, NULL, "the judge", status, "");
+	if (fault)
+		snprintf(suffix, sizeof(suffix), ": %s", fault);
+	failure_warn_exit(FAILURE_JUDGE, NULL, "the judge", status, suffix);
 	return EXIT_NO;
 }
 

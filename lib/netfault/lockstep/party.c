@@ -40,6 +40,8 @@ bool party_start(struct party *p)
 	struct lockstep *l = p->l;
 	int why = process_start(p);
 
+	p->end.argv = p->argv;
+	p->end.directory = l->directory;
 	p->restart_ns = FAULT_NEVER;
 	if (why) {
 		run_stop(l, router_cannot_start(&p->end, p->argv[0], why));
@@ -79,8 +81,11 @@ static const char *bad_input(const struct party *p, int status)
 	/* The words of dash, bash and Python. */
 	const char *missing = last_match(p, "@(*: +([0-9]): *: not found|*: command not found|ModuleNotFoundError: *)");
 	const char *error = failure_error(p->end.name), *kvload = last_match(p, "kvload: *");
+	const char *fault = router_script_fault(&p->end, status);
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
 
+	if (fault && (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND))
+		return fault;
 	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)
 		return missing ? missing : *error ? error : "a command is missing or not executable";
 	if (kvload && (code == EXIT_USAGE || code == EXIT_DATA))

@@ -62,6 +62,8 @@ int child_start(struct child *c)
 	struct spawned s;
 	int why = spawn_process(&(struct spawn){ .argv = c->argv, .directory = n->options->directory }, &s);
 
+	c->port.end.argv = c->argv;
+	c->port.end.directory = n->options->directory;
 	if (why)
 		return why;
 	c->pid = s.pid;

@@ -5,6 +5,7 @@
 #include "lib/netfault/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/router/router.h"
+#include "lib/base/script.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -78,7 +79,8 @@ void router_ended(struct router_end *e, int status, bool asked)
 void router_log_exit(struct router_end *e, int status, bool fails, bool restarts)
 {
 	enum failure_source source = !fails ? FAILURE_WARNING : e->kind == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT;
-	char again[64] = "";
+	const char *fault = router_script_fault(e, status);
+	char again[64] = "", suffix[SCRIPT_FAULT_BYTES + sizeof(again) + 2];
 
 	if (restarts) {
 		bool ran_long = (e->router->now_ns - e->started_ns) / 1000000 >= RESTART_MS_MAX;
@@ -86,8 +88,9 @@ void router_log_exit(struct router_end *e, int status, bool fails, bool restarts
 		e->restart_ms = ran_long || !e->restart_ms ? RESTART_MS_MIN : least(2 * e->restart_ms, RESTART_MS_MAX);
 		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)e->restart_ms);
 	}
+	snprintf(suffix, sizeof(suffix), "%s%s%s", fault ? ": " : "", fault ? fault : "", again);
 	if (!e->router->quiet)
-		failure_warn_exit(source, e->name, e->label, status, again);
+		failure_warn_exit(source, e->name, e->label, status, suffix);
 }
 
 bool router_obeyed(int status)
@@ -99,7 +102,7 @@ bool router_obeyed(int status)
 
 enum exit_status router_cannot_start(const struct router_end *e, const char *program, int why)
 {
-	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program, strerror(why));
+	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program, script_strerror(program, e->directory, why));
 	return why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM : EXIT_USAGE;
 }
 

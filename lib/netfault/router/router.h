@@ -55,6 +55,8 @@ struct router_end {
 	bool group;                     /* the name stands for several nodes; one gets each line */
 	struct router_group *in;        /* the group of a node or peer; NULL: the end is a group */
 	char *label;                    /* in messages: "node 'n1'", "stdin" */
+	char *const *argv;              /* of a local process; its owner keeps it */
+	const char *directory;          /* where that process starts; NULL: here */
 	bool up;                        /* lines can be delivered to it */
 	bool refuses;                   /* a TCP server that currently refuses connections */
 	bool outside;                   /* a node that --members does not list */
@@ -261,6 +263,8 @@ void router_log_exit(struct router_end *, int status, bool fails, bool restarts)
 bool router_obeyed(int status);
 /* Logs the errno of a process that did not start.  Returns EXIT_SYSTEM if a retry may help, else EXIT_USAGE. */
 enum exit_status router_cannot_start(const struct router_end *, const char *program, int why);
+/* Returns the cause if the process has exited because a script cannot run (lib/base/script.h), and otherwise NULL. */
+const char *router_script_fault(const struct router_end *, int status);
 /* Sends peer_down to the other local nodes of its group and, if `everywhere`, to the peers. */
 void router_down(struct router_end *, bool everywhere);
 /* Applies a fault. Returns NULL and sets *id, to 0 if the fault has none, or returns why it failed. */

@@ -13,6 +13,7 @@
 #include "lib/format/plan/plan.h"
 #include "lib/netfault/seeds/inside.h"
 #include "lib/netfault/net.h"
+#include "lib/base/script.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,8 +122,11 @@ static void draw_by_command(const struct seeds_options *o, const char *seed, str
 	char *rest;
 
 	setenv("FAULTLINE_SEED", seed, 1);
-	if (!shell_reads(NULL, o->draw, "draw", &printed))
-		die(EXIT_USAGE, "--draw '%s' fails for seed %s", o->draw, seed);
+	if (!shell_reads(NULL, o->draw, "draw", &printed)) {
+		const char *fault = script_fault_of_command(o->draw, NULL);
+
+		die(EXIT_USAGE, "--draw '%s' fails for seed %s%s%s", o->draw, seed, fault ? ": " : "", fault ? fault : "");
+	}
 	unsetenv("FAULTLINE_SEED");
 	buf_putc(&printed, '\0');
 	rest = printed.at;

@@ -1,0 +1,27 @@
+/*
+ * script: explains why a script that exists cannot run.
+ *
+ * If the interpreter of a #! line is missing, exec and the shell report that the script itself is missing.  The usual
+ * cause is a CR LF line ending, whose CR becomes part of the interpreter's name or of its argument.
+ *
+ * A relative path starts at `directory`, or at the working directory if that is NULL.  A name without a slash is
+ * searched in PATH.  A returned text is valid until the thread's next call.  errno is kept.
+ */
+#ifndef BASE_SCRIPT_H
+#define BASE_SCRIPT_H
+
+enum { SCRIPT_FAULT_BYTES = 400 };
+
+/* Returns a sentence that names the script and the cause, or NULL unless `program` is a script that cannot run. */
+const char *script_fault(const char *program, const char *directory);
+
+/* The same for the program of a shell command.  Returns NULL for a list or a pipeline: any of its programs may fail. */
+const char *script_fault_of_command(const char *command, const char *directory);
+
+/* The same for an argument vector, which may be `sh -c COMMAND`. */
+const char *script_fault_of_argv(char *const *argv, const char *directory);
+
+/* Replaces strerror after exec has failed for `program`. */
+const char *script_strerror(const char *program, const char *directory, int error);
+
+#endif
