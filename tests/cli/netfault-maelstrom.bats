@@ -125,9 +125,10 @@ crash() {
 
 @test "in virtual time, only an exit that directly follows peer_down gets the hint" {
 	echo '{"at":"1s","type":"crash","node":"n2"}' >plan
-	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='exec grep -q peer_down' -n n2='exec sleep 9' </dev/null
+	echo '{"src":"n1","dest":"net","body":{"type":"init_ok","in_reply_to":1}}' >reply
+	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='cat reply; exec grep -q peer_down' -n n2='exec sleep 9' </dev/null
 	assert_line --partial "node 'n1' exited soon after peer_down"
-	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='exec sleep 2' -n n2='exec sleep 9' </dev/null
+	run -1 netfault --virtual --seed 1 --until 3s --plan plan -n n1='cat reply; exec sleep 2' -n n2='exec sleep 9' </dev/null
 	assert_output "netfault: node 'n1' ended with status 0"
 }
 

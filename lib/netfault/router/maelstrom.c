@@ -132,6 +132,11 @@ void router_ended_itself(struct router_end *e, int status)
 	struct router *r = e->router;
 	const uint64_t soon_ns = r->options->lockstep ? second_ns / 100 : 5 * second_ns;        /* allows for load */
 
+	/* A node reads init first, so an exit before its reply has another cause, such as a wrong option. */
+	if (!e->begun) {
+		r->told_maelstrom |= WIFEXITED(status) && WEXITSTATUS(status) == EXIT_USAGE;
+		return;
+	}
 	if (r->told_maelstrom || e->hinted_ns == FAULT_NEVER || r->now_ns - e->hinted_ns > soon_ns || killed(status))
 		return;
 	router_warn(r, "%s exited soon after peer_down; if it was written for Maelstrom, use --maelstrom", e->label);
