@@ -26,7 +26,7 @@ enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
 static char algorithms[1024], layouts[1024];
 
 static const struct opt options[] = {
-	{ 'n', "nodes", "LIST", "nodes, as a,b=2,c: NAME or NAME=WEIGHT", OPT_TEXT, NULL, "Nodes" },
+	{ 'n', "nodes", "LIST", "nodes, as a,b=2,c: NAME or NAME=WEIGHT", OPT_LIST, NULL, "Nodes" },
 	{ 'f', "file", "FILE", "nodes from a file: name, weight and zone a line, or JSON lines", OPT_FILE, NULL, NULL },
 	{ OPT_STATE, "state", "FILE", "the file that keeps the numbering of anchor, jump and slots", OPT_FILE, NULL, NULL },
 	{ OPT_UPDATE, "update", NULL, "make the state file, or change it to the nodes given, and end", OPT_TEXT, NULL, NULL },
@@ -36,7 +36,7 @@ static const struct opt options[] = {
 	{ 'a', "algorithm", "NAME", "how keys are placed", OPT_CHOICE, algorithms, "Placement" },
 	{ OPT_LIKE, "like", "NAME", "one of the layouts, its nodes as that program has them", OPT_CHOICE, layouts, NULL },
 	{ OPT_SECTION, "section", "NAME", "--like: the upstream, backend or pool, of several", OPT_TEXT, NULL, NULL },
-	{ OPT_REPLICATION, "replication", "MAP", "cassandra: replicas by data centre, as a keyspace has them", OPT_TEXT, NULL, NULL },
+	{ OPT_REPLICATION, "replication", "MAP", "cassandra: replicas by data centre, as a keyspace has them", OPT_LIST, NULL, NULL },
 	{ OPT_POINTS, "points", "V", "ring: points of a node of weight 1 (2048)", OPT_TEXT, NULL, NULL },
 	{ OPT_TABLE, "table", "N", "maglev, envoy-maglev: size of the table, a prime (65537)", OPT_TEXT, NULL, NULL },
 	{ OPT_KEY_FILE, "key-file", "FILE", "a secret of 16 to 4096 bytes that keys the hash", OPT_FILE, NULL, NULL },
@@ -71,6 +71,11 @@ static const struct opt options[] = {
 	{ OPT_DRAW, "draw", NULL, "the ring as SVG; with --diff, what moves is hatched", OPT_TEXT, NULL, NULL },
 };
 
+static const struct opt_guess guesses[] = {
+	{ "--peers --servers --hosts --members --cluster", "list the nodes with --nodes a,b,c" },
+	{ 0 },
+};
+
 static const struct opt_tool tool = {
 	.name = "hashring",
 	.usage = "hashring (-n LIST | -f FILE | --state FILE) [options] [KEY ...]\n"
@@ -80,6 +85,7 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 done, 1 excess moves, 2 usage, 3 bad input, 4 system.  See hashring(1).",
+	.guesses = guesses,
 };
 
 static const struct ring_algo *algorithm(const struct opt_state *o)

@@ -29,8 +29,8 @@ static const struct opt options[] = {
 	  "backup: 60s; wait-for: 24h)", OPT_TEXT, NULL, NULL },
 	{ OPT_RAW, "raw", NULL, "treat values as strings, even if they are valid JSON", OPT_TEXT, NULL,
 	  "Keys and values" },
-	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: read a pair of "
-	  "pairs as a key and its value", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON_KEYS, "json-keys", NULL, "parse keys as JSON, so that 1 is a number; import: read two "
+	  "pairs or objects as a key and its value", OPT_TEXT, NULL, NULL },
 	{ OPT_CREATE, "create", NULL, "cas: create the key if it is missing", OPT_TEXT, NULL, NULL },
 	{ OPT_STALE, "stale", NULL, "get, list, backup: read one node's state, which may be out of date", OPT_TEXT,
 	  NULL, NULL },
@@ -80,7 +80,7 @@ static const struct verb {
 	{ { "delete", "K ...", "delete keys", "json-keys prefix all", "del rm remove unset unlink", NULL },
 	  command_delete, 0, SIZE_MAX, NULL },
 	{ { "list", "[PREFIX]", "print the keys that start with PREFIX, and their values", "json stale sessions",
-	    "ls keys scan range dump export", NULL }, command_list, 0, 1, NULL },
+	    "ls keys scan range", NULL }, command_list, 0, 1, NULL },
 	{ { "import", "[FILE]", "store [KEY,VALUE] lines, as printed by list --json", "operations if json-keys", "load",
 	    NULL }, command_import, 0, 1, NULL },
 	{ { "txn", "[OPERATIONS ...]", "run several operations as one atomic transaction", NULL, "transaction multi",
@@ -140,6 +140,14 @@ static const struct opt_command *command_at(size_t i)
 
 static void offer(const struct opt_asked *);
 
+static const struct opt_guess guesses[] = {
+	{ "--port --host --address --addr --connect --endpoint --endpoints --url --socket --peers --cluster",
+	  "use --server tcp:HOST:PORT or --server unix:PATH" },
+	{ "export dump", "'kv list --json' prints the keys in the format that 'kv import' reads" },
+	{ "delay latency loss", "set the faults of links, as in: kv net link '*>*' delay=100ms loss=5%" },
+	{ 0 },
+};
+
 static const struct opt_tool tool = {
 	.name = "kv",
 	.usage = "kv [options] COMMAND ...\nkv help COMMAND",
@@ -151,6 +159,7 @@ static const struct opt_tool tool = {
 		  "3 invalid input; 4 no reply or system error (a change may have taken effect).  See kv(1).",
 	.command = command_at,
 	.offer = offer,
+	.guesses = guesses,
 };
 
 /* For who types `kv` to see what it is. */

@@ -26,7 +26,7 @@ static const struct opt options[] = {
 	{ 's', "server", "ADDR", "connect to unix:PATH or tcp:HOST:PORT, or use stdin and stdout if ADDR is - "
 	  "(default $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
 	{ LOAD_OPT_TO, "to", "NODE", "send requests to NODE (default *: netfault chooses)", OPT_TEXT, NULL, NULL },
-	{ LOAD_OPT_NODES, "nodes", "LIST", "send each request to a random node of LIST", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_NODES, "nodes", "LIST", "send each request to a random node of LIST", OPT_LIST, NULL, NULL },
 	{ LOAD_OPT_LEADER, "leader", NULL, "find the leader and send requests to it", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TIMEOUT, "timeout", "T", "wait T for a reply or connection (default 5s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_RETRY, "retry", "T", "retry T after error 11 (default 5ms)", OPT_TEXT, NULL, NULL },
@@ -46,7 +46,7 @@ static const struct opt options[] = {
 	{ LOAD_OPT_TIME, "time", "T", "stop after T (default 10s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_WARMUP, "warmup", "T", "run for T before measuring (default 0s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_MIX, "mix", "MIX", "set the weights of read, write, cas, delete, txn, append, check, lock "
-	  "and add (default read=50,write=50)", OPT_TEXT, NULL, "Operations" },
+	  "and add (default read=50,write=50)", OPT_LIST, NULL, "Operations" },
 	{ LOAD_OPT_TXN_OPS, "txn-ops", "N", "limit a transaction to N operations (default 4)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TAGS, "tags", "N", "prefix keys with N hash tags, one per transaction", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_KEYS, "keys", "N", "use N keys (default 10000)", OPT_TEXT, NULL, NULL },
@@ -69,6 +69,12 @@ static const struct opt options[] = {
 	{ 'o', "output", "FILE", "write the results to FILE as JSON", OPT_FILE, NULL, NULL },
 };
 
+static const struct opt_guess guesses[] = {
+	{ "--port --host --address --addr --connect --endpoint --endpoints --url --socket --peers --cluster",
+	  "use --server tcp:HOST:PORT or --server unix:PATH" },
+	{ 0 },
+};
+
 static const struct opt_tool tool = {
 	.name = "kvload",
 	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\n"
@@ -79,6 +85,7 @@ static const struct opt_tool tool = {
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 success, 1 no write or no final read of --exec succeeded, 2 usage error, "
 		  "3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  See kvload(1).",
+	.guesses = guesses,
 };
 
 #define PROGRESS_NS UINT64_C(1000000000)

@@ -24,7 +24,7 @@ static const struct opt options[] = {
 	{ QUORUM1, "quorum1", "N", "acceptors that have to promise (a majority)", OPT_TEXT, NULL, "Quorums" },
 	{ QUORUM2, "quorum2", "N", "acceptors that have to accept (a majority)", OPT_TEXT, NULL, NULL },
 	{ GRID, "quorum-grid", "FILE", "rows of names: one row promises, one of each row accepts", OPT_FILE, NULL, NULL },
-	{ ROLES, "roles", "LIST", "what this node is, of proposer,acceptor,learner (all)", OPT_TEXT, NULL, NULL },
+	{ ROLES, "roles", "LIST", "what this node is, of proposer,acceptor,learner (all)", OPT_LIST, NULL, NULL },
 	{ FOUNDING, "founding", NULL, "make the directory of a first member that never ran before, and end", OPT_TEXT, NULL, NULL },
 };
 
@@ -37,6 +37,7 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged log, 4 disk or system.  See paxos-node(1).",
+	.guesses = node_guesses,
 };
 
 #define BETWEEN " \t,\r"

@@ -21,6 +21,7 @@ static const struct opt_tool tool = {
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged log, 4 disk or system.  See raft-node(1).",
+	.guesses = node_guesses,
 };
 
 int main(int argc, char **argv)

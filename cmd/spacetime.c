@@ -35,8 +35,8 @@ static const struct opt options[] = {
 	{ OPT_TO, "to", "T", "stop at time T", OPT_TEXT, NULL, NULL },
 	{ OPT_SPOTLIGHT, "spotlight", "NAME@T", "highlight a node at time T, or a client's first request from T on, "
 	  "and show the messages around it; append =TEXT for a label; repeatable", OPT_TEXT, NULL, NULL },
-	{ OPT_NODES, "nodes", "LIST", "show these processes in this order, such as 'n*,c1'", OPT_TEXT, NULL, NULL },
-	{ OPT_TYPES, "types", "LIST", "show these message types, such as 'read*' or '!heartbeats'", OPT_TEXT, NULL,
+	{ OPT_NODES, "nodes", "LIST", "show these processes in this order, such as 'n*,c1'", OPT_LIST, NULL, NULL },
+	{ OPT_TYPES, "types", "LIST", "show these message types, such as 'read*' or '!heartbeats'", OPT_LIST, NULL,
 	  NULL },
 	{ OPT_NO_CLIENTS, "no-clients", NULL, "hide clients and their messages", OPT_TEXT, NULL, NULL },
 	{ OPT_MAX_EVENTS, "max-events", "N", "draw only N events (default 2000; fewer with --pixels or --spotlight)",

@@ -1,4 +1,4 @@
-/* command: looks up the subcommands of a tool: see opt.h */
+/* command: looks up the subcommands of a tool, and its advice for wrong guesses: see opt.h */
 #include "lib/base/opt.h"
 
 #include <string.h>
@@ -20,6 +20,14 @@ static bool is_among(const char *words, const char *word)
 	return false;
 }
 
+const char *opt_advice(const struct opt_tool *tool, const char *word)
+{
+	for (const struct opt_guess *guess = tool->guesses; guess && guess->words; guess++)
+		if (is_among(guess->words, word))
+			return guess->advice;
+	return NULL;
+}
+
 const struct opt_command *opt_command(const struct opt_tool *tool, const char *name)
 {
 	const char *names[OPT_COMMANDS_MAX + 1] = { NULL }, *near;
@@ -34,6 +42,8 @@ const struct opt_command *opt_command(const struct opt_tool *tool, const char *n
 		if (is_among(c->elsewhere, name) || is_among(c->name, name))
 			die_usage("'%s' is called '%s' here: %s %s%s%s", name, c->name, tool->name, c->name,
 				  *c->operands ? " " : "", c->operands);
+	if (opt_advice(tool, name))
+		die_usage("'%s': no such command: %s", name, opt_advice(tool, name));
 	near = opt_near(name, names);
 	if (near)
 		die_usage("'%s': no such command: did you mean '%s'?", name, near);

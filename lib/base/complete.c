@@ -117,7 +117,7 @@ static int offer_argument(const struct opt_tool *tool, const struct opt *o, cons
 
 	if (o->hint == OPT_FILE || o->hint == OPT_DIRECTORY)
 		return o->hint == OPT_FILE ? FILES : DIRECTORIES;
-	if (o->hint == OPT_TEXT)
+	if (o->hint != OPT_CHOICE)
 		return offer(tool, o->argument, asked);
 	for (const char *c = o->choices; *c; c += strcspn(c, " ")) {
 		c += strspn(c, " ");

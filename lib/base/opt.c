@@ -33,6 +33,7 @@ struct table {
 	struct option longs[OPT_COUNT_MAX + 3];
 	char letters[1 + 2 * (OPT_COUNT_MAX + 2) + 1];
 	char given[OPT_NAME_BYTES_MAX + 3];
+	const char *lists[OPT_COUNT_MAX + 2];   /* the latest argument of each OPT_LIST option */
 };
 
 int opt_letter(const struct opt *o)
@@ -141,9 +142,12 @@ static void die_unknown_long(const struct opt_tool *tool, const char *typed, con
 	if (matches > 1)
 		die_usage("ambiguous option '%.*s': could be %s", (int)length, typed, candidates);
 
-	char name[DISTANCE_BYTES_MAX + 2];       /* cut, it is still too long to be near */
-	snprintf(name, sizeof(name), "%.*s", (int)(length - 2), typed + 2);
-	const char *near = opt_near(name, names);
+	char option[DISTANCE_BYTES_MAX + 4];     /* cut, it is still too long to be near */
+	snprintf(option, sizeof(option), "%.*s", (int)length, typed);
+	const char *advice = opt_advice(tool, option);
+	if (advice)
+		die_usage("unknown option '%s': %s", option, advice);
+	const char *near = opt_near(option + 2, names);
 	if (near)
 		die_usage("unknown option '%.*s': did you mean '--%s'?", (int)length, typed, near);
 	die_usage("unknown option '%.*s'%s", (int)length, typed, behind);
@@ -279,6 +283,18 @@ static int next_answer(const struct opt_state *s, int at)
 	return getopt_long(s->options, s->argv, t->letters, named ? only : t->longs, NULL);
 }
 
+static void take_list(struct opt_state *s, const struct opt *o)
+{
+	struct table *t = s->table;
+	const char **earlier = &t->lists[o - t->options];
+
+	s->argument = opt_list_trim(s->argument);
+	if (o->hint == OPT_LIST && *earlier && strcmp(*earlier, s->argument) != 0)
+		warn("%s '%s' replaces the earlier list '%s': to use both, join them with a comma", s->given,
+		     s->argument, *earlier);
+	*earlier = s->argument;
+}
+
 int opt_next(struct opt_state *s)
 {
 	struct table *t = s->table;
@@ -286,7 +302,7 @@ int opt_next(struct opt_state *s)
 	assert(t);
 	int at = optind ? optind : 1;
 	int answer = next_answer(s, at);
-	s->argument = optarg;
+	s->argument = s->untrimmed = optarg;
 	if (answer == -1) {
 		s->operand = optind;
 		s->given = NULL;
@@ -312,5 +328,7 @@ int opt_next(struct opt_state *s)
 	else
 		snprintf(t->given, sizeof(t->given), "-%c", answer);
 	s->given = t->given;
+	if (o->argument && (o->hint == OPT_LIST || !strcmp(o->argument, "LIST")))
+		take_list(s, o);
 	return o->id;
 }

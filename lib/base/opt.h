@@ -20,8 +20,11 @@ enum {
 	OPT_NAME_BYTES_MAX = 32,        /* of a long name, of an argument's name, of a choice */
 };
 
-/* What an argument is, for the completions; opt_next lets any text pass. */
-enum opt_hint { OPT_TEXT, OPT_FILE, OPT_DIRECTORY, OPT_CHOICE };
+/*
+ * What an argument is, for the completions; opt_next lets any text pass.  OPT_LIST is a comma-separated list that
+ * replaces an earlier one, which causes a warning.  opt_next trims these lists, and any other argument named LIST.
+ */
+enum opt_hint { OPT_TEXT, OPT_FILE, OPT_DIRECTORY, OPT_CHOICE, OPT_LIST };
 
 struct opt {
 	int id;                 /* what opt_next returns, not 0 or -1; a letter or digit is the short option too */
@@ -41,6 +44,12 @@ struct opt_command {
 	const char *options;    /* long names, parted by a space, of those that only some commands take; or NULL */
 	const char *elsewhere;  /* what other programs call it, parted by a space; or NULL */
 	const char *heading;    /* as of struct opt */
+};
+
+/* Options or commands that users expect and the tool does not have.  They change only the error message. */
+struct opt_guess {
+	const char *words;      /* separated by spaces; options have their dashes */
+	const char *advice;     /* one clause that names the right form */
 };
 
 /* A word that TAB is to complete. */
@@ -63,11 +72,13 @@ struct opt_tool {
 	const char *ending;     /* after the options, or NULL */
 	const struct opt_command *(*command)(size_t i); /* the i-th, NULL behind the last; or NULL: it has none */
 	void (*offer)(const struct opt_asked *);        /* calls opt_offer for each word that it could be; or NULL */
+	const struct opt_guess *guesses;                /* ends with a zeroed entry; or NULL */
 };
 
 struct opt_state {
 	const struct opt_tool *tool;
-	const char *argument;   /* of the option just returned, or NULL; part of argv */
+	const char *argument;   /* of the option just returned, or NULL; valid until the process exits */
+	const char *untrimmed;  /* the same as it is in argv */
 	const char *given;      /* which it is: "-r" or "--replicas", in full; until the next opt_next */
 	int argc, operand;      /* operands are argv[operand .. argc - 1] once opt_next said -1 */
 	char **argv;            /* operands are moved behind the options, as GNU getopt does */
@@ -110,7 +121,16 @@ const char *opt_name(const struct opt_tool *, int id);
 /* The closest of `words` (NULL at the end) to what was typed, or NULL if none is near. */
 const char *opt_near(const char *typed, const char *const *words);
 
+/*
+ * Returns a comma-separated list without the blanks around its items.  An item that has only blanks is kept.  The result
+ * is valid until the process exits.
+ */
+char *opt_list_trim(const char *list);
+
 /* --- Within the module --- */
+
+/* Returns the tool's advice for an unknown option or command, or NULL. */
+const char *opt_advice(const struct opt_tool *, const char *word);
 
 /* The letter that is its short option, or 0; the option of that letter, or NULL. */
 int opt_letter(const struct opt *);

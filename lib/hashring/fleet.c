@@ -14,6 +14,7 @@
 
 #include "lib/base/text.h"
 #include "lib/hashring/doubt.h"
+#include "lib/base/opt.h"
 
 enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096, READ_BYTES = 1 << 16 };
 static const size_t FILE_BYTES_MAX = (size_t)8 << 30;   /* 2^24 nodes with the longest names and zones */
@@ -120,7 +121,9 @@ static int load_list(struct nodes *nodes, const char *given, const char *list, s
 {
 	struct nodes_fault fault;
 
-	return nodes_parse_list(nodes, list, &fault) || nodes_end(nodes, &fault) ? fail_nodes(f, given, false, &fault) : 0;
+	if (nodes_parse_list(nodes, opt_list_trim(list), &fault) || nodes_end(nodes, &fault))
+		return fail_nodes(f, given, false, &fault);
+	return 0;
 }
 
 /* Loads a file of nodes, or a state file, which also sets the algorithm and the numbering. */

@@ -8,6 +8,7 @@
 #include "lib/base/value.h"
 #include "lib/base/address.h"
 #include "lib/format/plan/plan.h"
+#include "lib/base/opt.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -167,6 +168,32 @@ static struct request split(struct buf *text)
 	return r;
 }
 
+/* Exits with the right form if the fault is a setting of links, as in `net delay 100ms`. */
+static void refuse_setting(const struct command *c)
+{
+	static const struct { const char *word, *setting, *example; } guesses[] = {
+		{ "delay", "delay", "100ms" }, { "latency", "delay", "100ms" }, { "slow", "delay", "100ms" },
+		{ "loss", "loss", "5%" }, { "drop", "loss", "5%" }, { "duplicate", "duplicate", "5%" },
+		{ "reorder", "reorder", "5%" }, { "corrupt", "corrupt", "5%" }, { "truncate", "truncate", "5%" },
+		{ "rate", "rate", "1mbit" }, { "bandwidth", "rate", "1mbit" }, { "chunk", "chunk", "1K" },
+		{ "close", "close", "2s" }, { "reset", "reset", "+0s" }, { "limit", "limit", "64K" },
+	};
+	struct wire_text word = { c->operand[0], strcspn(c->operand[0], "=") };
+	const char *typed = word.p[word.len] ? word.p + word.len + 1 : c->operands > 1 ? c->operand[1] : "";
+
+	for (size_t i = 0; i < sizeof(guesses) / sizeof(*guesses); i++) {
+		const char *setting = guesses[i].setting;
+		struct fault_settings settings = { 0 };
+		struct plan_error error;
+
+		if (!wire_text_is(word, guesses[i].word))
+			continue;
+		if (plan_setting(&settings, setting, strlen(setting), typed, strlen(typed), &error))
+			typed = guesses[i].example;
+		die_usage("%s is a setting of links; for all links, use: kv net link '*>*' %s=%s", setting, setting, typed);
+	}
+}
+
 static void order(struct command *c)
 {
 	struct fault_order o;
@@ -174,6 +201,9 @@ static void order(struct command *c)
 	struct request r;
 	struct buf text = { 0 };
 
+	refuse_setting(c);
+	for (size_t i = 1; i < c->operands; i++)
+		c->operand[i] = opt_list_trim(c->operand[i]);
 	if (plan_words(&o, (int)c->operands, c->operand, &error))
 		die_usage("%s", error.why);
 	plan_print(&text, &o, false);

@@ -195,8 +195,7 @@ const char *node_init(struct node *n, const char *id, const char *const *members
 	if (!n->open && !n->loading) {
 		snprintf(n->id, sizeof(n->id), "%s", id);
 		n->id_len = strlen(n->id);
-		open_node(n, n->options->member_count ? (const char *const *)n->options->members : members,
-			  n->options->member_count ? n->options->member_count : n->options->join ? 0 : count);
+		open_node(n, members, n->options->join ? 0 : count);
 	}
 	if (!count)
 		return NULL;
@@ -227,6 +226,45 @@ bool node_has_log(const struct node *n, const char *id)
 	return has;
 }
 
+/* True if the node has a directory that was created with these members. */
+static bool began_with(struct node *n, const char *const *members)
+{
+	char *cluster;
+	bool same;
+
+	if (n->options->is_volatile || !node_has_log(n, n->id))
+		return false;
+	cluster = cluster_text(members, n->options->member_count, false);
+	node_open_store(n, NULL);
+	same = store_cluster(n->store) && !strcmp(store_cluster(n->store), cluster);
+	store_close(n->store);
+	free(cluster);
+	return same;
+}
+
+/* Returns the names of --nodes.  They keep their blanks only if the directory or --id has those blanks too. */
+static const char *const *initial_members(struct node *n)
+{
+	const struct node_options *o = n->options;
+	bool trimmed = false, id_has_blanks = false;
+
+	for (size_t i = 0; i < o->member_count; i++) {
+		if (!strcmp(o->members[i], o->untrimmed[i]))
+			continue;
+		trimmed = true;
+		id_has_blanks |= !strcmp(o->untrimmed[i], n->id);
+	}
+	if (o->members_split && !began_with(n, o->untrimmed) && !began_with(n, o->members))
+		die_usage("--nodes is repeated, which would create a cluster of '%s' alone: "
+			  "give one list, as in --nodes n1,n2,n3", o->members[0]);
+	if (!trimmed || (!id_has_blanks && !began_with(n, o->untrimmed)))
+		return o->members;
+	warn("--nodes: the blanks are part of the names, as they are in %s; for plain names, %s",
+	     id_has_blanks ? "--id" : "the node's directory",
+	     id_has_blanks ? "remove them from --id" : "restore a backup into empty directories");
+	return o->untrimmed;
+}
+
 void node_begin(struct node *n)
 {
 	const struct node_options *o = n->options;
@@ -237,7 +275,7 @@ void node_begin(struct node *n)
 	snprintf(n->id, sizeof(n->id), "%s", o->id);
 	n->id_len = strlen(n->id);
 	if (o->member_count || o->join || (!o->is_volatile && node_has_log(n, o->id)))
-		why = node_init(n, o->id, (const char *const *)o->members, o->member_count);
+		why = node_init(n, o->id, initial_members(n), o->member_count);
 	if (why)
 		die(EXIT_USAGE, "init: %s", why);
 }

@@ -21,6 +21,16 @@
 enum { LINE_BYTES_MIN = 1024, SEGMENT_BYTES_MAX = 1 << 30 };
 #define SEGMENT_BYTES_MIN KNOB(SEGMENT_BYTES_MIN, 64 << 10)
 
+const struct opt_guess node_guesses[] = {
+	{ "--peers --peer --members --cluster --initial-cluster --servers",
+	  "name the members with --nodes n1,n2,n3, and give their addresses to netfault --peer" },
+	{ "--port --listen --host --bind --address --addr --socket",
+	  "a node uses only stdin and stdout; to serve a port, run it under netfault --listen tcp:HOST:PORT" },
+	{ "--name --node-id", "name the node with --id NAME" },
+	{ "--data-dir --datadir --dir --directory", "set the directory with --data DIR" },
+	{ 0 },
+};
+
 void node_options_init(struct node_options *o, const struct protocol *protocol)
 {
 	const char *seed = getenv("FAULTLINE_SEED"), *lockstep = getenv("FAULTLINE_LOCKSTEP");
@@ -47,19 +57,35 @@ static void check_name(const struct opt_state *state, const char *name)
 		die_usage("%s '%s': a name has 1 to %d bytes of UTF-8", state->given, state->argument, WIRE_NAME_BYTES_MAX);
 }
 
+/* Fills `names` with pointers into a copy of the list, and returns their number. */
+static size_t split_names(const char **names, const struct opt_state *state, const char *list)
+{
+	size_t count = 0;
+
+	for (char *rest = must_strdup(list), *name; (name = strsep(&rest, ","));) {
+		if (count == NODE_MEMBERS_MAX)
+			die_usage("%s: more than %d nodes", state->given, NODE_MEMBERS_MAX);
+		names[count++] = name;
+	}
+	return count;
+}
+
 static void take_nodes(struct node_options *o, const struct opt_state *state)
 {
-	char *list = must_strdup(state->argument), *rest = list, *name;
-	char **names = must_calloc(NODE_MEMBERS_MAX, sizeof(*names));
+	const char *names[NODE_MEMBERS_MAX] = { NULL };
+	size_t count = split_names(names, state, state->argument);
+	bool narrows = false;
 
-	o->member_count = 0;
-	while ((name = strsep(&rest, ","))) {
-		check_name(state, name);
-		if (o->member_count == NODE_MEMBERS_MAX)
-			die_usage("%s: more than %d nodes", state->given, NODE_MEMBERS_MAX);
-		names[o->member_count++] = name;
-	}
-	o->members = names;
+	for (size_t i = 0; i < count; i++)
+		check_name(state, names[i]);
+	/* A name from the earlier list is an override.  Any other single name was meant as an addition. */
+	for (size_t i = 0; i < o->member_count; i++)
+		narrows |= !strcmp(o->members[i], names[0]);
+	o->members_split = count == 1 && o->member_count && (!narrows || o->members_split);
+	free((void *)(uintptr_t)o->members[0]);
+	free((void *)(uintptr_t)o->untrimmed[0]);
+	memcpy(o->members, names, sizeof(names));
+	o->member_count = split_names(o->untrimmed, state, state->untrimmed);
 }
 
 /* MIN-MAX, each a duration; or one for both, half as much again at the most. */

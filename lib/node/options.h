@@ -18,7 +18,7 @@ enum node_option {
 /* For the tool's option table, first of all. */
 #define NODE_OPTIONS(suffix) \
 	{ NODE_OPT_ID, "id", "NAME", "this node's name; without it, init says it", OPT_TEXT, NULL, "Cluster" }, \
-	{ NODE_OPT_NODES, "nodes", "LIST", "the first members, as n1,n2,n3; without it, init says them", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_NODES, "nodes", "LIST", "the first members, as n1,n2,n3; without it, init says them", OPT_LIST, NULL, NULL }, \
 	{ NODE_OPT_JOIN, "join", NULL, "not a first member: wait to be taken in", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_WAIT, "wait-for-all", NULL, "never start a new cluster without all initial members", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", "how long a leader may be silent (150ms-300ms)", OPT_TEXT, NULL, NULL }, \
@@ -40,6 +40,8 @@ enum node_option {
 	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "take the time from the lines, and say when idle", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEED, "seed", "N", "seed of everything random (chosen; printed with --lockstep)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_LINE, "line-max", "SIZE", "the longest line that is accepted from a client (12M)", OPT_TEXT, NULL, NULL }
+
+extern const struct opt_guess node_guesses[];
 
 /* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
 void node_options_init(struct node_options *, const struct protocol *);

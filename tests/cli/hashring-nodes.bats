@@ -236,7 +236,7 @@ a	node1=2"
 	refuses 2 '^hashring: --nodes: a name is empty$' -n a,,b
 	refuses 2 '^hashring: --nodes: a name is empty$' -n a,
 	refuses 2 '^hashring: --nodes: a name is empty$' -n =2
-	refuses 2 '^hashring: --nodes: a name has a space in it$' -n 'a, b'
+	refuses 2 '^hashring: --nodes: a name has a space in it$' -n 'a b'
 	refuses 2 '^hashring: --nodes: a name has a control character in it$' -n $'a\tb'
 	refuses 2 '^hashring: --nodes: a name is not UTF-8$' -n $'a\377'
 	while read -r line; do

@@ -104,7 +104,7 @@ static void fuzz_said(int file)
 /* One life of a node. */
 static void fuzz_node(const struct protocol *protocol, const void *own, const uint8_t *data, size_t size)
 {
-	static char n1[] = "n1", n2[] = "n2", n3[] = "n3", *members[] = { n1, n2, n3 };
+	static const char *const members[] = { "n1", "n2", "n3" };
 	static int in, out;
 	struct buf lines = { 0 };
 	struct node_options o;
@@ -113,7 +113,8 @@ static void fuzz_node(const struct protocol *protocol, const void *own, const ui
 	node_options_init(&o, protocol);
 	o.own = own;
 	o.id = "n1";
-	o.members = members;
+	memcpy(o.members, members, sizeof(members));
+	memcpy(o.untrimmed, members, sizeof(members));
 	o.member_count = data[0] & FUZZ_ALONE ? 1 : 3;
 	o.is_volatile = o.lockstep = true;
 	o.lease_reads = data[0] & FUZZ_LEASES;
