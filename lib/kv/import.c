@@ -235,13 +235,69 @@ static bool is_pair(struct operation *op, struct wire_value line)
 	return true;
 }
 
+static bool is_object(struct wire_value value)
+{
+	return value.kind && *value.json.p == '{';
+}
+
+/* For an object such as {"key":"a","value":1}, returns the jq filter that makes it a pair.  Otherwise returns NULL. */
+static const char *record_filter(struct wire_value value)
+{
+	struct wire_value field[4];
+
+	if (!is_object(value))
+		return NULL;
+	wire_body(WIRE_NAMES("key", "value", "Key", "Value"), value.json, field);
+	if (field[0].kind && field[1].kind)
+		return "[.key, .value]";
+	return field[2].kind && field[3].kind ? "[.Key, .Value]" : NULL;
+}
+
+/* Refuses a JSON value that is not a pair, with the jq command that converts it. */
+__attribute__((noreturn))
+static void refuse_shape(struct import *im, struct wire_value line, const char *more)
+{
+	struct wire_value first = { .kind = WIRE_ABSENT };
+	struct operation op;
+	char why[160];
+
+	if (is_operation(&op, line))
+		refuse(im, "operations need --operations");
+	value_elements(line, &first, 1);
+	if (im->command->operations || (!is_object(line) && !is_object(first)))
+		refuse(im, *line.json.p == '[' ? SPLIT : NULL);
+	if (record_filter(line))
+		snprintf(why, sizeof(why), "convert the objects with jq -c '%s'", record_filter(line));
+	else if (record_filter(first))
+		snprintf(why, sizeof(why), "convert the objects with jq -c '.[] | %s'%s", record_filter(first), more);
+	else if (is_object(line))
+		refuse(im, "make each field a key with jq -c 'to_entries[] | [.key, .value]'");
+	else
+		refuse(im, "choose the field that is the key, as in jq -c '.[] | [.id, .]'");
+	refuse(im, why);
+}
+
+/* True for two objects that start with the same field name, as the rows of a table do. */
+static bool are_rows(const struct wire_value half[2])
+{
+	const char *colon = memchr(half[0].json.p, ':', half[0].json.len);
+	size_t len = colon ? (size_t)(colon - half[0].json.p) : 0;
+
+	return is_object(half[0]) && len && len < half[1].json.len &&
+	       !memcmp(half[0].json.p, half[1].json.p, len + 1);
+}
+
 /* [["a",1],["b",2]] is either a key and its value, or two lines that `jq -s` has made into a file's only line. */
 static void check_ambiguous(struct import *im, struct wire_value line)
 {
 	struct wire_value half[2];
 	struct operation op;
 
-	if (value_elements(line, half, 2) != 2 || !is_pair(&op, half[0]) || !is_pair(&op, half[1]))
+	if (value_elements(line, half, 2) != 2)
+		return;
+	if (record_filter(half[0]) && record_filter(half[1]))
+		refuse_shape(im, line, ", or store them as one key with --json-keys");
+	if (im->warned || !(are_rows(half) || (is_pair(&op, half[0]) && is_pair(&op, half[1]))))
 		return;
 	end_show(im);
 	warn("%s:%ju: reading this as one key and its value, not as two lines in one array; --json-keys turns this "
@@ -261,11 +317,15 @@ static void take(struct import *im, const char *line, size_t len)
 	value = value_read(line, len, &why);
 	if (*line == '[' && value_is_blank(line + 1, len - 1))
 		refuse(im, "join pretty-printed JSON with jq -c ., or " SPLIT);
+	if (*line == '{' && value_is_blank(line + 1, len - 1))
+		refuse(im, "join pretty-printed JSON with jq -c .");
+	if (!value.kind && *line != '[' && memchr(line, '\t', len))
+		refuse(im, "it has tab-separated fields; export keys with kv list --json");
 	if (!value.kind)
 		refuse(im, why.error);
 	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
-		refuse(im, is_operation(&op, value) ? "operations need --operations" : *line == '[' ? SPLIT : NULL);
-	if (!im->command->operations && !im->command->json_keys && !im->warned)
+		refuse_shape(im, value, "");
+	if (!im->command->operations && !im->command->json_keys && (*op.key.p == '[' || *op.key.p == '{'))
 		check_ambiguous(im, value);
 	add(im, &op);
 }

@@ -192,6 +192,47 @@ kv: keys: all other lines up to 1999 are stored"
 	run -1 grep -c slurped/ < <(kv list --json)
 }
 
+@test "import refuses key and value objects, and the jq command in the message converts them" {
+	local input filter
+	while read -r input; do
+		kv delete --prefix record/
+		run -3 kv import <<<"$input"
+		assert_output --regexp "^kv: <stdin>:1: .* jq -c '[^']*'.*; nothing is stored$"
+		filter=$(cut -d "'" -f 2 <<<"$output")
+		jq -c "$filter" <<<"$input" | kv import
+		assert_equal "$(kv get record/a record/b)" $'1\n2'
+	done <<-'END'
+		[{"key":"record/a","value":1},{"key":"record/b","value":2}]
+		 [ { "value": 1, "key": "record/a" }, { "key": "record/b", "flags": 0, "value": 2 } ]
+		[{"Key":"record/a","Value":1},{"Key":"record/b","Value":2}]
+		[{"key":"record/a","value":1},{"key":"record/b","value":2},{"key":"record/c","value":3}]
+		{"record/a":1,"record/b":2}
+	END
+	run -3 kv import <<<'{"key":"record/a","value":1}'
+	assert_output --partial "jq -c '[.key, .value]'"
+	run -1 grep -F '[{"key"' < <(kv list --json)
+}
+
+@test "import warns about two similar objects, and --json-keys stores any two objects as one key" {
+	run -0 kv import <<<'[{"id":1,"name":"a"},{"id":2,"name":"b"}]'
+	assert_output --partial 'reading this as one key and its value'
+	run -0 kv import --json-keys <<<'[{"value":1,"key":"a"},{"key":"b","value":2}]'
+	assert_output ''
+	assert_equal "$(kv get --json-keys '{"key":"a","value":1}' | jq .value)" 2
+	kv delete --json-keys '{"key":"a","value":1}'
+}
+
+@test "kv export names the command whose output import reads, and so does an import of plain list output" {
+	kv put exported/colour red
+	for command in export dump; do
+		run -2 kv "$command"
+		assert_line --index 0 --partial "'kv list --json'"
+	done
+	kv list --json exported/ | kv import
+	run -3 kv import < <(kv list exported/)
+	assert_output --partial 'kv list --json'
+}
+
 @test "import stores keys that are arrays, and warns only where a line is ambiguous" {
 	local line
 	for line in '[["slot",1],true]' '[["slot",0],[]]' '[["slot",0],[1,2,3]]' '[["slot"],[1,2]]' '[{},{}]'; do
