@@ -122,8 +122,8 @@ const char *opt_name(const struct opt_tool *, int id);
 const char *opt_near(const char *typed, const char *const *words);
 
 /*
- * Returns a comma-separated list without the blanks around its items.  An item that has only blanks is kept.  The result
- * is valid until the process exits.
+ * Returns a comma-separated list without the blanks around its items.  An item that has only blanks is kept.
+ * The result is valid until the process exits.
  */
 char *opt_list_trim(const char *list);
 

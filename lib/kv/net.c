@@ -190,7 +190,8 @@ static void refuse_setting(const struct command *c)
 			continue;
 		if (plan_setting(&settings, setting, strlen(setting), typed, strlen(typed), &error))
 			typed = guesses[i].example;
-		die_usage("%s is a setting of links; for all links, use: kv net link '*>*' %s=%s", setting, setting, typed);
+		die_usage("%s is a setting of links; for all links, use: kv net link '*>*' %s=%s",
+			  setting, setting, typed);
 	}
 }
 

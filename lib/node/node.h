@@ -40,8 +40,8 @@ struct node_options {
 	const struct protocol *protocol;
 	const void *own;                /* the protocol's own options, or NULL */
 	const char *id;                 /* NULL: init says it */
-	const char *members[NODE_MEMBERS_MAX];          /* the first configuration; count 0 and no `join`: init says it */
-	const char *untrimmed[NODE_MEMBERS_MAX];        /* the same names, with the blanks that --nodes had around them */
+	const char *members[NODE_MEMBERS_MAX];          /* the initial ones; none and no `join`: init names them */
+	const char *untrimmed[NODE_MEMBERS_MAX];        /* the same, with the blanks that --nodes had around them */
 	size_t member_count;
 	bool members_split;             /* the only member is from the last of several --nodes options */
 	bool join;                      /* knows no cluster: waits to be taken in */

@@ -79,7 +79,7 @@ static void take_nodes(struct node_options *o, const struct opt_state *state)
 	for (size_t i = 0; i < count; i++)
 		check_name(state, names[i]);
 	/* A name from the earlier list is an override.  Any other single name was meant as an addition. */
-	for (size_t i = 0; i < o->member_count; i++)
+	for (size_t i = 0; count == 1 && i < o->member_count; i++)
 		narrows |= !strcmp(o->members[i], names[0]);
 	o->members_split = count == 1 && o->member_count && (!narrows || o->members_split);
 	free((void *)(uintptr_t)o->members[0]);

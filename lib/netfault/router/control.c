@@ -102,7 +102,8 @@ bool router_obeyed(int status)
 
 enum exit_status router_cannot_start(const struct router_end *e, const char *program, int why)
 {
-	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program, script_strerror(program, e->directory, why));
+	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program,
+		    script_strerror(program, e->directory, why));
 	return why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM : EXIT_USAGE;
 }
 

@@ -12,7 +12,7 @@
 /* An isolated host sees the caller's directory here. */
 #define HOST_HOME "/run/netfault/home/"
 
-/* Cuts the program out of a shell's message, such as `sh: 1: exec: ./node: not found`.  Returns NULL for other lines. */
+/* Returns the program in a shell's message such as `sh: 1: exec: ./node: not found`, or NULL. */
 static char *program_in(char *message)
 {
 	static const char *const endings[] = { ": not found", ": cannot execute: required file not found" };

@@ -125,7 +125,8 @@ static void draw_by_command(const struct seeds_options *o, const char *seed, str
 	if (!shell_reads(NULL, o->draw, "draw", &printed)) {
 		const char *fault = script_fault_of_command(o->draw, NULL);
 
-		die(EXIT_USAGE, "--draw '%s' fails for seed %s%s%s", o->draw, seed, fault ? ": " : "", fault ? fault : "");
+		die(EXIT_USAGE, "--draw '%s' fails for seed %s%s%s", o->draw, seed,
+		    fault ? ": " : "", fault ? fault : "");
 	}
 	unsetenv("FAULTLINE_SEED");
 	buf_putc(&printed, '\0');
