@@ -167,7 +167,7 @@ fake_bats() {
 }
 
 @test "a suite does not inherit ignored signals" {
-	fake unit/a 'echo 1..1; grep -q "^SigIgn:\s*0*$" /proc/self/status && echo "ok 1 - none is ignored"'
+	fake unit/a 'echo 1..1; [ -z "$(trap -p PIPE HUP)" ] && echo "ok 1 - none is ignored"'
 	trap '' PIPE HUP
 	check quick a
 	assert_success
