@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --diff: what moves from one list of nodes to another, as keys, lines, files and sums; and --slots.
 # shellcheck disable=SC2154     # run sets stderr
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 load hashring.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: what it says of histories that are drawn, good and damaged, is proved by somebody else: tests/cli/certificate.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck against the brute-force search of tests/oracle, and the wrong verdicts on objects that this search has found.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,unsanitized
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

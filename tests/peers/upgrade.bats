@@ -14,7 +14,7 @@ build() {
 	git -C "$top" cat-file -e "$1^{commit}" 2>/dev/null || return 0
 	mkdir -p "$into"
 	# shellcheck disable=SC2016     # for the other shell
-	flock "$into" env -u MAKEFLAGS --chdir="$into" bash -euo pipefail -c '
+	flock "$into" env -u MAKEFLAGS --chdir="$into" PATH="/usr/lib/ccache:$PATH" bash -euo pipefail -c '
 		[ ! -e bin ] || exit 0
 		git -C "$top" archive "$0" Makefile cmd $(printf "lib/%s " $2) | tar -x
 		make -s -j "$(nproc)" BUILD=build CFLAGS=-O0 $(printf "build/bin/%s " $1) >log 2>&1 || { tail log; exit 1; }
