@@ -1,6 +1,7 @@
 /* shell: see shell.h */
 #include "lib/base/shell.h"
 #include "lib/base/err.h"
+#include "lib/base/pidfd.h"
 #include "lib/base/spawn.h"
 
 #include <errno.h>
@@ -11,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -62,7 +62,7 @@ int shell_start(struct shell *s, const char *command)
 		return why;
 	}
 	*s = (struct shell){ .pid = child.pid, .to = in[1], .to_far = in[0], .from = child.out };
-	s->ended = pidfd_open(s->pid, 0);
+	s->ended = pidfd_of(s->pid);
 	if (s->ended < 0) {
 		why = errno;
 		shell_stop(s);

@@ -1,6 +1,7 @@
 /* guard: see guard.h */
 #include "lib/kv/guard.h"
 #include "lib/base/buf.h"
+#include "lib/base/pidfd.h"
 #include "lib/kv/link.h"
 
 #include <errno.h>
@@ -12,7 +13,6 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -82,11 +82,10 @@ static void signal_descendants(int sig, pid_t group, bool typed)
 	/* A pid may be reused at any time, so a pidfd pins each process before its parent is verified. */
 	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
 		struct child *c = (void *)(queue.at + at);
-		int fd = (int)syscall(SYS_pidfd_open, c->pid, 0);
+		int fd = pidfd_of(c->pid);
 
-		if (is_ours(c) && (!group || getpgid(c->pid) != group) &&
-		    !syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0))
-			syscall(SYS_pidfd_send_signal, fd, SIGCONT, NULL, 0);
+		if (is_ours(c) && (!group || getpgid(c->pid) != group) && !pidfd_kill(fd, sig))
+			pidfd_kill(fd, SIGCONT);
 		close(fd);
 	}
 	buf_release(&queue);

@@ -6,6 +6,7 @@
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/base/pidfd.h"
 #include "lib/base/shell.h"
 #include "lib/core/kit/digits.h"
 #include "lib/kvload/inside.h"
@@ -14,7 +15,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -138,7 +138,7 @@ static void take_output(struct load *l, struct client *c)
 	if (got <= 0 && !c->exiting && !l->options->stay) {
 		close(c->adapter.out);
 		c->exiting = true;
-		if ((c->adapter.out = pidfd_open(c->adapter.pid, 0)) < 0)
+		if ((c->adapter.out = pidfd_of(c->adapter.pid)) < 0)
 			die(EXIT_SYSTEM, "cannot wait for adapter '%s': %s", l->options->exec, strerror(errno));
 	} else if (got <= 0) {
 		int status = adapter_stop(c, c->exiting);
