@@ -24,7 +24,7 @@ struct page {
 	uint32_t queued, turn;          /* bytes at QUEUE_AT; counts the stops */
 	uint64_t go_call, go_result;    /* Go's call instruction, and the next one */
 	uint8_t kind[KINDS_MAX];
-	struct { uint64_t flag, rest; } function[SPARED];       /* the prologue's flag, and its second instruction */
+	struct { uint64_t flag, rest; } function[SPARED];       /* the prologue's flag or 0, and the code after the patch */
 	unsigned sharers;               /* processes that share the page */
 	unsigned sought[SPARED];        /* attempts to find each function */
 	bool there;                     /* the page is mapped in the program too */

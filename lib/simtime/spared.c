@@ -2,7 +2,7 @@
  * spared: a fast path for calls that need not stop.
  *
  * Programs read, write and close through a few functions of the C library.  After one of them has made a trapped call,
- * its first instruction is patched to jump to code in the page (page.h).  That code makes the call directly if the
+ * its first seven bytes are patched to jump to code in the page (page.h).  That code makes the call directly if the
  * tracer would only let it pass: reads and closes of files, lines from and to netfault, and reads of a TCP connection
  * that has data.  All other calls continue in the original function, so that a debugger finds a stopped thread where
  * it expects to.
@@ -75,10 +75,16 @@ __asm__(
 	"	xorl %ecx, %ecx\n"
 	"	.endm\n"
 
-	/* Runs the instruction that the patch has replaced, and then the rest of function `i`. */
+	/* Runs the instructions that the patch has replaced, and then the rest of function `i`.  A wrapper has no flag. */
 	"	.macro original i\n"
 	"9:	movq function + 16 * \\i, %rax\n"
+	"	testq %rax, %rax\n"
+	"	jz 8f\n"
 	"	cmpb $0, (%rax)\n"
+	"	jmp *function + 16 * \\i + 8\n"
+	"8:	subq $16, %rsp\n"
+	"	movslq %edi, %rdi\n"
+	"	movslq %ecx, %rcx\n"
 	"	jmp *function + 16 * \\i + 8\n"
 	"	.endm\n"
 
@@ -209,54 +215,92 @@ __asm__(
 	"spared_code_end:\n"
 	"	.popsection\n");
 
-/* The expected prologue: cmpb $0, flag(%rip), and then `next`, which ends with the call.  A ? is any byte. */
-static const struct beginning { uint32_t nr; const char *next, *code; } beginnings[SPARED] = {
-	{ SYS_read, "\x74?\x31\xc0\x0f\x05", spared_read },
-	{ SYS_write, "\x74?\xb8\x01???\x0f\x05", spared_write },
-	{ SYS_close, "\x74?\xb8\x03???\x0f\x05", spared_close },
-	{ SYS_recvfrom, "\x41\x89\xca\x74?\x45\x31\xc9\x45\x31\xc0\xb8\x2d???\x0f\x05", spared_recv },
-	{ SYS_sendto, "\x41\x89\xca\x74?\x45\x31\xc9\x45\x31\xc0\xb8\x2c???\x0f\x05", spared_send },
+/*
+ * Each function has two known forms, in which a ? is any byte.  In glibc 2.36, the function starts with
+ * cmpb $0, flag(%rip), and makes a `direct` system call.  In glibc 2.41, it is a `wrapper` that pushes the call's
+ * number and calls __syscall_cancel.
+ */
+#define COMPARE "\x80\x3d?????"
+#define WRAPPER(arguments) "\x48\x83\xec\x10" arguments "\xe8????"
+#define DIRECT_SOCKET(nr) COMPARE "\x41\x89\xca\x74?\x45\x31\xc9\x45\x31\xc0\xb8" nr "???\x0f\x05"
+#define WRAPPER_FILE(unused) WRAPPER("\x48\x63\xff\x45\x31\xc9\x45\x31\xc0\x6a?\x31\xc9" unused)
+#define WRAPPER_SOCKET WRAPPER("\x48\x63\xc9\x48\x63\xff\x45\x31\xc9\x6a?\x45\x31\xc0")
+
+static const struct beginning { uint32_t nr; const char *direct, *wrapper, *code; } beginnings[SPARED] = {
+	{ SYS_read, COMPARE "\x74?\x31\xc0\x0f\x05", WRAPPER_FILE(""), spared_read },
+	{ SYS_write, COMPARE "\x74?\xb8\x01???\x0f\x05", WRAPPER_FILE(""), spared_write },
+	{ SYS_close, COMPARE "\x74?\xb8\x03???\x0f\x05", WRAPPER_FILE("\x31\xd2\x31\xf6"), spared_close },
+	{ SYS_recvfrom, DIRECT_SOCKET("\x2d"), WRAPPER_SOCKET, spared_recv },
+	{ SYS_sendto, DIRECT_SOCKET("\x2c"), WRAPPER_SOCKET, spared_send },
 };
 
-enum { COMPARED = 7, FUNCTION_BYTES = 160 };
+enum { PATCH_BYTES = 7, FUNCTION_BYTES = 160 };
 
 static uint32_t address_of(const char *code)
 {
 	return PAGE_AT + SPARED_CODE_AT + (uint32_t)(code - spared_code);
 }
 
-/* Returns the start of the function in `code`, which ends just after a call instruction; or NULL. */
-static const unsigned char *find(const unsigned char *code, const unsigned char *end, const char *next)
+static bool matches(const char *code, const char *pattern)
 {
-	for (const unsigned char *p = end - COMPARED - strlen(next); p >= code; p--) {
-		size_t same = 0;
+	for (; *pattern; code++, pattern++)
+		if (*pattern != '?' && *pattern != *code)
+			return false;
+	return true;
+}
 
-		while (next[same] && (next[same] == '?' || next[same] == (char)p[COMPARED + same]))
-			same++;
-		if (p[0] == 0x80 && p[1] == 0x3d && !p[6] && !next[same])
-			return p;
+/* Returns the start of the function that has made the thread's call directly, and sets `flag`; or returns 0. */
+static uint64_t find_direct(const struct thread *t, const char *pattern, uint64_t *flag)
+{
+	const uint64_t from = machine_at(&t->machine) - FUNCTION_BYTES;
+	char code[FUNCTION_BYTES];
+	int32_t distance;
+
+	if (!tracee_get(t, from, code, sizeof(code)))
+		return 0;
+	for (size_t at = sizeof(code) - strlen(pattern) + 1; at--;) {
+		if (!matches(code + at, pattern) || code[at + PATCH_BYTES - 1])
+			continue;
+		memcpy(&distance, code + at + 2, sizeof(distance));
+		*flag = from + at + PATCH_BYTES + (uint64_t)(int64_t)distance;
+		return from + at;
 	}
-	return NULL;
+	return 0;
+}
+
+/* Returns the start of the wrapper, or 0.  On the stack, the call's number follows the return address into the wrapper. */
+static uint64_t find_wrapper(const struct thread *t, const char *pattern)
+{
+	enum { DEPTH = 5, CANCELLABLE_DEPTH = 8 };      /* of the return address, in words */
+	static const int depths[] = { DEPTH, CANCELLABLE_DEPTH };
+	const size_t bytes = strlen(pattern);
+	uint64_t stack[CANCELLABLE_DEPTH + 2];
+	char code[FUNCTION_BYTES];
+
+	if (!tracee_get(t, machine_stack(&t->machine), stack, sizeof(stack)))
+		return 0;
+	for (size_t i = 0; i < sizeof(depths) / sizeof(*depths); i++) {
+		const uint64_t begin = stack[depths[i]] - bytes, nr = stack[depths[i] + 1];
+
+		if (nr == (uint64_t)t->call.nr && tracee_get(t, begin, code, bytes) && matches(code, pattern))
+			return begin;
+	}
+	return 0;
 }
 
 static void patch_function(const struct thread *t, struct page *page, int i)
 {
-	uint64_t end = machine_at(&t->machine), begin;
-	unsigned char code[FUNCTION_BYTES], jump[COMPARED] = { 0xb8, 0, 0, 0, 0, 0xff, 0xe0 };   /* mov $to, %eax; jmp *%rax */
-	uint32_t to = address_of(beginnings[i].code);
-	const unsigned char *at;
-	int32_t flag;
+	unsigned char jump[PATCH_BYTES] = { 0xb8, 0, 0, 0, 0, 0xff, 0xe0 };     /* mov $to, %eax; jmp *%rax */
+	const uint32_t to = address_of(beginnings[i].code);
+	uint64_t flag = 0, begin = find_direct(t, beginnings[i].direct, &flag);
 
-	if (!tracee_get(t, end - sizeof(code), code, sizeof(code)))
+	if (!begin)
+		begin = find_wrapper(t, beginnings[i].wrapper);
+	if (!begin)
 		return;
-	at = find(code, code + sizeof(code), beginnings[i].next);
-	if (!at)
-		return;
-	begin = end - (uint64_t)(code + sizeof(code) - at);
-	memcpy(&flag, at + 2, sizeof(flag));
 	memcpy(jump + 1, &to, sizeof(to));
-	page->function[i].flag = begin + COMPARED + (uint64_t)(int64_t)flag;
-	page->function[i].rest = begin + COMPARED;
+	page->function[i].flag = flag;
+	page->function[i].rest = begin + PATCH_BYTES;
 	tracee_put(t, begin, jump, sizeof(jump));
 }
 

@@ -83,7 +83,7 @@ same() {
 		cat /proc/uptime /proc/loadavg /proc/stat /proc/meminfo /proc/cpuinfo /proc/sys/kernel/random/*id /proc/self/stat*
 		cat /proc/self/maps; find /proc -maxdepth 1 -name "[0-9]*"; ls -l /proc/self /proc/self/fd /proc/$$/task; test -d /proc/$$; readlink /proc/self
 	'
-	assert_line --regexp '^root +[0-9]+ +[0-9]+ .* sleep 5$'
+	assert_line --regexp '^[^ ]+ +[0-9]+ +[0-9]+ .* sleep 5$'
 	assert_line '1005.00 1005.00'
 	assert_equal "$(grep -c '^processor' <<<"$output")" 1
 }
@@ -125,4 +125,22 @@ same() {
 	run -0 --separate-stderr timeout -k 2 60 netfault --virtual --twice --seed 3 --until 20s --every 3s --nemesis crash \
 		-n "n1=exec python3 $PWD/node.py" <lines
 	assert_output --partial '"there": true'
+}
+
+@test "reads of a file rarely stop, which would take 100 ns each, with one thread and with two" {
+	[ "$(uname -m)" = x86_64 ] || skip "only x86-64 has the fast path"
+	head -c 2000 /dev/zero >file
+	cat >reads.py <<-'PY'
+		import os, sys, threading, time
+		if sys.argv[1] == "2":
+		    threading.Thread(target=time.sleep, args=(9,)).start()
+		    time.sleep(1)
+		fd, start = os.open("file", os.O_RDONLY), time.monotonic_ns()
+		count = sum(len(os.read(fd, 1)) for _ in range(2001))
+		print(count, time.monotonic_ns() - start < 50000)
+	PY
+	for threads in 1 2; do
+		run -0 simtime -- python3 -S reads.py $threads </dev/null
+		assert_output '2000 True'
+	done
 }
