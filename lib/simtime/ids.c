@@ -250,8 +250,8 @@ static void on_status(struct thread *t)
 
 /* --- Arguments --- */
 
-/* A call with an id as its first argument, or as its second after the kind of the id. */
-static void on_ids(struct thread *t)
+/* The id is the first argument, or the second after the kind of the id. */
+long ids_make(struct thread *t)
 {
 	struct call c = t->call;
 	const bool io = c.nr == SYS_ioprio_get || c.nr == SYS_ioprio_set;       /* their kinds count from 1 */
@@ -259,11 +259,17 @@ static void on_ids(struct thread *t)
 	const int kind = second ? (int)c.a[0] - io : PRIO_PROCESS, id = (int)c.a[second];
 
 	if (id <= 0 || kind == PRIO_USER)
-		return;
+		return call_make(t, &c);
 	c.a[second] = (uint64_t)(kind == PRIO_PGRP ? group_of(id) : tid_of(id));
 	if (c.nr == SYS_kcmp)
 		c.a[1] = (uint64_t)tid_of((int)c.a[1]);
-	call_make(t, &c);
+	return call_make(t, &c);
+}
+
+static void on_ids(struct thread *t)
+{
+	if ((int)t->call.a[0] > 0)
+		ids_make(t);
 }
 
 static void on_own(struct thread *t)
@@ -277,12 +283,9 @@ static void on_own(struct thread *t)
 const struct handler id_calls[] = {
 	{ SYS_getpid, on_own }, { SYS_gettid, on_own }, { SYS_getppid, on_own }, { SYS_getpgid, on_group }, { SYS_getsid, on_group },
 	{ SYS_setpgid, on_setpgid }, { SYS_setsid, on_setsid }, { SYS_ioctl, on_ioctl }, { SYS_capget, on_capabilities },
-	{ SYS_capset, on_capabilities }, { SYS_getsockopt, on_getsockopt }, { SYS_sched_setparam, on_ids },
-	{ SYS_sched_getparam, on_ids }, { SYS_sched_setscheduler, on_ids }, { SYS_sched_getscheduler, on_ids },
-	{ SYS_sched_setattr, on_ids }, { SYS_sched_getattr, on_ids }, { SYS_getpriority, on_ids },
-	{ SYS_setpriority, on_ids }, { SYS_prlimit64, on_ids }, { SYS_pidfd_open, on_ids }, { SYS_process_vm_readv, on_ids },
-	{ SYS_process_vm_writev, on_ids }, { SYS_get_robust_list, on_ids }, { SYS_sched_rr_get_interval, on_ids },
-	{ SYS_ioprio_get, on_ids }, { SYS_ioprio_set, on_ids }, { SYS_kcmp, on_ids }, { SYS_migrate_pages, on_ids },
+	{ SYS_capset, on_capabilities }, { SYS_getsockopt, on_getsockopt }, { SYS_sched_getparam, on_ids },
+	{ SYS_prlimit64, on_ids }, { SYS_pidfd_open, on_ids }, { SYS_process_vm_readv, on_ids },
+	{ SYS_process_vm_writev, on_ids }, { SYS_get_robust_list, on_ids }, { SYS_kcmp, on_ids }, { SYS_migrate_pages, on_ids },
 	{ SYS_move_pages, on_ids }, { SYS_msgctl, on_status }, { SYS_shmctl, on_shmctl }, { SYS_semctl, on_status },
 	{ SYS_getpgrp, on_group },
 	{ 0, NULL },

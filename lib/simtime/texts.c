@@ -118,8 +118,9 @@ static uint64_t data_pages(const struct text *x)
 /* proc(5) counts the fields from 1. */
 static void write_stat(struct text *x)
 {
-	enum { STATE = 3, PARENT, GROUP, SESSION, TERMINAL_GROUP = 8, FAULTS = 10, PRIORITY = 18, START = 22, MEMORY = 24,
-	       STACK = 29, SIGNALS = 31, CHANNEL = 35, PROCESSOR = 39, DELAY = 42, DATA = 45 };
+	enum { STATE = 3, PARENT, GROUP, SESSION, TERMINAL_GROUP = 8, FAULTS = 10, PRIORITY = 18, NICE, START = 22, MEMORY = 24,
+	       STACK = 29, SIGNALS = 31, CHANNEL = 35, PROCESSOR = 39, POLICY = 41, DELAY, DATA = 45 };
+	const struct priority priority = priority_of(atoi(x->real));
 	char *name = strchr(x->real, ' '), *rest = strrchr(x->real, ')');
 	int field = STATE;
 
@@ -131,6 +132,12 @@ static void write_stat(struct text *x)
 			buf_printf(&x->out, " %.1s", state(x, at));
 		else if ((field >= PARENT && field <= SESSION) || field == TERMINAL_GROUP)
 			buf_printf(&x->out, " %d", id_of(atoi(at)));
+		else if (field == PRIORITY)
+			buf_printf(&x->out, " %d", priority_rank(priority));
+		else if (field == NICE)
+			buf_printf(&x->out, " %d", priority.nice);
+		else if (field == POLICY)
+			buf_printf(&x->out, " %d", priority.policy);
 		else if (field == START)
 			buf_printf(&x->out, " %" PRIu64, BOOT_NS / (SECOND_NS / 100));
 		else if (field == MEMORY)

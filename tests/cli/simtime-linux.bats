@@ -131,3 +131,37 @@ same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; 
 		print(len([socket.create_server(("127.0.0.1", 0)) for _ in range(200)]))' </dev/null
 	assert_output 200
 }
+
+@test "a program sees the default priority, whatever the caller's, and then the priority that it sets" {
+	cat >priority.sh <<-'SH'
+		show='echo $(nice) $(cut -d " " -f 18,19,40,41 /proc/self/stat) $(chrt -p 0 | grep -o "SCHED_.*") $(ionice)'
+		sh -c "$show"
+		nice -n 3 nice -n 1 sh -c "$show"
+		nice -n 2 chrt --batch 0 ionice -c 2 -n 6 sh -c "$show"
+		sleep 9 &
+		renice -n 7 -p $! >/dev/null
+		echo $(ps -o ni= -p $!) $(nice)
+	SH
+	# A much lower priority would starve the test on a busy machine.
+	for caller in 'nice -n 5' 'chrt --batch 0 ionice -c 2 -n 5'; do
+		# shellcheck disable=SC2086 # the caller is a command with arguments
+		run -0 $caller simtime -- sh priority.sh </dev/null
+		assert_output - <<-'OUT'
+			0 20 0 0 0 SCHED_OTHER none: prio 0
+			4 24 4 0 0 SCHED_OTHER none: prio 0
+			2 22 2 0 3 SCHED_BATCH best-effort: prio 6
+			7 0
+		OUT
+	done
+}
+
+@test "without privileges, a program under nice can lower the priority that it sees, but not raise it" {
+	local unprivileged=()
+	[ "$(id -u)" != 0 ] || unprivileged=(setpriv --bounding-set -sys_nice --inh-caps -sys_nice)
+	"${unprivileged[@]}" true || skip "root cannot drop a capability here"
+	ulimit -e 0
+	run -0 --separate-stderr nice -n 3 "${unprivileged[@]}" simtime -- \
+		sh -c 'nice -n 2 nice; nice -n 2 nice -n -1 nice; chrt --batch 0 nice' </dev/null
+	assert_output $'2\n2\n0'
+	assert_regex "$stderr" '^nice: [^:]*: Permission denied$'
+}
