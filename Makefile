@@ -43,8 +43,10 @@ SOURCES = $(filter-out %.h lib/simtime/%,$(LIB_FILES))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
 PEER_UNITS = $(BUILD)/tests/unit/libmemcached
 UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*.c)))
+# Until `make deps` has installed the compiler, the kernel names the architecture.
+MACHINE := $(shell { $(CC) -dumpmachine || uname -m; } 2>/dev/null)
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
-ifeq ($(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine)),)
+ifeq ($(filter x86_64% aarch64%,$(MACHINE)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
 UNITS := $(filter-out %/unsynced,$(UNITS))
 endif
@@ -304,7 +306,7 @@ check-pure: $(call objects_of,core) $(BUILD)/lib/core/kit.a
 		calls=$$(nm -u $(BUILD)/$$m.pure.o | awk '{ print $$2 }' | grep -vxE '$(PURE_CALLS)'); \
 		[ -z "$$calls" ] || { echo "lib/core/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
 
-deps:  ## install the packages that building and the demo need (Debian 12; as root or with sudo)
+deps:  ## install the packages that building and the demo need (with apt), or name the missing ones
 	@tests/tools/packages $(PACKAGES)
 
 check-deps:

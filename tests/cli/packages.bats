@@ -51,3 +51,58 @@ fake() {
 	assert_failure 1
 	assert_output 'packages: not root, and no sudo; please install: bats socat'
 }
+
+# without_apt PROGRAM...: makes `bare` a PATH with these programs and those that the script needs, and a compiler that knows the
+# headers in the file `headers`.
+# shellcheck disable=SC2016 # the fake compiler expands it
+without_apt() {
+	local program
+	mkdir bare
+	for program in cat grep mktemp rm "$@"; do ln -s "$(command -v "$program")" bare; done
+	printf '%s\n' std setjmp.h sodium.h >headers
+	fake cc '! grep "^#include" | grep -vFf headers >/dev/null'
+	mv bin/cc bare
+	unset CC
+}
+
+@test "without apt, libraries and programs that are present are enough" {
+	without_apt jq xmllint
+	mkdir -p libraries/bats-assert && touch libraries/bats-assert/load.bash
+	run -0 env PATH="$PWD/bare" BATS_LIB_PATH="/nowhere:$PWD/libraries" "$packages" gcc libc6-dev libsodium-dev jq libxml2-utils bats-assert
+	assert_output ''
+}
+
+@test "without apt, each missing library and program is named" {
+	without_apt jq
+	run -1 env PATH="$PWD/bare" BATS_LIB_PATH=/nowhere "$packages" libsodium-dev libuv1-dev jq groff-base bats-assert
+	assert_output - <<-'OUT'
+		packages: this system has no apt; please install:
+		    libuv with uv.h (Debian package libuv1-dev)
+		    the program groff (Debian package groff-base)
+		    bats-assert in BATS_LIB_PATH (Debian package bats-assert)
+	OUT
+}
+
+@test "the check without apt finds everything that make demo, check and html need on this machine" {
+	local directory path=''
+	IFS=: read -ra directories <<<"${PATH#*:}"
+	for directory in "${directories[@]}"; do
+		[ ! -e "$directory/apt-get" ] || directory=$PWD/bare
+		path+=${path:+:}$directory
+	done
+	mkdir bare
+	ln -s /usr/bin/* bare
+	rm -f bare/apt-get
+	run -0 env -u MAKEFLAGS PATH="$path" make -s -C "${packages%/*}/../.." BUILD="$PWD/build" check-deps
+	assert_output ''
+}
+
+# planned [VARIABLE=VALUE]: prints the tools and units that make would build, and its errors.
+# shellcheck disable=SC2016 # make expands them
+planned() {
+	env -u MAKEFLAGS make -s -C "${packages%/*}/../.." BUILD="$PWD/build" --eval 'planned: ; @echo $(TOOLS) $(UNITS)' planned "$@" 2>&1
+}
+
+@test "before the compiler is installed, make prints no error and plans the same tests" {
+	assert_equal "$(planned CC=no-such-compiler)" "$(planned)"
+}
