@@ -1,24 +1,45 @@
 #!/usr/bin/env bats
-# README from its top on a bare Debian.  tests/long/deb/run has put the repository beside this file.
+# README from its top on a bare Debian, as an ordinary user with sudo and under nice.  tests/long/deb/run has put the repository
+# beside this file.  The tests run in order, in one clone.
 
-@test "a clone installs what it needs, builds, shows the tools at work, and passes the quick tests" {
+# as_user COMMAND: runs a shell command in the clone, without the variables of this bats.
+as_user() {
+	setpriv --reuid newcomer --regid newcomer --init-groups --reset-env nice sh -ec "cd ~/faultline; $1" </dev/null 3>&-
+}
+
+setup_file() {
+	apt-get install -q -y --no-install-recommends git make sudo
+	useradd --create-home newcomer
+	printf '%s\n' 'Defaults !fqdn' 'newcomer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/newcomer
+	git clone file:///packages/faultline.git ~newcomer/faultline
+	chown -R newcomer: ~newcomer/faultline
+}
+
+@test "make demo installs what it needs, builds, and shows the tools at work" {
+	run as_user 'make demo'
+	[ "$status" = 0 ]
+	[[ ${lines[0]} == 'packages: installing gcc '* ]]
+	[[ $output != *'warning:'* ]]
+	[[ $output == *'No acknowledged write was lost.'* ]]
+	[ "$(as_user "${lines[-1]}; hashring -n a key")" = $'key\ta' ]
+}
+
+@test "make html renders the manual" {
+	as_user 'make html; test -s build/html/index.html'
+}
+
+@test "make check passes, and a real cluster serves README's examples" {
 	cd "$BATS_TEST_TMPDIR"
-	apt-get install -q -y --no-install-recommends git make
-	git clone file:///packages/faultline.git faultline
-	cd faultline
-	make demo
-	export PATH="$PWD/build/bin:$PATH"
-	[ "$(hashring -n a key)" = $'key\ta' ]
-	make html
-	[ -s build/html/index.html ]
-	# The inner bats must not inherit the variables of this one.
-	env -i HOME="$HOME" PATH=/usr/sbin:/usr/bin:/sbin:/bin make check >check.log 2>&1 3>&- || {
+	as_user 'make check' >check.log 2>&1 || {
 		grep -a -A 12 '^not ok' check.log || tail check.log
 		false
 	}
 	tail -n 14 check.log | sed 's/^#* */# /' >&3
-	make install
-	man kv | grep 'kv put'
-	tests/bench/cluster --quick failover >failover.log
-	grep -i median failover.log
+	grep -aE '^ok [0-9]+ every example in the README prints what it says$' check.log
+}
+
+@test "make install installs the manual, and a benchmark runs" {
+	as_user 'sudo make install'
+	as_user 'man kv' | grep 'kv put'
+	as_user 'tests/bench/cluster --quick failover' | grep -i median
 }
