@@ -56,7 +56,7 @@ plainly() {
 		run --separate-stderr groff -K utf8 -t -mandoc -T utf8 -ww -rLL=78n -rLT=78n "$page"            # as man(1) calls it
 		assert_equal "$stderr" ''
 		displayed "$page" | plainly >"$BATS_TEST_TMPDIR/written"
-		run --separate-stderr groff -man -T utf8 -ww -rLL=250n "$page"
+		run --separate-stderr groff -mandoc -T utf8 -ww -rLL=250n "$page"
 		assert_equal "$stderr" ''
 		plainly <<<"$output" >"$BATS_TEST_TMPDIR/groff"
 		mandoc -T utf8 -O width=250 "$page" | plainly >"$BATS_TEST_TMPDIR/mandoc"
