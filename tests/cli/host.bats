@@ -226,3 +226,28 @@ nothing_runs() { ! running; }
 	run env host=a name='b c' key="d'" run=e servers=f faultline-host -f alice/host connect printenv host name key run servers 3>&-
 	assert_output $'a\nb c\nd\'\ne\nf'
 }
+
+# with_new_socat LINE...: puts a socat first in PATH that prints these messages, as socat 1.8 words them, and then runs the real one.
+with_new_socat() {
+	mkdir bin
+	printf '2026/01/02 03:04:05 socat[6] %s\n' "$@" >messages
+	printf '#!/bin/sh\ncat "%s" >&2\nexec "%s" "$@"\n' "$PWD/messages" "$(command -v socat)" >bin/socat
+	chmod +x bin/socat
+	PATH=$PWD/bin:$PATH
+}
+
+@test "connect prints neither socat's warnings nor an unreachable host" {
+	make_cluster n1
+	with_new_socat 'W OpenSSL: Warning: this implementation does not check CRLs' 'W exiting on signal 15' \
+		'W connect(5, AF=2 127.0.0.2:7100, 16): Connection refused' 'E OPENSSL:127.0.0.2:7100: Connection refused'
+	run -0 faultline-host -f alice/host connect true 3>&-
+	assert_output ''
+}
+
+@test "connect prints TLS errors, also the one that socat 1.8 calls a warning" {
+	make_cluster n1
+	with_new_socat 'W SSL_connect(): error:0A000086:SSL routines::certificate verify failed' \
+		'E certificate is valid but its commonName does not match hostname "n2"'
+	run -0 faultline-host -f alice/host connect true 3>&-
+	assert_output "$(cat messages)"
+}

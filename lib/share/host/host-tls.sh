@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2015,SC2016,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
+# shellcheck shell=sh disable=SC2015,SC2016,SC2046,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
 # host-tls.sh: the mutual TLS connections of faultline-host, which socat carries.
 #
 #     port for clients --> listener --------------> $run/tls   \
@@ -34,6 +34,15 @@ tls_at() {
 	printf %s "OPENSSL-LISTEN:$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096"
 	printf %s ",max-children=$4,$3,$handshake_timeout$(keys "$2")"
 }
+
+# --- socat's messages -----------------------------------------------------------------
+
+# socat 1.8 prints warnings (W) even when it succeeds, and a client's failed handshake is only a warning there.
+# This filter keeps such failures, and all errors (E).
+drop_warnings() { sed -u '/] W /{ /] W SSL_/!d; }'; }
+
+# Prints the option that turns warnings off, if this socat has it.
+no_warnings() { ! socat -d0 -V >/dev/null 2>&1 || echo -d0; }
 
 # --- Internal commands ----------------------------------------------------------------
 
@@ -71,7 +80,7 @@ accept() {
 		lock=$run/host-$peer
 		check_name "$peer" && [ -e "$lock" ] && ! flock --shared --nonblock "$lock" true || continue
 		setpriv --pdeathsig TERM flock --shared --no-fork "$lock" sh -c '[ "$PPID" != "$0" ] || kill "$0"' $$ </dev/null >/dev/null &
-		exec socat -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
+		exec socat $(no_warnings) -b 65536 STDIO "UNIX-CONNECT:$(path "$run/peers")"
 	done
 	check_name "$holder" || holder='?'
 	# A refused host retries continually, so it is logged once until the next reload.
@@ -88,11 +97,11 @@ link() {
 	while :; do
 		said=$(exec setpriv --pdeathsig TERM socat -b 65536 "$(tls_to "$1" "$2" "${4:-$peers_port}" "$peer_tcp")" \
 			"UNIX-LISTEN:$(path "$run/to-$1"),unlink-early" 2>&1)
-		said=$(printf '%s\n' "$said" | sed -n 's/.*\] E //p')
+		said=$(printf '%s\n' "$said" | drop_warnings | sed -n 's/.*\] [EW] //p')
 		case $logged in
 		*"$said"*) ;;
 		*) say "connection to $1: $said"
-			case $said in connect*) logged="$logged $said" ;; *) logged=$said ;; esac ;;
+			case $said in connect* | OPENSSL:*) logged="$logged $said" ;; *) logged=$said ;; esac ;;
 		esac
 		# The other host logs each failed handshake.
 		case $said in *certificate* | *alert*) sleep 2 ;; *) sleep 0.2 ;; esac
@@ -130,7 +139,7 @@ set_links() {
 # start_listener WHO FROM TO.  socat derives the names of the variables that `accept` reads from its -lp option.
 start_listener() {
 	FAULTLINE_RUN=$run setsid setpriv --pdeathsig TERM "$0" listener $$ "$run/reloading-$1" \
-		socat -b 65536 -lp "faultline_$1" "$2" "$3" &
+		socat $(no_warnings) -b 65536 -lp "faultline_$1" "$2" "$3" &
 	listeners="$listeners $!"
 }
 
