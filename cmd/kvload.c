@@ -25,7 +25,7 @@
 static const struct opt options[] = {
 	{ 's', "server", "ADDR", "connect to unix:PATH or tcp:HOST:PORT, or use stdin and stdout if ADDR is - "
 	  "(default $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
-	{ LOAD_OPT_TO, "to", "NODE", "send requests to NODE (default *: netfault chooses)", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_TO, "to", "NODE", "send requests to NODE (default *: any node)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_NODES, "nodes", "LIST", "send each request to a random node of LIST", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_LEADER, "leader", NULL, "find the leader and send requests to it", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TIMEOUT, "timeout", "T", "wait T for a reply or connection (default 5s)", OPT_TEXT, NULL, NULL },
@@ -251,6 +251,10 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_DFL);
 	if (setup.history)
 		transcript_close(&history);
+	if (result.leftovers)
+		warn("'%s': the store was not empty, or has another writer: a key had a value that this run did not "
+		     "write, so lincheck can reject this history of a correct store; use an empty store, or check it "
+		     "together with the other histories", setup.history);
 	report(&setup, out, &result);
 	close_series(&setup, rows, &result);
 	if (history.why)

@@ -13,6 +13,8 @@
 #include "lib/base/json/wire.h"
 #include "lib/kvload/answer.h"
 #include "lib/base/arrival.h"
+#include "lib/kvload/finder.h"
+#include "lib/kvload/leftovers.h"
 #include "lib/kvload/load.h"
 #include "lib/kvload/transcript.h"
 
@@ -55,6 +57,8 @@ struct load {
 	struct workload *workload;
 	struct client *client;
 	struct client *finder;          /* after the last client: asks for the leader; else THINKING, not in the heap */
+	struct finder probes;           /* they have the name of `finder` */
+	struct leftovers leftovers;
 	TAILQ_HEAD(, client) list[CLIENT_STATES];       /* each by asked_ns */
 	struct client **thinking;       /* a heap */
 	uint32_t thinkers;
@@ -105,6 +109,8 @@ void operation_abandon(struct load *);
 /* When operation_turn is to be called next, at the latest. */
 uint64_t operation_due(const struct load *);
 
+/* `{"src":"...`, without the closing quote. */
+void operation_put_src(struct load *, const struct client *);
 /* `{"src":"...","dest":"...","body":{` to the node that the client asked last. */
 void operation_address(struct load *, const struct client *);
 /* Sets one of l->dest. */

@@ -92,6 +92,8 @@ void load_open(struct load *l)
 	l->workload = workload_new(&w);
 	make_clients(l);
 	set_dests(l);
+	finder_init(l);
+	leftovers_init(&l->leftovers, l->options);
 	l->find_ns = l->now + l->options->timeout_ns;
 }
 
@@ -102,6 +104,7 @@ static void close_load(struct load *l)
 		buf_release(&l->client[i].reply);
 	}
 	buf_release(&l->value);
+	leftovers_release(&l->leftovers);
 	workload_free(l->workload);
 	for (size_t i = 0; i < l->options->node_count || !i; i++)
 		buf_release(&l->dest[i]);
@@ -129,9 +132,10 @@ static void begin_run(struct load *l)
 
 void load_step(struct load *l)
 {
-	if (!l->began && l->dests)
+	finder_turn(l);
+	if (!l->began && l->dests && !l->probes.holding)
 		begin_run(l);
-	else if (!l->began && l->now > l->find_ns)
+	else if (!l->dests && l->now > l->find_ns)
 		l->trouble = "no node reports a leader";
 	operation_turn(l);
 	series_turn(l->options->series, l->now);
@@ -262,6 +266,7 @@ const char *load_run(const struct load_options *options, struct load_result *res
 	result->queued = still_queued(&l);
 	for (int i = 0; i < WORKLOAD_KINDS; i++)
 		histogram_merge(&result->all_ns, &result->latency_ns[i]);
+	result->leftovers = l.leftovers.found;
 	close_load(&l);
 	return l.trouble;
 }

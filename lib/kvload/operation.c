@@ -14,7 +14,7 @@ enum { STATUS_EVERY_MS = 10 };
 
 /* --- Requests --- */
 
-static void put_src(struct load *l, const struct client *c)
+void operation_put_src(struct load *l, const struct client *c)
 {
 	buf_add(&l->out, "{\"src\":\"", 8);
 	buf_add(&l->out, l->prefix, l->prefix_len);
@@ -23,7 +23,7 @@ static void put_src(struct load *l, const struct client *c)
 
 void operation_address(struct load *l, const struct client *c)
 {
-	put_src(l, c);
+	operation_put_src(l, c);
 	buf_add(&l->out, l->dest[c->dest].at, l->dest[c->dest].len);
 }
 
@@ -87,7 +87,7 @@ static void ask_leader(struct load *l)
 	    (c->msg_id && l->now < c->asked_ns + STATUS_EVERY_MS * LOAD_MS))
 		return;
 	c->msg_id++;
-	put_src(l, c);
+	operation_put_src(l, c);
 	buf_printf(&l->out, "\",\"dest\":\"*\",\"body\":{\"type\":\"status\",\"msg_id\":%ju}}\n", (uintmax_t)c->msg_id);
 	client_move(l, c, CLIENT_ASKING);
 }
@@ -142,7 +142,7 @@ bool operation_over(const struct load *l)
 /* When the next operation is begun, if that is now: the time that its own counts from. */
 static bool may_begin(struct load *l, uint64_t *began_ns)
 {
-	if (operation_over(l))
+	if (operation_over(l) || l->probes.holding)
 		return false;
 	*began_ns = l->now;
 	if (!l->options->rate)
@@ -164,6 +164,7 @@ void operation_start(struct load *l, struct client *c)
 {
 	c->open = false;
 	c->again = 0;
+	leftovers_start(&l->leftovers, &c->op);
 	operation_tell(l, &c->op, c->process, HISTORY_LINE_INVOKE, NULL);
 	(l->options->exec ? adapter_ask : operation_ask)(l, c);
 }
@@ -253,6 +254,7 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	operation_tell(l, &c->op, c->process, type, c->op.kind == WORKLOAD_LOCK ? NULL : a);
 	if (c->op.stage == LOCK_HELD)
 		lock_end(l, c, type);
+	leftovers_check(&l->leftovers, &c->op, a);
 	if (a->code == ANSWER_OK)
 		workload_done(l->workload, &c->op);
 	if (c->measured)
@@ -304,6 +306,7 @@ static void retry(struct load *l, struct client *c)
 	}
 	client_move(l, c, CLIENT_RETRYING);
 	ask_leader(l);
+	finder_doubt(l, c, false);
 }
 
 static bool is_final(int code)
@@ -346,6 +349,10 @@ void operation_answer(struct load *l, const char *line, size_t len)
 	if (!answer_read(&a, line, len, l->prefix, l->prefix_len, wanted) || a.client > l->options->clients)
 		return;
 	c = &l->client[a.client];
+	if (c == l->finder && l->probes.enabled) {
+		finder_take(l, &a, line, len);
+		return;
+	}
 	if (!is_answer(l, c, &a))
 		return;                 /* it came too late, or twice */
 	if (c == l->finder) {
@@ -393,6 +400,7 @@ static void give_up_late(struct load *l)
 		l->failure = "timed out";
 		c->open = true;
 		note_until(l, c);
+		finder_doubt(l, c, true);
 		if (l->options->sessions && l->now < c->until_ns && !load_stopped) {
 			send_again(l, c);
 		} else {
@@ -446,11 +454,11 @@ uint64_t operation_due(const struct load *l)
 	uint64_t due = earlier(list_due(l, CLIENT_ASKING, patience_ns(l)),
 			       list_due(l, CLIENT_RETRYING, l->options->retry_ns));
 
-	if (!l->dests)
+	if (!l->dests || l->probes.searching)
 		due = earlier(due, l->now + STATUS_EVERY_MS * LOAD_MS);
 	if (l->thinkers && (l->holders || !operation_over(l)))
 		due = earlier(due, l->thinking[0]->asked_ns);
-	if (!l->began || operation_over(l))
+	if (!l->began || operation_over(l) || l->probes.holding)
 		return due;
 	if (l->options->rate && !TAILQ_EMPTY(&l->list[CLIENT_IDLE]))
 		due = earlier(due, l->arrival.next_ns);

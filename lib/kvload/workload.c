@@ -233,6 +233,11 @@ static void put_other_key(const struct workload *w, char letter, uint32_t key, u
 	buf_putc(b, '"');
 }
 
+void workload_put_first_key(const struct workload *w, struct buf *b)
+{
+	put_key(w, 0, b);
+}
+
 void workload_put_lock(const struct workload *w, const struct op *op, struct buf *b)
 {
 	put_other_key(w, 'k', op->key, 0, b);

@@ -107,6 +107,8 @@ void workload_put_named(const struct workload *, const struct op *, struct buf *
 /* ` cas KEY FROM TO`: the arguments of an adapter, each after a space. */
 void workload_put_words(const struct workload *, const struct op *, struct buf *);
 
+/* The first key, as a JSON string. */
+void workload_put_first_key(const struct workload *, struct buf *);
 void workload_put_lock(const struct workload *, const struct op *, struct buf *);
 
 /* In 0 .. n - 1. */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --history and --plot in real time: what is written, and what becomes of it when things go wrong.
-# bats file_tags=tool:kvload,tier:quick
+# bats file_tags=tool:kvload,tool:lincheck,tool:raft-node,tier:quick
 
 load netfault
 load kvload
@@ -35,6 +35,21 @@ fake() {
 	run jq -n 'reduce inputs as $l ({}; if $l.f == "write" or $l.f == "cas" then .[$l.value | if type == "array" then .[1] else . end | tostring] = true
 		elif $l.f == "read" and $l.type == "ok" and .[$l.value | tostring] == null then error("\($l)") else . end) | length > 500' h
 	assert_output true
+}
+
+@test "a second history of the same store gets a warning that names the cause" {
+	local mix load
+	for mix in read,write txn append cas; do
+		"$bin/netfault" -n 1 --listen "unix:${mix%,*}" -- "$bin/raft-node" --volatile --request-timeout 60s 2>>log 3>&- &
+		pids+=($!)
+		load=(kvload -s "unix:${mix%,*}" --timeout 60s --seed 1 --ops 200 --keys 10 --mix "$mix" --history h -o results)
+		run -0 "${load[@]}"
+		assert_output ""
+		run -0 lincheck h
+		run -0 "${load[@]}"
+		assert_output --partial "kvload: 'h': the store was not empty"
+		run -1 lincheck h
+	done
 }
 
 @test "--value-bytes and --key-bytes are those of the history too" {

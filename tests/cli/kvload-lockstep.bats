@@ -389,7 +389,7 @@ event() {
 @test "--sessions: in real time a request and its retries have one stamp, the time in microseconds" {
 	mkfifo quiet
 	before=$(date +%s%6N)
-	run -4 sh -c 'kvload -s - --sessions --mix write --resend 10ms --timeout 500ms --ops 1 <>quiet >asked'
+	run -4 sh -c 'kvload -s - --to n1 --sessions --mix write --resend 10ms --timeout 500ms --ops 1 <>quiet >asked'
 	run jq -s --argjson t "$before" 'map(.body.stamp) | length > 1 and (unique | length == 1) and
 		.[0] >= $t and .[0] < $t + 60e6' asked
 	assert_output true
@@ -398,7 +398,7 @@ event() {
 @test "sessions of another run in real time are others, with the same seed too" {
 	mkfifo quiet
 	for i in one two; do
-		timeout 300 kvload -s - --seed 1 --sessions --mix write --timeout 50ms --ops 1 <>quiet >$i 2>/dev/null || [ $? = 4 ]
+		timeout 300 kvload -s - --to n1 --seed 1 --sessions --mix write --timeout 50ms --ops 1 <>quiet >$i 2>/dev/null || [ $? = 4 ]
 	done
 	# How often it is sent again depends on the clock.
 	assert_equal "$(head -qn 1 one two | jq .body.session | sort -u | wc -l)" 2

@@ -94,7 +94,7 @@ figure() {
 		done
 	END
 	serve -n n1="exec bash slow"
-	run --separate-stderr kvload -s unix:here --rate 100 --time 400ms --mix write
+	run --separate-stderr kvload -s unix:here --to n1 --rate 100 --time 400ms --mix write
 	assert_success
 	assert_equal "$(figure '[.ops,.queued]')" "[40,0]"
 	# All of them waited, 200 ms in the mean: a closed loop would have told of one.
@@ -109,10 +109,11 @@ figure() {
 	assert_equal "$(figure '.delete.ops > 40 and .txn.ops > 40 and .append.ops > 40')" true
 }
 
-# What is asked, an answer to none: netfault's stdout is not involved.
+# What is asked, an answer to none: netfault's stdout is not involved.  The probes of the 21st client are left out.
 asked() {
 	[ -p quiet ] || mkfifo quiet
-	timeout 300 kvload -s - --timeout 100ms --clients 20 --ops 20 "$@" <>quiet 2>/dev/null || [ $? = 4 ]
+	timeout 300 kvload -s - --timeout 100ms --clients 20 --ops 20 "$@" <>quiet >sent 2>/dev/null || [ $? = 4 ]
+	grep -v '^{"src":"c[0-9a-f]*-20",' sent
 }
 
 @test "requests are what the page says" {
