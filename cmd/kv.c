@@ -18,7 +18,7 @@
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
-	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD,
+	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL,
 };
 
 static const struct opt options[] = {
@@ -55,6 +55,8 @@ static const struct opt options[] = {
 	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
 	{ OPT_INDEX, "index", NULL, "get: also print the log index of the key's last change; lease: print the lease id",
 	  OPT_TEXT, NULL, NULL },
+	{ OPT_INITIAL, "initial", NULL, "watch: print the current keys first, and then their changes", OPT_TEXT, NULL,
+	  NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
 	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this log index", OPT_TEXT, NULL, NULL },
 	{ OPT_WATCH, "watch", NULL, "status: repeat every second", OPT_TEXT, NULL, NULL },
@@ -85,8 +87,8 @@ static const struct verb {
 	    NULL }, command_import, 0, 1, NULL },
 	{ { "txn", "[OPERATIONS ...]", "run several operations as one atomic transaction", NULL, "transaction multi",
 	    NULL }, command_txn, 0, SIZE_MAX, NULL },
-	{ { "watch", "[PREFIX]", "print changes as they happen", "from exec", "subscribe follow tail", NULL },
-	  command_watch, 0, 1, NULL },
+	{ { "watch", "[PREFIX]", "print changes as they happen", "initial from exec json",
+	    "subscribe follow tail", NULL }, command_watch, 0, 1, NULL },
 	{ { "wait-for", "K [V]", "wait until a key exists, has the value V, or changes", "raw json-keys since", "await",
 	    NULL }, command_wait_for, 1, 2, "24h" },
 	{ { "apply", "COMMAND", "send a command to the nodes' --machine program", "raw json from", NULL, NULL },
@@ -269,6 +271,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_SESSIONS: s->command.sessions = true; break;
 	case OPT_OPERATIONS: s->command.operations = true; break;
 	case OPT_IF: s->command.condition = o->argument; break;
+	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = o->argument; break;
 	case OPT_TTL: s->command.ttl_ns = duration_option(o, SECOND_NS / 10, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
@@ -291,6 +294,20 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 	return verb;
 }
 
+/* The abbreviation --in means --index, although --initial starts with it too. */
+static void expand_in(int argc, char **argv)
+{
+	static char index[] = "--index";
+	struct opt_words words = { .tool = &tool, .operand = must_calloc((size_t)argc + 1, sizeof(*words.operand)) };
+
+	for (int i = 1; i < argc; i++) {
+		if (!words.wants && !words.ended && !strcmp(argv[i], "--in"))
+			argv[i] = index;
+		opt_word(&words, argv[i]);
+	}
+	free(words.operand);
+}
+
 static const struct verb *parse(struct setup *s, int argc, char **argv)
 {
 	const struct verb *verb;
@@ -298,6 +315,8 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	struct command *command = &s->command;
 	int id;
 
+	if (argc > 1 && strcmp(argv[1], "--complete") != 0)
+		expand_in(argc, argv);
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1)
 		take_option(s, &o, id);

@@ -9,7 +9,7 @@ static const uint64_t PATIENCE_NS = 10 * SECOND_NS, NODE_PATIENCE_NS = SECOND_NS
 /* `member` names the operand in the request. */
 static void ask(struct command *c, const char *type, const char *member)
 {
-	struct request r = { .type = type };
+	struct request r = { .type = type, .unicast = true };
 
 	if (c->operands) {
 		c->about = c->operand[0];

@@ -150,6 +150,17 @@ static void ask_others(struct census *c, struct client *by)
 	}
 }
 
+/* On a broadcast network the first reply may be from a node that waits to join, and names no member. */
+static void await_member(struct census *c, struct client *by)
+{
+	uint64_t deadline_ns = monotonic_ns() + CENSUS_PATIENCE_NS / 4;
+	const struct census_node *n = NULL;
+	struct wire_line reply;
+
+	while ((!n || !census_member(n, 0)) && client_hear(by, &reply, deadline_ns) == 1)
+		n = census_take(c, &reply);
+}
+
 static int by_name(const void *a, const void *b)
 {
 	return strverscmp(((const struct census_node *)a)->name, ((const struct census_node *)b)->name);
@@ -168,9 +179,13 @@ size_t census_ask(struct census *c)
 		const struct wire_line *answer = client_try(to, &status, monotonic_ns() + CENSUS_PATIENCE_NS);
 
 		if (answer) {
+			const struct census_node *n;
+
 			if (client_is(answer, "error") && !answered(c))
 				command_require(c->command, answer, status.type);
-			census_take(c, answer);
+			n = census_take(c, answer);
+			if (n && !census_member(n, 0) && !c->command->to && c->clients == 1)
+				await_member(c, to);
 			by = by ? by : to;
 			continue;
 		}

@@ -125,6 +125,7 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 	while ((rc = link_line(&c->link, &line, &len, deadline_ns)) == 1) {
 		if (wire_parse(message, line, len) || !wire_text_is(message->dest, c->name))
 			continue;
+		unicast_observe(&c->unicast, message);
 		if (client_is_reply(message, 0))
 			take_greeting(c, message);
 		if (client_is_reply(message, 0) == greeting)
@@ -219,10 +220,20 @@ static void ask_stamp(struct client *c, const struct request *r, uint64_t deadli
 	buf_release(&body);
 }
 
-static void write_request(struct client *c, const struct request *r)
+/* Returns the dest of the next try.  The link may be closed afterwards. */
+static const char *choose_dest(struct client *c, const struct request *r, uint64_t deadline_ns)
 {
 	const char *to = r->to ? r->to : c->to;
 
+	if (strcmp(to, "*") != 0)
+		return to;
+	if (r->unicast)
+		return unicast_find(c, deadline_ns);
+	return r->once ? unicast_writer(&c->unicast, r) : to;
+}
+
+static void write_request(struct client *c, const struct request *r, const char *to)
+{
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
 	buf_printf(&c->line, "\"type\":\"%s\",\"msg_id\":%ju", r->type, (uintmax_t)r->last_id);
@@ -254,8 +265,11 @@ static void number_try(struct client *c, struct request *r, uint64_t msg_id)
 
 uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint64_t deadline_ns)
 {
+	const char *to;
+
 	if (client_open(c, deadline_ns))
 		return 0;
+	to = choose_dest(c, r, deadline_ns);
 	/* On standard output the request is the first line, as scripts expect. */
 	if (r->once && !c->seq && c->link.addresses)
 		ask_stamp(c, r, deadline_ns);
@@ -266,7 +280,7 @@ uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint6
 	}
 	if (c->link.out >= 0) {
 		number_try(c, r, msg_id);
-		write_request(c, r);
+		write_request(c, r, to);
 		if (!link_send(&c->link, c->line.at, c->line.len, deadline_ns))
 			return r->last_id;
 	}
@@ -336,7 +350,10 @@ bool client_is_direct(struct client *c)
 	buf_release(&probe.members);
 	if (reply && client_is_error(reply, WIRE_ABORT))
 		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
-	return reply && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY));
+	if (!reply || (!client_is(reply, "read_ok") && !client_is_error(reply, WIRE_NO_KEY)))
+		return false;
+	unicast_expect(&c->unicast, reply);
+	return true;
 }
 
 const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t deadline_ns)

@@ -9,7 +9,7 @@
 #ifndef KV_CLIENT_H
 #define KV_CLIENT_H
 
-#include "lib/kv/request.h"
+#include "lib/kv/unicast.h"
 
 enum { CLIENT_TEXT_BYTES = 512 };       /* of an error */
 
@@ -22,6 +22,7 @@ struct client {
 	uint64_t ahead_us;              /* how far the nodes' greatest stamp was ahead of our clock */
 	char ring[WIRE_NAME_BYTES_MAX + 1];     /* the name of the ring that we talk to, or empty */
 	uint64_t patience_ns;           /* how long the first try waits for an answer */
+	struct unicast unicast;
 	struct buf line;
 	struct wire_line reply;         /* what client_ask and client_try return */
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
@@ -65,7 +66,7 @@ int client_open(struct client *, uint64_t deadline_ns);
 /*
  * Sends one try with this msg_id, or with a new one if that is 0.  Returns the msg_id, or 0 and sets `why`.
  * Before the first request of a session it asks a node for its greatest stamp.  It waits at most 250 ms for that, and
- * drops other messages meanwhile.
+ * drops other messages meanwhile.  Before a unicast request it probes for a node, as unicast_find does.
  */
 __attribute__((warn_unused_result))
 uint64_t client_send(struct client *, struct request *, uint64_t msg_id, uint64_t deadline_ns);

@@ -23,7 +23,7 @@ struct command {
 	uint64_t timeout_ns;
 	bool patient;                   /* nobody gave a time: see command_give_time */
 	char own_timeout[DURATION_BYTES];
-	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations;
+	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial;
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
 	const char *lease_id;           /* or NULL */

@@ -16,6 +16,8 @@ enum {
 
 /* The interval between renewals, the wait for a reply, and the pause between tries. */
 static const uint64_t ASK_NS = 500 * MS_NS, PATIENCE_NS = 1000 * MS_NS, PAUSE_NS = 50 * MS_NS;
+/* The interval between renewals before `stop`, and the wait for another node's reply after an error. */
+static const uint64_t STOP_NS = 5 * MS_NS, OTHERS_NS = 100 * MS_NS;
 
 void follow_init(struct follow *f, struct command *c, uint64_t from)
 {
@@ -44,6 +46,12 @@ static uint64_t post(struct follow *f, struct request *r, uint64_t msg_id, uint6
 	f->retry.patience_ns = f->old ? f->command->timeout_ns : PATIENCE_NS;
 	retry_start(&f->retry);
 	return msg_id;
+}
+
+/* Schedules the next renewal.  Only its reply can show that `stop` is reached, so then it is due sooner. */
+static void rest(struct follow *f)
+{
+	retry_rest(&f->retry, monotonic_ns() + (f->stop ? STOP_NS : ASK_NS));
 }
 
 /* --- Receiving --- */
@@ -166,7 +174,10 @@ static enum begun take_beginning(struct follow *f, const struct wire_line *answe
 	f->lines = f->bytes = 0;
 	f->since_ns = f->forgotten = 0;
 	/* An old node is asked for its status immediately, so that a restart is noticed. */
-	retry_rest(&f->retry, f->old ? 0 : monotonic_ns() + ASK_NS);
+	if (f->old)
+		retry_rest(&f->retry, 0);
+	else
+		rest(f);
 	return BEGUN;
 }
 
@@ -181,6 +192,20 @@ static bool ask(struct follow *f, const char *to, uint64_t deadline_ns)
 		request_number(&r, "from", f->start);
 	f->id = post(f, &r, f->id, deadline_ns);
 	return f->id;
+}
+
+/* On a broadcast network, a node that is not a member refuses a watch before the members can accept it. */
+static enum begun await_others(struct follow *f, uint64_t deadline_ns)
+{
+	struct wire_line line;
+
+	deadline_ns = earlier(deadline_ns, monotonic_ns() + OTHERS_NS);
+	while (hear(f, &line, deadline_ns) == 1) {
+		if (client_is_reply(&line, f->id) && client_is(&line, "watch_ok"))
+			return take_beginning(f, &line);
+		keep_early(f, &line, f->events + 1);
+	}
+	return UNHEARD;
 }
 
 /* A silent node may only be slow.  So after each silence the request is repeated once more before we move on. */
@@ -201,6 +226,8 @@ static enum begun begin_at(struct follow *f, const char *to, uint64_t deadline_n
 	}
 	f->repeats += !rc && f->repeats < REPEATS_MAX;
 	begun = rc == 1 ? take_beginning(f, &line) : UNHEARD;
+	if (rc == 1 && begun == UNHEARD && !strcmp(to, "*"))
+		begun = await_others(f, deadline_ns);
 	if (begun != BEGUN)
 		f->id = 0;
 	return begun;
@@ -353,12 +380,37 @@ static void take_answer(struct follow *f, const struct wire_line *answer)
 		return;
 	}
 	advance(f, index);
-	retry_rest(&f->retry, monotonic_ns() + ASK_NS);
+	rest(f);
 	f->bytes = f->repeats = 0;
+}
+
+/* On a broadcast network every node starts the watch.  The first one keeps it, and the others' watches are ended. */
+static void dismiss(struct follow *f, const struct wire_line *line)
+{
+	char node[WIRE_NAME_BYTES_MAX + 1];
+	struct request r = { .type = "unwatch", .to = node };
+
+	if (!client_is(line, "watch_ok") || !client_is_reply(line, f->id))
+		return;
+	snprintf(node, sizeof(node), "%.*s", (int)line->src.len, line->src.p);
+	request_number(&r, "watch", f->id);
+	if (!client_send(&f->command->client, &r, 0, monotonic_ns() + ASK_NS))
+		f->id = 0;
+	buf_release(&r.members);
+}
+
+/* True if a node other than the watch's sent the line.  A router's error about a renewal has the src "net". */
+static bool is_from_other(const struct follow *f, const struct wire_line *line)
+{
+	return !wire_text_is(line->src, f->node) && !wire_text_is(line->src, "net");
 }
 
 static bool take(struct follow *f, const struct wire_line *line, struct follow_event *event)
 {
+	if (is_from_other(f, line)) {
+		dismiss(f, line);
+		return false;
+	}
 	if (client_is(line, "event"))
 		return !keep_early(f, line, f->events + 2) && take_event(f, line, event);
 	if (f->old && client_is(line, "status_ok")) {
@@ -393,7 +445,7 @@ bool follow_next(struct follow *f, struct follow_event *event, uint64_t deadline
 {
 	struct wire_line line;
 
-	while (follow_begin(f, deadline_ns)) {
+	while ((!f->stop || f->index < f->stop) && follow_begin(f, deadline_ns)) {
 		int rc;
 
 		if (take_early(f, event))

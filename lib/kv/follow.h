@@ -28,6 +28,7 @@ struct follow {
 	struct request filter;          /* the caller adds the fields that select the changes */
 	int reader;                     /* exit when this descriptor loses its reader; or -1 */
 	uint64_t index, told;           /* resume at this index (0: now), after `told` of its events */
+	uint64_t stop;                  /* follow_next returns false once `index` has reached this; 0: never */
 	uint64_t since_ns;              /* when the nodes fell silent; 0: not silent, or not started */
 	uint64_t forgotten;             /* the oldest index that the nodes keep; 0: unknown */
 	uint64_t cluster_id;            /* of the cluster that `index` belongs to; 0: not known */
@@ -55,7 +56,7 @@ void follow_release(struct follow *);
 __attribute__((warn_unused_result))
 bool follow_begin(struct follow *, uint64_t deadline_ns);
 
-/* The next event, valid until the next call; false after the deadline. */
+/* The next event, valid until the next call; false after the deadline, or at `stop`. */
 __attribute__((warn_unused_result))
 bool follow_next(struct follow *, struct follow_event *, uint64_t deadline_ns);
 

@@ -9,7 +9,7 @@ static const uint64_t PAUSE_NS = 100 * MS_NS;
 
 void command_propose(struct command *c)
 {
-	struct request r = { .type = "propose" };
+	struct request r = { .type = "propose", .unicast = true };
 
 	c->about = c->operand[0];
 	request_string(&r, "instance", c->about);
@@ -34,7 +34,7 @@ static const struct wire_line *call_once(struct command *c, struct request *r)
 
 void command_change(struct command *c)
 {
-	struct request r = { .type = "change" };
+	struct request r = { .type = "change", .unicast = true };
 
 	if (c->operands == 2)
 		die_usage("change: TO is missing");

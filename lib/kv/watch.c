@@ -5,7 +5,7 @@
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "lib/kv/bytes.h"
-#include "lib/kv/follow.h"
+#include "lib/kv/initial.h"
 #include "lib/kv/run.h"
 #include "lib/base/value.h"
 
@@ -104,23 +104,33 @@ static uint64_t read_from(const struct command *c)
 	return from ? from : 1;
 }
 
+static void report(const struct command *c, const struct follow_event *event)
+{
+	static struct buf line;
+
+	line.len = 0;
+	write_event(&line, event);
+	if (c->exec)
+		run(c->exec, event, &line);
+	else
+		visible_print(stdout, line.at, line.len);
+}
+
 void command_watch(struct command *c)
 {
-	struct buf line = { 0 };
+	const char *prefix = c->operands ? c->operand[0] : "";
 	struct follow_event event;
 	struct follow f;
 
+	if (c->initial && c->from)
+		die_usage("watch takes --initial or --from, not both");
 	follow_init(&f, c, read_from(c));
-	request_string(&f.filter, "prefix", c->operands ? c->operand[0] : "");
+	request_string(&f.filter, "prefix", prefix);
 	f.reader = STDOUT_FILENO;
 	if (!follow_begin(&f, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c, c->client.why);
-	while (follow_next(&f, &event, UINT64_MAX)) {
-		line.len = 0;
-		write_event(&line, &event);
-		if (c->exec)
-			run(c->exec, &event, &line);
-		else
-			visible_print(stdout, line.at, line.len);
-	}
+	if (c->initial)
+		initial_keys(&f, prefix, report);
+	while (follow_next(&f, &event, UINT64_MAX))
+		report(c, &event);
 }
