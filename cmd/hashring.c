@@ -135,7 +135,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 {
 	switch (id) {
 	case 'n': j->fleet.list = o->argument; break;
-	case 'f': j->fleet.file = o->argument; break;
+	case 'f': j->fleet.file = opt_last(o, j->fleet.file); break;
 	case OPT_STATE: j->fleet.state = o->argument; break;
 	case OPT_UPDATE: j->update = true; break;
 	case OPT_NUMBERED: j->fleet.numbered = true; break;
@@ -159,7 +159,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case OPT_JSON: j->json = true; break;
 	case OPT_JSON_SET: j->keys.set = json_path(o, &j->set_path); break;
 	case OPT_NULL: j->end_out = '\0'; break;
-	case OPT_ONLY: j->only = o->argument; break;
+	case OPT_ONLY: j->only = opt_last(o, j->only); break;
 	case OPT_SPLIT: j->split = o->argument; break;
 	case 'j': j->threads = (unsigned)opt_number(o, 1, FLOW_THREADS_MAX); break;
 	case OPT_STATS: j->stats = true; break;
@@ -175,7 +175,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case OPT_TOP: j->top = (uint32_t)opt_number(o, 1, 1000000); break;
 	case OPT_SLOTS: j->slots = true; break;
 	case OPT_LINES: j->lines = true; break;
-	case OPT_ONLY_OLD: j->only_old = o->argument; break;
+	case OPT_ONLY_OLD: j->only_old = opt_last(o, j->only_old); break;
 	case OPT_SPLIT_OLD: j->split_old = o->argument; break;
 	}
 }

@@ -106,7 +106,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_PAIRS: s->history.pairs = is_second(o, "key", "value") ? HISTORY_PAIRS_VALUE : HISTORY_PAIRS_KEY; break;
 	case OPT_FAILED_CAS: s->history.failed_cas = is_second(o, "other", "nothing") ? HISTORY_CAS_NOTHING : HISTORY_CAS_OTHER; break;
 	case OPT_SUCCESS: s->require_success = true; break;
-	case OPT_KEY: s->key = o->argument; break;
+	case OPT_KEY: s->key = opt_last(o, s->key); break;
 	case OPT_ALL: s->judge.all = true; break;
 	case OPT_TIMEOUT: s->timeout_ns = duration_option(o, SECOND_NS / 1000, 365 * 24 * 3600 * SECOND_NS); break;
 	case OPT_MEMORY: s->judge.memory_max = opt_size(o, MEMORY_MIN, MEMORY_MAX); break;

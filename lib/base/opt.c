@@ -295,6 +295,13 @@ static void take_list(struct opt_state *s, const struct opt *o)
 	*earlier = s->argument;
 }
 
+const char *opt_last(const struct opt_state *s, const char *earlier)
+{
+	if (earlier && strcmp(earlier, s->argument) != 0)
+		warn("%s '%s' replaces the earlier '%s': only the last one counts", s->given, s->argument, earlier);
+	return s->argument;
+}
+
 int opt_next(struct opt_state *s)
 {
 	struct table *t = s->table;

@@ -108,6 +108,12 @@ uint64_t opt_millionths(const struct opt_state *, uint64_t min, uint64_t max);
  */
 size_t opt_choice(const struct opt_state *, const char *kind, const char *word, const char *const *words);
 
+/*
+ * Returns the argument of the current option, and warns if it replaces a different `earlier` one (or NULL).  This is for
+ * options that a user may expect to add up, such as filters and checks.  A setting is overridden in silence.
+ */
+const char *opt_last(const struct opt_state *, const char *earlier);
+
 /* The command of that name; if there is none, the end, with status 2: the name that it has here, or the near miss. */
 const struct opt_command *opt_command(const struct opt_tool *, const char *name);
 bool opt_command_takes(const struct opt_tool *, const struct opt_command *, const char *option);

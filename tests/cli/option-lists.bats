@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Options that take a comma-separated list: blanks around the items, and a list that replaces an earlier one.
 # shellcheck disable=SC2154 # run sets stderr
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:spacetime,tier:quick
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:lincheck,tool:spacetime,tier:quick
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -36,6 +36,24 @@ write() {
 	warns kvload --mix read write
 	warns spacetime --nodes n1 n2
 	warns spacetime --types read write
+}
+
+@test "a filter, check or file of nodes that replaces an earlier one causes a warning" {
+	local tool option
+	while read -r tool option; do
+		run --separate-stderr "$tool" "$option" a "$option" a "$option" b </dev/null
+		assert_equal "$(grep replaces <<<"$stderr")" "$tool: $option 'b' replaces the earlier 'a': only the last one counts"
+	done <<-'END'
+		hashring --file
+		hashring --only
+		hashring --only-old
+		kv --prefix
+		kv --if
+		kv --exec
+		lincheck --key
+		netfault --judge
+		netfault --draw
+	END
 }
 
 @test "the last list counts, and lists that add up or are equal cause no warning" {
