@@ -249,6 +249,8 @@ static const char *const *initial_members(struct node *n)
 	bool trimmed = false, id_has_blanks = false;
 
 	for (size_t i = 0; i < o->member_count; i++) {
+		if (!o->members[i][strspn(o->members[i], " \t")] && strcmp(o->members[i], n->id) != 0)
+			warn("--nodes: the blank name '%s' counts as a member: remove the extra comma", o->members[i]);
 		if (!strcmp(o->members[i], o->untrimmed[i]))
 			continue;
 		trimmed = true;

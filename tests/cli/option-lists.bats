@@ -111,6 +111,11 @@ write() {
 	refute_output --partial blanks
 }
 
+@test "a blank name after a trailing comma causes a warning" {
+	run -0 timeout 60 raft-node --volatile --id n1 --nodes 'n1, n2, n3, ' </dev/null
+	assert_line "raft-node: --nodes: the blank name ' ' counts as a member: remove the extra comma"
+}
+
 @test "the other tools ignore the blanks around the items of a list" {
 	assert_equal "$(seq 20 | hashring -n 'a, b=2 , c')" "$(seq 20 | hashring -n a,b=2,c)"
 	assert_equal "$(seq 20 | hashring --diff 'a, b' 'a, b, c')" "$(seq 20 | hashring --diff a,b a,b,c)"
