@@ -39,6 +39,8 @@ plan() {
 	done
 	plan 3 '{"at":"1ms","type":"partition","shape":"ring"}'
 	assert_regex "$stderr" 'a ring needs at least four nodes'
+	plan 2 '{"at":"1ms","type":"partition","shape":"ring","one_way":true}'
+	assert_regex "$stderr" 'a one-way ring needs at least three nodes'
 	plan 1 '{"at":"1ms","type":"isolate","node":"n1"}'
 	assert_regex "$stderr" 'there is no other node'
 }

@@ -42,6 +42,8 @@ static const char *partition_without_effect(const struct fault_order *o, struct 
 {
 	if (o->shape == FAULT_RING && !o->one_way && nodes.count <= 3)
 		return "this partition cuts no link: a ring needs at least four nodes";
+	if (o->shape == FAULT_RING && nodes.count <= 2)
+		return "this partition cuts no link: a one-way ring needs at least three nodes";
 	if (o->shape || strchr(o->nodes, '|') || !is_everyone(o->nodes, nodes))
 		return NULL;
 	return "this partition cuts no link, because all nodes are in one group: give two groups, as in 'n1 n2,n3' "
