@@ -50,6 +50,21 @@ plan() {
 	assert_equal "$stderr" 'netfault: plan:2: this fault is due after the end of the run: increase --until'
 }
 
+@test "a fault that names a client gets one warning if the client sends under other names" {
+	load_with() {
+		echo "{\"at\":0,$1}" >plan
+		run -0 --separate-stderr netfault --lockstep --seed 1 --scratch --until 1s --plan plan -n 1 \
+			--client 'c1=kvload --lockstep --clients 2 --ops 4 -o /dev/null' -- raft-node --quiet </dev/null
+	}
+	for fault in '"type":"isolate","node":"c1"' '"type":"partition","groups":[["c1"],["n1"]]' \
+		'"type":"link","link":"n1<>c1","loss":1'; do
+		load_with "$fault"
+		assert_regex "$stderr" "^netfault: a fault that names 'c1' does not affect .* as 'c1\\.[01]': [^:]*\$"
+	done
+	load_with '"type":"link","link":"client<>n1","delay":"1ms"'
+	assert_equal "$stderr" ''
+}
+
 @test "planned faults that cut links get no warning" {
 	plan 4 '{"at":"1ms","type":"partition","groups":[["n1","n2","n3"]]}' '{"at":"2ms","type":"partition","shape":"ring"}' \
 		'{"at":"3ms","type":"partition","groups":[["n1"],["*"]]}' '{"at":"2s","type":"heal"}'

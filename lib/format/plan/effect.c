@@ -60,3 +60,15 @@ const char *plan_without_effect(const struct fault_order *o, const char *const *
 		return "this isolation cuts no link, because there is no other node";
 	return NULL;
 }
+
+bool plan_mentions(const struct fault_order *o, const char *name)
+{
+	for (const char *at = o->nodes; at && *at;) {
+		struct wire_text word = { at, strcspn(at, o->kind == FAULT_ORDER_LINK ? "<>" : ",|") };
+
+		if (wire_text_is(word, name))
+			return true;
+		at += word.len + (at[word.len] != '\0');
+	}
+	return false;
+}

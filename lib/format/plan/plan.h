@@ -69,6 +69,8 @@ int plan_parse(struct fault_order *, const char *json, size_t len, bool body, st
 
 /* Returns why the order cannot affect a network of these nodes, or NULL. */
 const char *plan_without_effect(const struct fault_order *, const char *const *nodes, size_t count);
+/* True if the order has exactly this name among its nodes, or at an end of its link. */
+bool plan_mentions(const struct fault_order *, const char *name);
 
 /* Is it a type that plan_parse knows? */
 bool plan_type(const char *type, size_t len);

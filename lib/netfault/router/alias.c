@@ -7,9 +7,29 @@
  */
 #include "lib/core/kit/digits.h"
 #include "lib/netfault/router/router.h"
+#include "lib/format/plan/plan.h"
 
 /* A tag is '~' and 16 hexadecimal digits.  The alias of a name that leaves no room for it is the tag alone. */
 enum { TAG_BYTES = 17, STEM_BYTES_MAX = WIRE_NAME_BYTES_MAX - TAG_BYTES };
+
+/* A fault selects messages by the names in them, not by the process that has sent them. */
+static void warn_of_missed_fault(struct router_end *from, struct wire_text src)
+{
+	const struct fault_options *faults = &from->router->options->fault;
+
+	if (from->kind != ROUTER_CLIENT || !from->name || from->has_other_name || wire_text_is(src, from->name))
+		return;
+	from->has_other_name = true;
+	for (size_t i = 0; i < faults->order_count; i++) {
+		const struct fault_order *o = &faults->orders[i];
+
+		if (!plan_mentions(o, from->name) || (o->kind == FAULT_ORDER_LINK && !strcmp(from->name, "client")))
+			continue;
+		router_warn(from->router, "a fault that names '%s' does not affect the messages that this client sends as "
+			    "'%.*s': use a link of all clients, as in 'client<>n1'", from->name, (int)src.len, src.p);
+		return;
+	}
+}
 
 bool router_learn(struct router_end *from, struct wire_text src, const struct router_end *owner)
 {
@@ -18,6 +38,7 @@ bool router_learn(struct router_end *from, struct wire_text src, const struct ro
 
 	if (owner == from || from->group || router_whose(owner, src) != ACCESS_CLIENT)
 		return true;
+	warn_of_missed_fault(from, src);
 	room = owner || names->owned < access_share(from->access, NAMES_MAX);
 	/* All clients of another netfault share one long-lived connection, so their names must expire. */
 	if (!room && from->kind == ROUTER_CLIENT)

@@ -72,6 +72,7 @@ struct router_end {
 
 	/* Clients only: */
 	bool manages;                   /* it came through a Unix or loopback listener that allows control */
+	bool has_other_name;            /* a --client that has sent a line under another name than its own */
 	struct router_end *preferred;   /* the node that gets its lines to "*" */
 	uint64_t asked, answered;       /* requests that reached a node; replies that reached the client */
 	uint64_t reach;                 /* above each msg_id that it has used; UINT64_MAX: unknown, or it has a watch */
