@@ -220,7 +220,7 @@ script() {
 # refused PATTERN CLIENT NODE [OPTION...]: the search ends with status 2, one line that matches, and no report.
 refused() {
 	run -2 --separate-stderr timeout 300 netfault --hosts -n 3 --nemesis all --lose-unsynced --calm 1s --until 40s \
-		--seeds 1-100 --client "c1=$2" --judge 'lincheck history' "${@:4}" -- "$3"
+		--seeds 1-100 --client "c1=$2" --judge "${judge:-lincheck history}" "${@:4}" -- "$3"
 	assert_output ""
 	assert_equal "$(messages | wc -l)" 1
 	assert_regex "$(messages)" "^netfault: seed 1: cannot run $1"
@@ -230,7 +230,7 @@ refused() {
 @test "a search names a missing client, server or judge in one line" {
 	script node 'exec sleep 99'
 	refused "client 'c1': .*no-such-client: .*not found" no-such-client ./node
-	refused "--judge 'no-such-judge': a command is missing" true ./node --judge no-such-judge
+	judge=no-such-judge refused "--judge 'no-such-judge': a command is missing" true ./node
 	for text in 'exec no-such-server' 'no-such-server & wait' 'no-such-server || exit 1'; do
 		script node "echo starting; $text"
 		refused "node 'n.': .*no-such-server: .*not found" 'sleep 9' ./node
