@@ -118,7 +118,7 @@ static void take(const struct command *c, const struct wire_line *answer, struct
 /* Fetches the next piece, or the first of a new backup if the number is 0.  False: the backup must start over. */
 static bool ask(struct command *c, struct piece *p)
 {
-	struct request r = { .type = "backup", .unicast = true };
+	struct request r = { .type = "backup", .unicast = true, .idempotent = true };
 	uint64_t wait = p->number && PIECE_NS < c->timeout_ns ? PIECE_NS : c->timeout_ns;
 	const struct wire_line *answer;
 

@@ -220,7 +220,7 @@ static void ask_stamp(struct client *c, const struct request *r, uint64_t deadli
 	buf_release(&body);
 }
 
-/* Returns the dest of the next try.  The link may be closed afterwards. */
+/* Returns the dest of the next try, or NULL if no node is found.  The link may be closed afterwards. */
 static const char *choose_dest(struct client *c, const struct request *r, uint64_t deadline_ns)
 {
 	const char *to = r->to ? r->to : c->to;
@@ -228,7 +228,7 @@ static const char *choose_dest(struct client *c, const struct request *r, uint64
 	if (strcmp(to, "*") != 0)
 		return to;
 	if (r->unicast)
-		return unicast_find(c, deadline_ns);
+		return unicast_find(c, r, deadline_ns);
 	return r->once ? unicast_writer(&c->unicast, r) : to;
 }
 
@@ -270,6 +270,8 @@ uint64_t client_send(struct client *c, struct request *r, uint64_t msg_id, uint6
 	if (client_open(c, deadline_ns))
 		return 0;
 	to = choose_dest(c, r, deadline_ns);
+	if (!to)
+		return 0;
 	/* On standard output the request is the first line, as scripts expect. */
 	if (r->once && !c->seq && c->link.addresses)
 		ask_stamp(c, r, deadline_ns);

@@ -9,7 +9,7 @@ static const uint64_t PAUSE_NS = 100 * MS_NS;
 
 void command_propose(struct command *c)
 {
-	struct request r = { .type = "propose", .unicast = true };
+	struct request r = { .type = "propose", .unicast = true, .idempotent = true };
 
 	c->about = c->operand[0];
 	request_string(&r, "instance", c->about);

@@ -8,9 +8,21 @@
 /* The wait for a reply to a probe, and for a better candidate after the first reply. */
 static const uint64_t PATIENCE_NS = 250 * MS_NS, CHOICE_NS = 50 * MS_NS;
 /* Probes by name count from here, so that a late reply is never taken for the reply to a request. */
-static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52;
+static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52, READ_PROBE_ID = (UINT64_C(1) << 52) - 1;
+
+static const char STATUS[] = "\"type\":\"status\"", READ[] = "\"type\":\"read\",\"stale\":true,\"key\":\"\"";
 
 enum probe { PROBE_FOUND, PROBE_REJECTED, PROBE_SILENT };
+
+/* What the probes before one try have shown. */
+struct search {
+	struct client *client;
+	uint64_t deadline_ns;
+	char confirmed[WIRE_NAME_BYTES_MAX + 1];        /* a node that has replied to its name, or empty */
+	char unavailable[CLIENT_TEXT_BYTES];            /* the text of the last error 11, or empty */
+	bool status_replied;            /* any status probe got a reply */
+	bool read_replied;              /* the read probe got a reply in this round */
+};
 
 static void copy_src(char name[static WIRE_NAME_BYTES_MAX + 1], const struct wire_line *line)
 {
@@ -19,24 +31,40 @@ static void copy_src(char name[static WIRE_NAME_BYTES_MAX + 1], const struct wir
 
 /* --- Requests without a session --- */
 
-static bool send_probe(struct client *c, const char *to, uint64_t msg_id, uint64_t deadline_ns)
+static bool send_probe(struct search *s, const char *to, const char *fields, uint64_t msg_id)
 {
+	struct client *c = s->client;
+
 	buf_clear(&c->line, SIZE_MAX);
 	wire_begin(&c->line, c->name, strlen(c->name), to, strlen(to));
-	buf_printf(&c->line, "\"type\":\"status\",\"msg_id\":%ju", (uintmax_t)msg_id);
+	buf_printf(&c->line, "%s,\"msg_id\":%ju", fields, (uintmax_t)msg_id);
 	wire_end(&c->line);
-	return !link_send(&c->link, c->line.at, c->line.len, deadline_ns);
+	return !link_send(&c->link, c->line.at, c->line.len, s->deadline_ns);
 }
 
-/* Waits for a reply to a probe.  Skips error 11, which a node sends while it reads its log. */
-static bool hear_probe(struct client *c, struct wire_line *reply, uint64_t msg_id, uint64_t until_ns)
+/* Notes a reply to any probe, however late.  Returns false for error 11, which a node sends while it reads its log. */
+static bool note_reply(struct search *s, const struct wire_line *reply, uint64_t msg_id)
 {
+	uint64_t code;
+
+	s->read_replied |= msg_id == READ_PROBE_ID;
+	s->status_replied |= !msg_id || msg_id >= FIRST_PROBE_ID;
+	if (msg_id >= FIRST_PROBE_ID && client_is(reply, "status_ok"))
+		copy_src(s->confirmed, reply);
+	return !client_is_error(reply, WIRE_UNAVAILABLE) || !client_error(reply, &code, s->unavailable);
+}
+
+/* Waits for a reply to this probe, or until a node is confirmed. */
+static bool hear_probe(struct search *s, struct wire_line *reply, uint64_t msg_id, uint64_t until_ns)
+{
+	struct client *c = s->client;
+	uint64_t replied;
 	char *line;
 	size_t len;
 
-	while (link_line(&c->link, &line, &len, until_ns) == 1) {
+	while (!*s->confirmed && link_line(&c->link, &line, &len, until_ns) == 1) {
 		if (!wire_parse(reply, line, len) && wire_text_is(reply->dest, c->name) &&
-		    client_is_reply(reply, msg_id) && !client_is_error(reply, WIRE_UNAVAILABLE))
+		    wire_u64(&reply->in_reply_to, &replied) && note_reply(s, reply, replied) && replied == msg_id)
 			return true;
 		if (monotonic_ns() >= until_ns)
 			break;
@@ -61,16 +89,16 @@ static bool is_voter(const struct wire_line *status, const char *name)
  * Finds a candidate among the nodes that reply to "*".  The fastest may be waiting to join, or have no leader, or have
  * failed the last try.  Such a node is chosen only if no better one follows.
  */
-static enum probe probe_any(struct client *c, char node[static WIRE_NAME_BYTES_MAX + 1], uint64_t deadline_ns)
+static enum probe probe_any(struct search *s, char node[static WIRE_NAME_BYTES_MAX + 1], uint64_t until_ns)
 {
 	enum { NONE, OUTSIDER, VOTER, SERVING, FRESH } best = NONE, rank;
-	uint64_t until_ns = earlier(deadline_ns, monotonic_ns() + PATIENCE_NS);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct wire_line reply;
 
-	if (!send_probe(c, "*", 0, deadline_ns))
+	until_ns = earlier(until_ns, monotonic_ns() + PATIENCE_NS);
+	if (!send_probe(s, "*", STATUS, 0))
 		return PROBE_REJECTED;
-	while (best != FRESH && hear_probe(c, &reply, 0, until_ns)) {
+	while (best != FRESH && hear_probe(s, &reply, 0, until_ns)) {
 		if (!client_is(&reply, "status_ok") || !client_field(&reply, "voters").kind)
 			return PROBE_REJECTED;
 		copy_src(name, &reply);
@@ -79,7 +107,7 @@ static enum probe probe_any(struct client *c, char node[static WIRE_NAME_BYTES_M
 		else if (client_field(&reply, "leader").kind != WIRE_STRING)
 			rank = VOTER;
 		else
-			rank = strcmp(name, c->unicast.last) ? FRESH : SERVING;
+			rank = strcmp(name, s->client->unicast.last) ? FRESH : SERVING;
 		if (rank > best) {
 			best = rank;
 			copy_src(node, &reply);
@@ -90,32 +118,68 @@ static enum probe probe_any(struct client *c, char node[static WIRE_NAME_BYTES_M
 }
 
 /* A router may reach a node through "*" or a group, and yet not know its name. */
-static enum probe probe_name(struct client *c, const char *node, uint64_t deadline_ns)
+static enum probe probe_name(struct search *s, const char *node, uint64_t until_ns)
 {
-	uint64_t msg_id = FIRST_PROBE_ID + c->unicast.probes++;
+	struct unicast *u = &s->client->unicast;
+	uint64_t msg_id = FIRST_PROBE_ID + u->probes++;
 	struct wire_line reply;
 
-	if (!send_probe(c, node, msg_id, deadline_ns))
+	if (!send_probe(s, node, STATUS, msg_id))
 		return PROBE_REJECTED;
-	if (!hear_probe(c, &reply, msg_id, earlier(deadline_ns, monotonic_ns() + c->unicast.probes * PATIENCE_NS)))
+	if (!hear_probe(s, &reply, msg_id, earlier(until_ns, monotonic_ns() + u->probes * PATIENCE_NS)))
 		return PROBE_SILENT;
 	return client_is(&reply, "status_ok") ? PROBE_FOUND : PROBE_REJECTED;
 }
 
-const char *unicast_find(struct client *c, uint64_t deadline_ns)
+/*
+ * Probes until a node is confirmed or the time is up.  Returns false if the request must go to "*".
+ *
+ * Silence alone proves nothing, because all nodes may be down.  So in the second half of the time, look for a server
+ * that is alive and yet drops a probe: a router that drops lines for the name, or a foreign server without status.
+ */
+static bool run_search(struct search *s, bool idempotent)
 {
-	uint64_t now = monotonic_ns(), until_ns = now + (deadline_ns > now ? (deadline_ns - now) / 2 : 0);
+	uint64_t now = monotonic_ns(), half_ns = now + (s->deadline_ns > now ? (s->deadline_ns - now) / 2 : 0);
+	const struct link *link = &s->client->link;
 	char node[WIRE_NAME_BYTES_MAX + 1];
-	enum probe result;
+	bool named_early = false;
+	unsigned reads = 0;
 
-	do {
-		result = probe_any(c, node, until_ns);
-		if (result == PROBE_FOUND && c->link.in >= 0)
-			result = probe_name(c, node, until_ns);
-	} while (result == PROBE_SILENT && c->link.in >= 0 && monotonic_ns() < until_ns);
-	if (result != PROBE_FOUND)
+	for (; !*s->confirmed && now < s->deadline_ns; now = monotonic_ns()) {
+		bool late = now >= half_ns;
+		enum probe result;
+
+		s->read_replied = false;
+		if (late && (idempotent || (!s->status_replied && !send_probe(s, "*", READ, READ_PROBE_ID))))
+			return false;
+		result = probe_any(s, node, late ? s->deadline_ns : half_ns);
+		reads += s->read_replied;
+		if (*s->confirmed)
+			break;
+		if ((result == PROBE_FOUND && late && named_early) || (reads >= 2 && !s->status_replied))
+			return false;
+		if (result == PROBE_FOUND && link->in >= 0) {
+			named_early |= !late;
+			/* An idempotent request keeps the second half of its time for the reply. */
+			result = probe_name(s, node, idempotent ? half_ns : s->deadline_ns);
+		}
+		if (result == PROBE_REJECTED || link->in < 0)
+			return false;
+	}
+	return *s->confirmed || !idempotent;
+}
+
+const char *unicast_find(struct client *c, const struct request *r, uint64_t deadline_ns)
+{
+	struct search s = { .client = c, .deadline_ns = deadline_ns };
+
+	if (!run_search(&s, r->idempotent))
 		return "*";
-	return memcpy(c->unicast.last, node, sizeof(node));
+	if (*s.confirmed)
+		return memcpy(c->unicast.last, s.confirmed, sizeof(s.confirmed));
+	if (*s.unavailable)
+		c->why = memcpy(c->answered, s.unavailable, sizeof(s.unavailable));
+	return NULL;
 }
 
 /* --- Changes with a session --- */

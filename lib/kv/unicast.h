@@ -23,10 +23,11 @@ struct unicast {
 struct client;
 
 /*
- * Probes with status requests, and returns a node that replies to its name.  Returns "*" if the server rejects a probe,
- * or is silent for half of the time to the deadline.  Other messages are dropped meanwhile.  The link may be closed.
+ * Probes with status requests, and returns a node that replies to its name.  Returns "*" if the server rejects or ignores
+ * the probes.  If nothing replies, an idempotent request gets "*" after half of the time, and any other gets NULL at the
+ * deadline: it must not be sent.  Other messages are dropped meanwhile.  The link may be closed.
  */
-const char *unicast_find(struct client *, uint64_t deadline_ns);
+const char *unicast_find(struct client *, const struct request *, uint64_t deadline_ns);
 
 /* Notes the first reply to a read for "*" that passed no ring.  A second reply proves a broadcast network. */
 void unicast_expect(struct unicast *, const struct wire_line *reply);

@@ -229,3 +229,44 @@ serve_foreign() {
 	serve_foreign empty
 	assert_equal "$(kv propose r 1) $(dests propose)" '1 *'
 }
+
+# kv_simulated PREFIX JQ KV-ARGUMENT...: runs kv in virtual time.  The server runs the shell commands PREFIX first, and
+# then replies to each line with the body JQ.  `ok` is the reply of a healthy node.
+kv_simulated() {
+	cat >server.jq <<-.
+		def ok: {type: (.body.type + "_ok"), value: 1, voters: ["n1"], leader: "n1"};
+		{src: "n1", dest: .src, body: ({in_reply_to: .body.msg_id} + $2)}
+	.
+	cat >script <<-'.'
+		"$1" bus "$2 exec jq -c --unbuffered -f server.jq" &
+		until [ -S bus ]; do sleep 0.1; done
+		kv "${@:3}"
+		status=$?
+		kill $!
+		exit $status
+	.
+	rm -f bus bus.log
+	simtime --seed 1 -- bash script "$BATS_TEST_DIRNAME/broadcast-bus" "$1" "${@:3}" </dev/null
+}
+
+@test "kv names a node that is stopped for most of the timeout" {
+	run -0 kv_simulated 'sleep 4;' ok -t 5s change r null 1
+	assert_named change
+	run -0 kv_simulated 'sleep 18;' ok -t 30s transfer
+	assert_named transfer
+}
+
+@test "kv sends no request while no node replies or all are loading" {
+	run -4 kv_simulated '' empty -t 5s change r null 1
+	assert_equal "$(dests change)" ''
+	run -4 kv_simulated '' '{type: "error", code: 11, text: "loading"}' -t 5s snapshot
+	assert_output 'kv: no reply from unix:bus within 5s: loading'
+	assert_equal "$(dests snapshot)" ''
+}
+
+@test "kv change reaches a server that ignores status or its own name" {
+	run -0 kv_simulated '' '(select(.body.type != "status") | ok)' -t 5s change r null 1
+	assert_equal "$output $(dests change)" '1 *'
+	run -0 kv_simulated '' '(select(.dest == "*") | ok)' -t 5s change r null 1
+	assert_equal "$output $(dests change)" '1 *'
+}
