@@ -7,6 +7,7 @@
 enum {
 	ROUND_MS = 250,                 /* between rounds of probes */
 	STAY_MS = 100,                  /* errors do not replace a node sooner, because an election affects all nodes */
+	TIMEOUTS_MAX = 10,              /* after so many fruitless searches, assume that the server ignores the probes */
 };
 
 /* --- Sending --- */
@@ -58,6 +59,7 @@ static void start_search(struct load *l, bool holding)
 	if (f->searching)
 		return;
 	f->searching = true;
+	f->undecided = false;
 	f->first_round = f->round + 1;
 	f->again_ns = l->now;
 	f->until_ns = l->now + l->options->timeout_ns / 2;
@@ -82,12 +84,20 @@ void finder_turn(struct load *l)
 {
 	struct finder *f = &l->probes;
 
-	if (f->searching && l->now >= f->until_ns)
+	if (f->searching && l->now >= f->until_ns) {
 		end_search(f);
+		f->undecided = !*f->node && (f->broadcast || ++f->timeouts <= TIMEOUTS_MAX);
+	}
 	if (!f->searching || l->now < f->again_ns)
 		return;
 	f->again_ns = l->now + ROUND_MS * LOAD_MS;
 	send_probe(l, "*", ++f->round, FINDER_READ);
+}
+
+void finder_resume(struct load *l, const struct answer *a)
+{
+	if (l->probes.undecided && a->code != WIRE_UNAVAILABLE)
+		start_search(l, l->probes.broadcast);
 }
 
 void finder_doubt(struct load *l, const struct client *c, bool silent)

@@ -10,6 +10,7 @@
  *    So a reply to step 3 ends the search: the network broadcasts if two nodes have replied to one probe for "*".
  *
  * Operations wait for the first search, at most for half of the timeout.  A late second reply starts another search.
+ * So does a reply to an operation after a search has timed out, because the probes may have been lost.
  */
 #ifndef KVLOAD_FINDER_H
 #define KVLOAD_FINDER_H
@@ -22,6 +23,8 @@ struct finder {
 	bool enabled;                   /* requests are for "*", in real time */
 	bool searching, holding;        /* holding: no operation starts until the search ends */
 	bool broadcast;
+	bool undecided;                 /* the last search timed out, and no node is chosen */
+	unsigned timeouts;              /* of searches without proof of a broadcast network */
 	uint64_t round;                 /* from 1; msg_id = FINDER_STEPS * (round - 1) + step */
 	uint64_t named_round;           /* the last round that reached step 3 */
 	uint64_t first_round;           /* of this search */
@@ -43,6 +46,8 @@ void finder_init(struct load *);
 void finder_turn(struct load *);
 /* Takes a reply to a probe. */
 void finder_take(struct load *, const struct answer *, const char *line, size_t len);
+/* An operation got a reply, so the nodes are up.  Repeats a search that has timed out. */
+void finder_resume(struct load *, const struct answer *);
 /* The client's request got an error or, if `silent`, no reply.  On a broadcast network, looks for another node. */
 void finder_doubt(struct load *, const struct client *, bool silent);
 

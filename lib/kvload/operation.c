@@ -353,6 +353,7 @@ void operation_answer(struct load *l, const char *line, size_t len)
 		finder_take(l, &a, line, len);
 		return;
 	}
+	finder_resume(l, &a);
 	if (!is_answer(l, c, &a))
 		return;                 /* it came too late, or twice */
 	if (c == l->finder) {

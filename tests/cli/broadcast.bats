@@ -270,3 +270,14 @@ kv_simulated() {
 	run -0 kv_simulated '' '(select(.dest == "*") | ok)' -t 5s change r null 1
 	assert_equal "$output $(dests change)" '1 *'
 }
+
+@test "kvload names a node after its first probes were lost" {
+	local id commands=()
+	for id in n1 n2 n3; do
+		commands+=("while read -r line; do case \$line in *write*) break; esac; done; $(node_command $id --nodes n1,n2,n3)")
+	done
+	spawn nodes "$BATS_TEST_DIRNAME/broadcast-bus" bus "${commands[@]}"
+	eventually listening bus
+	spawn results kvload --timeout 1s --rate 20 --time 1h --mix write
+	eventually grep -q '"dest":"n.","body":{"type":"write"' bus.log
+}
