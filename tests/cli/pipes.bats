@@ -153,6 +153,17 @@ assert_linearizable() {
 	diff <(k list --json | sort) <(sort expected/c)
 }
 
+@test "the guide's function k and pipes-shards append to a file" {
+	echo first >out
+	start ./pipes-fifo cluster "${timing[@]}"
+	eventually test -p cluster/replies
+	eval "$(sed -n 's/^\$ \(k() \)/\1/p' "$top/man/guide/pipes.md")"
+	k add sum 5 >>out
+	run -1 k get missing
+	./pipes-shards 'no keys' "${timing[@]}" </dev/null >>out 3>&-
+	assert_equal "$(cat out)" $'first\n5\na 0\nb 0\nc 0'
+}
+
 @test "a script without its arguments fails with a message" {
 	for script in pipes-{fifo,socat,shards}; do
 		run ! "./$script" </dev/null
