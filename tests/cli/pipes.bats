@@ -164,6 +164,16 @@ assert_linearizable() {
 	assert_equal "$(cat out)" $'first\n5\na 0\nb 0\nc 0'
 }
 
+@test "a misspelt program or option fails with its message" {
+	for script in pipes-{fifo,shards}; do
+		run -2 env NODE=misspelt "./$script" cluster </dev/null 3>&-
+		assert_output --partial misspelt
+		run -2 "./$script" cluster --misspelt </dev/null 3>&-
+		assert_output --partial "unknown option '--misspelt'"
+	done
+	eventually nothing_left
+}
+
 @test "a script without its arguments fails with a message" {
 	for script in pipes-{fifo,socat,shards}; do
 		run ! "./$script" </dev/null
