@@ -42,7 +42,7 @@ void transcript_open(struct transcript *t, const char *path, uint32_t *place)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
 	*t = (struct transcript){ .fd = fd, .shared = place };
 	if (place)
-		*place = join(fd, path);
+		t->place = *place = join(fd, path);
 	(void)!gethostname(t->host, sizeof(t->host) - 1);
 }
 
@@ -104,6 +104,7 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 		buf_puts(b, ",\"client\":");
 		wire_put_string(b, t->host, strlen(t->host));
 	}
+	wire_put_unless_zero(b, "clock", t->place);
 	history_line_end(b, time);
 	if (t->shared || b->len >= PIECE_BYTES)
 		transcript_flush(t);

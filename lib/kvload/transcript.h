@@ -19,6 +19,7 @@ struct transcript {
 	int why;                        /* errno of the first write that failed, after which no more is written */
 	struct buf text;
 	bool shared;
+	uint32_t place;                 /* if not 0, lines name it as their clock, because each load has its own times */
 	char host[256];                 /* if shared, invocations name it as their client */
 };
 

@@ -230,6 +230,7 @@ gone() {
 	"${run[@]}"
 	wait $!
 	assert_equal "$(jq -sc '[.[].process] | unique' history)" "[0,1,1000000]"
+	assert_equal "$(jq -sc 'map(select(.clock) | [.process, .clock]) | unique' history)" "[[1000000,1]]"
 	assert_equal "$(jq -s 'map(select(.type == "invoke") | .value // empty) | length == (unique | length)' history)" true
 	run -0 lincheck history
 	assert_output --regexp "^linearizable: 46 operations"

@@ -60,3 +60,9 @@ joined() {
 	run -0 --separate-stderr lincheck history
 	assert_equal "$stderr" ''
 }
+
+@test "the times of another clock are not compared" {
+	joined 30 40 '10,"clock":1' '20,"clock":1' >history
+	run -0 --separate-stderr lincheck history
+	assert_equal "$stderr" ''
+}

@@ -8,6 +8,7 @@
 #include "lib/lincheck/history/inside.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { DATE_BYTES_MAX = 63 };
 
@@ -43,6 +44,17 @@ static bool parse_time(const struct wire_value *value, double *time)
 		return false;
 	*time = (double)date.seconds + (date.digits ? strtod(date.fraction - 1, NULL) : 0);
 	return true;
+}
+
+/* The search spares most lines a second pass over their fields. */
+bool doubt_has_own_clock(struct wire_text line)
+{
+	struct wire_value clock;
+
+	if (!memmem(line.p, line.len, "\"clock\"", strlen("\"clock\"")))
+		return false;
+	wire_body(WIRE_NAMES("clock"), line, &clock);
+	return clock.kind != WIRE_ABSENT;
 }
 
 void doubt_time(struct history *h, const struct wire_value *value, bool invocation)

@@ -207,6 +207,8 @@ int history_take(struct history *, struct wire_text line);
 /* doubt.c: records a skipped line, and the time of an invocation or of a completion with ok or fail. */
 void doubt_skipped(struct history *, const struct wire_value *member);
 void doubt_time(struct history *, const struct wire_value *time, bool invocation);
+/* True if the line has the field `clock`. */
+bool doubt_has_own_clock(struct wire_text line);
 
 /* Is it a list of operations of a transaction? */
 bool history_has_micros(const struct wire_value *);

@@ -372,6 +372,8 @@ int history_take(struct history *h, struct wire_text line)
 	int rc = 0;
 
 	wire_body(h->names, line, member);
+	if (member[M_TIME].kind && doubt_has_own_clock(line))
+		member[M_TIME].kind = WIRE_ABSENT;
 	/* Jepsen numbers its lines, and Elle's completions need no process. */
 	if (!h->counts.begun && !member[M_KEY].kind &&
 	    (member[M_INDEX].kind || (is_null(&member[M_PROCESS]) && !wire_is(&member[M_TYPE], "invoke"))))
