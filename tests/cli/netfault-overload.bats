@@ -85,7 +85,7 @@ long_plan() {
 @test "a proxy whose traffic outruns the trace starves neither requests nor SIGTERM" {
 	serve OPEN:/dev/null,ignoreeof
 	overloaded receive --trace /dev/null --link 'client>db:chunk=256'
-	socat -u /dev/zero UNIX:proxy,forever,interval=0.05 2>/dev/null 3>&- &
+	socat -u /dev/zero UNIX-CONNECT:proxy,forever,interval=0.05 2>/dev/null 3>&- &
 	pids+=("$!")
 	eventually test -e slowed
 	run -0 control nodes
