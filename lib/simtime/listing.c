@@ -3,6 +3,7 @@
  *
  * On a host, the order must not depend on the file system.  The entries are sorted by a hash of their names, as on
  * ext4.  That hash is the descriptor's offset, so a listing can continue after entries were added or removed.
+ * Processes and threads are sorted by their virtual ids, because the real ids wrap around.
  */
 #include "lib/simtime/disk.h"
 #include "lib/base/buf.h"
@@ -13,6 +14,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+enum order { ORDER_REAL, ORDER_HASH, ORDER_ID };
+
+enum { FIRST_ID_OFFSET = 1 << 16 };     /* above the positions of the other entries in /proc */
 
 /* "." and ".." come first.  Every file system accepts an offset of 31 bits. */
 static off_t offset_of(const char *name)
@@ -33,13 +38,28 @@ static int by_offset(const void *left, const void *right)
 	return a->d_off != b->d_off ? (int)(a->d_off - b->d_off) : strcmp(a->d_name, b->d_name);
 }
 
-/* Appends the entries after the offset `at`, each as a whole struct dirent. */
-static void read_entries(struct buf *all, DIR *dir, off_t at, bool sorts)
+static off_t offset_in(enum order order, const struct dirent *real, off_t position)
 {
+	int tid;
+
+	if (order == ORDER_REAL)
+		return real->d_off;
+	if (order == ORDER_HASH)
+		return offset_of(real->d_name);
+	tid = atoi(real->d_name);
+	return tid ? FIRST_ID_OFFSET + (off_t)id_of(tid) : position;
+}
+
+/* Appends the entries after the offset `at`, each as a whole struct dirent. */
+static void read_entries(struct buf *all, DIR *dir, off_t at, enum order order)
+{
+	const bool sorts = order != ORDER_REAL;
+	off_t position = 0;
+
 	if (!sorts)
 		seekdir(dir, at);
 	for (const struct dirent *real; (real = readdir(dir));) {
-		const off_t offset = sorts ? offset_of(real->d_name) : real->d_off;
+		const off_t offset = offset_in(order, real, ++position);
 		struct dirent e = { .d_ino = real->d_ino, .d_off = offset, .d_type = real->d_type };
 
 		snprintf(e.d_name, sizeof(e.d_name), "%s", real->d_name);
@@ -80,6 +100,7 @@ void listing_read(struct thread *t, const char *path, bool in_proc)
 	DIR *dir = at < 0 ? NULL : opendir(path);
 	struct buf all = { 0 }, out = { 0 };
 	char name[FILE_PATH] = "";
+	enum order order = sim.host && !in_proc ? ORDER_HASH : ORDER_REAL;
 	size_t i, bytes = 0;
 
 	if (!dir)
@@ -87,13 +108,15 @@ void listing_read(struct thread *t, const char *path, bool in_proc)
 	if (in_proc) {
 		calls_watch(t);
 		kernel_link(name, sizeof(name), path);
+		if (!strcmp(name, "/proc") || !strcmp(basename(name), "task"))
+			order = ORDER_ID;
 	}
-	read_entries(&all, dir, at, sim.host && !in_proc);
+	read_entries(&all, dir, at, order);
 	closedir(dir);
 	for (i = 0; i < all.len; i += sizeof(struct dirent)) {
 		struct dirent *e = (struct dirent *)(all.at + i);
 
-		if (show_entry(e, path, in_proc && (!strcmp(name, "/proc") || !strcmp(basename(name), "task"))))
+		if (show_entry(e, path, order == ORDER_ID))
 			buf_add(&out, e, e->d_reclen);
 		if (out.len > (uint32_t)a[2])
 			break;

@@ -88,6 +88,16 @@ same() {
 	assert_equal "$(grep -c '^processor' <<<"$output")" 1
 }
 
+# shellcheck disable=SC2016 # the inner shells expand these
+@test "/proc lists processes in the order of their creation when the real ids wrap around" {
+	local wrap='echo $(($(cat /proc/sys/kernel/pid_max) - 10)) >/proc/sys/kernel/ns_last_pid && exec "$@"'
+	local wrapping=(unshare --user --map-root-user --pid --fork --mount-proc sh -c "$wrap" sh)
+	"${wrapping[@]}" true || skip 'needs a PID namespace'
+	run -0 "${wrapping[@]}" timeout -k 2 60 simtime -- sh -c 'for i in $(seq 20); do sleep 1 & done; ls -U /proc | grep "^[0-9]"; wait'
+	[ "${#lines[@]}" -gt 20 ]
+	assert_output "$(sort -n <<<"$output")"
+}
+
 @test "a program finds itself and its children in /proc" {
 	cat >../self.py <<-'PY'
 		import os, subprocess, threading, uuid
