@@ -21,7 +21,7 @@ enum {
 };
 
 /*
- * What an argument is, for the completions; opt_next lets any text pass.  OPT_LIST is a comma-separated list that
+ * The type of an argument, for the completions. opt_next accepts any text. OPT_LIST is a comma-separated list that
  * replaces an earlier one, which causes a warning.  opt_next trims these lists, and any other argument named LIST.
  */
 enum opt_hint { OPT_TEXT, OPT_FILE, OPT_DIRECTORY, OPT_CHOICE, OPT_LIST };

@@ -14,7 +14,7 @@ static const char STATUS[] = "\"type\":\"status\"", READ[] = "\"type\":\"read\",
 
 enum probe { PROBE_FOUND, PROBE_REJECTED, PROBE_SILENT };
 
-/* What the probes before one try have shown. */
+/* The results of the probes that precede one attempt. */
 struct search {
 	struct client *client;
 	uint64_t deadline_ns;
