@@ -67,14 +67,20 @@ static void replace_one(const struct thread *t, uint64_t address, const unsigned
 		tracee_put(t, address + 2, &(unsigned char){ at[2] & 0xc7 }, 1);
 }
 
-/* A quick test, because most blocks have no match.  The compiler vectorizes this loop. */
+/* A quick test, because most blocks have no match. Compilers vectorize a loop over bytes only at some optimization levels. */
 static bool has_any(const unsigned char block[BLOCK + 1])
 {
-	unsigned char any = 0;
+	typedef signed char lanes __attribute__((vector_size(16)));
+	lanes any = { 0 }, first, second;
+	uint64_t halves[2];
 
-	for (int i = 0; i < BLOCK; i++)
-		any |= (block[i] == 0x0f) & ((block[i + 1] == 0x31) | (block[i + 1] == 0x01) | (block[i + 1] == 0xc7));
-	return any;
+	for (size_t i = 0; i < BLOCK; i += sizeof(lanes)) {
+		memcpy(&first, block + i, sizeof(lanes));
+		memcpy(&second, block + i + 1, sizeof(lanes));
+		any |= (first == 0x0f) & ((second == 0x31) | (second == 0x01) | (second == (signed char)0xc7));
+	}
+	memcpy(halves, &any, sizeof(halves));
+	return halves[0] || halves[1];
 }
 
 static void replace(const struct thread *t, uint64_t address, const unsigned char *code)
