@@ -1,6 +1,9 @@
 # faultline.  `make help` lists what can be asked for.
 # Yours to set: CC CPPFLAGS CFLAGS LDFLAGS PREFIX DESTDIR WERROR=1 SAN=address,undefined BUILD=DIR.
 
+# With its built-in rules, make needs ten times as long to find that nothing has changed.
+MAKEFLAGS += --no-builtin-rules
+
 VERSION = 0.4.0
 PREFIX ?= /usr/local
 CFLAGS ?= -O2 -g
