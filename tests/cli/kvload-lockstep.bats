@@ -31,7 +31,7 @@ ms=000000
 	END
 	run diff expected said
 	assert_success
-	assert_equal "$(jq -c '[.seconds,.ops,.write.max_us,.seed]' results)" '[0.003,1,3000,1]'
+	assert_equal "$(jq -c '[.seconds,.ops,.write.max_us + 0,.seed]' results)" '[0.003,1,3000,1]'
 }
 
 @test "it ends by itself when its time is over and nothing is under way, and says no more" {
@@ -291,7 +291,7 @@ event() {
 	assert_equal "$(summary h | tr '\n' ';')" "0 invoke acquire;1 invoke acquire;0 ok acquire;2 invoke expire;0 invoke release;0 ok release;\
 2 fail expire;1 ok acquire;3 invoke expire;1 invoke release;1 ok release;3 fail expire;"
 	assert_equal "$(jq -c 'select(.type == "ok" and .f == "acquire").value' h | tr '\n' ' ')" "5 7 "
-	assert_equal "$(jq -c '[.ops, .lock.ops, .lock.max_us]' results)" '[2,2,6000]'
+	assert_equal "$(jq -c '[.ops, .lock.ops, .lock.max_us + 0]' results)" '[2,2,6000]'
 	run lincheck --model lock h
 	assert_output "linearizable: 4 operations"
 }
@@ -306,7 +306,7 @@ event() {
 	} | in_lockstep --mix lock --keys 1 --key-bytes 2 --time 61ms --think 30ms --history h
 	assert_equal "$(jq -r .body.type asked | tr '\n' ' ')" "lease release "
 	assert_equal "$(summary h | tr '\n' ';')" "0 invoke acquire;0 ok acquire;1 invoke expire;0 invoke release;0 fail release;1 ok expire;"
-	assert_equal "$(jq -c '[.ops, .lock.max_us, .errors]' results)" '[1,4000,{"20":1}]'
+	assert_equal "$(jq -c '[.ops, .lock.max_us + 0, .errors]' results)" '[1,4000,{"20":1}]'
 }
 
 @test "who waits for a lock too long has perhaps got it; with --sessions it asks again how things are" {
@@ -415,7 +415,7 @@ event() {
 			answer "$((i * 25))$ms" 0 "$i" write_ok
 		done
 	} | in_lockstep --mix write --rate 100 --time 50ms --history h
-	assert_equal "$(jq -c '[.ops,.write.max_us,.rate,.queued,.seconds]' results)" '[5,85000,100,0,0.125]'
+	assert_equal "$(jq -c '[.ops,.write.max_us + 0,.rate,.queued,.seconds]' results)" '[5,85000,100,0,0.125]'
 	assert_equal "$(jq '.write.p50_us | . >= 55000 and . < 55500' results)" true
 	# In the history it is called when it was sent.
 	assert_equal "$(jq -c 'select(.type == "invoke").time' h | tr '\n' ' ')" "0 25000000 50000000 75000000 100000000 "
