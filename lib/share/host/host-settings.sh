@@ -9,7 +9,10 @@ whole_number() {
 }
 
 # Quotes any string as one word for sh.
-quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
+quoted() {
+	case $1 in *\'*) set -- "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;; esac
+	printf "'%s'" "$1"
+}
 
 # split TEXT: sets $first to the first word, and $rest to what follows the spaces and tabs after it.
 split() {
@@ -58,7 +61,7 @@ set_literal() {
 
 # set_plain KEY VALUE: applies any other setting.  A comment may follow the value.
 set_plain() {
-	set -- "$1" "$(printf ' %s\n' "$2" | sed 's/[[:blank:]][[:blank:]]*#.*//; s/^ //')"
+	case $2 in *'#'*) set -- "$1" "$(printf ' %s\n' "$2" | sed 's/[[:blank:]][[:blank:]]*#.*//; s/^ //')" ;; esac
 	case $1 in
 	name)
 		check_name "$2" || wrong_line "name '$2': $wrong"
@@ -165,15 +168,15 @@ check_certificate() {
 	done
 	for file in own hosts clients; do
 		[ -r "$certs/$file.pem" ] || die 2 "cannot read '$certs/$file.pem': it is missing or unreadable"
-		openssl x509 -noout -in "$certs/$file.pem" 2>/dev/null || die 2 "'$certs/$file.pem' does not contain a certificate"
+		read_certificate "$certs/$file.pem" 2>/dev/null || die 2 "'$certs/$file.pem' does not contain a certificate"
 	done
 	verify "$1" -no_check_time ${2:+-verify_hostname "$2"} || die 2 "$invalid"
-	[ "$(openssl pkey -in "$certs/own.pem" -passin pass: -pubout 2>&1)" = "$(openssl x509 -in "$certs/own.pem" -noout -pubkey)" ] ||
+	[ "$(openssl pkey -in "$certs/own.pem" -passin pass: -pubout 2>&1)" = "$(read_certificate "$certs/own.pem" -pubkey)" ] ||
 		die 2 "'$certs/own.pem' does not contain the private key of its certificate"
 }
 
 # Prints the time at which own.pem expires, in seconds since 1970.
-expiry() { date -d "$(openssl x509 -noout -enddate -in "$certs/own.pem" | cut -d = -f 2)" +%s; }
+expiry() { date -d "$(read_certificate "$certs/own.pem" -enddate | cut -d = -f 2)" +%s; }
 
 # check_dates ROLE COMMAND...: calls the command with a message if the certificate has expired or is not valid yet.
 check_dates() {

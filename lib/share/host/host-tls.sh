@@ -11,7 +11,12 @@
 # --- socat's addresses ----------------------------------------------------------------
 
 # Escapes the characters of a path that are special in a socat address.
-path() { printf %s "$1" | sed 's/[][\\,:!"'\''(){}]/\\&/g'; }
+path() {
+	case $1 in
+	*[!A-Za-z0-9/._-]*) printf %s "$1" | sed 's/[][\\,:!"'\''(){}]/\\&/g' ;;
+	*) printf %s "$1" ;;
+	esac
+}
 
 family() { case $1 in \[*) echo ,pf=ip6 ;; esac }
 
@@ -38,8 +43,8 @@ tls_at() {
 # --- socat's messages -----------------------------------------------------------------
 
 # socat 1.8 prints warnings (W) even when it succeeds, and a client's failed handshake is only a warning there.
-# This filter keeps such failures, and all errors (E).
-drop_warnings() { sed -u '/] W /{ /] W SSL_/!d; }'; }
+# This filter keeps such failures, and all errors (E).  Its arguments are further options of sed.
+drop_warnings() { sed -u -e '/] W /{ /] W SSL_/!d; }' "$@"; }
 
 # Prints the option that turns warnings off, if this socat has it.
 no_warnings() { ! socat -d0 -V >/dev/null 2>&1 || echo -d0; }
@@ -93,11 +98,12 @@ accept() {
 # failure.  A repeated error is logged only once.
 link() {
 	[ "$PPID" = "$3" ] || exit # the parent exited before --pdeathsig took effect
+	remote=$(tls_to "$1" "$2" "${4:-$peers_port}" "$peer_tcp")
+	socket="UNIX-LISTEN:$(path "$run/to-$1"),unlink-early"
 	logged=''
 	while :; do
-		said=$(exec setpriv --pdeathsig TERM socat -b 65536 "$(tls_to "$1" "$2" "${4:-$peers_port}" "$peer_tcp")" \
-			"UNIX-LISTEN:$(path "$run/to-$1"),unlink-early" 2>&1)
-		said=$(printf '%s\n' "$said" | drop_warnings | sed -n 's/.*\] [EW] //p')
+		said=$(exec setpriv --pdeathsig TERM socat -b 65536 "$remote" "$socket" 2>&1)
+		said=$(printf '%s\n' "$said" | drop_warnings -n -e 's/.*\] [EW] //p')
 		case $logged in
 		*"$said"*) ;;
 		*) say "connection to $1: $said"

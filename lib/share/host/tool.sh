@@ -90,6 +90,10 @@ manners() {
 	exit
 }
 
+# read_certificate FILE [OPTION...]: prints the fields that the options of `openssl x509` select.  That command loads the
+# system's certificate authorities without using them, which would take nine tenths of its time.
+read_certificate() { SSL_CERT_FILE=/dev/null openssl x509 -noout -in "$@"; }
+
 # check_name NAME, check_address ADDRESS: if the argument is invalid, they fail and set $wrong to the reason.
 check_name() {
 	wrong=
