@@ -28,7 +28,7 @@ suites_teardown() {
 
 # What runs in the directories of the suites: nodes, netfault, kvload.
 left_pids() {
-	find /proc/[0-9]* -maxdepth 1 -name cwd -lname "$BATS_TEST_TMPDIR/tmp/*" 2>/dev/null | cut -d/ -f3
+	find /proc/[0-9]*/cwd -maxdepth 0 -lname "$BATS_TEST_TMPDIR/tmp/*" 2>/dev/null | cut -d/ -f3
 }
 
 nothing_left() {

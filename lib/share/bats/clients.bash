@@ -17,6 +17,8 @@ ask() {
 
 # faultline_ask SECONDS NODE BODY: into `answer`.
 faultline_ask() {
+	local -
+	set +T
 	answer=
 	faultline_send ask "$2" "$3" && faultline_collect "$1" faultline_all_answered || return 1
 	answer=${faultline_answers[ask]}
@@ -162,7 +164,8 @@ cluster_wait_leader() {
 
 # The nodes that run, into `nodes`.
 faultline_running_nodes() {
-	local names=() node lists='"nodes":\[(.*)\],"down":\[(.*)\]'
+	local names=() node lists='"nodes":\[(.*)\],"down":\[(.*)\]' -
+	set +T
 	nodes=()
 	faultline_send nodes net '{"type":"nodes"}' && faultline_collect "$FAULTLINE_PATIENCE" faultline_all_answered || return 1
 	[[ ${faultline_answers[nodes]} =~ $lists ]] || return 1
@@ -174,7 +177,8 @@ faultline_running_nodes() {
 
 # faultline_poll SECONDS ENOUGH COUNT NODE...: asks each node for its status, then a read.
 faultline_poll() {
-	local node
+	local node -
+	set +T
 	for node in "${@:4}"; do
 		faultline_send "status $node" "$node" '{"type":"status"}' &&
 			faultline_send "read $node" "$node" '{"type":"read","key":""}' || return 1

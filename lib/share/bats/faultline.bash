@@ -24,6 +24,9 @@
 #
 # Names with faultline_ are for this file alone.  No return is without its number: in a trap, as a teardown is, it would be the
 # status from before the trap.
+#
+# bats runs a DEBUG trap before every command, which costs far more than the command. Functions that poll use `local -` and
+# `set +T`, so that the functions they call do not inherit the trap.
 
 # Where this really is: bats has it by a link, perhaps.
 faultline_home=$(readlink -f "${BASH_SOURCE[0]}")

@@ -122,7 +122,8 @@ assert_converged() {
 
 # faultline_agree SECONDS NODE...: asks them, and compares; else `faultline_difference`.
 faultline_agree() {
-	local seconds=$1 node compared=
+	local seconds=$1 node compared='' -
+	set +T
 	shift
 	for node; do
 		faultline_send "status $node" "$node" '{"type":"status"}' &&

@@ -25,7 +25,8 @@ cluster_simulate() {
 
 # One client is the load, the other asks all nodes in the end.
 faultline_run_simulation() {
-	local home=
+	local home='' -
+	set +T
 	home=$(faultline_quoted "$faultline_dir")
 	faultline_loads=1
 	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --lockstep --seed "$cluster_seed" \
@@ -35,9 +36,8 @@ faultline_run_simulation() {
 		--client "witness=exec bash $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $home/witness \
 			$home/history.1 $(seq -s ' ' -f n%.0f "$2")" "${options[@]}" -- "${words[@]}"
 	faultline_pid=$!
-	until faultline_gone "$faultline_pid"; do
+	until eventually faultline_gone "$faultline_pid"; do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
-		sleep 0.02
 	done
 	faultline_reap "$faultline_pid"
 	faultline_pid=
@@ -49,7 +49,8 @@ faultline_run_simulation() {
 
 # The nodes that run in the end have applied the same, have the same keys, and a majority answers a read at each of them.
 faultline_agreed() {
-	local nodes=() keys node compared faultline_difference
+	local nodes=() keys node compared faultline_difference -
+	set +T
 	faultline_hear_witness
 	[ ${#nodes[@]} -gt 0 ] || faultline_fail 'cluster_simulate: no node runs in the end' || return 1
 	for node in "${nodes[@]}"; do
