@@ -24,11 +24,10 @@ tls_clients() { python3 "$BATS_TEST_DIRNAME/tls_clients.py" "$(address_of n1)" "
 	start_host n1
 	on_host n1 put a 1
 	eventually socat -u /dev/null "TCP:$(address_of n1):$clients_port"
-	mkfifo finish
+	mkfifo finish served
 	tls_clients crowd 4096 <finish >served 3>&- &
 	exec 5>finish
-	patience=600 eventually test -s served
-	assert_equal "$(cat served)" 'served 4096'
+	assert_equal "$(timeout 600 head -n 1 served)" 'served 4096'
 	eventually grep -q "too many connections at .*: refused one (1 so far), because 4096 are open and that is the limit" n1.log
 	on_host n1 put a 2
 	exec 5>&-

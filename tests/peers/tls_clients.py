@@ -34,6 +34,9 @@ def is_served(connection, name):
 def crowd():
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    # The limit does not depend on the kind of handshake, and this kind is the cheapest.
+    tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    tls.options |= ssl.OP_NO_TICKET
     held = []
     for i in range(number + 1):
         connection = connect()
