@@ -64,7 +64,7 @@ alerts_are() {
 @test "each alert fires in its cases, and in no other" {
 	run -0 promtool check rules "$rules"
 	python3 "$top/tests/peers/alert_cases.py" "$rules" >cases.yml
-	run promtool test rules cases.yml
+	run env GOGC=400 promtool test rules cases.yml      # fewer garbage collections
 	assert_success
 }
 

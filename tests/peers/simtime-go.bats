@@ -14,7 +14,7 @@ setup_file() {
 		#include <iostream>
 		#include <random>
 		#ifdef __x86_64__
-		#include <x86intrin.h>
+		#define __rdtsc __builtin_ia32_rdtsc
 		#else
 		#define __rdtsc() 0
 		#endif
@@ -25,8 +25,9 @@ setup_file() {
 			std::cout << device() << " " << __rdtsc() - before << " " << __rdtsc() << "\n";
 		}
 	CC
-	g++ -O2 -o "$BATS_FILE_TMPDIR/device" "$BATS_FILE_TMPDIR/device.cc"
-	g++ -O2 -static -o "$BATS_FILE_TMPDIR/device-static" "$BATS_FILE_TMPDIR/device.cc"
+	g++ -O2 -c -o "$BATS_FILE_TMPDIR/device.o" "$BATS_FILE_TMPDIR/device.cc"
+	g++ -o "$BATS_FILE_TMPDIR/device" "$BATS_FILE_TMPDIR/device.o"
+	g++ -static -o "$BATS_FILE_TMPDIR/device-static" "$BATS_FILE_TMPDIR/device.o"
 }
 
 setup() {

@@ -11,7 +11,9 @@ bats_load_library bats-assert
 
 setup_file() {
 	local nodes=$BATS_TEST_DIRNAME/../fixtures/nodes
-	! command -v javac >/dev/null || javac -d "$BATS_FILE_TMPDIR" "$nodes/show/Show.java" "$nodes/chat/Chat.java"
+	# The optimizing compiler of the JVM does not pay off in so short a run.
+	! command -v javac >/dev/null ||
+		javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -d "$BATS_FILE_TMPDIR" "$nodes/show/Show.java" "$nodes/chat/Chat.java"
 }
 
 setup() {
@@ -19,6 +21,7 @@ setup() {
 	nodes=$(cd "$BATS_TEST_DIRNAME/../fixtures/nodes" && pwd)
 	python=$(python3 -c 'import sys; print(sys.executable)')
 	export PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
+	unset NODE_EXTRA_CA_CERTS	# it makes each start of node parse all certificate authorities
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
