@@ -162,7 +162,7 @@ outcome() {
 
 @test "watches without a leader take no more memory than other requests" {
 	! sanitized || skip "asan's own memory"
-	start_node "${three[@]}" --id n1 --volatile
+	start_node "${three[@]}" --id n1 --volatile --election-timeout 3s-6s
 	python3 -c 'for i in range(1, 801):
 	    print("{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"watch\",\"msg_id\":%d,\"prefix\":\"%s\"}}" % (i, "0" * 1000000))' >&7
 	ask '{"type":"status"}'

@@ -259,7 +259,8 @@ teardown() {
 }
 
 @test "without a majority nothing is acknowledged, and the answer comes within the time limit" {
-	start_node --id n1 --nodes n1,n2,n3 --volatile --request-timeout 200ms
+	# With the default timeout, the node sends to its peers faster than bash can read on a busy machine.
+	start_node --id n1 --nodes n1,n2,n3 --volatile --request-timeout 200ms --election-timeout 3s-6s
 	for request in '{"type":"write","key":"x","value":1}' '{"type":"read","key":"x"}' '{"type":"list","prefix":""}' \
 		'{"type":"txn","txn":[["w","x",1]]}' '{"type":"snapshot"}' '{"type":"join","node":"n4"}'; do
 		ask "$request"

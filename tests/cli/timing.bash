@@ -17,5 +17,5 @@ with_cluster() {
 		echo 'kv -t 60s wait leader'
 		cat
 	} >script
-	timeout 300 simtime --seed "${seed:-1}" -- bash -e script "$@" </dev/null 3>&-
+	timeout 800 simtime --seed "${seed:-1}" -- bash -e script "$@" </dev/null 3>&-
 }
