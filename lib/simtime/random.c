@@ -66,7 +66,7 @@ void call_missing(struct thread *t)
 static void on_prctl(struct thread *t)
 {
 	if (t->call.a[0] == PR_SET_PDEATHSIG)
-		signals_expect();
+		signals_expect_at_exits();
 	if (t->call.a[0] == PR_SET_DUMPABLE)
 		call_answer(t, 0);
 }

@@ -4,7 +4,7 @@ import os
 import select
 import signal
 import socket
-from signal import SIGCHLD, SIGIO, SIGUSR2
+from signal import SIGALRM, SIGCHLD, SIGIO, SIGPIPE, SIGUSR2
 
 from linux import (BAD, CLOSED, LONG, NOBODY, SHORT, await_sleep, bad_times, block, catch, interrupt, kernel, libc,
                    pack, room, show, sigset, spawn, timed, timespec, unpack, when_blocked)
@@ -60,6 +60,21 @@ def case_signalfd():
          unpack("i", record, 40))
 
 
+def case_signalfd_of_sigpipe():
+    block(SIGPIPE, SIGALRM)
+    fd, record = kernel.signalfd4(-1, sigset(SIGPIPE, SIGALRM), 8, 0), room(128)
+    source, sink = os.pipe()
+    os.close(source)
+
+    def write_and_wait():
+        epoll = select.epoll()
+        epoll.register(fd, select.EPOLLIN)
+        show(epoll.poll(SHORT), kernel.write(sink, b"x", 1), len(epoll.poll(LONG)))
+        show(kernel.read(fd, record, 128), unpack("I", record))
+    os.waitpid(spawn(write_and_wait), 0)
+    write_and_wait()
+
+
 def case_owner():
     fd, other = (end.detach() for end in socket.socketpair())
     own, owner = os.getpid(), room()
@@ -94,5 +109,18 @@ def case_death_of_the_parent():
         block(SIGUSR2)
         kernel.prctl(1, SIGUSR2)
         os.write(sink, b"%d" % kernel.rt_sigtimedwait(sigset(SIGUSR2), 0, 0, 8))
+    spawn(lambda: await_sleep(spawn(orphan)))
+    show(os.read(source, 9))
+
+
+def case_death_of_the_parent_in_a_signalfd():
+    source, sink = os.pipe()
+
+    def orphan():
+        block(SIGUSR2)
+        kernel.prctl(1, SIGUSR2)
+        epoll = select.epoll()
+        epoll.register(kernel.signalfd4(-1, sigset(SIGUSR2), 8, 0), select.EPOLLIN)
+        os.write(sink, b"%d" % len(epoll.poll(LONG)))
     spawn(lambda: await_sleep(spawn(orphan)))
     show(os.read(source, 9))
