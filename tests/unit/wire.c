@@ -238,6 +238,24 @@ static void test_long_string(void **state)
 	free(back);
 }
 
+/* A run of backslashes starts and ends at every position of a 64-byte block.  An odd run escapes the next quote. */
+static void test_backslashes(void **state)
+{
+	struct buf b = { 0 };
+
+	(void)state;
+	for (int before = 0; before < 200; before++)
+		for (int run = 1; run < 200; run++) {
+			b.len = 0;
+			buf_printf(&b, "[\"%*s", before, "");
+			for (int i = 0; i < run; i++)
+				buf_putc(&b, '\\');
+			buf_printf(&b, "\",[[%100s]]%s]", "", run % 2 ? "\"" : "");
+			assert_int_equal(wire_depth((struct wire_text){ .p = b.at, .len = b.len }), run % 2 ? 1 : 3);
+		}
+	buf_release(&b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -248,6 +266,7 @@ int main(void)
 		{ "a route is the envelope's, never the body's", test_route, NULL, NULL, NULL },
 		{ "lines and errors are written", test_write, NULL, NULL, NULL },
 		{ "a long string is escaped in pieces", test_long_string, NULL, NULL, NULL },
+		{ "an escaped quote ends no string, wherever it lies in a block", test_backslashes, NULL, NULL, NULL },
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

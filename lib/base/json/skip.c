@@ -70,6 +70,11 @@ static const char *walk(struct place *place, const char *p, const char *end)
 		const char *next;
 
 		if (UNLIKELY(marks.backslashes)) {
+			/* The string continues.  An odd number of final backslashes escapes the byte after the block. */
+			if (place->quoted && !marks.quotes && ~marks.backslashes) {
+				p += MARKED_BYTES + __builtin_clzll(~marks.backslashes) % 2;
+				continue;
+			}
 			next = walk_bytes(place, p, p + MARKED_BYTES);
 			if (!place->depth)
 				return next;
