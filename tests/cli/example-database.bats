@@ -9,7 +9,7 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load sample.bash
 
-# One start serves all tests but those that say otherwise.
+# The first tests share one database.  It is stopped when a test starts its own, because idle nodes use CPU time.
 setup_file() {
 	local bin
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd) || return
@@ -32,19 +32,20 @@ teardown() {
 	[ -z "${own-}" ] || faultline database stop
 }
 
-# Starts a database for this test alone.
+# start_own [DIR]: starts a database for this test alone.  Its nodes get `timing`, which defaults to rare heartbeats.
 start_own() {
+	faultline database stop
 	own=yes
+	printf '#!/bin/sh\nexec %s %s "$@"\n' "$NODE" "${timing:---election-timeout 900ms-1200ms}" >own-node
+	chmod +x own-node
 	export DIR=${1:-$BATS_TEST_TMPDIR/db}
-	FAULTLINE_SERVER=$(faultline database start)
+	FAULTLINE_SERVER=$(NODE=$PWD/own-node faultline database start)
 	export FAULTLINE_SERVER
 }
 
 # Starts a database whose leaders outlast the time that a value of megabytes takes on a busy machine.
 start_own_for_large_values() {
-	printf '#!/bin/sh\nexec %s --election-timeout 5s-6s --heartbeat 100ms --request-timeout 1m "$@"\n' "$NODE" >patient-node
-	chmod +x patient-node
-	NODE=$PWD/patient-node start_own
+	timing='--election-timeout 5s-6s --heartbeat 300ms --request-timeout 1m' start_own
 }
 
 # The default time limit of kv is too short for a busy machine.
@@ -70,6 +71,13 @@ assert_served() {
 # repeat TEXT COUNT
 repeat() {
 	yes "$1" | head -n "$2" | tr -d '\n'
+}
+
+# repeat_between PREFIX TEXT COUNT SUFFIX: prints a line that is too long for bash to expand quickly.
+repeat_between() {
+	printf %s "$1"
+	repeat "$2" "$3"
+	printf '%s\n' "$4"
 }
 
 # intercept PATTERN ACTION ARGUMENT...: runs `database ARGUMENT...`.  Before the mover's first kv command that matches
@@ -247,9 +255,9 @@ $second"
 	tag="{$(key_of a)}" limit=$((12 << 20))
 	longest=\"$tag$(repeat '\",' 21000)$(repeat k $((65536 - 63002 - ${#tag})))\"
 	{
-		echo "[$longest,\"$(repeat '\u0001' $((limit / 6 - 1)))1234\"]"
-		echo "[\"${tag}list\",[\"$(repeat x $((limit - 7)))\"]]"
-		for i in 1 2 3; do echo "[\"$tag$i\",\"$(repeat ü 800000)\"]"; done
+		repeat_between "[$longest,\"" '\u0001' $((limit / 6 - 1)) '1234"]'
+		repeat_between "[\"${tag}list\",[\"" x $((limit - 7)) '"]]'
+		for i in 1 2 3; do repeat_between "[\"$tag$i\",\"" ü 800000 '"]'; done
 		echo "[\"${tag}deep\",$(repeat '[' 96)$(repeat ']' 96)]"
 		printf '["%s%s",[[1,2],[1e999,12345678901234567890123]]]\n' "$tag" '\u0000\n],'
 	} | kv import
@@ -366,11 +374,13 @@ $second"
 }
 
 @test "2000 operations a second go on while groups come and go; a key that stays does not wait" {
+	faultline database stop
 	run -0 "$BATS_TEST_DIRNAME/../long/database" -q -t 5 -s 1 -w "$(scaled 5 30)" "$NODE"
 	echo "# $output" >&3
 }
 
 @test "nodes crash, links are cut, and whoever moves keys is killed at every step: all operations are possible ones" {
+	faultline database stop
 	run -0 "$BATS_TEST_DIRNAME/../long/database" -t 6 -r 300 "$NODE"
 	echo "# $output" >&3
 }
