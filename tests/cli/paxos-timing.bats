@@ -6,6 +6,21 @@
 export NODE=paxos-node
 load timing.bash
 
+# Writes the program `reads NUMBER SECONDS`, which prints a read of the register r for that node at that interval.
+# It is one process, because simtime needs much CPU time to start a `sleep` for each request.
+write_reads() {
+	cat >reads <<-'END'
+		#!/usr/bin/perl
+		my ($number, $seconds) = @ARGV;
+		$| = 1;
+		while (1) {
+			select undef, undef, undef, $seconds;
+			print qq({"src":"c$number","dest":"n$number","body":{"type":"change","msg_id":2,"instance":"r"}}\n) or exit;
+		}
+	END
+	chmod +x reads
+}
+
 @test "rival proposers agree when each flush takes a second" {
 	find_fault
 	with_cluster -n 3 -- env "LD_PRELOAD=$fault" FAULTLINE_FAULT=slow: paxos-node --data '{id}' <<-'END'
@@ -22,11 +37,11 @@ load timing.bash
 
 @test "a leader is elected while a client keeps reading a long register" {
 	printf '{"src":"c1","dest":"n2","body":{"type":"change","msg_id":1,"instance":"r","from":null,"to":"%02000000d"}}\n' 0 >long
+	write_reads
 	with_cluster <<-'END'
 		kv transfer n1
 		socat -t 1 - UNIX-CONNECT:net <long >stored
-		while sleep 0.1; do echo '{"src":"c2","dest":"n2","body":{"type":"change","msg_id":2,"instance":"r"}}'; done |
-			socat - UNIX-CONNECT:net >/dev/null &
+		./reads 2 0.1 | socat - UNIX-CONNECT:net >/dev/null &
 		sleep 0.3
 		kv net crash n1
 		kv -t 4s --to n3 put a 1
@@ -71,12 +86,12 @@ load timing.bash
 }
 
 @test "a proposer that was outbid for a minute succeeds soon after its rival stops" {
+	write_reads
 	with_cluster <<-'END'
-		reads() { while sleep "$2"; do echo "{\"src\":\"c$1\",\"dest\":\"n$1\",\"body\":{\"type\":\"change\",\"msg_id\":1,\"instance\":\"r\"}}"; done; }
 		kv change r null 1
 		kv net link 'n2>*' delay=100ms
-		reads 1 0.1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null &
-		reads 2 1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null || true
+		./reads 1 0.1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null &
+		./reads 2 1 | timeout 60 socat - UNIX-CONNECT:net >/dev/null || true
 		kv -t 6s --to n2 change r
 	END
 }
