@@ -2,11 +2,12 @@
 # The example `filestore` with this machine's own files, while hosts, copies and nodes are lost.  One store serves all tests.
 # bats file_tags=tool:faultline,tier:rest,unsanitized,slow
 
+# shellcheck disable=SC2154 # filestore.bash sets quarter
 load filestore.bash
 
 @test "names may have any characters; files are empty, one chunk long, and from standard input" {
 	local name
-	head -c 4M big >one
+	head -c $((4 * quarter)) big >one
 	: >empty
 	for name in $'new\nline' -x "a  b's \"*\" \\tü" 'dir/../x,y=z'; do
 		filestore put /etc/services "$name"
@@ -14,7 +15,7 @@ load filestore.bash
 	done
 	filestore put - "stdin" </etc/passwd
 	filestore get "stdin" | cmp - /etc/passwd
-	head -c 13M /dev/zero >zeros
+	head -c $((13 * quarter)) /dev/zero >zeros
 	for name in one empty zeros; do
 		filestore put $name
 		filestore get $name | cmp - $name
@@ -53,7 +54,7 @@ load filestore.bash
 	last=$(chunks_of big | tail -n 1)
 	host=$(find "$DIR" -maxdepth 2 -name "$last" -printf '%P\n' | head -n 1)
 	host=${host%/*}
-	filestore get big | { head -c 1M && rm -r "$DIR/${host:?}" && at_store net crash n1 && cat; } | cmp - big
+	filestore get big | { head -c "$quarter" && rm -r "$DIR/${host:?}" && at_store net crash n1 && cat; } | cmp - big
 	filestore put /etc/group 2>said
 	filestore get /etc/group | cmp - /etc/group
 	at_store net restart n1
@@ -78,17 +79,17 @@ load filestore.bash
 	local second copy
 	second=$(chunks_of big | sed -n 2p)
 	for copy in "$DIR"/*/"$second"; do
-		printf x | dd of="$copy" bs=1 seek=1000000 conv=notrunc status=none
+		printf damage | dd of="$copy" bs=1 seek=1000000 conv=notrunc status=none
 		[[ $copy != */east? ]] || filestore get big | cmp - big
 	done
 	run -1 filestore scrub
 	assert_equal "$(cut -d ' ' -f 1 <<<"$output" | uniq -c | xargs)" "3 $second"
 	filestore get big >got 2>said && fail "it was given out"
 	assert_equal "$(cat said)" "filestore: cannot get 'big': no host has an intact copy of chunk $second"
-	head -c 4M big | cmp - got
+	head -c $((4 * quarter)) big | cmp - got
 	run -4 filestore repair
 	# One whole copy is enough.
-	tail -c +$((4 * 1024 * 1024 + 1)) big | head -c 4M >"$copy"
+	tail -c +$((4 * quarter + 1)) big | head -c $((4 * quarter)) >"$copy"
 	filestore get big | cmp - big
 	filestore repair
 	whole
@@ -97,19 +98,19 @@ load filestore.bash
 @test "gc leaves what a put or a get that is under way needs, and clears the rest" {
 	local before put get
 	before=$(copies)
-	tail -c 6M big >late
+	tail -c $((6 * quarter)) big >late
 	mkfifo in out
 	filestore put - late <in 3>&- & put=$!
 	exec 9>in
-	head -c 5M late >&9
+	head -c $((5 * quarter)) late >&9
 	eventually copies_are $((before + 3))
 	filestore gc
 	assert_equal "$(copies)" $((before + 3))
-	tail -c 1M late >&9
+	tail -c "$quarter" late >&9
 	exec 9>&-
 	wait "$put"
 	filestore get late >out 3>&- & get=$!
-	{ head -c 1M; filestore delete late; filestore gc; cat; } <out | cmp - late
+	{ head -c "$quarter"; filestore delete late; filestore gc; cat; } <out | cmp - late
 	wait "$get"
 	filestore gc
 	assert_equal "$(copies)" "$before"
@@ -121,16 +122,16 @@ load filestore.bash
 	before=$(copies)
 	filestore put - late <in 3>&- & put=$!
 	exec 9>in
-	head -c 5M late >&9
+	head -c $((5 * quarter)) late >&9
 	eventually copies_are $((before + 3))
-	chunk=$(head -c 4M late | sha256sum | cut -c -64)
+	chunk=$(head -c $((4 * quarter)) late | sha256sum | cut -c -64)
 	rm "$(find "$DIR" -name "$chunk" -print -quit)"
 	# Another put has marked a chunk that it has not stored yet.
 	at_store put held/other "[\"$(printf 'b%.0s' {1..64})\"]"
 	run -0 filestore repair
 	assert_output ''
 	at_store delete held/other
-	tail -c 1M late >&9
+	tail -c "$quarter" late >&9
 	exec 9>&-
 	wait "$put"
 	whole
@@ -143,7 +144,7 @@ load filestore.bash
 	before=$(copies)
 	setsid faultline filestore put - big <in 3>&- & pid=$!
 	exec 9>in
-	tail -c 7M big >&9     # one chunk, and a part of the next
+	tail -c $((7 * quarter)) big >&9     # one chunk, and a part of the next
 	eventually copies_are $((before + 3))
 	kill -KILL -- "-$pid"
 	exec 9>&-

@@ -5,13 +5,16 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load ../cli/eventually.bash
 
+# Sizes are multiples of a quarter of a chunk.  A quarter overfills a pipe, and a chunk is larger than a batch.
+quarter=$((280 * 1024))
+
 setup_file() {
 	PATH=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
-	export PATH DIR=$BATS_FILE_TMPDIR/store CHUNK=4M
+	export PATH DIR=$BATS_FILE_TMPDIR/store CHUNK=$((4 * quarter))
 	cd "$BATS_FILE_TMPDIR" || return
 	filestore start 3>&-
 	# Three chunks, the last one short.
-	tar -c /usr/bin /usr/lib /usr/share 2>/dev/null | head -c 9M >big
+	tar -c /usr/bin /usr/lib /usr/share 2>/dev/null | head -c $((9 * quarter)) >big
 	filestore put big
 }
 
@@ -49,8 +52,8 @@ forget() {
 	filestore gc
 }
 
-# Puts an ssh into PATH that logs its arguments to ssh.log, one per line, and runs the command locally in ./home.  If
-# the file ssh.delay has a pattern that matches the command, it only saves the command and its input for a later run.
+# Puts an ssh into PATH that logs its options and destination to ssh.log, and runs the command locally in ./home.  If
+# the command contains the text in the file ssh.delay, it only saves the command and its input for a later run.
 mock_ssh() {
 	mkdir -p mock home
 	: >ssh.log
@@ -58,8 +61,8 @@ mock_ssh() {
 	cat >mock/ssh <<-EOF
 		#!/bin/bash
 		cd '$PWD' || exit 255
-		flock ssh.log printf '%s\n' "\$@" >>ssh.log
-		if grep -qf ssh.delay <<<"\${!#}"; then
+		echo "\${*:1:\$# - 1}" >>ssh.log
+		if read -r text <ssh.delay && [[ \${!#} == *"\$text"* ]]; then
 			printf '%s\n' "\${!#}" >delayed.command
 			exec cat >delayed.input
 		fi
@@ -79,7 +82,7 @@ paused() {
 		#!/bin/bash
 		if [[ \$* == $pattern ]] && echo >>'$name.calls' && [ "\$(wc -l <'$name.calls')" = $nth ]; then
 			touch '$name.paused'
-			until [ -e '$name.resume' ]; do sleep 0.02; done
+			until [ -e '$name.resume' ]; do sleep 0.1; done
 		fi
 		exec '$(command -v kv)' "\$@"
 	EOF

@@ -20,7 +20,7 @@ by_ssh() {
 	cat >ssh/ssh <<-.
 		#!/bin/sh
 		exec $(command -v ssh) -F none -i $PWD/ssh/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
-			-o ProxyCommand=$PWD/ssh/server "\$@"
+			-o KexAlgorithms=curve25519-sha256 -o ProxyCommand=$PWD/ssh/server "\$@"
 	.
 	chmod +x ssh/ssh ssh/server
 	PATH=$PWD/ssh:$PATH
@@ -68,7 +68,7 @@ by_ssh() {
 	for directory in "${directories[@]}" tilde; do
 		[ -n "$(ls "home/$directory/")" ]
 	done
-	assert_equal "$(grep -B 1 -x -e far -e me@far ssh.log | sort -u | xargs)" '-- far me@far'
+	assert_equal "$(awk '{ print $(NF - 1), $NF }' ssh.log | sort -u | xargs)" '-- far -- me@far'
 	assert_equal "$(find . -name injected)" ''
 
 	forget numbers
