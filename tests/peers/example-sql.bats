@@ -191,9 +191,9 @@ summarize() {
 }
 
 @test "the step limit covers large values, costly functions and compilation, and ends them before the CPU limit" {
-	local large="printf('%.*c', 4000000, 'a')" chain command
+	local large="printf('%.*c', 4000000, 'a')" chain
 	chain=$(seq 20000 | awk '{ printf ", c%d AS (SELECT * FROM c%d)", $1, $1 - 1 }')
-	for command in \
+	run -0 replies \
 		"WITH RECURSIVE r(s) AS (SELECT 'a' UNION ALL SELECT s || 'a' FROM r) SELECT count(*) FROM r" \
 		"$endless SELECT sum(length(zeroblob(8000000 + x % 2) || 'a')) FROM r" \
 		"SELECT $large LIKE '%' || substr($large, 1, 40000) || 'b'" \
@@ -202,10 +202,8 @@ summarize() {
 		"SELECT replace($large, substr($large, 2000000) || 'b', '')" \
 		"SELECT ltrim($large, printf('%.100000c', 'b') || 'a')" \
 		"SELECT printf('%d %*.*c', 1, 2, '2000000000', 'a')" \
-		"WITH c0 AS (SELECT 1)$chain SELECT * FROM c20000"; do
-		run -0 replies "$command"
-		assert_output 'interrupted: the command needs more than 100 million steps'
-	done
+		"WITH c0 AS (SELECT 1)$chain SELECT * FROM c20000"
+	assert_output "$(yes 'interrupted: the command needs more than 100 million steps' | head -n 9)"
 }
 
 @test "the statements of a command share one step limit, and it ends them at the same point after a restore" {
@@ -262,13 +260,10 @@ too many levels of trigger recursion
 }
 
 @test "no pragma, temporary object or open transaction affects a later command or a snapshot" {
-	local command
-	for command in 'PRAGMA hard_heap_limit = 1' 'PRAGMA main."Soft_Heap_Limit"(1)' "PRAGMA temp_store_directory = '.'" \
+	run -0 replies 'PRAGMA hard_heap_limit = 1' 'PRAGMA main."Soft_Heap_Limit"(1)' "PRAGMA temp_store_directory = '.'" \
 		'PRAGMA max_page_count = 100000' 'PRAGMA schema_version = 1' 'SELECT * FROM pragma_schema_version' \
-		"SELECT fts3_tokenizer('simple')" 'SELECT * FROM sqlite_stmt'; do
-		run -0 replies "$command"
-		assert_output --regexp '^[^ ].* is not supported$'
-	done
+		"SELECT fts3_tokenizer('simple')" 'SELECT * FROM sqlite_stmt'
+	assert_equal "$(grep -c '^[^ ].* is not supported$' <<<"$output")" 8
 	requests "PRAGMA encoding = 'UTF-16'; PRAGMA page_size = 65536; PRAGMA journal_mode = WAL; CREATE TABLE t(a)" \
 		'PRAGMA locking_mode = EXCLUSIVE; INSERT INTO t VALUES (1); CREATE TEMP TABLE t(b); PRAGMA query_only = ON' \
 		'PRAGMA journal_mode = OFF; PRAGMA cache_size = 1; SAVEPOINT s; INSERT INTO t VALUES (zeroblob(5000000))' \
