@@ -53,12 +53,11 @@ plainly() {
 		echo "$page"
 		run mandoc -T lint -W warning "$page"
 		assert_output ''
-		run --separate-stderr groff -K utf8 -t -mandoc -T utf8 -ww -rLL=78n -rLT=78n "$page"            # as man(1) calls it
-		assert_equal "$stderr" ''
+		# As man(1) calls it.
+		assert_equal "$(groff -K utf8 -t -mandoc -T utf8 -ww -rLL=78n -rLT=78n "$page" 2>&1 >/dev/null)" ''
 		displayed "$page" | plainly >"$BATS_TEST_TMPDIR/written"
-		run --separate-stderr groff -mandoc -T utf8 -ww -rLL=250n "$page"
-		assert_equal "$stderr" ''
-		plainly <<<"$output" >"$BATS_TEST_TMPDIR/groff"
+		assert_equal "$(groff -mandoc -T utf8 -ww -rLL=250n "$page" 2>&1 >"$BATS_TEST_TMPDIR/rendered")" ''
+		plainly <"$BATS_TEST_TMPDIR/rendered" >"$BATS_TEST_TMPDIR/groff"
 		mandoc -T utf8 -O width=250 "$page" | plainly >"$BATS_TEST_TMPDIR/mandoc"
 		for by in groff mandoc; do
 			run awk 'FNR == NR { text = text $0 "\n"; next } !index(text, $0)' "$BATS_TEST_TMPDIR/$by" "$BATS_TEST_TMPDIR/written"
