@@ -345,7 +345,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 	struct paxos_in persisted = { .kind = PAXOS_PERSISTED };
 	struct paxos_out out;
 	struct paxos *c = a_leader(&out);
-	uint64_t since = monotonic_ns();
+	uint64_t since = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
 	double ns;
 
 	(void)state;
@@ -362,7 +362,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 		}
 		step_at(c, &persisted, &out);
 	}
-	ns = (double)(monotonic_ns() - since) / ROUNDS;
+	ns = (double)(clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - since) / ROUNDS;
 	assert_int_equal(paxos_chosen_upto(c), paxos_last_slot(c));
 	print_message("# %d values proposed, accepted by two and persisted: %.0f ns\n", BATCH, ns);
 	assert_true(ns < 50000);

@@ -311,7 +311,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 	struct raft_in persisted = { .kind = RAFT_PERSISTED, .now_ns = 2000 * MS };
 	struct raft_out out;
 	struct raft *r = a_leader(&out);
-	uint64_t since = monotonic_ns();
+	uint64_t since = clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
 	double ns;
 
 	(void)state;
@@ -326,7 +326,7 @@ static void a_proposal_and_its_acknowledgements_are_quick(void **state)
 		}
 		raft_step(r, &persisted, &out);
 	}
-	ns = (double)(monotonic_ns() - since) / ROUNDS;
+	ns = (double)(clock_read_ns(CLOCK_THREAD_CPUTIME_ID) - since) / ROUNDS;
 	assert_int_equal(raft_commit_index(r), raft_last_index(r));
 	print_message("# %d entries proposed, acknowledged by two and persisted: %.0f ns\n", BATCH, ns);
 	assert_true(ns < 50000);
