@@ -136,6 +136,15 @@ fake_bats() {
 	assert_equal "$(runs long)" "$(printf '%s,' cli/{kill,timing,wire}.bats\ {raft,paxos}-node)long/b.bats"
 }
 
+@test "sanitizers run a sanitized-long suite only in the long tier or for its tool" {
+	fake_bats
+	tag cli/zones tool:hashring,tier:quick,sanitized-long
+	assert_equal "$(runs quick)" 'cli/options.bats 1,cli/zones.bats 1'
+	assert_equal "$(san=address runs quick)" 'cli/options.bats 1'
+	assert_equal "$(san=address runs long)" 'cli/options.bats,cli/zones.bats'
+	assert_equal "$(san=address tool=hashring runs quick,rest)" 'cli/zones.bats 1'
+}
+
 @test "slow suites start first" {
 	fake_bats
 	tag cli/zones tool:hashring,tier:quick,slow

@@ -2,7 +2,7 @@
 # hashring: every way keys come in, and that each is answered, in order, byte for byte.
 #
 # Over the one node `n` the whole output is known; over $many a wrong key gets another owner.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 
 bats_require_minimum_version 1.5.0
 load hashring.bash

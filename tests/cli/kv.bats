@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv against a cluster of real nodes.
-# bats file_tags=tool:kv,tier:quick
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload in virtual time: every line of it is a function of the lines before, so all is told to the nanosecond.
-# bats file_tags=tool:kvload,tier:rest
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 
 load netfault
 load kvload

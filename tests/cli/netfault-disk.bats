@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced and --disk: the states that a power cut can leave, and the time that a flush takes.
 # shellcheck disable=SC2016,SC2030,SC2031
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 
 load netfault
 

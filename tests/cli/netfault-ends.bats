@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: how nodes die, how it ends, what it refuses, and its bounds.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 
 load netfault
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: TCP and UDP between hosts.  tests/linux compares the calls within one host with Linux.
 # shellcheck disable=SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 
 load netfault
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: the mode, its options, the kill fault, and what a failing seed leaves.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 
 load netfault
 

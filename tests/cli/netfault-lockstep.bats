@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lockstep: a network of processes in virtual time, its faults, and that a run is a function of its seed.
-# bats file_tags=tool:netfault,tier:quick,slow
+# bats file_tags=tool:netfault,tier:quick,sanitized-long,slow
 
 load netfault
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: nodes elsewhere that come and go while it runs: kv net peer, kv net forget.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 
 # shellcheck disable=SC2034,SC2154     # netfault.bash reads and sets them
 load netfault

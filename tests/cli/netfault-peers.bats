@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: nodes elsewhere (--peer), and clusters over several hosts, one netfault on each.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 
 load netfault
 

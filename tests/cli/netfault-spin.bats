@@ -2,7 +2,7 @@
 # netfault in virtual time: nodes that poll, and nodes that never stop computing.  netfault-virtual.bats has a quick
 # test of each.
 # shellcheck disable=SC2154     # run sets stderr
-# bats file_tags=tool:netfault,tool:simtime,tier:rest
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 
 load netfault
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: the trace of a network, and its replay.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 
 load netfault
 

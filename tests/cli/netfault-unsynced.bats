@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced: what a crash takes back of files, for any program.
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 
 load unsynced.bash
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --virtual: programs that know nothing of virtual time are a function of the seed, too.
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 
 load netfault
 

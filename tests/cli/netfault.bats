@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: lines between nodes and clients.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 
 load netfault
 

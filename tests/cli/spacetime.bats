@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # spacetime: what the picture and the text show, what is left out, and how it fails.
-# bats file_tags=tool:spacetime,tier:quick
+# bats file_tags=tool:spacetime,tier:quick,sanitized-long
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
