@@ -17,6 +17,7 @@ enum {
 	SHORT_TEXT_BYTES = 128,
 	SPINS_MS = 1000,                /* CPU time after which a thread is interrupted if others wait */
 	BLOCKS_TICKS = 5,               /* the same in real time, for a thread blocked in an unknown call */
+	ZOMBIE_POLL_US = 50,
 };
 
 /* process_vm_readv is faster, but a container may deny it. */
@@ -106,15 +107,27 @@ static double processor_ms(const struct process *p)
 	return (double)clock_read_ns((clockid_t)(~(unsigned)p->pid << 3 | 2)) / 1e6;
 }
 
-/* True if the thread sleeps in the kernel.  Without CPU time, it could also just be waiting for a CPU. */
-static bool sleeps(const struct thread *t)
+/* Returns the letter of the thread's state in /proc.  A thread that is not listed counts as dead (X). */
+static int state_of(const struct thread *t)
 {
 	char text[512];
 	const char *name_end;
 
 	kernel_text(text, sizeof(text), KERNEL_PATH("/proc/%d/stat", t->tid));
 	name_end = strrchr(text, ')');
-	return name_end && !strncmp(name_end, ") S", 3);
+	return name_end && name_end[1] ? name_end[2] : 'X';
+}
+
+/* True if the thread sleeps in the kernel.  Without CPU time, it could also just be waiting for a CPU. */
+static bool sleeps(const struct thread *t)
+{
+	return state_of(t) == 'S';
+}
+
+void tracee_await_zombie(const struct thread *t)
+{
+	while (!strchr("ZX", state_of(t)))
+		usleep(ZOMBIE_POLL_US);
 }
 
 /* Called at a real-time tick while the thread runs.  True if the thread should be interrupted. */

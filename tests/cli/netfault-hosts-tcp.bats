@@ -356,6 +356,23 @@ said() {
 	done
 }
 
+@test "a timer's signal makes a signalfd ready on an idle host" {
+	hosts <<-'PY'
+		import ctypes, select, signal
+		def n1():
+		    time.sleep(999)
+		def c1():
+		    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
+		    fd = ctypes.CDLL(None).signalfd(-1, ctypes.byref(ctypes.c_uint64(1 << signal.SIGALRM - 1)), 0)
+		    for waiter in select.poll(), select.epoll():
+		        waiter.register(fd, select.POLLIN)
+		        signal.alarm(2)
+		        timed("ready", lambda: len(waiter.poll(5000)))
+		        os.read(fd, 128)
+	PY
+	said 'ready 1 2' 'ready 1 2'
+}
+
 @test "a busy host gets all the packets that have arrived, not one per turn" {
 	hosts <<-'PY'
 		def n1():

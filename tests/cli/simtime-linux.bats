@@ -165,3 +165,32 @@ same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; 
 	assert_output $'2\n2\n0'
 	assert_regex "$stderr" '^nice: [^:]*: Permission denied$'
 }
+
+@test "a signalfd does not show a signal that is blocked and pending in simtime itself" {
+	cat >quiet.py <<-'PY'
+		import ctypes, select, signal
+		fd = ctypes.CDLL(None).signalfd(-1, ctypes.byref(ctypes.c_uint64(1 << signal.SIGALRM - 1)), 0)
+		print(select.select([fd], [], [], 1)[0])
+	PY
+	run -0 timeout -k 1 60 env --block-signal=ALRM bash -c 'kill -ALRM $$; exec simtime -- python3 quiet.py' </dev/null
+	assert_output '[]'
+}
+
+@test "a signal reaches a reader whose data another reader has taken" {
+	cat >readers.py <<-'PY'
+		import ctypes, os, select, signal
+		prctl, PR_SET_PDEATHSIG = ctypes.CDLL(None).prctl, 1
+		for _ in range(10):
+		    (alive, holder), (source, sink) = os.pipe(), os.pipe()
+		    if not os.fork():
+		        if not os.fork():
+		            prctl(PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0)
+		            while True:
+		                os.write(sink, b"x"), os.read(source, 1)
+		        os.read(source, 1)
+		        os._exit(0)
+		    os.close(holder), os.wait()
+		    assert select.select([alive], [], [], 10)[0]
+	PY
+	timeout -k 1 60 simtime --seed 1 -- python3 -S readers.py </dev/null
+}

@@ -1,10 +1,12 @@
 """Sending signals and waiting for them, signalfd, and the signals that descriptors send."""
 import fcntl
 import os
+import resource
 import select
 import signal
 import socket
-from signal import SIGALRM, SIGCHLD, SIGIO, SIGPIPE, SIGUSR2
+import threading
+from signal import SIGALRM, SIGCHLD, SIGIO, SIGPIPE, SIGUSR2, SIGXFSZ
 
 from linux import (BAD, CLOSED, LONG, NOBODY, SHORT, await_sleep, bad_times, block, catch, interrupt, kernel, libc,
                    pack, room, show, sigset, spawn, timed, timespec, unpack, when_blocked)
@@ -75,6 +77,25 @@ def case_signalfd_of_sigpipe():
     write_and_wait()
 
 
+def case_signalfd_from_another_process():
+    block(SIGPIPE)
+    own, other = socket.socketpair()
+    os.waitpid(spawn(lambda: socket.send_fds(other, [b"x"], [kernel.signalfd4(-1, sigset(SIGPIPE), 8, 0)])), 0)
+    fd = socket.recv_fds(own, 1, 1)[1][0]
+    other.close()
+    show(kernel.write(own.fileno(), b"x", 1), len(select.select([fd], [], [], LONG)[0]))
+
+
+def case_signalfd_of_sigxfsz():
+    block(SIGXFSZ)
+    fd, file = kernel.signalfd4(-1, sigset(SIGXFSZ), 8, 0), os.open("file", os.O_CREAT | os.O_WRONLY)
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (0, limits[1]))
+    written = kernel.write(file, b"x", 1)
+    resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    show(written, len(select.select([fd], [], [], LONG)[0]))
+
+
 def case_owner():
     fd, other = (end.detach() for end in socket.socketpair())
     own, owner = os.getpid(), room()
@@ -124,3 +145,19 @@ def case_death_of_the_parent_in_a_signalfd():
         os.write(sink, b"%d" % len(epoll.poll(LONG)))
     spawn(lambda: await_sleep(spawn(orphan)))
     show(os.read(source, 9))
+
+
+def case_death_of_the_main_thread():
+    for number in signal.SIGKILL, signal.SIGTERM:
+        source, sink = os.pipe()
+
+        def parent():
+            await_sleep(spawn(lambda: (kernel.prctl(1, number), kernel.pause())))
+            os.close(sink)
+            threading.Thread(target=kernel.pause).start()
+            kernel.exit(0)
+        pid = spawn(parent)
+        os.close(sink)
+        show(len(select.select([source], [], [], LONG)[0]))
+        os.kill(pid, signal.SIGKILL)
+        os.waitpid(pid, 0)
