@@ -5,6 +5,7 @@
  * so an untranslated id names no process.  Any process outside the run has id 1.
  */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>

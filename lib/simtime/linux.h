@@ -40,12 +40,6 @@ void wait_show_rest(const struct thread *, uint64_t deadline_ns);
 /* Handles the commands of fcntl that involve ids. */
 void ids_fcntl(struct thread *);
 
-/* From this call on, simtime looks for signals that the kernel sends by itself, such as SIGIO. */
-void signals_expect(void);
-/* The same for signals that only the exit of a thread causes (PR_SET_PDEATHSIG), which is cheaper. */
-void signals_expect_at_exits(void);
-void signals_note_exit(void);
-bool signals_pending(const struct process *, int signal);
 /* These handle a read, and return false if the descriptor needs no special handling. */
 bool signalfd_read(struct thread *);
 bool terminal_read(struct thread *);

@@ -1,5 +1,6 @@
 /* locks: file locks, semaphores, message queues and FIFOs.  A call that would block is retried later. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/signals.h"
 
 #include <errno.h>
 #include <fcntl.h>

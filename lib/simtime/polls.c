@@ -1,5 +1,6 @@
 /* polls: poll, select and epoll_wait in all their forms. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/signals.h"
 #include "lib/base/clock.h"
 
 #include <errno.h>

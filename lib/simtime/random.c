@@ -1,5 +1,6 @@
 /* random: seeded random bytes, and calls that would reveal the real machine. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/signals.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
 

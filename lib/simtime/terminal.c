@@ -1,5 +1,6 @@
 /* terminal: pseudo-terminals that the run creates, as script and expect do.  Both ends belong to the run. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/signals.h"
 
 #include <errno.h>
 #include <pty.h>
