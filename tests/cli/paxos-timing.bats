@@ -19,6 +19,8 @@ write_reads() {
 		}
 	END
 	chmod +x reads
+	# The scripts ignore its status, and would pass without any reads.
+	[[ $(./reads 1 0 | head -n 1) == *'"type":"change"'* ]]
 }
 
 @test "rival proposers agree when each flush takes a second" {
