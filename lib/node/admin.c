@@ -41,11 +41,6 @@ static void add(json_t *to, const char *name, uint64_t value)
 	json_object_set_new(to, name, json_integer((json_int_t)value));
 }
 
-uint64_t node_visible(const struct node *n, uint64_t index)
-{
-	return index && n->machine->store ? index + kv_offset(n->machine->store(n->m)) : index;
-}
-
 static json_t *followers(const struct node *n, const struct standing *is)
 {
 	json_t *all = json_object();

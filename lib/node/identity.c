@@ -264,3 +264,8 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 		send_identity(n, line, NULL, 0);
 	return greeting;
 }
+
+uint64_t node_visible(const struct node *n, uint64_t index)
+{
+	return index && n->machine->store ? index + kv_offset(n->machine->store(n->m)) : index;
+}

@@ -43,5 +43,7 @@ void identity_message(struct node *, const struct wire_line *);
 void identity_turn(struct node *);
 /* Call with each committed entry, in order, while the node has no id. */
 void identity_apply(struct node *, uint64_t index);
+/* Clients see the indexes of the log shifted by the jump of a restore. */
+uint64_t node_visible(const struct node *, uint64_t index);
 
 #endif

@@ -437,8 +437,6 @@ void admin_transferred(struct node *, const struct origin *, struct wire_text bo
 void admin_lost(struct node *, uint64_t from, uint64_t upto);
 /* Does a join of that node wait here? */
 bool admin_joins(struct node *, const char *name);
-/* Clients see the indexes of the log shifted by the jump of a restore (identity.c). */
-uint64_t node_visible(const struct node *, uint64_t index);
 json_t *admin_status(struct node *);
 
 /* --- joiner.c --- */
