@@ -9,9 +9,12 @@
 
 #include "lib/core/kit/splitmix.h"
 
+#include <dirent.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #define MS UINT64_C(1000000)
 #define SECOND UINT64_C(1000000000)
@@ -29,6 +32,7 @@ struct order {
 	uint64_t disk_stalled_ns;       /* no disk work happens before this time */
 	uint64_t program_ns;            /* the longest time of an answer of the --machine program */
 	uint64_t program_stalled_ns;
+	uint64_t volume_bytes;          /* that the files of the node may use; 0: no limit */
 	uint32_t input_bytes;
 	uint32_t turns;                 /* of the event loop, before other events get a chance */
 	uint32_t trip;                  /* if not 0: the process ends at the n-th disk call from now */
@@ -72,6 +76,29 @@ struct journal {
 	struct disk_call call[JOURNAL_CALLS_MAX];
 	char replaced[JOURNAL_BYTES_MAX];
 };
+
+enum { VOLUME_BLOCK_BYTES = 512 };
+
+static inline uint64_t volume_round_up(uint64_t bytes)
+{
+	return (bytes + VOLUME_BLOCK_BYTES - 1) / VOLUME_BLOCK_BYTES * VOLUME_BLOCK_BYTES;
+}
+
+/* The space that the files of a directory use. */
+static inline uint64_t volume_used_bytes(int parent, const char *path)
+{
+	DIR *dir = fdopendir(openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+	uint64_t used = 0;
+	struct stat st;
+
+	if (!dir)
+		return 0;
+	for (const struct dirent *e; (e = readdir(dir));)
+		if (*e->d_name != '.' && !fstatat(dirfd(dir), e->d_name, &st, 0))
+			used += volume_round_up((uint64_t)st.st_size);
+	closedir(dir);
+	return used;
+}
 
 static inline uint64_t random_below(uint64_t *state, uint64_t limit)
 {

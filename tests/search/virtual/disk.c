@@ -76,21 +76,29 @@ static void note_write(int fd, size_t len, off_t offset)
 
 ssize_t wrap_pwrite(int fd, const void *from, size_t len, off_t offset)
 {
+	size_t fits = volume_fit(fd, len, offset);
+
 	if (fails())
 		return -1;
+	if (len && !fits) {
+		errno = ENOSPC;
+		return -1;
+	}
 	if (journal)
-		note_write(fd, len, offset);
-	return real_pwrite(fd, from, len, offset);
+		note_write(fd, fits, offset);
+	return real_pwrite(fd, from, fits, offset);
 }
 
 ssize_t wrap_pwritev(int fd, const struct iovec *parts, int count, off_t offset)
 {
 	size_t len = 0;
 
-	if (fails())
-		return -1;
 	for (int i = 0; i < count; i++)
 		len += parts[i].iov_len;
+	if (volume_fit(fd, len, offset) < len)
+		return wrap_pwrite(fd, parts->iov_base, parts->iov_len, offset);
+	if (fails())
+		return -1;
 	if (journal)
 		note_write(fd, len, offset);
 	return real_pwritev(fd, parts, count, offset);
@@ -153,7 +161,10 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 	va_start(args, flags);
 	mode = flags & O_CREAT ? va_arg(args, mode_t) : 0;
 	va_end(args);
-	if (creates && fails())
+	if (dir != AT_FDCWD)
+		volume_set_directory(dir);
+	/* The reserve holds no data. Counting its creation would move the calls at which kept plans end a process. */
+	if (creates && strcmp(name, "reserve") && fails())
 		return -1;
 	if (creates && journal)
 		note_name(dir, (struct disk_call){ .kind = CALL_CREATE }, name, "");

@@ -33,6 +33,11 @@ uint64_t link_draw_ns(uint64_t most_ns);
 /* --- disk.c --- */
 void disk_take_order(void);
 
+/* --- volume.c --- */
+void volume_set_directory(int fd);
+/* How many bytes of this write the volume has room for. */
+size_t volume_fit(int fd, size_t len, off_t offset);
+
 /* --- program.c --- */
 enum { PROGRAM_TO = 1000, PROGRAM_TO_FAR, PROGRAM_FROM, PROGRAM_ENDED };        /* its descriptors */
 
