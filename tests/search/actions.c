@@ -43,6 +43,7 @@ static void trip(struct node *n, const uint64_t *arg, int how)
 	n->order.trip_errno = how > 0 ? how : 0;
 	n->trip_cuts_power = how < 0;
 	n->may_fail |= how > 0;
+	world.lacked_space |= how == ENOSPC;
 	n->off_ns = arg[0] * MS;
 }
 
@@ -57,7 +58,7 @@ static void damage(struct node *n, const uint64_t *arg, int how)
 {
 	bool stops = arg[0] && n->pid && n->applied;
 
-	if (set.in_memory || n->history != history || !operator_may_lose(n))
+	if (set.in_memory || n->history != history || n->deleted || !operator_may_lose(n))
 		return;
 	if (arg[0])
 		operator_crash(n, arg[0] * MS, false);
@@ -66,6 +67,30 @@ static void damage(struct node *n, const uint64_t *arg, int how)
 	/* A directory that was stopped earlier may end in a torn write, and a second flip may undo the first. */
 	n->must_refuse &= stops && !n->damaged;
 	n->damaged = true;
+}
+
+static void fill_disk(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	if (!set.in_memory)
+		space_fill(n, arg[0] * MS, arg[1]);
+}
+
+static void delete(struct node *n, const uint64_t *arg, int how)
+{
+	deletion_strike(n, (enum deletion)how, arg[0]);
+}
+
+static void copy_directory(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)arg, (void)unused;
+	rollback_copy(n);
+}
+
+static void roll_back(struct node *n, const uint64_t *arg, int unused)
+{
+	(void)unused;
+	rollback_strike(n, arg[0] * MS);
 }
 
 static void cut(struct node *n, const uint64_t *arg, int holds)
@@ -142,7 +167,7 @@ static void set_quorums(struct node *n, const uint64_t *arg, int unused)
 {
 	(void)unused;
 	/* First members with different options never begin. */
-	if (history->top <= history->inherited + 1 || set.in_memory)
+	if (history->top <= history->inherited + 1 || set.in_memory || world.rolled_back)
 		return;
 	operator_set_quorums(n, (struct quorums){ arg[1], arg[2] });
 	crash(n, arg, false);
@@ -181,6 +206,15 @@ static const struct verb {
 	{ "flip-bit", damage, DAMAGE_FLIP }, { "zero-block", damage, DAMAGE_ZERO },
 	{ "truncate-file", damage, DAMAGE_TRUNCATE }, { "remove-file", damage, DAMAGE_REMOVE },
 	{ "replace-file", damage, DAMAGE_REPLACE },
+	/* Milliseconds, and the bytes that another program leaves free for that time. */
+	{ "fill-disk", fill_disk, 0 },
+	/* These hit a running node. A segment is counted from the newest one. A replacement is a copy. */
+	{ "delete-directory", delete, DELETE_DIRECTORY }, { "delete-contents", delete, DELETE_CONTENTS },
+	{ "move-directory", delete, MOVE_DIRECTORY }, { "replace-directory", delete, REPLACE_DIRECTORY },
+	{ "delete-segment", delete, DELETE_SEGMENT }, { "replace-segment", delete, REPLACE_SEGMENT },
+	{ "delete-snapshot", delete, DELETE_SNAPSHOT },
+	/* Milliseconds until the node starts again with the last copy. */
+	{ "copy-directory", copy_directory, 0 }, { "roll-back", roll_back, 0 },
 	/* Milliseconds, and the nodes at the other end. */
 	{ "cut", cut, false }, { "hold", cut, true },
 	{ "cut-both", partition, false }, { "hold-both", partition, true },

@@ -31,7 +31,7 @@ struct call *call(const char *client, struct node *n, const char *body)
 	char *line, *canonical;
 	struct call *c;
 
-	if (!n->pid || n->history != history || n->order.input_ends)
+	if (!n->pid || n->history != history || n->order.input_ends || world.rolled_back)
 		return NULL;
 	c = must_malloc(sizeof(*c));
 	*c = (struct call){
@@ -133,6 +133,8 @@ static void judge_status(const struct call *c)
 
 	for (int key = 0; key < KEYS_MAX; key++)
 		keys += state->cell[key].value != NULL;
+	if (status_differs(c->reply))
+		wrong(c, "equal replicas are reported to differ", "");
 	if (!has_type(c->reply, "status_ok") || set.machine)
 		return;
 	if (number_in(c->reply, "keys") != keys || number_in(c->reply, "leases") != state->leases ||
@@ -155,6 +157,8 @@ static void judge_reply(struct call *c)
 {
 	int code = code_of(c->reply);
 
+	if (space_is_refusal(c->reply))
+		space_judge_refusal(c);
 	if (is_bad(c)) {
 		if (code != UNSUPPORTED && code != MALFORMED && code != UNAVAILABLE && code != TIMEOUT)
 			wrong(c, "a bad request is not refused", "");
@@ -212,7 +216,9 @@ void call_answered(struct node *n, const char *line, size_t len)
 
 	if (n->history != history || has_type(body, "init_ok"))
 		return;
-	if (has_type(body, "event") || (c && has_type(c->request, "watch") && !is_bad(c))) {
+	if (world.rolled_back) {
+		rollback_answered(n, body, client);
+	} else if (has_type(body, "event") || (c && has_type(c->request, "watch") && !is_bad(c))) {
 		if (c && !c->reply)
 			c->reply = body;
 		judge_watch(n, client, body);

@@ -29,12 +29,37 @@ void directory_remove(const char *path)
 }
 
 /* The paths are sorted. */
-static glob_t files_of(const struct node *n, const char *pattern)
+static glob_t files_in(const char *path, const char *pattern)
 {
 	glob_t files = { 0 };
 
-	glob(text_of("%s/%s", n->name, pattern), GLOB_BRACE, NULL, &files);
+	glob(text_of("%s/%s", path, pattern), GLOB_BRACE, NULL, &files);
 	return files;
+}
+
+static glob_t files_of(const struct node *n, const char *pattern)
+{
+	return files_in(n->name, pattern);
+}
+
+void directory_clear(const char *path)
+{
+	glob_t files = files_in(path, "*");
+
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		directory_remove(files.gl_pathv[i]);
+}
+
+const char *directory_segment(const struct node *n, uint64_t file)
+{
+	glob_t files = files_of(n, "*.log");
+
+	return files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - file % files.gl_pathc] : NULL;
+}
+
+const char *directory_snapshot_path(const struct node *n, uint64_t index)
+{
+	return text_of("%s/%016" PRIu64 ".snapshot", n->name, index);
 }
 
 uint64_t directory_snapshot(const struct node *n)
@@ -58,6 +83,27 @@ static struct buf text_in(const char *path)
 	return text;
 }
 
+void directory_copy_file(const char *from, const char *to)
+{
+	struct buf text = text_in(from);
+	int fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+	if (fd < 0 || write(fd, text.at, text.len) != (ssize_t)text.len || close(fd))
+		die(EXIT_SYSTEM, "cannot write '%s': %s", to, strerror(errno));
+	buf_release(&text);
+}
+
+void directory_copy(const char *from, const char *to)
+{
+	glob_t files = files_in(from, "*");
+
+	directory_remove(to);
+	if (mkdir(to, 0700))
+		die(EXIT_SYSTEM, "cannot create '%s': %s", to, strerror(errno));
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		directory_copy_file(files.gl_pathv[i], text_of("%s%s", to, strrchr(files.gl_pathv[i], '/')));
+}
+
 bool is_whole_snapshot(const char *text, size_t len)
 {
 	const char *last = NULL;
@@ -73,7 +119,7 @@ bool is_whole_snapshot(const char *text, size_t len)
 
 bool directory_snapshot_is_whole(const struct node *n)
 {
-	struct buf text = text_in(text_of("%s/%016" PRIu64 ".snapshot", n->name, directory_snapshot(n)));
+	struct buf text = text_in(directory_snapshot_path(n, directory_snapshot(n)));
 	bool whole = is_whole_snapshot(text.at, text.len);
 
 	buf_release(&text);
@@ -233,6 +279,13 @@ static uint64_t in_manifest(const struct node *n, const char *name)
 	const char *field = strstr(text_in(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
 
 	return field ? strtoull(strchr(field, ':') + 1, NULL, 10) : NEVER;
+}
+
+bool directory_has_dropped(const struct node *n, const char *segment)
+{
+	uint64_t first = in_manifest(n, "first");
+
+	return first != NEVER && strtoull(strchr(segment, '/') + 1, NULL, 10) < first;
 }
 
 /* Does the next start have to read this file? Only a manifest that names the newest snapshot settles that. */

@@ -20,7 +20,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_registers", "paxos registers knobs backups echoes many_keys",
 	  "members snapshots aimed crashes cuts loss probes" },
 	{ "on_files", "snapshots probes",
-	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts" },
+	  "damage live_damage power trips backups aimed crashes knobs idle relapses odd_texts deletions" },
 	{ "on_stops", "stops relapses", "disk_errors trips power stalls bursts transfers machine clogs" },
 	{ "on_clusters", "strangers restore backups echoes", "wipes any_loss members by_init trips aimed relapses" },
 	{ "on_first_start", "early", "crashes trips power stalls cuts by_init wipes absent down relapses" },
@@ -30,6 +30,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_repairs", "snapshots live_damage members probes aimed", "knobs backups crashes idle" },
 	{ "on_leases", "leases watches", "txn churn few_changes transfers pauses clocks clogs knobs" },
 	{ "on_programs", "machine", "bad_programs bad_commands sessions snapshots crashes cuts stops anew" },
+	{ "on_space", "full_disks snapshots", "small_volumes big small down crashes wipes members leases backups aimed" },
+	{ "on_rollbacks", "rollbacks", "cuts crashes snapshots knobs transfers pauses lease_reads relapses" },
 	{ "on_overload", "few_waiting bursts pipelines", "sessions stalls big cuts transfers clogs" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
@@ -136,6 +138,11 @@ static void draw_features(void)
 	with.name = (with.name || emphasized.name || forced_on.name) && !forced_off.name;
 	FEATURES(X)
 #undef X
+	/* A rollback needs fixed members, and the store for its checks. */
+	if (with.rollbacks)
+		with.members = with.wipes = with.any_loss = with.damage = with.live_damage = with.deletions = with.restore =
+			with.anew = with.rivals = with.absent = with.quorums = with.other_quorums = with.roles =
+			with.in_memory = with.machine = false;
 	if (!with.paxos)
 		with.quorums = with.grid = with.roles = with.registers = with.other_quorums = false;
 	if (with.machine)
@@ -208,6 +215,7 @@ static void draw_cluster(void)
 		put("down_leader", draw_chance(50));
 		put("down_hangs", draw_chance(25));
 		put("down_cut", DRAW(0, 0, 0, 1, 2));
+		put("down_full", with.full_disks && draw_chance(70));
 	}
 }
 
@@ -233,7 +241,8 @@ static void draw_options(void)
 
 static void draw_surroundings(void)
 {
-	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew || with.few_answers;
+	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew || with.few_answers ||
+			  with.rollbacks;
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
 	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
@@ -249,6 +258,8 @@ static void draw_surroundings(void)
 	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
+	put("volume_kb", with.small_volumes ? DRAW(100, 200, 400) : 0);
+	put("fills_last", with.full_disks && draw_chance(50));
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
 	put("churn", with.churn ? DRAW(1, 2) : 0);

@@ -3,7 +3,8 @@
 
 #include <inttypes.h>
 
-enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES };
+enum shape { TIME, OTHERS, CALLS, DAMAGE, LIVE_DAMAGE, HINT, FLOOD, QUORUMS, PLAIN, CONTACT, TYPES, SPACE, SEGMENT,
+	     COPY, ROLLBACK };
 
 static const struct fault {
 	const bool *feature;
@@ -33,6 +34,12 @@ static const struct fault {
 	{ &with.strangers, "bring-back", PLAIN, 8, true }, { &with.floods, "flood", FLOOD, 4, false },
 	{ &with.rivals, "found-rival", CONTACT, 12, false }, { &with.deafness, "lose-types", TYPES, 8, true },
 	{ &with.other_quorums, "set-quorums", QUORUMS, 3, true },
+	{ &with.full_disks, "fill-disk", SPACE, 8, true },
+	{ &with.deletions, "delete-directory", SEGMENT, 1, false }, { &with.deletions, "delete-contents", SEGMENT, 1, false },
+	{ &with.deletions, "move-directory", SEGMENT, 1, false }, { &with.deletions, "replace-directory", SEGMENT, 1, false },
+	{ &with.deletions, "delete-segment", SEGMENT, 2, false }, { &with.deletions, "replace-segment", SEGMENT, 2, false },
+	{ &with.deletions, "delete-snapshot", SEGMENT, 1, false },
+	{ &with.rollbacks, "copy-directory", COPY, 8, true }, { &with.rollbacks, "roll-back", ROLLBACK, 8, true },
 };
 
 enum { FAULTS = sizeof(faults) / sizeof(*faults) };
@@ -109,6 +116,11 @@ static unsigned weight_of(const struct fault *f)
 	/* A rival ends the run. */
 	if (f->shape == CONTACT && world.now_ns < set.length_ms * MS / 2)
 		return 0;
+	if (f->shape == COPY)
+		return rollback_copies(0) == world.all ? 1 : 100;
+	/* A rollback to a recent copy loses little, and a second one voids the writes since the first. */
+	if (f->shape == ROLLBACK)
+		return !rollback_copies(1 + set.seed % 16) ? 0 : world.rolled_back ? 2 : 100;
 	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
@@ -133,15 +145,20 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	/* A node that is away until the faults end misses whole changes of members and all snapshots. */
 	if (with.outages && count_of(victims) == 1 && draw_chance(15))
 		ms = set.length_ms;
+	/* The segments that a node has prepared hide a short lack of space. */
+	if (shape == SPACE)
+		ms *= DRAW(1, 4, 16);
 	if (shape == HINT)
 		put_nodes(action, others);
 	else if (shape == FLOOD)
 		buf_puts(action, " 1500 700");
 	else if (shape == CONTACT)
 		buf_printf(action, " %" PRIu64, draw_below(DRAW(4, 4, 12) * set.delay_us + DRAW(0, 3000)));
+	else if (shape == SEGMENT)
+		buf_printf(action, " %" PRIu64, draw_below(DRAW(2, 2, 8)));
 	else if (shape == PLAIN)
 		buf_printf(action, " %d", (int)DRAW(AS_BEFORE, TO_PAXOS, SAME_BACKUP, SAME_BACKUP));
-	else
+	else if (shape != COPY)
 		buf_printf(action, " %" PRIu64, shape == LIVE_DAMAGE ? 0 : ms);
 	if (shape == OTHERS)
 		put_nodes(action, others);
@@ -150,6 +167,8 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 
 		buf_printf(action, " %" PRIu64 " %" PRIu64, draw_chance(50) ? set.first + 1 - two : 0, two);
 	}
+	if (shape == SPACE)
+		buf_printf(action, " %" PRIu64, draw_chance(40) ? 0 : draw_scale(256 << 10));
 	if (shape == TYPES)
 		buf_printf(action, " %" PRIu64, draw_below(1000));
 	if (shape == CALLS)
@@ -162,6 +181,21 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 			   snapshot ? SNAPSHOTS_ONLY : draw_chance(30) ? OLDEST_SEGMENT : draw_below(DRAW(3, 60)));
 		buf_printf(action, " %" PRIu64, draw_chance(30) ? DRAW(999, LAST_RECORD) : draw_below(1000));
 	}
+}
+
+/* An action that cuts these nodes off from the others, or NULL. */
+static const char *isolation_of(nodeset nodes)
+{
+	struct buf action = { 0 };
+
+	if (!nodes)
+		return NULL;
+	buf_puts(&action, "cut-both");
+	put_nodes(&action, nodes);
+	buf_printf(&action, " %" PRIu64, 300 + draw_below(2000));
+	put_nodes(&action, world.all & ~nodes);
+	buf_putc(&action, '\0');
+	return action.at;
 }
 
 uint64_t draw_fault(struct buf *action)
@@ -180,10 +214,19 @@ uint64_t draw_fault(struct buf *action)
 			victims = n->report.leads ? n->bit : victims;
 		if (f->spreads)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
+		if (f->shape == COPY && draw_chance(70))
+			victims = world.all;
+		if (f->shape == ROLLBACK && draw_chance(50))
+			victims |= some_of(world.all, 50);
 		last_victims = victims;
 		buf_puts(action, f->verb);
 		put_nodes(action, victims);
 		put_arguments(action, f->shape, victims);
+		/* The intact nodes mostly win the next election, unless they are away. */
+		if (f->shape == ROLLBACK && draw_chance(60)) {
+			next_action = isolation_of(world.all & ~victims);
+			return 0;
+		}
 		/* Memory grows when work comes and something does not take it. */
 		if (f->shape == FLOOD) {
 			int slow = __builtin_ffs((int)(draw_chance(80) ? victims : draw_victim()));

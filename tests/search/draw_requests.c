@@ -143,6 +143,8 @@ uint64_t draw_request(struct buf *action)
 		draft.node = NULL;
 		draft.client = NULL;
 	}
+	if (world.rolled_back)
+		return NEVER;
 	if (with.idle && world.now_ns > set.length_ms * MS * 2 / 3 && !probed)
 		return NEVER;
 	if (!is_crowded())

@@ -37,6 +37,14 @@ static const struct probe register_probes[] = {
 	{ 0 },
 };
 
+static const struct probe full_probes[] = {
+	{ .type = "delete", .fields = ",\"key\":\"load\"" },
+	{ .type = "read", .fields = ",\"key\":\"probe\"" },
+	{ .type = "keep", .fields = ",\"lease\":\"probe\"" },
+	{ .type = "release", .fields = ",\"lease\":\"probe\"" },
+	{ 0 },
+};
+
 static struct probe probes[NODES][PROBES_MAX];
 static const char *waiting;             /* what a stage still waits for */
 static bool loads;
@@ -146,11 +154,13 @@ static void take_down(struct node *n)
 	if (n->gone || n->lost || !is_quorum(latest()->voters, left) || !is_quorum(members() & ~set.voteless, left) ||
 	    !operator_may_lose(n) || (world.first & ~whole_nodes() & ~taken))
 		return;
-	tell("%s %s for good", n->name,
+	tell("%s %s for good", n->name, set.down_full ? "has a full disk" :
 	     set.down_hangs ? "has a disk that hangs" : set.down_cut ? "is cut off" : "is down");
 	n->gone = true;
 	taken |= n->bit;
-	if (set.down_hangs && !set.in_memory) {
+	if (set.down_full && !set.in_memory) {
+		space_fill(n, NEVER, 0);
+	} else if (set.down_hangs && !set.in_memory) {
 		n->order.disk_stalled_ns = NEVER;
 		n->input_ns = world.now_ns;
 	} else if (set.down_cut) {
@@ -377,6 +387,40 @@ static bool reach(bool (*is_reached)(void))
 	return true;
 }
 
+static bool full_disks_serve(void)
+{
+	bool all = all_requests_work();
+
+	waiting = text_of("%s on full disks", waiting);
+	return all;
+}
+
+/* All disks fill up under load, and in half of the seeds the leader restarts. Then the space is freed again. */
+static bool survives_full_disks(void)
+{
+	run_for(SECOND);
+	memset(probes, 0, sizeof(probes));
+	tell("ALL DISKS ARE FULL");
+	EACH_NODE(n, healthy()) {
+		space_fill(n, NEVER, 0);
+		add_probes(n, full_probes);
+	}
+	loads = true;
+	keep_busy(NULL);
+	run_for(500 * MS);
+	loads = false;
+	if (set.seed % 2 && leader())
+		operator_crash(leader(), 0, false);
+	run_for(LOOK_NS);
+	if (!reach(full_disks_serve))
+		return false;
+	tell("THE DISKS HAVE ROOM AGAIN");
+	memset(probes, 0, sizeof(probes));
+	EACH_NODE(n, healthy())
+		n->full_ns = 0;
+	return reach(all_requests_work) && reach(have_caught_up);
+}
+
 static void judge_programs(void)
 {
 	run_for(200 * MS + 300000 * set.program_us);
@@ -428,8 +472,12 @@ bool ending(void)
 	loads = false;
 	if (!reached || !reach(all_requests_work) || !reach(leases_have_ended) || !reach(have_caught_up))
 		return false;
+	if (set.fills_last && !set.machine && !set.in_memory && !survives_full_disks())
+		return false;
 	if (set.machine)
 		judge_programs();
+	EACH_NODE(n, healthy())
+		call_own(n, "status", "");
 	run_for(LOOK_NS);
 	watches_settle();
 	if (!set.in_memory)

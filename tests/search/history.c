@@ -190,6 +190,10 @@ static void take_applied(struct node *n, char *text)
 	e.state_hash = next_number(&text);
 	e.ran = next_number(&text);
 	command_len = next_number(&text);
+	if (world.rolled_back) {
+		rollback_note_state(n, at, e.state_hash);
+		return;
+	}
 	if (n->history != history) {
 		judge_stranger(n, at, e.command_hash);
 		return;
@@ -216,7 +220,9 @@ static void take_loaded(struct node *n, char *text)
 
 	tell("%s loads the snapshot of %" PRIu64, n->name, at);
 	n->applied = n->loaded = at;
-	if (at > history->top || state_hash != history->entry[at].state_hash) {
+	if (world.rolled_back) {
+		rollback_note_state(n, at, state_hash);
+	} else if (at > history->top || state_hash != history->entry[at].state_hash) {
 		found("a snapshot has a wrong state", "%s at %" PRIu64 " of %" PRIu64, n->name, at, history->top);
 		run_end();
 	}
@@ -225,6 +231,8 @@ static void take_loaded(struct node *n, char *text)
 /* This shows a loss at once that the other nodes would mostly hide. */
 static void take_opened(struct node *n, uint64_t last)
 {
+	if (world.rolled_back)
+		return;
 	if (last < n->flushed || (n->damaged && n->must_refuse))
 		found(n->damaged ? "damage passes unnoticed" : "a node forgets what it has flushed",
 		      "%s has entries up to %" PRIu64 " of %" PRIu64, n->name, last, n->flushed);
@@ -235,6 +243,7 @@ void history_witness(struct node *n, char *line)
 	char *text = strchr(line, ' ');
 
 	*text++ = '\0';
+	n->opened |= !strcmp(line, "opened");
 	if (!strcmp(line, "applied")) {
 		take_applied(n, text);
 	} else if (n->history != history) {

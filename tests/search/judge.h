@@ -123,6 +123,11 @@ static inline int code_of(const json_t *reply)
 	return has_type(reply, "error") ? (int)number_in(reply, "code") : NO_ERROR;
 }
 
+static inline bool status_differs(const json_t *reply)
+{
+	return field(reply, "differs");
+}
+
 /* --- model.c, model_txn.c --- */
 /* The canonical text of a value. It stays valid. */
 const char *json_text(const json_t *);
@@ -193,6 +198,11 @@ void call_answered(struct node *, const char *line, size_t len);
 bool call_is_open(const struct call *);
 /* The checks that need the whole history of the current cluster. */
 void calls_settle(void);
+
+/* --- space.c, rollback.c --- */
+bool space_is_refusal(const json_t *reply);
+void space_judge_refusal(const struct call *);
+void rollback_answered(struct node *, const json_t *reply, const char *client);
 
 /* --- judge_*.c --- */
 void lease_promise(uint64_t began, uint64_t sent_ns, uint64_t ttl_ms);

@@ -44,6 +44,8 @@ void quorums_note(struct node *n, const struct report *report)
 	size_t i = (size_t)(n - world.node);
 	nodeset holders;
 
+	if (world.rolled_back)
+		return;
 	judge_resignation(n, report);
 	if (report->persisted > h->persisted[i])
 		h->persisted[i] = report->persisted;

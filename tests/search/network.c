@@ -266,6 +266,7 @@ void quiet_for(uint64_t ns)
 		n->deaf_ns = 0;
 		if (n->gone)
 			continue;
+		n->full_ns = 0;
 		n->paused_ns = n->clogged_ns = n->order.disk_stalled_ns = n->order.program_stalled_ns = 0;
 		n->order.trip = UINT32_MAX;
 		n->input_ns = world.now_ns;

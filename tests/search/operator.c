@@ -93,7 +93,7 @@ bool operator_may_lose(const struct node *n)
 {
 	nodeset left = whole_nodes() & ~n->bit;
 
-	if (!is_founded() || n->retiring)
+	if (!is_founded() || n->retiring || world.rolled_back)
 		return false;
 	return set.any_loss ? left & latest()->voters : is_quorum(latest()->voters, left) &&
 		is_quorum(members() & ~set.voteless, left);
@@ -180,6 +180,11 @@ void operator_start(struct node *n)
 	n->start_ns = NEVER;
 	if (n->pid || n->gone)
 		return;
+	/* What is left of the directory could pass as an older copy of it. */
+	if (n->deleted) {
+		operator_wipe(n, 0);
+		return;
+	}
 	add_options(&a, n);
 	if (set.paxos)
 		add_paxos_options(&a, n);
@@ -265,6 +270,7 @@ static void empty(struct node *n, uint64_t off_ns)
 	n->history = history;
 	n->flushed = n->incarnation = n->admitted = n->met = 0;
 	n->damaged = false;
+	n->deleted = NULL;
 	n->lost = true;
 	n->owed = n->retiring = false;
 	n->start_ns = world.now_ns + off_ns;
@@ -385,6 +391,10 @@ void operator_exited(struct node *n, int status)
 	tell("%s ends with status %d", n->name, code);
 	if (code == EXIT_DATA && n->damaged) {
 		operator_wipe(n, 10 * MS);
+	} else if (code == EXIT_DATA && rollback_excuses_exit(n, errors)) {
+		tell("%s contradicts its leader", n->name);
+	} else if (code == EXIT_SYSTEM && space_excuses_exit(n, errors)) {
+		operator_crash(n, 200 * MS, false);
 	} else if (code == EXIT_TRIPPED || (code == EXIT_SYSTEM && n->may_fail) ||
 		   (n->may_end && (!code || code == 128 + SIGTERM))) {
 		operator_crash(n, n->off_ns, n->trip_cuts_power);
@@ -419,7 +429,7 @@ static void abandon(nodeset nodes)
 /* The manual asks for a right clock in a new cluster. */
 static bool may_begin_again(void)
 {
-	return clusters < CLUSTERS_MAX && !set.in_memory && !set.fast;
+	return clusters < CLUSTERS_MAX && !set.in_memory && !set.fast && !world.rolled_back;
 }
 
 void operator_restore(enum restore how)

@@ -55,11 +55,14 @@
 	X(program_us, 0) \
 	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \
+	X(volume_kb, 0)                 /* the size of each node's volume until the faults end */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
 	X(down_leader, 0)               /* the leader is the first of them */ \
 	X(down_hangs, 0)                /* they run, but their disks hang */ \
 	X(down_cut, 0)                  /* they run, but 1: hear nothing, 2: are not heard */ \
+	X(down_full, 0)                 /* they run, but their disks are full */ \
+	X(fills_last, 0)                /* the last stage fills all disks */ \
 	X(idle, 0)                      /* no writes hide in the end what is stuck without them */ \
 	X(churn, 0)                     /* leaders keep changing while the last leases end; 2: quickly */
 
@@ -96,7 +99,8 @@ const char *plan_take(void);
 	X(any_loss, 30) X(damage, 25) X(live_damage, 20) X(restore, 20) X(anew, 15) X(strangers, 60) X(floods, 8) \
 	X(bad_programs, 70) X(bad_commands, 70) X(aimed, 65) X(down, 45) X(churn, 30) X(members, 50) \
 	X(transfers, 45) X(txn, 80) X(leases, 55) X(watches, 45) X(sessions, 65) X(needs, 30) X(merges, 30) \
-	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35)
+	X(registers, 60) X(backups, 40) X(same_text, 25) X(big, 45) X(many_keys, 25) X(malformed, 20) X(bursts, 35) \
+	X(full_disks, 20) X(small_volumes, 8) X(deletions, 15) X(rollbacks, 2)
 
 struct features {
 #define X(name, percent) bool name;

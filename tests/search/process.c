@@ -90,7 +90,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
 	n->damaged_ns = 0;
-	n->trip_cuts_power = n->may_fail = n->may_end = false;
+	n->trip_cuts_power = n->may_fail = n->may_end = n->opened = false;
 	network_greet(n);
 	run_event(n, "starts");
 }
@@ -204,6 +204,7 @@ static void send_order(struct node *n)
 	struct iovec parts[] = { { &order, sizeof(order) }, { n->input.at, n->input.len } };
 
 	n->order.clogged = n->clogged_ns > world.now_ns;
+	n->order.volume_bytes = space_volume_bytes(n);
 	order = n->order;
 	order.now_ns = to_node_time(n, world.now_ns);
 	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);
@@ -258,6 +259,8 @@ static bool read_report(struct node *n, struct buf *output)
 		run_event(n, "truncates");
 	if (report.snapshot != n->report.snapshot)
 		run_event(n, "has a snapshot");
+	if (report.epoch > world.epoch)
+		world.epoch = report.epoch;
 	note_capture(n, &report);
 	rival_note(n, &report);
 	quorums_note(n, &report);
@@ -305,6 +308,7 @@ static void take_line(struct node *n, char *line, size_t len)
 		return;
 	}
 	tell("%.*s", SHOWN_BYTES, line);
+	deletion_judge_line(n, line);
 	if (*dest != 'n') {
 		call_answered(n, line, len);
 	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {

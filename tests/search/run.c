@@ -156,6 +156,8 @@ void run(const char *plan, uint64_t seed, struct outcome *result)
 	world.dice = set.seed;
 	operator_begin();
 	storm();
+	if (world.rolled_back)
+		rollback_end();
 	outcome->live = ending();
 	calls_settle();
 	run_end();

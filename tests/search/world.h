@@ -39,6 +39,7 @@ struct node {
 	uint64_t off_ns;                /* how long it stays down if it ends by itself */
 	size_t errors_shown;
 	bool trip_cuts_power, may_fail, may_end;
+	bool opened;                    /* it has read its directory */
 	uint64_t applied, loaded;       /* the last entry, and the last snapshot */
 	unsigned reign;                 /* a number of its own for each time that it leads; else 0 */
 	uint64_t led_ns;                /* when it was last the leader */
@@ -63,6 +64,9 @@ struct node {
 	bool damaged;
 	bool must_refuse;               /* if `damaged`: the manual promises that the next start detects it */
 	uint64_t damaged_ns;            /* the process can detect all damage from then on */
+	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
+	uint64_t deleted_ns;
+	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
 
@@ -75,11 +79,14 @@ struct world {
 	uint64_t calm_ns;               /* when they ended */
 	uint64_t dice;
 	uint64_t steps;
+	uint64_t epoch;                 /* the highest that a node has reported */
 	nodeset all, first;
 	bool began_anew;                /* by --new-cluster-may-lose-writes */
 	bool disturbed_start;           /* a fault came before a cluster had its id */
 	bool greeted_late;              /* a hello or hello_ok of a former cluster has reached a cluster at its start */
 	bool has_rival;                 /* see rival.c */
+	bool rolled_back;               /* see rollback.c */
+	bool lacked_space;              /* some disk was full */
 	bool ending;                    /* the faults are over */
 	bool has_counts;                /* some node had --quorum1 or --quorum2 */
 	bool program_faults;            /* some --machine program was stalled or killed */
@@ -180,6 +187,11 @@ enum { OLDEST_SEGMENT = 200 };          /* a `file` */
 enum { LAST_RECORD = 1000 };            /* a `place` */
 
 void directory_remove(const char *path);
+/* Removes the files, but not the directory. */
+void directory_clear(const char *path);
+/* Replaces the directory `to`. */
+void directory_copy(const char *from, const char *to);
+void directory_copy_file(const char *from, const char *to);
 void directory_open_journal(struct node *);
 void directory_forget_journal(struct node *);
 /* Undoes some of what the stopped node had not flushed. */
@@ -193,6 +205,38 @@ bool directory_snapshot_is_whole(const struct node *);
 bool directory_has(const struct node *, const char *words);
 /* The index of its newest snapshot, or 0. */
 uint64_t directory_snapshot(const struct node *);
+const char *directory_snapshot_path(const struct node *, uint64_t index);
+/* The path of a segment, counted from the newest one, or NULL. */
+const char *directory_segment(const struct node *, uint64_t file);
+bool directory_has_dropped(const struct node *, const char *segment);
+
+/* --- space.c --- */
+/* For this time, another program takes all the free space of the node's volume but `left_bytes`. */
+void space_fill(struct node *, uint64_t ns, uint64_t left_bytes);
+/* For order.volume_bytes. */
+uint64_t space_volume_bytes(const struct node *);
+bool space_excuses_exit(const struct node *, const char *errors);
+
+/* --- deletion.c --- */
+enum deletion {
+	DELETE_DIRECTORY, DELETE_CONTENTS, MOVE_DIRECTORY, REPLACE_DIRECTORY, DELETE_SEGMENT, REPLACE_SEGMENT,
+	DELETE_SNAPSHOT,
+};
+
+/* `file` counts from the newest segment. */
+void deletion_strike(struct node *, enum deletion, uint64_t file);
+void deletion_judge_line(const struct node *, const char *line);
+
+/* --- rollback.c --- */
+void rollback_copy(struct node *);
+/* The nodes whose directories have a copy, which lacks at least this many entries. */
+nodeset rollback_copies(uint64_t entries);
+/* The node goes down, and starts after this time with the copy of its directory. */
+void rollback_strike(struct node *, uint64_t off_ns);
+void rollback_note_state(struct node *, uint64_t at, uint64_t state_hash);
+bool rollback_excuses_exit(struct node *, const char *errors);
+/* Takes the place of `ending`. */
+__attribute__((noreturn)) void rollback_end(void);
 
 /* --- rival.c --- */
 /* The other initial members found a second cluster. They reach the survivor only for moments of this length. */
