@@ -147,36 +147,98 @@ static void report_members(const struct health *h, const char *label, struct buf
 	json_object_set_new(object, label, names);
 }
 
-static void report(const struct health *h)
+/* Appends the least free space of any member, and the members that are low.  Older releases report no space. */
+static void report_disks(const struct health *h, struct buf *line, json_t *object)
+{
+	static const char *const units[] = { "KiB", "MiB", "GiB", "TiB", "PiB" };
+	json_t *free_bytes = json_object(), *low = json_array();
+	const struct census_node *least = NULL;
+	size_t unit = 0;
+	double amount;
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
+		json_t *bytes = n ? json_object_get(n->status, "disk_free_bytes") : NULL;
+
+		if (!bytes)
+			continue;
+		json_object_set(free_bytes, n->name, bytes);
+		if (!least || json_integer_value(bytes) < census_number(least, "disk_free_bytes"))
+			least = n;
+		if (!json_is_true(json_object_get(n->status, "disk_low")))
+			continue;
+		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on disk: ", n->name);
+		json_array_append_new(low, json_string(n->name));
+	}
+	json_object_set_new(object, "disk_low", low);
+	json_object_set_new(object, "disk_free_bytes", free_bytes);
+	if (!least)
+		return;
+	amount = (double)census_number(least, "disk_free_bytes") / 1024;
+	while (amount >= 1024 && unit + 1 < sizeof(units) / sizeof(*units)) {
+		amount /= 1024;
+		unit++;
+	}
+	buf_printf(line, "; least free disk: %.1f %s on %s", amount, units[unit], least->name);
+}
+
+/* Describes the pairs of nodes that have applied different entries.  False: no node reports any. */
+static bool report_differences(const struct health *h, struct buf *line)
+{
+	size_t pairs = 0;
+
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *name;
+		json_t *index;
+
+		json_object_foreach(json_object_get(n->status, "differs"), name, index) {
+			const struct census_node *peer = census_find(&h->all, name);
+
+			if (peer && peer < n && json_object_get(json_object_get(peer->status, "differs"), n->name))
+				continue;
+			buf_printf(line, "%s%s and %s at or before index %" JSON_INTEGER_FORMAT,
+				   pairs++ ? ", " : "replicas differ: ", n->name, name, json_integer_value(index));
+		}
+	}
+	return pairs > 0;
+}
+
+/* Returns the verdict. */
+static bool report(const struct health *h)
 {
 	const struct command *c = h->command;
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
-	json_t *object = json_pack("{s:b, s:s?}", "healthy", h->healthy, "leader", leader);
 	struct buf line = { 0 };
+	bool differ = report_differences(h, &line), healthy = h->healthy && !differ;
+	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
-	if (h->healthy)
+	if (differ)
+		why = NULL;
+	else if (healthy)
 		buf_printf(&line, "leader %s", leader ? leader : "unknown");
 	else if (h->view)
 		buf_printf(&line, "no %s within %s", h->written ? "read confirmed" : "write committed", c->timeout);
 	else
 		buf_printf(&line, "no reply from %s within %s", c->servers, c->timeout);
-	if (!h->healthy && why && *why)
+	if (!healthy && why && *why)
 		buf_printf(&line, ": %s", why);
-	if (!h->healthy)
+	if (!healthy)
 		json_object_set_new(object, "error", json_stringn(line.at, line.len));
 	if (h->hidden && !census_leads(h->view)) {
 		buf_puts(&line, "; members not checked");
 	} else if (h->view) {
 		report_members(h, "down", &line, object);
 		report_members(h, "lagging", &line, object);
+		report_disks(h, &line, object);
 	}
 	if (c->json)
 		command_print_object(json_incref(object));
 	else
-		command_print_line("%s: %.*s", h->healthy ? "healthy" : "unhealthy", (int)line.len, line.at);
+		command_print_line("%s: %.*s", healthy ? "healthy" : "unhealthy", (int)line.len, line.at);
 	json_decref(object);
 	buf_release(&line);
+	return healthy;
 }
 
 void command_health(struct command *c)
@@ -205,6 +267,5 @@ void command_health(struct command *c)
 			}
 		}
 	}
-	report(&h);
-	finish(h.healthy ? EXIT_DONE : EXIT_NO);
+	finish(report(&h) ? EXIT_DONE : EXIT_NO);
 }

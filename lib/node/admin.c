@@ -113,7 +113,7 @@ static json_t *counters(struct node *n)
 
 json_t *admin_status(struct node *n)
 {
-	json_t *s = json_object(), *c = counters(n);
+	json_t *s = json_object(), *c = counters(n), *differs = checksum_differences(n);
 
 	json_object_set_new(s, "id", json_string(n->id));
 	add(s, "understands", NODE_VERSION);
@@ -125,6 +125,10 @@ json_t *admin_status(struct node *n)
 	add(s, "waiting", request_count(n));
 	add(s, "log_bytes", store_log_bytes(n->store));
 	add(s, "flush_max_us", n->count.flush_max_ns / 1000);
+	space_status(n, s);
+	if (json_object_size(differs))
+		json_object_set(s, "differs", differs);
+	json_decref(differs);
 	n->machine->status(n->m, s);
 	json_object_set_new(s, "counters", c);
 	return s;
@@ -330,6 +334,8 @@ void admin_turn(struct node *n)
 				waiting_refuse(n, w, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
 			else if (node_snapshot_ready(n, w->key >> NUMBER_SHIFT))
 				waiting_answer(n, w, TEXT("\"type\":\"snapshot_ok\""));
+			else if (space_snapshot_blocked(n))
+				waiting_refuse(n, w, WIRE_UNAVAILABLE, SPACE_ERROR "this node has no room for a snapshot");
 		} else if (!driver_founding(n)) {
 			push_on(n, w);
 		}

@@ -2,7 +2,27 @@
  * disk: one flush at a time, and between two of them now and then room made for more.  While one is under way the next gathers; when it ends, what it made durable is
  * told to the protocol and what waited for it may leave.
  */
+#include "lib/base/err.h"
 #include "lib/node/inside.h"
+
+static const uint64_t VERIFY_EVERY_NS = 250 * UINT64_C(1000000);
+
+/* Nothing may be acknowledged from files that a restart would not find.  A snapshot is written again from memory. */
+static void verify(struct node *n)
+{
+	struct store_report report;
+
+	if (n->now_ns < n->verify_due_ns)
+		return;
+	n->verify_due_ns = n->now_ns + VERIFY_EVERY_NS;
+	if (store_verify(n->store, &report))
+		die(EXIT_DATA, "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the "
+		    "current files if they were only moved.  Otherwise start it with an empty directory, and it copies "
+		    "the state from its peers", report.text, n->id);
+	if (n->snapshot_index && !n->taking && !n->receiving &&
+	    store_snapshot_changed(n->store, n->snapshot_index, n->snapshot_bytes))
+		snapshot_check(n, n->snapshot_index);
+}
 
 static void disk_work(void *arg)
 {
@@ -22,6 +42,7 @@ static void disk_done(void *arg)
 		return;
 	store_flush_end(n->store);
 	n->flushing = false;
+	verify(n);
 	n->slow.took_ns = n->now_ns - n->slow.began_ns;
 	n->count.flushes++;
 	metrics_observe(&n->monitor.latency.flush, n->slow.took_ns);
@@ -59,6 +80,7 @@ void disk_turn(struct node *n)
 	}
 	if (n->flushing || n->preparing)
 		return;
+	verify(n);
 	n->slow.began_ns = n->now_ns;
 	/* One by one: room is made in steps so small that a flush hardly waits. */
 	if (store_wants_spare(n->store) && (n->prepare_next || !store_pending(n->store))) {

@@ -148,13 +148,29 @@ static void take_long_line(struct node *n, const struct wire_line *line)
 		n->patient_until_ns = n->now_ns + bytes * LONG_LINE_NS_PER_BYTE;
 }
 
+/* Reads what any message of a peer can carry, if the sender belongs to this cluster. */
+static void read_reports(struct node *n, const struct wire_line *line)
+{
+	enum { CHECKSUM, STATE_ROOM, LOG_ROOM, FIELDS };
+	struct wire_value field[FIELDS];
+
+	wire_line_body(WIRE_NAMES("checksum", "state_room", "log_room"), line, field);
+	if ((!field[CHECKSUM].kind && !field[STATE_ROOM].kind && !n->space.peers) || node_sender(line) != n->identity.id ||
+	    wire_line_number(WIRE_NAMES("cluster"), line) != n->cluster)
+		return;
+	if (!driver_founding(n))
+		checksum_read(n, line, &field[CHECKSUM]);
+	space_read_room(n, line, &field[STATE_ROOM]);
+}
+
 static void take_message(struct node *n, const struct wire_line *line, const char *text, size_t len)
 {
 	uint64_t votes = n->slow.vote_records;
 	const struct outcome *o;
 
+	read_reports(n, line);
 	/* Any other message could append a record. */
-	if (slow_disk_overrun(n)) {
+	if (slow_disk_overrun(n) || space_drops(n, line)) {
 		if (!forward_message(n, line))
 			n->count.dropped_lines++;
 		return;

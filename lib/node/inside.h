@@ -13,6 +13,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
+#include "lib/node/checksum.h"
 #include "lib/node/identity.h"
 #include "lib/node/lease.h"
 #include "lib/node/log.h"
@@ -23,6 +24,7 @@
 #include "lib/node/queue.h"
 #include "lib/node/slow_disk.h"
 #include "lib/node/snapshot.h"
+#include "lib/node/space.h"
 #include "lib/node/version.h"
 
 #include <uv.h>
@@ -99,6 +101,7 @@ struct node {
 	/* output.c */
 	struct buf out, held, holding;
 	size_t line_start;              /* of the line being written, in its buffer */
+	const char *line_dest;          /* of that line, if it is for a node */
 
 	/* request.c: taken in this turn, slices of the input */
 	struct wire_text *batch;
@@ -149,6 +152,8 @@ struct node {
 	uint64_t cold_first;
 	size_t cold_count;
 
+	struct checksum checksum;       /* checksum.c */
+
 	/* passed.c: with --machine */
 	uint64_t looked;                /* committed entries up to here were looked at */
 	uint64_t last_command;          /* of these */
@@ -181,7 +186,9 @@ struct node {
 	bool rotated;                   /* a new segment began: it needs the protocol's state */
 	struct store_report disk_report;
 	int disk_rc;
+	uint64_t verify_due_ns;         /* when the directory is checked next */
 	struct slow_disk slow;          /* slow_disk.c */
+	struct space space;             /* space.c */
 	struct state_log *state_log;    /* state_log.c; NULL with --quiet */
 	uint64_t log_due_ns;            /* when it looks at its held lines again */
 
@@ -192,8 +199,12 @@ struct node {
 
 	/* snapshot.c */
 	struct taking *taking;
-	uint64_t snapshot_index, snapshot_previous, snapshot_bytes, log_bytes_at_snapshot;
+	uint64_t snapshot_index, snapshot_previous, snapshot_bytes;
+	uint64_t snapshot_appended;     /* store_appended when the newest snapshot began */
+	uint64_t snapshot_overlap;      /* bytes that were appended while it was written */
 	uint64_t snapshot_wanted;       /* by `snapshot`: one of this index or a later one */
+	uint64_t snapshot_dropped;      /* the snapshots before this index are deleted */
+	uint64_t hurried_index, hurried_ns;     /* of node_snapshot_hurry, until that snapshot begins; else 0 */
 	bool no_snapshots;              /* the machine gives none */
 	struct receiving *receiving;
 	struct buf chunk, received;     /* one that is sent, as it is on the disk; one that came */

@@ -32,6 +32,7 @@
 #include "lib/node/inside.h"
 
 enum { ENDS_A_TURN = 1000, KEEP_BYTES = 1 << 16 };
+enum { END_BYTES = 256 };       /* of a typical expiry in the log */
 static const uint64_t MS = 1000000;
 #define ASK_NS (20 * MS)        /* between batches: keeps wait up to this long to share one round of messages */
 #define LATE_NS (250 * MS)
@@ -77,7 +78,7 @@ static void log_renewals(struct node *n)
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
 		kv_keep_prepare(n->machine->store(n->m), waiting_body(w), &b);
-		if (b.len)
+		if (b.len && space_log_fits(n, 2 * b.len))
 			driver_propose(n, &(struct wire_text){ b.at, b.len }, 1);
 	}
 	buf_release(&b);
@@ -118,7 +119,10 @@ static void end_those_over(struct node *n)
 	const char *p;
 	size_t count = 0;
 
-	while (count < ENDS_A_TURN && kv_lease_over(n->machine->store(n->m), n->now_ns, &texts, &l->due_ns))
+	if (!space_log_fits(n, END_BYTES))
+		l->due_ns = n->now_ns + LATE_NS;
+	while (count < ENDS_A_TURN && space_log_fits(n, (count + 1) * END_BYTES) &&
+	       kv_lease_over(n->machine->store(n->m), n->now_ns, &texts, &l->due_ns))
 		command[count++].len = texts.len;
 	n->again |= count == ENDS_A_TURN;
 	if (!count)

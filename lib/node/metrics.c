@@ -58,6 +58,10 @@ static const struct help helps[] = {
 	{ "metrics_timestamp_us", "Unix time at which the node wrote these metrics." },
 	{ "waiting", "Requests that are waiting for a reply." },
 	{ "log_bytes", "Size of the records in the log." },
+	{ "disk_free_bytes", "Free space on the file system of the node's directory." },
+	{ "disk_needed_bytes", "Free space that the node needs for its next snapshot, with a margin." },
+	{ "disk_low", "1 if the node has too little disk space for a larger state; otherwise 0." },
+	{ "checksum_mismatch", "1 if the node and a peer have applied different entries; otherwise 0." },
 	{ "lines", "Input lines read." },
 	{ "bad_lines", "Input lines that were not valid messages." },
 	{ "not_mine", "Messages ignored because they were addressed to another node." },
@@ -77,7 +81,7 @@ static const struct help helps[] = {
 	{ "snapshots_installed", "Snapshots received from another node and installed." },
 	{ "leader_changes", "Changes of the known leader, including each change to or from no leader." },
 	{ "leader_elections", "Elections whose winner the node has seen, excluding the first since it started." },
-	{ "dropped_lines", "Messages dropped because the output or the disk was too far behind." },
+	{ "dropped_lines", "Messages dropped because the output or the disk was too far behind, or the disk was full." },
 	{ "dropped_bytes", "Bytes of output dropped because the reader was too far behind." },
 	{ "strangers", "Messages ignored because they came from another cluster." },
 	{ "understands", "Newest version of the log's commands that the node supports." },
@@ -219,6 +223,8 @@ static void put_member(struct text *t, const char *name, json_t *value)
 		put_leader(t, json_string_value(value));
 	else if (json_is_number(value))
 		put_number(t, name, "gauge", json_number_value(value));
+	else if (json_is_boolean(value))
+		put_number(t, name, "gauge", json_is_true(value));
 	else if (json_is_array(value))
 		put_list(t, name, value);
 	else if (json_object_size(value))
@@ -297,6 +303,7 @@ int metrics_write(const char *path, json_t *status, const struct metrics_latency
 		put_include(&t.b, include);
 	buf_puts(&t.b, "# EOF\n");
 	if (write_file(aside, &t.b) < 0 || rename(aside, path) < 0) {
+		report->no_room = errno == ENOSPC || errno == EDQUOT;
 		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': %s", path, strerror(errno));
 		unlink(aside);
 		rc = STORE_ESYSTEM;

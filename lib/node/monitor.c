@@ -1,5 +1,6 @@
 /* monitor: see monitor.h. */
 #include "lib/base/clock.h"
+#include "lib/base/err.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
@@ -42,17 +43,23 @@ static void write_metrics(struct node *n)
 {
 	const char *include = getenv("FAULTLINE_METRICS_INCLUDE");
 	json_t *status = admin_status(n);
-	struct store_report report;
+	struct store_report report = { 0 };
 	char cluster_id[24] = "";
+	bool failed;
 
 	if (identity_is_id(n->identity.id))
 		snprintf(cluster_id, sizeof(cluster_id), "%" PRIu64, n->identity.id);
 	set(add_family(status, "metrics_timestamp_us"), cluster_id, realtime_us());
 	set(status, "flush_in_progress_ns", n->flushing || n->preparing ? n->now_ns - n->slow.began_ns : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
+	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
 	add_members(n, status);
-	if (metrics_write(n->options->metrics, status, &n->monitor.latency, include, &report))
+	failed = metrics_write(n->options->metrics, status, &n->monitor.latency, include, &report);
+	if (failed && !report.no_room)
 		node_die(STORE_ESYSTEM, "%s", report.text);
+	if (failed && !n->monitor.no_room)
+		warn("%s; the metrics stay as they are until there is room", report.text);
+	n->monitor.no_room = failed;
 	json_decref(status);
 }
 

@@ -11,9 +11,10 @@ struct monitor {
 	uint64_t due_ns;                /* of the next file; UINT64_MAX: none is written */
 	uint64_t elections;
 	uint64_t elected_epoch;         /* the last epoch whose leader this process knew, or 0 */
+	bool no_room;                   /* the last attempt found the disk full */
 };
 
-/* Exits if the file cannot be written. */
+/* Exits if the file cannot be written, unless the disk is full. */
 void monitor_turn(struct node *);
 
 #endif

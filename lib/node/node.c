@@ -152,6 +152,7 @@ static void begin(struct node *n)
 	n->named = NULL;
 	n->open = true;
 	forward_open(n);
+	space_open(n);
 	driver_event(n, &(struct event){ .kind = EVENT_START });
 	while ((w = queue_front(&n->inits))) {
 		waiting_answer(n, w, TEXT("\"type\":\"init_ok\""));
@@ -330,6 +331,7 @@ void node_turn(struct node *n)
 			n->changed = false;
 			admin_turn(n);
 		}
+		space_turn(n);
 		node_snapshot_turn(n);
 		forward_turn(n);
 		if (n->state_log)

@@ -89,6 +89,7 @@ struct buf *node_send(struct node *n, const char *dest, bool after_persist)
 {
 	struct buf *b = output_begin(n, after_persist);
 
+	n->line_dest = dest;
 	wire_begin(b, n->id, n->id_len, dest, strlen(dest));
 	return b;
 }
@@ -126,6 +127,8 @@ static void announce(struct node *n, struct buf *b)
 
 void node_send_end(struct node *n, struct buf *b)
 {
+	checksum_put(n, wire_text_of(n->line_dest), b);
+	space_put_room(n, b);
 	put_cluster(n, b);
 	wire_end(b);
 	if (b->len - n->line_start > LONG_BYTES && n->loop)

@@ -16,6 +16,23 @@ static bool is_own(const struct protocol *p, struct wire_text type)
 	return false;
 }
 
+/* Even a read of a register logs a promise.  These requests cannot wait for room, so their clients retry. */
+static bool has_room(struct node *n, const struct origin *o, struct wire_text body)
+{
+	struct wire_value stored[2];
+	enum space_verdict verdict;
+
+	if (!space_is_scarce(n, body.len))
+		return true;
+	wire_body(WIRE_NAMES("value", "to"), body, stored);
+	verdict = space_admit(n, body.len, stored[0].kind || stored[1].kind);
+	if (verdict == SPACE_REFUSE)
+		space_refuse(n, o, body.len);
+	else if (verdict == SPACE_WAIT)
+		answer_error(n, o, WIRE_UNAVAILABLE, "this node is freeing disk space");
+	return verdict == SPACE_ACCEPT;
+}
+
 bool own_request_take(struct node *n, const struct origin *o, struct wire_text type, struct wire_text body)
 {
 	uint64_t number;
@@ -26,6 +43,8 @@ bool own_request_take(struct node *n, const struct origin *o, struct wire_text t
 		answer_error(n, o, WIRE_UNAVAILABLE, "too many requests wait here");
 		return true;
 	}
+	if (!has_room(n, o, body))
+		return true;
 	number = n->own_requests.popped + n->own_requests.bytes.len + 1;
 	queue_push(&n->own_requests, number, o, (struct wire_text){ 0 });
 	driver_event(n, &(struct event){ .kind = EVENT_REQUEST, .request = { number, type, body } });

@@ -93,7 +93,8 @@ bool request_full(const struct node *n)
 /* Writes wait while this leader's disk, or those of a majority, are far behind. */
 static bool takes_writes(const struct node *n)
 {
-	return driver_leads(n) && !slow_disk_backlog(n) && n->log.last < n->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
+	return driver_leads(n) && !slow_disk_backlog(n) && !space_waits(n) &&
+	       n->log.last < n->commit + 2 * (uint64_t)NODE_REQUESTS_MAX;
 }
 
 static void propose_with_the_turn(struct node *n, const struct origin *o, struct wire_text body,
@@ -128,7 +129,10 @@ static void take_read(struct node *n, const struct origin *o, struct wire_text b
 {
 	if (read_stale(n, o, body))
 		return;
-	if (n->leads && (follows_held(n, o) || queue_deadline(&n->newer.waiting) <= n->held_write[request_slot(o->src)]))
+	/* A follower that cannot store entries would never reach the index of the read. */
+	if (space_stalled(n) && driver_follows(n) && !o->forward)
+		forward_request(n, o, body);
+	else if (n->leads && (follows_held(n, o) || queue_deadline(&n->newer.waiting) <= n->held_write[request_slot(o->src)]))
 		queue_push(&n->unrouted, 0, o, body);
 	else
 		read_take(n, o, body);
@@ -149,6 +153,21 @@ static void send_on(struct node *n, const struct origin *o, struct wire_text bod
 		forward_request(n, o, body);
 	else if (!request_is_lost_here(n, o))
 		queue_push(&n->unrouted, 0, o, body);
+}
+
+/* False if the write lacks disk space: it is refused, or has to wait. */
+static bool has_room(struct node *n, const struct origin *o, struct wire_text body)
+{
+	enum space_verdict verdict;
+
+	if (!space_is_scarce(n, body.len))
+		return true;
+	verdict = space_admit(n, body.len, !n->machine->store || kv_grows(n->machine->store(n->m), body));
+	if (verdict == SPACE_REFUSE)
+		space_refuse(n, o, body.len);
+	else if (verdict == SPACE_WAIT)
+		send_on(n, o, body);
+	return verdict == SPACE_ACCEPT;
 }
 
 /* A request that the machine does not know. */
@@ -195,10 +214,10 @@ void request_take(struct node *n, const struct origin *o, struct wire_text type,
 		take_read(n, o, body);
 	else if (class == MACHINE_KEEP && driver_leads(n))
 		lease_keep(n, o, body);
-	else if (takes_writes(n) && !follows_held(n, o) && (class == MACHINE_WRITE || version_is_there(n)))
-		propose_with_the_turn(n, o, body, &places);
-	else
+	else if (!takes_writes(n) || follows_held(n, o) || (class != MACHINE_WRITE && !version_is_there(n)))
 		send_on(n, o, body);
+	else if (has_room(n, o, body))
+		propose_with_the_turn(n, o, body, &places);
 }
 
 /* --- A turn --- */
@@ -368,6 +387,7 @@ void request_expire(struct node *n, uint64_t now_ns)
 	n->now_ns = now_ns;
 	queue_expire(n, &n->pending, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->unrouted, WIRE_UNAVAILABLE,
+		     n->leads && space_waits(n) ? "the leader is freeing disk space" :
 		     n->leads ? "the leader cannot take writes now" : "no leader is known");
 	queue_expire(n, &n->forwarded, WIRE_TIMEOUT, open_outcome);
 	queue_expire(n, &n->own_requests, WIRE_TIMEOUT, open_outcome);

@@ -2,8 +2,9 @@
  * snapshot: the state as a file, so that the log before it can go; and such a file from another node.
  *
  * Taking: the machine hands out its state in slices between turns, another thread writes them, and when all is
- * durable under its name the log up to the snapshot before this one goes: a follower that is a little behind, or
- * has just loaded that one, finds what it needs in the log.  It gets its name only once what was in the log when it began is
+ * durable under its name the log up to the snapshot before this one goes: a follower that is a little behind
+ * finds what it needs in the log.  The rest goes when the next one begins, or when space.c needs the room.  So a
+ * directory holds at most three times the state.  A snapshot that finds no room is abandoned.  It gets its name only once what was in the log when it began is
  * durable: a node that has the state of entries has promised at least what these say.
  *
  * Receiving: chunks go to a file; when the last came and the log up to then is durable (with what it says to make
@@ -15,16 +16,19 @@
 #include "lib/node/inside.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 #define SLICE_BYTES KNOB(SNAPSHOT_SLICE_BYTES, 1 << 18)
+#define PREVIOUS_KEPT_BYTES KNOB(DISK_PREVIOUS_KEPT_BYTES, 1 << 20)
 #define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 
 struct taking {
 	struct node *node;
 	struct store_writer *writer;
 	uint64_t index, bytes;
-	uint64_t records;               /* of the log, when it began */
+	uint64_t records, appended;     /* of the log, when it began */
+	uint64_t estimate, written;     /* bytes */
 	enum { TAKE_SLICE, TAKE_WAIT, TAKE_WRITTEN, TAKE_WRITE, TAKE_FINISH } state;
 	bool abandoned, last;
 	struct buf text, lines;         /* of a slice: as the machine gave it, and with checksums */
@@ -68,15 +72,21 @@ static void drop_old(struct node *n, uint64_t first)
 
 	log_drop_before(&n->log, first);
 	oldest = log_oldest(&n->log);
-	if (oldest.segment) {
-		if (n->protocol->keep_from)
-			oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
-		node_check(store_drop_before(n->store, oldest, &report), &report);
-	}
+	if (n->protocol->keep_from)
+		oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
+	if (!oldest.segment)
+		oldest.segment = UINT32_MAX;
+	node_check(store_drop_before(n->store, oldest, &report), &report);
+	if (n->snapshot_dropped == n->snapshot_previous)
+		return;
+	n->snapshot_dropped = n->snapshot_previous;
 	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
 }
 
-/* Reports the newest snapshot to the protocol, and drops the log and the snapshots before the previous one. */
+/*
+ * Reports the newest snapshot to the protocol.  Drops the log up to snapshot_previous, and the snapshots before that
+ * index.  A protocol continues to send the previous snapshot only while the log after it is complete.
+ */
 static void compact(struct node *n)
 {
 	if (n->damaged && n->damaged < n->snapshot_index) {
@@ -91,7 +101,75 @@ static void compact(struct node *n)
 		.index = n->snapshot_index, .bytes = n->snapshot_bytes,
 		.first = n->snapshot_previous + 1 > n->log.first ? n->snapshot_previous + 1 : n->log.first } });
 	drop_old(n, n->snapshot_previous + 1);
-	n->log_bytes_at_snapshot = store_log_bytes(n->store);
+}
+
+static void compact_upto(struct node *n, uint64_t index)
+{
+	n->snapshot_previous = MAX(n->snapshot_previous, MIN(index, n->snapshot_index));
+	if (n->snapshot_index)
+		compact(n);
+}
+
+/* The index up to which every follower has the log, apart from those that are silent, full or in need of a snapshot. */
+static uint64_t replicated(struct node *n)
+{
+	uint64_t least = UINT64_MAX;
+	struct standing is;
+
+	driver_standing(n, &is);
+	for (uint32_t i = 0; i < is.members.count; i++) {
+		const char *name = is.members.member[i].name;
+
+		if (is.match[i] && strcmp(name, n->id) != 0 && is.complete[i] + 1 >= n->log.first &&
+		    n->now_ns < is.heard_ns[i] + n->options->election_max_ns && !space_peer_is_stalled(n, name))
+			least = MIN(least, is.complete[i]);
+	}
+	return least;
+}
+
+bool node_snapshot_trim(struct node *n)
+{
+	if (n->receiving)
+		return false;
+	n->hold.until_ns = 0;
+	compact_upto(n, n->snapshot_previous < n->snapshot_index ? replicated(n) : 0);
+	return n->snapshot_previous < n->snapshot_index;
+}
+
+/* A large previous snapshot goes at once, but the log after it stays. */
+static void replace_newest(struct node *n, uint64_t index, uint64_t bytes)
+{
+	n->snapshot_previous = n->snapshot_index + (n->snapshot_bytes > PREVIOUS_KEPT_BYTES);
+	n->snapshot_index = index;
+	n->snapshot_bytes = bytes;
+}
+
+static void warn_no_room(const struct node *n, uint64_t index)
+{
+	warn("node '%s' has abandoned snapshot %ju, and will retry: its disk is full", n->id,
+	     (uintmax_t)node_visible(n, index));
+}
+
+/* True if the snapshot has failed for lack of room.  Any other failure is fatal. */
+static bool lacks_room(struct taking *t)
+{
+	if (t->rc != STORE_ESYSTEM || !t->report.no_room) {
+		node_check(t->rc, &t->report);
+		return false;
+	}
+	return true;
+}
+
+static void give_up(struct taking *t)
+{
+	struct node *n = t->node;
+
+	if (n->taking && !t->abandoned && !t->last)
+		n->machine->snapshot_abandon(n->m);
+	warn_no_room(n, t->index);
+	space_snapshot_ended(n, t->estimate, t->written + t->lines.len, false);
+	n->changed = true;
+	forget(t);
 }
 
 static void finish_work(void *arg)
@@ -107,15 +185,18 @@ static void finish_done(void *arg)
 	struct taking *t = arg;
 	struct node *n = t->node;
 
-	node_check(t->rc, &t->report);
+	if (lacks_room(t)) {
+		give_up(t);
+		return;
+	}
+	space_snapshot_ended(n, t->estimate, t->bytes, true);
 	n->unsent = t->index;
 	/* One that was received meanwhile and is newer makes this one useless, and does no harm. */
 	if (!t->abandoned && t->index > n->snapshot_index) {
-		n->snapshot_previous = n->snapshot_index;
-		n->snapshot_index = t->index;
-		n->snapshot_bytes = t->bytes;
+		replace_newest(n, t->index, t->bytes);
 		n->count.snapshots++;
-		n->log_bytes_at_snapshot = store_log_bytes(n->store);
+		n->snapshot_appended = t->appended;
+		n->snapshot_overlap = store_appended(n->store) - t->appended;
 		n->uncompacted = true;
 		if (!snapshot_held(n))
 			compact(n);
@@ -140,7 +221,12 @@ static void write_done(void *arg)
 {
 	struct taking *t = arg;
 
-	node_check(t->rc, &t->report);
+	if (lacks_room(t)) {
+		give_up(t);
+		return;
+	}
+	t->written += t->lines.len;
+	t->lines.len = 0;
 	t->state = t->last ? TAKE_WRITTEN : TAKE_SLICE;
 }
 
@@ -178,19 +264,22 @@ static void slice(struct taking *t)
 		return;
 	}
 	t->last = more == MACHINE_END;
-	t->lines.len = 0;
 	snapshot_put_lines(&t->lines, &t->text);
 	t->text.len = 0;
+	if (!space_snapshot_may_write(n, t->lines.len)) {
+		give_up(t);
+		return;
+	}
 	t->state = TAKE_WRITE;
 	loop_work(n, write_work, write_done, t);
 }
 
-/* Not before the log has grown by as much as writing the state would cost. */
+/* Not before the log has grown by as much as writing the state would cost, with what it grows by during the writing. */
 static bool has_grown(const struct node *n, uint64_t least)
 {
-	uint64_t bytes = store_log_bytes(n->store) - n->log_bytes_at_snapshot;
+	uint64_t bytes = store_appended(n->store) - n->snapshot_appended;
 
-	return least && bytes >= least && bytes >= n->snapshot_bytes;
+	return least && bytes >= least && bytes + MIN(n->snapshot_overlap, n->snapshot_bytes / 2) >= n->snapshot_bytes;
 }
 
 bool node_snapshot_due(const struct node *n)
@@ -198,12 +287,14 @@ bool node_snapshot_due(const struct node *n)
 	const struct node_options *o = n->options;
 	uint64_t entries = n->applied - n->snapshot_index;
 
-	if (n->no_snapshots || n->taking || n->receiving)
+	if (n->no_snapshots || n->taking || n->receiving || !space_snapshot_fits(n))
 		return false;
 	if (n->damaged && n->damaged == n->snapshot_index)
 		return true;
 	if (entries && n->snapshot_wanted > n->snapshot_index)
 		return true;
+	if (entries && n->hurried_index)
+		return n->applied >= n->hurried_index || n->now_ns - n->hurried_ns >= n->options->election_max_ns;
 	if (!entries || snapshot_held(n))
 		return false;
 	if (o->snapshot_entries && entries >= o->snapshot_entries)
@@ -223,10 +314,43 @@ static void take(struct node *n)
 		forget(t);
 		return;
 	}
+	checksum_put_header(n, t->index, &t->text);
 	buf_puts(&t->text, "}\n");
-	node_check(store_snapshot_create(n->store, t->index, &t->writer, &t->report), &t->report);
+	t->appended = store_appended(n->store);
+	t->estimate = space_state_bytes(n);
+	t->rc = store_snapshot_create(n->store, t->index, &t->writer, &t->report);
+	if (lacks_room(t)) {
+		give_up(t);
+		return;
+	}
+	if (n->snapshot_bytes > PREVIOUS_KEPT_BYTES && !snapshot_held(n) && !n->damaged)
+		compact_upto(n, n->snapshot_index);
+	n->hurried_index = 0;
 	n->taking = t;
 	n->machine->snapshot_begin(n->m);
+}
+
+/* Only whole segments can be dropped.  So the current one ends, and the snapshot waits briefly for its last entry. */
+bool node_snapshot_hurry(struct node *n)
+{
+	struct buf header = { 0 };
+	bool possible = !n->no_snapshots && n->applied > n->snapshot_index && !n->stuck &&
+			n->protocol->snapshot_header(n->p, n->given, &header);
+
+	buf_release(&header);
+	if (possible && !n->hurried_index) {
+		store_end_segment(n->store);
+		n->rotated = true;
+		n->hurried_index = n->log.last;
+		n->hurried_ns = n->now_ns;
+	}
+	return possible;
+}
+
+void node_snapshot_progress(const struct node *n, uint64_t *estimate, uint64_t *written)
+{
+	*estimate = n->taking ? n->taking->estimate : 0;
+	*written = n->taking ? n->taking->written : 0;
 }
 
 void node_snapshot_want(struct node *n)
@@ -255,6 +379,7 @@ void node_snapshot_again(struct node *n)
 	if (!n->snapshot_index) {
 		n->machine->reset(n->m);
 		n->given = n->applied = 0;
+		checksum_load(n, 0, (struct wire_text){ 0 });
 		return;
 	}
 	node_check(load_snapshot(n, n->snapshot_index, &header, &report), &report);
@@ -263,10 +388,11 @@ void node_snapshot_again(struct node *n)
 
 void node_snapshot_adopt(struct node *n, uint64_t index, uint64_t bytes)
 {
-	n->snapshot_previous = n->snapshot_index;
-	n->commit = n->snapshot_index = index;
-	n->snapshot_bytes = bytes;
-	n->log_bytes_at_snapshot = store_log_bytes(n->store);
+	replace_newest(n, index, bytes);
+	n->commit = index;
+	n->hurried_index = 0;
+	n->snapshot_appended = store_appended(n->store);
+	n->snapshot_overlap = 0;
 	n->uncompacted = false;
 	passed_loaded(n, index);
 }
@@ -295,9 +421,13 @@ static void install_done(void *arg)
 	n->receiving = NULL;
 	n->unsent = r->index;
 	snapshot_check_stop(n);
-	if (r->rc == STORE_ESYSTEM)
+	if (r->rc == STORE_ESYSTEM && !r->report.no_room)
 		node_die(r->rc, "%s", r->report.text);
-	if (r->rc) {
+	space_snapshot_ended(n, 0, r->bytes, r->rc != STORE_ESYSTEM);
+	if (r->rc == STORE_ESYSTEM) {
+		warn_no_room(n, r->index);
+		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
+	} else if (r->rc) {
 		warn("a snapshot came damaged: %s", r->report.text);
 		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
 	} else if (r->index <= n->given) {
@@ -312,6 +442,8 @@ static void install_done(void *arg)
 		node_snapshot_adopt(n, r->index, r->bytes);
 		n->count.snapshots_installed++;
 		installed(n, r, &header);
+		if (r->bytes > PREVIOUS_KEPT_BYTES)
+			compact_upto(n, r->index);
 		request_skipped(n, r->index);
 		watch_gap(n);
 		n->changed = true;
@@ -344,11 +476,18 @@ struct wire_text node_chunk_header(const struct node *n)
 
 bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool done)
 {
-	struct store_report report;
-	int rc = store_snapshot_receive(n->store, index, offset, n->received.at, n->received.len, &report);
+	struct store_report report = { .no_room = true };
+	int rc = STORE_ESYSTEM;
 
-	if (rc == STORE_ESYSTEM)
+	if (space_snapshot_may_write(n, n->received.len))
+		rc = store_snapshot_receive(n->store, index, offset, n->received.at, n->received.len, &report);
+	if (rc == STORE_ESYSTEM && !report.no_room)
 		node_die(rc, "%s", report.text);
+	if (rc == STORE_ESYSTEM && !n->receiving) {
+		store_snapshot_discard(n->store, UINT64_MAX);
+		warn_no_room(n, index);
+		space_snapshot_ended(n, 0, offset + n->received.len, false);
+	}
 	if (!rc && done && !n->receiving) {
 		n->receiving = must_calloc(1, sizeof(*n->receiving));
 		*n->receiving = (struct receiving){ .node = n, .index = index, .records = n->records };
@@ -399,6 +538,8 @@ void node_snapshot_turn(struct node *n)
 		r->working = true;
 		loop_work(n, install_work, install_done, r);
 	}
+	if (!r)
+		store_snapshot_discard(n->store, n->applied);
 	if (n->checking)
 		snapshot_check_turn(n);
 	if (n->damaged && n->no_snapshots)

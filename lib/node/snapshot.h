@@ -22,6 +22,12 @@ bool node_snapshot_due(const struct node *);
 void node_snapshot_again(struct node *);
 /* Call after the state machine has loaded a snapshot that is newer than all of the node's data. */
 void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
+/* Drops the log before the newest snapshot.  True: a follower still needs a part of it, so call again soon. */
+bool node_snapshot_trim(struct node *);
+/* Requests a snapshot in order to free space.  False: none can be taken now. */
+bool node_snapshot_hurry(struct node *);
+/* The estimated and the written bytes of the snapshot that is being taken, or 0. */
+void node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *written);
 void node_snapshot_release(struct node *);
 
 /* Appends the JSON as a line of a snapshot, with its checksum. */

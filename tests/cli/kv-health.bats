@@ -32,10 +32,10 @@ network() {
 	eventually listening "$1"
 }
 
-# reports STATUS REGEX [ARGUMENT...]: true if kv health has this status and prints one matching line.
+# reports STATUS REGEX [ARGUMENT...]: true if kv health has this status and prints one matching line, apart from the free space.
 reports() {
 	run kv health "${@:3}"
-	[[ $status == "$1" && ${#lines[@]} == 1 && $output =~ ^$2$ ]]
+	[[ $status == "$1" && ${#lines[@]} == 1 && ${output%; least free disk: *} =~ ^$2$ ]]
 }
 
 expect() {
@@ -64,7 +64,7 @@ fake() {
 @test "health passes through a client socket, and changes no key, session or watch" {
 	network s -n 3 --listen-clients unix:clients --listen-control unix:control -- "$node" --data '{id}'
 	expect 0 'healthy: leader n[123]' -s unix:clients
-	expect 0 '\{"healthy":true,"leader":"n[123]","down":\[\],"lagging":\[\]\}' --json
+	expect 0 '\{"healthy":true,"leader":"n[123]","down":\[\],"lagging":\[\],"disk_low":\[\],.*\}' --json
 	assert_equal "$(kv status | jq -c '[.keys, .sessions]' | uniq)" '[0,0]'
 	kv put first 1
 	run timeout 60 bash -c 'kv watch --from 1 | head -n 1'

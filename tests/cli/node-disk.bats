@@ -437,7 +437,7 @@ answered() {
 	[ "$(grep -c write_ok output)" -ge "$1" ]
 }
 
-@test "a full disk is exit 4; what was acknowledged is there once there is room" {
+@test "a full disk refuses writes with error 11, and keeps exactly those that were acknowledged" {
 	mkdir -p d
 	on_small_disk 16 true || skip "no file system can be mounted here"
 	rm -rf kept
@@ -448,14 +448,15 @@ answered() {
 	# The first of them are answered before the others come: no flush has all.
 	{ head -n 60 input && eventually answered 60 && tail -n +61 input; } 2>/dev/null |
 		on_small_disk 1024 timeout 300 "$NODE" "${alone[@]}" --data d --segment-size 64K >output 2>err || status=$?
-	assert_equal $status 4
-	assert_regex "$(cat err)" "^$NODE: .*'d/.*': No space left on device"
+	assert_equal $status 0
+	grep -q "^$NODE: node 'n1' is low on disk space" err
+	grep -q '"code":11,"text":"disk full: ' output
 	jq -r 'select(.body.type == "write_ok") | "k\(.body.in_reply_to)"' output | sort >keys
 	[ "$(wc -l <keys)" -gt 50 ]
 	start_node "${alone[@]}" --data kept --segment-size 64K
 	ask_long '{"type":"list","prefix":"k","limit":10000}' >listed
-	jq -r '.items[] | select(.[1] | length == 4000) | .[0]' listed | sort | comm -23 keys - >lost
-	assert_equal "$(cat lost)" ""
+	jq -r '.items[] | select(.[1] | length == 4000) | .[0]' listed | sort | comm -3 keys - >different
+	assert_equal "$(cat different)" ""
 	write 2000
 	assert_has 2000
 }
@@ -464,7 +465,7 @@ answered() {
 	mkdir -p d
 	on_small_disk 16 true || skip "no file system can be mounted here"
 	rm -rf kept
-	run --separate-stderr on_small_disk 16 timeout 300 "$NODE" "${alone[@]}" --data d </dev/null
+	run --separate-stderr on_small_disk 4 timeout 300 "$NODE" "${alone[@]}" --data d </dev/null
 	assert_failure 4
 	assert_output ""
 	assert_regex "$stderr" "^$NODE: .*'d.*': No space left on device"

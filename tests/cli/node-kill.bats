@@ -90,6 +90,7 @@ fails_with() {
 	local n
 	for n in $(seq 1 "$(scaled 1 1 3)" "$3"); do
 		two_lives "$2:$n" 4 "${single[@]}"
+		sed -i '/has abandoned snapshot\|is low on disk space/d' err
 		assert_regex "$(cat err)" "^$NODE: .*'d.*': $1\$"
 		assert_equal "$(wc -l <err)" 1
 	done >lives

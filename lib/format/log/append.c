@@ -15,7 +15,7 @@ enum { OWN_BYTES_MAX = 128 };
 void store_segment_add(struct store *s, uint32_t number, uint32_t end)
 {
 	MUST_RESERVE(s->segment, s->segment_room, s->segments + 1);
-	s->segment[s->segments++] = (struct segment){ number, end };
+	s->segment[s->segments++] = (struct segment){ .number = number, .end = end };
 }
 
 /* The piece of the batch that goes on where the newest segment ends. */
@@ -43,6 +43,7 @@ static struct store_pos add_record(struct store *s, size_t json_len, uint32_t cr
 	record_seal(line, json_len, crc);
 	s->chain = record_crc_extend(s->chain, line, RECORD_CRC_BYTES);
 	s->pending.bytes.len += len;
+	s->appended += len;
 	piece->len += len;
 	newest->end += (uint32_t)len;
 	return pos;
@@ -67,6 +68,7 @@ static void begin_segment(struct store *s)
 	own_header(&s->text, s, store_newest(s)->number, s->flush, s->chain);
 	add_own(s);
 	s->begun = true;
+	s->ends_early = false;
 }
 
 struct store_pos store_append(struct store *s, const struct store_part *part, size_t parts, bool *rotated)
@@ -83,7 +85,7 @@ struct store_pos store_append(struct store *s, const struct store_part *part, si
 		return (struct store_pos){ 0 };
 	if (!s->pending.pieces)
 		s->flush++;
-	if (!s->begun || store_newest(s)->end + len + OWN_BYTES_MAX > s->segment_bytes) {
+	if (!s->begun || s->ends_early || store_newest(s)->end + len + OWN_BYTES_MAX > s->segment_bytes) {
 		begin_segment(s);
 		*rotated = true;
 	} else if (!s->pending.pieces) {
@@ -98,6 +100,21 @@ struct store_pos store_append(struct store *s, const struct store_part *part, si
 	}
 	assert(len && to[-(ptrdiff_t)len] == '{' && !own_is(to - len, len));
 	return add_record(s, len, crc);
+}
+
+uint32_t store_segment_bytes(const struct store *s)
+{
+	return s->segment_bytes;
+}
+
+void store_end_segment(struct store *s)
+{
+	s->ends_early = true;
+}
+
+uint64_t store_appended(const struct store *s)
+{
+	return s->appended;
 }
 
 size_t store_pending(const struct store *s)

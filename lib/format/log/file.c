@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { BLOCK_BYTES = 4096 };    /* of most file systems */
+
 int file_open(struct store *s, struct file *f, uint32_t segment, struct store_report *report)
 {
 	struct stat st;
@@ -76,11 +78,39 @@ int file_next_line(struct line_reader *lines, int fd, char **line, size_t *len)
 	return n < 0 ? -1 : (int)status;
 }
 
-int file_fill(struct store *s, struct file *f, uint64_t target, struct store_report *report)
+/* Returns -1 and errno, and then leaves the file as it was. */
+static int extend(struct store *s, const struct file *f, uint64_t target)
 {
+	int error;
+
+	if (!file_write_newlines(f->fd, f->filled, target))
+		return 0;
+	error = errno;
+	if (folder_is_full(error)) {
+		atomic_store(&s->denied, true);
+		error = ftruncate(f->fd, (off_t)f->filled) ? errno : error;
+	}
+	errno = error;
+	return -1;
+}
+
+int file_fill(struct store *s, struct file *f, uint64_t needed, uint64_t wanted, struct store_report *report)
+{
+	uint64_t target = wanted > needed ? wanted : needed;
+	int rc;
+
 	if (f->filled >= target || s->folder.fd < 0)
 		return 0;
-	if (file_write_newlines(f->fd, f->filled, target))
+	rc = extend(s, f, target);
+	if (rc && folder_is_full(errno) && needed <= f->filled)
+		return 0;
+	if (rc && folder_is_full(errno) && needed < target) {
+		target = needed;
+		rc = extend(s, f, target);
+	}
+	while (rc && folder_is_full(errno) && store_reserve_release(s, target - f->filled + BLOCK_BYTES))
+		rc = extend(s, f, target);
+	if (rc)
 		return folder_fail(&s->folder, "write", f->name, report);
 	if (folder_flush(&s->folder, f->fd))
 		return folder_fail(&s->folder, "flush", f->name, report);

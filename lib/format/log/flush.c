@@ -7,6 +7,8 @@
 #include "lib/format/log/inside.h"
 
 #include <assert.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 static int write_piece(struct store *s, const struct piece *p, const char *bytes, struct store_report *report)
 {
@@ -15,11 +17,11 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 
 	assert(s->file.segment == p->segment);
 	if (end > s->file.filled) {
-		if (target < STORE_FILL_FIRST_BYTES)
-			target = STORE_FILL_FIRST_BYTES;
+		if (target < STORE_FILL_FIRST_BYTES || atomic_load(&s->no_spare))
+			target = roundup(end, STORE_FILL_FIRST_BYTES);
 		if (target > s->segment_bytes)
 			target = s->segment_bytes;
-		if (file_fill(s, &s->file, target > end ? target : end, report))
+		if (file_fill(s, &s->file, end, target, report))
 			return STORE_ESYSTEM;
 	}
 	if (file_write(s->file.fd, bytes, p->len, p->offset))
@@ -27,6 +29,16 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 	if (folder_flush(&s->folder, s->file.fd))
 		return folder_fail(&s->folder, "flush", s->file.name, report);
 	return 0;
+}
+
+/* A segment that ends early returns its unused blocks.  They do no harm if that fails. */
+static void close_full(struct store *s)
+{
+	uint64_t end = (uint64_t)s->tail.end.offset + 1;
+
+	if (s->file.filled > end + MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes / 4))
+		(void)!ftruncate(s->file.fd, (off_t)end);
+	file_close(&s->file);
 }
 
 /* A node that writes next to nothing needs no 8 MiB. */
@@ -45,7 +57,7 @@ int store_flush(struct store *s, struct store_report *report)
 	s->failed = true;
 	for (; p < end; p++) {
 		if (p->segment != s->file.segment) {
-			file_close(&s->file);
+			close_full(s);
 			s->file = s->next;
 			s->next.fd = -1;
 		}
@@ -60,8 +72,11 @@ int store_flush(struct store *s, struct store_report *report)
 			return STORE_ESYSTEM;
 		if (!p->offset && manifest_raise(s, (struct manifest){ .last = p->segment }, report))
 			return STORE_ESYSTEM;
+		verify_remember(s, p, bytes);
+		s->written_bytes += p->len;
 		bytes += p->len;
 	}
+	space_update_allocated(s);
 	atomic_store(&s->wants_spare, wants_spare(s, p[-1].offset + p[-1].len));
 	s->failed = false;
 	return 0;
@@ -69,7 +84,7 @@ int store_flush(struct store *s, struct store_report *report)
 
 bool store_wants_spare(const struct store *s)
 {
-	return atomic_load(&s->wants_spare) || manifest_has_dropped(s);
+	return (atomic_load(&s->wants_spare) && !atomic_load(&s->no_spare)) || manifest_has_dropped(s);
 }
 
 int store_prepare(struct store *s, struct store_report *report)
@@ -82,16 +97,21 @@ int store_prepare(struct store *s, struct store_report *report)
 		s->failed = manifest_remove_dropped(s, report) != 0;
 		return s->failed ? STORE_ESYSTEM : 0;
 	}
-	s->failed = true;
+	atomic_store(&s->wants_spare, false);
 	if (f->filled >= s->segment_bytes) {
 		f = &s->next;
-		if (f->fd < 0 && file_open(s, f, s->file.segment + 1, report))
-			return STORE_ESYSTEM;
+		if (f->fd < 0 && file_open(s, f, s->file.segment + 1, report)) {
+			s->failed = f->fd >= 0 || !report->no_room;
+			return s->failed ? STORE_ESYSTEM : 0;
+		}
 	}
-	target = f->filled + STORE_FILL_STEP_BYTES;
-	if (file_fill(s, f, target < s->segment_bytes ? target : s->segment_bytes, report))
+	s->failed = true;
+	target = MIN(f->filled + STORE_FILL_STEP_BYTES, s->segment_bytes);
+	if (file_fill(s, f, 0, target, report))
 		return STORE_ESYSTEM;
-	atomic_store(&s->wants_spare, s->next.fd < 0 || s->next.filled < s->segment_bytes);
+	space_update_allocated(s);
+	/* Without room, the next attempt follows the next flush. */
+	atomic_store(&s->wants_spare, f->filled >= target && (s->next.fd < 0 || s->next.filled < s->segment_bytes));
 	s->failed = false;
 	return 0;
 }

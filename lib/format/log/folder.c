@@ -42,8 +42,14 @@ void folder_say(const struct folder *f, const char *name, struct store_report *r
 	va_end(args);
 }
 
+bool folder_is_full(int error)
+{
+	return error == ENOSPC || error == EDQUOT;
+}
+
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
+	report->no_room = folder_is_full(errno);
 	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %m", what, path_of(f), name ? "/" : "",
 		 name ? name : "");
 	return STORE_ESYSTEM;

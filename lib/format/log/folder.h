@@ -49,6 +49,9 @@ int folder_flush_names(const struct folder *);
 __attribute__((format(printf, 4, 5)))
 void folder_say(const struct folder *, const char *name, struct store_report *, const char *fmt, ...);
 
+/* Does this errno mean that the disk, or the user's quota, is full? */
+bool folder_is_full(int error);
+
 /* `cannot WHAT 'PATH/NAME': CAUSE` from errno.  Returns STORE_ESYSTEM. */
 int folder_fail(const struct folder *, const char *what, const char *name, struct store_report *);
 

@@ -29,6 +29,7 @@
 #include "lib/format/log/store.h"
 
 #include <stdatomic.h>
+#include <sys/stat.h>
 
 enum {
 	STORE_VERSION = 1,
@@ -42,7 +43,17 @@ enum {
 };
 
 /* A segment with records in it or about to be written. */
-struct segment { uint32_t number, end; };       /* end: of its newest record, flushed or not */
+struct segment {
+	uint32_t number, end;           /* end: of its newest record, flushed or not */
+	int64_t changed_ns;             /* the file's ctime when verify.c last read it */
+};
+
+/* The last bytes that a flush has written. */
+struct tail {
+	struct store_pos end;
+	size_t len;
+	char bytes[64];
+};
 
 /* Bytes of a batch that go to one place of one segment. */
 struct piece { uint32_t segment, offset; size_t len; };
@@ -98,6 +109,8 @@ struct store {
 	struct segment *segment;        /* the oldest first; the last one is appended to */
 	size_t segments, segment_room;
 	bool begun;                     /* that one has its header */
+	bool ends_early;                /* store_end_segment was called */
+	uint64_t appended;              /* store_appended */
 	bool stated;                    /* something was appended since the open */
 	uint64_t flush;                 /* number of the newest flush begun by an append */
 	uint32_t chain;                 /* of all records so far */
@@ -112,15 +125,23 @@ struct store {
 	struct snapshot_load load;
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
+	struct tail verified;           /* `tail` at the last store_verify */
+	size_t verify_next;
+	uint64_t seen_snapshot;         /* of the last store_snapshot_changed */
+	int64_t seen_changed_ns;
 
 	/* Of the thread that flushes. */
 	struct file file, next;
+	struct tail tail;
+	uint64_t written_bytes;         /* of `appended` */
 	bool failed;
 	atomic_bool wants_spare;
 
 	/* Shared by the threads. */
 	struct manifest manifest;
-	pthread_mutex_t manifest_lock;
+	pthread_mutex_t manifest_lock, reserve_lock;
+	_Atomic uint64_t allocated, reserve;            /* as in struct store_space */
+	atomic_bool denied, no_spare;
 	_Atomic uint64_t snapshot_newest;               /* its index, or 0 */
 	_Atomic uint32_t first_file, first_kept;        /* the segments in between are dropped but not yet unlinked */
 };
@@ -175,6 +196,20 @@ static inline bool manifest_has_dropped(const struct store *s)
 	return atomic_load(&s->first_file) < atomic_load(&s->first_kept);
 }
 
+/* --- space.c, verify.c --- */
+
+void space_update_reserve(struct store *);
+/* For the thread that flushes, after it has written or filled a segment. */
+void space_update_allocated(struct store *);
+
+static inline int64_t verify_changed_ns(const struct stat *st)
+{
+	return st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec;
+}
+
+/* The thread that flushes has written this piece. */
+void verify_remember(struct store *, const struct piece *, const char *bytes);
+
 /* --- replay.c --- */
 
 void store_replay_end(struct store *);
@@ -185,9 +220,12 @@ void store_replay_end(struct store *);
 __attribute__((warn_unused_result))
 int file_open(struct store *, struct file *, uint32_t segment, struct store_report *);
 void file_close(struct file *);
-/* Newlines from where it ends to `target`, flushed. */
+/*
+ * Extends the file with flushed newlines to `wanted` bytes.  If the disk has no room for these, `needed` bytes suffice,
+ * for which the reserve is used.
+ */
 __attribute__((warn_unused_result))
-int file_fill(struct store *, struct file *, uint64_t target, struct store_report *);
+int file_fill(struct store *, struct file *, uint64_t needed, uint64_t wanted, struct store_report *);
 
 /* -1 and errno, else 0. */
 __attribute__((warn_unused_result))

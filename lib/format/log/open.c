@@ -145,6 +145,7 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	s->fresh = true;
 	s->file.fd = s->next.fd = s->received.fd = s->load.fd = -1;
 	pthread_mutex_init(&s->manifest_lock, NULL);
+	pthread_mutex_init(&s->reserve_lock, NULL);
 	rc = look_around(s, report);
 	if (o->cluster && !s->cluster)
 		s->cluster = must_strdup(o->cluster);
@@ -180,6 +181,7 @@ void store_close(struct store *s)
 	if (!s->failed && manifest_remove_dropped(s, &(struct store_report){ 0 }))
 		s->failed = true;       /* the next start keeps or removes the files */
 	pthread_mutex_destroy(&s->manifest_lock);
+	pthread_mutex_destroy(&s->reserve_lock);
 	file_close(&s->file);
 	file_close(&s->next);
 	release_batch(&s->pending);

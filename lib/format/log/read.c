@@ -164,11 +164,16 @@ int store_drop_before(struct store *s, struct store_pos pos, struct store_report
 	return s->folder.fd < 0 ? manifest_remove_dropped(s, report) : 0;
 }
 
-uint64_t store_log_bytes(const struct store *s)
+uint64_t store_bytes_before(const struct store *s, struct store_pos pos)
 {
 	uint64_t bytes = 0;
 
-	for (size_t i = 0; i < s->segments; i++)
+	for (size_t i = 0; i < s->segments && s->segment[i].number != pos.segment; i++)
 		bytes += s->segment[i].end;
 	return bytes;
+}
+
+uint64_t store_log_bytes(const struct store *s)
+{
+	return store_bytes_before(s, (struct store_pos){ 0 });
 }

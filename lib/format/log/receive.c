@@ -40,6 +40,12 @@ int store_snapshot_receive(struct store *s, uint64_t index, uint64_t offset, con
 	return snapshot_file_write(s, &s->received, bytes, len, report);
 }
 
+void store_snapshot_discard(struct store *s, uint64_t upto)
+{
+	if (s->received.index <= upto)
+		snapshot_file_abandon(s, &s->received);
+}
+
 int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, struct store_report *report)
 {
 	struct snapshot_lines *lines = &s->received_lines;

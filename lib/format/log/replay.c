@@ -335,7 +335,7 @@ static int settle_segment(struct replay *r, struct file *f, const struct segment
 		return folder_fail(&s->folder, "write", f->name, r->report);
 	if (folder_flush(&s->folder, f->fd))
 		return folder_fail(&s->folder, "flush", f->name, r->report);
-	return segment->end ? file_fill(s, f, (uint64_t)segment->end + 1, r->report) : 0;
+	return segment->end ? file_fill(s, f, (uint64_t)segment->end + 1, 0, r->report) : 0;
 }
 
 static int settle(struct replay *r, size_t last)
@@ -354,6 +354,8 @@ static int settle(struct replay *r, size_t last)
 
 		if (!rc && i == last)
 			s->file = f;
+		else if (!rc && i == last + 1)
+			s->next = f;
 		else
 			file_close(&f);
 		if (rc)
@@ -361,6 +363,9 @@ static int settle(struct replay *r, size_t last)
 	}
 	s->segments = last + 1;         /* those after it are blank: the next ones to be written */
 	s->begun = r->begun;
+	s->appended = s->written_bytes = store_log_bytes(s);
+	s->tail.end = (struct store_pos){ s->segment[last].number, s->segment[last].end };
+	space_update_allocated(s);
 	now.first = s->segment[0].number;
 	s->first_kept = s->segment[0].number;
 	now.last = s->segment[last].number - !s->begun;

@@ -98,13 +98,20 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 		rc = folder_fail(&s->folder, "flush", part, report);
 	else if (folder_rename(&s->folder, part, name))
 		rc = folder_fail(&s->folder, "rename", part, report);
-	else if (folder_flush_names(&s->folder))
+	if (rc) {
+		snapshot_file_abandon(s, f);
+		return rc;
+	}
+	if (folder_flush_names(&s->folder))
 		rc = folder_fail(&s->folder, "flush", NULL, report);
 	close(f->fd);
 	f->fd = -1;
 	if (!rc && f->index > s->snapshot_newest)
 		s->snapshot_newest = f->index;
-	return rc ? rc : manifest_raise(s, (struct manifest){ .snapshot = f->index }, report);
+	if (!rc)
+		rc = manifest_raise(s, (struct manifest){ .snapshot = f->index }, report);
+	report->no_room = false;        /* the file has its name, so it cannot be abandoned */
+	return rc;
 }
 
 int store_snapshot_create(struct store *s, uint64_t index, struct store_writer **out, struct store_report *report)
@@ -312,6 +319,23 @@ int store_snapshot_newest(struct store *s, uint64_t *index, uint64_t *bytes)
 	*index = newest;
 	*bytes = (uint64_t)size;
 	return 0;
+}
+
+bool store_snapshot_changed(struct store *s, uint64_t index, uint64_t bytes)
+{
+	char name[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+	bool modified;
+
+	if (s->folder.fd < 0)
+		return false;
+	snapshot_name(name, index, ".snapshot");
+	if (fstatat(s->folder.fd, name, &st, 0) || (uint64_t)st.st_size != bytes)
+		return true;
+	modified = s->seen_snapshot == index && s->seen_changed_ns != verify_changed_ns(&st);
+	s->seen_snapshot = index;
+	s->seen_changed_ns = verify_changed_ns(&st);
+	return modified;
 }
 
 struct dropping {

@@ -48,6 +48,7 @@ enum {
 /* What went wrong and where: `'n1.raft/00000003.log', line 17, byte 2043: checksum does not match`. */
 struct store_report {
 	char text[512];
+	bool no_room;           /* with STORE_ESYSTEM: the disk is full.  A snapshot may be tried again. */
 };
 
 /* Where a record is; positions grow in the order of appending. */
@@ -126,6 +127,14 @@ struct store_part { const char *p; size_t len; };
  */
 struct store_pos store_append(struct store *, const struct store_part *, size_t parts, bool *rotated);
 
+uint32_t store_segment_bytes(const struct store *);
+
+/* Makes the next record begin a new segment, so that all earlier records can be dropped. */
+void store_end_segment(struct store *);
+
+/* Bytes of all records that were replayed or appended since the open. */
+uint64_t store_appended(const struct store *);
+
 /* Bytes appended and not yet given to a flush. */
 size_t store_pending(const struct store *);
 
@@ -163,6 +172,31 @@ int store_drop_before(struct store *, struct store_pos, struct store_report *);
 
 /* Bytes of all records, flushed or not. */
 uint64_t store_log_bytes(const struct store *);
+/* Those in the segments before that of pos; nowhere is after all. */
+uint64_t store_bytes_before(const struct store *, struct store_pos);
+
+/*
+ * STORE_ECORRUPT if the directory or a segment was deleted or replaced.  Not while store_flush or store_prepare runs.
+ */
+__attribute__((warn_unused_result))
+int store_verify(struct store *, struct store_report *);
+
+/* --- Space --- */
+
+struct store_space {
+	uint64_t total, free;           /* of the file system; total 0: unknown or unlimited */
+	uint64_t reserve;               /* the size of the file that the log draws on when nothing is free */
+	uint64_t allocated;             /* store_appended can reach this before the log needs more blocks */
+	bool denied;                    /* the log has found no room since the reserve was last complete */
+	bool deleting;                  /* dropped segments are about to be unlinked */
+};
+void store_measure(struct store *, struct store_space *);
+/* Enlarges the reserve to this size, as far as there is room. */
+void store_reserve_grow(struct store *, uint64_t bytes);
+/* Shrinks it by up to this much.  False: it was empty. */
+bool store_reserve_release(struct store *, uint64_t bytes);
+/* Whether segments are filled ahead of need.  They are at first. */
+void store_allow_spare(struct store *, bool allowed);
 
 /* --- Snapshots: files of records, too, named by the index of the last entry they include --- */
 
@@ -197,6 +231,8 @@ ssize_t store_snapshot_chunk(struct store *, uint64_t index, uint64_t offset, ch
 /* A descriptor to read it with, which keeps it there for who has it; the caller closes it.  Or a negative error. */
 __attribute__((warn_unused_result))
 int store_snapshot_open(struct store *, uint64_t index, struct store_report *);
+/* Is its file missing, of another size, or modified since the last call for this index? */
+bool store_snapshot_changed(struct store *, uint64_t index, uint64_t bytes);
 /* Removes all snapshots older than index. */
 __attribute__((warn_unused_result))
 int store_snapshot_drop_before(struct store *, uint64_t index, struct store_report *);
@@ -211,6 +247,8 @@ int store_snapshot_receive(struct store *, uint64_t index, uint64_t offset, cons
 			   struct store_report *);
 __attribute__((warn_unused_result))
 int store_snapshot_install(struct store *, uint64_t index, uint64_t *bytes, struct store_report *);
+/* Removes a partly received snapshot whose index is at most `upto`. */
+void store_snapshot_discard(struct store *, uint64_t upto);
 
 /* CRC32C (Castagnoli), as iSCSI and ext4 compute it. */
 uint32_t store_crc32c(const char *, size_t);

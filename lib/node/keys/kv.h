@@ -24,6 +24,7 @@
 #define KEYS_KV_H
 
 #include "lib/base/buf.h"
+#include "lib/base/json/value.h"
 #include "lib/core/kit/knob.h"
 
 #include <stdbool.h>
@@ -93,6 +94,9 @@ struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
 /* The same of a line whose scan has told its members: nothing of the body is looked at again. */
 struct wire_line;
 enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
+
+/* Can this write make the state larger, apart from its session?  Deletes and renewals cannot. */
+bool kv_grows(const struct kv *, struct wire_text body);
 
 /* --- Applying and reading --- */
 
@@ -178,6 +182,7 @@ void kv_loaded(struct kv *, uint64_t index);
 
 uint64_t kv_keys(const struct kv *);
 uint64_t kv_bytes(const struct kv *);           /* of keys and values */
+uint64_t kv_snapshot_bytes(const struct kv *);  /* an estimate */
 uint64_t kv_sessions(const struct kv *);
 uint64_t kv_leases(const struct kv *);
 uint64_t kv_stamp(const struct kv *);           /* the greatest stamp of an applied request */

@@ -1,0 +1,185 @@
+/* checksum: see checksum.h. */
+#include "lib/base/err.h"
+#include "lib/core/kit/splitmix.h"
+#include "lib/node/inside.h"
+
+#include <inttypes.h>
+
+static const uint64_t EVERY_NS = 1000 * UINT64_C(1000000);
+static const uint64_t SUM_MASK = (UINT64_C(1) << 53) - 1;       /* every JSON parser keeps such numbers exact */
+
+static uint64_t *sum_at(struct checksum *c, uint64_t index)
+{
+	return &c->sum[index % CHECKSUM_HISTORY];
+}
+
+static bool has(const struct checksum *c, uint64_t index)
+{
+	return index >= c->first && index <= c->last;
+}
+
+static void restart(struct checksum *c, struct checksum_at at)
+{
+	c->base = at.base;
+	c->first = c->last = at.index;
+	*sum_at(c, at.index) = at.sum;
+}
+
+/* --- The field --- */
+
+static void put_field(const struct checksum *c, uint64_t index, struct buf *b)
+{
+	buf_printf(b, ",\"checksum\":{\"index\":%" PRIu64 ",\"base\":%" PRIu64 ",\"sum\":%" PRIu64 "}", index, c->base,
+		   c->sum[index % CHECKSUM_HISTORY] & SUM_MASK);
+}
+
+/* A relay that sorts fields or adds white space changes the entries too.  Its checksums are ignored. */
+static bool parse_field(const struct wire_value *field, struct checksum_at *at)
+{
+	struct wire_walk w;
+
+	if (field->kind != WIRE_OTHER)
+		return false;
+	w = (struct wire_walk){ field->json.p, field->json.p + field->json.len };
+	return WIRE_TAKE(&w, "{\"index\":") && wire_take_u64(&w, &at->index) && WIRE_TAKE(&w, ",\"base\":") &&
+	       wire_take_u64(&w, &at->base) && WIRE_TAKE(&w, ",\"sum\":") && wire_take_u64(&w, &at->sum) &&
+	       at->base <= at->index;
+}
+
+void checksum_load(struct node *n, uint64_t index, struct wire_text header)
+{
+	struct wire_value field = { 0 };
+	struct checksum_at at;
+	struct json_scan scan;
+
+	if (index && !json_scan(&scan, header.p, header.len, NULL, 0, NULL))
+		wire_body(WIRE_NAMES("checksum"), header, &field);
+	if (!parse_field(&field, &at) || at.index != index)
+		at = (struct checksum_at){ .index = index, .base = index };
+	restart(&n->checksum, at);
+}
+
+void checksum_put_header(const struct node *n, uint64_t index, struct buf *b)
+{
+	if (has(&n->checksum, index))
+		put_field(&n->checksum, index, b);
+}
+
+/* --- Comparing --- */
+
+static void adopt(struct checksum *c, struct checksum_at theirs)
+{
+	uint64_t difference = theirs.sum - *sum_at(c, theirs.index);
+
+	c->base = theirs.base;
+	for (size_t i = 0; i < CHECKSUM_HISTORY; i++)
+		c->sum[i] += difference;
+}
+
+static void compare(struct node *n, struct checksum_peer *p, struct checksum_at theirs)
+{
+	struct checksum *c = &n->checksum;
+
+	if (!has(c, theirs.index) || theirs.base > c->base)
+		return;
+	if (theirs.base < c->base) {
+		adopt(c, theirs);
+	} else if ((*sum_at(c, theirs.index) & SUM_MASK) != theirs.sum) {
+		if (!p->differs)
+			warn("node '%s' differs from '%s': they applied different entries at or before index %" PRIu64
+			     "; back up both with `kv --to NODE backup --stale`, and give the wrong one an empty directory",
+			     n->id, p->name, node_visible(n, theirs.index));
+		if (!p->differs || theirs.index < p->differs)
+			p->differs = theirs.index;
+	} else if (p->differs && theirs.index >= p->differs) {
+		warn("node '%s' agrees with '%s' again", n->id, p->name);
+		p->differs = 0;
+	}
+}
+
+static void compare_pending(struct node *n)
+{
+	struct checksum *c = &n->checksum;
+
+	c->next_pending = 0;
+	for (struct checksum_peer *p = c->peer; p < c->peer + c->peers; p++) {
+		if (p->pending.index && p->pending.index <= c->last) {
+			compare(n, p, p->pending);
+			p->pending.index = 0;
+		}
+		if (p->pending.index && (!c->next_pending || p->pending.index < c->next_pending))
+			c->next_pending = p->pending.index;
+	}
+}
+
+void checksum_add(struct node *n, uint64_t index, struct wire_text entry)
+{
+	struct checksum *c = &n->checksum;
+	uint64_t hash = splitmix_mix(index * SPLITMIX_GAMMA + store_crc32c(entry.p, entry.len));
+
+	if (!has(c, index - 1))
+		restart(c, (struct checksum_at){ .index = index - 1, .base = index - 1 });
+	*sum_at(c, index) = *sum_at(c, index - 1) + hash;
+	c->last = index;
+	if (index - c->first >= CHECKSUM_HISTORY)
+		c->first = index - (CHECKSUM_HISTORY - 1);
+	if (c->next_pending && index >= c->next_pending)
+		compare_pending(n);
+}
+
+/* --- Peers --- */
+
+/* Members come and go.  In a full table, the peer that was sent a checksum longest ago makes way. */
+static struct checksum_peer *peer_of(struct node *n, struct wire_text name)
+{
+	struct checksum *c = &n->checksum;
+	struct checksum_peer *oldest = c->peer;
+
+	for (struct checksum_peer *p = c->peer; p < c->peer + c->peers; p++) {
+		if (wire_text_is(name, p->name))
+			return p;
+		oldest = p->sent_ns < oldest->sent_ns ? p : oldest;
+	}
+	if (c->peers < MEMBERS_MAX)
+		oldest = &c->peer[c->peers++];
+	*oldest = (struct checksum_peer){ .sent_ns = n->now_ns };
+	memcpy(oldest->name, name.p, name.len);
+	return oldest;
+}
+
+void checksum_put(struct node *n, struct wire_text dest, struct buf *b)
+{
+	struct checksum_peer *p = peer_of(n, dest);
+
+	if (n->now_ns - p->sent_ns < EVERY_NS || !n->checksum.last)
+		return;
+	p->sent_ns = n->now_ns;
+	put_field(&n->checksum, n->checksum.last, b);
+}
+
+void checksum_read(struct node *n, const struct wire_line *line, const struct wire_value *field)
+{
+	struct checksum_peer *p;
+	struct checksum_at theirs;
+
+	if (!parse_field(field, &theirs))
+		return;
+	p = peer_of(n, line->src);
+	/* A node that lags by more than a second would never reach the newest index. */
+	if (theirs.index <= n->checksum.last)
+		compare(n, p, theirs);
+	else if (p->pending.index <= n->checksum.last || theirs.index < p->pending.index)
+		p->pending = theirs;
+	compare_pending(n);
+}
+
+/* Followers exchange no messages, so a mismatch with a former leader could never end.  It is left to the new leader. */
+json_t *checksum_differences(struct node *n)
+{
+	json_t *all = json_object();
+
+	for (struct checksum_peer *p = n->checksum.peer; p < n->checksum.peer + n->checksum.peers; p++)
+		if (p->differs && driver_member(n, p->name) && (!driver_follows(n) || !strcmp(p->name, n->leader)))
+			json_object_set_new(all, p->name, json_integer((json_int_t)node_visible(n, p->differs)));
+	return all;
+}

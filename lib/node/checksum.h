@@ -1,0 +1,51 @@
+/*
+ * checksum: detects replicas that have applied different entries, whatever the cause.
+ *
+ * The checksum at an index is the sum of the hashes of all entries after `base`, up to that index.  A snapshot's header
+ * stores it.  About once a second, each node adds its checksum to the next message for each peer:
+ *
+ *     {"type":"append_entries",...,"checksum":{"index":90,"base":0,"sum":4611686018427387}}
+ *
+ * The receiver compares it with its own checksum at that index, which it may have to reach first.  A mismatch is
+ * reported in the status until the two agree at that index or a later one.  No node stops: two cannot tell which is right.
+ *
+ * A snapshot of an older release or of a restore has no checksum, and its index becomes the base.  Sums with different
+ * bases are not compared.  The node with the later base adopts the other's base and sum instead.
+ */
+#ifndef NODE_CHECKSUM_H
+#define NODE_CHECKSUM_H
+
+#include "lib/node/protocol.h"
+
+enum { CHECKSUM_HISTORY = 1024 };       /* indexes; a power of two */
+
+struct checksum_at { uint64_t index, base, sum; };
+
+struct checksum_peer {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	uint64_t sent_ns;
+	struct checksum_at pending;     /* its checksum at an index that this node has not reached; index 0: none */
+	uint64_t differs;               /* the first index at which a mismatch was seen, or 0 */
+};
+
+struct checksum {
+	uint64_t base, first, last;     /* `sum` has the checksums at the indexes from `first` to `last` */
+	uint64_t sum[CHECKSUM_HISTORY];
+	uint64_t next_pending;          /* the lowest pending index, or 0 */
+	struct checksum_peer peer[MEMBERS_MAX];
+	size_t peers;
+};
+
+/* Call for each entry that is given to the state machine.  An index may be given again. */
+void checksum_add(struct node *, uint64_t index, struct wire_text entry);
+/* The state is that of the snapshot with this header, or empty for index 0. */
+void checksum_load(struct node *, uint64_t index, struct wire_text header);
+/* Adds the field to the header of the snapshot at this index. */
+void checksum_put_header(const struct node *, uint64_t index, struct buf *);
+/* Adds the field to a message, if it is due. */
+void checksum_put(struct node *, struct wire_text dest, struct buf *);
+void checksum_read(struct node *, const struct wire_line *, const struct wire_value *field);
+/* The members that differ from this node, each with an index. */
+json_t *checksum_differences(struct node *);
+
+#endif

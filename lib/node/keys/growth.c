@@ -1,0 +1,43 @@
+/* growth: how large a snapshot of the state is, and which requests can make it larger. */
+#include "lib/node/keys/op.h"
+#include "lib/node/keys/state.h"
+
+/* Typical bytes of a snapshot's line, apart from a key, a value, an index and long answers. */
+enum { KEY_LINE_BYTES = 37, SESSION_LINE_BYTES = 192, LEASE_LINE_BYTES = 256, OTHER_BYTES = 1024 };
+
+uint64_t kv_snapshot_bytes(const struct kv *kv)
+{
+	uint64_t digits = 1;
+
+	for (uint64_t index = kv->applied; index >= 10; index /= 10)
+		digits++;
+	return kv->records.bytes + kv->records.count * (KEY_LINE_BYTES + digits) + kv->sessions.kept_bytes +
+	       kv->sessions.count * SESSION_LINE_BYTES + (uint64_t)kv->leases.count * LEASE_LINE_BYTES + OTHER_BYTES;
+}
+
+static bool txn_grows(struct wire_text txn)
+{
+	struct wire_walk walk;
+	const char *fault;
+	struct op op;
+
+	if (!wire_walk_init(&walk, txn))
+		return true;
+	while (op_next(&walk, &op, &fault))
+		if (fault || (op_changes(&op) && op.kind != OP_DELETE))
+			return true;
+	return false;
+}
+
+bool kv_grows(const struct kv *kv, struct wire_text body)
+{
+	struct request q;
+	bool grows = request_read(&q, body.p, body.len) || q.type == REQUEST_WRITE || q.type == REQUEST_CAS;
+
+	if (!grows && q.type == REQUEST_TXN)
+		grows = txn_grows(q.txn);
+	else if (!grows && q.type == REQUEST_LEASE)
+		grows = !lease_find(kv, wire_text_of(q.lease));
+	request_release(&q);
+	return grows;
+}

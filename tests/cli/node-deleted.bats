@@ -1,0 +1,100 @@
+#!/usr/bin/env bats
+# A running node whose files are deleted or replaced.  In lockstep the test chooses the time that passes.
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+
+load node.bash
+
+setup() {
+	node_setup
+	now=0
+	start_node "${alone[@]}" --lockstep --data d --segment-size 4K
+	write_keys 3
+	cp -a d older
+	write_keys 8
+}
+
+teardown() {
+	node_teardown
+}
+
+# send MS BODY: sends the request that many milliseconds later.  Fails if the node exits without a reply.
+send() {
+	now=$((now + $1)) msg_id=$((msg_id + 1))
+	tell "$(at $now c1 "{\"msg_id\":$msg_id,${2#\{}")"
+	hear_answer "$msg_id"
+}
+
+write_keys() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		send 1000 "{\"type\":\"write\",\"key\":$msg_id,\"value\":\"$(printf '%0500d' 0)\"}"
+		[[ $heard == *write_ok* ]]
+	done
+}
+
+# assert_stops REGEX: a write one second later gets no reply, and the node names this file.
+assert_stops() {
+	if send 1000 '{"type":"write","key":"lost","value":1}'; then
+		fail "the node replied: $heard"
+	fi
+	reap "$pid"
+	assert_equal "$status" 3
+	assert_regex "$(cat err)" "$NODE: '$1' was deleted or replaced while the node was running; node 'n1' stops"
+}
+
+newest_segment() {
+	grep -l . d/*.log | tail -n 1
+}
+
+@test "a deleted directory stops the node" {
+	rm -r d
+	assert_stops d
+}
+
+@test "a directory that is replaced with a copy stops the node" {
+	mv d moved
+	cp -a moved d
+	assert_stops d
+}
+
+@test "a deleted newest segment stops the node" {
+	segment=$(newest_segment)
+	rm "$segment"
+	assert_stops "$segment"
+}
+
+@test "a deleted old segment stops the node" {
+	rm d/00000001.log
+	assert_stops d/00000001.log
+}
+
+@test "an old segment that is overwritten with an earlier copy stops the node" {
+	send 1000 '{"type":"status"}'
+	cp older/00000001.log d/
+	assert_stops d/00000001.log
+}
+
+@test "a newest segment that is overwritten in place stops the node, even if it has written there since" {
+	segment=$(newest_segment)
+	cp "$segment" copy
+	send 1000 '{"type":"write","key":"a","value":1}'
+	cp copy "$segment"
+	send 1 '{"type":"write","key":"b","value":1}'
+	assert_stops "$segment"
+}
+
+@test "an equal copy of a full segment, or a deleted manifest, does no harm" {
+	cp d/00000001.log copy
+	mv copy d/00000001.log
+	rm d/manifest
+	write_keys 2
+}
+
+@test "a deleted snapshot is written again from memory" {
+	send 1 '{"type":"snapshot"}'
+	rm d/*.snapshot
+	write_keys 2
+	end_node
+	start_node "${alone[@]}" --data d --request-timeout 1m
+	eventually status_is '.keys == 13'
+}

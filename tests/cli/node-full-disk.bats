@@ -1,0 +1,138 @@
+#!/usr/bin/env bats
+# Clusters on small volumes, which their own data or another program fills.  NODE names the tool that the nodes are.
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+
+load volumes.bash
+
+setup() {
+	volumes_setup
+}
+
+teardown() {
+	volumes_teardown
+}
+
+# Writes new keys of 100 kB until the cluster refuses one for lack of space.
+put_until_refused() {
+	local i
+	for ((i = 1; i < 100; i++)); do
+		is_low n1 && is_low n2 && is_low n3 && break
+		command kv -t 1s put "k$i" --from value 2>/dev/null || true
+	done
+	assert_refused put one-more --from value
+}
+
+@test "a state that outgrows the volumes is refused; reads, deletes and backups continue, and writes resume" {
+	start_on 4m 4m 4m
+	put_until_refused
+	run -1 kv get one-more
+	assert_equal "$(kv get k1 | wc -c)" 100001
+	eventually health_is 1 '^unhealthy: .*disk full: .*; low on disk: n1, n2, n3; least free disk: [0-9.]+ MiB on n.$'
+	eventually grep -qx 'faultline_disk_low{id="n1"} 1' n1.prom
+	grep -q '^faultline_disk_free_bytes{id="n1"} [1-9]' n1.prom
+	kv backup saved
+	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
+	kv net restart '*'
+	for i in 1 2 3 4 5; do
+		kv delete "k$i"
+	done
+	kv put one-more --from value
+	eventually health_is 0 '^healthy: leader n.; least free disk: '
+	assert_no_exit
+}
+
+@test "a volume of three times the state is enough for any number of overwrites" {
+	start_on 6m 6m 6m
+	for ((i = 0; i < 150; i++)); do
+		printf '["k%d","%s"]\n' $((i % 20)) "$(<value)"
+	done | kv import
+	kv wait caught-up
+	run ! grep 'low on disk space\|abandoned' log
+	assert_no_exit
+}
+
+@test "volumes that another program fills keep serving reads, deletes, leases and backups, also after a restart" {
+	start_on 16m 16m 16m
+	seq 1000 | sed "s/.*/[\"k&\",\"$(printf '%01000d' 0)\"]/" | kv import
+	request '"type":"lease","lease":"held","ttl":600000' | grep -q lease_ok
+	kv wait caught-up
+	fill n1 n2 n3
+	assert_refused put new 1
+	kv net restart '*'
+	kv delete k1
+	kv txn '[["delete","k2"],["delete","k3"]]'
+	eventually request_has '"type":"keep","lease":"held"' keep_ok
+	eventually request_has '"type":"lease","lease":"held","ttl":600000' lease_ok
+	eventually request_has '"type":"lease","lease":"new","ttl":600000' '"code":11,"text":"disk full: '
+	kv backup saved
+	assert_equal "$(grep -c '{"key":"k' saved)" 997
+	empty n1 n2 n3
+	kv put new 1
+	assert_no_exit
+}
+
+@test "a leader with a full volume hands over, does not stop the majority, and catches up when it has room" {
+	start_on 8m 64m 64m
+	kv transfer n1
+	fill n1
+	for ((i = 0; i < 40; i++)); do
+		printf '["k%d","%s"]\n' $((i % 10)) "$(<value)"
+	done | kv import
+	kv put last 1
+	eventually health_is 0 '^healthy: leader n[23]; lagging: n1; low on disk: n1; '
+	assert_equal "$(kv --to n1 get last)" 1
+	empty n1
+	kv wait caught-up
+	assert_equal "$(kv --to n1 get --stale last)" 1
+	assert_no_exit
+}
+
+@test "a leader with room refuses a write for which no majority has room" {
+	start_on 64m 4m 4m
+	kv transfer n1
+	fill n2 n3
+	assert_refused put a 1
+	assert_output --regexp "on 'n[23]', 'n[23]'"
+	empty n2
+	kv put a 1
+	kv net crash n2
+	assert_refused put b 1
+}
+
+@test "a snapshot that finds no room is abandoned, and is received later" {
+	start_on 64m 64m 8m
+	kv net crash n3
+	for ((i = 0; i < 30; i++)); do
+		printf '["k%d","%s"]\n' $((i % 10)) "$(<value)"
+	done | kv import
+	for n in n1 n2 n1 n2; do
+		kv put marker $n
+		eventually request_has '"type":"read","key":"marker"' read_ok $n
+		kv --to $n snapshot
+	done
+	fill n3
+	kv net restart n3
+	eventually grep -q "node 'n3' has abandoned snapshot [0-9]*, and will retry" log
+	empty n3
+	kv wait caught-up
+	assert_no_exit
+}
+
+@test "a metrics file on a full volume does not end the node" {
+	start_on 4m -- --metrics n1/metrics
+	fill n1
+	eventually grep -q 'the metrics stay as they are until there is room' log
+	empty n1
+	kv put a 1
+	assert_no_exit
+}
+
+@test "a refused register request names the disk" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	start_on 4m 4m 4m
+	eventually request_has '"type":"propose","instance":"a","value":1' propose_ok
+	fill n1 n2 n3
+	eventually request_has '"type":"propose","instance":"b","value":1' '"code":11,"text":"disk full: '
+	empty n1 n2 n3
+	eventually request_has '"type":"propose","instance":"c","value":1' propose_ok
+}
