@@ -4,12 +4,14 @@
 #include "lib/base/err.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
-enum { NAMES_MAX = 10000 };
+enum { NAMES_MAX = 10000, LINKS_MAX = 40 };
 
 char *path_of(const char *directory, const char *name)
 {
@@ -18,6 +20,63 @@ char *path_of(const char *directory, const char *name)
 	buf_printf(&b, "%s/%s", directory, name);
 	buf_putc(&b, '\0');
 	return b.at;
+}
+
+/* Returns the path of `name` in the directory that contains `path`. */
+static char *path_beside(const char *path, const char *name)
+{
+	const char *slash = strrchr(path, '/');
+	struct buf b = { 0 };
+
+	if (slash && *name != '/')
+		buf_add(&b, path, (size_t)(slash + 1 - path));
+	buf_add(&b, name, strlen(name) + 1);
+	return b.at;
+}
+
+/* In a sticky directory that all may write, only the links of this user and of the directory's owner are trusted. */
+static bool is_trusted(const char *link, uid_t owner)
+{
+	const mode_t shared = S_ISVTX | S_IWOTH;
+	char *directory = path_beside(link, ".");
+	struct stat st;
+	bool found = !stat(directory, &st);
+
+	free(directory);
+	return found && ((st.st_mode & shared) != shared || owner == geteuid() || owner == st.st_uid);
+}
+
+/* Returns the path that one link names, or NULL with errno set. */
+static char *read_link(const char *link, uid_t owner)
+{
+	char target[PATH_MAX + 1];
+	ssize_t len;
+
+	if (!is_trusted(link, owner)) {
+		errno = EACCES;
+		return NULL;
+	}
+	len = readlink(link, target, PATH_MAX);
+	if (len < 0)
+		return NULL;
+	target[len] = '\0';
+	return path_beside(link, target);
+}
+
+char *path_follow(const char *path)
+{
+	char *current = must_strdup(path);
+	struct stat st;
+
+	for (int links = 0; current && !lstat(current, &st) && S_ISLNK(st.st_mode); links++) {
+		char *next = links < LINKS_MAX ? read_link(current, st.st_uid) : NULL;
+		int error = links < LINKS_MAX ? errno : ELOOP;
+
+		free(current);
+		current = next;
+		errno = error;
+	}
+	return current;
 }
 
 bool path_write(const char *directory, const char *name, const char *bytes, size_t len)

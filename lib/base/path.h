@@ -8,6 +8,13 @@
 /* Returns DIRECTORY/NAME. The caller frees it. */
 char *path_of(const char *directory, const char *name);
 
+/*
+ * Follows the symbolic links at the end of `path`, so that a rename replaces the file and not the link. The file need not
+ * exist. Returns its path, which the caller frees, or NULL with errno set. As in open(2) with fs.protected_symlinks,
+ * another user's link in a directory such as /tmp is EACCES.
+ */
+char *path_follow(const char *path);
+
 /* Writes a whole file. On failure, prints a warning and returns false. */
 bool path_write(const char *directory, const char *name, const char *bytes, size_t len);
 

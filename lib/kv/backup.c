@@ -3,15 +3,18 @@
  *
  * Each piece is retried until it arrives.  The backup starts over if the node has restarted and lost its file, or at
  * another node if it stays silent.  Every record is checked on arrival.  The data goes to FILE.part, which is renamed
- * once it is complete and durable, so an older FILE stays intact until then.
+ * once it is complete and durable, so an older FILE stays intact until then.  If FILE is a symbolic link, all this
+ * applies to its target.
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/durable.h"
+#include "lib/base/path.h"
 #include "lib/base/write.h"
 #include "lib/kv/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +28,7 @@ static const uint64_t FIRST_NS = 20 * SECOND_NS, PIECE_NS = 10 * SECOND_NS;
 enum { BEGINNINGS_MAX = 5 };
 
 /* The output file; path NULL: standard output. */
-struct target { const char *path; char *part; int fd; };
+struct target { char *path, *part; int fd; };
 
 /* The incomplete file to remove at exit, or NULL. */
 static const char *leftover;
@@ -39,6 +42,15 @@ __attribute__((noreturn))
 static void cannot(const char *what, const char *path)
 {
 	die(EXIT_SYSTEM, "cannot %s '%s': %s", what, path, strerror(errno));
+}
+
+/* Exits after a failed write or flush.  The exit removes the incomplete file. */
+__attribute__((noreturn))
+static void cannot_write(const struct target *t)
+{
+	if (!t->path)
+		cannot("write", "stdout");
+	die(EXIT_SYSTEM, "no backup was saved to '%s': cannot write '%s': %s", t->path, t->part, strerror(errno));
 }
 
 static void remove_leftover(void)
@@ -55,17 +67,21 @@ static bool is_there(int fd, const char *path)
 	return !fstat(fd, &ours) && !stat(path, &named) && ours.st_ino == named.st_ino && ours.st_dev == named.st_dev;
 }
 
-static void open_target(struct target *t)
+static void open_target(struct target *t, const char *name)
 {
-	size_t room = t->path ? strlen(t->path) + sizeof(".part") : 0;
 	struct stat st;
+	size_t room;
 
-	if (!t->path) {
+	if (!strcmp(name, "-")) {
 		t->fd = STDOUT_FILENO;
 		return;
 	}
-	if (!*t->path || (!stat(t->path, &st) && !S_ISREG(st.st_mode)))
-		die(EXIT_USAGE, "'%s' is not a regular file (use '-' for standard output)", t->path);
+	if (!*name || (!stat(name, &st) && !S_ISREG(st.st_mode)))
+		die(EXIT_USAGE, "'%s' is not a regular file (use '-' for standard output)", name);
+	t->path = path_follow(name);
+	if (!t->path)
+		cannot("follow the link", name);
+	room = strlen(t->path) + sizeof(".part");
 	t->part = must_malloc(room);
 	snprintf(t->part, room, "%s.part", t->path);
 	t->fd = open(t->part, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -75,12 +91,13 @@ static void open_target(struct target *t)
 		die(EXIT_SYSTEM, "'%s' is being written by another backup", t->part);
 	leftover = t->part;
 	atexit(remove_leftover);
+	signal(SIGXFSZ, SIG_IGN);       /* the signal would leave the incomplete file behind */
 }
 
 static void begin_target(const struct target *t)
 {
 	if (t->part && (ftruncate(t->fd, 0) || lseek(t->fd, 0, SEEK_SET) || fchmod(t->fd, 0600)))
-		cannot("write", t->part);
+		cannot_write(t);
 }
 
 static void finish_target(struct target *t)
@@ -88,7 +105,7 @@ static void finish_target(struct target *t)
 	if (!t->part)
 		return;
 	if (fsync(t->fd))
-		cannot("flush", t->part);
+		cannot_write(t);
 	if (rename(t->part, t->path))
 		cannot("rename", t->part);
 	leftover = NULL;
@@ -96,6 +113,7 @@ static void finish_target(struct target *t)
 		cannot("flush the directory of", t->path);
 	close(t->fd);
 	free(t->part);
+	free(t->path);
 }
 
 /* --- Pieces --- */
@@ -160,7 +178,7 @@ static bool fetch(struct command *c, const struct target *t, char why[static CLI
 		if (wrong)
 			die(EXIT_DATA, "the received backup is corrupt: %s", wrong);
 		if (!write_all(t->fd, p.data.at, p.data.len))
-			cannot("write", t->part ? t->part : "stdout");
+			cannot_write(t);
 		p.offset += p.data.len;
 	}
 	if (!p.done && !t->part && p.offset)
@@ -172,11 +190,11 @@ static bool fetch(struct command *c, const struct target *t, char why[static CLI
 
 void command_backup(struct command *c)
 {
-	struct target t = { .path = strcmp(c->operand[0], "-") ? c->operand[0] : NULL };
+	struct target t = { 0 };
 	char why[CLIENT_TEXT_BYTES];
 	int beginnings = 1;
 
-	open_target(&t);
+	open_target(&t, c->operand[0]);
 	while (!fetch(c, &t, why))
 		if (beginnings++ == BEGINNINGS_MAX)
 			die(EXIT_SYSTEM, "no complete backup after %d attempts: %s", BEGINNINGS_MAX, why);

@@ -101,6 +101,65 @@ gone='{"type":"error","code":14,"text":"gone"}'
 	assert_regex "$stderr" 'No space left on device'
 }
 
+@test "a backup through symbolic links creates or replaces their target, and keeps the links" {
+	local link
+	size=$(wc -c <whole)
+	serve "$(piece 1 0 "$size")" "$(piece 2 0 "$size")" "$(piece 3 0 "$size")" "$(piece 4 0 "$size")"
+	mkdir -p nas deep/links
+	ln -s deep/links links
+	ln -s ../../nas/file links/relative
+	ln -s "$PWD/nas/file" absolute
+	ln -s links/relative chain
+	kv backup chain
+	cmp whole nas/file
+	for link in links/relative absolute chain; do
+		echo old >nas/file
+		ln -f nas/file former
+		kv backup $link
+		cmp whole nas/file
+		assert_equal "$(stat -c %F $link), $(cat former), $(find . -name '*.part')" 'symbolic link, old, '
+	done
+}
+
+@test "a link that leads to no usable place is an error, and stays" {
+	ln -s loop loop
+	run -4 kv backup loop
+	assert_output "kv: cannot follow the link 'loop': Too many levels of symbolic links"
+	ln -s unmounted/file dangling
+	run -4 kv backup dangling
+	assert_output "kv: cannot create 'unmounted/file.part': No such file or directory"
+	assert_equal "$(readlink loop dangling)" $'loop\nunmounted/file'
+}
+
+@test "another user's link in a sticky directory is not followed" {
+	mkdir -m 1777 shared
+	ln -s ../file shared/link
+	chown -h $((EUID + 1)) shared/link || skip 'only root can create the link of another user'
+	run -4 kv backup shared/link
+	assert_output "kv: cannot follow the link 'shared/link': Permission denied"
+}
+
+@test "a backup that exceeds the file size limit leaves the old file and no partial one" {
+	size=$(wc -c <whole)
+	serve "$(piece 1 0 "$size")"
+	echo old >file
+	run -4 prlimit --fsize=200 kv -t 60s backup file
+	assert_output "kv: no backup was saved to 'file': cannot write 'file.part': File too large"
+	assert_equal "$(cat file*)" old
+}
+
+@test "a link's target may be on another file system, and stays intact when that is full" {
+	mkdir nas
+	unshare -rm mount -t tmpfs tmpfs nas || skip 'cannot mount a file system'
+	size=$(wc -c <whole)
+	serve "$(piece 1 0 "$size")" "$(piece 2 0 "$size")"
+	ln -s nas/file link
+	# The file system has room for one file.
+	run -0 unshare -rm sh -c 'mount -t tmpfs -o nr_blocks=1 tmpfs nas && kv -t 60s backup link || exit
+		kv -t 60s backup link; echo $?; cmp whole link && ls nas'
+	assert_output "kv: no backup was saved to 'nas/file': cannot write 'nas/file.part': No space left on device"$'\n4\nfile'
+}
+
 @test "kv status: the columns of the table line up after a restore" {
 	netfault -n 1 --listen unix:s -- raft-node --data new --restore whole </dev/null 2>log 3>&- &
 	children+=("$!")
