@@ -18,7 +18,7 @@
 enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
-	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL,
+	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
 };
 
 static const struct opt options[] = {
@@ -59,6 +59,8 @@ static const struct opt options[] = {
 	  NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
 	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this log index", OPT_TEXT, NULL, NULL },
+	{ OPT_CHECK, "check", NULL, "backup: verify FILE without a cluster, and print its index and number of keys",
+	  OPT_TEXT, NULL, NULL },
 	{ OPT_WATCH, "watch", NULL, "status: repeat every second", OPT_TEXT, NULL, NULL },
 	{ 'o', "output", "FILE", "write results to FILE (default: standard output; with -s -, standard error)",
 	  OPT_FILE, NULL, NULL },
@@ -119,8 +121,8 @@ static const struct verb {
 	    "move-leader failover", NULL }, command_transfer, 0, 1, "60s" },
 	{ { "snapshot", "", "make one node take a snapshot and compact its log", NULL, "compact compaction", NULL },
 	  command_snapshot, 0, 0, "60s" },
-	{ { "backup", "FILE", "save the whole state to FILE (- is standard output)", "stale", "save bgsave", NULL },
-	  command_backup, 1, 1, "60s" },
+	{ { "backup", "FILE", "save the whole state to FILE (- is standard output), or verify FILE with --check",
+	    "stale check json", "save bgsave", NULL }, command_backup, 1, 1, "60s" },
 
 	{ { "propose", "INSTANCE V", "propose a value for a Paxos register, and print the chosen value", "raw json",
 	    NULL, "Registers" }, command_propose, 2, 2, NULL },
@@ -232,7 +234,7 @@ static void open_descriptors(const struct setup *s, struct link *link)
 {
 	int in = -1, out = -1;
 
-	if (!s->command.addresses) {
+	if (s->command.servers && !s->command.addresses) {
 		in = own_descriptor(STDIN_FILENO);
 		out = own_descriptor(STDOUT_FILENO);
 		if (in < 0 || out < 0)
@@ -280,6 +282,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_SESSIONS: s->command.sessions = true; break;
 	case OPT_OPERATIONS: s->command.operations = true; break;
 	case OPT_IF: s->command.condition = opt_last(o, s->command.condition); break;
+	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;
 	case OPT_TTL: s->command.ttl_ns = duration_option(o, SECOND_NS / 10, UINT64_C(24) * 3600 * SECOND_NS); break;
@@ -303,15 +306,19 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 	return verb;
 }
 
-/* The abbreviation --in means --index, although --initial starts with it too. */
-static void expand_in(int argc, char **argv)
+/* --in means --index and --c means --create, although --initial and --check start with these letters too. */
+static void expand_abbreviations(int argc, char **argv)
 {
-	static char index[] = "--index";
+	static char index[] = "--index", create[] = "--create";
 	struct opt_words words = { .tool = &tool, .operand = must_calloc((size_t)argc + 1, sizeof(*words.operand)) };
 
 	for (int i = 1; i < argc; i++) {
-		if (!words.wants && !words.ended && !strcmp(argv[i], "--in"))
+		bool is_option = !words.wants && !words.ended;
+
+		if (is_option && !strcmp(argv[i], "--in"))
 			argv[i] = index;
+		if (is_option && !strcmp(argv[i], "--c"))
+			argv[i] = create;
 		opt_word(&words, argv[i]);
 	}
 	free(words.operand);
@@ -325,7 +332,7 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	int id;
 
 	if (argc > 1 && strcmp(argv[1], "--complete") != 0)
-		expand_in(argc, argv);
+		expand_abbreviations(argc, argv);
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1)
 		take_option(s, &o, id);
@@ -349,7 +356,8 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 		if (!duration_read(command->timeout, strlen(command->timeout), &command->timeout_ns))
 			abort();
 	}
-	parse_servers(s);
+	if (!command->check)
+		parse_servers(s);
 	return verb;
 }
 

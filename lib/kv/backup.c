@@ -194,6 +194,14 @@ void command_backup(struct command *c)
 	char why[CLIENT_TEXT_BYTES];
 	int beginnings = 1;
 
+	if (c->check && c->stale)
+		die_usage("--stale does not apply to backup --check");
+	if (c->json && !c->check)
+		die_usage("--json applies to backup only with --check");
+	if (c->check) {
+		command_backup_check(c);
+		return;
+	}
 	open_target(&t, c->operand[0]);
 	while (!fetch(c, &t, why))
 		if (beginnings++ == BEGINNINGS_MAX)

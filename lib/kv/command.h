@@ -17,13 +17,13 @@ struct command {
 	size_t operands;
 	struct address address[COMMAND_ADDRESSES_MAX];
 	size_t addresses;               /* none: standard input and output */
-	const char *servers;            /* as they were given, for messages */
+	const char *servers;            /* as they were given, for messages; NULL: the command needs none */
 	const char *to;                 /* NULL: any node */
 	const char *timeout;            /* as it was given, for messages */
 	uint64_t timeout_ns;
 	bool patient;                   /* nobody gave a time: see command_give_time */
 	char own_timeout[DURATION_BYTES];
-	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial;
+	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial, check;
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
 	const char *lease_id;           /* or NULL */
@@ -41,7 +41,7 @@ command_run command_get, command_put, command_cas, command_delete, command_list,
 command_run command_add, command_import, command_watch, command_wait_for, command_status, command_wait;
 command_run command_health;
 command_run command_lock, command_elect, command_leader, command_lease, command_keep, command_release;
-command_run command_join, command_leave, command_transfer, command_snapshot, command_backup;
+command_run command_join, command_leave, command_transfer, command_snapshot, command_backup, command_backup_check;
 command_run command_net;
 command_run command_propose, command_change;
 

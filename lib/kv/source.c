@@ -20,7 +20,7 @@ int source_open(const struct command *c, const char *path, const char *what)
 		fd = open(path, O_RDONLY | O_CLOEXEC);
 		if (fd < 0)
 			die(EXIT_SYSTEM, "cannot open '%s': %s", path, strerror(errno));
-	} else if (!c->addresses) {
+	} else if (c->servers && !c->addresses) {
 		die_usage("%s: cannot read standard input: '--server -' uses it", c->name);
 	}
 	if (isatty(fd))

@@ -70,6 +70,11 @@ bool backup_next(struct backup_reader *b, struct wire_text *json)
 	return false;
 }
 
+void backup_reject(struct backup_reader *b, const char *why)
+{
+	b->lines.why = why;
+}
+
 const struct backup_head *backup_head(const struct backup_reader *b)
 {
 	return b->begun ? &b->head : NULL;

@@ -41,6 +41,8 @@ void backup_feed(struct backup_reader *, const char *, size_t);
  * false if more bytes are needed or there is an error.
  */
 bool backup_next(struct backup_reader *, struct wire_text *json);
+/* Marks the record that backup_next has just returned as wrong.  `why` is a constant.  Read no further record. */
+void backup_reject(struct backup_reader *, const char *why);
 /* NULL until the header was read. */
 const struct backup_head *backup_head(const struct backup_reader *);
 /* Returns NULL, or an error such as `line 17, byte 2043: the checksum does not match`. `ended`: the file has ended. */
