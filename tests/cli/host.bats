@@ -63,6 +63,30 @@ wrong() {
 	done
 }
 
+@test "check warns of two hosts at one address, in any spelling" {
+	local pair
+	for pair in '10.0.0.2 10.0.0.2' 'Two.example two.EXAMPLE' 'localhost 127.0.0.1' '10.0.0.2 [::FFFF:a00:2]' \
+		'[2001:db8::2] [2001:0DB8:0:0:0:0:0:2]' '[::1] [0::0:01]' '[1::] [1:0:0:0:0:0:0::]' '[::ffff:10.0.0.2] 10.0.0.2'; do
+		printf '%s\n' 'name n1' 'host n1 10.0.0.1' "host n2 ${pair% *}" "host n3 ${pair#* }" >settings
+		run -0 faultline-host -f settings check
+		assert_output --partial "faultline-host: settings: hosts 'n2' and 'n3' have the same address, ${pair#* }: "
+	done
+	printf '%s\n' 'name n1' 'host n1 10.0.0.1' 'host n1 10.0.0.1' 'host n2 10.0.0.10' 'host n3 [::10.0.0.1]' 'host n4 [1::2]' \
+		'host n5 [1:2::]' 'host n6 [::1:2]' 'host n7 [10::2]' 'host n8 1e1' 'host n9 1e01' >settings
+	run -0 faultline-host -f settings check
+	assert_output ''
+}
+
+@test "check refuses a 65th host, and a file larger than 1 MiB" {
+	{ echo 'name n1'; seq 64 | sed 's/.*/host n& 10.0.0.&/'; } >settings
+	run -0 faultline-host -f settings check
+	assert_output ''
+	wrong ":66: host 'n65': a cluster has at most 64 hosts" "$(cat settings)" 'host n65 10.0.0.65'
+	truncate -s $((1024 * 1024 + 1)) settings
+	run -2 faultline-host -f settings check
+	assert_output 'faultline-host: settings: the file is larger than 1 MiB, which is the limit for settings'
+}
+
 @test "a certificate that is missing, another's, another cluster's or expired is told" {
 	local own=cluster/hosts/n1/certs/own.pem why="the certificate in 'cluster/hosts/n1/certs/own.pem' is not valid here"
 	refused() {

@@ -1,6 +1,8 @@
 # shellcheck shell=sh disable=SC2015,SC2034,SC2154  # faultline-host sets $settings and $certs, and uses what is set here
 # host-settings.sh: reads and checks the settings file and the certificates of faultline-host.
 
+hosts_max=64 settings_bytes_max=1048576
+
 wrong_line() { die 2 "$settings:$line_number: $*"; }
 
 whole_number() {
@@ -28,10 +30,52 @@ add_host() {
 	[ -n "$rest" ] || wrong_line "host '$first': the address is missing"
 	check_address "$rest" || wrong_line "host '$first': $wrong"
 	case " $hosts " in
-	*" $first=$rest "*) ;;
+	*" $first=$rest "*) return ;;
 	*" $first="*) wrong_line "host '$first' has another address above" ;;
-	*) hosts="$hosts $first=$rest" ;;
 	esac
+	[ $((host_count += 1)) -le $hosts_max ] || wrong_line "host '$first': a cluster has at most $hosts_max hosts"
+	hosts="$hosts $first=$rest"
+}
+
+# Warns of each host that has the address of an earlier one.  This is not an error, because a host that
+# has left the cluster may still be listed.  No name is resolved.
+warn_of_shared_addresses() {
+	# shellcheck disable=SC2086  # one host per line
+	printf '%s\n' $hosts | awk -F = '
+		function ipv4_groups(text,    byte) {
+			split(text, byte, ".")
+			return sprintf("%x:%x", byte[1] * 256 + byte[2], byte[3] * 256 + byte[4])
+		}
+		# Returns a DNS name in lower case, or an IP address as eight groups without leading zeros.
+		function normal(address,    group, groups, zeros, i) {
+			address = tolower(address)
+			if (address == "localhost") address = "127.0.0.1"
+			if (address ~ /^[0-9.]*$/) address = "[::ffff:" address "]"
+			if (!gsub(/\[|\]/, "", address)) return address
+			if (match(address, /[0-9]*\.[0-9.]*$/))
+				address = substr(address, 1, RSTART - 1) ipv4_groups(substr(address, RSTART))
+			for (i = split(address, group, ":"); i <= 8; i++) zeros = zeros ":"
+			sub(/::/, zeros ":", address)
+			split(address, group, ":")
+			for (i = 1; i <= 8; i++) {
+				sub(/^0*/, "", group[i])
+				groups = groups group[i] ":"
+			}
+			return groups
+		}
+		{ address = normal($2) }
+		address in owner { print owner[address], $1, $2; next }
+		{ owner[address] = $1 }' |
+		while read -r earlier later shared; do
+			say "$settings: hosts '$earlier' and '$later' have the same address, $shared:" \
+				"all hosts use the same ports, so only one of them can be reached there"
+		done
+}
+
+# check_size COMMAND...: calls the command with a message if the file is too large to be settings.
+check_size() {
+	[ ! -f "$settings" ] || [ "$(stat -L -c %s -- "$settings")" -le $settings_bytes_max ] ||
+		"$@" "$settings: the file is larger than 1 MiB, which is the limit for settings"
 }
 
 # Adds one word to the node's command.  `--name value` means `--name=value`, so that the values can form a column.
@@ -97,7 +141,7 @@ settings_text() {
 # Sets a variable for each setting, and $warnings to the doubtful lines.  No value is ever evaluated.
 read_settings() {
 	name='' hosts='' node=raft-node join='' node_options='' trusted='' listen='' clients_port=7000 peers_port=7001 keep=14
-	data=/var/lib/faultline backups=/var/backups/faultline line_number=0 warnings=''
+	data=/var/lib/faultline backups=/var/backups/faultline line_number=0 warnings='' host_count=0
 	[ -f "$settings" ] && [ -r "$settings" ] || die 2 "cannot read the settings: '$settings' is missing or unreadable"
 	while IFS='	 ' read -r key value; do
 		line_number=$((line_number + 1))
@@ -143,6 +187,7 @@ read_host() {
 # options.  If the certificate is outside its validity period, calls the command "$@" with a message.
 check_host() {
 	printf %s "$warnings" | while IFS= read -r warning; do say "$warning"; done
+	warn_of_shared_addresses
 	[ "$mode" != tls ] || { check_certificate hosts "$name" && check_dates hosts "$@"; }
 	said=$(sh -c "$node$node_options --version" 2>&1) || die 2 "$settings: option: $(printf '%s\n' "$said" | head -n 1)"
 }
