@@ -15,6 +15,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 #include <cmocka.h>
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -79,6 +81,48 @@ static void texts_that_mean_something_else_differ(void **state)
 		assert_false(canon_equal(wire_text_of(differ[i][0]), wire_text_of(differ[i][1])));
 		assert_false(canon_equal(wire_text_of(differ[i][1]), wire_text_of(differ[i][0])));
 	}
+}
+
+static void a_long_spelling_equals_the_shortest_one(void **state)
+{
+	static const char *const same[][2] = {
+		{ "\"\\u0061\\u0062\"", "\"ab\"" }, { "\"\\/\\/\\/\"", "\"///\"" }, { "[ [ ] , { } ]", "[[],{}]" },
+		{ "{ \"\\u0022\" : \"\\u005c\" }", "{\"\\\"\":\"\\\\\"}" }, { "[\"\\\\\",          \"\"]", "[\"\\\\\",\"\"]" },
+		{ "[\"\\\"\",          \"\"]", "[\"\\\"\",\"\"]" }, { "[1000000000000e-12]", "[1.0]" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(same); i++) {
+		assert_true(canon_equal(wire_text_of(same[i][0]), wire_text_of(same[i][1])));
+		assert_true(canon_equal(wire_text_of(same[i][1]), wire_text_of(same[i][0])));
+	}
+}
+
+/* Only the first page of each long text is readable. */
+static void a_comparison_with_a_short_text_reads_only_the_start_of_a_long_one(void **state)
+{
+	static const char *const shorts[] = {
+		"null", "1", "1.5", "\"aa\"", "\"\\n\"", "[]", "[1,1]", "{}", "{\"a\":{\"a\":1}}",
+	};
+	static const struct { const char *start, *repeated; } longs[] = {
+		{ "\"", "a" }, { "\"", "\\n" }, { "\"", "\\u0061" }, { "[", "1," }, { "[", " 0.12345678, " },
+		{ "[", "null," }, { "{\"a\":[", "{\"b\":1,\"a\":2}," }, { "{\"", "a" },
+	};
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	char *p = mmap(NULL, 2 * page, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct wire_text text = { .p = p, .len = 2 * page };
+
+	(void)state;
+	assert_int_equal(mprotect(p, page, PROT_READ | PROT_WRITE), 0);
+	for (size_t i = 0; i < COUNT(longs); i++) {
+		for (char *end = stpcpy(p, longs[i].start); end + strlen(longs[i].repeated) < p + page; )
+			end = stpcpy(end, longs[i].repeated);
+		for (size_t j = 0; j < COUNT(shorts); j++) {
+			assert_false(canon_equal(wire_text_of(shorts[j]), text));
+			assert_false(canon_equal(text, wire_text_of(shorts[j])));
+		}
+	}
+	munmap(p, 2 * page);
 }
 
 static json_t *random_json(uint64_t *seed, int depth)
@@ -373,6 +417,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(texts_that_mean_the_same_have_one_form),
 		cmocka_unit_test(texts_that_mean_something_else_differ),
+		cmocka_unit_test(a_long_spelling_equals_the_shortest_one),
+		cmocka_unit_test(a_comparison_with_a_short_text_reads_only_the_start_of_a_long_one),
 		cmocka_unit_test(two_texts_are_equal_exactly_if_jansson_says_so),
 		cmocka_unit_test(keys_have_an_order_by_kind_and_then_by_bytes),
 		cmocka_unit_test(a_hundred_objects_in_each_other_are_put_in_order),

@@ -230,6 +230,27 @@ bool canon_is(struct wire_text json)
 	return same;
 }
 
+/*
+ * True if every spelling of the value is longer than `limit` bytes.  Each spelling has the same brackets, commas, colons
+ * and quotes, and at least one byte for each character of a string.  So this counts only those, and stops at the limit.
+ */
+static bool is_surely_longer(struct wire_text json, size_t limit)
+{
+	bool in_string = false;
+	size_t least = 0;
+
+	if (json.len <= limit)
+		return false;
+	for (const char *p = json.p; p < json.p + json.len && least <= limit; p++) {
+		least += in_string || *p == '"' || *p == ',' || *p == ':' || *p == '[' || *p == ']' || *p == '{' || *p == '}';
+		if (*p == '"')
+			in_string = !in_string;
+		else if (*p == '\\')
+			p += p[1] == 'u' ? 5 : 1;
+	}
+	return least > limit;
+}
+
 bool canon_equal(struct wire_text a, struct wire_text b)
 {
 	struct buf a_canon = { 0 }, b_canon = { 0 };
@@ -237,6 +258,8 @@ bool canon_equal(struct wire_text a, struct wire_text b)
 
 	if (wire_text_equal(a, b))
 		return true;
+	if (is_surely_longer(a, b.len) || is_surely_longer(b, a.len))
+		return false;
 	if (canon_is_plain(a) && canon_is_plain(b))
 		return false;
 	equal = wire_text_equal(canon(a, &a_canon), canon(b, &b_canon));

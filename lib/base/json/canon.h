@@ -67,7 +67,10 @@ static inline struct wire_text canon(struct wire_text json, struct buf *scratch)
 /* Is the text its canonical form? */
 bool canon_is(struct wire_text json);
 
-/* Do they mean the same? */
+/*
+ * True if both texts mean the same.  The cost follows the shorter text, unless the longer one is padded with white space
+ * or has very long numbers.
+ */
 bool canon_equal(struct wire_text a, struct wire_text b);
 
 /*
