@@ -129,13 +129,22 @@ def collection_cases() -> list[dict[str, Any]]:
     two = ('n1', 'n2')
     restored = {name: node(name) | {TIMESTAMP: '0+60x3', TIMESTAMP + '{cluster_id="3"}': f'_ _ _ _ 240+60x{MINUTES}'}
                 for name in NAMES}
+    restored_two = {name: {metric: values for metric, values in restored[name].items() if 'n3' not in metric}
+                    for name in two}
+    vanished = {name: unscraped(node(name)) for name in NAMES}
+    returned = {TIMESTAMP: f'_x10 600+60x{MINUTES}'}
+    missing = 'ClusterMissing StaleMetrics:n1 StaleMetrics:n2 StaleMetrics:n3'
     return [
         case('the exporter of a follower is dead', cluster(n3=unscraped(node('n3'))), {3: '', 20: 'StaleMetrics:n3'}),
         case('the exporter of the leader is dead', cluster(n1=unscraped(node('n1'))), {20: 'StaleMetrics:n1'}),
         case('the exporter of the leader is dead, and a follower is cut off', cluster(n1={}, n3=node('n3', '')),
              {9: 'StaleMetrics:n1 MemberDown:n3'}),
-        case('all exporters of one cluster are dead', cluster(**{name: unscraped(node(name)) for name in NAMES}),
-             {20: 'StaleMetrics:n1 StaleMetrics:n2 StaleMetrics:n3'}),
+        case('all hosts of one cluster are off', cluster(**vanished),
+             {4: '', 6: missing, 90: missing}),
+        case('all hosts of the only cluster are off', cluster(**vanished), {4: '', 6: missing + ' StaleMetrics@'},
+             alone=True),
+        case('one host returns without its data', cluster(**vanished) + cluster('', n1=returned, n2={}, n3={}),
+             {20: 'ClusterMissing StaleMetrics:n2 StaleMetrics:n3'}),
         case('there are no metrics at all', [], {1: '', 3: 'StaleMetrics@'}, alone=True),
         case('a member was removed with its file',
              cluster(n1=node('n1', members=two), n2=node('n2', members=two), n3=unscraped(node('n3'))), {}),
@@ -145,6 +154,7 @@ def collection_cases() -> list[dict[str, Any]]:
              cluster('1', 'one', n1=leader_sees(99, 99999), n2=node('n2', 'n2') | {follower('silence_seconds', 'n3'):
                      always(99), follower('lag_entries', 'n3'): always(99999)}), {9: 'MemberDown:n3'}),
         case('a restore changes the cluster id', cluster(**restored), {}),
+        case('a restore leaves out a lost host', cluster(**restored_two, n3=vanished['n3']), {20: 'StaleMetrics:n3'}),
     ]
 
 

@@ -124,6 +124,6 @@ alerts_are() {
 	assert_output ''
 	run -0 jq '[.data.groups[].rules[] | select(.labels.severity and .annotations.summary and .annotations.description
 		and .annotations.runbook == "man/guide/operations.md#" + (.name | ascii_downcase))] | length' rules.json
-	assert_output 8
+	assert_output "$(grep -c '^ *- alert: ' "$rules")"
 	assert_equal "$(sed -n 's/^### Faultline/Faultline/p' "$top/man/guide/operations.md")" "$(sed -n 's/^ *- alert: //p' "$rules")"
 }

@@ -13,6 +13,10 @@ groups:
       - record: faultline:node:known
         expr: topk without (cluster_id) (1, faultline_metrics_timestamp_seconds) * 0 + 1
 
+      # Each node that has had a file with a cluster id within a week.
+      - record: faultline:node:remembered
+        expr: max_over_time(faultline:node:known{cluster_id!=""}[7d])
+
       # Each node whose file is less than a minute old. changes() covers a node whose clock is wrong.
       - record: faultline:node:fresh
         expr: |
@@ -70,6 +74,23 @@ groups:
           summary: 'Cluster {{ or $labels.cluster_id (print "of node " $labels.id) }} has no leader'
           description: No running node knows a leader, so reads and writes fail.
           runbook: man/guide/operations.md#faultlinenoleader
+
+      # The files vanish when the hosts are off, or have rebooted. A cluster is not missing if one of its nodes reports
+      # another cluster id, as after a restore.
+      - alert: FaultlineClusterMissing
+        expr: |
+          group by (cluster_id) (faultline:node:remembered)
+          unless on (cluster_id) faultline:node:known
+          unless on (cluster_id) (
+            faultline:node:remembered and ignoring (cluster_id) faultline:node:known{cluster_id!=""}
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No node of cluster {{ $labels.cluster_id }} reports metrics
+          description: The metrics of all nodes have vanished, so the whole cluster may be down.
+          runbook: man/guide/operations.md#faultlineclustermissing
 
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
