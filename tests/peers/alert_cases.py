@@ -35,7 +35,8 @@ def node(name: str, leader: str = 'n1', members: tuple[str, ...] = NAMES, **chan
     """Returns the file of a healthy node. An empty leader means that the node knows none."""
     file = {TIMESTAMP: CLOCK, 'voters': always(len(members)), ELECTIONS: always(7), FLUSHES: f'0+99x{MINUTES}',
             FAST_FLUSHES: f'0+99x{MINUTES}', 'flush_in_progress_seconds': always(0.01),
-            CERTIFICATE: always(31 * DAY), BACKUP: always(0)}
+            CERTIFICATE: always(31 * DAY), BACKUP: always(0), 'checksum_mismatch': always(0),
+            'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100)}
     file[f'leader{{leader="{leader}"}}' if leader else 'leader'] = always(1 if leader else 0)
     for member in members:
         file[f'member_voter{{member="{member}"}}'] = always(1)
@@ -162,7 +163,8 @@ def performance_cases() -> list[dict[str, Any]]:
     restarted = {FLUSHES: f'900 990 0+99x{MINUTES}', FAST_FLUSHES: f'500 590 0+99x{MINUTES}',
                  ELECTIONS: f'90 90 {always(0)}'}
     rolling = {name: node(name) | {ELECTIONS: f'0 0 1 2 {always(3)}'} for name in NAMES}
-    troubled = {ELECTIONS: f'0+9x{MINUTES}', 'flush_in_progress_seconds': always(60), CERTIFICATE: always(0)}
+    troubled = {ELECTIONS: f'0+9x{MINUTES}', 'flush_in_progress_seconds': always(60), CERTIFICATE: always(0),
+                'disk_free_bytes': always(150)}
     return [
         case('elections are frequent across a restart',
              cluster(n2=node('n2') | {ELECTIONS: f'7 8 9 10 1 2 {always(3)}'}),
@@ -179,6 +181,17 @@ def performance_cases() -> list[dict[str, Any]]:
         case('one flush is slow', cluster(n2=node('n2') | {FAST_FLUSHES: f'0 99 197+99x{MINUTES}'}), {}),
         case('a stale file shows trouble', cluster(n1=leader_sees(99), n3=dead(node('n3') | troubled)),
              {12: 'MemberDown:n3 StaleMetrics:n3'}),
+    ]
+
+
+def storage_cases() -> list[dict[str, Any]]:
+    filling = node('n2', disk_free_bytes=f'199+0x7 99+0x4 {always(500)}', disk_low=f'0+0x7 1+0x4 {always(0)}')
+    return [
+        case('a disk fills up, and gets more room', cluster(n2=filling),
+             {4: '', 6: 'DiskFilling:n2', 10: 'DiskLow:n2', 14: ''}),
+        case('a snapshot briefly takes space', cluster(n2=node('n2', disk_free_bytes=f'200 150 {always(200)}')), {}),
+        case('a replica differs until it is replaced', cluster(n3=node('n3', checksum_mismatch=f'0 0 1 1 {always(0)}')),
+             {1: '', 2: 'ChecksumMismatch:n3', 4: ''}),
     ]
 
 
@@ -200,4 +213,5 @@ def host_cases() -> list[dict[str, Any]]:
 
 
 print(json.dumps({'rule_files': [sys.argv[1]], 'evaluation_interval': '1m',
-                  'tests': availability_cases() + collection_cases() + performance_cases() + host_cases()}, indent=1))
+                  'tests': availability_cases() + collection_cases() + performance_cases() + storage_cases()
+                  + host_cases()}, indent=1))

@@ -92,6 +92,39 @@ groups:
           description: The metrics of all nodes have vanished, so the whole cluster may be down.
           runbook: man/guide/operations.md#faultlineclustermissing
 
+      - alert: FaultlineChecksumMismatch
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_checksum_mismatch == 1)
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} of cluster {{ $labels.cluster_id }} differs from a peer
+          description: The replicas have applied different entries, so clients can get wrong replies.
+          runbook: man/guide/operations.md#faultlinechecksummismatch
+
+      # One node is enough for a critical alert: all replicas store the same state, so the others usually follow.
+      - alert: FaultlineDiskLow
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_disk_low == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} on {{ $labels.instance }} has too little disk space
+          description: Writes that grow the state are refused unless a quorum of the nodes has enough space.
+          runbook: man/guide/operations.md#faultlinedisklow
+
+      - alert: FaultlineDiskFilling
+        expr: |
+          faultline:node:fresh and ignoring (cluster_id) (
+            faultline_disk_free_bytes < 2 * faultline_disk_needed_bytes unless faultline_disk_low == 1
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of node {{ $labels.id }} on {{ $labels.instance }} is filling up
+          description: The free space is less than twice what the node needs for its next snapshot and a margin.
+          runbook: man/guide/operations.md#faultlinediskfilling
+
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
         expr: |
