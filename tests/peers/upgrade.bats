@@ -245,6 +245,7 @@ upgrade_with_locks() {
 }
 
 # upgrade_and_downgrade NODE: from aa330d5f, which has a cluster id.  The upgrade keeps the id, and can be undone.
+# Each release sends the other a snapshot, and the cluster is healthy at each step.
 upgrade_and_downgrade() {
 	local id
 	from aa330d5f
@@ -254,15 +255,22 @@ upgrade_and_downgrade() {
 	leads n1
 	away n2 "$today"
 	works
+	ask health
 	leads n2
 	restart n3
+	ask health
 	restart n1
 	works
+	ask health
 	away n3 "$older/bin"
 	works
+	ask health
 	is n3 ".cluster_id == $id"
+	restart n3
+	works
 	has_id
 	judge
+	ask health
 }
 
 more_holders_than() {
@@ -310,6 +318,31 @@ simulate() {
 			printf "$request" '"add","n",1' | simulate "$node" 6 --plan plan
 		}
 		assert_equal "$(jq -c .body.txn replies)" '[["add","n",1,3]]'
+	done
+}
+
+@test "kv backup --check and --restore accept the backups of 0.2.0 and 0.3.0" {
+	local release registers
+	jq -c '{at: (2e9 + 2e8 * input_line_number), src: "c", dest: "n1", body: (. + {msg_id: input_line_number})}' >requests <<-'.'
+		{"type":"write","key":"x","value":1,"session":"s","seq":1}
+		{"type":"lease","lease":"h","ttl":60000,"lock":"job"}
+		{"type":"propose","instance":"r","value":1}
+		{"type":"backup"}
+	.
+	for release in 92190e2 aa330d5f; do
+		from $release
+		registers=
+		for node in raft-node paxos-node; do
+			rm -rf "$node"-n? restored
+			simulate "$older/bin/$node" 5 <requests
+			jq -j '.body.data // empty' replies >backup
+			[ $node = raft-node ] || registers=', 1 Paxos register'
+			run -0 kv backup --check backup
+			assert_output "valid: index $(head -n 1 backup | cut -c 10- | jq .index), 2 keys$registers"
+			run -0 netfault --lockstep --seed 1 --until 2s -n 1 -- $node --data restored --restore backup \
+				<<<'{"at":1000000000,"src":"c","dest":"n1","body":{"type":"read","msg_id":1,"key":"x"}}'
+			assert_output --partial '"read_ok","value":1'
+		done
 	done
 }
 
