@@ -13,6 +13,10 @@ groups:
       - record: faultline:node:known
         expr: topk without (cluster_id) (1, faultline_metrics_timestamp_seconds) * 0 + 1
 
+      # Each node that has had a file with a cluster id within a week.
+      - record: faultline:node:remembered
+        expr: max_over_time(faultline:node:known{cluster_id!=""}[7d])
+
       # Each node whose file is less than a minute old. changes() covers a node whose clock is wrong.
       - record: faultline:node:fresh
         expr: |
@@ -70,6 +74,56 @@ groups:
           summary: 'Cluster {{ or $labels.cluster_id (print "of node " $labels.id) }} has no leader'
           description: No running node knows a leader, so reads and writes fail.
           runbook: man/guide/operations.md#faultlinenoleader
+
+      # The files vanish when the hosts are off, or have rebooted. A cluster is not missing if one of its nodes reports
+      # another cluster id, as after a restore.
+      - alert: FaultlineClusterMissing
+        expr: |
+          group by (cluster_id) (faultline:node:remembered)
+          unless on (cluster_id) faultline:node:known
+          unless on (cluster_id) (
+            faultline:node:remembered and ignoring (cluster_id) faultline:node:known{cluster_id!=""}
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No node of cluster {{ $labels.cluster_id }} reports metrics
+          description: The metrics of all nodes have vanished, so the whole cluster may be down.
+          runbook: man/guide/operations.md#faultlineclustermissing
+
+      - alert: FaultlineChecksumMismatch
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_checksum_mismatch == 1)
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} of cluster {{ $labels.cluster_id }} differs from a peer
+          description: The replicas have applied different entries, so clients can get wrong replies.
+          runbook: man/guide/operations.md#faultlinechecksummismatch
+
+      # One node is enough for a critical alert: all replicas store the same state, so the others usually follow.
+      - alert: FaultlineDiskLow
+        expr: faultline:node:fresh and ignoring (cluster_id) (faultline_disk_low == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.id }} on {{ $labels.instance }} has too little disk space
+          description: Writes that grow the state are refused unless a quorum of the nodes has enough space.
+          runbook: man/guide/operations.md#faultlinedisklow
+
+      - alert: FaultlineDiskFilling
+        expr: |
+          faultline:node:fresh and ignoring (cluster_id) (
+            faultline_disk_free_bytes < 2 * faultline_disk_needed_bytes unless faultline_disk_low == 1
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of node {{ $labels.id }} on {{ $labels.instance }} is filling up
+          description: The free space is less than twice what the node needs for its next snapshot and a margin.
+          runbook: man/guide/operations.md#faultlinediskfilling
 
       # A rolling restart of three nodes causes at most three elections.
       - alert: FaultlineFrequentElections
