@@ -120,6 +120,8 @@ static void stall(struct node *n, const uint64_t *arg, int what)
 	};
 
 	*until_ns[what] = world.now_ns + arg[0] * MS;
+	if (*until_ns[what] > n->stalled_ns)
+		n->stalled_ns = *until_ns[what];
 	if (what == PROGRAM) {
 		n->may_fail = world.program_faults = true;
 		n->off_ns = 100 * MS;

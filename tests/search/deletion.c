@@ -1,6 +1,7 @@
 /*
  * The directory of a running node, or a file in it, is deleted or replaced by a copy. The node's descriptors still work,
- * but a restart would lose what it writes through them. It must therefore fall silent within a second.
+ * but a restart would lose what it writes through them. It must therefore exit within a second.
+ * A missing snapshot may be written again instead.
  */
 #include "lib/base/err.h"
 #include "tests/search/judge.h"
@@ -65,19 +66,42 @@ void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 	n->damaged_ns = NEVER;
 }
 
+static bool is_snapshot(const char *path)
+{
+	return strstr(path, ".snapshot");
+}
+
 /* Meanwhile the node may have written the snapshot again or a newer one, or may have dropped the segment. */
 static bool is_missed(const struct node *n)
 {
-	if (strstr(n->deleted, ".snapshot"))
+	if (is_snapshot(n->deleted))
 		return directory_snapshot(n) < strtoull(strchr(n->deleted, '/') + 1, NULL, 10);
 	return !strstr(n->deleted, ".log") || !directory_has_dropped(n, n->deleted);
 }
 
-void deletion_judge_line(const struct node *n, const char *line)
+/* The node looks between two flushes. Writing a snapshot again can take any time if it is slow or finds no room. */
+static bool is_overdue(const struct node *n)
 {
-	if (!n->deleted || world.now_ns <= n->deleted_ns + SECOND || !is_missed(n))
+	uint64_t since_ns = n->deleted_ns > n->stalled_ns ? n->deleted_ns : n->stalled_ns;
+
+	if (is_snapshot(n->deleted) && (set.disk_us > 15000 || plan_knob("SNAPSHOT_SLICE_BYTES", 0) || set.machine ||
+					world.lacked_space || set.volume_kb))
+		return false;
+	return world.now_ns > since_ns + SECOND + 2000 * set.disk_us && !n->gone && !n->may_end;
+}
+
+void deletion_judge(const struct node *n, const struct report *report)
+{
+	const char *what;
+	bool acknowledges;
+
+	if (!n->deleted || world.now_ns <= n->deleted_ns + SECOND)
 		return;
-	found(text_of("a node continues without its %s", strstr(n->deleted, ".snapshot") ? "snapshot" :
-		      strstr(n->deleted, ".log") ? "segment" : "directory"), "%s: %.300s", n->deleted, line);
+	acknowledges = report->persisted > n->report.persisted && !is_snapshot(n->deleted);
+	if ((!acknowledges && (report->exits || !is_overdue(n))) || !is_missed(n))
+		return;
+	what = is_snapshot(n->deleted) ? "snapshot" : strstr(n->deleted, ".log") ? "segment" : "directory";
+	found(text_of("a node %s without its %s", acknowledges ? "acknowledges entries" : "continues", what), "%s",
+	      n->deleted);
 	run_end();
 }

@@ -261,6 +261,7 @@ static bool read_report(struct node *n, struct buf *output)
 		run_event(n, "has a snapshot");
 	if (report.epoch > world.epoch)
 		world.epoch = report.epoch;
+	deletion_judge(n, &report);
 	note_capture(n, &report);
 	rival_note(n, &report);
 	quorums_note(n, &report);
@@ -308,7 +309,6 @@ static void take_line(struct node *n, char *line, size_t len)
 		return;
 	}
 	tell("%.*s", SHOWN_BYTES, line);
-	deletion_judge_line(n, line);
 	if (*dest != 'n') {
 		call_answered(n, line, len);
 	} else if (dest[1] >= '1' && dest[1] < '1' + NODES) {

@@ -35,6 +35,7 @@ struct node {
 	uint64_t input_ns;              /* when it reads that */
 	uint64_t start_ns;              /* when it starts again, or NEVER */
 	uint64_t paused_ns, clogged_ns; /* until when */
+	uint64_t stalled_ns;            /* no pause or stall of any kind lasts beyond this time */
 	uint64_t deaf_ns, deaf_dice;    /* until then it gets no lines of the types that these dice choose */
 	uint64_t off_ns;                /* how long it stays down if it ends by itself */
 	size_t errors_shown;
@@ -225,7 +226,7 @@ enum deletion {
 
 /* `file` counts from the newest segment. */
 void deletion_strike(struct node *, enum deletion, uint64_t file);
-void deletion_judge_line(const struct node *, const char *line);
+void deletion_judge(const struct node *, const struct report *);
 
 /* --- rollback.c --- */
 void rollback_copy(struct node *);

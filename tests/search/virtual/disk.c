@@ -18,6 +18,7 @@ WRAP(fsync);
 WRAP(openat);
 WRAP(renameat);
 WRAP(unlinkat);
+WRAP(fstatat);
 
 static struct journal *journal;
 static uint32_t calls_left;
@@ -164,7 +165,7 @@ int wrap_openat(int dir, const char *name, int flags, ...)
 	if (dir != AT_FDCWD)
 		volume_set_directory(dir);
 	/* The reserve holds no data. Counting its creation would move the calls at which kept plans end a process. */
-	if (creates && strcmp(name, "reserve") && fails())
+	if (creates && strcmp(name, "disk-reserve") && fails())
 		return -1;
 	if (creates && journal)
 		note_name(dir, (struct disk_call){ .kind = CALL_CREATE }, name, "");
@@ -189,4 +190,14 @@ int wrap_unlinkat(int dir, const char *name, int flags)
 	if (journal)
 		note_removal(dir, name);
 	return real_unlinkat(dir, name, flags);
+}
+
+/* The real time of a change would make two runs of one plan differ. Every file counts as changed just now. */
+int wrap_fstatat(int dir, const char *name, struct stat *st, int flags)
+{
+	int failed = real_fstatat(dir, name, st, flags);
+
+	if (!failed)
+		st->st_ctim = (struct timespec){ (time_t)(order.now_ns / SECOND), (long)(order.now_ns % SECOND) };
+	return failed;
 }
