@@ -37,7 +37,7 @@ struct call *call(const char *client, struct node *n, const char *body)
 	*c = (struct call){
 		.request = json_loads(body, 0, NULL), .node = n, .life = n->life, .history = history,
 		.sent_ns = world.now_ns, .sent_step = world.steps, .low = history->top, .applied = n->applied,
-		.reign = n->reign,
+		.settled = n->settled, .reign = n->reign,
 	};
 	if (!json_is_object(c->request))
 		die(EXIT_DATA, "not a request: '%.60s'", body);
@@ -114,6 +114,8 @@ static void judge_read(struct call *c)
 		return;
 	if (at < c->low && !json_is_true(field(c->request, "stale")))
 		wrong(c, "a read is stale", text_of(" at %" PRIu64 ", before %" PRIu64, at, c->low));
+	if (at < c->settled)
+		wrong(c, "a restart takes a stale read far back", text_of(" at %" PRIu64, at));
 	c->read_at = field(c->request, "stale") ? 0 : at;
 	right = lacks ? model_error(UNAVAILABLE) : model_run(&state, c->request, at, false, c->reply);
 	if (!same_answer(right, c->reply))

@@ -226,7 +226,7 @@ static void draw_options(void)
 	put("metrics", with.metrics);
 	put("lease_reads", with.lease_reads);
 	put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
-	put("segment_kb", with.damage && draw_chance(50) ? 4 : DRAW(4, 4, 16, 64));
+	put("segment_kb", with.damage && draw_chance(50) ? 4 : DRAW(4, 4, 16, with.small_volumes ? 8 : 64));
 	if (with.timers) {
 		put("election_ms", DRAW(100, 150, 400));
 		put("heartbeat_ms", DRAW(15, 30, 60));
@@ -258,7 +258,7 @@ static void draw_surroundings(void)
 	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
-	put("volume_kb", with.small_volumes ? DRAW(100, 200, 400) : 0);
+	put("volume_kb", with.small_volumes ? DRAW(256, 256, 512) : 0);
 	put("fills_last", with.full_disks && draw_chance(50));
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
@@ -276,6 +276,9 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_surroundings();
 	if (with.floods || (with.small && with.clogs && draw_chance(30)))
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
+	if (with.full_disks || with.small_volumes)
+		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
+			   DRAW(32, 64, 64) << 10, DRAW(1, 256) << 20);
 	if (with.small && with.big && draw_chance(60))
 		buf_puts(plan, "knob LONG_LINE_BYTES 1024\nknob LONG_LINE_NS_PER_BYTE 102400\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {

@@ -85,6 +85,7 @@ struct call {
 	uint64_t high;                  /* history->commit when the reply came */
 	uint64_t entry;                 /* that gave the reply, or 0 */
 	uint64_t applied;               /* by its node when it was sent */
+	uint64_t settled;               /* of its node at that time */
 	uint64_t read_at;               /* the entry after which it has read the state, or 0 */
 	unsigned reign;                 /* of its node, if that was the leader all the time */
 	nodeset heard;                  /* the nodes that have had a say in the reply */

@@ -48,7 +48,7 @@ static void judge_whole(const struct call *c)
 	/* A node verifies what is read in order. For the rest it relies on the client, which verifies the checksums. */
 	if (!records && c->node->damaged && is_read_elsewhere(c))
 		return;
-	if (!records || (at < c->low && !stale && !set.machine)) {
+	if (!records || (at < (stale ? c->settled : c->low) && !set.machine)) {
 		found("a backup is broken or old", "from %s, of entry %" PRIu64 " after %" PRIu64, c->node->name, at,
 		      c->low);
 		return;

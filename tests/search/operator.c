@@ -268,7 +268,7 @@ static void empty(struct node *n, uint64_t off_ns)
 	directory_remove(n->name);
 	directory_forget_journal(n);
 	n->history = history;
-	n->flushed = n->incarnation = n->admitted = n->met = 0;
+	n->flushed = n->settled = n->incarnation = n->admitted = n->met = 0;
 	n->damaged = false;
 	n->deleted = NULL;
 	n->lost = true;
@@ -481,6 +481,7 @@ void operator_begin_anew(struct node *n)
 	history_begin(history, directory_snapshot(n), inherited, n->bit);
 	registers_begin(NULL);
 	n->history = history;
+	n->settled = 0;
 	n->restores = false;
 	EACH_NODE(other, world.all & ~n->bit) {
 		empty(other, 0);

@@ -89,7 +89,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->start_ns = n->input_ns = NEVER;
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
-	n->damaged_ns = 0;
+	n->damaged_ns = n->marked = 0;
 	n->trip_cuts_power = n->may_fail = n->may_end = n->opened = false;
 	network_greet(n);
 	run_event(n, "starts");
@@ -204,7 +204,7 @@ static void send_order(struct node *n)
 	struct iovec parts[] = { { &order, sizeof(order) }, { n->input.at, n->input.len } };
 
 	n->order.clogged = n->clogged_ns > world.now_ns;
-	n->order.volume_bytes = space_volume_bytes(n);
+	space_order(n);
 	order = n->order;
 	order.now_ns = to_node_time(n, world.now_ns);
 	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);
@@ -318,8 +318,21 @@ static void take_line(struct node *n, char *line, size_t len)
 	}
 }
 
+/* A node stores its commit index within a second, if nothing holds it up. */
+static void note_settled(struct node *n)
+{
+	if (world.now_ns < n->marked_ns + SECOND + 3000 * set.disk_us)
+		return;
+	if (n->stalled_ns <= n->marked_ns && !n->gone && !n->may_end && !world.lacked_space && !set.volume_kb &&
+	    n->marked > n->settled)
+		n->settled = n->marked;
+	n->marked = n->applied;
+	n->marked_ns = world.now_ns;
+}
+
 static void judge_report(struct node *n)
 {
+	note_settled(n);
 	if (n->report.flushed > n->flushed)
 		n->flushed = n->report.flushed;
 	if (n->admitted && n->flushed >= n->admitted)

@@ -4,6 +4,11 @@
  */
 #include "tests/search/judge.h"
 
+#include <sys/param.h>
+
+enum { RECORD_BYTES = 128 };                    /* that a snapshot adds to a value */
+enum { SEGMENTS = 4, SLACK_BYTES = 64 << 10 };  /* the constant of the sizing rule, for volumes up to 512 KiB */
+
 void space_fill(struct node *n, uint64_t ns, uint64_t left_bytes)
 {
 	n->full_ns = ns == NEVER ? NEVER : world.now_ns + ns;
@@ -11,30 +16,73 @@ void space_fill(struct node *n, uint64_t ns, uint64_t left_bytes)
 	world.lacked_space = true;
 }
 
-uint64_t space_volume_bytes(const struct node *n)
+void space_order(struct node *n)
 {
-	if (n->full_ns > world.now_ns)
-		return n->full_bytes;
-	return world.now_ns < world.quiet_ns ? 0 : set.volume_kb << 10;
+	struct order *o = &n->order;
+	bool is_full = n->full_ns > world.now_ns;
+
+	o->usable_bytes = o->volume_bytes = world.now_ns < world.quiet_ns ? 0 : set.volume_kb << 10;
+	if (is_full && (!o->volume_bytes || n->full_bytes < o->volume_bytes))
+		o->usable_bytes = n->full_bytes;
 }
 
 /* A node may fail to create its directory's files, or to flush its last records when it is told to stop. */
 bool space_excuses_exit(const struct node *n, const char *errors)
 {
-	return n->order.volume_bytes && strstr(errors, "No space left") && (!n->opened || n->may_end);
+	return n->order.usable_bytes && strstr(errors, "No space left") && (!n->opened || n->may_end);
 }
 
 bool space_is_refusal(const json_t *reply)
 {
-	return code_of(reply) == UNAVAILABLE && strstr(string_of(field(reply, "text")), "disk");
+	return code_of(reply) == UNAVAILABLE && strstr(string_of(field(reply, "text")), "disk full");
+}
+
+static size_t state_bytes(const struct state *state)
+{
+	size_t bytes = (size_t)state->leases * RECORD_BYTES;
+
+	for (const struct cell *cell = state->cell; cell < state->cell + KEYS_MAX; cell++)
+		bytes += cell->value ? json_dumpb(cell->value, NULL, 0, JSON_ENCODE_ANY) + RECORD_BYTES : 0;
+	return bytes;
+}
+
+/* An upper bound: the largest set of keys so far, plus all requests that are open or may be in a session or register. */
+static size_t largest_state_bytes(void)
+{
+	size_t most = 0;
+
+	for (const struct history *h = history; h; h = h->former)
+		for (uint64_t at = 1; at <= h->top; at++)
+			most = h->entry[at].state->changed ? MAX(most, state_bytes(h->entry[at].state)) : most;
+	for (size_t i = 0; i < call_count; i++) {
+		const struct call *c = calls[i];
+
+		if (!c->entry || field(c->request, "session"))
+			most += json_dumpb(c->request, NULL, 0, 0) + RECORD_BYTES;
+		if (field(c->request, "session"))
+			most += c->entry ? json_dumpb(c->reply, NULL, 0, 0) : plan_knob("KV_ANSWER_BYTES_MAX", 64 << 10);
+	}
+	return most;
+}
+
+/* The sizing rule: a volume needs three times the state plus a constant. */
+static bool has_always_had_room(void)
+{
+	static bool is_outgrown;
+
+	if (world.lacked_space || !set.volume_kb)
+		return !world.lacked_space;
+	is_outgrown = is_outgrown || set.machine ||
+		      3 * largest_state_bytes() + SEGMENTS * (set.segment_kb << 10) + SLACK_BYTES > set.volume_kb << 10;
+	return !is_outgrown;
 }
 
 void space_judge_refusal(const struct call *c)
 {
 	bool reads = has_type(c->request, "read") || has_type(c->request, "list") || has_type(c->request, "keep");
 
-	if (!world.lacked_space && !set.volume_kb)
-		found("a request is refused for space that is there", "%s gets %s", shown(c->request), shown(c->reply));
+	if (has_always_had_room())
+		found("a request is refused on a volume that is large enough", "%s gets %s", shown(c->request), shown(c->reply));
 	else if (reads && !c->writes)
 		found("a full disk refuses a read or a renewal", "%s gets %s", shown(c->request), shown(c->reply));
 }

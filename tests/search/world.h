@@ -42,6 +42,7 @@ struct node {
 	bool trip_cuts_power, may_fail, may_end;
 	bool opened;                    /* it has read its directory */
 	uint64_t applied, loaded;       /* the last entry, and the last snapshot */
+	uint64_t marked, marked_ns;     /* an earlier value of `applied`, which becomes `settled` */
 	unsigned reign;                 /* a number of its own for each time that it leads; else 0 */
 	uint64_t led_ns;                /* when it was last the leader */
 	uint64_t heard[NODES];          /* the last step of each node that can have influenced this one */
@@ -51,6 +52,7 @@ struct node {
 	struct journal *journal;
 	int journal_fd;
 	uint64_t flushed;               /* the last committed entry that it is known to have */
+	uint64_t settled;               /* applied long enough ago that stale reads include it after a restart */
 	uint64_t incarnation;
 	uint64_t announced;             /* the incarnation in its lines, also if it is not lost */
 	uint64_t admitted;              /* the entry that made it a voter, or 0 */
@@ -214,8 +216,8 @@ bool directory_has_dropped(const struct node *, const char *segment);
 /* --- space.c --- */
 /* For this time, another program takes all the free space of the node's volume but `left_bytes`. */
 void space_fill(struct node *, uint64_t ns, uint64_t left_bytes);
-/* For order.volume_bytes. */
-uint64_t space_volume_bytes(const struct node *);
+/* Sets the sizes in the node's order. */
+void space_order(struct node *);
 bool space_excuses_exit(const struct node *, const char *errors);
 
 /* --- deletion.c --- */

@@ -1,4 +1,4 @@
-/* The volume of the node's directory. It has the size that the conductor orders, and only the node's files use it. */
+/* The volume of the node's directory. The conductor orders its size, and how much of it the node's files may use. */
 #include "tests/search/virtual/virtual.h"
 
 #include <errno.h>
@@ -23,10 +23,10 @@ static uint64_t free_bytes(void)
 {
 	uint64_t used;
 
-	if (!order.volume_bytes || directory < 0)
+	if (!order.usable_bytes || directory < 0)
 		return LARGE_BYTES;
 	used = volume_used_bytes(directory, ".");
-	return used < order.volume_bytes ? (order.volume_bytes - used) / VOLUME_BLOCK_BYTES * VOLUME_BLOCK_BYTES : 0;
+	return used < order.usable_bytes ? (order.usable_bytes - used) / VOLUME_BLOCK_BYTES * VOLUME_BLOCK_BYTES : 0;
 }
 
 size_t volume_fit(int fd, size_t len, off_t offset)
@@ -34,7 +34,7 @@ size_t volume_fit(int fd, size_t len, off_t offset)
 	uint64_t start = (uint64_t)offset, limit;
 	struct stat st;
 
-	if (!order.volume_bytes || fstat(fd, &st) || start + len <= (uint64_t)st.st_size)
+	if (!order.usable_bytes || fstat(fd, &st) || start + len <= (uint64_t)st.st_size)
 		return len;
 	limit = volume_round_up((uint64_t)st.st_size) + free_bytes();
 	if (start + len <= limit)
