@@ -206,6 +206,14 @@ static bool all_agree(void)
 	return true;
 }
 
+static bool has_warned(void)
+{
+	EACH_NODE(n, running_nodes())
+		if (strstr(process_errors(n), "have diverged"))
+			return true;
+	return false;
+}
+
 /* Nothing more is promised without a quorum, or once the operator has been told that replicas differ. */
 static void reach(bool (*is_reached)(void), const char *kind)
 {
@@ -215,7 +223,9 @@ static void reach(bool (*is_reached)(void), const char *kind)
 		if (has_differed || !is_quorum(world.first, running_nodes() & ~set.far))
 			run_end();
 		if (world.now_ns > end_ns) {
-			found(kind, "the set %u runs", running_nodes());
+			/* Two sides that both lack a quorum ignore each other. */
+			if (written_ns > world.calm_ns || !has_warned())
+				found(kind, "the set %u runs", running_nodes());
 			run_end();
 		}
 		EACH_NODE(n, running_nodes())
