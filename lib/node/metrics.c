@@ -2,6 +2,7 @@
 #include "lib/node/metrics.h"
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
+#include "lib/base/path.h"
 #include "lib/base/write.h"
 
 #include <errno.h>
@@ -9,6 +10,7 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -284,16 +286,40 @@ static int write_file(const char *path, const struct buf *b)
 	return rc;
 }
 
+/* Replaces the file at `target`, which is not a symbolic link. */
+static int replace_file(const char *target, const struct buf *b, struct store_report *report)
+{
+	char aside[PATH_MAX];
+	struct stat st;
+
+	if (snprintf(aside, sizeof(aside), "%s.new", target) >= (int)sizeof(aside)) {
+		snprintf(report->text, sizeof(report->text), "the name of the metrics file is too long");
+		return STORE_ESYSTEM;
+	}
+	if (!stat(target, &st) && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)) {
+		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': it is not a regular file", target);
+		return STORE_ESYSTEM;
+	}
+	if (write_file(aside, b) < 0 || rename(aside, target) < 0) {
+		report->no_room = errno == ENOSPC || errno == EDQUOT;
+		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': %s", target, strerror(errno));
+		unlink(aside);
+		return STORE_ESYSTEM;
+	}
+	return 0;
+}
+
 int metrics_write(const char *path, json_t *status, const struct metrics_latency *latency, const char *include,
 		  struct store_report *report)
 {
 	const char *id = json_string_value(json_object_get(status, "id"));
 	struct text t = { .id = id ? id : "" };
-	char aside[PATH_MAX];
-	int rc = 0;
+	char *target = path_follow(path);
+	int rc;
 
-	if (snprintf(aside, sizeof(aside), "%s.new", path) >= (int)sizeof(aside)) {
-		snprintf(report->text, sizeof(report->text), "the name of the metrics file is too long");
+	if (!target) {
+		snprintf(report->text, sizeof(report->text), "cannot follow the link '%.400s': %s", path,
+			 strerror(errno));
 		return STORE_ESYSTEM;
 	}
 	put_status(&t, status);
@@ -302,12 +328,8 @@ int metrics_write(const char *path, json_t *status, const struct metrics_latency
 	if (include)
 		put_include(&t.b, include);
 	buf_puts(&t.b, "# EOF\n");
-	if (write_file(aside, &t.b) < 0 || rename(aside, path) < 0) {
-		report->no_room = errno == ENOSPC || errno == EDQUOT;
-		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': %s", path, strerror(errno));
-		unlink(aside);
-		rc = STORE_ESYSTEM;
-	}
+	rc = replace_file(target, &t.b, report);
+	free(target);
 	buf_release(&t.b);
 	return rc;
 }

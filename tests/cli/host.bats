@@ -275,3 +275,18 @@ with_new_socat() {
 	run -0 faultline-host -f alice/host connect true 3>&-
 	assert_output "$(cat messages)"
 }
+
+@test "faultline-certs writes to the targets of symbolic links, and keeps the links" {
+	local file files=(settings hosts/n1/host hosts/n1/certs/own.pem)
+	faultline-certs host n1=10.0.0.1
+	mkdir kept
+	for file in "${files[@]}"; do
+		mv "cluster/$file" kept
+		ln -sr "kept/${file##*/}" "cluster/$file"
+	done
+	faultline-certs host n1=10.0.0.9
+	assert_equal "$(find cluster -type l | wc -l)" 3
+	assert_equal "$(grep -h '^host' kept/settings kept/host)" $'host n1 10.0.0.9\nhost n1 10.0.0.9'
+	run -0 openssl x509 -in kept/own.pem -noout -ext subjectAltName
+	assert_output --partial 10.0.0.9
+}

@@ -57,6 +57,17 @@ assert_covers_status() {
 	done
 }
 
+@test "a symbolic link at FILE stays, and its target gets the metrics unless it is a special file" {
+	mkdir collector
+	ln -s collector/n1.prom link
+	"$NODE" "${alone[@]}" --volatile --metrics link </dev/null
+	assert_equal "$(readlink link) $(tail -n 1 collector/n1.prom)" 'collector/n1.prom # EOF'
+	mkfifo fifo
+	ln -sf fifo link
+	run -4 "$NODE" "${alone[@]}" --volatile --metrics link </dev/null
+	assert_output --partial "cannot write 'fifo': it is not a regular file"
+}
+
 @test "a file that cannot be rewritten is exit 4, and the previous file stays complete" {
 	NODE=/usr/bin/env start_node --ignore-signal=XFSZ "$protocol-node" "${alone[@]}" --volatile "${often[@]}"
 	ask '{"type":"write","key":"x","value":1}'
