@@ -371,6 +371,7 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 	while (monotonic_ns() < deadline_ns) {
 		int rc;
 
+		c->disk_full = false;
 		retry_start(&retry);
 		rc = try(c, r, earlier(retry.due_ns, deadline_ns), deadline_ns);
 		if (rc == 1 && maybe_applied && client_is_early_refusal(c, &c->reply)) {
@@ -382,9 +383,13 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 		if (link_is_gone(&c->link))
 			return NULL;
 		maybe_applied |= r->seq && !c->refused;
+		c->disk_full = !maybe_applied && r->seq && !strncmp(c->answered, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
 		if (rc < 0)
 			retry_fail(&retry, !c->refused);
 		retry_end(&retry, &c->link);
+		/* Another attempt could end without a reply, and leave the outcome unknown. */
+		if (c->disk_full && retry.due_ns + PATIENCE_NS / 5 >= deadline_ns)
+			return NULL;
 		link_sleep_until(earlier(retry.due_ns, deadline_ns));
 	}
 	return NULL;

@@ -28,6 +28,7 @@ struct client {
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
 	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
+	bool disk_full;                 /* client_ask has failed, and the write was refused for lack of space */
 };
 
 /* May a node be called so? */

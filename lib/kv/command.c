@@ -39,6 +39,8 @@ void command_no_answer(const struct command *c, const char *why)
 {
 	const char *colon = why ? ": " : "";
 
+	if (c->client.disk_full)
+		die(EXIT_SYSTEM, "%s was refused, and did not happen: %s", c->name, c->client.answered);
 	if (!c->addresses)
 		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", colon, why ? why : "");
 	die(EXIT_SYSTEM, "no reply from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");

@@ -335,7 +335,7 @@ void admin_turn(struct node *n)
 			else if (node_snapshot_ready(n, w->key >> NUMBER_SHIFT))
 				waiting_answer(n, w, TEXT("\"type\":\"snapshot_ok\""));
 			else if (space_snapshot_blocked(n))
-				waiting_refuse(n, w, WIRE_UNAVAILABLE, SPACE_ERROR "this node has no room for a snapshot");
+				waiting_refuse(n, w, WIRE_UNAVAILABLE, WIRE_DISK_FULL "this node has no room for a snapshot");
 		} else if (!driver_founding(n)) {
 			push_on(n, w);
 		}

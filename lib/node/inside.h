@@ -206,6 +206,7 @@ struct node {
 	uint64_t snapshot_dropped;      /* the snapshots before this index are deleted */
 	uint64_t hurried_index, hurried_ns;     /* of node_snapshot_hurry, until that snapshot begins; else 0 */
 	bool no_snapshots;              /* the machine gives none */
+	struct snapshot_copy copy;
 	struct receiving *receiving;
 	struct buf chunk, received;     /* one that is sent, as it is on the disk; one that came */
 	bool uncompacted;               /* the protocol has not got the newest snapshot yet */

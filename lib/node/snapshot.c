@@ -17,6 +17,7 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 enum { KEEP_BYTES = 1 << 16 };
 #define SLICE_BYTES KNOB(SNAPSHOT_SLICE_BYTES, 1 << 18)
@@ -30,7 +31,7 @@ struct taking {
 	uint64_t records, appended;     /* of the log, when it began */
 	uint64_t estimate, written;     /* bytes */
 	enum { TAKE_SLICE, TAKE_WAIT, TAKE_WRITTEN, TAKE_WRITE, TAKE_FINISH } state;
-	bool abandoned, last;
+	bool abandoned, last, in_memory;
 	struct buf text, lines;         /* of a slice: as the machine gave it, and with checksums */
 	struct store_report report;
 	int rc;
@@ -266,7 +267,7 @@ static void slice(struct taking *t)
 	t->last = more == MACHINE_END;
 	snapshot_put_lines(&t->lines, &t->text);
 	t->text.len = 0;
-	if (!space_snapshot_may_write(n, t->lines.len)) {
+	if (!t->in_memory && !space_snapshot_may_write(n, t->lines.len)) {
 		give_up(t);
 		return;
 	}
@@ -287,7 +288,11 @@ bool node_snapshot_due(const struct node *n)
 	const struct node_options *o = n->options;
 	uint64_t entries = n->applied - n->snapshot_index;
 
-	if (n->no_snapshots || n->taking || n->receiving || !space_snapshot_fits(n))
+	if (n->no_snapshots || n->taking || n->receiving)
+		return false;
+	if (n->copy.wanted)
+		return true;
+	if (!space_snapshot_fits(n))
 		return false;
 	if (n->damaged && n->damaged == n->snapshot_index)
 		return true;
@@ -318,7 +323,9 @@ static void take(struct node *n)
 	buf_puts(&t->text, "}\n");
 	t->appended = store_appended(n->store);
 	t->estimate = space_state_bytes(n);
-	t->rc = store_snapshot_create(n->store, t->index, &t->writer, &t->report);
+	t->in_memory = n->copy.wanted;
+	t->rc = t->in_memory ? store_snapshot_create_in_memory(n->store, t->index, &t->writer, &t->report) :
+		store_snapshot_create(n->store, t->index, &t->writer, &t->report);
 	if (lacks_room(t)) {
 		give_up(t);
 		return;
@@ -347,10 +354,33 @@ bool node_snapshot_hurry(struct node *n)
 	return possible;
 }
 
-void node_snapshot_progress(const struct node *n, uint64_t *estimate, uint64_t *written)
+bool node_snapshot_progress(const struct node *n, uint64_t *estimate, uint64_t *written)
 {
-	*estimate = n->taking ? n->taking->estimate : 0;
-	*written = n->taking ? n->taking->written : 0;
+	bool on_disk = n->taking && !n->taking->in_memory;
+
+	*estimate = on_disk ? n->taking->estimate : 0;
+	*written = on_disk ? n->taking->written : 0;
+	return on_disk;
+}
+
+static void finish_copy(struct taking *t)
+{
+	struct node *n = t->node;
+	int fd = store_writer_detach(t->writer, &t->report);
+
+	node_check(fd < 0 ? fd : 0, &t->report);
+	n->copy = (struct snapshot_copy){ .index = t->index, .fd = fd };
+	t->writer = NULL;
+	forget(t);
+}
+
+int node_snapshot_copy(struct node *n, uint64_t *index)
+{
+	n->copy.wanted = n->copy.index < *index;
+	if (n->copy.wanted)
+		return -1;
+	*index = n->copy.index;
+	return dup(n->copy.fd);
 }
 
 void node_snapshot_want(struct node *n)
@@ -530,6 +560,19 @@ void node_send_chunk(struct node *n, struct buf *b, uint64_t index, uint64_t off
 
 /* --- A turn --- */
 
+/* A copy in memory is offered to the backups that wait when it is complete, and to no later one. */
+static void serve_backups(struct node *n)
+{
+	bool wanted = n->copy.wanted;
+
+	n->copy.wanted = false;
+	backup_turn(n);
+	n->again |= n->copy.wanted && !wanted;
+	if (n->copy.index)
+		close(n->copy.fd);
+	n->copy.index = 0;
+}
+
 void node_snapshot_turn(struct node *n)
 {
 	struct receiving *r = n->receiving;
@@ -558,11 +601,13 @@ void node_snapshot_turn(struct node *n)
 	n->machine_ready = false;
 	if (n->taking && n->taking->state == TAKE_SLICE)
 		slice(n->taking);
-	if (n->taking && n->taking->state == TAKE_WRITTEN && n->records_durable >= n->taking->records) {
+	if (n->taking && n->taking->state == TAKE_WRITTEN && n->taking->in_memory && !n->taking->abandoned)
+		finish_copy(n->taking);
+	if (n->taking && n->taking->state == TAKE_WRITTEN && !n->taking->in_memory && n->records_durable >= n->taking->records) {
 		n->taking->state = TAKE_FINISH;
 		loop_work(n, finish_work, finish_done, n->taking);
 	}
-	backup_turn(n);
+	serve_backups(n);
 }
 
 bool node_snapshot_working(const struct node *n)

@@ -12,6 +12,13 @@ struct snapshot_hold {
 	uint64_t index, offset;         /* of the last chunk sent */
 };
 
+/* A snapshot in memory, from which a backup is made when the disk has no room for one. */
+struct snapshot_copy {
+	bool wanted;
+	uint64_t index;                 /* 0: none is complete */
+	int fd;
+};
+
 /* --- snapshot.c --- */
 void node_snapshot_turn(struct node *);
 /* True while another thread works on a snapshot. */
@@ -26,8 +33,13 @@ void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
 bool node_snapshot_trim(struct node *);
 /* Requests a snapshot in order to free space.  False: none can be taken now. */
 bool node_snapshot_hurry(struct node *);
-/* The estimated and the written bytes of the snapshot that is being taken, or 0. */
-void node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *written);
+/* The estimated and the written bytes of the snapshot that is being written to the disk.  False and 0: none is. */
+bool node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *written);
+/*
+ * Returns the descriptor of a snapshot in memory that includes *index, and sets *index to that snapshot's.  The caller
+ * closes it.  -1: it is being taken, so call again in each turn.
+ */
+int node_snapshot_copy(struct node *, uint64_t *index);
 void node_snapshot_release(struct node *);
 
 /* Appends the JSON as a line of a snapshot, with its checksum. */

@@ -77,7 +77,7 @@ static void measure(struct node *n)
 	int64_t state = (int64_t)space_state_bytes(n) + s->excess;
 	uint64_t estimate, written;
 
-	node_snapshot_progress(n, &estimate, &written);
+	s->taking = node_snapshot_progress(n, &estimate, &written);
 	store_measure(n->store, &s->disk);
 	s->measured_ns = n->now_ns;
 	s->margin = (int64_t)MIN(DISK_MARGIN_BYTES, s->disk.total / MARGINS_PER_DISK);
@@ -273,7 +273,10 @@ bool space_snapshot_fits(const struct node *n)
 
 bool space_snapshot_blocked(const struct node *n)
 {
-	return !n->taking && !n->checking && !space_snapshot_fits(n) && (n->space.exhausted || !may_retry(n));
+	uint64_t estimate, written;
+
+	return !node_snapshot_progress(n, &estimate, &written) && !n->checking && !space_snapshot_fits(n) &&
+	       (n->space.exhausted || !may_retry(n));
 }
 
 bool space_snapshot_may_write(struct node *n, size_t bytes)
@@ -314,7 +317,7 @@ static bool make_room(struct node *n)
 	if (headroom(n) >= s->margin / 2)
 		least = MAX(least, s->needed / 16);
 	measure(n);
-	if (trimming || s->disk.deleting || n->taking || n->receiving)
+	if (trimming || s->disk.deleting || s->taking || n->receiving)
 		return true;
 	return s->gain >= least && space_snapshot_fits(n) && node_snapshot_hurry(n);
 }

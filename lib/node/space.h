@@ -16,8 +16,6 @@
 
 #include "lib/node/protocol.h"
 
-#define SPACE_ERROR "disk full: "       /* how the text of each refusal begins */
-
 /* The bytes that a node can still accept: for a larger state, and for the log alone. */
 struct room { int64_t state, log; };
 #define ROOM_UNLIMITED (INT64_MAX / 4)
@@ -39,6 +37,7 @@ struct space {
 	uint64_t mark_bytes, mark_index;        /* its next value, once that index is applied */
 	size_t wanted;                  /* the length of a write that waits for room, or 0 */
 	bool wanted_grows;
+	bool taking;                    /* a snapshot is being written to the disk */
 	bool exhausted;                 /* the node has no way to free more space */
 	bool low, dropping;             /* dropping: it has dropped entries, and has not accepted any since */
 	bool lacks_snapshot;            /* it has abandoned a snapshot that a peer was sending */

@@ -182,7 +182,7 @@ void space_refuse(struct node *n, const struct origin *o, size_t len)
 	struct buf text = { 0 };
 	const char *separator = "";
 
-	buf_puts(&text, SPACE_ERROR "no room for this write on ");
+	buf_puts(&text, WIRE_DISK_FULL "no room for this write on ");
 	for (size_t i = 0; i < s->peers; i++)
 		if (MIN(s->peer[i].room.state, s->peer[i].room.log) < 2 * (int64_t)len) {
 			buf_printf(&text, "%s'%s'", separator, s->peer[i].name);

@@ -7,7 +7,7 @@ load node.bash
 setup() {
 	node_setup
 	now=0
-	start_node "${alone[@]}" --lockstep --data d --segment-size 4K
+	start_node "${alone[@]}" --lockstep --data d --segment-size 64K
 	write_keys 3
 	cp -a d older
 	write_keys 8
@@ -27,7 +27,7 @@ send() {
 write_keys() {
 	local i
 	for ((i = 0; i < $1; i++)); do
-		send 1000 "{\"type\":\"write\",\"key\":$msg_id,\"value\":\"$(printf '%0500d' 0)\"}"
+		send 1000 "{\"type\":\"write\",\"key\":$msg_id,\"value\":\"$(printf '%08000d' 0)\"}"
 		[[ $heard == *write_ok* ]]
 	done
 }

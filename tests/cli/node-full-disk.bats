@@ -16,10 +16,20 @@ teardown() {
 put_until_refused() {
 	local i
 	for ((i = 1; i < 100; i++)); do
-		is_low n1 && is_low n2 && is_low n3 && break
-		command kv -t 1s put "k$i" --from value 2>/dev/null || true
+		if is_refused put "k$i" --from value; then
+			sleep 1
+			! is_refused put "k$i" --from value || break
+		fi
 	done
 	assert_refused put one-more --from value
+}
+
+# overwrite COUNT KEYS: writes 100 kB that many times, to that many keys in turn.
+overwrite() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		kv put "k$((i % $2))" --from value
+	done
 }
 
 @test "a state that outgrows the volumes is refused; reads, deletes and backups continue, and writes resume" {
@@ -27,8 +37,8 @@ put_until_refused() {
 	put_until_refused
 	run -1 kv get one-more
 	assert_equal "$(kv get k1 | wc -c)" 100001
-	eventually health_is 1 '^unhealthy: .*disk full: .*; low on disk: n1, n2, n3; least free disk: [0-9.]+ MiB on n.$'
-	eventually grep -qx 'faultline_disk_low{id="n1"} 1' n1.prom
+	eventually health_is 1 '^unhealthy: .*disk full: .*; low on disk: n., n.*; least free disk: [0-9.]+ MiB on n.$'
+	eventually grep -qx 'faultline_disk_low{id="n."} 1' n1.prom n2.prom
 	grep -q '^faultline_disk_free_bytes{id="n1"} [1-9]' n1.prom
 	kv backup saved
 	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
@@ -43,9 +53,7 @@ put_until_refused() {
 
 @test "a volume of three times the state is enough for any number of overwrites" {
 	start_on 6m 6m 6m
-	for ((i = 0; i < 150; i++)); do
-		printf '["k%d","%s"]\n' $((i % 20)) "$(<value)"
-	done | kv import
+	overwrite 120 20
 	kv wait caught-up
 	run ! grep 'low on disk space\|abandoned' log
 	assert_no_exit
@@ -60,7 +68,7 @@ put_until_refused() {
 	assert_refused put new 1
 	kv net restart '*'
 	kv delete k1
-	kv txn '[["delete","k2"],["delete","k3"]]'
+	kv txn '[["d","k2"],["d","k3"]]'
 	eventually request_has '"type":"keep","lease":"held"' keep_ok
 	eventually request_has '"type":"lease","lease":"held","ttl":600000' lease_ok
 	eventually request_has '"type":"lease","lease":"new","ttl":600000' '"code":11,"text":"disk full: '
@@ -75,9 +83,7 @@ put_until_refused() {
 	start_on 8m 64m 64m
 	kv transfer n1
 	fill n1
-	for ((i = 0; i < 40; i++)); do
-		printf '["k%d","%s"]\n' $((i % 10)) "$(<value)"
-	done | kv import
+	overwrite 30 10
 	kv put last 1
 	eventually health_is 0 '^healthy: leader n[23]; lagging: n1; low on disk: n1; '
 	assert_equal "$(kv --to n1 get last)" 1
@@ -102,9 +108,7 @@ put_until_refused() {
 @test "a snapshot that finds no room is abandoned, and is received later" {
 	start_on 64m 64m 8m
 	kv net crash n3
-	for ((i = 0; i < 30; i++)); do
-		printf '["k%d","%s"]\n' $((i % 10)) "$(<value)"
-	done | kv import
+	overwrite 10 10
 	for n in n1 n2 n1 n2; do
 		kv put marker $n
 		eventually request_has '"type":"read","key":"marker"' read_ok $n

@@ -71,9 +71,8 @@ is_low() {
 
 # request FIELDS [NODE]: sends one request, and prints the reply.
 request() {
-	# shellcheck disable=SC2016
 	printf '{"src":"c%s","dest":"%s","body":{"msg_id":1,%s}}\n' "$RANDOM" "${2:-n1}" "$1" |
-		timeout 60 socat -t 60 - unix-connect:s,shut-none | head -n 1
+		timeout 60 socat -t 60 - unix-connect:s
 }
 
 # request_has FIELDS TEXT [NODE]

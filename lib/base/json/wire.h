@@ -44,6 +44,9 @@ enum wire_code {
 	WIRE_TXN_CONFLICT = 30,
 };
 
+/* How the text of error 11 begins if a node lacks disk space. */
+#define WIRE_DISK_FULL "disk full: "
+
 struct wire_line {
 	struct wire_text src, dest, type;       /* decoded where they were escaped: then in `decoded` */
 	struct wire_text body;          /* an object, braces included */

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -128,6 +129,19 @@ int store_snapshot_create(struct store *s, uint64_t index, struct store_writer *
 	return rc;
 }
 
+int store_snapshot_create_in_memory(struct store *s, uint64_t index, struct store_writer **out,
+				    struct store_report *report)
+{
+	struct snapshot_file file = { .index = index, .name = "(a snapshot in memory)" };
+
+	file.fd = memfd_create("snapshot", MFD_CLOEXEC);
+	if (file.fd < 0)
+		return folder_fail(&s->folder, "make", file.name, report);
+	*out = must_calloc(1, sizeof(**out));
+	**out = (struct store_writer){ .store = s, .file = file };
+	return 0;
+}
+
 int store_writer_write(struct store_writer *w, const char *lines, size_t len, struct store_report *report)
 {
 	const char *end = lines + len;
@@ -145,11 +159,27 @@ static size_t end_record(char out[64], uint64_t lines)
 	return (size_t)snprintf(out, 64, "{\"end\":true,\"lines\":%" PRIu64 "}", lines);
 }
 
-int store_writer_finish(struct store_writer *w, uint64_t *bytes, struct store_report *report)
+static int write_end(struct store_writer *w, struct store_report *report)
 {
 	char json[64], line[64 + RECORD_EXTRA_BYTES];
 	const char *end = store_snapshot_line(line, json, end_record(json, w->lines));
-	int rc = snapshot_file_write(w->store, &w->file, line, (size_t)(end - line), report);
+
+	return snapshot_file_write(w->store, &w->file, line, (size_t)(end - line), report);
+}
+
+int store_writer_detach(struct store_writer *w, struct store_report *report)
+{
+	int rc = write_end(w, report), fd = w->file.fd;
+
+	if (rc)
+		close(fd);
+	free(w);
+	return rc ? rc : fd;
+}
+
+int store_writer_finish(struct store_writer *w, uint64_t *bytes, struct store_report *report)
+{
+	int rc = write_end(w, report);
 
 	*bytes = w->file.bytes;
 	if (!rc)

@@ -216,6 +216,12 @@ int store_writer_write(struct store_writer *, const char *lines, size_t len, str
 __attribute__((warn_unused_result))
 int store_writer_finish(struct store_writer *, uint64_t *bytes, struct store_report *);
 void store_writer_abandon(struct store_writer *);
+/* A snapshot in a nameless file in memory.  store_writer_detach completes it, and frees the writer. */
+__attribute__((warn_unused_result))
+int store_snapshot_create_in_memory(struct store *, uint64_t index, struct store_writer **, struct store_report *);
+/* Returns a descriptor that the caller closes, or a negative error. */
+__attribute__((warn_unused_result))
+int store_writer_detach(struct store_writer *, struct store_report *);
 
 /* The newest whole snapshot, or STORE_ENONE.  Parts of unfinished ones are removed at store_open. */
 __attribute__((warn_unused_result))
