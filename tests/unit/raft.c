@@ -176,6 +176,46 @@ static void what_follows_a_snapshot_in_the_log_is_kept(void **state)
 	raft_free(r);
 }
 
+static void a_stored_commit_index_counts_if_the_log_reaches_it(void **state)
+{
+	(void)state;
+	for (raft_index stored = 2; stored <= 6; stored++) {
+		struct raft *r = recovered(3, 2, (raft_term[]){ 1, 1, 2, 2, 9 }, 5);
+
+		raft_load_commit(r, stored);
+		assert_int_equal(first_step(r).commit_index, stored == 4 || stored == 5 ? stored : 3);
+		raft_free(r);
+	}
+}
+
+static void a_follower_refuses_terms_that_contradict_its_committed_entries(void **state)
+{
+	static const struct { raft_term prev, entry; bool success; } cases[] = {
+		{ 1, 2, true }, { 1, 10, false }, { 2, 2, false },
+	};
+	struct raft_options o;
+
+	(void)state;
+	raft_options_init(&o, "n1", (const char *[]){ "n1", "n2", "n3" }, 3);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct raft *r = raft_new(&o, 0);
+		struct raft_message m = {
+			.type = RAFT_APPEND_ENTRIES, .peer = "n2", .term = 10, .prev_log_index = 1,
+			.prev_log_term = cases[i].prev, .count = 1, .entries = &(struct raft_entry){ .term = cases[i].entry },
+		};
+		struct raft_out out;
+
+		raft_load_entry(r, &(struct raft_entry){ .term = 1 });
+		raft_load_entry(r, &(struct raft_entry){ .term = 2 });
+		raft_load_commit(r, 2);
+		raft_step(r, &(struct raft_in){ .kind = RAFT_RECV, .message = &m }, &out);
+		assert_int_equal(out.message_count, 1);
+		assert_int_equal(out.messages[0].success, cases[i].success);
+		assert_int_equal(out.truncate_from, 0);
+		raft_free(r);
+	}
+}
+
 static void entries_replaced_later_in_the_log_are_forgotten(void **state)
 {
 	struct raft *r = recovered(0, 0, (raft_term[]){ 1, 2, 3 }, 3);
@@ -340,6 +380,8 @@ int main(void)
 		cmocka_unit_test(half_a_million_entries_take_little_memory),
 		cmocka_unit_test(a_log_that_a_snapshot_overtook_gives_way_to_it),
 		cmocka_unit_test(what_follows_a_snapshot_in_the_log_is_kept),
+		cmocka_unit_test(a_stored_commit_index_counts_if_the_log_reaches_it),
+		cmocka_unit_test(a_follower_refuses_terms_that_contradict_its_committed_entries),
 		cmocka_unit_test(entries_replaced_later_in_the_log_are_forgotten),
 		cmocka_unit_test(no_election_begins_where_the_numbers_end),
 		cmocka_unit_test(a_core_takes_any_message),

@@ -133,6 +133,7 @@ struct raft {
 	enum raft_state state;
 	raft_name leader;
 	raft_index commit;
+	raft_index loaded_commit;       /* takes effect in the first step */
 	uint64_t election_ns;           /* when the timeout is */
 	uint64_t campaign_ns;           /* when we last began to ask, or to lead */
 	uint64_t quiet_until_ns;        /* no vote before: a leader was heard from */

@@ -123,6 +123,12 @@ void raft_load_truncate(struct raft *r, raft_index from)
 	raft_config_truncate(r, from);
 }
 
+void raft_load_commit(struct raft *r, raft_index index)
+{
+	assert(!r->started);
+	r->loaded_commit = index;
+}
+
 /*
  * The first step. A snapshot is written before the log gives way to it and before the hard state, so a
  * crash between them leaves a log that ends before the snapshot, or is not its history: it goes; or a term
@@ -137,6 +143,8 @@ static void start(struct raft *r)
 		raft_config_truncate(r, r->snapshot.index + 1);
 	}
 	r->persisted = r->log.last;
+	if (r->loaded_commit > r->commit && r->loaded_commit <= r->log.last)
+		raft_commit(r, r->loaded_commit);
 	if (r->term < raft_log_term(&r->log, r->log.last))
 		raft_become_follower(r, raft_log_term(&r->log, r->log.last), "");
 	raft_fresh_judge(r);

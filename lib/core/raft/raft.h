@@ -243,6 +243,8 @@ void raft_load_state(struct raft *, raft_term, const char *voted_for);
 void raft_load_entry(struct raft *, const struct raft_entry *);
 /* Entries from here on were replaced later in the log. */
 void raft_load_truncate(struct raft *, raft_index from);
+/* After the entries: those up to this index were committed.  Optional; without it, only the snapshot is committed. */
+void raft_load_commit(struct raft *, raft_index);
 void raft_load_incarnation(struct raft *, uint64_t);
 void raft_load_votes(struct raft *, bool);
 /* This node has received a message with `established` before. */

@@ -2,8 +2,8 @@
  * recv_append: append_entries at a follower (Raft 5.3, and Figure 2's five rules for its receiver).
  *
  * The consistency check keeps the Log Matching Property: what follows a matching entry of the leader's is
- * the leader's. What is committed is the leader's without a check, so it is never compared, cut or appended
- * again, whatever a late or repeated message says (willemt/raft#118).
+ * the leader's. What is committed is never cut or appended again, whatever a late or repeated message says
+ * (willemt/raft#118). A message that contradicts it is refused: its sender has lost entries.
  */
 #include "lib/core/raft/core.h"
 
@@ -49,6 +49,19 @@ static void refuse(struct raft *r, const struct raft_message *m)
 		first = raft_log_run_first(&r->log, first - 1);
 	reply->conflict_index = first;
 	reply->conflict_term = raft_log_term(&r->log, first);
+}
+
+/* Compares the terms of the committed entries that the log still has. */
+static bool contradicts_commit(const struct raft *r, const struct raft_message *m)
+{
+	for (raft_index i = 0; i <= m->count && m->prev_log_index + i <= r->commit; i++) {
+		raft_index index = m->prev_log_index + i;
+		raft_term term = i ? m->entries[i - 1].term : m->prev_log_term;
+
+		if (index > 0 && index + 1 >= r->log.first && raft_log_term(&r->log, index) != term)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -101,6 +114,10 @@ void raft_recv_append(struct raft *r, const struct raft_message *m)
 	}
 	if (!terms_are_sound(m) || !raft_obey(r, m))
 		return;
+	if (contradicts_commit(r, m)) {
+		answer(r, m, false);
+		return;
+	}
 	/*
 	 * Rule 2: "Reply false if log doesn't contain an entry at prevLogIndex whose term matches
 	 * prevLogTerm".
