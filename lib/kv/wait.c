@@ -1,5 +1,5 @@
 /*
- * wait: until there is a leader, or until a node has applied what was committed when the wait began.
+ * wait: until there is a leader, or until a node has applied what was committed when the wait began, and can vote.
  */
 #include "lib/base/err.h"
 #include "lib/kv/census.h"
@@ -62,16 +62,35 @@ static bool committed(const struct census *all, json_int_t *index)
 	return led;
 }
 
-/* The first that has not applied up to the index, or NULL. */
+static bool awaits_vote(const struct census_node *n)
+{
+	return json_is_true(json_object_get(n->status, "awaits_vote"));
+}
+
+/* Returns the first node that has not applied up to the index or still waits to become a voter, or NULL. */
 static const struct census_node *behind(const struct census *all, json_int_t index, const char *name)
 {
 	for (size_t i = 0; i < all->nodes; i++) {
 		const struct census_node *n = &all->node[i];
 
-		if ((!name || !strcmp(n->name, name)) && (!n->status || census_number(n, "last_applied") < index))
+		if (name && strcmp(n->name, name) != 0)
+			continue;
+		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n))
 			return n;
 	}
 	return NULL;
+}
+
+__attribute__((noreturn))
+static void give_up(const struct command *c, const struct census_node *n, json_int_t index)
+{
+	if (!n->status)
+		die(EXIT_SYSTEM, "no reply from '%s' within %s", n->name, c->timeout);
+	if (census_number(n, "last_applied") < index)
+		die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", n->name,
+		    (intmax_t)census_number(n, "last_applied"), (intmax_t)index, c->timeout);
+	die(EXIT_SYSTEM, "'%s' has caught up, but cannot vote after %s: a quorum of the other voters must admit it",
+	    n->name, c->timeout);
 }
 
 static void wait_caught_up(struct command *c, const char *name)
@@ -91,11 +110,8 @@ static void wait_caught_up(struct command *c, const char *name)
 			die(EXIT_SYSTEM, "no leader within %s", c->timeout);
 	}
 	while ((last = behind(&all, index, name))) {
-		if (!pause_before(deadline_ns) && last->status)
-			die(EXIT_SYSTEM, "'%s' has applied only %jd of %jd entries after %s", last->name,
-			    (intmax_t)census_number(last, "last_applied"), (intmax_t)index, c->timeout);
-		if (monotonic_ns() >= deadline_ns)
-			die(EXIT_SYSTEM, "no reply from '%s' within %s", last->name, c->timeout);
+		if (!pause_before(deadline_ns) || monotonic_ns() >= deadline_ns)
+			give_up(c, last, index);
 		census_ask_until(&all, deadline_ns);
 	}
 	census_release(&all);

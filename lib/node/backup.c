@@ -11,6 +11,7 @@
  */
 #include "lib/format/log/backup.h"
 #include "lib/base/clock.h"
+#include "lib/node/commit_record.h"
 #include "lib/node/inside.h"
 
 #include <inttypes.h>
@@ -203,6 +204,19 @@ void backup_begin(struct node *n, const struct origin *o, bool stale)
 	queue_push(&n->backups_wanted, n->applied, &patient, (struct wire_text){ (const char *)&since, sizeof(since) });
 }
 
+/* A node whose state is not recent needs a leader, as for any other backup. */
+static void take_stale(struct node *n, const struct origin *o, struct wire_text body)
+{
+	const char *refusal = commit_record_refusal(n);
+
+	if (!refusal)
+		backup_begin(n, o, true);
+	else if (*n->leader)
+		read_take(n, o, body);
+	else
+		answer_error(n, o, WIRE_UNAVAILABLE, refusal);
+}
+
 void backup_take(struct node *n, const struct origin *o, struct wire_text body)
 {
 	struct wire_value field[3];
@@ -218,7 +232,7 @@ void backup_take(struct node *n, const struct origin *o, struct wire_text body)
 		if (n->backups_wanted.count >= NODE_CHANGES_MAX)
 			answer_error(n, o, WIRE_UNAVAILABLE, "too many backups wait here");
 		else if (wire_true(&field[STALE]))
-			backup_begin(n, o, true);
+			take_stale(n, o, body);
 		else
 			read_take(n, o, body);
 		return;

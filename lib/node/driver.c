@@ -1,6 +1,9 @@
 /* driver: the runtime's side of a protocol.  It passes events in, and handles the outputs common to both cores. */
+#include "lib/base/clock.h"
 #include "lib/core/kit/splitmix.h"
+#include "lib/node/commit_record.h"
 #include "lib/node/inside.h"
+#include "lib/node/lineage.h"
 #include "lib/node/state_log.h"
 
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
@@ -20,7 +23,14 @@ const struct outcome *driver_event(struct node *n, const struct event *e)
 	o->refused = REFUSED_NOT;
 	o->why = NULL;
 	o->number = 0;
-	n->protocol->event(n->p, e, o);
+	if (e->kind != EVENT_ROTATED && lineage_stopping(n))
+		o->refused = REFUSED_NOT_LEADER;
+	else
+		n->protocol->event(n->p, e, o);
+	if (e->kind == EVENT_ROTATED) {
+		lineage_record(n);
+		commit_record_write(n, true);
+	}
 	if (o->refused) {
 		o->number = 0;
 		o->why = o->why ? o->why : for_good[o->refused];
@@ -34,6 +44,14 @@ const struct outcome *driver_event(struct node *n, const struct event *e)
 uint64_t driver_propose(struct node *n, const struct wire_text *command, size_t count)
 {
 	return driver_event(n, &(struct event){ .kind = EVENT_PROPOSE, .commands = { command, count } })->number;
+}
+
+void node_progressed(struct node *n, const struct progress *p)
+{
+	if (!n->open)
+		return;
+	lineage_step(n, p);
+	commit_record_step(n, p);
 }
 
 void node_stepped(struct node *n, const struct stepped *s)
@@ -63,7 +81,7 @@ void node_stepped(struct node *n, const struct stepped *s)
 	n->transferring &= s->leads && !s->transfer_failed;
 	n->leader = s->leader;
 	n->epoch = s->epoch;
-	n->deadline_ns = s->deadline_ns;
+	n->deadline_ns = earlier(s->deadline_ns, commit_record_deadline(n));
 }
 
 /* --- Status --- */

@@ -2,6 +2,7 @@
  * effects: what the protocol wants done to the log: records appended, entries by index.  entry.c finds them again.
  */
 #include "lib/base/err.h"
+#include "lib/node/commit_record.h"
 #include "lib/node/inside.h"
 #include "lib/node/repair.h"
 
@@ -82,6 +83,7 @@ void node_append(struct node *n, uint64_t index, const struct store_part *parts,
 
 void node_loaded(struct node *n, uint64_t index, struct wire_text command, struct store_pos pos)
 {
+	identity_loaded(&n->identity, index, command);
 	log_put(&n->log, index, command, pos);
 	log_evict(&n->log, NODE_CACHE_BYTES, index);
 	n->appended = n->persisted = index;
@@ -106,6 +108,7 @@ void node_place(struct node *n, uint64_t index, struct wire_text command, struct
 		n->appended = n->log.last;
 		return;
 	}
+	identity_loaded(&n->identity, index, command);
 	log_evict(&n->log, NODE_CACHE_BYTES, n->log.last);
 	n->appended = n->persisted = n->log.last;
 }
@@ -123,6 +126,8 @@ void node_truncate(struct node *n, uint64_t from)
 	at_most(&n->appended, from - 1);
 	at_most(&n->flushing_index, from - 1);
 	at_most(&n->persisted, from - 1);
+	/* A release without commit records may have overwritten committed entries after a rollback. */
+	at_most(&n->protocol->commit_record(n->p)->stored, from - 1);
 	n->cold_count = 0;
 	request_truncated(n, from);
 }

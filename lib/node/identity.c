@@ -59,7 +59,7 @@ void identity_found(struct node *n, uint64_t after)
 bool identity_load(struct identity *identity, struct wire_text json)
 {
 	struct wire_walk w = { json.p, json.p + json.len };
-	struct identity read = { .recorded = true };
+	struct identity read = { .recorded = true, .jump = identity->jump };
 
 	if (!WIRE_TAKE(&w, RECORD_BEGIN) || !wire_take_u64(&w, &read.id) || !WIRE_TAKE(&w, ",\"after\":") ||
 	    !wire_take_u64(&w, &read.after) || !WIRE_TAKE(&w, "}"))
@@ -78,6 +78,21 @@ static uint64_t id_of_entry(struct node *n, uint64_t index)
 	uint64_t id;
 
 	return index > n->identity.after && WIRE_TAKE(&w, ENTRY_BEGIN) && wire_take_u64(&w, &id) ? id : 0;
+}
+
+void identity_loaded(struct identity *identity, uint64_t index, struct wire_text entry)
+{
+	struct wire_walk w = { entry.p, entry.p + entry.len };
+	uint64_t id, target;
+
+	if (!WIRE_TAKE(&w, ENTRY_BEGIN) || !wire_take_u64(&w, &id) || !WIRE_TAKE(&w, ",") || !wire_take_u64(&w, &target))
+		return;
+	/* Paxos may load a proposal that lost after the one that was chosen. */
+	if (identity->jump.id == identity->id && identity_is_id(identity->id))
+		return;
+	identity->jump.id = id;
+	identity->jump.index = index;
+	identity->jump.target = target;
 }
 
 void identity_apply(struct node *n, uint64_t index)
@@ -267,5 +282,14 @@ bool identity_admits(struct node *n, const struct wire_line *line, bool blank, b
 
 uint64_t node_visible(const struct node *n, uint64_t index)
 {
-	return index && n->machine->store ? index + kv_offset(n->machine->store(n->m)) : index;
+	const struct identity *i = &n->identity;
+	uint64_t offset;
+
+	if (!index || !n->machine->store)
+		return index;
+	offset = kv_offset(n->machine->store(n->m));
+	/* The entry with the cluster's id is committed, even if a restarted node has not applied it yet. */
+	if (i->jump.id == i->id && n->applied < i->jump.index && i->jump.target > i->jump.index + offset)
+		offset = i->jump.target - i->jump.index;
+	return index + offset;
 }

@@ -20,6 +20,7 @@ struct identity {
 	uint64_t doubt_ends_ns;         /* see DOUBT_NS */
 	uint64_t nonce, live;           /* a number that this node has sent, and the id in its last echo */
 	bool recorded;                  /* the log has a record of `id` and `after` */
+	struct { uint64_t id, index, target; } jump;    /* the loaded entry that makes the indexes jump, or zeros */
 };
 
 static inline bool identity_is_id(uint64_t id)
@@ -31,6 +32,8 @@ static inline bool identity_is_id(uint64_t id)
 void identity_found(struct node *, uint64_t after);
 /* Loads a record of the log.  Returns false for a record of another kind. */
 bool identity_load(struct identity *, struct wire_text json);
+/* Call with each entry that is loaded at the start. */
+void identity_loaded(struct identity *, uint64_t index, struct wire_text entry);
 /* Repeats the record in a new segment. */
 void identity_record(struct node *);
 

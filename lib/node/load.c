@@ -6,7 +6,9 @@
  * speed.
  */
 #include "lib/base/err.h"
+#include "lib/node/commit_record.h"
 #include "lib/node/inside.h"
+#include "lib/node/lineage.h"
 #include "lib/node/repair.h"
 
 #include <errno.h>
@@ -57,6 +59,12 @@ static int load_record(void *ctx, const char *json, size_t len, struct store_pos
 	struct wire_text text = { json, len };
 
 	if (cluster_load(&l->node->cluster, text) || identity_load(&l->node->identity, text))
+		return 0;
+	if (commit_record_load(l->node, text)) {
+		lineage_load_commit(l->node);
+		return 0;
+	}
+	if (lineage_load(l->node, text))
 		return 0;
 	if (version_is_record(text)) {
 		l->node->newer.recorded = true;
@@ -176,6 +184,7 @@ static bool read_slice(struct loading *l)
 		die(EXIT_USAGE, "the restore of node '%s' was interrupted: start it with --restore again", n->id);
 	if (!n->identity.recorded && !n->log.last && !l->promised)
 		n->identity.id = IDENTITY_FOUNDING;
+	commit_record_loaded(n);
 	n->rotated = false;
 	n->heap.upto = n->log.last;
 	load_release(n);

@@ -20,6 +20,8 @@
 
 #include <jansson.h>
 
+struct commit_record;
+struct lineage;
 struct node;
 struct node_options;
 
@@ -88,6 +90,7 @@ struct standing {
 struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
+	const char *record_end;         /* ends a record of the runtime, so that older releases read it as one without effect */
 	/*
 	 * Types of requests that the protocol answers itself, at whatever node they came to: node_answer or node_refuse with the
 	 * request's number, now or later.  The last is NULL.
@@ -100,6 +103,8 @@ struct protocol {
 	void (*close)(void *);
 	const char *(*load_snapshot)(void *, struct wire_text header, uint64_t bytes);
 	const char *(*load_record)(void *, struct wire_text json, struct store_pos);
+	/* After the last record: the loaded entries up to this index are committed. */
+	void (*load_commit)(void *, uint64_t index);
 	/* The entry that a record holds: its index and command.  False: it holds none. */
 	bool (*entry_of)(struct wire_text json, uint64_t *index, struct wire_text *command);
 
@@ -114,6 +119,10 @@ struct protocol {
 
 	/* May this node adopt the cluster id of a message?  The driver may send messages to find out. */
 	bool (*same_cluster)(void *, bool from_member, bool from_leader);
+
+	/* State of the runtime's modules, which the driver allocates as zeros. */
+	struct commit_record *(*commit_record)(void *);
+	struct lineage *(*lineage)(void *);
 
 	/* --- What is so --- */
 	/*
@@ -140,6 +149,19 @@ struct protocol {
 };
 
 /* --- For the driver --- */
+
+/* The position of the core after a step. */
+struct progress {
+	uint64_t term;                  /* Raft's term, or the promised round */
+	const char *proposer;           /* the node of the promised ballot; "" in Raft, where a term has one leader */
+	uint64_t commit;
+	uint64_t inherited;             /* in the first step as a leader: the last entry of earlier leaders */
+	bool leads;
+	bool caught_up;                 /* `commit` has reached the commit index of a leader */
+	bool alone;                     /* the cluster has one member */
+};
+/* Call after the records of a step and before its messages. */
+void node_progressed(struct node *, const struct progress *);
 
 /* What a step of the core says besides records and messages. */
 struct stepped {

@@ -5,6 +5,7 @@
  * one forwarded request; then the batch waits until that index is applied here.  Batches are answered in order.
  */
 #include "lib/base/err.h"
+#include "lib/node/commit_record.h"
 #include "lib/node/inside.h"
 
 enum { KEEP_BYTES = 1 << 16 };
@@ -13,11 +14,21 @@ enum { KEEP_BYTES = 1 << 16 };
 
 bool read_stale(struct node *n, const struct origin *o, struct wire_text body)
 {
-	struct wire_value field;
+	struct wire_value field[2];
+	const char *refusal;
 
-	wire_body(WIRE_NAMES("stale"), body, &field);
-	if (!wire_true(&field))
+	wire_body(WIRE_NAMES("stale", "stamp"), body, field);
+	if (!wire_true(&field[0]))
 		return false;
+	/* Clients greet a node with a request for a stamp, and any old stamp is safe. */
+	refusal = wire_true(&field[1]) || commit_record_only_lags(n) ? NULL : commit_record_refusal(n);
+	/* With a leader, the read can wait as a linearizable one. */
+	if (refusal && *n->leader)
+		return false;
+	if (refusal) {
+		answer_error(n, o, WIRE_UNAVAILABLE, refusal);
+		return true;
+	}
 	n->count.stale_reads++;
 	n->answer.len = 0;
 	n->machine->read(n->m, body, &n->answer);

@@ -36,18 +36,17 @@ static bool is_movable(void)
 	       !access(parent, W_OK);
 }
 
-void repair_die(const char *damage)
+/* Returns the command that moves the directory's files to a place whose name ends in `suffix`. */
+static const char *set_aside(const char *suffix)
 {
 	static struct buf from, to, command;
 	const char *separator = is_movable() ? "." : "/";
 	char aside[PATH_MAX + 32];
 
-	if (!*directory)
-		die(EXIT_DATA, "%s", damage);
 	/* mv would move the directory into one that an earlier repair left. */
-	snprintf(aside, sizeof(aside), "%s%sdamaged", directory, separator);
+	snprintf(aside, sizeof(aside), "%s%s%s", directory, separator, suffix);
 	for (int i = 2; !access(aside, F_OK); i++)
-		snprintf(aside, sizeof(aside), "%s%sdamaged.%d", directory, separator, i);
+		snprintf(aside, sizeof(aside), "%s%s%s.%d", directory, separator, suffix, i);
 	buf_put_shell_word(&from, directory);
 	buf_put_shell_word(&to, aside);
 	buf_putc(&from, '\0');
@@ -57,6 +56,34 @@ void repair_die(const char *damage)
 	else
 		buf_printf(&command, "mkdir%s && find%s/ -mindepth 1 -maxdepth 1 "
 			   "\\( -name '0*' -o -name manifest \\) -exec mv -t%s {} +", to.at, from.at, to.at);
-	die(EXIT_DATA, "%s; to repair the node from its peers, run `%.*s` and start it again (with --join if its "
-	    "cluster began as one node)", damage, (int)command.len, command.at);
+	buf_putc(&command, '\0');
+	return command.at;
+}
+
+void repair_die(const char *damage)
+{
+	if (!*directory)
+		die(EXIT_DATA, "%s", damage);
+	die(EXIT_DATA, "%s; to repair the node from its peers, run `%s` and start it again (with --join if its "
+	    "cluster began as one node)", damage, set_aside("damaged"));
+}
+
+void repair_die_diverged(const char *id, const char *finding)
+{
+	static struct buf options;
+
+	if (!*directory)
+		die(EXIT_DATA, "%s", finding);
+	buf_puts(&options, "--id");
+	buf_put_shell_word(&options, id);
+	buf_puts(&options, " --data");
+	buf_put_shell_word(&options, directory);
+	warn("%s", finding);
+	warn("the data of node '%s' is unchanged; each side may hold acknowledged writes that the other lacks, "
+	     "so choose which data to keep", id);
+	warn("to keep the leader's data: run `%s` and start this node again (with --join if its cluster began as one "
+	     "node)", set_aside("diverged"));
+	die(EXIT_DATA, "to keep this node's data: stop the other nodes, run `%s %.*s --new-cluster-may-lose-writes`, "
+	    "start this node, start the others with empty directories and --join, and add each with `kv join`",
+	    err_tool_name(), (int)options.len, options.at);
 }

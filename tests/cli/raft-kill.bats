@@ -147,7 +147,7 @@ big="{\"type\":\"write\",\"key\":\"x\",\"value\":\"$(printf '%09000d' 0)\"}"
 	at_every_call "${member[@]}" -- '
 		($one | map(select(.type == "install_snapshot_ok") | .offset) | max // 0) as $offset
 		| any($one[]; .type == "append_entries_ok" and .success and .match_index == '$((index + 1))') as $after
-		| ($two | one(.type == "list_ok") | .items | length) as $keys
+		| ($two | one(.type == "list_ok" or .code == 11) | .items | length) as $keys
 		| ($two | one(.type == "status_ok")) as $status
 		| if $offset == '"$size"' and $status.snapshot_index != '"$index"' then "installed, and then \($status)"
 			elif ($status.snapshot_index == '"$index"') != ($keys == 20) then "snapshot \($status.snapshot_index), \($keys) keys"

@@ -366,3 +366,22 @@ simulate() {
 	host "$older/bin" n3
 	assert_equal "$(ask --to n3 get a)" 1
 }
+
+@test "a survivor refuses stale reads after 0.3.0 has written to its directory, until it has had a leader" {
+	local write='{"at":1900000000,"src":"c","dest":"n1","body":{"msg_id":1,"type":"write","key":"x","value":%d}}\n'
+	local read='{"at":1000000000,"src":"c","dest":"n1","body":{"msg_id":1,"type":"read","key":"x","stale":true}}'
+	from aa330d5f
+	echo '{"at":"0s","type":"isolate","node":"n1","for":"9s"}' >plan
+	for node in raft-node paxos-node; do
+		# shellcheck disable=SC2059     # a format
+		{
+			printf "$write" 1 | simulate "$node" 3
+			printf "$write" 2 | simulate "$older/bin/$node" 3
+		}
+		simulate "$node" 2 --plan plan <<<"$read"
+		assert_regex "$(jq -r .body.text replies)" 'does not record what was committed'
+		simulate "$node" 3 </dev/null
+		simulate "$node" 2 --plan plan <<<"$read"
+		assert_equal "$(jq .body.value replies)" 2
+	done
+}

@@ -131,6 +131,20 @@ static void begin(struct paxos_driver *d)
 	d->begun_ns = node_now(d->node);
 }
 
+static void report_progress(struct paxos_driver *d, const struct paxos_message *m, const struct paxos_out *out)
+{
+	struct paxos_ballot promised = paxos_promised(d->core);
+	bool leads = paxos_role(d->core) == PAXOS_IS_LEADER;
+	bool level = m && !m->instance && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN) &&
+		     !paxos_ballot_cmp(&m->ballot, &promised) && out->chosen_upto >= m->upto;
+
+	node_progressed(d->node, &(struct progress){
+		.term = promised.round, .proposer = promised.node, .commit = out->chosen_upto, .inherited = d->last,
+		.leads = leads, .caught_up = out->chosen_upto && (level || (leads && out->chosen_upto >= d->lineage.own.start)),
+		.alone = paxos_config_latest(d->core)->count == 1,
+	});
+}
+
 void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos_out *out)
 {
 	const struct paxos_message *m = in->message;
@@ -142,6 +156,7 @@ void paxos_driver_step(struct paxos_driver *d, struct paxos_in *in, struct paxos
 	in->now_ns = node_now(d->node);
 	paxos_step(d->core, in, out);
 	persist(d, in, out);
+	report_progress(d, m, out);
 	for (size_t i = 0; i < out->message_count; i++)
 		paxos_driver_send(d, &out->messages[i]);
 	node_stepped(d->node, &(struct stepped){
@@ -263,7 +278,7 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 	struct paxos_out out;
 
 	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
-	if (o->unknown || o->why || !admits(d, line, &m))
+	if (o->unknown || o->why || !admits(d, line, &m) || !paxos_driver_agrees(d, line, &m))
 		return;
 	if (m.type == PAXOS_SYNC_OK)
 		paxos_driver_gathered(d, &m);
@@ -416,11 +431,6 @@ static struct store_pos keep_from(void *p)
 	return d->regs.oldest ? store_pos_older(pos, d->regs.oldest->pos) : pos;
 }
 
-static void members(void *p, struct members *all)
-{
-	memcpy(all, paxos_config_chosen(((struct paxos_driver *)p)->core), sizeof(*all));
-}
-
 static bool stays_learner(void *p, const char *name)
 {
 	const struct paxos_driver *d = p;
@@ -434,54 +444,23 @@ static bool can_elect(void *p, uint64_t set)
 	return paxos_suffices(((struct paxos_driver *)p)->core, set);
 }
 
-static json_t *ballot_or_null(struct paxos_ballot b)
+static struct commit_record *commit_record(void *p)
 {
-	return b.round ? json_pack("[I,s]", (json_int_t)b.round, b.node) : json_null();
+	return &((struct paxos_driver *)p)->commit_record;
 }
 
-static void standing(void *p, struct standing *s)
+static struct lineage *lineage(void *p)
 {
-	const struct paxos_driver *d = p;
-	const struct paxos *core = d->core;
-	const struct member *self;
-	struct members chosen;
-
-	memcpy(&s->members, paxos_config_latest(core), sizeof(s->members));
-	s->role = (enum role)paxos_role(core);
-	/* A follower that is not a voter of the newest configuration is reported as a learner. */
-	self = members_find(&s->members, node_id(d->node));
-	if (s->role == IS_FOLLOWER && !(self && self->voter))
-		s->role = IS_LEARNER;
-	s->commit = paxos_chosen_upto(core);
-	s->first = paxos_first_slot(core);
-	s->last = paxos_last_slot(core);
-	s->last_term = s->last >= s->first ? paxos_ballot_at(core, s->last).round : 0;
-	s->snapshot = paxos_snapshot_index(core);
-	s->own = json_pack("{s:o,s:o}", "ballot", ballot_or_null(paxos_ballot(core)),
-			   "promised", ballot_or_null(paxos_promised(core)));
-	/* A re-admitted voter does not replace another one before its promotion is chosen. */
-	members(p, &chosen);
-	self = members_find(&chosen, node_id(d->node));
-	s->more = json_pack("{s:b,s:I}", "votes", paxos_votes(core) && (d->votes || (self && self->voter)),
-			    "registers", (json_int_t)d->regs.count);
-	if (!paxos_quorums_are_majorities(paxos_quorums_now(core)))
-		json_object_set_new(s->more, "quorums", paxos_quorums_json(paxos_quorums_now(core)));
-	for (uint32_t i = 0; i < s->members.count; i++) {
-		struct paxos_progress progress;
-
-		if (!paxos_progress(core, s->members.member[i].name, &progress))
-			continue;
-		s->match[i] = progress.accepted_upto + 1;
-		s->complete[i] = progress.chosen_upto;  /* it may lack slots before those that it accepted */
-		s->heard_ns[i] = progress.heard_ns;
-	}
+	return &((struct paxos_driver *)p)->lineage;
 }
 
 const struct protocol paxos_protocol = {
 	.name = "paxos", .term_name = "ballot", .can_elect = can_elect, .own_requests = { "propose", "change" },
 	.open = paxos_driver_open, .close = paxos_driver_close, .load_snapshot = paxos_driver_load_snapshot,
 	.load_record = paxos_driver_load_record, .entry_of = paxos_driver_entry_of, .event = event,
-	.alone = paxos_driver_alone, .same_cluster = same_cluster, .beside = paxos_driver_beside,
+	.record_end = ",\"reserved\":0}", .load_commit = paxos_driver_load_commit, .commit_record = commit_record,
+	.lineage = lineage, .alone = paxos_driver_alone, .same_cluster = same_cluster,
+	.beside = paxos_driver_beside,
 	.may_retire = paxos_driver_may_retire, .snapshot_header = snapshot_header, .keep_from = keep_from,
-	.stays_learner = stays_learner, .members = members, .standing = standing,
+	.stays_learner = stays_learner, .members = paxos_driver_members, .standing = paxos_driver_standing,
 };

@@ -4,11 +4,14 @@
  * driver.c steps the core, send.c sends messages, accept.c stores accepted values, and record.c formats log records.
  * gap.c holds slots that follow a missing slot, register.c the values of registers, and propose.c the requests on them.
  * load.c loads the directory, alone.c makes it a single-node cluster, and gather.c collects registers for a backup.
+ * diverge.c compares messages with the chosen values, and status.c reports the state.
  */
 #ifndef NODE_PAXOS_INSIDE_H
 #define NODE_PAXOS_INSIDE_H
 
+#include "lib/node/commit_record.h"
 #include "lib/node/keys/table.h"
+#include "lib/node/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/paxos/codec.h"
 #include "lib/core/paxos/pages.h"
@@ -93,6 +96,8 @@ struct paxos_driver {
 	size_t move_bytes;              /* the budget for rewriting register records only because they are old */
 	struct proposals proposals;
 	struct gather gather;
+	struct commit_record commit_record;
+	struct lineage lineage;
 	uint64_t request_timeout_ns;
 	uint64_t incarnation;
 	uint64_t named_records;         /* the incarnation is durable once so many records are */
@@ -106,6 +111,7 @@ struct paxos_driver {
 	size_t segment_bytes;
 	uint32_t segment;               /* the newest one, as of the last paxos_record_state */
 	bool votes, forgot, founding, joins;
+	bool acceptor;                  /* it has the acceptor role */
 	bool named, begun;              /* the directory has an incarnation; the core has made a step */
 	uint64_t begun_ns, hello_ns;    /* hello_ns: when same_cluster may ask again */
 	const struct paxos_message *message;    /* while node_knows examines it */
@@ -142,6 +148,16 @@ void paxos_driver_accept(struct paxos_driver *, const struct paxos_in *, const s
 
 /* --- paxos/send.c --- */
 void paxos_driver_send(struct paxos_driver *, const struct paxos_message *);
+
+/* --- paxos/diverge.c --- */
+/* Appends the lineage to a message whose receiver may not have checked it. */
+void paxos_driver_put_lineage(const struct paxos_driver *, struct buf *, const struct paxos_message *);
+/* False if the sender's log contradicts the chosen values.  The message must then be dropped. */
+bool paxos_driver_agrees(struct paxos_driver *, const struct wire_line *, const struct paxos_message *);
+
+/* --- paxos/status.c --- */
+void paxos_driver_members(void *, struct members *);
+void paxos_driver_standing(void *, struct standing *);
 
 /* --- paxos/record.c --- */
 void paxos_record_entry(struct buf *begin, paxos_slot, const struct paxos_ballot *);
@@ -190,6 +206,7 @@ void *paxos_driver_open(struct node *, const struct node_options *, const struct
 void paxos_driver_close(void *);
 const char *paxos_driver_load_snapshot(void *, struct wire_text header, uint64_t bytes);
 const char *paxos_driver_load_record(void *, struct wire_text json, struct store_pos);
+void paxos_driver_load_commit(void *, uint64_t index);
 uint64_t paxos_driver_alone(void *);
 bool paxos_driver_may_retire(void *, const char *name);
 bool paxos_driver_beside(void *, uint64_t since, struct buf *records);

@@ -58,6 +58,7 @@ void *paxos_driver_open(struct node *node, const struct node_options *o, const s
 	regs_init(&d->gather.found, options.seed);
 	d->request_timeout_ns = o->request_timeout_ns;
 	d->founding = own->founding;
+	d->acceptor = own->roles & PAXOS_ACCEPTOR;
 	d->joins = !members->count;
 	d->segment_bytes = o->segment_bytes ? o->segment_bytes : STORE_SEGMENT_BYTES;
 	d->core = paxos_new(&options, node_now(node));
@@ -210,6 +211,11 @@ const char *paxos_driver_load_record(void *p, struct wire_text json, struct stor
 	if (json.len > 12 && !memcmp(json.p, "{\"instance\":", 12))
 		return load_register(p, json, pos);
 	return load_other(p, json);
+}
+
+void paxos_driver_load_commit(void *p, uint64_t index)
+{
+	paxos_load_chosen(((struct paxos_driver *)p)->core, index);
 }
 
 bool paxos_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command)

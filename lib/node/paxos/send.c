@@ -118,6 +118,7 @@ static void send_line(struct paxos_driver *d, const struct paxos_message *m, con
 	} else if (m->type == PAXOS_HELLO || m->type == PAXOS_HELLO_OK) {
 		node_put_version(b);
 	}
+	paxos_driver_put_lineage(d, b, m);
 	node_send_end(d->node, b);
 }
 

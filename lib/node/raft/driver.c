@@ -165,6 +165,7 @@ void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 		node_put_version(b);
 	else if (node_cluster_id(d->node) == IDENTITY_FOUNDING)
 		raft_driver_put_echo(d, b, m->peer);
+	raft_driver_put_lineage(d, b, m);
 	node_send_end(d->node, b);
 }
 
@@ -196,6 +197,20 @@ static void begin(struct raft_driver *d)
 	put_votes(d);
 }
 
+/* A leader's commit index is recent only once it covers an entry of the leader's term (Raft, section 8). */
+static void report_progress(struct raft_driver *d, const struct raft_message *m, const struct raft_out *out)
+{
+	raft_term term = raft_current_term(d->core);
+	bool leads = raft_role(d->core) == RAFT_LEADER;
+	bool level = m && m->type == RAFT_APPEND_ENTRIES && m->term == term && out->commit_index >= m->leader_commit;
+
+	node_progressed(d->node, &(struct progress){
+		.term = term, .proposer = "", .commit = out->commit_index, .inherited = out->append_first - 1, .leads = leads,
+		.caught_up = (leads || level) && raft_term_at(d->core, out->commit_index) == term,
+		.alone = raft_config_latest(d->core)->count == 1,
+	});
+}
+
 static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out)
 {
 	const struct raft_message *m = in->message;
@@ -205,6 +220,7 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 	in->now_ns = node_now(d->node);
 	raft_step(d->core, in, out);
 	persist(d, in, out);
+	report_progress(d, m, out);
 	for (size_t i = 0; i < out->message_count; i++)
 		raft_driver_send(d, &out->messages[i]);
 	node_stepped(d->node, &(struct stepped){
@@ -255,7 +271,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	struct raft_out out;
 
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
-	if (o->unknown || o->why || !raft_driver_admits(d, line, &m))
+	if (o->unknown || o->why || !raft_driver_admits(d, line, &m) || !raft_driver_agrees(d, line, &m))
 		return;
 	if (m.type >= RAFT_HELLO)
 		node_heard_version(d->node, line);
@@ -399,6 +415,21 @@ static void members(void *p, struct members *all)
 	memcpy(all, raft_config_committed(((struct raft_driver *)p)->core), sizeof(*all));
 }
 
+/* True for a member that does not vote in both the newest and the committed configuration.  Raft promotes all learners. */
+static bool awaits_vote(struct raft_driver *d)
+{
+	const struct member *self;
+	struct members all;
+
+	memcpy(&all, raft_config_latest(d->core), sizeof(all));
+	if (!members_find(&all, node_id(d->node)))
+		return false;
+	members(d, &all);
+	self = members_find(&all, node_id(d->node));
+	return raft_role(d->core) == RAFT_LEARNER || !self || !self->voter ||
+	       (self->incarnation ? self->incarnation != d->incarnation : !raft_votes(d->core));
+}
+
 static void standing(void *p, struct standing *s)
 {
 	const struct raft *r = ((struct raft_driver *)p)->core;
@@ -411,6 +442,8 @@ static void standing(void *p, struct standing *s)
 	s->last_term = raft_term_at(r, s->last);
 	s->snapshot = raft_snapshot_index(r);
 	s->own = json_pack("{s:I,s:s?}", "term", (json_int_t)raft_current_term(r), "voted_for", *vote ? vote : NULL);
+	if (awaits_vote(p))
+		s->more = json_pack("{s:b}", "awaits_vote", true);
 	memcpy(&s->members, raft_config_latest(r), sizeof(s->members));
 	for (uint32_t i = 0; i < s->members.count; i++) {
 		struct raft_progress progress;
@@ -423,10 +456,21 @@ static void standing(void *p, struct standing *s)
 	}
 }
 
+static struct commit_record *commit_record(void *p)
+{
+	return &((struct raft_driver *)p)->commit_record;
+}
+
+static struct lineage *lineage(void *p)
+{
+	return &((struct raft_driver *)p)->lineage;
+}
+
 const struct protocol raft_protocol = {
-	.name = "raft", .term_name = "term",
+	.name = "raft", .term_name = "term", .record_end = OLD_END,
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
+	.load_commit = raft_driver_load_commit, .commit_record = commit_record, .lineage = lineage,
 	.alone = alone, .same_cluster = raft_driver_same_cluster,
 	.snapshot_header = snapshot_header, .members = members, .standing = standing,
 };

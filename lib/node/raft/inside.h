@@ -1,10 +1,12 @@
 /*
  * raft_inside: declarations shared by the files of the Raft driver. driver.c steps the core, load.c loads the
- * directory, and identity.c screens the messages.
+ * directory, identity.c screens the messages, and diverge.c compares them with the committed entries.
  */
 #ifndef NODE_RAFT_INSIDE_H
 #define NODE_RAFT_INSIDE_H
 
+#include "lib/node/commit_record.h"
+#include "lib/node/lineage.h"
 #include "lib/node/node.h"
 #include "lib/node/raft/codec.h"
 #include "lib/core/raft/raft.h"
@@ -16,6 +18,8 @@ struct raft_driver {
 	struct raft *core;
 	struct raft_names *names;
 	struct raft_texts in, own;      /* entries of a message; entries proposed or loaded here */
+	struct commit_record commit_record;
+	struct lineage lineage;
 	bool stored;                    /* the log had Raft records; a newly restored one has none */
 	bool named;                     /* the log had an incarnation record */
 	bool begun;                     /* the first step was made */
@@ -49,6 +53,11 @@ bool raft_driver_admits(struct raft_driver *, const struct wire_line *, struct r
 /* Logs why the node does not vote, once for each reason. */
 void raft_driver_report(struct raft_driver *);
 
+/* Appends the lineage to a message whose receiver may not have checked it. */
+void raft_driver_put_lineage(const struct raft_driver *, struct buf *, const struct raft_message *);
+/* False if the sender's log contradicts the committed entries.  The message must then be dropped. */
+bool raft_driver_agrees(struct raft_driver *, const struct wire_line *, const struct raft_message *);
+
 /* --- For struct protocol --- */
 
 bool raft_driver_same_cluster(void *, bool from_member, bool from_leader);
@@ -56,6 +65,7 @@ void *raft_driver_open(struct node *, const struct node_options *, const struct 
 void raft_driver_close(void *);
 const char *raft_driver_load_snapshot(void *, struct wire_text header, uint64_t bytes);
 const char *raft_driver_load_record(void *, struct wire_text json, struct store_pos);
+void raft_driver_load_commit(void *, uint64_t index);
 bool raft_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command);
 
 #endif

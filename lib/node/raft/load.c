@@ -176,6 +176,11 @@ const char *raft_driver_load_record(void *p, struct wire_text json, struct store
 	return load_other(d, json);
 }
 
+void raft_driver_load_commit(void *p, uint64_t index)
+{
+	raft_load_commit(((struct raft_driver *)p)->core, index);
+}
+
 bool raft_driver_entry_of(struct wire_text json, uint64_t *index, struct wire_text *command)
 {
 	raft_term term;

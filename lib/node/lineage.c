@@ -1,0 +1,332 @@
+/*
+ * lineage: stops a node whose committed entries contradict the leader's.
+ *
+ * If the disks of a majority are rolled back, that majority elects a leader that lacks committed entries, and may use a
+ * term again.  The protocols never compare committed entries, and a snapshot makes that impossible.  So each node keeps
+ * a few facts about the newest terms, much like a timeline history of PostgreSQL.  A Paxos ballot counts as a term.
+ *
+ *     {"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...],"cluster_id":ID,...}       a record in each segment
+ *     {"type":...,"lineage":[[TERM,PROPOSER,NONCE,START,COMMIT],...]}                a field in some messages
+ *
+ * Without a rollback, any two facts of a cluster obey two rules:
+ *
+ * 1. A leader inherits all that earlier terms committed: its START is at least their COMMIT (Raft 5.4.3).
+ * 2. A term has one election, and so one NONCE.
+ *
+ * A fact stays true for ever, so a delayed, repeated or reordered message cannot break a rule.  Nor can a node that has
+ * forgotten facts.  A broken rule shows that the two logs fork after START.  It concerns this node only if the node has
+ * committed an entry beyond the fork or, under rule 2, holds any entry there.
+ *
+ * Such a node drops the message.  If the sender leads and the node has no other leader, the node also exits.  So the
+ * side that has a quorum keeps serving, and a deposed leader of the other side cannot stop it.
+ */
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/commit_record.h"
+#include "lib/node/inside.h"
+#include "lib/node/lineage.h"
+#include "lib/node/repair.h"
+
+#include <inttypes.h>
+
+#define RECORD_BEGIN "{\"lineage\":"
+#define NO_FORK UINT64_MAX
+static const uint64_t WARN_EVERY_NS = 60 * UINT64_C(1000000000);
+static const uint64_t LEAST_NONCE = UINT64_C(1000000000);       /* all have 10 digits, so message sizes are stable */
+
+/* --- Lists --- */
+
+static int compare(const struct lineage_term *a, const struct lineage_term *b)
+{
+	if (a->term != b->term)
+		return a->term < b->term ? -1 : 1;
+	return strcmp(a->proposer, b->proposer);
+}
+
+/* Adds the facts of one term.  A full list loses its oldest term.  Returns true if more than COMMIT has changed. */
+static bool add(struct lineage_list *list, const struct lineage_term *t)
+{
+	size_t at = 0;
+
+	while (at < list->count && compare(&list->at[at], t) < 0)
+		at++;
+	if (at < list->count && !compare(&list->at[at], t)) {
+		struct lineage_term *known = &list->at[at];
+
+		if (t->commit > known->commit)
+			known->commit = t->commit;
+		if (known->nonce || !t->nonce)
+			return false;
+		known->nonce = t->nonce;
+		known->start = t->start;
+		return true;
+	}
+	if (list->count < LINEAGE_TERMS_MAX) {
+		memmove(list->at + at + 1, list->at + at, (list->count++ - at) * sizeof(*t));
+	} else if (at == 0) {
+		return false;
+	} else {
+		memmove(list->at, list->at + 1, --at * sizeof(*t));
+	}
+	list->at[at] = *t;
+	return true;
+}
+
+static void write_list(struct buf *b, const struct lineage_list *list)
+{
+	buf_putc(b, '[');
+	for (size_t i = 0; i < list->count; i++) {
+		const struct lineage_term *t = &list->at[i];
+
+		buf_printf(b, "%s[%" PRIu64 ",", i ? "," : "", t->term);
+		wire_put_string(b, t->proposer, strlen(t->proposer));
+		buf_printf(b, ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 "]", t->nonce, t->start, t->commit);
+	}
+	buf_putc(b, ']');
+}
+
+static bool open_array(const struct wire_value *array, struct wire_walk *walk)
+{
+	return array->kind == WIRE_OTHER && *array->json.p == '[' && wire_walk_init(walk, array->json);
+}
+
+static bool next_number(struct wire_walk *walk, uint64_t *number)
+{
+	struct wire_value item;
+
+	return wire_walk_next(walk, &item) && wire_u64(&item, number);
+}
+
+static bool read_list(const struct wire_value *array, struct lineage_list *list)
+{
+	struct wire_value item, proposer;
+	struct wire_walk terms, facts;
+	struct lineage_term t;
+
+	list->count = 0;
+	if (!open_array(array, &terms))
+		return false;
+	while (wire_walk_next(&terms, &item)) {
+		if (!open_array(&item, &facts) || !next_number(&facts, &t.term) || !wire_walk_next(&facts, &proposer) ||
+		    !wire_string(&proposer, t.proposer, WIRE_NAME_BYTES_MAX) || !next_number(&facts, &t.nonce) ||
+		    !next_number(&facts, &t.start) || !next_number(&facts, &t.commit))
+			return false;
+		add(list, &t);
+	}
+	return true;
+}
+
+/* --- This node's list --- */
+
+/* The facts of a former cluster do not hold in a new one. */
+static struct lineage *current(const struct node *n)
+{
+	struct lineage *l = n->protocol->lineage(n->p);
+
+	if (l->cluster_id != n->identity.id) {
+		l->cluster_id = n->identity.id;
+		l->list.count = 0;
+		l->commit = 0;
+	}
+	return l;
+}
+
+bool lineage_load(struct node *n, struct wire_text json)
+{
+	struct lineage *l = n->protocol->lineage(n->p);
+	struct wire_walk w = { json.p, json.p + json.len };
+	struct wire_value field[2];
+
+	if (!WIRE_TAKE(&w, RECORD_BEGIN))
+		return false;
+	wire_body(WIRE_NAMES("lineage", "cluster_id"), json, field);
+	return read_list(&field[0], &l->list) && wire_u64(&field[1], &l->cluster_id);
+}
+
+/* The list is recorded whenever it gains a term, so its newest term accounts for the commit index. */
+void lineage_load_commit(struct node *n)
+{
+	struct lineage *l = n->protocol->lineage(n->p);
+	struct lineage_term newest;
+
+	if (!l->list.count)
+		return;
+	newest = l->list.at[l->list.count - 1];
+	l->commit = newest.commit = n->protocol->commit_record(n->p)->stored;
+	add(&l->list, &newest);
+}
+
+void lineage_record(struct node *n)
+{
+	const struct lineage *l = current(n);
+	struct buf text = { 0 };
+
+	if (!l->list.count)
+		return;
+	buf_puts(&text, RECORD_BEGIN);
+	write_list(&text, &l->list);
+	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, n->protocol->record_end);
+	node_record(n, &(struct store_part){ text.at, text.len }, 1);
+	buf_release(&text);
+}
+
+/* Removes the facts that contradict this node's election.  They describe entries that this node never had. */
+static void add_own(struct lineage *l)
+{
+	struct lineage_list *list = &l->list;
+
+	while (list->count && compare(&list->at[list->count - 1], &l->own) >= 0)
+		list->count--;
+	for (size_t i = 0; i < list->count; i++)
+		list->at[i].commit = earlier(list->at[i].commit, l->own.start);
+	add(list, &l->own);
+	l->commit = 0;
+}
+
+void lineage_step(struct node *n, const struct progress *p)
+{
+	struct lineage *l = current(n);
+	struct lineage_term now = { .term = p->term };
+	bool changed = false;
+
+	memcpy(now.proposer, p->proposer, strlen(p->proposer) + 1);
+	if (p->leads && compare(&now, &l->own)) {
+		l->own = now;
+		l->own.nonce = LEAST_NONCE + node_directory_seed(n) % (9 * LEAST_NONCE);
+		l->own.start = p->inherited;
+	}
+	if (!identity_is_id(l->cluster_id) || p->alone || !p->term)
+		return;
+	if (p->leads && (!l->list.count || l->list.at[l->list.count - 1].nonce != l->own.nonce)) {
+		add_own(l);
+		changed = true;
+	}
+	if (p->commit > l->commit) {
+		l->commit = now.commit = p->commit;
+		changed |= add(&l->list, &now);
+	}
+	if (changed)
+		lineage_record(n);
+}
+
+/* --- Messages --- */
+
+bool lineage_is_due(const struct node *n, uint64_t heard_ns)
+{
+	return n->now_ns >= heard_ns + n->options->election_min_ns;
+}
+
+void lineage_put(const struct node *n, struct buf *b)
+{
+	const struct lineage *l = current(n);
+
+	if (!l->list.count)
+		return;
+	buf_puts(b, ",\"lineage\":");
+	write_list(b, &l->list);
+}
+
+/* The last indexes that two logs can have in common, by rules 1 and 2, or NO_FORK. */
+struct fork { uint64_t lost, reused; };
+
+static void check_pair(const struct lineage_term *a, const struct lineage_term *b, struct fork *fork)
+{
+	int order = compare(a, b);
+	const struct lineage_term *older = order < 0 ? a : b, *newer = order < 0 ? b : a;
+
+	if (order && newer->nonce && newer->start < older->commit)
+		fork->lost = earlier(fork->lost, newer->start);
+	if (!order && a->nonce && b->nonce && a->nonce != b->nonce)
+		fork->reused = earlier(fork->reused, earlier(a->start, b->start));
+}
+
+static struct fork find_fork(const struct lineage_list *ours, const struct lineage_list *theirs)
+{
+	struct fork fork = { NO_FORK, NO_FORK };
+
+	for (size_t i = 0; i < ours->count; i++)
+		for (size_t j = 0; j < theirs->count; j++)
+			check_pair(&ours->at[i], &theirs->at[j], &fork);
+	return fork;
+}
+
+bool lineage_agrees(struct node *n, const struct wire_line *line, const struct lineage_sender *sender)
+{
+	struct lineage *l = current(n);
+	struct lineage_list theirs;
+	struct wire_value field;
+	struct fork fork;
+	bool changed = false;
+
+	wire_line_body(WIRE_NAMES("lineage"), line, &field);
+	if (!read_list(&field, &theirs) || !identity_is_id(l->cluster_id) || node_sender(line) != l->cluster_id)
+		return true;
+	fork = find_fork(&l->list, &theirs);
+	if (fork.lost < n->protocol->commit_record(n->p)->commit || fork.reused < n->log.last) {
+		lineage_diverged(n, sender, earlier(fork.lost, fork.reused) + 1);
+		return false;
+	}
+	if (!sender->followed)
+		return true;
+	/* This node has heard of the other side of the fork, but has none of its entries. */
+	if (fork.lost != NO_FORK || fork.reused != NO_FORK)
+		l->list.count = l->commit = 0;
+	for (size_t i = 0; i < theirs.count; i++)
+		changed |= add(&l->list, &theirs.at[i]);
+	if (changed)
+		lineage_record(n);
+	return true;
+}
+
+/* A network may reformat JSON, so different texts can be the same command. */
+bool lineage_has_command(struct node *n, uint64_t index, struct wire_text command)
+{
+	const size_t flags = JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
+	struct wire_text entry = node_entry(n, index);
+	json_t *ours, *theirs;
+	bool same;
+
+	if (wire_text_equal(entry, command))
+		return true;
+	ours = json_loadb(entry.p, entry.len, flags, NULL);
+	theirs = json_loadb(command.p, command.len, flags, NULL);
+	same = !ours || !theirs || json_equal(ours, theirs);
+	json_decref(ours);
+	json_decref(theirs);
+	return same;
+}
+
+/* --- Stopping --- */
+
+void lineage_diverged(struct node *n, const struct lineage_sender *sender, uint64_t index)
+{
+	struct lineage *l = current(n);
+
+	if (!sender->leads || (*n->leader && strcmp(n->leader, sender->name) != 0)) {
+		if (n->now_ns < l->warn_ns)
+			return;
+		l->warn_ns = n->now_ns + WARN_EVERY_NS;
+		warn("node '%s' ignores '%s': their logs have diverged at index %" PRIu64 ", probably because disks were "
+		     "rolled back", n->id, sender->name, node_visible(n, index));
+		return;
+	}
+	snprintf(l->finding, sizeof(l->finding),
+		 "node '%s' stops: its committed entries contradict the log of leader '%s' at index %" PRIu64
+		 ", probably because the disks of a majority were rolled back to older copies",
+		 n->id, sender->name, node_visible(n, index));
+	/* With its commit index stored, the node finds the same contradiction at its next start. */
+	commit_record_write(n, false);
+	l->stop_records = n->records;
+	n->leader = "";
+	n->deadline_ns = UINT64_MAX;
+	lineage_stopping(n);
+}
+
+bool lineage_stopping(struct node *n)
+{
+	const struct lineage *l = n->protocol->lineage(n->p);
+
+	if (*l->finding && n->records_durable >= l->stop_records)
+		repair_die_diverged(n->id, l->finding);
+	return *l->finding;
+}
