@@ -262,6 +262,9 @@ bool lineage_agrees(struct node *n, const struct wire_line *line, const struct l
 	if (!read_list(&field, &theirs) || !identity_is_id(l->cluster_id) || node_sender(line) != l->cluster_id)
 		return true;
 	fork = find_fork(&l->list, &theirs);
+	/* A candidate may override proposals of the other side, which can then follow it. */
+	if (sender->commit && sender->commit <= earlier(fork.lost, fork.reused))
+		return true;
 	if (fork.lost < n->protocol->commit_record(n->p)->commit || fork.reused < n->log.last) {
 		lineage_diverged(n, sender, earlier(fork.lost, fork.reused) + 1);
 		return false;
@@ -307,7 +310,8 @@ void lineage_diverged(struct node *n, const struct lineage_sender *sender, uint6
 			return;
 		l->warn_ns = n->now_ns + WARN_EVERY_NS;
 		warn("node '%s' ignores '%s': their logs have diverged at index %" PRIu64 ", probably because disks were "
-		     "rolled back", n->id, sender->name, node_visible(n, index));
+		     "rolled back; if no leader is elected, see \"Rolled-back disks\" in raft-node(1)",
+		     n->id, sender->name, node_visible(n, index));
 		return;
 	}
 	snprintf(l->finding, sizeof(l->finding),

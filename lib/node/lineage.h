@@ -50,6 +50,7 @@ struct lineage_sender {
 	const char *name;
 	bool leads;                     /* only a leader sends this type of message */
 	bool followed;                  /* the receiver adopts the message's term, and takes entries from it */
+	uint64_t commit;                /* of a Paxos promise, else 0: values after this index are mere proposals */
 };
 
 /* Checks the field `lineage` of a message, if it has one.  False: drop the message. */

@@ -56,6 +56,8 @@ bool paxos_driver_agrees(struct paxos_driver *d, const struct wire_line *line, c
 	if (!may_have_lineage(m))
 		return true;
 	sender.followed = (sender.leads || serves_catchup(m)) && paxos_ballot_cmp(&m->ballot, &promised) >= 0;
+	if (m->type == PAXOS_PROMISE)
+		sender.commit = m->upto;
 	/* Without an id, the sender may belong to another cluster. */
 	if (sender.followed && m->type == PAXOS_ACCEPT && identity_is_id(node_sender(line)))
 		conflict = find_conflict(d, m);
