@@ -11,6 +11,7 @@
  * Without a rollback, any two facts of a cluster obey two rules:
  *
  * 1. A leader inherits all that earlier terms committed: its START is at least their COMMIT (Raft 5.4.3).
+ *    In Paxos, START is the slot before the first one that the leader had to fill with a no-op.
  * 2. A term has one election, and so one NONCE.
  *
  * A fact stays true for ever, so a delayed, repeated or reordered message cannot break a rule.  Nor can a node that has

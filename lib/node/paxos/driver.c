@@ -131,6 +131,15 @@ static void begin(struct paxos_driver *d)
 	d->begun_ns = node_now(d->node);
 }
 
+/* A new leader fills the slots that no promise had with no-ops.  Nothing was chosen from the first of them on. */
+static paxos_slot last_inherited(const struct paxos_driver *d, const struct paxos_out *out)
+{
+	for (size_t i = 0; i < out->accepted_count; i++)
+		if (out->accepted[i].kind == PAXOS_ACCEPT_NOOP)
+			return out->accepted[i].slot - 1;
+	return d->last;
+}
+
 static void report_progress(struct paxos_driver *d, const struct paxos_message *m, const struct paxos_out *out)
 {
 	struct paxos_ballot promised = paxos_promised(d->core);
@@ -139,7 +148,8 @@ static void report_progress(struct paxos_driver *d, const struct paxos_message *
 		     !paxos_ballot_cmp(&m->ballot, &promised) && out->chosen_upto >= m->upto;
 
 	node_progressed(d->node, &(struct progress){
-		.term = promised.round, .proposer = promised.node, .commit = out->chosen_upto, .inherited = d->last,
+		.term = promised.round, .proposer = promised.node, .commit = out->chosen_upto,
+		.inherited = last_inherited(d, out),
 		.leads = leads, .caught_up = out->chosen_upto && (level || (leads && out->chosen_upto >= d->lineage.own.start)),
 		.alone = paxos_config_latest(d->core)->count == 1,
 	});
