@@ -128,6 +128,7 @@ static struct lineage *current(const struct node *n)
 		l->cluster_id = n->identity.id;
 		l->list.count = 0;
 		l->commit = 0;
+		*l->rival.name = '\0';
 	}
 	return l;
 }
@@ -205,6 +206,8 @@ void lineage_step(struct node *n, const struct progress *p)
 	if (p->commit > l->commit) {
 		l->commit = now.commit = p->commit;
 		changed |= add(&l->list, &now);
+		/* This side has a quorum.  The rival may return with an empty directory, and win that term here. */
+		*l->rival.name = '\0';
 	}
 	if (changed)
 		lineage_record(n);
@@ -259,6 +262,10 @@ bool lineage_agrees(struct node *n, const struct wire_line *line, const struct l
 	struct fork fork;
 	bool changed = false;
 
+	if (sender->leads && sender->term == l->rival.term && !strcmp(sender->name, l->rival.name)) {
+		lineage_diverged(n, sender, l->rival.index);
+		return false;
+	}
 	wire_line_body(WIRE_NAMES("lineage"), line, &field);
 	if (!read_list(&field, &theirs) || !identity_is_id(l->cluster_id) || node_sender(line) != l->cluster_id)
 		return true;
@@ -306,6 +313,11 @@ void lineage_diverged(struct node *n, const struct lineage_sender *sender, uint6
 {
 	struct lineage *l = current(n);
 
+	if (sender->leads) {
+		snprintf(l->rival.name, sizeof(l->rival.name), "%s", sender->name);
+		l->rival.term = sender->term;
+		l->rival.index = index;
+	}
 	if (!sender->leads || (*n->leader && strcmp(n->leader, sender->name) != 0)) {
 		if (n->now_ns < l->warn_ns)
 			return;

@@ -26,6 +26,8 @@ struct lineage {
 	struct lineage_term own;        /* the last election that this process won */
 	uint64_t cluster_id;            /* of the list */
 	uint64_t commit;                /* the commit index that the list accounts for */
+	/* A leader whose message was dropped.  Its later messages may not show the contradiction again. */
+	struct { char name[WIRE_NAME_BYTES_MAX + 1]; uint64_t term, index; } rival;
 	uint64_t warn_ns;               /* when a dropped message is reported again */
 	uint64_t stop_records;          /* with `finding`: the node exits once so many records are durable */
 	char finding[512];              /* why the node stops, or "" */
@@ -48,6 +50,7 @@ void lineage_put(const struct node *, struct buf *);
 /* How the receiver treats a message. */
 struct lineage_sender {
 	const char *name;
+	uint64_t term;                  /* of the message */
 	bool leads;                     /* only a leader sends this type of message */
 	bool followed;                  /* the receiver adopts the message's term, and takes entries from it */
 	uint64_t commit;                /* of a Paxos promise, else 0: values after this index are mere proposals */

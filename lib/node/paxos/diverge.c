@@ -49,7 +49,7 @@ static paxos_slot find_conflict(struct paxos_driver *d, const struct paxos_messa
 
 bool paxos_driver_agrees(struct paxos_driver *d, const struct wire_line *line, const struct paxos_message *m)
 {
-	struct lineage_sender sender = { .name = m->peer, .leads = is_from_leader(m) };
+	struct lineage_sender sender = { .name = m->peer, .term = m->ballot.round, .leads = is_from_leader(m) };
 	struct paxos_ballot promised = paxos_promised(d->core);
 	paxos_slot conflict = 0;
 

@@ -56,7 +56,7 @@ static raft_index find_conflict(struct raft_driver *d, const struct raft_message
 
 bool raft_driver_agrees(struct raft_driver *d, const struct wire_line *line, const struct raft_message *m)
 {
-	struct lineage_sender sender = { .name = m->peer, .leads = is_from_leader(m) };
+	struct lineage_sender sender = { .name = m->peer, .term = m->term, .leads = is_from_leader(m) };
 	raft_index conflict;
 
 	if (!sender.leads && m->type != RAFT_REQUEST_VOTE)
