@@ -102,26 +102,52 @@ static void judge_write(struct call *c)
 		wrong(c, "a reply has no entry", "");
 }
 
+static json_t *answer_at(const struct call *c, uint64_t at)
+{
+	struct state state = *history->entry[at].state;
+
+	return model_lacks(&state, c->request) ? model_error(UNAVAILABLE) : model_run(&state, c->request, at, false, c->reply);
+}
+
+/* A follower with a full disk forwards reads to the leader. */
+static bool may_be_forwarded(const struct call *c)
+{
+	return space_may_lack() && !c->reign;
+}
+
+/* The entry after which the state was read. */
+static uint64_t source_of(const struct call *c)
+{
+	uint64_t own = c->node->applied;
+	bool own_is_recent = own >= c->low || json_is_true(field(c->request, "stale"));
+
+	if (!may_be_forwarded(c) || (own_is_recent && same_answer(answer_at(c, own), c->reply)))
+		return own;
+	for (uint64_t at = c->low; at <= history->top; at++)
+		if (same_answer(answer_at(c, at), c->reply))
+			return at;
+	return own;
+}
+
 static void judge_read(struct call *c)
 {
-	uint64_t at = c->node->applied;
-	struct state state = *history->entry[at].state;
-	bool lacks = model_lacks(&state, c->request);
+	uint64_t at;
 	json_t *right;
 
 	if (code_of(c->reply) == TIMEOUT ||
 	    (code_of(c->reply) == UNAVAILABLE && !strstr(string_of(field(c->reply, "text")), "request needs")))
 		return;
+	at = source_of(c);
 	if (at < c->low && !json_is_true(field(c->request, "stale")))
 		wrong(c, "a read is stale", text_of(" at %" PRIu64 ", before %" PRIu64, at, c->low));
 	if (at < c->settled)
 		wrong(c, "a restart takes a stale read far back", text_of(" at %" PRIu64, at));
 	c->read_at = field(c->request, "stale") ? 0 : at;
-	right = lacks ? model_error(UNAVAILABLE) : model_run(&state, c->request, at, false, c->reply);
+	right = answer_at(c, at);
 	if (!same_answer(right, c->reply))
 		wrong(c, text_of("wrong answer to %s", string_of(field(c->request, "type"))),
 		      text_of(", not %s", shown(right)));
-	if (has_type(c->reply, "sessions_ok"))
+	if (has_type(c->reply, "sessions_ok") && !may_be_forwarded(c))
 		sessions_judge_page(history, at, c->request, c->reply);
 	if (has_type(c->reply, "txn_ok") && visible(at) <= history->floor && !field(c->request, "stale") &&
 	    strstr(json_text(c->request), "\"unchanged\""))

@@ -17,9 +17,10 @@ static void move(const char *from, const char *to)
 		die(EXIT_SYSTEM, "cannot rename '%s': %s", from, strerror(errno));
 }
 
-static void delete_directory(const struct node *n, enum deletion how)
+/* Returns the path that the node has to miss. An emptied directory is whole again once its segments are dropped. */
+static const char *delete_directory(const struct node *n, enum deletion how)
 {
-	const char *aside = text_of("%s.aside", n->name);
+	const char *aside = text_of("%s.aside", n->name), *segment = directory_segment(n, 0);
 
 	directory_remove(aside);
 	if (how == DELETE_DIRECTORY) {
@@ -31,6 +32,7 @@ static void delete_directory(const struct node *n, enum deletion how)
 		if (how == REPLACE_DIRECTORY)
 			directory_copy(aside, n->name);
 	}
+	return how == DELETE_CONTENTS ? segment : n->name;
 }
 
 /* Returns the path, or NULL if there is no such file. */
@@ -55,9 +57,7 @@ void deletion_strike(struct node *n, enum deletion how, uint64_t file)
 	if (set.in_memory || !n->pid || !n->applied || n->damaged || n->history != history ||
 	    !operator_may_lose(n))
 		return;
-	if (how < DELETE_SEGMENT)
-		delete_directory(n, how);
-	n->deleted = how < DELETE_SEGMENT ? n->name : delete_file(n, how, file);
+	n->deleted = how < DELETE_SEGMENT ? delete_directory(n, how) : delete_file(n, how, file);
 	if (!n->deleted)
 		return;
 	tell("%s is deleted or replaced", n->deleted);
@@ -85,7 +85,7 @@ static bool is_overdue(const struct node *n)
 	uint64_t since_ns = n->deleted_ns > n->stalled_ns ? n->deleted_ns : n->stalled_ns;
 
 	if (is_snapshot(n->deleted) && (set.disk_us > 15000 || plan_knob("SNAPSHOT_SLICE_BYTES", 0) || set.machine ||
-					world.lacked_space || set.volume_kb))
+					space_may_lack()))
 		return false;
 	return world.now_ns > since_ns + SECOND + 2000 * set.disk_us && !n->gone && !n->may_end;
 }

@@ -272,10 +272,11 @@ static bool all_requests_work(void)
 	EACH_NODE(n, healthy() & latest()->voters) {
 		struct probe *p = probes[n - world.node];
 
-		if (!p->type)
+		if (!p->type) {
 			add_probes(n, set.machine ? machine_probes : store_probes);
-		if (!p->call && set.paxos && !(n->bit & (set.passive | set.voteless | set.far)) && !n->lost)
-			add_probes(n, register_probes);
+			if (set.paxos && !(n->bit & (set.passive | set.voteless | set.far)) && !n->lost)
+				add_probes(n, register_probes);
+		}
 		while (p->type && has_worked(p, n))
 			p++;
 		all &= !p->type;

@@ -243,7 +243,6 @@ void history_witness(struct node *n, char *line)
 	char *text = strchr(line, ' ');
 
 	*text++ = '\0';
-	n->opened |= !strcmp(line, "opened");
 	if (!strcmp(line, "applied")) {
 		take_applied(n, text);
 	} else if (n->history != history) {

@@ -53,7 +53,7 @@ static void judge_hand_over(const struct hand_over *h)
 	}
 	if (cause)
 		cause->transferred = true;
-	else
+	else if (!space_may_lack())     /* a leader without room hands over by itself */
 		found("a transfer starts more often than requested", "to %s at %" PRIu64 " us", h->to, h->ns / 1000);
 }
 

@@ -90,7 +90,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
 	n->damaged_ns = n->marked = 0;
-	n->trip_cuts_power = n->may_fail = n->may_end = n->opened = false;
+	n->trip_cuts_power = n->may_fail = n->may_end = false;
 	network_greet(n);
 	run_event(n, "starts");
 }
@@ -323,8 +323,7 @@ static void note_settled(struct node *n)
 {
 	if (world.now_ns < n->marked_ns + SECOND + 3000 * set.disk_us)
 		return;
-	if (n->stalled_ns <= n->marked_ns && !n->gone && !n->may_end && !world.lacked_space && !set.volume_kb &&
-	    n->marked > n->settled)
+	if (n->stalled_ns <= n->marked_ns && !n->gone && !n->may_end && !space_may_lack() && n->marked > n->settled)
 		n->settled = n->marked;
 	n->marked = n->applied;
 	n->marked_ns = world.now_ns;

@@ -11,6 +11,10 @@ enum { SEGMENTS = 4, SLACK_BYTES = 64 << 10 };  /* the constant of the sizing ru
 
 void space_fill(struct node *n, uint64_t ns, uint64_t left_bytes)
 {
+	struct stat reserve;
+
+	n->filled_ns = world.now_ns;
+	n->reserve_bytes = stat(text_of("%s/disk-reserve", n->name), &reserve) ? 0 : (uint64_t)reserve.st_size;
 	n->full_ns = ns == NEVER ? NEVER : world.now_ns + ns;
 	n->full_bytes = volume_used_bytes(AT_FDCWD, n->name) + left_bytes + 1;
 	world.lacked_space = true;
@@ -26,10 +30,22 @@ void space_order(struct node *n)
 		o->usable_bytes = n->full_bytes;
 }
 
-/* A node may fail to create its directory's files, or to flush its last records when it is told to stop. */
+bool space_may_lack(void)
+{
+	return world.lacked_space || set.volume_kb;
+}
+
+/* The records that were on their way when the disk filled up may not fit into the reserve. */
+static bool is_surprised(const struct node *n)
+{
+	return world.now_ns < MAX(n->filled_ns, n->stalled_ns) + 20 * MS + 3000 * set.disk_us &&
+	       2 * n->report.unflushed_bytes > n->reserve_bytes;
+}
+
+/* A new node may fail to set up its directory. Any node may fail to flush its last records when it is told to stop. */
 bool space_excuses_exit(const struct node *n, const char *errors)
 {
-	return n->order.usable_bytes && strstr(errors, "No space left") && (!n->opened || n->may_end);
+	return n->order.usable_bytes && strstr(errors, "No space left") && (!n->flushed || n->may_end || is_surprised(n));
 }
 
 bool space_is_refusal(const json_t *reply)

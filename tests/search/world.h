@@ -40,7 +40,6 @@ struct node {
 	uint64_t off_ns;                /* how long it stays down if it ends by itself */
 	size_t errors_shown;
 	bool trip_cuts_power, may_fail, may_end;
-	bool opened;                    /* it has read its directory */
 	uint64_t applied, loaded;       /* the last entry, and the last snapshot */
 	uint64_t marked, marked_ns;     /* an earlier value of `applied`, which becomes `settled` */
 	unsigned reign;                 /* a number of its own for each time that it leads; else 0 */
@@ -70,6 +69,7 @@ struct node {
 	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
 	uint64_t deleted_ns;
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
+	uint64_t filled_ns, reserve_bytes;      /* when that began, and the size of its reserve then */
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
 
@@ -218,6 +218,8 @@ bool directory_has_dropped(const struct node *, const char *segment);
 void space_fill(struct node *, uint64_t ns, uint64_t left_bytes);
 /* Sets the sizes in the node's order. */
 void space_order(struct node *);
+/* False if every disk has had plenty of room so far. */
+bool space_may_lack(void);
 bool space_excuses_exit(const struct node *, const char *errors);
 
 /* --- deletion.c --- */
