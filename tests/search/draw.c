@@ -258,7 +258,7 @@ static void draw_surroundings(void)
 	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
 	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
 	put("power", with.power);
-	put("volume_kb", with.small_volumes ? DRAW(256, 256, 512) : 0);
+	put("volume_kb", with.small_volumes ? DRAW(192, 256, 384) : 0);
 	put("fills_last", with.full_disks && draw_chance(50));
 	put("any_loss", with.any_loss);
 	put("idle", with.idle);
@@ -278,7 +278,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 		buf_puts(plan, "knob NODE_OUTPUT_BYTES_MAX 131072\n");
 	if (with.full_disks || with.small_volumes)
 		buf_printf(plan, "knob DISK_MARGIN_BYTES %" PRIu64 "\nknob DISK_PLENTY_BYTES %" PRIu64 "\n",
-			   DRAW(32, 64, 64) << 10, DRAW(1, 256) << 20);
+			   DRAW(32, 32, 64) << 10, DRAW(1, 256) << 20);
 	if (with.small && with.big && draw_chance(60))
 		buf_puts(plan, "knob LONG_LINE_BYTES 1024\nknob LONG_LINE_NS_PER_BYTE 102400\n");
 	for (size_t i = 0; i < sizeof(knobs) / sizeof(*knobs); i++) {

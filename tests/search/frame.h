@@ -32,8 +32,7 @@ struct order {
 	uint64_t disk_stalled_ns;       /* no disk work happens before this time */
 	uint64_t program_ns;            /* the longest time of an answer of the --machine program */
 	uint64_t program_stalled_ns;
-	uint64_t volume_bytes;          /* the size of the volume; 0: it is large */
-	uint64_t usable_bytes;          /* of that, what other programs leave to the node; 0: no limit */
+	uint64_t usable_bytes;          /* what other programs leave to the files of the node; 0: no limit */
 	uint32_t input_bytes;
 	uint32_t turns;                 /* of the event loop, before other events get a chance */
 	uint32_t trip;                  /* if not 0: the process ends at the n-th disk call from now */

@@ -55,7 +55,7 @@
 	X(program_us, 0) \
 	X(fast, 0)                      /* the set whose clocks run a tenth faster, and are set anew at each start */ \
 	X(power, 0)                     /* nodes keep a journal for power failures */ \
-	X(volume_kb, 0)                 /* the size of each node's volume until the faults end */ \
+	X(volume_kb, 0)                 /* the space for each node's files until the faults end */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
 	X(down_leader, 0)               /* the leader is the first of them */ \

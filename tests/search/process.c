@@ -77,6 +77,7 @@ void process_start(struct node *n, const char *const *argv)
 	}
 	if (access(n->name, F_OK) || n->history != history)
 		n->announced = 0;
+	space_note_start(n);
 	spawn(n, argv);
 	n->order = (struct order){
 		.disk_ns = set.disk_us * (n->bit & set.fast_disks ? 100 : 1000), .program_ns = set.program_us * 1000,
@@ -204,7 +205,7 @@ static void send_order(struct node *n)
 	struct iovec parts[] = { { &order, sizeof(order) }, { n->input.at, n->input.len } };
 
 	n->order.clogged = n->clogged_ns > world.now_ns;
-	space_order(n);
+	n->order.usable_bytes = space_usable_bytes(n);
 	order = n->order;
 	order.now_ns = to_node_time(n, world.now_ns);
 	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);

@@ -7,27 +7,37 @@
 #include <sys/param.h>
 
 enum { RECORD_BYTES = 128 };                    /* that a snapshot adds to a value */
-enum { SEGMENTS = 4, SLACK_BYTES = 64 << 10 };  /* the constant of the sizing rule, for volumes up to 512 KiB */
+enum { SEGMENTS = 4, MARGINS = 3 };             /* the constant of the sizing rule */
+enum { START_BYTES = 4 << 10 };                 /* that a start may add to the log */
+
+static uint64_t reserve_bytes(const struct node *n)
+{
+	struct stat st;
+
+	return stat(text_of("%s/disk-reserve", n->name), &st) ? 0 : (uint64_t)st.st_size;
+}
 
 void space_fill(struct node *n, uint64_t ns, uint64_t left_bytes)
 {
-	struct stat reserve;
-
 	n->filled_ns = world.now_ns;
-	n->reserve_bytes = stat(text_of("%s/disk-reserve", n->name), &reserve) ? 0 : (uint64_t)reserve.st_size;
+	n->reserve_bytes = reserve_bytes(n);
 	n->full_ns = ns == NEVER ? NEVER : world.now_ns + ns;
 	n->full_bytes = volume_used_bytes(AT_FDCWD, n->name) + left_bytes + 1;
 	world.lacked_space = true;
 }
 
-void space_order(struct node *n)
+uint64_t space_usable_bytes(const struct node *n)
 {
-	struct order *o = &n->order;
-	bool is_full = n->full_ns > world.now_ns;
+	uint64_t usual = world.now_ns < world.quiet_ns ? 0 : set.volume_kb << 10;
 
-	o->usable_bytes = o->volume_bytes = world.now_ns < world.quiet_ns ? 0 : set.volume_kb << 10;
-	if (is_full && (!o->volume_bytes || n->full_bytes < o->volume_bytes))
-		o->usable_bytes = n->full_bytes;
+	return n->full_ns > world.now_ns && (!usual || n->full_bytes < usual) ? n->full_bytes : usual;
+}
+
+void space_note_start(struct node *n)
+{
+	uint64_t usable = space_usable_bytes(n);
+
+	n->starts_full = usable && volume_used_bytes(AT_FDCWD, n->name) - reserve_bytes(n) + START_BYTES > usable;
 }
 
 bool space_may_lack(void)
@@ -42,10 +52,12 @@ static bool is_surprised(const struct node *n)
 	       2 * n->report.unflushed_bytes > n->reserve_bytes;
 }
 
-/* A new node may fail to set up its directory. Any node may fail to flush its last records when it is told to stop. */
+/* A node needs some room to set up a new directory, to start, and to flush its last records when it is told to stop. */
 bool space_excuses_exit(const struct node *n, const char *errors)
 {
-	return n->order.usable_bytes && strstr(errors, "No space left") && (!n->flushed || n->may_end || is_surprised(n));
+	if (!n->order.usable_bytes || !strstr(errors, "No space left"))
+		return false;
+	return !n->flushed || n->starts_full || n->may_end || is_surprised(n);
 }
 
 bool space_is_refusal(const json_t *reply)
@@ -84,12 +96,12 @@ static size_t largest_state_bytes(void)
 /* The sizing rule: a volume needs three times the state plus a constant. */
 static bool has_always_had_room(void)
 {
+	uint64_t constant = SEGMENTS * (set.segment_kb << 10) + MARGINS * plan_knob("DISK_MARGIN_BYTES", 4 << 20);
 	static bool is_outgrown;
 
 	if (world.lacked_space || !set.volume_kb)
 		return !world.lacked_space;
-	is_outgrown = is_outgrown || set.machine ||
-		      3 * largest_state_bytes() + SEGMENTS * (set.segment_kb << 10) + SLACK_BYTES > set.volume_kb << 10;
+	is_outgrown = is_outgrown || set.machine || 3 * largest_state_bytes() + constant > set.volume_kb << 10;
 	return !is_outgrown;
 }
 

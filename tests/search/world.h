@@ -70,6 +70,7 @@ struct node {
 	uint64_t deleted_ns;
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
 	uint64_t filled_ns, reserve_bytes;      /* when that began, and the size of its reserve then */
+	bool starts_full;               /* the process has started without room, even with its reserve */
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };
 
@@ -216,8 +217,9 @@ bool directory_has_dropped(const struct node *, const char *segment);
 /* --- space.c --- */
 /* For this time, another program takes all the free space of the node's volume but `left_bytes`. */
 void space_fill(struct node *, uint64_t ns, uint64_t left_bytes);
-/* Sets the sizes in the node's order. */
-void space_order(struct node *);
+/* For the node's order. */
+uint64_t space_usable_bytes(const struct node *);
+void space_note_start(struct node *);
 /* False if every disk has had plenty of room so far. */
 bool space_may_lack(void);
 bool space_excuses_exit(const struct node *, const char *errors);

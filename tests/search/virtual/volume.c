@@ -1,4 +1,4 @@
-/* The volume of the node's directory. The conductor orders its size, and how much of it the node's files may use. */
+/* The volume of the node's directory. It is large, but the conductor orders how much of it the node's files may use. */
 #include "tests/search/virtual/virtual.h"
 
 #include <errno.h>
@@ -47,7 +47,7 @@ int wrap_fstatvfs(int fd, struct statvfs *st)
 	(void)fd;
 	*st = (struct statvfs){
 		.f_bsize = VOLUME_BLOCK_BYTES, .f_frsize = VOLUME_BLOCK_BYTES,
-		.f_blocks = (order.volume_bytes ? order.volume_bytes : LARGE_BYTES) / VOLUME_BLOCK_BYTES,
+		.f_blocks = LARGE_BYTES / VOLUME_BLOCK_BYTES,
 		.f_files = LARGE_BYTES, .f_ffree = LARGE_BYTES, .f_favail = LARGE_BYTES,
 	};
 	st->f_bfree = st->f_bavail = free_bytes() / VOLUME_BLOCK_BYTES;
