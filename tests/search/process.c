@@ -77,6 +77,7 @@ void process_start(struct node *n, const char *const *argv)
 	}
 	if (access(n->name, F_OK) || n->history != history)
 		n->announced = 0;
+	space_note_start(n);
 	spawn(n, argv);
 	n->order = (struct order){
 		.disk_ns = set.disk_us * (n->bit & set.fast_disks ? 100 : 1000), .program_ns = set.program_us * 1000,
@@ -90,7 +91,7 @@ void process_start(struct node *n, const char *const *argv)
 	n->input.len = n->errors_shown = n->paused_ns = n->clogged_ns = n->applied = n->loaded = 0;
 	n->reign = 0;
 	n->damaged_ns = n->marked = 0;
-	n->trip_cuts_power = n->may_fail = n->may_end = n->opened = false;
+	n->trip_cuts_power = n->may_fail = n->may_end = false;
 	network_greet(n);
 	run_event(n, "starts");
 }
@@ -204,7 +205,7 @@ static void send_order(struct node *n)
 	struct iovec parts[] = { { &order, sizeof(order) }, { n->input.at, n->input.len } };
 
 	n->order.clogged = n->clogged_ns > world.now_ns;
-	space_order(n);
+	n->order.usable_bytes = space_usable_bytes(n);
 	order = n->order;
 	order.now_ns = to_node_time(n, world.now_ns);
 	order.disk_stalled_ns = to_node_time(n, order.disk_stalled_ns);
@@ -323,8 +324,7 @@ static void note_settled(struct node *n)
 {
 	if (world.now_ns < n->marked_ns + SECOND + 3000 * set.disk_us)
 		return;
-	if (n->stalled_ns <= n->marked_ns && !n->gone && !n->may_end && !world.lacked_space && !set.volume_kb &&
-	    n->marked > n->settled)
+	if (n->stalled_ns <= n->marked_ns && !n->gone && !n->may_end && !space_may_lack() && n->marked > n->settled)
 		n->settled = n->marked;
 	n->marked = n->applied;
 	n->marked_ns = world.now_ns;
