@@ -237,6 +237,9 @@ bool space_drops(struct node *n, const struct wire_line *line)
 	if (!s->dropping && !s->retry_ns && headroom(n) > 16 * (s->margin + (int64_t)line->body.len))
 		return false;
 	measure_if_older(n, FRESH_NS);
+	/* Any message can append a vote, and the floor has room for only so many. */
+	if (log_room(n) + floor_bytes(s) < floor_bytes(s) / 4)
+		return true;
 	wire_line_body(WIRE_NAMES("entries", "values", "registers", "instance", "data"), line, field);
 	if (line->in_reply_to.kind != WIRE_ABSENT)
 		return false;
