@@ -31,7 +31,7 @@ enum { BACKUP, OFFSET, STALE };        /* fields of a request */
 
 /* --- Making --- */
 
-static void put_head(struct node *n, struct backup *b)
+static void put_head(struct node *n, struct backup *b, uint64_t index)
 {
 	time_t now = n->options->lockstep ? (time_t)(n->now_ns / 1000000000) : time(NULL);
 	struct members members;
@@ -42,7 +42,7 @@ static void put_head(struct node *n, struct backup *b)
 	strftime(made, sizeof(made), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
 	buf_printf(&json, "{\"backup\":%d,\"protocol\":\"%s\",\"state\":\"%s\",\"number\":%" PRIu64 ",\"index\":%" PRIu64
 		   ",\"made\":\"%s\",\"node\":", BACKUP_VERSION, n->protocol->name, n->options->machine ? "program" : "keys",
-		   b->number, n->snapshot_index ? n->snapshot_index : 1, made);
+		   b->number, index ? index : 1, made);
 	wire_put_string(&json, n->id, n->id_len);
 	buf_putc(&json, ',');
 	n->protocol->members(n->p, &members);
@@ -104,20 +104,18 @@ static struct backup *least_read(struct node *n)
 }
 
 /* A node that has applied nothing has no snapshot, and its backup is empty.  NULL: the snapshot is unreadable. */
-static struct backup *make(struct node *n, const struct buf *beside)
+static struct backup *make(struct node *n, int fd, uint64_t index, const struct buf *beside)
 {
-	struct store_report report;
 	struct backup *b;
-	int fd = n->snapshot_index ? store_snapshot_open(n->store, n->snapshot_index, &report) : -1;
 
-	if (fd < 0 && n->snapshot_index)
+	if (fd < 0 && index)
 		return NULL;
 	if (n->backups == BACKUPS_MAX)
 		drop(n, least_read(n));
 	b = &n->backup[n->backups++];
 	*b = (struct backup){ .number = cluster_draw(n), .fd = fd, .lines = 1, .reader = backup_new() };
-	put_head(n, b);
-	if (fd >= 0 && !cut(b, n->snapshot_index)) {
+	put_head(n, b, index);
+	if (fd >= 0 && !cut(b, index)) {
 		drop(n, b);
 		return NULL;
 	}
@@ -255,20 +253,38 @@ static bool has_beside(struct node *n, struct waiting *w, struct buf *beside)
 	return !n->protocol->beside || n->protocol->beside(n->p, since, beside);
 }
 
+/* Opens a snapshot that includes `least`.  If the disk has none, one is taken in memory; false until that is complete. */
+static bool open_snapshot(struct node *n, uint64_t least, int *fd, uint64_t *index)
+{
+	struct store_report report;
+
+	if (!node_snapshot_ready(n, least)) {
+		*index = least;
+		*fd = node_snapshot_copy(n, index);
+		return *fd >= 0;
+	}
+	*index = n->snapshot_index;
+	*fd = *index ? store_snapshot_open(n->store, *index, &report) : -1;
+	return true;
+}
+
 void backup_turn(struct node *n)
 {
 	struct buf beside = { 0 };
 	struct backup *made;
 	struct waiting *w;
 
-	while ((w = queue_front(&n->backups_wanted)) && (n->no_snapshots || node_snapshot_ready(n, w->key))) {
+	while ((w = queue_front(&n->backups_wanted))) {
 		struct origin o = waiting_origin(w);
+		uint64_t index;
+		int fd;
 
 		if (n->no_snapshots)
 			answer_error(n, &o, WIRE_NOT_SUPPORTED, "this machine gives no snapshots");
-		else if (!has_beside(n, w, &beside))
+		else if (!(node_snapshot_ready(n, w->key) || space_snapshot_blocked(n)) || !has_beside(n, w, &beside) ||
+			 !open_snapshot(n, w->key, &fd, &index))
 			break;
-		else if ((made = make(n, &beside)))
+		else if ((made = make(n, fd, index, &beside)))
 			give(n, made, &o, 0);
 		else
 			refuse_unreadable(n, &o);

@@ -106,5 +106,5 @@ const char *commit_record_refusal(const struct node *n)
 
 bool commit_record_only_lags(const struct node *n)
 {
-	return !n->protocol->commit_record(n->p)->loaded_last && n->log.last && *n->leader;
+	return !n->protocol->commit_record(n->p)->loaded_last;
 }

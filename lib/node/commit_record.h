@@ -28,7 +28,7 @@ uint64_t commit_record_deadline(const struct node *);
 
 /* Returns NULL if the applied state may be served as stale, or else the text of an error. */
 const char *commit_record_refusal(const struct node *);
-/* True for a new node that is receiving a leader's log.  Like any follower that lags, it has lost no state. */
+/* True for a node that started without entries.  Like any follower that lags, it serves stale reads. */
 bool commit_record_only_lags(const struct node *);
 
 #endif

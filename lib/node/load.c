@@ -75,8 +75,9 @@ static int load_record(void *ctx, const char *json, size_t len, struct store_pos
 	return *why ? STORE_ECORRUPT : pause_after(l, len);
 }
 
-static void has_snapshot(struct node *n, uint64_t index)
+static void has_snapshot(struct node *n, uint64_t index, const struct buf *header)
 {
+	checksum_load(n, index, (struct wire_text){ header->at, header->len });
 	n->machine->loaded(n->m, index);
 	n->given = n->applied = index;
 }
@@ -90,7 +91,7 @@ int load_snapshot(struct node *n, uint64_t index, struct buf *header, struct sto
 	rc = store_snapshot_load(n->store, index, load_line, &l, report);
 	*header = l.header;
 	if (!rc)
-		has_snapshot(n, index);
+		has_snapshot(n, index, header);
 	return rc;
 }
 
@@ -136,7 +137,7 @@ static bool read_snapshot(struct loading *l)
 	if (rc > 0)
 		return false;
 	node_check(rc, &report);
-	has_snapshot(n, l->snapshot);
+	has_snapshot(n, l->snapshot, &l->header);
 	node_snapshot_adopt(n, l->snapshot, l->bytes);
 	why = n->protocol->load_snapshot(n->p, (struct wire_text){ l->header.at, l->header.len }, l->bytes);
 	if (why)

@@ -3,6 +3,7 @@
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 static char directory[PATH_MAX];
+static bool was_open;
 
 void repair_set_directory(const char *dir)
 {
@@ -20,6 +22,16 @@ void repair_set_directory(const char *dir)
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
+}
+
+void repair_note_open(void)
+{
+	was_open = true;
+}
+
+bool repair_directory_is_gone(void)
+{
+	return was_open && *directory && access(directory, F_OK) && errno == ENOENT;
 }
 
 /* True if mv can rename the directory, and the node can then create it again in the same place. */

@@ -267,7 +267,7 @@ teardown() {
 		[[ $request == *snapshot* ]] || assert_error '0|11'
 	done
 	ask '{"type":"read","key":"x","stale":true}'
-	assert_error 11
+	assert_error 20
 	ask '{"type":"status"}'
 	assert_equal "$(jq -c '[.leader, .commit_index, .voters]' <<<"$answer")" '[null,0,["n1","n2","n3"]]'
 }
@@ -280,7 +280,7 @@ teardown() {
 		assert_equal "$answer" '{"type":"error","code":11,"text":"this node knows no cluster that it is a member of: ask another one"}'
 	done
 	ask '{"type":"read","key":"x","stale":true}'
-	assert_equal "$(jq .code <<<"$answer")" 11
+	assert_equal "$(jq .code <<<"$answer")" 20
 	ask '{"type":"status"}'
 	assert_equal "$(jq -r .type <<<"$answer")" status_ok
 }

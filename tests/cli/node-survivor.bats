@@ -52,17 +52,15 @@ load timing.bash
 	END
 }
 
-@test "a node with a new directory refuses stale reads and backups until it has caught up" {
+@test "a node with a new directory refuses stale backups until it has caught up" {
 	with_cluster -n 3 -- "$NODE" --data '{id}' <<-'END'
 		kv put x 1
 		kv net crash n1 n2 n3
 		rm -r n1
 		for start in 1 2; do
 			kv net restart n1
-			for command in 'get --stale x' 'list --stale' 'backup --stale file'; do
-				kv -t 1s --to n1 $command 2>error && exit 1
-				grep -q 'has not caught up with a leader: use another node' error
-			done
+			kv -t 1s --to n1 backup --stale file 2>error && exit 1
+			grep -q 'has not caught up with a leader: use another node' error
 		done
 		[ ! -e file ]
 		kv net restart n2 n3

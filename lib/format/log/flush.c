@@ -35,8 +35,10 @@ static int write_piece(struct store *s, const struct piece *p, const char *bytes
 static void close_full(struct store *s)
 {
 	uint64_t end = (uint64_t)s->tail.end.offset + 1;
+	/* On a nearly full disk, the node has counted on all of them. */
+	uint64_t waste = atomic_load(&s->no_spare) ? 0 : MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes / 4);
 
-	if (s->file.filled > end + MIN(STORE_FILL_FIRST_BYTES, s->segment_bytes / 4))
+	if (s->file.filled > end + waste)
 		(void)!ftruncate(s->file.fd, (off_t)end);
 	file_close(&s->file);
 }

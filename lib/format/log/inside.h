@@ -132,7 +132,7 @@ struct store {
 
 	/* Of the thread that flushes. */
 	struct file file, next;
-	struct tail tail;
+	struct tail tail, first_tail;   /* of the last flush, and of the first one since store_verify */
 	uint64_t written_bytes;         /* of `appended` */
 	bool failed;
 	atomic_bool wants_spare;

@@ -3,7 +3,7 @@
  *
  * An open descriptor keeps working after its file or directory was deleted, renamed or replaced.  So the names are
  * looked up again.  A file can also be overwritten in place with an older copy, so the newest bytes are read back.
- * Later flushes write behind such a copy's end, which is why the bytes of the previous check are read back too.
+ * Later flushes write behind such a copy's end, so the bytes around the previous check are read back too.
  */
 #include "lib/format/log/inside.h"
 
@@ -104,7 +104,10 @@ int store_verify(struct store *s, struct store_report *report)
 	rc = verify_tail(s, &s->verified, report);
 	if (!rc && memcmp(&s->tail.end, &s->verified.end, sizeof(s->tail.end)) != 0)
 		rc = verify_tail(s, &s->tail, report);
+	if (!rc)
+		rc = verify_tail(s, &s->first_tail, report);
 	s->verified = s->tail;
+	s->first_tail = (struct tail){ 0 };
 	space_update_reserve(s);
 	return rc ? rc : verify_full_segments(s, report);
 }
@@ -116,4 +119,6 @@ void verify_remember(struct store *s, const struct piece *piece, const char *byt
 	tail->end = (struct store_pos){ piece->segment, piece->offset + (uint32_t)piece->len };
 	tail->len = piece->len < sizeof(tail->bytes) ? piece->len : sizeof(tail->bytes);
 	memcpy(tail->bytes, bytes + piece->len - tail->len, tail->len);
+	if (!s->first_tail.len)
+		s->first_tail = *tail;
 }
