@@ -13,6 +13,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/line.h"
+#include "lib/node/backup.h"
 #include "lib/node/checksum.h"
 #include "lib/node/identity.h"
 #include "lib/node/lease.h"
@@ -42,16 +43,6 @@ struct read_batch {
 	uint64_t asked_ns;
 	size_t count;                   /* requests in `reads` that are of it */
 };
-
-/* A file that is handed out: `head`, the bytes from .. upto of a snapshot, `tail`. */
-struct backup {
-	uint64_t number, read_ns;       /* when it was last read from */
-	int fd;
-	struct buf head, tail;
-	uint64_t from, upto, lines, checked;    /* lines: before the last record; checked: bytes given to `reader` */
-	struct backup_reader *reader;
-};
-enum { BACKUPS_MAX = 4 };
 
 /* The requests or the answers that a turn collects for one process of another node. */
 struct forward_line {
@@ -423,15 +414,6 @@ enum { LOAD_TEXT_BYTES = 64 };
 void load_text(const struct node *, char text[LOAD_TEXT_BYTES]);
 /* A received snapshot, whole. */
 int load_snapshot(struct node *, uint64_t index, struct buf *header, struct store_report *);
-
-/* --- backup.c --- */
-void backup_take(struct node *, const struct origin *, struct wire_text body);
-/* All that was committed before it is applied, or need not be. */
-void backup_begin(struct node *, const struct origin *, bool stale);
-void backup_turn(struct node *);
-uint64_t backup_deadline(struct node *);
-void backup_expire(struct node *);
-void backup_release(struct node *);
 
 /* --- admin.c --- */
 enum admin_kind { ADMIN_NONE, ADMIN_STATUS, ADMIN_JOIN, ADMIN_LEAVE, ADMIN_TRANSFER, ADMIN_SNAPSHOT };

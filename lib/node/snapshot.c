@@ -1,17 +1,11 @@
 /*
- * snapshot: the state as a file, so that the log before it can go; and such a file from another node.
+ * snapshot: writes the state to a file, so that the log before it can be dropped (snapshot_compact.c).
  *
- * Taking: the machine hands out its state in slices between turns, another thread writes them, and when all is
- * durable under its name the log up to the snapshot before this one goes: a follower that is a little behind
- * finds what it needs in the log.  The rest goes when the next one begins, or when space.c needs the room.  So a
- * directory holds at most three times the state.  A snapshot that finds no room is abandoned.  It gets its name only once what was in the log when it began is
- * durable: a node that has the state of entries has promised at least what these say.
- *
- * Receiving: chunks go to a file; when the last came and the log up to then is durable (with what it says to make
- * room for the snapshot), another thread checks and names it, and the machine loads it.
+ * The machine returns its state in slices between turns, and another thread writes them.  The file gets its name only
+ * once what was in the log when it began is durable: a node that has the state of entries has promised at least what
+ * these say.  A snapshot that finds no room is abandoned, and space.c decides when the next one may begin.
  */
 #include "lib/base/err.h"
-#include "lib/base/json/scan.h"
 #include "lib/base/json/text.h"
 #include "lib/node/inside.h"
 
@@ -19,9 +13,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-enum { KEEP_BYTES = 1 << 16 };
 #define SLICE_BYTES KNOB(SNAPSHOT_SLICE_BYTES, 1 << 18)
-#define PREVIOUS_KEPT_BYTES KNOB(DISK_PREVIOUS_KEPT_BYTES, 1 << 20)
 #define CHUNK_BYTES KNOB(SNAPSHOT_CHUNK_BYTES, 1 << 17)
 
 struct taking {
@@ -37,23 +29,6 @@ struct taking {
 	int rc;
 };
 
-struct receiving {
-	struct node *node;
-	uint64_t index, bytes;
-	uint64_t records;               /* of the log, when the last chunk came */
-	bool working;
-	struct store_report report;
-	int rc;
-};
-
-/* The header alone. */
-static int load_header(void *ctx, const char *json, size_t len, const char **why)
-{
-	(void)why;
-	buf_add(ctx, json, len);
-	return 1;
-}
-
 /* --- Taking --- */
 
 static void forget(struct taking *t)
@@ -66,86 +41,7 @@ static void forget(struct taking *t)
 	free(t);
 }
 
-static void drop_old(struct node *n, uint64_t first)
-{
-	struct store_report report;
-	struct store_pos oldest;
-
-	log_drop_before(&n->log, first);
-	oldest = log_oldest(&n->log);
-	if (n->protocol->keep_from)
-		oldest = store_pos_older(oldest, n->protocol->keep_from(n->p));
-	if (!oldest.segment)
-		oldest.segment = UINT32_MAX;
-	node_check(store_drop_before(n->store, oldest, &report), &report);
-	if (n->snapshot_dropped == n->snapshot_previous)
-		return;
-	n->snapshot_dropped = n->snapshot_previous;
-	node_check(store_snapshot_drop_before(n->store, n->snapshot_previous, &report), &report);
-}
-
-/*
- * Reports the newest snapshot to the protocol.  Drops the log up to snapshot_previous, and the snapshots before that
- * index.  A protocol continues to send the previous snapshot only while the log after it is complete.
- */
-static void compact(struct node *n)
-{
-	if (n->damaged && n->damaged < n->snapshot_index) {
-		if (n->snapshot_previous <= n->damaged)
-			n->snapshot_previous = n->damaged + 1;
-		n->damaged = 0;
-	}
-	n->uncompacted = false;
-	if (n->checking < n->snapshot_previous)
-		snapshot_check_stop(n);
-	driver_event(n, &(struct event){ .kind = EVENT_COMPACTED, .snapshot = {
-		.index = n->snapshot_index, .bytes = n->snapshot_bytes,
-		.first = n->snapshot_previous + 1 > n->log.first ? n->snapshot_previous + 1 : n->log.first } });
-	drop_old(n, n->snapshot_previous + 1);
-}
-
-static void compact_upto(struct node *n, uint64_t index)
-{
-	n->snapshot_previous = MAX(n->snapshot_previous, MIN(index, n->snapshot_index));
-	if (n->snapshot_index)
-		compact(n);
-}
-
-/* The index up to which every follower has the log, apart from those that are silent, full or in need of a snapshot. */
-static uint64_t replicated(struct node *n)
-{
-	uint64_t least = UINT64_MAX;
-	struct standing is;
-
-	driver_standing(n, &is);
-	for (uint32_t i = 0; i < is.members.count; i++) {
-		const char *name = is.members.member[i].name;
-
-		if (is.match[i] && strcmp(name, n->id) != 0 && is.complete[i] + 1 >= n->log.first &&
-		    n->now_ns < is.heard_ns[i] + n->options->election_max_ns && !space_peer_is_stalled(n, name))
-			least = MIN(least, is.complete[i]);
-	}
-	return least;
-}
-
-bool node_snapshot_trim(struct node *n)
-{
-	if (n->receiving)
-		return false;
-	n->hold.until_ns = 0;
-	compact_upto(n, n->snapshot_previous < n->snapshot_index ? replicated(n) : 0);
-	return n->snapshot_previous < n->snapshot_index;
-}
-
-/* A large previous snapshot goes at once, but the log after it stays. */
-static void replace_newest(struct node *n, uint64_t index, uint64_t bytes)
-{
-	n->snapshot_previous = n->snapshot_index + (n->snapshot_bytes > PREVIOUS_KEPT_BYTES);
-	n->snapshot_index = index;
-	n->snapshot_bytes = bytes;
-}
-
-static void warn_no_room(const struct node *n, uint64_t index)
+void snapshot_warn_no_room(const struct node *n, uint64_t index)
 {
 	warn("node '%s' has abandoned snapshot %ju, and will retry: its disk is full", n->id,
 	     (uintmax_t)node_visible(n, index));
@@ -167,7 +63,7 @@ static void give_up(struct taking *t)
 
 	if (n->taking && !t->abandoned && !t->last)
 		n->machine->snapshot_abandon(n->m);
-	warn_no_room(n, t->index);
+	snapshot_warn_no_room(n, t->index);
 	space_snapshot_ended(n, t->estimate, t->written + t->lines.len, false);
 	n->changed = true;
 	forget(t);
@@ -194,13 +90,13 @@ static void finish_done(void *arg)
 	n->unsent = t->index;
 	/* One that was received meanwhile and is newer makes this one useless, and does no harm. */
 	if (!t->abandoned && t->index > n->snapshot_index) {
-		replace_newest(n, t->index, t->bytes);
+		snapshot_replace_newest(n, t->index, t->bytes);
 		n->count.snapshots++;
 		n->snapshot_appended = t->appended;
 		n->snapshot_overlap = store_appended(n->store) - t->appended;
 		n->uncompacted = true;
 		if (!snapshot_held(n))
-			compact(n);
+			snapshot_compact(n);
 	} else if (t->index == n->damaged) {
 		/* The protocol knows a snapshot by its index, and has its size. */
 		if (t->bytes != n->snapshot_bytes && t->index == n->snapshot_index)
@@ -330,28 +226,11 @@ static void take(struct node *n)
 		give_up(t);
 		return;
 	}
-	if (n->snapshot_bytes > PREVIOUS_KEPT_BYTES && !snapshot_held(n) && !n->damaged)
-		compact_upto(n, n->snapshot_index);
+	if (!snapshot_held(n) && !n->damaged)
+		snapshot_compact_if_large(n);
 	n->hurried_index = 0;
 	n->taking = t;
 	n->machine->snapshot_begin(n->m);
-}
-
-/* Only whole segments can be dropped.  So the current one ends, and the snapshot waits briefly for its last entry. */
-bool node_snapshot_hurry(struct node *n)
-{
-	struct buf header = { 0 };
-	bool possible = !n->no_snapshots && n->applied > n->snapshot_index && !n->stuck &&
-			n->protocol->snapshot_header(n->p, n->given, &header);
-
-	buf_release(&header);
-	if (possible && !n->hurried_index) {
-		store_end_segment(n->store);
-		n->rotated = true;
-		n->hurried_index = n->log.last;
-		n->hurried_ns = n->now_ns;
-	}
-	return possible;
 }
 
 bool node_snapshot_progress(const struct node *n, uint64_t *estimate, uint64_t *written)
@@ -391,7 +270,7 @@ void node_snapshot_want(struct node *n)
 		snapshot_check(n, n->snapshot_index);
 }
 
-static void abandon(struct node *n)
+void node_snapshot_abandon(struct node *n)
 {
 	if (!n->taking)
 		return;
@@ -404,7 +283,7 @@ void node_snapshot_again(struct node *n)
 	struct store_report report;
 	struct buf header = { 0 };
 
-	abandon(n);
+	node_snapshot_abandon(n);
 	snapshot_check_stop(n);
 	if (!n->snapshot_index) {
 		n->machine->reset(n->m);
@@ -418,111 +297,13 @@ void node_snapshot_again(struct node *n)
 
 void node_snapshot_adopt(struct node *n, uint64_t index, uint64_t bytes)
 {
-	replace_newest(n, index, bytes);
+	snapshot_replace_newest(n, index, bytes);
 	n->commit = index;
 	n->hurried_index = 0;
 	n->snapshot_appended = store_appended(n->store);
 	n->snapshot_overlap = 0;
 	n->uncompacted = false;
 	passed_loaded(n, index);
-}
-
-/* --- Receiving --- */
-
-static void install_work(void *arg)
-{
-	struct receiving *r = arg;
-
-	r->rc = store_snapshot_install(r->node->store, r->index, &r->bytes, &r->report);
-}
-
-static void installed(struct node *n, const struct receiving *r, const struct buf *header)
-{
-	driver_event(n, &(struct event){ .kind = EVENT_INSTALLED, .snapshot = {
-		.index = r->index, .bytes = r->bytes, .header = { header->at, header->len } } });
-}
-
-static void install_done(void *arg)
-{
-	struct receiving *r = arg;
-	struct node *n = r->node;
-	struct buf header = { 0 };
-
-	n->receiving = NULL;
-	n->unsent = r->index;
-	snapshot_check_stop(n);
-	if (r->rc == STORE_ESYSTEM && !r->report.no_room)
-		node_die(r->rc, "%s", r->report.text);
-	space_snapshot_ended(n, 0, r->bytes, r->rc != STORE_ESYSTEM);
-	if (r->rc == STORE_ESYSTEM) {
-		warn_no_room(n, r->index);
-		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
-	} else if (r->rc) {
-		warn("a snapshot came damaged: %s", r->report.text);
-		driver_event(n, &(struct event){ .kind = EVENT_INSTALL_FAILED });
-	} else if (r->index <= n->given) {
-		/* Entries were faster: it is of no use, but whole. */
-		if (store_snapshot_load(n->store, r->index, load_header, &header, &r->report) < 0)
-			node_die(STORE_ECORRUPT, "%s", r->report.text);
-		store_snapshot_leave(n->store);
-		installed(n, r, &header);
-	} else {
-		abandon(n);
-		node_check(load_snapshot(n, r->index, &header, &r->report), &r->report);
-		node_snapshot_adopt(n, r->index, r->bytes);
-		n->count.snapshots_installed++;
-		installed(n, r, &header);
-		if (r->bytes > PREVIOUS_KEPT_BYTES)
-			compact_upto(n, r->index);
-		request_skipped(n, r->index);
-		watch_gap(n);
-		n->changed = true;
-	}
-	buf_release(&header);
-	free(r);
-}
-
-uint32_t node_take_chunk(struct node *n, const struct wire_value *data)
-{
-	buf_clear(&n->received, KEEP_BYTES);
-	if (data->kind == WIRE_STRING)
-		n->received.len = wire_decode(data, buf_room(&n->received, data->json.len));
-	return (uint32_t)n->received.len;
-}
-
-struct wire_text node_chunk_header(const struct node *n)
-{
-	const struct buf *chunk = &n->received;
-	const char *end = chunk->len ? memchr(chunk->at, '\n', chunk->len) : NULL;
-	struct wire_text header = { 0 };
-	struct json_scan scan;
-
-	if (!end || end - chunk->at <= SNAPSHOT_CHECKSUM_BYTES)
-		return header;
-	header.p = chunk->at + SNAPSHOT_CHECKSUM_BYTES;
-	header.len = (size_t)(end - header.p);
-	return json_scan(&scan, header.p, header.len, NULL, 0, NULL) ? (struct wire_text){ 0 } : header;
-}
-
-bool node_snapshot_receive(struct node *n, uint64_t index, uint64_t offset, bool done)
-{
-	struct store_report report = { .no_room = true };
-	int rc = STORE_ESYSTEM;
-
-	if (space_snapshot_may_write(n, n->received.len))
-		rc = store_snapshot_receive(n->store, index, offset, n->received.at, n->received.len, &report);
-	if (rc == STORE_ESYSTEM && !report.no_room)
-		node_die(rc, "%s", report.text);
-	if (rc == STORE_ESYSTEM && !n->receiving) {
-		store_snapshot_discard(n->store, UINT64_MAX);
-		warn_no_room(n, index);
-		space_snapshot_ended(n, 0, offset + n->received.len, false);
-	}
-	if (!rc && done && !n->receiving) {
-		n->receiving = must_calloc(1, sizeof(*n->receiving));
-		*n->receiving = (struct receiving){ .node = n, .index = index, .records = n->records };
-	}
-	return !rc;
 }
 
 ssize_t node_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
@@ -575,20 +356,13 @@ static void serve_backups(struct node *n)
 
 void node_snapshot_turn(struct node *n)
 {
-	struct receiving *r = n->receiving;
-
-	if (r && !r->working && n->records_durable >= r->records) {
-		r->working = true;
-		loop_work(n, install_work, install_done, r);
-	}
-	if (!r)
-		store_snapshot_discard(n->store, n->applied);
+	snapshot_receive_turn(n);
 	if (n->checking)
 		snapshot_check_turn(n);
 	if (n->damaged && n->no_snapshots)
 		node_die(STORE_ECORRUPT, "node '%s' has a damaged snapshot, and its machine gives none", n->id);
 	if ((n->uncompacted && !snapshot_held(n)) || (n->damaged && n->damaged < n->snapshot_index))
-		compact(n);
+		snapshot_compact(n);
 	if (n->taking && n->taking->abandoned && n->taking->state < TAKE_WRITE)
 		forget(n->taking);
 	/* Paxos registers fill the log without entries.  Only a snapshot deletes segments, and it needs a new entry. */
@@ -613,7 +387,7 @@ void node_snapshot_turn(struct node *n)
 bool node_snapshot_working(const struct node *n)
 {
 	return (n->taking && (n->taking->state == TAKE_WRITE || n->taking->state == TAKE_FINISH)) ||
-		(n->receiving && n->receiving->working);
+		snapshot_installing(n);
 }
 
 void node_snapshot_release(struct node *n)

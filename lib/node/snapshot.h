@@ -29,10 +29,6 @@ bool node_snapshot_due(const struct node *);
 void node_snapshot_again(struct node *);
 /* Call after the state machine has loaded a snapshot that is newer than all of the node's data. */
 void node_snapshot_adopt(struct node *, uint64_t index, uint64_t bytes);
-/* Drops the log before the newest snapshot.  True: a follower still needs a part of it, so call again soon. */
-bool node_snapshot_trim(struct node *);
-/* Requests a snapshot in order to free space.  False: none can be taken now. */
-bool node_snapshot_hurry(struct node *);
 /* The estimated and the written bytes of the snapshot that is being written to the disk.  False and 0: none is. */
 bool node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *written);
 /*
@@ -40,6 +36,9 @@ bool node_snapshot_progress(const struct node *, uint64_t *estimate, uint64_t *w
  * closes it.  -1: it is being taken, so call again in each turn.
  */
 int node_snapshot_copy(struct node *, uint64_t *index);
+/* Call before the state machine is reset. */
+void node_snapshot_abandon(struct node *);
+void snapshot_warn_no_room(const struct node *, uint64_t index);
 void node_snapshot_release(struct node *);
 
 /* Appends the JSON as a line of a snapshot, with its checksum. */
@@ -53,6 +52,21 @@ const char *snapshot_misnamed(struct wire_text line, uint64_t index);
  * Returns how many it took, or -1 without any output if they are not UTF-8.
  */
 ssize_t node_put_chunk(struct buf *, const char *bytes, size_t len, size_t most);
+
+/* --- snapshot_compact.c --- */
+void snapshot_replace_newest(struct node *, uint64_t index, uint64_t bytes);
+void snapshot_compact(struct node *);
+/* Drops all that precedes the newest snapshot, unless that is small. */
+void snapshot_compact_if_large(struct node *);
+/* Drops the log before the newest snapshot.  True: a follower still needs a part of it, so call again soon. */
+bool node_snapshot_trim(struct node *);
+/* Requests a snapshot in order to free space.  False: none can be taken now. */
+bool node_snapshot_hurry(struct node *);
+
+/* --- snapshot_receive.c --- */
+void snapshot_receive_turn(struct node *);
+/* True while another thread works on a received snapshot. */
+bool snapshot_installing(const struct node *);
 
 /* --- snapshot_send.c --- */
 void snapshot_chunk_sent(struct node *, uint64_t index, uint64_t offset);

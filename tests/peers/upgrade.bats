@@ -385,3 +385,27 @@ simulate() {
 		assert_equal "$(jq .body.value replies)" 2
 	done
 }
+
+@test "a node that 0.3.0 left stuck on a full volume starts again, with all acknowledged writes" {
+	from aa330d5f
+	mkdir d
+	unshare -rm mount -t tmpfs none d || skip "no file system can be mounted here"
+	for ((i = 1; i <= 100; i++)); do
+		printf '{"at":%d,"src":"c","dest":"n1","body":{"type":"write","msg_id":%d,"key":%d,"value":"%0100000d"}}\n' \
+			$((i * 1000000)) $i $((i % 10)) $i
+	done >requests
+	cat >stuck <<-'END'
+		mount -t tmpfs -o size=4500k none d
+		node() { "$1" --id n1 --nodes n1 --data d/n1 --lockstep --segment-size 128K --snapshot-every 256K; }
+		node "$1" <requests >old && exit 1
+		node "$1" <requests >/dev/null && exit 1
+		last=$(grep -c write_ok old)
+		echo '{"at":1,"src":"c","dest":"n1","body":{"type":"read","msg_id":1,"key":'$((last % 10))'}}' | node "$2" >read
+		[ "$(jq -r '.body.value // empty | .[-3:]' read)" -ge $last ]
+		[ "$(node "$2" <requests | grep -c write_ok)" = 100 ]
+	END
+	for node in raft-node paxos-node; do
+		run -0 unshare -rm bash -ex stuck "$older/bin/$node" "$today/$node"
+		assert_output --partial 'No space left on device'
+	done
+}
