@@ -193,9 +193,9 @@ static bool report_differences(const struct health *h, struct buf *line)
 
 		json_object_foreach(json_object_get(n->status, "differs"), name, index) {
 			const struct census_node *peer = census_find(&h->all, name);
-			bool peer_first = peer && peer < n;
+			bool peer_first = strverscmp(name, n->name) < 0;
 
-			if (peer_first && json_object_get(json_object_get(peer->status, "differs"), n->name))
+			if (peer_first && peer && json_object_get(json_object_get(peer->status, "differs"), n->name))
 				continue;
 			buf_printf(line, "%s%s and %s at or before index %" JSON_INTEGER_FORMAT,
 				   pairs++ ? ", " : "replicas differ: ", peer_first ? name : n->name,

@@ -2,6 +2,7 @@
 # A running node whose files are deleted or replaced.  In lockstep the test chooses the time that passes.
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
 
+# shellcheck disable=SC2154     # set by node.bash
 load node.bash
 
 setup() {

@@ -398,7 +398,7 @@ simulate() {
 		mount -t tmpfs -o size=4500k none d
 		node() { "$1" --id n1 --nodes n1 --data d/n1 --lockstep --segment-size 128K --snapshot-every 256K; }
 		node "$1" <requests >old && exit 1
-		node "$1" <requests >/dev/null && exit 1
+		sed "s/write/status/; q" requests | node "$1" >/dev/null && exit 1
 		last=$(grep -c write_ok old)
 		echo '{"at":1,"src":"c","dest":"n1","body":{"type":"read","msg_id":1,"key":'$((last % 10))'}}' | node "$2" >read
 		[ "$(jq -r '.body.value // empty | .[-3:]' read)" -ge $last ]
