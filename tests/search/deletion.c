@@ -41,7 +41,8 @@ static const char *delete_file(const struct node *n, enum deletion how, uint64_t
 	const char *path = how == DELETE_SNAPSHOT ? directory_snapshot_path(n, n->report.snapshot) :
 		directory_segment(n, file);
 
-	if (!path || access(path, F_OK))
+	/* An equal copy of a full segment is harmless. */
+	if (!path || access(path, F_OK) || (how == REPLACE_SEGMENT && directory_file_has(path, "{\"next\":")))
 		return NULL;
 	if (how == REPLACE_SEGMENT) {
 		directory_copy_file(path, "segment");

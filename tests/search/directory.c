@@ -126,17 +126,22 @@ bool directory_snapshot_is_whole(const struct node *n)
 	return whole;
 }
 
+bool directory_file_has(const char *path, const char *words)
+{
+	struct buf text = text_in(path);
+	bool has = strstr(text.at, words);
+
+	buf_release(&text);
+	return has;
+}
+
 bool directory_has(const struct node *n, const char *words)
 {
 	glob_t files = files_of(n, "*.log");
 	bool has = false;
 
-	for (size_t i = 0; i < files.gl_pathc && !has; i++) {
-		struct buf text = text_in(files.gl_pathv[i]);
-
-		has = strstr(text.at, words);
-		buf_release(&text);
-	}
+	for (size_t i = 0; i < files.gl_pathc && !has; i++)
+		has = directory_file_has(files.gl_pathv[i], words);
 	return has;
 }
 

@@ -205,6 +205,7 @@ bool directory_damage(struct node *, enum damage, uint64_t file, uint64_t place)
 /* Are these whole records with the right checksums, and is the last one the end of a snapshot? */
 bool is_whole_snapshot(const char *text, size_t len);
 bool directory_snapshot_is_whole(const struct node *);
+bool directory_file_has(const char *path, const char *words);
 /* Does a segment contain this text? */
 bool directory_has(const struct node *, const char *words);
 /* The index of its newest snapshot, or 0. */
