@@ -182,7 +182,7 @@ static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
 		with.absent ? DRAW(3, 3, 4, 5) : with.roles ? DRAW(2, 3, 3, 4, 5) :
-		DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.rollbacks ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare), voteless = with.roles && draw_chance(50) ? special : 0;
 

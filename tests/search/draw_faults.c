@@ -90,6 +90,15 @@ static nodeset draw_victim(void)
 	return victim;
 }
 
+static nodeset bare_majority(void)
+{
+	nodeset nodes = 0;
+
+	while (2 * count_of(nodes) <= set.first)
+		nodes |= 1U << draw_below(set.first);
+	return nodes;
+}
+
 static void put_nodes(struct buf *action, nodeset nodes)
 {
 	char separator = ' ';
@@ -120,7 +129,7 @@ static unsigned weight_of(const struct fault *f)
 		return rollback_copies(0) == world.all ? 1 : 100;
 	/* A rollback to a recent copy loses little, and a second one voids the writes since the first. */
 	if (f->shape == ROLLBACK)
-		return !rollback_copies(1 + set.seed % 16) ? 0 : world.rolled_back ? 2 : 100;
+		return !rollback_copies(1 + set.seed % 32) ? 0 : world.rolled_back ? 2 : 100;
 	return f->shape == FLOOD && flooded ? 0 : f->weight * factor[f - faults];
 }
 
@@ -198,6 +207,25 @@ static const char *isolation_of(nodeset nodes)
 	return action.at;
 }
 
+/* The second half of a fault, or NULL. */
+static const char *draw_sequel(enum shape shape, nodeset victims)
+{
+	/* The intact nodes mostly win the next election, unless they are away. */
+	if (shape == ROLLBACK && draw_chance(80))
+		return isolation_of(world.all & ~victims);
+	/* The usual requests would take long to use up a reserve. */
+	if (shape == SPACE && draw_chance(25))
+		return text_of("flood n%d 300 %" PRIu64, __builtin_ffs((int)draw_victim()), 4 + draw_below(8));
+	/* Memory grows when work comes and something does not take it. */
+	if (shape == FLOOD) {
+		int slow = __builtin_ffs((int)(draw_chance(80) ? victims : draw_victim()));
+
+		flooded = true;
+		return text_of("%s n%d 1600", draw_chance(70) ? "stall-disk" : "pause", slow);
+	}
+	return NULL;
+}
+
 uint64_t draw_fault(struct buf *action)
 {
 	static uint64_t pace_ms;
@@ -216,25 +244,15 @@ uint64_t draw_fault(struct buf *action)
 			victims |= some_of(world.all, (unsigned)DRAW(0, 0, 0, 30, 100));
 		if (f->shape == COPY && draw_chance(70))
 			victims = world.all;
-		if (f->shape == ROLLBACK && draw_chance(50))
-			victims |= some_of(world.all, 50);
+		if (f->shape == ROLLBACK && draw_chance(70))
+			victims = bare_majority();
 		last_victims = victims;
 		buf_puts(action, f->verb);
 		put_nodes(action, victims);
 		put_arguments(action, f->shape, victims);
-		/* The intact nodes mostly win the next election, unless they are away. */
-		if (f->shape == ROLLBACK && draw_chance(60)) {
-			next_action = isolation_of(world.all & ~victims);
+		next_action = draw_sequel(f->shape, victims);
+		if (next_action)
 			return 0;
-		}
-		/* Memory grows when work comes and something does not take it. */
-		if (f->shape == FLOOD) {
-			int slow = __builtin_ffs((int)(draw_chance(80) ? victims : draw_victim()));
-
-			next_action = text_of("%s n%d 1600", draw_chance(70) ? "stall-disk" : "pause", slow);
-			flooded = true;
-			return 0;
-		}
 	}
 	/* The same nodes are hit again while they recover. */
 	if (with.relapses && f && !aimed_at && draw_chance(35)) {

@@ -188,7 +188,8 @@ static bool all_serve(void)
 {
 	if (world.now_ns < world.calm_ns + 2 * SECOND)
 		return false;
-	EACH_NODE(n, running_nodes())
+	/* A distant node may not keep up with the writes. */
+	EACH_NODE(n, running_nodes() & ~set.far)
 		if (replica_of(n)->served_ns <= world.calm_ns)
 			return false;
 	return written_ns > world.calm_ns;
