@@ -20,7 +20,8 @@ static const struct opt_tool tool = {
 		   "on standard input and out on standard output; netfault, socat or another program carries them.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged log, 4 disk or system.  See raft-node(1).",
+	.ending = "Exit status: 0 end of input, 2 usage or configuration, 3 a damaged, deleted or diverged log, "
+		  "4 disk or system.  See raft-node(1).",
 	.guesses = node_guesses,
 };
 
