@@ -41,6 +41,8 @@ void command_no_answer(const struct command *c, const char *why)
 
 	if (c->client.disk_full)
 		die(EXIT_SYSTEM, "%s was refused, and did not happen: %s", c->name, c->client.answered);
+	if (why && !strncmp(why, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)))
+		die(EXIT_SYSTEM, "%s did not succeed within %s: %s", c->name, c->timeout, why);
 	if (!c->addresses)
 		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", colon, why ? why : "");
 	die(EXIT_SYSTEM, "no reply from %s within %s%s%s", c->servers, c->timeout, colon, why ? why : "");

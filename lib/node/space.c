@@ -87,6 +87,9 @@ static void measure(struct node *n)
 		s->gain = 0;
 	else if (n->machine->store)
 		s->gain += (int64_t)n->snapshot_bytes - state;
+	/* A snapshot of small keys is larger than the log that it replaces.  The one after it has to fit too. */
+	s->needed -= MIN(s->gain, 0);
+	s->gain = MAX(s->gain, 0);
 	/* Entries up to here are counted in `needed`. */
 	if (n->applied >= n->log.last)
 		s->mark_bytes = store_appended(n->store);
@@ -113,7 +116,7 @@ static int64_t in_flight(const struct node *n)
 struct room space_room(const struct node *n)
 {
 	const struct space *s = &n->space;
-	int64_t state = headroom(n) - s->margin + (s->exhausted ? 0 : MAX(s->gain, 0));
+	int64_t state = headroom(n) - s->margin + (s->exhausted ? 0 : s->gain);
 
 	if (space_stalled(n))
 		return (struct room){ 0 };
@@ -249,13 +252,13 @@ bool space_drops(struct node *n, const struct wire_line *line)
 		stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[REGISTERS]);
 	if (!bytes)
 		return false;
+	s->dropped_bytes = bytes;
 	if (headroom(n) < 2 * (int64_t)bytes && !s->exhausted) {
 		s->wanted = bytes;
 		s->wanted_grows = true;
 		return true;
 	}
 	s->dropping = !space_log_fits(n, bytes);
-	s->dropped_bytes = bytes;
 	return s->dropping;
 }
 
@@ -360,12 +363,14 @@ void space_open(struct node *n)
 void space_turn(struct node *n)
 {
 	struct space *s = &n->space;
-	bool waited = s->wanted;
+	bool waited = s->wanted, tight;
 
 	measure_if_older(n, s->wanted ? 0 : store_pending(n->store) ? FRESH_NS : IDLE_NS);
 	refill_reserve(n);
 	store_allow_spare(n->store, headroom(n) > 2 * s->margin + 4 * (int64_t)store_segment_bytes(n->store));
-	s->exhausted = (s->wanted || headroom(n) < 2 * s->margin + s->gain / 2) && !make_room(n);
+	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
+	tight = headroom(n) < MAX(2 * s->margin + s->gain / 2, 2 * (int64_t)s->dropped_bytes);
+	s->exhausted = (s->wanted || tight) && !make_room(n);
 	s->lacks_snapshot &= n->applied == s->lacks_since && !n->leads;
 	s->dropping &= !space_log_fits(n, s->dropped_bytes);
 	set_low(n, space_stalled(n) || (headroom(n) < s->margin && (s->low || s->exhausted)));

@@ -12,16 +12,10 @@ teardown() {
 	volumes_teardown
 }
 
-# Writes new keys of 100 kB until the cluster refuses one for lack of space.
-put_until_refused() {
-	local i
-	for ((i = 1; i < 100; i++)); do
-		if is_refused put "k$i" --from value; then
-			sleep 1
-			! is_refused put "k$i" --from value || break
-		fi
-	done
-	assert_refused put one-more --from value
+# Writes one more key of 100 kB.  True if that is refused and kv health reports it.  A node may still free space later.
+stays_full() {
+	request_has "\"type\":\"write\",\"key\":\"k$((++keys))\",\"value\":\"$(<value)\"" '"code":11,"text":"disk full: ' &&
+		health_is 1 '^unhealthy: .*disk full: .*; low on disk: n., n.*; least free disk: [0-9.]+ MiB on n.$'
 }
 
 # overwrite COUNT KEYS: writes 100 kB that many times, to that many keys in turn.
@@ -34,20 +28,33 @@ overwrite() {
 
 @test "a state that outgrows the volumes is refused; reads, deletes and backups continue, and writes resume" {
 	start_on 4m 4m 4m
-	put_until_refused
-	run -1 kv get one-more
+	overwrite 15 15
+	keys=15
+	eventually stays_full
+	run -1 kv get "k$keys"
 	assert_equal "$(kv get k1 | wc -c)" 100001
-	eventually health_is 1 '^unhealthy: .*disk full: .*; low on disk: n., n.*; least free disk: [0-9.]+ MiB on n.$'
-	eventually grep -qx 'faultline_disk_low{id="n."} 1' n1.prom n2.prom
+	eventually grep -qx 'faultline_disk_low{id="n."} 1' n1.prom n2.prom n3.prom
 	grep -q '^faultline_disk_free_bytes{id="n1"} [1-9]' n1.prom
 	kv backup saved
 	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
 	kv net restart '*'
-	for i in 1 2 3 4 5; do
+	for i in 1 2 3 4 5 6 7 8; do
 		kv delete "k$i"
 	done
 	kv put one-more --from value
 	eventually health_is 0 '^healthy: leader n.; least free disk: '
+	assert_no_exit
+}
+
+@test "small keys, whose snapshot is larger than their log, can be deleted after they have filled the volumes" {
+	start_on 2m 2m 2m -- --quiet
+	for ((keys = 0; keys < 100000; keys += 1000)); do
+		txn=$(seq $keys $((keys + 999)) | sed 's/.*/["w","key&",&]/' | paste -sd,)
+		! request_has "\"type\":\"txn\",\"txn\":[$txn]" 'disk full: ' || break
+	done
+	[ $keys -lt 100000 ]
+	kv delete --all
+	kv put a 1
 	assert_no_exit
 }
 

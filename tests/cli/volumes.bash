@@ -81,8 +81,8 @@ request_has() {
 }
 
 is_refused() {
-	run command kv -t 300ms "$@"
-	[[ $status == 4 && $output == *'disk full: '* ]]
+	run command kv -t 500ms "$@"
+	[[ $status == 4 && $output == *'did not happen: disk full: '* ]]
 }
 
 # assert_refused ARGUMENT...: kv fails for lack of space.
@@ -92,7 +92,7 @@ assert_refused() {
 
 # health_is STATUS REGEX
 health_is() {
-	run command kv -t 500ms health
+	run command kv -t 1s health
 	[[ $status == "$1" && $output =~ $2 ]]
 }
 

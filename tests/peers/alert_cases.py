@@ -36,7 +36,8 @@ def node(name: str, leader: str = 'n1', members: tuple[str, ...] = NAMES, **chan
     file = {TIMESTAMP: CLOCK, 'voters': always(len(members)), ELECTIONS: always(7), FLUSHES: f'0+99x{MINUTES}',
             FAST_FLUSHES: f'0+99x{MINUTES}', 'flush_in_progress_seconds': always(0.01),
             CERTIFICATE: always(31 * DAY), BACKUP: always(0), 'checksum_mismatch': always(0),
-            'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100)}
+            'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100),
+            'log_bytes': always(0)}
     file[f'leader{{leader="{leader}"}}' if leader else 'leader'] = always(1 if leader else 0)
     for member in members:
         file[f'member_voter{{member="{member}"}}'] = always(1)
@@ -189,6 +190,8 @@ def storage_cases() -> list[dict[str, Any]]:
     return [
         case('a disk fills up, and gets more room', cluster(n2=filling),
              {4: '', 6: 'DiskFilling:n2', 10: 'DiskLow:n2', 14: ''}),
+        case('the log takes space until the next snapshot',
+             cluster(n2=node('n2', disk_free_bytes=always(110), log_bytes=always(90))), {}),
         case('a snapshot briefly takes space', cluster(n2=node('n2', disk_free_bytes=f'200 150 {always(200)}')), {}),
         case('a replica differs until it is replaced', cluster(n3=node('n3', checksum_mismatch=f'0 0 1 1 {always(0)}')),
              {1: '', 2: 'ChecksumMismatch:n3', 4: ''}),

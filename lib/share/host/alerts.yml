@@ -115,14 +115,15 @@ groups:
       - alert: FaultlineDiskFilling
         expr: |
           faultline:node:fresh and ignoring (cluster_id) (
-            faultline_disk_free_bytes < 2 * faultline_disk_needed_bytes unless faultline_disk_low == 1
+            faultline_disk_free_bytes + faultline_log_bytes < 2 * faultline_disk_needed_bytes
+              unless faultline_disk_low == 1
           )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: The disk of node {{ $labels.id }} on {{ $labels.instance }} is filling up
-          description: The free space is less than twice what the node needs for its next snapshot and a margin.
+          description: The disk has room for less than three times the state.
           runbook: man/guide/operations.md#faultlinediskfilling
 
       # A rolling restart of three nodes causes at most three elections.
