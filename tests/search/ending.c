@@ -58,9 +58,10 @@ static nodeset healthy(void)
 	return nodes;
 }
 
+/* A node with a full disk may lead as long as its snapshots free enough room. */
 static struct node *leader(void)
 {
-	EACH_NODE(n, healthy())
+	EACH_NODE(n, set.down_full ? running_nodes() & members() : healthy())
 		if (n->report.leads)
 			return n;
 	return NULL;

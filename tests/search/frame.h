@@ -47,7 +47,8 @@ struct report {
 	uint64_t commit;
 	uint64_t flushed;               /* the last entry that is committed and on this disk */
 	uint64_t persisted;             /* the last entry on this disk */
-	uint64_t unflushed_bytes;       /* of the log */
+	uint64_t log_bytes;             /* that this process has appended */
+	uint64_t durable_bytes;         /* those of them that it has flushed */
 	uint64_t snapshot;              /* the index of the newest one */
 	uint64_t epoch;                 /* a term, or the round of a ballot */
 	uint64_t id;                    /* of the cluster */

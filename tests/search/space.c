@@ -20,7 +20,7 @@ static uint64_t reserve_bytes(const struct node *n)
 void space_fill(struct node *n, uint64_t ns, uint64_t left_bytes)
 {
 	n->filled_ns = world.now_ns;
-	n->reserve_bytes = reserve_bytes(n);
+	n->safe_bytes = n->report.durable_bytes + reserve_bytes(n) / 2;
 	n->full_ns = ns == NEVER ? NEVER : world.now_ns + ns;
 	n->full_bytes = volume_used_bytes(AT_FDCWD, n->name) + left_bytes + 1;
 	world.lacked_space = true;
@@ -45,11 +45,11 @@ bool space_may_lack(void)
 	return world.lacked_space || set.volume_kb;
 }
 
-/* The records that were on their way when the disk filled up may not fit into the reserve. */
+/* The records that a node appends before it measures the free space again may not fit into the reserve. */
 static bool is_surprised(const struct node *n)
 {
 	return world.now_ns < MAX(n->filled_ns, n->stalled_ns) + 20 * MS + 3000 * set.disk_us &&
-	       2 * n->report.unflushed_bytes > n->reserve_bytes;
+	       n->report.log_bytes > n->safe_bytes;
 }
 
 /* A node needs some room to set up a new directory, to start, and to flush its last records when it is told to stop. */

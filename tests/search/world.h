@@ -69,7 +69,8 @@ struct node {
 	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
 	uint64_t deleted_ns;
 	uint64_t full_ns, full_bytes;   /* until then another program leaves the node's files only this much */
-	uint64_t filled_ns, reserve_bytes;      /* when that began, and the size of its reserve then */
+	uint64_t filled_ns;             /* when that began */
+	uint64_t safe_bytes;            /* the reserve was then large enough for this value of report.log_bytes */
 	bool starts_full;               /* the process has started without room, even with its reserve */
 	bool gone;                      /* the node never runs again, or its disk hangs for good */
 };

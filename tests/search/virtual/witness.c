@@ -30,7 +30,7 @@ WRAP(heap_settle);
 static struct node *node;
 static const struct machine *machine;
 static bool entered;
-static uint64_t last_gap, durable_bytes;
+static uint64_t last_gap;
 
 static uint64_t state_hash(void *m)
 {
@@ -116,9 +116,10 @@ const struct outcome *wrap_driver_event(struct node *n, const struct event *e)
 	/* A process that is about to exit may lead, commit or acknowledge entries after its last witness_report. */
 	report.led |= n->leads;
 	report.commit = n->commit;
+	report.log_bytes = n->count.flushed_bytes + store_pending(n->store);
 	if (e->kind == EVENT_PERSISTED) {
 		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
-		durable_bytes = n->count.flushed_bytes;
+		report.durable_bytes = n->count.flushed_bytes;
 	}
 	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
 		buf_printf(&output, "!transfers %s\n", e->name);
@@ -182,7 +183,6 @@ void witness_report(void)
 	report.hands_over = node->leads && !report.leads;
 	report.commit = node->commit;
 	report.persisted = MAX(node->persisted, last_gap);
-	report.unflushed_bytes = store_pending(node->store) + node->count.flushed_bytes - durable_bytes;
 	report.snapshot = node->snapshot_index;
 	report.id = node->identity.id;
 	report.epoch = node->epoch;
