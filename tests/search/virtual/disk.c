@@ -63,6 +63,14 @@ static struct disk_call *note(int fd, struct disk_call call)
 
 /* --- Contents --- */
 
+/* A node with a full disk takes the snapshot for a backup in a file without a name. */
+static bool is_in_memory(int fd)
+{
+	struct stat st;
+
+	return !fstat(fd, &st) && !st.st_nlink;
+}
+
 static void note_write(int fd, size_t len, off_t offset)
 {
 	struct disk_call *call = note(fd, (struct disk_call){ .kind = CALL_WRITE, .offset = (uint64_t)offset });
@@ -77,10 +85,13 @@ static void note_write(int fd, size_t len, off_t offset)
 
 ssize_t wrap_pwrite(int fd, const void *from, size_t len, off_t offset)
 {
-	size_t fits = volume_fit(fd, len, offset);
+	size_t fits;
 
+	if (is_in_memory(fd))
+		return real_pwrite(fd, from, len, offset);
 	if (fails())
 		return -1;
+	fits = volume_fit(fd, len, offset);
 	if (len && !fits) {
 		errno = ENOSPC;
 		return -1;
@@ -113,7 +124,7 @@ int wrap_fsync(int fd)
 
 	if (fails())
 		return -1;
-	if (!journal || fstat(fd, &st))
+	if (!journal || fstat(fd, &st) || !st.st_nlink)
 		return 0;
 	for (const struct disk_call *call = journal->call; call < journal->call + journal->calls; call++) {
 		if (call->inode == st.st_ino)
