@@ -361,7 +361,7 @@ bool client_is_direct(struct client *c)
 const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t deadline_ns)
 {
 	struct retry retry = client_retry(c);
-	bool maybe_applied = false;
+	bool maybe_applied = false, all_refused = true;
 
 	retry.patience_ns += client_transit_ns(r->members.len);
 	request_restart(r);
@@ -383,7 +383,8 @@ const struct wire_line *client_ask(struct client *c, struct request *r, uint64_t
 		if (link_is_gone(&c->link))
 			return NULL;
 		maybe_applied |= r->seq && !c->refused;
-		c->disk_full = !maybe_applied && r->seq && !strncmp(c->answered, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
+		all_refused &= c->refused;
+		c->disk_full = all_refused && !strncmp(c->answered, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL));
 		if (rc < 0)
 			retry_fail(&retry, !c->refused);
 		retry_end(&retry, &c->link);

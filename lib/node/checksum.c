@@ -138,11 +138,12 @@ static struct checksum_peer *peer_of(struct node *n, struct wire_text name)
 	for (struct checksum_peer *p = c->peer; p < c->peer + c->peers; p++) {
 		if (wire_text_is(name, p->name))
 			return p;
-		oldest = p->sent_ns < oldest->sent_ns ? p : oldest;
+		oldest = n->now_ns - p->sent_ns > n->now_ns - oldest->sent_ns ? p : oldest;
 	}
 	if (c->peers < MEMBERS_MAX)
 		oldest = &c->peer[c->peers++];
-	*oldest = (struct checksum_peer){ .sent_ns = n->now_ns };
+	/* A restarted node has just read its entries from the disk, so it sends its first checksum without delay. */
+	*oldest = (struct checksum_peer){ .sent_ns = node_fresh(n) ? n->now_ns : n->now_ns - EVERY_NS };
 	memcpy(oldest->name, name.p, name.len);
 	return oldest;
 }

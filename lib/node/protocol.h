@@ -260,6 +260,9 @@ void node_new_cluster(struct node *);
 struct buf *node_send(struct node *, const char *dest, bool after_persist);
 void node_send_end(struct node *, struct buf *);
 
+/* False if a message with entries should be left out, as if it were lost: the peer has no room for them. */
+bool node_may_send_entries(struct node *, const char *peer);
+
 /* The answer to a request of the protocol's own: `"type":...` and the members.  A number that waits no longer is left alone. */
 void node_answer(struct node *, uint64_t number, struct wire_text inside);
 void node_refuse(struct node *, uint64_t number, enum wire_code, const char *text);

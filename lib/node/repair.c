@@ -29,9 +29,13 @@ void repair_note_open(void)
 	was_open = true;
 }
 
+/* Every open directory has the file `lock`, so an emptied directory counts as gone too. */
 bool repair_directory_is_gone(void)
 {
-	return was_open && *directory && access(directory, F_OK) && errno == ENOENT;
+	char lock[PATH_MAX + 8];
+
+	snprintf(lock, sizeof(lock), "%s/lock", directory);
+	return was_open && *directory && access(lock, F_OK) && errno == ENOENT;
 }
 
 /* True if mv can rename the directory, and the node can then create it again in the same place. */

@@ -11,11 +11,13 @@ enum {
 	MARGINS_PER_DISK = 32,          /* a small disk has a smaller margin */
 	RECORD_BYTES = 128,             /* that the log adds to a command, at most */
 	FLOOR_BYTES = 16 << 10,         /* half of it for entries, half for votes and restarts */
+	NEW_SEGMENT_BYTES = 128 << 10,  /* more than a new segment preallocates */
 };
 static const uint64_t MS = 1000000;
 #define FRESH_NS (10 * MS)              /* a measurement is good for this long */
 #define IDLE_NS (250 * MS)              /* between measurements without writes */
 #define RETRY_LEAST_NS (1000 * MS)
+#define REFUSAL_SHOWN_NS (30000 * MS)
 #define RETRY_MOST_NS (30000 * MS)
 
 /* --- Quantities --- */
@@ -186,6 +188,8 @@ enum space_verdict space_admit(struct node *n, size_t len, bool grows)
 	measure(n);
 	v = verdict(n, len, grows);
 	if (v == SPACE_REFUSE && own_verdict(n, len, grows) == SPACE_REFUSE) {
+		s->refused_bytes = len;
+		s->refused_ns = n->now_ns;
 		space_peers_turn(n, needed_room(s, len, grows));
 		v = n->transferring ? SPACE_WAIT : v;
 	} else if (v == SPACE_WAIT) {
@@ -313,6 +317,52 @@ void space_snapshot_ended(struct node *n, uint64_t estimate, uint64_t bytes, boo
 
 /* --- A turn --- */
 
+static bool end_segment(struct node *n)
+{
+	store_end_segment(n->store);
+	n->rotated = true;
+	n->space.ending = true;
+	n->space.ending_records = 0;
+	return true;
+}
+
+/* The first records of the new segment are appended after this turn.  It has begun once they are durable. */
+static void watch_ending(struct node *n)
+{
+	struct space *s = &n->space;
+
+	if (!s->ending)
+		return;
+	if (!s->ending_records) {
+		s->ending_records = n->records;
+		s->moved_bytes = store_appended(n->store);
+	}
+	s->ending = n->records_durable < s->ending_records;
+}
+
+/*
+ * Paxos registers keep the segments that hold their records, and move only when a segment ends.  So this one ends now,
+ * provided that more than the moved records was appended since the last time.
+ */
+static bool move_registers(struct node *n)
+{
+	struct space *s = &n->space;
+
+	if (!n->protocol->keep_from || !n->protocol->keep_from(n->p).segment || n->no_snapshots || headroom(n) < 0 ||
+	    (int64_t)(store_appended(n->store) - s->moved_bytes) < s->margin)
+		return false;
+	return end_segment(n);
+}
+
+/* A segment that ends early returns its preallocated blocks.  The next one may have such blocks too. */
+static bool release_preallocated(struct node *n)
+{
+	const struct space *s = &n->space;
+	int64_t unused = preallocated(n) - NEW_SEGMENT_BYTES;
+
+	return snapshot_room(n) < s->needed && snapshot_room(n) + unused >= s->needed && end_segment(n);
+}
+
 /* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
 static bool make_room(struct node *n)
 {
@@ -323,9 +373,11 @@ static bool make_room(struct node *n)
 	if (headroom(n) >= s->margin / 2)
 		least = MAX(least, s->needed / 16);
 	measure(n);
-	if (trimming || s->disk.deleting || s->taking || n->receiving)
+	if (trimming || s->disk.deleting || s->taking || n->receiving || s->ending)
 		return true;
-	return s->gain >= least && space_snapshot_fits(n) && node_snapshot_hurry(n);
+	if (s->gain >= least && (space_snapshot_fits(n) ? node_snapshot_hurry(n) : release_preallocated(n)))
+		return true;
+	return move_registers(n);
 }
 
 static void set_low(struct node *n, bool low)
@@ -366,6 +418,7 @@ void space_turn(struct node *n)
 	bool waited = s->wanted, tight;
 
 	measure_if_older(n, s->wanted ? 0 : store_pending(n->store) ? FRESH_NS : IDLE_NS);
+	watch_ending(n);
 	refill_reserve(n);
 	store_allow_spare(n->store, headroom(n) > 2 * s->margin + 4 * (int64_t)store_segment_bytes(n->store));
 	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
@@ -381,6 +434,15 @@ void space_turn(struct node *n)
 	}
 }
 
+/* A write that is longer than the margin can be refused while short ones still fit. */
+static bool has_refused(const struct node *n)
+{
+	const struct space *s = &n->space;
+
+	return s->refused_bytes && n->now_ns - s->refused_ns < REFUSAL_SHOWN_NS &&
+	       headroom(n) + s->gain < cost(s->refused_bytes, true);
+}
+
 void space_status(struct node *n, json_t *status)
 {
 	struct space *s = &n->space;
@@ -391,5 +453,5 @@ void space_status(struct node *n, json_t *status)
 		return;
 	json_object_set_new(status, "disk_free_bytes", json_integer(MAX(free_bytes(n), 0)));
 	json_object_set_new(status, "disk_needed_bytes", json_integer(s->needed + s->margin));
-	json_object_set_new(status, "disk_low", json_boolean(s->low));
+	json_object_set_new(status, "disk_low", json_boolean(s->low || has_refused(n)));
 }

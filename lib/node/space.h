@@ -24,6 +24,7 @@ struct space_peer {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
 	uint64_t heard_ns;
+	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
 };
 
 struct space {
@@ -38,10 +39,15 @@ struct space {
 	size_t wanted;                  /* the length of a write that waits for room, or 0 */
 	bool wanted_grows;
 	bool taking;                    /* a snapshot is being written to the disk */
+	bool ending;                    /* the current segment was ended early, and the next one is not durable yet */
+	uint64_t ending_records;        /* the records of the log once the next one has begun; 0: not known yet */
+	uint64_t moved_bytes;           /* store_appended at that time */
 	bool exhausted;                 /* the node has no way to free more space */
 	bool low, dropping;             /* dropping: it has dropped entries, and has not accepted any since */
 	bool lacks_snapshot;            /* it has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
+	size_t refused_bytes;           /* of the last write that this node's own disk had no room for */
+	uint64_t refused_ns;
 	size_t dropped_bytes;           /* the room that the last dropped message needed */
 	uint64_t refill_ns;             /* the earliest time for the next attempt to enlarge the reserve */
 	uint64_t retry_ns, retry_free;  /* after an abandoned snapshot: see may_retry */

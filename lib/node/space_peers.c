@@ -53,10 +53,13 @@ void space_read_room(struct node *n, const struct wire_line *line, const struct 
 	}
 	if (!p && s->peers == MEMBERS_MAX)
 		return;
-	if (!p)
+	if (!p) {
 		p = &s->peer[s->peers++];
-	*p = (struct space_peer){ .room = { (int64_t)state, (int64_t)log }, .heard_ns = n->now_ns };
-	memcpy(p->name, line->src.p, line->src.len);
+		*p = (struct space_peer){ 0 };
+		memcpy(p->name, line->src.p, line->src.len);
+	}
+	p->room = (struct room){ (int64_t)state, (int64_t)log };
+	p->heard_ns = n->now_ns;
 }
 
 static struct room room_of(struct node *n, const char *name)
@@ -172,6 +175,19 @@ void space_peers_turn(struct node *n, struct room needed)
 bool space_peer_is_stalled(struct node *n, const char *name)
 {
 	return !room_of(n, name).log;
+}
+
+/* The peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */
+bool node_may_send_entries(struct node *n, const char *peer)
+{
+	struct space_peer *p = n->space.peers ? find(&n->space, wire_text_of(peer)) : NULL;
+
+	if (!p || p->room.log)
+		return true;
+	if (n->now_ns < p->probe_ns)
+		return false;
+	p->probe_ns = n->now_ns + n->options->election_max_ns;
+	return true;
 }
 
 /* --- Refusals --- */

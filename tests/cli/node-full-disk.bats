@@ -27,9 +27,9 @@ overwrite() {
 }
 
 @test "a state that outgrows the volumes is refused; reads, deletes and backups continue, and writes resume" {
-	start_on 4m 4m 4m
-	overwrite 15 15
-	keys=15
+	start_on 8m 8m 8m
+	overwrite 34 34
+	keys=34
 	eventually stays_full
 	run -1 kv get "k$keys"
 	assert_equal "$(kv get k1 | wc -c)" 100001
@@ -38,7 +38,7 @@ overwrite() {
 	kv backup saved
 	assert_equal "$(grep -c '{"key":' saved)" "$(kv list | wc -l)"
 	kv net restart '*'
-	for i in 1 2 3 4 5 6 7 8; do
+	for i in {1..15}; do
 		kv delete "k$i"
 	done
 	kv put one-more --from value
@@ -129,6 +129,29 @@ overwrite() {
 	assert_no_exit
 }
 
+@test "a snapshot uses the blocks that the log has preallocated, and so frees that log" {
+	start_on 48m -- --segment-size 4M
+	overwrite 50 20
+	fill_quietly n1
+	for ((i = 0; i < 15; i++)); do
+		kv delete "k$i"
+	done
+	kv put a 1
+	assert_no_exit
+}
+
+@test "a write that is too long for the volume is refused and shows in kv health, while short writes continue" {
+	start_on 2m
+	head -c 1200000 /dev/zero | tr '\0' x >long
+	assert_refused put a --from long
+	kv put a 1
+	eventually is_refused_and_shown
+}
+
+is_refused_and_shown() {
+	is_refused put a --from long && health_is 0 '; low on disk: n1; '
+}
+
 @test "a metrics file on a full volume does not end the node" {
 	start_on 4m -- --metrics n1/metrics
 	fill n1
@@ -136,6 +159,18 @@ overwrite() {
 	empty n1
 	kv put a 1
 	assert_no_exit
+}
+
+@test "a register that is changed often does not keep the old log on a volume of one segment" {
+	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
+	start_on 4m -- --segment-size 4M
+	from=null
+	for ((i = 0; i < 45; i++)); do
+		to="\"$i$(<value)\""
+		eventually request_has "\"type\":\"change\",\"instance\":\"r\",\"from\":$from,\"to\":$to" change_ok
+		from=$to
+	done
+	kv put a 1
 }
 
 @test "a refused register request names the disk" {

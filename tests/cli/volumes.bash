@@ -47,14 +47,20 @@ start_on() {
 	kv wait caught-up
 }
 
-# fill NODE...: takes all free space of their volumes.
-fill() {
+# fill_quietly NODE...: takes all free space of their volumes.
+fill_quietly() {
 	local n
 	for n; do
 		cat /dev/zero >>"/proc/$network/cwd/$n/filler" 2>/dev/null || true
 	done
+}
+
+# fill NODE...: the same, until each node that runs is low.  A node may free space meanwhile.
+fill() {
+	local n
+	fill_quietly "$@"
 	for n; do
-		[ "$(kv net nodes | grep -c "^$n.*down")" = 1 ] || eventually is_low "$n"
+		[ "$(kv net nodes | grep -c "^$n.*down")" = 1 ] || eventually is_low_when_filled "$n"
 	done
 }
 
@@ -65,7 +71,8 @@ empty() {
 	done
 }
 
-is_low() {
+is_low_when_filled() {
+	fill_quietly "$1"
 	[[ $(kv --to "$1" status) == *'"disk_low":true'* ]]
 }
 

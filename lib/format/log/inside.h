@@ -125,14 +125,14 @@ struct store {
 	struct snapshot_load load;
 	struct snapshot_file received;
 	struct snapshot_lines received_lines;
-	struct tail verified;           /* `tail` at the last store_verify */
 	size_t verify_next;
 	uint64_t seen_snapshot;         /* of the last store_snapshot_changed */
 	int64_t seen_changed_ns;
 
 	/* Of the thread that flushes. */
 	struct file file, next;
-	struct tail tail, first_tail;   /* of the last flush, and of the first one since store_verify */
+	struct tail tail;               /* of the last flush */
+	char overwritten[FOLDER_NAME_BYTES_MAX];        /* a segment in which a flush has missed the tail, or "" */
 	uint64_t written_bytes;         /* of `appended` */
 	bool failed;
 	atomic_bool wants_spare;
@@ -207,6 +207,8 @@ static inline int64_t verify_changed_ns(const struct stat *st)
 	return st->st_ctim.tv_sec * INT64_C(1000000000) + st->st_ctim.tv_nsec;
 }
 
+/* The thread that flushes is about to write after the tail. */
+void verify_before_write(struct store *);
 /* The thread that flushes has written this piece. */
 void verify_remember(struct store *, const struct piece *, const char *bytes);
 

@@ -3,7 +3,7 @@
  *
  * An open descriptor keeps working after its file or directory was deleted, renamed or replaced.  So the names are
  * looked up again.  A file can also be overwritten in place with an older copy, so the newest bytes are read back.
- * Later flushes write behind such a copy's end, so the bytes around the previous check are read back too.
+ * Later flushes write behind such a copy's end, so each flush first reads back the bytes before it.
  */
 #include "lib/format/log/inside.h"
 
@@ -36,17 +36,24 @@ static bool names_file(int directory, const char *name, int fd, uint64_t least_b
 	return named.st_dev == ours.st_dev && named.st_ino == ours.st_ino && (uint64_t)named.st_size >= least_bytes;
 }
 
-static bool has_tail(struct store *s, const char *name, const struct tail *tail)
+static bool file_has_tail(int fd, const struct tail *tail)
 {
 	char found[sizeof(tail->bytes)];
+	ssize_t len = pread(fd, found, tail->len, (off_t)(tail->end.offset - tail->len));
+
+	return len < 0 || ((size_t)len == tail->len && !memcmp(found, tail->bytes, tail->len));
+}
+
+static bool has_tail(struct store *s, const char *name, const struct tail *tail)
+{
 	int fd = folder_open(&s->folder, name, O_RDONLY);
-	ssize_t len;
+	bool has;
 
 	if (fd < 0)
 		return !is_missing();
-	len = pread(fd, found, tail->len, (off_t)(tail->end.offset - tail->len));
+	has = file_has_tail(fd, tail);
 	close(fd);
-	return len < 0 || ((size_t)len == tail->len && !memcmp(found, tail->bytes, tail->len));
+	return has;
 }
 
 static int verify_tail(struct store *s, const struct tail *tail, struct store_report *report)
@@ -101,15 +108,17 @@ int store_verify(struct store *s, struct store_report *report)
 		return changed(s, s->file.name, report);
 	if (s->next.fd >= 0 && !names_file(s->folder.fd, s->next.name, s->next.fd, s->next.filled))
 		return changed(s, s->next.name, report);
-	rc = verify_tail(s, &s->verified, report);
-	if (!rc && memcmp(&s->tail.end, &s->verified.end, sizeof(s->tail.end)) != 0)
-		rc = verify_tail(s, &s->tail, report);
-	if (!rc)
-		rc = verify_tail(s, &s->first_tail, report);
-	s->verified = s->tail;
-	s->first_tail = (struct tail){ 0 };
+	if (*s->overwritten)
+		return changed(s, s->overwritten, report);
+	rc = verify_tail(s, &s->tail, report);
 	space_update_reserve(s);
 	return rc ? rc : verify_full_segments(s, report);
+}
+
+void verify_before_write(struct store *s)
+{
+	if (s->folder.fd >= 0 && s->tail.len && !*s->overwritten && !file_has_tail(s->file.fd, &s->tail))
+		store_segment_name(s->overwritten, s->file.segment);
 }
 
 void verify_remember(struct store *s, const struct piece *piece, const char *bytes)
@@ -119,6 +128,4 @@ void verify_remember(struct store *s, const struct piece *piece, const char *byt
 	tail->end = (struct store_pos){ piece->segment, piece->offset + (uint32_t)piece->len };
 	tail->len = piece->len < sizeof(tail->bytes) ? piece->len : sizeof(tail->bytes);
 	memcpy(tail->bytes, bytes + piece->len - tail->len, tail->len);
-	if (!s->first_tail.len)
-		s->first_tail = *tail;
 }

@@ -127,6 +127,9 @@ void paxos_driver_send(struct paxos_driver *d, const struct paxos_message *m)
 	const char *list = list_field(m);
 	struct paxos_message part = *m;
 
+	if (list && m->count && (m->type == PAXOS_ACCEPT || m->type == PAXOS_CHOSEN_VALUES) &&
+	    !node_may_send_entries(d->node, m->peer))
+		return;
 	/* A leader whose disk hangs must not hand over to another node whose disk hangs. */
 	if (m->type == PAXOS_ACCEPTED && slow_disk_stuck(d->node))
 		part.passive = true;

@@ -150,8 +150,11 @@ static void make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
 
 void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 {
-	struct buf *b = node_send(d->node, m->peer, m->after_persist);
+	struct buf *b;
 
+	if (m->type == RAFT_APPEND_ENTRIES && m->count && !node_may_send_entries(d->node, m->peer))
+		return;
+	b = node_send(d->node, m->peer, m->after_persist);
 	raft_body_write(b, m, node_id(d->node));
 	if (m->type == RAFT_APPEND_ENTRIES && m->count) {
 		make_entries(d, m->prev_log_index, m->count);
