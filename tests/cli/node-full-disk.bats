@@ -132,7 +132,10 @@ overwrite() {
 @test "a snapshot uses the blocks that the log has preallocated, and so frees that log" {
 	start_on 48m -- --segment-size 4M
 	overwrite 50 20
+	# A node that runs might free space while the filler still grows.
+	kv net crash n1
 	fill_quietly n1
+	kv net restart n1
 	for ((i = 0; i < 15; i++)); do
 		kv delete "k$i"
 	done
