@@ -94,7 +94,7 @@ static nodeset bare_majority(void)
 {
 	nodeset nodes = 0;
 
-	while (2 * count_of(nodes) <= set.first)
+	while (count_of(nodes) <= set.first / 2)
 		nodes |= 1U << draw_below(set.first);
 	return nodes;
 }

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 
 enum { ARGUMENTS_MAX = 48, CLUSTERS_MAX = 3, QUORUMS_MAX = 8 };
 
@@ -381,28 +380,6 @@ void operator_crash(struct node *n, uint64_t off_ns, bool power)
 	if (power && n->journal)
 		directory_cut_power(n);
 	n->start_ns = world.now_ns + off_ns;
-}
-
-void operator_exited(struct node *n, int status)
-{
-	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-	const char *errors = process_errors(n);
-
-	tell("%s ends with status %d", n->name, code);
-	if (code == EXIT_DATA && n->damaged) {
-		operator_wipe(n, 10 * MS);
-	} else if (code == EXIT_DATA && rollback_excuses_exit(n, errors)) {
-		tell("%s contradicts its leader", n->name);
-	} else if (code == EXIT_SYSTEM && space_excuses_exit(n, errors)) {
-		operator_crash(n, 200 * MS, false);
-	} else if (code == EXIT_TRIPPED || (code == EXIT_SYSTEM && n->may_fail) ||
-		   (n->may_end && (!code || code == 128 + SIGTERM))) {
-		operator_crash(n, n->off_ns, n->trip_cuts_power);
-	} else {
-		found(text_of("a node ends with status %d: %s", code, process_gist(errors)), "%s: %s", n->name,
-		      errors + (strlen(errors) > 900 && !strstr(errors, "SUMMARY") ? strlen(errors) - 900 : 0));
-		run_end();
-	}
 }
 
 /* --- New clusters --- */

@@ -179,6 +179,29 @@ static int reap(struct node *n)
 	return status;
 }
 
+/* The faults explain some exits, and the operator then does what the manual says. */
+static void judge_exit(struct node *n, int status)
+{
+	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	const char *errors = process_errors(n);
+
+	tell("%s ends with status %d", n->name, code);
+	if (code == EXIT_DATA && n->damaged) {
+		operator_wipe(n, 10 * MS);
+	} else if (code == EXIT_DATA && rollback_excuses_exit(n, errors)) {
+		tell("%s contradicts its leader", n->name);
+	} else if (code == EXIT_SYSTEM && space_excuses_exit(n, errors)) {
+		operator_crash(n, 200 * MS, false);
+	} else if (code == EXIT_TRIPPED || (code == EXIT_SYSTEM && n->may_fail) ||
+		   (n->may_end && (!code || code == 128 + SIGTERM))) {
+		operator_crash(n, n->off_ns, n->trip_cuts_power);
+	} else {
+		found(text_of("a node ends with status %d: %s", code, process_gist(errors)), "%s: %s", n->name,
+		      errors + (strlen(errors) > 900 && !strstr(errors, "SUMMARY") ? strlen(errors) - 900 : 0));
+		run_end();
+	}
+}
+
 void process_kill(struct node *n)
 {
 	if (!n->pid)
@@ -364,5 +387,5 @@ void process_step(struct node *n)
 	}
 	judge_report(n);
 	if (!reported || n->report.exits)
-		operator_exited(n, reap(n));
+		judge_exit(n, reap(n));
 }

@@ -165,7 +165,6 @@ void operator_begin(void);
 void operator_start(struct node *);
 /* The node goes down, and starts again after this time if the manual allows it. */
 void operator_crash(struct node *, uint64_t off_ns, bool power);
-void operator_exited(struct node *, int status);
 /* The arguments are the members before the latest entry. */
 void operator_members_changed(nodeset voters, nodeset learners);
 void operator_wipe(struct node *, uint64_t off_ns);
