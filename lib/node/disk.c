@@ -11,12 +11,15 @@ static const uint64_t VERIFY_EVERY_NS = 250 * UINT64_C(1000000);
 static void verify(struct node *n)
 {
 	struct store_report report;
+	int rc;
 
 	if (n->now_ns < n->verify_due_ns)
 		return;
 	n->verify_due_ns = n->now_ns + VERIFY_EVERY_NS;
-	if (store_verify(n->store, &report))
-		die(EXIT_DATA, "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the "
+	rc = store_verify(n->store, &report);
+	if (rc)
+		die(rc == STORE_ESYSTEM ? EXIT_SYSTEM : EXIT_DATA,
+		    "%s; node '%s' stops, because a restart would lose what it acknowledges.  Put back the "
 		    "current files if they were only moved.  Otherwise start it with an empty directory, and it copies "
 		    "the state from its peers", report.text, n->id);
 	if (n->snapshot_index && !n->taking && !n->receiving &&

@@ -32,8 +32,6 @@ void node_die(enum store_error error, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	if (error == STORE_ESYSTEM && repair_directory_is_gone())
-		die(EXIT_DATA, "%s; the data directory was deleted or moved while the node was running", text);
 	if (status[-error] == EXIT_DATA)
 		repair_die(text);
 	die(status[-error], "%s", text);

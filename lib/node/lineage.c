@@ -323,7 +323,7 @@ void lineage_diverged(struct node *n, const struct lineage_sender *sender, uint6
 			return;
 		l->warn_ns = n->now_ns + WARN_EVERY_NS;
 		warn("node '%s' ignores '%s': their logs have diverged at index %" PRIu64 ", probably because disks were "
-		     "rolled back; if no leader is elected, see \"Rolled-back disks\" in raft-node(1)",
+		     "rolled back; if no leader is elected, see \"Disk rollbacks\" in raft-node(1)",
 		     n->id, sender->name, node_visible(n, index));
 		return;
 	}

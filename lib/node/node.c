@@ -69,7 +69,6 @@ void node_open_store(struct node *n, const char *cluster)
 	}
 	repair_set_directory(options.dir);
 	node_check(store_open(&n->store, &options, &report), &report);
-	repair_note_open();
 }
 
 /* Of a text as cluster_text makes it; none: a joiner. */

@@ -3,7 +3,6 @@
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -13,7 +12,6 @@
 #include <unistd.h>
 
 static char directory[PATH_MAX];
-static bool was_open;
 
 void repair_set_directory(const char *dir)
 {
@@ -22,20 +20,6 @@ void repair_set_directory(const char *dir)
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
 	snprintf(directory, sizeof(directory), "%s%.*s", len && *dir == '-' ? "./" : "", (int)len, dir ? dir : "");
-}
-
-void repair_note_open(void)
-{
-	was_open = true;
-}
-
-/* Every open directory has the file `lock`, so an emptied directory counts as gone too. */
-bool repair_directory_is_gone(void)
-{
-	char lock[PATH_MAX + 8];
-
-	snprintf(lock, sizeof(lock), "%s/lock", directory);
-	return was_open && *directory && access(lock, F_OK) && errno == ENOENT;
 }
 
 /* True if mv can rename the directory, and the node can then create it again in the same place. */

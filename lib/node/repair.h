@@ -2,8 +2,6 @@
 #ifndef NODE_REPAIR_H
 #define NODE_REPAIR_H
 
-#include <stdbool.h>
-
 /* Remembers the node's data directory. NULL: the node has none. */
 void repair_set_directory(const char *dir);
 
@@ -14,8 +12,5 @@ void repair_die(const char *damage);
 /* Prints `finding`, then the commands that keep the data of either side, and exits with status 3. */
 __attribute__((noreturn))
 void repair_die_diverged(const char *id, const char *finding);
-/* Call once the store has opened the directory. */
-void repair_note_open(void);
-bool repair_directory_is_gone(void);
 
 #endif

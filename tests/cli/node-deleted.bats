@@ -33,14 +33,18 @@ write_keys() {
 	done
 }
 
-# assert_stops REGEX: a write one second later gets no reply, and the node names this file.
-assert_stops() {
+# assert_exits STATUS REGEX: a write one second later gets no reply, and the node exits with this message.
+assert_exits() {
 	if send 1000 '{"type":"write","key":"lost","value":1}'; then
 		fail "the node replied: $heard"
 	fi
 	reap "$pid"
-	assert_equal "$status" 3
-	assert_regex "$(cat err)" "$NODE: '$1' was deleted or replaced while the node was running; node 'n1' stops"
+	assert_equal "$status" "$1"
+	assert_regex "$(cat err)" "$NODE: $2; node 'n1' stops"
+}
+
+assert_stops() {
+	assert_exits 3 "'$1' was deleted or replaced while the node was running"
 }
 
 newest_segment() {
@@ -49,7 +53,7 @@ newest_segment() {
 
 @test "a deleted directory stops the node" {
 	rm -r d
-	assert_stops d
+	assert_exits 4 "cannot find 'd': No such file or directory"
 }
 
 @test "a directory that is replaced with a copy stops the node" {

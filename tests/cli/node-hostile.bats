@@ -268,7 +268,8 @@ outcome() {
 @test "a directory that goes while the node runs is exit 4 and named" {
 	start_node "${alone[@]}" --segment-size 64K
 	ask '{"type":"write","key":"x","value":1}'
-	rm -r "n1.$protocol"
+	mv "n1.$protocol" deleted       # at once: a missing segment alone is damage
+	rm -r deleted
 	tell "{\"src\":\"c1\",\"dest\":\"n1\",\"body\":{\"type\":\"write\",\"msg_id\":9,\"key\":\"x\",\"value\":\"$(printf '%0100000d' 0)\"}}"
 	reap "$pid"
 	assert_equal "$status" 4

@@ -186,7 +186,7 @@ static void judge_exit(struct node *n, int status)
 	const char *errors = process_errors(n);
 
 	tell("%s ends with status %d", n->name, code);
-	if (code == EXIT_DATA && n->damaged) {
+	if ((code == EXIT_DATA && n->damaged) || (code == EXIT_SYSTEM && n->deleted && strstr(errors, strerror(ENOENT)))) {
 		operator_wipe(n, 10 * MS);
 	} else if (code == EXIT_DATA && rollback_excuses_exit(n, errors)) {
 		tell("%s contradicts its leader", n->name);

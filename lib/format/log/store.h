@@ -176,7 +176,8 @@ uint64_t store_log_bytes(const struct store *);
 uint64_t store_bytes_before(const struct store *, struct store_pos);
 
 /*
- * STORE_ECORRUPT if the directory or a segment was deleted or replaced.  Not while store_flush or store_prepare runs.
+ * STORE_ESYSTEM if the directory is missing.  STORE_ECORRUPT if it was replaced, or a segment was deleted or replaced.
+ * Not while store_flush or store_prepare runs.
  */
 __attribute__((warn_unused_result))
 int store_verify(struct store *, struct store_report *);

@@ -102,6 +102,8 @@ int store_verify(struct store *s, struct store_report *report)
 
 	if (s->folder.fd < 0)
 		return 0;
+	if (access(s->folder.path, F_OK) && is_missing())
+		return folder_fail(&s->folder, "find", NULL, report);
 	if (!names_file(AT_FDCWD, s->folder.path, s->folder.fd, 0))
 		return changed(s, NULL, report);
 	if (!names_file(s->folder.fd, s->file.name, s->file.fd, s->file.filled))
