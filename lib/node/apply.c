@@ -59,7 +59,6 @@ void apply_turn(struct node *n)
 		n->given = index;
 		if (!identity_is_id(n->identity.id))
 			identity_apply(n, index);
-		checksum_add(n, index, node_entry(n, index));
 		look_ahead(n, index);
 		if (!passed_apply(n, index))
 			continue;

@@ -126,6 +126,7 @@ bool passed_apply(struct node *n, uint64_t index)
 {
 	struct wire_text command = node_entry(n, index);
 
+	checksum_add(n, index, command);
 	if (is_passed(n, index))
 		return n->machine->pass_over(n->m, index, command, &n->answer);
 	return n->machine->apply(n->m, index, command, &n->answer);

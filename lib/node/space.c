@@ -92,6 +92,7 @@ static void measure(struct node *n)
 	/* A snapshot of small keys is larger than the log that it replaces.  The one after it has to fit too. */
 	s->needed -= MIN(s->gain, 0);
 	s->gain = MAX(s->gain, 0);
+	s->plenty = (headroom(n) - s->margin) / 8;
 	/* Entries up to here are counted in `needed`. */
 	if (n->applied >= n->log.last)
 		s->mark_bytes = store_appended(n->store);
@@ -177,6 +178,8 @@ static enum space_verdict verdict(const struct node *n, size_t len, bool grows)
 bool space_is_scarce(struct node *n, size_t len)
 {
 	measure_if_older(n, FRESH_NS);
+	if (!n->space.peers && !n->space.low && in_flight(n) + (int64_t)len + RECORD_BYTES < n->space.plenty)
+		return false;
 	return verdict(n, len, true) != SPACE_ACCEPT || own_verdict(n, len, false) != SPACE_ACCEPT;
 }
 

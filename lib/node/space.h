@@ -33,6 +33,7 @@ struct space {
 	int64_t margin;                 /* of the headroom; also the full size of the reserve */
 	int64_t needed;                 /* for the next snapshot, or the rest of the current one */
 	int64_t gain;                   /* what a snapshot would free */
+	int64_t plenty;                 /* while less than this is in flight, every write fits */
 	int64_t excess;                 /* by how much the last snapshot was larger than estimated */
 	uint64_t applied_bytes;         /* the log up to this value of store_appended is applied */
 	uint64_t mark_bytes, mark_index;        /* its next value, once that index is applied */
