@@ -214,7 +214,8 @@ bool space_log_fits(const struct node *n, size_t bytes)
 
 /* --- Messages --- */
 
-enum { ENTRIES, VALUES, REGISTERS, INSTANCE, DATA, FIELDS };
+/* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
+enum { ENTRIES, VALUES, ACCEPTED, REGISTERS, INSTANCE, DATA, FIELDS };
 
 /* The time and the space that an abandoned snapshot lacked must have passed and come. */
 static bool may_retry(const struct node *n)
@@ -250,13 +251,14 @@ bool space_drops(struct node *n, const struct wire_line *line)
 	/* Any message can append a vote, and the floor has room for only so many. */
 	if (log_room(n) + floor_bytes(s) < floor_bytes(s) / 4)
 		return true;
-	wire_line_body(WIRE_NAMES("entries", "values", "registers", "instance", "data"), line, field);
+	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "registers", "instance", "data"), line, field);
 	if (line->in_reply_to.kind != WIRE_ABSENT)
 		return false;
 	if (field[DATA].kind != WIRE_ABSENT)
 		return !may_retry(n);
 	bytes = field[INSTANCE].kind != WIRE_ABSENT ? line->body.len + RECORD_BYTES :
-		stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[REGISTERS]);
+		stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]) +
+		stored_bytes(&field[REGISTERS]);
 	if (!bytes)
 		return false;
 	s->dropped_bytes = bytes;
