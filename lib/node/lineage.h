@@ -6,7 +6,7 @@
 
 enum { LINEAGE_TERMS_MAX = 32 };
 
-/* What is known about one Raft term or Paxos ballot. */
+/* The election and the commit index of one Raft term or Paxos ballot. */
 struct lineage_term {
 	uint64_t term;
 	char proposer[WIRE_NAME_BYTES_MAX + 1];

@@ -4,6 +4,7 @@
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/write.h"
+#include "lib/format/log/folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -301,7 +302,7 @@ static int replace_file(const char *target, const struct buf *b, struct store_re
 		return STORE_ESYSTEM;
 	}
 	if (write_file(aside, b) < 0 || rename(aside, target) < 0) {
-		report->no_room = errno == ENOSPC || errno == EDQUOT;
+		report->no_room = folder_is_full(errno);
 		snprintf(report->text, sizeof(report->text), "cannot write '%.400s': %s", target, strerror(errno));
 		unlink(aside);
 		return STORE_ESYSTEM;

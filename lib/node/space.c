@@ -93,7 +93,7 @@ static void measure(struct node *n)
 	s->needed -= MIN(s->gain, 0);
 	s->gain = MAX(s->gain, 0);
 	s->plenty = (headroom(n) - s->margin) / 8;
-	/* Entries up to here are counted in `needed`. */
+	/* Entries have no byte offsets here.  So in_flight counts from a mark, which advances once its entry is applied. */
 	if (n->applied >= n->log.last)
 		s->mark_bytes = store_appended(n->store);
 	if (n->applied >= MIN(s->mark_index, n->log.last)) {
@@ -217,7 +217,7 @@ bool space_log_fits(const struct node *n, size_t bytes)
 /* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
 enum { ENTRIES, VALUES, ACCEPTED, REGISTERS, INSTANCE, DATA, FIELDS };
 
-/* The time and the space that an abandoned snapshot lacked must have passed and come. */
+/* A retry waits for the space that was lacking, but not for ever: the next snapshot may be smaller. */
 static bool may_retry(const struct node *n)
 {
 	const struct space *s = &n->space;
@@ -299,6 +299,7 @@ bool space_snapshot_may_write(struct node *n, size_t bytes)
 	int64_t lacking;
 
 	measure(n);
+	/* With the reserve spent, snapshot_room is less than the free space.  Half a margin then suffices for the log. */
 	if (snapshot_room(n) < (int64_t)bytes && free_bytes(n) < (int64_t)bytes + n->space.margin / 2)
 		return false;
 	lacking = (int64_t)bytes + floor_bytes(&n->space) - free_bytes(n);

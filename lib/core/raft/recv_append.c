@@ -2,8 +2,8 @@
  * recv_append: append_entries at a follower (Raft 5.3, and Figure 2's five rules for its receiver).
  *
  * The consistency check keeps the Log Matching Property: what follows a matching entry of the leader's is
- * the leader's. What is committed is never cut or appended again, whatever a late or repeated message says
- * (willemt/raft#118). A message that contradicts it is refused: its sender has lost entries.
+ * the leader's. A late or repeated message never truncates or rewrites committed entries (willemt/raft#118).
+ * A message that contradicts a committed entry is refused: its sender has lost entries.
  */
 #include "lib/core/raft/core.h"
 
