@@ -290,6 +290,8 @@ static void take_message(struct paxos_driver *d, const struct wire_line *line, s
 	o->unknown = !paxos_body_read(d->names, line, &m, &d->in, &data, &o->why);
 	if (o->unknown || o->why || !admits(d, line, &m) || !paxos_driver_agrees(d, line, &m))
 		return;
+	if (!paxos_driver_has_room(d, &m))
+		return;
 	if (m.type == PAXOS_SYNC_OK)
 		paxos_driver_gathered(d, &m);
 	/* A page for a backup would restart the core's own series of pages. */

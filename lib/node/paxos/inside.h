@@ -144,6 +144,8 @@ void paxos_driver_hold(struct paxos_driver *, struct store_pos pos);
 /* --- paxos/accept.c --- */
 /* Moves slots that no longer follow a gap into the runtime's log. */
 void paxos_driver_fill(struct paxos_driver *);
+/* False if the disk has no room for the values that this message would make the node accept again. */
+bool paxos_driver_has_room(struct paxos_driver *, const struct paxos_message *);
 void paxos_driver_accept(struct paxos_driver *, const struct paxos_in *, const struct paxos_out *);
 
 /* --- paxos/send.c --- */
