@@ -11,6 +11,9 @@
  * poll costs `look_ns`. The program becomes idle with wake_ns = now_ns if its time passes until_ns, or if it reads a
  * clock after writing to stdout. A sleep that ends by until_ns needs no exchange if the program has written nothing.
  * Input arrives line by line: stdin is never read beyond the bytes that a `go` announced.
+ *
+ * All times are on the program's monotonic clock, which can drift but never jumps. Its wall clock shows
+ * START_UNIX_NS + step_ns more. A step, and the end of a host's pause, are announced by a wake-up.
  */
 #ifndef FORMAT_VIRTUAL_H
 #define FORMAT_VIRTUAL_H
@@ -49,6 +52,8 @@ enum { VIRTUAL_FILES_MAX = 16384 };     /* a host's limit of open files */
 struct virtual_go {
 	uint64_t at_ns, until_ns;
 	uint64_t bytes;                 /* bytes added to the stdin pipe since the last `go` */
+	int64_t step_ns;                /* the sum of the steps of the wall clock */
+	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
 };
 
 struct virtual_idle {

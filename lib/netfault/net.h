@@ -12,6 +12,7 @@
 #ifndef NETFAULT_NET_H
 #define NETFAULT_NET_H
 
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/fault/fault.h"
 #include "lib/netfault/router/access.h"
@@ -147,11 +148,6 @@ static inline bool net_is_for_proxies(const struct net_options *o)
 static inline uint64_t least(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
-}
-
-static inline uint64_t later(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
 }
 
 /* Does init name this node (--members)? */

@@ -158,7 +158,7 @@ static struct file *file_of(const struct statx *x, bool by_name)
 		tsearch(f, &files, compare);
 	}
 	f->number = is_new(x) ? ++numbers[proc_has(key.dev)] : 0;
-	f->born_ns = f->written_ns = f->changed_ns = sim.now_ns;
+	f->born_ns = f->written_ns = f->changed_ns = clock_wall();
 	f->noted = true;
 	f->gone = false;
 	return f;
@@ -216,7 +216,7 @@ void file_written(struct thread *t, int fd)
 			return;
 		*known = file_of(&x, false);
 	}
-	note(*known, sim.now_ns);
+	note(*known, clock_wall());
 }
 
 enum effect { MAKES, REMOVES, MOVES, WRITES };
@@ -231,13 +231,13 @@ static struct file *change(char *path, enum effect effect)
 	if (there == (effect == MAKES))
 		return NULL;
 	if (f) {
-		note(f, sim.now_ns);
+		note(f, clock_wall());
 	} else {
 		memcpy(made.path, path, sizeof(made.path));
-		made.at_ns = sim.now_ns;
+		made.at_ns = clock_wall();
 	}
 	if (effect != WRITES && look_at(dirname(path), 0, &parent))
-		note(file_of(&parent, true), sim.now_ns);
+		note(file_of(&parent, true), clock_wall());
 	return effect == REMOVES && (x.stx_nlink == 1 || S_ISDIR(x.stx_mode)) ? f : NULL;
 }
 
@@ -322,7 +322,7 @@ static void on_open(struct thread *t)
 /* Replaces a timestamp that the real clock set during the run. */
 static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_t ns)
 {
-	const uint64_t unix_ns = sim.start_unix_ns + ns;
+	const uint64_t unix_ns = ns;
 
 	if (ns_of(*at) > began || is_on_no_disk(x))
 		*at = (struct statx_timestamp){ .tv_sec = (int64_t)(unix_ns / SECOND_NS), .tv_nsec = (uint32_t)(unix_ns % SECOND_NS) };
@@ -342,9 +342,9 @@ static void show(struct statx *x, bool by_name)
 	uint64_t changed = ns_of(x->stx_ctime);
 
 	if (!f->noted && changed != f->seen && !is_on_no_disk(x)) {
-		f->changed_ns = sim.now_ns;
+		f->changed_ns = clock_wall();
 		if (ns_of(x->stx_mtime) == changed)
-			f->written_ns = sim.now_ns;
+			f->written_ns = clock_wall();
 	}
 	f->noted = false;
 	f->seen = changed;

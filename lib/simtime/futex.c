@@ -43,12 +43,6 @@ static struct futex_word word_of(const struct thread *t, uint64_t at)
 	return shared_word(t, at);
 }
 
-/* A thread that a signal has stopped can be woken too. */
-static struct wait *wait_of(struct thread *t)
-{
-	return t->wait.kind == WAIT_STOPPED ? &t->held : &t->wait;
-}
-
 static struct thread *first_waiter(struct futex_word word, uint64_t bits)
 {
 	struct thread *first = NULL;
@@ -147,7 +141,10 @@ static void block(struct thread *t, uint32_t bits)
 
 	t->wait.word = word_of(t, a[0]);
 	t->wait.set = bits;
-	wait_begin(t, WAIT_FUTEX, command == FUTEX_WAIT ? clock_after(ns) : clock_deadline(clock, ns));
+	if (command == FUTEX_WAIT)
+		wait_begin(t, WAIT_FUTEX, clock_after(ns));
+	else
+		wait_until(t, WAIT_FUTEX, clock, ns);
 }
 
 static void futex_wait(struct thread *t, uint32_t bits)

@@ -228,7 +228,7 @@ static void on_getsockopt(struct thread *t)
 /* The status of a shared segment has three times, which show the present if they are set, and then two ids. */
 static void on_shmctl(struct thread *t)
 {
-	const uint64_t now = (sim.start_unix_ns + sim.now_ns) / SECOND_NS, at = t->call.a[2];
+	const uint64_t now = clock_wall() / SECOND_NS, at = t->call.a[2];
 
 	if ((t->call.a[1] != IPC_STAT && t->call.a[1] != SHM_STAT) || call_make(t, &t->call) < 0)
 		return;

@@ -43,6 +43,7 @@ void ids_fcntl(struct thread *);
 /* These handle a read, and return false if the descriptor needs no special handling. */
 bool signalfd_read(struct thread *);
 bool terminal_read(struct thread *);
+bool timerfd_read(struct thread *);
 
 void terminal_created(void);
 /* Waits until the kernel has processed the last transfer on a terminal.  `next`: whose call runs next, or NULL. */

@@ -133,7 +133,7 @@ static void on_queue(struct thread *t)
 		signals_expect();
 	else if (!clock_check(t, t->call.a[4], 1) && !descriptor_ready(t, t->wait.fd, t->wait.events) &&
 		 descriptor_blocks(t, t->wait.fd))
-		wait_begin(t, WAIT_AGAIN, clock_deadline(CLOCK_REALTIME, clock_get_timeout(t, t->call.a[4])));
+		wait_until(t, WAIT_AGAIN, CLOCK_REALTIME, clock_get_timeout(t, t->call.a[4]));
 }
 
 static void on_message(struct thread *t)

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { VDSO_BYTES_MAX = 1 << 16 };
@@ -259,6 +260,12 @@ static struct page *map(const struct thread *t, int fd)
 	return page;
 }
 
+static void set_bases(struct page *page)
+{
+	for (int i = 0; i < CLOCKS; i++)
+		page->base_ns[i] = clock_base(i);
+}
+
 void page_open(struct thread *t)
 {
 	const uint64_t name = t->process->vdso;         /* any string will do */
@@ -275,8 +282,7 @@ void page_open(struct thread *t)
 	}
 	p->page = map(t, (int)fd);
 	p->page->sharers = 1;
-	for (int i = 0; i < CLOCKS; i++)
-		p->page->base_ns[i] = clock_base(i);
+	set_bases(p->page);
 	at = call_make_other(t, (struct call){ SYS_mmap, { PAGE_AT, PAGE_BYTES, PROT_READ | PROT_WRITE | PROT_EXEC,
 						      MAP_SHARED | MAP_FIXED_NOREPLACE, (uint64_t)fd } });
 	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
@@ -326,6 +332,8 @@ void page_lend(const struct thread *t)
 		due += 20 * sim.look_ns;
 	if (sim.control >= 0 && sim.busy_until_ns < due)
 		due = sim.busy_until_ns;
+	if (page->base_ns[CLOCK_REALTIME] != clock_base(CLOCK_REALTIME))
+		set_bases(page);
 	page->now_ns = sim.now_ns;
 	page->look_ns = sim.read_ns;
 	page->limit_ns = sim.control >= 0 && sim.spoke ? 0 : due;

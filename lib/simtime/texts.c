@@ -44,7 +44,7 @@ static void write_machine(struct text *x)
 	for (int i = 0; i < 2; i++)
 		buf_printf(&x->out, "cpu%s 0 0 0 %" PRIu64 " 0 0 0 0 0 0\n", i ? "0" : " ", idle);
 	buf_printf(&x->out, "intr 0\nctxt 0\nbtime %" PRIu64 "\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n"
-		   "softirq 0 0 0 0 0 0 0 0 0 0 0\n", (sim.start_unix_ns - BOOT_NS) / SECOND_NS);
+		   "softirq 0 0 0 0 0 0 0 0 0 0 0\n", (later(clock_base(CLOCK_REALTIME), BOOT_NS) - BOOT_NS) / SECOND_NS);
 }
 
 /* Keeps the kernel's list of fields.  All but the total and the free memory are 0. */

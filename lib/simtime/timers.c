@@ -5,6 +5,7 @@
 #include "lib/base/err.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -23,6 +24,8 @@ struct timer {
 	int id;                         /* of a TIMER_FD, the descriptor */
 	int counter;                    /* TIMER_FD: the eventfd's id, to find other descriptors of it */
 	int clock;
+	bool follows_wall;              /* it was set to an absolute time of the wall clock */
+	bool cancels, cancelled;        /* TFD_TIMER_CANCEL_ON_SET; a step has occurred that no call has reported */
 	struct sigevent event;          /* signal 0: none */
 	uint64_t at_ns, every_ns;       /* in the time of now_of */
 	uint64_t missed;                /* the overrun of the last delivered signal */
@@ -117,9 +120,11 @@ void timers_exec(const struct process *p)
 	}
 }
 
-/* A timer of CPU time stands still while all threads wait. */
+/* A timer of CPU time stands still while all threads wait.  A step of the wall clock moves only absolute timers. */
 static uint64_t now_of(const struct timer *m)
 {
+	if (m->follows_wall)
+		return clock_wall();
 	return sim.now_ns - (clock_counts_cpu(m->clock) ? sim.slept_ns : 0);
 }
 
@@ -149,7 +154,7 @@ uint64_t timers_due(void)
 		runs = runs->next;
 	for (const struct timer *m = timers; m; m = m->next)
 		if (m->at_ns != NEVER && (runs || !clock_counts_cpu(m->clock)))
-			due = earlier(due, m->at_ns + sim.now_ns - now_of(m));
+			due = earlier(due, clock_after(later(m->at_ns, now_of(m)) - now_of(m)));
 	return due;
 }
 
@@ -211,6 +216,14 @@ void timers_ring(void)
 	}
 }
 
+void timers_step(void)
+{
+	for (struct timer *m = timers; m; m = m->next) {
+		m->cancelled = m->cancels;
+		m->owed += m->cancels;
+	}
+}
+
 /* --- timerfds and POSIX timers: an itimerspec has the interval, then the first expiration --- */
 
 /* Returns the timer's setting as the call's result, to the optional address `at`. */
@@ -227,7 +240,8 @@ static void show(struct thread *t, uint64_t at, const struct timer *m)
 /* Returns the timer that the thread's call names, or NULL.  The kernel knows no timer, and so gives the error. */
 static struct timer *timer_of(const struct thread *t)
 {
-	bool is_fd = t->call.nr == SYS_timerfd_settime || t->call.nr == SYS_timerfd_gettime;
+	const long nr = t->call.nr;
+	const bool is_fd = nr == SYS_timerfd_settime || nr == SYS_timerfd_gettime || nr == SYS_read || nr == SYS_readv;
 	struct timer *m = find(t->process, is_fd ? TIMER_FD : TIMER_POSIX, (int)t->call.a[0]);
 	const int counter = m || !is_fd || !timers ? 0 : counter_of(t->process, (int)t->call.a[0]);
 
@@ -235,6 +249,29 @@ static struct timer *timer_of(const struct thread *t)
 		if (other->counter == counter)
 			m = other;
 	return m;
+}
+
+/* A read that has to wait is retried, because a step may cancel the timer meanwhile. */
+bool timerfd_read(struct thread *t)
+{
+	const int fd = (int)t->call.a[0];
+	struct timer *m = timers;
+
+	while (m && !m->cancels)
+		m = m->next;
+	if (!m || !(m = timer_of(t)) || !m->cancels || (t->call.nr == SYS_read && t->call.a[2] < sizeof(uint64_t)))
+		return false;
+	if (m->cancelled) {
+		counter_clear(t, fd);
+		m->cancelled = false;
+		m->owed = 0;
+		call_answer(t, -ECANCELED);
+		return true;
+	}
+	if (!descriptor_blocks(t, fd) || descriptor_ready(t, fd, POLLIN))
+		return false;
+	transfer_wait(t, fd, POLLIN);
+	return true;
 }
 
 static void on_settime(struct thread *t)
@@ -252,9 +289,15 @@ static void on_settime(struct thread *t)
 		m->owed = 0;
 	}
 	show(t, a[3], m);
+	m->follows_wall = a[1] & TIMER_ABSTIME && clock_is_wall(m->clock);
+	m->cancels = m->follows_wall && m->kind == TIMER_FD && a[1] & TFD_TIMER_CANCEL_ON_SET;
 	arm(m, first, every);
 	if (first && a[1] & TIMER_ABSTIME)
-		m->at_ns = clock_counts_cpu(m->clock) ? first : clock_deadline(m->clock, first);
+		m->at_ns = m->follows_wall || clock_counts_cpu(m->clock) ? first : clock_deadline(m->clock, first);
+	/* Linux reports an unread cancellation here, although it arms the timer. */
+	if (first && m->cancels && m->cancelled)
+		call_answer(t, -ECANCELED);
+	m->cancelled = false;
 }
 
 static void on_timerfd_create(struct thread *t)

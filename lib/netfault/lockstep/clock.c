@@ -38,3 +38,14 @@ uint64_t clock_when(const struct clock *c, uint64_t shown_ns)
 		at_ns += step;
 	return at_ns;
 }
+
+/* A node in lockstep has only one clock, so the offset moves that. */
+bool clock_skew(struct party *p, int64_t offset_ns, double drift)
+{
+	const uint64_t now_ns = p->l->router.now_ns;
+	const int64_t drifted_ns = (int64_t)(clock_shows(&p->clock, now_ns) - now_ns), old_step_ns = p->step_ns;
+
+	p->clock = (struct clock){ now_ns, p->l->options->virtual_time ? drifted_ns : offset_ns, drift };
+	p->step_ns = offset_ns - p->clock.offset_ns;
+	return p->step_ns != old_step_ns;
+}

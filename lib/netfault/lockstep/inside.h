@@ -63,12 +63,13 @@ struct party {
 	const char *journal;            /* --lose-unsynced: a directory */
 
 	/* Time. */
-	struct clock clock;
+	struct clock clock;             /* under `virtual`: the monotonic clock */
+	int64_t step_ns;                /* under `virtual`: how far the wall clock is ahead of `clock` */
 	uint64_t shown_ns;              /* by its clock, when it acted last: it never goes back */
 	uint64_t wake_shown_ns;         /* when it wants to be woken, by its clock */
 	uint64_t busy_ns;               /* it has got as far as that; its output is sent then */
 	bool speaks;                    /* its output waits for that time */
-	bool paused;
+	bool paused;                    /* a host still gets turns, for its network */
 	bool killed;                    /* down with the power on; after a kill, a host's simtime stays alive */
 	bool kill_due;                  /* the next turn is VIRTUAL_KILL */
 	bool polls;                     /* simtime has stretched its wait */
@@ -276,6 +277,8 @@ const char *party_refuse(const struct router_end *, enum fault_kind);
 uint64_t clock_shows(const struct clock *, uint64_t at_ns);
 /* The first time at which it shows that. */
 uint64_t clock_when(const struct clock *, uint64_t shown_ns);
+/* Applies a skew to the party's clocks.  Returns true if that steps the wall clock of a program under simtime. */
+bool clock_skew(struct party *, int64_t offset_ns, double drift);
 
 /* --- heap.c --- */
 

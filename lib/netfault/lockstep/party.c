@@ -14,6 +14,12 @@
 #include <string.h>
 #include <sys/wait.h>
 
+/* True if the party gets no turn.  A paused host's kernel keeps running. */
+static bool is_frozen(const struct party *p)
+{
+	return p->paused && !p->l->options->hosts;
+}
+
 /* Puts the party into the heap, at the time of its next action. */
 static void party_schedule(struct party *p)
 {
@@ -24,7 +30,7 @@ static void party_schedule(struct party *p)
 		due = p->restart_ns;
 	else if (p->speaks)
 		due = p->busy_ns;
-	else if (p->paused)
+	else if (is_frozen(p))
 		due = FAULT_NEVER;
 	else if (p->held.len)
 		due = later(p->busy_ns, l->router.now_ns);
@@ -216,7 +222,7 @@ void party_take(struct party *p, const char *line, size_t len)
 {
 	if (!p->pid)
 		return;         /* it died before it could read that */
-	if (p->paused || p->speaks || p->held.len || p->busy_ns > p->l->router.now_ns)
+	if (is_frozen(p) || p->speaks || p->held.len || p->busy_ns > p->l->router.now_ns)
 		hold(p, line, len);
 	else if (turn_later(p, line, len))
 		party_schedule(p);
@@ -288,10 +294,15 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	if (o->kind == FAULT_ORDER_RESTART && !p->pid)
 		party_start(p);
 	if (o->kind == FAULT_ORDER_SKEW) {
-		p->clock = (struct clock){ p->l->router.now_ns, o->offset_ns, o->drift };
+		/* A step can make a timer due. */
+		if (clock_skew(p, o->offset_ns, o->drift))
+			p->wake_shown_ns = 0;
 		party_schedule(p);
 	}
 	if ((o->kind == FAULT_ORDER_PAUSE || o->kind == FAULT_ORDER_RESUME) && p->pid && !p->killed) {
+		/* In the pause, a host has reported only the timers of its network. */
+		if (p->paused && p->l->options->hosts)
+			p->wake_shown_ns = 0;
 		p->paused = o->kind == FAULT_ORDER_PAUSE;
 		party_schedule(p);
 	}

@@ -239,6 +239,7 @@ static bool turn_by_socket(struct party *p, const char *line, size_t len)
 	struct virtual_go go = {
 		.at_ns = p->shown_ns, .until_ns = shown(p, run_until(p->l)),
 		.bytes = p->kill_due ? VIRTUAL_KILL : p->unannounced + (line ? len + 1 : 0),
+		.step_ns = p->step_ns, .paused = p->paused,
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();

@@ -17,7 +17,7 @@ void datagram_queue(struct sock *s, const struct packet *p, const char *data)
 
 	if (s->queue_bytes > 2 * (size_t)(unsigned)option_of(s, SOL_SOCKET, SO_RCVBUF, QUEUE_BYTES))
 		return;
-	queued.stamp_us = (sim.start_unix_ns + sim.now_ns) / 1000;
+	queued.stamp_us = clock_wall() / 1000;
 	buf_add(&s->queue, &queued, sizeof(queued));
 	buf_add(&s->queue, data, p->len);
 	s->queue_bytes += p->len + OVERHEAD_BYTES;
