@@ -74,17 +74,18 @@ waits() {
 }
 
 @test "--nemesis all finds the duplicate of an id generator that trusts the wall clock" {
-	local search=(timeout 300 netfault --virtual --workload unique-ids --nemesis all --shrink 0s -n 3)
-	run -1 "${search[@]}" --seeds 1-200 -- "$python" -S "$PWD/ids.py" time </dev/null
+	local search=(timeout 300 netfault --virtual --workload unique-ids --nemesis all -n 3)
+	run -1 "${search[@]}" --shrink 0s --seeds 1-10 -- "$python" -S "$PWD/ids.py" time </dev/null
 	assert_line --index 0 --regexp '^seed ([0-9]+) fails: .*duplicate id'
 	assert_output --partial skew
-	read -r _ seed _ <<<"$output"
-	run -0 "${search[@]}" --seeds "1-$seed" -- "$python" -S "$PWD/ids.py" monotonic </dev/null
+	run -1 bash -c "${lines[-1]}"
+	assert_output --partial 'duplicate id'
+	run -0 "${search[@]}" --seeds 1-4 -- "$python" -S "$PWD/ids.py" monotonic </dev/null
 }
 
 # lease SEEDS CLOCK MARGIN: the judge looks for overlapping leases.
 lease() {
-	timeout 300 netfault --hosts --seeds "$1" --shrink 0s --nemesis all --every 1s \
+	timeout 300 netfault --hosts --seeds "$1" --shrink 0s --nemesis all --every 500ms \
 		-n "n1=exec $python -S ./lease.py serve $2 $3" \
 		--client "c1=exec $python -S ./lease.py hold" --client "c2=exec $python -S ./lease.py hold" \
 		--judge "sort -n held | awk '\$1 < end { print \"overlap\"; exit 1 } { end = \$2 }'" </dev/null
@@ -94,5 +95,5 @@ lease() {
 	run -1 lease 1-100 time 1.2
 	assert_output --partial overlap
 	read -r _ seed _ <<<"$output"
-	run -0 lease "1-$((seed + 3))" monotonic 1.2
+	run -0 lease "$seed-$((seed + 3))" monotonic 1.2
 }

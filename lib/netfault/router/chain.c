@@ -7,11 +7,12 @@ enum {
 	SPAN_MAX = 4,                   /* steps that a fault lasts */
 	RECOVERY_REPLIES = 8,           /* end the step before a chain and the step after it */
 	STORM_MESSAGES = 1000,          /* per node, end any step: a program that floods must not use up the search */
+	REWOUND_REQUESTS = 2,           /* a program may notice that the time equals that of its last request */
 	GRAIN_NS = 10000,               /* steps end at multiples of this */
 	MS = 1000000,
 };
 
-enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, HOLD, MOVES };
+enum move { CUT, MUTE, DEAFEN, BRIDGE, PAUSE, CRASH, CRASH_ALL, SKEW, LOSS, SLOW, HOLD, REWIND, MOVES };
 
 /* Sets of moves, as bits. A silenced node cannot serve as the hub. */
 enum {
@@ -20,7 +21,7 @@ enum {
 	ANY = (1 << MOVES) - 1,
 };
 
-/* --nemesis must list one of a move's kinds. HOLD is never drawn by weight. */
+/* --nemesis must list one of a move's kinds. HOLD and REWIND are never drawn by weight. */
 static const struct { unsigned kinds, weight; } moves[MOVES] = {
 	[CUT] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ISOLATE, 16 },
 	[MUTE] = { FAULT_NEMESIS_PARTITION | FAULT_NEMESIS_ONE_WAY, 2 },
@@ -57,6 +58,7 @@ struct node {
 	uint64_t sent[TYPES_MAX];       /* while the chain learns the hub's type */
 	size_t last_type;
 	uint64_t forwards_ns;           /* until then, the node may be forwarding a client's request */
+	uint64_t asked_ns[REWOUND_REQUESTS];    /* the times of its last requests, the oldest first */
 	uint64_t silent_until;          /* the number of the step that ends its silence */
 };
 
@@ -69,9 +71,12 @@ struct chain {
 	uint64_t hub_sent;              /* the highest count in any node's `sent` */
 	size_t hub, reactor;            /* reactor: the node that reacted last */
 	uint64_t reaction_ns;           /* the longest time from silencing the hub to a reaction; 0: unknown */
+	bool talks;                     /* a node has sent a message to another node */
+	struct { bool waits; size_t node; uint64_t by_ns; } rewind;     /* by_ns: the next step rewinds the node */
 
 	enum style style;
-	struct step last, left;         /* the step of the last fault; what the current step still waits for */
+	struct step last;               /* the step of the last fault other than a rewind; patience 0: none */
+	struct step left;               /* what the current step still waits for */
 	uint64_t steps, faults;         /* so far; `faults` counts those of the current chain */
 	uint64_t began_ns, due_ns, messages_left;
 	size_t first_hub;               /* of the current step */
@@ -160,6 +165,7 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 {
 	struct node *n = &c->node[from];
 
+	c->talks = true;
 	if (c->learning && ++n->sent[type] >= c->hub_sent) {
 		c->hub_sent = n->sent[type];
 		c->hub_type = type;
@@ -178,6 +184,21 @@ static void see_message(struct chain *c, uint64_t now_ns, size_t from, size_t ty
 	n->last_type = type;
 }
 
+static void see_request(struct chain *c, uint64_t now_ns, size_t to)
+{
+	struct node *n = &c->node[to];
+
+	n->forwards_ns = now_ns + MS;
+	if (c->rewind.waits && n->asked_ns[0] && n->asked_ns[0] < now_ns) {
+		c->rewind.waits = false;
+		c->rewind.node = to;
+		c->rewind.by_ns = now_ns - n->asked_ns[0];
+		end_step_at(c, now_ns);
+	}
+	memmove(n->asked_ns, n->asked_ns + 1, sizeof(n->asked_ns) - sizeof(*n->asked_ns));
+	n->asked_ns[REWOUND_REQUESTS - 1] = now_ns;
+}
+
 void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *text, size_t len)
 {
 	struct wire_line line;
@@ -188,7 +209,7 @@ void chain_see(struct chain *c, uint64_t now_ns, int from, int to, const char *t
 		return;
 	type = type_of(c, line.type);
 	if (from < 0 && to >= 0)
-		c->node[to].forwards_ns = now_ns + MS;
+		see_request(c, now_ns, (size_t)to);
 	/* A request or reply that a node forwards shows nothing about its role. */
 	c->type[type].of_clients |= from < 0 || to < 0;
 	if (!c->type[type].of_clients)
@@ -225,15 +246,17 @@ static struct step draw_step(struct chain *c, bool faulty)
 	struct step s = { .at_hub = true, .replies = 3U << roll(c, 3), .patience = 8 };
 	uint64_t end = roll(c, 4);
 
-	if (c->style == CHASE) {
-		s.move = c->faults ? c->last.move : draw_move(c, SILENCING);
+	if (c->rewind.by_ns) {
+		s.move = REWIND;
+	} else if (c->style == CHASE) {
+		s.move = c->faults && c->last.patience ? c->last.move : draw_move(c, SILENCING);
 		/* The hub's messages arrive after its successor's, also if it notices that it is cut off. */
 		if (c->faults == 1 && c->reaction_ns && c->options.nemesis & FAULT_NEMESIS_SLOW && end == 0)
 			s.move = HOLD;
 	} else if (c->style == SPLIT && c->faults < 2) {
 		s.move = draw_move(c, 1U << (c->faults ? PAUSE : BRIDGE));
 		s.reactions = c->options.node_count - 1;
-	} else if (c->faults && !faulty && !roll(c, 3)) {
+	} else if (c->faults && c->last.patience && !faulty && !roll(c, 3)) {
 		s = c->last;
 	} else {
 		s.move = draw_move(c, faulty ? ANY & ~CUTS : ANY);
@@ -296,6 +319,8 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 	} else if (move == SKEW) {
 		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .drift = 1 };
 		o->offset_ns = (int64_t)some_ns * (roll(c, 2) ? 8 : -8);
+	} else if (move == REWIND) {
+		*o = (struct fault_order){ .kind = FAULT_ORDER_SKEW, .offset_ns = -(int64_t)c->rewind.by_ns, .drift = 1 };
 	} else {
 		buf_puts(b, "<>*");
 		/* Held messages must take longer than the nodes need to react. */
@@ -308,7 +333,7 @@ static void put_fault(struct chain *c, enum move move, size_t target, size_t cou
 
 static void start_fault(struct chain *c, bool faulty, struct router *r)
 {
-	const struct step s = c->left = c->last = draw_step(c, faulty);
+	const struct step s = c->left = draw_step(c, faulty);
 	size_t nodes = c->options.node_count, target = s.at_hub ? c->hub : roll(c, 2) ? c->reactor : roll(c, nodes);
 	bool groups = s.move == CUT && nodes > 4 && c->options.nemesis & FAULT_NEMESIS_PARTITION && roll(c, 2);
 	bool lingers = c->style == MIXED && s.move != PAUSE && s.move != CRASH && !roll(c, 4);
@@ -317,6 +342,10 @@ static void start_fault(struct chain *c, bool faulty, struct router *r)
 	struct fault_order o = { .nodes = NULL };
 	struct buf names = { 0 };
 
+	if (s.move == REWIND)
+		target = c->rewind.node;
+	else
+		c->last = s;
 	put_fault(c, s.move, target, count, &o, &names);
 	buf_putc(&names, '\0');
 	o.nodes = names.at;
@@ -347,6 +376,12 @@ static bool end_faults(struct chain *c, struct router *r)
 	return stays;
 }
 
+/* True if the step is to wait for the request that a rewind needs. */
+static bool prepares_rewind(struct chain *c)
+{
+	return !c->talks && c->node[c->hub].asked_ns[0] && c->options.nemesis & FAULT_NEMESIS_SKEW && roll(c, 2);
+}
+
 bool chain_step(struct chain *c, struct router *r)
 {
 	const uint64_t now_ns = r->now_ns;
@@ -364,10 +399,17 @@ bool chain_step(struct chain *c, struct router *r)
 	if (recovered)
 		c->style = styles[roll(c, STYLES)];
 	c->recovering = c->faults == c->length && !faulty;
-	if (c->recovering)
+	c->rewind.waits = false;
+	if (c->recovering) {
 		c->faults = 0;
-	else if (c->faults < c->length && !recovered && !gap)
+	} else if (c->rewind.by_ns) {
 		start_fault(c, faulty, r);
+		c->rewind.by_ns = 0;
+	} else if (c->faults < c->length && !recovered && !gap) {
+		c->rewind.waits = prepares_rewind(c);
+		if (!c->rewind.waits)
+			start_fault(c, faulty, r);
+	}
 	c->learning = !c->hub_type && !faulty && !c->force[c->steps % SPAN_MAX].id;
 	limit_step(c, now_ns);
 	return recovered;

@@ -14,6 +14,9 @@
  * replies to clients, some messages after a takeover, or after some reactions. Its time limit follows from how long the
  * nodes took to react before, so the chain adapts to any timeouts. A step without faults precedes and follows a chain.
  *
+ * Nodes that exchange no messages can agree only by their clocks. For them, half of the faults are rewinds. A step
+ * without a fault waits until a request is sent. Its node's clock is then set back to the time of an earlier request.
+ *
  * The module has no clock and no I/O. Faults start and end between two events, so a plan can repeat them exactly.
  */
 #ifndef ROUTER_CHAIN_H
