@@ -51,7 +51,7 @@ MACHINE := $(shell { $(CC) -dumpmachine || uname -m; } 2>/dev/null)
 # simtime knows the registers of these; the tests of lib/format/unsynced run by it.
 ifeq ($(filter x86_64% aarch64%,$(MACHINE)),)
 TOOLS := $(filter-out simtime,$(TOOLS))
-UNITS := $(filter-out %/unsynced,$(UNITS))
+UNITS := $(filter-out $(BUILD)/tests/unit/unsynced%,$(UNITS))
 endif
 DRIVERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/bench/*.c))
 FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))

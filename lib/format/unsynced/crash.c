@@ -172,7 +172,8 @@ static void undo_files(struct crash *c)
 
 int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint64_t *undone)
 {
-	struct crash c = { .directory = directory, .ext4 = loss->ext4, .draws = loss->seed, .commit_ns = UINT64_MAX };
+	struct crash c = { .directory = directory, .loss = loss, .ext4 = loss->ext4, .draws = loss->seed,
+			   .commit_ns = UINT64_MAX };
 	struct journal_head *head = journal_map(directory, 0);
 
 	if (!head) {

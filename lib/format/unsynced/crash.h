@@ -16,6 +16,7 @@ struct file {
 	uint64_t flushed_ns, names_ns;  /* its data, and the names in it, are durable up to these times */
 	struct entry *first, *last;     /* its entries, linked by `next` */
 	bool done, shared;              /* done: its data has been undone; shared: others write it too */
+	bool restored;                  /* the undo has given it a name */
 	struct file *older;
 };
 
@@ -29,6 +30,7 @@ struct entry {
 struct crash {
 	const char *directory;
 	glob_t nodes;                   /* the journal directories of all nodes */
+	const struct unsynced_loss *loss;
 	bool ext4;
 	uint64_t draws, undone;
 	int why;                        /* the first errno */

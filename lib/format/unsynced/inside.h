@@ -43,6 +43,12 @@ struct journal_head {
 	uint64_t timed;                 /* nonzero: the records have virtual times */
 };
 
+/* What a file keeps when the undo changes it or has to create it again. */
+struct attributes {
+	uint32_t mode, uid, gid;
+	struct timespec modified;
+};
+
 struct record {
 	uint32_t kind, bytes;           /* bytes: including the payload; a multiple of 8 */
 	uint64_t ns;                    /* strictly increasing */
@@ -50,8 +56,11 @@ struct record {
 	uint64_t dir, to_dir;           /* for a name: the inodes of its old and new directory */
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
-	uint64_t mode;                  /* of a file whose name is gone; DATA: 1 if part of a SIZE or CUT */
-	/* DATA: `have` bytes.  PATH to SWAPPED: the new and the old path, each with its NUL. */
+	uint64_t mode;                  /* DATA: 1 if part of a SIZE or CUT */
+	/*
+	 * DATA: `have` bytes.  PATH to SWAPPED: the new and the old path, each with its NUL.  These records end with
+	 * the attributes of the file that has lost its name.
+	 */
 };
 
 static inline const char *record_text(const struct record *r)
@@ -62,6 +71,11 @@ static inline const char *record_text(const struct record *r)
 static inline const struct record *record_next(const struct record *r)
 {
 	return (const struct record *)((const char *)r + r->bytes);
+}
+
+static inline const struct attributes *record_attributes(const struct record *r)
+{
+	return (const struct attributes *)record_next(r) - 1;
 }
 
 static inline bool record_resizes(const struct record *r)
@@ -77,5 +91,8 @@ struct journal_path journal_wrote_path(const char *directory, uint64_t ino, cons
 struct journal_path journal_saved_path(const char *directory, uint64_t saved);
 /* Gives a file a second name, or copies it if that fails.  `to` must not exist.  Returns 0 or an errno value. */
 int journal_link(const char *from, const char *to);
+struct attributes attributes_of(const struct stat *);
+/* Sets the attributes as far as this user may.  A symbolic link is not followed. */
+void attributes_set(const char *path, struct attributes);
 
 #endif

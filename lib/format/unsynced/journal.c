@@ -1,7 +1,6 @@
 /* journal: records data, lengths, names and flushes. */
 #include "lib/format/unsynced/inside.h"
 #include "lib/base/err.h"
-#include "lib/base/write.h"
 #include "lib/core/kit/splitmix.h"
 
 #include <errno.h>
@@ -106,11 +105,12 @@ static void commit(const struct record *r)
 	__atomic_store_n(&journal_head->tail, journal_head->tail + r->bytes, __ATOMIC_RELEASE);
 }
 
-static void put_paths(struct record fields, const char *path, const char *old)
+static void put_paths(struct record fields, const char *path, const char *old, struct attributes lost)
 {
-	struct record *r = append(fields, strlen(path) + strlen(old) + 2);
+	struct record *r = append(fields, strlen(path) + strlen(old) + 2 + sizeof(lost));
 
 	stpcpy(stpcpy((char *)(r + 1), path) + 1, old);
+	memcpy((char *)r + r->bytes - sizeof(lost), &lost, sizeof(lost));
 	commit(r);
 }
 
@@ -151,7 +151,7 @@ static struct seen *note_file(int fd, const struct stat *st)
 		return f;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	(void)!readlink(link, path, PATH_MAX - 1);
-	put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "");
+	put_paths((struct record){ RECORD_PATH, .dev = f->dev, .ino = f->ino }, path, "", attributes_of(st));
 	mknod(journal_wrote_path(journal_directory, f->ino, path).text, S_IFREG | 0600, 0);
 	f->noted = true;
 	return f;
@@ -358,35 +358,6 @@ bool journal_place(struct place *p, const char *base, const char *path)
 	return (size_t)snprintf(p->path + n, PATH_MAX - n, "/%s", last) < PATH_MAX - n;
 }
 
-static int copy(const char *from, const char *to, mode_t mode)
-{
-	int in = open(from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	int why = out < 0 || !write_from(out, in) || fchmod(out, mode & 07777) ? errno : 0;
-
-	if (in >= 0)
-		close(in);
-	if (out >= 0)
-		close(out);
-	return why;
-}
-
-int journal_link(const char *from, const char *to)
-{
-	char target[PATH_MAX] = "";
-	struct stat st;
-
-	if (!link(from, to))
-		return 0;
-	if (lstat(from, &st))
-		return errno;
-	if (S_ISREG(st.st_mode))
-		return copy(from, to, st.st_mode);
-	if (readlink(from, target, sizeof(target) - 1) > 0)
-		return symlink(target, to) ? errno : 0;
-	return mknod(to, st.st_mode, st.st_rdev) ? errno : 0;
-}
-
 void journal_save(struct naming *n)
 {
 	const struct journal_path path = journal_saved_path(journal_directory, journal_head->last_saved + 1);
@@ -416,6 +387,7 @@ static void track_saved(const struct stat *old, struct name *change)
 void journal_named(const struct naming *n, bool succeeded)
 {
 	const struct place *from = &n->from, *to = &n->to;
+	const struct attributes lost = attributes_of(&to->st);
 	struct stat st = from->st;
 
 	/* A rename between two links of one file changes nothing. */
@@ -428,10 +400,9 @@ void journal_named(const struct naming *n, bool succeeded)
 	if (n->kind == RECORD_MADE && !n->linked)
 		journal_fresh(&st);
 	if (n->saved)
-		put_paths((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "");
+		put_paths((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "", lost);
 	put_paths((struct record){ n->kind, .dev = to->dev, .ino = st.st_ino, .dir = from->dir, .to_dir = to->dir,
-				   .span = (uint64_t)st.st_size, .saved = n->saved, .mode = to->st.st_mode },
-		  to->path, from->path);
+				   .span = (uint64_t)st.st_size, .saved = n->saved }, to->path, from->path, lost);
 	MUST_RESERVE(name, names_room, names + 1);
 	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
 	if (n->saved && !S_ISDIR(to->st.st_mode))

@@ -194,4 +194,5 @@ void undo_data(struct crash *c, struct file *f, const char *path)
 		c->undone++;
 	undo_units(&u);
 	close(u.fd);
+	attributes_set(path, attributes_of(&st));
 }

@@ -98,27 +98,37 @@ static bool there(const char *path)
 	return !lstat(path, &st);
 }
 
+static int make_directory(const char *path, const struct attributes *a)
+{
+	if (mkdir(path, 0700))
+		return errno;
+	attributes_set(path, *a);
+	return 0;
+}
+
 /*
  * Gives a file the name `path` again, after it has moved to `saved`.  If saved.N is a copy, it lacks what was later
- * written through other links, so the file's present place is preferred.
+ * written through other links, so the file's present place is preferred.  A directory is created from `lost`.
  */
-static void restore(struct crash *c, struct file *f, const char *saved, const char *path, uint64_t mode)
+static void restore(struct crash *c, struct file *f, const char *saved, const char *path, const struct attributes *lost)
 {
 	char now[PATH_MAX];
-	const bool found = undo_find(c, f, now);
+	const bool found = undo_find(c, f, now), directory = lost && S_ISDIR(lost->mode);
 	struct stat st;
 
-	if (there(path) || !(f->ino || S_ISDIR(mode)))
+	if (there(path) || !(f->ino || directory))
 		return;
-	if (S_ISDIR(mode) ? mkdir(path, mode & 07777) && !crash_check(c, errno) :
-			    !crash_check(c, journal_link(found ? now : saved, path)))
+	if (!crash_check(c, directory ? make_directory(path, lost) : journal_link(found ? now : saved, path)))
 		return;
 	c->undone++;
 	add_move(c, saved, path);
-	if (!lstat(path, &st)) {
-		f->dev = st.st_dev;
-		f->ino = st.st_ino;
-	}
+	if (lstat(path, &st))
+		return;
+	f->dev = st.st_dev;
+	f->ino = st.st_ino;
+	if (c->loss->restored && !f->restored)
+		c->loss->restored(c->loss->with, f->first->r->dev, f->first->r->ino, &st);
+	f->restored = true;
 }
 
 /* True if this node has put the file there.  bind is not recorded, so each socket counts. */
@@ -151,18 +161,17 @@ static bool walk(const struct crash *c, char *path, bool removes)
 	return !file;
 }
 
-static void undo_name(struct crash *c, const struct entry *e)
+/* `from` and `to` are the present paths of the old and the new name. */
+static void undo_change(struct crash *c, const struct entry *e, const char *from, char *to)
 {
 	const struct record *r = e->r;
-	char from[PATH_MAX], to[PATH_MAX], now[PATH_MAX];
+	char now[PATH_MAX];
 	bool stayed;
 
-	follow(c, e, old_path(r), true, from);
-	follow(c, e, record_text(r), true, to);
 	follow(c, e, record_text(r), false, now);
 	stayed = !strcmp(now, to) && is_at(to, e->file);        /* another node may have replaced it */
 	if (r->kind == RECORD_GONE) {
-		restore(c, e->file, journal_saved_path(c->directory, r->saved).text, from, r->mode);
+		restore(c, e->file, journal_saved_path(c->directory, r->saved).text, from, record_attributes(r));
 	} else if (r->kind == RECORD_MADE) {
 		/* A lost directory takes its contents with it.  It stays if it holds a file of another node. */
 		c->undone += stayed && (!remove(to) || (walk(c, to, false) && walk(c, to, true)));
@@ -170,13 +179,43 @@ static void undo_name(struct crash *c, const struct entry *e)
 		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
 			add_swap(c, to, from);
 	} else if (is_within(now, c->directory)) {
-		restore(c, e->file, now, from, 0);      /* a later change has removed the new name, and is kept */
+		restore(c, e->file, now, from, NULL);   /* a later change has removed the new name, and is kept */
 	} else if (stayed && !there(from) && crash_check(c, rename(to, from) ? errno : 0)) {
 		c->undone++;
 		add_move(c, to, from);
 		if (r->saved)
-			restore(c, e[-1].file, journal_saved_path(c->directory, r->saved).text, to, r->mode);
+			restore(c, e[-1].file, journal_saved_path(c->directory, r->saved).text, to,
+				record_attributes(r));
 	}
+}
+
+struct parent { char path[PATH_MAX]; struct stat st; bool there; };
+
+static void parent_save(struct parent *p, const char *child)
+{
+	snprintf(p->path, PATH_MAX, "%.*s", (int)(strrchr(child, '/') - child + 1), child);
+	p->there = !stat(p->path, &p->st);
+}
+
+static void parent_restore(const struct parent *p)
+{
+	if (p->there)
+		utimensat(AT_FDCWD, p->path, (struct timespec[]){ { .tv_nsec = UTIME_OMIT }, p->st.st_mtim }, 0);
+}
+
+/* Undoes a change, and keeps the modification times of its directories. */
+static void undo_name(struct crash *c, const struct entry *e)
+{
+	char from[PATH_MAX], to[PATH_MAX];
+	struct parent old, new;
+
+	follow(c, e, old_path(e->r), true, from);
+	follow(c, e, record_text(e->r), true, to);
+	parent_save(&old, from);
+	parent_save(&new, to);
+	undo_change(c, e, from, to);
+	parent_restore(&old);
+	parent_restore(&new);
 }
 
 void undo_names(struct crash *c)

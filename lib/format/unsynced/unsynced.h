@@ -10,14 +10,15 @@
  * After the kill, unsynced_crash undoes a subset that the seed chooses. crash.c describes the two models.
  *
  * Limits: writes through a mapping are not traced. A mapped file of up to 16 MiB is saved whole when it is mapped and
- * after each flush. A longer file keeps such writes. Modes, times and attributes are not undone. At most 16 GiB can be
- * unflushed.
+ * after each flush. A longer file keeps such writes. Owners, modes and times are not undone, and the undo does not
+ * change them. At most 16 GiB can be unflushed.
  */
 #ifndef UNSYNCED_UNSYNCED_H
 #define UNSYNCED_UNSYNCED_H
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #define UNSYNCED_ENV "FAULTLINE_UNSYNCED"
 
@@ -25,6 +26,12 @@ struct unsynced_loss {
 	uint64_t seed;
 	bool ext4;                      /* false: the POSIX model */
 	uint64_t now_ns;                /* on the node's clock; ignored if the journal was written in real time */
+	/*
+	 * Called once for each removed file or directory that comes back, with the device and inode that it had, and
+	 * its present status.  The inode can be the same, or one that another removed file had.  May be NULL.
+	 */
+	void (*restored)(void *with, dev_t dev, ino_t old, const struct stat *now);
+	void *with;
 };
 
 /*
