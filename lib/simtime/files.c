@@ -1,68 +1,30 @@
 /*
- * files: virtualizes the file metadata that differs from run to run: timestamps, inode numbers and free space.
- *
- * A timestamp set since the run began is shown as the virtual time of the call that changed the file.  A file created
- * since then has a virtual inode number.  Other metadata is left as it is.  A change without a trapped call (through
- * mapped memory, or by another node) gets the time at which the program first observes it.
+ * files: handles the calls that change files or report their metadata, which metadata.c virtualizes.
  *
  * On a host, every file system appears as the same ext4, so that a seed repeats in another directory.
  */
 #include "lib/simtime/disk.h"
-#include "lib/base/err.h"
-#include "lib/format/virtual.h"
-#include "lib/base/clock.h"
+#include "lib/simtime/metadata.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
-#include <search.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
-#include <time.h>
 
-/* Virtual inode numbers are above those of any file system with 32-bit inodes. */
-#define NUMBER_MIN (UINT64_C(1) << 40)
-enum { BLOCK_BYTES = 4096, DISK_BLOCKS = 1 << 26, DISK_FILES = 1 << 24 };        /* of a host's disk */
-enum { SHM_MAJOR = 60 };                /* Linux gives it to no device */
+enum { DISK_BLOCKS = 1 << 26, DISK_FILES = 1 << 24 };        /* of a host's disk */
 enum { FLAGS_VALID = 0x20 };            /* the kernel's ST_VALID */
 
-struct file {
-	uint64_t dev, ino;              /* the key in `files` */
-	uint64_t number;                /* the virtual inode number; 0: show the kernel's */
-	uint64_t born_ns, written_ns, changed_ns;
-	uint64_t seen;                  /* its real ctime at the last stat */
-	bool noted;                     /* it has changed since, at a known virtual time */
-	bool gone;                      /* its last link is removed, so the kernel may reuse the inode */
-};
-
-static void *files;                     /* a tsearch tree */
-static uint64_t began;                  /* real time */
-static struct { char path[FILE_PATH]; uint64_t at_ns; } made;   /* what the last call creates; absent until it ends */
-
-void files_open(void)
-{
-	const char *since = getenv(VIRTUAL_BEGAN_ENV);
-
-	began = since ? strtoull(since, NULL, 10) : clock_read_ns(CLOCK_REALTIME);
-	unsetenv(VIRTUAL_BEGAN_ENV);
-}
-
-/* Before a file changes, the kernel's coarse file clock (a tick every few milliseconds) must be past `began`. */
 static void before_change(struct thread *t)
 {
-	const struct timespec some = { 0, 500000 };
-	static int naps;
-
 	calls_watch(t);
-	for (; naps < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; naps++)
-		nanosleep(&some, NULL);
+	metadata_await_tick();
 }
 
 /* --- Names --- */
@@ -90,7 +52,7 @@ struct call file_call(const struct thread *t)
 	case SYS_unlink: case SYS_rmdir: return (struct call){ SYS_unlinkat, { here, a[0] } };
 	case SYS_rename: return (struct call){ SYS_renameat2, { here, a[0], here, a[1] } };
 	case SYS_renameat: return (struct call){ SYS_renameat2, { a[0], a[1], a[2], a[3] } };
-	case SYS_utime: case SYS_utimes: return (struct call){ SYS_utimensat, { here, a[0] } };
+	case SYS_utime: case SYS_utimes: return (struct call){ SYS_utimensat, { here, a[0], a[1] } };
 	case SYS_truncate: return (struct call){ SYS_truncate, { here, a[0], a[1] } };
 	default: return t->call;
 	}
@@ -110,143 +72,71 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 	return *text ? BY_PATH : dir == AT_FDCWD ? BY_NOTHING : BY_DESCRIPTOR;
 }
 
-static bool look_at(const char *path, int flags, struct statx *x)
-{
-	return !statx(AT_FDCWD, path, flags | AT_NO_AUTOMOUNT, STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID, x);
-}
-
-/* --- Known files --- */
-
-static uint64_t ns_of(struct statx_timestamp t)
-{
-	return t.tv_sec < 0 ? 0 : (uint64_t)t.tv_sec * SECOND_NS + t.tv_nsec;
-}
-
-static uint64_t dev_of(const struct statx *x)
-{
-	return makedev(x->stx_dev_major, x->stx_dev_minor);
-}
-
-/* Pipes, sockets, anonymous inodes and files in /proc always count as created by the run. */
-static bool is_on_no_disk(const struct statx *x)
-{
-	return S_ISFIFO(x->stx_mode) || S_ISSOCK(x->stx_mode) || !(x->stx_mode & S_IFMT) || proc_has(dev_of(x));
-}
-
-static bool is_new(const struct statx *x)
-{
-	return is_on_no_disk(x) || ns_of(x->stx_mask & STATX_BTIME ? x->stx_btime : x->stx_ctime) > began;
-}
-
-static int compare(const void *left, const void *right)
-{
-	return memcmp(left, right, offsetof(struct file, number));
-}
-
-static struct file *file_of(const struct statx *x, bool by_name)
-{
-	const struct file key = { .dev = dev_of(x), .ino = x->stx_ino };
-	struct file *const *at = tfind(&key, &files, compare), *f = at ? *at : NULL;
-	/* The kernel may renumber a file in /proc at any time, which must not shift the numbers of other files. */
-	static uint64_t numbers[2] = { NUMBER_MIN, NUMBER_MIN };
-
-	if (f && !(f->gone && by_name))
-		return f;
-	if (!f) {
-		f = must_malloc(sizeof(*f));
-		*f = key;
-		tsearch(f, &files, compare);
-	}
-	f->number = is_new(x) ? ++numbers[proc_has(key.dev)] : 0;
-	f->born_ns = f->written_ns = f->changed_ns = clock_wall();
-	f->noted = true;
-	f->gone = false;
-	return f;
-}
-
-static void note(struct file *f, uint64_t at_ns)
-{
-	f->written_ns = f->changed_ns = at_ns;
-	f->noted = true;
-}
-
-uint64_t file_number(const char *path)
-{
-	struct statx x;
-
-	return look_at(path, 0, &x) ? file_of(&x, false)->number : 0;
-}
-
-uint64_t file_entry_number(const char *path, uint64_t real)
-{
-	struct statx x;
-
-	return look_at(path, AT_SYMLINK_NOFOLLOW, &x) && is_new(&x) ? file_of(&x, true)->number : real;
-}
-
-/* The previous call has finished, so the file that it created exists. */
-void files_settle(const struct thread *t)
-{
-	struct statx x;
-
-	terminal_settle(t);
-	if (!*made.path)
-		return;
-	if (look_at(made.path, AT_SYMLINK_NOFOLLOW, &x)) {
-		struct file *f = file_of(&x, true);
-
-		f->born_ns = made.at_ns;
-		note(f, made.at_ns);
-	}
-	made.path[0] = '\0';
-}
-
-/* --- Calls that change files --- */
+/* --- Calls that change files.  A call that fails changes no timestamp. --- */
 
 void file_written(struct thread *t, int fd)
 {
-	struct file *uncached = NULL, **known = &uncached;
+	struct inode *uncached = NULL, **known = &uncached;
+	struct opened o;
 	struct statx x;
 
 	if (descriptor_kind(t, fd) != KIND_UNKNOWN && fd < KINDS_MAX)
 		known = &t->process->known[fd].file;
 	if (!*known) {
 		before_change(t);
-		if (!look_at(proc_directory(t, fd).text, 0, &x))
+		if ((disk_look(t, (uint64_t)fd, &o) && (o.flags & O_ACCMODE) == O_RDONLY) ||
+		    !metadata_read(proc_directory(t, fd).text, 0, &x))
 			return;
-		*known = file_of(&x, false);
+		*known = metadata_of(&x, false);
 	}
-	note(*known, clock_wall());
+	metadata_written(*known);
 }
 
-enum effect { MAKES, REMOVES, MOVES, WRITES };
-
-/* Returns the file if the call is to remove its last link, or NULL. */
-static struct file *change(char *path, enum effect effect)
+static void note_parent(char *path)
 {
-	struct statx x, parent;
-	bool there = look_at(path, effect == WRITES ? 0 : AT_SYMLINK_NOFOLLOW, &x);
-	struct file *f = there && effect != MAKES ? file_of(&x, true) : NULL;
+	struct statx parent;
 
-	if (there == (effect == MAKES))
-		return NULL;
-	if (f) {
-		note(f, clock_wall());
-	} else {
-		memcpy(made.path, path, sizeof(made.path));
-		made.at_ns = clock_wall();
-	}
-	if (effect != WRITES && look_at(dirname(path), 0, &parent))
-		note(file_of(&parent, true), clock_wall());
-	return effect == REMOVES && (x.stx_nlink == 1 || S_ISDIR(x.stx_mode)) ? f : NULL;
+	if (metadata_read(dirname(path), 0, &parent))
+		metadata_written(metadata_of(&parent, true));
 }
+
+/* Records the file that the call has created at `path`. */
+static void note_created(char *path, int flags)
+{
+	struct statx x;
+
+	if (metadata_read(path, flags, &x))
+		metadata_add(&x);
+	note_parent(path);
+}
+
+enum effect { CREATES, LINKS_FROM, LINKS_TO, MOVES, REMOVES, TRUNCATES };
 
 /* For each path of a file_call: the argument that holds its directory. */
 static const struct { long nr; int dir; enum effect effect; } changes[] = {
-	{ SYS_mknodat, 0, MAKES }, { SYS_linkat, 0, MOVES }, { SYS_linkat, 2, MAKES }, { SYS_unlinkat, 0, REMOVES },
-	{ SYS_renameat2, 0, MOVES }, { SYS_renameat2, 2, REMOVES }, { SYS_utimensat, 0, WRITES },
-	{ SYS_truncate, 0, WRITES },
+	{ SYS_mknodat, 0, CREATES }, { SYS_linkat, 0, LINKS_FROM }, { SYS_linkat, 2, LINKS_TO },
+	{ SYS_unlinkat, 0, REMOVES }, { SYS_renameat2, 0, MOVES }, { SYS_renameat2, 2, REMOVES },
+	{ SYS_truncate, 0, TRUNCATES },
 };
+
+/* A path of a call, and the file that is there before the call. */
+struct target { char path[FILE_PATH]; enum effect effect; bool exists; struct statx x; };
+
+static void note_target(struct target *to)
+{
+	struct inode *f = to->exists ? metadata_of(&to->x, true) : NULL;
+
+	if (to->effect == CREATES) {
+		note_created(to->path, AT_SYMLINK_NOFOLLOW);
+		return;
+	}
+	if (f)
+		(to->effect == TRUNCATES ? metadata_written : metadata_changed)(f);
+	if (f && to->effect == REMOVES && (to->x.stx_nlink == 1 || S_ISDIR(to->x.stx_mode)))
+		f->state = INODE_REMOVED;
+	if (to->effect != LINKS_FROM && to->effect != TRUNCATES)
+		note_parent(to->path);
+}
 
 /* A JVM reads the files that earlier JVMs left there.  It also works without them. */
 static bool hides(struct thread *t, const char *path, long error)
@@ -262,23 +152,85 @@ static bool hides(struct thread *t, const char *path, long error)
 static void on_names(struct thread *t)
 {
 	const struct call c = file_call(t);
-	char path[FILE_PATH];
-	struct file *removed = NULL;
+	struct target target[2];
+	size_t count = 0;
 
 	before_change(t);
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
 		const uint64_t *a = c.a + changes[i].dir;
+		struct target *to = &target[count];
 
-		if (changes[i].nr == c.nr && file_path(t, (int)a[0], a[1], path) && !hides(t, path, -EACCES))
-			removed = change(path, changes[i].effect);
+		if (changes[i].nr != c.nr || !file_path(t, (int)a[0], a[1], to->path))
+			continue;
+		if (hides(t, to->path, -EACCES))
+			return;
+		to->effect = c.nr == SYS_renameat2 && c.a[4] & RENAME_EXCHANGE ? MOVES : changes[i].effect;
+		to->exists = metadata_read(to->path, to->effect == TRUNCATES ? 0 : AT_SYMLINK_NOFOLLOW, &to->x);
+		count++;
 	}
-	if (removed && !t->written)
-		removed->gone = !call_make(t, &t->call);
+	if (call_make(t, &t->call))
+		return;
+	/* A rename between two names of one file does nothing. */
+	if (c.nr == SYS_renameat2 && count == 2 && target[1].exists && target[0].x.stx_ino == target[1].x.stx_ino)
+		return;
+	for (size_t i = 0; i < count; i++)
+		note_target(&target[i]);
 }
 
-static void on_written(struct thread *t)
+/* Applies one time of utimensat.  `real` is the timestamp that the kernel has stored. */
+static void set_time(uint64_t *ns, long nanoseconds, struct statx_timestamp real)
 {
-	file_written(t, (int)t->call.a[t->call.nr == SYS_copy_file_range ? 2 : 0]);
+	if (nanoseconds != UTIME_OMIT)
+		*ns = nanoseconds == UTIME_NOW ? clock_wall() : ns_of(real);
+}
+
+static void on_set_times(struct thread *t)
+{
+	const struct call c = file_call(t);
+	const long initial = c.a[2] ? 0 : UTIME_NOW;
+	struct timespec times[2] = { { .tv_nsec = initial }, { .tv_nsec = initial } };
+	char path[FILE_PATH];
+	const enum named by = file_path(t, (int)c.a[0], c.a[1], path);
+	struct statx x;
+	struct inode *f;
+
+	before_change(t);
+	if (by == BY_NOTHING || hides(t, path, -EACCES) || call_make(t, &t->call) ||
+	    !metadata_read(path, by == BY_PATH ? (int)c.a[3] & AT_SYMLINK_NOFOLLOW : 0, &x))
+		return;
+	if (t->call.nr == SYS_utimensat && c.a[2])
+		tracee_get(t, c.a[2], times, sizeof(times));
+	if (times[0].tv_nsec == UTIME_OMIT && times[1].tv_nsec == UTIME_OMIT)
+		return;
+	f = metadata_of(&x, by == BY_PATH);
+	metadata_changed(f);
+	set_time(&f->accessed_ns, times[0].tv_nsec, x.stx_atime);
+	set_time(&f->written_ns, times[1].tv_nsec, x.stx_mtime);
+}
+
+/* Databases make many of these calls, so they get no second stop for their result.  pwritev2 takes an offset of -1. */
+static void on_write_at(struct thread *t)
+{
+	if (t->call.a[2] && (int64_t)t->call.a[3] >= (t->call.nr == SYS_pwritev2 ? -1 : 0))
+		file_written(t, (int)t->call.a[0]);
+}
+
+/* Runs `as` for the thread's call, which changes the file `fd` if it returns at least `success`. */
+static void change_file(struct thread *t, const struct call *as, int fd, long success)
+{
+	before_change(t);
+	if (call_make(t, as) >= success)
+		file_written(t, fd);
+}
+
+static void on_ftruncate(struct thread *t)
+{
+	change_file(t, &t->call, (int)t->call.a[0], 0);
+}
+
+static void on_copy_range(struct thread *t)
+{
+	change_file(t, &t->call, (int)t->call.a[2], 1);
 }
 
 /* A host gets only the length, because tmpfs would spend much time on filling the blocks with zeros. */
@@ -287,14 +239,15 @@ static void on_fallocate(struct thread *t)
 	const uint64_t *a = t->call.a, end = a[2] + a[3];
 	struct opened o;
 
-	file_written(t, (int)a[0]);
 	if (!sim.host || a[1] & ~(uint64_t)FALLOC_FL_KEEP_SIZE || !a[3] || (a[2] | a[3] | end) > INT64_MAX ||
-	    !disk_look(t, a[0], &o) || (o.flags & O_ACCMODE) == O_RDONLY)
-		return;
-	if (a[1] || (off_t)end <= o.st.st_size)
+	    !disk_look(t, a[0], &o) || (o.flags & O_ACCMODE) == O_RDONLY) {
+		change_file(t, &t->call, (int)a[0], 0);
+	} else if (a[1] || (off_t)end <= o.st.st_size) {
+		file_written(t, (int)a[0]);
 		call_answer(t, 0);
-	else
-		call_make(t, &(struct call){ SYS_ftruncate, { a[0], end } });
+	} else {
+		change_file(t, &(struct call){ SYS_ftruncate, { a[0], end } }, (int)a[0], 0);
+	}
 }
 
 static void on_open(struct thread *t)
@@ -303,6 +256,8 @@ static void on_open(struct thread *t)
 	const uint64_t name = c.a[1], flags = c.a[2];
 	const int dir = (int)c.a[0];
 	char path[FILE_PATH];
+	struct statx x;
+	bool exists;
 
 	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || fifo_open(t, path))
 		return;
@@ -311,59 +266,16 @@ static void on_open(struct thread *t)
 		return;
 	}
 	before_change(t);
-	if (flags & O_TRUNC)
-		change(path, WRITES);
-	if (flags & O_CREAT)
-		change(path, MAKES);
+	exists = metadata_read(path, 0, &x);
+	if ((exists && !(flags & O_TRUNC && S_ISREG(x.stx_mode))) || call_make(t, &t->call) < 0)
+		return;
+	if (exists)
+		metadata_written(metadata_of(&x, true));
+	else
+		note_created(path, 0);
 }
 
 /* --- Calls that report metadata --- */
-
-/* Replaces a timestamp that the real clock set during the run. */
-static void show_time(const struct statx *x, struct statx_timestamp *at, uint64_t ns)
-{
-	const uint64_t unix_ns = ns;
-
-	if (ns_of(*at) > began || is_on_no_disk(x))
-		*at = (struct statx_timestamp){ .tv_sec = (int64_t)(unix_ns / SECOND_NS), .tv_nsec = (uint32_t)(unix_ns % SECOND_NS) };
-}
-
-static bool is_shm_directory(const struct statx *x)
-{
-	struct statx shm;
-
-	return S_ISDIR(x->stx_mode) && look_at("/dev/shm", 0, &shm) && shm.stx_ino == x->stx_ino &&
-		dev_of(&shm) == dev_of(x);
-}
-
-static void show(struct statx *x, bool by_name)
-{
-	struct file *f = file_of(x, by_name);
-	uint64_t changed = ns_of(x->stx_ctime);
-
-	if (!f->noted && changed != f->seen && !is_on_no_disk(x)) {
-		f->changed_ns = clock_wall();
-		if (ns_of(x->stx_mtime) == changed)
-			f->written_ns = clock_wall();
-	}
-	f->noted = false;
-	f->seen = changed;
-	show_time(x, &x->stx_atime, f->written_ns);
-	show_time(x, &x->stx_mtime, f->written_ns);
-	show_time(x, &x->stx_ctime, f->changed_ns);
-	if (x->stx_mask & STATX_BTIME)
-		show_time(x, &x->stx_btime, f->born_ns);
-	/* A host's disk may be in memory.  MariaDB does not flush a log that is on the device of /dev/shm. */
-	if (sim.host && is_shm_directory(x))
-		x->stx_dev_major = SHM_MAJOR;
-	if (f->number)
-		x->stx_ino = f->number;
-	if (!sim.host || is_on_no_disk(x))
-		return;
-	x->stx_blksize = BLOCK_BYTES;
-	x->stx_size = S_ISDIR(x->stx_mode) ? BLOCK_BYTES : x->stx_size;
-	x->stx_blocks = S_ISLNK(x->stx_mode) ? 0 : (x->stx_size + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512);
-}
 
 static bool put_stat(const struct thread *t, uint64_t at, const struct statx *x)
 {
@@ -388,10 +300,9 @@ static void on_stat(struct thread *t)
 	struct statx x;
 	long result = 0;
 
-	if (by == BY_NOTHING || !look_at(path, flags & AT_SYMLINK_NOFOLLOW, &x))
+	if (by == BY_NOTHING || !metadata_read(path, flags & AT_SYMLINK_NOFOLLOW, &x))
 		return;
-	if (!is_new(&x) && ns_of(x.stx_ctime) <= began && ns_of(x.stx_atime) <= began &&
-	    !(sim.host && S_ISDIR(x.stx_mode))) {
+	if (!metadata_is_virtual(&x)) {
 		proc_call(t, dir, name);
 		return;
 	}
@@ -400,7 +311,7 @@ static void on_stat(struct thread *t)
 		result = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
 	if (result)
 		return;
-	show(&x, by == BY_PATH);
+	metadata_show(&x, by == BY_PATH);
 	call_answer(t, put_stat(t, c.a[2], &x) ? 0 : -EFAULT);
 }
 
@@ -425,7 +336,7 @@ static void on_getdents(struct thread *t)
 	const struct kernel_path dir = proc_directory(t, (int)t->call.a[0]);
 	struct statx x;
 
-	if (look_at(dir.text, 0, &x) && x.stx_nlink && (sim.host || ns_of(x.stx_mtime) > began || proc_has(dev_of(&x))))
+	if (metadata_read(dir.text, 0, &x) && x.stx_nlink && (sim.host || metadata_is_recent(x.stx_mtime) || proc_has(dev_of(&x))))
 		listing_read(t, dir.text, proc_has(dev_of(&x)));
 }
 
@@ -438,13 +349,13 @@ static void on_nothing(struct thread *t)
 const struct handler file_calls[] = {
 	{ SYS_statfs, on_statfs }, { SYS_fstatfs, on_statfs }, { SYS_getdents64, on_getdents }, { SYS_openat2, on_open },
 	{ SYS_mkdirat, on_names }, { SYS_mknodat, on_names }, { SYS_symlinkat, on_names }, { SYS_linkat, on_names },
-	{ SYS_unlinkat, on_names }, { SYS_renameat2, on_names }, { SYS_utimensat, on_names }, { SYS_truncate, on_names },
-	{ SYS_ftruncate, on_written }, { SYS_fallocate, on_fallocate }, { SYS_pwrite64, on_written },
-	{ SYS_pwritev2, on_written }, { SYS_copy_file_range, on_written }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
-	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names }, { SYS_pwritev, on_written },
+	{ SYS_unlinkat, on_names }, { SYS_renameat2, on_names }, { SYS_utimensat, on_set_times }, { SYS_truncate, on_names },
+	{ SYS_ftruncate, on_ftruncate }, { SYS_fallocate, on_fallocate }, { SYS_pwrite64, on_write_at },
+	{ SYS_pwritev2, on_write_at }, { SYS_copy_file_range, on_copy_range }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
+	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names }, { SYS_pwritev, on_write_at },
 	{ SYS_creat, on_open }, { SYS_mkdir, on_names }, { SYS_mknod, on_names }, { SYS_symlink, on_names }, { SYS_link, on_names },
-	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_names },
-	{ SYS_utimes, on_names }, { SYS_pipe, on_nothing },
+	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_set_times },
+	{ SYS_utimes, on_set_times }, { SYS_pipe, on_nothing },
 	{ 0, NULL },
 };
 

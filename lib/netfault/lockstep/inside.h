@@ -11,6 +11,7 @@
 #define LOCKSTEP_INSIDE_H
 
 #include "lib/base/buf.h"
+#include "lib/format/inodes.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
@@ -98,6 +99,7 @@ struct lockstep {
 	const struct input *input;
 	size_t input_next;
 	const char *directory;          /* where processes run; NULL: here */
+	struct inodes *inodes;          /* under `virtual`; else NULL */
 
 	uint64_t still;                 /* events at this very time so far */
 	uint64_t longest_ms;            /* the CPU time of the longest computation that ended */

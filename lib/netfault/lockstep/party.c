@@ -159,11 +159,18 @@ int party_lose_unsynced(struct party *p)
 {
 	const char *name = p->end.name;
 	struct fault_stream draws = fault_stream(p->l->router.faults.seed, "unsynced", name, strlen(name), "", 0);
-	const struct unsynced_loss loss = { .seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
-					    .now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)) };
+	struct inodes *inodes = p->l->inodes;
+	const struct unsynced_loss loss = {
+		.seed = fault_bits(draws, p->crashes), .ext4 = p->l->options->ext4,
+		.now_ns = later(p->shown_ns, clock_shows(&p->clock, p->l->router.now_ns)),
+		.restored = inodes ? inodes_restored : NULL, .with = inodes,
+	};
 	uint64_t undone;
+	int why = unsynced_crash(p->journal, &loss, &undone);
 
-	return unsynced_crash(p->journal, &loss, &undone);
+	if (inodes)
+		inodes_note_all(inodes);
+	return why;
 }
 
 /* A power cut. It also loses what a killed process had not flushed. */

@@ -41,6 +41,8 @@ static void fill_in(char **word, const struct party *p, const char *root)
 		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", p->talk >= 0 ? TALK_FD : -1,
 				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)l->options->look_ns,
 				       (uintmax_t)start_unix_ns);
+	if (l->inodes)
+		*word++ = scratch_text(INODES_ENV "=%d", inodes_descriptor(l->inodes));
 	for (size_t i = 0; root && i < l->parties; i++)
 		buf_printf(&names, ",%s", l->party[i].end.name);
 	if (root)
@@ -116,6 +118,17 @@ static bool can_run(const char *program, const char *directory, const char *root
 	return process_find(program, root ? isolation_path(scratch_path(".")) : getenv("PATH"));
 }
 
+/* Runs in the new process. */
+static void prepare_child(void *party)
+{
+	const struct party *p = party;
+
+	if (p->l->inodes)
+		fcntl(inodes_descriptor(p->l->inodes), F_SETFD, 0);
+	if (p->l->options->hosts)
+		isolation_enter(party);
+}
+
 int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
@@ -124,7 +137,7 @@ int process_start(struct party *p)
 	struct buf argv = { 0 };
 	const bool traced = l->options->virtual_time || p->journal;
 	struct spawn s = { .more = more, .directory = l->directory, .same_addresses = true,
-			   .function = root ? isolation_enter : NULL, .with = p };
+			   .function = prepare_child, .with = p };
 	struct spawned spawned;
 	int pair[2] = { -1, -1 }, why;
 

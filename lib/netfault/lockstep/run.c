@@ -233,6 +233,7 @@ static void free_all(struct lockstep *l)
 	buf_release(&l->line);
 	buf_release(&l->taken);
 	buf_release(&l->without);
+	inodes_close(l->inodes);
 	free(l->asked_at);
 	free(l->heap);
 	free(l->party);
@@ -293,6 +294,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	if (options->virtual_time) {
 		addresses_keep();
 		say_when();
+		l.inodes = inodes_open(-1);
 	}
 	if (options->scratch)
 		l.directory = scratch_fresh("run");

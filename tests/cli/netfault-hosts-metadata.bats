@@ -1,0 +1,70 @@
+#!/usr/bin/env bats
+# netfault --hosts: the times and inode numbers of files, across calls, hosts, kills and power failures.
+# shellcheck disable=SC2154,SC2016
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
+
+load netfault
+
+setup() {
+	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# hosts OPTION...: the hosts' output is in $output.
+hosts() {
+	run -0 timeout 300 netfault --hosts --scratch --seed 1 "$@" </dev/null
+}
+
+@test "files keep their times and inode numbers across a kill and a power failure, and new files get other numbers" {
+	printf '{"at":"%s","type":"%s","node":"n1","for":"1s"}\n' 2h kill 3h crash >plan
+	hosts --lose-unsynced --plan plan --until 4h -n 'n1=[ -e a ] || { echo >a; sleep 1h; mkdir b; ln -s a c; sync; }
+		echo $(stat -c "%n %i %w %x %y %z" a b c); stat -c "new %i" "$(mktemp -p .)"; exec sleep 9h'
+	assert_equal "$(grep -c ': a ' <<<"$output")" 3
+	assert_equal "$(grep ': a ' <<<"$output" | sort -u | wc -l)" 1
+	assert_line --regexp ': a [0-9]+ 2023-11-14 22:13:20.* b [0-9]+ 2023-11-14 23:13:20'
+	assert_equal "$(grep -oE ' [0-9]{13}' <<<"$output" | sort -u | wc -l)" 6
+}
+
+@test "a removal or a write that a power failure undoes leaves the inode number and the modification time" {
+	cat >server <<-'SH'
+		#!/bin/sh
+		mkdir -p "$HOSTNAME" && cd "$HOSTNAME" || exit
+		if [ ! -e log ]; then
+			mkdir dir && echo >file && echo old >old && ln -s file link && echo >log && sync && sleep 5
+			echo >>log && stat -c '%n %i %y' dir file link old log
+			rm -r dir file link && echo >new && mv new old
+		else
+			stat -c '%n %i %y' dir file link log 2>/dev/null
+			grep -qs old old && stat -c '%n %i %y' old
+		fi
+		exec sleep 99
+	SH
+	chmod +x server
+	echo '{"at":"6s","type":"crash","node":"*","for":"1s"}' >plan
+	for scratch in "$PWD" ""; do
+		TMPDIR=$scratch hosts --lose-unsynced --disk posix --plan plan --until 8s -n 8 -- ./server
+		sort <<<"$output" | uniq -c >counts
+		assert_equal "$(wc -l <counts)" 40
+		assert_equal "$(awk '$1 == 2 { print $3 }' counts | sort -u | xargs)" 'dir file link log old'
+	done
+}
+
+@test "all hosts see the same time and inode number of a file" {
+	hosts -n 'n1=sleep 1; echo >a; stat -c "%i %Y" a; exec sleep 99' --client 'c1=echo >b; sleep 9; stat -c "%i %Y" a'
+	assert_equal "${lines[1]}" "${lines[0]/n1/c1}"
+	assert_line --index 1 --regexp ' 1700000001$'
+}
+
+@test "a rename, a link, a chmod and calls that fail keep the modification time" {
+	hosts -n 'n1=exec sleep 99' --client 'c1=mkdir d d/e; echo >d/e/f; echo >a; sleep 5
+		mv a b; ln b c; chmod 600 b; rm c; { rmdir d/e; mkdir d/e; mv -T d/e/f d/e; echo 3<b >&3; } 2>/dev/null
+		echo $(stat -c "%Y %Z" b d d/e d/e/f) | sed s/170000000//g'
+	assert_output 'c1: 0 5 0 0 0 0 0 0'
+}
+
+@test "a time that a program sets is kept, in the past and in the future" {
+	hosts -n 'n1=exec sleep 99' --client 'c1=touch -d @4000000000 a; touch -d @1000000000 b; echo >c; sleep 5
+		cp -p a d; touch -a c; touch -m -d @4100000000 a; stat -c "%X %Y" a b c d; touch a; stat -c "%X %Y" a'
+	assert_output "$(printf 'c1: %s %s\n' 4000000000 4100000000 1000000000 1000000000 1700000005 1700000000 \
+		4000000000 4000000000 1700000005 1700000005)"
+}
