@@ -112,8 +112,8 @@ static void on_prlimit(struct thread *t)
 	const uint64_t *a = t->call.a;
 	struct rlimit own, shown;
 
-	if (!a[0] && a[1] == RLIMIT_NOFILE && !a[2] && !getrlimit(RLIMIT_NOFILE, &own) && !call_make(t, &t->call) &&
-	    tracee_get(t, a[3], &shown, sizeof(shown)) && shown.rlim_cur == own.rlim_max)
+	if (!(int)a[0] && (int)a[1] == RLIMIT_NOFILE && !a[2] && !getrlimit(RLIMIT_NOFILE, &own) &&
+	    !call_make(t, &t->call) && tracee_get(t, a[3], &shown, sizeof(shown)) && shown.rlim_cur == own.rlim_max)
 		tracee_put(t, a[3], &(struct rlimit){ VIRTUAL_FILES_MAX, VIRTUAL_FILES_MAX }, sizeof(shown));
 }
 

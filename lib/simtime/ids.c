@@ -117,7 +117,7 @@ static void on_setpgid(struct thread *t)
 		call_answer(t, p ? -EINVAL : -ESRCH);
 		return;
 	}
-	group = c.a[1] ? (int)c.a[1] : p->id;
+	group = (int)c.a[1] ? (int)c.a[1] : p->id;
 	c.a[0] = (uint64_t)p->pid;
 	c.a[1] = (uint64_t)(group == p->id ? p->pid : group_of(group));
 	if (!call_make(t, &c))
@@ -221,7 +221,10 @@ static void on_capabilities(struct thread *t)
 /* Translates the peer's pid in SO_PEERCRED. */
 static void on_getsockopt(struct thread *t)
 {
-	if (t->call.a[1] == SOL_SOCKET && t->call.a[2] == SO_PEERCRED && !call_make(t, &t->call))
+	socklen_t len;
+
+	if ((int)t->call.a[1] == SOL_SOCKET && (int)t->call.a[2] == SO_PEERCRED && !call_make(t, &t->call) &&
+	    tracee_get(t, t->call.a[4], &len, sizeof(len)) && len >= sizeof(pid_t))
 		translate_id(t, t->call.a[3], id_of);
 }
 
@@ -230,7 +233,7 @@ static void on_shmctl(struct thread *t)
 {
 	const uint64_t now = clock_wall() / SECOND_NS, at = t->call.a[2];
 
-	if ((t->call.a[1] != IPC_STAT && t->call.a[1] != SHM_STAT) || call_make(t, &t->call) < 0)
+	if (((int)t->call.a[1] != IPC_STAT && (int)t->call.a[1] != SHM_STAT) || call_make(t, &t->call) < 0)
 		return;
 	for (uint64_t time, i = offsetof(struct shmid_ds, shm_atime); i <= offsetof(struct shmid_ds, shm_ctime); i += 8)
 		if (tracee_get(t, at + i, &time, sizeof(time)) && time)
@@ -241,7 +244,7 @@ static void on_shmctl(struct thread *t)
 
 static void on_status(struct thread *t)
 {
-	const uint64_t what = t->call.a[t->call.nr == SYS_semctl ? 2 : 1];
+	const int what = (int)t->call.a[t->call.nr == SYS_semctl ? 2 : 1];
 
 	if (t->call.nr == SYS_semctl && what == GETPID)
 		call_answer(t, id_of((int)call_make(t, &t->call)));

@@ -126,8 +126,12 @@ void listing_read(struct thread *t, const char *path, bool in_proc)
 			at = e->d_off;
 		}
 	}
-	file_seek(t, at, SEEK_SET);
-	call_reply(t, a[1], out.at, bytes, bytes || i == all.len ? (long)bytes : -EINVAL);
+	if (tracee_store(t, a[1], out.at, bytes)) {
+		file_seek(t, at, SEEK_SET);
+		call_answer(t, bytes || i == all.len ? (long)bytes : -EINVAL);
+	} else {
+		call_answer(t, -EFAULT);
+	}
 	buf_release(&all);
 	buf_release(&out);
 }

@@ -99,17 +99,18 @@ static struct thread *blocker_of(struct thread *t)
 		tracee_get(t, t->call.a[2], &held, sizeof(held));
 	tracee_put(t, t->call.a[2], &wanted, sizeof(wanted));
 	while (other && (other->wait.kind != WAIT_AGAIN || other->call.nr != SYS_fcntl ||
-			 other->call.a[1] != F_SETLKW || held.l_type == F_UNLCK || other->process->pid != held.l_pid))
+			 (int)other->call.a[1] != F_SETLKW || held.l_type == F_UNLCK ||
+			 other->process->pid != held.l_pid))
 		other = other->next;
 	return other;
 }
 
 static void on_fcntl(struct thread *t)
 {
-	const uint64_t what = t->call.a[1];
+	const int what = (int)t->call.a[1];
 	struct thread *other = what == F_SETLKW && !t->done ? t : NULL;
 
-	if (what == F_SETLEASE && t->call.a[2] != F_UNLCK)
+	if (what == F_SETLEASE && (int)t->call.a[2] != F_UNLCK)
 		run_unrepeatable("it takes a lease on a file, which the kernel breaks in real time");
 	if (what == F_SETLKW || what == F_OFD_SETLKW)
 		try(t, 1, what == F_SETLKW ? F_SETLK : F_OFD_SETLK);
@@ -123,16 +124,24 @@ static void on_fcntl(struct thread *t)
 		}
 }
 
-/* A queue's descriptor can be polled.  A message or buffer of the wrong size fails only once the queue is ready. */
+/* A queue's descriptor can be polled.  Before a wait, the kernel gets the chance to refuse the call. */
 static void on_queue(struct thread *t)
 {
+	long result;
+
 	t->wait.fd = (int)t->call.a[0];
 	t->wait.events = t->call.nr == SYS_mq_timedsend ? POLLOUT : POLLIN;
 	sim.changed = true;
-	if (t->call.nr == SYS_mq_notify)
+	if (t->call.nr == SYS_mq_notify) {
 		signals_expect();
-	else if (!clock_check(t, t->call.a[4], 1) && !descriptor_ready(t, t->wait.fd, t->wait.events) &&
-		 descriptor_blocks(t, t->wait.fd))
+		return;
+	}
+	if (descriptor_ready(t, t->wait.fd, t->wait.events) || !descriptor_blocks(t, t->wait.fd))
+		return;
+	result = transfer_try(t, t->wait.fd, t->call);
+	if (result != -EAGAIN)
+		call_answer(t, result);
+	else
 		wait_until(t, WAIT_AGAIN, CLOCK_REALTIME, clock_get_timeout(t, t->call.a[4]));
 }
 
@@ -148,7 +157,7 @@ static void on_message(struct thread *t)
 static void on_semaphore(struct thread *t)
 {
 	struct sembuf own[OPERATIONS_MAX], tried[OPERATIONS_MAX];
-	size_t count = t->call.a[2], bytes = count * sizeof(*own);
+	size_t count = (uint32_t)t->call.a[2], bytes = count * sizeof(*own);
 	const uint64_t limit = t->call.nr == SYS_semtimedop ? t->call.a[3] : 0;
 
 	if (count > OPERATIONS_MAX || clock_check(t, limit, 1) || !tracee_get(t, t->call.a[1], own, bytes))

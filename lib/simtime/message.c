@@ -11,6 +11,9 @@ static int read_header(struct message *m, const struct thread *t, uint64_t at, u
 	m->flags = (int)flags;
 	if (!tracee_get(t, at, &m->header, sizeof(m->header)))
 		return -EFAULT;
+	if (m->header.msg_name && (int)m->header.msg_namelen < 0)
+		return -EINVAL;
+	m->header.msg_namelen = (socklen_t)earlier(m->header.msg_namelen, sizeof(struct sockaddr_storage));
 	return m->header.msg_iovlen > IOV_MAX ? -EMSGSIZE : 0;
 }
 
@@ -25,15 +28,17 @@ int message_read(struct message *m, const struct thread *t, unsigned index)
 		error = read_header(m, t, a[1], a[2]);
 	} else if (nr == SYS_sendmmsg || nr == SYS_recvmmsg) {
 		error = read_header(m, t, a[1] + index * sizeof(struct mmsghdr), a[3]);
-	} else if (nr == SYS_readv || nr == SYS_writev || nr == SYS_pwritev2) {
-		m->header = (struct msghdr){ .msg_iov = (void *)(uintptr_t)a[1], .msg_iovlen = a[2] };
-		error = a[2] > IOV_MAX ? -EINVAL : 0;
+	} else if (nr == SYS_readv || nr == SYS_writev || nr == SYS_pwritev || nr == SYS_pwritev2) {
+		m->header = (struct msghdr){ .msg_iov = (void *)(uintptr_t)a[1], .msg_iovlen = (uint32_t)a[2] };
+		error = m->header.msg_iovlen > IOV_MAX ? -EINVAL : 0;
 	} else {
 		if (nr == SYS_sendto || nr == SYS_recvfrom) {
 			m->header.msg_name = (void *)(uintptr_t)a[4];
 			m->header.msg_namelen = (socklen_t)a[5];
 			m->name_len_at = a[5];
 			m->flags = (int)a[3];
+		} else if (a[2] > SSIZE_MAX) {
+			return -EFAULT;
 		}
 		m->header.msg_iovlen = 1;
 		m->piece[0] = (struct iovec){ (void *)(uintptr_t)a[1], m->bytes = earlier(a[2], INT_MAX) };
@@ -41,11 +46,35 @@ int message_read(struct message *m, const struct thread *t, unsigned index)
 	}
 	if (!error && !tracee_get(t, (uintptr_t)m->header.msg_iov, m->piece, m->header.msg_iovlen * sizeof(*m->piece)))
 		error = -EFAULT;
+	for (size_t i = 0; !error && i < m->header.msg_iovlen; i++)
+		if (m->piece[i].iov_len > SSIZE_MAX)
+			error = -EINVAL;
 	if (error)
 		m->header.msg_iovlen = 0;
 	for (size_t i = 0; i < m->header.msg_iovlen; i++)
 		m->bytes += earlier(m->piece[i].iov_len, INT_MAX);
 	return error;
+}
+
+int message_check(const struct message *m, const struct thread *t)
+{
+	const struct msghdr *h = &m->header;
+	struct sockaddr_storage name;
+	struct cmsghdr c;
+
+	if (h->msg_name && h->msg_namelen > sizeof(name))
+		return -EINVAL;
+	if (h->msg_name && !tracee_get(t, (uintptr_t)h->msg_name, &name, h->msg_namelen))
+		return -EFAULT;
+	if (h->msg_controllen > INT_MAX)
+		return -ENOBUFS;
+	for (size_t at = 0; at + sizeof(c) <= h->msg_controllen; at += CMSG_ALIGN(c.cmsg_len)) {
+		if (!tracee_get(t, (uintptr_t)h->msg_control + at, &c, sizeof(c)))
+			return -EFAULT;
+		if (c.cmsg_len < sizeof(c) || c.cmsg_len > h->msg_controllen - at)
+			return -EINVAL;
+	}
+	return 0;
 }
 
 bool message_get(const struct message *m, const struct thread *t, size_t skip, void *to, size_t n)
@@ -67,7 +96,7 @@ bool message_put(const struct message *m, const struct thread *t, const void *fr
 	for (const struct iovec *piece = m->piece; n; piece++) {
 		const size_t part = earlier(n, piece->iov_len);
 
-		if (!tracee_put(t, (uintptr_t)piece->iov_base, from, part))
+		if (!tracee_store(t, (uintptr_t)piece->iov_base, from, part))
 			return false;
 		from = (const char *)from + part;
 		n -= part;

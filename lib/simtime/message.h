@@ -18,6 +18,8 @@ struct message {
 
 /* Reads the arguments of the thread's call.  `index` counts the messages of sendmmsg and recvmmsg.  0 or -errno. */
 int message_read(struct message *, const struct thread *, unsigned index);
+/* Checks the address and the control messages of a message to send.  0 or -errno. */
+int message_check(const struct message *, const struct thread *);
 /* Copies n bytes from or to the pieces, starting `skip` bytes into them.  False: bad address. */
 bool message_get(const struct message *, const struct thread *, size_t skip, void *to, size_t n);
 bool message_put(const struct message *, const struct thread *, const void *from, size_t n);

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/epoll.h>
 
 enum {
 	SETS = 3,
@@ -95,11 +96,11 @@ bool poll_end(struct thread *t, bool late)
 		ready = fill_sets();
 	if (!ready && !late)
 		return false;
-	if (!is_select(t))
-		tracee_put(t, t->call.a[0], list.at, list.count * sizeof(*list.at));
+	if (!is_select(t) && !tracee_store(t, t->call.a[0], list.at, list.count * sizeof(*list.at)))
+		ready = -EFAULT;
 	for (int k = 0; k < SETS && is_select(t) && ready >= 0; k++)
-		if (t->call.a[k + 1])
-			tracee_put(t, t->call.a[k + 1], list.set[k], list.bytes);
+		if (t->call.a[k + 1] && !tracee_store(t, t->call.a[k + 1], list.set[k], list.bytes))
+			ready = -EFAULT;
 	wait_show_rest(t, t->wait.deadline_ns);
 	call_answer(t, ready);
 	return true;
@@ -166,14 +167,20 @@ static void on_select(struct thread *t)
 	}
 }
 
+/* All anonymous descriptors share an inode, so they all count as outside if the run has inherited one. */
+static bool is_epoll(const struct thread *t, int fd)
+{
+	return descriptor_special(t, fd) == SPECIAL_EPOLL || descriptor_kind(t, fd) == KIND_OUTSIDE;
+}
+
 /* An epoll descriptor can itself be polled.  Once it is ready, the kernel runs the call. */
 static void on_epoll_wait(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
 	const bool precise = t->call.nr == SYS_epoll_pwait2, masks = precise || t->call.nr == SYS_epoll_pwait;
-	const enum kind kind = descriptor_kind(t, (int)a[0]);
+	const uint32_t most = (uint32_t)a[2];
 
-	if (kind == KIND_UNKNOWN || kind == KIND_PIPE || kind == KIND_SOCKET || (int)a[2] <= 0 ||
+	if (!is_epoll(t, (int)a[0]) || (int64_t)a[1] < 0 || !most || most > INT32_MAX / sizeof(struct epoll_event) ||
 	    (precise && clock_check(t, a[3], 1)) || (masks && !wait_take_mask(t, a[4], a[5])))
 		return;
 	t->wait.fd = (int)a[0];

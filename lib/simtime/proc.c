@@ -112,7 +112,7 @@ static void on_path(struct thread *t)
 static void on_readlink(struct thread *t)
 {
 	bool at = t->call.nr == SYS_readlinkat;
-	uint64_t name = t->call.a[at], to = t->call.a[at + 1], room = t->call.a[at + 2];
+	uint64_t name = t->call.a[at], to = t->call.a[at + 1], room = (uint32_t)t->call.a[at + 2];
 	char path[FILE_PATH], link[FILE_PATH], shown[FILE_PATH + 32], *id = link, *number;
 	int dir = at ? (int)t->call.a[0] : AT_FDCWD;
 	struct stat st;

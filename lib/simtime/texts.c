@@ -256,7 +256,7 @@ static struct { const char *at; size_t len; } rest;
 static long take_rest(struct thread *t, uint64_t at, size_t n)
 {
 	n = n < rest.len ? n : rest.len;
-	if (n && !tracee_put(t, at, rest.at, n))
+	if (n && !tracee_store(t, at, rest.at, n))
 		return -EFAULT;
 	rest.at += n;
 	rest.len -= n;

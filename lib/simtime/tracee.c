@@ -20,18 +20,43 @@ enum {
 	ZOMBIE_POLL_US = 50,
 };
 
-/* process_vm_readv is faster, but a container may deny it. */
+/*
+ * True if process_vm_readv or process_vm_writev has stopped at memory whose protection forbids the access.
+ * /proc/PID/mem ignores the protection.  It is still needed to grow the stack, and if a container denies these calls.
+ */
+static bool is_protected(const struct thread *t, uint64_t at, ssize_t done, bool writes)
+{
+	struct mapping m;
+
+	if (!at || (done < 0 && errno != EFAULT))
+		return false;
+	at += done > 0 ? (uint64_t)done : 0;
+	if (!mapping_after(t, at, &m) || at < m.from)
+		return false;
+	return writes ? m.may[1] != 'w' : !strncmp(m.may, "---", 3);
+}
+
 static ssize_t get_some(const struct thread *t, uint64_t at, void *to, size_t n)
 {
 	const struct iovec own = { to, n }, its = { (void *)(uintptr_t)at, n };
 	const ssize_t got = process_vm_readv(t->tid, &own, 1, &its, 1, 0);
 
-	return got == (ssize_t)n ? got : pread(t->process->memory, to, n, (off_t)at);
+	if (got == (ssize_t)n || is_protected(t, at, got, false))
+		return got;
+	return pread(t->process->memory, to, n, (off_t)at);
 }
 
 bool tracee_get(const struct thread *t, uint64_t at, void *to, size_t n)
 {
 	return get_some(t, at, to, n) == (ssize_t)n;
+}
+
+bool tracee_store(const struct thread *t, uint64_t at, const void *from, size_t n)
+{
+	const struct iovec own = { (void *)(uintptr_t)from, n }, its = { (void *)(uintptr_t)at, n };
+	const ssize_t put = process_vm_writev(t->tid, &own, 1, &its, 1, 0);
+
+	return put == (ssize_t)n || (!is_protected(t, at, put, true) && tracee_put(t, at, from, n));
 }
 
 bool tracee_put(const struct thread *t, uint64_t at, const void *from, size_t n)
@@ -226,7 +251,7 @@ void call_answer(struct thread *t, long result)
 
 void call_reply(struct thread *t, uint64_t at, const void *from, size_t n, long result)
 {
-	call_answer(t, tracee_put(t, at, from, n) ? result : -EFAULT);
+	call_answer(t, tracee_store(t, at, from, n) ? result : -EFAULT);
 }
 
 /* Runs the thread to the exit of its current call.  Returns false if the thread has exited. */

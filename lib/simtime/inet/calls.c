@@ -23,6 +23,8 @@ static int classify(int family, int type, int protocol)
 		return 0;
 	if (!sim.host && protocol != MULTIPATH_TCP)
 		return 1;
+	if (type > SOCK_PACKET || protocol < 0 || protocol > MULTIPATH_TCP)
+		return -EINVAL;
 	return type == SOCK_RAW ? -EPERM : -EPROTONOSUPPORT;
 }
 
@@ -71,7 +73,14 @@ static long do_bind(struct sock *s, struct thread *t)
 	if (s->family == AF_NETLINK)
 		return port_need(s);
 	result = endpoint_get(&e, t, s, t->call.a[1], t->call.a[2]);
-	return result < 0 ? result : port_bind(s, e);
+	if (result < 0)
+		return result;
+	/* For old programs, Linux takes AF_UNSPEC with the wildcard address as AF_INET. */
+	if (result && (socklen_t)t->call.a[2] < sizeof(struct sockaddr_in))
+		return -EINVAL;
+	if (result && (s->family != AF_INET || !endpoint_is_any(&e)))
+		return -EAFNOSUPPORT;
+	return port_bind(s, e);
 }
 
 static long do_listen(struct sock *s, struct thread *t)
@@ -110,7 +119,7 @@ static long do_accept(struct sock *listener, struct thread *t)
 {
 	const int flags = t->call.nr == SYS_accept4 ? (int)t->call.a[3] : 0;
 	struct sock *s = NULL;
-	long fd;
+	long fd, error;
 
 	if (listener->state != TCP_LISTEN || flags & ~(SOCK_NONBLOCK | SOCK_CLOEXEC))
 		return listener->datagrams ? -EOPNOTSUPP : -EINVAL;
@@ -119,8 +128,7 @@ static long do_accept(struct sock *listener, struct thread *t)
 			s = o;
 	if (!s)
 		return sock_wait(listener, t, POLLIN, 0);
-	if (t->call.a[1] && (fd = endpoint_put(&s->there, t, s, t->call.a[1], t->call.a[2])))
-		return fd;
+	error = t->call.a[1] ? endpoint_put(&s->there, t, s, t->call.a[1], t->call.a[2]) : 0;
 	if ((fd = hand_over(s, t, flags)) < 0)
 		return fd;
 	s->listener = NULL;
@@ -131,7 +139,11 @@ static long do_accept(struct sock *listener, struct thread *t)
 	if (s->state == TCP_CLOSE)
 		stream_abort(s, s->error);      /* it was reset while it waited */
 	stream_give(s);
-	return fd;
+	if (!error)
+		return fd;
+	/* Linux drops a connection whose address it cannot return. */
+	call_make_other(t, (struct call){ SYS_close, { (uint64_t)fd } });
+	return error;
 }
 
 /* --- Clients --- */
@@ -238,7 +250,9 @@ static long do_shutdown(struct sock *s, struct thread *t)
 
 static long do_set_flags(struct sock *s, struct thread *t)
 {
-	s->nonblocking = t->call.a[2] & O_NONBLOCK;
+	/* The kernel refuses O_DIRECT for a socket. */
+	if (!(t->call.a[2] & O_DIRECT))
+		s->nonblocking = t->call.a[2] & O_NONBLOCK;
 	return CALL_PASSES;
 }
 
@@ -258,7 +272,7 @@ static long do_ioctl(struct sock *s, struct thread *t)
 		value = (int)(s->tcp.out.len - (what == SIOCOUTQ ? 0 : in_flight));
 	else
 		value = (int)(s->datagrams ? datagram_next_bytes(s) : sock_unread(t) + s->tcp.in.len);
-	return tracee_put(t, at, &value, sizeof(value)) ? 0 : -EFAULT;
+	return tracee_store(t, at, &value, sizeof(value)) ? 0 : -EFAULT;
 }
 
 /* --- Dispatch --- */
@@ -283,7 +297,7 @@ ON(on_send, 0, sock_send) ON(on_receive, 0, sock_receive) ON(on_sendfile, 0, soc
 
 static void on_fcntl(struct thread *t)
 {
-	if (t->call.a[1] == F_SETFL)
+	if ((int)t->call.a[1] == F_SETFL)
 		run(t, (int)t->call.a[0], do_set_flags);
 }
 

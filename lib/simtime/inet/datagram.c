@@ -165,9 +165,9 @@ static void put_control(const struct sock *s, const struct thread *t, const stru
 		add(&c, IPPROTO_IPV6, IPV6_RECVTCLASS, IPV6_TCLASS, &p->tos, sizeof(p->tos));
 	}
 	c.flags |= p->len > m->bytes ? MSG_TRUNC : 0;
-	tracee_put(t, (uintptr_t)m->header.msg_control, c.bytes, c.len);
-	tracee_put(t, m->header_at + offsetof(struct msghdr, msg_controllen), &c.len, sizeof(c.len));
-	tracee_put(t, m->header_at + offsetof(struct msghdr, msg_flags), &c.flags, sizeof(c.flags));
+	tracee_store(t, (uintptr_t)m->header.msg_control, c.bytes, c.len);
+	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_controllen), &c.len, sizeof(c.len));
+	tracee_store(t, m->header_at + offsetof(struct msghdr, msg_flags), &c.flags, sizeof(c.flags));
 }
 
 static struct packet first_of(const struct sock *s)

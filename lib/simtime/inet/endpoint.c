@@ -135,5 +135,5 @@ int endpoint_put(const struct endpoint *e, const struct thread *t, const struct 
 	if (room < 0)
 		return -EINVAL;
 	room = (int)earlier((size_t)room, len);
-	return tracee_put(t, at, &a, (size_t)room) && tracee_put(t, len_at, &len, sizeof(len)) ? 0 : -EFAULT;
+	return tracee_store(t, at, &a, (size_t)room) && tracee_store(t, len_at, &len, sizeof(len)) ? 0 : -EFAULT;
 }

@@ -208,9 +208,9 @@ static long list_all(const struct thread *t, uint64_t at)
 		return -EFAULT;
 	list.ifc_len = (int)earlier(list.ifc_buf ? (unsigned)list.ifc_len : NEVER, sizeof(all));
 	list.ifc_len -= list.ifc_len % (int)sizeof(*all);
-	if (list.ifc_buf && !tracee_put(t, (uintptr_t)list.ifc_buf, all, (size_t)list.ifc_len))
+	if (list.ifc_buf && !tracee_store(t, (uintptr_t)list.ifc_buf, all, (size_t)list.ifc_len))
 		return -EFAULT;
-	return tracee_put(t, at, &list, sizeof(list)) ? 0 : -EFAULT;
+	return tracee_store(t, at, &list, sizeof(list)) ? 0 : -EFAULT;
 }
 
 static int look_up(struct ifreq *r, unsigned what)
@@ -234,14 +234,17 @@ void interfaces_ioctl(struct thread *t)
 {
 	const unsigned what = (unsigned)t->call.a[1];
 	const uint64_t at = t->call.a[2];
+	const enum kind kind = descriptor_kind(t, (int)t->call.a[0]);
 	struct ifreq r;
 
+	if (kind != KIND_INET && kind != KIND_SOCKET && kind != KIND_OUTSIDE)
+		return;
 	if (sim.host && what == SIOCGIFCONF) {
 		call_answer(t, list_all(t, at));
 	} else if (sim.host || (what >= SIOCGIFADDR && what <= SIOCSIFNETMASK && sock_of(t, (int)t->call.a[0]))) {
 		const int error = !tracee_get(t, at, &r, sizeof(r)) ? -EFAULT :
 			sim.host ? look_up(&r, what) : ask_machine(&r, what);
 
-		call_answer(t, error ? error : tracee_put(t, at, &r, sizeof(r)) ? 0 : -EFAULT);
+		call_answer(t, error ? error : tracee_store(t, at, &r, sizeof(r)) ? 0 : -EFAULT);
 	}
 }

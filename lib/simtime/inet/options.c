@@ -186,5 +186,5 @@ long option_get(struct sock *s, struct thread *t)
 		memcpy(&value, &s->tcp.id, sizeof(s->tcp.id));
 	else if (level == IPPROTO_TCP && name == TCP_INFO)
 		describe(s, &value.info);
-	return tracee_put(t, a[3], &value, (size_t)len) && tracee_put(t, a[4], &len, sizeof(len)) ? 0 : -EFAULT;
+	return tracee_store(t, a[3], &value, (size_t)len) && tracee_store(t, a[4], &len, sizeof(len)) ? 0 : -EFAULT;
 }

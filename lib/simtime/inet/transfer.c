@@ -4,12 +4,17 @@
  * The tracer copies what the program sends straight from its memory.  The kernel runs the reads of a stream.
  */
 #include "lib/simtime/inet/inside.h"
+#include "lib/simtime/linux.h"
 
 #include <fcntl.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { COPY_BYTES = 16 << 10 };
+enum {
+	COPY_BYTES = 16 << 10,
+	SPLICE_FLAGS = SPLICE_F_MOVE | SPLICE_F_NONBLOCK | SPLICE_F_MORE | SPLICE_F_GIFT,
+	WRITE_FLAGS = 0x1ff,            /* the RWF_ flags of pwritev2, which older headers lack in part */
+};
 
 long sock_wait(const struct sock *s, struct thread *t, short events, int flags)
 {
@@ -118,6 +123,10 @@ long sock_copy(struct sock *s, struct thread *t)
 
 	if (s->datagrams || (splices ? kind != KIND_PIPE : kind != KIND_FILE))
 		return kind == KIND_UNKNOWN ? -EBADF : -EINVAL;
+	if (splices && (offset_at || a[3] || (uint32_t)a[5] & ~(uint32_t)SPLICE_FLAGS))
+		return offset_at ? -ESPIPE : -EINVAL;
+	if (splices && !descriptor_permits(t, in, POLLIN))
+		return -EBADF;
 	if (offset_at && !tracee_get(t, offset_at, &offset, sizeof(offset)))
 		return -EFAULT;
 	while (t->done < all && got > 0) {
@@ -160,6 +169,15 @@ static long receive_stream(struct sock *s, struct thread *t, const struct messag
 
 /* --- Datagrams and the calls for several messages --- */
 
+static long send_one(struct sock *s, struct thread *t, const struct message *m)
+{
+	const int error = message_check(m, t);
+
+	if (error)
+		return error;
+	return s->datagrams ? datagram_send(s, t, m) : send_stream(s, t, m);
+}
+
 static long receive_one(struct sock *s, struct thread *t, const struct message *m)
 {
 	if (m->flags & MSG_ERRQUEUE)
@@ -178,6 +196,8 @@ static long transfer(struct sock *s, struct thread *t, __typeof__(receive_one) *
 
 	if (t->call.nr == SYS_pwritev2 && t->call.a[3] != UINT64_MAX)
 		return -ESPIPE;
+	if (t->call.nr == SYS_pwritev2 && (uint32_t)t->call.a[5] & ~(uint32_t)WRITE_FLAGS)
+		return -EOPNOTSUPP;
 	for (unsigned count = 0; count < most; count++) {
 		long result = message_read(&m, t, count);
 
@@ -193,10 +213,12 @@ static long transfer(struct sock *s, struct thread *t, __typeof__(receive_one) *
 
 long sock_send(struct sock *s, struct thread *t)
 {
-	return transfer(s, t, s->datagrams ? datagram_send : send_stream);
+	return transfer(s, t, send_one);
 }
 
 long sock_receive(struct sock *s, struct thread *t)
 {
-	return transfer(s, t, receive_one);
+	const long error = t->call.nr == SYS_recvmmsg ? clock_check(t, t->call.a[4], 1) : 0;
+
+	return error ? error : transfer(s, t, receive_one);
 }
