@@ -192,9 +192,9 @@ static void wake_op(struct thread *t)
 	const bool passes[] = { old == limit, old != limit, old < limit, old <= limit, old > limit, old >= limit };
 	long count;
 
-	if (!mapped || operation > FUTEX_OP_XOR || test > FUTEX_OP_CMP_GE)
+	if (!mapped || operation > FUTEX_OP_XOR || test > FUTEX_OP_CMP_GE ||
+	    !tracee_store(t, a[4], &new[operation], sizeof(*new)))
 		return;
-	tracee_put(t, a[4], &new[operation], sizeof(*new));
 	count = wake(word_of(t, a[0]), a[2], UINT32_MAX);
 	call_answer(t, count + (passes[test] ? wake(word_of(t, a[4]), a[3], UINT32_MAX) : 0));
 }
@@ -211,8 +211,7 @@ static void lock(struct thread *t, bool tries)
 	owner = value & FUTEX_TID_MASK;
 	if (!owner) {
 		value = id | (value & FUTEX_OWNER_DIED) | (first_waiter(word_of(t, a[0]), LOCKS) ? FUTEX_WAITERS : 0);
-		tracee_put(t, a[0], &value, sizeof(value));
-		call_answer(t, 0);
+		call_reply(t, a[0], &value, sizeof(value), 0);
 	} else if (owner == id || tries || tid_of((int)owner) == INT32_MAX) {
 		call_answer(t, owner == id ? -EDEADLK : tid_of((int)owner) == INT32_MAX ? -ESRCH : -EAGAIN);
 	} else {
@@ -239,14 +238,26 @@ static void unlock(struct thread *t)
 	call_answer(t, 0);
 }
 
+/* Linux looks up the page of a shared word even if it does not read the word. */
+static bool is_word(const struct thread *t, uint64_t at)
+{
+	uint32_t value;
+
+	return !(at % sizeof(value)) && (t->call.a[1] & FUTEX_PRIVATE_FLAG || tracee_get(t, at, &value, sizeof(value)));
+}
+
 static void on_futex(struct thread *t)
 {
 	const uint64_t *a = t->call.a;
 	const int command = (int)a[1] & FUTEX_CMD_MASK;
 	const bool has_bits = command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET;
+	const bool has_second = command == FUTEX_REQUEUE || command == FUTEX_CMP_REQUEUE || command == FUTEX_WAKE_OP;
+	const bool has_clock = command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET || command == FUTEX_LOCK_PI2 ||
+		command == FUTEX_WAIT_REQUEUE_PI;
 	const uint32_t bits = has_bits ? (uint32_t)a[5] : UINT32_MAX;
 
-	if (a[0] % 4 || !bits)
+	if (!is_word(t, a[0]) || (has_second && !is_word(t, a[4])) || !bits ||
+	    (a[1] & FUTEX_CLOCK_REALTIME && !has_clock))
 		return;
 	switch (command) {
 	case FUTEX_WAIT: case FUTEX_WAIT_BITSET: futex_wait(t, bits); return;

@@ -67,6 +67,14 @@ static int counter_of(const struct process *p, int fd)
 	return strstr(text, "eventfd-id:") ? (int)kernel_number(text, "eventfd-id:", 10) + 1 : 0;
 }
 
+/* A descriptor of unknown kind is closed without a stop (spared.c), which its timer would outlive. */
+static void watch_close(const struct timer *m)
+{
+	for (const struct thread *t = sim.threads; t; t = t->next)
+		if (t->process == m->process)
+			descriptor_found(t, m->id, KIND_OTHER);
+}
+
 /* After a close or an exit, moves a timerfd to another descriptor of the same eventfd.  False: it must go. */
 static bool move(struct timer *m)
 {
@@ -92,19 +100,35 @@ static void forget(struct timer *m)
 {
 	struct timer **at = &timers;
 
-	if (move(m))
+	if (move(m)) {
+		watch_close(m);
 		return;
+	}
 	while (*at != m)
 		at = &(*at)->next;
 	*at = m->next;
 	free(m);
 }
 
-void timers_forget(const struct process *p, int fd)
+void timers_close(const struct process *p, unsigned first, unsigned last)
 {
 	for (struct timer *m = timers, *next; m; m = next) {
 		next = m->next;
-		if (m->process == p && (fd < 0 || (m->kind == TIMER_FD && m->id == fd)))
+		if (m->process == p && m->kind == TIMER_FD && (unsigned)m->id >= first && (unsigned)m->id <= last)
+			forget(m);
+	}
+}
+
+bool timers_have(const struct process *p, int fd)
+{
+	return find(p, TIMER_FD, fd);
+}
+
+void timers_exit(const struct process *p)
+{
+	for (struct timer *m = timers, *next; m; m = next) {
+		next = m->next;
+		if (m->process == p)
 			forget(m);
 	}
 }
@@ -117,6 +141,8 @@ void timers_exec(const struct process *p)
 		if (m->process == p && (m->kind == TIMER_POSIX ||
 		    (m->kind == TIMER_FD && access(KERNEL_PATH("/proc/%d/fd/%d", p->pid, m->id), F_OK))))
 			forget(m);
+		else if (m->process == p && m->kind == TIMER_FD)
+			watch_close(m);
 	}
 }
 
@@ -313,16 +339,31 @@ static void on_timerfd_create(struct thread *t)
 	descriptor_found(t, (int)fd, KIND_OTHER);
 }
 
+static bool is_valid(const struct thread *t, const struct sigevent *event)
+{
+	const bool has_signal = event->sigev_signo >= 1 && event->sigev_signo <= 64;
+	const struct thread *target;
+
+	switch (event->sigev_notify) {
+	case SIGEV_NONE:
+		return true;
+	case SIGEV_SIGNAL: case SIGEV_THREAD:
+		return has_signal;
+	case SIGEV_THREAD_ID:
+		target = thread_find(tid_of(event->_sigev_un._tid));
+		return has_signal && target && target->process == t->process;
+	default:
+		return false;
+	}
+}
+
 static void on_timer_create(struct thread *t)
 {
 	struct sigevent event = { .sigev_signo = SIGALRM, .sigev_value.sival_ptr = (void *)(intptr_t)last_id };
 	const int clock = (int)t->call.a[0];
 
 	if (!clock_has_timers(clock) || (t->call.a[1] && !tracee_get(t, t->call.a[1], &event, sizeof(event))) ||
-	    (event.sigev_notify != SIGEV_NONE && (event.sigev_signo < 1 || event.sigev_signo > 64)) ||
-	    (unsigned)event.sigev_notify > SIGEV_THREAD_ID ||
-	    (event.sigev_notify == SIGEV_THREAD_ID && tid_of(event._sigev_un._tid) == INT32_MAX) ||
-	    !tracee_put(t, t->call.a[2], &last_id, sizeof(last_id)))
+	    !is_valid(t, &event) || !tracee_store(t, t->call.a[2], &last_id, sizeof(last_id)))
 		return;
 	add(t->process, TIMER_POSIX, last_id++, clock)->event = event;
 	call_answer(t, 0);

@@ -1,5 +1,7 @@
 """Interval timers, POSIX timers and timerfds."""
+import fcntl
 import os
+import resource
 import signal
 import time
 
@@ -72,6 +74,24 @@ def case_overrun():
     kernel.timer_settime(timer, 0, timespec(SHORT / 10, SHORT / 10), 0)
     time.sleep(2 * SHORT)
     show(unpack("i", take(signal.SIGRTMIN)[1], 20)[0] >= 9, kernel.timer_getoverrun(timer) >= 9)
+
+
+def case_closed_timerfd_leaves_its_number_alone():
+    def close_copy(fd):
+        copy = os.dup(fd)
+        os.close(fd)
+        os.close(copy)
+    for close, least in (close_copy, 0), (lambda fd: kernel.close_range(fd, -1, 0), 1030):
+        fd = kernel.timerfd_create(1, 0)
+        kernel.timerfd_settime(fd, 0, timespec(SHORT, SHORT), 0)
+        if least and resource.getrlimit(resource.RLIMIT_NOFILE)[0] > least:
+            first, fd = fd, os.dup2(fd, least)
+            os.close(first)
+        close(fd)
+        file = os.open("file", os.O_WRONLY | os.O_CREAT)
+        kernel.fcntl(file, fcntl.F_DUPFD, fd)
+        time.sleep(3 * SHORT)
+        show(os.stat("file").st_size)
 
 
 def case_timerfd():
