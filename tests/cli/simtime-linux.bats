@@ -13,7 +13,13 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; }
+same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$@"; }
+
+# intercepted FIND-OPTION...: lists the calls in the handler tables of the selected files.
+intercepted() {
+	find "$root/lib/simtime" -name '*.c' "$@" -print0 |
+		xargs -0 sed -n '/^const struct handler .*{/,/};/p' | grep -oP '\{ SYS_\K\w+' | sort -u
+}
 
 @test "clocks and sleeps match Linux" { same clocks; }
 @test "timers match Linux" { same timers; }
@@ -27,6 +33,8 @@ same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; 
 @test "TCP matches Linux" { wrapper=private-network same tcp; }
 @test "UDP matches Linux" { wrapper=private-network same udp; }
 @test "the run's own terminals match Linux" { same terminals; }
+@test "invalid calls fail as on Linux, and change nothing" { skip "file times change"; wrapper=private-network same invalid; }
+@test "invalid calls on a host fail as on Linux, and change nothing" { skip "file times change"; wrapper=private-network same --host invalid; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 
 @test "each family of tests/linux has a test here" {
@@ -38,10 +46,19 @@ same() { ${wrapper:+"$root/tests/linux/$wrapper"} "$root/tests/linux/run" "$1"; 
 
 @test "each call in simtime's handler tables has a case" {
 	# The tables of hosts and of --lose-unsynced have their own suites.
-	find "$root/lib/simtime" -name '*.c' ! -name 'host*' ! -name disk.c ! -name journal.c -print0 |
-		xargs -0 sed -n '/^const struct handler .*{/,/};/p' | grep -oP '\{ SYS_\K\w+' | sort -u >handled
+	intercepted ! -name 'host*' ! -name disk.c ! -name journal.c >handled
 	(($(wc -l <handled) > 150))
 	"$root/tests/linux/run" --calls | sort >covered
+	run -0 comm -23 handled covered
+	assert_output ''
+}
+
+@test "each call in simtime's handler tables that can fail has an invalid case" {
+	local infallible=(alarm exit exit_group fork getpgrp getpid getppid gettid pause restart_syscall sched_yield
+		set_tid_address sync vfork)
+	intercepted >handled
+	(($(wc -l <handled) > 150))
+	{ "$root/tests/linux/run" --calls invalid refused && printf '%s\n' "${infallible[@]}"; } | sort -u >covered
 	run -0 comm -23 handled covered
 	assert_output ''
 }
