@@ -90,6 +90,8 @@ __asm__(
 
 	"spared_code:\n"
 	"spared_read:\n"
+	"	testq %rdx, %rdx\n"             /* read refuses a negative count, but recv does not */
+	"	js 9f\n"
 	"	get_kind\n"
 	"	cmpl $13, %r11d\n"
 	"	jb 1f\n"
