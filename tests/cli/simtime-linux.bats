@@ -33,8 +33,8 @@ intercepted() {
 @test "TCP matches Linux" { wrapper=private-network same tcp; }
 @test "UDP matches Linux" { wrapper=private-network same udp; }
 @test "the run's own terminals match Linux" { same terminals; }
-@test "invalid calls fail as on Linux, and change nothing" { skip "file times change"; wrapper=private-network same invalid; }
-@test "invalid calls on a host fail as on Linux, and change nothing" { skip "file times change"; wrapper=private-network same --host invalid; }
+@test "invalid calls fail as on Linux, and change nothing" { wrapper=private-network same invalid; }
+@test "invalid calls on a host fail as on Linux, and change nothing" { wrapper=private-network same --host invalid; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 
 @test "each family of tests/linux has a test here" {
