@@ -69,7 +69,8 @@ static void on_write(struct thread *t)
 		t->process->known[fd].buffered = !(o.flags & O_DSYNC);
 	if (!how && !(o.flags & O_DSYNC))
 		return;
-	file_written(t, (int)fd);
+	if (descriptor_will_change(t, (int)fd))
+		file_written(t, (int)fd);
 	flush(t, 5, how);
 }
 

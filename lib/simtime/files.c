@@ -77,15 +77,13 @@ enum named file_path(const struct thread *t, int dir, uint64_t at, char path[FIL
 void file_written(struct thread *t, int fd)
 {
 	struct inode *uncached = NULL, **known = &uncached;
-	struct opened o;
 	struct statx x;
 
 	if (descriptor_kind(t, fd) != KIND_UNKNOWN && fd < KINDS_MAX)
 		known = &t->process->known[fd].file;
 	if (!*known) {
 		before_change(t);
-		if ((disk_look(t, (uint64_t)fd, &o) && (o.flags & O_ACCMODE) == O_RDONLY) ||
-		    !metadata_read(proc_directory(t, fd).text, 0, &x))
+		if (!metadata_read(proc_directory(t, fd).text, 0, &x))
 			return;
 		*known = metadata_of(&x, false);
 	}
@@ -208,10 +206,10 @@ static void on_set_times(struct thread *t)
 	set_time(&f->written_ns, times[1].tv_nsec, x.stx_mtime);
 }
 
-/* Databases make many of these calls, so they get no second stop for their result.  pwritev2 takes an offset of -1. */
+/* Databases make many of these calls, so they get no second stop for their result. */
 static void on_write_at(struct thread *t)
 {
-	if (t->call.a[2] && (int64_t)t->call.a[3] >= (t->call.nr == SYS_pwritev2 ? -1 : 0))
+	if (descriptor_will_change(t, (int)t->call.a[0]))
 		file_written(t, (int)t->call.a[0]);
 }
 
@@ -226,6 +224,12 @@ static void change_file(struct thread *t, const struct call *as, int fd, long su
 static void on_ftruncate(struct thread *t)
 {
 	change_file(t, &t->call, (int)t->call.a[0], 0);
+}
+
+static void on_pwritev2(struct thread *t)
+{
+	if (descriptor_kind(t, (int)t->call.a[0]) == KIND_FILE)
+		change_file(t, &t->call, (int)t->call.a[0], 1);
 }
 
 static void on_copy_range(struct thread *t)
@@ -287,7 +291,16 @@ static bool put_stat(const struct thread *t, uint64_t at, const struct statx *x)
 		.st_atim = TIME(x->stx_atime), .st_mtim = TIME(x->stx_mtime), .st_ctim = TIME(x->stx_ctime),
 	};
 
-	return t->call.nr == SYS_statx ? tracee_put(t, at, x, sizeof(*x)) : tracee_put(t, at, &st, sizeof(st));
+	return t->call.nr == SYS_statx ? tracee_store(t, at, x, sizeof(*x)) : tracee_store(t, at, &st, sizeof(st));
+}
+
+/* True if the call needs no check by the kernel, given that its path is empty or unreadable. */
+static bool is_plain_fstat(const struct thread *t, const struct call *c)
+{
+	char first;
+
+	return t->call.nr == SYS_fstat ||
+		(t->call.nr == SYS_newfstatat && (int)c->a[3] == AT_EMPTY_PATH && tracee_get(t, c->a[1], &first, 1));
 }
 
 static void on_stat(struct thread *t)
@@ -307,7 +320,7 @@ static void on_stat(struct thread *t)
 		return;
 	}
 	/* The call still runs, so that the kernel checks the program's permissions on the path. */
-	if (by == BY_PATH || !(flags & AT_EMPTY_PATH))
+	if (by == BY_PATH || !is_plain_fstat(t, &c))
 		result = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
 	if (result)
 		return;
@@ -351,7 +364,7 @@ const struct handler file_calls[] = {
 	{ SYS_mkdirat, on_names }, { SYS_mknodat, on_names }, { SYS_symlinkat, on_names }, { SYS_linkat, on_names },
 	{ SYS_unlinkat, on_names }, { SYS_renameat2, on_names }, { SYS_utimensat, on_set_times }, { SYS_truncate, on_names },
 	{ SYS_ftruncate, on_ftruncate }, { SYS_fallocate, on_fallocate }, { SYS_pwrite64, on_write_at },
-	{ SYS_pwritev2, on_write_at }, { SYS_copy_file_range, on_copy_range }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
+	{ SYS_pwritev2, on_pwritev2 }, { SYS_copy_file_range, on_copy_range }, { SYS_pipe2, on_nothing }, { SYS_socket, on_nothing },
 	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names }, { SYS_pwritev, on_write_at },
 	{ SYS_creat, on_open }, { SYS_mkdir, on_names }, { SYS_mknod, on_names }, { SYS_symlink, on_names }, { SYS_link, on_names },
 	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_set_times },

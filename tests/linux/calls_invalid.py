@@ -126,16 +126,18 @@ def case_writes(s):
         s.fails(call, descriptor(s.file, *unwritable), pack("q", 1), 8)
         for fd in s.scratch, s.empty_in, s.tcp, s.udp, s.unix:
             s.fails(call, fd, readable(DATA), Vary(4, -1))
-    for fd in [s.file]:
+    synchronous = os.open("file", os.O_WRONLY | os.O_DSYNC)
+    s.changes()
+    for fd in s.file, synchronous:
         s.fails(kernel.write, fd, DATA, -1)
         show(kernel.write(fd, DATA, 0), s.changes())
     s.fails(kernel.write, s.eventfd, Vary(pack("q", 1), BAD, pack("q", -1)), Vary(8, 4))
     for fd in s.file, s.empty_in, s.tcp, s.udp:
         s.fails(kernel.writev, descriptor(fd, s.reader, s.empty), vector(), IOV_COUNT)
-    target = descriptor(s.file, s.reader, s.pipe_in, s.tcp)
-    s.fails(kernel.pwrite64, target, DATA, 4, Vary(0, -1))
-    s.fails(kernel.pwritev, target, vector().valid, 1, Vary(0, -1))
-    s.fails(kernel.pwritev2, target, vector().valid, 1, Vary(0, -2), 0, 0)
+    target = descriptor(s.file, s.reader, s.path, s.pipe_in, s.tcp)
+    s.fails(kernel.pwrite64, target, DATA, Vary(4, -1), Vary(0, -1))
+    s.fails(kernel.pwritev, target, vector(), IOV_COUNT, Vary(0, -1))
+    s.fails(kernel.pwritev2, target, vector(), IOV_COUNT, Vary(0, -2), 0, Vary(0, UNKNOWN_FLAG))
     s.fails(kernel.pwritev2, s.tcp, vector(), IOV_COUNT, -1, 0, Vary(0, UNKNOWN_FLAG))
     s.fails(kernel.ftruncate, target, Vary(0, -1))
     s.fails(kernel.fallocate, target, Vary(0, UNKNOWN_FLAG), Vary(0, -1), Vary(9, 0, -1))
@@ -208,13 +210,13 @@ def case_names(s):
 def case_lookups(s):
     old, here = path(b"file", b"none", b""), directory(s)
     for call in kernel.stat, kernel.lstat, kernel.statfs:
-        s.fails(call, old, Vary(room(), BAD))
+        s.fails(call, old, writable())
     for call in kernel.fstat, kernel.fstatfs:
-        s.fails(call, descriptor(s.file), Vary(room(), BAD))
-    s.fails(kernel.newfstatat, here, old, Vary(room(), BAD), Vary(0, UNKNOWN_FLAG))
-    s.fails(kernel.newfstatat, descriptor(s.file), b"", Vary(room(), BAD), Vary(0x1000, 0))
-    s.fails(kernel.statx, here, old, Vary(0, UNKNOWN_FLAG), Vary(0xfff, 1 << 31), Vary(room(), BAD))
-    s.fails(kernel.statx, descriptor(s.file), b"", 0x1000, 0xfff, Vary(room(), BAD))
+        s.fails(call, descriptor(s.file), writable())
+    s.fails(kernel.newfstatat, here, old, writable(), Vary(0, UNKNOWN_FLAG))
+    s.fails(kernel.newfstatat, descriptor(s.file), readable(b""), writable(), Vary(0x1000, 0))
+    s.fails(kernel.statx, here, old, Vary(0, UNKNOWN_FLAG), Vary(0xfff, 1 << 31), writable())
+    s.fails(kernel.statx, descriptor(s.file), readable(b""), Vary(0x1000, 0x7000), Vary(0xfff, 1 << 31), writable())
     s.fails(kernel.access, old, Vary(0, 8))
     s.fails(kernel.faccessat, here, old, Vary(0, 8))
     s.fails(kernel.faccessat2, here, old, Vary(0, 8), Vary(0, UNKNOWN_FLAG))
