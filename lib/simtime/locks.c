@@ -1,5 +1,5 @@
 /* locks: file locks, semaphores, message queues and FIFOs.  A call that would block is retried later. */
-#include "lib/simtime/linux.h"
+#include "lib/simtime/disk.h"
 #include "lib/simtime/signals.h"
 
 #include <errno.h>
@@ -184,19 +184,32 @@ static bool has_writer(struct thread *t, int fd)
 	return descriptor_ready(t, fd, POLLIN) || call_make_other(t, read_it);
 }
 
+/* Runs the thread's open with O_NONBLOCK.  openat2 has its flags in memory. */
+static long open_unblocked(struct thread *t)
+{
+	struct call c = file_call(t);
+	const uint64_t flags = c.a[2];
+	long fd;
+
+	c.a[2] |= O_NONBLOCK;
+	if (t->call.nr != SYS_openat2)
+		return call_make_other(t, c);
+	tracee_put(t, t->call.a[2], &c.a[2], sizeof(flags));
+	fd = call_make_other(t, t->call);
+	tracee_put(t, t->call.a[2], &flags, sizeof(flags));
+	return fd;
+}
+
 bool fifo_open(struct thread *t, const char *path)
 {
-	struct call c = t->call;
-	uint64_t *flags = &c.a[c.nr == SYS_openat ? 2 : 1];
+	const uint64_t flags = file_call(t).a[2];
 	struct stat st;
-	long fd = (long)t->done - 1;
+	long fd;
 
-	if (stat(path, &st) || !S_ISFIFO(st.st_mode) || *flags & (O_NONBLOCK | O_PATH | O_RDWR))
+	if (stat(path, &st) || !S_ISFIFO(st.st_mode) || flags & (O_NONBLOCK | O_PATH | O_RDWR))
 		return false;
-	*flags |= O_NONBLOCK;
-	if (!t->done)
-		fd = call_make_other(t, c);
-	if (fd == -ENXIO || (fd >= 0 && !(*flags & O_WRONLY) && !has_writer(t, (int)fd))) {
+	fd = t->done ? (long)t->done - 1 : open_unblocked(t);
+	if (fd == -ENXIO || (fd >= 0 && !(flags & O_WRONLY) && !has_writer(t, (int)fd))) {
 		t->done = fd < 0 ? 0 : (uint64_t)fd + 1;
 		wait_for_others(t);
 		return true;

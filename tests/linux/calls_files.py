@@ -32,6 +32,17 @@ def case_fifo():
     show(results[0], isinstance(results[1], int))
 
 
+def case_fifo_by_other_calls():
+    os.mkfifo("a")
+    reads, writes = (pack("qqq", flags, 0, 0) for flags in (os.O_RDONLY, os.O_WRONLY))
+    for call, other in ((lambda: kernel.creat(b"a", 0o602), os.O_RDONLY),
+                        (lambda: kernel.openat2(HERE, b"a", writes, 24), os.O_RDONLY),
+                        (lambda: kernel.openat2(HERE, b"a", reads, 24), os.O_WRONLY)):
+        child = when_blocked(lambda: os.open("a", other))
+        show(os.get_blocking(fd := call()), os.waitpid(child, 0)[1], kernel.close(fd))
+    show(unpack("q", reads), unpack("q", writes))
+
+
 def case_names():
     open_file()
     for _ in range(2):
