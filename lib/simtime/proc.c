@@ -1,5 +1,7 @@
 /* proc: paths in /proc.  Processes appear under their virtual ids (ids.c), and those outside the run are hidden. */
 #include "lib/simtime/linux.h"
+#include "lib/base/buf.h"
+#include "lib/base/clock.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -11,6 +13,7 @@
 #include <unistd.h>
 
 #define PROC "/proc/"
+#define TASK "/task/"
 
 bool proc_has(uint64_t dev)
 {
@@ -108,33 +111,55 @@ static void on_path(struct thread *t)
 	proc_call(t, at ? (int)t->call.a[0] : AT_FDCWD, t->call.a[at]);
 }
 
-/* Translates the target of a link in /proc: an id (self, or a path with one), or an inode number (pipe:[1]). */
+/* Reads the whole target of a link in /proc, because the program's buffer may hold only a part of an id. */
+static void read_target(const struct thread *t, uint64_t name, const char *path, char target[FILE_PATH])
+{
+	char text[FILE_PATH];
+	const char *last = tracee_get_text(t, name, text, sizeof(text)) ? basename(text) : "";
+
+	if (!strcmp(last, "self"))
+		snprintf(target, FILE_PATH, "%d", t->process->pid);
+	else if (!strcmp(last, "thread-self"))
+		snprintf(target, FILE_PATH, "%d" TASK "%d", t->process->pid, t->tid);
+	else
+		kernel_link(target, FILE_PATH, path);
+}
+
+/* Translates ids (self, or a path in /proc) or an inode number (pipe:[1]).  Adds nothing if the target has neither. */
+static void show_target(struct buf *shown, const char *path, char *target)
+{
+	char *id = target + (strncmp(target, PROC, strlen(PROC)) ? 0 : strlen(PROC)), *rest;
+	const char *bracket = *target == '/' ? NULL : strstr(target, ":[");
+	uint64_t number;
+
+	if (isdigit((unsigned char)*id)) {
+		buf_printf(shown, "%.*s%d", (int)(id - target), target, id_of((int)strtol(id, &rest, 10)));
+		if (!strncmp(rest, TASK, strlen(TASK)))
+			buf_printf(shown, TASK "%d", id_of((int)strtol(rest + strlen(TASK), &rest, 10)));
+		buf_puts(shown, rest);
+	} else if (bracket && isdigit((unsigned char)bracket[2]) && (number = file_number(path))) {
+		buf_printf(shown, "%.*s:[%" PRIu64 "]", (int)(bracket - target), target, number);
+	}
+}
+
 static void on_readlink(struct thread *t)
 {
-	bool at = t->call.nr == SYS_readlinkat;
-	uint64_t name = t->call.a[at], to = t->call.a[at + 1], room = (uint32_t)t->call.a[at + 2];
-	char path[FILE_PATH], link[FILE_PATH], shown[FILE_PATH + 32], *id = link, *number;
-	int dir = at ? (int)t->call.a[0] : AT_FDCWD;
+	const bool at = t->call.nr == SYS_readlinkat;
+	const uint64_t name = t->call.a[at], to = t->call.a[at + 1], room = (uint32_t)t->call.a[at + 2];
+	const int dir = at ? (int)t->call.a[0] : AT_FDCWD;
+	char path[FILE_PATH], target[FILE_PATH];
+	struct buf shown = { 0 };
 	struct stat st;
-	long n;
 
 	if (!file_path(t, dir, name, path) || lstat(path, &st) || !proc_has(st.st_dev))
 		return;
-	n = proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call);
-	if (n <= 0 || n >= (long)sizeof(link) || !tracee_get(t, to, link, (size_t)n))
+	read_target(t, name, path, target);
+	if ((proc_call(t, dir, name) ? machine_result(&t->machine) : call_make(t, &t->call)) <= 0)
 		return;
-	link[n] = '\0';
-	number = strstr(link, ":[");
-	if (!strncmp(link, PROC, strlen(PROC)))
-		id += strlen(PROC);
-	if (isdigit((unsigned char)*id))
-		n = snprintf(shown, sizeof(shown), "%.*s%d%s", (int)(id - link), link, id_of(atoi(id)), id + strspn(id, "0123456789"));
-	else if (number)
-		n = snprintf(shown, sizeof(shown), "%.*s:[%" PRIu64 "]", (int)(number - link), link, file_number(path));
-	else
-		return;
-	n = n < (long)room ? n : (long)room;
-	call_reply(t, to, shown, (size_t)n, n);
+	show_target(&shown, path, target);
+	if (shown.len)
+		call_reply(t, to, shown.at, earlier(shown.len, room), (long)earlier(shown.len, room));
+	buf_release(&shown);
 }
 
 const struct handler proc_calls[] = {

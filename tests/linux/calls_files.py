@@ -100,6 +100,19 @@ def case_proc():
     show(kernel.readlinkat(HERE, own + b"/exe", text, 1), os.listdir(own + b"/task") == [own[6:]])
 
 
+def case_links_in_proc():
+    pid, text, pipe = os.getpid(), room(), os.pipe()[0]
+    for path, target in (("self", f"{pid}"), ("thread-self", f"{pid}/task/{pid}"),
+                         (f"self/fd/{os.open('/proc/thread-self/stat', 0)}", f"/proc/{pid}/task/{pid}/stat"),
+                         (f"self/fd/{pipe}", f"pipe:[{os.fstat(pipe).st_ino}]"),
+                         (f"self/fd/{kernel.eventfd2(0, 0)}", "anon_inode:[eventfd]"),
+                         ("self/ns/net", f"net:[{os.stat('/proc/self/ns/net').st_ino}]"),
+                         (f"self/fd/{open_file('a:[1]')}", os.path.abspath("a:[1]"))):
+        sizes = [*range(1, 24), 256]
+        lengths = (kernel.readlink(f"/proc/{path}".encode(), text, size) for size in sizes)
+        show(all(text[:length] == target[:size].encode() for size, length in zip(sizes, lengths)))
+
+
 def case_inotify():
     fd, event = kernel.inotify_init1(0), room()
     kernel.inotify_add_watch(fd, b".", 0x100)
