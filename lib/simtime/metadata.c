@@ -86,7 +86,7 @@ void metadata_changed(struct inode *f)
 void metadata_written(struct inode *f)
 {
 	metadata_changed(f);
-	f->accessed_ns = f->written_ns = f->changed_ns;
+	f->written_ns = f->changed_ns;
 }
 
 uint64_t file_number(const char *path)
@@ -139,7 +139,7 @@ void metadata_show(struct statx *x, bool by_name)
 	if (!f->noted && changed != f->real_changed_ns && !is_on_no_disk(x)) {
 		f->changed_ns = clock_wall();
 		if (ns_of(x->stx_mtime) == changed)
-			f->accessed_ns = f->written_ns = clock_wall();
+			f->written_ns = clock_wall();
 	}
 	f->noted = false;
 	f->real_changed_ns = changed;

@@ -34,7 +34,7 @@ bool metadata_read(const char *path, int flags, struct statx *);
 struct inode *metadata_of(const struct statx *, bool by_name);
 struct inode *metadata_add(const struct statx *);       /* for a file that has just been created */
 void metadata_changed(struct inode *);                  /* sets its ctime */
-void metadata_written(struct inode *);                  /* sets its atime and mtime too */
+void metadata_written(struct inode *);                  /* sets its mtime too */
 
 bool metadata_is_recent(struct statx_timestamp real);   /* is it after the start of the run? */
 bool metadata_is_virtual(const struct statx *);         /* false: the program may see the real metadata */

@@ -68,3 +68,21 @@ hosts() {
 	assert_output "$(printf 'c1: %s %s\n' 4000000000 4100000000 1000000000 1000000000 1700000005 1700000000 \
 		4000000000 4000000000 1700000005 1700000005)"
 }
+
+# steps <PROGRAM: runs Python on a host.  `show` prints the seconds of a file's access, modification and change.
+steps() {
+	{
+		echo 'import ctypes, os, socket; from time import sleep'
+		echo 'def show(file): print(*(time - 1700000000 for time in os.stat(file)[7:10]))'
+		cat
+	} >steps.py
+	hosts -n 'n1=exec sleep 99' --client "c1=exec $(python3 -c 'import sys; print(sys.executable)') -S ./steps.py"
+}
+
+@test "a write keeps the access time" {
+	steps <<-'PY'
+		fd = os.open("a", os.O_RDWR | os.O_CREAT)
+		sleep(1), os.write(fd, b"x"), sleep(1), show("a")
+	PY
+	assert_output 'c1: 0 1 1'
+}
