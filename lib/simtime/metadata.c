@@ -70,7 +70,7 @@ struct inode *metadata_of(const struct statx *x, bool by_name)
 {
 	struct inode *f = inodes_find(inodes, dev_of(x), x->stx_ino);
 
-	if (!f || (by_name && f->state != INODE_LINKED) ||
+	if (!f || (by_name && x->stx_nlink && f->state != INODE_LINKED) ||
 	    (f->number && f->real_born_ns && f->real_born_ns != birth_of(x)))
 		return metadata_add(x);
 	f->real_born_ns = birth_of(x);

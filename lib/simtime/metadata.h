@@ -30,7 +30,10 @@ void metadata_await_tick(void);
 /* Reads the real metadata, with the flags of statx. */
 bool metadata_read(const char *path, int flags, struct statx *);
 
-/* Returns a file's entry, which is created if needed.  `by_name`: a path leads to the file, so it is no removed one. */
+/*
+ * Returns a file's entry, which is created if needed.  `by_name`: a path leads to the file, so it is not a removed one,
+ * unless that path is in /proc/PID/fd.
+ */
 struct inode *metadata_of(const struct statx *, bool by_name);
 struct inode *metadata_add(const struct statx *);       /* for a file that has just been created */
 void metadata_changed(struct inode *);                  /* sets its ctime */

@@ -86,3 +86,13 @@ steps() {
 	PY
 	assert_output 'c1: 0 1 1'
 }
+
+@test "a removed file keeps its inode number and times when a program looks at it through /proc" {
+	steps <<-'PY'
+		fd = os.open("a", os.O_RDWR | os.O_CREAT)
+		number = os.fstat(fd).st_ino
+		sleep(1), os.unlink("a"), sleep(1), show(f"/proc/self/fd/{fd}")
+		print(os.fstat(fd).st_ino == number)
+	PY
+	assert_output $'c1: 0 0 1\nc1: True'
+}
