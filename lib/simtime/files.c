@@ -213,8 +213,7 @@ static void on_write_at(struct thread *t)
 		file_written(t, (int)t->call.a[0]);
 }
 
-/* Runs `as` for the thread's call, which changes the file `fd` if it returns at least `success`. */
-static void change_file(struct thread *t, const struct call *as, int fd, long success)
+void file_change(struct thread *t, const struct call *as, int fd, long success)
 {
 	before_change(t);
 	if (call_make(t, as) >= success)
@@ -223,18 +222,18 @@ static void change_file(struct thread *t, const struct call *as, int fd, long su
 
 static void on_ftruncate(struct thread *t)
 {
-	change_file(t, &t->call, (int)t->call.a[0], 0);
+	file_change(t, &t->call, (int)t->call.a[0], 0);
 }
 
 static void on_pwritev2(struct thread *t)
 {
 	if (descriptor_kind(t, (int)t->call.a[0]) == KIND_FILE)
-		change_file(t, &t->call, (int)t->call.a[0], 1);
+		file_change(t, &t->call, (int)t->call.a[0], 1);
 }
 
 static void on_copy_range(struct thread *t)
 {
-	change_file(t, &t->call, (int)t->call.a[2], 1);
+	file_change(t, &t->call, (int)t->call.a[2], 1);
 }
 
 /* A host gets only the length, because tmpfs would spend much time on filling the blocks with zeros. */
@@ -245,12 +244,12 @@ static void on_fallocate(struct thread *t)
 
 	if (!sim.host || a[1] & ~(uint64_t)FALLOC_FL_KEEP_SIZE || !a[3] || (a[2] | a[3] | end) > INT64_MAX ||
 	    !disk_look(t, a[0], &o) || (o.flags & O_ACCMODE) == O_RDONLY) {
-		change_file(t, &t->call, (int)a[0], 0);
+		file_change(t, &t->call, (int)a[0], 0);
 	} else if (a[1] || (off_t)end <= o.st.st_size) {
 		file_written(t, (int)a[0]);
 		call_answer(t, 0);
 	} else {
-		change_file(t, &(struct call){ SYS_ftruncate, { a[0], end } }, (int)a[0], 0);
+		file_change(t, &(struct call){ SYS_ftruncate, { a[0], end } }, (int)a[0], 0);
 	}
 }
 

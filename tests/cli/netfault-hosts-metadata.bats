@@ -96,3 +96,14 @@ steps() {
 	PY
 	assert_output $'c1: 0 0 1\nc1: True'
 }
+
+@test "sendfile and splice set the modification time" {
+	steps <<-'PY'
+		source, copy = (os.open(name, os.O_RDWR | os.O_CREAT) for name in "ab")
+		pipe = os.pipe()
+		os.write(source, b"x"), os.write(pipe[1], b"x")
+		sleep(1), os.sendfile(copy, source, 0, 1), sleep(1), show("b")
+		sleep(1), os.splice(pipe[0], copy, 1), sleep(1), show("b")
+	PY
+	assert_output $'c1: 0 1 1\nc1: 0 3 3'
+}
