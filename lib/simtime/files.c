@@ -5,6 +5,7 @@
  */
 #include "lib/simtime/disk.h"
 #include "lib/simtime/metadata.h"
+#include "lib/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,11 +13,13 @@
 #include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
+#include <sys/un.h>
 
 enum { DISK_BLOCKS = 1 << 26, DISK_FILES = 1 << 24 };        /* of a host's disk */
 enum { FLAGS_VALID = 0x20 };            /* the kernel's ST_VALID */
@@ -99,11 +102,11 @@ static void note_parent(char *path)
 }
 
 /* Records the file that the call has created at `path`. */
-static void note_created(char *path, int flags)
+static void note_created(char *path)
 {
 	struct statx x;
 
-	if (metadata_read(path, flags, &x))
+	if (metadata_read(path, AT_SYMLINK_NOFOLLOW, &x))
 		metadata_add(&x);
 	note_parent(path);
 }
@@ -125,7 +128,7 @@ static void note_target(struct target *to)
 	struct inode *f = to->exists ? metadata_of(&to->x, true) : NULL;
 
 	if (to->effect == CREATES) {
-		note_created(to->path, AT_SYMLINK_NOFOLLOW);
+		note_created(to->path);
 		return;
 	}
 	if (f)
@@ -157,13 +160,17 @@ static void on_names(struct thread *t)
 	for (size_t i = 0; i < sizeof(changes) / sizeof(*changes); i++) {
 		const uint64_t *a = c.a + changes[i].dir;
 		struct target *to = &target[count];
+		enum named by;
+		bool follows;
 
-		if (changes[i].nr != c.nr || !file_path(t, (int)a[0], a[1], to->path))
+		if (changes[i].nr != c.nr || !(by = file_path(t, (int)a[0], a[1], to->path)))
 			continue;
 		if (hides(t, to->path, -EACCES))
 			return;
 		to->effect = c.nr == SYS_renameat2 && c.a[4] & RENAME_EXCHANGE ? MOVES : changes[i].effect;
-		to->exists = metadata_read(to->path, to->effect == TRUNCATES ? 0 : AT_SYMLINK_NOFOLLOW, &to->x);
+		follows = to->effect == TRUNCATES ||
+			(to->effect == LINKS_FROM && (by == BY_DESCRIPTOR || c.a[4] & AT_SYMLINK_FOLLOW));
+		to->exists = metadata_read(to->path, follows ? 0 : AT_SYMLINK_NOFOLLOW, &to->x);
 		count++;
 	}
 	if (call_make(t, &t->call))
@@ -253,6 +260,24 @@ static void on_fallocate(struct thread *t)
 	}
 }
 
+/* The path may be a symbolic link, whose missing target the call has created. */
+static void note_opened(char *path)
+{
+	char link[2], target[PATH_MAX];
+
+	note_created(kernel_link(link, sizeof(link), path) && realpath(path, target) ? target : path);
+}
+
+/* An unnamed file can get the real inode of one that was closed in the same tick of the kernel's clock. */
+static void open_unnamed(struct thread *t)
+{
+	const long fd = call_make(t, &t->call);
+	struct statx x;
+
+	if (fd >= 0 && metadata_read(proc_directory(t, (int)fd).text, 0, &x))
+		metadata_add(&x);
+}
+
 static void on_open(struct thread *t)
 {
 	const struct call c = file_call(t);
@@ -264,18 +289,38 @@ static void on_open(struct thread *t)
 
 	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || fifo_open(t, path))
 		return;
-	if (!(flags & (O_CREAT | O_TRUNC))) {
+	if (!(flags & OPEN_CHANGES)) {
 		proc_call(t, dir, name);
 		return;
 	}
 	before_change(t);
+	if (flags & OPEN_UNNAMED) {
+		open_unnamed(t);
+		return;
+	}
 	exists = metadata_read(path, 0, &x);
 	if ((exists && !(flags & O_TRUNC && S_ISREG(x.stx_mode))) || call_make(t, &t->call) < 0)
 		return;
 	if (exists)
 		metadata_written(metadata_of(&x, true));
 	else
-		note_created(path, 0);
+		note_opened(path);
+}
+
+/* Binding a Unix socket to a path creates a file. */
+static void on_bind(struct thread *t)
+{
+	struct sockaddr_un name = { 0 };
+	char path[FILE_PATH];
+
+	if (!tracee_get(t, t->call.a[1], &name, earlier((uint32_t)t->call.a[2], sizeof(name))) ||
+	    name.sun_family != AF_UNIX || !name.sun_path[0])
+		return;
+	snprintf(path, sizeof(path), "%s/%.*s", name.sun_path[0] == '/' ? "" : proc_directory(t, AT_FDCWD).text,
+		 (int)sizeof(name.sun_path), name.sun_path);
+	before_change(t);
+	if (!call_make(t, &t->call))
+		note_created(path);
 }
 
 /* --- Calls that report metadata --- */
@@ -367,7 +412,7 @@ const struct handler file_calls[] = {
 	{ SYS_socketpair, on_nothing }, { SYS_renameat, on_names }, { SYS_pwritev, on_write_at },
 	{ SYS_creat, on_open }, { SYS_mkdir, on_names }, { SYS_mknod, on_names }, { SYS_symlink, on_names }, { SYS_link, on_names },
 	{ SYS_unlink, on_names }, { SYS_rmdir, on_names }, { SYS_rename, on_names }, { SYS_utime, on_set_times },
-	{ SYS_utimes, on_set_times }, { SYS_pipe, on_nothing },
+	{ SYS_utimes, on_set_times }, { SYS_pipe, on_nothing }, { SYS_bind, on_bind },
 	{ 0, NULL },
 };
 

@@ -107,3 +107,30 @@ steps() {
 	PY
 	assert_output $'c1: 0 1 1\nc1: 0 3 3'
 }
+
+@test "a Unix socket, an unnamed file and the target of a link get the time of their creation" {
+	steps <<-'PY'
+		AT_FDCWD, AT_SYMLINK_FOLLOW = -100, 0x400
+		os.mkdir("d"), os.symlink("d/target", "link")
+		sleep(1), socket.socket(socket.AF_UNIX).bind("d/socket"), sleep(1), show("d/socket"), show("d")
+		sleep(1), open("link", "w"), sleep(1), show("d")
+		fd = os.open("d", os.O_TMPFILE | os.O_RDWR)
+		sleep(1), ctypes.CDLL(None).linkat(AT_FDCWD, b"/proc/self/fd/%d" % fd, AT_FDCWD, b"named", AT_SYMLINK_FOLLOW)
+		sleep(1), show("named")
+	PY
+	assert_output $'c1: 1 1 1\nc1: 0 1 1\nc1: 0 3 3\nc1: 4 4 5'
+}
+
+@test "unnamed files get new inode numbers, even if the kernel reuses one within a tick" {
+	cat >unnamed.py <<-'PY'
+		import os
+		numbers = set()
+		for _ in range(50):
+		    fd = os.open(".", os.O_TMPFILE | os.O_RDWR)
+		    numbers.add(os.fstat(fd).st_ino), os.close(fd)
+		print(len(numbers))
+	PY
+	python3 unnamed.py || skip "the file system has no O_TMPFILE"
+	run -0 timeout 300 simtime -- "$(python3 -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
+	assert_output 50
+}
