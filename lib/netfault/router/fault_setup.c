@@ -95,7 +95,7 @@ void fault_setup_open(struct fault_setup *r, const struct net_options *o, size_t
 {
 	struct traffic_options t = {
 		.fault = o->fault, .cut_at_send = o->cut_at_send, .replay = o->replayed, .bytes_max = bytes_max,
-		.delay_ns = o->hosts ? HOSTS_DELAY_NS : 0,
+		.delay_ns = o->hosts ? HOSTS_DELAY_NS : 0, .packets = o->hosts,
 	};
 	const char *why;
 	size_t bad;

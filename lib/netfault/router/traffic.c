@@ -8,6 +8,7 @@
 #include "lib/netfault/router/traffic.h"
 #include "lib/base/err.h"
 #include "lib/netfault/router/names.h"
+#include "lib/netfault/router/packet_size.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -246,6 +247,12 @@ static inline unsigned copies_left(struct traffic *t, uint64_t now, struct traff
 	return why ? 0 : n;
 }
 
+/* Returns the bytes that count against the link's rate. */
+static size_t rated_bytes(const struct traffic *t, const struct traffic_link *l, struct wire_text line)
+{
+	return t->options.packets && l->settings.set & FAULT_SET_RATE ? packet_size(line) : line.len + 1;
+}
+
 static bool send_drawn(struct traffic *t, uint64_t now, struct traffic_link *l, struct wire_text line)
 {
 	const struct traffic_options *o = &t->options;
@@ -262,7 +269,7 @@ static bool send_drawn(struct traffic *t, uint64_t now, struct traffic_link *l, 
 	if (o->cut_at_send && fault_net_cut(t->net, l->from_side, l->to_side))
 		fate.why = FAULT_CUT;
 	else if (!o->replay && !l->perfect && !(l->elsewhere && l->from_index >= 0))
-		fault_fate(&l->model, &l->settings, now, line.len + 1, &fate);
+		fault_fate(&l->model, &l->settings, now, rated_bytes(t, l, line), &fate);
 	fate.copies = copies_left(t, now, l, fate.why ? fault_why_text(fate.why) : NULL, fate.copies);
 	for (unsigned i = 0; i < fate.copies; i++) {
 		const struct traffic_message head = { .copy = { l, l->seq, i + 1 } };

@@ -19,6 +19,7 @@
 struct traffic_options {
 	struct fault_options fault;
 	bool cut_at_send;                       /* a partition stops what is sent in it; else what would arrive in it */
+	bool packets;                           /* the lines encode the packets of hosts */
 	struct trace *trace;                    /* or NULL; the caller's */
 	const struct trace_replay *replay;      /* or NULL; the caller's */
 	struct chain *chain;                    /* sees each line that is sent; or NULL; the caller's */
