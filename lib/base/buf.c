@@ -2,6 +2,7 @@
 #include "lib/base/buf.h"
 #include "lib/base/err.h"
 #include "lib/base/utf8.h"
+#include "lib/base/visible.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -105,15 +106,45 @@ void buf_clear(struct buf *b, size_t keep)
 	buf_drop(b, b->len);
 }
 
-void buf_put_shell_word(struct buf *b, const char *word)
+/* Appends a format for printf(1).  A leading hyphen would be an option, and an interactive bash expands `!`. */
+static void put_printf_format(struct buf *b, const char *start, const char *end)
 {
-	static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.,:=/@%+-";
+	for (const char *at = start, *next = at; at < end; at = next) {
+		const bool printable = !visible_steers(visible_next(&next, end));
 
-	buf_putc(b, ' ');
-	if (*word && !word[strspn(word, plain)]) {
-		buf_puts(b, word);
-		return;
+		if (*at == '\n')
+			buf_puts(b, "\\n");
+		else if (*at == '\t')
+			buf_puts(b, "\\t");
+		else if (*at == '%' || *at == '\\')
+			buf_printf(b, "%c%c", *at, *at);
+		else if (*at == '\'')
+			buf_puts(b, "'\\''");
+		else if (printable && *at != '!' && (at > start || *at != '-'))
+			buf_add(b, at, (size_t)(next - at));
+		else
+			for (; at < next; at++)
+				buf_printf(b, "\\%03o", (unsigned char)*at);
 	}
+}
+
+/* dash lacks $'...'.  A command substitution drops trailing newlines, so these come from the default IFS. */
+static void put_escaped_word(struct buf *b, const char *word)
+{
+	const char *end = word + strlen(word);
+
+	while (end > word && end[-1] == '\n')
+		end--;
+	buf_puts(b, "\"$(printf '");
+	put_printf_format(b, word, end);
+	buf_puts(b, "')");
+	for (; *end; end++)
+		buf_puts(b, "${IFS#??}");
+	buf_putc(b, '"');
+}
+
+static void put_quoted_word(struct buf *b, const char *word)
+{
 	buf_putc(b, '\'');
 	for (; *word; word++)
 		if (*word == '\'')
@@ -121,4 +152,21 @@ void buf_put_shell_word(struct buf *b, const char *word)
 		else
 			buf_putc(b, *word);
 	buf_putc(b, '\'');
+}
+
+void buf_put_shell_word(struct buf *b, const char *word)
+{
+	static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.,:=/@%+-";
+	const char *at = word, *end = word + strlen(word);
+	bool printable = true;
+
+	while (printable && at < end)
+		printable = !visible_steers(visible_next(&at, end));
+	buf_putc(b, ' ');
+	if (*word && !word[strspn(word, plain)])
+		buf_puts(b, word);
+	else if (printable)
+		put_quoted_word(b, word);
+	else
+		put_escaped_word(b, word);
 }

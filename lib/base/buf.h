@@ -49,7 +49,7 @@ static inline void buf_putc(struct buf *b, char c)
 	b->len++;
 }
 
-/* A space, then the word, quoted if a shell needs that. */
+/* A space, then the word for a POSIX shell: quoted if necessary, on one line, and without control characters. */
 void buf_put_shell_word(struct buf *, const char *word);
 
 /* In decimal. */
