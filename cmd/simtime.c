@@ -3,7 +3,9 @@
  */
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "lib/base/date.h"
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
@@ -15,7 +17,8 @@ enum option { OPT_SEED = 256, OPT_START, OPT_TWICE, OPT_UNTIL };
 
 static const struct opt options[] = {
 	{ OPT_SEED, "seed", "N", "set the random seed, which reproduces the run (1)", OPT_TEXT, NULL, NULL },
-	{ OPT_START, "start", "N", "start the clock at Unix time N (chosen by the seed)", OPT_TEXT, NULL, NULL },
+	{ OPT_START, "start", "DATE", "start the clock at DATE: now, 2026-01-31, 2026-01-31T12:00:00Z or a Unix time "
+	  "(chosen by the seed)", OPT_TEXT, NULL, NULL },
 	{ OPT_TWICE, "twice", NULL, "run twice; compare the output and exit status", OPT_TEXT, NULL, NULL },
 	{ OPT_UNTIL, "until", "T", "stop the program at virtual time T, for a debugger", OPT_TEXT, NULL, NULL },
 };
@@ -30,6 +33,13 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: PROGRAM's, or 1 runs differ, 2 usage, 4 system, 126 cannot run, 127 not found.  See simtime(1).",
 };
 
+static uint64_t read_start(const struct opt_state *o)
+{
+	if (!strcmp(o->argument, "now"))
+		warn("--start %s reproduces this run", date_now());
+	return date_option(o);
+}
+
 int main(int argc, char **argv)
 {
 	struct simtime_options run = { .seed = 1, .until_ns = UINT64_MAX };
@@ -43,7 +53,7 @@ int main(int argc, char **argv)
 		if (id == OPT_SEED)
 			run.seed = opt_number(&o, 0, UINT64_C(1) << 53);
 		else if (id == OPT_START)
-			run.start_s = opt_number(&o, 1, UINT32_MAX);
+			run.start_s = read_start(&o);
 		else if (id == OPT_TWICE)
 			twice = true;
 		else if (id == OPT_UNTIL)

@@ -29,6 +29,7 @@ enum {
 	NET_TCPS_MAX = 64,
 	NET_CLIENTS_MAX = 4096,         /* connections of clients at once */
 	NET_CONTROLS_MAX = 256,         /* of those that administer */
+	NET_START_S = 1700000000,       /* 2023-11-14T22:13:20Z: a fixed date lets a seed repeat on any day */
 };
 
 struct net_node {
@@ -128,6 +129,7 @@ struct net_options {
 	uint64_t requests;              /* that each client process may make; then its input ends; 0: any number */
 	const char *judge;              /* for sh -c, in that directory, once the run has ended well; or NULL */
 	const char *keep;               /* where that directory is copied to; or NULL */
+	uint64_t start_s;               /* the Unix time at which the clocks start under virtual_time; 0: NET_START_S */
 	uint64_t look_ns;               /* what a look at the clock costs under virtual_time */
 	const struct net_node *client;  /* processes that are clients: no init, and the run ends when all of them have */
 	size_t clients;

@@ -22,6 +22,7 @@ struct net_word {
 /* It lives as long as the process, and is never released. */
 struct net_setup {
 	struct net_word *word;                  /* all options; ends with a zeroed element */
+	const char **traced;                    /* options.given, with room for one more option */
 	struct net_options options;             /* its pointers lead to what follows */
 	struct net_node node[NET_NODES_MAX];
 	size_t single;                          /* nodes that are in no group: the first ones */
@@ -58,7 +59,7 @@ void net_setup_nemesis(struct net_setup *, const struct opt_state *);
 void net_setup_check(struct net_setup *);
 /* The part of that which is about faults. */
 void net_setup_check_faults(struct net_setup *);
-/* Takes the seed from the trace of --replay, or chooses one.  Prints a chosen seed if the run is sure to use it. */
+/* Takes seed and date from the trace of --replay, or chooses a seed, which it prints if the run is sure to use it. */
 void net_setup_seed(struct net_setup *);
 
 /* True if the nodes and peers are all that a partition can separate.  A filter and a proxy have other ends. */

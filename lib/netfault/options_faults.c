@@ -1,6 +1,7 @@
 /* options: see options.h. Parses and checks the fault options: --link, --plan, --nemesis, and --loss to --rate. */
 #include "lib/netfault/options.h"
 #include "lib/netfault/router/fault_setup.h"
+#include "lib/base/date.h"
 #include "lib/format/plan/plan.h"
 
 #include <errno.h>
@@ -198,6 +199,20 @@ static void read_replay(struct net_options *o)
 		     *version ? "version " : "an unknown version", version, FAULTLINE_VERSION);
 }
 
+/* A replay starts at the date of its trace, unless --start gives another.  A new trace records that date too. */
+static void take_replayed_start(struct net_setup *s)
+{
+	const char *date = trace_replay_start(s->options.replayed), **word = s->traced;
+
+	if (!*date || s->options.start_s || !s->options.virtual_time)
+		return;
+	s->options.start_s = date_option(&(struct opt_state){ .given = "the trace's --start", .argument = date });
+	while (*word)
+		word++;
+	word[0] = "--start";
+	word[1] = date;
+}
+
 void net_setup_seed(struct net_setup *s)
 {
 	struct fault_options *fault = &s->options.fault;
@@ -205,6 +220,7 @@ void net_setup_seed(struct net_setup *s)
 
 	if (s->options.replay) {
 		read_replay(&s->options);
+		take_replayed_start(s);
 		return;
 	}
 	/* The seed need not be secret, so the pid is an adequate fallback. */

@@ -13,11 +13,12 @@
 #include <string.h>
 
 enum { WHYS_MAX = 64 };                 /* different ones in a trace */
-enum { VERSION_BYTES_MAX = 64 };
+enum { VERSION_BYTES_MAX = 64, OPTION_BYTES = 64 };
 
 struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
+	char start[OPTION_BYTES];
 	bool chained;
 	struct trace_index messages;
 	char why[WHYS_MAX][TRACE_WHY_BYTES_MAX + 1];
@@ -176,17 +177,25 @@ static int compare_orders(const void *first, const void *second)
 
 /* --- The whole --- */
 
-static bool has_chain(const struct trace_event *header)
+/* Copies the argument of the option's last occurrence, if there is one. */
+static void find_option(const struct trace_event *header, const char *option, char argument[static OPTION_BYTES])
 {
-	char word[32];
-	bool is_length = false, chained = false;
+	char word[OPTION_BYTES];
+	bool follows = false;
 
 	for (size_t i = 0; trace_header_string(header, "options", i, word, sizeof(word)); i++) {
-		if (is_length)
-			chained = word[strspn(word, "0")] != '\0';
-		is_length = !strcmp(word, "--fault-chain");
+		if (follows)
+			memcpy(argument, word, sizeof(word));
+		follows = !strcmp(word, option);
 	}
-	return chained;
+}
+
+static bool has_chain(const struct trace_event *header)
+{
+	char length[OPTION_BYTES] = "";
+
+	find_option(header, "--fault-chain", length);
+	return length[strspn(length, "0")] != '\0';
 }
 
 static int read_event(struct reading *r)
@@ -197,6 +206,7 @@ static int read_event(struct reading *r)
 		if (!wire_string(&r->ev->version, r->replay->version, VERSION_BYTES_MAX))
 			*r->replay->version = '\0';
 		r->replay->chained = has_chain(r->ev);
+		find_option(r->ev, "--start", r->replay->start);
 		return 0;
 	case TRACE_SEND:
 		return read_send(r);
@@ -251,6 +261,11 @@ uint64_t trace_replay_seed(const struct trace_replay *replay)
 const char *trace_replay_version(const struct trace_replay *replay)
 {
 	return replay->version;
+}
+
+const char *trace_replay_start(const struct trace_replay *replay)
+{
+	return replay->start;
 }
 
 bool trace_replay_chained(const struct trace_replay *replay)

@@ -163,6 +163,8 @@ void trace_replay_free(struct trace_replay *);
 uint64_t trace_replay_seed(const struct trace_replay *);
 /* Returns the version of the program that wrote the trace, or "" if the header has none. */
 const char *trace_replay_version(const struct trace_replay *);
+/* Returns the argument of the run's --start, or "". */
+const char *trace_replay_start(const struct trace_replay *);
 /* True if the run used --fault-chain and reached its `calm`, which marks the end of a workload's load. */
 bool trace_replay_chained(const struct trace_replay *);
 /* Its faults, those that end others by time left out, with their times, which do not fall: a plan. */

@@ -21,15 +21,13 @@ enum {
 	ABOUT_TO_MS = 1000,             /* from the end of its output to its own */
 };
 
-/* The clocks of programs that know nothing begin at 2023-11-14T22:13:20Z. */
-static const uint64_t start_unix_ns = UINT64_C(1700000000000000000);
-
 /* --- The environment --- */
 
 static void fill_in(char **word, const struct party *p, const char *root)
 {
 	const struct lockstep *l = p->l;
 	struct fault_stream draws = fault_stream(l->router.faults.seed, "virtual", p->end.name, strlen(p->end.name), "", 0);
+	const uint64_t start_unix_ns = (l->options->start_s ? l->options->start_s : NET_START_S) * 1000000000;
 	struct buf names = { 0 };
 
 	if (l->options->virtual_time)

@@ -7,6 +7,7 @@
  * With a workload, most seeds run one chain of faults under a light load. Such a run is short, so the search tries
  * many, and a failure is small before it is shrunk. Chains grow with the seed, as test cases do in QuickCheck.
  */
+#include "lib/base/date.h"
 #include "lib/base/duration.h"
 #include "lib/base/shell.h"
 #include "lib/core/fault/fault.h"
@@ -110,6 +111,8 @@ static void take_line(struct recipe *r, const char *line)
 {
 	if (*line == '{')
 		buf_printf(&r->plan, "%s\n", line);
+	else if (!strcmp(line, "--start=now"))
+		recipe_add(r, "start", date_now());
 	else if (!strncmp(line, "--", 2))
 		recipe_add(r, line + 2, NULL);
 	else if (*line)
