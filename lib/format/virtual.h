@@ -23,8 +23,8 @@
 /* As `bytes` of a `go`: the run is over, and the program is left stopped for a debugger. */
 #define VIRTUAL_STAND UINT64_MAX
 /*
- * As `bytes` of a `go` to a host: simtime kills all processes and resets their connections. It then goes on as a host
- * without processes, which refuses every connection.
+ * As `bytes` of a `go` to a host: simtime kills all processes and closes their sockets. It then goes on as a host
+ * without processes, which finishes the closed connections and refuses new ones.
  */
 #define VIRTUAL_KILL (UINT64_MAX - 1)
 
@@ -47,6 +47,12 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
 /* A packet with this text is a delayed acknowledgment. It can wait for the receiver's next turn, up to 40 ms. */
 #define VIRTUAL_DELAYED "\"type\":\"ack\",\"delayed\":1"
 enum { VIRTUAL_DELAYED_NS = 40000000 };
+/*
+ * Before a killed host restarts, netfault sends it the line VIRTUAL_HAND_OVER. simtime replies with a line that starts
+ * with VIRTUAL_ORPHAN for each unfinished connection. These lines are the first input of the host's next simtime.
+ */
+#define VIRTUAL_HAND_OVER "hand over the orphans"
+#define VIRTUAL_ORPHAN "orphaned connection \""
 enum { VIRTUAL_FILES_MAX = 16384 };     /* a host's limit of open files */
 
 struct virtual_go {

@@ -390,13 +390,12 @@ delays() {
 	grep -q '"why":"down"' t
 }
 
-@test "a kill resets and refuses connections, a crash is silence, and a replay repeats both" {
+@test "a kill closes and refuses connections, a crash is silence, and a replay repeats both" {
 	server
 	plan '2s kill "node":"n1","for":"2s"' '6s crash "node":"n1","for":"2s"'
-	client=(-n 1 --client 'c1=./ask 1:n1 2.5:n1 3:n1 5:n1 6.5:n1 7:n1 9:n1')
+	client=(-n 1 --client 'c1=./ask 1:n1 2.5:n1 2.7:n1 3:n1 5:n1 6.5:n1 7:n1 9:n1')
 	run -0 --separate-stderr hosts "${client[@]}" --plan plan --twice --trace t -- ./server
-	assert_regex "$(said c1)" \
-		'^n1 (ConnectionReset|BrokenPipe)Error ConnectionRefusedError n1 TimeoutError TimeoutError n1$'
+	assert_equal "$(said c1)" "n1 BrokenPipeError ConnectionRefusedError n1 TimeoutError TimeoutError n1"
 	assert_equal "$(jq -r 'select(.node).event' t | xargs)" "start death start death start"
 	netfault --hosts "${client[@]}" --replay t --trace again -- ./server
 	diff <(sed 1d t) <(sed 1d again)

@@ -7,6 +7,7 @@
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/shell.h"
 #include "lib/format/unsynced/unsynced.h"
+#include "lib/format/virtual.h"
 #include "lib/netfault/failure.h"
 
 #include <fnmatch.h>
@@ -268,7 +269,7 @@ void party_due(struct party *p)
 
 /* --- Faults --- */
 
-/* The disk keeps all writes. A host's simtime resets the connections, and stays to refuse new ones. */
+/* The disk keeps all writes. A host's simtime closes the connections, and stays to refuse new ones. */
 static void kill_processes(struct party *p)
 {
 	bool runs = p->pid && !p->killed;
@@ -285,6 +286,37 @@ static void kill_processes(struct party *p)
 	p->killed |= runs;
 }
 
+/* Routes the last packets of a killed host, and collects the lines that describe its unfinished connections. */
+static void take_orphans(struct party *p, struct buf *orphans)
+{
+	if (!turn(p, VIRTUAL_HAND_OVER "\n", strlen(VIRTUAL_HAND_OVER)))
+		return;
+	for (size_t at = 0, len; at < p->turn_end; at += len) {
+		const char *line = p->output.at + at;
+
+		len = (size_t)((const char *)rawmemchr(line, '\n') + 1 - line);
+		if (*line == *VIRTUAL_ORPHAN)
+			buf_add(orphans, line, len);
+		else
+			post_lines(p, line, len);
+	}
+}
+
+/* The power has stayed on, so the host still finishes the connections that the kill has closed. */
+static void restart_killed(struct party *p)
+{
+	struct buf orphans = { 0 };
+
+	if (p->pid)
+		take_orphans(p, &orphans);
+	bury(p);
+	if (!p->l->over && party_start(p) && orphans.len) {
+		pipe_put(p, "", 0, orphans.at, orphans.len - 1);
+		p->unannounced = orphans.len;
+	}
+	buf_release(&orphans);
+}
+
 void party_apply_fault(struct router_end *e, const struct fault_order *o)
 {
 	struct party *p = (struct party *)e;
@@ -294,11 +326,11 @@ void party_apply_fault(struct router_end *e, const struct fault_order *o)
 	if (o->kind == FAULT_ORDER_CRASH && o->kills)
 		kill_processes(p);
 	else if (o->kind == FAULT_ORDER_RESTART && p->killed)
-		bury(p);
+		restart_killed(p);
 	/* At the end of a crash: what has been started again in the meantime goes on. */
 	else if (o->kind == FAULT_ORDER_CRASH || (o->kind == FAULT_ORDER_RESTART && !(o->ends && p->pid)))
 		crash(p);
-	if (o->kind == FAULT_ORDER_RESTART && !p->pid)
+	if (o->kind == FAULT_ORDER_RESTART && !p->pid && !p->l->over)
 		party_start(p);
 	if (o->kind == FAULT_ORDER_SKEW) {
 		/* A step can make a timer due. */

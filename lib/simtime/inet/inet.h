@@ -36,7 +36,8 @@ void inet_receive(void);
 void inet_flush(void);
 /* True if a connection has data that its peer has not acknowledged. */
 bool inet_is_sending(void);
-void inet_reset_all(void);
+/* Closes all sockets, as the death of their processes does. */
+void inet_close_all(void);
 
 /* Writes the text of a host's /proc/net/if_inet6. */
 void interfaces_list(struct buf *);

@@ -169,6 +169,12 @@ long option_get(struct sock *, struct thread *);
 void packet_send(const struct packet *, const char *data);
 /* Delivers the packets that were sent within the host, and the replies to them. */
 void packets_settle(void);
+void packet_send_orphan(const char *record, size_t len);        /* to the host's next simtime */
+
+/* --- orphans.c --- */
+
+void orphans_hand_over(void);
+void orphans_adopt(const char *record, size_t len);
 
 /* --- tcp.c --- */
 

@@ -8,6 +8,7 @@
  */
 #include "lib/simtime/inet/inside.h"
 #include "lib/base/write.h"
+#include "lib/format/virtual.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -100,6 +101,13 @@ void packet_send(const struct packet *p, const char *data)
 	buf_add(&looped, data, p->len);
 }
 
+void packet_send_orphan(const char *record, size_t len)
+{
+	buf_puts(&lines, VIRTUAL_ORPHAN);
+	put_data(record, len);
+	buf_puts(&lines, "\"\n");
+}
+
 void packets_settle(void)
 {
 	static struct buf data;
@@ -159,7 +167,7 @@ static size_t get_data(char *data)
 }
 
 /* `end` is the line's NUL. */
-static void take_line(char *at, char *end)
+static void take_packet(char *at, char *end)
 {
 	char *sum = memrchr(at, ',', (size_t)(end - at));
 	const uint32_t expected = sum ? checksum(at, (size_t)(sum - at)) : 0;
@@ -183,6 +191,16 @@ static void take_line(char *at, char *end)
 	p.from.port = (uint16_t)n[FROM];
 	p.to.port = (uint16_t)n[TO];
 	take(&p, at);
+}
+
+static void take_line(char *at, char *end)
+{
+	if (skip(&at, VIRTUAL_ORPHAN))
+		orphans_adopt(at, get_data(at));
+	else if (skip(&at, VIRTUAL_HAND_OVER))
+		orphans_hand_over();
+	else
+		take_packet(at, end);
 }
 
 void inet_receive(void)

@@ -484,10 +484,3 @@ bool inet_is_sending(void)
 		s = s->next;
 	return s;
 }
-
-void inet_reset_all(void)
-{
-	for (struct sock *s = socks; s; s = s->next)
-		stream_abort(s, 0);
-	packets_settle();
-}
