@@ -9,6 +9,7 @@
 #include "lib/base/duration.h"
 #include "lib/base/err.h"
 #include "lib/base/opt.h"
+#include "lib/simtime/notice.h"
 #include "lib/simtime/simtime.h"
 #include "lib/base/script.h"
 #include "lib/format/virtual.h"
@@ -48,6 +49,7 @@ int main(int argc, char **argv)
 	int id;
 
 	hold_descriptors();
+	notice_open();
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1) {
 		if (id == OPT_SEED)

@@ -29,6 +29,7 @@ static const char *tool_name;
 static int output_errno;        /* why stdout lost output, where that was seen */
 
 static bool dying;
+static void (*observe)(enum exit_status, const char *message);
 
 #ifdef __SANITIZE_ADDRESS__
 /* A process that dies does not free; what leaks in one that ends well is still told. */
@@ -49,9 +50,14 @@ const char *err_tool_name(void)
 	return tool_name ? tool_name : program_invocation_short_name;
 }
 
+void err_observe(void (*observer)(enum exit_status, const char *message))
+{
+	observe = observer;
+}
+
 /* `tool: MESSAGE`, the tail after it, in one write. */
-__attribute__((format(printf, 2, 0)))
-static void say(const char *tail, const char *fmt, va_list args)
+__attribute__((format(printf, 3, 0)))
+static void say(enum exit_status status, const char *tail, const char *fmt, va_list args)
 {
 	char text[TEXT_BYTES_MAX], shown[6 * TEXT_BYTES_MAX];
 	size_t room = sizeof(text) - TAIL_BYTES_MAX;
@@ -65,6 +71,7 @@ static void say(const char *tail, const char *fmt, va_list args)
 	else if (body > 0)
 		length = utf8_trim(text, room - 1);
 
+	text[length] = '\0';
 	length = visible_text(text, length, "", shown);
 	if (length >= room)
 		length = utf8_trim(shown, room - 1);
@@ -74,6 +81,8 @@ static void say(const char *tail, const char *fmt, va_list args)
 	/* Nothing can be said about a stderr that takes nothing. */
 	while (write(STDERR_FILENO, shown, length) < 0 && errno == EINTR)
 		;
+	if (observe && head > 0)
+		observe(status, text + head);
 	errno = saved;
 }
 
@@ -82,7 +91,7 @@ void warn(const char *fmt, ...)
 	va_list args;
 
 	va_start(args, fmt);
-	say("\n", fmt, args);
+	say(EXIT_DONE, "\n", fmt, args);
 	va_end(args);
 }
 
@@ -103,7 +112,7 @@ void die(enum exit_status status, const char *fmt, ...)
 
 	flush_answers();
 	va_start(args, fmt);
-	say("\n", fmt, args);
+	say(status, "\n", fmt, args);
 	va_end(args);
 	dying = true;
 	finish(status);
@@ -117,7 +126,7 @@ void die_usage(const char *fmt, ...)
 	flush_answers();
 	snprintf(tail, sizeof(tail), "\nTry '%.*s --help'.\n", NAME_BYTES_MAX, err_tool_name());
 	va_start(args, fmt);
-	say(tail, fmt, args);
+	say(EXIT_USAGE, tail, fmt, args);
 	va_end(args);
 	dying = true;
 	finish(EXIT_USAGE);

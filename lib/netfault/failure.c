@@ -8,11 +8,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 static struct failure recorded;
 static struct ended { struct ended *next; char name[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES]; } *ended;
+static struct { char text[PIPE_BUF]; bool printed; } last_warning;
 static int file = -1;
 static const uint64_t *clock_ns;
 
@@ -39,6 +41,7 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 {
 	struct failure f = { .source = source, .log_bytes = lseek(STDERR_FILENO, 0, SEEK_CUR) };
 	size_t len = (size_t)snprintf(f.kind, sizeof(f.kind), "%s", fmt);
+	const bool replaces = source == FAILURE_SYSTEM && recorded.source != FAILURE_SYSTEM;
 	va_list args;
 
 	for (; *subject && len + 1 < sizeof(f.kind); subject++)
@@ -50,8 +53,35 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 	warn("%s", f.message);
 	/* The last warning may be unrelated to the run's end. */
 	f.at_ns = source > FAILURE_WARNING ? failure_now() : 0;
-	if (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source)
+	memcpy(f.unrepeatable, recorded.unrepeatable, sizeof(f.unrepeatable));
+	memcpy(f.hint, recorded.hint, sizeof(f.hint));
+	if (replaces || (recorded.source <= FAILURE_CUT_OFF && source >= recorded.source))
 		recorded = f;
+}
+
+void failure_add_cause(const char *cause)
+{
+	const size_t len = recorded.source > FAILURE_WARNING ? strlen(recorded.message) : 0;
+
+	warn("%s", cause);
+	snprintf(recorded.message + len, sizeof(recorded.message) - len, "%s%s", len ? "; " : "", cause);
+	recorded.source = FAILURE_SYSTEM;
+}
+
+void failure_remember(const char *warning, bool printed)
+{
+	snprintf(last_warning.text, sizeof(last_warning.text), "%s", warning);
+	last_warning.printed = printed;
+}
+
+void failure_stop(enum failure_source source)
+{
+	if (recorded.source >= FAILURE_STUCK)
+		return;
+	recorded.source = source;
+	memcpy(recorded.message, last_warning.text, sizeof(recorded.message));
+	if (!last_warning.printed && *recorded.message)
+		warn("%s", recorded.message);
 }
 
 char *failure_error(const char *name)

@@ -17,12 +17,15 @@ enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512 };
 
 /*
  * A run records its first failure.  Until there is one, it records its last warning.  FAILURE_CUT_OFF, a client host
- * that has not exited at --until, gives way to any other failure.
+ * that has not exited at --until, gives way to any other failure.  FAILURE_SYSTEM replaces any other failure.
  */
 enum failure_source {
 	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,
-	FAILURE_SYSTEM, FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+	FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+	FAILURE_TWICE,                  /* the two runs of --twice differ */
 	FAILURE_INPUT,                  /* a program is missing or misused, so the run has tested nothing */
+	FAILURE_STUCK,                  /* the run cannot continue with these options */
+	FAILURE_SYSTEM,                 /* netfault, simtime or the machine has failed */
 };
 
 struct failure {
@@ -33,6 +36,8 @@ struct failure {
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
 	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
 	char rows[2 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass */
+	char unrepeatable[FAILURE_ERROR_BYTES]; /* why the seed may not reproduce the run; or empty */
+	char hint[FAILURE_ERROR_BYTES];         /* a possible cause outside the programs; or empty */
 };
 
 /* Call this before any process starts. */
@@ -55,6 +60,14 @@ void failure_warn_exit(enum failure_source, const char *name, const char *label,
 
 /* Adds the letters of `reason`, up to a semicolon, to the kind of the recorded failure. */
 void failure_narrow(const char *reason);
+
+/* Prints why the machine is to blame, and makes the record a FAILURE_SYSTEM whose message ends with that cause. */
+void failure_add_cause(const char *cause);
+
+/* Remembers a warning as the possible cause of a later failure_stop.  `printed`: it is on stderr. */
+void failure_remember(const char *warning, bool printed);
+/* Records the last warning as the reason for status 4, and prints it if it was not printed.  Keeps an earlier reason. */
+void failure_stop(enum failure_source);
 
 /* Returns the record, for additions. */
 struct failure *failure_record(void);

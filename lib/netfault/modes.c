@@ -51,10 +51,8 @@ static const struct { const char *options, *needed; } needs[] = {
 
 static const struct { const char *option, *others; } conflicts[] = {
 	{ "hosts", "members drain requests fault-chain maelstrom service workload tcp" },
-	{ "twice", "judge keep" },
 	{ "proxies", "node group peer service maelstrom workload" },
-	{ "seeds", "seed trace replay twice" },
-	{ "stop", "twice seeds judge keep" },
+	{ "seeds", "seed trace replay" },
 	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate heal-after calm" },
 };
 
@@ -188,4 +186,8 @@ void modes_check(const struct net_setup *s)
 	if (find(given, "check-plan"))
 		check_plan_alone(s);
 	warn_ignored(s, mode);
+	if (find(given, "stop") && find(given, "seeds"))
+		warn("--stop has no effect with --seeds: add it to the command that reproduces a failure");
+	else if (find(given, "stop") && find(given, "twice"))
+		warn("--twice has no effect with --stop");
 }

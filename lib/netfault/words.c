@@ -1,5 +1,6 @@
 /* words: see words.h */
 #include "lib/netfault/words.h"
+#include "lib/netfault/blame.h"
 #include "lib/netfault/report/report.h"
 #include "lib/base/path.h"
 #include "lib/base/visible.h"
@@ -86,6 +87,7 @@ static void pass_on(struct words *w)
 	if (b->at[b->len - 1] != '\n')
 		buf_putc(b, '\n');
 	tell(w, into, b->at, b->at + b->len);
+	blame_output(b->at, b->len);
 	if (logs && w->name)
 		write_log(w->name, O_APPEND, b->at, b->at + b->len);
 	buf_add(&w->tail, b->at, b->len);

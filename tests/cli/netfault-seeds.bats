@@ -118,15 +118,16 @@ END
 @test "a trace that cannot be written is the reason, not an earlier warning" {
 	run bash -c 'trap "" XFSZ; ulimit -f 8; netfault --lockstep --seeds 1 --shrink 0s --judge true --until 5s -n 3 \
 		-- sh -c "echo starting; exec raft-node --volatile" </dev/null'
-	assert_failure
-	assert_line --regexp "^seed 1 fails: .*cannot write '.*/trace': File too large"
+	assert_failure 4
+	assert_line --regexp "^netfault: seed 1: cannot write '.*/trace': File too large"
 }
 
 @test "a run that is killed reports the signal, not its last warning" {
 	# shellcheck disable=SC2016     # the judge's shell expands it
 	run netfault --lockstep --seeds 1 --shrink 0s --judge 'kill -KILL $PPID' --until 1s -n 1 \
 		-- sh -c 'echo starting; exec raft-node --volatile' </dev/null
-	assert_line "seed 1 fails: killed by signal 9"
+	assert_failure 4
+	assert_line --partial "netfault: seed 1: netfault itself has failed: killed by signal 9"
 }
 
 @test "--jobs is not bounded by the soft limit of descriptors" {

@@ -86,3 +86,14 @@ hosts() {
 		-- raft-node --volatile --quiet </dev/null
 	grep -qE -e "--start $date_pattern " kept/index.html
 }
+
+@test "a failure about a certificate's start date gets a hint, unless --start is given" {
+	local failing=(--client 'c2=echo "certificate is not yet valid"; echo giving up; exit 1')
+	run -1 hosts --seed 1 "${failing[@]}"
+	assert_line --regexp "^netfault: hint: .*: add --start now$"
+	run -1 hosts --seeds 1 --shrink 0s --keep found "${failing[@]}"
+	assert_line --regexp "^  hint +.*: add --start now$"
+	grep -q "add --start now" found/index.html
+	run -1 hosts --seed 1 --start 2020-01-01 "${failing[@]}"
+	refute_output --partial "add --start"
+}

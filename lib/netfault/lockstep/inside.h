@@ -53,6 +53,7 @@ struct party {
 	int talk;                       /* under `virtual`: the socket; else -1 */
 	uint64_t starts;                /* processes so far */
 	uint64_t crashes;
+	bool unconfirmed;               /* its simtime has not sent NOTICE_STARTED yet */
 	struct buf input;               /* handed over, and not in its pipe yet */
 	struct buf output;              /* printed, and not routed yet */
 	size_t line, seen;              /* of the output: where its last line begins; no newline in what is before */
@@ -144,6 +145,11 @@ void judge_end_capture(int own);
 /* What ran in the scratch directory is judged, and kept, by whom the options name; the exit status. */
 enum exit_status judge_all(const struct net_options *, enum exit_status);
 
+/* --- judge_paths.c --- */
+
+/* Returns the judge's command for the run's directory, with the caller's programs at paths that work from there. */
+const char *judge_paths(const char *command, const char *directory);
+
 /* --- replay.c --- */
 
 /* Once the names of nodes are known. */
@@ -218,6 +224,14 @@ void process_kill_all(struct lockstep *);
 /* What its stderr has now. */
 void process_words(struct party *);
 
+/* --- notices.c --- */
+
+/* Returns NOTICE_ENV for the party's next simtime.  The new process calls notices_inherit before its exec. */
+char *notices_variable(struct party *);
+void notices_inherit(void);
+/* Call this after the party's process has ended.  Ends the run if a simtime has failed. */
+void notices_take(struct party *, int status);
+
 /* --- spin.c --- */
 
 /* After a turn that began at `from_ns` on the party's clock. */
@@ -228,8 +242,9 @@ void spin_fail(struct party *);         /* ends the run with a verdict */
 
 /* --- standing.c --- */
 
-/* All processes stand still, for debuggers, until they have been ended or we are. */
+/* At --until, all processes stand still, for debuggers, until they have been ended or we are. */
 void leave_standing(struct lockstep *);
+bool standing_happened(void);
 
 /* --- pipe.c --- */
 

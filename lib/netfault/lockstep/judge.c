@@ -4,19 +4,25 @@
  * The directory has the files that nodes and clients wrote, `trace`, and `output` (netfault's stdout).
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/base/shell.h"
 #include "lib/base/spawn.h"
 #include "lib/base/script.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+enum { TAIL_BYTES = 1 << 16, SHELL_KILLED = 128 + SIGKILL };
 
 /* --- Capturing stdout in a file, and printing it afterwards --- */
 
@@ -46,69 +52,129 @@ void judge_end_capture(int own)
 
 /* --- A command in the run's directory --- */
 
-/* Returns the status of waitpid. The command's stdout goes to stderr. */
-static int run_there(const char *directory, const char *command, const char *name)
+/* Copies what the pipe has to stderr, and keeps the end in `tail`.  Returns the result of read. */
+static ssize_t relay(int fd, struct buf *tail)
 {
-	struct spawn s = {
-		SPAWN_SHELL(command, name), .directory = directory, .in = SPAWN_NULL, .out = STDERR_FILENO,
-		.death_signal = SIGKILL,
-	};
-	int status = 0, before = signals_came();
-	pid_t pid = spawn_must_start(&s, "start a shell");
+	const ssize_t got = read(fd, buf_room(tail, TAIL_BYTES), TAIL_BYTES);
 
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+	if (got <= 0)
+		return got;
+	(void)!write_all(STDERR_FILENO, tail->at + tail->len, (size_t)got);
+	tail->len += (size_t)got;
+	buf_drop(tail, tail->len - least(tail->len, TAIL_BYTES));
+	return got;
+}
+
+/* Returns the status of waitpid.  The command's output goes to stderr, and its end to *printed. */
+static int run_there(const char *directory, const char *command, const char *name, char **printed)
+{
+	const struct spawn s = {
+		SPAWN_SHELL(command, name), .directory = directory, .in = SPAWN_NULL, .out = SPAWN_PIPE,
+		.err = STDOUT_FILENO, .death_signal = SIGKILL,
+	};
+	struct spawned child;
+	struct buf tail = { 0 };
+	int status = 0, before = signals_came(), why = spawn_start(&s, &child);
+
+	if (why)
+		die(EXIT_SYSTEM, "cannot start a shell: %s", strerror(why));
+	/* A tick interrupts each wait.  A background process may hold the pipe after the command has exited. */
+	for (bool open = true; waitpid(child.pid, &status, open ? WNOHANG : 0) != child.pid;) {
+		open = open && relay(child.out, &tail);
 		if (before ? signals_again() : signals_came())
-			kill(pid, SIGTERM);
+			kill(child.pid, SIGTERM);
+	}
+	if (poll(&(struct pollfd){ .fd = child.out, .events = POLLIN }, 1, 0) > 0)
+		relay(child.out, &tail);
+	close(child.out);
+	*printed = scratch_text("%.*s", (int)tail.len, tail.len ? tail.at : "");
+	buf_release(&tail);
 	return status;
+}
+
+/* Returns the first line in which the shell or Python reports that a part of the judge is missing, or NULL. */
+static const char *find_missing(char *printed)
+{
+	static const char *const patterns[] = {
+		"judge: [0-9l]*: *: not found", "judge: [0-9l]*: *: command not found",
+		"judge: [0-9]*: */*: Permission denied", "sh: 0: cannot open *",
+		"*python*: can't open file *", "ModuleNotFoundError: *",
+	};
+
+	for (const char *line; (line = strsep(&printed, "\n"));)
+		for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++)
+			if (!fnmatch(patterns[i], line, 0))
+				return line;
+	return NULL;
+}
+
+/* Returns why a judge that has failed could not run, or NULL if it has run.  A pipeline can hide the status. */
+static const char *why_not_run(const char *command, const char *directory, int status, char *printed)
+{
+	const char *missing = find_missing(printed), *fault = script_fault_of_command(command, directory);
+
+	if (!fault)
+		fault = script_fault_of_command(command, NULL);
+	if (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)
+		return fault ? fault : "a command is missing or not executable";
+	return fault ? fault : missing;
 }
 
 static enum exit_status judge(const struct net_options *o, const char *directory)
 {
-	const char *fault;
-	char suffix[SCRIPT_FAULT_BYTES + 2] = "";
+	const char *why;
+	char *printed;
+	bool killed;
 	int status;
 
 	setenv("FAULTLINE_SEED", scratch_text("%ju", (uintmax_t)o->fault.seed), 1);
-	status = run_there(directory, o->judge, "judge");
+	status = run_there(directory, judge_paths(o->judge, directory), "judge", &printed);
 	if (!status || signals_came())
 		return EXIT_DONE;
-	fault = script_fault_of_command(o->judge, directory);
-	if (o->hosts && (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)) {
-		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge,
-			     fault ? fault : "a command is missing or not executable");
-		return EXIT_USAGE;
+	blame_output(printed, strlen(printed));
+	blame_exit(status, false);
+	why = why_not_run(o->judge, directory, status, printed);
+	if (why) {
+		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge, why);
+		return blame_settle(EXIT_USAGE);
 	}
-	if (fault)
-		snprintf(suffix, sizeof(suffix), ": %s", fault);
-	failure_warn_exit(FAILURE_JUDGE, NULL, "the judge", status, suffix);
-	return EXIT_NO;
+	/* SIGKILL comes from a limit or from the kernel's OOM killer, and is not a verdict. */
+	killed = WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == SHELL_KILLED;
+	failure_warn_exit(killed ? FAILURE_SYSTEM : FAILURE_JUDGE, NULL, "the judge", status, "");
+	return blame_settle(EXIT_NO);
 }
 
-/* On failure, mkdir or cp has printed the reason. */
 static bool keep(const struct net_options *o, const char *directory)
 {
 	const char *here = getenv("FAULTLINE_HOME");
 	const char *to = *o->keep == '/' ? o->keep : scratch_text("%s/%s", here ? here : ".", o->keep);
+	char *printed;
 
 	/* A workload writes its logs to the destination. An earlier run may have left its diagram there. */
-	return !run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
-			  "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to);
+	if (!run_there(directory, o->workload ? "rm -f -- \"$0/why.svg\" && cp -R . \"$0\"" :
+		       "mkdir -p -- \"$0\" && rm -f -- \"$0/why.svg\" && cp -R . ../node-logs \"$0\"", to, &printed))
+		return true;
+	failure_warn(FAILURE_SYSTEM, "", "cannot keep the run in '%s': %s", o->keep,
+		     *printed ? strsep(&printed, "\n") : "cp has failed");
+	return false;
 }
 
 enum exit_status judge_all(const struct net_options *o, enum exit_status status)
 {
 	const char *directory = scratch_path("run");
-
 	/* What a client recorded before it was cut off can already prove a violation. */
-	if (o->judge && (status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF) && !signals_came()) {
-		enum exit_status judged = judge(o, directory);
+	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;
 
-		status = judged == EXIT_DONE ? status : judged;
+	if (o->judge && judged && !signals_came() && !standing_happened()) {
+		enum exit_status verdict = judge(o, directory);
+
+		status = verdict == EXIT_DONE ? status : verdict;
 	}
 	if (o->over.judge)
 		status = o->over.judge(o->over.what, directory, status);
-	/* A workload's files are useful even after an interrupt. */
-	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came()) && !keep(o, directory))
+	/* A workload's files are useful even after an interrupt, and an interrupt is the normal end of --stop. */
+	if (o->keep && (o->over.judge ? status != EXIT_USAGE : !signals_came() || standing_happened()) &&
+	    !keep(o, directory))
 		status = EXIT_SYSTEM;
 	return status;
 }

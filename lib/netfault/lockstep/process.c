@@ -123,6 +123,8 @@ static void prepare_child(void *party)
 
 	if (p->l->inodes)
 		fcntl(inodes_descriptor(p->l->inodes), F_SETFD, 0);
+	if (p->unconfirmed)
+		notices_inherit();
 	if (p->l->options->hosts)
 		isolation_enter(party);
 }
@@ -131,7 +133,7 @@ int process_start(struct party *p)
 {
 	const struct lockstep *l = p->l;
 	const char *root = l->options->hosts ? isolation_open(p) : NULL;
-	char *more[6] = { NULL };
+	char *more[8] = { NULL };
 	struct buf argv = { 0 };
 	const bool traced = l->options->virtual_time || p->journal;
 	struct spawn s = { .more = more, .directory = l->directory, .same_addresses = true,
@@ -145,7 +147,9 @@ int process_start(struct party *p)
 	p->talk = pair[0];
 	s.inherited = pair[1];
 	s.inherited_as = pair[1] >= 0 ? TALK_FD : 0;
-	fill_in(more, p, root);
+	if (traced)
+		more[0] = notices_variable(p);
+	fill_in(more + traced, p, root);
 	if (traced)
 		buf_add(&argv, (const char *[]){ process_simtime(), "--" }, 2 * sizeof(char *));
 	for (char **word = p->argv; *word; word++)
@@ -224,6 +228,7 @@ int process_bury(struct party *p)
 		spawn_wait(orphan);
 	process_words(p);
 	words_end(&p->words);
+	notices_take(p, status);
 	close_one(&p->in);
 	close_one(&p->out);
 	close_one(&p->err);

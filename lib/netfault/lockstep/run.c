@@ -6,9 +6,11 @@
 #include "lib/base/duration.h"
 #include "lib/base/output.h"
 #include "lib/base/spawn.h"
+#include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/report/report.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -25,6 +27,8 @@ void run_stop(struct lockstep *l, enum exit_status status)
 {
 	l->over = true;
 	l->status = status;
+	if (status == EXIT_SYSTEM)
+		failure_stop(FAILURE_STUCK);
 }
 
 /* --- The loop --- */
@@ -160,6 +164,7 @@ void run_tick(struct lockstep *l)
 		return;
 	ticks = signals_ticks();
 	spin_sample(l);
+	blame_sample();
 	post_flush(l);
 	if (ticks % FLUSH_TICKS == 0)
 		fault_setup_flush(&l->router.faults);
@@ -305,11 +310,12 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	for (size_t i = 0; i < l.parties && !l.over && !signals_came(); i++)
 		party_start(&l.party[i]);
 	loop(&l);
-	if (options->stop && l.router.now_ns == options->until_ns)
+	if (options->stop)
 		leave_standing(&l);
 	if (options->hosts && l.router.now_ns == options->until_ns)
 		cut_off_clients(&l);
-	if (options->hosts && options->fault.nemesis && !l.router.faulted && l.status == EXIT_DONE)
+	if (options->hosts && options->fault.nemesis && !l.router.faulted && l.status == EXIT_DONE &&
+	    !standing_happened())
 		warn_of_no_fault(&l);
 	/* A server cannot shut down cleanly once its network and its clock have stopped. */
 	if (options->hosts)
@@ -319,7 +325,7 @@ static enum exit_status run_once(const struct net_options *options, const struct
 	post_flush(&l);
 	l.status = router_close(&l.router, l.status);
 	free_all(&l);
-	return l.status;
+	return blame_settle(l.status);
 }
 
 /* --- The whole command --- */
@@ -332,38 +338,62 @@ static void clean_up(void)
 	scratch_remove();
 }
 
-/* The second run of --twice.  The first one wrote options.trace, and ended with `status`. */
+/* True if something reads the run's directory, which then has the trace and the output. */
+static bool is_examined(const struct net_options *o)
+{
+	return o->judge || o->keep || o->workload;
+}
+
+static void move(const char *from, const char *to)
+{
+	if (rename(scratch_path(from), scratch_path(to)))
+		die(EXIT_SYSTEM, "cannot create '%s': %s", scratch_path(to), strerror(errno));
+}
+
+/*
+ * The second run of --twice.  The first one wrote options.trace, and ended with `status`.  Its directory is restored
+ * afterwards, for the judge and for --keep, which also gets the second trace if that differs.
+ */
 static enum exit_status run_again(struct net_options o, const struct input *input, enum exit_status status)
 {
-	const char *first = o.trace;
+	const char *first = o.trace, *second = scratch_path("second/trace");
 	enum exit_status again;
 
-	o.trace = scratch_path("second");
+	move("run", "first");
+	if (!is_examined(&o))
+		o.trace = second = scratch_path("trace.2");
 	o.workload = o.again;
 	again = run_once(&o, input, true);
+	move("run", "second");
+	move("first", "run");
 	if (signals_came())
 		return status;
-	if (!twice_same(first, o.trace))
+	if (again == EXIT_SYSTEM)
+		return again;
+	if (!twice_same(first, second)) {
+		(void)rename(second, scratch_path("run/trace.2"));
 		return EXIT_NO;
-	if (status != again)
-		warn("the first run ends with status %d, the second with %d", status, again);
-	return status == again ? status : EXIT_NO;
+	}
+	if (status == again)
+		return status;
+	failure_warn(FAILURE_TWICE, "", "the first run ends with status %d, the second with %d", status, again);
+	return EXIT_NO;
 }
 
 /* Runs in the scratch directory, once or twice, and judges the result.  `traced` may have a file for the trace. */
 static enum exit_status run_judged(struct net_options o, const struct input *input, struct output *traced)
 {
 	/* A run of a search writes its trace only if something will read it. */
-	const bool traces = o.judge || o.keep || traced->file || !failure_is_wanted();
-	const int own = o.twice ? -1 : judge_capture();
+	const bool traces = o.judge || o.keep || o.twice || traced->file || !failure_is_wanted();
+	const int own = is_examined(&o) ? judge_capture() : -1;
 	enum exit_status status;
 
 	o.scratch = true;
-	o.trace = o.twice ? scratch_path("first") : traces ? scratch_path("run/trace") : "/dev/null";
+	o.trace = traces ? scratch_path(is_examined(&o) ? "run/trace" : "trace") : "/dev/null";
 	if (o.keep && !o.workload)
 		words_keep(scratch_path("."), &o);
 	status = run_once(&o, input, false);
-	if (!o.twice)
+	if (own >= 0)
 		judge_end_capture(own);
 	if (traced->file) {
 		scratch_copy(o.trace, traced->file);
@@ -371,16 +401,13 @@ static enum exit_status run_judged(struct net_options o, const struct input *inp
 	}
 	if (o.twice && status != EXIT_USAGE && status != EXIT_SYSTEM && !signals_came())
 		status = run_again(o, input, status);
-	/* The second run has replaced the directory.  A workload's judge reads the first trace there. */
-	if (o.twice && rename(o.trace, scratch_path("run/trace")))
-		return status;
 	return judge_all(&o, status);
 }
 
 enum exit_status lockstep_run(const struct net_options *options)
 {
 	struct net_options o = *options;
-	const bool judged = o.judge || o.keep || o.workload || o.twice;
+	const bool judged = is_examined(&o) || o.twice;
 	struct output traced = { .file = NULL };
 	enum exit_status status;
 	struct input input;
@@ -396,6 +423,8 @@ enum exit_status lockstep_run(const struct net_options *options)
 	signals_begin();
 	o.history = o.workload ? scratch_path("run/history") : NULL;
 	status = judged ? run_judged(o, &input, &traced) : run_once(&o, &input, false);
+	if (status == EXIT_NO && *failure_record()->hint && !o.workload && !failure_is_wanted())
+		warn("hint: %s", failure_record()->hint);
 	input_release(&input);
 	scratch_remove();
 	signals_end();

@@ -3,6 +3,7 @@
  * from there.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/netfault/blame.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -30,9 +31,19 @@ static bool try(const char *parent)
 	if (getenv(ISOLATION_ENV) && (fs.f_flag & ST_NOEXEC || strpbrk(real, " '\"$\\;&():")))
 		return false;
 	path = mkdtemp(scratch_text("%s/netfault.XXXXXX", real));
-	if (path)
-		scratch_home();
-	return path;
+	if (!path)
+		return false;
+	scratch_home();
+	blame_watch(real, "set TMPDIR to a directory with more room");
+	return true;
+}
+
+/* Memory is faster than a disk, but a container's /dev/shm has only 64 MB. */
+static bool create(void)
+{
+	const bool roomy = blame_free_bytes("/dev/shm") >= least(BLAME_ROOMY_BYTES, blame_free_bytes("/tmp"));
+
+	return try(getenv("TMPDIR")) || (roomy && try("/dev/shm")) || try("/tmp") || (!roomy && try("/dev/shm"));
 }
 
 void scratch_home(void)
@@ -79,7 +90,7 @@ char *scratch_text(const char *fmt, ...)
 
 const char *scratch_path(const char *name)
 {
-	if (!path && !try(getenv("TMPDIR")) && !try("/dev/shm") && !try("/tmp"))
+	if (!path && !create())
 		die(EXIT_SYSTEM, "cannot create a directory in '/dev/shm' or '/tmp': %s", strerror(errno));
 	return scratch_text("%s/%s", path, name);
 }

@@ -4,6 +4,7 @@
  * simtime detaches from its processes and prints their ids. A process that implements lockstep itself gets SIGSTOP.
  */
 #include "lib/netfault/lockstep/inside.h"
+#include "lib/base/duration.h"
 #include "lib/format/virtual.h"
 
 #include <signal.h>
@@ -27,10 +28,24 @@ static void stop(struct party *p)
 	router_warn(&p->l->router, "%s stands, to be looked into: gdb -p %d", p->end.label, p->pid);
 }
 
+static bool stood;
+
+bool standing_happened(void)
+{
+	return stood;
+}
+
 void leave_standing(struct lockstep *l)
 {
+	char at[DURATION_BYTES];
 	size_t left;
 
+	stood = l->router.now_ns == l->options->until_ns;
+	duration_write(at, l->router.now_ns / 1000000 * 1000000);
+	if (!stood && !signals_came())
+		warn("--stop has had no effect, because the run ended at %s: give an earlier --until", at);
+	if (!stood)
+		return;
 	for (size_t i = 0; i < l->parties; i++)
 		stop(&l->party[i]);
 	post_flush(l);

@@ -1,6 +1,7 @@
 /* twice: the same run two times: is it one?  Their traces, line by line, say. */
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/base/difference.h"
+#include "lib/netfault/failure.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -34,8 +35,8 @@ bool twice_same(const char *first, const char *second)
 	fclose(one);
 	fclose(two);
 	if (differs) {
-		warn("the two runs differ from line %ju of their traces on; it is %s", (uintmax_t)d.line,
-		     whose(first, d.line));
+		failure_warn(FAILURE_TWICE, "", "the two runs differ from line %ju of their traces on; it is %s",
+			     (uintmax_t)d.line, whose(first, d.line));
 		difference_show(&d);
 	}
 	return !differs;

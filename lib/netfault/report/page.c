@@ -93,6 +93,18 @@ static void draw_picture(const struct report *r)
 	buf_release(&printed);
 }
 
+static void put_command(FILE *out, const struct report *r)
+{
+	struct buf warning = { 0 };
+
+	fputs("<h2>Command to reproduce the run</h2>\n", out);
+	report_unrepeatable(r, &warning);
+	if (warning.len)
+		put_text(out, "<pre id='unrepeatable'>", &warning, "</pre>\n");
+	put_text(out, "<pre id='command'>", &r->command, "</pre>\n");
+	buf_release(&warning);
+}
+
 bool report_write(struct report *r, bool draw)
 {
 	static const char *const files[] = { "why.svg", "picture.svg", "results.json", "history", "trace" };
@@ -109,7 +121,7 @@ bool report_write(struct report *r, bool draw)
 	put_text(out, "<title>", &r->verdict, "</title>\n");
 	put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
 	put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "</pre>\n");
-	put_text(out, "<h2>Command to reproduce the run</h2>\n<pre id='command'>", &r->command, "</pre>\n");
+	put_command(out, r);
 	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {
 		fputs("<h2>Throughput, latency and faults</h2>\n", out);

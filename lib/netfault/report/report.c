@@ -18,6 +18,13 @@ void report_release(struct report *r)
 	bands_release(&r->bands);
 }
 
+void report_unrepeatable(const struct report *r, struct buf *b)
+{
+	if (r->unrepeatable && *r->unrepeatable)
+		buf_printf(b, REPORT_ROW "this run is not repeatable, so its command may not reproduce it: %s\n",
+			   "warning", r->unrepeatable);
+}
+
 FILE *report_open(const struct report *r, const char *name)
 {
 	char *path = path_of(r->directory, name);
@@ -229,4 +236,6 @@ void report_explain(struct report *r, const struct failure *f)
 			   (uintmax_t)(*f->dead ? f->at_ns : r->at_ns), *f->dead ? "exit" : "failure");
 	}
 	explain_faults(&r->rows, &r->bands, at_s);
+	if (*f->hint)
+		buf_printf(&r->rows, REPORT_ROW "%s\n", "hint", f->hint);
 }

@@ -22,6 +22,7 @@ struct report {
 	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
 	uint64_t culprit;               /* the one of those lines whose operation shows the anomaly */
 	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
+	const char *unrepeatable;       /* why the command may not reproduce the run; empty or NULL: it does */
 	struct buf verdict, command, rows;
 	struct buf spotlights;          /* options for spacetime, quoted for a shell */
 	struct bands bands;
@@ -33,6 +34,8 @@ void report_contradiction(struct report *, const char *arguments, struct buf *wh
 void report_explain(struct report *, const struct failure *);
 /* Writes picture.svg, if `draw`, and index.html. Adds the rows that name the files, or warns and returns false. */
 bool report_write(struct report *, bool draw);
+/* Appends the row that belongs beside the command, if the run was not repeatable. */
+void report_unrepeatable(const struct report *, struct buf *);
 void report_release(struct report *);
 /* Finds the error in the last output of a dead process: the last line, unless a stack trace follows the error. */
 void report_cause(struct buf *printed, char *error, size_t room);

@@ -2,6 +2,7 @@
  * router: see router.h. Process events and faults, and the notices from `net` to nodes: init {node_id, node_ids} and
  * peer_down {node}. The router consumes the replies to init.
  */
+#include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/maelstrom/maelstrom.h"
 #include "lib/netfault/router/router.h"
@@ -76,6 +77,14 @@ void router_ended(struct router_end *e, int status, bool asked)
 		trace_death(traffic_trace(r->faults.traffic), r->now_ns, e->name, status, asked);
 }
 
+/* Clients and hosts get no init to reply to. */
+static bool is_starting(const struct router_end *e)
+{
+	enum { START_NS = 100000000 };
+
+	return e->kind == ROUTER_NODE && !e->router->options->hosts ? !e->begun : e->router->now_ns < START_NS;
+}
+
 void router_log_exit(struct router_end *e, int status, bool fails, bool restarts)
 {
 	enum failure_source source = !fails ? FAILURE_WARNING : e->kind == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT;
@@ -89,6 +98,7 @@ void router_log_exit(struct router_end *e, int status, bool fails, bool restarts
 		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)e->restart_ms);
 	}
 	snprintf(suffix, sizeof(suffix), "%s%s%s", fault ? ": " : "", fault ? fault : "", again);
+	blame_exit(status, is_starting(e));
 	if (!e->router->quiet)
 		failure_warn_exit(source, e->name, e->label, status, suffix);
 }
@@ -104,7 +114,13 @@ enum exit_status router_cannot_start(const struct router_end *e, const char *pro
 {
 	router_warn(e->router, "cannot start %s: '%s': %s", e->label, program,
 		    script_strerror(program, e->directory, why));
-	return why == EAGAIN || why == ENOMEM || why == EMFILE || why == ENFILE ? EXIT_SYSTEM : EXIT_USAGE;
+	if (why != EAGAIN && why != ENOMEM && why != EMFILE && why != ENFILE)
+		return EXIT_USAGE;
+	failure_stop(FAILURE_SYSTEM);
+	/* This error does not say which resource is missing. */
+	if (why == EAGAIN)
+		blame_output(strerror(why), strlen(strerror(why)));
+	return EXIT_SYSTEM;
 }
 
 void router_down(struct router_end *gone, bool everywhere)

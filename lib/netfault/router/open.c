@@ -20,12 +20,13 @@ void router_warn(const struct router *r, const char *fmt, ...)
 	char text[1024];
 	va_list args;
 
-	if (r->quiet)
-		return;
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	failure_warn(FAILURE_WARNING, fmt, "%s", text);
+	if (r->quiet)
+		failure_remember(text, false);
+	else
+		failure_warn(FAILURE_WARNING, fmt, "%s", text);
 }
 
 /* --- Ends --- */

@@ -56,6 +56,10 @@ struct verdict {
 
 /* True if both runs ended in the same way. */
 bool verdict_same(const struct verdict *, const struct verdict *);
+/* True if netfault, simtime or the machine has failed, so that the run shows nothing about the programs. */
+bool verdict_is_broken(const struct verdict *);
+/* Appends the reason of a run that has neither passed nor failed. */
+void verdict_obstacle(const struct verdict *, struct buf *);
 /* Appends the last line that a process printed before the failure, and then the failure's message. */
 void verdict_reason(const struct verdict *, struct buf *);
 
@@ -67,6 +71,7 @@ struct pool {
 	int input;                      /* the stdin of every run; -1: empty */
 	uint64_t until_ns;              /* monotonic deadline, which cancels all runs; 0: none */
 	uint64_t runs;                  /* finished runs of the search, and then of the shrinking */
+	struct buf broken;              /* the obstacle of a broken run that has ended the shrinking; or empty */
 	bool shows;                     /* there is a progress line on stderr */
 	uint64_t began_ns, seed;        /* for that line: when the search or the shrinking started; the failing seed */
 };
@@ -138,8 +143,11 @@ struct shrunk shrink(struct pool *, const struct seeds_options *, struct recipe 
 
 /* --- report.c --- */
 
-/* Repeats the run, keeps its files, and prints the command that reproduces it. `first` is the seed's verdict. */
-void report(struct pool *, const struct net_options *, const struct recipe *, const struct verdict *first,
+/*
+ * Repeats the run, keeps its files, and prints the command that reproduces it. `first` is the seed's verdict. Returns
+ * false if a system error has left the directory incomplete.
+ */
+bool report(struct pool *, const struct net_options *, const struct recipe *, const struct verdict *first,
 	    const struct shrunk *);
 
 #endif

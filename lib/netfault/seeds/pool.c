@@ -143,8 +143,9 @@ static bool reap(const struct job *j, struct verdict *v)
 	if (!j->pid || waitpid(j->pid, &status, WNOHANG) <= 0)
 		return false;
 	v->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-	if (read(j->failure, &v->failure, sizeof(v->failure)) != sizeof(v->failure))
-		v->failure = (struct failure){ .source = FAILURE_NONE };
+	/* The record may be missing, or cut short by `ulimit -f`. */
+	v->failure = (struct failure){ .source = FAILURE_NONE };
+	(void)!read(j->failure, &v->failure, sizeof(v->failure));
 	return true;
 }
 
@@ -202,6 +203,18 @@ static void wait_for_some(const struct pool *p, struct job *job)
 	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
 }
 
+/* A broken run does not show whether the failure has remained, so the deadline of the shrinking moves to now. */
+static void stop_shrinking(struct pool *p, const struct job *j, const struct verdict *v)
+{
+	struct verdict logged = { .status = 0 };
+
+	keep_verdict(j, v, &logged);
+	p->broken.len = 0;
+	verdict_obstacle(&logged, &p->broken);
+	p->until_ns = monotonic_ns();
+	buf_release(&logged.log);
+}
+
 uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
 {
 	struct job *job = must_calloc(p->jobs, sizeof(*job));
@@ -229,6 +242,8 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 				found = j->number;
 			if (first && found == j->number)
 				keep_verdict(j, &v, first);
+			if (p->until_ns && verdict_is_broken(&v))
+				stop_shrinking(p, j, &v);
 			release(j);
 			end_from(p, job, found);
 		}

@@ -97,8 +97,11 @@ static void quote_bad_input(struct report *page, const struct buf *log)
 	free(lines);
 }
 
-/* Writes the report of a run without a workload. A judge of the form `lincheck ... history` can name the anomaly. */
-static void explain(struct report *page, const char *judge, const struct verdict *v)
+/*
+ * Writes the report of a run without a workload, or returns false. A judge of the form `lincheck ... history` can name
+ * the anomaly.
+ */
+static bool explain(struct report *page, const char *judge, const struct verdict *v)
 {
 	struct buf why = { 0 };
 
@@ -109,60 +112,87 @@ static void explain(struct report *page, const char *judge, const struct verdict
 	report_explain(page, &v->failure);
 	if (page->hosts)
 		quote_bad_input(page, &v->log);
-	(void)(path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true));
+	return path_write(page->directory, "log", v->log.at, v->log.len) && report_write(page, true);
 }
 
-void report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
+/* Sets the command that reproduces the run. */
+static void put_command(struct report *page, struct pool *p, const struct recipe *r, const char *plan)
+{
+	char *input = path_of(page->directory, "input"), *here = page->hosts ? getcwd(NULL, 0) : NULL;
+
+	/* The plan, the servers and the adapters may have relative paths. */
+	if (here) {
+		buf_puts(&page->command, "cd");
+		buf_put_shell_word(&page->command, here);
+		buf_puts(&page->command, " && ");
+	}
+	recipe_print(&page->command, r, plan);
+	if (write_input(p, page->directory)) {
+		buf_puts(&page->command, " <");
+		buf_put_shell_word(&page->command, input);
+	} else if (!page->hosts) {
+		buf_puts(&page->command, " </dev/null");
+	}
+	free(input);
+	free(here);
+}
+
+/* Repeats the run with --keep, and takes the recipe.  Returns false, after a warning, if that has given no verdict. */
+static bool repeat(struct pool *p, struct recipe r, const char *directory, const char *plan, struct verdict *v)
+{
+	struct buf why = { 0 };
+
+	/* With the plan in its file, the run's own trace and report name that file. */
+	if (r.plan.len && path_write(directory, "plan", r.plan.at, r.plan.len)) {
+		recipe_add(&r, "plan", plan);
+		r.plan.len = 0;
+	}
+	recipe_add(&r, "keep", directory);
+	(void)pool_first(p, 1, make, NULL, &r, v);
+	recipe_release(&r);
+	if (v->status <= EXIT_NO)
+		return true;
+	verdict_obstacle(v, &why);
+	warn("the report is incomplete: %.*s", (int)why.len, why.at);
+	buf_release(&why);
+	return false;
+}
+
+bool report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
 	    const struct shrunk *s)
 {
 	char *directory = make_directory(o, r->seed), *plan = path_of(directory, "plan");
-	char *input = path_of(directory, "input"), *here = o->hosts ? getcwd(NULL, 0) : NULL;
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
 			       .hosts = o->hosts };
 	struct recipe kept = recipe_copy(r);
 	struct verdict v = { .status = 0 };
+	bool repeated, complete;
 
 	recipe_remove(&kept, "keep");
-	/* The plan, the servers and the adapters may have relative paths. */
-	if (here) {
-		buf_puts(&page.command, "cd");
-		buf_put_shell_word(&page.command, here);
-		buf_puts(&page.command, " && ");
-	}
-	recipe_print(&page.command, &kept, plan);
-	if (write_input(p, directory)) {
-		buf_puts(&page.command, " <");
-		buf_put_shell_word(&page.command, input);
-	} else if (!o->hosts) {
-		buf_puts(&page.command, " </dev/null");
-	}
-	/* With the plan in its file, the run's own trace and report name that file. */
-	if (r->plan.len && path_write(directory, "plan", r->plan.at, r->plan.len)) {
-		recipe_add(&kept, "plan", plan);
-		kept.plan.len = 0;
-	}
-	recipe_add(&kept, "keep", directory);
-	(void)pool_first(p, 1, make, NULL, &kept, &v);
+	put_command(&page, p, &kept, plan);
+	complete = repeated = repeat(p, kept, directory, plan, &v);
 	buf_printf(&page.verdict, "seed %ju fails: ", (uintmax_t)r->seed);
 	if (!v.status)
 		buf_puts(&page.verdict, "only in some runs: the program is not deterministic; the first failure: ");
-	verdict_reason(v.status ? &v : first, &page.verdict);
+	verdict_reason(v.status == EXIT_NO ? &v : first, &page.verdict);
 	page.at_ns = v.failure.at_ns;
+	page.unrepeatable = *v.failure.unrepeatable ? v.failure.unrepeatable : first->failure.unrepeatable;
 	/* A workload writes its own report. */
-	if (recipe_find(r, "workload"))
+	if (repeated && recipe_find(r, "workload"))
 		buf_puts(&page.rows, v.failure.rows);
-	else
-		explain(&page, recipe_find(r, "judge"), &v);
+	else if (repeated)
+		complete = explain(&page, recipe_find(r, "judge"), &v);
+	report_unrepeatable(&page, &page.rows);
 	visible_print(stdout, page.verdict.at, page.verdict.len);
 	putchar('\n');
-	print_shrunk(s, o->hosts ? page.bands.end_ns : s->after.until_ns);
+	print_shrunk(s, o->hosts && repeated ? page.bands.end_ns : s->after.until_ns);
 	visible_print(stdout, page.rows.at, page.rows.len);
 	printf("  %.*s\n", (int)page.command.len, page.command.at);
+	/* Without a directory, as in a read-only checkout, the printed report is all there is. */
+	complete |= access(directory, W_OK) != 0;
 	buf_release(&v.log);
-	recipe_release(&kept);
 	report_release(&page);
 	free(directory);
 	free(plan);
-	free(input);
-	free(here);
+	return complete;
 }

@@ -53,19 +53,41 @@ static int read_input(void)
 	return fd;
 }
 
-static void tell(struct pool *p, const struct seeds_options *o, struct recipe recipe, const struct verdict *v)
+/* Shrinks and reports a failure.  A system error on the way does not hide it, but decides the exit status. */
+static enum exit_status tell(struct pool *p, const struct seeds_options *o, struct recipe recipe,
+			     const struct verdict *v)
 {
 	const struct shrunk shrunk = shrink(p, o, &recipe, v);
+	bool complete = !p->broken.len;
 
 	pool_hide(p);
-	report(p, &o->net->options, &recipe, v, &shrunk);
+	if (!complete)
+		warn("cannot finish shrinking: %.*s", (int)p->broken.len, p->broken.at);
+	complete &= report(p, &o->net->options, &recipe, v, &shrunk);
+	buf_release(&p->broken);
 	recipe_release(&recipe);
+	return complete ? EXIT_NO : EXIT_SYSTEM;
+}
+
+/* Explains a run that has tested nothing.  Its options came from this command line, so a usage error is the user's. */
+static enum exit_status tell_obstacle(uint64_t seed, const struct verdict *v)
+{
+	struct buf why = { 0 };
+
+	verdict_obstacle(v, &why);
+	if (v->status < EXIT_SYSTEM && v->failure.source != FAILURE_INPUT)
+		fputs(v->log.at, stderr);
+	else
+		warn("seed %ju: %.*s", (uintmax_t)seed, (int)why.len, why.at);
+	buf_release(&why);
+	return v->status < EXIT_SYSTEM ? (enum exit_status)v->status : EXIT_SYSTEM;
 }
 
 enum exit_status seeds_run(const struct seeds_options *o)
 {
 	struct hunt hunt = { .options = o };
 	struct verdict verdict = { .status = 0 };
+	enum exit_status status = EXIT_DONE;
 	struct pool pool;
 	uint64_t first;
 
@@ -77,20 +99,14 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	if (!verdict.status) {
 		pool_hide(&pool);
 		print_passed(&hunt);
-	} else if (verdict.status == EXIT_USAGE) {
-		/* The run's options came from this command line, so its usage error is the user's. */
-		pool_hide(&pool);
-		if (verdict.failure.source == FAILURE_INPUT)
-			warn("seed %ju: %s", (uintmax_t)seeds_range_at(&o->range, first), verdict.failure.message);
-		else
-			fputs(verdict.log.at, stderr);
+	} else if (verdict.status == EXIT_NO) {
+		status = tell(&pool, o, make(&hunt, first), &verdict);
 	} else {
-		tell(&pool, o, make(&hunt, first), &verdict);
+		pool_hide(&pool);
+		status = tell_obstacle(seeds_range_at(&o->range, first), &verdict);
 	}
 	if (pool.input >= 0)
 		close(pool.input);
 	buf_release(&verdict.log);
-	if (verdict.status == EXIT_USAGE)
-		return EXIT_USAGE;
-	return verdict.status ? EXIT_NO : EXIT_DONE;
+	return status;
 }

@@ -407,7 +407,8 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 		*r = items_put(&s.items, &s.base);
 		recipe_release(&original);
 	} else if (over(&s)) {
-		shrunk.obstacle = "the time ran out; raise --shrink";
+		shrunk.obstacle = pool->broken.len ? "a system error has stopped it"
+						   : "the time ran out; raise --shrink";
 	} else {
 		shrunk.obstacle = again ? "the run passes when a plan replaces the nemesis"
 					: "the failure did not occur a second time";

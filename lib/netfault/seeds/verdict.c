@@ -1,11 +1,17 @@
 /* verdict: how a run ended.  Its exit status and its failure record decide; its log is only quoted. */
 #include "lib/netfault/seeds/inside.h"
 #include "lib/base/json/value.h"
+#include "lib/netfault/blame.h"
 
 bool verdict_same(const struct verdict *a, const struct verdict *b)
 {
 	return a->status == b->status && a->failure.source == b->failure.source &&
 	       !strcmp(a->failure.kind, b->failure.kind);
+}
+
+bool verdict_is_broken(const struct verdict *v)
+{
+	return v->status >= EXIT_SYSTEM && v->failure.source != FAILURE_STUCK;
 }
 
 /* Returns the last line in the first `len` bytes of the log, without its newline. */
@@ -28,7 +34,7 @@ void verdict_reason(const struct verdict *v, struct buf *b)
 
 	if (*f->error)
 		buf_printf(b, "%s: %s; ", f->dead, f->error);
-	else if (f->source && f->source != FAILURE_CUT_OFF && !*f->dead && line.len && !prefix)
+	else if (f->source && f->source != FAILURE_CUT_OFF && f->source < FAILURE_TWICE && !*f->dead && line.len && !prefix)
 		buf_printf(b, "%.*s; ", (int)line.len, line.p);
 	if (f->source)
 		buf_puts(b, f->message);
@@ -38,4 +44,16 @@ void verdict_reason(const struct verdict *v, struct buf *b)
 		buf_add(b, line.p + prefix, line.len - prefix);
 	else
 		buf_printf(b, "status %d", v->status);
+}
+
+void verdict_obstacle(const struct verdict *v, struct buf *b)
+{
+	if (v->failure.source >= FAILURE_INPUT) {
+		buf_puts(b, v->failure.message);
+		return;
+	}
+	buf_puts(b, "netfault itself has failed: ");
+	verdict_reason(v, b);
+	if (*blame_limits())
+		buf_printf(b, "; it has inherited these limits: %s", blame_limits());
 }

@@ -6,6 +6,7 @@
  */
 #include "lib/base/err.h"
 #include "lib/base/path.h"
+#include "lib/netfault/blame.h"
 #include "lib/netfault/lockstep/lockstep.h"
 #include "lib/netfault/router/router.h"
 #include "lib/netfault/words.h"
@@ -84,6 +85,7 @@ void kept_open(struct trial *t)
 	if (t->net.lockstep)
 		return;
 	run_in(&t->net, t->folder);
+	blame_watch(t->folder, "give --keep a directory with more room");
 	t->history = path_of(t->folder, "history");
 	/* The verdict reads its faults from the trace. Even a discarded trace makes the router count messages. */
 	kept |= t->net.fault.nemesis || t->net.fault.order_count || t->net.fault.settings.set || t->net.replay;

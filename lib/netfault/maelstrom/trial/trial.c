@@ -4,6 +4,7 @@
 #include "lib/base/shell.h"
 #include "lib/base/visible.h"
 #include "lib/format/plan/plan.h"
+#include "lib/netfault/blame.h"
 #include "lib/netfault/failure.h"
 #include "lib/netfault/lockstep/inside.h"
 #include "lib/netfault/maelstrom/trial/inside.h"
@@ -41,11 +42,16 @@ static bool judge_history(struct report *report, struct buf *why)
 	why->len = 0;
 	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
 			    why);
+	blame_output(why->at, why->len);
+	blame_exit(status, false);
 	buf_putc(why, '\0');
 	buf_drop(why, strncmp(why->at, tool, strlen(tool)) ? 0 : strlen(tool));
 	why->len = strcspn(why->at, "\n");
 	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NO)
 		report_contradiction(report, arguments, why);
+	else if (!WIFEXITED(status) || WEXITSTATUS(status) >= EXIT_SYSTEM)
+		failure_warn(FAILURE_SYSTEM, "", "lincheck has reached no verdict: %s", WIFSIGNALED(status) ?
+			     strsignal(WTERMSIG(status)) : scratch_text("%.*s", (int)why->len, why->at));
 	return !status;
 }
 
@@ -79,11 +85,22 @@ static void add_warnings(struct trial *t, struct buf *lines)
 	}
 }
 
+/* A run that the system has broken proves nothing about the nodes. */
+static void withhold_verdict(struct trial *t, struct buf *why)
+{
+	failure_stop(FAILURE_SYSTEM);
+	why->len = 0;
+	buf_printf(why, "no verdict: %s", failure_record()->message);
+	buf_printf(&t->report.verdict, "%s: %.*s", t->name, (int)why->len, why->at);
+	printf("%s: no verdict\n", t->name);
+	*t->report.anomaly = '\0';
+	t->report.failed = true;
+}
+
 /* Prints the verdict, and records it for a search and for the report. */
-static void tell(struct trial *t, const struct maelstrom_results *r, struct buf *why)
+static void tell(struct trial *t, const struct maelstrom_results *r, bool right, struct buf *why)
 {
 	struct buf passed = { 0 };
-	bool right = is_right(t, r->finding, why);
 
 	failure_clock(&t->report.at_ns);
 	if (right)
@@ -153,6 +170,7 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 	struct trial *t = what;
 	struct buf why = { 0 };
 	struct maelstrom_results r = maelstrom_results(t->workload);
+	bool right, broken;
 
 	if (status == EXIT_USAGE)
 		return status;          /* a node could not be started */
@@ -162,19 +180,29 @@ static enum exit_status judge(void *what, const char *directory, enum exit_statu
 	t->report.directory = directory ? directory : t->folder;
 	t->report.kept = t->net.keep;
 	kept_link_trace(t);
-	tell(t, &r, &why);
+	t->report.unrepeatable = failure_record()->unrepeatable;
+	right = is_right(t, r.finding, &why);
+	if (blame_settle(right || status != EXIT_DONE ? status : EXIT_NO) == EXIT_SYSTEM)
+		status = EXIT_SYSTEM;
+	broken = !right && status == EXIT_SYSTEM;
+	if (broken)
+		withhold_verdict(t, &why);
+	else
+		tell(t, &r, right, &why);
 	/* A search needs only the verdict. */
-	if (t->net.keep || (t->report.failed && !failure_is_wanted()))
+	if (!broken && (t->net.keep || (t->report.failed && !failure_is_wanted())))
 		report_explain(&t->report, failure_record());
 	print_rows(t, true);
 	results_rows(&r, &t->report.rows);
 	print_rows(t, false);
 	if (t->net.keep && !keep_results(t, &r, &why, status))
 		status = EXIT_SYSTEM;
+	report_unrepeatable(&t->report, &t->report.rows);
+	print_rows(t, false);
 	buf_release(&why);
 	if (!t->net.keep && !t->net.lockstep)
 		kept_forget(t);
-	return t->report.failed && status == EXIT_DONE ? EXIT_NO : status;
+	return blame_settle(t->report.failed && status == EXIT_DONE ? EXIT_NO : status);
 }
 
 /* --- The whole run --- */

@@ -1,0 +1,212 @@
+/* blame: see blame.h.  It allocates no memory, because it also runs when there is none. */
+#include "lib/netfault/blame.h"
+#include "lib/netfault/failure.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/statvfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { FULL_BYTES = 1 << 20, TEXT_BYTES = 160, SHELL_SIGNAL = 128 };
+
+/* Some phrases lack their first letter, which is in lower case in some languages. */
+static const char *const no_space[] = { "o space left on device", "isk quota exceeded", "disk is full", "ENOSPC", NULL };
+static const char *const too_large[] = { "ile too large", "ile size limit exceeded", "EFBIG", NULL };
+static const char *const no_memory[] = {
+	"annot allocate", "ut of memory", "ut of space", "no memory", "emory exhausted", "MemoryError", "bad_alloc",
+	"memory allocation", "to allocate", "failed to map segment", "to reserve", "not reserve", "ENOMEM",
+	"start new thread", "pthread_create", NULL,
+};
+static const char *const no_files[] = { "oo many open files", "No file descriptors", "EMFILE", NULL };
+static const char *const no_processes[] = {
+	"annot fork", "esource temporarily unavailable", "start new thread", "pthread_create", "new OS thread",
+	"native thread", NULL,
+};
+static const char *const no_time[] = { "CPU time limit exceeded", NULL };
+static const char *const not_yet_valid[] = { "not yet valid", "not valid yet", "NotYetValid", "NotValidYet", NULL };
+
+static const struct limit {
+	int resource;
+	char option;                    /* of ulimit */
+	rlim_t unit;                    /* of bash's ulimit */
+	rlim_t usual;                   /* a lower limit is suspect */
+	const char *what;
+	const char *const *errors;
+} limits[] = {
+	{ RLIMIT_AS, 'v', 1024, RLIM_INFINITY, "memory", no_memory },
+	{ RLIMIT_DATA, 'd', 1024, RLIM_INFINITY, "memory", no_memory },
+	{ RLIMIT_FSIZE, 'f', 1024, RLIM_INFINITY, "file size", too_large },
+	{ RLIMIT_CPU, 't', 1, RLIM_INFINITY, "CPU time", no_time },
+	{ RLIMIT_NOFILE, 'n', 1, 1024, "open files", no_files },
+	{ RLIMIT_NPROC, 'u', 1, 1024, "processes", no_processes },
+};
+enum { LIMITS = sizeof(limits) / sizeof(*limits) };
+
+static struct {
+	bool open, settled;
+	bool default_date, early_date;
+	rlim_t value[LIMITS];           /* RLIM_INFINITY: not suspect */
+	const struct limit *reached, *suspected;
+	char directory[PATH_MAX], remedy[TEXT_BYTES];
+	bool full;
+} evidence;
+
+/* --- Collecting evidence --- */
+
+/* Unlike SIG_IGN, a handler is not passed on to the programs. */
+static void do_nothing(int signal)
+{
+	(void)signal;
+}
+
+void blame_open(const struct net_options *o)
+{
+	struct sigaction old;
+	struct rlimit limit;
+
+	evidence.open = true;
+	evidence.default_date = o->virtual_time && !o->start_s && !o->replay;
+	for (size_t i = 0; i < LIMITS; i++) {
+		getrlimit(limits[i].resource, &limit);
+		/* netfault raises this soft limit. */
+		if (limits[i].resource == RLIMIT_NOFILE)
+			limit.rlim_cur = limit.rlim_max;
+		if (limits[i].resource == RLIMIT_NPROC && !getuid())
+			limit.rlim_cur = RLIM_INFINITY;         /* root is exempt */
+		evidence.value[i] = limit.rlim_cur < limits[i].usual ? limit.rlim_cur : RLIM_INFINITY;
+	}
+	if (!sigaction(SIGXFSZ, NULL, &old) && old.sa_handler != SIG_IGN)
+		signal(SIGXFSZ, do_nothing);
+}
+
+uint64_t blame_free_bytes(const char *directory)
+{
+	struct statvfs fs;
+
+	if (statvfs(directory, &fs) || !fs.f_blocks)
+		return UINT64_MAX;
+	if (fs.f_files && !fs.f_ffree)
+		return 0;
+	return (uint64_t)(geteuid() ? fs.f_bavail : fs.f_bfree) * fs.f_frsize;
+}
+
+void blame_watch(const char *directory, const char *remedy)
+{
+	snprintf(evidence.directory, sizeof(evidence.directory), "%s", directory);
+	snprintf(evidence.remedy, sizeof(evidence.remedy), "%s", remedy);
+}
+
+void blame_sample(void)
+{
+	evidence.full |= blame_free_bytes(evidence.directory) < FULL_BYTES;
+}
+
+static bool mentions(const char *text, size_t len, const char *const *phrases)
+{
+	while (*phrases && !memmem(text, len, *phrases, strlen(*phrases)))
+		phrases++;
+	return *phrases;
+}
+
+void blame_output(const char *text, size_t len)
+{
+	if (!evidence.open || !len)
+		return;
+	if (mentions(text, len, no_space))
+		evidence.full |= blame_free_bytes(evidence.directory) < BLAME_ROOMY_BYTES;
+	for (size_t i = 0; i < LIMITS && !evidence.reached; i++)
+		if (evidence.value[i] != RLIM_INFINITY && mentions(text, len, limits[i].errors))
+			evidence.reached = &limits[i];
+	evidence.early_date |= evidence.default_date && mentions(text, len, not_yet_valid);
+}
+
+/* The hard limit of CPU time kills with SIGKILL.  The kernel checks it on a coarser clock, hence the margin. */
+static bool has_used_up_time(void)
+{
+	struct rlimit limit;
+	struct rusage used;
+	rlim_t us;
+
+	getrlimit(RLIMIT_CPU, &limit);
+	getrusage(RUSAGE_CHILDREN, &used);
+	us = (rlim_t)((used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1000000 + used.ru_utime.tv_usec +
+		      used.ru_stime.tv_usec);
+	return us / 500000 >= limit.rlim_max;
+}
+
+/* Returns a limit that is set, and that can end a program without a message or a signal of its own; or NULL. */
+static const struct limit *silent_limit(void)
+{
+	for (const struct limit *l = limits; l < limits + LIMITS; l++)
+		if (evidence.value[l - limits] != RLIM_INFINITY && (l->errors == no_memory || l->errors == no_processes))
+			return l;
+	return NULL;
+}
+
+void blame_exit(int status, bool at_start)
+{
+	const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - SHELL_SIGNAL;
+	const char *text = signal == SIGXFSZ ? *too_large : "";
+
+	if (signal == SIGXCPU || (signal == SIGKILL && has_used_up_time()))
+		text = *no_time;
+	blame_output(text, strlen(text));
+	blame_sample();
+	/* A failed exec, and a runtime that cannot create its threads, crash without a message. */
+	if (evidence.open && at_start && (signal == SIGSEGV || signal == SIGABRT))
+		evidence.suspected = silent_limit();
+}
+
+/* --- The decision --- */
+
+const char *blame_limits(void)
+{
+	static char text[LIMITS * sizeof(", ulimit -v 18446744073709551615")];
+	size_t len = 0;
+
+	for (size_t i = 0; i < LIMITS; i++)
+		if (evidence.value[i] != RLIM_INFINITY)
+			len += (size_t)sprintf(text + len, "%sulimit -%c %ju", len ? ", " : "", limits[i].option,
+					       (uintmax_t)(evidence.value[i] / limits[i].unit));
+	return text;
+}
+
+static void record_hint(void)
+{
+	struct failure *f = failure_record();
+
+	if (evidence.early_date)
+		snprintf(f->hint, sizeof(f->hint), "a certificate is not yet valid, because the virtual date is "
+			 "2023-11-14: add --start now");
+	else if (silent_limit())
+		snprintf(f->hint, sizeof(f->hint), "the programs have inherited these limits: %s", blame_limits());
+}
+
+enum exit_status blame_settle(enum exit_status status)
+{
+	const struct limit *limit = evidence.reached ? evidence.reached : evidence.suspected;
+	char cause[PATH_MAX + 2 * TEXT_BYTES];
+
+	if (evidence.settled || failure_record()->source == FAILURE_SYSTEM)
+		status = EXIT_SYSTEM;
+	if (status == EXIT_DONE || evidence.settled)
+		return status;
+	blame_sample();
+	if (evidence.full) {
+		snprintf(cause, sizeof(cause), "the disk of '%s' has run out of space: %s", evidence.directory,
+			 evidence.remedy);
+	} else if (limit) {
+		snprintf(cause, sizeof(cause), "the run has %sreached the inherited limit on %s (ulimit -%c %ju): "
+			 "raise it", evidence.reached ? "" : "probably ", limit->what, limit->option,
+			 (uintmax_t)(evidence.value[limit - limits] / limit->unit));
+	} else {
+		record_hint();
+		return status;
+	}
+	evidence.settled = true;
+	failure_add_cause(cause);
+	return EXIT_SYSTEM;
+}
