@@ -118,6 +118,14 @@ blames() {
 		tools/netfault --SEED --virtual --restart --until 9s -n 1 -- cat </dev/null
 }
 
+@test "a kernel that refuses seccomp filters is not the node's failure" {
+	local refusing=(/usr/bin/python3 -S "$BATS_TEST_DIRNAME/../fixtures/seccomp/refuse.py")
+	"${refusing[@]}" true || skip "no filter can be installed here"
+	for mode in --hosts --virtual; do
+		blames "cannot filter system calls" "${refusing[@]}" netfault --SEED "$mode" --until 9s -n 1 -- cat </dev/null
+	done
+}
+
 @test "a system error while shrinking stops the shrinking, and is named beside the failure" {
 	run -4 netfault --lockstep --seeds 1 --until 1s "${node[@]:0:2}" \
 		--judge "mkdir '$PWD/once' || rmdir '$PWD/once/twice' || { mkdir '$PWD/once/twice'; kill -KILL \$\$; }; false" \
