@@ -10,15 +10,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FULL_BYTES = 1 << 20, TEXT_BYTES = 160, SHELL_SIGNAL = 128 };
+enum { FULL_BYTES = 1 << 20, TIGHT_BYTES = 512 << 20, TEXT_BYTES = 160, SHELL_SIGNAL = 128 };
 
 /* Some phrases lack their first letter, which is in lower case in some languages. */
 static const char *const no_space[] = { "o space left on device", "isk quota exceeded", "disk is full", "ENOSPC", NULL };
 static const char *const too_large[] = { "ile too large", "ile size limit exceeded", "EFBIG", NULL };
 static const char *const no_memory[] = {
-	"annot allocate", "ut of memory", "ut of space", "no memory", "emory exhausted", "MemoryError", "bad_alloc",
-	"memory allocation", "to allocate", "failed to map segment", "to reserve", "not reserve", "ENOMEM",
-	"start new thread", "pthread_create", NULL,
+	"annot allocate memory", "ut of memory", ": Out of space", "emory exhausted", "MemoryError", "bad_alloc",
+	"memory allocation of ", "nsufficient memory", "failed to map segment", "start new thread",
+	"pthread_create failed", "uv_thread_create", "Sanitizer failed to allocate",
+	"not reserve enough space", "not allocate metaspace", "not allocate compressed class space",    /* Java */
+	"reserve page summary memory", "reserve virtual memory", NULL,                                  /* Go, V8 */
+};
+/* These also occur in ordinary logs, so they count only in the error with which a process exits. */
+static const char *const maybe_no_memory[] = {
+	"not allocate", "to allocate", "no memory", "emory allocation", "ENOMEM", "pthread_create", NULL,
 };
 static const char *const no_files[] = { "oo many open files", "No file descriptors", "EMFILE", NULL };
 static const char *const no_processes[] = {
@@ -137,27 +143,46 @@ static bool has_used_up_time(void)
 	return us / 500000 >= limit.rlim_max;
 }
 
-/* Returns a limit that is set, and that can end a program without a message or a signal of its own; or NULL. */
-static const struct limit *silent_limit(void)
+/* True if the limit is set, and can end a program without a message or a signal of its own. */
+static bool is_silent(const struct limit *l)
 {
-	for (const struct limit *l = limits; l < limits + LIMITS; l++)
-		if (evidence.value[l - limits] != RLIM_INFINITY && (l->errors == no_memory || l->errors == no_processes))
+	return evidence.value[l - limits] != RLIM_INFINITY && (l->errors == no_memory || l->errors == no_processes);
+}
+
+/*
+ * Returns the limit that probably explains a crash, or NULL.  A failed exec, and a runtime that cannot create its
+ * threads, crash at the start.  A program that does not check malloc crashes when it has grown close to the limit.
+ */
+static const struct limit *limit_behind_crash(bool at_start)
+{
+	struct rusage used;
+
+	getrusage(RUSAGE_CHILDREN, &used);
+	for (const struct limit *l = limits; l < limits + LIMITS; l++) {
+		const rlim_t value = evidence.value[l - limits];
+		const bool memory = l->errors == no_memory;
+		const bool tight = !memory || value <= TIGHT_BYTES;
+		const bool close = memory && (rlim_t)used.ru_maxrss * 1024 >= value / 2;
+
+		if (is_silent(l) && (close || (tight && at_start)))
 			return l;
+	}
 	return NULL;
 }
 
-void blame_exit(int status, bool at_start)
+void blame_exit(int status, const char *error, bool at_start)
 {
 	const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - SHELL_SIGNAL;
 	const char *text = signal == SIGXFSZ ? *too_large : "";
 
 	if (signal == SIGXCPU || (signal == SIGKILL && has_used_up_time()))
 		text = *no_time;
+	else if (status && !*text && mentions(error, strlen(error), maybe_no_memory))
+		text = *no_memory;
 	blame_output(text, strlen(text));
 	blame_sample();
-	/* A failed exec, and a runtime that cannot create its threads, crash without a message. */
-	if (evidence.open && at_start && (signal == SIGSEGV || signal == SIGABRT))
-		evidence.suspected = silent_limit();
+	if (evidence.open && !evidence.suspected && (signal == SIGSEGV || signal == SIGABRT))
+		evidence.suspected = limit_behind_crash(at_start);
 }
 
 /* --- The decision --- */
@@ -177,11 +202,14 @@ const char *blame_limits(void)
 static void record_hint(void)
 {
 	struct failure *f = failure_record();
+	bool silent = false;
 
+	for (size_t i = 0; i < LIMITS; i++)
+		silent |= is_silent(&limits[i]);
 	if (evidence.early_date)
 		snprintf(f->hint, sizeof(f->hint), "a certificate is not yet valid, because the virtual date is "
 			 "2023-11-14: add --start now");
-	else if (silent_limit())
+	else if (silent)
 		snprintf(f->hint, sizeof(f->hint), "the programs have inherited these limits: %s", blame_limits());
 }
 

@@ -22,7 +22,8 @@ void blame_watch(const char *directory, const char *remedy);
 
 void blame_sample(void);                                /* measures the disk */
 void blame_output(const char *text, size_t len);        /* of a node, a client or a judge */
-void blame_exit(int status, bool at_start);             /* of such a process, as waitpid returns it */
+/* Takes the status of such a process, as waitpid returns it, and its last error message, which may be empty. */
+void blame_exit(int status, const char *error, bool at_start);
 
 /*
  * Returns the status of a run.  If the run has failed and the machine is to blame, prints and records the cause, and

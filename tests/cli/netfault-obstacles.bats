@@ -95,6 +95,23 @@ blames() {
 	assert_line --regexp "^  hint +the programs have inherited these limits: ulimit -v 500000"
 }
 
+@test "a crash without a message is blamed on ulimit -v if the program has grown close to it" {
+	limited '-v 150000' --version || skip "a sanitizer needs more address space"
+	blames "has probably reached the inherited limit on memory" limited '-v 150000' --SEED --hosts --until 9s \
+		-n 'n1=sleep 1; dd bs=80M count=1 if=/dev/zero of=/dev/null; kill -SEGV $$'
+}
+
+@test "an ordinary crash or log line under a generous ulimit -v is a failing seed" {
+	limited '-v 4000000' --version || skip "a sanitizer needs more address space"
+	local search=(limited '-v 4000000' --hosts --seeds 1 --shrink 0s --until 1s --judge false) command
+	for command in 'kill -SEGV $$' 'kill -ABRT $$' 'echo failed to reserve seat 3; exit 1' \
+		'echo cannot allocate a port, ENOMEM is unlikely; exec sleep 99'; do
+		run -1 "${search[@]}" -n "n1=$command"
+		assert_line --partial "seed 1 fails"
+	done
+	run -4 "${search[@]}" -n 'n1=echo failed to allocate 5 GB; exit 1'
+}
+
 @test "ulimit -n is named for netfault and for a host" {
 	blames "Too many open files" limited '-n 64' --SEED --hosts --until 9s -n 'n1=sleep 99'
 	blames "limit on open files (ulimit -n 300)" limited '-n 300' --SEED --hosts --until 9s \

@@ -132,7 +132,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	if (!status || signals_came())
 		return EXIT_DONE;
 	blame_output(printed, strlen(printed));
-	blame_exit(status, false);
+	blame_exit(status, printed, false);
 	why = why_not_run(o->judge, directory, status, printed);
 	if (why) {
 		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge, why);

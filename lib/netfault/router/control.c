@@ -98,7 +98,7 @@ void router_log_exit(struct router_end *e, int status, bool fails, bool restarts
 		snprintf(again, sizeof(again), "; it is started again in %ju ms", (uintmax_t)e->restart_ms);
 	}
 	snprintf(suffix, sizeof(suffix), "%s%s%s", fault ? ": " : "", fault ? fault : "", again);
-	blame_exit(status, is_starting(e));
+	blame_exit(status, failure_error(e->name), is_starting(e));
 	if (!e->router->quiet)
 		failure_warn_exit(source, e->name, e->label, status, suffix);
 }

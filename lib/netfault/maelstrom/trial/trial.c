@@ -43,7 +43,7 @@ static bool judge_history(struct report *report, struct buf *why)
 	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
 			    why);
 	blame_output(why->at, why->len);
-	blame_exit(status, false);
+	blame_exit(status, "", false);
 	buf_putc(why, '\0');
 	buf_drop(why, strncmp(why->at, tool, strlen(tool)) ? 0 : strlen(tool));
 	why->len = strcspn(why->at, "\n");
