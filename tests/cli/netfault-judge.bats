@@ -39,6 +39,14 @@ teardown() {
 	grep -q checked check
 }
 
+@test "a pattern or a text that names a script of the caller is not rewritten" {
+	touch server.py
+	local logging=("${hosts[@]}" --client 'c2=echo "error in server.py" >log' --seed 1)
+	run -1 "${logging[@]}" --judge '! grep -q server.py log'
+	run -0 "${logging[@]}" --judge 'grep -Eq "x|in server.py" log && echo ./check "$(./check 1)" && sh -c "echo; ./check 2"'
+	assert_output $'./check checked 1\n\nchecked 2'
+}
+
 @test "a judge that cannot run is status 2 in each mode, and not a failing seed" {
 	printf '#!/no/such/shell\n' >orphan && chmod +x orphan
 	cat check >locked

@@ -2,7 +2,8 @@
  * judge_paths: lets the judge name the caller's programs by relative paths, although it runs in the run's directory.
  *
  * Only programs and scripts are looked up in the caller's directory.  Any other file there may be the stale output of
- * an earlier run, which would pass a run that has written none.
+ * an earlier run, which would pass a run that has written none.  The arguments of grep, echo and similar commands stay
+ * as they are, because `! grep -q server.py log` must search for that very text.
  */
 #include "lib/netfault/lockstep/inside.h"
 
@@ -60,6 +61,32 @@ static size_t path_length(const char *command, const char *at, const char *direc
 	return is_callers(scratch_text("%.*s", (int)len, at), directory) ? len : 0;
 }
 
+/* The position in a shell command, as far as it decides whether a word is text or a path. */
+struct scan {
+	char quote;                     /* the open quote, or 0 */
+	bool in_text;                   /* among the arguments of a command that takes patterns or text */
+	char text_quote;                /* the quote that was open at the name of that command */
+};
+
+/* Moves over a word of `len` bytes, which may be empty, and over the separator after it. */
+static void scan_word(struct scan *s, const char *word, size_t len)
+{
+	const char separator = word[len];
+	const bool substitutes = s->quote != '\'' && (separator == '`' || (separator == '(' && len && word[len - 1] == '$'));
+
+	if (!s->in_text && !fnmatch("?(*/)@(?([efz])grep|rg|sed|echo|printf)", scratch_text("%.*s", (int)len, word),
+				    FNM_EXTMATCH)) {
+		s->in_text = true;
+		s->text_quote = s->quote;
+	}
+	if (substitutes || (s->quote == s->text_quote && (separator == s->quote || strchr(";|&\n`)", separator))))
+		s->in_text = false;
+	if (separator == s->quote)
+		s->quote = 0;
+	else if (!s->quote && (separator == '"' || separator == '\''))
+		s->quote = separator;
+}
+
 /* Returns a path to the caller's directory that needs no quotes. */
 static const char *link_to_caller(void)
 {
@@ -72,15 +99,17 @@ static const char *link_to_caller(void)
 const char *judge_paths(const char *command, const char *directory)
 {
 	struct buf out = { 0 };
+	struct scan scan = { 0 };
 	const char *result;
 
 	for (const char *at = command; *at;) {
-		size_t len = path_length(command, at, directory);
+		size_t len = scan.in_text ? 0 : path_length(command, at, directory);
 
 		if (len)
 			buf_printf(&out, "%s/", link_to_caller());
 		else
 			len = strcspn(at, SEPARATORS);
+		scan_word(&scan, at, len);
 		len += at[len] != '\0';
 		buf_add(&out, at, len);
 		at += len;
