@@ -59,6 +59,26 @@ teardown() {
 	done
 }
 
+@test "a judge with a syntax error, a wrong option or a missing part is status 2" {
+	printf '#!/bin/sh\nno-such-tool | grep -q ok\n' >inner && chmod +x inner
+	echo 'def (' >broken.py
+	for judge in 'if true' ./inner 'lincheck --model none history' 'bash missing.sh | grep -q ok' 'jq -f missing.jq' \
+		'timeout 60 ./missing | grep -q ok' '/usr/bin/python3 -S broken.py' '/usr/bin/python3 -S -m missing'; do
+		run -2 "${hosts[@]}" --seeds 1 --judge "$judge"
+		assert_line --partial "cannot run --judge '$judge': "
+	done
+	for judge in 'exit 2' 'exit 4' 'cat missing' 'echo key: 3: value: not found; false' \
+		'/usr/bin/python3 -S -c "eval(\"(\")"'; do
+		run -1 "${hosts[@]}" --seed 1 --judge "$judge"
+	done
+}
+
+@test "a lincheck that reaches no verdict is status 4, and not a failing seed" {
+	printf '#!/bin/sh\necho "unknown: time ran out"; exit 4\n' >lincheck && chmod +x lincheck
+	run -4 "${hosts[@]}" --seeds 1 --judge './lincheck history'
+	assert_output "netfault: seed 1: the judge has reached no verdict: unknown: time ran out"
+}
+
 @test "a judge's background process does not hold the run" {
 	run -0 timeout 60 "${hosts[@]}" --seed 1 --judge "sleep 99 & echo \$! >'$BATS_TEST_TMPDIR/pid'; echo judged" 3>&-
 	kill "$(cat "$BATS_TEST_TMPDIR/pid")"

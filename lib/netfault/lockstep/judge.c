@@ -92,32 +92,50 @@ static int run_there(const char *directory, const char *command, const char *nam
 	return status;
 }
 
-/* Returns the first line in which the shell or Python reports that a part of the judge is missing, or NULL. */
-static const char *find_missing(char *printed)
-{
-	static const char *const patterns[] = {
-		"judge: [0-9l]*: *: not found", "judge: [0-9l]*: *: command not found",
-		"judge: [0-9]*: */*: Permission denied", "sh: 0: cannot open *",
-		"*python*: can't open file *", "ModuleNotFoundError: *",
-	};
+/* With these lines, a shell or an interpreter reports that a part of the judge is missing or malformed. */
+static const char *const cannot_run[] = {
+	"@(judge|/*|../caller/*): ?(line )+([0-9]): *: ?(command )not found", "judge: [0-9]*: */*: Permission denied",
+	"@(judge|/*|../caller/*): +([0-9]): Syntax error: *", "judge: -c: line *: syntax error*",
+	"sh: 0: cannot open *", "bash: +([! ]): No such file or directory",
+	"?(*/)env: +([! ]): No such file or directory", "timeout: failed to run command *",
+	"*python*: can't open file *", "*python*: No module named *", "ModuleNotFoundError: *",
+	"Can't open perl script *", "ruby: * (LoadError)", "Error: Cannot find module *",
+	"Error: Unable to access jarfile *", "@(*awk|jq): *open *.@(awk|jq)[!.a-z]*", "jq: +([0-9]) compile error?(s)", NULL,
+};
 
-	for (const char *line; (line = strsep(&printed, "\n"));)
-		for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++)
-			if (!fnmatch(patterns[i], line, 0))
+/* Returns the first line of the text that matches one of the patterns, or NULL. */
+static const char *find_line(const char *text, const char *const *patterns)
+{
+	for (char *rest = scratch_text("%s", text), *line; (line = strsep(&rest, "\n"));)
+		for (const char *const *pattern = patterns; *pattern; pattern++)
+			if (!fnmatch(*pattern, line, FNM_EXTMATCH))
 				return line;
 	return NULL;
 }
 
-/* Returns why a judge that has failed could not run, or NULL if it has run.  A pipeline can hide the status. */
-static const char *why_not_run(const char *command, const char *directory, int status, char *printed)
+/* Returns the line of the judge's output that shows that it could not run, or NULL. */
+static const char *find_obstacle(const char *printed, int status)
 {
-	const char *missing = find_missing(printed), *fault = script_fault_of_command(command, directory);
+	const char *line = find_line(printed, cannot_run);
+
+	/* Python prints a traceback first, unless the script itself does not compile. */
+	if (!line && !fnmatch("  File \"*", printed, 0))
+		line = find_line(printed, (const char *[]){ "@(Syntax|Indentation|Tab)Error: *", NULL });
+	if (!line && WEXITSTATUS(status) == EXIT_USAGE && strstr(printed, "\nTry 'lincheck --help'."))
+		line = find_line(printed, (const char *[]){ "lincheck: *", NULL });
+	return line;
+}
+
+/* Returns why a judge that has failed could not run, or NULL if it has run.  A pipeline can hide the status. */
+static const char *why_not_run(const char *command, const char *directory, int status, const char *printed)
+{
+	const char *fault = script_fault_of_command(command, directory);
 
 	if (!fault)
 		fault = script_fault_of_command(command, NULL);
 	if (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)
 		return fault ? fault : "a command is missing or not executable";
-	return fault ? fault : missing;
+	return fault ? fault : find_obstacle(printed, status);
 }
 
 static enum exit_status judge(const struct net_options *o, const char *directory)
@@ -137,6 +155,13 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	if (why) {
 		failure_warn(FAILURE_INPUT, "", "cannot run --judge '%s': %s", o->judge, why);
 		return blame_settle(EXIT_USAGE);
+	}
+	/* lincheck has run out of time or memory.  A client that was cut off remains the failure. */
+	why = find_line(printed, (const char *[]){ "?(*: )unknown: *", NULL });
+	if (why && WEXITSTATUS(status) == EXIT_SYSTEM && strstr(o->judge, "lincheck") &&
+	    failure_record()->source != FAILURE_CUT_OFF) {
+		failure_warn(FAILURE_STUCK, "", "the judge has reached no verdict: %s", why);
+		return blame_settle(EXIT_SYSTEM);
 	}
 	/* SIGKILL comes from a limit or from the kernel's OOM killer, and is not a verdict. */
 	killed = WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == SHELL_KILLED;
