@@ -97,3 +97,13 @@ hosts() {
 	run -1 hosts --seed 1 --start 2020-01-01 "${failing[@]}"
 	refute_output --partial "add --start"
 }
+
+@test "released abbreviations keep their meaning beside newer options" {
+	local pair
+	for pair in dr:drain dra:drain se:seed; do
+		run -2 netfault "--${pair%:*}=x"
+		assert_line --index 0 --partial "netfault: --${pair#*:} 'x'"
+	done
+	run -2 netfault --m=x </dev/null
+	assert_line --index 0 --partial "netfault: --members "
+}
