@@ -10,6 +10,11 @@ struct opened { struct kernel_path link; struct stat st; int flags; off_t at; };
 /* Returns false unless fsync of the descriptor would flush a file or directory. */
 bool disk_look(const struct thread *, uint64_t fd, struct opened *);
 
+/* Records the closes of watched files (closes.c).  A file is watched from a truncation to length 0. */
+void closes_check(void);
+void closes_watch(const struct stat *);
+void closes_opened(const struct stat *);        /* the file is open, or is about to be */
+
 /*
  * Returns the thread's call as one of a few general calls, which have each path after its directory: openat,
  * newfstatat, mknodat for any new name, linkat, unlinkat, renameat2, utimensat and truncate.

@@ -23,7 +23,7 @@ setup_file() {
 		#include <unistd.h>
 		#define IS(word) !strcmp(op, word)
 		static long unit, began;
-		static char bytes[1 << 16], *map;
+		static char bytes[1 << 16] __attribute__((aligned(4096))), *map;
 		static long now(void)
 		{
 			struct timespec t;
@@ -51,6 +51,8 @@ setup_file() {
 			if (IS("allocate")) return fallocate(open(a, O_WRONLY), 0, 0, at);
 			if (IS("write")) return pwrite(open(a, O_WRONLY | O_CREAT, 0666), bytes, n, at);
 			if (IS("dsync")) return pwrite(open(a, O_WRONLY | O_DSYNC), bytes, n, at);
+			if (IS("direct")) return pwrite(open(a, O_WRONLY | O_DIRECT), bytes, n, at);
+			if (IS("close")) { for (int fd = 3; fd < 99; fd++) close(fd); return 0; }
 			if (IS("rwf")) return pwritev2(open(a, O_WRONLY), &v, 1, at, RWF_DSYNC);
 			if (IS("tmpfile")) return write(unnamed = open(a, O_TMPFILE | O_WRONLY, 0666), bytes, n);
 			if (IS("name")) return sprintf(bytes, "/proc/self/fd/%d", unnamed),
@@ -114,6 +116,11 @@ ext4() {
 	power states "$@" --hosts
 }
 
+# As ext4, but the quick sample also needs each state.
+ext4_exactly() {
+	SEEDS_MIN=$(scaled 48 8) STATES_MAX=99 ext4 "$@"
+}
+
 # ---- the POSIX model ----
 
 @test "posix: a new name can be lost until its directory is flushed" {
@@ -160,9 +167,10 @@ ext4() {
 	done
 }
 
-@test "RWF_DSYNC and msync flush only their range, and sync_file_range flushes nothing" {
+@test "a synchronous write and msync flush only their range, and sync_file_range alone flushes nothing" {
 	for model in posix ext4; do
 		UNIT=512 $model 'write f 0 a; write f 8 a; sync; write f 0 b; rwf f 8 c' f 'a0000000c b0000000c'
+		UNIT=512 $model 'write f 0 a; write f 8 a; sync; write f 0 b; dsync f 8 c' f 'a0000000c b0000000c'
 	done
 	ext4 'write f 0 aa; sync; map f 3; store - 0 bb; msync - 1' f 'ab bb'
 	ext4 'write f 0 a; sync; write f 0 b; range f 7' f 'a b'
@@ -183,7 +191,7 @@ ext4() {
 }
 
 @test "a new file can lose its data if it has the inode number of a removed file" {
-	TMPDIR=/dev/shm ext4 'write f 0 a; sync; remove f; write g 0 b; fsync .' g '"" b'
+	TMPDIR=/dev/shm ext4 'write f 0 a; sync; remove f; write g 0 b; fsync .' g '"" (0) b'
 }
 
 @test "a rename stays if the file that it replaces cannot be saved" {
@@ -207,31 +215,63 @@ ext4() {
 
 # ---- the ext4 model ----
 
-@test "ext4: directory operations are kept in order, and any flush keeps the earlier ones" {
+@test "ext4: directory operations are kept in order, and the flush of a new file keeps the earlier ones" {
 	ext4 'mkdir a; mkdir b; rename a c' a,b,c '-,-,- /,-,- /,/,- -,/,/'
 	ext4 'mkdir a; mkdir a/b; write a/b/f 0 x; fdatasync a/b/f' a/b/f x
 }
 
-@test "ext4: an append is lost from its end, and overwrites are lost by blocks in any order" {
-	ext4 'write f 0 a; sync; write f 1 bc; write f 3 d' f 'a ab abc abcd'
-	SEEDS_MIN=16 ext4 'write f 0 a; sync; write f 7 bc; fsync .' f 'a a000000b a000000bc'
+@test "ext4: a flush keeps an earlier rename only if it must commit metadata" {
+	local rename='write f 0 a; write t 0 b; sync; sleep 20; rename t f'
+	ext4_exactly "write log 0 ww; $rename; write log 0 x; fdatasync log" f,log 'a,xw b,xw'
+	ext4 "write log 0 ww; $rename; dsync log 0 x" f,log 'a,xw b,xw'
+	ext4 "write log 0 w; $rename; fsync log" f 'a b'
+	ext4_exactly "write log 0 w; $rename; write log 0 x; fsync log" f b
+	ext4 "write log 0 w; $rename; write log 1 x; fdatasync log" f b
+	ext4_exactly "create log; allocate log 2; $rename; write log 0 x; fdatasync log" f b
+	ext4 "create log; allocate log 2; write log 0 w; $rename; write log 0 x; fdatasync log" f 'a b'
+}
+
+@test "ext4: an append can be short or have zeros, and overwrites are lost by blocks in any order" {
+	ext4 'write f 0 a; sync; write f 1 bc' f 'a ab abc a00 (a0) (ab0) (a0c)'
 	ext4 'write f 0 aa; sync; write f 0 b; write f 1 c' f 'aa ba ac bc'
 	UNIT=512 ext4 'write f 0 aa; sync; write f 0 bb' f 'aa bb'
 	ext4 'create f; allocate f 2; fsync f; write f 0 ab' f '00 a0 0b ab'
 }
 
-@test "ext4: a new file can be empty after the flush of another file, unless it has replaced one" {
-	ext4 'write t 0 a; rename t f; fsync .' f '"" a'
-	ext4 'write f 0 a; sync; write t 0 bb; rename t f' f 'a bb'
-	ext4 'write f 0 aa; sync; create f; write f 0 b' f 'aa "" b'
-	ext4 'write f 0 aa; sync; create f; write f 0 b; fsync .' f b
+@test "ext4: an append within a block leaves zeros if the commit precedes the writeback" {
+	crash_at 8s
+	UNIT=1 ext4_exactly 'write f 0 old; sync; write f 3 new' f 'old000 oldnew'
 }
 
-@test "ext4: names are durable after 5 s, and data after 35 s" {
+@test "ext4: a replacing rename starts the writeback, unless the blocks are preallocated" {
+	ext4 'write t 0 a; rename t f; fsync .' f '"" (0) a'
+	ext4 'write f 0 a; sync; write t 0 b; rename t f' f 'a 0 b'
+	crash_at 11s
+	ext4_exactly 'write f 0 a; sync; write t 0 b; rename t f' f b
+	ext4 'write f 0 a; sync; create t; allocate t 1; write t 0 b; rename t f' f '0 b'
+}
+
+@test "ext4: only the first close after a truncation starts the writeback" {
+	crash_at 11s
+	ext4_exactly 'write f 0 a; sync; close; create f; close; write f 0 b; close; mkdir s' f '"" (0) b'
+	ext4 'write f 0 a; sync; close; create f; write f 0 b; mkdir s' f '"" (0) b'
+	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close; mkdir s' f b
+}
+
+@test "ext4: the flush of another file keeps what sync_file_range or O_DIRECT has written" {
+	ext4_exactly 'write f 0 a; sync; write f 0 bc; range f 7; write g 0 x; fsync g' f bc
+	ext4 'write f 0 a; write g 0 w; sync; write f 0 bc; range f 7; write g 0 x; fdatasync g' f 'b (b0) bc'
+	dd if=/dev/zero of=probe bs=4096 count=1 oflag=direct || skip "no O_DIRECT on this file system"
+	ext4_exactly 'write f 0 a; sync; direct f 0 bc; write g 0 x; fsync g' f bc
+	ext4 'write f 0 a; sync; direct f 0 b' f 'a b'
+}
+
+@test "ext4: names are durable after 5 s and data after 40 s, but a store to an old mapping can be lost" {
 	crash_at 6s
-	ext4 'write f 0 a; sleep 2000; mkdir s' f,s '"",- "",/ a,- a,/'
-	crash_at 36s
-	ext4 'write f 0 a; sleep 2000; write f 1 b' f 'a ab'
+	ext4 'mkdir d; sleep 5500; mkdir s' d,s '/,- /,/'
+	crash_at 41s
+	ext4 'write f 0 a; sleep 36000; write f 1 b' f 'a (a0) ab'
+	ext4_exactly 'write f 0 a; map f 3; sync; sleep 40000; store - 0 b' f 'a b'
 	UNIT=512 posix 'write f 0 a' f '- "" 0 a'
 }
 
@@ -259,15 +299,15 @@ ext4() {
 @test "a flush counts when it returns, and only for earlier writes" {
 	ext4 'write f 0 aa; sync; fork 200 1 c; write f 0 b; fsync f' f 'ba bc'
 	crash_at 400us
-	ext4 'create f; dsync f 0 a' f '- "" a'
+	ext4 'create f; dsync f 0 a' f '- "" (0) a'
 }
 
 @test "a power cut loses what a killed incarnation has not flushed, unless the next one flushes it" {
 	echo '{"at":"500ms","type":"kill","node":"n1","for":"100ms"}' >>plan
-	ext4 'once f fsync .; write f 0 a; sync; write f 1 b' f 'a ab'
+	ext4 'once f fsync .; write f 0 a; sync; write f 1 b' f 'a (a0) ab'
 	ext4 'once f fsync f; write f 0 a; sync; write f 1 b' f ab
 	echo '{"at":"500ms","type":"kill","node":"n1"} {"at":"1s","type":"crash","node":"n1"}' | jq -c . >plan
-	ext4 'write f 0 a; sync; write f 1 b' f 'a ab'
+	ext4 'write f 0 a; sync; write f 1 b' f 'a (a0) ab'
 }
 
 @test "a power cut spares the files that other nodes and clients have written" {

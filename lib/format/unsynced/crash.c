@@ -1,15 +1,10 @@
 /*
  * crash: reads the journal and decides what a power cut loses.
  *
- * The POSIX model orders nothing without a flush.  A 512-byte sector holds any of its versions since the last flush of
- * its file, and the file has any of its lengths since then.  Each change to a name is lost or kept by itself, as far
- * as the other changes allow.  A flush of either directory makes a rename durable.
+ * The POSIX model orders nothing without a flush.  posix.c chooses the data.  Each change to a name is lost or kept by
+ * itself, as far as the other changes allow.  A flush of either directory makes a rename durable.
  *
- * The ext4 model has the defaults of ext4(5): data=ordered, delalloc, auto_da_alloc and commit=5.  The seed chooses the
- * last commit of ext4's journal.  It is not before the last flush of any file, and at most 5 s old.  Everything after
- * it is lost.  Changes to names, truncate and fallocate before it are durable.  Writes before it can still be lost
- * until the kernel's writeback takes them (undo_data.c).  Where real kernels differ, the model keeps more, because an
- * impossible state would be a wrong verdict against a correct program.
+ * ext4.c is the ext4 model.  POSIX permits all that ext4 does, so some seeds of the POSIX model use it too.
  *
  * Neither model touches a file that another node or a client has also written.
  */
@@ -25,9 +20,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define COMMIT_NS UINT64_C(5000000000)
-/* vm.dirty_expire_centisecs plus vm.dirty_writeback_centisecs */
-#define WRITEBACK_NS UINT64_C(35000000000)
+enum { POSIX_AS_EXT4 = 8 };             /* one seed in this many */
 
 enum mood crash_mood(struct crash *c)
 {
@@ -60,8 +53,7 @@ static struct file *file_of(struct crash *c, uint64_t dev, uint64_t ino)
 		f = f->older;
 	if (f)
 		return f;
-	if (!MEMORY_NEW(&c->memory, f, 1))
-		die_of_memory(sizeof(*f));
+	CRASH_NEW(&c->memory, f, 1);
 	*f = (struct file){ .dev = dev, .ino = ino, .older = c->files };
 	return c->files = f;
 }
@@ -90,35 +82,20 @@ static void read_record(struct crash *c, const struct record *r)
 	undo_track(c, e);
 }
 
-static void read_journal(struct crash *c, const struct journal_head *head)
+void crash_read(struct crash *c, const struct journal_head *head)
 {
 	const struct record *all = (const void *)(head + 1), *end = (const void *)((const char *)all + head->tail);
 	size_t count = 0;
 
 	for (const struct record *r = all; r < end; r = record_next(r))
 		count++;
-	if (!MEMORY_NEW(&c->memory, c->entry, count))
-		die_of_memory(count * sizeof(*c->entry));
+	CRASH_NEW(&c->memory, c->entry, count);
+	c->began_ns = head->began_ns;
 	for (const struct record *r = all; r < end; r = record_next(r))
 		read_record(c, r);
 }
 
 /* --- Deciding --- */
-
-static void choose_commit(struct crash *c, uint64_t now_ns)
-{
-	const struct entry *e = c->entry + c->entries;
-	uint64_t open = 0;
-
-	/* FREED records are not counted, because they depend on the machine's file systems. */
-	for (; e > c->entry && e[-1].r->kind < RECORD_FLUSHED && e[-1].r->ns + COMMIT_NS > now_ns; e--)
-		open += e[-1].r->kind != RECORD_FREED;
-	for (uint64_t kept = crash_choose(c, crash_mood(c), 0, open); kept; e++)
-		kept -= e->r->kind != RECORD_FREED;
-	c->commit_ns = e > c->entry ? e[-1].r->ns : 0;
-	if (now_ns > c->durable_ns + WRITEBACK_NS)
-		c->durable_ns = now_ns - WRITEBACK_NS;
-}
 
 static bool has_other_writer(const struct crash *c, uint64_t ino, const char *path)
 {
@@ -153,6 +130,7 @@ static bool is_shared(const struct crash *c, const struct file *f)
 static void undo_files(struct crash *c)
 {
 	char path[PATH_MAX];
+	struct stat st;
 
 	snprintf(path, sizeof(path), "%s/../unsynced.*", c->directory);
 	glob(path, GLOB_NOSORT, NULL, &c->nodes);
@@ -165,23 +143,28 @@ static void undo_files(struct crash *c)
 		if (f->done || e->r->kind > RECORD_CUT || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
 			continue;
 		f->done = true;
-		if (undo_find(c, f, path))
-			undo_data(c, f, path);
+		if (!undo_find(c, f, path) || lstat(path, &st))
+			continue;
+		if (!c->ext4)
+			posix_decide(c, f, (uint64_t)st.st_size);
+		undo_data(c, f, path, &st);
 	}
 }
 
 int unsynced_crash(const char *directory, const struct unsynced_loss *loss, uint64_t *undone)
 {
-	struct crash c = { .directory = directory, .loss = loss, .ext4 = loss->ext4, .draws = loss->seed,
-			   .commit_ns = UINT64_MAX };
+	struct crash c = { .directory = directory, .loss = loss, .draws = loss->seed,
+			   .ext4 = loss->ext4 || splitmix_mix(~loss->seed) % POSIX_AS_EXT4 == 0 };
 	struct journal_head *head = journal_map(directory, 0);
 
 	if (!head) {
 		crash_check(&c, errno);
 	} else {
-		read_journal(&c, head);
-		if (c.ext4)
-			choose_commit(&c, head->timed ? loss->now_ns : 0);
+		crash_read(&c, head);
+		if (c.ext4) {
+			ext4_prepare(&c);
+			ext4_decide(&c, head->timed ? loss->now_ns : 0);
+		}
 		undo_files(&c);
 		undo_names(&c);
 		munmap(head, (size_t)JOURNAL_BYTES_MAX);

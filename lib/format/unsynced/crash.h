@@ -1,14 +1,23 @@
-/* crash: the state that crash.c, undo_data.c and undo_names.c share while they undo a journal. */
+/* crash: the state that the models and the undo share while they process a journal. */
 #ifndef UNSYNCED_CRASH_H
 #define UNSYNCED_CRASH_H
 
 #include "lib/format/unsynced/inside.h"
+#include "lib/base/err.h"
 #include "lib/core/kit/memory.h"
 
 #include <glob.h>
 
 /* Each file, and the names as a whole, lose everything, nothing or a random part. */
 enum mood { LOSE, KEEP, MIX };
+
+/* A unit of a file that a DATA or RANGE record touches. */
+struct touch {
+	uint64_t at;
+	const struct record *r;
+	uint64_t kept_ns;               /* in the unit's first touch: its records up to this time survive */
+	bool stored;                    /* untraced writes have changed the unit between this record and its next */
+};
 
 /* A file or directory that the journal mentions. */
 struct file {
@@ -18,6 +27,16 @@ struct file {
 	bool done, shared;              /* done: its data has been undone; shared: others write it too */
 	bool restored;                  /* the undo has given it a name */
 	struct file *older;
+
+	/* A model chooses the length, and kept_ns for each unit. */
+	uint64_t size, unit;
+	struct touch *touch;            /* by offset, and then by time */
+	size_t touches;
+
+	/* For the ext4 model. */
+	uint64_t first_size;
+	size_t *change, changes;        /* the indexes of the steps that change its data or length */
+	struct replayed *replayed;
 };
 
 struct entry {
@@ -25,7 +44,11 @@ struct entry {
 	struct file *file, *dir, *to_dir;
 	struct entry *next;
 	size_t moves;                   /* the number of moves up to this entry, including its own */
+	uint64_t size;                  /* for the ext4 model: the length after a SIZE or CUT */
 };
+
+/* A call, and the time at which it takes effect. */
+struct step { const struct entry *e; uint64_t ns; };
 
 struct crash {
 	const char *directory;
@@ -39,19 +62,45 @@ struct crash {
 	size_t entries;
 	struct file *files;
 	uint64_t durable_ns;            /* all records up to this time are durable */
-	uint64_t commit_ns;             /* all records after this time are lost */
+	uint64_t began_ns;              /* the journal has no earlier records */
+	uint64_t commit_ns;             /* ext4: the changes to names after this time are lost */
+	struct step *step;
+	size_t steps;
 	/* Each rename and removal, by the program and then by the undo.  A removal is a move to saved.N. */
 	struct move { const char *from, *to; } *move;
 	size_t moves, moves_room;
 };
 
+#define CRASH_NEW(memory, array, count) \
+	(MEMORY_NEW(memory, array, count) ? (void)0 : die_of_memory((count) * sizeof(*(array))))
+
+static inline bool entry_is_part(const struct entry *e)
+{
+	return e->r->kind == RECORD_DATA && e->r->flags & DATA_PART;
+}
+
+/* Creates the entries and files, in the crash's memory. */
+void crash_read(struct crash *, const struct journal_head *);
 enum mood crash_mood(struct crash *);
 /* Chooses a number from `least`, which loses most, to `most`. */
 uint64_t crash_choose(struct crash *, enum mood, uint64_t least, uint64_t most);
 /* Notes an errno value, or 0, and returns true for 0.  A change that the present names do not allow to undo is kept. */
 bool crash_check(struct crash *, int why);
 
-void undo_data(struct crash *, struct file *, const char *path);
+void posix_decide(struct crash *, struct file *, uint64_t present_size);
+void ext4_prepare(struct crash *);
+/* Decides for all files, and sets commit_ns.  It can be repeated with other draws. */
+void ext4_decide(struct crash *, uint64_t now_ns);
+
+/* Lists the file's touches by its records after a time. */
+void touch_list(struct crash *, struct file *, uint64_t unit, uint64_t after_ns);
+/* Returns the index of the first touch of the unit after that of touch k. */
+size_t touch_next_unit(const struct file *, size_t k);
+/* Restores what a DATA record has saved of the unit in `bytes`. */
+void touch_undo(const struct touch *, uint64_t unit, char *bytes);
+/* Turns the present contents of the unit whose first touch is k into the chosen version. */
+void undo_unit(const struct file *, size_t k, char *bytes);
+void undo_data(struct crash *, const struct file *, const char *path, const struct stat *);
 
 /* Adds the moves of the program's entry. */
 void undo_track(struct crash *, struct entry *);

@@ -6,7 +6,7 @@
  *
  *     DATA     before a write or truncation: the sectors from `at` to at + span held the next `have` bytes, then zeros
  *     SIZE     before a write extends the file: the file had `at` bytes, and will have at most `span`
- *     CUT      the same before truncate or fallocate, which ext4 journals immediately
+ *     CUT      the same before truncate or fallocate, which affects the bytes between `from` and `to`
  *     PATH     the file's path at its first write.  It also directly precedes each record with a saved.N
  *     MADE     a file, link or directory was created, and had `span` bytes
  *     GONE     a name was removed; its file is saved.N
@@ -16,6 +16,8 @@
  *     FLUSHED  this file's data up to the time `have`, or the names in this directory, are durable
  *     RANGE    the same for the data from `at` to at + span
  *     ALL      all earlier records are durable
+ *     WRITEBACK  sync_file_range or a direct write, on a RANGE.  A span of 0 reaches to the file's end
+ *     CLOSED   the file was closed for the first time after a truncation to length 0
  *
  * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each inode and
  * path that the node has written, and outlives the journal.
@@ -23,6 +25,7 @@
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
 
+#include "lib/format/unsynced/extents.h"
 #include "lib/format/unsynced/journal.h"
 #include "lib/format/unsynced/unsynced.h"
 
@@ -32,14 +35,24 @@
 
 enum {
 	SECTOR_BYTES = 512,
+	BLOCK_BYTES = 4096,
 	DATA_BYTES_MAX = 1 << 16,       /* in one record */
 	BLIND_BYTES_MAX = 1 << 24,      /* writes to a longer mapped file are not undone */
 };
 #define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* sparse; only unflushed changes */
+#define OFFSET_MAX (INT64_MAX - BLOCK_BYTES + 1)
+
+/* Flags of records.  journal.h has those that its callers choose. */
+enum {
+	DATA_PART = 1,                  /* it belongs to the preceding SIZE or CUT */
+	DATA_IMAGE = 2,                 /* untraced writes may follow */
+	MADE_LINK = 1,
+};
 
 struct journal_head {
 	uint64_t tail;                  /* bytes of records */
 	uint64_t last_ns, last_saved;
+	uint64_t began_ns;              /* when the journal was last emptied */
 	uint64_t timed;                 /* nonzero: the records have virtual times */
 };
 
@@ -53,15 +66,34 @@ struct record {
 	uint32_t kind, bytes;           /* bytes: including the payload; a multiple of 8 */
 	uint64_t ns;                    /* strictly increasing */
 	uint64_t dev, ino;              /* of the file */
-	uint64_t dir, to_dir;           /* for a name: the inodes of its old and new directory */
+	union {
+		struct { uint64_t dir, to_dir; };       /* for a name: the inodes of its old and new directory */
+		struct { uint64_t from, to; };          /* CUT */
+	};
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */
-	uint64_t mode;                  /* DATA: 1 if part of a SIZE or CUT */
+	uint32_t flags;
+	uint32_t extent;                /* DATA: the extent_kind of its blocks before the change */
 	/*
 	 * DATA: `have` bytes.  PATH to SWAPPED: the new and the old path, each with its NUL.  These records end with
 	 * the attributes of the file that has lost its name.
 	 */
 };
+
+static inline uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static inline off_t block_floor(off_t at)
+{
+	return at / BLOCK_BYTES * BLOCK_BYTES;
+}
+
+static inline off_t block_ceiling(off_t at)
+{
+	return at < OFFSET_MAX ? block_floor(at + BLOCK_BYTES - 1) : OFFSET_MAX;
+}
 
 static inline const char *record_text(const struct record *r)
 {

@@ -1,5 +1,6 @@
 /* journal: records data, lengths, names and flushes. */
 #include "lib/format/unsynced/inside.h"
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/core/kit/splitmix.h"
 
@@ -11,7 +12,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { BLIND_FILES_MAX = 256 };         /* each takes a descriptor */
+enum {
+	BLIND_FILES_MAX = 256,          /* each takes a descriptor */
+	RANGES_MAX = 16,
+};
 
 static const char *journal_directory;
 static struct journal_head *journal_head;
@@ -22,6 +26,8 @@ static struct seen {
 	dev_t dev;
 	ino_t ino;
 	uint64_t changed_ns;            /* of its last record, if that is not flushed; or 0 */
+	struct range { off_t from, to; uint64_t ns; } range[RANGES_MAX];        /* they include its unflushed writes */
+	size_t ranges;
 	bool noted;                     /* its path is in the journal */
 	int blind;                      /* a descriptor, if it may get untraced writes; or 0 */
 } *seen;
@@ -157,17 +163,32 @@ static struct seen *note_file(int fd, const struct stat *st)
 	return f;
 }
 
-/* Saves the sectors that hold the bytes between these offsets, in a file of this size. */
-static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to, bool resizes)
+static const char zeros[DATA_BYTES_MAX];
+
+/* A block that is not all zeros has been written, if only through a mapping. */
+static void find_written(const struct stat *st, const struct record *r)
 {
-	static const char zeros[DATA_BYTES_MAX];
+	for (uint64_t at = r->at, end; at < r->at + r->have; at = end) {
+		end = earlier((uint64_t)block_floor((off_t)at) + BLOCK_BYTES, r->at + r->have);
+		if (memcmp(record_text(r) + (at - r->at), zeros, end - at) != 0)
+			extents_set(st, (off_t)at, (off_t)end, EXTENT_WRITTEN);
+	}
+}
+
+/* Saves the sectors that hold the bytes between these offsets. */
+static void put_data(struct seen *f, int fd, const struct stat *st, off_t from, off_t to, uint32_t flags)
+{
+	const off_t size = st->st_size;
 
 	to = (to + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
 	for (from -= from % SECTOR_BYTES; from < to;) {
-		off_t span = to - from < DATA_BYTES_MAX || from >= size ? to - from : DATA_BYTES_MAX;
-		off_t have = from >= size ? 0 : size - from < span ? size - from : span;
+		off_t end;
+		const enum extent_kind extent = extents_find(st, from, &end);
+		const off_t most = (end < to ? end : to) - from;
+		const off_t span = most < DATA_BYTES_MAX || from >= size ? most : DATA_BYTES_MAX;
+		const off_t have = from >= size ? 0 : size - from < span ? size - from : span;
 		struct record fields = { RECORD_DATA, .dev = f->dev, .ino = f->ino, .at = (uint64_t)from,
-					 .span = (uint64_t)span, .mode = resizes };
+					 .span = (uint64_t)span, .flags = flags, .extent = extent };
 		struct record *r = append(fields, (size_t)have);
 		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
 
@@ -177,45 +198,92 @@ static void put_data(struct seen *f, int fd, off_t size, off_t from, off_t to, b
 		/* Preallocated logs are mostly zeros. */
 		if (!memcmp(r + 1, zeros, r->have))
 			r = append(fields, 0);
+		else if (extent != EXTENT_WRITTEN)
+			find_written(st, r);
 		commit(r);
 		f->changed_ns = r->ns;
 		from += span;
 	}
 }
 
-static void put_size(struct seen *f, enum record_kind kind, off_t old, off_t size)
+static void put_size(struct seen *f, struct record fields, off_t old, off_t size)
 {
-	commit(append((struct record){ kind, .dev = f->dev, .ino = f->ino, .at = (uint64_t)old,
-				       .span = (uint64_t)size }, 0));
-	f->changed_ns = journal_mark();
+	fields.dev = f->dev;
+	fields.ino = f->ino;
+	fields.at = (uint64_t)old;
+	fields.span = (uint64_t)size;
+	commit(append(fields, 0));
+	f->changed_ns = journal_head->last_ns;
+}
+
+/* Untraced writes can give the file any length. */
+static void put_unknown_size(struct seen *f, off_t old)
+{
+	put_size(f, (struct record){ .kind = RECORD_SIZE }, old, OFFSET_MAX);
+}
+
+static void note_unflushed(struct seen *f, off_t from, off_t to)
+{
+	if (f->ranges == RANGES_MAX) {
+		const struct range *last = &f->range[--f->ranges];
+
+		from = last->from < from ? last->from : from;
+		to = last->to > to ? last->to : to;
+	}
+	f->range[f->ranges++] = (struct range){ from, to, journal_head->last_ns };
 }
 
 void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
-	off_t end = at + (off_t)n;
+	const off_t end = at + (off_t)n;
 
 	if (!f)
 		return;
 	if (end > st->st_size)
-		put_size(f, RECORD_SIZE, st->st_size, end);
-	put_data(f, fd, st->st_size, at, end, end > st->st_size);
+		put_size(f, (struct record){ .kind = RECORD_SIZE }, st->st_size, end);
+	put_data(f, fd, st, at, end, end > st->st_size ? DATA_PART : 0);
+	note_unflushed(f, at, end);
+	extents_fill_holes(st, block_ceiling(st->st_size), block_floor(at), EXTENT_HOLE);
+	extents_set(st, at, end, EXTENT_WRITTEN);
 	close(fd);
 }
 
-void journal_cut(const char *path, const struct stat *st, off_t size, off_t from, off_t to)
+static void cut_extents(const struct stat *st, unsigned how, off_t from, off_t to, off_t size)
+{
+	extents_fill_holes(st, block_ceiling(st->st_size), size, EXTENT_HOLE);
+	if (how & CUT_TRUNCATES && size <= st->st_size)
+		extents_set(st, block_ceiling(size), OFFSET_MAX, EXTENT_WRITTEN);       /* removes the runs */
+	if (how & CUT_PUNCHES)
+		extents_set(st, block_ceiling(from), block_floor(to), EXTENT_HOLE);
+	if (how & CUT_ALLOCATES)
+		extents_fill_holes(st, from, to, EXTENT_UNWRITTEN);
+}
+
+void journal_cut(const char *path, const struct stat *st, unsigned how, off_t from, off_t to)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
+	off_t size = how & CUT_EXTENDS && to > st->st_size ? to : st->st_size;
 
 	if (!f)
 		return;
-	put_size(f, RECORD_CUT, st->st_size, size);
-	if (from < to)
-		put_data(f, fd, st->st_size, from, to, true);
+	if (how & CUT_TRUNCATES) {
+		size = from;
+		to = OFFSET_MAX;
+	}
+	put_size(f, (struct record){ RECORD_CUT, .from = (uint64_t)from, .to = (uint64_t)to, .flags = how },
+		 st->st_size, size);
+	if (how & (CUT_TRUNCATES | CUT_PUNCHES) && from < st->st_size)
+		put_data(f, fd, st, from, to < st->st_size ? to : st->st_size, DATA_PART);
+	if (how & CUT_PUNCHES)
+		note_unflushed(f, from, to);
+	cut_extents(st, how, from, to, size);
+	if (f->blind)
+		put_unknown_size(f, size);
 	if (f->blind && size > st->st_size && size <= BLIND_BYTES_MAX)
-		put_data(f, fd, st->st_size, st->st_size, size, false);
+		put_data(f, fd, st, st->st_size, size, DATA_IMAGE);
 	close(fd);
 }
 
@@ -239,8 +307,17 @@ static void put_image(struct seen *f, off_t from, off_t to)
 		stop_images(f);
 		return;
 	}
-	put_size(note_file(f->blind, &st), RECORD_SIZE, st.st_size, INT64_MAX);
-	put_data(f, f->blind, st.st_size, from, to ? to : st.st_size, false);
+	put_unknown_size(note_file(f->blind, &st), st.st_size);
+	put_data(f, f->blind, &st, from, to && to < st.st_size ? to : st.st_size, DATA_IMAGE);
+}
+
+/* The kernel is about to write the file back, so the untraced writes up to now must be told from later ones. */
+static void renew_image(dev_t dev, ino_t ino)
+{
+	struct seen *f = find_file(dev, ino);
+
+	if (f)
+		put_image(f, 0, 0);
 }
 
 void journal_blind(const char *path, const struct stat *st)
@@ -262,6 +339,7 @@ static void put_freed(dev_t dev, ino_t ino, uint64_t saved)
 	struct seen *f = find_file(dev, ino);
 
 	commit(append((struct record){ RECORD_FREED, .dev = dev, .ino = ino, .saved = saved }, 0));
+	extents_forget(dev, ino);
 	if (f) {
 		stop_images(f);
 		*f = (struct seen){ 0 };
@@ -278,7 +356,19 @@ void journal_fresh(const struct stat *st)
 
 uint64_t journal_mark(void)
 {
+	if (clock_ns)
+		journal_head->last_ns = larger(journal_head->last_ns, *clock_ns);
 	return journal_head->last_ns;
+}
+
+void journal_closed(dev_t dev, ino_t ino)
+{
+	const struct seen *f = find_file(dev, ino);
+
+	if (!f || !f->changed_ns)
+		return;
+	renew_image(dev, ino);
+	commit(append((struct record){ RECORD_CLOSED, .dev = dev, .ino = ino }, 0));
 }
 
 /* Empties the journal if a crash could undo nothing but untraced writes. */
@@ -290,6 +380,7 @@ static void begin_anew(void)
 		if (seen[i].changed_ns && !seen[i].blind)
 			return;
 	journal_head->tail = 0;
+	journal_head->began_ns = journal_head->last_ns;
 	for (size_t i = 0; i < files; i++) {
 		seen[i].noted = false;
 		put_image(&seen[i], 0, 0);
@@ -316,21 +407,57 @@ static void flush_names(const struct flush *x)
 	names = kept;
 }
 
-void journal_flush(const struct flush *x)
+static void put_flush(enum record_kind kind, const struct flush *x)
 {
-	commit(append((struct record){ !x->dev ? RECORD_ALL : x->to ? RECORD_RANGE : RECORD_FLUSHED, .dev = x->dev,
-				       .ino = x->ino, .have = x->began, .at = (uint64_t)x->from,
-				       .span = (uint64_t)(x->to - x->from) }, 0));
-	flush_names(x);
-	inherited = inherited && x->dev;
+	commit(append((struct record){ kind, .dev = x->dev, .ino = x->ino, .have = x->began, .at = (uint64_t)x->from,
+				       .span = x->to ? (uint64_t)(x->to - x->from) : 0, .flags = x->flags }, 0));
+}
+
+static void put_writeback(const struct flush *x)
+{
+	struct seen *f = find_file(x->dev, x->ino);
+
+	if (!inherited && !(f && f->changed_ns))
+		return;
+	put_flush(RECORD_WRITEBACK, x);
+	if (f)
+		put_image(f, x->from, x->to);
+}
+
+/* Returns true if the flush leaves no write of its file unflushed, as for a log that is opened with O_DSYNC. */
+static bool flush_ranges(struct seen *f, const struct flush *x)
+{
+	size_t kept = 0;
+
+	for (const struct range *r = f->range; r < f->range + f->ranges; r++)
+		if (r->ns > x->began || r->from < x->from || (x->to && r->to > x->to))
+			f->range[kept++] = *r;
+	f->ranges = kept;
+	return !kept && !inherited && !f->blind;
+}
+
+void journal_flush(const struct flush *given)
+{
+	struct flush x = *given;
+	struct seen *flushed = x.dev ? find_file(x.dev, x.ino) : NULL;
+
+	if (x.writeback) {
+		put_writeback(&x);
+		return;
+	}
+	if (flushed && flush_ranges(flushed, &x))
+		x.from = x.to = 0;
+	put_flush(!x.dev ? RECORD_ALL : x.to ? RECORD_RANGE : RECORD_FLUSHED, &x);
+	flush_names(&x);
+	inherited = inherited && x.dev;
 	for (size_t i = 0; i < files; i++) {
 		struct seen *f = &seen[i];
 
-		if (x->dev && (f->ino != x->ino || f->dev != x->dev))
+		if (x.dev && (f->ino != x.ino || f->dev != x.dev))
 			continue;
-		if (!x->dev || (!x->to && f->changed_ns <= x->began))
-			f->changed_ns = 0;
-		put_image(f, x->from, x->to);
+		if (!x.dev || (!x.to && f->changed_ns <= x.began))
+			f->changed_ns = f->ranges = 0;
+		put_image(f, x.from, x.to);
 	}
 	begin_anew();
 }
@@ -399,10 +526,13 @@ void journal_named(const struct naming *n, bool succeeded)
 	}
 	if (n->kind == RECORD_MADE && !n->linked)
 		journal_fresh(&st);
+	if (n->kind == RECORD_RENAMED && n->saved)
+		renew_image(st.st_dev, st.st_ino);
 	if (n->saved)
 		put_paths((struct record){ RECORD_PATH, .dev = to->dev, .ino = to->st.st_ino }, to->path, "", lost);
 	put_paths((struct record){ n->kind, .dev = to->dev, .ino = st.st_ino, .dir = from->dir, .to_dir = to->dir,
-				   .span = (uint64_t)st.st_size, .saved = n->saved }, to->path, from->path, lost);
+				   .span = (uint64_t)st.st_size, .saved = n->saved,
+				   .flags = n->linked ? MADE_LINK : 0 }, to->path, from->path, lost);
 	MUST_RESERVE(name, names_room, names + 1);
 	name[names++] = (struct name){ to->dev, from->dir, to->dir, n->saved, 0 };
 	if (n->saved && !S_ISDIR(to->st.st_mode))

@@ -16,7 +16,7 @@
 
 enum record_kind {                      /* see inside.h */
 	RECORD_DATA = 1, RECORD_SIZE, RECORD_CUT, RECORD_PATH, RECORD_MADE, RECORD_GONE, RECORD_RENAMED, RECORD_SWAPPED,
-	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL,
+	RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL, RECORD_WRITEBACK, RECORD_CLOSED,
 };
 
 /* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
@@ -24,16 +24,33 @@ void journal_open(const char *directory, const uint64_t *now_ns);
 
 /* Each `path` is a descriptor's link in /proc, or any other path of the regular file. */
 void journal_write(const char *path, const struct stat *, off_t at, size_t n);  /* before n bytes are written at `at` */
-/* Before the length becomes `size` and the contents from `from` to `to` are discarded. */
-void journal_cut(const char *path, const struct stat *, off_t size, off_t from, off_t to);
 void journal_blind(const char *path, const struct stat *);                      /* before untraced writes (mmap) */
+
+/* What truncate or fallocate does to a range. */
+enum {
+	CUT_TRUNCATES = 1,              /* the file ends at its start */
+	CUT_PUNCHES = 2,                /* its contents are discarded */
+	CUT_ALLOCATES = 4,              /* it gets blocks */
+	CUT_EXTENDS = 8,                /* the file reaches at least to its end */
+};
+/* Before the call.  A truncation ignores `to`. */
+void journal_cut(const char *path, const struct stat *, unsigned how, off_t from, off_t to);
+/* After the first close that follows a truncation to length 0. */
+void journal_closed(dev_t, ino_t);
+
+enum {
+	FLUSH_DATA = 1,                 /* as fdatasync */
+	FLUSH_DIRECTORY = 2,
+};
 
 /* A flush of a file or directory.  It covers the data that was written before the flush began. */
 struct flush {
 	dev_t dev;                      /* 0: all files and directories, up to the end of the flush */
 	ino_t ino;
-	off_t from, to;                 /* to 0: the whole file */
+	off_t from, to;                 /* to 0: up to the file's end */
 	uint64_t began;                 /* from journal_mark */
+	unsigned flags;
+	bool writeback;                 /* it only writes pages back, and `flags` has those of sync_file_range */
 };
 uint64_t journal_mark(void);
 void journal_flush(const struct flush *);

@@ -25,8 +25,7 @@ static void add_move(struct crash *c, const char *from, const char *to)
 	const size_t n = strlen(from) + 1, m = strlen(to) + 1;
 	char *copy;
 
-	if (!MEMORY_NEW(&c->memory, copy, n + m))
-		die_of_memory(n + m);
+	CRASH_NEW(&c->memory, copy, n + m);
 	MUST_RESERVE(c->move, c->moves_room, c->moves + 1);
 	c->move[c->moves++] = (struct move){ memcpy(copy, from, n), memcpy(copy + n, to, m) };
 }

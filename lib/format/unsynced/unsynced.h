@@ -3,9 +3,8 @@
  *
  * simtime traces the program, and records the previous state for each change to a regular file or a directory entry.
  * The journal is in the directory FAULTLINE_UNSYNCED (an absolute path). It survives SIGKILL, and the next incarnation
- * continues it. fsync, fdatasync and a write with O_SYNC or O_DSYNC flush a file's data and length, or a directory's
- * entries. msync and a write with RWF_SYNC or RWF_DSYNC flush their range, sync and syncfs everything, and
- * sync_file_range nothing.
+ * continues it. fsync and fdatasync flush a file's data and length, or a directory's entries. msync and a synchronous
+ * write flush their range, and sync and syncfs everything. sync_file_range and O_DIRECT only write pages back.
  *
  * After the kill, unsynced_crash undoes a subset that the seed chooses. crash.c describes the two models.
  *
