@@ -225,6 +225,7 @@ ext4_exactly() {
 	ext4_exactly "write log 0 ww; $rename; write log 0 x; fdatasync log" f,log 'a,xw b,xw'
 	ext4 "write log 0 ww; $rename; dsync log 0 x" f,log 'a,xw b,xw'
 	ext4 "write log 0 w; $rename; fsync log" f 'a b'
+	ext4 "write log 0 w; $rename; truncate log 1; fdatasync log" f 'a b'
 	ext4_exactly "write log 0 w; $rename; write log 0 x; fsync log" f b
 	ext4 "write log 0 w; $rename; write log 1 x; fdatasync log" f b
 	ext4_exactly "create log; allocate log 2; $rename; write log 0 x; fdatasync log" f b
@@ -272,6 +273,8 @@ ext4_exactly() {
 	crash_at 41s
 	ext4 'write f 0 a; sleep 36000; write f 1 b' f 'a (a0) ab'
 	ext4_exactly 'write f 0 a; map f 3; sync; sleep 40000; store - 0 b' f 'a b'
+	crash_at 81s
+	ext4_exactly 'create f; truncate f 1; sleep 40000; write f 0 a' f a
 	UNIT=512 posix 'write f 0 a' f '- "" 0 a'
 }
 

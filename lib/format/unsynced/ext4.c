@@ -71,7 +71,7 @@ static void commit(struct replay *x)
 	for (struct replayed **link = &x->busy, *f; (f = *link);) {
 		pages_write_ordered(&f->inode);
 		make_progress(x, f);
-		f->listed = f->inode.busy;
+		f->listed = f->inode.dirty || f->inode.sending;
 		if (f->listed) {
 			link = &f->next;
 		} else {
@@ -97,8 +97,6 @@ static void start_writeback(struct replay *x, struct replayed *f, uint64_t from,
 	make_progress(x, f);
 	pages_send(&f->inode, from, to, how);
 	set_deadline(x, &f->transfer_ns, TRANSFER_NS);
-	if (!from && to == NEVER && how & SEND_WAITING)
-		f->writeback_ns = NEVER;
 }
 
 /* Starts the timers for what has become dirty. */
@@ -106,7 +104,13 @@ static void note_changes(struct replay *x, struct replayed *f)
 {
 	if (x->volume.changed && x->commit_ns == NEVER)
 		x->commit_ns = x->now_ns + COMMIT_NS;
-	if (!f || !f->inode.busy || f->listed)
+	if (!f)
+		return;
+	if (!f->inode.dirty)
+		f->writeback_ns = NEVER;
+	else if (f->writeback_ns == NEVER)
+		set_deadline(x, &f->writeback_ns, WRITEBACK_NS);
+	if (f->listed || !(f->inode.dirty || f->inode.sending))
 		return;
 	f->listed = true;
 	f->next = x->busy;
@@ -121,8 +125,10 @@ static void expire_files(struct replay *x)
 			pages_complete(&f->inode, 0, NEVER, KEEP);
 			f->transfer_ns = NEVER;
 		}
-		if (f->writeback_ns <= x->now_ns)
+		if (f->writeback_ns <= x->now_ns) {
 			start_writeback(x, f, 0, NEVER, SEND_WAITING);
+			f->writeback_ns = NEVER;
+		}
 		x->due_ns = earlier(x->due_ns, earlier(f->transfer_ns, f->writeback_ns));
 	}
 	note_changes(x, NULL);
@@ -151,8 +157,7 @@ static void on_change(struct replay *x, struct replayed *f, const struct entry *
 		pages_cut(&f->inode, e);
 	else
 		pages_write(&f->inode, e);
-	if (f->writeback_ns == NEVER)
-		set_deadline(x, &f->writeback_ns, WRITEBACK_NS);
+	/* An image is not a call. */
 	if (r->kind == RECORD_DATA ? r->flags & DATA_IMAGE : r->span == OFFSET_MAX)
 		return;
 	/* A new modification time makes fsync commit. */

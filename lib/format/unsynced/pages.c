@@ -45,8 +45,8 @@ void pages_touch_inode(struct inode *i, bool essential)
 static void set_disk_size(struct inode *i, uint64_t size)
 {
 	pages_surviving_size(i);
+	pages_touch_inode(i, size != i->disk_size);
 	i->disk_size = size;
-	pages_touch_inode(i, true);
 }
 
 static void raise_disk_size(struct inode *i, uint64_t size)
@@ -118,6 +118,7 @@ static void make_dirty(struct inode *i, struct page *p, const struct record *r)
 	if (!p->dirty && !p->mapped)
 		p->delayed = r->extent != EXTENT_UNWRITTEN;
 	p->cached_ns = r->ns;
+	i->dirty += !p->dirty;
 	p->dirty = true;
 	if (p->listed)
 		return;
@@ -146,6 +147,7 @@ static void complete(struct inode *i, struct page *p)
 		p->safe_ns = p->received_ns;
 	p->received_ns = p->sent_ns;
 	p->sending = false;
+	i->sending--;
 	i->volume->changed = true;
 	if (p->written)
 		return;
@@ -161,6 +163,8 @@ static void send(struct inode *i, struct page *p)
 		pages_touch_inode(i, true);
 	raise_disk_size(i, p->at + BLOCK_BYTES);
 	p->sent_ns = p->cached_ns;
+	i->sending++;
+	i->dirty--;
 	p->sending = p->mapped = true;
 	p->dirty = p->guessed = p->ordered = p->delayed = false;
 }
@@ -177,7 +181,7 @@ void pages_send(struct inode *i, uint64_t from, uint64_t to, unsigned how)
 
 void pages_complete(struct inode *i, uint64_t from, uint64_t to, enum mood mood)
 {
-	for (struct page **link = &i->busy, *p; (p = *link);) {
+	for (struct page **link = &i->busy, *p; i->sending && (p = *link);) {
 		if (p->sending && overlaps(p, from, to) && crash_choose(i->volume->c, mood, 0, 1))
 			complete(i, p);
 		p->listed = p->dirty || p->sending;
@@ -190,11 +194,12 @@ void pages_complete(struct inode *i, uint64_t from, uint64_t to, enum mood mood)
 
 void pages_write_ordered(struct inode *i)
 {
-	for (struct page *p = i->busy; p; p = p->next)
+	for (struct page *p = i->busy; p && i->ordered; p = p->next)
 		if (p->ordered) {
 			send(i, p);
 			complete(i, p);
 		}
+	i->ordered = false;
 }
 
 /* --- Records --- */
@@ -217,7 +222,10 @@ void pages_write(struct inode *i, const struct entry *e)
 
 	if (e->r->kind == RECORD_SIZE) {
 		i->size = e->size;
-		i->untraced |= e->r->span == OFFSET_MAX && i->size > old_size;
+		i->untraced |= i->size > (e->r->span == OFFSET_MAX ? old_size : e->r->span);
+		/* FALLOC_FL_COLLAPSE_RANGE or another node can have shortened the file without a record. */
+		if (i->size < i->disk_size)
+			set_disk_size(i, i->size);
 		e = next_part(e);
 	}
 	for (; e; e = entry_is_part(e) ? next_part(e) : NULL)
@@ -242,8 +250,9 @@ void pages_image(struct inode *i, const struct entry *e)
 }
 
 /* Frees the page's block.  The block keeps its contents until the commit, because ext4 does not reuse it before. */
-static void discard(struct page *p, const struct record *r)
+static void discard(struct inode *i, struct page *p, const struct record *r)
 {
+	i->dirty -= p->dirty;
 	if (p->attached)
 		p->detached_ns = p->received_ns;
 	p->zeros_ns = r->ns;
@@ -254,10 +263,11 @@ static void cut_page(struct inode *i, struct page *p, const struct record *cut, 
 {
 	complete(i, p);
 	if (p->at >= cut->from && p->at + BLOCK_BYTES <= cut->to) {
-		discard(p, r);
+		discard(i, p, r);
 	} else if (p->dirty || p->written) {
 		make_dirty(i, p, r);
 		p->ordered |= p->written && cut->flags & CUT_TRUNCATES;
+		i->ordered |= p->ordered;
 	}
 }
 
@@ -265,14 +275,14 @@ static void allocate(struct inode *i, const struct record *r)
 {
 	/* Whether the range had holes is not recorded. */
 	pages_touch_inode(i, crash_choose(i->volume->c, MIX, 0, 1));
-	for (struct page *p = i->busy; p; p = p->next)
-		if (overlaps(p, r->from, r->to))
-			p->delayed = false;
+	for (struct page *p = page_from(i, r->from); p < i->page + i->pages && p->at < r->to; p++)
+		p->delayed = false;
 }
 
 void pages_cut(struct inode *i, const struct entry *e)
 {
 	const struct record *r = e->r;
+	const bool punches = r->flags & CUT_PUNCHES && r->from < i->size;
 
 	i->size = e->size;
 	for (const struct entry *part = e; (part = next_part(part));)
@@ -280,10 +290,10 @@ void pages_cut(struct inode *i, const struct entry *e)
 			cut_page(i, p, r, part->r);
 	if (r->flags & CUT_TRUNCATES)
 		set_disk_size(i, i->size);
-	if (r->flags & CUT_PUNCHES)
+	if (punches)
 		pages_touch_inode(i, true);
 	if (r->flags & CUT_ALLOCATES)
 		allocate(i, r);
-	if (r->flags & (CUT_EXTENDS | CUT_PUNCHES))
+	if (punches || r->flags & CUT_EXTENDS)
 		raise_disk_size(i, r->to);
 }

@@ -33,13 +33,14 @@ struct page {
 	bool mapped, written;           /* writeback has used its block; and has completed */
 	bool attached;                  /* the committed metadata has its present block, as written */
 	bool listed;
-	struct page *next;              /* in the inode's list of dirty and sending pages */
+	struct page *next;              /* in the inode's list, which includes its dirty and sending pages */
 };
 
 struct inode {
 	struct volume *volume;
 	struct page *page, *busy;       /* all pages with records, by offset; and the list */
-	size_t pages;
+	size_t pages, dirty, sending;   /* counts */
+	bool ordered;                   /* a page may be ordered */
 	uint64_t size, disk_size, committed_size;       /* i_size, i_disksize, and what a power failure leaves */
 	uint64_t commits;               /* those that it has applied */
 	uint64_t sync_commit, datasync_commit;          /* the commits that fsync and fdatasync wait for */
