@@ -179,6 +179,7 @@ ext4_exactly() {
 @test "writes through a mapping can be lost after mprotect, growth or a rename" {
 	ext4 'write f 0 a; sync; map f 1; protect; store - 0 b' f 'a b'
 	ext4 'write f 0 a; sync; map f 3; truncate f 2; store - 1 b; fsync .' f 'a0 ab'
+	ext4 'write f 0 a; sync; map f 3; dsync f 2 c; store - 1 b' f 'a0c abc'
 	ext4 'write t 0 a; map t 3; rename t f; fsync f; store - 0 b' f 'a b'
 }
 

@@ -148,6 +148,7 @@ static inline void call_truncate(struct sequence *s, struct handle *h)
 
 	log_call(s, h, "truncate %jd", (intmax_t)size);
 	need(!ftruncate(h->fd, size));
+	h->changed |= blocks_of(size, 0);
 }
 
 static inline void call_fallocate(struct sequence *s, struct handle *h)

@@ -65,12 +65,12 @@ static const char *open_image(void)
 	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL))
 		return "mounting an image needs root";
 	snprintf(image.directory, sizeof(image.directory), "%s/unsynced.XXXXXX", tmp && *tmp == '/' ? tmp : "/tmp");
-	assert_non_null(mkdtemp(image.directory));
+	need(mkdtemp(image.directory));
 	snprintf(image.real, sizeof(image.real), "%s/real", image.directory);
 	snprintf(image.model, sizeof(image.model), "%s/model", image.directory);
 	snprintf(path, sizeof(path), "%s/image", image.directory);
 	file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	assert_int_equal(ftruncate(file, IMAGE_BYTES), 0);
+	need(!ftruncate(file, IMAGE_BYTES));
 	if (!format_image(path))
 		problem = "cannot run mkfs.ext4";
 	else if (!attach_loop(file))
@@ -78,9 +78,7 @@ static const char *open_image(void)
 	else if (mount(image.device, image.directory, "ext4", 0, NULL))
 		problem = "the kernel cannot mount ext4";
 	close(file);
-	if (!problem)
-		assert_int_equal(umount(image.directory), 0);
-	assert_int_equal(unlink(path), 0);
+	need((problem || !umount(image.directory)) && !unlink(path));
 	return problem;
 }
 
@@ -267,15 +265,9 @@ static void report_miss(const struct search *s)
 static void the_ext4_model_gives_each_state_of_a_real_image(void **state)
 {
 	static struct search s;
-	const char *problem = open_image();
 	unsigned lossy = 0, common = 0, missed = 0;
 
 	(void)state;
-	if (problem) {
-		rmdir(image.directory);
-		print_message("skipped: %s\n", problem);
-		skip();
-	}
 	mount_image();
 	top = image.model;
 	assert_true(!mkdir(image.real, 0700) && !mkdir(top, 0700));
@@ -300,7 +292,14 @@ static void the_ext4_model_gives_each_state_of_a_real_image(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(the_ext4_model_gives_each_state_of_a_real_image) };
+	const char *problem = open_image();
 
+	/* cmocka would report a skipped test as `not ok`. */
+	if (problem) {
+		rmdir(image.directory);
+		printf("1..1\nok 1 %s # skip %s\n", tests->name, problem);
+		return 0;
+	}
 	if (argc > 1)
 		first_sequence = strtoull(argv[1], NULL, 10);
 	if (argc > 2)

@@ -68,7 +68,7 @@ struct record {
 	uint64_t dev, ino;              /* of the file */
 	union {
 		struct { uint64_t dir, to_dir; };       /* for a name: the inodes of its old and new directory */
-		struct { uint64_t from, to; };          /* CUT */
+		struct { uint64_t from, to; };          /* CUT, and `to` for DATA: the exact bytes */
 	};
 	uint64_t at, span, have;
 	uint64_t saved;                 /* the N of saved.N, or 0 */

@@ -142,7 +142,7 @@ static void find_written(const struct stat *st, const struct record *r)
 /* Saves the sectors that hold the bytes between these offsets. */
 static void put_data(struct seen *f, int fd, const struct stat *st, off_t from, off_t to, uint32_t flags)
 {
-	const off_t size = st->st_size;
+	const off_t size = st->st_size, exact_to = to;
 
 	to = (to + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
 	for (from -= from % SECTOR_BYTES; from < to;) {
@@ -152,7 +152,8 @@ static void put_data(struct seen *f, int fd, const struct stat *st, off_t from, 
 		const off_t span = most < DATA_BYTES_MAX || from >= size ? most : DATA_BYTES_MAX;
 		const off_t have = from >= size ? 0 : size - from < span ? size - from : span;
 		struct record fields = { RECORD_DATA, .dev = f->dev, .ino = f->ino, .at = (uint64_t)from,
-					 .span = (uint64_t)span, .flags = flags, .extent = extent };
+					 .span = (uint64_t)span, .to = (uint64_t)exact_to, .flags = flags,
+					 .extent = extent };
 		struct record *r = append(fields, (size_t)have);
 		ssize_t got = have ? pread(fd, r + 1, (size_t)have, from) : 0;
 
@@ -208,6 +209,8 @@ void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 	if (end > st->st_size)
 		put_size(f, (struct record){ .kind = RECORD_SIZE }, st->st_size, end);
 	put_data(f, fd, st, at, end, end > st->st_size ? DATA_PART : 0);
+	if (f->blind && st->st_size < block_floor(at) && end <= BLIND_BYTES_MAX)
+		put_data(f, fd, st, st->st_size, block_floor(at), DATA_IMAGE);
 	note_unflushed(f, at, end);
 	extents_fill_holes(st, block_ceiling(st->st_size), block_floor(at), EXTENT_HOLE);
 	extents_set(st, at, end, EXTENT_WRITTEN);

@@ -117,6 +117,7 @@ static void make_dirty(struct inode *i, struct page *p, const struct record *r)
 {
 	if (!p->dirty && !p->mapped)
 		p->delayed = r->extent != EXTENT_UNWRITTEN;
+	p->extends |= earlier(r->to, p->at + BLOCK_BYTES) > i->disk_size;
 	p->cached_ns = r->ns;
 	i->dirty += !p->dirty;
 	p->dirty = true;
@@ -156,17 +157,20 @@ static void complete(struct inode *i, struct page *p)
 }
 
 /* With dioread_nolock, the length rises before the data arrives.  A commit in between leaves zeros. */
-static void send(struct inode *i, struct page *p)
+static void send(struct inode *i, struct page *p, uint64_t to)
 {
 	complete(i, p);
 	if (p->delayed)
 		pages_touch_inode(i, true);
-	raise_disk_size(i, p->at + BLOCK_BYTES);
+	if (!p->mapped)
+		raise_disk_size(i, p->at + BLOCK_BYTES);
+	else if (p->extends)
+		raise_disk_size(i, earlier(to, p->at + BLOCK_BYTES));
 	p->sent_ns = p->cached_ns;
 	i->sending++;
 	i->dirty--;
 	p->sending = p->mapped = true;
-	p->dirty = p->guessed = p->ordered = p->delayed = false;
+	p->dirty = p->guessed = p->ordered = p->extends = p->delayed = false;
 }
 
 void pages_send(struct inode *i, uint64_t from, uint64_t to, unsigned how)
@@ -174,7 +178,7 @@ void pages_send(struct inode *i, uint64_t from, uint64_t to, unsigned how)
 	for (struct page *p = i->busy; p; p = p->next)
 		if (p->dirty && overlaps(p, from, to) && (!p->guessed || how & SEND_GUESSED) &&
 		    (!p->sending || how & SEND_WAITING))
-			send(i, p);
+			send(i, p, to);
 	if (i->untraced)
 		raise_disk_size(i, to);
 }
@@ -196,7 +200,7 @@ void pages_write_ordered(struct inode *i)
 {
 	for (struct page *p = i->busy; p && i->ordered; p = p->next)
 		if (p->ordered) {
-			send(i, p);
+			send(i, p, 0);
 			complete(i, p);
 		}
 	i->ordered = false;
@@ -261,10 +265,13 @@ static void discard(struct inode *i, struct page *p, const struct record *r)
 
 static void cut_page(struct inode *i, struct page *p, const struct record *cut, const struct record *r)
 {
-	complete(i, p);
-	if (p->at >= cut->from && p->at + BLOCK_BYTES <= cut->to) {
+	const bool whole = p->at >= cut->from && p->at + BLOCK_BYTES <= cut->to;
+
+	if (whole || cut->flags & CUT_TRUNCATES)
+		complete(i, p);
+	if (whole) {
 		discard(i, p, r);
-	} else if (p->dirty || p->written) {
+	} else if (p->dirty || p->mapped) {
 		make_dirty(i, p, r);
 		p->ordered |= p->written && cut->flags & CUT_TRUNCATES;
 		i->ordered |= p->ordered;

@@ -29,6 +29,7 @@ struct page {
 	bool dirty, sending;
 	bool guessed;                   /* dirty by a store through a mapping, which may not have happened yet */
 	bool ordered;                   /* it must reach the disk before the next commit */
+	bool extends;                   /* it has been written beyond the length on disk */
 	bool delayed;                   /* it is dirty and has no block */
 	bool mapped, written;           /* writeback has used its block; and has completed */
 	bool attached;                  /* the committed metadata has its present block, as written */
