@@ -253,14 +253,19 @@ void pages_image(struct inode *i, const struct entry *e)
 	}
 }
 
-/* Frees the page's block.  The block keeps its contents until the commit, because ext4 does not reuse it before. */
-static void discard(struct inode *i, struct page *p, const struct record *r)
+/*
+ * A freed block keeps its contents until the commit, because ext4 does not reuse it before.  FALLOC_FL_ZERO_RANGE
+ * only marks the block as unwritten, so later writeback changes it in place.
+ */
+static void discard(struct inode *i, struct page *p, const struct record *r, bool frees)
 {
 	i->dirty -= p->dirty;
-	if (p->attached)
+	if (p->attached && frees) {
 		p->detached_ns = p->received_ns;
+		p->attached = false;
+	}
 	p->zeros_ns = r->ns;
-	p->dirty = p->ordered = p->delayed = p->mapped = p->written = p->attached = false;
+	p->dirty = p->ordered = p->delayed = p->mapped = p->written = false;
 }
 
 static void cut_page(struct inode *i, struct page *p, const struct record *cut, const struct record *r)
@@ -270,7 +275,7 @@ static void cut_page(struct inode *i, struct page *p, const struct record *cut, 
 	if (whole || cut->flags & CUT_TRUNCATES)
 		complete(i, p);
 	if (whole) {
-		discard(i, p, r);
+		discard(i, p, r, !(cut->flags & CUT_ALLOCATES));
 	} else if (p->dirty || p->mapped) {
 		make_dirty(i, p, r);
 		p->ordered |= p->written && cut->flags & CUT_TRUNCATES;
