@@ -23,6 +23,7 @@ struct sequence {
 	uint64_t draws;
 	bool real;                      /* it runs on the image; the model must guess what the kernel does by itself */
 	FILE *log;                      /* or NULL */
+	bool mapped;                    /* any file has been mapped, so a reopened file may have stores */
 	char letter;                    /* the data of the next write */
 	struct handle handle[HANDLES];
 };
@@ -92,7 +93,7 @@ static inline void call_open(struct sequence *s, struct handle *h)
 						 named.st_ino == opened.st_ino)))
 			call_close(s, other);
 	log_call(s, h, "open %s%s", name, flags ? " O_TRUNC" : "");
-	*h = (struct handle){ .fd = open(name, O_RDWR | O_CREAT | flags, 0600) };
+	*h = (struct handle){ .fd = open(name, O_RDWR | O_CREAT | flags, 0600), .changed = s->mapped ? ~0u : 0 };
 	if (h->fd < 0)
 		h->fd = 0;
 }
@@ -204,6 +205,7 @@ static inline void call_store(struct sequence *s, struct handle *h)
 	if (!h->map)
 		h->map = mmap(NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, h->fd, 0);
 	need(h->map != MAP_FAILED);
+	s->mapped = true;
 	log_call(s, h, "store %c*%jd at %jd", s->letter, (intmax_t)n, (intmax_t)at);
 	memset(h->map + at, s->letter++, (size_t)n);
 	h->changed |= blocks_of(at, n);
