@@ -258,6 +258,7 @@ ext4_exactly() {
 	ext4_exactly 'write f 0 a; sync; close; create f; close; write f 0 b; close; mkdir s' f '"" (0) b'
 	ext4 'write f 0 a; sync; close; create f; write f 0 b; mkdir s' f '"" (0) b'
 	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close; mkdir s' f b
+	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close' f b
 }
 
 @test "ext4: the flush of another file keeps what sync_file_range or O_DIRECT has written" {
