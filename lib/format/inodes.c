@@ -117,6 +117,11 @@ struct inode *inodes_find(struct inodes *table, uint64_t dev, uint64_t ino)
 	return found ? *found : NULL;
 }
 
+uint64_t inodes_count(const struct inodes *table)
+{
+	return table->header->entries;
+}
+
 struct inode *inodes_add(struct inodes *table, const struct inode *from)
 {
 	struct inode *entry = entry_at(table, table->header->entries++);
@@ -130,33 +135,32 @@ uint64_t inodes_next_number(struct inodes *table, bool in_proc)
 	return NUMBER_MIN + ++table->header->numbers[in_proc];
 }
 
-/* Removals are undone in reverse order, so the file is the last removed one that has had this inode. */
-static struct inode *find_removed(struct inodes *table, uint64_t dev, uint64_t ino)
+/* Returns the entry of the file that had this real inode when the table had `count` entries, or NULL. */
+static const struct inode *find_earlier(struct inodes *table, uint64_t dev, uint64_t ino, uint64_t count)
 {
-	for (uint64_t n = table->header->entries; n--;) {
-		struct inode *entry = entry_at(table, n);
+	while (count--) {
+		const struct inode *entry = entry_at(table, count);
 
-		if (entry->dev == dev && entry->ino == ino && entry->state == INODE_REMOVED)
+		if (entry->dev == dev && entry->ino == ino)
 			return entry;
 	}
 	return NULL;
 }
 
 /* A file that was saved as a hard link has never lost its last link, and still has its entry. */
-void inodes_restored(void *inodes, dev_t dev, ino_t old, const struct stat *now)
+void inodes_restored(void *inodes, dev_t dev, ino_t old, uint64_t tag, const struct stat *now)
 {
-	const bool linked = !S_ISDIR(now->st_mode) && now->st_dev == dev && now->st_ino == old;
-	struct inode *removed = linked ? inodes_find(inodes, dev, old) : find_removed(inodes, dev, old), copy;
+	const struct inode *removed = find_earlier(inodes, dev, old, tag);
+	struct inode copy;
 
-	if (!removed || removed->state != INODE_REMOVED)
+	if (!removed || !removed->removed)
 		return;
-	removed->state = INODE_RESTORED;
 	copy = *removed;
 	copy.dev = now->st_dev;
 	copy.ino = now->st_ino;
 	copy.number = removed->number ? removed->number : old;
 	copy.real_born_ns = 0;
-	copy.state = INODE_LINKED;
+	copy.removed = false;
 	inodes_add(inodes, &copy);
 }
 

@@ -17,19 +17,13 @@
 /* The table's descriptor in a simtime process that netfault has started. */
 #define INODES_ENV "FAULTLINE_INODES"
 
-enum inode_state {
-	INODE_LINKED,
-	INODE_REMOVED,                  /* its last link is removed, so the kernel may reuse the real inode */
-	INODE_RESTORED,                 /* a power failure has undone the removal, and a later entry replaces this one */
-};
-
 struct inode {
 	uint64_t dev, ino;              /* the key: the real device and inode */
 	uint64_t number;                /* the virtual inode number; 0: show the real one */
 	uint64_t born_ns, accessed_ns, written_ns, changed_ns;  /* on the wall clock of the node that set them */
 	uint64_t real_born_ns;          /* distinguishes files that have had the same real inode; 0: unknown */
 	uint64_t real_changed_ns;       /* at the last stat */
-	enum inode_state state;
+	bool removed;                   /* it has lost its last link, so the kernel may reuse the real inode */
 	bool noted;                     /* the timestamps include all changes since the last stat */
 };
 
@@ -42,12 +36,13 @@ void inodes_close(struct inodes *);
 
 /* Returns the last entry with this key, or NULL. */
 struct inode *inodes_find(struct inodes *, uint64_t dev, uint64_t ino);
+uint64_t inodes_count(const struct inodes *);
 struct inode *inodes_add(struct inodes *, const struct inode *);
 /* Returns an unused number.  The kernel renumbers files in /proc at any time, so they have a series of their own. */
 uint64_t inodes_next_number(struct inodes *, bool in_proc);
 
-/* The `restored` callback of unsynced_crash, with the table as its first argument. */
-void inodes_restored(void *inodes, dev_t dev, ino_t old, const struct stat *now);
+/* The `restored` callback of unsynced_crash, with the table as its first argument.  A tag is an inodes_count. */
+void inodes_restored(void *inodes, dev_t dev, ino_t old, uint64_t tag, const struct stat *now);
 /* Call this after unsynced_crash, so that its own changes to files leave their timestamps alone. */
 void inodes_note_all(struct inodes *);
 

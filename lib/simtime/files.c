@@ -134,7 +134,7 @@ static void note_target(struct target *to)
 	if (f)
 		(to->effect == TRUNCATES ? metadata_written : metadata_changed)(f);
 	if (f && to->effect == REMOVES && (to->x.stx_nlink == 1 || S_ISDIR(to->x.stx_mode)))
-		f->state = INODE_REMOVED;
+		f->removed = true;
 	if (to->effect != LINKS_FROM && to->effect != TRUNCATES)
 		note_parent(to->path);
 }

@@ -70,7 +70,7 @@ struct inode *metadata_of(const struct statx *x, bool by_name)
 {
 	struct inode *f = inodes_find(inodes, dev_of(x), x->stx_ino);
 
-	if (!f || (by_name && x->stx_nlink && f->state != INODE_LINKED) ||
+	if (!f || (by_name && x->stx_nlink && f->removed) ||
 	    (f->number && f->real_born_ns && f->real_born_ns != birth_of(x)))
 		return metadata_add(x);
 	f->real_born_ns = birth_of(x);
@@ -87,6 +87,11 @@ void metadata_written(struct inode *f)
 {
 	metadata_changed(f);
 	f->written_ns = f->changed_ns;
+}
+
+uint64_t files_tag(void)
+{
+	return inodes ? inodes_count(inodes) : 0;
 }
 
 uint64_t file_number(const char *path)

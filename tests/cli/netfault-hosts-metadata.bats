@@ -134,3 +134,18 @@ steps() {
 	run -0 timeout 300 simtime -- "$(python3 -c 'import sys; print(sys.executable)')" -S unnamed.py </dev/null
 	assert_output 50
 }
+
+@test "a restored file keeps its inode number if another file has used its real inode meanwhile" {
+	cat >server <<-'SH'
+		#!/bin/sh
+		mkdir "$HOSTNAME" 2>/dev/null && { mkdir "$HOSTNAME/d" && echo >"$HOSTNAME/f" && sync; }
+		stat -c '%n %i' "$HOSTNAME"/[df] 2>/dev/null
+		sleep 1 && rm -rf "${HOSTNAME:?}"/* && exec sleep 99
+	SH
+	chmod +x server
+	echo '{"at":"2s","type":"crash","node":"*","for":"1s"}' >plan
+	TMPDIR=$PWD hosts --lose-unsynced --disk posix --plan plan -n 4 --client 'c1=sleep 1.5
+		for n in n1 n2 n3 n4; do mkdir $n/a $n/b; touch $n/x $n/y; done; rm -r n?/*; sleep 2' -- ./server
+	((${#lines[@]} > 8))
+	assert_equal "$(sort -u <<<"$output" | wc -l)" 8
+}

@@ -44,8 +44,9 @@ static void removes_and_writes(void *with)
 	}
 }
 
-static void on_restored(void *with, dev_t dev, ino_t old, const struct stat *now)
+static void on_restored(void *with, dev_t dev, ino_t old, uint64_t tag, const struct stat *now)
 {
+	(void)tag;
 	for (struct item *i = with; i < items + ITEMS; i++)
 		if (i->before.st_dev == dev && i->before.st_ino == old) {
 			assert_int_equal(i->reported, 0);

@@ -8,7 +8,7 @@
 
 struct attributes attributes_of(const struct stat *st)
 {
-	return (struct attributes){ st->st_mode, st->st_uid, st->st_gid, st->st_mtim };
+	return (struct attributes){ st->st_mode, st->st_uid, st->st_gid, st->st_mtim, 0 };
 }
 
 void attributes_set(const char *path, struct attributes a)

@@ -60,6 +60,7 @@ struct journal_head {
 struct attributes {
 	uint32_t mode, uid, gid;
 	struct timespec modified;
+	uint64_t tag;                   /* of the naming */
 };
 
 struct record {

@@ -460,9 +460,10 @@ static void track_saved(const struct stat *old, struct name *change)
 void journal_named(const struct naming *n, bool succeeded)
 {
 	const struct place *from = &n->from, *to = &n->to;
-	const struct attributes lost = attributes_of(&to->st);
+	struct attributes lost = attributes_of(&to->st);
 	struct stat st = from->st;
 
+	lost.tag = n->tag;
 	/* A rename between two links of one file changes nothing. */
 	if (!succeeded || (n->kind == RECORD_MADE && lstat(to->path, &st)) ||
 	    (n->kind == RECORD_RENAMED && to->there && to->st.st_ino == st.st_ino)) {

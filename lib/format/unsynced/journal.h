@@ -72,6 +72,7 @@ struct naming {
 	bool linked;                    /* MADE: the file existed before */
 	struct place from, to;
 	uint64_t saved;
+	uint64_t tag;                   /* the caller's, for the callback of unsynced_crash */
 };
 
 /* Resolves `path`, relative to `base` unless it is absolute. Returns false if it cannot be resolved. */

@@ -112,7 +112,7 @@ static int make_directory(const char *path, const struct attributes *a)
 static void restore(struct crash *c, struct file *f, const char *saved, const char *path, const struct attributes *lost)
 {
 	char now[PATH_MAX];
-	const bool found = undo_find(c, f, now), directory = lost && S_ISDIR(lost->mode);
+	const bool found = undo_find(c, f, now), directory = S_ISDIR(lost->mode);
 	struct stat st;
 
 	if (there(path) || !(f->ino || directory))
@@ -126,7 +126,7 @@ static void restore(struct crash *c, struct file *f, const char *saved, const ch
 	f->dev = st.st_dev;
 	f->ino = st.st_ino;
 	if (c->loss->restored && !f->restored)
-		c->loss->restored(c->loss->with, f->first->r->dev, f->first->r->ino, &st);
+		c->loss->restored(c->loss->with, f->first->r->dev, f->first->r->ino, lost->tag, &st);
 	f->restored = true;
 }
 
@@ -178,7 +178,8 @@ static void undo_change(struct crash *c, const struct entry *e, const char *from
 		if (stayed && crash_check(c, renameat2(AT_FDCWD, to, AT_FDCWD, from, RENAME_EXCHANGE) ? errno : 0))
 			add_swap(c, to, from);
 	} else if (is_within(now, c->directory)) {
-		restore(c, e->file, now, from, NULL);   /* a later change has removed the new name, and is kept */
+		/* A later change has removed the new name, and is kept. */
+		restore(c, e->file, now, from, &(struct attributes){ .tag = record_attributes(r)->tag });
 	} else if (stayed && !there(from) && crash_check(c, rename(to, from) ? errno : 0)) {
 		c->undone++;
 		add_move(c, to, from);

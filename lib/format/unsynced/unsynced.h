@@ -26,10 +26,11 @@ struct unsynced_loss {
 	bool ext4;                      /* false: the POSIX model */
 	uint64_t now_ns;                /* on the node's clock; ignored if the journal was written in real time */
 	/*
-	 * Called once for each removed file or directory that comes back, with the device and inode that it had, and
-	 * its present status.  The inode can be the same, or one that another removed file had.  May be NULL.
+	 * Called once for each removed file or directory that comes back, with the device and inode that it had, the tag
+	 * of the undone change (journal.h), and its present status.  The inode can be the same, or one that another
+	 * removed file had.  May be NULL.
 	 */
-	void (*restored)(void *with, dev_t dev, ino_t old, const struct stat *now);
+	void (*restored)(void *with, dev_t dev, ino_t old, uint64_t tag, const struct stat *now);
 	void *with;
 };
 
