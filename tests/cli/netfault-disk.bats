@@ -183,6 +183,11 @@ ext4_exactly() {
 	ext4 'write t 0 a; map t 3; rename t f; fsync f; store - 0 b' f 'a b'
 }
 
+@test "a flushed truncation stays if the block was only written through a large mapping" {
+	local stored='create f; truncate f 9000; map f 3; store - 0 ab; sync; mkdir s'
+	UNIT=2048 ext4_exactly "$stored; truncate f 1; truncate f 2; fsync f; write f 2 c" f 'a0 (a00) a0c'
+}
+
 @test "a truncation through /dev/fd can be lost" {
 	ext4 'write f 0 a; sync; reopen f' f 'a ""'
 }

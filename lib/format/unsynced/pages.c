@@ -2,6 +2,8 @@
 #include "lib/format/unsynced/pages.h"
 #include "lib/base/clock.h"
 
+#include <string.h>
+
 /* --- Commits and barriers --- */
 
 static struct page *update(const struct inode *i, struct page *p)
@@ -268,6 +270,16 @@ static void discard(struct inode *i, struct page *p, const struct record *r, boo
 	p->dirty = p->ordered = p->delayed = p->mapped = p->written = false;
 }
 
+/* True if the page's current record has saved more than zeros.  Stores without an image can have filled a hole. */
+static bool had_data(const struct page *p)
+{
+	static const char zeros[BLOCK_BYTES];
+	char bytes[BLOCK_BYTES] = { 0 };
+
+	touch_undo(p->touch, BLOCK_BYTES, bytes);
+	return memcmp(bytes, zeros, BLOCK_BYTES) != 0;
+}
+
 static void cut_page(struct inode *i, struct page *p, const struct record *cut, const struct record *r)
 {
 	const bool whole = p->at >= cut->from && p->at + BLOCK_BYTES <= cut->to;
@@ -276,7 +288,7 @@ static void cut_page(struct inode *i, struct page *p, const struct record *cut, 
 		complete(i, p);
 	if (whole) {
 		discard(i, p, r, !(cut->flags & CUT_ALLOCATES));
-	} else if (p->dirty || p->mapped) {
+	} else if (p->dirty || p->mapped || had_data(p)) {
 		make_dirty(i, p, r);
 		p->ordered |= p->written && cut->flags & CUT_TRUNCATES;
 		i->ordered |= p->ordered;
