@@ -2,8 +2,8 @@
  * closes: notices when a file that was truncated to length 0 is closed.  ext4 then starts its writeback.
  *
  * A close often does not stop (spared.c), and exit and exec close files too.  So one descriptor of each such file is
- * looked up in /proc before each record of the journal, and before virtual time passes.  If that descriptor is gone,
- * all others are searched.
+ * looked up in /proc before each open, flush and change to names, and before virtual time passes.  If that descriptor is
+ * gone, all others are searched.  A plain write needs no lookup, because a closed file must first be opened again.
  */
 #include "lib/simtime/disk.h"
 #include "lib/base/err.h"

@@ -264,6 +264,7 @@ ext4_exactly() {
 	ext4 'write f 0 a; sync; close; create f; write f 0 b; mkdir s' f '"" (0) b'
 	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close; mkdir s' f b
 	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close' f b
+	ext4_exactly 'write f 0 a; sync; close; create f; write f 0 b; close; write f 1 c' f 'b (b0) bc'
 }
 
 @test "ext4: the flush of another file keeps what sync_file_range or O_DIRECT has written" {
