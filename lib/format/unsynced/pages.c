@@ -175,12 +175,25 @@ static void send(struct inode *i, struct page *p, uint64_t to)
 	p->dirty = p->guessed = p->ordered = p->extends = p->delayed = false;
 }
 
+static bool is_to_send(const struct page *p, unsigned how)
+{
+	return p->dirty && (!p->guessed || how & SEND_GUESSED) && (!p->sending || how & SEND_WAITING);
+}
+
+/* Searches the range or the list, whichever is shorter. */
 void pages_send(struct inode *i, uint64_t from, uint64_t to, unsigned how)
 {
-	for (struct page *p = i->busy; p; p = p->next)
-		if (p->dirty && overlaps(p, from, to) && (!p->guessed || how & SEND_GUESSED) &&
-		    (!p->sending || how & SEND_WAITING))
-			send(i, p, to);
+	struct page *const first = page_from(i, from), *const end = i->page + i->pages;
+
+	if (to - from < i->dirty * BLOCK_BYTES) {
+		for (struct page *p = first; p < end && p->at < to; p++)
+			if (is_to_send(p, how))
+				send(i, p, to);
+	} else {
+		for (struct page *p = i->busy; p; p = p->next)
+			if (overlaps(p, from, to) && is_to_send(p, how))
+				send(i, p, to);
+	}
 	if (i->untraced)
 		raise_disk_size(i, to);
 }
