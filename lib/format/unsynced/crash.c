@@ -45,24 +45,48 @@ bool crash_check(struct crash *c, int why)
 
 /* --- Reading --- */
 
+/* Returns the link to the file in the hash table, or the empty link at the end of its bucket. */
+static struct file **find_link(const struct crash *c, uint64_t dev, uint64_t ino)
+{
+	struct file **link = &c->bucket[splitmix_mix(ino) % c->buckets];
+
+	while (*link && ((*link)->ino != ino || (*link)->dev != dev))
+		link = &(*link)->next_in_bucket;
+	return link;
+}
+
 static struct file *file_of(struct crash *c, uint64_t dev, uint64_t ino)
 {
-	struct file *f = c->files;
+	struct file **link = find_link(c, dev, ino), *f;
 
-	while (f && (f->ino != ino || f->dev != dev))
-		f = f->older;
-	if (f)
-		return f;
+	if (*link)
+		return *link;
 	CRASH_NEW(&c->memory, f, 1);
 	*f = (struct file){ .dev = dev, .ino = ino, .older = c->files };
-	return c->files = f;
+	return *link = c->files = f;
+}
+
+/* Frees the file's inode number.  A file that was saved as a copy gets the copy's number. */
+static void free_inode(struct crash *c, struct file *f, uint64_t saved)
+{
+	struct file **link = find_link(c, f->dev, f->ino);
+	struct stat st;
+
+	*link = f->next_in_bucket;
+	f->ino = 0;
+	if (lstat(journal_saved_path(c->directory, saved).text, &st))
+		return;
+	f->dev = st.st_dev;
+	f->ino = st.st_ino;
+	link = find_link(c, f->dev, f->ino);
+	f->next_in_bucket = *link;
+	*link = f;
 }
 
 static void read_record(struct crash *c, const struct record *r)
 {
 	struct entry *e = &c->entry[c->entries++];
 	struct file *f = file_of(c, r->dev, r->ino);
-	struct stat st;
 
 	*e = (struct entry){ .r = r, .file = f };
 	*(f->last ? &f->last->next : &f->first) = e;
@@ -73,8 +97,7 @@ static void read_record(struct crash *c, const struct record *r)
 		f->flushed_ns = r->have > f->flushed_ns ? r->have : f->flushed_ns;
 		f->names_ns = r->ns;
 	} else if (r->kind == RECORD_FREED) {
-		f->ino = lstat(journal_saved_path(c->directory, r->saved).text, &st) ? 0 : st.st_ino;
-		f->dev = f->ino ? st.st_dev : f->dev;
+		free_inode(c, f, r->saved);
 	} else if (r->kind >= RECORD_MADE && r->kind <= RECORD_SWAPPED) {
 		e->dir = file_of(c, r->dev, r->dir);
 		e->to_dir = file_of(c, r->dev, r->to_dir);
@@ -90,6 +113,8 @@ void crash_read(struct crash *c, const struct journal_head *head)
 	for (const struct record *r = all; r < end; r = record_next(r))
 		count++;
 	CRASH_NEW(&c->memory, c->entry, count);
+	c->buckets = count + 1;
+	CRASH_NEW(&c->memory, c->bucket, c->buckets);
 	c->began_ns = head->began_ns;
 	for (const struct record *r = all; r < end; r = record_next(r))
 		read_record(c, r);

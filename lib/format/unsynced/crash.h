@@ -26,7 +26,7 @@ struct file {
 	struct entry *first, *last;     /* its entries, linked by `next` */
 	bool done, shared;              /* done: its data has been undone; shared: others write it too */
 	bool restored;                  /* the undo has given it a name */
-	struct file *older;
+	struct file *older, *next_in_bucket;
 
 	/* A model chooses the length, and kept_ns for each unit. */
 	uint64_t size, unit;
@@ -61,13 +61,15 @@ struct crash {
 	struct entry *entry;
 	size_t entries;
 	struct file *files;
+	struct file **bucket;           /* for crash_read: a hash table of the files, by inode number */
+	size_t buckets;
 	uint64_t durable_ns;            /* all records up to this time are durable */
 	uint64_t began_ns;              /* the journal has no earlier records */
 	uint64_t commit_ns;             /* ext4: the changes to names after this time are lost */
 	struct step *step;
 	size_t steps;
 	/* Each rename and removal, by the program and then by the undo.  A removal is a move to saved.N. */
-	struct move { const char *from, *to; } *move;
+	struct move { const char *from, *to; size_t from_length; } *move;
 	size_t moves, moves_room;
 };
 

@@ -27,7 +27,7 @@ static void add_move(struct crash *c, const char *from, const char *to)
 
 	CRASH_NEW(&c->memory, copy, n + m);
 	MUST_RESERVE(c->move, c->moves_room, c->moves + 1);
-	c->move[c->moves++] = (struct move){ memcpy(copy, from, n), memcpy(copy + n, to, m) };
+	c->move[c->moves++] = (struct move){ memcpy(copy, from, n), memcpy(copy + n, to, m), n - 1 };
 }
 
 static void add_swap(struct crash *c, const char *a, const char *b)
@@ -57,16 +57,24 @@ static bool is_within(const char *path, const char *top)
 	return !strncmp(path, top, n) && (!path[n] || path[n] == '/');
 }
 
+/* Most paths differ near their ends, so the last byte is compared first. */
+static bool is_moved(const char *path, size_t length, const struct move *m)
+{
+	const size_t n = m->from_length;
+
+	return n <= length && path[n - 1] == m->from[n - 1] && is_within(path, m->from);
+}
+
 /* Finds the present place of what was at `then` just after the entry.  `name`: follow only its directory. */
 static void follow(const struct crash *c, const struct entry *e, const char *then, bool name, char path[PATH_MAX])
 {
 	char moved[PATH_MAX];
+	size_t length = (size_t)snprintf(path, PATH_MAX, "%s", then);
 
-	snprintf(path, PATH_MAX, "%s", then);
 	for (const struct move *m = c->move + e->moves; m < c->move + c->moves; m++)
-		if (is_within(path, m->from) && !(name && !strcmp(path, m->from)) &&
-		    snprintf(moved, PATH_MAX, "%s%s", m->to, path + strlen(m->from)) < PATH_MAX)
-			snprintf(path, PATH_MAX, "%s", moved);
+		if (is_moved(path, length, m) && !(name && length == m->from_length) &&
+		    snprintf(moved, PATH_MAX, "%s%s", m->to, path + m->from_length) < PATH_MAX)
+			length = (size_t)snprintf(path, PATH_MAX, "%s", moved);
 }
 
 static bool is_at(const char *path, const struct file *f)
