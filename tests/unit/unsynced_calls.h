@@ -5,6 +5,7 @@
 #include "lib/core/kit/splitmix.h"
 #include "tests/unit/unsynced_rig.h"
 
+#include <errno.h>
 #include <time.h>
 
 enum { HANDLES = 3, FILE_BLOCKS = 16, FILE_BYTES = FILE_BLOCKS * BLOCK_BYTES, WRITE_BYTES = 3 * BLOCK_BYTES };
@@ -140,7 +141,10 @@ static inline void call_direct(struct sequence *s, struct handle *h)
 {
 	const off_t at = draw(s, 4) * BLOCK_BYTES;
 
-	write_at(s, h, reopen(h, &h->direct, O_DIRECT), "O_DIRECT", at, (1 + draw(s, 2)) * BLOCK_BYTES);
+	if (reopen(h, &h->direct, O_DIRECT) < 0 && !s->real)
+		h->direct = 0;          /* tmpfs has O_DIRECT only since Linux 6.6 */
+	else
+		write_at(s, h, h->direct, "O_DIRECT", at, (1 + draw(s, 2)) * BLOCK_BYTES);
 }
 
 static inline void call_truncate(struct sequence *s, struct handle *h)
@@ -160,7 +164,7 @@ static inline void call_fallocate(struct sequence *s, struct handle *h)
 	const off_t at = draw_offset(s, 2), n = draw_length(s);
 
 	log_call(s, h, "fallocate mode %#x, %jd at %jd", (unsigned)mode, (intmax_t)n, (intmax_t)at);
-	need(!fallocate(h->fd, mode, at, n));
+	need(!fallocate(h->fd, mode, at, n) || (errno == EOPNOTSUPP && !s->real));     /* tmpfs cannot zero a range */
 	h->changed |= blocks_of(at, n);
 }
 
