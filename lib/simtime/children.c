@@ -1,5 +1,6 @@
 /* children: emulates wait4 and waitid, which report that a child has exited, stopped or continued. */
 #include "lib/simtime/inside.h"
+#include "lib/simtime/copies.h"
 
 #include <errno.h>
 #include <stdlib.h>

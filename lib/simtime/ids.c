@@ -6,6 +6,7 @@
  */
 #include "lib/simtime/linux.h"
 #include "lib/simtime/signals.h"
+#include "lib/simtime/copies.h"
 
 #include <errno.h>
 #include <fcntl.h>

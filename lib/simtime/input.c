@@ -6,6 +6,7 @@
  * waits for anything else outside the run, virtual time follows real time.
  */
 #include "lib/simtime/inet/inet.h"
+#include "lib/simtime/copies.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"

@@ -6,6 +6,7 @@
  * Processes and threads are sorted by their virtual ids, because the real ids wrap around.
  */
 #include "lib/simtime/disk.h"
+#include "lib/simtime/copies.h"
 #include "lib/base/buf.h"
 #include "lib/core/kit/splitmix.h"
 

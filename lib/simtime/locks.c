@@ -1,6 +1,7 @@
 /* locks: file locks, semaphores, message queues and FIFOs.  A call that would block is retried later. */
 #include "lib/simtime/disk.h"
 #include "lib/simtime/signals.h"
+#include "lib/simtime/copies.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -25,6 +25,10 @@ static inline uint64_t dev_of(const struct statx *x)
 	return makedev(x->stx_dev_major, x->stx_dev_minor);
 }
 
+void files_open(void);                  /* at the start of the run */
+uint64_t files_tag(void);               /* for the journal: identifies the file that has each real inode now */
+uint64_t file_number(const char *path); /* a new file's virtual inode number; 0: the kernel's applies */
+
 /* Call this before a file changes.  The kernel's file clock ticks every few milliseconds, and must be past the start. */
 void metadata_await_tick(void);
 /* Reads the real metadata, with the flags of statx. */

@@ -3,6 +3,7 @@
  * process of the run has opened.  The kernel has an IP connection only if lib/simtime/inet does not emulate it.
  */
 #include "lib/simtime/inside.h"
+#include "lib/simtime/copies.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -6,6 +6,7 @@
  * That code advances the time by look_ns per reading.  At limit_ns it falls back to the system call.
  */
 #include "lib/simtime/page.h"
+#include "lib/simtime/copies.h"
 #include "lib/base/err.h"
 
 #include <elf.h>

@@ -1,6 +1,7 @@
 /* polls: poll, select and epoll_wait in all their forms. */
 #include "lib/simtime/linux.h"
 #include "lib/simtime/signals.h"
+#include "lib/simtime/copies.h"
 #include "lib/base/clock.h"
 
 #include <errno.h>

@@ -1,5 +1,6 @@
 /* proc: paths in /proc.  Processes appear under their virtual ids (ids.c), and those outside the run are hidden. */
 #include "lib/simtime/linux.h"
+#include "lib/simtime/metadata.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 

@@ -1,6 +1,7 @@
 /* terminal: pseudo-terminals that the run creates, as script and expect do.  Both ends belong to the run. */
 #include "lib/simtime/linux.h"
 #include "lib/simtime/signals.h"
+#include "lib/simtime/copies.h"
 
 #include <errno.h>
 #include <pty.h>

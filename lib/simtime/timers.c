@@ -1,6 +1,7 @@
 /* timers: virtual timers.  A timer sends a signal, or is a timerfd, emulated by an eventfd that the tracer writes. */
 #include "lib/simtime/linux.h"
 #include "lib/simtime/signals.h"
+#include "lib/simtime/copies.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 

@@ -56,7 +56,7 @@ struct journal_head {
 	uint64_t timed;                 /* nonzero: the records have virtual times */
 };
 
-/* What a file keeps when the undo changes it or has to create it again. */
+/* The undo restores these attributes after it has changed or recreated a file. */
 struct attributes {
 	uint32_t mode, uid, gid;
 	struct timespec modified;

@@ -278,7 +278,7 @@ static void put_image(struct seen *f, off_t from, off_t to)
 	put_data(f, f->blind, &st, from, to && to < st.st_size ? to : st.st_size, DATA_IMAGE);
 }
 
-/* The kernel is about to write the file back, so the untraced writes up to now must be told from later ones. */
+/* Saves a mapped file again before a writeback, which covers the stores so far but no later ones. */
 static void renew_image(dev_t dev, ino_t ino)
 {
 	struct seen *f = find_file(dev, ino);

@@ -26,7 +26,7 @@ void journal_open(const char *directory, const uint64_t *now_ns);
 void journal_write(const char *path, const struct stat *, off_t at, size_t n);  /* before n bytes are written at `at` */
 void journal_blind(const char *path, const struct stat *);                      /* before untraced writes (mmap) */
 
-/* What truncate or fallocate does to a range. */
+/* The effects of truncate or fallocate on a range. */
 enum {
 	CUT_TRUNCATES = 1,              /* the file ends at its start */
 	CUT_PUNCHES = 2,                /* its contents are discarded */

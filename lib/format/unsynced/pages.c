@@ -262,7 +262,7 @@ void pages_image(struct inode *i, const struct entry *e)
 
 		if (!p->touch->stored)
 			continue;
-		/* What was dirty before is certain to be written back, and the model cannot separate the two. */
+		/* Older dirty data is certain to be written back, and the model cannot separate the two. */
 		make_dirty(i, p, e->r);
 		p->guessed = !dirty;
 	}

@@ -1,5 +1,6 @@
 /* calls: the system calls that create, name and connect emulated sockets. */
 #include "lib/simtime/inet/inside.h"
+#include "lib/simtime/copies.h"
 
 #include <fcntl.h>
 #include <linux/netlink.h>

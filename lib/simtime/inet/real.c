@@ -5,6 +5,7 @@
  * handed to the program, and is not emulated at all.  The tracer forwards datagrams in both directions.
  */
 #include "lib/simtime/inet/inside.h"
+#include "lib/simtime/copies.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* sock: the table of emulated sockets, and the Unix socket pairs that stand for them. */
 #include "lib/simtime/inet/inside.h"
+#include "lib/simtime/copies.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
  */
 #include "lib/simtime/inet/inside.h"
 #include "lib/simtime/linux.h"
+#include "lib/simtime/copies.h"
 
 #include <fcntl.h>
 #include <sys/ioctl.h>
