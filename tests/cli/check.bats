@@ -57,6 +57,13 @@ fake_timeout() {
 	assert_equal "$(grep -c 'begin unit/a' log)" 1
 }
 
+@test "each suite's first failure is repeated before the count" {
+	fake unit/a 'printf "%s\n" 1..3 "not ok 1 - one" "# expected 2" "ok 2 - two" "not ok 3 - three"; exit 1'
+	check quick a
+	assert_failure 1
+	assert_equal "$(tail -n 3 <<<"$output" | head -n 2)" $'# failed: unit/a: not ok 1 - one\n# failed: unit/a: # expected 2'
+}
+
 @test "a suite that times out runs again alone, and is listed as flaky if it passes" {
 	fake_timeout
 	fake unit/a 'echo 1..2; echo "ok 1 - one"; [ -e again ] || { touch again; hang; }; echo "ok 2 - two"'
