@@ -20,6 +20,24 @@ void like_say(struct like *like, const char *fmt, ...)
 	va_end(ap);
 }
 
+void like_warn(struct like *like, size_t line, const char *fmt, ...)
+{
+	char text[600];
+	va_list ap;
+
+	if (!like->path || ++like->warnings > LIKE_WARNINGS_MAX + 1)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	if (like->warnings > LIKE_WARNINGS_MAX)
+		warn("%s: more than %d warnings; the rest are omitted", like->path, LIKE_WARNINGS_MAX);
+	else if (line)
+		warn("%s:%zu: %s", like->path, line, text);
+	else
+		warn("%s: %s", like->path, text);
+}
+
 static bool is_space(char c)
 {
 	return c == ' ' || c == '\t' || c == '\r';

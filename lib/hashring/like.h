@@ -8,11 +8,13 @@
 #include "lib/hashring/nodes.h"
 #include "lib/core/ring/settings.h"
 
-enum { LIKE_WORDS_MAX = 128 };
+enum { LIKE_WORDS_MAX = 128, LIKE_WARNINGS_MAX = 20 };
 
 struct like {
 	const struct ring_algo *algo;   /* in: the program to read; out: the layout that it configures */
 	const char *section;            /* in: the upstream, backend or pool; NULL: the only one */
+	const char *path;               /* in: the name of the file, for warnings; NULL: print none */
+	size_t warnings;                /* calls of like_warn so far */
 	struct ring_settings set;       /* its arrays are the ones below, or NULL */
 	uint32_t *seed;
 	uint8_t *named;
@@ -62,6 +64,13 @@ int like_nginx(struct like *, struct nodes *, const char *text, size_t len, stru
 int like_haproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_twemproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_cassandra(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
+
+/*
+ * Prints the warning "PATH:LINE: TEXT", or "PATH: TEXT" for line 0.  The text names the directive, its effect on the
+ * owners, and the remedy.  Only the first LIKE_WARNINGS_MAX warnings about a file are printed.
+ */
+__attribute__((format(printf, 3, 4)))
+void like_warn(struct like *, size_t line, const char *fmt, ...);
 
 /* Appends to like->said. */
 __attribute__((format(printf, 2, 3)))
