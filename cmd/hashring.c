@@ -10,6 +10,7 @@
 #include "lib/base/opt.h"
 #include "lib/base/stop.h"
 #include "lib/hashring/job.h"
+#include "lib/hashring/mistake.h"
 #include "lib/base/json/wire.h"
 
 enum option {
@@ -17,7 +18,7 @@ enum option {
 	OPT_TOTAL, OPT_WARN_SIZE, OPT_JSON_KEY, OPT_LINE_MAX, OPT_JSON, OPT_JSON_SET, OPT_NULL, OPT_ONLY, OPT_SPLIT,
 	OPT_STATS, OPT_DIFF, OPT_SUMMARY, OPT_EXPLAIN, OPT_DRAW, OPT_LIKE, OPT_SECTION, OPT_REPLICATION,
 	OPT_RELOAD, OPT_HASH_TAG, OPT_ELSE, OPT_REQUESTS, OPT_NEEDS, OPT_TOP, OPT_SLOTS, OPT_LINES, OPT_ONLY_OLD,
-	OPT_SPLIT_OLD,
+	OPT_SPLIT_OLD, OPT_CSV, OPT_END,
 };
 
 enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
@@ -47,6 +48,7 @@ static const struct opt options[] = {
 	{ '0', "null-input", NULL, "records end with NUL, in and out", OPT_TEXT, NULL, "Keys" },
 	{ 'k', "field", "N", "the key is field N of the line", OPT_TEXT, NULL, NULL },
 	{ 'd', "delimiter", "C", "the byte between two fields (TAB)", OPT_TEXT, NULL, NULL },
+	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180): quotes, commas and line breaks", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON_KEY, "json-key", "PATH", "lines are JSON, the key is at PATH, as user.id", OPT_TEXT, NULL, NULL },
 	{ OPT_HASH_TAG, "hash-tag", NULL, "of a key with {...} in it only what stands there counts", OPT_TEXT, NULL, NULL },
 	{ OPT_ELSE, "else", "NODE", "lines that have no key belong to this one", OPT_TEXT, NULL, NULL },
@@ -76,6 +78,8 @@ static const struct opt_guess guesses[] = {
 	{ 0 },
 };
 
+static const struct opt_abbreviation abbreviations[] = { { "c", "capacity" }, { 0 } };
+
 static const struct opt_tool tool = {
 	.name = "hashring",
 	.usage = "hashring (-n LIST | -f FILE | --state FILE) [options] [KEY ...]\n"
@@ -86,16 +90,19 @@ static const struct opt_tool tool = {
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 done, 1 excess moves, 2 usage, 3 bad input, 4 system.  See hashring(1).",
 	.guesses = guesses,
+	.abbreviations = abbreviations,
 };
 
 static const struct ring_algo *algorithm(const struct opt_state *o)
 {
 	const struct ring_algo *a = ring_algo_find(o->argument);
 	const char *names[64] = { NULL };
-	const char *near;
+	const char *near, *advice = mistake_in_algorithm(o->argument);
 
 	if (a)
 		return a;
+	if (advice)
+		die_usage("%s '%s': no such algorithm: %s", o->given, o->argument, advice);
 	for (size_t i = 0; i < 63 && ring_algo_at(i); i++)
 		names[i] = ring_algo_name(ring_algo_at(i));
 	near = opt_near(o->argument, names);
@@ -135,7 +142,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 {
 	switch (id) {
 	case 'n': j->fleet.list = o->argument; break;
-	case 'f': j->fleet.file = opt_last(o, j->fleet.file); break;
+	case 'f': j->fleet.file = o->argument; break;
 	case OPT_STATE: j->fleet.state = o->argument; break;
 	case OPT_UPDATE: j->update = true; break;
 	case OPT_NUMBERED: j->fleet.numbered = true; break;
@@ -154,6 +161,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case '0': j->end_in = j->end_out = '\0'; break;
 	case 'k': j->keys.field = opt_number(o, 1, UINT32_MAX); break;
 	case 'd': j->keys.separator = delimiter(o); break;
+	case OPT_CSV: j->keys.csv = true; break;
 	case OPT_JSON_KEY: j->keys.path = json_path(o, &j->key_path); break;
 	case OPT_LINE_MAX: j->line_bytes_max = opt_size(o, 1, FLOW_LINE_BYTES_MAX); break;
 	case OPT_JSON: j->json = true; break;
@@ -180,12 +188,27 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	}
 }
 
+/* Warns if an option that users may expect to accumulate replaces its earlier argument. */
+static void warn_repeated(const struct opt_state *o, int id, const char *earlier)
+{
+	const char *remedy;
+
+	switch (id) {
+	case 'f': remedy = "to use the nodes of both files, join them: -f <(cat FILE1 FILE2)"; break;
+	case 'k': case OPT_JSON_KEY: remedy = "the key is a single field; join several fields first, for example with awk or jq"; break;
+	case OPT_SECTION: case OPT_STATE: case OPT_EXPLAIN: remedy = "run hashring once for each"; break;
+	default: return;
+	}
+	if (earlier && strcmp(earlier, o->argument) != 0)
+		warn("%s '%s' replaces the earlier '%s': %s", o->given, o->argument, earlier, remedy);
+}
+
 static const struct { int option, others[20]; } exclusive[] = {
 	{ OPT_LIKE, { 'a', OPT_STATE } },
 	{ OPT_REPLICATION, { 'r' } },
 	{ 'n', { 'f' } },
 	{ OPT_JSON_SET, { OPT_JSON } },
-	{ OPT_JSON_KEY, { 'k' } },
+	{ OPT_JSON_KEY, { 'k', OPT_CSV } },
 	{ OPT_TOP, { OPT_BOUND } },
 	{ OPT_ELSE, { OPT_DIFF, OPT_SLOTS, OPT_TOP, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
 	/* Slots are the keys then. */
@@ -205,120 +228,6 @@ static void check_exclusive(const bool *given)
 					  opt_name(&tool, *other));
 }
 
-static void check_nodes(const struct job *j)
-{
-	const struct fleet_conf *f = &j->fleet;
-	unsigned traits = f->algo ? ring_algo_traits(f->algo) : 0;
-	bool needs_keys = j->operands <= (j->diff ? 2 : 0) &&
-			  !(j->explain || j->draw || j->update || j->slots || j->stats);
-
-	if (f->section && (!f->like || f->list || !(traits & RING_SECTIONED)))
-		die_usage("--section is for --like nginx, haproxy or twemproxy, and its --file");
-	if (f->like && j->hash_tag)
-		die_usage("--hash-tag does not go with --like: the configuration says what of a key is hashed");
-	if (f->replication && !(traits & RING_TOKENED))
-		die_usage("--replication is for cassandra");
-	if (j->diff && (f->list || f->file || f->state))
-		die_usage("--diff takes its nodes from OLD and NEW, not from --nodes, --file or --state");
-	if (f->file && !strcmp(f->file, "-") && !j->operands && !j->explain && !j->draw && !j->update)
-		die_usage("--file -: standard input has the nodes, so the keys must be operands");
-	if (j->key_file && !strcmp(j->key_file, "-") && needs_keys)
-		die_usage("--key-file -: standard input has the secret, so the keys must be operands");
-	if (f->state && !strcmp(f->state, "-"))
-		die_usage("--state -: a state is a file of its own");
-	if (j->diff && j->operands < 2)
-		die_usage("--diff needs two lists of nodes: OLD and NEW");
-	if (!j->diff && !f->list && !f->file && (j->update || !f->state))
-		die_usage("no nodes: give --nodes LIST or --file FILE");
-	if (j->update && !f->state)
-		die_usage("--update needs --state FILE");
-	if (f->state && f->algo && !(traits & RING_NUMBERED))
-		die_usage("%s needs no --state: only anchor, jump and slots number their nodes", ring_algo_name(f->algo));
-	if (f->capacity && (f->algo ? strcmp(ring_algo_name(f->algo), "anchor") && strcmp(ring_algo_name(f->algo), "slots")
-				    : !f->state))
-		die_usage("--capacity is for anchor and slots");
-	if (f->numbered && !(traits & RING_NUMBERED))
-		die_usage("--numbered is for anchor, jump and slots");
-	if (f->ring.points && f->algo && strcmp(ring_algo_name(f->algo), "ring") != 0)
-		die_usage("--points is for ring");
-	if (f->ring.table && (!(traits & RING_TABLE) || (traits & RING_NUMBERED)))
-		die_usage("--table is for maglev and envoy-maglev");
-	if (j->key_file && (traits & RING_COMPAT))
-		die_usage("--key-file: the layout of %s is fixed", ring_algo_name(f->algo));
-}
-
-static void check_plan(const struct job *j)
-{
-	bool only = j->only || j->only_old;
-	bool split = j->split || j->split_old, report = j->summary || j->draw;
-
-	if (!j->diff && (j->summary || j->lines || j->only_old || j->split_old))
-		die_usage("%s is for --diff", j->summary ? "--summary" : j->lines ? "--lines" : j->only_old ? "--only-old"
-			  : "--split-old");
-	if (j->diff && (j->lines + report + split > 1 || (j->split && j->split_old) || (only && (j->lines || report))))
-		die_usage("--diff: --lines, --split, --split-old, --summary and --draw exclude each other, and only --split and "
-			  "--split-old go with --only and --only-old");
-	if (j->json && (j->lines || j->split_old))
-		die_usage("--json does not go with %s", j->lines ? "--lines" : "--split-old");
-}
-
-/* What is said of a stream of lines, whose keys are not all of the line. */
-static void check_stream(const struct job *j)
-{
-	const char *file = j->fleet.state ? j->fleet.state : j->fleet.file;
-
-	if (j->needs && !j->requests)
-		die_usage("--needs is for --requests");
-	if (j->reload && (!file || !strcmp(file, "-")))
-		die_usage("--reload needs a file of nodes: --file or --state");
-	if (j->operands && (j->reload || j->requests))
-		die_usage("'%s': %s reads standard input, and takes no keys", j->operand[0], j->reload ? "--reload" : "--requests");
-	if (j->other && !j->keys.path && !j->keys.field && !j->requests)
-		die_usage("--else needs --field, --json-key or --requests: every line is a key");
-	if (j->requests && j->other && (!*j->other || strlen(j->other) > WIRE_NAME_BYTES_MAX || !json_utf8(j->other, strlen(j->other))))
-		die_usage("--else '%s': a name of 1 to %d bytes", j->other, WIRE_NAME_BYTES_MAX);
-	if (j->slots && j->operands > (j->diff ? 2 : 0))
-		die_usage("'%s': --slots takes no keys", j->operand[j->diff ? 2 : 0]);
-}
-
-static void check_outputs(const struct job *j)
-{
-	int reports = j->stats + j->diff + (j->explain != NULL) + (j->draw && !j->diff) + (j->split && !j->diff) + j->update;
-
-	if (reports > 1)
-		die_usage("only one of --stats, --diff, --explain, --draw, --split and --update");
-	if (reports && ((j->only && !j->diff) || j->keys.set))
-		die_usage("%s does not go with a report or --split", j->keys.set ? "--json-set" : "--only");
-	if (j->keys.set && !j->keys.path)
-		die_usage("--json-set needs --json-key");
-	if (j->total && !j->bound)
-		die_usage("--total is for --bound");
-	if (j->bound && (j->diff || j->explain || j->draw))
-		die_usage("--bound counts the keys as they come: it does not go with --diff, --explain or --draw");
-	if (j->top && !j->stats)
-		die_usage("--top is for --stats");
-	if (j->json && (j->split || j->draw))
-		die_usage("--json does not go with --draw or --split");
-	if (j->operands > (j->diff ? 2 : 0) && (j->explain || j->draw || j->update))
-		die_usage("'%s': --explain, --draw and --update take no keys", j->operand[j->diff ? 2 : 0]);
-}
-
-/* Released versions accept these combinations, so scripts may rely on them. */
-static void warn_ignored(const struct job *j)
-{
-	const struct fleet_conf *f = &j->fleet;
-
-	if (j->draw && j->summary)
-		warn("--summary has no effect with --draw");
-	if (j->draw && (j->replicas > 1 || f->replication))
-		warn("%s has no effect with --draw, which shows first owners only",
-		     f->replication ? "--replication" : "--replicas");
-	if (f->ring.points && f->state)
-		warn("--points has no effect with --state");
-	else if (f->ring.points && j->bound && !f->algo)
-		warn("--points has no effect with --bound, which uses hrw unless -a is given");
-}
-
 /* Those of --like are among those of -a, and --help has them once. */
 static void add_choices(void)
 {
@@ -333,7 +242,8 @@ static void add_choices(void)
 
 static void parse(struct job *j, int argc, char **argv)
 {
-	bool given[OPT_SPLIT_OLD + 1] = { 0 };
+	bool given[OPT_END] = { 0 };
+	const char *argument[OPT_END] = { 0 };
 	struct opt_state o;
 	int id;
 
@@ -343,22 +253,23 @@ static void parse(struct job *j, int argc, char **argv)
 	add_choices();
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1) {
+		warn_repeated(&o, id, argument[id]);
+		argument[id] = o.argument;
 		given[id] = true;
 		take_option(j, &o, id);
 	}
 	check_exclusive(given);
 	if (!j->line_bytes_max)
 		j->line_bytes_max = j->requests ? WIRE_LINE_BYTES_MAX : FLOW_LINE_BYTES_DEFAULT;
-	if (j->keys.separator && !j->keys.field)
-		die_usage("--delimiter needs --field");
-	j->keys.separator = j->keys.separator ? j->keys.separator : '\t';
+	if ((j->keys.separator || j->keys.csv) && !j->keys.field)
+		die_usage("%s needs --field N, the number of the field that has the key", j->keys.csv ? "--csv" : "--delimiter");
+	if (!j->keys.separator)
+		j->keys.separator = j->keys.csv ? ',' : '\t';
+	if (j->keys.csv && strchr("\"\r\n", j->keys.separator))
+		die_usage("--csv: the delimiter cannot be a quote or a line break");
 	j->operand = argv + o.operand;
 	j->operands = argc - o.operand;
-	check_nodes(j);
-	check_outputs(j);
-	check_plan(j);
-	check_stream(j);
-	warn_ignored(j);
+	job_check(j);
 	if (j->fleet.like && ring_algo_traits(j->fleet.algo) & RING_TOKENED && !j->fleet.replication)
 		j->fleet.replication = j->copies;       /* SimpleStrategy */
 	if (j->key_file)

@@ -1,6 +1,7 @@
 /* doubt: see doubt.h */
 #include "lib/hashring/doubt.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -63,6 +64,19 @@ void doubt_layout(const struct state *s, bool like)
 	}
 	if (isatty(STDERR_FILENO) && !like && !strncmp(name, "haproxy", 7))
 		warn("haproxy is `hash-type consistent sdbm`, haproxy-avalanche `hash-type consistent`; --like haproxy reads the line");
+}
+
+void doubt_names(const struct nodes *nodes, const char *source)
+{
+	char line[24] = "", more[64] = "";
+
+	if (!nodes->doubts)
+		return;
+	if (nodes->doubt_line)
+		snprintf(line, sizeof line, ":%zu", nodes->doubt_line);
+	if (nodes->doubts > 1)
+		snprintf(more, sizeof more, " (the first of %zu suspect names)", nodes->doubts);
+	warn("%s%s: %s%s", source, line, nodes->doubt, more);
 }
 
 /* Warns if a node has no slot, or if so many buckets are empty that look-ups become slow. */

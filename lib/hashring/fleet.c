@@ -12,12 +12,15 @@
 
 #include <sodium.h>
 
-#include "lib/base/text.h"
-#include "lib/hashring/doubt.h"
 #include "lib/base/opt.h"
+#include "lib/base/text.h"
+#include "lib/hashring/census.h"
+#include "lib/hashring/doubt.h"
+#include "lib/hashring/flow.h"
+#include "lib/hashring/mistake.h"
+#include "lib/hashring/source.h"
 
-enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096, READ_BYTES = 1 << 16 };
-static const size_t FILE_BYTES_MAX = (size_t)8 << 30;   /* 2^24 nodes with the longest names and zones */
+enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096 };
 
 unsigned fleet_cpu(void)
 {
@@ -65,48 +68,41 @@ static void or_die(int rc, const struct fleet_fault *f)
 	die(f->status, "%s", f->why);
 }
 
-/* Reads a file into memory that the caller frees.  Stops once *len exceeds the limit.  Returns -1 on an error. */
-static int read_file(const char *path, char **text, size_t *len, size_t limit, struct fleet_fault *f)
+/* Returns a descriptor for close_file, or -1. */
+static int open_file(const char *path, struct fleet_fault *f)
 {
 	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
-	size_t cap = 0;
-	ssize_t n = 0;
 
-	if (fd < 0) {
+	if (fd < 0)
 		fail(f, errno == ENOENT || errno == EACCES || errno == ENOTDIR ? EXIT_USAGE : EXIT_SYSTEM,
 		     "cannot open '%s': %s", path, strerror(errno));
-		return -1;
-	}
-	*text = NULL;
-	for (*len = 0; *len <= limit; *len += (size_t)n) {
-		MUST_RESERVE(*text, cap, *len + READ_BYTES);
-		do {
-			n = read(fd, *text + *len, READ_BYTES);
-		} while (n < 0 && errno == EINTR);
-		if (n <= 0)
-			break;
-	}
-	if (n < 0) {
-		fail(f, EXIT_SYSTEM, "cannot read '%s': %s", path, strerror(errno));
-		free(*text);
-	}
+	return fd;
+}
+
+static void close_file(int fd)
+{
 	if (fd != STDIN_FILENO)
 		close(fd);
-	return n < 0 ? -1 : 0;
 }
 
 void fleet_key(const char *path, uint8_t key[16])
 {
+	uint8_t text[KEY_BYTES_MAX + 1];
 	struct fleet_fault f;
-	size_t len;
-	char *text;
+	int fd = open_file(path, &f);
+	size_t len = 0;
+	ssize_t n = 0;
 
-	or_die(read_file(path, &text, &len, KEY_BYTES_MAX, &f), &f);
+	or_die(fd < 0, &f);
+	while (len < sizeof text && (n = flow_read(fd, text + len, sizeof text - len)) > 0)
+		len += (size_t)n;
+	if (n < 0)
+		die(EXIT_SYSTEM, "cannot read '%s': %s", path, strerror(errno));
+	close_file(fd);
 	if (len < KEY_BYTES_MIN || len > KEY_BYTES_MAX)
-		die(EXIT_DATA, "%s: a key has %d to %d bytes", path, KEY_BYTES_MIN, KEY_BYTES_MAX);
-	crypto_generichash(key, 16, (const uint8_t *)text, len, NULL, 0);
+		die(EXIT_DATA, "%s: the secret must have %d to %d bytes", path, KEY_BYTES_MIN, KEY_BYTES_MAX);
+	crypto_generichash(key, 16, text, len, NULL, 0);
 	sodium_memzero(text, len);
-	free(text);
 }
 
 /* `name` is the file or option that gave the nodes.  A bad file is a data error, and a bad list a usage error. */
@@ -114,44 +110,75 @@ static int fail_nodes(struct fleet_fault *f, const char *name, bool file, const 
 {
 	if (file && nodes->line)
 		return fail(f, EXIT_DATA, "%s:%zu: %s", name, nodes->line, nodes->why);
-	return fail(f, file ? EXIT_DATA : EXIT_USAGE, "%s: %s", name, nodes->why);
+	return fail(f, file && !nodes->too_many ? EXIT_DATA : EXIT_USAGE, "%s: %s", name, nodes->why);
 }
 
 static int load_list(struct nodes *nodes, const char *given, const char *list, struct fleet_fault *f)
 {
-	struct nodes_fault fault;
+	struct nodes_fault fault = { 0 };
 
 	if (nodes_parse_list(nodes, opt_list_trim(list), &fault) || nodes_end(nodes, &fault))
 		return fail_nodes(f, given, false, &fault);
+	doubt_names(nodes, given);
+	if (nodes->n == 1)
+		mistake_single_node(given, list);
 	return 0;
+}
+
+static int read_file(const char *path, const struct nodes *empty, struct buf *text, struct fleet_fault *f)
+{
+	struct nodes_fault fault = { 0 };
+	int fd = open_file(path, f), rc = 0;
+
+	if (fd < 0)
+		return -1;
+	switch (source_read(fd, empty, text, &fault)) {
+	case SOURCE_OK:
+		break;
+	case SOURCE_REFUSED:
+		rc = fail_nodes(f, path, true, &fault);
+		break;
+	case SOURCE_UNREADABLE:
+		rc = fail(f, EXIT_SYSTEM, "cannot read '%s': %s", path, strerror(errno));
+		break;
+	case SOURCE_NOT_COPIED:
+		rc = fail(f, EXIT_SYSTEM, "cannot copy '%s' to a file in '%s': %s", path, flow_temporary_directory(),
+			  strerror(errno));
+		break;
+	}
+	close_file(fd);
+	return rc;
 }
 
 /* Loads a file of nodes, or a state file, which also sets the algorithm and the numbering. */
 static int load_file(struct state *s, const char *path, struct fleet_fault *f)
 {
 	struct nodes_fault fault = { 0 };
+	struct buf raw = { 0 };
 	size_t len;
 	char *text;
 	int rc;
 
-	if (read_file(path, &text, &len, FILE_BYTES_MAX, f))
+	if (read_file(path, &s->nodes, &raw, f)) {
+		buf_release(&raw);
 		return -1;
-	if (len > FILE_BYTES_MAX) {
-		free(text);
-		return fail(f, EXIT_DATA, "%s: longer than %zu bytes", path, FILE_BYTES_MAX);
 	}
-	text = text_whole(text, &len);
-	if (state_is(text, len))
+	len = raw.len;
+	text = text_whole(raw.at, &len);
+	if (state_is(text, len)) {
+		s->nodes.live_max = 0;
 		rc = state_parse(s, text, len, &fault);
-	else if (s->nodes.like)
+	} else if (s->nodes.like) {
 		rc = like_read(&s->like, &s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
-	else
+	} else {
 		rc = nodes_parse_file(&s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
+		if (rc)
+			mistake_suggest_like(s->nodes.algo, path, &fault);
+	}
 	free(text);
 	if (rc)
 		return fail_nodes(f, path, true, &fault);
-	if (s->nodes.doubt_line)
-		warn("%s:%zu: %s", path, s->nodes.doubt_line, s->nodes.doubt);
+	doubt_names(&s->nodes, path);
 	return 0;
 }
 
@@ -281,7 +308,10 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 
 	s->nodes.algo = s->like.algo = conf->algo;
 	s->nodes.like = conf->like;
+	if (!conf->state && !conf->numbered)
+		s->nodes.live_max = census_live_max(algo_of(conf), &conf->ring);
 	s->like.section = conf->section;
+	s->like.path = conf->file;
 	if (conf->list ? load_list(&s->nodes, given, conf->list, f) : load_file(s, conf->file, f))
 		return -1;
 	if (!conf->like)
@@ -395,6 +425,7 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 		was->state.algo = algo_of(&conf);
 	or_die(build(was, &conf, &f), &f);
 	file = conf.file;
+	conf.numbered = was->state.numbering.bucket != NULL;
 	load_either(&is->state, "NEW", is_text, &conf);
 	if (!file != !conf.file && !strpbrk(file ? is_text : was_text, ",="))
 		warn("there is no file '%s' here, so it is a node", file ? is_text : was_text);

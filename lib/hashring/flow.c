@@ -2,6 +2,7 @@
 #include "lib/hashring/flow.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -19,6 +20,7 @@
 #include "lib/base/stop.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
+#include "lib/hashring/csv.h"
 
 enum { BLOCK = 256 << 10 };
 
@@ -36,7 +38,8 @@ struct flow {
 	pthread_mutex_t commit_lock;
 	pthread_cond_t committed;
 	uint64_t turn;                  /* ticket that may commit */
-	uint64_t records;               /* committed */
+	uint64_t lines;                 /* committed */
+	bool warned;
 };
 
 struct block {
@@ -53,6 +56,7 @@ struct cursor {
 	const uint8_t *window;          /* of which mask tells the delimiters */
 	uint64_t mask;
 	char delimiter;
+	char csv;                       /* as in flow_input */
 };
 
 char *flow_room(struct flow_work *w, size_t bytes)
@@ -69,6 +73,14 @@ void flow_fail(struct flow_work *w, enum exit_status bad, const char *fmt, ...)
 	vsnprintf(w->why, sizeof w->why, fmt, ap);
 	va_end(ap);
 	w->bad = bad;
+}
+
+void flow_warn(struct flow_work *w, size_t i, const char *text)
+{
+	if (w->warning)
+		return;
+	w->warning = text;
+	w->warning_record = w->records + i;
 }
 
 /* Somebody else may have made the descriptor non-blocking: then we wait as if it were not. */
@@ -96,6 +108,25 @@ void flow_write(int fd, const char *name, const char *p, size_t len)
 	for (size_t n; (n = write_some(fd, p, len)) < len; p += n, len -= n)
 		if (!wait_for(fd, POLLOUT))
 			die(EXIT_SYSTEM, "cannot write '%s': %s", name, strerror(errno));
+}
+
+const char *flow_temporary_directory(void)
+{
+	const char *directory = getenv("TMPDIR");
+
+	return directory && *directory ? directory : "/tmp";
+}
+
+int flow_temporary_file(void)
+{
+	char path[4096];
+	int fd;
+
+	snprintf(path, sizeof path, "%s/hashring.XXXXXX", flow_temporary_directory());
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd >= 0)
+		unlink(path);
+	return fd;
 }
 
 void flow_print(const char *p, size_t len)
@@ -130,11 +161,29 @@ static uint64_t window_mask(const uint8_t *p, char delimiter)
 	return mask;
 }
 
-static void cursor_init(struct cursor *c, const struct block *b, char delimiter)
+static void cursor_init(struct cursor *c, const struct block *b, const struct flow_input *input)
 {
-	*c = (struct cursor){ .at = b->at, .end = b->at + b->len, .window = b->at, .delimiter = delimiter };
+	*c = (struct cursor){ .at = b->at, .end = b->at + b->len, .window = b->at, .delimiter = input->delimiter };
 	if (b->len)
-		c->mask = window_mask(c->window, delimiter);
+		c->mask = window_mask(c->window, c->delimiter);
+	if (input->csv && memchr(b->at, '"', b->len))
+		c->csv = input->csv;
+}
+
+/* The same as cursor_next for CSV.  A record whose quote is never closed extends to the end of the input. */
+static size_t cursor_next_csv(struct cursor *c, struct ring_key *record, size_t n)
+{
+	struct csv_scan scan = { .separator = c->csv, .terminator = c->delimiter };
+	size_t i = 0;
+
+	while (i < n && c->at < c->end) {
+		const uint8_t *stop = csv_record_end(&scan, c->at, c->end);
+
+		stop = stop ? stop : c->end - 1;
+		record[i++] = (struct ring_key){ c->at, (size_t)(stop - c->at) };
+		c->at = stop + 1;
+	}
+	return i;
 }
 
 /* Up to n records; the block ends with a delimiter, so the slack after it never counts. */
@@ -142,6 +191,8 @@ static size_t cursor_next(struct cursor *c, struct ring_key *record, size_t n)
 {
 	size_t i = 0;
 
+	if (c->csv)
+		return cursor_next_csv(c, record, n);
 	while (i < n && c->at < c->end) {
 		const uint8_t *stop;
 
@@ -206,6 +257,18 @@ static void keep_carry(struct flow *f, struct block *b, size_t whole)
 	b->len = whole;
 }
 
+/* Returns the end of the last record that ends between `at` and `end`, or NULL.  For CSV, `scan` has seen all before `at`. */
+static const uint8_t *last_record_end(struct csv_scan *scan, const uint8_t *at, const uint8_t *end)
+{
+	const uint8_t *last = NULL;
+
+	if (!scan->separator)
+		return memrchr(at, scan->terminator, (size_t)(end - at));
+	for (const uint8_t *stop; (stop = csv_record_end(scan, at, end)); at = stop + 1)
+		last = stop;
+	return last;
+}
+
 /*
  * Fills the block with at least one whole record and all that the same read
  * gave.  false at the end of the input.  The caller holds read_lock.
@@ -213,7 +276,8 @@ static void keep_carry(struct flow *f, struct block *b, size_t whole)
 static bool block_read(struct flow *f, struct block *b)
 {
 	const size_t limit = f->input->line_bytes_max;
-	size_t seen;
+	struct csv_scan scan = { .separator = f->input->csv, .terminator = f->input->delimiter };
+	size_t seen = 0;
 
 	if (f->ended)
 		return false;
@@ -222,13 +286,13 @@ static bool block_read(struct flow *f, struct block *b)
 	block_reserve(b, f->carry.len + BLOCK);
 	if (f->carry.len)
 		memcpy(b->at, f->carry.at, f->carry.len);
-	b->len = seen = f->carry.len;
+	b->len = f->carry.len;
 	for (;;) {
 		size_t n = read_some(f, b);
-		uint8_t *last;
+		const uint8_t *last;
 
 		b->len += n;
-		last = memrchr(b->at + seen, f->input->delimiter, b->len - seen);
+		last = last_record_end(&scan, b->at + seen, b->at + b->len);
 		if (last) {
 			keep_carry(f, b, (size_t)(last + 1 - b->at));
 			/* Known now, said when this block is done. */
@@ -255,6 +319,25 @@ static bool block_read(struct flow *f, struct block *b)
 	}
 }
 
+static void fail_too_long(const struct flow_input *input, struct flow_work *w)
+{
+	flow_fail(w, EXIT_DATA, "longer than %zu bytes (see --line-max)%s", input->line_bytes_max,
+		  input->csv ? ", or a quote is not closed" : "");
+}
+
+static uint64_t count_inner_lines(const struct ring_key *record, size_t n, char delimiter)
+{
+	uint64_t lines = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const uint8_t *end = record[i].p + record[i].len;
+
+		for (const uint8_t *at = record[i].p; (at = memchr(at, delimiter, (size_t)(end - at))); at++)
+			lines++;
+	}
+	return lines;
+}
+
 static void block_work(const struct flow *f, const struct block *b, struct flow_work *w)
 {
 	const struct flow_sink *sink = f->sink;
@@ -262,38 +345,45 @@ static void block_work(const struct flow *f, const struct block *b, struct flow_
 	struct cursor c;
 	size_t n, done = 0, ok;
 
-	cursor_init(&c, b, f->input->delimiter);
+	cursor_init(&c, b, f->input);
+	w->block = (struct ring_key){ b->at, b->len };
 	w->text_begins = !b->ticket && f->input->delimiter == '\n';
 	while (!w->bad && (n = cursor_next(&c, record, FLOW_BATCH))) {
 		for (ok = 0; ok < n && record[ok].len <= f->input->line_bytes_max; ok++)
 			;
 		done = sink->batch(sink->self, w, record, ok);
 		w->records += done;
+		if (c.csv)
+			w->inner_lines += count_inner_lines(record, done, c.delimiter);
 		if (done == ok && ok < n)
-			flow_fail(w, EXIT_DATA, "longer than %zu bytes (see --line-max)", f->input->line_bytes_max);
+			fail_too_long(f->input, w);
 	}
 	if (!w->bad)
 		sink->batch(sink->self, w, record, 0);
 	if (!w->bad && b->too_long)
-		flow_fail(w, EXIT_DATA, "longer than %zu bytes (see --line-max)", f->input->line_bytes_max);
+		fail_too_long(f->input, w);
 }
 
 /* In the turn of the block: hands on what was made, and ends the process if a record was bad. */
 static void block_commit(struct flow *f, struct flow_work *w, int read_errno)
 {
+	if (w->warning && !f->warned) {
+		warn("%s:%llu: %s", f->input->name, (unsigned long long)(f->lines + w->warning_record + 1), w->warning);
+		f->warned = true;
+	}
 	stop_hold();
 	if (f->sink->commit)
 		f->sink->commit(f->sink->self, w);
 	else
 		flow_print(w->out, w->out_len);
 	stop_release();
-	f->records += w->records;
+	f->lines += w->records + w->inner_lines;
 	if (read_errno && !w->bad)
 		die(EXIT_SYSTEM, "cannot read '%s': %s", f->input->name, strerror(read_errno));
 	if (w->bad)
-		die(w->bad, "%s:%llu: %s", f->input->name, (unsigned long long)f->records + 1, w->why);
+		die(w->bad, "%s:%llu: %s", f->input->name, (unsigned long long)f->lines + 1, w->why);
 	w->out_len = 0;
-	w->records = 0;
+	w->records = w->inner_lines = 0;
 }
 
 struct thread {

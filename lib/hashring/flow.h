@@ -36,9 +36,13 @@ struct flow_work {
 	char *out;                      /* what `batch` appended */
 	size_t out_len, out_cap;
 	uint64_t records;               /* of this block, done */
+	struct ring_key block;          /* the text of all its records; p is NULL for operands */
+	uint64_t inner_lines;           /* line breaks inside the quoted fields of those records */
 	bool text_begins;               /* with this block, and its records are lines */
 	enum exit_status bad;           /* set by flow_fail */
 	char why[400];
+	const char *warning;            /* set by flow_warn */
+	uint64_t warning_record;
 };
 
 struct flow_sink {
@@ -60,6 +64,7 @@ struct flow_input {
 	int fd;
 	const char *name;               /* for messages: "stdin" */
 	char delimiter;
+	char csv;                       /* the field separator if records are CSV, else 0 */
 	size_t line_bytes_max;
 	bool progress;                  /* on stderr, once a second */
 };
@@ -71,6 +76,9 @@ char *flow_room(struct flow_work *, size_t bytes);
 __attribute__((format(printf, 3, 4)))
 void flow_fail(struct flow_work *, enum exit_status, const char *fmt, ...);
 
+/* Prints `NAME:LINE: TEXT` about record i of the current batch, once per flow.  The text must outlive the flow. */
+void flow_warn(struct flow_work *, size_t i, const char *text);
+
 /* All records of the input.  Ends the process on an error. */
 void flow_run(const struct flow_input *, const struct flow_sink *, unsigned threads);
 
@@ -79,6 +87,10 @@ void flow_records(const char *name, const struct flow_sink *, const struct ring_
 
 /* read(2) that waits, whatever the descriptor's flags and signals.  -1 and errno on an error. */
 ssize_t flow_read(int fd, void *p, size_t len);
+
+/* Creates a file without a name in flow_temporary_directory().  Returns -1 and sets errno on an error. */
+int flow_temporary_file(void);
+const char *flow_temporary_directory(void);
 
 /* Prints all on stdout, visible on a terminal, or ends the process as flow_write does. */
 void flow_print(const char *p, size_t len);

@@ -38,6 +38,7 @@ struct flow_input job_input(const struct job *j)
 		warn("reading keys from the terminal; ^D ends");
 	return (struct flow_input){
 		.fd = STDIN_FILENO, .name = "stdin", .delimiter = j->end_in, .line_bytes_max = j->line_bytes_max,
+		.csv = j->keys.csv ? j->keys.separator : '\0',
 		.progress = isatty(STDERR_FILENO) && !isatty(STDIN_FILENO) && (report || !isatty(STDOUT_FILENO)),
 	};
 }

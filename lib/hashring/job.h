@@ -28,6 +28,9 @@ struct job {
 	int operands;
 };
 
+/* Exits with a usage error if the options contradict each other, and warns of those that have no effect. */
+void job_check(const struct job *);
+
 /* Derive from the job: how to read stdin, how to route to these nodes, and the output (call emit_init on it). */
 struct flow_input job_input(const struct job *);
 struct route job_route(const struct job *, struct fleet *);

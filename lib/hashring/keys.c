@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/mark.h"
+#include "lib/hashring/csv.h"
 #include "lib/hashring/like.h"
 
 static const uint8_t none[FLOW_SLACK];
@@ -77,6 +78,67 @@ static void reserve_text(struct keys *k, const struct ring_key *record, size_t n
 	MUST_RESERVE(k->text, k->text_cap, want);
 }
 
+static bool take_missing_field(const struct keys_conf *conf, struct flow_work *w, struct ring_key *key)
+{
+	*key = (struct ring_key){ none, 0 };
+	if (!conf->optional)
+		flow_fail(w, EXIT_DATA, "no field %llu", (unsigned long long)conf->field);
+	return conf->optional;
+}
+
+static size_t take_csv(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
+		       size_t n)
+{
+	uint8_t *text;
+
+	reserve_text(k, record, n);
+	text = (uint8_t *)k->text;
+	for (size_t i = 0; i < n; i++) {
+		uint64_t bad;
+		const char *error = csv_field(record[i], conf->separator, conf->field, text, &k->key[i], &bad);
+
+		if (error) {
+			flow_fail(w, EXIT_DATA, "field %llu %s", (unsigned long long)bad, error);
+			return i;
+		}
+		if (!k->key[i].p && !take_missing_field(conf, w, &k->key[i]))
+			return i;
+		text += k->key[i].len;
+	}
+	return n;
+}
+
+/* True if --csv may find another key: a field up to the key starts with a quote, or a quoted field spans lines. */
+static bool has_quoted_field(const struct keys_conf *conf, struct ring_key record, const struct ring_key *key)
+{
+	struct csv_scan scan = { .separator = conf->separator, .terminator = '\n' };
+	const uint8_t *start = record.p + mark_utf8(record.p, record.len), *end = record.p + record.len;
+	const uint8_t *key_end = keys_none(key) ? end : key->p + key->len, newline[] = "\n";
+
+	for (const uint8_t *quote = start; quote < key_end && (quote = memchr(quote, '"', (size_t)(key_end - quote))); quote++)
+		if (quote == start || quote[-1] == (uint8_t)conf->separator)
+			return true;
+	return memchr(key_end, '"', (size_t)(end - key_end)) && !csv_record_end(&scan, record.p, end) &&
+	       !csv_record_end(&scan, newline, newline + 1);
+}
+
+/* Logs with fields separated by spaces usually have quotes, and their users count words. */
+static void warn_of_quotes(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
+			   size_t n)
+{
+	if (w->warning || conf->separator == ' ')
+		return;
+	if (!w->records)
+		k->quotes = !w->block.p || memchr(w->block.p, '"', w->block.len);
+	for (size_t i = 0; i < n && k->quotes; i++) {
+		if (has_quoted_field(conf, record[i], &k->key[i])) {
+			flow_warn(w, i, "a field is quoted, but the line is split at every delimiter and the quotes are kept; "
+					"use --csv to parse quoted fields");
+			return;
+		}
+	}
+}
+
 static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
 			size_t n)
 {
@@ -92,15 +154,12 @@ static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flo
 		memcpy(k->key, record, n * sizeof *record);
 		return n;
 	}
-	for (; i < n; i++) {
-		if (take_field(&record[i], conf->field, conf->separator, &k->key[i]))
-			continue;
-		k->key[i] = (struct ring_key){ none, 0 };
-		if (!conf->optional) {
-			flow_fail(w, EXIT_DATA, "no field %llu", (unsigned long long)conf->field);
-			break;
-		}
-	}
+	if (conf->csv)
+		return take_csv(conf, k, w, record, n);
+	while (i < n && (take_field(&record[i], conf->field, conf->separator, &k->key[i]) ||
+			 take_missing_field(conf, w, &k->key[i])))
+		i++;
+	warn_of_quotes(conf, k, w, record, i);
 	return i;
 }
 
@@ -135,7 +194,7 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 		return 0;
 	}
 	done = take_keys(conf, k, w, record, n);
-	if (first && done && !conf->path)
+	if (first && done && !conf->path && !conf->csv && !(w->warning && !w->warning_record))
 		warn_of_editor(&k->key[0]);
 	k->hashed = conf->tag ? k->tag : k->key;
 	for (size_t i = 0; i < done && conf->tag; i++)

@@ -8,6 +8,7 @@
 struct keys_conf {
 	uint64_t field;                 /* from 1; 0: the whole record */
 	char separator;                 /* of fields */
+	bool csv;                       /* fields may be quoted (csv.h) */
 	const struct json_path *path;   /* the key's, or NULL */
 	const struct json_path *set;    /* where the owner goes, or NULL; needs `path` */
 	bool addresses;                 /* another key is refused */
@@ -22,6 +23,7 @@ struct keys {
 	struct json_found set[FLOW_BATCH];      /* what stands at conf.set */
 	char *text;                             /* strings that had escapes */
 	size_t text_cap;
+	bool quotes;                            /* the current block has a quote */
 };
 
 /*

@@ -12,6 +12,7 @@
 #include "lib/base/json/scan.h"
 #include "lib/core/ring/hash.h"
 #include "lib/base/mark.h"
+#include "lib/hashring/mistake.h"
 #include "lib/hashring/server.h"
 
 int nodes_fail(struct nodes_fault *f, const char *fmt, ...)
@@ -22,6 +23,19 @@ int nodes_fail(struct nodes_fault *f, const char *fmt, ...)
 	vsnprintf(f->why, sizeof f->why, fmt, ap);
 	va_end(ap);
 	return -1;
+}
+
+int nodes_fail_live(const struct nodes *nodes, struct nodes_fault *f)
+{
+	const char *name = nodes->algo ? ring_algo_name(nodes->algo) : "ring", *remedy = "";
+
+	if (!strcmp(name, "ring"))
+		remedy = " with this many --points; use fewer --points, or -a anchor";
+	else if (!strcmp(name, "maglev"))
+		remedy = " with this --table; use a larger prime";
+	f->line = 0;
+	f->too_many = true;
+	return nodes_fail(f, "more than %u nodes, which is the limit of %s%s", nodes->live_max, name, remedy);
 }
 
 static uint64_t name_hash(const char *name, size_t len)
@@ -149,6 +163,9 @@ int nodes_add(struct nodes *nodes, const char *name, size_t name_len, uint64_t w
 			    RING_WEIGHT_MAX);
 	if (nodes->n == RING_NODES_MAX)
 		return nodes_fail(f, "more than %d nodes", RING_NODES_MAX);
+	nodes->live += weight > 0;
+	if (nodes->live_max && nodes->live > nodes->live_max)
+		return nodes_fail_live(nodes, f);
 	if (zone_id(nodes, zone, zone_len, &id, f))
 		return -1;
 	MUST_RESERVE(nodes->at, nodes->cap, nodes->n + 1);
@@ -159,6 +176,16 @@ int nodes_add(struct nodes *nodes, const char *name, size_t name_len, uint64_t w
 		.name = name, .weight = (uint32_t)weight, .name_len = (uint16_t)name_len, .zone = id,
 	};
 	return 0;
+}
+
+/* Counts a name that looks like a mistake, and keeps the warning about the first one.  `advice` may be NULL. */
+static void doubt_name(struct nodes *nodes, size_t line, struct wire_text name, const char *advice)
+{
+	if (!advice || nodes->doubts++)
+		return;
+	nodes->doubt_line = line;
+	snprintf(nodes->doubt, sizeof nodes->doubt, "'%.*s' is used as a node's name, but %s",
+		 (int)(name.len < 99 ? name.len : 99), name.p, advice);
 }
 
 int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *f)
@@ -178,6 +205,7 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 		}
 		if (nodes_add(nodes, at, name, weight, NULL, 0, f))
 			return -1;
+		doubt_name(nodes, 0, (struct wire_text){ at, name }, mistake_in_list((struct wire_text){ at, name }));
 		if (!at[len])
 			return 0;
 		at += len + 1;
@@ -230,36 +258,15 @@ static bool is_configuration(const char *first, size_t len, const char *second, 
 	return is_one_of(first, len, words) && server_number(second, second_len) == UINT64_MAX;
 }
 
-/* Letters that look like none, or like quotes and dashes; and what stands for bytes that are no text. */
-static bool is_odd(const char *name, size_t len)
-{
-	return memmem(name, len, "\xe2\x80", 2) || memmem(name, len, "\xef\xbf\xbd", 3);
-}
-
-/* Names that are legal, and perhaps meant as a name and its weight, in quotes, or as a header. */
-static void doubt(struct nodes *nodes, size_t line, const char *name, size_t len)
-{
-	static const char *const headers[] = { "name", "node", "nodes", "host", "hostname", "server", "address", NULL };
-	const char *equals = memrchr(name, '=', len);
-	bool weight = equals && equals > name && server_number(equals + 1, len - (size_t)(equals + 1 - name)) != UINT64_MAX;
-
-	if (nodes->doubt_line || (!weight && *name != '"' && !memchr(name, ';', len) && !is_odd(name, len) &&
-				  (nodes->n || !is_one_of(name, len, headers))))
-		return;
-	nodes->doubt_line = line;
-	snprintf(nodes->doubt, sizeof nodes->doubt, "'%.*s' is taken as a node's name: spaces or tabs part name, weight and zone; "
-		 "there are no headers or quotes", (int)len, name);
-}
-
 /* A host without a port, and a weight that is one: columns of another program. */
 static void doubt_weight(struct nodes *nodes, size_t line, const char *name, size_t len, uint64_t weight)
 {
 	const bool addressed = nodes->algo && ring_algo_traits(nodes->algo) & RING_ADDRESSED;
 
-	if (nodes->doubt_line || !addressed || weight < 1024 || weight > UINT16_MAX || *name == '/' || memchr(name, ':', len))
+	if (!addressed || weight < 1024 || weight > UINT16_MAX || *name == '/' || memchr(name, ':', len) || nodes->doubts++)
 		return;
 	nodes->doubt_line = line;
-	snprintf(nodes->doubt, sizeof nodes->doubt, "'%.*s' has weight %u: a port stands behind a colon, as %.*s:%u", (int)len, name,
+	snprintf(nodes->doubt, sizeof nodes->doubt, "'%.*s' has weight %u; if that is its port, write %.*s:%u", (int)len, name,
 		 (unsigned)weight, (int)(len < 99 ? len : 99), name, (unsigned)weight);
 }
 
@@ -267,6 +274,7 @@ static int parse_words(struct nodes *nodes, const char *line, const char *end, s
 {
 	const char *part[4];
 	size_t len[4], parts = 0;
+	struct wire_text name;
 	uint64_t weight = 1;
 
 	for (const char *at = line; parts < 4; parts++) {
@@ -280,9 +288,11 @@ static int parse_words(struct nodes *nodes, const char *line, const char *end, s
 		return 0;
 	if (!nodes->n && is_state_head(part[0], len[0]))
 		return nodes_fail(f, "a state file that was cut off");
-	if (parts > 1 && is_configuration(part[0], len[0], part[1], len[1]))
-		return nodes_fail(f, "a line of another program's configuration: --like PROGRAM reads it");
-	doubt(nodes, f->line, part[0], len[0]);
+	f->configuration = parts > 1 && is_configuration(part[0], len[0], part[1], len[1]);
+	if (f->configuration)
+		return nodes_fail(f, "expected NAME [WEIGHT [ZONE]], but the line starts with '%.*s'", (int)len[0], part[0]);
+	name = (struct wire_text){ part[0], len[0] };
+	doubt_name(nodes, f->line, name, mistake_in_file(name, !nodes->n));
 	if (parts > 3)
 		return nodes_fail(f, "more than a name, a weight and a zone: '%.*s'", (int)(len[3] < 99 ? len[3] : 99), part[3]);
 	if (parts > 1) {
@@ -337,6 +347,30 @@ int nodes_parse_file(struct nodes *nodes, const char *text, size_t len, struct n
 	}
 	f->line = 0;
 	return 0;
+}
+
+bool nodes_line_is_live(const char *line, const char *end)
+{
+	static const char field[] = "\"weight\"";
+	size_t len = word(&line, end);
+	const char *weight = line + len;
+	uint64_t value;
+
+	if (!len || *line == '#')
+		return false;
+	if (*line == '{') {
+		weight = memmem(line, (size_t)(end - line), field, sizeof field - 1);
+		weight = weight ? memchr(weight, ':', (size_t)(end - weight)) : NULL;
+		if (!weight)
+			return true;
+		weight++;
+		return word(&weight, end) && *weight >= '1' && *weight <= '9';
+	}
+	len = word(&weight, end);
+	if (!len || *weight == '#')
+		return true;
+	value = server_number(weight, len);
+	return value && value != UINT64_MAX;
 }
 
 int nodes_end(struct nodes *nodes, struct nodes_fault *f)

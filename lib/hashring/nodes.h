@@ -17,19 +17,24 @@ struct nodes {
 	const struct ring_algo *algo;   /* set by the caller: whose servers these are; NULL: not known yet */
 	bool like;                      /* so too: as that program reads them, HOST:PORT:WEIGHT and weight 0 */
 	bool weighed;                   /* somebody has a weight, be it 1 */
+	uint32_t live_max;              /* set by the caller: the algorithm's limit on nodes with weight; 0: none */
+	uint32_t live;                  /* nodes with weight */
 	struct ring_node *at;
 	uint32_t n, cap;
 	struct ring_node *zone; /* names of zones 1 .. zones; a node of zone 0 gave none */
 	uint32_t zones, zones_cap;
 	struct memory memory;   /* owns the indexes, and the texts that the names point into */
 	struct index index, zone_index; /* positions by name, while nodes are added */
-	size_t doubt_line;              /* of the first name that may be meant otherwise; 0: none */
-	char doubt[300];                /* how */
+	size_t doubts;                  /* names that look like mistakes (mistake.h) */
+	size_t doubt_line;              /* of the first one; 0 in a list */
+	char doubt[400];                /* the warning about it */
 };
 
 struct nodes_fault {
 	size_t line;            /* from 1; 0: no line's fault */
 	char why[400];
+	bool configuration;     /* the line is from another program's configuration */
+	bool too_many;          /* the nodes are valid, but exceed live_max */
 };
 
 /*
@@ -54,6 +59,12 @@ char *nodes_room(struct nodes *, size_t len);
 /* `fault` says so; -1. */
 __attribute__((format(printf, 2, 3)))
 int nodes_fail(struct nodes_fault *, const char *fmt, ...);
+
+/* Sets the fault for more than live_max nodes, and returns -1. */
+int nodes_fail_live(const struct nodes *, struct nodes_fault *);
+
+/* True if this line of a file of nodes has a node with a weight above 0.  It does not check the rest of the line. */
+bool nodes_line_is_live(const char *line, const char *end);
 
 /* After the last was added: refuses a list of none, and lets go of what adding needed, but for the room of nodes_other. */
 __attribute__((warn_unused_result))

@@ -2,35 +2,20 @@
 #include "lib/hashring/total.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <sys/stat.h>
 
-static int spool_file(void)
-{
-	const char *dir = getenv("TMPDIR");
-	char path[4096];
-	int fd;
-
-	dir = dir && *dir ? dir : "/tmp";
-	snprintf(path, sizeof path, "%s/hashring.XXXXXX", dir);
-	fd = mkostemp(path, O_CLOEXEC);
-	if (fd < 0)
-		die(EXIT_SYSTEM, "cannot create a file in '%s': %s", dir, strerror(errno));
-	unlink(path);
-	return fd;
-}
-
 static void spool(struct flow_input *input)
 {
 	enum { COPY = 1 << 18 };
 	char *buffer = must_malloc(COPY);
-	int fd = spool_file();
+	int fd = flow_temporary_file();
 	ssize_t n;
 
+	if (fd < 0)
+		die(EXIT_SYSTEM, "cannot create a file in '%s': %s", flow_temporary_directory(), strerror(errno));
 	while ((n = flow_read(input->fd, buffer, COPY)) != 0) {
 		if (n > 0)
 			flow_write(fd, "the copy of the input", buffer, (size_t)n);

@@ -60,7 +60,7 @@ nginx_conf() {
 	printf 'server 10.0.0.1:80 weight=15 max_fails=0;\nserver 10.0.0.2:80;\n' >servers
 	same=(-a nginx -n '10.0.0.1:80=15,10.0.0.2:80')
 	understood servers 'nginx: 2 servers' --like nginx
-	refuses servers ":1: a line of another program's configuration: --like PROGRAM reads it" -a nginx
+	refuses servers ":1: expected NAME [WEIGHT [ZONE]], but the line starts with 'server'; to read a program's own configuration, use --like nginx" -a nginx
 }
 
 @test "nginx: --section says which of several; without it their names are told" {

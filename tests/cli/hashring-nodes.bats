@@ -99,11 +99,11 @@ by() {
 	printf 'node1=2\nnode2=1\n' >nodes
 	run hashring -f nodes a
 	assert_success
-	assert_output "hashring: nodes:1: 'node1=2' is taken as a node's name: spaces or tabs part name, weight and zone; there are no headers or quotes
+	assert_output "hashring: nodes:1: 'node1=2' is used as a node's name, but looks like NAME=WEIGHT; in a file, write NAME WEIGHT (the first of 2 suspect names)
 a	node1=2"
 	printf '# ours\nnode1;2;east\n' >nodes
 	run hashring -f nodes a
-	assert_line --partial "nodes:2: 'node1;2;east' is taken as a node's name"
+	assert_line --partial "nodes:2: 'node1;2;east' is used as a node's name"
 	printf 'a=b\nc=\né\n' >nodes
 	run --separate-stderr hashring -f nodes a
 	assert_equal "$status $stderr" '0 '
@@ -111,7 +111,7 @@ a	node1=2"
 	for text in '“a”\n' 'a\xe2\x80\x8b\n' '\xff\xfea\0\n\0b'; do
 		printf "$text" >nodes
 		run hashring -f nodes k
-		assert_line --partial "is taken as a node's name"
+		assert_line --partial "is used as a node's name"
 	done
 }
 
@@ -119,7 +119,7 @@ a	node1=2"
 	printf '10.0.0.1 11211\n10.0.0.2 11212\n' >nodes
 	run hashring -a libmemcached -f nodes k
 	assert_success
-	assert_line "hashring: nodes:1: '10.0.0.1' has weight 11211: a port stands behind a colon, as 10.0.0.1:11211"
+	assert_line --partial "nodes:1: '10.0.0.1' has weight 11211; if that is its port, write 10.0.0.1:11211"
 	printf '10.0.0.1:11211 2000\n10.0.0.2 600\n' >nodes
 	run --separate-stderr hashring -a libmemcached -f nodes k
 	assert_equal "$status $stderr" '0 '
@@ -758,7 +758,7 @@ a	node1=2"
 	done
 	for bytes in 0 15 4097; do
 		name_of $bytes >key
-		refuses 3 "^hashring: key: a key has 16 to 4096 bytes" -n a --key-file key
+		refuses 3 "^hashring: key: the secret must have 16 to 4096 bytes" -n a --key-file key
 	done
 	refuses 2 "^hashring: cannot open 'none': No such file or directory\$" -n a --key-file none
 	name_of 16 >key
@@ -774,5 +774,5 @@ a	node1=2"
 	run --separate-stderr timeout 120 hashring -n a --key-file key k
 	kill $writer
 	assert_failure 3
-	assert_regex "$stderr" "^hashring: key: a key has 16 to 4096 bytes"
+	assert_regex "$stderr" "^hashring: key: the secret must have 16 to 4096 bytes"
 }

@@ -1,0 +1,198 @@
+/* mistake: see mistake.h */
+#include "lib/hashring/mistake.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/base/err.h"
+#include "lib/hashring/server.h"
+
+#define DIGITS "0123456789"
+
+struct pattern {
+	const char *glob;
+	const char *advice;
+};
+
+static const char heading[] = "looks like a heading; remove the line or start it with #";
+static const char markup[] = "looks like markup or a comment; remove the line or start it with #";
+static const char quotes[] = "contains a quote; remove the quotes";
+static const char range[] = "looks like a range, which hashring does not expand; list each node";
+
+/* True if the name has a byte that one of the patterns needs.  Nearly all names have none, and there may be millions. */
+static bool is_unusual(struct wire_text name)
+{
+	bool word = false;
+
+	for (size_t i = 0; i < name.len; i++) {
+		unsigned char c = (unsigned char)name.p[i];
+
+		if ((c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z'))
+			word = true;
+		else if (c != '-' && c != '_' && c != '.' && c != ':')
+			return true;
+		else if (c == '.' && i && name.p[i - 1] == '.')
+			return true;
+	}
+	return !word || name.p[name.len - 1] == ':';
+}
+
+/* Returns the advice of the first pattern that matches.  A pattern without advice marks a legitimate form. */
+static const char *match(struct wire_text name, const struct pattern *pattern)
+{
+	char text[RING_NAME_BYTES_MAX + 1];
+
+	snprintf(text, sizeof text, "%.*s", (int)name.len, name.p);
+	while (pattern->glob && fnmatch(pattern->glob, text, 0))
+		pattern++;
+	return pattern->advice;
+}
+
+static const char *mistake_anywhere(struct wire_text name)
+{
+	static const struct pattern patterns[] = {
+		{ "[\"']*", quotes },
+		{ "*?;*", "contains a semicolon, which separates nothing here; use commas in a list and lines in a file" },
+		{ "*{*..*}*", range },
+		{ "?*\\[*[-:]*]*", range },
+		{ "[0-9]*..[0-9]*", range },
+		{ "*\xe2\x80*", "contains a typographic dash, quote or invisible character; type the name again" },
+		{ "*\xef\xbf\xbd*", "contains U+FFFD, which replaces bytes that were not text; type the name again" },
+		{ 0 },
+	};
+
+	/* An IPv6 address in brackets may follow a scheme or a host name. */
+	if (memmem(name.p, name.len, "/[", 2) || memmem(name.p, name.len, "@[", 2))
+		return NULL;
+	return match(name, patterns);
+}
+
+static bool is_column_heading(struct wire_text name)
+{
+	static const char *const headings[] = {
+		"name", "node", "nodes", "host", "hosts", "hostname", "server", "servers", "address", "ip",
+	};
+
+	for (size_t i = 0; i < sizeof headings / sizeof *headings; i++)
+		if (name.len == strlen(headings[i]) && !strncasecmp(name.p, headings[i], name.len))
+			return true;
+	return false;
+}
+
+static bool has_weight(struct wire_text name)
+{
+	const char *equals = memrchr(name.p, '=', name.len);
+
+	return equals && equals > name.p && server_number(equals + 1, name.len - (size_t)(equals + 1 - name.p)) != UINT64_MAX;
+}
+
+const char *mistake_in_file(struct wire_text name, bool first)
+{
+	static const struct pattern patterns[] = {
+		{ "*::", NULL }, { "\\[*:*:*]", NULL },         /* IPv6 addresses */
+		{ "\\[*]", heading }, { "*:", heading },
+		{ "```*", markup }, { "~~~*", markup }, { "---*", markup }, { "===*", markup }, { "...", markup },
+		{ "[][}()|*-]", markup }, { "<*>", markup }, { "//*", markup }, { "/\\**", markup }, { "\\*/", markup },
+		{ "\\*\\**", markup }, { ";*", markup },
+		{ "`*", quotes },
+		{ "ansible_*=*", "looks like a setting; list only the nodes, one per line" },
+		{ 0 },
+	};
+	const char *advice;
+
+	if (first && is_column_heading(name))
+		return heading;
+	if (!is_unusual(name))
+		return NULL;
+	if (has_weight(name))
+		return "looks like NAME=WEIGHT; in a file, write NAME WEIGHT";
+	advice = match(name, patterns);
+	return advice ? advice : mistake_anywhere(name);
+}
+
+const char *mistake_in_list(struct wire_text name)
+{
+	if (!is_unusual(name))
+		return NULL;
+	if (*name.p == '[' && !memchr(name.p, ']', name.len))
+		return "starts with a bracket; write the list as a,b,c";
+	return mistake_anywhere(name);
+}
+
+void mistake_single_node(const char *option, const char *list)
+{
+	uint64_t count = server_number(list, strlen(list));
+	struct stat st;
+
+	if (count > 1 && count != UINT64_MAX)
+		warn("%s %s is one node named '%s', not %s nodes; list the names, such as a,b,c or \"$(seq -s, 0 %llu)\"", option,
+		     list, list, list, (unsigned long long)count - 1);
+	else if (!stat(list, &st) && (S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)))
+		warn("%s %s is one node named '%s'; to read the nodes from that file, use -f %s", option, list, list, list);
+}
+
+/* True if the two words have digits, and differ in nothing else. */
+static bool are_numbered_alike(const char *a, const char *b)
+{
+	if (!strpbrk(a, DIGITS) || !strcmp(a, b))
+		return false;
+	while (*a && *b) {
+		size_t digits_a = strspn(a, DIGITS), digits_b = strspn(b, DIGITS);
+
+		if (digits_a && digits_b) {
+			a += digits_a;
+			b += digits_b;
+		} else if (*a++ != *b++) {
+			return false;
+		}
+	}
+	return !*a && !*b;
+}
+
+void mistake_spaced_list(const char *list, const char *key)
+{
+	if (!strchr(list, ',') && are_numbered_alike(list, key))
+		warn("'%s' is used as a key, not as a node; separate nodes by commas without spaces", key);
+}
+
+void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct nodes_fault *f)
+{
+	static const struct pattern configurations[] = {
+		{ "*nginx*", "nginx" }, { "*haproxy*", "haproxy" }, { "*nutcracker*", "twemproxy" }, { "*twemproxy*", "twemproxy" },
+		{ "*nodes.conf", "redis" }, { "*.conf", "PROGRAM" }, { "*.cfg", "PROGRAM" }, { "*.yml", "PROGRAM" },
+		{ "*.yaml", "PROGRAM" }, { 0 },
+	};
+	const char *program = match((struct wire_text){ basename(path), strlen(basename(path)) }, configurations);
+	size_t len = strlen(f->why);
+
+	if (algo && (ring_algo_traits(algo) & (RING_SECTIONED | RING_TOKENED) || !strcmp(ring_algo_name(algo), "redis")))
+		program = ring_algo_name(algo);
+	else if (!program && f->configuration)
+		program = "PROGRAM";
+	if (program && !f->too_many && !strstr(f->why, "--like"))
+		snprintf(f->why + len, sizeof f->why - len, "; to read a program's own configuration, use --like %s", program);
+}
+
+const char *mistake_in_algorithm(const char *name)
+{
+	static const char rendezvous[] = "rendezvous hashing is 'hrw' here; 'rendezvous-hash' is pymemcache's RendezvousHash";
+	static const char memcached[] = "the layout depends on the client and its settings; see the table in hashring-layouts(7)";
+	static const char circle[] = "consistent hashing on a ring is 'ring', the default";
+	static const struct pattern terms[] = {
+		{ "rendezvous", rendezvous }, { "rendezvous?hashing", rendezvous }, { "highest*", rendezvous },
+		{ "consistent*", circle }, { "karger", circle },
+		{ "memcache", memcached }, { "memcached", memcached }, { "pylibmc", memcached }, { "php*", memcached },
+		{ "mod", memcached }, { "modul[ao]", memcached },
+		{ "murmur2*", "the murmur2 partitioner of Kafka's Java client is 'kafka'" },
+		{ "crc32", "the CRC-32 partitioner of librdkafka is 'librdkafka'" },
+		{ "confluent*", "Confluent's Java client is 'kafka', and its other clients are 'librdkafka'" },
+		{ "envoy", "use 'envoy-ring' for RING_HASH or 'envoy-maglev' for MAGLEV" },
+		{ "valkey*", "use 'redis'" }, { "redis?cluster", "use 'redis'" }, { "scylla*", "use 'cassandra'" },
+		{ "nutcracker", "use 'twemproxy'" }, { "jump?*", "use 'jump'" }, { "anchor?*", "use 'anchor'" },
+		{ 0 },
+	};
+
+	return match((struct wire_text){ name, strlen(name) }, terms);
+}

@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# hashring: valid commands and node names that were probably meant as something else get a warning with the remedy.
+# shellcheck disable=SC2154,SC2016 # `run` sets stderr; backquotes are Markdown
+# bats file_tags=tool:hashring,tier:quick
+
+bats_require_minimum_version 1.5.0
+load hashring
+
+# warns TEXT ARGUMENT...
+warns() {
+	run --separate-stderr hashring "${@:2}"
+	assert_success
+	[[ $stderr == *"$1"* ]] || fail "hashring ${*:2}: expected '$1', got '$stderr'"
+}
+
+is_silent() {
+	run --separate-stderr hashring "$@"
+	assert_success
+	assert_equal "$*: $stderr" "$*: "
+}
+
+@test "a repeated option that does not accumulate" {
+	echo x | tee one >two
+	warns 'join them with a comma' -n a -n b key
+	warns '-f <(cat FILE1 FILE2)' -f one -f two key
+	warns 'the key is a single field' -n a -k 1 -k 2 $'x\ty'
+	is_silent -f one -f one key
+}
+
+@test "a count, a file name, a range or spaces in place of a list" {
+	printf 'a\nb\n' >nodes.txt
+	warns "is one node named '3', not 3 nodes" -n 3 key
+	warns 'seq -s, 0 11' --diff 12 16 key
+	warns 'use -f nodes.txt' -n nodes.txt key
+	warns "'node2' is used as a key" -n node1 node2 node3
+	warns 'does not expand' -n 'node{1..3}' key
+	warns 'does not expand' -n 'web[01-20]' key
+	warns 'semicolon' -n 'a;b' key
+	warns 'remove the quotes' -n '"a","b"' key
+	warns 'write the list as a,b,c' -n '[a,b]' key
+	is_silent -n 3=1 key
+	is_silent -n 0,1,2 3
+	is_silent -n '[::1]:80,[fe80::1],/run/a.sock,http://[::1]:80' key
+}
+
+@test "a heading, markup or a setting in a file of nodes" {
+	for line in '[caches]' '[caches:vars]' servers: '```' '```text' '~~~' --- '[' '<servers>' //old ';old' Host \
+		'web[01:20].example' ansible_user=root "'a'"; do
+		printf '%s\n' "$line" cache1 cache2 >nodes
+		warns "nodes:1: '$line' is used as a node's name, but" -f nodes key
+	done
+	printf '%s\n' cache1 '[more]' cache2 '[rest]' >nodes
+	warns "nodes:2: '[more]' is used as a node's name, but looks like a heading; remove the line or start it with #" -f nodes key
+	assert_regex "$stderr" 'the first of 2 suspect names\)$'
+	printf '%s\n' '[::1]' '[2001:db8::1]:80' fe80:: :: /run/a.sock 'redis://[::1]:6379' a_b-c.d é host >nodes
+	is_silent -f nodes key
+}
+
+@test "a configuration given without --like suggests --like" {
+	printf 'user www-data;\n' | tee nginx.conf >site
+	run -3 hashring -a nginx -f site key
+	assert_output --regexp '^hashring: site:1: .* use --like nginx$'
+	run -3 hashring -f nginx.conf key
+	assert_output --regexp ' use --like nginx$'
+	run -3 hashring -f site key
+	refute_output --partial --like
+}
+
+@test "a common name of an algorithm points to its name here" {
+	run -2 hashring -n a -a rendezvous key
+	assert_output --partial "rendezvous hashing is 'hrw' here"
+	run -2 hashring -n a -a pylibmc key
+	assert_output --partial 'hashring-layouts(7)'
+	run -2 hashring --like envoy -n a key
+	assert_output --partial "'envoy-maglev' for MAGLEV"
+}
