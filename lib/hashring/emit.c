@@ -46,10 +46,11 @@ void emit_release(struct emit *e)
 	free(e->label);
 }
 
-/* Copies in steps of 16: reads and writes up to 15 bytes beyond, which FLOW_SLACK allows. */
+/* Copies in steps of 16: reads and writes up to 16 bytes beyond, which FLOW_SLACK allows. */
 static inline char *copy_over(char *o, const uint8_t *p, size_t len)
 {
-	for (size_t i = 0; i < len; i += 16)
+	memcpy(o, p, 16);
+	for (size_t i = 16; i < len; i += 16)
 		memcpy(o + i, p + i, 16);
 	return o + len;
 }
@@ -57,14 +58,16 @@ static inline char *copy_over(char *o, const uint8_t *p, size_t len)
 static void put_labelled(const struct emit *e, const struct route_work *r, struct flow_work *w,
 			 const struct ring_key *record, size_t n)
 {
-	size_t room = n * LABEL_BYTES;
+	const struct label *labels = e->label;
+	const uint32_t *owner = r->owner;
+	size_t room = n * LABEL_BYTES + w->block.len;
 	char *o;
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n && !w->block.p; i++)
 		room += record[i].len;
 	o = flow_room(w, room);
 	for (size_t i = 0; i < n; i++) {
-		const struct label *label = &e->label[r->owner[i]];
+		const struct label *label = &labels[owner[i]];
 
 		o = copy_over(o, record[i].p, record[i].len);
 		memcpy(o, label->text, LABEL_BYTES);

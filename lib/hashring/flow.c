@@ -142,13 +142,14 @@ void flow_print(const char *p, size_t len)
 	free(shown);
 }
 
-static uint64_t window_mask(const uint8_t *p, char delimiter)
+static inline uint64_t window_mask(const uint8_t *p, char delimiter)
 {
 	uint64_t mask = 0;
 
 #ifdef __SSE2__
 	const __m128i d = _mm_set1_epi8(delimiter);
 
+#pragma GCC unroll 4
 	for (int i = 0; i < 4; i++) {
 		__m128i v = _mm_loadu_si128((const __m128i *)(const void *)(p + 16 * i));
 
@@ -187,24 +188,26 @@ static size_t cursor_next_csv(struct cursor *c, struct ring_key *record, size_t 
 }
 
 /* Up to n records; the block ends with a delimiter, so the slack after it never counts. */
-static size_t cursor_next(struct cursor *c, struct ring_key *record, size_t n)
+static size_t cursor_next(struct cursor *cursor, struct ring_key *record, size_t n)
 {
+	struct cursor c = *cursor;      /* a copy stays in registers */
 	size_t i = 0;
 
-	if (c->csv)
-		return cursor_next_csv(c, record, n);
-	while (i < n && c->at < c->end) {
+	if (c.csv)
+		return cursor_next_csv(cursor, record, n);
+	while (i < n && c.at < c.end) {
 		const uint8_t *stop;
 
-		while (!c->mask) {
-			c->window += 64;
-			c->mask = window_mask(c->window, c->delimiter);
+		while (!c.mask) {
+			c.window += 64;
+			c.mask = window_mask(c.window, c.delimiter);
 		}
-		stop = c->window + __builtin_ctzll(c->mask);
-		c->mask &= c->mask - 1;
-		record[i++] = (struct ring_key){ c->at, (size_t)(stop - c->at) };
-		c->at = stop + 1;
+		stop = c.window + (unsigned)__builtin_ctzll(c.mask);
+		c.mask &= c.mask - 1;
+		record[i++] = (struct ring_key){ c.at, (size_t)(stop - c.at) };
+		c.at = stop + 1;
 	}
+	*cursor = c;
 	return i;
 }
 
@@ -349,8 +352,9 @@ static void block_work(const struct flow *f, const struct block *b, struct flow_
 	w->block = (struct ring_key){ b->at, b->len };
 	w->text_begins = !b->ticket && f->input->delimiter == '\n';
 	while (!w->bad && (n = cursor_next(&c, record, FLOW_BATCH))) {
-		for (ok = 0; ok < n && record[ok].len <= f->input->line_bytes_max; ok++)
-			;
+		ok = b->len <= f->input->line_bytes_max ? n : 0;
+		while (ok < n && record[ok].len <= f->input->line_bytes_max)
+			ok++;
 		done = sink->batch(sink->self, w, record, ok);
 		w->records += done;
 		if (c.csv)

@@ -200,6 +200,30 @@ static void the_best_draw_is_the_same_one_node_at_a_time(void **state)
 	free_nodes(nodes, NODES);
 }
 
+/* Nodes with equal seeds always tie, and a hash that equals the seed gives the lowest draw. */
+static void tied_draws_go_to_the_first_node_in_batches_too(void **state)
+{
+	enum { BATCH = 19 };
+	struct ring_node *nodes = make_nodes(NODES, 1);
+	uint64_t hash[BATCH] = { 0 };
+	uint32_t owner[BATCH];
+
+	(void)state;
+	for (size_t i = 1; i < BATCH - 1; i++)
+		hash[i] = next_random();
+	for (size_t c = 0; c < cpus_n; c++) {
+		struct ring *r = make_ring("hrw", nodes, NODES, cpus[c]);
+
+		memset(r->hrw.seed_a, 0, NODES * sizeof *r->hrw.seed_a);
+		memset(r->hrw.seed_b, 0, NODES * sizeof *r->hrw.seed_b);
+		ring_owner(r, hash, BATCH, owner);
+		for (size_t i = 0; i < BATCH; i++)
+			assert_int_equal(owner[i], 0);
+		ring_free(r);
+	}
+	free_nodes(nodes, NODES);
+}
+
 /* Chi-square of n counts against shares, in standard deviations from its mean. */
 static double chi_square(const uint32_t *count, const struct ring_node *nodes, uint32_t n, double keys)
 {
@@ -438,6 +462,7 @@ int main(void)
 		cmocka_unit_test(equal_points_go_to_the_first_node),
 		cmocka_unit_test(a_crowded_prefix_is_searched_to_the_last_bit),
 		cmocka_unit_test(every_instruction_set_gives_the_same_owners),
+		cmocka_unit_test(tied_draws_go_to_the_first_node_in_batches_too),
 		cmocka_unit_test(the_best_draw_is_the_same_one_node_at_a_time),
 		cmocka_unit_test(rendezvous_shares_follow_the_weights_to_the_floor_of_chance),
 		cmocka_unit_test(a_grown_weight_draws_keys_to_that_node_alone),

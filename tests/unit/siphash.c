@@ -30,6 +30,30 @@ static void siphash_is_libsodiums_at_every_length(void **state)
 	}
 }
 
+/* Runs of keys with the same number of words skip the sorting into groups. */
+static void siphash_of_runs_of_similar_keys(void **state)
+{
+	enum { KEYS = 37 };
+	static const uint8_t key[16] = { 1, [15] = 2 };
+	uint8_t text[400];
+	struct ring_key keys[KEYS];
+	uint64_t hash[KEYS];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof text; i++)
+		text[i] = (uint8_t)next_random();
+	for (size_t words = 0; words < 40; words++) {
+		for (size_t i = 0; i < KEYS; i++)
+			keys[i] = (struct ring_key){ text + i, 8 * words + next_random() % 8 };
+		keys[next_random() % KEYS].len = 8 * (words + words % 2);
+		for (size_t c = 0; c < cpus_n; c++) {
+			siphash_batch(key, keys, KEYS, hash, cpus[c]);
+			for (size_t i = 0; i < KEYS; i++)
+				assert_true(hash[i] == siphash(key, keys[i].p, keys[i].len));
+		}
+	}
+}
+
 static void siphash_reads_nothing_beyond_a_key(void **state)
 {
 	static const uint8_t key[16];
@@ -55,6 +79,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(siphash_is_libsodiums_at_every_length),
+		cmocka_unit_test(siphash_of_runs_of_similar_keys),
 		cmocka_unit_test(siphash_reads_nothing_beyond_a_key),
 	};
 

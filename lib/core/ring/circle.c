@@ -8,6 +8,7 @@
  */
 #include "lib/core/ring/algo.h"
 #include "lib/core/ring/hash.h"
+#include "lib/core/ring/lanes.h"
 
 #include <string.h>
 
@@ -56,11 +57,17 @@ static int circle_build(struct ring *r)
 	return points_build(&r->points, r, circle_points, r->weight * points_a_weight(r), NULL);
 }
 
+static void circle_hash(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)
+{
+	siphash_batch_prefetch(r->conf.key, keys, n, hash, r->conf.cpu, (struct lanes_prefetch){ r->points.line, r->points.shift });
+}
+
 const struct ring_algo ring_algo_ring = {
 	.name = "ring",
 	.summary = "a circle of SipHash points, their number in proportion to the weight",
 	.build = circle_build,
 	.release = points_algo_release,
+	.hash = circle_hash,
 	.owner = points_algo_owner,
 	.walk = points_algo_walk,
 	.explain = points_algo_explain,

@@ -7,7 +7,7 @@
  * Weights as in CRUSH's straw2 (Weil et al.): the draw of a node is an
  * exponential variate -ln(u) / w, and the least one wins with a probability in
  * proportion to w.  u has 32 bits and the logarithm is an integer one.  Nodes of
- * one weight compare their u alone, which vectors do 16 at a time; only the
+ * one weight compare their u alone, in vectors (hrw_lanes.h); only the
  * winners of the weights are compared by logarithm.
  *
  * It is hierarchical over zones without a level of its own: a zone's draw is the
@@ -23,15 +23,13 @@
 #include "lib/core/kit/sort.h"
 #include "lib/core/ring/algo.h"
 #include "lib/core/ring/hash.h"
+#include "lib/core/ring/hrw_lanes.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { LANES = 16, LOG_BITS = 37, LOG_STEPS = 256 };
-
-typedef uint32_t u32x16 __attribute__((vector_size(64)));
-typedef int32_t i32x16 __attribute__((vector_size(64)));
+enum { LANES = 16, CHUNK = 64, LOG_BITS = 37, LOG_STEPS = 256 };
 
 /*
  * log2 of m in [1, 2) as -log2(r) + log2(1 + e), where r is a reciprocal of m's
@@ -40,12 +38,6 @@ typedef int32_t i32x16 __attribute__((vector_size(64)));
 struct hrw_log {
 	uint64_t reciprocal[LOG_STEPS];         /* of 1 + i / 256, rounded up, 62 bits */
 	uint64_t minus_log[LOG_STEPS];          /* -log2 of it, 62 bits */
-};
-
-/* A best draw so far: u in signed order (offset by 2^31), and whose it is. */
-struct best {
-	int32_t u;
-	uint32_t at;                            /* index into hrw.node, RING_NONE: none */
 };
 
 static uint64_t mul62(uint64_t a, uint64_t b)
@@ -97,57 +89,8 @@ static uint64_t minus_log2(const struct hrw_log *log, uint32_t u)
 	       - ((log->minus_log[i] + mul62(ln, per_ln2)) >> (62 - LOG_BITS));
 }
 
-/* The draws of 16 nodes from position i on, in signed order; none is HRW_OUT. */
-static inline __attribute__((always_inline))
-void draw_lanes(const struct hrw *h, uint32_t i, uint64_t hash, i32x16 *draw)
-{
-	const u32x16 zero = { 0 };
-	u32x16 a, b, x;
-
-	memcpy(&a, h->seed_a + i, sizeof a);
-	memcpy(&b, h->seed_b + i, sizeof b);
-	x = (a ^ (uint32_t)(hash >> 32)) * 0x7feb352dU;
-	x = (x ^ x >> 15) + (b ^ (uint32_t)hash);
-	x = (x ^ x >> 16) * 0x846ca68bU;
-	x = (x ^ x >> 15) * 0x9e3779b1U;
-	x ^= x >> 16;
-	x -= (u32x16)(x == zero);       /* 0 becomes 1 */
-	*draw = (i32x16)(x ^ 0x80000000U);
-}
-
-/* The best of a class: its first node with the largest draw. */
-static inline __attribute__((always_inline))
-struct best class_best(const struct hrw *h, const struct hrw_class *c, uint64_t hash)
-{
-	const u32x16 zero = { 0 }, lane = { 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15 };
-	i32x16 best = (i32x16)(zero + 0x80000000U);
-	u32x16 at = zero + c->begin + lane;
-	int32_t u[LANES];
-	uint32_t index[LANES];
-	struct best b;
-
-	for (uint32_t i = c->begin; i < c->end; i += LANES) {
-		u32x16 here = zero + i + lane;
-		i32x16 x, better;
-
-		draw_lanes(h, i, hash, &x);
-		better = x > best;
-		if (c->end - i < LANES)
-			better &= (i32x16)(here < zero + c->end);
-		best = (better & x) | (~better & best);
-		at = ((u32x16)better & here) | (~(u32x16)better & at);
-	}
-	memcpy(u, &best, sizeof u);
-	memcpy(index, &at, sizeof index);
-	b = (struct best){ u[0], index[0] };
-	for (unsigned l = 1; l < LANES; l++)
-		if (u[l] > b.u || (u[l] == b.u && index[l] < b.at))
-			b = (struct best){ u[l], index[l] };
-	return b;
-}
-
 /* The better of two by the total order at the head of this file. */
-static struct best better_of(const struct hrw *h, struct best x, uint32_t weight_x, struct best y, uint32_t weight_y)
+static struct hrw_draw better_of(const struct hrw *h, struct hrw_draw x, uint32_t weight_x, struct hrw_draw y, uint32_t weight_y)
 {
 	uint32_t ux = (uint32_t)x.u ^ 0x80000000U, uy = (uint32_t)y.u ^ 0x80000000U;
 	uint64_t cost_x, cost_y;
@@ -165,103 +108,46 @@ static struct best better_of(const struct hrw *h, struct best x, uint32_t weight
 	return h->node[x.at] < h->node[y.at] ? x : y;
 }
 
-static inline __attribute__((always_inline))
-void best_batch(const struct hrw *h, const uint64_t *hash, size_t n, uint32_t *owner)
-{
-	for (size_t i = 0; i < n; i++) {
-		struct best b = class_best(h, &h->class[0], hash[i]);
-		uint32_t weight = h->class[0].weight;
-
-		for (uint32_t c = 1; c < h->classes; c++) {
-			struct best other = class_best(h, &h->class[c], hash[i]);
-
-			b = better_of(h, b, weight, other, h->class[c].weight);
-			if (b.at == other.at)
-				weight = h->class[c].weight;
-		}
-		owner[i] = h->node[b.at];
-	}
-}
-
-static inline __attribute__((always_inline))
-void all_draws(const struct hrw *h, uint64_t hash, int32_t *draw)
-{
-	for (uint32_t i = 0; i < h->n; i += LANES) {
-		i32x16 x;
-
-		draw_lanes(h, i, hash, &x);
-		memcpy(draw + i, &x, sizeof x);
-	}
-}
-
-#ifdef __x86_64__
-__attribute__((target("avx512f,avx512dq,avx512vl,avx512bw")))
-static void all_draws_avx512(const struct hrw *h, uint64_t hash, int32_t *draw)
-{
-	all_draws(h, hash, draw);
-}
-
-__attribute__((target("avx2")))
-static void all_draws_avx2(const struct hrw *h, uint64_t hash, int32_t *draw)
-{
-	all_draws(h, hash, draw);
-}
-
-__attribute__((target("avx512f,avx512dq,avx512vl,avx512bw")))
-static void best_batch_avx512(const struct hrw *h, const uint64_t *hash, size_t n, uint32_t *owner)
-{
-	best_batch(h, hash, n, owner);
-}
-
-__attribute__((target("avx2")))
-static void best_batch_avx2(const struct hrw *h, const uint64_t *hash, size_t n, uint32_t *owner)
-{
-	best_batch(h, hash, n, owner);
-}
-#endif
-
 static void hrw_owner(const struct ring *r, const uint64_t *hash, size_t n, uint32_t *owner)
 {
-#ifdef __x86_64__
-	if (r->conf.cpu & RING_CPU_AVX512) {
-		best_batch_avx512(&r->hrw, hash, n, owner);
-		return;
+	const struct lanes *lanes = lanes_for(r->conf.cpu);
+	const struct hrw *h = &r->hrw;
+	struct hrw_draw best[CHUNK], other[CHUNK];
+	uint32_t weight[CHUNK];
+
+	for (size_t done = 0; done < n; done += CHUNK) {
+		size_t some = n - done < CHUNK ? n - done : CHUNK;
+
+		for (uint32_t c = 0; c < h->classes; c++) {
+			(lanes ? lanes->hrw_best : hrw_best_lanes)(h, &h->class[c], hash + done, some, other);
+			for (size_t i = 0; i < some; i++) {
+				best[i] = c ? better_of(h, best[i], weight[i], other[i], h->class[c].weight) : other[i];
+				if (best[i].at == other[i].at)
+					weight[i] = h->class[c].weight;
+				owner[done + i] = h->node[best[i].at];
+			}
+		}
 	}
-	if (r->conf.cpu & RING_CPU_AVX2) {
-		best_batch_avx2(&r->hrw, hash, n, owner);
-		return;
-	}
-#endif
-	best_batch(&r->hrw, hash, n, owner);
 }
 
 void hrw_draws(const struct hrw *h, uint64_t hash, int32_t *draw, unsigned cpu)
 {
-#ifdef __x86_64__
-	if (cpu & RING_CPU_AVX512) {
-		all_draws_avx512(h, hash, draw);
-		return;
-	}
-	if (cpu & RING_CPU_AVX2) {
-		all_draws_avx2(h, hash, draw);
-		return;
-	}
-#endif
-	(void)cpu;
-	all_draws(h, hash, draw);
+	const struct lanes *lanes = lanes_for(cpu);
+
+	(lanes ? lanes->hrw_draws : hrw_draws_lanes)(h, hash, draw);
 }
 
 uint32_t hrw_best(const struct hrw *h, const int32_t *draw)
 {
-	struct best best = { 0, RING_NONE };
+	struct hrw_draw best = { 0, RING_NONE };
 	uint32_t weight = 0;
 
 	for (uint32_t c = 0; c < h->classes; c++) {
-		struct best b = { HRW_OUT, RING_NONE };
+		struct hrw_draw b = { HRW_OUT, RING_NONE };
 
 		for (uint32_t i = h->class[c].begin; i < h->class[c].end; i++)
 			if (draw[i] > b.u)
-				b = (struct best){ draw[i], i };
+				b = (struct hrw_draw){ draw[i], i };
 		best = better_of(h, best, weight, b, h->class[c].weight);
 		if (best.at == b.at)
 			weight = h->class[c].weight;

@@ -21,6 +21,7 @@
  * a prefix and no lines, as lines cost 8 to 16 bytes a point.
  */
 #include "lib/core/ring/algo.h"
+#include "lib/core/ring/points_line.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -35,18 +36,7 @@ enum {
 	PART_BITS_MAX = 12,             /* parts are written side by side */
 	CHUNK = 64,                     /* look-ups in flight, to hide the misses */
 	LINED_POINTS_MAX = 1 << 21,
-	LINE_POINTS = 15,
-};
-
-/*
- * node[i] owns the keys of this prefix that come after exactly i of its points.
- * UNDECIDED in all: more points than the line holds.
- */
-#define UNDECIDED UINT16_MAX
-
-struct points_line {
-	uint16_t next16[LINE_POINTS + 1];       /* ascending, then UINT16_MAX */
-	uint16_t node[LINE_POINTS + 1];
+	CACHED_POINTS_MAX = 1 << 18,    /* with more, the lines miss the cache often enough to prefetch them */
 };
 
 struct points_sink {
@@ -300,18 +290,26 @@ static uint32_t points_search(const struct points *p, uint64_t hash)
 
 static void owner_by_lines(const struct points *p, const uint64_t *hash, size_t n, uint32_t *owner)
 {
-	/* Into the second cache: more of these can be under way than into the first. */
+	const struct points_line *lines = p->line;
+	const unsigned shift = p->shift - 16;
+
+	for (size_t i = 0; i < n; i++) {
+		const uint64_t top = hash[i] >> shift;
+		const struct points_line *line = &lines[top >> 16];
+		const size_t count = line_count(line, (uint16_t)top);
+		uint32_t node = line->node[count];
+
+		if (__builtin_expect(node == UNDECIDED || line->next16[count] == (uint16_t)top, 0))
+			node = p->at[points_search(p, hash[i])].node;
+		owner[i] = node;
+	}
+}
+
+/* Into the second-level cache, which has room for more requests in flight than the first. */
+static void prefetch_lines(const struct points *p, const uint64_t *hash, size_t n)
+{
 	for (size_t i = 0; i < n; i++)
 		__builtin_prefetch(&p->line[hash[i] >> p->shift], 0, 2);
-	for (size_t i = 0; i < n; i++) {
-		const struct points_line *line = &p->line[hash[i] >> p->shift];
-		uint16_t next16 = (uint16_t)(hash[i] >> (p->shift - 16));
-		unsigned count = line_count(line, next16);
-
-		owner[i] = line->node[count];
-		if (__builtin_expect(owner[i] == UNDECIDED || line->next16[count] == next16, 0))
-			owner[i] = p->at[points_search(p, hash[i])].node;
-	}
 }
 
 static void owner_by_index(const struct points *p, const uint64_t *hash, size_t n, uint32_t *owner)
@@ -329,10 +327,13 @@ void points_owner(const struct points *p, const uint64_t *hash, size_t n, uint32
 	for (size_t i = 0; i < n; i += CHUNK) {
 		size_t some = n - i < CHUNK ? n - i : CHUNK;
 
-		if (p->line)
-			owner_by_lines(p, hash + i, some, owner + i);
-		else
+		if (!p->line) {
 			owner_by_index(p, hash + i, some, owner + i);
+			continue;
+		}
+		if (p->n > CACHED_POINTS_MAX)
+			prefetch_lines(p, hash + i, some);
+		owner_by_lines(p, hash + i, some, owner + i);
 	}
 }
 
