@@ -29,6 +29,8 @@ static void draw_fleet(struct fleet *f, uint32_t n, unsigned traits)
 				   11211 + (unsigned)(next_random() % 2));
 
 		f->node[i] = (struct ring_node){ .name = f->name[i], .name_len = (uint16_t)len, .weight = i ? weight : 1 };
+		if (traits & RING_PARTITIONED)
+			f->node[i].weight = 1;
 	}
 	if (!(traits & (RING_LISTED | RING_NUMBERED)))
 		qsort(f->node, n, sizeof *f->node, by_name);

@@ -160,6 +160,7 @@ extern const struct ring_algo ring_algo_ring, ring_algo_hrw, ring_algo_anchor, r
 	ring_algo_uhashring, ring_algo_uhashring_default, ring_algo_hash_ring, ring_algo_node_hashring, ring_algo_dalli,
 	ring_algo_pymemcache, ring_algo_rendezvous_hash, ring_algo_gomemcache, ring_algo_nginx, ring_algo_haproxy,
 	ring_algo_haproxy_avalanche, ring_algo_envoy_ring, ring_algo_envoy_maglev, ring_algo_redis, ring_algo_cassandra,
-	ring_algo_mcrouter;
+	ring_algo_mcrouter, ring_algo_libmemcached_modula, ring_algo_spymemcached_modula, ring_algo_node_memcached,
+	ring_algo_nginx_modula, ring_algo_kafka, ring_algo_librdkafka;
 
 #endif

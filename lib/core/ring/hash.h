@@ -50,6 +50,8 @@ uint32_t one_at_a_time(const void *p, size_t len);              /* Jenkins; libh
 uint32_t hsieh(const void *p, size_t len);
 uint32_t jenkins(const void *p, size_t len);
 uint32_t murmur2(const void *p, size_t len);
+uint32_t murmur2_kafka(const void *p, size_t len);              /* Kafka's seed, and the low 31 bits */
+uint32_t java_hash_code(const void *p, size_t len);             /* String.hashCode of the UTF-8 text */
 uint32_t md5_word(const void *p, size_t len);
 uint32_t sha1_word(const void *p, size_t len);                  /* the first, read big-endian */
 uint32_t crc32_key(const void *p, size_t len);

@@ -1,6 +1,6 @@
 /*
  * The 32-bit hash functions with which other programs place keys: those of libhashkit (which twemproxy copied, quirks
- * included), of HAProxy, and of memcached clients.
+ * included), of HAProxy, and of memcached and Kafka clients.
  */
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/load.h"
@@ -131,12 +131,11 @@ uint32_t jenkins(const void *data, size_t len)
 	return x[2];
 }
 
-/* MurmurHash2 (Appleby 2008), with a seed derived from the length. */
-uint32_t murmur2(const void *data, size_t len)
+/* MurmurHash2 (Appleby 2008). */
+static uint32_t murmur2_seeded(const uint8_t *p, size_t len, uint32_t seed)
 {
 	const uint32_t m = 0x5bd1e995;
-	const uint8_t *p = data;
-	uint32_t h = 0xdeadbeef * (uint32_t)len ^ (uint32_t)len;
+	uint32_t h = seed ^ (uint32_t)len;
 
 	for (; len >= 4; len -= 4, p += 4) {
 		uint32_t k = load32(p) * m;
@@ -150,6 +149,59 @@ uint32_t murmur2(const void *data, size_t len)
 	}
 	h = (h ^ h >> 13) * m;
 	return h ^ h >> 15;
+}
+
+/* libhashkit derives the seed from the length. */
+uint32_t murmur2(const void *p, size_t len)
+{
+	return murmur2_seeded(p, len, 0xdeadbeef * (uint32_t)len);
+}
+
+uint32_t murmur2_kafka(const void *p, size_t len)
+{
+	return murmur2_seeded(p, len, 0x9747b28c) & INT32_MAX;
+}
+
+/* Decodes one UTF-8 character and advances *at.  A byte that starts no complete sequence is U+FFFD. */
+static uint32_t next_character(const uint8_t **at, const uint8_t *end)
+{
+	enum { REPLACEMENT = 0xfffd };
+	const uint8_t *p = *at;
+	const unsigned following = (*p >= 0xc0) + (*p >= 0xe0) + (*p >= 0xf0);
+	uint32_t character = *p & (0x3fU >> following);
+
+	*at = p + 1;
+	if (*p < 0x80)
+		return *p;
+	if (!following || (size_t)(end - p) <= following)
+		return REPLACEMENT;
+	for (unsigned i = 1; i <= following; i++) {
+		if (p[i] >> 6 != 2)
+			return REPLACEMENT;
+		character = character << 6 | (p[i] & 0x3f);
+	}
+	*at += following;
+	return character;
+}
+
+/* Java hashes UTF-16 code units, so a character above U+FFFF counts as its two surrogates. */
+uint32_t java_hash_code(const void *data, size_t len)
+{
+	const uint8_t *p = data;
+	uint32_t h = 0;
+
+	if (!len)
+		return 0;
+	for (const uint8_t *end = p + len; p < end; ) {
+		uint32_t unit = next_character(&p, end);
+
+		if (unit > 0xffff) {
+			h = 31 * h + 0xd800 + ((unit - 0x10000) >> 10);
+			unit = 0xdc00 + (unit & 0x3ff);
+		}
+		h = 31 * h + unit;
+	}
+	return h;
 }
 
 uint32_t md5_word(const void *p, size_t len)

@@ -59,6 +59,8 @@ static const struct ketama rows[] = {
 	{ .algo = &ring_algo_uhashring_default, .count = COUNT_160_A_WEIGHT, .digest = md5_as_number, .points = 1, .tie = TIE_LAST },
 	{ .algo = &ring_algo_hash_ring, .count = COUNT_INTEGER, .digest = words_of_md5, .points = 3, .tie = TIE_LAST },
 	{ .algo = &ring_algo_node_hashring, .count = COUNT_DOUBLE, .digest = words_of_md5, .points = 4 },
+	{ .algo = &ring_algo_node_memcached, .label = LABEL_SHORT, .count = COUNT_DOUBLE, .digest = words_of_md5, .points = 4,
+	  .port = ":11211" },
 	{ .algo = &ring_algo_dalli, .label = LABEL_PORT, .count = COUNT_DOUBLE_160, .digest = sha1_downwards, .points = 1,
 	  .port = ":11211", .socket = "", .bare = true, .between = ':', .tie = TIE_LAST },
 };
@@ -189,7 +191,7 @@ static void explain_downwards(const struct ring *r, uint64_t hash, struct ring_w
 #define ROUNDED (RING_KETAMA | RING_EXCESS)
 
 const struct ring_algo ring_algo_libmemcached =
-	KETAMA("libmemcached", "libmemcached's weighted ketama; pylibmc, PHP's memcached", ROUNDED | RING_ADDRESSED,
+	KETAMA("libmemcached", "libmemcached with ketama_weighted, which is not its default", ROUNDED | RING_ADDRESSED,
 	       RING_ZERO_IS_ONE, hash_md5, points_algo_explain32);
 
 const struct ring_algo ring_algo_libmemcached_plain =
@@ -197,7 +199,7 @@ const struct ring_algo ring_algo_libmemcached_plain =
 	       RING_ZERO_IS_ONE, hash_one_at_a_time, points_algo_explain32);
 
 const struct ring_algo ring_algo_libmemcached_spy =
-	KETAMA("libmemcached-spy", "libmemcached's weighted ketama as it thinks spymemcached does it", ROUNDED | RING_ADDRESSED,
+	KETAMA("libmemcached-spy", "libmemcached's weighted ketama in its spymemcached mode", ROUNDED | RING_ADDRESSED,
 	       RING_ZERO_IS_ONE, hash_md5, points_algo_explain32);
 
 const struct ring_algo ring_algo_twemproxy =
@@ -209,7 +211,7 @@ const struct ring_algo ring_algo_ketama =
 	       RING_ZERO_REFUSED, hash_md5, points_algo_explain32);
 
 const struct ring_algo ring_algo_spymemcached =
-	KETAMA("spymemcached", "spymemcached's ketama, names as host/ip:port", ROUNDED | RING_ADDRESSED,
+	KETAMA("spymemcached", "spymemcached's ketama locator, which is not its default", ROUNDED | RING_ADDRESSED,
 	       RING_ZERO_COUNTS, hash_md5, points_algo_explain32);
 
 /* Each node always has 40 labels, so a change of nodes never alters the points of the others. */
@@ -229,6 +231,10 @@ const struct ring_algo ring_algo_hash_ring =
 
 const struct ring_algo ring_algo_node_hashring =
 	KETAMA("node-hashring", "npm's hashring", ROUNDED, RING_ZERO_IS_ONE, hash_md5, points_algo_explain32);
+
+const struct ring_algo ring_algo_node_memcached =
+	KETAMA("node-memcached", "npm's memcached: node-hashring, but port 11211 is not hashed", ROUNDED | RING_ADDRESSED,
+	       RING_ZERO_IS_ONE, hash_md5, points_algo_explain32);
 
 const struct ring_algo ring_algo_dalli =
 	KETAMA("dalli", "Ruby's dalli: points by SHA-1, keys by CRC-32", RING_EXCESS | RING_ADDRESSED, RING_ZERO_COUNTS,

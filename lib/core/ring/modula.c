@@ -1,8 +1,9 @@
 /*
- * modula: a key's hash modulo the number of servers, where a server of weight w is listed w times.
+ * modula: the layouts that take a key's hash modulo the length of a table of servers.
  *
- * This is not consistent hashing: adding a server moves nearly every key.  Go's gomemcache uses CRC-32 and keeps the
- * servers in list order. twemproxy's `distribution: modula` sorts them, shorter names first.
+ * This is not consistent hashing: adding a server moves nearly every key.  The layouts differ in the hash function and in
+ * the table.  A server of weight w has w entries, or one entry if the program ignores weights.  The entries are in list
+ * order, except that twemproxy sorts its servers, shorter names first.  Kafka's table is its partitions.
  */
 #include "lib/core/ring/compat.h"
 #include "lib/core/ring/hash.h"
@@ -30,14 +31,25 @@ static void sort_nodes(const struct ring *r, uint32_t *node)
 	}
 }
 
+static uint32_t entries_of(const struct ring *r, uint32_t node)
+{
+	uint32_t weight = r->nodes[node].weight;
+
+	return r->algo->traits & RING_IGNORES_WEIGHTS ? weight > 0 : weight;
+}
+
 static int modula_build(struct ring *r)
 {
+	const uint64_t entries = r->algo->traits & RING_IGNORES_WEIGHTS ? r->live : r->weight;
 	uint32_t n = 0, *node;
 
-	if (r->weight > RING_SLOTS_MAX)
+	if (entries > RING_SLOTS_MAX)
+		return RING_ENODES;
+	/* Leaving out a drained partition would renumber the others, which Kafka never does. */
+	if (r->algo->traits & RING_PARTITIONED && r->live < r->n)
 		return RING_ENODES;
 	node = calloc(r->n, sizeof *node);
-	r->maglev.entry = malloc(r->weight * sizeof *r->maglev.entry);
+	r->maglev.entry = malloc(entries * sizeof *r->maglev.entry);
 	if (!node || !r->maglev.entry) {
 		free(node);
 		return RING_ENOMEM;     /* ring_new releases the table */
@@ -47,38 +59,45 @@ static int modula_build(struct ring *r)
 	if (r->algo == &ring_algo_twemproxy_modula)
 		sort_nodes(r, node);
 	for (uint32_t i = 0; i < r->n; i++)
-		for (uint32_t w = 0; w < r->nodes[node[i]].weight; w++)
+		for (uint32_t left = entries_of(r, node[i]); left; left--)
 			r->maglev.entry[n++] = node[i];
 	r->maglev.size = n;
 	free(node);
 	return RING_OK;
 }
 
-static void crc32_keys(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)
-{
-	(void)r;
-	for (size_t i = 0; i < n; i++)
-		hash[i] = crc32_key(keys[i].p, keys[i].len);
-}
+/* Hashes the keys with the program's default function, unless its configuration selects another. */
+#define HASH_KEYS(NAME, FUNCTION)                                                                       \
+	static void NAME(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)   \
+	{                                                                                               \
+		for (size_t i = 0; i < n; i++)                                                          \
+			hash[i] = settled_hash(r->set, keys[i], FUNCTION);                              \
+	}
 
-static void twemproxy_keys(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)
-{
-	for (size_t i = 0; i < n; i++)
-		hash[i] = settled_hash(r->set, keys[i], fnv1a_64_low);
-}
+HASH_KEYS(crc32_keys, crc32_key)
+HASH_KEYS(twemproxy_keys, fnv1a_64_low)
+HASH_KEYS(libmemcached_keys, one_at_a_time)
+HASH_KEYS(spymemcached_keys, java_hash_code)
+HASH_KEYS(nginx_keys, crc32_part)
+HASH_KEYS(kafka_keys, murmur2_kafka)
 
 static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why *why)
 {
 	maglev_algo_explain(r, hash, why);
 	why->hash_bits = 32;
 	why->text = "the hash modulo the number of servers";
+	if (r->algo->traits & RING_PARTITIONED)
+		why->text = "the hash modulo the number of partitions";
+	else if (r->maglev.size > r->live)
+		why->text = "the hash modulo the sum of the weights";
 }
 
 #define MODULA(NAME, SUMMARY, TRAITS, ZERO, HASH) {                     \
 	.name = (NAME),                                                 \
 	.summary = (SUMMARY),                                           \
-	.takes = "weights of at most 16777216 in all",                  \
-	.traits = RING_COMPAT | RING_LISTED | RING_EXCESS | RING_ADDRESSED | (TRAITS), \
+	.takes = (TRAITS) & RING_PARTITIONED ? "one node per partition, without weights" \
+					     : "weights whose sum is at most 16777216", \
+	.traits = RING_COMPAT | RING_LISTED | RING_EXCESS | (TRAITS),   \
 	.zero = (ZERO),                                                 \
 	.build = modula_build,                                          \
 	.release = maglev_algo_release,                                 \
@@ -91,7 +110,29 @@ static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why 
 }
 
 const struct ring_algo ring_algo_gomemcache =
-	MODULA("gomemcache", "Go's gomemcache: CRC-32 modulo the servers", 0, RING_ZERO_DRAINS, crc32_keys);
+	MODULA("gomemcache", "Go's gomemcache: CRC-32 modulo the servers", RING_ADDRESSED, RING_ZERO_DRAINS, crc32_keys);
 
 const struct ring_algo ring_algo_twemproxy_modula =
-	MODULA("twemproxy-modula", "twemproxy with `distribution: modula`", RING_NAMED | RING_SECTIONED, RING_ZERO_REFUSED, twemproxy_keys);
+	MODULA("twemproxy-modula", "twemproxy with `distribution: modula`", RING_ADDRESSED | RING_NAMED | RING_SECTIONED,
+	       RING_ZERO_REFUSED, twemproxy_keys);
+
+const struct ring_algo ring_algo_libmemcached_modula =
+	MODULA("libmemcached-modula", "the default of libmemcached, pylibmc and PHP's memcached",
+	       RING_ADDRESSED | RING_IGNORES_WEIGHTS, RING_ZERO_IS_ONE, libmemcached_keys);
+
+const struct ring_algo ring_algo_spymemcached_modula =
+	MODULA("spymemcached-modula", "spymemcached's default: String.hashCode modulo the servers",
+	       RING_ADDRESSED | RING_IGNORES_WEIGHTS, RING_ZERO_IS_ONE, spymemcached_keys);
+
+const struct ring_algo ring_algo_nginx_modula =
+	MODULA("nginx-modula", "nginx's `hash KEY` without `consistent`; Cache::Memcached", RING_ADDRESSED,
+	       RING_ZERO_REFUSED, nginx_keys);
+
+#define KAFKA (RING_PARTITIONED | RING_UNWEIGHTED)
+
+const struct ring_algo ring_algo_kafka =
+	MODULA("kafka", "Kafka's Java producer: murmur2 modulo the partitions", KAFKA, RING_ZERO_DRAINS, kafka_keys);
+
+const struct ring_algo ring_algo_librdkafka =
+	MODULA("librdkafka", "librdkafka's default partitioner: CRC-32 modulo the partitions", KAFKA | RING_EMPTY_RANDOM,
+	       RING_ZERO_DRAINS, crc32_keys);

@@ -17,6 +17,8 @@ static const struct ring_algo *const algos[] = {
 	&ring_algo_uhashring_default, &ring_algo_hash_ring, &ring_algo_node_hashring, &ring_algo_dalli, &ring_algo_pymemcache,
 	&ring_algo_rendezvous_hash, &ring_algo_gomemcache, &ring_algo_nginx, &ring_algo_haproxy, &ring_algo_haproxy_avalanche,
 	&ring_algo_envoy_ring, &ring_algo_envoy_maglev, &ring_algo_redis, &ring_algo_cassandra, &ring_algo_mcrouter,
+	&ring_algo_libmemcached_modula, &ring_algo_spymemcached_modula, &ring_algo_node_memcached, &ring_algo_nginx_modula,
+	&ring_algo_kafka, &ring_algo_librdkafka,
 };
 
 const struct ring_algo *ring_algo_at(size_t i)

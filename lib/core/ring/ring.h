@@ -96,6 +96,9 @@ enum ring_traits {
 	RING_TOKENED = 1024,            /* a name may tell its tokens: NAME@TOKEN+TOKEN */
 	RING_SLOTTED = 4096,            /* its ring_points are slots, which stay while nodes come and go */
 	RING_OWNER_HASHED = 2048,       /* a hash holds its owner, so it is good for that ring alone */
+	RING_IGNORES_WEIGHTS = 8192,    /* the program accepts weights, but they do not affect placement */
+	RING_PARTITIONED = 16384,       /* nodes are partitions, numbered from 0 in list order; each has weight 1 */
+	RING_EMPTY_RANDOM = 32768,      /* the program sends the empty key to a random node */
 };
 
 /* What the program itself makes of weight 0, which drains a node here. */
