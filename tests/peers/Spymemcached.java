@@ -1,4 +1,5 @@
-// Keys, an empty line, a fleet a line: who owns each key by spymemcached.
+// Keys, an empty line, a fleet a line: who owns each key by spymemcached's ketama locator.
+// With an argument, by the locator of the default connection factory.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.reflect.Proxy;
@@ -7,9 +8,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import net.spy.memcached.DefaultConnectionFactory;
 import net.spy.memcached.DefaultHashAlgorithm;
 import net.spy.memcached.KetamaNodeLocator;
 import net.spy.memcached.MemcachedNode;
+import net.spy.memcached.NodeLocator;
 import net.spy.memcached.util.DefaultKetamaNodeLocatorConfiguration;
 
 public class Spymemcached {
@@ -25,7 +28,7 @@ public class Spymemcached {
   }
 
   public static void main(String[] arguments) throws Exception {
-    BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
+    BufferedReader in = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
     List<String> keys = new ArrayList<>();
     StringBuilder out = new StringBuilder();
     String line;
@@ -43,8 +46,11 @@ public class Spymemcached {
         weights.put(address, Integer.parseInt(part[2]));
         weighted |= !part[2].equals("1");
       }
-      KetamaNodeLocator ring = new KetamaNodeLocator(nodes, DefaultHashAlgorithm.KETAMA_HASH,
+      NodeLocator ring = new KetamaNodeLocator(nodes, DefaultHashAlgorithm.KETAMA_HASH,
           weighted ? weights : new HashMap<>(), new DefaultKetamaNodeLocatorConfiguration());
+      if (arguments.length > 0) {
+        ring = new DefaultConnectionFactory().createLocator(nodes);
+      }
       for (String key : keys) {
         out.append(ring.getPrimary(key).getSocketAddress().toString().substring(1)).append('\n');
       }

@@ -2,7 +2,7 @@
 require 'dalli'
 
 Node = Struct.new(:name, :weight, :given)
-lines = $stdin.read.split("\n")
+lines = $stdin.read.force_encoding('UTF-8').split("\n")
 keys = lines.shift(lines.index(''))
 lines.drop(1).each do |fleet|
   servers = fleet.split.map do |server|

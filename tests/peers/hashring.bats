@@ -15,7 +15,8 @@ setup() {
 
 @test "hashring names the owners that the programs name" {
 	layouts=(libmemcached libmemcached-plain libmemcached-spy uhashring uhashring-default pymemcache rendezvous-hash
-		nginx haproxy twemproxy)
+		nginx haproxy twemproxy libmemcached-modula libmemcached-modula/pylibmc libmemcached-plain/pylibmc libmemcached/pylibmc
+		nginx-modula librdkafka kafka/librdkafka)
 	run "$top/tests/peers/compare" -f 8 -k 300 "${layouts[@]}"
 	assert_success
 	assert_equal "$(grep -c '^ok .*: 0 of 2400 keys differ' <<<"$output")" "${#layouts[@]}"
