@@ -1,0 +1,197 @@
+/* identify: reads the observations and scores every layout.  See identify.h. */
+#include "lib/hashring/identify.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/mark.h"
+#include "lib/base/stop.h"
+#include "lib/core/ring/hash.h"
+#include "lib/hashring/identify_owner.h"
+#include "lib/hashring/identify_report.h"
+
+enum { UNKNOWN_SHOWN_MAX = 5 };
+
+struct identify {
+	struct state given;                     /* the nodes, and the numbering if they are from a state file */
+	struct evidence evidence;
+	struct owners owners;
+	bool hash_tag;
+	uint64_t line;                          /* the latest that was read */
+	bool port_reported;
+	struct numbering unknown;               /* the hashes of the unknown owners that were reported */
+	struct memory memory;
+};
+
+static void add_trials(struct evidence *e, const struct state *given, const struct ring_conf *ring)
+{
+	const struct ring_algo *algo;
+	size_t room = 0;
+
+	for (uint32_t i = 0; (algo = ring_algo_at(i)); i++) {
+		struct trial_conf conf = { .nodes = given->nodes.at, .n = given->nodes.n, .ring = *ring };
+		struct trial *trial = must_malloc(sizeof *trial);
+
+		if (algo == given->algo)
+			conf.ring.state = &given->numbering;
+		if (trial_too_large(algo, &conf))
+			warn("skipping the layout %s: with weights that sum to %" PRIu64 " it needs too much memory",
+			     ring_algo_name(algo), nodes_weight(&given->nodes));
+		if (!trial_init(trial, algo, &conf)) {
+			free(trial);
+			continue;
+		}
+		MUST_RESERVE(e->score, room, e->scores + 1);
+		e->score[e->scores++] = (struct score){ .trial = trial, .rank = i };
+	}
+}
+
+static bool is_space(char c)
+{
+	return c == ' ' || c == '\r';
+}
+
+static struct wire_text trimmed(struct wire_text text)
+{
+	while (text.len && is_space(text.p[text.len - 1]))
+		text.len--;
+	while (text.len && is_space(*text.p))
+		text = (struct wire_text){ text.p + 1, text.len - 1 };
+	return text;
+}
+
+/* The owner is the last field.  Of several owners, as -r prints them, the first counts.  Returns false if there is none. */
+static bool split_line(struct wire_text line, struct ring_key *key, struct wire_text *owner)
+{
+	const char *tab = memrchr(line.p, '\t', line.len);
+	struct wire_text field;
+
+	if (!tab)
+		return false;
+	*key = (struct ring_key){ (const uint8_t *)line.p, (size_t)(tab - line.p) };
+	field = (struct wire_text){ tab + 1, line.len - key->len - 1 };
+	*owner = trimmed(word_before(&field, ','));
+	return owner->len > 0;
+}
+
+/* Reports the first few distinct owners that are not nodes. */
+static void warn_of_unknown(struct identify *id, struct wire_text owner)
+{
+	const int shown = owner.len < RING_NAME_BYTES_MAX ? (int)owner.len : RING_NAME_BYTES_MAX;
+	const uint64_t hash = siphash((const uint8_t[16]){ 0 }, owner.p, owner.len);
+
+	if (id->unknown.count == UNKNOWN_SHOWN_MAX || numbering_find(&id->unknown, hash) != INDEX_NONE)
+		return;
+	if (numbering_add(&id->unknown, &id->memory, hash) == INDEX_NONE)
+		die_of_memory(sizeof hash);
+	warn("stdin:%" PRIu64 ": the owner '%.*s' is not among the nodes: add it, or spell it as the nodes do", id->line, shown,
+	     owner.p);
+}
+
+static uint32_t find_owner(struct identify *id, struct wire_text owner)
+{
+	const uint32_t found = owners_find(&id->owners, owner);
+	const struct ring_node *node;
+
+	if (found == RING_NONE) {
+		id->evidence.unknown++;
+		warn_of_unknown(id, owner);
+		return RING_NONE;
+	}
+	node = &id->evidence.nodes->at[found];
+	if (node->name_len != owner.len && !id->port_reported) {
+		warn("stdin:%" PRIu64 ": reading the owner '%.*s' as the node '%.*s'; layouts hash the node's spelling", id->line,
+		     (int)owner.len, owner.p, (int)node->name_len, node->name);
+		id->port_reported = true;
+	}
+	return found;
+}
+
+static size_t observe(void *self, struct flow_work *work, const struct ring_key *record, size_t n)
+{
+	struct identify *id = self;
+	struct evidence *e = &id->evidence;
+	struct ring_key key[FLOW_BATCH];
+	uint32_t observed[FLOW_BATCH];
+	size_t keys = 0;
+
+	if (n && !id->line && mark_utf16(record->p, record->len)) {
+		flow_fail(work, EXIT_DATA, "the input is UTF-16: convert it to UTF-8");
+		return 0;
+	}
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_text line = { (const char *)record[i].p, record[i].len };
+		struct wire_text owner;
+
+		id->line++;
+		if (!trimmed(line).len)
+			continue;
+		if (!split_line(line, &key[keys], &owner)) {
+			flow_fail(work, EXIT_DATA, "the line has no owner: --identify reads a key, a tab and the key's owner");
+			return i;
+		}
+		if (id->hash_tag)
+			key[keys] = keys_tag(key[keys]);
+		observed[keys] = find_owner(id, owner);
+		if (observed[keys] != RING_NONE)
+			sample_add(&e->sample, key[keys], observed[keys], id->line);
+		keys++;
+	}
+	e->keys += keys;
+	for (uint32_t i = 0; i < e->scores && keys; i++)
+		e->score[i].explained += trial_explained(e->score[i].trial, key, observed, keys);
+	return n;
+}
+
+static void identify_free(struct identify *id)
+{
+	for (uint32_t i = 0; i < id->evidence.scores; i++) {
+		trial_release(id->evidence.score[i].trial);
+		free(id->evidence.score[i].trial);
+	}
+	free(id->evidence.score);
+	sample_release(&id->evidence.sample);
+	owners_release(&id->owners);
+	memory_release(&id->memory);
+	state_release(&id->given);
+	free(id);
+}
+
+void identify_check(const struct job *j)
+{
+	if (j->operands)
+		die_usage("'%s': --identify takes no operands: it reads lines KEY<TAB>OWNER from standard input", j->operand[0]);
+	if (j->fleet.file && !strcmp(j->fleet.file, "-"))
+		die_usage("--file -: --identify reads the observations from standard input, so the nodes must be in a file");
+	if (j->key_file && !strcmp(j->key_file, "-"))
+		die_usage("--key-file -: --identify reads the observations from standard input, so the secret must be in a file");
+}
+
+enum exit_status identify_run(const struct job *j)
+{
+	struct identify *id = must_calloc(1, sizeof *id);
+	const struct flow_sink sink = { .self = id, .batch = observe };
+	struct flow_input input;
+	bool identified;
+
+	id->hash_tag = j->hash_tag;
+	fleet_load_nodes(&id->given, &j->fleet);
+	id->evidence.nodes = &id->given.nodes;
+	owners_init(&id->owners, &id->given.nodes);
+	add_trials(&id->evidence, &id->given, &j->fleet.ring);
+	if (!id->evidence.scores)
+		die(j->fleet.file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0, so no key has an owner",
+		    j->fleet.file ? j->fleet.file : "--nodes");
+	input = job_input(j);
+	stop_input(input.fd);
+	flow_run(&input, &sink, 1);
+	if (!id->evidence.keys) {
+		stop_input_end();
+		die(EXIT_DATA, "stdin: the input is empty: --identify reads lines with a key, a tab and the key's owner");
+	}
+	identified = identify_report(&id->evidence, &j->fleet.ring, j->json, j->end_out);
+	identify_free(id);
+	stop_input_end();
+	return identified ? EXIT_DONE : EXIT_NO;
+}
