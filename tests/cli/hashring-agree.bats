@@ -14,7 +14,7 @@ setup() {
 }
 
 algorithms() {
-	hashring --help | tr -d '\n' | sed 's/.*placed (\([^)]*\)).*/\1/; s/, */\n/g'
+	hashring --complete zsh -a ''
 }
 
 # Servers at several ports, with weights where the algorithm takes them.

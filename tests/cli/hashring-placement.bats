@@ -19,7 +19,7 @@ setup() {
 
 # Every name that -a takes.
 algorithms() {
-	hashring --help | tr -d '\n' | sed 's/.*placed (\([^)]*\)).*/\1/' | tr -s ', ' '\n\n'
+	hashring --complete zsh -a ''
 }
 
 fleet() {
