@@ -18,7 +18,7 @@ enum option {
 	OPT_TOTAL, OPT_WARN_SIZE, OPT_JSON_KEY, OPT_LINE_MAX, OPT_JSON, OPT_JSON_SET, OPT_NULL, OPT_ONLY, OPT_SPLIT,
 	OPT_STATS, OPT_DIFF, OPT_SUMMARY, OPT_EXPLAIN, OPT_DRAW, OPT_LIKE, OPT_SECTION, OPT_REPLICATION,
 	OPT_RELOAD, OPT_HASH_TAG, OPT_ELSE, OPT_REQUESTS, OPT_NEEDS, OPT_TOP, OPT_SLOTS, OPT_LINES, OPT_ONLY_OLD,
-	OPT_SPLIT_OLD, OPT_CSV, OPT_END,
+	OPT_SPLIT_OLD, OPT_CSV, OPT_IDENTIFY, OPT_END,
 };
 
 enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
@@ -71,6 +71,7 @@ static const struct opt options[] = {
 	{ OPT_SUMMARY, "summary", NULL, "with --diff: counts alone; exit 1 where keys move for nothing", OPT_TEXT, NULL, NULL },
 	{ OPT_EXPLAIN, "explain", "KEY", "how KEY comes to its owner", OPT_TEXT, NULL, NULL },
 	{ OPT_DRAW, "draw", NULL, "the ring as SVG; with --diff, what moves is hatched", OPT_TEXT, NULL, NULL },
+	{ OPT_IDENTIFY, "identify", NULL, "read lines KEY<TAB>OWNER and print the layouts that agree", OPT_TEXT, NULL, NULL },
 };
 
 static const struct opt_guess guesses[] = {
@@ -175,6 +176,7 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case OPT_SUMMARY: j->summary = true; break;
 	case OPT_EXPLAIN: j->explain = o->argument; break;
 	case OPT_DRAW: j->draw = true; break;
+	case OPT_IDENTIFY: j->identify = true; break;
 	case OPT_RELOAD: j->reload = true; break;
 	case OPT_HASH_TAG: j->hash_tag = true; break;
 	case OPT_ELSE: j->other = o->argument; break;
@@ -228,6 +230,19 @@ static void check_exclusive(const bool *given)
 					  opt_name(&tool, *other));
 }
 
+static void check_identify(const bool *given)
+{
+	static const bool allowed[OPT_END] = {
+		[OPT_IDENTIFY] = true, ['n'] = true, ['f'] = true, [OPT_JSON] = true, ['0'] = true, [OPT_NULL] = true,
+		[OPT_HASH_TAG] = true, [OPT_KEY_FILE] = true, [OPT_POINTS] = true, [OPT_LINE_MAX] = true,
+	};
+
+	for (int id = 0; id < OPT_END && given[OPT_IDENTIFY]; id++)
+		if (given[id] && !allowed[id])
+			die_usage("--%s cannot be used with --identify, which tries every layout on lines KEY<TAB>OWNER",
+				  opt_name(&tool, id));
+}
+
 /* Those of --like are among those of -a, and --help has them once. */
 static void add_choices(void)
 {
@@ -258,6 +273,7 @@ static void parse(struct job *j, int argc, char **argv)
 		given[id] = true;
 		take_option(j, &o, id);
 	}
+	check_identify(given);
 	check_exclusive(given);
 	if (!j->line_bytes_max)
 		j->line_bytes_max = j->requests ? WIRE_LINE_BYTES_MAX : FLOW_LINE_BYTES_DEFAULT;

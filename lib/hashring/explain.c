@@ -77,7 +77,7 @@ void explain_key(FILE *out, const struct fleet *fl, const struct route *route, c
 
 	if (route->keys.addresses && !like_address(key->p, key->len, address))
 		die(EXIT_DATA, "the key is no address, and addresses are what is hashed");
-	ring_hash(fl->ring, &hashed, 1, &hash);
+	route_hash(route, &hashed, 1, &hash);
 	ring_explain(fl->ring, hash, &why);
 	owner[0] = why.owner;
 	if (route->replicas > 1 || route->placed) {

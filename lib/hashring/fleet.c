@@ -396,6 +396,13 @@ void fleet_load(struct fleet *fl, const struct fleet_conf *conf)
 	or_die(fleet_try(fl, conf, &f), &f);
 }
 
+void fleet_load_nodes(struct state *s, const struct fleet_conf *conf)
+{
+	struct fleet_fault f;
+
+	or_die(load_nodes(s, conf, &f), &f);
+}
+
 static void load_either(struct state *s, const char *which, const char *text, struct fleet_conf *conf)
 {
 	struct fleet_fault f;

@@ -49,6 +49,9 @@ __attribute__((warn_unused_result))
 int fleet_try(struct fleet *, const struct fleet_conf *, struct fleet_fault *);
 void fleet_load(struct fleet *, const struct fleet_conf *);
 
+/* Loads the conf's list or file into a zeroed state, in the user's order, and builds no ring. */
+void fleet_load_nodes(struct state *, const struct fleet_conf *);
+
 /*
  * OLD and NEW of --diff: each a list, a file of nodes or a state file.  A new list
  * of a numbered algorithm takes its numbering from the old one.

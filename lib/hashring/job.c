@@ -11,8 +11,10 @@
 #include <sys/ioctl.h>
 
 #include "lib/base/stop.h"
+#include "lib/hashring/caveat.h"
 #include "lib/hashring/circle.h"
 #include "lib/hashring/explain.h"
+#include "lib/hashring/identify.h"
 #include "lib/hashring/plan.h"
 #include "lib/hashring/reload.h"
 #include "lib/hashring/requests.h"
@@ -159,6 +161,7 @@ struct route job_route(const struct job *j, struct fleet *fl)
 		if (other == RING_NONE)
 			die_usage("--else '%s': %s", j->other, fault.why);
 	}
+	caveat_layout(fl->state.algo, &fl->state.nodes, j->replicas);
 	keys.optional = j->other;
 	keys.addresses = fl->state.like.addresses;
 	keys.tag = j->hash_tag;
@@ -364,6 +367,8 @@ enum exit_status job_run(const struct job *j)
 		fleet_update(&j->fleet);
 		return EXIT_DONE;
 	}
+	if (j->identify)
+		return identify_run(j);
 	if (j->requests)
 		return requests_run(j);
 	if (j->reload)

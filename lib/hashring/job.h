@@ -17,7 +17,7 @@ struct job {
 	char end_in, end_out;
 	bool json, stats, diff, summary, draw, update;  /* at most one of stats, diff, draw, update; or diff and draw */
 	bool requests, needs;           /* lines are client requests (requests.h) */
-	bool reload, hash_tag, slots;
+	bool reload, hash_tag, slots, identify;
 	bool lines;                     /* with diff */
 	uint32_t top;                   /* with stats; 0: none */
 	const char *other;              /* --else: the node that gets lines without a key, or NULL */

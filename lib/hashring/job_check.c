@@ -5,6 +5,7 @@
 
 #include "lib/base/json/wire.h"
 #include "lib/base/opt.h"
+#include "lib/hashring/identify.h"
 #include "lib/hashring/mistake.h"
 
 static void check_nodes(const struct job *j)
@@ -123,6 +124,8 @@ static void warn_ignored(const struct job *j)
 
 void job_check(const struct job *j)
 {
+	if (j->identify)
+		identify_check(j);
 	check_nodes(j);
 	check_outputs(j);
 	check_plan(j);

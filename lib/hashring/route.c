@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "lib/hashring/caveat.h"
+
 void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths, uint64_t total)
 {
 	b->weight = nodes_weight(nodes);
@@ -112,6 +114,7 @@ size_t route_hashes(const struct route *r, struct route_work *w, struct flow_wor
 void route_hash(const struct route *r, const struct ring_key *key, size_t n, uint64_t *hash)
 {
 	if (!r->slots) {
+		caveat_keys(r->nodes->algo, key, n);
 		ring_hash(r->ring, key, n, hash);
 		return;
 	}

@@ -22,7 +22,7 @@ static const char *behind_host(const char *name, const char *end)
 
 size_t server_weight(const struct ring_algo *algo, const char *name, size_t len, uint64_t *weight)
 {
-	const bool path = *name == '/' && strcmp(ring_algo_name(algo), "spymemcached") != 0;
+	const bool path = *name == '/' && strncmp(ring_algo_name(algo), "spymemcached", 12) != 0;
 	const char *end = name + len, *last = memrchr(name, ':', len), *port = len ? behind_host(name, end) : NULL;
 	const char *query = memmem(name, len, "/?", 2);
 
@@ -61,11 +61,11 @@ static bool is_ipv6(const char *p, const char *end)
 bool server_is(const struct ring_algo *algo, const char *name, size_t len)
 {
 	const char *program = ring_algo_name(algo), *end = name + len, *colon, *last;
-	const char *slash = !strcmp(program, "spymemcached") ? memrchr(name, '/', len) : NULL;
+	const char *slash = !strncmp(program, "spymemcached", 12) ? memrchr(name, '/', len) : NULL;
 
 	if (!slash && *name == '/')
 		return true;
-	if (!strcmp(program, "nginx") && len > 5 && !memcmp(name, "unix:", 5))
+	if (!strncmp(program, "nginx", 5) && len > 5 && !memcmp(name, "unix:", 5))
 		return true;
 	if (slash)
 		name = slash + 1;
