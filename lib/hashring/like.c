@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/err.h"
 #include "lib/core/kit/digits.h"
@@ -36,6 +37,35 @@ void like_warn(struct like *like, size_t line, const char *fmt, ...)
 		warn("%s:%zu: %s", like->path, line, text);
 	else
 		warn("%s: %s", like->path, text);
+}
+
+/* Returns true if the words differ at most in case and in one inserted, replaced or transposed character. */
+static bool is_misspelling(struct wire_text a, struct wire_text b)
+{
+	while (a.len && b.len && !strncasecmp(a.p, b.p, 1)) {
+		a = word_from(&a, 1);
+		b = word_from(&b, 1);
+	}
+	while (a.len && b.len && !strncasecmp(a.p + a.len - 1, b.p + b.len - 1, 1)) {
+		a.len--;
+		b.len--;
+	}
+	if (a.len == 2 && b.len == 2)
+		return a.p[0] == b.p[1] && a.p[1] == b.p[0];
+	return a.len <= 1 && b.len <= 1;
+}
+
+int like_unknown(struct like *like, const char *kind, const struct wire_text *w, const char *relevant,
+		 struct nodes_fault *f)
+{
+	struct wire_text list = { relevant, strlen(relevant) }, known;
+
+	while (word_next(&list, &known))
+		if (is_misspelling(*w, known))
+			return nodes_fail(f, "unknown %s '%.*s': did you mean '%.*s'?", kind, WORD_ARG(*w), WORD_ARG(known));
+	like_warn(like, f->line, "ignored the unknown %s '%.*s': check that it does not affect the choice of a server", kind,
+		  WORD_ARG(*w));
+	return 0;
 }
 
 static bool is_space(char c)
@@ -72,6 +102,43 @@ bool word_is(const struct wire_text *w, const char *text)
 	return wire_text_is(*w, text);
 }
 
+bool word_starts(const struct wire_text *w, const char *prefix)
+{
+	return w->len >= strlen(prefix) && !memcmp(w->p, prefix, strlen(prefix));
+}
+
+bool word_has(const struct wire_text *w, const char *part)
+{
+	return memmem(w->p, w->len, part, strlen(part)) != NULL;
+}
+
+struct wire_text word_from(const struct wire_text *w, size_t offset)
+{
+	if (offset > w->len)
+		offset = w->len;
+	return (struct wire_text){ w->p + offset, w->len - offset };
+}
+
+bool word_next(struct wire_text *rest, struct wire_text *out)
+{
+	while (rest->len && is_space(*rest->p))
+		*rest = word_from(rest, 1);
+	*out = (struct wire_text){ rest->p, 0 };
+	while (out->len < rest->len && !is_space(rest->p[out->len]))
+		out->len++;
+	*rest = word_from(rest, out->len);
+	return out->len > 0;
+}
+
+bool word_next_part(struct wire_text *rest, char separator, struct wire_text *out)
+{
+	if (!rest->len)
+		return false;
+	*out = word_before(rest, separator);
+	*rest = word_from(rest, out->len + 1);
+	return true;
+}
+
 struct wire_text word_before(const struct wire_text *w, char c)
 {
 	const char *found = memchr(w->p, c, w->len);
@@ -81,11 +148,11 @@ struct wire_text word_before(const struct wire_text *w, char c)
 
 bool word_among(const struct wire_text *w, const char *list)
 {
-	for (size_t len; *list; list += len + (list[len] == ' ')) {
-		len = strcspn(list, " ");
-		if (wire_text_equal(*w, (struct wire_text){ list, len }))
+	if (!w->len)
+		return false;
+	for (const char *at = strchr(list, *w->p); at && *at; at = strchr(at + 1, *w->p))
+		if ((at == list || at[-1] == ' ') && strcspn(at, " ") == w->len && !memcmp(at, w->p, w->len))
 			return true;
-	}
 	return false;
 }
 
@@ -163,6 +230,7 @@ int like_read(struct like *like, struct nodes *nodes, const char *text, size_t l
 	} readers[] = {
 		{ "nginx", like_nginx }, { "haproxy", like_haproxy }, { "haproxy-avalanche", like_haproxy },
 		{ "twemproxy", like_twemproxy }, { "twemproxy-modula", like_twemproxy }, { "cassandra", like_cassandra },
+		{ "redis", like_redis },
 	};
 	const char *nul = memchr(text, '\0', len);
 
@@ -170,7 +238,7 @@ int like_read(struct like *like, struct nodes *nodes, const char *text, size_t l
 		f->line = 1;
 		for (const char *p = text; p < nul; p++)
 			f->line += *p == '\n';
-		return nodes_fail(f, "a NUL byte");
+		return nodes_fail(f, "the line contains a NUL byte: the configuration must be a text file");
 	}
 	for (size_t i = 0; i < sizeof readers / sizeof *readers; i++)
 		if (!strcmp(readers[i].program, ring_algo_name(like->algo)))
@@ -185,4 +253,5 @@ void like_release(struct like *like)
 	free(like->token);
 	free(like->region);
 	free(like->region_of);
+	free(like->slot);
 }

@@ -1,6 +1,6 @@
 /*
  * like: reads the nodes and the placement settings from another program's configuration.  A setting that affects
- * placement is either supported or refused with its line number.  Other settings are ignored.
+ * placement is followed, or else named with its line number in a warning or an error.  Other settings are ignored.
  */
 #ifndef HASHRING_LIKE_H
 #define HASHRING_LIKE_H
@@ -9,6 +9,7 @@
 #include "lib/core/ring/settings.h"
 
 enum { LIKE_WORDS_MAX = 128, LIKE_WARNINGS_MAX = 20 };
+enum { LIKE_SERVERS_MAX = 1 << 20 };    /* in one backend, upstream or Cassandra ring */
 
 struct like {
 	const struct ring_algo *algo;   /* in: the program to read; out: the layout that it configures */
@@ -22,9 +23,11 @@ struct like {
 	uint32_t named_room, token_room;
 	struct ring_region *region;
 	uint16_t *region_of;
+	uint32_t *slot;
 	char said[400];                 /* a summary of the settings; the caller adds the server count */
 	bool addresses;                 /* binary addresses are hashed, so other keys are refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */
+	uint32_t placeholders;          /* nodes that are not servers */
 };
 
 /*
@@ -64,6 +67,7 @@ int like_nginx(struct like *, struct nodes *, const char *text, size_t len, stru
 int like_haproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_twemproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_cassandra(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
+int like_redis(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 
 /*
  * Prints the warning "PATH:LINE: TEXT", or "PATH: TEXT" for line 0.  The text names the directive, its effect on the
@@ -71,6 +75,13 @@ int like_cassandra(struct like *, struct nodes *, const char *text, size_t len, 
  */
 __attribute__((format(printf, 3, 4)))
 void like_warn(struct like *, size_t line, const char *fmt, ...);
+
+/*
+ * Handles an unknown `kind` of word, such as a "keyword", on line fault->line.  Returns -1 if it is a misspelling of a
+ * word in `relevant`, a space-separated list.  Otherwise warns that it is ignored, and returns 0.
+ */
+__attribute__((warn_unused_result))
+int like_unknown(struct like *, const char *kind, const struct wire_text *, const char *relevant, struct nodes_fault *);
 
 /* Appends to like->said. */
 __attribute__((format(printf, 2, 3)))
@@ -81,7 +92,18 @@ void like_say(struct like *, const char *fmt, ...);
  * LIKE_WORDS_MAX.
  */
 size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX]);
+
+/* The arguments for "%.*s" that print at most 100 bytes of a word. */
+#define WORD_ARG(w) (int)((w).len < 100 ? (w).len : 100), (w).p
+
+/* Moves the next word of `rest`, or its part up to the next separator, to *out.  Returns false if there is none. */
+bool word_next(struct wire_text *rest, struct wire_text *out);
+bool word_next_part(struct wire_text *rest, char separator, struct wire_text *out);
 bool word_is(const struct wire_text *, const char *text);
+bool word_starts(const struct wire_text *, const char *prefix);
+bool word_has(const struct wire_text *, const char *part);
+/* Returns the word without its first `offset` bytes.  The result is empty if the word is shorter. */
+struct wire_text word_from(const struct wire_text *, size_t offset);
 /* Returns the part of the word before the first `c`, or the whole word. */
 struct wire_text word_before(const struct wire_text *, char c);
 bool word_among(const struct wire_text *, const char *list);     /* a space-separated list */

@@ -30,8 +30,11 @@ static void check_ring(struct like *like, const struct nodes *nodes)
 	ring_owner(r, hash, 3, owner);
 	assert(ring_picker_new(&picker, r) == RING_OK);
 	for (int i = 0; i < 3; i++) {
-		uint32_t n = ring_pick(picker, hash[i], owner[i], NULL, several, 3);
+		uint32_t n;
 
+		if (like->placeholders && owner[i] == nodes->n - 1)
+			continue;       /* an unassigned slot of Redis */
+		n = ring_pick(picker, hash[i], owner[i], NULL, several, 3);
 		assert(owner[i] < nodes->n && nodes->at[owner[i]].weight);
 		for (uint32_t j = 0; j < n; j++)
 			assert(several[j] < nodes->n && nodes->at[several[j]].weight);
@@ -42,7 +45,7 @@ static void check_ring(struct like *like, const struct nodes *nodes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static const char *const programs[] = { "nginx", "haproxy-avalanche", "twemproxy", "cassandra", "libmemcached" };
+	static const char *const programs[] = { "nginx", "haproxy-avalanche", "twemproxy", "cassandra", "libmemcached", "redis" };
 	struct nodes_fault fault = { 0 };
 	struct nodes nodes = { .like = true };
 	struct like like = { 0 };
@@ -55,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(text, data + 1, size - 1);
 	text[size - 1] = '\0';
 	len = strlen(text);
-	like.algo = nodes.algo = ring_algo_find(programs[data[0] % 5]);
+	like.algo = nodes.algo = ring_algo_find(programs[data[0] % (sizeof programs / sizeof *programs)]);
 	if (like_read(&like, &nodes, text, len, &fault) || nodes_end(&nodes, &fault))
 		assert(*fault.why);
 	else if ((ring_algo_traits(like.algo) & RING_TOKENED) && like_tokens(&like, &nodes) != RING_NONE)

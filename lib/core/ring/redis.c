@@ -3,9 +3,10 @@
  *
  * A key's slot is its CRC-16 mod 16384, or that of its tag: what is between the
  * first '{' and the next '}', if that is not nothing.  Which master has a slot
- * is a matter of the cluster's history; here it is what `redis-cli --cluster
- * create` makes of a list of masters: contiguous ranges, dealt to the hosts in
- * turn, so that neighbours are on different machines.
+ * is a matter of the cluster's history.  Unless the settings have that table,
+ * it is what `redis-cli --cluster create` makes of a list of masters:
+ * contiguous ranges, dealt to the hosts in turn, so that neighbours are on
+ * different machines.
  */
 #include "lib/core/ring/compat.h"
 #include "lib/core/ring/hash.h"
@@ -14,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLOTS = 16384 };
+enum { SLOTS = RING_REDIS_SLOTS };
 
 /* Lists of nodes by host, in the order of the first node of each. */
 struct hosts {
@@ -85,20 +86,13 @@ static void deal_slots(uint32_t *slot, const uint32_t *order, uint32_t n)
 	}
 }
 
-static int redis_build(struct ring *r)
+static int deal_new_cluster(struct ring *r)
 {
-	uint32_t *order, *scratch;
+	uint32_t *order, *scratch = calloc(r->n + (size_t)4 * r->live, sizeof *scratch);
 	struct hosts hosts = { 0 };
 
-	if (r->live > SLOTS)            /* a master without a slot is none */
-		return RING_ENODES;
-	scratch = calloc(r->n + (size_t)4 * r->live, sizeof *scratch);
-	r->maglev.entry = malloc(SLOTS * sizeof *r->maglev.entry);
-	r->maglev.size = SLOTS;
-	if (!scratch || !r->maglev.entry) {
-		free(scratch);
-		return RING_ENOMEM;     /* ring_new releases the table */
-	}
+	if (!scratch)
+		return RING_ENOMEM;
 	hosts.next = scratch;
 	hosts.head = hosts.next + r->n;
 	hosts.tail = hosts.head + r->live;
@@ -110,6 +104,20 @@ static int redis_build(struct ring *r)
 	hosts_interleave(&hosts, order);
 	deal_slots(r->maglev.entry, order, r->live);
 	free(scratch);
+	return RING_OK;
+}
+
+static int redis_build(struct ring *r)
+{
+	if (r->live > SLOTS)            /* a master without a slot is none */
+		return RING_ENODES;
+	r->maglev.entry = malloc(SLOTS * sizeof *r->maglev.entry);      /* after an error, ring_new releases it */
+	r->maglev.size = SLOTS;
+	if (!r->maglev.entry)
+		return RING_ENOMEM;
+	if (!r->set->slot)
+		return deal_new_cluster(r);
+	memcpy(r->maglev.entry, r->set->slot, SLOTS * sizeof *r->maglev.entry);
 	return RING_OK;
 }
 

@@ -4,6 +4,8 @@
 
 #include "lib/core/ring/ring.h"
 
+enum { RING_REDIS_SLOTS = 16384 };
+
 /* Hashes a key to 32 bits. hash.h has the functions of other programs. */
 typedef uint32_t ring_key_hash(const void *p, size_t len);
 
@@ -35,6 +37,7 @@ struct ring_settings {
 	bool weighed;                   /* spymemcached: weights were given, even if all are 1 */
 	bool zeros_count;               /* ketama: a node of weight 0 counts as a server */
 	const uint32_t *seed;           /* haproxy: the seed of each node's points; NULL: its position */
+	const uint32_t *slot;           /* redis: the node of each slot; NULL: the slots of a new cluster */
 	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; NULL: evenly spaced */
 	uint32_t tokens;
 	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones if any */
