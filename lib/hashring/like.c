@@ -213,13 +213,14 @@ int like_sections_end(const struct like_sections *s, const struct like *like, co
 		return 0;
 	if (!s->n && s->near_line) {
 		f->line = s->near_line;
-		return nodes_fail(f, "%s '%.*s': not one%s", what, (int)s->near.len, s->near.p, which);
+		return nodes_fail(f, "%s '%.*s' is not supported: hashring reads only %ss%s", what, WORD_ARG(s->near), what,
+				  which);
 	}
 	if (like->section)
 		return nodes_fail(f, "%s %s '%s'%s", s->n ? "more than one" : "no", what, like->section, which);
 	if (!s->n)
 		return nodes_fail(f, "no %s%s", what, which);
-	return nodes_fail(f, "more than one %s%s (%s): --section says which", what, which, s->names);
+	return nodes_fail(f, "more than one %s%s (%s): choose one with --section NAME", what, which, s->names);
 }
 
 int like_read(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)

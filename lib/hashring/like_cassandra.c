@@ -126,6 +126,8 @@ static int take_line(struct like *like, struct nodes *nodes, const struct wire_t
 	node = nodes->n ? nodes_find(nodes, w->p, w->len) : RING_NONE;
 	if (node == RING_NONE) {
 		node = nodes->n;
+		if (node == LIKE_SERVERS_MAX)
+			return nodes_fail(f, "the ring has more than %d nodes", LIKE_SERVERS_MAX);
 		if (nodes_add(nodes, w->p, w->len, 1, zone, put_zone(zone, sizeof zone, &centre->name, rack, end), f))
 			return -1;
 	}
@@ -142,7 +144,8 @@ static int end_centre(const struct like *like, const struct centre *centre, stru
 	if (!centre->n || !read_token(&p, centre->last.p + centre->last.len, &token) || centre->seen == token ||
 	    (like->set.tokens && like->token[like->set.tokens - 1].token == token))
 		return 0;
-	return nodes_fail(f, "'%.*s' ends before its last token: the text was cut off", (int)centre->name.len, centre->name.p);
+	return nodes_fail(f, "data centre '%.*s' ends before its last token: the output of `nodetool ring` is truncated",
+			  WORD_ARG(centre->name));
 }
 
 int like_cassandra(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
@@ -171,9 +174,11 @@ int like_cassandra(struct like *like, struct nodes *nodes, const char *text, siz
 			centre.last = *w;
 		} else if (n > 1 && !word_among(w, "Address Warning: To Note:")) {
 			rc = take_line(like, nodes, w, n, &centre, f);
+			if (rc > 0 && *w->p == '|')
+				rc = nodes_fail(f, "this is the output of `nodetool status`, which has no tokens: use `nodetool ring`");
 			if (rc > 0)
-				rc = nodes_fail(f, "'%.*s' is no line of `nodetool ring`%s", (int)(stop - at < 60 ? stop - at : 60), at,
-						*w->p == '|' ? " but of `nodetool status`, which has no tokens" : "");
+				rc = nodes_fail(f, "'%.*s' is not a line of `nodetool ring`: expected address, rack, status, state, "
+						"load, ownership and token", (int)(stop - at < 60 ? stop - at : 60), at);
 			if (rc)
 				return rc;
 		}

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
+#include "lib/core/ring/hash.h"
 
 /* A zone's data centre. */
 static struct wire_text centre_of(const struct ring_node *zone)
@@ -12,21 +13,24 @@ static struct wire_text centre_of(const struct ring_node *zone)
 	return word_before(&(struct wire_text){ zone->name, zone->name_len }, '/');
 }
 
-/* Numbers each zone's region after the first zone of its data centre.  Region 0 holds the nodes without a zone. */
+/* Numbers the regions, one per data centre, from 1.  Region 0 holds the nodes without a zone. */
 static void make_regions(struct like *like, const struct nodes *nodes)
 {
 	uint8_t *racks = must_calloc(nodes->zones + (size_t)1, 1);
+	struct numbering centres = { 0 };
+	struct memory memory = { 0 };
 
 	like->region = must_calloc(nodes->zones + (size_t)1, sizeof *like->region);
 	like->region_of = must_calloc(nodes->zones + (size_t)1, sizeof *like->region_of);
 	for (uint32_t z = 1; z <= nodes->zones; z++) {
-		const struct ring_node *zone = &nodes->zone[z - 1];
-		uint32_t same = 1;
+		const struct wire_text centre = centre_of(&nodes->zone[z - 1]);
+		const uint32_t number = numbering_add(&centres, &memory, xxh64(centre.p, centre.len, 0));
 
-		while (!wire_text_equal(centre_of(&nodes->zone[same - 1]), centre_of(zone)))
-			same++;
-		like->region_of[z] = (uint16_t)same;
+		if (number == INDEX_NONE)
+			die_of_memory(sizeof *centres.keys * centres.room);
+		like->region_of[z] = (uint16_t)(number + 1);
 	}
+	memory_release(&memory);
 	for (uint32_t i = 0; i < nodes->n; i++) {
 		uint16_t zone = nodes->at[i].zone;
 
@@ -76,7 +80,7 @@ static int count_copies(struct like *like, const struct nodes *nodes, const char
 	}
 	free(live);
 	if (!wanted || wanted > RING_REPLICAS_MAX)
-		return nodes_fail(f, "'%s' is no number of replicas from 1 to %d", text, RING_REPLICAS_MAX);
+		return nodes_fail(f, "the replication factors in '%s' must add up to between 1 and %d", text, RING_REPLICAS_MAX);
 	return (int)wanted;
 }
 
@@ -123,14 +127,14 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 
 	make_regions(like, nodes);
 	if (simple < 0)
-		return nodes_fail(f, "'%s' is neither SimpleStrategy nor NetworkTopologyStrategy", text);
+		return nodes_fail(f, "the class in '%s' is not supported: use SimpleStrategy or NetworkTopologyStrategy", text);
 	if (n == 1) {
 		w[1] = w[0];
 		w[0] = factor;
 		n = 2;
 	}
 	if (!n || n % 2)
-		return nodes_fail(f, "'%s' is no map of data centres and numbers", text);
+		return nodes_fail(f, "'%s' is not a list of data centres and replication factors, such as dc1:3,dc2:2", text);
 	if (simple) {
 		memset(like->region_of, 0, (nodes->zones + (size_t)1) * sizeof *like->region_of);
 		like->region[0].racks = 0;      /* so that replicas may share a rack */
@@ -142,15 +146,17 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 		if (word_is(&w[i], "class"))
 			continue;
 		if (copies < 0)
-			return nodes_fail(f, "'%.*s' is no number of replicas", (int)w[i + 1].len, w[i + 1].p);
+			return nodes_fail(f, "the replication factor '%.*s' is not a whole number from 0 to %d", WORD_ARG(w[i + 1]),
+					  RING_REPLICAS_MAX);
 		for (size_t j = 0; j < i; j += 2)
 			if (wire_text_equal(w[j], w[i]))
-				return nodes_fail(f, "'%.*s' is there twice", (int)w[i].len, w[i].p);
+				return nodes_fail(f, "'%.*s' is listed twice", WORD_ARG(w[i]));
 		if (simple && all)
 			like->region[0].copies = (uint32_t)copies;
-		else if (simple || !want(like, nodes, all ? NULL : &w[i], (uint32_t)copies))
-			return nodes_fail(f, simple ? "SimpleStrategy has no '%.*s'" : "no node is in the data centre '%.*s'", (int)w[i].len,
-					  w[i].p);
+		else if (simple)
+			return nodes_fail(f, "SimpleStrategy takes only 'replication_factor', and not '%.*s'", WORD_ARG(w[i]));
+		else if (!want(like, nodes, all ? NULL : &w[i], (uint32_t)copies))
+			return nodes_fail(f, "no node is in the data centre '%.*s'", WORD_ARG(w[i]));
 	}
 	return count_copies(like, nodes, text, f);
 }

@@ -65,26 +65,26 @@ nginx_conf() {
 
 @test "nginx: --section says which of several; without it their names are told" {
 	nginx_conf
-	refuses nginx.conf ":4: upstream 'plain': not one with \`hash KEY consistent\`" --like nginx --section plain
+	refuses nginx.conf ":4: upstream 'plain' is not supported: hashring reads only upstreams with \`hash KEY consistent\`" --like nginx --section plain
 	refuses nginx.conf ": no upstream 'other' with \`hash KEY consistent\`" --like nginx --section other
 	sed -i 's/least_conn;/hash $uri consistent;/' nginx.conf
-	refuses nginx.conf ": more than one upstream with \`hash KEY consistent\` (plain, cache): --section says which" --like nginx
+	refuses nginx.conf ": more than one upstream with \`hash KEY consistent\` (plain, cache): choose one with --section NAME" --like nginx
 	run --separate-stderr hashring --like nginx -f nginx.conf --section plain k
 	assert_output 'k	10.9.9.9'
 }
 
-@test "nginx: what may change an owner and is not understood is refused with its line" {
+@test "nginx: an invalid server line is refused with its line number" {
 	nginx_conf
-	sed 's/keepalive 16/sticky cookie/' nginx.conf >bad
-	refuses bad ":11: 'sticky' in an upstream is not understood" --like nginx
 	sed 's/ down/ dwon/' nginx.conf >bad
-	refuses bad ":9: 'dwon' is not understood" --like nginx
+	refuses bad ":9: unknown server parameter 'dwon': did you mean 'down'?" --like nginx
 	sed 's/weight=2/weight=0/' nginx.conf >bad
-	refuses bad ":7: a weight is a whole number from 1 on" --like nginx
+	refuses bad ":7: the weight '0' is not a whole number from 1 to 1000000" --like nginx
 	printf 'server 10.0.0.1:80;\nserver 10.0.0.2:80\n' >bad
-	refuses bad ":2: a statement without its ';'" --like nginx
+	refuses bad ":2: 'server' does not end with ';'" --like nginx
+	printf 'server 10.0.0.1:80\nserver 10.0.0.2:80;\n' >bad
+	refuses bad ":1: missing ';' before the next 'server'" --like nginx
 	printf 'server a%s;\n' "$(printf ' weight=2%.0s' {1..126})" >bad
-	refuses bad ':1: more than 127 words' --like nginx
+	refuses bad ":1: 'server' has more than 125 parameters" --like nginx
 }
 
 haproxy_cfg() {
@@ -126,7 +126,7 @@ haproxy_cfg() {
 	done <"$BATS_TEST_DIRNAME/../fixtures/data/haproxy.answers"
 }
 
-@test "haproxy: defaults of any name, default-server from where it stands, and no line that is not understood" {
+@test "haproxy: defaults of any name, default-server from where it stands, and refusal of invalid lines" {
 	cat >haproxy.cfg <<-'END'
 		defaults base
 			mode http
@@ -148,15 +148,13 @@ haproxy_cfg() {
 		sed "s/$from/$to/" haproxy.cfg >bad
 		refuses bad "$why" --like haproxy
 	done <<-'END'
-		default-server weight 2|use-server a if TRUE|:12: use-server sends requests by other rules than their hash
-		server c|srever c|:13: 'srever' is not understood
-		10.0.0.2:80|& wieght 3|:13: 'wieght' is not understood
-		10.0.0.2:80|& weight "$W"|:13: weight '$W' is no number that HAProxy takes
-		default-server weight 2|.if 0|:12: conditions are not understood: give the configuration without them
-		server c|server "c-$N"|:13: the name c-$N has a variable or quotes in it
-		10.0.0.2:80|& disabled track a|:13: track beside disabled servers is not understood
-		from base$|from none|:9: there are no defaults 'none' before it
-		hash-type consistent|option redispatch|:9: backend 'b': not one with `hash-type consistent` and a balance that hashes
+		server c|srever c|:13: unknown keyword 'srever': did you mean 'server'?
+		10.0.0.2:80|& wieght 3|:13: unknown server parameter 'wieght': did you mean 'weight'?
+		10.0.0.2:80|& weight "$W"|:13: weight '$W' is not a whole number from 0 to 256: replace the variable with its value
+		default-server weight 2|.if 0|:12: '.if' has no matching '.endif'
+		server c|server "c-$N"|:13: the server name c-$N contains a variable or quotes: replace it with the plain name
+		from base$|from none|:9: backend 'b' inherits the defaults 'none', which are not defined above it: concatenate all configuration files
+		hash-type consistent|option redispatch|:9: backend 'b' is not supported: hashring reads only backends with `hash-type consistent` and a hashing `balance` algorithm
 	END
 }
 
@@ -236,7 +234,7 @@ owners_of() {
 @test "haproxy: --bound is its hash-balance-factor: a full server hands on to the next on the circle" {
 	printf 'hash-type consistent\nhash-balance-factor 125\nserver a 10.0.0.1:80\nserver b 10.0.0.2:80 weight 2\n' >servers
 	hashring --like haproxy -f servers --bound 1.25 <keys 2>said >bound
-	assert_equal "$(cat said)" 'hashring: servers: hash-balance-factor 125 (as with --bound 1.25, once requests are open): 2 servers'
+	assert_regex "$(cat said)" "^hashring: servers:2: 'hash-balance-factor' .* --bound 1.25 "
 	# Of the first n keys no server ever has more than its places.
 	awk -F '\t' '{ n[$2]++; all = int((NR * 125 + 99) / 100)
 		if (n["a"] > all / 3 + 1 || n["b"] > all * 2 / 3 + 1) exit 1 }' bound
@@ -272,7 +270,7 @@ twemproxy_yml() {
 	twemproxy_yml
 	run hashring --like twemproxy -f nutcracker.yml k
 	assert_failure 3
-	assert_output 'hashring: nutcracker.yml: more than one pool (alpha, beta): --section says which'
+	assert_output 'hashring: nutcracker.yml: more than one pool (alpha, beta): choose one with --section NAME'
 	run hashring --like twemproxy -f nutcracker.yml --section alpha 'a{user:1}' 'user:1' '{user:1}b'
 	assert_line --index 0 'hashring: nutcracker.yml: pool alpha, hash md5, hash_tag {}: 2 servers'
 	assert_equal "$(cut -f2 <<<"${output#*$'\n'}" | uniq | wc -l)" 1
@@ -412,9 +410,9 @@ ring_txt() {
 	run --separate-stderr hashring --like cassandra -f ring.txt --explain 123
 	assert_line 'node       10.0.0.2 (weight 1, zone DC_1/#1_Up)'
 	head -n 8 ring.txt >cut.txt
-	refuses cut.txt ":8: 'DC 1' ends before its last token: the text was cut off" --like cassandra
+	refuses cut.txt ":8: data centre 'DC 1' ends before its last token: the output of \`nodetool ring\` is truncated" --like cassandra
 	printf 'Datacenter: a\n|/ State=Normal\n' >status.txt
-	refuses status.txt ":2: '|/ State=Normal' is no line of \`nodetool ring\` but of \`nodetool status\`, which has no tokens" --like cassandra
+	refuses status.txt ":2: this is the output of \`nodetool status\`, which has no tokens: use \`nodetool ring\`" --like cassandra
 }
 
 @test "cassandra: a strategy that is neither is refused, and the whole statement is taken" {
@@ -427,11 +425,11 @@ ring_txt() {
 		assert_failure 2
 		assert_line --index 1 --partial "--replication: $why"
 	done <<-'END'
-		{'class': 'LocalStrategy'}|'{'class': 'LocalStrategy'}' is neither SimpleStrategy nor NetworkTopologyStrategy
-		{'class': 'SimpleStrategy', 'dc1': 1}|SimpleStrategy has no 'dc1'
-		dc1:x|'x' is no number of replicas
-		dc1|'dc1' is no number of replicas
-		dc1:0|'dc1:0' is no number of replicas from 1 to 255
+		{'class': 'LocalStrategy'}|the class in '{'class': 'LocalStrategy'}' is not supported
+		{'class': 'SimpleStrategy', 'dc1': 1}|SimpleStrategy takes only 'replication_factor', and not 'dc1'
+		dc1:x|the replication factor 'x' is not a whole number from 0 to 255
+		dc1|the replication factor 'dc1' is not a whole number from 0 to 255
+		dc1:0|the replication factors in 'dc1:0' must add up to between 1 and 255
 	END
 }
 

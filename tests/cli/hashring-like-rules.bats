@@ -1,0 +1,244 @@
+#!/usr/bin/env bats
+# hashring --like haproxy and nginx: warnings about directives that change the owners, silence about the others, and
+# limits. tests/peers/hashring-like.bats checks the same tables of rules against the running programs.
+# bats file_tags=tool:hashring,tier:quick
+
+# shellcheck disable=SC2016,SC2154 # configurations have dollars of their own; bats sets stderr
+
+bats_require_minimum_version 1.5.0
+load hashring
+load like
+
+data=$BATS_TEST_DIRNAME/../fixtures/data
+
+# warns_at PROGRAM LINES [OPTION...]: hashring accepts the file "conf", and warns of exactly these lines.
+warns_at() {
+	hashring --like "$1" -f conf "${@:3}" 192.0.2.1 >out 2>err || fail "$(cat err conf)"
+	[ "$(sed -n 's/^hashring: conf:\([0-9]*\): .*/\1/p' err | sort -n | paste -sd ' ')" = "$2" ] ||
+		fail "expected warnings at '$2': $(cat err && cat -n conf)"
+}
+
+# refuses PROGRAM MESSAGE
+refuses() {
+	run -3 hashring --like "$1" -f conf 192.0.2.1
+	assert_output --partial "hashring: conf:$2"
+}
+
+# check_rules PROGRAM GENERATOR: reads lines VERDICT|HASHED|RULE.
+check_rules() {
+	while IFS='|' read -r verdict hashed rule; do
+		"$2" b "$hashed" "$rule" >conf
+		if [ "$verdict" = warns ]; then warns_at "$1" 2; else warns_at "$1" ''; fi
+	done
+}
+
+@test "haproxy: a rule gets a warning if and only if it changes the owners" {
+	check_rules haproxy haproxy_backend <"$data/haproxy.rules"
+	haproxy_backend b uri 'http-request set-path /v1%[path]' >conf
+	warns_at haproxy 2
+	assert_equal "$(head -n 1 err)" "hashring: conf:2: 'http-request set-path' changes the value that 'balance uri' hashes, and \
+hashring does not apply it: pass the changed values as keys"
+}
+
+@test "haproxy: Lua, old keywords, load limits and run-time weights get a warning" {
+	check_rules haproxy haproxy_backend <<-'END'
+		warns|uri|http-request lua.route
+		quiet|source|http-request lua.route
+		warns|uri|http-request set-header Host origin
+		warns|uri|reqrep ^([^\ :]*)\ /static/(.*) \1\ /\2
+		quiet|hdr(x)|reqrep ^([^\ :]*)\ /static/(.*) \1\ /\2
+		warns|hdr(host)|reqirep ^Host:\ www Host:\ origin
+		quiet|uri|reqirep ^Accept:\ a Accept:\ b
+		warns|hash req.cook(id)|http-request del-header Cookie
+		warns|hdr(x-id)|unique-id-header X-ID
+		warns|source|persist rdp-cookie
+		warns|uri|hash-balance-factor 150
+		quiet|uri|hash-balance-factor 0
+		warns|uri|hash-preserve-affinity maxconn
+		quiet|uri|hash-preserve-affinity always
+		warns|uri|load-server-state-from-file global
+		warns|uri|server a 10.0.0.1:80 agent-check agent-port 1
+		warns|uri|server-template web 3 web.example:80 resolvers dns
+		quiet|uri|server-template web 3 10.0.0.1:80
+		warns|uri|future-keyword on
+		warns|uri|server a 10.0.0.1:80 future-parameter 5 weight 2
+	END
+	printf 'balance uri\nhash-type consistent\ncookie S insert\nserver a h:1\n' >conf
+	warns_at haproxy ''
+	haproxy_backend b uri '' | sed '/^mode/d' >conf
+	warns_at haproxy 3
+	haproxy_backend b 'hash var(txn.a)' 'http-request set-var(txn.a) src' >conf
+	refuses haproxy "2: cannot determine that the hashed variable 'txn.a' holds text"
+}
+
+@test "haproxy: rules count in the defaults and frontends that a request passes through, and only there" {
+	cat >conf <<-'END'
+		defaults front
+			http-request set-path /2
+			default_backend cache
+			hash-balance-factor 150
+		defaults back
+			mode http
+			http-request set-path /7
+			hash-balance-factor 150
+		defaults unused
+			http-request set-path /10
+		frontend inherits from front
+			http-request set-path /12
+		frontend overrides from front
+			http-request set-path /14
+			default_backend other
+		listen by-rule from back
+			http-request set-path /17
+			stick on src
+			use_backend cache if TRUE
+		frontend by-sample from back
+			http-request set-path /21
+			use_backend %[req.hdr(x)]
+		frontend by-other-prefix from unused
+			http-request set-path /24
+			use_backend app-%[req.hdr(x)]
+		backend other from elsewhere
+			http-request set-path /27
+			server a h:1
+		listen cache from back
+			http-request set-path /30
+			hash-balance-factor 0
+			balance uri
+			hash-type consistent
+			server a h:1
+	END
+	warns_at haproxy '2 7 12 17 21 30'
+}
+
+@test "haproxy: track gets a warning only if the tracked server may be disabled" {
+	printf '%s\n' 'backend checks' 'server up h:1' 'server off h:2 disabled' 'backend b' 'balance source' \
+		'hash-type consistent' 'server a h:1 track checks/up' 'server b h:2 track checks/off' >conf
+	warns_at haproxy 8
+}
+
+@test "haproxy: a condition is refused only if it encloses a line that affects the owners" {
+	cat >conf <<-'END'
+		global
+		.if defined(THREADS)
+			nbthread 2
+		.endif
+		.if feature(OPENSSL)
+		backend b
+			balance source
+			hash-type consistent
+		.if streq("$TLS",1)
+			default-server ssl verify none
+			timeout server 5s
+		.endif
+		.if 0
+			server never h:1
+		.elif 1
+			server a h:1
+		.else
+			server never h:1
+		.endif
+			server b h:2
+		.endif
+		backend other
+		.if defined(X)
+			server x h:1
+		.endif
+	END
+	warns_at haproxy ''
+	assert_regex "$(<err)" ': 2 servers$'
+	cp conf good
+	sed 's/verify none/weight 2/' good >conf
+	refuses haproxy "10: 'default-server' affects the owners but depends on the condition on line 9"
+	sed 's/if 0/if defined(A)/' good >conf
+	refuses haproxy "14: 'server' affects the owners but depends on the condition on line 13"
+	printf '%s\n' 'backend b' 'balance source' 'hash-type consistent' 'server a h:1' '.if defined(A)' 'backend c' .endif \
+		'server b h:2' >conf
+	refuses haproxy '8: a condition decides which section this line belongs to'
+}
+
+@test "nginx: a directive gets a warning if and only if it changes the owners" {
+	check_rules nginx nginx_site <"$data/nginx.rules"
+	check_rules nginx nginx_site <<-'END'
+		warns|$uri|index index.php; location / { } location ~ \.php$ { PASS }
+		warns|$http_x_key|location / { more_set_input_headers 'X-Key: a'; PASS }
+		quiet|$http_x_key|location / { more_clear_input_headers X-Key-2; PASS }
+		warns|$uri|location / { rewrite_by_lua_block { ngx.req.set_uri("/a") } PASS }
+		warns|$uri|location / { access_by_lua_file a.lua; PASS }
+		warns|$key|location / { set_by_lua_block $key { return "a" } PASS }
+		quiet|$uri|location / { access_by_lua_block { ngx.log(ngx.ERR, #ngx.var.uri) } PASS }
+		quiet|$uri|location / { rewrite ^ /a break; proxy_pass http://other; }
+		quiet|$key|location /a { set $key a; } location / { set $other a; PASS }
+	END
+	{
+		echo 'map $uri $other { default a; rewrite b; }'
+		echo 'map $uri $key { default a; }'
+		nginx_site b '$host$key' 'location / { PASS }'
+	} >conf
+	warns_at nginx 2
+}
+
+@test "nginx: an upstream's own directives get a warning if they override the hash or the servers" {
+	while IFS='|' read -r lines directive; do
+		printf 'upstream u { hash $uri consistent;\n%s\nserver a; server b; }\n' "$directive" >conf
+		warns_at nginx "$lines"
+	done <<-'END'
+		2|sticky cookie id;
+		2|server c resolve;
+		2|server c service=http resolve;
+		2|state /var/lib/nginx/u.state;
+		2|future_directive on;
+		1|server c weight=8 down;
+		|server c.example down; zone u 64k; keepalive 8; check interval=3000;
+	END
+}
+
+@test "nginx: the last balancing method of an upstream counts" {
+	printf 'upstream u { ip_hash; hash $a consistent;\nhash $b consistent;\nserver a; }\n' >conf
+	warns_at nginx ''
+	assert_regex "$(<err)" 'hash \$b consistent'
+	sed -i 's/server a;/least_conn; &/' conf
+	refuses nginx "3: 'least_conn' replaces the consistent hash on line 2"
+	echo 'upstream v { hash $c consistent; server b; }' >>conf
+	warns_at nginx ''
+}
+
+@test "nginx: Lua blocks and long statements elsewhere do not disturb the upstream" {
+	cat >conf <<-'END'
+		init_by_lua_block {
+			-- it's a comment with a {
+			local t = { "}", '\'{', [==[ ]] { " ]==] } --[[ ' {
+			]] if #t > 0 then return { } end
+		}
+		upstream lua { server 0.0.0.1; balancer_by_lua_block { pick("{") } }
+		upstream u { hash $uri consistent; server a;
+			sticky route $a; }
+	END
+	echo "server { server_name $(echo name{1..300}); }" >>conf
+	warns_at nginx 8
+}
+
+@test "nginx: an upstream's include is read from the output of nginx -T, and is refused otherwise" {
+	printf 'upstream u { hash $uri consistent; server a; include pool/*.conf; }\n' >conf
+	refuses nginx "1: 'include pool/*.conf' can add servers"
+	printf '%s\n' '# configuration file /etc/nginx/nginx.conf:' "$(<conf)" '# configuration file /etc/nginx/pool/b.conf:' \
+		'server b;' '# configuration file /etc/nginx/pool/old/c.conf:' 'server c;' >dump
+	mv dump conf
+	warns_at nginx ''
+	assert_regex "$(<err)" ': 2 servers$'
+}
+
+@test "too many servers, nested blocks and warnings are cut short" {
+	{
+		printf 'backend b\nbalance source\nhash-type consistent\n'
+		printf 'server-template s%d- 65535 h:1\n' {1..17}
+	} >conf
+	refuses haproxy '1: the backend has more than 1048576 servers'
+	printf '.if 1\n%.0s' {0..100} >conf
+	refuses haproxy "101: '.if' blocks are nested more than 100 deep"
+	printf 'a {%.0s' {0..1000} >conf
+	refuses nginx '1: blocks are nested more than 1000 deep'
+	haproxy_backend b uri "$(printf 'use-server s1 if a%d\n' {1..30})" >conf
+	warns_at haproxy "$(echo {2..21})"
+	assert_regex "$(<err)" 'more than 20 warnings'
+}
