@@ -65,6 +65,7 @@ static int find_backend(const struct like *like, const struct haproxy_file *file
 	struct like_sections sum = { 0 };
 	uint64_t found_servers = 0;
 
+	*found = file->section;
 	flags[0] = QUALIFIES;
 	for (uint32_t i = 0; i < file->sections; i++) {
 		const struct haproxy_section *s = &file->section[i];
@@ -76,7 +77,7 @@ static int find_backend(const struct like *like, const struct haproxy_file *file
 		servers = wanted || s->kind == HAPROXY_DEFAULTS ? survey(file, s, &flags[i]) : 0;
 		if (!wanted || !servers)
 			continue;
-		if (s->missing.len)
+		if (s->missing.len && (!sum.n || flags[i] == QUALIFIES))
 			incomplete = s;
 		if (flags[i] != QUALIFIES) {
 			like_near(&sum, &s->name, s->line);
@@ -87,8 +88,7 @@ static int find_backend(const struct like *like, const struct haproxy_file *file
 		found_servers = servers;
 	}
 	free(flags);
-	if (incomplete && (!sum.n || (sum.n == 1 && (*found)->missing.len))) {
-		incomplete = sum.n ? *found : incomplete;
+	if (incomplete && (!sum.n || (sum.n == 1 && incomplete == *found))) {
 		f->line = incomplete->line;
 		return nodes_fail(f, "backend '%.*s' inherits the defaults '%.*s', which are not defined above it: concatenate "
 				  "all configuration files", WORD_ARG(incomplete->name), WORD_ARG(incomplete->missing));
@@ -276,7 +276,7 @@ static int read_backend(struct like *like, struct nodes *nodes, const struct hap
 
 int like_haproxy(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
-	const struct haproxy_section *backend = NULL;
+	const struct haproxy_section *backend;
 	struct haproxy_file file;
 	int rc = haproxy_file_read(&file, (struct wire_text){ text, len }, f);
 

@@ -76,7 +76,7 @@ static uint32_t find_defaults(const struct parser *p, const struct wire_text *na
 {
 	const uint32_t number = numbering_find(&p->names, xxh64(name->p, name->len, 0));
 
-	return number == INDEX_NONE ? RING_NONE : p->named[number];
+	return number < p->named_room ? p->named[number] : RING_NONE;
 }
 
 static void add_defaults(struct parser *p, const struct wire_text *name, uint32_t position)

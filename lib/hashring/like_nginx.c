@@ -254,8 +254,13 @@ static int take_include(struct reader *r, const struct nginx_statement *s, struc
 		if (take_included_file(r, content, f))
 			return -1;
 	}
-	if (found || strpbrk(pattern, "*?["))   /* a pattern with wildcards may match no file */
+	if (found)
 		return 0;
+	if (strpbrk(pattern, "*?[")) {
+		like_warn(r->like, s->line, "'include %.*s' matches no file in this output of `nginx -T`: check that the output "
+			  "is complete", WORD_ARG(*given));
+		return 0;
+	}
 	return nodes_fail(f, "'include %.*s' can add servers, and hashring does not open included files: pass the output "
 			  "of `nginx -T` to -f", WORD_ARG(*given));
 }

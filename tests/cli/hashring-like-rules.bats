@@ -226,6 +226,8 @@ hashring does not apply it: pass the changed values as keys"
 	mv dump conf
 	warns_at nginx ''
 	assert_regex "$(<err)" ': 2 servers$'
+	sed -i '3,$d' conf
+	warns_at nginx 2
 }
 
 @test "too many servers, nested blocks and warnings are cut short" {

@@ -63,7 +63,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(*fault.why);
 	else if ((ring_algo_traits(like.algo) & RING_TOKENED) && like_tokens(&like, &nodes) != RING_NONE)
 		assert(nodes.n);
-	else if (len + 1 < size && like_replication(&like, &nodes, text + len + 1, &fault) < 0)
+	else if ((ring_algo_traits(like.algo) & RING_TOKENED) && len + 1 < size &&
+		 like_replication(&like, &nodes, text + len + 1, &fault) < 0)
 		assert(*fault.why);
 	else
 		check_ring(&like, &nodes);

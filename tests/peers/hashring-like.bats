@@ -3,7 +3,7 @@
 # warns of, and a Redis Cluster has the owners that hashring reads from it.
 # bats file_tags=tool:hashring,tier:peers
 
-# shellcheck disable=SC2016,SC2154 # configurations have dollars of their own; bats sets stderr
+# shellcheck disable=SC2016,SC2030,SC2031 # configurations have dollars of their own; each test has its own pids
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -181,9 +181,9 @@ has_slots() {
 assert_redis_owners() {
 	sed 's/^/get /' keys | redis a --csv |
 		sed -E "s/.*MOVED [0-9]+ ([0-9.:]+).*/\\1/; t; s/.*/127.0.0.1:$(<a/port)/" >live
-	redis a cluster nodes >nodes
+	redis a cluster nodes >table
 	redis a cluster saveconfig
-	assert_equal "$(hashring --like redis -f nodes <keys | cut -f2)" "$(<live)"
+	assert_equal "$(hashring --like redis -f table <keys | cut -f2)" "$(<live)"
 	assert_equal "$(hashring --like redis -f a/nodes.conf <keys | cut -f2)" "$(<live)"
 }
 
@@ -200,7 +200,7 @@ assert_redis_owners() {
 	redis b cluster meet 127.0.0.1 "$(<c/port)" $(($(<c/port) + 1))
 	for node in a b c; do eventually knows_all $node; done
 	assert_redis_owners
-	cp nodes before
+	cp table before
 
 	# Node c has the greatest epoch, so its claim to the slots of the first 50 keys prevails.
 	target=$(redis c cluster myid)
@@ -208,15 +208,15 @@ assert_redis_owners() {
 	sed "s/.*/cluster setslot & node $target/" moved | redis c >/dev/null
 	eventually has_slots a "$target" "$(wc -l <moved)"
 	assert_redis_owners
-	assert_equal "$(hashring --like redis --diff --slots before nodes | cut -f1)" "$(<moved)"
+	assert_equal "$(hashring --like redis --diff --slots before table | cut -f1)" "$(<moved)"
 
-	slot=$(hashring --like redis -f nodes --slots --only "127.0.0.1:$(<a/port)" | sed -n 1p)
+	slot=$(hashring --like redis -f table --slots --only "127.0.0.1:$(<a/port)" | sed -n 1p)
 	redis c cluster setslot "$slot" importing "$(redis a cluster myid)"
 	redis a cluster setslot "$slot" migrating "$target"
 	assert_redis_owners
-	run -0 hashring --like redis -f nodes k
+	run -0 hashring --like redis -f table k
 	assert_output --partial "slot $slot is migrating to 127.0.0.1:$(<c/port):"
-	redis c cluster nodes >nodes
-	run -0 hashring --like redis -f nodes k
+	redis c cluster nodes >table
+	run -0 hashring --like redis -f table k
 	assert_output --partial "slot $slot is being imported from 127.0.0.1:$(<a/port):"
 }
