@@ -305,6 +305,7 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 {
 	const char *given = conf->list_name ? conf->list_name : "--nodes";
 	char out[48] = "";
+	uint32_t servers;
 
 	s->nodes.algo = s->like.algo = conf->algo;
 	s->nodes.like = conf->like;
@@ -317,10 +318,11 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 	if (!conf->like)
 		return 0;
 	s->algo = s->like.algo;
+	servers = s->nodes.n - s->like.placeholders;
 	if (s->like.out)
 		snprintf(out, sizeof out, ", %u of them down or backup", s->like.out);
 	warn("%s: %s: %u server%s%s", conf->list ? given : conf->file, *s->like.said ? s->like.said : ring_algo_name(s->algo),
-	     s->nodes.n, s->nodes.n == 1 ? "" : "s", out);
+	     servers, servers == 1 ? "" : "s", out);
 	return 0;
 }
 

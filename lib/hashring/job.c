@@ -156,6 +156,9 @@ struct route job_route(const struct job *j, struct fleet *fl)
 	uint32_t other = RING_NONE;
 	struct nodes_fault fault;
 
+	if (fl->state.like.set.slot && (j->replicas > 1 || j->bound))
+		die_usage("%s cannot be used with the output of `cluster nodes`: Redis Cluster stores each key on one master",
+			  j->bound ? "--bound" : "--replicas");
 	if (j->other) {
 		other = nodes_other(&fl->state.nodes, j->other, &fault);
 		if (other == RING_NONE)
