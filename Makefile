@@ -10,7 +10,7 @@ CFLAGS ?= -O2 -g
 BUILD  ?= build$(if $(SAN),/san)
 
 # What building and the demo need.
-PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev jq
+PACKAGES = gcc libc6-dev libsodium-dev libjansson-dev libuv1-dev libyaml-dev jq
 ifeq ($(CC),clang)
 PACKAGES += clang
 endif
@@ -36,6 +36,8 @@ ALL_CFLAGS  = $(BASE_CFLAGS) $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover
 ALL_LDFLAGS = -pthread $(if $(SAN),-fsanitize=$(SAN)) $(LDFLAGS)
 NM  ?= nm
 LIBS = -ljansson -lsodium -luv -lm
+# Only lib/hashring uses libyaml. A test links with all modules, and depends on libyaml only if it calls that code.
+YAML_LIBS = -Wl,--as-needed -lyaml
 
 TOOLS   = $(basename $(notdir $(wildcard cmd/*.c)))
 LIB_FILES := $(sort $(shell find lib -name '*.[ch]'))
@@ -87,7 +89,8 @@ Q = $(if $(V),,@echo "  $(1)  $(patsubst $(BUILD)/%,%,$@)";)
 # The recipe that links a program from its prerequisites. A target adds flags and libraries in OWN_LDFLAGS and OWN_LIBS.
 define LINK
 @mkdir -p $(@D)
-$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(OWN_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(OWN_LIBS) $(LIBS)
+$(call Q,LINK)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(OWN_LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(OWN_LIBS) $(LIBS) \
+	$(if $(filter %/hashring.a $(BUILD)/libfaultline.a,$^),$(YAML_LIBS))
 endef
 ARCHIVE = $(call Q,AR  )rm -f $@ && $(AR) rcsD $@ $(filter %.o,$^)
 
@@ -362,7 +365,7 @@ fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 build/fuzz/%: tests/fuzz/%.c $(SOURCES)
 	@mkdir -p $(@D)
 	$(call Q,FUZZ)clang -O1 -g $(BASE_CFLAGS) -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all $(OWN_LDFLAGS) \
-		-o $@ $^ $(LIBS)
+		-o $@ $^ $(LIBS) $(YAML_LIBS)
 
 # This target shrinks the limits of lib/node/keys.
 build/fuzz/kv_limits: OWN_LDFLAGS = -DFAULTLINE_KNOBS
