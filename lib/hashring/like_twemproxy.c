@@ -10,6 +10,8 @@
 #include "lib/core/ring/hash.h"
 #include "lib/hashring/yaml_tree.h"
 
+enum { FILE_BYTES_MAX = 4 << 20, SERVERS_MAX = 100000 };
+
 /* If a key has a hash tag, only the tag is hashed. */
 static struct ring_key tagged(const struct ring_settings *set, struct ring_key key, uint8_t room[16])
 {
@@ -81,8 +83,6 @@ static int take_server(struct like *like, struct nodes *nodes, struct wire_text 
 
 static int take_servers(struct like *like, struct nodes *nodes, const struct yaml_value *servers, struct nodes_fault *f)
 {
-	enum { SERVERS_MAX = 100000 };
-
 	if (servers->kind != YAML_SEQUENCE && servers->len)
 		return nodes_fail(f, "servers must be a list: write one '- HOST:PORT:WEIGHT' per line");
 	YAML_EACH_ITEM(server, servers) {
@@ -201,6 +201,8 @@ int like_twemproxy(struct like *like, struct nodes *nodes, const char *text, siz
 		} while (!rc && next_line(&line));
 		return rc;
 	}
+	if (len > FILE_BYTES_MAX)
+		return nodes_fail(f, "the YAML is larger than %d MiB: remove the pools that are not needed", FILE_BYTES_MAX >> 20);
 	rc = yaml_tree_parse(&tree, text, len, f) ? -1 : take_documents(like, nodes, tree.root, f);
 	yaml_tree_release(&tree);
 	return rc;

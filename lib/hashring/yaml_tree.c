@@ -66,14 +66,19 @@ static int count_bytes(struct builder *b, size_t bytes)
 			  YAML_TREE_BYTES_MAX >> 20);
 }
 
+static int fail_values(struct nodes_fault *f)
+{
+	return nodes_fail(f, "the YAML has more than %d keys and values when its aliases are expanded: "
+			  "remove the parts that are not needed", YAML_TREE_VALUES_MAX);
+}
+
 /* Makes room for `values` more values, which are nested `height` levels deep. */
 static int reserve(struct builder *b, uint32_t values, uint32_t height)
 {
 	struct anchor *parent = &b->open[b->depth].anchor;
 
 	if (b->values + values > YAML_TREE_VALUES_MAX)
-		return nodes_fail(b->fault, "the YAML has more than %d values when its aliases are expanded: "
-				  "remove the parts that are not needed", YAML_TREE_VALUES_MAX);
+		return fail_values(b->fault);
 	if (b->depth + height > YAML_TREE_DEPTH_MAX)
 		return nodes_fail(b->fault, "the YAML is nested more than %d levels deep", YAML_TREE_DEPTH_MAX);
 	if (parent->height < height + 1)
@@ -283,6 +288,23 @@ static size_t count_tag_directives(const char *at, const char *end)
 	return n;
 }
 
+/* Counts punctuation, which finds most oversized files many times faster than libyaml can. */
+static bool has_too_many_values(const char *text, size_t len)
+{
+	size_t pairs = 0, commas = 0, dashes = 0;
+
+	for (size_t i = 1; i + 1 < len; i++) {
+		bool before_space = text[i + 1] == ' ' || text[i + 1] == '\n' || text[i + 1] == '\r';
+
+		pairs += text[i] == ':' && (before_space || text[i - 1] == '"');
+		dashes += text[i] == '-' && before_space;
+		commas += text[i] == ',';
+		if (2 * pairs + dashes > YAML_TREE_VALUES_MAX || commas > YAML_TREE_VALUES_MAX)
+			return true;
+	}
+	return false;
+}
+
 int yaml_tree_parse(struct yaml_tree *tree, const char *text, size_t len, struct nodes_fault *f)
 {
 	*tree = (struct yaml_tree){ 0 };
@@ -292,6 +314,8 @@ int yaml_tree_parse(struct yaml_tree *tree, const char *text, size_t len, struct
 				  YAML_TREE_BYTES_MAX >> 20);
 	if (count_tag_directives(text, text + len) > TAG_DIRECTIVES_MAX)
 		return nodes_fail(f, "the YAML has more than %d %%TAG directives", TAG_DIRECTIVES_MAX);
+	if (has_too_many_values(text, len))
+		return fail_values(f);
 	if (parse(tree, text, len, f) && (len > REPAIR_BYTES_MAX || !parse_repaired(tree, text, len)))
 		return -1;
 	f->line = 0;

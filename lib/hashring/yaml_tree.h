@@ -11,7 +11,7 @@
 
 enum {
 	YAML_TREE_BYTES_MAX = 32 << 20, /* of the text, and of all scalars */
-	YAML_TREE_VALUES_MAX = 2000000, /* keys, scalars and collections */
+	YAML_TREE_VALUES_MAX = 2500000, /* keys, scalars and collections */
 	YAML_TREE_DEPTH_MAX = 64,       /* libyaml's time per token grows with the depth */
 };
 

@@ -69,7 +69,9 @@ repeat() {
 	{ echo 'a0: &a0 [x]'; for i in {1..70}; do echo "a$i: &a$i [*a$((i - 1))]"; done; } >conf
 	refused ':64: the YAML is nested more than 64 levels deep'
 	{ echo 'a0: &a0 [x]'; for i in {1..40}; do echo "a$i: &a$i [*a$((i - 1)), *a$((i - 1))]"; done; } >conf
-	refused ':20: the YAML has more than 2000000 values'
+	refused ':20: the YAML has more than 2500000 keys and values'
+	{ echo 'a: ['; head -c 2600000 /dev/zero | tr '\0' ,; } >conf
+	refused ': the YAML has more than 2500000 keys and values'
 	{ echo "a: &a $(repeat 10000 xxxxxxxxxx)"; echo "b: [$(repeat 400 '*a,')]"; } >conf
 	refused ':2: the YAML has more than 32 MiB of text'
 	repeat 100 '%%TAG !t%d! x\n' >conf
