@@ -2,8 +2,8 @@
  * bars: the list of nodes, a bar each: how long is its share, a tick is its ideal.
  *
  * Up to 20 nodes stand in one block, up to 40 in two.  Of more the ten at either
- * end are listed, and a histogram has them all.  In a plan what a node keeps is
- * pale, what it takes is hatched and what it gives is an empty outline.
+ * end are listed, and a histogram has them all.  In a plan each node has a pale
+ * bar for the time before the change, and a solid bar for the time after it.
  */
 #include "lib/base/err.h"
 #include "lib/base/svg.h"
@@ -25,7 +25,7 @@ struct scored {
 };
 
 struct block {
-	const char *title;              /* or NULL */
+	const char *title;
 	const struct scored *at;
 	uint32_t n;
 };
@@ -71,12 +71,12 @@ static int by_score_rising(const void *a, const void *b)
 static const char *end_title(const struct picture *p, bool least)
 {
 	if (p->plan)
-		return least ? "Who loses most" : "Who gains most";
+		return least ? "Largest losses" : "Largest gains";
 	if (p->circle)
-		return least ? "Least share for its weight" : "Greatest share for its weight";
+		return least ? "Smallest fraction for the weight" : "Largest fraction for the weight";
 	if (p->weighted)
-		return least ? "Least weight" : "Greatest weight";
-	return least ? "The last" : "The first";
+		return least ? "Smallest weights" : "Largest weights";
+	return least ? "Last nodes" : "First nodes";
 }
 
 /* The ten at either end; in a plan only who gains and who loses. */
@@ -105,7 +105,7 @@ static void make_blocks(struct bars *b)
 	for (uint32_t i = 0; i < p->rows; i++) {
 		const struct row *r = &p->row[i];
 
-		b->longest = fmax(b->longest, fmax(fmax(r->share[IS], r->ideal[IS]), r->share[WAS]));
+		b->longest = fmax(b->longest, fmax(fmax(r->share[IS], r->ideal[IS]), fmax(r->share[WAS], r->ideal[WAS])));
 		if (!many || p->plan || r->weight[IS])
 			b->list[n++] = (struct scored){ i, score(p, r) };
 	}
@@ -114,8 +114,8 @@ static void make_blocks(struct bars *b)
 	} else {
 		b->blocks = n > BLOCK_ROWS ? 2 : 1;
 		half = (n + b->blocks - 1) / b->blocks;
-		b->block[0] = (struct block){ .at = b->list, .n = half };
-		b->block[1] = (struct block){ .at = b->list + half, .n = n - half };
+		b->block[0] = (struct block){ "Fraction of the keys per node", b->list, half };
+		b->block[1] = (struct block){ "", b->list + half, n - half };
 	}
 	b->left_out = p->rows - b->block[0].n - b->block[1].n;
 	b->row_height = p->rows <= 8 ? 28 : p->rows <= 12 ? 24 : 20;
@@ -150,7 +150,9 @@ static void place_columns(struct bars *b)
 	if (p->weighted)
 		b->weight_x = x += p->plan ? 66 : 46;
 	b->bar_x = x + 12;
-	b->bar_width = b->blocks == 1 ? 220 : 120;
+	b->bar_width = b->blocks > 1 ? 120 : 220;
+	if (b->blocks == 1 && (p->plan || !p->runs.n))
+		b->bar_width = fmax(b->bar_width, COLUMN_WIDTH - b->bar_x - (1 + p->plan) * (52 + 7 * b->decimals) - p->circle * 54);
 	x = b->bar_x + b->bar_width;
 	for (unsigned i = 0; i < values; i++)
 		b->value_x[i] = x += p->circle && i == values - 1 ? 54 : 52 + 7 * b->decimals;
@@ -170,7 +172,7 @@ struct bars *bars_new(const struct picture *p)
 /* Where the rows and the line below them end. */
 static double list_height(const struct bars *b)
 {
-	return (b->cut ? TITLE : 0) + HEAD + block_rows(b) * b->row_height + (b->left_out ? NOTE : 0);
+	return TITLE + HEAD + block_rows(b) * b->row_height + (b->left_out ? NOTE : 0);
 }
 
 struct size bars_size(const struct bars *b)
@@ -187,33 +189,27 @@ static void put_rect(FILE *out, double x, double y, double width, double height,
 		svg_num(height).s, look);
 }
 
-static void put_fill(FILE *out, const struct bars *b, double x, double width, struct colour fill)
-{
-	fprintf(out, "<rect x='%s' y='3' width='%s' height='%s' fill='%s'/>", svg_num(x).s, svg_num(width).s,
-		svg_num(b->row_height - 7).s, fill.s);
-}
-
-static void put_bar(FILE *out, const struct bars *b, uint32_t row)
+/* Draws the bar of one time between `top` and `top + height`, with a mark at the fair fraction. */
+static void put_bar(FILE *out, const struct bars *b, uint32_t row, enum when t, double top, double height)
 {
 	const struct row *r = &b->p->row[row];
-	double scale = b->bar_width / b->longest, was = r->share[WAS] * scale, is = r->share[IS] * scale;
-	struct svg_num ideal = svg_num(b->bar_x + r->ideal[IS] * scale), tick = svg_num(b->row_height - 3);
+	const double scale = b->bar_width / b->longest;
+	struct svg_num fair = svg_num(b->bar_x + r->ideal[t] * scale), y = svg_num(top), h = svg_num(height);
 
-	if (!b->p->plan) {
-		put_fill(out, b, b->bar_x, is, colour_of(row));
-	} else {
-		put_fill(out, b, b->bar_x, fmin(was, is), colour_pale(row));
-		if (is > was) {
-			put_fill(out, b, b->bar_x + was, is - was, colour_of(row));
-			put_rect(out, b->bar_x + was, 3, is - was, b->row_height - 7, "fill='url(#moved)'");
-		} else if (was - is > 1) {
-			put_rect(out, b->bar_x + is + 0.5, 3.5, was - is - 1, b->row_height - 8,
-				 "fill='none' stroke='#777' stroke-dasharray='2 2'");
-		}
-	}
-	if (r->weight[IS])
-		fprintf(out, "<path stroke='#fcfcfa' stroke-width='4' d='M%s 1v%s'/><path stroke='#1a1a1a' stroke-width='1.6' "
-			"d='M%s 1v%s'/>", ideal.s, tick.s, ideal.s, tick.s);
+	if (!r->weight[t])
+		return;
+	fprintf(out, "<rect x='%s' y='%s' width='%s' height='%s' fill='%s'/>", svg_num(b->bar_x).s, y.s,
+		svg_num(r->share[t] * scale).s, h.s, t == WAS ? colour_pale(row).s : colour_of(row).s);
+	fprintf(out, "<path stroke='#fcfcfa' stroke-width='4' d='M%s %sv%s'/><path stroke='#1a1a1a' stroke-width='1.6' "
+		"d='M%s %sv%s'/>", fair.s, y.s, h.s, fair.s, y.s, h.s);
+}
+
+static void put_bars(FILE *out, const struct bars *b, uint32_t row)
+{
+	const double height = b->row_height - 6, before = b->p->plan ? round(height * 0.4) : 0;
+
+	put_bar(out, b, row, WAS, 3, before);
+	put_bar(out, b, row, IS, 3 + before, height - before);
 }
 
 static void put_value(FILE *out, double x, double y, const char *text)
@@ -246,7 +242,7 @@ static const char *state(const struct bars *b, const struct row *r)
 	if (b->p->plan && !r->in[WAS])
 		return "new";
 	if (b->p->plan && !r->in[IS])
-		return "gone";
+		return "removed";
 	return r->weight[IS] ? "" : "drained";
 }
 
@@ -270,7 +266,7 @@ static void put_row_title(FILE *out, const struct bars *b, const struct row *r)
 	fprintf(out, "%s%s: ", *state(b, r) ? ", " : "", state(b, r));
 	if (b->p->plan)
 		fprintf(out, "%s before, ", svg_percent(r->share[WAS]).s);
-	fprintf(out, "%s of the hash space%s, ideal %s</title>", svg_percent(r->share[IS]).s,
+	fprintf(out, "%s of the keys%s (fair: %s)</title>", svg_percent(r->share[IS]).s,
 		b->p->circle ? "" : " expected", svg_percent(r->ideal[IS]).s);
 }
 
@@ -288,7 +284,7 @@ static void put_row(FILE *out, const struct bars *b, uint32_t row)
 	fputs("</text>", out);
 	if (b->p->weighted)
 		put_weight(out, b, r, y);
-	put_bar(out, b, row);
+	put_bars(out, b, row);
 	put_values(out, b, r, y);
 }
 
@@ -300,32 +296,30 @@ static void put_head(FILE *out, const struct bars *b)
 	fprintf(out, "<g fill='#555' font-size='%d'>\n<text x='%d' y='15'>node</text>", SMALL_TEXT, NAME_X);
 	if (p->weighted)
 		put_value(out, b->weight_x, 15, "weight");
-	fprintf(out, "<path stroke='#1a1a1a' stroke-width='1.6' d='M%s 5v12'/><text x='%s' y='15'>%s",
-		svg_num(b->bar_x + 1).s, svg_num(b->bar_x + 7).s, p->circle ? "ideal" : "expected");
-	if (!p->weighted)
-		fprintf(out, " %s%s", svg_percent(1.0 / p->live[IS]).s, p->live[IS] > 1 ? " each" : "");
+	fprintf(out, "<path stroke='#1a1a1a' stroke-width='1.6' d='M%s 5v12'/><text x='%s' y='15'>fair",
+		svg_num(b->bar_x + 1).s, svg_num(b->bar_x + 7).s);
+	if (p->weighted)
+		fputs(" fraction", out);
+	else if (p->plan && b->blocks == 1)
+		fprintf(out, ": %s before, %s after", svg_percent(1.0 / p->live[WAS]).s, svg_percent(1.0 / p->live[IS]).s);
+	else
+		fprintf(out, ": %s%s", svg_percent(1.0 / p->live[IS]).s, p->plan ? " after" : "");
 	fputs("</text>", out);
 	if (p->plan)
 		put_value(out, b->value_x[i++], 15, "before %");
-	put_value(out, b->value_x[i++], 15, p->plan ? "after %" : p->circle ? "share %" : "expected %");
+	put_value(out, b->value_x[i++], 15, p->plan ? "after %" : p->circle ? "keys %" : "expected %");
 	if (p->circle)
-		put_value(out, b->value_x[i], 15, "\u00f7 ideal");
+		put_value(out, b->value_x[i], 15, "\u00f7 fair");
 	fprintf(out, "\n<path stroke='#ccc' d='M0 22.5H%s'/>\n</g>\n", svg_num(b->block_width).s);
 }
 
 static void put_block(FILE *out, const struct bars *b, const struct block *block)
 {
-	double top = 0;
-
-	if (block->title) {
-		fprintf(out, "<text y='10' font-weight='600'>%s</text>\n", block->title);
-		top = TITLE;
-	}
-	fprintf(out, "<g transform='translate(0 %s)'>\n", svg_num(top).s);
+	fprintf(out, "<text y='10' font-weight='600'>%s</text>\n<g transform='translate(0 %d)'>\n", block->title, TITLE);
 	put_head(out, b);
 	fputs("</g>\n", out);
 	for (uint32_t i = 0; i < block->n; i++) {
-		fprintf(out, "<g transform='translate(0 %s)'>", svg_num(top + HEAD + i * b->row_height).s);
+		fprintf(out, "<g transform='translate(0 %s)'>", svg_num(TITLE + HEAD + i * b->row_height).s);
 		put_row(out, b, block->at[i].row);
 		fputs("</g>\n", out);
 	}

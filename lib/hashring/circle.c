@@ -2,6 +2,7 @@
 #include "lib/hashring/circle.h"
 
 #include <math.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,14 +11,14 @@
 
 enum {
 	MARGIN = 28,
-	TOP = 96,                       /* below the caption and the line under it */
+	SUMMARY_TOP = 64, SUMMARY_LINE = 19,
+	TOP = 112,                      /* below the caption and the summary */
 	DONUT = 2 * DONUT_RADIUS,
 	BARS_X = DONUT + 48,            /* beside the donut */
-	LENS_GAP = 20,
+	SANKEY_GAP = 28,
 	CAPTION_SIZE = 18,
-	WIDTH_MIN = 720,
-	NOTE_LINE = 18, KEY_LINE = 24,
-	NOTES_MAX = 4, NOTE_BYTES = 128,
+	NOTE_LINE = 18,
+	NOTES_MAX = 8, NOTE_BYTES = 128,
 };
 
 /* Sentences below the picture, which share lines as they fit. */
@@ -30,49 +31,63 @@ struct page {
 	const struct picture *p;
 	struct bars *bars;
 	struct notes notes;
-	double width, height, body;     /* body: the height of donut and bars */
+	double width, height;
+	double bars_x, bars_width;      /* the Sankey diagram is below the bars, and as wide */
+	double sankey_y, notes_y;
 };
 
-/* For the second line and for <desc>: what one wants to know. */
-static void put_summary(FILE *out, const struct picture *p)
+static void put_change(FILE *out, const struct picture *p)
+{
+	fprintf(out, "%u %s", p->live[p->plan ? WAS : IS], p->live[p->plan ? WAS : IS] == 1 ? "node" : "nodes");
+	if (p->plan)
+		fprintf(out, " before, %u after: %s of the keys move (ideal: %s", p->live[IS], svg_percent(p->moved).s,
+			svg_percent(p->moved_ideal).s);
+	else if (p->live[IS] < p->rows)
+		fprintf(out, " and %u drained", p->rows - p->live[IS]);
+	if (p->excess > 0)
+		fprintf(out, ", excess: %s", svg_percent(p->excess).s);
+	fputs(p->plan ? ")." : ".", out);
+}
+
+static void put_balance(FILE *out, const struct picture *p)
 {
 	const struct row *worst = &p->row[p->worst];
 
-	if (p->plan)
-		fprintf(out, "%u nodes before, %u after: %s of the hash space moves, ideal %s", p->live[WAS], p->live[IS],
-			svg_percent(p->moved).s, svg_percent(p->moved_ideal).s);
-	else
-		fprintf(out, "%u %s", p->live[IS], p->live[IS] == 1 ? "node" : "nodes");
-	if (!p->plan && p->live[IS] < p->rows)
-		fprintf(out, " and %u drained", p->rows - p->live[IS]);
-	if (p->excess > 0)
-		fprintf(out, "; excess %s", svg_percent(p->excess).s);
-	if (!p->circle)
+	if (!p->circle) {
+		fputs("The bars show the fractions that are expected from the weights.", out);
 		return;
-	fprintf(out, "%s max/mean %s (", p->plan ? "; then" : ",", svg_fixed(p->max, 3).s);
-	svg_text_within(out, worst->node->name, worst->node->name_len, 2400, worst->telling);
-	fprintf(out, "), min/mean %s", svg_fixed(p->min, 3).s);
+	}
+	fprintf(out, "Each node %s %s to %s times its fair fraction (highest: ", p->plan ? "then owns" : "owns",
+		svg_fixed(p->min, 3).s, svg_fixed(p->max, 3).s);
+	svg_text_within(out, worst->node->name, worst->node->name_len, 1300, worst->telling);
+	fputs(").", out);
 }
 
-static char *next_note(struct notes *notes)
+__attribute__((format(printf, 2, 3)))
+static void add_note(struct notes *notes, const char *fmt, ...)
 {
-	return notes->text[notes->n++];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(notes->text[notes->n++], NOTE_BYTES, fmt, ap);
+	va_end(ap);
 }
 
 static void make_notes(const struct picture *p, struct notes *notes)
 {
-	if (!p->circle) {
-		strcpy(next_note(notes), "No circle is drawn: this layout computes each key\u2019s owner, its places mean nothing.");
-		strcpy(next_note(notes), "Shares are those to expect by weight.");
-	} else if (p->sampled) {
-		strcpy(next_note(notes), "The ring has too many arcs and is sampled: the owner of one place in each 720th.");
-	} else {
-		snprintf(next_note(notes), NOTE_BYTES, "Every arc is drawn%s.", p->ticks ? "; the ticks are the points" : "");
-	}
 	if (p->plan)
-		snprintf(next_note(notes), NOTE_BYTES, "What moves is counted on %u places.", p->samples);
+		add_note(notes, "Pale bars are before the change, and solid bars after it.");
+	add_note(notes, "A node\u2019s fair fraction is its weight divided by the total weight.");
+	if (p->plan && p->runs.n)
+		add_note(notes, "The inner ring is before the change, and the outer ring after it. Hatched arcs change their owner.");
+	if (p->ticks)
+		add_note(notes, "The marks around the ring are its points.");
+	if (p->excess > 0)
+		add_note(notes, "Excess keys move between nodes that did not change.");
+	if (p->plan)
+		add_note(notes, "The moves are estimated from %u samples.", p->samples);
 	if (p->rows > COLOURS)
-		snprintf(next_note(notes), NOTE_BYTES, "Colours repeat after %d nodes.", COLOURS);
+		add_note(notes, "Colours repeat after %d nodes.", COLOURS);
 }
 
 /* Puts the notes, the first line at y (out may be NULL), and returns how many lines they are. */
@@ -99,26 +114,10 @@ static unsigned put_notes(FILE *out, const struct page *page, double y)
 	return lines;
 }
 
-/* What pale, hatched and outlined mean. */
-static void put_key(FILE *out, const struct picture *p)
-{
-	fputs("<rect width='16' height='12' fill='#cfcfcb'/><text x='22' y='10'>stays</text>"
-	      "<rect x='74' width='16' height='12' fill='#777'/>"
-	      "<rect x='74' width='16' height='12' fill='url(#moved)'/><text x='96' y='10'>is taken over</text>"
-	      "<rect x='188.5' y='0.5' width='15' height='11' fill='none' stroke='#777' stroke-dasharray='2 2'/>"
-	      "<text x='210' y='10'>is given away</text>", out);
-	if (p->circle)
-		fputs("<text x='306' y='10'>inside is the ring before, outside the ring after</text>", out);
-	fputs("\n", out);
-}
-
 static void put_foot(FILE *out, const struct page *page)
 {
-	fprintf(out, "<g fill='#555' font-size='%d' transform='translate(%d %s)'>\n", SMALL_TEXT, MARGIN,
-		svg_num(TOP + page->body + 24).s);
-	if (page->p->plan)
-		put_key(out, page->p);
-	put_notes(out, page, 10 + (page->p->plan ? KEY_LINE : 0));
+	fprintf(out, "<g fill='#555' font-size='%d' transform='translate(%d %s)'>\n", SMALL_TEXT, MARGIN, svg_num(page->notes_y).s);
+	put_notes(out, page, 10);
 	fputs("</g>\n", out);
 }
 
@@ -132,39 +131,41 @@ static void put_head(FILE *out, const struct page *page, const char *caption)
 		svg_num(page->height).s, svg_num(page->width).s, svg_num(page->height).s, TEXT_SIZE);
 	svg_text(out, caption, len);
 	fputs("</title>\n<desc>", out);
-	put_summary(out, page->p);
-	fputs(".", out);
+	put_change(out, page->p);
+	fputs(" ", out);
+	put_balance(out, page->p);
 	for (unsigned i = 0; i < page->notes.n; i++)
 		fprintf(out, " %s", page->notes.text[i]);
 	fputs("</desc>\n", out);
-	if (page->p->plan)
-		fputs("<defs><pattern id='sampled' width='4' height='4' patternUnits='userSpaceOnUse' "
-		      "patternTransform='rotate(45)'><path d='M1 0V4' stroke='#fff' stroke-width='1.3'/></pattern>"
-		      "<pattern id='moved' width='6' height='6' patternUnits='userSpaceOnUse' "
+	if (page->p->plan && page->p->runs.n)
+		fputs("<defs><pattern id='moved' width='6' height='6' patternUnits='userSpaceOnUse' "
 		      "patternTransform='rotate(45)'><path d='M1 0V6' stroke='#fff' stroke-width='2'/>"
 		      "<path d='M2.4 0V6' stroke='#1a1a1a' stroke-width='0.8'/></pattern></defs>\n", out);
 	fputs("<rect width='100%' height='100%' fill='#fcfcfa'/>\n", out);
 	fprintf(out, "<text x='%d' y='42' font-size='%d' font-weight='600'>", MARGIN, CAPTION_SIZE);
 	/* 112: bold is broader */
 	svg_text_within(out, caption, len, (unsigned)((page->width - 2 * MARGIN) * 100 * 100 / 112 / CAPTION_SIZE), 0);
-	fprintf(out, "</text>\n<text x='%d' y='64' fill='#555'>", MARGIN);
-	put_summary(out, page->p);
+	fprintf(out, "</text>\n<text x='%d' y='%d'>", MARGIN, SUMMARY_TOP);
+	put_change(out, page->p);
+	fprintf(out, "</text>\n<text x='%d' y='%d'>", MARGIN, SUMMARY_TOP + SUMMARY_LINE);
+	put_balance(out, page->p);
 	fputs("</text>\n", out);
-}
-
-static double left_height(const struct picture *p)
-{
-	return p->circle ? DONUT + (p->lens.n ? LENS_GAP + LENS_HEIGHT : 0) : 0;
 }
 
 static void set_size(struct page *page)
 {
 	const struct picture *p = page->p;
 	struct size bars = bars_size(page->bars);
+	double bottom = TOP + bars.height;
 
-	page->body = fmax(left_height(p), bars.height);
-	page->width = fmax(2 * MARGIN + bars.width + (p->circle ? BARS_X : 0), WIDTH_MIN);
-	page->height = TOP + page->body + 24 + (p->plan ? KEY_LINE : 0) + put_notes(NULL, page, 0) * NOTE_LINE + MARGIN - 6;
+	page->bars_x = MARGIN + (p->runs.n ? BARS_X : 0);
+	page->bars_width = fmax(bars.width, p->runs.n && !p->plan ? 0 : COLUMN_WIDTH);
+	page->width = page->bars_x + page->bars_width + MARGIN;
+	page->sankey_y = bottom + SANKEY_GAP;
+	if (p->moved > 0)
+		bottom = page->sankey_y + sankey_height(p);
+	page->notes_y = fmax(bottom, p->runs.n ? TOP + DONUT : 0) + 24;
+	page->height = page->notes_y + put_notes(NULL, page, 0) * NOTE_LINE + MARGIN - 6;
 }
 
 static void put_page(FILE *out, const struct page *page)
@@ -172,19 +173,19 @@ static void put_page(FILE *out, const struct page *page)
 	const struct picture *p = page->p;
 
 	put_head(out, page, p->of->caption);
-	if (p->circle) {
+	if (p->runs.n) {
 		fprintf(out, "<g transform='translate(%d %d)'>\n", MARGIN + DONUT_RADIUS, TOP + DONUT_RADIUS);
 		donut_draw(out, p);
 		fputs("</g>\n", out);
 	}
-	if (p->lens.n) {
-		fprintf(out, "<g transform='translate(%d %d)'>\n", MARGIN, TOP + DONUT + LENS_GAP);
-		lens_draw(out, p);
-		fputs("</g>\n", out);
-	}
-	fprintf(out, "<g transform='translate(%d %d)'>\n", MARGIN + (p->circle ? BARS_X : 0), TOP);
+	fprintf(out, "<g transform='translate(%s %d)'>\n", svg_num(page->bars_x).s, TOP);
 	bars_draw(out, page->bars);
 	fputs("</g>\n", out);
+	if (p->moved > 0) {
+		fprintf(out, "<g transform='translate(%s %s)'>\n", svg_num(page->bars_x).s, svg_num(page->sankey_y).s);
+		sankey_draw(out, p, page->bars_width);
+		fputs("</g>\n", out);
+	}
 	put_foot(out, page);
 	fputs("</svg>\n", out);
 }

@@ -1,10 +1,8 @@
 /*
  * circle: the picture of a fleet's hash circle as SVG, `hashring --draw`.
  *
- * A donut in which each node's arcs have its colour, beside a list of bars:
- * share of the hash space, with a tick at the ideal.  With a plan, two rings,
- * the old inside and the new outside, and what moves is hatched.  What follows
- * from no circle (hrw, jump, anchor) gets the bars alone, which say so.
+ * A bar per node shows its fraction of the keys, with a mark at its fair fraction.  With a plan, each node has a bar before
+ * and after the change, and a Sankey diagram shows the keys that move.  The ring is drawn only if it has few arcs.
  *
  * The picture is a function of the arguments: the same bytes on every machine.
  */

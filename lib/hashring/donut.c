@@ -45,14 +45,11 @@ static void join_ends(struct pieces *pieces)
 	pieces->n--;
 }
 
-/* Sampled sectors overlap by a hair, lest the paper shine through. */
-static void put_sectors(FILE *out, const struct picture *p, const struct piece *piece, uint32_t n, double radius)
+static void put_sectors(FILE *out, const struct piece *piece, uint32_t n, double radius)
 {
-	double overlap = p->sampled ? 0.0003 : 0;
-
 	fputs("d='", out);
 	for (uint32_t i = 0; i < n; i++)
-		svg_arc(out, radius, piece[i].from, fmin(piece[i].to + overlap, piece[i].from + 1));
+		svg_arc(out, radius, piece[i].from, fmin(piece[i].to, piece[i].from + 1));
 	fputs("'", out);
 }
 
@@ -70,13 +67,13 @@ static void put_band(FILE *out, const struct picture *p, enum when t, const stru
 		for (n = 1; i + n < sorted.n && first[n].row == first->row && first[n].moved == first->moved; n++)
 			;
 		fprintf(out, "<path stroke='%s' ", piece_colour(p, first).s);
-		put_sectors(out, p, first, n, radius);
+		put_sectors(out, first, n, radius);
 		fputs(">", out);
 		piece_title(out, p, t, first);
 		fputs("</path>\n", out);
 		if (t == IS && first->moved) {
-			fprintf(out, "<path stroke='url(#%s)' pointer-events='none' ", p->sampled ? "sampled" : "moved");
-			put_sectors(out, p, first, n, radius);
+			fputs("<path stroke='url(#moved)' pointer-events='none' ", out);
+			put_sectors(out, first, n, radius);
 			fputs("/>\n", out);
 		}
 	}
@@ -90,15 +87,13 @@ static void put_radial(FILE *out, double turn, double from, double to)
 	fprintf(out, "M%s %sL%s %s", svg_num(from * x).s, svg_num(from * y).s, svg_num(to * x).s, svg_num(to * y).s);
 }
 
-/* Gaps between exact arcs while there is room for any. */
 static void put_gaps(FILE *out, const struct picture *p, enum when t, const struct pieces *pieces)
 {
 	struct band band = band_of(p, t);
 
-	if (p->sampled || pieces->n < 2 || pieces->n > RUNS_MAX / 2)
+	if (pieces->n < 2)
 		return;
-	fprintf(out, "<path fill='none' stroke='#fcfcfa' stroke-width='%s' d='",
-		pieces->n > 200 ? "0.4" : pieces->n > 80 ? "0.8" : "1.4");
+	fprintf(out, "<path fill='none' stroke='#fcfcfa' stroke-width='%s' d='", pieces->n > 80 ? "0.8" : "1.4");
 	for (uint32_t i = 0; i < pieces->n; i++)
 		put_radial(out, pieces->at[i].from, band.in - 0.5, band.out + 0.5);
 	fputs("'/>\n", out);
@@ -142,8 +137,6 @@ static void put_label(FILE *out, const struct picture *p, enum when t, const str
 
 static void put_labels(FILE *out, const struct picture *p, enum when t, const struct pieces *pieces)
 {
-	if (p->sampled)
-		return;
 	fprintf(out, "<g font-size='%d' text-anchor='middle' pointer-events='none'>\n", SMALL_TEXT);
 	for (uint32_t i = 0; i < pieces->n; i++)
 		put_label(out, p, t, &pieces->at[i]);
@@ -157,9 +150,9 @@ static void put_centre(FILE *out, const struct picture *p)
 
 	fprintf(out, "<g text-anchor='middle' fill='#555'>\n<text y='-24'>%s</text>\n"
 		"<text y='12' font-size='32' font-weight='600' fill='#1a1a1a'>%s</text>\n<text y='34'>",
-		p->plan ? "moves" : "max / mean", p->plan ? svg_percent(p->moved).s : svg_fixed(p->max, 3).s);
+		p->plan ? "keys that move" : "highest \u00f7 fair", p->plan ? svg_percent(p->moved).s : svg_fixed(p->max, 3).s);
 	if (p->plan)
-		fprintf(out, "ideal %s", svg_percent(p->moved_ideal).s);
+		fprintf(out, "ideal: %s", svg_percent(p->moved_ideal).s);
 	else
 		svg_text_within(out, worst->node->name, worst->node->name_len, 1150, worst->telling);
 	fputs("</text>\n</g>\n", out);
@@ -191,19 +184,6 @@ static void put_ticks(FILE *out, const struct picture *p)
 	fputs("'><title>points</title></path>\n", out);
 }
 
-/* A wedge in the hole that points at what the lens shows. */
-static void put_lens_mark(FILE *out, const struct picture *p)
-{
-	double middle;
-
-	if (!p->lens.n)
-		return;
-	middle = (p->lens.at[0].from + p->lens.at[p->lens.n - 1].to) / 2;
-	fprintf(out, "<path fill='#1a1a1a' transform='rotate(%s) translate(0 %s)' d='M0 -5L4.5 4H-4.5Z'>"
-		"<title>what is magnified below</title></path>\n", svg_num(360 * middle).s,
-		svg_num(-band_of(p, p->plan ? WAS : IS).in + 8).s);
-}
-
 void donut_draw(FILE *out, const struct picture *p)
 {
 	for (int t = p->plan ? WAS : IS; t <= IS; t++) {
@@ -217,6 +197,5 @@ void donut_draw(FILE *out, const struct picture *p)
 	}
 	put_ticks(out, p);
 	put_origin(out, p);
-	put_lens_mark(out, p);
 	put_centre(out, p);
 }

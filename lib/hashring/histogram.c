@@ -69,7 +69,7 @@ static void put_axis(FILE *out, const struct histogram *h)
 		svg_fixed(h->from, h->decimals).s, svg_num(width).s, FLOOR + 16,
 		svg_fixed(h->from + h->bins * h->width, h->decimals).s);
 	if (one > 60 && one < width - 60)
-		fprintf(out, "<text x='%s' y='%d' text-anchor='middle'>1 = ideal</text>\n", svg_num(one).s, FLOOR + 16);
+		fprintf(out, "<text x='%s' y='%d' text-anchor='middle'>1 = fair</text>\n", svg_num(one).s, FLOOR + 16);
 }
 
 void histogram_draw(FILE *out, const struct picture *p, double width)
@@ -77,8 +77,8 @@ void histogram_draw(FILE *out, const struct picture *p, double width)
 	struct histogram h = count_ratios(p);
 
 	h.step = fmin(width / h.bins, BIN_WIDTH_MAX);
-	fprintf(out, "<text y='10' font-weight='600'>share \u00f7 ideal of all %u nodes%s</text>\n"
-		"<g fill='#555' font-size='%d'>\n", p->live[IS], p->plan ? " after" : "", SMALL_TEXT);
+	fprintf(out, "<text y='10' font-weight='600'>Distribution of fraction \u00f7 fair fraction over all %u nodes%s</text>\n"
+		"<g fill='#555' font-size='%d'>\n", p->live[IS], p->plan ? " after the change" : "", SMALL_TEXT);
 	for (uint32_t i = 0; i < h.bins; i++)
 		put_column(out, &h, i);
 	put_axis(out, &h);

@@ -5,8 +5,6 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { BATCH = 256 };
-
 double picture_ratio(const struct row *r, enum when t)
 {
 	return r->ideal[t] > 0 ? r->share[t] / r->ideal[t] : 0;
@@ -128,45 +126,15 @@ static void weigh(struct picture *p)
 	}
 }
 
-/* 2^20 places, but fewer where a look-up walks over all the nodes. */
-static unsigned sample_bits(const struct picture *p)
+/* The place of a table's entry depends on the size of the table. */
+static bool same_places(const struct ring *was, const struct ring *is)
 {
-	unsigned bits = p->circle ? 20 : 18;
+	struct ring_why why;
 
-	while (!p->circle && bits > 12 && (uint64_t)p->rows << bits > UINT64_C(1) << 30)
-		bits--;
-	return bits;
-}
-
-/* A move from a node that is not less to one that is not more than before. */
-static bool needless(const struct row *from, const struct row *to)
-{
-	return from->weight[IS] >= from->weight[WAS] && to->weight[IS] <= to->weight[WAS];
-}
-
-static void count_moves(struct picture *p)
-{
-	unsigned bits = sample_bits(p);
-	uint32_t moved = 0, excess = 0;
-
-	p->samples = UINT32_C(1) << bits;
-	for (uint32_t done = 0; done < p->samples; done += BATCH) {
-		uint64_t place[BATCH];
-		uint32_t row[2][BATCH];
-
-		for (uint32_t i = 0; i < BATCH; i++)
-			place[i] = picture_place(done + i, bits);
-		for (int t = WAS; t <= IS; t++)
-			picture_owners(p, (enum when)t, place, BATCH, row[t]);
-		for (uint32_t i = 0; i < BATCH; i++) {
-			uint32_t from = row[WAS][i], to = row[IS][i];
-
-			moved += from != to;
-			excess += from != to && needless(&p->row[from], &p->row[to]);
-		}
-	}
-	p->moved = (double)moved / p->samples;
-	p->excess = (double)excess / p->samples;
+	if (!ring_hashes_alike(was, is))
+		return false;
+	ring_explain(is, 0, &why);
+	return !why.has_slot || ring_points(was) == ring_points(is);
 }
 
 void picture_init(struct picture *p, const struct draw_circle *of)
@@ -180,9 +148,10 @@ void picture_init(struct picture *p, const struct draw_circle *of)
 	if (!p->circle)
 		expect_shares(p);
 	weigh(p);
+	p->comparable = p->circle && (!p->plan || same_places(of->was->ring, of->is.ring));
 	if (p->plan)
-		count_moves(p);
-	if (p->circle)
+		picture_count_moves(p);
+	if (p->comparable)
 		picture_scan(p);
 }
 

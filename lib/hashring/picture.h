@@ -8,10 +8,11 @@
 #include "lib/hashring/circle.h"
 
 enum {
-	RUNS_MAX = 720,                 /* more arcs than these are sampled, a place in each 720th */
-	LENS_RUNS_MAX = 48,
+	RUNS_MAX = 120,                 /* a ring with more arcs is not drawn */
+	PARTIES_MAX = 12,               /* on each side of the Sankey diagram */
 	TICKS_MAX = 192,                /* more points than these are not marked one by one */
 
+	COLUMN_WIDTH = 664,             /* the least width of the bars and the Sankey diagram */
 	TEXT_SIZE = 13, SMALL_TEXT = 11,
 };
 
@@ -37,6 +38,17 @@ struct runs {
 	uint32_t n;
 };
 
+/* The nodes that lose keys, or those that receive keys, by falling total. */
+struct side {
+	uint32_t row[PARTIES_MAX];      /* RING_NONE: all other nodes together */
+	double total[PARTIES_MAX];      /* as a fraction of all keys */
+	uint32_t n, others;
+};
+
+struct transfer {
+	double moved, excess;
+};
+
 struct picture {
 	const struct draw_circle *of;
 	const struct draw_fleet *fleet[2];      /* [WAS] is [IS] where there is no plan */
@@ -45,21 +57,21 @@ struct picture {
 	uint32_t *was_row;                      /* old position -> row */
 	bool plan;
 	bool circle;                            /* else shares are the expected ones and there are no runs */
+	bool comparable;                        /* a key has the same place on both circles */
 	bool weighted;                          /* weights differ */
 
 	double max, min;                        /* of share / ideal now */
 	uint32_t worst;
 	uint32_t live[2];                       /* nodes with weight */
 
-	double moved, excess;                   /* counted on `samples` places */
+	double moved, excess;                   /* estimated from `samples` keys */
 	double moved_ideal;
 	uint32_t samples;
+	struct side side[2];
+	struct transfer transfer[PARTIES_MAX][PARTIES_MAX];     /* from a party of side[WAS] to one of side[IS] */
 
 	bool table;                             /* the circle is one of slots, not of hashes */
-	bool sampled;                           /* the runs are */
-	struct runs runs;
-	struct runs lens;                       /* exact, of a window where `runs` are sampled */
-	unsigned lens_bits;                     /* it is 1 / 2^bits of the circle */
+	struct runs runs;                       /* none: no ring is drawn */
 	double tick[TICKS_MAX];                 /* points, in turns */
 	uint32_t ticks;
 };
@@ -72,10 +84,12 @@ double picture_ratio(const struct row *, enum when);
 
 /* runs.c: fills what the picture has of the circle. */
 void picture_scan(struct picture *);
-/* The rows that own each of n places, of the circle or (no circle) of hashes; n <= 256. */
-void picture_owners(const struct picture *, enum when, const uint64_t *place, size_t n, uint32_t *row);
+uint32_t picture_row_at(const struct picture *, enum when, uint64_t place);
 /* The i-th of 2^bits places, one drawn at random from each part of the circle. */
 uint64_t picture_place(uint32_t i, unsigned bits);
+
+/* picture_moves.c: fills the sides, the transfers and their totals. */
+void picture_count_moves(struct picture *);
 
 /* colour.c */
 struct colour {
@@ -90,9 +104,9 @@ enum { COLOURS = 36 };                          /* then they repeat */
 enum { DONUT_RADIUS = 196 };
 void donut_draw(FILE *, const struct picture *);
 
-/* lens.c: the magnified window, its corner at the origin */
-enum { LENS_HEIGHT = 78 };
-void lens_draw(FILE *, const struct picture *);
+/* sankey.c: needs a plan in which keys move; its corner is at the origin */
+double sankey_height(const struct picture *);
+void sankey_draw(FILE *, const struct picture *, double width);
 
 /* piece.c: neighbouring runs of one owner, of which all or none move */
 struct piece {

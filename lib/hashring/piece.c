@@ -1,4 +1,4 @@
-/* piece: a sector of the ring or a part of the lens: its colour, its title, its label. */
+/* piece: a sector of the ring: its colour, its title, its label. */
 #include "lib/base/svg.h"
 #include "lib/hashring/picture.h"
 
@@ -31,11 +31,9 @@ void piece_title(FILE *out, const struct picture *p, enum when t, const struct p
 		svg_text_within(out, r->node->name, r->node->name_len, TITLE_WIDTH, r->telling);
 	else
 		svg_text(out, r->node->name, r->node->name_len);
-	if (!p->plan)
-		fprintf(out, ": %s (ideal %s)</title>", svg_percent(r->share[IS]).s, svg_percent(r->ideal[IS]).s);
-	else
-		fprintf(out, "%s: %s %s (ideal %s)</title>", piece->moved ? t == WAS ? " gives" : " takes" : "",
-			t == WAS ? "before" : "after", svg_percent(r->share[t]).s, svg_percent(r->ideal[t]).s);
+	if (piece->moved)
+		fputs(t == WAS ? " loses these keys" : " receives these keys", out);
+	fprintf(out, ": %s of the keys in total (fair: %s)</title>", svg_percent(r->share[t]).s, svg_percent(r->ideal[t]).s);
 }
 
 struct colour piece_colour(const struct picture *p, const struct piece *piece)

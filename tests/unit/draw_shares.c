@@ -4,10 +4,10 @@
 
 #include <math.h>
 
-/* The shares of the rows, read from the file: the number before "of the hash space". */
+/* The shares of the rows, read from the file: the number before "of the keys". */
 static double shares_in(const char *svg)
 {
-	static const char mark[] = " % of the hash space, ideal";
+	static const char mark[] = " % of the keys (fair";
 	double sum = 0;
 
 	for (const char *s = svg; (s = strstr(s, mark)); s++) {
@@ -47,10 +47,9 @@ static void few_arcs_are_exact_and_the_ring_owns_each(void **state)
 
 	(void)state;
 	add_many(&two, "n", 10);
-	build(&two, "ring", 40, NULL);
+	build(&two, "ring", 12, NULL);
 	p = picture(false, &was, &of);
-	assert_false(p->sampled);
-	assert_true(p->runs.n > 300);
+	assert_true(p->runs.n > 90);
 	assert_true(p->runs.at[0].from == 0 && p->runs.at[p->runs.n - 1].to == 1);
 	for (uint32_t i = 0; i < p->runs.n; i++) {
 		const struct run *r = &p->runs.at[i];
@@ -66,7 +65,7 @@ static void few_arcs_are_exact_and_the_ring_owns_each(void **state)
 	release(&two);
 }
 
-static void many_arcs_are_sampled_and_the_file_says_so(void **state)
+static void a_ring_of_many_arcs_is_not_drawn(void **state)
 {
 	char *svg;
 
@@ -74,26 +73,9 @@ static void many_arcs_are_sampled_and_the_file_says_so(void **state)
 	add_many(&two, "n", 3);
 	build(&two, "ring", 0, NULL);
 	svg = draw(false, "");
-	assert_non_null(strstr(strstr(svg, "<desc>"), "sampled"));
-	assert_non_null(strstr(svg, "magnified"));
+	assert_null(strstr(svg, "hash 0"));
+	assert_non_null(strstr(svg, "Fraction of the keys per node"));
 	free(svg);
-	release(&two);
-}
-
-/* Slots are dealt in turn: every 91st of 65536 would be one node's for long. */
-static void samples_do_not_beat_with_a_table_that_repeats(void **state)
-{
-	struct draw_fleet was;
-	struct draw_circle of;
-	struct picture *p;
-
-	(void)state;
-	add_many(&two, "n", 7);
-	build(&two, "slots", 65536, NULL);
-	p = picture(false, &was, &of);
-	assert_true(p->sampled);
-	assert_true(p->runs.n > 540);   /* 720 * 6 / 7 = 617 */
-	picture_release(p);
 	release(&two);
 }
 
@@ -111,8 +93,7 @@ static void a_table_that_repeats_is_not_taken_for_a_few_arcs(void **state)
 			add_many(&two, "n", nodes[i]);
 			build(&two, "slots", UINT32_C(1) << bits, NULL);
 			p = picture(false, &was, &of);
-			assert_true(p->sampled);
-			assert_true(p->lens.n >= LENS_RUNS_MAX / 2 && p->lens.n <= LENS_RUNS_MAX);
+			assert_int_equal(p->runs.n, 0);
 			picture_release(p);
 			release(&two);
 		}
@@ -131,10 +112,9 @@ static void a_layout_without_a_circle_draws_none_and_says_so(void **state)
 		add(&two, "b", 3);
 		build(&two, algorithms[i], 0, NULL);
 		svg = draw(false, "");
-		assert_non_null(strstr(svg, "No circle is drawn"));
-		assert_non_null(strstr(svg, "expected"));
+		assert_non_null(strstr(svg, "expected from the weights"));
 		assert_non_null(strstr(svg, ">75.00<"));
-		assert_null(strstr(svg, "max / mean"));
+		assert_null(strstr(svg, "highest"));
 		assert_null(strstr(svg, "hash 0"));
 		assert_null(strstr(svg, "slot 0"));
 		free(svg);
@@ -177,7 +157,7 @@ static void maglev_shows_its_excess(void **state)
 	add_many(&two, "n", 6);
 	build(&two, "maglev", 251, &one);
 	svg = draw(true, "");
-	assert_non_null(strstr(svg, "; excess "));
+	assert_non_null(strstr(svg, ", excess: "));
 	free(svg);
 	release(&one);
 	release(&two);
@@ -193,14 +173,14 @@ static void what_moves_is_hatched_and_nothing_else(void **state)
 	add_many(&two, "n", 5);
 	build(&two, "ring", 8, &one);
 	svg = draw(true, "");
-	assert_int_equal(count(svg, "url(#moved)"), 1);         /* in the key */
-	assert_non_null(strstr(svg, ": 0 % of the hash space moves, ideal 0 %"));
+	assert_int_equal(count(svg, "url(#moved)"), 0);
+	assert_non_null(strstr(svg, ": 0 % of the keys move (ideal: 0 %)"));
 	free(svg);
 	release(&two);
 	add_many(&two, "n", 6);
 	build(&two, "ring", 8, &one);
 	svg = draw(true, "");
-	assert_int_equal(count(svg, "url(#moved)"), 3);         /* and the new node's arcs and bar */
+	assert_int_equal(count(svg, "url(#moved)"), 1);         /* the new node's arcs */
 	free(svg);
 	release(&one);
 	release(&two);
@@ -219,7 +199,7 @@ static void a_node_that_leaves_stays_in_the_picture(void **state)
 	add(&two, "n0004", 1);
 	build(&two, "ring", 8, &one);
 	svg = draw(true, "");
-	assert_non_null(strstr(svg, "<title>n0002, gone: "));
+	assert_non_null(strstr(svg, "<title>n0002, removed: "));
 	assert_non_null(strstr(svg, "<title>n0001, drained: "));
 	assert_non_null(strstr(svg, "<title>n0004, new: "));
 	assert_non_null(strstr(svg, "4 nodes before, 3 after"));
@@ -233,8 +213,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_shares_of_the_bars_sum_to_one_hundred_per_cent),
 		cmocka_unit_test(few_arcs_are_exact_and_the_ring_owns_each),
-		cmocka_unit_test(many_arcs_are_sampled_and_the_file_says_so),
-		cmocka_unit_test(samples_do_not_beat_with_a_table_that_repeats),
+		cmocka_unit_test(a_ring_of_many_arcs_is_not_drawn),
 		cmocka_unit_test(a_table_that_repeats_is_not_taken_for_a_few_arcs),
 		cmocka_unit_test(a_layout_without_a_circle_draws_none_and_says_so),
 		cmocka_unit_test(a_plan_says_what_moves),

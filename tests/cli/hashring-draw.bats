@@ -1,0 +1,42 @@
+#!/usr/bin/env bats
+# hashring --diff --draw: the moves in the diagram are those of real keys.
+# bats file_tags=tool:hashring,tier:quick
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup() {
+	top=$BATS_TEST_DIRNAME/../..
+	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
+	export PATH="$bin:$PATH" LC_ALL=C
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# Prints "FROM TO PERCENT" for each band of the diagram on stdin.
+bands() {
+	sed -n "s/^<path fill='.*fill-opacity.*<title>\(.*\) to \(.*\): \([0-9.]*\) % of the keys.*/\1 \2 \3/p"
+}
+
+@test "each band is within half a per cent of the keys that move between its nodes" {
+	for layout in ring hrw maglev gomemcache pymemcache; do
+		change=(-a "$layout" --diff 'a:1,b:1,c:1,d:1' 'a:1,b:1,c:1,e:1,f:1')
+		hashring "${change[@]}" --draw | bands >drawn
+		seq -f 'key:%g' 100000 | hashring "${change[@]}" --summary | jq -r 'select(.from) | "\(.from) \(.to) \(.keys / 1000)"' >counted
+		assert [ -s counted ]
+		run awk '{ d[$1 " " $2] += FILENAME == "drawn" ? $3 : -$3 } END { for (p in d) if (d[p] ^ 2 > 0.25) print p, d[p] }' drawn counted
+		assert_equal "$layout: $output" "$layout: "
+	done
+}
+
+@test "the nodes that lose least are drawn as one" {
+	hashring --diff "$(seq -s , -f n%g 30)" "$(seq -s , -f n%g 31)" --draw | bands >drawn
+	assert_equal "$(wc -l <drawn)" 12
+	assert_regex "$(tail -n 1 drawn)" '^19 other nodes n31 '
+}
+
+@test "--draw reads no keys" {
+	seq 10 >keys
+	{ hashring --diff a,b a,b,c --draw >/dev/null; cat >unread; } <keys
+	cmp keys unread
+}
