@@ -1,6 +1,7 @@
 /* yaml_tree: see yaml_tree.h */
 #include "lib/hashring/yaml_tree.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -245,16 +246,17 @@ static int parse(struct yaml_tree *tree, const char *text, size_t len, struct no
 	return rc;
 }
 
-/* Corrects two faults of hand-edited files that cannot change a value: tabs as indentation, and Latin-1 in comments. */
-static void repair(char *text, size_t len)
+/* Replaces tabs as indentation, unless spaces indent other lines, and bytes in comments that may not be UTF-8. */
+static void repair_lines(char *text, size_t len)
 {
+	const bool only_tabs = !memmem(text, len, "\n ", 2);
 	bool indentation = true, comment = false;
 
 	for (size_t i = 0; i < len; i++) {
 		if (text[i] == '\n') {
 			indentation = true;
 			comment = false;
-		} else if (text[i] == '\t' && indentation) {
+		} else if (text[i] == '\t' && indentation && only_tabs) {
 			text[i] = ' ';
 		} else if (text[i] == '#' && (indentation || text[i - 1] == ' ' || text[i - 1] == '\t')) {
 			comment = true;
@@ -266,15 +268,49 @@ static void repair(char *text, size_t len)
 	}
 }
 
+/* Returns the code of the escape \uXXXX at `p`, or 0. */
+static uint32_t escaped_unit(const char *p)
+{
+	char digits[5] = { 0 };
+
+	memcpy(digits, p + 2, 4);
+	return p[0] == '\\' && p[1] == 'u' && strspn(digits, "0123456789abcdefABCDEF") == 4 ? (uint32_t)strtoul(digits, NULL, 16) : 0;
+}
+
+/* JSON escapes a character beyond U+FFFF as a surrogate pair, and YAML as \UXXXXXXXX.  Returns the new length. */
+static size_t repair_surrogates(char *text, size_t len)
+{
+	enum { UNIT_BYTES = 6, PAIR_BYTES = 12 };
+	bool escaped = false;
+	size_t to = 0;
+
+	for (size_t i = 0; i < len; ) {
+		bool room = !escaped && text[i] == '\\' && len - i >= PAIR_BYTES;
+		uint32_t high = room ? escaped_unit(text + i) : 0, low = room ? escaped_unit(text + i + UNIT_BYTES) : 0;
+
+		if (high >> 10 == 0xd800 >> 10 && low >> 10 == 0xdc00 >> 10) {
+			to += (size_t)snprintf(text + to, PAIR_BYTES, "\\U%08x", 0x10000 + ((high & 0x3ff) << 10 | (low & 0x3ff)));
+			i += PAIR_BYTES;
+		} else {
+			escaped = !escaped && text[i] == '\\';
+			text[to++] = text[i++];
+		}
+	}
+	return to;
+}
+
+/* Other parsers accept some text that libyaml refuses.  The repairs do not change what that text means. */
 static bool parse_repaired(struct yaml_tree *tree, const char *text, size_t len)
 {
 	char *copy = memcpy(must_malloc(len), text, len);
 	struct nodes_fault unused;
+	size_t copy_len;
 	bool parsed;
 
-	repair(copy, len);
+	repair_lines(copy, len);
+	copy_len = repair_surrogates(copy, len);
 	yaml_tree_release(tree);
-	parsed = memcmp(copy, text, len) != 0 && !parse(tree, copy, len, &unused);
+	parsed = memcmp(copy, text, len) != 0 && !parse(tree, copy, copy_len, &unused);
 	free(copy);
 	return parsed;
 }

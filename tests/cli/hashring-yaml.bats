@@ -39,7 +39,7 @@ repeat() {
 		p:\n  servers:\n  - a:1:2\n  - 'b:1:1'\t# comment
 		"p" :\n  "hash":\n    "fnv1a\\x5f64"\n  servers:\n  -\n    a:1:2\n  - >-\n    b:1:1
 		---\np: {servers: ["a:1:2", "b:1:1"]}\n...
-		{"p": {"servers": ["a:1:2", "b:1:1"]}}
+		{"\\ud83d\\ude00": {"servers": ["a:1:2", "b:1:1"]}}
 		p:\r\n\tservers: # caf\351\r\n\t\t- a:1:2\r\n\t\t- b:1:1\r
 		  hash: fnv1a_64\n  servers:\n  - a:1:2\n  - b:1:1
 		servers:\n- a:1:2\n- b:1:1
