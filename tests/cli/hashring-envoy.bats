@@ -55,7 +55,7 @@ same_as() {
 table() {
 	seq 300 | hashring -a envoy-maglev --table "$1" -n "$(seq -s , 100)" >slots
 	# With more hosts than entries, the first hosts own one entry each.  One key per host therefore covers the table.
-	for key in $(awk '!seen[$2]++ { print $1 }' slots); do
+	awk '!seen[$2]++ { print $1 }' slots | while read -r key; do
 		hashring --like envoy-maglev -f conf --explain "$key" --json 2>/dev/null
 	done | jq -rs 'sort_by(.slot) | map(.nodes[0][-1:]) | join("")'
 }
@@ -208,11 +208,12 @@ refuses() {
 		hashring -a "envoy-$layout" -n 127.0.0.1:1,127.0.0.1:2 <keys >first
 		hashring -a "envoy-$layout" -n 127.0.0.1:5,127.0.0.1:6 <keys >second
 		assert_equal "$(grep -cxFf first got) $(grep -cxFf second got)" '205 95'
-		for key in $(grep -m 3 -xFf second got | cut -f 1); do
+		grep -m 3 -xFf second got >spilled
+		while read -r key _; do
 			hashring --like "envoy-$layout" -f conf --explain "$key" >why
 			assert_regex "$(grep ^hash why)" '[7-9][0-9], 64 bits'
 			assert_regex "$(grep ^node why)" '127.0.0.1:[56]'
-		done
+		done <spilled
 	done
 }
 
