@@ -441,5 +441,8 @@ bool yaml_starts_mapping(struct wire_text line)
 {
 	const char *colon = memchr(line.p, ':', line.len), *end = line.p + line.len;
 
+	/* A key may contain colons.  An IPv6 address may end in two. */
+	if (line.len > 2 && end[-1] == ':' && end[-2] != ':' && !memchr(line.p, ' ', line.len))
+		return true;
 	return *line.p == '%' || (colon && (colon + 1 == end || is_space(colon[1])));
 }

@@ -42,6 +42,7 @@ repeat() {
 		{"\\ud83d\\ude00": {"servers": ["a:1:2", "b:1:1"]}}
 		p:\r\n\tservers: # caf\351\r\n\t\t- a:1:2\r\n\t\t- b:1:1\r
 		  hash: fnv1a_64\n  servers:\n  - a:1:2\n  - b:1:1
+		p:1:\n  servers: [a:1:2, b:1:1]
 		servers:\n- a:1:2\n- b:1:1
 		# list\na:1:2\n  - "b:1:1"
 	END
