@@ -231,7 +231,7 @@ int like_read(struct like *like, struct nodes *nodes, const char *text, size_t l
 	} readers[] = {
 		{ "nginx", like_nginx }, { "haproxy", like_haproxy }, { "haproxy-avalanche", like_haproxy },
 		{ "twemproxy", like_twemproxy }, { "twemproxy-modula", like_twemproxy }, { "cassandra", like_cassandra },
-		{ "redis", like_redis },
+		{ "redis", like_redis }, { "envoy-ring", like_envoy }, { "envoy-maglev", like_envoy },
 	};
 	const char *nul = memchr(text, '\0', len);
 

@@ -66,6 +66,7 @@ struct ring_key like_tag(struct ring_key, char open, char close);
 int like_nginx(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_haproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_twemproxy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
+int like_envoy(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_cassandra(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 int like_redis(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 

@@ -277,9 +277,9 @@ twemproxy_yml() {
 	same=(-a twemproxy-modula -n '10.0.0.1:6379,10.0.0.2:6379')
 	understood nutcracker.yml 'pool beta, distribution modula: 2 servers' --like twemproxy --section beta
 	sed 's/modula/random/' nutcracker.yml >random
-	refuses random ':10: distribution: random sends a key to any server: it has no owner' --like twemproxy --section beta
+	refuses random ":10: distribution 'random' sends each request to a random server, so keys have no owner" --like twemproxy --section beta
 	sed 's/md5/md6/' nutcracker.yml >bad
-	refuses bad ":3: hash 'md6' is none of twemproxy's" --like twemproxy --section alpha
+	refuses bad ":3: unknown hash 'md6': twemproxy has one_at_a_time, md5, crc16, crc32, crc32a, fnv1_64, fnv1a_64, fnv1_32, fnv1a_32, hsieh, murmur and jenkins" --like twemproxy --section alpha
 }
 
 @test "twemproxy: port 11211 is dropped from an address, and not from a server's own name" {

@@ -36,6 +36,7 @@ struct ring_settings {
 	const uint8_t *named;           /* twemproxy: per node, whether it has an explicit name */
 	bool weighed;                   /* spymemcached: weights were given, even if all are 1 */
 	bool zeros_count;               /* ketama: a node of weight 0 counts as a server */
+	const struct ring_envoy *envoy; /* envoy-ring, envoy-maglev: see envoy.h; NULL: a host per node */
 	const uint32_t *seed;           /* haproxy: the seed of each node's points; NULL: its position */
 	const uint32_t *slot;           /* redis: the node of each slot; NULL: the slots of a new cluster */
 	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; NULL: evenly spaced */
