@@ -27,50 +27,50 @@ enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
 static char algorithms[1024], layouts[1024];
 
 static const struct opt options[] = {
-	{ 'n', "nodes", "LIST", "nodes, as a,b=2,c: NAME or NAME=WEIGHT", OPT_LIST, NULL, "Nodes" },
-	{ 'f', "file", "FILE", "nodes from a file: name, weight and zone a line, or JSON lines", OPT_FILE, NULL, NULL },
-	{ OPT_STATE, "state", "FILE", "the file that keeps the numbering of anchor, jump and slots", OPT_FILE, NULL, NULL },
-	{ OPT_UPDATE, "update", NULL, "make the state file, or change it to the nodes given, and end", OPT_TEXT, NULL, NULL },
-	{ OPT_NUMBERED, "numbered", NULL, "anchor, jump, slots: the list's order is the numbering", OPT_TEXT, NULL, NULL },
-	{ OPT_CAPACITY, "capacity", "N", "buckets of a new anchor, slots of a new slots", OPT_TEXT, NULL, NULL },
-	{ OPT_RELOAD, "reload", NULL, "read the file of nodes again when it changes", OPT_TEXT, NULL, NULL },
-	{ 'a', "algorithm", "NAME", "how keys are placed", OPT_CHOICE, algorithms, "Placement" },
-	{ OPT_LIKE, "like", "NAME", "one of the layouts, its nodes as that program has them", OPT_CHOICE, layouts, NULL },
-	{ OPT_SECTION, "section", "NAME", "--like: the upstream, backend or pool, of several", OPT_TEXT, NULL, NULL },
-	{ OPT_REPLICATION, "replication", "MAP", "cassandra: replicas by data centre, as a keyspace has them", OPT_LIST, NULL, NULL },
-	{ OPT_POINTS, "points", "V", "ring: points of a node of weight 1 (2048)", OPT_TEXT, NULL, NULL },
-	{ OPT_TABLE, "table", "N", "maglev, envoy-maglev: size of the table, a prime (65537)", OPT_TEXT, NULL, NULL },
-	{ OPT_KEY_FILE, "key-file", "FILE", "a secret of 16 to 4096 bytes that keys the hash", OPT_FILE, NULL, NULL },
-	{ 'r', "replicas", "R", "R owners in order of preference, from distinct zones", OPT_TEXT, NULL, NULL },
-	{ OPT_BOUND, "bound", "C", "no node above C times its share of the keys", OPT_TEXT, NULL, NULL },
-	{ OPT_TOTAL, "total", "N", "--bound: there will be N keys at the most, so one pass is enough", OPT_TEXT, NULL, NULL },
-	{ OPT_WARN_SIZE, "warn-size", NULL, "tell when a ketama layout deals equal servers too few points", OPT_TEXT, NULL, NULL },
-	{ '0', "null-input", NULL, "records end with NUL, in and out", OPT_TEXT, NULL, "Keys" },
-	{ 'k', "field", "N", "the key is field N of the line", OPT_TEXT, NULL, NULL },
-	{ 'd', "delimiter", "C", "the byte between two fields (TAB)", OPT_TEXT, NULL, NULL },
-	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180): quotes, commas and line breaks", OPT_TEXT, NULL, NULL },
-	{ OPT_JSON_KEY, "json-key", "PATH", "lines are JSON, the key is at PATH, as user.id", OPT_TEXT, NULL, NULL },
-	{ OPT_HASH_TAG, "hash-tag", NULL, "of a key with {...} in it only what stands there counts", OPT_TEXT, NULL, NULL },
-	{ OPT_ELSE, "else", "NODE", "lines that have no key belong to this one", OPT_TEXT, NULL, NULL },
-	{ OPT_REQUESTS, "requests", NULL, "lines are requests of clients: send each to the owner of its keys", OPT_TEXT, NULL, NULL },
-	{ OPT_NEEDS, "needs", NULL, "with --requests: each needs its slot where it arrives, so that slots can move", OPT_TEXT, NULL, NULL },
-	{ OPT_LINE_MAX, "line-max", "SIZE", "the longest line that is accepted (1M)", OPT_TEXT, NULL, NULL },
-	{ OPT_JSON, "json", NULL, "print an object a key", OPT_TEXT, NULL, "Output" },
+	{ 'n', "nodes", "LIST", "use these nodes, as NAME or NAME=WEIGHT: a,b=2,c", OPT_LIST, NULL, "Nodes" },
+	{ 'f', "file", "FILE", "read the nodes from FILE: NAME [WEIGHT [ZONE]] per line", OPT_FILE, NULL, NULL },
+	{ OPT_STATE, "state", "FILE", "read the numbered nodes of anchor, jump or slots from FILE", OPT_FILE, NULL, NULL },
+	{ OPT_UPDATE, "update", NULL, "create or change the state file, then exit", OPT_TEXT, NULL, NULL },
+	{ OPT_NUMBERED, "numbered", NULL, "number the nodes in list order, without a state file", OPT_TEXT, NULL, NULL },
+	{ OPT_CAPACITY, "capacity", "N", "set the buckets of a new anchor, or the slots of slots", OPT_TEXT, NULL, NULL },
+	{ OPT_RELOAD, "reload", NULL, "reload the file of nodes when it changes", OPT_TEXT, NULL, NULL },
+	{ 'a', "algorithm", "NAME", "place keys with this algorithm or layout (ring)", OPT_CHOICE, algorithms, "Placement" },
+	{ OPT_LIKE, "like", "NAME", "use a program's layout and read its own configuration", OPT_CHOICE, layouts, NULL },
+	{ OPT_SECTION, "section", "NAME", "with --like: select an upstream, backend, pool or cluster", OPT_TEXT, NULL, NULL },
+	{ OPT_REPLICATION, "replication", "MAP", "with cassandra: set the replicas per data centre, as dc1:3", OPT_LIST, NULL, NULL },
+	{ OPT_POINTS, "points", "V", "with ring: set the points per unit of weight (2048)", OPT_TEXT, NULL, NULL },
+	{ OPT_TABLE, "table", "N", "with maglev, envoy-maglev: set the table size, a prime (65537)", OPT_TEXT, NULL, NULL },
+	{ OPT_KEY_FILE, "key-file", "FILE", "key the hash with the secret in FILE (16 to 4096 bytes)", OPT_FILE, NULL, NULL },
+	{ 'r', "replicas", "R", "print R owners per key, from distinct zones (1)", OPT_TEXT, NULL, NULL },
+	{ OPT_BOUND, "bound", "C", "limit each node to C times its fair number of keys", OPT_TEXT, NULL, NULL },
+	{ OPT_TOTAL, "total", "N", "with --bound: expect at most N keys, and read the input once", OPT_TEXT, NULL, NULL },
+	{ OPT_WARN_SIZE, "warn-size", NULL, "warn if a ketama layout gives equal servers too few points", OPT_TEXT, NULL, NULL },
+	{ '0', "null-input", NULL, "end input and output records with NUL", OPT_TEXT, NULL, "Keys" },
+	{ 'k', "field", "N", "use field N of each line as the key", OPT_TEXT, NULL, NULL },
+	{ 'd', "delimiter", "C", "separate fields by the byte C (TAB; with --csv, a comma)", OPT_TEXT, NULL, NULL },
+	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180), which may be quoted", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON_KEY, "json-key", "PATH", "use the value at PATH of each JSON line as the key, as user.id", OPT_TEXT, NULL, NULL },
+	{ OPT_HASH_TAG, "hash-tag", NULL, "hash only the {...} part of a key that has one", OPT_TEXT, NULL, NULL },
+	{ OPT_ELSE, "else", "NODE", "assign lines without a key to NODE", OPT_TEXT, NULL, NULL },
+	{ OPT_REQUESTS, "requests", NULL, "route faultline requests to the owner of their keys", OPT_TEXT, NULL, NULL },
+	{ OPT_NEEDS, "needs", NULL, "with --requests: add slot conditions, so that slots can move", OPT_TEXT, NULL, NULL },
+	{ OPT_LINE_MAX, "line-max", "SIZE", "refuse lines longer than SIZE (1M)", OPT_TEXT, NULL, NULL },
+	{ OPT_JSON, "json", NULL, "print one JSON object per key", OPT_TEXT, NULL, "Output" },
 	{ OPT_JSON_SET, "json-set", "PATH", "with --json-key: write the owner into the line at PATH", OPT_TEXT, NULL, NULL },
-	{ OPT_NULL, "null", NULL, "output records end with NUL", OPT_TEXT, NULL, NULL },
-	{ OPT_ONLY, "only", "NODE", "print only the lines of one node", OPT_TEXT, NULL, NULL },
-	{ OPT_SPLIT, "split", "DIR", "write the lines into a file a node", OPT_DIRECTORY, NULL, NULL },
-	{ 'j', "threads", "N", "use N threads; the order stays (1)", OPT_TEXT, NULL, NULL },
-	{ OPT_STATS, "stats", NULL, "how many keys each node owns, against its weight", OPT_TEXT, NULL, "Reports" },
-	{ OPT_TOP, "top", "N", "with --stats: also the N keys that occur most", OPT_TEXT, NULL, NULL },
-	{ OPT_SLOTS, "slots", NULL, "the owner of each slot; with --diff, the slots that move", OPT_TEXT, NULL, NULL },
-	{ OPT_DIFF, "diff", NULL, "the keys that move from the nodes OLD to the nodes NEW", OPT_TEXT, NULL, NULL },
-	{ OPT_LINES, "lines", NULL, "with --diff: the whole line, where -k or --json-key takes the key from it", OPT_TEXT, NULL, NULL },
-	{ OPT_ONLY_OLD, "only-old", "NODE", "with --diff: only the lines that leave NODE; --only: that come to it", OPT_TEXT, NULL, NULL },
-	{ OPT_SPLIT_OLD, "split-old", "DIR", "with --diff: a file for each old owner; --split: for each new one", OPT_DIRECTORY, NULL, NULL },
-	{ OPT_SUMMARY, "summary", NULL, "with --diff: counts alone; exit 1 where keys move for nothing", OPT_TEXT, NULL, NULL },
-	{ OPT_EXPLAIN, "explain", "KEY", "how KEY comes to its owner", OPT_TEXT, NULL, NULL },
-	{ OPT_DRAW, "draw", NULL, "the ring as SVG; with --diff, what moves is hatched", OPT_TEXT, NULL, NULL },
+	{ OPT_NULL, "null", NULL, "end output records with NUL", OPT_TEXT, NULL, NULL },
+	{ OPT_ONLY, "only", "NODE", "print only the lines that NODE owns; with --diff, gains", OPT_TEXT, NULL, NULL },
+	{ OPT_SPLIT, "split", "DIR", "write each line to DIR/OWNER; with --diff, to the new owner", OPT_DIRECTORY, NULL, NULL },
+	{ 'j', "threads", "N", "use N threads, and keep the order of the lines (1)", OPT_TEXT, NULL, NULL },
+	{ OPT_STATS, "stats", NULL, "report how evenly the keys are distributed", OPT_TEXT, NULL, "Reports" },
+	{ OPT_TOP, "top", "N", "with --stats: also report the N most frequent keys", OPT_TEXT, NULL, NULL },
+	{ OPT_SLOTS, "slots", NULL, "print the owner of each slot; with --diff, the slots that move", OPT_TEXT, NULL, NULL },
+	{ OPT_DIFF, "diff", NULL, "print the keys that move when the nodes OLD become NEW", OPT_TEXT, NULL, NULL },
+	{ OPT_LINES, "lines", NULL, "with --diff: print the whole line instead of its key", OPT_TEXT, NULL, NULL },
+	{ OPT_ONLY_OLD, "only-old", "NODE", "with --diff: print only the lines that leave NODE", OPT_TEXT, NULL, NULL },
+	{ OPT_SPLIT_OLD, "split-old", "DIR", "with --diff: write each line that moves to DIR/OLD-OWNER", OPT_DIRECTORY, NULL, NULL },
+	{ OPT_SUMMARY, "summary", NULL, "with --diff: count the moves; exit 1 if any is unnecessary", OPT_TEXT, NULL, NULL },
+	{ OPT_EXPLAIN, "explain", "KEY", "show how KEY's owner is computed", OPT_TEXT, NULL, NULL },
+	{ OPT_DRAW, "draw", NULL, "draw the distribution as SVG; with --diff, the moves", OPT_TEXT, NULL, NULL },
 	{ OPT_IDENTIFY, "identify", NULL, "read lines KEY<TAB>OWNER and print the layouts that agree", OPT_TEXT, NULL, NULL },
 };
 
@@ -84,12 +84,14 @@ static const struct opt_abbreviation abbreviations[] = { { "c", "capacity" }, { 
 static const struct opt_tool tool = {
 	.name = "hashring",
 	.usage = "hashring (-n LIST | -f FILE | --state FILE) [options] [KEY ...]\n"
-		 "hashring --diff OLD NEW [options] [KEY ...]",
-	.purpose = "Prints which node owns each key: a line `key<TAB>node` for each line of standard input, or for each KEY. "
-		   "OLD and NEW are lists of nodes as -n takes them, or files.",
+		 "hashring --diff OLD NEW [options] [KEY ...]\n"
+		 "hashring --identify (-n LIST | -f FILE) [options]",
+	.purpose = "Maps keys to nodes by consistent hashing, or as another program does. "
+		   "Prints KEY<TAB>NODE for each KEY, or for each line of standard input. OLD and NEW are lists of nodes, or files.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 done, 1 excess moves, 2 usage, 3 bad input, 4 system.  See hashring(1).",
+	.ending = "Exit status: 0 done, 1 unnecessary moves or no layout identified, 2 usage, 3 bad input, 4 system.  "
+		  "See hashring(1), and hashring-layouts(7) for the layout of your client.",
 	.guesses = guesses,
 	.abbreviations = abbreviations,
 };
@@ -118,7 +120,7 @@ static void like(struct job *j, const struct opt_state *o)
 	j->fleet.like = true;
 	j->fleet.algo = !strcmp(o->argument, "haproxy") ? ring_algo_find("haproxy-avalanche") : algorithm(o);
 	if (!(ring_algo_traits(j->fleet.algo) & RING_COMPAT))
-		die_usage("%s '%s': no other program's layout", o->given, o->argument);
+		die_usage("%s '%s': --like reads other programs' nodes; select this algorithm with -a", o->given, o->argument);
 }
 
 static char delimiter(const struct opt_state *o)
@@ -134,7 +136,7 @@ static const struct json_path *json_path(const struct opt_state *o, struct json_
 {
 	json_path_release(path);
 	if (json_path_init(path, o->argument))
-		die_usage("%s '%s': must be member names parted by dots, %d at the most", o->given, o->argument,
+		die_usage("%s '%s': must be field names separated by dots, at most %d", o->given, o->argument,
 			  JSON_PATH_PARTS_MAX);
 	return path;
 }

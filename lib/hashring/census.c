@@ -120,7 +120,7 @@ int census_add(struct census *c, const char *piece, size_t len, struct nodes_fau
 	return count_lines(c, seen, f);
 }
 
-void census_release(struct census *c)
+void census_discard(struct census *c)
 {
 	buf_release(&c->text);
 }

@@ -28,7 +28,7 @@ int census_add(struct census *, const char *piece, size_t len, struct nodes_faul
 /* True if the file will be refused, whatever follows.  The rest of the file decides only which limit is reported. */
 bool census_failed(const struct census *);
 
-void census_release(struct census *);
+void census_discard(struct census *);
 
 /* Returns a number of nodes with weight above which the algorithm cannot build a ring. */
 uint32_t census_live_max(const struct ring_algo *, const struct ring_conf *);

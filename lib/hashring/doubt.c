@@ -34,14 +34,15 @@ void doubt_size(const struct fleet *fl)
 		fewer += nodes->at[i].weight && points[i] < 160 - 3;    /* a few may be lost to ties */
 	free(points);
 	if (fewer)
-		warn("%s deals %u of these %u equal servers fewer than 160 points (%u at most): a change from or to "
-		     "this size moves keys between servers that stay", ring_algo_name(fl->state.algo), fewer, live, most);
+		warn("%s gives %u of these %u equal servers fewer than 160 points (at most %u), so growing or shrinking "
+		     "the fleet to or from this size also moves keys between unchanged servers",
+		     ring_algo_name(fl->state.algo), fewer, live, most);
 }
 
 /* Where the program whose layout it is may do something else, once. */
 void doubt_layout(const struct state *s, bool like)
 {
-	static const char *const makes[] = { "", "as 1", "as one server more for the others' shares", "for an error" };
+	static const char *const makes[] = { "", "treats it as 1", "still counts the server when it divides the points", "refuses it" };
 	static bool told;
 	const char *name = ring_algo_name(s->algo);
 	uint32_t drained = 0;
@@ -52,18 +53,20 @@ void doubt_layout(const struct state *s, bool like)
 	for (uint32_t i = 0; i < s->nodes.n; i++)
 		drained += !s->nodes.at[i].weight;
 	if (drained && !like && ring_algo_zero(s->algo) != RING_ZERO_DRAINS)
-		warn("weight 0 drains a node; %s itself takes it %s, and so does --like %s", name, makes[ring_algo_zero(s->algo)], name);
+		warn("a node of weight 0 gets no keys here, but %s itself %s; use --like %s to do the same",
+		     name, makes[ring_algo_zero(s->algo)], name);
 	for (uint32_t i = 0; i < s->nodes.n && !strcmp(name, "spymemcached"); i++) {
 		const struct ring_node *node = &s->nodes.at[i];
 
 		if (memchr(node->name, '/', node->name_len) || !strspn(node->name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ["))
 			continue;
-		warn("spymemcached hashes a server as Java prints it, HOST/ADDRESS:PORT, and so is '%.*s' written here",
+		warn("spymemcached hashes a server as HOST/ADDRESS:PORT; write '%.*s' in that form to get its owners",
 		     (int)node->name_len, node->name);
 		break;
 	}
 	if (isatty(STDERR_FILENO) && !like && !strncmp(name, "haproxy", 7))
-		warn("haproxy is `hash-type consistent sdbm`, haproxy-avalanche `hash-type consistent`; --like haproxy reads the line");
+		warn("use -a haproxy for `hash-type consistent sdbm` and -a haproxy-avalanche for `hash-type consistent`, "
+		     "or read the configuration with --like haproxy");
 }
 
 void doubt_names(const struct nodes *nodes, const char *source)
@@ -96,8 +99,8 @@ void doubt_numbering(const struct state *s)
 		none += s->nodes.at[i].weight && !owned[i];
 	free(owned);
 	if (none)
-		warn("%u nodes have weight but no slot: there are too few for it (--capacity)", none);
+		warn("%u nodes own no keys because there are too few slots; use a larger --capacity", none);
 	if (!n->removed_n && live && n->buckets / live > DRAWS_MAX)
-		warn("%u of %u buckets are empty: each look-up takes about %u draws; a new state file would not",
+		warn("%u of %u buckets are empty: a lookup needs about %u attempts; a new state file is faster but moves keys",
 		     n->buckets - live, n->buckets, n->buckets / live);
 }

@@ -182,7 +182,7 @@ static bool put_set(const struct emit *e, struct flow_work *w, const struct ring
 	char *o;
 
 	if (found->blocked) {
-		flow_fail(w, EXIT_DATA, "a value that is no object stands in the path of --json-set");
+		flow_fail(w, EXIT_DATA, "the path of --json-set passes through a value that is not an object");
 		return false;
 	}
 	for (size_t i = 0; i < path->parts; i++)

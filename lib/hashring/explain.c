@@ -76,13 +76,13 @@ void explain_key(FILE *out, const struct fleet *fl, const struct route *route, c
 	uint64_t hash;
 
 	if (route->keys.addresses && !like_address(key->p, key->len, address))
-		die(EXIT_DATA, "the key is no address, and addresses are what is hashed");
+		die(EXIT_DATA, "the key is not an IP address, but this configuration hashes IP addresses");
 	route_hash(route, &hashed, 1, &hash);
 	ring_explain(fl->ring, hash, &why);
 	owner[0] = why.owner;
 	if (route->replicas > 1 || route->placed) {
 		if (ring_picker_new(&picker, fl->ring))
-			die(EXIT_SYSTEM, "cannot allocate the order of %u nodes", route->nodes->n);
+			die(EXIT_SYSTEM, "out of memory for the replicas of %u nodes", route->nodes->n);
 		owners = ring_pick(picker, hash, why.owner, NULL, owner, route->replicas);
 		ring_picker_free(picker);
 	}

@@ -132,7 +132,7 @@ static int read_file(const char *path, const struct nodes *empty, struct buf *te
 
 	if (fd < 0)
 		return -1;
-	switch (source_read(fd, empty, text, &fault)) {
+	switch (source_read_nodes(fd, empty, text, &fault)) {
 	case SOURCE_OK:
 		break;
 	case SOURCE_REFUSED:
@@ -193,31 +193,33 @@ static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo
 		return fail(f, EXIT_SYSTEM, "cannot allocate the %s of %u nodes", ring_algo_name(algo), nodes->n);
 	case RING_EDRAINED:
 		if (conf->like)
-			return fail(f, EXIT_DATA, "%s: every server is down, a backup or of weight 0", conf->file ? conf->file : "--nodes");
+			return fail(f, EXIT_DATA, "%s: no server can own keys: each is down, is a backup or has weight 0",
+				    conf->file ? conf->file : "--nodes");
 		return fail(f, conf->file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0: no key has an owner",
 		    conf->file ? conf->file : conf->list_name ? conf->list_name : conf->list ? "--nodes" : conf->state);
 	case RING_ETOOBIG:
 		if (!strcmp(ring_algo_name(algo), "ring"))
-			return fail(f, EXIT_USAGE, "weights of %llu in all, %u points each, are over the limit of %d points: "
-			    "give fewer --points, or smaller weights", (unsigned long long)weight,
+			return fail(f, EXIT_USAGE, "the total weight of %llu, at %u points per unit, exceeds the limit of %d points; "
+			    "use fewer --points or smaller weights", (unsigned long long)weight,
 			    conf->ring.points ? conf->ring.points : RING_POINTS_DEFAULT, RING_POINTS_MAX);
 		if (ring_algo_traits(algo) & RING_TABLE)
-			return fail(f, EXIT_USAGE, "a capacity of %u does not do for %u nodes: %s takes at least a slot a node, and at most %d",
+			return fail(f, EXIT_USAGE, "a capacity of %u is invalid for %u nodes: %s needs at least one slot per node, and at most %d slots",
 			    conf->capacity ? conf->capacity : RING_SLOTS_MAX, nodes->n, ring_algo_name(algo),
 			    RING_SLOTS_MAX);
 		if (ring_algo_traits(algo) & RING_NUMBERED)
-			return fail(f, EXIT_USAGE, "weights of %llu in all are over the limit of %d buckets",
+			return fail(f, EXIT_USAGE, "the total weight of %llu exceeds the limit of %d buckets",
 			    (unsigned long long)weight, RING_BUCKETS_MAX);
-		return fail(f, EXIT_USAGE, "%u nodes with weights of %llu in all have more points in %s than the limit of %d",
+		return fail(f, EXIT_USAGE, "%u nodes with a total weight of %llu need more points in %s than the limit of %d",
 		    nodes->n, (unsigned long long)weight, ring_algo_name(algo), RING_POINTS_MAX);
 	case RING_ETABLE:
-		return fail(f, EXIT_USAGE, "--table %u: the table of %s must be a prime number, and no smaller than the %u nodes",
+		return fail(f, EXIT_USAGE, "--table %u: the table of %s must be a prime number and at least the number of nodes (%u)",
 		    conf->ring.table ? conf->ring.table : RING_TABLE_DEFAULT, ring_algo_name(algo), nodes->n);
 	case RING_EFULL:
-		return fail(f, EXIT_USAGE, "the capacity is too small for weights of %llu in all: a larger one (--capacity) "
-		    "needs a new state file, and moves keys", (unsigned long long)weight);
+		return fail(f, EXIT_USAGE, "the capacity is too small for a total weight of %llu; a larger --capacity "
+		    "needs a new state file, which moves keys", (unsigned long long)weight);
 	default:
-		return fail(f, EXIT_USAGE, "%s cannot take these nodes: it takes %s", ring_algo_name(algo), ring_algo_takes(algo));
+		return fail(f, EXIT_USAGE, "%s does not support these nodes; it accepts %s",
+			    ring_algo_name(algo), ring_algo_takes(algo));
 	}
 }
 
@@ -230,7 +232,7 @@ static int set_cassandra(struct fleet *fl, const struct fleet_conf *conf, struct
 	uint32_t bad = like_tokens(&s->like, &s->nodes);
 
 	if (bad != RING_NONE)
-		return fail(fault, EXIT_USAGE, "%s cannot take '%.*s': it takes %s", ring_algo_name(s->algo),
+		return fail(fault, EXIT_USAGE, "%s does not support the node '%.*s'; it accepts %s", ring_algo_name(s->algo),
 			    (int)s->nodes.at[bad].name_len, s->nodes.at[bad].name, ring_algo_takes(s->algo));
 	if (!conf->replication)
 		return 0;
@@ -239,7 +241,7 @@ static int set_cassandra(struct fleet *fl, const struct fleet_conf *conf, struct
 		return FAIL_USAGE(fault, "--replication: %s", f.why);
 	fl->replicas = (uint32_t)replicas;
 	if (s->like.set.copies < fl->replicas)
-		warn("%u replicas, and nodes for %u of them", fl->replicas, s->like.set.copies);
+		warn("%u replicas requested, but there are nodes for only %u", fl->replicas, s->like.set.copies);
 	return 0;
 }
 
@@ -268,7 +270,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 			s->key_print = state_key_print(ring.key);
 		}
 		if (s->key_print != state_key_print(ring.key))
-			return fail(f, EXIT_USAGE, "'%s' was made with another --key-file: every key would move",
+			return fail(f, EXIT_USAGE, "'%s' was created with a different --key-file; use the same secret, or every key would move",
 				    conf->state ? conf->state : conf->file);
 		ring.state = &s->numbering;
 	}
@@ -329,7 +331,7 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 static int check_algo(const struct fleet_conf *conf, const struct state *s, const char *path, struct fleet_fault *f)
 {
 	if (conf->algo && !conf->like && conf->algo != s->algo)
-		return fail(f, EXIT_USAGE, "'%s' is a state of %s, not of %s", path, ring_algo_name(s->algo),
+		return fail(f, EXIT_USAGE, "'%s' is a state file for %s, not for %s", path, ring_algo_name(s->algo),
 			    ring_algo_name(conf->algo));
 	return 0;
 }
@@ -354,10 +356,10 @@ static int check_list(const struct state *s, const struct state *listed, const s
 	if (nodes_equal(&s->nodes, &listed->nodes))
 		return 0;
 	if (i < listed->nodes.n)
-		return fail(f, EXIT_USAGE, "'%s' does not number node '%.*s': --update takes it in", conf->state,
+		return fail(f, EXIT_USAGE, "'%s' has no node '%.*s'; use --update to add it", conf->state,
 			    (int)listed->nodes.at[i].name_len, listed->nodes.at[i].name);
-	return fail(f, EXIT_USAGE, "'%s' numbers nodes that are not in the list, or with other weights or zones: "
-		    "--update changes it", conf->state);
+	return fail(f, EXIT_USAGE, "'%s' differs from the list in its nodes, weights or zones; "
+		    "use --update to change the file", conf->state);
 }
 
 static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fault *f)
@@ -377,8 +379,8 @@ static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fa
 	if (!s->algo)
 		s->algo = algo_of(conf);
 	if (!s->numbering.bucket && !conf->numbered && (ring_algo_traits(s->algo) & RING_NUMBERED))
-		return FAIL_USAGE(f, "%s numbers its nodes: --state FILE keeps the numbering (--update makes it), "
-				  "--numbered takes the list's order for it", ring_algo_name(s->algo));
+		return FAIL_USAGE(f, "%s numbers its nodes: use --state FILE to store the numbering (create it with --update), "
+				  "or --numbered to use the order of the list", ring_algo_name(s->algo));
 	return build(fl, conf, f);
 }
 
@@ -437,18 +439,19 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 	conf.numbered = was->state.numbering.bucket != NULL;
 	load_either(&is->state, "NEW", is_text, &conf);
 	if (!file != !conf.file && !strpbrk(file ? is_text : was_text, ",="))
-		warn("there is no file '%s' here, so it is a node", file ? is_text : was_text);
+		warn("'%s' is not an existing file, so it is used as a node's name", file ? is_text : was_text);
 	if (!is->state.algo && was->state.numbering.bucket)
 		or_die(change(&was->state, &is->state, &conf, &f), &f);
 	else if (!is->state.algo)
 		is->state.algo = was->state.algo;
 	if (is->state.algo != was->state.algo && !conf.like)
-		die(EXIT_USAGE, "'%s' is of %s and '%s' of %s", was_text, ring_algo_name(was->state.algo), is_text,
+		die(EXIT_USAGE, "'%s' uses %s, but '%s' uses %s; --diff needs the same algorithm in both",
+		    was_text, ring_algo_name(was->state.algo), is_text,
 		    ring_algo_name(is->state.algo));
 	or_die(build(is, &conf, &f), &f);
 }
 
-/* How many buckets have another owner. */
+/* How many buckets changed owner. */
 static uint32_t moved_buckets(const struct state *was, const struct state *is)
 {
 	uint32_t *kept = nodes_kept(&was->nodes, &is->nodes);
@@ -479,13 +482,13 @@ void fleet_update(const struct fleet_conf *conf)
 	if (!access(conf->state, F_OK)) {
 		or_die(load_state(&was, conf, &f), &f);
 		if (conf->capacity && conf->capacity != was.numbering.buckets)
-			die_usage("--capacity is for a new state file, and '%s' is there, with %u", conf->state,
+			die_usage("--capacity applies only to a new state file; '%s' exists and has a capacity of %u", conf->state,
 				  was.numbering.buckets);
 		or_die(change(&was, &fl.state, conf, &f), &f);
 	} else {
 		fl.state.algo = algo_of(conf);
 		if (!(ring_algo_traits(fl.state.algo) & RING_NUMBERED))
-			die_usage("%s needs no --state: only anchor, jump and slots number their nodes",
+			die_usage("%s does not use --state: only anchor, jump and slots have a state file",
 				  ring_algo_name(fl.state.algo));
 	}
 	or_die(build(&fl, conf, &f), &f);
@@ -493,11 +496,11 @@ void fleet_update(const struct fleet_conf *conf)
 	what = ring_algo_traits(fl.state.algo) & RING_TABLE ? "slots" : "buckets";
 	doubt_numbering(&fl.state);
 	if (was.algo)
-		warn("changed '%s': %u nodes, %u of %u %s have another owner", conf->state, fl.state.nodes.n,
+		warn("changed '%s': %u nodes, %u of %u %s changed owner", conf->state, fl.state.nodes.n,
 		     moved_buckets(&was, &fl.state), was.numbering.buckets > fl.state.numbering.buckets
 		     ? was.numbering.buckets : fl.state.numbering.buckets, what);
 	else
-		warn("made '%s': %u nodes, %u %s", conf->state, fl.state.nodes.n, fl.state.numbering.buckets, what);
+		warn("created '%s': %u nodes, %u %s", conf->state, fl.state.nodes.n, fl.state.numbering.buckets, what);
 	state_release(&was);
 	fleet_release(&fl);
 }

@@ -37,7 +37,7 @@ struct flow_input job_input(const struct job *j)
 	bool report = j->stats || j->summary || j->split || j->split_old;
 
 	if (isatty(STDIN_FILENO))
-		warn("reading keys from the terminal; ^D ends");
+		warn("reading keys from the terminal; press Ctrl-D to finish");
 	return (struct flow_input){
 		.fd = STDIN_FILENO, .name = "stdin", .delimiter = j->end_in, .line_bytes_max = j->line_bytes_max,
 		.csv = j->keys.csv ? j->keys.separator : '\0',
@@ -87,7 +87,7 @@ static void run_slots(const struct route *route, const struct flow_sink *sink)
 void job_need_slots(const char *option, const struct fleet *fl)
 {
 	if (!(ring_algo_traits(fl->state.algo) & RING_SLOTTED))
-		die_usage("%s is for slots and redis: %s has no slots that could move", option, ring_algo_name(fl->state.algo));
+		die_usage("%s requires -a slots or -a redis: %s has no slots", option, ring_algo_name(fl->state.algo));
 }
 
 static void run(const struct job *j, struct route *route, const struct flow_sink *sink)
@@ -125,7 +125,8 @@ static void run(const struct job *j, struct route *route, const struct flow_sink
 	if (!j->bound)
 		return;
 	if (bound.fewer)
-		warn("%llu keys have fewer than %u owners: the bound leaves no more room", (unsigned long long)bound.fewer,
+		warn("%llu keys have fewer than %u owners because the other nodes were full; raise --bound",
+		     (unsigned long long)bound.fewer,
 		     j->replicas);
 	bound_release(&bound);
 }
@@ -145,9 +146,9 @@ static void warn_replicas(const struct nodes *nodes, uint32_t replicas)
 	}
 	free(seen);
 	if (replicas > live)
-		warn("%u replicas of %u nodes: every node is an owner, and there are no more", replicas, live);
+		warn("%u replicas requested, but the number of nodes with weight is %u; each key gets all of them", replicas, live);
 	else if (replicas > zones && nodes->zones)
-		warn("%u replicas in %u zones: some share a zone", replicas, zones);
+		warn("%u replicas in %u zones: some replicas of each key share a zone", replicas, zones);
 }
 
 struct route job_route(const struct job *j, struct fleet *fl)
@@ -318,7 +319,8 @@ static uint64_t run_diff(const struct job *j)
 	if (j->slots) {
 		job_need_slots("--slots", &is);
 		if (ring_points(was.ring) != ring_points(is.ring))
-			die_usage("--slots: '%s' has %llu, and '%s' %llu", j->operand[0], (unsigned long long)ring_points(was.ring),
+			die_usage("--slots needs equal numbers of slots: '%s' has %llu, but '%s' has %llu",
+				  j->operand[0], (unsigned long long)ring_points(was.ring),
 				  j->operand[1], (unsigned long long)ring_points(is.ring));
 	}
 	if (j->draw) {

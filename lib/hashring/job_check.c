@@ -16,11 +16,11 @@ static void check_nodes(const struct job *j)
 			  !(j->explain || j->draw || j->update || j->slots || j->stats);
 
 	if (f->section && (!f->like || f->list || !(traits & RING_SECTIONED)))
-		die_usage("--section is for --like nginx, haproxy or twemproxy, and its --file");
+		die_usage("--section requires --file and --like with nginx, haproxy, twemproxy or Envoy");
 	if (f->like && j->hash_tag)
-		die_usage("--hash-tag does not go with --like: the configuration says what of a key is hashed");
+		die_usage("--hash-tag cannot be used with --like: the configuration decides which part of a key is hashed");
 	if (f->replication && !(traits & RING_TOKENED))
-		die_usage("--replication is for cassandra");
+		die_usage("--replication requires -a cassandra or --like cassandra");
 	if (j->diff && (f->list || f->file || f->state))
 		die_usage("--diff takes its nodes from OLD and NEW, not from --nodes, --file or --state");
 	if (f->file && !strcmp(f->file, "-") && !j->operands && !j->explain && !j->draw && !j->update)
@@ -28,26 +28,26 @@ static void check_nodes(const struct job *j)
 	if (j->key_file && !strcmp(j->key_file, "-") && needs_keys)
 		die_usage("--key-file -: standard input has the secret, so the keys must be operands");
 	if (f->state && !strcmp(f->state, "-"))
-		die_usage("--state -: a state is a file of its own");
+		die_usage("--state -: the state must be a named file, not standard input");
 	if (j->diff && j->operands < 2)
 		die_usage("--diff needs two lists of nodes: OLD and NEW");
 	if (!j->diff && !f->list && !f->file && (j->update || !f->state))
-		die_usage("no nodes: give --nodes LIST or --file FILE");
+		die_usage("no nodes: use --nodes LIST or --file FILE");
 	if (j->update && !f->state)
 		die_usage("--update needs --state FILE");
 	if (f->state && f->algo && !(traits & RING_NUMBERED))
-		die_usage("%s needs no --state: only anchor, jump and slots number their nodes", ring_algo_name(f->algo));
+		die_usage("%s does not use --state: only anchor, jump and slots have a state file", ring_algo_name(f->algo));
 	if (f->capacity && (f->algo ? strcmp(ring_algo_name(f->algo), "anchor") && strcmp(ring_algo_name(f->algo), "slots")
 				    : !f->state))
-		die_usage("--capacity is for anchor and slots");
+		die_usage("--capacity requires -a anchor or -a slots");
 	if (f->numbered && !(traits & RING_NUMBERED))
-		die_usage("--numbered is for anchor, jump and slots");
+		die_usage("--numbered requires -a anchor, -a jump or -a slots");
 	if (f->ring.points && f->algo && strcmp(ring_algo_name(f->algo), "ring") != 0)
-		die_usage("--points is for ring");
+		die_usage("--points requires -a ring");
 	if (f->ring.table && (!(traits & RING_TABLE) || (traits & RING_NUMBERED)))
-		die_usage("--table is for maglev and envoy-maglev");
+		die_usage("--table requires -a maglev or -a envoy-maglev");
 	if (j->key_file && (traits & RING_COMPAT))
-		die_usage("--key-file: the layout of %s is fixed", ring_algo_name(f->algo));
+		die_usage("--key-file cannot be used with %s, which must hash as that program does", ring_algo_name(f->algo));
 }
 
 static void check_plan(const struct job *j)
@@ -56,13 +56,13 @@ static void check_plan(const struct job *j)
 	bool split = j->split || j->split_old, report = j->summary || j->draw;
 
 	if (!j->diff && (j->summary || j->lines || j->only_old || j->split_old))
-		die_usage("%s is for --diff", j->summary ? "--summary" : j->lines ? "--lines" : j->only_old ? "--only-old"
+		die_usage("%s requires --diff", j->summary ? "--summary" : j->lines ? "--lines" : j->only_old ? "--only-old"
 			  : "--split-old");
 	if (j->diff && (j->lines + report + split > 1 || (j->split && j->split_old) || (only && (j->lines || report))))
-		die_usage("--diff: --lines, --split, --split-old, --summary and --draw exclude each other, and only --split and "
-			  "--split-old go with --only and --only-old");
+		die_usage("--diff: --lines, --split, --split-old, --summary and --draw exclude each other; only --split and "
+			  "--split-old can be used with --only or --only-old");
 	if (j->json && (j->lines || j->split_old))
-		die_usage("--json does not go with %s", j->lines ? "--lines" : "--split-old");
+		die_usage("--json cannot be used with %s", j->lines ? "--lines" : "--split-old");
 }
 
 /* What is said of a stream of lines, whose keys are not all of the line. */
@@ -71,15 +71,15 @@ static void check_stream(const struct job *j)
 	const char *file = j->fleet.state ? j->fleet.state : j->fleet.file;
 
 	if (j->needs && !j->requests)
-		die_usage("--needs is for --requests");
+		die_usage("--needs requires --requests");
 	if (j->reload && (!file || !strcmp(file, "-")))
 		die_usage("--reload needs a file of nodes: --file or --state");
 	if (j->operands && (j->reload || j->requests))
 		die_usage("'%s': %s reads standard input, and takes no keys", j->operand[0], j->reload ? "--reload" : "--requests");
 	if (j->other && !j->keys.path && !j->keys.field && !j->requests)
-		die_usage("--else needs --field, --json-key or --requests: every line is a key");
+		die_usage("--else needs --field, --json-key or --requests: without them, no line can lack a key");
 	if (j->requests && j->other && (!*j->other || strlen(j->other) > WIRE_NAME_BYTES_MAX || !json_utf8(j->other, strlen(j->other))))
-		die_usage("--else '%s': a name of 1 to %d bytes", j->other, WIRE_NAME_BYTES_MAX);
+		die_usage("--else '%s': with --requests, the name must be 1 to %d bytes of UTF-8", j->other, WIRE_NAME_BYTES_MAX);
 	if (j->slots && j->operands > (j->diff ? 2 : 0))
 		die_usage("'%s': --slots takes no keys", j->operand[j->diff ? 2 : 0]);
 }
@@ -89,19 +89,19 @@ static void check_outputs(const struct job *j)
 	int reports = j->stats + j->diff + (j->explain != NULL) + (j->draw && !j->diff) + (j->split && !j->diff) + j->update;
 
 	if (reports > 1)
-		die_usage("only one of --stats, --diff, --explain, --draw, --split and --update");
+		die_usage("use only one of --stats, --diff, --explain, --draw, --split and --update");
 	if (reports && ((j->only && !j->diff) || j->keys.set))
-		die_usage("%s does not go with a report or --split", j->keys.set ? "--json-set" : "--only");
+		die_usage("%s cannot be used with a report (such as --stats) or --split", j->keys.set ? "--json-set" : "--only");
 	if (j->keys.set && !j->keys.path)
 		die_usage("--json-set needs --json-key");
 	if (j->total && !j->bound)
-		die_usage("--total is for --bound");
+		die_usage("--total requires --bound");
 	if (j->bound && (j->diff || j->explain || j->draw))
-		die_usage("--bound counts the keys as they come: it does not go with --diff, --explain or --draw");
+		die_usage("--bound cannot be used with --diff, --explain or --draw: its owners depend on the whole input");
 	if (j->top && !j->stats)
-		die_usage("--top is for --stats");
+		die_usage("--top requires --stats");
 	if (j->json && (j->split || j->draw))
-		die_usage("--json does not go with --draw or --split");
+		die_usage("--json cannot be used with --draw or --split");
 	if (j->operands > (j->diff ? 2 : 0) && (j->explain || j->draw || j->update))
 		die_usage("'%s': --explain, --draw and --update take no keys", j->operand[j->diff ? 2 : 0]);
 }

@@ -169,13 +169,13 @@ static void warn_of_editor(const struct ring_key *key)
 	const uint8_t *p = key->p;
 
 	if (key->len > 1 && !p[0] != !p[1])
-		warn("the first key has a NUL byte, as text in UTF-16 has; it is a part of the key");
+		warn("the first key has a NUL byte, as in UTF-16; it is hashed too, so convert the input to UTF-8");
 	if (key->len > 1 && p[0] == '"' && p[key->len - 1] == '"')
-		warn("the first key stands in quotes, which are a part of it");
+		warn("the first key is in quotes, which are hashed too; remove them, or use --csv -k 1");
 	if (mark_utf8(key->p, key->len))
-		warn("the first key begins with a byte order mark, which is a part of it");
+		warn("the first key starts with a byte order mark, which is hashed too; save the file without it");
 	if (key->len && key->p[key->len - 1] == '\r')
-		warn("the first key ends with a carriage return, which is a part of it");
+		warn("the first key ends with a carriage return, which is hashed too; remove it with tr -d '\\r'");
 }
 
 struct ring_key keys_tag(struct ring_key key)
@@ -190,7 +190,7 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 	size_t done;
 
 	if (first && mark_utf16(record->p, record->len)) {
-		flow_fail(w, EXIT_DATA, "text in UTF-16: save it as UTF-8");
+		flow_fail(w, EXIT_DATA, "the input is UTF-16; convert it to UTF-8");
 		return 0;
 	}
 	done = take_keys(conf, k, w, record, n);
@@ -204,7 +204,7 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 
 		if (keys_none(&k->key[i]) || like_address(k->key[i].p, k->key[i].len, address))
 			continue;
-		flow_fail(w, EXIT_DATA, "the key is no address, and addresses are what is hashed");
+		flow_fail(w, EXIT_DATA, "the key is not an IP address, but this configuration hashes IP addresses");
 		return i;
 	}
 	return done;

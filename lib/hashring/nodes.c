@@ -109,7 +109,7 @@ static int check_name(const char *what, const char *name, size_t len, size_t mos
 	if (!len)
 		return nodes_fail(f, "a %s is empty", what);
 	if (len > most)
-		return nodes_fail(f, "a %s has %zu bytes: at most %zu", what, len, most);
+		return nodes_fail(f, "a %s has %zu bytes; the limit is %zu", what, len, most);
 	for (size_t i = 0; i < len; i++)
 		if ((unsigned char)name[i] <= ' ' || name[i] == 0x7f || name[i] == ',')
 			return nodes_fail(f, "a %s has %s in it", what,
@@ -128,14 +128,16 @@ static int read_server(struct nodes *nodes, const char *name, size_t *len, uint6
 	size_t address = traits & RING_ADDRESSED ? server_weight(algo, name, *len, &behind) : 0;
 
 	if (address && !nodes->like)
-		return nodes_fail(f, "'%.*s' has its weight behind it: --like %s reads it so", (int)*len, name, ring_algo_name(algo));
+		return nodes_fail(f, "'%.*s' ends with a weight; use --like %s to read that form",
+				  (int)*len, name, ring_algo_name(algo));
 	if (address) {
 		*len = address;
 		*weight = *weight == 1 ? behind : UINT64_MAX;   /* one is enough, and what else follows is none */
 		nodes->weighed = true;
 	}
 	if ((traits & (RING_ADDRESSED | RING_NAMED)) == RING_ADDRESSED && !server_is(algo, name, *len))
-		return nodes_fail(f, "'%.*s' is no server of %s: HOST, HOST:PORT or the path of a socket", (int)*len, name,
+		return nodes_fail(f, "'%.*s' is not a valid server for %s; expected HOST, HOST:PORT or the path of a socket",
+				  (int)*len, name,
 				  ring_algo_name(algo));
 	if (*weight || !nodes->like)
 		return 0;
@@ -287,14 +289,15 @@ static int parse_words(struct nodes *nodes, const char *line, const char *end, s
 	if (!parts)
 		return 0;
 	if (!nodes->n && is_state_head(part[0], len[0]))
-		return nodes_fail(f, "a state file that was cut off");
+		return nodes_fail(f, "this looks like a truncated state file");
 	f->configuration = parts > 1 && is_configuration(part[0], len[0], part[1], len[1]);
 	if (f->configuration)
 		return nodes_fail(f, "expected NAME [WEIGHT [ZONE]], but the line starts with '%.*s'", (int)len[0], part[0]);
 	name = (struct wire_text){ part[0], len[0] };
 	doubt_name(nodes, f->line, name, mistake_in_file(name, !nodes->n));
 	if (parts > 3)
-		return nodes_fail(f, "more than a name, a weight and a zone: '%.*s'", (int)(len[3] < 99 ? len[3] : 99), part[3]);
+		return nodes_fail(f, "unexpected word after the name, weight and zone: '%.*s'",
+				  (int)(len[3] < 99 ? len[3] : 99), part[3]);
 	if (parts > 1) {
 		nodes->weighed = true;
 		weight = server_number(part[1], len[1]);
@@ -319,7 +322,7 @@ static int parse_object(struct nodes *nodes, const char *line, const char *end, 
 	if (!node)
 		rc = nodes_fail(f, "byte %d: %s", error.position, error.text);
 	else if (!json_is_string(name))
-		rc = nodes_fail(f, "no string \"name\" in the object");
+		rc = nodes_fail(f, "the object has no string field \"name\"");
 	else if (zone && !json_is_string(zone) && !json_is_null(zone))
 		rc = nodes_fail(f, "\"zone\" is not a string");
 	else

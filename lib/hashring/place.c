@@ -129,15 +129,15 @@ static enum wire_code add_key(struct place *p, const struct wire_value *value, c
 	if (value->kind == WIRE_ABSENT)
 		return refuse(p, WIRE_MALFORMED, "no key");
 	if (!is_placed(value))
-		return refuse(p, WIRE_ABORT, "a ring places keys that are strings or whole numbers, and no others");
+		return refuse(p, WIRE_ABORT, "only keys that are strings or whole numbers can be routed");
 	key = key_of(p, value);
 	key = p->hash_tag ? keys_tag(key) : key;
 	if (p->fleet->state.like.addresses && !like_address(key.p, key.len, address))
-		return refuse(p, WIRE_ABORT, "the key is no address, and addresses are what is hashed");
+		return refuse(p, WIRE_ABORT, "the key is not an IP address, but this configuration hashes IP addresses");
 	ring_hash(p->fleet->ring, &key, 1, &hash);
 	ring_owner(p->fleet->ring, &hash, 1, &owner);
 	if (p->fleet->state.nodes.at[owner].name_len > WIRE_NAME_BYTES_MAX)
-		return refuse(p, WIRE_ABORT, "the owner's name is longer than 64 bytes, which no dest can be");
+		return refuse(p, WIRE_ABORT, "the owner's name is longer than 64 bytes, the limit of dest");
 	if (p->needs)
 		add_slot(p, hash);
 	if (p->owner != RING_NONE && p->owner != owner)
@@ -159,9 +159,9 @@ static enum wire_code add_operations(struct place *p, const struct wire_value *t
 		if (!wire_walk_init(&inner, operation.json) || !wire_walk_next(&inner, &name) || !wire_walk_next(&inner, &key))
 			return refuse(p, WIRE_MALFORMED, "an operation without a key");
 		if (wire_is(&name, "session"))
-			return refuse(p, WIRE_ABORT, "a session is no key: ask one node by its name (--to)");
+			return refuse(p, WIRE_ABORT, "a condition on a session has no key, so it cannot be routed; select a node with --to");
 		if (p->needs && wire_is(&name, "unchanged"))
-			return refuse(p, WIRE_ABORT, "an index is good in one group, and keys can move to another: "
+			return refuse(p, WIRE_ABORT, "a log index is valid in one group only, and keys can move: "
 						     "use \"is\" in place of \"unchanged\"");
 		if (first.kind == WIRE_ABSENT)
 			first = key;

@@ -83,7 +83,7 @@ void reload_begin(struct reload *r, const struct job *j)
 		r->path = j->fleet.state ? j->fleet.state : j->fleet.file;
 		has_changed(r);
 		if (r->seen.st_ino && !S_ISREG(r->seen.st_mode))
-			die_usage("--reload: '%s' is no file that can be read again", r->path);
+			die_usage("--reload: '%s' is not a regular file, so it cannot be read again", r->path);
 	}
 	fleet_load(r->fleet, &j->fleet);
 }
@@ -94,10 +94,10 @@ static int check_layout(const struct reload *r, const struct state *is, struct f
 	const struct state *was = &r->fleet->state;
 
 	if (was->algo != is->algo)
-		snprintf(f->why, sizeof f->why, "%s: the layout is %s, and was %s", r->path, ring_algo_name(is->algo),
+		snprintf(f->why, sizeof f->why, "%s: the layout changed to %s from %s", r->path, ring_algo_name(is->algo),
 			 ring_algo_name(was->algo));
 	else if (ring_algo_traits(is->algo) & RING_SLOTTED && was->numbering.buckets != is->numbering.buckets)
-		snprintf(f->why, sizeof f->why, "%s: %u slots, and there were %u", r->path, is->numbering.buckets,
+		snprintf(f->why, sizeof f->why, "%s: the number of slots changed to %u from %u", r->path, is->numbering.buckets,
 			 was->numbering.buckets);
 	else
 		return 0;
@@ -108,7 +108,7 @@ static int check_layout(const struct reload *r, const struct state *is, struct f
 static int load(const struct reload *r, struct fleet *next, struct fleet_fault *f)
 {
 	if (r->seen.st_ino && !S_ISREG(r->seen.st_mode)) {
-		snprintf(f->why, sizeof f->why, "%s: no regular file", r->path);
+		snprintf(f->why, sizeof f->why, "%s: not a regular file", r->path);
 		return -1;
 	}
 	if (fleet_try(next, r->conf, f))
@@ -129,11 +129,11 @@ bool reload_look(struct reload *r)
 		return false;
 	if (load(r, next, &fault)) {
 		if (strcmp(r->told.why, fault.why) != 0)
-			warn("%s (the old nodes stay)", fault.why);
+			warn("%s (keeping the previous nodes)", fault.why);
 		r->told = fault;
 		return false;
 	}
-	warn("%s: read again: %u node%s", r->path, next->state.nodes.n, next->state.nodes.n == 1 ? "" : "s");
+	warn("%s: reloaded: %u node%s", r->path, next->state.nodes.n, next->state.nodes.n == 1 ? "" : "s");
 	*r->told.why = '\0';
 	r->fleet = next;
 	return true;

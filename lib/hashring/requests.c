@@ -36,7 +36,7 @@ struct front {
 static void tell_rest(struct front *f)
 {
 	if (f->untold)
-		warn("%" PRIu64 " more line%s could not be sent on", f->untold, f->untold == 1 ? "" : "s");
+		warn("%" PRIu64 " more line%s could not be routed", f->untold, f->untold == 1 ? "" : "s");
 	f->untold = 0;
 }
 
@@ -94,7 +94,7 @@ static void refuse_type(struct front *f, const struct request *r)
 
 	if (!wire_string(&r->part[REQUEST_TYPE].value, type, WIRE_NAME_BYTES_MAX))
 		strcpy(type, "this");
-	buf_printf(&why, "a ring cannot do '%s', as it has no key: ask one node by its name (--to):", type);
+	buf_printf(&why, "'%s' has no key, so it cannot be routed; select a node with --to:", type);
 	for (uint32_t i = 0; i < nodes->n && i < NAMED_MAX; i++)
 		buf_printf(&why, "%s%.*s", i ? ", " : " ", (int)nodes->at[i].name_len, nodes->at[i].name);
 	buf_puts(&why, nodes->n > NAMED_MAX ? ", ..." : "");
@@ -176,7 +176,7 @@ enum exit_status requests_run(const struct job *j)
 	ssize_t n;
 
 	if (isatty(STDIN_FILENO))
-		warn("reading requests from the terminal; ^D ends");
+		warn("reading requests from the terminal; press Ctrl-D to finish");
 	reload_begin(&f.reload, j);
 	if (j->needs)
 		job_need_slots("--needs", f.reload.fleet);

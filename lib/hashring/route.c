@@ -53,7 +53,7 @@ struct route_work *route_open(const struct route *r)
 
 	w->owner = must_calloc((size_t)FLOW_BATCH * r->replicas, sizeof *w->owner);
 	if ((r->replicas > 1 || r->placed || r->bound) && ring_picker_new(&w->picker, r->ring))
-		die(EXIT_SYSTEM, "cannot allocate the order of %u nodes", r->nodes->n);
+		die(EXIT_SYSTEM, "out of memory for the replicas of %u nodes", r->nodes->n);
 	return w;
 }
 
@@ -102,7 +102,7 @@ size_t route_hashes(const struct route *r, struct route_work *w, struct flow_wor
 		w->owners[i] = ring_pick(w->picker, w->hash[i], first[i], r->bound ? r->bound->full : NULL, owner,
 					 r->replicas);
 		if (r->bound && !take_place(r->bound, owner, w->owners[i])) {
-			flow_fail(flow, EXIT_DATA, "every node is full: more keys than --total says");
+			flow_fail(flow, EXIT_DATA, "every node is full: the input has more keys than --total");
 			return i;
 		}
 		if (r->bound && w->owners[i] < r->replicas)

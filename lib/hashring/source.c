@@ -70,7 +70,7 @@ static enum source_result read_again(struct source *s)
 	return n < 0 ? SOURCE_UNREADABLE : SOURCE_OK;
 }
 
-enum source_result source_read(int fd, const struct nodes *empty, struct buf *text, struct nodes_fault *f)
+enum source_result source_read_nodes(int fd, const struct nodes *empty, struct buf *text, struct nodes_fault *f)
 {
 	struct source s = { .fd = fd, .start = -1, .copy = -1, .text = text, .census.empty = empty };
 	enum source_result result;
@@ -83,7 +83,7 @@ enum source_result source_read(int fd, const struct nodes *empty, struct buf *te
 	if (result == SOURCE_OK && s.evicted)
 		result = read_again(&s);
 	reason = errno;
-	census_release(&s.census);
+	census_discard(&s.census);
 	if (s.copy >= 0)
 		close(s.copy);
 	errno = reason;

@@ -18,6 +18,6 @@ enum source_result {
 };
 
 /* `empty` is the list that the file is for.  The caller zeroes `text`, and releases it after any result. */
-enum source_result source_read(int fd, const struct nodes *empty, struct buf *text, struct nodes_fault *);
+enum source_result source_read_nodes(int fd, const struct nodes *empty, struct buf *text, struct nodes_fault *);
 
 #endif

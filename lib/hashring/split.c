@@ -74,7 +74,7 @@ void split_init(struct split *s)
 
 	raise_limit(nodes->n);
 	if (mkdir(s->directory, 0777) && errno != EEXIST)
-		die(EXIT_SYSTEM, "cannot make the directory '%s': %s", s->directory, strerror(errno));
+		die(EXIT_SYSTEM, "cannot create the directory '%s': %s", s->directory, strerror(errno));
 	s->buffer_bytes = BUFFERS_BYTES / nodes->n;
 	s->buffer_bytes = s->buffer_bytes < BUFFER_MIN ? BUFFER_MIN : s->buffer_bytes;
 	s->buffer_bytes = s->buffer_bytes > BUFFER_MAX ? BUFFER_MAX : s->buffer_bytes;

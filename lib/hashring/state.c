@@ -112,7 +112,7 @@ static int take_runs(struct reader *r, uint32_t limit, int (*each)(void *, uint3
 		}
 		for (uint64_t i = a;; i += a < b ? 1 : (uint64_t)-1) {
 			if (each(arg, (uint32_t)i))
-				return nodes_fail(r->fault, "bucket %" PRIu64 " is there twice", i);
+				return nodes_fail(r->fault, "bucket %" PRIu64 " is listed twice", i);
 			if (i == b)
 				break;
 		}
@@ -165,17 +165,17 @@ static int parse_head(struct state *s, struct reader *r)
 	snprintf(name, sizeof name, "%.*s", (int)(len < 63 ? len : 63), word);
 	s->algo = ring_algo_find(name);
 	if (!s->algo || !(ring_algo_traits(s->algo) & RING_NUMBERED))
-		return nodes_fail(r->fault, "'%s' is no algorithm that numbers its nodes", name);
+		return nodes_fail(r->fault, "'%s' is not an algorithm with a state file", name);
 	if (take_space(r) || take_number(r, RING_BUCKETS_MAX, &v) || take_space(r))
 		return -1;
 	if (!v)
 		return nodes_fail(r->fault, "no buckets");
 	if (r->end - r->at != 16)
-		return nodes_fail(r->fault, "the key's print is not 16 hexadecimal digits");
+		return nodes_fail(r->fault, "the secret's fingerprint is not 16 hexadecimal digits");
 	snprintf(name, sizeof name, "%.16s", r->at);
 	s->key_print = strtoull(name, &stop, 16);
 	if (*stop)
-		return nodes_fail(r->fault, "the key's print is not 16 hexadecimal digits");
+		return nodes_fail(r->fault, "the secret's fingerprint is not 16 hexadecimal digits");
 	n->buckets = (uint32_t)v;
 	n->bucket = malloc(v * sizeof *n->bucket);
 	n->removed = malloc(v * sizeof *n->removed);
@@ -215,7 +215,7 @@ static int parse_line(struct state *s, struct reader *r)
 		return parse_node(s, r);
 	if (wire_text_is(word, "removed"))
 		return take_runs(r, s->numbering.buckets, remove_bucket, &s->numbering);
-	return nodes_fail(r->fault, "neither a node nor the removed buckets");
+	return nodes_fail(r->fault, "expected a line that starts with 'node' or 'removed'");
 }
 
 static int parse_all(struct state *s, const char *text, size_t len, struct nodes_fault *f)
@@ -226,7 +226,7 @@ static int parse_all(struct state *s, const char *text, size_t len, struct nodes
 
 	f->line = 0;
 	if (len < sizeof magic + SUM_LINE || memcmp(end, "blake2b ", 8) || end[-1] != '\n' || text[len - 1] != '\n')
-		return nodes_fail(f, "the last line is no checksum: the file is cut off, or an editor saved it");
+		return nodes_fail(f, "the last line is not a checksum: the file was truncated or edited");
 	sum_of(text, (size_t)(end - text), hex);
 	if (memcmp(end + 8, hex, 2 * SUM_BYTES))
 		return nodes_fail(f, "the checksum does not match: the file was changed");
@@ -349,7 +349,7 @@ int state_begin(const char *path)
 
 	target = realpath(path, NULL);
 	if (!target && !lstat(path, &st))
-		die(EXIT_USAGE, "'%s' is a link to nothing", path);
+		die(EXIT_USAGE, "'%s' is a dangling symbolic link", path);
 	target = target ? target : must_strdup(path);
 	len = strlen(target) + 8;
 	name = must_malloc(len);
@@ -359,7 +359,7 @@ int state_begin(const char *path)
 		if (fd < 0 || fstat(fd, &st))
 			die(EXIT_SYSTEM, "cannot create '%s': %s", name, strerror(errno));
 		if (!S_ISREG(st.st_mode))
-			die(EXIT_SYSTEM, "cannot create '%s': something else is there", name);
+			die(EXIT_SYSTEM, "cannot create '%s': the name exists and is not a regular file", name);
 		if (flock(fd, LOCK_EX))
 			die(EXIT_SYSTEM, "cannot lock '%s': %s", name, strerror(errno));
 		if (still_there(fd, name))

@@ -88,7 +88,7 @@ void stats_keys_table(FILE *out, const struct stats *s, int width)
 		free(row.owners);
 	}
 	if (s->keys.missed)
-		fprintf(out, "\nEach may have come up to %llu times more: there are too many different keys to count them all.\n",
+		fprintf(out, "\nEach count may be up to %llu too low: there were too many distinct keys to count exactly.\n",
 			(unsigned long long)s->keys.missed);
 	route_close(w);
 }

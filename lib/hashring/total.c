@@ -25,7 +25,7 @@ static void spool(struct flow_input *input)
 	free(buffer);
 	input->fd = fd;
 	if (lseek(fd, 0, SEEK_SET))
-		die(EXIT_SYSTEM, "cannot go back in the copy of the input: %s", strerror(errno));
+		die(EXIT_SYSTEM, "cannot rewind the copy of the input: %s", strerror(errno));
 }
 
 static size_t count_batch(void *self, struct flow_work *w, const struct ring_key *record, size_t n)
@@ -52,9 +52,9 @@ uint64_t total_records(struct flow_input *input, unsigned threads)
 		spool(input);
 	at = lseek(input->fd, 0, SEEK_CUR);
 	if (at < 0)
-		die(EXIT_SYSTEM, "cannot tell the place in '%s': %s", input->name, strerror(errno));
+		die(EXIT_SYSTEM, "cannot get the position in '%s': %s", input->name, strerror(errno));
 	flow_run(input, &sink, threads);
 	if (lseek(input->fd, at, SEEK_SET) != at)
-		die(EXIT_SYSTEM, "cannot go back in '%s': %s", input->name, strerror(errno));
+		die(EXIT_SYSTEM, "cannot rewind '%s': %s", input->name, strerror(errno));
 	return total;
 }

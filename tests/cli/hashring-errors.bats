@@ -105,13 +105,13 @@ by() {
 
 @test "a path of JSON members is names parted by dots" {
 	each_is_a_usage_error <<-'END'
-		--json-key '': must be member names parted by dots : -n a --json-key ''
-		--json-key 'a..b': must be member names parted by dots : -n a --json-key a..b
-		--json-key '.': must be member names parted by dots : -n a --json-key .
-		--json-key 'a.': must be member names parted by dots : -n a --json-key a.
-		--json-key 'a\\x': must be member names parted by dots : -n a --json-key 'a\x'
-		--json-key 'a\.b\.c\.d.*': must be .*, 16 at the most : -n a --json-key a.b.c.d.e.f.g.h.i.j.k.l.m.n.o.p.q
-		--json-set '': must be member names parted by dots : -n a --json-key a --json-set ''
+		--json-key '': must be field names separated by dots : -n a --json-key ''
+		--json-key 'a..b': must be field names separated by dots : -n a --json-key a..b
+		--json-key '.': must be field names separated by dots : -n a --json-key .
+		--json-key 'a.': must be field names separated by dots : -n a --json-key a.
+		--json-key 'a\\x': must be field names separated by dots : -n a --json-key 'a\x'
+		--json-key 'a\.b\.c\.d.*': must be .*, at most 16 : -n a --json-key a.b.c.d.e.f.g.h.i.j.k.l.m.n.o.p.q
+		--json-set '': must be field names separated by dots : -n a --json-key a --json-set ''
 	END
 	run --separate-stderr hashring -n a --json-key $'a\377' k
 	assert_failure 2
@@ -179,12 +179,12 @@ by() {
 @test "an option that needs another is a usage error that names it" {
 	each_is_a_usage_error <<-'END'
 		--json-set needs --json-key : -n a --json-set o
-		--summary is for --diff : -n a --summary
-		--lines is for --diff : -n a --lines
-		--only-old is for --diff : -n a --only-old a
-		--split-old is for --diff : -n a --split-old d
-		--total is for --bound : -n a --total 5
-		--top is for --stats : -n a --top 5
+		--summary requires --diff : -n a --summary
+		--lines requires --diff : -n a --lines
+		--only-old requires --diff : -n a --only-old a
+		--split-old requires --diff : -n a --split-old d
+		--total requires --bound : -n a --total 5
+		--top requires --stats : -n a --top 5
 		--update needs --state : -n a --update
 		--diff needs two : --diff a
 		--diff needs two : --diff
@@ -194,13 +194,13 @@ by() {
 
 @test "an option for another algorithm is a usage error that names it" {
 	each_is_a_usage_error <<-'END'
-		--points is for ring : -n a -a hrw --points 5
-		--table is for maglev : -n a --table 7
-		--table is for maglev : -n a -a slots --numbered --table 7
-		--capacity is for anchor : -n a -a hrw --capacity 5
-		--capacity is for anchor : -n a --capacity 5
-		--capacity is for anchor : -n a -a jump --numbered --capacity 5
-		--capacity is for anchor : -n a -a jump --state s --update --capacity 5
+		--points requires -a ring : -n a -a hrw --points 5
+		--table requires -a maglev : -n a --table 7
+		--table requires -a maglev : -n a -a slots --numbered --table 7
+		--capacity requires -a anchor : -n a -a hrw --capacity 5
+		--capacity requires -a anchor : -n a --capacity 5
+		--capacity requires -a anchor : -n a -a jump --numbered --capacity 5
+		--capacity requires -a anchor : -n a -a jump --state s --update --capacity 5
 		--numbered.* : -n a --numbered
 		--state.* : -n a -a hrw --state s
 		--state : -n a --update --state s
@@ -237,9 +237,9 @@ by() {
 	done <<-'END'
 		.*maglev must be a prime : -n a -a maglev --table 8
 		.*more than 2 nodes.*maglev with this --table : -n a,b,c -a maglev --table 2
-		weights of 1000000 in all, 2048 points each.*268435456.*--points : -n a=1000000
-		weights of 1000000 in all, 1000000 points each : -n a=1000000 --points 1000000
-		.*capacity.*weights of 6 in all.*--capacity : -n a=5,b -a anchor --numbered --capacity 3
+		the total weight of 1000000, at 2048 points per unit.*268435456.*--points : -n a=1000000
+		the total weight of 1000000, at 1000000 points per unit : -n a=1000000 --points 1000000
+		.*capacity.*total weight of 6.*--capacity : -n a=5,b -a anchor --numbered --capacity 3
 		.*(capacity.*2 nodes|2 nodes.*capacity) : -n a,b -a slots --numbered --capacity 1
 		.*redis.*weights : -n a,b=2 -a redis
 		.*cassandra.*weights : -n a,b=2 -a cassandra

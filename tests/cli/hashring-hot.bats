@@ -70,7 +70,7 @@ setup() {
 
 @test "--top stands beside --stats alone" {
 	run -2 hashring -n a,b --top 3 x
-	assert_line "hashring: --top is for --stats"
+	assert_line "hashring: --top requires --stats"
 	run -2 hashring -n a,b --stats --top 3 --bound 1.2 x
 	assert_line "hashring: --top and --bound exclude each other"
 }

@@ -50,7 +50,7 @@ load hashring.bash
 	for path in 2 to 1.to; do
 		run --separate-stderr hashring -n n --json-key 0 --json-set $path '["k",1]'
 		assert_failure 3
-		assert_equal "$stderr" "hashring: operand:1: a value that is no object stands in the path of --json-set"
+		assert_equal "$stderr" "hashring: operand:1: the path of --json-set passes through a value that is not an object"
 	done
 }
 

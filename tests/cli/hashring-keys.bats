@@ -303,8 +303,8 @@ load hashring.bash
 	run --separate-stderr hashring -n a,b,c,d -j 2 <keys
 	assert_success
 	assert_equal "$output" "$(hashring -n a,b,c,d $'\ufeffone\r' $'two\r')"
-	assert_equal "$stderr" "hashring: the first key begins with a byte order mark, which is a part of it
-hashring: the first key ends with a carriage return, which is a part of it"
+	assert_equal "$stderr" "hashring: the first key starts with a byte order mark, which is hashed too; save the file without it
+hashring: the first key ends with a carriage return, which is hashed too; remove it with tr -d '\\r'"
 	# Not of the key that is asked for, nor of records that are no lines.
 	run --separate-stderr hashring -n a,b,c,d -k 1 < <(printf 'one\ttwo\r\n')
 	assert_equal "$stderr" ''
@@ -316,5 +316,5 @@ hashring: the first key ends with a carriage return, which is a part of it"
 @test "lines in UTF-16 are refused" {
 	run hashring -n a,b < <(printf 'one\n' | iconv -t UTF-16)
 	assert_failure 3
-	assert_output 'hashring: stdin:1: text in UTF-16: save it as UTF-8'
+	assert_output 'hashring: stdin:1: the input is UTF-16; convert it to UTF-8'
 }

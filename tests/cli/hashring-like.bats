@@ -164,7 +164,7 @@ haproxy_cfg() {
 	assert_success
 	run hashring --like haproxy -f servers 192.0.2.1 www
 	assert_failure 3
-	assert_line 'hashring: operand:2: the key is no address, and addresses are what is hashed'
+	assert_line 'hashring: operand:2: the key is not an IP address, but this configuration hashes IP addresses'
 	run hashring --like haproxy -f servers --explain www
 	assert_failure 3
 	printf 'balance uri\nhash-type consistent\nserver a 10.0.0.1:80\nserver b 10.0.0.2:80\n' >servers
@@ -243,7 +243,7 @@ owners_of() {
 
 @test "haproxy: on a terminal -a says which line of the configuration it is" {
 	run "$BATS_TEST_DIRNAME/terminal" --columns 200 'hashring -a haproxy -n a,b k'
-	assert_line --partial 'hashring: haproxy is `hash-type consistent sdbm`, haproxy-avalanche `hash-type consistent`'
+	assert_line --partial 'hashring: use -a haproxy for `hash-type consistent sdbm` and -a haproxy-avalanche for `hash-type consistent`'
 	run hashring -a haproxy -n a,b k
 	refute_output --partial 'hash-type'
 }
@@ -298,23 +298,23 @@ twemproxy_yml() {
 		assert_equal "$output" "$(hashring "${same[@]}" <keys)"
 		run hashring -a "$layout" -n 10.0.0.1:80:2 k
 		assert_failure 2
-		assert_output "hashring: --nodes: '10.0.0.1:80:2' has its weight behind it: --like $layout reads it so"
+		assert_output "hashring: --nodes: '10.0.0.1:80:2' ends with a weight; use --like $layout to read that form"
 	done
 	run hashring -a uhashring -n 10.0.0.1:80:2 k
 	assert_output 'k	10.0.0.1:80:2'
 }
 
-@test "what is no server of a layout is refused, and no other server in its place" {
+@test "what is not a valid server for a layout is refused, and no other server in its place" {
 	for server in udp:a:11211 a: a:x a:011211 a:0 a:99999 unix:/run/a memcached://10.0.0.1:11211 '["a"'; do
 		run hashring -a libmemcached -n "$server" k
 		assert_failure 2
-		assert_output "hashring: --nodes: '$server' is no server of libmemcached: HOST, HOST:PORT or the path of a socket"
+		assert_output "hashring: --nodes: '$server' is not a valid server for libmemcached; expected HOST, HOST:PORT or the path of a socket"
 	done
 	assert_equal "$(hashring --like libmemcached -n '10.0.0.1:80/?2,10.0.0.2:80/?1' <keys)" \
 		"$(hashring -a libmemcached -n '10.0.0.1:80=2,10.0.0.2:80' <keys)"
 	assert_equal "$(hashring --like dalli -n /run/a:2,/run/b <keys)" "$(hashring -a dalli -n /run/a=2,/run/b <keys)"
 	run hashring -a spymemcached -n cache1:11211,10.0.0.1:11211 k
-	assert_line --index 0 "hashring: spymemcached hashes a server as Java prints it, HOST/ADDRESS:PORT, and so is 'cache1:11211' written here"
+	assert_line --index 0 "hashring: spymemcached hashes a server as HOST/ADDRESS:PORT; write 'cache1:11211' in that form to get its owners"
 }
 
 # Dalli 3.0.6 sends a key of 251 bytes as its first 212 and an MD5, and places that.
@@ -330,7 +330,7 @@ twemproxy_yml() {
 
 @test "weight 0 drains with -a, said once where the program itself does not; --like takes it as the program" {
 	run --separate-stderr hashring -a libmemcached -n a,b,c=0 <keys
-	assert_equal "$stderr" 'hashring: weight 0 drains a node; libmemcached itself takes it as 1, and so does --like libmemcached'
+	assert_equal "$stderr" 'hashring: a node of weight 0 gets no keys here, but libmemcached itself treats it as 1; use --like libmemcached to do the same'
 	refute_line --partial $'\tc'
 	for layout in libmemcached node-hashring; do
 		run --separate-stderr hashring --like $layout -n a,b=2,c=0 <keys
@@ -483,10 +483,10 @@ ring_txt() {
 	done <<-'END'
 		--like and --algorithm exclude each other|--like nginx -a nginx -n a
 		--like and --state exclude each other|--like nginx --state s -n a
-		--like 'ring': no other program's layout|--like ring -n a
-		--section is for --like nginx, haproxy or twemproxy, and its --file|--section x -n a
-		--section is for --like nginx, haproxy or twemproxy, and its --file|--like libmemcached --section x -n a
-		--replication is for cassandra|--replication 3 -n a
+		--like 'ring': --like reads other programs' nodes; select this algorithm with -a|--like ring -n a
+		--section requires --file and --like with nginx, haproxy, twemproxy or Envoy|--section x -n a
+		--section requires --file and --like with nginx, haproxy, twemproxy or Envoy|--like libmemcached --section x -n a
+		--replication requires -a cassandra or --like cassandra|--replication 3 -n a
 		--replication and --replicas exclude each other|-a cassandra --replication 3 -r 2 -n a
 	END
 }

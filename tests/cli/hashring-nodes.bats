@@ -187,13 +187,13 @@ a	node1=2"
 	assert_equal "$(nodes_of -f <(echo "$long 7"))" "$long 7"
 	hashring -n "$long" -r 2 k 2>/dev/null >out
 	assert_equal "$(cat out)" $'k\t'"$long"
-	refuses 2 '^hashring: --nodes: a name has 256 bytes: at most 255$' -n "a,$(name_of 256)"
+	refuses 2 '^hashring: --nodes: a name has 256 bytes; the limit is 255$' -n "a,$(name_of 256)"
 	{ echo a; name_of 256; echo; } >nodes
-	refuses 3 '^hashring: nodes:2: a name has 256 bytes: at most 255$' -f nodes
+	refuses 3 '^hashring: nodes:2: a name has 256 bytes; the limit is 255$' -f nodes
 	echo "{\"name\":\"$(name_of 256)\"}" >nodes
-	refuses 3 '^hashring: nodes:1: a name has 256 bytes: at most 255$' -f nodes
+	refuses 3 '^hashring: nodes:1: a name has 256 bytes; the limit is 255$' -f nodes
 	{ printf 'a 1 '; name_of 256; echo; } >nodes
-	refuses 3 '^hashring: nodes:1: a zone has 256 bytes: at most 255$' -f nodes
+	refuses 3 '^hashring: nodes:1: a zone has 256 bytes; the limit is 255$' -f nodes
 }
 
 @test "names of 255 bytes of every kind survive JSON, a state file and a split" {
@@ -342,7 +342,7 @@ a	node1=2"
 		run --separate-stderr hashring -a $algorithm -n a,b=2,c --update --state $algorithm
 		assert_success
 		assert_output ""
-		assert_regex "$stderr" "^hashring: made '$algorithm': 3 nodes, [0-9]+ (buckets|slots)\$"
+		assert_regex "$stderr" "^hashring: created '$algorithm': 3 nodes, [0-9]+ (buckets|slots)\$"
 		assert_regex "$(head -1 $algorithm)" "^hashring-state 1 $algorithm [0-9]+ 0000000000000000\$"
 		assert [ ! -e $algorithm.new ]
 		hashring --state $algorithm <keys >out
@@ -357,7 +357,7 @@ a	node1=2"
 		hashring --state $algorithm <keys >old
 		run --separate-stderr hashring -n c,d,b=2 --update --state $algorithm
 		assert_success
-		assert_regex "$stderr" "^hashring: changed '$algorithm': 3 nodes, [0-9]+ of [0-9]+ (buckets|slots) have another owner\$"
+		assert_regex "$stderr" "^hashring: changed '$algorithm': 3 nodes, [0-9]+ of [0-9]+ (buckets|slots) changed owner\$"
 		hashring --state $algorithm <keys >new
 		paste old new | awk -F '\t' '$2 != $4 && $2 != "a" && $4 != "d" { print; bad = 1 } END { exit bad }'
 		cut -f2 new | grep -qx d
@@ -381,7 +381,7 @@ a	node1=2"
 		hashring --state $algorithm <keys >old
 		run --separate-stderr hashring -n c,b=2,a --update --state $algorithm
 		assert_success
-		assert_regex "$stderr" ', 0 of [0-9]+ (buckets|slots) have another owner$'
+		assert_regex "$stderr" ', 0 of [0-9]+ (buckets|slots) changed owner$'
 		hashring --state $algorithm <keys | cmp - old
 	done
 }
@@ -390,9 +390,9 @@ a	node1=2"
 	make_states
 	for algorithm in anchor jump slots; do
 		cp $algorithm before
-		refuses 2 "^hashring: '$algorithm' does not number node 'd': --update takes it in\$" --state $algorithm -n a,b=2,c,d
+		refuses 2 "^hashring: '$algorithm' has no node 'd'; use --update to add it\$" --state $algorithm -n a,b=2,c,d
 		for list in a,b=2 a,b,c a,b=2,c=0; do
-			refuses 2 "^hashring: '$algorithm' numbers nodes that are not in the list" --state $algorithm -n $list
+			refuses 2 "^hashring: '$algorithm' differs from the list" --state $algorithm -n $list
 		done
 		printf 'a 1 z\nb 2\nc\n' >zoned
 		refuses 2 "^hashring: '$algorithm' " --state $algorithm -f zoned
@@ -404,11 +404,11 @@ a	node1=2"
 @test "a state file of another algorithm is refused, and stays as it was" {
 	make_states
 	cp jump before
-	refuses 2 "^hashring: 'jump' is a state of jump, not of anchor\$" --state jump -a anchor
-	refuses 2 "^hashring: 'jump' is a state of jump, not of ring\$" -f jump -a ring
+	refuses 2 "^hashring: 'jump' is a state file for jump, not for anchor\$" --state jump -a anchor
+	refuses 2 "^hashring: 'jump' is a state file for jump, not for ring\$" -f jump -a ring
 	run --separate-stderr hashring -a slots -n a,b --update --state jump
 	assert_failure 2
-	assert_regex "$stderr" "'jump' is a state of jump, not of slots"
+	assert_regex "$stderr" "'jump' is a state file for jump, not for slots"
 	run --separate-stderr hashring -a hrw -n a,b --update --state jump
 	assert_failure 2
 	cmp jump before
@@ -490,7 +490,7 @@ a	node1=2"
 	sed 's/$/\r/' ring.state >crlf
 	run hashring --state crlf 1
 	assert_failure 3
-	assert_output 'hashring: crlf: the last line is no checksum: the file is cut off, or an editor saved it'
+	assert_output 'hashring: crlf: the last line is not a checksum: the file was truncated or edited'
 }
 
 @test "a damaged state file is not changed by --update" {
@@ -704,7 +704,7 @@ a	node1=2"
 	done
 	run --separate-stderr hashring --diff anchor jump k
 	assert_failure 2
-	assert_regex "$stderr" "'anchor' is of anchor and 'jump' of jump"
+	assert_regex "$stderr" "'anchor' uses anchor, but 'jump' uses jump"
 }
 
 @test "--diff: sockets are names of servers, one or several, whether somebody listens there or not" {
@@ -763,7 +763,7 @@ a	node1=2"
 	refuses 2 "^hashring: cannot open 'none': No such file or directory\$" -n a --key-file none
 	name_of 16 >key
 	for algorithm in libmemcached ketama nginx haproxy envoy-maglev redis cassandra node-hashring twemproxy; do
-		refuses 2 "^hashring: --key-file: the layout of $algorithm is fixed" -n a,b,c -a $algorithm --key-file key
+		refuses 2 "^hashring: --key-file cannot be used with $algorithm" -n a,b,c -a $algorithm --key-file key
 	done
 }
 

@@ -204,7 +204,7 @@ by() {
 	echo >file
 	run --separate-stderr hashring -n n --split file/d <<<k
 	assert_failure 4
-	assert_regex "$stderr" "^hashring: cannot make the directory 'file/d': "
+	assert_regex "$stderr" "^hashring: cannot create the directory 'file/d': "
 	run --separate-stderr hashring -n n --split file <<<k
 	assert_failure 4
 	assert_regex "$stderr" "^hashring: cannot .* 'file.*': Not a directory\$"
@@ -286,7 +286,7 @@ check_owners() {
 		for threads in 1 4; do
 			run --separate-stderr by "$algorithm" -f nodes -r 5 -j $threads <keys
 			assert_success
-			assert_equal "$stderr" "hashring: 5 replicas in 3 zones: some share a zone"
+			assert_equal "$stderr" "hashring: 5 replicas in 3 zones: some replicas of each key share a zone"
 			check_owners 5 3 <<<"$output"
 		done
 	done
@@ -297,7 +297,7 @@ check_owners() {
 		run --separate-stderr by "$algorithm" -n a,b,c=0 -r 3 <<<$'1\n2\n3\n4'
 		assert_success
 		assert_equal "$(cut -f2 <<<"$output" | tr , '\n' | sort | uniq -c | xargs)" "4 a 4 b"
-		assert_regex "$stderr" "^hashring: 3 replicas of 2 nodes: [^"$'\n'"]*\$"
+		assert_regex "$stderr" "^hashring: 3 replicas requested, but the number of nodes with weight is 2; [^"$'\n'"]*\$"
 	done
 }
 
@@ -407,7 +407,7 @@ check_bound() {
 			check_bound out $((2 * keys)) "$(awk -v c=$bound 'BEGIN { print c * 1000000 }')"
 			fewer=$(grep -cv , out) || true
 			if ((fewer)); then
-				assert_equal "$stderr" "hashring: $fewer keys have fewer than 2 owners: the bound leaves no more room"
+				assert_equal "$stderr" "hashring: $fewer keys have fewer than 2 owners because the other nodes were full; raise --bound"
 			else
 				assert_equal "$stderr" ""
 			fi
@@ -498,7 +498,7 @@ check_bound() {
 		run --separate-stderr hashring -a libmemcached -n "$(fleet $size)" --warn-size k
 		assert_success
 		assert_equal "$(wc -l <<<"$output")" 1
-		assert_regex "$stderr" "^hashring: libmemcached deals $size of these $size equal servers fewer than 160 points"
+		assert_regex "$stderr" "^hashring: libmemcached gives $size of these $size equal servers fewer than 160 points"
 	done
 	for options in "-a libmemcached -n $(fleet 99)" "-a uhashring -n $(fleet 100)" "-n $(fleet 100)"; do
 		# shellcheck disable=SC2086
@@ -511,7 +511,7 @@ check_bound() {
 @test "a terminal as stdin is told of, once, on stderr" {
 	"$BATS_TEST_DIRNAME/terminal" --type $'k\n\004' 'hashring -n n >out 2>err'
 	assert_equal "$(cat out)" $'k\tn'
-	assert_equal "$(cat err)" "hashring: reading keys from the terminal; ^D ends"
+	assert_equal "$(cat err)" "hashring: reading keys from the terminal; press Ctrl-D to finish"
 	"$BATS_TEST_DIRNAME/terminal" 'hashring -n n k >out 2>err'
 	assert_equal "$(cat err)" ""
 }

@@ -240,12 +240,12 @@ lines_and_moves() {
 @test "--slots is refused where there are none, or where there are others" {
 	run --separate-stderr hashring --slots -n a,b
 	assert_failure 2
-	assert_regex "$stderr" "^hashring: --slots is for slots and redis: ring has no slots that could move"
+	assert_regex "$stderr" "^hashring: --slots requires -a slots or -a redis: ring has no slots"
 	hashring --update --state old -a slots -n a --capacity 8 2>/dev/null
 	hashring --update --state new -a slots -n a --capacity 16 2>/dev/null
 	run --separate-stderr hashring --slots --diff ./old ./new
 	assert_failure 2
-	assert_regex "$stderr" "^hashring: --slots: './old' has 8, and './new' 16"
+	assert_regex "$stderr" "^hashring: --slots needs equal numbers of slots: './old' has 8, but './new' has 16"
 }
 
 @test "--diff --summary counts the moves between 1600 pairs of nodes" {

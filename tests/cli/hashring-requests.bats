@@ -72,8 +72,8 @@ answers() {
 @test "a request without a key goes to the node of --else, or its client hears whom to ask" {
 	asked '{"type":"status","msg_id":1}' '{"type":"txn","msg_id":2,"txn":[]}' >lines
 	run answers -n a,b <lines
-	assert_output "10 a ring cannot do 'status', as it has no key: ask one node by its name (--to): a, b
-10 a ring cannot do 'txn', as it has no key: ask one node by its name (--to): a, b"
+	assert_output "10 'status' has no key, so it cannot be routed; select a node with --to: a, b
+10 'txn' has no key, so it cannot be routed; select a node with --to: a, b"
 	run hashring -n a,b --requests --else meta <lines
 	assert_output '{"src":"c1","dest":"meta","body":{"type":"status","msg_id":1}}
 {"src":"c1","dest":"meta","body":{"type":"txn","msg_id":2,"txn":[]}}'
@@ -84,7 +84,7 @@ answers() {
 		asked "{\"type\":\"read\",\"msg_id\":1,\"key\":$key}"
 	done >lines
 	run answers -n a,b <lines
-	assert_output "$(yes '14 a ring places keys that are strings or whole numbers, and no others' | head -n 6)"
+	assert_output "$(yes '14 only keys that are strings or whole numbers can be routed' | head -n 6)"
 	for key in 1 0 -7 123456789012345678901234567890; do
 		asked "{\"type\":\"read\",\"msg_id\":1,\"key\":$key}"
 	done >lines
@@ -112,7 +112,7 @@ answers() {
 6: 12 the txn is not an array
 b"
 	assert_equal "${stderr-}" "hashring: stdin:1: the line ends in the object
-hashring: 6 more lines could not be sent on"
+hashring: 6 more lines could not be routed"
 }
 
 @test "a line that is too long is skipped, and the client hears of it; a value of 12 MB is none" {
@@ -146,12 +146,12 @@ hashring: 6 more lines could not be sent on"
 @test "--needs: an index is good in one group alone, and other layouts have no slots that move" {
 	asked '{"type":"txn","msg_id":1,"txn":[["unchanged","x",7]]}' >lines
 	run answers -a redis -n a:1 --needs <lines
-	assert_output '14 an index is good in one group, and keys can move to another: use "is" in place of "unchanged"'
+	assert_output '14 a log index is valid in one group only, and keys can move: use "is" in place of "unchanged"'
 	run answers -a redis -n a:1 <lines
 	assert_output ""
 	run hashring -n a --requests --needs <lines
 	assert_failure 2
-	assert_line --index 0 "hashring: --needs is for slots and redis: ring has no slots that could move"
+	assert_line --index 0 "hashring: --needs requires -a slots or -a redis: ring has no slots"
 }
 
 @test "needs is the ring's: a session has it, and what a client writes there is replaced" {
@@ -191,7 +191,7 @@ hashring: 6 more lines could not be sent on"
 	done
 	run hashring -n a --needs
 	assert_failure 2
-	assert_line --index 0 "hashring: --needs is for --requests"
+	assert_line --index 0 "hashring: --needs requires --requests"
 }
 
 @test "a held line is answered at once" {
@@ -247,8 +247,8 @@ owner() {
 	run owner
 	assert_output f
 	run cat told
-	assert_output "$(yes 'hashring: ring: read again: 1 node' | head -n 4)
-hashring: ring: read again: 2 nodes"
+	assert_output "$(yes 'hashring: ring: reloaded: 1 node' | head -n 4)
+hashring: ring: reloaded: 2 nodes"
 	exec {to}>&-
 	wait "$pid"
 }
@@ -279,11 +279,11 @@ hashring: ring: read again: 2 nodes"
 	run owner
 	assert_output b
 	run cat told
-	assert_output "hashring: cannot open 'ring': No such file or directory (the old nodes stay)
-hashring: ring:2: the weight of 'c' must be a whole number from 0 to 1000000 (the old nodes stay)
-hashring: ring: no regular file (the old nodes stay)
-hashring: ring: no nodes (the old nodes stay)
-hashring: ring: read again: 1 node"
+	assert_output "hashring: cannot open 'ring': No such file or directory (keeping the previous nodes)
+hashring: ring:2: the weight of 'c' must be a whole number from 0 to 1000000 (keeping the previous nodes)
+hashring: ring: not a regular file (keeping the previous nodes)
+hashring: ring: no nodes (keeping the previous nodes)
+hashring: ring: reloaded: 1 node"
 	exec {to}>&-
 	wait "$pid"
 }
@@ -325,7 +325,7 @@ line_of() {
 	line_of 1
 	echo b >ring
 	echo 2 >&"$to"
-	eventually grep -q 'read again' told
+	eventually grep -q reloaded told
 	echo a >ring
 	line_of 3
 	assert_equal "$line" 3
@@ -346,8 +346,8 @@ line_of() {
 	run owner
 	assert_output b
 	run cat told
-	assert_output "hashring: ring: read again: 1 node
-hashring: ring: 512 slots, and there were 256 (the old nodes stay)"
+	assert_output "hashring: ring: reloaded: 1 node
+hashring: ring: the number of slots changed to 512 from 256 (keeping the previous nodes)"
 	exec {to}>&-
 	wait "$pid"
 }

@@ -136,8 +136,8 @@ static void anchor_explain(const struct ring *r, uint64_t hash, struct ring_why 
 	why->slots = r->anchor.capacity;
 	anchor_some(r, &hash, 1, &why->slot, &why->owner);
 	why->text = why->slot == hash_below(hash, why->slots)
-		? "the bucket at hash * buckets / 2^64, which works"
-		: "the bucket drawn first is removed, so it was drawn again among those that were left then";
+		? "the bucket at hash * buckets / 2^64, which is in use"
+		: "the first bucket was removed, so the key was rehashed among the buckets that remained";
 }
 
 static size_t anchor_bytes(const struct ring *r)
@@ -177,7 +177,7 @@ int anchor_renumber(struct ring_state *s, const struct renumber *to)
 
 const struct ring_algo ring_algo_anchor = {
 	.name = "anchor",
-	.summary = "AnchorHash over numbered buckets: any node may go, millions of nodes, constant time",
+	.summary = "AnchorHash over numbered buckets: any node can be removed, millions of nodes, constant time",
 	.traits = RING_NUMBERED,
 	.build = anchor_build,
 	.release = anchor_release,

@@ -64,7 +64,7 @@ static void circle_hash(const struct ring *r, const struct ring_key *keys, size_
 
 const struct ring_algo ring_algo_ring = {
 	.name = "ring",
-	.summary = "a circle of SipHash points, their number in proportion to the weight",
+	.summary = "a ring of SipHash points, in proportion to each node's weight",
 	.build = circle_build,
 	.release = points_algo_release,
 	.hash = circle_hash,

@@ -251,8 +251,8 @@ static void hrw_explain(const struct ring *r, uint64_t hash, struct ring_why *wh
 	why->hash_bits = 64;
 	why->hash = hash;
 	hrw_owner(r, &hash, 1, &why->owner);
-	why->text = r->hrw.classes > 1 ? "the best draw of all nodes for this key, each divided by its weight"
-				       : "the best draw of all nodes for this key";
+	why->text = r->hrw.classes > 1 ? "the node with the highest weighted score for this key"
+				       : "the node with the highest score for this key";
 }
 
 static size_t hrw_algo_bytes(const struct ring *r)

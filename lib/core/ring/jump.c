@@ -186,8 +186,8 @@ static void jump_explain(const struct ring *r, uint64_t hash, struct ring_why *w
 	jump_batch(&hash, 1, why->slots, &first);
 	jump_some(r->state, &hash, 1, &why->slot, &why->owner);
 	why->text = first == why->slot
-		? "the last bucket the hash jumps to before the end"
-		: "the bucket the hash jumps to is a hole, so it was drawn again until one was not";
+		? "the last bucket that the hash jumps to"
+		: "the first bucket is empty, so the key was rehashed until it reached a bucket in use";
 }
 
 static size_t jump_bytes(const struct ring *r)
@@ -244,7 +244,7 @@ int jump_renumber(struct ring_state *s, const struct renumber *to)
 
 const struct ring_algo ring_algo_jump = {
 	.name = "jump",
-	.summary = "jump consistent hash over numbered buckets: four bytes a bucket",
+	.summary = "jump consistent hash over numbered buckets: four bytes per bucket",
 	.traits = RING_NUMBERED,
 	.build = jump_build,
 	.release = jump_release,

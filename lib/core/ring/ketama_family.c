@@ -152,7 +152,7 @@ static void explain_beyond(const struct ring *r, uint64_t hash, struct ring_why 
 {
 	points_algo_explain32(r, hash, why);
 	why->text = why->point > why->hash ? "the first point after the hash"
-					   : "no point after the hash: it wraps to the first of all";
+					   : "no point after the hash: it wraps to the first point";
 }
 
 static void explain_number_beyond(const struct ring *r, uint64_t hash, struct ring_why *why)
@@ -160,7 +160,7 @@ static void explain_number_beyond(const struct ring *r, uint64_t hash, struct ri
 	points_algo_explain(r, hash, why);
 	why->hash--;
 	why->text = why->point > why->hash ? "the first point after the hash"
-					   : "no point after the hash: it wraps to the first of all";
+					   : "no point after the hash: it wraps to the first point";
 }
 
 static void explain_downwards(const struct ring *r, uint64_t hash, struct ring_why *why)

@@ -267,7 +267,7 @@ static int maglev_build(struct ring *r)
 
 const struct ring_algo ring_algo_maglev = {
 	.name = "maglev",
-	.summary = "Maglev's table: the fastest look-up; a change moves some keys needlessly",
+	.summary = "Maglev's table: the fastest lookup; a change moves some keys needlessly",
 	.traits = RING_TABLE | RING_EXCESS,
 	.build = maglev_build,
 	.release = maglev_algo_release,

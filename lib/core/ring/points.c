@@ -404,7 +404,7 @@ void points_algo_explain(const struct ring *r, uint64_t hash, struct ring_why *w
 	why->point = point_hash(p);
 	why->owner = p->node;
 	why->text = why->point >= hash ? "the first point at or after the hash"
-				       : "no point at or after the hash: it wraps to the first of all";
+				       : "no point at or after the hash: it wraps to the first point";
 }
 
 void points_algo_explain32(const struct ring *r, uint64_t hash, struct ring_why *why)
