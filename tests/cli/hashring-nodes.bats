@@ -396,7 +396,7 @@ a	node1=2"
 		done
 		printf 'a 1 z\nb 2\nc\n' >zoned
 		refuses 2 "^hashring: '$algorithm' " --state $algorithm -f zoned
-		refuses 2 "numbers its nodes: --state FILE keeps the numbering" -a $algorithm -n a,b
+		refuses 2 "numbers its nodes: use --state FILE" -a $algorithm -n a,b
 		cmp $algorithm before
 	done
 }
