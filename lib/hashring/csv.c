@@ -7,7 +7,7 @@ enum state {
 	RECORD_START,
 	MARK_1, MARK_2,         /* after that many bytes of a byte order mark */
 	FIELD_START,
-	SPACES,                 /* the field has only spaces so far */
+	SPACES,                 /* the field has only spaces and tabs so far */
 	UNQUOTED,
 	QUOTED,
 	CLOSED,                 /* after a quote that closes the field, unless another follows */
@@ -28,7 +28,7 @@ static inline enum state step(enum state state, uint8_t byte, char separator)
 			return MARK_1;
 		if (byte == '"')
 			return QUOTED;
-		return byte == ' ' ? SPACES : UNQUOTED;
+		return byte == ' ' || byte == '\t' ? SPACES : UNQUOTED;
 	case MARK_1:
 		return byte == 0xbb ? MARK_2 : UNQUOTED;
 	case MARK_2:
@@ -36,7 +36,7 @@ static inline enum state step(enum state state, uint8_t byte, char separator)
 	case SPACES:
 		if (byte == '"')
 			return LATE_QUOTE;
-		return byte == ' ' ? SPACES : UNQUOTED;
+		return byte == ' ' || byte == '\t' ? SPACES : UNQUOTED;
 	case CLOSED:
 		return byte == '"' ? QUOTED : TRAILING_TEXT;
 	default:

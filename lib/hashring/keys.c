@@ -108,6 +108,14 @@ static size_t take_csv(const struct keys_conf *conf, struct keys *k, struct flow
 	return n;
 }
 
+/* True if only spaces are between `at` and the start of its field. */
+static bool starts_field(const uint8_t *record, const uint8_t *at, char separator)
+{
+	while (at > record && at[-1] == ' ')
+		at--;
+	return at == record || at[-1] == (uint8_t)separator;
+}
+
 /* True if --csv may find another key: a field up to the key starts with a quote, or a quoted field spans lines. */
 static bool has_quoted_field(const struct keys_conf *conf, struct ring_key record, const struct ring_key *key)
 {
@@ -116,7 +124,7 @@ static bool has_quoted_field(const struct keys_conf *conf, struct ring_key recor
 	const uint8_t *key_end = keys_none(key) ? end : key->p + key->len, newline[] = "\n";
 
 	for (const uint8_t *quote = start; quote < key_end && (quote = memchr(quote, '"', (size_t)(key_end - quote))); quote++)
-		if (quote == start || quote[-1] == (uint8_t)conf->separator)
+		if (starts_field(start, quote, conf->separator))
 			return true;
 	return memchr(key_end, '"', (size_t)(end - key_end)) && !csv_record_end(&scan, record.p, end) &&
 	       !csv_record_end(&scan, newline, newline + 1);
@@ -126,7 +134,7 @@ static bool has_quoted_field(const struct keys_conf *conf, struct ring_key recor
 static void warn_of_quotes(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
 			   size_t n)
 {
-	if (w->warning || conf->separator == ' ')
+	if (w->warning || conf->separator == ' ' || conf->separator == '"')
 		return;
 	if (!w->records)
 		k->quotes = !w->block.p || memchr(w->block.p, '"', w->block.len);
@@ -137,6 +145,23 @@ static void warn_of_quotes(const struct keys_conf *conf, struct keys *k, struct 
 			return;
 		}
 	}
+}
+
+/* With the wrong delimiter, field 1 is the whole line. */
+static void warn_of_delimiter(const struct keys_conf *conf, struct flow_work *w, struct ring_key record)
+{
+	static const struct { char delimiter; const char *warning; } others[] = {
+		{ '\t', "the line is a single field, but contains a tab; to split at tabs, use -d '\\t'" },
+		{ ';', "the line is a single field, but contains a semicolon; to split at semicolons, use -d ';'" },
+		{ ',', "the line is a single field, but contains a comma; to split at commas, use --csv without -d" },
+	};
+	const bool quoted = conf->csv && record.len && *record.p == '"';
+
+	if (quoted || memchr(record.p, conf->separator, record.len))
+		return;
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+		if (memchr(record.p, others[i].delimiter, record.len))
+			flow_warn(w, 0, others[i].warning);
 }
 
 static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flow_work *w, const struct ring_key *record,
@@ -193,6 +218,8 @@ size_t keys_take(const struct keys_conf *conf, struct keys *k, struct flow_work 
 		flow_fail(w, EXIT_DATA, "the input is UTF-16; convert it to UTF-8");
 		return 0;
 	}
+	if (first && conf->field && !conf->optional)
+		warn_of_delimiter(conf, w, record[0]);
 	done = take_keys(conf, k, w, record, n);
 	if (first && done && !conf->path && !conf->csv && !(w->warning && !w->warning_record))
 		warn_of_editor(&k->key[0]);

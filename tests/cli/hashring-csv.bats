@@ -86,4 +86,25 @@ keys_of() {
 	assert_equal "$stderr" ''
 	run --separate-stderr hashring -n a -d ' ' -k 3 '::1 "GET /index HTTP/1.1"'
 	assert_equal "$stderr" ''
+	run --separate-stderr hashring -n a -d '"' -k 2 '"GET /index" 200'
+	assert_equal "$stderr" ''
+}
+
+@test "a quoted field after a space gets the warning, and after a tab is refused by --csv" {
+	run --separate-stderr hashring -n a -d , -k 3 'x, "Smith, Bob", 17'
+	assert_regex "$stderr" 'a field is quoted'
+	run -3 hashring -n a --csv -k 3 $'x,\t"Smith, Bob",17'
+}
+
+@test "a first line with another delimiter gets a warning that names the option" {
+	run -0 --separate-stderr hashring -n a --csv -k 1 '17;Ann'
+	assert_regex "$stderr" "^hashring: operand:1: .* use -d ';'$"
+	run -3 --separate-stderr hashring -n a --csv -k 2 <<<$'Ann\t17'
+	assert_regex "$stderr" '^hashring: stdin:1: .* to split at tabs'
+	run -0 --separate-stderr hashring -n a -k 1 <<<17,Ann
+	assert_regex "$stderr" 'use --csv'
+	for record in 'a;b,c' '"a;b"' ab ''; do
+		run -0 --separate-stderr hashring -n a --csv -k 1 "$record"
+		assert_equal "$stderr" ''
+	done
 }
