@@ -38,6 +38,18 @@ is_silent() {
 	warns 'semicolon' -n 'a;b' key
 	warns 'remove the quotes' -n '"a","b"' key
 	warns 'write the list as a,b,c' -n '[a,b]' key
+	warns 'write the list as a,b,c' -n '{a,b}' key
+	for list in 'node{1,2}' 'node[1,2]' 'db[a:f]' 0-11; do
+		warns 'does not expand' -n "$list" key
+	done
+	warns 'not expanded' -n '$NODES' key
+	warns 'separates nothing' -n 'a|b' key
+	warns 'use -f nodes.txt' -n @nodes.txt key
+	warns 'use -f missing.txt' -n missing.txt key
+	warns 'use -f -' -n - key
+	warns 'not 3 nodes' -n 3 42
+	refute_regex "$stderr" 'used as a key'
+	is_silent -n 'tcp:[::1]:80,host/[1:2:3:4:5:6:7:8]:80,pod[us-east],shard[0],{a},0-11' key
 	is_silent -n 3=1 key
 	is_silent -n 0,1,2 3
 	is_silent -n '[::1]:80,[fe80::1],/run/a.sock,http://[::1]:80' key
@@ -45,14 +57,15 @@ is_silent() {
 
 @test "a heading, markup or a setting in a file of nodes" {
 	for line in '[caches]' '[caches:vars]' servers: '```' '```text' '~~~' --- '[' '<servers>' //old ';old' Host \
-		'web[01:20].example' ansible_user=root "'a'"; do
+		'web[01:20].example' ansible_user=root "'a'" '<!--' '|---|' '|a|' ___ 'servers=(' 'NODES="a' '${HOST}:80' endpoint; do
 		printf '%s\n' "$line" cache1 cache2 >nodes
 		warns "nodes:1: '$line' is used as a node's name, but" -f nodes key
 	done
 	printf '%s\n' cache1 '[more]' cache2 '[rest]' >nodes
 	warns "nodes:2: '[more]' is used as a node's name, but looks like a heading; remove the line or start it with #" -f nodes key
 	assert_regex "$stderr" 'the first of 2 suspect names\)$'
-	printf '%s\n' '[::1]' '[2001:db8::1]:80' fe80:: :: /run/a.sock 'redis://[::1]:6379' a_b-c.d é host >nodes
+	printf '%s\n' '[::1]' '[2001:db8::1]:80' fe80:: :: /run/a.sock 'redis://[::1]:6379' a_b-c.d é host \
+		'[::]' 'amqp://a/?heartbeat=5' >nodes
 	is_silent -f nodes key
 }
 
@@ -69,6 +82,10 @@ is_silent() {
 @test "a common name of an algorithm points to its name here" {
 	run -2 hashring -n a -a rendezvous key
 	assert_output --partial "rendezvous hashing is 'hrw' here"
+	run -2 hashring -n a -a Rendezvous key
+	assert_output --partial "'hrw'"
+	run -2 hashring -n a -a ketama_weighted key
+	assert_output --partial "is 'libmemcached'"
 	run -2 hashring -n a -a pylibmc key
 	assert_output --partial 'hashring-layouts(7)'
 	run -2 hashring --like envoy -n a key
