@@ -1,12 +1,15 @@
 /* census: see census.h */
 #include "lib/hashring/census.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/hashring/state.h"
 
 enum {
 	HEAD_BYTES = 1 << 20,
+	LONG_LINE_BYTES = 1 << 16,
 	LINE_BYTES_MAX = 16 << 20,
 	LINES_MAX = 2 * RING_NODES_MAX,
 	CONFIGURATION_MIB_MAX = 64,
@@ -42,17 +45,68 @@ static bool is_configuration(const struct census *c)
 	return c->empty->like && ring_algo_traits(c->empty->algo) & RING_SECTIONED;
 }
 
-bool census_failed(const struct census *c)
+/* Sets the limits that only the census enforces early.  In a short file, building the ring finds the same errors. */
+static void set_weight_limits(struct census *c)
 {
-	return c->empty->live_max && c->live > c->empty->live_max;
+	static const struct { const char *name; uint64_t sum; uint32_t each; } limits[] = {
+		{ "anchor", RING_BUCKETS_MAX, 0 }, { "jump", RING_BUCKETS_MAX, 0 },
+		{ "gomemcache", RING_SLOTS_MAX, 0 }, { "twemproxy-modula", RING_SLOTS_MAX, 0 },
+		{ "nginx-modula", RING_SLOTS_MAX, 0 },
+		{ "haproxy", RING_POINTS_MAX / 16, 256 }, { "haproxy-avalanche", RING_POINTS_MAX / 16, 256 },
+		{ "nginx", RING_POINTS_MAX / 160, 0 }, { "uhashring-default", RING_POINTS_MAX / 160, 0 },
+		{ "envoy-ring", UINT32_MAX, 0 }, { "envoy-maglev", UINT32_MAX, 0 }, { "twemproxy", UINT32_MAX, 0 },
+	};
+	const struct nodes *empty = c->empty;
+	const char *name;
+
+	if (!empty->algo || empty->like)
+		return;
+	name = ring_algo_name(empty->algo);
+	c->heaviest_max = ring_algo_traits(empty->algo) & RING_UNWEIGHTED ? 1 : 0;
+	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+		if (!strcmp(name, limits[i].name)) {
+			c->weight_max = limits[i].sum;
+			c->heaviest_max = limits[i].each;
+		}
+	}
+	if (empty->capacity && !strcmp(name, "anchor"))
+		c->weight_max = empty->capacity;
+	if (!strcmp(name, "slots"))
+		c->slots = empty->capacity;
 }
 
-/* Parses the head of a long file, so that a wrong file is refused at its first bad line, before the rest is read. */
-static int check_head(const struct census *c, struct nodes_fault *f)
+static bool exceeds(uint64_t count, uint64_t limit)
+{
+	return limit && count > limit;
+}
+
+bool census_failed(const struct census *c)
+{
+	return exceeds(c->live, c->empty->live_max) || exceeds(c->live, c->slots) || exceeds(c->weight, c->weight_max) ||
+	       exceeds(c->heaviest, c->heaviest_max);
+}
+
+static int fail_limit(const struct census *c, struct nodes_fault *f)
+{
+	const char *name;
+
+	if (exceeds(c->live, c->empty->live_max))
+		return nodes_fail_live(c->empty, f);
+	name = ring_algo_name(c->empty->algo);
+	f->too_many = true;
+	if (exceeds(c->live, c->slots))
+		return nodes_fail(f, "more than %u nodes, but each node needs a slot; use a larger --capacity", c->slots);
+	if (exceeds(c->heaviest, c->heaviest_max))
+		return nodes_fail(f, "a node has weight %u, but the limit of %s is %u", c->heaviest, name, c->heaviest_max);
+	return nodes_fail(f, "the weights sum to more than %llu, which is the limit of %s%s", (unsigned long long)c->weight_max,
+			  name, c->empty->capacity ? " with this --capacity" : "");
+}
+
+/* Parses the head of a long file or a long line, so that a wrong file is refused before the rest is read. */
+static int check_text(const struct census *c, const char *text, const char *end, struct nodes_fault *f)
 {
 	struct nodes trial = { .algo = c->empty->algo };
-	const char *last = memrchr(c->text.at, '\n', c->text.len);
-	int rc = last ? nodes_parse_file(&trial, c->text.at, (size_t)(last - c->text.at), f) : 0;
+	int rc = end ? nodes_parse_file(&trial, text, (size_t)(end - text), f) : 0;
 
 	nodes_release(&trial);
 	return rc;
@@ -60,19 +114,28 @@ static int check_head(const struct census *c, struct nodes_fault *f)
 
 static int count_line(struct census *c, const char *line, const char *end, struct nodes_fault *f)
 {
-	const bool limited = c->empty->live_max && c->empty->live_max < RING_NODES_MAX;
+	const bool limited = (c->empty->live_max && c->empty->live_max < RING_NODES_MAX) || c->weight_max || c->heaviest_max ||
+			     c->slots;
+	uint32_t weight;
 
 	if (++c->lines > LINES_MAX)
 		return nodes_fail(f, "more than %d lines", LINES_MAX);
-	if (c->state_file)
+	if (c->state_file || !nodes_line_has_node(line, end))
 		return 0;
-	/* Other first bytes may be white space. */
-	if (*line > ' ' && *line < 0x7f && *line != '#' && ++c->nodes > RING_NODES_MAX) {
+	if (++c->nodes > RING_NODES_MAX) {
 		f->line = c->lines;
 		return nodes_fail(f, "more than %d nodes", RING_NODES_MAX);
 	}
-	if (limited && !census_failed(c))
-		c->live += nodes_line_is_live(line, end);
+	if (end - line > LONG_LINE_BYTES && !c->empty->like && check_text(c, line, end, f)) {
+		f->line = c->lines;
+		return -1;
+	}
+	if (!limited || census_failed(c))
+		return 0;
+	weight = nodes_line_weight(line, end);
+	c->live += weight > 0;
+	c->weight += weight;
+	c->heaviest = weight > c->heaviest ? weight : c->heaviest;
 	return 0;
 }
 
@@ -85,14 +148,28 @@ static int count_lines(struct census *c, size_t seen, struct nodes_fault *f)
 		if (count_line(c, line, stop, f))
 			return -1;
 	/* In a state file, only the list of buckets may be long. */
-	if (c->state_file && (stop = memrchr(from, ',', (size_t)(end - from))))
+	if (c->state_file && c->runs_bytes <= c->runs_bytes_max && (stop = memrchr(from, ',', (size_t)(end - from)))) {
+		c->runs_bytes += (uint64_t)(stop - line);
 		line = stop;
+	}
 	buf_drop(&c->text, (size_t)(line - c->text.at));
 	if (c->text.len <= LINE_BYTES_MAX)
 		return 0;
 	f->line = c->lines + 1;
 	return nodes_fail(f, "the line is longer than %d MiB; a node's name has at most %d bytes", LINE_BYTES_MAX >> 20,
 			  RING_NAME_BYTES_MAX);
+}
+
+/* A bucket is listed at most as a node's and as removed, each time in a run such as "123456789-123456789,". */
+static uint64_t runs_bytes_max(const struct buf *text)
+{
+	char head[100];
+	const char *word = head;
+
+	snprintf(head, sizeof head, "%.*s", (int)sizeof head - 1, text->at);
+	for (int i = 0; i < 3 && word; i++)
+		word = strchr(word + 1, ' ');
+	return LINE_BYTES_MAX + (word ? (uint64_t)(uint32_t)strtoul(word, NULL, 10) * 2 * 20 : 0);
 }
 
 int census_add(struct census *c, const char *piece, size_t len, struct nodes_fault *f)
@@ -107,14 +184,16 @@ int census_add(struct census *c, const char *piece, size_t len, struct nodes_fau
 	if (is_configuration(c))
 		return 0;
 	if (!len)
-		return census_failed(c) ? nodes_fail_live(c->empty, f) : 0;
+		return census_failed(c) ? fail_limit(c, f) : 0;
 	c->text.len += text_decode(&c->decoder, buf_room(&c->text, text_room(len)), piece, len);
 	if (!c->started) {
 		if (c->text.len < HEAD_BYTES)
 			return 0;
 		c->started = true;
 		c->state_file = state_is(c->text.at, c->text.len);
-		if (!c->state_file && !c->empty->like && check_head(c, f))
+		c->runs_bytes_max = c->state_file ? runs_bytes_max(&c->text) : 0;
+		set_weight_limits(c);
+		if (!c->state_file && !c->empty->like && check_text(c, c->text.at, memrchr(c->text.at, '\n', c->text.len), f))
 			return -1;
 	}
 	return count_lines(c, seen, f);

@@ -16,7 +16,11 @@ struct census {
 	const struct nodes *empty;      /* the list that the file is for, with its algorithm and limits */
 	struct text_decoder decoder;
 	struct buf text;                /* decoded, and not counted yet */
-	uint64_t bytes, lines, nodes, live;
+	uint64_t bytes, lines, nodes, live, weight;
+	uint64_t weight_max;            /* the limit on the sum of the weights; 0: none */
+	uint32_t heaviest, heaviest_max; /* the greatest weight, and its limit; 0: none */
+	uint32_t slots;                 /* the limit on nodes with weight that --capacity sets; 0: none */
+	uint64_t runs_bytes, runs_bytes_max;    /* of a state file's long lists of buckets */
 	bool started;                   /* the head of the file was checked */
 	bool state_file;
 };

@@ -29,7 +29,9 @@ int nodes_fail_live(const struct nodes *nodes, struct nodes_fault *f)
 {
 	const char *name = nodes->algo ? ring_algo_name(nodes->algo) : "ring", *remedy = "";
 
-	if (!strcmp(name, "ring"))
+	if (nodes->limit_of)
+		name = nodes->limit_of;
+	else if (!strcmp(name, "ring"))
 		remedy = " with this many --points; use fewer --points, or -a anchor";
 	else if (!strcmp(name, "maglev"))
 		remedy = " with this --table; use a larger prime";
@@ -224,15 +226,27 @@ static size_t space_len(const char *p, const char *end)
 	return mark_utf8(p, (size_t)(end - p));
 }
 
-static size_t word(const char **at, const char *end)
+/* A fast test that rules out white space. */
+static inline bool is_graphic(char c)
 {
-	const char *p = *at;
+	return c > ' ' && c < 0x7f;
+}
+
+static inline const char *skip_spaces(const char *p, const char *end)
+{
 	size_t n;
 
-	while (p < end && (n = space_len(p, end)))
+	while (p < end && !is_graphic(*p) && (n = space_len(p, end)))
 		p += n;
+	return p;
+}
+
+static size_t word(const char **at, const char *end)
+{
+	const char *p = skip_spaces(*at, end);
+
 	*at = p;
-	while (p < end && !space_len(p, end))
+	while (p < end && (is_graphic(*p) || !space_len(p, end)))
 		p++;
 	return (size_t)(p - *at);
 }
@@ -352,28 +366,44 @@ int nodes_parse_file(struct nodes *nodes, const char *text, size_t len, struct n
 	return 0;
 }
 
-bool nodes_line_is_live(const char *line, const char *end)
+bool nodes_line_has_node(const char *line, const char *end)
+{
+	line = skip_spaces(line, end);
+	return line < end && *line != '#';
+}
+
+static uint64_t object_weight(const char *line, const char *end)
 {
 	static const char field[] = "\"weight\"";
-	size_t len = word(&line, end);
-	const char *weight = line + len;
-	uint64_t value;
+	const char *at = memchr(line, 'w', (size_t)(end - line)), *stop;        /* much faster than memmem on short lines */
 
-	if (!len || *line == '#')
-		return false;
+	at = at ? memmem(at - 1, (size_t)(end - at + 1), field, sizeof field - 1) : NULL;
+	if (!at)
+		return 1;
+	at = skip_spaces(at + sizeof field - 1, end);
+	if (at == end || *at != ':')
+		return 0;
+	at = skip_spaces(at + 1, end);
+	for (stop = at; stop < end && *stop >= '0' && *stop <= '9'; )
+		stop++;
+	return server_number(at, (size_t)(stop - at));
+}
+
+uint32_t nodes_line_weight(const char *line, const char *end)
+{
+	uint64_t weight;
+
+	line = skip_spaces(line, end);
 	if (*line == '{') {
-		weight = memmem(line, (size_t)(end - line), field, sizeof field - 1);
-		weight = weight ? memchr(weight, ':', (size_t)(end - weight)) : NULL;
-		if (!weight)
-			return true;
-		weight++;
-		return word(&weight, end) && *weight >= '1' && *weight <= '9';
+		weight = object_weight(line, end);
+	} else {
+		size_t len = word(&line, end);
+
+		line += len;
+		len = word(&line, end);
+		weight = !len || *line == '#' ? 1 : server_number(line, len);
 	}
-	len = word(&weight, end);
-	if (!len || *weight == '#')
-		return true;
-	value = server_number(weight, len);
-	return value && value != UINT64_MAX;
+	return weight <= RING_WEIGHT_MAX ? (uint32_t)weight : 0;
 }
 
 int nodes_end(struct nodes *nodes, struct nodes_fault *f)

@@ -18,6 +18,8 @@ struct nodes {
 	bool like;                      /* so too: as that program reads them, HOST:PORT:WEIGHT and weight 0 */
 	bool weighed;                   /* somebody has a weight, be it 1 */
 	uint32_t live_max;              /* set by the caller: the algorithm's limit on nodes with weight; 0: none */
+	const char *limit_of;           /* set by the caller: whose limit live_max is; NULL: the algorithm's */
+	uint32_t capacity;              /* set by the caller: the --capacity of a new numbering; 0: none */
 	uint32_t live;                  /* nodes with weight */
 	struct ring_node *at;
 	uint32_t n, cap;
@@ -63,8 +65,11 @@ int nodes_fail(struct nodes_fault *, const char *fmt, ...);
 /* Sets the fault for more than live_max nodes, and returns -1. */
 int nodes_fail_live(const struct nodes *, struct nodes_fault *);
 
-/* True if this line of a file of nodes has a node with a weight above 0.  It does not check the rest of the line. */
-bool nodes_line_is_live(const char *line, const char *end);
+/* True if this line of a file of nodes is neither empty nor a comment. */
+bool nodes_line_has_node(const char *line, const char *end);
+
+/* Returns the weight of the node in such a line, or 0 if the weight is invalid.  It does not check the rest of the line. */
+uint32_t nodes_line_weight(const char *line, const char *end);
 
 /* After the last was added: refuses a list of none, and lets go of what adding needed, but for the room of nodes_other. */
 __attribute__((warn_unused_result))

@@ -22,6 +22,8 @@ long_file() {
 		run -3 --separate-stderr in_200_mb -f - key < <(printf %s "$head" && tr '\0' x </dev/zero)
 		assert_regex "$stderr" '^hashring: -:[12]: the line is longer than 16 MiB'
 	done
+	run -3 --separate-stderr in_200_mb -f - key < <(echo 'hashring-state 1 jump 3 0000000000000000' && tr '\0' , </dev/zero)
+	assert_regex "$stderr" '^hashring: -:2: the line is longer than 16 MiB'
 	run -3 in_200_mb -f /dev/zero key
 	run -3 in_200_mb --like nginx -f /dev/zero key
 	assert_output 'hashring: /dev/zero: the file is larger than the limit of 64 MiB'
@@ -34,8 +36,8 @@ long_file() {
 	assert_equal "$stderr" 'hashring: -: more than 33554432 lines'
 }
 
-@test "more nodes than any algorithm accepts are refused" {
-	run -3 --separate-stderr in_200_mb -a hrw -f - key < <(seq 20000000)
+@test "more nodes than any algorithm accepts are refused, indented or not" {
+	run -3 --separate-stderr in_200_mb -a hrw -f - key < <(seq 16000000 && seq 16000001 16800000 | sed 's/^/ /')
 	assert_equal "$stderr" 'hashring: -:16777217: more than 16777216 nodes'
 }
 
@@ -67,4 +69,27 @@ long_file() {
 	assert_equal "$(long_file | TMPDIR=. hashring -f - -r 2 key)" "$expected"
 	assert_equal "$(long_file | TMPDIR=missing hashring -f - -r 2 key)" "$expected"
 	assert_equal "$(ls -d hashring.* 2>/dev/null)" ''
+}
+
+@test "an endless stream of long lines is refused at the first" {
+	run -3 --separate-stderr in_200_mb -f - key < <(while printf '%02000000d\n' 0; do :; done 2>/dev/null)
+	assert_regex "$stderr" '^hashring: -:1: .*2000000'
+}
+
+@test "a long file with too much weight is refused before it is parsed, as words and as JSON" {
+	seq -f '%.0f 90000' 100000 >nodes
+	for algorithm in 'jump --numbered' 'anchor --update --state state' gomemcache nginx-modula envoy-ring; do
+		# shellcheck disable=SC2086 # an algorithm with its options
+		run -2 in_200_mb -f nodes -a $algorithm </dev/null
+		assert_output --partial 'nodes: the weights sum to more than'
+	done
+	for algorithm in haproxy kafka cassandra; do
+		run -2 in_200_mb -f nodes -a $algorithm key
+		assert_output --partial "nodes: a node has weight 90000, but the limit of $algorithm is"
+	done
+	seq -f '{"name":"%.0f", "weight" : 256}' 65537 >nodes
+	run -2 in_200_mb -f nodes -a gomemcache key
+	assert_output --partial 'nodes: the weights sum to more than 16777216'
+	sed -i 1d nodes
+	run -0 in_200_mb -f nodes -a gomemcache key
 }
