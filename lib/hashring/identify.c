@@ -121,7 +121,8 @@ static size_t observe(void *self, struct flow_work *work, const struct ring_key 
 		return 0;
 	}
 	for (size_t i = 0; i < n; i++) {
-		const struct wire_text line = { (const char *)record[i].p, record[i].len };
+		const size_t mark = mark_utf8(record[i].p, record[i].len);      /* of each file that was concatenated */
+		const struct wire_text line = { (const char *)record[i].p + mark, record[i].len - mark };
 		struct wire_text owner;
 
 		id->line++;
@@ -172,11 +173,15 @@ enum exit_status identify_run(const struct job *j)
 {
 	struct identify *id = must_calloc(1, sizeof *id);
 	const struct flow_sink sink = { .self = id, .batch = observe };
+	struct fleet_conf fleet = j->fleet;
 	struct flow_input input;
 	bool identified;
 
 	id->hash_tag = j->hash_tag;
-	fleet_load_nodes(&id->given, &j->fleet);
+	/* The limit on nodes is that of the default ring.  With more --points, only that layout is skipped. */
+	fleet.ring.points = 0;
+	id->given.nodes.limit_of = "--identify";
+	fleet_load_nodes(&id->given, &fleet);
 	id->evidence.nodes = &id->given.nodes;
 	owners_init(&id->owners, &id->given.nodes);
 	add_trials(&id->evidence, &id->given, &j->fleet.ring);

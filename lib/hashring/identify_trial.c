@@ -6,7 +6,7 @@
 
 #include "lib/hashring/flow.h"
 
-enum { POINTS_MAX = 1 << 24, POINTS_PER_WEIGHT = 160 };
+enum { POINTS_MAX = 1 << 24, POINTS_PER_WEIGHT = 160, HAPROXY_POINTS = 16, HAPROXY_WEIGHT_MAX = 256 };
 
 static uint64_t points_per_weight(const struct ring_algo *algo, const struct ring_conf *conf)
 {
@@ -16,6 +16,8 @@ static uint64_t points_per_weight(const struct ring_algo *algo, const struct rin
 		return conf->points ? conf->points : RING_POINTS_DEFAULT;
 	if (!strcmp(name, "nginx") || !strcmp(name, "uhashring-default"))
 		return POINTS_PER_WEIGHT;
+	if (!strncmp(name, "haproxy", 7))
+		return HAPROXY_POINTS;
 	return !strcmp(name, "anchor") || !strcmp(name, "jump");
 }
 
@@ -23,8 +25,11 @@ bool trial_too_large(const struct ring_algo *algo, const struct trial_conf *conf
 {
 	uint64_t weight = 0;
 
-	for (uint32_t i = 0; i < conf->n; i++)
+	for (uint32_t i = 0; i < conf->n; i++) {
+		if (conf->nodes[i].weight > HAPROXY_WEIGHT_MAX && !strncmp(ring_algo_name(algo), "haproxy", 7))
+			return false;   /* the layout refuses these nodes */
 		weight += conf->nodes[i].weight;
+	}
 	return weight * points_per_weight(algo, &conf->ring) > POINTS_MAX;
 }
 

@@ -217,3 +217,19 @@ assert_warning() {
 	identify 2
 	identify 2 -n a=0,b=0
 }
+
+@test "a byte order mark is not a part of an observed key" {
+	seq 300 | hashring -a dalli -n "$many" | sed $'1s/^/\xef\xbb\xbf/; 100s/^/\xef\xbb\xbf/' >observed
+	run -0 --separate-stderr hashring --identify -n "$many" <observed
+	assert_output $'dalli\t1.000000\t300/300'
+}
+
+@test "the limit on nodes does not depend on --points, and its message names --identify" {
+	seq 300 >nodes
+	seq 300 | hashring -a dalli -f nodes >observed
+	run -0 --separate-stderr hashring --identify --points 1000000 -f nodes <observed
+	assert_regex "$stderr" 'skipping the layout ring'
+	seq 140000 >nodes
+	run -2 hashring --identify -f nodes <observed
+	assert_output 'hashring: nodes: more than 131072 nodes, which is the limit of --identify'
+}
