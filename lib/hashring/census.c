@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hashring/nodes_word.h"
+#include "lib/hashring/server.h"
 #include "lib/hashring/state.h"
 
 enum {
@@ -112,6 +114,47 @@ static int check_text(const struct census *c, const char *text, const char *end,
 	return rc;
 }
 
+static bool has_node(const char *line, const char *end)
+{
+	line = skip_spaces(line, end);
+	return line < end && *line != '#';
+}
+
+static uint64_t object_weight(const char *line, const char *end)
+{
+	static const char field[] = "\"weight\"";
+	const char *at = memchr(line, 'w', (size_t)(end - line)), *stop;        /* much faster than memmem on short lines */
+
+	at = at ? memmem(at - 1, (size_t)(end - at + 1), field, sizeof field - 1) : NULL;
+	if (!at)
+		return 1;
+	at = skip_spaces(at + sizeof field - 1, end);
+	if (at == end || *at != ':')
+		return 0;
+	at = skip_spaces(at + 1, end);
+	for (stop = at; stop < end && *stop >= '0' && *stop <= '9'; )
+		stop++;
+	return server_number(at, (size_t)(stop - at));
+}
+
+/* Returns the weight of a line's node, or 0 if the weight is invalid.  It does not check the rest of the line. */
+static uint32_t line_weight(const char *line, const char *end)
+{
+	uint64_t weight;
+
+	line = skip_spaces(line, end);
+	if (*line == '{') {
+		weight = object_weight(line, end);
+	} else {
+		size_t len = word(&line, end);
+
+		line += len;
+		len = word(&line, end);
+		weight = !len || *line == '#' ? 1 : server_number(line, len);
+	}
+	return weight <= RING_WEIGHT_MAX ? (uint32_t)weight : 0;
+}
+
 static int count_line(struct census *c, const char *line, const char *end, struct nodes_fault *f)
 {
 	const bool limited = (c->empty->live_max && c->empty->live_max < RING_NODES_MAX) || c->weight_max || c->heaviest_max ||
@@ -120,7 +163,7 @@ static int count_line(struct census *c, const char *line, const char *end, struc
 
 	if (++c->lines > LINES_MAX)
 		return nodes_fail(f, "more than %d lines", LINES_MAX);
-	if (c->state_file || !nodes_line_has_node(line, end))
+	if (c->state_file || !has_node(line, end))
 		return 0;
 	if (++c->nodes > RING_NODES_MAX) {
 		f->line = c->lines;
@@ -132,7 +175,7 @@ static int count_line(struct census *c, const char *line, const char *end, struc
 	}
 	if (!limited || census_failed(c))
 		return 0;
-	weight = nodes_line_weight(line, end);
+	weight = line_weight(line, end);
 	c->live += weight > 0;
 	c->weight += weight;
 	c->heaviest = weight > c->heaviest ? weight : c->heaviest;

@@ -11,8 +11,8 @@
 #include "lib/base/err.h"
 #include "lib/base/json/scan.h"
 #include "lib/core/ring/hash.h"
-#include "lib/base/mark.h"
 #include "lib/hashring/mistake.h"
+#include "lib/hashring/nodes_word.h"
 #include "lib/hashring/server.h"
 
 int nodes_fail(struct nodes_fault *f, const char *fmt, ...)
@@ -216,41 +216,6 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 	}
 }
 
-/* The length of a white space at p, or 0: also of a no-break space, as web pages have it, and of the mark before a text. */
-static size_t space_len(const char *p, const char *end)
-{
-	if (*p == ' ' || *p == '\t' || *p == '\r')
-		return 1;
-	if (end - p >= 2 && !memcmp(p, "\xc2\xa0", 2))
-		return 2;
-	return mark_utf8(p, (size_t)(end - p));
-}
-
-/* A fast test that rules out white space. */
-static inline bool is_graphic(char c)
-{
-	return c > ' ' && c < 0x7f;
-}
-
-static inline const char *skip_spaces(const char *p, const char *end)
-{
-	size_t n;
-
-	while (p < end && !is_graphic(*p) && (n = space_len(p, end)))
-		p += n;
-	return p;
-}
-
-static size_t word(const char **at, const char *end)
-{
-	const char *p = skip_spaces(*at, end);
-
-	*at = p;
-	while (p < end && (is_graphic(*p) || !space_len(p, end)))
-		p++;
-	return (size_t)(p - *at);
-}
-
 /* The head of a state file, without the rest that made it one, would pass for a node. */
 static bool is_state_head(const char *name, size_t len)
 {
@@ -364,46 +329,6 @@ int nodes_parse_file(struct nodes *nodes, const char *text, size_t len, struct n
 	}
 	f->line = 0;
 	return 0;
-}
-
-bool nodes_line_has_node(const char *line, const char *end)
-{
-	line = skip_spaces(line, end);
-	return line < end && *line != '#';
-}
-
-static uint64_t object_weight(const char *line, const char *end)
-{
-	static const char field[] = "\"weight\"";
-	const char *at = memchr(line, 'w', (size_t)(end - line)), *stop;        /* much faster than memmem on short lines */
-
-	at = at ? memmem(at - 1, (size_t)(end - at + 1), field, sizeof field - 1) : NULL;
-	if (!at)
-		return 1;
-	at = skip_spaces(at + sizeof field - 1, end);
-	if (at == end || *at != ':')
-		return 0;
-	at = skip_spaces(at + 1, end);
-	for (stop = at; stop < end && *stop >= '0' && *stop <= '9'; )
-		stop++;
-	return server_number(at, (size_t)(stop - at));
-}
-
-uint32_t nodes_line_weight(const char *line, const char *end)
-{
-	uint64_t weight;
-
-	line = skip_spaces(line, end);
-	if (*line == '{') {
-		weight = object_weight(line, end);
-	} else {
-		size_t len = word(&line, end);
-
-		line += len;
-		len = word(&line, end);
-		weight = !len || *line == '#' ? 1 : server_number(line, len);
-	}
-	return weight <= RING_WEIGHT_MAX ? (uint32_t)weight : 0;
 }
 
 int nodes_end(struct nodes *nodes, struct nodes_fault *f)

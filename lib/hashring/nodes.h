@@ -65,12 +65,6 @@ int nodes_fail(struct nodes_fault *, const char *fmt, ...);
 /* Sets the fault for more than live_max nodes, and returns -1. */
 int nodes_fail_live(const struct nodes *, struct nodes_fault *);
 
-/* True if this line of a file of nodes is neither empty nor a comment. */
-bool nodes_line_has_node(const char *line, const char *end);
-
-/* Returns the weight of the node in such a line, or 0 if the weight is invalid.  It does not check the rest of the line. */
-uint32_t nodes_line_weight(const char *line, const char *end);
-
 /* After the last was added: refuses a list of none, and lets go of what adding needed, but for the room of nodes_other. */
 __attribute__((warn_unused_result))
 int nodes_end(struct nodes *, struct nodes_fault *);
