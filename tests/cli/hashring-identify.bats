@@ -31,7 +31,8 @@ assert_warning() {
 		anchor | jump | slots) observe -a "$layout" -n $fleet --numbered ;;
 		*) observe -a "$layout" -n $fleet ;;
 		esac
-		hashring --identify -n $fleet <seen 2>warnings | grep -qxF "$layout	1.000000	400/400" || fail "$layout"
+		hashring --identify -n $fleet <seen >found 2>warnings
+		grep -qxF "$layout	1.000000	400/400" found || fail "$layout"
 		if grep -v 'appear to be equivalent' warnings; then fail "$layout"; fi
 	done
 }
