@@ -374,6 +374,7 @@ static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fa
 		state_release(&listed);
 		return rc ? -1 : build(fl, conf, f);
 	}
+	s->nodes.capacity = conf->capacity;
 	if (load_nodes(s, conf, f) || (s->algo && check_algo(conf, s, conf->file, f)))
 		return -1;
 	if (!s->algo)
@@ -475,6 +476,7 @@ void fleet_update(const struct fleet_conf *conf)
 	const char *what;
 	int begun;
 
+	fl.state.nodes.capacity = conf->capacity;
 	or_die(load_nodes(&fl.state, conf, &f), &f);
 	begun = state_begin(conf->state);
 	if (fl.state.algo)

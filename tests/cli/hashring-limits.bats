@@ -93,3 +93,11 @@ long_file() {
 	sed -i 1d nodes
 	run -0 in_200_mb -f nodes -a gomemcache key
 }
+
+@test "a long file with more nodes than --capacity is refused before it is parsed" {
+	seq 200000 >nodes
+	run -2 in_200_mb -f nodes -a slots --numbered --capacity 1024 key
+	assert_output --partial 'nodes: more than 1024 nodes'
+	run -2 in_200_mb -f nodes -a anchor --update --state state --capacity 1024
+	assert_output --partial 'nodes: the weights sum to more than 1024'
+}
