@@ -216,7 +216,7 @@ static void choose(struct envoy_reader *r, const struct resources *all)
 		clusters += all->at[i].kind == CLUSTER;
 	if (!all->n)
 		envoy_fail(r, 0, "no Envoy cluster found: give a bootstrap, a CDS or EDS file, a cluster, or the output of "
-			   "Envoy's /config_dump?include_eds");
+			   "Envoy's /config_dump?include_eds; extract a file that is embedded in a ConfigMap first");
 	else if (!clusters)
 		choose_assignment(r, all);
 	else

@@ -72,8 +72,8 @@ uint32_t envoy_number(struct envoy_reader *, const struct yaml_value *message, c
 bool envoy_boolean(struct envoy_reader *, const struct yaml_value *message, const char *name);
 /* Returns the number of an enum's value.  `values` has the names in the order of their numbers, and then NULL. */
 unsigned envoy_enum(struct envoy_reader *, const struct yaml_value *message, const char *name, const char *const *values);
-/* Tests whether Envoy's YAML parser makes a string of the value, and not a number or a boolean. */
-bool envoy_is_string(const struct yaml_value *);
+/* Returns the string that Envoy makes of a field of a Struct, or NULL for a number, a boolean or a collection. */
+const char *envoy_struct_string(struct envoy_reader *, const struct yaml_value *);
 /* Tests whether a message's @type ends in `suffix`. */
 bool envoy_has_type(const struct yaml_value *message, const char *suffix);
 
@@ -86,6 +86,8 @@ bool envoy_has_type(const struct yaml_value *message, const char *suffix);
 enum envoy_policy envoy_policy_of(const struct yaml_value *cluster);
 /* Sets `policy` and the settings from the cluster. */
 void envoy_read_policy(struct envoy_reader *);
+/* Warns if --table, which is 0 if absent, contradicts the cluster that was read. */
+void envoy_check_table(struct like *, uint32_t table);
 
 /* like_envoy_routes.c: finds out how the routes to the cluster hash a key. */
 void envoy_read_routes(struct envoy_reader *);

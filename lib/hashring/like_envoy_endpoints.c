@@ -74,8 +74,8 @@ static void check_host_name(struct envoy_reader *r, struct walk *w, const struct
 		envoy_fail(r, socket->line, "'%.100s' is not an IP address, and Envoy resolves names only in clusters of type "
 			   "STRICT_DNS or LOGICAL_DNS", host);
 	} else if (!has_key) {
-		envoy_fail(r, socket->line, "Envoy hashes the IP addresses of '%.100s', which are not in this file: replace the "
-			   "name by its addresses, or read the output of Envoy's /config_dump?include_eds", host);
+		envoy_fail(r, socket->line, "Envoy hashes the IP addresses of '%.100s', and hashring resolves no names: write one "
+			   "endpoint per address, or read the output of Envoy's /config_dump?include_eds", host);
 	} else if (!w->warned_dns) {
 		like_warn(r->like, socket->line, "the owners shown are only right if '%.100s' and the other names resolve to one "
 			  "address each; the output of Envoy's /config_dump?include_eds has the actual endpoints", host);
@@ -104,13 +104,11 @@ static const char *read_hash_key(struct envoy_reader *r, const struct yaml_value
 {
 	const struct yaml_value *metadata = envoy_message(r, envoy_message(r, lb_endpoint, "metadata"), "filter_metadata");
 	const struct yaml_value *key = yaml_find(yaml_find(metadata, "envoy.lb", yaml_equals), "hash_key", yaml_equals);
+	const char *text = key ? envoy_struct_string(r, key) : NULL;
 
-	if (!key)
-		return NULL;
-	if (envoy_is_string(key))
-		return key->len ? key->text : NULL;
-	like_warn(r->like, key->line, "Envoy ignores hash_key %.60s, because it is not a string: put it in quotes", key->text);
-	return NULL;
+	if (key && !text)
+		like_warn(r->like, key->line, "Envoy ignores hash_key %.60s, because it is not a string: put it in quotes", key->text);
+	return text && *text ? text : NULL;
 }
 
 /* A DNS cluster uses the configured address as the default host name. */

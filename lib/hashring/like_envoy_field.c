@@ -2,6 +2,7 @@
 #include "lib/hashring/like_envoy.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -124,19 +125,32 @@ unsigned envoy_enum(struct envoy_reader *r, const struct yaml_value *message, co
 	return 0;
 }
 
-/* Envoy converts an integer beyond 32 bits back to a string. */
-bool envoy_is_string(const struct yaml_value *v)
+/*
+ * In YAML, Envoy keeps a fraction as text, and prints an integer beyond 32 bits in decimal.  In JSON, which is recognized
+ * by the quotes around the field's name, only a quoted value is a string.
+ */
+const char *envoy_struct_string(struct envoy_reader *r, const struct yaml_value *v)
 {
+	const struct yaml_value *name = v - 1;
 	struct wire_text text = yaml_text(v);
-	double number;
+	char decimal[sizeof "-9223372036854775808"], *end;
+	long long number;
 
-	if (v->kind != YAML_SCALAR || !v->plain)
-		return v->kind == YAML_SCALAR;
+	if (v->kind != YAML_SCALAR)
+		return NULL;
+	if (!v->plain)
+		return v->text;
 	if (word_among(&text, true_words) || word_among(&text, false_words))
-		return false;
-	if (!parse_number(v, &number))
-		return true;
-	return *text.p != '0' && strspn(text.p, "0123456789") == text.len && number > INT32_MAX && number < 0x1p63;
+		return NULL;
+	if (!name->plain && parse_number(v, &(double){ 0 }))
+		return NULL;
+	errno = 0;
+	number = strtoll(v->text, &end, 0);
+	if (*end || errno)
+		return v->text;
+	if (number >= INT32_MIN && number <= INT32_MAX)
+		return NULL;
+	return nodes_keep(r->nodes, decimal, (size_t)snprintf(decimal, sizeof decimal, "%lld", number));
 }
 
 bool envoy_has_type(const struct yaml_value *message, const char *suffix)

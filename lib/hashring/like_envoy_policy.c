@@ -219,3 +219,14 @@ void envoy_read_policy(struct envoy_reader *r)
 		like_say(r->like, ", locality weights");
 	r->panic_threshold = read_panic_threshold(r, common);
 }
+
+void envoy_check_table(struct like *like, uint32_t table)
+{
+	if (!table || !like->set.envoy)
+		return;
+	if (!(ring_algo_traits(like->algo) & RING_TABLE))
+		like_warn(like, 0, "--table is ignored, because the cluster uses RING_HASH, which has no table");
+	else if (table != like->set.envoy->table_size)
+		like_warn(like, 0, "--table %u overrides the cluster's table_size of %u, so the owners shown are not Envoy's: "
+			  "omit --table to use the size in the file", table, like->set.envoy->table_size);
+}

@@ -73,9 +73,20 @@ static void check_route(struct envoy_reader *r, struct users *users, const struc
 		users->warned = check_policies(r, policies);
 }
 
+/* A route may send its reads, and copies of its requests, to other clusters. */
+static bool redis_route_uses_cluster(const struct envoy_reader *r, const struct yaml_value *route)
+{
+	const struct yaml_value *mirrors = envoy_field(route, "request_mirror_policy");
+
+	ENVOY_EACH(mirror, mirrors)
+		if (names_cluster(r, mirror, "cluster"))
+			return true;
+	return names_cluster(r, route, "cluster") || names_cluster(r, envoy_field(route, "read_command_policy"), "cluster");
+}
+
 static bool check_redis_route(struct envoy_reader *r, const struct yaml_value *route)
 {
-	if (!names_cluster(r, route, "cluster"))
+	if (!redis_route_uses_cluster(r, route))
 		return false;
 	if (envoy_boolean(r, route, "remove_prefix") || *envoy_string(route, "key_formatter"))
 		like_warn(r->like, route->line, "this Redis route changes a key (remove_prefix or key_formatter) before Envoy "
@@ -130,6 +141,18 @@ static void check_message(struct envoy_reader *r, struct users *users, const str
 		check_route(r, users, message);
 }
 
+/* A CDS file has no listeners, but a Redis password or health check shows that a Redis proxy may use the cluster. */
+static void warn_absent_redis(struct envoy_reader *r)
+{
+	for (const struct yaml_value *v = r->cluster; v && v < yaml_after(r->cluster); v++) {
+		if (!envoy_has_type(v, ".RedisProtocolOptions") && !envoy_has_type(v, ".Redis"))
+			continue;
+		like_warn(r->like, v->line, "this cluster has Redis settings, and Envoy's Redis proxy uses another hash function "
+			  "than the one assumed here: append the proxy's listener after a line '---' to get its owners");
+		return;
+	}
+}
+
 void envoy_read_routes(struct envoy_reader *r)
 {
 	struct users users = { 0 };
@@ -141,6 +164,8 @@ void envoy_read_routes(struct envoy_reader *r)
 	if (users.random)
 		like_warn(r->like, users.random->line, "this route to cluster '%.100s' has no hash_policy, so Envoy sends its "
 			  "requests to random endpoints: add a hash_policy", r->name);
+	if (!users.redis && !users.hashing && !users.random)
+		warn_absent_redis(r);
 	if (users.redis && users.hashing)
 		like_warn(r->like, users.hashing->line, "this route hashes keys differently from the Redis proxy on line %u, whose "
 			  "owners are shown: remove that proxy to see the owners of this route", users.redis->line);

@@ -223,6 +223,32 @@ refuses() {
 	assert_equal "$(point '{127.0.0.1:85_0}x')" '1358027074129602068 127.0.0.1:85'
 }
 
+@test "a cluster that gets a Redis route's reads or mirrored requests is hashed by the Redis proxy too" {
+	for policy in 'read_command_policy: {cluster: c}' 'request_mirror_policy: [{cluster: e}, {cluster: c}]'; do
+		cluster "$ring, ring_hash_lb_config: {minimum_ring_size: 12, hash_function: MURMUR_HASH_2}" "$(hosts 8{0..5})"
+		printf '%s\n' --- "{stat_prefix: r, prefix_routes: {routes: [{cluster: d, $policy}]}}" >>conf
+		assert_equal "$(point 127.0.0.1:85_0)" '1358027074129602068 127.0.0.1:85'
+	done
+}
+
+@test "a hash_key without quotes is a string in YAML, unless it is a boolean or a 32-bit integer" {
+	while read -r name written hashed; do
+		cluster "$ring" "$(host 1 "metadata: {filter_metadata: {envoy.lb: {$name: $written}}}") $(host 2)"
+		hashring -a envoy-ring -n "$hashed,127.0.0.1:2" <keys >want
+		assert_equal "$(hashring --like envoy-ring -f conf <keys | grep :2$)" "$(grep :2$ want)"
+	done <<-'END'
+		hash_key 1.5 1.5
+		hash_key 12e4 12e4
+		hash_key 089 089
+		hash_key -3000000000 -3000000000
+		hash_key 0x100000000 4294967296
+		hash_key 99999999999999999999 99999999999999999999
+		hash_key 0x10 127.0.0.1:1
+		hash_key yes 127.0.0.1:1
+		"hash_key" 1.5 127.0.0.1:1
+	END
+}
+
 @test "a setting that hashring cannot follow causes a warning" {
 	while IFS='|' read -r warning settings route; do
 		cluster "$ring, $settings" "$(hosts 1 2)"
@@ -234,6 +260,7 @@ refuses() {
 		subset_selectors|$(typed subset.v3.Subset "subset_selectors: [{keys: [v]}], $(typed ring_hash.v3.RingHash '' | sed s/load_balancing_policy:/subset_lb_policy:/)")|
 		ring_hash_lb_config is ignored|ring_hash_lb_config: {}, $(typed ring_hash.v3.RingHash '')|
 		conf:4: .* has no hash_policy|type: STATIC|route: {cluster: c}
+		has Redis settings|typed_extension_protocol_options: {r: {"@type": redis_proxy.v3.RedisProtocolOptions}}|
 		has no hash_policy|type: STATIC|{stat_prefix: tcp, cluster: c}
 		combines|type: STATIC|route: {weighted_clusters: {clusters: [{name: c}]}, hash_policy: [{header: {}}, {cookie: {}}]}
 		regex_rewrite|type: STATIC|route: {cluster: c, hash_policy: [{header: {regex_rewrite: {}}}]}
