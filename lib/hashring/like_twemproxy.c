@@ -1,6 +1,8 @@
 /*
  * like_twemproxy: reads a pool's servers and settings from nutcracker.yml, or the servers from a list of
  * HOST:PORT:WEIGHT [NAME] lines.
+ *
+ * A template, or a file with a masked password, may not be valid YAML.  Such a file is read line by line, like a list.
  */
 #include "lib/hashring/like.h"
 
@@ -33,14 +35,14 @@ static int take_hash(struct like *like, const struct wire_text *value, struct no
 		like->set.key_hash = hashes[i].hash;
 		return 0;
 	}
-	return nodes_fail(f, "unknown hash '%.100s': twemproxy has one_at_a_time, md5, crc16, crc32, crc32a, fnv1_64, "
-			  "fnv1a_64, fnv1_32, fnv1a_32, hsieh, murmur and jenkins", value->p);
+	return nodes_fail(f, "unknown hash '%.*s': twemproxy has one_at_a_time, md5, crc16, crc32, crc32a, fnv1_64, "
+			  "fnv1a_64, fnv1_32, fnv1a_32, hsieh, murmur and jenkins", WORD_ARG(*value));
 }
 
 static int take_tag(struct like *like, const struct wire_text *value, struct nodes_fault *f)
 {
 	if (value->len != 2)
-		return nodes_fail(f, "hash_tag '%.100s' must be two characters, such as \"{}\"", value->p);
+		return nodes_fail(f, "hash_tag '%.*s' must be two characters, such as \"{}\"", WORD_ARG(*value));
 	memcpy(like->set.tag, value->p, 2);
 	like->set.part = tagged;
 	return 0;
@@ -51,7 +53,7 @@ static int take_distribution(struct like *like, const struct wire_text *value, s
 	if (word_is(value, "random"))
 		return nodes_fail(f, "distribution 'random' sends each request to a random server, so keys have no owner");
 	if (!word_among(value, "ketama modula"))
-		return nodes_fail(f, "unknown distribution '%.100s': twemproxy has ketama, modula and random", value->p);
+		return nodes_fail(f, "unknown distribution '%.*s': twemproxy has ketama, modula and random", WORD_ARG(*value));
 	like->algo = ring_algo_find(word_is(value, "modula") ? "twemproxy-modula" : "twemproxy");
 	return 0;
 }
@@ -89,6 +91,8 @@ static int take_servers(struct like *like, struct nodes *nodes, const struct yam
 		struct wire_text text = yaml_text(server);
 
 		f->line = server->line;
+		if (server->kind != YAML_SCALAR)
+			return nodes_fail(f, "this server is not a string: write it as \"HOST:PORT:WEIGHT\", with the quotes");
 		if (nodes->n == SERVERS_MAX)
 			return nodes_fail(f, "the pool has more than %d servers", SERVERS_MAX);
 		text.p = nodes_keep(nodes, text.p, text.len);
@@ -106,27 +110,38 @@ static struct wire_text setting_text(const struct yaml_value *value)
 	return (struct wire_text){ value->kind == YAML_MAPPING ? "{}" : "[]", 2 };
 }
 
+static bool is_setting(const struct wire_text *name)
+{
+	return word_among(name, "hash hash_tag distribution servers listen timeout backlog client_connections tcpkeepalive "
+			  "reuseport redis redis_auth redis_db preconnect auto_eject_hosts server_connections "
+			  "server_retry_timeout server_failure_limit");
+}
+
+/* Ignores the settings that do not affect the owners. */
+static int take_value(struct like *like, const struct wire_text *name, const struct wire_text *value, struct nodes_fault *f)
+{
+	if (!word_among(name, "hash hash_tag distribution"))
+		return 0;
+	like_say(like, "%s%.*s %.*s", *like->said ? ", " : "", WORD_ARG(*name), WORD_ARG(*value));
+	if (word_is(name, "hash"))
+		return take_hash(like, value, f);
+	if (word_is(name, "hash_tag"))
+		return take_tag(like, value, f);
+	return take_distribution(like, value, f);
+}
+
 static int take_setting(struct like *like, struct nodes *nodes, const struct yaml_value *key, struct nodes_fault *f)
 {
 	struct wire_text name = yaml_text(key), value = setting_text(yaml_after(key));
 
 	f->line = key->line;
-	if (word_among(&name, "hash hash_tag distribution"))
-		like_say(like, "%s%s %.100s", *like->said ? ", " : "", name.p, value.p);
-	if (word_is(&name, "hash"))
-		return take_hash(like, &value, f);
-	if (word_is(&name, "hash_tag"))
-		return take_tag(like, &value, f);
-	if (word_is(&name, "distribution"))
-		return take_distribution(like, &value, f);
 	if (word_is(&name, "servers"))
 		return take_servers(like, nodes, yaml_after(key), f);
 	if (word_is(&name, "<<"))
 		return nodes_fail(f, "twemproxy does not support merge keys (<<): write the settings in the pool");
-	if (!word_among(&name, "listen timeout backlog client_connections tcpkeepalive reuseport redis redis_auth redis_db "
-			"preconnect auto_eject_hosts server_connections server_retry_timeout server_failure_limit"))
+	if (!is_setting(&name))
 		like_warn(like, key->line, "'%.100s' is not a setting of twemproxy and is ignored: check its spelling", name.p);
-	return 0;
+	return take_value(like, &name, &value, f);
 }
 
 static int take_pool(struct like *like, struct nodes *nodes, const struct yaml_value *pool, struct nodes_fault *f)
@@ -166,18 +181,13 @@ static int take_documents(struct like *like, struct nodes *nodes, const struct y
 	return take_pool(like, nodes, yaml_after(chosen), f);
 }
 
-/* Removes the dash and the quotes of a line that was copied from a pool. */
-static struct wire_text bare(struct wire_text line)
+static struct wire_text unquoted(struct wire_text text)
 {
-	if (line.len > 2 && line.p[0] == '-' && line.p[1] == ' ') {
-		do {
-			line.p++;
-			line.len--;
-		} while (*line.p == ' ');
-	}
-	if (line.len >= 2 && (*line.p == '"' || *line.p == '\'') && line.p[line.len - 1] == *line.p)
-		return (struct wire_text){ line.p + 1, line.len - 2 };
-	return line;
+	while (text.len && (*text.p == ' ' || *text.p == '\t'))
+		text = word_from(&text, 1);
+	if (text.len >= 2 && (*text.p == '"' || *text.p == '\'') && text.p[text.len - 1] == *text.p)
+		return (struct wire_text){ text.p + 1, text.len - 2 };
+	return text;
 }
 
 static bool next_line(struct yaml_line *line)
@@ -188,22 +198,110 @@ static bool next_line(struct yaml_line *line)
 	return false;
 }
 
+/* Splits a line KEY: VALUE.  Returns false for any other line. */
+static bool split_pair(struct wire_text line, struct wire_text *key, struct wire_text *value)
+{
+	*key = word_before(&line, ':');
+	*value = word_from(&line, key->len + 1);
+	if (key->len == line.len || word_starts(&line, "- ") || (value->len && *value->p != ' ' && *value->p != '\t'))
+		return false;
+	*value = unquoted(*value);
+	return true;
+}
+
+/* A pool starts with a key that is not indented. */
+static bool starts_pool(const struct yaml_line *line, const char *text, struct wire_text *name)
+{
+	struct wire_text value;
+
+	return (line->text.p == text || line->text.p[-1] == '\n') && split_pair(line->text, name, &value);
+}
+
+static int take_line(struct like *like, struct nodes *nodes, struct wire_text line, struct nodes_fault *f)
+{
+	struct wire_text name, value;
+
+	if (!split_pair(line, &name, &value))
+		return take_server(like, nodes, unquoted(word_starts(&line, "- ") ? word_from(&line, 2) : line), f);
+	if (!is_setting(&name) || (word_is(&name, "servers") && value.len))
+		return nodes_fail(f, "unexpected '%.*s': write one setting of twemproxy or one server per line", WORD_ARG(line));
+	return take_value(like, &name, &value, f);
+}
+
+/* Reads the lines of the selected pool, or all lines if the text names no pool. */
+static int take_lines(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+{
+	struct yaml_line line = { .next = text, .end = text + len }, first = line;
+	struct like_sections pools = { 0 };
+	struct wire_text name;
+
+	while (next_line(&line)) {
+		if (!starts_pool(&line, text, &name) || (like->section && !word_is(&name, like->section)))
+			continue;
+		like_section(&pools, &name);
+		like_say(like, "pool %.*s", WORD_ARG(name));
+		first = line;
+	}
+	if ((pools.n || like->section) && like_sections_end(&pools, like, "pool", "", f))
+		return -1;
+	for (line = first; next_line(&line) && !starts_pool(&line, text, &name); ) {
+		f->line = line.number;
+		if (take_line(like, nodes, line.text, f))
+			return -1;
+	}
+	return 0;
+}
+
+/*
+ * YAML joins a line to the server before it if the line is indented further, and joins all servers if they lack dashes.
+ * Returns true with the fault set if that happened.
+ */
+static bool has_joined_servers(const struct yaml_value *root, struct nodes_fault *f)
+{
+	for (const struct yaml_value *key = root; key + 1 < yaml_after(root); key++) {
+		const struct yaml_value *servers = key + 1;
+
+		if (!yaml_equals(key, "servers") || servers->kind == YAML_MAPPING)
+			continue;
+		for (const struct yaml_value *v = servers; v < yaml_after(servers); v++) {
+			if (!v->plain || !strchr(v->text, ':') || (v != servers && strchr(v->text, ' ') == strrchr(v->text, ' ')))
+				continue;
+			f->line = v->line;
+			nodes_fail(f, "invalid server '%.100s': each needs its own line '- HOST:PORT:WEIGHT [NAME]', with the same "
+				   "indentation", v->text);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The fault has the syntax error, and keeps it if the lines do not make a pool either. */
+static int take_invalid(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
+{
+	struct nodes_fault unused = { 0 };
+
+	if (take_lines(like, nodes, text, len, &unused) || !nodes->n)
+		return -1;
+	like_warn(like, f->line, "%s; twemproxy would refuse this file, so check the summary of what hashring read", f->why);
+	return 0;
+}
+
 int like_twemproxy(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	struct yaml_line line = { .next = text, .end = text + len };
 	struct yaml_tree tree;
 	int rc;
 
-	if (next_line(&line) && !like->section && *line.text.p != '{' && !yaml_starts_mapping(line.text)) {
-		do {
-			f->line = line.number;
-			rc = take_server(like, nodes, bare(line.text), f);
-		} while (!rc && next_line(&line));
-		return rc;
-	}
+	if (next_line(&line) && !like->section && *line.text.p != '{' && !yaml_starts_mapping(line.text))
+		return take_lines(like, nodes, text, len, f);
 	if (len > FILE_BYTES_MAX)
 		return nodes_fail(f, "the YAML is larger than %d MiB: remove the pools that are not needed", FILE_BYTES_MAX >> 20);
-	rc = yaml_tree_parse(&tree, text, len, f) ? -1 : take_documents(like, nodes, tree.root, f);
+	if (yaml_tree_parse(&tree, text, len, f))
+		rc = tree.invalid ? take_invalid(like, nodes, text, len, f) : -1;
+	else if (has_joined_servers(tree.root, f))
+		rc = take_invalid(like, nodes, text, len, f);
+	else
+		rc = take_documents(like, nodes, tree.root, f);
 	yaml_tree_release(&tree);
 	return rc;
 }

@@ -156,6 +156,7 @@ static int add_alias(struct builder *b, const char *name)
 	const struct yaml_value *value;
 	uint32_t n;
 
+	b->tree->invalid = !anchor;
 	if (!anchor)
 		return nodes_fail(b->fault, "invalid YAML: the alias '*%.100s' does not refer to an earlier value", name);
 	value = &b->tree->root[anchor->value];
@@ -216,7 +217,7 @@ static int fail_syntax(const yaml_parser_t *parser, const char *text, struct nod
 		return nodes_fail(f, "invalid YAML: %s; save the file as UTF-8 text", parser->problem);
 	}
 	f->line = parser->problem_mark.line + 1;
-	if (!parser->context)
+	if (!parser->context || parser->context_mark.line == parser->problem_mark.line)
 		return nodes_fail(f, "invalid YAML in column %zu: %s", parser->problem_mark.column + 1, parser->problem);
 	return nodes_fail(f, "invalid YAML in column %zu: %s %s that starts on line %zu", parser->problem_mark.column + 1,
 			  parser->problem, parser->context, parser->context_mark.line + 1);
@@ -236,7 +237,8 @@ static int parse(struct yaml_tree *tree, const char *text, size_t len, struct no
 	while (!rc && !done) {
 		yaml_event_t event;
 
-		rc = yaml_parser_parse(&parser, &event) ? add_event(&b, &event) : fail_syntax(&parser, text, f);
+		tree->invalid = !yaml_parser_parse(&parser, &event);
+		rc = tree->invalid ? fail_syntax(&parser, text, f) : add_event(&b, &event);
 		done = event.type == YAML_STREAM_END_EVENT;
 		yaml_event_delete(&event);
 	}
@@ -352,7 +354,7 @@ int yaml_tree_parse(struct yaml_tree *tree, const char *text, size_t len, struct
 		return nodes_fail(f, "the YAML has more than %d %%TAG directives", TAG_DIRECTIVES_MAX);
 	if (has_too_many_values(text, len))
 		return fail_values(f);
-	if (parse(tree, text, len, f) && (len > REPAIR_BYTES_MAX || !parse_repaired(tree, text, len)))
+	if (parse(tree, text, len, f) && (!tree->invalid || len > REPAIR_BYTES_MAX || !parse_repaired(tree, text, len)))
 		return -1;
 	f->line = 0;
 	return 0;

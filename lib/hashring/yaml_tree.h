@@ -11,7 +11,7 @@
 
 enum {
 	YAML_TREE_BYTES_MAX = 32 << 20, /* of the text, and of all scalars */
-	YAML_TREE_VALUES_MAX = 2500000, /* keys, scalars and collections */
+	YAML_TREE_VALUES_MAX = 1500000, /* keys, scalars and collections */
 	YAML_TREE_DEPTH_MAX = 64,       /* libyaml's time per token grows with the depth */
 };
 
@@ -29,6 +29,7 @@ struct yaml_value {
 struct yaml_tree {
 	struct yaml_value *root;        /* a sequence of the documents */
 	struct memory memory;
+	bool invalid;                   /* the fault is a syntax error, and not a limit */
 };
 
 /* Returns 0, or -1 with the fault set.  The tree does not refer to the text.  Release the tree in either case. */

@@ -55,8 +55,28 @@ repeat() {
 	assert_equal "$(cut -f 2 <<<"$output")" "$(hashring -a twemproxy -n a:1,b:1 <keys | cut -f 2)"
 }
 
+@test "twemproxy: a pool that is not valid YAML is read line by line, with a warning" {
+	printf 'p:\n  hash: md5\n  servers: [a:1:2, b:1:1]\n' >conf
+	hashring --like twemproxy -f conf <keys >want
+	for line in '  redis_auth: ****' '  redis_auth: *x' '  listen: {{ ip }}:22121' '  listen: [::1]:22121' $'\ttimeout: 1' '   timeout: 1'; do
+		printf 'q:\n  servers:\n  - c:1:1\np:\n  hash: "md5"\n%s\n  servers:\n  - a:1:2\n  - "b:1:1"\nr:\n  hash: crc16\n' "$line" >conf
+		run -0 --separate-stderr hashring --like twemproxy -f conf --section p <keys
+		assert_output "$(<want)"
+		assert_regex "$stderr" 'conf:6: invalid YAML.*twemproxy would refuse this file.*pool p, hash md5: 2 servers'
+	done
+}
+
+@test "twemproxy: servers that YAML would join into one are read line by line, with a warning" {
+	for servers in '- a:1:2 x\n   - b:1:1 y' 'a:1:2 x\n  b:1:1 y'; do
+		printf 'p:\n servers:\n  %b\n' "$servers" >conf
+		run -0 --separate-stderr hashring --like twemproxy -f conf <keys
+		assert_output "$(hashring -a twemproxy -n x=2,y <keys)"
+		assert_regex "$stderr" 'conf:3: invalid server .*twemproxy would refuse'
+	done
+}
+
 @test "a syntax error is reported with its line" {
-	printf 'p:\n  servers:\n  - a:1:1\n hash: md5\n' >conf
+	printf 'p:\n  servers:\n  - a:1:1\n q:\n' >conf
 	refused ':4: invalid YAML in column 2: '
 	printf 'p:\n  a: &x [*x]\n' >conf
 	refused ":2: invalid YAML: the alias '\\*x'"
@@ -70,9 +90,9 @@ repeat() {
 	{ echo 'a0: &a0 [x]'; for i in {1..70}; do echo "a$i: &a$i [*a$((i - 1))]"; done; } >conf
 	refused ':64: the YAML is nested more than 64 levels deep'
 	{ echo 'a0: &a0 [x]'; for i in {1..40}; do echo "a$i: &a$i [*a$((i - 1)), *a$((i - 1))]"; done; } >conf
-	refused ':20: the YAML has more than 2500000 keys and values'
+	refused ':19: the YAML has more than 1500000 keys and values'
 	{ echo 'a: ['; head -c 2600000 /dev/zero | tr '\0' ,; } >conf
-	refused ': the YAML has more than 2500000 keys and values'
+	refused ': the YAML has more than 1500000 keys and values'
 	{ echo "a: &a $(repeat 10000 xxxxxxxxxx)"; echo "b: [$(repeat 400 '*a,')]"; } >conf
 	refused ':2: the YAML has more than 32 MiB of text'
 	repeat 100 '%%TAG !t%d! x\n' >conf
