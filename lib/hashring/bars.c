@@ -43,6 +43,11 @@ struct bars {
 	struct scored list[];           /* of all, then as listed */
 };
 
+static bool has_bar(const struct row *r, enum when t)
+{
+	return r->weight[t] || picture_is_unowned(r, t);
+}
+
 static double score(const struct picture *p, const struct row *r)
 {
 	if (p->plan)
@@ -106,7 +111,7 @@ static void make_blocks(struct bars *b)
 		const struct row *r = &p->row[i];
 
 		b->longest = fmax(b->longest, fmax(fmax(r->share[IS], r->ideal[IS]), fmax(r->share[WAS], r->ideal[WAS])));
-		if (!many || p->plan || r->weight[IS])
+		if (!many || p->plan || has_bar(r, IS))
 			b->list[n++] = (struct scored){ i, score(p, r) };
 	}
 	if (n > 2 * BLOCK_ROWS) {
@@ -196,10 +201,12 @@ static void put_bar(FILE *out, const struct bars *b, uint32_t row, enum when t, 
 	const double scale = b->bar_width / b->longest;
 	struct svg_num fair = svg_num(b->bar_x + r->ideal[t] * scale), y = svg_num(top), h = svg_num(height);
 
-	if (!r->weight[t])
+	if (!has_bar(r, t))
 		return;
 	fprintf(out, "<rect x='%s' y='%s' width='%s' height='%s' fill='%s'/>", svg_num(b->bar_x).s, y.s,
 		svg_num(r->share[t] * scale).s, h.s, t == WAS ? colour_pale(row).s : colour_of(row).s);
+	if (!r->weight[t])
+		return;
 	fprintf(out, "<path stroke='#fcfcfa' stroke-width='4' d='M%s %sv%s'/><path stroke='#1a1a1a' stroke-width='1.6' "
 		"d='M%s %sv%s'/>", fair.s, y.s, h.s, fair.s, y.s, h.s);
 }
@@ -232,13 +239,13 @@ static void put_weight(FILE *out, const struct bars *b, const struct row *r, dou
 
 static struct svg_num share_text(const struct bars *b, const struct row *r, enum when t)
 {
-	if (!r->in[t])
-		return (struct svg_num){ "\u2013" };
 	return svg_fixed(100 * r->share[t], b->decimals);
 }
 
 static const char *state(const struct bars *b, const struct row *r)
 {
+	if (picture_is_unowned(r, WAS) || picture_is_unowned(r, IS))
+		return "";
 	if (b->p->plan && !r->in[WAS])
 		return "new";
 	if (b->p->plan && !r->in[IS])
@@ -251,10 +258,10 @@ static void put_values(FILE *out, const struct bars *b, const struct row *r, dou
 	unsigned i = 0;
 
 	if (b->p->plan) {
-		put_value(out, b->value_x[i], y, r->in[WAS] ? share_text(b, r, WAS).s : state(b, r));
+		put_value(out, b->value_x[i], y, r->in[WAS] || !*state(b, r) ? share_text(b, r, WAS).s : state(b, r));
 		i++;
 	}
-	put_value(out, b->value_x[i++], y, r->weight[IS] ? share_text(b, r, IS).s : state(b, r));
+	put_value(out, b->value_x[i++], y, r->weight[IS] || !*state(b, r) ? share_text(b, r, IS).s : state(b, r));
 	if (b->p->circle)
 		put_value(out, b->value_x[i], y, r->weight[IS] ? svg_fixed(picture_ratio(r, IS), 3).s : "\u2013");
 }

@@ -16,6 +16,7 @@ enum {
 	DONUT = 2 * DONUT_RADIUS,
 	BARS_X = DONUT + 48,            /* beside the donut */
 	SANKEY_GAP = 28,
+	SANKEY_SAMPLES_MIN = 32,        /* fewer would single out nodes by chance */
 	CAPTION_SIZE = 18,
 	NOTE_LINE = 18,
 	NOTES_MAX = 8, NOTE_BYTES = 128,
@@ -36,17 +37,35 @@ struct page {
 	double sankey_y, notes_y;
 };
 
+static bool has_sankey(const struct picture *p)
+{
+	return p->moved * p->samples >= SANKEY_SAMPLES_MIN;
+}
+
+/* If no sample moves although keys must, 3 / samples is an upper bound with 95 % confidence. */
+static void put_moved(FILE *out, const struct picture *p)
+{
+	if (p->moved <= 0 && p->moved_ideal > 0)
+		fprintf(out, "less than %s", svg_percent(fmax(3.0 / p->samples, PERCENT_LEAST)).s);
+	else
+		fputs(picture_percent(p->moved).s, out);
+}
+
 static void put_change(FILE *out, const struct picture *p)
 {
 	fprintf(out, "%u %s", p->live[p->plan ? WAS : IS], p->live[p->plan ? WAS : IS] == 1 ? "node" : "nodes");
-	if (p->plan)
-		fprintf(out, " before, %u after: %s of the keys move (ideal: %s", p->live[IS], svg_percent(p->moved).s,
-			svg_percent(p->moved_ideal).s);
-	else if (p->live[IS] < p->rows)
-		fprintf(out, " and %u drained", p->rows - p->live[IS]);
+	if (p->plan) {
+		fprintf(out, " before, %u after: ", p->live[IS]);
+		put_moved(out, p);
+		fprintf(out, " of the keys move (ideal: %s", picture_percent(p->moved_ideal).s);
+	} else if (p->drained) {
+		fprintf(out, " and %u drained", p->drained);
+	}
 	if (p->excess > 0)
-		fprintf(out, ", excess: %s", svg_percent(p->excess).s);
+		fprintf(out, ", excess: %s", picture_percent(p->excess).s);
 	fputs(p->plan ? ")." : ".", out);
+	if (p->unowned > 0)
+		fprintf(out, " %s of the keys %shave no owner.", picture_percent(p->unowned).s, p->plan ? "then " : "");
 }
 
 static void put_balance(FILE *out, const struct picture *p)
@@ -55,6 +74,10 @@ static void put_balance(FILE *out, const struct picture *p)
 
 	if (!p->circle) {
 		fputs("The bars show the fractions that are expected from the weights.", out);
+		return;
+	}
+	if (p->min >= 0.9995 && p->max < 1.0005) {
+		fprintf(out, "Each node %s its fair fraction.", p->plan ? "then owns" : "owns");
 		return;
 	}
 	fprintf(out, "Each node %s %s to %s times its fair fraction (highest: ", p->plan ? "then owns" : "owns",
@@ -162,7 +185,7 @@ static void set_size(struct page *page)
 	page->bars_width = fmax(bars.width, p->runs.n && !p->plan ? 0 : COLUMN_WIDTH);
 	page->width = page->bars_x + page->bars_width + MARGIN;
 	page->sankey_y = bottom + SANKEY_GAP;
-	if (p->moved > 0)
+	if (has_sankey(p))
 		bottom = page->sankey_y + sankey_height(p);
 	page->notes_y = fmax(bottom, p->runs.n ? TOP + DONUT : 0) + 24;
 	page->height = page->notes_y + put_notes(NULL, page, 0) * NOTE_LINE + MARGIN - 6;
@@ -181,7 +204,7 @@ static void put_page(FILE *out, const struct page *page)
 	fprintf(out, "<g transform='translate(%s %d)'>\n", svg_num(page->bars_x).s, TOP);
 	bars_draw(out, page->bars);
 	fputs("</g>\n", out);
-	if (p->moved > 0) {
+	if (has_sankey(p)) {
 		fprintf(out, "<g transform='translate(%s %s)'>\n", svg_num(page->bars_x).s, svg_num(page->sankey_y).s);
 		sankey_draw(out, p, page->bars_width);
 		fputs("</g>\n", out);

@@ -7,7 +7,7 @@
 enum {
 	BINS = 40,
 	TOP = 40, FLOOR = HISTOGRAM_HEIGHT - 24,        /* where the columns may begin, and where they end */
-	BIN_WIDTH_MAX = 48, LABEL_WIDTH = 26,
+	BIN_WIDTH_MAX = 48, LABEL_WIDTH = 26, LONG_LABEL_WIDTH = 42,     /* of up to 4 and 6 digits */
 };
 
 struct histogram {
@@ -53,7 +53,7 @@ static void put_column(FILE *out, const struct histogram *h, uint32_t i)
 	fprintf(out, "<rect x='%s' y='%s' width='%s' height='%s' fill='#8a8a86'><title>%s to %s: %u nodes</title></rect>\n",
 		svg_num(i * h->step + 0.5).s, svg_num(FLOOR - height).s, svg_num(h->step - 1).s, svg_num(height).s,
 		svg_fixed(from, h->decimals).s, svg_fixed(from + h->width, h->decimals).s, h->count[i]);
-	if (h->step >= LABEL_WIDTH && h->count[i] < 10000)
+	if (h->step >= (h->most < 10000 ? LABEL_WIDTH : LONG_LABEL_WIDTH) && h->most < 1000000)
 		fprintf(out, "<text x='%s' y='%s' text-anchor='middle'>%u</text>\n", svg_num((i + 0.5) * h->step).s,
 			svg_num(FLOOR - height - 4).s, h->count[i]);
 }

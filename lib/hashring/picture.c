@@ -10,6 +10,13 @@ double picture_ratio(const struct row *r, enum when t)
 	return r->ideal[t] > 0 ? r->share[t] / r->ideal[t] : 0;
 }
 
+struct svg_num picture_percent(double fraction)
+{
+	if (fraction > 0 && fraction < PERCENT_LEAST / 2)
+		return (struct svg_num){ "&lt;0.001 %" };
+	return svg_percent(fraction);
+}
+
 static double weight_of(const struct draw_fleet *f)
 {
 	double sum = 0;
@@ -115,8 +122,11 @@ static void weigh(struct picture *p)
 				p->weighted = true;
 			weight = r->weight[t] ? r->weight[t] : weight;
 		}
-		if (!r->weight[IS])
+		if (!r->weight[IS]) {
+			p->drained += r->in[IS] && !picture_is_unowned(r, IS);
+			p->unowned += r->share[IS];
 			continue;
+		}
 		p->min = fmin(p->min, picture_ratio(r, IS));
 		if (picture_ratio(r, IS) > p->max) {
 			p->max = picture_ratio(r, IS);
@@ -148,7 +158,7 @@ void picture_init(struct picture *p, const struct draw_circle *of)
 	if (!p->circle)
 		expect_shares(p);
 	weigh(p);
-	p->comparable = p->circle && (!p->plan || same_places(of->was->ring, of->is.ring));
+	p->comparable = p->circle && (!p->plan || same_places(p->fleet[WAS]->ring, of->is.ring));
 	if (p->plan)
 		picture_count_moves(p);
 	if (p->comparable)

@@ -5,6 +5,7 @@
 #ifndef HASHRING_PICTURE_H
 #define HASHRING_PICTURE_H
 
+#include "lib/base/svg.h"
 #include "lib/hashring/circle.h"
 
 enum {
@@ -63,6 +64,8 @@ struct picture {
 	double max, min;                        /* of share / ideal now */
 	uint32_t worst;
 	uint32_t live[2];                       /* nodes with weight */
+	uint32_t drained;                       /* nodes without weight or keys now */
+	double unowned;                         /* the fraction of the keys that no node owns now */
 
 	double moved, excess;                   /* estimated from `samples` keys */
 	double moved_ideal;
@@ -81,6 +84,16 @@ void picture_release(struct picture *);
 
 /* share / ideal at that time; 0 where nothing is due. */
 double picture_ratio(const struct row *, enum when);
+
+/* Tests whether the row stands for the keys that no node owns, such as Redis's unassigned slots. */
+static inline bool picture_is_unowned(const struct row *r, enum when t)
+{
+	return !r->weight[t] && r->share[t] > 0;
+}
+
+/* Formats a fraction like svg_percent, but does not round a positive one to 0. */
+#define PERCENT_LEAST 1e-5
+struct svg_num picture_percent(double fraction);
 
 /* runs.c: fills what the picture has of the circle. */
 void picture_scan(struct picture *);

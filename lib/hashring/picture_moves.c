@@ -16,12 +16,21 @@ struct move {
 	uint32_t row[2];
 };
 
-/* Takes fewer samples where a lookup may visit every node. */
+/*
+ * Takes fewer samples if a lookup visits every node, as in rendezvous hashing.  A visit costs about 30 times as much if it
+ * hashes the key again with the node's name.
+ */
 static unsigned sample_bits(const struct picture *p)
 {
+	const struct ring *was = p->fleet[WAS]->ring, *is = p->fleet[IS]->ring;
+	const uint64_t visits_max = UINT64_C(1) << (ring_hashes_alike(was, is) ? 30 : 25);
 	unsigned bits = p->comparable ? 20 : 18;
+	struct ring_why why;
 
-	while (!p->circle && bits > 12 && (uint64_t)p->rows << bits > UINT64_C(1) << 30)
+	ring_explain(is, 0, &why);
+	if (why.has_point || why.has_slot)
+		return bits;
+	while (1U << bits > BATCH && (uint64_t)p->rows << bits > visits_max)
 		bits--;
 	return bits;
 }

@@ -92,7 +92,7 @@ static void put_column(FILE *out, const struct picture *p, enum when t, const st
 			svg_num(c->top[i]).s, BAR, svg_num(fmax(height, 1)).s, party_colour(p, t, i).s, svg_num(name_x).s, y.s);
 		put_name(out, p, t, i);
 		fprintf(out, "</text><text x='%s' y='%s' text-anchor='end'>%s</text>\n", svg_num(fraction_x).s, y.s,
-			svg_percent(p->side[t].total[i]).s);
+			picture_percent(p->side[t].total[i]).s);
 	}
 }
 
@@ -111,14 +111,14 @@ static void put_band(FILE *out, const struct picture *p, struct column c[2], uin
 	put_name(out, p, WAS, from);
 	fputs(" to ", out);
 	put_name(out, p, IS, to);
-	fprintf(out, ": %s of the keys", svg_percent(transfer->moved).s);
+	fprintf(out, ": %s of the keys", picture_percent(transfer->moved).s);
 	if (transfer->excess > 0)
-		fprintf(out, " (excess: %s)", svg_percent(transfer->excess).s);
+		fprintf(out, " (excess: %s)", picture_percent(transfer->excess).s);
 	fputs("</title></path>\n", out);
 	/* The total beside a bar already is the fraction of its only band. */
 	if (height >= SMALL_TEXT && transfer->moved < p->side[WAS].total[from] && transfer->moved < p->side[IS].total[to])
 		fprintf(out, "<text x='%s' y='%s' font-size='%d'>%s</text>\n", svg_num(c[WAS].x + 5).s,
-			svg_num(y0 + height / 2 + 4).s, SMALL_TEXT, svg_percent(transfer->moved).s);
+			svg_num(y0 + height / 2 + 4).s, SMALL_TEXT, picture_percent(transfer->moved).s);
 	c[WAS].top[from] += height;
 	c[IS].top[to] += height;
 }

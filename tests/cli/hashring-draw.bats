@@ -40,3 +40,32 @@ bands() {
 	{ hashring --diff a,b a,b,c --draw >/dev/null; cat >unread; } <keys
 	cmp keys unread
 }
+
+@test "Redis's unassigned slots have a bar, and are not called a node" {
+	printf '%040d 10.0.0.1:1@2 master - 0 0 1 connected 0-%d\n' 1 12287 >partial
+	printf '%040d 10.0.0.1:1@2 master - 0 0 1 connected 0-%d\n' 1 16383 >full
+	run hashring --like redis -f partial --draw
+	assert_output --partial '<desc>1 node. 25.0 % of the keys have no owner.'
+	assert_line --regexp "\(unassigned\)</text><rect .*>25.00<"
+	refute_output --partial drained
+	run hashring --like redis --diff partial full --draw
+	refute_output --regexp 'removed|no owner'
+	run hashring --like redis --diff full partial --draw
+	refute_output --regexp '>new<|drained'
+}
+
+@test "a move that is too small for the samples is not reported as 0 %" {
+	run -0 hashring -a hrw --diff a=1000000,b=1000000 a=1000000,b=1000000,c --draw
+	assert_output --regexp '3 after: (less than 0.001|&lt;0.001) % of the keys move \(ideal: &lt;0.001 %\)'
+	run -0 hashring -a hrw --diff a=10000,b=10000 a=10000,b=10000,c --draw
+	assert_output --regexp '3 after: 0.00[1-9] % of the keys move'
+	assert_equal "$(bands <<<"$output")" ''
+}
+
+@test "only layouts that visit every node take fewer samples of a large fleet" {
+	seq -f 'n%g:1' 5000 >nodes
+	run -0 hashring -a jump --diff nodes nodes --draw
+	assert_output --partial 'from 262144 samples'
+	run -0 hashring -a pymemcache --diff nodes nodes --draw
+	assert_output --partial 'from 4096 samples'
+}
