@@ -228,6 +228,17 @@ static int take_line(struct like *like, struct nodes *nodes, struct wire_text li
 	return take_value(like, &name, &value, f);
 }
 
+/* `line` is the first line of the list. */
+static int take_list(struct like *like, struct nodes *nodes, struct yaml_line line, struct nodes_fault *f)
+{
+	do {
+		f->line = line.number;
+		if (take_line(like, nodes, line.text, f))
+			return -1;
+	} while (next_line(&line));
+	return 0;
+}
+
 /* Reads the lines of the selected pool, or all lines if the text names no pool. */
 static int take_lines(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
@@ -293,7 +304,7 @@ int like_twemproxy(struct like *like, struct nodes *nodes, const char *text, siz
 	int rc;
 
 	if (next_line(&line) && !like->section && *line.text.p != '{' && !yaml_starts_mapping(line.text))
-		return take_lines(like, nodes, text, len, f);
+		return word_has(&line.text, ":") ? take_list(like, nodes, line, f) : take_lines(like, nodes, text, len, f);
 	if (len > FILE_BYTES_MAX)
 		return nodes_fail(f, "the YAML is larger than %d MiB: remove the pools that are not needed", FILE_BYTES_MAX >> 20);
 	if (yaml_tree_parse(&tree, text, len, f))
