@@ -17,6 +17,7 @@
 #include "lib/hashring/census.h"
 #include "lib/hashring/doubt.h"
 #include "lib/hashring/flow.h"
+#include "lib/hashring/like_envoy.h"
 #include "lib/hashring/mistake.h"
 #include "lib/hashring/source.h"
 
@@ -253,6 +254,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	int rc;
 
 	doubt_layout(s, conf->like);
+	envoy_check_table(&s->like, ring.table);
 	if (traits & RING_TOKENED && set_cassandra(fl, conf, f))
 		return -1;
 	s->like.set.zeros_count = conf->like && ring_algo_zero(s->algo) == RING_ZERO_COUNTS;

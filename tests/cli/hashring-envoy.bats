@@ -301,3 +301,14 @@ refuses() {
 	echo 'kind: ConfigMap' >conf
 	refuses 'no Envoy cluster found'
 }
+
+@test "--table causes a warning if it contradicts the cluster" {
+	cluster "$maglev, maglev_lb_config: {table_size: 7}" "$(hosts 1 2)"
+	run -0 hashring --like envoy-maglev -f conf --table 11 k
+	assert_output --partial "conf: --table 11 overrides the cluster's table_size of 7"
+	run -0 hashring --like envoy-maglev -f conf --table 7 k
+	refute_output --partial overrides
+	cluster "$ring" "$(hosts 1 2)"
+	run -0 hashring --like envoy-maglev -f conf --table 11 k
+	assert_output --partial "is ignored, because the cluster uses RING_HASH"
+}
