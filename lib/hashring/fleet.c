@@ -340,6 +340,8 @@ static int check_algo(const struct fleet_conf *conf, const struct state *s, cons
 
 static int load_state(struct state *s, const struct fleet_conf *conf, struct fleet_fault *f)
 {
+	if (access(conf->state, F_OK) && errno == ENOENT)
+		return fail(f, EXIT_USAGE, "cannot open '%s': %s; use --update to create it", conf->state, strerror(ENOENT));
 	if (load_file(s, conf->state, f))
 		return -1;
 	if (!s->algo)

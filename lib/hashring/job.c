@@ -146,7 +146,7 @@ static void warn_replicas(const struct nodes *nodes, uint32_t replicas)
 	}
 	free(seen);
 	if (replicas > live)
-		warn("%u replicas requested, but the number of nodes with weight is %u; each key gets all of them", replicas, live);
+		warn("%u replicas requested, but each key gets only %u: there are no more nodes with weight", replicas, live);
 	else if (replicas > zones && nodes->zones)
 		warn("%u replicas in %u zones: some replicas of each key share a zone", replicas, zones);
 }

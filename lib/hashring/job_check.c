@@ -86,11 +86,18 @@ static void check_stream(const struct job *j)
 
 static void check_outputs(const struct job *j)
 {
-	int reports = j->stats + j->diff + (j->explain != NULL) + (j->draw && !j->diff) + (j->split && !j->diff) + j->update;
+	const struct { bool given; const char *option; } modes[] = {
+		{ j->stats, "--stats" }, { j->diff, "--diff" }, { j->explain != NULL, "--explain" },
+		{ j->draw && !j->diff, "--draw" }, { j->split && !j->diff, "--split" }, { j->update, "--update" },
+	};
+	const char *report = NULL;
 
-	if (reports > 1)
-		die_usage("use only one of --stats, --diff, --explain, --draw, --split and --update");
-	if (reports && ((j->only && !j->diff) || j->keys.set))
+	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+		if (modes[i].given && report)
+			die_usage("%s cannot be used with %s", report, modes[i].option);
+		report = modes[i].given ? modes[i].option : report;
+	}
+	if (report && ((j->only && !j->diff) || j->keys.set))
 		die_usage("%s cannot be used with a report (such as --stats) or --split", j->keys.set ? "--json-set" : "--only");
 	if (j->keys.set && !j->keys.path)
 		die_usage("--json-set needs --json-key");
@@ -131,6 +138,8 @@ void job_check(const struct job *j)
 	check_plan(j);
 	check_stream(j);
 	warn_ignored(j);
+	if (j->operands == (j->diff ? 3 : 1))
+		mistake_file_as_key(j->operand[j->operands - 1]);
 	if (j->fleet.list && j->operands)
 		mistake_spaced_list(j->fleet.list, j->operand[0]);
 }

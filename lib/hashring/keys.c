@@ -42,7 +42,7 @@ static bool take_json(const struct keys_conf *conf, struct keys *k, size_t *text
 	int rc = json_scan(&scan, (const char *)record->p + mark, record->len - mark, paths, conf->set ? 2 : 1, found);
 
 	if (rc) {
-		flow_fail(w, rc == -1 ? EXIT_DATA : EXIT_SYSTEM, "byte %zu: %s", mark + scan.at + 1, scan.error);
+		flow_fail(w, rc == -1 ? EXIT_DATA : EXIT_SYSTEM, "invalid JSON at byte %zu: %s", mark + scan.at + 1, scan.error);
 		return false;
 	}
 	k->set[i] = found[1];
@@ -50,7 +50,8 @@ static bool take_json(const struct keys_conf *conf, struct keys *k, size_t *text
 		k->key[i] = (struct ring_key){ none, 0 };
 		if (conf->optional)
 			return true;
-		flow_fail(w, EXIT_DATA, found[0].value.kind == WIRE_ABSENT ? "no value at the path of --json-key"
+		flow_fail(w, EXIT_DATA, found[0].value.kind == WIRE_ABSENT
+			  ? "no value at the path of --json-key; use --else NODE for such lines"
 			  : "the value at the path of --json-key is neither a string nor a number");
 		return false;
 	}
@@ -82,7 +83,8 @@ static bool take_missing_field(const struct keys_conf *conf, struct flow_work *w
 {
 	*key = (struct ring_key){ none, 0 };
 	if (!conf->optional)
-		flow_fail(w, EXIT_DATA, "no field %llu", (unsigned long long)conf->field);
+		flow_fail(w, EXIT_DATA, "no field %llu; check the delimiter (-d), or use --else NODE for such lines",
+			  (unsigned long long)conf->field);
 	return conf->optional;
 }
 

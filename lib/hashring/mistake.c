@@ -202,6 +202,14 @@ void mistake_spaced_list(const char *list, const char *key)
 		warn("'%s' is used as a key, not as a node; separate nodes by commas without spaces", key);
 }
 
+void mistake_file_as_key(const char *key)
+{
+	struct stat st;
+
+	if (!stat(key, &st) && S_ISREG(st.st_mode))
+		warn("'%s' is used as a key; to read the keys from that file, use <%s", key, key);
+}
+
 void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct nodes_fault *f)
 {
 	static const struct pattern configurations[] = {

@@ -14,6 +14,9 @@ const char *mistake_in_list(struct wire_text name);
 /* Warns if a list of one node looks like a count or a file name.  `option` is --nodes, or OLD or NEW of --diff. */
 void mistake_single_node(const char *option, const char *list);
 
+/* Warns if the only key operand is the name of a file. */
+void mistake_file_as_key(const char *key);
+
 /* Warns if the first key looks like a second node, as after `-n node1 node2`. */
 void mistake_spaced_list(const char *list, const char *key);
 

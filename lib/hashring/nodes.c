@@ -114,8 +114,9 @@ static int check_name(const char *what, const char *name, size_t len, size_t mos
 		return nodes_fail(f, "a %s has %zu bytes; the limit is %zu", what, len, most);
 	for (size_t i = 0; i < len; i++)
 		if ((unsigned char)name[i] <= ' ' || name[i] == 0x7f || name[i] == ',')
-			return nodes_fail(f, "a %s has %s in it", what,
-				    name[i] == ',' ? "a comma" : name[i] == ' ' ? "a space" : "a control character");
+			return nodes_fail(f, "a %s cannot contain %s, found after '%.*s'", what,
+					  name[i] == ',' ? "a comma" : name[i] == ' ' ? "a space" : "a control character",
+					  (int)(i < 99 ? i : 99), name);
 	if (!json_utf8(name, len))
 		return nodes_fail(f, "a %s is not UTF-8", what);
 	return 0;
@@ -207,6 +208,8 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 			name = (size_t)(equals - at);
 			weight = server_number(equals + 1, len - name - 1);
 		}
+		if (!len && *text)
+			return nodes_fail(f, "a name is empty; remove the extra comma");
 		if (nodes_add(nodes, at, name, weight, NULL, 0, f))
 			return -1;
 		doubt_name(nodes, 0, (struct wire_text){ at, name }, mistake_in_list((struct wire_text){ at, name }));
@@ -299,7 +302,7 @@ static int parse_object(struct nodes *nodes, const char *line, const char *end, 
 	if (weight && json_is_integer(weight))
 		w = json_integer_value(weight);
 	if (!node)
-		rc = nodes_fail(f, "byte %d: %s", error.position, error.text);
+		rc = nodes_fail(f, "invalid JSON at byte %d: %s", error.position, error.text);
 	else if (!json_is_string(name))
 		rc = nodes_fail(f, "the object has no string field \"name\"");
 	else if (zone && !json_is_string(zone) && !json_is_null(zone))

@@ -132,7 +132,7 @@ by() {
 		--nodes and --file : -n a -f nodes
 		--else and --diff : --diff a b -k 1 --else c
 		--else and --top : -n a -k 1 --else c --stats --top 3
-		--else 'a,b': a name has a comma in it : -n a -k 1 --else a,b
+		--else 'a,b': a name cannot contain a comma : -n a -k 1 --else a,b
 		--else needs --field : -n a --else b
 		--slots and --json : -a redis -n a --slots --json
 		--slots and --field : -a redis -n a --slots -k 1

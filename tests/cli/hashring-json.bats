@@ -36,10 +36,10 @@ load hashring.bash
 	assert_equal "$(hashring --diff a b --json-key 0 '["k",1]' '{"0":"m"}')" $'k\ta\tb\nm\ta\tb'
 	run --separate-stderr hashring -n a --json-key 2 <<<'["k",1]'
 	assert_failure 3
-	assert_equal "$stderr" "hashring: stdin:1: no value at the path of --json-key"
+	assert_equal "$stderr" "hashring: stdin:1: no value at the path of --json-key; use --else NODE for such lines"
 	run --separate-stderr hashring -n a --json-key k <<<'["k",1]'
 	assert_failure 3
-	assert_equal "$stderr" "hashring: stdin:1: byte 1: an object expected"
+	assert_equal "$stderr" "hashring: stdin:1: invalid JSON at byte 1: an object expected"
 }
 
 @test "--json-set writes into a place of an array that is there, and adds none" {
@@ -99,7 +99,7 @@ load hashring.bash
 			run --separate-stderr hashring -n n --json-key k -j $threads <<<$'{"k":1}\n'"$line"$'\n{"k":2}'
 			assert_failure 3
 			assert_output $'{"k":1}\tn'
-			assert_regex "$stderr" "^hashring: stdin:2: byte $byte: [^ ]+"
+			assert_regex "$stderr" "^hashring: stdin:2: invalid JSON at byte $byte: [^ ]+"
 		done
 	done <<-'END'
 		1 
@@ -121,7 +121,7 @@ load hashring.bash
 @test "--json-key: a member that is there twice is exit 3" {
 	run --separate-stderr hashring -n n --json-key k <<<'{"k":1,"k":2}'
 	assert_failure 3
-	assert_regex "$stderr" '^hashring: stdin:1: byte [0-9]+: .*twice'
+	assert_regex "$stderr" '^hashring: stdin:1: invalid JSON at byte [0-9]+: .*twice'
 }
 
 @test "--json-key: bytes that are no UTF-8 are exit 3 with line and byte" {
@@ -130,7 +130,7 @@ load hashring.bash
 		run --separate-stderr hashring -n n --json-key k <lines
 		assert_failure 3
 		assert_output $'{"k":1}\tn'
-		assert_regex "$stderr" '^hashring: stdin:2: byte 8: .*UTF-8'
+		assert_regex "$stderr" '^hashring: stdin:2: invalid JSON at byte 8: .*UTF-8'
 	done
 }
 
@@ -154,7 +154,7 @@ load hashring.bash
 	run --separate-stderr hashring -n n --json-key k <lines
 	assert_failure 3
 	assert_output ""
-	assert_regex "$stderr" '^hashring: stdin:1: byte [0-9]+: nested too deep'
+	assert_regex "$stderr" '^hashring: stdin:1: invalid JSON at byte [0-9]+: nested too deep'
 	{ printf '{"k":1,"x":'; cat open; echo; } >lines
 	run --separate-stderr hashring -n n --json-key k <lines
 	assert_failure 3
@@ -294,5 +294,5 @@ load hashring.bash
 	run --separate-stderr hashring -n n --json-key k --else rest <<<$'{"k":1}\n{"k"'
 	assert_failure 3
 	assert_output $'{"k":1}\tn'
-	assert_regex "$stderr" '^hashring: stdin:2: byte '
+	assert_regex "$stderr" '^hashring: stdin:2: invalid JSON at byte '
 }

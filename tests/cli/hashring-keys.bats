@@ -147,7 +147,7 @@ load hashring.bash
 		run --separate-stderr hashring -n n -k 2 -j $threads <<<$'a\tb\n\t\nc\nd\te'
 		assert_failure 3
 		assert_output $'a\tb\tn\n\t\tn'
-		assert_equal "$stderr" "hashring: stdin:3: no field 2"
+		assert_equal "$stderr" "hashring: stdin:3: no field 2; check the delimiter (-d), or use --else NODE for such lines"
 	done
 }
 

@@ -32,6 +32,7 @@ is_silent() {
 	warns "is one node named '3', not 3 nodes" -n 3 key
 	warns 'seq -s, 0 11' --diff 12 16 key
 	warns 'use -f nodes.txt' -n nodes.txt key
+	warns 'use <nodes.txt' -n a,b nodes.txt
 	warns "'node2' is used as a key" -n node1 node2 node3
 	warns 'does not expand' -n 'node{1..3}' key
 	warns 'does not expand' -n 'web[01-20]' key

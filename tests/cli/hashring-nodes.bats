@@ -233,11 +233,11 @@ a	node1=2"
 
 @test "a bad name is refused, with file and line" {
 	refuses 2 '^hashring: --nodes: a name is empty$' -n ''
-	refuses 2 '^hashring: --nodes: a name is empty$' -n a,,b
-	refuses 2 '^hashring: --nodes: a name is empty$' -n a,
+	refuses 2 '^hashring: --nodes: a name is empty; remove the extra comma$' -n a,,b
+	refuses 2 '^hashring: --nodes: a name is empty; remove the extra comma$' -n a,
 	refuses 2 '^hashring: --nodes: a name is empty$' -n =2
-	refuses 2 '^hashring: --nodes: a name has a space in it$' -n 'a b'
-	refuses 2 '^hashring: --nodes: a name has a control character in it$' -n $'a\tb'
+	refuses 2 '^hashring: --nodes: a name cannot contain a space, found after .a.$' -n 'a b'
+	refuses 2 '^hashring: --nodes: a name cannot contain a control character, found after .a.$' -n $'a\tb'
 	refuses 2 '^hashring: --nodes: a name is not UTF-8$' -n $'a\377'
 	while read -r line; do
 		printf 'a\n%b\n' "$line" >nodes

@@ -171,7 +171,7 @@ by() {
 	{ seq 5000; echo; seq 10; } | sed 's/./x\t&/' >lines
 	run --separate-stderr hashring -n "$many" --split d -k 2 -j 4 <lines
 	assert_failure 3
-	assert_equal "$stderr" "hashring: stdin:5001: no field 2"
+	assert_equal "$stderr" "hashring: stdin:5001: no field 2; check the delimiter (-d), or use --else NODE for such lines"
 	cat d/* | cut -f2 | sort -n | cmp - <(seq 5000)
 }
 
@@ -297,7 +297,7 @@ check_owners() {
 		run --separate-stderr by "$algorithm" -n a,b,c=0 -r 3 <<<$'1\n2\n3\n4'
 		assert_success
 		assert_equal "$(cut -f2 <<<"$output" | tr , '\n' | sort | uniq -c | xargs)" "4 a 4 b"
-		assert_regex "$stderr" "^hashring: 3 replicas requested, but the number of nodes with weight is 2; [^"$'\n'"]*\$"
+		assert_regex "$stderr" "^hashring: 3 replicas requested, but each key gets only 2: [^"$'\n'"]*\$"
 	done
 }
 
