@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/core/kit/sort.h"
+#include "lib/core/ring/settings.h"
 #include "lib/hashring/emit.h"
 
 enum { MATRIX_NODES_MAX = 12 };
@@ -44,8 +45,28 @@ static void count(struct moves *m, uint32_t from, uint32_t to, uint64_t keys)
 	m->moved += keys;
 }
 
+/* Returns the size of each node: its weight, or its number of slots.  The caller frees the array. */
+static uint32_t *sizes_of(const struct route *r, bool slots)
+{
+	uint32_t *size = must_calloc(r->nodes->n, sizeof *size), owner;
+
+	for (uint32_t i = 0; i < r->nodes->n && !slots; i++)
+		size[i] = r->nodes->at[i].weight;
+	for (uint32_t slot = 0; slot < RING_REDIS_SLOTS && slots; slot++) {
+		const uint64_t hash = ring_slot(r->ring, slot);
+
+		ring_owner(r->ring, &hash, 1, &owner);
+		size[owner]++;
+	}
+	return size;
+}
+
 void plan_init(struct plan *p)
 {
+	const bool slots = ring_has_slot_table(p->was->ring) || ring_has_slot_table(p->is->ring);
+
+	p->was_size = sizes_of(p->was, slots);
+	p->is_size = sizes_of(p->is, slots);
 	p->kept = nodes_kept(p->was->nodes, p->is->nodes);
 	p->back = nodes_kept(p->is->nodes, p->was->nodes);
 	p->moves = must_calloc(1, sizeof *p->moves);
@@ -55,6 +76,8 @@ void plan_release(struct plan *p)
 {
 	free(p->kept);
 	free(p->back);
+	free(p->was_size);
+	free(p->is_size);
 	memory_release(&p->moves->memory);
 	free(p->moves);
 }
@@ -232,23 +255,31 @@ struct flow_sink plan_sink(struct plan *p)
 
 static bool has_cause(const struct plan *p, const struct move *m)
 {
-	const struct ring_node *old = &p->was->nodes->at[m->from], *new = &p->is->nodes->at[m->to];
-	uint32_t was_to = p->back[m->to];
+	const uint32_t is_from = p->kept[m->from], was_to = p->back[m->to];
 
-	if (p->kept[m->from] == RING_NONE || p->is->nodes->at[p->kept[m->from]].weight < old->weight)
+	if (is_from == RING_NONE || p->is_size[is_from] < p->was_size[m->from])
 		return true;
-	return was_to == RING_NONE || p->was->nodes->at[was_to].weight < new->weight;
+	return was_to == RING_NONE || p->was_size[was_to] < p->is_size[m->to];
 }
 
-/* The least share that must move: what each node gains in its share of the weight. */
+static double sum_of(const uint32_t *size, uint32_t n)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < n; i++)
+		sum += size[i];
+	return (double)sum;
+}
+
+/* The least share that must move: what each node gains in its share of the total size. */
 static double ideal_share(const struct plan *p)
 {
-	const struct nodes *was = p->was->nodes, *is = p->is->nodes;
-	double was_weight = (double)nodes_weight(was), is_weight = (double)nodes_weight(is), gain = 0;
+	const double was_total = sum_of(p->was_size, p->was->nodes->n), is_total = sum_of(p->is_size, p->is->nodes->n);
+	double gain = 0;
 
-	for (uint32_t i = 0; i < is->n; i++) {
-		double before = p->back[i] == RING_NONE ? 0 : was->at[p->back[i]].weight / was_weight;
-		double after = is->at[i].weight / is_weight;
+	for (uint32_t i = 0; i < p->is->nodes->n; i++) {
+		double before = p->back[i] == RING_NONE ? 0 : p->was_size[p->back[i]] / was_total;
+		double after = p->is_size[i] / is_total;
 
 		gain += after > before ? after - before : 0;
 	}

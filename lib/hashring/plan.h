@@ -1,9 +1,9 @@
 /*
  * plan: what moves between two fleets for a real list of keys.
  *
- * A move has a cause when its new node is new or grew in weight, or its old
- * node is gone or shrank; a move without one is excess: the key went from a
- * node that stayed to another that stayed.
+ * A move has a cause when its new node is new or grew, or its old node is gone
+ * or shrank.  Any other move is excess.  A node's size is its weight, or in a
+ * running Redis Cluster its number of slots.
  */
 #ifndef HASHRING_PLAN_H
 #define HASHRING_PLAN_H
@@ -23,6 +23,7 @@ struct plan {
 	struct split *split;            /* deal them to the files of this one, whose route is `was` or `is`; or NULL */
 	char end;
 	uint32_t *kept, *back;          /* plan.c's: old position -> new, and back */
+	uint32_t *was_size, *is_size;   /* plan.c's: by position */
 	struct moves *moves;            /* all threads' together */
 };
 

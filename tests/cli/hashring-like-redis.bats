@@ -54,6 +54,19 @@ ranges() {
 	assert_output $'foo\t10.0.0.1:6379\t10.0.0.4:6379'
 }
 
+@test "--diff --summary counts no excess for a reshard, but does for an exchange of slots" {
+	cluster >old
+	sed 's/ 100 8192-/ 100 4096-/; s/101-8191/101-4095/' old >new
+	run -0 --separate-stderr hashring --like redis --diff --summary --slots old new
+	assert_line --partial '"moved":4096,"moved_share":0.250000,"ideal_share":0.250000,"excess":0,'
+	run -0 --separate-stderr hashring --like redis -f new --stats --slots
+	assert_line --index 0 --partial '"ideal":0.500000'
+	sed 's/ 100 / 12182 /; s/ 12182$/ 100/' old >new
+	run -1 --separate-stderr hashring --like redis --diff --summary --slots old new
+	assert_line --partial '"ideal_share":0.000000,"excess":2,'
+	run -1 hashring --like redis --diff --summary --slots a:1,b:1 a:1,b:1,c:1
+}
+
 @test "the address formats of Redis 3 to 8 and Valkey name the master as IP:PORT, or else by its ID" {
 	while read -r address name; do
 		printf '%s\r\n' "$a $address myself,master - 0 0 1 connected 0-16383" 'vars currentEpoch 1 lastVoteEpoch 0' '' >nodes

@@ -121,6 +121,11 @@ static int redis_build(struct ring *r)
 	return RING_OK;
 }
 
+bool ring_has_slot_table(const struct ring *r)
+{
+	return r->set->slot != NULL;
+}
+
 static uint64_t key_slot(const uint8_t *p, size_t len)
 {
 	const uint8_t *open = len ? memchr(p, '{', len) : NULL, *close;

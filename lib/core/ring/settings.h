@@ -39,11 +39,16 @@ struct ring_settings {
 	const struct ring_envoy *envoy; /* envoy-ring, envoy-maglev: see envoy.h; NULL: a host per node */
 	const uint32_t *seed;           /* haproxy: the seed of each node's points; NULL: its position */
 	const uint32_t *slot;           /* redis: the node of each slot; NULL: the slots of a new cluster */
+	const uint32_t *entry;          /* nginx-modula: the node of each entry, RING_NONE if down; NULL: by the weights */
+	uint32_t entries;
 	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; NULL: evenly spaced */
 	uint32_t tokens;
 	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones if any */
 	const uint16_t *region_of;              /* the region of each zone */
 	uint32_t copies;                        /* total over regions, limited by their nodes; <= RING_REPLICAS_MAX */
 };
+
+/* Returns true if the ring has the slot table of a running Redis Cluster. */
+bool ring_has_slot_table(const struct ring *);
 
 #endif
