@@ -2,6 +2,7 @@
 #include "lib/hashring/caveat.h"
 
 #include <stdatomic.h>
+#include <string.h>
 
 #include "lib/hashring/keys.h"
 #include "lib/hashring/server.h"
@@ -59,6 +60,19 @@ void caveat_layout(const struct ring_algo *algo, const struct nodes *nodes, uint
 	}
 }
 
+/* HAProxy hashes an empty parameter or sample, but not an empty header, and an empty key can also mean a missing value. */
+static void warn_of_empty_key(const char *layout)
+{
+	if (!strncmp(layout, "nginx", strlen("nginx")))
+		warn("a key is empty: nginx uses round robin for an empty key, so any server can get the request");
+	else if (!strncmp(layout, "haproxy", strlen("haproxy")))
+		warn("a key is empty: HAProxy uses round robin if the hashed value is missing, or with 'balance hdr' if it is "
+		     "empty, so any server can get such a request");
+	else
+		warn("a key is empty: by default %s sends it to a random partition; the owner shown here is right "
+		     "only with partitioner=consistent", layout);
+}
+
 void caveat_keys(const struct ring_algo *algo, const struct ring_key *key, size_t n)
 {
 	static atomic_flag reported = ATOMIC_FLAG_INIT;
@@ -67,6 +81,5 @@ void caveat_keys(const struct ring_algo *algo, const struct ring_key *key, size_
 		return;
 	for (size_t i = 0; i < n; i++)
 		if (!key[i].len && !keys_none(&key[i]) && !atomic_flag_test_and_set(&reported))
-			warn("a key is empty: by default %s sends it to a random partition; the owner shown here is right "
-			     "only with partitioner=consistent", ring_algo_name(algo));
+			warn_of_empty_key(ring_algo_name(algo));
 }

@@ -7,7 +7,7 @@
 /* Warns about ignored weights, misnumbered partitions and replicas of partitions.  Each warning is printed once. */
 void caveat_layout(const struct ring_algo *, const struct nodes *, uint32_t replicas);
 
-/* Warns once about an empty key if the program places it at random.  The layout may be NULL.  Thread-safe. */
+/* Warns once about an empty key if the program does not hash it.  The layout may be NULL.  Thread-safe. */
 void caveat_keys(const struct ring_algo *, const struct ring_key *, size_t n);
 
 #endif

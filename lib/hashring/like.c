@@ -229,7 +229,8 @@ int like_read(struct like *like, struct nodes *nodes, const char *text, size_t l
 		const char *program;
 		int (*read)(struct like *, struct nodes *, const char *, size_t, struct nodes_fault *);
 	} readers[] = {
-		{ "nginx", like_nginx }, { "haproxy", like_haproxy }, { "haproxy-avalanche", like_haproxy },
+		{ "nginx", like_nginx }, { "nginx-modula", like_nginx },
+		{ "haproxy", like_haproxy }, { "haproxy-avalanche", like_haproxy },
 		{ "twemproxy", like_twemproxy }, { "twemproxy-modula", like_twemproxy }, { "cassandra", like_cassandra },
 		{ "redis", like_redis }, { "envoy-ring", like_envoy }, { "envoy-maglev", like_envoy },
 	};

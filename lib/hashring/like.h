@@ -23,7 +23,7 @@ struct like {
 	uint32_t named_room, token_room;
 	struct ring_region *region;
 	uint16_t *region_of;
-	uint32_t *slot;
+	uint32_t *slot;                 /* set.slot or set.entry */
 	char said[400];                 /* a summary of the settings; the caller adds the server count */
 	bool addresses;                 /* binary addresses are hashed, so other keys are refused */
 	uint32_t out;                   /* servers that are down, disabled or a backup */

@@ -4,9 +4,8 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-
-#include "lib/base/buf.h"
 
 enum { INCLUDES_MAX = 16 };
 
@@ -18,15 +17,18 @@ static const char ignored[] =
 	"check check_http_expect_alive check_http_send check_keepalive_requests keepalive keepalive_requests keepalive_time "
 	"keepalive_timeout ntlm queue resolver resolver_timeout sticky_secret sticky_strict zone";
 
+/* NO_HASH: round robin, or any method other than `hash`. */
+enum hashing { NO_HASH, MODULO, CONSISTENT };
+
 /* What the statements of an upstream, or those outside all blocks, say about it. */
 struct upstream {
 	struct wire_text name, key;
 	struct nginx_cursor body;
 	bool block;                     /* it ends with '}' */
-	bool consistent;                /* its method is `hash KEY consistent` */
+	enum hashing hashing;
 	struct wire_text method;        /* its last method, and that method's line */
 	size_t method_line;
-	size_t replaced;                /* the line of a `hash KEY consistent` that a later method replaces; 0: none */
+	size_t replaced;                /* the line of a `hash` that a later method replaces; 0: none */
 	size_t line, servers;
 };
 
@@ -38,13 +40,15 @@ static void survey(struct upstream *u, const struct nginx_statement *s)
 	}
 	if (!word_among(s->word, methods))
 		return;
-	if (u->consistent)
+	if (u->hashing)
 		u->replaced = u->method_line;
-	u->consistent = s->n == 3 && word_is(s->word, "hash") && word_is(&s->word[2], "consistent");
 	u->method = s->word[0];
 	u->method_line = s->line;
-	if (u->consistent)
+	u->hashing = NO_HASH;
+	if (word_is(s->word, "hash") && (s->n == 2 || (s->n == 3 && word_is(&s->word[2], "consistent")))) {
+		u->hashing = s->n == 2 ? MODULO : CONSISTENT;
 		u->key = s->word[1];
+	}
 }
 
 /* Advances past the end of the upstream that `header` opens. */
@@ -66,15 +70,24 @@ static int fail_method(const struct upstream *u, struct nodes_fault *f)
 {
 	f->line = u->method_line;
 	if (u->replaced)
-		return nodes_fail(f, "'%.*s' replaces the consistent hash on line %zu, because nginx uses the last balancing "
+		return nodes_fail(f, "'%.*s' replaces the hash on line %zu, because nginx uses the last balancing "
 				  "method of an upstream: remove one of the two", WORD_ARG(u->method), u->replaced);
-	return nodes_fail(f, "this balancing method is not supported: hashring reads only `hash KEY consistent`");
+	return nodes_fail(f, "this balancing method is not supported: hashring reads only `hash KEY [consistent]`");
 }
 
+/* The method that the name after --like stands for. */
+static enum hashing named_hashing(const struct like *like)
+{
+	return strcmp(ring_algo_name(like->algo), "nginx") ? MODULO : CONSISTENT;
+}
+
+/* An upstream with the other kind of `hash` qualifies only if none has the kind that --like names. */
 static int find_upstream(const struct like *like, struct nginx_cursor c, struct upstream *found, struct nodes_fault *f)
 {
+	static const char *const which[] = { " with `hash KEY [consistent]`", " with `hash KEY`", " with `hash KEY consistent`" };
 	struct upstream bare = { .name = { "", 0 }, .key = { "", 0 }, .body = c }, replaced = { 0 }, u;
-	struct like_sections sum = { 0 };
+	struct like_sections sum[CONSISTENT + 1] = { 0 };
+	enum hashing best = NO_HASH;
 	struct nginx_statement s;
 	size_t depth = 0;
 
@@ -92,99 +105,33 @@ static int find_upstream(const struct like *like, struct nginx_cursor c, struct 
 		u = survey_block(&c, &s);
 		if (like->section && !word_is(&u.name, like->section))
 			continue;
-		if (u.consistent) {
-			like_section(&sum, &u.name);
-			*found = u;
-		} else if (u.replaced) {
+		if (u.hashing)
+			like_section(&sum[u.hashing], &u.name);
+		else if (u.replaced)
 			replaced = u;
-		} else {
-			like_near(&sum, &u.name, u.line);
+		else
+			like_near(&sum[NO_HASH], &u.name, u.line);
+		if (u.hashing && (!best || u.hashing == named_hashing(like))) {
+			best = u.hashing;
+			*found = u;
 		}
 	}
-	if (!sum.n && replaced.replaced)
+	if (!best && replaced.replaced)
 		return fail_method(&replaced, f);
-	if (sum.n || !bare.servers || sum.near_line || like->section)
-		return like_sections_end(&sum, like, "upstream", " with `hash KEY consistent`", f);
+	if (best || !bare.servers || sum[NO_HASH].near_line || like->section)
+		return like_sections_end(&sum[best], like, "upstream", which[best], f);
 	*found = bare;
-	return bare.method_line && !bare.consistent ? fail_method(&bare, f) : 0;
+	return bare.method_line && !bare.hashing ? fail_method(&bare, f) : 0;
 }
 
 struct reader {
 	struct like *like;
-	struct nodes *nodes;
 	struct nginx_cursor text;
 	struct upstream upstream;       /* surveyed again, with the files that it includes */
-	struct buf up;                  /* a flag for each node */
+	struct nginx_servers servers;
 	size_t sticky;                  /* the line of a `sticky` after the last method; 0: none */
 	size_t includes;
 };
-
-struct server {
-	int64_t weight;
-	bool down, backup, resolve, service;
-};
-
-static int take_parameter(struct like *like, struct server *server, const struct wire_text *w, struct nodes_fault *f)
-{
-	const struct wire_text name = word_before(w, '='), value = word_from(w, name.len + 1);
-
-	if (word_is(&name, "weight"))
-		server->weight = word_number(&value, RING_WEIGHT_MAX);
-	else if (word_among(w, "down drain"))
-		server->down = true;
-	else if (word_is(w, "backup"))
-		server->backup = true;
-	else if (word_is(&name, "resolve"))
-		server->resolve = true;
-	else if (word_is(&name, "service"))
-		server->service = true;
-	else if (word_is(w, "server"))
-		return nodes_fail(f, "missing ';' before the next 'server'");
-	else if (!word_among(&name, "max_conns max_fails fail_timeout slow_start route sid"))
-		return like_unknown(like, "server parameter", &name, "weight down backup", f);
-	if (server->weight <= 0)
-		return nodes_fail(f, "the weight '%.*s' is not a whole number from 1 to %d", WORD_ARG(value), RING_WEIGHT_MAX);
-	return 0;
-}
-
-/*
- * `down` excludes a server, and so does `backup`, which only applies when the others fail.  A server that is listed
- * twice gets the points of the greater weight, even if that line is `down`.
- */
-static int take_server(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
-{
-	const struct wire_text *name = &s->word[1];
-	struct server server = { .weight = 1 };
-	struct nodes *nodes = r->nodes;
-	uint32_t at;
-
-	if (s->n < 2)
-		return nodes_fail(f, "'server' needs an address");
-	if (s->n == LIKE_WORDS_MAX)
-		return nodes_fail(f, "'server' has more than %d parameters", LIKE_WORDS_MAX - 3);
-	for (size_t i = 2; i < s->n; i++)
-		if (take_parameter(r->like, &server, &s->word[i], f))
-			return -1;
-	if (server.service)
-		like_warn(r->like, s->line, "'service' takes the servers and weights of '%.*s' from DNS SRV records, which "
-			  "hashring does not query: list those servers in a copy of the file", WORD_ARG(*name));
-	else if (server.resolve)
-		like_warn(r->like, s->line, "'resolve' takes the addresses of '%.*s' from DNS: the owner is this name, and nginx "
-			  "uses round robin among its addresses", WORD_ARG(*name));
-	at = r->up.len ? nodes_find(nodes, name->p, name->len) : RING_NONE;
-	if (at == RING_NONE) {
-		at = nodes->n;
-		if (nodes_add(nodes, name->p, name->len, (uint64_t)server.weight, NULL, 0, f))
-			return -1;
-		nodes->at[at].weight = 0;
-		buf_putc(&r->up, false);
-	}
-	if (!server.backup && nodes->at[at].weight < server.weight)
-		nodes->at[at].weight = (uint32_t)server.weight;
-	if (!server.down && !server.backup)
-		r->up.at[at] = true;
-	return 0;
-}
 
 static int take_statement(struct reader *r, const struct nginx_statement *s, struct nodes_fault *f)
 {
@@ -193,7 +140,7 @@ static int take_statement(struct reader *r, const struct nginx_statement *s, str
 	if (r->upstream.servers > LIKE_SERVERS_MAX)
 		return nodes_fail(f, "the upstream has more than %d servers", LIKE_SERVERS_MAX);
 	if (word_is(s->word, "server"))
-		return take_server(r, s, f);
+		return nginx_take_server(&r->servers, s, f);
 	if (word_among(s->word, methods))
 		r->sticky = 0;
 	else if (word_among(s->word, "sticky session_sticky"))
@@ -275,25 +222,12 @@ static int take_body(struct reader *r, const struct upstream *u, struct nodes_fa
 			return -1;
 	if (check_ending(&s, u->block ? '}' : '\0', f))
 		return -1;
-	return r->upstream.method_line && !r->upstream.consistent ? fail_method(&r->upstream, f) : 0;
-}
-
-/* nginx tries 21 points and then uses round robin, which affects 1 key in 10,000 once 65 % of the points are down. */
-static void drain_down_servers(struct reader *r, size_t line)
-{
-	const uint64_t all = nodes_weight(r->nodes);
-	uint64_t down = 0;
-
-	for (uint32_t i = 0; i < r->up.len; i++) {
-		if (r->up.at[i])
-			continue;
-		down += r->nodes->at[i].weight;
-		r->nodes->at[i].weight = 0;
-		r->like->out++;
-	}
-	if (r->nodes->n - r->like->out > 1 && down * 100 >= all * 65)
-		like_warn(r->like, line, "servers marked 'down' have %u%% of the weight, so nginx uses round robin for some of "
-			  "their keys: remove those servers to give every key an owner", (unsigned)(down * 100 / all));
+	if (r->upstream.method_line && !r->upstream.hashing)
+		return fail_method(&r->upstream, f);
+	if (r->upstream.hashing)
+		r->servers.consistent = r->upstream.hashing == CONSISTENT;
+	f->line = u->line;
+	return nginx_place_servers(&r->servers, f);
 }
 
 static int take_key(struct like *like, const struct upstream *u, struct nodes_fault *f)
@@ -311,7 +245,9 @@ static int take_key(struct like *like, const struct upstream *u, struct nodes_fa
 
 int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
-	struct reader r = { .like = like, .nodes = nodes, .text = { text, text + len, 1 }, .upstream.key = { "", 0 } };
+	struct reader r = {
+		.like = like, .text = { text, text + len, 1 }, .upstream.key = { "", 0 }, .servers = { .like = like, .nodes = nodes },
+	};
 	struct upstream u = { 0 };
 	int rc;
 
@@ -320,10 +256,9 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 	f->line = u.line;
 	if (u.servers > LIKE_SERVERS_MAX)
 		return nodes_fail(f, "the upstream has more than %d servers", LIKE_SERVERS_MAX);
+	r.servers.consistent = (u.hashing ? u.hashing : named_hashing(like)) == CONSISTENT;
 	rc = take_body(&r, &u, f);
-	if (!rc)
-		drain_down_servers(&r, u.line);
-	buf_release(&r.up);
+	free(r.servers.peer);
 	if (rc || take_key(like, &r.upstream, f))
 		return -1;
 	if (r.sticky)
@@ -332,6 +267,7 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 	if (!u.block)
 		return 0;
 	nginx_check_rules(like, r.text, u.name, r.upstream.key);
-	like_say(like, "upstream %.*s, hash %.*s consistent", WORD_ARG(u.name), WORD_ARG(r.upstream.key));
+	like_say(like, "upstream %.*s, hash %.*s%s", WORD_ARG(u.name), WORD_ARG(r.upstream.key),
+		 r.servers.consistent ? " consistent" : " (modulo)");
 	return 0;
 }

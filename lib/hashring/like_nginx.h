@@ -28,6 +28,26 @@ void nginx_skip_block(struct nginx_cursor *);
 /* Iterates over the files in the output of `nginx -T`.  Start with a cursor over the whole text. */
 bool nginx_next_file(struct nginx_cursor *, struct wire_text *path, struct nginx_cursor *content);
 
+/* --- like_nginx_server.c --- */
+
+/* The servers of an upstream.  Set `like`, `nodes` and `consistent`, and zero the rest.  The caller frees `peer`. */
+struct nginx_servers {
+	struct like *like;
+	struct nodes *nodes;
+	bool consistent;                /* the method is `hash KEY consistent`, and not `hash KEY` */
+	struct nginx_peer { uint32_t node, weight; bool down; } *peer;  /* the lines without `backup`, in order */
+	uint32_t n, room;
+	struct wire_text host;          /* the first of them with a host name, and its line; 0: none */
+	size_t host_line;
+	bool limited;                   /* one of them has `max_conns` */
+};
+
+__attribute__((warn_unused_result))
+int nginx_take_server(struct nginx_servers *, const struct nginx_statement *, struct nodes_fault *);
+/* Sets the layout and the nodes' weights after the last server.  fault->line is the upstream's line. */
+__attribute__((warn_unused_result))
+int nginx_place_servers(const struct nginx_servers *, struct nodes_fault *);
+
 /* --- like_nginx_rules.c --- */
 
 /* Warns of each directive that computes or changes a variable of the upstream's hash key. */

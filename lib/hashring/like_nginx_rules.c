@@ -185,12 +185,27 @@ static bool changes(struct nginx_scopes *all, uint32_t scope, const struct nginx
 	return false;
 }
 
+/* Returns true if a regular expression in the statement has the group (?<NAME>...) or (?P<NAME>...). */
+static bool captures(const struct nginx_statement *s, const struct variable *v)
+{
+	char group[NAME_BYTES_MAX + 8], python_group[NAME_BYTES_MAX + 8];
+
+	snprintf(group, sizeof group, "(?<%.*s>", WORD_ARG(v->name));
+	snprintf(python_group, sizeof python_group, "(?P<%.*s>", WORD_ARG(v->name));
+	for (size_t i = 1; i < s->n; i++)
+		if (word_has(&s->word[i], group) || word_has(&s->word[i], python_group))
+			return true;
+	return false;
+}
+
 /* Returns true if the statement assigns the variable.  A table such as `map` applies wherever the variable is used. */
 static bool computes(const struct nginx_scopes *all, uint32_t scope, const struct nginx_statement *s,
 		     const struct variable *v)
 {
 	if (word_among(s->word, "map geo split_clients keyval"))
 		return is_variable(&s->word[s->n - 1], v) || (s->n > 2 && is_variable(&s->word[2], v));
+	if (v->source == OTHER && word_among(s->word, "location server_name if rewrite"))
+		return captures(s, v) && nginx_scope_leads(all, scope);
 	if (word_among(s->word, "js_set js_var perl_set"))
 		return is_variable(&s->word[1], v);
 	return (word_among(s->word, "set auth_request_set") || word_starts(s->word, "set_")) &&
@@ -222,8 +237,9 @@ static bool lua_may_change(const struct nginx_statement *s, const struct variabl
 static bool check(struct like *like, struct nginx_scopes *all, const struct nginx_walk *w, const struct variable *v)
 {
 	const struct nginx_statement *s = &w->statement;
+	const bool opens = word_is(s->word, "location") && w->scopes + 1 < all->n;
 
-	if (s->n > 1 && computes(all, w->scope, s, v))
+	if (s->n > 1 && computes(all, opens ? w->scopes + 1 : w->scope, s, v))
 		like_warn(like, s->line, "'%.*s' computes $%.*s, which is in the hash key, and hashring does not apply it: use "
 			  "the computed values in the keys", WORD_ARG(s->word[0]), WORD_ARG(v->name));
 	else if (s->n > 1 && changes(all, w->scope, s, v))

@@ -168,6 +168,8 @@ hashring does not apply it: pass the changed values as keys"
 		warns|$key|location / { set_by_lua_block $key { return "a" } PASS }
 		quiet|$uri|location / { access_by_lua_block { ngx.log(ngx.ERR, #ngx.var.uri) } PASS }
 		quiet|$uri|location / { rewrite ^ /a break; proxy_pass http://other; }
+		warns|$key|location ~ ^/(?<key>\w+) { PASS }
+		quiet|$key|location ~ ^/(?P<key>a) { } location ~ ^/(?<keys>b) { PASS }
 		quiet|$key|location /a { set $key a; } location / { set $other a; PASS }
 	END
 	{
@@ -188,6 +190,9 @@ hashring does not apply it: pass the changed values as keys"
 		2|server c service=http resolve;
 		2|state /var/lib/nginx/u.state;
 		2|future_directive on;
+		2|server c max_conns=9; server d max_conns=9;
+		2|server ${CACHE_HOST}:80;
+		|server c max_conns=0; server d max_conns=9 down;
 		1|server c weight=8 down;
 		|server c.example down; zone u 64k; keepalive 8; check interval=3000;
 	END
@@ -198,9 +203,56 @@ hashring does not apply it: pass the changed values as keys"
 	warns_at nginx ''
 	assert_regex "$(<err)" 'hash \$b consistent'
 	sed -i 's/server a;/least_conn; &/' conf
-	refuses nginx "3: 'least_conn' replaces the consistent hash on line 2"
+	refuses nginx "3: 'least_conn' replaces the hash on line 2"
 	echo 'upstream v { hash $c consistent; server b; }' >>conf
 	warns_at nginx ''
+}
+
+@test "nginx: an upstream with the other kind of hash is selected if it is named, or if there is no other" {
+	printf 'upstream %s { %s; server 10.0.0.1; server 10.0.0.2; }\n' rr least_conn m 'hash $a' c 'hash $b consistent' >conf
+	while read -r selected options; do
+		# shellcheck disable=SC2086
+		run -0 hashring $options -f conf --explain k --json
+		assert_output --partial "\"algorithm\":\"$selected\""
+	done <<-END
+		nginx --like nginx
+		nginx --like nginx-modula --section c
+		nginx-modula --like nginx --section m
+		nginx-modula --like nginx-modula
+	END
+	sed -i 3d conf
+	warns_at nginx ''
+	assert_equal "$(<err)" 'hashring: conf: upstream m, hash $a (modulo): 2 servers'
+	echo 'upstream n { hash $b consistent; hash $c; server 10.0.0.1; }' >>conf
+	refuses nginx ' more than one upstream with `hash KEY` (m, n)'
+}
+
+@test "nginx: without consistent, a server that is down or repeated keeps its entries, and a host name gets a warning" {
+	seq 3000 >keys
+	printf '%s\n' 'hash $uri;' 'server unix:a weight=2;' 'server [::1];' 'server unix:a;' 'server 10.0.0.1:80;' >all
+	hashring -a nginx-modula -n 'unix:a=2,[::1],again,10.0.0.1:80' <keys | sed 's/again/unix:a/' >expected
+	hashring --like nginx -f all <keys 2>err | cmp - expected
+	assert_equal "$(<err)" 'hashring: all: nginx-modula: 3 servers'
+	sed 's/:80;/:80 down;/' all >conf
+	assert_equal "$(hashring --like nginx --diff all conf <keys | cut -f1,2)" "$(grep :80 expected)"
+	assert_equal "$(hashring --like nginx --diff conf all <keys | cut -f1,3)" "$(grep :80 expected)"
+	sed -i 's/ down/ weight=99 down/; s/\[::1]/www/' conf
+	warns_at nginx 3
+	assert_regex "$(<err)" "'www' is a host name.*'down' have 96% of the weight"
+	hashring --like nginx -f conf <keys >out
+	refute grep -q :80 out
+	printf 'server 10.0.0.%d weight=1000000;\n' {1..17} >conf
+	refuses nginx-modula " the upstream's weights add up to more than 16777216"
+}
+
+@test "an empty key gets one warning, because nginx and HAProxy use round robin for it" {
+	for layout in nginx nginx-modula haproxy haproxy-avalanche; do
+		printf 'a\n\n\nb\n' | hashring -a $layout -n a,b >out 2>err
+		assert_equal "$(grep -c 'a key is empty: .* uses round robin' err)" 1
+	done
+	nginx_site b '$arg_k' '' >conf
+	run -0 hashring --like nginx -f conf ''
+	assert_output --partial 'a key is empty: nginx'
 }
 
 @test "nginx: Lua blocks and long statements elsewhere do not disturb the upstream" {

@@ -65,8 +65,8 @@ nginx_conf() {
 
 @test "nginx: --section says which of several; without it their names are told" {
 	nginx_conf
-	refuses nginx.conf ":4: upstream 'plain' is not supported: hashring reads only upstreams with \`hash KEY consistent\`" --like nginx --section plain
-	refuses nginx.conf ": no upstream 'other' with \`hash KEY consistent\`" --like nginx --section other
+	refuses nginx.conf ":4: upstream 'plain' is not supported: hashring reads only upstreams with \`hash KEY [consistent]\`" --like nginx --section plain
+	refuses nginx.conf ": no upstream 'other' with \`hash KEY [consistent]\`" --like nginx --section other
 	sed -i 's/least_conn;/hash $uri consistent;/' nginx.conf
 	refuses nginx.conf ": more than one upstream with \`hash KEY consistent\` (plain, cache): choose one with --section NAME" --like nginx
 	run --separate-stderr hashring --like nginx -f nginx.conf --section plain k

@@ -137,6 +137,22 @@ start_nginx() {
 	run -3 hashring --like nginx -f dump --section first k
 }
 
+@test "nginx: hash without consistent has the same owners with servers that are down or repeated" {
+	cat >sites <<-'END'
+		upstream u {
+			server unix:s6 backup;
+			hash $arg_k;
+			server unix:s1 max_fails=0 weight=2; server unix:s2 down weight=3; server unix:s3 max_fails=0;
+			server unix:s1 max_fails=0; server unix:s3 down; server unix:s4 max_fails=0;
+		}
+		server { listen unix:u.sock; location / { proxy_pass http://u; } }
+	END
+	start_nginx u.sock
+	keys_of '$arg_k' | hashring --like nginx -f sites | cut -f2 >ours
+	live_owners u.sock none >live
+	agrees quiet 'hash without consistent'
+}
+
 # redis NODE ARGUMENT...
 redis() {
 	redis-cli -s "$1/sock" "${@:2}"

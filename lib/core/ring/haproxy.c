@@ -120,7 +120,8 @@ static bool haproxy_shares(const struct ring *r, uint64_t *share)
 	.name = NAME,                                                   \
 	.summary = SUMMARY,                                             \
 	.takes = "weights of at most 256",                              \
-	.traits = RING_COMPAT | RING_LISTED | RING_SECTIONED,           \
+	.traits = RING_COMPAT | RING_LISTED | RING_SECTIONED |          \
+		  RING_EMPTY_RANDOM,                                    \
 	.build = haproxy_build,                                         \
 	.release = points_algo_release,                                 \
 	.hash = haproxy_hash,                                           \

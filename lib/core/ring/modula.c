@@ -12,6 +12,8 @@
 
 #include <stdlib.h>
 
+enum { NGINX_REHASHES_MAX = 20 };
+
 /* Shell's sort: twemproxy sorts servers by name before it numbers them. */
 static void sort_nodes(const struct ring *r, uint32_t *node)
 {
@@ -78,7 +80,6 @@ HASH_KEYS(crc32_keys, crc32_key)
 HASH_KEYS(twemproxy_keys, fnv1a_64_low)
 HASH_KEYS(libmemcached_keys, one_at_a_time)
 HASH_KEYS(spymemcached_keys, java_hash_code)
-HASH_KEYS(nginx_keys, crc32_part)
 HASH_KEYS(kafka_keys, murmur2_kafka)
 
 static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why *why)
@@ -92,7 +93,55 @@ static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why 
 		why->text = "the hash modulo the sum of the weights";
 }
 
-#define MODULA(NAME, SUMMARY, TRAITS, ZERO, HASH) {                     \
+/*
+ * An upstream's settings have nginx's own table, in which servers can be down.  The ring's table then holds only the
+ * servers that are up, and serves for their shares and in place of nginx's round robin.
+ */
+static bool is_down(const struct ring_settings *set, uint64_t hash)
+{
+	return set->entry && set->entry[hash % set->entries] == RING_NONE;
+}
+
+/* While the key's server is down, nginx adds the hash of the attempt's number followed by the key. */
+static void nginx_keys(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)
+{
+	for (size_t i = 0; i < n; i++) {
+		uint8_t room[16];
+		const struct ring_key key = r->set->part ? r->set->part(r->set, keys[i], room) : keys[i];
+
+		hash[i] = crc32_part(key.p, key.len);
+		for (uint32_t attempt = 1; attempt <= NGINX_REHASHES_MAX && is_down(r->set, hash[i]); attempt++) {
+			char number[DECIMAL_BYTES_MAX];
+			const uint32_t crc = crc32_ieee(0, number, put_decimal(number, attempt));
+
+			hash[i] += crc32_ieee(crc, key.p, key.len) >> 16 & 0x7fff;
+		}
+	}
+}
+
+static void nginx_owner(const struct ring *r, const uint64_t *hash, size_t n, uint32_t *owner)
+{
+	maglev_algo_owner(r, hash, n, owner);
+	for (size_t i = 0; i < n && r->set->entry; i++)
+		if (!is_down(r->set, hash[i]))
+			owner[i] = r->set->entry[hash[i] % r->set->entries];
+}
+
+static void nginx_explain(const struct ring *r, uint64_t hash, struct ring_why *why)
+{
+	modula_explain(r, hash, why);
+	if (!r->set->entry)
+		return;
+	nginx_owner(r, &hash, 1, &why->owner);
+	why->slots = r->set->entries;
+	why->slot = (uint32_t)(hash % why->slots);
+	if (is_down(r->set, hash))
+		why->text = "any server, because nginx uses round robin after 21 servers that are down";
+	else if (why->slots > r->maglev.size)
+		why->text = "the hash modulo the sum of the weights, rehashed while its server is down";
+}
+
+#define MODULA_WITH(NAME, SUMMARY, TRAITS, ZERO, HASH, OWNER, EXPLAIN) { \
 	.name = (NAME),                                                 \
 	.summary = (SUMMARY),                                           \
 	.takes = (TRAITS) & RING_PARTITIONED ? "one node per partition, without weights" \
@@ -102,12 +151,13 @@ static void modula_explain(const struct ring *r, uint64_t hash, struct ring_why 
 	.build = modula_build,                                          \
 	.release = maglev_algo_release,                                 \
 	.hash = (HASH),                                                 \
-	.owner = maglev_algo_owner,                                     \
-	.explain = modula_explain,                                      \
+	.owner = (OWNER),                                               \
+	.explain = (EXPLAIN),                                           \
 	.shares = maglev_algo_shares,                                   \
 	.at = maglev_algo_at,                                           \
 	.bytes = maglev_algo_bytes,                                     \
 }
+#define MODULA(...) MODULA_WITH(__VA_ARGS__, maglev_algo_owner, modula_explain)
 
 const struct ring_algo ring_algo_gomemcache =
 	MODULA("gomemcache", "Go's gomemcache: CRC-32 modulo the servers", RING_ADDRESSED, RING_ZERO_DRAINS, crc32_keys);
@@ -125,8 +175,9 @@ const struct ring_algo ring_algo_spymemcached_modula =
 	       RING_ADDRESSED | RING_IGNORES_WEIGHTS, RING_ZERO_IS_ONE, spymemcached_keys);
 
 const struct ring_algo ring_algo_nginx_modula =
-	MODULA("nginx-modula", "nginx's `hash KEY` without `consistent`; Cache::Memcached", RING_ADDRESSED,
-	       RING_ZERO_REFUSED, nginx_keys);
+	MODULA_WITH("nginx-modula", "nginx's `hash KEY` without `consistent`; Cache::Memcached",
+		    RING_ADDRESSED | RING_SECTIONED | RING_OWNER_HASHED | RING_EMPTY_RANDOM, RING_ZERO_REFUSED, nginx_keys,
+		    nginx_owner, nginx_explain);
 
 #define KAFKA (RING_PARTITIONED | RING_UNWEIGHTED)
 
