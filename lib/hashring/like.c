@@ -73,27 +73,38 @@ static bool is_space(char c)
 	return c == ' ' || c == '\t' || c == '\r';
 }
 
+/* Returns the end of the quoted text, the escaped character or the plain character at p.  An unmatched quote is plain. */
+static const char *skip_unit(const char *p, const char *end)
+{
+	const char *close = p + 1;
+
+	if (*p == '\\' && close < end)
+		return p + 2;
+	if (*p != '"' && *p != '\'')
+		return p + 1;
+	while (close < end && *close != *p)
+		close += *p == '"' && *close == '\\' && close + 1 < end ? 2 : 1;
+	return close < end ? close + 1 : p + 1;
+}
+
 size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX])
 {
 	size_t n = 0;
 
 	for (;; n++) {
-		char quote;
+		const char *start, *first_end;
 
 		while (at < end && is_space(*at))
 			at++;
 		if (at == end || (comment && *at == comment) || n == LIKE_WORDS_MAX)
 			return n;
-		quote = *at;
-		if (quote == '"' || quote == '\'')
-			at++;
-		else
-			quote = '\0';
-		word[n].p = at;
-		while (at < end && (quote ? *at != quote : !is_space(*at) && (!comment || *at != comment)))
-			at++;
-		word[n].len = (size_t)(at - word[n].p);
-		at += quote && at < end;
+		start = at;
+		first_end = at = skip_unit(at, end);
+		while (at < end && !is_space(*at) && (!comment || *at != comment))
+			at = skip_unit(at, end);
+		word[n] = (struct wire_text){ start, (size_t)(at - start) };
+		if (at == first_end && word[n].len > 1 && *start != '\\')
+			word[n] = (struct wire_text){ start + 1, word[n].len - 2 };
 	}
 }
 

@@ -89,8 +89,8 @@ __attribute__((format(printf, 2, 3)))
 void like_say(struct like *, const char *fmt, ...);
 
 /*
- * Splits the text at white space, up to the `comment` character (0: none).  Returns the number of words, at most
- * LIKE_WORDS_MAX.
+ * Splits the text at white space, up to the `comment` character (0: none).  Quotes and backslashes protect both, as in
+ * haproxy.cfg.  Only the quotes around a whole word are removed.  Returns the number of words, at most LIKE_WORDS_MAX.
  */
 size_t like_words(const char *at, const char *end, char comment, struct wire_text word[LIKE_WORDS_MAX]);
 

@@ -172,6 +172,9 @@ static int take_line(struct like *like, struct backend *b, const struct haproxy_
 		b->balance_fault = haproxy_balance(&b->balance, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
 	if (setting == &b->type)
 		b->type_fault = take_hash_type(b, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
+	if (setting == &b->type && l->n > 3 && !word_is(&w[3], "avalanche"))
+		like_warn(like, l->number, "ignored the hash-type modifier '%.*s': if it stands for 'avalanche', which changes the "
+			  "owners, write that word in a copy of the file", WORD_ARG(w[3]));
 	return 0;
 }
 

@@ -6,7 +6,7 @@
 
 /* --- like_haproxy_file.c: lines, conditional blocks and sections --- */
 
-enum { HAPROXY_SECTIONS_MAX = 1 << 18, HAPROXY_NESTING_MAX = 100 };
+enum { HAPROXY_SECTIONS_MAX = 1 << 18, HAPROXY_DIRECTIVES_MAX = 1 << 21, HAPROXY_NESTING_MAX = 100 };
 
 /* A run of consecutive lines without a section header or a conditional directive. */
 struct haproxy_run {

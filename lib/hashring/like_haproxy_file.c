@@ -159,10 +159,13 @@ static void take_line(struct parser *p, struct wire_text text, const struct wire
 static int take_lines(struct parser *p, struct wire_text text, struct nodes_fault *f)
 {
 	struct wire_text line, w[LIKE_WORDS_MAX];
+	size_t directives = 0;
 
 	for (f->line = 1; word_next_part(&text, '\n', &line); f->line++) {
 		const size_t n = like_words(line.p, line.p + line.len, '#', w);
 
+		if (n && ++directives > HAPROXY_DIRECTIVES_MAX)
+			return nodes_fail(f, "more than %d directives", HAPROXY_DIRECTIVES_MAX);
 		if (n && word_among(w, ".if .elif .else .endif")) {
 			if (take_conditional(p, w, n, f))
 				return -1;

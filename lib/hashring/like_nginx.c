@@ -69,6 +69,8 @@ static struct upstream survey_block(struct nginx_cursor *c, const struct nginx_s
 static int fail_method(const struct upstream *u, struct nodes_fault *f)
 {
 	f->line = u->method_line;
+	if (word_is(&u->method, "hash"))
+		return nodes_fail(f, "invalid arguments of 'hash': expected `hash KEY` or `hash KEY consistent`");
 	if (u->replaced)
 		return nodes_fail(f, "'%.*s' replaces the hash on line %zu, because nginx uses the last balancing "
 				  "method of an upstream: remove one of the two", WORD_ARG(u->method), u->replaced);

@@ -256,6 +256,39 @@ static void warn_transfer(struct like *like, const struct nodes *nodes, const st
 		  "ends, but some keys may already be on the target", t->first, verb, WORD_ARG(peer), others);
 }
 
+/* redis-cli prints CLUSTER SLOTS and CLUSTER SHARDS with one value per line, which can pass for a list of nodes. */
+static bool is_other_reply(struct wire_text text)
+{
+	struct wire_text line, first;
+	bool id = false, number = false;
+
+	while (word_next_part(&text, '\n', &line)) {
+		if (!word_next(&line, &first))
+			continue;
+		id |= is_id(&first);
+		number |= word_number(&first, SLOTS - 1) >= 0;
+	}
+	return id && number;
+}
+
+static int read_list(struct like *like, struct nodes *nodes, struct wire_text text, struct nodes_fault *f)
+{
+	size_t len;
+
+	if (!nodes_parse_file(nodes, text.p, text.len, f)) {
+		if (is_other_reply(text))
+			like_warn(like, 0, "the file looks like the output of `cluster slots` or `cluster shards`, but is read as a "
+				  "list of masters: pass the output of `redis-cli cluster nodes` instead");
+		like_say(like, "list of masters, with the slots of a new cluster");
+		return 0;
+	}
+	len = strlen(f->why);
+	if (!f->too_many)
+		snprintf(f->why + len, sizeof f->why - len, "; --like redis reads the output of `redis-cli cluster nodes`, "
+			 "nodes.conf, or a list of masters");
+	return -1;
+}
+
 int like_redis(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	const struct wire_text all = { text, len };
@@ -263,7 +296,7 @@ int like_redis(struct like *like, struct nodes *nodes, const char *text, size_t 
 	int rc = -1;
 
 	if (!is_cluster(all))
-		return nodes_parse_file(nodes, text, len, f);
+		return read_list(like, nodes, all, f);
 	c.owner = must_malloc(SLOTS * sizeof *c.owner);
 	for (uint32_t slot = 0; slot < SLOTS; slot++)
 		c.owner[slot] = RING_NONE;

@@ -118,6 +118,15 @@ ranges() {
 	END
 }
 
+@test "other output of redis-cli gets a warning or an error that names the right command" {
+	printf '%s\n' 0 8191 10.0.0.1 7000 "$a" '' 8192 16383 10.0.0.2 7001 "$b" >slots
+	run -0 hashring --like redis -f slots foo
+	assert_line --index 0 --partial "slots: the file looks like the output of \`cluster slots\`"
+	echo 'NOAUTH Authentication required.' >error
+	run -3 hashring --like redis -f error foo
+	assert_output --partial "reads the output of \`redis-cli cluster nodes\`"
+}
+
 @test "a plain list of nodes still gets the slots of a new cluster" {
 	printf '%s\n' "$a 1 # h:1" 10.0.0.2:6379 >nodes
 	assert_equal "$(ranges nodes)" "0 $a,8192 10.0.0.2:6379,"

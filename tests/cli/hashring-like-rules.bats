@@ -157,6 +157,25 @@ hashring does not apply it: pass the changed values as keys"
 	refuses haproxy '8: a condition decides which section this line belongs to'
 }
 
+@test "haproxy: quotes and backslashes inside a word hide no parameter" {
+	local same
+	same=$(seq 200 | hashring -a haproxy-avalanche -n a=9,b)
+	while read -r server; do
+		printf '%s\n' "server a $server weight 9 # it's" 'server b h:2' >conf
+		warns_at haproxy ''
+		assert_equal "$(seq 200 | hashring --like haproxy -f conf 2>/dev/null)" "$same"
+	done <<-'END'
+		"${HOST}":80
+		h:1 cookie a\#b
+		h:1 sni str("a #b")
+		h:1 agent-send a\ backup
+		h:1 agent-send "a\" backup"
+		h:1 agent-send 'a\'
+	END
+	printf '%s\n' 'hash-type consistent sdbm "$MODIFIER"' 'server a h:1' >conf
+	warns_at haproxy 1
+}
+
 @test "nginx: a directive gets a warning if and only if it changes the owners" {
 	check_rules nginx nginx_site <"$data/nginx.rules"
 	check_rules nginx nginx_site <<-'END'
@@ -288,6 +307,8 @@ hashring does not apply it: pass the changed values as keys"
 		printf 'server-template s%d- 65535 h:1\n' {1..17}
 	} >conf
 	refuses haproxy '1: the backend has more than 1048576 servers'
+	seq 2097153 >conf
+	refuses haproxy '2097153: more than 2097152 directives'
 	printf '.if 1\n%.0s' {0..100} >conf
 	refuses haproxy "101: '.if' blocks are nested more than 100 deep"
 	printf 'a {%.0s' {0..1000} >conf
