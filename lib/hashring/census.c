@@ -217,7 +217,8 @@ static uint64_t runs_bytes_max(const struct buf *text)
 
 int census_add(struct census *c, const char *piece, size_t len, struct nodes_fault *f)
 {
-	const unsigned mib_max = is_configuration(c) ? CONFIGURATION_MIB_MAX : LIST_MIB_MAX;
+	const bool redis = c->empty->like && !strcmp(ring_algo_name(c->empty->algo), "redis");
+	const unsigned mib_max = is_configuration(c) || redis ? CONFIGURATION_MIB_MAX : LIST_MIB_MAX;
 	size_t seen = c->started ? c->text.len : 0;
 
 	f->line = 0;

@@ -1,6 +1,7 @@
 /* picture: the rows and what is counted over them; see picture.h. */
 #include "lib/hashring/picture.h"
 #include "lib/base/err.h"
+#include "lib/core/ring/settings.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -112,6 +113,7 @@ static void weigh(struct picture *p)
 {
 	uint32_t weight = 0;
 
+	p->by_slots = ring_has_slot_table(p->fleet[WAS]->ring) || ring_has_slot_table(p->fleet[IS]->ring);
 	p->min = INFINITY;
 	for (uint32_t i = 0; i < p->rows; i++) {
 		const struct row *r = &p->row[i];
@@ -132,7 +134,7 @@ static void weigh(struct picture *p)
 			p->max = picture_ratio(r, IS);
 			p->worst = i;
 		}
-		p->moved_ideal += fmax(0, r->ideal[IS] - r->ideal[WAS]);
+		p->moved_ideal += fmax(0, p->by_slots ? r->share[IS] - r->share[WAS] : r->ideal[IS] - r->ideal[WAS]);
 	}
 }
 

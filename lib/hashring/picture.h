@@ -59,6 +59,7 @@ struct picture {
 	bool plan;
 	bool circle;                            /* else shares are the expected ones and there are no runs */
 	bool comparable;                        /* a key has the same place on both circles */
+	bool by_slots;                          /* a Redis Cluster: a node grows and shrinks by its slots, not its weight */
 	bool weighted;                          /* weights differ */
 
 	double max, min;                        /* of share / ideal now */

@@ -115,8 +115,10 @@ static uint32_t party_of(const struct side *side, uint32_t row)
 }
 
 /* A move is excess if its source lost no weight and its destination gained none. */
-static bool is_excess(const struct row *from, const struct row *to)
+static bool is_excess(const struct picture *p, const struct row *from, const struct row *to)
 {
+	if (p->by_slots)
+		return from->share[IS] >= from->share[WAS] && to->share[IS] <= to->share[WAS];
 	return from->weight[IS] >= from->weight[WAS] && to->weight[IS] <= to->weight[WAS];
 }
 
@@ -129,7 +131,7 @@ static void add_move(struct picture *p, const struct move *move)
 	p->side[WAS].total[from] += one;
 	p->side[IS].total[to] += one;
 	p->transfer[from][to].moved += one;
-	if (is_excess(&p->row[move->row[WAS]], &p->row[move->row[IS]])) {
+	if (is_excess(p, &p->row[move->row[WAS]], &p->row[move->row[IS]])) {
 		p->excess += one;
 		p->transfer[from][to].excess += one;
 	}

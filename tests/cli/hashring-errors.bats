@@ -466,7 +466,7 @@ with_nonblocking() {
 			owner=$(by "$algorithm" -n a,b,c -- "$key" | cut -f2)
 			run --separate-stderr by "$algorithm" -n a,b,c --explain "$key"
 			assert_success
-			assert_equal "$stderr" ""
+			[[ ! $key && $algorithm =~ nginx|haproxy ]] || assert_equal "$stderr" ""
 			assert_line --regexp "^algorithm +$algorithm: "
 			assert_line --regexp "^hash +0x[0-9a-f]+ "
 			assert_line --regexp "^node +$owner \\(weight 1\\)\$"

@@ -59,6 +59,8 @@ ranges() {
 	sed 's/ 100 8192-/ 100 4096-/; s/101-8191/101-4095/' old >new
 	run -0 --separate-stderr hashring --like redis --diff --summary --slots old new
 	assert_line --partial '"moved":4096,"moved_share":0.250000,"ideal_share":0.250000,"excess":0,'
+	run -0 hashring --like redis --diff --draw old new
+	assert_output --regexp 'ideal: 25[.0]* %\)'
 	run -0 --separate-stderr hashring --like redis -f new --stats --slots
 	assert_line --index 0 --partial '"ideal":0.500000'
 	sed 's/ 100 / 12182 /; s/ 12182$/ 100/' old >new

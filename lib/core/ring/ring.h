@@ -98,7 +98,7 @@ enum ring_traits {
 	RING_OWNER_HASHED = 2048,       /* a hash holds its owner, so it is good for that ring alone */
 	RING_IGNORES_WEIGHTS = 8192,    /* the program accepts weights, but they do not affect placement */
 	RING_PARTITIONED = 16384,       /* nodes are partitions, numbered from 0 in list order; each has weight 1 */
-	RING_EMPTY_RANDOM = 32768,      /* the program sends the empty key to a random node */
+	RING_EMPTY_RANDOM = 32768,      /* the program may send the empty key to any node */
 };
 
 /* What the program itself makes of weight 0, which drains a node here. */
