@@ -2,26 +2,17 @@
 #include "lib/hashring/fleet.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <sys/stat.h>
 
-#include <sodium.h>
-
 #include "lib/base/opt.h"
-#include "lib/base/text.h"
 #include "lib/hashring/census.h"
 #include "lib/hashring/doubt.h"
-#include "lib/hashring/flow.h"
+#include "lib/hashring/fleet_read.h"
 #include "lib/hashring/like_envoy.h"
-#include "lib/hashring/mistake.h"
-#include "lib/hashring/source.h"
-
-enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 4096 };
 
 unsigned fleet_cpu(void)
 {
@@ -42,146 +33,8 @@ unsigned fleet_cpu(void)
 	return cpu;
 }
 
-/* Fills in the fault and returns -1. */
-__attribute__((format(printf, 3, 4)))
-static int fail(struct fleet_fault *f, enum exit_status status, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(f->why, sizeof f->why, fmt, ap);
-	va_end(ap);
-	f->status = status;
-	f->usage = false;
-	return -1;
-}
-
-/* The same for a usage error. */
-#define FAIL_USAGE(f, ...) (fail(f, EXIT_USAGE, __VA_ARGS__), (f)->usage = true, -1)
-
-/* Exits with the fault's message if rc is not 0. */
-static void or_die(int rc, const struct fleet_fault *f)
-{
-	if (!rc)
-		return;
-	if (f->usage)
-		die_usage("%s", f->why);
-	die(f->status, "%s", f->why);
-}
-
-/* Returns a descriptor for close_file, or -1. */
-static int open_file(const char *path, struct fleet_fault *f)
-{
-	int fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
-
-	if (fd < 0)
-		fail(f, errno == ENOENT || errno == EACCES || errno == ENOTDIR ? EXIT_USAGE : EXIT_SYSTEM,
-		     "cannot open '%s': %s", path, strerror(errno));
-	return fd;
-}
-
-static void close_file(int fd)
-{
-	if (fd != STDIN_FILENO)
-		close(fd);
-}
-
-void fleet_key(const char *path, uint8_t key[16])
-{
-	uint8_t text[KEY_BYTES_MAX + 1];
-	struct fleet_fault f;
-	int fd = open_file(path, &f);
-	size_t len = 0;
-	ssize_t n = 0;
-
-	or_die(fd < 0, &f);
-	while (len < sizeof text && (n = flow_read(fd, text + len, sizeof text - len)) > 0)
-		len += (size_t)n;
-	if (n < 0)
-		die(EXIT_SYSTEM, "cannot read '%s': %s", path, strerror(errno));
-	close_file(fd);
-	if (len < KEY_BYTES_MIN || len > KEY_BYTES_MAX)
-		die(EXIT_DATA, "%s: the secret must have %d to %d bytes", path, KEY_BYTES_MIN, KEY_BYTES_MAX);
-	crypto_generichash(key, 16, text, len, NULL, 0);
-	sodium_memzero(text, len);
-}
-
-/* `name` is the file or option that gave the nodes.  A bad file is a data error, and a bad list a usage error. */
-static int fail_nodes(struct fleet_fault *f, const char *name, bool file, const struct nodes_fault *nodes)
-{
-	if (file && nodes->line)
-		return fail(f, EXIT_DATA, "%s:%zu: %s", name, nodes->line, nodes->why);
-	return fail(f, file && !nodes->too_many ? EXIT_DATA : EXIT_USAGE, "%s: %s", name, nodes->why);
-}
-
-static int load_list(struct nodes *nodes, const char *given, const char *list, struct fleet_fault *f)
-{
-	struct nodes_fault fault = { 0 };
-
-	if (nodes_parse_list(nodes, opt_list_trim(list), &fault) || nodes_end(nodes, &fault))
-		return fail_nodes(f, given, false, &fault);
-	doubt_names(nodes, given);
-	if (nodes->n == 1)
-		mistake_single_node(given, list);
-	return 0;
-}
-
-static int read_file(const char *path, const struct nodes *empty, struct buf *text, struct fleet_fault *f)
-{
-	struct nodes_fault fault = { 0 };
-	int fd = open_file(path, f), rc = 0;
-
-	if (fd < 0)
-		return -1;
-	switch (source_read_nodes(fd, empty, text, &fault)) {
-	case SOURCE_OK:
-		break;
-	case SOURCE_REFUSED:
-		rc = fail_nodes(f, path, true, &fault);
-		break;
-	case SOURCE_UNREADABLE:
-		rc = fail(f, EXIT_SYSTEM, "cannot read '%s': %s", path, strerror(errno));
-		break;
-	case SOURCE_NOT_COPIED:
-		rc = fail(f, EXIT_SYSTEM, "cannot copy '%s' to a file in '%s': %s", path, flow_temporary_directory(),
-			  strerror(errno));
-		break;
-	}
-	close_file(fd);
-	return rc;
-}
-
-/* Loads a file of nodes, or a state file, which also sets the algorithm and the numbering. */
-static int load_file(struct state *s, const char *path, struct fleet_fault *f)
-{
-	struct nodes_fault fault = { 0 };
-	struct buf raw = { 0 };
-	size_t len;
-	char *text;
-	int rc;
-
-	if (read_file(path, &s->nodes, &raw, f)) {
-		buf_release(&raw);
-		return -1;
-	}
-	len = raw.len;
-	text = text_whole(raw.at, &len);
-	if (state_is(text, len)) {
-		s->nodes.live_max = 0;
-		rc = state_parse(s, text, len, &fault);
-	} else if (s->nodes.like) {
-		rc = like_read(&s->like, &s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
-	} else {
-		rc = nodes_parse_file(&s->nodes, text, len, &fault) || nodes_end(&s->nodes, &fault);
-		if (rc)
-			mistake_suggest_like(s->nodes.algo, path, &fault);
-	}
-	free(text);
-	if (rc)
-		return fail_nodes(f, path, true, &fault);
-	doubt_names(&s->nodes, path);
-	return 0;
-}
+/* fleet_fail for a usage error. */
+#define FAIL_USAGE(f, ...) (fleet_fail(f, EXIT_USAGE, __VA_ARGS__), (f)->usage = true, -1)
 
 /* Turns an error of the ring module into a message. */
 static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo, const struct fleet_conf *conf,
@@ -191,36 +44,36 @@ static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo
 
 	switch (rc) {
 	case RING_ENOMEM:
-		return fail(f, EXIT_SYSTEM, "cannot allocate the %s of %u nodes", ring_algo_name(algo), nodes->n);
+		return fleet_fail(f, EXIT_SYSTEM, "cannot allocate the %s of %u nodes", ring_algo_name(algo), nodes->n);
 	case RING_EDRAINED:
 		if (conf->like)
-			return fail(f, EXIT_DATA, "%s: no server can own keys: each is down, is a backup or has weight 0",
-				    conf->file ? conf->file : "--nodes");
-		return fail(f, conf->file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0: no key has an owner",
-		    conf->file ? conf->file : conf->list_name ? conf->list_name : conf->list ? "--nodes" : conf->state);
+			return fleet_fail(f, EXIT_DATA, "%s: no server can own keys: each is down, is a backup or has weight 0",
+					  conf->file ? conf->file : "--nodes");
+		return fleet_fail(f, conf->file ? EXIT_DATA : EXIT_USAGE, "%s: every node has weight 0: no key has an owner",
+				  conf->file ? conf->file : conf->list_name ? conf->list_name : conf->list ? "--nodes" : conf->state);
 	case RING_ETOOBIG:
 		if (!strcmp(ring_algo_name(algo), "ring"))
-			return fail(f, EXIT_USAGE, "the total weight of %llu, at %u points per unit, exceeds the limit of %d points; "
-			    "use fewer --points or smaller weights", (unsigned long long)weight,
-			    conf->ring.points ? conf->ring.points : RING_POINTS_DEFAULT, RING_POINTS_MAX);
+			return fleet_fail(f, EXIT_USAGE, "the total weight of %llu, at %u points per unit, exceeds the limit of %d points; "
+					  "use fewer --points or smaller weights", (unsigned long long)weight,
+					  conf->ring.points ? conf->ring.points : RING_POINTS_DEFAULT, RING_POINTS_MAX);
 		if (ring_algo_traits(algo) & RING_TABLE)
-			return fail(f, EXIT_USAGE, "a capacity of %u is invalid for %u nodes: %s needs at least one slot per node, and at most %d slots",
-			    conf->capacity ? conf->capacity : RING_SLOTS_MAX, nodes->n, ring_algo_name(algo),
-			    RING_SLOTS_MAX);
+			return fleet_fail(f, EXIT_USAGE, "a capacity of %u is invalid for %u nodes: %s needs at least one slot per node, and at most %d slots",
+					  conf->capacity ? conf->capacity : RING_SLOTS_MAX, nodes->n, ring_algo_name(algo),
+					  RING_SLOTS_MAX);
 		if (ring_algo_traits(algo) & RING_NUMBERED)
-			return fail(f, EXIT_USAGE, "the total weight of %llu exceeds the limit of %d buckets",
-			    (unsigned long long)weight, RING_BUCKETS_MAX);
-		return fail(f, EXIT_USAGE, "%u nodes with a total weight of %llu need more points in %s than the limit of %d",
-		    nodes->n, (unsigned long long)weight, ring_algo_name(algo), RING_POINTS_MAX);
+			return fleet_fail(f, EXIT_USAGE, "the total weight of %llu exceeds the limit of %d buckets",
+					  (unsigned long long)weight, RING_BUCKETS_MAX);
+		return fleet_fail(f, EXIT_USAGE, "%u nodes with a total weight of %llu need more points in %s than the limit of %d",
+				  nodes->n, (unsigned long long)weight, ring_algo_name(algo), RING_POINTS_MAX);
 	case RING_ETABLE:
-		return fail(f, EXIT_USAGE, "--table %u: the table of %s must be a prime number and at least the number of nodes (%u)",
-		    conf->ring.table ? conf->ring.table : RING_TABLE_DEFAULT, ring_algo_name(algo), nodes->n);
+		return fleet_fail(f, EXIT_USAGE, "--table %u: the table of %s must be a prime number and at least the number of nodes (%u)",
+				  conf->ring.table ? conf->ring.table : RING_TABLE_DEFAULT, ring_algo_name(algo), nodes->n);
 	case RING_EFULL:
-		return fail(f, EXIT_USAGE, "the capacity is too small for a total weight of %llu; a larger --capacity "
-		    "needs a new state file, which moves keys", (unsigned long long)weight);
+		return fleet_fail(f, EXIT_USAGE, "the capacity is too small for a total weight of %llu; a larger --capacity "
+				  "needs a new state file, which moves keys", (unsigned long long)weight);
 	default:
-		return fail(f, EXIT_USAGE, "%s does not support these nodes; it accepts %s",
-			    ring_algo_name(algo), ring_algo_takes(algo));
+		return fleet_fail(f, EXIT_USAGE, "%s does not support these nodes; it accepts %s",
+				  ring_algo_name(algo), ring_algo_takes(algo));
 	}
 }
 
@@ -233,8 +86,8 @@ static int set_cassandra(struct fleet *fl, const struct fleet_conf *conf, struct
 	uint32_t bad = like_tokens(&s->like, &s->nodes);
 
 	if (bad != RING_NONE)
-		return fail(fault, EXIT_USAGE, "%s does not support the node '%.*s'; it accepts %s", ring_algo_name(s->algo),
-			    (int)s->nodes.at[bad].name_len, s->nodes.at[bad].name, ring_algo_takes(s->algo));
+		return fleet_fail(fault, EXIT_USAGE, "%s does not support the node '%.*s'; it accepts %s", ring_algo_name(s->algo),
+				  (int)s->nodes.at[bad].name_len, s->nodes.at[bad].name, ring_algo_takes(s->algo));
 	if (!conf->replication)
 		return 0;
 	replicas = like_replication(&s->like, &s->nodes, conf->replication, &f);
@@ -272,8 +125,8 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 			s->key_print = state_key_print(ring.key);
 		}
 		if (s->key_print != state_key_print(ring.key))
-			return fail(f, EXIT_USAGE, "'%s' was created with a different --key-file; use the same secret, or every key would move",
-				    conf->state ? conf->state : conf->file);
+			return fleet_fail(f, EXIT_USAGE, "'%s' was created with a different --key-file; use the same secret, or every key would move",
+					  conf->state ? conf->state : conf->file);
 		ring.state = &s->numbering;
 	}
 	rc = ring_new(&fl->ring, s->algo, &ring, s->nodes.at, s->nodes.n);
@@ -317,7 +170,7 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 		s->nodes.live_max = census_live_max(algo_of(conf), &conf->ring);
 	s->like.section = conf->section;
 	s->like.path = conf->file;
-	if (conf->list ? load_list(&s->nodes, given, conf->list, f) : load_file(s, conf->file, f))
+	if (conf->list ? fleet_read_list(&s->nodes, given, conf->list, f) : fleet_read_file(s, conf->file, f))
 		return -1;
 	if (!conf->like)
 		return 0;
@@ -333,19 +186,19 @@ static int load_nodes(struct state *s, const struct fleet_conf *conf, struct fle
 static int check_algo(const struct fleet_conf *conf, const struct state *s, const char *path, struct fleet_fault *f)
 {
 	if (conf->algo && !conf->like && conf->algo != s->algo)
-		return fail(f, EXIT_USAGE, "'%s' is a state file for %s, not for %s", path, ring_algo_name(s->algo),
-			    ring_algo_name(conf->algo));
+		return fleet_fail(f, EXIT_USAGE, "'%s' is a state file for %s, not for %s", path, ring_algo_name(s->algo),
+				  ring_algo_name(conf->algo));
 	return 0;
 }
 
 static int load_state(struct state *s, const struct fleet_conf *conf, struct fleet_fault *f)
 {
 	if (access(conf->state, F_OK) && errno == ENOENT)
-		return fail(f, EXIT_USAGE, "cannot open '%s': %s; use --update to create it", conf->state, strerror(ENOENT));
-	if (load_file(s, conf->state, f))
+		return fleet_fail(f, EXIT_USAGE, "cannot open '%s': %s; use --update to create it", conf->state, strerror(ENOENT));
+	if (fleet_read_file(s, conf->state, f))
 		return -1;
 	if (!s->algo)
-		return fail(f, EXIT_DATA, "%s: not a state file (it does not begin with 'hashring-state')", conf->state);
+		return fleet_fail(f, EXIT_DATA, "%s: not a state file (it does not begin with 'hashring-state')", conf->state);
 	return check_algo(conf, s, conf->state, f);
 }
 
@@ -360,10 +213,10 @@ static int check_list(const struct state *s, const struct state *listed, const s
 	if (nodes_equal(&s->nodes, &listed->nodes))
 		return 0;
 	if (i < listed->nodes.n)
-		return fail(f, EXIT_USAGE, "'%s' has no node '%.*s'; use --update to add it", conf->state,
-			    (int)listed->nodes.at[i].name_len, listed->nodes.at[i].name);
-	return fail(f, EXIT_USAGE, "'%s' differs from the list in its nodes, weights or zones; "
-		    "use --update to change the file", conf->state);
+		return fleet_fail(f, EXIT_USAGE, "'%s' has no node '%.*s'; use --update to add it", conf->state,
+				  (int)listed->nodes.at[i].name_len, listed->nodes.at[i].name);
+	return fleet_fail(f, EXIT_USAGE, "'%s' differs from the list in its nodes, weights or zones; "
+			  "use --update to change the file", conf->state);
 }
 
 static int load(struct fleet *fl, const struct fleet_conf *conf, struct fleet_fault *f)
@@ -402,14 +255,14 @@ void fleet_load(struct fleet *fl, const struct fleet_conf *conf)
 {
 	struct fleet_fault f;
 
-	or_die(fleet_try(fl, conf, &f), &f);
+	fleet_or_die(fleet_try(fl, conf, &f), &f);
 }
 
 void fleet_load_nodes(struct state *s, const struct fleet_conf *conf)
 {
 	struct fleet_fault f;
 
-	or_die(load_nodes(s, conf, &f), &f);
+	fleet_or_die(load_nodes(s, conf, &f), &f);
 }
 
 static void load_either(struct state *s, const char *which, const char *text, struct fleet_conf *conf)
@@ -423,9 +276,9 @@ static void load_either(struct state *s, const char *which, const char *text, st
 	conf->list = file ? NULL : text;
 	conf->list_name = which;
 	conf->file = file ? text : NULL;
-	or_die(load_nodes(s, conf, &f), &f);
+	fleet_or_die(load_nodes(s, conf, &f), &f);
 	if (s->algo)
-		or_die(check_algo(conf, s, text, &f), &f);
+		fleet_or_die(check_algo(conf, s, text, &f), &f);
 }
 
 void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf *given, const char *was_text,
@@ -439,21 +292,21 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 	load_either(&was->state, "OLD", was_text, &conf);
 	if (!was->state.algo)
 		was->state.algo = algo_of(&conf);
-	or_die(build(was, &conf, &f), &f);
+	fleet_or_die(build(was, &conf, &f), &f);
 	file = conf.file;
 	conf.numbered = was->state.numbering.bucket != NULL;
 	load_either(&is->state, "NEW", is_text, &conf);
 	if (!file != !conf.file && !strpbrk(file ? is_text : was_text, ",="))
 		warn("'%s' is not an existing file, so it is used as a node's name", file ? is_text : was_text);
 	if (!is->state.algo && was->state.numbering.bucket)
-		or_die(change(&was->state, &is->state, &conf, &f), &f);
+		fleet_or_die(change(&was->state, &is->state, &conf, &f), &f);
 	else if (!is->state.algo)
 		is->state.algo = was->state.algo;
 	if (is->state.algo != was->state.algo && !conf.like)
 		die(EXIT_USAGE, "'%s' uses %s, but '%s' uses %s; --diff needs the same algorithm in both",
 		    was_text, ring_algo_name(was->state.algo), is_text,
 		    ring_algo_name(is->state.algo));
-	or_die(build(is, &conf, &f), &f);
+	fleet_or_die(build(is, &conf, &f), &f);
 }
 
 /* How many buckets changed owner. */
@@ -481,23 +334,23 @@ void fleet_update(const struct fleet_conf *conf)
 	int begun;
 
 	fl.state.nodes.capacity = conf->capacity;
-	or_die(load_nodes(&fl.state, conf, &f), &f);
+	fleet_or_die(load_nodes(&fl.state, conf, &f), &f);
 	begun = state_begin(conf->state);
 	if (fl.state.algo)
 		die(EXIT_USAGE, "'%s' is a state file: --update takes a list of nodes", conf->file);
 	if (!access(conf->state, F_OK)) {
-		or_die(load_state(&was, conf, &f), &f);
+		fleet_or_die(load_state(&was, conf, &f), &f);
 		if (conf->capacity && conf->capacity != was.numbering.buckets)
 			die_usage("--capacity applies only to a new state file; '%s' exists and has a capacity of %u", conf->state,
 				  was.numbering.buckets);
-		or_die(change(&was, &fl.state, conf, &f), &f);
+		fleet_or_die(change(&was, &fl.state, conf, &f), &f);
 	} else {
 		fl.state.algo = algo_of(conf);
 		if (!(ring_algo_traits(fl.state.algo) & RING_NUMBERED))
 			die_usage("%s does not use --state: only anchor, jump and slots have a state file",
 				  ring_algo_name(fl.state.algo));
 	}
-	or_die(build(&fl, conf, &f), &f);
+	fleet_or_die(build(&fl, conf, &f), &f);
 	state_save(&fl.state, begun);
 	what = ring_algo_traits(fl.state.algo) & RING_TABLE ? "slots" : "buckets";
 	doubt_numbering(&fl.state);

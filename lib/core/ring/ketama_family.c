@@ -227,7 +227,7 @@ const struct ring_algo ring_algo_uhashring_default =
 	       explain_number_beyond);
 
 const struct ring_algo ring_algo_hash_ring =
-	KETAMA("hash-ring", "Python's hash_ring: three points a label", RING_EXCESS, RING_ZERO_COUNTS, hash_md5_beyond, explain_beyond);
+	KETAMA("hash-ring", "Python's hash_ring: three points per label", RING_EXCESS, RING_ZERO_COUNTS, hash_md5_beyond, explain_beyond);
 
 const struct ring_algo ring_algo_node_hashring =
 	KETAMA("node-hashring", "npm's hashring", ROUNDED, RING_ZERO_IS_ONE, hash_md5, points_algo_explain32);

@@ -73,7 +73,7 @@ static void nginx_hash(const struct ring *r, const struct ring_key *keys, size_t
 
 const struct ring_algo ring_algo_nginx = {
 	.name = "nginx",
-	.summary = "nginx, `hash KEY consistent`; Cache::Memcached::Fast",
+	.summary = "nginx, `hash KEY consistent`",
 	.traits = RING_COMPAT | RING_LISTED | RING_ADDRESSED | RING_SECTIONED | RING_EMPTY_RANDOM,
 	.zero = RING_ZERO_REFUSED,
 	.build = nginx_build,

@@ -156,7 +156,7 @@ static void redis_explain(const struct ring *r, uint64_t hash, struct ring_why *
 
 const struct ring_algo ring_algo_redis = {
 	.name = "redis",
-	.summary = "Redis Cluster's slots, dealt as `redis-cli --cluster create` does",
+	.summary = "Redis Cluster's 16384 hash slots, by CRC-16",
 	.takes = "at most 16384 nodes, and no weights",
 	.traits = RING_COMPAT | RING_LISTED | RING_EXCESS | RING_UNWEIGHTED | RING_ADDRESSED | RING_SLOTTED,
 	.build = redis_build,
