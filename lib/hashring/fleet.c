@@ -57,7 +57,8 @@ static int fail_ring(struct fleet_fault *f, int rc, const struct ring_algo *algo
 					  "use fewer --points or smaller weights", (unsigned long long)weight,
 					  conf->ring.points ? conf->ring.points : RING_POINTS_DEFAULT, RING_POINTS_MAX);
 		if (ring_algo_traits(algo) & RING_TABLE)
-			return fleet_fail(f, EXIT_USAGE, "a capacity of %u is invalid for %u nodes: %s needs at least one slot per node, and at most %d slots",
+			return fleet_fail(f, EXIT_USAGE, "a capacity of %u is invalid for %u nodes: "
+					  "%s needs at least one slot per node, and at most %d slots",
 					  conf->capacity ? conf->capacity : RING_SLOTS_MAX, nodes->n, ring_algo_name(algo),
 					  RING_SLOTS_MAX);
 		if (ring_algo_traits(algo) & RING_NUMBERED)
@@ -125,7 +126,8 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 			s->key_print = state_key_print(ring.key);
 		}
 		if (s->key_print != state_key_print(ring.key))
-			return fleet_fail(f, EXIT_USAGE, "'%s' was created with a different --key-file; use the same secret, or every key would move",
+			return fleet_fail(f, EXIT_USAGE, "'%s' was created with a different --key-file; "
+					  "use the same secret, or every key would move",
 					  conf->state ? conf->state : conf->file);
 		ring.state = &s->numbering;
 	}
