@@ -205,7 +205,8 @@ static void warn_repeated(const struct opt_state *o, int id, const char *earlier
 	default: return;
 	}
 	if (earlier && strcmp(earlier, o->argument) != 0)
-		warn("%s '%s' replaces the earlier '%s': %s", o->given, o->argument, earlier, remedy);
+		warn("%s '%s' replaces the earlier '%s': only the last one counts; %s", o->given, o->argument, earlier,
+		     remedy);
 }
 
 static const struct { int option, others[20]; } exclusive[] = {
@@ -288,6 +289,7 @@ static void parse(struct job *j, int argc, char **argv)
 		die_usage("--csv: the delimiter cannot be a quote or a line break");
 	j->operand = argv + o.operand;
 	j->operands = argc - o.operand;
+	j->literal = !strcmp(argv[o.operand - 1], "--");
 	job_check(j);
 	if (j->fleet.like && ring_algo_traits(j->fleet.algo) & RING_TOKENED && !j->fleet.replication)
 		j->fleet.replication = j->copies;       /* SimpleStrategy */

@@ -26,6 +26,7 @@ struct job {
 	unsigned threads;
 	char **operand;                 /* keys; after OLD and NEW where diff is set */
 	int operands;
+	bool literal;                   /* `--` precedes the operands, so none is a mistake */
 };
 
 /* Exits with a usage error if the options contradict each other, and warns of those that have no effect. */

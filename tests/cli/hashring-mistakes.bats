@@ -52,6 +52,7 @@ is_silent() {
 	refute_regex "$stderr" 'used as a key'
 	is_silent -n 'tcp:[::1]:80,host/[1:2:3:4:5:6:7:8]:80,pod[us-east],shard[0],{a},0-11' key
 	is_silent -n 3=1 key
+	is_silent -n a,b -- nodes.txt
 	is_silent -n 0,1,2 3
 	is_silent -n '[::1]:80,[fe80::1],/run/a.sock,http://[::1]:80' key
 }

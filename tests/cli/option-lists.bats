@@ -42,7 +42,8 @@ write() {
 	local tool option
 	while read -r tool option; do
 		run --separate-stderr "$tool" "$option" a "$option" a "$option" b </dev/null
-		assert_equal "$(grep replaces <<<"$stderr")" "$tool: $option 'b' replaces the earlier 'a': only the last one counts"
+		assert_equal "$(grep replaces <<<"$stderr" | cut -d ';' -f 1)" \
+			"$tool: $option 'b' replaces the earlier 'a': only the last one counts"
 	done <<-'END'
 		hashring --file
 		hashring --only

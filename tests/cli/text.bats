@@ -22,7 +22,7 @@ setup() {
 	printf '%s\tn\0' "$record" | cmp - out
 	run hashring -n n --json-key user $'{"user":tru\ne}'
 	assert_failure 3
-	assert_output 'hashring: operand:1: byte 9: a value expected'
+	assert_output 'hashring: operand:1: invalid JSON at byte 9: a value expected'
 }
 
 # Escape, C1, DEL, an override of the direction, a byte that is no UTF-8.
